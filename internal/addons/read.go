@@ -118,6 +118,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	addSecretsKeyNamespace(e, out, first)
 	addRouteNamespaces(e, out)
 	out = definedScopes(out).apply(out)
+	out, unfit := withMaintain(e, f, out, first)
 	if wrong := findDuplicate(out); wrong != nil && err == nil {
 		err = wrong
 	}
@@ -127,7 +128,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 		out[i].objects = withHookNamespaces(a)
 		out[i].release = func() (string, error) { return a.digest(f) }
 	}
-	return out, errors.Join(failed, err)
+	return out, errors.Join(failed, err, unfit)
 }
 
 // read adds the objects of a manifest.

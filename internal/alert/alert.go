@@ -26,12 +26,13 @@ type Role string
 const (
 	Reader      Role = "reader"
 	TalosReader Role = "reader-with-talos"
+	InCluster   Role = "in-cluster"
 	Admin       Role = "admin"
 )
 
 // Covers says whether a role sees at least as much as another one.
 func (r Role) Covers(other Role) bool {
-	order := []Role{Reader, TalosReader, Admin}
+	order := []Role{Reader, TalosReader, InCluster, Admin}
 	return slices.Index(order, r) >= slices.Index(order, other)
 }
 

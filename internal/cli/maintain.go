@@ -51,6 +51,8 @@ credential is wrong, 4 if the estate could not be read.`,
 	cmd.Flags().StringVar(&m.listen, "listen", "",
 		"with --every: address and port for Prometheus; nothing listens without it")
 	cmd.Flags().BoolVar(&m.noAutoscaler, "no-autoscaler", false, "with --every: leave the autoscaler to bastide autoscale")
+	cmd.Flags().BoolVar(&m.inCluster, "in-cluster", false,
+		"for the pod of maintenance.inCluster: ENV is the volume that up gives it")
 	m.testAlertFlag(cmd)
 	return a.reports(cmd)
 }
@@ -61,6 +63,7 @@ type maintainer struct {
 	keeper       maintain.Keeper
 	listen       string
 	noAutoscaler bool
+	inCluster    bool
 	test         string // the severity of --test-alert
 }
 
@@ -81,6 +84,7 @@ func (m *maintainer) checkFlags(repeats bool, scaling []string) error {
 
 func (m *maintainer) run(ctx context.Context, path string, scaling []string) error {
 	c := session.Config{Need: estate.Running, Patience: noWait, Note: func(string, string) {}, Charts: func(string) {}}
+	c.InCluster = m.inCluster
 	m.keeper.Config = m.configure(path, c)
 	m.keeper.User = m.app
 	m.keeper.Config.Ask, m.keeper.Mask = nil, m.redactor.String
@@ -88,7 +92,7 @@ func (m *maintainer) run(ctx context.Context, path string, scaling []string) err
 		return m.testAlert(ctx)
 	}
 	if m.keeper.Every > 0 {
-		if !m.noAutoscaler {
+		if !m.noAutoscaler && !m.inCluster {
 			m.keeper.Autoscaler = m.autoscaler(path, scaling)
 		}
 		return m.keeper.Repeat(ctx, m.listen, func(changes []string, r round.Result) { m.print(r, withTime(r.At, changes)) })

@@ -117,6 +117,9 @@ func environmentOf(cmd *cobra.Command, args []string) string {
 	if several := strings.HasSuffix(cmd.Use, " ENV...") || cmd.Name() == "diff"; several && len(args) > 1 {
 		return ""
 	}
+	if cmd.Flags().Changed("in-cluster") { // the pod's volume is no folder that a person could name
+		return ""
+	}
 	passedOn := strings.Contains(cmd.Use, "[-- ") && cmd.ArgsLenAtDash() == 0 // all arguments are another program's
 	if strings.Contains(cmd.Use, " ENV") && len(args) > 0 && !passedOn {
 		return args[0]

@@ -86,6 +86,9 @@ func (e *Estate) KeySecrets() map[string]string {
 	if e.Addons.SecretsKey != nil {
 		out[SecretsKeyName] = e.secretsKey()
 	}
+	if m := e.Maintenance; m.InCluster {
+		out[MaintainName] = cmp.Or(m.Pod.Key, e.Name+"-"+MaintainName)
+	}
 	if g := e.GitOps; g != nil && g.Credentials != "" {
 		out[ArgoCDName] = g.Credentials
 	}
@@ -121,6 +124,7 @@ func (e *Estate) Profiles() []Profile {
 		{e.Backup != nil, Profile{Name: BackupName}},
 		{a.SecretsKey != nil, Profile{Name: SecretsKeyName}},
 		{slices.ContainsFunc(e.Members(), hasRoleOrGroups), Profile{Name: PeopleName}},
+		{e.Maintenance.InCluster, Profile{Name: MaintainName}},
 	})
 	return slices.Concat(beforeCharts, e.chartAddonProfiles(), afterCharts)
 }

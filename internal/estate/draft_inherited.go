@@ -22,6 +22,16 @@ var doubtfulFields = []struct{ path, why, hint string }{
 	{"maintenance.alerts", "both estates report to the same receivers", "write addresses of its own"},
 }
 
+// receiversAreSecrets says that all receivers are in secrets.values, for which Inherited has its own lines.
+func (e *Estate) receiversAreSecrets() bool {
+	a := e.Maintenance.Alerts
+	literal := func(to Address) bool {
+		_, is := to.Variable()
+		return to != "" && !is
+	}
+	return e.Maintenance.InCluster && !slices.ContainsFunc([]Address{a.Alertmanager, a.Webhook, a.Heartbeat}, literal)
+}
+
 // Inherited lists what the finished estate has from its base, although it may need its own.
 func (d *Draft) Inherited(e *Estate) (out Problems) {
 	add := func(path, why, hint string) {
@@ -39,7 +49,9 @@ func (d *Draft) Inherited(e *Estate) (out Problems) {
 		if f.path == "people" && len(admins) > 0 {
 			f.why += ", and " + strings.Join(admins, ", ") + " can open the new secrets.age"
 		}
-		add(f.path, f.why, f.hint)
+		if f.path != "maintenance.alerts" || !e.receiversAreSecrets() {
+			add(f.path, f.why, f.hint)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(e.Secrets.Values)) {
 		if source := e.Secrets.Values[name].SecretManager; source != "" {

@@ -11,6 +11,7 @@ import (
 var droppedFields = []string{
 	"store.bucket", "talos.patches.nodes", "controlPlane.names", "frozen",
 	"addons.cloudController.key", "addons.storage.key", "addons.secretsKey.key", "backup.etcd.key",
+	"maintenance.pod.key",
 }
 
 // OwnNames replaces or removes the names in the base that two estates cannot share.

@@ -28,6 +28,8 @@ const (
 	// Door is Layout. In a file with people who are no admins, it does without the files of admin.sshKeys, which can be in
 	// an admin's home directory.
 	Door
+	// InCluster is Running with only the files that the pod of maintain gets.
+	InCluster
 )
 
 // LoadFor is Load for a part of the file. It also returns the problems of the other parts.
@@ -98,6 +100,8 @@ func (n Need) standsOn(path string, inText bool) bool {
 	case Layout, Door:
 		// its values open ports
 		return inText || top == "admin" || top == "people" || strings.HasPrefix(path, "addons.cilium.")
+	case InCluster:
+		return inText || podReads(path)
 	case Place:
 		if strings.HasPrefix(path, "store.exclude") { // only up needs it
 			return false

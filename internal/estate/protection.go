@@ -35,7 +35,8 @@ func (s *source) validateExclude(e *Estate) {
 		case name == "":
 			s.refuse(indexed(path, i), "is empty", "it names an application of IAM",
 				"write a name or an ID, such as "+e.Name+"-objects")
-		case ofEstate && slices.Contains([]string{"bastide", "ci", BackupName}, own):
+		case ofEstate && slices.Contains([]string{"bastide", "ci", BackupName}, own),
+			ofEstate && own == MaintainName && e.Maintenance.InCluster:
 			s.refuse(indexed(path, i), quoted(name)+" needs the estate's bucket",
 				"bastide iam creates it for the lock or for the snapshots",
 				"remove it; the application's key is that of "+e.Name+"-objects")

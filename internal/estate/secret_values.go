@@ -55,7 +55,7 @@ func (s *source) noteVariables(text, path string) {
 
 func (s *source) validateSecretValues(values map[string]SecretValue) {
 	for _, u := range s.unfilled {
-		if _, declared := values[u.name]; declared && u.path != AuditPatchName+".token" {
+		if _, declared := values[u.name]; declared && !takesSecret(u.path) {
 			s.refuse(u.path, "refers to the secret "+u.name,
 				"only patches, chart values and manifests get secrets; here the text would stay as it is",
 				"move the setting into a patch, or write the value itself")

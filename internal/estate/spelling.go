@@ -110,6 +110,7 @@ var forms = withChartAddonForms(map[string]form{
 	"Tenants.DrainTimeout": duration,
 	"Allow.Ports":          noPorts,
 
+	"Pod.Every":           duration,
 	"Repair.RebootAfter":  duration,
 	"Repair.ReplaceAfter": durationOrNever,
 	"Window.Start":        windowStart,

@@ -15,6 +15,24 @@ type Maintenance struct {
 	Repair     *Repair `yaml:"repair"`     // reboot and replace dead workers
 	Window     *Window `yaml:"window"`     // when an upgrade may begin that the file already asks for
 	Alerts     Alerts  `yaml:"alerts"`     // who hears of problems
+
+	InCluster bool `yaml:"inCluster"` // up installs a pod that runs bastide maintain
+	Pod       Pod  `yaml:"pod"`       // settings of that pod
+}
+
+// Pod says how bastide maintain runs in the cluster.
+type Pod struct {
+	Every string `yaml:"every"` // time between two rounds; by default 5m
+	Image string `yaml:"image"` // an image whose entrypoint is bastide; by default up pushes its own binary
+	Key   string `yaml:"key"`   // secret in Secret Manager with the pod's API key; by default ESTATE-maintain
+
+	ReplicaKey *ReplicaKey `yaml:"replicaKey"` // lets the pod copy to store.replica, and delete there
+}
+
+// ReplicaKey is a key of the replica's store.
+type ReplicaKey struct {
+	Access string `yaml:"access" estate:"required,example=${REPLICA_ACCESS}"` // access key, as ${NAME} of secrets.values
+	Secret string `yaml:"secret" estate:"required,example=${REPLICA_SECRET}"` // secret key, likewise
 }
 
 // Repair says when a dead worker is rebooted, and when it is replaced.

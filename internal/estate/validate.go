@@ -46,6 +46,7 @@ func (s *source) validate(e *Estate) {
 	s.validateBackupChecks(e)
 	s.validateHealthChecks(e.HealthChecks)
 	s.validateMaintenance(e.Maintenance)
+	s.validatePod(e)
 	s.refuseBare()
 	s.validateRoom(e)
 	s.validatePatches(e)

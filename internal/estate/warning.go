@@ -51,6 +51,7 @@ func (e *Estate) allWarnings() Problems {
 	e.Kubernetes.PublicAPI.warnings(warn)
 	e.peopleWarnings(warn)
 	e.Maintenance.Alerts.heartbeatWarning(warn)
+	e.podWarnings(warn)
 	e.offerWarnings(warn)
 	e.Edge.warnings(warn)
 	if e.Edge.Serves() && !e.Public() && e.Edge.Pools != nil && len(e.Edge.Pools) == 0 {

@@ -106,6 +106,8 @@ func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.
 	switch {
 	case errors.Is(err, scaleway.ErrKeyRejected):
 		return refuse(what, "Scaleway does not accept the key in the secret "+secret+": it has expired, or was deleted", do)
+	case program == estate.MaintainName && err == nil:
+		return checkPodRights(ctx, in, cloud, key)
 	case program == estate.BackupName && (denied || err == nil):
 		// It may only write, so a denial shows that it is valid. Only IAM knows more.
 		if grants, err := in.Cloud.Grants(ctx, key.Access.Reveal()); err == nil && grants.OnlyReads(scaleway.ObjectStorage) {

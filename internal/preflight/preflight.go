@@ -38,6 +38,8 @@ type Input struct {
 	Bundle  func() error
 	Replica func() error
 	Image   func(context.Context) error
+	// PodImage says why this machine cannot make the image for maintain, and whether that stops the plan.
+	PodImage func(plan.Plan) (blocks bool, err error)
 	// Key reads the stored key of a program in the cluster.
 	Key func(ctx context.Context, program, secret string) (scaleway.Key, error)
 	// SSHKeys are the public halves of the keys that bastide can offer, and why it cannot use others.
@@ -59,6 +61,7 @@ var checks = []check{
 	{problem.DiskSnapshotMissing, checkSnapshot},
 	{problem.ImageUnavailable, checkImage},
 	{problem.ImageUnavailable, checkKubernetesRelease},
+	{problem.ImageUnavailable, checkPodImage},
 	{problem.RightsMissing, checkRights},
 	{problem.SecretsMissing, checkSecrets},
 	{problem.NoFittingSSHKey, checkSSHKey},

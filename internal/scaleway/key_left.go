@@ -26,7 +26,8 @@ func (c *Cloud) KeysLeft(ctx context.Context) ([]StoredKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	programs := []string{estate.CloudControllerName, estate.StorageName, estate.BackupName, estate.SecretsKeyName}
+	programs := []string{estate.CloudControllerName, estate.StorageName, estate.BackupName, estate.SecretsKeyName,
+		estate.MaintainName}
 	var keys []StoredKey
 	for _, s := range all {
 		application := applicationOf(s)

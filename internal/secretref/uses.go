@@ -168,6 +168,10 @@ func sources(e *estate.Estate) []source {
 	for _, m := range a.Manifests {
 		out = append(out, read(e, Manifest, m.Name, m.Files)...)
 	}
+	for _, name := range e.PodSecrets() {
+		out = append(out, source{Values, origin{name: "maintenance"}, estate.MaintainName,
+			[]byte(`{"url": "${` + name + `}"}`)})
+	}
 	chart := func(name string, files []string, values map[string]any) {
 		if text, err := json.Marshal(values); err == nil {
 			out = append(out, read(e, Values, name, files)...)

@@ -10,7 +10,7 @@ import (
 
 // begin lets the add-ons be read while the nodes are asked. The caller calls stop when the survey ends.
 func (s *Session) begin(ctx context.Context, v *Survey) (stop func()) {
-	if v.Cluster == nil || v.NoAccess != nil || !v.Inventory.HasServers() {
+	if v.Cluster == nil || v.NoAccess != nil || !v.Inventory.HasServers() || s.Pod() != nil {
 		return func() {}
 	}
 	return v.AddOns.Begin(ctx, v.Live, v.reached)

@@ -20,7 +20,7 @@ import (
 )
 
 func (s *Session) lockRequest() store.Request {
-	return store.Request{Command: s.config.Command, Version: s.config.UserAgent}
+	return store.Request{Command: s.config.Command, Version: s.config.UserAgent, InCluster: s.Pod() != nil}
 }
 
 // OrBusy returns err or, if another run holds the lock, an error that says so: what that run is
@@ -53,8 +53,12 @@ func (s *Session) Lock(ctx context.Context) (context.Context, *Lock, error) {
 		return ctx, nil, err
 	}
 	first := store.Entry{Person: s.Person(), Line: s.Masked(s.config.Line)} // it may ask for a key, so not under the lock
-	held, err := kept.Acquire(ctx, s.lockRequest())
+	held, err := kept.AcquireAfterPod(ctx, s.lockRequest())
 	if err != nil {
+		return ctx, nil, err
+	}
+	if _, err := s.CheckPod(ctx); err != nil { // an up may have ended since the round began
+		held.Release(ctx)
 		return ctx, nil, err
 	}
 	ctx = held.Keep(ctx)

@@ -23,7 +23,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 	if err != nil {
 		return err
 	}
-	if !there && v.Reader == nil {
+	if !there && v.Reader == nil && s.Pod() == nil {
 		if v.Inventory.HasServers() {
 			return outcome.Refuse("servers of "+s.Estate.Name+" exist, its secrets bundle does not",
 				fmt.Sprintf("%s is missing, and a new bundle would not fit the cluster", s.Vault().Path),
@@ -37,12 +37,16 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 	}
 	if v.Inventory.HasServers() {
 		v.NoAccess = s.CheckAccess(v)
-		if s.Estate.Public() {
+		if s.Estate.Public() && s.Pod() == nil {
 			v.NoAccess = s.shutOut(ctx, v)
 		}
 	}
 	v.Stage = bundle.Stage()
 	v.Continues = bundle.Continues()
+	if m := s.Pod(); m != nil {
+		v.Stage = m.Stage
+		v.Continues = m.Continues
+	}
 	v.reached = make(chan struct{})
 	v.arrive = sync.OnceFunc(func() {
 		close(v.reached)
@@ -55,7 +59,12 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 }
 
 // bundleOf is the secrets bundle, or a stand-in for a reader.
-func (s *Session) bundleOf(v *Survey) (*vault.Bundle, error) {
+func (s *Session) bundleOf(v *Survey) (_ *vault.Bundle, err error) {
+	if s.Pod() != nil {
+		if v.Reader, err = s.Credentials(); err != nil {
+			return nil, err
+		}
+	}
 	if v.Reader != nil {
 		return member.StandIn(s.Estate, v.Reader, time.Now())
 	}
@@ -117,7 +126,8 @@ func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) 
 		SkipDead: v.Request.SkipDead, Silences: &s.silences, Changed: s.Wrote()}
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 	if v.Reader != nil {
-		o.Reader = &talos.Reader{Identity: v.Reader, WithoutTalos: v.WithoutTalos(), ClockAhead: s.Clock.Ahead()}
+		o.Reader = &talos.Reader{Identity: v.Reader, Token: v.Reader.Token, WithoutTalos: v.WithoutTalos(),
+			ClockAhead: s.Clock.Ahead()}
 		if v.Base != nil {
 			o.Reader.Base, o.Reader.BaseGraph = v.Base.Estate, v.Base.Graph
 		}
@@ -142,7 +152,7 @@ func (s *Session) Reachable(v *Survey) error {
 // Locate reads the estate's addresses at Scaleway. It refuses if there is no secrets bundle, or nothing to
 // connect to.
 func (s *Session) Locate(ctx context.Context) (v *Survey, a config.Addresses, err error) {
-	if _, err := s.Bundle(); err != nil {
+	if _, err := s.Keyring(); err != nil {
 		return nil, a, err
 	}
 	if v, err = s.Resources(ctx, Request{AddressesOnly: true}); err != nil {

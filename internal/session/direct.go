@@ -26,7 +26,6 @@ const DirectTimeout = 5 * time.Second
 // direct connects to the nodes of a public estate. They need no door: their firewalls admit
 // admin.cidrs. The name of the API stands for all control plane nodes.
 func (s *Session) direct(v *Survey) talos.Dialer {
-	d := net.Dialer{Timeout: DirectTimeout}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if v.NoAccess != nil && v.Known == nil {
 			return nil, v.NoAccess
@@ -38,14 +37,14 @@ func (s *Session) direct(v *Survey) talos.Dialer {
 			}
 		}
 		if err != nil || host != s.Estate.EndpointName() {
-			return d.DialContext(ctx, network, address)
+			return s.dialDirectly(ctx, network, address)
 		}
 		err = errors.New("no control plane node has an address yet")
 		s.merging.RLock()
 		nodes := v.ControlPlaneAddresses(config.Addresses{}.Now(v.Estate, v.Now()))
 		s.merging.RUnlock()
 		for _, node := range nodes {
-			conn, failed := d.DialContext(ctx, network, net.JoinHostPort(node.String(), port))
+			conn, failed := s.dialDirectly(ctx, network, net.JoinHostPort(node.String(), port))
 			if failed == nil {
 				return conn, nil
 			}
@@ -79,7 +78,7 @@ func Answers(ctx context.Context, at netip.AddrPort) bool {
 // Admit opens Talos's API for this run, once, if admin.talosApi is onDemand. Commands that only read
 // do that too: they cannot ask the nodes otherwise.
 func (s *Session) Admit(ctx context.Context) error {
-	if s.Estate.Admin.TalosAPI != estate.TalosAPIOnDemand {
+	if s.Estate.Admin.TalosAPI != estate.TalosAPIOnDemand || s.Pod() != nil {
 		return nil
 	}
 	s.mu.Lock()

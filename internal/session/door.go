@@ -34,6 +34,9 @@ func (s *Session) Dialer(life context.Context, v *Survey) talos.Dialer {
 	if s.Estate.Public() {
 		return s.direct(v)
 	}
+	if s.Pod() != nil {
+		return s.dialDirectly
+	}
 	if member.UsesPublicAPI(s.Estate, v.Reader) {
 		return member.PublicDialer(v.Reader)
 	}
@@ -199,7 +202,7 @@ const CannotReach = "cannot reach the nodes"
 func (s *Session) CheckAccess(v *Survey) error {
 	why, broken := s.accessProblem(v.Now())
 	switch {
-	case why == "", member.UsesPublicAPI(s.Estate, v.Reader):
+	case why == "", s.Pod() != nil, member.UsesPublicAPI(s.Estate, v.Reader):
 		return nil
 	case !v.Inventory.HasServers():
 		return outcome.Refuse(CannotReach, why, advice.Sayf("repair it with %s", advice.Up()))

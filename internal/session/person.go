@@ -23,11 +23,13 @@ func (s *Session) KnownHosts() string { return s.knownHosts() }
 
 // Credentials are those that the user's age key opens. They are nil for a user who can open the bundle, and in a file
 // that has only admins.
-func (s *Session) Credentials() (*vault.Credentials, error) {
-	if len(s.Estate.Members()) == 0 || s.bundle.Load() != nil {
-		return nil, nil
+func (s *Session) Credentials() (c *vault.Credentials, err error) {
+	switch {
+	case s.Pod() != nil:
+		c, err = s.Pod().Credentials()
+	case len(s.Estate.Members()) > 0 && s.bundle.Load() == nil:
+		_, c, err = s.user().Open(time.Now())
 	}
-	_, c, err := s.user().Open(time.Now())
 	if c != nil {
 		for _, secret := range c.Secrets() {
 			s.learn(secret)

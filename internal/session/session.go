@@ -13,6 +13,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/image/images"
 	"bastide/internal/image/rescue"
+	"bastide/internal/incluster"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
@@ -39,6 +40,9 @@ type Config struct {
 	Patience  time.Duration // how long to wait for nodes that do not answer; 0 is the cluster layer's short default
 	Quiet     bool          // no repeated notices, for a command that opens it again and again
 	Readmit   []string      // people and keys of the file that have left the estate, and may come back
+	InCluster bool          // Path is the volume of maintain's pod
+
+	pod *incluster.Mount // what Open has read there
 
 	Notice func(string) // prints information that is not an error; the others are optional
 
@@ -80,6 +84,7 @@ type Session struct {
 	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
 
 	silences talos.Silences
+	podFiles func() (incluster.Files, error) // read once, so that a run applies what it has shown
 
 	opening sync.Mutex
 	cloud   *scaleway.Cloud
@@ -96,6 +101,9 @@ type Session struct {
 
 // Open reads the file and nothing else.
 func Open(c Config) (*Session, error) {
+	if c.InCluster {
+		return openPod(c)
+	}
 	e, ignored, err := estate.LoadFor(c.Path, c.Need)
 	if err != nil {
 		return nil, outcome.Refuse(c.Path+" cannot be used", "", "").Because(err)
@@ -118,6 +126,7 @@ func (s *Session) Config() Config { return s.config }
 func New(e *estate.Estate, c Config) *Session {
 	s := &Session{Estate: e, config: c}
 	s.Memory = &team.Memory{Estate: e, Bucket: s.Store, Readmit: c.Readmit, Notice: s.noticeOnce}
+	s.podFiles = sync.OnceValues(func() (incluster.Files, error) { return incluster.ReadFiles(e) })
 	s.user = sync.OnceValue(s.newUser)
 	s.Values = &values.Reader{Source: s, Estate: e, Learn: s.learn}
 	return s
@@ -144,12 +153,19 @@ func (s *Session) Close() error {
 
 // Vault is the environment's encrypted secrets bundle.
 func (s *Session) Vault() vault.File {
-	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: s.Estate.Recipients(),
+	recipients := s.Estate.Recipients()
+	if m := s.Pod(); m != nil {
+		recipients = m.Keyring.WithoutPlugins(recipients)
+	}
+	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: recipients,
 		Team: s.Estate.People, Notice: s.noticeOnce, Recall: s.Memory.Recall}
 }
 
 // Bundle decrypts the secrets bundle.
 func (s *Session) Bundle() (*vault.Bundle, error) {
+	if s.Pod() != nil {
+		return nil, errPodIsNoAdmin
+	}
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	if s.bundle.Load() == nil {

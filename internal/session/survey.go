@@ -25,6 +25,7 @@ import (
 	"bastide/internal/scaleway/api"
 	"bastide/internal/secretref"
 	"bastide/internal/session/member"
+	"bastide/internal/session/podsetup"
 	"bastide/internal/session/values"
 	"bastide/internal/store"
 	"bastide/internal/talos"
@@ -78,6 +79,8 @@ type Survey struct {
 	Cluster *talos.Cluster                   // nil if there is no secrets bundle
 	Layers  map[blueprint.Layer]run.Executor // those that have observed
 
+	Installer *podsetup.Installer // wraps AddOns
+
 	Reader *vault.Credentials // of a user who is no admin; Cluster and AddOns then only observe
 	Base   *Survey            // around an earlier file, with which a reader compares machine configurations; optional
 
@@ -118,7 +121,7 @@ func (v *Survey) Plan() plan.Plan {
 		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+
 			v.Inventory.Expires.Local().Format(time.DateTime))
 	}
-	p.Notes = append(p.Notes, v.Team.Notes(!p.Empty())...)
+	p.Notes = slices.Concat(p.Notes, v.Installer.Notes(p), v.Team.Notes(!p.Empty()))
 	return p
 }
 
@@ -169,7 +172,11 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	}
 	s.holdRestoredDatabases(ctx, v)
 	defer activity.Begin(ctx, "reading the nodes")()
-	s.surveyValues(ctx, v)
+	if s.Pod() == nil {
+		s.surveyValues(ctx, v)
+	} else {
+		v.ignoreSSHKeys()
+	}
 	if err = s.openCluster(ctx, v); err != nil {
 		return v, err
 	}
@@ -193,9 +200,8 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	s.noteWaitingUpgrade(v)
 	if err == nil {
 		end := activity.Begin(ctx, "comparing the add-ons")
-		err = s.observe(ctx, v, blueprint.LayerAddOns, v.AddOns)
+		err = s.observeAddOns(ctx, v)
 		end()
-		v.Layers[blueprint.LayerAddOns] = s.leaving(v, v.AddOns)
 	}
 	if err == nil && s.hasDefaults(v) {
 		s.plugIn.flannel = false
@@ -207,10 +213,16 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 // addOns is the layer of add-ons. Without a cluster it only reads the file.
 func (s *Session) addOns(v *Survey) *addons.Layer {
 	l := &addons.Layer{Estate: v.Estate, Charts: s.Charts(), Step: s.Say, Reader: v.Reader != nil,
-		NewPasswords: v.newPasswords,
-		Facts: func(ctx context.Context, known plan.Known) (profile.Facts, error) {
-			return s.facts(ctx, v.Estate, known)
-		}}
+		NewPasswords: v.newPasswords}
+	installer := s.podInstaller(v, l)
+	v.Installer = installer
+	l.Facts = func(ctx context.Context, known plan.Known) (profile.Facts, error) {
+		f, err := s.facts(ctx, v.Estate, known)
+		if err == nil && v.Estate.Maintenance.InCluster {
+			f.Pod, err = s.podFacts(ctx, installer, known)
+		}
+		return f, err
+	}
 	if v.Cluster != nil {
 		l.API, l.RollProxy = v.Cluster.Kubernetes, v.Cluster.Edge.RollProxy
 	}
@@ -219,6 +231,9 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 
 // ObserveTeam adds the steps of people to a survey. Only commands that show or apply the whole plan need them.
 func (s *Session) ObserveTeam(v *Survey) error {
+	if s.Pod() != nil { // it has none of their files
+		return nil
+	}
 	v.Team = &team.Layer{Estate: v.Estate, Inventory: v.Inventory, Cloud: v.Cloud, User: s, Memory: s.Memory,
 		Renew: v.Request.Renew, Rotating: v.Stage != vault.Settled, Restoring: v.Request.Recovery != nil}
 	if err := v.Team.Observe(v.Graph, &v.Live); err != nil {

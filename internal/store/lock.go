@@ -28,13 +28,16 @@ type Lock struct {
 	Life    string `json:"life"`
 	Renewed int    `json:"renewed"` // how often; it makes every state another ETag
 
-	Changing Changing `json:"changing,omitzero"`
+	Changing  Changing `json:"changing,omitzero"`
+	InCluster bool     `json:"inCluster,omitempty"` // the holder is the pod of maintain
 }
 
 // Request is who wants the lock.
 type Request struct {
 	Command string // for people, such as "bastide up envs/staging"
 	Version string // of bastide
+
+	InCluster bool // see Lock
 }
 
 // State is a lock as it is found.
@@ -92,7 +95,7 @@ func (s *Store) Acquire(ctx context.Context, r Request) (*Held, error) {
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // never fails
 	mine := Lock{ID: hex.EncodeToString(id[:]), Command: r.Command, Holder: self(), Version: r.Version, Acquired: time.Now().UTC(),
-		Life: s.o.Terms.Life.String()}
+		Life: s.o.Terms.Life.String(), InCluster: r.InCluster}
 	when, over := condition(fresh), (*State)(nil)
 	// Each round that does not end here met a lock that came or went since it
 	// was looked at.
@@ -137,10 +140,10 @@ func (s *Store) Acquire(ctx context.Context, r Request) (*Held, error) {
 var ErrBusy = errors.New("another run holds the lock")
 
 // Busy is the refusal that Acquire would give now, because another run holds the
-// lock; nil when there is none, or that cannot be told.
+// lock; nil when there is none, or that cannot be told. The pod of maintain does not count, because commands wait for it.
 func (s *Store) Busy(ctx context.Context, r Request) error {
 	there, err := s.Current(ctx)
-	if err != nil || there == nil || there.Expired || there.Ended {
+	if err != nil || there == nil || there.Expired || there.Ended || there.InCluster {
 		return nil
 	}
 	return s.taken(there, r)
@@ -179,9 +182,13 @@ func (s *Store) taken(there *State, r Request) error {
 		return outcome.Refuse("another run is copying a restore point of "+s.o.Estate, there.String(),
 			"wait for it to end").Because(ErrBusy)
 	}
+	busy := ErrBusy
+	if there.InCluster {
+		busy = errPodBusy
+	}
 	return outcome.Refuse(s.o.Estate+" is locked", there.String(),
 		advice.Sayf("wait for it to end; if you are sure that it is dead, remove the lock with %s",
-			UnlockCommand(there.ID))).Because(ErrBusy)
+			UnlockCommand(there.ID))).Because(busy)
 }
 
 // String says who holds a lock, and for how long.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/md5"
@@ -192,8 +193,9 @@ func (s *Store) readPart(ctx context.Context, key string, at, size int64) (part 
 	if err != nil {
 		return nil, "", err
 	}
-	part, err = api.ReadAll(content)
-	return part, unquoted(info.ETag), err
+	buffer := bytes.NewBuffer(make([]byte, 0, min(PartSize, size-at)+bytes.MinRead)) // so that it does not grow
+	_, err = buffer.ReadFrom(content)
+	return buffer.Bytes(), unquoted(info.ETag), cmp.Or(err, content.Close())
 }
 
 // tidy removes what a file took the place of, and uploads of it that showed late:

@@ -281,6 +281,7 @@ func (p *parts) Read(b []byte) (int, error) {
 
 func (p *parts) next() error {
 	defer activity.Begin(p.ctx, fmt.Sprintf("downloading part %d of the snapshot %s", p.at/PartSize+1, p.snap.ID))()
+	p.now.Reset(nil) // frees the last part
 	end := min(p.at+PartSize, p.snap.Stored)
 	part, etag, err := p.s.readPart(p.ctx, p.snap.Key, p.at, p.snap.Stored)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
+	"runtime/debug"
 	"sync"
 
 	"bastide/internal/outcome"
@@ -25,6 +26,15 @@ const PartSize = 8 << 20
 
 // sending is how many parts are under way at once; each is in memory.
 const sending = 3
+
+// partBuffers is how many parts an upload holds beside the first. A low GOMEMLIMIT says that memory matters more than
+// speed.
+func partBuffers() int {
+	if debug.SetMemoryLimit(-1) < 256<<20 {
+		return 2
+	}
+	return sending + 1
+}
 
 // Upload writes the file of an image whose beginning is known last. Parts go out
 // as they fill; the first one waits for the head, so that nothing that was not
@@ -65,7 +75,7 @@ func (s *Store) start(ctx context.Context, key, contentType string, headSize int
 
 // startCut sends fewer parts at once if they are larger than usual.
 func (s *Store) startCut(ctx context.Context, key, contentType string, headSize, partSize int) (*Upload, error) {
-	buffers := max(1, (sending+1)*PartSize/partSize)
+	buffers := max(1, partBuffers()*PartSize/partSize)
 	id, had, err := s.resume(ctx, key, contentType)
 	if err != nil {
 		return nil, err

@@ -32,11 +32,14 @@ func (c *Cluster) kubernetesAt(server string) (*kube.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	api, err := kube.New(server, &http.Transport{
-		DialContext:       c.dial,
-		TLSClientConfig:   &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12},
-		ForceAttemptHTTP2: true,
-	}, c.limits.Call)
+	secure := &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12}
+	token := ""
+	if c.reader != nil && !c.reader.Token.Empty() {
+		token = c.reader.Token.Reveal()
+		secure.Certificates = nil
+	}
+	transport := &http.Transport{DialContext: c.dial, TLSClientConfig: secure, ForceAttemptHTTP2: true}
+	api, err := kube.New(server, kube.WithToken(transport, token), c.limits.Call)
 	if c.reader != nil {
 		api.AsReader()
 	}

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/vault"
 )
 
 // Talos shows the role os:reader neither a machine configuration nor a file. So a reader renders with a stand-in
@@ -33,6 +34,8 @@ type Reader struct {
 	Base      *estate.Estate
 	BaseGraph *blueprint.Graph
 
+	// Token takes the place of a certificate for Kubernetes; optional.
+	Token vault.Secret
 	// WithoutTalos says that the reader can ask only Kubernetes.
 	WithoutTalos bool
 	// ClockAhead is how far this machine's clock is ahead of Scaleway's.

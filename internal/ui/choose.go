@@ -49,7 +49,7 @@ func (q Questions) Choose(ctx context.Context, question Question, accept func(st
 		})
 		if errors.Is(err, io.EOF) {
 			fmt.Fprintln(q.Err)
-			return outcome.Refuse("nothing was done", "the input ended at a question", "run the command again")
+			return outcome.Refuse("nothing was done", "the input ended at a question", "run the command again").Because(err)
 		} else if err != nil {
 			return err
 		}

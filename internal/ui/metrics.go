@@ -53,6 +53,9 @@ func (m measured) Collect(out chan<- prometheus.Metric) {
 			gauge("etcd_checked_snapshot_time_seconds", "When the newest snapshot that was checked was taken.", seconds(*b.Good))
 		}
 	}
+	if pod := m.Maintain; pod != nil && pod.LastRound != nil {
+		gauge("in_cluster_round_time_seconds", "When maintain in the cluster last ended a round.", seconds(*pod.LastRound))
+	}
 	for _, e := range m.Expiries {
 		gauge("expiry_time_seconds", "When a credential expires.", seconds(e.At), "credential", e.What)
 	}

@@ -25,7 +25,7 @@ func (t *text) Status(s Status) {
 	}
 	head := t.paint.bold(s.Estate+": ") + word + "\n" + t.problems(s)
 	if s.Verbose {
-		t.result(paragraphs(head, t.allRows(s), s.Restorable.Line()+passedChecks(s), t.unseen(s), t.pending(s.Pending)))
+		t.result(paragraphs(head, t.allRows(s), s.Restorable.Line()+upkeepLines(s), t.unseen(s), t.pending(s.Pending)))
 		return
 	}
 	var unwell []NodeItem
@@ -123,10 +123,13 @@ func summary(s Status) string {
 	if s.Backup != nil && s.Backup.Newest != nil {
 		out += "snapshots of etcd: " + s.Backup.Text + "\n"
 	}
-	return out + s.Restorable.Line() + passedChecks(s)
+	return out + s.Restorable.Line() + upkeepLines(s)
 }
 
-func passedChecks(s Status) (out string) {
+func upkeepLines(s Status) (out string) {
+	if s.Maintain != nil {
+		out += "maintain in the cluster: " + s.Maintain.Text + "\n"
+	}
 	if s.PointCheck != nil {
 		out += "the check of a restore point last passed " + Age(s.PointCheck.Passed) + " ago\n"
 	}

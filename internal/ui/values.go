@@ -19,6 +19,7 @@ type Status struct {
 	Restorable  *Restorable       `json:"restorable,omitempty"`
 	PointCheck  *PassedCheck      `json:"pointCheck,omitempty"`
 	CopyCheck   *PassedCheck      `json:"copyCheck,omitempty"`
+	Maintain    *Maintain         `json:"maintain,omitempty"`
 	Kubernetes  *Kubernetes       `json:"kubernetes,omitempty"`
 	AddOns      []AddOn           `json:"addOns,omitempty"`
 	Expiries    []Expiry          `json:"expiries,omitempty"` // of credentials, the first one first
@@ -44,6 +45,13 @@ type Backup struct {
 	Good   *time.Time `json:"newestChecked,omitempty"`
 	Late   bool       `json:"late"`
 	Text   string     `json:"-"`
+}
+
+// Maintain is the state of the pod that runs maintain in the cluster.
+type Maintain struct {
+	LastRound *time.Time `json:"lastRound,omitempty"`
+	Late      bool       `json:"late"`
+	Text      string     `json:"-"`
 }
 
 type CloudItem struct {

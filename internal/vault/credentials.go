@@ -44,6 +44,7 @@ type Credentials struct {
 	Groups  []string // that the kubeconfig impersonates
 	Expires time.Time
 	Access  Access
+	Token   Secret // of a pod's service account, which has no certificate for Kubernetes
 
 	talos        pair // it has only the authorities, unless the file says `talos: true`
 	kubernetes   pair
@@ -116,6 +117,9 @@ func (b *Bundle) talosReader(name string, now time.Time) (certificate, key strin
 
 // pairs are those that have a certificate.
 func (c *Credentials) pairs() []pair {
+	if c.OfPod() {
+		return []pair{c.talos}
+	}
 	if c.talos.Certificate == "" {
 		return []pair{c.kubernetes}
 	}
@@ -168,7 +172,7 @@ func (c *Credentials) valid(now time.Time) error {
 // always have a certificate, but after `talos: false` its role is one that Talos does not know.
 func (c *Credentials) ReadsTalos() bool {
 	cert, _, err := c.talos.client()
-	return err == nil && slices.Contains(cert.Leaf.Subject.Organization, string(role.Reader))
+	return err == nil && (c.OfPod() || slices.Contains(cert.Leaf.Subject.Organization, string(role.Reader)))
 }
 
 // RequireTalos refuses a person who cannot use Talos's API, and says which line of the file changes that.
@@ -196,6 +200,9 @@ func (c *Credentials) KubernetesClient(now time.Time, _ time.Duration) (tls.Cert
 	if err := c.valid(now); err != nil {
 		return tls.Certificate{}, nil, err
 	}
+	if c.OfPod() {
+		return c.kubernetes.anonymous()
+	}
 	return c.kubernetes.client()
 }
 
@@ -220,6 +227,9 @@ func (c *Credentials) Kubeconfig(cluster, server string, now time.Time, _ time.D
 // Secrets are the private keys, to mask them in output.
 func (c *Credentials) Secrets() []Secret {
 	var keys []Secret
+	if c.OfPod() {
+		keys = append(keys, c.Token)
+	}
 	for _, p := range c.pairs() {
 		keys = append(keys, NewSecret(p.Key))
 	}

@@ -28,8 +28,8 @@ var wholeStages = append(slices.Clip(stages), AcceptData, IssueData, FinishData)
 
 // DataKeys encrypt Secrets in etcd. They are base64; a bundle has at least one.
 type DataKeys struct {
-	Secretbox string `yaml:"secretbox,omitempty"`
-	AESCBC    string `yaml:"aescbc,omitempty"`
+	Secretbox string `yaml:"secretbox,omitempty" json:"secretbox,omitempty"`
+	AESCBC    string `yaml:"aescbc,omitempty" json:"aescbc,omitempty"`
 }
 
 // retired is what a bundle remembers of earlier ones, for their snapshots. No node gets it.

@@ -47,7 +47,7 @@ func (k DataKeys) snapshotKey(kind string) (string, error) {
 
 // EncryptSnapshot encrypts what is written to it for the bundle and for the file's recipients, who can
 // decrypt it with age alone.
-func (f File) EncryptSnapshot(b *Bundle, to io.Writer) (io.WriteCloser, error) {
+func (f File) EncryptSnapshot(b KeyHolder, to io.Writer) (io.WriteCloser, error) {
 	recipients, err := f.withoutLeavers().present("its keys open this snapshot only through the secrets bundle")
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (f File) EncryptSnapshot(b *Bundle, to io.Writer) (io.WriteCloser, error) {
 		}
 		own = key.Recipient()
 	} else {
-		key, err := b.SnapshotKey()
+		key, err := b.DataKeys().plainKey()
 		if err != nil {
 			return nil, err
 		}
@@ -80,23 +80,7 @@ func (f File) EncryptSnapshot(b *Bundle, to io.Writer) (io.WriteCloser, error) {
 
 // DecryptSnapshot decrypts a snapshot of this bundle's cluster, also one from before a rotation.
 func (b *Bundle) DecryptSnapshot(from io.Reader) (io.Reader, error) {
-	var identities []age.Identity
-	for _, keys := range append(b.RetiredKeys(), b.DataKeys()) {
-		key, err := keys.plainKey()
-		if err != nil {
-			return nil, err
-		}
-		quantum, err := keys.quantumKey()
-		if err != nil {
-			return nil, err
-		}
-		identities = append(identities, key, quantum)
-	}
-	plain, err := age.Decrypt(from, identities...)
-	if errors.As(err, new(*age.NoIdentityMatchError)) {
-		return nil, ErrOtherBundle
-	}
-	return plain, err
+	return b.Keyring().DecryptSnapshot(from)
 }
 
 // ErrOtherBundle means that a snapshot is of a cluster with other secrets.

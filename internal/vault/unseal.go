@@ -5,7 +5,8 @@ import "errors"
 // Unseal decrypts what File.Seal wrote, with the identity that opened the bundle. A journal can be larger than a
 // bundle.
 func (b *Bundle) Unseal(sealed []byte) ([]byte, error) {
-	return unsealAtMost(int64(len(sealed)), sealed, b.identities)
+	derived, _ := b.Keyring().identities() // see Keyring.WithoutPlugins
+	return unsealAtMost(int64(len(sealed)), sealed, append(derived, b.identities...))
 }
 
 // ForOthers says that Unseal failed because the text is encrypted to other recipients.

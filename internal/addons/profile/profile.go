@@ -43,6 +43,7 @@ type Facts struct {
 	Own       map[string]netip.Addr // by which each node reaches the others, also in a private estate
 	Keys      map[string]Key        // by the name of the profile that uses it
 	NoKeys    map[string]string     // why there is none, by the same name
+	Pod       Pod                   // of the add-on maintain
 	// EdgeAddress is the ID of the address for the edge's load balancer.
 	EdgeAddress string
 	// SnapshotKey is the public key that encrypts snapshots of etcd; empty without a secrets bundle.
@@ -135,7 +136,8 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 		return rbac.Objects(e)
 	}
 	t := manifests.Lookup(name + ".yaml")
-	if t == nil || name == estate.SecretsKeyName && e.Addons.SecretsKey == nil { // a chart can have that name
+	if t == nil || name == estate.MaintainName || // see MaintainObjects
+		name == estate.SecretsKeyName && e.Addons.SecretsKey == nil { // a chart can have that name
 		return nil, nil
 	}
 	v := values{

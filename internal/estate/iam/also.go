@@ -38,7 +38,7 @@ func alsoOfCI(e *estate.Estate) []string {
 	if e.CopiesPoints() && e.Backup.Volumes && len(e.Store.Exclude) == 0 {
 		also = append(also, "download a plain volume on its way to or from the replica; store.exclude prevents that")
 	}
-	if e.Services.Registry != nil {
+	if e.Services.Registry != nil || e.PushesPodImage() {
 		also = append(also, "pull every private image of the project")
 	}
 	if e.DNS != nil {

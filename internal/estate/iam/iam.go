@@ -60,6 +60,9 @@ func Needed(e *estate.Estate) []Application {
 	if secret := e.KeySecrets()[estate.BackupName]; secret != "" {
 		apps = append(apps, inCluster(e, secret, backup(e)))
 	}
+	if secret := e.KeySecrets()[estate.MaintainName]; secret != "" {
+		apps = append(apps, inCluster(e, secret, maintain(e)))
+	}
 	if e.Services.HasSecrets() {
 		apps = append(apps, secrets(e))
 	}
@@ -134,7 +137,7 @@ func products(e *estate.Estate) []product {
 	if e.Services.Postgres != nil {
 		used = append(used, product{"RelationalDatabasesFullAccess", "RelationalDatabasesReadOnly", "the database"})
 	}
-	if e.Services.Registry != nil {
+	if e.Services.Registry != nil || e.PushesPodImage() {
 		used = append(used, product{"ContainerRegistryFullAccess", "ContainerRegistryReadOnly", "the registry's namespace"})
 	}
 	if e.DNS != nil {
@@ -263,7 +266,7 @@ func puller(e *estate.Estate) Application {
 		a.Keep = "an image pull secret outside the namespaces of tenants; a login on the nodes would be every tenant's too"
 	}
 	a.Also = alsoOfPuller()
-	a.Grants = []Grant{{"ContainerRegistryReadOnly", "to pull images", "the registry's own protocol is not simulated"}}
+	a.Grants = []Grant{{Set: "ContainerRegistryReadOnly", Why: "to pull images"}}
 	return a
 }
 

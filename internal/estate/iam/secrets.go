@@ -30,8 +30,7 @@ func secrets(e *estate.Estate) Application {
 		tests = append(tests, fmt.Sprintf("resource.name.startsWith(%q)", estate.PasswordsPath(e.Name)+"/"))
 		what = append(what, "the passwords of all database users")
 	}
-	// The shell function "set_rules" recognises a condition that bastide wrote by this form.
-	a.Condition = fmt.Sprintf("resource.locality.startsWith(%q) && (%s)", e.Scaleway.Region, strings.Join(tests, " || "))
+	a.Condition = inRegion(e, tests...)
 	a.Grants = []Grant{
 		{Set: "SecretManagerReadOnly",
 			Why: "to find secrets; it shows names, tags and versions of all in the project, but no values"},
@@ -42,6 +41,11 @@ func secrets(e *estate.Estate) Application {
 		return inCluster(e, secret, a)
 	}
 	return a
+}
+
+// inRegion is a condition on secrets. The shell function "set_rules" recognises one that bastide wrote by this form.
+func inRegion(e *estate.Estate, tests ...string) string {
+	return fmt.Sprintf("resource.locality.startsWith(%q) && (%s)", e.Scaleway.Region, strings.Join(tests, " || "))
 }
 
 // secretsRead says which secrets of Secret Manager bastide itself reads; it is empty if none.

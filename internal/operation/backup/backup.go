@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -87,13 +88,13 @@ func (s *Bucket) Find(ctx context.Context, id string) (Snapshot, error) {
 }
 
 // Download downloads and decrypts a snapshot and checks it whole. What it returns is the file that
-// etcd sent: the database, and behind it its digest. It is in memory where the system allows that.
+// etcd sent: the database, and behind it its digest. It is a snapshot.Scratch.
 func (s *Bucket) Download(ctx context.Context, snap Snapshot) (*os.File, snapshot.Facts, error) {
-	bundle, err := s.Bundle()
+	keyring, err := s.Keyring()
 	if err != nil {
 		return nil, snapshot.Facts{}, err
 	}
-	f, facts, err := readSnapshot(s.store.ReadSnapshot(ctx, snap), bundle.DecryptSnapshot, snap.Packed())
+	f, facts, err := readSnapshot(s.store.ReadSnapshot(ctx, snap), keyring.DecryptSnapshot, snap.Packed())
 	var told *outcome.Error
 	if err == nil || errors.As(err, &told) || ctx.Err() != nil {
 		return f, facts, err
@@ -133,7 +134,7 @@ func readSnapshot(
 		defer unpacked.Close()
 		content = unpacked
 	}
-	if _, err = io.Copy(f, content); err != nil {
+	if _, err = io.Copy(snapshot.Writer(f), content); err != nil {
 		return nil, facts, err
 	}
 	if facts, err = snapshot.Inspect(f); err != nil {
@@ -182,11 +183,11 @@ func (s *Bucket) prove(ctx context.Context, snap *Snapshot) (*os.File, error) {
 
 // packSnapshot compresses and encrypts a snapshot.
 func (s *Bucket) packSnapshot(to io.Writer, f *os.File) error {
-	bundle, err := s.Bundle()
+	keyring, err := s.Keyring()
 	if err != nil {
 		return err
 	}
-	sealed, err := s.Vault().EncryptSnapshot(bundle, to)
+	sealed, err := s.Vault().EncryptSnapshot(keyring, to)
 	if err != nil {
 		return outcome.Refuse("could not encrypt the snapshot", "",
 			"correct secrets.recipients in the environment file").Because(err)
@@ -247,7 +248,10 @@ func fetchSnapshot(ctx context.Context, s *session.Session, f *os.File) error {
 	if err != nil {
 		return err
 	}
-	from, err := v.Cluster.Snapshot(ctx, f)
+	from, err := v.Cluster.Snapshot(ctx, snapshot.Writer(f))
+	if errors.Is(err, syscall.ENOSPC) { // that is not the member's fault, and another try does not help
+		return cmp.Or(errors.Unwrap(err), err)
+	}
 	if err != nil {
 		return err
 	}

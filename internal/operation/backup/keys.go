@@ -12,7 +12,7 @@ import (
 
 // KeysOf gives the keys that open the Secrets in the estate's snapshots.
 func KeysOf(s *session.Session) (snapshot.Keys, error) {
-	bundle, err := s.Bundle()
+	keyring, err := s.Keyring()
 	if err != nil {
 		return snapshot.Keys{}, err
 	}
@@ -22,10 +22,10 @@ func KeysOf(s *session.Session) (snapshot.Keys, error) {
 		err = errors.Join(err, first, second)
 		return snapshot.Keys{Secretbox: box, AESCBC: cbc}
 	}
-	keys := decode(bundle.DataKeys())
-	keys.Token = bundle.TokenID()
-	keys.RetiredTokens = bundle.RetiredTokens()
-	for _, old := range bundle.RetiredKeys() {
+	keys := decode(keyring.Present)
+	keys.Token = keyring.Token
+	keys.RetiredTokens = keyring.RetiredTokens
+	for _, old := range keyring.Retired {
 		keys.Retired = append(keys.Retired, decode(old))
 	}
 	if err != nil {

@@ -29,6 +29,9 @@ func alertsOf(result round.Result, finish func(string) string) (all []alert.Aler
 			Task:    result.Origins.TaskOf(p),
 			Role:    roleToEnd(result, p),
 		}
+		if a.Role == alert.InCluster && ofPodItself(p.Cause, a.Task) {
+			a.Subject += " in the cluster"
+		}
 		if p.Cause == problem.DiffersFromFile && slices.Contains(result.Origins.Guards, p.Subject) {
 			a.Severity = problem.Warning
 		}
@@ -42,5 +45,5 @@ func alertsOf(result round.Result, finish func(string) string) (all []alert.Aler
 
 // finish makes a text fit for an alert.
 func (k *Keeper) finish(text string) string {
-	return k.Mask(advice.Fill(text, shell.Path(k.Config.Path)))
+	return k.Mask(advice.Fill(text, shell.Path(cmp.Or(k.opened, &k.Config).Path)))
 }

@@ -136,7 +136,7 @@ func TestARoundEndsOnlyWhatItsRoleSees(t *testing.T) {
 
 func TestAFailureLastsWhileItsTaskLeavesItsWork(t *testing.T) {
 	task := round.Task{Name: "defragment", Run: func(ctx context.Context, r *round.Round) error {
-		_, err := r.Act(ctx, "defragment etcd", func(context.Context) error { return nil })
+		_, err := r.Act(ctx, round.Defragment, "defragment etcd", func(context.Context) error { return nil })
 		return err
 	}}
 	for _, busy := range []bool{true, false} {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -38,9 +37,10 @@ func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
 	o.memories = k.memories(s)
 	o.announce = func(r *round.Round) {
 		once.Do(func() {
-			to, _ := receivers(s) // the end of the round reports what fails
+			to, _ := receivers(ctx, s, false) // the end of the round reports what fails
 			seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen,
 				Origins: r.Origins}, k.finish)
+			noteWork(ctx, r)
 			k.early.Go(func() { k.send(ctx, s, alert.WithoutHeartbeat(to), seen, nil) })
 		})
 	}
@@ -53,7 +53,7 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 	k.early.Wait()
 	fileBroken := s == nil
 	if fileBroken {
-		c := k.Config
+		c := *cmp.Or(k.opened, &k.Config)
 		c.Writes = true
 		s = session.New(e, c)
 		defer func() { _ = s.Close() }()
@@ -66,8 +66,9 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 			cancel()
 		}
 	})()
-	to, unusable := receivers(s)
-	if fileBroken || len(unusable) > 0 { // the heartbeat says that the estate is checked, and that alerts arrive
+	to, unusable := receivers(sending, s, false)
+	// The heartbeat says that the estate is checked, and that alerts arrive.
+	if fileBroken || len(unusable) > 0 || s.Pod() != nil && result.Err != nil {
 		to = alert.WithoutHeartbeat(to)
 	}
 	deliveries := k.send(sending, s, to, alertsOf(*result, k.finish), func(a alert.Alert) bool { return sees(*result, a) })
@@ -99,6 +100,9 @@ func (k *Keeper) memories(s *session.Session) []alert.Memory {
 		return k.places
 	}
 	folder := alert.Folder(filepath.Join(s.Estate.Dir, ".bastide", "alerts"))
+	if s.Pod() != nil {
+		folder = alert.Folder(filepath.Join(session.PodFolder(s.Config()), "alerts"))
+	}
 	bucket, err := s.Store()
 	if err != nil { // the round reports it
 		return []alert.Memory{folder}
@@ -113,38 +117,6 @@ func (k *Keeper) about(e *estate.Estate) alert.Round {
 
 func field(kind string) string { return "maintenance.alerts." + kind }
 
-// receivers reads the addresses of the file, and masks them in all output.
-func receivers(s *session.Session) (usable []alert.Receiver, unusable []alert.Delivery) {
-	alerts := s.Estate.Maintenance.Alerts
-	add := func(kind string, a estate.Address) {
-		url := string(a)
-		if name, is := a.Variable(); is {
-			url = strings.TrimSpace(s.Getenv(name)) // secrets often end with a line break
-			if url == "" {
-				unusable = append(unusable,
-					alert.Delivery{Kind: kind, Err: fmt.Errorf("the environment variable %s is not set", name)})
-				return
-			}
-			if err := estate.CheckAddress(url); err != nil {
-				unusable = append(unusable,
-					alert.Delivery{Kind: kind, Err: fmt.Errorf("the environment variable %s has no URL: %w", name, err)})
-				return
-			}
-		}
-		if url == "" {
-			return
-		}
-		if learn := s.Config().Learnt; learn != nil {
-			learn(url)
-		}
-		usable = append(usable, alert.Receiver{Kind: kind, URL: url, Chat: alert.Chat(alerts.Chat)})
-	}
-	add(alert.Alertmanager, alerts.Alertmanager)
-	add(alert.Webhook, alerts.Webhook)
-	add(alert.Heartbeat, alerts.Heartbeat)
-	return usable, unusable
-}
-
 // TestAlert sends an alert about nothing, and returns the receivers that took it. It needs only the file.
 func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []string, err error) {
 	if !slices.Contains(problem.Severities, problem.Severity(severity)) {
@@ -155,7 +127,7 @@ func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []stri
 	if err != nil {
 		return nil, err
 	}
-	to, unusable := receivers(s)
+	to, unusable := receivers(ctx, s, true)
 	if len(to)+len(unusable) == 0 {
 		return nil, outcome.Refuse("there is no receiver to test", "the file has no maintenance.alerts",
 			"add one, such as `maintenance: {alerts: {webhook: $ALERTS_URL}}`")

@@ -38,6 +38,16 @@ func checkCopies(ctx context.Context, r *round.Round) error {
 	return err
 }
 
+func rightsToCheck(r *round.Round, of check.Target) round.Rights {
+	switch {
+	case of == check.Points:
+		return round.BackUp
+	case r.Estate.DumpsDatabases():
+		return round.BackUp | round.Copy | round.LoadDumps
+	}
+	return round.BackUp | round.Copy
+}
+
 func mayCheck(r *round.Round, of check.Target) bool {
 	if of.Period(r.Estate) == 0 {
 		return false
@@ -45,7 +55,7 @@ func mayCheck(r *round.Round, of check.Target) bool {
 	// Only a node's answer proves the secrets bundle. With an outdated one, a good point would seem bad.
 	proven := slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
 	restoring := len(status.UnfinishedRestores(r.Status.Restores)) > 0
-	if !r.Admin || !proven || restoring || r.Status.Points == nil || r.Status.Points.Unread != nil {
+	if !r.Can(rightsToCheck(r, of)) || !proven || restoring || r.Status.Points == nil || r.Status.Points.Unread != nil {
 		r.Unsure()
 		return false
 	}
@@ -65,7 +75,7 @@ func checkIfDue(ctx context.Context, r *round.Round, of check.Target, seen statu
 		return nil
 	}
 	var result check.Result
-	done, err := r.Act(ctx, "check "+of.Name(p.ID), func(ctx context.Context) (err error) {
+	done, err := r.Act(ctx, rightsToCheck(r, of), "check "+of.Name(p.ID), func(ctx context.Context) (err error) {
 		result, err = check.Run(ctx, r.Env, of, p.ID)
 		if result.Aborted() {
 			return result.Err()

@@ -30,7 +30,8 @@ func TestWhenARoundDoesBackupChecks(t *testing.T) {
 	} {
 		e := &estate.Estate{Backup: &estate.Backup{Volumes: true, Points: estate.Points{Check: "24h"}}}
 		seen := &status.Points{All: points.List{{Point: store.Point{ID: "newest"}}}, Checks: status.BackupChecks{Every: 24 * time.Hour}}
-		r := &round.Round{Env: operation.Env{Session: &session.Session{Estate: e}}, Admin: true, DryRun: true, Now: time.Now(),
+		r := &round.Round{Env: operation.Env{Session: &session.Session{Estate: e}},
+			Rights: round.AllRights, DryRun: true, Now: time.Now(),
 			Status: &status.Status{Points: seen, Nodes: make([]talos.NodeStatus, 1)}}
 		r.Status.Nodes[0].State = talos.Ours
 		c.change(r)

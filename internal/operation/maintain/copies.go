@@ -14,13 +14,14 @@ import (
 // staged, also while the replica is down.
 func copyPoints(ctx context.Context, r *round.Round) error {
 	if !r.Estate.CopiesPoints() {
-		if r.Admin && r.Estate.TakesPoints() && r.Status.Points != nil && r.Status.Points.Unread == nil {
+		if r.Can(round.BackUp) && r.Estate.TakesPoints() && r.Status.Points != nil && r.Status.Points.Unread == nil {
 			return sweepStaged(ctx, r) // the file may have asked for copies before
 		}
 		return nil
 	}
+	const needs = round.BackUp | round.Copy
 	seen := r.Status.Points
-	if !r.Admin || seen == nil || seen.Unread != nil || r.Status.RestoreHoldsCluster() {
+	if !r.Can(needs) || seen == nil || seen.Unread != nil || r.Status.RestoreHoldsCluster() {
 		r.Unsure()
 		return nil
 	}
@@ -30,7 +31,7 @@ func copyPoints(ctx context.Context, r *round.Round) error {
 	}
 	copied := false
 	if offsite.Due(seen.All, copies, r.Estate.Backup.Copies.Period()) {
-		copied, err = r.Act(ctx, "copy a restore point to the replica", func(ctx context.Context) error {
+		copied, err = r.Act(ctx, needs, "copy a restore point to the replica", func(ctx context.Context) error {
 			_, err := offsite.Create(ctx, r.Session, "")
 			return err
 		})
@@ -61,7 +62,9 @@ func listCopies(ctx context.Context, r *round.Round) ([]offsite.Copy, error) {
 func sweepStaged(ctx context.Context, r *round.Round) error {
 	left, err := offsite.Left(ctx, r.Session)
 	if left {
-		_, err = r.Act(ctx, "delete staged data", func(ctx context.Context) error { return offsite.Sweep(ctx, r.Session) })
+		_, err = r.Act(ctx, round.BackUp, "delete staged data", func(ctx context.Context) error {
+			return offsite.Sweep(ctx, r.Session)
+		})
 	}
 	return err
 }

@@ -44,13 +44,14 @@ func defragment(ctx context.Context, r *round.Round) error {
 	if alarm {
 		what += ", and clear the alarm NOSPACE"
 	}
-	_, err := r.Act(ctx, what, withPatience(r, 5*time.Second, func(ctx context.Context, s operation.Env) error {
+	do := withPatience(r, 5*time.Second, func(ctx context.Context, s operation.Env) error {
 		done, err := etcd.DefragOnly(ctx, s, choose)
 		if err == nil && len(done.Members) == 0 && !done.Disarmed {
 			return round.ErrNothing
 		}
 		return err
-	}))
+	})
+	_, err := r.Act(ctx, round.Defragment, what, do)
 	return err
 }
 

@@ -29,8 +29,9 @@ type Keeper struct {
 	scaling    *scaling   // nil if it does not run
 	said       *sync.Map  // the notices of the last round
 
-	last *estate.Estate // the last file that loaded
-	role alert.Role     // of the last round with a file
+	last   *estate.Estate  // the last file that loaded
+	opened *session.Config // of its session; nil before that
+	role   alert.Role      // of the last round with a file
 	announcer
 }
 
@@ -47,13 +48,16 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 	} else {
 		defer func() { _ = s.Close() }()
 		k.last = s.Estate
+		k.opened = new(s.Config())
 		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.options(ctx, s))
 		k.role = result.Origins.Role
 		k.keepAutoscaler(ctx, s, &result)
 	}
 	if k.last != nil && !k.DryRun && !errors.Is(ctx.Err(), context.Canceled) {
 		k.announce(ctx, s, k.last, &result)
+		noteRound(ctx, s, result)
 	}
+	result.Survey = nil // its session ends here
 	return result
 }
 
@@ -78,6 +82,9 @@ func (k *Keeper) broken(err error) round.Result {
 	}
 	p := problemOf(problem.FileBroken, "the file", "nothing was checked", err)
 	p.Advice = advice.Sayf("correct the file; `%s` shows each mistake", advice.Bastide("validate", advice.Env))
+	if k.Config.InCluster {
+		p.Advice = advice.Sayf("the pod's bastide may be older than the file; run `%s` with a newer one", advice.Up())
+	}
 	return round.Result{Estate: name, At: time.Now(), Problems: []problem.Problem{p},
 		Status: status.Unread(name, err).Status, Err: err,
 		Origins: round.Origins{Role: k.role}}

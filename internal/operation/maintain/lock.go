@@ -35,7 +35,9 @@ func readLock(ctx context.Context, r *round.Round) lockReading {
 func allowForLock(r *round.Round, before, after lockReading) {
 	r.Busy = before.held != nil || after.held != nil
 	r.Excuse = status.ExcuseOf(before.held, after.held)
-	r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p problem.Problem) bool { return r.Excuse.Covers(r.Status, p) })
+	r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p problem.Problem) bool {
+		return r.Excuse.Covers(r.Status, p) || followsFromNextFile(r, p)
+	})
 	if after.unread {
 		r.Status.Unchecked = append(r.Status.Unchecked, problem.LockHeld)
 	}

@@ -5,7 +5,7 @@
 //
 // Write a function for [round.Task], and list it in tasks.go. The task passes each problem that it finds to
 // [round.Round.Report], with a cause from the catalogue in outcome/problem, and that sends the alert. It makes each
-// change inside [round.Round.Act], which honours --dry-run and the lock.
+// change inside [round.Round.Act], which honours --dry-run, the lock and the rights that the change needs.
 package maintain
 
 import (
@@ -39,6 +39,9 @@ type Options struct {
 func Round(ctx context.Context, s operation.Env, o Options) round.Result {
 	s.User = unattended{s.User}
 	r := &round.Round{Env: s, May: s.Estate.Maintenance, DryRun: o.DryRun, Announce: o.announce, Memories: o.memories}
+	if skipped := skippedRound(ctx, r); skipped != nil {
+		return *skipped
+	}
 	return runTasks(ctx, r, read, append(slices.Clip(tasks), releases(ctx, r, o.news)))
 }
 
@@ -66,10 +69,12 @@ func runTasks(
 		r.Task = ""
 		r.Note("another run holds the lock, so what it is changing does not count as a problem: " + r.Excuse.String())
 	}
+	var survey *session.Survey
 	if err != nil {
 		seen = status.Unread(r.Estate.Name, err)
 	} else {
-		err = cmp.Or(r.Status.Survey.WrongCluster, r.Status.Survey.NoAccess)
+		survey = r.Status.Survey
+		err = cmp.Or(survey.WrongCluster, survey.NoAccess)
 		r.Origins.Unchecked = r.Status.Unchecked
 		r.Task = ""
 		for _, text := range r.Status.Applications.Notes {
@@ -79,7 +84,7 @@ func runTasks(
 	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems),
 		News:   r.News,
 		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Read: !seen.Failed(), Err: err,
-		NotCompared: seen.NotCompared}
+		NotCompared: seen.NotCompared, Survey: survey}
 }
 
 func subjectOfTask(name string) string { return "the task " + name }
@@ -90,15 +95,13 @@ func withPatience(
 	r *round.Round, patience time.Duration, do func(context.Context, operation.Env) error,
 ) func(context.Context) error {
 	return func(ctx context.Context) error {
-		bundle, err := r.Bundle()
-		if err != nil {
-			return err
-		}
 		c := r.Config()
 		c.Patience = patience
 		s := session.New(r.Estate, c)
 		defer func() { _ = s.Close() }()
-		s.Use(bundle)
+		if bundle, closed := r.Bundle(); closed == nil {
+			s.Use(bundle)
+		}
 		return do(ctx, operation.Env{Session: s, User: r.User})
 	}
 }

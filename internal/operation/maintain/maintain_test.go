@@ -23,7 +23,7 @@ import (
 func TestAFailedTaskStopsNoOther(t *testing.T) {
 	acts := func(name string, err error) round.Task {
 		return round.Task{Name: name, Run: func(ctx context.Context, r *round.Round) error {
-			_, err := r.Act(ctx, name, func(context.Context) error { return err })
+			_, err := r.Act(ctx, round.Reboot, name, func(context.Context) error { return err })
 			return err
 		}}
 	}

@@ -225,7 +225,7 @@ func (n *night) repair(k *Keeper) round.Task {
 		if !n.off[worker] || n.oneIn(2) {
 			return nil
 		}
-		_, err := r.Act(ctx, "start "+worker, func(context.Context) error {
+		_, err := r.Act(ctx, round.Reboot, "start "+worker, func(context.Context) error {
 			k.early.Wait() // so that a seed always gives the same night
 			n.off[worker] = false
 			return nil

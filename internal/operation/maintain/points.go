@@ -41,7 +41,7 @@ func changePoints(
 	ctx context.Context, r *round.Round, what string, due func(points.List) bool,
 	do func(*points.Keeper, context.Context) error,
 ) error {
-	_, err := r.Act(ctx, what, func(ctx context.Context) error {
+	_, err := r.Act(ctx, round.BackUp, what, func(ctx context.Context) error {
 		k, err := points.Open(ctx, r.Session)
 		if err != nil {
 			return err

@@ -25,8 +25,9 @@ func read(ctx context.Context, r *round.Round) error {
 	var others sync.WaitGroup
 	defer others.Wait()
 	defer cancel()
-	r.Origins.Role = roleOf(r.Session)
-	r.Admin = r.Origins.Role == alert.Admin
+	r.Origins.Role, r.Rights = roleOf(r.Session)
+	r.Origins.Rights = r.Rights
+	r.Origins.HasPod = r.May.InCluster
 	if _, err := r.Cloud(ctx); err != nil {
 		return err
 	}
@@ -34,7 +35,7 @@ func read(ctx context.Context, r *round.Round) error {
 	var keysUnread bool
 	var before lockReading
 	others.Go(func() { before = readLock(ctx, r) })
-	if r.Admin {
+	if r.Origins.Role == alert.Admin {
 		others.Go(func() { keys, keysUnread = undatedKeys(ctx, r) })
 	}
 	others.Go(func() { r.InReplica = listReplica(ctx, r) })
@@ -47,7 +48,7 @@ func read(ctx context.Context, r *round.Round) error {
 	if keysUnread {
 		st.Unchecked = append(st.Unchecked, problem.Expired)
 	}
-	if st.Survey.Reader != nil && !st.Survey.WithoutTalos() {
+	if r.Origins.Role == alert.Reader && !st.Survey.WithoutTalos() {
 		r.Origins.Role = alert.TalosReader
 	}
 	r.Now = time.Now()
@@ -56,14 +57,17 @@ func read(ctx context.Context, r *round.Round) error {
 }
 
 // roleOf is empty for a user whose key opens nothing. That may be an admin whose key is missing for a while.
-func roleOf(s *session.Session) alert.Role {
+func roleOf(s *session.Session) (alert.Role, round.Rights) {
+	if s.Pod() != nil {
+		return alert.InCluster, podRights(s)
+	}
 	if _, closed := s.Bundle(); closed == nil {
-		return alert.Admin
+		return alert.Admin, round.AllRights
 	}
 	if credentials, _ := s.Credentials(); credentials != nil { // the reading reports the error
-		return alert.Reader
+		return alert.Reader, 0
 	}
-	return ""
+	return "", 0
 }
 
 // judge gives a round the verdict on a status. before is the lock at the start of the reading.
@@ -93,7 +97,7 @@ func listReplica(ctx context.Context, r *round.Round) func() ([]store.Snapshot, 
 	}
 	b, err := backup.Open(r.Session, secrets.FromReplica)
 	if err != nil {
-		if _, closed := r.Bundle(); closed != nil || !r.May.Snapshots {
+		if !r.Can(round.Copy) || !r.May.Snapshots {
 			return nil
 		}
 		return func() ([]store.Snapshot, error) { return nil, err }

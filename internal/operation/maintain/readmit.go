@@ -41,7 +41,7 @@ func readmit(ctx context.Context, r *round.Round) error {
 			return r.Apply(ctx, &operation.Survey{Survey: v}, p, report)
 		}}, nil
 	}
-	_, err := r.Act(ctx, what, func(ctx context.Context) error {
+	_, err := r.Act(ctx, round.ChangeNodes, what, func(ctx context.Context) error {
 		return operation.Run(ctx, r.Env, r.User, r.Look, propose)
 	})
 	return err

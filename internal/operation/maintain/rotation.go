@@ -12,7 +12,7 @@ import (
 // status, so that it holds up no upgrade, and its alert stays open during the rotation.
 func rotation(_ context.Context, r *round.Round) error {
 	survey := r.Status.Survey
-	if !r.Admin {
+	if !r.Can(round.ChangeNodes) { // only the bundle tells
 		return nil
 	}
 	if survey.Stage != vault.Settled { // the old token is valid until the rotation ends

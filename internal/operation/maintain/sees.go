@@ -17,7 +17,7 @@ var seenByAll = []problem.Cause{
 	problem.VolumeDeleted, problem.SnapshotDeleted, problem.LockHeld, problem.SnapshotBad, problem.SnapshotUnchecked,
 	problem.PointLate, problem.PointPartial, problem.PointBroken, problem.BackupCheckFailed, problem.BackupCheckLate,
 	problem.ClaimLost, problem.DatabaseLost, problem.GitOpsStopped, problem.ApplicationStuck,
-	problem.ApplicationDegraded, problem.ApplicationsPaused,
+	problem.ApplicationDegraded, problem.ApplicationsPaused, problem.GrowthDue,
 }
 
 // roleToEnd is the role that a later round needs to tell that a problem has ended. That is the role of the round that
@@ -52,13 +52,21 @@ func roleSees(result round.Result, open alert.Alert) bool {
 	role := result.Origins.Role
 	readers := open.Role == alert.Reader || open.Role == alert.TalosReader
 	switch {
+	case role == alert.InCluster:
+		return open.Role == "" || open.Role == role || podSees(result, open)
+	case open.Role == alert.InCluster && ofPodItself(cause, open.Task):
+		return role == alert.Admin && result.Read && !result.Origins.HasPod
 	case readers && slices.Contains(ofOwnAccess, cause): // a round that cannot read does not learn which of the two it is
 		return role == alert.Reader || role == alert.TalosReader
 	case readers && role == alert.Admin && (cause == problem.ExpiresSoon || cause == problem.Expired):
 		// It may be the reader's own API key or kubeconfig, of which an admin knows nothing.
-		return slices.ContainsFunc(result.Status.Expiries, func(e ui.Expiry) bool { return e.What == open.Subject })
+		return listsExpiry(result, open)
 	}
 	return role.Covers(open.Role)
+}
+
+func listsExpiry(result round.Result, open alert.Alert) bool {
+	return slices.ContainsFunc(result.Status.Expiries, func(e ui.Expiry) bool { return e.What == open.Subject })
 }
 
 // sees reports whether a round would have found the problem of an open alert, if it were still there. Only such a
@@ -67,7 +75,7 @@ func sees(result round.Result, open alert.Alert) bool {
 	has := func(causes ...problem.Cause) bool {
 		return slices.ContainsFunc(result.Problems, func(p problem.Problem) bool { return slices.Contains(causes, p.Cause) })
 	}
-	if !roleSees(result, open) {
+	if result.Skipped || !roleSees(result, open) {
 		return false
 	}
 	origins := result.Origins
@@ -75,7 +83,7 @@ func sees(result round.Result, open alert.Alert) bool {
 	switch cause {
 	case problem.FileBroken:
 		return true
-	case problem.StatusUnread:
+	case problem.StatusUnread, problem.PodOutdated:
 		return !has(problem.FileBroken)
 	case problem.NoAccess, problem.WrongCluster:
 		return result.Err == nil

@@ -28,7 +28,7 @@ const kindSnapshots blueprint.Kind = "etcd-snapshots"
 func snapshots(ctx context.Context, r *round.Round) error {
 	// Only a node's answer proves the secrets bundle. With an outdated one, good snapshots would seem bad.
 	// A reader opens none, and only reports the verdicts.
-	proven := !r.Admin ||
+	proven := !r.Can(round.BackUp) ||
 		slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
 	if !proven || r.Status.Backup == nil || r.Status.Backup.Unread != nil { // status says why
 		r.Unsure()
@@ -165,7 +165,7 @@ func (s *snapshotTask) replicate(ctx context.Context) error {
 func (s *snapshotTask) change(
 	ctx context.Context, name, what string, due func([]store.Snapshot) bool, do func(context.Context) error,
 ) (bool, error) {
-	return s.Act(ctx, what, func(ctx context.Context) error {
+	return s.Act(ctx, round.BackUp, what, func(ctx context.Context) error {
 		result := round.ErrNothing
 		step := blueprint.Step{ID: blueprint.ID(kindSnapshots, name), Kind: kindSnapshots, Name: name}
 		p := plan.Plan{

@@ -131,7 +131,7 @@ func TestSnapshotsAreLeft(t *testing.T) {
 	}
 	for want, change := range map[string]func(*round.Round){
 		"planned:check planned:delete planned:copy | a b": func(r *round.Round) { r.DryRun = true },
-		"needs-admin:check needs-admin:copy | a b":        func(r *round.Round) { r.Admin = false },
+		"needs-admin:check needs-admin:copy | a b":        func(r *round.Round) { r.Rights = 0 },
 		"snapshot-unchecked replica-behind | a b":         func(r *round.Round) { r.May.Snapshots = false },
 		"busy:check busy:copy | a b":                      func(r *round.Round) { r.Busy = true },
 	} {

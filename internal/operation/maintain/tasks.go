@@ -16,6 +16,7 @@ var tasks = []round.Task{
 	{Name: "points", Run: restorePoints},
 	{Name: "upgrade", Run: upgradeInWindow},
 	{Name: "reboots", Run: repair.Review},
+	{Name: "growth", Run: growth},
 	{Name: "expiries", Run: expiries},
 	{Name: "rotation", Run: rotation},
 	{Name: "copies", Run: copyPoints}, // it can take hours

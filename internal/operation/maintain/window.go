@@ -99,8 +99,8 @@ func (u *dueUpgrade) tryOrReport(ctx context.Context) (err error) {
 	}
 	if why == "" {
 		work, _ := u.words()
-		if _, err := u.Act(ctx, work, u.try); err != nil || u.Stale { // the next reading says what is left
-			return err
+		if _, err := u.Act(ctx, round.ChangeNodes, work, u.try); err != nil || u.Stale {
+			return err // the next reading says what is left
 		}
 	}
 	u.report(why)
@@ -116,7 +116,10 @@ func (u *dueUpgrade) whyNot(ctx context.Context) (string, error) {
 		next := u.May.Window.Next(closing(*u.May.Window, opened))
 		return "is tried once in each window, and the next one opens on " + next.Format(windowTime), nil
 	}
-	if !u.Admin {
+	if u.Pod() != nil {
+		return "is due, and maintain in the cluster does not upgrade", nil
+	}
+	if !u.Can(round.ChangeNodes) {
 		return "", nil
 	}
 	back, err := u.rolledBack(ctx) // a rollback leaves the file as it is, and a round must not undo it
@@ -169,7 +172,10 @@ func holdsUp(r *round.Round, besides []string) string {
 }
 
 // holdsUpUpgrades is false for the problems of Argo CD, so that a bad commit does not keep the nodes from their fixes.
-func holdsUpUpgrades(p problem.Problem) bool { return p.Cause.Entry().Topic != problem.OfArgoCD }
+// Neither does the pod of maintain.
+func holdsUpUpgrades(p problem.Problem) bool {
+	return p.Cause.Entry().Topic != problem.OfArgoCD && p.Cause != problem.PodLate && p.Cause != problem.PodFailing
+}
 
 func carryOut(ctx context.Context, s operation.Env) error {
 	result, err := upgrade.Run(ctx, s, upgrade.Options{OnlyVersions: true})

@@ -53,7 +53,7 @@ func TestAnUpgradeIsAProblemUntilItIsDone(t *testing.T) {
 	stuck := errors.New("a pod does not leave")
 	mixed := func(r *round.Round) { r.Status.Nodes[0].Version = "v1.14.2" }
 	sick := func(r *round.Round) { r.Seen.Causes = []problem.Problem{{Cause: problem.NodeOff}} }
-	reader := func(r *round.Round) { r.Admin = false }
+	reader := func(r *round.Round) { r.Rights = 0 }
 	for name, rounds := range map[string][]upgradeRound{
 		"it fails": {
 			{-1, nil, nil, "upgrade-waiting"},

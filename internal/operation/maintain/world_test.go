@@ -21,7 +21,8 @@ var saturday = time.Date(2027, 1, 9, 12, 0, 0, 0, time.UTC)
 func roundOf(e *estate.Estate) *round.Round {
 	e.Name = "shop"
 	return &round.Round{Env: operation.Env{Session: session.New(e, session.Config{Path: "env"}), User: unattended{silent{}}},
-		Status: &status.Status{Survey: &session.Survey{}}, Seen: ui.Status{Healthy: true}, May: e.Maintenance, Now: saturday, Admin: true}
+		Status: &status.Status{Survey: &session.Survey{}}, Seen: ui.Status{Healthy: true}, May: e.Maintenance, Now: saturday,
+		Rights: round.AllRights}
 }
 
 type silent struct{ operation.User }

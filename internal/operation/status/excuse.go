@@ -114,7 +114,7 @@ func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	case problem.CheckFailed:
 		i := slices.IndexFunc(st.Checks, func(c talos.Check) bool { return subjectOfCheck(c) == p.Subject })
 		return i >= 0 && e.coversCheck(st.Checks[i])
-	case problem.Leftover, problem.ReadingsDiffer:
+	case problem.Leftover, problem.ReadingsDiffer, problem.PodLate:
 		return e.Any()
 	}
 	return false

@@ -67,10 +67,18 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Ex
 		}
 		return true
 	})
-	access, life, failed := v.Cloud.OwnKey(ctx)
-	add("your API key "+access, life.Expires, keyWarning(life),
-		advice.Sayf("create another one with the commands of `%s`",
-			advice.Bastide("iam", advice.Env, "bastide", "--new-key")))
+	if pod := s.Pod(); pod != nil {
+		for program, life := range pod.KeyLives {
+			key := KeyExpiry(program, scaleway.KeyLife(life))
+			add(key.What, key.At, key.Early, key.Renew)
+		}
+	} else {
+		access, life, failed := v.Cloud.OwnKey(ctx)
+		unread = failed != nil
+		add("your API key "+access, life.Expires, keyWarning(life),
+			advice.Sayf("create another one with the commands of `%s`",
+				advice.Bastide("iam", advice.Env, "bastide", "--new-key")))
+	}
 	addAuthorities := func(replaced, kept time.Time) {
 		add("the cluster's certificate authorities", replaced, 365*day,
 			advice.Sayf("run `%s`", advice.Bastide("secrets", "rotate-ca", advice.Env)))
@@ -92,5 +100,5 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Ex
 		addAuthorities(v.Reader.AuthoritiesExpire())
 	}
 	slices.SortFunc(out, func(a, b Expiry) int { return a.At.Compare(b.At) })
-	return out, failed != nil
+	return out, unread
 }

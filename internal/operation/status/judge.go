@@ -89,6 +89,7 @@ func Judge(name string, st *Status) ui.Status {
 	j.backupChecks(now)
 	j.checks()
 	j.leavers()
+	j.pod(now)
 	j.applications() // after the checks, which it does not explain
 	if diagnosis.UpRefuses(d.Cause) || j.access != nil {
 		j.postpone()

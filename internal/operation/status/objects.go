@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/edge"
+	"bastide/internal/incluster"
 	"bastide/internal/kube/argocd"
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/session"
@@ -19,10 +20,11 @@ type objects struct {
 	version string
 	dns     *dnsOutage
 	claims  loss.Reading
+	rounds  incluster.Rounds
 
 	applications []argocd.Application
 
-	usesErr, edgeErr, versionErr, dnsErr, applicationsErr error
+	usesErr, edgeErr, versionErr, dnsErr, applicationsErr, roundsErr error
 }
 
 func readObjects(ctx context.Context, v *session.Survey) (o objects) {
@@ -34,6 +36,9 @@ func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	all.Go(func() { o.applications, o.applicationsErr = ReadApplications(ctx, v.Cluster.Kubernetes) })
 	if v.Estate.TakesPoints() {
 		all.Go(func() { o.claims = loss.Read(ctx, v) })
+	}
+	if v.Estate.Maintenance.InCluster && !v.Reader.OfPod() {
+		all.Go(func() { o.rounds, o.roundsErr = incluster.ReadRounds(ctx, v.Cluster.Kubernetes) })
 	}
 	all.Wait()
 	return o
@@ -60,7 +65,8 @@ func (a *objectsAhead) get(ctx context.Context, v *session.Survey) objects {
 	if a.read != nil {
 		select {
 		case o := <-a.read:
-			if cmp.Or(o.usesErr, o.edgeErr, o.versionErr, o.dnsErr, o.applicationsErr, o.claims.Unread) == nil && o.dns == nil {
+			failed := cmp.Or(o.usesErr, o.edgeErr, o.versionErr, o.dnsErr, o.applicationsErr, o.roundsErr, o.claims.Unread)
+			if failed == nil && o.dns == nil {
 				return o
 			}
 		case <-ctx.Done():

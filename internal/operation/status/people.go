@@ -22,6 +22,9 @@ func issueAgain(name string) advice.Advice {
 
 // peopleExpiries are the ends of people's credentials.
 func peopleExpiries(t *team.Layer) (out []Expiry) {
+	if t == nil {
+		return nil
+	}
 	all := t.Expiries()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		out = append(out,

@@ -28,6 +28,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/edge"
+	"bastide/internal/incluster"
 	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/loss"
@@ -60,6 +61,7 @@ type Status struct {
 	Edge         edge.Report       // hosts that are not served, and the certificates
 	Tight        []problem.Problem // databases of etcd that near their quota
 	Applications Applications
+	Rounds       incluster.Rounds // of maintain in the cluster
 	Pending      []string
 	Expiries     []Expiry
 	Unchecked    []problem.Cause    // causes that a failed call may hide
@@ -222,6 +224,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		} else if o.dns != nil {
 			st.takeDNS(o.dns, v.Cluster.InstallsCoreDNS(), time.Now())
 		}
+		st.takeRounds(o.rounds, o.roundsErr)
 		st.takeApplications(o.applications, o.applicationsErr, time.Now())
 		if unchecked = o.usesErr; unchecked == nil {
 			st.VolumesSince = oldestVolume(o.uses)

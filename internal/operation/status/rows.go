@@ -71,7 +71,7 @@ func unseen(v *session.Survey) []string {
 	if v.WithoutTalos() {
 		out = withUnseenTalos(out)
 	}
-	if len(v.Estate.KeySecrets()) > 0 {
+	if len(v.Estate.KeySecrets()) > 0 && !v.Reader.OfPod() {
 		out = append(out, "when the API keys of add-ons expire")
 	}
 	return out

@@ -16,7 +16,8 @@ import (
 func OfVersions(a plan.Action) bool {
 	kind := a.Step.Kind
 	return (a.Op == plan.Update || a.Op == plan.Refuse) &&
-		(slices.Contains(upgradeKinds, kind) || kind == blueprint.KindMachine || kind == blueprint.KindManifests)
+		(slices.Contains(upgradeKinds, kind) || kind == blueprint.KindMachine || kind == blueprint.KindManifests ||
+			blueprint.IsMaintainPod(a.Step))
 }
 
 // Besides names what an upgrade would change besides the versions.

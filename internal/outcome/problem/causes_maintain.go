@@ -34,6 +34,43 @@ var (
 			advice.Bastide("unlock", advice.Env)),
 	})
 
+	PodLate = define(Entry{
+		Name:     "maintain-late",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning: "The pod of `maintenance.inCluster` has missed two rounds, so it takes no points and sends no alerts. " +
+			"It may not run, or be unable to read the estate.",
+		Do: advice.Sayf("Read its log with the command in the message. If it was stopped or its API key has changed, "+
+			"run `%s`.", advice.Up()),
+	})
+
+	PodFailing = define(Entry{
+		Name:     "maintain-failing",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning:  "A task or a receiver of alerts failed in the pod's last round.",
+		Do: advice.Sayf("Read its log with the command in the message. If its API key lacks a right, run `%s`.",
+			advice.Bastide("iam", advice.Env, "maintain", advice.Pipe, "sh")),
+	})
+
+	PodOutdated = define(Entry{
+		Name:     "maintain-outdated",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning: "The pod does not have the file that was applied last, as after a killed `up` or a restore with other " +
+			"tools. It checks nothing, changes nothing and sends no heartbeat.",
+		Do: advice.Sayf("Run `%s`.", advice.Up()),
+	})
+
+	GrowthDue = define(Entry{
+		Name:     "growth-due",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning: "A pod has waited for room for 20 minutes, and a pool is below its `maxCount`. The pod of " +
+			"`maintenance.inCluster` adds no nodes.",
+		Do: advice.Say("Run [the autoscaler](autoscale.md) on an admin's machine. If it runs, no pool fits that pod."),
+	})
+
 	AutoscalerStopped = define(Entry{
 		Name:     "autoscaler-stopped",
 		Topic:    OfMaintain,

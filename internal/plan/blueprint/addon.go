@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"bastide/internal/estate"
 )
@@ -59,6 +60,11 @@ func (b *builder) profiles(first bool, needs string) (steps []string) {
 			all = slices.Concat(all, b.edgeNeeds(p.Name))
 		case estate.BackupName: // Talos allows it in the nodes' configuration
 			all = slices.Concat(all, b.machines)
+		case estate.MaintainName: // likewise; it does not wait for the user's add-ons, so that their mistakes stop no backup
+			all = slices.Concat(all, b.machines)
+			if b.e.PushesPodImage() {
+				all = append(all, PodRegistryStep(b.e))
+			}
 		}
 		steps = append(steps, b.g.add(Step{Kind: KindAddOn, Name: p.Name, Needs: all, Spec: AddOn{}}))
 	}
@@ -84,4 +90,11 @@ func (b *builder) addOns(nodes string) {
 	if b.e.GitOps != nil { // what it finds in git may need the other add-ons
 		b.g.add(Step{Kind: KindAddOn, Name: estate.ArgoCDName, Needs: all, Spec: AddOn{}})
 	}
+}
+
+// IsMaintainPod says whether a step is the built-in add-on maintain, which changes with each line of the file. A user's
+// add-on can have that name, but it waits for no machine.
+func IsMaintainPod(s Step) bool {
+	return s.Kind == KindAddOn && s.Name == estate.MaintainName &&
+		slices.ContainsFunc(s.Needs, func(id string) bool { return strings.HasPrefix(id, ID(KindMachine, "")) })
 }

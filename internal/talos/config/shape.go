@@ -82,18 +82,26 @@ func (r *Renderer) shapeMachine(m *v1alpha1.MachineConfig, n estate.Node) {
 	if r.runsGVisor(n) {
 		m.MachineSysctls = gvisorNeeds
 	}
-	if r.estate.Backup != nil && n.Role == estate.RoleControlPlane {
+	if roles := podRoles(r.estate); roles != nil && n.Role == estate.RoleControlPlane {
 		yes := true
 		m.MachineFeatures.KubernetesTalosAPIAccessConfig = &v1alpha1.KubernetesTalosAPIAccessConfig{AccessEnabled: &yes,
-			AccessAllowedRoles: backupRoles, AccessAllowedKubernetesNamespaces: backupNamespaces}
+			AccessAllowedRoles: roles, AccessAllowedKubernetesNamespaces: backupNamespaces}
 	}
 }
 
-// What the add-on that takes snapshots of etcd may do with Talos's API, and where it runs.
-var (
-	backupRoles      = []string{string(role.EtcdBackup)}
-	backupNamespaces = []string{"kube-system"}
-)
+// podRoles are what the add-ons backup and maintain may do with Talos's API.
+func podRoles(e *estate.Estate) (roles []string) {
+	if e.Backup != nil {
+		roles = append(roles, string(role.EtcdBackup))
+	}
+	if e.Maintenance.InCluster {
+		roles = append(roles, string(role.Operator))
+	}
+	return roles
+}
+
+// backupNamespaces is where they run.
+var backupNamespaces = []string{"kube-system"}
 
 // gvisorNeeds allows user namespaces, which Talos switches off.
 var gvisorNeeds = map[string]string{"user.max_user_namespaces": "11255"}

@@ -65,9 +65,10 @@ func (r *Renderer) shapeDocuments(docs []documents.Document, n estate.Node) []do
 	if n.Role != estate.RoleControlPlane {
 		return docs
 	}
-	if r.estate.Backup != nil {
+	if roles := podRoles(r.estate); roles != nil {
 		access := k8s.NewKubeTalosAPIAccessConfigV1Alpha1()
-		access.AccessAllowedRoles, access.AccessAllowedKubernetesNamespaces = backupRoles, backupNamespaces
+		access.AccessAllowedRoles = roles
+		access.AccessAllowedKubernetesNamespaces = backupNamespaces
 		docs = append(docs, access)
 	}
 	for _, plugin := range r.files.admission {

@@ -75,7 +75,7 @@ func open(ctx context.Context, e operation.Env, of Target) (c checker, err error
 			return c, err
 		}
 	}
-	if _, err := e.Bundle(); err != nil { // it may ask for a key, so not under the lock
+	if _, err := e.Keyring(); err != nil { // it may ask for a key, so not under the lock
 		return c, err
 	}
 	if c.bucket, err = e.Store(); err == nil {

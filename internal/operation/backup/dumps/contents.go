@@ -29,12 +29,12 @@ const (
 var errNoCatalog = errors.New("the point has no list of its tables and rights")
 
 func (d Databases) seal(c contents) (string, error) {
-	bundle, err := d.session.Bundle()
+	keyring, err := d.session.Keyring()
 	if err != nil {
 		return "", err
 	}
 	var out bytes.Buffer
-	sealed, err := d.session.Vault().EncryptSnapshot(bundle, &out)
+	sealed, err := d.session.Vault().EncryptSnapshot(keyring, &out)
 	if err != nil {
 		return "", err
 	}
@@ -52,11 +52,11 @@ func (d Databases) contentsOf(db store.PointDatabase) (c contents, err error) {
 	if db.Catalog == "" {
 		return c, errNoCatalog
 	}
-	bundle, err := d.session.Bundle()
+	keyring, err := d.session.Keyring()
 	if err != nil {
 		return c, err
 	}
-	plain, err := bundle.DecryptSnapshot(base64.NewDecoder(base64.StdEncoding, strings.NewReader(db.Catalog)))
+	plain, err := keyring.DecryptSnapshot(base64.NewDecoder(base64.StdEncoding, strings.NewReader(db.Catalog)))
 	if err == nil {
 		plain, err = gzip.NewReader(plain)
 	}

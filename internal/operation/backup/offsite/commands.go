@@ -23,7 +23,7 @@ func Create(ctx context.Context, s *session.Session, id string) (made Summary, e
 		return made, outcome.Refuse(notCopied, "the file does not ask for copies, so nothing would delete old ones",
 			"set backup.copies to {} in the file")
 	}
-	if _, err := s.Bundle(); err != nil { // it may ask for a key, so not under the lock
+	if _, err := s.Keyring(); err != nil { // it may ask for a key, so not under the lock
 		return made, err
 	}
 	c, err := open(s)

@@ -132,7 +132,7 @@ func (c *copier) withoutTwin(ctx context.Context, t twins, p store.Point) (lacki
 func (c *copier) send(
 	ctx context.Context, id, name, what string, write func(io.Writer) error,
 ) (part store.CopyPart, err error) {
-	bundle, err := c.session.Bundle()
+	keyring, err := c.session.Keyring()
 	if err != nil {
 		return part, err
 	}
@@ -141,7 +141,7 @@ func (c *copier) send(
 	defer saveMemory()()
 	var plain *meter
 	pieces, err := c.copies.Upload(ctx, id, name, func(to io.Writer) error {
-		sealed, err := c.session.Vault().EncryptSnapshot(bundle, to)
+		sealed, err := c.session.Vault().EncryptSnapshot(keyring, to)
 		if err != nil {
 			return err
 		}

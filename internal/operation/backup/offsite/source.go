@@ -126,12 +126,12 @@ func (s Source) read(ctx context.Context, name, what string, to io.Writer) error
 
 // decrypt tells damage from a failure of the replica or of the writer.
 func (s Source) decrypt(ctx context.Context, what string, sealed io.Reader, to *meter) error {
-	bundle, err := s.Session.Bundle()
+	keyring, err := s.Session.Keyring()
 	if err != nil {
 		return err
 	}
 	from := &watched{Reader: sealed}
-	plain, err := bundle.DecryptSnapshot(from)
+	plain, err := keyring.DecryptSnapshot(from)
 	if err == nil {
 		_, err = io.Copy(to, plain)
 	}

@@ -51,7 +51,7 @@ func noteReturns(ctx context.Context, r *round.Round, records map[string]Record)
 			continue
 		}
 		s := &step{Round: r, node: n.Name}
-		if _, err := r.Act(ctx, "note that "+n.Name+" is back", s.noteReturn); err != nil {
+		if _, err := r.Act(ctx, round.Reboot, "note that "+n.Name+" is back", s.noteReturn); err != nil {
 			return err
 		}
 	}

@@ -50,11 +50,23 @@ func (r Record) write(ctx context.Context, c *talos.Cluster, node string) error 
 	defer api.Close()
 	change := core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: recordName}, Data: map[string]string{node: string(text)}}
 	if err = api.Patch(ctx, configMaps+"/"+recordName, change); apierrors.IsNotFound(err) {
-		err = api.Post(ctx, configMaps, change)
+		if err = createRecords(ctx, api); err == nil {
+			err = api.Patch(ctx, configMaps+"/"+recordName, change)
+		}
 	}
 	if err != nil {
 		return outcome.Fail("could not note the repair of "+node+" in the ConfigMap kube-system/"+recordName, "",
 			"the next round tries again").Because(err)
 	}
 	return nil
+}
+
+// createRecords applies an empty ConfigMap. A role can allow that for one name, and a POST only for all.
+func createRecords(ctx context.Context, api *kube.Client) error {
+	empty := &kube.Object{}
+	empty.SetGroupVersionKind(core.SchemeGroupVersion.WithKind("ConfigMap"))
+	empty.SetNamespace(metav1.NamespaceSystem)
+	empty.SetName(recordName)
+	_, err := api.Apply(ctx, empty, kube.Applying{})
+	return err
 }

@@ -48,11 +48,16 @@ func Run(ctx context.Context, r *round.Round) error {
 	switch d.Step {
 	case Nothing:
 	case NoteMissing:
-		_, err = r.Act(ctx, "note that "+s.node+" is missing", s.noteMissing)
+		_, err = r.Act(ctx, round.Reboot, "note that "+s.node+" is missing", s.noteMissing)
 	case Reboot:
-		_, err = r.Act(ctx, "reboot "+s.node, s.reboot)
+		_, err = r.Act(ctx, round.Reboot, "reboot "+s.node, s.reboot)
 	case Remove, Create:
-		_, err = r.Act(ctx, "replace "+s.node, s.replace)
+		if r.Pod() != nil {
+			r.Report(problemOf(s.node, problem.RepairRebootFailed,
+				"is due for a replacement, and maintain in the cluster replaces no node",
+				advice.Sayf("run `%s` with an admin's keys", advice.Bastide("maintain", advice.Env))))
+		}
+		_, err = r.Act(ctx, round.ChangeNodes, "replace "+s.node, s.replace)
 	}
 	return err
 }

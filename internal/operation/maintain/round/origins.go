@@ -9,6 +9,8 @@ import (
 // have found again.
 type Origins struct {
 	Role      alert.Role      // of the round's user
+	Rights    Rights          // likewise
+	HasPod    bool            // the file has maintenance.inCluster
 	Unsure    []string        // tasks that may have missed a problem or news
 	Untried   []string        // tasks that left their work, so they could not fail
 	Unchecked []problem.Cause // causes that the reading may have missed

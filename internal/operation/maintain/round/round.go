@@ -12,6 +12,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/ui"
 )
@@ -30,7 +31,7 @@ type Round struct {
 	May    estate.Maintenance
 	Now    time.Time // of the reading
 	DryRun bool
-	Admin  bool // the secrets bundle opens
+	Rights Rights
 	Busy   bool // another run holds the lock
 	// Excuse is what that run is changing. Seen lacks the problems that follow from it.
 	Excuse status.Excuse
@@ -57,7 +58,7 @@ const (
 	Done       State = "done"
 	Failed     State = "failed"
 	Planned    State = "planned"     // with --dry-run
-	NeedsAdmin State = "needs-admin" // the user has no secrets bundle
+	NeedsAdmin State = "needs-admin" // the round lacks a right
 	Busy       State = "busy"        // another run holds the lock
 	Noted      State = "note"        // a task says why it does nothing
 )
@@ -80,6 +81,8 @@ type Result struct {
 	Status   ui.Status         `json:"-"`
 	Origins  Origins           `json:"-"`
 	Read     bool              `json:"-"` // Status is a reading
+	Survey   *session.Survey   `json:"-"` // of that reading
+	Skipped  bool              `json:"-"` // the pod has not tried to read
 	Err      error             `json:"-"` // why the estate, or its nodes, could not be read
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
@@ -111,11 +114,13 @@ func (r *Round) leave(what string, s State) {
 	r.Origins.Untried = append(r.Origins.Untried, r.Task)
 }
 
-// Act makes a change, such as "reboot staging-system-1". It leaves it in a dry run, without an admin's key, and
+// Act makes a change, such as "reboot staging-system-1". It leaves it in a dry run, without the rights for it, and
 // while another run holds the lock. None of those is an error.
-func (r *Round) Act(ctx context.Context, what string, do func(context.Context) error) (done bool, err error) {
+func (r *Round) Act(
+	ctx context.Context, needs Rights, what string, do func(context.Context) error,
+) (done bool, err error) {
 	switch {
-	case !r.Admin:
+	case !r.Can(needs):
 		r.leave(what, NeedsAdmin)
 		return false, nil
 	case r.Busy:
@@ -129,7 +134,7 @@ func (r *Round) Act(ctx context.Context, what string, do func(context.Context) e
 		r.Announce(r)
 	}
 	switch err = do(ctx); {
-	case errors.Is(err, store.ErrBusy):
+	case errors.Is(err, store.ErrBusy), errors.Is(err, session.ErrOutdated):
 		r.leave(what, Busy)
 		return false, nil
 	case errors.Is(err, ErrNothing):

@@ -48,10 +48,7 @@ func Snapshot(f *os.File, keys snapshot.Keys, e *estate.Estate, facts profile.Fa
 			}
 		}
 	}
-	folders := slices.Concat(slices.Collect(maps.Keys(ed.wanted)), ed.revoked, ed.workloads.folders())
-	if len(folders) == 0 {
-		return nil
-	}
+	folders := slices.Concat(slices.Collect(maps.Keys(ed.wanted)), ed.revoked, ed.workloads.folders(), podFolders)
 	return keys.Rewrite(f, folders, ed.edit)
 }
 
@@ -94,6 +91,9 @@ func keyOf(kind string, o metav1.Object) string {
 }
 
 func (ed *editor) edit(object runtime.Object) (keep bool) {
+	if ofMaintain(object) {
+		return false
+	}
 	switch o := object.(type) {
 	case *core.Secret:
 		key := keyOf("Secret", o)

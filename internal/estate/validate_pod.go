@@ -1,0 +1,89 @@
+package estate
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/outcome/advice"
+)
+
+// imageName is a repository with a tag, a digest or both.
+var imageName = regexp.MustCompile(
+	`^[A-Za-z0-9][A-Za-z0-9._-]*((:[0-9]+)?(/[a-z0-9][a-z0-9._-]*)+)?(:\w[\w.-]*|(:\w[\w.-]*)?@sha256:[0-9a-f]{64})$`)
+
+func (s *source) validatePod(e *Estate) {
+	const path = "maintenance.pod."
+	p := e.Maintenance.Pod
+	if d := p.Period(); d < time.Second || d > time.Hour {
+		s.refuse(path+"every", quoted(p.Every)+" is not a time from 1s to 1h", "a problem stays unseen for that long",
+			"write a number and s or m, such as 5m")
+	}
+	if p.Image != "" && !imageName.MatchString(p.Image) {
+		s.refuse(path+"image", quoted(p.Image)+" is not an image with a tag or a digest",
+			"the pod holds keys, so the file has to say which build it runs",
+			"write one such as registry.example.org/bastide:v1.2.0, or remove the line")
+	}
+	s.validateKeyName(path+"key", p.Key)
+	if r := e.Services.Registry; r != nil && r.Name == e.PodNamespace() {
+		s.refuse("services.registry.name", "is the name of the namespace for maintenance.inCluster",
+			"bastide deletes that one without a question", "choose another name")
+	}
+	if !e.Maintenance.InCluster {
+		return
+	}
+	if p.ReplicaKey != nil && e.Store.Replica == nil {
+		s.refuse(path+"replicaKey", "needs store.replica", "there is no store that it would open",
+			"add the replica, or remove the key")
+	}
+	for program, secret := range e.KeySecrets() {
+		if program != MaintainName && secret == e.KeySecrets()[MaintainName] {
+			s.refuse(path+"key", quoted(secret)+" also has the key of "+program, "one would replace the other",
+				"choose another name")
+		}
+	}
+	for _, f := range e.Maintenance.secretFields() {
+		s.validatePodSecret(e, f)
+	}
+}
+
+// validatePodSecret never quotes a value, which may be the secret itself.
+func (s *source) validatePodSecret(e *Estate, f secretField) {
+	name, refers := f.value.Variable()
+	_, declared := e.Secrets.Values[name]
+	switch {
+	case refers && !declared:
+		s.refuse(f.path, "names "+name+", which secrets.values does not declare",
+			"the pod of maintenance.inCluster does not have your environment variables",
+			fmt.Sprintf("add `%s: {}` to secrets.values, and run `%s`", name,
+				advice.Bastide("secrets", "set", advice.Env, name)))
+	case !refers && strings.HasPrefix(f.path, "maintenance.pod."):
+		s.refuse(f.path, "is not ${NAME}", "everyone can read the file",
+			"declare a secret in secrets.values, and write ${NAME} here")
+	}
+}
+
+// takesSecret says whether a field of the estate file can refer to a secret.
+func takesSecret(path string) bool {
+	all := Maintenance{Pod: Pod{ReplicaKey: &ReplicaKey{}}}.secretFields()
+	return path == AuditPatchName+".token" || slices.ContainsFunc(all, func(f secretField) bool { return f.path == path })
+}
+
+func (e *Estate) podWarnings(warn func(path, what, why, hint string)) {
+	m := e.Maintenance
+	if !m.InCluster {
+		return
+	}
+	if m.Alerts.Any() && m.Alerts.Heartbeat == "" {
+		warn("maintenance.alerts.heartbeat", "is missing",
+			"the pod that sends the alerts dies with its cluster, and nobody would hear of that",
+			"give it the URL of a monitoring service that calls you when the requests stop")
+	}
+	if e.Store.Replica != nil && m.Pod.ReplicaKey == nil && (e.CopiesPoints() || m.Snapshots) {
+		warn("maintenance.pod.replicaKey", "is missing",
+			"the pod copies nothing to the replica, and cannot tell that copies are late",
+			"run bastide maintain on a machine with the replica's key, or give the pod one")
+	}
+}

@@ -1,0 +1,128 @@
+package maintain
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/alert"
+	"bastide/internal/incluster"
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
+	"bastide/internal/session"
+	"bastide/internal/session/podsetup"
+	"bastide/internal/vault"
+)
+
+// podRights are those of a pod with today's settings.
+func podRights(s *session.Session) round.Rights {
+	rights := round.Defragment | round.Reboot
+	if !s.Pod().Rekeying { // otherwise nodes may have a newer key, and their snapshots would seem bad
+		rights |= round.BackUp
+	}
+	if s.Estate.Maintenance.Pod.ReplicaKey != nil {
+		rights |= round.Copy
+	}
+	return rights
+}
+
+// forSettings is how long the kubelet may take to give the pod its new Secret.
+const forSettings = 5 * time.Minute
+
+// skippedRound is the result of a pod that would misread the estate now. It is nil for any other round.
+func skippedRound(ctx context.Context, r *round.Round) *round.Result {
+	if r.Pod() == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, replicaPatience)
+	defer cancel()
+	result := &round.Result{Estate: r.Estate.Name, At: time.Now(), Origins: round.Origins{Role: alert.InCluster},
+		Skipped: true}
+	record, err := r.CheckPod(ctx) // without the bucket it checks, and gets no lock
+	lock := readLock(ctx, r).held
+	busy := lock != nil && !lock.InCluster && lock.Since(lock.Acquired) < time.Hour
+	switch outdated := errors.Is(err, session.ErrOutdated); {
+	case outdated && (busy || record.Settings != "" && record.Age < forSettings):
+		r.Note("this round is skipped, because new settings are on their way")
+	case outdated:
+		result.Err = err
+		result.Problems = []problem.Problem{{Cause: problem.PodOutdated, Subject: "maintain",
+			What: "maintain in the cluster checks and changes nothing", Why: err.Error(),
+			Advice: advice.Run(advice.Up(), "gives it today's")}}
+	case busy && (r.Pod().Stage != vault.Settled || strings.HasPrefix(lock.Command, "bastide destroy ")):
+		r.Note("this round is skipped during " + lock.Command)
+	default:
+		return nil
+	}
+	result.Work = r.Work
+	return result
+}
+
+// followsFromNextFile says that a problem may come from a file that another run applies, and that the pod lacks.
+func followsFromNextFile(r *round.Round, p problem.Problem) bool {
+	return r.Pod() != nil && slices.Contains(r.Excuse.Steps, podsetup.Step) &&
+		(p.Cause.Entry().Topic == problem.OfFile || p.Cause == problem.CheckFailed || p.Cause == problem.HostUnserved)
+}
+
+// noteWork and noteRound tell status of the pod's rounds. If they cannot, status reports the pod as late.
+func noteWork(ctx context.Context, r *round.Round) {
+	if r.Pod() != nil {
+		_ = incluster.NoteWork(ctx, r.Status.Survey.Cluster.Kubernetes)
+	}
+}
+
+func noteRound(ctx context.Context, s *session.Session, result round.Result) {
+	if s == nil || s.Pod() == nil || result.Err != nil {
+		return
+	}
+	var failed []string
+	for _, p := range result.Problems {
+		own := p.Cause == problem.TaskFailed && p.Subject != subjectOfTask("upgrade")
+		if own || p.Cause == problem.AlertUndelivered {
+			failed = append(failed, p.Subject+" failed")
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	v := result.Survey
+	var err error
+	if v == nil {
+		if v, _, err = s.Locate(ctx); err == nil {
+			err = s.Connect(ctx, v)
+		}
+	}
+	if err == nil {
+		err = incluster.NoteRound(ctx, v.Cluster.Kubernetes, strings.Join(failed, ", and "))
+	}
+	if err != nil {
+		s.Notice("could not note this round for status: " + err.Error())
+	}
+}
+
+// ofPodItself says whether a problem that the pod finds is about its own keys, file or program. No other round can tell
+// that such a problem has ended, and it has a subject of its own.
+func ofPodItself(cause problem.Cause, task string) bool {
+	return slices.Contains(ofOwnAccess, cause) || cause == problem.PodOutdated ||
+		cause == problem.TaskFailed && task != "upgrade"
+}
+
+// podSees says whether the pod can judge an alert that another role has found too. It compares neither machine
+// configurations nor the objects of add-ons, and knows nothing of people.
+func podSees(result round.Result, open alert.Alert) bool {
+	cause := causeOf(open)
+	switch cause {
+	case problem.StepWaiting, problem.StepUnread, problem.PodLate, problem.PodFailing:
+		return true
+	case problem.Expired, problem.ExpiresSoon:
+		return listsExpiry(result, open)
+	case problem.CheckFailed:
+		return open.Role != alert.Admin
+	case problem.ReplicaBehind, problem.CopyLate:
+		return result.Origins.Rights&round.Copy != 0
+	}
+	return slices.Contains([]problem.Topic{problem.OfEtcd, problem.OfQuorum, problem.OfNodes, problem.OfWorkloads,
+		problem.OfArgoCD, problem.OfSnapshots, problem.OfRepairs}, cause.Entry().Topic)
+}

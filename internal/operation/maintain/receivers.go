@@ -1,0 +1,66 @@
+package maintain
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"bastide/internal/alert"
+	"bastide/internal/estate"
+	"bastide/internal/session"
+)
+
+// receivers reads the addresses of the file, and masks them in all output. Unless it is for a test, it leaves the pod's
+// heartbeat to the pod, because another machine would hide its silence.
+func receivers(ctx context.Context, s *session.Session, test bool) (usable []alert.Receiver, unusable []alert.Delivery) {
+	m := s.Estate.Maintenance
+	add := func(kind string, a estate.Address) {
+		url, err := resolve(ctx, s, a)
+		if err != nil {
+			unusable = append(unusable, alert.Delivery{Kind: kind, Err: err})
+		}
+		if err != nil || url == "" {
+			return
+		}
+		if learn := s.Config().Learnt; learn != nil {
+			learn(url)
+		}
+		usable = append(usable, alert.Receiver{Kind: kind, URL: url, Chat: alert.Chat(m.Alerts.Chat)})
+	}
+	add(alert.Alertmanager, m.Alerts.Alertmanager)
+	add(alert.Webhook, m.Alerts.Webhook)
+	own, _ := m.Alerts.Heartbeat.Variable()
+	if test || !m.InCluster || s.Pod() != nil || s.Getenv(own) != "" {
+		add(alert.Heartbeat, m.Alerts.Heartbeat)
+	}
+	return usable, unusable
+}
+
+// resolve takes $NAME from the environment, or else from the secret of that name.
+func resolve(ctx context.Context, s *session.Session, a estate.Address) (url string, err error) {
+	name, refers := a.Variable()
+	if !refers {
+		return string(a), nil
+	}
+	_, declared := s.Estate.Secrets.Values[name]
+	from := "the secret " + name
+	switch {
+	case s.Pod() != nil:
+		url = s.Pod().Value(a)
+	case !declared || s.Getenv(name) != "":
+		from = "the environment variable " + name
+		url = s.Getenv(name)
+	default:
+		if err := s.Values.Need(ctx, []string{name}); err != nil {
+			return "", fmt.Errorf("the environment variable %s is not set, and %w", name, err)
+		}
+		url, _ = s.Values.Value(name)
+	}
+	if url = strings.TrimSpace(url); url == "" { // secrets often end with a line break
+		return "", fmt.Errorf("%s is not set", from)
+	}
+	if err := estate.CheckAddress(url); err != nil {
+		return "", fmt.Errorf("%s has no URL: %w", from, err)
+	}
+	return url, nil
+}

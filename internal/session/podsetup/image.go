@@ -1,0 +1,186 @@
+package podsetup
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"bastide/internal/addons/profile"
+	"bastide/internal/estate"
+	"bastide/internal/image/podimage"
+	"bastide/internal/incluster"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
+)
+
+// choice is what the add-on's ConfigMap says, and the image that the pod should run. A digest comes from there or from
+// this machine's binary, and never from a tag: whoever may push images of the application could move that.
+type choice struct {
+	present, wanted profile.PodImage
+	keyLives        map[string]incluster.KeyLife
+	canDelete       string
+}
+
+func (i *Installer) current() choice {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return *cmp.Or(i.chosen, &choice{})
+}
+
+// Facts returns the pod's image, and what the cluster knows of the API keys, which this run may be unable to read.
+func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	e := i.AddOns.Estate
+	if i.chosen == nil && clusterAnswers(e, known) && i.AddOns.API != nil {
+		c, err := i.choose(ctx, known)
+		if i.unread = err; err == nil { // the other add-ons do not need it
+			i.chosen = &c
+		}
+	}
+	c := cmp.Or(i.chosen, &choice{})
+	pod := profile.Pod{Image: c.wanted, KeyLives: map[string]incluster.KeyLife{}}
+	maps.Copy(pod.KeyLives, c.keyLives)
+	maps.DeleteFunc(pod.KeyLives, func(program string, _ incluster.KeyLife) bool { return e.KeySecrets()[program] == "" })
+	return pod
+}
+
+func (i *Installer) choose(ctx context.Context, known plan.Known) (c choice, err error) {
+	cluster, err := i.AddOns.API()
+	if err != nil {
+		return c, err
+	}
+	defer cluster.Close()
+	var m core.ConfigMap
+	err = cluster.Get(ctx, "/api/v1/namespaces/kube-system/configmaps/"+estate.MaintainPod, &m)
+	if err != nil && !apierrors.IsNotFound(err) {
+		return c, err
+	}
+	_ = json.Unmarshal([]byte(m.Data[incluster.KeyLivesKey]), &c.keyLives) // up writes it again
+	c.canDelete = m.Data["canDelete"]
+	c.present = profile.PodImage{Digest: m.Data["digest"], Build: m.Data["build"], Arch: m.Data["arch"]}
+	c.wanted = c.present
+	if e := i.AddOns.Estate; e.PushesPodImage() && !i.keeps(ctx, c.present, known) {
+		c.wanted = profile.PodImage{Arch: archFor(e, c.present.Arch)}
+		_, build, _ := i.binary(c.wanted.Arch) // Check reports the error
+		c.wanted.Build = build.String()
+	}
+	return c, nil
+}
+
+// keeps says whether the present image stays. Only a later build replaces one that works.
+func (i *Installer) keeps(ctx context.Context, present profile.PodImage, known plan.Known) bool {
+	e := i.AddOns.Estate
+	_, namespace := known.Get(blueprint.PodRegistryStep(e))
+	if present.Digest == "" || !namespace || archFor(e, present.Arch) != present.Arch {
+		return false
+	}
+	if i.AddOns.Reader {
+		return true
+	}
+	if i.Renew {
+		if _, build, err := i.binary(present.Arch); err == nil && build.Newer(podimage.ParseBuild(present.Build)) {
+			return false
+		}
+	}
+	registry, err := podimage.NewRegistry(i.API)
+	if err != nil {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	has, err := registry.Has(ctx, present.Digest)
+	return has || err != nil
+}
+
+// archFor is the processor of a control plane node. While they differ, that of most of them counts.
+func archFor(e *estate.Estate, present string) string {
+	count := map[string]int{}
+	for _, n := range e.Nodes() {
+		if n.Role == estate.RoleControlPlane {
+			count[cmp.Or(n.Arch(), "amd64")]++
+		}
+	}
+	return slices.MaxFunc([]string{present, "amd64", estate.ARM}, func(a, b string) int { return count[a] - count[b] })
+}
+
+// binary finds the pod's program. A simulated region runs its own if it cannot run that of the image.
+func (i *Installer) binary(arch string) (path string, build podimage.Build, err error) {
+	own := podimage.Own(i.API.UserAgent)
+	path, err = podimage.Find(arch, i.API.LookupEnv)
+	if err == nil {
+		return path, podimage.BuildOf(path, own), nil
+	}
+	if podimage.Rehearsed(i.API.LookupEnv) {
+		path, err = os.Executable()
+	}
+	return path, own, err
+}
+
+// Check says why this machine cannot make the image that a plan needs, and whether that stops the plan. The installer
+// may be nil.
+func (i *Installer) Check(p plan.Plan) (blocks bool, err error) {
+	if i == nil || i.AddOns.Reader || !i.AddOns.Estate.PushesPodImage() || !applies(p) {
+		return false, nil
+	}
+	c := i.current()
+	if c.wanted.Digest == "" {
+		_, err = podimage.Find(archFor(i.AddOns.Estate, c.present.Arch), i.API.LookupEnv)
+	}
+	return !i.Restoring && !podimage.Rehearsed(i.API.LookupEnv), err
+}
+
+// tries outlast the restart of an API server.
+const tries = 30
+
+// push pushes the wanted image, unless that is the present one.
+func (i *Installer) push(ctx context.Context, known plan.Known) (pushed bool, err error) {
+	c, err := i.choose(ctx, known) // a restore may have replaced the ConfigMap since the survey
+	for try := 0; err != nil && try < tries && api.Sleep(ctx, 2*time.Second) == nil; try++ {
+		c, err = i.choose(ctx, known)
+	}
+	if err != nil {
+		return false, err
+	}
+	if pushed = c.wanted.Digest == "" && i.AddOns.Estate.PushesPodImage(); pushed {
+		if c.wanted.Digest, err = i.pushBinary(ctx, c.wanted.Arch); err != nil {
+			return false, err
+		}
+	}
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.chosen = &c
+	return pushed && c.wanted.Digest != c.present.Digest, nil
+}
+
+func (i *Installer) pushBinary(ctx context.Context, arch string) (digest string, err error) {
+	path, _, err := i.binary(arch)
+	if err != nil {
+		return "", err
+	}
+	registry, err := podimage.NewRegistry(i.API)
+	if err != nil {
+		return "", err
+	}
+	return registry.Push(ctx, path, arch, func(text string) { i.AddOns.Step(Step, text) })
+}
+
+// prune keeps the image before this one, which recent snapshots name.
+func (i *Installer) prune(ctx context.Context) {
+	c := i.current()
+	registry, err := podimage.NewRegistry(i.API)
+	if err == nil {
+		err = registry.Prune(ctx, c.wanted.Digest, c.present.Digest)
+	}
+	if err != nil && ctx.Err() == nil {
+		i.Notice("older images of maintain stay in the registry: " + err.Error())
+	}
+}

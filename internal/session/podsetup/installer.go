@@ -1,0 +1,186 @@
+// Package podsetup adds to the add-on maintain what lies outside the cluster: its image in the registry, and the record
+// in the bucket that says which settings are today's.
+package podsetup
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"bastide/internal/addons"
+	"bastide/internal/estate"
+	"bastide/internal/incluster"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/store"
+)
+
+// Step is the ID of the add-on's step.
+var Step = blueprint.ID(blueprint.KindAddOn, estate.MaintainName)
+
+// Installer wraps the layer of add-ons for one survey.
+type Installer struct {
+	AddOns    *addons.Layer
+	API       api.Options
+	Bucket    func() (*store.Store, error)
+	Notice    func(string)
+	Renew     bool // a newer build replaces the image; status and repairs leave it
+	Restoring bool // a failure of the pod must not fail the run
+
+	mu     sync.Mutex
+	chosen *choice // nil until the cluster was asked
+	unread error   // why that failed
+}
+
+// Observe observes all add-ons.
+func (i *Installer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live) (plan.Live, error) {
+	out, err := i.observeWithRecord(ctx, g, live)
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if _, exists := out.Steps[Step]; exists && i.unread != nil && clusterAnswers(i.AddOns.Estate, live) {
+		delete(out.Steps, Step)
+		out.Unreachable[Step] = i.unread.Error()
+	}
+	return out, err
+}
+
+func clusterAnswers(e *estate.Estate, known plan.Known) bool {
+	nodes, _ := known.Get(blueprint.ID(blueprint.KindKubernetesNodes, e.Name))
+	return nodes.Settled
+}
+
+// observeWithRecord also finds a record that would keep the pod from working.
+func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, live plan.Live) (plan.Live, error) {
+	if !i.AddOns.Estate.Maintenance.InCluster || i.AddOns.Reader {
+		return i.AddOns.Observe(ctx, g, live)
+	}
+	var record store.PodRecord
+	var reading sync.WaitGroup
+	bucket, unread := i.Bucket()
+	if unread == nil {
+		reading.Go(func() { record, unread = readRecord(ctx, bucket) })
+	}
+	out, err := i.AddOns.Observe(ctx, g, live)
+	reading.Wait()
+	o := out.Steps[Step]
+	spec, exists := o.Spec.(blueprint.AddOn)
+	want := i.AddOns.PodSettings()
+	if exists && o.Settled && spec.Differ == 0 && unread == nil && want != "" && record.Settings != want {
+		spec.Differ = 1
+		o.Spec = spec
+		o.Detail = append(o.Detail, "the bucket does not name these settings as today's, so the pod changes nothing")
+		out.Steps[Step] = o
+	}
+	return out, err
+}
+
+// patience lets a plan go on while the bucket or the registry is down.
+const patience = 10 * time.Second
+
+func readRecord(ctx context.Context, bucket *store.Store) (store.PodRecord, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	return bucket.PodRecord(ctx)
+}
+
+// Apply applies any add-on.
+func (i *Installer) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
+	switch {
+	case a.Step.ID != Step:
+	case !i.AddOns.Estate.Maintenance.InCluster:
+		if err := i.record(ctx); err != nil {
+			return plan.Observed{}, err
+		}
+	default:
+		o, err := i.install(ctx, a, known)
+		if err == nil || !i.Restoring || ctx.Err() != nil {
+			return o, err
+		}
+		i.Notice(fmt.Sprintf("warning: the cluster takes no points and sends no alerts until you run `%s`: %v",
+			advice.Up(), err))
+		return plan.Observed{Step: Step, Status: "left out", Settled: true, Spec: a.Step.Spec}, nil
+	}
+	return i.AddOns.Apply(ctx, a, known)
+}
+
+func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known) (o plan.Observed, err error) {
+	replaced, err := i.push(ctx, known)
+	if err != nil {
+		return o, err
+	}
+	if err := i.record(ctx); err != nil {
+		return o, err
+	}
+	before, _ := incluster.ReadRounds(ctx, i.AddOns.API) // without it, any round counts
+	if o, err = i.AddOns.Apply(ctx, a, known); err != nil {
+		return o, err
+	}
+	if !i.Restoring && (replaced || before.Installed.IsZero()) {
+		i.awaitRound(ctx, before.Last)
+	}
+	if replaced {
+		i.prune(ctx)
+	}
+	return o, ctx.Err()
+}
+
+// record comes before the Secret, so that a pod never acts on settings that a killed run was about to replace.
+func (i *Installer) record(ctx context.Context) error {
+	bucket, err := i.Bucket()
+	if err != nil {
+		return err
+	}
+	have, err := bucket.PodRecord(ctx)
+	if err != nil || have.Settings == i.AddOns.PodSettings() {
+		return err
+	}
+	return bucket.KeepPodRecord(ctx, store.PodRecord{Settings: i.AddOns.PodSettings()})
+}
+
+// forRound is how long a run waits for the first round of a new pod.
+const forRound = 2 * time.Minute
+
+// awaitRound reads back that the pod works. Kubernetes calls it ready as soon as its program starts.
+func (i *Installer) awaitRound(ctx context.Context, after time.Time) {
+	i.AddOns.Step(Step, "waiting for its first round")
+	for end := time.Now().Add(forRound); time.Now().Before(end); {
+		if r, _ := incluster.ReadRounds(ctx, i.AddOns.API); r.Last.After(after) {
+			if r.Failure != "" {
+				i.Notice(fmt.Sprintf("warning: in the first round of maintain, %s; `%s` says why", r.Failure, incluster.Logs))
+			}
+			return
+		}
+		if api.Sleep(ctx, time.Second) != nil {
+			return
+		}
+	}
+	i.Notice(fmt.Sprintf("warning: maintain in the cluster has not finished a round; `%s` says why", incluster.Logs))
+}
+
+func applies(p plan.Plan) bool {
+	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Step.ID == Step && (a.Op == plan.Create || a.Op == plan.Update)
+	})
+}
+
+// Notes say what a plan entrusts to the pod, if that is news. The installer may be nil.
+func (i *Installer) Notes(p plan.Plan) []string {
+	if i == nil || !i.AddOns.Estate.Maintenance.InCluster || !applies(p) {
+		return nil
+	}
+	e := i.AddOns.Estate
+	reach := strings.Join(e.PodCanDelete(), "; ")
+	if i.current().canDelete == reach {
+		return nil
+	}
+	notes := []string{"the pod of maintain prunes old backups, and with its keys the cluster could delete " + reach}
+	if !e.Maintenance.Alerts.Any() {
+		notes = append(notes, "that pod tells nobody of problems until you add maintenance.alerts")
+	}
+	return notes
+}
