@@ -99,6 +99,8 @@ type Region struct {
 	world *world
 	past  []moment // copies of the world, kept only while a fault asks for stale reads
 	seeds []Seed   // from code, applied again after each reset
+
+	registry *Registry // nil if nothing can be pushed
 }
 
 // New returns a region with only the content of a new account.
@@ -151,6 +153,7 @@ func (r *Region) Reset() {
 		}
 	}
 	old.tearDown(r.effects)
+	r.registry.sweep()
 	store := r.store
 	r.mu.Unlock()
 	r.effects.wait()

@@ -14,6 +14,8 @@ type registryNamespace struct {
 	Description string
 	Public      bool
 	Status      string // ready, deleting
+
+	Repositories map[string]repository // by the name of the image
 }
 
 const (
@@ -128,6 +130,7 @@ func deleteNamespace(c *call) (any, error) {
 			remove(w, w.RegistryImages, i.ID)
 		}
 		remove(w, w.Namespaces, n.ID)
+		w.region.registry.sweep()
 	})
 	return c.viewNamespace(n), nil
 }

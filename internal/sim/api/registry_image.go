@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// registryImage is a pushed image. Nothing can be pushed to the simulated
-// region: images come from seeds.
+// registryImage is a pushed image. One from a seed has no content.
 type registryImage struct {
 	record
 	Namespace  string
@@ -100,7 +99,11 @@ func deleteRegistryImage(c *call) (any, error) {
 	i.Status = "deleting"
 	i.touch()
 	c.effect("deleted", c.RegistryImages.Kind, i.ID)
-	c.after(registryImageGoes, func(w *world) { remove(w, w.RegistryImages, i.ID) })
+	c.after(registryImageGoes, func(w *world) {
+		clear(w.repositoryOf(i))
+		remove(w, w.RegistryImages, i.ID)
+		w.region.registry.sweep()
+	})
 	return viewRegistryImage(i), nil
 }
 
@@ -138,7 +141,7 @@ func getRegistryTag(c *call) (any, error) {
 	return viewRegistryTag(i, i.Labels[n]), nil
 }
 
-// deleteRegistryTag deletes a tag. The image stays.
+// deleteRegistryTag deletes a tag, and the content that only this tag needs. The image stays.
 func deleteRegistryTag(c *call) (any, error) {
 	i, n, err := c.registryTag()
 	if err != nil {
@@ -147,6 +150,11 @@ func deleteRegistryTag(c *call) (any, error) {
 	gone := i.Labels[n]
 	gone.Status, gone.Updated = "deleting", now()
 	i.Labels = append(i.Labels[:n:n], i.Labels[n+1:]...)
+	if content := c.repositoryOf(i); content != nil {
+		content.release(gone.Digest, i.Labels)
+		i.Size = content.size()
+		c.region.registry.sweep()
+	}
 	c.effect("deleted", "registry_tag", gone.ID)
 	return viewRegistryTag(i, gone), nil
 }
