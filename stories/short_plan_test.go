@@ -25,7 +25,7 @@ func screen(ts *testscript.TestScript, neg bool, args []string) {
 	cmd.Env = []string{"NO_COLOR=1"}
 	for _, name := range []string{"HOME", "SCW_API_URL", "SCW_S3_ENDPOINT", "SCW_S3_USE_PATH_STYLE", "SCW_ACCESS_KEY", "SCW_SECRET_KEY",
 		"SCW_DEFAULT_PROJECT_ID",
-		sim.ChartsVariable, sim.FactoryVariable} {
+		sim.ChartsVariable, sim.FactoryVariable, sim.RegistryVariable} {
 		cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))
 	}
 	person, err := pty.StartWithSize(cmd, &pty.Winsize{Rows: screenLines, Cols: screenColumns})

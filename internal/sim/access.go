@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"bastide/internal/sim/fabric"
@@ -18,6 +20,7 @@ type Access struct {
 	URL       string `json:"url"`
 	S3        string `json:"s3"`        // object storage, addressed by path
 	Factory   string `json:"factory"`   // the Image Factory
+	Registry  string `json:"registry"`  // the container registry
 	RescueSSH int    `json:"rescueSSH"` // the port of rescue systems
 	Charts    string `json:"charts"`    // all repositories of Helm charts
 	Proxy     string `json:"proxy"`     // leads HTTPS clients of the real names into the region
@@ -70,13 +73,14 @@ func ReadAccess(dir string) (Access, error) {
 }
 
 // Environ lists the variables that point the Scaleway SDK, scw and the OpenTofu provider
-// to the region, and bastide to its Image Factory, charts, rescue systems and store elsewhere.
+// to the region, and bastide to its Image Factory, registry, charts, rescue systems and store elsewhere.
 func (a Access) Environ() []string {
 	out := []string{
 		"SCW_API_URL=" + a.URL,
 		"SCW_S3_ENDPOINT=" + a.S3,
 		FactoryVariable + "=" + a.Factory,
 		"BASTIDE_KUBERNETES_RELEASES_URL=" + a.Factory + factory.KubernetesPath,
+		RegistryVariable + "=" + a.Registry,
 		ChartsVariable + "=" + a.Charts,
 		RescueVariable + "=" + strconv.Itoa(a.RescueSSH),
 		"SCW_S3_USE_PATH_STYLE=true",
@@ -95,6 +99,15 @@ func (a Access) Environ() []string {
 		out = append(out, "BASTIDE_REPLICA_ENDPOINT="+a.Elsewhere, "BASTIDE_REPLICA_ACCESS_KEY="+elsewhereKey, "BASTIDE_REPLICA_SECRET_KEY="+a.ElsewhereSecret)
 	}
 	return out
+}
+
+// podEnviron is the part of Environ that bastide's own pod gets: addresses, and no keys or defaults.
+func (a Access) podEnviron() []string {
+	return slices.DeleteFunc(a.Environ(), func(pair string) bool {
+		name, _, _ := strings.Cut(pair, "=")
+		return !slices.Contains([]string{"SCW_API_URL", "SCW_S3_ENDPOINT", "SCW_S3_USE_PATH_STYLE", FactoryVariable,
+			RegistryVariable, "BASTIDE_KUBERNETES_RELEASES_URL", "BASTIDE_REPLICA_ENDPOINT"}, name)
+	})
 }
 
 // Shell is Environ and the proxy for clients that insist on Scaleway's real names. It

@@ -29,7 +29,7 @@ func StartInMemory(o Options, hardware api.Options, apiSpeed float64) (*Region, 
 	handler := api.New(hardware)
 	r.Access.URL = r.inMemory.add(handler)
 	err := errors.Join(r.serveObjects(o, handler), r.serveElsewhere(o, handler), r.serveFactory(o, handler),
-		handler.Seed(o.Seed))
+		r.serveRegistry(o, handler), handler.Seed(o.Seed))
 	return r, r.inMemory, err
 }
 

@@ -31,6 +31,7 @@ import (
 	"bastide/internal/sim/metal"
 	"bastide/internal/sim/node"
 	"bastide/internal/sim/pod"
+	"bastide/internal/sim/podprocess"
 	"bastide/internal/sim/postgres"
 	"bastide/internal/sim/s3"
 	"bastide/internal/sim/ssh"
@@ -78,6 +79,8 @@ type Region struct {
 	parts   []io.Closer
 	served  chan error
 
+	registry *api.Registry
+	images   podprocess.Images
 	inMemory services // instead of ports; see StartInMemory
 }
 
@@ -99,7 +102,7 @@ func Start(o Options) (*Region, error) {
 		err = errors.Join(r.serveObjects(o, handler), r.serveElsewhere(o, handler), r.serveFactory(o, handler), r.serveCharts(o, handler))
 	}
 	if err == nil {
-		err = r.serveHTTPS(o, handler, r.store)
+		err = errors.Join(r.serveRegistry(o, handler), r.serveHTTPS(o, handler, r.store))
 	}
 	if err == nil {
 		err = errors.Join(r.share(), handler.Seed(o.Seed), handler.LoadFaults(o.Faults))
@@ -173,7 +176,12 @@ func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faul
 		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real,
 			Admin: o.Seed.Admin, Names: r.names, Cloud: r.Access.URL, Log: o.Log})
 	}
+	r.images.Dir = filepath.Join(o.Dir, "programs")
+	if len(o.EtcdProgram) > 0 {
+		r.images.Self = o.EtcdProgram[0]
+	}
 	return node.New(node.Options{
+		PodImages: &r.images, PodEnviron: func() []string { return r.Access.podEnviron() },
 		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host,
 		Faults: faults, Schematic: r.schematic, Disproves: faults.disproves,
 		Cloud: r.Access.URL, Objects: func() string { return r.Access.S3 }, Programs: map[string]container.Program{

@@ -78,8 +78,11 @@ func (n *node) refuseContainer(c net.Conn) {
 		up, err := n.dial(n.ctx, "tcp", r.Host)
 		if err == nil {
 			_ = up.Close()
-		} else if errors.Is(err, syscall.ETIMEDOUT) || errors.Is(err, syscall.EHOSTUNREACH) {
+		}
+		if errors.Is(err, syscall.ETIMEDOUT) || errors.Is(err, syscall.EHOSTUNREACH) {
 			answer = "502 " + err.Error()
+		} else if n.playKubelet(c, r.Host) {
+			return
 		}
 	}
 	_, _ = io.WriteString(c, "HTTP/1.1 "+answer+"\r\nContent-Length: 0\r\n\r\n")

@@ -20,6 +20,7 @@ import (
 	"bastide/internal/sim/fault"
 	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/host"
+	"bastide/internal/sim/podprocess"
 )
 
 // Options configures a farm.
@@ -41,6 +42,10 @@ type Options struct {
 	Programs map[string]container.Program
 	Cloud    string        // address of Scaleway's API, for those programs
 	Objects  func() string // address of object storage, once it is there
+	// PodImages has the programs of bastide's own pod. With nil, that pod runs as little as any other.
+	PodImages *podprocess.Images
+	// PodEnviron lists the variables with the region's addresses, for that pod.
+	PodEnviron func() []string
 	// Resolve resolves names for machines, such as a cluster endpoint; nil resolves none.
 	Resolve func(name string) []netip.Addr
 	// Schematic returns the content of a schematic that the Image Factory knows. Without it, every installer

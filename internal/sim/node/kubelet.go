@@ -26,8 +26,8 @@ import (
 	"bastide/internal/sim/kube"
 )
 
-// kubelet joins the node to its cluster and reports its status. It runs no containers: it
-// reports a pod of the node as running after a while.
+// kubelet joins the node to its cluster and reports its status. It runs only bastide's own pod, and
+// reports any other pod of the node as running after a while.
 type kubelet struct {
 	node *node
 	wake chan struct{}
@@ -43,6 +43,8 @@ type kubelet struct {
 
 	// Used only by runPods: what ends the containers of a pod.
 	containers map[types.UID]context.CancelFunc
+
+	workers podWorkers
 
 	mu      sync.Mutex
 	end     context.CancelFunc // ends the present life

@@ -53,11 +53,16 @@ func (k *kubelet) tryAgain() {
 	}
 	time.AfterFunc(k.node.farm.opt.Clock.Scale(crashPause), func() {
 		k.soon.Store(false)
-		select {
-		case k.again <- struct{}{}:
-		default:
-		}
+		k.syncNow()
 	})
+}
+
+// syncNow makes the kubelet look at all pods.
+func (k *kubelet) syncNow() {
+	select {
+	case k.again <- struct{}{}:
+	default:
+	}
 }
 
 // mountsToken says whether a pod has a token of its service account.

@@ -158,7 +158,7 @@ func (k *kubelet) hasNeeds(ctx context.Context, c *kube.Client, p *core.Pod) (bo
 // assumed says whether a pod may start without a missing object, because a program would have created it. The pod of a
 // program that the region plays needs the object itself.
 func (k *kubelet) assumed(ctx context.Context, p *core.Pod, m assume.Missing) (bool, error) {
-	if k.plays(p) {
+	if k.plays(p) || k.executes(p) {
 		return false, nil
 	}
 	admin, err := k.node.assumptionClient()

@@ -122,11 +122,11 @@ func (n *node) source() netip.Addr {
 
 func (n *node) linkUp() {
 	for _, p := range n.places() {
-		let := n.lets
-		if p.network == fabric.Public {
-			let = func(from netip.Addr, port int) bool {
-				return admits(n.machine.hardware().Group, from, port) && n.lets(from, port)
+		let := func(from netip.Addr, port int) bool {
+			if from == p.addr { // a node calls its own address through loopback
+				return true
 			}
+			return (p.network != fabric.Public || admits(n.machine.hardware().Group, from, port)) && n.lets(from, port)
 		}
 		n.farm.opt.Fabric.Guard(p.network, p.addr, let)
 		n.farm.opt.Fabric.HostUp(p.network, p.addr)

@@ -96,6 +96,9 @@ func (k *kubelet) hasCNI() bool {
 
 // runPod deletes a deleted pod, or makes another one ready.
 func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error {
+	if k.executes(p) {
+		return k.syncWorker(ctx, c, p.DeepCopy())
+	}
 	if p.DeletionTimestamp != nil {
 		k.endContainers(p.UID)
 		err := c.Pods(p.Namespace).DeleteNow(ctx, p.Name)

@@ -85,6 +85,7 @@ func (n *node) grant(ctx context.Context, c *kube.Client, to *unstructured.Unstr
 	if err != nil && !isNotFound(err) {
 		return err
 	}
+	write := secrets.Create
 	if missing := isNotFound(err); !missing {
 		if !metav1.IsControlledBy(have, to) {
 			return fmt.Errorf("secret %s/%s belongs to something else", to.GetNamespace(), to.GetName())
@@ -93,9 +94,7 @@ func (n *node) grant(ctx context.Context, c *kube.Client, to *unstructured.Unstr
 		if err == nil && time.Since(made) < podCertificate-podRenewal && have.Annotations["authority"] == digest(ca.Crt) {
 			return nil
 		}
-		if err := secrets.Delete(ctx, to.GetName()); err != nil && !isNotFound(err) {
-			return err
-		}
+		write = secrets.Update
 	}
 	pair, err := sign(ca, x509.Organization(roles...), validFor(podCertificate), signing, clientUse)
 	if err != nil {
@@ -106,7 +105,8 @@ func (n *node) grant(ctx context.Context, c *kube.Client, to *unstructured.Unstr
 		return err
 	}
 	owner := metav1.NewControllerRef(to, to.GroupVersionKind())
-	_, err = secrets.Create(ctx, &core.Secret{Data: map[string][]byte{"config": config}, ObjectMeta: metav1.ObjectMeta{Name: to.GetName(),
+	_, err = write(ctx, &core.Secret{Data: map[string][]byte{"config": config}, ObjectMeta: metav1.ObjectMeta{
+		Name:            to.GetName(),
 		OwnerReferences: []metav1.OwnerReference{*owner}, Annotations: map[string]string{"simulated": time.Now().Format(time.RFC3339), "authority": digest(ca.Crt)}}})
 	return ignore(err, apierrors.IsAlreadyExists)
 }

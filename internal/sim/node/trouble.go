@@ -42,6 +42,8 @@ func troubles() map[string]trouble {
 		},
 		// The machine is reset.
 		"reboot": func(_ *Farm, m *instance, _ hardware.NodeEvent) error { m.reset(m.hardware()); return nil },
+		// The process of bastide's own pod gets SIGKILL, if it runs on this machine.
+		"container-killed": killContainers,
 		// No packet passes between the machine and others; `from` lists their names.
 		"partition": func(f *Farm, m *instance, e hardware.NodeEvent) error { return f.cut(m, e) },
 		"heal":      func(f *Farm, m *instance, _ hardware.NodeEvent) error { f.healAll(m); return nil },
@@ -126,7 +128,7 @@ type trouble func(*Farm, *instance, hardware.NodeEvent) error
 // immediateTroubles are the events that need a machine that has run.
 var immediateTroubles = map[string]bool{"power-loss": true, "power-on": true, "reboot": true, "partition": true,
 	"heal": true, "etcd-member-added": true,
-	"etcd-full": true, "hardware-fails": true}
+	"etcd-full": true, "hardware-fails": true, "container-killed": true}
 
 // Events lists the names of the node events.
 func Events() []string {

@@ -29,7 +29,9 @@ import (
 // or their namespace. A claim without a storage driver waits, and so does its pod.
 func TestWorkloads(t *testing.T) {
 	t.Parallel()
+	podDir := t.TempDir()
 	r := newRegion(t, func(o *node.Options) {
+		withPodScript(o, podDir)
 		o.Kubernetes = nodetest.Kubernetes(t)
 		o.Programs = map[string]container.Program{"example.org/locked": func(ctx context.Context, p container.Process) error {
 			if p.Env["KEY"] != "right" {
@@ -117,6 +119,7 @@ func TestWorkloads(t *testing.T) {
 		}
 		return fmt.Errorf("%+v, %w", ns.Status, err)
 	})
+	r.podProcess(k, podDir)
 }
 
 // crash starts a pod with a wrong Secret. It says why it ends, and runs as soon as the Secret is right.
