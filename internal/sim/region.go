@@ -174,7 +174,7 @@ type farm interface {
 func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faults *calls) (farm, error) {
 	if len(o.Real) > 0 {
 		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real,
-			Admin: o.Seed.Admin, Names: r.names, Cloud: r.Access.URL, Log: o.Log})
+			Admin: o.Seed.Admin, Names: r.names, Cloud: r.Access.URL, Service: r.serviceFor, Log: o.Log})
 	}
 	r.images.Dir = filepath.Join(o.Dir, "programs")
 	if len(o.EtcdProgram) > 0 {

@@ -6,6 +6,7 @@ package metal
 
 import (
 	"log/slog"
+	"net/http"
 	"net/netip"
 
 	"bastide/internal/sim/dns"
@@ -29,6 +30,8 @@ type Options struct {
 	Cloud    string      // address of Scaleway's API
 	Names    *dns.Server // of the account's zones; nil for none
 	Log      *slog.Logger
+	// Service returns the region's service for a call to the internet, or nil. It may be nil itself.
+	Service func(*http.Request) http.Handler
 	// Admin is the source of the admin's packets to public nodes; by default 198.51.100.7.
 	Admin netip.Addr
 }

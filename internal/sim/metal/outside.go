@@ -27,6 +27,7 @@ import (
 type outside struct {
 	registry *registry
 	cloud    http.Handler
+	service  func(*http.Request) http.Handler
 	acme     *letsEncrypt
 	names    *dns.Server
 	ca       tls.Certificate
@@ -42,14 +43,20 @@ func newOutside(opt Options) (*outside, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outside{cloud: httputil.NewSingleHostReverseProxy(cloud), ca: *ca, names: opt.Names}
+	o := &outside{cloud: httputil.NewSingleHostReverseProxy(cloud), ca: *ca, names: opt.Names, service: opt.Service}
 	o.acme = newLetsEncrypt(o, opt)
 	o.registry = newRegistry(opt.images(), o.authority())
 	return o, nil
 }
 
 func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var service http.Handler
+	if o.service != nil {
+		service = o.service(r)
+	}
 	switch {
+	case service != nil:
+		service.ServeHTTP(w, r)
 	case r.Host == pod.Cloud:
 		o.cloud.ServeHTTP(w, r)
 	case isLetsEncrypt(r.Host):

@@ -42,6 +42,7 @@ config_path = "/etc/cri/conf.d/hosts"
 bin_dir = "/usr/lib/cni"
 [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
 runtime_type = "io.containerd.runc.v2"
+base_runtime_spec = "/` + baseSpecFile + `"
 `,
 	"etc/cri/conf.d/00-base.part": "version = 3\n",
 	"etc/resolv.conf":             "nameserver 1.1.1.1\n",
@@ -69,7 +70,8 @@ func buildRoot(root, machined string, opt Options, authority []byte) error {
 		return err
 	}
 	texts := maps.Clone(files)
-	texts["usr/etc/ca-certificates"] = string(authority)
+	texts[authorityFile] = string(authority)
+	texts[baseSpecFile] = baseSpec()
 	texts["etc/os-release"] = fmt.Sprintf("NAME=\"Talos\"\nID=talos\nVERSION_ID=%[1]s\nPRETTY_NAME=\"Talos (%[1]s)\"\n", built.Main.Version)
 	for name, text := range texts {
 		if err := errors.Join(os.MkdirAll(filepath.Join(root, filepath.Dir(name)), 0o755), os.WriteFile(filepath.Join(root, name), []byte(text), 0o644)); err != nil {
