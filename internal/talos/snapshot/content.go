@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"os"
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
@@ -18,9 +19,10 @@ import (
 )
 
 // history visits every write that the database still has, the oldest first. It refuses the entries
-// that Talos refuses when it recovers etcd, which would be after the nodes were reset.
-func history(tx *bolt.Tx, visit func(revision []byte, pair *mvccpb.KeyValue)) error {
-	return tx.Bucket(schema.Key.Name()).ForEach(func(revision, value []byte) error {
+// that Talos refuses when it recovers etcd, which would be after the nodes were reset. A revision lasts only for
+// its visit.
+func history(f *os.File, tx *bolt.Tx, visit func(revision []byte, pair *mvccpb.KeyValue)) error {
+	return entries(f, tx.Bucket(schema.Key.Name()), func(revision, value []byte) error {
 		number := mvcc.BytesToRev(revision).Main // panics if it is none
 		var pair mvccpb.KeyValue
 		if err := proto.Unmarshal(value, &pair); err != nil {
@@ -35,24 +37,25 @@ func history(tx *bolt.Tx, visit func(revision []byte, pair *mvccpb.KeyValue)) er
 }
 
 // present maps each key that exists to the revision of its value.
-func present(tx *bolt.Tx) (map[string][]byte, error) {
+func present(f *os.File, tx *bolt.Tx) (map[string][]byte, error) {
 	out := map[string][]byte{}
-	return out, history(tx, func(revision []byte, pair *mvccpb.KeyValue) {
+	return out, history(f, tx, func(revision []byte, pair *mvccpb.KeyValue) {
 		if mvcc.IsTombstone(revision) {
 			delete(out, string(pair.Key))
 		} else {
-			out[string(pair.Key)] = revision
+			out[string(pair.Key)] = bytes.Clone(revision)
 		}
 	})
 }
 
-// readHistory finds the revision, the cluster and the time of the data.
-func readHistory(tx *bolt.Tx, facts *Facts) error {
+// readHistory finds the revision, the cluster and the time of the data, and counts the writes as keys.
+func readHistory(f *os.File, tx *bolt.Tx, facts *Facts) error {
 	// A compaction can remove the last revision, if that deleted a key.
 	if compacted := tx.Bucket(schema.Meta.Name()).Get(schema.ScheduledCompactKeyName); compacted != nil {
 		facts.Revision = mvcc.BytesToRev(compacted).Main
 	}
-	return history(tx, func(revision []byte, pair *mvccpb.KeyValue) {
+	return history(f, tx, func(revision []byte, pair *mvccpb.KeyValue) {
+		facts.Keys++
 		facts.Revision = max(facts.Revision, mvcc.BytesToRev(revision).Main)
 		switch {
 		case string(pair.Key) == "/registry/namespaces/kube-system":

@@ -71,7 +71,7 @@ func Empty(f *os.File) error {
 func contentSum(f *os.File) []byte {
 	h := sha256.New()
 	err := view(f, func(tx *bolt.Tx) error {
-		if err := readHistory(tx, &Facts{}); err != nil {
+		if err := readHistory(f, tx, &Facts{}); err != nil {
 			return err
 		}
 		return tx.ForEach(func(name []byte, b *bolt.Bucket) error {

@@ -55,7 +55,7 @@ func (k Keys) Mark(f *os.File, namespace, name string, data map[string]string, n
 	}
 	revision := mvcc.RevToBytes(next, mvcc.NewRevBytes())
 	return replace(f, func(to, from *bolt.Tx) error {
-		if err := copyPresent(to, from, k.renew); err != nil {
+		if err := copyPresent(f, to, from, k.renew); err != nil {
 			return err
 		}
 		return errors.Join(to.Bucket(schema.Key.Name()).Put(revision, pair),
@@ -65,8 +65,8 @@ func (k Keys) Mark(f *os.File, namespace, name string, data map[string]string, n
 
 // copyPresent copies a database without its alarms, and with only the present value of each key.
 // The members stay: Talos's recovery replaces them. An entry for which change returns nil is dropped.
-func copyPresent(to, from *bolt.Tx, change func(entry []byte) ([]byte, error)) error {
-	keys, err := present(from)
+func copyPresent(f *os.File, to, from *bolt.Tx, change func(entry []byte) ([]byte, error)) error {
+	keys, err := present(f, from)
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func Objects(f *os.File, keys Keys, chosen func(key string) bool) (
 ) {
 	values := map[string][]byte{}
 	err = view(f, func(tx *bolt.Tx) error {
-		return history(tx, func(revision []byte, pair *mvccpb.KeyValue) {
+		return history(f, tx, func(revision []byte, pair *mvccpb.KeyValue) {
 			key, is := strings.CutPrefix(string(pair.Key), "/registry/")
 			switch {
 			case !is || !chosen(key):

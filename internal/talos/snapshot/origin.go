@@ -44,7 +44,7 @@ func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
 	others := map[string]bool{}
 	err = view(f, func(tx *bolt.Tx) error {
 		o.Etcd = string(tx.Bucket(schema.Meta.Name()).Get(schema.MetaStorageVersionName))
-		return history(tx, func(_ []byte, pair *mvccpb.KeyValue) {
+		return history(f, tx, func(_ []byte, pair *mvccpb.KeyValue) {
 			name, is := strings.CutPrefix(string(pair.Key), "/registry/secrets/")
 			if !is {
 				delete(others, name)

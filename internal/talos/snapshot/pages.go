@@ -31,8 +31,7 @@ var native = binary.LittleEndian // of amd64 and arm64
 // pages checks the structure of a database before the library reads it. The library trusts every page: in a torn
 // copy it can loop until the memory is full, and its own check panics in a goroutine that no caller can guard.
 type pages struct {
-	file io.ReaderAt
-	size uint64 // of one page
+	*pageReader
 	used []bool
 }
 
@@ -42,7 +41,7 @@ func checkPages(file io.ReaderAt, length int64, tx *bolt.Tx) error {
 	if size < 512 || tx.Size() < 2*size || tx.Size() > length {
 		return fmt.Errorf("it needs %d bytes and has %d", tx.Size(), length)
 	}
-	p := pages{file: file, size: uint64(size), used: make([]bool, tx.Size()/size)}
+	p := pages{pageReader: &pageReader{file: file, size: uint64(size)}, used: make([]bool, tx.Size()/size)}
 	p.used[0], p.used[1] = true, true
 	if err := p.tree(uint64(tx.Cursor().Bucket().Root()), nil, nil); err != nil {
 		return err
@@ -83,22 +82,19 @@ func (p pages) read(id uint64) ([]byte, error) {
 	if err := p.claim(id); err != nil {
 		return nil, err
 	}
-	header := make([]byte, pageHeader)
-	if _, err := p.file.ReadAt(header, int64(id*p.size)); err != nil {
+	page, more, err := p.first(id)
+	if err != nil {
 		return nil, err
 	}
-	if native.Uint64(header) != id {
+	if native.Uint64(page) != id {
 		return nil, fmt.Errorf("page %d was overwritten", id)
 	}
-	more := uint64(native.Uint32(header[12:]))
 	for i := range more {
 		if err := p.claim(id + 1 + i); err != nil {
 			return nil, err
 		}
 	}
-	page := make([]byte, (1+more)*p.size)
-	_, err := p.file.ReadAt(page, int64(id*p.size))
-	return page, err
+	return p.extend(page, id+1, more)
 }
 
 // tree checks a page and all below it. Its keys are at least low and less than high; nil is no limit.
@@ -107,6 +103,7 @@ func (p pages) tree(id uint64, low, high []byte) error {
 	if err != nil {
 		return err
 	}
+	defer p.release(page)
 	all, err := elements(page, low, high)
 	if err != nil {
 		return fmt.Errorf("page %d %w", id, err)

@@ -67,7 +67,7 @@ func (k Keys) openRetired(value []byte) (plain []byte, opens bool) {
 func Stale(f *os.File, keys Keys) ([]string, error) {
 	stale := map[string]bool{}
 	err := view(f, func(tx *bolt.Tx) error {
-		return history(tx, func(_ []byte, pair *mvccpb.KeyValue) {
+		return history(f, tx, func(_ []byte, pair *mvccpb.KeyValue) {
 			delete(stale, string(pair.Key))
 			if _, old := keys.openRetired(pair.Value); old {
 				stale[string(pair.Key)] = true

@@ -63,7 +63,7 @@ func TestASnapshotFromBeforeARotationGetsTheNewKey(t *testing.T) {
 		secretsFolder + "a/robot": token(map[string][]byte{"namespace": []byte("a")}), "/registry/example.org/widgets/a": `{"kind": "Widget"}`,
 		"/registry/configmaps/kube-system/mark": ""}
 	must(t, view(f, func(tx *bolt.Tx) error {
-		return history(tx, func(_ []byte, pair *mvccpb.KeyValue) {
+		return history(f, tx, func(_ []byte, pair *mvccpb.KeyValue) {
 			plain, _ := now.open(pair.Value)
 			if text, wanted := want[string(pair.Key)]; !wanted || text != string(plain) {
 				t.Errorf("%s has %q with the new key (wanted: %t)", pair.Key, plain, wanted)

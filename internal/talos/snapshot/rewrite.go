@@ -44,7 +44,7 @@ func (k Keys) RewriteJSON(f *os.File, folders []string, edit func([]byte) ([]byt
 
 func rewrite(f *os.File, folders []string, edit func(value []byte) ([]byte, error)) error {
 	return replace(f, func(to, from *bolt.Tx) error {
-		return copyPresent(to, from, func(entry []byte) ([]byte, error) {
+		return copyPresent(f, to, from, func(entry []byte) ([]byte, error) {
 			var pair mvccpb.KeyValue
 			err := proto.Unmarshal(entry, &pair)
 			inFolder := func(folder string) bool { return strings.HasPrefix(string(pair.Key)+"/", "/registry/"+folder+"/") }

@@ -84,11 +84,14 @@ func readKeys(f *os.File, facts *Facts) error {
 		if facts.Alarms, err = alarms(tx); err != nil {
 			return damaged(err)
 		}
-		if err := readHistory(tx, facts); err != nil {
+		if err := readHistory(f, tx, facts); err != nil {
 			return damaged(err)
 		}
-		return tx.ForEach(func(_ []byte, b *bolt.Bucket) error {
-			return b.ForEach(func(_, _ []byte) error { facts.Keys++; return nil })
+		return tx.ForEach(func(name []byte, b *bolt.Bucket) error {
+			if string(name) == "key" { // readHistory has counted these
+				return nil
+			}
+			return entries(f, b, func(_, _ []byte) error { facts.Keys++; return nil })
 		})
 	})
 }
