@@ -33,9 +33,12 @@ func (a *app) initCommand() *cobra.Command {
 		Use:   "init DIR",
 		Args:  cobra.ExactArgs(1),
 		Short: "Write a new environment: its file, its keys and its secrets",
-		Long: `Ask eleven questions at most, and write a new environment: a commented estate.yaml, its
+		Long: `Ask thirteen questions at most, and write a new environment: a commented estate.yaml, its
 schema for your editor, an age key, the secrets bundle and a .gitignore. A flag answers
 its question. init replaces no file, and changes nothing at Scaleway.
+
+A private estate gets restore points, and a pod that takes them and sends alerts. The
+URLs of --alerts and --heartbeat are secret, so init stores them in values.age.
 
 With an API key, init offers your projects and SSH keys, and the zones and types for which
 your account has room. It also works without one: placeholders for the project and for
@@ -107,7 +110,9 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 		}
 		fmt.Fprintf(out, "  %s\t%s\t%s\n", done, f.Path, f.What)
 	}
-	if e.TakesPoints() {
+	if e.TakesPoints() && e.Maintenance.InCluster {
+		_, _ = fmt.Fprintln(out, "\nvolumes get restore points, which a pod in the cluster takes")
+	} else if e.TakesPoints() {
 		_, _ = fmt.Fprintln(out, "\nvolumes get restore points, but only while bastide maintain runs")
 	}
 	doc.Inherited = r.Inherited
@@ -124,12 +129,17 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 		fmt.Fprintf(out, "  %s\t%s\n", p.Path, p.Hint)
 	}
 	env := shell.Path(dir)
-	doc.Next = []string{"bastide rehearse " + env, "bastide iam " + env, "bastide up " + env}
-	fmt.Fprintf(out, `
-next:
-  %s	# try it in a simulated region, for free
-  %s	# print the commands that create its API keys
-  %s	# see the plan, and create it at Scaleway`, doc.Next[0], doc.Next[1], doc.Next[2])
+	_, _ = fmt.Fprint(out, "\nnext:")
+	next := func(command, effect string) {
+		doc.Next = append(doc.Next, command)
+		_, _ = fmt.Fprintf(out, "\n  %s\t# %s", command, effect)
+	}
+	next("bastide rehearse "+env, "try it in a simulated region, for free")
+	next("bastide iam "+env, "print the commands that create its API keys")
+	for _, name := range r.Unset() {
+		next(advice.Fill(advice.Bastide("secrets", "set", advice.Env, name).String(), env), "store this URL")
+	}
+	next("bastide up "+env, "see the plan, and create it at Scaleway")
 	_ = out.Flush() // into memory
 	a.ui.Result("initialized", text.String(), doc)
 }

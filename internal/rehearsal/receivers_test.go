@@ -3,8 +3,11 @@ package rehearsal
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
+
+	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
 )
@@ -39,5 +42,19 @@ func TestCopyHasNoReceivers(t *testing.T) {
 		if e.Maintenance != (estate.Maintenance{Snapshots: snapshots}) {
 			t.Errorf("%+v", e.Maintenance)
 		}
+	}
+}
+
+func TestCopyGivesThePodNoKeyOfTheReplica(t *testing.T) {
+	var file yaml.Node
+	const text = "{secrets: {values: {KEY: {}}}, maintenance: {pod: {every: 1m, replicaKey: {access: '${KEY}', secret: '${KEY}'}}}}"
+	if err := yaml.Unmarshal([]byte(text), &file); err != nil {
+		t.Fatal(err)
+	}
+	e := &estate.Estate{Secrets: estate.Secrets{Values: map[string]estate.SecretValue{"KEY": {}}}}
+	e.Maintenance = estate.Maintenance{InCluster: true, Pod: estate.Pod{ReplicaKey: &estate.ReplicaKey{Access: "${KEY}", Secret: "${KEY}"}}}
+	copied, err := withoutReceivers(estate.Whole{Root: file.Content[0]}, e)
+	if err != nil || strings.Contains(string(copied), "KEY") || !strings.Contains(string(copied), "every: 1m") {
+		t.Errorf("%v:\n%s", err, copied)
 	}
 }

@@ -159,7 +159,7 @@ func (s *Stage) copyEnvironment(e *estate.Estate) error {
 	if err != nil {
 		return err
 	}
-	text, err := withoutReceivers(whole) // a rehearsal edits its copy
+	text, err := withoutReceivers(whole, e) // a rehearsal edits its copy
 	if err == nil {
 		err = writeFile(filepath.Join(s.Env, estate.FileName), text)
 	}

@@ -15,7 +15,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/secretref"
 	"bastide/internal/vault"
 )
 
@@ -36,7 +35,7 @@ var typedKeys = map[secret.SecretType][]string{
 
 // makeValues gives each secret that the files refer to a throwaway value.
 func (s *Stage) makeValues(e *estate.Estate) error {
-	uses := secretref.UsesOf(e)
+	uses := rehearsedUses(e)
 	inFile := map[string]vault.Secret{}
 	s.secrets = map[string]*storedSecret{}
 	for _, name := range uses.Names() {

@@ -28,7 +28,7 @@ const kubernetes = "1.36.3"
 const (
 	later  = "later" // leave a placeholder
 	newKey = "new"   // create an SSH key
-	none   = "none"  // no host, or no tenant
+	none   = "none"  // no host, tenant or receiver
 )
 
 // cilium is the version of its chart in a new file.
@@ -43,6 +43,7 @@ type answers struct {
 	Host, DNSZone, Tenant           string
 	Recipient, Talos, Kubernetes    string
 	Cilium                          string
+	Alerts, Heartbeat               string // secret URLs
 }
 
 // defaults make a valid file, so that each answer can be checked alone.
@@ -50,7 +51,7 @@ func defaults(dir, recipient string) answers {
 	return answers{Name: nameOf(dir), Mode: estate.ModePrivate, Project: later, Zone: "fr-par-1",
 		ControlPlanes: "3", ControlPlaneType: "PLAY2-NANO", Workers: "2", WorkerType: "PLAY2-MICRO", Admin: later, SSHKey: newKey,
 		Host: none, Tenant: none, Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest,
-		Kubernetes: kubernetes, Cilium: cilium}
+		Kubernetes: kubernetes, Cilium: cilium, Alerts: none, Heartbeat: none}
 }
 
 var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
@@ -78,6 +79,8 @@ func (a *answers) respell() {
 	a.Workers = strings.TrimSpace(a.Workers)
 	a.SSHKey = strings.TrimSpace(a.SSHKey)
 	a.Tenant = strings.TrimSpace(a.Tenant)
+	a.Alerts = cmp.Or(strings.TrimSpace(a.Alerts), none)
+	a.Heartbeat = cmp.Or(strings.TrimSpace(a.Heartbeat), none)
 }
 
 func (a answers) Region() string { return estate.RegionOf(a.Zone) }
@@ -177,6 +180,9 @@ func number(s string) string {
 
 // check says what is wrong with the answers, or with the file of the SSH key.
 func (a answers) check(home string) error {
+	if err := a.checkReceivers(); err != nil {
+		return err
+	}
 	_, _, err := a.file()
 	problems, _ := errors.AsType[estate.Problems](err)
 	if slices.ContainsFunc(problems, func(p estate.Problem) bool { return p.Path == "scaleway.region" }) {

@@ -40,6 +40,7 @@ type folder struct {
 	identity  vault.Secret // empty if the folder has one
 	recipient string
 	schema    func() ([]byte, error)
+	values    map[string]vault.Secret // for values.age
 }
 
 func (f *folder) path(name string) string { return filepath.Join(f.dir, name) }
@@ -118,6 +119,11 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		_, err := vault.File{Path: path, Recipients: e.Recipients()}.New(e.Talos.Version, time.Now())
 		return err
 	})
+	if len(f.values) > 0 {
+		create(vault.ValuesName, "where alerts and the heartbeat go, encrypted; commit it", func(path string) error {
+			return vault.File{Path: path, Recipients: e.Recipients()}.Values().Create(f.values)
+		})
+	}
 	create(schemaFile, "for your editor", f.writeSchema)
 	create(estate.FileName, "the estate; read it and change it", func(path string) error { return vault.Create(path, text, 0o644) })
 	if err != nil {

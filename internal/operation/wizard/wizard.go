@@ -37,6 +37,7 @@ type Setting struct {
 	field      func(*answers) *string
 	title, why string                                     // empty if only the flag sets it
 	offer      func(*wizard, context.Context) []ui.Choice // the first is the default; optional
+	receiver   bool                                       // it is asked only for an estate with the pod
 }
 
 // Settings are in the order of the questions.
@@ -86,6 +87,14 @@ var Settings = []Setting{
 		field: func(a *answers) *string { return &a.Tenant }, offer: offerNone("the cluster runs only your own code"),
 		title: "Which namespace runs strangers' code?",
 		why:   "Its pods run in gVisor on one more worker, and reach only each other and the internet."},
+	{Flag: "alerts", Usage: "URL of a webhook that gets the alerts of a private estate (default none)", receiver: true,
+		field: func(a *answers) *string { return &a.Alerts }, offer: offerNone("nobody hears of problems"),
+		title: "Optional: where should alerts go?",
+		why:   "Paste the URL of a webhook, such as one of Slack, Discord, Teams or Google Chat. It is stored encrypted."},
+	{Flag: "heartbeat", Usage: "URL that a private estate calls every few minutes (default none)", receiver: true,
+		field: func(a *answers) *string { return &a.Heartbeat }, offer: offerNone("nobody hears if the whole cluster stops"),
+		title: "Optional: where should the heartbeat go?",
+		why:   "Paste the URL of a service that warns you when the calls stop. It is stored encrypted."},
 }
 
 func offerNone(note string) func(*wizard, context.Context) []ui.Choice {
@@ -120,7 +129,7 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 			if err := w.set(s, value); err != nil {
 				return nil, outcome.Refuse("--"+s.Flag+" cannot be used", "", "").Because(err)
 			}
-		} else if s.title != "" {
+		} else if s.title != "" && !s.receiver {
 			open = append(open, s)
 		}
 	}
@@ -131,6 +140,11 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 	w.connect()
 	for i, s := range open {
 		if err := w.ask(ctx, s, fmt.Sprintf("%d/%d %s", i+1, len(open), s.title)); err != nil {
+			return nil, err
+		}
+	}
+	if len(open) > 0 { // flags that answer all other questions come from a script
+		if err := w.askForReceivers(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -190,6 +204,7 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	f.values = w.Receivers()
 	files, err := f.write(text, e, w.SSHKey == newKey)
 	return &Result{Estate: e, Files: files, Bill: bill}, err
 }

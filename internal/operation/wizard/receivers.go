@@ -1,0 +1,106 @@
+package wizard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/vault"
+)
+
+// chatDomains have the webhooks of each chat.
+var chatDomains = map[string]string{
+	"hooks.slack.com":       "slack",
+	"discord.com":           "discord",
+	"discordapp.com":        "discord",
+	"webhook.office.com":    "teams",
+	"logic.azure.com":       "teams",
+	"api.powerplatform.com": "teams",
+	"chat.googleapis.com":   "google-chat",
+}
+
+// InCluster says whether the estate gets restore points, and the pod that takes them.
+func (a answers) InCluster() bool { return a.Mode != estate.ModePublic }
+
+// Chat is the chat that the webhook belongs to, if its host tells.
+func (a answers) Chat() string {
+	u, err := url.Parse(a.Alerts)
+	if err != nil {
+		return ""
+	}
+	for domain, chat := range chatDomains {
+		if !strings.HasSuffix("."+strings.ToLower(u.Hostname()), "."+domain) {
+			continue
+		}
+		if chat == "discord" && strings.HasSuffix(u.Path, "/slack") { // there it takes Slack's form
+			return "slack"
+		}
+		return chat
+	}
+	return ""
+}
+
+// Receivers are the URLs that the user gave, by their names in secrets.values.
+func (a answers) Receivers() map[string]vault.Secret {
+	all := map[string]vault.Secret{}
+	for name, address := range map[string]string{"ALERTS_URL": a.Alerts, "HEARTBEAT_URL": a.Heartbeat} {
+		if address != none {
+			all[name] = vault.NewSecret(address)
+		}
+	}
+	return all
+}
+
+// checkReceivers quotes no URL, because these are secret.
+func (a answers) checkReceivers() error {
+	for _, address := range a.Receivers() {
+		if !a.InCluster() {
+			return errors.New("init gives a public estate no pod that sends alerts; leave out --alerts and --heartbeat, " +
+				"and write maintenance.alerts into the file")
+		}
+		if strings.HasPrefix(address.Reveal(), "$") {
+			return errors.New("it is a variable; write the URL itself, which init encrypts")
+		}
+		if err := estate.CheckAddress(address.Reveal()); err != nil {
+			return fmt.Errorf("%w; write a URL, or %s", err, none)
+		}
+	}
+	return nil
+}
+
+// askForReceivers takes the end of the input for none, so that a program need not answer these questions.
+func (w *wizard) askForReceivers(ctx context.Context) error {
+	for _, s := range Settings {
+		if !s.receiver || w.gave(s.Flag) || !w.InCluster() {
+			continue
+		}
+		if err := w.ask(ctx, s, s.title); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Unset are the secrets that the pod needs from values.age, if init has not stored them.
+func (r *Result) Unset() (names []string) {
+	m := r.Estate.Maintenance
+	stored := slices.ContainsFunc(r.Files, func(f File) bool {
+		return strings.HasSuffix(f.Path, vault.ValuesName) && !f.Kept
+	})
+	if stored || !m.InCluster {
+		return nil
+	}
+	for _, address := range []estate.Address{m.Alerts.Alertmanager, m.Alerts.Webhook, m.Alerts.Heartbeat} {
+		if name, is := address.Variable(); is && r.Estate.Secrets.Values[name].SecretManager == "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
