@@ -2,8 +2,10 @@ package histories
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 
 	"bastide/histories/ledger"
@@ -20,6 +22,9 @@ var (
 	volumeDeletion = regexp.MustCompile(`^scw block volume delete (\S+) zone=(\S+)`)
 )
 
+// untilNextRound are the problems that the pod has to end by itself.
+var untilNextRound = []string{"maintain-late", "maintain-failing"}
+
 // followAdvice follows that of the first problem of status, until there is none.
 func (p *Player) followAdvice(ctx context.Context) error {
 	for range mostAdvice {
@@ -27,14 +32,26 @@ func (p *Player) followAdvice(ctx context.Context) error {
 		if err != nil || status.exit == 0 {
 			return err
 		}
-		if len(status.causes) == 0 || !remedy.MatchString(status.causes[0].Advice) {
-			return ledger.AdviceRule.Broken("status has no command that changes something")
+		if len(status.causes) == 0 {
+			return ledger.AdviceRule.Broken("status fails, and names no problem")
 		}
-		if err := p.follow(ctx, status.causes[0].Advice); err != nil {
+		if err := p.solve(ctx, status.causes[0]); err != nil && !errors.Is(err, errImpossible) {
 			return err
 		}
 	}
 	return ledger.AdviceRule.Broken("%d commands have not", mostAdvice)
+}
+
+func (p *Player) solve(ctx context.Context, c cause) error {
+	switch {
+	case slices.Contains(untilNextRound, c.Cause):
+		return p.round(ctx, false, script.Fault{})
+	case remedy.MatchString(c.Advice):
+		return p.follow(ctx, c.Advice)
+	case p.Pod != nil && c.Cause == "differs-from-file": // the user agrees to the plan
+		return p.follow(ctx, strings.Replace(c.Advice, "bastide plan", "bastide up", 1))
+	}
+	return ledger.AdviceRule.Broken("status has no command that changes something")
 }
 
 // follow runs the first command that changes something. If that fails, it does what the error says, at most twice.

@@ -43,8 +43,8 @@ type onCluster struct {
 func TestSearchOnACluster(t *testing.T) {
 	p := startCluster(t)
 	var before script.History
-	search(t, "on a cluster", 1, p.Counts, func(h script.History) verdict {
-		h = slices.DeleteFunc(h, func(s script.Step) bool { return s == "without database" })
+	search(t, "on a cluster", 1, p.Counts, func(seed uint64) verdict {
+		h := slices.DeleteFunc(script.Generate(seed), func(s script.Step) bool { return s == "without database" })
 		v := play(t.Context(), p, append(h, "redeploy", "write", "recover", "write"))
 		before = append(before, v.played...)
 		v.played = before
@@ -67,7 +67,7 @@ func startCluster(t *testing.T) *Player {
 	if os.Getenv("BASTIDE") == "" {
 		t.Skip("BASTIDE does not name the binary; make histories and make soak set it")
 	}
-	stage, p := newStage(t, ", daily.*weekly: 2") // they count the days of the calendar
+	stage, p := newStage(t, ", daily.*weekly: 2", false) // they count the days of the calendar
 	region, err := rehearsal.Open(t.Context(), stage, os.Getenv("BASTIDE"), 20)
 	must(t, err)
 	t.Cleanup(func() { must(t, region.Close()) })

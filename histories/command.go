@@ -26,6 +26,10 @@ type output struct {
 
 type cause struct{ Cause, Text, Advice string }
 
+func (o output) names(wanted string) bool {
+	return slices.ContainsFunc(o.causes, func(c cause) bool { return c.Cause == wanted })
+}
+
 // result has the fields of the results of all restores and lists.
 type result struct {
 	Snapshot             string
@@ -53,11 +57,15 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 	o = output{exit: exit, stderr: stderr}
 	for line := range bytes.Lines(stdout) {
 		var document struct {
-			Type   string
-			Causes []cause
+			Type     string
+			Causes   []cause
+			Problems json.RawMessage // those of a round are causes
 		}
 		if exit < 0 || json.Unmarshal(line, &document) != nil {
 			continue
+		}
+		if document.Type == "round" {
+			err = errors.Join(err, json.Unmarshal(document.Problems, &document.Causes))
 		}
 		o.causes = append(o.causes, document.Causes...)
 		if strings.HasSuffix(document.Type, "restored") || document.Type == "points" || document.Type == "point-copies" {
@@ -96,9 +104,9 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 	if err != nil {
 		return o, err
 	}
-	name, _, _ := strings.Cut(strings.Join(args, " "), " "+p.Env)
+	name, _, _ := strings.Cut(strings.Join(args, " "), " /") // up to its folder
 	c := ledger.Command{Name: name, Exit: o.exit, Disturbed: o.exit < 0 || fault.How == "refuse",
-		NamesRestore: slices.ContainsFunc(o.causes, func(c cause) bool { return c.Cause == "restore-unfinished" })}
+		NamesRestore: o.names("restore-unfinished")}
 	if c.Name == "restore" {
 		c.Restore = p.describeRestore(args, o.result, why)
 	}

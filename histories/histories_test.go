@@ -27,6 +27,7 @@ var (
 	firstSeed = flag.Uint64("seed", 1, "that of the first history")
 	scripts   = flag.String("scripts", "testdata/scripts/*.txt", "the saved histories")
 	found     = flag.String("found", "", "the folder for failing histories; with it, they are shrunk first")
+	allPods   = flag.Bool("pod", false, "give each history in process the pod of maintain, instead of every third")
 	goOn      = flag.Bool("go-on", false, "search on after a failure")
 )
 
@@ -49,6 +50,9 @@ func TestSavedScripts(t *testing.T) {
 			if counts[kills] < strings.Count(v.played.String(), "kill-") {
 				t.Error("a kill has not struck, because the command makes fewer such calls")
 			}
+			if counts["round"]+counts["round old"] < strings.Count(v.played.String(), "round") {
+				t.Error("a round was not played, because there is no such pod")
+			}
 		})
 	}
 }
@@ -63,7 +67,11 @@ func readScript(t *testing.T, file string) script.History {
 
 func TestSearchInProcess(t *testing.T) {
 	counts := map[string]int{}
-	search(t, "in process", 8, counts, func(h script.History) verdict {
+	search(t, "in process", 8, counts, func(seed uint64) verdict {
+		h := script.Generate(seed)
+		if seed%3 == 0 || *allPods {
+			h = script.WithPod(seed)
+		}
 		v := playInProcess(t, h, counts)
 		if v.rule() == "" || *found == "" {
 			return v
@@ -80,12 +88,12 @@ func TestSearchInProcess(t *testing.T) {
 }
 
 // search plays a number of seeds, or as many as fit into the minutes of the flag.
-func search(t *testing.T, level string, number uint64, counts map[string]int, play func(script.History) verdict) {
+func search(t *testing.T, level string, number uint64, counts map[string]int, play func(seed uint64) verdict) {
 	began := time.Now()
 	seed := *firstSeed
 	for ; (*goOn || !t.Failed()) && (*minutes == 0 && seed < *firstSeed+number || time.Since(began).Minutes() < *minutes); seed++ {
 		after := time.Since(began).Round(time.Second)
-		v := play(script.Generate(seed))
+		v := play(seed)
 		if v.err == nil {
 			continue
 		}

@@ -34,6 +34,7 @@ type Player struct {
 	Env            string // the folder of the file
 	Points, Copies ledger.Retention
 	LoadsCopies    bool // the world can load the dump of a copy
+	Pod            Pod  // nil if the file has none
 	Log            io.Writer
 	Counts         map[string]int // of the steps that were played, by kind
 
@@ -49,7 +50,7 @@ func (p *Player) Begin(ctx context.Context) error {
 	if _, stderr, exit, err := p.Run(ctx, []string{"up", p.Env, "--yes"}, script.Fault{}); err != nil || exit != 0 {
 		return errors.Join(err, errors.New("the first up has failed: "+stderr))
 	}
-	p.stores = stores{p.World}
+	p.stores = stores{p.World, p.Pod != nil}
 	if err := p.stores.create(ctx); err != nil {
 		return err
 	}
@@ -106,6 +107,10 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 		return errors.Join(p.Wait(ctx, d), p.happened(ctx))
 	case "recover":
 		return p.followAdvice(ctx)
+	case "round":
+		return p.round(ctx, len(words) > 1, step.Fault())
+	case "edit":
+		return p.edit(ctx, step.Fault())
 	case "undo":
 		return p.undo(ctx, step.Fault())
 	case "restore":
@@ -149,7 +154,10 @@ func (p *Player) write(ctx context.Context, suffix string, to ...ledger.Store) e
 
 func (p *Player) lose(ctx context.Context, what string, volume ledger.Store) error {
 	hit := map[string][]ledger.Store{"volume": {volume}, "claim": {volume}, "database": {ledger.Database},
-		"namespace": volumes}[what]
+		"namespace": volumes, "application": {volume}}[what]
+	if what == "application" && !p.stores.inFile {
+		return errImpossible
+	}
 	if now := p.ledger.Last(); !now.Serving && what != "database" || !now.Values[hit[0]].IsData() {
 		return errImpossible
 	}

@@ -37,11 +37,13 @@ type inProcess struct {
 	dir       string
 	cluster   *model.Cluster
 	databases model.Databases
+	pod       *podInProcess
 
-	mu     sync.Mutex
-	kill   script.Fault
-	cancel context.CancelFunc
-	killed bool
+	mu      sync.Mutex
+	kill    script.Fault
+	cancel  context.CancelFunc
+	killed  bool
+	changes []string // the paths of the command's calls
 }
 
 // playInProcess gives the history an estate of its own.
@@ -52,8 +54,14 @@ func playInProcess(t *testing.T, h script.History, counts map[string]int) (v ver
 		if slices.Contains(h, "without database") {
 			without = ".*postgres:.*"
 		}
-		stage, p := newStage(t, without)
-		p.World = startInProcess(t, stage)
+		hasPod := slices.Contains(h, "with pod")
+		stage, p := newStage(t, without, hasPod)
+		w := startInProcess(t, stage)
+		if hasPod {
+			w.pod = newPod(t, w.cluster, stage.Env)
+			p.Pod = w.pod
+		}
+		p.World = w
 		p.Counts = counts
 		must(t, p.Begin(t.Context()))
 		v = play(t.Context(), p, h)
@@ -103,6 +111,10 @@ func (w *inProcess) Run(ctx context.Context, args []string, kill script.Fault) (
 		defer func() { _ = file.Close() }()
 		files[i] = file
 	}
+	leave := func([]string) {}
+	if slices.Contains(args, inCluster) {
+		leave = w.pod.enter()
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	w.arm(kill, cancel)
 	exit := int(cli.Main(ctx, cli.Streams{In: files[0], Out: files[1], Err: files[2]}, args))
@@ -113,18 +125,22 @@ func (w *inProcess) Run(ctx context.Context, args []string, kill script.Fault) (
 		exit = -1
 		time.Sleep(3 * time.Minute) // its lock expires
 	}
-	w.arm(script.Fault{}, nil)
+	leave(w.arm(script.Fault{}, nil))
 	stdout, err := os.ReadFile(files[1].Name())
 	stderr, unread := os.ReadFile(files[2].Name())
 	return stdout, string(stderr), exit, errors.Join(err, unread)
 }
 
-func (w *inProcess) arm(kill script.Fault, cancel context.CancelFunc) {
+// arm returns the changes since its last call.
+func (w *inProcess) arm(kill script.Fault, cancel context.CancelFunc) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.kill = kill
 	w.cancel = cancel
 	w.killed = false
+	changes := w.changes
+	w.changes = nil
+	return changes
 }
 
 func (w *inProcess) isKilled() bool {
@@ -136,6 +152,7 @@ func (w *inProcess) isKilled() bool {
 // change lets nothing of a killed run through, so it neither cleans up nor unlocks.
 func (w *inProcess) change(path string, effect func()) error {
 	w.mu.Lock()
+	w.changes = append(w.changes, path)
 	strikes := false
 	if w.kill.Nth > 0 && regexp.MustCompile(w.kill.Path).MatchString(path) {
 		w.kill.Nth--

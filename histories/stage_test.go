@@ -29,11 +29,14 @@ func must(t *testing.T, err error) {
 }
 
 // newStage takes what a pattern matches out of the estate's file. The player still lacks its world.
-func newStage(t *testing.T, without string) (*rehearsal.Stage, *Player) {
+func newStage(t *testing.T, without string, pod bool) (*rehearsal.Stage, *Player) {
 	dir := t.TempDir()
 	text, err := os.ReadFile("testdata/estate/estate.yaml")
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, estate.FileName), regexp.MustCompile(without).ReplaceAll(text, nil), 0o600))
+	if pod {
+		addPod(t, dir)
+	}
 	e, err := estate.Load(dir)
 	must(t, err)
 	stage, err := rehearsal.Build(e, filepath.Join(dir, "stage"), time.Now())

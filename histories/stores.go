@@ -31,7 +31,8 @@ const (
 	configMap = "/api/v1/namespaces/default/configmaps/records"
 )
 
-const workload = `{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": %[1]q}, "spec": {"replicas": 1,
+const workload = `{"apiVersion": "apps/v1", "kind": "StatefulSet",
+	"metadata": {"name": %[1]q, "namespace": "` + namespace + `"}, "spec": {"replicas": 1,
 	"selector": {"matchLabels": {"app": %[1]q}},
 	"template": {"metadata": {"labels": {"app": %[1]q}}, "spec": {"terminationGracePeriodSeconds": 1,
 		"containers": [{"name": "app", "image": "example.org/app:1",
@@ -44,7 +45,10 @@ var volumes = []ledger.Store{ledger.VolumeA, ledger.VolumeB}
 func claimOf(s ledger.Store) string { return "data-" + string(s) + "-0" }
 
 // stores plays the applications and the accidents. It never asks bastide.
-type stores struct{ World }
+type stores struct {
+	World
+	inFile bool // the applications are an add-on, so up creates them
+}
 
 func expect(status int, answer []byte) error {
 	if status/100 != 2 {
@@ -79,8 +83,11 @@ func until(ctx context.Context, done func() bool) error {
 		func(context.Context) (bool, error) { return done(), nil })
 }
 
-func (s stores) create(ctx context.Context) error {
-	return errors.Join(s.deploy(ctx),
+func (s stores) create(ctx context.Context) (err error) {
+	if !s.inFile {
+		err = s.deploy(ctx)
+	}
+	return errors.Join(err,
 		expect(s.Kubernetes(ctx, http.MethodPost, path.Dir(configMap), `{"metadata": {"name": "records"}}`)))
 }
 
@@ -132,7 +139,11 @@ func (s stores) worker(ctx context.Context) object {
 // volumeID says instead why a claim has none.
 func (s stores) volumeID(ctx context.Context, volume ledger.Store) (string, ledger.Value) {
 	o := s.get(ctx, shop+"/persistentvolumeclaims/"+claimOf(volume))
-	if o.status == http.StatusNotFound && s.get(ctx, workloads+"/"+string(volume)).status == http.StatusNotFound {
+	application := workloads + "/" + string(volume)
+	if s.inFile {
+		application = shop
+	}
+	if o.status == http.StatusNotFound && s.get(ctx, application).status == http.StatusNotFound {
 		return "", ledger.Removed
 	}
 	if o.Spec.VolumeName != "" {
@@ -181,6 +192,9 @@ func (s stores) lose(ctx context.Context, what string, volume ledger.Store) erro
 	case "namespace":
 		s.Kubernetes(ctx, http.MethodDelete, shop, "")
 		return until(ctx, func() bool { return s.get(ctx, shop).status == http.StatusNotFound })
+	case "application":
+		s.Kubernetes(ctx, http.MethodDelete, workloads+"/"+string(volume), "")
+		return expect(s.Kubernetes(ctx, http.MethodDelete, shop+"/persistentvolumeclaims/"+claimOf(volume), ""))
 	case "claim":
 		s.Kubernetes(ctx, http.MethodDelete, shop+"/persistentvolumeclaims/"+claimOf(volume), "")
 		s.Kubernetes(ctx, http.MethodDelete, shop+"/pods/"+string(volume)+"-0", "")

@@ -79,6 +79,7 @@ const (
 	PointRule   Rule = "each promised point exists and restores"
 	HealthRule  Rule = "healthy means that nothing is unfinished or missing"
 	AdviceRule  Rule = "the advice leads to health"
+	PodRule     Rule = "a pod makes changes with today's settings, and with no others"
 )
 
 // Violation is a broken promise.

@@ -79,6 +79,8 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 		"a point that is refused":      {newEstate().ran(restore(3, "P", ""), "new"), PointRule},
 		"an undo point pushes out":     {restored().point("Q").prune().ran(Command{Name: "backup"}, "old"), PointRule},
 		"a point of half a restore":    {killed(Empty).point("Q").ran(Command{Name: "backup"}, Empty), PointRule},
+		"an old pod that works":        {&estate{err: Round{Old: true, Outdated: true, Changes: []string{"/lock"}}.Judge()}, PodRule},
+		"an old pod that is silent":    {&estate{err: Round{Old: true}.Judge()}, PodRule},
 		"a restore that nobody names":  {killed(Closed).ran(Command{Name: "status", Exit: 1}, Closed), HealthRule},
 		"a loss that is covered again": {newEstate().happens(Gone).ran(Command{Name: "up"}, Empty).ran(healthy, Empty), HealthRule},
 	} {

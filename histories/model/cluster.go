@@ -1,6 +1,6 @@
 // Package model is a cluster without processes or sockets, so that it can run in the fake time of testing/synctest. It
 // speaks the protocols of Talos and Kubernetes, and has one control plane node. Its etcd is a map, which becomes a real
-// database file in a snapshot. It has no pods: claims bind at once, and every workload is ready.
+// database file in a snapshot. It runs no pods: claims bind at once, and every workload is ready.
 package model
 
 import (

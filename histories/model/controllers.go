@@ -27,6 +27,7 @@ func (c controllers) settle(ctx context.Context) {
 		c.settledAt = time.Now()
 		c.registerNodes()
 		c.runWorkloads()
+		c.noteFirstRound()
 		for _, claim := range c.list("persistentvolumeclaims") {
 			c.bind(ctx, claim)
 		}
@@ -71,6 +72,7 @@ func (c controllers) runWorkloads() {
 		}
 		replicas, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
 		c.patch(o, `{"metadata": {"generation": 1}, "status": {"observedGeneration": 1, "replicas": %[1]d,
+			"currentReplicas": %[1]d,
 			"updatedReplicas": %[1]d, "readyReplicas": %[1]d, "availableReplicas": %[1]d, "desiredNumberScheduled": 1,
 			"currentNumberScheduled": 1, "updatedNumberScheduled": 1, "numberAvailable": 1, "numberReady": 1, "conditions": [
 			{"type": "Available", "status": "True"},

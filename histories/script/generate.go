@@ -21,6 +21,8 @@ var callsOf = map[string][]struct {
 	"backup":   {{"any", 25}, {"point", 5}, {"etcd", 2}, {"snapshot", 4}, {"dump", 2}},
 	"copy":     {{"any", 25}, {"replica", 20}, {"snapshot", 2}},
 	"maintain": {{"any", 50}, {"point", 6}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
+	"round":    {{"any", 50}, {"point", 6}, {"etcd", 2}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
+	"edit":     {{"any", 8}, {"settings", 1}},
 	"up":       {{"any", 10}, {"record", 2}, {"server", 1}},
 }
 

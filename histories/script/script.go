@@ -3,16 +3,21 @@
 // A line is one step. Any order can be played: a step that is impossible at its moment, such as an undo without a
 // restore, does nothing. Lines that begin with # are comments.
 //
-//	without database         as the first line: the file has none
+//	without database         at the top: the file has none
+//	with pod                 at the top: the file has maintenance.inCluster, and the applications as an add-on
 //	write                    the applications write a new value into each store that they use
 //	poison                   the database gets a table with which its dumps do not load, until the next write
 //	lose volume a            the volume is deleted at Scaleway; likewise b
 //	lose claim a             the claim is deleted, and its StatefulSet creates an empty one
+//	lose application b       with the pod: the StatefulSet is deleted with its claim, and only the file wants them
 //	lose database
 //	lose namespace           that of both claims
 //	redeploy                 it is created again, with empty claims
 //	wait 24h
 //	status, maintain, up     these commands; backup and copy are backup create and backup copy
+//	round                    one of the pod, with the volume that the cluster gives it now
+//	edit                     a change of the file that reaches the pod's settings, and up
+//	round old                one of a pod with the settings from before that
 //	restore cluster point=1  also database, namespace, claim a, claim b and claims
 //	again                    the command line of the last restore
 //	undo                     the deletions that the last restore has printed, and then its undo
@@ -36,6 +41,7 @@ import (
 var Calls = map[string]string{
 	"any":       "/",
 	"record":    "/restore.json",
+	"settings":  "/pod.json",
 	"point":     "/points/",
 	"etcd":      "/etcd/",
 	"replica":   "^/copies/",
@@ -56,9 +62,9 @@ type Step string
 // History is a list of steps.
 type History []Step
 
-var validStep = regexp.MustCompile(`^(without database|write|poison|redeploy|` +
-	`lose (volume [ab]|claim [ab]|database|namespace)|` +
-	`wait \d+h|recover|(status|maintain|up|backup|copy|again|undo|` +
+var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|` +
+	`lose (volume [ab]|claim [ab]|application b|database|namespace)|` +
+	`wait \d+h|recover|(status|maintain|round|round old|edit|up|backup|copy|again|undo|` +
 	`restore (cluster|database|namespace|claim [ab]|claims)( (point|copy)=\d+)?)` +
 	`( (kill-before|kill-after|refuse)=(` + strings.Join(slices.Collect(maps.Keys(Calls)), "|") + `)( nth=[1-9]\d*)?)?)$`)
 

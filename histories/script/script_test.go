@@ -9,13 +9,15 @@ import (
 func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 	var all strings.Builder
 	for seed := range uint64(300) {
-		h := Generate(seed)
-		if read, err := Parse("# why\n\n" + h.String()); err != nil || !slices.Equal(read, Generate(seed)) {
+		generate := []func(uint64) History{Generate, WithPod}[seed%2]
+		h := generate(seed)
+		if read, err := Parse("# why\n\n" + h.String()); err != nil || !slices.Equal(read, generate(seed)) {
 			t.Fatalf("seed %d: %v\n%s", seed, err, h)
 		}
 		all.WriteString(h.String())
 	}
 	wanted := append(strings.Split("without,poison,lose volume,lose claim,lose database,lose namespace,wait,status,maintain,up,again,undo,"+
+		"round old,round kill,round refuse,edit,lose application,"+
 		"recover,restore cluster copy=,restore database,restore namespace,restore claim b,restore claims", ","), faults...)
 	for call := range Calls {
 		wanted = append(wanted, "="+call)
