@@ -254,7 +254,7 @@ judge: build nodes ## ask real and simulated nodes the same questions, and say h
 	$(SOAK) -run '^TestRealNodes$$' ./internal/sim/judge $(ARGS)
 
 life: tools nodes ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate, restores
-	$(SOAK) -run '^Test(Life|Try|Rotation|WholeRotation|NewForm|Public|Restores)OnRealNodes$$' ./stories
+	$(SOAK) -run '^Test(Life|Try|Rotation|WholeRotation|NewForm|Public|Restores|Maintain)OnRealNodes$$' ./stories
 
 disks: ## real Talos boots from encrypted disks under qemu; RUN=TestRealDisks/reboot chooses a scenario
 	@tools/needs.sh disks

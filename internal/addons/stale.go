@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/addons/profile"
+	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -132,6 +133,7 @@ func (c objectChanges) staleOf(ctx context.Context, api *kube.Client, namespace,
 	for _, w := range all {
 		r := ref{"apps/v1", kind, namespace, w.Name}
 		switch {
+		case w.Name == estate.MaintainPod: // it reads its Secret again in each round
 		case !slices.ContainsFunc(inputsOf(w.Spec.Template.Spec), func(in podInput) bool { return c.touch(namespace, in) }):
 		case w.Spec.UpdateStrategy.Type == apps.OnDeleteDaemonSetStrategyType:
 			lines = append(lines, r.String()+" has read the old secret; after up, delete its pods one at a time")

@@ -37,6 +37,9 @@ func (r Role) Covers(other Role) bool {
 }
 
 func wider(a, b Role) Role {
+	if a == InCluster || b == InCluster { // an admin's round may be the only one for weeks, so the pod has to end it
+		return InCluster
+	}
 	if a.Covers(b) {
 		return a
 	}

@@ -88,19 +88,20 @@ func podReads(path string) bool {
 }
 
 // PodCanDelete says what the pod's keys allow it to delete.
-func (e *Estate) PodCanDelete() []string {
-	all := []string{"the objects in the project's buckets, with the snapshots of etcd"}
+func (e *Estate) PodCanDelete() string {
+	text := "the project's backups"
 	if e.TakesPoints() {
-		all = append(all, "every volume and its snapshots")
+		text += ", volumes"
 	}
 	if e.DumpsDatabases() {
-		all = append(all, "the database and its backups")
+		text += ", databases"
 	}
 	if e.Maintenance.Repair != nil {
-		all = append(all, "every server")
+		text += ", servers"
 	}
+	text += " and objects in buckets"
 	if e.Maintenance.Pod.ReplicaKey != nil {
-		all = append(all, "the copies in the replica, unless that has object lock")
+		text += ", and also the copies in the replica, unless that has object lock"
 	}
-	return all
+	return text
 }

@@ -31,6 +31,7 @@ type Input struct {
 	API       api.Options   // to call Scaleway with a stored key
 	Ahead     time.Duration // of this machine's clock
 	First     bool          // the plan begins a new cluster
+	Restoring bool          // etcd begins with the data of a snapshot
 	Undecided bool          // the add-ons are not known yet
 
 	LookupEnv func(name string) (string, bool)

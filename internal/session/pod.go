@@ -51,6 +51,7 @@ func openPod(c Config) (*Session, error) {
 	c.Path = e.Name // for advice; the pod does not know what people call the folder
 	c.Command = "bastide maintain " + e.Name + " --in-cluster"
 	c.Line = c.Command
+	c.UserAgent += " " + estate.MaintainPod
 	s := New(e, c)
 	for _, key := range m.Keyring.Secrets() {
 		s.learn(key)

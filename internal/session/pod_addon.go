@@ -14,8 +14,9 @@ import (
 
 // podInstaller gives a survey's add-on maintain what lies outside the cluster.
 func (s *Session) podInstaller(v *Survey, l *addons.Layer) *podsetup.Installer {
+	r := v.Request
 	return &podsetup.Installer{AddOns: l, API: s.API(), Bucket: s.Store, Notice: s.Notice,
-		Renew: v.Request.Renew, Restoring: v.Request.Recovery != nil}
+		Renew: r.Renew || r.Upgrade || r.Recovery != nil, Restoring: r.Recovery != nil}
 }
 
 // podFacts comes after the keys were read.

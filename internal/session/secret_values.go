@@ -133,7 +133,7 @@ func (s *Session) leaving(v *Survey, addOns run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		uses := v.uses.OfAddOn(a.Step.Name)
 		i := slices.IndexFunc(v.unread, func(u values.Unread) bool { return len(uses.Of(u.Name)) > 0 })
-		if i < 0 || v.sends(a, uses) || a.Op == plan.Delete {
+		if i < 0 || v.sends(a, uses) || a.Op == plan.Delete || blueprint.IsMaintainPod(a.Step) {
 			return addOns.Apply(ctx, a, known)
 		}
 		s.Warn([]string{fmt.Sprintf("the add-on %s stays as it is, because %s; run `%s` when that is solved",

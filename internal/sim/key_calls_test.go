@@ -41,6 +41,9 @@ func (s *house) allKeys() []namedKey {
 	e.Scaleway.Project, e.Store.Exclude = project, []string{"staging-objects"}
 	e.Addons.CloudController.Enabled = new(true)
 	e.Addons.Storage.Enabled = new(true)
+	e.Maintenance = file.Maintenance{InCluster: true, Repair: &file.Repair{}}
+	e.Backup.Volumes = true
+	e.Backup.Postgres = true
 	e.Pools = append(e.Pools, file.Pool{Name: "metal", Count: 1, Type: "EM-A116X-SSD", Metal: &file.Metal{}})
 	var keys []namedKey
 	for _, a := range iam.Needed(e) {

@@ -9,6 +9,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/estate"
 	"bastide/internal/plan"
 )
 
@@ -56,7 +57,7 @@ func (c Contents) diskLosses() plan.Stake {
 func (c Contents) podLosses() plan.Stake {
 	leaves := func(p pod) bool { return c.Evicts && !p.stays() }
 	emptyDirs := c.volumesOf(func(p pod, v core.Volume) string {
-		if v.EmptyDir == nil || isDriverSocket(p, v) || p.finished() {
+		if v.EmptyDir == nil || holdsNoData(p, v) || p.finished() {
 			return ""
 		}
 		if c.Impact == Drained && !leaves(p) && v.EmptyDir.Medium != core.StorageMediumMemory {
@@ -233,7 +234,8 @@ func (c Contents) setByHand() (out []string) {
 	return out
 }
 
-// isDriverSocket reports whether a volume only has the socket between the containers of the storage driver.
-func isDriverSocket(p pod, v core.Volume) bool {
-	return p.Namespace == "kube-system" && v.Name == "socket"
+// holdsNoData reports whether a volume only has the socket between the containers of the storage driver, or the
+// scratch files of maintain.
+func holdsNoData(p pod, v core.Volume) bool {
+	return p.Namespace == "kube-system" && (v.Name == "socket" || p.Labels["app"] == estate.MaintainPod)
 }

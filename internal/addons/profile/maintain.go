@@ -45,7 +45,7 @@ type podValues struct {
 func MaintainObjects(e *estate.Estate, f Facts) ([]*kube.Object, error) {
 	v := podValues{Pod: f.Pod, Secret: map[string]string{}, Reference: e.Maintenance.Pod.Image,
 		Every: e.Maintenance.Pod.Period().String(), DNSPolicy: podDNS(e.Maintenance.Alerts),
-		CanDelete: strings.Join(e.PodCanDelete(), "; ")}
+		CanDelete: e.PodCanDelete()}
 	settings, err := f.Pod.Encode()
 	if err != nil {
 		return nil, err

@@ -2,7 +2,6 @@ package iam
 
 import (
 	"fmt"
-	"strings"
 
 	"bastide/internal/estate"
 )
@@ -12,7 +11,7 @@ import (
 func maintain(e *estate.Estate) Application {
 	a := named(e, estate.MaintainName)
 	a.For = "bastide maintain in the cluster: checks, restore points and reboots"
-	a.Also = []string{"delete " + strings.Join(e.PodCanDelete(), "; "), "read all that the key ci reads"}
+	a.Also = []string{"delete " + e.PodCanDelete(), "read all that the key ci reads"}
 	writes := map[string]Grant{}
 	if e.TakesPoints() {
 		writes["BlockStorageReadOnly"] = Grant{Set: "BlockStorageFullAccess", Why: "to take and delete snapshots of volumes"}

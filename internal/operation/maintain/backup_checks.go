@@ -77,6 +77,11 @@ func checkIfDue(ctx context.Context, r *round.Round, of check.Target, seen statu
 	var result check.Result
 	done, err := r.Act(ctx, rightsToCheck(r, of), "check "+of.Name(p.ID), func(ctx context.Context) (err error) {
 		result, err = check.Run(ctx, r.Env, of, p.ID)
+		if r.Pod() != nil { // readers see its log, and a detail can name tables
+			for i := range result.Parts {
+				result.Parts[i].Detail = "`" + of.Command().String() + "` has the details"
+			}
+		}
 		if result.Aborted() {
 			return result.Err()
 		}

@@ -26,7 +26,7 @@ func defragment(ctx context.Context, r *round.Round) error {
 	if r.Status.Etcd == nil {
 		return nil
 	}
-	choose := worthDefragmenting(r.Estate, r.Now)
+	choose := worthDefragmenting(r.Estate, r.Now, r.Pod() == nil)
 	if _, worth := choose(*r.Status.Etcd); !worth {
 		return nil
 	}
@@ -63,8 +63,8 @@ func sizesKnown(h *talos.EtcdHealth) bool {
 }
 
 // worthDefragmenting chooses the members whose database would shrink enough. A member has nothing left to gain
-// afterwards, so the next round does not choose it again.
-func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
+// afterwards, so the next round does not choose it again. Only an admin can make the leader hand over first.
+func worthDefragmenting(e *estate.Estate, now time.Time, handsOver bool) etcd.Choice {
 	return func(h talos.EtcdHealth) (nodes []string, worth bool) {
 		alarm := h.Raised(quorum.NoSpace)
 		whole := len(h.Voters()) == len(h.Nodes) && !slices.ContainsFunc(h.Members, func(m quorum.Member) bool {
@@ -73,15 +73,13 @@ func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
 		if h.Raised(quorum.Corrupt) || h.Split != "" || !h.Members.Has() || !alarm && !whole {
 			return nil, false
 		}
-		// A single member pauses the API, so it waits for the window, or until it has to.
-		mayPause := len(h.Members) > 1 || e.Maintenance.Window != nil && e.Maintenance.Window.Open(now)
 		for _, n := range h.Nodes {
 			if n.Quota == 0 {
 				continue
 			}
 			s := n.Space()
 			gain := s.Size - s.InUse
-			pays := s.Tight() && gain >= s.Quota/10 || mayPause && gain >= max(leastGain, s.Size/2) ||
+			pays := s.Tight() && gain >= s.Quota/10 || mayPause(e, now, h, n, handsOver) && gain >= max(leastGain, s.Size/2) ||
 				alarm && !s.Room() && s.Defragmented().Room()
 			switch {
 			case pays && !slices.Contains(e.Frozen, n.Node) && (!alarm || s.Defragmented().Room()):
@@ -92,6 +90,12 @@ func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
 		}
 		return nodes, len(nodes) > 0 || alarm
 	}
+}
+
+// mayPause is false for a member that stays the leader, because it pauses the API. That one waits for the window, or
+// until it has to.
+func mayPause(e *estate.Estate, now time.Time, h talos.EtcdHealth, n talos.EtcdNode, handsOver bool) bool {
+	return len(h.Members) > 1 && (handsOver || !n.Leader) || e.Maintenance.Window != nil && e.Maintenance.Window.Open(now)
 }
 
 // space reports the databases that are still near their quota.

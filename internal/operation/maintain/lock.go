@@ -3,6 +3,7 @@ package maintain
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"bastide/internal/operation/maintain/round"
@@ -36,7 +37,9 @@ func allowForLock(r *round.Round, before, after lockReading) {
 	r.Busy = before.held != nil || after.held != nil
 	r.Excuse = status.ExcuseOf(before.held, after.held)
 	r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p problem.Problem) bool {
-		return r.Excuse.Covers(r.Status, p) || followsFromNextFile(r, p)
+		scratch := r.Status.Restores.Scratch.Name
+		inUse := r.Busy && p.Cause == problem.Leftover && scratch != "" && strings.Contains(p.Subject, scratch)
+		return inUse || r.Excuse.Covers(r.Status, p) || followsFromNextFile(r, p)
 	})
 	if after.unread {
 		r.Status.Unchecked = append(r.Status.Unchecked, problem.LockHeld)

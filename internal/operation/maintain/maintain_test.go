@@ -89,7 +89,7 @@ func TestDefragmentsOnlyIfThatPays(t *testing.T) {
 		case quorum.NoSpace, quorum.Corrupt:
 			h.Nodes[0].Alarms = []string{c.state}
 		}
-		choose := worthDefragmenting(e, saturday)
+		choose := worthDefragmenting(e, saturday, true)
 		nodes, worth := choose(h)
 		if got := strings.Join(nodes, " "); worth && got != c.want || !worth && c.want != "no" {
 			t.Errorf("%s: %q, %t; want %q", name, got, worth, c.want)

@@ -144,7 +144,10 @@ func (s *site) status(role alert.Role) *status.Status {
 func (s *site) read(role alert.Role) func(context.Context, *round.Round) error {
 	return func(_ context.Context, r *round.Round) error {
 		r.Origins.Role = role
-		r.Admin = role == alert.Admin
+		r.Rights = 0
+		if role == alert.Admin {
+			r.Rights = round.AllRights
+		}
 		r.Now = time.Now()
 		if s.outage {
 			return errors.New("503")

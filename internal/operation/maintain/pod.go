@@ -52,13 +52,18 @@ func skippedRound(ctx context.Context, r *round.Round) *round.Result {
 		result.Problems = []problem.Problem{{Cause: problem.PodOutdated, Subject: "maintain",
 			What: "maintain in the cluster checks and changes nothing", Why: err.Error(),
 			Advice: advice.Run(advice.Up(), "gives it today's")}}
-	case busy && (r.Pod().Stage != vault.Settled || strings.HasPrefix(lock.Command, "bastide destroy ")):
+	case busy && (r.Pod().Stage != vault.Settled || takesDown(lock.Command)):
 		r.Note("this round is skipped during " + lock.Command)
 	default:
 		return nil
 	}
 	result.Work = r.Work
 	return result
+}
+
+// takesDown says whether a command stops nodes or applications on purpose.
+func takesDown(command string) bool {
+	return strings.HasPrefix(command, "bastide destroy ") || strings.HasPrefix(command, "bastide restore ")
 }
 
 // followsFromNextFile says that a problem may come from a file that another run applies, and that the pod lacks.
@@ -109,17 +114,17 @@ func ofPodItself(cause problem.Cause, task string) bool {
 		cause == problem.TaskFailed && task != "upgrade"
 }
 
-// podSees says whether the pod can judge an alert that another role has found too. It compares neither machine
+// podSees says whether the pod can judge an alert that only another role has found. It compares neither machine
 // configurations nor the objects of add-ons, and knows nothing of people.
 func podSees(result round.Result, open alert.Alert) bool {
 	cause := causeOf(open)
 	switch cause {
-	case problem.StepWaiting, problem.StepUnread, problem.PodLate, problem.PodFailing:
+	case problem.PodLate:
 		return true
+	case problem.CheckFailed, problem.RepairObstacle, problem.RepairFileDiffers:
+		return false
 	case problem.Expired, problem.ExpiresSoon:
 		return listsExpiry(result, open)
-	case problem.CheckFailed:
-		return open.Role != alert.Admin
 	case problem.ReplicaBehind, problem.CopyLate:
 		return result.Origins.Rights&round.Copy != 0
 	}

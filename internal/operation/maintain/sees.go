@@ -89,6 +89,10 @@ func sees(result round.Result, open alert.Alert) bool {
 		return result.Err == nil
 	case problem.LockHeld: // it needs only the bucket
 		return result.Read && !slices.Contains(origins.Unchecked, cause)
+	case problem.RepairRebootFailed: // an admin's round may know another reason why the node is not replaced
+		if open.Role == alert.InCluster && has(problem.RepairObstacle, problem.RepairFileDiffers) {
+			return false
+		}
 	case problem.TaskFailed:
 		if slices.Contains(origins.Untried, open.Task) {
 			return false

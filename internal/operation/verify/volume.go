@@ -16,6 +16,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 )
@@ -41,7 +42,8 @@ func (r *run) volume(ctx context.Context) []result {
 	if p := class.ReclaimPolicy; p != nil && *p != core.PersistentVolumeReclaimDelete {
 		return one(notRun(name, errors.New("the class "+storageClass+" keeps its volumes, so this one would stay")))
 	}
-	claim := core.PersistentVolumeClaim{ObjectMeta: meta.ObjectMeta{Name: claimName}, Spec: core.PersistentVolumeClaimSpec{
+	noBackup := meta.ObjectMeta{Name: claimName, Annotations: map[string]string{loss.BackupAnnotation: "false"}}
+	claim := core.PersistentVolumeClaim{ObjectMeta: noBackup, Spec: core.PersistentVolumeClaimSpec{
 		StorageClassName: new(storageClass), AccessModes: []core.PersistentVolumeAccessMode{core.ReadWriteOnce},
 		Resources: core.VolumeResourceRequirements{
 			Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("5G")},

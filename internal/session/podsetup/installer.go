@@ -4,9 +4,9 @@ package podsetup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -109,6 +109,9 @@ func (i *Installer) Apply(ctx context.Context, a plan.Action, known plan.Known) 
 }
 
 func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known) (o plan.Observed, err error) {
+	if facts, _ := i.AddOns.Facts(ctx, known); i.Restoring && facts.Keys[estate.MaintainName].Secret.Empty() {
+		return o, errors.New("the API key of maintain is missing, or could not be read")
+	}
 	replaced, err := i.push(ctx, known)
 	if err != nil {
 		return o, err
@@ -120,7 +123,7 @@ func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known
 	if o, err = i.AddOns.Apply(ctx, a, known); err != nil {
 		return o, err
 	}
-	if !i.Restoring && (replaced || before.Installed.IsZero()) {
+	if replaced || before.Installed.IsZero() {
 		i.awaitRound(ctx, before.Last)
 	}
 	if replaced {
@@ -174,13 +177,9 @@ func (i *Installer) Notes(p plan.Plan) []string {
 		return nil
 	}
 	e := i.AddOns.Estate
-	reach := strings.Join(e.PodCanDelete(), "; ")
+	reach := e.PodCanDelete()
 	if i.current().canDelete == reach {
 		return nil
 	}
-	notes := []string{"the pod of maintain prunes old backups, and with its keys the cluster could delete " + reach}
-	if !e.Maintenance.Alerts.Any() {
-		notes = append(notes, "that pod tells nobody of problems until you add maintenance.alerts")
-	}
-	return notes
+	return []string{"the pod of maintain could delete " + reach}
 }

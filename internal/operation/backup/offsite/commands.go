@@ -121,6 +121,9 @@ func (c *copier) locked(ctx context.Context, what string, do func(context.Contex
 		return err
 	}
 	defer held.Release(ctx)
+	if _, err := c.session.CheckPod(ctx); err != nil {
+		return err
+	}
 	ctx = held.Keep(ctx)
 	o := c.session.API()
 	o.Decorators = append(o.Decorators, api.Guard(held.Check))

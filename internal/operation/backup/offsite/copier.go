@@ -162,7 +162,8 @@ func (c *copier) send(
 func (c *copier) prune(ctx context.Context, made Copy) {
 	all, unlisted := c.copies.List(ctx)
 	restores, unread := c.bucket.Restores(ctx)
-	if err := cmp.Or(unlisted, unread); err != nil {
+	_, oldFile := c.session.CheckPod(ctx) // up may have changed the retention during the copy
+	if err := cmp.Or(unlisted, unread, oldFile); err != nil {
 		c.session.Notice("old copies stay in the replica: " + err.Error())
 		return
 	}

@@ -63,6 +63,9 @@ func allKeys(w *world) map[string]apiKey {
 	w.must(err)
 	e.Addons.CloudController.Enabled = new(true)
 	e.Addons.Storage.Enabled = new(true)
+	e.Maintenance.InCluster = true
+	e.Backup.Volumes = true
+	e.Backup.Postgres = true
 	client, err := scw.NewClient(scw.WithAPIURL(w.access.URL), scw.WithAuth(w.access.AccessKey, w.access.SecretKey),
 		scw.WithDefaultOrganizationID(project))
 	w.must(err)

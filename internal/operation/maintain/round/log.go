@@ -41,6 +41,8 @@ func (l *Log) Next(r Result) (lines []string) {
 	}
 	if r.Read { // otherwise no task has run
 		l.last = r
+	} else if r.Skipped {
+		l.last.Work = r.Work
 	}
 	return append(lines, l.Watch.Next(seen)...)
 }

@@ -1,0 +1,104 @@
+//go:build linux && soak
+
+package stories
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	"bastide/internal/sim/program"
+)
+
+// podShell has the functions of these tests. point lets a day pass, and waits until the pod has taken a point.
+const podShell = `k() { bastide door $ENV -- kubectl --namespace kube-system "$@"; }
+count() { cat $REGION/bastide-maintain-*.log | grep -c "$1" || true; }
+after() { n=$(count "$1"); eval "$2"; until test $(count "$1") -gt $n; do sleep 1; done; }
+fault() { curl -fsS $SCW_API_URL/sim/faults --data-binary "events: [$1]" >/dev/null; }
+day() { fault '{node: in-paris, event: objects-age, params: {prefix: points/, for: 24h}}'; }
+point() { after 'done: take a restore point' day; }
+settled() { until bastide status $ENV; do sleep 2; done; bastide plan $ENV --exit-code; }
+`
+
+// The pod of an estate with a database and a replica takes points after everything that can happen to it.
+func TestMaintainInTheClusterGoesOn(t *testing.T) {
+	t.Parallel()
+	var mu sync.Mutex
+	var heard strings.Builder
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		_, _ = io.Copy(&heard, r.Body)
+	}))
+	defer receiver.Close()
+	p, _ := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
+		return []byte(strings.NewReplacer("postgres: true}", "postgres: true, copies: {}, points: {check: 168h}}\n"+
+			"store: {bucket: in-paris, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
+			"  values:\n", "  values:\n    ACCESS: {}\n    SECRET: {}\n").Replace(string(text)))
+	}))
+	step := func(name, lines string) (alerts string) {
+		t.Helper()
+		t.Log(name)
+		inRecords(t, p, "REGION="+p.Stage.Region+"\n"+podShell+lines)
+		mu.Lock()
+		defer mu.Unlock()
+		defer heard.Reset()
+		return heard.String()
+	}
+	quiet := func(name, lines string) {
+		t.Helper()
+		if alerts := step(name, lines); strings.Contains(alerts, "[critical]") || strings.Contains(alerts, "task-failed") {
+			t.Errorf("it woke somebody:\n%s", alerts)
+		}
+	}
+	quiet("an existing estate gets it", `bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh
+		echo 'maintenance: {inCluster: true, snapshots: true, defragment: true, alerts: {webhook: "`+receiver.URL+`"},
+  pod: {every: 4s, replicaKey: {access: "${ACCESS}", secret: "${SECRET}"}}}' >> $ENV/estate.yaml
+		printf %s "$BASTIDE_REPLICA_ACCESS_KEY" | bastide secrets set $ENV ACCESS
+		printf %s "$BASTIDE_REPLICA_SECRET_KEY" | bastide secrets set $ENV SECRET
+		bastide iam $ENV maintain | sh
+		after 'done: check the restore point' 'bastide up $ENV --yes'
+		test $(count 'done: copy a restore point') = 1; test $(count warning) = 0
+		bastide backup check $ENV --from replica; settled`)
+	quiet("an upgrade", `bastide upgrade $ENV --yes --to 1.36.3; point; settled`)
+	quiet("a rotation", `bastide secrets rotate $ENV --yes; point; settled`)
+	step("a restore of its point, with a newer file", `sed -i 's/check: 168h/keep: 5/' $ENV/estate.yaml
+		bastide restore $ENV --point latest --confirm staging; bastide door $ENV -- sh -ex check.sh 1; point; settled`)
+	step("old settings change nothing", `old=$(k get secret scaleway-maintain -o 'jsonpath={.data.settings}')
+		sed -i 's/keep: 5/keep: 6/' $ENV/estate.yaml; bastide up $ENV --yes; point
+		k patch secret scaleway-maintain --patch "{\"data\": {\"settings\": \"$old\"}}"
+		after 'checks and changes nothing' "fault '{node: in-paris, event: objects-age, params: {prefix: alerts/, for: 1h}}'"
+		day; after 'done: take a restore point' 'bastide up $ENV --yes'`)
+	if alerts := step("a drill", `bastide rehearse $ENV --restore-drill --offline --speed 20`); strings.Contains(alerts, `"firing"`) {
+		t.Errorf("the drill sent alerts:\n%s", alerts)
+	}
+	alerts := step("its node is lost", `sed -i 's/controlPlane: {count: 1/controlPlane: {count: 3/' $ENV/estate.yaml; bastide up $ENV --yes
+		node=$(k get pods --selector app=bastide-maintain -o 'jsonpath={.items[0].spec.nodeName}')
+		fault "{node: $node, event: power-loss}"; point; fault "{node: $node, event: power-on}"; settled`)
+	if !strings.Contains(alerts, "staging-cp-1") {
+		t.Errorf("nobody heard of the lost node:\n%s", alerts)
+	}
+	step("it is switched off", `sed -i 's/inCluster: true/inCluster: false/' $ENV/estate.yaml; bastide up $ENV --yes
+		k wait pods --selector app=bastide-maintain --for delete --timeout -1s
+		test -z "$(k get secrets,configmaps,leases,deployments -o name | grep maintain)"
+		test "$(scw registry namespace list -o json)" = '[]'; settled`)
+}
+
+// The real containerd pulls the image, and the real Talos gives the pod its certificate.
+func TestMaintainOnRealNodes(t *testing.T) {
+	needRealNodes(t)
+	program.Need(t, "coredns")
+	p, _ := performWith(t, changed(t, "testdata/life", func(text []byte) []byte {
+		return []byte(strings.NewReplacer("count: 3", "count: 1", "defaults: false", "defaults: false\n  storage: {enabled: true}\n"+
+			"backup: {volumes: true}\nmaintenance: {inCluster: true, pod: {every: 20s}}").Replace(string(text)))
+	}), "real")
+	t.Logf("the estate is in %s, and the consoles and disks are in %s", p.Stage.Env, p.Stage.Region)
+	r := &real{p, t, 2}
+	r.bastide(0, "up", p.Stage.Env, "--yes")
+	r.apply(ledgerObjects)
+	t.Log(inRecords(t, p, podShell+`until k logs deployment/bastide-maintain | grep 'take a restore point' | grep 'done:\|failed:'; do sleep 5; done
+		k logs deployment/bastide-maintain; bastide backup check $ENV; bastide status $ENV | grep 'the last round ended'`))
+}
