@@ -16,7 +16,7 @@ import (
 )
 
 // inRecords runs a line of the shell in the folder of the scripts that write and check records. $ENV is the estate.
-func inRecords(t *testing.T, p *rehearsal.Play, line string) string {
+func inRecords(t testing.TB, p *rehearsal.Play, line string) string {
 	t.Helper()
 	bin := t.TempDir()
 	succeeds(t, standIns(bin))

@@ -50,7 +50,7 @@ func performOn(t *testing.T, dir string) (*rehearsal.Play, *estate.Estate) {
 }
 
 // performWith does it with nodes that are simulated or real.
-func performWith(t *testing.T, dir, nodes string) (*rehearsal.Play, *estate.Estate) {
+func performWith(t testing.TB, dir, nodes string) (*rehearsal.Play, *estate.Estate) {
 	t.Helper()
 	nodetest.Kubernetes(t)
 	e, err := estate.Load(dir)
@@ -83,7 +83,7 @@ func withReplica(t *testing.T, env string) string {
 }
 
 // changed is a copy of an environment with another file.
-func changed(t *testing.T, env string, change func([]byte) []byte) string {
+func changed(t testing.TB, env string, change func([]byte) []byte) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(env)); err != nil {
@@ -205,7 +205,7 @@ func text(t *testing.T, p *rehearsal.Play, path string) string {
 	return string(raw)
 }
 
-func succeeds(t *testing.T, err error) {
+func succeeds(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ func checkStoredKeys(ctx context.Context, in Input) List {
 		return nil
 	}
 	secrets := in.Estate.KeySecrets()
-	return each(slices.Sorted(maps.Keys(secrets)), func(program string) List {
+	return joinMissingKeys(each(slices.Sorted(maps.Keys(secrets)), func(program string) List {
 		applied := slices.ContainsFunc(in.Plan.Actions, func(a plan.Action) bool {
 			return a.Step.ID == blueprint.ID(blueprint.KindAddOn, program) && a.Op != plan.Keep
 		})
@@ -43,7 +43,25 @@ func checkStoredKeys(ctx context.Context, in Input) List {
 			return nil
 		}
 		return tryKey(ctx, in, program, secrets[program], key).blocksIf(releases || in.First && in.buys())
+	}))
+}
+
+// joinMissingKeys makes one problem of many missing keys, so that a first plan fits on a screen.
+func joinMissingKeys(all List) List {
+	const most = 3
+	var programs []string
+	rest := slices.DeleteFunc(slices.Clone(all), func(p Precondition) bool {
+		missing, is := errors.AsType[scaleway.NoKeyError](p.Err)
+		if is && p.Blocks {
+			programs = append(programs, missing.Program)
+		}
+		return is && p.Blocks
 	})
+	if len(programs) <= most {
+		return all
+	}
+	return append(refuse("the add-ons have no API keys", "Secret Manager has none for "+strings.Join(programs, ", "),
+		advice.Sayf("run the commands that `%s` prints", advice.Bastide("iam", advice.Env))), rest...)
 }
 
 // checkNewSecrets warns that the policy of addons.secretsKey names the secrets that the file had when it was set.

@@ -9,7 +9,7 @@ import (
 // etcdFull starts with the smallest quota, so that there is a larger one for every file.
 var etcdFull = Disaster{Name: "etcd-full",
 	Story: "etcd reaches its quota, first with deleted data and then with live data", Acts: []Act{
-		{Title: "up creates the estate", Quota: "512MiB", Args: up, Faults: `
+		{Title: "up creates the estate", Quota: "512MiB", Before: withoutPod, Args: up, Faults: `
 events: [{node: $1, event: etcd-scale, params: {factor: 16}}]`},
 		{Title: "up advises a defragmentation", Write: true, Args: up, Want: outcome.Refused,
 			Says: "bastide etcd defrag", Faults: `

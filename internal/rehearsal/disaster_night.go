@@ -110,7 +110,7 @@ func (n *night) mayReplace() bool {
 
 // prepare writes the rehearsal's receivers into the copy of the file, and repair times that are too long to pass during
 // the rehearsal.
-func (n *night) prepare(_ context.Context, p *Play) (err error) {
+func (n *night) prepare(ctx context.Context, p *Play) (err error) {
 	if p.Inbox, err = openInbox(); err != nil {
 		return err
 	}
@@ -118,7 +118,16 @@ func (n *night) prepare(_ context.Context, p *Play) (err error) {
 	if p.Alertmanager != "" {
 		receivers["alertmanager"] = p.Alertmanager
 	}
-	return errors.Join(setReceivers(p, receivers), n.setRepairTimes(p, "1h", "2h"))
+	return errors.Join(withoutPod(ctx, p), setReceivers(p, receivers), n.setRepairTimes(p, "1h", "2h"))
+}
+
+// withoutPod switches maintenance.inCluster off, for a disaster that the pod would mend before its acts have seen it.
+func withoutPod(_ context.Context, p *Play) error {
+	return p.Stage.edit(func(root *yaml.Node) {
+		if i := keyIn(root, "maintenance"); i >= 0 && keyIn(root.Content[i+1], "inCluster") >= 0 {
+			*value(root.Content[i+1], "inCluster", yaml.ScalarNode) = yaml.Node{Kind: yaml.ScalarNode, Value: "false"}
+		}
+	})
 }
 
 // shortenRepairTimes makes rebootAfter and replaceAfter so short that they have passed at the next round.

@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/sim"
 )
@@ -264,13 +265,14 @@ func (p *Play) Writes(ctx context.Context) (int, error) {
 	var log []struct {
 		Mutating bool `json:"mutating"`
 		Effects  []struct{ ID, Text string }
+		Caller   string
 	}
 	if err := p.Page(ctx, "/sim/requests", &log); err != nil {
 		return 0, err
 	}
 	n, opened := 0, map[string]bool{} // rules that are there for one command
 	for _, r := range log {
-		if !r.Mutating {
+		if !r.Mutating || strings.Contains(r.Caller, estate.MaintainPod) { // its rounds come at any time
 			continue
 		}
 		n++

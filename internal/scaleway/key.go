@@ -133,7 +133,8 @@ func (c *Cloud) keySecret(ctx context.Context, program, name string) (*secret.Se
 func (c *Cloud) noKey(program, name, id, why string) error {
 	if program != estate.ArgoCDName {
 		return outcome.Refuse("the add-on "+program+" has no API key", why,
-			advice.Sayf("run the commands that `%s` prints", advice.Bastide("iam", advice.Env, program)))
+			advice.Sayf("run the commands that `%s` prints", advice.Bastide("iam", advice.Env, program))).
+			Because(NoKeyError{program})
 	}
 	const what = "Argo CD cannot open its repository"
 	region := "region=" + string(c.Region)
@@ -149,3 +150,8 @@ func (c *Cloud) noKey(program, name, id, why string) error {
 		fmt.Sprintf("write %s to FILE, then run `scw secret version create $(%s -o template='{{ .ID }}') %s data=@FILE`",
 			c.form(program), shell.Command(create...), shell.Word(region)))
 }
+
+// NoKeyError is the cause of an error about a program whose API key is not in Secret Manager.
+type NoKeyError struct{ Program string }
+
+func (e NoKeyError) Error() string { return e.Program + " has no API key" }

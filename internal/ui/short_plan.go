@@ -180,6 +180,7 @@ func without(list, other string) []string {
 // shownAttributes are those that a reader wants to know of a new resource. Other kinds show all.
 var shownAttributes = map[blueprint.Kind][]string{
 	blueprint.KindSSHKey: {}, blueprint.KindPlacementGroup: {}, blueprint.KindAddOn: {}, blueprint.KindPower: {},
+	blueprint.KindPodRegistry: {},
 	blueprint.KindCredentials: {"role", "talos"}, blueprint.KindEtcdBootstrap: {"snapshot"},
 	blueprint.KindGateway:       {"type", "bastion ranges"},
 	blueprint.KindSecurityGroup: {"inbound default"}, blueprint.KindLoadBalancer: {"type", "private"},

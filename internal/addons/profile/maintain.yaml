@@ -106,7 +106,7 @@ spec:
             - {name: USER, value: bastide}
             - {name: TMPDIR, value: /tmp}
             - {name: BASTIDE_SCRATCH, value: /tmp}
-            - {name: GOMEMLIMIT, value: 100MiB}
+            - {name: GOMEMLIMIT, value: 90MiB}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
             - {name: settings, mountPath: /etc/bastide, readOnly: true}

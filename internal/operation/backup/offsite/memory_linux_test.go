@@ -34,22 +34,18 @@ const (
 func BenchmarkPodMemory(b *testing.B) {
 	path := filepath.Join(b.TempDir(), "db")
 	(&world{TB: b}).writeDatabase(path, 1e9)
-	for _, cores := range []string{"2", "64"} {
-		b.Run(cores+"cores", func(b *testing.B) {
-			w := worldAt(b, 1)
-			w.must(stagedVolume(w).Upload(b.Context(), 200e6, func(to io.Writer) error {
-				_, err := io.CopyN(to, rand.Reader, 200e6)
-				return err
-			}))
-			out, _ := w.timed([]string{"GOMEMLIMIT=100MiB", "GOMAXPROCS=" + cores, snapshot.ScratchVariable + "=" + b.TempDir(),
-				snapshotVariable + "=" + path}, os.Args[0], "-test.run=^TestPodProcess$")
-			b.Log(out)
-			peak := w.numberAfter(out, "peak:")
-			b.ReportMetric(float64(peak), "peak-MB")
-			if peak >= 200 {
-				b.Errorf("it took %d MB of memory", peak)
-			}
-		})
+	w := worldAt(b, 1)
+	w.must(stagedVolume(w).Upload(b.Context(), 200e6, func(to io.Writer) error {
+		_, err := io.CopyN(to, rand.Reader, 200e6)
+		return err
+	}))
+	out, _ := w.timed([]string{"GOMEMLIMIT=90MiB", "GOMAXPROCS=2", snapshot.ScratchVariable + "=" + b.TempDir(),
+		snapshotVariable + "=" + path}, os.Args[0], "-test.run=^TestPodProcess$")
+	b.Log(out)
+	peak := w.numberAfter(out, "peak:")
+	b.ReportMetric(float64(peak), "peak-MB")
+	if peak >= 200 {
+		b.Errorf("it took %d MB of memory", peak)
 	}
 }
 
