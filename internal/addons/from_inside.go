@@ -77,5 +77,5 @@ func health(ctx context.Context, api *kube.Client, name string, has inventory) (
 	return o, nil
 }
 
-// isWatched is true for workloads and guards. An inventory also lists the objects of a chart's hooks, which come and go.
+// isWatched is true for workloads and guards. An inventory also lists a chart's hooks, which come and go.
 func isWatched(r ref) bool { return r.APIVersion == "apps/v1" || isGuard(r.object()) }

@@ -140,7 +140,7 @@ func (s *Store) Acquire(ctx context.Context, r Request) (*Held, error) {
 var ErrBusy = errors.New("another run holds the lock")
 
 // Busy is the refusal that Acquire would give now, because another run holds the
-// lock; nil when there is none, or that cannot be told. The pod of maintain does not count, because commands wait for it.
+// lock; nil when there is none, or that cannot be told. The pod of maintain does not count: commands wait for it.
 func (s *Store) Busy(ctx context.Context, r Request) error {
 	there, err := s.Current(ctx)
 	if err != nil || there == nil || there.Expired || there.Ended || there.InCluster {

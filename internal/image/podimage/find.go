@@ -95,7 +95,7 @@ func inspect(path, arch string) (Build, error) {
 	if err != nil {
 		return Build{}, fmt.Errorf("cannot be read: %w", errors.Unwrap(err))
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()
 	binary, err := elf.NewFile(file)
 	if err != nil {
 		return Build{}, errors.New("is not a Linux binary")

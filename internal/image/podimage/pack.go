@@ -57,7 +57,7 @@ func packLayer(binary string) (layer blob, unpacked digest.Digest, err error) {
 	if err != nil {
 		return blob{}, "", err
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()
 	stat, err := file.Stat()
 	if err != nil {
 		return blob{}, "", err

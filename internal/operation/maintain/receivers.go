@@ -12,7 +12,9 @@ import (
 
 // receivers reads the addresses of the file, and masks them in all output. Unless it is for a test, it leaves the pod's
 // heartbeat to the pod, because another machine would hide its silence.
-func receivers(ctx context.Context, s *session.Session, test bool) (usable []alert.Receiver, unusable []alert.Delivery) {
+func receivers(
+	ctx context.Context, s *session.Session, test bool,
+) (usable []alert.Receiver, unusable []alert.Delivery) {
 	m := s.Estate.Maintenance
 	add := func(kind string, a estate.Address) {
 		url, err := resolve(ctx, s, a)
