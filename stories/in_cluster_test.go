@@ -63,6 +63,9 @@ func TestMaintainInTheClusterGoesOn(t *testing.T) {
 		after 'done: check the restore point' 'bastide up $ENV --yes'
 		test $(count 'done: copy a restore point') = 1; test $(count warning) = 0
 		bastide backup check $ENV --from replica; settled`)
+	step("etcd is full", `fault '{node: staging-cp-1, event: etcd-scale, params: {factor: 64}}'
+		after 'done: defragment etcd' "fault '{node: staging-cp-1, event: etcd-full, params: {deleted: true}}'"
+		settled; test $(count 'not authorized') = 0`)
 	quiet("an upgrade", `bastide upgrade $ENV --yes --to 1.36.3; point; settled`)
 	quiet("a rotation", `bastide secrets rotate $ENV --yes; point; settled`)
 	step("a restore of its point, with a newer file", `sed -i 's/check: 168h/keep: 5/' $ENV/estate.yaml

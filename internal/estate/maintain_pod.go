@@ -61,9 +61,17 @@ func (m Maintenance) secretFields() []secretField {
 }
 
 // PodSecrets names the secrets of secrets.values that the pod gets.
-func (e *Estate) PodSecrets() (names []string) {
-	for _, f := range e.Maintenance.secretFields() {
-		if name, refers := f.value.Variable(); refers && e.Maintenance.InCluster {
+func (e *Estate) PodSecrets() []string {
+	if !e.Maintenance.InCluster {
+		return nil
+	}
+	return e.Maintenance.Variables()
+}
+
+// Variables lists each $NAME of the section.
+func (m Maintenance) Variables() (names []string) {
+	for _, f := range m.secretFields() {
+		if name, refers := f.value.Variable(); refers {
 			names = append(names, name)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/estate/iam"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 
@@ -38,4 +40,23 @@ func checkPodRights(ctx context.Context, in Input, asPod *scaleway.Cloud, key sc
 		}
 		return nil
 	})
+}
+
+// checkPodReceivers refuses a secret that is no URL, because the pod could tell nobody of that.
+func checkPodReceivers(_ context.Context, in Input) (found List) {
+	m := in.Estate.Maintenance
+	applied := slices.ContainsFunc(in.Plan.Actions, func(a plan.Action) bool {
+		return a.Op != plan.Keep && blueprint.IsMaintainPod(a.Step)
+	})
+	if !applied || in.Estate.Secrets.Read == nil {
+		return nil
+	}
+	for _, name := range (estate.Maintenance{Alerts: m.Alerts}).Variables() {
+		value, known := in.Estate.Secrets.Read(name)
+		if err := estate.CheckAddress(strings.TrimSpace(value)); known && err != nil {
+			found = append(found, refuse("the secret "+name+" of maintenance.alerts is no URL", err.Error(),
+				advice.Sayf("store the whole URL, as with `%s`", advice.Bastide("secrets", "set", advice.Env, name)))...)
+		}
+	}
+	return found.blocksIf(!in.Restoring)
 }

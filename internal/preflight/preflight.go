@@ -65,6 +65,7 @@ var checks = []check{
 	{problem.ImageUnavailable, checkPodImage},
 	{problem.RightsMissing, checkRights},
 	{problem.SecretsMissing, checkSecrets},
+	{problem.SecretWithoutValue, checkPodReceivers},
 	{problem.NoFittingSSHKey, checkSSHKey},
 	{problem.ClockWrong, checkClock},
 }

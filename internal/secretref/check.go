@@ -20,6 +20,9 @@ import (
 // refusals that Fill would give. Neither warnings nor errors quote a value.
 func Check(e *estate.Estate) (warnings estate.Problems, err error) {
 	used, seen := map[string]bool{}, map[string]bool{}
+	for _, name := range e.Maintenance.Variables() {
+		used[name] = true
+	}
 	for _, s := range sources(e) {
 		if seen[s.from.name] {
 			continue

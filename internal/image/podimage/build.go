@@ -92,7 +92,8 @@ func ParseBuild(text string) Build {
 // Newer says whether b may replace another build. It never holds both ways. The later commit is newer, and where
 // commits do not decide, the higher release. A build with neither is older than all others.
 func (b Build) Newer(than Build) bool {
-	mine, theirs := b.release(), than.release()
+	mine := b.release()
+	theirs := than.release()
 	switch {
 	case b.committed != 0 && than.committed != 0 && b.committed != than.committed:
 		return b.committed > than.committed

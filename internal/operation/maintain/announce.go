@@ -28,20 +28,30 @@ type announcer struct {
 	places   []alert.Memory // replace the usual memories in tests
 }
 
-// options are those of one round. It announces its reading before its first change, which can take long and can
+// options are those of one round. It announces new problems before each change, which can take long and can
 // solve the problem before the round ends. The change does not wait for the receivers.
 func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
 	var once sync.Once
+	var sending sync.Mutex
+	announced := map[alert.Identity]bool{}
 	o := k.Options
 	o.news = &k.releases
 	o.memories = k.memories(s)
 	o.announce = func(r *round.Round) {
-		once.Do(func() {
-			to, _ := receivers(ctx, s, false) // the end of the round reports what fails
-			seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen,
-				Origins: r.Origins}, k.finish)
-			noteWork(ctx, r)
-			k.early.Go(func() { k.send(ctx, s, alert.WithoutHeartbeat(to), seen, nil) })
+		once.Do(func() { noteWork(ctx, r) })
+		seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen,
+			Origins: r.Origins}, k.finish)
+		if !slices.ContainsFunc(seen, func(a alert.Alert) bool { return !announced[a.Identity] }) {
+			return
+		}
+		for _, a := range seen {
+			announced[a.Identity] = true
+		}
+		to, _ := receivers(ctx, s, false) // the end of the round reports what fails
+		k.early.Go(func() {
+			sending.Lock()
+			defer sending.Unlock()
+			k.send(ctx, s, alert.WithoutHeartbeat(to), seen, nil)
 		})
 	}
 	return o

@@ -112,7 +112,8 @@ func TestWhoIsAskedForReceivers(t *testing.T) {
 		c := offline(t, want.given)
 		asked := 0
 		c.Ask = func(_ context.Context, q ui.Question, accept func(string) error) error {
-			if asked++; asked > want.answers {
+			asked++
+			if asked > want.answers {
 				return io.EOF
 			}
 			return accept(q.Default)

@@ -29,6 +29,13 @@ type choice struct {
 	canDelete       string
 }
 
+func (c choice) whyPushed() string {
+	if c.present.Digest != "" && podimage.ParseBuild(c.wanted.Build).Newer(podimage.ParseBuild(c.present.Build)) {
+		return "the pod gets the later build " + c.wanted.Build
+	}
+	return "the registry has no image for the pod's nodes, so one is pushed"
+}
+
 func (i *Installer) current() choice {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -42,7 +49,8 @@ func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
 	e := i.AddOns.Estate
 	if i.chosen == nil && clusterAnswers(e, known) && i.AddOns.API != nil {
 		c, err := i.choose(ctx, known)
-		if i.unread = err; err == nil { // the other add-ons do not need it
+		i.unread = err
+		if err == nil { // the other add-ons do not need it
 			i.chosen = &c
 		}
 	}

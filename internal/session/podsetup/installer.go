@@ -69,6 +69,10 @@ func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, l
 	reading.Wait()
 	o := out.Steps[Step]
 	spec, exists := o.Spec.(blueprint.AddOn)
+	if c := i.current(); exists && c.wanted.Digest == "" && i.AddOns.Estate.PushesPodImage() {
+		o.Detail = append([]string{c.whyPushed()}, o.Detail...)
+		out.Steps[Step] = o
+	}
 	want := i.AddOns.PodSettings()
 	if exists && o.Settled && spec.Differ == 0 && unread == nil && want != "" && record.Settings != want {
 		spec.Differ = 1
