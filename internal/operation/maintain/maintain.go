@@ -77,7 +77,7 @@ func runTasks(
 		err = cmp.Or(survey.WrongCluster, survey.NoAccess)
 		r.Origins.Unchecked = r.Status.Unchecked
 		r.Task = ""
-		for _, text := range r.Status.Applications.Notes {
+		for _, text := range slices.Concat(r.Status.Applications.Notes, r.Status.UnmeasuredClaims()) {
 			r.Note(text)
 		}
 	}

@@ -11,13 +11,13 @@ import (
 	"bastide/internal/ui"
 )
 
-// seenByAll are the causes that every role judges from the same facts.
+// seenByAll are the causes that every role judges from the same facts, or knows that it has not measured.
 var seenByAll = []problem.Cause{
 	problem.EstateGone, problem.APIDown, problem.BackupLate, problem.HostUnserved, problem.LoadBalancerDeleted,
 	problem.VolumeDeleted, problem.SnapshotDeleted, problem.LockHeld, problem.SnapshotBad, problem.SnapshotUnchecked,
 	problem.PointLate, problem.PointPartial, problem.PointBroken, problem.BackupCheckFailed, problem.BackupCheckLate,
 	problem.ClaimLost, problem.DatabaseLost, problem.GitOpsStopped, problem.ApplicationStuck,
-	problem.ApplicationDegraded, problem.ApplicationsPaused, problem.GrowthDue,
+	problem.ApplicationDegraded, problem.ApplicationsPaused, problem.GrowthDue, problem.ClaimFull, problem.ClaimInodes,
 }
 
 // roleToEnd is the role that a later round needs to tell that a problem has ended. That is the role of the round that

@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/operation/status"
 	"bastide/internal/operation/upgrade"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -172,9 +173,10 @@ func holdsUp(r *round.Round, besides []string) string {
 }
 
 // holdsUpUpgrades is false for the problems of Argo CD, so that a bad commit does not keep the nodes from their fixes.
-// Neither does the pod of maintain.
+// Neither does the pod of maintain, a dead site or a full claim.
 func holdsUpUpgrades(p problem.Problem) bool {
-	return p.Cause.Entry().Topic != problem.OfArgoCD && p.Cause != problem.PodLate && p.Cause != problem.PodFailing
+	return p.Cause.Entry().Topic != problem.OfArgoCD && p.Cause != problem.PodLate && p.Cause != problem.PodFailing &&
+		!status.OfApplication(p)
 }
 
 func carryOut(ctx context.Context, s operation.Env) error {

@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"bastide/internal/edge"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
@@ -42,16 +43,10 @@ func readDNS(ctx context.Context, connect func() (*kube.Client, error)) (*dnsOut
 	all, err := kube.List[discovery.EndpointSlice](ctx, api,
 		"/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices",
 		url.Values{"labelSelector": {discovery.LabelServiceName + "=kube-dns"}})
-	if err != nil || slices.ContainsFunc(all, hasReadyEndpoint) {
+	if err != nil || slices.ContainsFunc(all, edge.HasReadyEndpoint) {
 		return nil, err
 	}
 	return explainDNS(ctx, api)
-}
-
-func hasReadyEndpoint(s discovery.EndpointSlice) bool {
-	return slices.ContainsFunc(s.Endpoints, func(e discovery.Endpoint) bool {
-		return e.Conditions.Ready == nil || *e.Conditions.Ready
-	})
 }
 
 func explainDNS(ctx context.Context, api *kube.Client) (*dnsOutage, error) {

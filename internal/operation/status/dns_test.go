@@ -18,7 +18,7 @@ import (
 // answers are those of a Kubernetes API, by the last part of their path. An empty one is not found.
 type answers map[string]string
 
-func (a answers) readDNS(t *testing.T) *dnsOutage {
+func (a answers) serve(t *testing.T) func() (*kube.Client, error) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		if text := a[path.Base(r.URL.Path)]; text == "" {
@@ -27,8 +27,12 @@ func (a answers) readDNS(t *testing.T) *dnsOutage {
 			t.Error(err)
 		}
 	}))
-	defer server.Close()
-	outage, err := readDNS(t.Context(), func() (*kube.Client, error) { return kube.New(server.URL, server.Client().Transport, time.Hour) })
+	t.Cleanup(server.Close)
+	return func() (*kube.Client, error) { return kube.New(server.URL, server.Client().Transport, time.Hour) }
+}
+
+func (a answers) readDNS(t *testing.T) *dnsOutage {
+	outage, err := readDNS(t.Context(), a.serve(t))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func (st *Status) AddExpiries(more ...Expiry) {
 // edge makes a failed order a problem. One that may yet succeed leaves the estate healthy.
 func (j *judge) edge() {
 	for _, p := range j.Edge.Failed {
-		j.add(ranked(rankRest, p))
+		j.add(ranked(rankRest, p), j.explainsOutage(p))
 	}
 	for _, p := range j.Edge.Pending {
 		j.out.Pending = append(j.out.Pending, p.String())

@@ -96,6 +96,8 @@ func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 		})
 	case problem.DNSDown: // its pods may wait for a node that is away
 		return len(e.Nodes) > 0 && st.dnsOutage != nil && !st.dnsOutage.removed()
+	case problem.HostUnserved:
+		return e.coversOutage(st, p)
 	case problem.MemberDown, problem.MemberBroken:
 		return e.changes(append(st.notVoting(), p.Nodes...)...)
 	case problem.NodesDown, problem.NodesSilent, problem.NoLeader:

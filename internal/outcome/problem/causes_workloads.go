@@ -27,8 +27,8 @@ var (
 		Name:     "host-unserved",
 		Topic:    OfWorkloads,
 		Severity: Critical,
-		Meaning: "The edge cannot serve a host, for example because the order of its certificate has failed or its load " +
-			"balancer does not start.",
+		Meaning: "The edge cannot serve a host, for example because its application has lost its last ready pod, " +
+			"the order of its certificate has failed or its load balancer does not start.",
 		Do: advice.Say("Follow the message, which names the reason. See [HTTPS](https.md)."),
 	})
 
@@ -58,6 +58,22 @@ var (
 			"A restore point or a copy has that data.",
 		Do: advice.Say("Run one of the two commands of the message, to " +
 			"[restore the data or let it go](troubleshoot.md#data-is-lost)."),
+	})
+
+	ClaimFull = define(Entry{
+		Name:     "claim-full",
+		Topic:    OfWorkloads,
+		Severity: Warning,
+		Meaning:  "The volume of a claim has at most a tenth of its space left.",
+		Do:       advice.Say("Delete files, or [grow the claim](troubleshoot.md#a-claim-is-nearly-full)."),
+	})
+
+	ClaimInodes = define(Entry{
+		Name:     "claim-inodes",
+		Topic:    OfWorkloads,
+		Severity: Warning,
+		Meaning:  "The volume of a claim has at most a tenth of its inodes left. Each file needs one.",
+		Do:       advice.Say("Delete files, or [grow the claim](troubleshoot.md#a-claim-is-nearly-full)."),
 	})
 
 	DatabaseLost = define(Entry{

@@ -88,7 +88,7 @@ func (a *talosAPI) CPUInfo(context.Context, *emptypb.Empty) (*machine.CPUInfoRes
 	return &machine.CPUInfoResponse{Messages: []*machine.CPUsInfo{info}}, nil
 }
 
-func (a *talosAPI) Mounts(context.Context, *emptypb.Empty) (*machine.MountsResponse, error) {
+func (a *talosAPI) Mounts(ctx context.Context, _ *emptypb.Empty) (*machine.MountsResponse, error) {
 	m := &machine.Mounts{}
 	if size := uint64(a.node.ephemeralSize()); size > 0 {
 		m.Stats = append(m.Stats, &machine.MountStat{Filesystem: "/dev/disk/by-partlabel/EPHEMERAL", Size: size, Available: size / 10 * 9, MountedOn: "/var"})
@@ -100,6 +100,7 @@ func (a *talosAPI) Mounts(context.Context, *emptypb.Empty) (*machine.MountsRespo
 				Available: size / 10 * 9, MountedOn: constants.EtcdDataPath})
 		}
 	}
+	m.Stats = append(m.Stats, a.node.kubelet.claimMounts(ctx)...)
 	return &machine.MountsResponse{Messages: []*machine.Mounts{m}}, nil
 }
 

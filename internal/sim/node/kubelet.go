@@ -44,7 +44,8 @@ type kubelet struct {
 	// Used only by runPods: what ends the containers of a pod.
 	containers map[types.UID]context.CancelFunc
 
-	workers podWorkers
+	workers   podWorkers
+	hadClaims atomic.Bool // see noteClaims
 
 	mu      sync.Mutex
 	end     context.CancelFunc // ends the present life

@@ -17,20 +17,20 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 )
 
-// playKubelet answers the API server's call if it goes to a kubelet with a pod that runs as a process.
+// playKubelet answers the API server's call if it goes to a kubelet with claims, or with a pod that runs as a process.
 func (n *node) playKubelet(c net.Conn, address string) bool {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil || at.Port() != constants.KubeletPort {
 		return false
 	}
-	var workers []*podWorker
+	var k *kubelet
 	for _, other := range n.farm.configured() {
 		if slices.Contains(other.addresses(), at.Addr()) &&
 			other.config().Cluster().Token().ID() == n.config().Cluster().Token().ID() {
-			workers = other.kubelet.workers.all()
+			k = other.kubelet
 		}
 	}
-	if len(workers) == 0 {
+	if k == nil || len(k.workers.all()) == 0 && !k.hadClaims.Load() {
 		return false
 	}
 	_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\n")
@@ -48,7 +48,11 @@ func (n *node) playKubelet(c net.Conn, address string) bool {
 	if err != nil {
 		return true
 	}
-	for _, w := range workers {
+	if r.URL.Path == "/stats/summary" {
+		k.sendSummary(secure)
+		return true
+	}
+	for _, w := range k.workers.all() {
 		if r.URL.Path == path.Join("/containerLogs", w.pod.Namespace, w.pod.Name, w.container.Name) {
 			w.sendLog(secure, r)
 			return true

@@ -96,6 +96,7 @@ func (k *kubelet) hasCNI() bool {
 
 // runPod deletes a deleted pod, or makes another one ready.
 func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error {
+	k.noteClaims(p)
 	if k.executes(p) {
 		return k.syncWorker(ctx, c, p.DeepCopy())
 	}

@@ -1,0 +1,95 @@
+package status
+
+import (
+	"fmt"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
+	"bastide/internal/talos"
+)
+
+// fullPercent is the use from which a claim is a problem.
+const fullPercent = 90
+
+// UnmeasuredClaims has a line for each failure to read how full claims are.
+func (st *Status) UnmeasuredClaims() (lines []string) {
+	note := func(what string, err error) { lines = append(lines, "could not check "+what+": "+oneLine(err.Error())) }
+	if st.usage.unread != nil {
+		note("how full the claims are", st.usage.unread)
+	}
+	for _, n := range st.usage.nodes {
+		if n.bytesErr != nil {
+			note("how full the claims on "+n.name+" are", n.bytesErr)
+		} else if n.inodesErr != nil {
+			note("the inodes of the claims on "+n.name, n.inodesErr)
+		}
+	}
+	return lines
+}
+
+// claims adds those that are nearly full, and says what was not measured.
+func (j *judge) claims() {
+	j.out.Pending = append(j.out.Pending, j.UnmeasuredClaims()...)
+	switch {
+	case len(j.usage.nodes) == 0:
+	case j.Survey.WithoutTalos():
+		j.out.NotCompared = append(j.out.NotCompared, "how full claims are")
+	case j.Survey.Reader != nil:
+		j.out.NotCompared = append(j.out.NotCompared, "the inodes of claims")
+	}
+	for _, c := range j.usage.claims {
+		j.claim(c)
+	}
+}
+
+func (j *judge) claim(c core.PersistentVolumeClaim) {
+	id := c.Namespace + "/" + c.Name
+	var bytes, inodes *talos.Room
+	for _, n := range j.usage.nodes {
+		space, mounted := n.bytes[c.Spec.VolumeName]
+		if int64(space.Size/2) > c.Status.Capacity.Storage().Value() { // the claim is a folder of a larger file system
+			continue
+		}
+		if mounted {
+			bytes = &space
+		}
+		if room, counted := n.inodes[id]; counted {
+			inodes = &room
+		} else if mounted && n.inodes != nil {
+			j.out.Pending = append(j.out.Pending, "could not check the inodes of the claim "+id+": its kubelet has no count")
+		}
+	}
+	add := func(cause problem.Cause, of string, room *talos.Room) {
+		subject := "the " + of + " of the claim " + id
+		if room == nil {
+			j.out.Unsure = append(j.out.Unsure, subject)
+		} else if used := percentUsed(*room); used >= fullPercent {
+			what := fmt.Sprintf("the claim %s has used %d %% of its %s", id, used, of)
+			j.add(newFinding(rankRest, cause, subject, what).advise(growClaim(c)))
+		}
+	}
+	add(problem.ClaimFull, "space", bytes)
+	add(problem.ClaimInodes, "inodes", inodes)
+}
+
+func percentUsed(r talos.Room) uint64 {
+	if r.Free >= r.Size { // some file systems have no fixed number of inodes
+		return 0
+	}
+	return (r.Size - r.Free) * 100 / r.Size
+}
+
+// growClaim advises half as much again. ext4 and XFS gain inodes as they grow.
+func growClaim(c core.PersistentVolumeClaim) advice.Advice {
+	const gibibyte = 1 << 30
+	has := c.Status.Capacity.Storage().Value()
+	if asked := c.Spec.Resources.Requests.Storage(); asked.Value() > has {
+		return advice.Run(advice.Kubectl("describe", "pvc", c.Name, "--namespace", c.Namespace),
+			"shows why it has not grown to "+asked.String()+" yet")
+	}
+	patch := fmt.Sprintf(`{"spec":{"resources":{"requests":{"storage":"%dGi"}}}}`, (has+has/2+gibibyte-1)/gibibyte)
+	return advice.Sayf("delete files, or grow it with `%s`; if a manifest or a chart has the claim itself, "+
+		"write that size there too", advice.Kubectl("patch", "pvc", c.Name, "--namespace", c.Namespace, "--patch", patch))
+}

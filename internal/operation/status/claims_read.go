@@ -1,0 +1,93 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/kube"
+	"bastide/internal/talos"
+)
+
+// forUsage keeps a file system that hangs from holding up the status.
+const forUsage = 5 * time.Second
+
+// claimUsage is how full the claims are. Talos tells the bytes. Only a kubelet tells the inodes, and only admins ask
+// it: the way through the API server also runs programs, and the direct one would give each worker the caller's token.
+type claimUsage struct {
+	claims []core.PersistentVolumeClaim
+	unread error
+	nodes  []*nodeUsage // of the nodes that have volumes
+}
+
+// nodeUsage is what one node says about its volumes.
+type nodeUsage struct {
+	name   string
+	bytes  map[string]talos.Room // by PersistentVolume
+	inodes map[string]talos.Room // by claim, as NAMESPACE/NAME
+
+	bytesErr, inodesErr error
+}
+
+// readUsage needs the nodes of the status, so that it waits for none that is down.
+func readUsage(ctx context.Context, st *Status) (u claimUsage) {
+	v := st.Survey
+	api, err := v.Cluster.Kubernetes()
+	if err != nil {
+		return claimUsage{unread: err}
+	}
+	defer api.Close()
+	short, cancel := context.WithTimeout(ctx, forUsage)
+	defer cancel()
+	var calls sync.WaitGroup
+	for _, k := range st.Kubernetes {
+		if len(k.Object.Status.VolumesAttached) == 0 {
+			continue
+		}
+		n := &nodeUsage{name: k.Name}
+		u.nodes = append(u.nodes, n)
+		if v.WithoutTalos() {
+			continue
+		}
+		answers := func(s talos.NodeStatus) bool { return s.Name == k.Name && s.State == talos.Ours }
+		if !k.Ready || !slices.ContainsFunc(st.Nodes, answers) {
+			n.bytesErr = errors.New("the node is not ready")
+			continue
+		}
+		calls.Go(func() { n.bytes, n.bytesErr = talos.MountedVolumes(short, v.Cluster, n.name) })
+		if v.Reader == nil {
+			calls.Go(func() { n.inodes, n.inodesErr = readInodes(short, api, n.name) })
+		}
+	}
+	u.claims, u.unread = kube.List[core.PersistentVolumeClaim](ctx, api, "/api/v1/persistentvolumeclaims", nil)
+	calls.Wait()
+	return u
+}
+
+func readInodes(ctx context.Context, api *kube.Client, node string) (map[string]talos.Room, error) {
+	var summary struct {
+		Pods []struct {
+			Volumes []struct {
+				Claim  *core.ObjectReference `json:"pvcRef"`
+				Inodes uint64                `json:"inodes"`
+				Free   uint64                `json:"inodesFree"`
+			} `json:"volume"`
+		} `json:"pods"`
+	}
+	if err := api.Get(ctx, "/api/v1/nodes/"+node+"/proxy/stats/summary", &summary); err != nil {
+		return nil, err
+	}
+	all := map[string]talos.Room{}
+	for _, p := range summary.Pods {
+		for _, v := range p.Volumes {
+			if v.Claim != nil {
+				all[v.Claim.Namespace+"/"+v.Claim.Name] = talos.Room{Size: v.Inodes, Free: v.Free}
+			}
+		}
+	}
+	return all, nil
+}

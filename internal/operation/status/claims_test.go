@@ -1,0 +1,48 @@
+package status
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/talos"
+)
+
+func TestANearlyFullClaimIsAProblem(t *testing.T) {
+	free := func(percent uint64) map[string]talos.Room {
+		return map[string]talos.Room{"volume": {Size: 100, Free: percent}, "web/data": {Size: 100, Free: percent}}
+	}
+	for name, c := range map[string]struct {
+		node         nodeUsage
+		asks         int64
+		causes, says string
+		unsure       int
+	}{
+		"room":           {node: nodeUsage{bytes: free(11), inodes: free(11)}},
+		"bytes":          {node: nodeUsage{bytes: free(10), inodes: free(11)}, causes: "claim-full", says: `"15Gi"`},
+		"inodes":         {node: nodeUsage{bytes: free(11), inodes: free(0)}, causes: "claim-inodes", says: "100 %"},
+		"endless inodes": {node: nodeUsage{bytes: free(11), inodes: map[string]talos.Room{"web/data": {}}}},
+		"growing":        {node: nodeUsage{bytes: free(0), inodes: free(11)}, asks: 20 << 30, causes: "claim-full", says: "not grown to 20Gi"},
+		"silent kubelet": {node: nodeUsage{bytes: free(11), inodesErr: errors.New("EOF")}, says: "could not check the inodes", unsure: 1},
+		"silent node":    {node: nodeUsage{bytesErr: errors.New("EOF")}, says: "could not check how full", unsure: 2},
+		"not mounted":    {unsure: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			claim := core.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "web", Name: "data"}}
+			claim.Spec.VolumeName = "volume"
+			claim.Spec.Resources.Requests = core.ResourceList{core.ResourceStorage: *resource.NewQuantity(c.asks, resource.BinarySI)}
+			claim.Status.Capacity = core.ResourceList{core.ResourceStorage: resource.MustParse("10Gi")}
+			w := newWorld(t)
+			w.usage = claimUsage{claims: []core.PersistentVolumeClaim{claim}, nodes: []*nodeUsage{&c.node}}
+			got := w.wantCauses(strings.Fields(c.causes)...)
+			if !strings.Contains(fmt.Sprint(got.Problems, got.Pending), c.says) || len(got.Unsure) != c.unsure {
+				t.Errorf("unsure of %q:\n%s", got.Unsure, printed(got, false))
+			}
+		})
+	}
+}
