@@ -24,7 +24,7 @@ func screen(ts *testscript.TestScript, neg bool, args []string) {
 	cmd.Dir = ts.MkAbs(".")
 	cmd.Env = []string{"NO_COLOR=1"}
 	for _, name := range []string{"HOME", "SCW_API_URL", "SCW_S3_ENDPOINT", "SCW_S3_USE_PATH_STYLE", "SCW_ACCESS_KEY", "SCW_SECRET_KEY",
-		"SCW_DEFAULT_PROJECT_ID",
+		"SCW_DEFAULT_PROJECT_ID", "BASTIDE_KUBERNETES_RELEASES_URL",
 		sim.ChartsVariable, sim.FactoryVariable, sim.RegistryVariable} {
 		cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))
 	}

@@ -113,10 +113,12 @@ func (r *rollout) run(ctx context.Context) error {
 		r.hooks = nil
 	}
 	r.objects = slices.DeleteFunc(slices.Clone(r.objects), r.has.overlap.leaves)
-	var secret, others, custom, quotas, rights []*kube.Object
+	var secret, others, custom, quotas, rights, ingresses []*kube.Object
 	for _, o := range r.objects {
 		switch {
 		case isFoundation(o):
+		case r.awaitsEdge(o):
+			ingresses = append(ingresses, o)
 		case r.isTenantQuota(o):
 			quotas = append(quotas, o)
 		case r.isTenantRight(o):
@@ -133,10 +135,13 @@ func (r *rollout) run(ctx context.Context) error {
 	for _, step := range []func() error{
 		func() error { return r.prepareFor(ctx) },
 		func() error { return r.limitOperatorsFirst(ctx) },
+		func() error { return r.guardIngresses(ctx) },
 		func() error { return r.apply(ctx, secret) },
 		func() error { return r.putInOrder(ctx, slices.Concat(others, custom)) },
+		func() error { return r.putAfterEdge(ctx, ingresses) },
 		func() error { return r.finishHooks(ctx) },
 		func() error { return r.await(ctx, slices.Concat(others, custom)) },
+		func() error { return r.labelIngresses(ctx, true) },
 		func() error { return r.awaitAdmission(ctx) },
 		func() error { return r.limitThenGrant(ctx, quotas, rights) },
 		func() error { return r.prune(ctx, old) },

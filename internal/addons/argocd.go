@@ -36,6 +36,8 @@ func (l *Layer) needed(name string) string {
 			return "up has to end the rights of a person who leaves"
 		case p.Name == estate.LocalVolumesName:
 			return "its objects change with the nodes, which git does not know"
+		case p.Name == estate.LoginsName:
+			return "it has only passwords, which do not belong in git"
 		case p.Name == estate.SecretsKeyName:
 			return "it is only an API key, which does not belong in git"
 		case l.Estate.KeySecrets()[name] != "":

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/addons/applied"
+	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
@@ -103,6 +104,9 @@ func (l *Layer) observeWith(
 		}
 	})
 	group.Go(func() { troubles = l.repositoryTrouble(ctx) })
+	var ingresses []edge.Ingress
+	var unlisted error
+	group.Go(func() { ingresses, unlisted = mislabelled(ctx, api, l.Estate) })
 	group.Wait()
 	argo := l.argoObserver(ctx, api, all, known, out)
 	for i, a := range all {
@@ -111,6 +115,7 @@ func (l *Layer) observeWith(
 		}
 	}
 	excuseBeforeMigrations(all, sights)
+	excuseBeforeNewHosts(sights)
 	excuseBeforeNewDefinitions(all, sights)
 	for i, a := range all {
 		seen, err := sights[i], errs[i]
@@ -140,11 +145,13 @@ func (l *Layer) observeWith(
 	}
 	out.Stakes = l.observeStale(ctx, api, all, sights, live)
 	observeGroupGrants(ctx, api, l.Estate, out.Stakes)
+	observeIngresses(ingresses, unlisted, out)
 	l.observeLeaving(ctx, api, known, all, out)
 	l.review(ctx, api, all, known, out)
 	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
 		troubles = append(troubles, unserved...)
 	}
+	troubles = append(troubles, unknownKindWarnings(ctx, api, l.Estate, all)...)
 	out.Warnings = slices.Concat(out.Warnings, orphans, troubles)
 }
 

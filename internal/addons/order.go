@@ -288,8 +288,7 @@ func (r *rollout) awaitProviders(ctx context.Context, names []string) error {
 			if _, failed := r.failed.Load(a.name); failed {
 				return false, fmt.Errorf("it needs the add-on %s: %w", a.name, plan.ErrNotBegun)
 			}
-			o, _ := r.steps.Get(blueprint.ID(blueprint.KindAddOn, a.name))
-			if o.Settled && o.Spec == (blueprint.AddOn{Objects: len(a.objects)}) {
+			if r.finished(a) {
 				continue
 			}
 			if told != a.name {
@@ -304,6 +303,12 @@ func (r *rollout) awaitProviders(ctx context.Context, names []string) error {
 		return err
 	}
 	return ctx.Err()
+}
+
+// finished says that the run has nothing left to do for an add-on.
+func (r *rollout) finished(a addOn) bool {
+	o, _ := r.steps.Get(blueprint.ID(blueprint.KindAddOn, a.name))
+	return o.Settled && o.Spec == (blueprint.AddOn{Objects: len(a.objects)})
 }
 
 // applyWithRetries makes a change. If a kind or a webhook is missing, it keeps trying while a program is starting that

@@ -106,6 +106,7 @@ func (l *Layer) leaving(
 			o.AddObject(r.String()+": stays, because "+spared, stays)
 		default:
 			addDeletion(&o, r)
+			noteExternalRecord(&o, have)
 		}
 	}
 	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {

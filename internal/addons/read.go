@@ -57,7 +57,7 @@ func Check(e *estate.Estate) ([]string, error) {
 			all[i].notes = []string{what + " not checked: " + a.missing.Error()}
 		}
 	}
-	return append(warnings(all), claimWarnings(e, all)...), nil
+	return slices.Concat(warnings(all), claimWarnings(e, all), misspeltKindWarnings(e, all)), nil
 }
 
 func warnings(all []addOn) []string {
@@ -117,7 +117,9 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	out, err := renderCharts(e, f, out, first)
 	addSecretsKeyNamespace(e, out, first)
 	addRouteNamespaces(e, out)
+	addLoginNamespaces(e, out)
 	out = definedScopes(out).apply(out)
+	reviewIngresses(e, out)
 	out, unfit := withMaintain(e, f, out, first)
 	if wrong := findDuplicate(out); wrong != nil && err == nil {
 		err = wrong

@@ -42,7 +42,7 @@ type secretFill struct {
 // readFilled reads the add-ons as readPresent does. It also marks the fields that depend on secrets, and removes
 // secrets from the errors.
 func readFilled(e *estate.Estate, f profile.Facts) ([]addOn, error) {
-	if len(e.Secrets.Values) == 0 {
+	if len(e.SecretValues()) == 0 {
 		return readPresent(e, f)
 	}
 	uses := secretref.UsesOf(e).OfAddOn("")

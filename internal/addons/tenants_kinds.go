@@ -22,7 +22,10 @@ var customKindsPolicy = ref{APIVersion: podPolicy.APIVersion, Kind: podPolicy.Ki
 type customKind struct {
 	Metadata metav1.ObjectMeta `json:"metadata"`
 	Spec     struct {
-		Scope    string `json:"scope"`
+		Scope string `json:"scope"`
+		Names struct {
+			Singular string `json:"singular"`
+		} `json:"names"`
 		Versions []struct {
 			Name   string `json:"name"`
 			Served bool   `json:"served"`

@@ -84,6 +84,9 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 		return err
 	}
 	for _, i := range ingresses {
+		if class := i.Spec.IngressClassName; e.Edge.ServesIngresses() && class != nil && *class == estate.EdgeNamespace {
+			continue
+		}
 		add(ref{"networking.k8s.io/v1", "Ingress", i.Namespace, i.Name},
 			"the edge does not serve it, and another controller would let it take any host",
 			"name its host in edge.hosts, write an HTTPRoute, and delete the Ingress")

@@ -119,6 +119,7 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 	if err != nil {
 		return err
 	}
+	a.showExternalRecords(s.Estate, o.Retire != nil)
 	return a.reportDeleted(name, d)
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation/destroy"
 	"bastide/internal/plan/price"
 	"bastide/internal/ui"
@@ -75,6 +76,17 @@ func monthly(items ...destroy.Item) (sum price.Amount) {
 		}
 	}
 	return sum
+}
+
+// showExternalRecords names the records that may lead to an address which the estate has given up.
+func (a *app) showExternalRecords(e *estate.Estate, retired bool) {
+	for _, h := range e.Edge.ExternalHosts() {
+		do := "delete the record of " + h.Name + " at its DNS provider"
+		if retired {
+			do = "check that the record of " + h.Name + " leads to the new estate"
+		}
+		a.ui.Notice(do + ", because Scaleway can give the old address to another customer")
+	}
 }
 
 const unnamedKey = "delete the key that this secret has in the Scaleway console"

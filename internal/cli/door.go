@@ -25,6 +25,7 @@ func init() { add("access", (*app).doorCommand, (*app).kubeconfigCommand, (*app)
 func (a *app) doorCommand() *cobra.Command {
 	var stay bool
 	var port uint16
+	var database access.Database
 	cmd := &cobra.Command{
 		Use:   "door ENV [-- COMMAND [ARGS...]]",
 		Short: "Run a command or a shell with access to the nodes, or keep a port open",
@@ -39,21 +40,28 @@ With --stay, door serves both APIs at a fixed port of 127.0.0.1 until you stop i
 writes a kubeconfig and a talosconfig to ENV/.bastide/door, for k9s, an IDE or another
 terminal. They open only this door, and stay the same for the next one.
 
+With --database, door also leads a local port to the managed PostgreSQL, and sets PGHOST,
+PGPASSWORD and the other variables with which psql and pg_dump log in.
+
 talosctl -n takes a node's name in the shell, with --stay, and on door's command line.
 
 door looks for the command in PATH, then in the folder that BASTIDE_TOOLS names, or
 ~/.cache/bastide/bin, where make tools puts kubectl and talosctl.`,
 		Example: `  bastide door envs/staging -- kubectl get nodes -o wide
   bastide door envs/staging -- talosctl -n staging-cp-1 dashboard
+  bastide door envs/staging --database app -- psql
   bastide door envs/staging
   bastide door envs/staging --stay`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			config := session.Config{Need: estate.Door, Quiet: true}
 			chosen := cmd.Flags().Changed("port")
+			wrong := checkDatabaseFlags(cmd, database, stay)
 			switch dash := cmd.ArgsLenAtDash(); {
 			case dash == 0 || len(args) > 1 && dash != 1:
 				return errNoDashes
+			case wrong != nil:
+				return wrong
 			case chosen && port == 0:
 				return outcome.Refuse("--port 0 is not possible", "the door's files need a fixed port",
 					"give one from 1024 to 65535, or omit --port")
@@ -67,7 +75,7 @@ door looks for the command in PATH, then in the folder that BASTIDE_TOOLS names,
 				return err
 			}
 			return a.with(config, func(ctx context.Context, s operation.Env) error {
-				code, err := access.Enter(ctx, s.Session, args[1:], a.In, a.Out, a.Err)
+				code, err := access.Enter(ctx, s.Session, database, args[1:], a.In, a.Out, a.Err)
 				if err != nil {
 					return err
 				}
@@ -81,7 +89,23 @@ door looks for the command in PATH, then in the folder that BASTIDE_TOOLS names,
 	cmd.Flags().BoolVar(&stay, "stay", false, "keep the door open at a fixed port, until you stop it")
 	cmd.Flags().Uint16Var(&port, "port",
 		0, "stay at this port (default: one from 20000 to 29999, by the estate's project and name)")
+	cmd.Flags().StringVar(&database.Name, "database", "", "give the command a login for this database")
+	cmd.Flags().StringVar(&database.User, "user", "", "log in as this database user (default: one with the most rights)")
 	return cmd
+}
+
+func checkDatabaseFlags(cmd *cobra.Command, d access.Database, stay bool) error {
+	switch given := cmd.Flags().Changed; {
+	case d.Name == "" && (given("database") || given("user")):
+		return outcome.Refuse("the name of the database is missing", "a login is for one database", "give it with --database")
+	case d.User == "" && given("user"):
+		return outcome.Refuse("--user is empty", "the default user may have more rights than you want",
+			"name a user, or omit --user")
+	case d.Name != "" && (stay || given("port")):
+		return outcome.Refuse("a door with a fixed port leads to no database", "only a command or a shell gets the password",
+			advice.Sayf("open a shell with `%s`", advice.Bastide("door", advice.Env, "--database", d.Name)))
+	}
+	return nil
 }
 
 // stay keeps a door open, and says how to use it.

@@ -25,6 +25,9 @@ type Report struct {
 	All     []problem.Problem // both kinds: first the load balancer, then certificates, then Services
 
 	Certificates []Certificate // those that are valid
+
+	Outages    map[string]Outage // by the subject of their problem
+	Incomplete bool              // the record of a host that was served could not be checked
 }
 
 func (r *Report) add(p problem.Problem, failed bool) {
@@ -50,7 +53,8 @@ func Lines(report Report, unread error) []string {
 }
 
 // CheckHosts asks the cluster why hosts are not served. It only reads, and does not connect if the estate has no hosts.
-func CheckHosts(ctx context.Context, connect func() (*kube.Client, error), e *estate.Estate) (Report, error) {
+func CheckHosts(ctx context.Context, connect func() (*kube.Client, error), external External) (Report, error) {
+	e := external.Estate
 	if !e.Edge.Serves() {
 		return Report{}, nil
 	}
@@ -81,20 +85,25 @@ func CheckHosts(ctx context.Context, connect func() (*kube.Client, error), e *es
 		services, err = kube.List[core.Service](together, api, "/api/v1/services", nil)
 		return err
 	})
+	records := external.Check(together)
+	var routes routing
+	routes.read(together, group, api, e)
 	if err := group.Wait(); err != nil {
 		return Report{}, err
 	}
 	report := Report{Certificates: o.valid(e.Edge.Hosts)}
 	report.checkBalancers(ctx, api, services)
-	report.checkCertificates(e.Edge.Hosts, o)
+	report.checkCertificates(report.checkRecords(e.Edge.Hosts, records, o), o)
 	report.checkServices(e.Edge.Hosts, services)
-	return report, nil
+	err = sites{routes, api, services}.check(ctx, e.Edge.Hosts, o.now, &report)
+	return report, err
 }
 
-// Ordering says whether cert-manager is working on a certificate that a host lacks.
-func Ordering(ctx context.Context, api *kube.Client) (bool, error) {
+// Ordering says whether cert-manager is working on a certificate that a host lacks, apart from some hosts.
+func Ordering(ctx context.Context, api *kube.Client, except []string) (bool, error) {
 	const path = "/apis/cert-manager.io/v1/namespaces/" + estate.EdgeNamespace + "/certificates"
 	all, err := kube.List[object](ctx, api, path, nil)
+	all = slices.DeleteFunc(all, func(c object) bool { return slices.Contains(except, c.Metadata.Name) })
 	return slices.ContainsFunc(all, func(c object) bool { return recentlyOrdered(c, time.Now()) }), err
 }
 

@@ -92,7 +92,7 @@ func (r *Report) checkCertificates(hosts []estate.EdgeHost, o orders) {
 		if !exists || ready && !expired && issuing.Status == "" {
 			continue
 		}
-		p, failed := o.explain(c)
+		p, failed := o.explainFor(h, c)
 		p.Subject = h.Name
 		switch {
 		case expired:
@@ -197,6 +197,9 @@ func accountAdvice(message string) advice.Advice {
 	return advice.Say("check edge.acme.server")
 }
 
+// unresolved are the words of a message about a name without an address.
+var unresolved = []string{"no such host", "acme:error:dns", "DNS problem", "server misbehaving"}
+
 // orderAdvice is the advice for cert-manager's message about the order of a host's certificate.
 func orderAdvice(message, host string) advice.Advice {
 	dig := advice.Command{"dig", host}
@@ -207,7 +210,7 @@ func orderAdvice(message, host string) advice.Advice {
 		return advice.Say("allow the certificate authority in the zone's CAA records")
 	case mentions(message, "rejectedIdentifier"):
 		return advice.Say("choose a name in a public domain of your own")
-	case mentions(message, "no such host", "acme:error:dns", "DNS problem", "server misbehaving"):
+	case mentions(message, unresolved...):
 		return advice.Sayf(
 			"DNS may need an hour; if `%s` gives no address then, set Scaleway's name servers at your registrar", dig)
 	case mentions(message, "wrong status code", "did not get expected response", "acme:error:unauthorized",

@@ -61,12 +61,20 @@ type Limits struct {
 	Steady  time.Duration // how long a node has to serve before that is believed
 }
 
-// nodes are those that the file puts into the records.
-func (r *Router) nodes() []string {
-	if len(r.Records) == 0 {
+// nodes are those that the file puts into the records, or that the user puts into those of external hosts.
+func (r *Router) nodes() (names []string) {
+	if len(r.Records) > 0 {
+		return r.Records[0].EdgeNodes()
+	}
+	if !r.Estate.Public() || !r.Estate.Edge.Serves() {
 		return nil
 	}
-	return r.Records[0].EdgeNodes()
+	for _, n := range r.Estate.Nodes() {
+		if r.Estate.Edge.On(n.Pool) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
 }
 
 func (r *Router) isAway(node string) bool {
@@ -93,6 +101,8 @@ func (r *Router) Consequences(node string, gone ...string) []string {
 			return []string{"it first leaves the edge's load balancer, unless it is the last node there"}
 		}
 		return nil
+	case len(r.Records) == 0 && slices.Contains(r.nodes(), node):
+		return []string{"visitors keep coming to it, unless you take its address out of the records of the external hosts"}
 	case !r.inDNS(node) || ttl == 0:
 		return nil
 	case slices.ContainsFunc(r.nodes(), takesOver), !slices.Contains(r.nodes(), node): // the records change first

@@ -123,6 +123,7 @@ func (e *Estate) Profiles() []Profile {
 		{e.Edge.Serves(), Profile{Name: EdgeCertificatesName, Needs: CertManagerName}},
 		{e.Backup != nil, Profile{Name: BackupName}},
 		{a.SecretsKey != nil, Profile{Name: SecretsKeyName}},
+		{len(e.Logins()) > 0, Profile{Name: LoginsName}},
 		{slices.ContainsFunc(e.Members(), hasRoleOrGroups), Profile{Name: PeopleName}},
 		{e.Maintenance.InCluster, Profile{Name: MaintainName}},
 	})

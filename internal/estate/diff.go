@@ -244,13 +244,16 @@ func (e *Estate) exclusive() []owned {
 	for _, s := range e.Services.Secrets {
 		out = append(out, owned{"services.secrets", "the secret " + s.Name + " in the project " + e.Scaleway.Project})
 	}
+	for _, h := range e.Edge.ExternalHosts() {
+		out = append(out, owned{"edge.hosts", "the host " + h.Name})
+	}
 	if d := e.DNS; d != nil {
 		for _, record := range []owned{{"dns.api", d.API}, {"dns.edge", d.Edge}} {
 			if record.thing != "" {
 				out = append(out, owned{record.path, "the record " + record.thing + " in " + d.Zone})
 			}
 		}
-		for _, h := range e.Edge.Hosts {
+		for _, h := range e.Edge.ZoneHosts() {
 			out = append(out,
 				owned{
 					"edge.hosts", "the record " + cmp.Or(strings.TrimSuffix(strings.TrimSuffix(h.Name, canonicalName(d.Zone)), "."),

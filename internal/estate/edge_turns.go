@@ -10,7 +10,7 @@ const (
 // EdgeTTL returns the time to live of the records that lead to the edge, in seconds. Clients keep the address of a
 // lost node for that long, so records that point straight at nodes get the shortest one.
 func (e *Estate) EdgeTTL() int {
-	if e.Public() && e.Edge.Serves() {
+	if e.DNS == nil || e.Public() && e.Edge.Serves() {
 		return shortestTTL
 	}
 	return e.DNS.TTL
@@ -19,7 +19,7 @@ func (e *Estate) EdgeTTL() int {
 // atOnce returns how many nodes of a pool may reboot together. If DNS records lead to the pool as an edge, one of
 // its nodes stays up, unless it has only one.
 func (e *Estate) atOnce(p Pool) int {
-	if e.Edge.On(p.Name) && e.DNS != nil && (e.DNS.Edge != "" || e.Edge.Serves()) {
+	if e.Edge.On(p.Name) && (e.edgeRecordName() != "" || e.Edge.Serves()) {
 		return min(p.MaxUnavailable, max(1, p.Count-1))
 	}
 	return p.MaxUnavailable

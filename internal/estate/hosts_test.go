@@ -37,7 +37,12 @@ func TestWrongHostsAreRefused(t *testing.T) {
 	for _, c := range []struct{ mode, at, value, refused, says string }{
 		{both, "edge.hosts[0].name", "Example.ORG.", "", ""},
 		{both, "dns", "{zone: example.org}", "", ""},
-		{both, "dns", "(removed)", "edge.hosts", "add dns"},
+		{both, "dns", "(removed)", "edge.hosts[0].name", "add dns"},
+		{both, "edge.hosts[0].name", "shop.example.com", "edge.hosts[0].name", "external: true"},
+		{both, "edge.hosts", "[{name: shop.example.com, external: true}]", "", ""},
+		{both, "edge.hosts[0].cdn", "true", "edge.hosts[0].cdn", "external: true"},
+		{both, "edge.hosts", "[{name: shop, external: true}]", "edge.hosts[0].name", "full name"},
+		{both, "edge.hosts", "[{name: 192.0.2.1, external: true}]", "edge.hosts[0].name", "full name"},
 		{both, "edge.hosts[0].name", "app.notexample.org", "edge.hosts[0].name", "such as app.example.org"},
 		{both, "edge.hosts[0].name", "app", "edge.hosts[0].name", "such as app.example.org"},
 		{both, "edge.hosts[0].name", "'*.example.org'", "edge.hosts[0].name", "DNS-01"},

@@ -41,13 +41,20 @@ func (e *Estate) ParseName(node string) (pool string, index int, ok bool) {
 func (s *source) validateNodeNames(e *Estate) {
 	taken := map[string]bool{e.Name + "-api": true, e.Name + "-gateway": true,
 		e.PublicAPIBalancer(): e.Kubernetes.PublicAPI != nil}
+	nodesNamed := map[string]int{}
 	check := func(path string, names []string) {
+		if len(names) > 0 && len(nodesNamed) == 0 {
+			for _, n := range e.PossibleNodes() {
+				nodesNamed[n.Name]++
+			}
+		}
 		for i, name := range names {
 			here := indexed(path, i)
 			switch {
 			case !dnsLabel.MatchString(name) || len(name) > 63:
 				s.refuse(here, quoted(name)+" cannot be a node's name", "it is a host name of at most 63 characters", labelHint)
-			case taken[name] || strings.HasSuffix(name, "-ephemeral") || e.nodesNamed(name) > 1 && !slices.Contains(names[i+1:], name):
+			case taken[name] || strings.HasSuffix(name, "-ephemeral") ||
+				nodesNamed[name] > 1 && !slices.Contains(names[i+1:], name):
 				s.refuse(here, quoted(name)+" is taken", "another node or resource of the estate can have that name", "give each node a name of its own")
 			}
 			taken[name] = true
@@ -57,8 +64,4 @@ func (s *source) validateNodeNames(e *Estate) {
 	for i, p := range e.Pools {
 		check(indexed("pools", i)+".names", p.Names)
 	}
-}
-
-func (e *Estate) nodesNamed(name string) int {
-	return len(slices.DeleteFunc(e.PossibleNodes(), func(n Node) bool { return n.Name != name }))
 }

@@ -63,6 +63,7 @@ func LoadFor(path string, need Need) (*Estate, Problems, error) {
 		e = &Estate{APIVersion: e.APIVersion, Kind: e.Kind, Name: e.Name, Dir: e.Dir, File: e.File, Scaleway: e.Scaleway,
 			Store: e.Store, Secrets: e.Secrets, People: e.People, DNS: e.DNS, Services: Services{Buckets: e.bucketNames()},
 			Network:   Network{Mode: e.Network.Mode},
+			Edge:      Edge{Hosts: e.Edge.ExternalHosts()}, // destroy names their records
 			Protected: e.Protected}
 		e.ProtectionUnread, ignored = aboutProtection(ignored)
 		if len(s.problems) > 0 {

@@ -117,6 +117,8 @@ var forms = withChartAddonForms(map[string]form{
 	"Window.Hours":        windowHours,
 	"Window.TimeZone":     {spell: spellTimeZone, written: caseless},
 	"Window.Days":         windowDays,
+	"EdgeHost.CIDRs": {blank: "it could mean everybody, or nobody",
+		fill: "list the addresses, or remove the line to let everybody in"},
 	"Maintenance.Repair": {blank: "it could mean reboots after the default time, or none",
 		fill: "write repair: {} for reboots, or remove the line"},
 

@@ -8,13 +8,19 @@ type Edge struct {
 	ACME           ACME       `yaml:"acme"`                           // where the certificates come from
 	Proxy          string     `yaml:"proxy" estate:"default=traefik"` // what serves the Gateway: traefik or cilium
 	Traefik        Traefik    `yaml:"traefik"`                        // settings of the default proxy
+
+	Ingress bool `yaml:"ingress"` // the proxy also serves Ingresses for the hosts
 }
 
 // EdgeHost is a name that the edge serves with HTTPS.
 type EdgeHost struct {
-	Name      string `yaml:"name" estate:"required,example=app.example.org"` // a full name in dns.zone
+	Name      string `yaml:"name" estate:"required,example=app.example.org"` // a full name; in dns.zone, unless the host is external
 	Service   string `yaml:"service"`                                        // NAMESPACE/NAME:PORT that gets its requests; without it, write an HTTPRoute
 	Namespace string `yaml:"namespace"`                                      // without service: the namespace of its HTTPRoutes; by default any that is not a tenant's
+
+	External bool     `yaml:"external"` // its DNS is elsewhere, so you create the record that up prints
+	CDN      bool     `yaml:"cdn"`      // with external: its record leads to a CDN or proxy in front of the edge
+	CIDRs    []Prefix `yaml:"cidrs"`    // only these addresses get an answer; by default all
 }
 
 // ACME is the certificate authority of the edge.

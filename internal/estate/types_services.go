@@ -35,12 +35,13 @@ type DatabaseBackup struct {
 }
 
 // DatabaseUser is a user of the database. bastide makes the password and keeps
-// it in Secret Manager and the database, nowhere else.
+// it in Secret Manager and the database, and in the namespaces that the user lists.
 type DatabaseUser struct {
 	Name            string            `yaml:"name" estate:"required,example=app"` // role name
 	Admin           bool              `yaml:"admin"`                              // may create databases and roles
 	PasswordVersion int               `yaml:"passwordVersion" estate:"default=1"` // raise it to make a new password
 	Privileges      map[string]string `yaml:"privileges"`                         // by database: all, readwrite, readonly or none; all of every database when left out
+	Namespaces      []string          `yaml:"namespaces"`                         // each gets the login as the Secret postgres-USER
 }
 
 // Bucket is a bucket of Object Storage. Names are unique among all customers.

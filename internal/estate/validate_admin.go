@@ -63,6 +63,9 @@ func (s *source) validateKubernetesRanges(e *Estate) {
 
 func (s *source) validateAdminRanges(path string, ranges []Prefix, open bool) {
 	const own = "write your public IP address, such as 198.51.100.7/32"
+	if s.silenced(path) {
+		return
+	}
 	sound, admitted := 0, 0
 	for i, r := range ranges {
 		here := indexed(path, i)
@@ -88,9 +91,10 @@ func (s *source) validateAdminRanges(path string, ranges []Prefix, open bool) {
 			continue
 		}
 		for j, other := range ranges[:i] {
-			if other.IsValid() && !s.refused[indexed(path, j)] && r.Overlaps(other.Prefix) {
+			if r.Overlaps(other.Prefix) && !s.refused[indexed(path, j)] {
 				s.refuse(here, fmt.Sprintf("%s overlaps %s (%s)", r, indexed(path, j), other), "to close one would leave the other open",
 					"keep the one that you need")
+				break
 			}
 		}
 		sound++

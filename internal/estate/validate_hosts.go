@@ -30,6 +30,7 @@ func (s *source) validateHosts(e *Estate) {
 	s.oneOf("edge.proxy", g.Proxy, proxies, "bastide can set up these two proxies")
 	s.validateACME(g.ACME)
 	s.validateTraefik(g)
+	s.validateProxy(g)
 	if !g.Serves() {
 		return
 	}
@@ -37,13 +38,11 @@ func (s *source) validateHosts(e *Estate) {
 		s.refuse("edge.hosts", fmt.Sprintf("has %d hosts", len(g.Hosts)),
 			fmt.Sprintf("one Gateway has listeners for %d", mostHosts),
 			"serve the others with a Gateway of your own")
-	}
-	if e.DNS == nil && !s.silenced("dns") {
-		s.refuse("edge.hosts", "has no DNS zone", "a certificate is issued only for a name that leads to the edge",
-			"add dns: {zone: example.org}, with your zone at Scaleway")
+		return
 	}
 	for i, h := range g.Hosts {
 		s.validateHostName(e, indexed("edge.hosts", i)+".name", h.Name)
+		s.validateHostZone(e, indexed("edge.hosts", i), h)
 		s.validateHostRoute(indexed("edge.hosts", i), h)
 	}
 	sameNames(s, "edge.hosts", g.Hosts, func(h EdgeHost) string {
@@ -55,10 +54,6 @@ func (s *source) validateHosts(e *Estate) {
 }
 
 func (s *source) validateHostName(e *Estate, path, name string) {
-	zone := ""
-	if e.DNS != nil && !s.silenced("dns.zone") {
-		zone = canonicalName(e.DNS.Zone)
-	}
 	longLabel := slices.ContainsFunc(strings.Split(name, "."), func(label string) bool {
 		return len(label) > validation.DNS1123LabelMaxLength
 	})
@@ -70,10 +65,6 @@ func (s *source) validateHostName(e *Estate, path, name string) {
 	case len(validation.IsDNS1123Subdomain(name)) > 0 || longLabel:
 		s.refuse(path, quoted(name)+" is not a DNS name", "no client could ask for it",
 			"write only the name, such as app.example.org")
-	case zone != "" && !within(name, zone):
-		first, _, _ := strings.Cut(name, ".")
-		s.refuse(path, quoted(name)+" is not in the zone "+zone, "bastide writes records only in dns.zone",
-			"write a full name in it, such as "+first+"."+zone)
 	case name == e.APIName():
 		s.refuse(path, quoted(name)+" is also the name of dns.api", "one name cannot have both addresses",
 			"choose another name")

@@ -67,6 +67,7 @@ func (s *source) validatePostgres(p *Postgres) {
 	}
 	s.noRepeat(at+".databases", p.Databases)
 	s.validateDatabaseUsers(at+".users", p)
+	s.validateLogins(at+".users", p.Users)
 }
 
 func (s *source) validateDatabaseVolume(at string, v DatabaseVolume) {

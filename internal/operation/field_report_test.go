@@ -69,7 +69,7 @@ admin:
 controlPlane: {type: PLAY2-NANO}
 `)
 	p.vars = map[string]string{"SCW_ACCESS_KEY": "SCWXXXXXXXXXXXXXXXXX", "SCW_SECRET_KEY": secret, "SCW_API_URL": p.url, "HOME": p.dir,
-		vault.IdentityVariable: filepath.Join(p.dir, "identity")}
+		vault.IdentityVariable: filepath.Join(p.dir, "identity"), "BASTIDE_KUBERNETES_RELEASES_URL": p.url}
 	return p
 }
 

@@ -3,12 +3,41 @@ package preflight
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/trace"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/preflight/kubelet"
 )
+
+// checkKubernetes checks the release and its kubelet image. It asks for the image only if no node runs that version
+// yet, so that no repair waits for a registry.
+func checkKubernetes(ctx context.Context, in Input) List {
+	upgrades := slices.ContainsFunc(in.Plan.Actions, func(a plan.Action) bool {
+		return a.Step.Kind == blueprint.KindKubernetes && a.Op != plan.Keep
+	})
+	found := checkKubernetesRelease(ctx, in)
+	if len(found) > 0 || in.LookupEnv == nil || !in.buys() || !in.First && !upgrades {
+		return found
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	image := "kubelet image of Kubernetes " + in.Estate.Kubernetes.Version
+	switch err := kubelet.Find(ctx, in.LookupEnv, in.Estate.Kubernetes.Version); {
+	case errors.Is(err, kubelet.ErrMissing):
+		return refuse("Talos has no "+image, err.Error()+", so no node would start",
+			"set kubernetes.version to an earlier release; the image of a new one can take some days")
+	case err != nil:
+		return warn("could not check that Talos has a "+image, err.Error(),
+			"if the release is new, look for it at https://github.com/siderolabs/kubelet/pkgs/container/kubelet")
+	}
+	return nil
+}
 
 // checkKubernetesRelease asks the Kubernetes project for a version that bastide's table lacks. Otherwise a mistake
 // in it would show only when the servers are bought, and cannot pull their kubelet.
@@ -18,7 +47,7 @@ func checkKubernetesRelease(ctx context.Context, in Input) List {
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	base, _ := in.LookupEnv("BASTIDE_KUBERNETES_RELEASES_URL")
+	base, _ := in.LookupEnv(kubelet.MirrorVariable)
 	base = strings.TrimRight(cmp.Or(base, "https://dl.k8s.io/release"), "/")
 	version := in.Estate.Kubernetes.Version
 	released := estate.TalosMinors[0].Latest + ".0" // a mirror may have no programs at all

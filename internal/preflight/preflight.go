@@ -61,7 +61,7 @@ var checks = []check{
 	{problem.StoredKeyUnusable, checkNewSecrets},
 	{problem.DiskSnapshotMissing, checkSnapshot},
 	{problem.ImageUnavailable, checkImage},
-	{problem.ImageUnavailable, checkKubernetesRelease},
+	{problem.ImageUnavailable, checkKubernetes},
 	{problem.ImageUnavailable, checkPodImage},
 	{problem.RightsMissing, checkRights},
 	{problem.SecretsMissing, checkSecrets},

@@ -46,6 +46,9 @@ func checkLoseEdge(e *estate.Estate) error {
 		return outcome.Refuse(what,
 			"it has no edge.hosts, so bastide runs no proxy, and no health check takes a lost node out of dns.edge",
 			"name a host in edge.hosts, or choose another fault")
+	case len(e.Edge.ZoneHosts()) == 0:
+		return outcome.Refuse(what, "all its hosts are external, so the region's clients find none of them",
+			"name a host of dns.zone in edge.hosts, or choose another fault")
 	case len(nodes) < 2:
 		return outcome.Refuse(e.Name+" would not survive "+LoseEdge,
 			"its edge has no second node, so every request fails until the lost one is back",
@@ -77,7 +80,7 @@ const (
 
 // loseEdge cuts the power of a node that serves, and counts until no request fails any more.
 func (p *Play) loseEdge(ctx context.Context, e *estate.Estate) error {
-	loss := EdgeLoss{Host: e.Edge.Hosts[0].Name, Node: edgeNodes(e)[0], Clients: visitors.Clients}
+	loss := EdgeLoss{Host: e.Edge.ZoneHosts()[0].Name, Node: edgeNodes(e)[0], Clients: visitors.Clients}
 	if _, err := p.visitors(ctx, http.MethodPost, loss.Host); err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func (s *Stage) makeValues(e *estate.Estate) error {
 	inFile := map[string]vault.Secret{}
 	s.secrets = map[string]*storedSecret{}
 	for _, name := range uses.Names() {
-		from := e.Secrets.Values[name]
+		from := e.SecretValues()[name]
 		place := path.Join("/", from.SecretManager)
 		switch {
 		case from.SecretManager == "":

@@ -21,7 +21,7 @@ func (all zoneList) forbidCertificates(edge estate.Edge) (lines []string) {
 	if err != nil || !inDomain(server.Hostname(), letsEncrypt) {
 		return nil
 	}
-	for _, h := range edge.Hosts {
+	for _, h := range edge.ZoneHosts() {
 		if owner, records := all.nearestCAA(canonicalName(h.Name)); !allowLetsEncrypt(records) {
 			lines = append(lines, fmt.Sprintf("%s cannot get or renew a certificate: the CAA records of %s do not allow "+
 				"Let's Encrypt with HTTP-01; add the CAA record 0 issue %q to %[1]s", h.Name, owner, letsEncrypt))

@@ -65,7 +65,7 @@ func (r *reader) namesInTheWay() {
 		return
 	}
 	names := recordNames(r.estate)
-	hosts := len(r.estate.Edge.Hosts)
+	hosts := len(r.estate.Edge.ZoneHosts())
 	all := zoneList(r.f.zones)
 	z := all.named(r.dnsZone())
 	for i, name := range names {

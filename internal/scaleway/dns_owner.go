@@ -35,7 +35,7 @@ func recordNames(e *estate.Estate) (names []string) {
 	if e.DNS == nil {
 		return nil
 	}
-	for _, h := range e.Edge.Hosts {
+	for _, h := range e.Edge.ZoneHosts() {
 		names = append(names, canonicalName(h.Name))
 	}
 	for _, relative := range []string{e.DNS.API, e.DNS.Edge, e.PublicAPIRecord()} {

@@ -63,6 +63,8 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 			live.Strays = append(live.Strays, it.stray("its server is gone; up deletes it when the node needs its address"))
 		case it.Step == "":
 			live.Strays = append(live.Strays, it.stray("it has the estate's tag, but no tag that says what it is"))
+		case !wanted && it.becameExternal(inv.file):
+			live.Pending = append(live.Pending, handOverRecord(it.Name))
 		case !wanted && it.isHost():
 			live.Steps[it.Step] = plan.Observed{Step: it.Step, CloudID: it.CloudID, Status: "not in the file", Settled: true,
 				Spec: it.Spec}

@@ -21,7 +21,13 @@ type Use struct {
 type Uses []Use
 
 // UsesOf finds the references of an estate, as far as its files can be read.
-func UsesOf(e *estate.Estate) Uses { return usesIn(e, sources) }
+func UsesOf(e *estate.Estate) Uses {
+	out := usesIn(e, sources)
+	for _, name := range slices.Sorted(maps.Keys(e.LoginValues())) {
+		out = append(out, Use{Name: name, StandIn: standIn(name, word), AddOn: estate.LoginsName})
+	}
+	return out
+}
 
 // InPatches is UsesOf for the patches alone.
 func InPatches(e *estate.Estate) Uses { return usesIn(e, patches) }

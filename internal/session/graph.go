@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/outcome"
@@ -35,6 +36,7 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 	e = e.Reading(s.Values.Value)
 	e.Kubernetes.Version = cmp.Or(r.Kubernetes, e.Kubernetes.Version)
 	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}
+	v.lookup = edge.LookupFor(s.Getenv("SCW_API_URL"))
 	if f, err := factory.New(v.Images.Factory); err == nil { // commands that ask the Factory report a wrong address
 		e.Registry = f.Registry()
 	}

@@ -69,7 +69,7 @@ func (v *Survey) RenewsSecret(p plan.Plan) bool {
 // newPasswords has the names of the secrets with a database password that is about to change, by the user's step.
 func (v *Survey) newPasswords(known plan.Known) map[string][]string {
 	out := map[string][]string{}
-	for name, value := range v.Estate.Secrets.Values {
+	for name, value := range v.Estate.SecretValues() {
 		step := values.PasswordStep(v.Estate, name)
 		user, _ := known.Get(step)
 		if user.Cost == plan.Brief && (value.Key == "" || value.Key == "password") { // no other change interrupts a user

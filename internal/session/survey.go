@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/addons/profile"
+	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/image/images"
@@ -99,6 +100,8 @@ type Survey struct {
 
 	uses   secretref.Uses  // of secrets, by the files
 	unread []values.Unread // those of them without a value
+
+	lookup edge.Lookup // of external hosts
 
 	reached chan struct{} // closed when the door is open, or after the first connection to a node
 	arrive  func()        // closes it

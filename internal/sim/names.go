@@ -32,6 +32,7 @@ func (r *Region) namePages() map[string]http.Handler {
 	crowd := &visitors.Crowd{Names: r.names}
 	r.parts = append(r.parts, crowd)
 	return map[string]http.Handler{"GET /sim/visitors": crowd, "POST /sim/visitors": crowd, "DELETE /sim/visitors": crowd,
+		"PUT /sim/dns": &r.names.Elsewhere,
 		"GET /sim/dns": http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
 			_ = json.NewEncoder(w).Encode(r.names.Resolve(req.URL.Query().Get("name"), "A"))

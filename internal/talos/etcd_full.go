@@ -284,6 +284,9 @@ func (c *Cluster) AfterAlarm(ctx context.Context, say func(text string)) error {
 		if why, do := c.AlarmAdvice(h); why != "" {
 			return outcome.Fail("etcd has raised an alarm again", why, do)
 		}
+		if c.reader != nil { // only an admin can examine a node; the next round reports what is still wrong
+			return errStop
+		}
 		for _, n := range c.controlPlaneNodes() {
 			if !h.votes(n.Name) {
 				continue

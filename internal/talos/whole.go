@@ -128,9 +128,6 @@ func (c *Cluster) services(ctx context.Context, s *session, n estate.Node) ailme
 			}
 		}
 	}
-	if s.reader { // Talos shows the kubelet's settings only to an admin
-		return ailment{}
-	}
 	spec, err := resourceOf[*k8s.KubeletSpec](ctx, s, k8s.KubeletID)
 	switch {
 	case err != nil:

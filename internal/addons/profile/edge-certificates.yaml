@@ -22,7 +22,7 @@ spec:
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata: {name: {{json .Name}}, namespace: bastide-edge}
+metadata: {name: {{json .Name}}, namespace: bastide-edge{{if .External}}, annotations: {bastide/dns: external}{{end}}}
 spec:
   secretName: {{json .Name}}
   dnsNames: [{{json .Name}}]

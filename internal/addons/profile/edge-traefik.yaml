@@ -15,6 +15,20 @@ rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses/status, gateways/status, httproutes/status, grpcroutes/status, tlsroutes/status, backendtlspolicies/status]
     verbs: [update]
+{{- if .Ingress}}
+  - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
+  - {apiGroups: [networking.k8s.io], resources: [ingresses, ingressclasses], verbs: [list, watch]}
+  - {apiGroups: [networking.k8s.io], resources: [ingresses/status], verbs: [update]}
+---
+{{template "edge-ingress.yaml" .}}
+{{- end}}
+{{- with .AddressLists}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: address-lists, namespace: bastide-edge}
+data: {address-lists.yaml: {{json .}}}
+{{- end}}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -52,8 +66,14 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: traefik}
+{{- if .AddressLists}}
+      annotations: {bastide/address-lists: {{json .ListsDigest}}} # so that up ends only when each proxy has them
+{{- end}}
     spec:
       serviceAccountName: edge
+{{- if .AddressLists}}
+      volumes: [{name: address-lists, configMap: {name: address-lists}}]
+{{- end}}
       priorityClassName: system-cluster-critical
       terminationGracePeriodSeconds: 40
 {{- if .Chosen}}
@@ -112,6 +132,9 @@ spec:
             - {name: KUBERNETES_SERVICE_PORT, value: "7445"}
 {{- else}}
           lifecycle: {preStop: {sleep: {seconds: 15}}} # the load balancer needs 7 s to drop a node
+{{- end}}
+{{- if .AddressLists}}
+          volumeMounts: [{name: address-lists, mountPath: /etc/edge, readOnly: true}]
 {{- end}}
           ports: [{name: http, containerPort: 80}, {name: https, containerPort: 443}]
           readinessProbe: {httpGet: {path: /.well-known/bastide/ping, port: http}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 5}

@@ -2,11 +2,14 @@ package profile
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/base64"
+	"fmt"
 	"slices"
 	"strings"
 
 	"bastide/internal/estate"
+	edgeingress "bastide/internal/estate/ingress"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -25,6 +28,10 @@ type edgeValues struct {
 	Args           []string       // of Traefik
 	Balancer       map[string]string
 	Authorities    string // in base64
+
+	Rules                     []edgeingress.Validation
+	Visible                   string // see edgeingress.Visible
+	AddressLists, ListsDigest string
 }
 
 // edgeRoute leads a host to its Service.
@@ -45,6 +52,10 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 		len(g.Pools) > 0,
 		Class: estate.EdgeNamespace, Args: traefikArgs(e), Balancer: balancerAnnotations(e, f),
 		Authorities: base64.StdEncoding.EncodeToString([]byte(g.ACME.Authorities))}
+	v.Rules = edgeingress.Validations(e)
+	v.Visible = edgeingress.Visible
+	v.AddressLists = addressLists(g)
+	v.ListsDigest = fmt.Sprintf("%.6x", sha256.Sum256([]byte(v.AddressLists)))
 	v.Apart = e.ProxyApart()
 	v.Avoids = e.Tenants != nil && !v.Public
 	v.Budget = e.ProxyNodes() > 1
@@ -88,6 +99,10 @@ func traefikArgs(e *estate.Estate) []string {
 		if !e.Public() { // pods have other addresses, so Traefik believes no header that they send to it
 			args = append(args, point+".proxyprotocol.trustedips="+e.Network.CIDR.Masked().String())
 		}
+	}
+	args = append(args, ingressArgs(e)...)
+	if addressLists(e.Edge) != "" {
+		args = append(args, "--providers.file.directory="+addressListFolder)
 	}
 	name := func(arg string) string {
 		before, _, _ := strings.Cut(arg, "=")

@@ -135,6 +135,9 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	if name == estate.PeopleName { // without members there are none, and a chart can have that name
 		return rbac.Objects(e)
 	}
+	if name == estate.LoginsName { // likewise
+		return loginSecrets(e), nil
+	}
 	t := manifests.Lookup(name + ".yaml")
 	if t == nil || name == estate.MaintainName || // see MaintainObjects
 		name == estate.SecretsKeyName && e.Addons.SecretsKey == nil { // a chart can have that name

@@ -25,7 +25,7 @@ func settledKinds(e *estate.Estate) (out []string) {
 	for _, group := range builtInGroups {
 		out = append(out, "*."+group)
 	}
-	for _, rule := range kindGuard().resources {
+	for _, rule := range kindGuard(estate.Edge{}).resources {
 		for _, plural := range rule.Resources {
 			if group := rule.APIGroups[0]; strings.Contains(group, ".") {
 				out = append(out, plural+"."+group)

@@ -13,7 +13,7 @@ import (
 
 // otherGuards returns the guards that every estate with tenants has, apart from podGuard and memberGuards.
 func otherGuards(e *estate.Estate) []guard {
-	return []guard{priorityGuard(e), deletionGuard(), serviceGuard(e), claimGuard(), kindGuard(),
+	return []guard{priorityGuard(e), deletionGuard(), serviceGuard(e), claimGuard(), kindGuard(e.Edge),
 		managedGuard(), nodeGuard(),
 		networkPolicyGuard(e), rangeGuard(), uselessPolicyWarning(e), namespaceGuard(), unlistedWarning(e)}
 }
@@ -88,11 +88,14 @@ var endpointWriters = []string{"system:kube-controller-manager",
 
 // kindGuard refuses the kinds of objects that a tenant must not write at all. The metadata of an existing object
 // may still change, because otherwise nobody could remove its finalizers.
-func kindGuard() guard {
+func kindGuard(g estate.Edge) guard {
 	const resource, group, user = "request.resource.resource", "request.resource.group", "request.userInfo.username"
 	same := "oldObject != null"
 	for _, field := range []string{"spec", "specs", "status", "subsets", "endpoints", "ports"} {
 		same += fmt.Sprintf(" && dyn(object).?%s == dyn(oldObject).?%[1]s", field)
+	}
+	if g.ServesIngresses() {
+		same += " && object." + olderClass + " == oldObject." + olderClass
 	}
 	return guard{
 		name: prefix + "-kinds",
@@ -109,9 +112,7 @@ func kindGuard() guard {
 			{resource + ` != 'pods'`,
 				"a tenant's pod gets no ephemeral container; debug a copy with kubectl debug --copy-to and --profile baseline"},
 			{resource + ` != 'daemonsets'`, "a tenant does not choose nodes; use a Deployment"},
-			{resource + ` != 'ingresses'`, "the edge serves no Ingress, and another controller would let one take any host; " +
-				"turn the Ingress off, name the host with this namespace in edge.hosts of the estate's file, " +
-				"and write an HTTPRoute"},
+			ingressCheck(g),
 			{`!(` + resource + ` in ['endpoints', 'endpointslices']) || ` + user + ` in ` + list(endpointWriters...),
 				"the edge's proxy would call these addresses for a tenant; give the Service a selector"},
 			{group + ` != 'cilium.io' || ` + resource + ` == 'ciliumendpoints' && ` + user +

@@ -81,3 +81,19 @@ func routeGuard(g estate.Edge) guard {
 		},
 	}
 }
+
+// olderClass is the annotation with which some controllers take an Ingress, whatever its spec says.
+const olderClass = "metadata.?annotations[?'kubernetes.io/ingress.class'].orValue('" + estate.EdgeNamespace + "')"
+
+// ingressCheck admits only an Ingress of the edge, whose own policy keeps it on the tenant's hosts.
+func ingressCheck(g estate.Edge) check {
+	const other = `request.resource.resource != 'ingresses'`
+	if !g.ServesIngresses() {
+		return check{other, "the edge serves no Ingress, and another controller would let one take any host; " +
+			"turn the Ingress off, name the host with this namespace in edge.hosts of the estate's file, " +
+			"and write an HTTPRoute"}
+	}
+	return check{fmt.Sprintf("%s || dyn(object).spec.?ingressClassName.orValue('') == %q && object.%s == %[2]q",
+		other, estate.EdgeNamespace, olderClass),
+		"another controller would let an Ingress take any host; set ingressClassName to " + estate.EdgeNamespace}
+}

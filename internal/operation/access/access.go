@@ -67,7 +67,14 @@ func (t *target) tellExpiry(asked time.Duration) {
 
 // Enter runs a command behind the door with temporary credentials and returns its exit code. The
 // command handles signals itself. Without a command it runs the user's shell.
-func Enter(ctx context.Context, s *session.Session, argv []string, in, out, errs *os.File) (int, error) {
+func Enter(
+	ctx context.Context, s *session.Session, db Database, argv []string, in, out, errs *os.File,
+) (code int, err error) {
+	if db.Name != "" {
+		if db, err = db.permitted(s); err != nil {
+			return 0, err
+		}
+	}
 	child := door.Child{Argv: argv, Shell: len(argv) == 0, Stdin: in, Stdout: out, Stderr: errs}
 	if child.Shell {
 		if child.Argv = door.UserShell(s.Getenv, in, out); child.Argv == nil {
@@ -76,7 +83,7 @@ func Enter(ctx context.Context, s *session.Session, argv []string, in, out, errs
 					advice.Kubectl("get", "nodes"), advice.Bastide("door", advice.Env, "--stay")))
 		}
 	}
-	return enter(ctx, context.WithoutCancel(ctx), s, child)
+	return enter(ctx, context.WithoutCancel(ctx), s, db, child)
 }
 
 // Supervise runs a service behind the door. It stops the service and returns nil when ctx ends, or when the
@@ -84,7 +91,8 @@ func Enter(ctx context.Context, s *session.Session, argv []string, in, out, errs
 func Supervise(ctx context.Context, s *session.Session, program string, log *os.File, prepare door.Prepare) error {
 	life, cancel := context.WithTimeout(ctx, doorLife-time.Hour)
 	defer cancel()
-	code, err := enter(ctx, life, s, door.Child{Argv: []string{program}, Prepare: prepare, Stdout: log, Stderr: log})
+	child := door.Child{Argv: []string{program}, Prepare: prepare, Stdout: log, Stderr: log}
+	code, err := enter(ctx, life, s, Database{}, child)
 	if err != nil || life.Err() != nil {
 		return err
 	}
@@ -93,7 +101,7 @@ func Supervise(ctx context.Context, s *session.Session, program string, log *os.
 }
 
 // enter runs a child until it ends, or until life does.
-func enter(ctx, life context.Context, s *session.Session, child door.Child) (int, error) {
+func enter(ctx, life context.Context, s *session.Session, db Database, child door.Child) (int, error) {
 	defer activity.Begin(ctx, "opening the door to "+s.Estate.Name)()
 	t, err := locate(ctx, s)
 	if err != nil {
@@ -130,6 +138,11 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 	if err := t.admit(ctx); err != nil {
 		return 0, err
 	}
+	disconnect, err := db.connect(ctx, t, &child)
+	if err != nil {
+		return 0, err
+	}
+	defer disconnect()
 	line := strings.Join(child.Argv, " ")
 	if t.member != nil && t.hasTalos() && t.onDemand() && (child.Shell || strings.Contains(line, "talosctl")) {
 		s.Notice(closedToMembers)

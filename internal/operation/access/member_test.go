@@ -79,7 +79,7 @@ func TestStaleCredentialsAreRefusedOffline(t *testing.T) {
 		"they expired on":     checkout(t, time.Now().Add(-vault.CredentialsLifetime-time.Hour), "https://172.16.0.3:6443", false),
 		"do not fit the file": checkout(t, time.Now(), "https://10.0.0.3:6443", false),
 	} {
-		_, err := Enter(t.Context(), s, []string{"true"}, nil, nil, nil)
+		_, err := Enter(t.Context(), s, Database{}, []string{"true"}, nil, nil, nil)
 		for _, want := range []string{why, "pull the newest people/ada.age", "ask an admin to run `bastide up "} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %q", err, want)
@@ -91,7 +91,7 @@ func TestStaleCredentialsAreRefusedOffline(t *testing.T) {
 func TestTalosctlIsRefusedWithTheLineThatAllowsIt(t *testing.T) {
 	s := checkout(t, time.Now(), "https://172.16.0.3:6443", false)
 	_, noConfig := Talosconfig(t.Context(), s, CredentialLife)
-	_, noDoor := Enter(t.Context(), s, []string{"/usr/local/bin/talosctl", "version"}, nil, nil, nil)
+	_, noDoor := Enter(t.Context(), s, Database{}, []string{"/usr/local/bin/talosctl", "version"}, nil, nil, nil)
 	for _, err := range []error{noConfig, noDoor} {
 		if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "add `talos: true` to ada in people") {
 			t.Errorf("got %v", err)

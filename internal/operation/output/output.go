@@ -222,6 +222,13 @@ func (s *collector) edge() {
 	if len(hosts) > 0 {
 		s.list("edge.hosts", hosts)
 	}
+	if external := e.Edge.ExternalHosts(); len(external) > 0 {
+		var records []string
+		for _, h := range external {
+			records = append(records, s.External().Wanted(h.Name)...)
+		}
+		s.list("edge.externalRecords", records)
+	}
 	if e.Edge.Serves() {
 		s.text("edge.gateway", estate.EdgeNamespace+"/"+estate.EdgeName, true)
 	}

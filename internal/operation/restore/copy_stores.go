@@ -106,6 +106,12 @@ func (c *copyStores) Describe() []string {
 	if c.env.Estate.DNS != nil {
 		lines = append(lines, "The DNS records of the file pass from the old estate to this one")
 	}
+	for _, h := range c.env.Estate.Edge.ExternalHosts() {
+		if c.env.Estate.EdgeAlias() == "" {
+			lines = append(lines,
+				"The edge gets a new address, so change the record or the CDN's origin of "+h.Name+" afterwards")
+		}
+	}
 	return slices.Concat(lines, c.databases.describe(), c.lacking())
 }
 

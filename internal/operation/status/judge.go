@@ -63,6 +63,7 @@ func Judge(name string, st *Status) ui.Status {
 			fmt.Sprintf("the certificate authorities are being replaced; to finish that, run `%s`", j.finishRotation()))
 	}
 	j.credentials()
+	j.podFile()
 	now := time.Now()
 	j.findAccess()
 	d := j.diagnose()
@@ -91,6 +92,8 @@ func Judge(name string, st *Status) ui.Status {
 	j.leavers()
 	j.pod(now)
 	j.applications() // after the checks, which it does not explain
+	j.doubtSites()
+	j.claims()
 	if diagnosis.UpRefuses(d.Cause) || j.access != nil {
 		j.postpone()
 	}
@@ -225,7 +228,7 @@ func (j *judge) expiries(now time.Time) {
 // checks adds the failed checks of up. It leaves out what is already reported, unless nothing else is wrong.
 func (j *judge) checks() {
 	failed := talos.Failed(j.Checks)
-	if len(j.findings) > 0 {
+	if slices.ContainsFunc(j.findings, func(f *finding) bool { return !OfApplication(f.Problem) }) {
 		failed = slices.DeleteFunc(failed, func(c talos.Check) bool { return !c.Own() })
 	}
 	for _, c := range failed {

@@ -23,6 +23,7 @@ type objects struct {
 	rounds  incluster.Rounds
 
 	applications []argocd.Application
+	unserved     []string // a line for each such Ingress
 
 	usesErr, edgeErr, versionErr, dnsErr, applicationsErr, roundsErr error
 }
@@ -30,10 +31,11 @@ type objects struct {
 func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	var all sync.WaitGroup
 	all.Go(func() { o.uses, o.usesErr = Uses(ctx, v.Cluster) })
-	all.Go(func() { o.edge, o.edgeErr = edge.CheckHosts(ctx, v.Cluster.Kubernetes, v.Estate) })
+	all.Go(func() { o.edge, o.edgeErr = edge.CheckHosts(ctx, v.Cluster.Kubernetes, v.External()) })
 	all.Go(func() { o.version, o.versionErr = v.Cluster.KubernetesVersion(ctx) })
 	all.Go(func() { o.dns, o.dnsErr = readDNS(ctx, v.Cluster.Kubernetes) })
 	all.Go(func() { o.applications, o.applicationsErr = ReadApplications(ctx, v.Cluster.Kubernetes) })
+	all.Go(func() { o.unserved = edge.UnservedIngresses(ctx, v.Cluster.Kubernetes, v.Estate) })
 	if v.Estate.TakesPoints() {
 		all.Go(func() { o.claims = loss.Read(ctx, v) })
 	}

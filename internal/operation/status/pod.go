@@ -1,10 +1,15 @@
 package status
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"bastide/internal/incluster"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/ui"
 )
 
@@ -42,4 +47,21 @@ func (j *judge) pod(now time.Time) {
 		shown.Text += "; it has no receiver for alerts"
 	}
 	j.out.Maintain = shown
+}
+
+// podFile takes out the step that only gives the pod a newer file. Each change of the file has it, and the pod works
+// meanwhile.
+func (j *judge) podFile() {
+	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
+		live := j.Survey.Live.Steps[a.Step.ID]
+		other := func(line string) bool { return !strings.Contains(line, " data.") }
+		newer := func(line string) bool { return strings.Contains(line, " data.files") }
+		if !blueprint.IsMaintainPod(a.Step) || !live.Settled || slices.ContainsFunc(a.Detail, other) ||
+			!slices.ContainsFunc(a.Detail, newer) {
+			return false
+		}
+		j.out.Pending = append(j.out.Pending,
+			advice.Sayf("%s works with another file than this one until you run `%s`", subjectPod, advice.Up()).Text)
+		return true
+	})
 }

@@ -76,6 +76,7 @@ type Status struct {
 	dnsOutage *dnsOutage // nil if there is none
 	lossFacts lossreport.Facts
 	keyTrials []*keyTrial
+	usage     claimUsage
 
 	boundClaims []string // as NAMESPACE/NAME
 }
@@ -224,6 +225,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		} else if o.dns != nil {
 			st.takeDNS(o.dns, v.Cluster.InstallsCoreDNS(), time.Now())
 		}
+		st.Pending = append(st.Pending, o.unserved...)
 		st.takeRounds(o.rounds, o.roundsErr)
 		st.takeApplications(o.applications, o.applicationsErr, time.Now())
 		if unchecked = o.usesErr; unchecked == nil {
@@ -233,13 +235,25 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		}
 	})
 	wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
+	if !recalled { // the nodes are not known yet
+		wg.Wait()
+	}
+	if recalled || st.APIErr == nil {
+		st.usage = readUsage(ctx, st)
+	}
 	wg.Wait()
+	if st.usage.unread != nil {
+		st.Unchecked = append(st.Unchecked, problem.ClaimFull, problem.ClaimInodes)
+	}
 	st.Checks = append(st.Checks, served...)
 	for _, t := range st.Tight {
 		st.Pending = append(st.Pending, t.String())
 	}
 	if st.APIErr == nil {
 		st.Pending = append(st.Pending, edge.Lines(edge.Report{}, edgeErr)...)
+	}
+	if st.Edge.Incomplete {
+		st.Unchecked = append(st.Unchecked, problem.HostUnserved)
 	}
 	if edgeErr != nil {
 		st.Unchecked = append(st.Unchecked, problem.HostUnserved, problem.Expired)

@@ -11,6 +11,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/operation/output"
@@ -67,6 +68,7 @@ type run struct {
 	Options
 	Estate    *estate.Estate
 	addresses output.Addresses
+	external  edge.External
 	api       *kube.Client
 	policies  policyChecker // nil without tenants
 	notice    func(string)

@@ -42,14 +42,22 @@ func (r *run) edge(ctx context.Context) []result {
 		return one(notRun("edge", err))
 	}
 	roots.AppendCertsFromPEM([]byte(r.Estate.Edge.ACME.Authorities))
-	r.awaitOrders(ctx)
-	hosts := r.Estate.Edge.Hosts
+	var external []edge.Record
+	if r.external.Estate != nil {
+		external = r.external.Check(ctx)
+	}
+	r.awaitOrders(ctx, misdirected(external))
+	inZone := r.Estate.Edge.ZoneHosts()
+	hosts := slices.Concat(inZone, r.Estate.Edge.ExternalHosts())
 	out := make([]result, 3*len(hosts))
+	for i, record := range external {
+		out[3*(len(inZone)+i)+2] = externalRecord(record)
+	}
 	var asking errgroup.Group
 	asking.SetLimit(requestsAtOnce)
-	for first := 0; first < len(hosts); first += namesInPod {
+	for first := 0; first < len(inZone); first += namesInPod {
 		asking.Go(func() error {
-			for i, found := range r.checkRecords(ctx, first, hosts[first:min(first+namesInPod, len(hosts))]) {
+			for i, found := range r.checkRecords(ctx, first, inZone[first:min(first+namesInPod, len(inZone))]) {
 				out[3*(first+i)+2] = found
 			}
 			return nil
@@ -68,7 +76,7 @@ func (r *run) edge(ctx context.Context) []result {
 
 // awaitOrders gives new certificates as much time as a pod has, because up waits for none. The requests decide the
 // result.
-func (r *run) awaitOrders(ctx context.Context) {
+func (r *run) awaitOrders(ctx context.Context, except []string) {
 	ctx, end := context.WithTimeout(ctx, r.Wait)
 	defer end()
 	pause := func(d time.Duration) {
@@ -78,7 +86,7 @@ func (r *run) awaitOrders(ctx context.Context) {
 		}
 	}
 	ordering := func() bool {
-		yes, _ := edge.Ordering(ctx, r.api) // without an answer, there is nothing to wait for
+		yes, _ := edge.Ordering(ctx, r.api, except) // without an answer, there is nothing to wait for
 		return yes
 	}
 	if !ordering() {

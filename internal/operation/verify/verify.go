@@ -66,6 +66,7 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 		pace: pace{poll: time.Second, retry: time.Second, heartbeat: 2 * time.Second, abandoned: 30 * time.Second,
 			provision: time.Minute},
 		ports: ports{server: 8080, https: 443, kubelet: 10250, api: blueprint.APIPort}}
+	r.external = v.External()
 	if hasTenants(r.Estate) {
 		if r.policies, err = policies.New(api, r.Estate); err != nil {
 			return ui.Verdict{}, 0, err

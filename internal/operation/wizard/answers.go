@@ -91,6 +91,9 @@ func (a answers) MetalWorkers() bool { return estate.IsMetal(a.WorkerType) }
 // Serves says whether the estate gets an edge.
 func (a answers) Serves() bool { return a.Host != none }
 
+// External says that the host's DNS is not at Scaleway.
+func (a answers) External() bool { return a.DNSZone == "elsewhere" }
+
 // HasTenant says whether the estate gets a tenant, and a pool for it.
 func (a answers) HasTenant() bool { return a.Tenant != none }
 

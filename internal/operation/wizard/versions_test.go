@@ -42,3 +42,21 @@ func TestANewFileGetsTheNewestPatches(t *testing.T) {
 		}
 	}
 }
+
+func TestANewFileGetsNoKubernetesWithoutAKubeletImage(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v2/siderolabs/kubelet/manifests/v1.36.11" {
+			w.WriteHeader(http.StatusNotFound)
+		}
+		_, _ = io.WriteString(w, "v1.36.11")
+	}))
+	t.Cleanup(server.Close)
+	env := map[string]string{factory.Variable: server.URL, news.Variable: server.URL}
+	w := &wizard{answers: answers{Talos: "v1.14.3", Kubernetes: "1.36.3"}}
+	w.LookupEnv = func(name string) (string, bool) { return env[name], true }
+	w.Notice = func(string) {}
+	w.askForVersions(t.Context())()
+	if w.Kubernetes != "1.36.10" {
+		t.Errorf("got %s", w.Kubernetes)
+	}
+}

@@ -58,6 +58,10 @@ func (b *builder) profiles(first bool, needs string) (steps []string) {
 			}
 		case estate.EdgeName, estate.EdgeCertificatesName:
 			all = slices.Concat(all, b.edgeNeeds(p.Name))
+		case estate.LoginsName: // the survey adds the users
+			if b.e.Tenants != nil {
+				all = append(all, ID(KindAddOn, estate.TenantsName))
+			}
 		case estate.BackupName: // Talos allows it in the nodes' configuration
 			all = slices.Concat(all, b.machines)
 		case estate.MaintainName: // likewise; it does not wait for the user's add-ons, so that their mistakes stop no backup
@@ -83,6 +87,9 @@ func (b *builder) addOns(nodes string) {
 	needs := []string{nodes}
 	if b.e.Tenants != nil { // an add-on may bring a tenant's pods
 		needs = append(needs, ID(KindAddOn, estate.TenantsName))
+	}
+	if len(b.e.Logins()) > 0 { // a new database can take longer than an add-on waits for its pods
+		needs = append(needs, ID(KindAddOn, estate.LoginsName))
 	}
 	for _, name := range names {
 		all = append(all, b.g.add(Step{Kind: KindAddOn, Name: name, Needs: slices.Clone(needs), Spec: AddOn{}}))

@@ -11,6 +11,9 @@ import (
 // edgeRecords adds the names of the edge. In a public estate they lead to nodes, so they come after the cluster
 // and the proxy.
 func (b *builder) edgeRecords() {
+	if len(b.e.Edge.ExternalHosts()) > 0 {
+		b.g.ExternalTargets = b.edgeAddresses(EdgeAddressStep(b.e))
+	}
 	d := b.e.DNS
 	if d == nil {
 		return
@@ -20,7 +23,7 @@ func (b *builder) edgeRecords() {
 	if d.Edge != "" {
 		hosts[RecordName(d.Edge, zone)] = false
 	}
-	for _, h := range b.e.Edge.Hosts {
+	for _, h := range b.e.Edge.ZoneHosts() {
 		hosts[canonicalName(h.Name)] = true
 	}
 	for _, name := range slices.Sorted(maps.Keys(hosts)) {

@@ -71,6 +71,9 @@ type Graph struct {
 	PublicAPI netip.Addr // of the public endpoint, once Scaleway has assigned it
 	Points    int        // how many restore points the file keeps; 0 if it asks for none
 	index     map[string]int
+
+	// ExternalTargets are the steps with the addresses to which the user points external hosts.
+	ExternalTargets []string `json:"-"`
 }
 
 func (g *Graph) Step(id string) (Step, bool) {

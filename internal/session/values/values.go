@@ -91,7 +91,7 @@ func (r *Reader) fetch(ctx context.Context, names []string) {
 	places := map[string]func() (scaleway.SecretValue, error){}
 	var all sync.WaitGroup
 	for _, name := range names {
-		from := r.Estate.Secrets.Values[name]
+		from := r.Estate.SecretValues()[name]
 		if from.SecretManager == "" {
 			all.Go(func() { r.keep(r.fromFile(name, file)) })
 			continue
@@ -127,8 +127,16 @@ func (r *Reader) keep(value vault.Secret, u Unread) {
 		r.unknown[u.Name] = u
 		return
 	}
-	r.Learn(value)
+	if !r.isAddress(u.Name) {
+		r.Learn(value)
+	}
 	r.known[u.Name] = value
+}
+
+// isAddress says that a value is the host or the port in a database user's Secret. Output shows those.
+func (r *Reader) isAddress(name string) bool {
+	from, is := r.Estate.LoginValues()[name]
+	return is && from.Key != "password"
 }
 
 func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, error)) (vault.Secret, Unread) {
@@ -170,6 +178,9 @@ func fromSecretManager(
 		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(),
 			"store it in a secret without that policy, and name that one in secrets.values")
 		return vault.Secret{}, u
+	case err != nil && !estate.SecretName.MatchString(name): // it is not in secrets.values
+		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", where+err.Error(), "run the command again")
+		return vault.Secret{}, u
 	case err != nil:
 		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", where+err.Error(), advice.Sayf(
 			"run the command again; if you cannot wait, write `%s: {}` in secrets.values, and run `%s`", name, set(name)))
@@ -193,7 +204,7 @@ func fromSecretManager(
 
 // PasswordStep is the step that makes a secret, if that is the password of a user of the estate's database.
 func PasswordStep(e *estate.Estate, name string) string {
-	folder, user := path.Split(path.Join("/", e.Secrets.Values[name].SecretManager))
+	folder, user := path.Split(path.Join("/", e.SecretValues()[name].SecretManager))
 	if p := e.Services.Postgres; p == nil || strings.TrimSuffix(folder, "/") != blueprint.PasswordsPath(e.Name) ||
 		!slices.ContainsFunc(p.Users, func(u estate.DatabaseUser) bool { return u.Name == user }) {
 		return ""
@@ -204,7 +215,7 @@ func PasswordStep(e *estate.Estate, name string) string {
 // RenewPasswords reads the database's passwords again, after a run may have made them.
 func (r *Reader) RenewPasswords(ctx context.Context) {
 	var names []string
-	for name := range r.Estate.Secrets.Values {
+	for name := range r.Estate.SecretValues() {
 		if PasswordStep(r.Estate, name) != "" {
 			names = append(names, name)
 		}
@@ -217,8 +228,10 @@ func (r *Reader) Known() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var out []string
-	for _, value := range r.known {
-		out = append(out, value.Reveal())
+	for name, value := range r.known {
+		if !r.isAddress(name) {
+			out = append(out, value.Reveal())
+		}
 	}
 	return out
 }

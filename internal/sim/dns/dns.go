@@ -51,6 +51,8 @@ type Options struct {
 
 // Server is the name servers of all zones.
 type Server struct {
+	Elsewhere Elsewhere // its names win over those of the zones
+
 	opt  Options
 	ctx  context.Context
 	stop context.CancelFunc
@@ -83,7 +85,10 @@ func (s *Server) Resolve(name, kind string) Answer {
 func canonical(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
 func (s *Server) resolve(name, kind string, depth int) Answer {
-	zone, ours := s.opt.Zone(name)
+	zone, ours := s.Elsewhere.Zone(name)
+	if !ours {
+		zone, ours = s.opt.Zone(name)
+	}
 	if !ours || depth == 0 {
 		return Answer{Ours: ours}
 	}

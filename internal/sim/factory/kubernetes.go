@@ -35,3 +35,25 @@ func getChecksum(w http.ResponseWriter, r *http.Request) {
 	}
 	_, _ = fmt.Fprintf(w, "%x", sha256.Sum256([]byte(r.URL.Path)))
 }
+
+// kubeletPath stands for the repository of Talos's kubelet at ghcr.io.
+const kubeletPath = KubernetesPath + "/v2/siderolabs/kubelet"
+
+// getKubelet has an image for each release but the last possible patch, which plays one that is only hours old. Like
+// ghcr.io, it wants a token even from anonymous clients.
+func getKubelet(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case r.Header.Get("Authorization") != "Bearer anonymous":
+		w.Header().Set("WWW-Authenticate", `Bearer realm="http://`+r.Host+kubeletPath+
+			`/token",service="ghcr.io",scope="repository:siderolabs/kubelet:pull"`)
+		w.WriteHeader(http.StatusUnauthorized)
+	case strings.HasSuffix(r.PathValue("version"), fmt.Sprintf(".%d", mostPatches-1)):
+		http.NotFound(w, r)
+	default:
+		getChecksum(w, r)
+	}
+}
+
+func getKubeletToken(w http.ResponseWriter, _ *http.Request) {
+	_, _ = io.WriteString(w, `{"token": "anonymous"}`)
+}

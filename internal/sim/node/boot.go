@@ -151,6 +151,9 @@ func (n *node) start() error {
 	if err := n.provision(cfg); err != nil {
 		return n.stuck("EPHEMERAL", err)
 	}
+	if err := n.disks.findUserDisks(cfg); err != nil {
+		return n.stuck("of machine.disks", err)
+	}
 	n.provisionUserVolumes(cfg)
 	if err := n.spend(n.ctx, criTime); err != nil {
 		return err

@@ -28,7 +28,7 @@ func (r *Renderer) Notes() []string {
 	}
 	for _, file := range unique(paths) {
 		for _, doc := range r.parsed(file) {
-			notes := append(r.foreignAddresses(doc), anonymousNotes(doc)...)
+			notes := slices.Concat(r.foreignAddresses(doc), anonymousNotes(doc), r.missingDiskNotes(file, doc))
 			if r.estate.Talos.Documents() {
 				notes = slices.Concat(notes, mountNotes(doc), olderKeyNotes(doc), apiFlagNotes(doc), proxyFlagNotes(doc))
 			} else if key, value := lookup(doc, mastersKey); key != nil && value.Value == "true" {

@@ -47,7 +47,7 @@ func (r rules) draft(p config.Provider, where string, docs []*yaml.Node) (d draf
 		return d, r.refuse(breach, where, docs)
 	}
 	d.warnings, d.invalid = r.judge(withoutOlderHostname(d.Provider))
-	d.warnings = r.usable(d.warnings, d.Provider)
+	d.warnings = append(r.usable(d.warnings, d.Provider), r.missingDisks(d.Provider)...)
 	return d, nil
 }
 

@@ -20,10 +20,11 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/outcome/trace"
+	"bastide/internal/preflight/kubelet"
 )
 
 // Variable is the environment variable for a mirror of Kubernetes's files.
-const Variable = "BASTIDE_KUBERNETES_RELEASES_URL"
+const Variable = kubelet.MirrorVariable
 
 const public = "https://dl.k8s.io/release"
 
@@ -81,7 +82,11 @@ func ask(ctx context.Context, talos, kubernetes string, o factory.Options) (r Re
 	found := make([]string, len(names))
 	errs := make([]error, len(names))
 	for i, name := range names {
-		wg.Go(func() { found[i], errs[i] = marker(ctx, base+"/"+name+".txt", o.UserAgent) })
+		wg.Go(func() {
+			if found[i], errs[i] = marker(ctx, base+"/"+name+".txt", o.UserAgent); errs[i] == nil {
+				found[i] = withKubelet(ctx, found[i], kubernetes, o)
+			}
+		})
 	}
 	wg.Wait()
 	for i, err := range errs {
@@ -92,6 +97,20 @@ func ask(ctx context.Context, talos, kubernetes string, o factory.Options) (r Re
 		}
 	}
 	return r
+}
+
+// withKubelet goes back from a release to the last patch whose kubelet image is not known to be missing. If there is
+// none, it returns the version in use.
+func withKubelet(ctx context.Context, release, used string, o factory.Options) string {
+	v := parse(release)
+	for v.follows(parse(used)) && errors.Is(kubelet.Find(ctx, o.LookupEnv, release), kubelet.ErrMissing) {
+		if v.patch == 0 {
+			return used
+		}
+		v.patch--
+		release = product{prefix: "v"}.spell(v)
+	}
+	return release
 }
 
 var client = &http.Client{Transport: trace.HTTP("releases", nil)}

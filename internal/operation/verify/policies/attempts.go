@@ -61,7 +61,8 @@ var all = []policy{
 		backend := networking.IngressServiceBackend{Name: trialName, Port: networking.ServiceBackendPort{Number: 80}}
 		return kube.Trial{URI: groupURI("networking.k8s.io", t.namespace, "ingresses"), Object: networking.Ingress{
 			ObjectMeta: trialMeta(),
-			Spec:       networking.IngressSpec{DefaultBackend: &networking.IngressBackend{Service: &backend}}}}
+			Spec: networking.IngressSpec{IngressClassName: new(trialName),
+				DefaultBackend: &networking.IngressBackend{Service: &backend}}}}
 	})},
 	{name: prefix + "ranges", attempts: one("a NetworkPolicy with a range", func(t target) kube.Trial {
 		from := []networking.NetworkPolicyPeer{{IPBlock: &networking.IPBlock{CIDR: "192.0.2.0/24"}}}

@@ -1,0 +1,196 @@
+package addons
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/edge"
+	"bastide/internal/estate"
+	edgeingress "bastide/internal/estate/ingress"
+	"bastide/internal/kube"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+func isIngress(o *kube.Object) bool {
+	return o.GetKind() == "Ingress" && o.GroupVersionKind().Group == "networking.k8s.io"
+}
+
+// reviewIngresses notes the Ingresses of add-ons that nothing will serve. With edge.ingress, one without a class gets
+// that of the edge, also if it exists already, and one that the edge refuses gets the label that lets it be applied.
+func reviewIngresses(e *estate.Estate, all []addOn) {
+	judge := edgeingress.NewJudge(e)
+	other := e.GitOps != nil || slices.ContainsFunc(all, func(a addOn) bool {
+		return a.name != estate.EdgeName &&
+			slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return o.GetKind() == "IngressClass" })
+	})
+	for i := range all {
+		a := &all[i]
+		for j, o := range a.objects {
+			if !isIngress(o) {
+				continue
+			}
+			why := ""
+			if class := edgeingress.ClassOf(o); e.Edge.ServesIngresses() && (class == "" || class == edgeingress.Class) {
+				why = judge.Refusal(o, e.Tenants != nil && slices.Contains(e.Tenants.Names(), o.GetNamespace()))
+				a.objects = slices.Clone(a.objects) // renderings are shared
+				a.objects[j] = forEdge(o, why == "", other)
+			} else if !other {
+				why = "no add-on has a controller for it; unless the cluster has one, " + edge.IngressAdvice(e)
+			}
+			if why != "" {
+				a.notes = append(slices.Clip(a.notes), refOf(o).String()+" is not served by the edge: "+why)
+			}
+		}
+	}
+}
+
+// forEdge leaves the class alone if another controller may have the Ingress: that one may be for private use.
+func forEdge(o *kube.Object, allowed, otherController bool) *kube.Object {
+	o = o.DeepCopy()
+	if !allowed {
+		labels := map[string]string{edgeingress.Unserved: "true"}
+		maps.Copy(labels, o.GetLabels())
+		o.SetLabels(labels)
+	} else if edgeingress.ClassOf(o) == "" && !otherController {
+		_ = unstructured.SetNestedField(o.Object, edgeingress.Class, "spec", "ingressClassName") // it has rules
+	}
+	return o
+}
+
+// observeIngresses adds to the edge's step the Ingresses whose label does not fit the file.
+func observeIngresses(all []edge.Ingress, unread error, out *plan.Live) {
+	id := blueprint.ID(blueprint.KindAddOn, estate.EdgeName)
+	o := out.Steps[id]
+	spec, exists := o.Spec.(blueprint.AddOn)
+	if !exists {
+		return
+	}
+	if unread != nil {
+		delete(out.Steps, id)
+		out.Unreachable[id] = unread.Error()
+		return
+	}
+	for _, i := range all {
+		line := i.String() + " is served from now on"
+		if i.Refusal != "" {
+			line = i.String() + " is no longer served: " + i.Refusal
+			o.Guards = append(o.Guards, line)
+		}
+		spec.Differ++
+		o.Detail = append(o.Detail, line)
+	}
+	o.Spec = spec
+	out.Steps[id] = o
+}
+
+// mislabelled lists the Ingresses of the edge that are visible and refused, or hidden and allowed. Tenants remove the
+// label themselves, or they could keep every plan from being empty.
+func mislabelled(ctx context.Context, api *kube.Client, e *estate.Estate) ([]edge.Ingress, error) {
+	if !e.Edge.ServesIngresses() {
+		return nil, nil
+	}
+	all, err := edge.ListIngresses(ctx, api, e)
+	return slices.DeleteFunc(all, func(i edge.Ingress) bool {
+		hidden := edgeingress.Hidden(i.Object)
+		return edgeingress.ClassOf(i.Object) != edgeingress.Class || hidden == (i.Refusal != "") || hidden && i.OfTenant
+	}), err
+}
+
+// guardIngresses comes before the proxy changes: admission checks only new objects, so older ones need the label.
+func (r *rollout) guardIngresses(ctx context.Context) error {
+	if r.name != estate.EdgeName {
+		return nil
+	}
+	policy := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool {
+		return o.GetName() != edgeingress.Policy
+	})
+	if err := each(ctx, policy, r.put); err != nil {
+		return err
+	}
+	return r.labelIngresses(ctx, false)
+}
+
+// labelIngresses hides those that are refused. With show, it also removes the label from the others, which is safe once
+// the proxy has the address lists.
+func (r *rollout) labelIngresses(ctx context.Context, show bool) error {
+	if r.name != estate.EdgeName {
+		return nil
+	}
+	class := ref{APIVersion: "networking.k8s.io/v1", Kind: "IngressClass", Name: edgeingress.Class}.object()
+	return r.insist(ctx, class, "has Ingresses that were not labelled", forAnswer, func(ctx context.Context) error {
+		all, err := mislabelled(ctx, r.api, r.Estate)
+		for _, i := range all {
+			value := `"true"`
+			if i.Refusal == "" {
+				value = "null"
+			}
+			if i.Refusal == "" && !show {
+				continue
+			}
+			change := json.RawMessage(fmt.Sprintf(`{"metadata": {"labels": {%q: %s}}}`, edgeingress.Unserved, value))
+			if err := r.api.Patch(ctx, i.URI(), change); err != nil && !apierrors.IsNotFound(err) {
+				return fmt.Errorf("%s: %s", i, kube.Why(err)) // an API server may still have the old policy, so try again
+			}
+		}
+		return err
+	})
+}
+
+// awaitsEdge is true for an Ingress that the edge may get.
+func (r *rollout) awaitsEdge(o *kube.Object) bool {
+	return r.Estate.Edge.ServesIngresses() && isIngress(o) &&
+		cmp.Or(edgeingress.ClassOf(o), edgeingress.Class) == edgeingress.Class
+}
+
+// putAfterEdge applies Ingresses when the run has finished the add-on edge. Before that, its policy would refuse a new
+// host, or its proxy would serve that host without the address list.
+func (r *rollout) putAfterEdge(ctx context.Context, ingresses []*kube.Object) error {
+	for end := time.Now().Add(forReady); len(ingresses) > 0 && r.steps != nil; {
+		if err := r.awaitProviders(ctx, []string{estate.EdgeName}); err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(r.all, func(a addOn) bool { return a.name == estate.EdgeName && !r.finished(a) }) {
+			break
+		}
+		if time.Now().After(end) {
+			return fmt.Errorf("its Ingresses need the add-on %s: %w", estate.EdgeName, plan.ErrNotBegun)
+		}
+	}
+	return each(ctx, ingresses, func(ctx context.Context, o *kube.Object) error {
+		return r.applyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
+			err := r.putOnce(ctx, o)
+			if refusedByEdge(err) { // an API server still has the old policy, so try again
+				return errors.New(kube.Why(err))
+			}
+			return err
+		})
+	})
+}
+
+func refusedByEdge(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "'"+edgeingress.Policy+"'")
+}
+
+// excuseBeforeNewHosts excuses a dry run that the edge's policy has refused. reviewIngresses has judged the Ingress by
+// the file, so that policy is an older one.
+func excuseBeforeNewHosts(sights [][]seen) {
+	for _, all := range sights {
+		for i := range all {
+			if refusedByEdge(all[i].refused) {
+				all[i].refused = nil
+				all[i].changes = []string{"is applied without a comparison, after the edge has its new hosts"}
+			}
+		}
+	}
+}

@@ -1,0 +1,121 @@
+package edge
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/estate"
+	"bastide/internal/estate/ingress"
+	"bastide/internal/kube"
+)
+
+const networkingAPI = "/apis/networking.k8s.io/v1/"
+
+// Ingress is one of the cluster.
+type Ingress struct {
+	Object   *kube.Object
+	OfTenant bool
+	Refusal  string // why the edge must not serve it; set only with edge.ingress
+}
+
+func (i Ingress) String() string {
+	return "Ingress " + i.Object.GetNamespace() + "/" + i.Object.GetName()
+}
+
+// URI is its path in the API.
+func (i Ingress) URI() string {
+	return networkingAPI + "namespaces/" + i.Object.GetNamespace() + "/ingresses/" + i.Object.GetName()
+}
+
+// ListIngresses reads all, and judges each by the file.
+func ListIngresses(ctx context.Context, api *kube.Client, e *estate.Estate) ([]Ingress, error) {
+	items, err := kube.List[map[string]any](ctx, api, networkingAPI+"ingresses", nil)
+	if err != nil || len(items) == 0 {
+		return nil, err
+	}
+	tenants, err := listNames(ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	if err != nil {
+		return nil, err
+	}
+	if e.Tenants != nil { // this run may be about to label them
+		tenants = append(tenants, e.Tenants.Names()...)
+	}
+	judge := ingress.NewJudge(e)
+	all := make([]Ingress, len(items))
+	for i, item := range items {
+		o := &kube.Object{Object: item}
+		all[i] = Ingress{Object: o, OfTenant: slices.Contains(tenants, o.GetNamespace())}
+		if e.Edge.ServesIngresses() {
+			all[i].Refusal = judge.Refusal(o, all[i].OfTenant)
+		}
+	}
+	return all, nil
+}
+
+func listNames(ctx context.Context, api *kube.Client, uri string, query url.Values) (names []string, err error) {
+	items, err := kube.List[metav1.PartialObjectMetadata](ctx, api, uri, query)
+	for _, item := range items {
+		names = append(names, item.Name)
+	}
+	return names, err
+}
+
+// IngressAdvice says how an Ingress of no class, or of another one, comes to the edge.
+func IngressAdvice(e *estate.Estate) string {
+	const class = "set its ingressClassName to " + ingress.Class
+	switch {
+	case e.Edge.ServesIngresses():
+		return class
+	case e.Edge.Proxy == estate.ProxyCilium:
+		return "write an HTTPRoute for a host of edge.hosts"
+	}
+	return "set edge.ingress to true, name its host in edge.hosts, and " + class
+}
+
+// UnservedIngresses has a line for each of the first Ingresses that nothing serves. Such an Ingress is no failure,
+// because charts bring some that nobody wants.
+func UnservedIngresses(ctx context.Context, connect func() (*kube.Client, error), e *estate.Estate) (lines []string) {
+	api, err := connect()
+	if err != nil {
+		return nil // the caller's other readings report that
+	}
+	defer api.Close()
+	var classes []string
+	all, err := ListIngresses(ctx, api, e)
+	if len(all) > 0 {
+		classes, err = listNames(ctx, api, networkingAPI+"ingressclasses", nil)
+	}
+	if err != nil {
+		return []string{"could not check the Ingresses: " + err.Error()}
+	}
+	for _, i := range all {
+		if why := i.unserved(e, classes); why != "" {
+			lines = append(lines, "nothing serves the "+i.String()+": "+why)
+		}
+	}
+	const most = 5
+	if more := len(lines) - most; more > 1 {
+		lines = append(lines[:most], fmt.Sprintf("nothing serves %d more Ingresses", more))
+	}
+	return lines
+}
+
+func (i Ingress) unserved(e *estate.Estate, classes []string) string {
+	class := ingress.ClassOf(i.Object)
+	addresses, _, _ := unstructured.NestedSlice(i.Object.Object, "status", "loadBalancer", "ingress")
+	switch {
+	case class == ingress.Class && slices.Contains(classes, class) && ingress.Hidden(i.Object):
+		return cmp.Or(i.Refusal, "it has the label "+ingress.Unserved+"; remove that")
+	case slices.Contains(classes, class), class != ingress.Class && len(addresses) > 0:
+		return ""
+	case class == "":
+		return "it has no class; " + IngressAdvice(e)
+	}
+	return fmt.Sprintf("there is no IngressClass %.63q; %s", class, IngressAdvice(e))
+}

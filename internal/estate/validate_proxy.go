@@ -1,0 +1,50 @@
+package estate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// mostHostRanges keeps the rule that the proxy tests for each request short.
+const mostHostRanges = 256
+
+// ServesIngresses says whether the proxy reads Ingresses.
+func (g Edge) ServesIngresses() bool { return g.Ingress && g.Serves() }
+
+// validateProxy checks edge.ingress and the address lists of hosts, which only Traefik has.
+func (s *source) validateProxy(g Edge) {
+	needsTraefik := func(path, provider string) {
+		own := func(arg string) bool { return strings.HasPrefix(strings.ToLower(arg)+".", "--providers."+provider+".") }
+		if g.Proxy == ProxyCilium {
+			s.refuse(path, "needs Traefik", "edge.proxy is cilium, which would ignore it", "remove one of the two")
+		} else if i := slices.IndexFunc(g.Traefik.Args, own); i >= 0 {
+			s.refuse(indexed("edge.traefik.args", i), "would undo "+path, "bastide sets that provider up for it",
+				"remove one of the two")
+		}
+	}
+	if g.Ingress {
+		needsTraefik("edge.ingress", "kubernetesingress")
+	}
+	for i, h := range g.Hosts {
+		if h.CIDRs != nil {
+			path := indexed("edge.hosts", i) + ".cidrs"
+			needsTraefik(path, "file")
+			s.validateHostRanges(path, h.CIDRs)
+		}
+	}
+}
+
+func (s *source) validateHostRanges(path string, ranges []Prefix) {
+	if len(ranges) == 0 || len(ranges) > mostHostRanges {
+		s.refuse(path, fmt.Sprintf("lists %d ranges", len(ranges)), fmt.Sprintf("a host takes 1 to %d", mostHostRanges),
+			"list the addresses of its visitors, or remove the line to let everybody in")
+		return
+	}
+	for i, r := range ranges {
+		if !r.IsValid() || !r.Addr().Is4() {
+			s.refuse(indexed(path, i), "is not a range of IPv4", "the edge has no other address, so this would admit nobody",
+				"write one such as 198.51.100.7/32")
+		}
+	}
+}
