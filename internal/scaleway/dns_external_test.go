@@ -10,7 +10,6 @@ func TestHostThatBecomesExternalKeepsItsRecord(t *testing.T) {
 	w := worldWithHosts(t, "app.example.org")
 	w.mustUp()
 	w.estate.Edge.Hosts[0].External = true
-	w.estate.DNS = nil
 	w.wantConverged()
 	_, _, live, err := w.plan(w.Context(), w.cloud())
 	if err != nil {
