@@ -113,6 +113,10 @@ func (r *rollout) run(ctx context.Context) error {
 		r.hooks = nil
 	}
 	r.objects = slices.DeleteFunc(slices.Clone(r.objects), r.has.overlap.leaves)
+	withheld, err := r.withholdListedHosts(ctx)
+	if err != nil {
+		return err
+	}
 	var secret, others, custom, quotas, rights, ingresses []*kube.Object
 	for _, o := range r.objects {
 		switch {
@@ -141,6 +145,8 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.putAfterEdge(ctx, ingresses) },
 		func() error { return r.finishHooks(ctx) },
 		func() error { return r.await(ctx, slices.Concat(others, custom)) },
+		func() error { return r.awaitOldProxies(ctx, withheld) },
+		func() error { return r.apply(ctx, withheld) },
 		func() error { return r.labelIngresses(ctx, true) },
 		func() error { return r.awaitAdmission(ctx) },
 		func() error { return r.limitThenGrant(ctx, quotas, rights) },

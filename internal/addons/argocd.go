@@ -32,6 +32,8 @@ func (l *Layer) needed(name string) string {
 			return "its objects change with the nodes' addresses, which git does not know"
 		case p.Name == estate.TenantsName:
 			return "its objects change with the file and with the database's address, which git does not know"
+		case p.Name == estate.EdgeName && l.Estate.Edge.Ingress:
+			return "up has to hide the Ingresses of a host before that host leaves"
 		case p.Name == estate.PeopleName:
 			return "up has to end the rights of a person who leaves"
 		case p.Name == estate.LocalVolumesName:

@@ -12,12 +12,15 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/edge"
 	"bastide/internal/estate"
 	edgeingress "bastide/internal/estate/ingress"
 	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -30,10 +33,14 @@ func isIngress(o *kube.Object) bool {
 // that of the edge, also if it exists already, and one that the edge refuses gets the label that lets it be applied.
 func reviewIngresses(e *estate.Estate, all []addOn) {
 	judge := edgeingress.NewJudge(e)
-	other := e.GitOps != nil || slices.ContainsFunc(all, func(a addOn) bool {
+	otherClass := slices.ContainsFunc(all, func(a addOn) bool {
 		return a.name != estate.EdgeName &&
 			slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return o.GetKind() == "IngressClass" })
 	})
+	if otherClass {
+		dropDefaultClass(all)
+	}
+	other := otherClass || e.GitOps != nil
 	for i := range all {
 		a := &all[i]
 		for j, o := range a.objects {
@@ -50,6 +57,17 @@ func reviewIngresses(e *estate.Estate, all []addOn) {
 			}
 			if why != "" {
 				a.notes = append(slices.Clip(a.notes), refOf(o).String()+" is not served by the edge: "+why)
+			}
+		}
+	}
+}
+
+// dropDefaultClass keeps the edge from taking the new Ingresses of another controller.
+func dropDefaultClass(all []addOn) {
+	for _, a := range all {
+		for _, o := range a.objects {
+			if o.GetKind() == "IngressClass" && o.GetName() == edgeingress.Class {
+				o.SetAnnotations(nil)
 			}
 		}
 	}
@@ -118,7 +136,32 @@ func (r *rollout) guardIngresses(ctx context.Context) error {
 	if err := each(ctx, policy, r.put); err != nil {
 		return err
 	}
-	return r.labelIngresses(ctx, false)
+	if err := r.labelIngresses(ctx, false); err != nil {
+		return err
+	}
+	return r.refuseTenantsSettings(ctx)
+}
+
+// refuseTenantsSettings finds a Service with Traefik's annotations that is older than the tenants' policy against them.
+func (r *rollout) refuseTenantsSettings(ctx context.Context) error {
+	if r.Estate.Tenants == nil || !r.Estate.Edge.ServesIngresses() {
+		return nil
+	}
+	services, err := kube.List[metav1.PartialObjectMetadata](ctx, r.api, "/api/v1/services", nil)
+	if err != nil {
+		return err
+	}
+	tenants, err := edge.Tenants(ctx, r.api, r.Estate)
+	for _, s := range services {
+		for key := range s.Annotations {
+			if strings.HasPrefix(key, edgeingress.TraefikPrefix) && slices.Contains(tenants, s.Namespace) {
+				return outcome.Fail("the edge is not changed: a tenant's Service has an annotation of Traefik",
+					"with it, an Ingress could lead the proxy to any address", advice.Sayf("run `%s`, then `%s`",
+						advice.Kubectl("annotate", "service", "--namespace", s.Namespace, s.Name, key+"-"), advice.Up()))
+			}
+		}
+	}
+	return err
 }
 
 // labelIngresses hides those that are refused. With show, it also removes the label from the others, which is safe once

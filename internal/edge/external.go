@@ -114,7 +114,9 @@ func (r *Report) checkRecords(hosts []estate.EdgeHost, records []Record, o order
 		case record.Unknown != nil:
 			p.What = "could not check the DNS record of " + name
 			p.Why = record.Unknown.Error()
-			r.Incomplete = r.Incomplete || served
+			if served {
+				r.Unsure = append(r.Unsure, name)
+			}
 		case record.Wrong != "" && served:
 			p.What = name + " no longer points to the edge"
 		case record.Wrong != "":

@@ -26,8 +26,8 @@ type Report struct {
 
 	Certificates []Certificate // those that are valid
 
-	Outages    map[string]Outage // by the subject of their problem
-	Incomplete bool              // the record of a host that was served could not be checked
+	Outages map[string]Outage // by the subject of their problem
+	Unsure  []string          // hosts that were served, and whose records could not be checked
 }
 
 func (r *Report) add(p problem.Problem, failed bool) {

@@ -39,12 +39,9 @@ func ListIngresses(ctx context.Context, api *kube.Client, e *estate.Estate) ([]I
 	if err != nil || len(items) == 0 {
 		return nil, err
 	}
-	tenants, err := listNames(ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	tenants, err := Tenants(ctx, api, e)
 	if err != nil {
 		return nil, err
-	}
-	if e.Tenants != nil { // this run may be about to label them
-		tenants = append(tenants, e.Tenants.Names()...)
 	}
 	judge := ingress.NewJudge(e)
 	all := make([]Ingress, len(items))
@@ -56,6 +53,15 @@ func ListIngresses(ctx context.Context, api *kube.Client, e *estate.Estate) ([]I
 		}
 	}
 	return all, nil
+}
+
+// Tenants lists their namespaces, also those that the file is about to label.
+func Tenants(ctx context.Context, api *kube.Client, e *estate.Estate) ([]string, error) {
+	names, err := listNames(ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	if e.Tenants != nil {
+		names = append(names, e.Tenants.Names()...)
+	}
+	return names, err
 }
 
 func listNames(ctx context.Context, api *kube.Client, uri string, query url.Values) (names []string, err error) {

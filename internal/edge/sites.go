@@ -191,7 +191,17 @@ func (s sites) ofService(ctx context.Context, h estate.EdgeHost, b types.Namespa
 		starts = append(starts, cmp.Or(p.Status.StartTime, &p.CreationTimestamp))
 	}
 	o.noteChange(slices.MinFunc(starts, func(a, b *metav1.Time) int { return a.Compare(b.Time) }))
+	if !slices.ContainsFunc(pods, func(p core.Pod) bool { return !crashLoops(p) }) {
+		o.since = time.Time{} // each restart writes the slice, and would begin the grace again
+	}
 	return o, nil
+}
+
+// crashLoops is true once the pauses between a container's starts add up to the grace.
+func crashLoops(p core.Pod) bool {
+	return slices.ContainsFunc(p.Status.ContainerStatuses, func(c core.ContainerStatus) bool {
+		return c.RestartCount >= 4 && c.State.Waiting != nil && c.State.Waiting.Reason == "CrashLoopBackOff"
+	})
 }
 
 // ofMissingService looks for a workload of the same name, because a deleted Service leaves no other trace.

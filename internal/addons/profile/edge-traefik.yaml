@@ -24,9 +24,10 @@ rules:
 {{- end}}
 {{- with .AddressLists}}
 ---
+# Other lists have another name, so a proxy keeps its own until it is replaced.
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: address-lists, namespace: bastide-edge}
+metadata: {name: address-lists-{{$.ListsDigest}}, namespace: bastide-edge}
 data: {address-lists.yaml: {{json .}}}
 {{- end}}
 ---
@@ -66,13 +67,10 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: traefik}
-{{- if .AddressLists}}
-      annotations: {bastide/address-lists: {{json .ListsDigest}}} # so that up ends only when each proxy has them
-{{- end}}
     spec:
       serviceAccountName: edge
 {{- if .AddressLists}}
-      volumes: [{name: address-lists, configMap: {name: address-lists}}]
+      volumes: [{name: address-lists, configMap: {name: "address-lists-{{.ListsDigest}}"}}]
 {{- end}}
       priorityClassName: system-cluster-critical
       terminationGracePeriodSeconds: 40

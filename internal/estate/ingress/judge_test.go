@@ -33,6 +33,7 @@ func TestWhichIngressesAreServed(t *testing.T) {
 		{"web", "{traefik.ingress.kubernetes.io/router.middlewares: login}", open, "a login"},
 		{"web", "{traefik.ingress.kubernetes.io/Router.Priority: '9000000000'}", open, "the priority"},
 		{"web", "{traefik.ingress.kubernetes.io/router.entrypoints: http}", open, "the entry point"},
+		{"acme", "{}", "rules: [" + strings.Repeat("{host: acme},", 17) + "]", "at most 16"},
 		{"shop--eu", "{}", "rules: [{host: eu}]", "begin alike"},
 		{"acme-billing", "{}", open, "begin alike"},
 	} {

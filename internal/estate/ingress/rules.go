@@ -29,7 +29,8 @@ const (
 	protective = `(?i)(ingress|nginx|haproxy|traefik|kong|contour|apisix|pomerium|zalando|ambassador|ngrok)[^/]*/.*` +
 		`(auth|jwt|oidc|(white|black|allow|deny|block)-?list|source-range|cidrs|snippet|middlewares|plugin|filter|polic|` +
 		`allowed|client-ca|tls\.options)`
-	traefikRouter = "traefik.ingress.kubernetes.io/"
+	// TraefikPrefix begins the annotations that Traefik reads, of Ingresses and of their Services.
+	TraefikPrefix = "traefik.ingress.kubernetes.io/"
 
 	annotations = "object.metadata.?annotations.orValue({})"
 	hostRules   = "object.spec.?rules.orValue([])"
@@ -52,10 +53,13 @@ func rules(e *estate.Estate) []rule {
 				"set cidrs for the host in edge.hosts or let the application ask for the login, and remove the annotation"},
 		// A priority could outrank the host's address list, and the entry point http has no such list.
 		{fmt.Sprintf(`%s.all(k, !k.startsWith(%q) || [k, object.metadata.annotations[k]] in
-			[['%[2]srouter.tls', 'true'], ['%[2]srouter.entrypoints', 'https']])`, annotations, traefikRouter),
-			"the edge chooses the entry point, the priority and TLS itself; remove the annotations of " + traefikRouter},
+			[['%[2]srouter.tls', 'true'], ['%[2]srouter.entrypoints', 'https']])`, annotations, TraefikPrefix),
+			"the edge chooses the entry point, the priority and TLS itself; remove the annotations of " + TraefikPrefix},
 		{"!variables.tenant || object.spec.?tls.orValue([]).all(t, t.?secretName.orValue('') == '')",
 			"the proxy would use a tenant's certificate for any host; remove secretName, because the edge has a certificate"},
+		{fmt.Sprintf(`!variables.tenant || size(%s) <= 16 && %[1]s.all(r, size(r.?http.?paths.orValue([])) <= 64 &&
+			r.?http.?paths.orValue([]).all(p, size(p.?path.orValue('')) <= 1024))`, hostRules),
+			"all hosts share the proxy's memory; write at most 16 rules with 64 paths of 1024 characters"},
 	}, collisions(e)...)
 }
 

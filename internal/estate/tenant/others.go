@@ -22,7 +22,7 @@ func otherGuards(e *estate.Estate) []guard {
 // without Cilium's annotations.
 func serviceGuard(e *estate.Estate) guard {
 	const same = "oldObject != null && object.spec == oldObject.spec || "
-	return guard{name: prefix + "-services", resources: []admission.NamedRuleWithOperations{writes("", "services")},
+	g := guard{name: prefix + "-services", resources: []admission.NamedRuleWithOperations{writes("", "services")},
 		checks: []check{
 			{same + `object.spec.type != 'ExternalName'`,
 				"the edge's proxy would call that name for a tenant; use a Service with a selector"},
@@ -36,6 +36,11 @@ func serviceGuard(e *estate.Estate) guard {
 			{noAnnotation("object", "oldObject", ciliumAnnotations),
 				"a tenant does not configure Cilium; remove its annotations"},
 		}}
+	if e.Edge.ServesIngresses() {
+		g.checks = append(g.checks, check{noAnnotation("object", "oldObject", "^traefik[.]ingress[.]kubernetes[.]io/"),
+			"an annotation of Traefik could lead the edge's proxy to any address; remove it"})
+	}
+	return g
 }
 
 // hasReservedAddress returns a CEL expression that holds for a Service whose address is in the low band of the

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
@@ -166,7 +167,7 @@ func holdsUp(r *round.Round, besides []string) string {
 		return "needs a person, because the plan also has " + strings.Join(besides, "; ")
 	case !w.Open(r.Now):
 		return "waits for the window, which opens on " + w.Next(r.Now).Format(windowTime)
-	case slices.ContainsFunc(r.Seen.Causes, holdsUpUpgrades) || len(r.Problems) > 0:
+	case slices.ContainsFunc(withoutExternalHosts(r), holdsUpUpgrades) || len(r.Problems) > 0:
 		return "waits until the estate is healthy"
 	}
 	return ""
@@ -177,6 +178,15 @@ func holdsUp(r *round.Round, besides []string) string {
 func holdsUpUpgrades(p problem.Problem) bool {
 	return p.Cause.Entry().Topic != problem.OfArgoCD && p.Cause != problem.PodLate && p.Cause != problem.PodFailing &&
 		!status.OfApplication(p)
+}
+
+// withoutExternalHosts leaves out the problems of hosts whose DNS somebody else controls.
+func withoutExternalHosts(r *round.Round) []problem.Problem {
+	return slices.DeleteFunc(slices.Clone(r.Seen.Causes), func(p problem.Problem) bool {
+		return slices.ContainsFunc(r.Estate.Edge.Hosts, func(h estate.EdgeHost) bool {
+			return h.External && (p.Subject == h.Name || p.Subject == "the certificate of "+h.Name)
+		})
+	})
 }
 
 func carryOut(ctx context.Context, s operation.Env) error {

@@ -252,9 +252,6 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 	if st.APIErr == nil {
 		st.Pending = append(st.Pending, edge.Lines(edge.Report{}, edgeErr)...)
 	}
-	if st.Edge.Incomplete {
-		st.Unchecked = append(st.Unchecked, problem.HostUnserved)
-	}
 	if edgeErr != nil {
 		st.Unchecked = append(st.Unchecked, problem.HostUnserved, problem.Expired)
 	}

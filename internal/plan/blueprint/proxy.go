@@ -18,6 +18,9 @@ func (b *builder) edgeNeeds(addOn string) (needs []string) {
 		if !b.e.Public() {
 			needs = append(needs, EdgeAddressStep(b.e))
 		}
+		if b.e.Edge.Ingress && b.e.Tenants != nil { // their policy keeps the proxy's annotations off Services
+			needs = append(needs, ID(KindAddOn, estate.TenantsName))
+		}
 		return append(needs, b.machines...) // their configurations have the edge's label
 	}
 	b.edgeRecords()
