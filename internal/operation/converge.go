@@ -272,7 +272,11 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 		return Result{}, failure
 	}
 	unserved := sync.OnceValue(func() []string {
-		return edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Kubernetes, c.Last.External()))
+		lines := edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Kubernetes, c.Last.External()))
+		if c.Last.Estate.Edge.Serves() {
+			lines = append(lines, edge.UnservedIngresses(ctx, c.Last.Cluster.Kubernetes, c.Last.Estate)...)
+		}
+		return lines
 	})
 	if c.Last.Cluster != nil && !c.Last.Locked { // nothing restarts, so it need not wait for the checks
 		go unserved()

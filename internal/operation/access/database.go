@@ -83,7 +83,8 @@ func (d Database) readLogin(ctx context.Context, t *target) (l storedLogin, err 
 	what := "the password of " + d.User + " cannot be read"
 	place := estate.PasswordsPath(t.Estate.Name) + "/" + d.User
 	secret, err := t.survey.Cloud.SecretValue(ctx, place)
-	switch where := place + " in Secret Manager: "; {
+	where := place + " in Secret Manager: "
+	switch {
 	case errors.Is(err, scaleway.ErrSecretDenied):
 		return l, outcome.Refuse(what, where+err.Error(),
 			advice.Sayf("use the key from `%s`", advice.Bastide("iam", advice.Env, "bastide")))
