@@ -207,7 +207,12 @@ func (n *newcomer) follow(problems []plan.Problem, sets *[]string) {
 			n.advice(p, "ask Scaleway's support for more")
 			n.account(`{"quotas": {"` + regexp.MustCompile(`your quota for (\S+)`).FindStringSubmatch(p.What)[1] + `": 10}}`)
 		case p.Check == "stored-key" && tier.Cluster: // which has scw
-			n.must(n.advice(p, "`(bastide iam demo [a-z-]+)") + " | sh")
+			n.must(n.advice(p, "`(bastide iam demo(?: [a-z-]+)?)") + " | sh")
+		case p.Check == "stored-key" && strings.Contains(p.Why, "has none for "):
+			_, programs, _ := strings.Cut(p.Why, "has none for ")
+			for program := range strings.SplitSeq(programs, ", ") {
+				n.storeKey(program, nil)
+			}
 		case p.Check == "stored-key":
 			n.storeKey(n.advice(p, "`bastide iam demo ([a-z-]+)"), nil)
 		case p.Check == "image":
@@ -228,7 +233,7 @@ func (n *newcomer) follow(problems []plan.Problem, sets *[]string) {
 	}
 }
 
-// The recipe of the docs breaks eleven preconditions.
+// The recipe of the docs breaks nine preconditions.
 func TestOnePlanNamesAllThatIsMissing(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/develop/simulator.md")
@@ -243,12 +248,12 @@ func TestOnePlanNamesAllThatIsMissing(t *testing.T) {
 	n := startNewcomer(t, string(recipe[1]))
 	n.must(string(recipe[2]))
 
-	all := n.problems(3, "stock quota quota stored-key stored-key stored-key rights rights secrets ssh-key clock")
+	all := n.problems(3, "stock quota quota stored-key rights rights secrets ssh-key clock")
 	n.readsOnly(3, "up demo --yes")
-	n.follow(all[8:9], &sets) // without a bundle, up ends before it reads anything
-	rest := slices.Delete(all, 8, 9)
+	n.follow(all[6:7], &sets) // without a bundle, up ends before it reads anything
+	rest := slices.Delete(all, 6, 7)
 	n.upRefuses(rest)
-	n.follow(rest[:6], &sets)
+	n.follow(rest[:4], &sets)
 
 	// What is left concerns only this machine and key, so there is a plan.
 	local := n.problems(0, "rights rights ssh-key clock")

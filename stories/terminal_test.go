@@ -19,7 +19,7 @@ func terminal(ts *testscript.TestScript, neg bool, args []string) {
 	cmd, answers := exec.Command(bastide, strings.Fields(args[0])...), args[1:]
 	cmd.Dir = ts.MkAbs(".")
 	for _, name := range []string{"HOME", "NO_COLOR", "SCW_API_URL", "SCW_ACCESS_KEY", "SCW_SECRET_KEY", "SCW_DEFAULT_PROJECT_ID",
-		"BASTIDE_KUBERNETES_RELEASES_URL"} {
+		"BASTIDE_KUBERNETES_RELEASES_URL", "BASTIDE_BUILT_IN_VERSIONS"} {
 		cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))
 	}
 	person, err := pty.Start(cmd)

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/incluster"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/objects"
@@ -49,7 +50,7 @@ func openPod(c Config) (*Session, error) {
 	}
 	c.pod = m
 	c.Path = e.Name // for advice; the pod does not know what people call the folder
-	c.Command = "bastide maintain " + e.Name + " --in-cluster"
+	c.Command = "bastide maintain " + shell.Word(e.Name) + " --in-cluster"
 	c.Line = c.Command
 	c.UserAgent += " " + estate.MaintainPod
 	s := New(e, c)

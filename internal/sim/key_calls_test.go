@@ -209,7 +209,7 @@ func TestOnlyAnotherProjectKeepsObjectsFromAllKeys(t *testing.T) {
 			}
 		}
 	}
-	if want := []string{"bastide", "ci", "backup", "objects"}; !slices.Equal(inProject, want) {
+	if want := []string{"bastide", "ci", "backup", "maintain", "objects"}; !slices.Equal(inProject, want) {
 		t.Errorf("%v read an object in the estate's project, want %v", inProject, want)
 	}
 }

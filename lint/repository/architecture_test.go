@@ -48,7 +48,7 @@ var house = map[string]room{
 	},
 	"estate/iam":     {[]string{"estate"}, "which rights an estate needs follows from the file alone; nobody here may ask for any"},
 	"vault":          {[]string{"vault/keyvar", "estate", "outcome"}, "few may touch secrets, and secrets need nobody"},
-	"talos/snapshot": {nil, "it opens a file and says what is in it"},
+	"talos/snapshot": {[]string{"outcome"}, "it opens a file and says what is in it"},
 	"image": {
 		[]string{"outcome/trace", "outcome"}, "bytes in, bytes out: what a disk image is does not depend on who offers it or where it goes",
 	},
@@ -183,7 +183,7 @@ var folders = []string{
 	"tier", "input", "outcome", "poll",
 	"estate", "sim", "secretref", "vault", "plan",
 	"kube", "alert", "autoscaler", "door",
-	"workload", "edge",
+	"workload", "edge", "incluster",
 	"scaleway", "store", "preflight", "addons", "talos", "image", "team",
 	"ui", "rehearsal", "session", "operation", "cli",
 }

@@ -266,7 +266,7 @@ func puller(e *estate.Estate) Application {
 		a.Keep = "an image pull secret outside the namespaces of tenants; a login on the nodes would be every tenant's too"
 	}
 	a.Also = alsoOfPuller()
-	a.Grants = []Grant{{Set: "ContainerRegistryReadOnly", Why: "to pull images"}}
+	a.Grants = []Grant{{"ContainerRegistryReadOnly", "to pull images", "tested only with the simulated registry"}}
 	return a
 }
 

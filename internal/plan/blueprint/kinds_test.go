@@ -105,9 +105,15 @@ func TestEveryStepHasAGroup(t *testing.T) {
 			return
 		}
 		specs++
-		name := method.Body.List[0].(*ast.ReturnStmt).Results[0].(*ast.Ident).Name
-		if f := kinds[name].Facts(); f.Kind != "" && f.Group == "" {
-			t.Errorf("the row of %s in kinds.go has no Group: set its heading in plans, such as groupServices", name)
+		for node := range ast.Preorder(method.Body) {
+			returned, is := node.(*ast.ReturnStmt)
+			if !is {
+				continue
+			}
+			name := returned.Results[0].(*ast.Ident).Name
+			if f := kinds[name].Facts(); f.Kind != "" && f.Group == "" {
+				t.Errorf("the row of %s in kinds.go has no Group: set its heading in plans, such as groupServices", name)
+			}
 		}
 	})
 	if specs == 0 {
