@@ -63,9 +63,6 @@ func TestMaintainInTheClusterGoesOn(t *testing.T) {
 		after 'done: check the restore point' 'bastide up $ENV --yes'
 		test $(count 'done: copy a restore point') = 1; test $(count warning) = 0
 		bastide backup check $ENV --from replica; settled`)
-	step("etcd is full", `fault '{node: staging-cp-1, event: etcd-scale, params: {factor: 64}}'
-		after 'done: defragment etcd' "fault '{node: staging-cp-1, event: etcd-full, params: {deleted: true}}'"
-		settled; test $(count 'not authorized') = 0`)
 	quiet("an upgrade", `bastide upgrade $ENV --yes --to 1.36.3; point; settled`)
 	quiet("a rotation", `bastide secrets rotate $ENV --yes; point; settled`)
 	step("a restore of its point, with a newer file", `sed -i 's/check: 168h/keep: 5/' $ENV/estate.yaml
@@ -88,6 +85,21 @@ func TestMaintainInTheClusterGoesOn(t *testing.T) {
 		k wait pods --selector app=bastide-maintain --for delete --timeout -1s
 		test -z "$(k get secrets,configmaps,leases,deployments -o name | grep maintain)"
 		test "$(scw registry namespace list -o json)" = '[]'; settled`)
+}
+
+// Talos lets the pod clear the alarm, but not examine the node afterwards as an admin does.
+func TestThePodMendsAFullEtcd(t *testing.T) {
+	t.Parallel()
+	p, _ := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
+		return append(text, "maintenance: {inCluster: true, defragment: true, pod: {every: 4s}}\n"...)
+	}))
+	inRecords(t, p, "REGION="+p.Stage.Region+"\n"+podShell+`fault '{node: staging-cp-1, event: etcd-scale, params: {factor: 64}}'
+		bastide up $ENV --yes
+		pod=$(pgrep -f "^[^ ]*bastide maintain $REGION"); kill -STOP $pod # or it defragments before the alarm
+		fault '{node: staging-cp-1, event: etcd-full, params: {deleted: true}}'
+		until bastide status $ENV --output json | grep -q '"etcd-full"'; do sleep 1; done
+		after 'done: defragment etcd' "kill -CONT $pod"
+		settled; cat $REGION/bastide-maintain-*.log; test $(count 'not authorized') = 0; test $(count 'clear the alarm NOSPACE') != 0`)
 }
 
 // The real containerd pulls the image, and the real Talos gives the pod its certificate.
