@@ -23,7 +23,7 @@ func TestSearchInABrowserWithoutAServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, hits, _ := strings.Cut(string(dom), "<ol>"); !strings.HasPrefix(hits, `<li><a href="../docs/recover.html#leaked-credentials">`) {
+	if _, hits, _ := strings.Cut(string(dom), "<ol>"); !strings.HasPrefix(hits, `<li><a href="../docs/keys.html#leaked-credentials">`) {
 		t.Errorf("the first hit is not the section with that heading: %.300s", hits)
 	}
 }

@@ -52,8 +52,13 @@ func urlOf(name string) string {
 	return strings.TrimSuffix(name, ".md") + ".html"
 }
 
+// movedTitle is the title of a page that only keeps an old address working.
+const movedTitle = "This page has moved"
+
 // isDoc says whether the page belongs in the navigation and the search.
-func (p *page) isDoc() bool { return path.Ext(p.source) == ".md" && p.source != contents }
+func (p *page) isDoc() bool {
+	return path.Ext(p.source) == ".md" && p.source != contents && p.Title != movedTitle
+}
 
 // root leads from the page to the top of the site.
 func (p *page) root() string { return strings.Repeat("../", strings.Count(p.URL, "/")) }

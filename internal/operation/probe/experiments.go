@@ -23,7 +23,7 @@ type Experiment struct {
 	otherwise string
 }
 
-// Experiments are all experiments. docs/limits.md has a row for each.
+// Experiments are all experiments. docs/develop/untested.md has a row for each.
 var Experiments = []Experiment{
 	{"mail", Free, "the account may lift the block on outgoing mail", mail,
 		func(e *estate.Estate) bool { return e.Network.AllowMail },

@@ -279,13 +279,13 @@ func TestNoFileCanNameAProbe(t *testing.T) {
 	}
 }
 
-// The page of limits has one row for each experiment, and nothing else in that section.
+// The page "What is untested" has one row for each experiment, and nothing else in that section.
 func TestLimitsNameTheExperiments(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/limits.md")
+	page, err := os.ReadFile("../../../docs/develop/untested.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(page), "\n## Not tested on real Scaleway\n")
+	_, section, _ := strings.Cut(string(page), "\n## Beliefs about Scaleway\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var have, want []string
 	have = append(have, regexp.MustCompile(`(?m)^(\| |- ).*`).FindAllString(section, -1)...)
