@@ -116,7 +116,7 @@ func navigation(pages []*page) (groups []group) {
 		if p.source != contents {
 			continue
 		}
-		for _, s := range p.Sections {
+		for _, s := range p.Sections[1:] { // the links below its title belong to sentences
 			g := group{Title: s.Title}
 			for _, link := range s.links {
 				if i := slices.IndexFunc(rest, func(p *page) bool { return p.source == link }); i >= 0 {

@@ -17,7 +17,7 @@ func small(t *testing.T, readme string) map[string][]byte {
 	repository := fstest.MapFS{}
 	for name, text := range map[string]string{
 		"README.md":        "# Home\n" + readme,
-		contents:           "# Contents\n## Start\n- [home](../README.md)",
+		contents:           "# Contents\nSee [this](new.md).\n## Start\n- [home](../README.md)",
 		"docs/new.md":      "# New\n## Répéter `up`\n## Twice\n## Twice\n```\n# comment\n```",
 		"examples/a.yaml":  "name: a",
 		"examples/age.key": "secret",

@@ -54,3 +54,9 @@ search(new URLSearchParams(location.search).get("q") ?? "");
 
 const current = document.querySelector("nav [aria-current]");
 if (current) current.closest("nav").scrollTop = current.offsetTop - innerHeight / 3;
+
+// A browser would break a line between a flag's dashes and its name.
+for (const code of document.querySelectorAll(":not(pre) > code")) {
+  const flag = textContent => Object.assign(document.createElement("span"), {className: "flag", textContent});
+  code.replaceChildren(...code.textContent.split(/( )/).map(word => /^-[\w-]+$/.test(word) ? flag(word) : word));
+}
