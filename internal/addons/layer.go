@@ -35,7 +35,8 @@ type Layer struct {
 	NewPasswords func(plan.Known) map[string][]string
 	// Reader says that the user has no secrets bundle, and that API is a reader's.
 	Reader bool
-	// Dead are the workers on which a DaemonSet need not run.
+	// Dead are the workers on which a DaemonSet need not run. A Deployment or a StatefulSet with a pod there is still
+	// awaited: Kubernetes moves the first after five minutes, and the second when the worker is replaced.
 	Dead []string
 	// Wanted is set by Observe.
 	Wanted Wanted

@@ -126,6 +126,8 @@ func (l *Layer) observeWith(
 		out.Warnings = append(out.Warnings, takenFieldWarnings(a, seen)...)
 		out.Warnings = append(out.Warnings, l.strandedPods(ctx, api, a, seen)...)
 		out.Warnings = append(out.Warnings, tenantKindWarnings(ctx, api, l.Estate, a, seen)...)
+		out.Warnings = append(out.Warnings, extendedRoleWarnings(ctx, api, l.Estate, a, seen)...)
+		out.Warnings = append(out.Warnings, reofferedVolumeWarnings(a, seen, known[a.name])...)
 		o, exists := describe(a, seen)
 		if !exists && (len(a.hooks) == 0 || len(known[a.name].objects) == 0) {
 			continue
@@ -152,7 +154,7 @@ func (l *Layer) observeWith(
 		troubles = append(troubles, unserved...)
 	}
 	troubles = append(troubles, unknownKindWarnings(ctx, api, l.Estate, all)...)
-	out.Warnings = slices.Concat(out.Warnings, orphans, troubles)
+	out.Warnings = slices.Concat(out.Warnings, orphans, troubles, freeVolumeWarnings(ctx, api, l.Estate))
 }
 
 // observeLeaving adds to the steps what the cluster still has although it has left the file.

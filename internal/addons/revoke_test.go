@@ -25,6 +25,9 @@ func (c quotaCluster) revokesBeforeTheAddOn() {
 		c.t.Fatalf("it revokes the rights of %q: %v", stale.People, err)
 	}
 	c.until(func() bool { return !c.reads(tom, "acme") })
+	acme.People = []string{"tom", "uma"} // as an old file has it
+	_, p, _ := c.survey(c.t.Context())
+	c.says(fmt.Sprint(p.Grants()), "[the rights of the tenant acme to tom]")
 	if !c.reads(uma, "acme") || !c.reads("acme-team", "acme") {
 		c.t.Error("those who stay have lost their rights too")
 	}

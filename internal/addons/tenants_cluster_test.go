@@ -167,6 +167,7 @@ func TestQuotasAndMembers(t *testing.T) {
 		{"rights", quotaCluster.keepsMembersInside},
 		{"the roles of add-ons", quotaCluster.bindsRolesThatAddOnsExtend},
 		{"the roles of charts", quotaCluster.ignoresRolesOfCharts},
+		{"what tenants gain", quotaCluster.warnsOfGains},
 		{"the restart of a large workload", quotaCluster.restartsLargeWorkload},
 		{"an estate that bound view", quotaCluster.notesLossOfView},
 		{"an estate that bound admin", quotaCluster.replacesAdminBinding},

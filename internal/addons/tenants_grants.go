@@ -13,28 +13,37 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// observeGroupGrants names the groups that the add-on tenants lets into a namespace. If the cluster's bindings cannot
-// be read, it names all groups rather than none.
+// observeGroupGrants names the groups and people that the add-on tenants lets into a namespace. If the cluster's
+// bindings cannot be read, it names all rather than none.
 func observeGroupGrants(ctx context.Context, api *kube.Client, e *estate.Estate, stakes map[string]plan.Stake) {
-	hasGroups := func(t estate.Tenant) bool { return len(t.Groups) > 0 }
+	hasGroups := func(t estate.Tenant) bool { return len(t.Groups)+len(t.People) > 0 }
 	if e.Tenants != nil && slices.ContainsFunc(e.Tenants.Namespaces, hasGroups) {
 		have, _ := listMemberBindings(ctx, api)
 		addGroupGrants(e, have, stakes)
 	}
 }
 
-// addGroupGrants tells the summary of the plan which groups of the file some bindings lack.
+// addGroupGrants tells the summary of the plan which groups of the file some bindings lack. A person is bound by
+// a group of their own.
 func addGroupGrants(e *estate.Estate, have []rbacv1.RoleBinding, stakes map[string]plan.Stake) {
 	if e.Tenants == nil {
 		return
 	}
 	var grants []string
 	for _, t := range e.Tenants.Namespaces {
-		for _, group := range t.Groups {
+		grant := func(group, whom string) {
 			subject := rbacv1.Subject{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: group}
 			binds := func(b rbacv1.RoleBinding) bool { return b.Namespace == t.Name && slices.Contains(b.Subjects, subject) }
 			if !slices.ContainsFunc(have, binds) {
-				grants = append(grants, "the rights of the tenant "+t.Name+" to the group "+group)
+				grants = append(grants, "the rights of the tenant "+t.Name+" to "+whom)
+			}
+		}
+		for _, group := range t.Groups {
+			grant(group, "the group "+group)
+		}
+		for _, p := range e.People {
+			if slices.Contains(t.People, p.Name) {
+				grant(p.Group(), p.Name)
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 // template estimates the Kubernetes node of a pool. The autoscaler needs it until it has seen a real one. The
 // estimate is low, because a node that is too small for its pod would be bought again and again.
+// It leaves out GPUs and the effects of Talos patches.
 func template(n estate.Node) *core.Node {
 	t := n.InstanceType()
 	disk := n.Disk.Size - 4*estate.GiB // Talos's own partitions

@@ -40,3 +40,23 @@ func TestTenantsNeedASandboxAndCilium(t *testing.T) {
 		}
 	}
 }
+
+func TestTenantsAreWarnedOfCachedImagesOnAnOldKubernetes(t *testing.T) {
+	text, err := os.ReadFile("testdata/valid/public.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const tenants = "pools: [{name: a, count: 1, type: PLAY2-MICRO, extensions: [siderolabs/gvisor]}]\ntenants: {pools: [a], runtime: gvisor}\n"
+	for _, c := range []struct {
+		version, lines string
+		warns          bool
+	}{{"1.34.1", tenants, true}, {"1.35.0", tenants, false}, {"1.34.1", "", false}} {
+		e, err := Parse("estate.yaml", []byte(strings.Replace(string(text), "1.36.3", c.version, 1)+c.lines))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := e.Warnings().Error(); strings.Contains(got, "the images of others") != c.warns {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}

@@ -7,6 +7,10 @@ import (
 	"strings"
 )
 
+// checksCachedImages is the first minor version of Kubernetes whose kubelet asks a pod for the credentials of an image
+// that the node already has.
+const checksCachedImages = 35
+
 // tenantWarnings warns of settings with which tenants can hurt the estate, or cannot work.
 func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
 	t := e.Tenants
@@ -23,6 +27,11 @@ func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
 	}) {
 		warn("tenants.pools", "has no nodes", "the pods of tenants run nowhere else, so they would wait for ever",
 			"write `count: 1` in the pool "+strings.Join(t.Pools, " or "))
+	}
+	if minorOf(e.Kubernetes.Version) < checksCachedImages {
+		warn(about("kubernetes.version", "tenants/images"), e.Kubernetes.Version+" lets tenants run the images of others",
+			"a private image stays in the cache of its node, and starts there without credentials",
+			"upgrade to Kubernetes 1.35 or later before a private image runs in tenants.pools")
 	}
 	t.objectSizeWarning(warn)
 	classWarnings("tenants.quota", t.Quota, func(path, what, why, hint string) {

@@ -168,6 +168,7 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	leaving := len(v.Estate.Leaving) > 0
 	p.OtherWork = len(v.Copies.Lacking()) > 0
 	p.Covers = leaving
+	// The firewalls still admit the address of a cancelled server for some seconds.
 	p.More = leaving && !c.left // the next plan takes the removed nodes out of the firewalls
 	if v.RenewsSecret(part) || v.Copies != nil && team.Rekeys(part) {
 		p.More, p.Covers = true, true

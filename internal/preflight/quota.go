@@ -76,6 +76,7 @@ func (in Input) autoscaled() demands {
 }
 
 // readAccount reads only what the demands count for. It also asks for the names of the quotas of Elastic Metal.
+// It counts only what this project has in the file's zones.
 func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Account, err error) {
 	var mu sync.Mutex
 	reads := []func(context.Context) error{func(ctx context.Context) error {

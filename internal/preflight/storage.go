@@ -46,7 +46,7 @@ func (all demands) addStorage(s Storage, who, less string) {
 
 func gigabytes(size estate.Size) int { return int((size + estate.GB - 1) / estate.GB) }
 
-// storage is what the plan's new and growing volumes add.
+// storage is what the plan's new and growing volumes add. Snapshots and the cluster's later volumes do not count.
 func (in Input) storage() (out []Storage) {
 	for _, a := range in.Plan.Actions {
 		v, is := a.Step.Spec.(blueprint.Volume)

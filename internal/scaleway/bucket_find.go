@@ -18,7 +18,7 @@ import (
 // findBuckets reads the buckets that can be of the estate: those that the key's
 // project has in the region, and by name the file's, which another customer may
 // have, and those that were the estate's when they were read before. The
-// estate's own bucket is no step and is left out.
+// estate's own bucket is no step and is left out. One of an earlier file is missed if the listing lacks it.
 //
 // A listing does not say how long it is, so it is checked against the readings
 // by name: what only one of them knows is looked for again while a reading may

@@ -69,7 +69,7 @@ func (c *Cloud) listRecords(ctx context.Context, zone string) ([]*domain.Record,
 
 // findZones reads the zones that can hold records of the estate: the file's,
 // whosever project it is in, and all of the project's, where an earlier file may
-// have left some.
+// have left some. It misses those that an earlier file left in a zone of another project.
 func (c *Cloud) findZones(ctx context.Context) ([]*zone, error) {
 	all, err := c.listZones(ctx)
 	if err != nil {

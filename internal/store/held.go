@@ -118,7 +118,7 @@ func passed(t time.Time) bool {
 	return !time.Now().Before(t) || !time.Now().Round(0).Before(t.Round(0))
 }
 
-// lose ends what runs under the lock.
+// lose ends what runs under the lock. Requests that are already on their way still arrive.
 func (h *Held) lose(why string) {
 	h.lost = outcome.Fail("the lock of "+h.s.o.Estate+" was lost", why,
 		advice.Sayf("check who else works on the estate with `%s`, then run the command again: "+

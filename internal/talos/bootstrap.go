@@ -174,6 +174,9 @@ func (b *bootstrap) expired(after time.Duration) error {
 
 // applyMembers waits until every control plane node is a healthy voter of one etcd cluster. A
 // learner is not at fault: its promotion can take minutes.
+//
+// If a member with etcd 3.7.0 reboots soon after several have joined, it may use much CPU and log "prober detected
+// unhealthy status". According to etcd's source, another reboot after 10 000 more writes ends that.
 func (c *Cluster) applyMembers(ctx context.Context, a plan.Action) (plan.Observed, error) {
 	want := a.Step.Spec.(blueprint.EtcdMembers).Voters
 	var last EtcdHealth

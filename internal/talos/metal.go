@@ -14,6 +14,10 @@ import (
 // metalIsSlower multiplies the time for a boot. Firmware takes 5 minutes on most servers, and 20 on some.
 const metalIsSlower = 2
 
+// oldRanges explains a silence that a correct admin.cidrs does not end. The first firewall is part of the image.
+const oldRanges = "without a configuration, it admits only the admin.cidrs of the day when its disk was written, " +
+	"so work from such an address, or write the disk again with --reinstall"
+
 // diskOf is what the tags say of a node's disk.
 func diskOf(known plan.Known, n estate.Node) blueprint.DiskNote {
 	seen, _ := known.Get(blueprint.ID(blueprint.KindMetalDisk, n.Name))
@@ -25,6 +29,7 @@ func diskOf(known plan.Known, n estate.Node) blueprint.DiskNote {
 // its firmware boots.
 func (m *machineStep) silentMetal() advice.Advice {
 	reach := advice.Sayf("make sure that admin.cidrs has your public address, then run `%s` again", advice.Up())
+	reach = reach.And(advice.Say(oldRanges))
 	if m.disk.Of == 1 {
 		return reach.And(advice.Sayf("if its disk has something else than Talos, %s", m.writeAgain()))
 	}

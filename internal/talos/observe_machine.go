@@ -61,6 +61,9 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 			live.Unreachable[id] = "etcd's members cannot be listed and its Talos API does not answer: " + s.contact.why
 		case joined:
 			live.Unreachable[id] = "it is part of the cluster and its Talos API does not answer: " + s.contact.why
+			if s.node.Metal != nil {
+				live.Unreachable[id] += "; " + oldRanges
+			}
 			if s.node.Metal != nil && !c.estate.Public() {
 				live.Unreachable[id] += "; if it was out of the private network, " + c.lostVLAN(s.node).Text
 			}
@@ -121,6 +124,7 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 		if change.Idle {
 			o.Detail = append(o.Detail, "no restart: it takes effect at the node's next upgrade")
 		}
+		o.Detail = append(o.Detail, idleLogins(change, s.runs.talos)...)
 		if change.Firewall {
 			o.Cost = plan.Brief
 		}

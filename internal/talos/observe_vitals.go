@@ -65,5 +65,6 @@ func (c *Cluster) LocalData(ctx context.Context, name string) ([]string, error) 
 		}
 		h.Disks = disksOf(disks)
 	}
-	return h.LocalData(), nil
+	ofJobs, err := h.DataOfJobs(ctx, api)
+	return append(h.LocalData(), ofJobs...), err
 }

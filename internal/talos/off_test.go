@@ -117,6 +117,11 @@ func TestAMetalNodeOutsideThePrivateNetwork(t *testing.T) {
 	if o := seen.Steps[machine]; !strings.Contains(o.Status, "not in the private network") || s.cluster.powered(outside, n) {
 		t.Errorf("%+v", o)
 	}
+	seen.Unreachable = map[string]string{}
+	s.cluster.observeMachine(&seen, s.graph, sight{node: n, powered: true}, EtcdHealth{}, []kube.Node{{Name: n.Name}})
+	if why := seen.Unreachable[machine]; !strings.Contains(why, "admin.cidrs of the day") {
+		t.Errorf("a silent server: %s", why)
+	}
 	s.farm.with(n.Name, func(f *fakeNode) { f.state = Unreachable })
 	step, _ := s.graph.Step(machine)
 	_, err := s.cluster.Apply(t.Context(), plan.Action{Step: step, Op: plan.Wait}, ours)

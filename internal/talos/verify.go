@@ -52,6 +52,7 @@ func (c Check) Own() bool { return !c.elsewhere }
 // Verify checks the running nodes: it does not trust that applying was enough. gateway is the
 // gateway's public address. A node that cannot be read fails a check. What a restart could
 // explain is checked again for a while. Nodes that are off are named in off.
+// Kubernetes takes about 40 seconds to notice a dead node, so its word can still pass within that time.
 func (c *Cluster) Verify(ctx context.Context, gateway netip.Addr, off ...string) []Check {
 	var checks []Check
 	_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {

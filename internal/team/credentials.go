@@ -11,7 +11,6 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -53,7 +52,7 @@ func (t *Layer) credentials() (err error) {
 		have := t.issued[name]
 		if i < 0 { // otherwise the person is an admin now
 			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), t.fromGroups(name, have),
-				t.stillValid(name, have))
+				t.openWatches(name, have), t.openDoor(name, have.SSHKey != vault.ShortDigest("")), t.stillValid(name, have))
 		}
 		t.seen[id] = plan.Observed{Step: id, Settled: true, Spec: specOf(have), Detail: t.afterwards[id]}
 	}
@@ -134,14 +133,8 @@ func (t *Layer) fromGroups(name string, have vault.Issued) []string {
 	} else if !strings.HasPrefix(have.Role, "groups ") {
 		return nil
 	}
-	var reboots []string
-	for _, n := range t.Estate.Nodes() {
-		if n.Role == estate.RoleControlPlane {
-			reboots = append(reboots, advice.Sayf("`%s`", advice.Bastide("node", "reboot", advice.Env, n.Name)).Text)
-		}
-	}
 	return []string{had + "; first replace the service accounts that they could use, whose tokens stay valid; " +
-		"then end their open connections with " + strings.Join(reboots, ", then ") +
+		"then end their open connections with " + t.reboots() +
 		"; only then replace the Secrets that they could read"}
 }
 

@@ -90,12 +90,16 @@ func (t *Layer) observeLedger() {
 	}
 }
 
-// Unrecorded says that keys have left or come back, and the bucket does not know yet. The team may be nil.
+// Unrecorded says that keys have left or come back, or that a count has changed, and the bucket does not know yet.
+// The team may be nil.
 func (t *Layer) Unrecorded() bool {
 	if t == nil {
 		return false
 	}
 	have := t.Memory.current()
+	if have.Counts != nil && !reflect.DeepEqual(have.Counts, countsOf(t.Memory.Estate)) { // a frozen node has no step
+		return true
+	}
 	return have.unread == nil && !reflect.DeepEqual(have.Keys.Merge().Changed(), have.Keys.Merge(t.ledger...).Changed())
 }
 
@@ -108,12 +112,12 @@ func (t *Layer) Record(ctx context.Context, p plan.Plan, whole bool) error {
 	if err := cmp.Or(t.refuseUnchecked(p), t.User.CheckLock(ctx)); err != nil {
 		return err
 	}
-	t.remember(ctx, t.ledger, whole && !p.Empty())
+	t.remember(ctx, t.ledger, applying{whole: whole, changes: !p.Empty()})
 	return ctx.Err()
 }
 
-func (t *Layer) remember(ctx context.Context, keys vault.Ledger, applied bool) {
-	if err := t.Memory.keep(ctx, keys, applied); err != nil && ctx.Err() == nil {
+func (t *Layer) remember(ctx context.Context, keys vault.Ledger, run applying) {
+	if err := t.Memory.keep(ctx, keys, run); err != nil && ctx.Err() == nil {
 		t.Memory.Notice("the estate will not remember this run's keys and file: " + err.Error())
 	}
 }

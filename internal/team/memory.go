@@ -17,8 +17,9 @@ import (
 	"bastide/internal/vault"
 )
 
-// Memory is what the estate's bucket remembers against old checkouts: the ledger of keys, and the files that were
-// applied. It is no state file. If it is lost, only those two checks know less. It is safe for concurrent use.
+// Memory is what the estate's bucket remembers against old checkouts: the ledger of keys, the files that were
+// applied, and the counts of the last one. It is no state file. If it is lost, only those checks know less. It is safe
+// for concurrent use.
 type Memory struct {
 	Estate  *estate.Estate
 	Bucket  func() (*store.Store, error)
@@ -34,6 +35,8 @@ type record struct {
 	Format int          `json:"format"`
 	Keys   vault.Ledger `json:"keys"`
 	Files  []string     `json:"files"` // digests, the newest last
+
+	Counts map[string]int `json:"counts,omitempty"` // of the pools, in the file that was applied last
 }
 
 const (
@@ -143,17 +146,48 @@ func (m *Memory) fileIsOld() bool {
 	return i >= 0 && i < len(files)-1
 }
 
-// keep writes the ledger, and with applied also the file's digest, unless the bucket has both. The caller holds the
-// lock.
-func (m *Memory) keep(ctx context.Context, keys vault.Ledger, applied bool) error {
+// Counts reads how many permanent nodes each pool had at the last up. It is empty if the bucket does not remember.
+func (m *Memory) Counts(ctx context.Context) (map[string]int, error) {
+	have := m.read(ctx)
+	if have.unread != nil {
+		return nil, outcome.CannotTell("cannot tell which nodes are permanent",
+			store.TeamKey+" in the estate's bucket was not read: "+have.unread.Error(), "try again when it can be read")
+	}
+	return have.Counts, nil
+}
+
+// countsOf is nil for a file without pools.
+func countsOf(e *estate.Estate) map[string]int {
+	if len(e.Pools) == 0 {
+		return nil
+	}
+	counts := map[string]int{}
+	for _, p := range e.Pools {
+		counts[p.Name] = p.Count
+	}
+	return counts
+}
+
+// applying says what a run does with the file.
+type applying struct {
+	whole   bool // the estate will be as the file says
+	changes bool // that takes a change
+}
+
+// keep writes the ledger, and the counts and digest of an applied file, unless the bucket has them. The caller holds
+// the lock.
+func (m *Memory) keep(ctx context.Context, keys vault.Ledger, run applying) error {
 	have := m.current()
 	if have.unread != nil {
 		if have = *m.read(ctx); have.unread != nil {
 			return errors.New(have.note())
 		}
 	}
-	want := record{recordFormat, have.Keys.Merge(keys...), have.Files}
-	if applied {
+	want := record{recordFormat, have.Keys.Merge(keys...), have.Files, have.Counts}
+	if run.whole {
+		want.Counts = countsOf(m.Estate)
+	}
+	if run.whole && run.changes {
 		others := slices.DeleteFunc(slices.Clone(have.Files), func(file string) bool { return file == m.Estate.Digest })
 		want.Files = append(others[max(0, len(others)+1-mostFiles):], m.Estate.Digest)
 	}

@@ -47,6 +47,7 @@ func (t *Layer) recipients() error {
 	t.adminLeft = len(turnover.Left) > 0
 	if t.adminLeft {
 		t.afterwards[id] = append(t.afterwards[id], t.unseenKey(strings.Join(turnover.Left, ", "))...)
+		t.afterwards[id] = append(t.afterwards[id], t.openDoor(strings.Join(turnover.Left, ", "), true)...)
 	}
 	if others := t.unknownKeys(); t.adminLeft && len(others) > 0 {
 		t.afterwards[id] = append(t.afterwards[id], suspectKeys(others, t.userKeys())...)
@@ -71,6 +72,6 @@ func (t *Layer) rekey(ctx context.Context) error {
 		return err
 	}
 	file := t.User.Vault()
-	t.remember(ctx, append(file.Ledger(), file.Admins()...), false)
+	t.remember(ctx, append(file.Ledger(), file.Admins()...), applying{})
 	return nil
 }

@@ -294,3 +294,15 @@ func TestNobodyIsToldToDeleteTheirOwnKey(t *testing.T) {
 		t.Errorf("%q", lines)
 	}
 }
+
+func TestUpNamesTheConnectionsOfALeaver(t *testing.T) {
+	me := newKeys()
+	admin := me.as("me", "admin")
+	ben := newKeys().as("ben", "admin")
+	ada := newKeys().as("ada", "reader")
+	p := newPlace(t, me, admin, ben)
+	p.up("create credentials/ada", "", admin, ben, ada)
+	p.want("update recipients/shop", "an open door of ben", admin, ada)
+	p.want("delete credentials/ada", "a watch or a log that ada has open", admin, ben)
+	p.want("delete credentials/ada", "an open door of ada", admin, ben)
+}

@@ -16,11 +16,14 @@ func (c Contents) LocalData() (out []string) {
 	}
 	add("the user volume ", c.userVolumes())
 	add("the local PersistentVolume ", c.lostVolumes())
-	add("the hostPath of ", c.volumesOf(func(p pod, v core.Volume) string {
-		if v.HostPath == nil || isSystemPath(*v.HostPath) || c.keeps(v.HostPath.Path) || !p.writes(v.Name) {
-			return ""
-		}
-		return v.HostPath.Path
-	}))
+	add("the hostPath of ", c.volumesOf(c.writtenFolder))
 	return out
+}
+
+// writtenFolder is the path of a hostPath volume in which a pod may keep data; empty for other volumes.
+func (c Contents) writtenFolder(p pod, v core.Volume) string {
+	if v.HostPath == nil || isSystemPath(*v.HostPath) || c.keeps(v.HostPath.Path) || !p.writes(v.Name) {
+		return ""
+	}
+	return v.HostPath.Path
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -70,6 +71,23 @@ func (m Metal) named(claims []Claim) []problem.Problem {
 		}
 	}
 	return out
+}
+
+// Doubts names the claims of other public addresses. bastide does not know the flexible addresses of a server, so
+// admission lets such claims pass. It leaves out the addresses of load balancers, which are seldom a server's.
+func (m Metal) Doubts(a Agents, claims []Claim) (warnings []string) {
+	if !a.Serve || len(m.Public) == 0 {
+		return nil
+	}
+	own := slices.Collect(maps.Values(m.Public))
+	for _, c := range claims {
+		if c.field != balancerIP && c.address.IsGlobalUnicast() && !c.address.IsPrivate() &&
+			!slices.Contains(own, c.address) {
+			warnings = append(warnings, fmt.Sprintf("%s is open to the internet if %s is a flexible address of a server "+
+				"of Elastic Metal; unless you mean that, %s", c, c.address, c.withdrawal().Text))
+		}
+	}
+	return warnings
 }
 
 // unopened returns a claim without the ports that the file opens to everybody on a node. some says whether any port

@@ -86,3 +86,13 @@ func TestAPlanNamesWhatCloses(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAddressThatMayBeFlexibleGetsAWarning(t *testing.T) {
+	m := Metal{Public: map[string]netip.Addr{"edge-1": netip.MustParseAddr("203.0.113.1")}}
+	for address, want := range map[string]int{"203.0.113.2": 1, "203.0.113.1": 0, "172.16.0.9": 0} {
+		claims := []Claim{{}, {field: externalIP, address: netip.MustParseAddr(address)}}
+		if got := m.Doubts(Agents{Serve: true}, claims); len(got) != want {
+			t.Errorf("%s: %q", address, got)
+		}
+	}
+}

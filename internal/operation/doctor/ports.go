@@ -40,6 +40,7 @@ func (e *examination) exposedPorts(ctx context.Context) ([]problem.Problem, erro
 	if err != nil {
 		return nil, err
 	}
+	e.session.Warn(e.metal().Doubts(agents, claims))
 	return e.metal().Exposed(agents, claims), nil
 }
 

@@ -35,8 +35,8 @@ func (r Request) Run(ctx context.Context, e operation.Env) (failed []string, err
 	look := func(ctx context.Context) (*session.Survey, error) {
 		return e.Survey(ctx, session.Request{Extra: r.extras()})
 	}
-	err = operation.Run(ctx, e, e.User, look, func(_ context.Context, v *session.Survey) (*operation.Proposal, error) {
-		p, err := planScale(e.Session, v, r)
+	err = operation.Run(ctx, e, e.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
+		p, err := planScale(ctx, e.Session, v, r)
 		whole := &operation.Survey{Survey: v, SkipChecks: operation.DrainChecks()} // the autoscaler has asked the budgets
 		return &operation.Proposal{Title: r.Title, Plan: p,
 			Check: func(ctx context.Context) error { return e.Preflight(ctx, whole, p) },
@@ -72,27 +72,49 @@ func readGroups(ctx context.Context, s *session.Session) ([]autoscaler.Group, er
 	if err != nil {
 		return nil, err
 	}
+	permanent, err := permanentNodes(ctx, s)
+	if err != nil {
+		return nil, err
+	}
 	ids := config.InstancesOf(v.Estate, v.Live)
-	maps.DeleteFunc(ids, func(node, _ string) bool { return !v.Inventory.Autoscaled(node) })
+	maps.DeleteFunc(ids, func(node, _ string) bool { return !v.Inventory.Autoscaled(node) || permanent[node] })
 	// New nodes get the zones and types of the file, whatever the nodes have that exist.
 	file := s.Estate.With(estate.Roster{Unlisted: v.Estate.Unlisted})
 	return autoscaler.GroupsOf(file, ids), nil
 }
 
+// permanentNodes are those that this file leaves to the autoscaler, and the file of the last up did not. The tag of a
+// server is not enough: a node may have lost its server, or have been frozen while its type changed.
+func permanentNodes(ctx context.Context, s *session.Session) (map[string]bool, error) {
+	counts, err := s.Memory.Counts(ctx)
+	permanent := map[string]bool{}
+	for _, n := range s.Estate.ExtraNodes() {
+		permanent[n.Name] = n.Index <= counts[n.Pool]
+	}
+	return permanent, err
+}
+
 // planScale plans what the autoscaler asked for. It also deletes what is left of its nodes without a server.
-func planScale(s *session.Session, v *session.Survey, want Request) (plan.Plan, error) {
+// The placement groups of a pool stay, even if no node uses them.
+func planScale(ctx context.Context, s *session.Session, v *session.Survey, want Request) (plan.Plan, error) {
 	if err := s.Reachable(v); err != nil {
+		return plan.Plan{}, err
+	}
+	permanent, err := permanentNodes(ctx, s)
+	if err != nil {
 		return plan.Plan{}, err
 	}
 	whole := v.Plan()
 	var join, remove []string
 	for _, n := range v.Estate.ExtraNodes() {
+		stays := slices.Contains(v.Estate.Extras, n.Name)
 		switch server, _ := v.Inventory.Node(n.Name); {
-		case !slices.Contains(v.Estate.Extras, n.Name):
+		case !stays && !permanent[n.Name]:
 			remove = append(remove, n.Name)
 		case slices.Contains(want.Remove, config.ProviderID(n, server)):
 			return plan.Plan{}, outcome.Refuse(n.Name+" was not removed",
 				"an up with a higher count took it from the autoscaler", "get the newest version of the file")
+		case !stays: // a permanent node without a server keeps its disk for the next up
 		case server == "", want.Pool == "" && whole.Unfinished(n.Name):
 			join = append(join, n.Name)
 		}

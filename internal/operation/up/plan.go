@@ -17,6 +17,7 @@ import (
 
 // Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
 // version of the environment, for a reader; it is optional. So are the classes of data to delete.
+// Unlike up and doctor, it does not check the copies of the secrets bundle.
 func Plan(ctx context.Context, e operation.Env, base string, data []string) (plan.Plan, error) {
 	if err := permitData(ctx, e.Session, data); err != nil {
 		return plan.Plan{}, err

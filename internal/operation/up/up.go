@@ -155,7 +155,7 @@ func begun(v *operation.Survey) bool {
 func (u *up) converge(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
 	if p.Plan.Empty() && !p.OtherWork && v.Team.Unrecorded() { // for example after secrets rekey
-		p.Question = "Record in the estate's bucket whose keys have left?"
+		p.Question = "Record in the estate's bucket whose keys have left, and which nodes are permanent?"
 		p.OtherWork = true
 	}
 	p.More = p.More || u.clearing && !p.Plan.Empty() // their addresses go after the firewalls have changed

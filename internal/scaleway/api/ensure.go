@@ -20,8 +20,8 @@ func Ensure[T any](ctx context.Context, c *Caller, limit time.Duration, find fun
 	return v, err
 }
 
-// EnsureNew also says whether the thing was made just now, so that a reading may
-// not show it yet.
+// EnsureNew also says whether the thing was made just now, so that a reading may not show it yet. A creation that
+// shows late, after a kill or a failed call, can happen twice; the next plan lists the extra resource.
 func EnsureNew[T any](ctx context.Context, c *Caller, limit time.Duration, find func(context.Context) (T, bool, error),
 	post func(context.Context) (T, error)) (v T, fresh bool, err error) {
 	v, found, err := find(ctx)

@@ -101,6 +101,7 @@ type Change struct {
 	Mode      Mode
 	Idle      bool       // only the next upgrade reads it
 	Firewall  bool       // only the node's firewall changes, so no program restarts
+	Logins    bool       // a login for a registry changes
 	Conflicts []Conflict // what a running control plane must not change
 }
 
@@ -139,7 +140,7 @@ func Compare(have, want []byte, filled ...string) (Change, error) {
 }
 
 func changeOf(old, wanted view, text string) (c Change, err error) {
-	c = Change{Lines: lines(text), Conflicts: conflicts(old, wanted)}
+	c = Change{Lines: lines(text), Conflicts: conflicts(old, wanted), Logins: !sameLogins(old, wanted)}
 	if c.Mode, err = modeOf(old, wanted); err != nil {
 		return Change{}, err
 	}

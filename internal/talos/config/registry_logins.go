@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	documents "github.com/siderolabs/talos/pkg/machinery/config/config"
 	"go.yaml.in/yaml/v4"
 )
 
@@ -81,4 +82,12 @@ func loginsIn(doc *yaml.Node) []registryLogin {
 func asksForDeletion(node *yaml.Node) bool {
 	directive, _ := scalar(node, "$patch")
 	return directive == "delete"
+}
+
+func sameLogins(have, want view) bool {
+	same := func(a, b documents.RegistryAuthConfig) bool {
+		return a.Username() == b.Username() && a.Password() == b.Password() && a.Auth() == b.Auth() &&
+			a.IdentityToken() == b.IdentityToken()
+	}
+	return maps.EqualFunc(have.RegistryAuthConfigs(), want.RegistryAuthConfigs(), same)
 }
