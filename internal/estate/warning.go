@@ -30,6 +30,7 @@ func (e *Estate) allWarnings() Problems {
 	}
 	e.backupWarnings(warn)
 	e.copyWarnings(warn)
+	e.pointWarnings(warn)
 	if e.ControlPlane.Count == 1 {
 		warn("controlPlane.count", "is 1", "if you lose that node, you lose the cluster", "write 3 for anything that matters")
 	}

@@ -16,7 +16,10 @@ import (
 )
 
 // Writers keeps an estate's servers from writing to volumes and databases while those are restored.
-type Writers struct{ Cloud *Cloud }
+type Writers struct {
+	Cloud  *Cloud
+	Notice func(string) // optional
+}
 
 // Running are the servers of workers that are not stopped, also of those that have left the file.
 func (w Writers) Running(inv *Inventory) (servers []Item) {
@@ -130,6 +133,10 @@ func (w Writers) detach(ctx context.Context, v *block.Volume) error {
 	if holdsVolume(s, v.ID) {
 		if s.State != standby {
 			return refusal
+		}
+		if w.Notice != nil {
+			w.Notice("warning: Scaleway detaches no volume from " + s.Name + " until it is powered off and gives up its " +
+				"hardware; if " + s.CommercialType + " is then out of stock, write another type into the file, and restore again")
 		}
 		if _, err := c.power(ctx, s.Name, s.ID, stopped); err != nil {
 			return err

@@ -58,7 +58,12 @@ func TestWorkersKeepTheirHardwareUnlessTheDetachIsRefused(t *testing.T) {
 				ServerID: w.find(firstWriter).CloudID, VolumeID: ids[0], VolumeType: instance.AttachServerVolumeRequestVolumeTypeSbsVolume}))(t)
 			writers := w.stopWriters()
 			w.loadScript(c.script)
+			warned := false
+			writers.Notice = func(string) { warned = true }
 			err := writers.Detach(t.Context(), ids)
+			if warned != (c.state == "stopped") {
+				t.Errorf("warned of the hardware: %t", warned)
+			}
 			if free := must(writers.Detached(t.Context(), ids))(t); (err == nil) != c.detached || (len(free) == 1) != c.detached {
 				t.Errorf("detached %v: %v", free, err)
 			}

@@ -124,7 +124,8 @@ func (v *Survey) Plan() plan.Plan {
 		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+
 			v.Inventory.Expires.Local().Format(time.DateTime))
 	}
-	p.Notes = slices.Concat(p.Notes, v.Installer.Notes(p), v.Team.Notes(!p.Empty()))
+	p.Notes = slices.Concat(p.Notes, talos.Risks(v.Estate, p), v.Installer.Notes(p), v.Team.Notes(!p.Empty()),
+		customRightsNotes(p, v.Live), lostZoneNotes(p, v.Estate))
 	return p
 }
 

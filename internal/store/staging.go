@@ -39,6 +39,7 @@ func (f Staged) Download(ctx context.Context, size int64, to io.Writer) error {
 }
 
 // Upload creates the file, unless write fails. It has to be one object, so its parts grow with its size.
+// That takes about 3 MB of memory for each GB. The bucket aborts an upload after a day.
 func (f Staged) Upload(ctx context.Context, size int64, write func(io.Writer) error) error {
 	u, err := f.Store.startCut(ctx, f.Key, "application/x-qemu-disk", 0, partSizeFor(size))
 	if err != nil {

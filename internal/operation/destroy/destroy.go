@@ -13,6 +13,7 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -87,7 +88,13 @@ func deleteEstate(ctx context.Context, e operation.Env, o Options) (d Teardown, 
 	}
 	err = operation.Run(ctx, e, e.User, look, func(_ context.Context, d *Teardown) (*operation.Proposal, error) {
 		p := propose(d, e.Command())
-		p.Show = func() { o.Show(*d) }
+		p.Show = func() {
+			o.Show(*d)
+			e.Warn(d.sharedKeyWarnings())
+			if d.Stored {
+				backup.WarnOfRunningCopy(ctx, e.Session, "", "it may leave unencrypted data at Scaleway after destroy")
+			}
+		}
 		without := cmp.Or(p.Resume, e.Command()) + " --no-last-snapshot"
 		if o.NoSnapshot {
 			p.Resume = without

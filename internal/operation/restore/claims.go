@@ -210,7 +210,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (*o
 		return nil, err
 	}
 	proposal := &operation.Proposal{Title: "restore " + r.entry().Name(), Plan: p, Resume: resumePart(e, r.entry()),
-		Preface:  strings.Join(r.git.Question(nil), ".\n"),
+		Preface:  strings.Join(append(s.Warnings(ctx), r.git.Question(nil)...), ".\n"),
 		Question: "Create " + cmp.Or(r.As, strings.Join(r.Claims, ", ")) + " with that data?",
 		Show: func() {
 			e.User.ShowPlan(e.Estate, p, nil)

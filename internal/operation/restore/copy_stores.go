@@ -98,8 +98,10 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
 }
 
 func (c *copyStores) Describe() []string {
+	edits := lostNodeEdits(c.env.Estate, c.etcd, c.keys)
 	if c.lost == "" {
-		return append(c.pointStores.Describe(), "The data comes from the replica, and all pods are scheduled again")
+		return slices.Concat(c.pointStores.Describe(),
+			[]string{"The data comes from the replica, and all pods are scheduled again"}, edits)
 	}
 	lines := []string{"This builds the estate here, from the folder " + c.lost + " of the replica, which stays as it is",
 		"If the old cluster can still run, stop it and its maintain first: both would serve and write"}
@@ -112,7 +114,7 @@ func (c *copyStores) Describe() []string {
 				"The edge gets a new address, so change the record or the CDN's origin of "+h.Name+" afterwards")
 		}
 	}
-	return slices.Concat(lines, c.databases.describe(), c.lacking())
+	return slices.Concat(lines, c.databases.describe(), edits, c.lacking())
 }
 
 // lacking names the data that a rebuilt estate does not have.
@@ -166,17 +168,21 @@ func (c *copyStores) Result(ctx context.Context, v *operation.Survey) (*PointRes
 	if slices.ContainsFunc(r.Readings, func(db dumps.Reading) bool { return !db.Rights }) {
 		r.Duties = append(r.Duties, "one user now owns all tables of a database: repeat your own GRANT, REVOKE and OWNER TO")
 	}
-	if c.lost == "" {
-		return r, err
+	if c.lost != "" {
+		r.Duties = slices.Concat(r.Duties, c.lacking(), c.rebuildDuties())
 	}
-	r.Duties = slices.Concat(r.Duties, c.lacking(), []string{
+	return r, err
+}
+
+func (c *copyStores) rebuildDuties() []string {
+	return []string{
 		"stop the old estate's maintain now, and commit the changed files, so that CI works on this estate",
 		"when the old place answers again, power its servers off at once; then retire it with `" + c.retirement() +
 			"`, which saves its etcd and keeps its data",
+		"retire the old estate before you rotate the secrets, because its last snapshot needs the present ones",
 		advice.Sayf("the public addresses are new: give those of `%s` to partners, and to DNS that bastide does not "+
 			"manage", advice.Bastide("output", advice.Env)).Text,
-		"the folder " + c.lost + " stays in the replica; delete it when this estate has copies of its own"})
-	return r, err
+		"the folder " + c.lost + " stays in the replica; delete it when this estate has copies of its own"}
 }
 
 // retirement is the command that deletes the lost estate. Without a copy, that command has to find its place.

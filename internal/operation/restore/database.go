@@ -184,10 +184,13 @@ func (r *databaseRestore) question(s dumps.State) string {
 			lines = append(lines, "The present content is lost if it cannot be saved, or if its dump does not load")
 		}
 	}
+	if r.dump.Read != nil {
+		lines = append(lines, "The user who loads the copy can connect to the empty database, so stop its applications first")
+	}
 	if r.entry.Undo != "" {
 		lines = append(lines, "An earlier restore is unfinished. The content before that is in the point "+r.entry.Undo)
 	}
-	return strings.Join(append(lines, r.databases.DescribeRights(s, r.dump)...), ".\n")
+	return strings.Join(append(lines, r.databases.Describe(s, r.dump)...), ".\n")
 }
 
 func (r *databaseRestore) replace(ctx context.Context, s dumps.State) (err error) {

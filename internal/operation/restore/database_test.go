@@ -238,3 +238,16 @@ func TestTheRestoreOfAnOlderReleaseIsFinished(t *testing.T) {
 	w.restore(r.Undo)
 	w.wantOnly("1 2")
 }
+
+func TestARestoreNamesLostSettingsAndNewOwners(t *testing.T) {
+	w := newDatabaseWorld(t)
+	w.sql("app", "ALTER ROLE app IN DATABASE app SET work_mem = '8MB'; ALTER ROLE app SET lock_timeout = '1min'")
+	w.point()
+	_, err := offsite.Create(t.Context(), w.newRun().Session, "")
+	must(t, err)
+	for flags, ofCopy := range map[string]string{"": "!", " --from replica": ""} {
+		r := w.restore(unproven + flags).Reading
+		wantWords(t, w.said, "afterwards: work_mem of app", "!lock_timeout", "!timescale", ofCopy+"row-level security", ofCopy+"can connect")
+		wantWords(t, fmt.Sprint(r.Lines()), "again with SQL: work_mem of app", "have their rights")
+	}
+}

@@ -60,6 +60,10 @@ func (m *model) run(command string) error {
 		return up.Converge(context.Background(), c, up.Options{NewCluster: slices.Contains(words, "--new-cluster")})
 	case verb == "bastide restore ENV":
 		o := Options{Unsaved: m.unsaved, Restored: func(r Restored) { m.result = r }, CameBack: func() {}}
+		o.Confirmed = slices.Contains(words, "--confirm")
+		if i := slices.Index(words, "--snapshot"); i > 0 {
+			o.ID = words[i+1]
+		}
 		if i := slices.Index(words, "--lost"); i > 0 {
 			o.Lost = strings.Split(words[i+1], ",")
 		}

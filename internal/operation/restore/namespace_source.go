@@ -32,6 +32,7 @@ func (s *namespaceSource) check() error {
 }
 
 func (s *namespaceSource) content(ctx context.Context) (c *namespace.Content, err error) {
+	s.cluster.Warn(newFieldsWarning(s.cluster.Estate, "built-in objects"))
 	switch {
 	case s.File != "":
 		c, err = s.open(s.cluster.ReadFile(s.File, s.NoDigest))

@@ -22,6 +22,7 @@ type oldEstate struct {
 	elsewhere bool
 	balancers []string // as ZONE/ID
 	pinned    []string // the Services whose manifests name one of them
+	dependent []string // the Services that name a certificate or an externally managed load balancer
 	separated bool     // the snapshot's Services, nodes and volumes no longer lead there
 }
 
@@ -35,6 +36,10 @@ func readOldEstate(e *estate.Estate, d *Data, keys snapshot.Keys) (old oldEstate
 	for _, s := range services {
 		if id := s.GetAnnotations()[balancerID]; id != "" {
 			old.balancers = append(old.balancers, id)
+		}
+		if a := s.GetAnnotations(); a[balancerAnnotation+"certificate-ids"] != "" ||
+			a[balancerAnnotation+"externally-managed"] == "true" {
+			old.dependent = append(old.dependent, s.GetNamespace()+"/"+s.GetName())
 		}
 		if pinsBalancer(s) {
 			old.pinned = append(old.pinned, s.GetNamespace()+"/"+s.GetName())
@@ -53,12 +58,16 @@ func pinsBalancer(service *kube.Object) bool {
 }
 
 // warnings are about manifests that bastide does not see.
-func (old oldEstate) warnings() []string {
-	if len(old.pinned) == 0 {
-		return nil
+func (old oldEstate) warnings() (lines []string) {
+	if len(old.dependent) > 0 {
+		lines = append(lines, "these Services need a certificate or a load balancer of the old estate, so create that "+
+			"here and edit their annotations: "+strings.Join(old.dependent, ", "))
 	}
-	return []string{"the manifests of the Services " + strings.Join(old.pinned, ", ") + " would take load balancers " +
-		"from the old estate; remove the annotation " + balancerID + " before you or Argo CD apply them here"}
+	if len(old.pinned) == 0 {
+		return lines
+	}
+	return append(lines, "the manifests of the Services "+strings.Join(old.pinned, ", ")+" would take load balancers "+
+		"from the old estate; remove the annotation "+balancerID+" before you or Argo CD apply them here")
 }
 
 // checkAddOns refuses those that would give a load balancer of the old estate to this one.

@@ -99,7 +99,7 @@ func (d *pointDatabases) describe() (lines []string) {
 		case d.options.Partial && !d.progress.Tried:
 			lines = append(lines, "The database "+db.Name+" stays as it is if its dump fails the trial")
 		}
-		lines = append(lines, d.keeper.Databases().DescribeRights(d.state, db)...)
+		lines = append(lines, d.keeper.Databases().Describe(d.state, db)...)
 	}
 	return lines
 }

@@ -51,7 +51,7 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, progress *store.Point
 		return nil, nil, err
 	}
 	s := &pointStores{env: c.Env, volumes: blockStorage{cloud: cloud, warn: c.Warn},
-		writers: scaleway.Writers{Cloud: cloud}, progress: progress}
+		writers: scaleway.Writers{Cloud: cloud, Notice: c.Notice}, progress: progress}
 	if s.keys, err = backup.KeysOf(c.Session); err != nil {
 		return nil, nil, err
 	}
@@ -84,6 +84,7 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, progress *store.Point
 	if o.From == secrets.FromReplica {
 		stores, err = openCopy(ctx, s, backups.copyOf(chosen), o)
 	} else {
+		backup.WarnOfRunningCopy(ctx, c.Session, s.point.ID, "this restore needs the same snapshots")
 		d.use(s.point, dumps.Dump{})
 		s.etcd, err = c.Download(ctx, secrets.FromStore, s.point.ID)
 	}
@@ -94,6 +95,7 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, progress *store.Point
 		s.etcd.close()
 		return nil, nil, err
 	}
+	c.Warn(newFieldsWarning(c.Estate, "the pods, volumes and Services that it changes"))
 	s.etcd.point = s.point.Point
 	return stores, s.etcd, nil
 }
@@ -162,6 +164,9 @@ func (s *pointStores) Describe() []string {
 		lines = append(lines, "The claims get new volumes, and the old volumes stay")
 	}
 	lines = append(lines, s.databases.describe()...)
+	if !s.progress.Saved {
+		lines = append(lines, lateWriters(s.env.Estate, s.databases.replaced().Point)...)
+	}
 	if last := s.points.NewestUndo(); last.Undoes.Point == s.point.ID {
 		lines = append(lines, "The state before an earlier restore of this point is in the point "+last.ID)
 	}

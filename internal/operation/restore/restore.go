@@ -81,6 +81,7 @@ type restore struct {
 	continued bool     // by an earlier run
 	cameBack  bool
 	resets    int
+	undo      string // the snapshot in which this run first saved the present data
 }
 
 // Run restores the cluster, and checks the running nodes.
@@ -94,6 +95,9 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	c, err := operation.NewConverger(e, "restore")
 	if err == nil {
 		err = runPhases(ctx, c, cluster{e}, o)
+	}
+	if err == nil {
+		e.Warn(bucketWarning(ctx, e.Session))
 	}
 	return c.Finish(ctx, err)
 }
@@ -214,6 +218,9 @@ func (r *restore) saveNewest(ctx context.Context, v *operation.Survey) (*operati
 const mostResets = 3
 
 // reset deletes etcd's data. After that, the estate is like a new one.
+//
+// With edge.onControlPlane, the nodes' addresses stay in DNS, and only health checks take them out. A wait for the TTL
+// would prolong the outage, and a failure of DNS would stop the restore.
 func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	resets := v.Planned.Resets()
 	if resets.Empty() {
@@ -315,6 +322,9 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 		}
 	}
 	result.TookMS = time.Since(began).Milliseconds()
+	if r.undo != "" && r.given.Confirmed && !r.rescue && !r.named() {
+		r.User.Notice(unaskedWarning(r.undo))
+	}
 	r.Restored(result)
 	if err == nil { // otherwise the same command tries the failed databases again
 		r.closeRecord(ctx)

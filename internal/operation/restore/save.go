@@ -160,6 +160,7 @@ func (r *restore) copy(ctx context.Context, d *Data, by string) error {
 		return r.unlessUnsaved(ctx, "the data that etcd has now could not be saved: "+err.Error(), loseUnsavedData)
 	}
 	r.User.Notice(fmt.Sprintf("saved the present data of %s as the snapshot %s", d.Name, snap.ID))
+	r.undo = cmp.Or(r.undo, snap.ID)
 	d.ID = snap.ID
 	d.Name = snap.ID
 	r.newest = snap.Taken

@@ -198,6 +198,8 @@ func fill(write func(*os.File) (sign bool, err error)) (_ *os.File, facts snapsh
 	return f, facts, err
 }
 
+// ReadMember may copy the database from the disk. That lacks the writes which are only in the member's log, because the
+// member did not know yet that they were committed.
 func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error) {
 	defer activity.Begin(ctx, "reading the data of etcd from "+node)()
 	f, facts, err := fill(func(to *os.File) (bool, error) { return v.Cluster.MemberData(ctx, node, to) })

@@ -31,6 +31,8 @@ func UnfinishedRestores(r store.Restores) (all []problem.Problem) {
 			add(p.Name(), "; nothing is replaced yet", goOn.And(keep))
 		case p.Stage == store.Replacing:
 			add(p.Name(), "; applications may be shut out of it", goOn)
+		case !p.Opened:
+			add(p.Name(), unproven+"; until it is finished, users may have rights to tables that you had revoked", goOn)
 		default:
 			add(p.Name(), unproven, goOn)
 		}

@@ -22,6 +22,10 @@ type Catalog struct {
 	Objects []Object `json:"objects"`
 	Roles   []string `json:"roles"`
 	Size    int64    `json:"size"` // bytes on the disk
+
+	Extensions []string `json:"extensions,omitempty"`
+	// Settings are the names of those from ALTER DATABASE and ALTER ROLE IN DATABASE. They go with a deleted database.
+	Settings []string `json:"settings,omitempty"`
 }
 
 // Object is a table, view, sequence, index, foreign key, trigger, policy, routine or schema, or the default privileges
@@ -96,7 +100,8 @@ func (c Catalog) Tables() (n int) {
 // Common is what a dump between two readings has to contain. Applications may have changed the rest meanwhile.
 func Common(before, after Catalog) Catalog {
 	earlier := before.byName()
-	common := Catalog{Roles: after.Roles, Size: max(before.Size, after.Size)}
+	common := Catalog{Roles: after.Roles, Size: max(before.Size, after.Size), Extensions: after.Extensions,
+		Settings: after.Settings}
 	for _, o := range after.Objects {
 		if old, existed := earlier[o.String()]; existed {
 			o.Rows = rowsBetween(old, o)

@@ -56,6 +56,12 @@ WITH members AS (
 SELECT json_strip_nulls(json_build_object(
   'size', pg_database_size(current_database()),
   'roles', (SELECT json_agg(rolname) FROM pg_roles WHERE rolname !~ '^(pg_|_rdb)'),
+  'extensions', (SELECT json_agg(extname ORDER BY extname) FROM pg_extension),
+  'settings', (
+    SELECT json_agg(DISTINCT concat_ws(' of ', split_part(setting, '=', 1), pg_get_userbyid(nullif(setrole, 0))))
+    FROM pg_db_role_setting, unnest(setconfig) setting
+    WHERE setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())
+      AND pg_get_userbyid(setrole) !~ '^_rdb'),
   'objects', json_agg(json_build_object(
     'kind', kind, 'name', name, 'owner', pg_get_userbyid(owner), 'rows', has_rows,
     'grants', (

@@ -17,7 +17,8 @@ type Safeguards struct {
 	Undo  bool // the present content is saved, and that dump is tried
 }
 
-// Check refuses dumps that cannot come back, before any change.
+// Check refuses dumps that cannot come back, before any change. It does not know Scaleway's quota of backups. If that
+// is full, the undo fails, and the restore ends before it replaces anything.
 func (d Databases) Check(ctx context.Context, s State, all []Dump, with Safeguards) error {
 	const what = "nothing was restored"
 	var dumps, undos int64 // the largest scratch databases

@@ -189,6 +189,10 @@ func (d Databases) take(
 		saved.DiskSize = max(saved.DiskSize, after.Size)
 		saved.Catalog, unread = d.seal(contents{catalog.Common(before, after), d.effective(name, saved.Privileges)})
 	}
+	if gap := timescaleGap(name, after, d.session.Estate.CopiesPoints() && !forUndo); gap != "" {
+		d.session.Warn([]string{advice.Sayf("warning: %s; try one with `%s`", gap,
+			advice.Bastide("backup", "check", advice.Env, "--from", "replica")).Text})
+	}
 	if unread != nil && !errors.Is(unread, errNoUser) && ctx.Err() == nil {
 		d.session.Notice("warning: a restore cannot check the tables and rights of this backup of " + name +
 			", because bastide could not read them: " + unread.Error())

@@ -110,6 +110,9 @@ func (d Databases) Read(ctx context.Context, entry store.PartRestore) Reading {
 	})
 	warn("these users have no permission, so grant their rights again", slices.Concat(want.lost, shutOut))
 	r.Rights = r.Compared && err == nil && len(r.Warnings) == 0
+	if r.Compared {
+		warn("these settings are gone, so set them again with SQL", lostSettings(have, want.point.Catalog))
+	}
 	if entry.Incomplete != "" {
 		r.Warnings = append(r.Warnings, "the database "+name+" is empty or incomplete, because "+entry.Incomplete)
 	}

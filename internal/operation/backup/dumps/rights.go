@@ -86,8 +86,8 @@ func (d Databases) rightsFor(db store.PointDatabase, before map[string]string) (
 	return r
 }
 
-// DescribeRights says for the question of a restore what becomes of the users' rights.
-func (d Databases) DescribeRights(s State, dump Dump) (lines []string) {
+// describeRights says for the question of a restore what becomes of the users' rights.
+func (d Databases) describeRights(s State, dump Dump) (lines []string) {
 	r := d.rightsFor(dump.PointDatabase, s.PermissionsBefore(dump.PointDatabase))
 	line := "Users get the rights in " + dump.Name + " that they had at the point. If PostgreSQL refuses that for a " +
 		"table, their permission applies to it, and the result says so"
@@ -104,7 +104,8 @@ func (d Databases) DescribeRights(s State, dump Dump) (lines []string) {
 		lines = append(lines, "The user "+user+" has custom rights, and loses them")
 	}
 	if dump.Read != nil {
-		lines = append(lines, "The user "+d.loader(dump.Name)+" becomes the owner of all its tables")
+		lines = append(lines, "The user "+d.loader(dump.Name)+" becomes the owner of all its tables, and so is exempt from "+
+			"row-level security unless a table forces it. Comments are lost")
 	}
 	return lines
 }

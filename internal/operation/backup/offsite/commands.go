@@ -9,6 +9,7 @@ import (
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
@@ -49,6 +50,10 @@ func Create(ctx context.Context, s *session.Session, id string) (made Summary, e
 		}
 		return err
 	})
+	if err == nil && s.Estate.Backup.Copies.CheckPeriod() == 0 {
+		s.Notice(advice.Sayf("not checked: whether the copy can be read back; run `%s`, or set backup.copies.check",
+			advice.Bastide("backup", "check", advice.Env, made.ID, "--from", "replica")).Text)
+	}
 	return made, err
 }
 

@@ -67,7 +67,8 @@ func (w witness) hear(p *Point) {
 	p.Point = store.Point{ID: p.ID, Taken: p.Taken, Written: p.Written, Damaged: why}
 }
 
-// tooNew says that a record is not from the time before seals.
+// tooNew says that a record is not from the time before seals. One with only etcd has no part that could
+// contradict it, so this is all that shows that it was invented.
 func (w witness) tooNew(p Point) bool {
 	return !w.firstSeal.IsZero() && !p.Written.Before(w.firstSeal) || p.Taken.Sub(p.Written) > machineSkew
 }

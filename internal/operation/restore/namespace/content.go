@@ -106,7 +106,8 @@ func (c *Content) Claims() (all []store.PointVolume) {
 	return all
 }
 
-// derived says that a controller creates the object again from others, or that it has ended.
+// derived says that a controller creates the object again from others, or that it has ended. So rollouts lose their
+// history, and all pods of a StatefulSet get its newest template, even if a partition had held some back.
 func derived(o *kube.Object) bool {
 	controlled := metav1.GetControllerOf(o) != nil
 	switch kindOf(o) {

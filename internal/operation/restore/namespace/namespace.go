@@ -25,7 +25,8 @@ import (
 
 const progressAnnotation = "bastide/restoring"
 
-// Progress is the value of that annotation.
+// Progress is the value of that annotation. If the namespace is deleted or another point is named, no run finds the
+// volumes of the interrupted one, and they can stay at Scaleway.
 type Progress struct {
 	Snapshot string    `json:"snapshot"`
 	Taken    time.Time `json:"taken"` // points up to this time are not pruned

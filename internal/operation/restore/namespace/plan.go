@@ -94,6 +94,8 @@ func (s *Survey) notes() []string {
 		return slices.DeleteFunc(slices.Clone(s.existing), func(o *kube.Object) bool { return !keep(o) })
 	}
 	note("these had not finished, and run again", s.missingOf("Job.batch"))
+	note("these lose their status, so pause their operator first if it must not repeat a finished task",
+		slices.DeleteFunc(slices.Clone(s.missing), func(o *kube.Object) bool { return !mayBeRepeated(o) }))
 	note("these get no owner, so that their operator can adopt them", s.claimsToAdopt())
 	notes = append(notes, s.describePinned()...)
 	notes = append(notes, s.describeOffers(false)...)
@@ -114,6 +116,12 @@ func (s *Survey) notes() []string {
 		notes = append(notes, s.otherData()...)
 	}
 	return notes
+}
+
+// mayBeRepeated passes over the common groups whose resources are known not to be tasks.
+func mayBeRepeated(o *kube.Object) bool {
+	harmless := []string{"gateway.networking.k8s.io", "gateway.envoyproxy.io", "cert-manager.io", "cilium.io"}
+	return losesStatus(o) && !slices.Contains(harmless, o.GroupVersionKind().Group)
 }
 
 // otherData says where claims have data that the user may want more than what they get.

@@ -225,6 +225,7 @@ func (s *SwapSurvey) stopPods(ctx context.Context) (waiting []string, err error)
 }
 
 // stopPod does not wait for the kubelet of a dead node. If that node only is cut off, its pod has just the old volume.
+// That stays attached for about six minutes, so the pod of an undo waits as long.
 func (s *SwapSurvey) stopPod(ctx context.Context, p core.Pod) error {
 	var node core.Node
 	err := s.API.Get(ctx, "/api/v1/nodes/"+p.Spec.NodeName, &node)

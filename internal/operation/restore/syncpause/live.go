@@ -45,6 +45,7 @@ func inCluster(
 	} else if err != nil {
 		p.unread = err.Error()
 	}
+	p.remote = len(all) == 0 && slices.ContainsFunc(slices.Concat(created, claims), tracked)
 	p.applications = all.Syncers(concerned)
 	if leaving := p.applications.Only(argocd.Application.Deleting); len(leaving) > 0 && len(claims) > 0 {
 		return p, outcome.Refuse("nothing was restored",

@@ -3,6 +3,7 @@ package syncpause
 import (
 	"errors"
 	"os"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -32,6 +33,7 @@ func InSnapshot(f *os.File, keys snapshot.Keys, pause bool) (Plan, error) {
 			p.flux = append(p.flux, fluxObject{kind, o.GetNamespace(), o.GetName()})
 		}
 	}
+	p.remote = len(stored.Tree) == 0 && hasTracked(f, keys)
 	p.applications = stored.Syncers(func(argocd.Application) bool { return true })
 	if !pause || len(p.applications) == 0 {
 		return p, nil
@@ -42,4 +44,13 @@ func InSnapshot(f *os.File, keys snapshot.Keys, pause bool) (Plan, error) {
 		places = append(places, a.Key())
 	}
 	return p, keys.RewriteJSON(f, places, stored.Pause)
+}
+
+// hasTracked looks at the claims and workloads that can be read.
+func hasTracked(f *os.File, keys snapshot.Keys) bool {
+	objects, _, _ := snapshot.Objects(f, keys, func(key string) bool {
+		resource, _, _ := strings.Cut(key, "/")
+		return slices.Contains([]string{"persistentvolumeclaims", "statefulsets", "deployments"}, resource)
+	})
+	return slices.ContainsFunc(objects, tracked)
 }

@@ -18,6 +18,7 @@ type Plan struct {
 	claims       []string    // NAMESPACE/NAME of those that come back; without any, nothing is paused
 	flux         []fluxObject
 	whole        bool   // the restore replaces the Applications too
+	remote       bool   // objects are from Argo CD, but the cluster has no Application
 	unread       string // why the Applications are not known
 }
 
@@ -41,6 +42,9 @@ func (p Plan) Question(now argocd.Tree) []string {
 	switch {
 	case p.unread != "":
 		lines = append(lines, "It is not known whether Argo CD applies git to what comes back: "+p.unread)
+	case p.remote:
+		lines = append(lines, "Argo CD has applied some of what comes back, but this cluster has no Application; "+
+			"if it runs in another cluster, pause it there first")
 	case p.Pauses():
 		lines = append(lines, advice.Sayf("%sso bastide pauses them until `%s`: %s", danger, resume(),
 			strings.Join(names, ", ")).Text)
@@ -83,8 +87,15 @@ func (r Result) Lines() (lines []string) {
 	if len(r.Paused) == 0 {
 		return lines
 	}
+	lines = append(lines, "note: the pause does not stop a sync by hand or a commit with automated.enabled: true, "+
+		"so avoid both")
 	return append(lines, "read back: these Applications of Argo CD are paused: "+strings.Join(r.Paused, ", "),
 		advice.Sayf("for you to do: make git fit the restored data, and run `%s`", resume()).Text)
+}
+
+// tracked does not count the default label of Argo CD 2, because Helm's charts set that too.
+func tracked(o *kube.Object) bool {
+	return o.GetAnnotations()[argocd.TrackingID] != "" || o.GetLabels()["argocd.argoproj.io/instance"] != ""
 }
 
 // fluxKinds are the words of Flux's command, by their API groups.

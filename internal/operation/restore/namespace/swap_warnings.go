@@ -1,0 +1,64 @@
+package namespace
+
+import (
+	"context"
+	"slices"
+
+	core "k8s.io/api/core/v1"
+	policy "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
+)
+
+// Warnings name the operators and budgets that watch over what the swap deletes. The sentences have no full stops.
+func (s *SwapSurvey) Warnings(ctx context.Context) []string {
+	if !s.Replaces() {
+		return nil
+	}
+	var budgets policy.PodDisruptionBudgetList
+	if err := s.API.Get(ctx, "/apis/policy/v1/namespaces/"+s.Namespace+"/poddisruptionbudgets", &budgets); err != nil {
+		return append(s.warnings(nil), "It is not known whether this breaks a PodDisruptionBudget: "+err.Error())
+	}
+	return s.warnings(budgets.Items)
+}
+
+func (s *SwapSurvey) warnings(budgets []policy.PodDisruptionBudget) (lines []string) {
+	var pods []core.Pod
+	var owners []string
+	for _, x := range s.exchanges {
+		if x.old != nil && !x.Beside {
+			pods = append(pods, holding(s.have.pods, x.Claim)...)
+			owners = append(owners, customOwners(x.old)...)
+		}
+	}
+	for _, p := range pods {
+		owners = append(owners, customOwners(&p)...)
+	}
+	slices.Sort(owners)
+	for _, owner := range slices.Compact(owners) {
+		lines = append(lines, "Pause the operator of "+owner+" first, because it may replace an instance whose claim "+
+			"is deleted")
+	}
+	for _, b := range budgets {
+		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
+		covered := slices.DeleteFunc(slices.Clone(pods), func(p core.Pod) bool {
+			return err != nil || !selector.Matches(labels.Set(p.Labels))
+		})
+		if len(covered) > int(b.Status.DisruptionsAllowed) {
+			lines = append(lines, "The pods stop regardless of the PodDisruptionBudget "+b.Name+
+				"; to keep them running, put the data into a new claim with --as")
+		}
+	}
+	return lines
+}
+
+func customOwners(o metav1.Object) (names []string) {
+	for _, ref := range o.GetOwnerReferences() {
+		if !scheme.Scheme.Recognizes(schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)) {
+			names = append(names, ref.Kind+" "+ref.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,54 @@
+package restore
+
+import (
+	"slices"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/talos/snapshot"
+)
+
+// lostNodeEdits names for the question what people have set on nodes that are going to register again.
+func lostNodeEdits(e *estate.Estate, etcd *Data, keys snapshot.Keys) []string {
+	const text = "Nodes register again, so set the labels and taints again that you gave them by hand"
+	nodes, err := typedObjects(etcd.file, keys, func(key string) bool { return strings.HasPrefix(key, "minions/") })
+	if err != nil {
+		return []string{text}
+	}
+	var edited []string
+	for _, o := range nodes {
+		if n, is := o.(*core.Node); is && len(editsOf(e, n)) > 0 {
+			edited = append(edited, n.Name+" ("+strings.Join(editsOf(e, n), ", ")+")")
+		}
+	}
+	if len(edited) == 0 {
+		return nil
+	}
+	slices.Sort(edited)
+	return []string{text + ": " + strings.Join(edited, ", ")}
+}
+
+// editsOf finds the labels that kubectl has set, and the taints that are neither from the file nor from a controller.
+// Taints have no field manager of their own.
+func editsOf(e *estate.Estate, n *core.Node) (edits []string) {
+	for _, entry := range n.ManagedFields {
+		for key, value := range n.Labels {
+			if strings.HasPrefix(entry.Manager, "kubectl") && strings.Contains(entry.FieldsV1.GetRawString(), `"f:`+key+`"`) {
+				edits = append(edits, key+"="+value)
+			}
+		}
+	}
+	for _, taint := range n.Spec.Taints {
+		inFile := slices.ContainsFunc(e.Nodes(), func(node estate.Node) bool {
+			return node.Name == n.Name &&
+				slices.ContainsFunc(node.Taints, func(t estate.Taint) bool { return t.Key == taint.Key })
+		})
+		if !inFile && !strings.Contains(taint.Key, "kubernetes.io/") && !strings.Contains(taint.Key, "cilium.io/") {
+			edits = append(edits, taint.ToString())
+		}
+	}
+	slices.Sort(edits)
+	return slices.Compact(edits)
+}

@@ -1,0 +1,51 @@
+package session
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// These notes of a plan say who has more access afterwards than its steps show.
+
+// customRightsNotes names the users whose rights were changed with SQL, and who get the file's permission again.
+func customRightsNotes(p plan.Plan, live plan.Live) (notes []string) {
+	const custom = "custom" // as Scaleway reports such rights
+	for _, a := range p.Actions {
+		want, _ := a.Step.Spec.(blueprint.PostgresUser)
+		have, _ := live.Steps[a.Step.ID].Spec.(blueprint.PostgresUser)
+		for _, database := range slices.Sorted(maps.Keys(want.Privileges)) {
+			if permission := want.Privileges[database]; have.Privileges[database] == custom && permission != custom {
+				notes = append(notes, "the user "+a.Step.Name+" has custom rights in "+database+", and gets the permission "+
+					permission+" for every table; repeat your own GRANT and REVOKE afterwards")
+			}
+		}
+	}
+	return notes
+}
+
+// lostZoneNotes say what the old nodes can still do, in a plan that may create their successors.
+func lostZoneNotes(p plan.Plan, e *estate.Estate) []string {
+	creates := func(a plan.Action) bool {
+		return a.Op == plan.Create && slices.Contains(blueprint.Servers, a.Step.Kind)
+	}
+	if len(e.Scaleway.LostZones) == 0 || !slices.ContainsFunc(p.Actions, creates) {
+		return nil
+	}
+	reach := "services on the internet"
+	if e.Services.Postgres != nil {
+		reach = "the managed database and to " + reach
+	}
+	notes := []string{advice.Sayf("pods that still run in %s can write to %s; run `%s` as soon as the zone answers, "+
+		"to delete this estate's old nodes", strings.Join(e.Scaleway.LostZones, ", "), reach, advice.Up()).Text}
+	if e.Public() {
+		notes = append(notes, "a file without scaleway.lostZones can let the old nodes in again, and bastide does not "+
+			"refuse it; commit this file now, and update every checkout")
+	}
+	return notes
+}
