@@ -21,7 +21,10 @@ func (a *app) autoscaleCommand() *cobra.Command {
 it asks for, without a question. It owns the nodes of a pool above count, up to maxCount.
 Each change takes the estate's lock. autoscale runs until you stop it.
 
-cluster-autoscaler has to be in PATH. It gets the flags after --.`,
+cluster-autoscaler has to be in PATH. It gets the flags after --.
+
+maintain --every runs the autoscaler too, so you need only one of the two commands. To run
+both, give maintain --no-autoscaler. The pod of maintenance.inCluster does not autoscale.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide autoscale envs/staging
   bastide autoscale envs/staging -- --scale-down-unneeded-time=30m`,

@@ -30,7 +30,17 @@ var changesPoints = session.Config{Need: estate.Running, Writes: true}
 func init() { add("recover", (*app).backupCommand) }
 
 func (a *app) backupCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "backup", Short: "Manage restore points of etcd, volumes and databases"}
+	cmd := &cobra.Command{
+		Use:   "backup",
+		Short: "Back up etcd, volumes and databases as restore points",
+		Long: `A restore point is bastide's backup. It has a snapshot of etcd, a snapshot of each
+claim's volume and, with backup.postgres, a backup of each managed database. A point can
+also have an off-site copy in the replica, the bucket that store.replica names.
+
+Use these commands to protect your applications' data, and bastide restore to bring it
+back. bastide etcd handles only snapshots of etcd, which have Kubernetes's objects, but
+no data of volumes or databases.`,
+	}
 	cmd.AddCommand(a.backupCreateCommand(), a.backupCopyCommand(), a.backupCheckCommand(), a.backupListCommand(),
 		a.backupDeleteCommand())
 	return cmd
@@ -40,9 +50,10 @@ func (a *app) backupCreateCommand() *cobra.Command {
 	return a.reports(env(&cobra.Command{
 		Use:   "create ENV",
 		Short: "Take a restore point: snapshots of etcd and of all volumes",
-		Long: `Take a snapshot of etcd, and of the volume of each claim in it. Pods go on running. Then
-delete old points, as backup.points says. The file needs backup.volumes. With
-backup.postgres, the point also gets a backup of each managed database.
+		Long: `Take a restore point, which is bastide's backup: a snapshot of etcd, and of the volume of
+each claim in it. Pods go on running. Then delete old points, as backup.points says. The
+file needs backup.volumes. With backup.postgres, the point also gets a backup of each
+managed database.
 
 If a volume fails, the point is partial: it has the others, and the exit code is 1.`,
 		Annotations: map[string]string{streams: "yes"},
@@ -82,8 +93,20 @@ func databaseNames(p points.Point) string {
 func (a *app) backupListCommand() *cobra.Command {
 	var from string
 	cmd := env(&cobra.Command{
-		Use:     "list ENV",
-		Short:   "List the restore points, the newest last",
+		Use:   "list ENV",
+		Short: "List the restore points, the newest last",
+		Long: `List the restore points, which are bastide's backups, the newest last.
+
+  ID         the name of the point, for restore --point
+  STATE      whole, partial (a part failed), broken (a part was lost later),
+             unfinished, or unreachable (a part is in a lost zone)
+  SIZE       the size of its volumes
+  WINDOW     how long it took to save all parts; their data can be that far apart
+  DATABASES  the managed databases that it has
+  UNDOES     if a restore took this point to save what it replaced: the ID of the
+             point that was restored. This point has the data to undo that restore.
+
+With --from replica, it lists the points' off-site copies instead.`,
 		Example: "  bastide backup list envs/staging",
 		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s operation.Env) error {
 			if from == secrets.FromReplica {
@@ -99,7 +122,8 @@ func (a *app) backupListCommand() *cobra.Command {
 			return err
 		}),
 	})
-	cmd.Flags().StringVar(&from, "from", secrets.FromStore, "list the points in store, or their copies in replica")
+	cmd.Flags().StringVar(&from, "from", secrets.FromStore,
+		"store for restore points, or replica for their off-site copies")
 	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
 	return cmd
 }
@@ -129,8 +153,8 @@ func (a *app) backupDeleteCommand() *cobra.Command {
 		Use:   "delete ENV ID",
 		Args:  cobra.ExactArgs(2),
 		Short: "Delete a restore point",
-		Long: `Delete a restore point: its snapshots of volumes, its snapshot of etcd and its record.
-It needs no cluster.`,
+		Long: `Delete a restore point, which is bastide's backup: its snapshots of volumes, its snapshot
+of etcd and its record. It needs no cluster.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide backup delete envs/staging 2026-12-24T06:00:00Z",
 		RunE: a.with(changesPoints, func(ctx context.Context, s operation.Env) error {

@@ -15,10 +15,11 @@ func (a *app) backupCheckCommand() *cobra.Command {
 	cmd := a.reports(&cobra.Command{
 		Use:   "check ENV [ID]",
 		Args:  cobra.RangeArgs(1, 2),
-		Short: "Prove a restore point or its copy, without touching live data",
-		Long: `Open a point's snapshot of etcd, ask whether its snapshots of volumes are usable, and load
-each dump into a scratch database. For a copy, read all its bytes. Without an ID, check
-the newest that no restore took. status remembers the verdict.
+		Short: "Prove a restore point or its off-site copy, without touching live data",
+		Long: `Check a restore point, which is bastide's backup: open its snapshot of etcd, ask whether
+its snapshots of volumes are usable, and load each dump into a scratch database. For an
+off-site copy, read all its bytes. Without an ID, check the newest that no restore took.
+status remembers the verdict.
 
 The exit code is 1 if a part is bad, and 4 if a part could not be checked.`,
 		Example: "  bastide backup check envs/staging\n  bastide backup check envs/staging --from replica",
@@ -42,7 +43,8 @@ The exit code is 1 if a part is bad, and 4 if a part could not be checked.`,
 			return r.Err()
 		}),
 	})
-	cmd.Flags().StringVar(&from, "from", secrets.FromStore, "check a point in store, or its copy in replica")
+	cmd.Flags().StringVar(&from, "from", secrets.FromStore,
+		"store for a restore point, or replica for its off-site copy")
 	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
 	return cmd
 }

@@ -23,8 +23,9 @@ func (a *app) backupCopyCommand() *cobra.Command {
 	return a.reports(&cobra.Command{
 		Use:   "copy ENV [ID]",
 		Args:  cobra.RangeArgs(1, 2),
-		Short: "Copy a restore point to the replica",
-		Long: `Copy a restore point to the replica, with its volumes and databases. All data passes
+		Short: "Write an off-site copy of a restore point to the replica",
+		Long: `Write an off-site copy of a restore point, which is bastide's backup, with its volumes
+and databases. It goes to the replica, the bucket that store.replica names. All data passes
 through this machine, which encrypts it. Then delete old copies, as backup.copies says.
 
 Without an ID, it finishes an interrupted copy, or else copies the newest whole point.

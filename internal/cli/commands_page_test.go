@@ -16,8 +16,8 @@ const commandsIntroduction = `# Commands
 <!-- Generated from the help: make generate -->
 
 This page has the help of every command, as ` + "`bastide COMMAND --help`" + ` prints it. ` + "`ENV`" + ` is the folder with an
-[estate.yaml](estate-file.md). [Eight commands](how-it-works.md#eight-commands-are-enough-to-begin) are enough to begin, and the
-[reference](reference.md) has the exit codes and the output for scripts.
+[estate.yaml](estate-file.md). ` + "`bastide --help`" + ` shows the first steps and the everyday commands.
+[Scripting and reference](reference.md) has the exit codes and the output for scripts.
 
 `
 
@@ -48,6 +48,9 @@ func commandsPage(root *cobra.Command) string {
 		for _, top := range root.Commands() {
 			if top.GroupID != group.ID {
 				continue
+			}
+			if top.HasSubCommands() && top.Long != "" {
+				fmt.Fprintf(&sections, "\n### `%s`\n\n```\n%s\n```\n", top.Name(), top.Long)
 			}
 			for _, c := range leaves(top) {
 				name := commandName(c)

@@ -37,12 +37,12 @@ Then type the estate's name, or give it with --confirm if there is no terminal. 
 can delete the rest later.
 
 protected: true in the file makes destroy refuse. Before it deletes anything, it writes
-an encrypted snapshot of etcd to ENV, to store.replica if that stays, and to the
+an encrypted snapshot of etcd to ENV, to the replica if that stays, and to the
 estate's bucket if that stays and has snapshots. If the cluster gives none, destroy says
 so and goes on, unless the file says protected: false.
 
 After a rebuild, --retire deletes the old estate instead, and the estate of ENV stays.
-The rebuild prints that command. It asks for the name, and needs a last snapshot.`,
+The rebuild prints that command. It asks for the name, and needs a last snapshot of etcd.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: "  bastide destroy envs/staging\n" +
 			"  bastide destroy envs/demo --expired --yes\n" +

@@ -1,16 +1,44 @@
 package cli
 
 import (
+	"errors"
+	"regexp"
 	"strings"
 	"testing"
 )
 
-func TestEveryCommandHasAGroup(t *testing.T) {
+func TestTheHelpListsEveryCommandOnce(t *testing.T) {
+	var help strings.Builder
 	root := Commands()
-	root.InitDefaultCompletionCmd()
+	root.SetOut(&help)
+	root.SetArgs([]string{"--help"})
+	if err := root.Execute(); err != nil {
+		t.Fatal(err)
+	}
+	_, lists, _ := strings.Cut(help.String(), "\nEveryday commands:")
+	lists, _, _ = strings.Cut(lists, "\nFlags:")
 	for _, c := range root.Commands() {
-		if !root.ContainsGroup(c.GroupID) {
-			t.Errorf("the help has no place for %s: add it to a group in root.go", c.Name())
+		entry := regexp.MustCompile(`(?m)^  ` + c.Name() + ` +` + regexp.QuoteMeta(c.Short) + `$|: +(\w+, )*` + c.Name() + `(,|$)`)
+		if n := len(entry.FindAllString(lists, -1)); n != 1 || !root.ContainsGroup(c.GroupID) {
+			t.Errorf("the help lists %s %d times, and its group is %q: add it to one group of root.go", c.Name(), n, c.GroupID)
+		}
+	}
+}
+
+func TestCommandsToPasteFromTheHelpExist(t *testing.T) {
+	for _, help := range []string{introduction, restoreHelp} {
+		lines := regexp.MustCompile(`  (bastide [^#\n]+)`).FindAllStringSubmatch(help, -1)
+		if len(lines) < 5 {
+			t.Errorf("only %d commands were found in:\n%s", len(lines), help)
+		}
+		for _, line := range lines {
+			cmd, rest, err := Commands().Find(strings.Fields(line[1])[1:])
+			if err == nil {
+				err = errors.Join(cmd.ParseFlags(rest), cmd.ValidateArgs(cmd.Flags().Args()))
+			}
+			if err != nil {
+				t.Errorf("%s: %v", line[1], err)
+			}
 		}
 	}
 }

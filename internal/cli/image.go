@@ -36,7 +36,7 @@ func (a *app) imageBuildCommand() *cobra.Command {
 		Short: "Build the image that the file asks for",
 		Long: `Build the image that the file asks for, unless it exists: read it from the Image
 Factory or from a file, check it, upload it to the estate's bucket, and import it as
-a snapshot. If you stop it, run it again and it continues.
+a snapshot of a disk. If you stop it, run it again and it continues.
 
 With --from it needs no Image Factory. FILE is a qcow2 file or a raw disk, which may
 be compressed with zstd or xz. bastide then trusts you that the image has the version

@@ -37,8 +37,9 @@ func (a *app) initCommand() *cobra.Command {
 schema for your editor, an age key, the secrets bundle and a .gitignore. A flag answers
 its question. init replaces no file, and changes nothing at Scaleway.
 
-A private estate gets restore points, and a pod that takes them and sends alerts. The
-URLs of --alerts and --heartbeat are secret, so init stores them in values.age.
+A private estate gets restore points, which are bastide's backups, and a pod that takes
+them and sends alerts. The URLs of --alerts and --heartbeat are secret, so init stores
+them in values.age.
 
 With an API key, init offers your projects and SSH keys, and the zones and types for which
 your account has room. It also works without one: placeholders for the project and for

@@ -44,6 +44,12 @@ func (a *app) etcdCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "etcd",
 		Short: "Take, list and check snapshots of etcd, or defragment it",
+		Long: `A snapshot of etcd has Kubernetes's objects, but no data of volumes or databases. It is
+enough to recover a lost control plane.
+
+To protect your applications' data too, use bastide backup. It takes restore points,
+which are bastide's backups. Each point includes a snapshot of etcd and has its ID, so
+etcd list and backup list both show that ID.`,
 	}
 	cmd.AddCommand(a.etcdSnapshotCommand(), a.etcdListCommand(), a.etcdCheckCommand(), a.etcdDefragCommand())
 	return cmd
@@ -99,7 +105,8 @@ checks the newest one.`,
 
 // fromFlag lets a command read snapshots from the replica.
 func fromFlag(cmd *cobra.Command, from *string) {
-	cmd.Flags().StringVar(from, "from", secrets.FromStore, "read the snapshots in store (the estate's bucket) or replica")
+	cmd.Flags().StringVar(from, "from", secrets.FromStore,
+		"where to read: store (the estate's bucket) or replica (the off-site bucket)")
 	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
 }
 
@@ -110,8 +117,15 @@ func describe(s backup.Snapshot) string {
 func (a *app) etcdListCommand() *cobra.Command {
 	var from string
 	cmd := env(&cobra.Command{
-		Use:     "list ENV",
-		Short:   "List the snapshots of etcd, the newest last",
+		Use:   "list ENV",
+		Short: "List the snapshots of etcd, the newest last",
+		Long: `List the snapshots of etcd, the newest last. Those of restore points are among them.
+
+  ID        the name of the snapshot, for restore --snapshot
+  TAKEN     whether it was scheduled or requested
+  DATABASE  the size of etcd's own database, which is known after a check
+  REVISION  etcd's count of changes, which is known after a check
+  CHECKED   when bastide last decrypted and opened it`,
 		Example: "  bastide etcd list envs/staging",
 		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s operation.Env) error {
 			bucket, err := backup.Open(s.Session, from)

@@ -38,7 +38,7 @@ the verdict says what was not rehearsed. --real-charts makes that an error.
 With --fault it rehearses a disaster instead, and shows what bastide does about it:
 ` + disasters() + `.
 
-A restore drill is for your etcd snapshots: it downloads the newest one, loses all servers,
+A restore drill is for your snapshots of etcd: it downloads the newest one, loses all servers,
 and measures how long restore takes, at real speed. For this it reads your bucket and your
 secrets bundle. The data is in the working folder while the drill runs. The drill of a real
 estate uses no stand-ins. It also checks that all parts of the newest restore point exist.`,
@@ -83,10 +83,10 @@ estate uses no stand-ins. It also checks that all parts of the newest restore po
 		"also send the alerts of "+rehearsal.BadNight+" to an Alertmanager on this machine, such as http://127.0.0.1:9093")
 	flags.StringVar(&f.Nodes, "nodes", "simulated", nodesUsage)
 	completes(cmd, "nodes", "simulated", "real")
-	flags.Float64Var(&f.Speed, "speed", 20, "how much faster than the real region")
+	flags.Float64Var(&f.Speed, "speed", 20, "how much faster than a real region")
 	flags.BoolVar(&drill, "restore-drill", false,
 		"restore your newest snapshot of etcd there, and print the recovery time and the age of the data")
-	flags.BoolVar(&f.Keep, "keep", false, "keep the cluster and its region running, and print how to use them")
+	flags.BoolVar(&f.Keep, "keep", false, "keep the cluster and its simulated region running, and print how to use them")
 	flags.BoolVar(&f.Offline, "offline", false, offlineUsage)
 	flags.BoolVar(&f.RealCharts, "real-charts", false, "use no stand-ins: a chart that cannot be had is an error")
 	flags.BoolVar(&a.verbose, "verbose", false, "show each step in the timeline, and not only each command")

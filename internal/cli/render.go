@@ -147,7 +147,7 @@ type validated struct {
 func (a *app) validateCommand() *cobra.Command {
 	return env(&cobra.Command{
 		Use:   "validate ENV",
-		Short: "Check an environment file, offline and without secrets",
+		Short: "Check an estate file, offline and without secrets",
 		Example: `  bastide validate examples/private
   bastide validate envs/staging --output json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -200,7 +200,7 @@ func (a *app) schemaCommand() *cobra.Command {
 	var partial bool
 	cmd := &cobra.Command{
 		Use:     "schema",
-		Short:   "Print the JSON Schema of the environment file, for editors",
+		Short:   "Print the JSON Schema of the estate file, for editors",
 		Example: "  bastide schema > estate.schema.json",
 		RunE: func(*cobra.Command, []string) error {
 			generate := estate.Schema

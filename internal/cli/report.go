@@ -92,6 +92,10 @@ func (a *app) reportSurvey(ctx context.Context, s operation.Env, v *session.Surv
 }
 
 // quorumReader gets the readings of etcd. It is nil if nobody wants them.
+//
+// The nodes are asked once a second while a command changes the cluster. A node that does not answer delays that by ten
+// seconds or more, so the chart can miss a short loss of the quorum. Such a node may still vote, which makes the state
+// unknown. An election shows as lost.
 func (a *app) quorumReader() func(quorum.Reading) {
 	to := a.toPage
 	if a.showQuorum {

@@ -12,21 +12,24 @@ import (
 	"bastide/internal/ui"
 )
 
-const restoreHelp = `What has happened decides the command. bastide status prints it for a loss that it sees.
+const restoreHelp = `restore has five jobs. bastide status prints the command for a loss that it sees.
 
-  a namespace was deleted                restore ENV --namespace NAME
-  a claim is damaged, empty or deleted   restore ENV --namespace NAME --claim CLAIM
-  you need an earlier version of a file  restore ENV -n NAME --claim CLAIM --as OTHER
-  a managed database is damaged          restore ENV --database NAME
-  all data has to go back in time        restore ENV --point latest
-  only objects have to go back in time   restore ENV --at TIME
-  etcd has lost its quorum               restore ENV
-  the region is lost                     restore ENV --rebuild BUCKET
+  bring back a claim's data        bastide restore ENV --namespace NAME --claim CLAIM
+  bring back a deleted namespace   bastide restore ENV --namespace NAME
+  bring back a managed database    bastide restore ENV --database NAME
+  take the cluster back in time    bastide restore ENV --point latest
+  recover etcd's lost quorum       bastide restore ENV
 
-With --namespace and --database, the rest of the cluster goes on. With --point alone, the
-workers are off meanwhile. Without these flags, only etcd is restored, and no volume or
-database. If etcd has lost its quorum, that is the newest data of a member, a disk or a
-snapshot, and restore ends early if the cluster comes back.
+The first four use a restore point, which is bastide's backup. In the first three, the
+rest of the cluster goes on. In the fourth, the workers are off meanwhile. The fifth
+restores only etcd, and no volume or database. It takes the newest data of a member, a
+disk or a snapshot of etcd, and ends early if the cluster comes back.
+
+For rarer cases:
+
+  get an older version of a file   bastide restore ENV -n NAME --claim CLAIM --as OTHER
+  take only etcd back in time      bastide restore ENV --at TIME
+  rebuild in another region        bastide restore ENV --rebuild BUCKET
 
 restore shows what changes, and asks once. Before it replaces data, it saves that, and you
 type the estate's name, or give it with --confirm. You can stop or kill it at any moment:

@@ -20,12 +20,13 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 	flags.StringSliceVar(&o.Claims, "claim", nil, "with --namespace: replace the data of this claim, and restart its pods")
 	flags.StringVar(&o.As, "as", "", "with --claim: put the data into a new claim of this name, and replace nothing")
 	flags.StringSliceVar(&o.Volumes, "volume", nil, "with --claim: give it this PersistentVolume again, which it has had")
-	flags.StringVar(&o.Database, "database", "", "restore only this managed database, from --point or the newest point")
+	flags.StringVar(&o.Database, "database", "",
+		"restore only this managed database, from --point or the newest restore point")
 	flags.StringVar(&o.Rebuild, "rebuild", "",
 		"build a lost estate in the file's new place, from the replica; give the name of its old bucket")
 
 	flags.StringVar(&o.Point, "point", "", "ID of a restore point, as backup list shows it, or latest")
-	flags.StringVar(&o.ID, "snapshot", "", "ID of a snapshot, as etcd list shows it (default: the newest)")
+	flags.StringVar(&o.ID, "snapshot", "", "ID of a snapshot of etcd, as etcd list shows it (default: the newest)")
 	flags.StringVar(&o.At, "at", "", "take the newest data of before this time, such as 2026-12-24T12:00 (UTC)")
 	flags.StringVar(&o.File, "file", "", "restore a file that destroy or talosctl etcd snapshot wrote")
 	flags.BoolVar(&o.NoDigest, "no-digest", false,

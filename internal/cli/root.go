@@ -138,19 +138,9 @@ func (e exit) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 func (a *app) root() *cobra.Command {
 	var version bool
 	root := &cobra.Command{
-		Use:   "bastide",
-		Short: "Self-hosted Kubernetes clusters on Talos Linux at Scaleway, from one file per environment",
-		Long: `bastide creates, runs and destroys self-hosted Kubernetes clusters on Talos Linux
-at Scaleway, from one file per environment. You can rehearse all of it offline in
-a simulated region. ENV is the folder that holds an environment's estate.yaml.
-
-Exit codes:
-  0    done, or nothing to do
-  1    failed: something was tried and did not work
-  2    plan --exit-code found changes
-  3    refused: the input or a precondition is wrong, and nothing was changed
-  4    unknown: something could not be checked, and nothing was changed
-  130  interrupted`,
+		Use:           "bastide",
+		Short:         "Self-hosted Kubernetes clusters on Talos Linux at Scaleway, from one file per environment",
+		Long:          introduction + "\n\n" + exitCodes, // for the man page
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.NoArgs,
@@ -215,15 +205,20 @@ Exit codes:
 	strict(root)
 	spellDurations(root)
 	strictHelp(root)
+	helpWithOverview(root)
 	return root
 }
 
-// groups are the tasks. The help and the reference list the commands under their titles.
-var groups = []struct{ id, title string }{
-	{"start", "Write and rehearse an environment"}, {"create", "Create and delete"}, {"access", "Reach the cluster"},
-	{"inspect", "Inspect"},
-	{"maintain", "Maintain"}, {"recover", "Back up and recover"}, {"move", "Take over and hand over"},
-	{"about", "About bastide"},
+// groups are the tasks. The manual lists all commands under their titles, and the help lists the rare ones by topic.
+var groups = []struct{ id, title, topic string }{
+	{"start", "Write and rehearse an environment", "Write and try"},
+	{"create", "Create and delete", "Before you buy"},
+	{"access", "Reach the cluster", "Credentials"},
+	{"inspect", "Inspect", "Inspect"},
+	{"maintain", "Maintain", "Maintain"},
+	{"recover", "Back up and recover", "etcd and secrets"},
+	{"move", "Take over and hand over", "Take or hand over"},
+	{"about", "About bastide", "About bastide"},
 }
 
 var commands = map[string][]func(*app) *cobra.Command{}

@@ -24,7 +24,7 @@ func (a *app) secretsRotateAllCommand() *cobra.Command {
 		Long: `Replace all certificate authorities, the key that signs tokens of service accounts, both join
 tokens, the key for Secrets and what is derived from them. Only the recipients that the file has
 now can open the new secrets. Nodes reboot, one after the other; the plan says how often.
-Older snapshots still restore. At the end the command names what you have to replace by hand.
+Older snapshots of etcd still restore. At the end the command names what you have to replace by hand.
 
 You can stop or kill the command: run it again and it continues. In step 5, do that within hours,
 or workers cannot renew their certificates.`,

@@ -109,9 +109,9 @@ func (a *app) simServeCommand() *cobra.Command {
 		Long: `Run a simulated region in the foreground. It answers on one loopback port and keeps
 its disks in a folder. "bastide sim env" prints the variables that point clients to
 it. Its pages under /sim/ show every call and the whole state. When a node needs
-a version of Kubernetes that this machine lacks, the region downloads it. For
+a version of Kubernetes that this machine lacks, it downloads that. For
 the charts of built-in add-ons that it lacks, it sends stand-ins. bastide writes no
-chart of the region into an environment.`,
+chart of the simulated region into an environment.`,
 		Example: `  bastide sim serve --speed 20 &
   eval "$(bastide sim env)"
   scw instance server list`,
@@ -120,7 +120,7 @@ chart of the region into an environment.`,
 	flags := cmd.Flags()
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:8700", "loopback address and port; port 0 picks a free one")
 	flags.StringVar(&f.dir, "dir", sim.DefaultDir(), "folder for disks, process files and region.json")
-	flags.Float64Var(&f.speed, "speed", 1, "how much faster than the real region")
+	flags.Float64Var(&f.speed, "speed", 1, "how much faster than a real region")
 	flags.StringVar(&f.faults, "faults", "", "file with a fault script (see docs/simulator.md)")
 	flags.StringVar(&f.seed, "seed", "", "file with what exists at the start: project, snapshots, SSH key, domains, permissions")
 	flags.StringVar(&f.project, "project", "", "default project of sim env (default: the seed's, or "+defaultProject+")")
@@ -203,7 +203,8 @@ func (f simFlags) read(o *sim.Options) error {
 			return outcome.Refuse("cannot read the fault script", err.Error(), "name a readable file")
 		}
 		if o.Faults, err = fault.Parse(text); err != nil {
-			return outcome.Refuse("the fault script "+f.faults+" is not valid", err.Error(), "see docs/simulator.md for its form")
+			return outcome.Refuse("the fault script "+f.faults+" is not valid", err.Error(),
+				"see docs/simulator.md for its form")
 		}
 	}
 	if f.seed != "" {
@@ -212,7 +213,8 @@ func (f simFlags) read(o *sim.Options) error {
 			return outcome.Refuse("cannot read the seed", err.Error(), "name a readable file")
 		}
 		if o.Seed, o.Elsewhere, err = sim.ParseSeed(text); err != nil {
-			return outcome.Refuse("the seed "+f.seed+" is not valid", err.Error(), "see docs/simulator.md for its form")
+			return outcome.Refuse("the seed "+f.seed+" is not valid", err.Error(),
+				"see docs/develop/simulator.md for its form")
 		}
 		o.Access.Project = o.Seed.Projects[0].ID
 	}
@@ -271,7 +273,8 @@ func checkSpeed(speed float64) error {
 	if speed > 0 && !math.IsInf(speed, 1) {
 		return nil
 	}
-	return outcome.Refuse(fmt.Sprintf("--speed %g is not possible", speed), "it says how many times faster than the real region",
+	return outcome.Refuse(fmt.Sprintf("--speed %g is not possible", speed),
+		"it says how many times faster than a real region",
 		"give a number above 0, such as 20")
 }
 
@@ -279,7 +282,7 @@ func (a *app) simEnvCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:     "env",
-		Short:   "Print the variables that point any Scaleway client to the running region",
+		Short:   "Print the variables that point any Scaleway client to the simulated region",
 		Example: `  eval "$(bastide sim env)"`,
 		RunE: func(*cobra.Command, []string) error {
 			access, err := sim.ReadAccess(dir)
@@ -294,7 +297,7 @@ func (a *app) simEnvCommand() *cobra.Command {
 			return a.ui.Reveal("exports", access.URL, shell.Exports(access.Shell()))
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", sim.DefaultDir(), "folder of the running region")
+	cmd.Flags().StringVar(&dir, "dir", sim.DefaultDir(), "folder of the simulated region")
 	return cmd
 }
 
@@ -302,7 +305,7 @@ func (a *app) simStopCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:     "stop",
-		Short:   "Stop the region that runs in a folder",
+		Short:   "Stop the simulated region that runs in a folder",
 		Example: "  bastide sim stop --dir .rehearsal/region",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			access, err := sim.ReadAccess(dir)
@@ -321,7 +324,7 @@ func (a *app) simStopCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", sim.DefaultDir(), "folder of the running region")
+	cmd.Flags().StringVar(&dir, "dir", sim.DefaultDir(), "folder of the simulated region")
 	return cmd
 }
 

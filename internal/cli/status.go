@@ -122,7 +122,10 @@ func (a *app) watchCommand() *cobra.Command {
 		Short: "Repeat status, and say what changes",
 		Long: `Read the status again and again, and print each problem when it begins and when it
 ends. With --listen, Prometheus can read the last status at /metrics. watch runs until
-you stop it. In a cron job, use status with its exit code and --metrics.`,
+you stop it. In a cron job, use status with its exit code and --metrics.
+
+watch only reports. maintain --every reads the same status, but also sends alerts and does
+the upkeep that the file allows. If you run that, you do not need watch.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide watch envs/staging
   bastide watch envs/staging --every 5m --listen 127.0.0.1:9750`,

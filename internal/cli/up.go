@@ -64,7 +64,7 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 	cmd.Flags().DurationVar(&o.TTL, "ttl", 0,
 		"create a throw-away estate, which destroy --expired deletes after this time")
 	cmd.Flags().BoolVar(&o.NewCluster, "new-cluster", false,
-		"begin an empty cluster although there are snapshots of an earlier one")
+		"begin an empty cluster although there are snapshots of an earlier one's etcd")
 	cmd.Flags().StringSliceVar(&o.Reinstall, "reinstall", nil,
 		"node on Elastic Metal whose disk is written again, with the loss of all its data")
 	cmd.Flags().IntVar(&o.DiskPosition, "disk-position", 0,

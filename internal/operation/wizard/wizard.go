@@ -52,7 +52,7 @@ var Settings = []Setting{
 	{Flag: "zone", Usage: "zone of the nodes (default: that of your settings, or fr-par-1, if stock and quota allow)",
 		Values: estate.Zones(),
 		field:  func(a *answers) *string { return &a.Zone }, offer: (*wizard).zones,
-		title: "Which zone?", why: "Choose one near your users: an estate cannot move to another region."},
+		title: "Which zone?", why: "Choose one near your users: to change the region later, you rebuild the estate."},
 	{Flag: "control-planes", Usage: "number of control plane nodes (default 3)", Values: []string{"1", "3", "5", "7"},
 		field: func(a *answers) *string { return &a.ControlPlanes },
 		title: "How many control plane nodes?",
