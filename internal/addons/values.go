@@ -19,7 +19,7 @@ func plainValues(text []byte) ([]byte, error) {
 }
 
 // checkDefaults limits the aliases in the values.yaml of a chart's folder and of its sub-charts. Helm counts
-// aliases, but not their size.
+// aliases, but not their size. For the values.yaml inside a chart's archive, only Helm's limit applies.
 func checkDefaults(e *estate.Estate, chart string) error {
 	for _, file := range slices.DeleteFunc(e.FilesOf(chart), func(file string) bool {
 		return filepath.Base(file) != "values.yaml"

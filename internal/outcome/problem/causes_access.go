@@ -9,8 +9,8 @@ var (
 		Topic:    OfAccess,
 		Severity: Critical,
 		Meaning:  "The estate has no resources at Scaleway.",
-		Do: advice.Sayf("Check `name` and `scaleway.project` in the file. If they are right, [restore](recover.md) the "+
-			"estate from its snapshots, or create it with `%s`.",
+		Do: advice.Sayf("Check `name` and `scaleway.project` in the file. If they are right, [restore](restore.md) the "+
+			"estate from its backups, or create it with `%s`.",
 			advice.Up()),
 	})
 

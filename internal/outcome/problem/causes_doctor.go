@@ -55,8 +55,8 @@ var (
 		Name:     "talos-snapshot",
 		Topic:    OfDoctor,
 		Severity: Warning,
-		Meaning: "The snapshot that `talos.snapshot` names does not exist. The nodes keep running, but no new " +
-			"node can be created.",
+		Meaning: "The snapshot of a disk that `talos.snapshot` names does not exist. The nodes keep running, but " +
+			"no new node can be created.",
 		Do: advice.Say("Import the Talos disk again, or name another snapshot in `talos.snapshot`."),
 	})
 
@@ -136,7 +136,7 @@ var (
 		Name:     "stuck-budgets",
 		Topic:    OfDoctor,
 		Severity: Warning,
-		Meaning: "A PodDisruptionBudget would stop every drain. Budgets that [an operator " +
+		Meaning: "A PodDisruptionBudget would stop every drain. Budgets that [a Kubernetes operator " +
 			"opens](node-changes.md#budgets) do not count, nor do those of tenants if the file has " +
 			"`tenants.drainTimeout`.",
 		Do: advice.Say("Change the budget or add replicas, so that one pod may be evicted."),

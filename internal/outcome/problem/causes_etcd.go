@@ -37,7 +37,7 @@ var (
 		Topic:    OfEtcd,
 		Severity: Critical,
 		Meaning:  "etcd has found corrupt data on a member, and takes no writes.",
-		Do: advice.Sayf("Run `%s`, which goes on with another member's data or with the newest snapshot.",
+		Do: advice.Sayf("Run `%s`, which goes on with another member's data or with the newest snapshot of etcd.",
 			advice.Bastide("restore", advice.Env)),
 	})
 
@@ -111,7 +111,7 @@ var (
 		Topic:    OfQuorum,
 		Severity: Critical,
 		Meaning:  "No control plane node has the cluster's data, but there are snapshots of etcd.",
-		Do: advice.Sayf("Run `%s`, which goes on with the newest snapshot.",
+		Do: advice.Sayf("Run `%s`, which goes on with the newest snapshot of etcd.",
 			advice.Bastide("restore", advice.Env)),
 	})
 
@@ -119,8 +119,8 @@ var (
 		Name:     "no-cluster-yet",
 		Topic:    OfQuorum,
 		Severity: Warning,
-		Meaning: "No control plane node has data, and bastide found no snapshot. Usually the first `up` has not " +
-			"finished.",
+		Meaning: "No control plane node has data, and bastide found no snapshot of etcd. Usually the first `up` " +
+			"has not finished.",
 		Do: advice.Sayf("Run `%s`, which creates an empty cluster.",
 			advice.Up()),
 	})

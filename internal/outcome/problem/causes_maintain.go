@@ -8,8 +8,8 @@ var (
 		Name:     "task-failed",
 		Topic:    OfMaintain,
 		Severity: Warning,
-		Meaning: "A task of the round has failed, such as an upgrade or the check of a snapshot. The subject names the " +
-			"task.",
+		Meaning: "A task of the round has failed, such as an upgrade or the check of a snapshot of etcd. The " +
+			"subject names the task.",
 		Do: advice.Sayf("Follow the message. `%s` shows the run, if the task had begun a change.",
 			advice.Bastide("history", advice.Env)),
 	})
@@ -38,7 +38,8 @@ var (
 		Name:     "maintain-late",
 		Topic:    OfMaintain,
 		Severity: Warning,
-		Meaning: "The pod of `maintenance.inCluster` has missed two rounds, so it takes no points and sends no alerts. " +
+		Meaning: "The pod of `maintenance.inCluster` has missed two rounds, so it takes no restore points and " +
+			"sends no alerts. " +
 			"It may not run, or be unable to read the estate.",
 		Do: advice.Sayf("Read its log with the command in the message. If it was stopped or its API key has changed, "+
 			"run `%s`.", advice.Up()),

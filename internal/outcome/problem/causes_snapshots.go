@@ -8,7 +8,7 @@ var (
 		Name:     "backup-late",
 		Topic:    OfSnapshots,
 		Severity: Warning,
-		Meaning:  "The cluster's job has written no usable snapshot for twice `backup.etcd.every`.",
+		Meaning:  "The cluster's job has written no usable snapshot of etcd for twice `backup.etcd.every`.",
 		Do: advice.Sayf("Look at the job's pods with the command of the message. `%s` takes a snapshot at once.",
 			advice.Bastide("etcd", "snapshot", advice.Env)),
 	})
@@ -17,7 +17,7 @@ var (
 		Name:     "backup-unread",
 		Topic:    OfSnapshots,
 		Severity: Warning,
-		Meaning:  "bastide could not list the snapshots in the estate's bucket.",
+		Meaning:  "bastide could not list the snapshots of etcd in the estate's bucket.",
 		Do: advice.Sayf("Run `%s` to see the error. Check the rights of the API key, and the bucket policy.",
 			advice.Bastide("etcd", "list", advice.Env)),
 	})
@@ -26,7 +26,7 @@ var (
 		Name:     "snapshot-bad",
 		Topic:    OfSnapshots,
 		Severity: Warning,
-		Meaning:  "The newest snapshot cannot be decrypted or opened.",
+		Meaning:  "The newest snapshot of etcd cannot be decrypted or opened.",
 		Do: advice.Sayf("Run `%s`, which tries again. If the secrets bundle has changed, give this machine the new one.",
 			advice.Bastide("etcd", "check", advice.Env, "ID")),
 	})
@@ -35,7 +35,7 @@ var (
 		Name:     "snapshot-unchecked",
 		Topic:    OfSnapshots,
 		Severity: Info,
-		Meaning:  "No snapshot was checked in the last seven days.",
+		Meaning:  "No snapshot of etcd was checked in the last seven days.",
 		Do: advice.Sayf("Run `%s`, or set `maintenance.snapshots`.",
 			advice.Bastide("etcd", "check", advice.Env)),
 	})
@@ -44,7 +44,7 @@ var (
 		Name:     "replica-behind",
 		Topic:    OfSnapshots,
 		Severity: Warning,
-		Meaning:  "The replica lacks the newest good snapshot, or cannot be read.",
+		Meaning:  "The replica lacks the newest good snapshot of etcd, or cannot be read.",
 		Do: advice.Sayf("Run `%s`, which copies a snapshot or says why it cannot.",
 			advice.Bastide("etcd", "check", advice.Env)),
 	})
@@ -63,8 +63,9 @@ var (
 		Topic:    OfSnapshots,
 		Severity: Warning,
 		Meaning:  "The newest restore point lacks a volume whose snapshot failed.",
-		Do: advice.Sayf("Correct what the message names, or [leave the claim out](points.md#what-a-point-has). "+
-			"Then run `%s`.", advice.Bastide("backup", "create", advice.Env)),
+		Do: advice.Sayf("Correct what the message names, or "+
+			"[leave the claim out](backup.md#what-a-restore-point-has). Then run `%s`.",
+			advice.Bastide("backup", "create", advice.Env)),
 	})
 
 	PointBroken = define(Entry{
@@ -80,7 +81,7 @@ var (
 		Name:     "copy-late",
 		Topic:    OfSnapshots,
 		Severity: Warning,
-		Meaning:  "The replica has missed two copies of restore points, or its newest copy has lost a part.",
+		Meaning:  "The replica has missed two off-site copies of restore points, or its newest copy has lost a part.",
 		Do: advice.Sayf("Run `%s`, which copies a point or says why it cannot.",
 			advice.Bastide("backup", "copy", advice.Env)),
 	})
@@ -89,7 +90,8 @@ var (
 		Name:     "backup-check-failed",
 		Topic:    OfSnapshots,
 		Severity: Warning,
-		Meaning:  "A restore point or a copy has failed its check, and neither it nor a newer one has passed since.",
+		Meaning: "A restore point or an off-site copy has failed its check, and neither it nor " +
+			"a newer one has passed since.",
 		Do: advice.Sayf("Correct the cause, and take a new point or copy. Then run `%s`, for a copy with `--from replica`.",
 			advice.Bastide("backup", "check", advice.Env)),
 	})
@@ -98,7 +100,8 @@ var (
 		Name:     "backup-check-late",
 		Topic:    OfSnapshots,
 		Severity: Warning,
-		Meaning:  "No check has passed for twice `backup.points.check`, or twice `backup.copies.check`.",
+		Meaning: "No restore point has passed a check for twice `backup.points.check`, or no off-site copy " +
+			"for twice `backup.copies.check`.",
 		Do: advice.Sayf("Let `%s` run regularly, with an admin's keys. `%s` checks a point at once, or says why it cannot.",
 			advice.Bastide("maintain", advice.Env), advice.Bastide("backup", "check", advice.Env)),
 	})

@@ -33,8 +33,8 @@ var (
 		Name:     "upgrade-waiting",
 		Topic:    OfUpgrades,
 		Severity: Info,
-		Meaning: "The file names a newer version than the one that runs. The upgrade waits for its window, for a " +
-			"healthy estate, or for a person.",
+		Meaning: "The file names a newer version than the one that runs. The upgrade waits for the maintenance " +
+			"window, for a healthy estate, or for a person.",
 		Do: advice.Sayf("Nothing, if it waits for the window. Otherwise run `%s`.",
 			advice.Bastide("upgrade", advice.Env)),
 	})
@@ -43,7 +43,7 @@ var (
 		Name:     "upgrade-missed",
 		Topic:    OfUpgrades,
 		Severity: Warning,
-		Meaning:  "A window has passed, and the upgrade did not begin in it.",
+		Meaning:  "A maintenance window has passed, and the upgrade did not begin in it.",
 		Do: advice.Sayf("Check that rounds with an admin's keys run during the window, and that the estate is healthy. "+
 			"Or run `%s`.",
 			advice.Bastide("upgrade", advice.Env)),

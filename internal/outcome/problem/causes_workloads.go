@@ -46,8 +46,8 @@ var (
 		Topic:    OfWorkloads,
 		Severity: Critical,
 		Meaning:  "A PersistentVolume has lost its data, because its volume was deleted at Scaleway or is in a lost zone.",
-		Do: advice.Say("Run the command of the message. If a restore point or a copy has the data, that command " +
-			"[brings it back](troubleshoot.md#data-is-lost)."),
+		Do: advice.Say("Run the command of the message. If a restore point or an off-site copy has the data, " +
+			"that command [brings it back](restore.md#status-reports-lost-data)."),
 	})
 
 	ClaimLost = define(Entry{
@@ -55,9 +55,9 @@ var (
 		Topic:    OfWorkloads,
 		Severity: Critical,
 		Meaning: "A workload or the file wants a claim that is gone, or that has come back without its data. " +
-			"A restore point or a copy has that data.",
+			"A restore point or an off-site copy has that data.",
 		Do: advice.Say("Run one of the two commands of the message, to " +
-			"[restore the data or let it go](troubleshoot.md#data-is-lost)."),
+			"[restore the data or let it go](restore.md#status-reports-lost-data)."),
 	})
 
 	ClaimFull = define(Entry{
@@ -65,7 +65,7 @@ var (
 		Topic:    OfWorkloads,
 		Severity: Warning,
 		Meaning:  "The volume of a claim has at most a tenth of its space left.",
-		Do:       advice.Say("Delete files, or [grow the claim](troubleshoot.md#a-claim-is-nearly-full)."),
+		Do:       advice.Say("Delete files, or [grow the claim](volumes.md#a-claim-is-nearly-full)."),
 	})
 
 	ClaimInodes = define(Entry{
@@ -73,7 +73,7 @@ var (
 		Topic:    OfWorkloads,
 		Severity: Warning,
 		Meaning:  "The volume of a claim has at most a tenth of its inodes left. Each file needs one.",
-		Do:       advice.Say("Delete files, or [grow the claim](troubleshoot.md#a-claim-is-nearly-full)."),
+		Do:       advice.Say("Delete files, or [grow the claim](volumes.md#a-claim-is-nearly-full)."),
 	})
 
 	DatabaseLost = define(Entry{
@@ -81,9 +81,9 @@ var (
 		Topic:    OfWorkloads,
 		Severity: Critical,
 		Meaning: "A managed database of the file is gone, or has come back without its data. " +
-			"A restore point or a copy has that data.",
+			"A restore point or an off-site copy has that data.",
 		Do: advice.Say("Run the commands of the message, to " +
-			"[restore the data or let it go](troubleshoot.md#data-is-lost)."),
+			"[restore the data or let it go](restore.md#status-reports-lost-data)."),
 	})
 
 	SnapshotDeleted = define(Entry{

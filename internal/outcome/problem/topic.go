@@ -11,7 +11,7 @@ const (
 	OfFile      Topic = "Differences from the file"
 	OfWorkloads Topic = "Hosts, Services and volumes"
 	OfArgoCD    Topic = "Applications of Argo CD"
-	OfSnapshots Topic = "Snapshots of etcd, and its size"
+	OfSnapshots Topic = "Backups, and the size of etcd"
 	OfKeys      Topic = "Keys and certificates"
 	OfUpgrades  Topic = "Upgrades and releases"
 	OfRepairs   Topic = "Repairs"
