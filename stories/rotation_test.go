@@ -179,7 +179,7 @@ func (l *rotationTest) checkOnlyNewCredentialsWork() {
 	l.bastide(0, "plan", l.Stage.Env, "--exit-code")
 }
 
-// restartStuckProxies does what docs/simulator.md advises if a restarted kube-proxy has no Services with this machine's nft.
+// restartStuckProxies does what docs/develop/simulator.md advises if a restarted kube-proxy has no Services with this machine's nft.
 func (l *rotationTest) restartStuckProxies(ctx context.Context) {
 	kubectl := []string{"door", l.Stage.Env, "--", program.Need(l.t, "kubectl"), "-n", "kube-system"}
 	for before := ""; ctx.Err() == nil; {

@@ -37,7 +37,7 @@ func (c Contents) dataOfJobs(jobs []batch.Job, cronJobs []batch.CronJob) (out []
 		}
 	}
 	for _, j := range jobs {
-		beforeNode := j.Status.CompletionTime.Before(&node.Object.CreationTimestamp)
+		beforeNode := endOf(j).Before(&node.Object.CreationTimestamp)
 		if j.Status.StartTime != nil && !beforeNode {
 			add("Job", j.ObjectMeta, j.Spec)
 		}
@@ -48,6 +48,16 @@ func (c Contents) dataOfJobs(jobs []batch.Job, cronJobs []batch.CronJob) (out []
 		}
 	}
 	return out
+}
+
+// endOf is the time at which a Job succeeded or failed. It is nil while the Job runs.
+func endOf(j batch.Job) *metav1.Time {
+	for _, c := range j.Status.Conditions {
+		if c.Type == batch.JobFailed && c.Status == core.ConditionTrue {
+			return &c.LastTransitionTime
+		}
+	}
+	return j.Status.CompletionTime
 }
 
 // whileAlive is a node without the state and the taints that its death gave it.

@@ -46,7 +46,10 @@ func TestFilesOfFinishedJobsAreLocalData(t *testing.T) {
 	never := batch.CronJob{ObjectMeta: export.ObjectMeta, Spec: batch.CronJobSpec{JobTemplate: batch.JobTemplateSpec{Spec: export.Spec}}}
 	nightly := never
 	nightly.Status.LastScheduleTime = export.Status.StartTime
-	got := dead.dataOfJobs([]batch.Job{export, job("before", 50, core.PodSpec{}), job("other-node", 200, core.PodSpec{NodeName: "web-2"}),
+	failed := job("failed-before", 50, core.PodSpec{})
+	failed.Status.CompletionTime = nil
+	failed.Status.Conditions = []batch.JobCondition{{Type: batch.JobFailed, Status: core.ConditionTrue, LastTransitionTime: metav1.Unix(60, 0)}}
+	got := dead.dataOfJobs([]batch.Job{export, failed, job("before", 50, core.PodSpec{}), job("other-node", 200, core.PodSpec{NodeName: "web-2"}),
 		job("other-pool", 200, core.PodSpec{NodeSelector: map[string]string{"pool": "db"}})}, []batch.CronJob{never, nightly})
 	const left = " a/export may have left in the hostPath /var/out"
 	if want := []string{"what the Job" + left, "what the CronJob" + left}; !slices.Equal(got, want) {

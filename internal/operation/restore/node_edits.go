@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -30,6 +31,8 @@ func lostNodeEdits(e *estate.Estate, etcd *Data, keys snapshot.Keys) []string {
 	return []string{text + ": " + strings.Join(edited, ", ")}
 }
 
+var controllerTaint = regexp.MustCompile(`kubernetes\.io/|cilium\.io/|ClusterAutoscaler$`)
+
 // editsOf finds the labels that kubectl has set, and the taints that are neither from the file nor from a controller.
 // Taints have no field manager of their own.
 func editsOf(e *estate.Estate, n *core.Node) (edits []string) {
@@ -45,7 +48,7 @@ func editsOf(e *estate.Estate, n *core.Node) (edits []string) {
 			return node.Name == n.Name &&
 				slices.ContainsFunc(node.Taints, func(t estate.Taint) bool { return t.Key == taint.Key })
 		})
-		if !inFile && !strings.Contains(taint.Key, "kubernetes.io/") && !strings.Contains(taint.Key, "cilium.io/") {
+		if !inFile && !controllerTaint.MatchString(taint.Key) {
 			edits = append(edits, taint.ToString())
 		}
 	}

@@ -72,10 +72,7 @@ func readGroups(ctx context.Context, s *session.Session) ([]autoscaler.Group, er
 	if err != nil {
 		return nil, err
 	}
-	permanent, err := permanentNodes(ctx, s)
-	if err != nil {
-		return nil, err
-	}
+	permanent, _ := permanentNodes(ctx, s) // a pool can grow without that, and planScale guards each deletion
 	ids := config.InstancesOf(v.Estate, v.Live)
 	maps.DeleteFunc(ids, func(node, _ string) bool { return !v.Inventory.Autoscaled(node) || permanent[node] })
 	// New nodes get the zones and types of the file, whatever the nodes have that exist.
@@ -100,21 +97,24 @@ func planScale(ctx context.Context, s *session.Session, v *session.Survey, want 
 	if err := s.Reachable(v); err != nil {
 		return plan.Plan{}, err
 	}
-	permanent, err := permanentNodes(ctx, s)
-	if err != nil {
-		return plan.Plan{}, err
+	permanent, unread := permanentNodes(ctx, s)
+	if unread != nil && len(want.Remove) > 0 {
+		return plan.Plan{}, unread
 	}
 	whole := v.Plan()
 	var join, remove []string
 	for _, n := range v.Estate.ExtraNodes() {
 		stays := slices.Contains(v.Estate.Extras, n.Name)
 		switch server, _ := v.Inventory.Node(n.Name); {
-		case !stays && !permanent[n.Name]:
+		case !stays && !permanent[n.Name] && unread == nil:
 			remove = append(remove, n.Name)
 		case slices.Contains(want.Remove, config.ProviderID(n, server)):
 			return plan.Plan{}, outcome.Refuse(n.Name+" was not removed",
 				"an up with a higher count took it from the autoscaler", "get the newest version of the file")
 		case !stays: // a permanent node without a server keeps its disk for the next up
+		case server == "" && permanent[n.Name]:
+			return plan.Plan{}, outcome.Refuse(n.Name+" was not added",
+				"an up with a higher count took it from the autoscaler", "get the newest version of the file")
 		case server == "", want.Pool == "" && whole.Unfinished(n.Name):
 			join = append(join, n.Name)
 		}
