@@ -11,14 +11,16 @@ export BASTIDE_TOOLS := $(TOOLS)
 export BASTIDE := $(BIN)/bastide
 
 # The same flags for all that is built, so that it is compiled once. make check runs all of vet, so go test
-# need not run a part of it again.
-export GOFLAGS := $(strip $(GOFLAGS) -trimpath -vet=off)
+# need not run a part of it again. The binaries are stripped, so the compiler need not write DWARF.
+export GOFLAGS := $(strip $(GOFLAGS) -trimpath -vet=off -gcflags=all=-dwarf=false)
 export CGO_ENABLED := 0
 
 # What simulated control plane nodes run, and what real nodes run.
 KUBERNETES := kube-apiserver kube-controller-manager kube-scheduler
 NODE := machined machined-1.14 etcd coredns pebble kube-proxy kubelet
 CILIUM := cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
+# What the tests of make test use as clients.
+CLIENTS := kubectl scw helm
 
 SHELL := bash
 .SHELLFLAGS := -o pipefail -c
@@ -116,7 +118,7 @@ size: build ## the released binary keeps within its budget
 	@n=$$(wc -c < "$(BASTIDE)"); echo "bin/bastide has $$n bytes of $(LARGEST)"; test $$n -lt $(LARGEST)
 
 cluster-tools: build
-	@tools/build.sh $(KUBERNETES) kubectl scw "$(TOOLS)" >/dev/null
+	@tools/build.sh $(KUBERNETES) $(CLIENTS) "$(TOOLS)" >/dev/null
 
 # Many tests wait for a simulated region, so more of them run at a time than there are cores. But Kubernetes's
 # programs end when they get too little processor time, so the stories, with most clusters, run alone.
@@ -131,7 +133,7 @@ PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
 # test program plays bastide itself, with shorter waits. See tier.Binary for the tests that run the real one.
 # $(call CLUSTER,TESTS) skips some tests.
 CLUSTER = BASTIDE= BASTIDE_BUILT="$$(sha256sum "$(BASTIDE)")" $(GOTEST) -tags cluster \
-	-skip '$(if $(1),$(1)|)^programs-'$$(tools/needs.sh fingerprint $(KUBERNETES) kubectl scw)
+	-skip '$(if $(1),$(1)|)^programs-'$$(tools/needs.sh fingerprint $(KUBERNETES) $(CLIENTS))
 
 # The slowest packages come first, so that none runs alone at the end.
 unit: cluster-tools ## the tests near the code
@@ -196,7 +198,7 @@ else
 	@$(MAKE) --keep-going $(if $(RUN),$(filter-out real races fuzz,$(PARTS)),$(PARTS))
 endif
 
-tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw, talosctl and the installers of Talos
+tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw, Helm, talosctl and the installers of Talos
 	@tools/build.sh talosctl installer installer-1.14 "$(TOOLS)"
 
 nodes: ## programs of real Talos nodes: Talos itself, etcd, Kubernetes, containerd
@@ -271,7 +273,7 @@ samples: cluster-tools ## let the scenes write the samples and pictures of the m
 
 # Benchmarks.
 
-bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios within one run; it takes an hour and wants helm
+bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios within one run; it takes an hour
 	$(SOAK) -run '^TestSpeedOfAddOns$$' ./internal/talos/region
 	go test -run '^$$' -bench . -benchmem ./internal/plan
 	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue

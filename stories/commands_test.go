@@ -44,6 +44,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"receiver":  receiver,
 	"webhook":   webhook,
 	"released":  released,
+	"outdated":  outdated,
 	"remedy":    remedy,
 	"follows":   follows,
 	"resolves":  resolves,

@@ -61,7 +61,7 @@ func linkTools(dir string) error {
 			links[filepath.Base(file)] = file
 		}
 	}
-	cluster := slices.Concat(program.Kubernetes, []string{"kubectl", "scw"})
+	cluster := slices.Concat(program.Kubernetes, []string{"kubectl", "scw", "helm"})
 	for _, name := range tier.Pick(nil, cluster, append(cluster, "talosctl")) {
 		file, err := program.Find(os.Getenv, name)
 		if err != nil {

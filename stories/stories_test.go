@@ -84,9 +84,24 @@ func released(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 0 {
 		ts.Fatalf("usage: released")
 	}
+	useBinary(ts, cmp.Or(tier.Binary(), bastide))
+}
+
+// outdated lets the rest of a script run a bastide that does not know the newest Talos. Only the test program can play that.
+func outdated(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 0 {
+		ts.Fatalf("usage: outdated")
+	}
+	self, err := os.Executable()
+	ts.Check(err)
+	useBinary(ts, self)
+	ts.Setenv("WITHOUT_NEWEST_TALOS", "yes")
+}
+
+func useBinary(ts *testscript.TestScript, file string) {
 	link := filepath.Join(ts.Getenv("WORK"), ".bin", "bastide")
 	ts.Check(os.Remove(link))
-	ts.Check(os.Symlink(cmp.Or(tier.Binary(), bastide), link))
+	ts.Check(os.Symlink(file, link))
 }
 
 // TestStories runs the scripts that need nothing but the binary.

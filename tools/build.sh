@@ -12,7 +12,7 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble
+programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw helm talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble
 	talos-init talos-init-1.14
 	cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
 	runsc containerd-shim-runsc-v1 golangci-lint actionlint cyclonedx-gomod)
@@ -43,6 +43,10 @@ recipe() {
 		# for a newer version after each command and reports its panics. Tests must not.
 		stamps=" -X main.Version=2.61.0+bastide"
 		cost='about 2 minutes'
+		;;
+	helm)
+		module=helm package=helm.sh/helm/v4/cmd/helm
+		cost='about 1 minute after bastide'
 		;;
 	talosctl)
 		# Needs no stamp: the machinery module carries name and tag as embedded files.
@@ -120,7 +124,7 @@ recipe() {
 purpose() {
 	case $1 in
 	kube-apiserver | kube-controller-manager | kube-scheduler) echo 'which simulated control plane nodes run' ;;
-	kubectl | scw | talosctl) echo 'which tests use as a client of the simulated region' ;;
+	kubectl | scw | helm | talosctl) echo 'which tests use as a client of the simulated region' ;;
 	installer*) echo 'which judges machine configurations in tests' ;;
 	talos-init*) echo 'which starts Talos in a virtual machine' ;;
 	pebble) echo "which stands in for Let's Encrypt in tests" ;;

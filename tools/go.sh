@@ -8,6 +8,9 @@
 # All else that go says is shown as it is. This script also runs with the old bash of macOS.
 set -euo pipefail
 
+# The compiler then collects garbage less often, which saves processor time at the cost of memory.
+export GOGC=${GOGC:-400}
+
 every=${PROGRESS_SECONDS:-20}
 [[ ! -t 2 ]] || every=0
 

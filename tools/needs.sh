@@ -73,8 +73,8 @@ need_programs() {
 }
 
 base=(flock=util-linux sha256sum=coreutils)
-cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3)
-soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq age=age chromium=chromium prometheus-alertmanager=prometheus-alertmanager promtool=prometheus)
+cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3 age-keygen=age)
+soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq chromium=chromium prometheus-alertmanager=prometheus-alertmanager promtool=prometheus)
 disks=(qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils OVMF=ovmf ip=iproute2 busybox=busybox-static cpio=cpio depmod=kmod
 	mkfs.vfat=dosfstools mcopy=mtools zstd=zstd xz=xz-utils debian-archive-keyring=debian-archive-keyring)
 
@@ -84,7 +84,7 @@ fingerprint() {
 	for name in "$@" "${base[@]%=*}" "${cluster[@]%=*}" sh bash; do
 		PATH=${BASTIDE_TOOLS:-}:$PATH:/usr/sbin:/sbin command -v "$name" || true
 	done | {
-		xargs -d '\n' stat -Lc '%n %s %y' /usr/lib/postgresql/*/bin/postgres ../shared/{recordings,tools}/*.* 2>/dev/null || true
+		xargs -d '\n' stat -Lc '%n %s %y' /usr/lib/postgresql/*/bin/postgres "${BASTIDE_TEST_RECORDINGS:-/dev/null}"/{recordings,tools}/*.* 2>/dev/null || true
 	} | sha256sum | cut -c1-16
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/sim/program"
 )
 
 // advised is a refusal of a chart, and the values with which a user follows its advice.
@@ -46,8 +47,8 @@ var applicationCharts = []struct {
 // BASTIDE_TEST_TENANT_CHARTS names a folder with these charts, unpacked and with their dependencies.
 func TestPublicChartsAsATenant(t *testing.T) {
 	folder := os.Getenv("BASTIDE_TEST_TENANT_CHARTS")
-	if _, err := exec.LookPath("helm"); err != nil || folder == "" {
-		t.Skip("it needs helm, and a folder of charts in BASTIDE_TEST_TENANT_CHARTS")
+	if folder == "" {
+		t.Skip("it needs a folder of charts in BASTIDE_TEST_TENANT_CHARTS")
 	}
 	c := startQuotaCluster(t, "deployment", "replicaset", "statefulset")
 	const group = "installers"
@@ -79,7 +80,7 @@ func TestPublicChartsAsATenant(t *testing.T) {
 func (c quotaCluster) install(namespace string, args []string) (refusal string) {
 	ctx := c.t.Context()
 	in := "/api/v1/namespaces/" + namespace
-	helm := exec.CommandContext(ctx, "helm", args...)
+	helm := exec.CommandContext(ctx, program.Need(c.t, "helm"), args...)
 	helm.Env = []string{"HOME=" + c.t.TempDir()}
 	if out, err := helm.CombinedOutput(); err != nil {
 		return fmt.Sprintf("%v: %s", err, out)

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/sim/program"
 )
 
 const (
@@ -257,14 +258,11 @@ func (c quotaCluster) offersLineForLostKinds() {
 
 // letsHelmWork takes the chart that helm create writes through its life, as a member of a tenant.
 func (c quotaCluster) letsHelmWork() {
-	if _, err := exec.LookPath("helm"); err != nil {
-		c.t.Skip("it needs helm")
-	}
 	home := c.t.TempDir()
 	member := c.serve(c.transportOf("acme-team"))
 	for _, command := range []string{"create site", "install site ./site", "upgrade site ./site --set autoscaling.enabled=true,image.tag=2",
 		"rollback site 1", "uninstall site"} {
-		helm := exec.CommandContext(c.t.Context(), "helm", strings.Fields(command)...)
+		helm := exec.CommandContext(c.t.Context(), program.Need(c.t, "helm"), strings.Fields(command)...)
 		helm.Dir = home
 		helm.Env = []string{"HOME=" + home, "HELM_NAMESPACE=acme", "HELM_KUBEAPISERVER=" + member}
 		if out, err := helm.CombinedOutput(); err != nil {

@@ -1,5 +1,6 @@
 // Command testreport turns the events of go test -json into a short report. It prints each package and each scene
-// as it ends, the output of what failed, and at the end the slowest tests. It fails if a test failed or none ran.
+// as it ends, the output of what failed, and at the end the slowest tests and each skipped test or subtest with its
+// reason. It fails if a test failed or none ran.
 //
 //	go test -json ./... | go run ./tools/testreport
 package main
@@ -13,6 +14,7 @@ import (
 	"log"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -49,6 +51,7 @@ type report struct {
 	ended   []event
 	results map[string]int // by action
 	failed  []string
+	skipped []string // each with its reason
 }
 
 func summarize(in io.Reader, out io.Writer) error {
@@ -67,7 +70,10 @@ func summarize(in io.Reader, out io.Writer) error {
 		r.endPackage(event{Action: "fail", Package: name})
 	}
 	r.printSlowest()
-	r.out.Printf("\n%d passed, %d failed, %d skipped", r.results["pass"], r.results["fail"], r.results["skip"])
+	if len(r.skipped) > 0 {
+		r.out.Print("\nSkipped:\n  ", strings.Join(r.skipped, "\n  "))
+	}
+	r.out.Printf("\n%d passed, %d failed, %d skipped", r.results["pass"], r.results["fail"], len(r.skipped))
 	switch {
 	case len(r.failed) > 0:
 		return errors.New("FAIL " + strings.Join(r.failed, "\nFAIL "))
@@ -100,6 +106,8 @@ func (r *report) endTest(e event) {
 	case e.Action == "fail":
 		r.out.Print(strings.Join(r.output[e.Package][e.Test], ""))
 		r.failed = append(r.failed, e.name())
+	case e.Action == "skip":
+		r.skipped = append(r.skipped, e.name()+": "+skipReason(r.output[e.Package][e.Test]))
 	case strings.Contains(e.Test, "Scenes/"):
 		r.out.Printf("%s\t%s\t%.0fs", e.Action, e.name(), e.Elapsed)
 	}
@@ -108,6 +116,19 @@ func (r *report) endTest(e event) {
 		r.results[e.Action]++
 		r.ended = append(r.ended, e)
 	}
+}
+
+// logLine is the first line of a message of a test, after its file and line.
+var logLine = regexp.MustCompile(`^\s+(\S+\.go):\d+: (.+)`)
+
+// skipReason is the last message of a skipped test. A script logs its transcript even after that.
+func skipReason(output []string) string {
+	for _, line := range slices.Backward(output) {
+		if m := logLine.FindStringSubmatch(line); m != nil && m[1] != "testscript.go" {
+			return m[2]
+		}
+	}
+	return "it gives no reason"
 }
 
 func (r *report) endPackage(e event) {

@@ -18,6 +18,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
 	"bastide/internal/kube"
+	"bastide/internal/sim/program"
 	"bastide/internal/vault"
 )
 
@@ -25,8 +26,8 @@ import (
 // A field may differ only if it differs between two runs of helm.
 func TestCommonChartsAsHelm(t *testing.T) {
 	folder := os.Getenv("BASTIDE_TEST_COMMON_CHARTS")
-	if _, err := exec.LookPath("helm"); err != nil || folder == "" {
-		t.Skip("it needs helm, and a folder of charts in BASTIDE_TEST_COMMON_CHARTS")
+	if folder == "" {
+		t.Skip("it needs a folder of charts in BASTIDE_TEST_COMMON_CHARTS")
 	}
 	found, _ := filepath.Glob(filepath.Join(folder, "*", "Chart.yaml"))
 	if len(found) == 0 {
@@ -109,7 +110,8 @@ func timeFields(rendered *Rendered, object Name) []string {
 
 func templated(t *testing.T, r Release, path string, values []byte) map[Name]*kube.Object {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), "helm", "template", r.Name, path, "--namespace", r.Namespace, "--kube-version", r.Kubernetes,
+	command := exec.CommandContext(t.Context(), program.Need(t, "helm"), "template",
+		r.Name, path, "--namespace", r.Namespace, "--kube-version", r.Kubernetes,
 		"--include-crds", "--skip-tests", "--values", "-")
 	command.Stdin = strings.NewReader(string(values))
 	command.Stderr = t.Output()

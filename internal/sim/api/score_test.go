@@ -38,18 +38,11 @@ func scoreProjects() []string {
 	return all
 }
 
-// shared is where the recordings and the scorer are, next to the project.
-const shared = "../../../../shared"
-
 // TestRecordedTraffic replays real traffic against the region and fails when
 // less of it matches than before. A match is strict: the same status, every
 // recorded field with its type, what was set comes back, states settle alike.
 func TestRecordedTraffic(t *testing.T) {
-	for _, need := range []string{filepath.Join(shared, "tools", "replay.py"), filepath.Join(shared, "recordings")} {
-		if _, err := os.Stat(need); err != nil {
-			t.Skipf("recorded traffic is not on this machine (%s): nothing to replay", need)
-		}
-	}
+	shared := tier.Recordings(t)
 	own, err := filepath.Abs("testdata/bastide.ops")
 	if err != nil {
 		t.Fatal(err)
@@ -83,6 +76,7 @@ func score(t *testing.T, recording, ops string, least float64) {
 	if strings.HasPrefix(filepath.Base(recording), "rdb.") {
 		parts = byDay(t, recording)
 	}
+	scorer := filepath.Join(tier.Recordings(t), "tools", "replay.py")
 	match, total := 0, 0
 	var (
 		wrong bytes.Buffer
@@ -92,7 +86,7 @@ func score(t *testing.T, recording, ops string, least float64) {
 	for day, file := range parts { // at the same time: what takes it is mostly waiting
 		all.Go(func() {
 			today, _ := time.Parse(time.DateOnly, day) // none given is none
-			m, n, others, err := replay(t.Context(), file, ops, today)
+			m, n, others, err := replay(t.Context(), scorer, file, ops, today)
 			sum.Lock()
 			defer sum.Unlock()
 			match, total = match+m, total+n
@@ -114,7 +108,7 @@ func score(t *testing.T, recording, ops string, least float64) {
 }
 
 // replay returns how many steps match, out of how many, and what the others are.
-func replay(ctx context.Context, recording, ops string, today time.Time) (match, total int, others string, err error) {
+func replay(ctx context.Context, scorer, recording, ops string, today time.Time) (match, total int, others string, err error) {
 	region := api.New(api.Options{Clock: clock.New(2000), Projects: scoreProjects(), Organization: scoreProject, Today: today, DependentNICs: true,
 		Quotas: map[string]int{"*": 100}})
 	defer region.Close()
@@ -129,7 +123,7 @@ func replay(ctx context.Context, recording, ops string, today time.Time) (match,
 	}
 	defer os.Remove(report.Name())
 	defer report.Close()
-	cmd := exec.CommandContext(ctx, "python3", filepath.Join(shared, "tools", "replay.py"), "--url", server.URL,
+	cmd := exec.CommandContext(ctx, "python3", scorer, "--url", server.URL,
 		"--reset", "/sim/reset", "--project", scoreProject, "--ops", ops, "--wait", "10", "--settle", "1", "--json", report.Name(), recording)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return 0, 0, "", fmt.Errorf("the scorer failed: %w\n%s", err, out)

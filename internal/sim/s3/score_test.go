@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"bastide/internal/tier"
 )
 
 // The scorer of the other recordings plays only calls of the Scaleway API, so
@@ -36,12 +38,10 @@ func text(raw json.RawMessage) string {
 	return string(raw)
 }
 
-const recording = "../../../../shared/recordings/object.jsonl.gz"
-
 func TestRecordedTraffic(t *testing.T) {
-	f, err := os.Open(filepath.FromSlash(recording))
+	f, err := os.Open(filepath.Join(tier.Recordings(t), "recordings", "object.jsonl.gz"))
 	if err != nil {
-		t.Skipf("recorded traffic is not on this machine (%v): nothing to replay", err)
+		t.Fatal(err)
 	}
 	defer func() { _ = f.Close() }()
 	z, err := gzip.NewReader(f)

@@ -32,10 +32,7 @@ import (
 // TestSpeedOfAddOns compares bastide with helm and kubectl. It only measures.
 func TestSpeedOfAddOns(t *testing.T) {
 	env, template := renderings(t)
-	helm, err := exec.LookPath("helm")
-	if err != nil {
-		t.Skipf("%v: install it, for example kubernetes-helm from conda-forge", err)
-	}
+	helm := program.Need(t, "helm")
 	kubectl, bastide := program.Need(t, "kubectl"), os.Getenv("BASTIDE")
 	compare(t, "render Cilium's chart", "helm template", func(int) {
 		execute(t, bastide, "render", "addons", env, "network")
