@@ -145,6 +145,9 @@ func checkRestoreFlag(f *pflag.Flag, scope restoreScope) error {
 			"give it a value; in a script, check that its variable is set")
 	case f.Name == "from" && value != secrets.FromStore && value != secrets.FromReplica:
 		return outcome.Refuse(notRestored, "--from does not know "+value, "write store or replica")
+	case f.Name == "as" && scope == ofNamespace:
+		return outcome.Refuse(notRestored, "--as needs --claim, because a namespace comes back only under its own name",
+			"name the claim to copy, or leave --as out")
 	case limited && isOn(f) && !slices.Contains(scopes, scope):
 		return outcome.Refuse(notRestored, fmt.Sprintf("--%s does not go with %s", f.Name, scope),
 			fmt.Sprintf("use it for %s, for example; --help has a command for each symptom", scopes[0]))

@@ -25,6 +25,7 @@ func TestRestoreRefusesFlagsThatWouldChooseOtherData(t *testing.T) {
 		"--claim does not go with":             {"--claim", "data", "--point", "latest"},
 		"--as is empty":                        {"-n", "shop", "--claim", "a", "--as", ""},
 		"--as is another name":                 {"-n", "shop", "--claim", "a,b", "--as", "c"},
+		"--as needs --claim":                   {"-n", "shop", "--as", "other"},
 		"--print does not go with":             {"--print"},
 		"--lost does not go with --namespace":  {"-n", "shop", "--lost", "small-cp-1"},
 		"--point and --at":                     {"--database", "app", "--point", "2026-12-24T06:00:00Z", "--at", "2026-12-23"},
