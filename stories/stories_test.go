@@ -27,7 +27,7 @@ import (
 	"bastide/internal/sim/pod"
 	"bastide/internal/sim/podnetwork"
 	"bastide/internal/sim/program"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/tier"
 )
@@ -73,8 +73,8 @@ func TestMain(m *testing.M) {
 // tier keeps them, and so does a script that says released.
 func shortenWaits() {
 	if !tier.Soak {
-		talos.DefaultLimits.Steady = time.Second
-		talos.DefaultLimits.Settle = time.Second
+		reach.DefaultLimits.Steady = time.Second
+		reach.DefaultLimits.Settle = time.Second
 		accountprobe.DefaultLate = 2 * time.Second
 	}
 }

@@ -101,7 +101,7 @@ func (s Env) Walk(ctx context.Context, v *Survey, p plan.Plan, report Report) er
 	// Before the bootstrap there may be no door, and the steps that start etcd ask it themselves.
 	_, runs := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)]
 	if runs && s.Config().Quorum != nil {
-		defer v.Cluster.WatchEtcd(ctx)()
+		defer v.Cluster.Etcd().Watch(ctx)()
 	}
 	return w.Run(ctx, func(k blueprint.Kind) run.Executor { return s.Executor(v, k) }, report)
 }
@@ -277,5 +277,5 @@ func (s Env) leaveControlPlane(ctx context.Context, v *session.Survey, node stri
 			return v.Cloud.Failed("could not take "+node+" out of the load balancer", err)
 		}
 	}
-	return v.Cluster.LeaveEtcd(ctx, node, say)
+	return v.Cluster.Etcd().Leave(ctx, node, say)
 }

@@ -101,7 +101,7 @@ func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
 	defer activity.Begin(ctx, "checking the running nodes")()
 	now := v.Now()
 	gateway := v.Inventory.GatewayIP()
-	v.Cluster.Place(now)
+	v.Cluster.Reach.Place(now)
 	if o, ok := now.Get(blueprint.ID(blueprint.KindGatewayIP, blueprint.GatewayName(v.Estate.Name))); ok {
 		// the run may have created it
 		gateway = o.Spec.(blueprint.GatewayIP).Address

@@ -273,9 +273,9 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 		return Result{}, failure
 	}
 	unserved := sync.OnceValue(func() []string {
-		lines := edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Kubernetes, c.Last.External()))
+		lines := edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.External()))
 		if c.Last.Estate.Edge.Serves() {
-			lines = append(lines, edge.UnservedIngresses(ctx, c.Last.Cluster.Kubernetes, c.Last.Estate)...)
+			lines = append(lines, edge.UnservedIngresses(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.Estate)...)
 		}
 		return lines
 	})

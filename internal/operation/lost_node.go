@@ -18,7 +18,7 @@ func forgetLostNode(ctx context.Context, v *session.Survey, node string, say fun
 		return nil
 	}
 	address := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Now(v.Estate, v.Now()).Nodes[node]
-	known, err := v.Cluster.KubernetesNodes(ctx)
+	known, err := v.Cluster.Reach.KubernetesNodes(ctx)
 	for _, k := range known {
 		if k.Name == node && len(k.InternalIPs) > 0 && !slices.Contains(k.InternalIPs, address.String()) {
 			return v.Cluster.Drainer.Forget(ctx, node, true, say)

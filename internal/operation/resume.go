@@ -6,6 +6,7 @@ import (
 
 	"bastide/internal/outcome/shell"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // DrainChecks are the checks that a user can skip in a command that drains nodes.
@@ -24,7 +25,7 @@ func TimeFlag(flag string, d time.Duration) string {
 
 // DrainFlag is --drain-timeout, unless it has its default.
 func DrainFlag(d time.Duration) string {
-	if d == talos.Defaults().Drain {
+	if d == reach.Defaults().Drain {
 		return ""
 	}
 	return TimeFlag("--drain-timeout", d)

@@ -5,7 +5,7 @@ import (
 	"net"
 	"sync"
 
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // begin lets the add-ons be read while the nodes are asked. The caller calls stop when the survey ends.
@@ -24,7 +24,7 @@ func (v *Survey) reach() {
 }
 
 // afterEachDial calls note after each connection.
-func afterEachDial(dial talos.Dialer, note func()) talos.Dialer {
+func afterEachDial(dial reach.Dialer, note func()) reach.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if err == nil {

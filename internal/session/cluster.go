@@ -14,6 +14,7 @@ import (
 	"bastide/internal/session/member"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
@@ -107,7 +108,7 @@ func (s *Session) Attach(ctx context.Context, v *Survey) error {
 		return err
 	}
 	if v.Cluster, err = s.NewCluster(ctx, v, bundle); err == nil {
-		v.Cluster.Place(v.Live)
+		v.Cluster.Reach.Place(v.Live)
 		v.AddOns = s.addOns(v)
 	}
 	return err
@@ -118,7 +119,7 @@ func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundl
 	return s.clusterBy(s.Dialer(ctx, v), v, bundle)
 }
 
-func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
+func (s *Session) clusterBy(dial reach.Dialer, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
 	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: dial, Note: s.config.Note,
 		Step:    s.config.Step,
 		Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
@@ -126,7 +127,7 @@ func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) 
 		SkipDead: v.Request.SkipDead, Silences: &s.silences, Changed: s.Wrote()}
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 	if v.Reader != nil {
-		o.Reader = &talos.Reader{Identity: v.Reader, Token: v.Reader.Token, WithoutTalos: v.WithoutTalos(),
+		o.Reader = &reach.Reader{Identity: v.Reader, Token: v.Reader.Token, WithoutTalos: v.WithoutTalos(),
 			ClockAhead: s.Clock.Ahead()}
 		if v.Base != nil {
 			o.Reader.Base, o.Reader.BaseGraph = v.Base.Estate, v.Base.Graph

@@ -15,8 +15,8 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
-	"bastide/internal/talos"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // DirectTimeout is how long one node may take to accept a connection, so that another control plane
@@ -25,7 +25,7 @@ const DirectTimeout = 5 * time.Second
 
 // direct connects to the nodes of a public estate. They need no door: their firewalls admit
 // admin.cidrs. The name of the API stands for all control plane nodes.
-func (s *Session) direct(v *Survey) talos.Dialer {
+func (s *Session) direct(v *Survey) reach.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if v.NoAccess != nil && v.Known == nil {
 			return nil, v.NoAccess

@@ -17,17 +17,17 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session/member"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
 // PrivateNetwork takes the place of the door in a test program that plays bastide. Otherwise it is nil.
-var PrivateNetwork talos.Dialer
+var PrivateNetwork reach.Dialer
 
 // Dialer connects to nodes. The first connection opens the door, because a first up creates the
 // gateway on the way. Opening the door may take as long as the survey (life), not only as long as
 // one request: the other requests wait for it too, and it stays open afterwards.
-func (s *Session) Dialer(life context.Context, v *Survey) talos.Dialer {
+func (s *Session) Dialer(life context.Context, v *Survey) reach.Dialer {
 	if PrivateNetwork != nil {
 		return PrivateNetwork
 	}

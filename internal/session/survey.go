@@ -31,6 +31,7 @@ import (
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/reach"
 	"bastide/internal/team"
 	"bastide/internal/vault"
 )
@@ -46,7 +47,7 @@ type Request struct {
 	Image    bool            // read the image even if nothing needs it
 	Replace  []string        // nodes that are created again, so they get the file's zone and type
 	Expires  time.Time       // a new deadline
-	Limits   talos.Limits    // of waits
+	Limits   reach.Limits    // of waits
 	Command  string          // that continues after a failed wait, for advice
 	Recovery *talos.Recovery // the data with which etcd starts
 	Flannel  bool            // that data is of a cluster with flannel
@@ -228,7 +229,7 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 		return f, err
 	}
 	if v.Cluster != nil {
-		l.API, l.RollProxy = v.Cluster.Kubernetes, v.Cluster.Edge.RollProxy
+		l.API, l.RollProxy = v.Cluster.Reach.Kubernetes, v.Cluster.Edge.RollProxy
 	}
 	return l
 }

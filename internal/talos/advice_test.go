@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
 )
 
 // Behind the door talosctl acts on all control plane nodes unless it gets their names:
@@ -67,10 +68,10 @@ func TestAdviceGoesThroughBastide(t *testing.T) {
 func TestSharedChecksAdviseTheCommandThatContinues(t *testing.T) {
 	c := &Cluster{}
 	advised := func() advice.Command {
-		failure, _ := errors.AsType[*outcome.Error](c.notBack(estate.Node{}, config.WithReboot, ailment{part: "kubelet"}))
+		failure, _ := errors.AsType[*outcome.Error](c.notBack(estate.Node{}, config.WithReboot, health.Ailment{Part: "kubelet"}))
 		return failure.Do.Command
 	}
-	end := c.beginUpgradeStep()
+	end := c.Reach.BeginUpgradeStep()
 	if got := advised(); !got.Is("bastide", "upgrade", advice.Env) {
 		t.Errorf("during an upgrade: %s", got)
 	}

@@ -15,13 +15,15 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // Apply carries out one cluster step. It looks first, so a run can repeat it after a kill at any
 // point.
 func (c *Cluster) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 	if c.reader != nil { // a node in maintenance would take the stand-in's configuration
-		return plan.Observed{}, fmt.Errorf("%s: %w", a.Step.ID, errReader)
+		return plan.Observed{}, fmt.Errorf("%s: %w", a.Step.ID, reach.ErrReader)
 	}
 	switch a.Step.Kind {
 	case blueprint.KindMachine:
@@ -51,11 +53,11 @@ func (c *Cluster) Apply(ctx context.Context, a plan.Action, known plan.Known) (p
 }
 
 func (c *Cluster) applyMachine(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
-	n, ok := c.node(a.Step.Node)
+	n, ok := c.Reach.Node(a.Step.Node)
 	if !ok {
 		return plan.Observed{}, fmt.Errorf("%s: the estate has no node %s", a.Step.ID, a.Step.Node)
 	}
-	config, err := c.renderer.Node(n, c.Place(known))
+	config, err := c.renderer.Node(n, c.Reach.Place(known))
 	if err == nil {
 		config, err = c.meanwhile(config)
 	}
@@ -63,13 +65,13 @@ func (c *Cluster) applyMachine(ctx context.Context, a plan.Action, known plan.Kn
 		return plan.Observed{}, err
 	}
 	m := &machineStep{c: c, node: n, config: config, lane: a.Lane}
-	limit := c.limits.Node
+	limit := c.Reach.Limits.Node
 	if n.Metal != nil {
 		m.disk = diskOf(known, n)
 		limit = metalIsSlower * limit
 	}
 	if _, left := c.left.Load(n.Name); left && a.Op == plan.Wait {
-		m.left, limit = true, c.limits.Trial // it runs, so it answers soon or never
+		m.left, limit = true, c.Reach.Limits.Trial // it runs, so it answers soon or never
 	}
 	if err := m.await(ctx, limit); err != nil {
 		return plan.Observed{}, err
@@ -92,40 +94,40 @@ type machineStep struct {
 	disk   blueprint.DiskNote // on Elastic Metal
 	left   bool               // it was configured, and outside the private network since then
 
-	again   time.Time // before which the configuration is not sent once more
-	last    string    // what was last seen
-	silence contact   // the last look, if the node did not let it in
-	differs bool      // it runs with another configuration
-	runs    []byte    // that one
-	tries   bool      // it was last seen with a configuration that it only tries
-	before  texts     // what it had when its turn came
-	talos   string    // the version that it runs
-	filters bool      // only its firewall changes
-	text    []byte    // the configuration in the form of that version; secret
+	again   time.Time     // before which the configuration is not sent once more
+	last    string        // what was last seen
+	silence reach.Contact // the last look, if the node did not let it in
+	differs bool          // it runs with another configuration
+	runs    []byte        // that one
+	tries   bool          // it was last seen with a configuration that it only tries
+	before  reach.Texts   // what it had when its turn came
+	talos   string        // the version that it runs
+	filters bool          // only its firewall changes
+	text    []byte        // the configuration in the form of that version; secret
 	status  string
 }
 
 // await waits until the node is configured, or runs with another configuration that is there to stay.
 func (m *machineStep) await(ctx context.Context, limit time.Duration) error {
-	if err := m.c.until(ctx, limit, m.look, m.expired); err != nil || !m.tries {
+	if err := m.c.Reach.Until(ctx, limit, m.look, m.expired); err != nil || !m.tries {
 		return err
 	}
-	s, err := m.c.open(m.node)
+	s, err := m.c.Reach.Open(m.node)
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	if _, err := m.c.awaitEndOfTry(ctx, s, m.node); err != nil {
 		return m.unreadable(err)
 	}
 	m.differs = false
-	return m.c.until(ctx, limit, m.look, m.expired)
+	return m.c.Reach.Until(ctx, limit, m.look, m.expired)
 }
 
 func (m *machineStep) look(ctx context.Context) error {
-	seen, s, err := m.c.greet(ctx, m.node)
+	seen, s, err := m.c.Reach.Greet(ctx, m.node)
 	if s != nil {
-		defer s.close()
+		defer s.Close()
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -133,19 +135,19 @@ func (m *machineStep) look(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	switch seen.state {
-	case Foreign:
+	switch seen.State {
+	case reach.Foreign:
 		return m.c.stranger(m.node, seen)
-	case Maintenance:
-		m.saw(string(Maintenance))
+	case reach.Maintenance:
+		m.saw(string(reach.Maintenance))
 		return m.maintained(ctx, s)
-	case Ours:
+	case reach.Ours:
 		return m.configured(ctx, s)
 	}
-	m.saw(fmt.Sprintf("%s (%s)", seen.state, seen.why))
+	m.saw(fmt.Sprintf("%s (%s)", seen.State, seen.Why))
 	m.silence = seen
-	if outcome.CodeOf(seen.hopeless) == outcome.Refused {
-		return seen.hopeless
+	if outcome.CodeOf(seen.Hopeless) == outcome.Refused {
+		return seen.Hopeless
 	}
 	return nil
 }
@@ -153,21 +155,21 @@ func (m *machineStep) look(ctx context.Context) error {
 // saw reports what a look saw, unless the look before saw the same. Each look reports one thing,
 // or two of them would alternate.
 func (m *machineStep) saw(text string) {
-	m.silence = contact{}
+	m.silence = reach.Contact{}
 	if text != m.last {
 		m.last = text
-		m.c.note(m.node.Name, text)
+		m.c.Reach.Note(m.node.Name, text)
 	}
 }
 
 // maintained configures a node in maintenance, on the connection on which it was recognised. It
 // checks the version first: a configuration for another Talos fails later, and nobody would know
 // why.
-func (m *machineStep) maintained(ctx context.Context, s *session) error {
+func (m *machineStep) maintained(ctx context.Context, s *reach.Session) error {
 	if time.Now().Before(m.again) {
 		return nil // it is about to leave maintenance
 	}
-	version, err := s.version(ctx)
+	version, err := s.Version(ctx)
 	if err != nil {
 		return m.tolerate(ctx, err)
 	}
@@ -194,26 +196,26 @@ func (m *machineStep) maintained(ctx context.Context, s *session) error {
 // send sends the configuration to a node in maintenance. If the answer is lost, the next look
 // tells whether it arrived: the node then leaves maintenance soon. If not, the same bytes are
 // sent again.
-func (m *machineStep) send(ctx context.Context, s *session) error {
+func (m *machineStep) send(ctx context.Context, s *reach.Session) error {
 	if err := m.config.Sendable(); err != nil {
 		return err
 	}
-	m.c.note(m.node.Name, "sending the configuration")
-	call, cancel := context.WithTimeout(ctx, m.c.limits.Send)
+	m.c.Reach.Note(m.node.Name, "sending the configuration")
+	call, cancel := context.WithTimeout(ctx, m.c.Reach.Limits.Send)
 	defer cancel()
-	_, err := s.machine.ApplyConfiguration(call, &machine.ApplyConfigurationRequest{Data: m.config.Bytes(),
+	_, err := s.Machine.ApplyConfiguration(call, &machine.ApplyConfigurationRequest{Data: m.config.Bytes(),
 		Mode: machine.ApplyConfigurationRequest_NO_REBOOT})
-	switch err = m.c.clean(err); {
+	switch err = m.c.Reach.Clean(err); {
 	case err == nil:
-	case code(err) == codes.InvalidArgument:
+	case reach.Code(err) == codes.InvalidArgument:
 		return outcome.Fail(m.node.Name+" rejected its configuration", "", "correct the fields or patches that the message names").Because(err)
-	case code(err) == codes.FailedPrecondition || code(err) == codes.PermissionDenied:
+	case reach.Code(err) == codes.FailedPrecondition || reach.Code(err) == codes.PermissionDenied:
 		return nil // another apply is under way, or it has a configuration by now: look again
 	default:
-		m.again = time.Now().Add(m.c.limits.Leave)
+		m.again = time.Now().Add(m.c.Reach.Limits.Leave)
 		return m.tolerate(ctx, err)
 	}
-	m.again = time.Now().Add(m.c.limits.Leave)
+	m.again = time.Now().Add(m.c.Reach.Limits.Leave)
 	m.c.fresh.Store(m.node.Name, true)
 	if m.node.Role == estate.RoleWorker {
 		// A worker's API starts when its kubelet has joined the cluster, which other steps
@@ -229,7 +231,7 @@ func (m *machineStep) tolerate(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return nil
 	}
-	if ambiguous(err) {
+	if reach.Ambiguous(err) {
 		m.saw("without a clear answer: " + err.Error())
 		return nil
 	}
@@ -238,13 +240,13 @@ func (m *machineStep) tolerate(ctx context.Context, err error) error {
 }
 
 // configured compares the configuration that a node has with the wanted one.
-func (m *machineStep) configured(ctx context.Context, s *session) error {
-	have, err := s.configuration(ctx, m.config)
+func (m *machineStep) configured(ctx context.Context, s *reach.Session) error {
+	have, err := s.Configuration(ctx, m.config)
 	if err != nil {
 		return m.tolerate(ctx, err)
 	}
-	m.tries = have.tried
-	if have.digest != m.config.Digest || have.staged || have.tried {
+	m.tries = have.Tried
+	if have.Digest != m.config.Digest || have.Staged || have.Tried {
 		m.differs = true
 		return errStop
 	}
@@ -256,17 +258,17 @@ func (m *machineStep) configured(ctx context.Context, s *session) error {
 }
 
 // waitEtcd waits until the etcd service of a control plane node runs or is ready to join.
-func (m *machineStep) waitEtcd(ctx context.Context, s *session) error {
-	v, err := s.service(ctx, "etcd")
+func (m *machineStep) waitEtcd(ctx context.Context, s *reach.Session) error {
+	v, err := s.Service(ctx, "etcd")
 	if err != nil {
 		return m.tolerate(ctx, err)
 	}
-	switch v.state {
+	switch v.State {
 	case "Preparing", "Running":
-		m.status = "configured, etcd " + v.state
+		m.status = "configured, etcd " + v.State
 		return errStop
 	}
-	m.saw(and("configured, etcd "+v.String(), s.failedVolumes(ctx)))
+	m.saw(reach.And("configured, etcd "+v.String(), health.FailedVolumes(ctx, s)))
 	return nil
 }
 
@@ -280,18 +282,18 @@ func (m *machineStep) expired(after time.Duration) error {
 	if m.last == "" {
 		last = "it has never answered"
 	}
-	if m.last == "" || m.silence.state == Refusing && m.silence.leaf == nil { // with a certificate, Talos did answer
+	if m.last == "" || m.silence.State == reach.Refusing && m.silence.Leaf == nil { // with a certificate, Talos did answer
 		do = advice.Sayf("check that it boots the Talos image and has its default route, then run `%s` again",
 			advice.Up())
 	}
-	if m.c.estate.Public() && m.silence.state == Unreachable {
+	if m.c.estate.Public() && m.silence.State == reach.Unreachable {
 		do = advice.Sayf("make sure that admin.cidrs has your public address, then run `%s` again", advice.Up())
 	}
-	if m.c.estate.GuardsFirstBoot() && m.silence.state == Unreachable {
+	if m.c.estate.GuardsFirstBoot() && m.silence.State == reach.Unreachable {
 		do = do.And(advice.Sayf("if it waits for a configuration there, talos.firstBootFirewall keeps the bastion out: "+
 			"it admits only %s", m.c.estate.DoorAddress()))
 	}
-	if m.node.Metal != nil && (m.last == "" || m.silence.state == Refusing || m.silence.state == Unreachable) {
+	if m.node.Metal != nil && (m.last == "" || m.silence.State == reach.Refusing || m.silence.State == reach.Unreachable) {
 		do = m.silentMetal()
 	}
 	return outcome.Fail(fmt.Sprintf("%s was not configured within %s", m.node.Name, after), last, do)

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // keepEncryption is the least that a file needs to read what kubernetes.encryption has ever encrypted.
@@ -21,21 +22,21 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 	for _, s := range seen.sights {
 		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
 		wanted, rendered := c.renderer.Last(s.node.Name)
-		if s.node.Role != estate.RoleControlPlane || s.contact.state != Ours || s.err != nil || !rendered ||
-			wanted.Digest == s.holding.digest {
+		if s.node.Role != estate.RoleControlPlane || s.contact.State != reach.Ours || s.err != nil || !rendered ||
+			wanted.Digest == s.holding.Digest {
 			continue
 		}
 		o, observed := live.Steps[id]
 		if _, planned := g.Step(id); !planned || !observed || o.Broken != "" {
 			continue
 		}
-		have, err := config.AtRestOf(s.holding.active)
+		have, err := config.AtRestOf(s.holding.Active)
 		want, unread := config.AtRestOf(wanted.Bytes())
 		if err != nil || unread != nil {
 			o.Broken = "bastide cannot tell what its API server encrypts in etcd"
 			o.Remedy = advice.Say("correct its KubeEtcdEncryptionConfig with talosctl")
 		} else {
-			servers := len(c.controlPlaneNodes()) + len(c.estate.LeavingVoters())
+			servers := len(c.Reach.ControlPlaneNodes()) + len(c.estate.LeavingVoters())
 			judgeAtRest(&o, have, want, servers)
 			if o.Broken == "" && have.Newer(want, c.bundle) {
 				o.Broken = "its API server has a key for Secrets that your secrets bundle lacks: " +

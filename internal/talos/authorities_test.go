@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
@@ -22,13 +23,13 @@ func TestAuthoritiesAreReplacedNodeByNode(t *testing.T) {
 		for _, id := range controlPlane {
 			s.rerun().must(id)
 			for _, n := range s.cluster.Nodes(t.Context()) {
-				if n.Role == "control-plane" && n.State != Ours || n.Version == "" && n.State == Ours {
+				if n.Role == "control-plane" && n.State != reach.Ours || n.Version == "" && n.State == reach.Ours {
 					t.Errorf("%q, after %s: %s is %s %s", next.Stage(), id, n.Name, n.State, n.Problem)
 				}
 			}
 		}
 	}
-	if h := s.cluster.EtcdHealth(t.Context()); len(h.Voters()) != 3 || !h.Members.Has() {
+	if h := s.cluster.Etcd().Health(t.Context()); len(h.Voters()) != 3 || !h.Members.Has() {
 		t.Errorf("etcd has the voters %v", h.Voters())
 	}
 	s.bundle = s.farm.bundle

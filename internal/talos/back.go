@@ -5,108 +5,135 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // comeback is the return of a changed node.
 type comeback struct {
 	node    estate.Node
-	before  EtcdHealth
+	before  etcd.Health
 	arrived func(context.Context) string // why it does not run as changed yet; empty when it does
-	failed  func(ailment) error
+	failed  func(health.Ailment) error
 }
 
 // waitRecovered waits until a changed node works again, and for as long as the load balancer needs to
 // notice: only then may the next node change.
 func (c *Cluster) waitRecovered(ctx context.Context, b comeback) error {
-	last := ailment{why: "no answer yet"}
-	var doubt doubt
+	last := health.Ailment{Why: "no answer yet"}
+	var doubt health.Doubt
 	var whole time.Time // since when
-	return c.until(ctx, c.limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
 		lacks := c.returned(ctx, b)
 		if ctx.Err() != nil {
 			return nil
 		}
 		last = lacks
-		hopeless := doubt.over(last, c.limits)
-		if last.well() {
+		hopeless := doubt.Over(last, c.Reach.Limits)
+		if last.Well() {
 			if whole.IsZero() {
 				whole = time.Now()
 			}
-			if time.Since(whole) >= c.limits.Steady || !b.before.Bootstrapped() {
+			if time.Since(whole) >= c.Reach.Limits.Steady || !b.before.Bootstrapped() {
 				return errStop
 			}
 			return nil
 		}
 		whole = time.Time{}
-		c.note(b.node.Name, ailment{part: last.part, why: last.why}.String()) // the log once, at the end
+		c.Reach.Note(b.node.Name, health.Ailment{Part: last.Part, Why: last.Why}.String()) // the log once, at the end
 		if hopeless {
 			return b.failed(last)
 		}
 		return nil
 	}, func(time.Duration) error {
-		if last.well() {
-			last.why = "it answers only sometimes"
+		if last.Well() {
+			last.Why = "it answers only sometimes"
 		}
 		return b.failed(last)
 	})
 }
 
-// doubt is about a program that has probably failed for good.
-type doubt struct {
-	part  string
-	since time.Time
-}
-
-// over says whether to give up on a program. One that runs for a moment between two failures has
-// not recovered.
-func (d *doubt) over(a ailment, l Limits) bool {
-	if a.well() || a.part != d.part {
-		*d = doubt{part: a.part}
-	}
-	if (a.likely || a.crashed) && d.since.IsZero() {
-		d.since = time.Now()
-	}
-	return a.final || a.likely && time.Since(d.since) > l.Doubt || a.crashed && time.Since(d.since) > l.Crashing
-}
-
 // returned says what a changed node still lacks: its new configuration, its reboot, its vote in
 // etcd, or its health. Without an etcd to join, a control plane node stays booting.
-func (c *Cluster) returned(ctx context.Context, b comeback) ailment {
+func (c *Cluster) returned(ctx context.Context, b comeback) health.Ailment {
 	if why := b.arrived(ctx); why != "" {
-		return ailment{why: why}
+		return health.Ailment{Why: why}
 	}
 	if b.node.Role == estate.RoleControlPlane && !b.before.Bootstrapped() {
-		return ailment{}
+		return health.Ailment{}
 	}
-	if a := c.examined(ctx, b.node); !a.well() {
+	if a := c.examined(ctx, b.node); !a.Well() {
 		return a
 	}
 	if b.node.Role != estate.RoleControlPlane {
-		return ailment{}
+		return health.Ailment{}
 	}
-	return ailment{why: lost(b.before, c.EtcdHealth(ctx), b.node.Name)}
+	return health.Ailment{Why: etcd.Lost(b.before, c.Etcd().Health(ctx), b.node.Name)}
 }
 
 // arrived says why a node does not run with its new configuration yet.
 func (c *Cluster) arrived(ctx context.Context, m *machineStep, mode config.Mode, boot string) string {
-	s, err := c.open(m.node)
+	s, err := c.Reach.Open(m.node)
 	if err != nil {
 		return err.Error()
 	}
-	defer s.close()
-	have, err := s.configuration(ctx, m.config)
+	defer s.Close()
+	have, err := s.Configuration(ctx, m.config)
 	switch {
 	case err != nil:
 		return "not readable: " + err.Error()
-	case have.digest != m.config.Digest || have.staged || have.tried ||
-		config.OlderForm(have.active) && !config.OlderForm(m.text):
+	case have.Digest != m.config.Digest || have.Staged || have.Tried ||
+		config.OlderForm(have.Active) && !config.OlderForm(m.text):
 		return "still has its old configuration"
 	}
 	if mode == config.WithReboot {
-		if now, err := s.bootID(ctx); err != nil || now == boot {
-			return and("has not rebooted yet", s.delays(ctx))
+		if now, err := s.BootID(ctx); err != nil || now == boot {
+			return reach.And("has not rebooted yet", health.Delays(ctx, s))
 		}
 	}
 	return ""
+}
+
+// vigil watches nodes that are waited for.
+type vigil struct {
+	c      *Cluster
+	looks  int
+	doubts map[string]*health.Doubt
+}
+
+// hopeless checks another one of the nodes at each look. It restarts a service that Talos gave up
+// on, and ends the wait if that does not help.
+func (v *vigil) hopeless(ctx context.Context, names []string) error {
+	v.looks++
+	n, ours := v.c.Reach.Node(names[v.looks%len(names)])
+	if due, _ := v.c.roll.state(); !ours || due[n.Name] { // its own change may be what helps it
+		return nil
+	}
+	if v.doubts == nil {
+		v.doubts = map[string]*health.Doubt{}
+	}
+	if v.doubts[n.Name] == nil {
+		v.doubts[n.Name] = &health.Doubt{}
+	}
+	a := v.c.examined(ctx, n)
+	if ctx.Err() != nil || !v.doubts[n.Name].Over(a, v.c.Reach.Limits) {
+		return nil
+	}
+	return outcome.Fail(n.Name+" does not start", a.String(),
+		advice.Sayf("correct the setting in the file, or what the message names, and run `%s` again",
+			v.c.Reach.UpOrUpgrade()))
+}
+
+func (c *Cluster) notBack(n estate.Node, how config.Mode, a health.Ailment) error {
+	do := advice.Sayf("no other node was changed; look at this one with `%s`, then run `%s` again",
+		c.Reach.Talosctl(n.Name, "dmesg"), c.Reach.UpOrUpgrade())
+	if a.Part != "" {
+		do = advice.Sayf("no other node was changed; correct the setting in the file, or take it back, and run "+
+			"`%s` again: it begins with this node", c.Reach.UpOrUpgrade())
+	}
+	return outcome.Fail(n.Name+" is not back after its configuration was changed "+string(how), a.String(), do)
 }

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
+	"bastide/internal/talos/reach"
 )
 
 // system is a Talos image that a node runs or can boot.
@@ -64,8 +65,8 @@ func (s system) changesTo(next system) (lines []string) {
 
 // contents reads what the image has. An image of the Image Factory carries its schematic. Of others, only the
 // short names of the extensions are known, unless the ID proves the full ones.
-func (s *session) contents(ctx context.Context, into *runs) error {
-	list, err := resourcesOf[*runtime.ExtensionStatus](ctx, s)
+func contents(ctx context.Context, s *reach.Session, into *runs) error {
+	list, err := reach.ResourcesOf[*runtime.ExtensionStatus](ctx, s)
 	if err != nil {
 		return err
 	}
@@ -118,9 +119,9 @@ type bootEntries struct {
 // entriesKey is one of the keys that Talos leaves to its users.
 const entriesKey = meta.UserReserved3
 
-// bootEntries reads the note. It is empty if there is none. foreign says that the key has another use.
-func (s *session) bootEntries(ctx context.Context) (e bootEntries, foreign bool, err error) {
-	key, err := resourceOf[*runtime.MetaKey](ctx, s, runtime.MetaKeyTagToID(entriesKey))
+// readBootEntries reads the note. It is empty if there is none. foreign says that the key has another use.
+func readBootEntries(ctx context.Context, s *reach.Session) (e bootEntries, foreign bool, err error) {
+	key, err := reach.ResourceOf[*runtime.MetaKey](ctx, s, runtime.MetaKeyTagToID(entriesKey))
 	if state.IsNotFoundError(err) {
 		return e, false, nil
 	}
@@ -134,31 +135,31 @@ func (s *session) bootEntries(ctx context.Context) (e bootEntries, foreign bool,
 	return e, false, nil
 }
 
-func (s *session) noteEntries(ctx context.Context, e bootEntries) error {
+func noteEntries(ctx context.Context, s *reach.Session, e bootEntries) error {
 	text, err := json.Marshal(e)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.limits.Send)
+	ctx, cancel := context.WithTimeout(ctx, s.Limits.Send)
 	defer cancel()
-	_, err = s.machine.MetaWrite(ctx, &machine.MetaWriteRequest{Key: entriesKey, Value: text})
-	return s.clean(err)
+	_, err = s.Machine.MetaWrite(ctx, &machine.MetaWriteRequest{Key: entriesKey, Value: text})
+	return s.Clean(err)
 }
 
 // noteEntries records the node's old and new system in META. It runs before the installer, which writes META too. Call
 // undo if the installer wrote nothing. An upgrade does not depend on the note: without one, a rollback
 // asks for the version.
-func (u *upgrade) noteEntries(ctx context.Context, s *session) (undo func()) {
-	before, foreign, err := s.bootEntries(ctx)
+func (u *upgrade) noteEntries(ctx context.Context, s *reach.Session) (undo func()) {
+	before, foreign, err := readBootEntries(ctx, s)
 	if err == nil && !foreign {
-		err = s.noteEntries(ctx, bootEntries{Old: u.runs, New: systemOf(u.c.estate.Talos.For(u.node)), Boot: u.boot})
+		err = noteEntries(ctx, s, bootEntries{Old: u.runs, New: systemOf(u.c.estate.Talos.For(u.node)), Boot: u.boot})
 	}
 	if err != nil || foreign {
 		u.say("could not note its old system; a rollback will need --to " + u.runs.Talos)
 		return func() {}
 	}
 	return func() {
-		if err := s.noteEntries(ctx, before); err != nil {
+		if err := noteEntries(ctx, s, before); err != nil {
 			u.say("could not note that its disk is as before: " + err.Error())
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/reach"
 )
 
 // Talos keeps its choice between the two systems of a disk in the server's firmware. A new server that starts from
@@ -14,13 +15,13 @@ import (
 const lostChoice = "a new server from old disks does that, because the choice is in the firmware"
 
 // noteRollback adds to the note in META that the older system is wanted. A rollback does not depend on that.
-func (s *session) noteRollback(ctx context.Context, boot string) error {
-	e, _, err := s.bootEntries(ctx)
+func noteRollback(ctx context.Context, s *reach.Session, boot string) error {
+	e, _, err := readBootEntries(ctx, s)
 	if err != nil || e.Boot == "" {
 		return err
 	}
 	e.Rollback = boot
-	return s.noteEntries(ctx, e)
+	return noteEntries(ctx, s, e)
 }
 
 // undoneChoices names the nodes that run another system than their last upgrade or rollback chose.
@@ -35,7 +36,7 @@ func undoneChoices(c *Cluster, seen Seen) (lines []string) {
 			lines = append(lines, advice.Sayf("%s runs the system with Talos %s from which it was rolled back; %s; "+
 				"to go back again, run `%s`; to keep this system, name it in the file and run `%s`, "+
 				"after which a rollback needs --to", name, now.Talos, lostChoice,
-				advice.Bastide("node", "rollback", advice.Env, name), c.talosctl(name, "meta", "delete", "0x0e")).Text)
+				advice.Bastide("node", "rollback", advice.Env, name), c.Reach.Talosctl(name, "meta", "delete", "0x0e")).Text)
 		case e.Rollback == "" && now.is(e.Old) && c.outdated(s.node, s.runs):
 			lines = append(lines, advice.Sayf("%s runs the system from before its upgrade again; %s; other causes are "+
 				"an interrupted installer, a failed boot and a rollback by hand; to upgrade it again, run `%s`",
@@ -55,8 +56,8 @@ func UndoneBy(ctx context.Context, c *Cluster, p plan.Plan) []string {
 		if a.Step.Kind != blueprint.KindServer || !slices.ContainsFunc(kept, oldDisk) {
 			continue
 		}
-		if have, err := asked(ctx, c, a.Step.Node, (*session).runs); err == nil {
-			n, _ := c.node(a.Step.Node)
+		if have, err := asked(ctx, c, a.Step.Node, readRuns); err == nil {
+			n, _ := c.Reach.Node(a.Step.Node)
 			seen.sights = append(seen.sights, sight{node: n, runs: have})
 		}
 	}

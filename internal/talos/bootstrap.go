@@ -17,6 +17,8 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
 // applyBootstrap makes sure that there is one etcd cluster. A second Bootstrap, sent to another
@@ -27,10 +29,10 @@ func (c *Cluster) applyBootstrap(ctx context.Context, a plan.Action) (plan.Obser
 	if a.Op == plan.Update { // a restore
 		return c.applyReset(ctx, a)
 	}
-	b := &bootstrap{c: c, first: c.controlPlaneNodes()[0]}
-	err := c.until(ctx, c.limits.Etcd, b.look, b.expired)
+	b := &bootstrap{c: c, first: c.Reach.ControlPlaneNodes()[0]}
+	err := c.Reach.Until(ctx, c.Reach.Limits.Etcd, b.look, b.expired)
 	for errors.Is(err, errUploaded) { // at most maxBootstraps times
-		err = c.until(ctx, c.limits.Etcd, b.look, b.expired)
+		err = c.Reach.Until(ctx, c.Reach.Limits.Etcd, b.look, b.expired)
 	}
 	if err != nil {
 		return plan.Observed{}, err
@@ -48,19 +50,19 @@ type bootstrap struct {
 	sent      bool      // one may have arrived
 	accepted  int       // how many were
 	boot      string    // of the node, when it accepted the last one
-	last      EtcdHealth
+	last      etcd.Health
 	refused   string // what the node said when it was not ready
 }
 
 func (b *bootstrap) look(ctx context.Context) error {
-	health := b.c.EtcdHealth(ctx)
+	health := b.c.Etcd().Health(ctx)
 	if ctx.Err() != nil {
 		return nil // cut short: it says nothing of the nodes
 	}
 	b.last = health
 	if b.last.Bootstrapped() {
 		if b.last.Divided != "" {
-			return b.c.refuseDivided(b.last)
+			return b.c.Etcd().RefuseDivided(b.last)
 		}
 		return errStop // lists that differ while members join are the next step's to wait for
 	}
@@ -68,7 +70,7 @@ func (b *bootstrap) look(ctx context.Context) error {
 	if b.sent && b.c.recovery != nil && strings.HasPrefix(b.last.Nodes[0].Service, "Failed") {
 		return outcome.Fail("etcd on "+b.first.Name+" did not accept the snapshot", b.last.Nodes[0].Service, "run the command again, or restore another snapshot")
 	}
-	if !b.last.untouched() {
+	if !b.last.Untouched() {
 		b.untouched = time.Time{}
 		return nil // ask again; at the deadline this is unknown, not absent
 	}
@@ -91,16 +93,16 @@ func (b *bootstrap) settle() time.Duration {
 	if _, fresh := b.c.fresh.Load(b.first.Name); fresh && !b.sent {
 		return 0
 	}
-	return b.c.limits.Settle
+	return b.c.Reach.Limits.Settle
 }
 
 func (b *bootstrap) send(ctx context.Context) error {
-	s, err := b.c.open(b.first)
+	s, err := b.c.Reach.Open(b.first)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	boot, err := s.bootID(ctx)
+	defer s.Close()
+	boot, err := s.BootID(ctx)
 	switch {
 	case err != nil || boot == b.boot:
 		// What the node accepted in this boot is in progress: it has to pull etcd's image before
@@ -112,17 +114,17 @@ func (b *bootstrap) send(ctx context.Context) error {
 	in := &machine.BootstrapRequest{}
 	if b.c.recovery != nil {
 		b.note("uploading the snapshot")
-		if err := s.upload(ctx, b.c.recovery); err != nil {
+		if err := upload(ctx, s, b.c.recovery); err != nil {
 			return b.notSent(ctx, err)
 		}
 		in.RecoverEtcd = true
 	}
-	call, cancel := context.WithTimeout(ctx, b.c.limits.Send)
+	call, cancel := context.WithTimeout(ctx, b.c.Reach.Limits.Send)
 	defer cancel()
 	b.note("bootstrapping")
-	_, err = s.machine.Bootstrap(call, in)
+	_, err = s.Machine.Bootstrap(call, in)
 	b.untouched = time.Time{}
-	switch err = b.c.clean(err); {
+	switch err = b.c.Reach.Clean(err); {
 	case err == nil:
 		b.sent, b.boot = true, boot
 		b.accepted++
@@ -130,20 +132,20 @@ func (b *bootstrap) send(ctx context.Context) error {
 			return errUploaded
 		}
 		return nil
-	case code(err) == codes.AlreadyExists:
+	case reach.Code(err) == codes.AlreadyExists:
 		b.sent = true // it is what an earlier attempt did
 		return nil
-	case code(err) == codes.FailedPrecondition:
+	case reach.Code(err) == codes.FailedPrecondition:
 		b.refused = err.Error() // not ready yet; nothing was done
 		return nil
-	case ambiguous(err):
+	case reach.Ambiguous(err):
 		// It may have worked. Look at all nodes again, and send it once more, to the same node,
 		// only if none shows anything for a while.
 		b.sent = true
 		return nil
 	}
 	return outcome.Fail("etcd could not be bootstrapped on "+b.first.Name, "",
-		advice.Sayf("check the node's log with `%s`, then run `%s` again", b.c.talosctl(b.first.Name, "dmesg"),
+		advice.Sayf("check the node's log with `%s`, then run `%s` again", b.c.Reach.Talosctl(b.first.Name, "dmesg"),
 			advice.Up())).Because(err)
 }
 
@@ -155,7 +157,7 @@ func (b *bootstrap) forgotten() error {
 	what := fmt.Sprintf("etcd does not stay on %s: it accepted Bootstrap %d times and lost the data each time", b.first.Name, b.accepted)
 	return outcome.Fail(what, strings.ReplaceAll(b.last.Describe(), "\n", "; "),
 		advice.Sayf("check why the node restarts or loses /var with `%s`, then run `%s` again",
-			b.c.talosctl(b.first.Name, "dmesg"), advice.Up()))
+			b.c.Reach.Talosctl(b.first.Name, "dmesg"), advice.Up()))
 }
 
 func (b *bootstrap) expired(after time.Duration) error {
@@ -165,8 +167,8 @@ func (b *bootstrap) expired(after time.Duration) error {
 	}
 	if b.sent {
 		return outcome.Fail(fmt.Sprintf("etcd did not come up on %s within %s", b.first.Name, after), why,
-			advice.Sayf("see `%s` and `%s`, then run `%s` again", b.c.talosctl(b.first.Name, "dmesg"),
-				b.c.talosctl(b.first.Name, "logs", "etcd"), advice.Up()))
+			advice.Sayf("see `%s` and `%s`, then run `%s` again", b.c.Reach.Talosctl(b.first.Name, "dmesg"),
+				b.c.Reach.Talosctl(b.first.Name, "logs", "etcd"), advice.Up()))
 	}
 	return outcome.CannotTell("etcd was not bootstrapped", "a control plane node may already be part of an etcd cluster: "+why,
 		advice.Sayf("repair the nodes that do not answer, then run `%s` again", advice.Up()))
@@ -179,25 +181,25 @@ func (b *bootstrap) expired(after time.Duration) error {
 // unhealthy status". According to etcd's source, another reboot after 10 000 more writes ends that.
 func (c *Cluster) applyMembers(ctx context.Context, a plan.Action) (plan.Observed, error) {
 	want := a.Step.Spec.(blueprint.EtcdMembers).Voters
-	var last EtcdHealth
+	var last etcd.Health
 	halfway, watch := unstarted{c: c}, vigil{c: c}
-	err := c.until(ctx, c.limits.Etcd, func(ctx context.Context) error {
-		health := c.EtcdHealth(ctx)
+	err := c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) error {
+		health := c.Etcd().Health(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
 		if last = health; last.Divided != "" {
-			return c.refuseDivided(last)
+			return c.Etcd().RefuseDivided(last)
 		}
 		missing := c.missing(last, want)
 		if len(missing) == 0 {
 			return errStop
 		}
-		if err := cmp.Or(shutOut(last), halfway.look(ctx, last)); err != nil {
+		if err := cmp.Or(etcd.ShutOut(last), halfway.look(ctx, last)); err != nil {
 			return err
 		}
 		if _, failed := c.roll.state(); failed != "" {
-			if _, node := c.node(failed); node { // who joins may need it
+			if _, node := c.Reach.Node(failed); node { // who joins may need it
 				return fmt.Errorf("etcd lacks members, because %s failed: %w", failed, plan.ErrNotBegun)
 			}
 		}
@@ -213,11 +215,11 @@ func (c *Cluster) applyMembers(ctx context.Context, a plan.Action) (plan.Observe
 }
 
 // missing lists the nodes that are not healthy voters of the one cluster.
-func (c *Cluster) missing(h EtcdHealth, want []string) []string {
-	return slices.DeleteFunc(slices.Clone(want), h.votes)
+func (c *Cluster) missing(h etcd.Health, want []string) []string {
+	return slices.DeleteFunc(slices.Clone(want), h.Votes)
 }
 
-func (c *Cluster) membersFailure(h EtcdHealth, want []string, after time.Duration) error {
+func (c *Cluster) membersFailure(h etcd.Health, want []string, after time.Duration) error {
 	missing := c.missing(h, want)
 	why := voteless(h, missing)
 	if h.Split != "" {
@@ -228,15 +230,15 @@ func (c *Cluster) membersFailure(h EtcdHealth, want []string, after time.Duratio
 		strings.Join(why, "; ")+"\n"+h.Picture(), c.remedy(h, missing))
 }
 
-func voteless(h EtcdHealth, missing []string) (out []string) {
+func voteless(h etcd.Health, missing []string) (out []string) {
 	for _, name := range missing {
-		out = append(out, name+": "+serviceOf(h, name))
+		out = append(out, name+": "+etcd.ServiceOf(h, name))
 	}
 	return out
 }
 
 // remedy is what helps nodes that did not become voters. One that does not answer comes first.
-func (c *Cluster) remedy(h EtcdHealth, missing []string) advice.Advice {
+func (c *Cluster) remedy(h etcd.Health, missing []string) advice.Advice {
 	for _, n := range h.Nodes {
 		switch {
 		case !slices.Contains(missing, n.Node):
@@ -244,17 +246,8 @@ func (c *Cluster) remedy(h EtcdHealth, missing []string) advice.Advice {
 			return advice.Sayf("repair %s, then run `%s` again", n.Node, advice.Up())
 		case n.Learner:
 			return advice.Sayf("run `%s` again; if %s restarted after it joined, Talos does not promote it any "+
-				"more: %s", advice.Up(), n.Node, c.joinAnew(n.Node))
+				"more: %s", advice.Up(), n.Node, c.Etcd().JoinAnew(n.Node))
 		}
 	}
-	return advice.Sayf("see `%s`, then run `%s` again", c.talosctl(missing[0], "logs", "etcd"), advice.Up())
-}
-
-func serviceOf(h EtcdHealth, name string) string {
-	for _, n := range h.Nodes {
-		if n.Node == name {
-			return n.State()
-		}
-	}
-	return "no such node"
+	return advice.Sayf("see `%s`, then run `%s` again", c.Reach.Talosctl(missing[0], "logs", "etcd"), advice.Up())
 }

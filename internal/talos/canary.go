@@ -11,6 +11,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // canaryLook is the look at the canary pools before the first of the other nodes is upgraded.
@@ -31,20 +33,20 @@ func (u *upgrade) afterCanaries(ctx context.Context) error {
 
 func (c *Cluster) watchCanaries(ctx context.Context, say func(string)) error {
 	canaries := slices.DeleteFunc(slices.Clone(c.nodes), func(n estate.Node) bool { return !n.Canary })
-	why := make([]ailment, len(canaries))
+	why := make([]health.Ailment, len(canaries))
 	failed := func(time.Duration) error {
-		i := slices.IndexFunc(why, func(a ailment) bool { return !a.well() })
+		i := slices.IndexFunc(why, func(a health.Ailment) bool { return !a.Well() })
 		return outcome.Fail(canaries[i].Name+", of the canary pool, does not stay well after its upgrade", why[i].String(),
 			advice.Sayf("no node of the other pools was upgraded; look at it with `%s`, then run `%s` again",
-				c.talosctl(canaries[i].Name, "dmesg"), UpgradeCommand(c.estate)))
+				c.Reach.Talosctl(canaries[i].Name, "dmesg"), UpgradeCommand(c.estate)))
 	}
-	return c.until(ctx, c.limits.Canary+c.limits.Reboot, func(ctx context.Context) error {
-		each(len(canaries), atOnce, func(i int) { why[i] = c.stays(ctx, canaries[i]) })
+	return c.Reach.Until(ctx, c.Reach.Limits.Canary+c.Reach.Limits.Reboot, func(ctx context.Context) error {
+		reach.Each(len(canaries), reach.AtOnce, func(i int) { why[i] = c.stays(ctx, canaries[i]) })
 		for i, a := range why {
-			if a.final {
+			if a.Final {
 				return failed(0)
 			}
-			if !a.well() {
+			if !a.Well() {
 				say("waiting for the canary pool: " + canaries[i].Name + " " + a.String())
 				return nil
 			}
@@ -54,27 +56,27 @@ func (c *Cluster) watchCanaries(ctx context.Context, say func(string)) error {
 }
 
 // stays says what a canary node still lacks.
-func (c *Cluster) stays(ctx context.Context, n estate.Node) ailment {
-	if a := c.examined(ctx, n); !a.well() {
+func (c *Cluster) stays(ctx context.Context, n estate.Node) health.Ailment {
+	if a := c.examined(ctx, n); !a.Well() {
 		return a
 	}
 	up, err := c.uptime(ctx, n)
 	switch {
 	case err != nil:
-		return ailment{why: "cannot say how long it has run: " + err.Error()}
-	case up < c.limits.Canary:
-		return ailment{why: fmt.Sprintf("has run for %s of %s", up.Round(time.Second), c.limits.Canary)}
+		return health.Ailment{Why: "cannot say how long it has run: " + err.Error()}
+	case up < c.Reach.Limits.Canary:
+		return health.Ailment{Why: fmt.Sprintf("has run for %s of %s", up.Round(time.Second), c.Reach.Limits.Canary)}
 	}
-	return ailment{}
+	return health.Ailment{}
 }
 
 func (c *Cluster) uptime(ctx context.Context, n estate.Node) (time.Duration, error) {
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return 0, err
 	}
-	defer s.close()
-	text, err := s.file(ctx, "/proc/uptime")
+	defer s.Close()
+	text, err := s.File(ctx, "/proc/uptime")
 	if err != nil {
 		return 0, err
 	}

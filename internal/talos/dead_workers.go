@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/reach"
 )
 
 // Silences remembers for which nodes a command has waited in vain, over all its surveys. It may be nil.
@@ -43,15 +44,15 @@ func (s *Silences) note(sights []sight, dead []string, patience time.Duration) {
 			s.limits.Delete(seen.node.Name)
 		case slices.Contains(dead, seen.node.Name):
 			s.limits.Store(seen.node.Name, time.Nanosecond)
-		case patience >= Defaults().Patience:
-			s.limits.Store(seen.node.Name, Defaults().Patience)
+		case patience >= reach.Defaults().Patience:
+			s.limits.Store(seen.node.Name, reach.Defaults().Patience)
 		}
 	}
 }
 
 // silent says that the server runs and the way to it is open, and that Talos does not answer.
 func (s sight) silent() bool {
-	return s.powered && s.contact.state == Unreachable && s.contact.hopeless == nil
+	return s.powered && s.contact.State == reach.Unreachable && s.contact.Hopeless == nil
 }
 
 // dead says that neither Talos nor the kubelet of a worker answers. A worker that fell silent while bastide changed it
@@ -93,7 +94,7 @@ func markChanging(ctx context.Context, c *Cluster, n estate.Node) (unmark func()
 		if n.Role != estate.RoleWorker || !joined {
 			return
 		}
-		if api, err := c.Kubernetes(); err == nil {
+		if api, err := c.Reach.Kubernetes(); err == nil {
 			defer api.Close()
 			_ = api.Patch(ctx, "/api/v1/nodes/"+n.Name,
 				map[string]map[string]map[string]*string{"metadata": {"annotations": {changing: value}}})
@@ -153,16 +154,16 @@ func isDead(ctx context.Context, c *Cluster, k kube.Node) bool {
 	}
 	address, _ := netip.ParseAddr(k.InternalIPs[0])
 	if c.estate.Public() { // this machine reaches only public addresses
-		address = c.at().Nodes[k.Name]
+		address = c.Reach.At().Nodes[k.Name]
 	}
 	if !address.IsValid() {
 		return false
 	}
-	s, err := c.admit(address, nil)
+	s, err := c.Reach.Admit(address, nil)
 	if err != nil {
 		return false
 	}
-	defer s.close()
-	_, err = s.version(ctx)
-	return ctx.Err() == nil && (code(err) == codes.Unavailable || code(err) == codes.DeadlineExceeded)
+	defer s.Close()
+	_, err = s.Version(ctx)
+	return ctx.Err() == nil && (reach.Code(err) == codes.Unavailable || reach.Code(err) == codes.DeadlineExceeded)
 }

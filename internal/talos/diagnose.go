@@ -10,44 +10,45 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
 )
 
 // ControlPlane is what the cloud and etcd show of the control plane nodes, for their diagnosis.
-func (c *Cluster) ControlPlane(cloud plan.Live, h EtcdHealth) diagnosis.State {
+func (c *Cluster) ControlPlane(cloud plan.Live, h etcd.Health) diagnosis.State {
 	var s diagnosis.State
-	for _, n := range c.controlPlaneNodes() {
-		member := h.of(n.Name)
+	for _, n := range c.Reach.ControlPlaneNodes() {
+		member := h.Of(n.Name)
 		node := diagnosis.Node{Name: n.Name, Leader: member.Leader, Corrupt: slices.Contains(member.Alarms, quorum.Corrupt),
-			Logs: advice.Talosctl("-n", c.at().Nodes[n.Name].String(), "logs", "etcd")}
+			Logs: advice.Talosctl("-n", c.Reach.At().Nodes[n.Name].String(), "logs", "etcd")}
 		node.Condition, node.Locked = c.condition(cloud, n, member)
 		server := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
 		node.Restart = advice.Command{"scw", "instance", "server", "reboot", server.CloudID, "zone=" + n.Zone}
 		s.Nodes = append(s.Nodes, node)
 	}
 	if h.Divided != "" {
-		s.Divided = problem.Problem{What: "there are " + h.Divided, Advice: c.keepOne(h)}
+		s.Divided = problem.Problem{What: "there are " + h.Divided, Advice: c.Etcd().KeepOne(h)}
 	}
 	if h.Raised(quorum.NoSpace) {
-		s.Full.What, s.Full.Advice = c.spaceAdvice(h)
+		s.Full.What, s.Full.Advice = c.Etcd().SpaceAdvice(h)
 	}
 	return s
 }
 
 // condition believes a node that answers. Of the others, the cloud tells.
 func (c *Cluster) condition(
-	cloud plan.Live, n estate.Node, member EtcdNode,
+	cloud plan.Live, n estate.Node, member etcd.Node,
 ) (_ diagnosis.Condition, locked problem.Problem) {
 	_, exists := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
 	switch {
-	case member.empty || member.unconfigured || member.Learner && !member.lost:
+	case member.Empty || member.Unconfigured || member.Learner && !member.Lost:
 		return diagnosis.Empty, locked
-	case member.MemberID != 0 && !member.lost && member.Problem == "":
+	case member.MemberID != 0 && !member.Lost && member.Problem == "":
 		// for some seconds, a member still names a leader that is gone
 		return diagnosis.Voting, locked
 	case member.MemberID != 0:
 		return diagnosis.Leaderless, locked
-	case member.stale || strings.HasPrefix(member.Service, "Failed"): // Talos does not try again
+	case member.Stale || strings.HasPrefix(member.Service, "Failed"): // Talos does not try again
 		return diagnosis.Stopped, locked
 	case member.Service != "":
 		return diagnosis.Starting, locked
@@ -71,23 +72,17 @@ func (c *Cluster) condition(
 
 // Observed is the control plane as the last Observe saw it.
 func (c *Cluster) Observed() diagnosis.State {
-	if c.withoutTalos() {
+	if c.Reach.WithoutTalos() {
 		return c.view.ControlPlane
 	}
-	s := c.ControlPlane(c.lastCloud(), c.observed.health)
+	s := c.ControlPlane(c.Reach.LastCloud(), c.observed.health)
 	s.Returned = c.observed.returned
 	return s
 }
 
-func (c *Cluster) lastCloud() plan.Live {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.cloud
-}
-
 // diagnose is for an error in the middle of a run, with a newer answer of etcd.
-func (c *Cluster) diagnose(h EtcdHealth) problem.Problem {
-	return diagnosis.Of(c.ControlPlane(c.lastCloud(), h))
+func (c *Cluster) diagnose(h etcd.Health) problem.Problem {
+	return diagnosis.Of(c.ControlPlane(c.Reach.LastCloud(), h))
 }
 
 // observeNoQuorum says why etcd has no quorum, and what brings it back. If that is not up, up must not begin
@@ -108,9 +103,4 @@ func (c *Cluster) observeNoQuorum(live *plan.Live, d problem.Problem) {
 		o.Remedy = d.Advice
 	}
 	live.Steps[id] = o
-}
-
-// repairFirst is the advice of a command that needs the quorum.
-func (c *Cluster) repairFirst(h EtcdHealth) advice.Advice {
-	return c.diagnose(h).Advice.Or(advice.Say("repair the other members first"))
 }

@@ -10,21 +10,22 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/workload"
 )
 
 // The functions here give the drainer what only this layer knows: the way to the API, and what was observed.
 
 func (c *Cluster) newDrainer() *workload.Drainer {
-	l := c.limits
+	l := c.Reach.Limits
 	return &workload.Drainer{
-		Connect:      c.Kubernetes,
+		Connect:      c.Reach.Kubernetes,
 		Nodes:        c.nodes,
 		Tenants:      c.estate.Tenants,
 		HealthChecks: c.estate.HealthChecks,
 		Limits: workload.Limits{Call: l.Call, Patience: l.Patience, Drain: l.Drain, Shutdown: l.Shutdown,
 			Silence: l.Silence, Pauses: poll.Pauses{Min: l.Poll, Max: l.MaxPoll}},
-		Command:   c.command,
+		Command:   c.Reach.Command,
 		Restoring: c.recovery != nil,
 		Warn:      c.tell,
 	}
@@ -32,7 +33,7 @@ func (c *Cluster) newDrainer() *workload.Drainer {
 
 // drainToRemove drains a node, unless it is a control plane node under the name of a worker.
 func (c *Cluster) drainToRemove(ctx context.Context, node string, say func(text string)) error {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
@@ -41,7 +42,7 @@ func (c *Cluster) drainToRemove(ctx context.Context, node string, say func(text 
 	if err != nil || !there {
 		return err
 	}
-	if why := c.indispensable(k, EtcdHealth{}); why != "" {
+	if why := c.indispensable(k, etcd.Health{}); why != "" {
 		return outcome.Refuse(node+" was not removed", why, "add it to the file again")
 	}
 	if isDead(ctx, c, k) { // no budget can protect its pods, and they can move only when it is gone

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/cosi-project/runtime/pkg/state"
-	"github.com/google/uuid"
 	"github.com/siderolabs/talos/pkg/machinery/meta"
 	"github.com/siderolabs/talos/pkg/machinery/resources/hardware"
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/reach"
 )
 
 // plainDisks names the nodes that are older than diskEncryption in the file: it is for new disks only.
@@ -42,13 +42,13 @@ func (c *Cluster) plainDisks(seen Seen) []string {
 // keyStays refuses to encrypt disks with a key that may change. Talos makes it from the machine's UUID.
 // Scaleway promises nothing about that, but a server keeps its ID: so the two have to be the same. Elastic
 // Metal has the UUID of its mainboard, which Talos has to accept.
-func (m *machineStep) keyStays(ctx context.Context, s *session) (wait string, err error) {
+func (m *machineStep) keyStays(ctx context.Context, s *reach.Session) (wait string, err error) {
 	if !m.c.estate.Encrypts(m.node) {
 		return "", nil
 	}
-	info, err := resourceOf[*hardware.SystemInformation](ctx, s, hardware.SystemInformationID)
+	info, err := reach.ResourceOf[*hardware.SystemInformation](ctx, s, hardware.SystemInformationID)
 	if err != nil {
-		v, asked := ask(ctx, s, s.machine.Version)
+		v, asked := reach.Ask(ctx, s, s.Machine.Version)
 		if asked == nil && len(v.GetMessages()) > 0 && v.GetMessages()[0].GetPlatform().GetMode() == "container" {
 			return "", nil // it has neither a UUID nor disks of its own
 		}
@@ -57,10 +57,10 @@ func (m *machineStep) keyStays(ctx context.Context, s *session) (wait string, er
 	if m.node.Metal != nil {
 		return "", m.boardKey(info.TypedSpec().UUID)
 	}
-	if sameUUID(info.TypedSpec().UUID, path.Base(m.c.at().Instances[m.node.Name])) {
+	if reach.SameUUID(info.TypedSpec().UUID, path.Base(m.c.Reach.At().Instances[m.node.Name])) {
 		return "", nil
 	}
-	override, err := resourceOf[*runtime.MetaKey](ctx, s, runtime.MetaKeyTagToID(meta.UUIDOverride))
+	override, err := reach.ResourceOf[*runtime.MetaKey](ctx, s, runtime.MetaKeyTagToID(meta.UUIDOverride))
 	if err == nil && override.TypedSpec().Value == info.TypedSpec().UUID {
 		return "", nil // the UUID of the disks' first server, which stays with them
 	}
@@ -86,21 +86,4 @@ func (m *machineStep) boardKey(id string) error {
 // WeakUUID reports whether Talos makes no key from a UUID: it is empty, or one character fills more than half.
 func WeakUUID(id string) bool {
 	return id == "" || strings.ContainsFunc(id, func(r rune) bool { return strings.Count(id, string(r)) > len(id)/2 })
-}
-
-// sameUUID compares UUIDs. Some firmware writes the bytes of the first three groups in reverse order.
-func sameUUID(a, b string) bool {
-	x, err := uuid.Parse(a)
-	if err != nil {
-		return false
-	}
-	y, err := uuid.Parse(b)
-	if err != nil {
-		return false
-	}
-	turned := x
-	for i, from := range []int{3, 2, 1, 0, 5, 4, 7, 6} {
-		turned[i] = x[from]
-	}
-	return x == y || turned == y
 }

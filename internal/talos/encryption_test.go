@@ -7,21 +7,6 @@ import (
 	"bastide/internal/estate"
 )
 
-func TestSameUUID(t *testing.T) {
-	const id = "a7ab9055-5fe2-4009-afd0-7787399e6755"
-	for uuid, same := range map[string]bool{
-		id: true, strings.ToUpper(id): true, "5590aba7-e25f-0940-afd0-7787399e6755": true, // as older firmware writes it
-		"a7ab9055-5fe2-4009-afd0-7787399e6756": false, "": false, "00000000-0000-0000-0000-000000000000": false,
-	} {
-		if sameUUID(uuid, id) != same {
-			t.Errorf("%q is the server's ID: %t", uuid, !same)
-		}
-	}
-	if sameUUID("", "") {
-		t.Error("two machines without a UUID are the same")
-	}
-}
-
 func TestWeakUUID(t *testing.T) {
 	for uuid, weak := range map[string]bool{
 		"a7ab9055-5fe2-4009-afd0-7787399e6755": false, "": true, "03000200-0400-0500-0006-000700080009": true,

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -47,7 +48,7 @@ func TestMemberData(t *testing.T) {
 	served := strings.Repeat("s", 1024+32)
 	onDisk := strings.Repeat("d", 512)
 	s := newScene(t).up()
-	s.cluster.limits.Call, s.cluster.limits.Send = time.Hour, time.Hour
+	s.cluster.Reach.Limits.Call, s.cluster.Reach.Limits.Send = time.Hour, time.Hour
 	const node = "staging-cp-3"
 	cluster := s.farm.node(node).cluster
 	for _, test := range []struct {
@@ -61,7 +62,7 @@ func TestMemberData(t *testing.T) {
 		{name: "it does not start", state: "Failed", data: fakeData{onDisk: onDisk}, want: onDisk},
 		{name: "only the log is left", state: "Waiting", reason: "has files, but no database"},
 		{name: "the disk is not mounted", state: "Waiting", data: fakeData{unmounted: true}, noFiles: true, reason: "/var is not mounted"},
-		{name: "it has left", state: "Finished", noFiles: true, reason: ErrNoData.Error()},
+		{name: "it has left", state: "Finished", noFiles: true, reason: etcd.ErrNoData.Error()},
 	} {
 		s.farm.with(node, func(n *fakeNode) {
 			n.etcd = test.state
@@ -75,39 +76,15 @@ func TestMemberData(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		fromDisk, err := s.cluster.MemberData(t.Context(), node, f)
+		fromDisk, err := s.cluster.Etcd().MemberData(t.Context(), node, f)
 		got, _ := io.ReadAll(io.NewSectionReader(f, 0, 1<<20))
 		_ = f.Close()
 		switch {
 		case test.reason == "" && (err != nil || string(got) != test.want || fromDisk != (test.want == onDisk)):
 			t.Errorf("%s: %d bytes, from the disk: %t, %v", test.name, len(got), fromDisk, err)
 		case test.reason != "" &&
-			(err == nil || !strings.Contains(err.Error(), test.reason) || errors.Is(err, ErrNoData) != (test.reason == ErrNoData.Error())):
+			(err == nil || !strings.Contains(err.Error(), test.reason) || errors.Is(err, etcd.ErrNoData) != (test.reason == etcd.ErrNoData.Error())):
 			t.Errorf("%s: %v, want %q", test.name, err, test.reason)
-		}
-	}
-}
-
-// A survivor that restarted never answers. A command that is patient with nodes does not wait for it.
-func TestNobodyWaitsForMembersThatAreTooFew(t *testing.T) {
-	t.Parallel()
-	silent := EtcdNode{Service: service{state: "Running"}.String(), stale: true}
-	booting := EtcdNode{Service: service{state: "Waiting"}.String()}
-	gone := EtcdNode{}
-	empty := EtcdNode{Service: service{state: "Preparing"}.String(), empty: true}
-	c := &Cluster{} // gives them no time at all
-	for name, test := range map[string]struct {
-		nodes []EtcdNode
-		waits bool
-	}{
-		"one of three":         {[]EtcdNode{silent, gone, empty}, false},
-		"two of five":          {[]EtcdNode{silent, silent, gone, gone, empty}, false},
-		"two of three":         {[]EtcdNode{silent, silent, gone}, true},
-		"a second one is near": {[]EtcdNode{silent, booting, gone}, true},
-		"the only one":         {[]EtcdNode{silent}, true},
-	} {
-		if waits := c.stillStarts()(EtcdHealth{Nodes: test.nodes}); waits != test.waits {
-			t.Errorf("%s: waits is %t", name, waits)
 		}
 	}
 }

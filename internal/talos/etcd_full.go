@@ -1,7 +1,6 @@
 package talos
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,11 +10,12 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
+	"bastide/internal/talos/reach"
 )
 
 // While etcd is full, Kubernetes can neither cordon a node nor report on one, and an API server that
@@ -29,12 +29,12 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 		return
 	}
 	c.observeSmallQuota(live, seen)
-	why, do := c.AlarmAdvice(h)
+	why, do := c.Etcd().AlarmAdvice(h)
 	if why == "" {
 		return
 	}
 	id := c.stepOf(blueprint.KindEtcdAlarm)
-	spec := blueprint.EtcdAlarm{Raised: strings.Join(h.alarms(), " ")}
+	spec := blueprint.EtcdAlarm{Raised: strings.Join(h.Alarms(), " ")}
 	// The step names no size: that changes, and a plan that changes is asked for again.
 	o := plan.Observed{
 		Step: id, Status: "raised", Settled: true, Why: "etcd takes no writes until its alarm " + spec.Raised + " is cleared",
@@ -46,14 +46,14 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 	needsAll := false
 	for _, n := range c.toEnlarge(h) {
 		o.Cost = plan.Reboot
-		needsAll = needsAll || h.canPause(n.Node) != ""
+		needsAll = needsAll || h.CanPause(n.Node) != ""
 		o.Detail = append(o.Detail,
 			fmt.Sprintf("%s reboots with a quota of %s and no other change; it cannot be drained first", n.Node,
-				estate.Size(c.wantedQuota(n))))
+				estate.Size(c.Etcd().WantedQuota(n))))
 	}
-	for _, n := range c.controlPlaneNodes() {
+	for _, n := range c.Reach.ControlPlaneNodes() {
 		_, member := h.Members.On(n.Name)
-		if !h.votes(n.Name) && (member || needsAll || len(h.Voters()) == 2) && !h.Raised(quorum.Corrupt) {
+		if !h.Votes(n.Name) && (member || needsAll || len(h.Voters()) == 2) && !h.Raised(quorum.Corrupt) {
 			spec.Away = append(spec.Away, n.Name)
 		}
 	}
@@ -64,17 +64,17 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 // observeSmallQuota refuses to lower the quota below what the database needs.
 func (c *Cluster) observeSmallQuota(live *plan.Live, seen Seen) {
 	for _, s := range seen.sights {
-		n := seen.health.of(s.node.Name)
+		n := seen.health.Of(s.node.Name)
 		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
 		o, observed := live.Steps[id]
 		if n.MemberID == 0 || s.node.Frozen || !observed || o.Broken != "" {
 			continue
 		}
-		wanted := c.wantedQuota(n)
+		wanted := c.Etcd().WantedQuota(n)
 		if n.Space().With(wanted).Room() {
 			continue
 		}
-		if have, err := config.QuotaIn(s.texts.active); err == nil && have > wanted {
+		if have, err := config.QuotaIn(s.texts.Active); err == nil && have > wanted {
 			o.Broken = fmt.Sprintf("its database of etcd has %d MiB, so Kubernetes would take no writes with a quota of %s",
 				n.DBSize>>20, estate.Size(wanted))
 			o.Remedy = advice.Sayf("keep the quota of %s until you have deleted objects and run `%s`",
@@ -85,76 +85,21 @@ func (c *Cluster) observeSmallQuota(live *plan.Live, seen Seen) {
 }
 
 // clearable says whether up can end the alarm.
-func (c *Cluster) clearable(h EtcdHealth) bool {
-	return !h.Raised(quorum.Corrupt) && c.upHelps(h.full(), quorum.Space.Room)
+func (c *Cluster) clearable(h etcd.Health) bool {
+	return !h.Raised(quorum.Corrupt) && c.Etcd().UpHelps(h.Full(), quorum.Space.Room)
 }
 
 // toEnlarge are the members that need the file's quota now, the leader last. The others get it in the
 // usual way.
-func (c *Cluster) toEnlarge(h EtcdHealth) []EtcdNode {
+func (c *Cluster) toEnlarge(h etcd.Health) []etcd.Node {
 	if !c.clearable(h) {
 		return nil
 	}
-	nodes := slices.DeleteFunc(h.measured(quorum.Space.Tight), func(n EtcdNode) bool {
-		return c.wantedQuota(n) <= n.Quota
+	nodes := slices.DeleteFunc(h.Measured(quorum.Space.Tight), func(n etcd.Node) bool {
+		return c.Etcd().WantedQuota(n) <= n.Quota
 	})
-	slices.SortStableFunc(nodes, leaderLast)
+	slices.SortStableFunc(nodes, etcd.LeaderLast)
 	return nodes
-}
-
-func leaderLast(a, b EtcdNode) int {
-	rank := map[bool]int{true: 1}
-	return cmp.Compare(rank[a.Leader], rank[b.Leader])
-}
-
-// canPause says why the cluster cannot do without a node's member for a while; empty if it can. A
-// single member has no quorum to keep.
-func (h EtcdHealth) canPause(node string) string {
-	m, member := h.Members.On(node)
-	switch {
-	case h.Split != "":
-		return h.Split
-	case !h.Members.Has():
-		return "etcd has no quorum"
-	case !member:
-		return node + " is not a member of etcd"
-	case len(h.Members) == 1:
-		return ""
-	}
-	_, why := h.Members.CanLose(m.ID)
-	return why
-}
-
-// whenSpared waits a little until the cluster can do without a node's member.
-func (c *Cluster) whenSpared(ctx context.Context, node, what string) (h EtcdHealth, err error) {
-	err = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
-		seen := c.EtcdHealth(ctx)
-		if ctx.Err() != nil {
-			return nil
-		}
-		if h = seen; h.canPause(node) == "" {
-			return errStop
-		}
-		return nil
-	}, func(time.Duration) error { return c.refusePause(h, node, what) })
-	return h, err
-}
-
-func (c *Cluster) refusePause(h EtcdHealth, node, what string) error {
-	switch {
-	case h.Divided != "":
-		return c.refuseDivided(h)
-	case !h.Members.Has():
-		return outcome.Refuse(what+": etcd has no quorum", h.Describe(),
-			advice.Sayf("`%s` says what brings it back", advice.Bastide("status", advice.Env)))
-	}
-	do := c.removeStrangers(h)
-	if i := slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return n.Problem != "" }); i >= 0 {
-		do = advice.Sayf("bring %s back: `%s` starts a node that is off, and `%s` replaces a broken one",
-			shell.Word(h.Nodes[i].Node), advice.Up(), advice.Bastide("node", "replace", advice.Env, h.Nodes[i].Node))
-	}
-	return outcome.Refuse(what+": etcd would lose its quorum without "+node, h.canPause(node)+"\n"+h.Picture(),
-		advice.Sayf("%s; then run the command again", do.Or(advice.Say("wait until every member is a healthy voter"))))
 }
 
 // applyAlarm restarts the full members with the file's quota, clears the alarm, and gives Kubernetes
@@ -166,7 +111,7 @@ func (c *Cluster) applyAlarm(ctx context.Context, a plan.Action) (plan.Observed,
 		return plan.Observed{}, err
 	}
 	if !c.clearable(h) {
-		why, do := c.AlarmAdvice(h)
+		why, do := c.Etcd().AlarmAdvice(h)
 		return plan.Observed{}, outcome.Refuse("the alarm of etcd is not cleared", why, do)
 	}
 	if h.Raised(quorum.NoSpace) {
@@ -177,7 +122,7 @@ func (c *Cluster) applyAlarm(ctx context.Context, a plan.Action) (plan.Observed,
 		}
 	}
 	c.noteStep(a.Step.ID, "clearing the alarm")
-	if _, err := c.Disarm(ctx); err != nil {
+	if _, err := c.Etcd().Disarm(ctx); err != nil {
 		return plan.Observed{}, err
 	}
 	if err := c.AfterAlarm(ctx, func(text string) { c.noteStep(a.Step.ID, text) }); err != nil {
@@ -187,9 +132,9 @@ func (c *Cluster) applyAlarm(ctx context.Context, a plan.Action) (plan.Observed,
 }
 
 // withMembers waits until etcd has a quorum, and the nodes that this run started are healthy voters.
-func (c *Cluster) withMembers(ctx context.Context, started []string) (h EtcdHealth, err error) {
-	err = c.until(ctx, c.limits.Etcd, func(ctx context.Context) error {
-		seen := c.EtcdHealth(ctx)
+func (c *Cluster) withMembers(ctx context.Context, started []string) (h etcd.Health, err error) {
+	err = c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) error {
+		seen := c.Etcd().Health(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -199,9 +144,9 @@ func (c *Cluster) withMembers(ctx context.Context, started []string) (h EtcdHeal
 			return errStop
 		}
 		for _, name := range missing {
-			c.note(name, "waiting for its member: "+serviceOf(h, name))
+			c.Reach.Note(name, "waiting for its member: "+etcd.ServiceOf(h, name))
 		}
-		return shutOut(h)
+		return etcd.ShutOut(h)
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the alarm of etcd is not cleared: its members were not back within %s", after),
 			h.Describe(),
@@ -213,37 +158,37 @@ func (c *Cluster) withMembers(ctx context.Context, started []string) (h EtcdHeal
 // enlarge reboots a node with the file's quota, and waits until its member votes again.
 func (c *Cluster) enlarge(ctx context.Context, name string) error {
 	what := name + " does not get the larger quota"
-	if c.limits.Try > 0 {
+	if c.Reach.Limits.Try > 0 {
 		return outcome.Refuse(what, "that needs a reboot, and Talos cannot undo one",
 			advice.Sayf("run `%s` without --try", advice.Up()))
 	}
-	before, err := c.whenSpared(ctx, name, what)
+	before, err := c.Etcd().WhenSpared(ctx, name, what)
 	if err != nil {
 		return err
 	}
-	voters := c.voters()
+	voters := c.Reach.Voters()
 	m := &machineStep{c: c, node: voters[slices.IndexFunc(voters, func(n estate.Node) bool { return n.Name == name })]}
-	s, err := c.open(m.node)
+	s, err := c.Reach.Open(m.node)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	boot, err := s.bootID(ctx)
+	defer s.Close()
+	boot, err := s.BootID(ctx)
 	if err == nil {
-		m.talos, err = s.version(ctx)
+		m.talos, err = s.Version(ctx)
 	}
-	var have texts
+	var have reach.Texts
 	if err == nil {
-		have, err = s.configurations(ctx)
+		have, err = s.Configurations(ctx)
 	}
-	if wanted, known := c.quotaSource(name); err == nil && known {
+	if wanted, known := c.Etcd().QuotaSource(name); err == nil && known {
 		m.before = have
-		m.text, err = wanted.WithQuota(have.active)
+		m.text, err = wanted.WithQuota(have.Active)
 	}
 	if err != nil || m.text == nil {
-		return m.unreadable(c.clean(err))
+		return m.unreadable(c.Reach.Clean(err))
 	}
-	c.handOver(ctx, name, before)
+	c.Etcd().HandOver(ctx, name, before)
 	if err := c.change(ctx, s, m, config.WithReboot); err != nil {
 		return err
 	}
@@ -251,13 +196,13 @@ func (c *Cluster) enlarge(ctx context.Context, name string) error {
 }
 
 // votesAgain waits until a node has rebooted, and etcd has the voters that it had before.
-func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, before EtcdHealth) error {
+func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, before etcd.Health) error {
 	rebooted := c.rebooted(n, boot)
 	last := "no answer yet"
-	return c.until(ctx, c.limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
 		why := rebooted(ctx)
 		if why == "" {
-			why = lost(before, c.EtcdHealth(ctx), n.Name)
+			why = etcd.Lost(before, c.Etcd().Health(ctx), n.Name)
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -266,12 +211,12 @@ func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, be
 			return errStop
 		}
 		last = why
-		c.note(n.Name, why)
+		c.Reach.Note(n.Name, why)
 		return nil
 	}, func(time.Duration) error {
 		return outcome.Fail(n.Name+" is not back in etcd after its reboot", last,
 			advice.Sayf("no other node was rebooted; look at it with `%s`, then run `%s`",
-				c.talosctl(n.Name, "logs", "etcd"), advice.Up()))
+				c.Reach.Talosctl(n.Name, "logs", "etcd"), advice.Up()))
 	})
 }
 
@@ -279,20 +224,20 @@ func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, be
 // their leases, and a kubelet waits up to five minutes before it starts one again. A node that is not
 // well by then is left to the checks that follow. It fails if the alarm returns.
 func (c *Cluster) AfterAlarm(ctx context.Context, say func(text string)) error {
-	return c.until(ctx, c.limits.Crashing+c.limits.Doubt, func(ctx context.Context) error {
-		h := c.EtcdHealth(ctx)
-		if why, do := c.AlarmAdvice(h); why != "" {
+	return c.Reach.Until(ctx, c.Reach.Limits.Crashing+c.Reach.Limits.Doubt, func(ctx context.Context) error {
+		h := c.Etcd().Health(ctx)
+		if why, do := c.Etcd().AlarmAdvice(h); why != "" {
 			return outcome.Fail("etcd has raised an alarm again", why, do)
 		}
 		if c.reader != nil { // only an admin can examine a node; the next round reports what is still wrong
 			return errStop
 		}
-		for _, n := range c.controlPlaneNodes() {
-			if !h.votes(n.Name) {
+		for _, n := range c.Reach.ControlPlaneNodes() {
+			if !h.Votes(n.Name) {
 				continue
 			}
-			if a := c.examined(ctx, n); !a.well() {
-				a.log = ""
+			if a := c.examined(ctx, n); !a.Well() {
+				a.Log = ""
 				say("waiting for " + n.Name + ": " + a.String())
 				return nil
 			}
@@ -303,20 +248,20 @@ func (c *Cluster) AfterAlarm(ctx context.Context, say func(text string)) error {
 
 // withoutDrain decides on a reboot or a removal during an alarm, when no pod can move. It allows one
 // only where that may be the repair: for a control plane node without a healthy member.
-func (c *Cluster) withoutDrain(h EtcdHealth, node, what string) (allowed bool, refusal error) {
-	if !h.Members.Has() || h.Split != "" || len(h.alarms()) == 0 {
+func (c *Cluster) withoutDrain(h etcd.Health, node, what string) (allowed bool, refusal error) {
+	if !h.Members.Has() || h.Split != "" || len(h.Alarms()) == 0 {
 		return false, nil
 	}
-	if h.of(node).Node != "" && !h.votes(node) {
+	if h.Of(node).Node != "" && !h.Votes(node) {
 		return true, nil
 	}
-	return false, c.refuseAlarm(node+" is not "+what+", because its pods could not move", h)
+	return false, c.Etcd().RefuseAlarm(node+" is not "+what+", because its pods could not move", h)
 }
 
 // DrainIfPossible drains a node for its removal, except during an alarm: a broken member has to go before the others
 // can reboot.
 func (c *Cluster) DrainIfPossible(ctx context.Context, node string, say func(text string)) error {
-	switch repairs, err := c.withoutDrain(c.EtcdHealth(ctx), node, "removed"); {
+	switch repairs, err := c.withoutDrain(c.Etcd().Health(ctx), node, "removed"); {
 	case err != nil:
 		return err
 	case repairs:

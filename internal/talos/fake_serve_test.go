@@ -22,6 +22,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+
+	"bastide/internal/talos/reach"
 )
 
 // dial is the way in: it knows only the private addresses.
@@ -32,7 +34,7 @@ func (f *fakeFarm) dial(_ context.Context, _, address string) (net.Conn, error) 
 	}
 	f.mu.Lock()
 	n := f.nodes[host]
-	var at State
+	var at reach.State
 	if n != nil {
 		at = n.state
 	}
@@ -40,9 +42,9 @@ func (f *fakeFarm) dial(_ context.Context, _, address string) (net.Conn, error) 
 	switch {
 	case n == nil:
 		return nil, fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
-	case at == Unreachable:
+	case at == reach.Unreachable:
 		return nil, fmt.Errorf("dial %s: %w", address, context.DeadlineExceeded) // at once, so that scenes do not wait for it
-	case at == Refusing:
+	case at == reach.Refusing:
 		return nil, fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
 	}
 	client, server := net.Pipe()
@@ -112,7 +114,7 @@ func (n *fakeNode) hangUp() {
 func (n *fakeNode) tls(*tls.ClientHelloInfo) (*tls.Config, error) {
 	n.farm.mu.Lock()
 	defer n.farm.mu.Unlock()
-	if n.state == Maintenance {
+	if n.state == reach.Maintenance {
 		return &tls.Config{Certificates: []tls.Certificate{throwaway(n.farm.t)}, NextProtos: []string{"h2"}}, nil
 	}
 	if n.mistaken > 0 {
@@ -182,7 +184,8 @@ func throwaway(t testing.TB) tls.Certificate {
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: maintenanceName}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: reach.MaintenanceName},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)

@@ -28,6 +28,9 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	talosconfig "bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
@@ -55,7 +58,7 @@ type fakeNode struct {
 	farm    *fakeFarm
 	name    string
 	address netip.Addr
-	state   State
+	state   reach.State
 	version string
 	bundle  *vault.Bundle
 	face    *tls.Config // of the configured node, for one configuration and bundle
@@ -94,8 +97,8 @@ type fakeNode struct {
 	size       int64 // of etcd's database; 0: a small one
 	inUse      int64
 	etcdFlags  map[int]string // by boot
-	unwell     ailment        // what the node ails from, until it is changed
-	sickened   ailment        // what it ails from after its next change
+	unwell     health.Ailment // what the node ails from, until it is changed
+	sickened   health.Ailment // what it ails from after its next change
 	sees       int            // how many members its list has, as while others join; 0: all
 
 	// faults are asked before and after each request, by method.
@@ -111,7 +114,8 @@ func newFarm(t *testing.T, e *estate.Estate, b *vault.Bundle) *fakeFarm {
 	}
 	a := talosconfig.AddressesOf(g, e, netip.Addr{})
 	for i, n := range e.Nodes() {
-		node := &fakeNode{farm: f, name: n.Name, address: a.Nodes[n.Name], state: Maintenance, version: e.Talos.Version, bundle: b, booted: time.Now(), conns: map[net.Conn]bool{}, id: uint64(0xa0 + i), stage: runtime.MachineStageMaintenance}
+		node := &fakeNode{farm: f, name: n.Name, address: a.Nodes[n.Name], state: reach.Maintenance, version: e.Talos.Version, bundle: b,
+			booted: time.Now(), conns: map[net.Conn]bool{}, id: uint64(0xa0 + i), stage: runtime.MachineStageMaintenance}
 		f.nodes[node.address.String()] = node
 		f.order = append(f.order, node)
 		node.serve(t)
@@ -151,11 +155,11 @@ func (f *fakeFarm) parsed(text []byte) (config.Provider, error) {
 }
 
 // ails stands in for the questions to services, pods and Kubernetes.
-func (f *fakeFarm) ails(name string) ailment {
+func (f *fakeFarm) ails(name string) health.Ailment {
 	n := f.node(name)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if n.unwell.final && n.trial != nil && n.trial.Stop() {
+	if n.unwell.Final && n.trial != nil && n.trial.Stop() {
 		n.trial.Reset(0) // the failure has been seen, so the test need not wait for the end of the trial
 	}
 	return n.unwell
@@ -208,7 +212,7 @@ func (n *fakeNode) ApplyConfiguration(_ context.Context, in *machine.ApplyConfig
 		n.trial = time.AfterFunc(in.TryModeTimeout.AsDuration(), func() {
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			n.active, n.unwell = old, ailment{}
+			n.active, n.unwell = old, health.Ailment{}
 			n.tries++
 		})
 		n.tries++
@@ -218,7 +222,7 @@ func (n *fakeNode) ApplyConfiguration(_ context.Context, in *machine.ApplyConfig
 	n.tries = 0
 	n.unsaid = false
 	switch {
-	case n.state == Maintenance:
+	case n.state == reach.Maintenance:
 		n.configure()
 	case in.Mode == machine.ApplyConfigurationRequest_REBOOT:
 		n.boot++
@@ -230,9 +234,9 @@ func (n *fakeNode) ApplyConfiguration(_ context.Context, in *machine.ApplyConfig
 func (n *fakeNode) configure() {
 	n.stage = runtime.MachineStageBooting
 	if n.controlPlane() {
-		n.state, n.etcd, n.turning = Ours, "Preparing", 2
+		n.state, n.etcd, n.turning = reach.Ours, "Preparing", 2
 	} else {
-		n.state = Refusing
+		n.state = reach.Refusing
 		return // a busy machine would lose the answer, and nobody can ask a worker again
 	}
 	for c := range n.conns {
@@ -252,7 +256,7 @@ func (n *fakeNode) Read(in *machine.ReadRequest, stream machine.MachineService_R
 	if err := n.authorize(stream.Context(), "Read"); err != nil {
 		return err
 	}
-	if in.Path == memberDatabase {
+	if in.Path == etcd.MemberDatabase {
 		return n.sendDatabase(stream)
 	}
 	n.farm.mu.Lock()

@@ -24,7 +24,7 @@ func (s *scene) expel(name string) *scene {
 func TestFieldReport07ARemovedMemberIsNamed(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up().expel("staging-cp-3")
-	h := s.cluster.EtcdHealth(context.Background())
+	h := s.cluster.Etcd().Health(context.Background())
 	for _, n := range h.Nodes {
 		if (!n.Rejoin.IsZero()) != (n.Node == "staging-cp-3") {
 			t.Errorf("%s: %+v", n.Node, n)
@@ -48,7 +48,7 @@ func TestFieldReport06NoResetWithoutAQuorum(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up().expel("staging-cp-3")
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.etcd = "Waiting" })
-	h := s.cluster.EtcdHealth(context.Background())
+	h := s.cluster.Etcd().Health(context.Background())
 	if h.Members.Has() {
 		t.Fatal(h.Members.Bar())
 	}

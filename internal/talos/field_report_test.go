@@ -17,6 +17,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -144,7 +145,7 @@ func TestFieldReport66ConfigurationsTravelOverIPv4Only(t *testing.T) {
 	s := newScene(t).must("machine/staging-system-1")
 	s.transcript("staging-system-1 ApplyConfiguration NO_REBOOT in maintenance")
 	for _, n := range s.estate.Nodes() {
-		if a := s.cluster.at().Nodes[n.Name]; !a.Is4() {
+		if a := s.cluster.Reach.At().Nodes[n.Name]; !a.Is4() {
 			t.Errorf("%s is reached at %s", n.Name, a)
 		}
 	}
@@ -155,7 +156,7 @@ func TestFieldReport66ConfigurationsTravelOverIPv4Only(t *testing.T) {
 // that the two states can be told apart.
 func TestFieldReport19TheWaitSaysWhatItSaw(t *testing.T) {
 	t.Parallel()
-	for state, want := range map[State]string{Refusing: "connection refused", Unreachable: "no answer in time"} {
+	for state, want := range map[reach.State]string{reach.Refusing: "connection refused", reach.Unreachable: "no answer in time"} {
 		t.Run(string(state), func(t *testing.T) {
 			s := newScene(t)
 			limits := quick
@@ -172,7 +173,7 @@ func TestFieldReport19TheWaitSaysWhatItSaw(t *testing.T) {
 func TestFieldReport18VotersAreSeenWithoutDiscovery(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up()
-	if n := len(s.cluster.EtcdHealth(t.Context()).Voters()); n != 3 {
+	if n := len(s.cluster.Etcd().Health(t.Context()).Voters()); n != 3 {
 		t.Errorf("%d voters are seen without discovery, want 3", n)
 	}
 }

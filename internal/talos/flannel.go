@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // HasFlannel says whether the cluster runs flannel. known is false if no node showed its configuration.
@@ -20,10 +21,10 @@ func (c *Cluster) HasFlannel(ctx context.Context, cloud plan.Live) (flannel, kno
 		sights = c.lookAt(ctx, cloud)
 	}
 	for _, s := range sights {
-		if s.contact.state != Ours || s.texts.active == nil {
+		if s.contact.State != reach.Ours || s.texts.Active == nil {
 			continue
 		}
-		if flannel, err := config.HasFlannel(s.texts.active); err == nil {
+		if flannel, err := config.HasFlannel(s.texts.Active); err == nil {
 			return flannel, true
 		}
 	}
@@ -32,7 +33,7 @@ func (c *Cluster) HasFlannel(ctx context.Context, cloud plan.Live) (flannel, kno
 
 // runsFlannel asks Kubernetes, because a reader gets no configuration.
 func (c *Cluster) runsFlannel(ctx context.Context) (flannel, known bool) {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return false, false
 	}

@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/sim/metal"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -43,7 +44,7 @@ func firstBoot(t *testing.T, e *estate.Estate) configuredGuest {
 		g := l.powerOn(t, l.newServer(t, dir))
 		g.admitsOnlyTheGateway()
 		g.configure()
-		if g.stateFrom(g.addresses.Neighbour) == Unreachable {
+		if g.stateFrom(g.addresses.Neighbour) == reach.Unreachable {
 			t.Error("the neighbour cannot reach the configured node either, so it has shown nothing about the firewall")
 		}
 		data := g.data()
@@ -54,12 +55,12 @@ func firstBoot(t *testing.T, e *estate.Estate) configuredGuest {
 
 func (g *guest) admitsOnlyTheGateway() {
 	g.await("the gateway finds it in maintenance", func() error {
-		if state := g.stateFrom(g.estate.DoorAddress()); state != Maintenance {
+		if state := g.stateFrom(g.estate.DoorAddress()); state != reach.Maintenance {
 			return fmt.Errorf("it is %s", state)
 		}
 		return nil
 	})
-	if state := g.stateFrom(g.addresses.Neighbour); state != Unreachable {
+	if state := g.stateFrom(g.addresses.Neighbour); state != reach.Unreachable {
 		g.t.Errorf("the firewall of the first boot lets a neighbour through: the node is %s", state)
 	}
 }
@@ -67,6 +68,6 @@ func (g *guest) admitsOnlyTheGateway() {
 func (c configuredGuest) reboot(t *testing.T) {
 	g := c.powerOn(t, overlay(t, c.server))
 	g.configure()
-	g.restart("it takes the reboot", func(s *session) error { return s.reboot(g.ctx, g.node.Name, g.say) })
+	g.restart("it takes the reboot", func(s *reach.Session) error { return reboot(g.ctx, s, g.node.Name, g.say) })
 	g.hasData(c.data)
 }

@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 func TestRealDisksWithTheFileOfInit(t *testing.T) {
@@ -25,7 +26,7 @@ func TestRealDisksWithTheFileOfInit(t *testing.T) {
 	g.configure()
 	data := g.data()
 	g.isolatesContainerd()
-	g.restart("it takes the reboot", func(s *session) error { return s.reboot(g.ctx, g.node.Name, g.say) })
+	g.restart("it takes the reboot", func(s *reach.Session) error { return reboot(g.ctx, s, g.node.Name, g.say) })
 	g.hasData(data)
 	g.isolatesContainerd()
 }
@@ -56,17 +57,17 @@ func estateOfInit(t *testing.T) *estate.Estate {
 func (g *guest) isolatesContainerd() {
 	g.t.Helper()
 	var status string
-	g.call("the containerd of pods is healthy", func(s *session) error {
-		if cri, err := s.service(g.ctx, "cri"); err != nil || !cri.healthy {
+	g.call("the containerd of pods is healthy", func(s *reach.Session) error {
+		if cri, err := s.Service(g.ctx, "cri"); err != nil || !cri.Healthy {
 			return errors.Join(err, fmt.Errorf("it is %+v", cri))
 		}
-		list, err := ask(g.ctx, s, s.machine.Processes)
+		list, err := reach.Ask(g.ctx, s, s.Machine.Processes)
 		if err != nil {
 			return err
 		}
 		for _, p := range list.GetMessages()[0].GetProcesses() {
 			if p.GetCommand() == "containerd" && strings.Contains(p.GetArgs(), constants.CRIContainerdConfig) {
-				status, err = s.file(g.ctx, fmt.Sprintf("/proc/%d/status", p.GetPid()))
+				status, err = s.File(g.ctx, fmt.Sprintf("/proc/%d/status", p.GetPid()))
 				return err
 			}
 		}

@@ -21,6 +21,7 @@ import (
 	"bastide/internal/sim/baremetal"
 	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/metal"
+	"bastide/internal/talos/reach"
 )
 
 // oldDisks gives the disks to a server with another UUID and new EFI variables.
@@ -28,7 +29,7 @@ func (c configuredGuest) oldDisks(t *testing.T) {
 	server := overlay(t, metal.Guest{UUID: secondServer, Disks: c.server.Disks, Variables: metal.NewVariables})
 	g := c.powerOn(t, server)
 	g.awaitConsole(`(?s)(STATE[^\n]*key rejected.*){2}`)
-	if state := g.stateFrom(c.estate.DoorAddress()); state != Refusing && state != Unreachable {
+	if state := g.stateFrom(c.estate.DoorAddress()); state != reach.Refusing && state != reach.Unreachable {
 		t.Errorf("a node that cannot open its disk is %s", state)
 	}
 	g.CutPower()
@@ -37,7 +38,7 @@ func (c configuredGuest) oldDisks(t *testing.T) {
 	g = c.powerOn(t, server)
 	g.hasData(c.data)
 	g.reset() // META has to outlive it, or STATE would stay closed
-	g.call("bastide accepts the old UUID", func(s *session) error {
+	g.call("bastide accepts the old UUID", func(s *reach.Session) error {
 		wait, err := (&machineStep{c: g.cluster, node: g.node}).keyStays(g.ctx, s)
 		fatalIf(t, err)
 		if wait != "" {

@@ -24,9 +24,9 @@ func (g *guest) installHalf() {
 	u := g.pullInstaller()
 	half := fileSize(g.t, filepath.Join(g.system(g.t, newerTalos), "installer.tar")) * 2 / 5 // a fifth is the installer
 	before := fileSize(g.t, g.server.Disks[0])
-	s, err := g.cluster.open(g.node)
+	s, err := g.cluster.Reach.Open(g.node)
 	fatalIf(g.t, err)
-	defer s.close()
+	defer s.Close()
 	ended := make(chan error, 1)
 	go func() { ended <- u.install(g.ctx, s) }()
 	for fileSize(g.t, g.server.Disks[0]) < before+half {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"bastide/internal/outcome"
+	"bastide/internal/talos/reach"
 )
 
 func (c configuredGuest) rolledBack(t *testing.T) configuredGuest {
@@ -30,7 +31,7 @@ func (g *guest) rollBack() {
 	if b.Booted || b.From != newerTalos || b.To != olderTalos {
 		g.t.Fatalf("the plan is %+v", b.Rollback)
 	}
-	g.restart("it takes the rollback", func(*session) error {
+	g.restart("it takes the rollback", func(*reach.Session) error {
 		fatalIf(g.t, b.call(g.ctx, g.say))
 		return nil
 	})

@@ -21,6 +21,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim/metal"
+	"bastide/internal/talos/reach"
 )
 
 // guest is a running virtual machine, and a run of bastide that reaches it from the gateway.
@@ -61,9 +62,9 @@ func (l *guestLab) powerOn(t *testing.T, server metal.Guest) *guest {
 func (g *guest) clusterFrom(address netip.Addr) *Cluster {
 	g.t.Helper()
 	c, err := New(Options{Estate: g.estate, Bundle: g.bundle, Graph: g.graph, Dial: g.network.Dialer(address),
-		Limits: Limits{Poll: 2 * time.Second, MaxPoll: 3 * time.Second}, Note: func(_, text string) { g.say(text) }})
+		Limits: reach.Limits{Poll: 2 * time.Second, MaxPoll: 3 * time.Second}, Note: func(_, text string) { g.say(text) }})
 	fatalIf(g.t, err)
-	_, err = c.Renderer().Complete(g.graph, c.Place(g.cloud))
+	_, err = c.Renderer().Complete(g.graph, c.Reach.Place(g.cloud))
 	fatalIf(g.t, err)
 	return c
 }
@@ -75,7 +76,7 @@ func (g *guest) await(what string, look func() error) {
 	g.t.Helper()
 	var last error
 	said := time.Now()
-	err := g.cluster.until(g.ctx, g.cluster.limits.Reboot, func(context.Context) error {
+	err := g.cluster.Reach.Until(g.ctx, g.cluster.Reach.Limits.Reboot, func(context.Context) error {
 		if last = look(); last == nil {
 			return errStop
 		}
@@ -92,14 +93,14 @@ func (g *guest) await(what string, look func() error) {
 }
 
 // call repeats a request until it works. Talos's services restart now and then under emulation.
-func (g *guest) call(what string, request func(*session) error) {
+func (g *guest) call(what string, request func(*reach.Session) error) {
 	g.t.Helper()
 	g.await(what, func() error {
-		s, err := g.cluster.open(g.node)
+		s, err := g.cluster.Reach.Open(g.node)
 		if err != nil {
 			return err
 		}
-		defer s.close()
+		defer s.Close()
 		return request(s)
 	})
 }
@@ -116,10 +117,10 @@ func (g *guest) awaitConsole(pattern string) {
 }
 
 // stateFrom is how the node answers an address.
-func (g *guest) stateFrom(address netip.Addr) State {
-	seen, conn := g.clusterFrom(address).shake(g.ctx, g.addresses.Guest)
-	drop(conn)
-	return seen.state
+func (g *guest) stateFrom(address netip.Addr) reach.State {
+	seen, conn := g.clusterFrom(address).Reach.Shake(g.ctx, g.addresses.Guest)
+	reach.Drop(conn)
+	return seen.State
 }
 
 // configure applies the node's step of up, which ends when the node has its configuration and waits for etcd.
@@ -132,11 +133,11 @@ func (g *guest) configure() {
 }
 
 // restart makes a request that ends in a reboot, and waits for the next boot.
-func (g *guest) restart(what string, request func(*session) error) {
+func (g *guest) restart(what string, request func(*reach.Session) error) {
 	g.t.Helper()
 	var boot string
-	g.call("it answers", func(s *session) (err error) {
-		boot, err = s.bootID(g.ctx)
+	g.call("it answers", func(s *reach.Session) (err error) {
+		boot, err = s.BootID(g.ctx)
 		return err
 	})
 	g.call(what, request)
@@ -150,8 +151,8 @@ func (g *guest) restart(what string, request func(*session) error) {
 
 func (g *guest) shutDown() {
 	g.t.Helper()
-	g.call("it shuts down", func(s *session) error {
-		_, err := s.machine.Shutdown(g.ctx, &machine.ShutdownRequest{Force: true})
+	g.call("it shuts down", func(s *reach.Session) error {
+		_, err := s.Machine.Shutdown(g.ctx, &machine.ShutdownRequest{Force: true})
 		return err
 	})
 	<-g.Off()
@@ -161,8 +162,8 @@ func (g *guest) shutDown() {
 // encrypted waits until a volume is open, and fails unless it is encrypted.
 func (g *guest) encrypted(label string) (volume *block.VolumeStatusSpec) {
 	g.t.Helper()
-	g.call(label+" is ready", func(s *session) error {
-		status, err := resourceOf[*block.VolumeStatus](g.ctx, s, label)
+	g.call(label+" is ready", func(s *reach.Session) error {
+		status, err := reach.ResourceOf[*block.VolumeStatus](g.ctx, s, label)
 		if err != nil {
 			return err
 		}
@@ -187,8 +188,8 @@ func (g *guest) data() diskData {
 	g.t.Helper()
 	data := diskData{State: g.encrypted(constants.StatePartitionLabel).PartitionUUID,
 		Ephemeral: g.encrypted(constants.EphemeralPartitionLabel).PartitionUUID}
-	g.call("a log on EPHEMERAL is read", func(s *session) error {
-		text, err := s.file(g.ctx, "/var/log/cri.log")
+	g.call("a log on EPHEMERAL is read", func(s *reach.Session) error {
+		text, err := s.File(g.ctx, "/var/log/cri.log")
 		line, _, whole := strings.Cut(text, "\n")
 		if err == nil && !whole {
 			return errors.New("it has no line yet")

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -55,11 +56,11 @@ func (c configuredGuest) upgraded(t *testing.T) configuredGuest {
 // upgrade makes the calls of upgrade.run. It leaves out the drain and the waits for etcd and Kubernetes.
 func (g *guest) upgrade() {
 	u := g.pullInstaller()
-	g.call("the installer has ended", func(s *session) error {
+	g.call("the installer has ended", func(s *reach.Session) error {
 		fatalIf(g.t, u.install(g.ctx, s))
 		return nil
 	})
-	g.restart("it takes the reboot", func(s *session) error { return s.reboot(g.ctx, g.node.Name, g.say) })
+	g.restart("it takes the reboot", func(s *reach.Session) error { return reboot(g.ctx, s, g.node.Name, g.say) })
 	g.hasNoWarning(g.runs(newerTalos))
 	g.await("bastide sees the new system", func() error {
 		if why := u.booted(g.ctx); why != "" || !u.isNew {
@@ -76,15 +77,15 @@ func (g *guest) pullInstaller() *upgrade {
 	fatalIf(g.t, err)
 	defer stop()
 	u := &upgrade{c: g.cluster, node: g.node, image: image, api: annotatedNode(g.t), say: g.say}
-	g.call("bastide finds it outdated", func(s *session) error {
+	g.call("bastide finds it outdated", func(s *reach.Session) error {
 		outdated, err := u.look(g.ctx, s)
 		if err == nil && !outdated {
 			g.t.Fatalf("bastide would not upgrade %+v", u.runs)
 		}
 		return err
 	})
-	g.call("it has the installer", func(s *session) error { return u.pull(g.ctx, s) })
-	g.call("its configuration names a disk", func(s *session) error { return u.nameDisk(g.ctx, s) })
+	g.call("it has the installer", func(s *reach.Session) error { return u.pull(g.ctx, s) })
+	g.call("its configuration names a disk", func(s *reach.Session) error { return u.nameDisk(g.ctx, s) })
 	return u
 }
 
@@ -108,8 +109,8 @@ func annotatedNode(t *testing.T) *kube.Client {
 // runs fails unless the node runs this version, and META names both systems.
 func (g *guest) runs(version string) (have runs) {
 	g.t.Helper()
-	g.call("bastide reads its systems", func(s *session) (err error) {
-		have, err = s.runs(g.ctx)
+	g.call("bastide reads its systems", func(s *reach.Session) (err error) {
+		have, err = readRuns(g.ctx, s)
 		return err
 	})
 	noted := have.system().is(have.entries.Old) || have.system().is(have.entries.New)

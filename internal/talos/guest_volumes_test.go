@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
+
+	"bastide/internal/talos/reach"
 )
 
 func (c configuredGuest) reset(t *testing.T) {
@@ -20,12 +22,12 @@ func (c configuredGuest) reset(t *testing.T) {
 func (g *guest) reset() {
 	g.t.Helper()
 	before := g.data()
-	g.restart("it takes the reset", func(s *session) error {
+	g.restart("it takes the reset", func(s *reach.Session) error {
 		labels, err := g.cluster.wipeable(g.ctx, s, g.node)
 		if err != nil {
 			return err
 		}
-		return s.wipe(g.ctx, labels)
+		return wipe(g.ctx, s, labels)
 	})
 	if after := g.data(); after.State != before.State || after.Ephemeral == before.Ephemeral || after.FirstLog == before.FirstLog {
 		g.t.Errorf("STATE has to stay, and EPHEMERAL has to be new: the disk has %+v, and had %+v", after, before)
@@ -44,10 +46,10 @@ func (c configuredGuest) grown(t *testing.T) {
 	g := c.powerOn(t, server)
 	g.hasData(c.data)
 	seen := sight{node: g.node}
-	g.call("bastide reads the node", func(s *session) (err error) {
-		seen.runs, err = s.runs(g.ctx)
+	g.call("bastide reads the node", func(s *reach.Session) (err error) {
+		seen.runs, err = readRuns(g.ctx, s)
 		if err == nil {
-			seen.texts, err = s.configurations(g.ctx)
+			seen.texts, err = s.Configurations(g.ctx)
 		}
 		return err
 	})
@@ -61,8 +63,8 @@ func (c configuredGuest) grown(t *testing.T) {
 
 func (g *guest) fileSystemSize(place string) (size uint64) {
 	g.t.Helper()
-	g.call(place+" is mounted", func(s *session) error {
-		mounts, err := ask(g.ctx, s, s.machine.Mounts)
+	g.call(place+" is mounted", func(s *reach.Session) error {
+		mounts, err := reach.Ask(g.ctx, s, s.Machine.Mounts)
 		if err != nil {
 			return err
 		}

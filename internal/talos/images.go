@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/reach"
 )
 
 // image is one that Kubernetes runs from, and the namespace in which containerd keeps it.
@@ -43,14 +44,14 @@ func (u *unpulled) Unwrap() error { return u.told }
 
 // fetch makes a node pull its new images before anything changes. A kubelet whose image is
 // missing stops for good, and an API server is down while its image is on the way.
-func (c *Cluster) fetch(ctx context.Context, s *session, m *machineStep) error {
+func (c *Cluster) fetch(ctx context.Context, s *reach.Session, m *machineStep) error {
 	old, err := configloader.NewFromBytes(m.runs)
 	if err != nil {
-		return c.clean(err)
+		return c.Reach.Clean(err)
 	}
 	next, err := configloader.NewFromBytes(m.config.Bytes())
 	if err != nil {
-		return c.clean(err)
+		return c.Reach.Clean(err)
 	}
 	known := map[image]bool{}
 	for _, i := range imagesOf(old) {
@@ -60,13 +61,14 @@ func (c *Cluster) fetch(ctx context.Context, s *session, m *machineStep) error {
 		if known[i] {
 			continue
 		}
-		c.note(m.node.Name, "pulling "+i.ref)
-		call, cancel := context.WithTimeout(ctx, c.limits.Pull)
-		_, err := s.machine.ImagePull(call, &machine.ImagePullRequest{Namespace: i.space, Reference: i.ref}) // Talos 1.12 has no other
+		c.Reach.Note(m.node.Name, "pulling "+i.ref)
+		call, cancel := context.WithTimeout(ctx, c.Reach.Limits.Pull)
+		// Talos 1.12 has no other
+		_, err := s.Machine.ImagePull(call, &machine.ImagePullRequest{Namespace: i.space, Reference: i.ref})
 		cancel()
-		if err = c.clean(err); err != nil && code(err) != codes.Unimplemented {
+		if err = c.Reach.Clean(err); err != nil && reach.Code(err) != codes.Unimplemented {
 			return &unpulled{i.ref, outcome.Refuse(m.node.Name+" is not changed: it cannot pull "+i.ref, err.Error(),
-				advice.Sayf("nothing was changed on it; check %s, then run `%s` again", imageSources, c.upOrUpgrade()))}
+				advice.Sayf("nothing was changed on it; check %s, then run `%s` again", imageSources, c.Reach.UpOrUpgrade()))}
 		}
 	}
 	return nil

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"bastide/internal/outcome"
-
 	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
+
+	"bastide/internal/outcome"
+	"bastide/internal/talos/reach"
 )
 
 // Importable refuses a cluster that the file does not describe, after Observe. Nodes in maintenance mode
@@ -17,12 +18,12 @@ func (c *Cluster) Importable(ctx context.Context) error {
 	if err := unread(seen.sights); err != nil {
 		return err
 	}
-	configured := slices.DeleteFunc(slices.Clone(seen.sights), func(s sight) bool { return s.contact.state != Ours })
+	configured := slices.DeleteFunc(slices.Clone(seen.sights), func(s sight) bool { return s.contact.State != reach.Ours })
 	for _, s := range configured {
 		if err := c.checkName(ctx, s); err != nil {
 			return err
 		}
-		if err := c.renderer.Importable(s.node, s.holding.active); err != nil {
+		if err := c.renderer.Importable(s.node, s.holding.Active); err != nil {
 			return err
 		}
 	}
@@ -35,7 +36,7 @@ func (c *Cluster) Importable(ctx context.Context) error {
 		return outcome.Refuse("the file lacks the etcd member "+others[0].Name, "bastide's firewall would shut it out of the quorum", fmt.Sprintf(add, "controlPlane"))
 	}
 	for _, k := range seen.known {
-		if _, ok := c.node(k.Name); !ok {
+		if _, ok := c.Reach.Node(k.Name); !ok {
 			return outcome.Refuse("the file lacks the node "+k.Name, "bastide manages all nodes of a cluster", fmt.Sprintf(add, "a pool"))
 		}
 	}
@@ -44,12 +45,12 @@ func (c *Cluster) Importable(ctx context.Context) error {
 
 // checkName asks a node for its name, which may come from its configuration, from Scaleway or from DHCP.
 func (c *Cluster) checkName(ctx context.Context, seen sight) error {
-	s, err := c.open(seen.node)
+	s, err := c.Reach.Open(seen.node)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	answer, err := resourceOf[*k8s.Nodename](ctx, s, k8s.NodenameID)
+	defer s.Close()
+	answer, err := reach.ResourceOf[*k8s.Nodename](ctx, s, k8s.NodenameID)
 	if err != nil {
 		return outcome.CannotTell("could not read the name of "+seen.node.Name, "", "run the command again").Because(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/reach"
 )
 
 // attemptOn is what bastide notes on a Kubernetes node before Talos's installer runs there. The
@@ -61,9 +62,9 @@ func (c *Cluster) tryAgain(node string) advice.Advice {
 var inSystem = &common.ContainerdInstance{Driver: common.ContainerDriver_CONTAINERD, Namespace: common.ContainerdNamespace_NS_SYSTEM}
 
 // pull fetches the installer while the node still works.
-func (u *upgrade) pull(ctx context.Context, s *session) error {
+func (u *upgrade) pull(ctx context.Context, s *reach.Session) error {
 	u.say("pulling " + u.image)
-	if err := s.pullInstaller(ctx, u.image); err != nil {
+	if err := pullInstaller(ctx, s, u.image); err != nil {
 		return outcome.Refuse(u.node.Name+" is not upgraded: it cannot pull "+u.image, "",
 			advice.Sayf("nothing was changed on it; check talos.version and the way to the registry, "+
 				"then run `%s` again", advice.Bastide("upgrade", advice.Env))).Because(err)
@@ -71,19 +72,19 @@ func (u *upgrade) pull(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (s *session) pullInstaller(ctx context.Context, image string) error {
-	ctx, cancel := context.WithTimeout(ctx, s.limits.Pull)
+func pullInstaller(ctx context.Context, s *reach.Session, image string) error {
+	ctx, cancel := context.WithTimeout(ctx, s.Limits.Pull)
 	defer cancel()
-	stream, err := machine.NewImageServiceClient(s.conn).Pull(ctx,
+	stream, err := machine.NewImageServiceClient(s.Conn).Pull(ctx,
 		&machine.ImageServicePullRequest{Containerd: inSystem, ImageRef: image})
 	if err == nil {
 		err = receive(stream, func(*machine.ImageServicePullResponse) {})
 	}
-	return s.clean(err)
+	return s.Clean(err)
 }
 
 // install writes the new system next to the running one. The node boots it next.
-func (u *upgrade) install(ctx context.Context, s *session) error {
+func (u *upgrade) install(ctx context.Context, s *reach.Session) error {
 	u.attempt = attempt{Boot: u.boot, Image: u.image}
 	if err := u.note(ctx); err != nil {
 		return err
@@ -101,7 +102,7 @@ func (u *upgrade) install(ctx context.Context, s *session) error {
 			do = advice.Sayf("%s: that reboots the node first, because a second installer in one boot could delete "+
 				"the system that works", do)
 		}
-		return outcome.Fail(u.node.Name+" was not upgraded", "", do).Because(u.c.clean(err))
+		return outcome.Fail(u.node.Name+" was not upgraded", "", do).Because(u.c.Reach.Clean(err))
 	}
 	u.attempt.Done = true
 	return u.note(ctx)

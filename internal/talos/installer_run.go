@@ -14,23 +14,25 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // nameDisk adds a disk to a configuration that has none, because the installer would refuse it. Nothing restarts.
-func (u *upgrade) nameDisk(ctx context.Context, s *session) error {
+func (u *upgrade) nameDisk(ctx context.Context, s *reach.Session) error {
 	have, err := u.c.awaitEndOfTry(ctx, s, u.node)
 	var text []byte
 	if err == nil {
-		text, err = config.ForInstaller(have.active)
+		text, err = config.ForInstaller(have.Active)
 	}
 	if err == nil && text != nil {
 		u.say("naming a disk for the installer in its configuration")
-		err = s.send(ctx, text, machine.ApplyConfigurationRequest_NO_REBOOT)
+		err = send(ctx, s, text, machine.ApplyConfigurationRequest_NO_REBOOT)
 	}
 	if err != nil {
 		return outcome.Fail(u.node.Name+" was not upgraded: its configuration could not be prepared for the installer", "",
 			advice.Sayf("it still runs its old Talos; run `%s` again",
-				advice.Bastide("upgrade", advice.Env))).Because(u.c.clean(err))
+				advice.Bastide("upgrade", advice.Env))).Because(u.c.Reach.Clean(err))
 	}
 	return nil
 }
@@ -43,10 +45,10 @@ type installerRun struct {
 	broke  error // why the call to the node failed
 }
 
-func (u *upgrade) runInstaller(ctx context.Context, s *session) (run installerRun) {
-	ctx, cancel := context.WithTimeout(ctx, u.c.limits.Install)
+func (u *upgrade) runInstaller(ctx context.Context, s *reach.Session) (run installerRun) {
+	ctx, cancel := context.WithTimeout(ctx, u.c.Reach.Limits.Install)
 	defer cancel()
-	stream, err := machine.NewLifecycleServiceClient(s.conn).Upgrade(ctx,
+	stream, err := machine.NewLifecycleServiceClient(s.Conn).Upgrade(ctx,
 		&machine.LifecycleServiceUpgradeRequest{Containerd: inSystem,
 			Source: &machine.InstallArtifactsSource{ImageName: u.image}})
 	if err == nil {
@@ -87,7 +89,7 @@ var beforeComplaint = regexp.MustCompile(`(?s)\A(.*\n)?(\d{4}/\d\d/\d\d \d\d:\d\
 func (r installerRun) complaint() string {
 	text := beforeComplaint.ReplaceAllString(r.output, "")
 	if strings.TrimSpace(text) == "" {
-		text = telling(r.output)
+		text = health.Telling(r.output)
 	}
 	return strings.Join(strings.Fields(text), " ")
 }
@@ -101,27 +103,27 @@ func (r installerRun) wroteNothing() bool {
 	if r.ended {
 		return r.exit != 0 && beforeWriting.MatchString(r.complaint())
 	}
-	return r.broke != nil && r.output == "" && !ambiguous(r.broke) && !installing(r.broke)
+	return r.broke != nil && r.output == "" && !reach.Ambiguous(r.broke) && !installing(r.broke)
 }
 
 // installing says that a node refused a call because its installer runs.
 func installing(err error) bool {
-	return code(err) == codes.FailedPrecondition && strings.Contains(err.Error(), "already in progress")
+	return reach.Code(err) == codes.FailedPrecondition && strings.Contains(err.Error(), "already in progress")
 }
 
 // awaitInstaller waits for the installer of an interrupted run, which goes on without its client. It asks for an
 // installation without an image or a disk. Talos refuses that in any case, but first of all if an installer runs.
-func (u *upgrade) awaitInstaller(ctx context.Context, s *session) error {
+func (u *upgrade) awaitInstaller(ctx context.Context, s *reach.Session) error {
 	var last error
-	return u.c.until(ctx, u.c.limits.Install, func(ctx context.Context) error {
-		call, cancel := context.WithTimeout(ctx, u.c.limits.Call)
+	return u.c.Reach.Until(ctx, u.c.Reach.Limits.Install, func(ctx context.Context) error {
+		call, cancel := context.WithTimeout(ctx, u.c.Reach.Limits.Call)
 		defer cancel()
-		stream, err := machine.NewLifecycleServiceClient(s.conn).Install(call, &machine.LifecycleServiceInstallRequest{})
+		stream, err := machine.NewLifecycleServiceClient(s.Conn).Install(call, &machine.LifecycleServiceInstallRequest{})
 		if err == nil {
 			_, err = stream.Recv()
 		}
 		last = err
-		if !installing(err) && !ambiguous(err) {
+		if !installing(err) && !reach.Ambiguous(err) {
 			return errStop
 		}
 		u.say("waiting for the installer of an earlier run")
@@ -130,6 +132,6 @@ func (u *upgrade) awaitInstaller(ctx context.Context, s *session) error {
 		return outcome.Fail(fmt.Sprintf("%s was not upgraded: the installer of an earlier run has not ended after %s",
 			u.node.Name, after), "",
 			advice.Sayf("a reboot could interrupt it while it writes; look at the node with `%s`, then run `%s` again",
-				u.c.talosctl(u.node.Name, "dmesg"), advice.Bastide("upgrade", advice.Env))).Because(u.c.clean(last))
+				u.c.Reach.Talosctl(u.node.Name, "dmesg"), advice.Bastide("upgrade", advice.Env))).Because(u.c.Reach.Clean(last))
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // Installers says which image the nodes would be upgraded from, as far as they could be read.
@@ -24,7 +25,7 @@ func (i Installers) All() bool { return i.AsWanted > 0 && len(i.Others) == 0 }
 func (c *Cluster) installers(g *blueprint.Graph, seen Seen) (Installers, error) {
 	var out Installers
 	for _, s := range seen.sights {
-		if s.contact.state != Ours || s.err != nil {
+		if s.contact.State != reach.Ours || s.err != nil {
 			continue
 		}
 		if c.reader != nil && c.outdated(s.node, s.runs) { // up may have written the installer already
@@ -32,13 +33,13 @@ func (c *Cluster) installers(g *blueprint.Graph, seen Seen) (Installers, error) 
 			continue
 		}
 		step, ok := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
-		if c.reader != nil || ok && step.Spec.(blueprint.Machine).Digest == s.holding.digest {
+		if c.reader != nil || ok && step.Spec.(blueprint.Machine).Digest == s.holding.Digest {
 			out.AsWanted++
 			continue
 		}
-		p, err := configloader.NewFromBytes(s.holding.active)
+		p, err := configloader.NewFromBytes(s.holding.Active)
 		if err != nil {
-			return out, fmt.Errorf("read the configuration of %s: %w", s.node.Name, c.clean(err))
+			return out, fmt.Errorf("read the configuration of %s: %w", s.node.Name, c.Reach.Clean(err))
 		}
 		if m := p.Machine(); m != nil && m.Install().Image() == config.Installer(c.estate.Talos.Of(s.node)) {
 			out.AsWanted++

@@ -2,16 +2,12 @@ package talos
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
-
-	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -19,63 +15,9 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
-
-// uninitialized is the taint of a node that a cloud controller has to see first.
-const uninitialized = "node.cloudprovider.kubernetes.io/uninitialized"
-
-// Kubernetes is the API behind the load balancer, for the admin of the secrets bundle.
-func (c *Cluster) Kubernetes() (*kube.Client, error) { return c.kubernetesAt(c.at().Endpoint()) }
-
-func (c *Cluster) kubernetesAt(server string) (*kube.Client, error) {
-	cert, pool, err := c.user().KubernetesClient(time.Now(), sessionLifetime)
-	if err != nil {
-		return nil, err
-	}
-	secure := &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12}
-	token := ""
-	if c.reader != nil && !c.reader.Token.Empty() {
-		token = c.reader.Token.Reveal()
-		secure.Certificates = nil
-	}
-	transport := &http.Transport{DialContext: c.dial, TLSClientConfig: secure, ForceAttemptHTTP2: true}
-	api, err := kube.New(server, kube.WithToken(transport, token), c.limits.Call)
-	if c.reader != nil {
-		api.AsReader()
-	}
-	return api, err
-}
-
-func (c *Cluster) KubernetesNodes(ctx context.Context) ([]kube.Node, error) {
-	k, err := c.Kubernetes()
-	if err != nil {
-		return nil, err
-	}
-	defer k.Close()
-	items, err := kube.List[core.Node](ctx, k, "/api/v1/nodes", nil)
-	if err != nil {
-		return nil, err
-	}
-	var out []kube.Node
-	for _, item := range items {
-		n := kube.NodeOf(item)
-		if c.estate.Addons.CloudController.On() && n.Ready && slices.ContainsFunc(item.Spec.Taints, func(t core.Taint) bool { return t.Key == uninitialized }) {
-			n.Ready, n.Why = false, "it takes no pods until the cloud controller has found its server"
-		}
-		out = append(out, n)
-	}
-	return out, nil
-}
-
-// KubernetesVersion is the version of the API server, such as v1.36.3.
-func (c *Cluster) KubernetesVersion(ctx context.Context) (string, error) {
-	k, err := c.Kubernetes()
-	if err != nil {
-		return "", err
-	}
-	defer k.Close()
-	return serverVersion(ctx, k)
-}
 
 // applyNodes waits until all nodes of the estate are Ready, for Kubernetes and by their own word:
 // the second and third API server start well after their nodes are Ready.
@@ -85,7 +27,7 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 	var lastErr error
 	watch := vigil{c: c}
 	up := make(map[string]bool) // nodes that said so themselves; they are not asked again
-	err := c.until(ctx, c.limits.Ready, func(ctx context.Context) error {
+	err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
 		nodes, err := c.registrar.register(ctx, want...)
 		if ctx.Err() != nil {
 			return nil // cut short: it says nothing of the API
@@ -132,12 +74,12 @@ func (c *Cluster) withStages(ctx context.Context, nodes []kube.Node, up map[stri
 	out := slices.Clone(nodes)
 	var ask []int
 	for i, k := range out {
-		if _, ours := c.node(k.Name); ours && k.Ready && !up[k.Name] {
+		if _, ours := c.Reach.Node(k.Name); ours && k.Ready && !up[k.Name] {
 			ask = append(ask, i)
 		}
 	}
-	each(len(ask), atOnce, func(i int) {
-		n, _ := c.node(out[ask[i]].Name)
+	reach.Each(len(ask), reach.AtOnce, func(i int) {
+		n, _ := c.Reach.Node(out[ask[i]].Name)
 		unlessReady(&out[ask[i]], c.stageOf(ctx, n))
 	})
 	for _, i := range ask {
@@ -150,15 +92,16 @@ func (c *Cluster) withStages(ctx context.Context, nodes []kube.Node, up map[stri
 // has started, so it checks the pods too.
 func (c *Cluster) stageOf(ctx context.Context, n estate.Node) sight {
 	s := sight{node: n}
-	var session *session
-	if s.contact, session, s.err = c.visit(ctx, n); session != nil {
-		defer session.close()
-		if s.stage, s.err = session.stage(ctx); s.err == nil && s.stage.ready && n.Role == estate.RoleControlPlane {
-			_, a := session.podStates(ctx, n)
-			s.stage = s.stage.unless(a)
+	var session *reach.Session
+	if s.contact, session, s.err = c.Reach.Visit(ctx, n); session != nil {
+		defer session.Close()
+		if s.stage, s.err = health.ReadStage(ctx, session); s.err == nil && s.stage.Ready &&
+			n.Role == estate.RoleControlPlane {
+			_, a := health.PodStates(ctx, session, n)
+			s.stage = s.stage.Unless(a)
 		}
-		if s.err == nil && !s.stage.ready {
-			s.stage.holdup = session.delays(ctx)
+		if s.err == nil && !s.stage.Ready {
+			s.stage.Holdup = health.Delays(ctx, session)
 		}
 	}
 	return s
@@ -167,11 +110,11 @@ func (c *Cluster) stageOf(ctx context.Context, n estate.Node) sight {
 // unlessReady corrects Ready if the node itself is not ready.
 func unlessReady(n *kube.Node, s sight) {
 	switch {
-	case s.contact.state != Ours:
-		n.Ready, n.Why = false, fmt.Sprintf("its Talos API is %s %s", s.contact.state, s.contact.why)
+	case s.contact.State != reach.Ours:
+		n.Ready, n.Why = false, fmt.Sprintf("its Talos API is %s %s", s.contact.State, s.contact.Why)
 	case s.err != nil:
 		n.Ready, n.Why = false, s.err.Error()
-	case !s.stage.ready:
+	case !s.stage.Ready:
 		n.Ready, n.Why = false, s.stage.String()
 	}
 }
@@ -182,7 +125,7 @@ func (c *Cluster) nodesFailure(want []string, last []kube.Node, err error, after
 			advice.Sayf("correct what the message names, then run `%s` again", advice.Up())).Because(err)
 	}
 	if err != nil {
-		look := c.talosctl(c.controlPlaneNodes()[0].Name, "get", "staticpodstatus")
+		look := c.Reach.Talosctl(c.Reach.ControlPlaneNodes()[0].Name, "get", "staticpodstatus")
 		return outcome.Fail(fmt.Sprintf("the Kubernetes API did not answer within %s", after), "",
 			advice.Sayf("look at an API server with `%s`, then run `%s` again", look, advice.Up())).Because(err)
 	}
@@ -218,7 +161,7 @@ func notReady(want []string, nodes []kube.Node) map[string]string {
 func (c *Cluster) readyNames(nodes []kube.Node) []string {
 	var out []string
 	for _, n := range nodes {
-		if _, ours := c.node(n.Name); ours && n.Ready {
+		if _, ours := c.Reach.Node(n.Name); ours && n.Ready {
 			out = append(out, n.Name)
 		}
 	}

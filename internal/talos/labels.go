@@ -39,7 +39,7 @@ type relabelling struct {
 
 func (c *Cluster) relabelling(k kube.Node) relabelling {
 	r := relabelling{node: k.Object, labels: map[string]any{}, taints: map[string]any{}, owned: map[string]any{}}
-	n, asked := c.node(k.Name)
+	n, asked := c.Reach.Node(k.Name)
 	if asked && c.Edge.Stranded(k) {
 		r.labels[core.LabelNodeExcludeBalancers] = nil
 	}
@@ -122,7 +122,7 @@ func (r relabelling) patch() map[string]any {
 }
 
 func (c *Cluster) relabel(ctx context.Context, nodes []kube.Node) error {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/reach"
 )
 
 // Without a quorum, the plan says at once what brings it back.
@@ -17,7 +18,7 @@ func TestWhatBringsTheQuorumBack(t *testing.T) {
 	s := newScene(t).up().with(limits)
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.leaderless = true })
 	for _, name := range []string{"staging-cp-2", "staging-cp-3"} {
-		s.farm.with(name, func(n *fakeNode) { n.state = Unreachable })
+		s.farm.with(name, func(n *fakeNode) { n.state = reach.Unreachable })
 	}
 	gone := func(k known, name string) {
 		for _, kind := range []string{"power/", "server/", "volume/"} {

@@ -9,12 +9,14 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // shrunk is a cluster of three voters, of which the file asks for fewer.
 func shrunk(t *testing.T, to int) *scene {
 	s := newScene(t).up()
-	at := s.cluster.at().Nodes
+	at := s.cluster.Reach.At().Nodes
 	s.estate.ControlPlane.Count, s.estate.Pools, s.estate.Leaving = to, nil, map[string]netip.Addr{}
 	for name, address := range at {
 		if name > "staging-cp-"+string(rune('0'+to)) && name < "staging-cp-9" {
@@ -32,13 +34,13 @@ func (s *scene) leave(node string) error {
 	if err := s.cluster.Spare(s.t.Context(), node, say); err != nil {
 		return err
 	}
-	return s.cluster.LeaveEtcd(s.t.Context(), node, say)
+	return s.cluster.Etcd().Leave(s.t.Context(), node, say)
 }
 
 // While a control plane node leaves, it counts, and the other nodes' firewalls let it in.
 func TestALeavingNodeCountsUntilItIsGone(t *testing.T) {
 	s := shrunk(t, 2)
-	if h := s.cluster.EtcdHealth(context.Background()); len(h.Voters()) != 3 || len(h.Members.Strangers()) != 0 {
+	if h := s.cluster.Etcd().Health(context.Background()); len(h.Voters()) != 3 || len(h.Members.Strangers()) != 0 {
 		t.Errorf("etcd: %s", h.Describe())
 	}
 	live, err := s.observe()
@@ -59,9 +61,10 @@ func TestLeaveEtcd(t *testing.T) {
 		before func(*scene)
 		want   []string
 	}{
-		"it runs":        {func(*scene) {}, []string{"staging-cp-3 EtcdLeaveCluster"}},
-		"it leads":       {func(s *scene) { s.lead("staging-cp-3") }, []string{"staging-cp-3 EtcdForfeitLeadership", "staging-cp-3 EtcdLeaveCluster"}},
-		"it is dead":     {func(s *scene) { s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = Unreachable }) }, []string{"staging-cp-1 EtcdRemoveMemberByID a2"}},
+		"it runs":  {func(*scene) {}, []string{"staging-cp-3 EtcdLeaveCluster"}},
+		"it leads": {func(s *scene) { s.lead("staging-cp-3") }, []string{"staging-cp-3 EtcdForfeitLeadership", "staging-cp-3 EtcdLeaveCluster"}},
+		"it is dead": {func(s *scene) { s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = reach.Unreachable }) },
+			[]string{"staging-cp-1 EtcdRemoveMemberByID a2"}},
 		"its server too": {func(s *scene) { s.deleteServer("staging-cp-3") }, []string{"staging-cp-1 EtcdRemoveMemberByID a2"}},
 		"it has left":    {func(s *scene) { s.farm.with("staging-cp-3", func(n *fakeNode) { n.leave(); n.etcd = "Finished" }) }, nil},
 	} {
@@ -95,7 +98,7 @@ func (s *scene) deleteServer(name string) {
 		c := n.farm.clusters[n.cluster]
 		c.old = append(c.old, &machine.EtcdMember{Id: n.id, Hostname: n.name, PeerUrls: []string{"https://" + n.address.String() + ":2380"}})
 		n.leave()
-		n.state = Unreachable
+		n.state = reach.Unreachable
 	})
 	delete(s.estate.Leaving, name)
 	s.rerun()
@@ -107,20 +110,20 @@ func TestFieldReport05NoMemberLeavesAnAilingCluster(t *testing.T) {
 		before func(*scene)
 		words  []string
 	}{
-		"another member is dead": {func(s *scene) { s.farm.with("staging-cp-2", func(n *fakeNode) { n.state = Unreachable }) },
+		"another member is dead": {func(s *scene) { s.farm.with("staging-cp-2", func(n *fakeNode) { n.state = reach.Unreachable }) },
 			[]string{"staging-cp-3 is not removed: etcd would not survive it", "1 of 2 voters would be healthy and 2 are needed", "[##]"}},
 		"no quorum": {func(s *scene) {
 			for _, dead := range []string{"staging-cp-1", "staging-cp-2"} {
-				s.farm.with(dead, func(n *fakeNode) { n.state = Unreachable })
+				s.farm.with(dead, func(n *fakeNode) { n.state = reach.Unreachable })
 			}
 		}, []string{"staging-cp-3 is not removed: etcd has no quorum"}},
 		"another API server is broken": {func(s *scene) {
-			s.farm.with("staging-cp-1", func(n *fakeNode) { n.unwell = ailment{part: "kube-apiserver", why: "it crashes"} })
+			s.farm.with("staging-cp-1", func(n *fakeNode) { n.unwell = health.Ailment{Part: "kube-apiserver", Why: "it crashes"} })
 		},
 			[]string{"staging-cp-1 is not healthy", "kube-apiserver: it crashes"}},
 		"nobody answers": {func(s *scene) {
 			for _, n := range s.farm.order {
-				s.farm.with(n.name, func(n *fakeNode) { n.state = Unreachable })
+				s.farm.with(n.name, func(n *fakeNode) { n.state = reach.Unreachable })
 			}
 		}, []string{"etcd has no quorum", "does not answer"}},
 	} {

@@ -13,6 +13,8 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // LoneNode is a control plane node whose cluster is never started. It shows whether a machine runs a configuration.
@@ -28,7 +30,7 @@ func NewLoneNode(o Options) (*LoneNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	nodes := c.controlPlaneNodes()
+	nodes := c.Reach.ControlPlaneNodes()
 	if len(nodes) != 1 {
 		return nil, errors.New("talos: the estate of a lone node needs exactly one control plane node")
 	}
@@ -42,25 +44,25 @@ func (l *LoneNode) Configure(ctx context.Context, known plan.Known) error {
 	if _, err := l.c.Apply(ctx, plan.Action{Step: step, Op: plan.Create}, known); err != nil {
 		return err
 	}
-	return l.await(ctx, l.c.limits.Node, "does not run its configuration", l.lacks)
+	return l.await(ctx, l.c.Reach.Limits.Node, "does not run its configuration", l.lacks)
 }
 
 // Reboot restarts the node, and waits until it runs its configuration again.
 func (l *LoneNode) Reboot(ctx context.Context) error {
-	s, err := l.c.open(l.node)
+	s, err := l.c.Reach.Open(l.node)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	boot, err := s.bootID(ctx)
+	defer s.Close()
+	boot, err := s.BootID(ctx)
 	if err != nil {
 		return err
 	}
-	if err := s.reboot(ctx, l.node.Name, func(text string) { l.c.note(l.node.Name, text) }); err != nil {
+	if err := reboot(ctx, s, l.node.Name, func(text string) { l.c.Reach.Note(l.node.Name, text) }); err != nil {
 		return err
 	}
 	rebooted := l.c.rebooted(l.node, boot)
-	return l.await(ctx, l.c.limits.Reboot, "is not back from its reboot", func(ctx context.Context) string {
+	return l.await(ctx, l.c.Reach.Limits.Reboot, "is not back from its reboot", func(ctx context.Context) string {
 		if why := rebooted(ctx); why != "" {
 			return why
 		}
@@ -73,14 +75,14 @@ func (l *LoneNode) await(
 	ctx context.Context, limit time.Duration, failure string, lacks func(context.Context) string,
 ) error {
 	last := "it does not answer"
-	return l.c.until(ctx, limit, func(ctx context.Context) error {
+	return l.c.Reach.Until(ctx, limit, func(ctx context.Context) error {
 		why := lacks(ctx)
 		if why == "" {
 			return errStop
 		}
 		if ctx.Err() == nil { // a look that was cut short says nothing of the node
 			last = why
-			l.c.note(l.node.Name, why)
+			l.c.Reach.Note(l.node.Name, why)
 		}
 		return nil
 	}, func(after time.Duration) error {
@@ -90,22 +92,22 @@ func (l *LoneNode) await(
 
 // lacks says what the node does not have yet. A running kubelet shows that containerd works, and has pulled an image.
 func (l *LoneNode) lacks(ctx context.Context) string {
-	s, err := l.c.open(l.node)
+	s, err := l.c.Reach.Open(l.node)
 	if err != nil {
 		return err.Error()
 	}
-	defer s.close()
-	kubelet, err := s.service(ctx, "kubelet")
+	defer s.Close()
+	kubelet, err := s.Service(ctx, "kubelet")
 	switch {
 	case err != nil:
 		return "does not answer yet: " + err.Error()
-	case kubelet.state != "Running":
-		return and("kubelet "+s.cleanText(kubelet.String()), s.failedVolumes(ctx))
+	case kubelet.State != "Running":
+		return reach.And("kubelet "+s.CleanText(kubelet.String()), health.FailedVolumes(ctx, s))
 	case !l.c.estate.Encrypts(l.node):
 		return ""
 	}
 	for _, name := range []string{constants.StatePartitionLabel, constants.EphemeralPartitionLabel} {
-		volume, err := resourceOf[*block.VolumeStatus](ctx, s, name)
+		volume, err := reach.ResourceOf[*block.VolumeStatus](ctx, s, name)
 		if err != nil {
 			return "volume " + name + ": " + err.Error()
 		}

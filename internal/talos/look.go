@@ -12,6 +12,9 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // sight is what one node answered.
@@ -21,10 +24,10 @@ type sight struct {
 	off     bool // the cloud says that its machine is there and is off, or on its way there
 	powered bool // the cloud says that its machine runs and is in the network
 	outside bool // it runs on Elastic Metal, and not in the private network
-	contact contact
-	texts   texts   // while they have not been read
-	holding holding // what they mean
-	stage   stage
+	contact reach.Contact
+	texts   reach.Texts   // while they have not been read
+	holding reach.Holding // what they mean
+	stage   health.Stage
 	runs    runs
 	checked *checked // nil unless Options.Checks asked for it
 	err     error    // why it could not be read although it is ours
@@ -34,72 +37,54 @@ type sight struct {
 // Seen is what nodes, etcd and Kubernetes answered.
 type Seen struct {
 	sights   []sight
-	health   EtcdHealth
+	health   etcd.Health
 	known    []kube.Node
 	returned bool // etcd got its leader only while bastide waited
-}
-
-// atOnce is how many nodes are asked at a time: as many as two connections to the bastion carry
-// well. A request must not use up its deadline in a queue.
-const atOnce = 64
-
-// each calls f for 0 to n-1, at most atOnce at the same time, and returns after all.
-func each(n, atOnce int, f func(int)) {
-	var wg sync.WaitGroup
-	slots := make(chan struct{}, atOnce)
-	for i := range n {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			f(i)
-		})
-	}
-	wg.Wait()
 }
 
 // Look asks nodes, etcd and Kubernetes at the same time.
 func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var health EtcdHealth
+	var health etcd.Health
 	known := make(chan []kube.Node, 1)
-	var etcd sync.WaitGroup
-	if slices.ContainsFunc(c.controlPlaneNodes(), func(n estate.Node) bool { return c.powered(cloud, n) }) {
-		etcd.Go(func() { health = c.EtcdHealth(ctx, c.Off(cloud)...) })
+	var members sync.WaitGroup
+	if slices.ContainsFunc(c.Reach.ControlPlaneNodes(), func(n estate.Node) bool { return c.powered(cloud, n) }) {
+		members.Go(func() { health = c.Etcd().Health(ctx, c.Off(cloud)...) })
 		go func() {
-			nodes, _ := c.KubernetesNodes(ctx)
+			nodes, _ := c.Reach.KubernetesNodes(ctx)
 			known <- nodes
 		}()
 	}
 	sights := c.lookAt(ctx, cloud)
-	etcd.Wait()
+	members.Wait()
 	first := c.ControlPlane(cloud, health)
 	led := first.Has(diagnosis.Voting)
 	silent := first.In(diagnosis.Silent)
 	if slices.ContainsFunc(sights, func(s sight) bool {
 		return s.looks > 1 ||
-			slices.Contains(silent, s.node.Name) && (s.contact.state == Ours || s.contact.state == Maintenance)
+			slices.Contains(silent, s.node.Name) && (s.contact.State == reach.Ours || s.contact.State == reach.Maintenance)
 	}) {
-		health = c.EtcdHealth(ctx, c.Off(cloud)...) // nodes came up meanwhile
+		health = c.Etcd().Health(ctx, c.Off(cloud)...) // nodes came up meanwhile
 	}
-	if health.unlisted() && !health.Leaderless() { // it named a leader, and then got no answer from it
-		health = c.EtcdHealth(ctx, c.Off(cloud)...)
+	if health.Unlisted() && !health.Leaderless() { // it named a leader, and then got no answer from it
+		health = c.Etcd().Health(ctx, c.Off(cloud)...)
 	}
 	if health.Starts() {
-		health = c.whileEtcd(ctx, c.stillStarts(), c.limits.Patience, health, c.Off(cloud))
+		health = c.Etcd().While(ctx, c.Etcd().StillStarts(), c.Reach.Limits.Patience, health, c.Off(cloud))
 		go func() { known <- c.knownSoon(ctx, <-known) }()
 	}
 	if health.Leaderless() { // an election takes a second or two
-		health = c.whileEtcd(ctx, EtcdHealth.Leaderless, c.limits.Election, health, c.Off(cloud))
+		health = c.Etcd().While(ctx, etcd.Health.Leaderless, c.Reach.Limits.Election, health, c.Off(cloud))
 	}
-	comes := func(h EtcdHealth) bool { // members that have just started may still bring the quorum
+	comes := func(h etcd.Health) bool { // members that have just started may still bring the quorum
 		s := c.ControlPlane(cloud, h)
 		return h.Leaderless() && s.Has(diagnosis.Starting, diagnosis.Stopped) &&
 			len(s.In(diagnosis.Leaderless, diagnosis.Starting, diagnosis.Stopped)) > len(s.Nodes)/2
 	}
 	if comes(health) {
-		health = c.whileEtcd(ctx, comes, c.limits.Patience, health, c.Off(cloud))
-		health = c.whileEtcd(ctx, EtcdHealth.Leaderless, c.limits.Election, health, c.Off(cloud))
+		health = c.Etcd().While(ctx, comes, c.Reach.Limits.Patience, health, c.Off(cloud))
+		health = c.Etcd().While(ctx, etcd.Health.Leaderless, c.Reach.Limits.Election, health, c.Off(cloud))
 		if !health.Leaderless() {
 			go func() { known <- c.knownSoon(ctx, <-known) }()
 		}
@@ -109,7 +94,7 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	}
 	seen := Seen{sights, health, <-known, !led}
 	if slices.ContainsFunc(sights, func(s sight) bool { return s.silent() && s.looks > 1 }) {
-		if now, err := c.KubernetesNodes(ctx); err == nil { // Kubernetes may have noticed it during the wait
+		if now, err := c.Reach.KubernetesNodes(ctx); err == nil { // Kubernetes may have noticed it during the wait
 			seen.known = now
 		}
 	}
@@ -119,11 +104,11 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 
 // knownSoon asks for the Kubernetes nodes again if an API server that starts did not tell them.
 func (c *Cluster) knownSoon(ctx context.Context, known []kube.Node) []kube.Node {
-	_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
 		if len(known) > 0 {
 			return errStop
 		}
-		known, _ = c.KubernetesNodes(ctx)
+		known, _ = c.Reach.KubernetesNodes(ctx)
 		return nil
 	}, func(time.Duration) error { return nil })
 	return known
@@ -131,11 +116,12 @@ func (c *Cluster) knownSoon(ctx context.Context, known []kube.Node) []kube.Node 
 
 // lookAgain waits for workers that refuse although they have joined: they are restarting.
 func (c *Cluster) lookAgain(ctx context.Context, seen Seen) {
-	slots := make(chan struct{}, atOnce)
+	slots := make(chan struct{}, reach.AtOnce)
 	var wg sync.WaitGroup
 	for i := range seen.sights {
 		s := &seen.sights[i]
-		if s.contact.state == Refusing && s.node.Role == estate.RoleWorker && c.joined(s.node, seen.health, seen.known) {
+		if s.contact.State == reach.Refusing && s.node.Role == estate.RoleWorker &&
+			c.joined(s.node, seen.health, seen.known) {
 			s.joined = true
 			wg.Go(func() { c.lookLong(ctx, s, slots) })
 		}
@@ -146,7 +132,7 @@ func (c *Cluster) lookAgain(ctx context.Context, seen Seen) {
 // lookAt asks all nodes that run, and repeats it for those that do not answer.
 func (c *Cluster) lookAt(ctx context.Context, cloud plan.Live) []sight {
 	sights := make([]sight, len(c.nodes))
-	slots := make(chan struct{}, atOnce)
+	slots := make(chan struct{}, reach.AtOnce)
 	var wg sync.WaitGroup
 	for i, n := range c.nodes {
 		sights[i] = sight{node: n, powered: c.powered(cloud, n), off: goesOff(cloud, n), outside: c.outside(cloud, n)}
@@ -172,7 +158,7 @@ func (c *Cluster) powered(cloud plan.Live, n estate.Node) bool {
 	if !ok || p.State != "running" {
 		return false
 	}
-	return joined(cloud, n) || c.estate.Public() && c.at().Nodes[n.Name].IsValid()
+	return joined(cloud, n) || c.estate.Public() && c.Reach.At().Nodes[n.Name].IsValid()
 }
 
 // joined says whether a machine is in the private network.
@@ -195,28 +181,28 @@ func goesOff(cloud plan.Live, n estate.Node) bool {
 // do not block the others.
 func (c *Cluster) lookLong(ctx context.Context, s *sight, slots chan struct{}) {
 	begun := time.Now()
-	_ = c.until(ctx, c.silences.patience(s.node.Name, c.limits.Patience), func(ctx context.Context) error {
+	_ = c.Reach.Until(ctx, c.silences.patience(s.node.Name, c.Reach.Limits.Patience), func(ctx context.Context) error {
 		slots <- struct{}{}
 		c.look(ctx, s)
 		<-slots
 		switch {
-		case s.contact.state == Ours && s.err != nil && ambiguous(s.err):
-			c.note(s.node.Name, "it is in the middle of a restart")
+		case s.contact.State == reach.Ours && s.err != nil && reach.Ambiguous(s.err):
+			c.Reach.Note(s.node.Name, "it is in the middle of a restart")
 			return nil
-		case s.contact.state == Ours && c.recovery != nil && s.stage.name == "resetting": // by an interrupted restore
-			c.note(s.node.Name, "it is in the middle of a reset")
+		case s.contact.State == reach.Ours && c.recovery != nil && s.stage.Name == "resetting": // by an interrupted restore
+			c.Reach.Note(s.node.Name, "it is in the middle of a reset")
 			return nil
-		case s.contact.state == Unreachable:
-			if s.contact.hopeless == nil { // else nothing is waited for
-				c.note(s.node.Name, "its Talos API does not answer: "+s.contact.why)
+		case s.contact.State == reach.Unreachable:
+			if s.contact.Hopeless == nil { // else nothing is waited for
+				c.Reach.Note(s.node.Name, "its Talos API does not answer: "+s.contact.Why)
 			}
-			if !c.changed && s.node.Role == estate.RoleWorker && time.Since(begun) > Defaults().Patience {
-				if known, _ := c.KubernetesNodes(ctx); s.dead(known) {
+			if !c.changed && s.node.Role == estate.RoleWorker && time.Since(begun) > reach.Defaults().Patience {
+				if known, _ := c.Reach.KubernetesNodes(ctx); s.dead(known) {
 					return errStop
 				}
 			}
-			return s.contact.hopeless
-		case s.contact.state == Refusing && (s.joined || s.node.Role == estate.RoleControlPlane):
+			return s.contact.Hopeless
+		case s.contact.State == reach.Refusing && (s.joined || s.node.Role == estate.RoleControlPlane):
 			return nil // a worker may refuse for as long as the cluster is not up
 		}
 		return errStop
@@ -224,12 +210,12 @@ func (c *Cluster) lookLong(ctx context.Context, s *sight, slots chan struct{}) {
 }
 
 func (c *Cluster) look(ctx context.Context, s *sight) {
-	seen, session, err := c.visit(ctx, s.node)
-	if seen.state == Unreachable && c.findDetour(ctx, s.node) {
-		seen, session, err = c.visit(ctx, s.node)
+	seen, session, err := c.Reach.Visit(ctx, s.node)
+	if seen.State == reach.Unreachable && c.Reach.FindDetour(ctx, s.node) {
+		seen, session, err = c.Reach.Visit(ctx, s.node)
 	}
 	if session != nil {
-		defer session.close()
+		defer session.Close()
 	}
 	if ctx.Err() != nil && s.looks > 0 {
 		return // cut short: what was seen before says more
@@ -239,20 +225,20 @@ func (c *Cluster) look(ctx context.Context, s *sight) {
 		return
 	}
 	var stageErr, runsErr error
-	var server ailment
+	var server health.Ailment
 	var all sync.WaitGroup
-	if !session.reader {
-		all.Go(func() { s.texts, s.err = session.configurations(ctx) })
+	if !session.Reader {
+		all.Go(func() { s.texts, s.err = session.Configurations(ctx) })
 	}
-	all.Go(func() { s.stage, stageErr = session.stage(ctx) })
-	all.Go(func() { s.runs, runsErr = session.runs(ctx) })
+	all.Go(func() { s.stage, stageErr = health.ReadStage(ctx, session) })
+	all.Go(func() { s.runs, runsErr = readRuns(ctx, session) })
 	if s.node.Role == estate.RoleControlPlane {
-		all.Go(func() { server = session.apiServer(ctx, s.node) })
+		all.Go(func() { server = health.APIServer(ctx, session, s.node) })
 	}
 	s.checked = nil
 	if c.checks && s.node.Metal == nil { // the checks of Elastic Metal depend on its configuration
 		s.checked = &checked{}
-		session.readBeyondSight(ctx, s.checked)
+		readBeyondSight(ctx, session, s.checked)
 	}
 	if all.Wait(); s.err == nil {
 		s.err = cmp.Or(stageErr, runsErr)
@@ -262,6 +248,6 @@ func (c *Cluster) look(ctx context.Context, s *sight) {
 		got.schematic = answerOf(s.runs.schematic, s.err)
 		got.texts = answerOf(s.texts, s.err)
 	}
-	s.texts = s.texts.settled()
-	s.stage = s.stage.unless(server)
+	s.texts = s.texts.Settled()
+	s.stage = s.stage.Unless(server)
 }

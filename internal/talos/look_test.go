@@ -21,8 +21,8 @@ func TestANodeThatComesUpDuringALookIsNotSilent(t *testing.T) {
 	live := plan.Live{Steps: cloud(s.estate)}
 	for range 20 { // either question may come first
 		var first sync.Once
-		s.cluster.dial = func(ctx context.Context, network, address string) (conn net.Conn, err error) {
-			if address == s.cluster.at().Nodes["staging-cp-1"].String()+":50000" {
+		s.cluster.Reach.Dial = func(ctx context.Context, network, address string) (conn net.Conn, err error) {
+			if address == s.cluster.Reach.At().Nodes["staging-cp-1"].String()+":50000" {
 				first.Do(func() { err = syscall.ECONNREFUSED })
 			}
 			if err != nil {

@@ -23,6 +23,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // Talos creates the objects of its manifests once, and never changes them. bastide does that as
@@ -45,16 +46,16 @@ func (o manifested) String() string { return o.GetKind() + " " + o.GetName() }
 // manifests reads Talos's own objects from a control plane node, and those of some manifests of patches.
 // Talos renders them a moment after a change, so an error may pass.
 func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []string) ([]manifested, error) {
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return nil, err
 	}
-	defer s.close()
-	var have texts
+	defer s.Close()
+	var have reach.Texts
 	var unread error
 	var reading sync.WaitGroup
-	reading.Go(func() { have, unread = s.configurations(ctx) })
-	list, err := resourcesOf[*k8s.Manifest](ctx, s)
+	reading.Go(func() { have, unread = s.Configurations(ctx) })
+	list, err := reach.ResourcesOf[*k8s.Manifest](ctx, s)
 	reading.Wait()
 	if err := cmp.Or(unread, err); err != nil {
 		return nil, err
@@ -70,10 +71,10 @@ func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []stri
 			add(m, id, true)
 		}
 	}
-	if err := rendered(out, have.active); err != nil || len(ofPatches) == 0 {
+	if err := rendered(out, have.Active); err != nil || len(ofPatches) == 0 {
 		return out, err
 	}
-	all, err := config.Manifests(have.active)
+	all, err := config.Manifests(have.Active)
 	for _, m := range slices.DeleteFunc(all, func(m config.Manifest) bool { return !slices.Contains(ofPatches, m.Name) }) {
 		if m.URL == "" {
 			objects, err := kube.Decode([]byte(m.Text))
@@ -92,7 +93,7 @@ func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []stri
 			return nil, errors.New("it has not downloaded a manifest of a patch")
 		}
 	}
-	return out, s.clean(err)
+	return out, s.Clean(err)
 }
 
 // rendered says whether the manifests are those of the node's present configuration.
@@ -127,7 +128,7 @@ func imagesIn(o *kube.Object) map[string]string {
 
 // source is the control plane node whose manifests count.
 func (c *Cluster) source() estate.Node {
-	nodes := c.controlPlaneNodes()
+	nodes := c.Reach.ControlPlaneNodes()
 	return nodes[max(0, slices.IndexFunc(nodes, func(n estate.Node) bool { return !n.Frozen }))]
 }
 
@@ -138,7 +139,7 @@ func (c *Cluster) renew(ctx context.Context, ofPatches []string) error {
 	again := "run the command again"
 	var objects []manifested
 	var last error
-	if err := c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+	if err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
 		if objects, last = c.manifests(ctx, n, ofPatches); last != nil {
 			return nil
 		}
@@ -148,7 +149,7 @@ func (c *Cluster) renew(ctx context.Context, ofPatches []string) error {
 	}); err != nil {
 		return err
 	}
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
@@ -243,7 +244,7 @@ func fieldsOf(err error) string {
 func (c *Cluster) renewOne(ctx context.Context, api *kube.Client, o manifested) error {
 	var r renewal
 	var last error
-	if err := c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+	if err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
 		if r, last = c.renewalOf(ctx, api, o); last == nil && r.runs {
 			last = api.Carry(ctx, r.Yielding)
 		}
@@ -259,7 +260,7 @@ func (c *Cluster) renewOne(ctx context.Context, api *kube.Client, o manifested) 
 	}
 	c.kept = append(c.kept, r.kept...)
 	if r.Changes {
-		c.note(o.String(), "changed")
+		c.Reach.Note(o.String(), "changed")
 	}
 	if !r.runs || !o.own || len(imagesIn(o.Object)) == 0 {
 		return nil
@@ -269,7 +270,7 @@ func (c *Cluster) renewOne(ctx context.Context, api *kube.Client, o manifested) 
 
 func (c *Cluster) rolledOut(ctx context.Context, api *kube.Client, o manifested) error {
 	last := ""
-	return c.until(ctx, c.limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
 		have, err := api.Find(ctx, o.Object)
 		if err != nil || have == nil {
 			last = fmt.Sprint("it could not be read: ", err)
@@ -285,8 +286,8 @@ func (c *Cluster) rolledOut(ctx context.Context, api *kube.Client, o manifested)
 		if done, _ := kube.RollOutWithout(ctx, api, have, c.Dead); done { // after an error, the next look tries again
 			return errStop
 		}
-		last = and(state.Message, reason.Of(ctx, api, have))
-		c.note(o.GetName(), last)
+		last = reach.And(state.Message, reason.Of(ctx, api, have))
+		c.Reach.Note(o.GetName(), last)
 		return nil
 	}, func(after time.Duration) error { return fmt.Errorf("after %s: %s", after, last) })
 }

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // up renews the manifests that its own change of the control plane alters. upgrade also renews Talos's own
@@ -50,12 +51,12 @@ func (c *Cluster) noteDue(ctx context.Context, m *machineStep) {
 		return
 	}
 	if err := c.addDue(ctx, names); err != nil {
-		c.note(m.node.Name, "could not note in the cluster that manifests change: "+err.Error())
+		c.Reach.Note(m.node.Name, "could not note in the cluster that manifests change: "+err.Error())
 	}
 }
 
 func (c *Cluster) addDue(ctx context.Context, names []string) error {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
@@ -87,7 +88,7 @@ type manifestState struct {
 
 // readManifests reads which manifests are noted as due. With compare, it also finds objects that are behind.
 func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m manifestState) {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return manifestState{unread: err}
 	}
@@ -153,7 +154,7 @@ func (c *Cluster) observeManifests(
 		live.Pending = append(live.Pending, m.kept...)
 		return
 	case m.unread != nil: // the step compares them again
-		behind = []string{"they could not be compared: " + c.clean(m.unread).Error()}
+		behind = []string{"they could not be compared: " + c.Reach.Clean(m.unread).Error()}
 	case len(behind) == 0:
 		live.Pending = append(live.Pending, m.kept...)
 		c.kept = m.kept
@@ -175,7 +176,7 @@ func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (name
 		}
 	}
 	i := slices.IndexFunc(seen.sights, func(s sight) bool {
-		return s.node.Name == source && s.contact.state == Ours && s.err == nil
+		return s.node.Name == source && s.contact.State == reach.Ours && s.err == nil
 	})
 	if i < 0 || !changes(live, g, blueprint.ID(blueprint.KindMachine, source)) {
 		return names
@@ -185,12 +186,12 @@ func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (name
 	wanted, err := c.meanwhile(wanted)
 	var text []byte
 	if err == nil {
-		text, err = wanted.TextFor(s.runs.talos, s.texts.active)
+		text, err = wanted.TextFor(s.runs.talos, s.texts.Active)
 	}
 	if err != nil {
 		return names // the node's own step says so
 	}
-	altered, _ := config.ChangedManifests(s.texts.active, text)
+	altered, _ := config.ChangedManifests(s.texts.Active, text)
 	return union(names, altered)
 }
 
@@ -206,7 +207,7 @@ func (c *Cluster) behindManifests(
 	lines := make([]string, len(objects))
 	stay := make([][]string, len(objects))
 	unread := make([]error, len(objects))
-	each(len(objects), atOnce, func(i int) {
+	reach.Each(len(objects), reach.AtOnce, func(i int) {
 		if !whole {
 			lines[i], unread[i] = otherImage(ctx, api, objects[i])
 			if lines[i] == "" {
@@ -249,7 +250,7 @@ func (c *Cluster) applyManifests(ctx context.Context, a plan.Action) (plan.Obser
 	if err := c.renew(ctx, c.due); err != nil {
 		return plan.Observed{}, err
 	}
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return plan.Observed{}, err
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+
+	"bastide/internal/talos/reach"
 )
 
 // Room is the size of a file system and what is left of it, in bytes or in inodes.
@@ -14,16 +16,16 @@ var podMount = regexp.MustCompile(`^/var/lib/kubelet/pods/[^/]+/volumes/kubernet
 
 // MountedVolumes returns the bytes of the PersistentVolumes on a node, by their names. Each role of Talos may ask that.
 func MountedVolumes(ctx context.Context, c *Cluster, node string) (map[string]Room, error) {
-	n, known := c.node(node)
+	n, known := c.Reach.Node(node)
 	if !known {
 		return nil, fmt.Errorf("%s is not in the file", node)
 	}
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return nil, err
 	}
-	defer s.close()
-	mounts, err := ask(ctx, s, s.machine.Mounts)
+	defer s.Close()
+	mounts, err := reach.Ask(ctx, s, s.Machine.Mounts)
 	all := map[string]Room{}
 	for _, m := range mounts.GetMessages() {
 		for _, mount := range m.GetStats() {

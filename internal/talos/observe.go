@@ -14,6 +14,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
+	"bastide/internal/talos/reach"
 )
 
 // ErrStranger ends Observe if a node belongs to another cluster. What it says of the others is
@@ -24,10 +25,8 @@ var ErrStranger = errors.New("a node of another cluster")
 // machine does not run, its step is absent, not unreachable.
 func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Live) (plan.Live, error) {
 	// Ask the nodes and render their configurations at the same time.
-	c.mu.Lock()
-	c.cloud = cloud
-	c.mu.Unlock()
-	if c.withoutTalos() {
+	c.Reach.SetCloud(cloud)
+	if c.Reach.WithoutTalos() {
 		return c.observeWithoutTalos(ctx, g, cloud)
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -42,7 +41,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	seen := <-looked
 	c.observed = seen
 	dead := deadWorkers(seen, c.recovery != nil)
-	c.silences.note(seen.sights, dead, c.limits.Patience)
+	c.silences.note(seen.sights, dead, c.Reach.Limits.Patience)
 	if c.skipDead {
 		c.Dead = dead
 	}
@@ -62,7 +61,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 		return live, err
 	}
 	for _, s := range seen.sights {
-		if s.contact.state == Foreign {
+		if s.contact.State == reach.Foreign {
 			return live, c.stranger(s.node, s.contact)
 		}
 	}
@@ -74,7 +73,7 @@ func (c *Cluster) complete(g *blueprint.Graph, cloud plan.Live) (warnings []stri
 	if slices.ContainsFunc(g.Steps, func(s blueprint.Step) bool { m, ok := s.Spec.(blueprint.Machine); return ok && m.Digest != "" }) {
 		return nil, nil
 	}
-	return c.renderer.Complete(g, c.Place(cloud))
+	return c.renderer.Complete(g, c.Reach.Place(cloud))
 }
 
 // interpret turns answers into steps. Nothing is known of a node of another cluster.
@@ -114,18 +113,18 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 
 // readTexts compares the configurations of the nodes with the wanted ones.
 func (c *Cluster) readTexts(sights []sight) {
-	each(len(sights), runtime.GOMAXPROCS(0), func(i int) {
+	reach.Each(len(sights), runtime.GOMAXPROCS(0), func(i int) {
 		s := &sights[i]
-		if s.contact.state != Ours || s.err != nil {
+		if s.contact.State != reach.Ours || s.err != nil {
 			return
 		}
 		wanted, _ := c.renderer.Last(s.node.Name)
 		wanted, err := c.meanwhile(wanted)
 		if err == nil {
-			s.holding, err = s.texts.holding(wanted)
+			s.holding, err = s.texts.Holding(wanted)
 		}
 		if err != nil {
-			s.err = c.clean(err)
+			s.err = c.Reach.Clean(err)
 		}
 	})
 }
@@ -133,8 +132,8 @@ func (c *Cluster) readTexts(sights []sight) {
 // turnedAway says that the bastion rejects the user, so no node can be read.
 func turnedAway(sights []sight) error {
 	for _, s := range sights {
-		if outcome.CodeOf(s.contact.hopeless) == outcome.Refused {
-			return s.contact.hopeless
+		if outcome.CodeOf(s.contact.Hopeless) == outcome.Refused {
+			return s.contact.Hopeless
 		}
 	}
 	return nil
@@ -144,12 +143,13 @@ func turnedAway(sights []sight) error {
 func unread(sights []sight) error {
 	var names, why []string
 	for _, s := range sights {
-		text := s.contact.why
+		text := s.contact.Why
 		if s.err != nil {
 			text = s.err.Error()
 		}
-		if s.powered && (s.contact.state != Ours && s.contact.state != Maintenance || s.err != nil) {
-			names, why = append(names, s.node.Name), append(why, strings.TrimSpace(fmt.Sprintf("%s is %s %s", s.node.Name, s.contact.state, text)))
+		if s.powered && (s.contact.State != reach.Ours && s.contact.State != reach.Maintenance || s.err != nil) {
+			names, why = append(names, s.node.Name),
+				append(why, strings.TrimSpace(fmt.Sprintf("%s is %s %s", s.node.Name, s.contact.State, text)))
 		}
 	}
 	if len(names) == 0 {
@@ -159,12 +159,13 @@ func unread(sights []sight) error {
 		"make sure that you can reach it, then run the command again")
 }
 
-func (c *Cluster) stranger(n estate.Node, seen contact) error {
+func (c *Cluster) stranger(n estate.Node, seen reach.Contact) error {
 	do := advice.Say("check that you named the right environment and have its newest secrets bundle: " +
 		"replacing the certificate authorities changes it, so run `git pull`; nothing was changed")
 	if c.reader != nil {
 		return outcome.Refuse(n.Name+" "+outcome.OfAnotherCluster,
-			fmt.Sprintf("its certificate is from %s, and your credentials from %s", seen.fingerprint, c.user().Fingerprint()),
+			fmt.Sprintf("its certificate is from %s, and your credentials from %s", seen.Fingerprint,
+				c.Reach.User().Fingerprint()),
 			"check that you named the right environment, and pull its newest folder people from git: "+
 				"replacing the certificate authorities changes that").Because(ErrStranger)
 	}
@@ -173,7 +174,8 @@ func (c *Cluster) stranger(n estate.Node, seen contact) error {
 			advice.Up("--reinstall", n.Name)))
 	}
 	return outcome.Refuse(n.Name+" "+outcome.OfAnotherCluster,
-		fmt.Sprintf("its certificate is from %s, and the secrets bundle from %s", seen.fingerprint, c.user().Fingerprint()),
+		fmt.Sprintf("its certificate is from %s, and the secrets bundle from %s", seen.Fingerprint,
+			c.Reach.User().Fingerprint()),
 		do).Because(ErrStranger)
 }
 

@@ -20,21 +20,21 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 		Spec: blueprint.EtcdBootstrap{Done: true}}
 	if health.Divided != "" {
 		live.Steps[members] = plan.Observed{Step: members, Status: "divided", Broken: "there are " + health.Divided,
-			Remedy: c.keepOne(health), Spec: blueprint.EtcdMembers{}}
+			Remedy: c.Etcd().KeepOne(health), Spec: blueprint.EtcdMembers{}}
 		return
 	}
 	if health.Leaderless() {
 		c.observeNoQuorum(live, c.diagnose(health))
 		return
 	}
-	live.Strays = append(live.Strays, c.strangers(health)...)
-	for _, n := range c.controlPlaneNodes() {
-		if why := live.Unreachable[blueprint.ID(blueprint.KindMachine, n.Name)]; why != "" && health.unlisted() {
+	live.Strays = append(live.Strays, c.Etcd().Strangers(health)...)
+	for _, n := range c.Reach.ControlPlaneNodes() {
+		if why := live.Unreachable[blueprint.ID(blueprint.KindMachine, n.Name)]; why != "" && health.Unlisted() {
 			live.Unreachable[members] = n.Name + ": " + why
 			return
 		}
 	}
-	voters := slices.DeleteFunc(health.Voters(), func(name string) bool { _, stays := c.node(name); return !stays })
+	voters := slices.DeleteFunc(health.Voters(), func(name string) bool { _, stays := c.Reach.Node(name); return !stays })
 	o := plan.Observed{Step: members, Status: "healthy", Settled: true, Spec: blueprint.EtcdMembers{Voters: voters}}
 	if missing := c.missing(health, voters); len(missing) > 0 || health.Split != "" {
 		o.Settled = false
@@ -48,7 +48,7 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) {
 	steps := []string{c.stepOf(blueprint.KindEtcdBootstrap), c.stepOf(blueprint.KindEtcdMembers),
 		c.stepOf(blueprint.KindKubernetesNodes)}
-	for _, n := range c.controlPlaneNodes() {
+	for _, n := range c.Reach.ControlPlaneNodes() {
 		if why := live.Unreachable[blueprint.ID(blueprint.KindMachine, n.Name)]; why != "" {
 			for _, id := range steps {
 				live.Unreachable[id] = n.Name + " could not be asked: " + why
@@ -58,16 +58,16 @@ func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) 
 	}
 	var hidden []string
 	for _, s := range seen.sights {
-		switch n := seen.health.of(s.node.Name); {
+		switch n := seen.health.Of(s.node.Name); {
 		case s.off && s.node.Role == estate.RoleControlPlane:
 			hidden = append(hidden, s.node.Name+" is off")
-		case n.stale:
+		case n.Stale:
 			hidden = append(hidden, fmt.Sprintf("etcd on %s has data, but does not run: %s", n.Node, n.Service))
 		}
 	}
 	hasServers := len(hidden) > 0
-	for _, n := range c.controlPlaneNodes() {
-		if c.recovery == nil && c.cloud.StartsFromOldDisks(g, n.Name) {
+	for _, n := range c.Reach.ControlPlaneNodes() {
+		if c.recovery == nil && c.Reach.LastCloud().StartsFromOldDisks(g, n.Name) {
 			hidden = append(hidden, "the old disks of "+n.Name+" may have the cluster")
 		}
 	}

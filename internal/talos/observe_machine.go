@@ -9,9 +9,11 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
-func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, health EtcdHealth, known []kube.Node) {
+func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, health etcd.Health, known []kube.Node) {
 	id := blueprint.ID(blueprint.KindMachine, s.node.Name)
 	if _, ok := g.Step(id); !ok {
 		return
@@ -31,68 +33,68 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 	if !s.powered {
 		return
 	}
-	switch s.contact.state {
-	case Maintenance:
+	switch s.contact.State {
+	case reach.Maintenance:
 		return // absent: it has no configuration
-	case Foreign:
-		live.Unreachable[id] = "it belongs to another cluster, " + s.contact.fingerprint
-	case Ours:
+	case reach.Foreign:
+		live.Unreachable[id] = "it belongs to another cluster, " + s.contact.Fingerprint
+	case reach.Ours:
 		switch {
 		case s.err != nil:
 			live.Unreachable[id] = s.err.Error()
-		case s.texts.tried:
+		case s.texts.Tried:
 			broken, remedy := c.otherMinor(s, g)
 			live.Steps[id] = plan.Observed{Step: id, Status: onlyTries, Broken: broken, Remedy: remedy,
-				Spec: blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest}}
-		case s.holding.staged:
+				Spec: blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.Digest}}
+		case s.holding.Staged:
 			live.Steps[id] = plan.Observed{Step: id, Status: "a change waits for a reboot",
-				Spec: blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest}}
+				Spec: blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.Digest}}
 		default:
 			broken, remedy := c.otherMinor(s, g)
 			live.Steps[id] = plan.Observed{Step: id, Status: s.stage.String(), Settled: true,
-				Spec:   blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest},
+				Spec:   blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.Digest},
 				Broken: broken, Remedy: remedy}
 		}
 	default:
 		joined := c.joined(s.node, health, known)
 		switch {
-		case health.unlisted() && s.node.Role == estate.RoleControlPlane:
+		case health.Unlisted() && s.node.Role == estate.RoleControlPlane:
 			// etcd runs without listing members, as without quorum: this node may be a voter.
-			live.Unreachable[id] = "etcd's members cannot be listed and its Talos API does not answer: " + s.contact.why
+			live.Unreachable[id] = "etcd's members cannot be listed and its Talos API does not answer: " + s.contact.Why
 		case joined:
-			live.Unreachable[id] = "it is part of the cluster and its Talos API does not answer: " + s.contact.why
+			live.Unreachable[id] = "it is part of the cluster and its Talos API does not answer: " + s.contact.Why
 			if s.node.Metal != nil {
 				live.Unreachable[id] += "; " + oldRanges
 			}
 			if s.node.Metal != nil && !c.estate.Public() {
 				live.Unreachable[id] += "; if it was out of the private network, " + c.lostVLAN(s.node).Text
 			}
-		case s.contact.state == Refusing && s.node.Role == estate.RoleWorker:
+		case s.contact.State == reach.Refusing && s.node.Role == estate.RoleWorker:
 			// It is booting, or configured and waiting for the cluster: both look the same.
 			waiting("not answering yet; a worker answers when it has joined")
 		case c.recovery != nil && s.node.Role == estate.RoleWorker: // etcd must come back without it
-			waiting("not answering: " + s.contact.why)
+			waiting("not answering: " + s.contact.Why)
 		case health.Bootstrapped():
 			waiting("not answering yet and not part of the cluster")
 		default:
-			live.Unreachable[id] = s.contact.why
+			live.Unreachable[id] = s.contact.Why
 		}
 	}
 }
 
 // explainChanges shows how nodes differ from the file, and what the change costs. It refuses
 // changes that a running cluster cannot make.
-func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []sight, etcd EtcdHealth) {
+func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []sight, etcd etcd.Health) {
 	for _, s := range sights {
 		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
 		o, seen := live.Steps[id]
 		step, planned := g.Step(id)
 		wanted, rendered := c.renderer.Last(s.node.Name)
-		if !seen || !planned || !rendered || s.contact.state != Ours {
+		if !seen || !planned || !rendered || s.contact.State != reach.Ours {
 			continue
 		}
 		want := step.Spec.(blueprint.Machine).Digest
-		if want == s.holding.digest {
+		if want == s.holding.Digest {
 			continue
 		}
 		if want == "" {
@@ -103,7 +105,7 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 		wanted, err := c.meanwhile(wanted)
 		var text []byte
 		if err == nil {
-			text, err = wanted.TextFor(s.runs.talos, s.holding.active)
+			text, err = wanted.TextFor(s.runs.talos, s.holding.Active)
 		}
 		if err != nil {
 			o.Broken = err.Error()
@@ -111,10 +113,10 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 			live.Steps[id] = o
 			continue
 		}
-		change, err := config.Compare(s.holding.active, text, wanted.Filled(s.holding.active)...)
+		change, err := config.Compare(s.holding.Active, text, wanted.Filled(s.holding.Active)...)
 		o.Detail = change.Lines
 		if err != nil {
-			o.Detail = []string{"cannot show the difference: " + c.clean(err).Error()}
+			o.Detail = []string{"cannot show the difference: " + c.Reach.Clean(err).Error()}
 		}
 		if k, refused := refusedConflict(change.Conflicts, s.node, anyAsWanted(g, sights), etcd); refused {
 			o.Broken = k.Reason()
@@ -135,11 +137,11 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 // foreseen is the cost of a change that depends on addresses which are not known yet: wanted has
 // stand-ins for them. It is empty if only the whole configuration would tell.
 func foreseen(s sight, wanted config.Rendered) plan.Disruption {
-	text, err := wanted.TextFor(s.runs.talos, s.holding.active)
+	text, err := wanted.TextFor(s.runs.talos, s.holding.Active)
 	if err != nil {
 		return ""
 	}
-	if change, err := config.Compare(s.holding.active, text); err != nil || !change.Firewall {
+	if change, err := config.Compare(s.holding.Active, text); err != nil || !change.Firewall {
 		return ""
 	}
 	return plan.Brief
@@ -148,8 +150,8 @@ func foreseen(s sight, wanted config.Rendered) plan.Disruption {
 func anyAsWanted(g *blueprint.Graph, sights []sight) bool {
 	return slices.ContainsFunc(sights, func(s sight) bool {
 		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
-		return planned && s.node.Role == estate.RoleControlPlane && s.contact.state == Ours &&
-			step.Spec.(blueprint.Machine).Digest == s.holding.digest
+		return planned && s.node.Role == estate.RoleControlPlane && s.contact.State == reach.Ours &&
+			step.Spec.(blueprint.Machine).Digest == s.holding.Digest
 	})
 }
 
@@ -162,7 +164,7 @@ func (c *Cluster) wanted(g *blueprint.Graph, id string) blueprint.Spec {
 }
 
 // joined says whether a node is part of the running cluster.
-func (c *Cluster) joined(n estate.Node, health EtcdHealth, known []kube.Node) bool {
+func (c *Cluster) joined(n estate.Node, health etcd.Health, known []kube.Node) bool {
 	if _, member := health.Members.On(n.Name); member {
 		return true
 	}
@@ -172,10 +174,10 @@ func (c *Cluster) joined(n estate.Node, health EtcdHealth, known []kube.Node) bo
 // refusedConflict finds the first setting of a node that a running cluster cannot change. othersAsWanted says that
 // some node has the file's configuration already.
 func refusedConflict(
-	all []config.Conflict, n estate.Node, othersAsWanted bool, etcd EtcdHealth,
+	all []config.Conflict, n estate.Node, othersAsWanted bool, etcd etcd.Health,
 ) (config.Conflict, bool) {
 	for _, k := range all {
-		undoes := k.TakesBack() && (othersAsWanted || etcd.blank())
+		undoes := k.TakesBack() && (othersAsWanted || etcd.Blank())
 		if etcd.Bootstrapped() && (k.Upgrade() || n.Role == estate.RoleControlPlane && !undoes) {
 			return k, true
 		}

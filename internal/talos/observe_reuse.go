@@ -7,6 +7,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
 // A command that has changed nothing since Observe reuses Observe's answers. It asks again only if something was
@@ -15,16 +17,16 @@ import (
 // allWasWell says that all nodes and Kubernetes answered Observe, and that all members of etcd vote.
 func (c *Cluster) allWasWell() bool {
 	seen := c.observed
-	return len(seen.sights) > 0 && len(seen.known) > 0 && seen.health.Split == "" && len(seen.health.alarms()) == 0 &&
+	return len(seen.sights) > 0 && len(seen.known) > 0 && seen.health.Split == "" && len(seen.health.Alarms()) == 0 &&
 		!slices.ContainsFunc(seen.known, func(n kube.Node) bool { return !n.Ready }) &&
 		!slices.ContainsFunc(seen.sights, func(s sight) bool {
-			return s.contact.state != Ours || s.err != nil || !s.stage.ready || s.node.Role == estate.RoleControlPlane &&
-				!seen.health.votes(s.node.Name)
+			return s.contact.State != reach.Ours || s.err != nil || !s.stage.Ready || s.node.Role == estate.RoleControlPlane &&
+				!seen.health.Votes(s.node.Name)
 		})
 }
 
 // Recall gives what Nodes, EtcdHealth and KubernetesNodes would have given during Observe, if all was well then.
-func (c *Cluster) Recall() (nodes []NodeStatus, etcd *EtcdHealth, known []kube.Node, well bool) {
+func (c *Cluster) Recall() (nodes []NodeStatus, etcd *etcd.Health, known []kube.Node, well bool) {
 	if !c.allWasWell() {
 		return nil, nil, nil, false
 	}

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 	"bastide/internal/workload"
 )
 
@@ -35,13 +36,13 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 	if len(actions) == 0 || !seen.health.Bootstrapped() {
 		return
 	}
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return // nor could a step change a node
 	}
 	defer api.Close()
 	held := make([]nodeStakes, len(actions))
-	each(len(actions), atOnce, func(i int) {
+	reach.Each(len(actions), reach.AtOnce, func(i int) {
 		held[i] = c.stakesOf(ctx, api, seen, actions[i].Step.Node, workload.ImpactOf(actions[i], cloud.Renewed))
 	})
 	var gone []string // for longer than their turn
@@ -54,7 +55,7 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 		stake := plan.Join(held[i].Losses(), plan.Lines(c.Edge.Consequences(a.Step.Node, gone...)), live.Stakes[a.Step.ID])
 		stake.Refusal = held[i].refusal
 		stake.Remedy = held[i].remedy
-		if a.Drains() && held[i].Evicts && len(seen.health.alarms()) == 0 {
+		if a.Drains() && held[i].Evicts && len(seen.health.Alarms()) == 0 {
 			// during an alarm, a user may be unable to delete the pod
 			stake.Refusal, stake.Remedy = held[i].Abandoned()
 		}
@@ -67,7 +68,7 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 
 // foresee says what a reboot or a reset takes from a node. It refuses what would stop the drain.
 func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact, refusal string) (plan.Stake, error) {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return plan.Stake{}, err
 	}
@@ -103,7 +104,7 @@ func (c *Cluster) stakesOf(
 		if err == nil {
 			disks, err = config.StorageOf(text)
 		}
-		if n, inFile := c.node(name); inFile && n.Metal != nil && f == workload.Rewritten {
+		if n, inFile := c.Reach.Node(name); inFile && n.Metal != nil && f == workload.Rewritten {
 			disks = disks.OnSystemDisk()
 			for _, v := range n.LocalVolumes() { // also if the node does not answer
 				disks.External = append(disks.External, v.UserVolume())
@@ -112,7 +113,7 @@ func (c *Cluster) stakesOf(
 		}
 		h.Disks = disksOf(disks)
 		h.DisksErr = err
-		if code(err) == codes.Unavailable { // the details of the connection would only bury the question
+		if reach.Code(err) == codes.Unavailable { // the details of the connection would only bury the question
 			h.DisksErr = errors.New("the node does not answer")
 		}
 	}
@@ -135,9 +136,9 @@ func disksOf(s config.Storage) workload.Disks {
 
 // activeOn is the configuration of a node, also of one that left the file.
 func (c *Cluster) activeOn(ctx context.Context, seen Seen, k kube.Node, name string) ([]byte, error) {
-	i := slices.IndexFunc(seen.sights, func(s sight) bool { return s.node.Name == name && s.texts.active != nil })
+	i := slices.IndexFunc(seen.sights, func(s sight) bool { return s.node.Name == name && s.texts.Active != nil })
 	if i >= 0 {
-		return seen.sights[i].texts.active, nil
+		return seen.sights[i].texts.Active, nil
 	}
 	if !k.Ready || len(k.InternalIPs) == 0 {
 		return nil, errors.New("the node does not answer")
@@ -146,11 +147,11 @@ func (c *Cluster) activeOn(ctx context.Context, seen Seen, k kube.Node, name str
 	if err != nil {
 		return nil, err
 	}
-	s, err := c.admit(address, nil)
+	s, err := c.Reach.Admit(address, nil)
 	if err != nil {
 		return nil, err
 	}
-	defer s.close()
-	have, err := s.configurations(ctx)
-	return have.active, err
+	defer s.Close()
+	have, err := s.Configurations(ctx)
+	return have.Active, err
 }

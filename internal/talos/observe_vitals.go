@@ -7,6 +7,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 	"bastide/internal/workload"
 )
 
@@ -24,8 +25,8 @@ type Vitals struct {
 func (c *Cluster) Vitals(name string) (v Vitals) {
 	for _, s := range c.observed.sights {
 		if s.node.Name == name {
-			v.Answers = slices.Contains([]State{Ours, Maintenance, Foreign}, s.contact.state)
-			v.Outdated = s.contact.state == Ours && s.err == nil && c.outdated(s.node, s.runs)
+			v.Answers = slices.Contains([]reach.State{reach.Ours, reach.Maintenance, reach.Foreign}, s.contact.State)
+			v.Outdated = s.contact.State == reach.Ours && s.err == nil && c.outdated(s.node, s.runs)
 		}
 	}
 	for _, k := range c.observed.known {
@@ -45,7 +46,7 @@ func (c *Cluster) Vitals(name string) (v Vitals) {
 // LocalData names the data that only a node's own disks have. It does not ask the node, so it takes the user volumes
 // from the file.
 func (c *Cluster) LocalData(ctx context.Context, name string) ([]string, error) {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +62,7 @@ func (c *Cluster) LocalData(ctx context.Context, name string) ([]string, error) 
 	if wanted, rendered := c.renderer.Last(name); rendered {
 		disks, err := config.StorageOf(wanted.Bytes())
 		if err != nil {
-			return nil, c.clean(err)
+			return nil, c.Reach.Clean(err)
 		}
 		h.Disks = disksOf(disks)
 	}

@@ -2,7 +2,6 @@ package talos
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +13,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"bastide/internal/estate"
-	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -81,6 +79,7 @@ func TestAPlanNamesExtensionsAndKernelArguments(t *testing.T) {
 
 func TestWhatARunLeftBehind(t *testing.T) {
 	c := &Cluster{nodes: []estate.Node{{Name: "new"}, {Name: "old", Frozen: true}}}
+	c.Reach.Nodes = c.nodes
 	checks := []Check{
 		{Node: "new", Name: talosCheck, About: TalosVersion, OK: true, Have: "v1.14.1"},
 		{Node: "new", Name: kubernetesCheck, About: KubernetesVersion, OK: true, Have: "v1.36.3"},
@@ -95,23 +94,6 @@ func TestWhatARunLeftBehind(t *testing.T) {
 	}
 	if got := c.Behind(checks, false); len(got) > 0 {
 		t.Errorf("up does not upgrade, and left %q", got)
-	}
-}
-
-func TestProgramsThatWouldNotRestart(t *testing.T) {
-	const well = `"status": {"observedGeneration": 1, "desiredNumberScheduled": 2, "currentNumberScheduled": 2, "updatedNumberScheduled": 2, "numberAvailable": 2, "numberReady": 2}`
-	for rest, want := range map[string]string{
-		well: "",
-		strings.Replace(well, `"numberAvailable": 2`, `"numberAvailable": 1`, 1): "Available: 1/2",
-		well + `, "spec": {"updateStrategy": {"type": "OnDelete"}}`:              "its update strategy is OnDelete",
-	} {
-		o := &kube.Object{}
-		if err := json.Unmarshal([]byte(`{"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"generation": 1}, `+rest+`}`), &o.Object); err != nil {
-			t.Fatal(err)
-		}
-		if got := unrestartable(o); got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -31,33 +33,35 @@ func TestMachinesThatAreOff(t *testing.T) {
 	power("staging-cp-3", "stopped", false)
 	power("staging-system-1", "stopped in place", true)
 	asked := make(chan string, 16)
-	c := &Cluster{estate: e, nodes: e.Nodes(), limits: Defaults(), note: func(string, string) {}, dial: func(_ context.Context, _, address string) (net.Conn, error) {
-		asked <- address
-		return nil, net.ErrClosed
-	}}
-	c.addresses.Nodes = map[string]netip.Addr{}
+	c := &Cluster{estate: e, nodes: e.Nodes()}
+	c.Reach = reach.Client{Estate: e, Nodes: c.nodes, Limits: reach.Defaults(), Note: func(string, string) {},
+		Dial: func(_ context.Context, _, address string) (net.Conn, error) {
+			asked <- address
+			return nil, net.ErrClosed
+		}}
+	c.Reach.Addresses.Nodes = map[string]netip.Addr{}
 	for _, n := range c.nodes {
-		c.addresses.Nodes[n.Name] = netip.MustParseAddr("172.16.0.11")
+		c.Reach.Addresses.Nodes[n.Name] = netip.MustParseAddr("172.16.0.11")
 	}
 	off := c.Off(live)
 	if !slices.Equal(off, []string{"staging-cp-2", "staging-system-1"}) {
 		t.Fatalf("off: %v", off)
 	}
-	health, nodes := c.EtcdHealth(t.Context(), off...), c.Nodes(t.Context(), off...)
+	health, nodes := c.Etcd().Health(t.Context(), off...), c.Nodes(t.Context(), off...)
 	if len(asked) != 2+len(e.Nodes())-len(off) {
 		t.Errorf("%d connections were tried", len(asked))
 	}
 	for _, n := range health.Nodes {
-		if (n.Problem == machineOff) != (n.Node == "staging-cp-2") {
+		if (n.Problem == reach.MachineOff) != (n.Node == "staging-cp-2") {
 			t.Errorf("%s: %s", n.Node, n.Problem)
 		}
 	}
 	for _, n := range nodes {
-		if (n.Stage == "off") != slices.Contains(off, n.Name) || n.State == Ours {
+		if (n.Stage == "off") != slices.Contains(off, n.Name) || n.State == reach.Ours {
 			t.Errorf("%+v", n)
 		}
 	}
-	if health.Bootstrapped() || health.untouched() {
+	if health.Bootstrapped() || health.Untouched() {
 		t.Error("of a machine that is off nothing is certain")
 	}
 }
@@ -74,14 +78,14 @@ func TestAControlPlaneThatIsOffIsNotAbsent(t *testing.T) {
 	}{
 		"off":           {power: func(k known) { k.power("stopped", true) }, want: plan.Wait},
 		"stopping":      {power: func(k known) { k.power("stopped", false) }, want: plan.Wait},
-		"not answering": {power: func(known) {}, node: func(n *fakeNode) { n.state = Unreachable }, want: plan.Unknown},
+		"not answering": {power: func(known) {}, node: func(n *fakeNode) { n.state = reach.Unreachable }, want: plan.Unknown},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t).up()
 			live := cloud(s.estate)
 			c.power(live)
 			if c.node != nil {
-				for _, n := range s.cluster.controlPlaneNodes() {
+				for _, n := range s.cluster.Reach.ControlPlaneNodes() {
 					s.farm.with(n.Name, c.node)
 				}
 			}
@@ -111,18 +115,18 @@ func TestAMetalNodeOutsideThePrivateNetwork(t *testing.T) {
 	s.with(impatient)
 	ours := cloud(s.estate)
 	outside := plan.Live{Steps: map[string]plan.Observed{"metal-server/staging-system-1": {Settled: true}, "metal-disk/staging-system-1": {Settled: true}}}
-	n, _ := s.cluster.node("staging-system-1")
+	n, _ := s.cluster.Reach.Node("staging-system-1")
 	seen := plan.Live{Steps: map[string]plan.Observed{}}
-	s.cluster.observeMachine(&seen, s.graph, sight{node: n, outside: s.cluster.outside(outside, n)}, EtcdHealth{}, []kube.Node{{Name: n.Name}})
+	s.cluster.observeMachine(&seen, s.graph, sight{node: n, outside: s.cluster.outside(outside, n)}, etcd.Health{}, []kube.Node{{Name: n.Name}})
 	if o := seen.Steps[machine]; !strings.Contains(o.Status, "not in the private network") || s.cluster.powered(outside, n) {
 		t.Errorf("%+v", o)
 	}
 	seen.Unreachable = map[string]string{}
-	s.cluster.observeMachine(&seen, s.graph, sight{node: n, powered: true}, EtcdHealth{}, []kube.Node{{Name: n.Name}})
+	s.cluster.observeMachine(&seen, s.graph, sight{node: n, powered: true}, etcd.Health{}, []kube.Node{{Name: n.Name}})
 	if why := seen.Unreachable[machine]; !strings.Contains(why, "admin.cidrs of the day") {
 		t.Errorf("a silent server: %s", why)
 	}
-	s.farm.with(n.Name, func(f *fakeNode) { f.state = Unreachable })
+	s.farm.with(n.Name, func(f *fakeNode) { f.state = reach.Unreachable })
 	step, _ := s.graph.Step(machine)
 	_, err := s.cluster.Apply(t.Context(), plan.Action{Step: step, Op: plan.Wait}, ours)
 	s.refuses(err, outcome.Failed, "another VLAN", "--reinstall staging-system-1")

@@ -7,6 +7,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/health"
 	"bastide/internal/workload"
 )
 
@@ -24,7 +26,7 @@ type outage struct {
 	prepare func() error                 // optional: what takes long and happens without pods
 	change  func() error                 // if it fails, the node is as it was
 	arrived func(context.Context) string // why it does not run as changed yet; empty when it does
-	lost    func(ailment) error          // it does not come back
+	lost    func(health.Ailment) error   // it does not come back
 	within  time.Duration                // optional: how long it may take to come back, before it undoes the change itself
 	confirm func() error                 // optional: keeps the change
 }
@@ -57,7 +59,7 @@ func (o outage) run(ctx context.Context) error {
 	return errors.Join(err, away.Undo(ctx))
 }
 
-func (o outage) disturb(ctx context.Context, before EtcdHealth) (err error) {
+func (o outage) disturb(ctx context.Context, before etcd.Health) (err error) {
 	c := o.c
 	pods := &workload.Vacancy{}
 	if o.mode == config.WithReboot {
@@ -74,7 +76,7 @@ func (o outage) disturb(ctx context.Context, before EtcdHealth) (err error) {
 		if err != nil {
 			return errors.Join(err, pods.Uncordon(ctx))
 		}
-		c.handOver(ctx, o.node.Name, before)
+		c.Etcd().HandOver(ctx, o.node.Name, before)
 	}
 	if err := o.rotate(ctx, before, false); err != nil {
 		return errors.Join(err, pods.Uncordon(ctx))
@@ -105,14 +107,14 @@ func (o outage) disturb(ctx context.Context, before EtcdHealth) (err error) {
 }
 
 // ask says whether the others can do without the node now.
-func (o outage) ask(ctx context.Context) (EtcdHealth, error) {
+func (o outage) ask(ctx context.Context) (etcd.Health, error) {
 	if o.may == nil {
 		return o.c.checkQuorum(ctx, o.node, o.mode, o.admits...)
 	}
 	if err := o.may(ctx); err != nil {
-		return EtcdHealth{}, err
+		return etcd.Health{}, err
 	}
-	return o.c.EtcdHealth(ctx), nil
+	return o.c.Etcd().Health(ctx), nil
 }
 
 func (o outage) wait(ctx context.Context, back comeback) error {
@@ -124,7 +126,7 @@ func (o outage) wait(ctx context.Context, back comeback) error {
 	return o.c.waitRecovered(ctx, back)
 }
 
-func (o outage) rotate(ctx context.Context, before EtcdHealth, in bool) error {
+func (o outage) rotate(ctx context.Context, before etcd.Health, in bool) error {
 	if o.serves {
 		return nil
 	}

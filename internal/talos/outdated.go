@@ -19,6 +19,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // runs is the image that a node says it booted.
@@ -35,19 +36,19 @@ type runs struct {
 	entries bootEntries // empty without an upgrade, or if the note could not be read
 }
 
-func (s *session) runs(ctx context.Context) (runs, error) {
+func readRuns(ctx context.Context, s *reach.Session) (runs, error) {
 	var out runs
 	var first, second, third error
 	var all sync.WaitGroup
-	all.Go(func() { out.talos, first = s.version(ctx) })
+	all.Go(func() { out.talos, first = s.Version(ctx) })
 	var image runs
-	all.Go(func() { second = s.contents(ctx, &image) })
-	if !s.reader {
-		all.Go(func() { out.boot, third = s.bootID(ctx) })
-		all.Go(func() { out.entries, _, _ = s.bootEntries(ctx) })
+	all.Go(func() { second = contents(ctx, s, &image) })
+	if !s.Reader {
+		all.Go(func() { out.boot, third = s.BootID(ctx) })
+		all.Go(func() { out.entries, _, _ = readBootEntries(ctx, s) })
 	}
 	all.Go(func() {
-		volume, err := resourceOf[*block.VolumeStatus](ctx, s, constants.EphemeralPartitionLabel)
+		volume, err := reach.ResourceOf[*block.VolumeStatus](ctx, s, constants.EphemeralPartitionLabel)
 		if err == nil && volume.TypedSpec().Phase == block.VolumePhaseReady {
 			out.ephemeral = volume.TypedSpec().Size
 			out.plain = volume.TypedSpec().Type == block.VolumeTypePartition && volume.TypedSpec().EncryptionProvider == block.EncryptionProviderNone
@@ -120,7 +121,7 @@ func (c *Cluster) observeImages(ctx context.Context, live *plan.Live, g *bluepri
 		}
 		o := plan.Observed{Step: step.ID, Status: "running", Settled: true, Spec: step.Spec}
 		switch {
-		case s.contact.state != Ours || s.err != nil || !c.outdated(s.node, s.runs):
+		case s.contact.State != reach.Ours || s.err != nil || !c.outdated(s.node, s.runs):
 		case config.Earlier(c.estate.Talos.Version, s.runs.talos) && !seen.anyRuns(c.estate.Talos.Version):
 			o.Broken = fmt.Sprintf("it runs Talos %s and the file says %s, an earlier release", s.runs.talos, c.estate.Talos.Version)
 			o.Remedy = advice.Say("write " + s.runs.talos + " back into the file")
@@ -168,7 +169,7 @@ func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen) []string {
 	var names, changes []string
 	for _, s := range seen.sights {
 		_, planned := g.Step(blueprint.ID(blueprint.KindTalos, s.node.Name))
-		if !planned && !s.node.Frozen && s.contact.state == Ours && s.err == nil && c.outdated(s.node, s.runs) &&
+		if !planned && !s.node.Frozen && s.contact.State == reach.Ours && s.err == nil && c.outdated(s.node, s.runs) &&
 			!c.takesBack(s.runs) {
 			names = append(names, s.node.Name+" "+s.runs.talos)
 			changes = append(changes, s.runs.system().changesTo(systemOf(c.estate.Talos.For(s.node)))...)

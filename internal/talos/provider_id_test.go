@@ -8,6 +8,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // A node with another server's ID would be deleted by the cloud controller. One without an ID is
@@ -19,7 +20,7 @@ func TestFieldReport50ProviderIDOfAnotherServer(t *testing.T) {
 		e := &estate.Estate{Name: "staging"}
 		e.Addons.CloudController.Enabled = &on
 		v := verifier{node: estate.Node{Name: "staging-cp-1", Role: estate.RoleControlPlane},
-			c: &Cluster{estate: e, addresses: config.Addresses{Instances: map[string]string{"staging-cp-1": own}}}}
+			c: &Cluster{estate: e, Reach: reach.Client{Estate: e, Addresses: config.Addresses{Instances: map[string]string{"staging-cp-1": own}}}}}
 		v.c.renderer = &config.Renderer{}
 		v.c.registrar = &registrar{c: v.c}
 		n := core.Node{}

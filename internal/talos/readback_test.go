@@ -1,10 +1,12 @@
 package talos
 
 import (
-	"bastide/internal/talos/config"
 	"slices"
 	"strings"
 	"testing"
+
+	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // A configuration on disk that says the same in other words is not staged.
@@ -20,22 +22,22 @@ func TestStagedConfiguration(t *testing.T) {
 	slices.Reverse(docs)
 	reordered := []byte(strings.Join(docs, "\n---\n"))
 	for name, c := range map[string]struct {
-		texts
+		reach.Texts
 		staged bool
 	}{
-		"the same":     {texts{active: runs.Bytes(), persisted: runs.Bytes()}, false},
-		"reordered":    {texts{active: runs.Bytes(), persisted: reordered}, false},
-		"another":      {texts{active: runs.Bytes(), persisted: next.Bytes()}, true},
-		"as if edited": {texts{active: reordered, persisted: next.Bytes()}, true},
+		"the same":     {reach.Texts{Active: runs.Bytes(), Persisted: runs.Bytes()}, false},
+		"reordered":    {reach.Texts{Active: runs.Bytes(), Persisted: reordered}, false},
+		"another":      {reach.Texts{Active: runs.Bytes(), Persisted: next.Bytes()}, true},
+		"as if edited": {reach.Texts{Active: reordered, Persisted: next.Bytes()}, true},
 	} {
 		for _, wanted := range []config.Rendered{{}, runs} {
-			h, err := c.holding(wanted)
-			if err != nil || h.staged != c.staged || h.digest != runs.Digest {
-				t.Errorf("%s, wanted %s: staged %t, digest %s: %v", name, wanted, h.staged, h.digest, err)
+			h, err := c.Holding(wanted)
+			if err != nil || h.Staged != c.staged || h.Digest != runs.Digest {
+				t.Errorf("%s, wanted %s: staged %t, digest %s: %v", name, wanted, h.Staged, h.Digest, err)
 			}
 		}
 	}
-	if _, err := (texts{active: runs.Bytes(), persisted: []byte("machine: {colour: blue}")}).holding(config.Rendered{}); err == nil {
+	if _, err := (reach.Texts{Active: runs.Bytes(), Persisted: []byte("machine: {colour: blue}")}).Holding(config.Rendered{}); err == nil {
 		t.Error("what cannot be read is not staged for certain")
 	}
 }

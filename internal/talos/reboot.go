@@ -12,6 +12,8 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 	"bastide/internal/workload"
 )
 
@@ -24,7 +26,7 @@ func (c *Cluster) CanReboot(ctx context.Context, name string) (stake plan.Stake,
 	if err != nil {
 		return stake, err
 	}
-	h := c.EtcdHealth(ctx)
+	h := c.Etcd().Health(ctx)
 	repairs, err := c.withoutDrain(h, name, "rebooted")
 	if err != nil {
 		return stake, err
@@ -48,30 +50,30 @@ func (c *Cluster) Reboot(ctx context.Context, name string, say func(text string)
 	if err != nil {
 		return err
 	}
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	boot, err := s.bootID(ctx)
+	defer s.Close()
+	boot, err := s.BootID(ctx)
 	if err != nil {
 		return outcome.CannotTell(name+" was not rebooted", "its Talos API does not answer",
 			advice.Sayf("if it is broken, replace it with `%s`",
 				advice.Bastide("node", "replace", advice.Env, name))).Because(err)
 	}
-	h := c.EtcdHealth(ctx)
+	h := c.Etcd().Health(ctx)
 	switch repairs, err := c.withoutDrain(h, name, "rebooted"); {
 	case err != nil:
 		return err
 	case !repairs:
-		return c.Stop(ctx, name, say, func() error { return s.reboot(ctx, name, say) })
+		return c.Stop(ctx, name, say, func() error { return reboot(ctx, s, name, say) })
 	}
 	away, err := c.Edge.Leave(ctx, name, say)
 	if err != nil {
 		return err
 	}
 	defer away.End()
-	if err := s.reboot(ctx, name, say); err != nil {
+	if err := reboot(ctx, s, name, say); err != nil {
 		return errors.Join(err, away.Undo(ctx))
 	}
 	if err := c.votesAgain(ctx, n, boot, h); err != nil {
@@ -80,12 +82,12 @@ func (c *Cluster) Reboot(ctx context.Context, name string, say func(text string)
 	return away.Undo(ctx) // etcd may still take no writes, and then no pod becomes ready
 }
 
-func (s *session) reboot(ctx context.Context, name string, say func(text string)) error {
+func reboot(ctx context.Context, s *reach.Session, name string, say func(text string)) error {
 	say("rebooting")
-	call, cancel := context.WithTimeout(ctx, s.limits.Send)
+	call, cancel := context.WithTimeout(ctx, s.Limits.Send)
 	defer cancel()
-	if _, err := s.machine.Reboot(call, &machine.RebootRequest{}); err != nil && !ambiguous(err) {
-		return outcome.Fail(name+" did not reboot", "", "run the command again").Because(s.clean(err))
+	if _, err := s.Machine.Reboot(call, &machine.RebootRequest{}); err != nil && !reach.Ambiguous(err) {
+		return outcome.Fail(name+" did not reboot", "", "run the command again").Because(s.Clean(err))
 	}
 	return nil
 }
@@ -99,25 +101,25 @@ func (c *Cluster) Stop(ctx context.Context, name string, say func(text string), 
 	}
 	return outage{c: c, node: n, mode: config.WithReboot, say: say, change: do,
 		arrived: c.rebooted(n, c.bootOf(ctx, n)),
-		lost: func(a ailment) error {
+		lost: func(a health.Ailment) error {
 			return outcome.Fail(name+" is not back after its reboot", a.String(),
-				advice.Sayf("look at it with `%s`, then run `%s` again", c.talosctl(name, "dmesg"), advice.Up()))
+				advice.Sayf("look at it with `%s`, then run `%s` again", c.Reach.Talosctl(name, "dmesg"), advice.Up()))
 		}}.run(ctx)
 }
 
 // rebooted says, again and again, whether a node runs another boot than this one.
 func (c *Cluster) rebooted(n estate.Node, boot string) func(context.Context) string {
 	return func(ctx context.Context) string {
-		s, err := c.open(n)
+		s, err := c.Reach.Open(n)
 		if err != nil {
 			return err.Error()
 		}
-		defer s.close()
-		switch now, err := s.bootID(ctx); {
+		defer s.Close()
+		switch now, err := s.BootID(ctx); {
 		case err != nil:
 			return "does not answer yet: " + err.Error()
 		case now == boot:
-			return and("has not rebooted yet", s.delays(ctx))
+			return reach.And("has not rebooted yet", health.Delays(ctx, s))
 		}
 		return ""
 	}
@@ -125,11 +127,11 @@ func (c *Cluster) rebooted(n estate.Node, boot string) func(context.Context) str
 
 // bootOf is the boot that a node runs; empty if it does not answer.
 func (c *Cluster) bootOf(ctx context.Context, n estate.Node) string {
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return ""
 	}
-	defer s.close()
-	boot, _ := s.bootID(ctx)
+	defer s.Close()
+	boot, _ := s.BootID(ctx)
 	return boot
 }

@@ -22,6 +22,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/reach"
 )
 
 const (
@@ -64,7 +65,7 @@ func (r *registrar) of(node string) *registration {
 
 // wantedID is the provider ID of a node's server. It is empty if a patch gives the kubelet another one.
 func (r *registrar) wantedID(node string) string {
-	id := r.c.at().Instances[node]
+	id := r.c.Reach.At().Instances[node]
 	if rendered, known := r.c.renderer.Last(node); !known || rendered.ProviderID() != id {
 		return ""
 	}
@@ -74,7 +75,7 @@ func (r *registrar) wantedID(node string) string {
 // stale says that a Node names an earlier server, and that bastide may replace it. An imported cluster can have IDs in
 // other forms, which say nothing of that.
 func (r *registrar) stale(k kube.Node) bool {
-	n, _ := r.c.node(k.Name)
+	n, _ := r.c.Reach.Node(k.Name)
 	have := k.Object.Spec.ProviderID
 	want := r.wantedID(k.Name)
 	return !n.Frozen && want != "" && strings.HasPrefix(have, providerPrefix) && path.Base(have) != path.Base(want)
@@ -88,14 +89,14 @@ func (r *registrar) staleDriver(k kube.Node) bool {
 		return false
 	}
 	have := byDriver[storageDriver]
-	want := r.c.at().Instances[k.Name]
+	want := r.c.Reach.At().Instances[k.Name]
 	return have != "" && want != "" && path.Base(have) != path.Base(want)
 }
 
 // unfinished names the nodes that have not finished joining again.
 func (r *registrar) unfinished(nodes []kube.Node) (names []string) {
 	for _, k := range nodes {
-		n, ours := r.c.node(k.Name)
+		n, ours := r.c.Reach.Node(k.Name)
 		due := r.stale(k) || r.staleDriver(k) || k.Object.Annotations[rejoining] != ""
 		if ours && !n.Frozen && r.c.recovery == nil && due {
 			names = append(names, k.Name)
@@ -131,12 +132,12 @@ func (r *registrar) prepare(ctx context.Context, n estate.Node) {
 	r.of(n.Name).unmarked = true
 	r.mu.Unlock()
 	var others []string
-	for _, other := range r.c.controlPlaneNodes() {
+	for _, other := range r.c.Reach.ControlPlaneNodes() {
 		if n.Role == estate.RoleControlPlane && other.Name != n.Name {
 			others = append(others, other.Name)
 		}
 	}
-	_ = r.c.until(ctx, r.c.limits.Joining, func(ctx context.Context) error {
+	_ = r.c.Reach.Until(ctx, r.c.Reach.Limits.Joining, func(ctx context.Context) error {
 		known, err := r.register(ctx, append(others, n.Name)...)
 		if err == nil && len(notReady(others, known)) == 0 {
 			return errStop
@@ -149,12 +150,12 @@ func (r *registrar) prepare(ctx context.Context, n estate.Node) {
 func (r *registrar) register(ctx context.Context, names ...string) ([]kube.Node, error) {
 	r.mu.Lock() // before the reading, or two steps could replace the same Node
 	defer r.mu.Unlock()
-	known, err := r.c.KubernetesNodes(ctx)
+	known, err := r.c.Reach.KubernetesNodes(ctx)
 	if err != nil || r.c.recovery != nil {
 		return known, err
 	}
 	for _, name := range names {
-		if n, ours := r.c.node(name); !ours || n.Frozen {
+		if n, ours := r.c.Reach.Node(name); !ours || n.Frozen {
 			continue
 		}
 		if i := slices.IndexFunc(known, func(k kube.Node) bool { return k.Name == name }); i < 0 {
@@ -177,7 +178,7 @@ func (r *registrar) present(ctx context.Context, k *kube.Node) error {
 	if !stale && !state.unmarked {
 		return nil
 	}
-	api, err := r.c.Kubernetes()
+	api, err := r.c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
@@ -190,7 +191,7 @@ func (r *registrar) present(ctx context.Context, k *kube.Node) error {
 	}
 	k.Ready = false
 	k.Why = "its Node names an earlier server, and is replaced"
-	r.c.note(k.Name, k.Why)
+	r.c.Reach.Note(k.Name, k.Why)
 	state.unmarked = true
 	state.successor = successorOf(k.Object, r.wantedID(k.Name))
 	ctx = context.WithoutCancel(ctx) // only this run has the successor
@@ -227,30 +228,30 @@ func (r *registrar) missing(ctx context.Context, name string) error {
 		return nil
 	}
 	if state.restartAt.IsZero() {
-		state.restartAt = time.Now().Add(r.c.limits.Register)
+		state.restartAt = time.Now().Add(r.c.Reach.Limits.Register)
 	}
 	if time.Now().Before(state.restartAt) {
 		return nil
 	}
 	state.restartAt = time.Time{}
-	kubelet, _ := asked(ctx, r.c, name, func(s *session, ctx context.Context) (service, error) {
-		return s.service(ctx, "kubelet")
+	kubelet, _ := asked(ctx, r.c, name, func(ctx context.Context, s *reach.Session) (reach.Service, error) {
+		return s.Service(ctx, "kubelet")
 	})
-	if !kubelet.healthy { // it registers when it starts
+	if !kubelet.Healthy { // it registers when it starts
 		return nil
 	}
-	r.c.note(name, "its kubelet restarts, because Kubernetes does not have the node")
+	r.c.Reach.Note(name, "its kubelet restarts, because Kubernetes does not have the node")
 	state.unmarked = true
-	if _, err := asked(ctx, r.c, name, (*session).restartKubelet); err != nil {
+	if _, err := asked(ctx, r.c, name, restartKubelet); err != nil {
 		return err
 	}
-	state.restartAt = time.Now().Add(r.c.limits.Silence)
+	state.restartAt = time.Now().Add(r.c.Reach.Limits.Silence)
 	return nil
 }
 
 // create leaves a cordon to its manager, because up ends each one that is bastide's.
 func (r *registrar) create(ctx context.Context, n core.Node) error {
-	api, err := r.c.Kubernetes()
+	api, err := r.c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
@@ -266,9 +267,9 @@ func annotateRejoining(ctx context.Context, api *kube.Client, node string, value
 		map[string]map[string]map[string]*string{"metadata": {"annotations": {rejoining: value}}})
 }
 
-func (s *session) restartKubelet(ctx context.Context) (*machine.ServiceRestartResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.limits.Send)
+func restartKubelet(ctx context.Context, s *reach.Session) (*machine.ServiceRestartResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Limits.Send)
 	defer cancel()
-	answer, err := s.machine.ServiceRestart(ctx, &machine.ServiceRestartRequest{Id: "kubelet"})
-	return answer, s.clean(err)
+	answer, err := s.Machine.ServiceRestart(ctx, &machine.ServiceRestartRequest{Id: "kubelet"})
+	return answer, s.Clean(err)
 }

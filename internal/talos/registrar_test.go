@@ -20,9 +20,9 @@ func TestOnlyTheNodeOfAnEarlierServerIsReplaced(t *testing.T) {
 	s.estate.Frozen = []string{"staging-cp-3"}
 	s.rerun()
 	c := s.cluster
-	c.addresses.Gateway = netip.MustParseAddr("198.51.100.1")
-	c.addresses.Instances = map[string]string{"staging-cp-1": own, "staging-cp-2": own, "staging-cp-3": own}
-	if _, err := c.renderer.All(c.at()); err != nil {
+	c.Reach.Addresses.Gateway = netip.MustParseAddr("198.51.100.1")
+	c.Reach.Addresses.Instances = map[string]string{"staging-cp-1": own, "staging-cp-2": own, "staging-cp-3": own}
+	if _, err := c.renderer.All(c.Reach.At()); err != nil {
 		t.Fatal(err)
 	}
 	for _, row := range []struct {

@@ -40,14 +40,14 @@ var errNotListed = errors.New("the storage driver's list of servers is out of da
 // FinishRejoining restarts what still knows the earlier Node or server of a node, and has its volumes attached again.
 // It takes the nodes one at a time. announce updates the storage driver's list of servers, if that is bastide's.
 func FinishRejoining(ctx context.Context, c *Cluster, nodes []string, announce func(context.Context) error) error {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
 	for _, name := range nodes {
-		n, _ := c.node(name)
-		r := rejoiner{c: c, api: api, node: n, server: path.Base(c.at().Instances[name]), announce: announce}
+		n, _ := c.Reach.Node(name)
+		r := rejoiner{c: c, api: api, node: n, server: path.Base(c.Reach.At().Instances[name]), announce: announce}
 		if err := r.run(ctx); errors.Is(err, errNotListed) {
 			c.tell(advice.Sayf("%s cannot mount volumes yet: %s; correct the ConfigMap scaleway-instances at its "+
 				"source, then run `%s` again", name, err.Error(), advice.Up()).Text)
@@ -75,7 +75,7 @@ func (r *rejoiner) run(ctx context.Context) error {
 	steps := []func(context.Context) error{r.listServer, r.restartKubelet, r.deleteAgents, r.awaitDriver,
 		r.awaitAgents, r.reattach, func(ctx context.Context) error { return annotateRejoining(ctx, r.api, name, nil) }}
 	var last error
-	return r.c.until(ctx, r.c.limits.Ready, func(ctx context.Context) error {
+	return r.c.Reach.Until(ctx, r.c.Reach.Limits.Ready, func(ctx context.Context) error {
 		for ; len(steps) > 0; steps = steps[1:] {
 			switch err := steps[0](ctx); {
 			case errors.Is(err, errNotListed):
@@ -124,7 +124,7 @@ func (r *rejoiner) listServer(ctx context.Context) error {
 
 // restartKubelet makes it forget the UID of the earlier Node, which it would name as the owner of its CSINode.
 func (r *rejoiner) restartKubelet(ctx context.Context) error {
-	_, err := asked(ctx, r.c, r.node.Name, (*session).restartKubelet)
+	_, err := asked(ctx, r.c, r.node.Name, restartKubelet)
 	return err
 }
 

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // release brings all programs of Kubernetes to one version, in the order of Talos's own upgrades: no
@@ -28,18 +28,18 @@ type release struct {
 
 func (c *Cluster) applyRelease(ctx context.Context, a plan.Action) (plan.Observed, error) {
 	r := release{c: c, version: "v" + a.Step.Spec.(blueprint.KubernetesRelease).Version, done: new(atomic.Int32)}
-	programs := 3 * len(c.controlPlaneNodes())
+	programs := 3 * len(c.Reach.ControlPlaneNodes())
 	for _, n := range c.nodes {
 		if !n.Frozen || n.Role == estate.RoleControlPlane {
 			programs++ // its kubelet
 		}
 	}
-	note := c.note
-	defer func() { c.note = note }()
-	c.note = func(node, text string) {
+	note := c.Reach.Note
+	defer func() { c.Reach.Note = note }()
+	c.Reach.Note = func(node, text string) {
 		c.noteStep(a.Step.ID, fmt.Sprintf("%d/%d programs, %s: %s", r.done.Load(), programs, node, text))
 	}
-	defer c.beginUpgradeStep()()
+	defer c.Reach.BeginUpgradeStep()()
 	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, r.run(ctx)
 }
 
@@ -47,7 +47,7 @@ func (r release) run(ctx context.Context) error {
 	if err := r.pull(ctx); err != nil {
 		return err
 	}
-	control := r.c.controlPlaneNodes()
+	control := r.c.Reach.ControlPlaneNodes()
 	for _, program := range []string{config.APIServer, config.ControllerManager, config.Scheduler} {
 		for _, n := range control {
 			if err := r.bring(ctx, n, program); err != nil {
@@ -82,14 +82,14 @@ func canaryRank(n estate.Node) int {
 
 func (r release) kubelets(ctx context.Context, nodes []estate.Node) error {
 	failed := make([]error, len(nodes))
-	each(len(nodes), atOnce, func(i int) { failed[i] = r.bring(ctx, nodes[i], config.Kubelet) })
+	reach.Each(len(nodes), reach.AtOnce, func(i int) { failed[i] = r.bring(ctx, nodes[i], config.Kubelet) })
 	return errors.Join(failed...)
 }
 
 // pull makes all nodes pull what they will run, before the first program changes.
 func (r release) pull(ctx context.Context) error {
 	failed := make([]error, len(r.c.nodes))
-	each(len(r.c.nodes), atOnce, func(i int) {
+	reach.Each(len(r.c.nodes), reach.AtOnce, func(i int) {
 		if !r.c.nodes[i].Frozen {
 			failed[i] = r.pullOn(ctx, r.c.nodes[i])
 		}
@@ -127,7 +127,7 @@ func (r release) unpulled(failed []error) error {
 
 func (r release) pullOn(ctx context.Context, n estate.Node) error {
 	c := r.c
-	wanted, err := c.renderer.Node(n, c.at())
+	wanted, err := c.renderer.Node(n, c.Reach.At())
 	if err != nil {
 		return err
 	}
@@ -145,11 +145,11 @@ func (r release) pullOn(ctx context.Context, n estate.Node) error {
 	if m.config, err = wanted.With(images); err != nil {
 		return err
 	}
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	return c.fetch(ctx, s, m)
 }
 
@@ -158,7 +158,7 @@ func (r release) pullOn(ctx context.Context, n estate.Node) error {
 func (r release) bring(ctx context.Context, n estate.Node, program string) error {
 	c := r.c
 	defer r.done.Add(1)
-	wanted, err := c.renderer.Node(n, c.at())
+	wanted, err := c.renderer.Node(n, c.Reach.At())
 	if err != nil {
 		return err
 	}
@@ -203,11 +203,11 @@ func (c *Cluster) changeNow(
 	if err != nil {
 		return err
 	}
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	m := &machineStep{c: c, node: n, config: meanwhile}
 	mode, boot, err := c.chooseMode(ctx, s, m)
 	if err != nil || !needs(m) {
@@ -219,33 +219,25 @@ func (c *Cluster) changeNow(
 // serves waits until a node's own API server answers with the version.
 func (r release) serves(ctx context.Context, n estate.Node) error {
 	last := ""
-	return r.c.until(ctx, r.c.limits.Reboot, func(ctx context.Context) error {
-		k, err := r.c.serverOf(n)
+	return r.c.Reach.Until(ctx, r.c.Reach.Limits.Reboot, func(ctx context.Context) error {
+		k, err := r.c.Reach.ServerOf(n)
 		if err != nil {
 			return err
 		}
 		defer k.Close()
-		if last, err = serverVersion(ctx, k); err != nil {
+		if last, err = reach.ServerVersion(ctx, k); err != nil {
 			last = err.Error()
 		}
 		if config.VersionOf(last) != "" && !config.EarlierMinor(last, r.version) {
 			return errStop
 		}
-		r.c.note(n.Name, "its API server answers: "+last)
+		r.c.Reach.Note(n.Name, "its API server answers: "+last)
 		return nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the API server of %s did not answer as %s within %s", n.Name, r.version, after), "it answers: "+last,
 			advice.Sayf("no other node was changed; look at it with `%s`, then run `%s` again",
-				r.c.talosctl(n.Name, "get", "staticpodstatus"), advice.Bastide("upgrade", advice.Env)))
+				r.c.Reach.Talosctl(n.Name, "get", "staticpodstatus"), advice.Bastide("upgrade", advice.Env)))
 	})
-}
-
-func serverVersion(ctx context.Context, k *kube.Client) (string, error) {
-	var v struct {
-		GitVersion string `json:"gitVersion"`
-	}
-	err := k.Get(ctx, "/version", &v)
-	return v.GitVersion, err
 }
 
 // running is what the nodes run of Kubernetes while an upgrade is planned.

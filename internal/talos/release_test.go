@@ -13,6 +13,7 @@ import (
 // An image that no node can pull is one error, and its advice continues the upgrade.
 func TestUnpulledImagesAreOneError(t *testing.T) {
 	r := release{version: "v1.36.99", c: &Cluster{nodes: []estate.Node{{Name: "a-cp-1"}, {Name: "a-cp-2"}, {Name: "a-web-1"}}}}
+	r.c.Reach.Nodes = r.c.nodes
 	missing := func(node string) error {
 		return &unpulled{"kubelet:v1.36.99", outcome.Refuse(node+" is not changed", "not found", advice.Sayf("run `%s` again", advice.Up()))}
 	}

@@ -8,6 +8,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // readImages reads what the nodes run of Kubernetes, if an upgrade is planned.
@@ -16,10 +17,10 @@ func (c *Cluster) readImages(g *blueprint.Graph, sights []sight) {
 		return
 	}
 	for _, s := range sights {
-		if s.contact.state != Ours || s.err != nil {
+		if s.contact.State != reach.Ours || s.err != nil {
 			continue
 		}
-		images, err := config.ImagesOf(s.texts.active)
+		images, err := config.ImagesOf(s.texts.Active)
 		if err != nil {
 			continue // readTexts says so
 		}

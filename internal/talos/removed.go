@@ -9,17 +9,18 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
 )
 
 // observeRemoved adds what Kubernetes knows of nodes that left the file: which must stay, and
 // which have no server.
-func (c *Cluster) observeRemoved(live *plan.Live, cloud plan.Live, health EtcdHealth, known []kube.Node) {
+func (c *Cluster) observeRemoved(live *plan.Live, cloud plan.Live, health etcd.Health, known []kube.Node) {
 	for _, k := range known {
 		pool, index, ours := c.estate.ParseName(k.Name)
 		id := blueprint.ID(blueprint.KindRemovedNode, k.Name)
 		o, there := cloud.Steps[id]
-		if _, asked := c.node(k.Name); !ours || asked && !there { // with both, it is replaced
+		if _, asked := c.Reach.Node(k.Name); !ours || asked && !there { // with both, it is replaced
 			continue
 		}
 		if !there {
@@ -34,7 +35,7 @@ func (c *Cluster) observeRemoved(live *plan.Live, cloud plan.Live, health EtcdHe
 
 // indispensable says why bastide must not remove a node, whatever its tags say. A control plane node
 // goes only by its own name: then it first leaves etcd.
-func (c *Cluster) indispensable(k kube.Node, health EtcdHealth) string {
+func (c *Cluster) indispensable(k kube.Node, health etcd.Health) string {
 	if pool, _, _ := c.estate.ParseName(k.Name); pool == estate.ControlPlanePool {
 		return ""
 	}

@@ -17,8 +17,8 @@ func (c *Cluster) removedAPIs(ctx context.Context, p plan.Plan) ([]string, error
 		}
 	}
 	var out []string
-	for _, n := range c.controlPlaneNodes() { // each counts for itself
-		api, err := c.serverOf(n)
+	for _, n := range c.Reach.ControlPlaneNodes() { // each counts for itself
+		api, err := c.Reach.ServerOf(n)
 		if err != nil {
 			return nil, err
 		}

@@ -11,6 +11,8 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 	"bastide/internal/workload"
 )
 
@@ -22,13 +24,13 @@ func (c *Cluster) CanReset(ctx context.Context, name string) (stake plan.Stake, 
 		return stake, err
 	}
 	if n.Role == estate.RoleControlPlane {
-		if len(c.controlPlaneNodes()) == 1 {
+		if len(c.Reach.ControlPlaneNodes()) == 1 {
 			return stake, OnlyMember(name)
 		}
 		if err := c.spare(ctx, name, name+" is not reset", func(string) {}); err != nil {
 			return stake, err
 		}
-		stake.Detail = strings.Split(strings.TrimSpace(c.EtcdHealth(ctx).Picture()), "\n")
+		stake.Detail = strings.Split(strings.TrimSpace(c.Etcd().Health(ctx).Picture()), "\n")
 	}
 	lost, err := c.foresee(ctx, n, workload.Wiped, name+" is not reset")
 	return plan.Join(stake, lost), err
@@ -42,12 +44,12 @@ func (c *Cluster) Reset(ctx context.Context, name string, say func(text string))
 	if err != nil {
 		return err
 	}
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	boot, err := s.bootID(ctx)
+	defer s.Close()
+	boot, err := s.BootID(ctx)
 	if err != nil {
 		return outcome.CannotTell(name+" was not reset", "its Talos API does not answer",
 			"if it is broken, replace it with `bastide node replace`").Because(err)
@@ -59,17 +61,17 @@ func (c *Cluster) Reset(ctx context.Context, name string, say func(text string))
 				return err
 			}
 			say("deleting its data")
-			if err := s.wipe(ctx, labels); err != nil && (code(err) == codes.Unknown || !ambiguous(err)) {
+			if err := wipe(ctx, s, labels); err != nil && (reach.Code(err) == codes.Unknown || !reach.Ambiguous(err)) {
 				// Talos refuses with an unknown code
 				return outcome.Fail(name+" was not reset", "", "run the command again").Because(err)
 			}
 			return nil
 		},
 		arrived: c.rebooted(n, boot),
-		lost: func(a ailment) error {
+		lost: func(a health.Ailment) error {
 			return outcome.Fail(name+" is not back after its reset", a.String(),
 				advice.Sayf("look at it with `%s`, then run `%s`, or replace it with `bastide node replace`",
-					c.talosctl(name, "dmesg"), advice.Up()))
+					c.Reach.Talosctl(name, "dmesg"), advice.Up()))
 		}}
 	if n.Role == estate.RoleControlPlane { // one that is no member of etcd any more has nothing to lose, and may need this
 		o.may = func(ctx context.Context) error { return c.spare(ctx, name, name+" is not reset", say) }

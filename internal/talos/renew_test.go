@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"bastide/internal/outcome"
+	"bastide/internal/talos/health"
 )
 
 // A control plane node loses its data in one request, and only while all others are healthy.
@@ -18,7 +19,7 @@ func TestResetOfAControlPlaneNode(t *testing.T) {
 	if got := s.farm.changes()[before:]; len(got) != 0 {
 		t.Errorf("sent %q", got)
 	}
-	s.farm.with("staging-cp-1", func(n *fakeNode) { n.unwell = ailment{} })
+	s.farm.with("staging-cp-1", func(n *fakeNode) { n.unwell = health.Ailment{} })
 	if err := s.cluster.Reset(context.Background(), "staging-cp-2", func(string) {}); err != nil {
 		t.Fatal(err)
 	}

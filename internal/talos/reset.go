@@ -13,6 +13,8 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
 // resets deletes etcd's data on all control plane nodes, so that no member of the old cluster
@@ -37,7 +39,7 @@ func (c *Cluster) applyReset(ctx context.Context, a plan.Action) (plan.Observed,
 		}
 	}
 	r := &resets{c: c, nodes: c.holders, boots: map[string][]string{}}
-	if err := c.until(ctx, c.limits.Reboot, r.look, r.expired); err != nil {
+	if err := c.Reach.Until(ctx, c.Reach.Limits.Reboot, r.look, r.expired); err != nil {
 		return plan.Observed{}, err
 	}
 	return plan.Observed{Step: a.Step.ID, Status: "without data", Settled: true, Spec: a.Step.Spec}, nil
@@ -46,13 +48,13 @@ func (c *Cluster) applyReset(ctx context.Context, a plan.Action) (plan.Observed,
 func (r *resets) look(ctx context.Context) error {
 	r.left = map[string]string{}
 	errs := make([]error, len(r.nodes))
-	each(len(r.nodes), atOnce, func(i int) {
+	reach.Each(len(r.nodes), reach.AtOnce, func(i int) {
 		why, err := r.reset(ctx, r.nodes[i])
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if errs[i] = err; why != "" {
 			r.left[r.nodes[i].Name] = why
-			r.c.note(r.nodes[i].Name, why)
+			r.c.Reach.Note(r.nodes[i].Name, why)
 		}
 	})
 	for _, err := range errs {
@@ -69,12 +71,12 @@ func (r *resets) look(ctx context.Context) error {
 
 // reset says why a node is not empty yet, and resets it once in each boot.
 func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err error) {
-	seen, s, err := r.c.visit(ctx, n)
+	seen, s, err := r.c.Reach.Visit(ctx, n)
 	if s == nil || err != nil {
-		return strings.TrimSpace(fmt.Sprintf("its Talos API is %s %s", seen.state, seen.why)), nil
+		return strings.TrimSpace(fmt.Sprintf("its Talos API is %s %s", seen.State, seen.Why)), nil
 	}
-	defer s.close()
-	boot, err := s.bootID(ctx)
+	defer s.Close()
+	boot, err := s.BootID(ctx)
 	if err != nil {
 		return "restarting", nil
 	}
@@ -84,20 +86,20 @@ func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err erro
 	if len(before) > 0 && before[len(before)-1] == boot {
 		return "deleting etcd's data", nil
 	}
-	etcd, err := s.service(ctx, "etcd")
-	if err != nil || etcd.state == "" {
+	service, err := s.Service(ctx, "etcd")
+	if err != nil || service.State == "" {
 		return "starting", nil
 	}
-	has, err := s.hasData(ctx)
+	has, err := etcd.HasData(ctx, s)
 	switch {
 	case err != nil:
 		return "etcd's data cannot be listed: " + err.Error(), nil
-	case !has && waiting(etcd.state): // otherwise it failed, and does not try again
+	case !has && etcd.Waiting(service.State): // otherwise it failed, and does not try again
 		return "", nil
 	case len(before) == maxResets:
 		return "", outcome.Fail(fmt.Sprintf("%s has data of etcd again after %d resets", n.Name, maxResets),
 			"the snapshot was not restored",
-			advice.Sayf("look at `%s`, then run the command again", r.c.talosctl(n.Name, "dmesg")))
+			advice.Sayf("look at `%s`, then run the command again", r.c.Reach.Talosctl(n.Name, "dmesg")))
 	}
 	labels, err := r.c.wipeable(ctx, s, n)
 	if outcome.CodeOf(err) == outcome.Refused {
@@ -106,8 +108,8 @@ func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err erro
 	if err != nil {
 		return err.Error(), nil
 	}
-	if err := s.wipe(ctx, labels); err != nil {
-		if code(err) != codes.Unknown && ambiguous(err) { // Talos refuses with an unknown code
+	if err := wipe(ctx, s, labels); err != nil {
+		if reach.Code(err) != codes.Unknown && reach.Ambiguous(err) { // Talos refuses with an unknown code
 			return err.Error(), nil
 		}
 		return "", outcome.Fail(n.Name+" could not be reset", "", "run the command again").Because(err)

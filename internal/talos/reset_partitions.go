@@ -17,26 +17,27 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // wipeable names the partitions that a reset of a node deletes. It refuses if Talos could create one of
 // them again on another disk: Talos takes the first one that matches and has no file system, and a raw
 // volume of a pod has none.
-func (c *Cluster) wipeable(ctx context.Context, s *session, n estate.Node) (labels []string, err error) {
+func (c *Cluster) wipeable(ctx context.Context, s *reach.Session, n estate.Node) (labels []string, err error) {
 	unread := func(err error) error {
 		return outcome.CannotTell(n.Name+" was not reset", "its disks could not be read",
-			"run the command again").Because(s.clean(err))
+			"run the command again").Because(s.Clean(err))
 	}
-	have, err := s.configurations(ctx)
+	have, err := s.Configurations(ctx)
 	if err != nil {
 		return nil, unread(err)
 	}
-	volumes, err := config.DataVolumes(have.active)
+	volumes, err := config.DataVolumes(have.Active)
 	if err != nil {
 		return nil, unread(err)
 	}
 	for _, v := range volumes {
-		own, err := s.diskOf(ctx, v, len(volumes) > 1)
+		own, err := readDiskOf(ctx, s, v, len(volumes) > 1)
 		if err != nil {
 			return nil, unread(err)
 		}
@@ -46,7 +47,7 @@ func (c *Cluster) wipeable(ctx context.Context, s *session, n estate.Node) (labe
 		if v.OnSystem || n.Metal != nil { // no volume is attached to Elastic Metal
 			continue
 		}
-		disks, err := s.candidates(ctx, v, own)
+		disks, err := candidates(ctx, s, v, own)
 		if err != nil {
 			return nil, unread(err)
 		}
@@ -60,23 +61,23 @@ func (c *Cluster) wipeable(ctx context.Context, s *session, n estate.Node) (labe
 
 // mayWipe refuses early what wipeable would refuse. A node that does not answer now is asked again before its reset.
 func (c *Cluster) mayWipe(ctx context.Context, n estate.Node) error {
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	if _, err := c.wipeable(ctx, s, n); outcome.CodeOf(err) == outcome.Refused {
 		return err
 	}
 	return nil
 }
 
-// diskOf is the disk that has a volume now; empty if none has, or if that does not matter.
-func (s *session) diskOf(ctx context.Context, v config.DataVolume, several bool) (string, error) {
+// readDiskOf is the disk that has a volume now; empty if none has, or if that does not matter.
+func readDiskOf(ctx context.Context, s *reach.Session, v config.DataVolume, several bool) (string, error) {
 	if v.OnSystem && !several {
 		return "", nil
 	}
-	all, err := resourcesOf[*block.VolumeStatus](ctx, s)
+	all, err := reach.ResourcesOf[*block.VolumeStatus](ctx, s)
 	if status, found := all.Find(func(r *block.VolumeStatus) bool { return r.Metadata().ID() == v.Name }); found {
 		return status.TypedSpec().ParentLocation, nil
 	}
@@ -84,16 +85,16 @@ func (s *session) diskOf(ctx context.Context, v config.DataVolume, several bool)
 }
 
 // candidates are the disks on which Talos may create a volume.
-func (s *session) candidates(ctx context.Context, v config.DataVolume, own string) ([]*block.DiskSpec, error) {
-	disks, err := resourcesOf[*block.Disk](ctx, s)
+func candidates(ctx context.Context, s *reach.Session, v config.DataVolume, own string) ([]*block.DiskSpec, error) {
+	disks, err := reach.ResourcesOf[*block.Disk](ctx, s)
 	if err != nil || disks.Len() < 2 {
 		return nil, err
 	}
-	system, err := s.systemDisk(ctx)
+	system, err := systemDisk(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	contents, err := resourcesOf[*block.DiscoveredVolume](ctx, s)
+	contents, err := reach.ResourcesOf[*block.DiscoveredVolume](ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -137,16 +138,16 @@ func (c *Cluster) refuseOverwrite(n estate.Node, volume string, disks []*block.D
 }
 
 // wipe deletes partitions of the node, and reboots it. Its configuration and user volumes stay.
-func (s *session) wipe(ctx context.Context, labels []string) error {
-	ctx, cancel := context.WithTimeout(ctx, s.limits.Send)
+func wipe(ctx context.Context, s *reach.Session, labels []string) error {
+	ctx, cancel := context.WithTimeout(ctx, s.Limits.Send)
 	defer cancel()
 	request := &machine.ResetRequest{Reboot: true}
 	for _, label := range labels {
 		request.SystemPartitionsToWipe = append(request.SystemPartitionsToWipe,
 			&machine.ResetPartitionSpec{Label: label, Wipe: true})
 	}
-	_, err := s.machine.Reset(ctx, request)
-	return s.clean(err)
+	_, err := s.Machine.Reset(ctx, request)
+	return s.Clean(err)
 }
 
 // resetCommand is the command of talosctl that deletes etcd's data on a node.
@@ -154,13 +155,13 @@ func (c *Cluster) resetCommand(node string) advice.Command {
 	labels := constants.EphemeralPartitionLabel
 	wanted, _ := c.renderer.Last(node)
 	text := wanted.Bytes()
-	i := slices.IndexFunc(c.observed.sights, func(s sight) bool { return s.node.Name == node && s.texts.active != nil })
+	i := slices.IndexFunc(c.observed.sights, func(s sight) bool { return s.node.Name == node && s.texts.Active != nil })
 	if i >= 0 {
-		text = c.observed.sights[i].texts.active
+		text = c.observed.sights[i].texts.Active
 	}
 	volumes, _ := config.DataVolumes(text)
 	if slices.ContainsFunc(volumes, func(v config.DataVolume) bool { return v.Name == constants.EtcdDataVolumeID }) {
 		labels += "," + constants.EtcdDataVolumeID
 	}
-	return c.talosctl(node, "reset", "--graceful=false", "--reboot", "--system-labels-to-wipe="+labels)
+	return c.Reach.Talosctl(node, "reset", "--graceful=false", "--reboot", "--system-labels-to-wipe="+labels)
 }

@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/talos/reach"
 )
 
 // secondVolume is a node whose EPHEMERAL is on /dev/sdc, with a volume of a pod on /dev/sdb.
@@ -79,7 +80,7 @@ func TestGrowthOfASecondVolume(t *testing.T) {
 		"beside etcd":          {estate.Node{}, file + etcd, 11.4e9, 20e9, false},
 		"beside etcd, 5 GB up": {estate.Node{}, file + etcd, 11.4e9, 25e9, true},
 	} {
-		s := sight{node: c.node, runs: runs{ephemeral: c.has}, texts: texts{active: []byte(c.text)}}
+		s := sight{node: c.node, runs: runs{ephemeral: c.has}, texts: reach.Texts{Active: []byte(c.text)}}
 		if got := s.unused(c.wants); got != c.unused {
 			t.Errorf("%s: unused space: %t", name, got)
 		}

@@ -22,6 +22,8 @@ import (
 	"bastide/internal/outcome/transfer"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
 // Recovery is a snapshot of etcd with which the cluster starts.
@@ -72,11 +74,11 @@ func (c *Cluster) observeRestore(ctx context.Context, live *plan.Live, seen Seen
 		case s.node.Role != estate.RoleControlPlane:
 		case s.off:
 			hidden = append(hidden, name+" is off")
-		case s.powered && s.contact.state != Ours && s.contact.state != Maintenance:
-			hidden = append(hidden, fmt.Sprintf("%s is %s %s", name, s.contact.state, s.contact.why))
-		case s.powered && s.contact.state == Ours:
+		case s.powered && s.contact.State != reach.Ours && s.contact.State != reach.Maintenance:
+			hidden = append(hidden, fmt.Sprintf("%s is %s %s", name, s.contact.State, s.contact.Why))
+		case s.powered && s.contact.State == reach.Ours:
 			c.holders = append(c.holders, s.node)
-			if slices.ContainsFunc(seen.health.Nodes, func(n EtcdNode) bool { return n.Node == name && !n.empty }) {
+			if slices.ContainsFunc(seen.health.Nodes, func(n etcd.Node) bool { return n.Node == name && !n.Empty }) {
 				hold = append(hold, name)
 			}
 		}
@@ -102,17 +104,17 @@ func (c *Cluster) observeRestore(ctx context.Context, live *plan.Live, seen Seen
 
 // mark reads the mark through any API server. If etcd has its quorum, it waits until one answers: a
 // run may have been killed right after it restored etcd.
-func (c *Cluster) mark(ctx context.Context, h EtcdHealth) (data map[string]string, err error) {
+func (c *Cluster) mark(ctx context.Context, h etcd.Health) (data map[string]string, err error) {
 	limit := time.Nanosecond
 	if h.Members.Has() {
-		limit = c.limits.Patience
+		limit = c.Reach.Limits.Patience
 	} else { // an API server without etcd takes a minute to fail
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.limits.Call)
+		ctx, cancel = context.WithTimeout(ctx, c.Reach.Limits.Call)
 		defer cancel()
 	}
-	waited := c.until(ctx, limit, func(ctx context.Context) error {
-		for _, n := range c.controlPlaneNodes() {
+	waited := c.Reach.Until(ctx, limit, func(ctx context.Context) error {
+		for _, n := range c.Reach.ControlPlaneNodes() {
 			if data, err = c.marked(ctx, n); err == nil {
 				return errStop
 			}
@@ -125,7 +127,7 @@ func (c *Cluster) mark(ctx context.Context, h EtcdHealth) (data map[string]strin
 // markOn reads the mark through a node's own API server, which reads it from the node's own member.
 // A cluster that was never restored has none.
 func (c *Cluster) markOn(ctx context.Context, n estate.Node) (map[string]string, error) {
-	k, err := c.kubernetesAt("https://" + netip.AddrPortFrom(c.at().Nodes[n.Name], blueprint.APIPort).String())
+	k, err := c.Reach.KubernetesAt("https://" + netip.AddrPortFrom(c.Reach.At().Nodes[n.Name], blueprint.APIPort).String())
 	if err != nil {
 		return nil, err
 	}
@@ -138,26 +140,28 @@ func (c *Cluster) markOn(ctx context.Context, n estate.Node) (map[string]string,
 }
 
 // asked asks one node.
-func asked[T any](ctx context.Context, c *Cluster, name string, question func(*session, context.Context) (T, error)) (out T, err error) {
-	n, _ := c.node(name)
-	s, err := c.open(n)
+func asked[T any](
+	ctx context.Context, c *Cluster, name string, question func(context.Context, *reach.Session) (T, error),
+) (out T, err error) {
+	n, _ := c.Reach.Node(name)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return out, err
 	}
-	defer s.close()
-	return question(s, ctx)
+	defer s.Close()
+	return question(ctx, s)
 }
 
 // upload sends the snapshot to the node that starts etcd. It has no time limit, except for a stall.
-func (s *session) upload(ctx context.Context, r *Recovery) error {
+func upload(ctx context.Context, s *reach.Session, r *Recovery) error {
 	file := r.Database()
 	ctx, end := transfer.Show(ctx, "uploading the snapshot to etcd")
 	defer end()
-	ctx, watch := transfer.Start(ctx, s.limits.Send)
+	ctx, watch := transfer.Start(ctx, s.Limits.Send)
 	defer watch.Stop()
-	stream, err := s.machine.EtcdRecover(ctx)
+	stream, err := s.Machine.EtcdRecover(ctx)
 	if err != nil {
-		return watch.Explain(s.clean(err))
+		return watch.Explain(s.Clean(err))
 	}
 	part := make([]byte, 32<<10)
 	for {
@@ -175,12 +179,12 @@ func (s *session) upload(ctx context.Context, r *Recovery) error {
 		}
 	}
 	_, err = stream.CloseAndRecv()
-	return watch.Explain(s.clean(err))
+	return watch.Explain(s.Clean(err))
 }
 
 // notSent judges an upload that failed. Nothing has happened to etcd.
 func (b *bootstrap) notSent(ctx context.Context, err error) error {
-	if ctx.Err() != nil || ambiguous(err) || code(err) == codes.FailedPrecondition {
+	if ctx.Err() != nil || reach.Ambiguous(err) || reach.Code(err) == codes.FailedPrecondition {
 		b.refused = "the snapshot was not accepted: " + err.Error()
 		return nil
 	}
@@ -193,7 +197,7 @@ func (c *Cluster) forgetOldServers(ctx context.Context, known []kube.Node) error
 	if c.recovery == nil {
 		return nil
 	}
-	k, err := c.Kubernetes()
+	k, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
@@ -223,9 +227,9 @@ func (c *Cluster) rejoin(ctx context.Context, waiting map[string]string, known [
 		if _, before := c.revived.Load("restore " + name); before {
 			continue
 		}
-		if _, err := asked(ctx, c, name, (*session).restartKubelet); err == nil {
+		if _, err := asked(ctx, c, name, restartKubelet); err == nil {
 			c.revived.Store("restore "+name, true)
-			c.note(name, "its kubelet restarts, because the snapshot does not have the node")
+			c.Reach.Note(name, "its kubelet restarts, because the snapshot does not have the node")
 		}
 	}
 }
@@ -247,9 +251,9 @@ func ProveRestoreOf(ctx context.Context, c *Cluster, token string, now time.Time
 var ErrOtherData = errors.New("the data is not of this restore")
 
 func proveMark(ctx context.Context, c *Cluster, now time.Time, right func(map[string]string) bool) error {
-	for _, n := range c.controlPlaneNodes() {
+	for _, n := range c.Reach.ControlPlaneNodes() {
 		var last error
-		err := c.until(ctx, c.limits.Ready, func(ctx context.Context) error {
+		err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
 			data, err := c.marked(ctx, n)
 			if last = err; err != nil {
 				return nil
@@ -262,13 +266,13 @@ func proveMark(ctx context.Context, c *Cluster, now time.Time, right func(map[st
 			return errStop
 		}, func(after time.Duration) error {
 			return outcome.Fail(fmt.Sprintf("the API server of %s did not answer within %s", n.Name, after), "",
-				advice.Sayf("see `%s`, then run the command again", c.talosctl(n.Name, "dmesg"))).Because(last)
+				advice.Sayf("see `%s`, then run the command again", c.Reach.Talosctl(n.Name, "dmesg"))).Because(last)
 		})
 		if err != nil {
 			return err
 		}
 	}
-	k, err := c.Kubernetes()
+	k, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}

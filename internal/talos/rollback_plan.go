@@ -13,6 +13,8 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 	"bastide/internal/workload"
 )
 
@@ -37,27 +39,27 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 	if err != nil {
 		return Rollback{}, err
 	}
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return Rollback{}, err
 	}
-	defer s.close()
-	have, err := s.runs(ctx)
+	defer s.Close()
+	have, err := readRuns(ctx, s)
 	if err != nil {
 		return Rollback{}, outcome.CannotTell(name+" is not rolled back: its Talos API does not answer", "",
 			advice.Sayf("if it is rebooting, run the command again; otherwise boot the older entry at its console, and "+
 				"make it the default (the key d in systemd-boot), or run `%s`",
 				advice.Bastide("node", "replace", advice.Env, name))).Because(err)
 	}
-	entries, _, entriesErr := s.bootEntries(ctx)
-	texts, textsErr := s.configurations(ctx)
-	g, stageErr := s.stage(ctx)
+	entries, _, entriesErr := readBootEntries(ctx, s)
+	texts, textsErr := s.Configurations(ctx)
+	g, stageErr := health.ReadStage(ctx, s)
 	if err := errors.Join(entriesErr, textsErr, stageErr); err != nil {
 		return Rollback{},
 			outcome.CannotTell(name+" is not rolled back: it could not be read", "", "run the command again").Because(err)
 	}
-	if g.name != "running" && g.name != "booting" { // a second call would choose the newer system again
-		return Rollback{}, outcome.CannotTell(name+" is not rolled back: it is "+g.name, "an earlier run may have begun that",
+	if g.Name != "running" && g.Name != "booting" { // a second call would choose the newer system again
+		return Rollback{}, outcome.CannotTell(name+" is not rolled back: it is "+g.Name, "an earlier run may have begun that",
 			"run the command again when it has booted")
 	}
 	old, err := c.olderSystem(name, entries, have, to)
@@ -68,7 +70,7 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 		noted: entries.Rollback}
 	if r.Booted {
 		k, _, err := c.kubernetesNode(ctx, name)
-		r.Works = err == nil && !k.CordonedHere() && c.examined(ctx, n).well()
+		r.Works = err == nil && !k.CordonedHere() && c.examined(ctx, n).Well()
 		return r, nil
 	}
 	r.Detail = have.system().changesTo(old)
@@ -78,7 +80,7 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 
 // checkPods adds what the drain takes away. Health checks do not count: the rollback may be their repair.
 func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
@@ -117,21 +119,21 @@ func (c *Cluster) olderSystem(name string, e bootEntries, have runs, to string) 
 }
 
 // checkRollback refuses with all that the older system could not start with, and asks etcd.
-func (c *Cluster) checkRollback(ctx context.Context, r *Rollback, have texts) error {
+func (c *Cluster) checkRollback(ctx context.Context, r *Rollback, have reach.Texts) error {
 	name := r.node.Name
 	old, known := estate.MinorOf(r.To)
 	if !known && !old.Assumed {
 		return outcome.Refuse(name+" is not rolled back: bastide does not know Talos "+r.To,
 			"", "write the version that it ran before, such as "+estate.TalosMinors[1].Newest)
 	}
-	why, err := config.Unbootable(have.persisted, old)
+	why, err := config.Unbootable(have.Persisted, old)
 	if err != nil {
 		return outcome.CannotTell(name+" is not rolled back: its configuration could not be read", "",
-			"run the command again").Because(c.clean(err))
+			"run the command again").Because(c.Reach.Clean(err))
 	}
 	obstacles := []string{why}
 	now, _ := estate.MinorOf(r.From)
-	if kinds := have.unknownPersisted.Kinds; len(kinds) > 0 && now.Minor != old.Minor {
+	if kinds := have.UnknownPersisted.Kinds; len(kinds) > 0 && now.Minor != old.Minor {
 		obstacles = append(obstacles, "its configuration has "+strings.Join(kinds, ", ")+" of a later Talos")
 	}
 	if r.node.Role == estate.RoleControlPlane && etcdOf(now) != etcdOf(old) {
@@ -154,7 +156,7 @@ func (c *Cluster) checkRollback(ctx context.Context, r *Rollback, have texts) er
 	if err := c.mayRollBack(ctx, r.node); err != nil || r.node.Role != estate.RoleControlPlane {
 		return err
 	}
-	if h := c.EtcdHealth(ctx); len(h.Members) > 0 {
+	if h := c.Etcd().Health(ctx); len(h.Members) > 0 {
 		r.Detail = append(r.Detail, strings.Split(strings.TrimSpace(h.Picture()), "\n")...)
 	}
 	return nil
@@ -163,14 +165,14 @@ func (c *Cluster) checkRollback(ctx context.Context, r *Rollback, have texts) er
 // etcdVersion is the minor version of etcd's cluster; empty if no member answers. It rises, for good, when the last
 // member runs a later one.
 func (c *Cluster) etcdVersion(ctx context.Context, of estate.Node, old estate.TalosMinor) (version string) {
-	for _, n := range c.controlPlaneNodes() {
-		s, err := c.open(n)
+	for _, n := range c.Reach.ControlPlaneNodes() {
+		s, err := c.Reach.Open(n)
 		if err != nil {
 			continue
 		}
-		talos, _ := s.version(ctx)
-		status, err := ask(ctx, s, s.machine.EtcdStatus)
-		s.close()
+		talos, _ := s.Version(ctx)
+		status, err := reach.Ask(ctx, s, s.Machine.EtcdStatus)
+		s.Close()
 		if err != nil || len(status.GetMessages()) == 0 {
 			continue
 		}
@@ -191,12 +193,12 @@ func (c *Cluster) mayRollBack(ctx context.Context, n estate.Node) error {
 	if n.Role != estate.RoleControlPlane {
 		return nil
 	}
-	s, err := c.open(n)
+	s, err := c.Reach.Open(n)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	if v, err := s.service(ctx, "etcd"); err == nil && !v.healthy && c.EtcdHealth(ctx).of(n.Name).MemberID == 0 {
+	defer s.Close()
+	if v, err := s.Service(ctx, "etcd"); err == nil && !v.Healthy && c.Etcd().Health(ctx).Of(n.Name).MemberID == 0 {
 		return nil
 	}
 	_, err = c.checkQuorum(ctx, n, config.WithReboot)
@@ -204,7 +206,7 @@ func (c *Cluster) mayRollBack(ctx context.Context, n estate.Node) error {
 }
 
 func (c *Cluster) kubernetesNode(ctx context.Context, name string) (kube.Node, bool, error) {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return kube.Node{}, false, err
 	}

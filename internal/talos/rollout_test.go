@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bastide/internal/kube"
+	"bastide/internal/talos/reach"
 )
 
 func TestWaitsForObjectsSayWhy(t *testing.T) {
@@ -32,6 +33,6 @@ func TestWaitsForObjectsSayWhy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &Cluster{limits: Limits{Reboot: time.Millisecond}.withDefaults(), note: func(string, string) {}}
+	c := &Cluster{Reach: reach.Client{Limits: reach.Limits{Reboot: time.Millisecond}.WithDefaults(), Note: func(string, string) {}}}
 	wantWords(t, fmt.Sprint(c.rolledOut(t.Context(), api, manifested{Object: objects[0]})), "FailedCreate: exceeded quota")
 }

@@ -16,19 +16,19 @@ func (c *Cluster) newRouter(cloud edge.Cloud, graph *blueprint.Graph) edge.Route
 		Records: graph.EdgeRecords(),
 		Cloud:   cloud,
 		Cluster: edge.Cluster{
-			Connect:  c.Kubernetes,
-			Nodes:    c.KubernetesNodes,
+			Connect:  c.Reach.Kubernetes,
+			Nodes:    c.Reach.KubernetesNodes,
 			Observed: func() []kube.Node { return c.observed.known },
-			Surveyed: c.lastCloud,
-			Address:  func(node string) netip.Addr { return c.at().Nodes[node] },
+			Surveyed: c.Reach.LastCloud,
+			Address:  func(node string) netip.Addr { return c.Reach.At().Nodes[node] },
 			Dead:     func(node string) bool { return c.Dead.Has(node) },
 			Fresh: func(node string) bool {
 				_, fresh := c.fresh.Load(node)
 				return fresh
 			},
 		},
-		Limits: edge.Limits{Turn: c.limits.Ready, Service: c.limits.Drain, Steady: c.limits.Steady},
-		Pauses: poll.Pauses{Min: c.limits.Poll, Max: c.limits.MaxPoll},
-		Again:  c.again(),
+		Limits: edge.Limits{Turn: c.Reach.Limits.Ready, Service: c.Reach.Limits.Drain, Steady: c.Reach.Limits.Steady},
+		Pauses: poll.Pauses{Min: c.Reach.Limits.Poll, Max: c.Reach.Limits.MaxPoll},
+		Again:  c.Reach.Again(),
 	}
 }

@@ -3,6 +3,8 @@ package talos
 import (
 	"context"
 	"fmt"
+
+	"bastide/internal/talos/reach"
 )
 
 // Running is the image that a node says it runs.
@@ -15,10 +17,10 @@ type Running struct {
 
 func (c *Cluster) Running(ctx context.Context) []Running {
 	out := make([]Running, len(c.nodes))
-	each(len(c.nodes), atOnce, func(i int) {
+	reach.Each(len(c.nodes), reach.AtOnce, func(i int) {
 		out[i].Node = c.nodes[i].Name
-		seen, s, err := c.visit(ctx, c.nodes[i])
-		if seen.state != Ours {
+		seen, s, err := c.Reach.Visit(ctx, c.nodes[i])
+		if seen.State != reach.Ours {
 			out[i].Unread = identity(seen)
 			return
 		}
@@ -26,10 +28,10 @@ func (c *Cluster) Running(ctx context.Context) []Running {
 			out[i].Unread = fmt.Sprintf("it does not answer: %v", err)
 			return
 		}
-		defer s.close()
+		defer s.Close()
 		var image runs
-		if out[i].Talos, err = s.version(ctx); err == nil {
-			err = s.contents(ctx, &image)
+		if out[i].Talos, err = s.Version(ctx); err == nil {
+			err = contents(ctx, s, &image)
 		}
 		out[i].Schematic = image.schematic
 		if c.nodes[i].Metal == nil { // the estate keeps images only for Instances

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"bastide/internal/outcome"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -22,7 +23,7 @@ func TestFieldReport21ApplyWhoseAnswerIsLost(t *testing.T) {
 					if method == "ApplyConfiguration" {
 						n.farm.mu.Lock()
 						if !n.controlPlane() { // its kubelet joins meanwhile
-							n.state = Ours
+							n.state = reach.Ours
 						}
 						n.farm.mu.Unlock()
 						return status.Error(codes.Unavailable, "connection lost")
@@ -109,7 +110,7 @@ func TestFieldReport09AnotherClustersNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.farm.with("staging-cp-2", func(n *fakeNode) { n.state, n.bundle = Ours, stranger })
+	s.farm.with("staging-cp-2", func(n *fakeNode) { n.state, n.bundle = reach.Ours, stranger })
 	s.refuses(s.apply("machine/staging-cp-2"), outcome.Refused, "staging-cp-2 belongs to another cluster", stranger.Fingerprint(), talostest.Bundle(t).Fingerprint())
 	shown, err := s.observe()
 	s.refuses(err, outcome.Refused, stranger.Fingerprint(), talostest.Bundle(t).Fingerprint(), "nothing was changed")

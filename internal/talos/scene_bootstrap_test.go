@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/talos/reach"
 )
 
 func TestSceneFreshEstate(t *testing.T) {
@@ -57,7 +58,7 @@ func TestFieldReport01BootstrapIsNotSentToALiveEtcd(t *testing.T) {
 
 func TestNoBootstrapWhileANodeIsUnreachable(t *testing.T) {
 	t.Parallel()
-	for _, state := range []State{Unreachable, Refusing, Maintenance} {
+	for _, state := range []reach.State{reach.Unreachable, reach.Refusing, reach.Maintenance} {
 		t.Run(string(state), func(t *testing.T) {
 			limits := quick
 			limits.Etcd = 200 * time.Millisecond // more than Settle: a Bootstrap would be sent if it were ever
@@ -186,7 +187,7 @@ func TestAClusterThatGrowsIsAdopted(t *testing.T) {
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.join("a") })
 	s.farm.with("staging-cp-3", func(n *fakeNode) { n.stuck = true })
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.sees = 1 })
-	if h := s.cluster.EtcdHealth(context.Background()); h.Split == "" {
+	if h := s.cluster.Etcd().Health(context.Background()); h.Split == "" {
 		t.Fatalf("the nodes agree: %s", h.Describe())
 	}
 	s.must(etcdUp)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"bastide/internal/outcome"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -115,7 +116,7 @@ func TestQuorumGate(t *testing.T) {
 		arrange func(*scene)
 		words   []string
 	}{
-		{"another member is down", func(s *scene) { s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = Unreachable }) },
+		{"another member is down", func(s *scene) { s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = reach.Unreachable }) },
 			[]string{"etcd would lose its quorum without it", "without staging-cp-1 1 of 3 voters", "[##][##][--]"}},
 		{"another member is sick", func(s *scene) { s.farm.with("staging-cp-3", func(n *fakeNode) { n.sick = "etcdserver: no leader" }) },
 			[]string{"etcd would lose its quorum without it", "etcdserver: no leader"}},
@@ -127,7 +128,7 @@ func TestQuorumGate(t *testing.T) {
 		}, []string{"staging-cp-2 is still a learner"}},
 		{"quorum is lost", func(s *scene) {
 			for _, name := range []string{"staging-cp-2", "staging-cp-3"} {
-				s.farm.with(name, func(n *fakeNode) { n.state = Refusing })
+				s.farm.with(name, func(n *fakeNode) { n.state = reach.Refusing })
 			}
 		}, []string{"etcd has no quorum", "quorum is lost"}},
 	}

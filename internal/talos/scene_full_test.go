@@ -16,6 +16,8 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -61,7 +63,7 @@ func (s *scene) goesUp() *scene {
 	if err := s.upAgain(s.t.Context()); err != nil {
 		s.t.Fatal(err)
 	}
-	if h := s.cluster.EtcdHealth(s.t.Context()); slices.ContainsFunc(h.Nodes, func(n EtcdNode) bool { return len(n.Alarms) > 0 }) {
+	if h := s.cluster.Etcd().Health(s.t.Context()); slices.ContainsFunc(h.Nodes, func(n etcd.Node) bool { return len(n.Alarms) > 0 }) {
 		s.t.Fatalf("an alarm is left:\n%s", h.Picture())
 	}
 	return s
@@ -72,7 +74,7 @@ const reboots = " ApplyConfiguration REBOOT in configured"
 func TestAnAlarmIsNotALostQuorum(t *testing.T) {
 	t.Parallel()
 	s := fullScene(t, 3, 2000<<20)
-	h := s.cluster.EtcdHealth(t.Context())
+	h := s.cluster.Etcd().Health(t.Context())
 	if h.Members.Spare() != 1 || h.Nodes[2].Problem != "" || !slices.Equal(h.Nodes[2].Alarms, []string{"NOSPACE"}) || len(h.Nodes[0].Alarms) > 0 {
 		t.Errorf("%+v\n%s", h.Nodes, h.Picture())
 	}
@@ -86,18 +88,18 @@ func TestAnAlarmIsNotALostQuorum(t *testing.T) {
 	s.transcript()
 
 	// The alarm of a member that is down, or was removed, still stops all writes.
-	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = Unreachable })
-	if h = s.cluster.EtcdHealth(t.Context()); len(h.Nodes[2].Alarms) != 1 {
+	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = reach.Unreachable })
+	if h = s.cluster.Etcd().Health(t.Context()); len(h.Nodes[2].Alarms) != 1 {
 		t.Errorf("of a member that is down: %+v", h.Nodes)
 	}
 	s.farm.with("staging-cp-3", func(n *fakeNode) {
-		n.state, n.alarm = Ours, machine.EtcdMemberAlarm_NONE
+		n.state, n.alarm = reach.Ours, machine.EtcdMemberAlarm_NONE
 		n.farm.alarms = []*machine.EtcdMemberAlarm{{Alarm: machine.EtcdMemberAlarm_CORRUPT}}
 	})
-	if h = s.cluster.EtcdHealth(t.Context()); h.Members.Spare() != 1 || !slices.Equal(h.Nodes[0].Alarms, []string{"CORRUPT"}) {
+	if h = s.cluster.Etcd().Health(t.Context()); h.Members.Spare() != 1 || !slices.Equal(h.Nodes[0].Alarms, []string{"CORRUPT"}) {
 		t.Errorf("of no member: %+v", h.Nodes)
 	}
-	_, err := s.cluster.Snapshot(t.Context(), io.Discard)
+	_, err := s.cluster.Etcd().Snapshot(t.Context(), io.Discard)
 	s.refuses(err, outcome.Refused, "CORRUPT", "run `bastide restore ")
 }
 

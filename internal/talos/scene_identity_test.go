@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/tier"
 )
 
@@ -97,29 +98,29 @@ func TestMembersWithoutAName(t *testing.T) {
 func TestOrderOfMembersDoesNotMatter(t *testing.T) {
 	t.Parallel()
 	c := newScene(t).cluster
-	nodes := c.controlPlaneNodes()
+	nodes := c.Reach.ControlPlaneNodes()
 	tier.Check(t, func(t *rapid.T) {
-		var list []EtcdMember
-		var said []EtcdNode
+		var list []etcd.Member
+		var said []etcd.Node
 		for i, n := range nodes {
-			m := EtcdMember{ID: uint64(i + 1), Name: n.Name, Peer: c.at().Nodes[n.Name], Learner: rapid.IntRange(0, 4).Draw(t, "learner") == 0}
-			e := EtcdNode{Node: n.Name, MemberID: m.ID, Learner: m.Learner}
+			m := etcd.Member{ID: uint64(i + 1), Name: n.Name, Peer: c.Reach.At().Nodes[n.Name], Learner: rapid.IntRange(0, 4).Draw(t, "learner") == 0}
+			e := etcd.Node{Node: n.Name, MemberID: m.ID, Learner: m.Learner}
 			if rapid.IntRange(0, 3).Draw(t, "silent") == 0 {
-				e = EtcdNode{Node: n.Name, Problem: "no answer"}
+				e = etcd.Node{Node: n.Name, Problem: "no answer"}
 			}
 			list, said = append(list, m), append(said, e)
 		}
 		for i := range rapid.IntRange(0, 2).Draw(t, "old") {
-			list = append(list, EtcdMember{ID: uint64(90 + i), Name: "staging-cp-1", Peer: netip.AddrFrom4([4]byte{172, 16, 3, byte(i)})})
+			list = append(list, etcd.Member{ID: uint64(90 + i), Name: "staging-cp-1", Peer: netip.AddrFrom4([4]byte{172, 16, 3, byte(i)})})
 		}
-		health := func(list []EtcdMember) EtcdHealth {
-			h := EtcdHealth{Nodes: slices.Clone(said)}
+		health := func(list []etcd.Member) etcd.Health {
+			h := etcd.Health{Nodes: slices.Clone(said)}
 			for i := range h.Nodes {
 				if h.Nodes[i].Problem == "" {
 					h.Nodes[i].Members = list
 				}
 			}
-			h.Members, h.Split = membership(h.Nodes, c.at().Nodes)
+			h.Members, h.Split = etcd.Membership(h.Nodes, c.Reach.At().Nodes)
 			return h
 		}
 		one := health(list)
@@ -131,11 +132,11 @@ func TestOrderOfMembersDoesNotMatter(t *testing.T) {
 		for _, n := range nodes {
 			a, _ := one.Members.On(n.Name)
 			b, _ := two.Members.On(n.Name)
-			if a.ID != b.ID || one.votes(n.Name) != two.votes(n.Name) {
+			if a.ID != b.ID || one.Votes(n.Name) != two.Votes(n.Name) {
 				t.Fatalf("%s is member %x and then %x\n%s\n%s", n.Name, a.ID, b.ID, one.Picture(), two.Picture())
 			}
 			for _, mode := range []config.Mode{config.WithReboot, config.WithoutReboot} {
-				if x, y := c.gate(n.Name, one, mode), c.gate(n.Name, two, mode); (x == nil) != (y == nil) {
+				if x, y := c.Etcd().Gate(n.Name, one, mode), c.Etcd().Gate(n.Name, two, mode); (x == nil) != (y == nil) {
 					t.Fatalf("%s %s: %v and then %v", n.Name, mode, x, y)
 				}
 			}
@@ -148,7 +149,7 @@ func TestTwoNodesOfOneMember(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up()
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.id = 0xa0 })
-	if h := s.cluster.EtcdHealth(context.Background()); !strings.Contains(h.Split, "staging-cp-1 and staging-cp-2 both say that they are member a0") {
+	if h := s.cluster.Etcd().Health(context.Background()); !strings.Contains(h.Split, "staging-cp-1 and staging-cp-2 both say that they are member a0") {
 		t.Errorf("split: %q", h.Split)
 	}
 }

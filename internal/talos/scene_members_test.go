@@ -11,6 +11,8 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
 // Field report 03: the second node stays in Preparing.
@@ -19,7 +21,7 @@ func TestFieldReport03ANodeThatStaysInPreparingIsNamed(t *testing.T) {
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.stuck, n.message = true, "timeout building initial cluster" })
 	s.must(etcdUp)
-	for deadline := time.Now().Add(time.Minute); len(s.cluster.EtcdHealth(context.Background()).Voters()) < 2; {
+	for deadline := time.Now().Add(time.Minute); len(s.cluster.Etcd().Health(context.Background()).Voters()) < 2; {
 		if time.Now().After(deadline) {
 			t.Fatal("the third node does not join")
 		}
@@ -42,7 +44,7 @@ func TestFieldReport04ALearnerTakesItsTime(t *testing.T) {
 		"staging-cp-3 ApplyConfiguration NO_REBOOT in maintenance",
 		"staging-cp-1 Bootstrap",
 	)
-	if Defaults().Etcd < 5*time.Minute {
+	if reach.Defaults().Etcd < 5*time.Minute {
 		t.Error("the deadline for etcd is below five minutes")
 	}
 }
@@ -56,7 +58,7 @@ func TestStrandedLearner(t *testing.T) {
 	s.farm.with("staging-cp-3", func(n *fakeNode) { n.stuck = true })
 	s.must(etcdUp)
 	learns := func() bool {
-		return slices.ContainsFunc(s.cluster.EtcdHealth(context.Background()).Nodes, func(n EtcdNode) bool { return n.Learner })
+		return slices.ContainsFunc(s.cluster.Etcd().Health(context.Background()).Nodes, func(n etcd.Node) bool { return n.Learner })
 	}
 	for deadline := time.Now().Add(time.Minute); !learns(); {
 		if time.Now().After(deadline) {
@@ -114,7 +116,7 @@ func commandTimeout(t *testing.T) {
 		{"etcd-members/staging", []string{"of 3 voters", "staging-cp-2", "Preparing", "timeout building initial cluster"}},
 		{"machine/staging-system-1", []string{"staging-system-1 was not configured within", "its last state was refusing"}},
 	} {
-		s.farm.with("staging-system-1", func(n *fakeNode) { n.state = Refusing })
+		s.farm.with("staging-system-1", func(n *fakeNode) { n.state = reach.Refusing })
 		step, _ := s.graph.Step(c.step)
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		_, err := s.cluster.Apply(ctx, plan.Action{Step: step, Op: plan.Create}, cloud(s.estate))

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -23,8 +24,9 @@ func TestObserve(t *testing.T) {
 	}{
 		{"nothing configured", func(*scene) {}, map[string]plan.Op{
 			"machine/staging-cp-1": plan.Create, "machine/staging-system-1": plan.Create, etcdUp: plan.Create, "etcd-members/staging": plan.Create, "kubernetes-nodes/staging": plan.Create}},
-		{"a node that boots is unknown, not absent", func(s *scene) { s.farm.with("staging-cp-1", func(n *fakeNode) { n.state = Unreachable }) }, map[string]plan.Op{
-			"machine/staging-cp-1": plan.Unknown, etcdUp: plan.Unknown, "machine/staging-cp-2": plan.Create}},
+		{"a node that boots is unknown, not absent", func(s *scene) { s.farm.with("staging-cp-1", func(n *fakeNode) { n.state = reach.Unreachable }) },
+			map[string]plan.Op{
+				"machine/staging-cp-1": plan.Unknown, etcdUp: plan.Unknown, "machine/staging-cp-2": plan.Create}},
 		{"a worker that has not joined is on its way", func(s *scene) { s.must("machine/staging-system-1") }, map[string]plan.Op{
 			"machine/staging-system-1": plan.Wait, "machine/staging-system-2": plan.Create}},
 		{"configured, not bootstrapped", func(s *scene) { s.must(controlPlane...) }, map[string]plan.Op{
@@ -33,7 +35,7 @@ func TestObserve(t *testing.T) {
 			"machine/staging-cp-1": plan.Keep, etcdUp: plan.Keep, "etcd-members/staging": plan.Keep, "kubernetes-nodes/staging": plan.Update}},
 		{"a member that is down", func(s *scene) {
 			s.up()
-			s.farm.with("staging-cp-2", func(n *fakeNode) { n.state = Unreachable })
+			s.farm.with("staging-cp-2", func(n *fakeNode) { n.state = reach.Unreachable })
 		}, map[string]plan.Op{"machine/staging-cp-2": plan.Unknown, "machine/staging-cp-1": plan.Keep, etcdUp: plan.Keep, "etcd-members/staging": plan.Wait}},
 		{"a change", func(s *scene) { s.up().change(immediate) }, map[string]plan.Op{
 			"machine/staging-cp-1": plan.Update, "machine/staging-cp-3": plan.Update, "etcd-members/staging": plan.Keep}},
@@ -118,7 +120,7 @@ func TestObserveTimeoutNamesTheNode(t *testing.T) {
 	limits := quick
 	limits.Patience = time.Minute
 	s := newScene(t).up().with(limits)
-	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = Unreachable })
+	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = reach.Unreachable })
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	_, err := s.cluster.Observe(ctx, s.graph, plan.Live{Steps: cloud(s.estate)})
@@ -132,8 +134,8 @@ func TestObserveWaitsForARestartingWorker(t *testing.T) {
 	limits := quick
 	limits.Patience = time.Minute
 	s := newScene(t).must("machine/staging-system-1").with(limits)
-	worker, _ := s.cluster.node("staging-system-1")
-	sights := []sight{{node: worker, powered: true, contact: contact{state: Refusing}}}
+	worker, _ := s.cluster.Reach.Node("staging-system-1")
+	sights := []sight{{node: worker, powered: true, contact: reach.Contact{State: reach.Refusing}}}
 	s.cluster.lookAgain(context.Background(), Seen{sights: sights})
 	if sights[0].looks != 0 {
 		t.Error("a worker that has not joined is waited for")
@@ -143,9 +145,9 @@ func TestObserveWaitsForARestartingWorker(t *testing.T) {
 		defer close(waited)
 		s.cluster.lookAgain(context.Background(), Seen{sights: sights, known: []kube.Node{{Name: "staging-system-1"}}})
 	}()
-	s.farm.with("staging-system-1", func(n *fakeNode) { n.state = Ours })
+	s.farm.with("staging-system-1", func(n *fakeNode) { n.state = reach.Ours })
 	<-waited
-	if sights[0].contact.state != Ours || sights[0].err != nil {
-		t.Errorf("it is %s, %v", sights[0].contact.state, sights[0].err)
+	if sights[0].contact.State != reach.Ours || sights[0].err != nil {
+		t.Errorf("it is %s, %v", sights[0].contact.State, sights[0].err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/talos/reach"
 )
 
 // restores is a new process that restores a snapshot.
@@ -69,7 +70,7 @@ func (s *scene) restore(ctx context.Context) error {
 // restored fails unless there is one cluster of three voters with the data of a snapshot.
 func (s *scene) restored(snapshot string) {
 	s.t.Helper()
-	h := s.cluster.EtcdHealth(s.t.Context())
+	h := s.cluster.Etcd().Health(s.t.Context())
 	if len(s.farm.clusters) != 1 || len(h.Voters()) != 3 || h.Split != "" {
 		s.t.Errorf("%d clusters, voters %v %s", len(s.farm.clusters), h.Voters(), h.Split)
 	}
@@ -158,7 +159,7 @@ func TestFieldReport02ARestoreThatIsForgottenIsSentOnceMore(t *testing.T) {
 func TestNoResetWhileANodeIsUnreachable(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up()
-	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = Unreachable })
+	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = reach.Unreachable })
 	err := s.restores("s1").restore(t.Context())
 	s.refuses(err, outcome.Unknown, "staging-cp-3", "must not come back")
 	if s.count("Reset") != 0 {
@@ -206,7 +207,7 @@ func TestRestoreAfterOneThatFailed(t *testing.T) {
 func TestADeadWorkerDoesNotBlockARestore(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).must(controlPlane...)
-	s.farm.with("staging-system-1", func(n *fakeNode) { n.state = Unreachable })
+	s.farm.with("staging-system-1", func(n *fakeNode) { n.state = reach.Unreachable })
 	live, err := s.restores("a").observe()
 	if unknown := plan.Make(s.graph, live).Having(plan.Unknown); err != nil || len(unknown) > 0 {
 		t.Errorf("%v: %+v", err, unknown)

@@ -13,13 +13,15 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/vault"
 )
 
 // quick are limits for scenes. They bound what hangs; nothing waits for them
 // where an event can be awaited.
-var quick = Limits{
+var quick = reach.Limits{
 	Contact: time.Minute, Foreign: 30 * time.Millisecond, Call: time.Minute, Send: time.Minute, Poll: 2 * time.Millisecond, MaxPoll: 20 * time.Millisecond,
 	Leave: 60 * time.Millisecond, Settle: 60 * time.Millisecond, Joining: 60 * time.Millisecond, Patience: 300 * time.Millisecond,
 	Node: 2 * time.Minute, Etcd: 2 * time.Minute, Ready: 2 * time.Minute, Reboot: 2 * time.Minute, Steady: time.Millisecond,
@@ -49,7 +51,7 @@ func (s *scene) rerun() *scene {
 	return s.with(quick)
 }
 
-func (s *scene) with(l Limits) *scene {
+func (s *scene) with(l reach.Limits) *scene {
 	s.t.Helper()
 	g, err := blueprint.Build(s.estate, nil, nil)
 	if err != nil {
@@ -59,7 +61,7 @@ func (s *scene) with(l Limits) *scene {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.cluster.examined = func(_ context.Context, n estate.Node) ailment { return s.farm.ails(n.Name) }
+	s.cluster.examined = func(_ context.Context, n estate.Node) health.Ailment { return s.farm.ails(n.Name) }
 	if _, err := s.cluster.Renderer().Complete(g, config.Addresses{Gateway: netip.MustParseAddr("203.0.113.7")}); err != nil {
 		s.t.Fatal(err)
 	}

@@ -12,10 +12,12 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
-var broken = ailment{part: "kube-apiserver", why: "CrashLoopBackOff", final: true, log: `invalid argument "forever"`}
+var broken = health.Ailment{Part: "kube-apiserver", Why: "CrashLoopBackOff", Final: true, Log: `invalid argument "forever"`}
 
 // carryOut plans and runs as the command does, for nodes that have a configuration.
 func (s *scene) carryOut() error {
@@ -78,7 +80,7 @@ func TestNoChangeWhileANodeIsBroken(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up().change(immediate).must("machine/staging-cp-3")
 	s.farm.with("staging-cp-3", func(n *fakeNode) { n.unwell = broken })
-	s.cluster.limits.Patience = time.Hour // it knows enough at the first look
+	s.cluster.Reach.Limits.Patience = time.Hour // it knows enough at the first look
 	before := s.changedInOrder()
 	s.refuses(s.carryOut(), outcome.Refused, "staging-cp-3 is not healthy", "kube-apiserver", "nothing was changed")
 	if got := s.changedInOrder(); got != before {
@@ -108,7 +110,7 @@ func TestWorkersChangeAtTheSameTime(t *testing.T) {
 	s.rerun().up()
 	for _, name := range []string{"staging-system-1", "staging-system-2", "staging-system-3"} {
 		s.must("machine/" + name)
-		s.farm.with(name, func(n *fakeNode) { n.state = Ours }) // its kubelet has joined
+		s.farm.with(name, func(n *fakeNode) { n.state = reach.Ours }) // its kubelet has joined
 	}
 	s.estate.Talos.Patches.Workers = []string{talostest.Write(t, s.estate, "workers.yaml", immediate)}
 	s.rerun()
@@ -143,12 +145,12 @@ func TestWorkersChangeAtTheSameTime(t *testing.T) {
 func TestAFirewallOpensForANodeThatIsNotHealthy(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up()
-	rule := regexp.MustCompile(`(?m)^ *- subnet: ` + s.cluster.at().Nodes["staging-cp-3"].String() + `/32\n`)
+	rule := regexp.MustCompile(`(?m)^ *- subnet: ` + s.cluster.Reach.At().Nodes["staging-cp-3"].String() + `/32\n`)
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
 		n.active = rule.ReplaceAll(n.active, nil)
 		n.stored = n.active
 	})
-	s.farm.with("staging-cp-3", func(n *fakeNode) { n.unwell = ailment{part: "kube-apiserver", why: "it is not ready"} })
+	s.farm.with("staging-cp-3", func(n *fakeNode) { n.unwell = health.Ailment{Part: "kube-apiserver", Why: "it is not ready"} })
 	if got := s.rerun().must("machine/staging-cp-1").changedInOrder(); got != "cp-1" {
 		t.Errorf("changed: %q", got)
 	}

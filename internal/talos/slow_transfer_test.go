@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc"
 
 	"bastide/internal/outcome/transfer"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
 // slowMachine has streams that pause before each message. Its files have 40 messages.
@@ -69,16 +71,16 @@ func (s *slowStream) Recv() (*common.Data, error) {
 func TestASnapshotFailsOnlyWhenItStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for pause, fails := range map[time.Duration]bool{50 * time.Second: false, time.Hour: true} {
-			s := &session{machine: slowMachine{pause: pause}, limits: Limits{Send: time.Minute}, clean: func(err error) error { return err }}
-			file, err := s.download(t.Context(), memberDatabase)
+			s := &reach.Session{Machine: slowMachine{pause: pause}, Limits: reach.Limits{Send: time.Minute}, Clean: func(err error) error { return err }}
+			file, err := etcd.StartDownload(t.Context(), s, etcd.MemberDatabase)
 			if err != nil {
 				t.Fatal(err)
 			}
 			_, err = io.Copy(io.Discard, file)
 			for name, err := range map[string]error{
 				"from the disk": errors.Join(err, file.Close()),
-				"from etcd":     s.snapshot(t.Context(), io.Discard),
-				"to etcd":       s.upload(t.Context(), &Recovery{Database: func() io.Reader { return bytes.NewReader(make([]byte, 1<<20)) }}),
+				"from etcd":     etcd.WriteSnapshot(t.Context(), s, io.Discard),
+				"to etcd":       upload(t.Context(), s, &Recovery{Database: func() io.Reader { return bytes.NewReader(make([]byte, 1<<20)) }}),
 			} {
 				if (err != nil) != fails || transfer.Stalled(err) != fails {
 					t.Errorf("%s, with pauses of %s: %v", name, pause, err)

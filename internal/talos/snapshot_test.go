@@ -12,7 +12,7 @@ import (
 func TestASnapshotWaitsForANodeThatJoins(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up()
-	s.cluster.limits.Patience = time.Hour
+	s.cluster.Reach.Limits.Patience = time.Hour
 	var lists atomic.Int32
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
 		n.sees = 2
@@ -23,7 +23,7 @@ func TestASnapshotWaitsForANodeThatJoins(t *testing.T) {
 			return nil
 		}
 	})
-	if from, err := s.cluster.Snapshot(t.Context(), io.Discard); from.Node == "" || lists.Load() < 3 {
+	if from, err := s.cluster.Etcd().Snapshot(t.Context(), io.Discard); from.Node == "" || lists.Load() < 3 {
 		t.Errorf("asked %q for its data after %d looks: %v", from.Node, lists.Load(), err)
 	}
 }

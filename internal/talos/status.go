@@ -11,21 +11,21 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 type NodeStatus struct {
 	Name    string      `json:"name"`
 	Role    estate.Role `json:"role"`
 	Address netip.Addr  `json:"address"`
-	State   State       `json:"state"`
+	State   reach.State `json:"state"`
 	Stage   string      `json:"stage,omitempty"` // of a configured node: booting, running...
 	Version string      `json:"version,omitempty"`
 	Staged  bool        `json:"staged"` // a change waits for a reboot
 	Problem string      `json:"problem,omitempty"`
 	Failing string      `json:"-"` // the service whose error Problem has
 }
-
-const machineOff = "its machine is off"
 
 // Off names the nodes whose machines are off: they cannot answer. Starting and stopping machines
 // do not count.
@@ -42,11 +42,12 @@ func (c *Cluster) Off(cloud plan.Live) []string {
 // Nodes asks all nodes except those that are off.
 func (c *Cluster) Nodes(ctx context.Context, off ...string) []NodeStatus {
 	out := make([]NodeStatus, len(c.nodes))
-	each(len(c.nodes), atOnce, func(i int) {
+	reach.Each(len(c.nodes), reach.AtOnce, func(i int) {
 		n := c.nodes[i]
 		if slices.Contains(off, n.Name) {
-			out[i] = NodeStatus{Name: n.Name, Role: n.Role, Address: c.at().Nodes[n.Name], State: Unreachable, Stage: "off",
-				Problem: machineOff}
+			out[i] = NodeStatus{Name: n.Name, Role: n.Role, Address: c.Reach.At().Nodes[n.Name], State: reach.Unreachable,
+				Stage:   "off",
+				Problem: reach.MachineOff}
 			return
 		}
 		out[i] = c.nodeStatus(ctx, n)
@@ -58,68 +59,69 @@ func (c *Cluster) nodeStatus(ctx context.Context, n estate.Node) NodeStatus {
 	s := sight{node: n}
 	c.look(ctx, &s)
 	out := c.statusOf(s)
-	if s.contact.state != Ours || s.err != nil || s.stage.ready || s.texts.tried {
+	if s.contact.State != reach.Ours || s.err != nil || s.stage.Ready || s.texts.Tried {
 		return out
 	}
-	open, err := c.open(n)
+	open, err := c.Reach.Open(n)
 	if err != nil { // the stage still names what the node waits for
 		return out
 	}
-	defer open.close()
-	if a := open.failingService(ctx, n); !a.well() {
-		out.Failing = a.part
-		out.Problem = and(a.String(), open.failedVolumes(ctx))
+	defer open.Close()
+	if a := failingService(ctx, open, n); !a.Well() {
+		out.Failing = a.Part
+		out.Problem = reach.And(a.String(), health.FailedVolumes(ctx, open))
 	}
 	return out
 }
 
 // failingService finds a service that has failed since it was last healthy, and its error. It restarts nothing.
-func (s *session) failingService(ctx context.Context, n estate.Node) ailment {
-	list, err := ask(ctx, s, s.machine.ServiceList)
+func failingService(ctx context.Context, s *reach.Session, n estate.Node) health.Ailment {
+	list, err := reach.Ask(ctx, s, s.Machine.ServiceList)
 	if err != nil {
-		return ailment{}
+		return health.Ailment{}
 	}
 	for _, m := range list.GetMessages() {
 		for _, v := range m.GetServices() {
 			events := v.GetEvents().GetEvents()
-			_, why := failures(events, time.Time{})
+			_, why := health.Failures(events, time.Time{})
 			if v.GetState() == "Failed" && len(events) > 0 {
 				why = events[len(events)-1].GetMsg()
 			}
 			// A service without a health check, such as an extension's, never reports that it has recovered.
 			recovered := v.GetState() == "Running" && v.GetHealth().GetUnknown() && v.GetId() != "kubelet"
 			if why != "" && !recovered {
-				return ailment{part: v.GetId(), why: s.cleanText(why), log: s.lastWords(ctx, n, v.GetId())}
+				return health.Ailment{Part: v.GetId(), Why: s.CleanText(why), Log: health.LastWords(ctx, s, n, v.GetId())}
 			}
 		}
 	}
-	return ailment{}
+	return health.Ailment{}
 }
 
 func (c *Cluster) statusOf(s sight) NodeStatus {
 	n := s.node
-	out := NodeStatus{Name: n.Name, Role: n.Role, Address: c.at().Nodes[n.Name], State: s.contact.state, Problem: s.contact.why}
-	switch s.contact.state {
-	case Foreign:
-		out.Problem = "it belongs to another cluster, " + s.contact.fingerprint
-	case Ours:
+	out := NodeStatus{Name: n.Name, Role: n.Role, Address: c.Reach.At().Nodes[n.Name], State: s.contact.State,
+		Problem: s.contact.Why}
+	switch s.contact.State {
+	case reach.Foreign:
+		out.Problem = "it belongs to another cluster, " + s.contact.Fingerprint
+	case reach.Ours:
 		if s.err != nil {
 			out.Problem = s.err.Error()
 			return out
 		}
-		if !bytes.Equal(s.texts.active, s.texts.persisted) {
-			holds, err := s.texts.holding(config.Rendered{})
+		if !bytes.Equal(s.texts.Active, s.texts.Persisted) {
+			holds, err := s.texts.Holding(config.Rendered{})
 			if err != nil {
-				out.Problem = c.clean(err).Error()
+				out.Problem = c.Reach.Clean(err).Error()
 				return out
 			}
-			out.Staged = holds.staged
+			out.Staged = holds.Staged
 		}
-		out.Stage, out.Version = s.stage.name, s.runs.talos
-		if !s.stage.ready {
+		out.Stage, out.Version = s.stage.Name, s.runs.talos
+		if !s.stage.Ready {
 			out.Problem = s.stage.String()
 		}
-		if s.texts.tried {
+		if s.texts.Tried {
 			out.Problem = "it is " + onlyTries
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"bastide/internal/estate"
+	"bastide/internal/talos/reach"
 )
 
 // complaining is a node whose one service logs an error.
@@ -44,8 +45,8 @@ func TestStatusFindsTheErrorOfAFailingService(t *testing.T) {
 		{"Running", "Health check successful", false},
 	} {
 		v := &machine.ServiceInfo{Id: "kubelet", State: c.state, Events: &machine.ServiceEvents{Events: []*machine.ServiceEvent{{Msg: c.event}}}}
-		s := &session{machine: complaining{serving{service: v}}, limits: Limits{Call: time.Hour}, clean: func(err error) error { return err }}
-		if got := s.failingService(t.Context(), estate.Node{}).String(); strings.HasSuffix(got, "--max-pods") != c.fails {
+		s := &reach.Session{Machine: complaining{serving{service: v}}, Limits: reach.Limits{Call: time.Hour}, Clean: func(err error) error { return err }}
+		if got := failingService(t.Context(), s, estate.Node{}).String(); strings.HasSuffix(got, "--max-pods") != c.fails {
 			t.Errorf("%s: %q", c.state, got)
 		}
 	}

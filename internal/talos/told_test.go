@@ -1,11 +1,16 @@
 package talos
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"bastide/internal/talos/reach"
 )
 
 // A service says why it does not work, in the words of real nodes: the last event of one
@@ -24,10 +29,20 @@ func TestServiceMessage(t *testing.T) {
 		{"Running", "Health check successful", &machine.ServiceHealth{Healthy: true}, "Health check successful"},
 	} {
 		v := &machine.ServiceInfo{Id: "etcd", State: c.state, Health: c.health, Events: &machine.ServiceEvents{Events: []*machine.ServiceEvent{{State: c.state, Msg: c.event}}}}
-		s := &session{machine: serving{service: v}, limits: Limits{Call: time.Minute}, clean: func(err error) error { return err }}
-		got, err := s.service(t.Context(), "etcd")
-		if err != nil || got.message != c.want || !strings.HasPrefix(got.String(), c.state) {
-			t.Errorf("%s, %s: %q, %v, want %q", c.state, c.event, got.message, err, c.want)
+		s := &reach.Session{Machine: serving{service: v}, Limits: reach.Limits{Call: time.Minute}, Clean: func(err error) error { return err }}
+		got, err := s.Service(t.Context(), "etcd")
+		if err != nil || got.Message != c.want || !strings.HasPrefix(got.String(), c.state) {
+			t.Errorf("%s, %s: %q, %v, want %q", c.state, c.event, got.Message, err, c.want)
 		}
 	}
+}
+
+// serving is a node with one service and its events.
+type serving struct {
+	machine.MachineServiceClient
+	service *machine.ServiceInfo
+}
+
+func (s serving) ServiceList(context.Context, *emptypb.Empty, ...grpc.CallOption) (*machine.ServiceListResponse, error) {
+	return &machine.ServiceListResponse{Messages: []*machine.ServiceList{{Services: []*machine.ServiceInfo{s.service}}}}, nil
 }

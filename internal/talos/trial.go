@@ -8,27 +8,29 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // onTrial makes a node undo the change of an outage by itself, unless bastide confirms it in time. bastide does
 // that when the node works with the change and takes new connections. If bastide is killed or the node reboots
 // before that, the change is gone too: Talos saves it only when it is confirmed.
-func (m *machineStep) onTrial(ctx context.Context, s *session, o outage) outage {
+func (m *machineStep) onTrial(ctx context.Context, s *reach.Session, o outage) outage {
 	c, confirm := m.c, o.change
-	o.within = c.limits.Try * 3 / 4 // the rest is for the confirmation
-	o.change = func() error { return c.try(ctx, s, m, c.limits.Try) }
+	o.within = c.Reach.Limits.Try * 3 / 4 // the rest is for the confirmation
+	o.change = func() error { return c.try(ctx, s, m, c.Reach.Limits.Try) }
 	arrived := o.arrived
 	o.arrived = func(ctx context.Context) string {
-		n, err := c.open(m.node)
+		n, err := c.Reach.Open(m.node)
 		if err != nil {
 			return err.Error()
 		}
-		defer n.close()
-		have, err := n.configuration(ctx, m.config)
+		defer n.Close()
+		have, err := n.Configuration(ctx, m.config)
 		switch {
 		case err != nil:
 			return "not readable: " + err.Error()
-		case have.digest != m.config.Digest:
+		case have.Digest != m.config.Digest:
 			return "still has its old configuration"
 		}
 		return ""
@@ -38,7 +40,7 @@ func (m *machineStep) onTrial(ctx context.Context, s *session, o outage) outage 
 			return err
 		}
 		why := ""
-		return c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+		return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
 			if why = arrived(ctx); why == "" {
 				return errStop
 			}
@@ -47,29 +49,29 @@ func (m *machineStep) onTrial(ctx context.Context, s *session, o outage) outage 
 			return outcome.Fail("the configuration of "+m.node.Name+" was not confirmed", why, "run the command again")
 		})
 	}
-	o.lost = func(a ailment) error { return m.undone(ctx, a) }
+	o.lost = func(a health.Ailment) error { return m.undone(ctx, a) }
 	return o
 }
 
 // undone waits until a node has its old configuration again, and for a while until it works with that.
-func (m *machineStep) undone(ctx context.Context, failed ailment) error {
+func (m *machineStep) undone(ctx context.Context, failed health.Ailment) error {
 	c, last := m.c, "it does not answer"
-	c.note(m.node.Name, "does not work with the change; waiting for it to undo that")
+	c.Reach.Note(m.node.Name, "does not work with the change; waiting for it to undo that")
 	arrived := false
-	err := c.until(ctx, c.limits.Try+c.limits.Patience, func(ctx context.Context) error {
-		s, err := c.open(m.node)
+	err := c.Reach.Until(ctx, c.Reach.Limits.Try+c.Reach.Limits.Patience, func(ctx context.Context) error {
+		s, err := c.Reach.Open(m.node)
 		if err != nil {
 			return err
 		}
-		defer s.close()
-		now, err := s.configurations(ctx)
+		defer s.Close()
+		now, err := s.Configurations(ctx)
 		if err != nil {
 			last = err.Error()
 			return nil
 		}
 		last = "it still has the new one"
-		if bytes.Equal(now.active, m.runs) && !now.tried {
-			arrived = !now.changed.Equal(m.before.changed)
+		if bytes.Equal(now.Active, m.runs) && !now.Tried {
+			arrived = !now.Changed.Equal(m.before.Changed)
 			return errStop
 		}
 		return nil
@@ -85,9 +87,9 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 			"no other node was changed; run the command again")
 	}
 	why := failed.String()
-	var now ailment
-	_ = c.until(ctx, c.limits.Try, func(ctx context.Context) error { // its programs restart once more
-		if now = c.examined(ctx, m.node); now.well() {
+	var now health.Ailment
+	_ = c.Reach.Until(ctx, c.Reach.Limits.Try, func(ctx context.Context) error { // its programs restart once more
+		if now = c.examined(ctx, m.node); now.Well() {
 			return errStop
 		}
 		return nil
@@ -96,6 +98,6 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 		return nil
 	})
 	return outcome.Fail(fmt.Sprintf("%s did not work with its new configuration within %s, and has undone it", m.node.Name,
-		c.limits.Try*3/4), why,
+		c.Reach.Limits.Try*3/4), why,
 		"no other node was changed; correct the setting in the file, and run the command again")
 }

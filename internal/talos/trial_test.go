@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/talos/health"
 )
 
 // A node that works with a change keeps it, and the next one follows.
@@ -33,11 +34,11 @@ func TestAChangeThatNodesUndo(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		try  time.Duration
-		ails ailment
+		ails health.Ailment
 		says string
 	}{
 		"a program fails":  {time.Hour, broken, "kube-apiserver"},
-		"the time is over": {200 * time.Millisecond, ailment{part: "kube-apiserver", why: "starting"}, "within 150ms"},
+		"the time is over": {200 * time.Millisecond, health.Ailment{Part: "kube-apiserver", Why: "starting"}, "within 150ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t).up().change(immediate)

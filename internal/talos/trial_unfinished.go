@@ -5,13 +5,13 @@ import (
 	"context"
 	"time"
 
-	"github.com/cosi-project/runtime/pkg/resource"
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // A node that tries a configuration goes back only while its timer runs. Any other change stops the timer, until
@@ -20,35 +20,18 @@ import (
 // onlyTries is what plan and status say of a node that tries a configuration.
 const onlyTries = "running a configuration that it only tries, and undoes when the time is over"
 
-// tries says whether the active configuration came from a try. A node that has booted tells what it has stored only
-// after the next change, so persisted may be nil. Until then, only tries and their ends count the version up from 1.
-func (t texts) tries(active, persisted *resource.Metadata) bool {
-	if persisted == nil {
-		return active.Version().Value()%2 == 0
-	}
-	return !bytes.Equal(t.active, t.persisted) && active.Updated().After(persisted.Updated())
-}
-
-// settled are the configurations as they will be after a try.
-func (t texts) settled() texts {
-	if t.tried {
-		t.active, t.unknown = t.persisted, t.unknownPersisted
-	}
-	return t
-}
-
 // awaitEndOfTry waits until a node tries no configuration, and returns its configurations. If the try lasts longer than
 // one of this run would, the node's timer may have been stopped, so bastide sends it the stored configuration again.
-func (c *Cluster) awaitEndOfTry(ctx context.Context, s *session, n estate.Node) (texts, error) {
-	have, err := s.configurations(ctx)
-	if err != nil || !have.tried {
+func (c *Cluster) awaitEndOfTry(ctx context.Context, s *reach.Session, n estate.Node) (reach.Texts, error) {
+	have, err := s.Configurations(ctx)
+	if err != nil || !have.Tried {
 		return have, err
 	}
 	ended := func(ctx context.Context) error {
-		if have, err = s.configurations(ctx); err == nil && !have.tried {
+		if have, err = s.Configurations(ctx); err == nil && !have.Tried {
 			return errStop
 		}
-		c.note(n.Name, "an earlier run tried a change; waiting until it has undone that")
+		c.Reach.Note(n.Name, "an earlier run tried a change; waiting until it has undone that")
 		return nil
 	}
 	stays := func(time.Duration) error {
@@ -57,35 +40,35 @@ func (c *Cluster) awaitEndOfTry(ctx context.Context, s *session, n estate.Node) 
 			advice.Sayf("wait for the end of the try, or end it with `%s`; then run the command again",
 				advice.Bastide("node", "reboot", advice.Env, n.Name))).Because(err)
 	}
-	over := c.until(ctx, max(c.limits.Try, c.limits.Trial), ended, stays)
-	if over == nil || ctx.Err() != nil || err != nil || !have.told {
+	over := c.Reach.Until(ctx, max(c.Reach.Limits.Try, c.Reach.Limits.Trial), ended, stays)
+	if over == nil || ctx.Err() != nil || err != nil || !have.Told {
 		return have, over
 	}
-	if change, err := config.Compare(have.active, have.persisted); err != nil || change.Mode == config.WithReboot {
+	if change, err := config.Compare(have.Active, have.Persisted); err != nil || change.Mode == config.WithReboot {
 		return have, over
 	}
-	c.note(n.Name, "the try has not ended; going back to its stored configuration")
-	stored := have.unknownPersisted.After(have.persisted)
-	if err := s.send(ctx, stored, machine.ApplyConfigurationRequest_NO_REBOOT); err != nil && !ambiguous(err) {
+	c.Reach.Note(n.Name, "the try has not ended; going back to its stored configuration")
+	stored := have.UnknownPersisted.After(have.Persisted)
+	if err := send(ctx, s, stored, machine.ApplyConfigurationRequest_NO_REBOOT); err != nil && !reach.Ambiguous(err) {
 		return have, outcome.Fail(n.Name+" did not go back to its stored configuration", "",
 			advice.Sayf("a reboot does that: %s", advice.Bastide("node", "reboot", advice.Env, n.Name))).Because(err)
 	}
-	over = c.until(ctx, c.limits.Patience, ended, stays)
+	over = c.Reach.Until(ctx, c.Reach.Limits.Patience, ended, stays)
 	return have, over
 }
 
 // storeActive stores a node's active configuration again. A node shows its stored configuration only after a change,
 // and bastide needs that one to recognise a try. Nothing restarts.
-func (s *session) storeActive(ctx context.Context, have texts) error {
-	if have.told && bytes.Equal(have.active, have.persisted) {
+func storeActive(ctx context.Context, s *reach.Session, have reach.Texts) error {
+	if have.Told && bytes.Equal(have.Active, have.Persisted) {
 		return nil
 	}
-	return s.send(ctx, have.unknown.After(have.active), machine.ApplyConfigurationRequest_STAGED)
+	return send(ctx, s, have.Unknown.After(have.Active), machine.ApplyConfigurationRequest_STAGED)
 }
 
-func (s *session) send(ctx context.Context, text []byte, mode machine.ApplyConfigurationRequest_Mode) error {
-	ctx, cancel := context.WithTimeout(ctx, s.limits.Send)
+func send(ctx context.Context, s *reach.Session, text []byte, mode machine.ApplyConfigurationRequest_Mode) error {
+	ctx, cancel := context.WithTimeout(ctx, s.Limits.Send)
 	defer cancel()
-	_, err := s.machine.ApplyConfiguration(ctx, &machine.ApplyConfigurationRequest{Data: text, Mode: mode})
-	return s.clean(err)
+	_, err := s.Machine.ApplyConfiguration(ctx, &machine.ApplyConfigurationRequest{Data: text, Mode: mode})
+	return s.Clean(err)
 }

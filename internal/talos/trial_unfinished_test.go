@@ -11,6 +11,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/talos/health"
 )
 
 const tryingNode = "staging-cp-1"
@@ -30,11 +31,11 @@ func interruptedTry(t *testing.T, rebooted bool) (s *scene, good []byte) {
 		n.unsaid = rebooted
 		n.sickened = broken
 	})
-	s.cluster.examined = func(context.Context, estate.Node) ailment {
+	s.cluster.examined = func(context.Context, estate.Node) health.Ailment {
 		if s.count("TRY") > 0 {
 			stop()
 		}
-		return ailment{}
+		return health.Ailment{}
 	}
 	step, _ := s.graph.Step("machine/" + tryingNode)
 	_, err := s.cluster.Apply(ctx, plan.Action{Step: step, Op: plan.Update, Lane: plan.LaneOf(step.Turns, plan.Restart)}, cloud(s.estate))
@@ -52,7 +53,7 @@ func (s *scene) has(text []byte) (same bool) {
 
 // timeIsOver ends the node's try when a run says that it waits for that.
 func (s *scene) timeIsOver() {
-	s.cluster.note = func(node, text string) {
+	s.cluster.Reach.Note = func(node, text string) {
 		if strings.Contains(text, "waiting until it has undone") {
 			s.farm.mu.Lock()
 			defer s.farm.mu.Unlock()
@@ -94,7 +95,7 @@ func TestASecondTryDoesNotKeepTheFirst(t *testing.T) {
 func TestATryThatNeverEndsIsUndone(t *testing.T) {
 	t.Parallel()
 	s, good := interruptedTry(t, true)
-	s.farm.with(tryingNode, func(n *fakeNode) { n.trial.Stop(); n.sickened = ailment{} })
+	s.farm.with(tryingNode, func(n *fakeNode) { n.trial.Stop(); n.sickened = health.Ailment{} })
 	s.estate.Talos.Patches = estate.Patches{}
 	limits := quick
 	limits.Trial = time.Millisecond

@@ -16,16 +16,16 @@ import (
 
 // defragment does what `etcd defrag` does.
 func (s *scene) defragment() error {
-	d, err := s.cluster.Defragmentable(s.t.Context())
+	d, err := s.cluster.Etcd().Defragmentable(s.t.Context())
 	if err != nil {
 		return err
 	}
 	for _, n := range d.Members {
-		if _, err := s.cluster.Defragment(s.t.Context(), n.Node, func(string) {}); err != nil {
+		if _, err := s.cluster.Etcd().Defragment(s.t.Context(), n.Node, func(string) {}); err != nil {
 			return err
 		}
 	}
-	_, err = s.cluster.Disarm(s.t.Context())
+	_, err = s.cluster.Etcd().Disarm(s.t.Context())
 	return err
 }
 
@@ -68,14 +68,14 @@ func TestAFullEtcd(t *testing.T) {
 			n.inUse = c.inUse << 20
 			n.alarm = c.alarm
 		})
-		found, _ := s.cluster.FullEtcd(t.Context())
+		found, _ := s.cluster.Etcd().Full(t.Context())
 		if (len(found) == 0) != (c.says == "") || !strings.Contains(fmt.Sprint(found), c.says) {
 			t.Fatalf("%+v: %v", c, found)
 		}
 		for _, trouble := range found {
 			s.follow(trouble.Advice.Text)
 		}
-		if found, _ = s.cluster.FullEtcd(t.Context()); len(found) > 0 {
+		if found, _ = s.cluster.Etcd().Full(t.Context()); len(found) > 0 {
 			t.Fatalf("%+v, after the advice: %v", c, found)
 		}
 	}
@@ -104,10 +104,10 @@ func TestDefragment(t *testing.T) {
 
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.alarm = machine.EtcdMemberAlarm_CORRUPT })
 	s.refuses(s.defragment(), outcome.Refused, "corrupt data on staging-cp-2")
-	if from, _ := s.cluster.Snapshot(t.Context(), io.Discard); from.Node != "staging-cp-3" {
+	if from, _ := s.cluster.Etcd().Snapshot(t.Context(), io.Discard); from.Node != "staging-cp-3" {
 		t.Errorf("a snapshot comes from %q", from.Node)
 	}
-	_, err := s.cluster.Disarm(t.Context())
+	_, err := s.cluster.Etcd().Disarm(t.Context())
 	s.refuses(err, outcome.Failed, "CORRUPT")
 	s.refuses(s.upAgain(t.Context()), outcome.Refused, "CORRUPT")
 

@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 )
 
@@ -30,8 +31,8 @@ func TestAMetalNodeTriesAChangeFirst(t *testing.T) {
 			s.with(impatient)
 		}
 		var closed atomic.Bool
-		dial := s.cluster.dial
-		s.cluster.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		dial := s.cluster.Reach.Dial
+		s.cluster.Reach.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 			if closed.Load() {
 				return nil, errors.New("i/o timeout")
 			}
@@ -39,7 +40,7 @@ func TestAMetalNodeTriesAChangeFirst(t *testing.T) {
 		}
 		before := s.farm.changes()
 		s.farm.with("staging-system-1", func(n *fakeNode) {
-			n.state = Ours // it has joined
+			n.state = reach.Ours // it has joined
 			n.after = func(_ *fakeNode, method string) error {
 				if method == "ApplyConfiguration" && len(s.farm.changes()) > len(before) { // it was no dry run
 					closed.Store(shut)
@@ -64,7 +65,7 @@ func TestAMetalNodeTriesAChangeFirst(t *testing.T) {
 // Without its address in admin.cidrs, a first up never reaches a node.
 func TestSilenceOfAPublicNode(t *testing.T) {
 	m := &machineStep{c: &Cluster{estate: &estate.Estate{Network: estate.Network{Mode: estate.ModePublic}}},
-		last: string(Unreachable), silence: contact{state: Unreachable}}
+		last: string(reach.Unreachable), silence: reach.Contact{State: reach.Unreachable}}
 	if err := m.expired(time.Minute); !strings.Contains(err.Error(), "make sure that admin.cidrs has your public address") {
 		t.Error(err)
 	}

@@ -14,6 +14,8 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/health"
 )
 
 // roll is the progress of one run. The plan has the order of the nodes; this is for what only
@@ -35,7 +37,7 @@ func (c *Cluster) Expect(p plan.Plan) {
 			continue
 		}
 		c.roll.all[a.Step.Node] = true
-		if n, ok := c.node(a.Step.Node); ok && n.Role == estate.RoleControlPlane {
+		if n, ok := c.Reach.Node(a.Step.Node); ok && n.Role == estate.RoleControlPlane {
 			c.roll.due[n.Name] = true
 		}
 	}
@@ -59,18 +61,18 @@ func (r *roll) state() (due map[string]bool, failed string) {
 
 // afterOthers puts off the change of a node. It looks again after a while: if other nodes break
 // meanwhile, the order changes.
-func (c *Cluster) afterOthers() error { return &plan.Later{Again: c.limits.Patience} }
+func (c *Cluster) afterOthers() error { return &plan.Later{Again: c.Reach.Limits.Patience} }
 
 // newFirst waits for control plane nodes that are new to etcd. They have the file's configuration
 // already, so a mistake in it shows there first. A new node may depend on this change: if this
 // node's firewall does not let it in, or a program of this node fails.
 func (c *Cluster) newFirst(ctx context.Context, m *machineStep) error {
-	h := c.EtcdHealth(ctx)
-	if !votes(h, m.node.Name) || c.examined(ctx, m.node).part != "" {
+	h := c.Etcd().Health(ctx)
+	if !votes(h, m.node.Name) || c.examined(ctx, m.node).Part != "" {
 		return nil
 	}
 	due, _ := c.roll.state()
-	for _, other := range c.controlPlaneNodes() {
+	for _, other := range c.Reach.ControlPlaneNodes() {
 		switch _, fresh := c.fresh.Load(other.Name); {
 		case other.Name == m.node.Name || !m.letsIn(other) || votes(h, other.Name) && !fresh:
 		case due[other.Name]:
@@ -86,13 +88,13 @@ func (c *Cluster) newFirst(ctx context.Context, m *machineStep) error {
 
 // letsIn says whether the firewall that a control plane node has now lets another one reach its etcd.
 func (m *machineStep) letsIn(other estate.Node) bool {
-	address := m.c.at().Nodes[other.Name]
+	address := m.c.Reach.At().Nodes[other.Name]
 	return bytes.Contains(m.runs, []byte(netip.PrefixFrom(address, address.BitLen()).String()))
 }
 
 // admits names the control plane nodes that a change of nothing but the firewall lets in.
 func (m *machineStep) admits() (nodes []string) {
-	for _, other := range m.c.controlPlaneNodes() {
+	for _, other := range m.c.Reach.ControlPlaneNodes() {
 		if m.filters && !m.letsIn(other) {
 			nodes = append(nodes, other.Name)
 		}
@@ -103,24 +105,24 @@ func (m *machineStep) admits() (nodes []string) {
 // joins waits until a new control plane node works. It does not wait long for one of an earlier
 // run, which may need more than that.
 func (c *Cluster) joins(ctx context.Context, waits, n estate.Node, fresh bool) error {
-	var a ailment
+	var a health.Ailment
 	failed := func(time.Duration) error {
 		return outcome.Fail(n.Name+" does not start", a.String(),
 			advice.Sayf("the other control plane nodes were not changed; correct the setting in the file and run "+
-				"`%s` again", c.upOrUpgrade()))
+				"`%s` again", c.Reach.UpOrUpgrade()))
 	}
-	limit, expired := c.limits.Etcd, failed
+	limit, expired := c.Reach.Limits.Etcd, failed
 	if !fresh {
-		limit, expired = c.limits.Patience, func(time.Duration) error { return nil }
+		limit, expired = c.Reach.Limits.Patience, func(time.Duration) error { return nil }
 	}
-	return c.until(ctx, limit, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, limit, func(ctx context.Context) error {
 		switch a = c.examined(ctx, n); {
-		case a.well():
+		case a.Well():
 			return errStop
-		case a.final:
+		case a.Final:
 			return failed(0)
 		}
-		c.note(waits.Name, "waiting for "+n.Name+", which joins: "+a.why)
+		c.Reach.Note(waits.Name, "waiting for "+n.Name+", which joins: "+a.Why)
 		return nil
 	}, expired)
 }
@@ -137,33 +139,33 @@ type room struct {
 }
 
 // look returns nil if the node may change. A broken node always may: that is how it is repaired.
-func (r *room) look(ctx context.Context, h EtcdHealth) error {
+func (r *room) look(ctx context.Context, h etcd.Health) error {
 	r.refusal, r.settled = nil, false
 	due, _ := r.c.roll.state()
-	for _, other := range r.c.controlPlaneNodes() {
+	for _, other := range r.c.Reach.ControlPlaneNodes() {
 		if other.Name == r.node.Name || !votes(h, other.Name) || slices.Contains(r.admits, other.Name) {
 			continue
 		}
 		a := r.c.examined(ctx, other)
-		if a.well() {
+		if a.Well() {
 			continue
 		}
 		own := r.c.examined(ctx, r.node)
 		// A node without a vote joins etcd through the API server of the other one.
-		if r.wasWell = r.wasWell || own.well(); own.broken() && (votes(h, r.node.Name) || !due[other.Name]) {
+		if r.wasWell = r.wasWell || own.Well(); own.Broken() && (votes(h, r.node.Name) || !due[other.Name]) {
 			return nil
 		}
-		if due[other.Name] && a.broken() {
+		if due[other.Name] && a.Broken() {
 			return r.c.afterOthers()
 		}
 		// It has the file's configuration and fails at each start.
-		r.settled = r.wasWell && !due[other.Name] && (a.final || a.part == runtimeLog)
+		r.settled = r.wasWell && !due[other.Name] && (a.Final || a.Part == health.RuntimeLog)
 		brief := a
-		brief.log = ""
-		r.c.note(r.node.Name, "waiting for "+other.Name+", which is not healthy yet: "+brief.String())
+		brief.Log = ""
+		r.c.Reach.Note(r.node.Name, "waiting for "+other.Name+", which is not healthy yet: "+brief.String())
 		r.refusal = outcome.Refuse(r.node.Name+" is not changed: "+other.Name+" is not healthy", a.String(),
 			advice.Sayf("nothing was changed; correct the setting in the file and run `%s` again: it starts with %s",
-				r.c.upOrUpgrade(), other.Name))
+				r.c.Reach.UpOrUpgrade(), other.Name))
 		return r.refusal
 	}
 	return nil
@@ -180,7 +182,7 @@ func (r *room) end() error {
 
 // votes says whether a node is a voter of etcd. A joining node may first need a change of the
 // others, which lets it in.
-func votes(h EtcdHealth, node string) bool {
+func votes(h etcd.Health, node string) bool {
 	m, _ := h.Members.On(node)
 	return m.Voter
 }

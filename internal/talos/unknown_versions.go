@@ -8,6 +8,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // UnknownFlag is the flag of upgrade with which a person agrees to a version that bastide does not know.
@@ -32,7 +33,7 @@ func (s Seen) controlPlaneRuns(version string) bool {
 // lacksNodes says whether a plan will create or configure a node, which then begins with the file's Talos.
 func (s Seen) lacksNodes() bool {
 	return slices.ContainsFunc(s.sights, func(s sight) bool {
-		return !s.powered && !s.off || s.contact.state == Maintenance
+		return !s.powered && !s.off || s.contact.State == reach.Maintenance
 	})
 }
 
@@ -40,7 +41,7 @@ func (s Seen) lacksNodes() bool {
 func (s Seen) unknownDocuments() []string {
 	var nodes, kinds []string
 	for _, seen := range s.sights {
-		if u := seen.texts.unknown; len(u.Kinds) > 0 {
+		if u := seen.texts.Unknown; len(u.Kinds) > 0 {
 			nodes = append(nodes, seen.node.Name)
 			kinds = append(kinds, u.Kinds...)
 		}

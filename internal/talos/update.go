@@ -15,16 +15,19 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // update changes a running node and waits until it works again. What restarts a program waits for
 // its lane.
 func (c *Cluster) update(ctx context.Context, m *machineStep) error {
-	s, err := c.open(m.node)
+	s, err := c.Reach.Open(m.node)
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	mode, boot, err := c.chooseMode(ctx, s, m)
 	if err != nil {
 		return err
@@ -42,36 +45,38 @@ func (c *Cluster) update(ctx context.Context, m *machineStep) error {
 
 var costs = map[config.Mode]plan.Disruption{config.Quietly: plan.None, config.WithoutReboot: plan.Restart, config.WithReboot: plan.Reboot}
 
-func (c *Cluster) updateQuietly(ctx context.Context, s *session, m *machineStep, boot string) error {
+func (c *Cluster) updateQuietly(ctx context.Context, s *reach.Session, m *machineStep, boot string) error {
 	if err := c.change(ctx, s, m, config.Quietly); err != nil {
 		return err
 	}
 	why := ""
-	return c.until(ctx, c.limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
 		if why = c.arrived(ctx, m, config.Quietly, boot); why == "" {
 			return errStop
 		}
 		return nil
-	}, func(time.Duration) error { return m.c.notBack(m.node, config.Quietly, ailment{why: why}) })
+	}, func(time.Duration) error { return m.c.notBack(m.node, config.Quietly, health.Ailment{Why: why}) })
 }
 
-func (c *Cluster) updateInLane(ctx context.Context, s *session, m *machineStep, mode config.Mode, boot string) error {
+func (c *Cluster) updateInLane(
+	ctx context.Context, s *reach.Session, m *machineStep, mode config.Mode, boot string,
+) error {
 	if err := c.fetch(ctx, s, m); err != nil {
 		return err
 	}
 	if err := c.newFirst(ctx, m); err != nil {
 		return err
 	}
-	if c.limits.Try > 0 && mode == config.WithReboot {
+	if c.Reach.Limits.Try > 0 && mode == config.WithReboot {
 		return outcome.Refuse(m.node.Name+" is not changed: its change needs a reboot, and Talos cannot undo that", "",
-			advice.Sayf("run `%s` without --try", c.upOrUpgrade()))
+			advice.Sayf("run `%s` without --try", c.Reach.UpOrUpgrade()))
 	}
 	o := outage{c: c, node: m.node, mode: mode, serves: m.filters && mode != config.WithReboot, admits: m.admits(),
-		say:     func(text string) { c.note(m.node.Name, text) },
+		say:     func(text string) { c.Reach.Note(m.node.Name, text) },
 		change:  func() error { return c.change(ctx, s, m, mode) },
 		arrived: func(ctx context.Context) string { return c.arrived(ctx, m, mode, boot) },
-		lost:    func(a ailment) error { return c.notBack(m.node, mode, a) }}
-	if c.limits.Try > 0 {
+		lost:    func(a health.Ailment) error { return c.notBack(m.node, mode, a) }}
+	if c.Reach.Limits.Try > 0 {
 		o = m.onTrial(ctx, s, o)
 	}
 	if c.registrar.hasNewServer(m) {
@@ -100,7 +105,9 @@ func (c *Cluster) updateInLane(ctx context.Context, s *session, m *machineStep, 
 // chooseMode finds out how to apply a change, and which boot the node runs. A node without a
 // clear answer is restarting, for example because a killed run had just changed it: it is asked
 // again for a while.
-func (c *Cluster) chooseMode(ctx context.Context, s *session, m *machineStep) (mode config.Mode, boot string, err error) {
+func (c *Cluster) chooseMode(
+	ctx context.Context, s *reach.Session, m *machineStep,
+) (mode config.Mode, boot string, err error) {
 	var last error
 	again := func(err error) error {
 		if ctx.Err() != nil {
@@ -108,33 +115,33 @@ func (c *Cluster) chooseMode(ctx context.Context, s *session, m *machineStep) (m
 		}
 		var told *outcome.Error
 		last = err
-		if ambiguous(err) && !errors.As(err, &told) {
-			c.note(m.node.Name, "not readable: "+err.Error())
+		if reach.Ambiguous(err) && !errors.As(err, &told) {
+			c.Reach.Note(m.node.Name, "not readable: "+err.Error())
 			return nil
 		}
 		return m.unreadable(err)
 	}
-	err = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
 		have, err := c.awaitEndOfTry(ctx, s, m.node) // its turn may have come late
 		if err != nil {
 			return again(err)
 		}
-		m.runs, m.before = have.active, have
-		if m.talos, err = s.version(ctx); err != nil {
+		m.runs, m.before = have.Active, have
+		if m.talos, err = s.Version(ctx); err != nil {
 			return again(err)
 		}
 		if err := m.config.Sendable(); err != nil {
 			return err
 		}
-		if m.text, err = m.config.TextFor(m.talos, have.active); err != nil {
+		if m.text, err = m.config.TextFor(m.talos, have.Active); err != nil {
 			return err
 		}
-		change, err := config.Compare(have.active, m.text)
+		change, err := config.Compare(have.Active, m.text)
 		if err != nil {
-			return c.clean(err)
+			return c.Reach.Clean(err)
 		}
 		m.filters = change.Firewall
-		if boot, err = s.bootID(ctx); err != nil {
+		if boot, err = s.BootID(ctx); err != nil {
 			return again(err)
 		}
 		if mode, err = c.confirm(ctx, s, m, change.Mode); err != nil {
@@ -150,29 +157,31 @@ func (m *machineStep) unreadable(err error) error {
 		return err
 	}
 	return outcome.CannotTell("the configuration of "+m.node.Name+" was not changed", "",
-		advice.Sayf("repair the node, then run `%s` again", m.c.upOrUpgrade())).Because(err)
+		advice.Sayf("repair the node, then run `%s` again", m.c.Reach.UpOrUpgrade())).Because(err)
 }
 
 // checkQuorum asks etcd whether a control plane node may change now. Before it refuses, it looks
 // again for a while.
-func (c *Cluster) checkQuorum(ctx context.Context, n estate.Node, mode config.Mode, admits ...string) (EtcdHealth, error) {
+func (c *Cluster) checkQuorum(
+	ctx context.Context, n estate.Node, mode config.Mode, admits ...string,
+) (etcd.Health, error) {
 	if n.Role != estate.RoleControlPlane {
-		return EtcdHealth{}, c.passWorker(ctx, n)
+		return etcd.Health{}, c.passWorker(ctx, n)
 	}
-	var health EtcdHealth
+	var health etcd.Health
 	unknown := func(why string) error {
 		return outcome.CannotTell("the configuration of "+n.Name+" is not changed", "could not read etcd's state: "+why,
 			"repair the control plane nodes first; nothing was changed")
 	}
 	var refusal error
 	others := room{c: c, node: n, admits: admits}
-	err := c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
-		h := c.EtcdHealth(ctx)
+	err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+		h := c.Etcd().Health(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
 		if health, refusal = h, nil; !h.Bootstrapped() {
-			if h.untouched() {
+			if h.Untouched() {
 				return errStop // there is no etcd yet that could suffer
 			}
 			refusal = unknown(strings.ReplaceAll(h.Describe(), "\n", "; "))
@@ -182,7 +191,7 @@ func (c *Cluster) checkQuorum(ctx context.Context, n estate.Node, mode config.Mo
 		if later := (*plan.Later)(nil); others.settled || errors.As(refusal, &later) {
 			return refusal
 		}
-		if shut := c.gate(n.Name, h, mode); shut != nil {
+		if shut := c.Etcd().Gate(n.Name, h, mode); shut != nil {
 			refusal = shut
 		}
 		if refusal == nil {
@@ -200,16 +209,18 @@ func (c *Cluster) checkQuorum(ctx context.Context, n estate.Node, mode config.Mo
 
 // confirm asks the node, by a dry run, whether it needs a reboot. Its answer can only make the
 // change slower. A Talos that bastide does not know checks every change in this way, before its pods are evicted.
-func (c *Cluster) confirm(ctx context.Context, s *session, m *machineStep, mode config.Mode) (config.Mode, error) {
+func (c *Cluster) confirm(
+	ctx context.Context, s *reach.Session, m *machineStep, mode config.Mode,
+) (config.Mode, error) {
 	runs, _ := estate.MinorOf(m.talos)
 	if mode == config.WithReboot && !runs.Assumed {
 		return mode, nil
 	}
-	answer, err := read(ctx, s, func(ctx context.Context) (*machine.ApplyConfigurationResponse, error) {
-		return s.machine.ApplyConfiguration(ctx, &machine.ApplyConfigurationRequest{Data: m.payload(),
+	answer, err := reach.Read(ctx, s, func(ctx context.Context) (*machine.ApplyConfigurationResponse, error) {
+		return s.Machine.ApplyConfiguration(ctx, &machine.ApplyConfigurationRequest{Data: m.payload(),
 			Mode: machine.ApplyConfigurationRequest_AUTO, DryRun: true})
 	})
-	if runs.Assumed && code(err) == codes.InvalidArgument {
+	if runs.Assumed && reach.Code(err) == codes.InvalidArgument {
 		return "", rejected(m.node, err)
 	}
 	if err != nil {
@@ -223,31 +234,31 @@ func (c *Cluster) confirm(ctx context.Context, s *session, m *machineStep, mode 
 	return mode, nil
 }
 
-func (c *Cluster) change(ctx context.Context, s *session, m *machineStep, mode config.Mode) error {
-	if onlyDoor(m.node) && mode != config.WithReboot && c.limits.Try == 0 {
+func (c *Cluster) change(ctx context.Context, s *reach.Session, m *machineStep, mode config.Mode) error {
+	if reach.OnlyDoor(m.node) && mode != config.WithReboot && c.Reach.Limits.Try == 0 {
 		if err := c.tryOut(ctx, s, m); err != nil {
 			return err
 		}
 	}
-	c.note(m.node.Name, "changing its configuration "+string(mode))
-	call, cancel := context.WithTimeout(ctx, c.limits.Send)
+	c.Reach.Note(m.node.Name, "changing its configuration "+string(mode))
+	call, cancel := context.WithTimeout(ctx, c.Reach.Limits.Send)
 	defer cancel()
-	_, err := s.machine.ApplyConfiguration(call, &machine.ApplyConfigurationRequest{Data: m.payload(),
+	_, err := s.Machine.ApplyConfiguration(call, &machine.ApplyConfigurationRequest{Data: m.payload(),
 		Mode: requestFor(mode, m.talos)})
 	if err == nil && mode == config.WithReboot && !rebootsItself(m.talos) {
-		_, err = s.machine.Reboot(call, &machine.RebootRequest{})
+		_, err = s.Machine.Reboot(call, &machine.RebootRequest{})
 	}
-	switch err = c.clean(err); {
-	case err == nil, ambiguous(err):
+	switch err = c.Reach.Clean(err); {
+	case err == nil, reach.Ambiguous(err):
 		return nil // reading back tells whether it arrived
-	case code(err) == codes.FailedPrecondition:
+	case reach.Code(err) == codes.FailedPrecondition:
 		return nil // another change is under way; reading back tells which won
 	}
 	return rejected(m.node, err)
 }
 
 // payload is the new configuration of a running node, with the documents that bastide cannot read.
-func (m *machineStep) payload() []byte { return m.before.unknown.After(m.text) }
+func (m *machineStep) payload() []byte { return m.before.Unknown.After(m.text) }
 
 func rejected(n estate.Node, err error) error {
 	return outcome.Fail(n.Name+" rejected the new configuration", "", "correct the fields or patches that the message names").Because(err)

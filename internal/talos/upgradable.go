@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
@@ -77,7 +78,7 @@ func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) er
 			continue
 		}
 		all.Go(func() { // a killed run may have left a node or an API server starting
-			_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+			_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
 				if found[i], unread[i] = check.look(c, ctx, p); unread[i] == nil {
 					return errStop
 				}
@@ -115,7 +116,7 @@ func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) er
 }
 
 func (c *Cluster) etcdAlarms(ctx context.Context, _ plan.Plan) ([]string, error) {
-	if why, do := c.AlarmAdvice(c.EtcdHealth(ctx)); why != "" {
+	if why, do := c.Etcd().AlarmAdvice(c.Etcd().Health(ctx)); why != "" {
 		return []string{why + "; " + do.Text}, nil
 	}
 	return nil, nil
@@ -126,20 +127,20 @@ const forImages = 2e9
 
 func (c *Cluster) fullDisks(ctx context.Context, p plan.Plan) ([]string, error) {
 	found, unread := make([]string, len(c.nodes)), make([]error, len(c.nodes))
-	each(len(c.nodes), atOnce, func(i int) {
+	reach.Each(len(c.nodes), reach.AtOnce, func(i int) {
 		n := c.nodes[i]
 		if slices.ContainsFunc(p.Having(plan.Create), func(a plan.Action) bool { return a.Step.Node == n.Name }) {
 			return // it is new, or comes back empty
 		}
-		s, err := c.open(n)
+		s, err := c.Reach.Open(n)
 		if err != nil {
 			unread[i] = err
 			return
 		}
-		defer s.close()
-		mounts, err := ask(ctx, s, s.machine.Mounts)
+		defer s.Close()
+		mounts, err := reach.Ask(ctx, s, s.Machine.Mounts)
 		if err != nil {
-			if code(err) != codes.Unimplemented {
+			if reach.Code(err) != codes.Unimplemented {
 				unread[i] = fmt.Errorf("%s: %w", n.Name, err)
 			}
 			return
@@ -154,4 +155,16 @@ func (c *Cluster) fullDisks(ctx context.Context, p plan.Plan) ([]string, error) 
 		}
 	})
 	return slices.DeleteFunc(found, func(s string) bool { return s == "" }), errors.Join(unread...)
+}
+
+// etcdMembers finds the nodes that have to join etcd again before an upgrade.
+func (c *Cluster) etcdMembers(ctx context.Context, _ plan.Plan) ([]string, error) {
+	h := c.Etcd().Health(ctx)
+	var out []string
+	for _, n := range h.Nodes {
+		if !n.Rejoin.IsZero() {
+			out = append(out, fmt.Sprintf("etcd on %s: %s; %s\n%s", n.Node, n.Problem, n.Rejoin, h.Members.Bar()))
+		}
+	}
+	return out, nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/reach"
 )
 
 // A node that the same upgrade creates has no disk yet. Any other one that does not answer may be full.
@@ -13,7 +14,7 @@ func TestDisksOfNewNodesAreNotAsked(t *testing.T) {
 	s := newScene(t).up()
 	s.estate.Pools = nil
 	s.rerun()
-	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = Unreachable })
+	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = reach.Unreachable })
 	created := plan.Plan{Actions: []plan.Action{{Op: plan.Create, Step: blueprint.Step{Node: "staging-cp-3"}}}}
 	if _, err := s.cluster.fullDisks(t.Context(), created); err != nil {
 		t.Errorf("a new node: %v", err)
@@ -32,7 +33,7 @@ func TestTheLeaderHandsOver(t *testing.T) {
 		s.farm.mu.Lock()
 		s.farm.log = nil
 		s.farm.mu.Unlock()
-		s.cluster.handOver(t.Context(), "staging-cp-2", s.cluster.EtcdHealth(t.Context()))
+		s.cluster.Etcd().HandOver(t.Context(), "staging-cp-2", s.cluster.Etcd().Health(t.Context()))
 		s.transcript(want...)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // upgrade brings one node to the file's Talos image.
@@ -29,11 +31,11 @@ type upgrade struct {
 }
 
 func (c *Cluster) applyImage(ctx context.Context, a plan.Action) (plan.Observed, error) {
-	n, ok := c.node(a.Step.Node)
+	n, ok := c.Reach.Node(a.Step.Node)
 	if !ok {
 		return plan.Observed{}, fmt.Errorf("%s: the estate has no node %s", a.Step.ID, a.Step.Node)
 	}
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return plan.Observed{}, err
 	}
@@ -43,17 +45,17 @@ func (c *Cluster) applyImage(ctx context.Context, a plan.Action) (plan.Observed,
 		return plan.Observed{}, err
 	}
 	u := &upgrade{c: c, node: n, image: image, api: api, say: func(text string) { c.noteStep(a.Step.ID, text) }}
-	defer c.beginUpgradeStep()()
+	defer c.Reach.BeginUpgradeStep()()
 	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, u.run(ctx)
 }
 
 // run pulls the image, empties the node, installs the image and reboots.
 func (u *upgrade) run(ctx context.Context) error {
-	s, err := u.c.open(u.node)
+	s, err := u.c.Reach.Open(u.node)
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	if outdated, err := u.look(ctx, s); err != nil || !outdated {
 		return err
 	}
@@ -74,7 +76,7 @@ func (u *upgrade) run(ctx context.Context) error {
 		return err
 	}
 	if err := (outage{c: u.c, node: u.node, mode: config.WithReboot, say: u.say, prepare: install,
-		change:  func() error { return s.reboot(ctx, u.node.Name, u.say) },
+		change:  func() error { return reboot(ctx, s, u.node.Name, u.say) },
 		arrived: u.booted, lost: u.lost}).run(ctx); err != nil {
 		return err
 	}
@@ -88,8 +90,8 @@ func (u *upgrade) run(ctx context.Context) error {
 	return u.run(ctx) // what an earlier run installed was not complete, or another image
 }
 
-func (u *upgrade) look(ctx context.Context, s *session) (outdated bool, err error) {
-	have, err := s.runs(ctx)
+func (u *upgrade) look(ctx context.Context, s *reach.Session) (outdated bool, err error) {
+	have, err := readRuns(ctx, s)
 	if err == nil {
 		u.before, _, err = kube.ReadNode(ctx, u.api, u.node.Name)
 	}
@@ -107,23 +109,23 @@ func (u *upgrade) look(ctx context.Context, s *session) (outdated bool, err erro
 // good.
 func (u *upgrade) booted(ctx context.Context) (why string) {
 	u.old = ""
-	s, err := u.c.open(u.node)
+	s, err := u.c.Reach.Open(u.node)
 	if err != nil {
 		return err.Error()
 	}
-	defer s.close()
-	have, failed := s.runs(ctx)
-	g, err := s.stage(ctx)
+	defer s.Close()
+	have, failed := readRuns(ctx, s)
+	g, err := health.ReadStage(ctx, s)
 	switch err = errors.Join(err, failed); {
 	case err != nil:
 		return "not readable: " + err.Error()
 	case have.boot == u.boot:
-		return and("has not rebooted yet", s.delays(ctx))
+		return reach.And("has not rebooted yet", health.Delays(ctx, s))
 	case !u.c.outdated(u.node, have):
 		u.isNew = true
 		return ""
-	case g.name != "running":
-		return and("it is "+g.String(), s.delays(ctx)) // its extensions may not be listed yet
+	case g.Name != "running":
+		return reach.And("it is "+g.String(), health.Delays(ctx, s)) // its extensions may not be listed yet
 	}
 	u.isNew = false
 	u.old = fmt.Sprintf("it runs Talos %s, schematic %.8s", have.talos, schematicOf(have.schematic, ""))
@@ -132,7 +134,7 @@ func (u *upgrade) booted(ctx context.Context) (why string) {
 
 // lost says what to do about a node that does not work after its reboot. Talos returns to its old system only if its
 // first process fails, or 70 minutes after a boot whose services never come up.
-func (u *upgrade) lost(a ailment) error {
+func (u *upgrade) lost(a health.Ailment) error {
 	do := advice.Sayf("no other node was upgraded; look at this one with `%s`", u.c.throughDoor(u.node, "dmesg"))
 	if u.isNew {
 		do = advice.Sayf("%s, and boot its old system with `%s`: Talos does that by itself only after 70 minutes, or never",

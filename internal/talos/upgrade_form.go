@@ -11,6 +11,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // Talos 1.14 reads a configuration in the form of 1.13 too, and bastide gives both forms the same digest. But Talos
@@ -25,8 +26,9 @@ func upgrading(g *blueprint.Graph) bool {
 // inOlderForm are the nodes that have to change their form, now or after their upgrade.
 func (c *Cluster) inOlderForm(seen Seen) []sight {
 	return slices.DeleteFunc(slices.Clone(seen.sights), func(s sight) bool {
-		return c.reader != nil || !c.estate.Talos.Documents() || s.node.Frozen || s.contact.state != Ours || s.err != nil ||
-			!config.OlderForm(s.texts.active)
+		return c.reader != nil || !c.estate.Talos.Documents() || s.node.Frozen || s.contact.State != reach.Ours ||
+			s.err != nil ||
+			!config.OlderForm(s.texts.Active)
 	})
 }
 
@@ -85,23 +87,23 @@ func (c *Cluster) applyForm(ctx context.Context, a plan.Action) (plan.Observed, 
 		}
 	}
 	failed := make([]error, len(workers)-first)
-	each(len(failed), atOnce, func(i int) { failed[i] = c.changeForm(ctx, workers[first+i]) })
+	reach.Each(len(failed), reach.AtOnce, func(i int) { failed[i] = c.changeForm(ctx, workers[first+i]) })
 	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, errors.Join(failed...)
 }
 
 // changeForm sends a node its configuration in the newer form, if it still has the older one.
 func (c *Cluster) changeForm(ctx context.Context, n estate.Node) error {
-	wanted, err := c.renderer.Node(n, c.at())
+	wanted, err := c.renderer.Node(n, c.Reach.At())
 	if err != nil {
 		return err
 	}
-	defer c.beginUpgradeStep()()
+	defer c.Reach.BeginUpgradeStep()()
 	return c.changeNow(ctx, n, wanted, func(m *machineStep) bool { return config.OlderForm(m.runs) })
 }
 
 // notesTo shows what nodes do under a step of the whole cluster, until undo is called. No other step runs then.
 func (c *Cluster) notesTo(step string) (undo func()) {
-	note := c.note
-	c.note = func(node, text string) { c.noteStep(step, node+": "+text) }
-	return func() { c.note = note }
+	note := c.Reach.Note
+	c.Reach.Note = func(node, text string) { c.noteStep(step, node+": "+text) }
+	return func() { c.Reach.Note = note }
 }

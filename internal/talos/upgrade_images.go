@@ -14,6 +14,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // imagesCheck is the name with which a user skips TryImages.
@@ -38,7 +39,7 @@ func (c *Cluster) TryImages(ctx context.Context, p plan.Plan, skip []string, say
 	}
 	say("pulling " + count(len(all), "image") + " of the upgrade on one node each, before anything changes")
 	missing := make([]string, len(all))
-	each(len(all), pullsAtOnce, func(i int) {
+	reach.Each(len(all), pullsAtOnce, func(i int) {
 		if err := c.pullNeeded(ctx, all[i]); err != nil {
 			missing[i] = all[i].on.node.Name + " cannot pull " + all[i].ref + ": " + err.Error()
 		}
@@ -76,12 +77,12 @@ func (c *Cluster) neededImages(p plan.Plan) (all []neededImage, err error) {
 // neededOn lists the images that a plan brings to one node. It has none for a node that is frozen or did not answer.
 func (c *Cluster) neededOn(s sight, p plan.Plan) (all []neededImage, err error) {
 	wanted, rendered := c.renderer.Last(s.node.Name)
-	if !rendered || s.node.Frozen || s.contact.state != Ours || s.err != nil {
+	if !rendered || s.node.Frozen || s.contact.State != reach.Ours || s.err != nil {
 		return nil, nil
 	}
-	have, err := config.ImagesOf(s.texts.active)
+	have, err := config.ImagesOf(s.texts.Active)
 	if err != nil {
-		return nil, c.clean(err)
+		return nil, c.Reach.Clean(err)
 	}
 	for _, a := range p.Having(plan.Update) {
 		switch spec := a.Step.Spec.(type) {
@@ -120,19 +121,19 @@ func releaseImages(have, wanted config.Images, version string) (out []image) {
 }
 
 func (c *Cluster) pullNeeded(ctx context.Context, n neededImage) error {
-	s, err := c.open(n.on.node)
+	s, err := c.Reach.Open(n.on.node)
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	if n.installer {
-		return s.pullInstaller(ctx, n.ref)
+		return pullInstaller(ctx, s, n.ref)
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.limits.Pull)
+	ctx, cancel := context.WithTimeout(ctx, c.Reach.Limits.Pull)
 	defer cancel()
-	_, err = s.machine.ImagePull(ctx, &machine.ImagePullRequest{Namespace: n.space, Reference: n.ref})
-	if code(err) == codes.Unimplemented {
+	_, err = s.Machine.ImagePull(ctx, &machine.ImagePullRequest{Namespace: n.space, Reference: n.ref})
+	if reach.Code(err) == codes.Unimplemented {
 		return nil
 	}
-	return c.clean(err)
+	return c.Reach.Clean(err)
 }

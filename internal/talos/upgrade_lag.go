@@ -7,6 +7,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // Lag is how far the nodes are from the file's versions.
@@ -23,7 +24,7 @@ func (l Lag) Any() bool { return l.Talos || l.Kubernetes || l.Unfinished }
 func (c *Cluster) Lag() (l Lag) {
 	var newer, image, settings []string
 	for _, s := range c.observed.sights {
-		if s.node.Frozen || s.contact.state != Ours || s.err != nil {
+		if s.node.Frozen || s.contact.State != reach.Ours || s.err != nil {
 			continue
 		}
 		behind, ahead, differs := c.lagOf(s)
@@ -54,14 +55,15 @@ func (c *Cluster) Lag() (l Lag) {
 // each node that is behind.
 func (c *Cluster) RolledBack(ctx context.Context) (nodes []string, err error) {
 	for _, seen := range c.observed.sights {
-		if seen.node.Frozen || seen.contact.state != Ours || seen.err != nil || seen.runs.talos == c.estate.Talos.Version {
+		if seen.node.Frozen || seen.contact.State != reach.Ours || seen.err != nil ||
+			seen.runs.talos == c.estate.Talos.Version {
 			continue
 		}
 		var e bootEntries
-		s, err := c.open(seen.node)
+		s, err := c.Reach.Open(seen.node)
 		if err == nil {
-			e, _, err = s.bootEntries(ctx)
-			s.close()
+			e, _, err = readBootEntries(ctx, s)
+			s.Close()
 		}
 		if err != nil {
 			return nil, outcome.CannotTell("could not read whether "+seen.node.Name+" was rolled back", "",
@@ -78,15 +80,15 @@ func (c *Cluster) RolledBack(ctx context.Context) (nodes []string, err error) {
 // configuration differs in more than versions.
 func (c *Cluster) lagOf(s sight) (behind, ahead, differs bool) {
 	wanted, rendered := c.renderer.Last(s.node.Name)
-	if !rendered || len(s.texts.active) == 0 { // a reader sees no configuration
+	if !rendered || len(s.texts.Active) == 0 { // a reader sees no configuration
 		return slices.ContainsFunc(c.observed.known, func(k kube.Node) bool {
 			return k.Name == s.node.Name && config.Earlier(k.KubeletVersion, "v"+c.estate.Kubernetes.Version)
 		}), false, false
 	}
-	if s.holding.digest == wanted.Digest && c.running.server == "" { // otherwise that digest leaves the images out
+	if s.holding.Digest == wanted.Digest && c.running.server == "" { // otherwise that digest leaves the images out
 		return false, false, false
 	}
-	have, err := config.ImagesOf(s.texts.active)
+	have, err := config.ImagesOf(s.texts.Active)
 	if err != nil {
 		return false, false, true
 	}
@@ -94,6 +96,6 @@ func (c *Cluster) lagOf(s sight) (behind, ahead, differs bool) {
 		behind = behind || config.Earlier(have[program], image)
 		ahead = ahead || config.Earlier(image, have[program])
 	}
-	only, err := wanted.OnlyVersions(s.texts.active)
+	only, err := wanted.OnlyVersions(s.texts.Active)
 	return behind, ahead, err != nil || !only
 }

@@ -74,5 +74,5 @@ func (c *Cluster) byHand(s sight) advice.Advice {
 
 // throughDoor is a command of talosctl for one node.
 func (c *Cluster) throughDoor(n estate.Node, command string, flags ...string) advice.Command {
-	return advice.Talosctl(command, "-n", c.at().Nodes[n.Name].String()).With(flags...)
+	return advice.Talosctl(command, "-n", c.Reach.At().Nodes[n.Name].String()).With(flags...)
 }

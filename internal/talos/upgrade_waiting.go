@@ -6,13 +6,14 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // EarlierKubernetes is the version that the whole cluster runs, if the file asks for a later minor version and that
 // upgrade has not begun. Otherwise it is empty, also if that is not certain. It makes no call.
 func (c *Cluster) EarlierKubernetes() string {
 	seen := c.observed
-	if c.recovery == nil && seen.health.blank() { // no API server ever ran, and the version may be the reason
+	if c.recovery == nil && seen.health.Blank() { // no API server ever ran, and the version may be the reason
 		return ""
 	}
 	var versions []string
@@ -46,10 +47,10 @@ func oldestRelease(minor string) string { return "v" + minor + ".0" }
 // kubernetesOn lists the versions of a node's programs of Kubernetes. It is empty if they were not read.
 func (c *Cluster) kubernetesOn(s sight) (versions []string) {
 	node, _ := nodeNamed(c.observed.known, s.node.Name)
-	if s.contact.state != Ours || s.err != nil || c.reader != nil && !node.Ready {
+	if s.contact.State != reach.Ours || s.err != nil || c.reader != nil && !node.Ready {
 		return nil
 	}
-	images, err := config.ImagesOf(s.texts.active)
+	images, err := config.ImagesOf(s.texts.Active)
 	if err != nil {
 		return nil
 	}
@@ -64,7 +65,7 @@ func (c *Cluster) kubernetesOn(s sight) (versions []string) {
 // NeedsUpgrade says whether the nodes differ from the file in a way that only an upgrade changes. It makes no call.
 func (c *Cluster) NeedsUpgrade() bool {
 	return slices.ContainsFunc(c.observed.sights, func(s sight) bool {
-		if s.node.Frozen || s.contact.state != Ours || s.err != nil {
+		if s.node.Frozen || s.contact.State != reach.Ours || s.err != nil {
 			return false
 		}
 		node, _ := nodeNamed(c.observed.known, s.node.Name) // the kubelets come last

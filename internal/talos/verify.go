@@ -12,6 +12,8 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
 // Check is one comparison of a running node with the file.
@@ -55,7 +57,7 @@ func (c Check) Own() bool { return !c.elsewhere }
 // Kubernetes takes about 40 seconds to notice a dead node, so its word can still pass within that time.
 func (c *Cluster) Verify(ctx context.Context, gateway netip.Addr, off ...string) []Check {
 	var checks []Check
-	_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
 		seen := c.verify(ctx, gateway, off, nil)
 		if ctx.Err() != nil && checks != nil {
 			return nil
@@ -74,15 +76,15 @@ func (c *Cluster) verify(ctx context.Context, gateway netip.Addr, off []string, 
 	verifiers := make([]*verifier, len(c.nodes))
 	var kube []kube.Node
 	var kubeErr error
-	var health EtcdHealth
+	var health etcd.Health
 	var others sync.WaitGroup
 	if seen != nil {
 		kube, health = seen.known, seen.health
 	} else {
-		others.Go(func() { kube, kubeErr = c.KubernetesNodes(ctx) })
-		others.Go(func() { health = c.EtcdHealth(ctx, off...) })
+		others.Go(func() { kube, kubeErr = c.Reach.KubernetesNodes(ctx) })
+		others.Go(func() { health = c.Etcd().Health(ctx, off...) })
 	}
-	each(len(c.nodes), atOnce, func(i int) {
+	reach.Each(len(c.nodes), reach.AtOnce, func(i int) {
 		verifiers[i] = &verifier{c: c, node: c.nodes[i], gateway: gateway, unchanged: seen != nil}
 		var before *sight
 		if seen != nil {
@@ -149,7 +151,7 @@ func (v *verifier) unread(name, want string, err error) *Check {
 // all checks a node. It asks the node, unless an earlier look has all answers.
 func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 	if off {
-		v.add("cluster", false, v.c.user().Fingerprint(), machineOff,
+		v.add("cluster", false, v.c.Reach.User().Fingerprint(), reach.MachineOff,
 			advice.Sayf("switch it on with `%s`", advice.Up())).elsewhere = true
 		return
 	}
@@ -159,7 +161,7 @@ func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 		}
 		return
 	}
-	seen, s, err := v.c.visit(ctx, v.node)
+	seen, s, err := v.c.Reach.Visit(ctx, v.node)
 	if !v.identity(seen) {
 		return
 	}
@@ -167,21 +169,21 @@ func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 		v.unread("Talos API", "answers", err)
 		return
 	}
-	defer s.close()
-	v.judge(s.readChecked(ctx))
+	defer s.Close()
+	v.judge(readChecked(ctx, s))
 	v.userVolumes(ctx, s)
 }
 
 // identity checks a node's certificate, and says whether the node is ours.
-func (v *verifier) identity(seen contact) bool {
-	same := v.add("cluster", seen.state == Ours, v.c.user().Fingerprint(), identity(seen),
+func (v *verifier) identity(seen reach.Contact) bool {
+	same := v.add("cluster", seen.State == reach.Ours, v.c.Reach.User().Fingerprint(), identity(seen),
 		advice.Say("use the secrets bundle of this cluster"))
-	same.elsewhere, same.passing = true, seen.state != Foreign
+	same.elsewhere, same.passing = true, seen.State != reach.Foreign
 	if !same.OK {
 		return false
 	}
 	if !v.c.estate.Public() {
-		named := seen.leaf.VerifyHostname(v.gateway.String())
+		named := seen.Leaf.VerifyHostname(v.gateway.String())
 		// A worker serves its old certificate until a control plane node has signed the next.
 		v.add("certificate holds the gateway's address", named == nil, v.gateway.String(), certificateNames(seen), v.unsigned()).passing = true
 	}
@@ -199,27 +201,27 @@ func (v *verifier) unsigned() advice.Advice {
 	return advice.Sayf("run `%s`, which adds the address to machine.certSANs; if it finds nothing to change, the "+
 		"node got no new certificate: `%s` says why (a worker needs a control plane node on port 50001), "+
 		"and `%s` makes it ask again",
-		advice.Up(), v.c.talosctl(v.node.Name, "logs", "controller-runtime"),
+		advice.Up(), v.c.Reach.Talosctl(v.node.Name, "logs", "controller-runtime"),
 		advice.Bastide("node", "reboot", advice.Env, v.node.Name))
 }
 
-func identity(seen contact) string {
-	if seen.fingerprint != "" {
-		return seen.fingerprint
+func identity(seen reach.Contact) string {
+	if seen.Fingerprint != "" {
+		return seen.Fingerprint
 	}
-	return strings.TrimSpace(string(seen.state) + " " + seen.why)
+	return strings.TrimSpace(string(seen.State) + " " + seen.Why)
 }
 
-func certificateNames(seen contact) string {
+func certificateNames(seen reach.Contact) string {
 	var out []string
-	for _, ip := range seen.leaf.IPAddresses {
+	for _, ip := range seen.Leaf.IPAddresses {
 		out = append(out, ip.String())
 	}
-	return strings.Join(append(out, seen.leaf.DNSNames...), " ")
+	return strings.Join(append(out, seen.Leaf.DNSNames...), " ")
 }
 
 func (v *verifier) kubernetes(nodes []kube.Node, err error) {
-	version, address := "v"+v.c.estate.Kubernetes.Version, v.c.at().Nodes[v.node.Name].String()
+	version, address := "v"+v.c.estate.Kubernetes.Version, v.c.Reach.At().Nodes[v.node.Name].String()
 	if err != nil {
 		v.unread("Kubernetes node", "Ready", err).elsewhere = true
 		return
@@ -227,7 +229,7 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 	i := slices.IndexFunc(nodes, func(n kube.Node) bool { return n.Name == v.node.Name })
 	if i < 0 {
 		joined := v.add("Kubernetes node", false, "Ready", "it has not joined",
-			advice.Sayf("look at its kubelet with `%s`", v.c.talosctl(v.node.Name, "logs", "kubelet")))
+			advice.Sayf("look at its kubelet with `%s`", v.c.Reach.Talosctl(v.node.Name, "logs", "kubelet")))
 		joined.passing, joined.elsewhere = true, true
 		return
 	}
@@ -240,7 +242,7 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 		advice.Sayf("look at it with `%s`", advice.Kubectl("describe", "node", n.Name)))
 	ready.passing, ready.elsewhere = true, true
 	// A kubelet reports its version some seconds after it started.
-	fix := advice.Sayf("look at its kubelet with `%s`", v.c.talosctl(v.node.Name, "service", "kubelet"))
+	fix := advice.Sayf("look at its kubelet with `%s`", v.c.Reach.Talosctl(v.node.Name, "service", "kubelet"))
 	if config.EarlierMinor(n.KubeletVersion, version) {
 		fix = advice.Sayf("run `%s`", advice.Bastide("upgrade", advice.Env))
 	}
@@ -249,13 +251,13 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 	v.add("Kubernetes address", slices.Equal(n.InternalIPs, []string{address}), address, strings.Join(n.InternalIPs, " "),
 		advice.Sayf("run `%s`: machine.kubelet.nodeIP.validSubnets binds the kubelet", advice.Up()))
 	// Kubernetes never changes the ID. Without one, the cloud controller finds the server by its name.
-	wantID := v.c.at().Instances[n.Name]
+	wantID := v.c.Reach.At().Instances[n.Name]
 	haveID := n.Object.Spec.ProviderID
 	if v.c.estate.Addons.CloudController.On() && wantID != "" && haveID != "" {
 		id := v.add("Kubernetes provider ID", haveID == wantID, wantID, haveID,
 			advice.Sayf("run `%s`, then `%s`: the cloud controller takes the node for another server, and may "+
 				"delete it", advice.Kubectl("delete", "node", n.Name),
-				v.c.talosctl(n.Name, "service", "kubelet", "restart")))
+				v.c.Reach.Talosctl(n.Name, "service", "kubelet", "restart")))
 		if v.c.registrar.stale(n) {
 			id.Fix = advice.Run(advice.Up(), "registers the node's new server")
 		}
@@ -272,12 +274,12 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 	}
 }
 
-func (v *verifier) etcd(h EtcdHealth) {
-	have := serviceOf(h, v.node.Name)
+func (v *verifier) etcd(h etcd.Health) {
+	have := etcd.ServiceOf(h, v.node.Name)
 	if h.Split != "" {
 		have = h.Split
 	}
-	votes := v.add("etcd voter", h.votes(v.node.Name), "a healthy voter", have,
-		advice.Sayf("look at it with `%s`", v.c.talosctl(v.node.Name, "logs", "etcd")))
+	votes := v.add("etcd voter", h.Votes(v.node.Name), "a healthy voter", have,
+		advice.Sayf("look at it with `%s`", v.c.Reach.Talosctl(v.node.Name, "logs", "etcd")))
 	votes.passing, votes.elsewhere = true, true
 }

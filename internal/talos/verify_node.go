@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/siderolabs/talos/pkg/machinery/resources/block"
+
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
-
-	"github.com/siderolabs/talos/pkg/machinery/resources/block"
+	"bastide/internal/talos/reach"
 )
 
 // upgradeNode is the advice for a node whose image is not that of the file.
@@ -51,16 +52,16 @@ func schematicOf(mark, want string) string {
 	return "none: the image has no extensions"
 }
 
-// schematic is the ID of the image's schematic; empty if the image does not say.
-func (s *session) schematic(ctx context.Context) (string, error) {
+// readSchematic is the ID of the image's schematic; empty if the image does not say.
+func readSchematic(ctx context.Context, s *reach.Session) (string, error) {
 	var have runs
-	err := s.contents(ctx, &have)
+	err := contents(ctx, s, &have)
 	return have.schematic, err
 }
 
 // wanted is the node's configuration. If nothing has changed since Observe, it is rendered already.
 func (v *verifier) wanted() (config.Rendered, error) {
-	addresses := v.c.at()
+	addresses := v.c.Reach.At()
 	if last, rendered := v.c.renderer.Last(v.node.Name); rendered && v.unchanged && addresses.Gateway == v.gateway {
 		return last, nil
 	}
@@ -78,25 +79,25 @@ func (v *verifier) configuration(got *checked) {
 		v.unread("installer image", image, got.texts.err)
 		return
 	}
-	have, err := got.texts.value.holding(wanted)
+	have, err := got.texts.value.Holding(wanted)
 	if err != nil {
-		v.unread("installer image", image, v.c.clean(err))
+		v.unread("installer image", image, v.c.Reach.Clean(err))
 		return
 	}
-	runs, err := wanted.InstallerIn(have.active)
+	runs, err := wanted.InstallerIn(have.Active)
 	if err != nil {
-		v.unread("installer image", image, v.c.clean(err))
+		v.unread("installer image", image, v.c.Reach.Clean(err))
 		return
 	}
 	v.add("installer image", runs == image, image, runs, advice.Sayf("run `%s`", advice.Up())).elsewhere = true
-	staged := map[bool]string{true: "a staged change", false: "nothing staged"}[have.staged]
-	if have.tried {
+	staged := map[bool]string{true: "a staged change", false: "nothing staged"}[have.Staged]
+	if have.Tried {
 		staged = "a change that it only tries"
 	}
-	v.add("no change waits for a reboot", !have.staged && !have.tried, "nothing staged", staged,
+	v.add("no change waits for a reboot", !have.Staged && !have.Tried, "nothing staged", staged,
 		advice.Sayf("run `%s`", advice.Up())).elsewhere = true
 	if unknown == nil {
-		v.add("configuration", wanted.Digest == have.digest, wanted.Digest, have.digest,
+		v.add("configuration", wanted.Digest == have.Digest, wanted.Digest, have.Digest,
 			advice.Sayf("run `%s`", advice.Up())).elsewhere = true
 	}
 }
@@ -135,7 +136,7 @@ func (v *verifier) ephemeral(got *checked) {
 
 func (v *verifier) nodeIP(got *checked) {
 	cidr := v.c.estate.NodeRange()
-	want := v.c.at().Nodes[v.node.Name].String()
+	want := v.c.Reach.At().Nodes[v.node.Name].String()
 	ips, err := got.kubeletIPs.value, got.kubeletIPs.err
 	if err != nil {
 		v.unread("kubelet address", want, err)

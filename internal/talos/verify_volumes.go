@@ -9,11 +9,12 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/reach"
 )
 
 // userVolumes checks the user volumes of a node on Elastic Metal. Only the server knows its disks, and a node runs
 // without a volume that finds none.
-func (v *verifier) userVolumes(ctx context.Context, s *session) {
+func (v *verifier) userVolumes(ctx context.Context, s *reach.Session) {
 	if v.node.Metal == nil {
 		return
 	}
@@ -21,13 +22,13 @@ func (v *verifier) userVolumes(ctx context.Context, s *session) {
 	for _, name := range wanted.UserVolumes() {
 		check := "user volume " + name
 		want := block.VolumePhaseReady.String()
-		volume, err := resourceOf[*block.VolumeStatus](ctx, s, constants.UserVolumePrefix+name)
+		volume, err := reach.ResourceOf[*block.VolumeStatus](ctx, s, constants.UserVolumePrefix+name)
 		if err != nil {
 			v.unread(check, want, err).Fix = advice.Sayf("run `%s`", advice.Up())
 			continue
 		}
 		spec := volume.TypedSpec()
-		have := and(spec.Phase.String(), s.cleanText(spec.ErrorMessage))
+		have := reach.And(spec.Phase.String(), s.CleanText(spec.ErrorMessage))
 		if spec.Phase == block.VolumePhaseReady {
 			have = fmt.Sprintf("%d MiB on %s, %s", spec.Size>>20, spec.ParentLocation, spec.Phase)
 		}

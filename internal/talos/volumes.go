@@ -15,7 +15,7 @@ func (c *Cluster) otherVolumes(seen Seen) []string {
 	var out []string
 	for _, s := range seen.sights {
 		wanted, _ := c.renderer.Last(s.node.Name)
-		other := wanted.OtherVolumes(s.texts.active)
+		other := wanted.OtherVolumes(s.texts.Active)
 		if len(other) == 0 || c.renderer.Rejected(wanted) != nil {
 			continue
 		}
@@ -45,7 +45,7 @@ func (c *Cluster) observeRejected(live *plan.Live, g *blueprint.Graph) {
 func (c *Cluster) observeLocalVolumes(live *plan.Live, g *blueprint.Graph, seen Seen) {
 	for _, s := range seen.sights {
 		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
-		if why, do := c.unlikeLocalVolumes(s.node.Name, s.texts.active, false); planned && why != "" {
+		if why, do := c.unlikeLocalVolumes(s.node.Name, s.texts.Active, false); planned && why != "" {
 			live.Steps[step.ID] = plan.Observed{Step: step.ID, Spec: step.Spec, Broken: why, Remedy: do}
 		}
 	}
@@ -82,10 +82,10 @@ func (s sight) unused(size uint64) bool {
 	if s.node.Ephemeral != nil {
 		taken = s.runs.ephemeral + ofSecondVolume
 	}
-	if s.runs.ephemeral == 0 || taken >= size || !grows(s.texts.active) {
+	if s.runs.ephemeral == 0 || taken >= size || !grows(s.texts.Active) {
 		return false
 	}
-	volumes, err := config.DataVolumes(s.texts.active)
+	volumes, err := config.DataVolumes(s.texts.Active)
 	if err != nil {
 		return false
 	}

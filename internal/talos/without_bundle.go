@@ -1,60 +1,18 @@
 package talos
 
 import (
-	"crypto/tls"
-	"crypto/x509"
-	"errors"
 	"slices"
-	"time"
 
-	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
-	"bastide/internal/vault"
+	"bastide/internal/talos/reach"
 )
 
 // Talos shows the role os:reader neither a machine configuration nor a file. So a reader renders with a stand-in
 // for the secrets bundle, which checks the patches and gives labels, quotas and images. It then takes each node to
 // have that configuration, except for the differences that it can know of. The step says that it was not compared.
-
-// Identity is who asks the nodes and Kubernetes: the secrets bundle, or a reader's credentials.
-type Identity interface {
-	TalosClient(now time.Time, lifetime time.Duration) (tls.Certificate, *x509.CertPool, error)
-	KubernetesClient(now time.Time, lifetime time.Duration) (tls.Certificate, *x509.CertPool, error)
-	Fingerprint() string
-	Signed(leaf *x509.Certificate) bool
-}
-
-// Reader is a user without the secrets bundle.
-type Reader struct {
-	Identity
-	// Base is an earlier version of the file, which the nodes are taken to have; optional.
-	Base      *estate.Estate
-	BaseGraph *blueprint.Graph
-
-	// Token takes the place of a certificate for Kubernetes; optional.
-	Token vault.Secret
-	// WithoutTalos says that the reader can ask only Kubernetes.
-	WithoutTalos bool
-	// ClockAhead is how far this machine's clock is ahead of Scaleway's.
-	ClockAhead time.Duration
-}
-
-var errReader = errors.New("that needs an admin")
-
-var errWithoutTalos = errors.New(
-	"your credentials do not open Talos's API; that needs an admin, or `talos: true` in people")
-
-func (c *Cluster) withoutTalos() bool { return c.reader != nil && c.reader.WithoutTalos }
-
-func (c *Cluster) user() Identity {
-	if c.reader != nil {
-		return c.reader
-	}
-	return c.bundle
-}
 
 // baseRenderer has the configurations of the earlier file. It is nil without one, and with a warning if they have a
 // mistake.
@@ -64,12 +22,13 @@ func (c *Cluster) baseRenderer() (_ *config.Renderer, warnings []string) {
 	}
 	r, err := config.NewRenderer(c.reader.Base, c.bundle)
 	if err == nil {
-		at := config.AddressesOf(c.reader.BaseGraph, c.reader.Base, c.at().Gateway).Now(c.reader.Base, c.lastCloud())
+		at := config.AddressesOf(c.reader.BaseGraph, c.reader.Base, c.Reach.At().Gateway).Now(c.reader.Base,
+			c.Reach.LastCloud())
 		_, err = r.Assumed(at)
 	}
 	if err != nil {
 		return nil,
-			[]string{"--base is left out, because its machine configurations cannot be rendered: " + c.clean(err).Error()}
+			[]string{"--base is left out, because its machine configurations cannot be rendered: " + c.Reach.Clean(err).Error()}
 	}
 	return r, nil
 }
@@ -84,7 +43,7 @@ func (c *Cluster) assumeConfigurations(seen Seen) (warnings []string) {
 		s := &seen.sights[i]
 		file := c.estate
 		has, rendered := c.renderer.Last(s.node.Name)
-		if s.contact.state != Ours || s.err != nil || !rendered {
+		if s.contact.State != reach.Ours || s.err != nil || !rendered {
 			continue
 		}
 		if base != nil {
@@ -101,7 +60,7 @@ func (c *Cluster) assumeConfigurations(seen Seen) (warnings []string) {
 			assumeVersion(images, "v"+file.Kubernetes.Version, seen.known[k].KubeletVersion)
 		}
 		has, s.err = has.With(images)
-		s.texts = texts{active: has.Bytes(), persisted: has.Bytes()}
+		s.texts = reach.Texts{Active: has.Bytes(), Persisted: has.Bytes()}
 	}
 	return warnings
 }
@@ -147,7 +106,7 @@ func (c *Cluster) markUncompared(live *plan.Live, g *blueprint.Graph) {
 			}
 			o.Spec = have
 			o.Uncompared = []string{"the configuration that it has"}
-			if c.withoutTalos() {
+			if c.Reach.WithoutTalos() {
 				o.Uncompared = append(o.Uncompared, plan.UnseenTalos)
 			}
 			live.Steps[step.ID] = o

@@ -22,6 +22,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/vault"
 )
@@ -51,7 +52,8 @@ func (s *scene) asReader(of *vault.Bundle, base *estate.Estate) *scene {
 	}
 	var err error
 	s.graph = g
-	s.cluster, err = New(Options{Estate: s.estate, Bundle: standIn, Reader: &Reader{Identity: c, Base: base, BaseGraph: g}, Graph: g, Dial: s.farm.dial,
+	s.cluster, err = New(Options{Estate: s.estate, Bundle: standIn, Reader: &reach.Reader{Identity: c, Base: base, BaseGraph: g}, Graph: g,
+		Dial:   s.farm.dial,
 		Limits: quick})
 	if err != nil {
 		s.t.Fatal(err)
@@ -96,7 +98,7 @@ func TestReader(t *testing.T) {
 	s.asReader(s.bundle, nil)
 	expect("as in the file",
 		map[string]plan.Op{first: plan.NotCompared, etcdUp: plan.Keep, "etcd-members/staging": plan.Keep, "machine/staging-system-1": plan.Create})
-	if err := s.apply("machine/staging-system-1"); !errors.Is(err, errReader) {
+	if err := s.apply("machine/staging-system-1"); !errors.Is(err, reach.ErrReader) {
 		t.Errorf("a reader configures a node in maintenance: %v", err)
 	}
 
@@ -127,7 +129,7 @@ func TestReader(t *testing.T) {
 		t.Errorf("an old kubelet: %q, a current one: %q, %v", old, current, err)
 	}
 
-	s.farm.with("staging-cp-2", func(n *fakeNode) { n.state = Unreachable })
+	s.farm.with("staging-cp-2", func(n *fakeNode) { n.state = reach.Unreachable })
 	s.asReader(s.bundle, nil)
 	expect("a member is down", map[string]plan.Op{"machine/staging-cp-2": plan.Unknown, first: plan.NotCompared, "etcd-members/staging": plan.Wait})
 

@@ -19,6 +19,8 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 )
 
 // View is what Kubernetes and Scaleway show of the nodes, for a reader who cannot ask Talos.
@@ -45,24 +47,24 @@ func (c *Cluster) View() View { return c.view }
 func (c *Cluster) LookInKubernetes(ctx context.Context, cloud plan.Live) View {
 	v := View{Err: errNoControlPlane}
 	var silent map[string]string
-	if slices.ContainsFunc(c.controlPlaneNodes(), func(n estate.Node) bool { return c.powered(cloud, n) }) {
+	if slices.ContainsFunc(c.Reach.ControlPlaneNodes(), func(n estate.Node) bool { return c.powered(cloud, n) }) {
 		v.Kubernetes, silent, v.Err = c.askKubernetes(ctx)
 	}
 	for _, n := range c.nodes {
-		status := NodeStatus{Name: n.Name, Role: n.Role, Address: c.at().Nodes[n.Name], State: Unasked}
+		status := NodeStatus{Name: n.Name, Role: n.Role, Address: c.Reach.At().Nodes[n.Name], State: reach.Unasked}
 		if k, known := nodeNamed(v.Kubernetes, n.Name); known {
 			status.Version = reportedTalos(k)
 		}
 		switch {
 		case slices.Contains(c.Off(cloud), n.Name):
-			status.State = Unreachable
+			status.State = reach.Unreachable
 			status.Stage = "off"
-			status.Problem = machineOff
+			status.Problem = reach.MachineOff
 		case !c.powered(cloud, n):
-			status.State = Unreachable
+			status.State = reach.Unreachable
 			status.Problem = "its machine does not run in the estate's network"
 		case silent[n.Name] != "":
-			status.State = Unreachable
+			status.State = reach.Unreachable
 			status.Problem = silent[n.Name]
 		}
 		v.Nodes = append(v.Nodes, status)
@@ -75,8 +77,8 @@ func (c *Cluster) LookInKubernetes(ctx context.Context, cloud plan.Live) View {
 // the load balancer may still lead to an API server that is down.
 func (c *Cluster) askKubernetes(ctx context.Context) (nodes []kube.Node, silent map[string]string, err error) {
 	var leases []coordination.Lease
-	_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
-		nodes, err = c.KubernetesNodes(ctx)
+	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+		nodes, err = c.Reach.KubernetesNodes(ctx)
 		if err == nil {
 			leases, err = c.nodeLeases(ctx)
 		}
@@ -111,7 +113,7 @@ func ofAnotherCluster(err error) bool {
 }
 
 func (c *Cluster) nodeLeases(ctx context.Context) ([]coordination.Lease, error) {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +153,7 @@ func silentKubelets(nodes []kube.Node, leases []coordination.Lease, now time.Tim
 // only the nodes that do not run are known to lack from it. If it does not answer, Scaleway explains that only when too
 // few nodes run. Any other diagnosis would be a guess, and some of them advise a restore.
 func (c *Cluster) controlPlaneWithoutTalos(cloud plan.Live, kubernetesAnswers bool) diagnosis.State {
-	s := c.ControlPlane(cloud, EtcdHealth{})
+	s := c.ControlPlane(cloud, etcd.Health{})
 	running := len(s.In(diagnosis.Silent))
 	switch {
 	case kubernetesAnswers:

@@ -13,6 +13,9 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // observeWithoutTalos is Observe for a reader who can ask only Kubernetes. A node whose kubelet reports has a
@@ -66,14 +69,14 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 // seenInView gives the view the form of the nodes' own answers. Kubernetes does not tell a node's extensions, so they
 // are taken to be the file's.
 func (c *Cluster) seenInView(cloud plan.Live) Seen {
-	seen := Seen{known: c.view.Kubernetes, health: EtcdHealth{implied: c.view.Err == nil}}
+	seen := Seen{known: c.view.Kubernetes, health: etcd.Health{Implied: c.view.Err == nil}}
 	for i, n := range c.nodes {
 		status := c.view.Nodes[i]
 		s := sight{node: n, powered: c.powered(cloud, n), off: goesOff(cloud, n), outside: c.outside(cloud, n),
-			contact: contact{state: status.State, why: status.Problem}}
-		if _, joined := nodeNamed(seen.known, n.Name); joined && status.State == Unasked {
-			s.contact.state = Ours
-			s.stage = stage{name: "running", ready: true} // whether it is Ready is in seen.known
+			contact: reach.Contact{State: status.State, Why: status.Problem}}
+		if _, joined := nodeNamed(seen.known, n.Name); joined && status.State == reach.Unasked {
+			s.contact.State = reach.Ours
+			s.stage = health.Stage{Name: "running", Ready: true} // whether it is Ready is in seen.known
 			s.runs = runs{talos: cmp.Or(status.Version, c.estate.Talos.Version), schematic: c.estate.Talos.For(n).SchematicID()}
 		}
 		seen.sights = append(seen.sights, s)
@@ -87,10 +90,10 @@ func (c *Cluster) observeMachineInView(live *plan.Live, g *blueprint.Graph, s si
 		return
 	}
 	switch {
-	case !s.powered || s.contact.state == Ours:
-		c.observeMachine(live, g, s, EtcdHealth{}, c.view.Kubernetes)
-	case s.contact.state == Unreachable:
-		live.Unreachable[id] = s.contact.why
+	case !s.powered || s.contact.State == reach.Ours:
+		c.observeMachine(live, g, s, etcd.Health{}, c.view.Kubernetes)
+	case s.contact.State == reach.Unreachable:
+		live.Unreachable[id] = s.contact.Why
 	case c.view.Err == nil || errors.Is(c.view.Err, errNoControlPlane):
 		live.Steps[id] = plan.Observed{Step: id, Spec: c.wanted(g, id),
 			Status: "not seen in Kubernetes; only Talos tells whether it has a configuration"}
@@ -114,7 +117,7 @@ func (c *Cluster) observeClusterInView(live *plan.Live, g *blueprint.Graph, clou
 		return
 	}
 	var joined []string
-	for _, n := range c.controlPlaneNodes() {
+	for _, n := range c.Reach.ControlPlaneNodes() {
 		if _, known := nodeNamed(seen.known, n.Name); known {
 			joined = append(joined, n.Name)
 		}

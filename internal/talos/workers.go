@@ -8,13 +8,15 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/health"
+	"bastide/internal/talos/reach"
 )
 
 // firstLook is the check before a run changes its first worker.
 type firstLook struct {
 	once   sync.Once
 	broken string // a node that fails; empty when none does
-	why    ailment
+	why    health.Ailment
 }
 
 // passWorker refuses to change workers while a node that has the file's configuration fails for
@@ -28,10 +30,10 @@ func (c *Cluster) passWorker(ctx context.Context, n estate.Node) error {
 				settled = append(settled, other)
 			}
 		}
-		ailing := make([]ailment, len(settled))
-		each(len(settled), atOnce, func(i int) { ailing[i] = c.examined(ctx, settled[i]) })
+		ailing := make([]health.Ailment, len(settled))
+		reach.Each(len(settled), reach.AtOnce, func(i int) { ailing[i] = c.examined(ctx, settled[i]) })
 		for i, a := range ailing {
-			if a.final {
+			if a.Final {
 				look.broken, look.why = settled[i].Name, a
 			}
 		}
@@ -41,7 +43,7 @@ func (c *Cluster) passWorker(ctx context.Context, n estate.Node) error {
 	}
 	return outcome.Refuse(n.Name+" is not changed: "+look.broken+" is not healthy", look.why.String(),
 		advice.Sayf("nothing was changed; correct the setting in the file and run `%s` again: it starts with %s",
-			c.upOrUpgrade(), look.broken))
+			c.Reach.UpOrUpgrade(), look.broken))
 }
 
 // frozen says which nodes bastide leaves alone.

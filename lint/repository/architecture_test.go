@@ -75,7 +75,16 @@ var house = map[string]room{
 	"talos/config": {[]string{"secretref", "estate/cilium", "estate/firewall", "estate/component", "plan/blueprint", "plan", "estate",
 		"outcome", "vault"},
 		"a machine configuration follows from the file, the secrets and a few addresses; it must not be able to ask a node"},
-	"plan/run": {[]string{"estate", "plan/blueprint", "plan", "outcome"}, "it walks any plan with any executor"},
+	"talos/reach": {[]string{"estate", "kube", "outcome", "outcome/trace", "plan", "plan/blueprint", "poll", "talos/config", "vault"},
+		"it connects to nodes and to Kubernetes, and knows nothing that is done there"},
+	"talos/etcd": {[]string{"estate", "outcome", "plan", "poll", "talos/config", "talos/quorum", "talos/reach", "talos/snapshot"},
+		"it asks only Talos, because etcd has to be repaired while Kubernetes is down"},
+	"talos/health": {[]string{"estate", "estate/component", "kube", "outcome", "talos/reach"},
+		"it judges a node as it runs, and knows no plan"},
+	"talos/rekey": {[]string{"edge", "estate", "kube", "outcome", "poll", "talos/config", "talos/reach", "vault", "workload"},
+		"it changes objects of Kubernetes; the nodes get their new secrets from a plan"},
+	"talos/logs": {[]string{"estate", "kube", "talos/config", "talos/reach"}, "it only reads, and knows no plan"},
+	"plan/run":   {[]string{"estate", "plan/blueprint", "plan", "outcome"}, "it walks any plan with any executor"},
 	"rehearsal/supply": {[]string{"image/fetch", "image/format", "outcome", "outcome/trace", "sim/program"},
 		"it gets programs for the simulated region, and knows no estate"},
 	"image/factory": {
@@ -163,7 +172,8 @@ func rowOf(dir string) string {
 }
 
 // parts are rows that come with the package around them.
-var parts = []string{"scaleway/api", "scaleway/objects", "talos/config"}
+var parts = []string{"scaleway/api", "scaleway/objects", "talos/config",
+	"talos/reach", "talos/etcd", "talos/health", "talos/rekey", "talos/logs"}
 
 func allowed(from string, r room, to string) bool {
 	row := rowOf(to)

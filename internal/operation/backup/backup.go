@@ -248,7 +248,7 @@ func fetchSnapshot(ctx context.Context, s *session.Session, f *os.File) error {
 	if err != nil {
 		return err
 	}
-	from, err := v.Cluster.Snapshot(ctx, snapshot.Writer(f))
+	from, err := v.Cluster.Etcd().Snapshot(ctx, snapshot.Writer(f))
 	if errors.Is(err, syscall.ENOSPC) { // that is not the member's fault, and another try does not help
 		return cmp.Or(errors.Unwrap(err), err)
 	}

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -135,7 +136,7 @@ func (s *Destroyer) reach(
 	if _, err := whole.Cloud(ctx); err != nil {
 		return whole, nil, err
 	}
-	limits := talos.Limits{Patience: nodeTimeout}
+	limits := reach.Limits{Patience: nodeTimeout}
 	if !s.needsSnapshot() {
 		limits.Contact = nodeTimeout
 	}
@@ -170,7 +171,7 @@ func (s *Destroyer) fetch(
 	silent := fmt.Errorf("the cluster sent none within %s", limit)
 	waiting := time.AfterFunc(limit, func() { cancel(silent) })
 	defer waiting.Stop()
-	from, err := cluster.Snapshot(ctx, timerStoppingWriter{database, waiting})
+	from, err := cluster.Etcd().Snapshot(ctx, timerStoppingWriter{database, waiting})
 	if err != nil {
 		if errors.Is(context.Cause(ctx), silent) {
 			err = silent

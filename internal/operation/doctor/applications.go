@@ -13,7 +13,7 @@ func hasGitOps(e *examination) bool { return e.survey.Estate.GitOps != nil }
 
 // applications finds the Applications of Argo CD that need a person.
 func (e *examination) applications(ctx context.Context) ([]problem.Problem, error) {
-	all, err := status.ReadApplications(ctx, e.survey.Cluster.Kubernetes)
+	all, err := status.ReadApplications(ctx, e.survey.Cluster.Reach.Kubernetes)
 	if err != nil {
 		return nil, fmt.Errorf("could not list the Applications of Argo CD: %w", err)
 	}

@@ -116,7 +116,7 @@ func (e *examination) stuckBudgets(ctx context.Context) ([]problem.Problem, erro
 }
 
 func (e *examination) fullEtcd(ctx context.Context) ([]problem.Problem, error) {
-	return e.survey.Cluster.FullEtcd(ctx)
+	return e.survey.Cluster.Etcd().Full(ctx)
 }
 
 // deletedResources finds Services, volumes and snapshots of Kubernetes whose resource at Scaleway is gone.

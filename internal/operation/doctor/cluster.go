@@ -11,8 +11,8 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
-	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/etcd"
 )
 
 const theControlPlane = "the control plane"
@@ -60,7 +60,7 @@ func unreached(v *session.Survey, err error) (first, last []scaleway.Check, used
 // returns the problems that the state cannot express.
 func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey) (diagnosis.State, []problem.Problem) {
 	if !v.WithoutTalos() {
-		return v.Cluster.ControlPlane(v.Live, v.Cluster.EtcdHealth(ctx, v.Cluster.Off(v.Live)...)), nil
+		return v.Cluster.ControlPlane(v.Live, v.Cluster.Etcd().Health(ctx, v.Cluster.Off(v.Live)...)), nil
 	}
 	view := v.Cluster.LookInKubernetes(ctx, v.Live)
 	finding := problem.Problem{Subject: theControlPlane, What: theControlPlane, Advice: status.AskAdmin}
@@ -90,7 +90,7 @@ func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []
 		if err := s.Attach(ctx, v); err != nil {
 			return []scaleway.Check{{Name: controlPlaneName, Unread: err.Error()}}
 		}
-		state = v.Cluster.ControlPlane(v.Live, talos.EtcdHealth{})
+		state = v.Cluster.ControlPlane(v.Live, etcd.Health{})
 	}
 	all, err := operation.Env{Session: s}.Snapshots(ctx)
 	state.Snapshots = status.Snapshots(ctx, s, all, err)

@@ -52,7 +52,7 @@ func (e *examination) clusterLeftovers(ctx context.Context) (_ []problem.Problem
 	if l.restores, err = e.session.Restores(ctx); err != nil {
 		return nil, err
 	}
-	api, err := e.survey.Cluster.Kubernetes()
+	api, err := e.survey.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}

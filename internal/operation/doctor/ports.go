@@ -13,7 +13,7 @@ import (
 )
 
 func (e *examination) readAgents(ctx context.Context) (ports.Agents, error) {
-	api, err := e.survey.Cluster.Kubernetes()
+	api, err := e.survey.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return ports.Agents{}, err
 	}
@@ -31,7 +31,7 @@ func (e *examination) exposedPorts(ctx context.Context) ([]problem.Problem, erro
 	if err != nil {
 		return nil, err
 	}
-	api, err := e.survey.Cluster.Kubernetes()
+	api, err := e.survey.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (e *examination) shutNodePorts(ctx context.Context) ([]problem.Problem, err
 	if err != nil || agents.Serve && e.answersOnNodes(agents) {
 		return nil, err
 	}
-	shut, err := e.survey.Cluster.ShutServices(ctx, e.survey.Inventory.GatewayIP(), !agents.Serve)
+	shut, err := e.survey.Cluster.Logs().ShutServices(ctx, e.survey.Inventory.GatewayIP(), !agents.Serve)
 	if err != nil || len(shut) == 0 {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 // without a quota.
 func (e *examination) unconfinedTenants(ctx context.Context) ([]problem.Problem, error) {
 	const unread = "the namespaces of tenants could not be read: %w"
-	api, err := e.survey.Cluster.Kubernetes()
+	api, err := e.survey.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, fmt.Errorf(unread, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
 )
 
@@ -37,7 +38,7 @@ func Defrag(ctx context.Context, e operation.Env) (Defragmented, error) {
 }
 
 // Choice says whether a run is worth it, and for which members.
-type Choice func(talos.EtcdHealth) (nodes []string, worth bool)
+type Choice func(etcd.Health) (nodes []string, worth bool)
 
 // DefragOnly is Defrag for the members that a function chooses at each look; nil chooses all.
 func DefragOnly(ctx context.Context, e operation.Env, choose Choice) (Defragmented, error) {
@@ -47,7 +48,7 @@ func DefragOnly(ctx context.Context, e operation.Env, choose Choice) (Defragment
 		if err := e.Reachable(v); err != nil {
 			return nil, err
 		}
-		d, err := v.Cluster.Defragmentable(ctx)
+		d, err := v.Cluster.Etcd().Defragmentable(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -56,7 +57,7 @@ func DefragOnly(ctx context.Context, e operation.Env, choose Choice) (Defragment
 			if !worth {
 				return nil, nil
 			}
-			d.Members = slices.DeleteFunc(d.Members, func(n talos.EtcdNode) bool { return !slices.Contains(nodes, n.Node) })
+			d.Members = slices.DeleteFunc(d.Members, func(n etcd.Node) bool { return !slices.Contains(nodes, n.Node) })
 		}
 		p, err := propose(v.Estate, v.Graph.Place, d)
 		if err != nil {
@@ -72,7 +73,7 @@ func DefragOnly(ctx context.Context, e operation.Env, choose Choice) (Defragment
 }
 
 // propose has the sizes only in its notes: they change all the time, and a changed step is asked for again.
-func propose(e *estate.Estate, place blueprint.Place, d talos.Defragmentation) (*operation.Proposal, error) {
+func propose(e *estate.Estate, place blueprint.Place, d etcd.Defragmentation) (*operation.Proposal, error) {
 	p := plan.Plan{Estate: e.Name, Place: place}
 	add := func(kind blueprint.Kind, name, node string, cost plan.Disruption, reason string) {
 		a := plan.Action{Step: blueprint.Step{ID: blueprint.ID(kind, name), Kind: kind, Name: name, Node: node},
@@ -109,7 +110,7 @@ func propose(e *estate.Estate, place blueprint.Place, d talos.Defragmentation) (
 }
 
 func (done *Defragmented) apply(
-	ctx context.Context, e operation.Env, c *talos.Cluster, d talos.Defragmentation, p plan.Plan, report operation.Report,
+	ctx context.Context, e operation.Env, c *talos.Cluster, d etcd.Defragmentation, p plan.Plan, report operation.Report,
 ) error {
 	before := map[string]quorum.Space{}
 	for _, n := range d.Members {
@@ -119,12 +120,12 @@ func (done *Defragmented) apply(
 		say := func(text string) { e.Say(a.Step.ID, text) }
 		e.MarkChanged()
 		if a.Step.Kind == blueprint.KindEtcdAlarm {
-			if done.Disarmed, err = c.Disarm(ctx); err != nil {
+			if done.Disarmed, err = c.Etcd().Disarm(ctx); err != nil {
 				return err
 			}
 			return c.AfterAlarm(ctx, say)
 		}
-		after, err := c.Defragment(ctx, a.Step.Node, say)
+		after, err := c.Etcd().Defragment(ctx, a.Step.Node, say)
 		if err == nil {
 			done.Members = append(done.Members, Member{a.Step.Node, before[a.Step.Node], after})
 		}
@@ -133,7 +134,7 @@ func (done *Defragmented) apply(
 	if err != nil {
 		return err
 	}
-	left, err := c.FullEtcd(ctx)
+	left, err := c.Etcd().Full(ctx)
 	for _, trouble := range left {
 		e.Notice(trouble.String())
 	}

@@ -8,12 +8,12 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/talos"
+	"bastide/internal/talos/etcd"
 )
 
 func TestPropose(t *testing.T) {
 	e := &estate.Estate{Name: "e"}
-	d := talos.Defragmentation{Alarm: true, Members: []talos.EtcdNode{{Node: "b"}, {Node: "c"}, {Node: "a", Leader: true}}}
+	d := etcd.Defragmentation{Alarm: true, Members: []etcd.Node{{Node: "b"}, {Node: "c"}, {Node: "a", Leader: true}}}
 	p, err := propose(e, blueprint.Place{}, d)
 	if err != nil {
 		t.Fatal(err)

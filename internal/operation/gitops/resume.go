@@ -33,7 +33,7 @@ func Resume(ctx context.Context, e operation.Env, limit time.Duration) ([]string
 	if err != nil {
 		return nil, err
 	}
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
-	"bastide/internal/talos"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
 )
@@ -76,9 +76,9 @@ func TestRoundsBecomeAlerts(t *testing.T) {
 }
 
 func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
-	full := &talos.EtcdHealth{Nodes: []talos.EtcdNode{{Alarms: []string{quorum.NoSpace}, Quota: 1}}}
-	roomy := &talos.EtcdHealth{Nodes: []talos.EtcdNode{{Quota: 1}}}
-	silent := &talos.EtcdHealth{Nodes: []talos.EtcdNode{{Quota: 1}, {Problem: "it does not answer"}}}
+	full := &etcd.Health{Nodes: []etcd.Node{{Alarms: []string{quorum.NoSpace}, Quota: 1}}}
+	roomy := &etcd.Health{Nodes: []etcd.Node{{Quota: 1}}}
+	silent := &etcd.Health{Nodes: []etcd.Node{{Quota: 1}, {Problem: "it does not answer"}}}
 	for _, c := range []struct {
 		open   alert.Alert
 		hiding status.Status

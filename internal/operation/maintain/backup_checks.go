@@ -9,6 +9,7 @@ import (
 	"bastide/internal/operation/status"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // checkPoints checks the newest restore point when that is due. status reports a failed or late check.
@@ -53,7 +54,7 @@ func mayCheck(r *round.Round, of check.Target) bool {
 		return false
 	}
 	// Only a node's answer proves the secrets bundle. With an outdated one, a good point would seem bad.
-	proven := slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
+	proven := slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == reach.Ours })
 	restoring := len(status.UnfinishedRestores(r.Status.Restores)) > 0
 	if !r.Can(rightsToCheck(r, of)) || !proven || restoring || r.Status.Points == nil || r.Status.Points.Unread != nil {
 		r.Unsure()

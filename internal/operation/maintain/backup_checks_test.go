@@ -12,6 +12,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 func TestWhenARoundDoesBackupChecks(t *testing.T) {
@@ -33,7 +34,7 @@ func TestWhenARoundDoesBackupChecks(t *testing.T) {
 		r := &round.Round{Env: operation.Env{Session: &session.Session{Estate: e}},
 			Rights: round.AllRights, DryRun: true, Now: time.Now(),
 			Status: &status.Status{Points: seen, Nodes: make([]talos.NodeStatus, 1)}}
-		r.Status.Nodes[0].State = talos.Ours
+		r.Status.Nodes[0].State = reach.Ours
 		c.change(r)
 		err := checkPoints(t.Context(), r)
 		var have round.State

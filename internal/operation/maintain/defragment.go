@@ -11,7 +11,7 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/talos"
+	talosetcd "bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
 )
 
@@ -56,8 +56,8 @@ func defragment(ctx context.Context, r *round.Round) error {
 }
 
 // sizesKnown says that each member of etcd has told the size of its database and its quota.
-func sizesKnown(h *talos.EtcdHealth) bool {
-	return h != nil && !slices.ContainsFunc(h.Nodes, func(n talos.EtcdNode) bool {
+func sizesKnown(h *talosetcd.Health) bool {
+	return h != nil && !slices.ContainsFunc(h.Nodes, func(n talosetcd.Node) bool {
 		return n.Problem != "" || n.Quota == 0
 	})
 }
@@ -65,7 +65,7 @@ func sizesKnown(h *talos.EtcdHealth) bool {
 // worthDefragmenting chooses the members whose database would shrink enough. A member has nothing left to gain
 // afterwards, so the next round does not choose it again. Only an admin can make the leader hand over first.
 func worthDefragmenting(e *estate.Estate, now time.Time, handsOver bool) etcd.Choice {
-	return func(h talos.EtcdHealth) (nodes []string, worth bool) {
+	return func(h talosetcd.Health) (nodes []string, worth bool) {
 		alarm := h.Raised(quorum.NoSpace)
 		whole := len(h.Voters()) == len(h.Nodes) && !slices.ContainsFunc(h.Members, func(m quorum.Member) bool {
 			return !m.Healthy
@@ -94,7 +94,7 @@ func worthDefragmenting(e *estate.Estate, now time.Time, handsOver bool) etcd.Ch
 
 // mayPause is false for a member that stays the leader, because it pauses the API. That one waits for the window, or
 // until it has to.
-func mayPause(e *estate.Estate, now time.Time, h talos.EtcdHealth, n talos.EtcdNode, handsOver bool) bool {
+func mayPause(e *estate.Estate, now time.Time, h talosetcd.Health, n talosetcd.Node, handsOver bool) bool {
 	return len(h.Members) > 1 && (handsOver || !n.Leader) || e.Maintenance.Window != nil && e.Maintenance.Window.Open(now)
 }
 

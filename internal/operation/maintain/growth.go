@@ -29,7 +29,7 @@ func growth(ctx context.Context, r *round.Round) error {
 		r.Unsure()
 		return nil
 	}
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}

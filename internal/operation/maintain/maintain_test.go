@@ -15,7 +15,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/talos"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
 )
@@ -75,10 +75,10 @@ func TestDefragmentsOnlyIfThatPays(t *testing.T) {
 		"full of live data":         {[]member{full, {2048, 2040}, full}, quorum.NoSpace, "no"},
 		"corrupt":                   {[]member{full}, quorum.Corrupt, "no"},
 	} {
-		e, h := &estate.Estate{}, talos.EtcdHealth{}
+		e, h := &estate.Estate{}, etcd.Health{}
 		for i, m := range c.members {
 			node := fmt.Sprint("cp-", i)
-			h.Nodes = append(h.Nodes, talos.EtcdNode{Node: node, DBSize: m.size << 20, DBInUse: m.inUse << 20, Quota: 2048 << 20})
+			h.Nodes = append(h.Nodes, etcd.Node{Node: node, DBSize: m.size << 20, DBInUse: m.inUse << 20, Quota: 2048 << 20})
 			h.Members = append(h.Members, quorum.Member{Node: node, Voter: true, Healthy: i > 0 || c.state != "down"})
 		}
 		switch c.state {

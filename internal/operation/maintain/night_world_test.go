@@ -23,6 +23,7 @@ import (
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/reach"
 )
 
 // memory is a folder or the bucket.
@@ -111,9 +112,9 @@ func (s *site) status(role alert.Role) *status.Status {
 		Inventory: &scaleway.Inventory{Items: []scaleway.Item{{Kind: blueprint.KindVPC, Settled: true}}}}
 	st := &status.Status{Survey: v, Endpoint: "https://172.16.0.3:6443"}
 	for _, n := range s.estate.Nodes() {
-		node := talos.NodeStatus{Name: n.Name, Role: n.Role, State: talos.Ours, Stage: "running", Version: s.estate.Talos.Version}
+		node := talos.NodeStatus{Name: n.Name, Role: n.Role, State: reach.Ours, Stage: "running", Version: s.estate.Talos.Version}
 		if s.off[n.Name] || s.deaf[n.Name] && role == alert.Admin {
-			node.State = talos.Unreachable
+			node.State = reach.Unreachable
 			node.Stage = ""
 			node.Version = ""
 		}

@@ -75,7 +75,7 @@ func followsFromNextFile(r *round.Round, p problem.Problem) bool {
 // noteWork and noteRound tell status of the pod's rounds. If they cannot, status reports the pod as late.
 func noteWork(ctx context.Context, r *round.Round) {
 	if r.Pod() != nil {
-		_ = incluster.NoteWork(ctx, r.Status.Survey.Cluster.Kubernetes)
+		_ = incluster.NoteWork(ctx, r.Status.Survey.Cluster.Reach.Kubernetes)
 	}
 }
 
@@ -100,7 +100,7 @@ func noteRound(ctx context.Context, s *session.Session, result round.Result) {
 		}
 	}
 	if err == nil {
-		err = incluster.NoteRound(ctx, v.Cluster.Kubernetes, strings.Join(failed, ", and "))
+		err = incluster.NoteRound(ctx, v.Cluster.Reach.Kubernetes, strings.Join(failed, ", and "))
 	}
 	if err != nil {
 		s.Notice("could not note this round for status: " + err.Error())

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/plan/run"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // kindSnapshots is the step for one change in the bucket. No graph has it.
@@ -29,7 +30,7 @@ func snapshots(ctx context.Context, r *round.Round) error {
 	// Only a node's answer proves the secrets bundle. With an outdated one, good snapshots would seem bad.
 	// A reader opens none, and only reports the verdicts.
 	proven := !r.Can(round.BackUp) ||
-		slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
+		slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == reach.Ours })
 	if !proven || r.Status.Backup == nil || r.Status.Backup.Unread != nil { // status says why
 		r.Unsure()
 		return nil

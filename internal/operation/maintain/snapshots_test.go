@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation/status"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // stores is a bucket with its replica. A snapshot whose ID begins with x does not open.
@@ -118,7 +119,7 @@ func TestSnapshotsAreKeptOnce(t *testing.T) {
 
 func TestSnapshotsAreNotJudgedWithAnotherBundle(t *testing.T) {
 	r := roundOf(&estate.Estate{Maintenance: estate.Maintenance{Snapshots: true}})
-	r.Status.Nodes = []talos.NodeStatus{{State: talos.Foreign}}
+	r.Status.Nodes = []talos.NodeStatus{{State: reach.Foreign}}
 	r.Status.Backup = &status.Backup{All: new(stores).add("a", store.TakenBySchedule, 0, false).all}
 	if err := snapshots(t.Context(), r); err != nil || told(r) != "" || len(r.Origins.Unsure) != 1 {
 		t.Errorf("%q, %v", told(r), err)

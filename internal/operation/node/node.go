@@ -17,6 +17,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/reach"
 )
 
 // Action is what a user asks for one running node.
@@ -53,7 +54,7 @@ var (
 func (a Action) Run(ctx context.Context, e operation.Env, node string, drain time.Duration) error {
 	look := func(ctx context.Context) (*session.Survey, error) {
 		return e.Survey(ctx,
-			session.Request{Command: e.Command() + " " + shell.Word(node), Limits: talos.Limits{Drain: drain}})
+			session.Request{Command: e.Command() + " " + shell.Word(node), Limits: reach.Limits{Drain: drain}})
 	}
 	return operation.Run(ctx, e, e.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
 		if err := cmp.Or(operation.RefuseFrozen(v.Estate, node), e.Reachable(v)); err != nil {

@@ -11,7 +11,7 @@ import (
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // Renewal has the two halves of Replace for one worker. It asks no question, and applies nothing else of the file.
@@ -29,7 +29,7 @@ func Renew(e operation.Env, node string) (Renewal, error) {
 
 // Look reads the estate. A node of the autoscaler stays in it as long as it has its address.
 func (r Renewal) Look(ctx context.Context) (*operation.Survey, error) {
-	v, err := r.env.Survey(ctx, session.Request{Amend: r.all.addRemovals, Limits: talos.Defaults(),
+	v, err := r.env.Survey(ctx, session.Request{Amend: r.all.addRemovals, Limits: reach.Defaults(),
 		Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
 			server, parts := inv.Node(n.Name)
 			return server != "" || parts && n.Name == r.node

@@ -21,6 +21,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 type replace struct {
@@ -47,7 +48,7 @@ func Replace(
 		return command + operation.DrainFlag(drain) + shell.ListFlag("--skip-check", skip)
 	}
 	survey := func(ctx context.Context) (*operation.Survey, error) {
-		return c.Look(ctx, session.Request{Replace: r.nodes, Limits: talos.Limits{Drain: drain}, Amend: r.addRemovals,
+		return c.Look(ctx, session.Request{Replace: r.nodes, Limits: reach.Limits{Drain: drain}, Amend: r.addRemovals,
 			Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
 				server, parts := inv.Node(n.Name)
 				return server != "" || parts && slices.Contains(nodes, n.Name)
@@ -145,7 +146,7 @@ func (r *replace) replaceable(ctx context.Context, v *operation.Survey) error {
 			silent = append(silent, a.Step.Node)
 		}
 	}
-	if len(silent) > 0 && v.Cluster.EtcdHealth(ctx).Members.Has() {
+	if len(silent) > 0 && v.Cluster.Etcd().Health(ctx).Members.Has() {
 		return outcome.CannotTell("nothing was deleted", "other nodes do not answer: "+strings.Join(silent, ", "),
 			advice.Sayf("if they are broken, replace them too: %s",
 				advice.Bastide("node", "replace", advice.Env).With(r.nodes...).With(silent...)))

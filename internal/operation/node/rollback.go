@@ -11,7 +11,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // RollbackOptions are the flags of node rollback.
@@ -35,7 +35,7 @@ func Rollback(ctx context.Context, e operation.Env, node string, o RollbackOptio
 	}
 	r := &rollback{RollbackOptions: o, env: e, node: node}
 	look := func(ctx context.Context) (*session.Survey, error) {
-		return e.Survey(ctx, session.Request{Command: r.resume(), Limits: talos.Limits{Drain: o.Drain}})
+		return e.Survey(ctx, session.Request{Command: r.resume(), Limits: reach.Limits{Drain: o.Drain}})
 	}
 	err = operation.Run(ctx, e, e.User, look, r.propose)
 	return r.sentence, err

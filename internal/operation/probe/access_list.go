@@ -10,7 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // withPublicAPI is the variant with a public endpoint for admin.cidrs. The other experiments do not depend on that.
@@ -106,6 +106,6 @@ func (t listTrial) answers(ctx context.Context) bool {
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, netip.AddrPortFrom(t.address, blueprint.APIPort).String())
 	}
-	_, err := talos.Unconfigured{Dial: dial, Address: t.address}.Hardware(ctx)
-	return !errors.Is(err, talos.ErrSilent)
+	_, err := reach.Unconfigured{Dial: dial, Address: t.address}.Hardware(ctx)
+	return !errors.Is(err, reach.ErrSilent)
 }

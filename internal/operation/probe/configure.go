@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
@@ -58,7 +59,7 @@ func (b *variant) loneNode(ctx context.Context, m *machine) (*talos.LoneNode, er
 		b.Redact(secret.Reveal())
 	}
 	return talos.NewLoneNode(talos.Options{Estate: b.estate, Bundle: bundle, Graph: b.graph, Dial: m.Dial,
-		Limits: talos.Limits{Node: b.Limits.Boot, Reboot: b.Limits.Reboot},
+		Limits: reach.Limits{Node: b.Limits.Boot, Reboot: b.Limits.Reboot},
 		Note:   func(_, text string) { showProgress(ctx, text) }})
 }
 

@@ -11,13 +11,13 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // machine is a server on which Talos has answered.
 type machine struct {
-	talos.Unconfigured
-	talos.Hardware
+	reach.Unconfigured
+	reach.Hardware
 	server      string // its ID
 	hasFirewall bool   // an experiment has given it a firewall
 	served      bool   // it has passed the health check of a load balancer
@@ -45,7 +45,7 @@ func (l *lab) bootInstance(ctx context.Context, set Set) (*machine, error) {
 		}
 		at, _ := l.Get(b.nodeStep(address, set).ID)
 		m.server = power.CloudID
-		m.Unconfigured = talos.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(at.Spec)}
+		m.Unconfigured = reach.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(at.Spec)}
 		m.Hardware, err = l.readHardware(ctx, m, l.Limits.Boot)
 		return err
 	})
@@ -79,7 +79,7 @@ func (b *variant) makeReachable(ctx context.Context, set Set) error {
 }
 
 // readHardware reads a machine's hardware from Talos, and tries again until Talos answers.
-func (l *lab) readHardware(ctx context.Context, m *machine, limit time.Duration) (h talos.Hardware, err error) {
+func (l *lab) readHardware(ctx context.Context, m *machine, limit time.Duration) (h reach.Hardware, err error) {
 	err = l.retry(ctx, limit, func() (err error) {
 		h, err = m.Unconfigured.Hardware(ctx)
 		return err
@@ -107,7 +107,7 @@ func (l *lab) retry(ctx context.Context, limit time.Duration, call func() error)
 // judgeSilence is the result for a public address at which Talos did not answer. Firewalls admit only admin.cidrs,
 // so the belief is wrong only if another experiment shows that this machine is in them.
 func (l *lab) judgeSilence(ctx context.Context, set Set, err error) (answer, error) {
-	if !errors.Is(err, talos.ErrSilent) {
+	if !errors.Is(err, reach.ErrSilent) {
 		return answer{}, err
 	}
 	admitted := slices.Contains(l.Paid, Private) && l.private.openDoor(ctx) == nil

@@ -9,6 +9,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // writeMetalDisk orders the server, joins it to the private network, and writes Talos to its disk as up does. delivered
@@ -36,7 +37,7 @@ func (l *lab) bootMetal(ctx context.Context) (*machine, error) {
 			return err
 		}
 		server, _ := l.Get(b.nodeStep(blueprint.KindMetalServer, Metal).ID)
-		m.Unconfigured = talos.Unconfigured{
+		m.Unconfigured = reach.Unconfigured{
 			Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(server.Spec),
 		}
 		m.Hardware, err = l.readHardware(ctx, m, l.Limits.Metal)

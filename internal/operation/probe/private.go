@@ -8,8 +8,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/talos"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // openDoor creates the gateway and logs in to its bastion, once.
@@ -40,11 +40,11 @@ func bastionRanges(ctx context.Context, l *lab) (answer, error) {
 func privateBoot(ctx context.Context, l *lab) (answer, error) {
 	m, err := l.bootInstance(ctx, Private)
 	switch {
-	case errors.Is(err, talos.ErrSilent) && l.file.GuardsFirstBoot():
+	case errors.Is(err, reach.ErrSilent) && l.file.GuardsFirstBoot():
 		return answer{seen: "the bastion let bastide in, and " + err.Error(),
 			otherwise: "no node can start, or the image's firewall keeps the bastion out; " +
 				"write talos.firstBootFirewall: false, and probe again to see which"}, nil
-	case errors.Is(err, talos.ErrSilent):
+	case errors.Is(err, reach.ErrSilent):
 		return wrong("the bastion let bastide in, and %v", err)
 	case err != nil:
 		return answer{}, err
@@ -125,7 +125,7 @@ func controllerRights(ctx context.Context, l *lab) (answer, error) {
 // towardsTalos leads a backend to the Talos API of some machines.
 func towardsTalos(backend blueprint.Step, machines ...netip.Addr) blueprint.Step {
 	to := backend.Spec.(blueprint.LBBackend)
-	to.Port = talos.APIPort
+	to.Port = reach.APIPort
 	to.Servers = machines
 	to.Check = blueprint.CheckText(blueprint.Protocol, to.Port, blueprint.CheckDelay, blueprint.CheckTimeout,
 		blueprint.CheckRetries)
@@ -195,7 +195,7 @@ func bastionSource(ctx context.Context, l *lab) (answer, error) {
 		_, err = l.readHardware(ctx, m, l.Limits.Shut)
 	}
 	switch {
-	case m.hasFirewall && errors.Is(err, talos.ErrSilent): // the firewall of healthChecks admits the gateway too
+	case m.hasFirewall && errors.Is(err, reach.ErrSilent): // the firewall of healthChecks admits the gateway too
 		return wrong("Talos answered without a firewall, and not behind one that admits the gateway's address")
 	case err != nil:
 		return answer{}, err

@@ -98,7 +98,7 @@ func (c cluster) volumesIn(d *Data) (map[string]string, error) {
 }
 
 func volumesNow(ctx context.Context, v *operation.Survey) (map[string]string, error) {
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}

@@ -22,6 +22,7 @@ import (
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/reach"
 )
 
 // The conditions of nodes whose data can be read now, and of those that have to start first.
@@ -193,7 +194,7 @@ func (r *restore) announceLostCheck() {
 		check = "checking once more whether"
 	}
 	r.User.Notice(fmt.Sprintf("%s %s came back, for about %s", check, strings.Join(r.Lost, " or "),
-		talos.Defaults().Patience))
+		reach.Defaults().Patience))
 }
 
 // reconsider adapts the restore to a reading of the estate: it may choose other data, notice that the cluster came
@@ -295,9 +296,9 @@ func (r *restore) request() session.Request {
 		return session.Request{SkipDead: true}
 	}
 	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
-	var limits talos.Limits
+	var limits reach.Limits
 	if len(r.Lost) > 0 { // the user has waited for them already
-		limits.Patience = talos.Defaults().Patience
+		limits.Patience = reach.Defaults().Patience
 	}
 	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, SkipDead: true,
 		Amend: func(v *session.Survey) error {

@@ -58,7 +58,7 @@ func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestore
 	}
 	r.volumes = newClaimVolumes(blockStorage{cloud: r.survey.Cloud, warn: e.Warn})
 	r.swap = namespace.Swap{Estate: e.Estate.Name, Namespace: o.Namespace, Volumes: r.volumes, Deleted: r.deleted}
-	if r.swap.API, err = r.survey.Cluster.Kubernetes(); err != nil {
+	if r.swap.API, err = r.survey.Cluster.Reach.Kubernetes(); err != nil {
 		return none, err
 	}
 	defer r.swap.API.Close()

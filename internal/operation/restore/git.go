@@ -14,7 +14,7 @@ func (r *restore) gitQuestion(ctx context.Context, v *operation.Survey, d *Data)
 		return ""
 	}
 	var now argocd.Tree
-	if api, err := v.Cluster.Kubernetes(); err == nil {
+	if api, err := v.Cluster.Reach.Kubernetes(); err == nil {
 		defer api.Close()
 		if v.Etcd.Works() {
 			now, _ = argocd.List(ctx, api) // it only adds the present commits
@@ -31,7 +31,7 @@ func gitResult(ctx context.Context, v *operation.Survey, d *Data) (r syncpause.R
 	if len(d.git.Question(nil)) == 0 {
 		return r
 	}
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return syncpause.Result{Warnings: []string{"could not read whether Argo CD is paused: " + err.Error()}}
 	}

@@ -37,7 +37,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	volumes := newClaimVolumes(blockStorage{cloud: v.Cloud, warn: e.Warn})
 	r := namespace.Restore{Estate: e.Estate.Name, Volumes: volumes, Partial: o.Partial, FromPoint: o.Point != "",
 		Named: o.named()}
-	if r.API, err = v.Cluster.Kubernetes(); err != nil {
+	if r.API, err = v.Cluster.Reach.Kubernetes(); err != nil {
 		return none, err
 	}
 	defer r.API.Close()

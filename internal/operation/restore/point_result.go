@@ -83,7 +83,7 @@ func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *P
 
 // boundVolumes are the handles of the volumes in the running cluster, by NAMESPACE/CLAIM.
 func boundVolumes(ctx context.Context, v *operation.Survey) (map[string]string, error) {
-	k, err := v.Cluster.Kubernetes()
+	k, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}

@@ -105,7 +105,7 @@ type credentials struct {
 }
 
 func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, error) {
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ import (
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/talos/snapshot"
 )
@@ -202,9 +203,9 @@ func fill(write func(*os.File) (sign bool, err error)) (_ *os.File, facts snapsh
 // member did not know yet that they were committed.
 func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error) {
 	defer activity.Begin(ctx, "reading the data of etcd from "+node)()
-	f, facts, err := fill(func(to *os.File) (bool, error) { return v.Cluster.MemberData(ctx, node, to) })
+	f, facts, err := fill(func(to *os.File) (bool, error) { return v.Cluster.Etcd().MemberData(ctx, node, to) })
 	switch {
-	case errors.Is(err, talos.ErrNoData):
+	case errors.Is(err, etcd.ErrNoData):
 		return nil, nil
 	case err != nil:
 		return nil, err

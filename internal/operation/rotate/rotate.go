@@ -106,9 +106,9 @@ type stageStep func(ctx context.Context, have *vault.Bundle) (*vault.Bundle, err
 func authorities(s operation.Env, v *session.Survey) stageStep {
 	return func(ctx context.Context, have *vault.Bundle) (_ *vault.Bundle, err error) {
 		if have.Stage() == vault.Settled {
-			err = v.Cluster.Restartable(ctx)
+			err = v.Cluster.Rekey().Restartable(ctx)
 		} else if have.Stage() == vault.Issue {
-			if err = v.Cluster.TrustNext(ctx, s.Detail); err == nil {
+			if err = v.Cluster.Rekey().TrustNext(ctx, s.Detail); err == nil {
 				err = restartAddOns(ctx, s, v.Cluster, have)
 			}
 		}
@@ -123,7 +123,7 @@ func authorities(s operation.Env, v *session.Survey) stageStep {
 // reads the authority only when it starts.
 func restartAddOns(ctx context.Context, s operation.Env, c *talos.Cluster, have *vault.Bundle) error {
 	installed := addons.Installed(s.Estate)
-	return c.RestartAddOns(ctx, func(o *kube.Object) bool {
+	return c.Rekey().RestartAddOns(ctx, func(o *kube.Object) bool {
 		return installed(o) && (o.GetNamespace() != "kube-system" || o.GetKind() == "StatefulSet")
 	}, have.Machine().Certs.K8s.Crt, s.Detail)
 }
@@ -149,8 +149,8 @@ func advance(ctx context.Context, s operation.Env, v *session.Survey, following 
 	if err != nil {
 		return have.Stage(), err
 	}
-	cluster.Place(v.Now())
-	if err := cluster.Opens(ctx); err != nil {
+	cluster.Reach.Place(v.Now())
+	if err := cluster.Rekey().Opens(ctx); err != nil {
 		return have.Stage(), err
 	}
 	if err := s.BeforeChange(ctx); err != nil { // another run may have taken the lock

@@ -131,29 +131,30 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 		if s.Estate.GitOps == nil {
 			return nil
 		}
-		return c.RestartAddOns(ctx, func(o *kube.Object) bool { return o.GetNamespace() == estate.ArgoCDName },
+		return c.Rekey().RestartAddOns(ctx, func(o *kube.Object) bool { return o.GetNamespace() == estate.ArgoCDName },
 			[]byte(s.Derived("restarts").Reveal()), s.Detail)
 	}
 	switch have.Stage() {
 	case vault.Settled:
-		parts = append(parts, c.Rotatable, c.Restartable, r.snapshot)
+		parts = append(parts, c.Rekey().Rotatable, c.Rekey().Restartable, r.snapshot)
 	case vault.Accept:
-		parts = append(parts, c.RetireTokens)
+		parts = append(parts, c.Rekey().RetireTokens)
 	case vault.Issue:
-		parts = append(parts, func(ctx context.Context) error { return c.TrustNext(ctx, s.Detail) }, c.RenewTokenSecrets,
+		parts = append(parts, func(ctx context.Context) error { return c.Rekey().TrustNext(ctx, s.Detail) },
+			c.Rekey().RenewTokenSecrets,
 			func(ctx context.Context) error { return restartAddOns(ctx, s, c, have) })
 	case vault.Renew:
 	case vault.Finish:
-		parts = append(parts, c.RetireAuthorities)
+		parts = append(parts, c.Rekey().RetireAuthorities)
 	case vault.AcceptData:
-		parts = append(parts, c.RetireTokens)
+		parts = append(parts, c.Rekey().RetireTokens)
 	case vault.IssueData: // after these reboots, no API server can have published an old authority again
-		parts = append(parts, c.RetireTokens, argoCD, c.RetireAuthorities, func(ctx context.Context) error {
+		parts = append(parts, c.Rekey().RetireTokens, argoCD, c.Rekey().RetireAuthorities, func(ctx context.Context) error {
 			return r.rewrite(ctx, v)
 		})
 	case vault.FinishData:
-		parts = append(parts, c.RetireTokens, r.snapshot, func(ctx context.Context) (err error) {
-			r.tokens, err = c.TokenSecrets(ctx)
+		parts = append(parts, c.Rekey().RetireTokens, r.snapshot, func(ctx context.Context) (err error) {
+			r.tokens, err = c.Rekey().TokenSecrets(ctx)
 			return err
 		})
 	}
@@ -198,7 +199,7 @@ func (r *rotate) rewrite(ctx context.Context, v *session.Survey) error {
 					"then run the command again")
 		}
 		r.env.Detail(fmt.Sprintf("objects to write again with the new key: %d", len(stale)))
-		if err := v.Cluster.Rewrite(ctx, stale); err != nil {
+		if err := v.Cluster.Rekey().Rewrite(ctx, stale); err != nil {
 			return err
 		}
 	}
@@ -214,7 +215,7 @@ func (r *rotate) stale(ctx context.Context, v *session.Survey) ([]string, error)
 		return nil, err
 	}
 	defer func() { _ = f.Close() }()
-	if _, err := v.Cluster.Snapshot(ctx, f); err != nil {
+	if _, err := v.Cluster.Etcd().Snapshot(ctx, f); err != nil {
 		return nil, err
 	}
 	if _, err := snapshot.Inspect(f); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // forUsage keeps a file system that hangs from holding up the status.
@@ -36,7 +37,7 @@ type nodeUsage struct {
 // readUsage needs the nodes of the status, so that it waits for none that is down.
 func readUsage(ctx context.Context, st *Status) (u claimUsage) {
 	v := st.Survey
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return claimUsage{unread: err}
 	}
@@ -53,7 +54,7 @@ func readUsage(ctx context.Context, st *Status) (u claimUsage) {
 		if v.WithoutTalos() {
 			continue
 		}
-		answers := func(s talos.NodeStatus) bool { return s.Name == k.Name && s.State == talos.Ours }
+		answers := func(s talos.NodeStatus) bool { return s.Name == k.Name && s.State == reach.Ours }
 		if !k.Ready || !slices.ContainsFunc(st.Nodes, answers) {
 			n.bytesErr = errors.New("the node is not ready")
 			continue

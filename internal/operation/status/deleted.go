@@ -19,7 +19,7 @@ import (
 
 // Uses asks Kubernetes what it counts on at Scaleway.
 func Uses(ctx context.Context, c *talos.Cluster) ([]addons.Use, error) {
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/reach"
 )
 
 const (
@@ -143,7 +144,7 @@ func subjectOfCheck(c talos.Check) string { return c.Node + ": " + c.Name }
 // alive says that a node's Talos answers, or that Kubernetes calls it Ready.
 func (st *Status) alive(node string) bool {
 	answers := slices.ContainsFunc(st.Nodes, func(n talos.NodeStatus) bool {
-		return n.Name == node && n.State == talos.Ours
+		return n.Name == node && n.State == reach.Ours
 	})
 	return answers || slices.ContainsFunc(st.Kubernetes, func(n kube.Node) bool { return n.Name == node && n.Ready })
 }

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/reach"
 	"bastide/internal/ui"
 )
 
@@ -30,7 +31,7 @@ func (j *judge) downNodes() {
 		unseen, unfinished := p.Cause == problem.NodeSilent, p.Cause == problem.NodeUnfinished
 		// If no control plane node answers either, the diagnosis names the way to the nodes.
 		nobody := j.ControlPlane.Has(diagnosis.Silent) &&
-			!slices.ContainsFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
+			!slices.ContainsFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.State == reach.Ours })
 		if server.Turns.Role == estate.RoleControlPlane && !j.diagnosed(node) { // only the diagnosis advises on them
 			p.readAgain()
 			if j.Survey.WithoutTalos() {
@@ -60,19 +61,19 @@ func (j *judge) whyDown(server blueprint.Step) *finding {
 	live, exists := j.Survey.Live.Steps[server.ID]
 	power, known := j.Survey.Live.Steps[blueprint.ID(blueprint.KindPower, node)]
 	off := slices.Contains(j.Off, node) || known && !power.Settled
-	state := talos.Ours
+	state := reach.Ours
 	if i := slices.IndexFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.Name == node }); i >= 0 {
 		state = j.Nodes[i].State
 	}
-	if state == talos.Unasked { // it runs, and Kubernetes does not miss it
-		state = talos.Ours
+	if state == reach.Unasked { // it runs, and Kubernetes does not miss it
+		state = reach.Ours
 	}
 	refused := j.firstOf(node, func(a plan.Action) bool {
 		return a.Op == plan.Refuse && inCloud(a) && (!exists || j.Survey.Live.Steps[a.Step.ID].Broken != "")
 	})
 	lacks := j.firstOf(node, func(a plan.Action) bool { return inCloud(a) && (a.Op == plan.Create || a.Op == plan.Wait) })
 	switch {
-	case refused != nil && (!exists || off || state != talos.Ours || live.CloudID == ""):
+	case refused != nil && (!exists || off || state != reach.Ours || live.CloudID == ""):
 		p := j.ofStep(*refused).about(node)
 		p.rank, j.steps[refused.Step.ID] = rankNode, p
 		return p
@@ -84,15 +85,15 @@ func (j *judge) whyDown(server blueprint.Step) *finding {
 		return down(problem.NodeOff, " is "+power.Status).run(up, "waits for it, and starts it")
 	case off:
 		return down(problem.NodeOff, " is off").run(up, "starts what is off")
-	case state == talos.Ours:
+	case state == reach.Ours:
 		return nil
-	case state == talos.Foreign:
+	case state == reach.Foreign:
 		return down(problem.NodeSilent, " belongs to another cluster")
-	case state == talos.Maintenance:
+	case state == reach.Maintenance:
 		return down(problem.NodeUnfinished, " has no configuration").run(up, "configures it")
 	case lacks != nil:
 		return down(problem.NodeUnfinished, " does not answer, and needs "+lacks.Step.ID).run(up, "completes it")
-	case state == talos.Refusing && j.firstOf(node, func(a plan.Action) bool { return a.Op == plan.Unknown }) == nil:
+	case state == reach.Refusing && j.firstOf(node, func(a plan.Action) bool { return a.Op == plan.Unknown }) == nil:
 		return down(problem.NodeUnfinished, " has not joined the cluster").run(up, "waits for it")
 	}
 	silence := " does not answer"
@@ -191,7 +192,7 @@ func (j *judge) underPressure(node string) bool {
 // describe says what Talos and Kubernetes report of a node.
 func describe(n ui.NodeItem) string {
 	text := n.Name + " is " + n.Stage
-	if n.Stage == string(talos.Unasked) {
+	if n.Stage == string(reach.Unasked) {
 		text = "the server of " + n.Name + " runs"
 	}
 	if n.Stage == "running" && n.Kube == "NotReady" {

@@ -31,16 +31,16 @@ type objects struct {
 func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	var all sync.WaitGroup
 	all.Go(func() { o.uses, o.usesErr = Uses(ctx, v.Cluster) })
-	all.Go(func() { o.edge, o.edgeErr = edge.CheckHosts(ctx, v.Cluster.Kubernetes, v.External()) })
-	all.Go(func() { o.version, o.versionErr = v.Cluster.KubernetesVersion(ctx) })
-	all.Go(func() { o.dns, o.dnsErr = readDNS(ctx, v.Cluster.Kubernetes) })
-	all.Go(func() { o.applications, o.applicationsErr = ReadApplications(ctx, v.Cluster.Kubernetes) })
-	all.Go(func() { o.unserved = edge.UnservedIngresses(ctx, v.Cluster.Kubernetes, v.Estate) })
+	all.Go(func() { o.edge, o.edgeErr = edge.CheckHosts(ctx, v.Cluster.Reach.Kubernetes, v.External()) })
+	all.Go(func() { o.version, o.versionErr = v.Cluster.Reach.KubernetesVersion(ctx) })
+	all.Go(func() { o.dns, o.dnsErr = readDNS(ctx, v.Cluster.Reach.Kubernetes) })
+	all.Go(func() { o.applications, o.applicationsErr = ReadApplications(ctx, v.Cluster.Reach.Kubernetes) })
+	all.Go(func() { o.unserved = edge.UnservedIngresses(ctx, v.Cluster.Reach.Kubernetes, v.Estate) })
 	if v.Estate.TakesPoints() {
 		all.Go(func() { o.claims = loss.Read(ctx, v) })
 	}
 	if v.Estate.Maintenance.InCluster && !v.Reader.OfPod() {
-		all.Go(func() { o.rounds, o.roundsErr = incluster.ReadRounds(ctx, v.Cluster.Kubernetes) })
+		all.Go(func() { o.rounds, o.roundsErr = incluster.ReadRounds(ctx, v.Cluster.Reach.Kubernetes) })
 	}
 	all.Wait()
 	return o

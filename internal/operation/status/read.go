@@ -40,6 +40,7 @@ import (
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/team"
 	"bastide/internal/vault"
 )
@@ -50,7 +51,7 @@ type Status struct {
 	ControlPlane diagnosis.State // it has no nodes without the secrets bundle
 	Off          []string        // nodes
 	Nodes        []talos.NodeStatus
-	Etcd         *talos.EtcdHealth
+	Etcd         *etcd.Health
 	Endpoint     string
 	Kubernetes   []kube.Node
 	Version      string            // of Kubernetes
@@ -139,7 +140,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		v.NoAccess == nil
 	if asks {
 		st.Endpoint = config.AddressesOf(v.Graph, v.Estate, v.Inventory.GatewayIP()).Endpoint()
-		v.Cluster.Place(v.Live)
+		v.Cluster.Reach.Place(v.Live)
 	}
 	wg.Go(func() {
 		bucket.Wait()
@@ -205,7 +206,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		defer cancel()
 		others.Go(func() { o = ahead.get(ctx, v) })
 		if !recalled && !v.WithoutTalos() {
-			st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx)
+			st.Kubernetes, st.APIErr = v.Cluster.Reach.KubernetesNodes(ctx)
 		}
 		if st.APIErr != nil {
 			cancel()
@@ -271,10 +272,10 @@ func (st *Status) askTalos(ctx context.Context, recalled bool) {
 	wg.Go(func() { st.Checks = v.Cluster.VerifyUnchanged(ctx, v.Inventory.GatewayIP(), st.Off...) })
 	if !recalled {
 		wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
-		st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...))
+		st.Etcd = new(v.Cluster.Etcd().Health(ctx, st.Off...))
 	}
-	st.Etcd = new(v.Cluster.WithQuotas(ctx, *st.Etcd))
-	st.Tight = v.Cluster.SpaceProblems(ctx, *st.Etcd)
+	st.Etcd = new(v.Cluster.Etcd().WithQuotas(ctx, *st.Etcd))
+	st.Tight = v.Cluster.Etcd().SpaceProblems(ctx, *st.Etcd)
 }
 
 // Snapshots is what a restore would find in the bucket, for the diagnosis.

@@ -11,6 +11,8 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/talos/etcd"
+	"bastide/internal/talos/reach"
 	"bastide/internal/ui"
 )
 
@@ -110,7 +112,7 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 				item.Note = strings.TrimSpace(item.Note + " it takes no new pods")
 			}
 		}
-		item.OK = (n.State == talos.Ours || n.State == talos.Unasked) && n.Problem == "" && item.Kube == kubeReady
+		item.OK = (n.State == reach.Ours || n.State == reach.Unasked) && n.Problem == "" && item.Kube == kubeReady
 		if n.Staged {
 			item.OK, item.Note = false, "a change waits for a reboot"
 		}
@@ -128,11 +130,11 @@ func power(st *Status, node string) string {
 	return "absent"
 }
 
-func memberWorks(n talos.EtcdNode) bool {
+func memberWorks(n etcd.Node) bool {
 	return n.Problem == "" && len(n.Errors) == 0 && n.MemberID != 0
 }
 
-func etcdOf(h *talos.EtcdHealth) *ui.Etcd {
+func etcdOf(h *etcd.Health) *ui.Etcd {
 	if h == nil {
 		return nil
 	}
@@ -168,7 +170,7 @@ func etcdOf(h *talos.EtcdHealth) *ui.Etcd {
 }
 
 // memberOf looks up a node that does not answer in etcd's member list.
-func memberOf(h *talos.EtcdHealth, node, otherwise string) (id, role string) {
+func memberOf(h *etcd.Health, node, otherwise string) (id, role string) {
 	if m, known := h.Members.On(node); known {
 		return fmt.Sprintf("%016x", m.ID), m.Kind()
 	}

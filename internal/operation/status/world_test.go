@@ -21,6 +21,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/reach"
 	"bastide/internal/ui"
 )
 
@@ -68,7 +69,7 @@ func newWorld(t *testing.T, edits ...func(*estate.Estate)) world {
 	w.ControlPlane = diagnosis.State{Snapshots: diagnosis.Snapshots{Listed: true}}
 	for i, n := range e.Nodes() {
 		w.Nodes = append(w.Nodes, talos.NodeStatus{Name: n.Name, Role: n.Role, Address: netip.AddrFrom4([4]byte{172, 16, 0, byte(4 + i)}),
-			State: talos.Ours, Stage: "running", Version: "v1.14.1"})
+			State: reach.Ours, Stage: "running", Version: "v1.14.1"})
 		w.Kubernetes = append(w.Kubernetes, kube.Node{Name: n.Name, Ready: true, Schedulable: true})
 		if n.Role == estate.RoleControlPlane {
 			w.Kubernetes[i].Object.Spec.Taints = []core.Taint{{Key: controlPlaneTaint, Effect: core.TaintEffectNoSchedule}}
@@ -133,7 +134,7 @@ func (w world) lose(node string, how diagnosis.Condition) {
 		w.Survey.Live.Unreachable[blueprint.ID(blueprint.KindMachine, node)] = "its Talos API does not answer"
 	}
 	i := slices.IndexFunc(w.Nodes, func(n talos.NodeStatus) bool { return n.Name == node })
-	w.Nodes[i].State = talos.Unreachable
+	w.Nodes[i].State = reach.Unreachable
 	w.Nodes[i].Stage = ""
 	w.Nodes[i].Version = ""
 	w.Nodes[i].Problem = "no route to host; a firewall may drop it"

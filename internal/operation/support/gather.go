@@ -24,6 +24,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 	"bastide/internal/ui"
 )
 
@@ -146,9 +147,9 @@ func (g *gathering) journals(ctx context.Context, s *session.Session) error {
 	return nil
 }
 
-// reach opens the way to the nodes. It needs no patch and no add-on, so it works when a mistake in them
+// openCluster opens the way to the nodes. It needs no patch and no add-on, so it works when a mistake in them
 // stops plan and status.
-func reach(ctx context.Context, s *session.Session, v *session.Survey) (*talos.Cluster, error) {
+func openCluster(ctx context.Context, s *session.Session, v *session.Survey) (*talos.Cluster, error) {
 	err := s.Connect(ctx, v)
 	if err != nil {
 		bare := *v.Estate
@@ -204,7 +205,7 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 		case v.NoAccess != nil:
 			return v.NoAccess
 		}
-		c, err := reach(ctx, s, v)
+		c, err := openCluster(ctx, s, v)
 		if err != nil {
 			return err
 		}
@@ -215,7 +216,7 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 			troubled, err = troubled[:mostNodes],
 				fmt.Errorf("only %d nodes have logs here; these have none: %s", mostNodes, strings.Join(troubled[mostNodes:], ", "))
 		}
-		for _, e := range c.Evidence(ctx, troubled) {
+		for _, e := range c.Logs().Evidence(ctx, troubled) {
 			if e.Err != nil && s.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand {
 				err = fmt.Errorf("admin.talosApi is onDemand, and support opens no port; for logs, run `%s`",
 					advice.Bastide("door", advice.Env, "--").With(advice.Bastide("support", advice.Env)...))
@@ -232,7 +233,7 @@ func (g *gathering) nodes(ctx context.Context, c *talos.Cluster, cloud plan.Live
 	var text strings.Builder
 	for _, n := range c.Nodes(ctx, c.Off(cloud)...) {
 		fmt.Fprintf(&text, "%s %s %s %s %s %s\n", n.Name, n.Address, n.State, n.Stage, n.Version, n.Problem)
-		if n.State != talos.Ours || n.Problem != "" {
+		if n.State != reach.Ours || n.Problem != "" {
 			first = append(first, n.Name)
 		} else {
 			last = append(last, n.Name)

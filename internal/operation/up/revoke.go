@@ -66,7 +66,7 @@ func (r *revocation) find(ctx context.Context, v *operation.Survey) {
 	if !mayDiffer || v.Cluster == nil || !v.Inventory.HasServers() || operation.Begins(v.Planned) {
 		return
 	}
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if r.unread = cmp.Or(v.NoAccess, v.Shut, err); r.unread == nil {
 		r.bindings, r.unread = addons.FindStaleBindings(ctx, api, v.Estate)
 	}
@@ -131,7 +131,7 @@ func (r *revocation) revokeBindings(ctx context.Context, v *operation.Survey) er
 	if len(r.bindings.People) == 0 {
 		return nil
 	}
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}

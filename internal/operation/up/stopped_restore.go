@@ -159,7 +159,7 @@ func (r *stoppedRestores) endNamespace(ctx context.Context, part store.PartResto
 	if !r.survey.Etcd.Works() {
 		return
 	}
-	k, err := r.survey.Cluster.Kubernetes()
+	k, err := r.survey.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return
 	}
@@ -178,7 +178,7 @@ func (r *stoppedRestores) endNamespace(ctx context.Context, part store.PartResto
 		return
 	}
 	r.add("up ends the interrupted restore of "+part.Name()+", and keeps all volumes", func(ctx context.Context) error {
-		k, err := r.survey.Cluster.Kubernetes()
+		k, err := r.survey.Cluster.Reach.Kubernetes()
 		if err != nil {
 			return err
 		}

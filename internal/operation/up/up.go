@@ -34,7 +34,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // Options are the flags of up.
@@ -119,7 +119,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	u.restores = askRestores(ctx, u.session)
 	u.lost = askLostData(ctx, u.session)
 	v, err := u.revocation.survey(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
-		Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks, SkipDead: true})
+		Limits: reach.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks, SkipDead: true})
 	var refused error
 	u.guards, refused = guards()
 	if err != nil || refused != nil {

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // Options are the flags of upgrade.
@@ -63,7 +64,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 }
 
 func (u upgrade) look(ctx context.Context) (*operation.Survey, error) {
-	v, err := u.Look(ctx, session.Request{Limits: talos.Limits{Drain: u.Drain}, Upgrade: true})
+	v, err := u.Look(ctx, session.Request{Limits: reach.Limits{Drain: u.Drain}, Upgrade: true})
 	if err == nil && u.OnlyVersions {
 		err = u.onlyVersions(v)
 	}

@@ -56,7 +56,7 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 			return ui.Verdict{}, 0, err
 		}
 	}
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return ui.Verdict{}, 0, err
 	}

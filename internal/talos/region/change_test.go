@@ -17,8 +17,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/talos"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 // A wrong value of any kind costs one control plane node and no more, the API
@@ -176,7 +176,7 @@ func (w *world) kept(names string) int {
 
 // apiAnswers asks the API through the load balancer until the context ends. Each
 // request is answered: a node that changes gets none.
-func apiAnswers(ctx context.Context, t *testing.T, dial talos.Dialer, endpoint string) {
+func apiAnswers(ctx context.Context, t *testing.T, dial reach.Dialer, endpoint string) {
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DialContext: dial}}
 	asked := 0
 	for ; ctx.Err() == nil; asked++ {

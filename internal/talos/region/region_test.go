@@ -26,6 +26,7 @@ import (
 	"bastide/internal/sim/nodetest"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
@@ -37,7 +38,7 @@ var admin = netip.MustParseAddr("172.16.3.250")
 
 // limits are wide where a machine under load could exceed them: how long etcd may
 // take to start says nothing there.
-var limits = talos.Limits{Settle: time.Second, Joining: time.Hour, Steady: time.Second}
+var limits = reach.Limits{Settle: time.Second, Joining: time.Hour, Steady: time.Second}
 
 // patience bounds what would hang.
 const patience = 15 * time.Minute
@@ -55,7 +56,7 @@ type world struct {
 	bundle   *vault.Bundle
 	cloud    plan.Live
 	gateway  netip.Addr
-	limits   talos.Limits
+	limits   reach.Limits
 
 	balancers *balancer.Set
 	balancer  hardware.Balancer // the API's, as it is now
@@ -265,7 +266,7 @@ func TestRegionUpAndRoll(t *testing.T) {
 	w.up()
 	t.Logf("up after %s", time.Since(start).Round(time.Second))
 	w.settled()
-	health := w.cluster.EtcdHealth(context.Background())
+	health := w.cluster.Etcd().Health(context.Background())
 	t.Logf("\n%s", health.Members.Picture())
 	if health.Members.Spare() != 1 {
 		t.Errorf("etcd: %s", health.Describe())

@@ -19,7 +19,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // Reasons for which a point lacks a database that has nothing to save.
@@ -64,14 +64,14 @@ type Databases struct {
 	session *session.Session
 	cloud   *scaleway.Cloud
 	bucket  *store.Store
-	dialer  func(context.Context) (talos.Dialer, error)
+	dialer  func(context.Context) (reach.Dialer, error)
 }
 
 // New makes no call. If it has to open the door later, that stays open until life ends.
 func New(life context.Context, s *session.Session, cloud *scaleway.Cloud, bucket *store.Store) Databases {
 	var mu sync.Mutex
 	var v *session.Survey
-	return Databases{s, cloud, bucket, func(ctx context.Context) (_ talos.Dialer, err error) {
+	return Databases{s, cloud, bucket, func(ctx context.Context) (_ reach.Dialer, err error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if v == nil || v.Shut != nil || !v.Inventory.GatewayIP().IsValid() {

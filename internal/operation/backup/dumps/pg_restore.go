@@ -18,7 +18,7 @@ import (
 	"bastide/internal/door/postgres"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // The dumps of a copy pass through this machine's pg_restore, because Scaleway imports none.
@@ -130,7 +130,7 @@ func stream(ctx context.Context, login postgres.Login, dump Dump) error {
 }
 
 // forwardOnce carries one connection through the bastion. Its client reports a failure.
-func forwardOnce(ctx context.Context, local net.Listener, dial talos.Dialer, address string) {
+func forwardOnce(ctx context.Context, local net.Listener, dial reach.Dialer, address string) {
 	client, err := local.Accept()
 	_ = local.Close()
 	if err != nil {

@@ -30,7 +30,7 @@ var ErrNoCluster = errors.New("the cluster cannot be asked")
 
 // Read asks Kubernetes, in one round of calls.
 func Read(ctx context.Context, v *session.Survey) (r Reading) {
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return Reading{Unread: err}
 	}
@@ -159,7 +159,7 @@ func readWishes(ctx context.Context, v *session.Survey, namespaces map[string]bo
 	if len(namespaces) == 0 {
 		return w, nil
 	}
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return w, err
 	}

@@ -61,7 +61,7 @@ func noteReturns(ctx context.Context, r *round.Round, records map[string]Record)
 func (s *step) noteReturn(ctx context.Context) error {
 	return operation.Run(ctx, s.Env, s.User, s.Look,
 		func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
-			api, err := v.Cluster.Kubernetes()
+			api, err := v.Cluster.Reach.Kubernetes()
 			if err != nil {
 				return nil, err
 			}

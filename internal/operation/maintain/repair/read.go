@@ -33,7 +33,7 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 	if _, sure := v.Cluster.Joined(""); !sure {
 		return w, errors.New("the Kubernetes API does not answer")
 	}
-	api, err := v.Cluster.Kubernetes()
+	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return w, err
 	}

@@ -43,7 +43,7 @@ func (r Record) write(ctx context.Context, c *talos.Cluster, node string) error 
 	if err != nil {
 		return err
 	}
-	api, err := c.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}

@@ -145,7 +145,7 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 	}
 	s.Say(id, "waiting until it is Ready")
 	for end := time.Now().Add(min(forReturn, w.grace())); time.Now().Before(end); {
-		nodes, _ := v.Cluster.KubernetesNodes(ctx) // the next reading reports a failure
+		nodes, _ := v.Cluster.Reach.KubernetesNodes(ctx) // the next reading reports a failure
 		if slices.ContainsFunc(nodes, func(k kube.Node) bool { return k.Name == n.Name && k.Ready }) {
 			break
 		}

@@ -7,7 +7,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
-	"bastide/internal/talos"
+	"bastide/internal/talos/reach"
 )
 
 // Look returns the round's survey until the round holds the lock. Then it makes a new one, with more patience.
@@ -15,7 +15,7 @@ func (r *Round) Look(ctx context.Context) (*session.Survey, error) {
 	if r.Held() == nil {
 		return r.Status.Survey, nil
 	}
-	return r.Survey(ctx, session.Request{Limits: talos.Defaults()})
+	return r.Survey(ctx, session.Request{Limits: reach.Defaults()})
 }
 
 // Propose is one change that disrupts nothing. Its step needs to be in no graph.
