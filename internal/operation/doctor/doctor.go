@@ -17,7 +17,7 @@
 // Advice is the fix. The file is e.survey.Estate.
 //
 //	func (e *examination) toyPods(ctx context.Context) ([]problem.Problem, error) {
-//		api, err := e.survey.Cluster.Kubernetes()
+//		api, err := e.survey.Cluster.Reach.Kubernetes()
 //		if err != nil {
 //			return nil, err
 //		}
