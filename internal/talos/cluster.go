@@ -114,7 +114,8 @@ func New(o Options) (*Cluster, error) {
 	c.Drainer = c.newDrainer()
 	c.registrar = &registrar{c: c, nodes: map[string]*registration{}}
 	c.Edge = c.newRouter(o.Edge, o.Graph)
-	c.examined, c.marked = c.health().Ails, c.markOn
+	c.examined = c.health().Ails
+	c.marked = c.markOn
 	if c.Reach.Note == nil {
 		c.Reach.Note = func(string, string) {}
 	}

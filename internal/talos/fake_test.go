@@ -234,7 +234,9 @@ func (n *fakeNode) ApplyConfiguration(_ context.Context, in *machine.ApplyConfig
 func (n *fakeNode) configure() {
 	n.stage = runtime.MachineStageBooting
 	if n.controlPlane() {
-		n.state, n.etcd, n.turning = reach.Ours, "Preparing", 2
+		n.state = reach.Ours
+		n.etcd = "Preparing"
+		n.turning = 2
 	} else {
 		n.state = reach.Refusing
 		return // a busy machine would lose the answer, and nobody can ask a worker again

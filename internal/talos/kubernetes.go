@@ -111,7 +111,8 @@ func (c *Cluster) stageOf(ctx context.Context, n estate.Node) sight {
 func unlessReady(n *kube.Node, s sight) {
 	switch {
 	case s.contact.State != reach.Ours:
-		n.Ready, n.Why = false, fmt.Sprintf("its Talos API is %s %s", s.contact.State, s.contact.Why)
+		n.Ready = false
+		n.Why = fmt.Sprintf("its Talos API is %s %s", s.contact.State, s.contact.Why)
 	case s.err != nil:
 		n.Ready, n.Why = false, s.err.Error()
 	case !s.stage.Ready:

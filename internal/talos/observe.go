@@ -148,8 +148,8 @@ func unread(sights []sight) error {
 			text = s.err.Error()
 		}
 		if s.powered && (s.contact.State != reach.Ours && s.contact.State != reach.Maintenance || s.err != nil) {
-			names, why = append(names, s.node.Name),
-				append(why, strings.TrimSpace(fmt.Sprintf("%s is %s %s", s.node.Name, s.contact.State, text)))
+			names = append(names, s.node.Name)
+			why = append(why, strings.TrimSpace(fmt.Sprintf("%s is %s %s", s.node.Name, s.contact.State, text)))
 		}
 	}
 	if len(names) == 0 {

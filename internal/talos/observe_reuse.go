@@ -25,7 +25,7 @@ func (c *Cluster) allWasWell() bool {
 		})
 }
 
-// Recall gives what Nodes, EtcdHealth and KubernetesNodes would have given during Observe, if all was well then.
+// Recall gives what Nodes, Etcd().Health and KubernetesNodes would have given during Observe, if all was well then.
 func (c *Cluster) Recall() (nodes []NodeStatus, etcd *etcd.Health, known []kube.Node, well bool) {
 	if !c.allWasWell() {
 		return nil, nil, nil, false

@@ -47,7 +47,8 @@ func TestMachinesThatAreOff(t *testing.T) {
 	if !slices.Equal(off, []string{"staging-cp-2", "staging-system-1"}) {
 		t.Fatalf("off: %v", off)
 	}
-	health, nodes := c.Etcd().Health(t.Context(), off...), c.Nodes(t.Context(), off...)
+	health := c.Etcd().Health(t.Context(), off...)
+	nodes := c.Nodes(t.Context(), off...)
 	if len(asked) != 2+len(e.Nodes())-len(off) {
 		t.Errorf("%d connections were tried", len(asked))
 	}

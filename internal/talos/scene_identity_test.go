@@ -136,7 +136,9 @@ func TestOrderOfMembersDoesNotMatter(t *testing.T) {
 				t.Fatalf("%s is member %x and then %x\n%s\n%s", n.Name, a.ID, b.ID, one.Picture(), two.Picture())
 			}
 			for _, mode := range []config.Mode{config.WithReboot, config.WithoutReboot} {
-				if x, y := c.Etcd().Gate(n.Name, one, mode), c.Etcd().Gate(n.Name, two, mode); (x == nil) != (y == nil) {
+				x := c.Etcd().Gate(n.Name, one, mode)
+				y := c.Etcd().Gate(n.Name, two, mode)
+				if (x == nil) != (y == nil) {
 					t.Fatalf("%s %s: %v and then %v", n.Name, mode, x, y)
 				}
 			}

@@ -152,7 +152,8 @@ func (r *room) look(ctx context.Context, h etcd.Health) error {
 		}
 		own := r.c.examined(ctx, r.node)
 		// A node without a vote joins etcd through the API server of the other one.
-		if r.wasWell = r.wasWell || own.Well(); own.Broken() && (votes(h, r.node.Name) || !due[other.Name]) {
+		r.wasWell = r.wasWell || own.Well()
+		if own.Broken() && (votes(h, r.node.Name) || !due[other.Name]) {
 			return nil
 		}
 		if due[other.Name] && a.Broken() {

@@ -221,7 +221,8 @@ func certificateNames(seen reach.Contact) string {
 }
 
 func (v *verifier) kubernetes(nodes []kube.Node, err error) {
-	version, address := "v"+v.c.estate.Kubernetes.Version, v.c.Reach.At().Nodes[v.node.Name].String()
+	version := "v" + v.c.estate.Kubernetes.Version
+	address := v.c.Reach.At().Nodes[v.node.Name].String()
 	if err != nil {
 		v.unread("Kubernetes node", "Ready", err).elsewhere = true
 		return

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -248,4 +249,35 @@ func internalImports(t *testing.T, folder string) map[string][]string {
 		t.Fatal(err)
 	}
 	return imports
+}
+
+// largeTypes limits the methods of the largest types. A limit may only fall: a new job gets a type of its own.
+var largeTypes = []struct {
+	folder, name string
+	methods      int
+}{
+	{"talos", "Cluster", 232},
+}
+
+func TestLargeTypesDoNotGrow(t *testing.T) {
+	t.Chdir(root)
+	for _, large := range largeTypes {
+		files, err := filepath.Glob(filepath.Join("internal", large.folder, "*.go"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		method := regexp.MustCompile(`(?m)^func \((\w+ )?\*?` + large.name + `\) `)
+		count := 0
+		for _, file := range files {
+			if !strings.HasSuffix(file, "_test.go") {
+				count += len(method.FindAllString(read(t, file), -1))
+			}
+		}
+		switch {
+		case count > large.methods:
+			t.Errorf("%s.%s has %d methods, and may have %d; give the new job its own type", large.folder, large.name, count, large.methods)
+		case count < large.methods:
+			t.Errorf("%s.%s has only %d methods; lower its limit in largeTypes", large.folder, large.name, count)
+		}
+	}
 }

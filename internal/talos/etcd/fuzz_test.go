@@ -106,7 +106,8 @@ func FuzzNodeAnswers(f *testing.F) {
 		}
 		h := Health{Nodes: []Node{node, {Node: "staging-cp-2", MemberID: 1, Members: []Member{{ID: 1, Name: "staging-cp-2"}}}}}
 		h.Members, h.Split = Membership(h.Nodes, nil)
-		_, _ = h.Describe(), h.Voters()
+		_ = h.Describe()
+		_ = h.Voters()
 		_ = h.Assumed()
 		if node.Empty && (len(node.Members) > 0 || node.MemberID != 0 ||
 			!slices.ContainsFunc([]string{"Preparing", "Waiting", "Initialized"}, func(w string) bool { return strings.HasPrefix(node.Service, w) })) {

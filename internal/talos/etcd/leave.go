@@ -64,7 +64,8 @@ func (c *Client) Leave(ctx context.Context, node string, say func(text string)) 
 		if ctx.Err() != nil {
 			return nil
 		}
-		switch last = err; {
+		last = err
+		switch {
 		case err != nil:
 			say("waiting for etcd: " + reach.CauseOf(err))
 			return nil

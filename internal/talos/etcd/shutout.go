@@ -18,7 +18,8 @@ func (c *Client) findShutOut(ctx context.Context, h *Health) {
 		}
 		_, member := h.Members.On(n.Node)
 		if n.Stale && !member && h.Members.Has() && h.Split == "" && !c.joinsNow(ctx, *h, n.Node) {
-			n.Problem, n.Rejoin = "etcd removed it as a member, and its old data keeps it out", c.JoinAnew(n.Node)
+			n.Problem = "etcd removed it as a member, and its old data keeps it out"
+			n.Rejoin = c.JoinAnew(n.Node)
 		}
 	}
 }

@@ -59,8 +59,9 @@ func (i podItem) ails(part string, server time.Time) Ailment {
 		since = withServer
 	}
 	if a.crashed && i.Status.crashedBefore(since) {
-		a.Final, a.crashed, a.Why = false, false,
-			a.Why+"; it crashed before it had its present settings and an API server, and the kubelet starts it again"
+		a.Final = false
+		a.crashed = false
+		a.Why += "; it crashed before it had its present settings and an API server, and the kubelet starts it again"
 	}
 	return a
 }

@@ -29,7 +29,8 @@ func (g Stage) String() string {
 // started.
 func (g Stage) Unless(a Ailment) Stage {
 	if g.Ready && !a.Well() {
-		g.Ready, g.unmet = false, []string{a.String()}
+		g.Ready = false
+		g.unmet = []string{a.String()}
 	}
 	return g
 }

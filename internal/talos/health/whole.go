@@ -170,8 +170,9 @@ func (c *Checker) inKubernetes(ctx context.Context, s *reach.Session, n estate.N
 func LastWords(ctx context.Context, s *reach.Session, n estate.Node, part string) string {
 	in := &machine.LogsRequest{Namespace: constants.SystemContainerdNamespace, Id: part, TailLines: 300}
 	if strings.HasPrefix(part, "kube-") {
-		in.Namespace, in.Driver, in.Id = constants.K8sContainerdNamespace, common.ContainerDriver_CRI,
-			fmt.Sprintf("kube-system/%s-%s:%s", part, n.Name, part)
+		in.Namespace = constants.K8sContainerdNamespace
+		in.Driver = common.ContainerDriver_CRI
+		in.Id = fmt.Sprintf("kube-system/%s-%s:%s", part, n.Name, part)
 	}
 	text, err := reach.TextOf(ctx, s, func(ctx context.Context) (reach.Parts, error) {
 		return s.Machine.Logs(ctx, in)

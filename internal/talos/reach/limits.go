@@ -60,7 +60,8 @@ var DefaultLimits = Limits{
 
 // WithDefaults gives each zero field its default.
 func (l Limits) WithDefaults() Limits {
-	to, from := reflect.ValueOf(&l).Elem(), reflect.ValueOf(Defaults())
+	to := reflect.ValueOf(&l).Elem()
+	from := reflect.ValueOf(Defaults())
 	for i := range to.NumField() {
 		if to.Field(i).IsZero() {
 			to.Field(i).Set(from.Field(i))

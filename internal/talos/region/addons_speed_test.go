@@ -33,7 +33,8 @@ import (
 func TestSpeedOfAddOns(t *testing.T) {
 	env, template := renderings(t)
 	helm := program.Need(t, "helm")
-	kubectl, bastide := program.Need(t, "kubectl"), os.Getenv("BASTIDE")
+	kubectl := program.Need(t, "kubectl")
+	bastide := os.Getenv("BASTIDE")
 	compare(t, "render Cilium's chart", "helm template", func(int) {
 		execute(t, bastide, "render", "addons", env, "network")
 	}, func(int) { execute(t, helm, template...) })
