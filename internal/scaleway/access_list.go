@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // accessList is that of a public frontend: a rule that allows the file's ranges, and then one that denies everybody.
@@ -25,13 +26,6 @@ const (
 	denyRule  = "bastide-deny"
 )
 
-func (c *Cloud) listACLs(ctx context.Context, frontend string) ([]*lb.ACL, error) {
-	return api.List(ctx, c.Caller, "access rules of frontend "+frontend, func(p api.Page) (*lb.ListACLResponse, error) {
-		return c.balancers.ListACLs(&lb.ZonedAPIListACLsRequest{Zone: c.Zone, FrontendID: frontend, Page: p.Number,
-			PageSize: p.Size}, p.With)
-	}, func(r *lb.ListACLResponse) ([]*lb.ACL, uint64) { return r.ACLs, uint64(r.TotalCount) })
-}
-
 // isPublicAPI says whether a load balancer is the public endpoint.
 func isPublicAPI(c *Cloud, b *lb.LB) bool {
 	return stepOf(b.Tags) == blueprint.ID(blueprint.KindLoadBalancer, c.estate.PublicAPIBalancer())
@@ -45,7 +39,7 @@ func (f *found) findACLs(ctx context.Context, c *Cloud) (err error) {
 			if !isPublicAPI(c, b) && len(c.estate.Scaleway.LostZones) == 0 {
 				continue
 			}
-			f.acls[frontend.ID], err = c.listACLs(ctx, frontend.ID)
+			f.acls[frontend.ID], err = c.resources().ListACLs(ctx, frontend.ID)
 			if err != nil && !api.NotFound(err) {
 				return err
 			}
@@ -91,12 +85,12 @@ func (l accessList) set(ctx context.Context, want blueprint.LBFrontend) error {
 			return l.put(ctx, allowRule, 1, lb.ACLActionTypeAllow, want.Allowed...)
 		},
 	} {
-		if err := c.onBalancer(ctx, l.balancer, change); err != nil {
+		if err := c.resources().OnBalancer(ctx, l.balancer, change); err != nil {
 			return err
 		}
 	}
 	wait := api.Wait{What: "the access list of " + want.Name, To: "be as the file says", Limit: api.ForVisible}
-	read := func(ctx context.Context) ([]*lb.ACL, error) { return c.listACLs(ctx, l.frontend) }
+	read := func(ctx context.Context) ([]*lb.ACL, error) { return c.resources().ListACLs(ctx, l.frontend) }
 	return errOf(api.Until(ctx, c.Caller, wait, read, func(all []*lb.ACL) api.Verdict {
 		rules := accessRules(all...)
 		return api.Verdict{Done: slices.Equal(rules, want.Rules), Status: strings.Join(rules, ", ")}
@@ -108,7 +102,7 @@ func (l accessList) put(ctx context.Context, name string, index int32, do lb.ACL
 	c := l.cloud
 	action := &lb.ACLAction{Type: do}
 	match := &lb.ACLMatch{IPSubnet: scw.StringSlicePtr(ranges)}
-	have, err := api.Ensure(ctx, c.Caller, forLB, l.named(name), func(ctx context.Context) (*lb.ACL, error) {
+	have, err := api.Ensure(ctx, c.Caller, resources.ForLB, l.named(name), func(ctx context.Context) (*lb.ACL, error) {
 		return c.balancers.CreateACL(&lb.ZonedAPICreateACLRequest{Zone: c.Zone, FrontendID: l.frontend, Name: name,
 			Index: index, Action: action, Match: match}, scw.WithContext(ctx))
 	})
@@ -121,7 +115,7 @@ func (l accessList) put(ctx context.Context, name string, index int32, do lb.ACL
 
 func (l accessList) named(name string) func(context.Context) (*lb.ACL, bool, error) {
 	return func(ctx context.Context) (*lb.ACL, bool, error) {
-		all, err := l.cloud.listACLs(ctx, l.frontend)
+		all, err := l.cloud.resources().ListACLs(ctx, l.frontend)
 		for _, a := range all {
 			if a.Name == name {
 				return a, true, err
@@ -133,7 +127,7 @@ func (l accessList) named(name string) func(context.Context) (*lb.ACL, bool, err
 
 // deleteOthers keeps the first rule with each of the two names.
 func (l accessList) deleteOthers(ctx context.Context) error {
-	all, err := l.cloud.listACLs(ctx, l.frontend)
+	all, err := l.cloud.resources().ListACLs(ctx, l.frontend)
 	keep := map[string]bool{allowRule: true, denyRule: true}
 	for _, a := range all {
 		if err == nil && !keep[a.Name] {

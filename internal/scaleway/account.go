@@ -34,6 +34,6 @@ func (c *Cloud) Projects(ctx context.Context, one string) ([]*account.Project, e
 
 // SSHKeys lists the project's SSH keys that are enabled.
 func (c *Cloud) SSHKeys(ctx context.Context) ([]*iam.SSHKey, error) {
-	keys, err := c.listKeys(ctx)
+	keys, err := c.resources().ListKeys(ctx)
 	return slices.DeleteFunc(keys, func(k *iam.SSHKey) bool { return k.Disabled }), err
 }

@@ -12,20 +12,12 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/ipam/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-// listAddresses lists IPv4 addresses that IPAM knows: of one private network, or
-// of the project in the region when none is named.
-func (c *Cloud) listAddresses(ctx context.Context, network *string, tags []string) ([]*ipam.IP, error) {
-	return api.List(ctx, c.Caller, "addresses in IPAM", func(p api.Page) (*ipam.ListIPsResponse, error) {
-		return c.ipam.ListIPs(&ipam.ListIPsRequest{Region: c.Region, ProjectID: &c.Project, PrivateNetworkID: network, Tags: tags,
-			IsIPv6: scw.BoolPtr(false), Page: p.Number, PageSize: p.Size, OrderBy: ipam.ListIPsRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *ipam.ListIPsResponse) ([]*ipam.IP, uint64) { return r.IPs, r.TotalCount })
-}
 
 // applyAddress books exactly the wanted address.
 func (c *Cloud) applyAddress(ctx context.Context, j job, want blueprint.Address) (plan.Observed, error) {
@@ -34,9 +26,9 @@ func (c *Cloud) applyAddress(ctx context.Context, j job, want blueprint.Address)
 		return plan.Observed{}, err
 	}
 	var lost []*ipam.IP // the step's bookings that stay with servers in lost zones
-	ip, err := api.Ensure(ctx, c.Caller, forFree,
+	ip, err := api.Ensure(ctx, c.Caller, resources.ForFree,
 		claimed(c, j.step, stepTag(j.step), func(ctx context.Context, tags []string) ([]*ipam.IP, error) {
-			all, err := c.listAddresses(ctx, &network, tags)
+			all, err := c.resources().ListAddresses(ctx, &network, tags)
 			lost = slices.DeleteFunc(slices.Clone(all), func(ip *ipam.IP) bool {
 				return len(c.estate.Scaleway.LostZones) == 0 || !c.ours(ip.Tags, j.step) || addressOf(ip) == want.Address
 			})
@@ -59,7 +51,7 @@ func (c *Cloud) applyAddress(ctx context.Context, j job, want blueprint.Address)
 
 // taken says what uses an address that could not be reserved, if something does.
 func (c *Cloud) taken(ctx context.Context, network string, address netip.Addr, cause error) error {
-	all, err := c.listAddresses(ctx, &network, nil)
+	all, err := c.resources().ListAddresses(ctx, &network, nil)
 	if err != nil {
 		return cause
 	}
@@ -88,7 +80,7 @@ func addressOf(ip *ipam.IP) netip.Addr {
 
 var addressHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.addresses, err = c.listAddresses(ctx, nil, nil) // those of others can be in the way
+		f.addresses, err = c.resources().ListAddresses(ctx, nil, nil) // those of others can be in the way
 		return err
 	},
 	claim:   (*reader).addresses,
@@ -97,22 +89,11 @@ var addressHandler = handler{
 	command: deleteInRegion("ipam", "ip"),
 }
 
-func (c *Cloud) listEdgeIPs(ctx context.Context, tags []string) ([]*lb.IP, error) {
-	return c.listEdgeIPsIn(ctx, c.Zone, tags)
-}
-
-func (c *Cloud) listEdgeIPsIn(ctx context.Context, zone scw.Zone, tags []string) ([]*lb.IP, error) {
-	return api.List(ctx, c.Caller, "addresses in "+string(zone)+" for load balancers", func(p api.Page) (*lb.ListIPsResponse, error) {
-		return c.balancers.ListIPs(&lb.ZonedAPIListIPsRequest{Zone: zone, ProjectID: &c.Project, Tags: tags, Page: p.Number,
-			PageSize: p.Size}, p.With)
-	}, func(r *lb.ListIPsResponse) ([]*lb.IP, uint64) { return r.IPs, uint64(r.TotalCount) })
-}
-
 // applyEdgeIP reserves an address of the load balancers' own family: one of
 // another product cannot be bound to a load balancer.
 func (c *Cloud) applyEdgeIP(ctx context.Context, j job, want blueprint.EdgeIP) (plan.Observed, error) {
-	ip, err := api.Ensure(ctx, c.Caller, forFree,
-		claimed(c, j.step, stepTag(j.step), c.listEdgeIPs, func(v *lb.IP) []string { return v.Tags }),
+	ip, err := api.Ensure(ctx, c.Caller, resources.ForFree,
+		claimed(c, j.step, stepTag(j.step), c.resources().ListEdgeIPs, func(v *lb.IP) []string { return v.Tags }),
 		func(ctx context.Context) (*lb.IP, error) {
 			return c.balancers.CreateIP(&lb.ZonedAPICreateIPRequest{Zone: c.Zone, ProjectID: &c.Project, Tags: c.tags(j.step), IsIPv6: false},
 				scw.WithContext(ctx))
@@ -150,7 +131,7 @@ func (r *reader) edgeIPs() {
 // is in use is refused.
 func (c *Cloud) releaseEdgeIP(ctx context.Context, it Item) error {
 	zone := scw.Zone(it.Zone)
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the address " + it.Name, To: "be released", Limit: forFree},
+	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the address " + it.Name, To: "be released", Limit: resources.ForFree},
 		func(ctx context.Context) (*lb.IP, error) {
 			return c.balancers.GetIP(&lb.ZonedAPIGetIPRequest{Zone: zone, IPID: it.CloudID}, scw.WithContext(ctx))
 		},
@@ -160,14 +141,14 @@ func (c *Cloud) releaseEdgeIP(ctx context.Context, it Item) error {
 		}); err != nil {
 		return err
 	}
-	return c.freed(ctx, func() error {
+	return c.resources().Freed(ctx, func() error {
 		return c.balancers.ReleaseIP(&lb.ZonedAPIReleaseIPRequest{Zone: zone, IPID: it.CloudID}, scw.WithContext(ctx))
 	})
 }
 
 var edgeIPHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.edgeIPs, err = c.listEdgeIPs(ctx, c.markTags())
+		f.edgeIPs, err = c.resources().ListEdgeIPs(ctx, c.markTags())
 		return err
 	},
 	claim:   (*reader).edgeIPs,

@@ -9,6 +9,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -53,7 +54,7 @@ func (c *Cloud) allow(ctx context.Context, rules func(pool string) []blueprint.R
 		if len(missing) == 0 {
 			return nil
 		}
-		return errOf(c.waitGroup(ctx, "security-group "+g.Name, g.ID, false))
+		return errOf(c.resources().WaitGroup(ctx, "security-group "+g.Name, g.ID, false))
 	})
 }
 
@@ -65,9 +66,9 @@ func (c *Cloud) addRule(ctx context.Context, group string, r blueprint.Rule) err
 	if r.PortFrom != 0 {
 		request.DestPortFrom, request.DestPortTo = scw.Uint32Ptr(uint32(r.PortFrom)), scw.Uint32Ptr(uint32(r.PortTo))
 	}
-	return errOf(api.Ensure(ctx, c.Caller, forGroup,
+	return errOf(api.Ensure(ctx, c.Caller, resources.ForGroup,
 		func(ctx context.Context) (*instance.SecurityGroupRule, bool, error) {
-			live, err := c.listRules(ctx, group)
+			live, err := c.resources().ListRules(ctx, group)
 			i := slices.IndexFunc(live, func(l *instance.SecurityGroupRule) bool {
 				return len(without([]blueprint.Rule{r}, rulesOf([]*instance.SecurityGroupRule{l}))) == 0
 			})
@@ -96,7 +97,7 @@ func (c *Cloud) Dismiss(ctx context.Context) error {
 			if len(without(rulesOf([]*instance.SecurityGroupRule{r}), blueprint.OnDemand(c.estate))) > 0 || !r.Editable {
 				continue
 			}
-			err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
+			err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 				return c.instances.DeleteSecurityGroupRule(&instance.DeleteSecurityGroupRuleRequest{Zone: c.Zone, SecurityGroupID: g.ID,
 					SecurityGroupRuleID: r.ID}, scw.WithContext(ctx))
 			})

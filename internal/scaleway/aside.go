@@ -57,7 +57,7 @@ func (c *Cloud) SetAside(ctx context.Context, inv *Inventory, node string) error
 
 // volumeAside returns when no listing has the volume under its step any more.
 func (c *Cloud) volumeAside(ctx context.Context, it Item) error {
-	v, err := c.readVolume(it.CloudID)(ctx)
+	v, err := c.resources().ReadVolume(it.CloudID)(ctx)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,9 @@ func (c *Cloud) volumeAside(ctx context.Context, it Item) error {
 	}
 	return errOf(
 		api.Until(ctx, c.Caller, api.Wait{What: "the volume " + it.Name, To: "leave its node", Limit: api.ForVisible},
-			func(ctx context.Context) ([]*block.Volume, error) { return c.listVolumes(ctx, c.markTags()) },
+			func(ctx context.Context) ([]*block.Volume, error) {
+				return c.resources().ListVolumes(ctx, c.markTags())
+			},
 			func(all []*block.Volume) api.Verdict {
 				listed := slices.ContainsFunc(all, func(v *block.Volume) bool { return v.ID == it.CloudID && stepOf(v.Tags) != "" })
 				return api.Verdict{Done: !listed, Status: "still listed with its old tags"}

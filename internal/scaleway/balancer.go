@@ -12,31 +12,11 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-func (c *Cloud) listBalancers(ctx context.Context, tags []string) ([]*lb.LB, error) {
-	return c.listBalancersIn(ctx, c.Zone, tags)
-}
-
-func (c *Cloud) listBalancersIn(ctx context.Context, zone scw.Zone, tags []string) ([]*lb.LB, error) {
-	return api.List(ctx, c.Caller, "load balancers", func(p api.Page) (*lb.ListLBsResponse, error) {
-		return c.balancers.ListLBs(&lb.ZonedAPIListLBsRequest{Zone: zone, ProjectID: &c.Project, Tags: tags, Page: p.Number, PageSize: p.Size,
-			OrderBy: lb.ListLBsRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *lb.ListLBsResponse) ([]*lb.LB, uint64) { return r.LBs, uint64(r.TotalCount) })
-}
-
-func (c *Cloud) listAttachments(ctx context.Context, zone scw.Zone, balancer string) ([]*lb.PrivateNetwork, error) {
-	return api.ListBy(ctx, c.Caller, "networks of load balancer "+balancer, func(v *lb.PrivateNetwork) string { return v.PrivateNetworkID },
-		func(p api.Page) (*lb.ListLBPrivateNetworksResponse, error) {
-			return c.balancers.ListLBPrivateNetworks(&lb.ZonedAPIListLBPrivateNetworksRequest{Zone: zone, LBID: balancer, Page: p.Number,
-				PageSize: p.Size, OrderBy: lb.ListPrivateNetworksRequestOrderByCreatedAtAsc}, p.With)
-		}, func(r *lb.ListLBPrivateNetworksResponse) ([]*lb.PrivateNetwork, uint64) {
-			return r.PrivateNetwork, uint64(r.TotalCount)
-		})
-}
 
 // applyBalancer makes a load balancer. That it gets no new public address has to be
 // said outright: an empty list of addresses still brings one.
@@ -49,8 +29,8 @@ func (c *Cloud) applyBalancer(ctx context.Context, j job, want blueprint.LoadBal
 		}
 		addresses = append(addresses, id)
 	}
-	b, fresh, err := api.EnsureNew(ctx, c.Caller, forLB,
-		claimed(c, j.step, stepTag(j.step), c.listBalancers, func(v *lb.LB) []string { return v.Tags }),
+	b, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForLB,
+		claimed(c, j.step, stepTag(j.step), c.resources().ListBalancers, func(v *lb.LB) []string { return v.Tags }),
 		func(ctx context.Context) (*lb.LB, error) {
 			return c.balancers.CreateLB(&lb.ZonedAPICreateLBRequest{Zone: c.Zone, ProjectID: &c.Project, Name: j.step.Name, Tags: c.tags(j.step),
 				Description: want.Description, Type: want.Type, AssignFlexibleIP: scw.BoolPtr(!want.Private && want.IP == ""),
@@ -60,7 +40,7 @@ func (c *Cloud) applyBalancer(ctx context.Context, j job, want blueprint.LoadBal
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	if b, err = c.balancerReady(ctx, b.ID, fresh); err != nil {
+	if b, err = c.resources().BalancerReady(ctx, b.ID, fresh); err != nil {
 		return plan.Observed{}, err
 	}
 	if want.Private && len(b.IP) > 0 {
@@ -70,7 +50,7 @@ func (c *Cloud) applyBalancer(ctx context.Context, j job, want blueprint.LoadBal
 	}
 	if have := c.balancerSpec(b); have.Name != want.Name || have.Description != want.Description || have.TLS != want.TLS {
 		// A load balancer's PUT resets what it does not name, so all is named.
-		if err := c.onBalancer(ctx, b.ID, func(ctx context.Context) error {
+		if err := c.resources().OnBalancer(ctx, b.ID, func(ctx context.Context) error {
 			return errOf(c.balancers.UpdateLB(&lb.ZonedAPIUpdateLBRequest{Zone: c.Zone, LBID: b.ID, Name: want.Name, Description: want.Description,
 				Tags: b.Tags, SslCompatibilityLevel: lb.SSLCompatibilityLevel(want.TLS)}, scw.WithContext(ctx)))
 		}); err != nil {
@@ -78,25 +58,6 @@ func (c *Cloud) applyBalancer(ctx context.Context, j job, want blueprint.LoadBal
 		}
 	}
 	return j.done(b.ID, want.Zone, string(b.Status), want), nil
-}
-
-func (c *Cloud) balancerReady(ctx context.Context, id string, fresh bool) (*lb.LB, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: "the load balancer " + id, To: "become ready", Limit: forLB, Fresh: fresh},
-		c.readBalancer(c.Zone, id), balancerVerdict)
-}
-
-func (c *Cloud) readBalancer(zone scw.Zone, id string) func(context.Context) (*lb.LB, error) {
-	return func(ctx context.Context) (*lb.LB, error) {
-		return c.balancers.GetLB(&lb.ZonedAPIGetLBRequest{Zone: zone, LBID: id}, scw.WithContext(ctx))
-	}
-}
-
-func balancerVerdict(b *lb.LB) api.Verdict {
-	v := verdict(b.Status, lb.LBStatusReady)
-	if b.Status == lb.LBStatusStopped {
-		v.Failed = "it is stopped"
-	}
-	return v
 }
 
 // applyAttachment gives the load balancer its leg in the private network, with
@@ -109,7 +70,7 @@ func (c *Cloud) applyAttachment(ctx context.Context, j job, want blueprint.LBAtt
 		return plan.Observed{}, err
 	}
 	find := func(ctx context.Context) (*lb.PrivateNetwork, bool, error) {
-		all, err := c.listAttachments(ctx, c.Zone, balancer)
+		all, err := c.resources().ListAttachments(ctx, c.Zone, balancer)
 		for _, a := range all {
 			if a.PrivateNetworkID == network {
 				return a, true, err
@@ -117,8 +78,8 @@ func (c *Cloud) applyAttachment(ctx context.Context, j job, want blueprint.LBAtt
 		}
 		return nil, false, err
 	}
-	_, fresh, err := api.EnsureNew(ctx, c.Caller, forLB, find, func(ctx context.Context) (*lb.PrivateNetwork, error) {
-		if _, err := c.balancerReady(ctx, balancer, false); err != nil {
+	_, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForLB, find, func(ctx context.Context) (*lb.PrivateNetwork, error) {
+		if _, err := c.resources().BalancerReady(ctx, balancer, false); err != nil {
 			return nil, err
 		}
 		return c.balancers.AttachPrivateNetwork(&lb.ZonedAPIAttachPrivateNetworkRequest{Zone: c.Zone, LBID: balancer, PrivateNetworkID: network,
@@ -127,7 +88,7 @@ func (c *Cloud) applyAttachment(ctx context.Context, j job, want blueprint.LBAtt
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	a, err := api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become ready", Limit: forLB, Fresh: fresh},
+	a, err := api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become ready", Limit: resources.ForLB, Fresh: fresh},
 		func(ctx context.Context) (*lb.PrivateNetwork, error) {
 			a, found, err := find(ctx)
 			if err == nil && !found {

@@ -10,38 +10,11 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-func (c *Cloud) listBackends(ctx context.Context, balancer string) ([]*lb.Backend, error) {
-	return api.List(ctx, c.Caller, "backends of load balancer "+balancer, func(p api.Page) (*lb.ListBackendsResponse, error) {
-		return c.balancers.ListBackends(&lb.ZonedAPIListBackendsRequest{Zone: c.Zone, LBID: balancer, Page: p.Number, PageSize: p.Size,
-			OrderBy: lb.ListBackendsRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *lb.ListBackendsResponse) ([]*lb.Backend, uint64) { return r.Backends, uint64(r.TotalCount) })
-}
-
-func (c *Cloud) listFrontends(ctx context.Context, balancer string) ([]*lb.Frontend, error) {
-	return api.List(ctx, c.Caller, "frontends of load balancer "+balancer, func(p api.Page) (*lb.ListFrontendsResponse, error) {
-		return c.balancers.ListFrontends(&lb.ZonedAPIListFrontendsRequest{Zone: c.Zone, LBID: balancer, Page: p.Number, PageSize: p.Size,
-			OrderBy: lb.ListFrontendsRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *lb.ListFrontendsResponse) ([]*lb.Frontend, uint64) { return r.Frontends, uint64(r.TotalCount) })
-}
-
-// onBalancer makes a change on a load balancer when it is ready, and waits until
-// it is ready again.
-func (c *Cloud) onBalancer(ctx context.Context, id string, change func(context.Context) error) error {
-	if err := c.Steady(ctx, forLB, func(ctx context.Context) error {
-		if _, err := c.balancerReady(ctx, id, false); err != nil {
-			return err
-		}
-		return change(ctx)
-	}); err != nil {
-		return err
-	}
-	return errOf(c.balancerReady(ctx, id, false))
-}
 
 // named finds the one of a load balancer's backends or frontends that is ours.
 // They carry no tags: under a load balancer that is ours the name is the mark, and
@@ -73,14 +46,14 @@ func (c *Cloud) applyBackend(ctx context.Context, j job, want blueprint.LBBacken
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	b, err := api.Ensure(ctx, c.Caller, forLB,
+	b, err := api.Ensure(ctx, c.Caller, resources.ForLB,
 		func(ctx context.Context) (*lb.Backend, bool, error) {
-			all, err := c.listBackends(ctx, balancer)
+			all, err := c.resources().ListBackends(ctx, balancer)
 			b, found := named(all, j.step.Name, want.Port, aboutBackend)
 			return b, found, err
 		},
 		func(ctx context.Context) (b *lb.Backend, err error) {
-			err = c.onBalancer(ctx, balancer, func(ctx context.Context) (err error) {
+			err = c.resources().OnBalancer(ctx, balancer, func(ctx context.Context) (err error) {
 				b, err = c.balancers.CreateBackend(&lb.ZonedAPICreateBackendRequest{Zone: c.Zone, LBID: balancer, Name: want.Name,
 					ForwardProtocol: blueprint.Protocol, ForwardPort: int32(want.Port), ForwardPortAlgorithm: blueprint.Algorithm,
 					StickySessions: blueprint.Stickiness, HealthCheck: healthCheck(want), ServerIP: addrsText(want.Servers),
@@ -120,7 +93,7 @@ func (c *Cloud) correctBackend(ctx context.Context, balancer string, b *lb.Backe
 	have := backendSpec(b)
 	if have.Name != want.Name || have.Port != want.Port || have.Forwarding != want.Forwarding || have.Retries != want.Retries ||
 		have.Timeouts != want.Timeouts {
-		if err := c.onBalancer(ctx, balancer, func(ctx context.Context) error {
+		if err := c.resources().OnBalancer(ctx, balancer, func(ctx context.Context) error {
 			return errOf(c.balancers.UpdateBackend(&lb.ZonedAPIUpdateBackendRequest{Zone: c.Zone, BackendID: b.ID, Name: want.Name,
 				ForwardProtocol: blueprint.Protocol, ForwardPort: int32(want.Port), ForwardPortAlgorithm: blueprint.Algorithm,
 				StickySessions: blueprint.Stickiness, ProxyProtocol: blueprint.ProxyProtocol, OnMarkedDownAction: blueprint.OnMarkedDown,
@@ -133,7 +106,7 @@ func (c *Cloud) correctBackend(ctx context.Context, balancer string, b *lb.Backe
 		}
 	}
 	if !slices.Equal(addrsText(have.Servers), addrsText(want.Servers)) {
-		if err := c.onBalancer(ctx, balancer, func(ctx context.Context) error {
+		if err := c.resources().OnBalancer(ctx, balancer, func(ctx context.Context) error {
 			return errOf(c.balancers.SetBackendServers(&lb.ZonedAPISetBackendServersRequest{Zone: c.Zone, BackendID: b.ID,
 				ServerIP: addrsText(want.Servers)}, scw.WithContext(ctx)))
 		}); err != nil {
@@ -144,7 +117,7 @@ func (c *Cloud) correctBackend(ctx context.Context, balancer string, b *lb.Backe
 		return nil
 	}
 	h := healthCheck(want)
-	return c.onBalancer(ctx, balancer, func(ctx context.Context) error {
+	return c.resources().OnBalancer(ctx, balancer, func(ctx context.Context) error {
 		return errOf(c.balancers.UpdateHealthCheck(&lb.ZonedAPIUpdateHealthCheckRequest{Zone: c.Zone, BackendID: b.ID, Port: h.Port,
 			CheckDelay: h.CheckDelay, CheckTimeout: h.CheckTimeout, CheckMaxRetries: h.CheckMaxRetries, TransientCheckDelay: h.TransientCheckDelay,
 			TCPConfig: h.TCPConfig}, scw.WithContext(ctx)))
@@ -158,14 +131,14 @@ func (c *Cloud) applyFrontend(ctx context.Context, j job, want blueprint.LBFront
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return plan.Observed{}, err
 	}
-	f, err := api.Ensure(ctx, c.Caller, forLB,
+	f, err := api.Ensure(ctx, c.Caller, resources.ForLB,
 		func(ctx context.Context) (*lb.Frontend, bool, error) {
-			all, err := c.listFrontends(ctx, balancer)
+			all, err := c.resources().ListFrontends(ctx, balancer)
 			f, found := named(all, j.step.Name, want.Port, aboutFrontend)
 			return f, found, err
 		},
 		func(ctx context.Context) (f *lb.Frontend, err error) {
-			err = c.onBalancer(ctx, balancer, func(ctx context.Context) (err error) {
+			err = c.resources().OnBalancer(ctx, balancer, func(ctx context.Context) (err error) {
 				f, err = c.balancers.CreateFrontend(&lb.ZonedAPICreateFrontendRequest{Zone: c.Zone, LBID: balancer, Name: want.Name,
 					InboundPort: int32(want.Port), BackendID: first, TimeoutClient: &want.Idle}, scw.WithContext(ctx))
 				return err
@@ -180,7 +153,7 @@ func (c *Cloud) applyFrontend(ctx context.Context, j job, want blueprint.LBFront
 	}
 	if int(f.InboundPort) != want.Port || f.Backend == nil || f.Backend.ID != backend || f.Name != want.Name ||
 		orZero(f.TimeoutClient) != want.Idle {
-		err = c.onBalancer(ctx, balancer, func(ctx context.Context) error {
+		err = c.resources().OnBalancer(ctx, balancer, func(ctx context.Context) error {
 			return errOf(c.balancers.UpdateFrontend(&lb.ZonedAPIUpdateFrontendRequest{Zone: c.Zone, FrontendID: f.ID, Name: want.Name,
 				InboundPort: int32(want.Port), BackendID: backend, TimeoutClient: &want.Idle}, scw.WithContext(ctx)))
 		})

@@ -47,7 +47,7 @@ type Cloud struct {
 	// BesideNamesake allows such an estate too, for a caller that creates nothing.
 	BesideNamesake bool
 
-	client    *scw.Client // for fields that the SDK lacks
+	client    *scw.Client // for the clients in parts.go
 	vpc       *vpc.API
 	iam       *iam.API
 	accounts  *account.ProjectAPI

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 const (
@@ -59,7 +60,7 @@ func (b DatabaseBackups) item(backup *rdb.DatabaseBackup) (_ Item, ours bool) {
 }
 
 func backupItem(backup *rdb.DatabaseBackup, taken time.Time) Item {
-	usable := verdict(backup.Status, rdb.DatabaseBackupStatusReady, rdb.DatabaseBackupStatusRestoring,
+	usable := resources.Verdict(backup.Status, rdb.DatabaseBackupStatusReady, rdb.DatabaseBackupStatusRestoring,
 		rdb.DatabaseBackupStatusExporting)
 	return Item{Kind: blueprint.KindPostgresSnapshot, Name: backup.Name, CloudID: backup.ID, Settled: usable.Done,
 		Status: string(backup.Status), Created: orZero(backup.CreatedAt),
@@ -80,7 +81,7 @@ type DatabaseInstance struct {
 // Instance reads it when it is ready.
 func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, err error) {
 	c := b.Cloud
-	all, err := c.listPostgres(ctx, c.markTags())
+	all, err := c.resources().ListPostgres(ctx, c.markTags())
 	step := blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(c.estate.Name))
 	all = slices.DeleteFunc(all, func(i *rdb.Instance) bool {
 		return !c.marked(i.Tags) || stepOf(i.Tags) != step || api.Leaving(string(i.Status))
@@ -89,12 +90,12 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 		return found, err
 	}
 	i := slices.MinFunc(all, func(x, y *rdb.Instance) int { return orZero(x.CreatedAt).Compare(orZero(y.CreatedAt)) })
-	found = DatabaseInstance{i.ID, "the database instance " + i.Name, estate.Size(sizeOf(i)),
+	found = DatabaseInstance{i.ID, "the database instance " + i.Name, estate.Size(resources.SizeOf(i)),
 		map[string]map[string]string{}, nil, map[string]int64{}}
-	if _, err := c.postgresReady(ctx, found.Name, i.ID); err != nil {
+	if _, err := c.resources().PostgresReady(ctx, found.Name, i.ID); err != nil {
 		return found, err
 	}
-	databases, err := c.listDatabases(ctx, i.ID)
+	databases, err := c.resources().ListDatabases(ctx, i.ID)
 	if err != nil {
 		return found, err
 	}
@@ -105,7 +106,7 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 			found.Unmanaged = append(found.Unmanaged, d.Name)
 		}
 	}
-	privileges, err := c.listPrivileges(ctx, i.ID)
+	privileges, err := c.resources().ListPrivileges(ctx, i.ID)
 	for _, p := range privileges {
 		if users := found.Databases[p.DatabaseName]; users != nil && p.Permission != rdb.PermissionNone {
 			users[p.UserName] = string(p.Permission)
@@ -134,7 +135,7 @@ func (b DatabaseBackups) create(
 		}
 		return &rdb.DatabaseBackup{ID: all[i].CloudID}, true, err
 	}
-	made, err := api.Ensure(ctx, c.Caller, forPostgres, find, func(ctx context.Context) (*rdb.DatabaseBackup, error) {
+	made, err := api.Ensure(ctx, c.Caller, resources.ForPostgres, find, func(ctx context.Context) (*rdb.DatabaseBackup, error) {
 		return c.databases.CreateDatabaseBackup(req, scw.WithContext(ctx))
 	})
 	if err == nil {
@@ -159,12 +160,12 @@ func (b DatabaseBackups) ready(ctx context.Context, id string) (*rdb.DatabaseBac
 }
 
 func backupVerdict(backup *rdb.DatabaseBackup) api.Verdict {
-	return verdict(backup.Status, rdb.DatabaseBackupStatusReady)
+	return resources.Verdict(backup.Status, rdb.DatabaseBackupStatusReady)
 }
 
 func (b DatabaseBackups) delete(ctx context.Context, it Item) error {
 	c := b.Cloud
-	err := gone(ctx, c, it, forPostgres, b.read(it.CloudID), func() error {
+	err := gone(ctx, c, it, resources.ForPostgres, b.read(it.CloudID), func() error {
 		req := &rdb.DeleteDatabaseBackupRequest{Region: c.Region, DatabaseBackupID: it.CloudID}
 		return errOf(c.databases.DeleteDatabaseBackup(req, scw.WithContext(ctx)))
 	})

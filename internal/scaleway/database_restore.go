@@ -11,6 +11,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // DatabaseRestore replaces the content of one logical database.
@@ -67,7 +68,7 @@ func (r DatabaseRestore) AwaitLoad(ctx context.Context) error {
 }
 
 func (r DatabaseRestore) change(ctx context.Context, call func(context.Context) error) error {
-	return r.Cloud.onPostgres(ctx, r.On.Name, r.On.ID, call)
+	return r.Cloud.resources().OnPostgres(ctx, r.On.Name, r.On.ID, call)
 }
 
 // Empty deletes the database, and creates it without content or rights.
@@ -79,7 +80,7 @@ func (r DatabaseRestore) Empty(ctx context.Context) error {
 }
 
 func (r DatabaseRestore) find(ctx context.Context) (*rdb.Database, bool, error) {
-	all, err := r.Cloud.listDatabases(ctx, r.On.ID)
+	all, err := r.Cloud.resources().ListDatabases(ctx, r.On.ID)
 	there := slices.ContainsFunc(all, func(d *rdb.Database) bool { return d.Name == r.Name })
 	return &rdb.Database{Name: r.Name}, there, err
 }
@@ -94,7 +95,7 @@ func (r DatabaseRestore) Delete(ctx context.Context) error {
 	if err != nil && !api.NotFound(err) {
 		return err
 	}
-	_, err = api.Until(ctx, c.Caller, api.Wait{What: "the database " + r.Name, To: "disappear", Limit: forPostgres},
+	_, err = api.Until(ctx, c.Caller, api.Wait{What: "the database " + r.Name, To: "disappear", Limit: resources.ForPostgres},
 		func(ctx context.Context) (bool, error) {
 			_, there, err := r.find(ctx)
 			return there, err
@@ -105,7 +106,7 @@ func (r DatabaseRestore) Delete(ctx context.Context) error {
 // Create creates the database unless it exists.
 func (r DatabaseRestore) Create(ctx context.Context) error {
 	c := r.Cloud
-	return errOf(api.Ensure(ctx, c.Caller, forPostgres, r.find, func(ctx context.Context) (*rdb.Database, error) {
+	return errOf(api.Ensure(ctx, c.Caller, resources.ForPostgres, r.find, func(ctx context.Context) (*rdb.Database, error) {
 		req := &rdb.CreateDatabaseRequest{Region: c.Region, InstanceID: r.On.ID, Name: r.Name}
 		return c.databases.CreateDatabase(req, scw.WithContext(ctx))
 	}))
@@ -130,7 +131,7 @@ func (r DatabaseRestore) Load(ctx context.Context) error {
 // Grant gives the rights to those users who exist. Scaleway applies them to the tables that are there.
 func (r DatabaseRestore) Grant(ctx context.Context) error {
 	c := r.Cloud
-	users, err := c.listDatabaseUsers(ctx, r.On.ID)
+	users, err := c.resources().ListDatabaseUsers(ctx, r.On.ID)
 	for _, u := range users {
 		permission := rdb.Permission(r.Privileges[u.Name])
 		if err != nil || permission == "" || permission == rdb.PermissionCustom {

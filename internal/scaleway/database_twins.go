@@ -9,6 +9,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // DatabaseTwins are second backups of the databases of points, which exist to be exported and then deleted.
@@ -78,7 +79,7 @@ func (t DatabaseTwins) Link(ctx context.Context, twin Twin) (string, error) {
 	if _, err := b.ready(ctx, id); err != nil {
 		return "", err
 	}
-	err := c.Steady(ctx, forPostgres, func(ctx context.Context) error {
+	err := c.Steady(ctx, resources.ForPostgres, func(ctx context.Context) error {
 		req := &rdb.ExportDatabaseBackupRequest{Region: c.Region, DatabaseBackupID: id}
 		return errOf(c.databases.ExportDatabaseBackup(req, scw.WithContext(ctx)))
 	})
@@ -88,7 +89,7 @@ func (t DatabaseTwins) Link(ctx context.Context, twin Twin) (string, error) {
 	busy := time.Now()
 	wait := api.Wait{What: "the database backup " + id, To: "finish its export", Limit: forDump}
 	backup, err := api.Until(ctx, c.Caller, wait, b.read(id), func(backup *rdb.DatabaseBackup) api.Verdict {
-		v := verdict(backup.Status, rdb.DatabaseBackupStatusReady)
+		v := resources.Verdict(backup.Status, rdb.DatabaseBackupStatusReady)
 		if !v.Done {
 			busy = time.Now()
 		}

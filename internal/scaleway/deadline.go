@@ -63,7 +63,7 @@ func (c *Cloud) Extend(ctx context.Context) error {
 		tags = slices.DeleteFunc(slices.Clone(tags), func(t string) bool { return strings.HasPrefix(t, blueprint.TagExpires) })
 		return append(tags, deadline(c.estate, step)...), c.marked(tags) && IsRoot(c.estate, step)
 	}
-	vpcs, err := c.listVPCs(ctx, c.markTags())
+	vpcs, err := c.resources().ListVPCs(ctx, c.markTags())
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (c *Cloud) Extend(ctx context.Context) error {
 		return nil
 	}
 	for _, zone := range c.used() {
-		ips, err := c.in(zone).listInstanceIPs(ctx, c.markTags())
+		ips, err := c.in(zone).resources().ListInstanceIPs(ctx, c.markTags())
 		if err != nil {
 			return err
 		}

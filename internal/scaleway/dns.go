@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	domain "github.com/scaleway/scaleway-sdk-go/api/domain/v2beta1"
 )
@@ -25,21 +26,10 @@ type zone struct {
 	records []*domain.Record
 }
 
-// canonicalName is a domain name as it is compared: in small letters, without
-// the dot at its end.
-func canonicalName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
-
-func zoneName(z *domain.DNSZone) string {
-	if z.Subdomain == "" {
-		return canonicalName(z.Domain)
-	}
-	return canonicalName(z.Subdomain + "." + z.Domain)
-}
-
 // fullName is a record's name with its zone's. Records name themselves relative
 // to the zone; the zone's top has no name, or @. An escaped asterisk is one.
 func fullName(record, zone string) string {
-	name := strings.ReplaceAll(canonicalName(record), `\052`, "*")
+	name := strings.ReplaceAll(resources.CanonicalName(record), `\052`, "*")
 	switch {
 	case name == "" || name == "@" || name == zone:
 		return zone
@@ -49,50 +39,32 @@ func fullName(record, zone string) string {
 	return name + "." + zone
 }
 
-func (c *Cloud) listZones(ctx context.Context, names ...string) ([]*domain.DNSZone, error) {
-	return api.ListBy(ctx, c.Caller, "DNS zones", zoneName, func(p api.Page) (*domain.ListDNSZonesResponse, error) {
-		return c.domains.ListDNSZones(&domain.ListDNSZonesRequest{Page: p.Number, PageSize: p.Size,
-			DNSZones: names, OrderBy: domain.ListDNSZonesRequestOrderByDomainAsc}, p.With)
-	}, func(r *domain.ListDNSZonesResponse) ([]*domain.DNSZone, uint64) {
-		return r.DNSZones, uint64(r.TotalCount)
-	})
-}
-
-func (c *Cloud) listRecords(ctx context.Context, zone string) ([]*domain.Record, error) {
-	return api.List(ctx, c.Caller, "records of the DNS zone "+zone, func(p api.Page) (*domain.ListDNSZoneRecordsResponse, error) {
-		return c.domains.ListDNSZoneRecords(&domain.ListDNSZoneRecordsRequest{DNSZone: zone, Page: p.Number, PageSize: p.Size,
-			OrderBy: domain.ListDNSZoneRecordsRequestOrderByNameAsc}, p.With)
-	}, func(r *domain.ListDNSZoneRecordsResponse) ([]*domain.Record, uint64) {
-		return r.Records, uint64(r.TotalCount)
-	})
-}
-
 // findZones reads the zones that can hold records of the estate: the file's,
 // whosever project it is in, and all of the project's, where an earlier file may
 // have left some. It misses those that an earlier file left in a zone of another project.
 func (c *Cloud) findZones(ctx context.Context) ([]*zone, error) {
-	all, err := c.listZones(ctx)
+	all, err := c.resources().ListZones(ctx)
 	if err != nil {
 		return nil, err
 	}
-	own := func(z *domain.DNSZone) bool { return zoneName(z) == c.dnsZone() }
+	own := func(z *domain.DNSZone) bool { return resources.ZoneName(z) == c.dnsZone() }
 	if c.dnsZone() != "" && !slices.ContainsFunc(all, own) {
 		// The simulated region has a domain only once a call has named it. If this call fails, the whole list counts.
-		named, _ := c.listZones(ctx, c.dnsZone())
+		named, _ := c.resources().ListZones(ctx, c.dnsZone())
 		if i := slices.IndexFunc(named, own); i >= 0 {
 			all = append(all, named[i])
 		}
 	}
 	var zones []*zone
 	for _, z := range all {
-		name := zoneName(z)
+		name := resources.ZoneName(z)
 		if z.ProjectID != c.Project && name != c.dnsZone() {
 			continue
 		}
 		zones = append(zones, &zone{name: name, project: z.ProjectID, status: z.Status, message: orZero(z.Message)})
 	}
 	err = api.Together(ctx, len(zones), func(ctx context.Context, i int) (err error) {
-		zones[i].records, err = c.listRecords(ctx, zones[i].name)
+		zones[i].records, err = c.resources().ListRecords(ctx, zones[i].name)
 		if api.NotFound(err) {
 			err = nil // the zone was being deleted and is gone now
 		}
@@ -106,7 +78,7 @@ func (c *Cloud) dnsZone() string {
 	if c.estate.DNS == nil {
 		return ""
 	}
-	return canonicalName(c.estate.DNS.Zone)
+	return resources.CanonicalName(c.estate.DNS.Zone)
 }
 
 // comment is a record's mark. Records carry no tags; a comment is made and goes
@@ -153,7 +125,7 @@ func value(r *domain.Record) string {
 	if a, err := netip.ParseAddr(r.Data); err == nil {
 		return a.String()
 	}
-	return canonicalName(r.Data)
+	return resources.CanonicalName(r.Data)
 }
 
 // spec is what a set of the estate's own records says. TTLs that differ count as

@@ -5,18 +5,16 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"time"
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	domain "github.com/scaleway/scaleway-sdk-go/api/domain/v2beta1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-const forZone = 5 * time.Minute // pending 5 s after each change
 
 // applyRecord brings the estate's records of one name to what is wanted, in one
 // call that leaves all others alone.
@@ -24,7 +22,7 @@ func (c *Cloud) applyRecord(ctx context.Context, j job, want blueprint.DNSRecord
 	if err := c.pointTo(j, &want); err != nil {
 		return plan.Observed{}, err
 	}
-	zone := canonicalName(want.Zone)
+	zone := resources.CanonicalName(want.Zone)
 	// Changes of one zone are made one after the other.
 	c.zoneChange.Lock()
 	defer c.zoneChange.Unlock()
@@ -32,7 +30,7 @@ func (c *Cloud) applyRecord(ctx context.Context, j job, want blueprint.DNSRecord
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	if err := c.zoneActive(ctx, zone); err != nil {
+	if err := c.resources().ZoneActive(ctx, zone); err != nil {
 		return plan.Observed{}, err
 	}
 	want.Targets = nil
@@ -59,7 +57,7 @@ func (c *Cloud) pointTo(j job, want *blueprint.DNSRecord) error {
 // it looks before it tries again.
 func (c *Cloud) correctRecord(ctx context.Context, name, zone string, want blueprint.DNSRecord) (recordSet, error) {
 	look := func(ctx context.Context) (recordSet, error) {
-		all, err := c.listRecords(ctx, zone)
+		all, err := c.resources().ListRecords(ctx, zone)
 		if api.NotFound(err) {
 			return recordSet{}, outcome.Fail(fmt.Sprintf("could not set the DNS record %s", name), noZone(zone),
 				"then run the command again").Because(err)
@@ -142,35 +140,10 @@ func (c *Cloud) recordChanges(own []*domain.Record, relative string, want bluepr
 // changeZone makes changes in a zone that exists. A zone that does not would
 // otherwise be made on the way, and billed.
 func (c *Cloud) changeZone(ctx context.Context, zone string, changes []*domain.RecordChange) error {
-	return c.Steady(ctx, forZone, func(ctx context.Context) error {
+	return c.Steady(ctx, resources.ForZone, func(ctx context.Context) error {
 		return errOf(c.domains.UpdateDNSZoneRecords(&domain.UpdateDNSZoneRecordsRequest{DNSZone: zone, Changes: changes,
 			ReturnAllRecords: scw.BoolPtr(false), DisallowNewZoneCreation: true}, scw.WithContext(ctx)))
 	})
-}
-
-// zoneActive waits until the zone's servers have its changes.
-func (c *Cloud) zoneActive(ctx context.Context, name string) error {
-	_, err := api.Until(ctx, c.Caller, api.Wait{What: "the DNS zone " + name, To: "become active", Limit: forZone},
-		func(ctx context.Context) (*domain.DNSZone, error) {
-			r, err := c.domains.ListDNSZones(&domain.ListDNSZonesRequest{DNSZones: []string{name}}, scw.WithContext(ctx))
-			if err != nil {
-				return nil, err
-			}
-			for _, z := range r.DNSZones {
-				if z != nil && zoneName(z) == name {
-					return z, nil
-				}
-			}
-			return nil, &scw.ResourceNotFoundError{Resource: "DNS zone", ResourceID: name}
-		},
-		func(z *domain.DNSZone) api.Verdict {
-			v := api.Verdict{Done: z.Status == domain.DNSZoneStatusActive, Status: string(z.Status)}
-			if z.Status == domain.DNSZoneStatusError || z.Status == domain.DNSZoneStatusLocked {
-				v.Failed = "its state is " + string(z.Status)
-			}
-			return v
-		})
-	return err
 }
 
 // removeRecord deletes the estate's records of one name and leaves the zone, and
@@ -179,14 +152,14 @@ func (c *Cloud) removeRecord(ctx context.Context, it Item) error {
 	c.zoneChange.Lock()
 	defer c.zoneChange.Unlock()
 	own := func(ctx context.Context) ([]*domain.Record, error) {
-		all, err := c.listRecords(ctx, it.on)
+		all, err := c.resources().ListRecords(ctx, it.on)
 		set := c.setOf(all, it.Name, it.on)
 		if err == nil && len(set.own) == 0 {
 			err = &scw.ResourceNotFoundError{Resource: "DNS record", ResourceID: it.Name}
 		}
 		return set.own, err
 	}
-	return gone(ctx, c, it, forZone, own, func() error {
+	return gone(ctx, c, it, resources.ForZone, own, func() error {
 		all, err := own(ctx)
 		if err != nil {
 			return err

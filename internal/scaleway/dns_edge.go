@@ -100,7 +100,7 @@ func (c *Cloud) Point(
 	zone := c.dnsZone()
 	var changes []*domain.RecordChange
 	look := func(ctx context.Context) (time.Duration, bool, error) {
-		all, err := c.listRecords(ctx, zone)
+		all, err := c.resources().ListRecords(ctx, zone)
 		changes, ttl = c.edgeRecordChanges(all, records, in, out)
 		return ttl, err == nil && len(changes) == 0, err
 	}
@@ -119,7 +119,7 @@ func (c *Cloud) Point(
 		}
 	}
 	if err == nil {
-		err = c.zoneActive(ctx, zone)
+		err = c.resources().ZoneActive(ctx, zone)
 	}
 	if err != nil {
 		return 0, c.Failed("could not change the DNS records of the edge", err)
@@ -177,7 +177,7 @@ func (c *Cloud) removeHost(ctx context.Context, s blueprint.Step, r blueprint.DN
 // Balanced returns the servers of the load balancer that has the edge's address, and whether each passes all its
 // health checks. There are none without that load balancer.
 func (c *Cloud) Balanced(ctx context.Context) (map[netip.Addr]bool, error) {
-	ips, err := c.listEdgeIPs(ctx, c.markTags())
+	ips, err := c.resources().ListEdgeIPs(ctx, c.markTags())
 	i := slices.IndexFunc(ips, func(ip *lb.IP) bool {
 		return c.marked(ip.Tags) && stepOf(ip.Tags) == blueprint.ID(blueprint.KindEdgeIP, c.estate.Name+"-edge") &&
 			ip.LBID != nil
@@ -185,7 +185,7 @@ func (c *Cloud) Balanced(ctx context.Context) (map[netip.Addr]bool, error) {
 	if err != nil || i < 0 {
 		return nil, err
 	}
-	stats, err := c.listBackendStats(ctx, *ips[i].LBID)
+	stats, err := c.resources().ListBackendStats(ctx, *ips[i].LBID)
 	out := map[netip.Addr]bool{}
 	for _, s := range stats {
 		at, _ := netip.ParseAddr(s.IP)

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	domain "github.com/scaleway/scaleway-sdk-go/api/domain/v2beta1"
 )
@@ -36,11 +37,11 @@ func recordNames(e *estate.Estate) (names []string) {
 		return nil
 	}
 	for _, h := range e.Edge.ZoneHosts() {
-		names = append(names, canonicalName(h.Name))
+		names = append(names, resources.CanonicalName(h.Name))
 	}
 	for _, relative := range []string{e.DNS.API, e.DNS.Edge, e.PublicAPIRecord()} {
 		if relative != "" {
-			names = append(names, blueprint.RecordName(relative, canonicalName(e.DNS.Zone)))
+			names = append(names, blueprint.RecordName(relative, resources.CanonicalName(e.DNS.Zone)))
 		}
 	}
 	return names
@@ -132,7 +133,7 @@ func (m RecordMarks) Write(ctx context.Context, records []Item) error {
 
 func (m RecordMarks) write(ctx context.Context, it Item) error {
 	c := m.Cloud
-	all, err := c.listRecords(ctx, it.on)
+	all, err := c.resources().ListRecords(ctx, it.on)
 	if err != nil {
 		return err
 	}
@@ -156,12 +157,12 @@ func (m RecordMarks) write(ctx context.Context, it Item) error {
 		return err
 	}
 	_, shown, err := api.LookAgain(ctx, c.Caller, api.ForVisible, func(ctx context.Context) (recordSet, bool, error) {
-		all, err := c.listRecords(ctx, it.on)
+		all, err := c.resources().ListRecords(ctx, it.on)
 		set := c.setOf(all, it.Name, it.on)
 		return set, !slices.ContainsFunc(set.own, func(r *domain.Record) bool { return placeIn(r) != placeOf(c.estate) }), err
 	})
 	if err != nil || !shown {
 		return cmp.Or(err, errors.New("the zone does not show it; give it the comment "+recordMark(c.estate)))
 	}
-	return c.zoneActive(ctx, it.on)
+	return c.resources().ZoneActive(ctx, it.on)
 }

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -50,7 +51,7 @@ type Premises struct {
 	servers     []*instance.Server
 	instanceIPs []*instance.IP
 	groups      []*instance.SecurityGroup
-	interfaces  []*listedNIC
+	interfaces  []*resources.ListedNIC
 	volumes     []*block.Volume
 	snapshots   []*block.Snapshot
 	vpcs        []*vpc.VPC
@@ -97,31 +98,31 @@ func (c *Cloud) Examine(ctx context.Context) (*Premises, error) {
 	}{
 		{readEstate, into(&p.Inventory, c.WholeInventory)},
 		{readServers, into(&p.servers, func(ctx context.Context) ([]*instance.Server, error) {
-			return across(ctx, c, c.all(), (*Cloud).listServers)
+			return across(ctx, c, c.all(), (*resources.Client).ListServers)
 		})},
 		{readInstanceIPs, into(&p.instanceIPs, func(ctx context.Context) ([]*instance.IP, error) {
-			return across(ctx, c, c.all(), (*Cloud).listInstanceIPs)
+			return across(ctx, c, c.all(), (*resources.Client).ListInstanceIPs)
 		})},
 		{readGroups, into(&p.groups, func(ctx context.Context) ([]*instance.SecurityGroup, error) {
-			return across(ctx, c, c.all(), (*Cloud).listSecurityGroups)
+			return across(ctx, c, c.all(), (*resources.Client).ListSecurityGroups)
 		})},
-		{readInterfaces, into(&p.interfaces, func(ctx context.Context) ([]*listedNIC, error) {
-			return across(ctx, c, c.all(), (*Cloud).listInterfaces)
+		{readInterfaces, into(&p.interfaces, func(ctx context.Context) ([]*resources.ListedNIC, error) {
+			return across(ctx, c, c.all(), (*resources.Client).ListInterfaces)
 		})},
 		{readVolumes, into(&p.volumes, func(ctx context.Context) ([]*block.Volume, error) {
-			return across(ctx, c, c.all(), (*Cloud).listVolumes)
+			return across(ctx, c, c.all(), (*resources.Client).ListVolumes)
 		})},
 		{readSnapshots, into(&p.snapshots, func(ctx context.Context) ([]*block.Snapshot, error) {
-			return across(ctx, c, c.all(), (*Cloud).listImages)
+			return across(ctx, c, c.all(), (*resources.Client).ListImages)
 		})},
-		{readVPCs, into(&p.vpcs, func(ctx context.Context) ([]*vpc.VPC, error) { return c.listVPCs(ctx, nil) })},
-		{readNetworks, into(&p.networks, func(ctx context.Context) ([]*vpc.PrivateNetwork, error) { return c.listNetworks(ctx, nil) })},
-		{readAddresses, into(&p.addresses, func(ctx context.Context) ([]*ipam.IP, error) { return c.listAddresses(ctx, nil, nil) })},
-		{readGateways, into(&p.gateways, func(ctx context.Context) ([]*vpcgw.Gateway, error) { return c.listGateways(ctx, nil) })},
-		{readGatewayIPs, into(&p.gatewayIPs, func(ctx context.Context) ([]*vpcgw.IP, error) { return c.listGatewayIPs(ctx, nil) })},
-		{readPorts, into(&p.ports, c.listPorts)},
-		{readBalancers, into(&p.balancers, func(ctx context.Context) ([]*lb.LB, error) { return inZones(ctx, c, c.listBalancersIn) })},
-		{readBalancerIPs, into(&p.balancerIPs, func(ctx context.Context) ([]*lb.IP, error) { return inZones(ctx, c, c.listEdgeIPsIn) })},
+		{readVPCs, into(&p.vpcs, func(ctx context.Context) ([]*vpc.VPC, error) { return c.resources().ListVPCs(ctx, nil) })},
+		{readNetworks, into(&p.networks, func(ctx context.Context) ([]*vpc.PrivateNetwork, error) { return c.resources().ListNetworks(ctx, nil) })},
+		{readAddresses, into(&p.addresses, func(ctx context.Context) ([]*ipam.IP, error) { return c.resources().ListAddresses(ctx, nil, nil) })},
+		{readGateways, into(&p.gateways, func(ctx context.Context) ([]*vpcgw.Gateway, error) { return c.resources().ListGateways(ctx, nil) })},
+		{readGatewayIPs, into(&p.gatewayIPs, func(ctx context.Context) ([]*vpcgw.IP, error) { return c.resources().ListGatewayIPs(ctx, nil) })},
+		{readPorts, into(&p.ports, c.resources().ListPorts)},
+		{readBalancers, into(&p.balancers, func(ctx context.Context) ([]*lb.LB, error) { return inZones(ctx, c, c.resources().ListBalancersIn) })},
+		{readBalancerIPs, into(&p.balancerIPs, func(ctx context.Context) ([]*lb.IP, error) { return inZones(ctx, c, c.resources().ListEdgeIPsIn) })},
 	}
 	err := api.Together(ctx, len(readings), func(ctx context.Context, i int) error {
 		err := readings[i].read(ctx)
@@ -147,7 +148,7 @@ func (c *Cloud) Examine(ctx context.Context) (*Premises, error) {
 // is nothing to advise on, least of all to delete it.
 func (p *Premises) forgetLeaving() {
 	p.interfaces = slices.DeleteFunc(p.interfaces,
-		func(v *listedNIC) bool { return api.Leaving(string(v.Status)) })
+		func(v *resources.ListedNIC) bool { return api.Leaving(string(v.Status)) })
 	p.volumes = slices.DeleteFunc(p.volumes, func(v *block.Volume) bool { return api.Leaving(string(v.Status)) })
 	p.snapshots = slices.DeleteFunc(p.snapshots, func(v *block.Snapshot) bool { return api.Leaving(string(v.Status)) })
 	p.gateways = slices.DeleteFunc(p.gateways, func(v *vpcgw.Gateway) bool { return api.Leaving(string(v.Status)) })
@@ -179,12 +180,6 @@ func (c *Cloud) balancerZones() []scw.Zone {
 		out = append(out, c.Zone)
 	}
 	return out
-}
-
-func (c *Cloud) listPorts(ctx context.Context) ([]*vpcgw.PatRule, error) {
-	return api.List(ctx, c.Caller, "port mappings of gateways in "+string(c.Zone), func(p api.Page) (*vpcgw.ListPatRulesResponse, error) {
-		return c.gateways.ListPatRules(&vpcgw.ListPatRulesRequest{Zone: c.Zone, Page: p.Number, PageSize: p.Size}, p.With)
-	}, func(r *vpcgw.ListPatRulesResponse) ([]*vpcgw.PatRule, uint64) { return r.PatRules, r.TotalCount })
 }
 
 // question is a check: what it leans on, and how it is answered from that.

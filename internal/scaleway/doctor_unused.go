@@ -7,6 +7,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -125,7 +126,7 @@ func lostInterfaces(p *Premises, _ *blueprint.Graph) []problem.Problem {
 	for _, s := range p.servers {
 		servers[s.ID] = true
 	}
-	return each(p.interfaces, func(n *listedNIC) (bool, problem.Problem) {
+	return each(p.interfaces, func(n *resources.ListedNIC) (bool, problem.Problem) {
 		return !servers[n.ServerID] && !ofSomeEstate(n.Tags),
 			finding(called("private interface", n.MacAddress, n.ID, string(n.Zone)),
 				fmt.Sprintf("its server is gone, and the private network %s cannot be deleted with it", n.PrivateNetworkID),

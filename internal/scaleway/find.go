@@ -96,7 +96,7 @@ func into[T any](place *T, read func(context.Context) (T, error)) func(context.C
 
 // findGateways reads all of the project's: one that has lost the mark is in the way.
 func (c *Cloud) findGateways(ctx context.Context, f *found) error {
-	all, err := c.listGateways(ctx, nil)
+	all, err := c.resources().ListGateways(ctx, nil)
 	var ids []string
 	f.allGateways = all
 	for _, g := range all {
@@ -110,19 +110,19 @@ func (c *Cloud) findGateways(ctx context.Context, f *found) error {
 		return err
 	}
 	reportBastion(ctx, f.gateways)
-	f.attached, err = c.listGatewayNetworks(ctx, ids)
+	f.attached, err = c.resources().ListGatewayNetworks(ctx, ids)
 	return err
 }
 
 func (c *Cloud) findGroups(ctx context.Context, f *found) error {
-	all, err := c.listSecurityGroups(ctx, c.markTags())
+	all, err := c.resources().ListSecurityGroups(ctx, c.markTags())
 	if err != nil {
 		return err
 	}
 	f.groups = slices.DeleteFunc(all, func(g *instance.SecurityGroup) bool { return !c.marked(g.Tags) })
 	sort.SliceStable(f.groups, func(i, j int) bool { return orZero(f.groups[i].CreationDate).Before(orZero(f.groups[j].CreationDate)) })
 	rules, err := api.Each(ctx, f.groups, func(ctx context.Context, g *instance.SecurityGroup) ([]*instance.SecurityGroupRule, error) {
-		return c.listRules(ctx, g.ID)
+		return c.resources().ListRules(ctx, g.ID)
 	})
 	f.rules = map[string][]*instance.SecurityGroupRule{}
 	for i, g := range f.groups {
@@ -132,7 +132,7 @@ func (c *Cloud) findGroups(ctx context.Context, f *found) error {
 }
 
 func (c *Cloud) findBalancers(ctx context.Context, f *found) error {
-	all, err := c.listBalancers(ctx, c.markTags())
+	all, err := c.resources().ListBalancers(ctx, c.markTags())
 	if err != nil {
 		return err
 	}
@@ -143,11 +143,11 @@ func (c *Cloud) findBalancers(ctx context.Context, f *found) error {
 		id := f.balancers[i/3].ID
 		switch i % 3 {
 		case 0:
-			attachments[i/3], err = c.listAttachments(ctx, c.Zone, id)
+			attachments[i/3], err = c.resources().ListAttachments(ctx, c.Zone, id)
 		case 1:
-			backends[i/3], err = c.listBackends(ctx, id)
+			backends[i/3], err = c.resources().ListBackends(ctx, id)
 		case 2:
-			frontends[i/3], err = c.listFrontends(ctx, id)
+			frontends[i/3], err = c.resources().ListFrontends(ctx, id)
 		}
 		if api.NotFound(err) {
 			err = nil // the load balancer was being deleted and is gone now

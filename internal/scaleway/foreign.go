@@ -1,16 +1,14 @@
 package scaleway
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
-	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/ipam/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -70,7 +68,7 @@ func (c *Cloud) findGuests(ctx context.Context, f *found) error {
 		ours[s.ID] = c.marked(s.Tags)
 	}
 	for _, v := range f.volumes {
-		if id := serverOf(v); id != "" && !ours[id] && c.marked(v.Tags) {
+		if id := resources.ServerOf(v); id != "" && !ours[id] && c.marked(v.Tags) {
 			unknown[id] = v.Zone
 		}
 	}
@@ -87,7 +85,7 @@ func (c *Cloud) findGuests(ctx context.Context, f *found) error {
 	}
 	exists, gone := make([]bool, len(ids)), make([]bool, len(ids))
 	err := api.Together(ctx, len(ids), func(ctx context.Context, i int) error {
-		s, err := c.in(unknown[ids[i]]).readServer(ids[i])(ctx)
+		s, err := c.in(unknown[ids[i]]).resources().ReadServer(ids[i])(ctx)
 		exists[i], gone[i] = err == nil && !c.marked(s.Tags), api.NotFound(err)
 		if err == nil || api.NotFound(err) {
 			return nil
@@ -112,13 +110,13 @@ func (c *Cloud) findGone(ctx context.Context, f *found) error {
 	var unknown []*ipam.IP
 	for known, i := f.things(), 0; i < len(f.addresses); i++ {
 		ip := f.addresses[i]
-		if ip.Resource != nil && ip.Resource.ID != "" && !known[ip.Resource.ID] && ours[f.networkOf(ip)] && c.readHolder(ip) != nil {
+		if ip.Resource != nil && ip.Resource.ID != "" && !known[ip.Resource.ID] && ours[f.networkOf(ip)] && c.resources().ReadHolder(ip) != nil {
 			unknown = append(unknown, ip)
 		}
 	}
 	gone := make([]bool, len(unknown))
 	err := api.Together(ctx, len(unknown), func(ctx context.Context, i int) error {
-		err := c.readHolder(unknown[i])(ctx)
+		err := c.resources().ReadHolder(unknown[i])(ctx)
 		gone[i] = api.NotFound(err)
 		if err == nil || gone[i] || api.Forbidden(err) { // what may not be seen is taken to be there
 			return nil
@@ -129,32 +127,6 @@ func (c *Cloud) findGone(ctx context.Context, f *found) error {
 		f.gone[ip.Resource.ID] = gone[i]
 	}
 	return err
-}
-
-// readHolder is how a holder of an address is asked for; nil for kinds that are
-// looked for in another way, or not at all.
-func (c *Cloud) readHolder(ip *ipam.IP) func(context.Context) error {
-	switch ip.Resource.Type {
-	case ipam.ResourceTypeLBServer:
-		return func(ctx context.Context) error {
-			return errOf(c.readBalancer(cmp.Or(orZero(ip.Zone), c.Zone), ip.Resource.ID)(ctx))
-		}
-	case ipam.ResourceTypeVpcGatewayNetwork:
-		return func(ctx context.Context) error { return errOf(c.readGatewayNetwork(ip.Resource.ID)(ctx)) }
-	case ipam.ResourceTypeRdbInstance:
-		return func(ctx context.Context) error { return errOf(c.readPostgres(ip.Resource.ID)(ctx)) }
-	}
-	return nil
-}
-
-// serverOf is the server that a volume is attached to.
-func serverOf(v *block.Volume) string {
-	for _, ref := range v.References {
-		if ref != nil && ref.ProductResourceType == "instance_server" {
-			return ref.ProductResourceID
-		}
-	}
-	return ""
 }
 
 // holdsOurs says whether an address in the estate's network is held by the
@@ -181,8 +153,8 @@ func (c *Cloud) findOrphans(ctx context.Context, f *found) error {
 	if len(networks) == 0 {
 		return nil
 	}
-	all, err := across(ctx, c, c.all(), func(c *Cloud, ctx context.Context, _ []string) ([]*listedNIC, error) {
-		return c.listInterfaces(ctx, networks)
+	all, err := across(ctx, c, c.all(), func(there *resources.Client, ctx context.Context, _ []string) ([]*resources.ListedNIC, error) {
+		return there.ListInterfaces(ctx, networks)
 	})
 	if err != nil {
 		return err
@@ -238,36 +210,4 @@ func (f *found) things() map[string]bool {
 		known[d.ID] = true
 	}
 	return known
-}
-
-// listInterfaces reads a listing that goes from token to token.
-func (c *Cloud) listInterfaces(ctx context.Context, networks []string) ([]*listedNIC, error) {
-	const what = "the interfaces of the private network could not be listed"
-	var out []*listedNIC
-	var token *string
-	seen := map[string]bool{}
-	for n := 1; ; n++ {
-		ctx, _ := api.SeeHeader(ctx)
-		r, err := readNICPage(ctx, c, networks, token)
-		if err != nil {
-			return nil, c.CannotTell(what, err)
-		}
-		for _, v := range r.Interfaces {
-			if v == nil || v.ID == "" || seen[v.ID] {
-				return nil, c.CannotTell(what, errors.New("the listing has an entry without an ID, or one twice"))
-			}
-			seen[v.ID] = true
-			out = append(out, v)
-		}
-		if n > api.MostPages {
-			return nil, c.CannotTell(what, errors.New("the listing has no end"))
-		}
-		if token = r.NextPageToken; token != nil && *token != "" {
-			continue
-		}
-		if int(r.TotalCount) > len(out) {
-			return nil, c.CannotTell(what, fmt.Errorf("the listing says that there are %d and shows %d", r.TotalCount, len(out)))
-		}
-		return out, nil
-	}
 }

@@ -35,7 +35,7 @@ func (l accessList) fence(ctx context.Context, want []netip.Addr) error {
 	if len(l.cloud.estate.Scaleway.LostZones) == 0 {
 		return nil
 	}
-	return l.cloud.onBalancer(ctx, l.balancer, func(ctx context.Context) error {
+	return l.cloud.resources().OnBalancer(ctx, l.balancer, func(ctx context.Context) error {
 		if len(want) > 0 {
 			return l.put(ctx, fenceName, 0, lb.ACLActionTypeDeny, addrsText(want)...)
 		}

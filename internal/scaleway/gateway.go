@@ -12,42 +12,17 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/vpcgw/v2"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-func (c *Cloud) listGatewayIPs(ctx context.Context, tags []string) ([]*vpcgw.IP, error) {
-	return api.List(ctx, c.Caller, "gateway addresses", func(p api.Page) (*vpcgw.ListIPsResponse, error) {
-		return c.gateways.ListIPs(&vpcgw.ListIPsRequest{Zone: c.Zone, ProjectID: &c.Project, Tags: tags, Page: p.Number, PageSize: p.Size,
-			OrderBy: vpcgw.ListIPsRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *vpcgw.ListIPsResponse) ([]*vpcgw.IP, uint64) { return r.IPs, uint64(r.TotalCount) })
-}
-
-func (c *Cloud) listGateways(ctx context.Context, tags []string) ([]*vpcgw.Gateway, error) {
-	return api.List(ctx, c.Caller, "public gateways", func(p api.Page) (*vpcgw.ListGatewaysResponse, error) {
-		return c.gateways.ListGateways(&vpcgw.ListGatewaysRequest{Zone: c.Zone, ProjectID: &c.Project, Tags: tags, Page: p.Number,
-			PageSize: p.Size, OrderBy: vpcgw.ListGatewaysRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *vpcgw.ListGatewaysResponse) ([]*vpcgw.Gateway, uint64) {
-		return r.Gateways, uint64(r.TotalCount)
-	})
-}
-
-// listGatewayNetworks lists what the gateways are attached to.
-func (c *Cloud) listGatewayNetworks(ctx context.Context, gateways []string) ([]*vpcgw.GatewayNetwork, error) {
-	return api.List(ctx, c.Caller, "networks of the gateway", func(p api.Page) (*vpcgw.ListGatewayNetworksResponse, error) {
-		return c.gateways.ListGatewayNetworks(&vpcgw.ListGatewayNetworksRequest{Zone: c.Zone, GatewayIDs: gateways, Page: p.Number,
-			PageSize: p.Size, OrderBy: vpcgw.ListGatewayNetworksRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *vpcgw.ListGatewayNetworksResponse) ([]*vpcgw.GatewayNetwork, uint64) {
-		return r.GatewayNetworks, uint64(r.TotalCount)
-	})
-}
-
 // applyGatewayIP reserves the gateway's own address. It belongs to gateways
 // alone: an address of another product cannot be bound to one.
 func (c *Cloud) applyGatewayIP(ctx context.Context, j job, want blueprint.GatewayIP) (plan.Observed, error) {
-	ip, err := api.Ensure(ctx, c.Caller, forFree,
-		claimed(c, j.step, stepTag(j.step), c.listGatewayIPs, func(v *vpcgw.IP) []string { return v.Tags }),
+	ip, err := api.Ensure(ctx, c.Caller, resources.ForFree,
+		claimed(c, j.step, stepTag(j.step), c.resources().ListGatewayIPs, func(v *vpcgw.IP) []string { return v.Tags }),
 		func(ctx context.Context) (*vpcgw.IP, error) {
 			return c.gateways.CreateIP(&vpcgw.CreateIPRequest{Zone: c.Zone, ProjectID: c.Project, Tags: c.tags(j.step)}, scw.WithContext(ctx))
 		})
@@ -66,8 +41,8 @@ func (c *Cloud) applyGateway(ctx context.Context, j job, want blueprint.Gateway)
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	g, fresh, err := api.EnsureNew(ctx, c.Caller, forGateway,
-		claimed(c, j.step, stepTag(j.step), c.listGateways, func(v *vpcgw.Gateway) []string { return v.Tags }),
+	g, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForGateway,
+		claimed(c, j.step, stepTag(j.step), c.resources().ListGateways, func(v *vpcgw.Gateway) []string { return v.Tags }),
 		func(ctx context.Context) (*vpcgw.Gateway, error) {
 			return c.gateways.CreateGateway(&vpcgw.CreateGatewayRequest{Zone: c.Zone, ProjectID: c.Project, Name: j.step.Name, Tags: c.tags(j.step),
 				Type: want.Type, IPID: &ip, EnableBastion: false, BastionPort: scw.Uint32Ptr(uint32(want.BastionPort))}, scw.WithContext(ctx))
@@ -75,7 +50,7 @@ func (c *Cloud) applyGateway(ctx context.Context, j job, want blueprint.Gateway)
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	if g, err = c.gatewayRunning(ctx, c.Zone, g.ID, fresh); err != nil {
+	if g, err = c.resources().GatewayRunning(ctx, c.Zone, g.ID, fresh); err != nil {
 		return plan.Observed{}, err
 	}
 	if g, err = c.restrictBastion(ctx, g, want); err != nil {
@@ -91,57 +66,29 @@ func (c *Cloud) restrictBastion(ctx context.Context, g *vpcgw.Gateway, want blue
 		for _, p := range want.BastionAllowed {
 			set.IPRanges = append(set.IPRanges, p.String())
 		}
-		if err := c.onGateway(ctx, c.Zone, g.ID, func(ctx context.Context) error {
+		if err := c.resources().OnGateway(ctx, c.Zone, g.ID, func(ctx context.Context) error {
 			return errOf(c.gateways.SetBastionAllowedIPs(set, scw.WithContext(ctx)))
 		}); err != nil {
 			return g, err
 		}
 	}
 	if !g.BastionEnabled || int(g.BastionPort) != want.BastionPort || g.Name != want.Name {
-		if err := c.onGateway(ctx, c.Zone, g.ID, func(ctx context.Context) error {
+		if err := c.resources().OnGateway(ctx, c.Zone, g.ID, func(ctx context.Context) error {
 			return errOf(c.gateways.UpdateGateway(&vpcgw.UpdateGatewayRequest{Zone: c.Zone, GatewayID: g.ID, EnableBastion: scw.BoolPtr(true),
 				Name: &want.Name, BastionPort: scw.Uint32Ptr(uint32(want.BastionPort))}, scw.WithContext(ctx)))
 		}); err != nil {
 			return g, err
 		}
 	}
-	return api.Until(ctx, c.Caller, api.Wait{What: "the bastion of the gateway " + g.Name, To: "take its settings", Limit: forGateway},
-		c.readGateway(c.Zone, g.ID), func(g *vpcgw.Gateway) api.Verdict {
-			v := gatewayVerdict(g)
+	return api.Until(ctx, c.Caller, api.Wait{What: "the bastion of the gateway " + g.Name, To: "take its settings", Limit: resources.ForGateway},
+		c.resources().ReadGateway(c.Zone, g.ID), func(g *vpcgw.Gateway) api.Verdict {
+			v := resources.GatewayVerdict(g)
 			if open := rangeText(bastionRanges(g)); open != rangeText(want.BastionAllowed) || !g.BastionEnabled ||
 				int(g.BastionPort) != want.BastionPort || g.Name != want.Name {
 				v.Done, v.Status = false, fmt.Sprintf("%s, reachable from %s", g.Status, cmp.Or(open, "nowhere"))
 			}
 			return v
 		})
-}
-
-// onGateway makes a change on a gateway when it runs: every change makes it busy
-// for some seconds, and a busy gateway refuses the next one.
-func (c *Cloud) onGateway(ctx context.Context, zone scw.Zone, id string, change func(context.Context) error) error {
-	return c.Steady(ctx, forGateway, func(ctx context.Context) error {
-		if _, err := c.gatewayRunning(ctx, zone, id, false); err != nil {
-			return err
-		}
-		return change(ctx)
-	})
-}
-
-func (c *Cloud) gatewayRunning(ctx context.Context, zone scw.Zone, id string, fresh bool) (*vpcgw.Gateway, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: "the gateway " + id, To: "run", Limit: forGateway, Fresh: fresh},
-		c.readGateway(zone, id), gatewayVerdict)
-}
-
-func (c *Cloud) readGateway(zone scw.Zone, id string) func(context.Context) (*vpcgw.Gateway, error) {
-	return func(ctx context.Context) (*vpcgw.Gateway, error) {
-		return c.gateways.GetGateway(&vpcgw.GetGatewayRequest{Zone: zone, GatewayID: id}, scw.WithContext(ctx))
-	}
-}
-
-// gatewayVerdict does not take "failed" for final: it was seen for a moment while
-// a gateway was upgraded.
-func gatewayVerdict(g *vpcgw.Gateway) api.Verdict {
-	return verdict(g.Status, vpcgw.GatewayStatusRunning)
 }
 
 // applyGatewayNetwork attaches the gateway to the private network and waits
@@ -153,9 +100,9 @@ func (c *Cloud) applyGatewayNetwork(ctx context.Context, j job, want blueprint.G
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return plan.Observed{}, err
 	}
-	n, fresh, err := api.EnsureNew(ctx, c.Caller, forGateway,
+	n, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForGateway,
 		func(ctx context.Context) (*vpcgw.GatewayNetwork, bool, error) {
-			all, err := c.listGatewayNetworks(ctx, []string{gateway})
+			all, err := c.resources().ListGatewayNetworks(ctx, []string{gateway})
 			for _, n := range all {
 				if n.GatewayID == gateway && n.PrivateNetworkID == network {
 					return n, true, err
@@ -164,7 +111,7 @@ func (c *Cloud) applyGatewayNetwork(ctx context.Context, j job, want blueprint.G
 			return nil, false, err
 		},
 		func(ctx context.Context) (n *vpcgw.GatewayNetwork, err error) {
-			err = c.onGateway(ctx, c.Zone, gateway, func(ctx context.Context) (err error) {
+			err = c.resources().OnGateway(ctx, c.Zone, gateway, func(ctx context.Context) (err error) {
 				n, err = c.gateways.CreateGatewayNetwork(&vpcgw.CreateGatewayNetworkRequest{Zone: c.Zone, GatewayID: gateway, PrivateNetworkID: network,
 					IpamIPID: &address, EnableMasquerade: want.NAT, PushDefaultRoute: want.DefaultRoute}, scw.WithContext(ctx))
 				return err
@@ -174,17 +121,17 @@ func (c *Cloud) applyGatewayNetwork(ctx context.Context, j job, want blueprint.G
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	if n, err = c.gatewayNetworkReady(ctx, j, n.ID, fresh); err != nil {
+	if n, err = c.resources().GatewayNetworkReady(ctx, j.name(), n.ID, fresh); err != nil {
 		return plan.Observed{}, err
 	}
 	if n.MasqueradeEnabled != want.NAT || n.PushDefaultRoute != want.DefaultRoute {
-		if err := c.onGateway(ctx, c.Zone, gateway, func(ctx context.Context) error {
+		if err := c.resources().OnGateway(ctx, c.Zone, gateway, func(ctx context.Context) error {
 			return errOf(c.gateways.UpdateGatewayNetwork(&vpcgw.UpdateGatewayNetworkRequest{Zone: c.Zone, GatewayNetworkID: n.ID,
 				EnableMasquerade: &want.NAT, PushDefaultRoute: &want.DefaultRoute}, scw.WithContext(ctx)))
 		}); err != nil {
 			return plan.Observed{}, err
 		}
-		if n, err = c.gatewayNetworkReady(ctx, j, n.ID, fresh); err != nil {
+		if n, err = c.resources().GatewayNetworkReady(ctx, j.name(), n.ID, fresh); err != nil {
 			return plan.Observed{}, err
 		}
 	}
@@ -193,23 +140,10 @@ func (c *Cloud) applyGatewayNetwork(ctx context.Context, j job, want blueprint.G
 			fmt.Sprintf("it has the reserved address %s", n.IpamIPID), "detach it in the Scaleway console; then run the command again")
 	}
 	// The network can be ready while the gateway is still being configured for it.
-	if _, err := c.gatewayRunning(ctx, c.Zone, gateway, false); err != nil {
+	if _, err := c.resources().GatewayRunning(ctx, c.Zone, gateway, false); err != nil {
 		return plan.Observed{}, err
 	}
 	return j.done(n.ID, string(c.Zone), string(n.Status), want), nil
-}
-
-func (c *Cloud) gatewayNetworkReady(ctx context.Context, j job, id string, fresh bool) (*vpcgw.GatewayNetwork, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become ready", Limit: forGateway, Fresh: fresh}, c.readGatewayNetwork(id),
-		func(n *vpcgw.GatewayNetwork) api.Verdict {
-			return api.Verdict{Done: n.Status == vpcgw.GatewayNetworkStatusReady, Status: string(n.Status)}
-		})
-}
-
-func (c *Cloud) readGatewayNetwork(id string) func(context.Context) (*vpcgw.GatewayNetwork, error) {
-	return func(ctx context.Context) (*vpcgw.GatewayNetwork, error) {
-		return c.gateways.GetGatewayNetwork(&vpcgw.GetGatewayNetworkRequest{Zone: c.Zone, GatewayNetworkID: id}, scw.WithContext(ctx))
-	}
 }
 
 // gatewaySpec shows a bastion that is still shut as one without a port, so that
@@ -246,7 +180,7 @@ func rangeText(ps []netip.Prefix) string {
 
 var gatewayIPHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.gatewayIPs, err = c.listGatewayIPs(ctx, nil)
+		f.gatewayIPs, err = c.resources().ListGatewayIPs(ctx, nil)
 		return err
 	},
 	claim: (*reader).gatewayIPs,

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	iam "github.com/scaleway/scaleway-sdk-go/api/iam/v1alpha1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -119,7 +120,7 @@ func bearerOf(p *iam.Policy) string {
 func (inv *Inventory) RegisteredKeys() (keys []string, known bool) {
 	for _, k := range inv.keys {
 		if !k.Disabled {
-			keys = append(keys, bareKey(k.PublicKey))
+			keys = append(keys, resources.BareKey(k.PublicKey))
 		}
 	}
 	return keys, !inv.KeysUnreadable

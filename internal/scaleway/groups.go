@@ -8,44 +8,18 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-func (c *Cloud) listSecurityGroups(ctx context.Context, tags []string) ([]*instance.SecurityGroup, error) {
-	return api.List(ctx, c.Caller, "security groups", func(p api.Page) (*instance.ListSecurityGroupsResponse, error) {
-		return c.instances.ListSecurityGroups(&instance.ListSecurityGroupsRequest{Zone: c.Zone, Project: &c.Project, Tags: tags, Page: p.Number,
-			PerPage: p.Size}, p.With)
-	}, func(r *instance.ListSecurityGroupsResponse) ([]*instance.SecurityGroup, uint64) {
-		return r.SecurityGroups, uint64(r.TotalCount)
-	})
-}
-
-func (c *Cloud) listRules(ctx context.Context, group string) ([]*instance.SecurityGroupRule, error) {
-	return api.List(ctx, c.Caller, "rules of security group "+group, func(p api.Page) (*instance.ListSecurityGroupRulesResponse, error) {
-		return c.instances.ListSecurityGroupRules(&instance.ListSecurityGroupRulesRequest{Zone: c.Zone, SecurityGroupID: group, Page: p.Number,
-			PerPage: p.Size}, p.With)
-	}, func(r *instance.ListSecurityGroupRulesResponse) ([]*instance.SecurityGroupRule, uint64) {
-		return r.Rules, uint64(r.TotalCount)
-	})
-}
-
-func (c *Cloud) listPlacementGroups(ctx context.Context, tags []string) ([]*instance.PlacementGroup, error) {
-	return api.List(ctx, c.Caller, "placement groups", func(p api.Page) (*instance.ListPlacementGroupsResponse, error) {
-		return c.instances.ListPlacementGroups(&instance.ListPlacementGroupsRequest{Zone: c.Zone, Project: &c.Project, Tags: tags, Page: p.Number,
-			PerPage: p.Size}, p.With)
-	}, func(r *instance.ListPlacementGroupsResponse) ([]*instance.PlacementGroup, uint64) {
-		return r.PlacementGroups, uint64(r.TotalCount)
-	})
-}
-
 // applySecurityGroup makes the nodes' own group. The one that a zone gives to
 // servers without a group is open and, in a new zone, not even stateful.
 func (c *Cloud) applySecurityGroup(ctx context.Context, j job, want blueprint.SecurityGroup) (plan.Observed, error) {
 	in, out := instance.SecurityGroupPolicy(want.InboundDefault), instance.SecurityGroupPolicy(want.OutboundDefault)
-	g, fresh, err := api.EnsureNew(ctx, c.Caller, forGroup,
-		claimed(c, j.step, c.tags(j.step), c.listSecurityGroups, func(v *instance.SecurityGroup) []string { return v.Tags }),
+	g, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForGroup,
+		claimed(c, j.step, c.tags(j.step), c.resources().ListSecurityGroups, func(v *instance.SecurityGroup) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.SecurityGroup, error) {
 			r, err := c.instances.CreateSecurityGroup(&instance.CreateSecurityGroupRequest{Zone: c.Zone, Project: &c.Project, Name: j.step.Name,
 				Tags: c.tags(j.step), Description: want.Description, Stateful: want.Stateful, InboundDefaultPolicy: in, OutboundDefaultPolicy: out,
@@ -53,18 +27,18 @@ func (c *Cloud) applySecurityGroup(ctx context.Context, j job, want blueprint.Se
 			if err != nil {
 				return nil, err
 			}
-			return given(r.SecurityGroup)
+			return resources.Given(r.SecurityGroup)
 		})
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	if g, err = c.waitGroup(ctx, j.name(), g.ID, fresh); err != nil {
+	if g, err = c.resources().WaitGroup(ctx, j.name(), g.ID, fresh); err != nil {
 		return plan.Observed{}, err
 	}
 	if g.Stateful != want.Stateful || g.InboundDefaultPolicy != in || g.OutboundDefaultPolicy != out || g.Name != want.Name ||
 		g.Description != want.Description || want.BlocksMail && !g.EnableDefaultSecurity {
 		blocks := want.BlocksMail || g.EnableDefaultSecurity
-		if err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
+		if err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 			return errOf(c.instances.UpdateSecurityGroup(&instance.UpdateSecurityGroupRequest{Zone: c.Zone, SecurityGroupID: g.ID, Name: &want.Name,
 				Description: &want.Description, EnableDefaultSecurity: &blocks, Stateful: &want.Stateful,
 				InboundDefaultPolicy: in, OutboundDefaultPolicy: out}, scw.WithContext(ctx)))
@@ -82,35 +56,15 @@ func (c *Cloud) applySecurityGroup(ctx context.Context, j job, want blueprint.Se
 			return plan.Observed{}, err
 		}
 	}
-	if g, err = c.waitGroup(ctx, j.name(), g.ID, fresh); err != nil {
+	if g, err = c.resources().WaitGroup(ctx, j.name(), g.ID, fresh); err != nil {
 		return plan.Observed{}, err
 	}
 	return j.done(g.ID, want.Zone, string(g.State), want), nil
 }
 
-func (c *Cloud) waitGroup(ctx context.Context, name, id string, fresh bool) (*instance.SecurityGroup, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "take effect", Limit: forGroup, Fresh: fresh},
-		func(ctx context.Context) (*instance.SecurityGroup, error) {
-			r, err := c.instances.GetSecurityGroup(&instance.GetSecurityGroupRequest{Zone: c.Zone, SecurityGroupID: id}, scw.WithContext(ctx))
-			if err != nil {
-				return nil, err
-			}
-			return given(r.SecurityGroup)
-		},
-		groupVerdict)
-}
-
-func groupVerdict(g *instance.SecurityGroup) api.Verdict {
-	v := api.Verdict{Done: g.State == instance.SecurityGroupStateAvailable, Status: string(g.State)}
-	if g.State == instance.SecurityGroupStateSyncingError {
-		v.Failed = "Scaleway could not apply it"
-	}
-	return v
-}
-
 // applyRules replaces the group's rules where they differ.
 func (c *Cloud) applyRules(ctx context.Context, group string, want []blueprint.Rule) error {
-	live, err := c.listRules(ctx, group)
+	live, err := c.resources().ListRules(ctx, group)
 	if err != nil {
 		return err
 	}
@@ -131,7 +85,7 @@ func (c *Cloud) applyRules(ctx context.Context, group string, want []blueprint.R
 		}
 		set.Rules = append(set.Rules, rule)
 	}
-	return c.Steady(ctx, forGroup, func(ctx context.Context) error {
+	return c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 		return errOf(c.instances.SetSecurityGroupRules(set, scw.WithContext(ctx)))
 	})
 }
@@ -159,21 +113,21 @@ func rulesOf(live []*instance.SecurityGroupRule) []blueprint.Rule {
 
 func (c *Cloud) applyPlacementGroup(ctx context.Context, j job, want blueprint.PlacementGroup) (plan.Observed, error) {
 	kind, mode := instance.PlacementGroupPolicyType(want.Policy), instance.PlacementGroupPolicyMode(want.Mode)
-	g, err := api.Ensure(ctx, c.Caller, forGroup,
-		claimed(c, j.step, c.tags(j.step), c.listPlacementGroups, func(v *instance.PlacementGroup) []string { return v.Tags }),
+	g, err := api.Ensure(ctx, c.Caller, resources.ForGroup,
+		claimed(c, j.step, c.tags(j.step), c.resources().ListPlacementGroups, func(v *instance.PlacementGroup) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.PlacementGroup, error) {
 			r, err := c.instances.CreatePlacementGroup(&instance.CreatePlacementGroupRequest{Zone: c.Zone, Project: &c.Project, Name: j.step.Name,
 				Tags: c.tags(j.step), PolicyType: kind, PolicyMode: mode}, scw.WithContext(ctx))
 			if err != nil {
 				return nil, err
 			}
-			return given(r.PlacementGroup)
+			return resources.Given(r.PlacementGroup)
 		})
 	if err != nil {
 		return plan.Observed{}, err
 	}
 	if g.PolicyType != kind || g.PolicyMode != mode || g.Name != want.Name {
-		err = c.Steady(ctx, forGroup, func(ctx context.Context) error {
+		err = c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 			return errOf(c.instances.UpdatePlacementGroup(&instance.UpdatePlacementGroupRequest{Zone: c.Zone, PlacementGroupID: g.ID,
 				Name: &want.Name, PolicyType: &kind, PolicyMode: &mode}, scw.WithContext(ctx)))
 		})
@@ -183,7 +137,7 @@ func (c *Cloud) applyPlacementGroup(ctx context.Context, j job, want blueprint.P
 
 func (r *reader) securityGroups() {
 	for _, g := range r.f.groups {
-		v, rules := groupVerdict(g), rulesOf(r.f.rules[g.ID])
+		v, rules := resources.GroupVerdict(g), rulesOf(r.f.rules[g.ID])
 		spec := blueprint.SecurityGroup{Name: g.Name, Description: g.Description, Zone: string(g.Zone), Stateful: g.Stateful,
 			InboundDefault: string(g.InboundDefaultPolicy), OutboundDefault: string(g.OutboundDefaultPolicy), BlocksMail: g.EnableDefaultSecurity}
 		it := Item{Step: stepOf(g.Tags), Name: g.Name, CloudID: g.ID, Zone: string(g.Zone), Status: v.Status, Settled: v.Done, Broken: v.Failed,
@@ -221,7 +175,7 @@ var securityGroupHandler = handler{
 
 var placementGroupHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.placements, err = c.listPlacementGroups(ctx, c.markTags())
+		f.placements, err = c.resources().ListPlacementGroups(ctx, c.markTags())
 		return err
 	},
 	claim: (*reader).placementGroups,

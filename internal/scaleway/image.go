@@ -12,14 +12,11 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-func (c *Cloud) listImages(ctx context.Context, tags []string) ([]*block.Snapshot, error) {
-	return c.snapshotsBy(ctx, block.ListSnapshotsRequest{Tags: tags})
-}
 
 // images are the snapshots that bastide imported. One in error claims no step:
 // nothing is ever made of it, and the step's next attempt removes it.
@@ -122,14 +119,14 @@ func (c *Cloud) applySnapshot(ctx context.Context, j job, want blueprint.Snapsho
 	if o, ok := j.known.Get(want.Object); ok {
 		digest = o.Digest
 	}
-	s, fresh, err := api.EnsureNew(ctx, c.Caller, forImport,
+	s, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForImport,
 		func(ctx context.Context) (*block.Snapshot, bool, error) { return c.usableImage(ctx, j.step, digest) },
 		func(ctx context.Context) (*block.Snapshot, error) { return c.importImage(ctx, j, want, digest) })
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	s, err = api.Until(ctx, c.Caller, api.Wait{What: fmt.Sprintf("%s (%s)", j.name(), s.ID), To: "become available", Limit: forImport,
-		Fresh: fresh}, c.readSnapshot(s.ID), snapshotVerdict)
+	s, err = api.Until(ctx, c.Caller, api.Wait{What: fmt.Sprintf("%s (%s)", j.name(), s.ID), To: "become available", Limit: resources.ForImport,
+		Fresh: fresh}, c.resources().ReadSnapshot(s.ID), snapshotVerdict)
 	if err != nil {
 		return plan.Observed{}, failedImport(s, err)
 	}
@@ -153,17 +150,11 @@ func failedImport(s *block.Snapshot, err error) error {
 		errors.Join(err, ErrImport))
 }
 
-func (c *Cloud) readSnapshot(id string) func(context.Context) (*block.Snapshot, error) {
-	return func(ctx context.Context) (*block.Snapshot, error) {
-		return c.blocks.GetSnapshot(&block.GetSnapshotRequest{Zone: c.Zone, SnapshotID: id}, scw.WithContext(ctx))
-	}
-}
-
 // usableImage is the oldest snapshot of the step that may become or is a disk, of
 // the content that is wanted where that is known. The step's own failed ones
 // are removed: they are billed, and useless.
 func (c *Cloud) usableImage(ctx context.Context, step blueprint.Step, digest string) (*block.Snapshot, bool, error) {
-	all, err := c.listImages(ctx, stepTag(step))
+	all, err := c.resources().ListImages(ctx, stepTag(step))
 	if err != nil {
 		return nil, false, err
 	}
@@ -200,8 +191,8 @@ func (c *Cloud) importImage(ctx context.Context, j job, want blueprint.Snapshot,
 // removeImage waits for an import that still runs: until it ends it cannot be
 // deleted.
 func (c *Cloud) removeImage(ctx context.Context, it Item) error {
-	_, err := api.Until(ctx, c.Caller, api.Wait{What: "the snapshot " + it.Name, To: "finish its last change", Limit: forImport},
-		c.readSnapshot(it.CloudID), func(s *block.Snapshot) api.Verdict {
+	_, err := api.Until(ctx, c.Caller, api.Wait{What: "the snapshot " + it.Name, To: "finish its last change", Limit: resources.ForImport},
+		c.resources().ReadSnapshot(it.CloudID), func(s *block.Snapshot) api.Verdict {
 			return api.Verdict{Status: string(s.Status), Done: s.Status != block.SnapshotStatusCreating}
 		})
 	if err != nil {
@@ -214,12 +205,12 @@ var imageHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
 		switch name := c.estate.Talos.Snapshot; {
 		case name == "":
-			f.images, err = c.listImages(ctx, c.markTags())
+			f.images, err = c.resources().ListImages(ctx, c.markTags())
 		case !uuid.MatchString(name):
-			f.snapshots, err = c.snapshotsNamed(ctx, name)
+			f.snapshots, err = c.resources().SnapshotsNamed(ctx, name)
 		}
 		if err == nil && c.estate.Talos.Snapshot != "" && c.estate.TakesPoints() {
-			f.points, err = c.listImages(ctx, c.markTags())
+			f.points, err = c.resources().ListImages(ctx, c.markTags())
 		}
 		return err
 	},

@@ -105,7 +105,7 @@ func (m *matcher) matchBalancer(ctx context.Context) error {
 		if len(m.addressesOf(b.ID)) == 0 || slices.Contains(b.Tags, tagCloudController) {
 			continue
 		}
-		frontends, err := m.listFrontends(ctx, b.ID)
+		frontends, err := m.resources().ListFrontends(ctx, b.ID)
 		if err != nil {
 			return err
 		}
@@ -147,7 +147,7 @@ func (m *matcher) matchPostgres(ctx context.Context) error {
 		return outcome.Refuse("the database instance "+i.Name+" has an endpoint outside the private network", "up would delete it, and its clients would lose the database",
 			"delete that endpoint first, or remove services.postgres from the file")
 	}
-	users, err := m.listDatabaseUsers(ctx, i.ID)
+	users, err := m.resources().ListDatabaseUsers(ctx, i.ID)
 	for _, u := range users {
 		if _, named := m.graph.Step(blueprint.ID(blueprint.KindPostgresUser, u.Name)); named {
 			return outcome.Refuse("up would change the password of the database user "+u.Name, "bastide sets the password of each user in the file, and leaves all others alone",

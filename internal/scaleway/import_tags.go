@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	s3tags "github.com/minio/minio-go/v7/pkg/tags"
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
@@ -38,29 +39,29 @@ func (c *Cloud) listProject(ctx context.Context) ([]Resource, error) {
 	}
 	home := []scw.Zone{c.Zone}
 	lists := []func(context.Context) ([]Resource, error){
-		listing(c, home, (*Cloud).listVPCs), listing(c, home, (*Cloud).listBalancers), listing(c, home, (*Cloud).listEdgeIPs),
-		listing(c, c.used(), (*Cloud).listServers), listing(c, c.used(), (*Cloud).listVolumes),
-		listing(c, c.used(), (*Cloud).listSecurityGroups), listing(c, c.used(), (*Cloud).listPlacementGroups),
+		listing(c, home, (*resources.Client).ListVPCs), listing(c, home, (*resources.Client).ListBalancers), listing(c, home, (*resources.Client).ListEdgeIPs),
+		listing(c, c.used(), (*resources.Client).ListServers), listing(c, c.used(), (*resources.Client).ListVolumes),
+		listing(c, c.used(), (*resources.Client).ListSecurityGroups), listing(c, c.used(), (*resources.Client).ListPlacementGroups),
 	}
 	if c.estate.Services.Postgres != nil {
-		lists = append(lists, listing(c, home, (*Cloud).listPostgres))
+		lists = append(lists, listing(c, home, (*resources.Client).ListPostgres))
 	}
 	all, err := api.Each(ctx, lists, func(ctx context.Context, list func(context.Context) ([]Resource, error)) ([]Resource, error) {
 		return list(ctx)
 	})
 	buckets := slices.DeleteFunc(f.buckets, func(b *bucket) bool { return b.taken != "" })
-	return slices.Concat(resources(f.networks), resources(f.allGateways), resources(f.gatewayIPs), resources(f.addresses),
-		slices.Concat(all...), resources(buckets), resources(f.namespaces), resources(f.secrets)), err
+	return slices.Concat(resourcesOf(f.networks), resourcesOf(f.allGateways), resourcesOf(f.gatewayIPs), resourcesOf(f.addresses),
+		slices.Concat(all...), resourcesOf(buckets), resourcesOf(f.namespaces), resourcesOf(f.secrets)), err
 }
 
-func listing[T any](c *Cloud, zones []scw.Zone, list func(*Cloud, context.Context, []string) ([]T, error)) func(context.Context) ([]Resource, error) {
+func listing[T any](c *Cloud, zones []scw.Zone, list func(*resources.Client, context.Context, []string) ([]T, error)) func(context.Context) ([]Resource, error) {
 	return func(ctx context.Context) ([]Resource, error) {
 		all, err := across(ctx, c, zones, list)
-		return resources(all), err
+		return resourcesOf(all), err
 	}
 }
 
-func resources[T any](entries []T) (out []Resource) {
+func resourcesOf[T any](entries []T) (out []Resource) {
 	for _, entry := range entries {
 		out = append(out, resourceOf(entry))
 	}
@@ -162,8 +163,8 @@ func (c *Cloud) EndImport(ctx context.Context, i Import) error {
 }
 
 func (c *Cloud) retag(ctx context.Context, m Match) error {
-	if err := c.Steady(ctx, forPostgres, func(ctx context.Context) error {
-		return c.repeated(ctx, func(ctx context.Context) error { return c.setTags(ctx, m) })
+	if err := c.Steady(ctx, resources.ForPostgres, func(ctx context.Context) error {
+		return c.resources().Repeated(ctx, func(ctx context.Context) error { return c.setTags(ctx, m) })
 	}); err != nil {
 		return c.Failed(fmt.Sprintf("could not add the estate's tags to the %s %s", m.Kind, m.Resource), err)
 	}

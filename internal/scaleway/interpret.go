@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -173,9 +174,9 @@ func (r *reader) volumes() {
 			v.Status == block.VolumeStatusDeleted {
 			continue
 		}
-		j := volumeVerdict(v)
+		j := resources.VolumeVerdict(v)
 		r.claim(v.Tags, v.CreatedAt, Item{Name: v.Name, CloudID: v.ID, Zone: string(v.Zone), Status: string(v.Status), Settled: j.Done,
-			Broken: j.Failed, Spec: r.refs.volumeSpec(v), on: serverOf(v), aside: asideOf(v)})
+			Broken: j.Failed, Spec: r.refs.volumeSpec(v), on: resources.ServerOf(v), aside: asideOf(v)})
 		r.inv.parents[v.ID] = orZero(v.ParentSnapshotID)
 	}
 }
@@ -231,7 +232,7 @@ func (r *reader) balancers() {
 		if slices.Contains(b.Tags, tagCloudController) {
 			continue // the cluster's, whatever mark its controller was told to add
 		}
-		v := balancerVerdict(b)
+		v := resources.BalancerVerdict(b)
 		step := stepOf(b.Tags)
 		_, name, _ := strings.Cut(step, "/")
 		r.add(Item{Step: step, Name: b.Name, CloudID: b.ID, Zone: string(b.Zone), Status: string(b.Status), Settled: v.Done, Broken: v.Failed,

@@ -9,6 +9,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/resources"
 
 	metalnet "github.com/scaleway/scaleway-sdk-go/api/baremetal/v3"
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
@@ -167,7 +168,7 @@ type found struct {
 	dark          []scw.Zone      // zones that did not answer, and that the file does not name
 	guests        map[string]bool // servers of others that use something of the estate
 	gone          map[string]bool // what other things still point at and is deleted
-	orphans       []*listedNIC
+	orphans       []*resources.ListedNIC
 	balancers     []*lb.LB
 	attachments   map[string][]*lb.PrivateNetwork
 	backends      map[string][]*lb.Backend

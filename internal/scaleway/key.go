@@ -115,7 +115,7 @@ func (c *Cloud) form(program string) string {
 }
 
 func (c *Cloud) keySecret(ctx context.Context, program, name string) (*secret.Secret, error) {
-	all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
+	all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
 	// the filter may also find longer names
 	all = slices.DeleteFunc(all, func(s *secret.Secret) bool { return s.Name != name })
 	switch {

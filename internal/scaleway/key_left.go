@@ -22,7 +22,7 @@ type StoredKey struct {
 
 // KeysLeft lists the stored keys of the estate. They outlive it, because bastide never changes IAM.
 func (c *Cloud) KeysLeft(ctx context.Context) ([]StoredKey, error) {
-	all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{Tags: []string{"bastide"}})
+	all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Tags: []string{"bastide"}})
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (c *Cloud) KeysLeft(ctx context.Context) ([]StoredKey, error) {
 		if !ours || !slices.Contains(programs, program) {
 			continue
 		}
-		versions, err := c.listSecretVersions(ctx, s.ID)
+		versions, err := c.resources().ListSecretVersions(ctx, s.ID)
 		if err != nil {
 			return nil, err
 		}

@@ -6,25 +6,18 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp"
-	"strings"
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	iam "github.com/scaleway/scaleway-sdk-go/api/iam/v1alpha1"
 	"github.com/scaleway/scaleway-sdk-go/api/vpcgw/v2"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-func (c *Cloud) listKeys(ctx context.Context) ([]*iam.SSHKey, error) {
-	return api.List(ctx, c.Caller, "SSH keys of the project", func(p api.Page) (*iam.ListSSHKeysResponse, error) {
-		return c.iam.ListSSHKeys(&iam.ListSSHKeysRequest{ProjectID: &c.Project, Page: p.Number, PageSize: p.Size,
-			OrderBy: iam.ListSSHKeysRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *iam.ListSSHKeysResponse) ([]*iam.SSHKey, uint64) { return r.SSHKeys, uint64(r.TotalCount) })
-}
 
 // applyKey registers a public key with the project, unless it is there already
 // under whatever name: then bastide uses it and never deletes it. A key to
@@ -34,12 +27,12 @@ func (c *Cloud) applyKey(ctx context.Context, j job, want blueprint.SSHKey) (pla
 	fresh := false
 	k, err := api.Ensure(ctx, c.Caller, api.ForVisible,
 		func(ctx context.Context) (*iam.SSHKey, bool, error) {
-			keys, err := c.listKeys(ctx)
+			keys, err := c.resources().ListKeys(ctx)
 			if err != nil {
 				return nil, false, err
 			}
 			for _, k := range keys {
-				if sameKey(k.PublicKey, want.PublicKey) && (!k.Disabled || c.ownKey(k)) {
+				if resources.SameKey(k.PublicKey, want.PublicKey) && (!k.Disabled || c.ownKey(k)) {
 					return k, true, nil
 				}
 			}
@@ -76,7 +69,7 @@ func (c *Cloud) applyKey(ctx context.Context, j job, want blueprint.SSHKey) (pla
 // refreshBastions makes live gateways read the project's keys again: they do so
 // by themselves only when they are made.
 func (c *Cloud) refreshBastions(ctx context.Context) error {
-	all, err := c.listGateways(ctx, []string{blueprint.TagEstate + c.estate.Name})
+	all, err := c.resources().ListGateways(ctx, []string{blueprint.TagEstate + c.estate.Name})
 	if err != nil {
 		return err
 	}
@@ -86,7 +79,7 @@ func (c *Cloud) refreshBastions(ctx context.Context) error {
 				return err
 			}
 			// It is busy for some seconds, and a run ends with all at rest.
-			if _, err := c.gatewayRunning(ctx, g.Zone, g.ID, false); err != nil {
+			if _, err := c.resources().GatewayRunning(ctx, g.Zone, g.ID, false); err != nil {
 				return err
 			}
 		}
@@ -97,17 +90,9 @@ func (c *Cloud) refreshBastions(ctx context.Context) error {
 // RefreshKeys makes a gateway's bastion read the project's SSH keys again. It is
 // worth trying when the bastion refuses a key that the project has.
 func (c *Cloud) RefreshKeys(ctx context.Context, zone, gatewayID string) error {
-	return c.onGateway(ctx, scw.Zone(zone), gatewayID, func(ctx context.Context) error {
+	return c.resources().OnGateway(ctx, scw.Zone(zone), gatewayID, func(ctx context.Context) error {
 		return errOf(c.gateways.RefreshSSHKeys(&vpcgw.RefreshSSHKeysRequest{Zone: scw.Zone(zone), GatewayID: gatewayID}, scw.WithContext(ctx)))
 	})
-}
-
-// sameKey compares type and key; Scaleway strips the comment.
-func sameKey(a, b string) bool { return bareKey(a) == bareKey(b) }
-
-func bareKey(key string) string {
-	f := strings.Fields(key)
-	return strings.Join(f[:min(len(f), 2)], " ")
 }
 
 var keyNames = regexp.MustCompile(`^(.+)-bastide-([0-9a-f]{8})$`)
@@ -117,7 +102,7 @@ var keyNames = regexp.MustCompile(`^(.+)-bastide-([0-9a-f]{8})$`)
 // that neither a lookalike name nor another estate's key is taken for ours.
 func (c *Cloud) ownKey(k *iam.SSHKey) bool {
 	m := keyNames.FindStringSubmatch(k.Name)
-	sum := sha256.Sum256([]byte(bareKey(k.PublicKey)))
+	sum := sha256.Sum256([]byte(resources.BareKey(k.PublicKey)))
 	return m != nil && m[1] == c.estate.Name && m[2] == hex.EncodeToString(sum[:4])
 }
 
@@ -125,14 +110,14 @@ func (r *reader) keys() {
 	for _, k := range r.f.keys {
 		if r.ownKey(k) {
 			r.add(Item{Step: blueprint.ID(blueprint.KindSSHKey, k.Name), Name: k.Name, CloudID: k.ID, Settled: true, Created: orZero(k.CreatedAt),
-				Spec: blueprint.SSHKey{PublicKey: bareKey(k.PublicKey), Disabled: k.Disabled}})
+				Spec: blueprint.SSHKey{PublicKey: resources.BareKey(k.PublicKey), Disabled: k.Disabled}})
 		}
 	}
 }
 
 var keyHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		if f.keys, err = c.listKeys(ctx); api.Forbidden(err) {
+		if f.keys, err = c.resources().ListKeys(ctx); api.Forbidden(err) {
 			f.noKeys, err = true, nil
 		}
 		return err

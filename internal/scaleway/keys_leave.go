@@ -8,6 +8,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	iam "github.com/scaleway/scaleway-sdk-go/api/iam/v1alpha1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -47,7 +48,7 @@ func (c *Cloud) withdrawKey(ctx context.Context, s blueprint.Step, known plan.Kn
 // keyRemoval is the command that deletes an SSH key, and makes the estate's bastion forget it.
 func (c *Cloud) keyRemoval(ctx context.Context, id string) advice.Command {
 	// after an error, the advice is only shorter
-	all, _ := c.listGateways(ctx, []string{blueprint.TagEstate + c.estate.Name})
+	all, _ := c.resources().ListGateways(ctx, []string{blueprint.TagEstate + c.estate.Name})
 	if len(all) == 0 {
 		return deleteKeyCommand(id)
 	}
@@ -83,7 +84,7 @@ type ProjectKey struct {
 func (inv *Inventory) ProjectKeys() (out []ProjectKey) {
 	for _, k := range inv.keys {
 		if !k.Disabled {
-			out = append(out, ProjectKey{k.Name, k.ID, bareKey(k.PublicKey), inv.keyRemoval(k.ID).String()})
+			out = append(out, ProjectKey{k.Name, k.ID, resources.BareKey(k.PublicKey), inv.keyRemoval(k.ID).String()})
 		}
 	}
 	return out

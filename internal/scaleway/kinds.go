@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"time"
 
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -91,23 +89,9 @@ func applying[S blueprint.Spec](
 // uses the thing any more.
 func deleting(call func(c *Cloud, zone scw.Zone, id string, with scw.RequestOption) error) func(*Cloud, context.Context, Item) error {
 	return func(c *Cloud, ctx context.Context, it Item) error {
-		return c.freed(ctx, func() error { return call(c, cmp.Or(scw.Zone(it.Zone), c.Zone), it.CloudID, scw.WithContext(ctx)) })
+		return c.resources().Freed(ctx, func() error { return call(c, cmp.Or(scw.Zone(it.Zone), c.Zone), it.CloudID, scw.WithContext(ctx)) })
 	}
 }
-
-// How long each change may take before the wait for it fails: several times the
-// longest that was seen.
-const (
-	forServer  = 10 * time.Minute // start 20 s, stop 40 s
-	forVolume  = 10 * time.Minute // 5 s
-	forImport  = 30 * time.Minute // 212 s for a disk that is nearly empty
-	forGateway = 10 * time.Minute // 15 s
-	forLB      = 15 * time.Minute // 30 s
-	forNIC     = 5 * time.Minute  // at once, 90 s on a running server
-	forGroup   = 5 * time.Minute  // 1 s
-	forFree    = 5 * time.Minute  // until what was in the way of a deletion is gone
-	forMetal   = 2 * time.Hour    // 4 minutes, and users report more than an hour
-)
 
 // job is one step being carried out.
 type job struct {
@@ -143,18 +127,6 @@ func (j job) name() string { return fmt.Sprintf("the %s %s", j.step.Kind, j.step
 // done is the observation after a step was carried out.
 func (j job) done(id, zone, status string, spec blueprint.Spec) plan.Observed {
 	return plan.Observed{Step: j.step.ID, CloudID: id, Zone: zone, Status: status, Settled: true, Spec: spec}
-}
-
-// verdict judges a status by the words that the products share.
-func verdict[S ~string](status S, done ...S) api.Verdict {
-	v := api.Verdict{Done: slices.Contains(done, status), Status: string(status)}
-	switch status {
-	case "error":
-		v.Failed = "Scaleway reports an error"
-	case "locked":
-		v.Failed = "Scaleway locked it"
-	}
-	return v
 }
 
 // Apply brings a cloud step to what is wanted, from whatever is there: nothing,

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
@@ -65,7 +66,7 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 	var f *found
 	var unlisted error // it counts only if the estate has a database
 	r := &remains{networks: map[string][]string{}}
-	listSnapshots := sync.OnceFunc(func() { r.databaseSnapshots, unlisted = c.listDatabaseSnapshots(ctx) })
+	listSnapshots := sync.OnceFunc(func() { r.databaseSnapshots, unlisted = c.resources().ListDatabaseSnapshots(ctx) })
 	err := api.All(ctx,
 		func(context.Context) error {
 			if c.estate.Services.Postgres != nil {
@@ -81,10 +82,10 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 		},
 		func(ctx context.Context) (err error) { f, err = c.findAll(ctx, c.all()); return err },
 		into(&r.volumes, func(ctx context.Context) ([]*block.Volume, error) {
-			return across(ctx, c, c.all(), (*Cloud).listVolumes)
+			return across(ctx, c, c.all(), (*resources.Client).ListVolumes)
 		}),
 		into(&r.snapshots, func(ctx context.Context) ([]*block.Snapshot, error) {
-			return across(ctx, c, c.all(), (*Cloud).listImages)
+			return across(ctx, c, c.all(), (*resources.Client).ListImages)
 		}),
 		func(ctx context.Context) error { return c.findControllerBalancers(ctx, r) },
 	)
@@ -112,15 +113,15 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 // for a load balancer in another zone than its nodes.
 func (c *Cloud) findControllerBalancers(ctx context.Context, r *remains) error {
 	var err error
-	if r.balancers, err = inZones(ctx, c, c.listBalancersIn); err != nil {
+	if r.balancers, err = inZones(ctx, c, c.resources().ListBalancersIn); err != nil {
 		return err
 	}
-	if r.addresses, err = inZones(ctx, c, c.listEdgeIPsIn); err != nil {
+	if r.addresses, err = inZones(ctx, c, c.resources().ListEdgeIPsIn); err != nil {
 		return err
 	}
 	made := slices.DeleteFunc(slices.Clone(r.balancers), func(b *lb.LB) bool { return !slices.Contains(b.Tags, tagCloudController) })
 	attached, err := api.Each(ctx, made, func(ctx context.Context, b *lb.LB) ([]*lb.PrivateNetwork, error) {
-		all, err := c.listAttachments(ctx, b.Zone, b.ID)
+		all, err := c.resources().ListAttachments(ctx, b.Zone, b.ID)
 		if api.NotFound(err) {
 			err = nil // it was being deleted and is gone now
 		}
@@ -183,7 +184,7 @@ func (r *reader) controllerBalancers() {
 		}
 		addresses := r.addressesOf(b)
 		r.inv.Items = append(r.inv.Items, Item{Kind: blueprint.KindClusterBalancer, Name: b.Name, CloudID: b.ID, Zone: string(b.Zone),
-			Status: string(b.Status), Settled: balancerVerdict(b).Done, Created: orZero(b.CreatedAt), leaves: addresses, shared: len(addresses) < len(b.IP),
+			Status: string(b.Status), Settled: resources.BalancerVerdict(b).Done, Created: orZero(b.CreatedAt), leaves: addresses, shared: len(addresses) < len(b.IP),
 			Spec: r.balancerSpec(b)})
 	}
 }
@@ -233,7 +234,7 @@ func (r *reader) clusterVolumes(known map[string]bool) {
 		if known[v.ID] || api.Leaving(string(v.Status)) {
 			continue
 		}
-		marked, on := r.marked(v.Tags), serverOf(v)
+		marked, on := r.marked(v.Tags), resources.ServerOf(v)
 		_, ours := servers[on]
 		// addons.storage gives the driver this prefix.
 		named := strings.HasPrefix(v.Name, r.estate.Name+"-pvc-")
@@ -310,7 +311,7 @@ func (c *Cloud) claim(ctx context.Context, it Item) error {
 		}
 	}
 	// It may be busy with what the driver does; as with a deletion, that passes.
-	return c.freed(ctx, func() (err error) {
+	return c.resources().Freed(ctx, func() (err error) {
 		switch it.Kind {
 		case blueprint.KindClusterVolume:
 			_, err = c.blocks.UpdateVolume(&block.UpdateVolumeRequest{Zone: scw.Zone(it.Zone), VolumeID: it.CloudID, Tags: &tags},
@@ -325,15 +326,8 @@ func (c *Cloud) claim(ctx context.Context, it Item) error {
 	})
 }
 
-func (c *Cloud) listDatabaseSnapshots(ctx context.Context) ([]*rdb.Snapshot, error) {
-	return api.List(ctx, c.Caller, "snapshots of databases", func(p api.Page) (*rdb.ListSnapshotsResponse, error) {
-		return c.databases.ListSnapshots(&rdb.ListSnapshotsRequest{Region: c.Region, ProjectID: &c.Project, Page: p.Number,
-			PageSize: p.Size}, p.With)
-	}, func(r *rdb.ListSnapshotsResponse) ([]*rdb.Snapshot, uint64) { return r.Snapshots, uint64(r.TotalCount) })
-}
-
 func (c *Cloud) removeSnapshot(ctx context.Context, it Item) error {
-	return gone(ctx, c, it, forVolume, c.readSnapshot(it.CloudID), func() error {
+	return gone(ctx, c, it, resources.ForVolume, c.resources().ReadSnapshot(it.CloudID), func() error {
 		return c.blocks.DeleteSnapshot(&block.DeleteSnapshotRequest{Zone: scw.Zone(it.Zone), SnapshotID: it.CloudID}, scw.WithContext(ctx))
 	})
 }

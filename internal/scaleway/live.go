@@ -10,6 +10,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 )
@@ -232,7 +233,7 @@ func (inv *Inventory) key(want blueprint.SSHKey) (id, status string) {
 		return "", "assumed to exist"
 	}
 	for _, k := range inv.keys {
-		if sameKey(k.PublicKey, want.PublicKey) && !k.Disabled {
+		if resources.SameKey(k.PublicKey, want.PublicKey) && !k.Disabled {
 			return k.ID, "present as " + k.Name
 		}
 	}

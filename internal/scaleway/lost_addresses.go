@@ -11,6 +11,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway/resources"
 )
 
 // A server in a lost zone may still run, and keeps its booked address. So its successor gets another one, with these
@@ -50,7 +51,7 @@ func (f *found) setLostAside(c *Cloud) error {
 		if _, _, ofNode := c.estate.ParseName(nodeOf(stepOf(ip.Tags))); !ofNode || !c.marked(ip.Tags) {
 			continue
 		}
-		orphaned := func(n *listedNIC) bool { return n.ID == ip.Resource.ID }
+		orphaned := func(n *resources.ListedNIC) bool { return n.ID == ip.Resource.ID }
 		if next := f.successorOf(ip); next != nil {
 			if err := requireLost(c.estate, next); err != nil {
 				return err

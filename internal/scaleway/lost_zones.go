@@ -71,7 +71,7 @@ func (l LostZones) Remove(ctx context.Context, items []Item) error {
 		return orZero(ip.Resource).ID != "" && slices.Contains(l.Inventory.Fenced(), addressOf(ip))
 	}
 	_, _, err := api.LookAgain(ctx, c.Caller, api.ForVisible, func(ctx context.Context) ([]*ipam.IP, bool, error) {
-		all, err := c.listAddresses(ctx, nil, c.markTags())
+		all, err := c.resources().ListAddresses(ctx, nil, c.markTags())
 		return all, !slices.ContainsFunc(all, held), err
 	})
 	return err

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // allowMail lifts Scaleway's block of outgoing mail. It has a call of its own, so that a refusal can
@@ -20,7 +21,7 @@ func (c *Cloud) allowMail(ctx context.Context, name, group string, fresh bool) e
 		"Scaleway allows mail only after it has verified the account's identity",
 		advice.Sayf("verify it in the Scaleway console, or remove network.allowMail from the file; then run `%s` again",
 			advice.Up()))
-	err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
+	err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 		return errOf(
 			c.instances.UpdateSecurityGroup(&instance.UpdateSecurityGroupRequest{Zone: c.Zone, SecurityGroupID: group,
 				EnableDefaultSecurity: new(false)}, scw.WithContext(ctx)))
@@ -34,7 +35,7 @@ func (c *Cloud) allowMail(ctx context.Context, name, group string, fresh bool) e
 	if err != nil {
 		return err
 	}
-	g, err := c.waitGroup(ctx, name, group, fresh)
+	g, err := c.resources().WaitGroup(ctx, name, group, fresh)
 	if err == nil && g.EnableDefaultSecurity {
 		return blocked
 	}

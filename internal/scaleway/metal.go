@@ -15,6 +15,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -28,22 +29,9 @@ type metalFound struct {
 	offers  metalOffers
 }
 
-// listMetal lists servers that have all of the tags.
-func (c *Cloud) listMetal(ctx context.Context, tags []string) ([]*baremetal.Server, error) {
-	if !slices.Contains(c.metal.Zones(), c.Zone) {
-		return nil, nil
-	}
-	return api.List(ctx, c.Caller, "servers of Elastic Metal", func(p api.Page) (*baremetal.ListServersResponse, error) {
-		return c.metal.ListServers(&baremetal.ListServersRequest{Zone: c.Zone, ProjectID: &c.Project, Tags: tags, Page: p.Number,
-			PageSize: p.Size, OrderBy: baremetal.ListServersRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *baremetal.ListServersResponse) ([]*baremetal.Server, uint64) {
-		return r.Servers, uint64(r.TotalCount)
-	})
-}
-
 // findMetal reads the project's servers, and the offers of the estate's, which say how they are billed.
 func (c *Cloud) findMetal(ctx context.Context, f *found) error {
-	all, err := c.listMetal(ctx, nil)
+	all, err := c.resources().ListMetal(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -57,7 +45,7 @@ func (c *Cloud) findMetal(ctx context.Context, f *found) error {
 		f.metal = append(f.metal, &metalFound{s, known[s.OfferID].billing(), known[s.OfferID]})
 	}
 	if len(known) > 0 && !c.estate.Public() {
-		f.metalNetworks, err = c.listMetalNetworks(ctx, nil)
+		f.metalNetworks, err = c.resources().ListMetalNetworks(ctx, nil)
 	}
 	return err
 }
@@ -65,7 +53,7 @@ func (c *Cloud) findMetal(ctx context.Context, f *found) error {
 // applyMetalServer orders the server without an operating system, and waits until Scaleway has
 // delivered it and it has an address. Monthly billing is a later step.
 func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.MetalServer) (plan.Observed, error) {
-	claim := claimed(c, j.step, stepTag(j.step), c.listMetal, func(s *baremetal.Server) []string {
+	claim := claimed(c, j.step, stepTag(j.step), c.resources().ListMetal, func(s *baremetal.Server) []string {
 		if s.Status == baremetal.ServerStatusDeleting { // it was replaced
 			return nil
 		}
@@ -78,7 +66,7 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 			return plan.Observed{}, err
 		}
 	}
-	s, fresh, err := api.EnsureNew(ctx, c.Caller, forServer, claim, func(ctx context.Context) (*baremetal.Server, error) {
+	s, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForServer, claim, func(ctx context.Context) (*baremetal.Server, error) {
 		o, _, err := c.orderOffers(ctx, want)
 		if err != nil {
 			return nil, err
@@ -91,13 +79,13 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 		return plan.Observed{}, err
 	}
 	if s.Name != want.Name {
-		if err := c.Steady(ctx, forServer, func(ctx context.Context) error {
+		if err := c.Steady(ctx, resources.ForServer, func(ctx context.Context) error {
 			return errOf(c.metal.UpdateServer(&baremetal.UpdateServerRequest{Zone: c.Zone, ServerID: s.ID, Name: &want.Name}, scw.WithContext(ctx)))
 		}); err != nil {
 			return plan.Observed{}, err
 		}
 	}
-	delivered := api.Wait{What: j.name(), To: "become ready", Limit: forMetal, Fresh: fresh}
+	delivered := api.Wait{What: j.name(), To: "become ready", Limit: resources.ForMetal, Fresh: fresh}
 	if s, err = api.Until(ctx, c.Caller, delivered, c.readMetalOn(s.ID), metalVerdict); err != nil {
 		return plan.Observed{}, err
 	}
@@ -113,18 +101,12 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 	return j.done(s.ID, want.Zone, string(s.Status), want), nil
 }
 
-func (c *Cloud) readMetal(id string) func(context.Context) (*baremetal.Server, error) {
-	return func(ctx context.Context) (*baremetal.Server, error) {
-		return c.metal.GetServer(&baremetal.GetServerRequest{Zone: c.Zone, ServerID: id}, scw.WithContext(ctx))
-	}
-}
-
 // readMetalOn also starts a server that was stopped by hand.
 func (c *Cloud) readMetalOn(id string) func(context.Context) (*baremetal.Server, error) {
-	var again pacing
+	var again resources.Pacing
 	return func(ctx context.Context) (*baremetal.Server, error) {
-		s, err := c.readMetal(id)(ctx)
-		if err != nil || s.Status != baremetal.ServerStatusStopped || !again.due(c.Pace.Settle) {
+		s, err := c.resources().ReadMetal(id)(ctx)
+		if err != nil || s.Status != baremetal.ServerStatusStopped || !again.Due(c.Pace.Settle) {
 			return s, err
 		}
 		return c.metal.StartServer(&baremetal.StartServerRequest{Zone: c.Zone, ServerID: id, BootType: baremetal.ServerBootTypeNormal}, scw.WithContext(ctx))
@@ -133,7 +115,7 @@ func (c *Cloud) readMetalOn(id string) func(context.Context) (*baremetal.Server,
 
 // metalVerdict waits for the address too: older types are ready before they have one.
 func metalVerdict(s *baremetal.Server) api.Verdict {
-	v := verdict(s.Status, baremetal.ServerStatusReady)
+	v := resources.Verdict(s.Status, baremetal.ServerStatusReady)
 	if s.Status == baremetal.ServerStatusOutOfStock {
 		v.Failed = fmt.Sprintf("%s is out of stock in %s, as Scaleway noticed after the order; try again later, or choose another type", s.OfferName, s.Zone)
 	}
@@ -210,7 +192,7 @@ func (c *Cloud) removeMetal(ctx context.Context, it Item) error {
 	for begun := time.Now(); ; {
 		err := c.cancelMetal(ctx, it)
 		var busy *scw.TransientStateError
-		if !errors.As(err, &busy) || busy.CurrentState != "delivering" || ctx.Err() != nil || time.Since(begun) > forMetal {
+		if !errors.As(err, &busy) || busy.CurrentState != "delivering" || ctx.Err() != nil || time.Since(begun) > resources.ForMetal {
 			return err
 		}
 	}
@@ -228,7 +210,7 @@ func (c *Cloud) cancelMetal(ctx context.Context, it Item) error {
 		// the billing of a retired offer is unknown
 		return c.cancelMonthly(ctx, it, cancel)
 	}
-	return gone(ctx, c, it, forServer, c.readMetal(it.CloudID), cancel)
+	return gone(ctx, c, it, resources.ForServer, c.resources().ReadMetal(it.CloudID), cancel)
 }
 
 var metalHandler = handler{

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -138,7 +139,7 @@ func (c *Cloud) billMonthly(ctx context.Context, j job, want blueprint.MetalBill
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	s, err := c.readMetal(id)(ctx)
+	s, err := c.resources().ReadMetal(id)(ctx)
 	if err != nil {
 		return plan.Observed{}, err
 	}
@@ -160,7 +161,7 @@ const tagCancelling = "bastide:cancelling"
 // cancelMonthly cancels a server that Scaleway may keep until the end of its month. So it is stopped first, or its
 // Talos would join again. Then it loses its name and the estate's tags, which a new server may need.
 func (c *Cloud) cancelMonthly(ctx context.Context, it Item, cancel func() error) error {
-	s, err := c.readMetal(it.CloudID)(ctx)
+	s, err := c.resources().ReadMetal(it.CloudID)(ctx)
 	if err == nil && s.Status == baremetal.ServerStatusReady && !s.Protected {
 		if _, err = c.stopMetal(ctx, s); errors.Is(err, errNotDone) { // broken hardware has to go too
 			err = nil
@@ -171,13 +172,13 @@ func (c *Cloud) cancelMonthly(ctx context.Context, it Item, cancel func() error)
 		err = c.retagMetal(ctx, it.CloudID, func(tags []string) []string { return append(tags, tagCancelling) })
 	}
 	if err == nil {
-		err = c.freed(ctx, cancel)
+		err = c.resources().Freed(ctx, cancel)
 	}
 	if err != nil {
 		return err
 	}
-	err = c.Steady(ctx, forServer, func(ctx context.Context) error {
-		s, err := c.readMetal(it.CloudID)(ctx)
+	err = c.Steady(ctx, resources.ForServer, func(ctx context.Context) error {
+		s, err := c.resources().ReadMetal(it.CloudID)(ctx)
 		if err != nil || s.Status == baremetal.ServerStatusDeleting {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -41,7 +42,7 @@ func (r *reader) metalDisk(s *baremetal.Server) {
 
 // Disk is what bastide knows of a server's disks without a look at them.
 func (c *Cloud) Disk(ctx context.Context, id string) (blueprint.DiskNote, error) {
-	s, err := c.readMetal(id)(ctx)
+	s, err := c.resources().ReadMetal(id)(ctx)
 	if err != nil {
 		return blueprint.DiskNote{}, err
 	}
@@ -62,8 +63,8 @@ func (c *Cloud) NoteDisk(ctx context.Context, id string, note blueprint.DiskNote
 }
 
 func (c *Cloud) retagMetal(ctx context.Context, id string, change func(tags []string) []string) error {
-	return c.Steady(ctx, forServer, func(ctx context.Context) error {
-		s, err := c.readMetal(id)(ctx)
+	return c.Steady(ctx, resources.ForServer, func(ctx context.Context) error {
+		s, err := c.resources().ReadMetal(id)(ctx)
 		if err != nil {
 			return err
 		}
@@ -74,7 +75,7 @@ func (c *Cloud) retagMetal(ctx context.Context, id string, change func(tags []st
 
 // keyIDs are the IDs that these public SSH keys have in the project.
 func (c *Cloud) keyIDs(ctx context.Context, public []string) ([]string, error) {
-	all, err := c.listKeys(ctx)
+	all, err := c.resources().ListKeys(ctx)
 	if api.Forbidden(err) {
 		return nil, outcome.Fail("the rescue system would let nobody in",
 			"the API key may not read the project's SSH keys, so bastide cannot name yours",
@@ -85,7 +86,7 @@ func (c *Cloud) keyIDs(ctx context.Context, public []string) ([]string, error) {
 	}
 	var keys []string
 	for _, k := range all {
-		if !k.Disabled && slices.ContainsFunc(public, func(p string) bool { return sameKey(p, k.PublicKey) }) {
+		if !k.Disabled && slices.ContainsFunc(public, func(p string) bool { return resources.SameKey(p, k.PublicKey) }) {
 			keys = append(keys, k.ID)
 		}
 	}
@@ -130,7 +131,7 @@ func (c *Cloud) stopMetal(ctx context.Context, s *baremetal.Server) (*baremetal.
 
 // RescueLogin reads the login again: Scaleway may tell the password only when the system runs.
 func (c *Cloud) RescueLogin(ctx context.Context, id string) (blueprint.RescueLogin, error) {
-	s, err := c.readMetal(id)(ctx)
+	s, err := c.resources().ReadMetal(id)(ctx)
 	if err != nil {
 		return blueprint.RescueLogin{}, err
 	}
@@ -145,7 +146,7 @@ func loginOf(s *baremetal.Server) blueprint.RescueLogin {
 
 // Boot boots a server from its disk, unless it does.
 func (c *Cloud) Boot(ctx context.Context, id string) error {
-	s, err := c.readMetal(id)(ctx)
+	s, err := c.resources().ReadMetal(id)(ctx)
 	if err != nil || s.BootType == normal && s.Status == baremetal.ServerStatusReady {
 		return err
 	}
@@ -175,10 +176,10 @@ var errNotDone = errors.New("the action is not carried out")
 func (c *Cloud) bringMetal(ctx context.Context, s *baremetal.Server, to string, done func(*baremetal.Server) bool,
 	act func(context.Context, *baremetal.Server) error,
 ) (*baremetal.Server, error) {
-	var again pacing
+	var again resources.Pacing
 	var sent int
 	var moved time.Time // when the server was last asked, or not at rest
-	wait := api.Wait{What: "the server " + s.Name, To: to, Limit: forServer}
+	wait := api.Wait{What: "the server " + s.Name, To: to, Limit: resources.ForServer}
 	notDone := func(why string, err error) error {
 		return outcome.Fail(wait.What+" did not "+to, why, "look at it in the Scaleway console; then run the command again").
 			Because(errors.Join(errNotDone, err))
@@ -186,7 +187,7 @@ func (c *Cloud) bringMetal(ctx context.Context, s *baremetal.Server, to string, 
 	return api.Until(ctx, c.Caller, wait,
 		func(ctx context.Context) (*baremetal.Server, error) {
 			still := time.Since(moved)
-			s, err := c.readMetal(s.ID)(ctx)
+			s, err := c.resources().ReadMetal(s.ID)(ctx)
 			switch {
 			case err != nil || done(s):
 				return s, err
@@ -195,7 +196,7 @@ func (c *Cloud) bringMetal(ctx context.Context, s *baremetal.Server, to string, 
 				return s, nil
 			case sent == mostActions && still > 24*c.Pace.Settle:
 				return s, notDone("Scaleway was asked twice, without any effect", nil)
-			case sent == mostActions || !again.due(c.Pace.Settle):
+			case sent == mostActions || !again.Due(c.Pace.Settle):
 				return s, nil
 			}
 			switch err := act(ctx, s); {
@@ -211,7 +212,7 @@ func (c *Cloud) bringMetal(ctx context.Context, s *baremetal.Server, to string, 
 			return s, nil
 		},
 		func(s *baremetal.Server) api.Verdict {
-			v := verdict(s.Status)
+			v := resources.Verdict(s.Status)
 			v.Done = done(s)
 			return v
 		})

@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -27,10 +28,10 @@ func installed(s *baremetal.Server) bool {
 
 // afterInstallation reads a server when Scaleway installs nothing on it.
 func (c *Cloud) afterInstallation(ctx context.Context, id string) (*baremetal.Server, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: "the installation on the server " + id, To: "end", Limit: forMetal},
-		c.readMetal(id),
+	return api.Until(ctx, c.Caller, api.Wait{What: "the installation on the server " + id, To: "end", Limit: resources.ForMetal},
+		c.resources().ReadMetal(id),
 		func(s *baremetal.Server) api.Verdict {
-			v := verdict(s.Status)
+			v := resources.Verdict(s.Status)
 			if v.Done = !installing(s); !v.Done {
 				v.Status = string(s.Install.Status)
 			}

@@ -8,6 +8,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	metalnet "github.com/scaleway/scaleway-sdk-go/api/baremetal/v3"
@@ -17,16 +18,6 @@ import (
 
 // In a private estate, a server of Elastic Metal joins the private network by a VLAN on its public
 // interface. That is a paid option of the server.
-
-// listMetalNetworks lists the private networks of one server, or of all.
-func (c *Cloud) listMetalNetworks(ctx context.Context, server *string) ([]*metalnet.ServerPrivateNetwork, error) {
-	return api.List(ctx, c.Caller, "private networks of Elastic Metal", func(p api.Page) (*metalnet.ListServerPrivateNetworksResponse, error) {
-		return c.metalNets.ListServerPrivateNetworks(&metalnet.PrivateNetworkAPIListServerPrivateNetworksRequest{Zone: c.Zone,
-			ProjectID: &c.Project, ServerID: server, Page: p.Number, PageSize: p.Size}, p.With)
-	}, func(r *metalnet.ListServerPrivateNetworksResponse) ([]*metalnet.ServerPrivateNetwork, uint64) {
-		return r.ServerPrivateNetworks, r.TotalCount
-	})
-}
 
 // networkOption is what an offer calls the option for private networks; nil if it has none.
 func networkOption(o *baremetal.Offer) *baremetal.OfferOptionOffer {
@@ -71,16 +62,16 @@ func (c *Cloud) enableNetworks(ctx context.Context, s *baremetal.Server) (*barem
 // joinMetal is applyNIC for Elastic Metal.
 func (c *Cloud) joinMetal(ctx context.Context, j job, want blueprint.PrivateNIC, server, network, address string) (plan.Observed, error) {
 	find := func(ctx context.Context) (*metalnet.ServerPrivateNetwork, bool, error) {
-		all, err := c.listMetalNetworks(ctx, &server)
+		all, err := c.resources().ListMetalNetworks(ctx, &server)
 		n, err2 := of(all, network)
 		return n, err == nil && err2 == nil && n.Status != metalnet.ServerPrivateNetworkStatusDetaching, err
 	}
-	if _, err := api.Ensure(ctx, c.Caller, forNIC, find, func(ctx context.Context) (*metalnet.ServerPrivateNetwork, error) {
+	if _, err := api.Ensure(ctx, c.Caller, resources.ForNIC, find, func(ctx context.Context) (*metalnet.ServerPrivateNetwork, error) {
 		return c.addMetalNetwork(ctx, server, network, address)
 	}); err != nil {
 		return plan.Observed{}, err
 	}
-	n, err := api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become attached", Limit: forNIC, Fresh: true}, func(ctx context.Context) (joined, error) {
+	n, err := api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become attached", Limit: resources.ForNIC, Fresh: true}, func(ctx context.Context) (joined, error) {
 		n, found, err := find(ctx)
 		if err != nil || !found {
 			return joined{}, err
@@ -100,7 +91,7 @@ func (c *Cloud) joinMetal(ctx context.Context, j job, want blueprint.PrivateNIC,
 
 // addMetalNetwork leaves the server's other networks alone: the call names all that it is to be in.
 func (c *Cloud) addMetalNetwork(ctx context.Context, server, network, address string) (*metalnet.ServerPrivateNetwork, error) {
-	all, err := c.listMetalNetworks(ctx, &server)
+	all, err := c.resources().ListMetalNetworks(ctx, &server)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +118,7 @@ func of(all []*metalnet.ServerPrivateNetwork, network string) (*metalnet.ServerP
 			return n, nil
 		}
 	}
-	return given[metalnet.ServerPrivateNetwork](nil)
+	return resources.Given[metalnet.ServerPrivateNetwork](nil)
 }
 
 // joined is a server's place in a private network. IPAM, which lags, has the MAC of its interface.
@@ -147,7 +138,7 @@ func (n joined) verdict() api.Verdict {
 	if n.ServerPrivateNetwork == nil {
 		return api.Verdict{Status: "not attached"}
 	}
-	v := verdict(n.Status, metalnet.ServerPrivateNetworkStatusAttached)
+	v := resources.Verdict(n.Status, metalnet.ServerPrivateNetworkStatusAttached)
 	if v.Done && (orZero(n.Vlan) == 0 || n.mac == "") {
 		v.Done, v.Status = false, v.Status+" without a VLAN"
 	}
@@ -181,7 +172,7 @@ func (r *reader) metalNetworks(s *baremetal.Server) {
 // leaveNetworks takes a server out of all private networks. Otherwise they could not be deleted for a while
 // after it.
 func (c *Cloud) leaveNetworks(ctx context.Context, it Item) error {
-	all, err := c.listMetalNetworks(ctx, &it.CloudID)
+	all, err := c.resources().ListMetalNetworks(ctx, &it.CloudID)
 	if err != nil {
 		return err
 	}
@@ -189,7 +180,7 @@ func (c *Cloud) leaveNetworks(ctx context.Context, it Item) error {
 		if n.Status == metalnet.ServerPrivateNetworkStatusDetaching {
 			continue
 		}
-		err := c.freed(ctx, func() error {
+		err := c.resources().Freed(ctx, func() error {
 			return c.metalNets.DeleteServerPrivateNetwork(&metalnet.PrivateNetworkAPIDeleteServerPrivateNetworkRequest{Zone: scw.Zone(it.Zone),
 				ServerID: it.CloudID, PrivateNetworkID: n.PrivateNetworkID}, scw.WithContext(ctx))
 		})
@@ -197,9 +188,9 @@ func (c *Cloud) leaveNetworks(ctx context.Context, it Item) error {
 			return err
 		}
 	}
-	return errOf(api.Until(ctx, c.Caller, api.Wait{What: "the server " + it.Name, To: "leave its private networks", Limit: forNIC},
+	return errOf(api.Until(ctx, c.Caller, api.Wait{What: "the server " + it.Name, To: "leave its private networks", Limit: resources.ForNIC},
 		func(ctx context.Context) ([]*metalnet.ServerPrivateNetwork, error) {
-			return c.listMetalNetworks(ctx, &it.CloudID)
+			return c.resources().ListMetalNetworks(ctx, &it.CloudID)
 		},
 		func(left []*metalnet.ServerPrivateNetwork) api.Verdict {
 			return api.Verdict{Done: len(left) == 0, Status: "in one"}

@@ -51,14 +51,14 @@ func FindNamesakes(ctx context.Context, c *Cloud) (n Namesakes) {
 // isHome says whether an estate of this name has its first zone here. The steps of groups in its other zones end with
 // those zones. An estate with only Elastic Metal may have no group.
 func isHome(ctx context.Context, c *Cloud) (bool, error) {
-	groups, err := c.listSecurityGroups(ctx, c.markTags())
+	groups, err := c.resources().ListSecurityGroups(ctx, c.markTags())
 	found := slices.ContainsFunc(groups, func(g *instance.SecurityGroup) bool {
 		return c.marked(g.Tags) && !strings.Contains(stepOf(g.Tags), "_")
 	})
 	if found || err != nil || !slices.Contains(c.gateways.Zones(), c.Zone) {
 		return found, err
 	}
-	gateways, err := c.listGateways(ctx, c.markTags())
+	gateways, err := c.resources().ListGateways(ctx, c.markTags())
 	return slices.ContainsFunc(gateways, func(g *vpcgw.Gateway) bool { return c.marked(g.Tags) }), err
 }
 

@@ -9,33 +9,15 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// listVPCs lists VPCs of the project that have one of the tags.
-func (c *Cloud) listVPCs(ctx context.Context, tags []string) ([]*vpc.VPC, error) {
-	return api.List(ctx, c.Caller, "VPCs", func(p api.Page) (*vpc.ListVPCsResponse, error) {
-		return c.vpc.ListVPCs(&vpc.ListVPCsRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags, Page: p.Number, PageSize: p.Size,
-			OrderBy: vpc.ListVPCsRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *vpc.ListVPCsResponse) ([]*vpc.VPC, uint64) { return r.Vpcs, uint64(r.TotalCount) })
-}
-
-// listNetworks lists the project's private networks; with tags, those that have
-// one of them.
-func (c *Cloud) listNetworks(ctx context.Context, tags []string) ([]*vpc.PrivateNetwork, error) {
-	return api.List(ctx, c.Caller, "private networks", func(p api.Page) (*vpc.ListPrivateNetworksResponse, error) {
-		return c.vpc.ListPrivateNetworks(&vpc.ListPrivateNetworksRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags, Page: p.Number,
-			PageSize: p.Size, OrderBy: vpc.ListPrivateNetworksRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *vpc.ListPrivateNetworksResponse) ([]*vpc.PrivateNetwork, uint64) {
-		return r.PrivateNetworks, uint64(r.TotalCount)
-	})
-}
-
 func (c *Cloud) applyVPC(ctx context.Context, j job, want blueprint.VPC) (plan.Observed, error) {
-	v, err := api.Ensure(ctx, c.Caller, forFree,
-		claimed(c, j.step, stepTag(j.step), c.listVPCs, func(v *vpc.VPC) []string { return v.Tags }),
+	v, err := api.Ensure(ctx, c.Caller, resources.ForFree,
+		claimed(c, j.step, stepTag(j.step), c.resources().ListVPCs, func(v *vpc.VPC) []string { return v.Tags }),
 		func(ctx context.Context) (*vpc.VPC, error) {
 			return c.vpc.CreateVPC(&vpc.CreateVPCRequest{Region: c.Region, ProjectID: c.Project, Name: want.Name, Tags: c.tags(j.step),
 				EnableRouting: true}, scw.WithContext(ctx))
@@ -44,7 +26,7 @@ func (c *Cloud) applyVPC(ctx context.Context, j job, want blueprint.VPC) (plan.O
 		return plan.Observed{}, err
 	}
 	if v.Name != want.Name {
-		err = c.Steady(ctx, forFree, func(ctx context.Context) error {
+		err = c.Steady(ctx, resources.ForFree, func(ctx context.Context) error {
 			return errOf(c.vpc.UpdateVPC(&vpc.UpdateVPCRequest{Region: c.Region, VpcID: v.ID, Name: &want.Name}, scw.WithContext(ctx)))
 		})
 	}
@@ -56,8 +38,8 @@ func (c *Cloud) applyNetwork(ctx context.Context, j job, want blueprint.PrivateN
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	pn, err := api.Ensure(ctx, c.Caller, forFree,
-		claimed(c, j.step, stepTag(j.step), c.listNetworks, func(v *vpc.PrivateNetwork) []string { return v.Tags }),
+	pn, err := api.Ensure(ctx, c.Caller, resources.ForFree,
+		claimed(c, j.step, stepTag(j.step), c.resources().ListNetworks, func(v *vpc.PrivateNetwork) []string { return v.Tags }),
 		func(ctx context.Context) (*vpc.PrivateNetwork, error) {
 			return c.vpc.CreatePrivateNetwork(&vpc.CreatePrivateNetworkRequest{Region: c.Region, ProjectID: c.Project, Name: j.step.Name,
 				Tags: c.tags(j.step), VpcID: &vpcID, Subnets: []scw.IPNet{ipNet(want.CIDR)}}, scw.WithContext(ctx))
@@ -66,7 +48,7 @@ func (c *Cloud) applyNetwork(ctx context.Context, j job, want blueprint.PrivateN
 		return plan.Observed{}, err
 	}
 	if pn.Name != want.Name {
-		err = c.Steady(ctx, forFree, func(ctx context.Context) error {
+		err = c.Steady(ctx, resources.ForFree, func(ctx context.Context) error {
 			return errOf(c.vpc.UpdatePrivateNetwork(&vpc.UpdatePrivateNetworkRequest{Region: c.Region, PrivateNetworkID: pn.ID, Name: &want.Name},
 				scw.WithContext(ctx)))
 		})
@@ -118,7 +100,7 @@ func claimed[T any](
 
 var vpcHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.vpcs, err = c.listVPCs(ctx, c.markTags())
+		f.vpcs, err = c.resources().ListVPCs(ctx, c.markTags())
 		return err
 	},
 	claim: (*reader).vpcs,
@@ -131,7 +113,7 @@ var vpcHandler = handler{
 
 var networkHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.networks, err = c.listNetworks(ctx, nil) // those of others can be in the way
+		f.networks, err = c.resources().ListNetworks(ctx, nil) // those of others can be in the way
 		return err
 	},
 	claim: (*reader).networks,

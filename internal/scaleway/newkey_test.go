@@ -21,12 +21,12 @@ func TestANewKeyIsToldToWait(t *testing.T) {
 			(&script{replies: []reply{at}}).ServeHTTP(w, r)
 		}))
 		if letIn {
-			if _, err := c.listPlacementGroups(t.Context(), nil); err != nil {
+			if _, err := c.resources().ListPlacementGroups(t.Context(), nil); err != nil {
 				t.Fatal(err)
 			}
 			refused.Store(true)
 		}
-		_, err := c.listPlacementGroups(t.Context(), nil)
+		_, err := c.resources().ListPlacementGroups(t.Context(), nil)
 		if err == nil || strings.Contains(err.Error(), "a new key may need") == letIn {
 			t.Errorf("let in before: %v: %v", letIn, err)
 		}

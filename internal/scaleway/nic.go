@@ -8,6 +8,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	instancev2 "github.com/scaleway/scaleway-sdk-go/api/instance/v2alpha1"
@@ -28,8 +29,10 @@ func (c *Cloud) applyNIC(ctx context.Context, j job, want blueprint.PrivateNIC) 
 	if strings.HasPrefix(want.Server, string(blueprint.KindMetalServer)) {
 		return c.joinMetal(ctx, j, want, server, network, address)
 	}
-	nic, fresh, err := api.EnsureNew(ctx, c.Caller, forNIC,
-		func(ctx context.Context) (*instance.PrivateNIC, bool, error) { return c.findNIC(ctx, server, network) },
+	nic, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForNIC,
+		func(ctx context.Context) (*instance.PrivateNIC, bool, error) {
+			return c.resources().FindNIC(ctx, server, network)
+		},
 		func(ctx context.Context) (*instance.PrivateNIC, error) {
 			create := func() (*instance.CreatePrivateNICResponse, error) {
 				return c.instances.CreatePrivateNIC(&instance.CreatePrivateNICRequest{Zone: c.Zone, ServerID: server, PrivateNetworkID: network,
@@ -44,19 +47,19 @@ func (c *Cloud) applyNIC(ctx context.Context, j job, want blueprint.PrivateNIC) 
 			if err != nil {
 				return nil, err
 			}
-			return given(r.PrivateNic)
+			return resources.Given(r.PrivateNic)
 		})
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	nic, err = api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become available", Limit: forNIC, Fresh: fresh},
+	nic, err = api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become available", Limit: resources.ForNIC, Fresh: fresh},
 		func(ctx context.Context) (*instance.PrivateNIC, error) {
 			r, err := c.instances.GetPrivateNIC(&instance.GetPrivateNICRequest{Zone: c.Zone, ServerID: server, PrivateNicID: nic.ID},
 				scw.WithContext(ctx))
 			if err != nil {
 				return nil, err
 			}
-			return given(r.PrivateNic)
+			return resources.Given(r.PrivateNic)
 		}, nicVerdict)
 	if err != nil {
 		return plan.Observed{}, err
@@ -94,27 +97,12 @@ func (c *Cloud) freeOfOrphan(ctx context.Context, node, address string) bool {
 		return false
 	}
 	if n.ServerID != "" {
-		if _, err := c.readServer(n.ServerID)(ctx); !api.NotFound(err) {
+		if _, err := c.resources().ReadServer(n.ServerID)(ctx); !api.NotFound(err) {
 			return false
 		}
 	}
 	err = c.removeInterface(ctx, Item{Kind: blueprint.KindPrivateNIC, Name: node, CloudID: n.ID, Zone: string(c.Zone)})
 	return err == nil || api.NotFound(err)
-}
-
-// findNIC looks inside the server: the listing of its interfaces lacks the
-// total that would prove it complete.
-func (c *Cloud) findNIC(ctx context.Context, server, network string) (*instance.PrivateNIC, bool, error) {
-	s, err := c.readServer(server)(ctx)
-	if err != nil {
-		return nil, false, err
-	}
-	for _, n := range s.PrivateNics {
-		if n.PrivateNetworkID == network {
-			return n, true, nil
-		}
-	}
-	return nil, false, nil
 }
 
 func nicVerdict(n *instance.PrivateNIC) api.Verdict {

@@ -3,44 +3,18 @@ package scaleway
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	instancev2 "github.com/scaleway/scaleway-sdk-go/api/instance/v2alpha1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-// listedNIC is a private interface with its security group, which recorded listings have and the SDK's type lacks.
-type listedNIC struct {
-	instancev2.PrivateNetworkInterfaceSummary
-	Group *string `json:"security_group_id"` // empty for none; nil if the listing does not say
-}
-
-type nicPage struct {
-	Interfaces    []*listedNIC `json:"private_network_interfaces"`
-	NextPageToken *string      `json:"next_page_token"`
-	TotalCount    uint64       `json:"total_count"`
-}
-
-func readNICPage(ctx context.Context, c *Cloud, networks []string, token *string) (page nicPage, err error) {
-	query := url.Values{"project_id": {c.Project}, "private_network_ids": networks, "order_by": {"created_at_desc"},
-		"page_size": {strconv.Itoa(api.PageSize)}}
-	if token != nil {
-		query.Set("page_token", *token)
-	}
-	path := "/instance/v2alpha1/zones/" + string(c.Zone) + "/private-network-interfaces"
-	err = c.client.Do(&scw.ScalewayRequest{Method: http.MethodGet, Path: path, Query: query}, &page,
-		scw.WithContext(ctx))
-	return page, err
-}
 
 // NICGroup is the security group of a private interface. bastide sets none, and leaves a person's alone.
 type NICGroup struct {
@@ -83,7 +57,7 @@ func findNICGroups(ctx context.Context, c *Cloud, servers []*instance.Server) ([
 		return nil, nil
 	}
 	slices.Sort(networks)
-	listed, failure := c.listInterfaces(ctx, slices.Compact(networks))
+	listed, failure := c.resources().ListInterfaces(ctx, slices.Compact(networks))
 	return api.Each(ctx, nics, func(ctx context.Context, n instance.PrivateNIC) (NICGroup, error) {
 		group := NICGroup{nic: n.ID}
 		err := failure
@@ -98,7 +72,7 @@ func findNICGroups(ctx context.Context, c *Cloud, servers []*instance.Server) ([
 }
 
 // groupOfNIC asks for the server if the listing does not tell: the SDK has the field there.
-func groupOfNIC(ctx context.Context, c *Cloud, nic instance.PrivateNIC, listed []*listedNIC) (string, error) {
+func groupOfNIC(ctx context.Context, c *Cloud, nic instance.PrivateNIC, listed []*resources.ListedNIC) (string, error) {
 	for _, n := range listed {
 		if n.ID == nic.ID && n.Group != nil {
 			return *n.Group, nil

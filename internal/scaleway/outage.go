@@ -53,8 +53,8 @@ func firstAnswer(ctx context.Context, c *Cloud, limit time.Duration) time.Durati
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	results := make(chan error, 2)
-	go func() { results <- errOf(c.listServers(ctx, c.markTags())) }()
-	go func() { results <- errOf(c.listVolumes(ctx, c.markTags())) }()
+	go func() { results <- errOf(c.resources().ListServers(ctx, c.markTags())) }()
+	go func() { results <- errOf(c.resources().ListVolumes(ctx, c.markTags())) }()
 	for range cap(results) {
 		err := <-results
 		status := api.StatusOf(err)

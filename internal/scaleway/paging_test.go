@@ -60,7 +60,7 @@ func TestListingIsReadToItsEnd(t *testing.T) {
 		for _, items := range []int{0, 1, 99, 100, 101, 200, 457} {
 			b := &book{items: items, header: test.header, whole: test.whole}
 			c, _ := testCloud(t, b)
-			got, err := c.listPlacementGroups(t.Context(), nil)
+			got, err := c.resources().ListPlacementGroups(t.Context(), nil)
 			if err != nil || len(got) != items {
 				t.Fatalf("%s: want %d, got %d and %v", test.name, items, len(got), err)
 			}
@@ -105,7 +105,7 @@ func TestListingThatDoesNotAddUp(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := testCloud(t, &book{items: test.items, header: true, spoil: test.spoil})
-			got, err := c.listPlacementGroups(t.Context(), nil)
+			got, err := c.resources().ListPlacementGroups(t.Context(), nil)
 			if test.want == "" {
 				if err != nil || len(got) != test.items {
 					t.Fatalf("want %d, got %d and %v", test.items, len(got), err)
@@ -196,7 +196,7 @@ func TestSecondPage(t *testing.T) {
 					o.Retry.Attempt = 100 * time.Millisecond
 				}
 			})
-			_, err := c.listPlacementGroups(t.Context(), nil)
+			_, err := c.resources().ListPlacementGroups(t.Context(), nil)
 			if outcome.CodeOf(err) != outcome.Unknown || !strings.Contains(err.Error(), test.want) || !strings.Contains(err.Error(), "placement groups could not be listed") {
 				t.Fatalf("want exit code 4 and %q, got %v", test.want, err)
 			}

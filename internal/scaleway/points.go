@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // The tags of a point's snapshot, besides that of the estate.
@@ -67,7 +68,7 @@ type PointSnapshots struct{ Cloud *Cloud }
 
 // List lists them in all zones of the region. Those that are ready are settled.
 func (p PointSnapshots) List(ctx context.Context) ([]Item, error) {
-	all, err := across(ctx, p.Cloud, p.Cloud.all(), (*Cloud).listImages)
+	all, err := across(ctx, p.Cloud, p.Cloud.all(), (*resources.Client).ListImages)
 	return p.Cloud.ofPoints(all), err
 }
 

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 const (
@@ -67,7 +68,7 @@ func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapsh
 		return fmt.Errorf("%q is not a zone of %s", s.Zone, p.Cloud.Region)
 	}
 	c := p.Cloud.in(scw.Zone(s.Zone))
-	volume, err := c.readVolume(s.VolumeID)(ctx)
+	volume, err := c.resources().ReadVolume(s.VolumeID)(ctx)
 	if err != nil {
 		return err
 	}
@@ -82,7 +83,7 @@ func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapsh
 		if !sent { // the point is new, so only a lost answer can have left one
 			return nil, false, nil
 		}
-		all, err := c.listImages(ctx, []string{tagVolume + s.VolumeID})
+		all, err := c.resources().ListImages(ctx, []string{tagVolume + s.VolumeID})
 		i := slices.IndexFunc(all, func(b *block.Snapshot) bool {
 			return c.marked(b.Tags) && tagged(b.Tags, tagPoint) == point && tagged(b.Tags, tagVolume) == s.VolumeID
 		})
@@ -104,9 +105,9 @@ func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapsh
 
 // await polls listings, so that many snapshots need no more calls than few. One that is not ready in time has failed.
 func (p PointSnapshots) await(ctx context.Context, all []VolumeSnapshot) error {
-	limit := forVolume
+	limit := resources.ForVolume
 	for _, s := range all {
-		limit = max(limit, forVolume+time.Duration(estate.Size(s.Size)/estate.GB)*forSnapshotGB)
+		limit = max(limit, resources.ForVolume+time.Duration(estate.Size(s.Size)/estate.GB)*forSnapshotGB)
 	}
 	begun := time.Now()
 	ready := api.Wait{What: "the snapshots of the volumes", To: "become available", Limit: limit}

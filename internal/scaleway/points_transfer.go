@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 const (
@@ -28,7 +29,7 @@ type SnapshotFile struct {
 func (f SnapshotFile) Export(ctx context.Context, id string, size func(context.Context) (int64, error)) (int64, error) {
 	c := f.Cloud.in(scw.Zone(f.Zone))
 	req := &block.ExportSnapshotToObjectStorageRequest{Zone: c.Zone, SnapshotID: id, Bucket: f.Bucket, Key: f.Key}
-	err := c.Steady(ctx, forVolume, func(ctx context.Context) error {
+	err := c.Steady(ctx, resources.ForVolume, func(ctx context.Context) error {
 		return errOf(c.blocks.ExportSnapshotToObjectStorage(req, scw.WithContext(ctx)))
 	})
 	if err != nil && !api.Uncertain(err) { // after a lost answer, the file shows whether it worked
@@ -37,7 +38,7 @@ func (f SnapshotFile) Export(ctx context.Context, id string, size func(context.C
 	var written int64
 	busy := time.Now()
 	look := func(ctx context.Context) (*block.Snapshot, error) {
-		s, err := c.readSnapshot(id)(ctx)
+		s, err := c.resources().ReadSnapshot(id)(ctx)
 		if err != nil || s.Status == block.SnapshotStatusExporting {
 			busy = time.Now()
 			return s, err
@@ -73,7 +74,7 @@ func (f SnapshotFile) Import(ctx context.Context, point, volume, name string, st
 	what := "could not import the snapshot " + name
 	var failed []string
 	find := func(ctx context.Context) (*block.Snapshot, bool, error) {
-		all, err := c.listImages(ctx, []string{tagVolume + volume})
+		all, err := c.resources().ListImages(ctx, []string{tagVolume + volume})
 		for _, s := range all {
 			ours := c.marked(s.Tags) && tagged(s.Tags, tagPoint) == point && tagged(s.Tags, tagVolume) == volume
 			if ours && !leaving(s) && !slices.Contains(failed, s.ID) {
@@ -97,7 +98,7 @@ func (f SnapshotFile) Import(ctx context.Context, point, volume, name string, st
 	}
 	req := &block.ImportSnapshotFromObjectStorageRequest{Zone: c.Zone, ProjectID: c.Project, Bucket: f.Bucket,
 		Key: f.Key, Name: name, Tags: []string{blueprint.TagEstate + c.estate.Name, tagPoint + point, tagVolume + volume}}
-	s, err = api.Ensure(ctx, c.Caller, forImport, find, func(ctx context.Context) (*block.Snapshot, error) {
+	s, err = api.Ensure(ctx, c.Caller, resources.ForImport, find, func(ctx context.Context) (*block.Snapshot, error) {
 		return c.blocks.ImportSnapshotFromObjectStorage(req, scw.WithContext(ctx))
 	})
 	if err != nil {
@@ -115,7 +116,7 @@ func (f SnapshotFile) Import(ctx context.Context, point, volume, name string, st
 func (f SnapshotFile) imported(ctx context.Context, s *block.Snapshot) (string, error) {
 	c := f.Cloud.in(s.Zone)
 	wait := api.Wait{What: "the snapshot " + s.Name, To: "become available", Limit: forTransfer, Fresh: true}
-	last, err := api.Until(ctx, c.Caller, wait, c.readSnapshot(s.ID), snapshotVerdict)
+	last, err := api.Until(ctx, c.Caller, wait, c.resources().ReadSnapshot(s.ID), snapshotVerdict)
 	switch {
 	case err == nil:
 		return s.ID, nil

@@ -2,32 +2,20 @@ package scaleway
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"net/netip"
 	"slices"
-	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 	"bastide/internal/vault"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-// forPostgres bounds one change of a database instance: it is made in 3 minutes,
-// and takes 6 for another node type.
-const forPostgres = 30 * time.Minute
-
-func (c *Cloud) listPostgres(ctx context.Context, tags []string) ([]*rdb.Instance, error) {
-	return api.List(ctx, c.Caller, "database instances", func(p api.Page) (*rdb.ListInstancesResponse, error) {
-		return c.databases.ListInstances(&rdb.ListInstancesRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags, Page: p.Number,
-			PageSize: p.Size, OrderBy: rdb.ListInstancesRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *rdb.ListInstancesResponse) ([]*rdb.Instance, uint64) { return r.Instances, uint64(r.TotalCount) })
-}
 
 // alone finds the ID of a step, and makes changes of databases wait for each other: an
 // instance refuses a change while it is busy with another one.
@@ -53,9 +41,9 @@ func (c *Cloud) applyPostgres(ctx context.Context, j job, want blueprint.Postgre
 	}
 	defer release()
 	thrownAway := vault.NewPassword()
-	i, fresh, err := api.EnsureNew(ctx, c.Caller, forPostgres,
+	i, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForPostgres,
 		claimed(c, j.step, stepTag(j.step), func(ctx context.Context, tags []string) ([]*rdb.Instance, error) {
-			all, err := c.listPostgres(ctx, tags)
+			all, err := c.resources().ListPostgres(ctx, tags)
 			return slices.DeleteFunc(all, func(i *rdb.Instance) bool { return i.Status == rdb.InstanceStatusDeleting }), err
 		}, func(v *rdb.Instance) []string { return v.Tags }),
 		func(ctx context.Context) (*rdb.Instance, error) {
@@ -105,23 +93,12 @@ func privateEndpoint(network string) *rdb.EndpointSpec {
 		IpamConfig: &rdb.EndpointSpecPrivateNetworkIpamConfig{}}}
 }
 
-func (c *Cloud) readPostgres(id string) func(context.Context) (*rdb.Instance, error) {
-	return func(ctx context.Context) (*rdb.Instance, error) {
-		return c.databases.GetInstance(&rdb.GetInstanceRequest{Region: c.Region, InstanceID: id}, scw.WithContext(ctx))
-	}
-}
-
-// postgresReady waits until the instance takes changes.
-func (c *Cloud) postgresReady(ctx context.Context, name, id string) (*rdb.Instance, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "become ready", Limit: forPostgres}, c.readPostgres(id), postgresVerdict)
-}
-
 // postgresAtRest also ends with an instance whose volume is full when what is
 // wanted is a larger one.
 func (c *Cloud) postgresAtRest(ctx context.Context, name, id string, fresh bool, want blueprint.Postgres) (*rdb.Instance, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "become ready", Limit: forPostgres, Fresh: fresh}, c.readPostgres(id),
+	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "become ready", Limit: resources.ForPostgres, Fresh: fresh}, c.resources().ReadPostgres(id),
 		func(i *rdb.Instance) api.Verdict {
-			v := postgresVerdict(i)
+			v := resources.PostgresVerdict(i)
 			if cured(i, want) {
 				v.Done, v.Failed = true, ""
 			}
@@ -131,22 +108,7 @@ func (c *Cloud) postgresAtRest(ctx context.Context, name, id string, fresh bool,
 
 // cured says that an instance has a full volume and is to get a larger one.
 func cured(i *rdb.Instance, want blueprint.Postgres) bool {
-	return i.Status == rdb.InstanceStatusDiskFull && estate.Size(sizeOf(i)) < want.Size
-}
-
-func postgresVerdict(i *rdb.Instance) api.Verdict {
-	v := verdict(i.Status, rdb.InstanceStatusReady)
-	if i.Status == rdb.InstanceStatusDiskFull {
-		v.Failed = fmt.Sprintf("its volume of %s is full, so it accepts no writes; raise services.postgres.volume.size", estate.Size(sizeOf(i)))
-	}
-	return v
-}
-
-func sizeOf(i *rdb.Instance) scw.Size {
-	if i.Volume == nil {
-		return 0
-	}
-	return i.Volume.Size
+	return i.Status == rdb.InstanceStatusDiskFull && estate.Size(resources.SizeOf(i)) < want.Size
 }
 
 // volumeType is Scaleway's name for block storage of a speed.

@@ -10,47 +10,12 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 	"bastide/internal/vault"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-func (c *Cloud) listDatabases(ctx context.Context, instance string) ([]*rdb.Database, error) {
-	return api.ListBy(ctx, c.Caller, "databases of the instance "+instance, func(v *rdb.Database) string { return v.Name },
-		func(p api.Page) (*rdb.ListDatabasesResponse, error) {
-			return c.databases.ListDatabases(&rdb.ListDatabasesRequest{Region: c.Region, InstanceID: instance, Page: p.Number,
-				PageSize: p.Size}, p.With)
-		}, func(r *rdb.ListDatabasesResponse) ([]*rdb.Database, uint64) { return r.Databases, uint64(r.TotalCount) })
-}
-
-func (c *Cloud) listDatabaseUsers(ctx context.Context, instance string) ([]*rdb.User, error) {
-	return api.ListBy(ctx, c.Caller, "users of the database instance "+instance, func(v *rdb.User) string { return v.Name },
-		func(p api.Page) (*rdb.ListUsersResponse, error) {
-			return c.databases.ListUsers(&rdb.ListUsersRequest{Region: c.Region, InstanceID: instance, Page: p.Number, PageSize: p.Size}, p.With)
-		}, func(r *rdb.ListUsersResponse) ([]*rdb.User, uint64) { return r.Users, uint64(r.TotalCount) })
-}
-
-func (c *Cloud) listPrivileges(ctx context.Context, instance string) ([]*rdb.Privilege, error) {
-	id := func(p *rdb.Privilege) string { return p.UserName + " in " + p.DatabaseName }
-	return api.ListBy(ctx, c.Caller, "privileges on the instance "+instance, id, func(p api.Page) (*rdb.ListPrivilegesResponse, error) {
-		return c.databases.ListPrivileges(&rdb.ListPrivilegesRequest{Region: c.Region, InstanceID: instance, Page: p.Number,
-			PageSize: p.Size}, p.With)
-	}, func(r *rdb.ListPrivilegesResponse) ([]*rdb.Privilege, uint64) {
-		return r.Privileges, uint64(r.TotalCount)
-	})
-}
-
-// onPostgres makes a change of what is on an instance when it is ready, and
-// again while it is busy: nothing else is taken meanwhile.
-func (c *Cloud) onPostgres(ctx context.Context, name, id string, change func(context.Context) error) error {
-	return c.Steady(ctx, forPostgres, func(ctx context.Context) error {
-		if _, err := c.postgresReady(ctx, name, id); err != nil {
-			return err
-		}
-		return change(ctx)
-	})
-}
 
 func (c *Cloud) applyPostgresDatabase(ctx context.Context, j job, want blueprint.PostgresDatabase) (plan.Observed, error) {
 	instance, release, err := c.alone(ctx, j, want.Postgres)
@@ -59,12 +24,12 @@ func (c *Cloud) applyPostgresDatabase(ctx context.Context, j job, want blueprint
 	}
 	defer release()
 	name := "the database instance " + instance
-	if _, err := c.postgresReady(ctx, name, instance); err != nil {
+	if _, err := c.resources().PostgresReady(ctx, name, instance); err != nil {
 		return plan.Observed{}, err
 	}
-	_, err = api.Ensure(ctx, c.Caller, forPostgres,
+	_, err = api.Ensure(ctx, c.Caller, resources.ForPostgres,
 		func(ctx context.Context) (*rdb.Database, bool, error) {
-			all, err := c.listDatabases(ctx, instance)
+			all, err := c.resources().ListDatabases(ctx, instance)
 			i := slices.IndexFunc(all, func(d *rdb.Database) bool { return d.Name == j.step.Name })
 			if err != nil || i < 0 {
 				return nil, false, err
@@ -72,7 +37,7 @@ func (c *Cloud) applyPostgresDatabase(ctx context.Context, j job, want blueprint
 			return all[i], true, nil
 		},
 		func(ctx context.Context) (d *rdb.Database, err error) {
-			err = c.onPostgres(ctx, name, instance, func(ctx context.Context) error {
+			err = c.resources().OnPostgres(ctx, name, instance, func(ctx context.Context) error {
 				d, err = c.databases.CreateDatabase(&rdb.CreateDatabaseRequest{Region: c.Region, InstanceID: instance, Name: j.step.Name},
 					scw.WithContext(ctx))
 				return err
@@ -91,13 +56,15 @@ func (c *Cloud) userAs(
 	ctx context.Context, j job, instance string, admin, known bool, password func(context.Context) (vault.Secret, error),
 ) error {
 	var secret vault.Secret
-	u, fresh, err := api.EnsureNew(ctx, c.Caller, forPostgres,
-		func(ctx context.Context) (*rdb.User, bool, error) { return c.findUser(ctx, instance, j.step.Name) },
+	u, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForPostgres,
+		func(ctx context.Context) (*rdb.User, bool, error) {
+			return c.resources().FindUser(ctx, instance, j.step.Name)
+		},
 		func(ctx context.Context) (u *rdb.User, err error) {
 			if secret, err = password(ctx); err != nil {
 				return nil, err
 			}
-			err = c.onPostgres(ctx, j.name(), instance, func(ctx context.Context) error {
+			err = c.resources().OnPostgres(ctx, j.name(), instance, func(ctx context.Context) error {
 				u, err = c.databases.CreateUser(&rdb.CreateUserRequest{Region: c.Region, InstanceID: instance, Name: j.step.Name,
 					Password: secret.Reveal(), IsAdmin: admin}, scw.WithContext(ctx))
 				return err
@@ -117,25 +84,16 @@ func (c *Cloud) userAs(
 		}
 		change.Password = scw.StringPtr(secret.Reveal())
 	}
-	return c.onPostgres(ctx, j.name(), instance, func(ctx context.Context) error {
+	return c.resources().OnPostgres(ctx, j.name(), instance, func(ctx context.Context) error {
 		_, err := c.databases.UpdateUser(change, scw.WithContext(ctx))
 		return withhold(err, secret)
 	})
 }
 
-func (c *Cloud) findUser(ctx context.Context, instance, name string) (*rdb.User, bool, error) {
-	all, err := c.listDatabaseUsers(ctx, instance)
-	i := slices.IndexFunc(all, func(u *rdb.User) bool { return u.Name == name })
-	if err != nil || i < 0 {
-		return nil, false, err
-	}
-	return all[i], true, nil
-}
-
 // privilegesAs sets what a user may do in each database of the file, one after
 // the other. Databases that the file does not name are left alone.
 func (c *Cloud) privilegesAs(ctx context.Context, j job, instance string, want map[string]string) error {
-	all, err := c.listPrivileges(ctx, instance)
+	all, err := c.resources().ListPrivileges(ctx, instance)
 	if err != nil {
 		return err
 	}
@@ -150,7 +108,7 @@ func (c *Cloud) privilegesAs(ctx context.Context, j job, instance string, want m
 		if permission == cmp.Or(have[database], string(rdb.PermissionNone)) {
 			continue
 		}
-		if err := c.onPostgres(ctx, j.name(), instance, func(ctx context.Context) error {
+		if err := c.resources().OnPostgres(ctx, j.name(), instance, func(ctx context.Context) error {
 			return errOf(c.databases.SetPrivilege(&rdb.SetPrivilegeRequest{Region: c.Region, InstanceID: instance, DatabaseName: database,
 				UserName: j.step.Name, Permission: rdb.Permission(permission)}, scw.WithContext(ctx)))
 		}); err != nil {

@@ -8,6 +8,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -50,11 +51,11 @@ func (c *Cloud) changePostgres(
 // it still does after any lag is over: a request whose answer was lost may or
 // may not have been taken.
 func (c *Cloud) alter(ctx context.Context, name, id string, a alteration) (*rdb.Instance, error) {
-	var resend pacing
-	return api.Until(ctx, c.Caller, api.Wait{What: name, To: a.to, Limit: forPostgres},
+	var resend resources.Pacing
+	return api.Until(ctx, c.Caller, api.Wait{What: name, To: a.to, Limit: resources.ForPostgres},
 		func(ctx context.Context) (*rdb.Instance, error) {
-			i, err := c.readPostgres(id)(ctx)
-			if err != nil || a.made(i) || !a.takenBy(i) || !resend.due(c.Pace.Settle) {
+			i, err := c.resources().ReadPostgres(id)(ctx)
+			if err != nil || a.made(i) || !a.takenBy(i) || !resend.Due(c.Pace.Settle) {
 				return i, err
 			}
 			if err := a.ask(ctx, i); err != nil && !api.Passing(err) {
@@ -63,7 +64,7 @@ func (c *Cloud) alter(ctx context.Context, name, id string, a alteration) (*rdb.
 			return i, nil
 		},
 		func(i *rdb.Instance) api.Verdict {
-			v := postgresVerdict(i)
+			v := resources.PostgresVerdict(i)
 			if a.cure && i.Status == rdb.InstanceStatusDiskFull {
 				v.Failed = ""
 			}
@@ -75,7 +76,7 @@ func (c *Cloud) alter(ctx context.Context, name, id string, a alteration) (*rdb.
 // overtaken forgives a refusal when the change shows, or the instance works on
 // one: the reading that led to the request was late.
 func (c *Cloud) overtaken(ctx context.Context, id string, a alteration, refusal error) error {
-	i, err := c.readPostgres(id)(ctx)
+	i, err := c.resources().ReadPostgres(id)(ctx)
 	if err == nil && (a.made(i) || !a.takenBy(i)) {
 		return nil
 	}
@@ -141,7 +142,7 @@ func (c *Cloud) volumeKind(want blueprint.Postgres) alteration {
 func (c *Cloud) volumeGrown(want blueprint.Postgres) alteration {
 	size := uint64(want.Size)
 	return alteration{fmt.Sprintf("grow its volume to %s", want.Size),
-		func(i *rdb.Instance) bool { return estate.Size(sizeOf(i)) >= want.Size },
+		func(i *rdb.Instance) bool { return estate.Size(resources.SizeOf(i)) >= want.Size },
 		func(ctx context.Context, i *rdb.Instance) error {
 			return c.upgrade(ctx, rdb.UpgradeInstanceRequest{VolumeSize: &size}, i.ID)
 		}, true}

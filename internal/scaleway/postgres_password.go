@@ -58,7 +58,7 @@ type password struct {
 }
 
 func (p *password) versions(ctx context.Context) ([]passwordVersion, error) {
-	all, err := p.c.listSecretVersions(ctx, p.store)
+	all, err := p.c.resources().ListSecretVersions(ctx, p.store)
 	return passwordVersions(all), err
 }
 
@@ -177,7 +177,7 @@ func (p *password) learn(s vault.Secret) {
 func revision(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
 
 func (p *password) enable(ctx context.Context, n uint32, on bool) error {
-	return p.c.repeated(ctx, func(ctx context.Context) error {
+	return p.c.resources().Repeated(ctx, func(ctx context.Context) error {
 		if on {
 			return errOf(p.c.secrets.EnableSecretVersion(
 				&secret.EnableSecretVersionRequest{Region: p.c.Region, SecretID: p.store, Revision: revision(n)}, scw.WithContext(ctx)))
@@ -203,7 +203,7 @@ func (p *password) publish(ctx context.Context, v passwordVersion) (passwordVers
 func (p *password) finish(ctx context.Context, v passwordVersion) error {
 	if !v.live {
 		v.live = true
-		if err := p.c.repeated(ctx, func(ctx context.Context) error {
+		if err := p.c.resources().Repeated(ctx, func(ctx context.Context) error {
 			return errOf(p.c.secrets.UpdateSecretVersion(&secret.UpdateSecretVersionRequest{Region: p.c.Region, SecretID: p.store,
 				Revision: revision(v.revision), Description: scw.StringPtr(v.description())}, scw.WithContext(ctx)))
 		}); err != nil {
@@ -237,7 +237,7 @@ func (p *password) discard(ctx context.Context, all []passwordVersion, live pass
 		if !old.ours || old.revision >= live.revision || old.revision == before.revision {
 			continue
 		}
-		if err := p.c.repeated(ctx, func(ctx context.Context) error {
+		if err := p.c.resources().Repeated(ctx, func(ctx context.Context) error {
 			err := p.c.secrets.DeleteSecretVersion(&secret.DeleteSecretVersionRequest{Region: p.c.Region, SecretID: p.store,
 				Revision: revision(old.revision)}, scw.WithContext(ctx))
 			if api.NotFound(err) {

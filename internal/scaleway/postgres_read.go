@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
@@ -35,7 +36,7 @@ func (c *Cloud) findPostgres(ctx context.Context, f *found) error {
 	if c.estate.Services.Postgres != nil {
 		mark = nil // one that lost its mark matters
 	}
-	all, err := c.listPostgres(ctx, mark)
+	all, err := c.resources().ListPostgres(ctx, mark)
 	if err != nil {
 		return err
 	}
@@ -58,9 +59,9 @@ func (c *Cloud) lookInside(ctx context.Context, i *postgresFound) error {
 		return nil
 	}
 	err := api.All(ctx,
-		into(&i.databases, func(ctx context.Context) ([]*rdb.Database, error) { return c.listDatabases(ctx, i.ID) }),
-		into(&i.users, func(ctx context.Context) ([]*rdb.User, error) { return c.listDatabaseUsers(ctx, i.ID) }),
-		into(&i.privileges, func(ctx context.Context) ([]*rdb.Privilege, error) { return c.listPrivileges(ctx, i.ID) }),
+		into(&i.databases, func(ctx context.Context) ([]*rdb.Database, error) { return c.resources().ListDatabases(ctx, i.ID) }),
+		into(&i.users, func(ctx context.Context) ([]*rdb.User, error) { return c.resources().ListDatabaseUsers(ctx, i.ID) }),
+		into(&i.privileges, func(ctx context.Context) ([]*rdb.Privilege, error) { return c.resources().ListPrivileges(ctx, i.ID) }),
 	)
 	if api.Busy(err) || api.NotFound(err) && i.Status != rdb.InstanceStatusReady {
 		i.closed = true
@@ -78,7 +79,7 @@ func (c *Cloud) findPasswords(ctx context.Context, f *found) error {
 			ids = append(ids, s.ID)
 		}
 	}
-	versions, err := api.Each(ctx, ids, c.listSecretVersions)
+	versions, err := api.Each(ctx, ids, c.resources().ListSecretVersions)
 	f.passwords = map[string][]passwordVersion{}
 	for i, id := range ids {
 		f.passwords[id] = passwordVersions(versions[i])
@@ -142,7 +143,7 @@ func (r *reader) postgresUsers() {
 
 func (r *reader) instance(i *postgresFound) {
 	step := stepOf(i.Tags)
-	v := postgresVerdict(i.Instance)
+	v := resources.PostgresVerdict(i.Instance)
 	it := Item{Step: step, Name: i.Name, CloudID: i.ID, Status: string(i.Status), Settled: v.Done, Broken: v.Failed,
 		Created: orZero(i.CreatedAt)}
 	network, outside := "", 0
@@ -162,7 +163,7 @@ func (r *reader) instance(i *postgresFound) {
 	outside = len(others)
 	it.Spec = blueprint.Postgres{Name: i.Name, Network: r.refs.step(network), Engine: i.Engine, Type: i.NodeType,
 		HighAvailability: highlyAvailable(i.Instance),
-		Size:             estate.Size(sizeOf(i.Instance)), IOPS: iopsOfPostgres(i.Instance), Backup: backupOf(i.Instance),
+		Size:             estate.Size(resources.SizeOf(i.Instance)), IOPS: iopsOfPostgres(i.Instance), Backup: backupOf(i.Instance),
 		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside,
 		Encrypted: orZero(i.Encryption).Enabled}
 	if p := r.estate.Services.Postgres; p != nil && p.Encrypted && !orZero(i.Encryption).Enabled {
@@ -293,15 +294,15 @@ func (inv *Inventory) userBeside(o *plan.Observed, it Item, have, want blueprint
 // removePostgres deletes an instance with its databases and users as soon as it
 // rests: while it is busy with a change it refuses.
 func (c *Cloud) removePostgres(ctx context.Context, it Item) error {
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the database instance " + it.Name, To: "finish its last change", Limit: forPostgres},
-		c.readPostgres(it.CloudID),
+	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the database instance " + it.Name, To: "finish its last change", Limit: resources.ForPostgres},
+		c.resources().ReadPostgres(it.CloudID),
 		func(i *rdb.Instance) api.Verdict {
-			v := postgresVerdict(i)
+			v := resources.PostgresVerdict(i)
 			return api.Verdict{Done: v.Done || v.Failed != "" || i.Status == rdb.InstanceStatusDeleting, Status: v.Status}
 		}); err != nil {
 		return err
 	}
-	return gone(ctx, c, it, forPostgres, c.readPostgres(it.CloudID), func() error {
+	return gone(ctx, c, it, resources.ForPostgres, c.resources().ReadPostgres(it.CloudID), func() error {
 		return errOf(c.databases.DeleteInstance(&rdb.DeleteInstanceRequest{Region: c.Region, InstanceID: it.CloudID}, scw.WithContext(ctx)))
 	})
 }

@@ -16,16 +16,6 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-func (c *Cloud) listSecretVersions(ctx context.Context, id string) ([]*secret.SecretVersion, error) {
-	number := func(v *secret.SecretVersion) string { return strconv.Itoa(int(v.Revision)) }
-	return api.ListBy(ctx, c.Caller, "versions of the secret "+id, number, func(p api.Page) (*secret.ListSecretVersionsResponse, error) {
-		return c.secrets.ListSecretVersions(&secret.ListSecretVersionsRequest{Region: c.Region, SecretID: id, Page: p.Number,
-			PageSize: p.Size}, p.With)
-	}, func(r *secret.ListSecretVersionsResponse) ([]*secret.SecretVersion, uint64) {
-		return r.Versions, r.TotalCount
-	})
-}
-
 // applyPostgresSecret makes the place for a user's password.
 func (c *Cloud) applyPostgresSecret(ctx context.Context, j job, want blueprint.PostgresSecret) (plan.Observed, error) {
 	s, err := api.Ensure(ctx, c.Caller, api.ForVisible,
@@ -38,7 +28,7 @@ func (c *Cloud) applyPostgresSecret(ctx context.Context, j job, want blueprint.P
 		return plan.Observed{}, c.secretTaken(ctx, j.step, want.Path, want.Name, err)
 	}
 	if s.Name != want.Name || s.Path != want.Path || s.Description == nil || *s.Description != want.Description {
-		if err := c.repeated(ctx, func(ctx context.Context) error {
+		if err := c.resources().Repeated(ctx, func(ctx context.Context) error {
 			return errOf(c.secrets.UpdateSecret(&secret.UpdateSecretRequest{Region: c.Region, SecretID: s.ID, Name: &want.Name, Path: &want.Path,
 				Description: &want.Description}, scw.WithContext(ctx)))
 		}); err != nil {
@@ -51,19 +41,6 @@ func (c *Cloud) applyPostgresSecret(ctx context.Context, j job, want blueprint.P
 		}
 	}
 	return j.done(s.ID, "", string(s.Status), want), nil
-}
-
-// repeated repeats a change that may be made twice, while it fails temporarily.
-func (c *Cloud) repeated(ctx context.Context, change func(context.Context) error) error {
-	for n := 1; ; n++ {
-		err := change(ctx)
-		if err == nil || !api.Passing(err) || n == api.Attempts {
-			return err
-		}
-		if ended := api.Sleep(ctx, c.Retry.Pause(n)); ended != nil {
-			return api.OrLast(ended, err)
-		}
-	}
 }
 
 // passwordVersion is one version of a secret, as far as it can be told without

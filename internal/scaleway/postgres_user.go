@@ -49,7 +49,7 @@ func (c *Cloud) applyPostgresUser(ctx context.Context, j job, want blueprint.Pos
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	i, err := c.postgresReady(ctx, "the database instance "+instance, instance)
+	i, err := c.resources().PostgresReady(ctx, "the database instance "+instance, instance)
 	if err != nil {
 		return plan.Observed{}, err
 	}

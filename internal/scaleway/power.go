@@ -7,13 +7,13 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"time"
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -54,11 +54,11 @@ func (c *Cloud) applyPower(ctx context.Context, j job, want blueprint.Power) (pl
 // action whose answer was lost may or may not have been taken.
 func (c *Cloud) power(ctx context.Context, name, id string, goal instance.ServerState) (*instance.Server, error) {
 	action, verb := actionFor(goal)
-	var resend pacing
-	return api.Until(ctx, c.Caller, api.Wait{What: "the server " + name, To: verb, Limit: forServer},
+	var resend resources.Pacing
+	return api.Until(ctx, c.Caller, api.Wait{What: "the server " + name, To: verb, Limit: resources.ForServer},
 		func(ctx context.Context) (*instance.Server, error) {
-			s, err := c.readServer(id)(ctx)
-			if err != nil || reached(s, goal) || !atRest(s) || !resend.due(c.Pace.Settle) {
+			s, err := c.resources().ReadServer(id)(ctx)
+			if err != nil || reached(s, goal) || !atRest(s) || !resend.Due(c.Pace.Settle) {
 				return s, err
 			}
 			if goal == running {
@@ -102,7 +102,7 @@ func reached(s *instance.Server, goal instance.ServerState) bool {
 // raced forgives a refused action when the server has meanwhile left its state:
 // the reading that led to the action was late.
 func (c *Cloud) raced(ctx context.Context, id string, goal instance.ServerState, refusal error) error {
-	s, err := c.readServer(id)(ctx)
+	s, err := c.resources().ReadServer(id)(ctx)
 	if err == nil && (reached(s, goal) || !atRest(s)) {
 		return nil
 	}
@@ -169,15 +169,4 @@ func (r refs) powerSpec(s *instance.Server) (spec blueprint.Power, settled bool,
 		return spec, true, "Scaleway locked it"
 	}
 	return spec, true, ""
-}
-
-// pacing spaces out something that is sent again while it shows no effect.
-type pacing struct{ last time.Time }
-
-func (p *pacing) due(after time.Duration) bool {
-	if !p.last.IsZero() && time.Since(p.last) < after {
-		return false
-	}
-	p.last = time.Now()
-	return true
 }

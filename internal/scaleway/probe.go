@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	domain "github.com/scaleway/scaleway-sdk-go/api/domain/v2beta1"
 	"github.com/scaleway/scaleway-sdk-go/api/ipam/v1"
@@ -64,13 +65,13 @@ func (c *Cloud) deleteProbeRecords(ctx context.Context) error {
 	for _, z := range zones {
 		for _, r := range c.probeRecords(z.records, z.name) {
 			read := func(ctx context.Context) ([]*domain.Record, error) {
-				all, err := c.listRecords(ctx, z.name)
+				all, err := c.resources().ListRecords(ctx, z.name)
 				if err == nil && !slices.ContainsFunc(all, func(left *domain.Record) bool { return left.ID == r.ID }) {
 					err = &scw.ResourceNotFoundError{Resource: "DNS record", ResourceID: r.ID}
 				}
 				return all, err
 			}
-			err := gone(ctx, c, Item{Kind: blueprint.KindDNSRecord, Name: r.Name}, forZone, read, func() error {
+			err := gone(ctx, c, Item{Kind: blueprint.KindDNSRecord, Name: r.Name}, resources.ForZone, read, func() error {
 				return c.changeZone(ctx, z.name, []*domain.RecordChange{{Delete: &domain.RecordChangeDelete{ID: &r.ID}}})
 			})
 			if err != nil && !api.NotFound(err) {
@@ -84,7 +85,7 @@ func (c *Cloud) deleteProbeRecords(ctx context.Context) error {
 // deleteBalancersAndAddresses deletes the load balancers, then the addresses that Scaleway chose for them in the
 // private network: those have no tags and may outlive them.
 func (c *Cloud) deleteBalancersAndAddresses(ctx context.Context) error {
-	balancers, err := c.listBalancers(ctx, c.markTags())
+	balancers, err := c.resources().ListBalancers(ctx, c.markTags())
 	if err != nil {
 		return err
 	}
@@ -97,7 +98,7 @@ func (c *Cloud) deleteBalancersAndAddresses(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	networks, err := c.listNetworks(ctx, c.markTags())
+	networks, err := c.resources().ListNetworks(ctx, c.markTags())
 	if err != nil {
 		return err
 	}
@@ -105,7 +106,7 @@ func (c *Cloud) deleteBalancersAndAddresses(ctx context.Context) error {
 		if !c.marked(n.Tags) {
 			continue
 		}
-		addresses, err := c.listAddresses(ctx, &n.ID, nil)
+		addresses, err := c.resources().ListAddresses(ctx, &n.ID, nil)
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/account/v3"
 	domain "github.com/scaleway/scaleway-sdk-go/api/domain/v2beta1"
@@ -27,8 +28,8 @@ import (
 
 // TryMail creates a security group without the block on outgoing mail, and reads whether it has it anyway.
 func (c *Cloud) TryMail(ctx context.Context, step blueprint.Step) (blocked bool, err error) {
-	g, err := api.Ensure(ctx, c.Caller, forGroup,
-		claimed(c, step, stepTag(step), c.listSecurityGroups, func(v *instance.SecurityGroup) []string { return v.Tags }),
+	g, err := api.Ensure(ctx, c.Caller, resources.ForGroup,
+		claimed(c, step, stepTag(step), c.resources().ListSecurityGroups, func(v *instance.SecurityGroup) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.SecurityGroup, error) {
 			r, err := c.instances.CreateSecurityGroup(&instance.CreateSecurityGroupRequest{Zone: c.Zone, Project: &c.Project,
 				Name: step.Name,
@@ -38,12 +39,12 @@ func (c *Cloud) TryMail(ctx context.Context, step blueprint.Step) (blocked bool,
 			if err != nil {
 				return nil, err
 			}
-			return given(r.SecurityGroup)
+			return resources.Given(r.SecurityGroup)
 		})
 	if err != nil {
 		return false, err
 	}
-	if g, err = c.waitGroup(ctx, "the security group "+step.Name, g.ID, true); err != nil {
+	if g, err = c.resources().WaitGroup(ctx, "the security group "+step.Name, g.ID, true); err != nil {
 		return false, notAnAnswer(err)
 	}
 	return g.EnableDefaultSecurity, nil
@@ -72,8 +73,8 @@ func (c *Cloud) TryRules(ctx context.Context, group string, n int) error {
 // OthersHaveRules reports whether a security group of another estate of the project has rules.
 func (c *Cloud) OthersHaveRules(ctx context.Context) (bool, error) {
 	groups, err := across(ctx, c, c.all(),
-		func(c *Cloud, ctx context.Context, _ []string) ([]*instance.SecurityGroup, error) {
-			return c.listSecurityGroups(ctx, nil)
+		func(there *resources.Client, ctx context.Context, _ []string) ([]*instance.SecurityGroup, error) {
+			return there.ListSecurityGroups(ctx, nil)
 		})
 	if err != nil {
 		return false, err
@@ -82,7 +83,7 @@ func (c *Cloud) OthersHaveRules(ctx context.Context) (bool, error) {
 		if !ofSomeEstate(g.Tags) || c.marked(g.Tags) {
 			continue
 		}
-		if rules, err := c.in(g.Zone).listRules(ctx, g.ID); err != nil || len(rulesOf(rules)) > 0 {
+		if rules, err := c.in(g.Zone).resources().ListRules(ctx, g.ID); err != nil || len(rulesOf(rules)) > 0 {
 			return err == nil, err
 		}
 	}
@@ -94,7 +95,7 @@ func (c *Cloud) TryComment(ctx context.Context) (kept bool, err error) {
 	zone := c.dnsZone()
 	comment := strings.Join(append([]string{recordMark(c.estate), hostWord}, c.extraTags...), " ")
 	find := func(ctx context.Context) (*domain.Record, bool, error) {
-		all, err := c.listRecords(ctx, zone)
+		all, err := c.resources().ListRecords(ctx, zone)
 		if own := c.probeRecords(all, zone); err == nil && len(own) > 0 {
 			return own[0], true, nil
 		}
@@ -118,9 +119,9 @@ func (c *Cloud) TrySecretName(ctx context.Context, step blueprint.Step, id strin
 		return notAnAnswer(err)
 	}
 	want := step.Spec.(blueprint.Secret)
-	return errOf(api.Ensure(ctx, c.Caller, forFree,
+	return errOf(api.Ensure(ctx, c.Caller, resources.ForFree,
 		claimed(c, step, stepTag(step), func(ctx context.Context, tags []string) ([]*secret.Secret, error) {
-			all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{Tags: tags})
+			all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Tags: tags})
 			return slices.DeleteFunc(all, func(s *secret.Secret) bool { return s.ID == id }), notAnAnswer(err)
 		}, func(v *secret.Secret) []string { return v.Tags }),
 		func(ctx context.Context) (*secret.Secret, error) {
@@ -158,7 +159,7 @@ func (c *Cloud) TryNameFilter(ctx context.Context) (loose bool, err error) {
 
 // TryAttach attaches a load balancer to a private network as the cloud controller does, without an address.
 func (c *Cloud) TryAttach(ctx context.Context, balancer, network string) error {
-	return c.onBalancer(ctx, balancer, func(ctx context.Context) error {
+	return c.resources().OnBalancer(ctx, balancer, func(ctx context.Context) error {
 		return errOf(c.balancers.AttachPrivateNetwork(&lb.ZonedAPIAttachPrivateNetworkRequest{Zone: c.Zone, LBID: balancer,
 			PrivateNetworkID: network}, scw.WithContext(ctx)))
 	})
@@ -170,7 +171,7 @@ func (c *Cloud) AwaitHealthCheck(
 	ctx context.Context, balancer string, patience time.Duration,
 ) (passed, failed bool, err error) {
 	for begun := time.Now(); ; {
-		stats, err := c.listBackendStats(ctx, balancer)
+		stats, err := c.resources().ListBackendStats(ctx, balancer)
 		if err != nil {
 			return false, false, err
 		}
@@ -179,7 +180,7 @@ func (c *Cloud) AwaitHealthCheck(
 			failed = failed || s.LastHealthCheckStatus == lb.BackendServerStatsHealthCheckStatusFailed
 		}
 		waited := time.Since(begun)
-		if passed || waited > patience && failed || waited > forLB {
+		if passed || waited > patience && failed || waited > resources.ForLB {
 			return passed, failed, nil
 		}
 		if err := api.Sleep(ctx, c.Pace.Next(waited)); err != nil {
@@ -190,14 +191,14 @@ func (c *Cloud) AwaitHealthCheck(
 
 // TryDemotion takes the rank of an admin from a user of a database, and reads whether the user still has it.
 func (c *Cloud) TryDemotion(ctx context.Context, database, user string) (admin bool, err error) {
-	if err := c.onPostgres(ctx, "the database", database, func(ctx context.Context) error {
+	if err := c.resources().OnPostgres(ctx, "the database", database, func(ctx context.Context) error {
 		return errOf(c.databases.UpdateUser(&rdb.UpdateUserRequest{Region: c.Region, InstanceID: database, Name: user,
 			IsAdmin: scw.BoolPtr(false)}, scw.WithContext(ctx)))
 	}); err != nil {
 		return false, err
 	}
 	_, _, err = api.LookAgain(ctx, c.Caller, c.Pace.Settle, func(ctx context.Context) (*rdb.User, bool, error) {
-		u, found, err := c.findUser(ctx, database, user)
+		u, found, err := c.resources().FindUser(ctx, database, user)
 		if err == nil && !found {
 			err = fmt.Errorf("the database has no user %s", user)
 		}
@@ -209,7 +210,7 @@ func (c *Cloud) TryDemotion(ctx context.Context, database, user string) (admin b
 
 // Bastion reads the bastion of the estate's gateway. found is false if there is no gateway.
 func (c *Cloud) Bastion(ctx context.Context) (on, found bool, err error) {
-	all, err := c.listGateways(ctx, c.markTags())
+	all, err := c.resources().ListGateways(ctx, c.markTags())
 	for _, g := range all {
 		if c.marked(g.Tags) {
 			return g.BastionEnabled, true, err

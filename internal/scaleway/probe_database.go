@@ -16,7 +16,7 @@ type ProbeUser struct {
 
 // Create creates the user, and returns the private address and port at which it can log in.
 func (u ProbeUser) Create(ctx context.Context, on DatabaseInstance) (address string, err error) {
-	i, err := u.Cloud.postgresReady(ctx, on.Name, on.ID)
+	i, err := u.Cloud.resources().PostgresReady(ctx, on.Name, on.ID)
 	if err != nil {
 		return "", err
 	}

@@ -20,7 +20,7 @@ func (c *Cloud) SecretsToTry(ctx context.Context) (permitted, other string, err 
 	if err != nil {
 		return "", "", err
 	}
-	all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{})
+	all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{})
 	if err != nil {
 		return "", "", err
 	}

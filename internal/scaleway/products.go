@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -36,39 +37,41 @@ type productFacts struct {
 }
 
 // byTags is a reading that lists only what has the estate's tags.
-func byTags[T any](list func(*Cloud, context.Context, []string) ([]T, error)) func(*Cloud, context.Context) error {
-	return func(c *Cloud, ctx context.Context) error { return errOf(list(c, ctx, c.markTags())) }
+func byTags[T any](list func(*resources.Client, context.Context, []string) ([]T, error)) func(*Cloud, context.Context) error {
+	return func(c *Cloud, ctx context.Context) error { return errOf(list(c.resources(), ctx, c.markTags())) }
 }
 
 var products = map[Product]productFacts{
-	VPC:             {[]blueprint.Kind{blueprint.KindVPC}, byTags((*Cloud).listVPCs)},
-	PrivateNetworks: {[]blueprint.Kind{blueprint.KindPrivateNetwork}, byTags((*Cloud).listNetworks)},
+	VPC:             {[]blueprint.Kind{blueprint.KindVPC}, byTags((*resources.Client).ListVPCs)},
+	PrivateNetworks: {[]blueprint.Kind{blueprint.KindPrivateNetwork}, byTags((*resources.Client).ListNetworks)},
 	"SSHKeys":       {[]blueprint.Kind{blueprint.KindSSHKey}, nil},
 	"VPCGateway": {[]blueprint.Kind{blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork},
-		byTags((*Cloud).listGateways)},
+		byTags((*resources.Client).ListGateways)},
 	"IPAM": {[]blueprint.Kind{blueprint.KindAddress},
-		func(c *Cloud, ctx context.Context) error { return errOf(c.listAddresses(ctx, nil, c.markTags())) }},
+		func(c *Cloud, ctx context.Context) error {
+			return errOf(c.resources().ListAddresses(ctx, nil, c.markTags()))
+		}},
 	Instances: {[]blueprint.Kind{blueprint.KindPublicIP, blueprint.KindSecurityGroup, blueprint.KindSecurityRules,
 		blueprint.KindPlacementGroup,
-		blueprint.KindServer, blueprint.KindPrivateNIC, blueprint.KindPower}, byTags((*Cloud).listServers)},
-	BlockStorage:  {[]blueprint.Kind{blueprint.KindSnapshot, blueprint.KindVolume}, byTags((*Cloud).listVolumes)},
+		blueprint.KindServer, blueprint.KindPrivateNIC, blueprint.KindPower}, byTags((*resources.Client).ListServers)},
+	BlockStorage:  {[]blueprint.Kind{blueprint.KindSnapshot, blueprint.KindVolume}, byTags((*resources.Client).ListVolumes)},
 	ObjectStorage: {[]blueprint.Kind{blueprint.KindImageObject, blueprint.KindBucket}, nil},
 	ElasticMetal: {[]blueprint.Kind{blueprint.KindMetalServer, blueprint.KindMetalDisk, blueprint.KindMetalBilling},
-		byTags((*Cloud).listMetal)},
+		byTags((*resources.Client).ListMetal)},
 	"LoadBalancers": {[]blueprint.Kind{blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend,
 		blueprint.KindLBFrontend,
-		blueprint.KindEdgeIP}, byTags((*Cloud).listBalancers)},
+		blueprint.KindEdgeIP}, byTags((*resources.Client).ListBalancers)},
 	"RelationalDatabases": {[]blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostgresDatabase,
 		blueprint.KindPostgresUser},
-		byTags((*Cloud).listPostgres)},
+		byTags((*resources.Client).ListPostgres)},
 	SecretManager: {[]blueprint.Kind{blueprint.KindPostgresSecret, blueprint.KindSecret},
 		func(c *Cloud, ctx context.Context) error {
-			return errOf(c.secretsOf(ctx, &secret.ListSecretsRequest{Tags: c.markTags()}))
+			return errOf(c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Tags: c.markTags()}))
 		}},
 	"ContainerRegistry": {[]blueprint.Kind{blueprint.KindRegistry, blueprint.KindPodRegistry},
-		func(c *Cloud, ctx context.Context) error { return errOf(c.listNamespaces(ctx)) }},
+		func(c *Cloud, ctx context.Context) error { return errOf(c.resources().ListNamespaces(ctx)) }},
 	DNS: {[]blueprint.Kind{blueprint.KindDNSRecord}, func(c *Cloud, ctx context.Context) error {
-		return errOf(c.listZones(ctx))
+		return errOf(c.resources().ListZones(ctx))
 	}},
 }
 

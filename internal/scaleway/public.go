@@ -11,6 +11,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -18,23 +19,17 @@ import (
 
 // What only public estates have: addresses of Instances, and rules that name them.
 
-func (c *Cloud) listInstanceIPs(ctx context.Context, tags []string) ([]*instance.IP, error) {
-	return api.List(ctx, c.Caller, "flexible addresses in "+string(c.Zone), func(p api.Page) (*instance.ListIPsResponse, error) {
-		return c.instances.ListIPs(&instance.ListIPsRequest{Zone: c.Zone, Project: &c.Project, Tags: tags, Page: p.Number, PerPage: p.Size}, p.With)
-	}, func(r *instance.ListIPsResponse) ([]*instance.IP, uint64) { return r.IPs, uint64(r.TotalCount) })
-}
-
 // applyPublicIP reserves an address. Scaleway chooses it.
 func (c *Cloud) applyPublicIP(ctx context.Context, j job, want blueprint.PublicIP) (plan.Observed, error) {
-	ip, err := api.Ensure(ctx, c.Caller, forFree,
-		claimed(c, j.step, stepTag(j.step), c.listInstanceIPs, func(v *instance.IP) []string { return v.Tags }),
+	ip, err := api.Ensure(ctx, c.Caller, resources.ForFree,
+		claimed(c, j.step, stepTag(j.step), c.resources().ListInstanceIPs, func(v *instance.IP) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.IP, error) {
 			r, err := c.instances.CreateIP(&instance.CreateIPRequest{Zone: c.Zone, Project: &c.Project, Tags: c.tags(j.step),
 				Type: instance.IPTypeRoutedIPv4}, scw.WithContext(ctx))
 			if err != nil {
 				return nil, err
 			}
-			return given(r.IP)
+			return resources.Given(r.IP)
 		})
 	if err != nil {
 		return plan.Observed{}, err
@@ -84,7 +79,7 @@ func (c *Cloud) applySecurityRules(ctx context.Context, j job, want blueprint.Se
 	if err := c.tryRules(ctx, j, group, c.trialPorts(want.Pool, at), rules); err != nil {
 		return plan.Observed{}, err
 	}
-	g, err := c.waitGroup(ctx, j.name(), group, false)
+	g, err := c.resources().WaitGroup(ctx, j.name(), group, false)
 	if err != nil {
 		return plan.Observed{}, err
 	}
@@ -94,7 +89,7 @@ func (c *Cloud) applySecurityRules(ctx context.Context, j job, want blueprint.Se
 var publicIPHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
 		if c.estate.Network.Mode != estate.ModePrivate { // empty if the file has mistakes
-			f.publicIPs, err = c.listInstanceIPs(ctx, c.markTags())
+			f.publicIPs, err = c.resources().ListInstanceIPs(ctx, c.markTags())
 		}
 		return err
 	},

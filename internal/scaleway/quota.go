@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/account/v3"
 	iam "github.com/scaleway/scaleway-sdk-go/api/iam/v1alpha1"
@@ -150,7 +151,7 @@ func (c *Cloud) HeldServersIn(ctx context.Context, zone string) ([]Held, error) 
 }
 
 func heldServers(ctx context.Context, c *Cloud, zones ...scw.Zone) (out []Held, err error) {
-	all, err := across(ctx, c, zones, (*Cloud).listServers)
+	all, err := across(ctx, c, zones, (*resources.Client).ListServers)
 	for _, s := range all {
 		out = append(out, Held{ID: s.ID, Zone: string(s.Zone), Type: s.CommercialType, Step: heldStep(c, s.Tags)})
 	}
@@ -159,7 +160,7 @@ func heldServers(ctx context.Context, c *Cloud, zones ...scw.Zone) (out []Held, 
 
 // HeldMetal is HeldServers for Elastic Metal.
 func (c *Cloud) HeldMetal(ctx context.Context) (out []Held, err error) {
-	all, err := across(ctx, c, c.used(), (*Cloud).listMetal)
+	all, err := across(ctx, c, c.used(), (*resources.Client).ListMetal)
 	for _, s := range all {
 		out = append(out, Held{ID: s.ID, Zone: string(s.Zone), Type: s.OfferName, Step: heldStep(c, s.Tags)})
 	}
@@ -168,7 +169,7 @@ func (c *Cloud) HeldMetal(ctx context.Context) (out []Held, err error) {
 
 // HeldAddresses is HeldServers for the public IPv4 addresses of Instances.
 func (c *Cloud) HeldAddresses(ctx context.Context) (out []Held, err error) {
-	all, err := across(ctx, c, c.used(), (*Cloud).listInstanceIPs)
+	all, err := across(ctx, c, c.used(), (*resources.Client).ListInstanceIPs)
 	for _, ip := range all {
 		if ip.Type != instance.IPTypeRoutedIPv6 {
 			out = append(out, Held{ID: ip.ID, Zone: string(ip.Zone), Step: heldStep(c, ip.Tags)})
@@ -179,7 +180,7 @@ func (c *Cloud) HeldAddresses(ctx context.Context) (out []Held, err error) {
 
 // HeldVolumes is HeldServers for the volumes of Block Storage.
 func (c *Cloud) HeldVolumes(ctx context.Context) (out []Held, err error) {
-	all, err := across(ctx, c, c.used(), (*Cloud).listVolumes)
+	all, err := across(ctx, c, c.used(), (*resources.Client).ListVolumes)
 	for _, v := range all {
 		if !api.Leaving(string(v.Status)) {
 			out = append(out, Held{ID: v.ID, Zone: string(v.Zone), Type: HeldVolume, Size: estate.Size(v.Size),
@@ -191,7 +192,7 @@ func (c *Cloud) HeldVolumes(ctx context.Context) (out []Held, err error) {
 
 // HeldSnapshots is HeldServers for the snapshots of Block Storage.
 func (c *Cloud) HeldSnapshots(ctx context.Context) (out []Held, err error) {
-	all, err := across(ctx, c, c.used(), (*Cloud).listImages)
+	all, err := across(ctx, c, c.used(), (*resources.Client).ListImages)
 	for _, s := range all {
 		out = append(out, Held{ID: s.ID, Zone: string(s.Zone), Type: HeldSnapshot})
 	}

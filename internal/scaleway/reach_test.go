@@ -157,7 +157,7 @@ func TestTroubleIsTold(t *testing.T) {
 				o.Retry.Budget, o.Retry.Quiet = 60*time.Millisecond, 10*time.Millisecond
 				o.Notice = func(s string) { mu.Lock(); defer mu.Unlock(); said = append(said, s) }
 			})
-			_, err := c.listVPCs(t.Context(), nil)
+			_, err := c.resources().ListVPCs(t.Context(), nil)
 			if outcome.CodeOf(err) != outcome.Unknown || len(said) != 1 || !strings.Contains(said[0], test.want) {
 				t.Fatalf("said %q, %v", said, err)
 			}
@@ -212,7 +212,7 @@ func TestDrippingAnswer(t *testing.T) {
 		}
 	})
 	c, _ := testCloud(t, h, func(o *api.Options) { o.Retry.Attempt, o.Retry.Budget = 60*time.Millisecond, 100*time.Millisecond })
-	if _, err := c.listVPCs(t.Context(), nil); outcome.CodeOf(err) != outcome.Unknown || !strings.Contains(err.Error(), "none within 60ms") {
+	if _, err := c.resources().ListVPCs(t.Context(), nil); outcome.CodeOf(err) != outcome.Unknown || !strings.Contains(err.Error(), "none within 60ms") {
 		t.Fatal(err)
 	}
 }
@@ -222,7 +222,7 @@ func TestOutOfTimeSaysWhatItWaitedFor(t *testing.T) {
 	c, _ := testCloud(t, &script{replies: []reply{{status: 200, body: oneVPC, hang: time.Minute}}})
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 	defer cancel()
-	_, err := c.listVPCs(ctx, nil)
+	_, err := c.resources().ListVPCs(ctx, nil)
 	if outcome.CodeOf(err) != outcome.Unknown || !strings.Contains(err.Error(), "VPCs could not be listed: no usable answer to GET /vpc/v2/regions/fr-par/vpcs: the command ran out of time") ||
 		!strings.Contains(err.Error(), "--timeout") {
 		t.Fatal(err)

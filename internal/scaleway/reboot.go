@@ -8,6 +8,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -43,7 +44,7 @@ func (c *Cloud) Reboot(ctx context.Context, name string, server plan.Observed) e
 	c = c.in(scw.Zone(server.Zone))
 	id := server.CloudID
 	_, metal := server.Spec.(blueprint.MetalServer)
-	err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
+	err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 		if metal {
 			return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: id, BootType: normal},
 				scw.WithContext(ctx)))
@@ -55,18 +56,18 @@ func (c *Cloud) Reboot(ctx context.Context, name string, server plan.Observed) e
 	if err == nil {
 		err = api.Sleep(ctx, c.Pace.Settle) // a reading may still show the state before
 	}
-	wait := api.Wait{What: "the server " + name, To: "reboot", Limit: forServer}
+	wait := api.Wait{What: "the server " + name, To: "reboot", Limit: resources.ForServer}
 	switch {
 	case err != nil:
 		return c.Failed("could not reboot the server "+name, err)
 	case metal:
-		return errOf(api.Until(ctx, c.Caller, wait, c.readMetal(id), func(s *baremetal.Server) api.Verdict {
-			v := verdict(s.Status)
+		return errOf(api.Until(ctx, c.Caller, wait, c.resources().ReadMetal(id), func(s *baremetal.Server) api.Verdict {
+			v := resources.Verdict(s.Status)
 			v.Done = s.Status == baremetal.ServerStatusReady
 			return v
 		}))
 	default:
-		return errOf(api.Until(ctx, c.Caller, wait, c.readServer(id), func(s *instance.Server) api.Verdict {
+		return errOf(api.Until(ctx, c.Caller, wait, c.resources().ReadServer(id), func(s *instance.Server) api.Verdict {
 			return api.Verdict{Done: s.State == running, Status: string(s.State)}
 		}))
 	}

@@ -10,19 +10,11 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/registry/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-func (c *Cloud) listNamespaces(ctx context.Context) ([]*registry.Namespace, error) {
-	return api.List(ctx, c.Caller, "registry namespaces", func(p api.Page) (*registry.ListNamespacesResponse, error) {
-		return c.registry.ListNamespaces(&registry.ListNamespacesRequest{Region: c.Region, ProjectID: &c.Project, Page: p.Number,
-			PageSize: p.Size, OrderBy: registry.ListNamespacesRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *registry.ListNamespacesResponse) ([]*registry.Namespace, uint64) {
-		return r.Namespaces, uint64(r.TotalCount)
-	})
-}
 
 // A namespace carries no tags. Its mark stands in its description, behind what
 // the user wrote there.
@@ -43,7 +35,7 @@ func (c *Cloud) ownNamespace(description string) (text string, own bool) {
 func (c *Cloud) applyNamespace(ctx context.Context, j job, want blueprint.Registry) (plan.Observed, error) {
 	var other *registry.Namespace
 	find := func(ctx context.Context) (*registry.Namespace, bool, error) {
-		all, err := c.listNamespaces(ctx)
+		all, err := c.resources().ListNamespaces(ctx)
 		other = nil
 		for _, n := range all {
 			if n.Name != j.step.Name || n.Status == registry.NamespaceStatusDeleting {
@@ -56,7 +48,7 @@ func (c *Cloud) applyNamespace(ctx context.Context, j job, want blueprint.Regist
 		}
 		return nil, false, err
 	}
-	n, fresh, err := api.EnsureNew(ctx, c.Caller, forFree, find, func(ctx context.Context) (*registry.Namespace, error) {
+	n, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForFree, find, func(ctx context.Context) (*registry.Namespace, error) {
 		return c.registry.CreateNamespace(&registry.CreateNamespaceRequest{Region: c.Region, ProjectID: &c.Project, Name: j.step.Name,
 			Description: c.describeNamespace(want.Description), IsPublic: want.Public}, scw.WithContext(ctx))
 	})
@@ -67,13 +59,13 @@ func (c *Cloud) applyNamespace(ctx context.Context, j job, want blueprint.Regist
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	ready := api.Wait{What: j.name(), To: "become ready", Limit: forFree, Fresh: fresh}
-	if n, err = api.Until(ctx, c.Caller, ready, c.readNamespace(n.ID), namespaceVerdict); err != nil {
+	ready := api.Wait{What: j.name(), To: "become ready", Limit: resources.ForFree, Fresh: fresh}
+	if n, err = api.Until(ctx, c.Caller, ready, c.resources().ReadNamespace(n.ID), namespaceVerdict); err != nil {
 		return plan.Observed{}, err
 	}
 	if c.namespaceSpec(n) != want {
 		description := c.describeNamespace(want.Description)
-		if err := c.Steady(ctx, forFree, func(ctx context.Context) error {
+		if err := c.Steady(ctx, resources.ForFree, func(ctx context.Context) error {
 			return errOf(c.registry.UpdateNamespace(&registry.UpdateNamespaceRequest{Region: c.Region, NamespaceID: n.ID, Description: &description,
 				IsPublic: &want.Public}, scw.WithContext(ctx)))
 		}); err != nil {
@@ -114,14 +106,8 @@ func (c *Cloud) namespaceStrange(n *registry.Namespace) string {
 		n.ID, c.mark())
 }
 
-func (c *Cloud) readNamespace(id string) func(context.Context) (*registry.Namespace, error) {
-	return func(ctx context.Context) (*registry.Namespace, error) {
-		return c.registry.GetNamespace(&registry.GetNamespaceRequest{Region: c.Region, NamespaceID: id}, scw.WithContext(ctx))
-	}
-}
-
 func namespaceVerdict(n *registry.Namespace) api.Verdict {
-	v := verdict(n.Status, registry.NamespaceStatusReady)
+	v := resources.Verdict(n.Status, registry.NamespaceStatusReady)
 	if n.Status == registry.NamespaceStatusError {
 		v.Failed += ": " + cmp.Or(n.StatusMessage, "it does not say why")
 	}
@@ -151,7 +137,7 @@ func (r *reader) namespaces(kind blueprint.Kind) {
 
 // removeNamespace takes the images along.
 func (c *Cloud) removeNamespace(ctx context.Context, it Item) error {
-	return gone(ctx, c, it, forFree, c.readNamespace(it.CloudID), func() error {
+	return gone(ctx, c, it, resources.ForFree, c.resources().ReadNamespace(it.CloudID), func() error {
 		return errOf(c.registry.DeleteNamespace(&registry.DeleteNamespaceRequest{Region: c.Region, NamespaceID: it.CloudID},
 			scw.WithContext(ctx)))
 	})
@@ -159,7 +145,7 @@ func (c *Cloud) removeNamespace(ctx context.Context, it Item) error {
 
 var registryHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.namespaces, err = c.listNamespaces(ctx) // those of others can have the name
+		f.namespaces, err = c.resources().ListNamespaces(ctx) // those of others can have the name
 		used := c.estate.Services.Registry != nil || c.estate.PushesPodImage()
 		return f.optional("the project's registry namespaces", used, err)
 	},

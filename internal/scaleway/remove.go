@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -35,23 +36,6 @@ func (c *Cloud) Delete(ctx context.Context, r Removal) error {
 	return c.Failed(fmt.Sprintf("could not delete the %s %s (%s)", r.Item.Kind, r.Item.Name, r.Item.CloudID), err)
 }
 
-// freed deletes something as soon as nothing depends on it any more. What was
-// deleted before may keep holding on for a while: a private network refuses, or
-// answers with a server error, for some seconds after its last user is gone.
-func (c *Cloud) freed(ctx context.Context, remove func() error) error {
-	begun := time.Now()
-	for {
-		err := remove()
-		waited := time.Since(begun)
-		if err == nil || waited > forFree || !(api.InUse(err) || api.Passing(err)) {
-			return err
-		}
-		if ended := api.Sleep(ctx, c.Pace.Next(waited)); ended != nil {
-			return api.OrLast(ended, err)
-		}
-	}
-}
-
 // removeServer stops a server, deletes its interfaces and then the server: an
 // interface can outlive its server and would keep the address. Its volumes and
 // booked addresses stay; each is removed by its own step.
@@ -66,21 +50,21 @@ func (c *Cloud) removeServer(ctx context.Context, it Item) error {
 			return err
 		}
 	}
-	return gone(ctx, c, it, forServer, c.readServer(it.CloudID), func() error {
+	return gone(ctx, c, it, resources.ForServer, c.resources().ReadServer(it.CloudID), func() error {
 		return c.instances.DeleteServer(&instance.DeleteServerRequest{Zone: scw.Zone(it.Zone), ServerID: it.CloudID}, scw.WithContext(ctx))
 	})
 }
 
 // removeVolume waits until the volume's server has let go of it.
 func (c *Cloud) removeVolume(ctx context.Context, it Item) error {
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the volume " + it.Name, To: "be released", Limit: forVolume},
-		c.readVolume(it.CloudID),
+	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the volume " + it.Name, To: "be released", Limit: resources.ForVolume},
+		c.resources().ReadVolume(it.CloudID),
 		func(v *block.Volume) api.Verdict {
 			return api.Verdict{Done: v.Status == block.VolumeStatusAvailable || v.Status == block.VolumeStatusError, Status: string(v.Status)}
 		}); err != nil {
 		return err
 	}
-	return gone(ctx, c, it, forVolume, c.readVolume(it.CloudID), func() error {
+	return gone(ctx, c, it, resources.ForVolume, c.resources().ReadVolume(it.CloudID), func() error {
 		return c.blocks.DeleteVolume(&block.DeleteVolumeRequest{Zone: scw.Zone(it.Zone), VolumeID: it.CloudID}, scw.WithContext(ctx))
 	})
 }
@@ -88,23 +72,23 @@ func (c *Cloud) removeVolume(ctx context.Context, it Item) error {
 // removeBalancer takes backends, frontends and attachments along. A public
 // address stays, unless it is known to have come with the load balancer.
 func (c *Cloud) removeBalancer(ctx context.Context, it Item) error {
-	return gone(ctx, c, it, forLB, c.readBalancer(scw.Zone(it.Zone), it.CloudID), func() error {
+	return gone(ctx, c, it, resources.ForLB, c.resources().ReadBalancer(scw.Zone(it.Zone), it.CloudID), func() error {
 		return c.balancers.DeleteLB(&lb.ZonedAPIDeleteLBRequest{Zone: scw.Zone(it.Zone), LBID: it.CloudID, ReleaseIP: it.releases}, scw.WithContext(ctx))
 	})
 }
 
 func (c *Cloud) removeGatewayNetwork(ctx context.Context, it Item) error {
 	// A gateway that is itself being deleted takes its networks along.
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the gateway " + it.on, To: "finish its last change", Limit: forGateway},
-		c.readGateway(scw.Zone(it.Zone), it.on),
+	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the gateway " + it.on, To: "finish its last change", Limit: resources.ForGateway},
+		c.resources().ReadGateway(scw.Zone(it.Zone), it.on),
 		func(g *vpcgw.Gateway) api.Verdict {
-			v := gatewayVerdict(g)
+			v := resources.GatewayVerdict(g)
 			v.Done = v.Done || g.Status == vpcgw.GatewayStatusFailed || g.Status == vpcgw.GatewayStatusStopped
 			return v
 		}); err != nil {
 		return err
 	}
-	return gone(ctx, c, it, forGateway, c.readGatewayNetwork(it.CloudID), func() error {
+	return gone(ctx, c, it, resources.ForGateway, c.resources().ReadGatewayNetwork(it.CloudID), func() error {
 		return errOf(c.gateways.DeleteGatewayNetwork(&vpcgw.DeleteGatewayNetworkRequest{Zone: scw.Zone(it.Zone), GatewayNetworkID: it.CloudID},
 			scw.WithContext(ctx)))
 	})
@@ -112,7 +96,7 @@ func (c *Cloud) removeGatewayNetwork(ctx context.Context, it Item) error {
 
 // removeGateway leaves the gateway's address, which has a step of its own.
 func (c *Cloud) removeGateway(ctx context.Context, it Item) error {
-	return gone(ctx, c, it, forGateway, c.readGateway(scw.Zone(it.Zone), it.CloudID), func() error {
+	return gone(ctx, c, it, resources.ForGateway, c.resources().ReadGateway(scw.Zone(it.Zone), it.CloudID), func() error {
 		return errOf(c.gateways.DeleteGateway(&vpcgw.DeleteGatewayRequest{Zone: scw.Zone(it.Zone), GatewayID: it.CloudID, DeleteIP: false},
 			scw.WithContext(ctx)))
 	})
@@ -124,7 +108,7 @@ func (c *Cloud) removeGateway(ctx context.Context, it Item) error {
 func (c *Cloud) releaseAddress(ctx context.Context, it Item) error {
 	_, node, _ := strings.Cut(it.Step, "/")
 	c.freeOfOrphan(ctx, node, it.CloudID)
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the address " + it.Name, To: "be released", Limit: forFree},
+	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the address " + it.Name, To: "be released", Limit: resources.ForFree},
 		func(ctx context.Context) (*ipam.IP, error) {
 			return c.ipam.GetIP(&ipam.GetIPRequest{Region: c.Region, IPID: it.CloudID}, scw.WithContext(ctx))
 		},
@@ -133,7 +117,7 @@ func (c *Cloud) releaseAddress(ctx context.Context, it Item) error {
 		}); err != nil {
 		return err
 	}
-	return c.freed(ctx, func() error {
+	return c.resources().Freed(ctx, func() error {
 		return c.ipam.ReleaseIP(&ipam.ReleaseIPRequest{Region: c.Region, IPID: it.CloudID}, scw.WithContext(ctx))
 	})
 }
@@ -147,7 +131,7 @@ func (c *Cloud) removeInterface(ctx context.Context, it Item) error {
 		return c.nics.GetPrivateNetworkInterface(
 			&instancev2.GetPrivateNetworkInterfaceRequest{Zone: zone, PrivateNetworkInterfaceID: it.CloudID}, scw.WithContext(ctx))
 	}
-	return gone(ctx, c, it, forNIC, read, func() error {
+	return gone(ctx, c, it, resources.ForNIC, read, func() error {
 		if it.on != "" {
 			err := c.instances.DeletePrivateNIC(&instance.DeletePrivateNICRequest{Zone: zone, ServerID: it.on, PrivateNicID: it.CloudID}, with)
 			if err != nil && !api.NotFound(err) {
@@ -170,7 +154,7 @@ func (c *Cloud) removeInterface(ctx context.Context, it Item) error {
 func gone[T any](
 	ctx context.Context, c *Cloud, it Item, limit time.Duration, read func(context.Context) (T, error), remove func() error,
 ) error {
-	if err := c.freed(ctx, remove); err != nil {
+	if err := c.resources().Freed(ctx, remove); err != nil {
 		return err
 	}
 	return errOf(api.Until(ctx, c.Caller,

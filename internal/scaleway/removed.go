@@ -202,7 +202,7 @@ func (c *Cloud) release(ctx context.Context, server Item, going []Item) error {
 		if v == nil || slices.ContainsFunc(going, func(it Item) bool { return it.CloudID == v.ID }) {
 			continue
 		}
-		err := c.freed(ctx, func() error {
+		err := c.resources().Freed(ctx, func() error {
 			return errOf(c.instances.DetachServerVolume(&instance.DetachServerVolumeRequest{Zone: s.Zone, ServerID: s.ID, VolumeID: v.ID},
 				scw.WithContext(ctx)))
 		})

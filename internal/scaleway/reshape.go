@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -33,7 +34,7 @@ func (c *Cloud) reshape(ctx context.Context, j job, s *instance.Server, want blu
 	}
 	set := func(r *instance.UpdateServerRequest) error {
 		r.Zone, r.ServerID = c.Zone, s.ID
-		return c.Steady(ctx, forGroup, func(ctx context.Context) error { return errOf(c.instances.UpdateServer(r, scw.WithContext(ctx))) })
+		return c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error { return errOf(c.instances.UpdateServer(r, scw.WithContext(ctx))) })
 	}
 	if s.CommercialType != want.Type {
 		if has != "" {

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // RestoredVolume is a volume for a claim that is made from a snapshot. Like those of the storage driver, it has no
@@ -47,7 +48,7 @@ func (v RestoredVolume) Exists(ctx context.Context) (bool, error) {
 // Is says whether the volume with an ID is this one: it was made from the snapshot, or has the name. A snapshot that
 // was imported for it is gone by now.
 func (v RestoredVolume) Is(ctx context.Context, zone, id string) (bool, error) {
-	have, err := v.Cloud.in(scw.Zone(zone)).readVolume(id)(ctx)
+	have, err := v.Cloud.in(scw.Zone(zone)).resources().ReadVolume(id)(ctx)
 	if api.NotFound(err) {
 		return false, nil
 	}
@@ -72,13 +73,13 @@ func (v RestoredVolume) Ensure(ctx context.Context) (string, error) {
 	c := v.Cloud.in(scw.Zone(v.Zone))
 	req := &block.CreateVolumeRequest{Zone: c.Zone, ProjectID: c.Project, Name: v.Name, PerfIops: new(uint32(v.IOPS)),
 		FromSnapshot: &block.CreateVolumeRequestFromSnapshot{SnapshotID: v.SnapshotID, Size: new(scw.Size(v.Size))}}
-	made, fresh, err := api.EnsureNew(ctx, c.Caller, forVolume, v.find, func(ctx context.Context) (*block.Volume, error) {
+	made, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForVolume, v.find, func(ctx context.Context) (*block.Volume, error) {
 		return c.blocks.CreateVolume(req, scw.WithContext(ctx))
 	})
 	if err != nil {
 		return "", c.Failed("could not create the volume "+v.Name, err)
 	}
-	ready := api.Wait{What: "the volume " + v.Name, To: "become available", Limit: forVolume, Fresh: fresh}
-	_, err = api.Until(ctx, c.Caller, ready, c.readVolume(made.ID), volumeVerdict)
+	ready := api.Wait{What: "the volume " + v.Name, To: "become available", Limit: resources.ForVolume, Fresh: fresh}
+	_, err = api.Until(ctx, c.Caller, ready, c.resources().ReadVolume(made.ID), resources.VolumeVerdict)
 	return made.ID, err
 }

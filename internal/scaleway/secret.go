@@ -13,28 +13,18 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-// secretsOf lists secrets of the project, without what is in them: that is another
-// call, which nothing here makes.
-func (c *Cloud) secretsOf(ctx context.Context, req *secret.ListSecretsRequest) ([]*secret.Secret, error) {
-	return api.List(ctx, c.Caller, "secrets", func(p api.Page) (*secret.ListSecretsResponse, error) {
-		page := *req
-		page.Region, page.ProjectID, page.Page, page.PageSize = c.Region, &c.Project, p.Number, p.Size
-		page.OrderBy = secret.ListSecretsRequestOrderByCreatedAtAsc
-		return c.secrets.ListSecrets(&page, p.With)
-	}, func(r *secret.ListSecretsResponse) ([]*secret.Secret, uint64) { return r.Secrets, r.TotalCount })
-}
 
 // findSecret finds a step's secret. One that is scheduled for deletion keeps its
 // name for a week, so it is brought back, with its content.
 func (c *Cloud) findSecret(step blueprint.Step) func(context.Context) (*secret.Secret, bool, error) {
 	among := func(deleted bool) func(context.Context) (*secret.Secret, bool, error) {
 		return claimed(c, step, stepTag(step), func(ctx context.Context, tags []string) ([]*secret.Secret, error) {
-			return c.secretsOf(ctx, &secret.ListSecretsRequest{Tags: tags, ScheduledForDeletion: deleted})
+			return c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Tags: tags, ScheduledForDeletion: deleted})
 		}, func(v *secret.Secret) []string { return v.Tags })
 	}
 	return func(ctx context.Context) (*secret.Secret, bool, error) {
@@ -45,7 +35,7 @@ func (c *Cloud) findSecret(step blueprint.Step) func(context.Context) (*secret.S
 		if err != nil || !found {
 			return nil, false, err
 		}
-		return s, true, c.repeated(ctx, func(ctx context.Context) error {
+		return s, true, c.resources().Repeated(ctx, func(ctx context.Context) error {
 			return errOf(c.secrets.RestoreSecret(&secret.RestoreSecretRequest{Region: c.Region, SecretID: s.ID}, scw.WithContext(ctx)))
 		})
 	}
@@ -54,7 +44,7 @@ func (c *Cloud) findSecret(step blueprint.Step) func(context.Context) (*secret.S
 // applySecret makes a container and keeps its tags and protection. Its content
 // is never touched.
 func (c *Cloud) applySecret(ctx context.Context, j job, want blueprint.Secret) (plan.Observed, error) {
-	s, err := api.Ensure(ctx, c.Caller, forFree,
+	s, err := api.Ensure(ctx, c.Caller, resources.ForFree,
 		c.findSecret(j.step),
 		func(ctx context.Context) (*secret.Secret, error) {
 			return c.secrets.CreateSecret(&secret.CreateSecretRequest{Region: c.Region, ProjectID: c.Project, Name: want.Name, Path: &want.Path,
@@ -65,7 +55,7 @@ func (c *Cloud) applySecret(ctx context.Context, j job, want blueprint.Secret) (
 	}
 	if s.Name != want.Name || s.Path != want.Path || !sameTags(userTags(s.Tags), want.Tags) {
 		tags := append(c.tags(j.step), want.Tags...)
-		if err := c.Steady(ctx, forFree, func(ctx context.Context) error {
+		if err := c.Steady(ctx, resources.ForFree, func(ctx context.Context) error {
 			return errOf(c.secrets.UpdateSecret(&secret.UpdateSecretRequest{Region: c.Region, SecretID: s.ID, Name: &want.Name, Path: &want.Path,
 				Tags: &tags}, scw.WithContext(ctx)))
 		}); err != nil {
@@ -83,8 +73,8 @@ func (c *Cloud) applySecret(ctx context.Context, j job, want blueprint.Secret) (
 // protect is asked again when the answer is lost: it may be asked twice, although
 // it is a POST.
 func (c *Cloud) protect(ctx context.Context, id string, on bool) error {
-	return c.Steady(ctx, forFree, func(ctx context.Context) error {
-		return c.repeated(ctx, func(ctx context.Context) error {
+	return c.Steady(ctx, resources.ForFree, func(ctx context.Context) error {
+		return c.resources().Repeated(ctx, func(ctx context.Context) error {
 			if on {
 				return errOf(c.secrets.ProtectSecret(&secret.ProtectSecretRequest{Region: c.Region, SecretID: id}, scw.WithContext(ctx)))
 			}
@@ -103,7 +93,7 @@ func (c *Cloud) secretTaken(ctx context.Context, step blueprint.Step, path, name
 	}
 	what := fmt.Sprintf("could not create the %s %s", step.Kind, step.Name)
 	for _, leaving := range []bool{false, true} {
-		all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{Path: &path, ScheduledForDeletion: leaving})
+		all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Path: &path, ScheduledForDeletion: leaving})
 		if err != nil {
 			return cause
 		}
@@ -200,13 +190,13 @@ func (c *Cloud) findSecrets(ctx context.Context, f *found) error {
 	used := len(c.estate.Services.Secrets) > 0 || c.estate.Services.Postgres != nil
 	readings := []func(context.Context) error{
 		func(ctx context.Context) (err error) {
-			if f.secrets, err = c.secretsOf(ctx, &secret.ListSecretsRequest{}); err == nil {
+			if f.secrets, err = c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{}); err == nil {
 				err = c.findPasswords(ctx, f)
 			}
 			return f.optional("the project's secrets", used, err)
 		},
 		func(ctx context.Context) (err error) {
-			f.deleted, err = c.secretsOf(ctx, &secret.ListSecretsRequest{ScheduledForDeletion: true})
+			f.deleted, err = c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{ScheduledForDeletion: true})
 			return err
 		},
 	}
@@ -261,7 +251,7 @@ func (c *Cloud) removeSecret(ctx context.Context, it Item) error {
 		}
 		return s, err
 	}
-	return gone(ctx, c, it, forFree, read, func() error {
+	return gone(ctx, c, it, resources.ForFree, read, func() error {
 		return c.secrets.DeleteSecret(&secret.DeleteSecretRequest{Region: c.Region, SecretID: it.CloudID}, scw.WithContext(ctx))
 	})
 }

@@ -35,7 +35,7 @@ var ErrSecretOnce = errors.New("its versions expire when they are read, and ever
 func (c *Cloud) SecretValue(ctx context.Context, place string) (SecretValue, error) {
 	folder := path.Dir(path.Join("/", place))
 	name := path.Base(place)
-	all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
+	all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
 	if err != nil {
 		return SecretValue{}, denied(err)
 	}

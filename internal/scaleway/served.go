@@ -52,7 +52,7 @@ func (c *Cloud) StillServed(ctx context.Context, inv *Inventory, patience time.D
 }
 
 func (c *Cloud) served(ctx context.Context) ([]Served, error) {
-	balancers, err := c.listBalancers(ctx, c.markTags())
+	balancers, err := c.resources().ListBalancers(ctx, c.markTags())
 	if err != nil {
 		return nil, err
 	}
@@ -67,8 +67,14 @@ func (c *Cloud) servedBy(ctx context.Context, balancers []*lb.LB) (out []Served,
 		var backends []*lb.Backend
 		var stats []*lb.BackendServerStats
 		err := api.All(ctx,
-			func(ctx context.Context) (err error) { backends, err = c.listBackends(ctx, b.ID); return err },
-			func(ctx context.Context) (err error) { stats, err = c.listBackendStats(ctx, b.ID); return err })
+			func(ctx context.Context) (err error) {
+				backends, err = c.resources().ListBackends(ctx, b.ID)
+				return err
+			},
+			func(ctx context.Context) (err error) {
+				stats, err = c.resources().ListBackendStats(ctx, b.ID)
+				return err
+			})
 		if err != nil {
 			return out, err
 		}
@@ -92,7 +98,7 @@ func (c *Cloud) servedBy(ctx context.Context, balancers []*lb.LB) (out []Served,
 // eachBalancer calls f with each of the estate's load balancers and its backends, but not with
 // those that the cluster made for Services.
 func (c *Cloud) eachBalancer(ctx context.Context, f func(*lb.LB, []*lb.Backend) error) error {
-	all, err := c.listBalancers(ctx, c.markTags())
+	all, err := c.resources().ListBalancers(ctx, c.markTags())
 	if err != nil {
 		return err
 	}
@@ -100,7 +106,7 @@ func (c *Cloud) eachBalancer(ctx context.Context, f func(*lb.LB, []*lb.Backend) 
 		if !c.marked(b.Tags) || stepOf(b.Tags) == "" {
 			continue
 		}
-		backends, err := c.listBackends(ctx, b.ID)
+		backends, err := c.resources().ListBackends(ctx, b.ID)
 		if err == nil {
 			err = f(b, backends)
 		}
@@ -109,17 +115,6 @@ func (c *Cloud) eachBalancer(ctx context.Context, f func(*lb.LB, []*lb.Backend) 
 		}
 	}
 	return nil
-}
-
-func (c *Cloud) listBackendStats(ctx context.Context, balancer string) ([]*lb.BackendServerStats, error) {
-	// Two machines may carry one load balancer; each has its own view of a server.
-	id := func(v *lb.BackendServerStats) string { return v.InstanceID + " " + v.BackendID + " " + v.IP }
-	return api.ListBy(ctx, c.Caller, "servers behind load balancer "+balancer, id, func(p api.Page) (*lb.ListBackendStatsResponse, error) {
-		return c.balancers.ListBackendStats(&lb.ZonedAPIListBackendStatsRequest{Zone: c.Zone, LBID: balancer, Page: p.Number,
-			PageSize: p.Size}, p.With)
-	}, func(r *lb.ListBackendStatsResponse) ([]*lb.BackendServerStats, uint64) {
-		return r.BackendServersStats, uint64(r.TotalCount)
-	})
 }
 
 // checked is how long a server that is back may take to pass its first health check.
@@ -168,7 +163,7 @@ func (c *Cloud) TakeOut(ctx context.Context, server netip.Addr) error {
 }
 
 func (c *Cloud) turn(ctx context.Context, balancer, backend string, servers []string, in bool) error {
-	return c.onBalancer(ctx, balancer, func(ctx context.Context) error {
+	return c.resources().OnBalancer(ctx, balancer, func(ctx context.Context) error {
 		if in {
 			add := &lb.ZonedAPIAddBackendServersRequest{Zone: c.Zone, BackendID: backend, ServerIP: servers}
 			return errOf(c.balancers.AddBackendServers(add, scw.WithContext(ctx)))

@@ -2,7 +2,6 @@ package scaleway
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sort"
@@ -13,23 +12,11 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-// listServers lists servers that have all of the tags.
-func (c *Cloud) listServers(ctx context.Context, tags []string) ([]*instance.Server, error) {
-	return api.List(ctx, c.Caller, "servers", func(p api.Page) (*instance.ListServersResponse, error) {
-		return c.instances.ListServers(&instance.ListServersRequest{Zone: c.Zone, Project: &c.Project, Tags: tags, Page: p.Number,
-			PerPage: p.Size, Order: instance.ListServersRequestOrderCreationDateAsc}, p.With)
-	}, func(r *instance.ListServersResponse) ([]*instance.Server, uint64) {
-		for _, s := range r.Servers {
-			prune(s)
-		}
-		return r.Servers, uint64(r.TotalCount)
-	})
-}
 
 // applyServer makes the Instance, stopped and without an image: it boots from the
 // volume that was made before.
@@ -38,14 +25,14 @@ func (c *Cloud) applyServer(ctx context.Context, j job, want blueprint.Server) (
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	s, fresh, err := api.EnsureNew(ctx, c.Caller, forServer,
-		claimed(c, j.step, c.tags(j.step), c.listServers, func(v *instance.Server) []string { return v.Tags }),
+	s, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForServer,
+		claimed(c, j.step, c.tags(j.step), c.resources().ListServers, func(v *instance.Server) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.Server, error) { return c.createServer(ctx, j, want, group) })
 	if err != nil {
 		return plan.Observed{}, err
 	}
 	if s.SecurityGroup == nil || s.SecurityGroup.ID != group {
-		if err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
+		if err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 			return errOf(c.instances.UpdateServer(&instance.UpdateServerRequest{Zone: c.Zone, ServerID: s.ID,
 				SecurityGroup: &instance.SecurityGroupTemplate{ID: group, Name: j.step.Name}}, scw.WithContext(ctx)))
 		}); err != nil {
@@ -57,14 +44,14 @@ func (c *Cloud) applyServer(ctx context.Context, j job, want blueprint.Server) (
 		return plan.Observed{}, err
 	}
 	if len(ips) > 0 && !slices.Equal(publicIPs(s), ips) {
-		if err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
+		if err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 			return errOf(c.instances.UpdateServer(&instance.UpdateServerRequest{Zone: c.Zone, ServerID: s.ID, PublicIPs: &ips}, scw.WithContext(ctx)))
 		}); err != nil {
 			return plan.Observed{}, err
 		}
 	}
 	if s.Name != want.Name || s.DynamicIPRequired != want.DynamicIP || slices.Contains(s.Tags, blueprint.TagAutoscaled) != want.Autoscaled {
-		if err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
+		if err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 			return errOf(c.instances.UpdateServer(&instance.UpdateServerRequest{Zone: c.Zone, ServerID: s.ID, Name: &want.Name,
 				DynamicIPRequired: &want.DynamicIP, Tags: new(serverTags(s.Tags, want))}, scw.WithContext(ctx)))
 		}); err != nil {
@@ -76,7 +63,7 @@ func (c *Cloud) applyServer(ctx context.Context, j job, want blueprint.Server) (
 	}
 	visible := func(s *instance.Server) api.Verdict { return api.Verdict{Done: true, Status: string(s.State)} }
 	appear := api.Wait{What: j.name(), To: "appear", Limit: api.ForVisible, Fresh: fresh}
-	if s, err = api.Until(ctx, c.Caller, appear, c.readServer(s.ID), visible); err != nil {
+	if s, err = api.Until(ctx, c.Caller, appear, c.resources().ReadServer(s.ID), visible); err != nil {
 		return plan.Observed{}, err
 	}
 	if n := len(publicIPs(s)); n > 0 && len(want.PublicIPs) == 0 {
@@ -106,7 +93,7 @@ func (c *Cloud) createServer(ctx context.Context, j job, want blueprint.Server, 
 		if err != nil {
 			return nil, err
 		}
-		if err := c.volumeFree(ctx, "the "+step, volume); err != nil {
+		if err := c.resources().VolumeFree(ctx, "the "+step, volume); err != nil {
 			return nil, err
 		}
 		req.Volumes[strconv.Itoa(i)] = &instance.VolumeServerTemplate{ID: &volume, VolumeType: instance.VolumeVolumeTypeSbsVolume,
@@ -130,35 +117,7 @@ func (c *Cloud) createServer(ctx context.Context, j job, want blueprint.Server, 
 	if err != nil {
 		return nil, err
 	}
-	return given(prune(r.Server))
-}
-
-func (c *Cloud) readServer(id string) func(context.Context) (*instance.Server, error) {
-	return func(ctx context.Context) (*instance.Server, error) {
-		r, err := c.instances.GetServer(&instance.GetServerRequest{Zone: c.Zone, ServerID: id}, scw.WithContext(ctx))
-		if err != nil {
-			return nil, err
-		}
-		return given(prune(r.Server))
-	}
-}
-
-// prune drops empty entries from a server, so that nothing further down has to
-// reckon with them.
-func prune(s *instance.Server) *instance.Server {
-	if s != nil {
-		s.PrivateNics = slices.DeleteFunc(s.PrivateNics, func(n *instance.PrivateNIC) bool { return n == nil })
-	}
-	return s
-}
-
-// given turns an answer whose envelope is empty into an error: whether there is
-// anything cannot be told from it.
-func given[T any](v *T) (*T, error) {
-	if v == nil {
-		return nil, &api.LostError{Method: "the", Path: "call", Err: errors.New("the answer is empty")}
-	}
-	return v, nil
+	return resources.Given(resources.Prune(r.Server))
 }
 
 // publicIPs are the IDs of a server's public addresses. An older field repeats one.
@@ -210,7 +169,7 @@ func (r refs) serverSpec(s *instance.Server) blueprint.Server {
 
 var serverHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		if f.servers, err = c.listServers(ctx, c.markTags()); err != nil {
+		if f.servers, err = c.resources().ListServers(ctx, c.markTags()); err != nil {
 			return err
 		}
 		f.nicGroups, err = findNICGroups(ctx, c, f.servers)

@@ -19,7 +19,7 @@ const forAnswer = 5 * time.Second
 // tryRules replaces the rules of a pool's group. If its nodes answered this machine before and do not
 // any more, it puts the old rules back.
 func (c *Cloud) tryRules(ctx context.Context, j job, group string, ports []netip.AddrPort, want []blueprint.Rule) error {
-	live, err := c.listRules(ctx, group)
+	live, err := c.resources().ListRules(ctx, group)
 	if err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func (c *Cloud) tryRules(ctx context.Context, j job, group string, ports []netip
 		if err := c.applyRules(ctx, group, rules); err != nil {
 			return err
 		}
-		return errOf(c.waitGroup(ctx, j.name(), group, false))
+		return errOf(c.resources().WaitGroup(ctx, j.name(), group, false))
 	}
 	reached := len(without(old, want)) > 0 && c.reaches(ctx, ports) // rules that only grow shut nobody out
 	if err := replace(ctx, want); err != nil || !reached {

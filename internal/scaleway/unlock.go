@@ -19,6 +19,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // KeyWriter logs in as root to a rescue system that has the disks of one node. It writes the ID of their old server
@@ -118,17 +119,17 @@ func (c *Cloud) bootRescue(
 		BootType: new(instance.BootTypeRescue), DynamicIPRequired: new(true), SecurityGroup: &group,
 		Volumes: map[string]*instance.VolumeServerTemplate{}}
 	for i, v := range disks {
-		if err := c.volumeFree(ctx, "the volume "+v.Name, v.ID); err != nil {
+		if err := c.resources().VolumeFree(ctx, "the volume "+v.Name, v.ID); err != nil {
 			return netip.Addr{}, err
 		}
 		req.Volumes[strconv.Itoa(i)] = &instance.VolumeServerTemplate{
 			ID: &v.ID, VolumeType: instance.VolumeVolumeTypeSbsVolume, Boot: new(i == 0),
 		}
 	}
-	s, err := api.Ensure(ctx, c.Caller, forServer,
+	s, err := api.Ensure(ctx, c.Caller, resources.ForServer,
 		func(ctx context.Context) (*instance.Server, bool, error) {
 			// by its key: a listing may still have the one of a killed run
-			all, err := c.listServers(ctx, c.tags(step))
+			all, err := c.resources().ListServers(ctx, c.tags(step))
 			if i := slices.IndexFunc(all, func(s *instance.Server) bool {
 				return slices.Contains(s.Tags, key)
 			}); err == nil && i >= 0 {
@@ -141,13 +142,13 @@ func (c *Cloud) bootRescue(
 			if err != nil {
 				return nil, err
 			}
-			return given(prune(r.Server))
+			return resources.Given(resources.Prune(r.Server))
 		})
 	if err != nil {
 		return netip.Addr{}, err
 	}
 	wait := api.Wait{What: "the server " + step.Name, To: "appear", Limit: api.ForVisible, Fresh: true}
-	if _, err := api.Until(ctx, c.Caller, wait, c.readServer(s.ID), func(*instance.Server) api.Verdict {
+	if _, err := api.Until(ctx, c.Caller, wait, c.resources().ReadServer(s.ID), func(*instance.Server) api.Verdict {
 		return api.Verdict{Done: true}
 	}); err != nil {
 		return netip.Addr{}, err
@@ -156,7 +157,7 @@ func (c *Cloud) bootRescue(
 		return netip.Addr{}, err
 	}
 	wait.To, wait.Fresh = "get a public address", false
-	s, err = api.Until(ctx, c.Caller, wait, c.readServer(s.ID), func(s *instance.Server) api.Verdict {
+	s, err = api.Until(ctx, c.Caller, wait, c.resources().ReadServer(s.ID), func(s *instance.Server) api.Verdict {
 		return api.Verdict{Done: publicIPv4(s).IsValid(), Status: "without one"}
 	})
 	if err != nil {
@@ -189,7 +190,7 @@ func (c *Cloud) rescueGroup(ctx context.Context, node string) (string, error) {
 		err = c.applyRules(ctx, group.CloudID, want.Rules) // a public estate gets none with the group
 	}
 	if err == nil {
-		_, err = c.waitGroup(ctx, "the security group "+step.Name, group.CloudID, false)
+		_, err = c.resources().WaitGroup(ctx, "the security group "+step.Name, group.CloudID, false)
 	}
 	return group.CloudID, err
 }
@@ -198,11 +199,11 @@ func (c *Cloud) rescueGroup(ctx context.Context, node string) (string, error) {
 func (c *Cloud) removeRescue(ctx context.Context, node string) error {
 	server := rescueStep(blueprint.KindServer, node)
 	group := rescueStep(blueprint.KindSecurityGroup, node)
-	servers, err := c.listServers(ctx, c.tags(server))
+	servers, err := c.resources().ListServers(ctx, c.tags(server))
 	if err != nil {
 		return err
 	}
-	groups, err := c.listSecurityGroups(ctx, c.tags(group))
+	groups, err := c.resources().ListSecurityGroups(ctx, c.tags(group))
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func (c *Cloud) Deleted(ctx context.Context, inv *Inventory, kind blueprint.Kind
 	with := scw.WithContext(ctx)
 	switch kind {
 	case blueprint.KindClusterBalancer:
-		_, err = c.readBalancer(zone, id)(ctx)
+		_, err = c.resources().ReadBalancer(zone, id)(ctx)
 	case blueprint.KindClusterAddress:
 		_, err = c.balancers.GetIP(&lb.ZonedAPIGetIPRequest{Zone: zone, IPID: id}, with)
 	case blueprint.KindClusterVolume:

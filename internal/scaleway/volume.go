@@ -11,29 +11,11 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-func (c *Cloud) listVolumes(ctx context.Context, tags []string) ([]*block.Volume, error) {
-	return api.List(ctx, c.Caller, "volumes", func(p api.Page) (*block.ListVolumesResponse, error) {
-		return c.blocks.ListVolumes(&block.ListVolumesRequest{Zone: c.Zone, ProjectID: &c.Project, Tags: tags, Page: p.Number, PageSize: p.Size,
-			OrderBy: block.ListVolumesRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *block.ListVolumesResponse) ([]*block.Volume, uint64) { return r.Volumes, r.TotalCount })
-}
-
-// listSnapshots lists the project's snapshots whose name contains a text.
-func (c *Cloud) listSnapshots(ctx context.Context, name string) ([]*block.Snapshot, error) {
-	return c.snapshotsBy(ctx, block.ListSnapshotsRequest{Name: &name})
-}
-
-func (c *Cloud) snapshotsBy(ctx context.Context, filter block.ListSnapshotsRequest) ([]*block.Snapshot, error) {
-	return api.List(ctx, c.Caller, "snapshots", func(p api.Page) (*block.ListSnapshotsResponse, error) {
-		return c.blocks.ListSnapshots(&block.ListSnapshotsRequest{Zone: c.Zone, ProjectID: &c.Project, Name: filter.Name, Tags: filter.Tags,
-			Page: p.Number, PageSize: p.Size, OrderBy: block.ListSnapshotsRequestOrderByCreatedAtAsc}, p.With)
-	}, func(r *block.ListSnapshotsResponse) ([]*block.Snapshot, uint64) { return r.Snapshots, r.TotalCount })
-}
 
 var uuid = regexp.MustCompile(`(?i)^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$`)
 
@@ -83,7 +65,7 @@ func (c *Cloud) findSnapshot(ctx context.Context, ref string) (*block.Snapshot, 
 		}
 		return s, nil
 	}
-	all, err := c.snapshotsNamed(ctx, ref)
+	all, err := c.resources().SnapshotsNamed(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
@@ -98,37 +80,22 @@ func (c *Cloud) findSnapshot(ctx context.Context, ref string) (*block.Snapshot, 
 		"set talos.snapshot to the ID of one of them")
 }
 
-// snapshotsNamed filters exactly; the API's own name filter matches parts.
-func (c *Cloud) snapshotsNamed(ctx context.Context, name string) ([]*block.Snapshot, error) {
-	all, err := c.listSnapshots(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	var exact []*block.Snapshot
-	for _, s := range all {
-		if s.Name == name {
-			exact = append(exact, s)
-		}
-	}
-	return exact, nil
-}
-
 // applyVolume makes a volume from the snapshot or blank. It is made before its
 // server, because only so can it have tags and its own IOPS from the start.
 func (c *Cloud) applyVolume(ctx context.Context, j job, want blueprint.Volume) (plan.Observed, error) {
-	v, fresh, err := api.EnsureNew(ctx, c.Caller, forVolume,
-		claimed(c, j.step, stepTag(j.step), c.listVolumes, func(v *block.Volume) []string { return v.Tags }),
+	v, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForVolume,
+		claimed(c, j.step, stepTag(j.step), c.resources().ListVolumes, func(v *block.Volume) []string { return v.Tags }),
 		func(ctx context.Context) (*block.Volume, error) { return c.createVolume(ctx, j, want) })
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	settled := api.Wait{What: j.name(), To: "become available", Limit: forVolume, Fresh: fresh}
-	if v, err = api.Until(ctx, c.Caller, settled, c.readVolume(v.ID), volumeVerdict); err != nil {
+	settled := api.Wait{What: j.name(), To: "become available", Limit: resources.ForVolume, Fresh: fresh}
+	if v, err = api.Until(ctx, c.Caller, settled, c.resources().ReadVolume(v.ID), resources.VolumeVerdict); err != nil {
 		return plan.Observed{}, err
 	}
 	if change := volumeChange(v, want); change != nil {
 		change.Zone, change.VolumeID = c.Zone, v.ID
-		if err := c.Steady(ctx, forVolume, func(ctx context.Context) error {
+		if err := c.Steady(ctx, resources.ForVolume, func(ctx context.Context) error {
 			return errOf(c.blocks.UpdateVolume(change, scw.WithContext(ctx)))
 		}); err != nil {
 			return plan.Observed{}, err
@@ -139,8 +106,8 @@ func (c *Cloud) applyVolume(ctx context.Context, j job, want blueprint.Volume) (
 	}
 	seen, _ := j.known.Get(j.step.ID)
 	have, _ := seen.Spec.(blueprint.Volume)
-	if have.Key.Untagged && serverOf(v) != "" {
-		if err := c.noteKey(ctx, j.step.Node, serverOf(v)); err != nil {
+	if have.Key.Untagged && resources.ServerOf(v) != "" {
+		if err := c.noteKey(ctx, j.step.Node, resources.ServerOf(v)); err != nil {
 			return plan.Observed{}, err
 		}
 	}
@@ -194,39 +161,15 @@ func volumeChange(v *block.Volume, want blueprint.Volume) *block.UpdateVolumeReq
 	return change
 }
 
-// volumeFree waits until a server can have the volume: one that is still being
-// made is refused, and so is one that a deleted server has not let go of yet.
-func (c *Cloud) volumeFree(ctx context.Context, name, id string) error {
-	_, err := api.Until(ctx, c.Caller, api.Wait{What: name, To: "become free for a server", Limit: forVolume}, c.readVolume(id),
-		func(v *block.Volume) api.Verdict {
-			j := volumeVerdict(v)
-			if v.Status == block.VolumeStatusInUse {
-				j.Done, j.Status = false, "in use by the server "+serverOf(v)
-			}
-			return j
-		})
-	return err
-}
-
 // volumeAs waits until a change has come into force: right after it the volume
 // may still show what it was.
 func (c *Cloud) volumeAs(ctx context.Context, name, id string, want blueprint.Volume) (*block.Volume, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "take its new settings", Limit: forVolume}, c.readVolume(id),
+	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "take its new settings", Limit: resources.ForVolume}, c.resources().ReadVolume(id),
 		func(v *block.Volume) api.Verdict {
-			j := volumeVerdict(v)
+			j := resources.VolumeVerdict(v)
 			j.Done = j.Done && volumeChange(v, want) == nil
 			return j
 		})
-}
-
-func (c *Cloud) readVolume(id string) func(context.Context) (*block.Volume, error) {
-	return func(ctx context.Context) (*block.Volume, error) {
-		return c.blocks.GetVolume(&block.GetVolumeRequest{Zone: c.Zone, VolumeID: id}, scw.WithContext(ctx))
-	}
-}
-
-func volumeVerdict(v *block.Volume) api.Verdict {
-	return verdict(v.Status, block.VolumeStatusAvailable, block.VolumeStatusInUse, block.VolumeStatusSnapshotting)
 }
 
 func iopsOf(v *block.Volume) int {
@@ -244,7 +187,7 @@ func (r refs) volumeSpec(v *block.Volume) blueprint.Volume {
 
 var volumeHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.volumes, err = c.listVolumes(ctx, c.markTags())
+		f.volumes, err = c.resources().ListVolumes(ctx, c.markTags())
 		return err
 	},
 	claim:   (*reader).volumes,

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // nodeDisks are the volumes of one node. They have one key, because Talos has one UUID.
@@ -185,7 +186,7 @@ func (j job) encrypted(volumes []string) bool {
 // readDisks reads those of some volumes that are a node's own.
 func (c *Cloud) readDisks(ctx context.Context, node string, ids []string) (nodeDisks, error) {
 	all, err := api.Each(ctx, ids, func(ctx context.Context, id string) (*block.Volume, error) {
-		return c.readVolume(id)(ctx)
+		return c.resources().ReadVolume(id)(ctx)
 	})
 	if err != nil {
 		return nil, err
@@ -198,7 +199,7 @@ func (c *Cloud) readDisks(ctx context.Context, node string, ids []string) (nodeD
 // noteKey tags the encrypted volumes of a node's server with the ID of their key. That is the ID that one of them
 // already has, or else the server's own. It never changes an ID.
 func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
-	s, err := c.readServer(server)(ctx)
+	s, err := c.resources().ReadServer(server)(ctx)
 	if err != nil || !c.ours(s.Tags, serverStep(node)) {
 		return err
 	}
@@ -225,8 +226,8 @@ func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
 
 // retagVolume replaces the tags of a volume, and its name unless that is nil. It returns when the volume shows them.
 func (c *Cloud) retagVolume(ctx context.Context, v *block.Volume, name *string, tags []string) error {
-	if err := c.Steady(ctx, forVolume, func(ctx context.Context) error {
-		return c.repeated(ctx, func(ctx context.Context) error {
+	if err := c.Steady(ctx, resources.ForVolume, func(ctx context.Context) error {
+		return c.resources().Repeated(ctx, func(ctx context.Context) error {
 			return errOf(c.blocks.UpdateVolume(&block.UpdateVolumeRequest{Zone: v.Zone, VolumeID: v.ID, Name: name, Tags: &tags},
 				scw.WithContext(ctx)))
 		})
@@ -234,7 +235,7 @@ func (c *Cloud) retagVolume(ctx context.Context, v *block.Volume, name *string, 
 		return err
 	}
 	return errOf(api.Until(ctx, c.Caller,
-		api.Wait{What: "the volume " + v.Name, To: "show its tags", Limit: api.ForVisible}, c.readVolume(v.ID),
+		api.Wait{What: "the volume " + v.Name, To: "show its tags", Limit: api.ForVisible}, c.resources().ReadVolume(v.ID),
 		func(v *block.Volume) api.Verdict {
 			return api.Verdict{Done: len(withTags(v.Tags, tags...)) == len(v.Tags), Status: "without them"}
 		}))

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // Writers keeps an estate's servers from writing to volumes and databases while those are restored.
@@ -82,7 +83,7 @@ func (w Writers) stop(ctx context.Context, server Item) error {
 	if server.Kind == blueprint.KindServer {
 		return errOf(c.power(ctx, server.Name, server.CloudID, standby))
 	}
-	s, err := c.readMetal(server.CloudID)(ctx)
+	s, err := c.resources().ReadMetal(server.CloudID)(ctx)
 	if err != nil {
 		return err
 	}
@@ -104,7 +105,7 @@ func (w Writers) Detach(ctx context.Context, ids []string) error {
 	servers := slices.DeleteFunc(slices.Clone(inv.Items), func(it Item) bool { return it.Kind != blueprint.KindServer })
 	return api.Together(ctx, len(servers), func(ctx context.Context, i int) error {
 		for _, v := range inv.listings.remains.volumes {
-			if serverOf(v) != servers[i].CloudID || !slices.Contains(ids, v.ID) {
+			if resources.ServerOf(v) != servers[i].CloudID || !slices.Contains(ids, v.ID) {
 				continue
 			}
 			if err := w.detach(ctx, v); err != nil && !api.NotFound(err) {
@@ -126,7 +127,7 @@ func (w Writers) detach(ctx context.Context, v *block.Volume) error {
 	if err := api.Sleep(ctx, c.Pace.Settle); err != nil { // a late reading may have led to a second call
 		return err
 	}
-	s, err := c.readServer(serverOf(v))(ctx)
+	s, err := c.resources().ReadServer(resources.ServerOf(v))(ctx)
 	if err != nil {
 		return err
 	}
@@ -157,8 +158,8 @@ func holdsVolume(s *instance.Server, id string) bool {
 // detachAsItIs leaves the server's power alone.
 func (w Writers) detachAsItIs(ctx context.Context, v *block.Volume) error {
 	c := w.Cloud.in(v.Zone)
-	err := c.freed(ctx, func() error {
-		s, err := c.readServer(serverOf(v))(ctx) // the volume names its server for some seconds more
+	err := c.resources().Freed(ctx, func() error {
+		s, err := c.resources().ReadServer(resources.ServerOf(v))(ctx) // the volume names its server for some seconds more
 		if err != nil || !holdsVolume(s, v.ID) {
 			return err
 		}
@@ -168,9 +169,9 @@ func (w Writers) detachAsItIs(ctx context.Context, v *block.Volume) error {
 	if err != nil {
 		return err
 	}
-	free := api.Wait{What: "the volume " + v.Name, To: "be detached", Limit: forVolume}
-	return errOf(api.Until(ctx, c.Caller, free, c.readVolume(v.ID), func(v *block.Volume) api.Verdict {
-		return api.Verdict{Done: serverOf(v) == "", Status: string(v.Status)}
+	free := api.Wait{What: "the volume " + v.Name, To: "be detached", Limit: resources.ForVolume}
+	return errOf(api.Until(ctx, c.Caller, free, c.resources().ReadVolume(v.ID), func(v *block.Volume) api.Verdict {
+		return api.Verdict{Done: resources.ServerOf(v) == "", Status: string(v.Status)}
 	}))
 }
 
@@ -183,9 +184,9 @@ type OldVolume struct {
 
 // Detached finds the volumes with some IDs that no server has.
 func (w Writers) Detached(ctx context.Context, ids []string) (old []OldVolume, err error) {
-	all, err := across(ctx, w.Cloud, w.Cloud.all(), (*Cloud).listVolumes)
+	all, err := across(ctx, w.Cloud, w.Cloud.all(), (*resources.Client).ListVolumes)
 	for _, v := range all {
-		if slices.Contains(ids, v.ID) && serverOf(v) == "" && !api.Leaving(string(v.Status)) {
+		if slices.Contains(ids, v.ID) && resources.ServerOf(v) == "" && !api.Leaving(string(v.Status)) {
 			old = append(old, OldVolume{v.ID, refs{}.volumeSpec(v), clusterVolumeHandler.command(v.ID, string(v.Zone))})
 		}
 	}

@@ -60,6 +60,8 @@ var house = map[string]room{
 		"how calls are made, repeated, waited for and explained is the same for all resources, so it knows none"},
 	"scaleway/objects": {[]string{"scaleway/api", "plan/blueprint", "estate", "outcome", "vault"},
 		"it speaks to object storage, here or at another provider, and knows nothing that is kept there"},
+	"scaleway/resources": {[]string{"scaleway/api", "estate"},
+		"it reads and waits for any resource, and cannot tell whose it is; of the file it knows only how sizes are written"},
 	"store": {[]string{"scaleway/api", "scaleway/objects", "plan/blueprint", "outcome"},
 		"it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"incluster": {[]string{"estate", "kube", "outcome", "vault"}, "it is a contract between two builds, so it has formats and no decisions"},
@@ -174,7 +176,8 @@ func rowOf(dir string) string {
 
 // parts are rows that come with the package around them.
 var parts = []string{"scaleway/api", "scaleway/objects", "talos/config",
-	"talos/reach", "talos/etcd", "talos/health", "talos/rekey", "talos/logs"}
+	"talos/reach", "talos/etcd", "talos/health", "talos/rekey", "talos/logs",
+	"scaleway/resources"}
 
 func allowed(from string, r room, to string) bool {
 	row := rowOf(to)
@@ -256,6 +259,7 @@ var largeTypes = []struct {
 	folder, name string
 	methods      int
 }{
+	{"scaleway", "Cloud", 323},
 	{"talos", "Cluster", 232},
 }
 

@@ -1,0 +1,10 @@
+package scaleway
+
+import (
+	"bastide/internal/scaleway/resources"
+)
+
+// The clients of the packages below are derived at each call: a Cloud is copied for another zone, project or file,
+// and a stored client would keep the earlier one.
+
+func (c *Cloud) resources() *resources.Client { return resources.New(c.Caller, c.client) }
