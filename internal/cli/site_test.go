@@ -129,10 +129,10 @@ func (s site) keyTrial() func() bool {
 	s.Helper()
 	cloud, err := s.session().Cloud(s.Context())
 	s.must(err)
-	key, err := cloud.Key(s.Context(), "storage", "small-storage")
+	key, err := cloud.Identity().Key(s.Context(), "storage", "small-storage")
 	s.must(err)
 	return func() bool {
-		rejected, err := key.Rejected(s.Context(), cloud)
+		rejected, err := key.Rejected(s.Context(), cloud.Identity())
 		s.must(err)
 		return rejected
 	}

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/identity"
 )
 
 // checkStoredKeys looks at the keys of programs in the cluster. One that does not work would show only at the end
@@ -51,7 +52,7 @@ func joinMissingKeys(all List) List {
 	const most = 3
 	var programs []string
 	rest := slices.DeleteFunc(slices.Clone(all), func(p Precondition) bool {
-		missing, is := errors.AsType[scaleway.NoKeyError](p.Err)
+		missing, is := errors.AsType[identity.NoKeyError](p.Err)
 		if is && p.Blocks {
 			programs = append(programs, missing.Program)
 		}
@@ -90,7 +91,7 @@ func storeKey(program string) advice.Command {
 
 // unreadKey checks that a stored key exists, if the user's own key may list secrets but not read them, as in CI.
 func unreadKey(ctx context.Context, in Input, program, secret string) List {
-	if err := in.Cloud.HasKey(ctx, program, secret); err != nil {
+	if err := in.Cloud.Identity().HasKey(ctx, program, secret); err != nil {
 		return From(err)
 	}
 	return refuse("the key of the add-on "+program+" cannot be read",
@@ -99,7 +100,7 @@ func unreadKey(ctx context.Context, in Input, program, secret string) List {
 }
 
 // tryKey tests the stored key of a program with one read call to the product that the program uses.
-func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.Key) List {
+func tryKey(ctx context.Context, in Input, program, secret string, key identity.Key) List {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	what := "the API key of the add-on " + program + " does not work"
@@ -129,7 +130,7 @@ func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.
 		return checkPodRights(ctx, in, cloud, key)
 	case program == estate.BackupName && (denied || err == nil):
 		// It may only write, so a denial shows that it is valid. Only IAM knows more.
-		if grants, err := in.Cloud.Grants(ctx, key.Access.Reveal()); err == nil && grants.OnlyReads(scaleway.ObjectStorage) {
+		if grants, err := in.Cloud.Identity().Grants(ctx, key.Access.Reveal()); err == nil && scaleway.ObjectStorage.OnlyReadBy(grants) {
 			return lacks("write objects")
 		}
 	case denied && !in.First &&

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/identity"
 )
 
 func checkPodImage(_ context.Context, in Input) List {
@@ -24,17 +25,17 @@ func checkPodImage(_ context.Context, in Input) List {
 
 // checkPodRights finds a key of maintain that is older than a product or a task of the file. Only IAM knows whether a
 // key may write, and few users may ask it.
-func checkPodRights(ctx context.Context, in Input, asPod *scaleway.Cloud, key scaleway.Key) List {
+func checkPodRights(ctx context.Context, in Input, asPod *scaleway.Cloud, key identity.Key) List {
 	all := iam.Needed(in.Estate)
 	own := slices.IndexFunc(all, func(a iam.Application) bool { return a.Name == in.Estate.Name+"-"+estate.MaintainName })
-	grants, unknown := in.Cloud.Grants(ctx, key.Access.Reveal())
+	grants, unknown := in.Cloud.Identity().Grants(ctx, key.Access.Reveal())
 	return each(all[own].Sets(), func(set string) List {
 		p := scaleway.ProductOfSet(set)
 		writes := strings.HasSuffix(set, "FullAccess")
 		if !writes && !strings.HasSuffix(set, "ReadOnly") {
 			return nil
 		}
-		if errors.Is(asPod.Try(ctx, p), scaleway.ErrKeyDenied) || writes && unknown == nil && grants.OnlyReads(p) {
+		if errors.Is(asPod.Try(ctx, p), scaleway.ErrKeyDenied) || writes && unknown == nil && p.OnlyReadBy(grants) {
 			return warn("the API key of the add-on maintain lacks "+set, "the file has changed since its policy was written",
 				advice.Sayf("run `%s`", storeKey(estate.MaintainName)))
 		}

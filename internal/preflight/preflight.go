@@ -19,6 +19,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/identity"
 )
 
 // Input is what the checks look at. A check whose function is nil is left out.
@@ -42,7 +43,7 @@ type Input struct {
 	// PodImage says why this machine cannot make the image for maintain, and whether that stops the plan.
 	PodImage func(plan.Plan) (blocks bool, err error)
 	// Key reads the stored key of a program in the cluster.
-	Key func(ctx context.Context, program, secret string) (scaleway.Key, error)
+	Key func(ctx context.Context, program, secret string) (identity.Key, error)
 	// SSHKeys are the public halves of the keys that bastide can offer, and why it cannot use others.
 	SSHKeys func() (keys, skipped []string, err error)
 }

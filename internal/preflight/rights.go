@@ -25,17 +25,17 @@ func checkRights(ctx context.Context, in Input) (out List) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	grants, err := in.Cloud.Grants(ctx, in.Cloud.AccessKey())
+	grants, err := in.Cloud.Identity().Grants(ctx, in.Cloud.Identity().AccessKey())
 	if err != nil {
 		return nil
 	}
 	for _, p := range slices.Sorted(maps.Keys(changes)) {
-		if !grants.OnlyReads(p) {
+		if !p.OnlyReadBy(grants) {
 			continue
 		}
 		// The zone may belong to another project, and the two sets of networks may overlap.
-		doubt := p == scaleway.DNS || p == scaleway.VPC && !grants.OnlyReads(scaleway.PrivateNetworks) ||
-			p == scaleway.PrivateNetworks && !grants.OnlyReads(scaleway.VPC)
+		doubt := p == scaleway.DNS || p == scaleway.VPC && !scaleway.PrivateNetworks.OnlyReadBy(grants) ||
+			p == scaleway.PrivateNetworks && !scaleway.VPC.OnlyReadBy(grants)
 		out = append(out, refuse("your API key may not change "+changes[p],
 			fmt.Sprintf("no policy gives it %s in the project %s", p.FullAccess(), in.Estate.Scaleway.Project),
 			giveSet(p)).blocksIf(in.buys() && !doubt)...)

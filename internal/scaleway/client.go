@@ -36,7 +36,6 @@ type Cloud struct {
 	*api.Caller
 	*shared
 	estate *estate.Estate
-	access string // the access key of the user
 
 	// Answers reports whether a port of a node answers a new connection; optional. See tryRules.
 	Answers func(context.Context, netip.AddrPort) bool
@@ -99,7 +98,6 @@ func New(_ context.Context, o api.Options) (*Cloud, []string, error) {
 		lb.NewZonedAPI(client)
 	c.metal, c.metalNets = baremetal.NewAPI(client), metalnet.NewPrivateNetworkAPI(client)
 	c.client = client
-	c.access, _ = client.GetAccessKey()
 	c.accounts = account.NewProjectAPI(client)
 	c.products = catalog.NewPublicCatalogAPI(client)
 	c.registry, c.secrets, c.domains = registry.NewAPI(client), secret.NewAPI(client), domain.NewAPI(client)

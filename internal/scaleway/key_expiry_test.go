@@ -16,7 +16,7 @@ func TestAFailedCallIsNoKeyThatLasts(t *testing.T) {
 		if err := w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{{Path: "/iam/**", Status: status}}}); err != nil {
 			t.Fatal(err)
 		}
-		if _, at, err := w.cloud().OwnKey(t.Context()); !at.Expires.IsZero() || (err != nil) != fails {
+		if _, at, err := w.cloud().Identity().OwnKey(t.Context()); !at.Expires.IsZero() || (err != nil) != fails {
 			t.Errorf("with the status %d, the key expires at %v: %v", status, at, err)
 		}
 	}

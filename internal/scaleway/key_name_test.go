@@ -15,7 +15,7 @@ func TestKeyIsFoundByItsWholeName(t *testing.T) {
 	w := newWorld(t, oneNode())
 	secrets := secret.NewAPI(w.console())
 	must(secrets.CreateSecret(&secret.CreateSecretRequest{Name: "prestaging-storage"}))(t)
-	wantError(t, w.cloud().HasKey(t.Context(), estate.StorageName, "staging-storage"), outcome.Refused, "there is no secret staging-storage")
+	wantError(t, w.cloud().Identity().HasKey(t.Context(), estate.StorageName, "staging-storage"), outcome.Refused, "there is no secret staging-storage")
 	must(secrets.CreateSecret(&secret.CreateSecretRequest{Name: "staging-storage"}))(t)
-	w.did(w.cloud().HasKey(t.Context(), estate.StorageName, "staging-storage"))
+	w.did(w.cloud().Identity().HasKey(t.Context(), estate.StorageName, "staging-storage"))
 }

@@ -129,3 +129,13 @@ var keyHandler = handler{
 	}),
 	command: func(id, _ string) advice.Command { return deleteKeyCommand(id) },
 }
+
+// RegisteredKeys are the project's SSH keys that are enabled, without comments. The API key may not read them.
+func (inv *Inventory) RegisteredKeys() (keys []string, known bool) {
+	for _, k := range inv.keys {
+		if !k.Disabled {
+			keys = append(keys, resources.BareKey(k.PublicKey))
+		}
+	}
+	return keys, !inv.KeysUnreadable
+}

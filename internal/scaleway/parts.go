@@ -1,6 +1,7 @@
 package scaleway
 
 import (
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/scaleway/resources"
 )
 
@@ -8,3 +9,6 @@ import (
 // and a stored client would keep the earlier one.
 
 func (c *Cloud) resources() *resources.Client { return resources.New(c.Caller, c.client) }
+
+// Identity reads projects, rights and stored credentials.
+func (c *Cloud) Identity() *identity.Client { return identity.New(c.Caller, c.client, c.estate) }

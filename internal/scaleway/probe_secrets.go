@@ -16,7 +16,7 @@ import (
 // of the file that has a value; it is empty if there is none yet. It should not read the second, which has the key
 // itself.
 func (c *Cloud) SecretsToTry(ctx context.Context) (permitted, other string, err error) {
-	own, err := c.keySecret(ctx, estate.SecretsKeyName, c.estate.KeySecrets()[estate.SecretsKeyName])
+	own, err := c.Identity().KeySecret(ctx, estate.SecretsKeyName, c.estate.KeySecrets()[estate.SecretsKeyName])
 	if err != nil {
 		return "", "", err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/scaleway/resources"
 
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
@@ -101,6 +102,14 @@ func ProductOfSet(set string) (longest Product) {
 // FullAccess is the permission set that allows every change of the product.
 func (p Product) FullAccess() string { return string(p) + "FullAccess" }
 
+// OnlyReadBy says that no set allows any change of a product. A finer set than the full one may be enough.
+func (p Product) OnlyReadBy(g identity.Grants) bool {
+	return !slices.ContainsFunc(g, func(set string) bool {
+		reads := strings.HasSuffix(set, "ReadOnly") || strings.HasSuffix(set, "Read") || set == "SecretManagerSecretAccess"
+		return set == identity.AllProducts || ProductOfSet(set) == p && !reads
+	})
+}
+
 // What a reading says about a key.
 var (
 	ErrKeyRejected = errors.New("the key does not exist, or has expired")
@@ -125,7 +134,7 @@ func (c *Cloud) Try(ctx context.Context, p Product) error {
 }
 
 // As is the estate's cloud for another API key, which only reads. A key of the wrong form gives ErrKeyRejected.
-func As(ctx context.Context, o api.Options, key Key) (*Cloud, error) {
+func As(ctx context.Context, o api.Options, key identity.Key) (*Cloud, error) {
 	lookup := o.LookupEnv
 	if lookup == nil {
 		lookup = os.LookupEnv

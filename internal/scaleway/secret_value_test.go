@@ -14,7 +14,7 @@ func TestASecretThatExpiresOnceReadIsNotRead(t *testing.T) {
 	s := must(secrets.CreateSecret(&secret.CreateSecretRequest{Name: "once", Type: secret.SecretTypeOpaque,
 		EphemeralPolicy: &secret.EphemeralPolicy{ExpiresOnceAccessed: new(true), Action: secret.EphemeralPolicyActionDelete}}))(t)
 	must(secrets.CreateSecretVersion(&secret.CreateSecretVersionRequest{SecretID: s.ID, Data: []byte("value")}))(t)
-	if _, err := w.cloud().SecretValue(t.Context(), "once"); err == nil {
+	if _, err := w.cloud().Identity().SecretValue(t.Context(), "once"); err == nil {
 		t.Error("it was read")
 	}
 	if _, err := secrets.AccessSecretVersion(&secret.AccessSecretVersionRequest{SecretID: s.ID, Revision: "latest_enabled"}); err != nil {

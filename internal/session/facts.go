@@ -12,8 +12,8 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 )
@@ -48,9 +48,9 @@ func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known)
 			f.SnapshotKey = key.Recipient().String()
 		}
 	}
-	reads := map[string]func() (scaleway.Key, error){}
+	reads := map[string]func() (identity.Key, error){}
 	for program, name := range e.KeySecrets() { // all at the same time
-		read := sync.OnceValues(func() (scaleway.Key, error) { return s.Key(ctx, program, name) })
+		read := sync.OnceValues(func() (identity.Key, error) { return s.Key(ctx, program, name) })
 		reads[program] = read
 		go func() { _, _ = read() }()
 	}
@@ -71,14 +71,14 @@ func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known)
 }
 
 // Key reads the API key of a program in the cluster, once.
-func (s *Session) Key(ctx context.Context, program, secret string) (scaleway.Key, error) {
+func (s *Session) Key(ctx context.Context, program, secret string) (identity.Key, error) {
 	turn, _ := s.reading.LoadOrStore(program, &sync.Mutex{})
 	turn.(*sync.Mutex).Lock()
 	defer turn.(*sync.Mutex).Unlock()
 	if key, ok := s.keys.Load(program); ok {
-		return key.(scaleway.Key), nil
+		return key.(identity.Key), nil
 	}
-	key, err := s.cloud.Key(ctx, program, secret)
+	key, err := s.cloud.Identity().Key(ctx, program, secret)
 	if err == nil {
 		s.learn(key.Secret)
 		s.keys.Store(program, key)
@@ -87,8 +87,8 @@ func (s *Session) Key(ctx context.Context, program, secret string) (scaleway.Key
 }
 
 // KeysRead visits the keys that were read.
-func (s *Session) KeysRead(visit func(program string, key scaleway.Key) bool) {
-	s.keys.Range(func(program, key any) bool { return visit(program.(string), key.(scaleway.Key)) })
+func (s *Session) KeysRead(visit func(program string, key identity.Key) bool) {
+	s.keys.Range(func(program, key any) bool { return visit(program.(string), key.(identity.Key)) })
 }
 
 // Derived is a password from the secrets bundle, which no output shows from now on.

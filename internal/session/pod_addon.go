@@ -8,7 +8,7 @@ import (
 	"bastide/internal/incluster"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/session/podsetup"
 )
 
@@ -22,7 +22,7 @@ func (s *Session) podInstaller(v *Survey, l *addons.Layer) *podsetup.Installer {
 // podFacts comes after the keys were read.
 func (s *Session) podFacts(ctx context.Context, i *podsetup.Installer, known plan.Known) (pod profile.Pod, err error) {
 	pod = i.Facts(ctx, known)
-	s.KeysRead(func(program string, key scaleway.Key) bool {
+	s.KeysRead(func(program string, key identity.Key) bool {
 		pod.KeyLives[program] = incluster.KeyLife{Created: key.Created.UTC(), Expires: key.Expires.UTC()}
 		return true
 	})

@@ -62,6 +62,8 @@ var house = map[string]room{
 		"it speaks to object storage, here or at another provider, and knows nothing that is kept there"},
 	"scaleway/resources": {[]string{"scaleway/api", "estate"},
 		"it reads and waits for any resource, and cannot tell whose it is; of the file it knows only how sizes are written"},
+	"scaleway/identity": {[]string{"scaleway/api", "scaleway/resources", "plan/blueprint", "estate", "outcome", "vault"},
+		"it reads rights and credentials, and knows no plan and no inventory"},
 	"store": {[]string{"scaleway/api", "scaleway/objects", "plan/blueprint", "outcome"},
 		"it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"incluster": {[]string{"estate", "kube", "outcome", "vault"}, "it is a contract between two builds, so it has formats and no decisions"},
@@ -177,7 +179,7 @@ func rowOf(dir string) string {
 // parts are rows that come with the package around them.
 var parts = []string{"scaleway/api", "scaleway/objects", "talos/config",
 	"talos/reach", "talos/etcd", "talos/health", "talos/rekey", "talos/logs",
-	"scaleway/resources"}
+	"scaleway/resources", "scaleway/identity"}
 
 func allowed(from string, r room, to string) bool {
 	row := rowOf(to)
@@ -259,7 +261,7 @@ var largeTypes = []struct {
 	folder, name string
 	methods      int
 }{
-	{"scaleway", "Cloud", 323},
+	{"scaleway", "Cloud", 303},
 	{"talos", "Cluster", 232},
 }
 

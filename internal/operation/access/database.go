@@ -16,7 +16,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/session"
 )
 
@@ -82,10 +82,10 @@ type storedLogin struct{ Host, Port, Password string }
 func (d Database) readLogin(ctx context.Context, t *target) (l storedLogin, err error) {
 	what := "the password of " + d.User + " cannot be read"
 	place := estate.PasswordsPath(t.Estate.Name) + "/" + d.User
-	secret, err := t.survey.Cloud.SecretValue(ctx, place)
+	secret, err := t.survey.Cloud.Identity().SecretValue(ctx, place)
 	where := place + " in Secret Manager: "
 	switch {
-	case errors.Is(err, scaleway.ErrSecretDenied):
+	case errors.Is(err, identity.ErrSecretDenied):
 		return l, outcome.Refuse(what, where+err.Error(),
 			advice.Sayf("use the key from `%s`", advice.Bastide("iam", advice.Env, "bastide")))
 	case err != nil:

@@ -111,7 +111,7 @@ func deleteEstate(ctx context.Context, e operation.Env, o Options) (d Teardown, 
 		return p, nil
 	})
 	if err == nil {
-		d.Keys, d.KeysUnread = s.cloud.KeysLeft(ctx)
+		d.Keys, d.KeysUnread = s.cloud.Identity().KeysLeft(ctx)
 	}
 	return d, err
 }

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/scaleway/objects"
 	"bastide/internal/store"
 )
@@ -32,7 +33,7 @@ type Teardown struct {
 	data     []string                    // the classes that the user named
 	removals map[string]scaleway.Removal // by step ID
 
-	Keys       []scaleway.StoredKey // the cluster's API keys, which stay; read at the end
+	Keys       []identity.StoredKey // the cluster's API keys, which stay; read at the end
 	KeysUnread error                // why they could not be listed
 
 	old     *Predecessor // nil unless it is retired

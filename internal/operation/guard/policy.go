@@ -13,8 +13,8 @@ import (
 	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/store"
 )
 
@@ -66,7 +66,7 @@ const (
 // limits are what a plan says of those whom a statement admits.
 var limits = map[string]string{onlySnapshots: " (only to write snapshots)", noStaging: " (not to staged volumes)"}
 
-func newPolicy(bucket string, e *estate.Estate, allowed []scaleway.Principal) policy {
+func newPolicy(bucket string, e *estate.Estate, allowed []identity.Principal) policy {
 	whole := statement{
 		Sid: wholeBucket, Effect: "Allow", Action: stringList{"s3:*"}, Resource: stringList{bucket, bucket + "/*"},
 	}
@@ -93,7 +93,7 @@ func newPolicy(bucket string, e *estate.Estate, allowed []scaleway.Principal) po
 }
 
 // statementFor names the statement that admits a user or an application.
-func statementFor(e *estate.Estate, p scaleway.Principal) string {
+func statementFor(e *estate.Estate, p identity.Principal) string {
 	switch {
 	case onlyWrites(p):
 		return onlySnapshots
@@ -103,7 +103,7 @@ func statementFor(e *estate.Estate, p scaleway.Principal) string {
 	return wholeBucket
 }
 
-func (s *statement) admit(p scaleway.Principal) {
+func (s *statement) admit(p identity.Principal) {
 	kind := "user_id:"
 	if p.Application {
 		kind = "application_id:"
@@ -114,7 +114,7 @@ func (s *statement) admit(p scaleway.Principal) {
 
 // onlyWrites recognises a key for backups by its rights. Its name would miss one that the user created, and those of
 // the project's other estates.
-func onlyWrites(p scaleway.Principal) bool {
+func onlyWrites(p identity.Principal) bool {
 	others := p
 	others.Grants = slices.DeleteFunc(slices.Clone(p.Grants), func(set string) bool {
 		return set == "ObjectStorageObjectsWrite"
@@ -123,7 +123,7 @@ func onlyWrites(p scaleway.Principal) bool {
 }
 
 // onlyReads makes no exception for the caller, so that a reader's plan wants the same policy as an admin's.
-func onlyReads(p scaleway.Principal) bool {
+func onlyReads(p identity.Principal) bool {
 	others := p
 	others.Grants = slices.DeleteFunc(slices.Clone(p.Grants), func(set string) bool {
 		return strings.HasSuffix(set, "Read") || strings.HasSuffix(set, "ReadOnly")
@@ -225,12 +225,12 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 var errNoIAM = errors.New("the API key lacks the permission set IAMReadOnly")
 
 // allowed asks IAM who may use the bucket.
-func (c *Changes) allowed(ctx context.Context) ([]scaleway.Principal, error) {
+func (c *Changes) allowed(ctx context.Context) ([]identity.Principal, error) {
 	cloud, err := c.session.Cloud(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all, err := cloud.Principals(ctx)
+	all, err := cloud.Identity().Principals(ctx)
 	if api.Forbidden(err) {
 		return nil, errNoIAM
 	} else if err != nil {
@@ -240,28 +240,28 @@ func (c *Changes) allowed(ctx context.Context) ([]scaleway.Principal, error) {
 }
 
 // withoutExcluded leaves those who use object storage in the project, and whom store.exclude does not name.
-func withoutExcluded(e *estate.Estate, all []scaleway.Principal) ([]scaleway.Principal, error) {
+func withoutExcluded(e *estate.Estate, all []identity.Principal) ([]identity.Principal, error) {
 	for _, name := range e.Store.Exclude {
-		named := func(p scaleway.Principal) bool { return isApplication(e, p, name) }
+		named := func(p identity.Principal) bool { return isApplication(e, p, name) }
 		switch {
 		case !slices.ContainsFunc(all, named):
 			return nil, outcome.Refuse("store.exclude names "+name+", which is no application of IAM",
 				"a misspelt name would keep nobody out",
 				advice.Sayf("correct or remove it; `%s` prints the commands that create %s-objects",
 					advice.Bastide("iam", advice.Env), e.Name))
-		case slices.ContainsFunc(all, func(p scaleway.Principal) bool { return named(p) && p.Caller }):
+		case slices.ContainsFunc(all, func(p identity.Principal) bool { return named(p) && p.Caller }):
 			return nil,
 				outcome.Refuse("store.exclude names "+name+", whose API key this run uses", "the policy would shut it out",
 					"run the command with another application's key, or remove the name")
 		}
 	}
-	return slices.DeleteFunc(all, func(p scaleway.Principal) bool {
+	return slices.DeleteFunc(all, func(p identity.Principal) bool {
 		excluded := slices.ContainsFunc(e.Store.Exclude, func(name string) bool { return isApplication(e, p, name) })
 		return excluded || !p.Caller && !p.UsesObjects()
 	}), nil
 }
 
-func isApplication(e *estate.Estate, p scaleway.Principal, name string) bool {
+func isApplication(e *estate.Estate, p identity.Principal, name string) bool {
 	suffixed := iam.SuffixedName(name, e.Scaleway.Project)
 	return p.Application && (p.Name == name || p.Name == suffixed || strings.EqualFold(p.ID, name))
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"bastide/internal/estate"
-	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/store"
 )
 
@@ -37,14 +37,14 @@ func TestReadersGetAllOfTheStoreButStagedVolumes(t *testing.T) {
 func TestOnlyCopiesLimitReaders(t *testing.T) {
 	copied := &estate.Estate{Store: estate.Store{Replica: &estate.Replica{}}, Backup: &estate.Backup{Volumes: true, Copies: &estate.Copies{}}}
 	for _, c := range []struct {
-		who  scaleway.Principal
+		who  identity.Principal
 		want string
 	}{
-		{scaleway.Principal{Grants: scaleway.Grants{"AllProductsReadOnly", "InstancesFullAccess"}}, noStaging},
-		{scaleway.Principal{Grants: scaleway.Grants{"ObjectStorageReadOnly"}, Caller: true}, noStaging},
-		{scaleway.Principal{Grants: scaleway.Grants{"ObjectStorageReadOnly"}, Owner: true}, wholeBucket},
-		{scaleway.Principal{Grants: scaleway.Grants{"ObjectStorageReadOnly", "ObjectStorageFullAccess"}}, wholeBucket},
-		{scaleway.Principal{Caller: true}, wholeBucket},
+		{identity.Principal{Grants: identity.Grants{"AllProductsReadOnly", "InstancesFullAccess"}}, noStaging},
+		{identity.Principal{Grants: identity.Grants{"ObjectStorageReadOnly"}, Caller: true}, noStaging},
+		{identity.Principal{Grants: identity.Grants{"ObjectStorageReadOnly"}, Owner: true}, wholeBucket},
+		{identity.Principal{Grants: identity.Grants{"ObjectStorageReadOnly", "ObjectStorageFullAccess"}}, wholeBucket},
+		{identity.Principal{Caller: true}, wholeBucket},
 	} {
 		if have := statementFor(copied, c.who); have != c.want {
 			t.Errorf("%+v gets %s", c.who, have)
@@ -58,11 +58,11 @@ func TestOnlyCopiesLimitReaders(t *testing.T) {
 func TestThePlainNameExcludesTheApplicationWithTheProjectsSuffix(t *testing.T) {
 	e := &estate.Estate{Scaleway: estate.Scaleway{Project: "0a1b2c3d-1111-4111-8111-111111111111"}}
 	e.Store.Exclude = []string{"staging-objects"}
-	deletes := scaleway.Grants{"ObjectStorageObjectsDelete"}
-	own := scaleway.Principal{Name: "staging-objects-0a1b2c3d", Application: true, Grants: deletes}
-	other := scaleway.Principal{Name: "staging-objects-22222222", Application: true, Grants: deletes}
-	namesake := scaleway.Principal{Name: "staging-objects", Application: true}
-	for _, all := range [][]scaleway.Principal{{namesake, own, other}, {own, other}} {
+	deletes := identity.Grants{"ObjectStorageObjectsDelete"}
+	own := identity.Principal{Name: "staging-objects-0a1b2c3d", Application: true, Grants: deletes}
+	other := identity.Principal{Name: "staging-objects-22222222", Application: true, Grants: deletes}
+	namesake := identity.Principal{Name: "staging-objects", Application: true}
+	for _, all := range [][]identity.Principal{{namesake, own, other}, {own, other}} {
 		if left, err := withoutExcluded(e, all); err != nil || len(left) != 1 || left[0].Name != other.Name {
 			t.Errorf("the policy lets in %+v: %v", left, err)
 		}

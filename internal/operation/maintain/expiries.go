@@ -47,7 +47,7 @@ func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry, unre
 			}
 			life := key.KeyLife
 			if err == nil {
-				life, err = cloud.KeyExpiry(ctx, key.Access.Reveal())
+				life, err = cloud.Identity().KeyExpiry(ctx, key.Access.Reveal())
 			}
 			adding.Lock()
 			defer adding.Unlock()

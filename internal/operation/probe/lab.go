@@ -210,7 +210,7 @@ func (l *lab) withKey(ctx context.Context, program string) (*probeSession, error
 	if name == "" {
 		return nil, inconclusiveError("the file has no add-on " + program + ", so no key for it")
 	}
-	key, err := l.cloud.Key(ctx, program, name)
+	key, err := l.cloud.Identity().Key(ctx, program, name)
 	if err != nil {
 		return nil, err
 	}

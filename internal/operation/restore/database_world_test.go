@@ -180,7 +180,7 @@ func (w *databaseWorld) point() (p points.Point) {
 
 // query returns the first column, or PostgreSQL's error code.
 func (w *databaseWorld) query(user, statements string) (string, error) {
-	secret, err := w.survey.Cloud.SecretValue(w.Context(), estate.PasswordsPath("kept")+"/"+user)
+	secret, err := w.survey.Cloud.Identity().SecretValue(w.Context(), estate.PasswordsPath("kept")+"/"+user)
 	must(w.T, err)
 	var at struct{ Host, Port, Password string }
 	must(w.T, json.Unmarshal([]byte(secret.Data.Reveal()), &at))

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/session"
 )
 
@@ -24,11 +25,11 @@ type keyTrial struct {
 // tryKeys tries the keys that the survey could read. An expired key has a problem of its own.
 func tryKeys(ctx context.Context, s *session.Session, cloud *scaleway.Cloud) (all []*keyTrial) {
 	var trying sync.WaitGroup
-	s.KeysRead(func(program string, key scaleway.Key) bool {
+	s.KeysRead(func(program string, key identity.Key) bool {
 		if program != estate.ArgoCDName && (key.Expires.IsZero() || time.Now().Before(key.Expires)) {
 			trial := &keyTrial{program: program}
 			all = append(all, trial)
-			trying.Go(func() { trial.rejected, trial.err = key.Rejected(ctx, cloud) })
+			trying.Go(func() { trial.rejected, trial.err = key.Rejected(ctx, cloud.Identity()) })
 		}
 		return true
 	})

@@ -8,7 +8,7 @@ import (
 
 	"bastide/internal/operation"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/session"
 )
 
@@ -31,13 +31,13 @@ func RenewKey(program string) advice.Advice {
 }
 
 // KeyExpiry is the end of the API key of a program in the cluster.
-func KeyExpiry(program string, life scaleway.KeyLife) Expiry {
+func KeyExpiry(program string, life identity.KeyLife) Expiry {
 	return Expiry{"API key of " + program, life.Expires, keyWarning(life), RenewKey(program)}
 }
 
 // keyWarning is the last month of an API key, or the last third of a short life. The script of iam renews a key
 // earlier than that, so the advice works.
-func keyWarning(life scaleway.KeyLife) time.Duration {
+func keyWarning(life identity.KeyLife) time.Duration {
 	if life.Created.IsZero() || !life.Created.Before(life.Expires) {
 		return 30 * day
 	}
@@ -61,7 +61,7 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Ex
 			out = append(out, Expiry{what, at, early, renew})
 		}
 	}
-	s.KeysRead(func(program string, key scaleway.Key) bool {
+	s.KeysRead(func(program string, key identity.Key) bool {
 		if !key.Expires.IsZero() {
 			out = append(out, KeyExpiry(program, key.KeyLife))
 		}
@@ -69,11 +69,11 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Ex
 	})
 	if pod := s.Pod(); pod != nil {
 		for program, life := range pod.KeyLives {
-			key := KeyExpiry(program, scaleway.KeyLife(life))
+			key := KeyExpiry(program, identity.KeyLife(life))
 			add(key.What, key.At, key.Early, key.Renew)
 		}
 	} else {
-		access, life, failed := v.Cloud.OwnKey(ctx)
+		access, life, failed := v.Cloud.Identity().OwnKey(ctx)
 		unread = failed != nil
 		add("your API key "+access, life.Expires, keyWarning(life),
 			advice.Sayf("create another one with the commands of `%s`",

@@ -94,11 +94,11 @@ func (w *wizard) projects(ctx context.Context) []ui.Choice {
 	out := []ui.Choice{{Value: w.profile.Project, Note: "from your Scaleway settings"}}
 	w.read(ctx, "the list of projects", func(ctx context.Context, c *scaleway.Cloud) (err error) {
 		if out[0].Value == "" {
-			if out[0].Value, err = c.KeyProject(ctx); err != nil {
+			if out[0].Value, err = c.Identity().KeyProject(ctx); err != nil {
 				return err
 			}
 		}
-		projects, err := c.Projects(ctx, out[0].Value)
+		projects, err := c.Identity().Projects(ctx, out[0].Value)
 		for _, p := range projects {
 			if p.ID == out[0].Value {
 				out[0].Note = p.Name
@@ -207,7 +207,7 @@ func (w *wizard) sshKeys(ctx context.Context) []ui.Choice {
 		return out
 	}
 	w.read(ctx, "the project's SSH keys", func(ctx context.Context, c *scaleway.Cloud) error {
-		keys, err := c.SSHKeys(ctx)
+		keys, err := c.Identity().SSHKeys(ctx)
 		for _, k := range keys {
 			out = append(out, ui.Choice{Value: k.PublicKey, Label: k.Name, Note: "in the project; your SSH agent has to hold it"})
 		}

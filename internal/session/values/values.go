@@ -17,6 +17,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/identity"
 	"bastide/internal/secretref"
 	"bastide/internal/vault"
 )
@@ -88,7 +89,7 @@ const secretManagerTimeout = 30 * time.Second
 
 func (r *Reader) fetch(ctx context.Context, names []string) {
 	file := sync.OnceValues(func() (map[string]vault.Secret, error) { return r.Vault().Values().Load(r.Bundle) })
-	places := map[string]func() (scaleway.SecretValue, error){}
+	places := map[string]func() (identity.SecretValue, error){}
 	var all sync.WaitGroup
 	for _, name := range names {
 		from := r.Estate.SecretValues()[name]
@@ -97,7 +98,7 @@ func (r *Reader) fetch(ctx context.Context, names []string) {
 			continue
 		}
 		if places[from.SecretManager] == nil { // a user and a password are of one version
-			places[from.SecretManager] = sync.OnceValues(func() (scaleway.SecretValue, error) {
+			places[from.SecretManager] = sync.OnceValues(func() (identity.SecretValue, error) {
 				return r.askSecretManager(ctx, from.SecretManager)
 			})
 		}
@@ -107,14 +108,14 @@ func (r *Reader) fetch(ctx context.Context, names []string) {
 	all.Wait()
 }
 
-func (r *Reader) askSecretManager(ctx context.Context, place string) (scaleway.SecretValue, error) {
+func (r *Reader) askSecretManager(ctx context.Context, place string) (identity.SecretValue, error) {
 	cloud, err := r.Cloud(ctx)
 	if err != nil {
-		return scaleway.SecretValue{}, err
+		return identity.SecretValue{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, secretManagerTimeout)
 	defer cancel()
-	return cloud.SecretValue(ctx, place)
+	return cloud.Identity().SecretValue(ctx, place)
 }
 
 func (r *Reader) keep(value vault.Secret, u Unread) {
@@ -163,18 +164,18 @@ func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, err
 func set(name string) advice.Command { return advice.Bastide("secrets", "set", advice.Env, name) }
 
 func fromSecretManager(
-	name string, from estate.SecretValue, read func() (scaleway.SecretValue, error),
+	name string, from estate.SecretValue, read func() (identity.SecretValue, error),
 ) (vault.Secret, Unread) {
 	u := Unread{Name: name}
 	where := from.SecretManager + " in Secret Manager: "
 	found, err := read()
 	switch {
-	case errors.Is(err, scaleway.ErrSecretDenied):
+	case errors.Is(err, identity.ErrSecretDenied):
 		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(),
 			advice.Sayf("use the key from `%s`, or give yours SecretManagerReadOnly and SecretManagerSecretAccess",
 				advice.Bastide("iam", advice.Env, "bastide")))
 		return vault.Secret{}, u
-	case errors.Is(err, scaleway.ErrSecretOnce):
+	case errors.Is(err, identity.ErrSecretOnce):
 		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(),
 			"store it in a secret without that policy, and name that one in secrets.values")
 		return vault.Secret{}, u

@@ -38,7 +38,7 @@ func (d Databases) login(ctx context.Context, database, user string) (l postgres
 	if user == "" {
 		return l, errNoUser
 	}
-	secret, err := d.cloud.SecretValue(ctx, estate.PasswordsPath(d.session.Estate.Name)+"/"+user)
+	secret, err := d.cloud.Identity().SecretValue(ctx, estate.PasswordsPath(d.session.Estate.Name)+"/"+user)
 	if err != nil {
 		return l, fmt.Errorf("the password of %s: %w", user, err)
 	}

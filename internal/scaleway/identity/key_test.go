@@ -1,4 +1,4 @@
-package scaleway
+package identity
 
 import (
 	"testing"
@@ -19,7 +19,7 @@ func TestKeysInSecrets(t *testing.T) {
 		{estate.ArgoCDName, ssh, "-----BEGIN KEY", "", "-----BEGIN KEY"},
 		{estate.ArgoCDName, ssh, `{"username":"me","password":"p"}`, "", ""},
 	} {
-		cloud := &Cloud{estate: &estate.Estate{GitOps: &estate.GitOps{Repository: c.repository}}}
+		cloud := &Client{estate: &estate.Estate{GitOps: &estate.GitOps{Repository: c.repository}}}
 		k := cloud.keyIn(c.program, []byte(c.text))
 		if k.Access.Reveal() != c.access || k.Secret.Reveal() != c.key {
 			t.Errorf("%s: %s: %q, %q", c.program, c.text, k.Access.Reveal(), k.Secret.Reveal())

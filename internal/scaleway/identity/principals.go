@@ -1,4 +1,4 @@
-package scaleway
+package identity
 
 import (
 	"cmp"
@@ -37,7 +37,7 @@ type directory struct {
 }
 
 // Principals lists all users and applications with their rights. That takes the permission set IAMReadOnly.
-func (c *Cloud) Principals(ctx context.Context) ([]Principal, error) {
+func (c *Client) Principals(ctx context.Context) ([]Principal, error) {
 	key, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: c.access}, scw.WithContext(ctx))
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (c *Cloud) Principals(ctx context.Context) ([]Principal, error) {
 	return d.principals(rules, c.Project, Principal{ID: app + user, Application: app != ""}), nil
 }
 
-func (c *Cloud) directory(ctx context.Context, organization string) (d directory, err error) {
+func (c *Client) directory(ctx context.Context, organization string) (d directory, err error) {
 	err = api.All(ctx, func(ctx context.Context) (err error) {
 		d.users, err = api.List(ctx, c.Caller, "users of IAM", func(p api.Page) (*iam.ListUsersResponse, error) {
 			return c.iam.ListUsers(&iam.ListUsersRequest{OrganizationID: &organization, Page: p.Number, PageSize: p.Size},

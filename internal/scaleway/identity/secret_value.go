@@ -1,4 +1,4 @@
-package scaleway
+package identity
 
 import (
 	"context"
@@ -32,10 +32,10 @@ var ErrSecretDenied = errors.New("your API key may not read it")
 var ErrSecretOnce = errors.New("its versions expire when they are read, and every plan reads it")
 
 // SecretValue reads the newest enabled version of a secret, by its path and name.
-func (c *Cloud) SecretValue(ctx context.Context, place string) (SecretValue, error) {
+func (c *Client) SecretValue(ctx context.Context, place string) (SecretValue, error) {
 	folder := path.Dir(path.Join("/", place))
 	name := path.Base(place)
-	all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
+	all, err := c.resources.SecretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
 	if err != nil {
 		return SecretValue{}, denied(err)
 	}
@@ -73,7 +73,7 @@ func denied(err error) error {
 
 // createSecret is the command that creates a secret and prints its ID. One of services.secrets gets the
 // estate's tags, or up would find it in its way.
-func (c *Cloud) createSecret(folder, name string) string {
+func (c *Client) createSecret(folder, name string) string {
 	words := []string{"name=" + name, "path=" + folder, "project-id=" + c.Project, "region=" + string(c.Region)}
 	place := strings.TrimPrefix(path.Join(folder, name), "/")
 	i := slices.IndexFunc(c.estate.Services.Secrets, func(s estate.SecretContainer) bool { return s.Name == place })

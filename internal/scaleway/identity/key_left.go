@@ -1,4 +1,4 @@
-package scaleway
+package identity
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/validation"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 )
 
@@ -21,8 +22,8 @@ type StoredKey struct {
 }
 
 // KeysLeft lists the stored keys of the estate. They outlive it, because bastide never changes IAM.
-func (c *Cloud) KeysLeft(ctx context.Context) ([]StoredKey, error) {
-	all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Tags: []string{"bastide"}})
+func (c *Client) KeysLeft(ctx context.Context) ([]StoredKey, error) {
+	all, err := c.resources.SecretsOf(ctx, &secret.ListSecretsRequest{Tags: []string{"bastide"}})
 	if err != nil {
 		return nil, err
 	}
@@ -35,12 +36,12 @@ func (c *Cloud) KeysLeft(ctx context.Context) ([]StoredKey, error) {
 		if !ours || !slices.Contains(programs, program) {
 			continue
 		}
-		versions, err := c.resources().ListSecretVersions(ctx, s.ID)
+		versions, err := c.resources.ListSecretVersions(ctx, s.ID)
 		if err != nil {
 			return nil, err
 		}
 		keys = append(keys, StoredKey{Secret: s.Name, DeleteKey: deleteKeysOf(versions),
-			DeleteSecret: deleteInRegion("secret", "secret")(s.ID, string(c.Region)).String()})
+			DeleteSecret: advice.Command{"scw", "secret", "secret", "delete", s.ID, "region=" + string(c.Region)}.String()})
 	}
 	slices.SortFunc(keys, func(a, b StoredKey) int { return strings.Compare(a.Secret, b.Secret) })
 	return keys, nil

@@ -1,4 +1,4 @@
-package scaleway
+package identity
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // KeyProject is the ID of the API key's preferred project.
-func (c *Cloud) KeyProject(ctx context.Context) (string, error) {
+func (c *Client) KeyProject(ctx context.Context) (string, error) {
 	key, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: c.access}, scw.WithContext(ctx))
 	if err != nil {
 		return "", c.CannotTell("could not read the project of the API key", err)
@@ -21,7 +21,7 @@ func (c *Cloud) KeyProject(ctx context.Context) (string, error) {
 }
 
 // Projects lists all projects of the organization that owns one of them.
-func (c *Cloud) Projects(ctx context.Context, one string) ([]*account.Project, error) {
+func (c *Client) Projects(ctx context.Context, one string) ([]*account.Project, error) {
 	known, err := c.accounts.GetProject(&account.ProjectAPIGetProjectRequest{ProjectID: one}, scw.WithContext(ctx))
 	if err != nil {
 		return nil, c.CannotTell("could not read the project "+one, err)
@@ -33,7 +33,7 @@ func (c *Cloud) Projects(ctx context.Context, one string) ([]*account.Project, e
 }
 
 // SSHKeys lists the project's SSH keys that are enabled.
-func (c *Cloud) SSHKeys(ctx context.Context) ([]*iam.SSHKey, error) {
-	keys, err := c.resources().ListKeys(ctx)
+func (c *Client) SSHKeys(ctx context.Context) ([]*iam.SSHKey, error) {
+	keys, err := c.resources.ListKeys(ctx)
 	return slices.DeleteFunc(keys, func(k *iam.SSHKey) bool { return k.Disabled }), err
 }

@@ -1,12 +1,10 @@
-package scaleway
+package identity
 
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"bastide/internal/scaleway/api"
-	"bastide/internal/scaleway/resources"
 
 	iam "github.com/scaleway/scaleway-sdk-go/api/iam/v1alpha1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -15,21 +13,14 @@ import (
 // Grants are the permission sets that an API key has in the estate's project.
 type Grants []string
 
-const allProducts = "AllProductsFullAccess"
-
-// OnlyReads says that no set allows any change of a product. A finer set than the full one may be enough.
-func (g Grants) OnlyReads(p Product) bool {
-	return !slices.ContainsFunc(g, func(set string) bool {
-		reads := strings.HasSuffix(set, "ReadOnly") || strings.HasSuffix(set, "Read") || set == "SecretManagerSecretAccess"
-		return set == allProducts || ProductOfSet(set) == p && !reads
-	})
-}
+// AllProducts is the permission set that allows every change of every product.
+const AllProducts = "AllProductsFullAccess"
 
 // AccessKey is the public half of the user's API key.
-func (c *Cloud) AccessKey() string { return c.access }
+func (c *Client) AccessKey() string { return c.access }
 
 // Grants reads the policies of a key's bearer and of its groups. That takes the permission set IAMReadOnly.
-func (c *Cloud) Grants(ctx context.Context, accessKey string) (Grants, error) {
+func (c *Client) Grants(ctx context.Context, accessKey string) (Grants, error) {
 	key, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: accessKey}, scw.WithContext(ctx))
 	if err != nil {
 		return nil, err
@@ -41,7 +32,7 @@ func (c *Cloud) Grants(ctx context.Context, accessKey string) (Grants, error) {
 		return nil, err
 	}
 	if owner {
-		return Grants{allProducts}, nil
+		return Grants{AllProducts}, nil
 	}
 	policies, err := c.policiesOf(ctx, organization, app, user)
 	if err != nil {
@@ -65,7 +56,7 @@ func grantsIn(project string, rules []*iam.Rule) (out Grants) {
 }
 
 // bearer reads an application or a user. The owner of an organization needs no policy.
-func (c *Cloud) bearer(ctx context.Context, app, user string) (organization string, owner bool, err error) {
+func (c *Client) bearer(ctx context.Context, app, user string) (organization string, owner bool, err error) {
 	if app != "" {
 		a, err := c.iam.GetApplication(&iam.GetApplicationRequest{ApplicationID: app}, scw.WithContext(ctx))
 		return orZero(a).OrganizationID, false, err
@@ -75,13 +66,13 @@ func (c *Cloud) bearer(ctx context.Context, app, user string) (organization stri
 }
 
 // policiesOf filters whole listings, because a filter of Scaleway may miss the groups of all users or applications.
-func (c *Cloud) policiesOf(ctx context.Context, organization, app, user string) ([]*iam.Policy, error) {
+func (c *Client) policiesOf(ctx context.Context, organization, app, user string) ([]*iam.Policy, error) {
 	groups, policies, err := c.groupsAndPolicies(ctx, organization)
 	bearers := withGroups(groups, app+user, app != "")
 	return slices.DeleteFunc(policies, func(p *iam.Policy) bool { return !slices.Contains(bearers, bearerOf(p)) }), err
 }
 
-func (c *Cloud) groupsAndPolicies(
+func (c *Client) groupsAndPolicies(
 	ctx context.Context, organization string,
 ) (groups []*iam.Group, policies []*iam.Policy, err error) {
 	err = api.All(ctx, func(ctx context.Context) (err error) {
@@ -114,14 +105,4 @@ func withGroups(groups []*iam.Group, id string, application bool) []string {
 
 func bearerOf(p *iam.Policy) string {
 	return orZero(p.ApplicationID) + orZero(p.UserID) + orZero(p.GroupID)
-}
-
-// RegisteredKeys are the project's SSH keys that are enabled, without comments. The API key may not read them.
-func (inv *Inventory) RegisteredKeys() (keys []string, known bool) {
-	for _, k := range inv.keys {
-		if !k.Disabled {
-			keys = append(keys, resources.BareKey(k.PublicKey))
-		}
-	}
-	return keys, !inv.KeysUnreadable
 }

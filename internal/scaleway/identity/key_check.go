@@ -1,4 +1,4 @@
-package scaleway
+package identity
 
 import (
 	"context"
@@ -18,7 +18,7 @@ const forNewKey = 2 * time.Minute
 // Rejected says whether Scaleway no longer accepts the key, for example because it was deleted. It asks with the key
 // itself, so the user needs no rights to IAM. A missing right does not count, because a policy may admit only the
 // cluster's addresses.
-func (k Key) Rejected(ctx context.Context, c *Cloud) (bool, error) {
+func (k Key) Rejected(ctx context.Context, c *Client) (bool, error) {
 	request := &iam.GetAPIKeyRequest{AccessKey: k.Access.Reveal()}
 	_, err := c.iam.GetAPIKey(request, scw.WithContext(ctx), scw.WithAuthRequest(k.Access.Reveal(), k.Secret.Reveal()))
 	_, denied := errors.AsType[*scw.DeniedAuthenticationError](err)

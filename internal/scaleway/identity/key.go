@@ -1,4 +1,4 @@
-package scaleway
+package identity
 
 import (
 	"bytes"
@@ -22,8 +22,8 @@ import (
 
 // HasKey refuses an estate whose API key for a program in the cluster is not in Secret Manager.
 // It does not read the key, so a key for plans may ask.
-func (c *Cloud) HasKey(ctx context.Context, program, name string) error {
-	_, err := c.keySecret(ctx, program, name)
+func (c *Client) HasKey(ctx context.Context, program, name string) error {
+	_, err := c.KeySecret(ctx, program, name)
 	return err
 }
 
@@ -38,8 +38,8 @@ type KeyLife struct{ Created, Expires time.Time }
 
 // Key reads the API key of a program in the cluster, in the form that scw prints. That of Argo CD
 // opens a git repository: it is an SSH key, or a user and a password.
-func (c *Cloud) Key(ctx context.Context, program, name string) (Key, error) {
-	s, err := c.keySecret(ctx, program, name)
+func (c *Client) Key(ctx context.Context, program, name string) (Key, error) {
+	s, err := c.KeySecret(ctx, program, name)
 	if err != nil {
 		return Key{}, err
 	}
@@ -60,13 +60,13 @@ func (c *Cloud) Key(ctx context.Context, program, name string) (Key, error) {
 
 // OwnKey reads when the user's own API key expires. It is zero if it never does, or if the key may
 // not read that.
-func (c *Cloud) OwnKey(ctx context.Context) (access string, life KeyLife, err error) {
+func (c *Client) OwnKey(ctx context.Context) (access string, life KeyLife, err error) {
 	life, err = c.KeyExpiry(ctx, c.access)
 	return c.access, life, err
 }
 
 // KeyExpiry is the same for any API key.
-func (c *Cloud) KeyExpiry(ctx context.Context, access string) (KeyLife, error) {
+func (c *Client) KeyExpiry(ctx context.Context, access string) (KeyLife, error) {
 	k, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: access}, scw.WithContext(ctx))
 	switch {
 	case api.Forbidden(err), api.NotFound(err):
@@ -78,7 +78,7 @@ func (c *Cloud) KeyExpiry(ctx context.Context, access string) (KeyLife, error) {
 }
 
 // keyIn finds a key in what a secret has. It is empty if there is none of the right form.
-func (c *Cloud) keyIn(program string, text []byte) Key {
+func (c *Client) keyIn(program string, text []byte) Key {
 	if program == estate.ArgoCDName && c.estate.GitOps.SSH() {
 		if bytes.HasPrefix(text, []byte("-----BEGIN ")) {
 			return Key{Secret: vault.NewSecret(string(text))}
@@ -104,7 +104,7 @@ func (c *Cloud) keyIn(program string, text []byte) Key {
 }
 
 // form is what the secret of a program has to have.
-func (c *Cloud) form(program string) string {
+func (c *Client) form(program string) string {
 	switch {
 	case program != estate.ArgoCDName:
 		return "an API key as `scw iam api-key create -o json` prints it"
@@ -114,8 +114,9 @@ func (c *Cloud) form(program string) string {
 	return `a user and a password as {"username": "...", "password": "..."}`
 }
 
-func (c *Cloud) keySecret(ctx context.Context, program, name string) (*secret.Secret, error) {
-	all, err := c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
+// KeySecret finds the one secret that holds the API key of an add-on.
+func (c *Client) KeySecret(ctx context.Context, program, name string) (*secret.Secret, error) {
+	all, err := c.resources.SecretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
 	// the filter may also find longer names
 	all = slices.DeleteFunc(all, func(s *secret.Secret) bool { return s.Name != name })
 	switch {
@@ -130,7 +131,7 @@ func (c *Cloud) keySecret(ctx context.Context, program, name string) (*secret.Se
 	return all[0], nil
 }
 
-func (c *Cloud) noKey(program, name, id, why string) error {
+func (c *Client) noKey(program, name, id, why string) error {
 	if program != estate.ArgoCDName {
 		return outcome.Refuse("the add-on "+program+" has no API key", why,
 			advice.Sayf("run the commands that `%s` prints", advice.Bastide("iam", advice.Env, program))).
