@@ -8,11 +8,12 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/offers"
 )
 
 // Account is what an account may have, and has. The zero value is a new account, as far as Scaleway publishes that.
 type Account struct {
-	Quotas scaleway.Quotas // empty if they could not be read
+	Quotas offers.Quotas // empty if they could not be read
 	Held   []scaleway.Held
 
 	lost []scaleway.Held // in a rebuild, what the lost estate's place has besides
@@ -64,7 +65,7 @@ func (all demands) addMany(d demand, zone string, n int) {
 }
 
 func instances(kind, who, less string) demand {
-	return demand{kind: kind, noun: "Instances of the type " + kind, names: []string{scaleway.TypeQuota(kind)},
+	return demand{kind: kind, noun: "Instances of the type " + kind, names: []string{offers.TypeQuota(kind)},
 		who: who, less: less}
 }
 
@@ -97,7 +98,7 @@ func (a Account) compare(all demands) (out List) {
 
 // exceeds compares a demand with the quota of each place. Only what Scaleway says about this account is certain.
 func (a Account) exceeds(d *demand) (out List) {
-	seen := map[scaleway.Quota]bool{}
+	seen := map[offers.Quota]bool{}
 	for _, zone := range slices.Sorted(maps.Keys(d.wanted)) {
 		q, known := a.Quotas.Of(zone, d.names...)
 		if seen[q] || q.Unlimited {
@@ -122,7 +123,7 @@ func (a Account) exceeds(d *demand) (out List) {
 }
 
 // count is how many are wanted and held where a quota counts.
-func (a Account) count(d *demand, q scaleway.Quota) (more, have int) {
+func (a Account) count(d *demand, q offers.Quota) (more, have int) {
 	for zone, n := range d.wanted {
 		if q.Covers(zone) {
 			more += n
@@ -136,7 +137,7 @@ func (a Account) count(d *demand, q scaleway.Quota) (more, have int) {
 	return more, have
 }
 
-func onlyHas(kind string, q scaleway.Quota) string {
+func onlyHas(kind string, q offers.Quota) string {
 	if q.Where != "" {
 		kind += " in " + q.Where
 	}

@@ -11,7 +11,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/offers"
 )
 
 // checkCatalogue asks Scaleway about the types and engines with which the plan creates something. The built-in
@@ -22,15 +22,15 @@ func checkCatalogue(ctx context.Context, in Input) List {
 		creates := a.Op == plan.Create
 		switch s := a.Step.Spec.(type) {
 		case blueprint.Gateway:
-			wanted = append(wanted, article{creates, "network.gateway.type", s.Type, in.Cloud.GatewayTypes})
+			wanted = append(wanted, article{creates, "network.gateway.type", s.Type, in.Cloud.Offers().GatewayTypes})
 		case blueprint.LoadBalancer:
-			wanted = append(wanted, article{creates, "api.loadBalancer", s.Type, in.Cloud.LoadBalancerTypes})
+			wanted = append(wanted, article{creates, "api.loadBalancer", s.Type, in.Cloud.Offers().LoadBalancerTypes})
 		case blueprint.Postgres:
 			grows := a.Op == plan.Update && slices.ContainsFunc(a.Changes, func(c plan.Change) bool {
 				return c.Attribute == "type"
 			})
-			wanted = append(wanted, article{creates, "services.postgres.engine", s.Engine, in.Cloud.PostgresEngines},
-				article{creates || grows, "services.postgres.type", s.Type, in.Cloud.DatabaseTypes})
+			wanted = append(wanted, article{creates, "services.postgres.engine", s.Engine, in.Cloud.Offers().PostgresEngines},
+				article{creates || grows, "services.postgres.type", s.Type, in.Cloud.Offers().DatabaseTypes})
 		}
 	}
 	zones := map[string][]blueprint.Server{}
@@ -46,7 +46,7 @@ func checkCatalogue(ctx context.Context, in Input) List {
 type article struct {
 	bought      bool
 	field, name string
-	catalogue   func(context.Context) ([]*scaleway.Article, error)
+	catalogue   func(context.Context) ([]*offers.Article, error)
 }
 
 // check needs an answer where only the catalogue knows whether the estate's zone has the product.
@@ -79,7 +79,7 @@ func (a article) check(ctx context.Context, zone string) List {
 		do = "write another one, such as " + near
 	}
 	family, _, _ := strings.Cut(a.name, "-")
-	switch i := slices.IndexFunc(all, func(o *scaleway.Article) bool { return strings.EqualFold(o.Name, a.name) }); {
+	switch i := slices.IndexFunc(all, func(o *offers.Article) bool { return strings.EqualFold(o.Name, a.name) }); {
 	case i < 0: // a list with other kinds of names proves nothing
 		return refuse(a.field+": Scaleway does not offer "+a.name, "its catalogue lacks it", do).
 			blocksIf(slices.ContainsFunc(current, func(name string) bool { return strings.HasPrefix(name, family) }))
@@ -98,7 +98,7 @@ func typesIn(ctx context.Context, in Input, zone string, servers []blueprint.Ser
 	for _, s := range servers {
 		nodes[s.Type] = append(nodes[s.Type], s.Name)
 	}
-	types, err := in.Cloud.InstanceTypes(ctx, zone)
+	types, err := in.Cloud.Offers().InstanceTypes(ctx, zone)
 	if err != nil { // the table has the processor of the others
 		return From(err).blocksIf(slices.ContainsFunc(in.Estate.UnknownTypes(), func(name string) bool {
 			return nodes[name] != nil

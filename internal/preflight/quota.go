@@ -12,6 +12,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/offers"
 )
 
 // checkQuotas compares what the plan creates, and what the autoscaler may add, with what the account may have.
@@ -49,7 +50,7 @@ func (in Input) demands() demands {
 		all.add(demand{kind: s.Type, noun: "servers of the type " + s.Type, who: creates, less: otherNodes}, s.Zone)
 	}
 	for _, ip := range created[blueprint.PublicIP](in.Plan) {
-		all.add(demand{kind: addresses, noun: addresses, names: scaleway.AddressQuota, who: creates,
+		all.add(demand{kind: addresses, noun: addresses, names: offers.AddressQuota, who: creates,
 			less: "release addresses that you do not use, or lower a count in the file"}, ip.Zone)
 	}
 	for _, s := range in.storage() {
@@ -82,7 +83,7 @@ func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Acc
 	reads := []func(context.Context) error{func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
-		if quotas, err := in.Cloud.Quotas(ctx); err == nil { // otherwise the published ones count
+		if quotas, err := in.Cloud.Offers().Quotas(ctx); err == nil { // otherwise the published ones count
 			a.Quotas = quotas
 		}
 		return nil
@@ -110,7 +111,7 @@ func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Acc
 	hold(all[snapshots] != nil, in.Cloud.HeldSnapshots)
 	for _, s := range metal {
 		reads = append(reads, func(ctx context.Context) error {
-			name, err := in.Cloud.MetalQuota(ctx, s)
+			name, err := in.Cloud.Offers().MetalQuota(ctx, s)
 			all[s.Type].names = []string{name}
 			return err
 		})
@@ -162,7 +163,7 @@ func (a Account) holdsRules(zone string, groups []int) List {
 		sum += n
 	}
 	needs := fmt.Sprintf("the estate's security groups need %d rules, the largest %d", sum, largest)
-	switch q, known := a.Quotas.Of(zone, scaleway.RuleQuota...); {
+	switch q, known := a.Quotas.Of(zone, offers.RuleQuota...); {
 	case !known:
 		return a.guess(rules, sum, needs, less)
 	case q.Unlimited || sum <= q.Limit:

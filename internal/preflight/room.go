@@ -14,6 +14,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/offers"
 )
 
 // Room says where an account can have which Instances: its quota has to allow them, and the zone has to sell them.
@@ -30,7 +31,7 @@ const (
 )
 
 // ReadRoom reads the stock and the project's Instances in zones. A zone that does not answer has no room.
-func ReadRoom(ctx context.Context, c *scaleway.Cloud, quotas scaleway.Quotas, zones []string) *Room {
+func ReadRoom(ctx context.Context, c *scaleway.Cloud, quotas offers.Quotas, zones []string) *Room {
 	ctx, cancel := context.WithTimeout(ctx, roomPatience)
 	defer cancel()
 	r := &Room{account: Account{Quotas: quotas}, inStock: map[string][]string{}}
@@ -60,7 +61,7 @@ func readZone(ctx context.Context, c *scaleway.Cloud, zone string) (held []scale
 	if held, err = c.HeldServersIn(ctx, zone); err != nil {
 		return nil, nil, err
 	}
-	stock, err := c.StockIn(ctx, zone)
+	stock, err := c.Offers().StockIn(ctx, zone)
 	for name, has := range stock {
 		if has != instance.ServerTypesAvailabilityShortage {
 			types = append(types, name)
@@ -90,7 +91,7 @@ func (r *Room) Like(wanted, zone string) []string {
 			monthly(name) == 0 || monthly(name) > dearest*monthly(wanted)) {
 			return true
 		}
-		_, listed := r.account.Quotas.Of(zone, scaleway.TypeQuota(name))
+		_, listed := r.account.Quotas.Of(zone, offers.TypeQuota(name))
 		return !listed
 	})
 	slices.SortFunc(names, func(a, b string) int {

@@ -30,7 +30,7 @@ func checkStock(ctx context.Context, in Input) List {
 	return append(
 		each(slices.Sorted(maps.Keys(wanted)), func(zone string) List { return stockIn(ctx, in, zone, wanted[zone]) }),
 		each(created[blueprint.MetalServer](in.Plan), func(s blueprint.MetalServer) List {
-			offer, err := in.Cloud.Offer(ctx, s)
+			offer, err := in.Cloud.Offers().Offer(ctx, s)
 			if err == nil && offer.Stock == baremetal.OfferStockLow {
 				return scarce(s.Name, s.Type, s.Zone)
 			}
@@ -39,7 +39,7 @@ func checkStock(ctx context.Context, in Input) List {
 }
 
 func stockIn(ctx context.Context, in Input, zone string, wanted map[string][]string) (out List) {
-	stock, err := in.Cloud.StockIn(ctx, zone)
+	stock, err := in.Cloud.Offers().StockIn(ctx, zone)
 	if err != nil {
 		return From(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/offers"
 )
 
 // Storage is what a command adds to Block Storage in one zone.
@@ -36,11 +37,11 @@ const unusedStorage = "delete volumes and snapshots that you do not use"
 const smallerDisks = "delete volumes that you do not use, or lower a count or the size of a new disk in the file"
 
 func (all demands) addStorage(s Storage, who, less string) {
-	all.addMany(demand{kind: storage, noun: "GB of volumes", names: scaleway.StorageQuota, who: who, less: less},
+	all.addMany(demand{kind: storage, noun: "GB of volumes", names: offers.StorageQuota, who: who, less: less},
 		s.Zone, gigabytes(s.Size))
-	all.addMany(demand{kind: volumes, noun: volumes, names: scaleway.VolumeQuota, who: who, less: less, vague: true},
+	all.addMany(demand{kind: volumes, noun: volumes, names: offers.VolumeQuota, who: who, less: less, vague: true},
 		s.Zone, s.Volumes)
-	all.addMany(demand{kind: snapshots, noun: snapshots, names: scaleway.SnapshotQuota, who: who, less: less,
+	all.addMany(demand{kind: snapshots, noun: snapshots, names: offers.SnapshotQuota, who: who, less: less,
 		vague: true}, s.Zone, s.Snapshots)
 }
 

@@ -13,7 +13,7 @@ import (
 func (w *world) bill() price.Bill {
 	w.Helper()
 	c := w.cloud()
-	prices, err := c.Prices(w.Context())
+	prices, err := c.Offers().Prices(w.Context())
 	if err != nil {
 		w.Fatal(err)
 	}

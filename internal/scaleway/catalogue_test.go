@@ -17,7 +17,7 @@ import (
 func TestTheCatalogueIsAskedInTwoCalls(t *testing.T) {
 	w := newWorld(t, privateEstate(2))
 	before := len(w.region.Requests(0))
-	prices, err := w.cloud().Prices(t.Context())
+	prices, err := w.cloud().Offers().Prices(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestACatalogueThatCannotBeReadIsAnError(t *testing.T) {
 			if err := w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{rule}}); err != nil {
 				t.Fatal(err)
 			}
-			if prices, err := w.cloud().Prices(t.Context()); len(prices) > 0 || outcome.CodeOf(err) != outcome.Unknown {
+			if prices, err := w.cloud().Offers().Prices(t.Context()); len(prices) > 0 || outcome.CodeOf(err) != outcome.Unknown {
 				t.Errorf("got %v and %v", prices, err)
 			}
 		})
@@ -100,7 +100,7 @@ func TestWhatIsNoPriceOfTheZoneIsLeftOut(t *testing.T) {
 				rw.Header().Set("Content-Type", "application/json")
 				_ = json.NewEncoder(rw).Encode(map[string]any{"products": c.products, "total_count": len(c.products)})
 			}), speed)
-			prices, err := w.cloud().Prices(t.Context())
+			prices, err := w.cloud().Offers().Prices(t.Context())
 			if got := prices["instance/PLAY2-NANO"].Amount.String(); err != nil || got != c.want {
 				t.Errorf("PLAY2-NANO costs %s, %v; want %s", got, err, c.want)
 			}

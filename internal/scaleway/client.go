@@ -22,7 +22,6 @@ import (
 	instancev2 "github.com/scaleway/scaleway-sdk-go/api/instance/v2alpha1"
 	"github.com/scaleway/scaleway-sdk-go/api/ipam/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
-	catalog "github.com/scaleway/scaleway-sdk-go/api/product_catalog/v2alpha1"
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/registry/v1"
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
@@ -58,7 +57,6 @@ type Cloud struct {
 	nics      *instancev2.API
 	blocks    *block.API
 	balancers *lb.ZonedAPI
-	products  *catalog.PublicCatalogAPI
 	databases *rdb.API
 	registry  *registry.API
 	secrets   *secret.API
@@ -99,7 +97,6 @@ func New(_ context.Context, o api.Options) (*Cloud, []string, error) {
 	c.metal, c.metalNets = baremetal.NewAPI(client), metalnet.NewPrivateNetworkAPI(client)
 	c.client = client
 	c.accounts = account.NewProjectAPI(client)
-	c.products = catalog.NewPublicCatalogAPI(client)
 	c.registry, c.secrets, c.domains = registry.NewAPI(client), secret.NewAPI(client), domain.NewAPI(client)
 	c.databases = rdb.NewAPI(client)
 	// Without buckets in the file it need not be reachable.

@@ -67,7 +67,7 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 		}
 	}
 	s, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForServer, claim, func(ctx context.Context) (*baremetal.Server, error) {
-		o, _, err := c.orderOffers(ctx, want)
+		o, _, err := c.Offers().OrderOffers(ctx, want)
 		if err != nil {
 			return nil, err
 		}
@@ -227,3 +227,5 @@ var metalHandler = handler{
 	remove:  (*Cloud).removeMetal,
 	command: deleteInZone("baremetal", "server"),
 }
+
+func isMetal(n estate.Node) bool { return n.Metal != nil }

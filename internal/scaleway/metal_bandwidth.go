@@ -3,51 +3,22 @@ package scaleway
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/offers"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
-
-// formatBandwidth formats a bandwidth in bits a second as the file does, such as 1Gbps.
-func formatBandwidth(bps uint64) string {
-	if bps%1e9 == 0 {
-		return fmt.Sprintf("%dGbps", bps/1e9)
-	}
-	return fmt.Sprintf("%dMbps", bps/1e6)
-}
-
-// bandwidthOptions are those of an offer, the slowest first.
-func bandwidthOptions(o *baremetal.Offer) []*baremetal.OfferOptionOffer {
-	all := slices.DeleteFunc(slices.Clone(o.Options), func(p *baremetal.OfferOptionOffer) bool {
-		return p == nil || p.PublicBandwidth == nil
-	})
-	slices.SortFunc(all, func(a, b *baremetal.OfferOptionOffer) int {
-		return cmp.Compare(a.PublicBandwidth.BandwidthInBps, b.PublicBandwidth.BandwidthInBps)
-	})
-	return all
-}
-
-// bandwidthOption is nil if the offer has none of that speed.
-func bandwidthOption(o *baremetal.Offer, want string) *baremetal.OfferOptionOffer {
-	for _, option := range bandwidthOptions(o) {
-		if formatBandwidth(option.PublicBandwidth.BandwidthInBps) == want {
-			return option
-		}
-	}
-	return nil
-}
 
 // bandwidthOf is the option that a server has, or is about to; empty for none.
 func bandwidthOf(s *baremetal.Server) string {
 	for _, o := range s.Options {
 		if o != nil && o.PublicBandwidth != nil && (o.Status == baremetal.ServerOptionOptionStatusOptionStatusEnable ||
 			o.Status == baremetal.ServerOptionOptionStatusOptionStatusEnabling) {
-			return formatBandwidth(o.PublicBandwidth.BandwidthInBps)
+			return offers.FormatBandwidth(o.PublicBandwidth.BandwidthInBps)
 		}
 	}
 	return ""
@@ -62,7 +33,7 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 	}
 	var option *baremetal.OfferOptionOffer
 	if want != "" && want != bandwidthOf(s) { // before the old one goes
-		if option, err = c.offeredBandwidth(ctx, s, want); err != nil {
+		if option, err = c.Offers().OfferedBandwidth(ctx, s, want); err != nil {
 			return nil, err
 		}
 	}
@@ -78,7 +49,7 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 	}
 	for _, o := range s.Options {
 		if o != nil && o.PublicBandwidth != nil &&
-			(option != nil || formatBandwidth(o.PublicBandwidth.BandwidthInBps) != want) {
+			(option != nil || offers.FormatBandwidth(o.PublicBandwidth.BandwidthInBps) != want) {
 			if s, err = c.removeOption(ctx, s, o); err != nil {
 				return nil, err
 			}
@@ -103,23 +74,6 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 		}
 		return nil
 	})
-}
-
-func (c *Cloud) offeredBandwidth(
-	ctx context.Context, s *baremetal.Server, want string,
-) (*baremetal.OfferOptionOffer, error) {
-	o, err := c.readOffer(ctx, s.OfferID)
-	if err != nil {
-		return nil, err
-	}
-	what := "cannot change the bandwidth of " + s.Name
-	if o == nil {
-		return nil, outcome.Fail(what, "Scaleway does not list its offer any more", "write the old metal.bandwidth again")
-	}
-	if why, do := lacking(o, blueprint.MetalServer{Bandwidth: want}); why != "" {
-		return nil, outcome.Fail(what, why, do)
-	}
-	return bandwidthOption(o, want), nil
 }
 
 func (c *Cloud) removeOption(

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/offers"
 	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
@@ -33,26 +34,14 @@ func (m metalOffers) billing() string {
 	return string(m.now.SubscriptionPeriod)
 }
 
-// readOffer returns nil for an offer that is not sold any more.
-func (c *Cloud) readOffer(ctx context.Context, id string) (*baremetal.Offer, error) {
-	o, err := c.metal.GetOffer(&baremetal.GetOfferRequest{Zone: c.Zone, OfferID: id}, scw.WithContext(ctx))
-	switch {
-	case api.NotFound(err):
-		return nil, nil
-	case err == nil && o.ID != id:
-		return nil, errors.New("the answer is about no offer")
-	}
-	return o, err
-}
-
 func (c *Cloud) offersOf(ctx context.Context, s *baremetal.Server) (m metalOffers, err error) {
-	if m.now, err = c.readOffer(ctx, s.OfferID); m.billing() != blueprint.Hourly || orZero(m.now.MonthlyOfferID) == "" {
+	if m.now, err = c.Offers().ReadOffer(ctx, s.OfferID); m.billing() != blueprint.Hourly || orZero(m.now.MonthlyOfferID) == "" {
 		return m, err
 	}
 	if slices.ContainsFunc(c.estate.Pools, func(p estate.Pool) bool {
 		return p.Type == s.OfferName && p.Metal != nil && p.Metal.Billing == blueprint.Monthly
 	}) {
-		m.monthly, err = c.readOffer(ctx, *m.now.MonthlyOfferID)
+		m.monthly, err = c.Offers().ReadOffer(ctx, *m.now.MonthlyOfferID)
 	}
 	return m, err
 }
@@ -91,14 +80,14 @@ func (m metalOffers) compare(o *plan.Observed, have, want blueprint.MetalServer)
 		want.Bandwidth = "" // it may keep an option that is not sold any more
 	}
 	if m.now != nil {
-		o.Broken, o.Remedy.Text = lacking(m.now, want)
+		o.Broken, o.Remedy.Text = offers.Lacking(m.now, want)
 	}
 }
 
 // Terms says what a server of an offer costs, without options.
 func Terms(o *baremetal.Offer) string {
 	text := func(money *scw.Money, times price.Amount) string {
-		if amount, ok := euros(money); ok {
+		if amount, ok := offers.Euros(money); ok {
 			return (amount * times).Euros(2) + " euros"
 		}
 		return "an unknown amount"
@@ -143,7 +132,7 @@ func (c *Cloud) billMonthly(ctx context.Context, j job, want blueprint.MetalBill
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	old, err := c.readOffer(ctx, s.OfferID)
+	old, err := c.Offers().ReadOffer(ctx, s.OfferID)
 	if old != nil && old.SubscriptionPeriod == baremetal.OfferSubscriptionPeriodHourly {
 		_, err = c.bringMetal(ctx, s, "change to monthly billing", func(s *baremetal.Server) bool {
 			return s.OfferID != old.ID && s.Status == baremetal.ServerStatusReady

@@ -36,7 +36,7 @@ func (w *world) wantPrice(words string) {
 	w.Helper()
 	in := w.input()
 	g := must(blueprint.Build(w.estate, in.Inventory.Booked(), []string{sshKey}))(w)
-	book := price.Table().Over(must(w.cloud().Prices(w.Context()))(w))
+	book := price.Table().Over(must(w.cloud().Offers().Prices(w.Context()))(w))
 	if text := price.Make(g, &in.Live, book).Sentence(); !strings.Contains(text, words) {
 		w.Errorf("%q lacks %q", text, words)
 	}

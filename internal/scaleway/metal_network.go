@@ -2,12 +2,12 @@ package scaleway
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/offers"
 	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
@@ -18,15 +18,6 @@ import (
 
 // In a private estate, a server of Elastic Metal joins the private network by a VLAN on its public
 // interface. That is a paid option of the server.
-
-// networkOption is what an offer calls the option for private networks; nil if it has none.
-func networkOption(o *baremetal.Offer) *baremetal.OfferOptionOffer {
-	i := slices.IndexFunc(o.Options, func(p *baremetal.OfferOptionOffer) bool { return p != nil && p.PrivateNetwork != nil })
-	if i < 0 {
-		return nil
-	}
-	return o.Options[i]
-}
 
 // joins says whether a server has the option, or is about to.
 func joins(s *baremetal.Server) (has, settled bool) {
@@ -51,9 +42,9 @@ func (c *Cloud) enableNetworks(ctx context.Context, s *baremetal.Server) (*barem
 		if err != nil {
 			return err
 		}
-		option := networkOption(o)
+		option := offers.NetworkOption(o)
 		if option == nil {
-			return noNetworks("cannot join "+s.Name+" to the private network", o.Name)
+			return offers.NoNetworks("cannot join "+s.Name+" to the private network", o.Name)
 		}
 		return errOf(c.metal.AddOptionServer(&baremetal.AddOptionServerRequest{Zone: c.Zone, ServerID: s.ID, OptionID: option.ID}, scw.WithContext(ctx)))
 	})

@@ -2,6 +2,7 @@ package scaleway
 
 import (
 	"bastide/internal/scaleway/identity"
+	"bastide/internal/scaleway/offers"
 	"bastide/internal/scaleway/resources"
 )
 
@@ -12,3 +13,6 @@ func (c *Cloud) resources() *resources.Client { return resources.New(c.Caller, c
 
 // Identity reads projects, rights and stored credentials.
 func (c *Cloud) Identity() *identity.Client { return identity.New(c.Caller, c.client, c.estate) }
+
+// Offers reads types, prices, stock and quotas.
+func (c *Cloud) Offers() *offers.Client { return offers.New(c.Caller, c.client, c.estate) }

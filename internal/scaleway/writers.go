@@ -53,7 +53,7 @@ func (w Writers) OutOfStock(ctx context.Context, inv *Inventory) ([]string, erro
 			continue
 		}
 		if stocks[it.Zone] == nil {
-			stock, err := w.Cloud.StockIn(ctx, it.Zone)
+			stock, err := w.Cloud.Offers().StockIn(ctx, it.Zone)
 			if err != nil {
 				return nil, w.Cloud.CannotTell("could not read the stock of "+it.Zone, err)
 			}

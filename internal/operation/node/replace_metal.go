@@ -53,7 +53,7 @@ func describeOrders(ctx context.Context, v *session.Survey, removal plan.Plan) e
 				advice.Sayf("lift that with %s",
 					advice.Command{"scw", "baremetal", "server", "update", old.CloudID, "protected=false", "zone=" + old.Zone}))
 		}
-		offer, err := v.Cloud.Offer(ctx, want)
+		offer, err := v.Cloud.Offers().Offer(ctx, want)
 		if err != nil {
 			return err
 		}

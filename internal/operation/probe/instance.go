@@ -55,7 +55,7 @@ func (l *lab) bootInstance(ctx context.Context, set Set) (*machine, error) {
 func (b *variant) inStock(ctx context.Context, set Set) error {
 	step := b.nodeStep(blueprint.KindServer, set)
 	server := step.Spec.(blueprint.Server)
-	stock, err := b.Cloud.Of(step.Node).Stock(ctx)
+	stock, err := b.Cloud.Of(step.Node).Offers().Stock(ctx)
 	if has := stock[server.Type]; err == nil && (has == "" || has == "shortage") {
 		return inconclusiveError(server.Zone + " has no " + server.Type)
 	}

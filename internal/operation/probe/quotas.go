@@ -9,6 +9,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/offers"
 )
 
 // checkQuotas refuses paid sets for which the account has no room together. whole is the session of all these sets.
@@ -41,12 +42,12 @@ func (l *lab) checkQuotas(ctx context.Context, whole *probeSession, left *scalew
 
 func quotaNames(ctx context.Context, l *lab) (answer, error) {
 	cloud := l.private.Cloud
-	all, err := cloud.Quotas(ctx)
+	all, err := cloud.Offers().Quotas(ctx)
 	if err != nil {
 		return answer{}, err
 	}
 	var missing []string
-	for _, names := range [][]string{scaleway.AddressQuota, scaleway.RuleQuota, scaleway.StorageQuota} {
+	for _, names := range [][]string{offers.AddressQuota, offers.RuleQuota, offers.StorageQuota} {
 		if _, found := all.Of(string(cloud.Zone), names...); !found {
 			missing = append(missing, names[0])
 		}

@@ -80,7 +80,7 @@ func (l *lab) offer(ctx context.Context, set Set, ask bool) Offer {
 	b := l.variantFor(set)
 	book := price.Table()
 	if ask {
-		if newer, err := b.Cloud.Prices(ctx); err == nil {
+		if newer, err := b.Cloud.Offers().Prices(ctx); err == nil {
 			book = book.Over(newer)
 		}
 	}

@@ -149,7 +149,7 @@ func (w *wizard) zones(ctx context.Context) []ui.Choice {
 func (w *wizard) types(ctx context.Context, names []string, field func(*answers) *string, workers bool) []ui.Choice {
 	var stock map[string]instance.ServerTypesAvailability
 	w.read(ctx, "the stock", func(ctx context.Context, c *scaleway.Cloud) (err error) {
-		stock, err = c.Stock(ctx)
+		stock, err = c.Offers().Stock(ctx)
 		return err
 	})
 	book := w.prices(ctx)
@@ -190,7 +190,7 @@ func (w *wizard) types(ctx context.Context, names []string, field func(*answers)
 func (w *wizard) prices(ctx context.Context) price.Book {
 	var live map[price.Item]price.Price
 	w.read(ctx, "today's prices", func(ctx context.Context, c *scaleway.Cloud) (err error) {
-		live, err = c.Prices(ctx)
+		live, err = c.Offers().Prices(ctx)
 		return err
 	})
 	return price.Table().Over(live)

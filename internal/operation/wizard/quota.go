@@ -27,7 +27,7 @@ func (w *wizard) allowance(ctx context.Context) preflight.Account {
 		return a
 	}
 	w.read(ctx, "your quotas, with those of a new account", func(ctx context.Context, c *scaleway.Cloud) (err error) {
-		if a.Quotas, err = c.Quotas(ctx); err == nil {
+		if a.Quotas, err = c.Offers().Quotas(ctx); err == nil {
 			a.Held, err = c.HeldServers(ctx)
 		}
 		return err

@@ -38,7 +38,7 @@ func Ask(ctx context.Context, e *estate.Estate, cloud *scaleway.Cloud, bucket *s
 	go func() {
 		ctx, cancel := context.WithTimeout(ctx, catalogueTimeout)
 		defer cancel()
-		prices, err := cloud.Prices(ctx)
+		prices, err := cloud.Offers().Prices(ctx)
 		q.answer <- answer{prices, err}
 	}()
 	return q

@@ -1,4 +1,4 @@
-package scaleway
+package offers
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 )
 
 // Stock reads the availability of every type in the zone.
-func (c *Cloud) Stock(ctx context.Context) (map[string]instance.ServerTypesAvailability, error) {
+func (c *Client) Stock(ctx context.Context) (map[string]instance.ServerTypesAvailability, error) {
 	type named struct {
 		name  string
 		stock instance.ServerTypesAvailability
@@ -39,18 +39,18 @@ func (c *Cloud) Stock(ctx context.Context) (map[string]instance.ServerTypesAvail
 }
 
 // StockIn is Stock for any zone.
-func (c *Cloud) StockIn(ctx context.Context, zone string) (map[string]instance.ServerTypesAvailability, error) {
+func (c *Client) StockIn(ctx context.Context, zone string) (map[string]instance.ServerTypesAvailability, error) {
 	return c.in(scw.Zone(zone)).Stock(ctx)
 }
 
 // Offer finds what a server of Elastic Metal is ordered as. It refuses one that cannot be ordered or used.
-func (c *Cloud) Offer(ctx context.Context, want blueprint.MetalServer) (*baremetal.Offer, error) {
+func (c *Client) Offer(ctx context.Context, want blueprint.MetalServer) (*baremetal.Offer, error) {
 	return c.in(scw.Zone(want.Zone)).offer(ctx, want)
 }
 
 // MetalQuota is the name of the quota that a server of Elastic Metal counts for. It is empty if the zone has
 // no such offer.
-func (c *Cloud) MetalQuota(ctx context.Context, want blueprint.MetalServer) (string, error) {
+func (c *Client) MetalQuota(ctx context.Context, want blueprint.MetalServer) (string, error) {
 	all, err := c.in(scw.Zone(want.Zone)).offers(ctx, want.Billing)
 	if i := slices.IndexFunc(all, func(o *baremetal.Offer) bool { return o.Name == want.Type }); i >= 0 {
 		return all[i].QuotaName, err

@@ -1,8 +1,9 @@
-package scaleway
+package offers
 
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,10 +19,8 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-func isMetal(n estate.Node) bool { return n.Metal != nil }
-
 // offers lists what the zone sells by the hour or by the month. Each has an offer of its own.
-func (c *Cloud) offers(ctx context.Context, billing string) ([]*baremetal.Offer, error) {
+func (c *Client) offers(ctx context.Context, billing string) ([]*baremetal.Offer, error) {
 	if !slices.Contains(c.metal.Zones(), c.Zone) {
 		return nil, nil
 	}
@@ -34,14 +33,14 @@ func (c *Cloud) offers(ctx context.Context, billing string) ([]*baremetal.Offer,
 }
 
 // offer finds the offer that has the file's billing. It refuses a server that cannot be ordered or used.
-func (c *Cloud) offer(ctx context.Context, want blueprint.MetalServer) (*baremetal.Offer, error) {
-	_, final, err := c.orderOffers(ctx, want)
+func (c *Client) offer(ctx context.Context, want blueprint.MetalServer) (*baremetal.Offer, error) {
+	_, final, err := c.OrderOffers(ctx, want)
 	return final, err
 }
 
-// orderOffers finds the offer that a server is ordered as, and the one that it has when its node is Ready. The first
+// OrderOffers finds the offer that a server is ordered as, and the one that it has when its node is Ready. The first
 // is hourly, unless Scaleway sells the type only by the month.
-func (c *Cloud) orderOffers(
+func (c *Client) OrderOffers(
 	ctx context.Context, want blueprint.MetalServer,
 ) (first, final *baremetal.Offer, err error) {
 	find := func(billing string) (*baremetal.Offer, error) {
@@ -78,10 +77,10 @@ func orderable(what string, o *baremetal.Offer, want blueprint.MetalServer, zone
 		return outcome.Refuse(what, fmt.Sprintf("%s is out of stock in %s", want.Type, zone),
 			"choose another type or zone in the file, or try again later")
 	}
-	if want.Private && networkOption(o) == nil {
-		return noNetworks(what, o.Name)
+	if want.Private && NetworkOption(o) == nil {
+		return NoNetworks(what, o.Name)
 	}
-	if why, do := lacking(o, want); why != "" {
+	if why, do := Lacking(o, want); why != "" {
 		return outcome.Refuse(what, why, do)
 	}
 	return fitting(what, o, want.Disk)
@@ -89,7 +88,8 @@ func orderable(what string, o *baremetal.Offer, want blueprint.MetalServer, zone
 
 var listOffersCommand = advice.Command{"scw", "baremetal", "offer", "list"}
 
-func noNetworks(what, offer string) error {
+// NoNetworks refuses an offer that cannot join a private network.
+func NoNetworks(what, offer string) error {
 	return outcome.Refuse(what, offer+" cannot join a private network: Scaleway has no such option for it",
 		advice.Sayf("choose another type in the file; see: %s", listOffersCommand))
 }
@@ -124,14 +124,14 @@ func fitting(what string, o *baremetal.Offer, rule estate.MetalDisk) error {
 	return nil
 }
 
-// lacking says why an offer cannot have a server's bandwidth or its local volumes, and what to do.
-func lacking(o *baremetal.Offer, want blueprint.MetalServer) (why, do string) {
-	if want.Bandwidth != "" && bandwidthOption(o, want.Bandwidth) == nil {
+// Lacking says why an offer cannot have a server's bandwidth or its local volumes, and what to do.
+func Lacking(o *baremetal.Offer, want blueprint.MetalServer) (why, do string) {
+	if want.Bandwidth != "" && BandwidthOption(o, want.Bandwidth) == nil {
 		var offered []string
 		for _, option := range bandwidthOptions(o) {
-			offered = append(offered, formatBandwidth(option.PublicBandwidth.BandwidthInBps))
+			offered = append(offered, FormatBandwidth(option.PublicBandwidth.BandwidthInBps))
 		}
-		do = "remove metal.bandwidth of the pool for the " + formatBandwidth(o.Bandwidth) + " that are included"
+		do = "remove metal.bandwidth of the pool for the " + FormatBandwidth(o.Bandwidth) + " that are included"
 		if len(offered) > 0 {
 			do += ", or write one of these: " + strings.Join(offered, ", ")
 		}
@@ -178,7 +178,7 @@ func unitOf(option *baremetal.OfferOptionOffer) price.Unit {
 
 // metalPrices are those of what the file's billing of Elastic Metal offers.
 // A server that the file bills by the month may still be billed by the hour.
-func (c *Cloud) metalPrices(ctx context.Context) (map[price.Item]price.Price, error) {
+func (c *Client) metalPrices(ctx context.Context) (map[price.Item]price.Price, error) {
 	out := map[price.Item]price.Price{}
 	for _, billing := range []string{"hourly", "monthly"} {
 		if !slices.ContainsFunc(c.estate.Pools, func(p estate.Pool) bool {
@@ -192,15 +192,15 @@ func (c *Cloud) metalPrices(ctx context.Context) (map[price.Item]price.Price, er
 		}
 		for _, o := range all {
 			add := func(item price.Item, unit price.Unit, money *scw.Money) {
-				if amount, ok := euros(money); ok {
+				if amount, ok := Euros(money); ok {
 					out[item] = price.Price{Amount: amount, Unit: unit, Source: c.catalogue()}
 				}
 			}
-			if option := networkOption(o); option != nil {
+			if option := NetworkOption(o); option != nil {
 				add(price.MetalNetwork(o.Name), unitOf(option), option.Price)
 			}
 			for _, option := range bandwidthOptions(o) {
-				add(price.MetalBandwidth(o.Name, formatBandwidth(option.PublicBandwidth.BandwidthInBps)), unitOf(option),
+				add(price.MetalBandwidth(o.Name, FormatBandwidth(option.PublicBandwidth.BandwidthInBps)), unitOf(option),
 					option.Price)
 			}
 			if billing == "hourly" {
@@ -212,4 +212,16 @@ func (c *Cloud) metalPrices(ctx context.Context) (map[price.Item]price.Price, er
 		}
 	}
 	return out, nil
+}
+
+// ReadOffer returns nil for an offer that is not sold any more.
+func (c *Client) ReadOffer(ctx context.Context, id string) (*baremetal.Offer, error) {
+	o, err := c.metal.GetOffer(&baremetal.GetOfferRequest{Zone: c.Zone, OfferID: id}, scw.WithContext(ctx))
+	switch {
+	case api.NotFound(err):
+		return nil, nil
+	case err == nil && o.ID != id:
+		return nil, errors.New("the answer is about no offer")
+	}
+	return o, err
 }

@@ -1,8 +1,7 @@
-package scaleway
+package offers
 
 import (
 	"context"
-	"slices"
 
 	"bastide/internal/estate"
 	"bastide/internal/scaleway/api"
@@ -15,7 +14,7 @@ import (
 )
 
 // InstanceTypes reads the catalogue of a zone.
-func (c *Cloud) InstanceTypes(ctx context.Context, zone string) ([]*estate.InstanceType, error) {
+func (c *Client) InstanceTypes(ctx context.Context, zone string) ([]*estate.InstanceType, error) {
 	c = c.in(scw.Zone(zone))
 	return api.ListBy(ctx, c.Caller, "Instance types", func(t *estate.InstanceType) string { return t.Name },
 		func(p api.Page) (*instance.ListServersTypesResponse, error) {
@@ -32,44 +31,6 @@ func (c *Cloud) InstanceTypes(ctx context.Context, zone string) ([]*estate.Insta
 		})
 }
 
-// LearnTypes notes in an inventory what Scaleway says of the types that the built-in table lacks, of the file and of
-// the servers that exist. It makes no call if the table has all of the file's. A catalogue that does not answer must
-// not stop a command that creates nothing, so the checks before a purchase ask again.
-func (c *Cloud) LearnTypes(ctx context.Context, inv *Inventory) {
-	if inv == nil {
-		return
-	}
-	inv.Unlisted = map[string]estate.InstanceType{}
-	if inv.listings != nil {
-		for _, s := range inv.listings.servers {
-			if _, listed := estate.LookupInstanceType(s.CommercialType); !listed {
-				inv.Unlisted[s.CommercialType] = estate.InstanceType{Name: s.CommercialType, Arch: string(s.Arch)}
-			}
-		}
-	}
-	missing := c.estate.UnknownTypes()
-	for _, zone := range c.used() {
-		if len(missing) == 0 {
-			break
-		}
-		types, _ := c.InstanceTypes(ctx, string(zone))
-		for _, t := range types {
-			if i := slices.Index(missing, t.Name); i >= 0 {
-				inv.Unlisted[t.Name] = *t
-				missing = slices.Delete(missing, i, i+1)
-			}
-		}
-	}
-}
-
-// archOf is estate.ARM for an Instance type with that processor, and empty for all others.
-func (inv *Inventory) archOf(name string) string {
-	if listed, _ := estate.LookupInstanceType(name); listed.Arch == estate.ARM || inv.Unlisted[name].Arch == estate.ARM {
-		return estate.ARM
-	}
-	return ""
-}
-
 // Article is an entry of a catalogue.
 type Article struct {
 	Name    string // its letter case differs between products
@@ -80,7 +41,7 @@ type Article struct {
 func articleName(a *Article) string { return a.Name }
 
 // GatewayTypes reads the catalogue of the estate's zone.
-func (c *Cloud) GatewayTypes(ctx context.Context) ([]*Article, error) {
+func (c *Client) GatewayTypes(ctx context.Context) ([]*Article, error) {
 	return api.ListBy(ctx, c.Caller, "types of gateways", articleName,
 		func(p api.Page) (*vpcgw.ListGatewayTypesResponse, error) {
 			return c.gateways.ListGatewayTypes(&vpcgw.ListGatewayTypesRequest{Zone: c.Zone}, p.With)
@@ -95,7 +56,7 @@ func (c *Cloud) GatewayTypes(ctx context.Context) ([]*Article, error) {
 }
 
 // LoadBalancerTypes reads the catalogue of the estate's zone.
-func (c *Cloud) LoadBalancerTypes(ctx context.Context) ([]*Article, error) {
+func (c *Client) LoadBalancerTypes(ctx context.Context) ([]*Article, error) {
 	return api.ListBy(ctx, c.Caller, "types of load balancers", articleName,
 		func(p api.Page) (*lb.ListLBTypesResponse, error) {
 			return c.balancers.ListLBTypes(&lb.ZonedAPIListLBTypesRequest{Zone: c.Zone, Page: p.Number, PageSize: p.Size},
@@ -111,7 +72,7 @@ func (c *Cloud) LoadBalancerTypes(ctx context.Context) ([]*Article, error) {
 }
 
 // DatabaseTypes reads the catalogue of the estate's region.
-func (c *Cloud) DatabaseTypes(ctx context.Context) ([]*Article, error) {
+func (c *Client) DatabaseTypes(ctx context.Context) ([]*Article, error) {
 	return api.ListBy(ctx, c.Caller, "types of databases", articleName,
 		func(p api.Page) (*rdb.ListNodeTypesResponse, error) {
 			return c.databases.ListNodeTypes(&rdb.ListNodeTypesRequest{Region: c.Region, IncludeDisabledTypes: true,
@@ -127,7 +88,7 @@ func (c *Cloud) DatabaseTypes(ctx context.Context) ([]*Article, error) {
 }
 
 // PostgresEngines reads the catalogue of the estate's region.
-func (c *Cloud) PostgresEngines(ctx context.Context) ([]*Article, error) {
+func (c *Client) PostgresEngines(ctx context.Context) ([]*Article, error) {
 	engines, err := api.ListBy(ctx, c.Caller, "database engines", func(e *rdb.DatabaseEngine) string { return e.Name },
 		func(p api.Page) (*rdb.ListDatabaseEnginesResponse, error) {
 			return c.databases.ListDatabaseEngines(&rdb.ListDatabaseEnginesRequest{Region: c.Region, Page: p.Number,

@@ -1,4 +1,4 @@
-package scaleway
+package offers
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 // now: two listings, at the same time. What it does not answer is priced from
 // the table. A failure says nothing about the estate, so that callers go on with
 // the table alone.
-func (c *Cloud) Prices(ctx context.Context) (map[price.Item]price.Price, error) {
+func (c *Client) Prices(ctx context.Context) (map[price.Item]price.Price, error) {
 	var machines, storage, metal map[price.Item]price.Price
 	if err := api.All(ctx, into(&machines, c.machinePrices), into(&storage, c.storagePrices), into(&metal, c.metalPrices)); err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (c *Cloud) Prices(ctx context.Context) (map[price.Item]price.Price, error) 
 
 // machinePrices reads the public catalogue, which names an Instance type as its
 // offer and prices it in one zone.
-func (c *Cloud) machinePrices(ctx context.Context) (map[price.Item]price.Price, error) {
+func (c *Client) machinePrices(ctx context.Context) (map[price.Item]price.Price, error) {
 	products, err := api.ListBy(ctx, c.Caller, "prices of Instances", func(p *catalog.PublicCatalogProduct) string { return p.Sku },
 		func(p api.Page) (*catalog.ListPublicCatalogProductsResponse, error) {
 			return c.products.ListPublicCatalogProducts(&catalog.PublicCatalogAPIListPublicCatalogProductsRequest{
@@ -57,7 +57,7 @@ func (c *Cloud) machinePrices(ctx context.Context) (map[price.Item]price.Price, 
 	return out, err
 }
 
-func (c *Cloud) machinePrice(p *catalog.PublicCatalogProduct) (price.Item, price.Amount, bool) {
+func (c *Client) machinePrice(p *catalog.PublicCatalogProduct) (price.Item, price.Amount, bool) {
 	if p.Properties == nil || p.Properties.Instance == nil || p.Price == nil || p.UnitOfMeasure == nil || p.Locality == nil {
 		return "", 0, false
 	}
@@ -67,12 +67,12 @@ func (c *Cloud) machinePrice(p *catalog.PublicCatalogProduct) (price.Item, price
 	if p.Locality.Zone == nil || *p.Locality.Zone != c.Zone {
 		return "", 0, false
 	}
-	amount, ok := euros(p.Price.RetailPrice)
+	amount, ok := Euros(p.Price.RetailPrice)
 	return price.Item("instance/" + strings.ToUpper(p.Properties.Instance.OfferID)), amount, ok && p.Properties.Instance.OfferID != ""
 }
 
 // storagePrices reads the kinds of block volumes, which differ by their IOPS.
-func (c *Cloud) storagePrices(ctx context.Context) (map[price.Item]price.Price, error) {
+func (c *Client) storagePrices(ctx context.Context) (map[price.Item]price.Price, error) {
 	types, err := api.ListBy(ctx, c.Caller, "prices of block storage", func(t *block.VolumeType) string { return t.Type },
 		func(p api.Page) (*block.ListVolumeTypesResponse, error) {
 			return c.blocks.ListVolumeTypes(&block.ListVolumeTypesRequest{Zone: c.Zone, Page: p.Number, PageSize: p.Size}, p.With)
@@ -84,21 +84,21 @@ func (c *Cloud) storagePrices(ctx context.Context) (map[price.Item]price.Price, 
 		if t.Specs == nil || t.Specs.PerfIops == nil {
 			continue
 		}
-		if amount, ok := euros(t.Pricing); ok {
+		if amount, ok := Euros(t.Pricing); ok {
 			out[price.Item(fmt.Sprintf("block/%d", *t.Specs.PerfIops))] = price.Price{Amount: amount, Unit: price.GBHour, Source: c.catalogue()}
 		}
-		if amount, ok := euros(t.SnapshotPricing); ok {
+		if amount, ok := Euros(t.SnapshotPricing); ok {
 			out["snapshot"] = price.Price{Amount: amount, Unit: price.GBHour, Source: c.catalogue()}
 		}
 	}
 	return out, err
 }
 
-func (c *Cloud) catalogue() string { return "the catalogue of " + string(c.Zone) }
+func (c *Client) catalogue() string { return "the catalogue of " + string(c.Zone) }
 
 // types are the Instance types that the file asks for. Prices are read while a survey finds the nodes, so they
 // depend on the pools alone.
-func (c *Cloud) types() []string {
+func (c *Client) types() []string {
 	out := []string{c.estate.ControlPlane.Type}
 	for _, p := range c.estate.Pools {
 		if p.Metal == nil && !slices.Contains(out, p.Type) {
@@ -108,8 +108,8 @@ func (c *Cloud) types() []string {
 	return out
 }
 
-// euros reads an amount. One in another currency, or of nothing, is no price.
-func euros(m *scw.Money) (price.Amount, bool) {
+// Euros reads an amount. One in another currency, or of nothing, is no price.
+func Euros(m *scw.Money) (price.Amount, bool) {
 	if m == nil || m.CurrencyCode != "EUR" || m.Units < 0 || m.Nanos < 0 || m.Units == 0 && m.Nanos == 0 {
 		return 0, false
 	}
