@@ -136,7 +136,8 @@ func (s Env) disks(v *Survey) run.Func {
 		if err := v.Cloud.LetIn(ctx, known); err != nil {
 			return plan.Observed{}, err
 		}
-		disks := rescue.Layer{Estate: v.Estate, Cloud: v.Cloud.Of(a.Step.Node), LookupEnv: s.Config().LookupEnv, Step: s.Say,
+		disks := rescue.Layer{Estate: v.Estate, Cloud: v.Cloud.Of(a.Step.Node).MetalBoot(),
+			LookupEnv: s.Config().LookupEnv, Step: s.Say,
 			Reading: v.Images.Reading,
 			Wish:    rescue.Wish{Erase: v.Disks.Erase},
 			Factory: func() (*factory.Factory, error) { return factory.New(v.Images.Factory) },

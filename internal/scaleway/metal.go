@@ -15,6 +15,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/metalboot"
 	"bastide/internal/scaleway/resources"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
@@ -86,7 +87,7 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 		}
 	}
 	delivered := api.Wait{What: j.name(), To: "become ready", Limit: resources.ForMetal, Fresh: fresh}
-	if s, err = api.Until(ctx, c.Caller, delivered, c.readMetalOn(s.ID), metalVerdict); err != nil {
+	if s, err = api.Until(ctx, c.Caller, delivered, c.MetalBoot().ReadMetalOn(s.ID), metalVerdict); err != nil {
 		return plan.Observed{}, err
 	}
 	if want.Private {
@@ -99,18 +100,6 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 	}
 	want.Address = metalAddress(s)
 	return j.done(s.ID, want.Zone, string(s.Status), want), nil
-}
-
-// readMetalOn also starts a server that was stopped by hand.
-func (c *Cloud) readMetalOn(id string) func(context.Context) (*baremetal.Server, error) {
-	var again resources.Pacing
-	return func(ctx context.Context) (*baremetal.Server, error) {
-		s, err := c.resources().ReadMetal(id)(ctx)
-		if err != nil || s.Status != baremetal.ServerStatusStopped || !again.Due(c.Pace.Settle) {
-			return s, err
-		}
-		return c.metal.StartServer(&baremetal.StartServerRequest{Zone: c.Zone, ServerID: id, BootType: baremetal.ServerBootTypeNormal}, scw.WithContext(ctx))
-	}
 }
 
 // metalVerdict waits for the address too: older types are ready before they have one.
@@ -229,3 +218,19 @@ var metalHandler = handler{
 }
 
 func isMetal(n estate.Node) bool { return n.Metal != nil }
+
+// metalDisk is the disk that a server's tags name. There is none before it was written and compared.
+func (r *reader) metalDisk(s *baremetal.Server) {
+	_, node, ours := strings.Cut(stepOf(s.Tags), "/")
+	note := metalboot.DiskNote(s)
+	if !r.marked(s.Tags) || !ours || !note.Written() {
+		return
+	}
+	it := Item{Kind: blueprint.KindMetalDisk, Step: blueprint.ID(blueprint.KindMetalDisk, node), Name: s.Name, CloudID: s.ID, Zone: string(s.Zone),
+		Status: "Talos is on " + note.Disk(), Settled: s.BootType != baremetal.ServerBootTypeRescue, Created: orZero(s.CreatedAt), on: s.ID,
+		Spec: blueprint.MetalDisk{Server: r.refs.step(s.ID), Rule: estate.MetalDisk{Path: note.Path}, Note: note}}
+	if !it.Settled {
+		it.Status = "not booted: the server is in its rescue system"
+	}
+	r.inv.Items = append(r.inv.Items, it) // not add: the ID is the server's
+}

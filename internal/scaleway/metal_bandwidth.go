@@ -41,7 +41,7 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 		return slices.DeleteFunc(tags, func(t string) bool { return t == blueprint.TagBandwidth })
 	}
 	if !owned {
-		if err := c.retagMetal(ctx, s.ID, func(tags []string) []string {
+		if err := c.MetalBoot().RetagMetal(ctx, s.ID, func(tags []string) []string {
 			return append(untagged(tags), blueprint.TagBandwidth)
 		}); err != nil {
 			return nil, err
@@ -57,11 +57,11 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 	}
 	switch {
 	case want == "":
-		return s, c.retagMetal(ctx, s.ID, untagged)
+		return s, c.MetalBoot().RetagMetal(ctx, s.ID, untagged)
 	case option == nil:
 		return s, nil
 	}
-	return c.bringMetal(ctx, s, "get its option for "+want, func(s *baremetal.Server) bool {
+	return c.MetalBoot().BringMetal(ctx, s, "get its option for "+want, func(s *baremetal.Server) bool {
 		return optionStatus(s, option.ID) == baremetal.ServerOptionOptionStatusOptionStatusEnable
 	}, func(ctx context.Context, s *baremetal.Server) error {
 		switch optionStatus(s, option.ID) { //nolint:exhaustive // in the other states it is on its way
@@ -79,7 +79,7 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 func (c *Cloud) removeOption(
 	ctx context.Context, s *baremetal.Server, o *baremetal.ServerOption,
 ) (*baremetal.Server, error) {
-	return c.bringMetal(ctx, s, "lose its option "+o.Name, func(s *baremetal.Server) bool {
+	return c.MetalBoot().BringMetal(ctx, s, "lose its option "+o.Name, func(s *baremetal.Server) bool {
 		return optionStatus(s, o.ID) == ""
 	},
 		func(ctx context.Context, s *baremetal.Server) error {

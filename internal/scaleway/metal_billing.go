@@ -14,6 +14,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/metalboot"
 	"bastide/internal/scaleway/offers"
 	"bastide/internal/scaleway/resources"
 
@@ -134,7 +135,7 @@ func (c *Cloud) billMonthly(ctx context.Context, j job, want blueprint.MetalBill
 	}
 	old, err := c.Offers().ReadOffer(ctx, s.OfferID)
 	if old != nil && old.SubscriptionPeriod == baremetal.OfferSubscriptionPeriodHourly {
-		_, err = c.bringMetal(ctx, s, "change to monthly billing", func(s *baremetal.Server) bool {
+		_, err = c.MetalBoot().BringMetal(ctx, s, "change to monthly billing", func(s *baremetal.Server) bool {
 			return s.OfferID != old.ID && s.Status == baremetal.ServerStatusReady
 		}, func(ctx context.Context, s *baremetal.Server) error {
 			return errOf(c.metal.MigrateServerToMonthlyOffer(&baremetal.MigrateServerToMonthlyOfferRequest{Zone: c.Zone,
@@ -152,13 +153,13 @@ const tagCancelling = "bastide:cancelling"
 func (c *Cloud) cancelMonthly(ctx context.Context, it Item, cancel func() error) error {
 	s, err := c.resources().ReadMetal(it.CloudID)(ctx)
 	if err == nil && s.Status == baremetal.ServerStatusReady && !s.Protected {
-		if _, err = c.stopMetal(ctx, s); errors.Is(err, errNotDone) { // broken hardware has to go too
+		if _, err = c.MetalBoot().StopMetal(ctx, s); errors.Is(err, metalboot.ErrNotDone) { // broken hardware has to go too
 			err = nil
 		}
 	}
 	if err == nil && !s.Protected && s.Status != baremetal.ServerStatusDelivering &&
 		s.Status != baremetal.ServerStatusDeleting && !slices.Contains(s.Tags, tagCancelling) {
-		err = c.retagMetal(ctx, it.CloudID, func(tags []string) []string { return append(tags, tagCancelling) })
+		err = c.MetalBoot().RetagMetal(ctx, it.CloudID, func(tags []string) []string { return append(tags, tagCancelling) })
 	}
 	if err == nil {
 		err = c.resources().Freed(ctx, cancel)

@@ -42,20 +42,20 @@ func TestUbuntuIsInstalledOnABlankServer(t *testing.T) {
 	w.did(w.region.LoadFaults(fault.Script{Metal: fault.Metal{Uninstalled: "refused"},
 		HTTP: []fault.HTTPRule{{Method: "POST", Path: "/baremetal/**/install", When: fault.When{Nth: 1}, ApplyThenDrop: true}}}))
 	for range 2 {
-		w.did(w.cloud().InstallUbuntu(t.Context(), id, []string{sshKey}))
+		w.did(w.cloud().MetalBoot().InstallUbuntu(t.Context(), id, []string{sshKey}))
 	}
-	if note := must(w.cloud().Disk(t.Context(), id))(w); !note.Installed || w.sent(0, "/install") != 1 {
+	if note := must(w.cloud().MetalBoot().Disk(t.Context(), id))(w); !note.Installed || w.sent(0, "/install") != 1 {
 		t.Errorf("%+v after %d installations", note, w.sent(0, "/install"))
 	}
-	if login := must(w.cloud().Rescue(t.Context(), id, []string{sshKey}))(w); login.Password == "" {
+	if login := must(w.cloud().MetalBoot().Rescue(t.Context(), id, []string{sshKey}))(w); login.Password == "" {
 		t.Error("the password is lost")
 	}
 
 	metal := baremetal.NewAPI(w.console())
 	own := must(metal.GetServer(&baremetal.GetServerRequest{Zone: zone, ServerID: id}))(w).Install
 	must(metal.InstallServer(&baremetal.InstallServerRequest{Zone: zone, ServerID: id, OsID: own.OsID, Hostname: "mine", SSHKeyIDs: own.SSHKeyIDs}))(w)
-	wantError(t, w.cloud().InstallUbuntu(t.Context(), id, []string{sshKey}), outcome.Failed, "may hold data")
-	if note := must(w.cloud().Disk(t.Context(), id))(w); note.Blank || note.Installed {
+	wantError(t, w.cloud().MetalBoot().InstallUbuntu(t.Context(), id, []string{sshKey}), outcome.Failed, "may hold data")
+	if note := must(w.cloud().MetalBoot().Disk(t.Context(), id))(w); note.Blank || note.Installed {
 		t.Errorf("a person's installation is taken for bastide's: %+v", note)
 	}
 }
@@ -68,20 +68,20 @@ func TestAtMostTwoRebootsAreSent(t *testing.T) {
 	ignored := fault.HTTPRule{Method: "POST", Path: "/baremetal/**/reboot", Status: 200, Body: answer}
 	mark := len(w.region.Requests(0))
 	w.did(w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{ignored}}))
-	if _, err := w.cloud().Rescue(t.Context(), id, []string{sshKey}); !errors.Is(err, blueprint.ErrNoRescue) || w.sent(mark, "/reboot") != 2 {
+	if _, err := w.cloud().MetalBoot().Rescue(t.Context(), id, []string{sshKey}); !errors.Is(err, blueprint.ErrNoRescue) || w.sent(mark, "/reboot") != 2 {
 		t.Errorf("%v after %d reboots", err, w.sent(mark, "/reboot"))
 	}
 
 	mark = len(w.region.Requests(0))
 	w.did(w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{ignored,
 		{Method: "GET", Path: "/baremetal/**/servers/*", When: fault.When{From: 3}, Status: 200, Body: answer}}}))
-	if login, err := w.cloud().Rescue(t.Context(), id, []string{sshKey}); err != nil || login.User != "rescue" || w.sent(mark, "/reboot") != 1 {
+	if login, err := w.cloud().MetalBoot().Rescue(t.Context(), id, []string{sshKey}); err != nil || login.User != "rescue" || w.sent(mark, "/reboot") != 1 {
 		t.Errorf("%v, %v after %d reboots", login, err, w.sent(mark, "/reboot"))
 	}
 
 	w.did(w.region.LoadFaults(fault.Script{}))
-	w.did(w.cloud().NoteDisk(t.Context(), id, blueprint.DiskNote{}))
-	wantError(t, w.cloud().InstallUbuntu(t.Context(), id, []string{sshKey}), outcome.Failed, "may hold data")
+	w.did(w.cloud().MetalBoot().NoteDisk(t.Context(), id, blueprint.DiskNote{}))
+	wantError(t, w.cloud().MetalBoot().InstallUbuntu(t.Context(), id, []string{sshKey}), outcome.Failed, "may hold data")
 }
 
 // A written disk stays as long as the file asks for it in any way.
@@ -92,7 +92,7 @@ func TestAnotherPositionNeedsReinstall(t *testing.T) {
 	rule := &w.estate.Pools[0].Metal.Disk
 	*rule = estate.MetalDisk{Position: 2} // an older tag has no position
 	w.wantConverged()
-	w.did(w.cloud().NoteDisk(t.Context(), w.find(metalServer).CloudID, blueprint.DiskNote{Path: "/dev/sda", ID: "A", Asked: 1, Position: 1, Of: 2}))
+	w.did(w.cloud().MetalBoot().NoteDisk(t.Context(), w.find(metalServer).CloudID, blueprint.DiskNote{Path: "/dev/sda", ID: "A", Asked: 1, Position: 1, Of: 2}))
 	if a := w.action("metal-disk/staging-edge-1"); a.Op != plan.Refuse || !strings.Contains(a.Reason, "--reinstall staging-edge-1") {
 		t.Errorf("%s: %s", a.Op, a.Reason)
 	}

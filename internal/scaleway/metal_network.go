@@ -31,7 +31,7 @@ func joins(s *baremetal.Server) (has, settled bool) {
 
 // enableNetworks orders the option for private networks, which takes a delivered server.
 func (c *Cloud) enableNetworks(ctx context.Context, s *baremetal.Server) (*baremetal.Server, error) {
-	return c.bringMetal(ctx, s, "get its option for private networks", func(s *baremetal.Server) bool {
+	return c.MetalBoot().BringMetal(ctx, s, "get its option for private networks", func(s *baremetal.Server) bool {
 		has, settled := joins(s)
 		return has && settled
 	}, func(ctx context.Context, s *baremetal.Server) error {

@@ -45,17 +45,17 @@ func (w written) Apply(ctx context.Context, a plan.Action, known plan.Known) (pl
 	if err := w.LetIn(ctx, known); err != nil {
 		return plan.Observed{}, err
 	}
-	if disk, err := w.Disk(ctx, server.CloudID); err != nil || !disk.Written() {
-		if _, err := w.Rescue(ctx, server.CloudID, []string{sshKey}); err != nil {
+	if disk, err := w.MetalBoot().Disk(ctx, server.CloudID); err != nil || !disk.Written() {
+		if _, err := w.MetalBoot().Rescue(ctx, server.CloudID, []string{sshKey}); err != nil {
 			return plan.Observed{}, err
 		}
 		for _, disk := range []string{blueprint.DiskWriting, "/dev/sda"} {
-			if err := w.NoteDisk(ctx, server.CloudID, blueprint.DiskNote{Path: disk}); err != nil {
+			if err := w.MetalBoot().NoteDisk(ctx, server.CloudID, blueprint.DiskNote{Path: disk}); err != nil {
 				return plan.Observed{}, err
 			}
 		}
 	}
-	return plan.Observed{Step: a.Step.ID, Settled: true, Spec: want}, w.Boot(ctx, server.CloudID)
+	return plan.Observed{Step: a.Step.ID, Settled: true, Spec: want}, w.MetalBoot().Boot(ctx, server.CloudID)
 }
 
 // troubleMetal loads a fault of the only server.
@@ -165,8 +165,8 @@ func TestMetalChangesByHand(t *testing.T) {
 		t.Errorf("doctor found %v", well)
 	}
 	for disk, want := range map[string]string{"/dev/sda": "waits in its rescue system", blueprint.DiskWriting: "no disk has a complete Talos"} {
-		must(w.cloud().Rescue(t.Context(), found.CloudID, []string{sshKey}))(w)
-		if err := w.cloud().NoteDisk(t.Context(), found.CloudID, blueprint.DiskNote{Path: disk}); err != nil {
+		must(w.cloud().MetalBoot().Rescue(t.Context(), found.CloudID, []string{sshKey}))(w)
+		if err := w.cloud().MetalBoot().NoteDisk(t.Context(), found.CloudID, blueprint.DiskNote{Path: disk}); err != nil {
 			t.Fatal(err)
 		}
 		if idle := w.examine()["idle-metal"]; len(idle) != 1 || !strings.Contains(idle[0], want) {

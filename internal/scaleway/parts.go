@@ -2,6 +2,7 @@ package scaleway
 
 import (
 	"bastide/internal/scaleway/identity"
+	"bastide/internal/scaleway/metalboot"
 	"bastide/internal/scaleway/offers"
 	"bastide/internal/scaleway/resources"
 )
@@ -16,3 +17,6 @@ func (c *Cloud) Identity() *identity.Client { return identity.New(c.Caller, c.cl
 
 // Offers reads types, prices, stock and quotas.
 func (c *Cloud) Offers() *offers.Client { return offers.New(c.Caller, c.client, c.estate) }
+
+// MetalBoot boots servers of Elastic Metal in this view's zone; see Of.
+func (c *Cloud) MetalBoot() *metalboot.Client { return metalboot.New(c.Caller, c.client) }

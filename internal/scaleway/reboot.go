@@ -33,7 +33,7 @@ func (inv *Inventory) Handling(id string) Handling {
 	}
 	if i := slices.IndexFunc(inv.listings.metal, func(s *metalFound) bool { return s.ID == id }); i >= 0 {
 		s := inv.listings.metal[i]
-		return Handling{orZero(s.UpdatedAt), s.BootType == rescue, s.Protected}
+		return Handling{orZero(s.UpdatedAt), s.BootType == baremetal.ServerBootTypeRescue, s.Protected}
 	}
 	return Handling{}
 }
@@ -46,7 +46,7 @@ func (c *Cloud) Reboot(ctx context.Context, name string, server plan.Observed) e
 	_, metal := server.Spec.(blueprint.MetalServer)
 	err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 		if metal {
-			return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: id, BootType: normal},
+			return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: id, BootType: baremetal.ServerBootTypeNormal},
 				scw.WithContext(ctx)))
 		}
 		return errOf(c.instances.ServerAction(&instance.ServerActionRequest{Zone: c.Zone, ServerID: id,

@@ -35,7 +35,7 @@ func TestReboot(t *testing.T) {
 	}
 	id := live.Steps[metalServer].CloudID
 	must(baremetal.NewAPI(w.console()).UpdateServer(&baremetal.UpdateServerRequest{Zone: zone, ServerID: id, Protected: new(true)}))(w)
-	if _, err := w.cloud().Rescue(t.Context(), id, []string{sshKey}); err != nil {
+	if _, err := w.cloud().MetalBoot().Rescue(t.Context(), id, []string{sshKey}); err != nil {
 		t.Fatal(err)
 	}
 	if got := w.whole(t.Context()).Handling(id); !got.Rescue || !got.Protected {

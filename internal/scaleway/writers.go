@@ -87,7 +87,7 @@ func (w Writers) stop(ctx context.Context, server Item) error {
 	if err != nil {
 		return err
 	}
-	return errOf(c.stopMetal(ctx, s))
+	return errOf(c.MetalBoot().StopMetal(ctx, s))
 }
 
 // Detach takes the volumes of claims from the estate's servers: those that the storage driver made, and those with the

@@ -66,6 +66,8 @@ var house = map[string]room{
 		"it reads rights and credentials, and knows no plan and no inventory"},
 	"scaleway/offers": {[]string{"scaleway/api", "plan/blueprint", "plan/price", "estate", "outcome"},
 		"it reads what is sold, and knows no resource that exists"},
+	"scaleway/metalboot": {[]string{"scaleway/api", "scaleway/resources", "plan/blueprint", "outcome"},
+		"it boots the server that it is given, and knows no estate"},
 	"store": {[]string{"scaleway/api", "scaleway/objects", "plan/blueprint", "outcome"},
 		"it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"incluster": {[]string{"estate", "kube", "outcome", "vault"}, "it is a contract between two builds, so it has formats and no decisions"},
@@ -181,7 +183,7 @@ func rowOf(dir string) string {
 // parts are rows that come with the package around them.
 var parts = []string{"scaleway/api", "scaleway/objects", "talos/config",
 	"talos/reach", "talos/etcd", "talos/health", "talos/rekey", "talos/logs",
-	"scaleway/resources", "scaleway/identity", "scaleway/offers"}
+	"scaleway/resources", "scaleway/identity", "scaleway/offers", "scaleway/metalboot"}
 
 func allowed(from string, r room, to string) bool {
 	row := rowOf(to)
@@ -263,7 +265,7 @@ var largeTypes = []struct {
 	folder, name string
 	methods      int
 }{
-	{"scaleway", "Cloud", 282},
+	{"scaleway", "Cloud", 269},
 	{"talos", "Cluster", 232},
 }
 

@@ -1,4 +1,4 @@
-package scaleway
+package metalboot
 
 import (
 	"context"
@@ -27,9 +27,9 @@ func installed(s *baremetal.Server) bool {
 }
 
 // afterInstallation reads a server when Scaleway installs nothing on it.
-func (c *Cloud) afterInstallation(ctx context.Context, id string) (*baremetal.Server, error) {
+func (c *Client) afterInstallation(ctx context.Context, id string) (*baremetal.Server, error) {
 	return api.Until(ctx, c.Caller, api.Wait{What: "the installation on the server " + id, To: "end", Limit: resources.ForMetal},
-		c.resources().ReadMetal(id),
+		c.resources.ReadMetal(id),
 		func(s *baremetal.Server) api.Verdict {
 			v := resources.Verdict(s.Status)
 			if v.Done = !installing(s); !v.Done {
@@ -41,12 +41,12 @@ func (c *Cloud) afterInstallation(ctx context.Context, id string) (*baremetal.Se
 
 // InstallUbuntu lets Scaleway install Ubuntu with these public SSH keys, unless it has done so, and waits for
 // the end. That erases the disks, so it refuses a server that is not blank.
-func (c *Cloud) InstallUbuntu(ctx context.Context, id string, public []string) error {
+func (c *Client) InstallUbuntu(ctx context.Context, id string, public []string) error {
 	s, err := c.afterInstallation(ctx, id)
 	if err != nil {
 		return err
 	}
-	if !diskNote(s).Blank {
+	if !DiskNote(s).Blank {
 		return outcome.Fail("Ubuntu was not installed on "+s.Name, "the server may hold data", "run the command again")
 	}
 	if installed(s) {
@@ -60,7 +60,7 @@ func (c *Cloud) InstallUbuntu(ctx context.Context, id string, public []string) e
 	if err != nil {
 		return err
 	}
-	if _, err := c.bringMetal(ctx, s, "begin to install Ubuntu", func(s *baremetal.Server) bool {
+	if _, err := c.BringMetal(ctx, s, "begin to install Ubuntu", func(s *baremetal.Server) bool {
 		return installing(s) || installed(s)
 	},
 		func(ctx context.Context, _ *baremetal.Server) error {
@@ -79,7 +79,7 @@ func (c *Cloud) InstallUbuntu(ctx context.Context, id string, public []string) e
 
 // ubuntu is the ID of the oldest Ubuntu since 22.04 that Scaleway installs on a server, or else of its newest.
 // Recent kernels cannot write to the disks of some older types.
-func (c *Cloud) ubuntu(ctx context.Context, s *baremetal.Server) (string, error) {
+func (c *Client) ubuntu(ctx context.Context, s *baremetal.Server) (string, error) {
 	all, err := api.List(ctx, c.Caller, "operating systems of Elastic Metal",
 		func(p api.Page) (*baremetal.ListOSResponse, error) {
 			return c.metal.ListOS(&baremetal.ListOSRequest{Zone: c.Zone, OfferID: &s.OfferID, Page: p.Number, PageSize: p.Size},
