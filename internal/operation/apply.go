@@ -274,7 +274,7 @@ func (s Env) leaveControlPlane(ctx context.Context, v *session.Survey, node stri
 	address := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes[node]
 	if address.IsValid() && !v.Estate.Public() {
 		say("leaving the load balancer")
-		if err := v.Cloud.TakeOut(ctx, address); err != nil {
+		if err := v.Cloud.Backends().TakeOut(ctx, address); err != nil {
 			return v.Cloud.Failed("could not take "+node+" out of the load balancer", err)
 		}
 	}

@@ -132,7 +132,7 @@ func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []tal
 		return nil
 	}
 	const want = "running, health check passed"
-	all, err := v.Cloud.StillServed(ctx, v.Inventory, min(s.Config().Patience, servedWithin))
+	all, err := v.Cloud.Backends().StillServed(ctx, v.Inventory.Balancers(), min(s.Config().Patience, servedWithin))
 	if err != nil {
 		return []talos.Check{{Node: v.Estate.Name + "-api", Name: "load balancer", Want: want,
 			Have:  "not known: " + err.Error(),

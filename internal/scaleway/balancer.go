@@ -143,3 +143,11 @@ var balancerHandler = handler{
 	remove:  (*Cloud).removeBalancer,
 	command: deleteInZone("lb", "lb"),
 }
+
+// Balancers are the load balancers that were listed for the inventory.
+func (inv *Inventory) Balancers() []*lb.LB {
+	if inv.listings == nil {
+		return nil
+	}
+	return inv.listings.balancers
+}

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -163,30 +162,6 @@ func (c *Cloud) TryAttach(ctx context.Context, balancer, network string) error {
 		return errOf(c.balancers.AttachPrivateNetwork(&lb.ZonedAPIAttachPrivateNetworkRequest{Zone: c.Zone, LBID: balancer,
 			PrivateNetworkID: network}, scw.WithContext(ctx)))
 	})
-}
-
-// AwaitHealthCheck waits until a server behind a load balancer passes its health check. If none does in time, it
-// reports whether a check has failed.
-func (c *Cloud) AwaitHealthCheck(
-	ctx context.Context, balancer string, patience time.Duration,
-) (passed, failed bool, err error) {
-	for begun := time.Now(); ; {
-		stats, err := c.resources().ListBackendStats(ctx, balancer)
-		if err != nil {
-			return false, false, err
-		}
-		for _, s := range stats {
-			passed = passed || s.LastHealthCheckStatus == lb.BackendServerStatsHealthCheckStatusPassed
-			failed = failed || s.LastHealthCheckStatus == lb.BackendServerStatsHealthCheckStatusFailed
-		}
-		waited := time.Since(begun)
-		if passed || waited > patience && failed || waited > resources.ForLB {
-			return passed, failed, nil
-		}
-		if err := api.Sleep(ctx, c.Pace.Next(waited)); err != nil {
-			return false, false, err
-		}
-	}
 }
 
 // TryDemotion takes the rank of an admin from a user of a database, and reads whether the user still has it.

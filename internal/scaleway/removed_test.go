@@ -114,7 +114,7 @@ func TestControlPlaneNodesThatLeftTheFileAreRemoved(t *testing.T) {
 	}
 	c := w.cloud()
 	served := func() (n int) {
-		all, err := c.Served(t.Context(), 0)
+		all, err := c.Backends().Served(t.Context(), 0)
 		w.did(err)
 		for _, s := range all {
 			if s.Server == address {
@@ -126,7 +126,7 @@ func TestControlPlaneNodesThatLeftTheFileAreRemoved(t *testing.T) {
 	if served() != 2 {
 		t.Errorf("it is behind %d ports of the load balancer, want 2", served())
 	}
-	w.did(c.TakeOut(t.Context(), address))
+	w.did(c.Backends().TakeOut(t.Context(), address))
 	if served() != 0 {
 		t.Error("the load balancer still uses it")
 	}

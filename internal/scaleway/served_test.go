@@ -16,7 +16,7 @@ func TestTheLoadBalancerTellsWhichServersItUses(t *testing.T) {
 	if err := w.up(t.Context(), c); err != nil {
 		t.Fatal(err)
 	}
-	all, err := c.Served(t.Context(), time.Nanosecond)
+	all, err := c.Backends().Served(t.Context(), time.Nanosecond)
 	if err != nil {
 		t.Fatal(err)
 	}

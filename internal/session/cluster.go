@@ -134,7 +134,7 @@ func (s *Session) clusterBy(dial reach.Dialer, v *Survey, bundle *vault.Bundle) 
 		}
 	}
 	if !s.Estate.Public() { // only a private estate has a load balancer
-		o.Rotation = v.Cloud.Rotate
+		o.Rotation = v.Cloud.Backends().Rotate
 	}
 	return talos.New(o)
 }

@@ -68,6 +68,8 @@ var house = map[string]room{
 		"it reads what is sold, and knows no resource that exists"},
 	"scaleway/metalboot": {[]string{"scaleway/api", "scaleway/resources", "plan/blueprint", "outcome"},
 		"it boots the server that it is given, and knows no estate"},
+	"scaleway/backends": {[]string{"scaleway/api", "scaleway/resources", "plan/blueprint"},
+		"it moves servers in and out of load balancers, and is told which are the estate's"},
 	"store": {[]string{"scaleway/api", "scaleway/objects", "plan/blueprint", "outcome"},
 		"it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"incluster": {[]string{"estate", "kube", "outcome", "vault"}, "it is a contract between two builds, so it has formats and no decisions"},
@@ -183,7 +185,7 @@ func rowOf(dir string) string {
 // parts are rows that come with the package around them.
 var parts = []string{"scaleway/api", "scaleway/objects", "talos/config",
 	"talos/reach", "talos/etcd", "talos/health", "talos/rekey", "talos/logs",
-	"scaleway/resources", "scaleway/identity", "scaleway/offers", "scaleway/metalboot"}
+	"scaleway/resources", "scaleway/identity", "scaleway/offers", "scaleway/metalboot", "scaleway/backends"}
 
 func allowed(from string, r room, to string) bool {
 	row := rowOf(to)
@@ -265,7 +267,7 @@ var largeTypes = []struct {
 	folder, name string
 	methods      int
 }{
-	{"scaleway", "Cloud", 269},
+	{"scaleway", "Cloud", 261},
 	{"talos", "Cluster", 232},
 }
 

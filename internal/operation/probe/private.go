@@ -160,7 +160,7 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 	}
 	showProgress(ctx, "waiting for a health check")
 	balancer, _ := l.Get(to.LoadBalancer)
-	passed, failed, err := b.Cloud.AwaitHealthCheck(ctx, balancer.CloudID, l.Limits.Health)
+	passed, failed, err := b.Cloud.Backends().AwaitHealthCheck(ctx, balancer.CloudID, l.Limits.Health)
 	switch {
 	case err != nil:
 		return answer{}, err
