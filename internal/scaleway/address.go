@@ -131,7 +131,8 @@ func (r *reader) edgeIPs() {
 // is in use is refused.
 func (c *Cloud) releaseEdgeIP(ctx context.Context, it Item) error {
 	zone := scw.Zone(it.Zone)
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the address " + it.Name, To: "be released", Limit: resources.ForFree},
+	if _, err := api.Until(ctx, c.Caller,
+		api.Wait{What: "the address " + it.Name, To: "be released", Limit: resources.ForFree},
 		func(ctx context.Context) (*lb.IP, error) {
 			return c.balancers.GetIP(&lb.ZonedAPIGetIPRequest{Zone: zone, IPID: it.CloudID}, scw.WithContext(ctx))
 		},

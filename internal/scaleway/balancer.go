@@ -78,13 +78,15 @@ func (c *Cloud) applyAttachment(ctx context.Context, j job, want blueprint.LBAtt
 		}
 		return nil, false, err
 	}
-	_, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForLB, find, func(ctx context.Context) (*lb.PrivateNetwork, error) {
-		if _, err := c.resources().BalancerReady(ctx, balancer, false); err != nil {
-			return nil, err
-		}
-		return c.balancers.AttachPrivateNetwork(&lb.ZonedAPIAttachPrivateNetworkRequest{Zone: c.Zone, LBID: balancer, PrivateNetworkID: network,
-			IpamIDs: []string{address}}, scw.WithContext(ctx))
-	})
+	_, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForLB, find,
+		func(ctx context.Context) (*lb.PrivateNetwork, error) {
+			if _, err := c.resources().BalancerReady(ctx, balancer, false); err != nil {
+				return nil, err
+			}
+			return c.balancers.AttachPrivateNetwork(&lb.ZonedAPIAttachPrivateNetworkRequest{Zone: c.Zone, LBID: balancer,
+				PrivateNetworkID: network,
+				IpamIDs:          []string{address}}, scw.WithContext(ctx))
+		})
 	if err != nil {
 		return plan.Observed{}, err
 	}

@@ -135,9 +135,10 @@ func (b DatabaseBackups) create(
 		}
 		return &rdb.DatabaseBackup{ID: all[i].CloudID}, true, err
 	}
-	made, err := api.Ensure(ctx, c.Caller, resources.ForPostgres, find, func(ctx context.Context) (*rdb.DatabaseBackup, error) {
-		return c.databases.CreateDatabaseBackup(req, scw.WithContext(ctx))
-	})
+	made, err := api.Ensure(ctx, c.Caller, resources.ForPostgres, find,
+		func(ctx context.Context) (*rdb.DatabaseBackup, error) {
+			return c.databases.CreateDatabaseBackup(req, scw.WithContext(ctx))
+		})
 	if err == nil {
 		made, err = b.ready(ctx, made.ID)
 	}

@@ -95,7 +95,8 @@ func (r DatabaseRestore) Delete(ctx context.Context) error {
 	if err != nil && !api.NotFound(err) {
 		return err
 	}
-	_, err = api.Until(ctx, c.Caller, api.Wait{What: "the database " + r.Name, To: "disappear", Limit: resources.ForPostgres},
+	_, err = api.Until(ctx, c.Caller,
+		api.Wait{What: "the database " + r.Name, To: "disappear", Limit: resources.ForPostgres},
 		func(ctx context.Context) (bool, error) {
 			_, there, err := r.find(ctx)
 			return there, err
@@ -106,10 +107,11 @@ func (r DatabaseRestore) Delete(ctx context.Context) error {
 // Create creates the database unless it exists.
 func (r DatabaseRestore) Create(ctx context.Context) error {
 	c := r.Cloud
-	return errOf(api.Ensure(ctx, c.Caller, resources.ForPostgres, r.find, func(ctx context.Context) (*rdb.Database, error) {
-		req := &rdb.CreateDatabaseRequest{Region: c.Region, InstanceID: r.On.ID, Name: r.Name}
-		return c.databases.CreateDatabase(req, scw.WithContext(ctx))
-	}))
+	return errOf(api.Ensure(ctx, c.Caller, resources.ForPostgres, r.find,
+		func(ctx context.Context) (*rdb.Database, error) {
+			req := &rdb.CreateDatabaseRequest{Region: c.Region, InstanceID: r.On.ID, Name: r.Name}
+			return c.databases.CreateDatabase(req, scw.WithContext(ctx))
+		}))
 }
 
 // Load lets Scaleway load the backup into the database.

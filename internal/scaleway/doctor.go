@@ -116,13 +116,19 @@ func (c *Cloud) Examine(ctx context.Context) (*Premises, error) {
 			return across(ctx, c, c.all(), (*resources.Client).ListImages)
 		})},
 		{readVPCs, into(&p.vpcs, func(ctx context.Context) ([]*vpc.VPC, error) { return c.resources().ListVPCs(ctx, nil) })},
-		{readNetworks, into(&p.networks, func(ctx context.Context) ([]*vpc.PrivateNetwork, error) { return c.resources().ListNetworks(ctx, nil) })},
-		{readAddresses, into(&p.addresses, func(ctx context.Context) ([]*ipam.IP, error) { return c.resources().ListAddresses(ctx, nil, nil) })},
-		{readGateways, into(&p.gateways, func(ctx context.Context) ([]*vpcgw.Gateway, error) { return c.resources().ListGateways(ctx, nil) })},
-		{readGatewayIPs, into(&p.gatewayIPs, func(ctx context.Context) ([]*vpcgw.IP, error) { return c.resources().ListGatewayIPs(ctx, nil) })},
+		{readNetworks, into(&p.networks,
+			func(ctx context.Context) ([]*vpc.PrivateNetwork, error) { return c.resources().ListNetworks(ctx, nil) })},
+		{readAddresses, into(&p.addresses,
+			func(ctx context.Context) ([]*ipam.IP, error) { return c.resources().ListAddresses(ctx, nil, nil) })},
+		{readGateways, into(&p.gateways,
+			func(ctx context.Context) ([]*vpcgw.Gateway, error) { return c.resources().ListGateways(ctx, nil) })},
+		{readGatewayIPs, into(&p.gatewayIPs,
+			func(ctx context.Context) ([]*vpcgw.IP, error) { return c.resources().ListGatewayIPs(ctx, nil) })},
 		{readPorts, into(&p.ports, c.resources().ListPorts)},
-		{readBalancers, into(&p.balancers, func(ctx context.Context) ([]*lb.LB, error) { return inZones(ctx, c, c.resources().ListBalancersIn) })},
-		{readBalancerIPs, into(&p.balancerIPs, func(ctx context.Context) ([]*lb.IP, error) { return inZones(ctx, c, c.resources().ListEdgeIPsIn) })},
+		{readBalancers, into(&p.balancers,
+			func(ctx context.Context) ([]*lb.LB, error) { return inZones(ctx, c, c.resources().ListBalancersIn) })},
+		{readBalancerIPs, into(&p.balancerIPs,
+			func(ctx context.Context) ([]*lb.IP, error) { return inZones(ctx, c, c.resources().ListEdgeIPsIn) })},
 	}
 	err := api.Together(ctx, len(readings), func(ctx context.Context, i int) error {
 		err := readings[i].read(ctx)

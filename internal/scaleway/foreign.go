@@ -110,7 +110,8 @@ func (c *Cloud) findGone(ctx context.Context, f *found) error {
 	var unknown []*ipam.IP
 	for known, i := f.things(), 0; i < len(f.addresses); i++ {
 		ip := f.addresses[i]
-		if ip.Resource != nil && ip.Resource.ID != "" && !known[ip.Resource.ID] && ours[f.networkOf(ip)] && c.resources().ReadHolder(ip) != nil {
+		if ip.Resource != nil && ip.Resource.ID != "" && !known[ip.Resource.ID] && ours[f.networkOf(ip)] &&
+			c.resources().ReadHolder(ip) != nil {
 			unknown = append(unknown, ip)
 		}
 	}
@@ -153,9 +154,10 @@ func (c *Cloud) findOrphans(ctx context.Context, f *found) error {
 	if len(networks) == 0 {
 		return nil
 	}
-	all, err := across(ctx, c, c.all(), func(there *resources.Client, ctx context.Context, _ []string) ([]*resources.ListedNIC, error) {
-		return there.ListInterfaces(ctx, networks)
-	})
+	all, err := across(ctx, c, c.all(),
+		func(there *resources.Client, ctx context.Context, _ []string) ([]*resources.ListedNIC, error) {
+			return there.ListInterfaces(ctx, networks)
+		})
 	if err != nil {
 		return err
 	}

@@ -80,7 +80,8 @@ func (c *Cloud) restrictBastion(ctx context.Context, g *vpcgw.Gateway, want blue
 			return g, err
 		}
 	}
-	return api.Until(ctx, c.Caller, api.Wait{What: "the bastion of the gateway " + g.Name, To: "take its settings", Limit: resources.ForGateway},
+	return api.Until(ctx, c.Caller,
+		api.Wait{What: "the bastion of the gateway " + g.Name, To: "take its settings", Limit: resources.ForGateway},
 		c.resources().ReadGateway(c.Zone, g.ID), func(g *vpcgw.Gateway) api.Verdict {
 			v := resources.GatewayVerdict(g)
 			if open := rangeText(bastionRanges(g)); open != rangeText(want.BastionAllowed) || !g.BastionEnabled ||

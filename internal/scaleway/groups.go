@@ -19,7 +19,8 @@ import (
 func (c *Cloud) applySecurityGroup(ctx context.Context, j job, want blueprint.SecurityGroup) (plan.Observed, error) {
 	in, out := instance.SecurityGroupPolicy(want.InboundDefault), instance.SecurityGroupPolicy(want.OutboundDefault)
 	g, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForGroup,
-		claimed(c, j.step, c.tags(j.step), c.resources().ListSecurityGroups, func(v *instance.SecurityGroup) []string { return v.Tags }),
+		claimed(c, j.step, c.tags(j.step), c.resources().ListSecurityGroups,
+			func(v *instance.SecurityGroup) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.SecurityGroup, error) {
 			r, err := c.instances.CreateSecurityGroup(&instance.CreateSecurityGroupRequest{Zone: c.Zone, Project: &c.Project, Name: j.step.Name,
 				Tags: c.tags(j.step), Description: want.Description, Stateful: want.Stateful, InboundDefaultPolicy: in, OutboundDefaultPolicy: out,
@@ -114,7 +115,8 @@ func rulesOf(live []*instance.SecurityGroupRule) []blueprint.Rule {
 func (c *Cloud) applyPlacementGroup(ctx context.Context, j job, want blueprint.PlacementGroup) (plan.Observed, error) {
 	kind, mode := instance.PlacementGroupPolicyType(want.Policy), instance.PlacementGroupPolicyMode(want.Mode)
 	g, err := api.Ensure(ctx, c.Caller, resources.ForGroup,
-		claimed(c, j.step, c.tags(j.step), c.resources().ListPlacementGroups, func(v *instance.PlacementGroup) []string { return v.Tags }),
+		claimed(c, j.step, c.tags(j.step), c.resources().ListPlacementGroups,
+			func(v *instance.PlacementGroup) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.PlacementGroup, error) {
 			r, err := c.instances.CreatePlacementGroup(&instance.CreatePlacementGroupRequest{Zone: c.Zone, Project: &c.Project, Name: j.step.Name,
 				Tags: c.tags(j.step), PolicyType: kind, PolicyMode: mode}, scw.WithContext(ctx))

@@ -125,8 +125,9 @@ func (c *Cloud) applySnapshot(ctx context.Context, j job, want blueprint.Snapsho
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	s, err = api.Until(ctx, c.Caller, api.Wait{What: fmt.Sprintf("%s (%s)", j.name(), s.ID), To: "become available", Limit: resources.ForImport,
-		Fresh: fresh}, c.resources().ReadSnapshot(s.ID), snapshotVerdict)
+	s, err = api.Until(ctx, c.Caller,
+		api.Wait{What: fmt.Sprintf("%s (%s)", j.name(), s.ID), To: "become available", Limit: resources.ForImport,
+			Fresh: fresh}, c.resources().ReadSnapshot(s.ID), snapshotVerdict)
 	if err != nil {
 		return plan.Observed{}, failedImport(s, err)
 	}
@@ -191,7 +192,8 @@ func (c *Cloud) importImage(ctx context.Context, j job, want blueprint.Snapshot,
 // removeImage waits for an import that still runs: until it ends it cannot be
 // deleted.
 func (c *Cloud) removeImage(ctx context.Context, it Item) error {
-	_, err := api.Until(ctx, c.Caller, api.Wait{What: "the snapshot " + it.Name, To: "finish its last change", Limit: resources.ForImport},
+	_, err := api.Until(ctx, c.Caller,
+		api.Wait{What: "the snapshot " + it.Name, To: "finish its last change", Limit: resources.ForImport},
 		c.resources().ReadSnapshot(it.CloudID), func(s *block.Snapshot) api.Verdict {
 			return api.Verdict{Status: string(s.Status), Done: s.Status != block.SnapshotStatusCreating}
 		})

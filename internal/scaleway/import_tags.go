@@ -39,9 +39,11 @@ func (c *Cloud) listProject(ctx context.Context) ([]Resource, error) {
 	}
 	home := []scw.Zone{c.Zone}
 	lists := []func(context.Context) ([]Resource, error){
-		listing(c, home, (*resources.Client).ListVPCs), listing(c, home, (*resources.Client).ListBalancers), listing(c, home, (*resources.Client).ListEdgeIPs),
+		listing(c, home, (*resources.Client).ListVPCs), listing(c, home, (*resources.Client).ListBalancers),
+		listing(c, home, (*resources.Client).ListEdgeIPs),
 		listing(c, c.used(), (*resources.Client).ListServers), listing(c, c.used(), (*resources.Client).ListVolumes),
-		listing(c, c.used(), (*resources.Client).ListSecurityGroups), listing(c, c.used(), (*resources.Client).ListPlacementGroups),
+		listing(c, c.used(), (*resources.Client).ListSecurityGroups),
+		listing(c, c.used(), (*resources.Client).ListPlacementGroups),
 	}
 	if c.estate.Services.Postgres != nil {
 		lists = append(lists, listing(c, home, (*resources.Client).ListPostgres))
@@ -50,11 +52,14 @@ func (c *Cloud) listProject(ctx context.Context) ([]Resource, error) {
 		return list(ctx)
 	})
 	buckets := slices.DeleteFunc(f.buckets, func(b *bucket) bool { return b.taken != "" })
-	return slices.Concat(resourcesOf(f.networks), resourcesOf(f.allGateways), resourcesOf(f.gatewayIPs), resourcesOf(f.addresses),
+	return slices.Concat(resourcesOf(f.networks), resourcesOf(f.allGateways), resourcesOf(f.gatewayIPs),
+		resourcesOf(f.addresses),
 		slices.Concat(all...), resourcesOf(buckets), resourcesOf(f.namespaces), resourcesOf(f.secrets)), err
 }
 
-func listing[T any](c *Cloud, zones []scw.Zone, list func(*resources.Client, context.Context, []string) ([]T, error)) func(context.Context) ([]Resource, error) {
+func listing[T any](
+	c *Cloud, zones []scw.Zone, list func(*resources.Client, context.Context, []string) ([]T, error),
+) func(context.Context) ([]Resource, error) {
 	return func(ctx context.Context) ([]Resource, error) {
 		all, err := across(ctx, c, zones, list)
 		return resourcesOf(all), err

@@ -89,7 +89,8 @@ func applying[S blueprint.Spec](
 // uses the thing any more.
 func deleting(call func(c *Cloud, zone scw.Zone, id string, with scw.RequestOption) error) func(*Cloud, context.Context, Item) error {
 	return func(c *Cloud, ctx context.Context, it Item) error {
-		return c.resources().Freed(ctx, func() error { return call(c, cmp.Or(scw.Zone(it.Zone), c.Zone), it.CloudID, scw.WithContext(ctx)) })
+		return c.resources().Freed(ctx,
+			func() error { return call(c, cmp.Or(scw.Zone(it.Zone), c.Zone), it.CloudID, scw.WithContext(ctx)) })
 	}
 }
 

@@ -184,7 +184,8 @@ func (r *reader) controllerBalancers() {
 		}
 		addresses := r.addressesOf(b)
 		r.inv.Items = append(r.inv.Items, Item{Kind: blueprint.KindClusterBalancer, Name: b.Name, CloudID: b.ID, Zone: string(b.Zone),
-			Status: string(b.Status), Settled: resources.BalancerVerdict(b).Done, Created: orZero(b.CreatedAt), leaves: addresses, shared: len(addresses) < len(b.IP),
+			Status: string(b.Status), Settled: resources.BalancerVerdict(b).Done, Created: orZero(b.CreatedAt),
+			leaves: addresses, shared: len(addresses) < len(b.IP),
 			Spec: r.balancerSpec(b)})
 	}
 }

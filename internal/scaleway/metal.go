@@ -67,15 +67,17 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 			return plan.Observed{}, err
 		}
 	}
-	s, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForServer, claim, func(ctx context.Context) (*baremetal.Server, error) {
-		o, _, err := c.Offers().OrderOffers(ctx, want)
-		if err != nil {
-			return nil, err
-		}
-		return c.metal.CreateServer(&baremetal.CreateServerRequest{Zone: c.Zone, ProjectID: &c.Project, OfferID: o.ID, Name: want.Name,
-			Description: "made by bastide for the estate " + c.estate.Name, Tags: append(c.tags(j.step), blueprint.TagBlank)},
-			scw.WithContext(ctx))
-	})
+	s, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForServer, claim,
+		func(ctx context.Context) (*baremetal.Server, error) {
+			o, _, err := c.Offers().OrderOffers(ctx, want)
+			if err != nil {
+				return nil, err
+			}
+			return c.metal.CreateServer(&baremetal.CreateServerRequest{Zone: c.Zone, ProjectID: &c.Project, OfferID: o.ID,
+				Name:        want.Name,
+				Description: "made by bastide for the estate " + c.estate.Name, Tags: append(c.tags(j.step), blueprint.TagBlank)},
+				scw.WithContext(ctx))
+		})
 	if err != nil {
 		return plan.Observed{}, err
 	}
@@ -181,7 +183,8 @@ func (c *Cloud) removeMetal(ctx context.Context, it Item) error {
 	for begun := time.Now(); ; {
 		err := c.cancelMetal(ctx, it)
 		var busy *scw.TransientStateError
-		if !errors.As(err, &busy) || busy.CurrentState != "delivering" || ctx.Err() != nil || time.Since(begun) > resources.ForMetal {
+		if !errors.As(err, &busy) || busy.CurrentState != "delivering" || ctx.Err() != nil ||
+			time.Since(begun) > resources.ForMetal {
 			return err
 		}
 	}
@@ -226,8 +229,10 @@ func (r *reader) metalDisk(s *baremetal.Server) {
 	if !r.marked(s.Tags) || !ours || !note.Written() {
 		return
 	}
-	it := Item{Kind: blueprint.KindMetalDisk, Step: blueprint.ID(blueprint.KindMetalDisk, node), Name: s.Name, CloudID: s.ID, Zone: string(s.Zone),
-		Status: "Talos is on " + note.Disk(), Settled: s.BootType != baremetal.ServerBootTypeRescue, Created: orZero(s.CreatedAt), on: s.ID,
+	it := Item{Kind: blueprint.KindMetalDisk, Step: blueprint.ID(blueprint.KindMetalDisk, node), Name: s.Name,
+		CloudID: s.ID, Zone: string(s.Zone),
+		Status: "Talos is on " + note.Disk(), Settled: s.BootType != baremetal.ServerBootTypeRescue,
+		Created: orZero(s.CreatedAt), on: s.ID,
 		Spec: blueprint.MetalDisk{Server: r.refs.step(s.ID), Rule: estate.MetalDisk{Path: note.Path}, Note: note}}
 	if !it.Settled {
 		it.Status = "not booted: the server is in its rescue system"

@@ -36,7 +36,8 @@ func (m metalOffers) billing() string {
 }
 
 func (c *Cloud) offersOf(ctx context.Context, s *baremetal.Server) (m metalOffers, err error) {
-	if m.now, err = c.Offers().ReadOffer(ctx, s.OfferID); m.billing() != blueprint.Hourly || orZero(m.now.MonthlyOfferID) == "" {
+	if m.now, err = c.Offers().ReadOffer(ctx, s.OfferID); m.billing() != blueprint.Hourly ||
+		orZero(m.now.MonthlyOfferID) == "" {
 		return m, err
 	}
 	if slices.ContainsFunc(c.estate.Pools, func(p estate.Pool) bool {

@@ -68,14 +68,16 @@ func TestAtMostTwoRebootsAreSent(t *testing.T) {
 	ignored := fault.HTTPRule{Method: "POST", Path: "/baremetal/**/reboot", Status: 200, Body: answer}
 	mark := len(w.region.Requests(0))
 	w.did(w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{ignored}}))
-	if _, err := w.cloud().MetalBoot().Rescue(t.Context(), id, []string{sshKey}); !errors.Is(err, blueprint.ErrNoRescue) || w.sent(mark, "/reboot") != 2 {
+	if _, err := w.cloud().MetalBoot().Rescue(t.Context(), id, []string{sshKey}); !errors.Is(err, blueprint.ErrNoRescue) ||
+		w.sent(mark, "/reboot") != 2 {
 		t.Errorf("%v after %d reboots", err, w.sent(mark, "/reboot"))
 	}
 
 	mark = len(w.region.Requests(0))
 	w.did(w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{ignored,
 		{Method: "GET", Path: "/baremetal/**/servers/*", When: fault.When{From: 3}, Status: 200, Body: answer}}}))
-	if login, err := w.cloud().MetalBoot().Rescue(t.Context(), id, []string{sshKey}); err != nil || login.User != "rescue" || w.sent(mark, "/reboot") != 1 {
+	if login, err := w.cloud().MetalBoot().Rescue(t.Context(), id, []string{sshKey}); err != nil ||
+		login.User != "rescue" || w.sent(mark, "/reboot") != 1 {
 		t.Errorf("%v, %v after %d reboots", login, err, w.sent(mark, "/reboot"))
 	}
 
@@ -92,7 +94,8 @@ func TestAnotherPositionNeedsReinstall(t *testing.T) {
 	rule := &w.estate.Pools[0].Metal.Disk
 	*rule = estate.MetalDisk{Position: 2} // an older tag has no position
 	w.wantConverged()
-	w.did(w.cloud().MetalBoot().NoteDisk(t.Context(), w.find(metalServer).CloudID, blueprint.DiskNote{Path: "/dev/sda", ID: "A", Asked: 1, Position: 1, Of: 2}))
+	w.did(w.cloud().MetalBoot().NoteDisk(t.Context(), w.find(metalServer).CloudID,
+		blueprint.DiskNote{Path: "/dev/sda", ID: "A", Asked: 1, Position: 1, Of: 2}))
 	if a := w.action("metal-disk/staging-edge-1"); a.Op != plan.Refuse || !strings.Contains(a.Reason, "--reinstall staging-edge-1") {
 		t.Errorf("%s: %s", a.Op, a.Reason)
 	}

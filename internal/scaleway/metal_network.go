@@ -57,12 +57,14 @@ func (c *Cloud) joinMetal(ctx context.Context, j job, want blueprint.PrivateNIC,
 		n, err2 := of(all, network)
 		return n, err == nil && err2 == nil && n.Status != metalnet.ServerPrivateNetworkStatusDetaching, err
 	}
-	if _, err := api.Ensure(ctx, c.Caller, resources.ForNIC, find, func(ctx context.Context) (*metalnet.ServerPrivateNetwork, error) {
-		return c.addMetalNetwork(ctx, server, network, address)
-	}); err != nil {
+	if _, err := api.Ensure(ctx, c.Caller, resources.ForNIC, find,
+		func(ctx context.Context) (*metalnet.ServerPrivateNetwork, error) {
+			return c.addMetalNetwork(ctx, server, network, address)
+		}); err != nil {
 		return plan.Observed{}, err
 	}
-	n, err := api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become attached", Limit: resources.ForNIC, Fresh: true}, func(ctx context.Context) (joined, error) {
+	n, err := api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become attached", Limit: resources.ForNIC,
+		Fresh: true}, func(ctx context.Context) (joined, error) {
 		n, found, err := find(ctx)
 		if err != nil || !found {
 			return joined{}, err
@@ -179,7 +181,8 @@ func (c *Cloud) leaveNetworks(ctx context.Context, it Item) error {
 			return err
 		}
 	}
-	return errOf(api.Until(ctx, c.Caller, api.Wait{What: "the server " + it.Name, To: "leave its private networks", Limit: resources.ForNIC},
+	return errOf(api.Until(ctx, c.Caller,
+		api.Wait{What: "the server " + it.Name, To: "leave its private networks", Limit: resources.ForNIC},
 		func(ctx context.Context) ([]*metalnet.ServerPrivateNetwork, error) {
 			return c.resources().ListMetalNetworks(ctx, &it.CloudID)
 		},

@@ -52,7 +52,8 @@ func (c *Cloud) applyNIC(ctx context.Context, j job, want blueprint.PrivateNIC) 
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	nic, err = api.Until(ctx, c.Caller, api.Wait{What: j.name(), To: "become available", Limit: resources.ForNIC, Fresh: fresh},
+	nic, err = api.Until(ctx, c.Caller,
+		api.Wait{What: j.name(), To: "become available", Limit: resources.ForNIC, Fresh: fresh},
 		func(ctx context.Context) (*instance.PrivateNIC, error) {
 			r, err := c.instances.GetPrivateNIC(&instance.GetPrivateNICRequest{Zone: c.Zone, ServerID: server, PrivateNicID: nic.ID},
 				scw.WithContext(ctx))

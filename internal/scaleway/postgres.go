@@ -96,7 +96,8 @@ func privateEndpoint(network string) *rdb.EndpointSpec {
 // postgresAtRest also ends with an instance whose volume is full when what is
 // wanted is a larger one.
 func (c *Cloud) postgresAtRest(ctx context.Context, name, id string, fresh bool, want blueprint.Postgres) (*rdb.Instance, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "become ready", Limit: resources.ForPostgres, Fresh: fresh}, c.resources().ReadPostgres(id),
+	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "become ready", Limit: resources.ForPostgres, Fresh: fresh},
+		c.resources().ReadPostgres(id),
 		func(i *rdb.Instance) api.Verdict {
 			v := resources.PostgresVerdict(i)
 			if cured(i, want) {

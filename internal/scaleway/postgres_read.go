@@ -59,9 +59,15 @@ func (c *Cloud) lookInside(ctx context.Context, i *postgresFound) error {
 		return nil
 	}
 	err := api.All(ctx,
-		into(&i.databases, func(ctx context.Context) ([]*rdb.Database, error) { return c.resources().ListDatabases(ctx, i.ID) }),
+		into(&i.databases, func(ctx context.Context) ([]*rdb.Database,
+			error) {
+			return c.resources().ListDatabases(ctx, i.ID)
+		}),
 		into(&i.users, func(ctx context.Context) ([]*rdb.User, error) { return c.resources().ListDatabaseUsers(ctx, i.ID) }),
-		into(&i.privileges, func(ctx context.Context) ([]*rdb.Privilege, error) { return c.resources().ListPrivileges(ctx, i.ID) }),
+		into(&i.privileges, func(ctx context.Context) ([]*rdb.Privilege,
+			error) {
+			return c.resources().ListPrivileges(ctx, i.ID)
+		}),
 	)
 	if api.Busy(err) || api.NotFound(err) && i.Status != rdb.InstanceStatusReady {
 		i.closed = true
@@ -163,7 +169,8 @@ func (r *reader) instance(i *postgresFound) {
 	outside = len(others)
 	it.Spec = blueprint.Postgres{Name: i.Name, Network: r.refs.step(network), Engine: i.Engine, Type: i.NodeType,
 		HighAvailability: highlyAvailable(i.Instance),
-		Size:             estate.Size(resources.SizeOf(i.Instance)), IOPS: iopsOfPostgres(i.Instance), Backup: backupOf(i.Instance),
+		Size:             estate.Size(resources.SizeOf(i.Instance)), IOPS: iopsOfPostgres(i.Instance),
+		Backup:   backupOf(i.Instance),
 		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside,
 		Encrypted: orZero(i.Encryption).Enabled}
 	if p := r.estate.Services.Postgres; p != nil && p.Encrypted && !orZero(i.Encryption).Enabled {
@@ -294,7 +301,8 @@ func (inv *Inventory) userBeside(o *plan.Observed, it Item, have, want blueprint
 // removePostgres deletes an instance with its databases and users as soon as it
 // rests: while it is busy with a change it refuses.
 func (c *Cloud) removePostgres(ctx context.Context, it Item) error {
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the database instance " + it.Name, To: "finish its last change", Limit: resources.ForPostgres},
+	if _, err := api.Until(ctx, c.Caller,
+		api.Wait{What: "the database instance " + it.Name, To: "finish its last change", Limit: resources.ForPostgres},
 		c.resources().ReadPostgres(it.CloudID),
 		func(i *rdb.Instance) api.Verdict {
 			v := resources.PostgresVerdict(i)

@@ -28,7 +28,8 @@ import (
 // TryMail creates a security group without the block on outgoing mail, and reads whether it has it anyway.
 func (c *Cloud) TryMail(ctx context.Context, step blueprint.Step) (blocked bool, err error) {
 	g, err := api.Ensure(ctx, c.Caller, resources.ForGroup,
-		claimed(c, step, stepTag(step), c.resources().ListSecurityGroups, func(v *instance.SecurityGroup) []string { return v.Tags }),
+		claimed(c, step, stepTag(step), c.resources().ListSecurityGroups,
+			func(v *instance.SecurityGroup) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.SecurityGroup, error) {
 			r, err := c.instances.CreateSecurityGroup(&instance.CreateSecurityGroupRequest{Zone: c.Zone, Project: &c.Project,
 				Name: step.Name,

@@ -38,7 +38,9 @@ type productFacts struct {
 }
 
 // byTags is a reading that lists only what has the estate's tags.
-func byTags[T any](list func(*resources.Client, context.Context, []string) ([]T, error)) func(*Cloud, context.Context) error {
+func byTags[T any](
+	list func(*resources.Client, context.Context, []string) ([]T, error),
+) func(*Cloud, context.Context) error {
 	return func(c *Cloud, ctx context.Context) error { return errOf(list(c.resources(), ctx, c.markTags())) }
 }
 
@@ -55,7 +57,8 @@ var products = map[Product]productFacts{
 	Instances: {[]blueprint.Kind{blueprint.KindPublicIP, blueprint.KindSecurityGroup, blueprint.KindSecurityRules,
 		blueprint.KindPlacementGroup,
 		blueprint.KindServer, blueprint.KindPrivateNIC, blueprint.KindPower}, byTags((*resources.Client).ListServers)},
-	BlockStorage:  {[]blueprint.Kind{blueprint.KindSnapshot, blueprint.KindVolume}, byTags((*resources.Client).ListVolumes)},
+	BlockStorage: {[]blueprint.Kind{blueprint.KindSnapshot, blueprint.KindVolume},
+		byTags((*resources.Client).ListVolumes)},
 	ObjectStorage: {[]blueprint.Kind{blueprint.KindImageObject, blueprint.KindBucket}, nil},
 	ElasticMetal: {[]blueprint.Kind{blueprint.KindMetalServer, blueprint.KindMetalDisk, blueprint.KindMetalBilling},
 		byTags((*resources.Client).ListMetal)},

@@ -46,7 +46,8 @@ func (c *Cloud) Reboot(ctx context.Context, name string, server plan.Observed) e
 	_, metal := server.Spec.(blueprint.MetalServer)
 	err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
 		if metal {
-			return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: id, BootType: baremetal.ServerBootTypeNormal},
+			return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: id,
+				BootType: baremetal.ServerBootTypeNormal},
 				scw.WithContext(ctx)))
 		}
 		return errOf(c.instances.ServerAction(&instance.ServerActionRequest{Zone: c.Zone, ServerID: id,

@@ -48,10 +48,12 @@ func (c *Cloud) applyNamespace(ctx context.Context, j job, want blueprint.Regist
 		}
 		return nil, false, err
 	}
-	n, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForFree, find, func(ctx context.Context) (*registry.Namespace, error) {
-		return c.registry.CreateNamespace(&registry.CreateNamespaceRequest{Region: c.Region, ProjectID: &c.Project, Name: j.step.Name,
-			Description: c.describeNamespace(want.Description), IsPublic: want.Public}, scw.WithContext(ctx))
-	})
+	n, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForFree, find,
+		func(ctx context.Context) (*registry.Namespace, error) {
+			return c.registry.CreateNamespace(&registry.CreateNamespaceRequest{Region: c.Region, ProjectID: &c.Project,
+				Name:        j.step.Name,
+				Description: c.describeNamespace(want.Description), IsPublic: want.Public}, scw.WithContext(ctx))
+		})
 	if nameTaken(err) {
 		n, err = c.namespaceTaken(ctx, j.step.Name, find, &other, err)
 		fresh = false

@@ -57,7 +57,8 @@ func (c *Cloud) removeServer(ctx context.Context, it Item) error {
 
 // removeVolume waits until the volume's server has let go of it.
 func (c *Cloud) removeVolume(ctx context.Context, it Item) error {
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the volume " + it.Name, To: "be released", Limit: resources.ForVolume},
+	if _, err := api.Until(ctx, c.Caller,
+		api.Wait{What: "the volume " + it.Name, To: "be released", Limit: resources.ForVolume},
 		c.resources().ReadVolume(it.CloudID),
 		func(v *block.Volume) api.Verdict {
 			return api.Verdict{Done: v.Status == block.VolumeStatusAvailable || v.Status == block.VolumeStatusError, Status: string(v.Status)}
@@ -79,7 +80,8 @@ func (c *Cloud) removeBalancer(ctx context.Context, it Item) error {
 
 func (c *Cloud) removeGatewayNetwork(ctx context.Context, it Item) error {
 	// A gateway that is itself being deleted takes its networks along.
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the gateway " + it.on, To: "finish its last change", Limit: resources.ForGateway},
+	if _, err := api.Until(ctx, c.Caller,
+		api.Wait{What: "the gateway " + it.on, To: "finish its last change", Limit: resources.ForGateway},
 		c.resources().ReadGateway(scw.Zone(it.Zone), it.on),
 		func(g *vpcgw.Gateway) api.Verdict {
 			v := resources.GatewayVerdict(g)
@@ -108,7 +110,8 @@ func (c *Cloud) removeGateway(ctx context.Context, it Item) error {
 func (c *Cloud) releaseAddress(ctx context.Context, it Item) error {
 	_, node, _ := strings.Cut(it.Step, "/")
 	c.freeOfOrphan(ctx, node, it.CloudID)
-	if _, err := api.Until(ctx, c.Caller, api.Wait{What: "the address " + it.Name, To: "be released", Limit: resources.ForFree},
+	if _, err := api.Until(ctx, c.Caller,
+		api.Wait{What: "the address " + it.Name, To: "be released", Limit: resources.ForFree},
 		func(ctx context.Context) (*ipam.IP, error) {
 			return c.ipam.GetIP(&ipam.GetIPRequest{Region: c.Region, IPID: it.CloudID}, scw.WithContext(ctx))
 		},

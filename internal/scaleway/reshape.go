@@ -34,7 +34,8 @@ func (c *Cloud) reshape(ctx context.Context, j job, s *instance.Server, want blu
 	}
 	set := func(r *instance.UpdateServerRequest) error {
 		r.Zone, r.ServerID = c.Zone, s.ID
-		return c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error { return errOf(c.instances.UpdateServer(r, scw.WithContext(ctx))) })
+		return c.Steady(ctx, resources.ForGroup,
+			func(ctx context.Context) error { return errOf(c.instances.UpdateServer(r, scw.WithContext(ctx))) })
 	}
 	if s.CommercialType != want.Type {
 		if has != "" {

@@ -73,9 +73,10 @@ func (v RestoredVolume) Ensure(ctx context.Context) (string, error) {
 	c := v.Cloud.in(scw.Zone(v.Zone))
 	req := &block.CreateVolumeRequest{Zone: c.Zone, ProjectID: c.Project, Name: v.Name, PerfIops: new(uint32(v.IOPS)),
 		FromSnapshot: &block.CreateVolumeRequestFromSnapshot{SnapshotID: v.SnapshotID, Size: new(scw.Size(v.Size))}}
-	made, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForVolume, v.find, func(ctx context.Context) (*block.Volume, error) {
-		return c.blocks.CreateVolume(req, scw.WithContext(ctx))
-	})
+	made, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForVolume, v.find,
+		func(ctx context.Context) (*block.Volume, error) {
+			return c.blocks.CreateVolume(req, scw.WithContext(ctx))
+		})
 	if err != nil {
 		return "", c.Failed("could not create the volume "+v.Name, err)
 	}

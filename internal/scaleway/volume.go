@@ -164,7 +164,8 @@ func volumeChange(v *block.Volume, want blueprint.Volume) *block.UpdateVolumeReq
 // volumeAs waits until a change has come into force: right after it the volume
 // may still show what it was.
 func (c *Cloud) volumeAs(ctx context.Context, name, id string, want blueprint.Volume) (*block.Volume, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "take its new settings", Limit: resources.ForVolume}, c.resources().ReadVolume(id),
+	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "take its new settings", Limit: resources.ForVolume},
+		c.resources().ReadVolume(id),
 		func(v *block.Volume) api.Verdict {
 			j := resources.VolumeVerdict(v)
 			j.Done = j.Done && volumeChange(v, want) == nil

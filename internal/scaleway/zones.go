@@ -86,7 +86,9 @@ func (c *Cloud) all() []scw.Zone {
 }
 
 // across reads a listing of the whole project in several zones.
-func across[T any](ctx context.Context, c *Cloud, zones []scw.Zone, list func(*resources.Client, context.Context, []string) ([]T, error)) ([]T, error) {
+func across[T any](
+	ctx context.Context, c *Cloud, zones []scw.Zone, list func(*resources.Client, context.Context, []string) ([]T, error),
+) ([]T, error) {
 	all, err := api.Each(ctx, zones, func(ctx context.Context, zone scw.Zone) ([]T, error) {
 		there, err := list(c.in(zone).resources(), ctx, nil)
 		return there, unlessUnsold(c.estate, zone, err)

@@ -15,13 +15,22 @@ import (
 	"bastide/internal/talos/health"
 )
 
+// sources lists the Go files of the folders that match some patterns.
+func sources(t *testing.T, folders ...string) (all []string) {
+	for _, folder := range folders {
+		files, err := filepath.Glob(folder + "/*.go")
+		if err != nil || len(files) == 0 {
+			t.Fatalf("%s has %d files, %v", folder, len(files), err)
+		}
+		all = append(all, files...)
+	}
+	return all
+}
+
 // Behind the door talosctl acts on all control plane nodes unless it gets their names:
 // a command to paste that restarts a node must not restart all of them.
 func TestEachCommandNamesItsNode(t *testing.T) {
-	files, err := filepath.Glob("*.go")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%d files, %v", len(files), err)
-	}
+	files := sources(t, ".", "reach", "etcd", "health", "rekey", "logs")
 	command := regexp.MustCompile(`[\x60"]talosctl [a-z][^"\x60]*|-- talosctl [^"\x60]*|advice\.Talosctl\(.*`)
 	found := 0
 	for _, file := range files {
@@ -47,10 +56,7 @@ func TestEachCommandNamesItsNode(t *testing.T) {
 // A user can paste all commands of a list at once. A bare reboot of each control plane node ends etcd;
 // bastide's own commands ask it first.
 func TestAdviceGoesThroughBastide(t *testing.T) {
-	files, err := filepath.Glob("../*/*.go")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%d files, %v", len(files), err)
-	}
+	files := sources(t, "../*", "reach", "etcd", "health", "rekey", "logs", "../scaleway/*")
 	bare := regexp.MustCompile(`talosctl( -n \S+)? reboot|(?i:talosctl|throughDoor)\([^)]*"reboot"\)|` +
 		`kubectl (un)?cordon |Kubectl\("(un)?cordon"`)
 	for _, file := range files {

@@ -185,7 +185,8 @@ func (v *verifier) identity(seen reach.Contact) bool {
 	if !v.c.estate.Public() {
 		named := seen.Leaf.VerifyHostname(v.gateway.String())
 		// A worker serves its old certificate until a control plane node has signed the next.
-		v.add("certificate holds the gateway's address", named == nil, v.gateway.String(), certificateNames(seen), v.unsigned()).passing = true
+		v.add("certificate holds the gateway's address", named == nil, v.gateway.String(), certificateNames(seen),
+			v.unsigned()).passing = true
 	}
 	return true
 }

@@ -101,15 +101,19 @@ func (c *Client) Boot(ctx context.Context, id string) error {
 	return errOf(c.boots(ctx, s, normal, nil))
 }
 
-func (c *Client) boots(ctx context.Context, s *baremetal.Server, how baremetal.ServerBootType, keys []string) (*baremetal.Server, error) {
+func (c *Client) boots(
+	ctx context.Context, s *baremetal.Server, how baremetal.ServerBootType, keys []string,
+) (*baremetal.Server, error) {
 	to := map[baremetal.ServerBootType]string{rescue: "boot its rescue system", normal: "boot its disk"}[how]
 	return c.BringMetal(ctx, s, to, func(s *baremetal.Server) bool {
 		return s.Status == baremetal.ServerStatusReady && s.BootType == how
 	}, func(ctx context.Context, s *baremetal.Server) error {
 		if s.Status == baremetal.ServerStatusStopped {
-			return errOf(c.metal.StartServer(&baremetal.StartServerRequest{Zone: c.Zone, ServerID: s.ID, BootType: how, SSHKeyIDs: keys}, scw.WithContext(ctx)))
+			return errOf(c.metal.StartServer(&baremetal.StartServerRequest{Zone: c.Zone, ServerID: s.ID, BootType: how,
+				SSHKeyIDs: keys}, scw.WithContext(ctx)))
 		}
-		return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: s.ID, BootType: how, SSHKeyIDs: keys}, scw.WithContext(ctx)))
+		return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: s.ID, BootType: how,
+			SSHKeyIDs: keys}, scw.WithContext(ctx)))
 	})
 }
 
@@ -121,6 +125,7 @@ func (c *Client) ReadMetalOn(id string) func(context.Context) (*baremetal.Server
 		if err != nil || s.Status != baremetal.ServerStatusStopped || !again.Due(c.Pace.Settle) {
 			return s, err
 		}
-		return c.metal.StartServer(&baremetal.StartServerRequest{Zone: c.Zone, ServerID: id, BootType: baremetal.ServerBootTypeNormal}, scw.WithContext(ctx))
+		return c.metal.StartServer(&baremetal.StartServerRequest{Zone: c.Zone, ServerID: id,
+			BootType: baremetal.ServerBootTypeNormal}, scw.WithContext(ctx))
 	}
 }

@@ -28,7 +28,8 @@ func installed(s *baremetal.Server) bool {
 
 // afterInstallation reads a server when Scaleway installs nothing on it.
 func (c *Client) afterInstallation(ctx context.Context, id string) (*baremetal.Server, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: "the installation on the server " + id, To: "end", Limit: resources.ForMetal},
+	return api.Until(ctx, c.Caller,
+		api.Wait{What: "the installation on the server " + id, To: "end", Limit: resources.ForMetal},
 		c.resources.ReadMetal(id),
 		func(s *baremetal.Server) api.Verdict {
 			v := resources.Verdict(s.Status)

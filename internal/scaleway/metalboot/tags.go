@@ -40,6 +40,7 @@ func (c *Client) RetagMetal(ctx context.Context, id string, change func(tags []s
 			return err
 		}
 		tags := change(s.Tags)
-		return errOf(c.metal.UpdateServer(&baremetal.UpdateServerRequest{Zone: c.Zone, ServerID: id, Tags: &tags}, scw.WithContext(ctx)))
+		return errOf(c.metal.UpdateServer(&baremetal.UpdateServerRequest{Zone: c.Zone, ServerID: id, Tags: &tags},
+			scw.WithContext(ctx)))
 	})
 }

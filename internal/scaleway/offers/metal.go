@@ -25,8 +25,9 @@ func (c *Client) offers(ctx context.Context, billing string) ([]*baremetal.Offer
 		return nil, nil
 	}
 	return api.List(ctx, c.Caller, "offers of Elastic Metal", func(p api.Page) (*baremetal.ListOffersResponse, error) {
-		return c.metal.ListOffers(&baremetal.ListOffersRequest{Zone: c.Zone, SubscriptionPeriod: baremetal.OfferSubscriptionPeriod(billing),
-			Page: p.Number, PageSize: p.Size}, p.With)
+		return c.metal.ListOffers(&baremetal.ListOffersRequest{Zone: c.Zone,
+			SubscriptionPeriod: baremetal.OfferSubscriptionPeriod(billing),
+			Page:               p.Number, PageSize: p.Size}, p.With)
 	}, func(r *baremetal.ListOffersResponse) ([]*baremetal.Offer, uint64) {
 		return r.Offers, uint64(r.TotalCount)
 	})
@@ -111,14 +112,16 @@ func fitting(what string, o *baremetal.Offer, rule estate.MetalDisk) error {
 	}
 	switch {
 	case n == 0:
-		return outcome.Refuse(what, fmt.Sprintf("no disk of %s matches metal.disk: it has %s", o.Name, strings.Join(all, ", ")), "correct metal.disk of the pool")
+		return outcome.Refuse(what, fmt.Sprintf("no disk of %s matches metal.disk: it has %s", o.Name,
+			strings.Join(all, ", ")), "correct metal.disk of the pool")
 	case n < rule.Position:
 		return outcome.Refuse(what,
 			fmt.Sprintf("metal.disk.position is %d, and of the disks of %s only %d can have Talos: it has %s", rule.Position,
 				o.Name, n, strings.Join(all, ", ")),
 			"correct metal.disk of the pool")
 	case n > 1 && rule.Model == "" && rule.Path == "" && rule.Position == 0:
-		return outcome.Refuse(what, fmt.Sprintf("%d disks of %s match metal.disk: it has %s", n, o.Name, strings.Join(all, ", ")),
+		return outcome.Refuse(what,
+			fmt.Sprintf("%d disks of %s match metal.disk: it has %s", n, o.Name, strings.Join(all, ", ")),
 			"write position: 1 in metal.disk of the pool")
 	}
 	return nil

@@ -14,7 +14,8 @@ import (
 
 // NetworkOption is what an offer calls the option for private networks; nil if it has none.
 func NetworkOption(o *baremetal.Offer) *baremetal.OfferOptionOffer {
-	i := slices.IndexFunc(o.Options, func(p *baremetal.OfferOptionOffer) bool { return p != nil && p.PrivateNetwork != nil })
+	i := slices.IndexFunc(o.Options,
+		func(p *baremetal.OfferOptionOffer) bool { return p != nil && p.PrivateNetwork != nil })
 	if i < 0 {
 		return nil
 	}

@@ -22,12 +22,14 @@ func (c *Client) ListZones(ctx context.Context, names ...string) ([]*domain.DNSZ
 
 // ListRecords lists the records of a DNS zone.
 func (c *Client) ListRecords(ctx context.Context, zone string) ([]*domain.Record, error) {
-	return api.List(ctx, c.Caller, "records of the DNS zone "+zone, func(p api.Page) (*domain.ListDNSZoneRecordsResponse, error) {
-		return c.domains.ListDNSZoneRecords(&domain.ListDNSZoneRecordsRequest{DNSZone: zone, Page: p.Number, PageSize: p.Size,
-			OrderBy: domain.ListDNSZoneRecordsRequestOrderByNameAsc}, p.With)
-	}, func(r *domain.ListDNSZoneRecordsResponse) ([]*domain.Record, uint64) {
-		return r.Records, uint64(r.TotalCount)
-	})
+	return api.List(ctx, c.Caller, "records of the DNS zone "+zone,
+		func(p api.Page) (*domain.ListDNSZoneRecordsResponse, error) {
+			return c.domains.ListDNSZoneRecords(&domain.ListDNSZoneRecordsRequest{DNSZone: zone, Page: p.Number,
+				PageSize: p.Size,
+				OrderBy:  domain.ListDNSZoneRecordsRequestOrderByNameAsc}, p.With)
+		}, func(r *domain.ListDNSZoneRecordsResponse) ([]*domain.Record, uint64) {
+			return r.Records, uint64(r.TotalCount)
+		})
 }
 
 // ZoneActive waits until the zone's servers have its changes.

@@ -14,8 +14,9 @@ import (
 // ListVPCs lists VPCs of the project that have one of the tags.
 func (c *Client) ListVPCs(ctx context.Context, tags []string) ([]*vpc.VPC, error) {
 	return api.List(ctx, c.Caller, "VPCs", func(p api.Page) (*vpc.ListVPCsResponse, error) {
-		return c.vpc.ListVPCs(&vpc.ListVPCsRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags, Page: p.Number, PageSize: p.Size,
-			OrderBy: vpc.ListVPCsRequestOrderByCreatedAtAsc}, p.With)
+		return c.vpc.ListVPCs(&vpc.ListVPCsRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags, Page: p.Number,
+			PageSize: p.Size,
+			OrderBy:  vpc.ListVPCsRequestOrderByCreatedAtAsc}, p.With)
 	}, func(r *vpc.ListVPCsResponse) ([]*vpc.VPC, uint64) { return r.Vpcs, uint64(r.TotalCount) })
 }
 
@@ -23,7 +24,8 @@ func (c *Client) ListVPCs(ctx context.Context, tags []string) ([]*vpc.VPC, error
 // one of them.
 func (c *Client) ListNetworks(ctx context.Context, tags []string) ([]*vpc.PrivateNetwork, error) {
 	return api.List(ctx, c.Caller, "private networks", func(p api.Page) (*vpc.ListPrivateNetworksResponse, error) {
-		return c.vpc.ListPrivateNetworks(&vpc.ListPrivateNetworksRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags, Page: p.Number,
+		return c.vpc.ListPrivateNetworks(&vpc.ListPrivateNetworksRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags,
+			Page:     p.Number,
 			PageSize: p.Size, OrderBy: vpc.ListPrivateNetworksRequestOrderByCreatedAtAsc}, p.With)
 	}, func(r *vpc.ListPrivateNetworksResponse) ([]*vpc.PrivateNetwork, uint64) {
 		return r.PrivateNetworks, uint64(r.TotalCount)
@@ -34,8 +36,9 @@ func (c *Client) ListNetworks(ctx context.Context, tags []string) ([]*vpc.Privat
 // of the project in the region when none is named.
 func (c *Client) ListAddresses(ctx context.Context, network *string, tags []string) ([]*ipam.IP, error) {
 	return api.List(ctx, c.Caller, "addresses in IPAM", func(p api.Page) (*ipam.ListIPsResponse, error) {
-		return c.ipam.ListIPs(&ipam.ListIPsRequest{Region: c.Region, ProjectID: &c.Project, PrivateNetworkID: network, Tags: tags,
-			IsIPv6: scw.BoolPtr(false), Page: p.Number, PageSize: p.Size, OrderBy: ipam.ListIPsRequestOrderByCreatedAtAsc}, p.With)
+		return c.ipam.ListIPs(&ipam.ListIPsRequest{Region: c.Region, ProjectID: &c.Project, PrivateNetworkID: network,
+			Tags: tags, IsIPv6: scw.BoolPtr(false), Page: p.Number, PageSize: p.Size,
+			OrderBy: ipam.ListIPsRequestOrderByCreatedAtAsc}, p.With)
 	}, func(r *ipam.ListIPsResponse) ([]*ipam.IP, uint64) { return r.IPs, r.TotalCount })
 }
 

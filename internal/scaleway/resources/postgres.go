@@ -15,7 +15,8 @@ import (
 // ListPostgres lists the database instances, filtered by tags.
 func (c *Client) ListPostgres(ctx context.Context, tags []string) ([]*rdb.Instance, error) {
 	return api.List(ctx, c.Caller, "database instances", func(p api.Page) (*rdb.ListInstancesResponse, error) {
-		return c.databases.ListInstances(&rdb.ListInstancesRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags, Page: p.Number,
+		return c.databases.ListInstances(&rdb.ListInstancesRequest{Region: c.Region, ProjectID: &c.Project, Tags: tags,
+			Page:     p.Number,
 			PageSize: p.Size, OrderBy: rdb.ListInstancesRequestOrderByCreatedAtAsc}, p.With)
 	}, func(r *rdb.ListInstancesResponse) ([]*rdb.Instance, uint64) { return r.Instances, uint64(r.TotalCount) })
 }
@@ -31,21 +32,24 @@ func (c *Client) ListDatabases(ctx context.Context, instance string) ([]*rdb.Dat
 
 // ListDatabaseUsers lists the users of an instance.
 func (c *Client) ListDatabaseUsers(ctx context.Context, instance string) ([]*rdb.User, error) {
-	return api.ListBy(ctx, c.Caller, "users of the database instance "+instance, func(v *rdb.User) string { return v.Name },
+	return api.ListBy(ctx, c.Caller, "users of the database instance "+instance,
+		func(v *rdb.User) string { return v.Name },
 		func(p api.Page) (*rdb.ListUsersResponse, error) {
-			return c.databases.ListUsers(&rdb.ListUsersRequest{Region: c.Region, InstanceID: instance, Page: p.Number, PageSize: p.Size}, p.With)
+			return c.databases.ListUsers(&rdb.ListUsersRequest{Region: c.Region, InstanceID: instance, Page: p.Number,
+				PageSize: p.Size}, p.With)
 		}, func(r *rdb.ListUsersResponse) ([]*rdb.User, uint64) { return r.Users, uint64(r.TotalCount) })
 }
 
 // ListPrivileges lists what the users of an instance may do in its databases.
 func (c *Client) ListPrivileges(ctx context.Context, instance string) ([]*rdb.Privilege, error) {
 	id := func(p *rdb.Privilege) string { return p.UserName + " in " + p.DatabaseName }
-	return api.ListBy(ctx, c.Caller, "privileges on the instance "+instance, id, func(p api.Page) (*rdb.ListPrivilegesResponse, error) {
-		return c.databases.ListPrivileges(&rdb.ListPrivilegesRequest{Region: c.Region, InstanceID: instance, Page: p.Number,
-			PageSize: p.Size}, p.With)
-	}, func(r *rdb.ListPrivilegesResponse) ([]*rdb.Privilege, uint64) {
-		return r.Privileges, uint64(r.TotalCount)
-	})
+	return api.ListBy(ctx, c.Caller, "privileges on the instance "+instance, id,
+		func(p api.Page) (*rdb.ListPrivilegesResponse, error) {
+			return c.databases.ListPrivileges(&rdb.ListPrivilegesRequest{Region: c.Region, InstanceID: instance, Page: p.Number,
+				PageSize: p.Size}, p.With)
+		}, func(r *rdb.ListPrivilegesResponse) ([]*rdb.Privilege, uint64) {
+			return r.Privileges, uint64(r.TotalCount)
+		})
 }
 
 // ListDatabaseSnapshots lists the snapshots of the project's database instances.
@@ -75,7 +79,8 @@ func (c *Client) ReadPostgres(id string) func(context.Context) (*rdb.Instance, e
 
 // PostgresReady waits until the instance takes changes.
 func (c *Client) PostgresReady(ctx context.Context, name, id string) (*rdb.Instance, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "become ready", Limit: ForPostgres}, c.ReadPostgres(id), PostgresVerdict)
+	return api.Until(ctx, c.Caller, api.Wait{What: name, To: "become ready", Limit: ForPostgres}, c.ReadPostgres(id),
+		PostgresVerdict)
 }
 
 // OnPostgres makes a change of what is on an instance when it is ready, and
@@ -93,7 +98,8 @@ func (c *Client) OnPostgres(ctx context.Context, name, id string, change func(co
 func PostgresVerdict(i *rdb.Instance) api.Verdict {
 	v := Verdict(i.Status, rdb.InstanceStatusReady)
 	if i.Status == rdb.InstanceStatusDiskFull {
-		v.Failed = fmt.Sprintf("its volume of %s is full, so it accepts no writes; raise services.postgres.volume.size", estate.Size(SizeOf(i)))
+		v.Failed = fmt.Sprintf("its volume of %s is full, so it accepts no writes; raise services.postgres.volume.size",
+			estate.Size(SizeOf(i)))
 	}
 	return v
 }

@@ -12,7 +12,8 @@ import (
 // ListNamespaces lists the project's namespaces of Container Registry.
 func (c *Client) ListNamespaces(ctx context.Context) ([]*registry.Namespace, error) {
 	return api.List(ctx, c.Caller, "registry namespaces", func(p api.Page) (*registry.ListNamespacesResponse, error) {
-		return c.registry.ListNamespaces(&registry.ListNamespacesRequest{Region: c.Region, ProjectID: &c.Project, Page: p.Number,
+		return c.registry.ListNamespaces(&registry.ListNamespacesRequest{Region: c.Region, ProjectID: &c.Project,
+			Page:     p.Number,
 			PageSize: p.Size, OrderBy: registry.ListNamespacesRequestOrderByCreatedAtAsc}, p.With)
 	}, func(r *registry.ListNamespacesResponse) ([]*registry.Namespace, uint64) {
 		return r.Namespaces, uint64(r.TotalCount)

@@ -23,10 +23,11 @@ func (c *Client) SecretsOf(ctx context.Context, req *secret.ListSecretsRequest) 
 // ListSecretVersions lists the versions of a secret, without their data.
 func (c *Client) ListSecretVersions(ctx context.Context, id string) ([]*secret.SecretVersion, error) {
 	number := func(v *secret.SecretVersion) string { return strconv.Itoa(int(v.Revision)) }
-	return api.ListBy(ctx, c.Caller, "versions of the secret "+id, number, func(p api.Page) (*secret.ListSecretVersionsResponse, error) {
-		return c.secrets.ListSecretVersions(&secret.ListSecretVersionsRequest{Region: c.Region, SecretID: id, Page: p.Number,
-			PageSize: p.Size}, p.With)
-	}, func(r *secret.ListSecretVersionsResponse) ([]*secret.SecretVersion, uint64) {
-		return r.Versions, r.TotalCount
-	})
+	return api.ListBy(ctx, c.Caller, "versions of the secret "+id, number,
+		func(p api.Page) (*secret.ListSecretVersionsResponse, error) {
+			return c.secrets.ListSecretVersions(&secret.ListSecretVersionsRequest{Region: c.Region, SecretID: id, Page: p.Number,
+				PageSize: p.Size}, p.With)
+		}, func(r *secret.ListSecretVersionsResponse) ([]*secret.SecretVersion, uint64) {
+			return r.Versions, r.TotalCount
+		})
 }

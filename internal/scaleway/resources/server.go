@@ -14,7 +14,8 @@ import (
 // ListServers lists servers that have all of the tags.
 func (c *Client) ListServers(ctx context.Context, tags []string) ([]*instance.Server, error) {
 	return api.List(ctx, c.Caller, "servers", func(p api.Page) (*instance.ListServersResponse, error) {
-		return c.instances.ListServers(&instance.ListServersRequest{Zone: c.Zone, Project: &c.Project, Tags: tags, Page: p.Number,
+		return c.instances.ListServers(&instance.ListServersRequest{Zone: c.Zone, Project: &c.Project, Tags: tags,
+			Page:    p.Number,
 			PerPage: p.Size, Order: instance.ListServersRequestOrderCreationDateAsc}, p.With)
 	}, func(r *instance.ListServersResponse) ([]*instance.Server, uint64) {
 		for _, s := range r.Servers {
@@ -26,9 +27,11 @@ func (c *Client) ListServers(ctx context.Context, tags []string) ([]*instance.Se
 
 // ListInstanceIPs lists the public addresses for Instances, filtered by tags.
 func (c *Client) ListInstanceIPs(ctx context.Context, tags []string) ([]*instance.IP, error) {
-	return api.List(ctx, c.Caller, "flexible addresses in "+string(c.Zone), func(p api.Page) (*instance.ListIPsResponse, error) {
-		return c.instances.ListIPs(&instance.ListIPsRequest{Zone: c.Zone, Project: &c.Project, Tags: tags, Page: p.Number, PerPage: p.Size}, p.With)
-	}, func(r *instance.ListIPsResponse) ([]*instance.IP, uint64) { return r.IPs, uint64(r.TotalCount) })
+	return api.List(ctx, c.Caller, "flexible addresses in "+string(c.Zone),
+		func(p api.Page) (*instance.ListIPsResponse, error) {
+			return c.instances.ListIPs(&instance.ListIPsRequest{Zone: c.Zone, Project: &c.Project, Tags: tags, Page: p.Number,
+				PerPage: p.Size}, p.With)
+		}, func(r *instance.ListIPsResponse) ([]*instance.IP, uint64) { return r.IPs, uint64(r.TotalCount) })
 }
 
 // ReadServer returns a function that reads an Instance.

@@ -22,7 +22,8 @@ func (c *Client) listSnapshots(ctx context.Context, name string) ([]*block.Snaps
 // snapshotsBy lists the snapshots by the name and the tags of a filter.
 func (c *Client) snapshotsBy(ctx context.Context, filter block.ListSnapshotsRequest) ([]*block.Snapshot, error) {
 	return api.List(ctx, c.Caller, "snapshots", func(p api.Page) (*block.ListSnapshotsResponse, error) {
-		return c.blocks.ListSnapshots(&block.ListSnapshotsRequest{Zone: c.Zone, ProjectID: &c.Project, Name: filter.Name, Tags: filter.Tags,
+		return c.blocks.ListSnapshots(&block.ListSnapshotsRequest{Zone: c.Zone, ProjectID: &c.Project, Name: filter.Name,
+			Tags: filter.Tags,
 			Page: p.Number, PageSize: p.Size, OrderBy: block.ListSnapshotsRequestOrderByCreatedAtAsc}, p.With)
 	}, func(r *block.ListSnapshotsResponse) ([]*block.Snapshot, uint64) { return r.Snapshots, r.TotalCount })
 }

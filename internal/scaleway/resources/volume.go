@@ -12,7 +12,8 @@ import (
 // ListVolumes lists the volumes of Block Storage, filtered by tags.
 func (c *Client) ListVolumes(ctx context.Context, tags []string) ([]*block.Volume, error) {
 	return api.List(ctx, c.Caller, "volumes", func(p api.Page) (*block.ListVolumesResponse, error) {
-		return c.blocks.ListVolumes(&block.ListVolumesRequest{Zone: c.Zone, ProjectID: &c.Project, Tags: tags, Page: p.Number, PageSize: p.Size,
+		return c.blocks.ListVolumes(&block.ListVolumesRequest{Zone: c.Zone, ProjectID: &c.Project, Tags: tags,
+			Page: p.Number, PageSize: p.Size,
 			OrderBy: block.ListVolumesRequestOrderByCreatedAtAsc}, p.With)
 	}, func(r *block.ListVolumesResponse) ([]*block.Volume, uint64) { return r.Volumes, r.TotalCount })
 }
@@ -27,7 +28,8 @@ func (c *Client) ReadVolume(id string) func(context.Context) (*block.Volume, err
 // VolumeFree waits until a server can have the volume: one that is still being
 // made is refused, and so is one that a deleted server has not let go of yet.
 func (c *Client) VolumeFree(ctx context.Context, name, id string) error {
-	_, err := api.Until(ctx, c.Caller, api.Wait{What: name, To: "become free for a server", Limit: ForVolume}, c.ReadVolume(id),
+	_, err := api.Until(ctx, c.Caller, api.Wait{What: name, To: "become free for a server", Limit: ForVolume},
+		c.ReadVolume(id),
 		func(v *block.Volume) api.Verdict {
 			j := VolumeVerdict(v)
 			if v.Status == block.VolumeStatusInUse {
