@@ -199,7 +199,8 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 		}
 	case blueprint.PostgresDatabase, blueprint.PostgresUser:
 		if why := inv.closed; why != "" {
-			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "cannot be read while the database instance is " + why, Spec: want}
+			live.Steps[s.ID] = plan.Observed{Step: s.ID, Spec: want,
+				Status: "unknown, and cannot be read while the database instance is " + why}
 		}
 	case blueprint.MetalBilling:
 		if o, ordered := observeBilling(inv.Items, s.ID, want); ordered {

@@ -58,8 +58,9 @@ func (c *Cluster) Reboot(ctx context.Context, name string, say func(text string)
 	boot, err := s.BootID(ctx)
 	if err != nil {
 		return outcome.CannotTell(name+" was not rebooted", "its Talos API does not answer",
-			advice.Sayf("if it is broken, replace it with `%s`",
-				advice.Bastide("node", "replace", advice.Env, name))).Because(err)
+			advice.Sayf("if it hangs, `%s` prints the command that restarts its server, which keeps its disks; "+
+				"if that does not help, replace it with `%s`",
+				advice.Bastide("status", advice.Env), advice.Bastide("node", "replace", advice.Env, name))).Because(err)
 	}
 	h := c.Etcd().Health(ctx)
 	switch repairs, err := c.withoutDrain(h, name, "rebooted"); {
