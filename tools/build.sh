@@ -218,7 +218,7 @@ build() (
 		cd "$here/$module" && tame_shim "$scratch"
 	fi
 	(cd "$here/$module" && "$here/go.sh" build "$sentence" "$scratch/$name" \
-		"${flags[@]}" -tags "$tags" -ldflags "-s -w$stamps" "$package") || {
+		"${flags[@]}" -gcflags=all=-dwarf=false -tags "$tags" -ldflags "-s -w$stamps" "$package") || {
 		echo "build.sh: $name was not built: go build failed as printed above." \
 			"Its pins are in tools/$module/go.mod; a first build must reach a Go module proxy." >&2
 		return 1

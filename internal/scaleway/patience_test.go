@@ -115,7 +115,7 @@ func TestPostgresThatIsBusy(t *testing.T) {
 	if err := w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{busy}}); err != nil {
 		t.Fatal(err)
 	}
-	if a := w.action("postgres-user/app"); a.Op != plan.Wait || !strings.Contains(a.Reason, "cannot be read") {
+	if a := w.action("postgres-user/app"); a.Op != plan.Wait || !strings.Contains(a.Reason, "it is unknown, and cannot be read") {
 		t.Errorf("a user that cannot be read: %s, %s", a.Op, a.Reason)
 	}
 	w.region.Faults().Clear()

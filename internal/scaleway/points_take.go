@@ -19,7 +19,7 @@ import (
 
 const (
 	forBusyVolume = time.Minute     // until a volume takes a snapshot; it widens the point's window
-	forSnapshotGB = 2 * time.Second // on top of forVolume; 50 GB took 30 s
+	forSnapshotGB = 2 * time.Second // on top of ForVolume; 50 GB took 30 s
 )
 
 // VolumeSnapshot is a snapshot that a point wants. Take fills in the fields from ID on.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -134,7 +135,9 @@ func (s *Session) clusterBy(dial reach.Dialer, v *Survey, bundle *vault.Bundle) 
 		}
 	}
 	if !s.Estate.Public() { // only a private estate has a load balancer
-		o.Rotation = v.Cloud.Backends().Rotate
+		o.Rotation = func(ctx context.Context, node netip.Addr, in bool) error {
+			return v.Cloud.Backends().Rotate(ctx, node, in) // a survey that changes no node may have no Cloud
+		}
 	}
 	return talos.New(o)
 }

@@ -57,6 +57,7 @@ type Cluster struct {
 	Edge       edge.Router       // leads visitors away from a node before it reboots or goes
 	Dead       DeadWorkers       // by the last Observe, with Options.SkipDead
 
+	// Reach has the next five too. None of them changes after New.
 	estate   *estate.Estate
 	nodes    []estate.Node
 	bundle   *vault.Bundle
@@ -89,7 +90,6 @@ type Cluster struct {
 	fresh   sync.Map // nodes that this run configured for the first time
 	revived sync.Map // services that this run started again
 	left    sync.Map // configured nodes that were outside the private network
-
 }
 
 // New reads the files that the estate names and makes the cluster layer.

@@ -8,7 +8,7 @@ import (
 var requirement = regexp.MustCompile(`(?m)^(?:\t|require )(\S+) (v\S+)`)
 
 // ownPins are the modules that decide how Kubernetes behaves. They stay as its release has them.
-var ownPins = regexp.MustCompile(`^((sigs\.)?k8s\.io|go\.etcd\.io|cel\.dev|github\.com/container-storage-interface)/|/cel-go$`)
+var ownPins = regexp.MustCompile(`^((sigs\.)?k8s\.io|go\.etcd\.io|github\.com/container-storage-interface)/|/cel-go$`)
 
 // Go compiles a package again if it, or one that it imports, has another version.
 func TestToolsShareTheProductsModules(t *testing.T) {

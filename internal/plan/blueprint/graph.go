@@ -9,6 +9,7 @@
 //     the step. Call that in Build.
 //  3. In a new file in internal/scaleway, write how to list, claim, apply and remove it, with its
 //     handler at the end. Add the handler to handlers (kinds.go) and the listing to found (inventory.go).
+//     The calls that list and read it go into internal/scaleway/resources.
 //  4. If it costs money, add its price to Parts (internal/plan/price/part.go).
 //  5. In internal/scaleway/tofu/kinds.go, add its export, or the reason why it has none. make tofu
 //     asks the provider.
