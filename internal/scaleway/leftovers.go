@@ -235,7 +235,8 @@ func (r *reader) clusterVolumes(known map[string]bool) {
 		if known[v.ID] || api.Leaving(string(v.Status)) {
 			continue
 		}
-		marked, on := r.marked(v.Tags), resources.ServerOf(v)
+		marked := r.marked(v.Tags)
+		on := resources.ServerOf(v)
 		_, ours := servers[on]
 		// addons.storage gives the driver this prefix.
 		named := strings.HasPrefix(v.Name, r.estate.Name+"-pvc-")

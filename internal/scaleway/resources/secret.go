@@ -14,7 +14,10 @@ import (
 func (c *Client) SecretsOf(ctx context.Context, req *secret.ListSecretsRequest) ([]*secret.Secret, error) {
 	return api.List(ctx, c.Caller, "secrets", func(p api.Page) (*secret.ListSecretsResponse, error) {
 		page := *req
-		page.Region, page.ProjectID, page.Page, page.PageSize = c.Region, &c.Project, p.Number, p.Size
+		page.Region = c.Region
+		page.ProjectID = &c.Project
+		page.Page = p.Number
+		page.PageSize = p.Size
 		page.OrderBy = secret.ListSecretsRequestOrderByCreatedAtAsc
 		return c.secrets.ListSecrets(&page, p.With)
 	}, func(r *secret.ListSecretsResponse) ([]*secret.Secret, uint64) { return r.Secrets, r.TotalCount })

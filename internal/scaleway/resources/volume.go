@@ -33,7 +33,8 @@ func (c *Client) VolumeFree(ctx context.Context, name, id string) error {
 		func(v *block.Volume) api.Verdict {
 			j := VolumeVerdict(v)
 			if v.Status == block.VolumeStatusInUse {
-				j.Done, j.Status = false, "in use by the server "+ServerOf(v)
+				j.Done = false
+				j.Status = "in use by the server " + ServerOf(v)
 			}
 			return j
 		})
