@@ -1,8 +1,8 @@
 // Package scaleway is the cloud layer: it finds, makes, changes and removes the
 // resources of an estate at Scaleway through the official SDK.
 //
-// The package api makes the calls, and parts.go leads to the other packages below this one.
-// Here is one file per kind of resource. The package
+// The package api makes the calls, and resources lists, reads and waits. parts.go leads to the other packages below.
+// Here, each kind of resource has the files that decide what is the estate's, and change it. The package
 // prints nothing and keeps nothing: what exists at Scaleway is the only state.
 //
 // Three rules hold everywhere. Only what carries the estate's mark is changed

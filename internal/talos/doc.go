@@ -6,7 +6,7 @@
 // the result with the file. The package config renders the configurations, workload drains nodes, and edge moves
 // visitors away from them.
 //
-// Five packages below this one have jobs of their own, and none of them imports it. The package reach connects to
+// The packages below this one have jobs of their own. The package quorum counts etcd's votes, reach connects to
 // nodes and to Kubernetes, etcd reads and maintains etcd, health says whether a node works, rekey performs the steps of
 // a rotation, and logs collects evidence.
 //

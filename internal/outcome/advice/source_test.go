@@ -24,6 +24,8 @@ func commandsAsText(file *ast.File) (found []string) {
 		switch n := n.(type) {
 		case *ast.KeyValueExpr:
 			return !slices.Contains([]string{"Use", "Long", "Example"}, types.ExprString(n.Key))
+		case *ast.ValueSpec:
+			return !strings.HasSuffix(n.Names[0].Name, "Help")
 		case *ast.BasicLit:
 			if text, _ := strconv.Unquote(n.Value); asText.MatchString(text) {
 				found = append(found, text)
