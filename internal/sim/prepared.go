@@ -25,6 +25,8 @@ type Prepared struct {
 	// Images are further snapshots with the same disk, which bastide imported earlier.
 	Images []PreparedImage `json:"images,omitempty"`
 	SSHKey string          `json:"sshKey"`
+	// Volumes are empty block volumes.
+	Volumes []PreparedVolume `json:"volumes,omitempty"`
 	// Admin is that of api.Seed.
 	Admin netip.Addr `json:"admin,omitzero"`
 	// Domains are the account's; without a list, every domain is.
@@ -49,6 +51,9 @@ type PreparedImage struct {
 	Arch string   `json:"arch,omitempty"`
 	Tags []string `json:"tags"`
 }
+
+// PreparedVolume is an empty block volume.
+type PreparedVolume = api.SeedVolume
 
 // Permissions name products ("iam"), products with an action ("lb:write") or
 // IAM's permission sets ("SecretManagerSecretAccess").
@@ -104,6 +109,7 @@ func (p Prepared) seed() (api.Seed, error) {
 		s.Domains = append(s.Domains, api.SeedDomain{Project: p.Project, Domain: d})
 	}
 	s.RegistryTaken = p.RegistryTaken
+	s.Volumes = p.Volumes
 	s.Quotas = p.Quotas
 	s.Verified = p.Verified
 	s.Clock, s.Admin = p.Clock, p.Admin

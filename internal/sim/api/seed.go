@@ -16,6 +16,7 @@ type Seed struct {
 	Projects  []SeedProject  `json:"projects,omitempty"`
 	SSHKeys   []SeedSSHKey   `json:"ssh_keys,omitempty"`
 	Snapshots []SeedSnapshot `json:"snapshots,omitempty"`
+	Volumes   []SeedVolume   `json:"volumes,omitempty"`
 	// Domains are the account's; without a list, every domain is.
 	Domains []SeedDomain `json:"domains,omitempty"`
 	// RegistryTaken are names of other customers.
@@ -81,6 +82,18 @@ type SeedSnapshot struct {
 	Image     *hardware.TalosImage `json:"image,omitempty"`
 }
 
+// SeedVolume is an empty block volume of the first project.
+type SeedVolume struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+	Zone string `json:"zone"`
+	// Bytes is raised or lowered to a size that a volume can have.
+	Bytes int64 `json:"bytes"`
+}
+
+// Valid says whether the region can have this volume.
+func (v SeedVolume) Valid() bool { return uuidPattern.MatchString(v.ID) && knownZone(v.Zone) }
+
 // Seed creates resources in the region and keeps them across resets.
 func (r *Region) Seed(s Seed) error {
 	if err := s.check(); err != nil {
@@ -115,6 +128,9 @@ func (s Seed) check() error {
 		if n.Name == "" || n.SizeBytes < gigabyte || !knownZone(n.Zone) {
 			return fmt.Errorf("seed: snapshot %d: name, an existing zone and a size of 1 GB or more are needed", i+1)
 		}
+	}
+	if i := slices.IndexFunc(s.Volumes, func(v SeedVolume) bool { return !v.Valid() }); i >= 0 {
+		return fmt.Errorf("seed: volume %d: a UUID and an existing zone are needed", i+1)
 	}
 	for i, d := range s.Domains {
 		if !strings.Contains(d.Domain, ".") || canonical(d.Domain) != d.Domain {
@@ -170,6 +186,7 @@ func (w *world) seed(s Seed) error {
 		}
 		add(w, w.Snapshots, snap)
 	}
+	w.seedVolumes(first(""), s.Volumes)
 	for _, d := range s.Domains {
 		w.DomainsKnown = true
 		if _, exists := w.Zones.get(d.Domain); !exists {
@@ -201,6 +218,18 @@ func (w *world) seed(s Seed) error {
 	}
 	w.touched = nil
 	return nil
+}
+
+func (w *world) seedVolumes(project string, all []SeedVolume) {
+	for _, s := range all {
+		if _, exists := w.Volumes.get(s.ID); exists {
+			continue
+		}
+		v := &blockVolume{record: newRecord(project, s.Name, nil), Zone: s.Zone, IOPS: 5000, Status: "available",
+			Size: min(max(s.Bytes, smallestVolume), largestVolume)}
+		v.ID = s.ID
+		add(w, w.Volumes, v)
+	}
 }
 
 func (w *world) seedRegistryImage(project string, i SeedRegistryImage) {

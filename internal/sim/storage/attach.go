@@ -50,7 +50,7 @@ func (c *controller) attachment(ctx context.Context, a *storage.VolumeAttachment
 	if !ok || v.Spec.CSI == nil {
 		return fmt.Errorf("could not get PV %s", *a.Spec.Source.PersistentVolumeName)
 	}
-	zone, id, _ := strings.Cut(v.Spec.CSI.VolumeHandle, "/")
+	zone, id := splitHandle(v.Spec.CSI.VolumeHandle)
 	has, err := c.blocks.GetVolume(&block.GetVolumeRequest{Zone: scw.Zone(zone), VolumeID: id}, scw.WithContext(ctx))
 	if err != nil && !(gone && container.NotFound(err)) {
 		return fmt.Errorf("failed to get volume: %w", err)

@@ -27,6 +27,14 @@ const (
 
 const smallest = 1_000_000_000 // bytes of a volume
 
+// splitHandle reads ZONE/ID. A bare ID is in the client's default zone.
+func splitHandle(handle string) (zone, id string) {
+	if zone, id, has := strings.Cut(handle, "/"); has {
+		return zone, id
+	}
+	return "", handle
+}
+
 // provision creates the volume of a claim, and its object in Kubernetes.
 func (c *controller) provision(ctx context.Context, claim *core.PersistentVolumeClaim) error {
 	if claim.Annotations[provisioner] != driver || claim.Spec.VolumeName != "" || claim.DeletionTimestamp != nil || claim.Spec.StorageClassName == nil {
@@ -139,7 +147,7 @@ func (c *controller) remove(ctx context.Context, v *core.PersistentVolume) error
 		v.Spec.CSI == nil || v.DeletionTimestamp != nil {
 		return nil
 	}
-	zone, id, _ := strings.Cut(v.Spec.CSI.VolumeHandle, "/")
+	zone, id := splitHandle(v.Spec.CSI.VolumeHandle)
 	if err := c.blocks.DeleteVolume(&block.DeleteVolumeRequest{Zone: scw.Zone(zone), VolumeID: id}, scw.WithContext(ctx)); err != nil && !container.NotFound(err) {
 		return fmt.Errorf("failed to delete volume: %w", err)
 	}
@@ -157,7 +165,7 @@ func (c *controller) resize(ctx context.Context, claim *core.PersistentVolumeCla
 	if !ok || v.Annotations[provisionedBy] != driver || v.Spec.CSI == nil || claim.Status.Phase != core.ClaimBound || want.Cmp(claim.Status.Capacity[core.ResourceStorage]) <= 0 {
 		return nil
 	}
-	zone, id, _ := strings.Cut(v.Spec.CSI.VolumeHandle, "/")
+	zone, id := splitHandle(v.Spec.CSI.VolumeHandle)
 	at := &block.GetVolumeRequest{Zone: scw.Zone(zone), VolumeID: id}
 	has, err := c.blocks.GetVolume(at, scw.WithContext(ctx))
 	if err != nil {
