@@ -53,6 +53,8 @@ type Options struct {
 	// Elsewhere is a store of another provider; nil for none.
 	Elsewhere *Elsewhere
 	Faults    fault.Script
+	// Sealed is for a region with the data of a real cluster; see node.Options.
+	Sealed bool
 	// EtcdProgram is the command that runs this program as an etcd member.
 	EtcdProgram []string
 	Kubernetes  node.Kubernetes
@@ -183,7 +185,7 @@ func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faul
 	return node.New(node.Options{
 		PodImages: &r.images, PodEnviron: func() []string { return r.Access.podEnviron() },
 		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host,
-		Faults: faults, Schematic: r.schematic, Disproves: faults.disproves,
+		Faults: faults, Schematic: r.schematic, Disproves: faults.disproves, Sealed: o.Sealed,
 		Cloud: r.Access.URL, Objects: func() string { return r.Access.S3 }, Programs: map[string]container.Program{
 			cloudcontroller.Image: cloudcontroller.Run, storage.Image: storage.Run, pod.Approver: pod.Approve, pod.CiliumOperator: pod.OperateCilium,
 			talosbackup.Image: talosbackup.Run,

@@ -36,14 +36,44 @@ type response struct {
 	Result           *metav1.Status               `json:"result,omitempty"`
 }
 
+const (
+	admissionReview  = "AdmissionReview"
+	conversionReview = "ConversionReview"
+
+	allowedAll     = "the region allowed every call"
+	changedVersion = "the region changed only the version of each object"
+)
+
 // Answer serves one call: it allows everything, and converts only the name of a version. The next call
 // needs a new connection, because the pod may be gone by then.
 func (w *Webhook) Answer(ctx context.Context, c *kube.Client, conn net.Conn) error {
-	certificate, err := w.certificate(ctx, c)
-	if err != nil {
-		return err
+	certificate := func(host string) (tls.Certificate, error) {
+		if w.book.Sealed { // by the name that the caller asks for, because Services can share an external name
+			return trusted(host)
+		}
+		return w.certificate(ctx, c)
 	}
-	secure := tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{certificate}})
+	name := w.service.Namespace + "/" + w.service.Name
+	return answer(conn, certificate, func(kind string) {
+		if kind == conversionReview {
+			w.book.note("the conversion webhook "+name, changedVersion)
+		} else {
+			w.book.note("the admission webhook "+name, allowedAll)
+		}
+	})
+}
+
+// AnswerURL serves one call of a webhook that has a URL with this host. The Injector notes such webhooks.
+func AnswerURL(conn net.Conn, host string) error {
+	return answer(conn, func(string) (tls.Certificate, error) { return trusted(host) }, func(string) {})
+}
+
+// answer serves one review, and passes its kind to note first. Any other call gets an empty answer.
+func answer(conn net.Conn, certificate func(host string) (tls.Certificate, error), note func(kind string)) error {
+	secure := tls.Server(conn, &tls.Config{GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		own, err := certificate(hello.ServerName)
+		return &own, err
+	}})
 	defer func() { _ = secure.Close() }()
 	call, err := http.ReadRequest(bufio.NewReader(secure))
 	if err != nil {
@@ -53,26 +83,31 @@ func (w *Webhook) Answer(ctx context.Context, c *kube.Client, conn net.Conn) err
 	if err := json.NewDecoder(call.Body).Decode(&r); err != nil || r.Request == nil {
 		return err
 	}
-	name := w.service.Namespace + "/" + w.service.Name
 	r.Response = &response{UID: r.Request.UID}
-	if r.Kind == "ConversionReview" {
+	switch r.Kind {
+	case conversionReview:
 		for _, o := range r.Request.Objects {
 			o["apiVersion"] = r.Request.DesiredAPIVersion
 		}
 		r.Response.ConvertedObjects = r.Request.Objects
 		r.Response.Result = &metav1.Status{Status: metav1.StatusSuccess}
-		w.book.note("the conversion webhook "+name, "the region changed only the version of each object")
-	} else {
+	case admissionReview:
 		r.Response.Allowed = true
-		w.book.note("the admission webhook "+name, "the region allowed every call")
+	default:
+		return reply(secure, nil)
 	}
+	note(r.Kind)
 	r.Request = nil
 	body, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
-	answer := http.Response{StatusCode: http.StatusOK, ProtoMajor: 1, ProtoMinor: 1, Close: true,
+	return reply(secure, body)
+}
+
+func reply(to io.Writer, body []byte) error {
+	r := http.Response{StatusCode: http.StatusOK, ProtoMajor: 1, ProtoMinor: 1, Close: true,
 		ContentLength: int64(len(body)),
 		Header:        http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(body))}
-	return answer.Write(secure)
+	return r.Write(to)
 }

@@ -22,6 +22,9 @@ type Note struct {
 
 // Book has the assumptions of a region. The zero value is ready, and safe for concurrent use.
 type Book struct {
+	// Sealed says that the region answers for every webhook, whatever its address and its caBundle. See Injector.
+	Sealed bool
+
 	mu    sync.Mutex
 	notes map[string]Note
 	// The accounts of pods that ran once, by the UID of their namespace and by name. A chart deletes its
@@ -45,6 +48,16 @@ func (b *Book) note(what, why string) {
 func (b *Book) KubeletFlag(name string) {
 	b.note("the kubelet's flag --"+name,
 		"simulated nodes do not know it, and a real kubelet does not start if its name or value is wrong")
+}
+
+// NotCalled notes a service of the real cluster that a sealed region has left alone.
+func (b *Book) NotCalled(what string) {
+	b.note(what, "it serves the real cluster, so it was not called")
+}
+
+// NotRun notes a program that a sealed region has not started.
+func (b *Book) NotRun(what string) {
+	b.note(what, "it did not run, because the snapshot has its real keys and receivers")
 }
 
 // Notes are all assumptions so far, in order.

@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -53,6 +54,21 @@ func issue(template *x509.Certificate, signer *tls.Certificate) (tls.Certificate
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, err
 }
 
+// trusted is a certificate of the region's authority for a name or an address.
+func trusted(host string) (tls.Certificate, error) {
+	signer, err := authority()
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: "webhook"}}
+	if address := net.ParseIP(host); address != nil {
+		template.IPAddresses = []net.IP{address}
+	} else {
+		template.DNSNames = []string{host}
+	}
+	return issue(template, &signer)
+}
+
 // certificate is the serving certificate of a webhook. If its callers have a caBundle, it is the webhook's own from a
 // Secret. If a controller would inject the caBundle, the region's authority signs it. Otherwise it is self-signed, and
 // the API server refuses it, as it would refuse the real webhook.
@@ -71,11 +87,7 @@ func (w *Webhook) certificate(ctx context.Context, c *kube.Client) (tls.Certific
 			return tls.Certificate{}, err
 		}
 		if injected {
-			signer, err := authority()
-			if err != nil {
-				return tls.Certificate{}, err
-			}
-			return issue(template, &signer)
+			return trusted(host)
 		}
 	}
 	return issue(template, nil)

@@ -3,7 +3,6 @@ package assume
 import (
 	"context"
 	"errors"
-	"net/netip"
 	"slices"
 
 	core "k8s.io/api/core/v1"
@@ -27,6 +26,7 @@ type service struct{ Namespace, Name string }
 
 // clientConfig says where a webhook is, and whose certificate it has.
 type clientConfig struct {
+	URL      string
 	Service  service
 	CABundle []byte
 }
@@ -39,8 +39,15 @@ type caller struct {
 }
 
 // Webhook finds the webhook at an address that the API server calls. It returns nil for any other address.
-func (b *Book) Webhook(ctx context.Context, c *kube.Client, at netip.AddrPort) (*Webhook, error) {
-	s, ready, err := serviceAt(ctx, c, at)
+func (b *Book) Webhook(ctx context.Context, c *kube.Client, host string, port int32) (*Webhook, error) {
+	services, err := kube.Items[core.Service](ctx, c, "/api/v1/services")
+	if err != nil {
+		return nil, err
+	}
+	if hook, err := b.externalWebhook(ctx, c, services, host); hook != nil || err != nil {
+		return hook, err
+	}
+	s, ready, err := serviceAt(ctx, c, services, host, port)
 	if err != nil || s == (service{}) {
 		return nil, err
 	}
@@ -54,14 +61,26 @@ func (b *Book) Webhook(ctx context.Context, c *kube.Client, at netip.AddrPort) (
 	return &Webhook{b, s, callers}, nil
 }
 
-// serviceAt finds a Service by its own address or, for --enable-aggregator-routing, by that of a ready pod.
-func serviceAt(ctx context.Context, c *kube.Client, at netip.AddrPort) (found service, ready bool, err error) {
-	services, err := kube.Items[core.Service](ctx, c, "/api/v1/services")
-	if err != nil {
-		return found, false, err
+// externalWebhook finds, in a sealed region, the webhook behind a Service of the type ExternalName. It needs no pod.
+func (b *Book) externalWebhook(ctx context.Context, c *kube.Client, all []core.Service, host string) (*Webhook, error) {
+	for _, s := range all {
+		if !b.Sealed || s.Spec.ExternalName != host {
+			continue
+		}
+		name := service{s.Namespace, s.Name}
+		if callers, err := callersOf(ctx, c, name); err != nil {
+			return nil, err
+		} else if len(callers) > 0 {
+			return &Webhook{b, name, callers}, nil
+		}
 	}
-	address := at.Addr().String()
-	number := int32(at.Port())
+	return nil, nil
+}
+
+// serviceAt finds a Service by its own address or, for --enable-aggregator-routing, by that of a ready pod.
+func serviceAt(ctx context.Context, c *kube.Client, services []core.Service, address string, number int32) (
+	found service, ready bool, err error,
+) {
 	portName := ""
 	for _, s := range services {
 		i := slices.IndexFunc(s.Spec.Ports, func(p core.ServicePort) bool { return p.Port == number })
@@ -90,10 +109,7 @@ func callersOf(ctx context.Context, c *kube.Client, s service) ([]caller, error)
 	var out []caller
 	for _, resource := range []string{"validatingwebhookconfigurations", "mutatingwebhookconfigurations"} {
 		const group = "admissionregistration.k8s.io"
-		all, err := kube.Items[struct {
-			Metadata metav1.ObjectMeta
-			Webhooks []struct{ ClientConfig clientConfig }
-		}](ctx, c, "/apis/"+group+"/v1/"+resource)
+		all, err := kube.Items[webhookOwner](ctx, c, "/apis/"+group+"/v1/"+resource)
 		if err != nil {
 			return nil, err
 		}
@@ -115,14 +131,7 @@ func callersOf(ctx context.Context, c *kube.Client, s service) ([]caller, error)
 		return nil, err
 	}
 	const group, resource = "apiextensions.k8s.io", "customresourcedefinitions"
-	definitions, err := kube.Items[struct {
-		Metadata metav1.ObjectMeta
-		Spec     struct {
-			Conversion struct {
-				Webhook struct{ ClientConfig clientConfig }
-			}
-		}
-	}](ctx, c, "/apis/"+group+"/v1/"+resource)
+	definitions, err := kube.Items[webhookOwner](ctx, c, "/apis/"+group+"/v1/"+resource)
 	for _, d := range definitions {
 		if to := d.Spec.Conversion.Webhook.ClientConfig; to.Service == s {
 			out = append(out, caller{group, resource, d.Metadata, to.CABundle})

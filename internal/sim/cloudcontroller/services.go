@@ -9,6 +9,9 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"bastide/internal/estate"
+	"bastide/internal/sim/container"
 )
 
 const (
@@ -41,6 +44,11 @@ func (c *controller) keepService(ctx context.Context, s *core.Service) error {
 		}
 	}
 	status, err := c.balance(ctx, s)
+	if c.Drill != nil && container.NotFound(err) && hadReservedAddress(s) {
+		c.Drill.LoadBalancer(s.Namespace + "/" + s.Name)
+		c.balanced[string(s.UID)] = state
+		return nil
+	}
 	if err != nil {
 		c.event(ctx, s, "Service", core.EventTypeWarning, "SyncLoadBalancerFailed", "Error syncing load balancer: "+err.Error())
 		return err
@@ -54,6 +62,12 @@ func (c *controller) keepService(ctx context.Context, s *core.Service) error {
 	}
 	c.balanced[string(s.UID)] = state
 	return nil
+}
+
+// hadReservedAddress says whether a Service was served at an address of the user. The edge gets a new one from bastide.
+func hadReservedAddress(s *core.Service) bool {
+	return s.Namespace != estate.EdgeNamespace && len(s.Status.LoadBalancer.Ingress) > 0 &&
+		(len(reserved(s)) > 0 || s.Annotations[annotation+"private-ip-ids"] != "")
 }
 
 // state is what a load balancer follows: the Service, and the addresses of nodes.

@@ -12,6 +12,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 	"k8s.io/client-go/rest"
 
+	"bastide/internal/sim/assume"
 	"bastide/internal/sim/clock"
 )
 
@@ -33,6 +34,9 @@ type Process struct {
 	Internet *http.Client
 	Clock    clock.Clock
 	Log      func(line string)
+
+	// Drill gets the assumptions about a cluster that was restored from another account. It is nil for others.
+	Drill *assume.Book
 
 	// Service connects to a Service of the cluster, such as talos.default:50000.
 	Service func(ctx context.Context, address string) (net.Conn, error)

@@ -76,16 +76,23 @@ func (a *apiserver) once(ctx context.Context, version string, restarts int) erro
 	a.mu.Lock()
 	a.client = nil // the cluster's authority may be new
 	a.mu.Unlock()
-	egress, end, err := n.refuseContainers()
+	egress, end, err := n.serveEgress()
 	if err != nil {
 		return err
 	}
 	defer end()
-	flags := a.withAuditWebhook(n.podFlags(k8sres.APIServerID))
+	running, ended := context.WithCancel(ctx)
+	defer ended()
+	if err := a.startStandIns(running); err != nil {
+		return err
+	}
+	flags := a.withAuditWebhook(n.seal().flags(k8sres.APIServerID, n.podFlags(k8sres.APIServerID)))
 	env := []string{"KUBERNETES_VERSION=" + program.Played(imageTag(n.podImage(k8sres.APIServerID))),
 		"SSL_CERT_FILE=" + n.runFile("webhooks.crt")}
 	for k, v := range n.config().K8sAPIServerConfig().Env() {
-		env = append(env, k+"="+v)
+		if !n.seal().hides(k) {
+			env = append(env, k+"="+v)
+		}
 	}
 	c, err := n.launchPod(ctx, k8sres.APIServerID, append([]string{egress}, flags...), env)
 	if err != nil {
@@ -230,6 +237,9 @@ func (a *apiserver) writeFiles() error {
 	}
 	for name, data := range files {
 		if data, err = a.mountedOver(cfg, name, data); err != nil {
+			return err
+		}
+		if data, err = n.seal().file(name, data); err != nil {
 			return err
 		}
 		if err := os.WriteFile(n.runFile(name), data, 0o600); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/config"
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"k8s.io/client-go/tools/clientcmd"
+	clientapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 
 // writeAuditWebhook gives the API server the file that its flag names, if its container has it: Talos wrote it at this
 // boot, and into a folder that the pod mounts. A receiver outside this machine is down, so that it gets no events of a
-// rehearsal.
+// rehearsal. A sealed region takes the events itself, and drops them.
 func (a *apiserver) writeAuditWebhook(cfg config.Config) error {
 	target := a.node.runFile(auditWebhookFile)
 	if err := os.RemoveAll(target); err != nil {
@@ -40,8 +41,10 @@ func (a *apiserver) writeAuditWebhook(cfg config.Config) error {
 	}
 	for _, c := range kubeconfig.Clusters {
 		c.ProxyURL = ""
-		if !onLoopback(c.Server) {
-			c.Server = "https://" + netip.AddrPortFrom(a.node.loopback, 1).String()
+		if seal := a.node.seal(); seal.on {
+			*c = clientapi.Cluster{Server: seal.nowhere} // the egress selector leads it to playURL
+		} else if !onLoopback(c.Server) {
+			c.Server = seal.nowhere
 		}
 	}
 	return clientcmd.WriteToFile(*kubeconfig, target)

@@ -58,7 +58,7 @@ func (k *kubelet) startContainers(ctx context.Context, c *kube.Client, p *core.P
 			end()
 			return err
 		}
-		if play := k.node.farm.opt.Programs[repository(at.Image)]; play != nil {
+		if play := k.node.programOf(p, at); play != nil {
 			start = append(start, func() { k.keepContainer(life, c, p, at, play, process) })
 		}
 	}
@@ -241,7 +241,7 @@ func (k *kubelet) process(ctx context.Context, c *kube.Client, p *core.Pod, at *
 		Cloud: n.farm.opt.Cloud, Objects: objects, Service: k.dialService(p),
 		Internet: &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DialContext: k.internet(p), IdleConnTimeout: time.Minute}},
 		Clock:    n.farm.opt.Clock, Log: n.logOf(at.Name).add,
-		Sidecars: beside, Metadata: n.whereabouts,
+		Sidecars: beside, Metadata: n.whereabouts, Drill: n.farm.drill(),
 		File:     func(name string) ([]byte, error) { return k.file(n.ctx, c, p, at, own, name) },
 		Register: func(ctx context.Context, d container.Driver) error { return k.registerDriver(ctx, c, d) },
 	}, nil
@@ -283,6 +283,9 @@ func (k *kubelet) internet(p *core.Pod) dialFunc {
 		}
 		if !n.defaultRoute() {
 			return nil, errors.New("dial tcp: lookup api.scaleway.com: i/o timeout")
+		}
+		if !n.farm.opt.programsMayDial(address) {
+			return nil, fmt.Errorf("dial tcp %s: a drill reaches nothing outside its region", address)
 		}
 		var d net.Dialer
 		return d.DialContext(ctx, network, address)

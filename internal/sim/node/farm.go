@@ -51,6 +51,8 @@ type Options struct {
 	// Schematic returns the content of a schematic that the Image Factory knows. Without it, every installer
 	// exists, and one of another schematic brings no extensions.
 	Schematic func(id string) (hardware.TalosImage, bool)
+	// Sealed keeps the nodes from calling the webhooks and receivers of a real cluster whose data they have.
+	Sealed bool
 	// Halted is called when an operating system switches its machine off.
 	Halted func(serverID string)
 }
@@ -92,6 +94,8 @@ type Farm struct {
 
 	etcdScale atomic.Int64 // see scaleEtcd
 
+	capacities realCapacities
+
 	proxies     sync.Map // the node of each pod of the edge's proxy that runs, by UID
 	portKeepers sync.Map // clusters whose node ports are served
 
@@ -117,6 +121,9 @@ func New(opt Options) (*Farm, error) {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
+	if opt.Sealed {
+		opt = withSealedPods(opt)
+	}
 	// A killed farm's memory file systems are useless.
 	if err := os.RemoveAll(filepath.Join(opt.Dir, "run")); err != nil {
 		return nil, fmt.Errorf("clearing the machines' memory: %w", err)
@@ -128,7 +135,7 @@ func New(opt Options) (*Farm, error) {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	return &Farm{
-		opt: opt, ctx: ctx, stop: stop,
+		opt: opt, ctx: ctx, stop: stop, Assumed: assume.Book{Sealed: opt.Sealed},
 		machines: map[string]*instance{}, pending: map[string][]hardware.NodeEvent{},
 		loopbacks: map[netip.Addr]struct{}{}, partition: map[string][]func(){},
 	}, nil

@@ -43,6 +43,7 @@ type kubelet struct {
 
 	// Used only by runPods: what ends the containers of a pod.
 	containers map[types.UID]context.CancelFunc
+	pulls      imagePulls
 
 	workers   podWorkers
 	hadClaims atomic.Bool // see noteClaims
@@ -60,7 +61,8 @@ type kubelet struct {
 }
 
 func newKubelet(n *node) *kubelet {
-	return &kubelet{node: n, wake: make(chan struct{}, 1), again: make(chan struct{}, 1), containers: map[types.UID]context.CancelFunc{}}
+	return &kubelet{node: n, wake: make(chan struct{}, 1), again: make(chan struct{}, 1),
+		pulls: imagePulls{}, containers: map[types.UID]context.CancelFunc{}}
 }
 
 // poke makes the kubelet read its configuration now. Talos restarts it if its image, a
@@ -180,6 +182,7 @@ func (k *kubelet) work(ctx context.Context) {
 	var pods sync.WaitGroup
 	defer pods.Wait()
 	pods.Go(func() { k.runPods(ctx) })
+	pods.Go(func() { n.runOtherDrivers(ctx) })
 	if k.signed() {
 		pods.Go(func() { n.untilDone(ctx, serviceRestart, "kubelet", k.serve) })
 	}

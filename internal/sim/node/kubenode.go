@@ -11,7 +11,6 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	k8sres "github.com/siderolabs/talos/pkg/machinery/resources/k8s"
@@ -170,13 +169,7 @@ func (k *kubelet) fillStatus(s *core.NodeStatus, ready bool) {
 			{Type: core.NodeInternalIP, Address: n.nodeIP().String()}, {Type: core.NodeHostName, Address: n.hostname()},
 		}
 	}
-	disk := resource.NewQuantity(n.ephemeralSize(), resource.BinarySI)
-	s.Capacity = core.ResourceList{
-		core.ResourceCPU: *resource.NewQuantity(int64(n.hw.CPUs), resource.DecimalSI), core.ResourceMemory: *resource.NewQuantity(n.hw.RAMBytes, resource.BinarySI),
-		core.ResourcePods: *resource.NewQuantity(k.maxPods(), resource.DecimalSI), core.ResourceEphemeralStorage: *disk,
-	}
-	s.Allocatable = s.Capacity.DeepCopy()
-	s.Allocatable[core.ResourceMemory] = *resource.NewQuantity(max(0, n.hw.RAMBytes-300*mib), resource.BinarySI)
+	k.fillCapacity(s)
 	tag := imageTag(n.config().K8sKubeletConfig().Image())
 	s.NodeInfo = core.NodeSystemInfo{
 		MachineID: n.hw.ServerID, SystemUUID: machineUUID(n.hw), BootID: n.bootID, KernelVersion: "6.18.32-talos",

@@ -62,7 +62,7 @@ func (n *node) runManager(name string, port int) func(context.Context, string, i
 			last = append(last, "--use-service-account-credentials=false") // forty accounts with a token each take seconds
 		}
 		n.releaseOwnLease(ctx, name)
-		c, err := n.launchPod(ctx, name, slices.Concat(own, n.podFlags(name), last), nil)
+		c, err := n.launchPod(ctx, name, slices.Concat(own, n.seal().flags(name, n.podFlags(name)), last), nil)
 		if err != nil {
 			return err
 		}
@@ -128,6 +128,9 @@ func (n *node) writeManagerFiles(name string) error {
 	}
 	for file, content := range files {
 		raw, err := json.Marshal(content)
+		if err == nil {
+			raw, err = n.seal().file(file, raw)
+		}
 		if err != nil {
 			return fmt.Errorf("rendering %s: %w", file, err)
 		}

@@ -33,17 +33,30 @@ func (k *kubelet) attached(ctx context.Context, c *kube.Client, p *core.Pod) (bo
 		if err != nil {
 			return false, err
 		}
+		if drill := k.node.farm.drill(); drill != nil && (v.Spec.Local != nil || v.Spec.HostPath != nil) {
+			drill.LocalVolume(p.Namespace + "/" + claim.Name)
+		}
 		o, err := c.Nodes().Get(ctx, k.node.hostname())
 		if err != nil {
 			return false, err
 		}
 		if d := v.Spec.CSI; d != nil && !slices.ContainsFunc(o.Status.VolumesAttached, func(a core.AttachedVolume) bool {
 			return string(a.Name) == "kubernetes.io/csi/"+d.Driver+"^"+d.VolumeHandle
-		}) {
+		}) && !k.skipsAttach(ctx, c, d.Driver) {
 			return false, nil
 		}
 	}
 	return true, nil
+}
+
+// skipsAttach says whether a driver only mounts its volumes, as that of NFS does. The region plays no such driver.
+func (k *kubelet) skipsAttach(ctx context.Context, c *kube.Client, driver string) bool {
+	d, err := kube.Read[storage.CSIDriver](ctx, c, "/apis/storage.k8s.io/v1/csidrivers/"+driver)
+	if err != nil || isTrue(d.Spec.AttachRequired) { // the API server sets a default
+		return false
+	}
+	k.node.farm.Assumed.StorageDriver(driver)
+	return true
 }
 
 // tryAgain makes the kubelet look at all pods a little later, once for all that wait.

@@ -12,6 +12,7 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
 
 	"bastide/internal/sim/kube"
 )
@@ -45,6 +46,7 @@ func (k *kubelet) watchPods(ctx context.Context, c *kube.Client) error {
 			k.endContainers(uid)
 		}
 	}
+	k.pulls.keepOnly(list.Items)
 	hadCNI := k.hasCNI()
 	for i := range list.Items {
 		if err := k.runPod(ctx, c, &list.Items[i]); err != nil {
@@ -62,30 +64,35 @@ func (k *kubelet) watchPods(ctx context.Context, c *kube.Client) error {
 		return err
 	}
 	defer w.Stop()
-	for {
+	return k.followPods(ctx, c, w.ResultChan())
+}
+
+// followPods runs each pod that has changed or got its images. It returns when the pods have to be listed again, for
+// example because the network plug-in has started.
+func (k *kubelet) followPods(ctx context.Context, c *kube.Client, events <-chan watch.Event) error {
+	for hadCNI := k.hasCNI(); hadCNI == k.hasCNI(); {
+		p, pulled := k.pulls.next()
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-k.again:
 			return nil
-		case e, ok := <-w.ResultChan():
-			if !ok {
+		case <-pulled:
+		case e := <-events:
+			if p, _ = e.Object.(*core.Pod); p == nil { // the watch has ended
 				return nil
 			}
-			p, ok := e.Object.(*core.Pod)
-			if ok && e.Type == "DELETED" {
+			if e.Type == watch.Deleted {
+				delete(k.pulls, p.UID)
 				k.endContainers(p.UID)
-			} else if ok {
-				before := k.hasCNI()
-				if err := k.runPod(ctx, c, p); err != nil {
-					return err
-				}
-				if !before && k.hasCNI() {
-					return nil // list again: others can start now
-				}
+				continue
 			}
 		}
+		if err := k.runPod(ctx, c, p); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 func (k *kubelet) hasCNI() bool {
@@ -96,6 +103,8 @@ func (k *kubelet) hasCNI() bool {
 
 // runPod deletes a deleted pod, or makes another one ready.
 func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error {
+	pull, pulling := k.pulls[p.UID]
+	delete(k.pulls, p.UID)
 	k.noteClaims(p)
 	if k.executes(p) {
 		return k.syncWorker(ctx, c, p.DeepCopy())
@@ -123,9 +132,22 @@ func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error
 		}
 		return k.startContainers(ctx, c, p)
 	}
-	if p.Status.Phase != core.PodPending {
+	switch {
+	case p.Status.Phase != core.PodPending:
+		return nil
+	case !pulling:
+		return k.preparePod(ctx, c, p.DeepCopy())
+	case time.Now().Before(pull.ends):
+		pull.pod = p
+		k.pulls[p.UID] = pull
 		return nil
 	}
+	k.node.farm.opt.Clock.Passed(imagePullTime, pull.began)
+	return k.startPod(ctx, c, p.DeepCopy())
+}
+
+// preparePod begins to pull the images of a pod that has its network, its volumes and its Secrets.
+func (k *kubelet) preparePod(ctx context.Context, c *kube.Client, p *core.Pod) error {
 	if !p.Spec.HostNetwork && !k.hasCNI() {
 		return nil
 	}
@@ -133,19 +155,25 @@ func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error
 		k.tryAgain()
 		return err
 	}
-	p = p.DeepCopy()
 	if ready, err := k.hasNeeds(ctx, c, p); err != nil || !ready {
 		k.tryAgain()
 		return err
 	}
-	if err := k.node.delay(ctx, imagePullTime); err != nil {
-		return nil
-	}
+	now := time.Now()
+	k.pulls[p.UID] = imagePull{p, now, now.Add(max(k.node.farm.opt.Clock.Scale(imagePullTime), shortestPoll))}
+	return nil
+}
+
+// startPod starts a pod that has its images.
+func (k *kubelet) startPod(ctx context.Context, c *kube.Client, p *core.Pod) error {
 	if isNetworkPlugin(p) && !k.awaitRange(ctx, c) {
 		return nil
 	}
 	if err := k.startContainers(ctx, c, p); err != nil {
 		return k.refuse(ctx, c, p, err)
+	}
+	for _, gate := range p.Spec.ReadinessGates {
+		k.node.farm.Assumed.ReadinessGate(string(gate.ConditionType))
 	}
 	if k.markRunning(p); p.Spec.RestartPolicy != core.RestartPolicyAlways && !k.plays(p) {
 		if err := k.recordRun(ctx, p); err != nil {
