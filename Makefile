@@ -279,7 +279,7 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue
 	go test -run '^$$' -bench PodMemory -benchtime 1x -timeout 30m ./internal/operation/backup/offsite
 	$(SOAK) -run '^$$' -bench Rounds -benchtime 1000x ./stories
-	$(SOAK) -run '^$$' -bench MemoryOfThePod -benchtime 1x ./stories
+	$(SOAK) -run '^$$' -bench 'MemoryOfThePod|Twin' -benchtime 1x ./stories
 	go run ./bench -binary "$(BASTIDE)" $(ARGS)
 
 bench-plan: cluster-tools ## only the table of plan with add-ons, beside status, up and, if it is there, OpenTofu

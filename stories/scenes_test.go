@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"os"
 	"os/exec"
 	"path"
 	"regexp"
@@ -146,4 +147,23 @@ func calls(ts *testscript.TestScript, neg bool, args []string) {
 	if strconv.Itoa(n) != args[0] {
 		ts.Fatalf("%d calls of %s took effect, want %s", n, args[1], args[0])
 	}
+}
+
+// writeLog lists all calls so far that change something in the region, in a file.
+func writeLog(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: writes FILE")
+	}
+	var log []struct {
+		Method, Path string
+		Mutating     bool
+	}
+	page(ts, "/sim/requests", &log)
+	var text []byte
+	for _, r := range log {
+		if r.Mutating {
+			text = append(text, r.Method+" "+r.Path+"\n"...)
+		}
+	}
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), text, 0o600))
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/rehearse"
+	"bastide/internal/operation/rehearse/twin"
+	"bastide/internal/operation/upgrade"
 	"bastide/internal/outcome"
 	"bastide/internal/rehearsal"
 	"bastide/internal/session"
@@ -23,6 +26,7 @@ func init() { add("start", (*app).rehearseCommand) }
 func (a *app) rehearseCommand() *cobra.Command {
 	var f rehearse.Options
 	var drill bool
+	var t twinFlags
 	cmd := env(&cobra.Command{
 		Use:   "rehearse ENV",
 		Short: "Try the whole life of an estate in a simulated region, offline",
@@ -41,15 +45,23 @@ With --fault it rehearses a disaster instead, and shows what bastide does about 
 A restore drill is for your snapshots of etcd: it downloads the newest one, loses all servers,
 and measures how long restore takes, at real speed. For this it reads your bucket and your
 secrets bundle. The data is in the working folder while the drill runs. The drill of a real
-estate uses no stand-ins. It also checks that all parts of the newest restore point exist.`,
+estate uses no stand-ins. It also checks that all parts of the newest restore point exist.
+
+With --twin it tries your change on a copy of the live cluster. It restores the newest
+snapshot with the file as it was last applied, runs up or upgrade with the present file,
+and names the workloads that suffer. --fault then takes lose-node, lose-control-plane or
+lose-zone, each with an optional =NAME. A twin needs an admin's keys, only reads from
+your estate, and leaves nothing on disk without --keep.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide rehearse examples/private
   bastide rehearse envs/staging --keep
   bastide rehearse envs/staging --fault lose-quorum
   bastide rehearse envs/staging --restore-drill
+  bastide rehearse envs/staging --twin
+  bastide rehearse envs/staging --twin --fault lose-zone=fr-par-2
   bastide rehearse envs/staging --faults faults/slow-api.yaml`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkSpeed(f.Speed); err != nil {
+			if err := cmp.Or(checkSpeed(f.Speed), t.check(cmd, f.Fault)); err != nil {
 				return err
 			}
 			f.Version = Version
@@ -64,10 +76,13 @@ estate uses no stand-ins. It also checks that all parts of the newest restore po
 				f.Debug = a.logCall
 			}
 			timed := drill || f.Fault == rehearsal.LoseEdge || rehearsal.LosesData(f.Fault)
-			if timed && !cmd.Flags().Changed("speed") {
+			if timed && !t.on && !cmd.Flags().Changed("speed") {
 				f.Speed = 1 // so that the measured times are true
 			}
-			err := a.rehearse(cmd.Context(), &f, drill)
+			err := a.rehearse(cmd.Context(), &f, drill, t)
+			if errors.Is(err, rehearse.ErrIncomplete) {
+				return exit(outcome.Unknown)
+			}
 			if errors.Is(err, rehearse.ErrFailed) {
 				return exit(outcome.Failed)
 			}
@@ -77,7 +92,7 @@ estate uses no stand-ins. It also checks that all parts of the newest restore po
 	flags := cmd.Flags()
 	flags.StringVar(&f.Dir, "dir", "", "working folder (default: one for each estate in the temporary folder)")
 	flags.StringVar(&f.Fault, "fault", "", "disaster to rehearse")
-	completes(cmd, "fault", rehearsal.DisasterNames()...)
+	completes(cmd, "fault", append(rehearsal.DisasterNames(), twin.LoseNode)...)
 	flags.StringVar(&f.Faults, "faults", "", "file with a fault script (see docs/simulator.md)")
 	flags.StringVar(&f.Alertmanager, "alertmanager", "",
 		"also send the alerts of "+rehearsal.BadNight+" to an Alertmanager on this machine, such as http://127.0.0.1:9093")
@@ -91,12 +106,51 @@ estate uses no stand-ins. It also checks that all parts of the newest restore po
 	flags.BoolVar(&f.RealCharts, "real-charts", false, "use no stand-ins: a chart that cannot be had is an error")
 	flags.BoolVar(&a.verbose, "verbose", false, "show each step in the timeline, and not only each command")
 	cmd.MarkFlagsMutuallyExclusive("fault", "faults", "restore-drill")
+	t.add(cmd)
 	return a.reports(cmd)
 }
 
-func (a *app) rehearse(ctx context.Context, f *rehearse.Options, drill bool) error {
-	if drill {
+// twinFlags are --twin, and the flags that need it.
+type twinFlags struct {
+	on bool
+	rehearse.TwinOptions
+}
+
+func (t *twinFlags) add(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.BoolVar(&t.on, "twin", false, "try the file on a copy of the live cluster, and name the workloads that it harms")
+	flags.StringVar(&t.Base, "base", "",
+		"with --twin: the environment as it was last applied, as a commit or a folder (default: found in git)")
+	flags.DurationVar(&t.Drain, "drain-timeout", 0,
+		"with --twin: as for upgrade (default: a minute, and a second for every five pods)")
+	skips(cmd, &t.SkipChecks, upgrade.Checks())
+	flags.Lookup("skip-check").Usage = "with --twin: as for upgrade"
+	cmd.MarkFlagsMutuallyExclusive("twin", "faults", "restore-drill")
+}
+
+func (t *twinFlags) check(cmd *cobra.Command, fault string) error {
+	for _, name := range []string{"base", "drain-timeout", "skip-check"} {
+		if cmd.Flags().Changed(name) && !t.on {
+			return outcome.Refuse("nothing was done", "--"+name+" is only for a twin", "add --twin, or remove --"+name)
+		}
+	}
+	switch {
+	case !t.on && (fault == twin.LoseNode || strings.Contains(fault, "=")):
+		return outcome.Refuse("nothing was done", "--fault "+fault+" is only for a twin", "add --twin")
+	case cmd.Flags().Changed("base") && t.Base == "":
+		return outcome.Refuse("nothing was done", "--base is empty", "name a commit or a folder, or remove --base")
+	case cmd.Flags().Changed("drain-timeout") && t.Drain <= 0:
+		return outcome.Refuse("nothing was done", "--drain-timeout leaves no time", "write a time such as 5m")
+	}
+	return nil
+}
+
+func (a *app) rehearse(ctx context.Context, f *rehearse.Options, drill bool, t twinFlags) error {
+	if drill || t.on {
 		return a.in(ctx, a.env, session.Config{}, func(ctx context.Context, s operation.Env) error {
+			if t.on {
+				return f.Twin(ctx, s.Session, t.TwinOptions)
+			}
 			return f.Drill(ctx, s.Session)
 		})
 	}

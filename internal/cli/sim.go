@@ -148,7 +148,7 @@ func (a *app) simServe(ctx context.Context, f simFlags) (err error) {
 			_, _ = io.Copy(io.Discard, a.In)
 			end()
 		}()
-		defer func() { err = errors.Join(err, os.RemoveAll(f.dir)) }()
+		defer func() { err = errors.Join(err, rehearsal.ForgetRegion(f.dir)) }()
 	}
 	r, err := sim.Start(o)
 	if err != nil {
@@ -171,6 +171,7 @@ func (f simFlags) options(getenv func(string) string) (sim.Options, error) {
 			"give a loopback address and a port, such as 127.0.0.1:8700")
 	}
 	o := sim.Options{Listen: f.listen, Dir: f.dir, Speed: f.speed, Log: slog.New(slog.DiscardHandler)}
+	o.Sealed = rehearsal.Drilled(f.dir)
 	o.Access = sim.Access{AccessKey: sim.AccessKey, SecretKey: uuid.NewString(), Project: defaultProject, Region: f.region, Zone: f.zone}
 	if old, err := sim.ReadAccess(f.dir); err == nil && old.Alive() {
 		return o, outcome.Refuse("a simulated region already runs in "+f.dir, fmt.Sprintf("process %d answers at %s", old.PID, old.URL),
@@ -318,7 +319,7 @@ func (a *app) simStopCommand() *cobra.Command {
 			}
 			text := "stopped the region in " + dir + "; the folder and the disks in it stay until you remove them"
 			if rehearsal.Drilled(dir) {
-				text += ". They hold your cluster's Secrets from the restore drill"
+				text += ". They hold your cluster's Secrets from the restore drill or the twin"
 			}
 			a.ui.Notice(text)
 			return nil

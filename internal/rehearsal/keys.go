@@ -28,15 +28,16 @@ func (p *Play) GiveKeys(ctx context.Context) error {
 			return fmt.Errorf("creating the API key of %s in the simulated region: %w", a.Name, err)
 		}
 	}
-	g := p.Stage.gitOps
-	if g == nil {
-		return nil
+	for _, g := range p.Stage.gitOps {
+		text := `{"username":"rehearsal","password":"nobody-asks"}`
+		if g.SSH() {
+			text = "-----BEGIN OPENSSH PRIVATE KEY-----\nnobody-asks\n"
+		}
+		if err := keep(ctx, client, &secret.CreateSecretRequest{Name: g.Credentials}, []byte(text), ""); err != nil {
+			return err
+		}
 	}
-	text := `{"username":"rehearsal","password":"nobody-asks"}`
-	if g.SSH() {
-		text = "-----BEGIN OPENSSH PRIVATE KEY-----\nnobody-asks\n"
-	}
-	return keep(ctx, client, &secret.CreateSecretRequest{Name: g.Credentials}, []byte(text), "")
+	return nil
 }
 
 func (p *Play) client() (*scw.Client, error) {

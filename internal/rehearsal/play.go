@@ -19,6 +19,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/sim"
+	"bastide/internal/sim/bound"
 )
 
 // Play is a running region and the commands that are rehearsed in it.
@@ -144,7 +145,7 @@ func (p *Play) Run(ctx context.Context, report func(Event), args ...string) (out
 	if err != nil {
 		return 0, "", err
 	}
-	if err := cmd.Start(); err != nil {
+	if err := bound.Start(cmd); err != nil { // after a kill, nothing may write into the stage any more
 		return 0, "", err
 	}
 	problems := p.read(out, report)

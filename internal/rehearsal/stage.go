@@ -4,20 +4,17 @@
 package rehearsal
 
 import (
-	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
-	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"filippo.io/age"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 	"golang.org/x/crypto/ssh"
 
@@ -25,8 +22,6 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/estate/iam"
-	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim"
 	"bastide/internal/sim/metal"
@@ -43,7 +38,7 @@ type Stage struct {
 	Log    string // output of the region's process
 
 	programs []iam.Application // those in the cluster that need an API key
-	gitOps   *estate.GitOps    // the repository of Argo CD, if it needs a key
+	gitOps   []*estate.GitOps  // the repositories of Argo CD that need a key
 	place    estate.Scaleway   // the estate's project, region and home zone
 	zones    []scw.Zone        // those of its nodes
 	identity string            // age identity file
@@ -52,14 +47,7 @@ type Stage struct {
 	prepared sim.Prepared      // what exists in the region at the start
 
 	secrets map[string]*storedSecret // in Secret Manager, by path and name
-}
-
-// marker is a file that marks the folder of a rehearsal.
-const marker = ".bastide-rehearsal"
-
-// DefaultDir is the folder of an estate's rehearsal if the user names none.
-func DefaultDir(name string) string {
-	return filepath.Join(os.TempDir(), fmt.Sprintf("bastide-rehearsal-%d", os.Getuid()), name)
+	ageKeys map[string]ageKey        // by the public key that each replaces
 }
 
 // complete replaces the placeholders of a new file, which up refuses.
@@ -75,34 +63,23 @@ func InRegion(e *estate.Estate) *estate.Estate {
 
 // Build creates the stage. It replaces an earlier one, unless its region still runs.
 func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
-	e = InRegion(e)
-	var zones []scw.Zone
-	for _, z := range e.NodeZones() {
-		zones = append(zones, scw.Zone(z))
-	}
-	s := &Stage{
-		Dir: dir, Env: filepath.Join(dir, "env"), Region: filepath.Join(dir, "region"), Seed: filepath.Join(dir, "seed.json"),
-		Script: filepath.Join(dir, "env.sh"), Log: filepath.Join(dir, "region.log"),
-		place: e.Scaleway, zones: zones, identity: filepath.Join(dir, "age-identity.txt"), sshKey: filepath.Join(dir, "ssh_ed25519"),
-	}
-	if g := e.GitOps; g != nil && g.Credentials != "" {
-		s.gitOps = g
-	}
-	for _, a := range iam.Needed(e) {
-		if a.Secret != "" {
-			s.programs = append(s.programs, a)
-		}
-	}
-	if err := s.clear(); err != nil {
+	folder, err := OpenFolder(dir)
+	if err != nil {
 		return nil, err
 	}
-	for _, d := range []string{s.Dir, s.Region} {
-		if err := os.MkdirAll(d, 0o700); err != nil {
-			return nil, noRoom(dir, err)
-		}
-	}
-	if err := os.WriteFile(filepath.Join(s.Dir, marker), nil, 0o600); err != nil {
-		return nil, noRoom(dir, err)
+	defer func() { _ = folder.Close() }()
+	return folder.build("env", now, InRegion(e))
+}
+
+// build copies the first of the estates into a folder of this name. The region gets what any of them needs.
+func (f *Folder) build(name string, now time.Time, all ...*estate.Estate) (*Stage, error) {
+	e := all[0]
+	in := func(name string) string { return filepath.Join(f.Dir, name) }
+	s := &Stage{Dir: f.Dir, Env: in(name), Region: in("region"), Seed: in("seed.json"), Script: in("env.sh"),
+		Log: in("region.log"), place: e.Scaleway, identity: in("age-identity.txt"), sshKey: in("ssh_ed25519"),
+		ageKeys: map[string]ageKey{}}
+	if err := os.MkdirAll(s.Region, 0o700); err != nil {
+		return nil, noRoom(f.Dir, err)
 	}
 	if err := s.copyEnvironment(e); err != nil {
 		return nil, err
@@ -114,38 +91,17 @@ func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
 	if err := s.makeBundle(e, now); err != nil {
 		return nil, err
 	}
-	if err := s.dropExclude(e); err != nil {
+	if err := errors.Join(s.dropExclude(e), s.makeValues(all)); err != nil {
 		return nil, err
 	}
-	if err := s.makeValues(e); err != nil {
-		return nil, err
+	s.prepared = sim.Prepared{Project: e.Scaleway.Project, Snapshot: e.Talos.Snapshot, TalosVersion: e.Talos.Version,
+		Extensions: e.Talos.Extensions, KernelArgs: e.Talos.KernelArgs, Arch: e.Nodes()[0].Arch(), SSHKey: public,
+		Quotas: map[string]int{"*": 1000}, // quotas are the account's, not the file's
+		Admin:  adminAddress(e)}
+	for _, e := range all {
+		s.provide(e)
 	}
-	return s, s.writeSeed(e, public)
-}
-
-// noRoom refuses a folder that is not writable.
-func noRoom(dir string, err error) error {
-	why := err.Error()
-	if pe := new(fs.PathError); errors.As(err, &pe) {
-		why = pe.Path + ": " + pe.Err.Error()
-	}
-	return outcome.Refuse("cannot rehearse in "+dir, why, "use --dir to name a folder that you can write to")
-}
-
-func (s *Stage) clear() error {
-	if _, err := os.Stat(s.Dir); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return noRoom(s.Dir, err)
-	}
-	if _, err := os.Stat(filepath.Join(s.Dir, marker)); err != nil {
-		return outcome.Refuse(s.Dir+" is in the way", "it exists and does not belong to a rehearsal", "use --dir to name another folder")
-	}
-	if a, err := sim.ReadAccess(s.Region); err == nil && a.Alive() {
-		return outcome.Refuse("a rehearsal is still running in "+s.Dir, fmt.Sprintf("its region runs as process %d", a.PID),
-			advice.Sayf("stop it with %s", advice.Bastide("sim", "stop", "--dir", s.Region)))
-	}
-	return os.RemoveAll(s.Dir)
+	return s, s.keepSeed()
 }
 
 // copyEnvironment copies the estate file, the files that it names and the cache of charts. It does not copy other files,
@@ -217,91 +173,33 @@ func (s *Stage) makeSSHKey() (public string, err error) {
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key))), nil
 }
 
-// makeBundle encrypts throwaway secrets to a throwaway key, which takes the place of the user's keys in the copy.
-func (s *Stage) makeBundle(e *estate.Estate, now time.Time) error {
-	s.bundle = vault.File{Path: filepath.Join(s.Env, vault.FileName)}
-	file := filepath.Join(s.Env, estate.FileName)
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	text = []byte(complete.Replace(string(text)))
-	var identities strings.Builder
-	for _, theirs := range e.Recipients() {
-		identity, recipient, err := standIn(slices.ContainsFunc(e.Recipients(), estate.PostQuantum))
-		if err != nil {
-			return err
+// provide notes what the user has to prepare before an up with this file: the Talos snapshot in each zone, API keys,
+// the DNS zone and the replica's bucket.
+func (s *Stage) provide(e *estate.Estate) {
+	for _, z := range e.NodeZones() {
+		if !slices.Contains(s.prepared.Zones, z) {
+			s.prepared.Zones = append(s.prepared.Zones, z)
+			s.zones = append(s.zones, scw.Zone(z))
 		}
-		s.bundle.Recipients = append(s.bundle.Recipients, recipient)
-		identities.WriteString(identity + "\n")
-		text = bytes.ReplaceAll(text, []byte(theirs), []byte(recipient)) // an admin's key can be in secrets.recipients too
 	}
-	if text, err = s.standInPeople(e, text); err != nil {
-		return err
+	if g := e.GitOps; g != nil && g.Credentials != "" {
+		s.gitOps = slices.DeleteFunc(s.gitOps, func(o *estate.GitOps) bool { return o.Credentials == g.Credentials })
+		s.gitOps = append(s.gitOps, g)
 	}
-	if err := errors.Join(os.WriteFile(file, text, 0o600), os.WriteFile(s.identity, []byte(identities.String()), 0o600)); err != nil {
-		return err
-	}
-	_, err = s.bundle.New(e.Talos.Version, now)
-	return err
-}
-
-// standIn makes an age key of the same kind as the file's: age does not mix them.
-func standIn(quantum bool) (identity, public string, err error) {
-	if quantum {
-		id, err := age.GenerateHybridIdentity()
-		if err != nil {
-			return "", "", err
+	for _, a := range iam.Needed(e) {
+		if a.Secret != "" {
+			s.programs = slices.DeleteFunc(s.programs, func(o iam.Application) bool { return o.Secret == a.Secret })
+			s.programs = append(s.programs, a)
 		}
-		return id.String(), id.Recipient().String(), nil
 	}
-	id, err := age.GenerateX25519Identity()
-	if err != nil {
-		return "", "", err
-	}
-	return id.String(), id.Recipient().String(), nil
-}
-
-// Reads makes the rehearsed cluster able to read the data of another one. It gets no other secret of it.
-func (s *Stage) Reads(other *vault.Bundle, talosVersion string, now time.Time) error {
-	twin, err := other.Twin(talosVersion, now)
-	if err != nil {
-		return err
-	}
-	if err := os.Remove(s.bundle.Path); err != nil {
-		return err
-	}
-	return errors.Join(s.bundle.Keep(twin), os.WriteFile(filepath.Join(s.Dir, drillMarker), nil, 0o600))
-}
-
-// drillMarker marks a rehearsal that has the data of a real cluster.
-const drillMarker = ".bastide-drill"
-
-// Drilled says whether the folder of a region is that of a restore drill.
-func Drilled(region string) bool {
-	_, err := os.Stat(filepath.Join(region, "..", drillMarker))
-	return err == nil
-}
-
-// Forget deletes what may hold the user's data, and keeps the logs.
-func (s *Stage) Forget() error { return errors.Join(os.RemoveAll(s.Region), os.Remove(s.bundle.Path)) }
-
-// writeSeed writes what the user has to prepare before the first up: the project, the Talos
-// snapshot if the file names one, an SSH key, the DNS zone and the replica's bucket.
-func (s *Stage) writeSeed(e *estate.Estate, public string) error {
-	s.prepared = sim.Prepared{
-		Project: e.Scaleway.Project, Zones: e.NodeZones(), Snapshot: e.Talos.Snapshot,
-		TalosVersion: e.Talos.Version, Extensions: e.Talos.Extensions, KernelArgs: e.Talos.KernelArgs, Arch: e.Nodes()[0].Arch(), SSHKey: public,
-		Quotas:   map[string]int{"*": 1000}, // quotas are the account's, not the file's
-		Verified: e.Network.AllowMail, Admin: adminAddress(e),
-	}
+	s.prepared.Verified = s.prepared.Verified || e.Network.AllowMail
 	if e.DNS != nil {
-		s.prepared.Domains = []string{strings.ToLower(strings.TrimSuffix(e.DNS.Zone, "."))}
+		s.prepared.Domains = append(s.prepared.Domains, strings.ToLower(strings.TrimSuffix(e.DNS.Zone, ".")))
 	}
 	if r := e.Store.Replica; r != nil {
-		s.prepared.Elsewhere = &sim.Elsewhere{Region: r.Region, Buckets: []string{r.Bucket}}
+		s.prepared.Elsewhere = cmp.Or(s.prepared.Elsewhere, &sim.Elsewhere{Region: r.Region})
+		s.prepared.Elsewhere.Buckets = slices.Compact(append(s.prepared.Elsewhere.Buckets, r.Bucket))
 	}
-	return s.keepSeed()
 }
 
 func (s *Stage) keepSeed() error {

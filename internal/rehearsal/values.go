@@ -34,10 +34,21 @@ var typedKeys = map[secret.SecretType][]string{
 }
 
 // makeValues gives each secret that the files refer to a throwaway value.
-func (s *Stage) makeValues(e *estate.Estate) error {
-	uses := rehearsedUses(e)
+func (s *Stage) makeValues(all []*estate.Estate) error {
 	inFile := map[string]vault.Secret{}
 	s.secrets = map[string]*storedSecret{}
+	for _, e := range all {
+		s.addValues(e, inFile)
+	}
+	if len(inFile) == 0 {
+		return nil
+	}
+	return s.bundle.Values().Create(inFile)
+}
+
+// addValues adds the values of one file to those for values.age, or to those for Secret Manager.
+func (s *Stage) addValues(e *estate.Estate, inFile map[string]vault.Secret) {
+	uses := rehearsedUses(e)
 	for _, name := range uses.Names() {
 		from := e.SecretValues()[name]
 		place := path.Join("/", from.SecretManager)
@@ -57,10 +68,6 @@ func (s *Stage) makeValues(e *estate.Estate) error {
 			stored.keys[from.Key] = uses.StandIn(name)
 		}
 	}
-	if len(inFile) == 0 {
-		return nil
-	}
-	return s.bundle.Values().Create(inFile)
 }
 
 // createRequest is the request for a secret with the type and the tags that up advises the user to give it.

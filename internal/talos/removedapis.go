@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/reach"
 )
 
 func (c *Cluster) removedAPIs(ctx context.Context, p plan.Plan) ([]string, error) {
@@ -16,9 +18,14 @@ func (c *Cluster) removedAPIs(ctx context.Context, p plan.Plan) ([]string, error
 			version = "v" + r.Version // the last one
 		}
 	}
+	return RemovedAPIs(ctx, &c.Reach, c.Reach.ControlPlaneNodes(), version)
+}
+
+// RemovedAPIs names the APIs that clients use, and that a version of Kubernetes such as v1.36.3 lacks.
+func RemovedAPIs(ctx context.Context, c *reach.Client, nodes []estate.Node, version string) ([]string, error) {
 	var out []string
-	for _, n := range c.Reach.ControlPlaneNodes() { // each counts for itself
-		api, err := c.Reach.ServerOf(n)
+	for _, n := range nodes { // each counts for itself
+		api, err := c.ServerOf(n)
 		if err != nil {
 			return nil, err
 		}

@@ -37,6 +37,7 @@ type record struct {
 	Files  []string     `json:"files"` // digests, the newest last
 
 	Counts map[string]int `json:"counts,omitempty"` // of the pools, in the file that was applied last
+	Named  string         `json:"named,omitempty"`  // see Revision
 }
 
 const (
@@ -183,13 +184,14 @@ func (m *Memory) keep(ctx context.Context, keys vault.Ledger, run applying) erro
 			return errors.New(have.note())
 		}
 	}
-	want := record{recordFormat, have.Keys.Merge(keys...), have.Files, have.Counts}
+	want := record{recordFormat, have.Keys.Merge(keys...), have.Files, have.Counts, have.Named}
 	if run.whole {
 		want.Counts = countsOf(m.Estate)
 	}
 	if run.whole && run.changes {
 		others := slices.DeleteFunc(slices.Clone(have.Files), func(file string) bool { return file == m.Estate.Digest })
 		want.Files = append(others[max(0, len(others)+1-mostFiles):], m.Estate.Digest)
+		want.Named = RevisionOf(m.Estate).Named
 	}
 	if reflect.DeepEqual(want, have.record) {
 		return nil

@@ -82,6 +82,13 @@ func (t *text) Verdict(v Verdict) {
 	for _, n := range v.NotChecked {
 		b.WriteString(t.wrap(t.paint.yellow("not checked: ")+n.What+": "+n.Why, 2) + "\n")
 	}
+	for _, w := range v.Workloads {
+		label := t.paint.yellow("note: ")
+		if w.Fails {
+			label = t.paint.red("problem: ")
+		}
+		b.WriteString(t.wrap(label+w.Sentence(), 2) + "\n" + t.wrap("  why: "+w.Why, 7) + "\n")
+	}
 	word := t.paint.green("passed")
 	if len(v.Skipped) > 0 {
 		word = t.paint.yellow("incomplete")

@@ -160,7 +160,27 @@ type Verdict struct {
 	NotRehearsed []NotRehearsed `json:"notRehearsed,omitempty"`
 	// NotChecked is what the simulated region assumed, because it runs no containers.
 	NotChecked []NotChecked `json:"notChecked,omitempty"`
+	// Workloads are those that a change or a fault has affected on a twin.
+	Workloads []Workload `json:"workloads,omitempty"`
 }
+
+// Workload is what happened to one workload on a twin.
+type Workload struct {
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	After     string `json:"after"`  // change or fault
+	Effect    string `json:"effect"` // not-ready, cannot-restart, degraded, interrupted or removed
+	Fails     bool   `json:"fails"`  // the rehearsal fails because of it
+	What      string `json:"what"`
+	Why       string `json:"why"`
+
+	ReadyBefore int `json:"readyBefore"` // pods
+	ReadyAfter  int `json:"readyAfter"`
+}
+
+// Sentence names the workload, and says what happened to it.
+func (w Workload) Sentence() string { return w.Kind + " " + w.Namespace + "/" + w.Name + " " + w.What }
 
 // NotChecked is a webhook, a Secret or a ConfigMap that only a real cluster can show to work.
 type NotChecked struct {

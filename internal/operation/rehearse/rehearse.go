@@ -10,18 +10,12 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/operation/backup"
-	"bastide/internal/operation/backup/points"
-	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/rehearsal"
-	"bastide/internal/session"
 	"bastide/internal/sim"
-	"bastide/internal/store"
 	"bastide/internal/ui"
 	"bastide/internal/ui/report"
-	"bastide/internal/vault"
 )
 
 // Options are the flags of rehearse, and where it prints.
@@ -40,6 +34,9 @@ type Options struct {
 
 // ErrFailed ends a rehearsal whose verdict says why it failed.
 var ErrFailed = errors.New("the rehearsal failed")
+
+// ErrIncomplete ends a rehearsal whose verdict says what it could not judge.
+var ErrIncomplete = errors.New("the rehearsal is incomplete")
 
 // Run plays the life of an estate, or a disaster.
 func (a *Options) Run(ctx context.Context, e *estate.Estate) error { return a.rehearse(ctx, e, nil) }
@@ -80,7 +77,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 		return err
 	}
 	if d != nil {
-		if err := errors.Join(stage.Reads(d.secrets, e.Talos.Version, time.Now()), stage.HasImage(e)); err != nil {
+		if err := d.prepare(stage, e); err != nil {
 			return err
 		}
 	}
@@ -104,15 +101,22 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	default:
 		r.runAll(ctx)
 	}
-	v := r.conclude(ctx, d, standIns)
-	if a.Keep && p.Access.Alive() {
-		err = a.showAccess(stage, p.Access)
+	return r.finish(ctx, r.conclude(ctx, d, standIns))
+}
+
+// finish stops the region unless the user keeps it, and turns the verdict into an error.
+func (r *rehearser) finish(ctx context.Context, v ui.Verdict) (err error) {
+	if r.Keep && r.play.Access.Alive() {
+		err = r.showAccess(r.play.Stage, r.play.Access)
 	} else {
-		err = p.Close()
+		err = r.play.Close()
 	}
 	if err == nil && ctx.Err() != nil {
 		return &outcome.Error{Code: outcome.Interrupted, What: "the rehearsal was stopped", Why: "it was interrupted",
 			Err: ctx.Err()}
+	}
+	if err == nil && len(v.Skipped) > 0 {
+		return ErrIncomplete
 	}
 	if err == nil && !v.Passed {
 		return ErrFailed
@@ -194,94 +198,4 @@ end:       %[2]s sim stop --dir %[5]s`, shell.Path(s.Script), shell.Path(os.Args
 		shell.Path(s.Region)),
 		map[string]string{"exports": s.Script, "env": s.Env, "url": access.URL, "region": s.Region})
 	return nil
-}
-
-// drill restores the newest snapshot of an estate in a simulated region.
-type drill struct {
-	snapshot store.Snapshot
-	database *os.File // in memory where the system allows that
-	secrets  *vault.Bundle
-	point    *drilledPoint // nil if the estate has none
-	began    time.Time
-	took     time.Duration
-}
-
-// drilled is the JSON output.
-type drilled struct {
-	Estate     string    `json:"estate"`
-	Snapshot   string    `json:"snapshot"`
-	Taken      time.Time `json:"taken"`
-	Began      time.Time `json:"began"`
-	AgeMS      int64     `json:"ageMs"`      // of the data: what a disaster at the drill's begin would have lost
-	RecoveryMS int64     `json:"recoveryMs"` // from no server at all to a cluster that passes all checks
-	Speed      float64   `json:"speed"`      // how much faster than real the region's delays were
-	Passed     bool      `json:"passed"`
-
-	Point *drilledPoint `json:"point,omitempty"`
-}
-
-// Drill plays a restore drill.
-func (a *Options) Drill(ctx context.Context, s *session.Session) (err error) {
-	d := &drill{began: time.Now()}
-	if d.secrets, err = s.Bundle(); err != nil {
-		return err
-	}
-	bucket, err := backup.Open(s, secrets.FromStore)
-	if err != nil {
-		return err
-	}
-	all, err := bucket.List(ctx)
-	if err != nil {
-		return err
-	}
-	var ok bool
-	if d.snapshot, ok = store.Choose(all, time.Time{}); !ok {
-		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd",
-			backup.TakeOne)
-	}
-	if s.Estate.TakesPoints() {
-		taken, err := points.Read(ctx, s)
-		if err != nil {
-			return err
-		}
-		d.point = newestPoint(taken, d.snapshot.ID)
-	}
-	if d.database, _, err = bucket.Download(ctx, d.snapshot); err != nil {
-		return err
-	}
-	defer func() { _ = d.database.Close() }()
-	// The snapshot of a real cluster has the objects of real charts. Stand-ins would rewrite them.
-	a.RealCharts = a.RealCharts || os.Getenv("SCW_ACCESS_KEY") != sim.AccessKey
-	return a.rehearse(ctx, s.Estate, d)
-}
-
-func (d *drill) run(ctx context.Context, r *rehearser) {
-	env := r.play.Stage.Env
-	from := r.play.Elapsed()
-	r.play.Files = []*os.File{d.database}
-	r.run(ctx, "restore", outcome.Done, "restore", env, "--file", "/dev/fd/3", "--yes")
-	d.took = r.play.Elapsed() - from
-	r.run(ctx, "plan is empty", outcome.Done, "plan", env, "--exit-code")
-	if d.point != nil {
-		r.check("the newest restore point is whole", d.point.check)
-	}
-}
-
-// report prints what an auditor asks for.
-func (d *drill) report(r *rehearser, v *ui.Verdict, speed float64) {
-	age := d.began.Sub(d.snapshot.Taken)
-	if v.Passed {
-		v.Sentence = fmt.Sprintf("%s was restored from the snapshot %s: recovery took %s, and its data was %s old",
-			r.file.Name, d.snapshot.ID,
-			d.took.Round(time.Second), age.Round(time.Second))
-	}
-	if r.file.TakesPoints() {
-		v.NotRehearsed = append(v.NotRehearsed, d.point.unread()...)
-	}
-	note := atSpeed(speed)
-	r.UI.Result("drill",
-		fmt.Sprintf("restore drill of %s, %s\nsnapshot:       %s\nage of data:    %s\nrecovery time:  %s, %s", r.file.Name,
-			d.began.UTC().Format(time.RFC3339), d.snapshot.ID, age.Round(time.Second), d.took.Round(time.Second), note),
-		drilled{r.file.Name, d.snapshot.ID, d.snapshot.Taken, d.began.UTC(), age.Milliseconds(), d.took.Milliseconds(),
-			speed, v.Passed, d.point})
 }

@@ -1,0 +1,124 @@
+package twin
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/ui"
+)
+
+// What is played on a twin.
+const (
+	AfterChange = "change"
+	AfterFault  = "fault"
+)
+
+// Comparison is a twin around a change or a fault.
+type Comparison struct {
+	Event         string // AfterChange or AfterFault
+	Before, After *State
+	Gaps          *Gaps
+}
+
+// Findings lists the workloads that were affected.
+func (c Comparison) Findings() (all []ui.Workload) {
+	for _, k := range c.Before.keys() {
+		before := c.Before.workloads[k]
+		if before.ready == 0 && k.kind != kindCronJob {
+			continue
+		}
+		after := cmp.Or(c.After.workloads[k], &status{})
+		for _, f := range c.judge(k, before, after) {
+			f.Kind, f.Namespace, f.Name = k.kind, k.namespace, k.name
+			f.After = c.Event
+			f.ReadyBefore, f.ReadyAfter = before.ready, after.ready
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+func (c Comparison) judge(k key, before, after *status) (found []ui.Workload) {
+	switch {
+	case after.lacksPods(before):
+		f := ui.Workload{Effect: "not-ready", Fails: true, Why: after.cause,
+			What: fmt.Sprintf("has %d of %d pods ready after the %s", after.ready, after.wanted, c.Event)}
+		if c.Event == AfterFault && after.ready > 0 && awaitsLostNodes(after.cause) {
+			f.Effect = "degraded"
+			f.Fails = false
+		}
+		return []ui.Workload{f}
+	case after.ready == 0 && (k.kind != kindCronJob || after.controller == nil):
+		return []ui.Workload{c.removal(k, before, after)}
+	case after.restart != "" && before.restart == "":
+		found = append(found, ui.Workload{Effect: "cannot-restart", Fails: true, Why: after.restart,
+			What: "cannot start a new pod after the " + c.Event})
+	case after.restart != "" && c.Event == AfterChange:
+		found = append(found, ui.Workload{Effect: "cannot-restart", Why: after.restart,
+			What: "cannot start a new pod, with or without the change"})
+	}
+	if cause := cmp.Or(c.Gaps.cause(k), c.reboot(before, after)); cause != "" {
+		found = append(found, ui.Workload{Effect: "interrupted", Why: cause,
+			What: "had no ready pod for a while during the " + c.Event})
+	}
+	return found
+}
+
+// awaitsLostNodes says that a workload lacks pods by its own design, as with one replica in each zone, and not for lack
+// of room or because of admission.
+func awaitsLostNodes(cause string) bool {
+	return !slices.ContainsFunc([]string{"Insufficient ", "Too many pods", "FailedCreate"},
+		func(words string) bool { return strings.Contains(cause, words) })
+}
+
+// removal is about a workload that no longer wants a pod. That is no harm if the file has asked for it.
+func (c Comparison) removal(k key, before, after *status) ui.Workload {
+	f := ui.Workload{Effect: "not-ready", Fails: true, What: "has no ready pod after the " + c.Event}
+	switch {
+	case k.kind == kindPod:
+		f.Why = "it had to leave " + before.pods[0].Spec.NodeName + ", and no controller creates it again"
+	case k.kind == kindDaemonSet && after.controller != nil:
+		f.Why = "no Ready node matches its node selector, its node affinity and its tolerations"
+	case before.fromFile():
+		return ui.Workload{Effect: "removed", What: "no longer runs", Why: "the file no longer asks for its pods"}
+	case after.controller != nil:
+		f.Why = "it was scaled to zero"
+	default:
+		f.Why = "it was deleted, although it did not come from the file"
+	}
+	return f
+}
+
+// reboot finds the gap of a workload whose pods all stayed on one node while that rebooted. Kubernetes does not notice
+// a short reboot.
+func (c Comparison) reboot(before, after *status) string {
+	if len(after.pods) == 0 {
+		return ""
+	}
+	node := after.pods[0].Spec.NodeName
+	moved := func(p core.Pod) bool {
+		return p.Spec.NodeName != node || !slices.ContainsFunc(before.pods, func(b core.Pod) bool { return b.UID == p.UID })
+	}
+	bootID := func(s *State) string { return s.nodes[node].Object.Status.NodeInfo.BootID }
+	if slices.ContainsFunc(after.pods, moved) || bootID(c.Before) == bootID(c.After) {
+		return ""
+	}
+	return "its pods stayed on " + node + " while that node rebooted"
+}
+
+// Unjudged lists the workloads that have fewer ready pods on the restored twin than in the snapshot.
+func Unjudged(original, restored *State) (all []ui.NotChecked) {
+	for _, k := range original.keys() {
+		was := original.workloads[k]
+		w := cmp.Or(restored.workloads[k], &status{wanted: was.ready, cause: "the restore has deleted it"})
+		if w.ready < min(was.ready, w.wanted) {
+			all = append(all, ui.NotChecked{What: k.String(),
+				Why: fmt.Sprintf("only %d of its %d ready pods came back on the twin: %s", w.ready, was.ready, w.cause)})
+		}
+	}
+	return all
+}

@@ -1,0 +1,78 @@
+package rehearse
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/history"
+	"bastide/internal/outcome"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+	"bastide/internal/talos/config"
+	"bastide/internal/ui"
+)
+
+// oldSnapshot is the age from which a twin warns.
+const oldSnapshot = 24 * time.Hour
+
+// appliesFile says that a step belongs to a plan of up or upgrade.
+func appliesFile(step history.Step) bool {
+	return strings.HasPrefix(step.Plan, "up ") || strings.HasPrefix(step.Plan, "upgrade ")
+}
+
+// checkHistory refuses a snapshot from before the last change, which would not fit the file that was applied.
+func (t *twinRun) checkHistory(ctx context.Context, s *session.Session) error {
+	taken := t.drill.snapshot.Taken.Add(time.Second) // its time is in whole seconds
+	runs, err := history.Read(ctx, s, history.Query{Since: taken.Add(-oldSnapshot)})
+	if err != nil {
+		return err
+	}
+	last, _ := history.LastStarted(runs, func(_ history.Run, step history.Step) bool { return appliesFile(step) })
+	if last.After(taken) {
+		return outcome.Refuse("the snapshot "+t.drill.snapshot.ID+" is too old for a twin",
+			"the estate was changed after it, at "+last.UTC().Format(time.RFC3339), backup.TakeOne)
+	}
+	if age := t.drill.age(); age > oldSnapshot {
+		t.warn("what was deployed lately", fmt.Sprintf("the snapshot %s is %.0f hours old; for a newer one, %s",
+			t.drill.snapshot.ID, age.Hours(), backup.TakeOne))
+	}
+	i := slices.IndexFunc(runs, func(r history.Run) bool { return slices.ContainsFunc(r.Steps, appliesFile) })
+	if i >= 0 && runs[i].Result != history.Done && t.Base == "" {
+		t.unjudged = append(t.unjudged, ui.NotChecked{What: "the rest of the run " + runs[i].ID,
+			Why: "it did not finish, and the twin begins as if it had; name the file from before it with --base"})
+	}
+	return nil
+}
+
+// checkRemovedAPIs asks the real API servers, because those of the twin have seen none of the real clients.
+func (t *twinRun) checkRemovedAPIs(ctx context.Context, s *session.Session) {
+	const name = "removed-apis"
+	version := "v" + t.after.Kubernetes.Version
+	if !config.EarlierMinor("v"+t.before.Kubernetes.Version, version) || slices.Contains(t.SkipChecks, name) {
+		return
+	}
+	used, err := t.removedAPIs(ctx, s, version)
+	if err != nil {
+		t.unjudged = append(t.unjudged, ui.NotChecked{What: "the check " + name,
+			Why: "the real cluster could not be asked: " + err.Error()})
+		return
+	}
+	t.live = append(t.live, ui.Check{Name: "real clients use no removed API", Passed: len(used) == 0,
+		Detail: strings.Join(used, "; ")})
+}
+
+func (t *twinRun) removedAPIs(ctx context.Context, s *session.Session, version string) ([]string, error) {
+	v, err := s.Resources(ctx, session.Request{AddressesOnly: true})
+	if err == nil {
+		err = s.Connect(ctx, v)
+	}
+	if err != nil {
+		return nil, err
+	}
+	nodes := v.Cluster.Reach.ControlPlaneNodes() // the file may ask for more than there are
+	return talos.RemovedAPIs(ctx, &v.Cluster.Reach, nodes[:min(len(nodes), t.before.ControlPlane.Count)], version)
+}

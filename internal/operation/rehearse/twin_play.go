@@ -1,0 +1,148 @@
+package rehearse
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/rehearse/twin"
+	"bastide/internal/outcome"
+	"bastide/internal/rehearsal"
+	"bastide/internal/ui"
+	"bastide/internal/ui/report"
+)
+
+// playAll restores the twin, and plays the change and then the fault.
+func (t *twinRun) playAll(ctx context.Context) {
+	t.play.Files = []*os.File{t.drill.database}
+	t.run(ctx, "restore", outcome.Done, "restore", t.play.Stage.Env, "--file", "/dev/fd/3", "--yes")
+	t.play.Files = nil
+	api := &rehearsal.API{Play: t.play}
+	defer api.Close()
+	var state *twin.State
+	t.check("the workloads are back", func() (bool, string) {
+		var err error
+		if state, err = t.prepareCluster(ctx, api); err != nil {
+			return false, err.Error()
+		}
+		t.result.Workloads, t.result.Pods = state.Ready()
+		return true, fmt.Sprintf("%d workloads with %d ready pods", t.result.Workloads, t.result.Pods)
+	})
+	state = t.compare(ctx, twin.AfterChange, state, func() { t.applyFile(ctx) })
+	if t.fault != nil {
+		t.compare(ctx, twin.AfterFault, state, func() { t.lose(ctx, t.fault.Busiest(state)) })
+	}
+}
+
+// prepareCluster returns the state of the restored twin, and lets the next commands use the present file.
+func (t *twinRun) prepareCluster(ctx context.Context, api *rehearsal.API) (_ *twin.State, err error) {
+	if t.cluster, err = twin.Connect(api); err != nil {
+		return nil, err
+	}
+	operated, err := t.cluster.StandInForOperators(ctx, t.before)
+	if err != nil {
+		return nil, err
+	}
+	if len(operated) > 0 {
+		t.limits = append(t.limits, ui.NotChecked{What: "the operators of " + strings.Join(operated, ", "),
+			Why: "the twin assumed that they let each pod go, and create it again as it was"})
+	}
+	state, err := t.settle(ctx, t.original)
+	if err != nil {
+		return nil, err
+	}
+	t.unjudged = append(t.unjudged, twin.Unjudged(t.original, state)...)
+	return state, t.stage.Change(t.play)
+}
+
+func (t *twinRun) settle(ctx context.Context, earlier *twin.State) (*twin.State, error) {
+	t.UI.Notice("waiting for the workloads of the twin")
+	from := t.play.Elapsed()
+	state, err := t.cluster.Settle(ctx, earlier)
+	t.bars = append(t.bars, ui.Bar{Label: "workloads settle", From: from, To: t.play.Elapsed(), Failed: err != nil})
+	return state, err
+}
+
+// compare notes what an event does to the workloads, also if its command fails. It returns the state afterwards.
+func (t *twinRun) compare(ctx context.Context, event string, before *twin.State, play func()) *twin.State {
+	if t.failed {
+		return nil
+	}
+	c := twin.Comparison{Event: event, Before: before}
+	stop, err := t.cluster.Watch(ctx)
+	if err == nil {
+		play()
+		c.After, err = t.settle(ctx, before)
+		c.Gaps = stop()
+	}
+	if err != nil {
+		t.failed = true
+		t.checks = append(t.checks, ui.Check{Name: "reading the workloads after the " + event, Detail: err.Error()})
+		return nil
+	}
+	t.findings = append(t.findings, c.Findings()...)
+	return c.After
+}
+
+// applyFile runs the commands that the present file asks for.
+func (t *twinRun) applyFile(ctx context.Context) {
+	// Simulated pods start at once, so a drain that takes longer than this is stuck.
+	drain := cmp.Or(t.Drain, time.Minute+time.Duration(t.result.Pods/5)*time.Second)
+	for _, command := range t.commands(ctx) {
+		args := []string{command, t.play.Stage.Env, "--yes", "--drain-timeout", drain.String()}
+		for _, name := range t.SkipChecks {
+			if command == "upgrade" || slices.Contains(operation.DrainChecks(), name) {
+				args = append(args, "--skip-check", name)
+			}
+		}
+		if command == "upgrade" && t.after.Talos.Unknown() {
+			args = append(args, "--allow-unknown-version")
+		}
+		if !t.failed {
+			t.result.Played = append(t.result.Played, command)
+		}
+		t.run(ctx, command, outcome.Done, args...)
+	}
+}
+
+// commands asks the twin's plan what there is to do. If that fails, the command that the user would run says why.
+func (t *twinRun) commands(ctx context.Context) (commands []string) {
+	upgrades := t.before.Talos.Version != t.after.Talos.Version ||
+		t.before.Kubernetes.Version != t.after.Kubernetes.Version
+	t.play.Record = func(document []byte) {
+		var plan struct{ Upgrade json.RawMessage }
+		upgrades = upgrades || json.Unmarshal(document, &plan) == nil && plan.Upgrade != nil
+	}
+	code, _, err := t.play.Run(ctx, func(rehearsal.Event) {}, "plan", t.play.Stage.Env, "--exit-code")
+	t.play.Record = nil
+	if code == outcome.Changes || !upgrades && (err != nil || code != outcome.Done) {
+		commands = append(commands, "up")
+	}
+	if upgrades {
+		commands = append(commands, "upgrade")
+	}
+	return commands
+}
+
+func (t *twinRun) lose(ctx context.Context, place twin.Place) {
+	t.result.Lost = place.Name
+	t.UI.Notice(place.Name + " loses power")
+	t.played = append(t.played, report.Fault{At: time.Now(), What: place.Name + " loses power",
+		Then: "the verdict names the workloads that it affects"})
+	t.check(place.Name+" is lost", func() (bool, string) {
+		err := t.play.Break(ctx, place.Script())
+		if err == nil {
+			err = t.cluster.AwaitLoss(ctx, place)
+		}
+		if err != nil {
+			return false, err.Error()
+		}
+		return true, "the twin skips the five minutes after which Kubernetes moves the pods"
+	})
+}

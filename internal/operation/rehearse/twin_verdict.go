@@ -1,0 +1,120 @@
+package rehearse
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/ui"
+)
+
+// twinResult is the JSON output beside the verdict.
+type twinResult struct {
+	Estate    string    `json:"estate"`
+	Snapshot  string    `json:"snapshot"`
+	Taken     time.Time `json:"taken"`
+	Base      string    `json:"base"`
+	Played    []string  `json:"played"`
+	Lost      string    `json:"lost,omitempty"` // the node or zone of --fault
+	Workloads int       `json:"workloads"`      // with a ready pod before the change
+	Pods      int       `json:"pods"`
+}
+
+// conclude prints the timeline and the verdict.
+func (t *twinRun) conclude(ctx context.Context) ui.Verdict {
+	t.UI.Timeline(ui.Timeline{Title: "timeline", Bars: t.bars})
+	r := &t.result
+	r.Estate = t.file.Name
+	r.Snapshot, r.Taken = t.drill.snapshot.ID, t.drill.snapshot.Taken
+	r.Base = t.base.From
+	r.Played = append([]string{}, r.Played...)
+	t.UI.Result("twin", fmt.Sprintf("twin of %s\nsnapshot:  %s\nbase:      %s", r.Estate, r.Snapshot, r.Base), r)
+	var assumed []ui.NotChecked
+	if err := t.play.Page(ctx, "/sim/unchecked", &assumed); err != nil {
+		t.unjudged = append(t.unjudged, ui.NotChecked{What: "what the simulated region assumed", Why: err.Error()})
+	}
+	t.limits = slices.Concat(t.generalLimits(), t.limits, assumed)
+	if !t.Keep { // the copies are gone by the time that the user reads the advice
+		own := strings.NewReplacer(shell.Path(t.stage.After.Env), shell.Path(t.file.Dir))
+		for i := range t.checks {
+			t.checks[i].Detail = own.Replace(t.checks[i].Detail)
+		}
+	}
+	v := t.judge()
+	t.reportFaults(ctx, v.Sentence)
+	t.UI.Verdict(v)
+	return v
+}
+
+// judge passes only a twin on which everything could be judged.
+func (t *twinRun) judge() ui.Verdict {
+	harmed := slices.DeleteFunc(slices.Clone(t.findings), func(w ui.Workload) bool { return !w.Fails })
+	others := slices.DeleteFunc(slices.Clone(t.findings), func(w ui.Workload) bool { return w.Fails })
+	v := ui.Verdict{Checks: slices.Concat(t.live, t.checks), NotRehearsed: t.unverified,
+		NotChecked: slices.Concat(t.limits, t.unjudged), Workloads: slices.Concat(others, harmed)}
+	failed := slices.IndexFunc(v.Checks, func(c ui.Check) bool { return !c.Passed })
+	events := slices.Clone(t.result.Played)
+	if t.result.Lost != "" {
+		events = append(events, "the loss of "+t.result.Lost)
+	}
+	played := strings.Join(events, " and ")
+	name := "the twin of " + t.file.Name
+	switch {
+	case len(harmed) > 0:
+		v.Sentence = fmt.Sprintf("on %s, %s harmed %s", name, played, namesOf(harmed))
+	case failed >= 0:
+		v.Sentence = fmt.Sprintf("%s failed at %q", name, v.Checks[failed].Name)
+	case len(t.unjudged) > 0:
+		for _, n := range t.unjudged {
+			v.Skipped = append(v.Skipped, n.What)
+		}
+		v.Sentence = name + " found no harm, but could not judge " + strings.Join(v.Skipped, ", ")
+	case played == "":
+		v.Passed = true
+		v.Sentence = "the file changes nothing on " + name
+	default:
+		v.Passed = true
+		v.Sentence = fmt.Sprintf("the workloads on %s survive %s", name, played)
+	}
+	return v
+}
+
+func namesOf(workloads []ui.Workload) string {
+	const most = 5
+	var names []string
+	for _, w := range workloads {
+		names = append(names, w.Namespace+"/"+w.Name)
+	}
+	slices.Sort(names)
+	if names = slices.Compact(names); len(names) > most {
+		return fmt.Sprintf("%d workloads", len(names))
+	}
+	return strings.Join(names, ", ")
+}
+
+// generalLimits says what no twin can know.
+func (t *twinRun) generalLimits() []ui.NotChecked {
+	limits := []ui.NotChecked{
+		{What: "your applications", Why: "no container runs, volumes are empty, and a pod needs only what it requests"},
+		{What: "operators, webhooks and autoscalers",
+			Why: "none runs, so webhooks allow everything, and health checks see an old status"},
+		{What: "your account", Why: fmt.Sprintf("the twin has all quotas and rights; `%s` checks yours",
+			advice.Bastide("plan", advice.Env))},
+	}
+	if len(t.result.Played) == 0 && t.fault == nil && !t.failed {
+		limits = append(limits, ui.NotChecked{What: "any change",
+			Why: "the base asks for the same; if your plan shows changes, name an earlier one with --base"})
+	}
+	if t.after.Talos.Unknown() {
+		limits = append(limits, ui.NotChecked{What: "Talos " + t.after.Talos.Version,
+			Why: "this bastide does not know it, so it behaved like the newest known one"})
+	}
+	for _, name := range t.SkipChecks {
+		limits = append(limits, ui.NotChecked{What: "the check " + name, Why: "you skipped it"})
+	}
+	return limits
+}
