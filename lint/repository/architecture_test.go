@@ -69,7 +69,7 @@ var house = map[string]room{
 	"scaleway/metalboot": {[]string{"scaleway/api", "scaleway/resources", "plan/blueprint", "outcome"},
 		"it boots the server that it is given, and knows no estate"},
 	"scaleway/backends": {[]string{"scaleway/api", "scaleway/resources", "plan/blueprint"},
-		"it moves servers in and out of load balancers, and is told which are the estate's"},
+		"it moves servers in and out of load balancers, and its caller says which belong to the estate"},
 	"store": {[]string{"scaleway/api", "scaleway/objects", "plan/blueprint", "outcome"},
 		"it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"incluster": {[]string{"estate", "kube", "outcome", "vault"}, "it is a contract between two builds, so it has formats and no decisions"},
