@@ -96,7 +96,10 @@ func (p *Play) await(ctx context.Context) error {
 		case <-tick.C:
 			if a, err := sim.ReadAccess(p.Stage.Region); err == nil && a.PID == p.region.Process.Pid {
 				p.Access = a
-				return errors.Join(p.GiveKeys(ctx), p.giveValues(ctx))
+				if err := errors.Join(p.GiveKeys(ctx), p.giveValues(ctx)); err != nil {
+					return errors.Join(err, p.Close())
+				}
+				return nil
 			}
 		}
 	}

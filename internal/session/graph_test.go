@@ -4,11 +4,13 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/vault"
 )
 
 func TestChangedNetworkRangeIsRefused(t *testing.T) {
@@ -70,5 +72,21 @@ func TestAnotherProcessorNeedsAnotherNode(t *testing.T) {
 		if _, err := s.Around(inv, Request{Replace: c.replace}); (outcome.CodeOf(err) == outcome.Refused) != (c.advice > 0) {
 			t.Errorf("replacing %v with a snapshot for one processor: %v", c.replace, err)
 		}
+	}
+}
+
+// destroy connects to the cluster with such a survey.
+func TestASurveyWithoutACloudGetsItsCluster(t *testing.T) {
+	e, err := estate.Load("../../examples/private")
+	if err != nil {
+		t.Fatal(err)
+	}
+	bundle, err := vault.Generate(e.Talos.Version, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &Session{Estate: e}
+	if _, err := s.NewCluster(t.Context(), &Survey{Estate: e, Graph: &blueprint.Graph{}, Inventory: &scaleway.Inventory{}}, bundle); err != nil {
+		t.Error(err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/rehearse/twin"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/rehearsal"
 	"bastide/internal/session"
 	"bastide/internal/team"
@@ -66,7 +67,11 @@ func (a *Options) Twin(ctx context.Context, s *session.Session, o TwinOptions) (
 		return err
 	}
 	defer func() { _ = t.drill.database.Close() }()
-	if err := t.checkHistory(ctx, s); err != nil {
+	runs, err := t.readHistory(ctx, s)
+	if err == nil {
+		err = t.checkHistory(runs)
+	}
+	if err != nil {
 		return err
 	}
 	if err := t.findBase(ctx, s, filepath.Join(folder.Dir, "git")); err != nil {
@@ -145,6 +150,12 @@ func (t *twinRun) readSnapshot() (err error) {
 		t.unjudged = append(t.unjudged, ui.NotChecked{What: "the change while " + node + " is down",
 			Why: "that node is not Ready in the snapshot, and works on the twin"})
 	}
+	for _, node := range t.base.Estate.Frozen {
+		if !slices.Contains(t.file.Frozen, node) {
+			t.unjudged = append(t.unjudged, ui.NotChecked{What: "the changes that " + node + " has missed",
+				Why: "that node was frozen, and the twin creates it like the others"})
+		}
+	}
 	if t.Fault != "" {
 		t.fault, err = twin.ParseFault(t.Fault, t.after)
 	}
@@ -183,6 +194,8 @@ func (t *twinRun) start(ctx context.Context, folder *rehearsal.Folder) error {
 	if err == nil {
 		t.play = play
 		play.Debug = t.Debug
+	} else if told, is := errors.AsType[*outcome.Error](err); is {
+		told.Do = advice.Say("correct that, and run the command again") // it quotes the log, which is about to be deleted
 	}
 	return err
 }

@@ -24,26 +24,40 @@ func appliesFile(step history.Step) bool {
 	return strings.HasPrefix(step.Plan, "up ") || strings.HasPrefix(step.Plan, "upgrade ")
 }
 
-// checkHistory refuses a snapshot from before the last change, which would not fit the file that was applied.
-func (t *twinRun) checkHistory(ctx context.Context, s *session.Session) error {
-	taken := t.drill.snapshot.Taken.Add(time.Second) // its time is in whole seconds
-	runs, err := history.Read(ctx, s, history.Query{Since: taken.Add(-oldSnapshot)})
-	if err != nil {
-		return err
+func ranFile(r history.Run) bool { return slices.ContainsFunc(r.Steps, appliesFile) }
+
+// readHistory reads the runs since the snapshot, and goes further back for the last up or upgrade.
+func (t *twinRun) readHistory(ctx context.Context, s *session.Session) ([]history.Run, error) {
+	const mostRuns = 1000
+	runs, err := history.Read(ctx, s, history.Query{Since: t.drill.snapshot.Taken.Add(-oldSnapshot)})
+	if err != nil || slices.ContainsFunc(runs, ranFile) {
+		return runs, err
 	}
-	last, _ := history.LastStarted(runs, func(_ history.Run, step history.Step) bool { return appliesFile(step) })
+	return history.Read(ctx, s, history.Query{Max: len(runs) + mostRuns})
+}
+
+// checkHistory refuses a snapshot from before the last change, which would not fit the file that was applied.
+func (t *twinRun) checkHistory(runs []history.Run) error {
+	taken := t.drill.snapshot.Taken.Add(time.Second) // its time is in whole seconds
+	last, _ := history.LastStarted(runs, func(_ history.Run, step history.Step) bool {
+		return appliesFile(step) || step.Plan == "restore "+t.file.Name
+	})
 	if last.After(taken) {
 		return outcome.Refuse("the snapshot "+t.drill.snapshot.ID+" is too old for a twin",
 			"the estate was changed after it, at "+last.UTC().Format(time.RFC3339), backup.TakeOne)
 	}
 	if age := t.drill.age(); age > oldSnapshot {
-		t.warn("what was deployed lately", fmt.Sprintf("the snapshot %s is %.0f hours old; for a newer one, %s",
+		t.warn("what was deployed lately", fmt.Sprintf("the snapshot %s is %.0f hours old; if you have deployed since, %s",
 			t.drill.snapshot.ID, age.Hours(), backup.TakeOne))
 	}
-	i := slices.IndexFunc(runs, func(r history.Run) bool { return slices.ContainsFunc(r.Steps, appliesFile) })
+	if i := slices.IndexFunc(runs, func(r history.Run) bool { return r.Unread != "" && r.Began.After(taken) }); i >= 0 {
+		t.unjudged = append(t.unjudged, ui.NotChecked{What: "what the run " + runs[i].ID + " changed after the snapshot",
+			Why: "its journal was not read: " + runs[i].Unread})
+	}
+	i := slices.IndexFunc(runs, ranFile)
 	if i >= 0 && runs[i].Result != history.Done && t.Base == "" {
 		t.unjudged = append(t.unjudged, ui.NotChecked{What: "the rest of the run " + runs[i].ID,
-			Why: "it did not finish, and the twin begins as if it had; name the file from before it with --base"})
+			Why: "it did not finish, and the twin begins as if it had; name the file that the cluster has with --base"})
 	}
 	return nil
 }

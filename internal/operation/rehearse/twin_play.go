@@ -45,6 +45,9 @@ func (t *twinRun) prepareCluster(ctx context.Context, api *rehearsal.API) (_ *tw
 	if t.cluster, err = twin.Connect(api); err != nil {
 		return nil, err
 	}
+	if err := t.cluster.CordonSpares(ctx, t.original, t.file); err != nil {
+		return nil, err
+	}
 	operated, err := t.cluster.StandInForOperators(ctx, t.before)
 	if err != nil {
 		return nil, err
@@ -57,8 +60,9 @@ func (t *twinRun) prepareCluster(ctx context.Context, api *rehearsal.API) (_ *tw
 	if err != nil {
 		return nil, err
 	}
-	t.unjudged = append(t.unjudged, twin.Unjudged(t.original, state)...)
-	return state, t.stage.Change(t.play)
+	healed, err := t.cluster.Healed(ctx, t.original, state)
+	t.unjudged = slices.Concat(t.unjudged, twin.Unjudged(t.original, state), healed)
+	return state, cmp.Or(err, t.stage.Change(t.play))
 }
 
 func (t *twinRun) settle(ctx context.Context, earlier *twin.State) (*twin.State, error) {
@@ -87,6 +91,7 @@ func (t *twinRun) compare(ctx context.Context, event string, before *twin.State,
 		return nil
 	}
 	t.findings = append(t.findings, c.Findings()...)
+	t.unjudged = append(t.unjudged, c.Shrunk()...)
 	return c.After
 }
 

@@ -1,10 +1,14 @@
 package rehearse
 
 import (
+	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/history"
+	"bastide/internal/store"
 	"bastide/internal/ui"
 )
 
@@ -24,6 +28,34 @@ func TestATwinPassesOnlyIfItJudgedEverything(t *testing.T) {
 		c.run.result.Played = []string{"up"}
 		if v := c.run.judge(); v.Passed != c.passed || len(v.Skipped) > 0 != c.incomplete || !strings.Contains(v.Sentence, c.says) {
 			t.Errorf("want %q: %+v", c.says, v)
+		}
+	}
+}
+
+func TestATwinNamesASnapshotThatMayNotFitTheCluster(t *testing.T) {
+	taken := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+	up := func(after time.Duration, result history.Result) history.Run {
+		return history.Run{Result: result, Steps: []history.Step{{Plan: "up prod", Started: new(taken.Add(after))}}}
+	}
+	for _, c := range []struct {
+		name                        string
+		run                         history.Run
+		age                         time.Duration
+		refused, warned, incomplete bool
+	}{
+		{name: "new", run: up(-time.Minute, history.Done)},
+		{name: "two days old", age: 48 * time.Hour, warned: true},
+		{name: "before an up", run: up(time.Minute, history.Done), refused: true},
+		{name: "after a failed up", run: up(-72*time.Hour, history.Failed), incomplete: true},
+		{name: "before an unknown run", run: history.Run{Began: taken.Add(time.Hour), Unread: "no key"}, incomplete: true},
+	} {
+		var said strings.Builder
+		options := &Options{UI: ui.New(ui.Options{Out: io.Discard, Err: &said})}
+		run := twinRun{rehearser: &rehearser{Options: options, file: &estate.Estate{}},
+			drill: &drill{snapshot: store.Snapshot{Taken: taken}, began: taken.Add(c.age)}}
+		err := run.checkHistory([]history.Run{c.run})
+		if (err != nil) != c.refused || strings.Contains(said.String(), "hours old") != c.warned || (len(run.unjudged) > 0) != c.incomplete {
+			t.Errorf("%s: %v, %q, %v", c.name, err, &said, run.unjudged)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/ui"
@@ -38,16 +39,26 @@ func (t *twinRun) conclude(ctx context.Context) ui.Verdict {
 		t.unjudged = append(t.unjudged, ui.NotChecked{What: "what the simulated region assumed", Why: err.Error()})
 	}
 	t.limits = slices.Concat(t.generalLimits(), t.limits, assumed)
-	if !t.Keep { // the copies are gone by the time that the user reads the advice
-		own := strings.NewReplacer(shell.Path(t.stage.After.Env), shell.Path(t.file.Dir))
-		for i := range t.checks {
-			t.checks[i].Detail = own.Replace(t.checks[i].Detail)
-		}
+	for i, c := range t.checks {
+		t.checks[i].Detail = t.forOriginal(c.Detail)
 	}
 	v := t.judge()
 	t.reportFaults(ctx, v.Sentence)
 	t.UI.Verdict(v)
 	return v
+}
+
+// forOriginal rewrites the error of a command for a user whose twin is gone. The advice of a refusal holds for the real
+// estate too. Any other advice would repair what has only happened on the twin.
+func (t *twinRun) forOriginal(detail string) string {
+	if t.Keep {
+		return detail
+	}
+	if !strings.HasPrefix(detail, fmt.Sprintf("exit code %d,", outcome.Refused)) {
+		detail, _, _ = strings.Cut(detail, "\n  do: ")
+	}
+	return strings.NewReplacer(shell.Path(t.stage.After.Env), shell.Path(t.file.Dir),
+		"see its log "+t.stage.After.Log, "to get its log, add --keep").Replace(detail)
 }
 
 // judge passes only a twin on which everything could be judged.

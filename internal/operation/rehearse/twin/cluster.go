@@ -148,25 +148,30 @@ func (c *Cluster) explain(ctx context.Context, s, earlier *State) (quiet time.Du
 	return quiet
 }
 
+// staysOn is in the cause of a workload that waits for a lost node.
+const staysOn = " stays on "
+
 // causeOf says why a workload lacks pods, and whether waiting is unlikely to help.
 func (c *Cluster) causeOf(ctx context.Context, s *State, w *status) (cause string, stuck bool) {
 	for _, p := range w.pods {
 		if text := unschedulable(p); text != "" {
 			return text, true
 		}
+		if name := p.Spec.SchedulerName; p.Spec.NodeName == "" && name != core.DefaultSchedulerName {
+			return "its scheduler " + name + " does not run on a twin, so the real cluster may do better", true
+		}
 	}
 	others := slices.DeleteFunc(slices.Clone(w.pods), s.strands)
 	if len(others) < w.wanted && w.controller != nil {
 		if text := reason.OfController(ctx, c.api, w.controller); strings.HasPrefix(text, "FailedCreate") {
-			return text, true
+			return withoutPodName(text), true
 		}
 	}
 	cause = reason.OfPods(ctx, c.api, others)
 	if i := slices.IndexFunc(w.pods, s.strands); i >= 0 {
 		p := w.pods[i]
 		_, exists := s.nodes[p.Spec.NodeName]
-		return cmp.Or(cause, fmt.Sprintf("its pod %s stays on %s until that node is back or replaced", p.Name,
-			p.Spec.NodeName)), exists
+		return cmp.Or(cause, "its pod "+p.Name+staysOn+p.Spec.NodeName+" until that node is back or replaced"), exists
 	}
 	return cmp.Or(cause, "Kubernetes gives no reason"), false
 }

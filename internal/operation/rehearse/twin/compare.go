@@ -54,11 +54,14 @@ func (c Comparison) judge(k key, before, after *status) (found []ui.Workload) {
 		return []ui.Workload{f}
 	case after.ready == 0 && (k.kind != kindCronJob || after.controller == nil):
 		return []ui.Workload{c.removal(k, before, after)}
-	case after.restart != "" && before.restart == "":
-		found = append(found, ui.Workload{Effect: "cannot-restart", Fails: true, Why: after.restart,
+	case k.kind == kindDaemonSet && !before.fromFile() && c.nodesLeft(before, after) != "":
+		return []ui.Workload{{Effect: "not-ready", Fails: true, What: "no longer runs on " + c.nodesLeft(before, after),
+			Why: "the labels or taints there no longer fit its pods"}}
+	case after.restart.since(before.restart) != "":
+		found = append(found, ui.Workload{Effect: "cannot-restart", Fails: true, Why: after.restart.since(before.restart),
 			What: "cannot start a new pod after the " + c.Event})
-	case after.restart != "" && c.Event == AfterChange:
-		found = append(found, ui.Workload{Effect: "cannot-restart", Why: after.restart,
+	case after.restart != obstacles{} && c.Event == AfterChange:
+		found = append(found, ui.Workload{Effect: "cannot-restart", Why: after.restart.since(obstacles{}),
 			What: "cannot start a new pod, with or without the change"})
 	}
 	if cause := cmp.Or(c.Gaps.cause(k), c.reboot(before, after)); cause != "" {
@@ -71,8 +74,21 @@ func (c Comparison) judge(k key, before, after *status) (found []ui.Workload) {
 // awaitsLostNodes says that a workload lacks pods by its own design, as with one replica in each zone, and not for lack
 // of room or because of admission.
 func awaitsLostNodes(cause string) bool {
-	return !slices.ContainsFunc([]string{"Insufficient ", "Too many pods", "FailedCreate"},
-		func(words string) bool { return strings.Contains(cause, words) })
+	has := func(words string) bool { return strings.Contains(cause, words) }
+	return has(staysOn) || has("nodes are available") && !has("Insufficient ") && !has("Too many pods")
+}
+
+// nodesLeft names the nodes that are still Ready, and have lost the pod of a DaemonSet.
+func (c Comparison) nodesLeft(before, after *status) string {
+	var names []string
+	for _, p := range before.pods {
+		there := func(other core.Pod) bool { return other.Spec.NodeName == p.Spec.NodeName }
+		if c.After.nodes[p.Spec.NodeName].Ready && !slices.ContainsFunc(after.pods, there) {
+			names = append(names, p.Spec.NodeName)
+		}
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
 }
 
 // removal is about a workload that no longer wants a pod. That is no harm if the file has asked for it.
@@ -108,17 +124,4 @@ func (c Comparison) reboot(before, after *status) string {
 		return ""
 	}
 	return "its pods stayed on " + node + " while that node rebooted"
-}
-
-// Unjudged lists the workloads that have fewer ready pods on the restored twin than in the snapshot.
-func Unjudged(original, restored *State) (all []ui.NotChecked) {
-	for _, k := range original.keys() {
-		was := original.workloads[k]
-		w := cmp.Or(restored.workloads[k], &status{wanted: was.ready, cause: "the restore has deleted it"})
-		if w.ready < min(was.ready, w.wanted) {
-			all = append(all, ui.NotChecked{What: k.String(),
-				Why: fmt.Sprintf("only %d of its %d ready pods came back on the twin: %s", w.ready, was.ready, w.cause)})
-		}
-	}
-	return all
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -40,7 +41,7 @@ func TestFindings(t *testing.T) {
 	applied := &kube.Object{}
 	applied.SetManagedFields([]metav1.ManagedFieldsEntry{{Manager: kube.Manager}})
 	whole := status{ready: 3, wanted: 3, controller: &kube.Object{}}
-	refused := status{ready: 3, wanted: 3, restart: "refused"}
+	refused := status{ready: 3, wanted: 3, restart: obstacles{admission: "no"}}
 	for _, c := range []struct {
 		name, kind, event string
 		before, after     status
@@ -56,9 +57,11 @@ func TestFindings(t *testing.T) {
 		{"went with its namespace", db.kind, AfterChange, whole, status{}, "not-ready true"},
 		{"newly refused", db.kind, AfterChange, whole, refused, "cannot-restart true"},
 		{"refused before", db.kind, AfterChange, refused, refused, "cannot-restart false"},
-		{"nightly", kindCronJob, AfterChange, status{}, status{controller: applied, restart: "refused"}, "cannot-restart true"},
-		{"one for each zone", db.kind, AfterFault, whole, status{ready: 2, wanted: 3, cause: "anti-affinity"}, "degraded false"},
-		{"no room", db.kind, AfterFault, whole, status{ready: 2, wanted: 3, cause: "2 Insufficient cpu"}, "not-ready true"},
+		{"a second obstacle", db.kind, AfterChange, refused, status{ready: 3, restart: obstacles{"no", "no", ""}}, "cannot-restart true"},
+		{"unknown cause", db.kind, AfterFault, whole, status{ready: 2, wanted: 3, cause: "FailedMount"}, "not-ready true"},
+		{"nightly", kindCronJob, AfterChange, status{}, status{controller: applied, restart: obstacles{admission: "no"}}, "cannot-restart true"},
+		{"one for each zone", db.kind, AfterFault, whole, status{ready: 2, wanted: 3, cause: "0/3 nodes are available"}, "degraded false"},
+		{"no room", db.kind, AfterFault, whole, status{ready: 2, wanted: 3, cause: "0/3 nodes are available: 2 Insufficient cpu"}, "not-ready true"},
 		{"all in one zone", db.kind, AfterFault, whole, status{wanted: 3}, "not-ready true"},
 	} {
 		state := func(w status) *State { return &State{workloads: map[key]*status{{kind: c.kind}: &w}} }
@@ -124,6 +127,45 @@ func TestAFaultTakesTheBusiestPlaceThatLeavesTheQuorum(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestADaemonSetNeedsEachOfItsNodes(t *testing.T) {
+	nodes := []core.Node{readyNode("a", core.NodeSystemInfo{}), readyNode("b", core.NodeSystemInfo{})}
+	pods := []core.Pod{readyPod("1", "a"), readyPod("2", "b")}
+	for _, p := range pods {
+		p.OwnerReferences[0].Kind = kindDaemonSet
+	}
+	for want, after := range map[string]*State{"not-ready true": newState(nodes, pods[:1]), "": newState(nodes[:1], pods[:1])} {
+		if got := effects(Comparison{AfterChange, newState(nodes, pods), after, newGaps()}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	nodes[1].Spec.Taints = []core.Taint{{Key: "own", Effect: core.TaintEffectNoSchedule}}
+	if got := newState(nodes, pods).placement(key{kindDaemonSet, db.namespace, db.name}, core.Pod{}); !strings.HasSuffix(got, "taint of b") {
+		t.Errorf("after a new taint: %q", got)
+	}
+}
+
+func TestALostSidecarCountsIfThePodWouldNotFitWithIt(t *testing.T) {
+	cpu := func(text string) core.ResourceList {
+		return core.ResourceList{core.ResourceCPU: resource.MustParse(text)}
+	}
+	state := func(room string, containers int) *State {
+		n := readyNode("a", core.NodeSystemInfo{})
+		n.Status.Allocatable = cpu(room)
+		p := readyPod("1", "a")
+		for range containers {
+			p.Spec.Containers = append(p.Spec.Containers, core.Container{Resources: core.ResourceRequirements{Requests: cpu("1")}})
+		}
+		s := newState([]core.Node{n}, []core.Pod{p})
+		s.workloads[db].controller = &kube.Object{}
+		return s
+	}
+	for room, want := range map[string]int{"2": 0, "1950m": 1} {
+		if got := (Comparison{Before: state("4", 2), After: state(room, 1)}).Shrunk(); len(got) != want {
+			t.Errorf("with room for %s: %v", room, got)
 		}
 	}
 }

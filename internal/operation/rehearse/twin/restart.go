@@ -3,19 +3,34 @@ package twin
 import (
 	"context"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 	core "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/kube"
 	"bastide/internal/workload"
 )
+
+// obstacles say why a new pod could not start. Each sort has its place, so that an old one does not hide a new one.
+type obstacles struct{ admission, placement, reference string }
+
+// since lists the obstacles whose sort is new.
+func (o obstacles) since(before obstacles) string {
+	var all []string
+	for _, pair := range [][2]string{
+		{before.admission, o.admission}, {before.placement, o.placement}, {before.reference, o.reference}} {
+		if pair[0] == "" && pair[1] != "" {
+			all = append(all, pair[1])
+		}
+	}
+	return strings.Join(all, "; ")
+}
 
 // tryRestarts notes why the next pod of a workload could not start. A running pod survives a stricter admission and the
 // loss of its node's label, so the harm would only show at some later drain.
@@ -23,70 +38,88 @@ func (c *Cluster) tryRestarts(ctx context.Context, s *State) error {
 	var all errgroup.Group
 	all.SetLimit(8)
 	for k, w := range s.workloads {
-		if next, has := w.nextPod(k); has {
-			all.Go(func() (err error) {
-				w.restart, err = c.tryPod(ctx, s, k, next)
-				return err
-			})
+		next, has := w.nextPod(k)
+		if !has {
+			continue
 		}
+		all.Go(func() (err error) {
+			pod := &core.Pod{ObjectMeta: next.ObjectMeta, Spec: next.Spec}
+			pod.Namespace = k.namespace
+			pod.Name = ""
+			pod.GenerateName = k.name + "-"
+			if w.restart.admission, err = c.admit(ctx, pod, w.usesQuota()); err != nil {
+				return err
+			}
+			w.restart.placement = s.placement(k, *pod)
+			w.restart.reference, err = c.missingReference(ctx, pod)
+			return err
+		})
 	}
 	return all.Wait()
 }
 
-// nextPod is what the workload would create next. A running pod is a better model than the template, because it has
-// what the real webhooks have added.
-func (w *status) nextPod(k key) (next core.PodTemplateSpec, has bool) {
-	if k.kind == kindCronJob && w.controller != nil {
-		template, _, _ := unstructured.NestedMap(w.controller.Object, "spec", "jobTemplate", "spec", "template")
-		err := runtime.DefaultUnstructuredConverter.FromUnstructured(template, &next)
-		return next, err == nil
+// usesQuota says that the next pod takes the place of one that runs now.
+func (w *status) usesQuota() bool {
+	if w.ready > 0 {
+		return true
 	}
-	if k.kind == kindPod || w.ready == 0 {
-		return next, false
-	}
-	return templateOf(slices.MaxFunc(w.pods, func(a, b core.Pod) int {
-		return a.CreationTimestamp.Compare(b.CreationTimestamp.Time)
-	})), true
+	jobs, _, _ := unstructured.NestedSlice(w.controller.Object, "status", "active")
+	return len(jobs) > 0
 }
 
-// templateOf is a pod without what Kubernetes sets for each new one.
-func templateOf(p core.Pod) core.PodTemplateSpec {
-	p = *p.DeepCopy()
-	p.Spec.NodeName = ""
-	p.Spec.Priority = nil
-	p.Spec.PreemptionPolicy = nil
-	p.Spec.Overhead = nil
-	p.Spec.EphemeralContainers = nil
-	p.Spec.ActiveDeadlineSeconds = nil
-	return core.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: p.Labels, Annotations: p.Annotations}, Spec: p.Spec}
-}
-
-// tryPod asks admission with a dry run, and compares the pod with the labels and taints of the nodes.
-func (c *Cluster) tryPod(ctx context.Context, s *State, k key, next core.PodTemplateSpec) (obstacle string, _ error) {
-	pod := core.Pod{ObjectMeta: next.ObjectMeta, Spec: next.Spec}
-	pod.Name = ""
-	pod.GenerateName = k.name + "-"
-	err := c.api.Create(ctx, "/api/v1/namespaces/"+k.namespace+"/pods", true, pod, &pod)
-	switch {
-	case err == nil, strings.Contains(err.Error(), "exceeded quota"): // the pod that it replaces would make room
+// admit asks admission with a dry run, and gives the pod what admission adds.
+func (c *Cluster) admit(ctx context.Context, pod *core.Pod, replaces bool) (refusal string, _ error) {
+	var admitted core.Pod
+	switch err := c.api.Create(ctx, "/api/v1/namespaces/"+pod.Namespace+"/pods", true, pod, &admitted); {
+	case err == nil:
+		*pod = admitted
+	case replaces && quotaIsOnlyFull(kube.Why(err)):
+		pod.Spec.Tolerations = []core.Toleration{{Operator: core.TolerationOpExists}} // admission may add any
 	case kube.Refused(err), strings.Contains(err.Error(), "failed calling webhook"):
-		return "admission refuses it: " + kube.Why(err), nil
+		return "admission refuses it: " + withoutPodName(kube.Why(err)), nil
 	default:
 		return "", err
 	}
-	if k.kind == kindDaemonSet { // its controller removes the pods of nodes that no longer fit
-		return "", nil
-	}
-	return s.placement(pod), nil
+	return "", nil
 }
 
-// placement says why no node takes a pod; it is empty if one does.
-func (s *State) placement(p core.Pod) string {
-	nodes := slices.Collect(maps.Values(s.nodes))
-	if p.Spec.NodeName != "" || slices.ContainsFunc(nodes, func(n kube.Node) bool { return workload.Fits(p, n) }) {
+var (
+	forbiddenPod  = regexp.MustCompile(`pods "[^"]*" is forbidden: `)
+	exceededQuota = regexp.MustCompile(`exceeded quota: .*, used: (\S+), limited: (\S+)`)
+)
+
+// withoutPodName leaves out a name that exists only on the twin.
+func withoutPodName(refusal string) string { return forbiddenPod.ReplaceAllString(refusal, "") }
+
+// quotaIsOnlyFull says that a quota refuses one more pod, but has room for those that run.
+func quotaIsOnlyFull(refusal string) bool {
+	found := exceededQuota.FindStringSubmatch(refusal)
+	amount := func(entry string) *resource.Quantity {
+		_, text, _ := strings.Cut(entry, "=")
+		q, _ := resource.ParseQuantity(text) // the API server has written it
+		return &q
+	}
+	return found != nil && slices.EqualFunc(strings.Split(found[1], ","), strings.Split(found[2], ","),
+		func(used, limit string) bool { return amount(used).Cmp(*amount(limit)) <= 0 })
+}
+
+// placement says why no node takes a pod; it is empty if one does. A DaemonSet needs each of its nodes.
+func (s *State) placement(k key, next core.Pod) string {
+	if k.kind == kindDaemonSet {
+		for _, p := range s.workloads[k].pods {
+			p.Spec.Affinity = nil // its controller removes the pods of nodes whose labels no longer fit
+			if n := s.nodes[p.Spec.NodeName]; n.Ready && p.DeletionTimestamp == nil && !workload.Fits(p, n) {
+				return "it does not tolerate a taint of " + n.Name
+			}
+		}
 		return ""
 	}
-	selector := labels.SelectorFromSet(p.Spec.NodeSelector)
+	nodes := slices.Collect(maps.Values(s.nodes))
+	if s.nodes[next.Spec.NodeName].Ready ||
+		slices.ContainsFunc(nodes, func(n kube.Node) bool { return workload.Fits(next, n) }) {
+		return ""
+	}
+	selector := labels.SelectorFromSet(next.Spec.NodeSelector)
 	if !slices.ContainsFunc(nodes, func(n kube.Node) bool { return selector.Matches(labels.Set(n.Object.Labels)) }) {
 		return "no node matches its node selector " + selector.String()
 	}

@@ -54,7 +54,7 @@ type status struct {
 	controller *kube.Object // nil for a pod without one, and in a snapshot
 
 	cause   string // why it lacks pods
-	restart string // why a new pod could not start
+	restart obstacles
 }
 
 func newState(nodes []core.Node, pods []core.Pod) *State {

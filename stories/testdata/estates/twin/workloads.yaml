@@ -54,7 +54,24 @@ spec:
         nodeAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
             - {weight: 100, preference: {matchFields: [{key: metadata.name, operator: In, values: [staging-web-2]}]}}
+      topologySpreadConstraints:
+        - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {}, matchLabelKeys: [app]}
       containers: [{name: main, image: "example.org/store:1", volumeMounts: [{name: data, mountPath: /data}]}]
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: charts, namespace: reports}
+spec:
+  replicas: 1
+  selector: {matchLabels: {app: charts}}
+  template:
+    metadata: {labels: {app: charts}}
+    spec:
+      affinity:
+        nodeAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 100, preference: {matchFields: [{key: metadata.name, operator: In, values: [staging-web-1]}]}}
+      containers: [{name: main, image: "example.org/charts:1"}]
