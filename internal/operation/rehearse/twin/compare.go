@@ -33,7 +33,8 @@ func (c Comparison) Findings() (all []ui.Workload) {
 		}
 		after := cmp.Or(c.After.workloads[k], &status{})
 		for _, f := range c.judge(k, before, after) {
-			f.Kind, f.Namespace, f.Name = k.kind, k.namespace, k.name
+			f.Kind = k.kind
+			f.Namespace, f.Name = k.namespace, k.name
 			f.After = c.Event
 			f.ReadyBefore, f.ReadyAfter = before.ready, after.ready
 			all = append(all, f)

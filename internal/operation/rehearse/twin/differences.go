@@ -106,7 +106,8 @@ func (c Comparison) oldRequest(k key, name core.ResourceName) int64 {
 // request sums up a pod's containers and sidecars, in thousandths.
 func request(p core.Pod, name core.ResourceName) (sum int64) {
 	for i, c := range slices.Concat(p.Spec.Containers, p.Spec.InitContainers) {
-		if amount := c.Resources.Requests[name]; i < len(p.Spec.Containers) || c.RestartPolicy != nil {
+		if i < len(p.Spec.Containers) || c.RestartPolicy != nil {
+			amount := c.Resources.Requests[name]
 			sum += amount.MilliValue()
 		}
 	}

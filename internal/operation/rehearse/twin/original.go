@@ -48,7 +48,8 @@ func (s *State) AsRunning(e *estate.Estate) *estate.Estate {
 		}
 	}
 	for _, n := range e.Nodes() {
-		if info := s.nodes[n.Name].Object.Status.NodeInfo; !n.Frozen {
+		if !n.Frozen {
+			info := s.nodes[n.Name].Object.Status.NodeInfo
 			keepOlder(&talos, info.OSImage)
 			keepOlder(&kubernetes, info.KubeletVersion)
 		}
