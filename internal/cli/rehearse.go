@@ -32,9 +32,9 @@ func (a *app) rehearseCommand() *cobra.Command {
 		Short: "Try the whole life of an estate in a simulated region, offline",
 		Long: `Rehearse the whole life of an estate in a simulated region, offline: up, a second up
 that must change nothing, a plan that must be empty, status, verify, and a destroy that
-must leave nothing. It uses a copy of your environment with its own secrets and keys, and
-never reads yours. The first rehearsal downloads the programs of Kubernetes and the
-charts of the add-ons into ~/.cache/bastide.
+must leave nothing. It uses a copy of your environment with its own secrets and keys; only
+a drill or a twin reads yours. The first rehearsal downloads the programs of Kubernetes
+and the charts of the add-ons into ~/.cache/bastide.
 
 If the chart of a built-in add-on cannot be had, a small stand-in takes its place, and
 the verdict says what was not rehearsed. --real-charts makes that an error.

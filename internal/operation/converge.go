@@ -109,7 +109,7 @@ func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error
 		p.Preface = "cannot reach the nodes yet; up repairs the access first"
 		p.Apply = func(ctx context.Context, report Report) error {
 			c.opened = true
-			return c.Settle(ctx, v, p.Plan, report)
+			return c.Apply(ctx, v, p.Plan, report) // there may be no cluster yet whose add-ons could be waited for
 		}
 	case v.StaleKeys: // the survey under the lock makes the bastion read the keys again
 		p.Plan = plan.Plan{}

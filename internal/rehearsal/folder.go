@@ -96,15 +96,17 @@ func clearFolder(dir string) error {
 		return outcome.Refuse(dir+" is in the way", "it exists and does not belong to a rehearsal",
 			"use --dir to name another folder")
 	}
+	lock, err := lockFolder(dir)
+	if err != nil {
+		return err
+	}
+	folder := Folder{dir, lock}
+	defer func() { _ = folder.Close() }()
 	region := filepath.Join(dir, "region")
 	if a, err := sim.ReadAccess(region); err == nil && a.Alive() {
 		return outcome.Refuse("a rehearsal is still running in "+dir,
 			fmt.Sprintf("its region runs as process %d", a.PID),
 			advice.Sayf("stop it with %s", advice.Bastide("sim", "stop", "--dir", region)))
 	}
-	lock, err := lockFolder(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join((&Folder{Dir: dir}).Remove(), lock.Close())
+	return folder.Remove()
 }

@@ -217,11 +217,16 @@ func (s *Stage) HasImage(e *estate.Estate) error {
 	if err != nil {
 		return err
 	}
+	schematics := map[string]string{}
+	for _, disk := range e.Disks() {
+		schematics[disk.SchematicID()] = string(disk.Schematic())
+	}
 	for _, step := range g.Steps {
 		if i, ok := step.Spec.(blueprint.Snapshot); ok {
 			object, _ := g.Step(i.Object)
 			arch := object.Spec.(blueprint.ImageObject).Arch
-			s.prepared.Images = append(s.prepared.Images, sim.PreparedImage{Name: i.Name, Zone: i.Zone, Arch: arch, Tags: blueprint.ImageTags(e.Name, step, arch, "unknown")})
+			s.prepared.Images = append(s.prepared.Images, sim.PreparedImage{Name: i.Name, Zone: i.Zone, Arch: arch,
+				Schematic: schematics[i.Schematic], Tags: blueprint.ImageTags(e.Name, step, arch, "unknown")})
 		}
 	}
 	return s.keepSeed()

@@ -22,7 +22,7 @@ type Prepared struct {
 	Extensions   []string `json:"extensions"`
 	KernelArgs   []string `json:"kernelArgs,omitempty"`
 	Arch         string   `json:"arch,omitempty"` // of the snapshot: arm64, or empty for amd64
-	// Images are further snapshots with the same disk, which bastide imported earlier.
+	// Images are further snapshots, which bastide imported earlier.
 	Images []PreparedImage `json:"images,omitempty"`
 	SSHKey string          `json:"sshKey"`
 	// Volumes are empty block volumes.
@@ -50,6 +50,8 @@ type PreparedImage struct {
 	Zone string   `json:"zone"`
 	Arch string   `json:"arch,omitempty"`
 	Tags []string `json:"tags"`
+	// Schematic is its text for the Image Factory. Without it, the disk has the extensions of the seed.
+	Schematic string `json:"schematic,omitempty"`
 }
 
 // PreparedVolume is an empty block volume.
@@ -99,6 +101,12 @@ func (p Prepared) seed() (api.Seed, error) {
 	}
 	for _, i := range p.Images {
 		disk := image
+		if i.Schematic != "" {
+			if disk, err = factory.ContentOf(i.Schematic); err != nil {
+				return s, fmt.Errorf("the schematic of %s: %w", i.Name, err)
+			}
+		}
+		disk.Version = p.TalosVersion
 		disk.Arch = i.Arch
 		s.Snapshots = append(s.Snapshots, api.SeedSnapshot{Project: p.Project, Zone: i.Zone, Name: i.Name, Tags: i.Tags, SizeBytes: talosDiskBytes, Image: &disk})
 	}

@@ -76,6 +76,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	if err != nil {
 		return err
 	}
+	a.noteStandIns(standIns)
 	if d != nil {
 		if err := d.prepare(stage, e); err != nil {
 			return err

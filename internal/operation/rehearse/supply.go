@@ -100,11 +100,14 @@ func (a *Options) offerCharts(
 				"bring addons.lock and .charts here, then rehearse again",
 				advice.Bastide("render", "addons", advice.Env), publisher(s.Chart), source.Variable)})
 	}
-	if len(out) > 0 {
-		a.UI.Notice("going on with " + standInsFor(out) +
+	return out, nil
+}
+
+func (a *Options) noteStandIns(all []ui.NotRehearsed) {
+	if len(all) > 0 {
+		a.UI.Notice("going on with " + standInsFor(all) +
 			"; a stand-in checks neither the version nor your values, and --real-charts would refuse it")
 	}
-	return out, nil
 }
 
 // publisher is the host that has a chart.

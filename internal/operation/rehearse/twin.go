@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/backup"
 	"bastide/internal/operation/rehearse/twin"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -64,6 +65,9 @@ func (a *Options) Twin(ctx context.Context, s *session.Session, o TwinOptions) (
 		_ = folder.Close()
 	}()
 	if t.drill, err = a.newDrill(ctx, s); err != nil {
+		if told, is := errors.AsType[*outcome.Error](err); is && backup.Damaged(err) {
+			told.Code = outcome.Refused // a failure would say that the change does harm
+		}
 		return err
 	}
 	defer func() { _ = t.drill.database.Close() }()
@@ -81,11 +85,19 @@ func (a *Options) Twin(ctx context.Context, s *session.Session, o TwinOptions) (
 		return err
 	}
 	t.checkRemovedAPIs(ctx, s)
+	t.checkValues(ctx, s)
 	if err := t.start(ctx, folder); err != nil {
 		return err
 	}
 	t.playAll(ctx)
-	return t.finish(ctx, t.conclude(ctx))
+	var v ui.Verdict
+	if ctx.Err() == nil { // an interrupted twin has no verdict
+		v = t.conclude(ctx)
+	}
+	if a.Keep {
+		a.UI.Warn(folder.Dir + " holds your cluster's Secrets; delete it when you have stopped the twin")
+	}
+	return t.finish(ctx, v)
 }
 
 // openFolder checks the options, and removes what an earlier run has left.
@@ -168,7 +180,7 @@ func (t *twinRun) start(ctx context.Context, folder *rehearsal.Folder) error {
 	if err != nil {
 		return err
 	}
-	t.UI.Notice(fmt.Sprintf("the twin of %s gets the snapshot %s, which is %s old, and the file from %s", t.file.Name,
+	t.UI.Notice(fmt.Sprintf("the twin of %s gets the snapshot %s, which is %s old, and begins with %s", t.file.Name,
 		t.drill.snapshot.ID, t.drill.age().Round(time.Second), t.base.From))
 	if t.stage, err = folder.BuildTwin(t.before, t.after, time.Now()); err != nil {
 		return err
@@ -185,6 +197,7 @@ func (t *twinRun) start(ctx context.Context, folder *rehearsal.Folder) error {
 			t.unverified = append(t.unverified, standIn)
 		}
 	}
+	t.noteStandIns(t.unverified)
 	if err := t.drill.prepare(t.stage.Before, t.before); err != nil {
 		return err
 	}

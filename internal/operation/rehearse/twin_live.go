@@ -10,7 +10,9 @@ import (
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/history"
 	"bastide/internal/outcome"
+	"bastide/internal/secretref"
 	"bastide/internal/session"
+	"bastide/internal/session/values"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/ui"
@@ -89,4 +91,13 @@ func (t *twinRun) removedAPIs(ctx context.Context, s *session.Session, version s
 	}
 	nodes := v.Cluster.Reach.ControlPlaneNodes() // the file may ask for more than there are
 	return talos.RemovedAPIs(ctx, &v.Cluster.Reach, nodes[:min(len(nodes), t.before.ControlPlane.Count)], version)
+}
+
+// checkValues finds the secrets without which the real up would refuse. The twin has a throw-away value for each.
+func (t *twinRun) checkValues(ctx context.Context, s *session.Session) {
+	for _, u := range s.Values.Read(ctx, secretref.UsesOf(t.file).Names()) {
+		if u.Missing && values.PasswordStep(t.file, u.Name) == "" {
+			t.warn("the secret "+u.Name, u.What+", and the real up needs it; "+u.Do.Text)
+		}
+	}
 }

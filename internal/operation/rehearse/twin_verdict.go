@@ -72,7 +72,7 @@ func (t *twinRun) judge() ui.Verdict {
 	if t.result.Lost != "" {
 		events = append(events, "the loss of "+t.result.Lost)
 	}
-	played := strings.Join(events, " and ")
+	played := strings.Replace(strings.Join(events, " and "), " and ", ", ", max(len(events)-2, 0))
 	name := "the twin of " + t.file.Name
 	switch {
 	case len(harmed) > 0:

@@ -122,3 +122,14 @@ func (s *Server) Content(id string) (hardware.TalosImage, bool) {
 		KernelArgs: one.Customization.KernelArgs,
 		Text:       string(text)}, known && err == nil
 }
+
+// ContentOf is what the images of a schematic have.
+func ContentOf(text string) (hardware.TalosImage, error) {
+	one, err := parseSchematic([]byte(text))
+	if err != nil {
+		return hardware.TalosImage{}, err
+	}
+	id, err := one.id()
+	return hardware.TalosImage{Schematic: id, Extensions: one.Customization.Extensions.Official,
+		KernelArgs: one.Customization.KernelArgs, Text: text}, err
+}

@@ -48,7 +48,7 @@ func (c Comparison) judge(k key, before, after *status) (found []ui.Workload) {
 	case after.lacksPods(before):
 		f := ui.Workload{Effect: "not-ready", Fails: true, Why: after.cause,
 			What: fmt.Sprintf("has %d of %d pods ready after the %s", after.ready, after.wanted, c.Event)}
-		if c.Event == AfterFault && after.ready > 0 && awaitsLostNodes(after.cause) {
+		if c.Event == AfterFault && after.ready > 0 && before.restart == (obstacles{}) && awaitsLostNodes(after.cause) {
 			f.Effect = "degraded"
 			f.Fails = false
 		}

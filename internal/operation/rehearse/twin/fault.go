@@ -49,7 +49,7 @@ func ParseFault(text string, e *estate.Estate) (*Fault, error) {
 			"name one of "+strings.Join(names, ", "))
 	case len(f.places) == 0:
 		return nil, outcome.Refuse(e.Name+" would not survive "+text, "etcd would lose its quorum, so no pod could move",
-			"to rehearse the recovery, use --restore-drill, or --fault lose-zone without --twin")
+			"to rehearse the recovery, use --restore-drill instead of --twin and --fault")
 	}
 	return f, nil
 }
