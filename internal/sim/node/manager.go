@@ -59,6 +59,9 @@ func (n *node) runManager(name string, port int) func(context.Context, string, i
 		last := []string{"--bind-address=" + n.loopback.String()} // the simulator decides where it listens
 		if name == k8sres.ControllerManagerID {
 			own = append(own, n.hurry()...)
+			if n.farm.opt.Sealed { // a drain can leave a quota's count too low until this recount, and a twin asks at once
+				own = append(own, "--resource-quota-sync-period=1s")
+			}
 			last = append(last, "--use-service-account-credentials=false") // forty accounts with a token each take seconds
 		}
 		n.releaseOwnLease(ctx, name)
