@@ -179,46 +179,6 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 	return nil
 }
 
-// evictAll asks for the evictions that are due, and says whether one was accepted.
-func (d *draining) evictAll(ctx context.Context) (accepted bool, err error) {
-	retry := time.Now().After(d.retry)
-	if retry {
-		d.retry = time.Now().Add(min(pause, d.drainer.Limits.Drain/4))
-	}
-	for _, p := range d.left {
-		if _, deleted := d.deleted[p.UID]; deleted {
-			continue
-		}
-		if p.DeletionTimestamp != nil {
-			delete(d.refused, p.UID)
-		}
-		if d.asked[p.UID] || p.DeletionTimestamp != nil || d.refused[p.UID] != nil && !retry {
-			continue
-		}
-		switch err := d.api.Evict(ctx, p.Pod); {
-		case ctx.Err() != nil:
-			return false, nil
-		case err == nil, apierrors.IsNotFound(err):
-			delete(d.refused, p.UID)
-			d.asked[p.UID] = true
-			accepted = true
-		case d.tenants.Limited(p.Namespace): // whatever the reason is, it counts only until the tenant's time is over
-			d.refused[p.UID] = err
-		case strings.Contains(err.Error(), "more than one PodDisruptionBudget"):
-			return false, outcome.Fail(d.node.Name+" was not emptied", fmt.Sprintf("cannot evict %s: %s", p, kube.Why(err)),
-				advice.Sayf("let only one of them select the pod (`%s`), then %s",
-					advice.Kubectl("get", "poddisruptionbudgets", "-n", p.Namespace),
-					d.drainer.again().And(d.tenants.timeoutAdvice(p.Namespace))))
-		case apierrors.IsForbidden(err) && !apierrors.HasStatusCause(err, core.NamespaceTerminatingCause):
-			return false, outcome.Fail(d.node.Name+" was not emptied", "",
-				advice.Sayf("check why the eviction was refused, then %s", d.drainer.again())).Because(err)
-		default:
-			d.refused[p.UID] = err
-		}
-	}
-	return accepted, nil
-}
-
 // first is the pod that says most about the wait: one that may not leave, or else one that does not end.
 func (d *draining) first() pod {
 	return d.left[max(0, slices.IndexFunc(d.left, func(p pod) bool { return d.refused[p.UID] != nil }))]

@@ -54,6 +54,7 @@ type api struct {
 const budget = `{"kind":"Status","apiVersion":"v1","status":"Failure","code":429,"reason":"TooManyRequests","message":"Cannot evict pod as it would violate the pod's disruption budget.","details":{"causes":[{"reason":"DisruptionBudget","message":"The disruption budget web needs 2 healthy pods and has 2 currently"}]}}`
 
 func (a *api) RoundTrip(r *http.Request) (*http.Response, error) {
+	defer oneEvictionAtATime(r)()
 	status, text := http.StatusOK, "{}"
 	name := path.Base(strings.TrimSuffix(r.URL.Path, "/eviction"))
 	switch {
@@ -122,6 +123,7 @@ func TestDrain(t *testing.T) {
 				patience = 200 * time.Millisecond
 			}
 			err := c.api.drain(t, patience)
+			slices.Sort(c.api.evicted) // they are asked for side by side
 			if (err != nil) != (c.says != nil) || c.api.attached > 0 || c.api.cordoned != c.cordoned || strings.Join(c.api.evicted, " ") != c.evicted {
 				t.Fatalf("error %v, cordoned %v, evicted %v", err, c.api.cordoned, c.api.evicted)
 			}

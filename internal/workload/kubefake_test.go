@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -81,6 +82,7 @@ func (k *fakeKube) remove(patience time.Duration, node string, stay ...string) e
 }
 
 func (k *fakeKube) RoundTrip(r *http.Request) (*http.Response, error) {
+	defer oneEvictionAtATime(r)()
 	if k.before != nil {
 		k.before(r)
 	}
@@ -171,7 +173,7 @@ func (k *fakeKube) evict(e policy.Eviction) string {
 		return failure(http.StatusConflict, "Conflict", "the UID in the precondition does not match the UID in record", "")
 	}
 	if k.evicted = append(k.evicted, string(old.UID)); len(k.evicted) > 20 {
-		k.t.Fatalf("the evictions do not end: %v", k.evicted)
+		panic(fmt.Sprint("the evictions do not end: ", k.evicted)) // this is not the goroutine of the test
 	}
 	k.pods = slices.Delete(k.pods, i, i+1)
 	if k.successor != nil {
@@ -220,4 +222,15 @@ func drainNamed(t *testing.T, c *Drainer, api *kube.Client, node string, say fun
 		t.Fatalf("the node %s was not read: %v", node, err)
 	}
 	return c.Drain(t.Context(), api, k, say)
+}
+
+var evictions sync.Mutex
+
+// oneEvictionAtATime protects the fakes from the only calls that a drain makes side by side.
+func oneEvictionAtATime(r *http.Request) (done func()) {
+	if !strings.HasSuffix(r.URL.Path, "/eviction") {
+		return func() {}
+	}
+	evictions.Lock()
+	return evictions.Unlock
 }
