@@ -15,7 +15,7 @@ func (s *Stage) Reads(other *vault.Bundle, talosVersion string, now time.Time) e
 	if err != nil {
 		return err
 	}
-	if err := os.Remove(s.bundle.Path); err != nil {
+	if err := os.RemoveAll(s.bundle.Path); err != nil {
 		return err
 	}
 	return errors.Join(s.bundle.Keep(twin), os.WriteFile(filepath.Join(s.Dir, drillMarker), nil, 0o600))

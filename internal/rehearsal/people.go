@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"filippo.io/age"
 
@@ -17,8 +16,8 @@ import (
 // ageKey is a throwaway key that takes the place of a user's in the copy.
 type ageKey struct{ identity, public string }
 
-// makeBundle encrypts throwaway secrets to throwaway keys.
-func (s *Stage) makeBundle(e *estate.Estate, now time.Time) error {
+// makeKeys makes the throwaway keys to which the secrets of the stage are encrypted.
+func (s *Stage) makeKeys(e *estate.Estate) error {
 	if err := s.replaceKeys(e); err != nil {
 		return err
 	}
@@ -26,8 +25,7 @@ func (s *Stage) makeBundle(e *estate.Estate, now time.Time) error {
 	for _, theirs := range e.Recipients() {
 		s.bundle.Recipients = append(s.bundle.Recipients, s.ageKeys[theirs].public)
 	}
-	_, err := s.bundle.New(e.Talos.Version, now)
-	return err
+	return nil
 }
 
 // replaceKeys writes throwaway keys into the copy of the file. Those of admins are added to the stage's identity. Each

@@ -68,11 +68,15 @@ func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
 		return nil, err
 	}
 	defer func() { _ = folder.Close() }()
-	return folder.build("env", now, InRegion(e))
+	s, err := folder.build("env", InRegion(e))
+	if err == nil {
+		_, err = s.bundle.New(e.Talos.Version, now)
+	}
+	return s, err
 }
 
 // build copies the first of the estates into a folder of this name. The region gets what any of them needs.
-func (f *Folder) build(name string, now time.Time, all ...*estate.Estate) (*Stage, error) {
+func (f *Folder) build(name string, all ...*estate.Estate) (*Stage, error) {
 	e := all[0]
 	in := func(name string) string { return filepath.Join(f.Dir, name) }
 	s := &Stage{Dir: f.Dir, Env: in(name), Region: in("region"), Seed: in("seed.json"), Script: in("env.sh"),
@@ -88,7 +92,7 @@ func (f *Folder) build(name string, now time.Time, all ...*estate.Estate) (*Stag
 	if err != nil {
 		return nil, err
 	}
-	if err := s.makeBundle(e, now); err != nil {
+	if err := s.makeKeys(e); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(s.dropExclude(e), s.makeValues(all)); err != nil {

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -24,9 +23,9 @@ type Twin struct {
 const twinMarker = ".bastide-twin"
 
 // BuildTwin creates the stage for a change from one estate to another. The copies get the versions and the counts of
-// these values, which may differ from their files.
-func (f *Folder) BuildTwin(before, after *estate.Estate, now time.Time) (*Twin, error) {
-	first, err := f.build("before", now, before, after)
+// these values, which may differ from their files. Reads gives the stage its secrets bundle.
+func (f *Folder) BuildTwin(before, after *estate.Estate) (*Twin, error) {
+	first, err := f.build("before", before, after)
 	if err != nil {
 		return nil, err
 	}

@@ -182,7 +182,7 @@ func (t *twinRun) start(ctx context.Context, folder *rehearsal.Folder) error {
 	}
 	t.UI.Notice(fmt.Sprintf("the twin of %s gets the snapshot %s, which is %s old, and begins with %s", t.file.Name,
 		t.drill.snapshot.ID, t.drill.age().Round(time.Second), t.base.From))
-	if t.stage, err = folder.BuildTwin(t.before, t.after, time.Now()); err != nil {
+	if t.stage, err = folder.BuildTwin(t.before, t.after); err != nil {
 		return err
 	}
 	old, err := t.equip(ctx, t.stage.Before, t.before)
