@@ -142,13 +142,13 @@ func (a *app) simServe(ctx context.Context, f simFlags) (err error) {
 	}
 	o.Kubernetes = rehearse.Kubernetes(a.ui, f.offline).Folder
 	if f.forget {
-		var end context.CancelFunc
-		ctx, end = context.WithCancel(ctx)
+		var end context.CancelCauseFunc
+		ctx, end = context.WithCancelCause(ctx)
 		go func() {
 			_, _ = io.Copy(io.Discard, a.In)
-			end()
+			end(io.EOF) // the rehearsal was killed; otherwise it sends a signal
 		}()
-		defer func() { err = errors.Join(err, rehearsal.ForgetRegion(f.dir)) }()
+		defer func() { err = errors.Join(err, rehearsal.ForgetRegion(f.dir, errors.Is(context.Cause(ctx), io.EOF))) }()
 	}
 	r, err := sim.Start(o)
 	if err != nil {

@@ -78,13 +78,11 @@ func (t *Twin) Change(p *Play) error {
 }
 
 // ForgetRegion deletes the folder of a region. If that belongs to a twin that was killed, it deletes the whole stage.
-func ForgetRegion(region string) error {
-	dir := filepath.Dir(region)
-	if _, err := os.Stat(filepath.Join(dir, twinMarker)); err == nil {
-		if lock, err := lockFolder(dir); err == nil { // a twin that still runs holds the lock, and cleans up itself
-			folder := Folder{dir, lock}
-			return errors.Join(folder.Remove(), folder.Close())
-		}
+// It takes no lock: the dying process may still hold that, and no other rehearsal starts while the region runs.
+func ForgetRegion(region string, killed bool) error {
+	folder := Folder{Dir: filepath.Dir(region)}
+	if _, err := os.Stat(filepath.Join(folder.Dir, twinMarker)); err == nil && killed {
+		return folder.Remove()
 	}
 	return os.RemoveAll(region)
 }
