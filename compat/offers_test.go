@@ -33,6 +33,8 @@ var (
 		"7975ba8d9e623dac86ae606f4ffa5f9eb70d9c8504477ad3a05273d0bc1f235d", "testdata/format3/", time.Date(2026, 12, 29, 0, 0, 0, 0, time.UTC)}
 	fourth = release{"5f6e5cd4", "testdata/released-5f6e5cd4.txt",
 		"defa287316ed128c26f49fbb46b371b07e0c06c6ee37dfb287a1296778722c76", "testdata/format4/", time.Date(2026, 12, 30, 0, 0, 0, 0, time.UTC)}
+	fifth = release{"37a5ecb3", "testdata/released-37a5ecb3.txt",
+		"b3b977f193695549ae2e95a2d5b667696cd1c63c3cc504c3ea250164320198dd", "testdata/format5/", time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC)}
 
 	releases = []release{first, second, third, fourth}
 	withTeam = releases[1:] // the first release had no people, values or alerts
@@ -71,7 +73,7 @@ func TestOffersOnlyGrow(t *testing.T) {
 	today.names(t)
 
 	files := []string{addedFile}
-	for _, r := range releases {
+	for _, r := range append(slices.Clone(releases), fifth) {
 		if digest := fmt.Sprintf("%x", sha256.Sum256(read(t, r.offers))); digest != r.digest {
 			t.Errorf("%s was edited. It says what %s offers, and that cannot change. Take it back from git.", r.offers, r.commit)
 		}
