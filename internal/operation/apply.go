@@ -37,7 +37,7 @@ func (s Env) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) e
 			"no node answers, and the file does not say whether the cluster runs Cilium or flannel",
 			"set addons.defaults in the file: true for Cilium, false for flannel")
 	}
-	if err := v.Team.Record(ctx, p, false); err != nil {
+	if err := v.Team.Record(ctx, p, team.OnlyKeys); err != nil {
 		return err
 	}
 	if team.ChangesFiles(p) {

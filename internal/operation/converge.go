@@ -49,6 +49,7 @@ type Converger struct {
 	NewCluster bool                  // etcd may begin although there are snapshots of an earlier cluster
 	Skip       []string              // checks that the user does not want
 	Upgrades   bool                  // the command brings the nodes to the file's versions
+	Records    team.Scope            // what the estate remembers of the file; team.FirstFile by default
 
 	Last   *Survey
 	opened bool     // the access was repaired
@@ -65,9 +66,8 @@ func NewConverger(e Env, title string) (*Converger, error) {
 	if err == nil {
 		err = secrets.CheckReplica(e.Session)
 	}
-	return &Converger{Target: e, User: e.User, Title: title, Resume: e.Command, Permit: func(plan.Plan) error {
-		return nil
-	}}, err
+	return &Converger{Target: e, User: e.User, Title: title, Resume: e.Command, Records: team.FirstFile,
+		Permit: func(plan.Plan) error { return nil }}, err
 }
 
 // Look reads the estate and the copies of its secrets bundle.
@@ -75,6 +75,10 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	if r.Recovery == nil { // what continues a restore depends on how far it came
 		r.Command = c.Resume()
 	}
+	if c.Records != team.LowerRetention {
+		r.Amend = holdingExpiry(r.Amend)
+	}
+
 	v, err := c.Target.Look(ctx, r)
 	if err != nil {
 		return nil, err
@@ -184,7 +188,7 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	}
 	p.Apply = func(ctx context.Context, report Report) error {
 		c.left = leaving
-		if err := v.Team.Record(ctx, part, true); err != nil {
+		if err := v.Team.Record(ctx, part, c.Records); err != nil {
 			return err
 		}
 		if err := v.Copies.Keep(ctx); err != nil || part.Empty() { // before anything that needs the bundle

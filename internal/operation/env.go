@@ -9,6 +9,7 @@ import (
 	"bastide/internal/image/rescue"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
 	"bastide/internal/session"
@@ -20,6 +21,8 @@ import (
 type Env struct {
 	*session.Session
 	User User
+
+	DeletesBuckets bool // the user gives up the buckets that have left the file, also a former store.bucket
 }
 
 // Survey is a reading of the estate with its plan.
@@ -38,8 +41,11 @@ func (s Env) Hold(ctx context.Context) (context.Context, Lock, error) {
 	return ctx, journaled{h, s.Session}, err
 }
 
+var moveBucket = advice.Sayf("to delete them for good and begin again in the new bucket, run `%s`",
+	advice.Up("--delete-data", "buckets"))
+
 // Look reads the estate and compares it with the file. Meanwhile it asks for prices. It refuses a file that names
-// a key which has left the estate.
+// a key which has left the estate, or a bucket that lacks its backups.
 func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	if err := s.AskPrices(ctx); err != nil {
 		return nil, err
@@ -49,6 +55,11 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	r.Amend = func(v *session.Survey) error { // before the nodes are asked, which an old bundle may not fit
 		if barred := team.Barred(s.Estate, s.Vault()); len(barred) > 0 {
 			return append(barred, s.Memory.Named()...).Refusal() // the advised flag has to name them all
+		}
+		if !s.DeletesBuckets {
+			if err := s.RefuseNewBucket(ctx, v, moveBucket); err != nil {
+				return err
+			}
 		}
 		if amend == nil {
 			return nil

@@ -90,6 +90,21 @@ func (r *reader) buckets() {
 	}
 }
 
+// OtherStores names the buckets that the estate has had as store.bucket, besides that of the file. Unlike those of
+// applications, they have no step in their tags.
+func (inv *Inventory) OtherStores() (names []string) {
+	if inv == nil || inv.listings == nil {
+		return nil
+	}
+
+	for _, b := range inv.listings.buckets {
+		if b.ours(inv.estate) && b.marks[bucketStep] == "" {
+			names = append(names, b.name)
+		}
+	}
+	return names
+}
+
 // applyBucket makes a bucket, marks it, and sets what differs. The mark comes
 // first, so that a bucket with content is never without it.
 func (c *Cloud) applyBucket(ctx context.Context, j job, want blueprint.Bucket) (plan.Observed, error) {

@@ -7,7 +7,7 @@ import (
 )
 
 // TeamKey is the object in which an estate remembers its people's keys, and the files that were applied. Readers
-// need it, and it has only names and digests, so it is not encrypted.
+// need it, and it has only names, numbers and digests, so it is not encrypted.
 const TeamKey = "team.json"
 
 // TeamRecord reads that object. It is nil if there is none.

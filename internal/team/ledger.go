@@ -103,16 +103,16 @@ func (t *Layer) Unrecorded() bool {
 	return have.unread == nil && !reflect.DeepEqual(have.Keys.Merge().Changed(), have.Keys.Merge(t.ledger...).Changed())
 }
 
-// Record writes the memory, before the first step of a plan, so that a killed run has forgotten no key. With whole, the
-// file counts as applied. A failed write stops no run, because nothing depends on the memory. The team may be nil.
-func (t *Layer) Record(ctx context.Context, p plan.Plan, whole bool) error {
+// Record writes the memory, before the first step of a plan, so that a killed run has forgotten no key. A failed write
+// stops no run, because no step depends on the memory. The team may be nil.
+func (t *Layer) Record(ctx context.Context, p plan.Plan, scope Scope) error {
 	if t == nil || t.bundle == nil {
 		return nil
 	}
 	if err := cmp.Or(t.refuseUnchecked(p), t.User.CheckLock(ctx)); err != nil {
 		return err
 	}
-	t.remember(ctx, t.ledger, applying{whole: whole, changes: !p.Empty()})
+	t.remember(ctx, t.ledger, applying{scope: scope, changes: !p.Empty()})
 	return ctx.Err()
 }
 

@@ -18,8 +18,8 @@ import (
 )
 
 // Memory is what the estate's bucket remembers against old checkouts: the ledger of keys, the files that were
-// applied, and the counts of the last one. It is no state file. If it is lost, only those checks know less. It is safe
-// for concurrent use.
+// applied, the counts of the last one, and the retention of backups. It is no state file. If it is lost, only those
+// checks know less. It is safe for concurrent use.
 type Memory struct {
 	Estate  *estate.Estate
 	Bucket  func() (*store.Store, error)
@@ -38,6 +38,8 @@ type record struct {
 
 	Counts map[string]int `json:"counts,omitempty"` // of the pools, in the file that was applied last
 	Named  string         `json:"named,omitempty"`  // see Revision
+
+	Retention *Retention `json:"retention,omitempty"` // older releases drop it
 }
 
 const (
@@ -47,9 +49,15 @@ const (
 	readPatience = 10 * time.Second
 )
 
+// How the object can be lost.
+const (
+	missing = "missing"
+	damaged = "damaged"
+)
+
 type reading struct {
 	record
-	lost   string // "missing" or "damaged"; such an object is written again
+	lost   string // missing or damaged; such an object is written again
 	unread error  // such an object is left alone
 }
 
@@ -80,11 +88,11 @@ func (m *Memory) read(ctx context.Context) *reading {
 	err = json.Unmarshal(text, &r)
 	switch {
 	case text == nil:
-		return &reading{lost: "missing"}
+		return &reading{lost: missing}
 	case r.Format > recordFormat:
 		return &reading{unread: errors.New("a later version of bastide wrote it")}
 	case err != nil, r.Format != recordFormat, slices.ContainsFunc(r.Keys, malformed):
-		return &reading{lost: "damaged"}
+		return &reading{lost: damaged}
 	}
 	return &reading{record: r}
 }
@@ -169,30 +177,64 @@ func countsOf(e *estate.Estate) map[string]int {
 	return counts
 }
 
+// Scope says how much of its file a run may write into the memory.
+type Scope int
+
+// The scopes. Each includes those before it.
+const (
+	// OnlyKeys is for a part of a plan.
+	OnlyKeys Scope = iota
+	// FirstFile is for a restore, whose file may be old. It counts as applied only if the bucket remembers no other.
+	FirstFile
+	// AppliedFile records the file with its counts, and can raise the retention.
+	AppliedFile
+	// LowerRetention is for a person's up or upgrade, whose plan names the backups that will go.
+	LowerRetention
+)
+
 // applying says what a run does with the file.
 type applying struct {
-	whole   bool // the estate will be as the file says
-	changes bool // that takes a change
+	scope   Scope
+	changes bool // its plan is not empty
 }
 
-// keep writes the ledger, and the counts and digest of an applied file, unless the bucket has them. The caller holds
-// the lock.
+// withFile returns the record after a run has applied a file.
+func (r record) withFile(e *estate.Estate, run applying) record {
+	remembersFile := len(r.Files) > 0 || r.Counts != nil || r.Retention != nil
+	if run.scope == OnlyKeys || run.scope == FirstFile && remembersFile {
+		return r
+	}
+
+	change := changeOf(r.Retention, e)
+	retention := change.withoutLowering()
+	if run.scope == LowerRetention {
+		retention = change.To
+	}
+	r.Retention = &retention
+	r.Counts = countsOf(e)
+
+	if run.changes || retention != change.From {
+		others := slices.DeleteFunc(slices.Clone(r.Files), func(file string) bool { return file == e.Digest })
+		r.Files = slices.Concat(others[max(0, len(others)+1-mostFiles):], []string{e.Digest})
+		r.Named = RevisionOf(e).Named
+	}
+	return r
+}
+
+// keep writes the ledger, and what the run may record of its file, unless the bucket has them. The caller holds the
+// lock.
 func (m *Memory) keep(ctx context.Context, keys vault.Ledger, run applying) error {
 	have := m.current()
 	if have.unread != nil {
 		if have = *m.read(ctx); have.unread != nil {
 			return errors.New(have.note())
 		}
+		run.scope = min(run.scope, AppliedFile) // the plan could not name the backups that would go
 	}
-	want := record{recordFormat, have.Keys.Merge(keys...), have.Files, have.Counts, have.Named}
-	if run.whole {
-		want.Counts = countsOf(m.Estate)
-	}
-	if run.whole && run.changes {
-		others := slices.DeleteFunc(slices.Clone(have.Files), func(file string) bool { return file == m.Estate.Digest })
-		want.Files = append(others[max(0, len(others)+1-mostFiles):], m.Estate.Digest)
-		want.Named = RevisionOf(m.Estate).Named
-	}
+
+	want := have.withFile(m.Estate, run)
+	want.Format = recordFormat
+	want.Keys = have.Keys.Merge(keys...)
 	if reflect.DeepEqual(want, have.record) {
 		return nil
 	}

@@ -304,7 +304,7 @@ func (s *Bucket) replicate(ctx context.Context, snap Snapshot, f *os.File) error
 	return nil
 }
 
-// pruneSnapshots deletes the snapshots in a store that the file does not keep. A file without backup keeps all.
+// pruneSnapshots deletes the prunable snapshots in a store. A file without backup keeps all.
 func (s *Bucket) pruneSnapshots(ctx context.Context, kept *store.Store) error {
 	if s.Estate.Backup == nil {
 		return nil
@@ -325,7 +325,7 @@ func (s *Bucket) pruneSnapshots(ctx context.Context, kept *store.Store) error {
 			s.Notice("old snapshots stay, because a restore may need them: " + err.Error())
 			return ctx.Err()
 		}
-		old = Outdated(s.Estate, all, restores)
+		old = s.Prunable(ctx, all, restores)
 	}
 	for _, snap := range old {
 		if err := kept.RemoveSnapshot(ctx, snap); err != nil {

@@ -8,7 +8,9 @@ import (
 	"syscall"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/backup/retention"
 	"bastide/internal/store"
+	"bastide/internal/team"
 )
 
 // These are the parts of Take and Check, for a caller that decides which of them are due.
@@ -16,12 +18,36 @@ import (
 // Outdated are the snapshots that the file does not keep. Good ones always stay, and so do the sources of
 // unfinished restores.
 func Outdated(e *estate.Estate, all []Snapshot, restores store.Restores) []Snapshot {
-	if e.Backup == nil {
+	old := OutdatedBy(team.RetentionOf(e).Etcd, all)
+	return slices.DeleteFunc(old, func(s Snapshot) bool { return restores.Needing(store.Point{ID: s.ID}) != nil })
+}
+
+// OutdatedBy returns the snapshots that a rule gives up. Without a rule, all stay.
+func OutdatedBy(rule team.Rule, all []Snapshot) []Snapshot {
+	if rule.IsZero() {
 		return nil
 	}
-	k := e.Backup.Etcd.Keep
-	old := store.Outdated(all, store.Keep{Last: k.Last, Daily: k.Daily, Weekly: k.Weekly})
-	return slices.DeleteFunc(old, func(s Snapshot) bool { return restores.Needing(store.Point{ID: s.ID}) != nil })
+	return store.Outdated(all, store.Keep{Last: rule.Keep, Daily: rule.Daily, Weekly: rule.Weekly})
+}
+
+// Prunable returns the outdated snapshots that the recorded retention gives up too, and says why others stay.
+func (s *Bucket) Prunable(ctx context.Context, all []Snapshot, restores store.Restores) []Snapshot {
+	byFile := Outdated(s.Estate, all, restores)
+	if len(byFile) == 0 {
+		return nil
+	}
+
+	recorded, err := s.Memory.Retention(ctx)
+	if err != nil {
+		s.Warn([]string{"old snapshots stay: " + err.Error()})
+		return nil
+	}
+
+	old, spared := retention.Split(byFile, OutdatedBy(recorded.Etcd, all), func(snap Snapshot) string { return snap.Key })
+	if len(spared) > 0 {
+		s.Warn([]string{retention.Spared("backup.etcd.keep", len(spared))})
+	}
+	return old
 }
 
 // Judge opens a snapshot, and writes down whether it is good or bad. A bad one is no error.

@@ -166,6 +166,9 @@ func runChecks(ctx context.Context, s *session.Session) (r report, _ error) {
 	if err != nil {
 		return r, err
 	}
+	if err := s.RefuseNewBucket(ctx, v, session.AskPlanToMove); err != nil {
+		return r, err
+	}
 	var first, last []scaleway.Check
 	if v.Inventory != nil {
 		v.Live = v.Inventory.Live(v.Graph)

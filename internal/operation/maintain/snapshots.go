@@ -54,6 +54,7 @@ type bucket interface {
 	List(context.Context) ([]store.Snapshot, error)
 	Judge(context.Context, store.Snapshot) error
 	StandIn(context.Context) error
+	Prunable(context.Context, []store.Snapshot, store.Restores) []store.Snapshot
 	Prune(context.Context) error
 	Copy(context.Context, store.Snapshot) error
 }
@@ -123,7 +124,7 @@ func (s *snapshotTask) takeIfLate(ctx context.Context) error {
 }
 
 func (s *snapshotTask) prune(ctx context.Context) error {
-	outdated := func(all []store.Snapshot) int { return len(backup.Outdated(s.Estate, all, s.Status.Restores)) }
+	outdated := func(all []store.Snapshot) int { return len(s.bucket.Prunable(ctx, all, s.Status.Restores)) }
 	old := outdated(s.all)
 	if old == 0 {
 		return nil

@@ -51,6 +51,10 @@ func (s *stores) StandIn(context.Context) error {
 	return nil
 }
 
+func (s *stores) Prunable(_ context.Context, all []store.Snapshot, restores store.Restores) []store.Snapshot {
+	return backup.Outdated(s.estate, all, restores)
+}
+
 func (s *stores) Prune(context.Context) error {
 	if s.fails == "prune" {
 		return errors.New("denied")

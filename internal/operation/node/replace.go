@@ -22,6 +22,7 @@ import (
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
+	"bastide/internal/team"
 )
 
 type replace struct {
@@ -35,6 +36,7 @@ func Replace(
 	ctx context.Context, e operation.Env, nodes []string, drain time.Duration, skip []string, again bool,
 ) (operation.Result, error) {
 	c, err := operation.NewConverger(e, "up")
+	c.Records = team.AppliedFile
 	r := &replace{c, slices.Compact(slices.Sorted(slices.Values(nodes))), again}
 	c.Skip = skip
 	c.Resume = func() string {

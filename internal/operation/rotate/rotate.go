@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/team"
 	"bastide/internal/vault"
 )
 
@@ -32,6 +33,7 @@ type rotate struct {
 // Run calls brief when the user has agreed, because from then on one line for each stage says enough.
 func Run(ctx context.Context, e operation.Env, brief func()) (_ operation.Result, done bool, err error) {
 	c, err := operation.NewConverger(e, "rotate-ca")
+	c.Records = team.AppliedFile
 	r := &rotate{Converger: c, env: e, brief: brief}
 	if have, _ := e.Bundle(); err == nil && have.Whole() {
 		err = outcome.Refuse("all secrets of "+e.Estate.Name+" are being replaced",

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/outcome/activity"
 	"bastide/internal/session"
 	"bastide/internal/talos/snapshot"
+	"bastide/internal/team"
 	"bastide/internal/vault"
 )
 
@@ -23,6 +24,7 @@ import (
 // way. byHand is what the user still has to replace; it is nil until the last stage is over. brief is as for Run.
 func Whole(ctx context.Context, e operation.Env, brief func()) (_ operation.Result, byHand []string, err error) {
 	c, err := operation.NewConverger(e, "rotate")
+	c.Records = team.AppliedFile
 	r := &rotate{Converger: c, env: e, brief: brief}
 	if err == nil {
 		err = operation.Run(ctx, e, e.User, r.lookForWhole, c.RepairAccess, c.StartMachines, r.converge, r.nextOfWhole)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/retentionplan"
 	"bastide/internal/operation/guard"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
@@ -22,6 +23,7 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	if err := permitData(ctx, e.Session, data); err != nil {
 		return plan.Plan{}, err
 	}
+	e.DeletesBuckets = deletesBuckets(data)
 	guards := guard.Ask(ctx, e.Session)
 	lost := askLostData(ctx, e.Session)
 	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, Amend: withBase(e.Session, base)})
@@ -32,6 +34,10 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	v.Planned = v.WithDeletions(v.Planned, data...)
 	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
 	lost.addTo(ctx, v)
+	retentionplan.Read(ctx, e.Session).AddTo(v)
+	if err := giveUpFormerBucket(ctx, e.Session, v, data); err != nil {
+		return plan.Plan{}, err
+	}
 	found := e.Obstacles(ctx, v.Survey, v.Planned)
 	v.Planned.Problems = found.Printed()
 	err = found.PlanErr()

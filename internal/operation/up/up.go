@@ -25,6 +25,7 @@ import (
 
 	"bastide/internal/image/rescue"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/retentionplan"
 	"bastide/internal/operation/guard"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -35,6 +36,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos/reach"
+	"bastide/internal/team"
 )
 
 // Options are the flags of up.
@@ -59,6 +61,7 @@ type up struct {
 	guards     guard.Changes
 	revocation revocation
 	lost       *lostData
+	retention  retentionplan.Change
 	restores   func() (store.Restores, error) // as they were during the last survey
 	clearing   bool                           // the run deletes the old nodes of lost zones
 }
@@ -70,6 +73,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 			"the file says protected: true, so `destroy --expired` would refuse, and it would cost money for ever",
 			"run the command without --ttl, or write protected: false")
 	}
+	e.DeletesBuckets = deletesBuckets(o.DeleteData)
 	c, err := operation.NewConverger(e, "up")
 	u := &up{Options: o, Converger: c, session: e.Session}
 	if err == nil {
@@ -93,6 +97,7 @@ func (u *up) run(ctx context.Context) error {
 	c.Skip = o.SkipChecks
 	c.Permit = u.permit
 	c.Resume = u.resume
+	c.Records = team.LowerRetention
 	if o.TTL > 0 {
 		u.expires = time.Now().Add(o.TTL).Truncate(time.Second)
 	}
@@ -128,6 +133,11 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	v.Planned = v.WithDeletions(v.Planned, u.DeleteData...)
 	v.Planned.Notes = append(v.Planned.Notes, u.guards.Notes...)
 	u.lost.addTo(ctx, v)
+	u.retention = retentionplan.Read(ctx, u.session)
+	u.retention.AddTo(v)
+	if err := giveUpFormerBucket(ctx, u.session, v, u.DeleteData); err != nil {
+		return nil, err
+	}
 	if err := v.MissingSecrets(); err != nil && !u.revocation.due() {
 		return nil, err
 	}
@@ -151,7 +161,7 @@ func begun(v *operation.Survey) bool {
 		})
 }
 
-// converge also guards the bucket, and moves the deadline.
+// converge also guards the bucket, moves the deadline, and records the retention.
 func (u *up) converge(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
 	if p.Plan.Empty() && !p.OtherWork && v.Team.Unrecorded() { // for example after secrets rekey
@@ -170,14 +180,20 @@ func (u *up) converge(ctx context.Context, v *operation.Survey) (*operation.Prop
 	}
 	u.markRecords(v, p)
 	askForName(p)
+	u.moveDeadline(v, p)
+	u.retention.Propose(p)
+	return p, nil
+}
+
+func (u *up) moveDeadline(v *operation.Survey, p *operation.Proposal) {
 	if u.TTL == 0 || !begun(v) || v.Inventory.Expires.Equal(u.expires) {
-		return p, nil
+		return
 	}
 	p.OtherWork = true
 	if p.Plan.Empty() {
 		p.Question = "Change the deadline?"
 	}
-	return p.After(v.Cloud.Extend), nil
+	p.After(v.Cloud.Extend)
 }
 
 // forgetDisks makes the plan write disks again. Nobody then asks these nodes, which may belong to a stranger.

@@ -37,7 +37,7 @@ func Besides(v *session.Survey) []string {
 	return others
 }
 
-func (u upgrade) onlyVersions(v *operation.Survey) error {
+func (u *upgrade) onlyVersions(v *operation.Survey) error {
 	if err := u.env.Reachable(v.Survey); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/retentionplan"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -17,6 +18,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/talos/reach"
+	"bastide/internal/team"
 )
 
 // Options are the flags of upgrade.
@@ -39,17 +41,22 @@ func NotPulled(err error) bool { return errors.Is(err, talos.ErrNotPulled) }
 type upgrade struct {
 	Options
 	*operation.Converger
-	env operation.Env
+	env       operation.Env
+	retention retentionplan.Change // of the last survey; none without a person
 }
 
 // Run does what up does, brings the nodes to the file's versions, and checks them.
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
 	c, err := operation.NewConverger(e, "upgrade")
 	if err == nil {
-		u := upgrade{o, c, e}
+		u := &upgrade{Options: o, Converger: c, env: e}
 		c.Permit = u.permit
 		c.Skip = o.SkipChecks
 		c.Upgrades = true
+		c.Records = team.LowerRetention
+		if o.OnlyVersions { // nobody reads the plan
+			c.Records = team.AppliedFile
+		}
 		c.Resume = func() string {
 			command := e.Command() + operation.DrainFlag(o.Drain) + shell.ListFlag("--skip-check", o.SkipChecks)
 			if o.AllowUnknown {
@@ -63,10 +70,14 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	return c.Finish(ctx, err)
 }
 
-func (u upgrade) look(ctx context.Context) (*operation.Survey, error) {
+func (u *upgrade) look(ctx context.Context) (*operation.Survey, error) {
 	v, err := u.Look(ctx, session.Request{Limits: reach.Limits{Drain: u.Drain}, Upgrade: true})
 	if err == nil && u.OnlyVersions {
 		err = u.onlyVersions(v)
+	}
+	if err == nil && u.Records == team.LowerRetention {
+		u.retention = retentionplan.Read(ctx, u.env.Session)
+		u.retention.AddTo(v)
 	}
 	if err == nil && upgrades(v.Planned, upgradeKinds...) {
 		note := "upgrade first takes a snapshot of etcd, and keeps it in the estate's bucket"
@@ -88,7 +99,7 @@ var upgradeKinds = []blueprint.Kind{blueprint.KindTalos, blueprint.KindKubernete
 
 // removeLeavingNodes comes first if nodes leave the estate, because they would keep their old versions. It proposes
 // all of the plan except the upgrades.
-func (u upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+func (u *upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	leaves := func(a plan.Action) bool { return a.Step.Kind == blueprint.KindRemovedNode && a.Op == plan.Delete }
 	if !upgrades(v.Planned, upgradeKinds...) || !slices.ContainsFunc(v.Planned.Actions, leaves) {
 		return nil, nil
@@ -97,17 +108,19 @@ func (u upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*op
 		return !slices.Contains(upgradeKinds, a.Step.Kind) && a.Step.Kind != blueprint.KindManifests
 	}))
 	p.More = true
+	u.retention.Propose(p)
 	return p.After(u.prepare(v)), nil
 }
 
-func (u upgrade) upgrade(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+func (u *upgrade) upgrade(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
 	p.More = p.More || upgrades(p.Plan, blueprint.KindTalos) // a node with a new Talos may need other settings
+	u.retention.Propose(p)
 	return p.After(u.prepare(v)), nil
 }
 
 // prepare does what could stop the upgrade halfway, before anything changes.
-func (u upgrade) prepare(v *operation.Survey) func(context.Context) error {
+func (u *upgrade) prepare(v *operation.Survey) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if err := operation.RegisterInstallers(ctx, v); err != nil || !upgrades(v.Planned, upgradeKinds...) {
 			return err
@@ -124,7 +137,7 @@ func (u upgrade) prepare(v *operation.Survey) func(context.Context) error {
 }
 
 // permit refuses an upgrade without all control plane nodes, and one that needs consent.
-func (u upgrade) permit(p plan.Plan) error {
+func (u *upgrade) permit(p plan.Plan) error {
 	for _, n := range u.Last.Estate.Nodes() {
 		if n.Frozen && n.Role == estate.RoleControlPlane && upgrades(p, blueprint.KindTalos, blueprint.KindKubernetes) {
 			return outcome.Refuse("the cluster is not upgraded: "+n.Name+" is frozen",
@@ -139,7 +152,7 @@ func (u upgrade) permit(p plan.Plan) error {
 const lastSnapshot = time.Hour
 
 // recentSnapshot is the ID of the newest good snapshot, if that is new enough.
-func (u upgrade) recentSnapshot(ctx context.Context) (id string, err error) {
+func (u *upgrade) recentSnapshot(ctx context.Context) (id string, err error) {
 	all, err := u.env.Snapshots(ctx)
 	for _, s := range all {
 		if s.Good() && time.Since(s.Taken) < lastSnapshot {
@@ -150,7 +163,7 @@ func (u upgrade) recentSnapshot(ctx context.Context) (id string, err error) {
 }
 
 // snapshotFirst takes a snapshot of etcd, if there is no new one.
-func (u upgrade) snapshotFirst(ctx context.Context) error {
+func (u *upgrade) snapshotFirst(ctx context.Context) error {
 	if recent, err := u.recentSnapshot(ctx); err != nil || recent != "" {
 		return err
 	}

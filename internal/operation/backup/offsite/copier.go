@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/points"
+	"bastide/internal/operation/backup/retention"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/transfer"
@@ -162,13 +163,21 @@ func (c *copier) send(
 func (c *copier) prune(ctx context.Context, made Copy) {
 	all, unlisted := c.copies.List(ctx)
 	restores, unread := c.bucket.Restores(ctx)
-	_, oldFile := c.session.CheckPod(ctx) // up may have changed the retention during the copy
-	if err := cmp.Or(unlisted, unread, oldFile); err != nil {
+	recorded, unknown := c.session.Memory.Retention(ctx) // only now, because up may have changed it during the copy
+	if err := cmp.Or(unlisted, unread, unknown); err != nil {
 		c.session.Notice("old copies stay in the replica: " + err.Error())
 		return
 	}
+
+	byFile := outdated(all, made, c.session.Estate.Backup.Copies.Retention())
+	byRecord := outdated(all, made, recorded.Copies.ForPoints())
+	going, spared := retention.Split(byFile, byRecord, func(old Copy) string { return old.ID })
+	if len(spared) > 0 {
+		c.session.Notice(retention.Spared("backup.copies", len(spared)))
+	}
+
 	guard := loss.NewGuard(ctx, loss.Live{Session: c.session}, usable(all))
-	for _, old := range outdated(all, made, c.session.Estate.Backup.Copies.Retention()) {
+	for _, old := range going {
 		if restores.Needing(old.Point) != nil {
 			c.session.Notice("the copy " + old.ID + " stays in the replica, because an unfinished restore needs it")
 			continue

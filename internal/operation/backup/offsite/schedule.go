@@ -43,6 +43,14 @@ func Lacks(c Copy) (names []string) {
 	return names
 }
 
+// Outdated returns those of the finished copies that a retention gives up now.
+func Outdated(finished []Copy, wanted estate.Retention) []Copy {
+	if len(finished) == 0 {
+		return nil
+	}
+	return outdated(finished, finished[len(finished)-1], wanted)
+}
+
 // outdated are the copies that may go once another is made. Those that the estate wrote before it was rebuilt
 // elsewhere stay.
 func outdated(all []Copy, made Copy, wanted estate.Retention) (old []Copy) {

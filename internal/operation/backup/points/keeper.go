@@ -19,6 +19,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/team"
 )
 
 // database is what a point needs of a backup.Database.
@@ -37,6 +38,7 @@ type Keeper struct {
 	present   loss.Estate
 	undo      string // the point that TakeUndo took last
 	fetch     func(context.Context) (database, error)
+	recorded  func(context.Context) (team.Retention, error)
 	notice    func(string)
 	warn      func([]string)
 }
@@ -50,7 +52,8 @@ func Open(ctx context.Context, s *session.Session) (*Keeper, error) {
 	bucket, err := s.Store()
 	return &Keeper{estate: s.Estate, bucket: bucket, snapshots: scaleway.PointSnapshots{Cloud: cloud},
 		databases: dumps.New(ctx, s, cloud, bucket), notice: s.Notice, warn: s.Warn, present: loss.Live{Session: s},
-		fetch: func(ctx context.Context) (database, error) { return backup.In(s, bucket).Fetch(ctx) }}, err
+		recorded: s.Memory.Retention,
+		fetch:    func(ctx context.Context) (database, error) { return backup.In(s, bucket).Fetch(ctx) }}, err
 }
 
 // Read lists the points of an estate.

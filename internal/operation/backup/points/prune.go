@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"bastide/internal/operation/backup/loss"
+	"bastide/internal/operation/backup/retention"
 	"bastide/internal/store"
 )
 
@@ -14,15 +15,16 @@ func (k *Keeper) prune(ctx context.Context, all List, c content) error {
 	if err != nil {
 		return err
 	}
-	wanted := k.estate.Backup.Points
+
+	old, youth := k.outdated(ctx, all)
 	guard := loss.NewGuard(ctx, k.present, all.usable())
-	for _, p := range all.Outdated(wanted.Retention()) {
+	for _, p := range old {
 		if why := guard.Keeps(p.ID); why != "" {
 			k.notice("the restore point " + p.ID + " stays, because " + why)
 			continue
 		}
 		// Requested points must not shorten the time in which a deletion can be noticed.
-		young := time.Since(p.Written) < time.Duration(wanted.Keep)*wanted.Period()
+		young := time.Since(p.Written) < youth
 		if claim := all.lastCopyIn(p); claim != "" && young {
 			k.notice("the restore point " + p.ID + " stays for now, because no later one has that volume of " + claim)
 			continue
@@ -45,6 +47,29 @@ func (k *Keeper) prune(ctx context.Context, all List, c content) error {
 		k.notice("deleted the restore point " + p.ID + ", as backup.points says")
 	}
 	return nil
+}
+
+// outdated returns the points that both the file and the recorded retention give up, and the longer of the times that
+// their newest points span.
+func (k *Keeper) outdated(ctx context.Context, all List) (old List, youth time.Duration) {
+	file := k.estate.Backup.Points.Retention()
+	byFile := all.Outdated(file)
+	if len(byFile) == 0 {
+		return nil, 0
+	}
+
+	rules, err := k.recorded(ctx)
+	if err != nil {
+		k.notice("old restore points stay: " + err.Error())
+		return nil, 0
+	}
+
+	recorded := rules.Points.ForPoints()
+	old, spared := retention.Split(byFile, all.Outdated(recorded), func(p Point) string { return p.ID })
+	if len(spared) > 0 {
+		k.notice(retention.Spared("backup.points", len(spared)))
+	}
+	return old, max(time.Duration(file.Keep)*file.Every, time.Duration(recorded.Keep)*recorded.Every)
 }
 
 // usable are the believed records, with the parts that exist.

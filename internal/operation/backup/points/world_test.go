@@ -19,6 +19,7 @@ import (
 	"bastide/internal/scaleway/objects"
 	"bastide/internal/sim"
 	"bastide/internal/store"
+	"bastide/internal/team"
 	"bastide/internal/tier"
 )
 
@@ -119,7 +120,8 @@ func (w *world) keeper(decorators ...api.Decorator) *Keeper {
 	w.storage = storage
 	bucket := store.New(store.Options{Objects: storage, Bucket: e.BucketName(), Estate: e.Name})
 	return &Keeper{estate: e, bucket: bucket, snapshots: scaleway.PointSnapshots{Cloud: cloud}, notice: o.Notice, warn: func([]string) {},
-		present: w.now, fetch: func(context.Context) (database, error) { return fakeDatabase{w.objects, bucket}, nil }}
+		recorded: func(context.Context) (team.Retention, error) { return team.RetentionOf(e), nil },
+		present:  w.now, fetch: func(context.Context) (database, error) { return fakeDatabase{w.objects, bucket}, nil }}
 }
 
 // fakeDatabase makes the changing calls of a real one.

@@ -1,0 +1,51 @@
+//go:build cluster || soak
+
+package histories
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestANewBucketIsRefusedWhileTheOldOneHasBackups(t *testing.T) {
+	withEstate(t, func(t *testing.T, c checkout) {
+		const refusal = "write staging-own as store.bucket"
+		c.backUpDaily(1)
+		point := c.whole()[0]
+
+		c.edit("staging-own", "staging-new")
+		c.run(3, "restore --yes --confirm staging", refusal)
+		must(t, c.bucket().Ensure(t.Context())) // as any command does that takes the lock
+		for _, command := range []string{"plan", "up --yes", "upgrade --yes", "secrets rotate --yes"} {
+			c.run(3, command, refusal, "--delete-data buckets")
+		}
+		for _, command := range []string{"status", "doctor"} {
+			if said := c.run(3, command, refusal); strings.Contains(said, "delete") {
+				t.Errorf("%s advises a deletion: %s", command, said)
+			}
+		}
+
+		c.edit("staging-new", "staging-own")
+		c.restores(point, "day0")
+		must(t, c.bucket().Protect(t.Context(), true))
+
+		c.edit("staging-own", "staging-new")
+		c.run(3, "up --delete-data buckets --yes --confirm staging", "is protected")
+		c.edit("kind: Estate", "kind: Estate\nprotected: false")
+		c.run(3, "up --delete-data buckets --yes", "all restore points and snapshots of etcd in staging-own")
+		c.run(0, "up --delete-data buckets --yes --confirm staging")
+		c.run(0, "plan --exit-code")
+
+		c.write("moved")
+		c.backUp()
+		c.run(0, "backup delete --yes ENV "+point)
+		c.restores(c.whole()[0], "moved")
+	})
+}
+
+func TestABucketWithoutBackupsCanBeRenamed(t *testing.T) {
+	withEstate(t, func(_ *testing.T, c checkout) {
+		c.edit("staging-own", "staging-new")
+		c.run(0, "up --yes")
+	})
+}

@@ -1,0 +1,53 @@
+package operation
+
+import (
+	"slices"
+
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+)
+
+// holdingExpiry extends the Amend of a request, so that the plan lets nothing expire sooner at Scaleway: neither the
+// objects of a bucket nor the database's own backups. Scaleway has those settings, so they need no record.
+func holdingExpiry(amend func(*session.Survey) error) func(*session.Survey) error {
+	return func(v *session.Survey) error {
+		for i, step := range v.Graph.Steps {
+			spec, held := withPresentExpiry(step.Spec, v.Live.Steps[step.ID].Spec)
+			if held == "" {
+				continue
+			}
+
+			v.Graph.Steps[i].Spec = spec
+			told := advice.Sayf("%s keeps its %s, because the file may let data expire sooner; `%s` applies that",
+				step.ID, held, advice.Up())
+			v.Live.Pending = append(v.Live.Pending, told.Text)
+		}
+
+		if amend == nil {
+			return nil
+		}
+		return amend(v)
+	}
+}
+
+// withPresentExpiry puts the present setting in place of one that may keep less, and names it. Otherwise the name is
+// empty.
+func withPresentExpiry(wanted, present blueprint.Spec) (_ blueprint.Spec, held string) {
+	switch want := wanted.(type) {
+	case blueprint.Bucket:
+		have, exists := present.(blueprint.Bucket)
+		isNew := func(rule string) bool { return !slices.Contains(have.Lifecycle, rule) }
+		if exists && slices.ContainsFunc(want.Lifecycle, isNew) {
+			want.Lifecycle = have.Lifecycle
+			return want, "lifecycle rules"
+		}
+	case blueprint.Postgres:
+		have, exists := present.(blueprint.Postgres)
+		if exists && want.Backup.KeepDays < have.Backup.KeepDays {
+			want.Backup = have.Backup
+			return want, "schedule of backups"
+		}
+	}
+	return wanted, ""
+}

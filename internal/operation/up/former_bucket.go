@@ -1,0 +1,50 @@
+package up
+
+import (
+	"context"
+	"slices"
+
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+)
+
+func deletesBuckets(classes []blueprint.Data) bool {
+	return slices.Contains(classes, blueprint.DataBuckets)
+}
+
+// giveUpFormerBucket names the loss in a plan that deletes the bucket which was store.bucket until now. It refuses if
+// that bucket protects the estate.
+func giveUpFormerBucket(ctx context.Context, s *session.Session, v *operation.Survey, data []blueprint.Data) error {
+	if s == nil || !deletesBuckets(data) {
+		return nil
+	}
+	former, err := s.FormerBucket(ctx, v.Survey)
+	if former == nil {
+		return err
+	}
+
+	protected, err := former.Protected(ctx)
+	if err != nil {
+		return err
+	}
+	if protected && s.Estate.Protected == nil {
+		return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted", "its bucket "+former.Name+" says so",
+			"if you mean to delete its backups, write protected: false in "+s.Estate.File+" and run the command again")
+	}
+
+	i := slices.IndexFunc(v.Planned.Actions, func(a plan.Action) bool {
+		return a.Op == plan.Delete && a.Step.Kind == blueprint.KindBucket && a.Step.Name == former.Name
+	})
+	if i < 0 {
+		return s.RefuseNewBucket(ctx, v.Survey, advice.Say("it cannot become one of services.buckets"))
+	}
+
+	deletion := &v.Planned.Actions[i]
+	deletion.Losses = append(slices.Clip(deletion.Losses),
+		plan.Loss{What: "all restore points and snapshots of etcd in", Nodes: []string{former.Name}})
+	return nil
+}

@@ -1,0 +1,75 @@
+package session
+
+import (
+	"context"
+
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/store"
+)
+
+// FormerBucket finds the bucket that has the estate's backups, if the file names another one as store.bucket. It
+// returns nil otherwise, and makes no call unless the survey has seen a second bucket of that kind.
+func (s *Session) FormerBucket(ctx context.Context, v *Survey) (*store.Store, error) {
+	others := v.Inventory.OtherStores()
+	if len(others) == 0 || s.Pod() != nil { // the pod has its file from up
+		return nil, nil
+	}
+
+	named, err := s.Store()
+	if err != nil {
+		return nil, err
+	}
+	if moved, err := s.hasMovedTo(ctx, named, v); err != nil || moved {
+		return nil, err
+	}
+
+	for _, name := range others {
+		former := named.Renamed(name)
+		switch has, err := former.HasBackups(ctx); {
+		case err != nil:
+			return nil, err
+		case has:
+			return former, nil
+		}
+	}
+	return nil, nil
+}
+
+// hasMovedTo reports whether the estate uses the file's bucket already, or is being rebuilt in it. That the bucket
+// exists is not enough for up, because any command that takes the lock creates it.
+func (s *Session) hasMovedTo(ctx context.Context, named *store.Store, v *Survey) (bool, error) {
+	restoring := v.Request.Recovery != nil
+	if restoring && !v.Inventory.HasServers() {
+		return true, nil
+	}
+
+	exists, err := named.Exists(ctx)
+	if err != nil || !exists || restoring {
+		return exists, err
+	}
+
+	applied, err := s.Memory.LastApplied(ctx)
+	if err != nil || applied.File != "" {
+		return err == nil, err
+	}
+
+	restores, err := named.Restores(ctx)
+	return restores.Intent != store.Intent{}, err
+}
+
+// RefuseNewBucket refuses a file whose store.bucket hides the estate's backups. With it, all restore points would look
+// broken, and their bucket like a leftover. move tells the user how to change the name anyway.
+func (s *Session) RefuseNewBucket(ctx context.Context, v *Survey, move advice.Advice) error {
+	former, err := s.FormerBucket(ctx, v)
+	if former == nil {
+		return err
+	}
+
+	return outcome.Refuse("the file changes store.bucket from "+former.Name+" to "+s.Estate.BucketName(),
+		former.Name+" has the estate's backups, and bastide can neither move them nor use them with the new name",
+		advice.Say("to keep them, write "+former.Name+" as store.bucket").And(move))
+}
+
+// AskPlanToMove is the advice of RefuseNewBucket for commands that judge the estate, and must advise no deletion.
+var AskPlanToMove = advice.Sayf("if you need the new name, `%s` says how", advice.Bastide("plan", advice.Env))
