@@ -36,11 +36,13 @@ var (
 	fifth = release{"37a5ecb3", "testdata/released-37a5ecb3.txt",
 		"b3b977f193695549ae2e95a2d5b667696cd1c63c3cc504c3ea250164320198dd", "testdata/format5/", time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC)}
 
-	releases = []release{first, second, third, fourth}
+	releases = []release{first, second, third, fourth, fifth}
 	withTeam = releases[1:] // the first release had no people, values or alerts
 
 	withPoints = releases[3:]
-	withAlerts = releases[1:3] // the folder of the fourth has no records of alerts or repairs
+	withAlerts = releases[1:3] // the later folders have no records of alerts or repairs
+	withSeals  = releases[4:]
+	withPod    = releases[4:]
 )
 
 const (
@@ -73,7 +75,7 @@ func TestOffersOnlyGrow(t *testing.T) {
 	today.names(t)
 
 	files := []string{addedFile}
-	for _, r := range append(slices.Clone(releases), fifth) {
+	for _, r := range releases {
 		if digest := fmt.Sprintf("%x", sha256.Sum256(read(t, r.offers))); digest != r.digest {
 			t.Errorf("%s was edited. It says what %s offers, and that cannot change. Take it back from git.", r.offers, r.commit)
 		}

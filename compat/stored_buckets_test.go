@@ -10,6 +10,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,6 +59,11 @@ func (r release) open(t *testing.T) storedEstate {
 	check(t, err)
 	bucket := rawBucket{storage, kept.Name}
 	bucket.fill(t, "", r.stored+"bucket")
+	if slices.Contains(withSeals, r) {
+		for key := range linesOf(t, r.stored+"seals.txt") {
+			bucket.seal(t, key)
+		}
+	}
 	elsewhere, err := objects.NewReplica(s.API())
 	check(t, err)
 	rawBucket{elsewhere, e.Store.Replica.Bucket}.fill(t, "bastide-kept-fe596db9/", r.stored+"replica")
@@ -107,6 +113,12 @@ func (b rawBucket) put(t *testing.T, key string, body []byte) {
 	_, err := b.Client.PutObject(t.Context(), b.name, key, bytes.NewReader(body), int64(len(body)), "", "",
 		minio.PutObjectOptions{UserMetadata: digest})
 	check(t, err)
+}
+
+// seal leaves a delete marker.
+func (b rawBucket) seal(t *testing.T, key string) {
+	b.put(t, key, []byte("{}\n"))
+	check(t, b.Client.RemoveObject(t.Context(), b.name, key, minio.RemoveObjectOptions{}))
 }
 
 // putAsPart gives a snapshot of etcd the ETag that its proof names.

@@ -25,6 +25,7 @@ func TestStoredPointsAreWhole(t *testing.T) {
 		got.add("points: %d", len(all))
 		for _, p := range all {
 			p.Written = time.Time{} // when this test uploaded it
+			p.Begun = time.Time{}
 			got.leaves(p.ID, reflect.ValueOf(p.Point))
 			got.add("state of %s: %s", p.ID, p.State)
 		}
@@ -76,8 +77,9 @@ func (o offers) snapshots(t *testing.T, s storedEstate, from string) {
 	}
 }
 
+// These records have no seal. TestStoredSealedRestoresAreUnfinished opens those of later releases.
 func TestStoredRestoresAreUnfinished(t *testing.T) {
-	forEach(t, withPoints, func(t *testing.T, r release) {
+	forEach(t, []release{fourth}, func(t *testing.T, r release) {
 		s := r.open(t)
 		kept, err := s.Store()
 		check(t, err)

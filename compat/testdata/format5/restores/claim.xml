@@ -1,0 +1,5 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ListVersionsResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Name>bastide-kept-fe596db9</Name><Prefix>restore.json</Prefix><IsTruncated>false</IsTruncated><KeyMarker></KeyMarker><MaxKeys>1000</MaxKeys>
+<Version><ETag>&#34;81b57461fbaaa31bf33e9bad01dc94b9&#34;</ETag><IsLatest>true</IsLatest><Key>restore.json</Key><LastModified>2026-12-30T12:05:44.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><Size>145</Size><StorageClass>STANDARD</StorageClass><VersionId>1798632344234759</VersionId></Version>
+<DeleteMarker><IsLatest>true</IsLatest><Key>restore.json.202a7860d5e8213d5fc55cad03c91a2e93f4feb1e5caa682a2db838348350a60</Key><LastModified>2026-12-30T12:05:44.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><VersionId>1798632344237510</VersionId></DeleteMarker>
+</ListVersionsResult>

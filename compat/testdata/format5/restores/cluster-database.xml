@@ -1,0 +1,5 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ListVersionsResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Name>bastide-kept-fe596db9</Name><Prefix>restore.json</Prefix><IsTruncated>false</IsTruncated><KeyMarker></KeyMarker><MaxKeys>1000</MaxKeys>
+<Version><ETag>&#34;140a8c7abfe4be67236ac25d8ee661e2&#34;</ETag><IsLatest>true</IsLatest><Key>restore.json</Key><LastModified>2026-12-30T12:04:39.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><Size>1621</Size><StorageClass>STANDARD</StorageClass><VersionId>1798632279428160</VersionId></Version>
+<DeleteMarker><IsLatest>true</IsLatest><Key>restore.json.5470bfea8fbeaaf9cc4a273cd3fefab6ec96235624891b2bf5ff9d92c2c760cf</Key><LastModified>2026-12-30T12:04:39.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><VersionId>1798632279430605</VersionId></DeleteMarker>
+</ListVersionsResult>

@@ -1,0 +1,5 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ListVersionsResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Name>bastide-kept-fe596db9</Name><Prefix>restore.json</Prefix><IsTruncated>false</IsTruncated><KeyMarker></KeyMarker><MaxKeys>1000</MaxKeys>
+<Version><ETag>&#34;6eca2f33ed628c932df547cd44d59d59&#34;</ETag><IsLatest>true</IsLatest><Key>restore.json</Key><LastModified>2026-12-30T12:05:55.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><Size>1353</Size><StorageClass>STANDARD</StorageClass><VersionId>1798632355594934</VersionId></Version>
+<DeleteMarker><IsLatest>true</IsLatest><Key>restore.json.57c5456222f8c867eaceac2364787dd43412688afa341b82da194504bb567333</Key><LastModified>2026-12-30T12:05:55.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><VersionId>1798632355596623</VersionId></DeleteMarker>
+</ListVersionsResult>

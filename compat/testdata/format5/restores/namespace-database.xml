@@ -1,0 +1,5 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ListVersionsResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Name>bastide-kept-fe596db9</Name><Prefix>restore.json</Prefix><IsTruncated>false</IsTruncated><KeyMarker></KeyMarker><MaxKeys>1000</MaxKeys>
+<Version><ETag>&#34;f0a6e751b0f125f72d8bbd51709edca8&#34;</ETag><IsLatest>true</IsLatest><Key>restore.json</Key><LastModified>2026-12-30T12:07:57.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><Size>1385</Size><StorageClass>STANDARD</StorageClass><VersionId>1798632477686756</VersionId></Version>
+<DeleteMarker><IsLatest>true</IsLatest><Key>restore.json.d1cde7b0613b00988f9c1ca4cdef19b8b478ca01af9bbe0fe96da2abc61f5cc9</Key><LastModified>2026-12-30T12:07:57.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><VersionId>1798632477695226</VersionId></DeleteMarker>
+</ListVersionsResult>

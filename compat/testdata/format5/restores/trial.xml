@@ -1,0 +1,5 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ListVersionsResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Name>bastide-kept-fe596db9</Name><Prefix>restore.json</Prefix><IsTruncated>false</IsTruncated><KeyMarker></KeyMarker><MaxKeys>1000</MaxKeys>
+<Version><ETag>&#34;7dad39388893d7e407f53ed0cc8df559&#34;</ETag><IsLatest>true</IsLatest><Key>restore.json</Key><LastModified>2026-12-30T12:03:52.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><Size>248</Size><StorageClass>STANDARD</StorageClass><VersionId>1798632232185201</VersionId></Version>
+<DeleteMarker><IsLatest>true</IsLatest><Key>restore.json.9ca9acdf5e8c9564ca60b28102ae08ef6cc539648aa8cccae288792f01949ad4</Key><LastModified>2026-12-30T12:03:52.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><VersionId>1798632232197687</VersionId></DeleteMarker>
+</ListVersionsResult>
