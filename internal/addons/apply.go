@@ -105,6 +105,10 @@ func (r *rollout) run(ctx context.Context) error {
 	}
 	old := r.known.left(r.name, r.all)
 	now := refsOf(r.everything())
+	if !r.prunes(r.name) {
+		now = slices.Concat(now, old)
+		old = nil
+	}
 	if r.has.withArgoCD() {
 		if err := r.rollProxy(ctx, r.objects...); err != nil { // Argo CD cannot take a node out of DNS
 			return err
@@ -137,6 +141,7 @@ func (r *rollout) run(ctx context.Context) error {
 	}
 	r.has.objects = slices.Concat(now, old)
 	for _, step := range []func() error{
+		func() error { return r.retainTerminating(ctx) },
 		func() error { return r.prepareFor(ctx) },
 		func() error { return r.limitOperatorsFirst(ctx) },
 		func() error { return r.guardIngresses(ctx) },
@@ -257,6 +262,9 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 	have, err := r.api.Find(ctx, o)
 	if err != nil {
 		return err
+	}
+	if err := r.guard().retainScaledAway(ctx, o, have); err != nil {
+		return withoutSecrets(err, o, have)
 	}
 	offered, _, err := toApply(ctx, r.api, o, have)
 	if err != nil {

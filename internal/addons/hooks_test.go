@@ -35,6 +35,8 @@ func TestRollouts(t *testing.T) {
 		{"a hook guards definitions", hookGuardsDefinitions}, {"a borrowed definition", borrowedDefinition}, {"a key of a hook", keyOfHook},
 		{"a Namespace that is a hook", namespaceHookInGit}, {"a hook migrates versions", hookMigratesVersions},
 		{"a move without a record", movedWithoutRecord},
+		{"volumes: owners", retainsThroughOwners}, {"volumes: a restart", retainsBeforeARestart},
+		{"volumes: fewer replicas", retainsBeforeScalingDown}, {"spared objects", sparedObjectsGoWithTheNextUp},
 		{"upgrade: a new strategy", newStrategy}, {"upgrade: a dropped version", droppedVersion},
 		{"upgrade: a port of two managers", portOfTwoManagers}, {"upgrade: stale workloads", staleWorkloads},
 		{"git: a new cluster", gitOnNewCluster}, {"git: two owners", gitAndFileAgree}, {"git: one object", gitHasOneObject},

@@ -22,6 +22,8 @@ func lasting(o *kube.Object) {
 	}
 }
 
+const jobIsReplaced = "is replaced and runs again, because Kubernetes cannot change a Job"
+
 // outdated says by the API server's answer that a Job has to be replaced: its program cannot change.
 func outdated(have *kube.Object, err error) bool {
 	told := kube.Answer(err)
@@ -36,6 +38,9 @@ func (r *rollout) clear(ctx context.Context, have *kube.Object) error {
 		policy = metav1.DeletePropagationBackground
 	}
 	uri, err := r.api.URI(ctx, have)
+	if err == nil {
+		err = r.guard().retainOwned(ctx, have)
+	}
 	if err == nil {
 		err = r.api.Delete(ctx, uri+"?propagationPolicy="+string(policy))
 	}

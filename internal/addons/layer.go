@@ -38,6 +38,9 @@ type Layer struct {
 	// Dead are the workers on which a DaemonSet need not run. A Deployment or a StatefulSet with a pod there is still
 	// awaited: Kubernetes moves the first after five minutes, and the second when the worker is replaced.
 	Dead []string
+	// Prunes chooses the add-ons whose objects are deleted when they have left the file; nil means all. The others keep
+	// such objects in their inventories, for a later run.
+	Prunes func(addOn string) bool
 	// Wanted is set by Observe.
 	Wanted Wanted
 

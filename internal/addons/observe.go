@@ -117,6 +117,7 @@ func (l *Layer) observeWith(
 	excuseBeforeMigrations(all, sights)
 	excuseBeforeNewHosts(sights)
 	excuseBeforeNewDefinitions(all, sights)
+	guard := &volumeGuard{api: api}
 	for i, a := range all {
 		seen, err := sights[i], errs[i]
 		if err != nil {
@@ -143,13 +144,15 @@ func (l *Layer) observeWith(
 			}
 			o.Detail = append(o.Detail, closing...)
 		}
+		guard.planChanges(ctx, &o, a, seen)
 		out.Steps[o.Step] = o
 	}
 	out.Stakes = l.observeStale(ctx, api, all, sights, live)
 	observeGroupGrants(ctx, api, l.Estate, out.Stakes)
 	observeIngresses(ingresses, unlisted, out)
-	l.observeLeaving(ctx, api, known, all, out)
+	l.observeLeaving(ctx, guard, known, all, out)
 	l.review(ctx, api, all, known, out)
+	guard.planTerminating(ctx, out.Steps, known)
 	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
 		troubles = append(troubles, unserved...)
 	}
@@ -158,13 +161,15 @@ func (l *Layer) observeWith(
 }
 
 // observeLeaving adds to the steps what the cluster still has although it has left the file.
-func (l *Layer) observeLeaving(ctx context.Context, api *kube.Client, known inventories, all []addOn, out *plan.Live) {
+func (l *Layer) observeLeaving(
+	ctx context.Context, guard *volumeGuard, known inventories, all []addOn, out *plan.Live,
+) {
 	for name, has := range known {
 		inFile := slices.ContainsFunc(all, func(a addOn) bool { return a.name == name })
 		if has.given && !inFile {
 			continue // Argo CD keeps it, and may need its Secrets
 		}
-		if err := l.leaving(ctx, api, out.Steps, name, all, known); err != nil {
+		if err := l.leaving(ctx, guard, out.Steps, name, all, known); err != nil {
 			id := blueprint.ID(blueprint.KindAddOn, name)
 			out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{Old: len(known.left(name, all))},
 				Broken: "it could not be read: " + err.Error(), Remedy: advice.Say("run the command again")}

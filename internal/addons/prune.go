@@ -68,8 +68,9 @@ func (l *Layer) findLeftover(
 
 // leaving adds to the steps what happens to the objects of an add-on that left the file.
 func (l *Layer) leaving(
-	ctx context.Context, api *kube.Client, steps map[string]plan.Observed, name string, all []addOn, known inventories,
+	ctx context.Context, guard *volumeGuard, steps map[string]plan.Observed, name string, all []addOn, known inventories,
 ) error {
+	api := guard.api
 	id := blueprint.ID(blueprint.KindAddOn, name)
 	o, exists := steps[id]
 	if !exists {
@@ -107,6 +108,9 @@ func (l *Layer) leaving(
 		default:
 			addDeletion(&o, r)
 			noteExternalRecord(&o, have)
+			if err := guard.planOwned(ctx, &o, have); err != nil {
+				return err
+			}
 		}
 	}
 	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {
@@ -126,6 +130,8 @@ func addDeletion(o *plan.Observed, r ref) {
 	o.AddObject(r.String()+": is deleted", r.planned(plan.ObjectDeleted))
 }
 
+func (l *Layer) prunes(addOn string) bool { return l.Prunes == nil || l.Prunes(addOn) }
+
 // prune deletes the objects that have left the file, in the reverse order of a rollout: custom resources while
 // their operator still runs, then webhooks while they still answer, then the rest. If an operator may be among the
 // objects, the custom resources that leave other add-ons are deleted first too.
@@ -136,7 +142,7 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 		return o.Kind == "CustomResourceDefinition" || len(r.objects) == 0 && slices.Contains(workloads, o.Kind)
 	}) {
 		for _, name := range slices.Sorted(maps.Keys(r.known)) {
-			if name != r.name && !r.known[name].given {
+			if name != r.name && !r.known[name].given && r.prunes(name) {
 				old = append(old, slices.DeleteFunc(r.known.left(name, r.all), func(o ref) bool { return !o.custom() })...)
 			}
 		}
@@ -153,13 +159,14 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 			rest = append(rest, o.object())
 		}
 	}
+	guard := r.guard()
 	for _, o := range custom { // all are asked to go before one is waited for: it may wait for another
-		if err := r.remove(ctx, o, false); err != nil {
+		if err := r.remove(ctx, guard, o, false); err != nil {
 			return err
 		}
 	}
 	for _, o := range slices.Concat(custom, webhooks, rest) {
-		if err := r.remove(ctx, o, refOf(o).custom()); err != nil {
+		if err := r.remove(ctx, guard, o, refOf(o).custom()); err != nil {
 			return err
 		}
 	}
@@ -168,7 +175,7 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 
 // remove deletes an object, unless findLeftover spares it. If gone is true, it fails while finalizers hold the
 // deleted object, and so waits for them.
-func (r *rollout) remove(ctx context.Context, o *kube.Object, gone bool) error {
+func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object, gone bool) error {
 	var held *kube.Object
 	err := r.insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
 		have, spared, err := r.findLeftover(ctx, r.api, r.name, r.all, refOf(o))
@@ -176,6 +183,9 @@ func (r *rollout) remove(ctx context.Context, o *kube.Object, gone bool) error {
 		case err != nil || have == nil || spared != "":
 			return err
 		case have.GetDeletionTimestamp() == nil:
+			if err := guard.retainOwned(ctx, have); err != nil {
+				return err
+			}
 			return r.api.Remove(ctx, have)
 		case gone && len(have.GetFinalizers()) > 0:
 			held = have

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -46,7 +47,7 @@ type snapshotContent struct {
 }
 
 // ListUses lists the load balancers, volumes and snapshots at Scaleway that objects of the cluster depend on. It
-// leaves out objects that are being deleted.
+// leaves out objects that are being deleted, and unused volumes that bastide has retained only as a precaution.
 func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 	var services []core.Service
 	var volumes []core.PersistentVolume
@@ -71,8 +72,8 @@ func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 		}
 	}
 	for _, v := range volumes {
-		goes := v.Status.Phase == core.VolumeReleased &&
-			v.Spec.PersistentVolumeReclaimPolicy == core.PersistentVolumeReclaimDelete
+		state := reclaim.StateOf(&v)
+		goes := state == reclaim.Deleting || state.Kept() && reclaim.RetainedByBastide(&v)
 		if v.Spec.CSI == nil || v.Spec.CSI.Driver != storageDriver || v.DeletionTimestamp != nil || goes {
 			continue
 		}

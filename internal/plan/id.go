@@ -23,9 +23,17 @@ func (p Plan) ID() string {
 		case Create, Update, Delete:
 			fmt.Fprintf(h, "%q %q %q %q\n", a.Step.ID, a.Op, a.Disruption, a.Changes)
 			if a.Step.Kind == blueprint.KindAddOn { // its changes only count objects
-				fmt.Fprintf(h, "%q\n", slices.Sorted(slices.Values(a.Detail)))
+				_, _ = fmt.Fprintf(h, "%q\n", a.approvedLines())
 			}
 		}
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:10])
+}
+
+// approvedLines returns the sorted lines of an add-on that an approval covers. It leaves out retained volumes, because
+// a reader cannot follow every owner of a claim, and has to get the same ID.
+func (a Action) approvedLines() []string {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(a.Detail)), func(line string) bool {
+		return a.Objects[line].Op == ObjectRetained
+	})
 }

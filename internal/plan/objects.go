@@ -10,6 +10,7 @@ const (
 	ObjectTakenOver          // it exists, and joins the add-on
 	ObjectStays              // it leaves the add-on, and is not deleted
 	ObjectRestarts           // a change of its fields replaces its pods
+	ObjectRetained           // it is a claim that Kubernetes deletes in consequence, and its volume is retained
 )
 
 // Object is what a line of an add-on's Detail is about.

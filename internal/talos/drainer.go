@@ -47,7 +47,7 @@ func (c *Cluster) drainToRemove(ctx context.Context, node string, say func(text 
 	}
 	if isDead(ctx, c, k) { // no budget can protect its pods, and they can move only when it is gone
 		say("not drained, because neither its kubelet nor Talos answers")
-		return nil
+		return c.Drainer.RetainVolumes(ctx, api, node)
 	}
 	return c.Drainer.Drain(ctx, api, k, say)
 }

@@ -54,6 +54,7 @@ const (
 	MarkNamespace = "kube-system"
 	MarkName      = "bastide-restore"
 	MarkSnapshot  = "snapshot"
+	MarkOfPoint   = "@point" // follows the ID under MarkSnapshot if volumes and databases were restored too
 	MarkToken     = "token"
 	MarkRestored  = "restored"
 	MarkFinished  = "finished" // when a restore was proven to be complete

@@ -18,6 +18,7 @@ const (
 	moves     = "drains:"
 	reboots   = "reboots:"
 	grants    = "grants:"
+	retains   = "retains:"
 	deletes   = "deletes:"
 	loses     = "loses:"
 )
@@ -121,6 +122,11 @@ func (s *stakes) lost(a plan.Action) {
 	for _, loss := range a.Losses {
 		s.add(loses, loss.What, cmp.Or(strings.Join(loss.Nodes, ", "), a.Step.Name))
 	}
+	for _, line := range a.Detail {
+		if claim := a.Objects[line]; claim.Op == plan.ObjectRetained {
+			s.add(retains, "the volume of", claim.Name)
+		}
+	}
 	if a.Op == plan.Delete {
 		return // the summary names the whole add-on
 	}
@@ -153,7 +159,7 @@ func (t *text) stakes(p plan.Plan) string {
 	for _, grant := range p.Grants() {
 		all.add(grants, grant, "")
 	}
-	for _, heading := range []string{briefly, restarts, moves, reboots, grants, deletes, loses} {
+	for _, heading := range []string{briefly, restarts, moves, reboots, grants, retains, deletes, loses} {
 		var parts []string
 		for _, s := range all {
 			if s.heading == heading {

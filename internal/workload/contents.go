@@ -50,6 +50,7 @@ type Contents struct {
 	PodsErr, VolumesErr, DisksErr error
 
 	pods    []pod
+	held    heldClaims
 	others  []kube.Node
 	tenants Tenants
 	volumes []core.PersistentVolume
@@ -97,6 +98,7 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 	if contents.PodsErr == nil {
 		contents.pods, contents.PodsErr = podsOn(ctx, api, name)
 	}
+	contents.held, _ = claimsHeldBy(ctx, api, contents.pods) // the drain reads them again
 	contents.volumes, contents.VolumesErr = localVolumes(ctx, api, contents.Node.Object, contents.pods)
 	return contents
 }

@@ -167,8 +167,18 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 	if alone, remedy := abandoned(chosen, d.tenants); alone != "" {
 		return outcome.Fail(d.node.Name+" was not emptied", alone, advice.Sayf("%s; then %s", remedy, d.drainer.again()))
 	}
+
+	var held heldClaims
+	if held, d.apiErr = claimsHeldBy(ctx, d.api, pods); d.apiErr != nil {
+		return nil
+	}
+	if err := d.drainer.retain(ctx, d.api, d.node.Name, held); err != nil {
+		return err
+	}
+
 	if d.rounds == 0 && d.node.Ready {
-		if d.apiErr = d.drainer.noteWorkloads(ctx, d.api, d.node, chosen, d.say); d.apiErr != nil {
+		returning := slices.DeleteFunc(slices.Clone(chosen), held.blocksSuccessor)
+		if d.apiErr = d.drainer.noteWorkloads(ctx, d.api, d.node, returning, d.say); d.apiErr != nil {
 			return nil
 		}
 	}

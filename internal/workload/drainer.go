@@ -34,8 +34,9 @@ type Drainer struct {
 	Restoring    bool              // the run restores a snapshot of etcd, so no drain waits for other workloads
 	Warn         func(text string) // prints a line that stays, unlike the progress of a step
 
-	emptied sync.Map // names of nodes that this run cordoned, and uncordons itself
-	notes   noteStore
+	emptied  sync.Map // names of nodes that this run cordoned, and uncordons itself
+	retained sync.Map // UIDs of the deleted claims that this run has warned of
+	notes    noteStore
 }
 
 // Limits are the deadlines of the drainer's waits.

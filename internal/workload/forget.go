@@ -31,7 +31,10 @@ func (dr *Drainer) forget(ctx context.Context, api *kube.Client, node string, go
 			say("waiting until Kubernetes notices that its server is gone")
 			return nil
 		}
-		if there {
+		if err == nil {
+			err = dr.RetainVolumes(ctx, api, node)
+		}
+		if there && err == nil {
 			err = api.Delete(ctx, "/api/v1/nodes/"+node)
 		}
 		if err == nil {

@@ -37,8 +37,11 @@ func (dr *Drainer) Vacate(ctx context.Context, n estate.Node, repairs bool, say 
 
 func (v *Vacancy) empty(ctx context.Context, role estate.Role, repairs bool) error {
 	k, _, err := kube.ReadNode(ctx, v.api, v.node)
-	if err != nil || !k.Ready {
+	if err != nil {
 		return ctx.Err()
+	}
+	if !k.Ready {
+		return v.drainer.RetainVolumes(ctx, v.api, v.node)
 	}
 	alone := len(v.drainer.Nodes) == 1
 	if role == estate.RoleControlPlane && !alone && !k.Schedulable && !k.CordonedHere() {
@@ -51,7 +54,7 @@ func (v *Vacancy) empty(ctx context.Context, role estate.Role, repairs bool) err
 		}
 	}
 	if alone {
-		return nil
+		return v.drainer.RetainVolumes(ctx, v.api, v.node)
 	}
 	v.before = k
 	return v.drainer.empty(ctx, v.api, k, v.say)

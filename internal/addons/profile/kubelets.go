@@ -26,6 +26,9 @@ func kubeletsOf(e *estate.Estate, f Facts) (out []kubelet) {
 		}
 		out = append(out, kubelet{n.Name, strings.Join(names, " ")})
 	}
+	for _, n := range f.Spared {
+		out = append(out, n.kubelet())
+	}
 	return out
 }
 

@@ -52,6 +52,8 @@ type Facts struct {
 	// one.
 	Derived     func(purpose string) vault.Secret
 	Certificate func(program string, names ...string) (vault.Certificate, error)
+
+	Spared []SparedNode // only in a restore
 }
 
 // Server is the Instance of a node.
@@ -145,7 +147,7 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	}
 	v := values{
 		Name: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, Zone: e.Scaleway.Zones[0], Network: f.Network,
-		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.Servers, GitOps: e.GitOps,
+		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.servers(), GitOps: e.GitOps,
 		SecretsKey: e.Addons.SecretsKey,
 		GVisor:     extensionOf(e, estate.GVisorExtension), Kata: extensionOf(e, estate.KataExtension),
 		Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix,

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -20,7 +21,6 @@ import (
 )
 
 const (
-	replacedAnnotation  = "bastide/replaced"  // of a PersistentVolume whose claim was restored
 	restoringAnnotation = "bastide/restoring" // of a namespace, until its restore is finished
 )
 
@@ -137,8 +137,7 @@ func (l *leftovers) volume(r scaleway.ClusterResource) (why string, fix advice.A
 
 // abandoned says that a PersistentVolume has outlived its claim, and that no other claim waits for it.
 func (l *leftovers) abandoned(v core.PersistentVolume) bool {
-	return v.Status.Phase == core.VolumeReleased &&
-		v.Spec.PersistentVolumeReclaimPolicy == core.PersistentVolumeReclaimRetain &&
+	return reclaim.StateOf(&v).Kept() &&
 		!slices.ContainsFunc(l.claims, func(c core.PersistentVolumeClaim) bool { return c.Spec.VolumeName == v.Name })
 }
 
@@ -147,7 +146,7 @@ func whyReleased(v core.PersistentVolume) string {
 	if ref := v.Spec.ClaimRef; ref != nil {
 		claim = "the claim " + ref.Namespace + "/" + ref.Name
 	}
-	if _, replaced := v.Annotations[replacedAnnotation]; replaced {
+	if reclaim.StateOf(&v) == reclaim.Replaced {
 		return "a restore gave " + claim + " another volume"
 	}
 	return claim + " was deleted"

@@ -7,6 +7,7 @@ import (
 	core "k8s.io/api/core/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
@@ -15,7 +16,7 @@ import (
 )
 
 func volumeIn(phase core.PersistentVolumePhase, policy core.PersistentVolumeReclaimPolicy) []core.PersistentVolume {
-	v := core.PersistentVolume{ObjectMeta: meta.ObjectMeta{Name: "old", Annotations: map[string]string{replacedAnnotation: "x"}}}
+	v := core.PersistentVolume{ObjectMeta: meta.ObjectMeta{Name: "old", Annotations: map[string]string{reclaim.ReplacedAnnotation: "x"}}}
 	v.Spec.CSI = &core.CSIPersistentVolumeSource{VolumeHandle: "fr-par-1/id"}
 	v.Spec.PersistentVolumeReclaimPolicy = policy
 	v.Status.Phase = phase

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/poll"
 	"bastide/internal/talos/reach"
@@ -133,6 +134,9 @@ func (c *Client) RestartAddOns(
 		}); err != nil {
 		return err
 	}
+	if err := c.retryKubernetes(ctx, "retain the volumes of deleted claims", c.retainVolumes); err != nil {
+		return err
+	}
 	for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {
 		var all []map[string]any
 		if err := c.retryKubernetes(ctx, "list the "+kind+"s", func(ctx context.Context, api *kube.Client) (err error) {
@@ -153,6 +157,19 @@ func (c *Client) RestartAddOns(
 				return err
 			}
 		}
+	}
+	return nil
+}
+
+// retainVolumes keeps the volumes of deleted claims, which would go when their pods restart.
+func (c *Client) retainVolumes(ctx context.Context, api *kube.Client) error {
+	claims, err := reclaim.RetainTerminating(ctx, api)
+	if err != nil {
+		return err
+	}
+
+	for _, b := range claims {
+		c.Tell(b.Warning())
 	}
 	return nil
 }
