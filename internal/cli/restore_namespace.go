@@ -41,7 +41,7 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 		a.ui.Notice("left out: " + line)
 	}
 	a.ui.Result("namespace-restored", text+lines("", r.GitOps.Lines()), r)
-	return nil
+	return r.Failure()
 }
 
 func describeClaimsRestored(r restore.ClaimsRestored) string {

@@ -2,8 +2,10 @@ package scaleway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -88,6 +90,35 @@ func (w Writers) stop(ctx context.Context, server Item) error {
 		return err
 	}
 	return errOf(c.MetalBoot().StopMetal(ctx, s))
+}
+
+// Start starts the servers of some nodes at the same time, unless they run.
+func (w Writers) Start(ctx context.Context, inv *Inventory, nodes []string) error {
+	servers := slices.DeleteFunc(slices.Clone(inv.Items), func(it Item) bool {
+		return !slices.Contains(blueprint.Servers, it.Kind) || it.Second || !slices.Contains(nodes, nodeOf(it.Step))
+	})
+
+	failures := make([]error, len(servers))
+	var starts sync.WaitGroup
+	for i, server := range servers {
+		starts.Go(func() { failures[i] = w.start(ctx, server) })
+	}
+	starts.Wait()
+	return errors.Join(failures...)
+}
+
+func (w Writers) start(ctx context.Context, server Item) (err error) {
+	c := w.Cloud.in(scw.Zone(server.Zone))
+	if server.Kind == blueprint.KindServer {
+		_, err = c.power(ctx, server.Name, server.CloudID, running)
+	} else {
+		_, err = c.MetalBoot().ReadMetalOn(server.CloudID)(ctx)
+	}
+
+	if err != nil {
+		return w.Cloud.Failed("could not start the server "+server.Name, err)
+	}
+	return nil
 }
 
 // Detach takes the volumes of claims from the estate's servers: those that the storage driver made, and those with the

@@ -58,6 +58,8 @@ type Request struct {
 
 	AddressesOnly bool // nothing is planned, so a zone that does not answer may be left out
 
+	// SparesNodes says that the run removes no node that has left the file, so the add-ons go on listing those.
+	SparesNodes bool
 	// Extra says whether the estate has a node of the autoscaler. By default it has those with a server.
 	Extra func(*scaleway.Inventory, estate.Node) bool
 	// Amend may change the graph and what was read of the cloud, before the nodes are asked.
@@ -221,8 +223,13 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 		NewPasswords: v.newPasswords}
 	installer := s.podInstaller(v, l)
 	v.Installer = installer
+	var spared []profile.SparedNode
+	if v.Request.SparesNodes {
+		spared = profile.SparedNodes(v.Live)
+	}
 	l.Facts = func(ctx context.Context, known plan.Known) (profile.Facts, error) {
 		f, err := s.facts(ctx, v.Estate, known)
+		f.Spared = spared
 		if err == nil && v.Estate.Maintenance.InCluster {
 			f.Pod, err = s.podFacts(ctx, installer, known)
 		}

@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -112,8 +113,18 @@ func (d *drill) run(ctx context.Context, r *rehearser) {
 	env := r.play.Stage.Env
 	from := r.play.Elapsed()
 	r.play.Files = []*os.File{d.database}
+	spared := false
+	r.reads = func(document []byte) {
+		var result struct{ Spared []string }
+		spared = spared || json.Unmarshal(document, &result) == nil && len(result.Spared) > 0
+	}
 	r.run(ctx, "restore", outcome.Done, "restore", env, "--file", "/dev/fd/3", "--yes")
+	r.reads = nil
 	d.took = r.play.Elapsed() - from
+
+	if spared {
+		r.run(ctx, "up deletes what has left the file", outcome.Done, "up", env, "--yes")
+	}
 	r.run(ctx, "plan is empty", outcome.Done, "plan", env, "--exit-code")
 	if d.point != nil {
 		r.check("the newest restore point is whole", d.point.check)

@@ -26,7 +26,8 @@ type rehearser struct {
 	played []report.Fault
 	failed bool
 
-	troubled bool // the command that runs may leave problems
+	reads    func(document []byte) // gets what the command that runs prints; optional
+	troubled bool                  // the command that runs may leave problems
 
 	unverified []ui.NotRehearsed // checks of verify that could not run
 

@@ -30,10 +30,17 @@ func (a *Options) reportStage(e *estate.Estate, speed float64, story string) {
 
 // record passes the output of the next command to the report.
 func (r *rehearser) record(title string, args []string) (end func(passed bool, messages string)) {
+	r.play.Record = r.reads
 	if r.Page == nil {
 		return func(bool, string) {}
 	}
-	r.play.Record, end = r.Page.Rehearse(args[0], title)
+	toPage, end := r.Page.Rehearse(args[0], title)
+	r.play.Record = func(document []byte) {
+		toPage(document)
+		if r.reads != nil {
+			r.reads(document)
+		}
+	}
 	return end
 }
 

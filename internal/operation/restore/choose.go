@@ -169,6 +169,8 @@ func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 		if err != nil {
 			return nil, err
 		}
+		r.scope.moved = r.Rebuild != "" || r.source != nil && r.source.old.elsewhere
+		r.scope.narrow(v)
 		for i, n := range v.Etcd.Nodes {
 			if slices.Contains(r.aside, n.Name) {
 				v.Etcd.Nodes[i] = diagnosis.Node{Name: n.Name, Condition: diagnosis.Gone}
@@ -293,7 +295,7 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 // request makes a survey plan the restore, as if the nodes that are set aside were gone.
 func (r *restore) request() session.Request {
 	if r.cameBack {
-		return session.Request{SkipDead: true}
+		return session.Request{SkipDead: true, SparesNodes: true}
 	}
 	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
 	var limits reach.Limits
@@ -301,6 +303,7 @@ func (r *restore) request() session.Request {
 		limits.Patience = reach.Defaults().Patience
 	}
 	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, SkipDead: true,
+		SparesNodes: true,
 		Amend: func(v *session.Survey) error {
 			v.Graph.Restore(d.recovery.Snapshot)
 			v.Live = v.Live.Without(v.Graph, r.aside)

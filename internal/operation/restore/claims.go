@@ -236,7 +236,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (*o
 			}
 			return err
 		}}
-	if s.Replaces() {
+	if s.ReplacesData() {
 		proposal.Loss = "This replaces the data of " + strings.Join(r.Claims, ", ") + ". The old volumes are kept"
 		proposal.Resume += " --confirm " + shell.Word(e.Estate.Name)
 	}

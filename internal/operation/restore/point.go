@@ -11,6 +11,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
+	"bastide/internal/talos"
 )
 
 // Stores are the volumes and databases of an estate, with the point that they go back to. Tests give a model.
@@ -27,6 +28,8 @@ type Stores interface {
 	CreateVolumes(context.Context, *operation.Survey) error
 	RunningWorkers(*operation.Survey) []string
 	StopWorkers(context.Context, *operation.Survey) error
+	// StartWorkers starts those that the file lacks, for which no plan has a step.
+	StartWorkers(ctx context.Context, v *operation.Survey, nodes []string) error
 	// UndoID finds the point that a restore took after its stop of the workers, or has inherited; empty without one.
 	UndoID(store.PointRestore) string
 	TakeUndo(ctx context.Context, etcd *Data) (id string, err error)
@@ -38,12 +41,12 @@ type Stores interface {
 	Load(context.Context) error
 	// Retry loads the databases that failed, while the cluster runs. With partial, it opens one that fails again.
 	Retry(ctx context.Context, partial bool) error
-	// Result reads the stores back. It also returns an error if a database is not restored.
+	// Result reads the stores back. It also returns an error if a database is not restored, or a reading failed.
 	Result(context.Context, *operation.Survey) (*PointRestored, error)
 }
 
 // pointMark follows the point's ID in the restored cluster's mark, which tells it from a restore of etcd alone.
-const pointMark = "@point"
+const pointMark = talos.MarkOfPoint
 
 // copyMark is for a copy in the replica. The mark is then ID@point/, and in a rebuild ID@point/FOLDER.
 const copyMark = "/"

@@ -73,6 +73,10 @@ func (m modelStores) RunningWorkers(*operation.Survey) []string {
 	return []string{"worker"}
 }
 
+func (m modelStores) StartWorkers(context.Context, *operation.Survey, []string) error {
+	return errors.ErrUnsupported // the file of the model has all workers
+}
+
 func (m modelStores) StopWorkers(context.Context, *operation.Survey) error {
 	if !m.data.tried || m.data.run != m.progress.Run {
 		m.data.fault = "the workers stop before the replacement is proven"

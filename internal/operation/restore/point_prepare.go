@@ -140,12 +140,25 @@ func (p *pointRestore) startWorkers(ctx context.Context, v *operation.Survey, re
 		p.progress.Stop = ""
 		err = p.noteStage(ctx, store.Preparing)
 		err = errors.Join(err, p.Target.Apply(ctx, v, v.Planned.Machines(), report))
+		p.startSpared(ctx, v)
 	}
 	text := "nothing was replaced, and the workers were started again; `%s` gives the restore up"
 	if err != nil {
 		text = "nothing was replaced, but the workers may be stopped; `%s` gives the restore up, and starts them"
 	}
 	p.User.Notice(advice.Sayf(text, advice.Up()).Text)
+}
+
+// startSpared starts the workers that the file lacks. A failure is only a warning, because they may be broken.
+func (p *pointRestore) startSpared(ctx context.Context, v *operation.Survey) {
+	if p.stores == nil || len(p.scope.workers) == 0 {
+		return
+	}
+
+	p.User.Notice("starting " + strings.Join(p.scope.workers, ", "))
+	if err := p.stores.StartWorkers(ctx, v, p.scope.workers); err != nil {
+		p.User.Notice(advice.Sayf("warning: %s; `%s` starts it if the file has it", err.Error(), advice.Up()).Text)
+	}
 }
 
 func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) (err error) {

@@ -7,13 +7,18 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
+	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/restore/namespace"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/price"
@@ -34,6 +39,24 @@ type PointRestored struct {
 	Readings  []dumps.Reading `json:"readings,omitempty"`
 	Warnings  []string        `json:"warnings,omitempty"`  // what did not come back
 	Unchecked []string        `json:"unchecked,omitempty"` // what could not be read
+
+	faults []string         // those of the warnings that fail the restore
+	repair []advice.Command // for each of them; empty after a rebuild, whose copy is in the old estate's folder
+}
+
+// failure returns an error if a claim does not have the point's data. The result may be nil.
+func (r *PointRestored) failure() error {
+	if r == nil || len(r.faults) == 0 {
+		return nil
+	}
+
+	do := advice.Sayf("keep the old estate and its copies; `%s` names the claims whose volumes are retained",
+		advice.Bastide("status", advice.Env))
+	if len(r.repair) > 0 {
+		do = advice.Sayf("stop whatever deletes those claims, and then run `%s`", advice.Sequence(r.repair...))
+	}
+	return outcome.Fail("the cluster is restored, but not every claim has the data of the point",
+		strings.Join(r.faults, "\n"), do)
 }
 
 // Kept is data that the cluster no longer uses.
@@ -47,11 +70,14 @@ type Kept struct {
 func (s *pointStores) Result(ctx context.Context, v *operation.Survey) (*PointRestored, error) {
 	defer activity.Begin(ctx, "reading the volumes and databases back")()
 	r := &PointRestored{WindowMS: s.point.Window().Milliseconds(), Kept: []Kept{}}
-	if err := s.readVolumes(ctx, v, r); err != nil {
-		r.Unchecked = append(r.Unchecked, "the volumes, because they could not be read: "+err.Error())
+	unread := s.readVolumes(ctx, v, r)
+	if unread != nil {
+		r.Unchecked = append(r.Unchecked, "the volumes, because they could not be read: "+unread.Error())
+		unread = outcome.Unproven(outcome.CannotTell("the restored volumes could not be read back", "",
+			"run the command again, which only finishes this restore").Because(unread))
 	}
 	s.addUndo(ctx, r)
-	return r, errors.Join(s.databases.readBack(ctx, s.undo(), r), ctx.Err())
+	return r, errors.Join(s.databases.readBack(ctx, s.undo(), r), unread, ctx.Err())
 }
 
 // readVolumes follows each claim to its volume at Scaleway, and asks where that comes from.
@@ -67,18 +93,35 @@ func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *P
 		claim := want.From.Namespace + "/" + want.From.Claim
 		handle, bound := handles[claim]
 		if !bound {
-			return "the claim " + claim + " is gone, or has no volume", nil
+			return "the claim " + claim + " is gone, is being deleted, or has no volume", nil
 		}
 		if restored, err := s.volumes.volume(want).Is(ctx, path.Dir(handle), path.Base(handle)); restored || err != nil {
 			return "", err
 		}
 		return fmt.Sprintf("the claim %s has the volume %s, and nothing shows that it is from the point", claim, handle), nil
 	})
-	if err == nil {
-		r.Warnings = slices.DeleteFunc(faults, func(text string) bool { return text == "" })
-		r.Volumes = len(s.point.Volumes) - len(r.Warnings)
+	if err != nil {
+		return err
 	}
-	return err
+
+	for i, volume := range s.point.Volumes {
+		if faults[i] == "" {
+			r.Volumes++
+			continue
+		}
+
+		r.Warnings = append(r.Warnings, faults[i])
+		if s.etcd.deletions.mayGo(volume.Namespace + "/" + volume.Claim) {
+			continue
+		}
+
+		r.faults = append(r.faults, faults[i])
+		if s.progress.Rebuild == "" {
+			r.repair = append(r.repair, store.PartRestore{Namespace: volume.Namespace, Claims: []string{volume.Claim},
+				Point: s.point.ID, Replica: s.databases.options.From == secrets.FromReplica}.Command())
+		}
+	}
+	return nil
 }
 
 // boundVolumes are the handles of the volumes in the running cluster, by NAMESPACE/CLAIM.
@@ -88,11 +131,19 @@ func boundVolumes(ctx context.Context, v *operation.Survey) (map[string]string, 
 		return nil, err
 	}
 	defer k.Close()
-	var all core.PersistentVolumeList
-	err = k.Get(ctx, "/api/v1/persistentvolumes", &all)
+	claims, err := kube.List[core.PersistentVolumeClaim](ctx, k, "/api/v1/persistentvolumeclaims", nil)
+	if err != nil {
+		return nil, err
+	}
+	staying := map[types.UID]bool{}
+	for _, claim := range claims {
+		staying[claim.UID] = claim.DeletionTimestamp == nil
+	}
+
+	volumes, err := kube.List[core.PersistentVolume](ctx, k, "/api/v1/persistentvolumes", nil)
 	handles := map[string]string{}
-	for _, pv := range all.Items {
-		if ref := pv.Spec.ClaimRef; ref != nil && pv.Spec.CSI != nil && pv.Status.Phase == core.VolumeBound {
+	for _, pv := range volumes {
+		if ref := pv.Spec.ClaimRef; ref != nil && pv.Spec.CSI != nil && staying[ref.UID] {
 			handles[ref.Namespace+"/"+ref.Name] = pv.Spec.CSI.VolumeHandle
 		}
 	}
@@ -124,11 +175,14 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 		s.env.Notice(advice.Sayf("the old volumes could not be listed: %s; `%s` names them", err.Error(),
 			advice.Bastide("doctor", advice.Env)).Text)
 	}
+	proven := r.Volumes == len(s.point.Volumes)
 	for _, v := range old {
 		kept := Kept{What: "the old volume of " + claims[v.ID], Monthly: price.Monthly(v.Spec)}
 		has := func(saved store.PointVolume) bool { return saved.VolumeID == v.ID }
 		hasClaim := func(saved store.PointVolume) bool { return saved.Namespace+"/"+saved.Claim == claims[v.ID] }
 		switch {
+		case slices.ContainsFunc(undo.Volumes, has) && !proven:
+			kept.Why = "keep it until each claim has its data"
 		case slices.ContainsFunc(undo.Volumes, has):
 			kept.Delete = v.Delete.String()
 		case slices.ContainsFunc(undo.Volumes, hasClaim): // an earlier restore took it out of use

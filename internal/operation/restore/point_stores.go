@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/addons"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/dumps"
@@ -184,7 +185,31 @@ func (s *pointStores) RunningWorkers(v *operation.Survey) (names []string) {
 
 func (s *pointStores) StopWorkers(ctx context.Context, v *operation.Survey) error {
 	defer activity.Begin(ctx, "stopping the workers")()
+	if err := retainTerminating(ctx, v); err != nil { // a broken cluster may be the reason for the restore
+		s.env.Notice("not checked: whether a deleted claim loses its volume when its worker stops: " + err.Error())
+	}
 	return s.writers.Stop(ctx, s.writers.Running(v.Inventory))
+}
+
+// retainTerminating keeps the volumes of deleted claims in the running cluster, because the undo needs them.
+func retainTerminating(ctx context.Context, v *operation.Survey) error {
+	if !v.Etcd.Works() {
+		return nil
+	}
+
+	k, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer k.Close()
+
+	_, err = reclaim.RetainTerminating(ctx, k)
+	return err
+}
+
+func (s *pointStores) StartWorkers(ctx context.Context, v *operation.Survey, nodes []string) error {
+	defer activity.Begin(ctx, "starting the workers that the file lacks")()
+	return s.writers.Start(ctx, v.Inventory, nodes)
 }
 
 func (s *pointStores) UndoID(of store.PointRestore) string { return s.undoOf(of).ID }

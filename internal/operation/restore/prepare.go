@@ -54,6 +54,12 @@ func (c cluster) Prepare(d *Data, token string) error {
 	if err := d.stale.remove(e, d.file, keys); err != nil {
 		return fmt.Errorf("taking old rights out of the snapshot %s: %w", d.ID, err)
 	}
+	if d.deletions, err = findPendingDeletions(d.file, keys); err == nil {
+		err = d.deletions.cancel(d.file, keys)
+	}
+	if err != nil {
+		return fmt.Errorf("retaining the volumes of deleted claims in the snapshot %s: %w", d.ID, err)
+	}
 	if d.old, err = readOldEstate(e, d, keys); err != nil {
 		return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 	}

@@ -14,7 +14,8 @@ import (
 	"bastide/internal/talos/diagnosis"
 )
 
-// propose is the proposal of a phase. The first one shows the whole restore and asks for all of it.
+// propose is the proposal of a phase. The first one shows the whole restore and asks for all of it. The later
+// ones ask nothing, because the scope keeps every deletion out of them that the first has not shown.
 func (r *restore) propose(ctx context.Context, v *operation.Survey, title string, part plan.Plan,
 	apply func(context.Context, operation.Report) error) (*operation.Proposal, error) {
 	part.Estate = v.Estate.Name
@@ -38,10 +39,15 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 		changes = r.target.Compare(ctx, v, d, r.wish())
 	}
 	p.Show = func() {
-		r.Target.Show(withLosses(r.shown(v, r.better(m)), changes))
+		shown := r.shown(v, r.better(m))
+		r.scope.hold(shown.Planned)
+		r.Target.Show(withLosses(shown, changes))
 		r.show(changes)
 	}
 	p.Preface = r.outcome(v.Etcd, m) + r.gitQuestion(ctx, v, d) + r.revivedBy(ctx, v, d).question()
+	if v.Team.FileIsOld() {
+		p.Preface += ".\n" + staleFileWarning
+	}
 	p.Question = "Restore " + v.Estate.Name + "?"
 	deletes := !r.committed && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0 || r.Point != "")
 	if deletes && !r.Confirmed {
@@ -57,19 +63,18 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	}), nil
 }
 
+const staleFileWarning = "Your file is older than the one that was applied last, and the nodes and add-ons will get " +
+	"its settings. If you can, update your checkout first"
+
 // shown is the survey with the plan of the whole restore. What only etcd could tell comes back with its data.
 // next is the data of a member that takes the place of the snapshot, if any does.
 func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 	whole := *v
-	whole.Planned.Actions = slices.DeleteFunc(slices.Clone(v.Planned.Actions), func(a plan.Action) bool {
-		return a.Step.Kind == blueprint.KindAddOn && !r.committed
-	})
-	if len(whole.Planned.Actions) < len(v.Planned.Actions) {
-		whole.Planned.Notes = append(slices.Clip(whole.Planned.Notes),
-			"add-ons come back with the data of etcd; restore then makes them match the file")
-	}
+	whole.Planned.Actions = slices.Clone(v.Planned.Actions)
 	for i, a := range whole.Planned.Actions {
-		if r.point.stops(v, a) {
+		if a.Step.Kind == blueprint.KindAddOn && (!r.committed || operation.Begins(v.Planned)) {
+			whole.Planned.Actions[i] = addOnAfterRestore(v, a)
+		} else if r.point.stops(v, a) {
 			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
 				Reason: "it is off while the data is replaced"}
 		} else if a.Op == plan.Unknown && slices.Contains(etcdKinds, a.Step.Kind) {
@@ -81,6 +86,14 @@ func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 		}
 	}
 	return &whole
+}
+
+// addOnAfterRestore returns the step of an add-on for the question. Only the restored cluster can tell its changes.
+func addOnAfterRestore(v *operation.Survey, a plan.Action) plan.Action {
+	if _, inFile := v.Graph.Step(a.Step.ID); !inFile {
+		return a
+	}
+	return plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.None, Reason: "it is applied as the file has it"}
 }
 
 // withLosses puts the claims and databases whose data is replaced into the summary above the question.
@@ -153,6 +166,8 @@ func (r *restore) outcome(s diagnosis.State, m members) string {
 	if resets := slices.Concat(s.In(holders...), s.In(down...)); len(resets) > 0 {
 		say("Everything in /var is deleted on %s", strings.Join(resets, ", "))
 	}
+	text = append(text, r.scope.describe()...)
+	text = append(text, cmp.Or(d, &Data{}).deletions.describe()...)
 	if d != nil && d.note != "" {
 		say("%s", d.note)
 	}

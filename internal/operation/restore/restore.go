@@ -7,6 +7,7 @@ package restore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -58,6 +59,7 @@ type Restored struct {
 	Point   *PointRestored   `json:"point,omitempty"`
 	Revived Revived          `json:"revived,omitzero"`
 	GitOps  syncpause.Result `json:"gitops,omitzero"`
+	Spared  []string         `json:"spared,omitempty"` // what the file lacks, so that up would delete it
 }
 
 type restore struct {
@@ -67,6 +69,7 @@ type restore struct {
 	given  Options // before an entry has added to them
 	record
 	point *pointRestore
+	scope scope
 
 	source   *Data     // with which etcd starts; nil while there is none
 	unusable error     // why the newest snapshot is not the source
@@ -137,6 +140,7 @@ func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.
 	}
 	if r.agreed {
 		p.Show = nil
+		p.Question = ""
 	}
 	return p.After(r.noteIntent), nil
 }
@@ -251,7 +255,7 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 		})
 }
 
-// converge starts etcd with the source, and does what up does.
+// converge starts etcd with the source, and does what up does within the scope of a restore.
 func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if r.source == nil {
 		return nil, r.noData()
@@ -267,6 +271,7 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 			if err := cmp.Or(r.target.Refresh(ctx, v, r.source), r.noteStage(ctx, store.Replacing)); err != nil {
 				return err
 			}
+			r.point.startSpared(ctx, v)
 		}
 		return whole.Apply(ctx, func(e run.Event) {
 			report(e)
@@ -289,7 +294,7 @@ func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 		if n, ok := a.Step.Spec.(blueprint.RemovedNode); ok && n.Votes() {
 			return outcome.Refuse("the cluster cannot be restored while "+n.Node+" is to be removed",
 				"its member would go on with the old data",
-				"raise controlPlane.count again, restore, and lower it then")
+				"update your checkout if it is stale; or raise controlPlane.count again, restore, and lower it then")
 		}
 	}
 	rest := v.Planned.Only(func(a plan.Action) bool { return !slices.Contains(etcdKinds, a.Step.Kind) })
@@ -313,7 +318,7 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	d := r.source
 	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision, Continued: r.continued,
 		AgeMS: max(0, began.Sub(d.Time)).Milliseconds(), Revived: r.revivedBy(ctx, r.Last, d),
-		GitOps: gitResult(ctx, r.Last, d)}
+		GitOps: gitResult(ctx, r.Last, d), Spared: r.scope.spared}
 	result.GitOps.Warnings = append(result.GitOps.Warnings, d.old.warnings()...)
 	if r.point.stores != nil {
 		result.Point, err = r.point.stores.Result(ctx, r.Last)
@@ -326,11 +331,11 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 		r.User.Notice(unaskedWarning(r.undo))
 	}
 	r.Restored(result)
-	if err == nil { // otherwise the same command tries the failed databases again
+	if err == nil { // otherwise the same command tries the failed databases and readings again
 		r.closeRecord(ctx)
 	}
 	if err := r.target.TakeSnapshot(ctx); err != nil {
 		r.User.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
-	return err
+	return errors.Join(err, result.Point.failure())
 }

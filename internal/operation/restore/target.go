@@ -71,11 +71,12 @@ type Data struct {
 	flannel  bool // it is of a cluster with flannel
 	old      oldEstate
 
-	ofMember bool         // it was read from a node in this run
-	stale    *staleRights // what it had before it was prepared
-	revived  *Revived
-	git      syncpause.Plan
-	point    store.Point // what comes back with it; empty for etcd alone
+	ofMember  bool             // it was read from a node in this run
+	stale     *staleRights     // what it had before it was prepared
+	deletions pendingDeletions // likewise
+	revived   *Revived
+	git       syncpause.Plan
+	point     store.Point // what comes back with it; empty for etcd alone
 }
 
 // newData describes a database. Its time is that of the last write in it, or taken if the data does not show one.

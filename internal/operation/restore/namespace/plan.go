@@ -207,6 +207,21 @@ type Restored struct {
 	OtherData []string `json:"otherData,omitempty"`    // where claims have data that they did not get
 
 	GitOps syncpause.Result `json:"gitops,omitzero"`
+
+	lost []string // those of Gone that were meant to stay
+}
+
+// Failure returns an error if a restored object is gone again, or could not be read back.
+func (r Restored) Failure() error {
+	switch {
+	case len(r.lost) > 0:
+		return outcome.Fail("these restored objects are gone again: "+strings.Join(r.lost, ", "),
+			"something has deleted them, such as Argo CD if git lacks them", "correct that, and run the command again")
+	case r.Unchecked != "":
+		return outcome.Unproven(outcome.CannotTell("the namespace "+r.Namespace+" could not be read back", r.Unchecked,
+			"run the command again, which creates only what is missing"))
+	}
+	return nil
 }
 
 // Result is what the plan creates.
@@ -252,6 +267,9 @@ func (s *Survey) ReadBack(ctx context.Context) Restored {
 		}
 		r.Gone = append(r.Gone, nameOf(o))
 		r.Objects--
+		if !mayEnd(o) {
+			r.lost = append(r.lost, nameOf(o))
+		}
 		if n := i - len(s.missing); n >= 0 && s.claims[n].hasData() {
 			r.Volumes--
 		}
@@ -260,3 +278,8 @@ func (s *Survey) ReadBack(ctx context.Context) Restored {
 }
 
 func (c claim) hasData() bool { return c.lost == "" && (c.retained || c.from != nil) }
+
+// mayEnd reports whether an object can go without a fault, because it has done its work or its owner replaces it.
+func mayEnd(o *kube.Object) bool {
+	return kindOf(o) == "Pod" || kindOf(o) == "Job.batch" || len(o.GetOwnerReferences()) > 0 && !isClaim(o)
+}

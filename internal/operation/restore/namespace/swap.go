@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -24,7 +25,7 @@ import (
 const (
 	swapAnnotation     = "bastide/swap"     // the swapNote of a volume that is reserved for a claim
 	replacesAnnotation = "bastide/replaces" // the volume that its claim had before, if any
-	replacedAnnotation = "bastide/replaced" // the reclaim policy of a volume before it was kept
+	replacedAnnotation = reclaim.ReplacedAnnotation
 )
 
 // swapNote is what a later run needs to finish a swap, when the claim and its pods may be gone.

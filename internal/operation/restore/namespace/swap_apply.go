@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -135,6 +136,9 @@ func (s *SwapSurvey) removeOldClaims(ctx context.Context) error {
 		if err := s.protect(ctx, c, len(old) > 1); err != nil {
 			return err
 		}
+	}
+	if err := reclaim.Retain(ctx, s.API, s.otherDeletedClaims()); err != nil {
+		return err
 	}
 	for _, c := range old {
 		if c.DeletionTimestamp == nil {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 )
@@ -61,8 +62,7 @@ func (s *SwapSurvey) volumeObstacle(ctx context.Context, x *exchange) (string, e
 			why = x.Data.Lack(why)
 		}
 		return why, err
-	case target.DeletionTimestamp != nil,
-		target.Status.Phase == core.VolumeReleased && target.Spec.PersistentVolumeReclaimPolicy != retain:
+	case target.DeletionTimestamp != nil, reclaim.StateOf(target) == reclaim.Deleting:
 		return "the PersistentVolume " + x.target + " is being deleted", nil
 	case target.Status.Phase == core.VolumeBound && s.have.ClaimOf(x.target) != x.Claim:
 		return "the claim " + s.have.ClaimOf(x.target) + " uses the PersistentVolume " + x.target, nil

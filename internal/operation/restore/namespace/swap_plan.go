@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -37,7 +38,7 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 			Disruption: plan.None, Reason: s.describeVolume(x)})
 		claim := plan.Action{Step: blueprint.Step{Kind: kindClaim, Name: x.Claim}, Op: plan.Create, Disruption: plan.None,
 			Reason: "gets that volume"}
-		if x.before != "" && !x.lost {
+		if x.before != "" && !x.lost && !x.keepsVolume() {
 			claim.Op = plan.Update
 			claim.Reason += "; its old one is kept"
 			claim.Losses = []plan.Loss{{What: "the present data of the claim"}}
@@ -46,8 +47,12 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 	}
 	stage(volumes...)
 	if s.Replaces() {
-		stage(plan.Action{Step: blueprint.Step{Kind: kindPods, Name: s.Namespace}, Op: plan.Update,
-			Disruption: plan.None, Reason: "those that use these claims stop together, and start again"})
+		pods := plan.Action{Step: blueprint.Step{Kind: kindPods, Name: s.Namespace}, Op: plan.Update,
+			Disruption: plan.None, Reason: "those that use these claims stop together, and start again"}
+		for _, b := range s.otherDeletedClaims() {
+			pods.Detail = append(pods.Detail, b.Warning())
+		}
+		stage(pods)
 	}
 	stage(claims...)
 	return p
@@ -63,6 +68,27 @@ func (s *SwapSurvey) describeVolume(x *exchange) string {
 // Replaces says that a claim which exists has to go.
 func (s *SwapSurvey) Replaces() bool {
 	return slices.ContainsFunc(s.exchanges, func(x *exchange) bool { return x.old != nil && !x.Beside })
+}
+
+// ReplacesData reports whether a claim which exists gets another volume.
+func (s *SwapSurvey) ReplacesData() bool {
+	return slices.ContainsFunc(s.exchanges, func(x *exchange) bool {
+		return x.old != nil && !x.Beside && !x.keepsVolume()
+	})
+}
+
+// keepsVolume reports whether a deleted claim is only created again, with the volume that it has.
+func (x *exchange) keepsVolume() bool { return x.old != nil && x.old.Spec.VolumeName == x.target }
+
+// otherDeletedClaims returns the deleted claims outside the swap that go when it stops their pods.
+func (s *SwapSurvey) otherDeletedClaims() []reclaim.Binding {
+	return slices.DeleteFunc(reclaim.Bind(s.have.claims, s.have.volumes), func(b reclaim.Binding) bool {
+		swapped := slices.ContainsFunc(s.exchanges, func(x *exchange) bool { return x.Claim == b.Claim.Name })
+		stopped := slices.ContainsFunc(s.exchanges, func(x *exchange) bool {
+			return x.old != nil && slices.ContainsFunc(holding(s.have.pods, x.Claim), b.MountedBy)
+		})
+		return !b.Terminating() || swapped || !stopped
+	})
 }
 
 // Stops names the pods that are deleted for a claim.
@@ -101,7 +127,7 @@ func (s *SwapSurvey) ReadBack(ctx context.Context) (all []Swapped, err error) {
 				"something has deleted it again, such as Argo CD if git lacks it", "correct that, and run the command again")
 		}
 		done := Swapped{Claim: x.Claim, Point: x.Data.Backup.ID, Volume: v.Name}
-		if kept := have.volume(x.before); kept != nil && kept.DeletionTimestamp == nil {
+		if kept := have.volume(x.before); kept != nil && kept.DeletionTimestamp == nil && !x.keepsVolume() {
 			done.Kept = kept.Name
 		}
 		all = append(all, done)

@@ -214,6 +214,7 @@ func (b *bench) countsWhatIsThere() {
 	succeed(b.t, b.carryOut(s))
 	b.remove(dataClaim)
 	b.says(fmt.Sprintf("%+v", s.ReadBack(b.t.Context())), "Objects:4 Volumes:1", "Gone:[PersistentVolumeClaim data]")
+	b.says(fmt.Sprint(s.ReadBack(b.t.Context()).Failure()), "gone again: PersistentVolumeClaim data")
 }
 
 func (b *bench) prefersANamedPoint() {

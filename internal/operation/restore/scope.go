@@ -1,0 +1,136 @@
+package restore
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// scope narrows the plan of up to what a restore may do. The checkout may be stale, so whatever the file lacks stays.
+// Rights are the exception, because those of a person who has left must not come back.
+type scope struct {
+	// moved says that the snapshot is of an estate in another place, whose edge must not serve here.
+	moved bool
+	// listed are the deleting steps that the question has shown; nil before the question.
+	listed sets.Set[string]
+
+	spared  []string // what the last plan would have deleted
+	workers []string // the nodes among that
+}
+
+// prunes reports whether the restore deletes the objects that have left an add-on.
+func (s scope) prunes(addOn string) bool {
+	isEdge := addOn == estate.EdgeName || addOn == estate.EdgeCertificatesName
+	return addOn == estate.PeopleName || addOn == estate.TenantsName || isEdge && s.moved
+}
+
+// hold limits all later plans to the deletions of the plan that the user sees.
+func (s *scope) hold(shown plan.Plan) {
+	s.listed = sets.New[string]()
+	for _, a := range shown.Having(plan.Delete) {
+		s.listed.Insert(a.Step.ID)
+	}
+}
+
+// narrow takes the deletions out of a survey's plan, and out of the add-ons that it applies.
+func (s *scope) narrow(v *operation.Survey) {
+	s.spared = nil
+	s.workers = nil
+	for i, a := range v.Planned.Actions {
+		v.Planned.Actions[i] = s.narrowAction(a, v.Live)
+	}
+
+	if v.AddOns != nil {
+		v.AddOns.Prunes = s.prunes
+		v.AddOns.Dead = slices.Concat(v.AddOns.Dead, s.workers) // nobody has checked that they work
+	}
+	if len(s.spared) > 0 {
+		v.Live.Pending = append(slices.Clip(v.Live.Pending), advice.Sayf("the file lacks %s, which the restore has left "+
+			"alone; update your checkout if it is stale, and then run `%s`, which deletes what the file still lacks",
+			strings.Join(s.spared, ", "), advice.Up()).Text)
+	}
+}
+
+func (s *scope) narrowAction(a plan.Action, live plan.Live) plan.Action {
+	node, isNode := a.Step.Spec.(blueprint.RemovedNode)
+	givesRights := a.Step.Kind == blueprint.KindSSHKey || a.Step.Kind == blueprint.KindCredentials
+	shown := s.listed == nil || s.listed.Has(a.Step.ID)
+
+	switch {
+	case a.Step.Kind == blueprint.KindAddOn && s.prunes(a.Step.Name):
+		return a
+	case a.Step.Kind == blueprint.KindAddOn:
+		return s.spareObjects(a, live)
+	case isNode && len(node.Parts) == 0: // the snapshot has brought back the Node of a server that is gone
+		return a
+	case isNode:
+		s.spared = append(s.spared, "the node "+node.Node)
+		if node.Runs() && !node.Votes() {
+			s.workers = append(s.workers, node.Node)
+		}
+	case a.Op != plan.Delete, givesRights && shown:
+		return a
+	default:
+		s.spared = append(s.spared, "the "+string(a.Step.Kind)+" "+a.Step.Name)
+	}
+	return leftAlone(a)
+}
+
+// spareObjects returns the action of an add-on without the objects that have left the file.
+func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
+	if a.Op == plan.Delete {
+		s.spared = append(s.spared, "the add-on "+a.Step.Name)
+		return leftAlone(a)
+	}
+	if a.Op != plan.Update || a.Existing.Old == 0 {
+		return a
+	}
+
+	var lines, names []string
+	for _, line := range a.Detail {
+		if o := a.Objects[line]; o.Op == plan.ObjectDeleted || o.Op == plan.ObjectStays {
+			names = append(names, o.Name)
+		} else {
+			lines = append(lines, line)
+		}
+	}
+	what := "objects of the add-on " + a.Step.Name
+	if len(names) > 0 {
+		what += " (" + few(names) + ")"
+	}
+	s.spared = append(s.spared, what)
+
+	a.Detail = lines
+	a.Changes = slices.DeleteFunc(slices.Clone(a.Changes), func(c plan.Change) bool {
+		return c.Attribute == blueprint.OldObjectsAttribute
+	})
+	if len(a.Changes) == 0 && live.Steps[a.Step.ID].Settled {
+		return leftAlone(a)
+	}
+	return a
+}
+
+func leftAlone(a plan.Action) plan.Action {
+	return plan.Action{Step: a.Step, Op: plan.Keep, Disruption: plan.None}
+}
+
+// describe returns the sentences of the question about what the file lacks.
+func (s scope) describe() []string {
+	exceptions := "the rights of people, and the settings of tenants"
+	if s.moved {
+		exceptions = "the edge, " + exceptions
+	}
+
+	lines := []string{"What the backup has and the file lacks is not deleted, except " + exceptions}
+	if len(s.workers) > 0 {
+		lines = append(lines, "The file lacks these workers, which stay too: "+strings.Join(s.workers, ", "))
+	}
+	return lines
+}
