@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/operation/upgrade"
@@ -167,7 +168,7 @@ func holdsUp(r *round.Round, besides []string) string {
 		return "needs a person, because the plan also has " + strings.Join(besides, "; ")
 	case !w.Open(r.Now):
 		return "waits for the window, which opens on " + w.Next(r.Now).Format(windowTime)
-	case slices.ContainsFunc(withoutExternalHosts(r), holdsUpUpgrades) || len(r.Problems) > 0:
+	case slices.ContainsFunc(withoutClaimsOfTenants(r, withoutExternalHosts(r)), holdsUpUpgrades) || len(r.Problems) > 0:
 		return "waits until the estate is healthy"
 	}
 	return ""
@@ -202,4 +203,14 @@ func carryOut(ctx context.Context, s operation.Env) error {
 		return round.ErrNothing
 	}
 	return nil
+}
+
+// withoutClaimsOfTenants leaves out the claims that tenants have deleted, so that no tenant can stop upgrades that way.
+func withoutClaimsOfTenants(r *round.Round, all []problem.Problem) []problem.Problem {
+	return slices.DeleteFunc(all, func(p problem.Problem) bool {
+		deleted := p.Cause == problem.ClaimTerminating || p.Cause == problem.ClaimLost
+		return deleted && r.Estate.Tenants != nil && slices.ContainsFunc(r.Estate.Tenants.Names(), func(name string) bool {
+			return strings.HasPrefix(p.Subject, loss.Subject{Namespace: name}.String())
+		})
+	})
 }

@@ -13,22 +13,23 @@ import (
 	"bastide/internal/session"
 )
 
-// findLost compares the restore points with the claims and databases, when all else is read.
+// ofLostData are the causes that findLost reports.
+var ofLostData = []problem.Cause{problem.ClaimLost, problem.DatabaseLost, problem.ClaimTerminating}
+
+// findLost compares the restore points and retained volumes with the claims and databases, when all else is read.
 func (st *Status) findLost(ctx context.Context, s *session.Session) {
-	if !s.Estate.TakesPoints() {
+	if st.Points == nil && s.Estate.TakesPoints() {
+		st.Unchecked = append(st.Unchecked, ofLostData...)
 		return
 	}
-	if st.Points == nil {
-		st.Unchecked = append(st.Unchecked, problem.ClaimLost, problem.DatabaseLost)
-		return
-	}
+	points := cmp.Or(st.Points, &Points{})
 	f := st.lossFacts
-	f.Points = st.Points.All
-	if copies := st.Points.Copies; copies != nil {
-		f.Copies = copies.All
+	f.Points = points.All
+	if points.Copies != nil {
+		f.Copies = points.Copies.All
 	}
 	f.Restores = st.Restores
-	f.Unread = cmp.Or(f.Unread, st.Points.Unread)
+	f.Unread = cmp.Or(f.Unread, points.Unread)
 	if st.APIErr != nil {
 		f.Cluster = loss.Reading{Unread: st.APIErr}
 	}
@@ -37,7 +38,7 @@ func (st *Status) findLost(ctx context.Context, s *session.Session) {
 
 func (st *Status) takeLost(r lossreport.Report) {
 	if r.Unread != nil || r.Restoring {
-		st.Unchecked = append(st.Unchecked, problem.ClaimLost, problem.DatabaseLost)
+		st.Unchecked = append(st.Unchecked, ofLostData...)
 	}
 	if r.Unread != nil && st.APIErr == nil {
 		st.Pending = append(st.Pending, "could not check whether data is lost: "+oneLine(r.Unread.Error()))

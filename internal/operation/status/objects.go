@@ -36,9 +36,7 @@ func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	all.Go(func() { o.dns, o.dnsErr = readDNS(ctx, v.Cluster.Reach.Kubernetes) })
 	all.Go(func() { o.applications, o.applicationsErr = ReadApplications(ctx, v.Cluster.Reach.Kubernetes) })
 	all.Go(func() { o.unserved = edge.UnservedIngresses(ctx, v.Cluster.Reach.Kubernetes, v.Estate) })
-	if v.Estate.TakesPoints() {
-		all.Go(func() { o.claims = loss.Read(ctx, v) })
-	}
+	all.Go(func() { o.claims = loss.Read(ctx, v) })
 	if v.Estate.Maintenance.InCluster && !v.Reader.OfPod() {
 		all.Go(func() { o.rounds, o.roundsErr = incluster.ReadRounds(ctx, v.Cluster.Reach.Kubernetes) })
 	}

@@ -48,7 +48,7 @@ func (d *lostData) readBackups(ctx context.Context) (err error) {
 
 // addTo names the losses in the plan.
 func (d *lostData) addTo(ctx context.Context, v *operation.Survey) {
-	d.find(ctx, v.Survey)
+	d.find(ctx, v.Survey, !v.Planned.Empty())
 	p := &v.Planned
 	p.Pending = slices.Concat(d.told, p.Pending)
 	first := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return a.Op == plan.Create || a.Op == plan.Update })
@@ -61,10 +61,15 @@ func (d *lostData) addTo(ctx context.Context, v *operation.Survey) {
 	}
 }
 
-func (d *lostData) find(ctx context.Context, v *session.Survey) {
+// find looks for losses. Without points, only a retained volume can show one, so it asks the cluster only for a run that
+// changes something.
+func (d *lostData) find(ctx context.Context, v *session.Survey, changes bool) {
 	d.reading.Wait()
-	if len(d.facts.Points) > 0 {
+	hasPoints := len(d.facts.Points) > 0
+	if hasPoints || changes {
 		d.facts.Cluster = loss.ReadIfUp(ctx, v)
+	}
+	if hasPoints || len(d.facts.Cluster.Volumes) > 0 {
 		d.report = lossreport.Make(ctx, d.session, v, d.facts)
 	}
 	for _, p := range d.report.Problems() {
@@ -78,7 +83,7 @@ func (d *lostData) find(ctx context.Context, v *session.Survey) {
 
 // afterwards is what the result says. It reads again after a change, because a claim that exists has another command.
 func (d *lostData) afterwards(ctx context.Context, v *operation.Survey) []string {
-	unknown := d.report.Unread != nil || len(d.report.Losses) > 0
+	unknown := d.report.Unread != nil || len(d.report.Problems()) > 0
 	if !unknown || !v.Locked {
 		return d.told
 	}
@@ -88,6 +93,6 @@ func (d *lostData) afterwards(ctx context.Context, v *operation.Survey) []string
 		fresh.reading.Wait()
 		return d.told
 	}
-	fresh.find(ctx, now)
+	fresh.find(ctx, now, true)
 	return fresh.told
 }

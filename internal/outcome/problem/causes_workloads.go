@@ -55,9 +55,20 @@ var (
 		Topic:    OfWorkloads,
 		Severity: Critical,
 		Meaning: "A workload or the file wants a claim that is gone, or that has come back without its data. " +
-			"A restore point or an off-site copy has that data.",
+			"A retained volume, a restore point or an off-site copy has that data.",
 		Do: advice.Say("Run one of the two commands of the message, to " +
 			"[restore the data or let it go](restore.md#status-reports-lost-data)."),
+	})
+
+	ClaimTerminating = define(Entry{
+		Name:     "claim-terminating",
+		Topic:    OfWorkloads,
+		Severity: Critical,
+		Meaning: "A claim was deleted while a pod uses it. It goes when that pod ends, and so does its volume, " +
+			"unless that is retained.",
+		Do: advice.Say("Run the commands of the message, which " +
+			"[save the volume and the claim](volumes.md#save-a-claim-that-was-deleted-by-mistake). " +
+			"If you meant to delete the data, stop the pod."),
 	})
 
 	ClaimFull = define(Entry{

@@ -62,7 +62,7 @@ func NewGuard(ctx context.Context, e Estate, usable []store.Point) Guard {
 		// People stop an application that has come back empty. That ends its alert, but must not cost its data.
 		stopped := now
 		stopped.Wants = func(s Subject) bool { return now.Wants(s) || now.Paused != nil && now.Paused(s) }
-		return Find(usable, stopped), nil
+		return findInBothViews(usable, stopped), nil
 	})}
 }
 
@@ -89,9 +89,17 @@ func (g Guard) Keeps(id string) string {
 	return ""
 }
 
-// followed says that a later backup has the same life of a subject. One that a restore took does not count.
+// followed says that a later backup has the same life of a subject. One that a restore took does not count, and
+// neither does one from before a restore of this backup.
 func (g Guard) followed(p store.Point, s Subject) bool {
-	later := slices.DeleteFunc(after(g.usable, p.ID), func(other store.Point) bool { return other.Undoes.Point != "" })
+	since := p.ID
+	for _, other := range g.usable {
+		if other.Undoes.Point == p.ID {
+			since = max(since, other.ID)
+		}
+	}
+
+	later := slices.DeleteFunc(after(g.usable, since), func(other store.Point) bool { return other.Undoes.Point != "" })
 	if !s.IsDatabase() {
 		volume := s.volumeIn(p).Volume
 		return slices.ContainsFunc(later, func(other store.Point) bool { return s.volumeIn(other).Volume == volume })

@@ -67,6 +67,7 @@ type Present struct {
 	Databases map[string]bool    // those of the file, and whether they exist
 	Emptied   map[string]string  // see store.EmptyDatabases
 	LetGo     map[string]string  // the annotations of kube-system
+	Restored  LastRestore
 }
 
 // Kind says how data was lost.

@@ -192,3 +192,16 @@ func TestOnlyTheLastBackupOfLostDataStays(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRestoredPointStaysWhileItsClaimIsLost(t *testing.T) {
+	for _, volumes := range []string{"a a a", "a " + restored + " " + restored} {
+		points := daily(volumes)
+		points[2].Undoes.Point = idOf(1)
+		now := wanting(nil)
+		now.Restored = LastRestore{Point: idOf(1), At: day(3)}
+
+		if NewGuard(t.Context(), fakeEstate{now: now}, points).Keeps(idOf(1)) == "" {
+			t.Errorf("%s: the restored point may be pruned", volumes)
+		}
+	}
+}

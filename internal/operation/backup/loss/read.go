@@ -9,11 +9,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/kube"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/talos"
 )
 
 // Reading is all that the decision needs while no claim is missing or new.
@@ -23,6 +25,7 @@ type Reading struct {
 	Unread  error // why Kubernetes did not tell
 
 	system core.Namespace
+	mark   core.ConfigMap // of the last restore of etcd
 }
 
 // ErrNoCluster says that Kubernetes was not asked.
@@ -45,11 +48,23 @@ func Read(ctx context.Context, v *session.Survey) (r Reading) {
 		return err
 	})
 	calls.Go(func() error { return api.Get(ctx, "/api/v1/namespaces/kube-system", &r.system) })
+	if v.Estate.TakesPoints() {
+		calls.Go(func() error {
+			err := api.Get(ctx, "/api/v1/namespaces/"+talos.MarkNamespace+"/configmaps/"+talos.MarkName, &r.mark)
+			if apierrors.IsNotFound(err) {
+				return nil
+			}
+			return err
+		})
+	}
 	if err := calls.Wait(); err != nil {
 		return Reading{Unread: err}
 	}
 	return r
 }
+
+// LastRestore returns the restore that the cluster's data comes from.
+func (r Reading) LastRestore() LastRestore { return lastRestoreOf(r.mark.Data) }
 
 // ReadIfUp does not wait for a cluster that has not answered the survey.
 func ReadIfUp(ctx context.Context, v *session.Survey) Reading {
@@ -83,9 +98,9 @@ func (r Reading) Present(
 	}
 	claims, unasked := r.claims(ctx, v)
 	now = Present{Claims: claims, Databases: databases, Emptied: emptied, LetGo: r.system.Annotations,
-		Wants: func(Subject) bool { return true }}
+		Restored: r.LastRestore(), Wants: func(Subject) bool { return true }}
 	doubtful := map[string]bool{}
-	for _, l := range Find(records, now) {
+	for _, l := range findInBothViews(records, now) {
 		if !l.IsDatabase() && l.Kind != Dead {
 			doubtful[l.Namespace] = true
 		}

@@ -22,6 +22,7 @@ func (c Catalog) Records() (all []store.Point) {
 type Cure struct {
 	Point string
 	State State
+	Undo  bool // it has the state that a restore replaced
 }
 
 // Origin names the backup in a sentence.
@@ -32,30 +33,32 @@ func (c Cure) Origin() string {
 // Command restores from it. scope has the flags that say what is restored.
 func (c Cure) Command(scope []string) advice.Command { return command(scope, c.Point, c.State, "") }
 
-// Cure chooses the backup for one lost life. A point that a restore took counts only if no other has that data. now is
-// the claim, if it exists.
-func (c Catalog) Cure(s loss.Subject, life loss.Life, now loss.Claim) (found Cure) {
+// Cure chooses the backup for one lost life. It returns an undo point only if no other has that data. now is the claim,
+// if it exists.
+func (c Catalog) Cure(s loss.Subject, life loss.Life, now loss.Claim, restored loss.LastRestore) (undo Cure) {
 	of := store.PointVolume{Namespace: s.Namespace, Claim: s.Name, Volume: now.Volume, VolumeID: now.VolumeID}
 	ofLife := func(b Backup) bool {
 		return slices.ContainsFunc(life.Points, func(p store.Point) bool { return p.ID == b.ID })
 	}
 	d := c.Claim(Request{}, of)
-	if d.State.Usable() && ofLife(d.Backup) {
-		return Cure{d.Backup.ID, d.State}
+	undone := life.Points[0].ID == restored.Point // then even an undo point has the newest good data
+	if d.State.Usable() && ofLife(d.Backup) && !undone {
+		return Cure{Point: d.Backup.ID, State: d.State}
 	}
 	for _, b := range c.backups() {
 		switch state := b.stateOf(s, of); {
 		case !ofLife(b) || !state.Usable():
-		case !b.undo():
-			return Cure{b.ID, state}
-		case found.Point == "":
-			found = Cure{b.ID, state}
+		case !restored.IsUndo(b.Point):
+			return Cure{Point: b.ID, State: state}
+		case undo.Point == "":
+			undo = Cure{Point: b.ID, State: state, Undo: true}
 		}
 	}
-	if e := d.Earlier; found.Point == "" && e != nil && !s.IsDatabase() && !loss.Succeeds(life.Volume, e.Volume.Volume) {
-		return Cure{e.Backup.ID, e.State} // a restore has begun that life, so the one before has its earlier data
+	if e := d.Earlier; e != nil && !s.IsDatabase() && !loss.Succeeds(life.Volume, e.Volume.Volume) {
+		// A restore has begun that life, so the one before has its earlier data.
+		return Cure{Point: e.Backup.ID, State: e.State, Undo: restored.IsUndo(e.Backup.Point)}
 	}
-	return found
+	return undo
 }
 
 func (b Backup) stateOf(s loss.Subject, of store.PointVolume) State {

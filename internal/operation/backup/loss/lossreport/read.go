@@ -38,6 +38,10 @@ type Report struct {
 	now        loss.Present
 	volumes    []core.PersistentVolume
 	noInstance bool
+
+	retained          retainedVolumes
+	terminating       []terminatingClaim
+	deletedNamespaces map[string]bool // only those with retained volumes are asked for
 }
 
 // forReplica limits the wait for the copies.
@@ -47,7 +51,7 @@ const forReplica = 20 * time.Second
 func Make(ctx context.Context, s *session.Session, v *session.Survey, f Facts) Report {
 	_, instance := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
 	r := Report{backups: source.Catalog{Points: f.Points, Copies: f.Copies, LostZones: v.Estate.Scaleway.LostZones},
-		volumes: f.Cluster.Volumes, noInstance: !instance}
+		volumes: f.Cluster.Volumes, retained: findRetained(ctx, v, f.Cluster.Volumes), noInstance: !instance}
 	r.find(ctx, v, f)
 	if v.Estate.CopiesPoints() && f.Copies == nil && r.needsCopies() {
 		r.backups.Copies, r.backups.CopiesUnread = readCopies(ctx, s)
@@ -56,11 +60,21 @@ func Make(ctx context.Context, s *session.Session, v *session.Survey, f Facts) R
 	found := len(r.Losses)
 	r.Losses = slices.DeleteFunc(r.Losses, func(l loss.Loss) bool { return restoring(f.Restores, l) })
 	r.Restoring = len(r.Losses) < found
+	r.findDeletedNamespaces(ctx, v)
+
+	var err error
+	r.terminating, err = findTerminating(ctx, v, f)
+	r.Unread = cmp.Or(r.Unread, err)
 	return r
 }
 
 func (r *Report) find(ctx context.Context, v *session.Survey, f Facts) {
-	records := r.backups.Records()
+	records := r.retained.addTo(f.Cluster.LastRestore().WithoutAbandoned(r.backups.Records()), f.Cluster.Claims)
+	if len(records) == 0 && !v.Estate.TakesPoints() {
+		r.Unread = f.Cluster.Unread
+		return
+	}
+
 	now, err := f.Cluster.Present(ctx, v, f.Emptied, records)
 	r.now = now
 	r.Losses = loss.Find(records, now)
@@ -76,7 +90,9 @@ func (r *Report) needsCopies() bool {
 		lacks[loss.Subject{Name: name}] = !exists
 	}
 	for _, l := range r.Losses {
-		lacks[l.Subject] = r.backups.Cure(l.Subject, l.Original(), r.now.Claims[l.Subject]).Point != l.Original().Points[0].ID
+		life := l.Original()
+		local := r.backups.Cure(l.Subject, life, r.now.Claims[l.Subject], r.now.Restored)
+		lacks[l.Subject] = (local.Undo || local.Point != life.Points[0].ID) && !r.retained.has(l.Subject, life.Volume)
 	}
 	return slices.Contains(slices.Collect(maps.Values(lacks)), true)
 }

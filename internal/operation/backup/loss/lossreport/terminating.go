@@ -1,0 +1,74 @@
+package lossreport
+
+import (
+	"context"
+	"slices"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
+	"bastide/internal/operation/backup/loss"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
+	"bastide/internal/session"
+	"bastide/internal/store"
+)
+
+// terminatingClaim was deleted, and exists only until its pod ends.
+type terminatingClaim struct {
+	reclaim.Binding
+	pod string
+}
+
+// findTerminating lists the pods only of namespaces with a deleted claim. A claim that goes together with its pods is
+// no problem, and neither is one that a restore is replacing.
+func findTerminating(ctx context.Context, v *session.Survey, f Facts) (all []terminatingClaim, _ error) {
+	deleted := slices.DeleteFunc(reclaim.Bind(f.Cluster.Claims, f.Cluster.Volumes), func(b reclaim.Binding) bool {
+		return !b.Terminating() || slices.ContainsFunc(f.Restores.Parts, func(p store.PartRestore) bool {
+			return p.Namespace == b.Claim.Namespace && slices.Contains(p.Claims, b.Claim.Name) && p.As == ""
+		})
+	})
+	if len(deleted) == 0 {
+		return nil, nil
+	}
+
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return nil, err
+	}
+	defer api.Close()
+
+	podsIn := map[string][]core.Pod{}
+	for _, b := range deleted {
+		pods, listed := podsIn[b.Claim.Namespace]
+		if !listed {
+			if pods, err = kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+b.Claim.Namespace+"/pods", nil); err != nil {
+				return all, err
+			}
+			podsIn[b.Claim.Namespace] = pods
+		}
+
+		if i := slices.IndexFunc(pods, func(p core.Pod) bool { return b.MountedBy(p) && keepsRunning(p) }); i >= 0 {
+			all = append(all, terminatingClaim{b, pods[i].Name})
+		}
+	}
+	return all, nil
+}
+
+func keepsRunning(p core.Pod) bool {
+	return p.Spec.NodeName != "" && p.DeletionTimestamp == nil && !kube.Finished(p)
+}
+
+func (c terminatingClaim) problem() problem.Problem {
+	subject := loss.Subject{Namespace: c.Claim.Namespace, Name: c.Claim.Name}.String()
+	p := problem.Problem{Cause: problem.ClaimTerminating, Subject: subject, What: subject + " is being deleted",
+		Why:    "it goes when the pod " + c.pod + " ends; its volume is retained",
+		Advice: advice.Run(c.RestoreCommand(), "creates the claim again with the same volume, and restarts its pods")}
+
+	if !reclaim.Retains(&c.Volume) {
+		p.Why = "its volume is deleted as soon as the pod " + c.pod + " ends"
+		p.Advice = advice.Sayf("save the volume now with `%s`; then %s", c.RetainCommand(), p.Advice)
+	}
+	return p
+}
