@@ -91,6 +91,7 @@ func TestOnlyUpLowersTheRetention(t *testing.T) {
 		old.run(0, "plan --exit-code", "restore points from", "off-site copies from", first, firstSnapshot)
 		old.run(3, "up", first)
 		old.run(3, "upgrade", first)
+		old.run(3, "up --approved 00000000000000000000", "this is not the approved plan")
 		old.run(0, "up --yes", first)
 		old.backUp()
 

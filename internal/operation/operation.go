@@ -61,7 +61,7 @@ type Proposal struct {
 	Preface  string // is said before the question
 	Question string // empty for none
 	Loss     string // instead of the question: the user types the estate's name
-	Covers   bool   // the answer also counts for later questions, but not for a loss
+	Covers   bool   // the answer also counts for later questions, but not for a loss or a further deletion
 
 	Show  func()                      // optional
 	Check func(context.Context) error // optional; refuses a plan that would fail
@@ -99,7 +99,8 @@ func Run[S any](
 	defer func() { h.Release(ctx, err) }()
 	u.Resume(cmp.Or(p.Resume, l.Command()))
 	changes := newChanges(h)
-	repeats, covered := 0, false
+	repeats := 0
+	var given consent
 	for more := true; more; more = p.More {
 		before := p
 		if p, err = propose(ctx); err != nil || p.nothing() {
@@ -111,14 +112,15 @@ func Run[S any](
 		case p.Title != before.Title || !reflect.DeepEqual(before.Plan.Actions, p.Plan.Actions):
 			// another run just ended, or bastide can read more now
 			repeats = 0
-			if err := p.agree(ctx, asking{u, changes}, covered); err != nil {
+			if err := p.agree(ctx, asking{u, changes}, given.covers(p)); err != nil {
 				return err
 			}
 		case repeats == mostRepeats:
 			return outcome.Fail(p.Title+" makes no progress", "its steps report success, and the same plan is left each time",
 				advice.Sayf("run `%s` to see what still differs, and %s", advice.Bastide("plan", advice.Env), bugs.Report()))
 		}
-		repeats, covered = repeats+1, covered || p.Covers
+		repeats++
+		given.add(p)
 		u.Resume(cmp.Or(p.Resume, l.Command()))
 		changes.beginPlan(ctx, p.Plan)
 		if err := p.apply(run.Watching(ctx, changes.beginStep), u, h); err != nil {

@@ -70,6 +70,7 @@ func TestOperations(t *testing.T) {
 		"failed before more is done": {"bad+ bad+ b", "look show ask:bad begun look begun apply:bad", outcome.Failed},
 		"one answer covers the rest": {"a* a* b", "look show ask:a begun look begun apply:a look show begun apply:b", outcome.Done},
 		"but not a loss":             {"a* a* loss", "look show ask:a begun look begun apply:a look show type:loss begun apply:loss", outcome.Done},
+		"nor a further deletion":     {"a* a* rm", "look show ask:a begun look begun apply:a look show ask:rm begun apply:rm", outcome.Done},
 		"a loss without steps":       {"a+ a+ bare", "look show ask:a begun look begun apply:a look show type:bare begun apply:bare", outcome.Done},
 		"nor another first plan":     {"a* b", "look show ask:a begun look show ask:b begun apply:b", outcome.Done},
 		"no progress": {strings.Repeat("a+ ", 7), "look show ask:a begun" + strings.Repeat(" look begun apply:a", 5) + " look",
@@ -104,6 +105,9 @@ func TestOperations(t *testing.T) {
 					p.OtherWork = true
 				} else if step != "-" {
 					p.Plan.Actions = []plan.Action{{Step: blueprint.Step{ID: step}, Op: plan.Create}}
+				}
+				if step == "rm" {
+					p.Plan.Actions[0].Op = plan.Delete
 				}
 				return p, nil
 			})

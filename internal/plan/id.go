@@ -27,6 +27,9 @@ func (p Plan) ID() string {
 			}
 		}
 	}
+	for _, rule := range p.Lowered {
+		_, _ = fmt.Fprintf(h, "%q\n", rule)
+	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:10])
 }
 

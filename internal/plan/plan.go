@@ -70,6 +70,8 @@ type Plan struct {
 	Pending []string // what a person still has to complete; up does not
 	Notes   []string // what a reader could take for granted and must not
 
+	Lowered []string // the rules for backups that the run lowers; they have no step, but need approval too
+
 	Problems []Problem // preconditions that are not met; Make does not know them
 	Upgrade  *Plan     // what upgrade would do afterwards; only the command plan looks for it
 }

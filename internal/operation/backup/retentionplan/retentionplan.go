@@ -16,9 +16,9 @@ import (
 
 // Change is what a run does to the record. The zero value does nothing.
 type Change struct {
-	due    bool
-	lowers bool
-	notes  []string
+	due     bool
+	lowered []string // see plan.Plan.Lowered
+	notes   []string
 }
 
 // Read compares the file with the record that the last survey has read. It lists backups only for a lower rule. The
@@ -61,7 +61,7 @@ func (c *Change) compare(ctx context.Context, s *session.Session, k kind, from, 
 		note += "; that gives up none of the present ones yet"
 	}
 
-	c.lowers = true
+	c.lowered = append(c.lowered, k.name+" "+describe(from)+" "+describe(to))
 	c.notes = append(c.notes, note)
 }
 
@@ -78,6 +78,7 @@ func describe(r team.Rule) string {
 // AddTo names the change in a survey's plan.
 func (c Change) AddTo(v *operation.Survey) {
 	p := &v.Planned
+	p.Lowered = c.lowered
 	if p.Empty() { // such a plan shows no notes
 		p.Pending = slices.Concat(p.Pending, c.notes)
 	} else {
@@ -96,7 +97,7 @@ func (c Change) Propose(p *operation.Proposal) {
 	}
 	p.OtherWork = true
 
-	if c.lowers {
+	if len(c.lowered) > 0 {
 		p.Title += " with a lower retention" // the user is asked again if this shows only under the lock
 		p.Question = strings.TrimSpace(p.Question + " Keep fewer backups, as the plan says?")
 	}
