@@ -263,7 +263,7 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 	if err != nil {
 		return err
 	}
-	if err := r.guard().retainScaledAway(ctx, o, have); err != nil {
+	if apply, err := r.prepareScaleDown(ctx, o, have); err != nil || !apply {
 		return withoutSecrets(err, o, have)
 	}
 	offered, _, err := toApply(ctx, r.api, o, have)

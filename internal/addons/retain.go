@@ -92,10 +92,14 @@ func (g *volumeGuard) retainOwned(ctx context.Context, have *kube.Object) error 
 	return cmp.Or(err, reclaim.Retain(ctx, g.api, claims))
 }
 
-// retainScaledAway retains the volumes of the replicas that an object removes, before that is applied.
-func (g *volumeGuard) retainScaledAway(ctx context.Context, o, have *kube.Object) error {
-	claims, err := g.scaledAway(ctx, o, have)
-	return cmp.Or(err, reclaim.Retain(ctx, g.api, claims))
+// prepareScaleDown retains the volumes of the replicas that an object removes, before that is applied. A run that prunes
+// nothing leaves such an object as it is.
+func (r *rollout) prepareScaleDown(ctx context.Context, o, have *kube.Object) (apply bool, err error) {
+	claims, err := r.guard().scaledAway(ctx, o, have)
+	if err != nil || len(claims) > 0 && !r.prunes(r.name) {
+		return false, err
+	}
+	return true, reclaim.Retain(ctx, r.api, claims)
 }
 
 // retainTerminating retains the volumes of deleted claims, before the rollout can end their pods.
@@ -126,7 +130,7 @@ func (g *volumeGuard) planChanges(ctx context.Context, step *plan.Observed, a ad
 
 		have, _ := g.api.Find(ctx, o)
 		claims, _ := g.scaledAway(ctx, o, have)
-		addRetained(step, claims, "goes with its replica")
+		addRetained(step, claims, plan.GoesWithReplica)
 		if have != nil && slices.Contains(sights[i].changes, jobIsReplaced) {
 			_ = g.planOwned(ctx, step, have)
 		}
@@ -149,8 +153,8 @@ func (g *volumeGuard) planTerminating(ctx context.Context, steps map[string]plan
 
 func addRetained(step *plan.Observed, claims []reclaim.Binding, fate string) {
 	for _, b := range claims {
-		claim := ref{"v1", "PersistentVolumeClaim", b.Claim.Namespace, b.Claim.Name}
-		step.AddObject(claim.String()+": "+fate+"; its volume "+b.Volume.Name+" is retained",
-			claim.planned(plan.ObjectRetained))
+		claim := ref{"v1", "PersistentVolumeClaim", b.Claim.Namespace, b.Claim.Name}.planned(plan.ObjectRetained)
+		claim.Why = fate
+		step.AddObject(claim.Name+": "+fate+"; its volume "+b.Volume.Name+" is retained", claim)
 	}
 }

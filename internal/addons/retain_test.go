@@ -81,6 +81,7 @@ func retainsBeforeScalingDown(b *bench) {
 	defer b.removeClaims("data-shard-0", "data-shard-1")
 
 	b.manifest("shards", fmt.Sprintf(set, 1))
+	b.applyAsRestore("shards") // which leaves the replicas alone
 	b.says(b.plan(), "default/data-shard-1: goes with its replica", "!data-shard-0")
 	b.did(b.up(), ".", "apply persistentvolumes/data-shard-1", "apply statefulsets/shard")
 }
@@ -91,9 +92,13 @@ func sparedObjectsGoWithTheNextUp(b *bench) {
 	b.up()
 
 	b.manifest("spared", fmt.Sprintf(configMap, "older"))
-	l, p, live := b.survey(b.t.Context())
-	l.Prunes = func(string) bool { return false }
-	must(l.Apply(b.t.Context(), addOnsIn(p)["spared"], live))(b.t)
+	b.applyAsRestore("spared")
 
 	b.did(b.up(), "create|delete", "delete configmaps/newer")
+}
+
+func (b *bench) applyAsRestore(addOn string) {
+	l, p, live := b.survey(b.t.Context())
+	l.Prunes = func(string) bool { return false }
+	must(l.Apply(b.t.Context(), addOnsIn(p)[addOn], live))(b.t)
 }

@@ -18,8 +18,11 @@ type Object struct {
 	Op   ObjectOp
 	Kind string
 	Name string // with its kind, such as "Service web/old"
-	Why  string // why it stays
+	Why  string // why it stays, or why its volume is retained
 }
+
+// GoesWithReplica is the Why of a claim whose StatefulSet is scaled down.
+const GoesWithReplica = "goes with its replica"
 
 // Objects has the meaning of the lines of an add-on's Detail, by line. A screen that counts or sums up objects looks
 // each line up here, and does not read its words.

@@ -131,7 +131,7 @@ func (t *Layer) Notes(differs bool) (notes []string) {
 	if note := t.Memory.current().note(); note != "" && t.Inventory.HasServers() {
 		notes = append(notes, note)
 	}
-	if differs && t.Memory.fileIsOld() {
+	if differs && t.FileIsOld() {
 		notes = append(notes, "this file is older than the one that was applied last; "+vault.Pull+
 			", unless you mean to go back")
 	}

@@ -148,13 +148,6 @@ func (r reading) note() string {
 	return ""
 }
 
-// fileIsOld says that the file was applied once, and another one after it.
-func (m *Memory) fileIsOld() bool {
-	files := m.current().Files
-	i := slices.Index(files, m.Estate.Digest)
-	return i >= 0 && i < len(files)-1
-}
-
 // Counts reads how many permanent nodes each pool had at the last up. It is empty if the bucket does not remember.
 func (m *Memory) Counts(ctx context.Context) (map[string]int, error) {
 	have := m.read(ctx)

@@ -1,4 +1,16 @@
 package team
 
-// FileIsOld reports whether another file was applied after this one. The team may be nil.
-func (t *Layer) FileIsOld() bool { return t != nil && t.Memory.fileIsOld() }
+import (
+	"slices"
+
+	"bastide/internal/estate"
+)
+
+// isOld reports whether a file was applied once, and another one after it.
+func (r record) isOld(e *estate.Estate) bool {
+	i := slices.Index(r.Files, e.Digest)
+	return i >= 0 && i < len(r.Files)-1
+}
+
+// FileIsOld reports that for the file of this run. The team may be nil.
+func (t *Layer) FileIsOld() bool { return t != nil && t.Memory.current().isOld(t.Memory.Estate) }

@@ -128,6 +128,9 @@ func (m *Memory) Retention(ctx context.Context) (Retention, error) {
 		return Retention{}, fmt.Errorf(what+"was not read (%w); the next run tries again", have.unread)
 	case have.lost == damaged:
 		return Retention{}, errors.New(what + advice.Sayf("is damaged; `%s` writes it again", advice.Up()).Text)
+	case have.Retention == nil && have.isOld(m.Estate):
+		return Retention{}, errors.New(advice.Sayf("this file is older than the one that was applied last, whose "+
+			"retention is not recorded yet; update your checkout, and run `%s`", advice.Up()).Text)
 	}
 	return changeOf(have.Retention, m.Estate).From, nil
 }

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 
+	"bastide/internal/kube/reclaim"
 	core "k8s.io/api/core/v1"
 )
 
@@ -105,4 +106,9 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 
 // Abandoned names the pods for which a drain would refuse, because no controller would start them again. why is empty
 // if there is none.
-func (c Contents) Abandoned() (why string, remedy advice.Advice) { return abandoned(c.pods, c.tenants) }
+func (c Contents) Abandoned() (why string, remedy advice.Advice) {
+	if why, remedy = abandoned(c.pods, c.tenants); why != "" {
+		remedy = reclaim.SaveFirst(c.held).And(remedy)
+	}
+	return why, remedy
+}

@@ -164,9 +164,6 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 			return nil
 		}
 	}
-	if alone, remedy := abandoned(chosen, d.tenants); alone != "" {
-		return outcome.Fail(d.node.Name+" was not emptied", alone, advice.Sayf("%s; then %s", remedy, d.drainer.again()))
-	}
 
 	var held heldClaims
 	if held, d.apiErr = claimsHeldBy(ctx, d.api, pods); d.apiErr != nil {
@@ -176,6 +173,9 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 		return err
 	}
 
+	if alone, remedy := abandoned(chosen, d.tenants); alone != "" {
+		return outcome.Fail(d.node.Name+" was not emptied", alone, advice.Sayf("%s; then %s", remedy, d.drainer.again()))
+	}
 	if d.rounds == 0 && d.node.Ready {
 		returning := slices.DeleteFunc(slices.Clone(chosen), held.blocksSuccessor)
 		if d.apiErr = d.drainer.noteWorkloads(ctx, d.api, d.node, returning, d.say); d.apiErr != nil {

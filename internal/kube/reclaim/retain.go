@@ -2,6 +2,7 @@ package reclaim
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 
 	core "k8s.io/api/core/v1"
@@ -11,22 +12,25 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// Retain gives volumes the reclaim policy Retain, unless they have it.
+// Retain gives volumes the reclaim policy Retain. For one that has it already, it only tries to leave its mark.
 func Retain(ctx context.Context, api *kube.Client, bindings []Binding) error {
 	for _, b := range bindings {
-		if Retains(&b.Volume) {
+		if Retains(&b.Volume) && RetainedByBastide(&b.Volume) {
 			continue
 		}
 
-		change := core.PersistentVolume{Spec: core.PersistentVolumeSpec{ClaimRef: b.Volume.Spec.ClaimRef}}
-		SetRetain(&change)
-		change.Spec.ClaimRef = nil // a restore may have reserved the volume since it was read
-
-		if err := api.Patch(ctx, volumesURI+"/"+b.Volume.Name, change); err != nil && !apierrors.IsNotFound(err) {
+		err := api.Patch(ctx, volumesURI+"/"+b.Volume.Name, json.RawMessage(b.patch()))
+		if err != nil && !apierrors.IsNotFound(err) && !Retains(&b.Volume) {
 			return fmt.Errorf("the volume of the claim %s could not be retained: %w", b, err)
 		}
 	}
 	return nil
+}
+
+// patch returns the change that SetRetain makes.
+func (b Binding) patch() string {
+	return fmt.Sprintf(`{"spec":{"persistentVolumeReclaimPolicy":"Retain"},"metadata":{"annotations":{%q:%q}}}`,
+		retainedAnnotation, b.Claim.UID)
 }
 
 // ListTerminating lists the deleted claims that pods still hold. It makes one call if there is none.
@@ -45,8 +49,18 @@ func RetainTerminating(ctx context.Context, api *kube.Client) ([]Binding, error)
 
 // RetainCommand returns the command with which a user retains the volume.
 func (b Binding) RetainCommand() advice.Command {
-	return advice.Kubectl("patch", "persistentvolume", b.Volume.Name,
-		"--patch", `{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}`)
+	return advice.Kubectl("patch", "persistentvolume", b.Volume.Name, "--patch", b.patch())
+}
+
+// SaveFirst returns what has to come before any advice to end the pods of some claims. It is empty if that costs no
+// volume.
+func SaveFirst(bindings []Binding) (do advice.Advice) {
+	for _, b := range bindings {
+		if b.Terminating() && !Retains(&b.Volume) {
+			do = do.And(advice.Sayf("first save the volume of the deleted claim %s with `%s`", b.String(), b.RetainCommand()))
+		}
+	}
+	return do
 }
 
 // RestoreCommand returns the command that creates the claim again with this volume.

@@ -53,7 +53,7 @@ func Retains(v *core.PersistentVolume) bool {
 	return v.Spec.PersistentVolumeReclaimPolicy == core.PersistentVolumeReclaimRetain
 }
 
-// RetainedByBastide reports whether a volume would have gone with its last claim, had bastide not retained it.
+// RetainedByBastide reports whether bastide has retained a volume because it foresaw the end of its last claim.
 func RetainedByBastide(v *core.PersistentVolume) bool {
 	ref := v.Spec.ClaimRef
 	return ref != nil && ref.UID != "" && v.Annotations[retainedAnnotation] == string(ref.UID)

@@ -81,7 +81,7 @@ func (p *pendingDeletions) add(volume *core.PersistentVolume, graph ownerGraph) 
 	case reclaim.Ephemeral(claim):
 		p.fates[name] = claimEphemeral
 		return
-	case graph.losesParent(claim):
+	case graph.losesParent(claim), slices.ContainsFunc(claim.GetOwnerReferences(), isPod):
 		p.fates[name] = claimGoes
 	case claim.GetDeletionTimestamp() != nil:
 		p.fates[name] = claimRevived
@@ -91,6 +91,9 @@ func (p *pendingDeletions) add(volume *core.PersistentVolume, graph ownerGraph) 
 	}
 	p.keys = append(p.keys, "persistentvolumes/"+volume.Name)
 }
+
+// isPod recognises the owner that a StatefulSet gives to the claim of a replica which it is about to remove.
+func isPod(owner metav1.OwnerReference) bool { return owner.Kind == "Pod" }
 
 // cancel edits a marked snapshot, so that none of these deletions reaches a volume.
 func (p pendingDeletions) cancel(f *os.File, keys snapshot.Keys) error {

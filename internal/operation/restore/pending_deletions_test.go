@@ -24,6 +24,7 @@ func TestNoDeletionInASnapshotReachesAVolume(t *testing.T) {
 		values[key], err = yaml.YAMLToJSON(fmt.Appendf(nil, "{apiVersion: v1, "+format+"}", args...))
 		must(t, err)
 	}
+	put("pods/web/db-1", "kind: Pod, metadata: {namespace: web, name: db-1, uid: db-1}")
 	put("namespaces/ending", "kind: Namespace, metadata: {%s name: ending, uid: ending}", deleted)
 	for name, metadata := range map[string]string{"alive": "", "orphan": ownedBy("ConfigMap", "gone"), "cycle": ownedBy("ConfigMap", "cycle")} {
 		put("configmaps/web/"+name, "kind: ConfigMap, metadata: {%s namespace: web, name: %s, uid: %[2]s}", metadata, name)
@@ -40,6 +41,7 @@ func TestNoDeletionInASnapshotReachesAVolume(t *testing.T) {
 		"web/collected":   {metadata: ownedBy("ConfigMap", "orphan"), retained: true, mayGo: true},
 		"ending/inside":   {metadata: deleted, retained: true, terminating: true, mayGo: true},
 		"web/job-scratch": {metadata: deleted + ownedBy("Pod", "job"), terminating: true, mayGo: true},
+		"web/data-db-1":   {metadata: ownedBy("Pod", "db-1"), retained: true, mayGo: true},
 		"web/missing":     {retained: true},
 	}
 	for key, c := range claims {

@@ -89,18 +89,20 @@ func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
 		s.spared = append(s.spared, "the add-on "+a.Step.Name)
 		return leftAlone(a)
 	}
-	if a.Op != plan.Update || a.Existing.Old == 0 {
-		return a
-	}
 
 	var lines, names []string
 	for _, line := range a.Detail {
-		if o := a.Objects[line]; o.Op == plan.ObjectDeleted || o.Op == plan.ObjectStays {
+		switch o := a.Objects[line]; {
+		case o.Op == plan.ObjectDeleted, o.Op == plan.ObjectStays, o.Why == plan.GoesWithReplica:
 			names = append(names, o.Name)
-		} else {
+		case o.Op != plan.ObjectRetained || a.Existing.Old == 0: // otherwise its owner may be among those
 			lines = append(lines, line)
 		}
 	}
+	if a.Op != plan.Update || a.Existing.Old+len(names) == 0 {
+		return a
+	}
+
 	what := "objects of the add-on " + a.Step.Name
 	if len(names) > 0 {
 		what += " (" + few(names) + ")"

@@ -156,7 +156,7 @@ func TestWhoWantsAClaim(t *testing.T) {
 		{"", set + "replicas: 2}", true},
 		{"", "kind: PersistentVolumeClaim, metadata: {name: data-store-1}", true},
 	} {
-		w := Wishes{objects(c.cluster), objects(c.file)}
+		w := Wishes{Workloads: objects(c.cluster), File: objects(c.file)}
 		if w.Wants(data) != c.want || w.Wants(Subject{"other", data.Name}) {
 			t.Errorf("%+v", c)
 		}

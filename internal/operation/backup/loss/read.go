@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -106,6 +107,11 @@ func (r Reading) Present(
 		}
 	}
 	wishes, unread := readWishes(ctx, v, doubtful)
+	for _, volume := range r.Volumes {
+		if ref := volume.Spec.ClaimRef; reclaim.StateOf(&volume) == reclaim.Retained && reclaim.RetainedByBastide(&volume) {
+			wishes.Retained = append(wishes.Retained, Subject{ref.Namespace, ref.Name})
+		}
+	}
 	now.Wants = wishes.Wants
 	now.Paused = wishes.Paused
 	return now, cmp.Or(unlisted, unasked, unread)

@@ -24,6 +24,7 @@ var podSpecs = map[string]string{
 type Wishes struct {
 	Workloads []*kube.Object // in the cluster
 	File      []*kube.Object
+	Retained  []Subject // claims that a change by bastide has deleted, perhaps from a stale checkout
 }
 
 // Wants says whether one of them wants a claim with its data.
@@ -36,7 +37,8 @@ func (w Wishes) Wants(s Subject) (wanted bool) {
 		}
 		seen[id] = true
 		replica := replicaOf(o, s.Name)
-		if replica > 0 && at[string](o.Object, "spec.persistentVolumeClaimRetentionPolicy.whenScaled") == "Delete" {
+		disposable := at[string](o.Object, "spec.persistentVolumeClaimRetentionPolicy.whenScaled") == "Delete"
+		if replica > 0 && disposable && !slices.Contains(w.Retained, s) {
 			return false // it gets an empty volume each time that the set grows
 		}
 		wanted = wanted || id == "PersistentVolumeClaim/"+s.Name || mounts(o, s.Name) ||

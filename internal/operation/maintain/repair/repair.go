@@ -127,6 +127,9 @@ const forReturn = 3 * time.Minute
 
 func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, id string) error {
 	begun := time.Now()
+	if err := retainVolumes(ctx, v, n.Name); err != nil {
+		return err
+	}
 	record := n.Record
 	record.Reboots = record.reboots() // the next line replaces the one reboot that an older record has
 	record.Reboot = Attempt{Server: n.Server, Outage: n.Since, At: w.Now}
@@ -156,6 +159,16 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 		}
 	}
 	return nil
+}
+
+// retainVolumes keeps the volumes of a node's deleted claims, whose pods its kubelet ends after the reboot.
+func retainVolumes(ctx context.Context, v *session.Survey, node string) error {
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	return v.Cluster.Drainer.RetainVolumes(ctx, api, node)
 }
 
 func (s *step) replace(ctx context.Context) error {

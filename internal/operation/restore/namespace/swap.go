@@ -235,9 +235,25 @@ func (w Swap) Look(ctx context.Context) (*SwapSurvey, error) {
 				return nil, err
 			}
 		}
+		w.dropDeletedOwners(ctx, x)
 		s.exchanges = append(s.exchanges, x)
 	}
 	return s, nil
+}
+
+// dropDeletedOwners keeps the garbage collector from deleting the new claim for the reason that it deleted the old one.
+// An owner that cannot be read stays.
+func (w Swap) dropDeletedOwners(ctx context.Context, x *exchange) {
+	if x.note.Claim == nil {
+		return
+	}
+
+	claim := x.note.Claim.DeepCopy()
+	claim.OwnerReferences = slices.DeleteFunc(claim.OwnerReferences, func(r metav1.OwnerReference) bool {
+		owner, err := w.API.Find(ctx, reference(r.APIVersion, r.Kind, w.Namespace, r.Name))
+		return err == nil && (owner == nil || owner.GetUID() != r.UID || owner.GetDeletionTimestamp() != nil)
+	})
+	x.note.Claim = claim
 }
 
 func (s *SwapSurvey) exchangeOf(wish Wish) *exchange {
@@ -285,7 +301,8 @@ func (s *SwapSurvey) describeClaim(x *exchange, target, present *core.Persistent
 				StorageClassName: &x.like.Spec.StorageClassName, VolumeAttributesClassName: x.like.Spec.VolumeAttributesClassName,
 				Resources: core.VolumeResourceRequirements{Requests: x.like.Spec.Capacity}}}
 	}
-	if x.Beside && x.Volume != "" { // it may be the only copy of its data
+	rescued := x.keepsVolume() && x.like.Annotations[replacedAnnotation] == "" && noteOf(target).Claim == nil
+	if x.Beside && x.Volume != "" || rescued { // it may be the only copy of its data, and be deleted again
 		x.note.Policy = core.PersistentVolumeReclaimRetain
 	}
 	_, template := s.have.templateOf(x.Claim)

@@ -39,6 +39,9 @@ func (s *SwapSurvey) Check(ctx context.Context) error {
 		}
 	}
 	if len(obstacles) > 0 {
+		if save := reclaim.SaveFirst(reclaim.Bind(s.have.claims, s.have.volumes)); !save.IsZero() {
+			obstacles = slices.Insert(obstacles, 0, save.Text) // the others may advise to end a pod
+		}
 		return outcome.Refuse(nothingChanged, strings.Join(obstacles, "\n"), "correct that, and run the command again")
 	}
 	if len(volumes) == 0 {

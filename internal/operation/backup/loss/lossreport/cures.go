@@ -70,6 +70,10 @@ func (r *Report) advise(l loss.Loss) advice.Advice {
 	if l.IsDatabase() && r.noInstance {
 		do = advice.Sayf("create the instance with `%s`, and then %s", advice.Up(), do)
 	}
+	if r.deletedNamespaces[l.Namespace] && !r.backupKnowsVolume(cures[0]) {
+		do = do.And(advice.Sayf("then get the other objects back with `%s`, or with `%s` if there is no etcd snapshot",
+			advice.Bastide("restore", advice.Env, "--namespace", l.Namespace), advice.Up()))
+	}
 	if len(cures) > 1 {
 		do = do.And(advice.Say(cures[len(cures)-1].origin() + " has what was written after an earlier loss"))
 	}
@@ -95,39 +99,55 @@ func (r *Report) command(l loss.Loss, c cure) advice.Command {
 		return c.backup.Command(flagsOf(l))
 	}
 
-	var fromVolumes, fromBackup []string
-	allGoneInBackup := true
-	lostBefore := false
-	for _, other := range r.Losses {
-		if other.Namespace != l.Namespace {
-			continue
-		}
-
-		its := r.firstCure(other)
-		if its.volume != "" {
-			fromVolumes = append(fromVolumes, "--claim", other.Name, "--volume", its.volume)
-		} else if its == c {
-			fromBackup = append(fromBackup, "--claim", other.Name)
-		}
-		allGoneInBackup = allGoneInBackup && other.Kind == loss.Gone && its.backup == c.backup && r.backupKnowsVolume(its)
-		lostBefore = lostBefore || len(other.Lives) > 1
-	}
+	n := r.namespaceCures(l.Namespace, c)
 
 	// Without --point, the restore of a namespace gives each claim the retained volume that it has in the snapshot.
 	whole := []string{"--namespace", l.Namespace}
 	restore := advice.Bastide("restore", advice.Env).With(whole...)
-	newestHasClaims := r.deletedNamespaces[l.Namespace] && !lostBefore
+	newestHasClaims := r.deletedNamespaces[l.Namespace] && !n.lostBefore
 	switch {
-	case allGoneInBackup && len(fromVolumes) == 0:
+	case n.allGoneInBackup && len(n.fromVolumes) == 0:
 		return c.backup.Command(whole)
-	case allGoneInBackup && c.backup.State == source.Local && !newestHasClaims:
+	case n.allGoneInBackup && c.backup.State == source.Local && !newestHasClaims:
 		return restore.With("--snapshot", c.backup.Point)
+	case r.deletedNamespaces[l.Namespace] && !n.snapshotsKnowVolumes:
+		return advice.Sequence(advice.Kubectl("create", "namespace", l.Namespace), restore.With(n.fromVolumes...))
 	case r.deletedNamespaces[l.Namespace]:
 		return restore
 	case c.volume != "":
-		return restore.With(fromVolumes...)
+		return restore.With(n.fromVolumes...)
 	}
-	return c.backup.Command(slices.Concat(whole, fromBackup))
+	return c.backup.Command(slices.Concat(whole, n.fromBackup))
+}
+
+// namespaceCures sums up the cures of the lost claims in one namespace, as compared with one of them.
+type namespaceCures struct {
+	fromVolumes, fromBackup []string // flags that name the claims with retained volumes, and those with that cure
+	allGoneInBackup         bool     // no claim exists, and that cure's backup has them all
+	snapshotsKnowVolumes    bool
+	lostBefore              bool // a claim was lost more than once
+}
+
+func (r *Report) namespaceCures(namespace string, c cure) namespaceCures {
+	n := namespaceCures{allGoneInBackup: true, snapshotsKnowVolumes: true}
+	for _, l := range r.Losses {
+		if l.Namespace != namespace {
+			continue
+		}
+
+		its := r.firstCure(l)
+		if its.volume != "" {
+			n.fromVolumes = append(n.fromVolumes, "--claim", l.Name, "--volume", its.volume)
+		} else if its == c {
+			n.fromBackup = append(n.fromBackup, "--claim", l.Name)
+		}
+
+		known := r.backupKnowsVolume(its)
+		n.allGoneInBackup = n.allGoneInBackup && l.Kind == loss.Gone && its.backup == c.backup && known
+		n.snapshotsKnowVolumes = n.snapshotsKnowVolumes && known
+		n.lostBefore = n.lostBefore || len(l.Lives) > 1
+	}
+	return n
 }
 
 // backupKnowsVolume is false if a claim got its retained volume after the backup was taken.

@@ -53,6 +53,7 @@ func TestAdviceLeadsToTheNewestGoodData(t *testing.T) {
 		"retained beside an empty one":  {points: "a b", retained: retainedSince("a", 0), successor: true, want: "--volume a"},
 		"retained without a namespace":  {points: "a", retained: retainedSince("a", 0), noNamespace: true, want: "--namespace shop"},
 		"retained after a restore":      {points: "a", retained: retainedSince(restored, 2), want: "--volume " + restored},
+		"and without a namespace":       {points: "a", retained: retainedSince(restored, 2), noNamespace: true, want: "--volume " + restored},
 		"retained without any point":    {retained: retainedSince("a", 0), want: "--volume a"},
 		"retained by bastide":           {points: "b", retained: byBastide, successor: true, want: "--volume a"},
 		"an archive is no loss":         {retained: retainedSince("a", 0), successor: true},

@@ -49,15 +49,19 @@ func findTerminating(ctx context.Context, v *session.Survey, f Facts) (all []ter
 			podsIn[b.Claim.Namespace] = pods
 		}
 
-		if i := slices.IndexFunc(pods, func(p core.Pod) bool { return b.MountedBy(p) && keepsRunning(p) }); i >= 0 {
+		if i := slices.IndexFunc(pods, func(p core.Pod) bool { return b.MountedBy(p) && holdsClaim(p) }); i >= 0 {
 			all = append(all, terminatingClaim{b, pods[i].Name})
 		}
 	}
 	return all, nil
 }
 
-func keepsRunning(p core.Pod) bool {
-	return p.Spec.NodeName != "" && p.DeletionTimestamp == nil && !kube.Finished(p)
+// holdsClaim reports whether a pod runs, or ends only because its node is dead or drained.
+func holdsClaim(p core.Pod) bool {
+	disrupted := slices.ContainsFunc(p.Status.Conditions, func(c core.PodCondition) bool {
+		return c.Type == core.DisruptionTarget && c.Status == core.ConditionTrue
+	})
+	return p.Spec.NodeName != "" && (disrupted || p.DeletionTimestamp == nil && !kube.Finished(p))
 }
 
 func (c terminatingClaim) problem() problem.Problem {
@@ -66,6 +70,13 @@ func (c terminatingClaim) problem() problem.Problem {
 		Why:    "it goes when the pod " + c.pod + " ends; its volume is retained",
 		Advice: advice.Run(c.RestoreCommand(), "creates the claim again with the same volume, and restarts its pods")}
 
+	if c.Volume.DeletionTimestamp != nil { // nothing can take that back
+		p.What += " together with its PersistentVolume"
+		p.Advice = advice.Sayf("keep that object with `%s`, because you have to create it and the claim again after the "+
+			"pod has ended; or stop the writes, run `%s`, delete the pod, and restore that point",
+			advice.Kubectl("get", "persistentvolume", c.Volume.Name, "--output", "yaml"),
+			advice.Bastide("backup", "create", advice.Env))
+	}
 	if !reclaim.Retains(&c.Volume) {
 		p.Why = "its volume is deleted as soon as the pod " + c.pod + " ends"
 		p.Advice = advice.Sayf("save the volume now with `%s`; then %s", c.RetainCommand(), p.Advice)
