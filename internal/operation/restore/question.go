@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
 	"bastide/internal/talos/diagnosis"
 )
 
@@ -70,6 +72,7 @@ const staleFileWarning = "Your file is older than the one that was applied last,
 // next is the data of a member that takes the place of the snapshot, if any does.
 func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 	whole := *v
+	whole.Survey = withoutRemovedNodes(*v.Survey)
 	whole.Planned.Actions = slices.Clone(v.Planned.Actions)
 	for i, a := range whole.Planned.Actions {
 		if a.Step.Kind == blueprint.KindAddOn && (!r.committed || operation.Begins(v.Planned)) {
@@ -86,6 +89,16 @@ func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 		}
 	}
 	return &whole
+}
+
+// withoutRemovedNodes keeps the price from promising a saving for the nodes that the file lacks.
+func withoutRemovedNodes(v session.Survey) *session.Survey {
+	v.Live.Steps = maps.Clone(v.Live.Steps)
+	maps.DeleteFunc(v.Live.Steps, func(_ string, o plan.Observed) bool {
+		_, removed := o.Spec.(blueprint.RemovedNode)
+		return removed
+	})
+	return &v
 }
 
 // addOnAfterRestore returns the step of an add-on for the question. Only the restored cluster can tell its changes.
