@@ -15,6 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -365,6 +366,16 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 	if err == nil && last == nil {
 		return nil
 	}
+	return r.explain(o, failure, last)
+}
+
+// explain adds what the user can do to the last error about an object.
+func (r *rollout) explain(o *kube.Object, failure string, last error) error {
+	if unsafe, is := errors.AsType[*reclaim.RetainError](last); is {
+		return outcome.Fail("the add-on "+r.name+" has stopped before a change that would delete a volume", unsafe.Error(),
+			advice.Sayf("make sure that `%s` succeeds, then run the command again", unsafe.Binding.RetainCommand()))
+	}
+
 	do := advice.Sayf("correct the add-on, then run `%s` again", advice.Up())
 	if none := (*kube.NoKindError)(nil); errors.As(last, &none) {
 		do = advice.Sayf("correct its kind and apiVersion, or add the program that brings its "+

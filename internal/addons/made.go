@@ -72,6 +72,9 @@ func runs(ctx context.Context, api *kube.Client, image string) (bool, error) {
 
 // orphans warns about what nobody deletes at Scaleway once the file's profiles are applied.
 func (l *Layer) orphans(ctx context.Context, api *kube.Client, known inventories) ([]string, error) {
+	if !l.prunes(estate.StorageName) { // a restore removes no controller
+		return l.prefixWarnings(ctx, api, known)
+	}
 	var out, names []string
 	if _, on := known[estate.CloudControllerName]; on && !l.Estate.Addons.CloudController.On() {
 		services, err := ListServices(ctx, api)

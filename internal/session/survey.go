@@ -58,8 +58,8 @@ type Request struct {
 
 	AddressesOnly bool // nothing is planned, so a zone that does not answer may be left out
 
-	// SparesNodes says that the run removes no node that has left the file, so the add-ons go on listing those.
-	SparesNodes bool
+	// Spares says that the run leaves the nodes and add-ons alone that have left the file.
+	Spares bool
 	// Extra says whether the estate has a node of the autoscaler. By default it has those with a server.
 	Extra func(*scaleway.Inventory, estate.Node) bool
 	// Amend may change the graph and what was read of the cloud, before the nodes are asked.
@@ -224,8 +224,9 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 	installer := s.podInstaller(v, l)
 	v.Installer = installer
 	var spared []profile.SparedNode
-	if v.Request.SparesNodes {
+	if v.Request.Spares {
 		spared = profile.SparedNodes(v.Live)
+		l.Prunes = func(string) bool { return false } // the caller makes its exceptions before it applies any
 	}
 	l.Facts = func(ctx context.Context, known plan.Known) (profile.Facts, error) {
 		f, err := s.facts(ctx, v.Estate, known)

@@ -51,14 +51,15 @@ func (r *Recovery) wrote(mark map[string]string) bool {
 // The mark is a ConfigMap in the data itself. So a restored cluster says from its first moment
 // which snapshot it comes from, and a run that was killed can continue.
 const (
-	MarkNamespace = "kube-system"
-	MarkName      = "bastide-restore"
-	MarkSnapshot  = "snapshot"
-	MarkOfPoint   = "@point" // follows the ID under MarkSnapshot if volumes and databases were restored too
-	MarkToken     = "token"
-	MarkRestored  = "restored"
-	MarkFinished  = "finished" // when a restore was proven to be complete
-	markURI       = "/api/v1/namespaces/" + MarkNamespace + "/configmaps/"
+	MarkNamespace    = "kube-system"
+	MarkName         = "bastide-restore"
+	MarkSnapshot     = "snapshot"
+	MarkOfPoint      = "@point" // follows the ID under MarkSnapshot if volumes and databases were restored too
+	MarkToken        = "token"
+	MarkRestored     = "restored"
+	MarkFinished     = "finished"     // when a restore was proven to be complete
+	MarkEarlierPoint = "earlierPoint" // after a restore of etcd alone: the restore that its volumes come from
+	markURI          = "/api/v1/namespaces/" + MarkNamespace + "/configmaps/"
 )
 
 // observeRestore compares the data that etcd has with the snapshot. Without any data there is

@@ -12,6 +12,18 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
+// RetainError says that a volume would still be deleted with its claim.
+type RetainError struct {
+	Binding Binding
+	Err     error
+}
+
+func (e *RetainError) Error() string {
+	return fmt.Sprintf("the volume of the claim %s could not be retained: %v", e.Binding, e.Err)
+}
+
+func (e *RetainError) Unwrap() error { return e.Err }
+
 // Retain gives volumes the reclaim policy Retain. For one that has it already, it only tries to leave its mark.
 func Retain(ctx context.Context, api *kube.Client, bindings []Binding) error {
 	for _, b := range bindings {
@@ -21,7 +33,7 @@ func Retain(ctx context.Context, api *kube.Client, bindings []Binding) error {
 
 		err := api.Patch(ctx, volumesURI+"/"+b.Volume.Name, json.RawMessage(b.patch()))
 		if err != nil && !apierrors.IsNotFound(err) && !Retains(&b.Volume) {
-			return fmt.Errorf("the volume of the claim %s could not be retained: %w", b, err)
+			return &RetainError{b, err}
 		}
 	}
 	return nil

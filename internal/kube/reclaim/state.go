@@ -35,7 +35,7 @@ const (
 // StateOf returns the state of a volume.
 func StateOf(v *core.PersistentVolume) State {
 	switch {
-	case v.Status.Phase != core.VolumeReleased || v.Spec.ClaimRef == nil:
+	case v.Status.Phase != core.VolumeReleased:
 		return InUse
 	case !Retains(v):
 		return Deleting

@@ -51,6 +51,7 @@ type comparison struct {
 	databases []string          // of the file
 	rest      advice.Command    // restores a point, if only etcd is restored and there is one
 	rebuild   bool
+	fates     map[string]claimFate
 	doubt     error
 }
 
@@ -58,7 +59,8 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 	defer activity.Begin(ctx, "comparing the claims with those of "+d.Name)()
 	ctx, cancel := context.WithTimeout(ctx, forOtherPlace) // nothing here may hold up a rescue
 	defer cancel()
-	t := comparison{taken: d.Time, point: d.point, deleted: map[string]bool{}, rebuild: r.Rebuild != ""}
+	t := comparison{taken: d.Time, point: d.point, deleted: map[string]bool{}, rebuild: r.Rebuild != "",
+		fates: d.deletions.fates}
 	if p := c.Estate.Services.Postgres; p != nil {
 		t.databases = p.Databases
 	}
@@ -165,6 +167,8 @@ func (t comparison) claim(name string, row Change) Change {
 	then := t.then[name]
 	now := t.now[name]
 	switch {
+	case t.fates[name] == claimGoes:
+		row.Afterwards = "deleted again; its volume is retained"
 	case t.restores(name):
 		row.Afterwards = asOf(t.point.Taken)
 		row.replaced = !t.rebuild

@@ -295,7 +295,7 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 // request makes a survey plan the restore, as if the nodes that are set aside were gone.
 func (r *restore) request() session.Request {
 	if r.cameBack {
-		return session.Request{SkipDead: true, SparesNodes: true}
+		return session.Request{SkipDead: true, Spares: true}
 	}
 	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
 	var limits reach.Limits
@@ -303,7 +303,7 @@ func (r *restore) request() session.Request {
 		limits.Patience = reach.Defaults().Patience
 	}
 	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, SkipDead: true,
-		SparesNodes: true,
+		Spares: true,
 		Amend: func(v *session.Survey) error {
 			v.Graph.Restore(d.recovery.Snapshot)
 			v.Live = v.Live.Without(v.Graph, r.aside)

@@ -231,6 +231,9 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (*o
 			if err = e.Each(ctx, p, report, continuable(s.Apply)); err == nil {
 				err = r.readBack(ctx, s)
 			}
+			if err == nil && r.As == "" {
+				noteSource(ctx, e, r.swap.API, r.entry(), r.Claims)
+			}
 			if err == nil {
 				recordPart(ctx, e, (*store.Store).RemovePart, r.entry())
 			}

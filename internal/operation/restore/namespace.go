@@ -6,9 +6,12 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/kube"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/outcome"
@@ -112,6 +115,9 @@ func (r *namespaceRun) propose(ctx context.Context, s *namespace.Survey) (_ *ope
 			return err
 		}
 		r.done = s.ReadBack(ctx)
+		if s.FromPoint {
+			noteSource(ctx, e, s.API, r.entry, s.ClaimsFromPoint())
+		}
 		recordPart(ctx, e, (*store.Store).RemovePart, r.entry)
 		return nil
 	}
@@ -149,6 +155,15 @@ func closeNamespace(ctx context.Context, e operation.Env, entry store.PartRestor
 			recordPart(ctx, e, (*store.Store).RemovePart, entry)
 			return nil
 		}}
+}
+
+// noteSource tells status where some claims have got their data, so that it never advises a point that the user has
+// gone back over.
+func noteSource(ctx context.Context, e operation.Env, api *kube.Client, entry store.PartRestore, claims []string) {
+	source := loss.LastRestore{Point: entry.Point, At: time.Now()}
+	if err := loss.NoteRestore(ctx, api, entry.Namespace, claims, source); err != nil {
+		e.Notice("until the next restore point, status may advise a point from before this restore: " + err.Error())
+	}
 }
 
 // recordPart only warns, because such a restore replaces nothing, and the namespace has its own note of the progress.

@@ -73,3 +73,18 @@ func TestNoDeletionInASnapshotReachesAVolume(t *testing.T) {
 		}
 	}
 }
+
+func TestARestoreOfEtcdRemembersTheRestoredPoint(t *testing.T) {
+	s, _ := openStored(t, format1)
+	keys, err := backup.KeysOf(s)
+	must(t, err)
+	d := databaseWith(t, map[string][]byte{"namespaces/web": []byte(`{"apiVersion": "v1", "kind": "Namespace"}`)})
+
+	for _, id := range []string{"good" + pointMark, "later", "still later"} {
+		d.ID = id
+		must(t, cluster{operation.Env{Session: s}}.Prepare(d, "token"))
+		if have := earlierRestore(d, keys); have.Point != "good" {
+			t.Errorf("after the restore of %s, the mark has %v", id, have)
+		}
+	}
+}

@@ -7,7 +7,10 @@ import (
 	"strings"
 	"time"
 
+	core "k8s.io/api/core/v1"
+
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/outcome"
 	"bastide/internal/talos"
@@ -47,6 +50,9 @@ func (c cluster) Prepare(d *Data, token string) error {
 	now := time.Now()
 	mark := map[string]string{talos.MarkSnapshot: d.ID, "taken": d.Time.UTC().Format(time.RFC3339),
 		talos.MarkToken: token, talos.MarkRestored: now.UTC().Format(time.RFC3339)}
+	if earlier := earlierRestore(d, keys); earlier.Point != "" && d.point.ID == "" {
+		mark[talos.MarkEarlierPoint] = earlier.String()
+	}
 	if err := keys.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now); err != nil {
 		return fmt.Errorf("preparing the snapshot %s: %w", d.ID, err)
 	}
@@ -71,6 +77,16 @@ func (c cluster) Prepare(d *Data, token string) error {
 		Database: func() io.Reader { return io.NewSectionReader(d.file, 0, 1<<62) }}
 	c.Notice(fmt.Sprintf("the snapshot %s is good: %.1f MB, revision %d", d.ID, float64(d.facts.Size)/1e6, d.Revision))
 	return nil
+}
+
+// earlierRestore reads from the mark in a snapshot which point its volumes come from. Only advice depends on that.
+func earlierRestore(d *Data, keys snapshot.Keys) (none loss.LastRestore) {
+	const key = "configmaps/" + talos.MarkNamespace + "/" + talos.MarkName
+	objects, _ := typedObjects(d.file, keys, func(other string) bool { return other == key })
+	if mark, exists := objects[key].(*core.ConfigMap); exists {
+		return loss.RestoreInMark(mark.Data)
+	}
+	return none
 }
 
 // checkKeys refuses a snapshot whose Secrets the cluster could not read, and returns what made it.

@@ -93,8 +93,10 @@ func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
 	var lines, names []string
 	for _, line := range a.Detail {
 		switch o := a.Objects[line]; {
-		case o.Op == plan.ObjectDeleted, o.Op == plan.ObjectStays, o.Why == plan.GoesWithReplica:
+		case o.Op == plan.ObjectDeleted, o.Op == plan.ObjectStays:
 			names = append(names, o.Name)
+		case o.Why == plan.GoesWithReplica:
+			names = append(names, "the replica with "+o.Name+", whose StatefulSet was not applied")
 		case o.Op != plan.ObjectRetained || a.Existing.Old == 0: // otherwise its owner may be among those
 			lines = append(lines, line)
 		}

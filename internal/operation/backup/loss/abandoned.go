@@ -1,54 +1,98 @@
 package loss
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"time"
 
+	"bastide/internal/kube"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 )
 
-// LastRestore is the restore of a whole point that the cluster's data comes from. It is zero if there was none.
+// LastRestore is the restore of a point that some data comes from. It is zero if there was none.
 type LastRestore struct {
-	Point string
+	Point string // empty if a claim got an earlier volume instead
 	At    time.Time
 }
 
-// lastRestoreOf reads the mark that a restore leaves in the cluster.
-func lastRestoreOf(mark map[string]string) (none LastRestore) {
-	point, _, ofPoint := strings.Cut(mark[talos.MarkSnapshot], talos.MarkOfPoint)
-	at, err := time.Parse(time.RFC3339, mark[talos.MarkRestored])
-	if !ofPoint || err != nil {
+// String returns the form in which the cluster stores it.
+func (r LastRestore) String() string { return r.Point + "," + r.At.UTC().Format(time.RFC3339) }
+
+func parseRestore(text string) (none LastRestore) {
+	point, date, _ := strings.Cut(text, ",")
+	at, err := time.Parse(time.RFC3339, date)
+	if err != nil {
 		return none
 	}
 	return LastRestore{point, at}
 }
 
+// RestoreInMark returns the last restore of a whole point, by the mark that restores leave in the cluster.
+func RestoreInMark(mark map[string]string) LastRestore {
+	if point, _, ofPoint := strings.Cut(mark[talos.MarkSnapshot], talos.MarkOfPoint); ofPoint {
+		return parseRestore(point + "," + mark[talos.MarkRestored])
+	}
+	return parseRestore(mark[talos.MarkEarlierPoint])
+}
+
 // IsUndo reports whether a point has a state that a restore replaced. That ends when the user restores it.
 func (r LastRestore) IsUndo(p store.Point) bool { return p.Undoes.Point != "" && p.ID != r.Point }
 
+// Restores are the last restores of the cluster and of its claims.
+type Restores struct {
+	Cluster LastRestore
+	Notes   map[string]string // the annotations of kube-system; see NoteRestore
+}
+
+const restoredTopic = "restored"
+
+// NoteRestore records where some claims have got their data. The note is on kube-system, so it outlives them.
+func NoteRestore(ctx context.Context, api *kube.Client, namespace string, claims []string, r LastRestore) error {
+	notes := map[string]string{}
+	for _, name := range claims {
+		notes[Subject{namespace, name}.annotation(restoredTopic)] = r.String()
+	}
+	return api.Patch(ctx, "/api/v1/namespaces/kube-system",
+		map[string]map[string]map[string]string{"metadata": {"annotations": notes}})
+}
+
+// Of returns the last restore that concerned a claim or a database.
+func (r Restores) Of(s Subject) LastRestore {
+	if own := parseRestore(r.Notes[s.annotation(restoredTopic)]); own.At.After(r.Cluster.At) {
+		return own
+	}
+	return r.Cluster
+}
+
 // WithoutAbandoned returns the records without the data that restores have left on purpose: that of undo points, and of
 // the points between the restored one and its restore. Data that no other record has stays, so its loss is reported.
-func (r LastRestore) WithoutAbandoned(records []store.Point) (current []store.Point) {
-	var restored store.Point
-	if i := slices.IndexFunc(records, func(p store.Point) bool { return p.ID == r.Point }); i >= 0 {
-		restored = records[i]
+func (r Restores) WithoutAbandoned(records []store.Point) (current []store.Point) {
+	restoredFrom := map[Subject]time.Time{}
+	hasRegular := map[Subject]bool{}
+	for _, p := range records {
+		for _, s := range subjectsOf(p) {
+			last := r.Of(s)
+			hasRegular[s] = hasRegular[s] || !last.IsUndo(p)
+			if p.ID == last.Point {
+				restoredFrom[s] = p.Taken
+			}
+		}
 	}
-	inRestored := subjectsOf(restored)
-	inRegular := subjectsOf(slices.DeleteFunc(slices.Clone(records), r.IsUndo)...)
 
 	for _, p := range records {
-		var abandoned []Subject
-		if r.IsUndo(p) {
-			abandoned = inRegular
-		} else if p.Taken.After(restored.Taken) && !p.Taken.After(r.At) {
-			abandoned = inRestored
+		counts := func(s Subject) bool {
+			last := r.Of(s)
+			if last.IsUndo(p) {
+				return !hasRegular[s]
+			}
+			from, restored := restoredFrom[s]
+			return !restored || !p.Taken.After(from) || !p.Taken.Before(last.At)
 		}
-
 		current = append(current, Usable(p,
-			func(v store.PointVolume) bool { return !slices.Contains(abandoned, Subject{v.Namespace, v.Claim}) },
-			func(db store.PointDatabase) bool { return !slices.Contains(abandoned, Subject{Name: db.Name}) }))
+			func(v store.PointVolume) bool { return counts(Subject{v.Namespace, v.Claim}) },
+			func(db store.PointDatabase) bool { return counts(Subject{Name: db.Name}) }))
 	}
 	return current
 }

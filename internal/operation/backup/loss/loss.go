@@ -41,8 +41,11 @@ func (s Subject) String() string {
 
 // letGoKey is the annotation that gives up the subject's data until the point that it names. It is on kube-system,
 // because the claim and its namespace may be gone.
-func (s Subject) letGoKey() string {
-	prefix := strings.TrimPrefix(s.Namespace+".let-go.bastide/", ".")
+func (s Subject) letGoKey() string { return s.annotation("let-go") }
+
+// annotation returns the key of a note about the subject.
+func (s Subject) annotation(topic string) string {
+	prefix := strings.TrimPrefix(s.Namespace+"."+topic+".bastide/", ".")
 	if len(validation.IsQualifiedName(prefix+s.Name)) > 0 {
 		return fmt.Sprintf("%s%.8x", prefix, sha256.Sum256([]byte(s.Name)))
 	}
@@ -67,7 +70,7 @@ type Present struct {
 	Databases map[string]bool    // those of the file, and whether they exist
 	Emptied   map[string]string  // see store.EmptyDatabases
 	LetGo     map[string]string  // the annotations of kube-system
-	Restored  LastRestore
+	Restored  Restores
 }
 
 // Kind says how data was lost.
@@ -96,6 +99,9 @@ type Loss struct {
 
 // Original is the life that was lost first.
 func (l Loss) Original() Life { return l.Lives[len(l.Lives)-1] }
+
+// VolumeID returns the volume at Scaleway that was lost first; empty for a database.
+func (l Loss) VolumeID() string { return l.volumeIn(l.Original().Points[0]).VolumeID }
 
 // LetGo is the command that ends the loss without a restore.
 func (l Loss) LetGo() advice.Command {

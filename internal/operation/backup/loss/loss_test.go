@@ -198,7 +198,7 @@ func TestTheRestoredPointStaysWhileItsClaimIsLost(t *testing.T) {
 		points := daily(volumes)
 		points[2].Undoes.Point = idOf(1)
 		now := wanting(nil)
-		now.Restored = LastRestore{Point: idOf(1), At: day(3)}
+		now.Restored.Cluster = LastRestore{Point: idOf(1), At: day(3)}
 
 		if NewGuard(t.Context(), fakeEstate{now: now}, points).Keeps(idOf(1)) == "" {
 			t.Errorf("%s: the restored point may be pruned", volumes)

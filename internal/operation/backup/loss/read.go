@@ -64,8 +64,10 @@ func Read(ctx context.Context, v *session.Survey) (r Reading) {
 	return r
 }
 
-// LastRestore returns the restore that the cluster's data comes from.
-func (r Reading) LastRestore() LastRestore { return lastRestoreOf(r.mark.Data) }
+// Restores returns the restores that the cluster's data comes from.
+func (r Reading) Restores() Restores {
+	return Restores{RestoreInMark(r.mark.Data), r.system.Annotations}
+}
 
 // ReadIfUp does not wait for a cluster that has not answered the survey.
 func ReadIfUp(ctx context.Context, v *session.Survey) Reading {
@@ -99,7 +101,7 @@ func (r Reading) Present(
 	}
 	claims, unasked := r.claims(ctx, v)
 	now = Present{Claims: claims, Databases: databases, Emptied: emptied, LetGo: r.system.Annotations,
-		Restored: r.LastRestore(), Wants: func(Subject) bool { return true }}
+		Restored: r.Restores(), Wants: func(Subject) bool { return true }}
 	doubtful := map[string]bool{}
 	for _, l := range findInBothViews(records, now) {
 		if !l.IsDatabase() && l.Kind != Dead {

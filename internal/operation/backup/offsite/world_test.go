@@ -98,6 +98,7 @@ func (w *world) session(region string, via map[string]string) *session.Session {
 		Store: estate.Store{Bucket: "own-" + region,
 			Replica: &estate.Replica{Endpoint: vars["BASTIDE_REPLICA_ENDPOINT"], Region: "eu-west-1", Bucket: "copies"}},
 		Backup: &estate.Backup{Volumes: true, Copies: &estate.Copies{Keep: 1}}}
+	e.Backup.Etcd.Keep.Last = 1
 	s := session.New(e, session.Config{Writes: true, UserAgent: "bastide/test", Notice: func(string) {},
 		LookupEnv: func(name string) (string, bool) { v, ok := vars[name]; return v, ok }})
 	s.Use(w.bundle)

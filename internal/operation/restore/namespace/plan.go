@@ -283,3 +283,13 @@ func (c claim) hasData() bool { return c.lost == "" && (c.retained || c.from != 
 func mayEnd(o *kube.Object) bool {
 	return kindOf(o) == "Pod" || kindOf(o) == "Job.batch" || len(o.GetOwnerReferences()) > 0 && !isClaim(o)
 }
+
+// ClaimsFromPoint names the claims that get a new volume with the data of a point.
+func (s *Survey) ClaimsFromPoint() (names []string) {
+	for _, c := range s.claims {
+		if c.from != nil {
+			names = append(names, c.GetName())
+		}
+	}
+	return names
+}

@@ -272,6 +272,7 @@ func (s *SwapSurvey) exchangeOf(wish Wish) *exchange {
 		x.old = live
 	}
 	switch {
+	case noteOf(target).Claim == nil && x.keepsVolume(): // nothing is replaced, so there is nothing to undo
 	case noteOf(target).Claim != nil, target != nil && target == present:
 		x.before = target.Annotations[replacesAnnotation]
 	case present != nil:
@@ -301,9 +302,9 @@ func (s *SwapSurvey) describeClaim(x *exchange, target, present *core.Persistent
 				StorageClassName: &x.like.Spec.StorageClassName, VolumeAttributesClassName: x.like.Spec.VolumeAttributesClassName,
 				Resources: core.VolumeResourceRequirements{Requests: x.like.Spec.Capacity}}}
 	}
-	rescued := x.keepsVolume() && x.like.Annotations[replacedAnnotation] == "" && noteOf(target).Claim == nil
-	if x.Beside && x.Volume != "" || rescued { // it may be the only copy of its data, and be deleted again
-		x.note.Policy = core.PersistentVolumeReclaimRetain
+	rescued := x.like.Annotations[replacedAnnotation] == "" && (x.old != nil || present == nil)
+	if x.Volume != "" && (x.Beside || rescued) { // it may be the only copy of its data, and be deleted again
+		x.note.Policy = cmp.Or(noteOf(target).Policy, core.PersistentVolumeReclaimRetain)
 	}
 	_, template := s.have.templateOf(x.Claim)
 	x.size = max(template.Resources.Requests.Storage().Value(), x.note.Claim.Spec.Resources.Requests.Storage().Value())

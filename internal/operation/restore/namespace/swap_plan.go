@@ -38,7 +38,7 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 			Disruption: plan.None, Reason: s.describeVolume(x)})
 		claim := plan.Action{Step: blueprint.Step{Kind: kindClaim, Name: x.Claim}, Op: plan.Create, Disruption: plan.None,
 			Reason: "gets that volume"}
-		if x.before != "" && !x.lost && !x.keepsVolume() {
+		if x.before != "" && !x.lost {
 			claim.Op = plan.Update
 			claim.Reason += "; its old one is kept"
 			claim.Losses = []plan.Loss{{What: "the present data of the claim"}}
@@ -127,7 +127,7 @@ func (s *SwapSurvey) ReadBack(ctx context.Context) (all []Swapped, err error) {
 				"something has deleted it again, such as Argo CD if git lacks it", "correct that, and run the command again")
 		}
 		done := Swapped{Claim: x.Claim, Point: x.Data.Backup.ID, Volume: v.Name}
-		if kept := have.volume(x.before); kept != nil && kept.DeletionTimestamp == nil && !x.keepsVolume() {
+		if kept := have.volume(x.before); kept != nil && kept.DeletionTimestamp == nil {
 			done.Kept = kept.Name
 		}
 		all = append(all, done)

@@ -26,7 +26,7 @@ func (c cure) origin() string {
 // state that the user wanted to leave. undo is the one that would otherwise count.
 func (r *Report) cures(l loss.Loss) (all []cure, undo source.Cure) {
 	for _, life := range slices.Backward(l.Lives) {
-		c := cure{backup: r.backups.Cure(l.Subject, life, r.now.Claims[l.Subject], r.now.Restored)}
+		c := cure{backup: r.backups.Cure(l.Subject, life, r.now.Claims[l.Subject], r.now.Restored.Of(l.Subject))}
 		if c.backup.Undo {
 			undo, c.backup = c.backup, source.Cure{}
 		}

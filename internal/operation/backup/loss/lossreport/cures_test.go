@@ -45,7 +45,7 @@ func TestAdviceLeadsToTheNewestGoodData(t *testing.T) {
 	for name, c := range map[string]struct {
 		points                 string
 		retained               retainedVolumes
-		last                   loss.LastRestore
+		last, ofClaim          loss.LastRestore
 		successor, noNamespace bool
 		want                   string // the end of the command; empty if there is no problem
 	}{
@@ -62,18 +62,20 @@ func TestAdviceLeadsToTheNewestGoodData(t *testing.T) {
 		"an undo point is no cure":      {points: "a undo:" + restored, want: fromDay(1)},
 		"even if it is the only one":    {points: "undo:a", want: "backup list ENV"},
 		"an abandoned point is no cure": {points: "a a undo:a", last: loss.LastRestore{Point: idOf(1), At: day(3)}, want: fromDay(1)},
+		"also after a claim's restore":  {points: "a a", ofClaim: loss.LastRestore{Point: idOf(1), At: day(3)}, want: fromDay(1)},
 		"a point after the restore":     {points: "a undo:a a", last: loss.LastRestore{Point: idOf(1), At: day(2)}, want: fromDay(3)},
 		"the restore was undone":        {points: "a undo:a undo:a", last: loss.LastRestore{Point: idOf(2), At: day(3)}, want: fromDay(2)},
 	} {
+		restores := loss.Restores{Cluster: c.last, Notes: map[string]string{"shop.restored.bastide/data": c.ofClaim.String()}}
 		r := Report{retained: c.retained, deletedNamespaces: map[string]bool{"shop": c.noNamespace},
-			now: loss.Present{Restored: c.last, Wants: func(loss.Subject) bool { return true }}}
+			now: loss.Present{Restored: restores, Wants: func(loss.Subject) bool { return true }}}
 		r.backups.Copies = dailyCopies(c.points)
 		var claims []core.PersistentVolumeClaim
 		if c.successor {
 			claims = []core.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data"}}}
 			r.now.Claims = map[loss.Subject]loss.Claim{{Namespace: "shop", Name: "data"}: {Volume: "b", VolumeID: "b", Since: day(2)}}
 		}
-		r.Losses = loss.Find(r.retained.addTo(c.last.WithoutAbandoned(r.backups.Records()), claims), r.now)
+		r.Losses = loss.Find(r.retained.addTo(restores.WithoutAbandoned(r.backups.Records()), claims), r.now)
 
 		have := ""
 		for _, p := range r.Problems() {

@@ -35,6 +35,11 @@ func (r *Report) Problems() (all []problem.Problem) {
 			p.Subject = VolumeSubject(r.now.Claims[l.Subject].Volume)
 			p.Why = "its volume is deleted, or in a lost zone"
 		}
+		leftOnPurpose := l.Original().Points[0].ID == r.now.Restored.Of(l.Subject).Point
+		if r.unused[l.VolumeID()] && !leftOnPurpose {
+			p.Why += "; its volume " + l.VolumeID() + " is still at Scaleway without a PersistentVolume, and may have " +
+				"newer data than any point, so keep it until you have checked"
+		}
 		all = append(all, p)
 	}
 	return all
@@ -60,7 +65,7 @@ func (r *Report) inLostZone(l loss.Loss) bool {
 // Replaced names the PersistentVolumes whose claims have got another from a restore. Their loss harms nobody.
 func (r *Report) Replaced() (names []string) {
 	for _, v := range r.volumes {
-		if !reclaim.StateOf(&v).Kept() {
+		if !reclaim.StateOf(&v).Kept() || v.Spec.ClaimRef == nil {
 			continue
 		}
 		claim := r.now.Claims[loss.Subject{Namespace: v.Spec.ClaimRef.Namespace, Name: v.Spec.ClaimRef.Name}]

@@ -40,6 +40,7 @@ type Report struct {
 	noInstance bool
 
 	retained          retainedVolumes
+	unused            map[string]bool // IDs of the volumes at Scaleway that no PersistentVolume names
 	terminating       []terminatingClaim
 	deletedNamespaces map[string]bool // only those with retained volumes are asked for
 }
@@ -52,6 +53,7 @@ func Make(ctx context.Context, s *session.Session, v *session.Survey, f Facts) R
 	_, instance := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
 	r := Report{backups: source.Catalog{Points: f.Points, Copies: f.Copies, LostZones: v.Estate.Scaleway.LostZones},
 		volumes: f.Cluster.Volumes, retained: findRetained(ctx, v, f.Cluster.Volumes), noInstance: !instance}
+	r.unused = unusedVolumes(v, f.Cluster.Volumes)
 	r.find(ctx, v, f)
 	if v.Estate.CopiesPoints() && f.Copies == nil && r.needsCopies() {
 		r.backups.Copies, r.backups.CopiesUnread = readCopies(ctx, s)
@@ -69,7 +71,7 @@ func Make(ctx context.Context, s *session.Session, v *session.Survey, f Facts) R
 }
 
 func (r *Report) find(ctx context.Context, v *session.Survey, f Facts) {
-	records := r.retained.addTo(f.Cluster.LastRestore().WithoutAbandoned(r.backups.Records()), f.Cluster.Claims)
+	records := r.retained.addTo(f.Cluster.Restores().WithoutAbandoned(r.backups.Records()), f.Cluster.Claims)
 	if len(records) == 0 && !v.Estate.TakesPoints() {
 		r.Unread = f.Cluster.Unread
 		return
@@ -91,7 +93,7 @@ func (r *Report) needsCopies() bool {
 	}
 	for _, l := range r.Losses {
 		life := l.Original()
-		local := r.backups.Cure(l.Subject, life, r.now.Claims[l.Subject], r.now.Restored)
+		local := r.backups.Cure(l.Subject, life, r.now.Claims[l.Subject], r.now.Restored.Of(l.Subject))
 		lacks[l.Subject] = (local.Undo || local.Point != life.Points[0].ID) && !r.retained.has(l.Subject, life.Volume)
 	}
 	return slices.Contains(slices.Collect(maps.Values(lacks)), true)

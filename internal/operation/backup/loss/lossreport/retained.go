@@ -2,6 +2,7 @@ package lossreport
 
 import (
 	"context"
+	"path"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
 	"bastide/internal/store"
 )
@@ -22,7 +24,7 @@ type retainedVolumes []core.PersistentVolume
 // because the restore checks it again.
 func findRetained(ctx context.Context, v *session.Survey, volumes []core.PersistentVolume) (all retainedVolumes) {
 	for _, volume := range volumes {
-		if reclaim.StateOf(&volume) != reclaim.Retained || volume.DeletionTimestamp != nil {
+		if reclaim.StateOf(&volume) != reclaim.Retained || volume.Spec.ClaimRef == nil || volume.DeletionTimestamp != nil {
 			continue
 		}
 
@@ -93,13 +95,30 @@ func (r *Report) findDeletedNamespaces(ctx context.Context, v *session.Survey) {
 
 // isDeleted is false without an answer. The restore of a claim then names the right command itself.
 func isDeleted(ctx context.Context, v *session.Survey, namespace string) bool {
-	api, err := v.Cluster.Reach.Kubernetes()
+	k, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return false
 	}
-	defer api.Close()
+	defer k.Close()
 
 	var found core.Namespace
-	err = api.Get(ctx, "/api/v1/namespaces/"+namespace, &found)
+	err = k.Get(ctx, "/api/v1/namespaces/"+namespace, &found)
 	return apierrors.IsNotFound(err) || found.DeletionTimestamp != nil
+}
+
+// unusedVolumes finds the driver's volumes that Kubernetes has forgotten, as it does in a restore of etcd.
+func unusedVolumes(v *session.Survey, volumes []core.PersistentVolume) map[string]bool {
+	ids := map[string]bool{}
+	for _, it := range v.Inventory.Items {
+		if it.Kind == blueprint.KindClusterVolume && !api.Leaving(it.Status) {
+			ids[it.CloudID] = true
+		}
+	}
+
+	for _, volume := range volumes {
+		if csi := volume.Spec.CSI; csi != nil {
+			delete(ids, path.Base(csi.VolumeHandle))
+		}
+	}
+	return ids
 }
