@@ -92,8 +92,8 @@ func (g *volumeGuard) retainOwned(ctx context.Context, have *kube.Object) error 
 	return cmp.Or(err, reclaim.Retain(ctx, g.api, claims))
 }
 
-// prepareScaleDown retains the volumes of the replicas that an object removes, before that is applied. A run that prunes
-// nothing leaves such an object as it is.
+// prepareScaleDown retains the volumes of the replicas that an object removes, before that is applied. A run that
+// prunes nothing leaves such an object as it is.
 func (r *rollout) prepareScaleDown(ctx context.Context, o, have *kube.Object) (apply bool, err error) {
 	claims, err := r.guard().scaledAway(ctx, o, have)
 	if err != nil || len(claims) > 0 && !r.prunes(r.name) {

@@ -61,8 +61,8 @@ func (d *lostData) addTo(ctx context.Context, v *operation.Survey) {
 	}
 }
 
-// find looks for losses. Without points, only a retained volume can show one, so it asks the cluster only for a run that
-// changes something.
+// find looks for losses. Without points, only a retained volume can show one, so it asks the cluster only for a run
+// that changes something.
 func (d *lostData) find(ctx context.Context, v *session.Survey, changes bool) {
 	d.reading.Wait()
 	hasPoints := len(d.facts.Points) > 0
