@@ -47,7 +47,9 @@ func (c checkout) snapshots() (ids []string) {
 
 func (c checkout) hasOfEachKind(want int) {
 	c.t.Helper()
-	points, copies, snapshots := c.whole(), c.whole("--from", "replica"), c.snapshots()
+	points := c.whole()
+	copies := c.whole("--from", "replica")
+	snapshots := c.snapshots()
 	if len(points) != want || len(copies) != want || len(snapshots) != want {
 		c.t.Fatalf("want %d of each kind, have the points %v, the copies %v and the snapshots %v", want, points, copies, snapshots)
 	}

@@ -110,7 +110,8 @@ func (r Reading) Present(
 	}
 	wishes, unread := readWishes(ctx, v, doubtful)
 	for _, volume := range r.Volumes {
-		if ref := volume.Spec.ClaimRef; reclaim.StateOf(&volume) == reclaim.Retained && reclaim.RetainedByBastide(&volume) {
+		if reclaim.StateOf(&volume) == reclaim.Retained && reclaim.RetainedByBastide(&volume) {
+			ref := volume.Spec.ClaimRef
 			wishes.Retained = append(wishes.Retained, Subject{ref.Namespace, ref.Name})
 		}
 	}
