@@ -103,7 +103,7 @@ func (r *Report) command(l loss.Loss, c cure) advice.Command {
 
 	// Without --point, the restore of a namespace gives each claim the retained volume that it has in the snapshot.
 	whole := []string{"--namespace", l.Namespace}
-	restore := advice.Bastide("restore", advice.Env).With(whole...)
+	restore := advice.Bastide("restore", advice.Env, "--namespace", l.Namespace)
 	newestHasClaims := r.deletedNamespaces[l.Namespace] && !n.lostBefore
 	switch {
 	case n.allGoneInBackup && len(n.fromVolumes) == 0:
