@@ -73,10 +73,7 @@ func (t *text) Verdict(v Verdict) {
 	if len(rows) > 0 {
 		b.WriteString(t.tint(columns(rows, "  "), func(i int) bool { return v.Checks[i].Passed }))
 	}
-	for _, n := range v.NotRehearsed {
-		if n.AddOn != "" {
-			n.What += " of the add-on " + n.AddOn
-		}
+	for _, n := range joinStandIns(v.NotRehearsed) {
 		b.WriteString(t.paint.yellow("not rehearsed: ") + n.What + "\n  why: " + n.Why + "\n  do:  " + n.Do + "\n")
 	}
 	for _, n := range v.NotChecked {

@@ -93,12 +93,19 @@ func (a *Options) offerCharts(
 	if err != nil {
 		return nil, err
 	}
+
+	var hosts []string
+	for _, s := range standIns {
+		hosts = append(hosts, publisher(s.Chart))
+	}
+	slices.Sort(hosts)
+	do := fmt.Sprintf("run `%s` where you can reach %s or a mirror in %s; "+
+		"bring addons.lock and .charts here, then rehearse again",
+		advice.Bastide("render", "addons", advice.Env), strings.Join(slices.Compact(hosts), ", "), source.Variable)
+
 	var out []ui.NotRehearsed
 	for _, s := range standIns {
-		out = append(out, ui.NotRehearsed{AddOn: s.AddOn, What: s.String(), Why: s.Why,
-			Do: fmt.Sprintf("run `%s` where you can reach %s or a mirror in %s; "+
-				"bring addons.lock and .charts here, then rehearse again",
-				advice.Bastide("render", "addons", advice.Env), publisher(s.Chart), source.Variable)})
+		out = append(out, ui.NotRehearsed{AddOn: s.AddOn, What: s.String(), Why: s.Why, Do: do})
 	}
 	return out, nil
 }
