@@ -22,7 +22,7 @@ type Env struct {
 	*session.Session
 	User User
 
-	DeletesBuckets bool // the user gives up the buckets that have left the file, also a former store.bucket
+	AllowsNewBucket bool // store.bucket may change, because the user gives the old one up or rebuilds the estate
 }
 
 // Survey is a reading of the estate with its plan.
@@ -41,8 +41,14 @@ func (s Env) Hold(ctx context.Context) (context.Context, Lock, error) {
 	return ctx, journaled{h, s.Session}, err
 }
 
-var moveBucket = advice.Sayf("to delete them for good and begin again in the new bucket, run `%s`",
-	advice.Up("--delete-data", "buckets"))
+// adviceToMove says how to change store.bucket anyway. A restore needs the backups, so it never advises their deletion.
+func adviceToMove(r session.Request) advice.Advice {
+	if r.Recovery != nil {
+		return session.AskPlanToMove
+	}
+	return advice.Sayf("to delete them for good and begin again in the new bucket, run `%s`",
+		advice.Up("--delete-data", "buckets"))
+}
 
 // Look reads the estate and compares it with the file. Meanwhile it asks for prices. It refuses a file that names
 // a key which has left the estate, or a bucket that lacks its backups.
@@ -56,8 +62,8 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 		if barred := team.Barred(s.Estate, s.Vault()); len(barred) > 0 {
 			return append(barred, s.Memory.Named()...).Refusal() // the advised flag has to name them all
 		}
-		if !s.DeletesBuckets {
-			if err := s.RefuseNewBucket(ctx, v, moveBucket); err != nil {
+		if !s.AllowsNewBucket {
+			if err := s.RefuseNewBucket(ctx, v, adviceToMove(r)); err != nil {
 				return err
 			}
 		}

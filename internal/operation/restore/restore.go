@@ -95,6 +95,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	if err := ensureBundle(ctx, e, o); err != nil {
 		return operation.Result{}, err
 	}
+	e.AllowsNewBucket = o.Rebuild != ""
 	c, err := operation.NewConverger(e, "restore")
 	if err == nil {
 		err = runPhases(ctx, c, cluster{e}, o)

@@ -23,7 +23,7 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	if err := permitData(ctx, e.Session, data); err != nil {
 		return plan.Plan{}, err
 	}
-	e.DeletesBuckets = deletesBuckets(data)
+	e.AllowsNewBucket = deletesBuckets(data)
 	guards := guard.Ask(ctx, e.Session)
 	lost := askLostData(ctx, e.Session)
 	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, Amend: withBase(e.Session, base)})

@@ -73,7 +73,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 			"the file says protected: true, so `destroy --expired` would refuse, and it would cost money for ever",
 			"run the command without --ttl, or write protected: false")
 	}
-	e.DeletesBuckets = deletesBuckets(o.DeleteData)
+	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
 	c, err := operation.NewConverger(e, "up")
 	u := &up{Options: o, Converger: c, session: e.Session}
 	if err == nil {
