@@ -1,4 +1,4 @@
-# To try bastide: `make rehearse`. After each change: `make quick`. Before you push: `make test`. See CONTRIBUTING.md.
+# To try bastide: `make rehearse`. After each change: `make quick`. Before you push: `make test-all`. `make help` lists all targets.
 
 BIN    := $(CURDIR)/bin
 CACHE  := $(if $(BASTIDE_CACHE),$(BASTIDE_CACHE),$(HOME)/.cache/bastide)
@@ -19,7 +19,7 @@ export CGO_ENABLED := 0
 KUBERNETES := kube-apiserver kube-controller-manager kube-scheduler
 NODE := machined machined-1.14 etcd coredns pebble kube-proxy kubelet
 CILIUM := cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
-# What the tests of make test use as clients.
+# What the tests of make test-all use as clients.
 CLIENTS := kubectl scw helm
 
 SHELL := bash
@@ -67,27 +67,41 @@ release: ## binaries, packages, SBOMs and checksums in dist/; see docs/develop/r
 	VERSION=$(VERSION) LDFLAGS="$(LDFLAGS)" release/build.sh
 
 # The binary looks for Kubernetes in its own order; see docs/install.md. Where it would compile, it calls
-# tools/build.sh, so that make test finds the programs built.
+# tools/build.sh, so that make test-all finds the programs built.
 rehearse: export BASTIDE_TOOLS := $(YOUR_TOOLS)
 rehearse: export BASTIDE_BUILD_SCRIPT := $(CURDIR)/tools/build.sh
 rehearse: ## create and destroy examples/private in a simulated region; ARGS=--keep leaves it running
 	@tools/needs.sh rehearse
 	@$(MAKE) build
 	"$(BASTIDE)" rehearse examples/private $(ARGS)
+	@echo 'next: `bin/bastide init demo` writes a file of your own, and docs/getting-started.md goes on from there. `make test` runs the tests.' >&2
 
 docs: ## the documentation as a site in bin/docs; a dead link fails it
 	@rm -rf bin/docs
 	go run ./site bin/docs
 
-clean:
+clean: ## delete bin/
 	rm -rf bin
+
+help: ## this list
+	@sed -n 's/^\([a-z-]*\):.* ## /\1|/p' Makefile | awk -F'|' '{printf "  %-16s %s\n", $$1, $$2}'
+
+# The quick tier.
+
+test: ## the tests that need only Go; it installs nothing
+	@tools/needs.sh build
+	@echo 'testing without a cluster. Each package gets a line when it ends; the first run also compiles them.'
+	@BASTIDE= $(GOTEST) -p 3 ./... | $(REPORT)
+	@echo '`make test-all` adds the linters, whole clusters with real Kubernetes and PostgreSQL, and the race detector.'
 
 # The cluster tier.
 
-test: needs check size cluster-tools ## everything that CI runs: check, size, unit, stories and race
-	@$(MAKE) --keep-going unit stories race
+test-all: needs test test-rest ## everything that CI runs: test and test-rest
 
-needs: ## the packages that make test needs; root installs them, and others get the command
+test-rest: needs check size cluster-tools ## what CI runs after test: check, size, the cluster tier and race
+	@$(MAKE) --keep-going unit-rest stories race
+
+needs: ## the packages that make test-all needs; root installs them, and others get the command
 	@tools/needs.sh test
 
 # The linters read only lines that are newer than this commit.
@@ -136,8 +150,14 @@ CLUSTER = BASTIDE= BASTIDE_BUILT="$$(sha256sum "$(BASTIDE)")" $(GOTEST) -tags cl
 	-skip '$(if $(1),$(1)|)^programs-'$$(tools/needs.sh fingerprint $(KUBERNETES) $(CLIENTS))
 
 # The slowest packages come first, so that none runs alone at the end.
-unit: cluster-tools ## the tests near the code
-	$(CLUSTER) -p 3 ./internal/talos/region ./internal/scaleway ./internal/talos $(PACKAGES) | $(REPORT)
+SLOWEST := ./internal/talos/region ./internal/operation/restore ./internal/scaleway ./internal/talos
+
+unit: cluster-tools ## the tests near the code, of the quick and the cluster tier
+	$(CLUSTER) -p 3 $(SLOWEST) $(PACKAGES) | $(REPORT)
+
+unit-rest: cluster-tools
+	chosen=$$(go run ./tools/clustertests $(SLOWEST) $$(printf '%s\n' $(PACKAGES) | sed 's/^bastide/./')) && \
+		$(CLUSTER) -p 3 $$chosen | $(REPORT)
 
 # The race detector makes a test up to ten times as long. So it watches the binary and its region through
 # one life of an estate. The soak tier gives it every package too.

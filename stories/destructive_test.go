@@ -152,7 +152,7 @@ func carriesOut(args []string, entry string) bool {
 	return strings.HasPrefix(strings.Join(args, " "), name+" ") && (!hasFlag || has("--"+flag))
 }
 
-// conditionsInCI are the values that the conditions of scripts have in make test.
+// conditionsInCI are the values that the conditions of scripts have in make test-all.
 var conditionsInCI = map[string]bool{"cluster": true, "soak": false, "real": false, "charts": false, "common-charts": false}
 
 var (

@@ -3,7 +3,7 @@
 #
 #   tools/needs.sh build|rehearse|test|soak|cilium|disks
 #   tools/needs.sh history COMMIT
-#   tools/needs.sh fingerprint TOOL…   prints a digest that changes with what make test uses outside the checkout
+#   tools/needs.sh fingerprint TOOL…   prints a digest that changes with what make test-all uses outside the checkout
 #
 # On Debian and Ubuntu, root installs what is missing. Everywhere else the script names it and fails.
 set -euo pipefail

@@ -1,4 +1,4 @@
-# make test, for each change. CONTRIBUTING.md says how long that takes.
+# make test-all, for each change. CONTRIBUTING.md says how long that takes.
 name: test
 on:
   pull_request:

@@ -2,8 +2,8 @@
 //
 // The build tag of a file chooses the first tier that runs its tests, and each tier includes those before it:
 //
-//	no tag            go test ./...   needs Go alone
-//	cluster || soak   make test       also needs Kubernetes's control plane
+//	no tag            make test       needs Go alone
+//	cluster || soak   make test-all   also needs Kubernetes's control plane
 //	soak              make soak       also needs real Talos nodes, real charts, OpenTofu and a browser
 //
 // A test with a large table uses this package to play a fixed sample of it, and all of it in the soak tier.

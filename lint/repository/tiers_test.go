@@ -43,3 +43,16 @@ func TestEveryTestIsInATier(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestCIRunsAllOfMakeTestAll(t *testing.T) {
+	t.Chdir(root)
+	want := regexp.MustCompile(`(?m)^test-all: (.*) ##`).FindStringSubmatch(read(t, "Makefile"))[1]
+
+	var calls []string
+	for _, call := range regexp.MustCompile(`(?m)^(?:exec )?make (.*)`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
+		calls = append(calls, call[1])
+	}
+	if have := strings.Join(calls, " "); have != want {
+		t.Errorf(".ci/run makes %q, and make test-all makes %q", have, want)
+	}
+}

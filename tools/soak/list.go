@@ -47,7 +47,7 @@ func listTests(parts []string) ([]test, error) {
 	return slices.DeleteFunc(all, func(t test) bool { return !slices.Contains(parts, t.Part) }), err
 }
 
-// listScenes begins with the scenes that make test never plays.
+// listScenes begins with the scenes that make test-all never plays.
 func listScenes(part string) (tests []test) {
 	for _, folder := range []struct{ name, player string }{
 		{"soak", "TestScenes"}, {"cluster", "TestScenes"}, {"long", "TestLongScenes"},

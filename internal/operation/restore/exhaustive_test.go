@@ -210,7 +210,7 @@ func (s *search) explore(size int, kinds []string) int {
 // In every state of the control plane, the printed advice leads to a healthy cluster with the newest data that
 // could be read. That data always exists somewhere, and a question names each loss.
 func TestAdviceInEveryState(t *testing.T) {
-	for _, size := range []int{1, 3, 5} {
+	for _, size := range tier.Pick([]int{1, 3}, []int{1, 3, 5}, []int{1, 3, 5}) {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
 			t.Parallel()
 			s, all := &search{}, kinds

@@ -19,7 +19,7 @@ import (
 const module = "k8s.io/kubernetes"
 
 // Script is the environment variable in which make rehearse names tools/build.sh. That script then replaces
-// bastide's own build, because make test needs the script's programs and would compile Kubernetes a second time.
+// bastide's own build, because make test-all needs the script's programs and would compile Kubernetes again.
 const Script = "BASTIDE_BUILD_SCRIPT"
 
 // buildWith lets make's script build the programs. The script shows its own progress and errors. It may use a Go
@@ -62,7 +62,9 @@ func (k *Kubernetes) build(ctx context.Context, dir, version string) error {
 // compile builds one program in the folder work. It first counts the packages that Go's cache lacks, which also
 // downloads their modules.
 func (k *Kubernetes) compile(ctx context.Context, work, name, stamps string, progress Progress) error {
-	target := []string{"-mod=mod", "-trimpath", "-buildvcs=false", "-ldflags", stamps, module + "/cmd/" + name}
+	// With the compiler flags of make, the build reuses what make install has compiled.
+	target := []string{"-mod=mod", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-ldflags", stamps,
+		module + "/cmd/" + name}
 	list := slices.Concat([]string{"list", "-deps", "-f", "{{if .Stale}}{{.ImportPath}}{{end}}"}, target)
 	stale, err := k.runGo(ctx, work, &messages{note: progress.Note}, list...)
 	if err != nil {
