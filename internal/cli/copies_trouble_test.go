@@ -88,6 +88,7 @@ func TestNothingIsCreatedWithoutCopies(t *testing.T) {
 }
 
 func TestDoctorComparesCopies(t *testing.T) {
+	t.Setenv("LC_ALL", "C.UTF-8") // another locale gets no check marks
 	s := newStage(t)
 	s.hold().Release(t.Context()) // creates the bucket
 	s.want(outcome.Failed, "has no current copy of", "doctor", s.Env)

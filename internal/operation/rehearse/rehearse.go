@@ -127,9 +127,6 @@ func (r *rehearser) finish(ctx context.Context, v ui.Verdict) (err error) {
 
 // check refuses a rehearsal that this machine or these options cannot play.
 func (a *Options) check(e *estate.Estate) error {
-	if err := CanSimulate(e.HasMetal()); err != nil {
-		return err
-	}
 	if a.Nodes == "real" && !e.Public() && e.HasMetal() {
 		return outcome.Refuse("real nodes have no VLANs",
 			"servers of Elastic Metal need one to join the private network of "+e.Name,
@@ -138,6 +135,9 @@ func (a *Options) check(e *estate.Estate) error {
 	if a.Nodes == "real" && rehearsal.LosesData(a.Fault) {
 		return outcome.Refuse("real nodes cannot rehearse "+a.Fault, "they cannot reset their disks, which a restore needs",
 			"remove --nodes real")
+	}
+	if err := CanSimulate(e.HasMetal()); err != nil {
+		return err
 	}
 	if err := a.CanRun(e); err != nil {
 		return err
