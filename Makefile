@@ -88,10 +88,10 @@ help: ## this list
 
 # The quick tier.
 
-test: ## the tests that need only Go; it installs nothing
-	@tools/needs.sh build
+test: ## the tests that need only Go and Linux; it installs nothing
+	@tools/needs.sh quick
 	@echo 'testing without a cluster. Each package gets a line when it ends; the first run also compiles them.'
-	@BASTIDE= $(GOTEST) -p 3 ./... | $(REPORT)
+	@BASTIDE= $(GOTEST) -skip '^programs-'$$(tools/needs.sh fingerprint) -p 3 ./... | $(REPORT)
 	@echo '`make test-all` adds the linters, whole clusters with real Kubernetes and PostgreSQL, and the race detector.'
 
 # The cluster tier.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that this machine has what a target of make needs, before that target starts.
 #
-#   tools/needs.sh build|rehearse|test|soak|cilium|disks
+#   tools/needs.sh build|quick|rehearse|test|soak|cilium|disks
 #   tools/needs.sh history COMMIT
 #   tools/needs.sh fingerprint TOOL…   prints a digest that changes with what make test-all uses outside the checkout
 #
@@ -91,11 +91,12 @@ fingerprint() {
 case ${1:-} in
 fingerprint) fingerprint "${@:2}" ;;
 build) need_go ;;
+quick) need_linux; need_go ;;
 rehearse) need_linux; need_go; need_programs "${base[@]}" ;;
 test) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" ;;
 soak) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" "${soak[@]}" ;;
 cilium) need_linux; need_go; need_programs clang-19=clang-19 xtables-nft-multi=iptables ipset=ipset ;;
 disks) need_linux; need_go; need_programs "${base[@]}" "${disks[@]}"; need_guest_host ;;
 history) need_commit "$2" ;;
-*) fail "usage: tools/needs.sh build|rehearse|test|soak|cilium|disks, or history COMMIT" ;;
+*) fail "usage: tools/needs.sh build|quick|rehearse|test|soak|cilium|disks, or history COMMIT" ;;
 esac

@@ -44,6 +44,30 @@ func TestEveryTestIsInATier(t *testing.T) {
 	}
 }
 
+// tools/clustertests reads only test files, and only the name tier. It would miss a difference that comes another way.
+func TestOnlyTestFilesAskForTheClusterTier(t *testing.T) {
+	t.Chdir(root)
+	asks := regexp.MustCompile(`tier\.(Pick|Cluster|Binary)\b|(?m)^//go:build .*cluster`)
+	alias := regexp.MustCompile(`(?m)^\t\S+ "bastide/internal/tier"`)
+
+	err := filepath.WalkDir(".", func(file string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(file) != ".go" || slices.Contains([]string{"internal/tier", "tools/clustertests"}, filepath.Dir(file)) {
+			return err
+		}
+		hidden := asks
+		if strings.HasSuffix(file, "_test.go") {
+			hidden = alias
+		}
+		if found := hidden.FindString(read(t, file)); found != "" {
+			t.Errorf("%s has %s, so make test-rest could leave out tests that differ in the cluster tier", file, found)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestCIRunsAllOfMakeTestAll(t *testing.T) {
 	t.Chdir(root)
 	want := regexp.MustCompile(`(?m)^test-all: (.*) ##`).FindStringSubmatch(read(t, "Makefile"))[1]
