@@ -45,7 +45,7 @@ func (d *Databases) Dump(_, name string) ([]byte, error) {
 }
 
 // Load fails for a poisoned value. What the database has stays beside it.
-func (d *Databases) Load(_, name string, dump []byte, _ bool) error {
+func (d *Databases) Load(_, name string, dump []byte, _ hardware.LoadOptions) error {
 	value := strings.TrimPrefix(string(dump), dumpHeader)
 	if strings.HasSuffix(value, ledger.Poison) {
 		return errors.New("function unaccent(text) does not exist")
@@ -62,6 +62,9 @@ func (d *Databases) Load(_, name string, dump []byte, _ bool) error {
 // Sizes are not known.
 func (*Databases) Sizes(string) map[string]int64 { return nil }
 
+// CustomGrants returns none, because the model has no tables.
+func (*Databases) CustomGrants(string) []hardware.DatabaseGrant { return nil }
+
 // Write does nothing to a database that does not exist.
 func (d *Databases) Write(name string, value ledger.Value) {
 	d.mu.Lock()
@@ -75,12 +78,13 @@ func (d *Databases) Write(name string, value ledger.Value) {
 func (d *Databases) Read(name string) ledger.Value {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	opens := func(g hardware.DatabaseGrant) bool { return g.Database == name && g.Role == name && g.Permission == "all" }
 	switch {
 	case d.instance.ID == "":
 		return ledger.Removed
 	case d.values[name] == "":
 		return ledger.Gone
-	case !slices.Contains(d.instance.Grants, hardware.DatabaseGrant{Database: name, Role: name, Permission: "all"}):
+	case !slices.ContainsFunc(d.instance.Grants, opens):
 		return ledger.Closed
 	}
 	return d.values[name]

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -37,15 +36,18 @@ func (a *app) iamCommand() *cobra.Command {
 estate, each with the least rights: for bastide, for plans in CI, the cloud
 controller, the storage driver, reading secrets, and pulling images. Only what the
 file uses is included. With NAME, such as cloud-controller, it prints the commands for this one.
+The name cluster stands for all keys that bastide up gives to programs in the cluster.
 Read the commands before you pipe them to sh. They stop at the first error. Each run
 sets the rights again, and creates a key only if the last one expires soon. New keys
 fit your organization's limit on their life.
 
-bastide itself does not change IAM. This command only reads the file.`,
+bastide itself does not change IAM. If you have an API key, this command names the
+project, and warns if a new estate would share it.`,
 		Example: `  bastide iam envs/staging
+  bastide iam envs/staging cluster
   bastide iam envs/staging cloud-controller
   bastide iam envs/staging --output json`,
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if days < 1 || days > iam.KeyDays {
 				return outcome.Refuse(fmt.Sprintf("--days cannot be %d", days),
 					fmt.Sprintf("a key lives for 1 to %d days", iam.KeyDays), "write a number such as 29")
@@ -62,12 +64,14 @@ bastide itself does not change IAM. This command only reads the file.`,
 				return err
 			}
 			if len(args) == 2 {
-				needed = slices.DeleteFunc(needed, func(v iam.Application) bool { return v.Name != e.Name+"-"+args[1] })
+				needed = iam.Select(e, needed, args[1])
 			}
 			if len(needed) == 0 {
 				return outcome.Refuse("the estate needs no key for "+args[1], "the file does not use it",
 					advice.Sayf("`%s` lists the keys that it needs", advice.Bastide("iam", advice.Env)))
 			}
+
+			a.showProject(cmd.Context(), e)
 			if a.output != "json" {
 				_, err := io.WriteString(a.out, iam.Script(e, needed, newKey))
 				return err

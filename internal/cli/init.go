@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strings"
@@ -9,10 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation"
 	"bastide/internal/operation/wizard"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/ui"
 )
 
@@ -91,9 +94,14 @@ func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
 	}
 	r, err := wizard.Run(cmd.Context(), c)
 	if err == nil {
+		a.showProject(cmd.Context(), r.Estate)
 		a.showEnvironment(dir, r)
 	}
 	return err
+}
+
+func (a *app) showProject(ctx context.Context, e *estate.Estate) {
+	operation.ShowProject(ctx, api.Options{Estate: e, UserAgent: "bastide/" + Version}, a.ui.Notice)
 }
 
 func (a *app) showEnvironment(dir string, r *wizard.Result) {

@@ -14,6 +14,8 @@ const (
 	MaintainName = "maintain"
 	// MaintainPod is the name of that add-on's objects in kube-system.
 	MaintainPod = "bastide-maintain"
+	// PodImageName is the name of its image within the registry namespace.
+	PodImageName = "bastide"
 )
 
 // Period returns Every as a duration.
@@ -31,14 +33,6 @@ func (e *Estate) PushesPodImage() bool {
 func (e *Estate) PodNamespace() string {
 	sum := sha256.Sum256([]byte(strings.ToLower(e.Scaleway.Project) + " " + e.Name))
 	return fmt.Sprintf("bastide-%s-%x", strings.TrimRight(e.Name[:min(len(e.Name), 30)], "-"), sum[:4])
-}
-
-// RegistryHost is Scaleway's container registry in the estate's region.
-func (e *Estate) RegistryHost() string { return "rg." + e.Scaleway.Region + ".scw.cloud" }
-
-// PodRepository is the name of the pod's image, without a digest.
-func (e *Estate) PodRepository() string {
-	return e.RegistryHost() + "/" + e.PodNamespace() + "/bastide"
 }
 
 // Any says whether somebody hears of problems.

@@ -26,11 +26,14 @@ func (u DatabaseUser) SecretName() string { return "postgres-" + strings.Replace
 // ValueName names one key of the user's secret in Secret Manager. No name in secrets.values has this form.
 func (u DatabaseUser) ValueName(key string) string { return "postgres/" + u.Name + "/" + key }
 
+// LoginCertificate is the part of a login that comes from the database instance, and not from Secret Manager.
+const LoginCertificate = "certificate"
+
 // LoginValues are the secrets that the add-on LoginsName needs, by name. The file does not declare them.
 func (e *Estate) LoginValues() map[string]SecretValue {
 	out := map[string]SecretValue{}
 	for _, u := range e.Logins() {
-		for _, key := range []string{"host", "port", "password"} {
+		for _, key := range []string{"host", "port", "password", LoginCertificate} {
 			out[u.ValueName(key)] = SecretValue{SecretManager: PasswordsPath(e.Name) + "/" + u.Name, Key: key}
 		}
 	}

@@ -40,9 +40,13 @@ type DatabaseUser struct {
 	Name            string            `yaml:"name" estate:"required,example=app"` // role name
 	Admin           bool              `yaml:"admin"`                              // may create databases and roles
 	PasswordVersion int               `yaml:"passwordVersion" estate:"default=1"` // raise it to make a new password
-	Privileges      map[string]string `yaml:"privileges"`                         // by database: all, readwrite, readonly or none; all of every database when left out
+	Privileges      map[string]string `yaml:"privileges"`                         // by database: all, readwrite, readonly, custom (left to SQL) or none; all of every database when left out
 	Namespaces      []string          `yaml:"namespaces"`                         // each gets the login as the Secret postgres-USER
 }
+
+// CustomRights is what Scaleway reports for rights that match none of its permissions, as after a new table or a
+// REVOKE. In the file, it leaves a user's rights in a database to SQL.
+const CustomRights = "custom"
 
 // Bucket is a bucket of Object Storage. Names are unique among all customers.
 type Bucket struct {

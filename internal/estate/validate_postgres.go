@@ -33,7 +33,7 @@ var (
 	databaseName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,62}$`)
 	settingName  = regexp.MustCompile(`^[a-z][a-z0-9_]*(\.[a-z][a-z0-9_]*)?$`)
 
-	permissions = []string{"all", "readwrite", "readonly", "none"}
+	permissions = []string{"all", "readwrite", "readonly", CustomRights, "none"}
 
 	// reservedDatabaseNames belong to PostgreSQL or to Scaleway, which makes a
 	// database called rdb on every instance.
@@ -103,6 +103,11 @@ func (s *source) validateDatabaseUsers(at string, p *Postgres) {
 				s.refuse(path, quoted(database)+" is not a database of the file", "a user can have rights only in databases that the file names",
 					suggest(database, p.Databases, "add it to services.postgres.databases, or remove it here"))
 				continue
+			}
+			hasAll := func(other DatabaseUser) bool { return other.Privileges == nil || other.Privileges[database] == "all" }
+			if u.Privileges[database] == CustomRights && !slices.ContainsFunc(p.Users, hasAll) {
+				s.refuse(path, "is custom, and no user has all in "+quoted(database),
+					"nobody could create tables there, or grant rights on them", "write all for the user who owns the tables")
 			}
 			if value := u.Privileges[database]; value == "" {
 				s.refuse(path, "is empty", "rights are one of "+strings.Join(permissions, ", "), "write one of them, or remove the key")

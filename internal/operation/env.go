@@ -80,6 +80,7 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 		return nil, err
 	}
 	p := v.Plan()
+	p.ProjectName = projectName(ctx, v)
 	if p.Empty() { // such a plan shows no notes
 		s.Warn(v.Team.Notes(false))
 	}

@@ -70,6 +70,8 @@ type Plan struct {
 	Pending []string // what a person still has to complete; up does not
 	Notes   []string // what a reader could take for granted and must not
 
+	ProjectName string // only in the plan of a new estate, if it can be read
+
 	Lowered []string // the rules for backups that the run lowers; they have no step, but need approval too
 
 	Problems []Problem // preconditions that are not met; Make does not know them
@@ -107,7 +109,9 @@ func Make(g *blueprint.Graph, live Live) Plan {
 	p.Actions = append(p.Actions, removals(g, live, others)...)
 	p.serveLast(served)
 	p.addStakes(live)
+	p.pushBeforeBuying()
 	p.alarmFirst(live)
+	p.Notes = append(p.Notes, networkNameNotes(p)...)
 	if idle := idleIOPS(p); idle != "" {
 		p.Notes = append(p.Notes, idle)
 	}

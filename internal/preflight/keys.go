@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/iam"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -62,7 +63,7 @@ func joinMissingKeys(all List) List {
 		return all
 	}
 	return append(refuse("the add-ons have no API keys", "Secret Manager has none for "+strings.Join(programs, ", "),
-		advice.Sayf("run the commands that `%s` prints", advice.Bastide("iam", advice.Env))), rest...)
+		advice.Sayf("run the commands that `%s` prints", advice.Bastide("iam", advice.Env, iam.Cluster))), rest...)
 }
 
 // checkNewSecrets warns that the policy of addons.secretsKey names the secrets that the file had when it was set.

@@ -55,6 +55,7 @@ type check struct {
 
 // checks are in the order in which their problems are listed.
 var checks = []check{
+	{problem.SharedProject, checkProject},
 	{problem.NotOffered, checkCatalogue},
 	{problem.OutOfStock, checkStock},
 	{problem.QuotaTooSmall, checkQuotas},

@@ -81,15 +81,10 @@ type DatabaseInstance struct {
 // Instance reads it when it is ready.
 func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, err error) {
 	c := b.Cloud
-	all, err := c.resources().ListPostgres(ctx, c.markTags())
-	step := blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(c.estate.Name))
-	all = slices.DeleteFunc(all, func(i *rdb.Instance) bool {
-		return !c.marked(i.Tags) || stepOf(i.Tags) != step || api.Leaving(string(i.Status))
-	})
-	if err != nil || len(all) == 0 {
+	i, err := findInstance(ctx, c)
+	if i == nil {
 		return found, err
 	}
-	i := slices.MinFunc(all, func(x, y *rdb.Instance) int { return orZero(x.CreatedAt).Compare(orZero(y.CreatedAt)) })
 	found = DatabaseInstance{i.ID, "the database instance " + i.Name, estate.Size(resources.SizeOf(i)),
 		map[string]map[string]string{}, nil, map[string]int64{}}
 	if _, err := c.resources().PostgresReady(ctx, found.Name, i.ID); err != nil {

@@ -18,6 +18,7 @@ var traps = []question{
 	{problem.OpenBastions, []reading{readGateways}, openBastions},
 	{problem.OpenPorts, []reading{readPorts, readGateways}, openPorts},
 	{problem.DefaultRoute, []reading{readEstate}, noDefaultRoute},
+	{problem.NetworkName, []reading{readEstate}, hiddenDomain},
 	{problem.PublicNodes, []reading{readServers}, publicNodes},
 	{problem.AcceptingGroups, []reading{readServers, readGroups}, acceptingGroups},
 	{problem.FilteredInterfaces, []reading{readEstate, readNICGroups}, filteredInterfaces},
@@ -86,6 +87,22 @@ func noDefaultRoute(p *Premises, _ *blueprint.Graph) []problem.Problem {
 	return []problem.Problem{finding("the nodes of "+p.cloud.estate.Name,
 		"their private network has no default route through a gateway, so they cannot reach the Internet",
 		advice.Sayf("%s", advice.Up()))}
+}
+
+// hiddenDomain finds a private network of the estate that has the name of a top-level domain.
+func hiddenDomain(p *Premises, _ *blueprint.Graph) (found []problem.Problem) {
+	for _, it := range p.Inventory.Items {
+		if it.Kind != blueprint.KindPrivateNetwork || !blueprint.IsTopLevelDomain(it.Name) {
+			continue
+		}
+
+		rename := advice.Command{"scw", "vpc", "private-network", "update", it.CloudID,
+			"name=" + blueprint.NetworkName(p.cloud.estate.Name), "region=" + string(p.cloud.Region)}
+		found = append(found, finding(called("private network", it.Name, it.CloudID, ""),
+			"it has the name of a top-level domain, so nodes and pods may resolve no host under ."+it.Name,
+			advice.Sayf("%s", rename)))
+	}
+	return found
 }
 
 // publicNodes have an address that the nodes' firewall and the closed network

@@ -107,9 +107,18 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 		Remedy: it.remedy, Spec: it.Spec}
 	switch spec := it.Spec.(type) {
 	case blueprint.PrivateNetwork:
+		want := step.Spec.(blueprint.PrivateNetwork)
 		if inv.sharedVPC != "" {
-			spec.VPC = step.Spec.(blueprint.PrivateNetwork).VPC
-			o.Spec = spec
+			spec.VPC = want.VPC
+		}
+		if blueprint.IsTopLevelDomain(step.Name) { // older networks have that name, or one that their owner gave them
+			spec.Name = want.Name
+		}
+		o.Spec = spec
+	case blueprint.Registry:
+		if spec.ForPod && o.Settled && !inv.HasServers() { // its step also pushes the image, and that may have failed
+			o.Settled = false
+			o.Status = "waiting for the pod's image"
 		}
 	case blueprint.Volume:
 		want := step.Spec.(blueprint.Volume)

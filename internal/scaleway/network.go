@@ -42,7 +42,8 @@ func (c *Cloud) applyNetwork(ctx context.Context, j job, want blueprint.PrivateN
 		claimed(c, j.step, stepTag(j.step), c.resources().ListNetworks,
 			func(v *vpc.PrivateNetwork) []string { return v.Tags }),
 		func(ctx context.Context) (*vpc.PrivateNetwork, error) {
-			return c.vpc.CreatePrivateNetwork(&vpc.CreatePrivateNetworkRequest{Region: c.Region, ProjectID: c.Project, Name: j.step.Name,
+			return c.vpc.CreatePrivateNetwork(&vpc.CreatePrivateNetworkRequest{Region: c.Region, ProjectID: c.Project,
+				Name: want.Name,
 				Tags: c.tags(j.step), VpcID: &vpcID, Subnets: []scw.IPNet{ipNet(want.CIDR)}}, scw.WithContext(ctx))
 		})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/scaleway/resources"
 	"bastide/internal/vault"
 
+	"bastide/internal/estate"
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
@@ -103,8 +104,14 @@ func (c *Cloud) privilegesAs(ctx context.Context, j job, instance string, want m
 			have[p.DatabaseName] = string(p.Permission)
 		}
 	}
+	seen, _ := j.known.Get(j.step.ID)
+	planned, _ := seen.Spec.(blueprint.PostgresUser)
 	for _, database := range c.fileDatabases() {
 		permission := cmp.Or(want[database], string(rdb.PermissionNone))
+		changedSincePlan := have[database] == estate.CustomRights && planned.Privileges[database] == permission
+		if permission == estate.CustomRights || changedSincePlan {
+			continue
+		}
 		if permission == cmp.Or(have[database], string(rdb.PermissionNone)) {
 			continue
 		}

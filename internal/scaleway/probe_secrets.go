@@ -12,11 +12,11 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// SecretsToTry finds two secrets on which probe tries the key of addons.secretsKey. The key should read the first, one
+// SecretsToTry finds two secrets on which probe tries the key of a program. The key should read the first, one
 // of the file that has a value; it is empty if there is none yet. It should not read the second, which has the key
 // itself.
-func (c *Cloud) SecretsToTry(ctx context.Context) (permitted, other string, err error) {
-	own, err := c.Identity().KeySecret(ctx, estate.SecretsKeyName, c.estate.KeySecrets()[estate.SecretsKeyName])
+func (c *Cloud) SecretsToTry(ctx context.Context, program string) (permitted, other string, err error) {
+	own, err := c.Identity().KeySecret(ctx, program, c.estate.KeySecrets()[program])
 	if err != nil {
 		return "", "", err
 	}
@@ -32,7 +32,7 @@ func (c *Cloud) SecretsToTry(ctx context.Context) (permitted, other string, err 
 			return s.ID, own.ID, nil // bastide wrote that value, so it is better than one of the user's
 		}
 		listed := func(want estate.SecretContainer) bool { return "/"+want.Name == path.Join("/", s.Path, s.Name) }
-		if slices.ContainsFunc(c.estate.Services.Secrets, listed) {
+		if program == estate.SecretsKeyName && slices.ContainsFunc(c.estate.Services.Secrets, listed) {
 			permitted = s.ID
 		}
 	}

@@ -65,6 +65,7 @@ func (c *Cloud) applyNamespace(ctx context.Context, j job, want blueprint.Regist
 	if n, err = api.Until(ctx, c.Caller, ready, c.resources().ReadNamespace(n.ID), namespaceVerdict); err != nil {
 		return plan.Observed{}, err
 	}
+	want.Endpoint = n.Endpoint
 	if c.namespaceSpec(n) != want {
 		description := c.describeNamespace(want.Description)
 		if err := c.Steady(ctx, resources.ForFree, func(ctx context.Context) error {
@@ -118,7 +119,8 @@ func namespaceVerdict(n *registry.Namespace) api.Verdict {
 
 func (c *Cloud) namespaceSpec(n *registry.Namespace) blueprint.Registry {
 	text, _ := c.ownNamespace(n.Description)
-	return blueprint.Registry{Public: n.IsPublic, Description: text, ForPod: n.Name == c.estate.PodNamespace()}
+	return blueprint.Registry{Public: n.IsPublic, Description: text, ForPod: n.Name == c.estate.PodNamespace(),
+		Endpoint: n.Endpoint}
 }
 
 func (r *reader) namespaces(kind blueprint.Kind) {

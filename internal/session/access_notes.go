@@ -1,7 +1,6 @@
 package session
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,22 +11,6 @@ import (
 )
 
 // These notes of a plan say who has more access afterwards than its steps show.
-
-// customRightsNotes names the users whose rights were changed with SQL, and who get the file's permission again.
-func customRightsNotes(p plan.Plan, live plan.Live) (notes []string) {
-	const custom = "custom" // as Scaleway reports such rights
-	for _, a := range p.Actions {
-		want, _ := a.Step.Spec.(blueprint.PostgresUser)
-		have, _ := live.Steps[a.Step.ID].Spec.(blueprint.PostgresUser)
-		for _, database := range slices.Sorted(maps.Keys(want.Privileges)) {
-			if permission := want.Privileges[database]; have.Privileges[database] == custom && permission != custom {
-				notes = append(notes, "the user "+a.Step.Name+" has custom rights in "+database+", and gets the permission "+
-					permission+" for every table; repeat your own GRANT and REVOKE afterwards")
-			}
-		}
-	}
-	return notes
-}
 
 // lostZoneNotes say what the old nodes can still do, in a plan that may create their successors.
 func lostZoneNotes(p plan.Plan, e *estate.Estate) []string {

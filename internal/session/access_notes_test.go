@@ -14,10 +14,11 @@ func TestAPlanSaysThatItUndoesARevoke(t *testing.T) {
 	user := func(permission string) blueprint.PostgresUser {
 		return blueprint.PostgresUser{Privileges: map[string]string{"app": permission}}
 	}
+	e := &estate.Estate{Services: estate.Services{Postgres: &estate.Postgres{}}}
 	for change, warns := range map[[2]string]bool{{"custom", "readonly"}: true, {"all", "readonly"}: false, {"custom", "custom"}: false} {
 		live := plan.Live{Steps: map[string]plan.Observed{"user": {Spec: user(change[0])}}}
 		p := plan.Plan{Actions: []plan.Action{{Step: blueprint.Step{ID: "user", Name: "report", Spec: user(change[1])}}}}
-		if notes := fmt.Sprint(customRightsNotes(p, live)); strings.Contains(notes, "report has custom rights in app") != warns {
+		if notes := fmt.Sprint(customRightsNotes(e, p, live)); strings.Contains(notes, "report has custom rights in app") != warns {
 			t.Errorf("%v: %s", change, notes)
 		}
 	}

@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"bastide/internal/addons"
 	"bastide/internal/addons/profile"
 	"bastide/internal/edge"
 	"bastide/internal/estate"
-	"bastide/internal/image/factory"
 	"bastide/internal/image/images"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
@@ -58,6 +56,8 @@ type Request struct {
 
 	AddressesOnly bool // nothing is planned, so a zone that does not answer may be left out
 
+	// SetsPermissions says that database users get the file's permission even if SQL has changed their rights.
+	SetsPermissions bool
 	// Spares says that the run leaves the nodes and add-ons alone that have left the file.
 	Spares bool
 	// Extra says whether the estate has a node of the autoscaler. By default it has those with a server.
@@ -129,7 +129,7 @@ func (v *Survey) Plan() plan.Plan {
 			v.Inventory.Expires.Local().Format(time.DateTime))
 	}
 	p.Notes = slices.Concat(p.Notes, talos.Risks(v.Estate, p), v.Installer.Notes(p), v.Team.Notes(!p.Empty()),
-		customRightsNotes(p, v.Live), lostZoneNotes(p, v.Estate))
+		customRightsNotes(v.Estate, p, v.Live), lostZoneNotes(p, v.Estate))
 	return p
 }
 
@@ -275,6 +275,7 @@ func (s *Session) SurveyCloud(ctx context.Context, r Request) (*Survey, error) {
 		scaleway.Layer{Cloud: v.Cloud, Read: v.Inventory, Image: r.Image}); err != nil {
 		return nil, err
 	}
+	v.keepCustomRights()
 	for _, n := range v.Estate.ExtraNodes() {
 		if o, left := v.Live.Get(blueprint.ID(blueprint.KindRemovedNode, n.Name)); left {
 			o.Why = "this node of the autoscaler has no server; up deletes the rest of it"
@@ -314,6 +315,7 @@ func (s *Session) Resources(ctx context.Context, r Request) (*Survey, error) {
 	v, err := s.read(ctx, r)
 	if err == nil {
 		v.Live = v.Inventory.Live(v.Graph)
+		v.keepCustomRights()
 	}
 	return v, err
 }
@@ -361,57 +363,4 @@ func (s *Session) observe(ctx context.Context, v *Survey, of blueprint.Layer, l 
 	v.Live.Merge(live)
 	v.Layers[of] = l
 	return err
-}
-
-// proveSnapshots finds out which snapshot belongs to a step, by the digest of the image file. It
-// reads the bucket only if a snapshot is needed or several claim the step, so a running estate can
-// be planned while its bucket cannot be read.
-func (s *Session) proveSnapshots(ctx context.Context, g *blueprint.Graph, inv *scaleway.Inventory, always bool) error {
-	for _, step := range g.Steps {
-		want, ok := step.Spec.(blueprint.Snapshot)
-		if !ok {
-			continue
-		}
-		claims := inv.Claims(step.ID)
-		if claims == 0 || claims == 1 && !always && !inv.Needed(g, step.ID) {
-			continue
-		}
-		file, _ := g.Step(want.Object)
-		kept, err := s.Store()
-		if err != nil {
-			return err
-		}
-		digest := ""
-		found, _, err := kept.Image(ctx, file.Spec.(blueprint.ImageObject).Key)
-		if err != nil {
-			return err
-		}
-		if found != nil {
-			digest = found.Digest
-		}
-		inv.Prove(step.ID, want.Object, digest)
-	}
-	return nil
-}
-
-// ImageLayer builds images. Its uploads outlast longer outages than other calls, because a new run has to
-// download the image again. They check the lock before each part.
-func (s *Session) ImageLayer(e *estate.Estate) *images.Layer {
-	return &images.Layer{
-		Estate: e, Bucket: s.Store, Step: s.Say,
-		Factory: factory.Options{LookupEnv: s.config.LookupEnv, UserAgent: s.config.UserAgent, Notice: s.config.Notice},
-		Uploads: sync.OnceValues(func() (*store.Store, error) {
-			o := s.API()
-			o.Retry = api.Retry{Attempt: 2 * time.Minute, Budget: 10 * time.Minute}
-			o.Decorators = append(o.Decorators, api.Guard(s.BeforeChange))
-			return s.bucket(o)
-		}),
-		Reading: func(step string) func(read, total int64) {
-			return images.Pace(func(text string, r images.Reading) {
-				if s.config.Reading != nil {
-					s.config.Reading(step, text, r)
-				}
-			})
-		},
-	}
 }

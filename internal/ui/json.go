@@ -24,6 +24,8 @@ type PlanDocument struct {
 	Type   string `json:"type"`
 	Estate string `json:"estate"`
 	blueprint.Place
+	ProjectName string `json:"projectName,omitempty"`
+
 	Summary PlanSummary      `json:"summary"`
 	Actions []ActionDocument `json:"actions"` // in the order of the run, with those that are up to date
 	Strays  []StrayDocument  `json:"strays"`
@@ -160,7 +162,8 @@ func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
 
 func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	d := PlanDocument{Type: "plan", Estate: p.Estate, Place: p.Place, Summary: count(p), Actions: []ActionDocument{},
-		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(),
+		ProjectName: p.ProjectName,
+		Strays:      []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(),
 		Preconditions: p.Problems,
 		Grants:        p.Grants(),
 		ToRestart:     p.Stale(),

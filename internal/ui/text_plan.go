@@ -65,7 +65,11 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	var b strings.Builder
 	say := func(line string) { b.WriteString(t.wrap(line, 2) + "\n") }
 	if p.Place.Project != "" {
-		say(fmt.Sprintf("%s: project %s, region %s, zone %s\n", p.Estate, p.Place.Project, p.Place.Region, p.Place.Zone))
+		project := p.Place.Project
+		if p.ProjectName != "" {
+			project = fmt.Sprintf("%q (%s)", p.ProjectName, project)
+		}
+		say(fmt.Sprintf("%s: project %s, region %s, zone %s\n", p.Estate, project, p.Place.Region, p.Place.Zone))
 	}
 	actions, hidden := possible(p)
 	n := count(p)

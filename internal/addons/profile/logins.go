@@ -36,7 +36,7 @@ func loginData(e *estate.Estate, u estate.DatabaseUser) map[string]any {
 		return "known-when-it-exists" // an add-on is not applied without its secrets
 	}
 	data := map[string]any{"PGHOST": read("host"), "PGPORT": read("port"), "PGUSER": u.Name,
-		"PGPASSWORD": read("password"), "PGSSLMODE": "require"}
+		"PGPASSWORD": read("password"), "PGSSLMODE": "require", "DATABASE_CA_CERT": read(estate.LoginCertificate)}
 	databases := e.Services.Postgres.Databases
 	if len(databases) > 1 {
 		databases = slices.Collect(maps.Keys(blueprint.Privileges(u, databases)))

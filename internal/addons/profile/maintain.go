@@ -21,6 +21,7 @@ import (
 // Pod is what the add-on maintain needs besides its API key.
 type Pod struct {
 	incluster.Settings
+	Registry string // the endpoint of the namespace for its image; empty until that exists
 	Image    PodImage
 	KeyLives map[string]incluster.KeyLife
 }
@@ -63,13 +64,14 @@ func MaintainObjects(e *estate.Estate, f Facts) ([]*kube.Object, error) {
 		add(incluster.ValuePrefix+name, value)
 	}
 	if e.PushesPodImage() {
-		v.Reference = e.PodRepository() + ":known-when-it-is-pushed"
+		repository := cmp.Or(v.Registry, "known-when-it-exists/"+e.PodNamespace()) + "/" + estate.PodImageName
+		host, _, _ := strings.Cut(repository, "/")
+		v.Reference = repository + ":known-when-it-is-pushed"
 		if v.Image.Digest != "" {
-			v.Reference = e.PodRepository() + "@" + v.Image.Digest
+			v.Reference = repository + "@" + v.Image.Digest
 		}
 		v.Image.Arch = cmp.Or(v.Image.Arch, e.Nodes()[0].Arch(), "amd64")
-		v.PullSecret = fmt.Sprintf(`{"auths":{%q:{"username":"nologin","password":%q}}}`, e.RegistryHost(),
-			key.Secret.Reveal())
+		v.PullSecret = fmt.Sprintf(`{"auths":{%q:{"username":"nologin","password":%q}}}`, host, key.Secret.Reveal())
 	}
 	return v.render()
 }

@@ -75,6 +75,19 @@ func Needed(e *estate.Estate) []Application {
 	return apps
 }
 
+// Cluster is the name for all applications whose keys bastide gives to programs in the cluster.
+const Cluster = "cluster"
+
+// Select returns the applications that a name such as storage or Cluster stands for.
+func Select(e *estate.Estate, apps []Application, name string) []Application {
+	return slices.DeleteFunc(slices.Clone(apps), func(a Application) bool {
+		if name == Cluster {
+			return a.Secret == ""
+		}
+		return a.Name != e.Name+"-"+name
+	})
+}
+
 // Within returns the applications with keys that live for so many days at most.
 func Within(days int, apps []Application) []Application {
 	apps = slices.Clone(apps)
@@ -259,8 +272,8 @@ func objectsUser(e *estate.Estate) Application {
 // puller returns the application with which nodes pull images from the estate's private registry.
 func puller(e *estate.Estate) Application {
 	a := named(e, "registry-pull")
-	a.For = fmt.Sprintf("nodes: pulling images from rg.%s.scw.cloud/%s (user nologin, password the secret key)",
-		e.Scaleway.Region, e.Services.Registry.Name)
+	a.For = fmt.Sprintf("nodes: pulling images from the registry namespace %s (user nologin, password the secret key)",
+		e.Services.Registry.Name)
 	a.Keep = "an image pull secret, or a secret of secrets.values that a patch refers to"
 	if e.Tenants != nil {
 		a.Keep = "an image pull secret outside the namespaces of tenants; a login on the nodes would be every tenant's too"

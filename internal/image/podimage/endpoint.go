@@ -7,7 +7,6 @@ import (
 	"os"
 	"strings"
 
-	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
 )
@@ -33,15 +32,15 @@ func onLoopback(u *url.URL) bool {
 }
 
 // endpoint returns the registry that belongs to the profile's API, so that no key goes to the wrong one.
-func endpoint(e *estate.Estate, p api.Profile, named string) (*url.URL, error) {
+func endpoint(host string, p api.Profile, named string) (*url.URL, error) {
 	const what = "cannot use the container registry"
 	atScaleway := p.APIURL == "" || strings.TrimRight(p.APIURL, "/") == "https://api.scaleway.com"
 	u, err := url.Parse(named)
 	switch {
 	case atScaleway && named == "":
-		return &url.URL{Scheme: "https", Host: e.RegistryHost()}, nil
+		return &url.URL{Scheme: "https", Host: host}, nil
 	case atScaleway:
-		return nil, outcome.Refuse(what, registryVariable+" is set, but nodes at Scaleway pull from "+e.RegistryHost(),
+		return nil, outcome.Refuse(what, registryVariable+" is set, but nodes at Scaleway pull from "+host,
 			"unset "+registryVariable)
 	case named == "":
 		return nil, outcome.Refuse(what, p.URLFrom+" names another API than Scaleway's, whose registry is not known",

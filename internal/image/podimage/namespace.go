@@ -3,7 +3,6 @@ package podimage
 import (
 	"context"
 	"errors"
-	"path"
 	"slices"
 
 	"bastide/internal/estate"
@@ -60,7 +59,7 @@ func (n namespace) tags(ctx context.Context) ([]*registry.Tag, error) {
 		return r.Images, uint64(r.TotalCount)
 	})
 	i := slices.IndexFunc(images, func(image *registry.Image) bool {
-		return image.NamespaceID == id && image.Name == path.Base(n.estate.PodRepository())
+		return image.NamespaceID == id && image.Name == estate.PodImageName
 	})
 	if err != nil || i < 0 {
 		return nil, err
@@ -82,7 +81,7 @@ func (n namespace) prune(ctx context.Context, keep []string) error {
 		}
 		_, err := n.api.DeleteTag(&registry.DeleteTagRequest{TagID: tag.ID}, scw.WithContext(ctx))
 		if err != nil && !api.NotFound(err) {
-			failed = append(failed, n.caller.Failed("could not delete the image "+n.estate.PodRepository()+":"+tag.Name, err))
+			failed = append(failed, n.caller.Failed("could not delete the pod's image "+tag.Name, err))
 		}
 	}
 	return errors.Join(failed...)

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome/transfer"
 	"bastide/internal/scaleway/api"
 
+	oci "github.com/opencontainers/image-spec/specs-go/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/registry/v1"
 	"oras.land/oras-go/v2/content"
 	"oras.land/oras-go/v2/errdef"
@@ -24,14 +25,20 @@ import (
 
 // Registry is the repository of an estate's pod.
 type Registry struct {
-	estate     *estate.Estate
+	name       string // as nodes pull it
 	retry      api.Retry
 	repository *remote.Repository
 	namespace  namespace
 }
 
 // NewRegistry reads the settings, and makes no call. The decorators of the options see all later calls.
-func NewRegistry(o api.Options) (*Registry, error) {
+// namespaceEndpoint is what Scaleway's API returns, because the registry's domain differs between regions.
+func NewRegistry(o api.Options, namespaceEndpoint string) (*Registry, error) {
+	if namespaceEndpoint == "" {
+		return nil, outcome.Fail("cannot use the container registry",
+			"Scaleway names no endpoint for the namespace "+o.Estate.PodNamespace(), api.Again)
+	}
+
 	caller, client, _, err := api.Connect(o)
 	if err != nil {
 		return nil, err
@@ -40,12 +47,13 @@ func NewRegistry(o api.Options) (*Registry, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := o.Estate
-	at, err := endpoint(e, profile, variable(o.LookupEnv, registryVariable))
+	name := namespaceEndpoint + "/" + estate.PodImageName
+	host, path, _ := strings.Cut(name, "/")
+	at, err := endpoint(host, profile, variable(o.LookupEnv, registryVariable))
 	if err != nil {
 		return nil, err
 	}
-	repository, err := remote.NewRepository(at.Host + strings.TrimPrefix(e.PodRepository(), e.RegistryHost()))
+	repository, err := remote.NewRepository(at.Host + "/" + path)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +64,7 @@ func NewRegistry(o api.Options) (*Registry, error) {
 		Cache:      auth.NewCache(),
 		Credential: auth.StaticCredential(at.Host, auth.Credential{Username: "nologin", Password: profile.SecretKey}),
 	}
-	return &Registry{e, caller.Retry, repository, namespace{e, caller, registry.NewAPI(client)}}, nil
+	return &Registry{name, caller.Retry, repository, namespace{o.Estate, caller, registry.NewAPI(client)}}, nil
 }
 
 // Has says whether the registry has the image of a digest. Without the namespace, it has none.
@@ -76,13 +84,13 @@ func (r *Registry) Has(ctx context.Context, digest string) (bool, error) {
 		}
 	}
 	why, do := explain(err, "ContainerRegistryReadOnly")
-	return false, outcome.CannotTell("cannot read the image "+r.estate.PodRepository(), why, do).Because(err)
+	return false, outcome.CannotTell("cannot read the image "+r.name, why, do).Because(err)
 }
 
 // Push packs a binary, uploads what the registry lacks, and returns the digest that it has computed itself.
 // The namespace has to exist. say gets the progress, and may be nil.
 func (r *Registry) Push(ctx context.Context, binary, arch string, say func(string)) (digest string, err error) {
-	what := "could not push the image " + r.estate.PodRepository()
+	what := "could not push the image " + r.name
 	// Another customer could have the name, and a namespace that a push creates would lack the estate's mark.
 	if err := r.namespace.require(ctx, what); err != nil {
 		return "", err
@@ -149,14 +157,52 @@ func brokeOff(err error) bool {
 	return errors.As(err, new(*api.LostError))
 }
 
+// Pull downloads an image as a node would, checks its digests, and throws it away.
+func (r *Registry) Pull(ctx context.Context, digest string) error {
+	manifest, body, err := r.repository.FetchReference(ctx, digest)
+	var blobs []oci.Descriptor
+	if err == nil {
+		_ = body.Close()
+		blobs, err = content.Successors(ctx, r.repository, manifest)
+	}
+	for _, b := range blobs {
+		if _, err = content.FetchAll(ctx, r.repository, b); err != nil {
+			break
+		}
+	}
+
+	if err != nil {
+		why, do := explain(err, "ContainerRegistryReadOnly")
+		return outcome.Fail("could not pull the image "+r.name, why, do).Because(err)
+	}
+	return nil
+}
+
 // Prune deletes the pod's images, except those with these digests.
 func (r *Registry) Prune(ctx context.Context, keep ...string) error {
 	return r.namespace.prune(ctx, keep)
 }
 
+// denied reports whether the registry rejected the key. Users report that its token service does so with 404 or 410.
 func denied(err error) bool {
 	answer, ok := errors.AsType[*errcode.ErrorResponse](err)
-	return ok && (answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden)
+	if !ok {
+		return false
+	}
+
+	switch answer.StatusCode {
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return true
+	case http.StatusNotFound, http.StatusGone:
+		return !strings.HasPrefix(answer.URL.Path, "/v2/")
+	}
+	return false
+}
+
+// Declined reports whether the registry refused a call, as opposed to a failure of the line or of its servers.
+func Declined(err error) bool {
+	answer, ok := errors.AsType[*errcode.ErrorResponse](err)
+	return ok && answer.StatusCode < http.StatusInternalServerError && answer.StatusCode != http.StatusTooManyRequests
 }
 
 func explain(err error, permissionSet string) (why, do string) {

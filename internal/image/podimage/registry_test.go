@@ -42,7 +42,7 @@ func newRegion(t *testing.T) (*sim.Region, environment) {
 func connect(t *testing.T, env environment, decorators ...api.Decorator) *Registry {
 	t.Helper()
 	r, err := NewRegistry(api.Options{Estate: staging, LookupEnv: env.lookup, Decorators: decorators,
-		Retry: api.Retry{Cap: time.Millisecond}, Pace: api.Pace{First: time.Millisecond, Settle: time.Millisecond}})
+		Retry: api.Retry{Cap: time.Millisecond}, Pace: api.Pace{First: time.Millisecond, Settle: time.Millisecond}}, "rg.fr-par.scw.cloud/"+staging.PodNamespace())
 	check(t, err)
 	return r
 }
@@ -180,7 +180,7 @@ func TestTheRegistryBelongsToTheAPI(t *testing.T) {
 		{local, local, local}, {local, "https://example.org", "https://example.org"},
 		{local, "", ""}, {"", local, ""}, {local, "http://example.org", ""}, {local, "127.0.0.1:1", ""},
 	} {
-		at, err := endpoint(staging, api.Profile{APIURL: c.api}, c.named)
+		at, err := endpoint("rg.fr-par.scw.cloud", api.Profile{APIURL: c.api}, c.named)
 		if c.want == "" {
 			wantError(t, err, outcome.Refused, registryVariable)
 		} else if err != nil || at.String() != c.want {

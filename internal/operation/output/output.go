@@ -266,7 +266,8 @@ func (s *collector) storage() {
 		s.text("buckets."+b.Name+".url", at, slices.Contains(there, b.Name))
 	}
 	if r := services.Registry; r != nil {
-		s.text("registry.endpoint", "rg."+region+".scw.cloud/"+r.Name, s.exists(blueprint.KindRegistry, r.Name))
+		namespace, _ := s.Live.Steps[blueprint.ID(blueprint.KindRegistry, r.Name)].Spec.(blueprint.Registry)
+		s.text("registry.endpoint", namespace.Endpoint, s.exists(blueprint.KindRegistry, r.Name))
 	}
 	for _, secret := range services.Secrets {
 		s.id("secrets."+secret.Name+".id", blueprint.KindSecret, secret.Name)

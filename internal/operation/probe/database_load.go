@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bastide/internal/door/postgres"
+	"bastide/internal/operation/backup/catalog"
 	"bastide/internal/scaleway"
 )
 
@@ -99,8 +100,36 @@ func restoreGrants(ctx context.Context, l *lab) (answer, error) {
 	return holds("the restored table lacks a right that GRANT had given")
 }
 
+// databaseCatalog reads a restored database back as a restore does.
+func databaseCatalog(ctx context.Context, l *lab) (answer, error) {
+	l.waitFor(ctx, "restore-grants")
+	d := l.loadedElsewhere
+	if d == nil {
+		return answer{}, inconclusiveError("restore-elsewhere has restored no database")
+	}
+
+	switch found, err := catalog.Read(ctx, d.login); {
+	case postgres.Code(err) != "":
+		return wrong("PostgreSQL refused the listing: %v", err)
+	case err != nil:
+		return answer{}, err
+	case found.Tables() == 0:
+		return wrong("the listing lacks the restored table")
+	}
+
+	on, err := scaleway.DatabaseBackups{Cloud: d.restore.Cloud}.Instance(ctx)
+	if err != nil {
+		return answer{}, err
+	}
+	permission := on.Databases[d.login.Database][d.login.User]
+	if permission == "" {
+		return wrong("the user got the permission all, and Scaleway reports none")
+	}
+	return holds("the user listed the restored table; it got the permission all, and Scaleway reports %s", permission)
+}
+
 func restoreError(ctx context.Context, l *lab) (answer, error) {
-	source, err := newSampleDatabase(ctx, l.private, brokenDatabase, "restore-grants")
+	source, err := newSampleDatabase(ctx, l.private, brokenDatabase, "database-catalog")
 	if err != nil {
 		return answer{}, err
 	}

@@ -114,8 +114,11 @@ func databaseRestore(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, err
 	}
 	showProgress(ctx, "waiting for the backup")
-	backups := scaleway.DatabaseBackups{Cloud: l.private.Cloud}
-	if d.restore.BackupID, _, err = backups.Take(ctx, d.restore.On, restoredDatabase, time.Now()); err != nil {
+	podFailure, err := l.private.backUpAsPod(ctx, l.file.DumpsDatabases(), func(c *scaleway.Cloud) (err error) {
+		d.restore.BackupID, _, err = scaleway.DatabaseBackups{Cloud: c}.Take(ctx, d.restore.On, restoredDatabase, time.Now())
+		return err
+	})
+	if err != nil {
 		return answer{}, err
 	}
 	if _, err := d.run(ctx, "DELETE FROM records"); err != nil {
@@ -142,6 +145,9 @@ func databaseRestore(ctx context.Context, l *lab) (answer, error) {
 		case !slices.Equal(rows, try.want):
 			return wrong("the restored table has the rows %v in place of %v", rows, try.want)
 		}
+	}
+	if podFailure != nil {
+		return *podFailure, nil
 	}
 	return holds("the user read the restored row, added one, and altered the table")
 }

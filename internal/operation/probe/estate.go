@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/scaleway"
 )
 
 // Name is the estate of the probe of an estate. It is longer than a file allows, so no real estate has it.
@@ -55,6 +56,7 @@ func probeEstate(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 			pool.Type = cmp.Or(n.Type, armType)
 		case Metal:
 			pool.Type = cmp.Or(n.Type, metalType)
+			pool.Zones = []string{cmp.Or(n.Zone, metalZone(file))}
 			pool.Metal = &estate.Metal{Disk: estate.MetalDisk{Path: "/dev/sda"}}
 			if n.Metal != nil { // never its billing, which may be by the month
 				pool.Metal.Disk = n.Metal.Disk
@@ -65,6 +67,8 @@ func probeEstate(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 				Databases: []string{busyDatabase, restoredDatabase, sourceDatabase, brokenDatabase}}
 			if p := file.Services.Postgres; p != nil {
 				e.Services.Postgres.Engine = p.Engine
+				e.Services.Postgres.Type = p.Type
+				e.Services.Postgres.Encrypted = p.Encrypted
 			}
 			continue
 		}
@@ -74,6 +78,20 @@ func probeEstate(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 	e.ControlPlane.Count = 0
 	e.Network.Mode = mode
 	return e
+}
+
+// metalZone returns a zone of the file's region that sells Elastic Metal, if possible the home zone.
+func metalZone(file *estate.Estate) string {
+	chosen := file.Home()
+	for _, zone := range scaleway.MetalZones() {
+		if string(zone) == file.Home() {
+			return file.Home()
+		}
+		if estate.RegionOf(string(zone)) == file.Scaleway.Region {
+			chosen = string(zone)
+		}
+	}
+	return chosen
 }
 
 // configurable turns the first pool of a probe's estate into its control plane, so that its node can run a whole

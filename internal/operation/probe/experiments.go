@@ -50,6 +50,12 @@ var Experiments = []Experiment{
 		func(e *estate.Estate) bool { return e.Addons.SecretsKey != nil },
 		fmt.Sprintf("the key reads too much or too little; run `%s`, and if that changes nothing, "+
 			"remove addons.secretsKey and delete its key", advice.Bastide("iam", advice.Env, "secrets", advice.Pipe, "sh"))},
+	{"pod-image", Free, "the registry accepts the pod's kind of image, and the pod's key can pull it", podImage,
+		(*estate.Estate).PushesPodImage, podFails},
+	{"pod-key", Free, "the pod's key may read the estate, and may read and delete versions of objects", podKey,
+		func(e *estate.Estate) bool { return e.Maintenance.InCluster }, podFails},
+	{"pod-secrets", Free, "the pod's key reads the passwords of the database, and no other secret", podSecrets,
+		podReadsPasswords, "the pod's key reads too much, or its restore points cannot be checked; " + withoutPod},
 
 	{"image-import", Instance, "Scaleway imports the qcow2 files that bastide writes", imageImport,
 		func(e *estate.Estate) bool { return e.Talos.MakesImage() },
@@ -130,10 +136,19 @@ var Experiments = []Experiment{
 		restoreElsewhere, (*estate.Estate).DumpsDatabases,
 		"bastide cannot try a dump safely; remove backup.postgres, and back the databases up with pg_dump"},
 	{"restore-grants", Database, "a restore drops the rights that GRANT gave on tables", restoreGrants, nil,
-		"a restore also brings back rights on tables that were revoked after the point"},
+		"nothing changes: bastide gives each table the rights that the point has listed"},
+	{"database-catalog", Database, "an ordinary user can list tables and rights, and Scaleway reports its permission",
+		databaseCatalog, (*estate.Estate).DumpsDatabases,
+		"bastide cannot check a restored database; remove backup.postgres, and back it up with pg_dump"},
 	{"restore-error", Database, "a backup whose dump does not load gets the status error", restoreError, nil,
 		"Scaleway hides a failed restore, so only the content of the database shows it"},
 }
+
+var (
+	withoutPod = fmt.Sprintf("run `%s`, and if that changes nothing, set maintenance.inCluster to false",
+		advice.Bastide("iam", advice.Env, estate.MaintainName, advice.Pipe, "sh"))
+	podFails = "the pod takes no restore points; " + withoutPod
+)
 
 const withoutProtections = "nodes fail in up or at their first reboot; " +
 	"probe again without talos.diskEncryption or talos.workloadIsolation, or with another type"

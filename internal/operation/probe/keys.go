@@ -57,14 +57,27 @@ func (l *lab) firstWrite(ctx context.Context, storage *objects.Storage, object s
 	}
 }
 
-// secretCondition reads two secrets with the key of addons.secretsKey. Scaleway checks only the syntax of a condition,
-// so nothing else would show that it matches too few secrets, or too many.
 func secretCondition(ctx context.Context, l *lab) (answer, error) {
-	theirs, err := l.withKey(ctx, estate.SecretsKeyName)
+	return l.tryCondition(ctx, estate.SecretsKeyName)
+}
+
+func podReadsPasswords(e *estate.Estate) bool { return e.Maintenance.InCluster && e.DumpsDatabases() }
+
+func podSecrets(ctx context.Context, l *lab) (answer, error) {
+	if !podReadsPasswords(l.file) {
+		return answer{}, inconclusiveError("the file has no pod that backs up a database")
+	}
+	return l.tryCondition(ctx, estate.MaintainName)
+}
+
+// tryCondition reads two secrets with the key of a program. Scaleway checks only the syntax of a condition, so nothing
+// else would show that it matches too few secrets, or too many.
+func (l *lab) tryCondition(ctx context.Context, program string) (answer, error) {
+	theirs, err := l.withKey(ctx, program)
 	if err != nil {
 		return answer{}, err
 	}
-	permitted, other, err := l.cloud.SecretsToTry(ctx)
+	permitted, other, err := l.cloud.SecretsToTry(ctx, program)
 	if err != nil {
 		return answer{}, l.cloud.CannotTell("could not list the secrets", err)
 	}
@@ -75,7 +88,8 @@ func secretCondition(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, theirs.Cloud.CannotTell("could not try a secret that the file does not list", err)
 	}
 	if permitted == "" {
-		return answer{}, inconclusiveError("no secret of the file has a value yet; run the probe again when one has")
+		return answer{}, inconclusiveError(
+			"no secret of the file has a value yet; run the probe again after up, when one has")
 	}
 	switch err := theirs.Cloud.TryValue(ctx, permitted); {
 	case api.Forbidden(err):

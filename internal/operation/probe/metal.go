@@ -95,6 +95,9 @@ func metalIOMMU(ctx context.Context, l *lab) (answer, error) {
 	if fault := iommuFault.FindString(log); fault != "" {
 		return wrong("the kernel logged %s", fault)
 	}
+	if slices.Contains(l.private.estate.Talos.For(l.private.node(Metal)).KernelArgs, "iommu=pt") {
+		return holds("the kernel logged no such fault with iommu=pt; that says nothing of types that boot without it")
+	}
 	return holds("the kernel logged no such fault on this server; another one of the type may have another chassis")
 }
 

@@ -47,9 +47,9 @@ func TestEveryBeliefHolds(t *testing.T) {
 	a := newAccount(t)
 	a.call("POST", "/sim/faults", agreeing+withoutLogins)
 	r := a.probe(options(tier.Pick([]probe.Set{probe.Database}, []probe.Set{probe.Private, probe.Database}, probe.Paid)...))
-	var open []string
+	open := []string{"pod-image", "pod-key", "pod-secrets"} // this file has no pod
 	if withoutLogins != "" || !sim.HasPostgres() {
-		open = []string{"database-restore", "database-in-use", "restore-elsewhere", "restore-grants", "restore-error"}
+		open = append(open, "database-restore", "database-in-use", "restore-elsewhere", "restore-grants", "database-catalog", "restore-error")
 	}
 	answers(t, r, probe.Unknown, open, probe.Holds)
 }

@@ -107,7 +107,8 @@ var perhapsIPv6 = regexp.MustCompile(`(?i)[0-9a-f]*(:[0-9a-f]*){2,}`)
 
 // anonymize removes names, IDs and addresses from a text, and makes it one line.
 func (l *lab) anonymize(text string) string {
-	names := []string{bucket(l.file), "BUCKET", l.file.BucketName(), "BUCKET", Name(l.file.Name), "PROBE"}
+	names := []string{bucket(l.file), "BUCKET", l.file.BucketName(), "BUCKET", Name(l.file.Name), "PROBE",
+		l.private.estate.PodNamespace(), "NAMESPACE"}
 	if l.file.DNS != nil && l.file.DNS.Zone != "" {
 		names = append(names, l.file.DNS.Zone, "ZONE")
 	}

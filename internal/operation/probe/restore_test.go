@@ -59,6 +59,7 @@ func TestRestoreThatHidesAFailureAndKeepsGrants(t *testing.T) {
 		t.Skip("PostgreSQL is not installed")
 	}
 	a := newAccount(t)
+	a.addPod()
 	a.call("POST", "/sim/faults", agreeing+"\ndisprove: [restore-error, restore-grants]")
 	answers(t, a.probe(options(probe.Database)), probe.Wrong, []string{"restore-error", "restore-grants"}, probe.Holds)
 }

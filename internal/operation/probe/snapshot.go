@@ -27,12 +27,16 @@ func snapshotAlone(ctx context.Context, l *lab) (answer, error) {
 	}
 	zone := b.estate.Home()
 	taken := []scaleway.VolumeSnapshot{{Name: step.Name, Zone: zone, VolumeID: volume.CloudID}}
-	snapshots := scaleway.PointSnapshots{Cloud: b.Cloud}
-	if err := snapshots.Take(ctx, time.Now().UTC().Format(time.RFC3339), taken); err != nil {
+	podFailure, err := b.backUpAsPod(ctx, l.file.TakesPoints(), func(c *scaleway.Cloud) error {
+		taken[0].Failed = ""
+		err := scaleway.PointSnapshots{Cloud: c}.Take(ctx, time.Now().UTC().Format(time.RFC3339), taken)
+		if why := taken[0].Failed; err == nil && why != "" {
+			return inconclusiveError("the volume was created, but " + why)
+		}
+		return err
+	})
+	if err != nil {
 		return answer{}, err
-	}
-	if why := taken[0].Failed; why != "" {
-		return answer{}, inconclusiveError("the volume was created, but " + why)
 	}
 	item := scaleway.Item{Kind: step.Kind, Name: step.Name, CloudID: volume.CloudID, Zone: zone}
 	if err := b.Cloud.Delete(ctx, scaleway.Removal{Item: item}); err != nil {
@@ -47,6 +51,8 @@ func snapshotAlone(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, err
 	case why != "":
 		return wrong("the volume was deleted, and %s", why)
+	case podFailure != nil:
+		return *podFailure, nil
 	}
 	return holds("the snapshot is still available after the deletion of its volume")
 }

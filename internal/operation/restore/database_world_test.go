@@ -141,7 +141,7 @@ func (w *databaseWorld) locked(do func(context.Context) error) {
 func (w *databaseWorld) up() {
 	w.Helper()
 	w.locked(func(ctx context.Context) error {
-		v, err := w.env.Survey(ctx, session.Request{})
+		v, err := w.env.Survey(ctx, session.Request{SetsPermissions: true})
 		must(w.T, err)
 		needed := regexp.MustCompile(`postgres|gateway|bastion|ssh|vpc|private-network`)
 		part := v.Plan().Only(func(a plan.Action) bool {

@@ -38,7 +38,7 @@ func trialFailed(dump dumps.Dump, point string, failure error, without advice.Ad
 		return outcome.Fail(what, subject+why, do.And(advice.Say("to go on without a trial, add --no-trial")))
 	}
 	forced := store.PartRestore{Database: dump.PointDatabase, Point: point, Replica: dump.Read != nil, Partial: true}
-	do := advice.Sayf("give --point another ID from `%s`", dump.ListCommand()).And(without).And(dump.Cure())
+	do := advice.Sayf("give --point another ID from `%s`", dump.ListCommand()).And(without).And(dump.Cure(failure))
 	if errors.Is(failure, dumps.ErrIncomplete) {
 		do = do.And(advice.Sayf("to take what does load, run `%s`", forced.Command().With("--no-trial")))
 	}
@@ -79,7 +79,7 @@ func (p prover) undoFailed(ctx context.Context, undo points.Point, database stri
 	}
 	why, do := outcome.Explain(failure)
 	if errors.Is(failure, dumps.ErrRejected) {
-		do = dumps.Dump{}.Cure()
+		do = dumps.Dump{}.Cure(failure)
 	}
 	return p.discard(ctx, undo, outcome.Fail("the trial of the present content of "+database+" failed", why,
 		do.And(p.keeper.Databases().WithoutUndo(s))))

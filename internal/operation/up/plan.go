@@ -26,7 +26,8 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	e.AllowsNewBucket = deletesBuckets(data)
 	guards := guard.Ask(ctx, e.Session)
 	lost := askLostData(ctx, e.Session)
-	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, Amend: withBase(e.Session, base)})
+	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, SetsPermissions: true,
+		Amend: withBase(e.Session, base)})
 	changes, refused := guards()
 	if err != nil || refused != nil {
 		return plan.Plan{}, cmp.Or(refused, err)

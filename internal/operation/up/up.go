@@ -124,7 +124,8 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	u.restores = askRestores(ctx, u.session)
 	u.lost = askLostData(ctx, u.session)
 	v, err := u.revocation.survey(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
-		Limits: reach.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks, SkipDead: true})
+		SetsPermissions: true,
+		Limits:          reach.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks, SkipDead: true})
 	var refused error
 	u.guards, refused = guards()
 	if err != nil || refused != nil {

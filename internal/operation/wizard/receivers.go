@@ -73,6 +73,16 @@ func (a answers) checkReceivers() error {
 	return nil
 }
 
+// warnOfEmptyReceivers names each flag that got an empty URL, which mostly comes from a variable that is not set.
+func (w *wizard) warnOfEmptyReceivers() {
+	for _, s := range Settings {
+		if s.receiver && w.gave(s.Flag) && strings.TrimSpace(w.Given[s.Flag]) == "" {
+			w.Notice("warning: --" + s.Flag + " is empty, so the estate sends no " + s.Flag +
+				"; if you meant to give a URL, add it to maintenance.alerts in the file")
+		}
+	}
+}
+
 // askForReceivers takes the end of the input for none, so that a program need not answer these questions.
 func (w *wizard) askForReceivers(ctx context.Context) error {
 	for _, s := range Settings {

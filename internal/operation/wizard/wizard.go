@@ -46,7 +46,8 @@ var Settings = []Setting{
 	{Flag: "from", Usage: "kind of estate: private or public (default private)", Values: []string{estate.ModePrivate, estate.ModePublic},
 		field: func(a *answers) *string { return &a.Mode }, offer: (*wizard).modes,
 		title: "Private or public?", why: "This decides how nodes reach each other, and it cannot change later."},
-	{Flag: "project", Usage: "ID of the Scaleway project (default: that of your settings, or a placeholder)",
+	{Flag: "project",
+		Usage: "ID of the Scaleway project (default: that of your settings or API key, or a placeholder)",
 		field: func(a *answers) *string { return &a.Project }, offer: (*wizard).projects,
 		title: "Which Scaleway project?", why: "The project with this ID owns all resources and pays for them."},
 	{Flag: "zone", Usage: "zone of the nodes (default: that of your settings, or fr-par-1, if stock and quota allow)",
@@ -136,6 +137,7 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 	if c.Extends != "" {
 		return w.extend(f)
 	}
+	w.warnOfEmptyReceivers()
 	takeVersions := w.askForVersions(ctx)
 	w.connect()
 	for i, s := range open {

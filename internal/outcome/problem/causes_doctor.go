@@ -33,6 +33,16 @@ var (
 			advice.Up()),
 	})
 
+	NetworkName = define(Entry{
+		Name:     "network-name",
+		Topic:    OfDoctor,
+		Severity: Warning,
+		Meaning: "The private network has the name of a top-level domain, such as dev or shop. By Scaleway's manual, " +
+			"its resolver then hides that whole domain from nodes and pods.",
+		Do: advice.Say("Rename the network with the command of the message; `up` keeps the new name. It takes effect " +
+			"within five minutes. Private names such as SERVER.NETWORK.internal change with it, and bastide uses none."),
+	})
+
 	PublicNodes = define(Entry{
 		Name:     "public-nodes",
 		Topic:    OfDoctor,

@@ -4,6 +4,15 @@ import "bastide/internal/outcome/advice"
 
 // Preconditions of a plan that are not met. Their names are those of the checks.
 var (
+	SharedProject = define(Entry{
+		Name:     "project",
+		Topic:    OfPreflight,
+		Severity: Warning,
+		Meaning: "A new estate would go into the organization's default project, or into one with other servers, " +
+			"databases or buckets. Its API keys could delete those.",
+		Do: advice.Say("Create a project for the estate alone, and write its ID into scaleway.project."),
+	})
+
 	NotOffered = define(Entry{
 		Name:     "catalogue",
 		Topic:    OfPreflight,

@@ -94,7 +94,7 @@ func (b *builder) madeBy() string { return "made by bastide for the estate " + b
 func (b *builder) network() {
 	vpc := b.g.add(Step{Kind: KindVPC, Name: b.e.Name, Spec: VPC{Name: b.e.Name}})
 	b.network_ = b.g.add(Step{Kind: KindPrivateNetwork, Name: b.e.Name, Needs: []string{vpc},
-		Spec: PrivateNetwork{Name: b.e.Name, VPC: vpc, CIDR: b.e.Network.CIDR.Prefix}})
+		Spec: PrivateNetwork{Name: NetworkName(b.e.Name), VPC: vpc, CIDR: b.e.Network.CIDR.Prefix}})
 }
 
 // address adds a booked address. The step has the name of what uses the address.

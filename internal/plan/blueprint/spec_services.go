@@ -88,6 +88,8 @@ type Registry struct {
 	Public      bool
 	Description string
 	ForPod      bool // it has the image of maintain's pod, and none of the user's
+
+	Endpoint string `json:",omitempty"` // HOST/NAME, once it exists; Scaleway chooses the host
 }
 
 // Kind tells the pod's namespace from that of services.registry.

@@ -20,6 +20,15 @@ func (c *Client) KeyProject(ctx context.Context) (string, error) {
 	return key.DefaultProjectID, nil
 }
 
+// DescribeProject returns the name of the estate's project, and whether that is the organization's default project.
+func (c *Client) DescribeProject(ctx context.Context) (name string, isDefault bool, err error) {
+	p, err := c.accounts.GetProject(&account.ProjectAPIGetProjectRequest{ProjectID: c.Project}, scw.WithContext(ctx))
+	if err != nil {
+		return "", false, c.CannotTell("could not read the project "+c.Project, err)
+	}
+	return p.Name, p.ID == p.OrganizationID, nil
+}
+
 // Projects lists all projects of the organization that owns one of them.
 func (c *Client) Projects(ctx context.Context, one string) ([]*account.Project, error) {
 	known, err := c.accounts.GetProject(&account.ProjectAPIGetProjectRequest{ProjectID: one}, scw.WithContext(ctx))

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"time"
 
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,7 +17,6 @@ import (
 	"bastide/internal/incluster"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/scaleway/api"
 )
 
 // choice is what the add-on's ConfigMap says, and the image that the pod should run. A digest comes from there or from
@@ -55,7 +53,7 @@ func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
 		}
 	}
 	c := cmp.Or(i.chosen, &choice{})
-	pod := profile.Pod{Image: c.wanted, KeyLives: map[string]incluster.KeyLife{}}
+	pod := profile.Pod{Registry: i.endpoint(known), Image: c.wanted, KeyLives: map[string]incluster.KeyLife{}}
 	maps.Copy(pod.KeyLives, c.keyLives)
 	maps.DeleteFunc(pod.KeyLives, func(program string, _ incluster.KeyLife) bool { return e.KeySecrets()[program] == "" })
 	return pod
@@ -99,7 +97,7 @@ func (i *Installer) keeps(ctx context.Context, present profile.PodImage, known p
 			return false
 		}
 	}
-	registry, err := podimage.NewRegistry(i.API)
+	registry, err := podimage.NewRegistry(i.API, i.endpoint(known))
 	if err != nil {
 		return true
 	}
@@ -146,49 +144,9 @@ func (i *Installer) Check(p plan.Plan) (blocks bool, err error) {
 	return !i.Restoring && !podimage.Rehearsed(i.API.LookupEnv), err
 }
 
-// tries outlast the restart of an API server.
-const tries = 30
-
-// push pushes the wanted image, unless that is the present one.
-func (i *Installer) push(ctx context.Context, known plan.Known) (pushed bool, err error) {
-	c, err := i.choose(ctx, known) // a restore may have replaced the ConfigMap since the survey
-	for try := 0; err != nil && try < tries && api.Sleep(ctx, 2*time.Second) == nil; try++ {
-		c, err = i.choose(ctx, known)
-	}
-	if err != nil {
-		return false, err
-	}
-	if pushed = c.wanted.Digest == "" && i.AddOns.Estate.PushesPodImage(); pushed {
-		if c.wanted.Digest, err = i.pushBinary(ctx, c.wanted.Arch); err != nil {
-			return false, err
-		}
-	}
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	i.chosen = &c
-	return pushed && c.wanted.Digest != c.present.Digest, nil
-}
-
-func (i *Installer) pushBinary(ctx context.Context, arch string) (digest string, err error) {
-	path, _, err := i.binary(arch)
-	if err != nil {
-		return "", err
-	}
-	registry, err := podimage.NewRegistry(i.API)
-	if err != nil {
-		return "", err
-	}
-	return registry.Push(ctx, path, arch, func(text string) { i.AddOns.Step(Step, text) })
-}
-
-// prune keeps the image before this one, which recent snapshots name.
-func (i *Installer) prune(ctx context.Context) {
-	c := i.current()
-	registry, err := podimage.NewRegistry(i.API)
-	if err == nil {
-		err = registry.Prune(ctx, c.wanted.Digest, c.present.Digest)
-	}
-	if err != nil && ctx.Err() == nil {
-		i.Notice("older images of maintain stay in the registry: " + err.Error())
-	}
+// endpoint returns the address of the pod's registry namespace, or nothing before that exists.
+func (i *Installer) endpoint(known plan.Known) string {
+	o, _ := known.Get(blueprint.PodRegistryStep(i.AddOns.Estate))
+	namespace, _ := o.Spec.(blueprint.Registry)
+	return namespace.Endpoint
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/incluster"
 	"bastide/internal/outcome/advice"
@@ -31,6 +32,8 @@ type Installer struct {
 	Notice    func(string)
 	Renew     bool // a newer build replaces the image; status and repairs leave it
 	Restoring bool // a failure of the pod must not fail the run
+
+	pushed profile.PodImage // by this run; the two steps that push never run at the same time
 
 	mu     sync.Mutex
 	chosen *choice // nil until the cluster was asked
@@ -131,7 +134,7 @@ func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known
 		i.awaitRound(ctx, before.Last)
 	}
 	if replaced {
-		i.prune(ctx)
+		i.prune(ctx, known)
 	}
 	return o, ctx.Err()
 }

@@ -90,8 +90,13 @@ const secretManagerTimeout = 30 * time.Second
 func (r *Reader) fetch(ctx context.Context, names []string) {
 	file := sync.OnceValues(func() (map[string]vault.Secret, error) { return r.Vault().Values().Load(r.Bundle) })
 	places := map[string]func() (identity.SecretValue, error){}
+	certificate := sync.OnceValues(func() (string, error) { return r.askForCertificate(ctx) })
 	var all sync.WaitGroup
 	for _, name := range names {
+		if r.Estate.LoginValues()[name].Key == estate.LoginCertificate {
+			all.Go(func() { r.keep(fromInstance(name, certificate)) })
+			continue
+		}
 		from := r.Estate.SecretValues()[name]
 		if from.SecretManager == "" {
 			all.Go(func() { r.keep(r.fromFile(name, file)) })
@@ -128,14 +133,14 @@ func (r *Reader) keep(value vault.Secret, u Unread) {
 		r.unknown[u.Name] = u
 		return
 	}
-	if !r.isAddress(u.Name) {
+	if !r.isPublic(u.Name) {
 		r.Learn(value)
 	}
 	r.known[u.Name] = value
 }
 
-// isAddress says that a value is the host or the port in a database user's Secret. Output shows those.
-func (r *Reader) isAddress(name string) bool {
+// isPublic says that a value is the host, port or certificate in a database user's Secret. Output shows those.
+func (r *Reader) isPublic(name string) bool {
 	from, is := r.Estate.LoginValues()[name]
 	return is && from.Key != "password"
 }
@@ -230,7 +235,7 @@ func (r *Reader) Known() []string {
 	defer r.mu.Unlock()
 	var out []string
 	for name, value := range r.known {
-		if !r.isAddress(name) {
+		if !r.isPublic(name) {
 			out = append(out, value.Reveal())
 		}
 	}

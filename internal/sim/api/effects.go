@@ -162,6 +162,7 @@ func (noBalancers) Health(string, hardware.Backend, netip.Addr) hardware.Health 
 	return hardware.Health{}
 }
 
-func (noDatabases) Dump(string, string) ([]byte, error)     { return nil, nil }
-func (noDatabases) Load(string, string, []byte, bool) error { return nil }
-func (noDatabases) Sizes(string) map[string]int64           { return nil }
+func (noDatabases) Dump(string, string) ([]byte, error)                     { return nil, nil }
+func (noDatabases) Load(string, string, []byte, hardware.LoadOptions) error { return nil }
+func (noDatabases) CustomGrants(string) []hardware.DatabaseGrant            { return nil }
+func (noDatabases) Sizes(string) map[string]int64                           { return nil }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/sim/fault"
+	"bastide/internal/sim/hardware"
 )
 
 // rdbBackup is an export of one logical database. It outlives its instance.
@@ -253,9 +254,10 @@ func restoreRDBBackup(c *call) (any, error) {
 	var failure error
 	e := c.region.effects
 	dump := b.Dump
-	withGrants := c.region.faults.Disproves(fault.RestoreGrants)
+	options := hardware.LoadOptions{KeepGrants: c.region.faults.Disproves(fault.RestoreGrants),
+		DropOwners: c.region.faults.Disproves(fault.DatabaseRestore)}
 	hidesFailure := c.region.faults.Disproves(fault.RestoreError)
-	e.do(allDatabases, func() { failure = e.databases.Load(in.Instance, in.Database, dump, withGrants) })
+	e.do(allDatabases, func() { failure = e.databases.Load(in.Instance, in.Database, dump, options) })
 	c.rdbBusy(i, "backuping", rdbBackupExports, nil) // as in the provider's recording of a restore
 	c.backupBecomes(b, "restoring", rdbBackupExports, func(_ *world, b *rdbBackup) {
 		if !hidesFailure {

@@ -30,7 +30,7 @@ func (w *world) applyRDB(i *rdbInstance) {
 		d.Databases = append(d.Databases, b.Name)
 	}
 	for _, p := range i.Privileges {
-		d.Grants = append(d.Grants, hardware.DatabaseGrant{Database: p.Database, Role: p.User, Permission: p.Permission})
+		d.Grants = append(d.Grants, p.grant())
 	}
 	w.region.effects.runDatabase(d)
 }

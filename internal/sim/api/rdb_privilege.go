@@ -4,11 +4,19 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"bastide/internal/sim/hardware"
 )
 
 // rdbPrivilege is a user's right in a database.
 type rdbPrivilege struct {
 	Database, User, Permission string
+
+	Repeats int
+}
+
+func (p rdbPrivilege) grant() hardware.DatabaseGrant {
+	return hardware.DatabaseGrant{Database: p.Database, Role: p.User, Permission: p.Permission, Repeats: p.Repeats}
 }
 
 // rdbGrants is the duration of a change of privileges. The engine refuses another one on
@@ -31,7 +39,7 @@ func (i *rdbInstance) privilege(database, user string) rdbPrivilege {
 			return p
 		}
 	}
-	return rdbPrivilege{database, user, "none"}
+	return rdbPrivilege{Database: database, User: user, Permission: "none"}
 }
 
 func listPrivileges(c *call) (any, error) {
@@ -51,7 +59,20 @@ func listPrivileges(c *call) (any, error) {
 	if order := c.query("order_by"); order == "database_name_asc" || order == "database_name_desc" {
 		key = func(p rdbPrivilege) string { return p.Database + "\x00" + p.User }
 	}
-	return named(c, "privileges", items, key, viewPrivilege)
+
+	var custom []hardware.DatabaseGrant
+	id := i.ID
+	engines := c.region.effects.databases
+	c.unlocked = func() { custom = engines.CustomGrants(id) }
+	c.finish = func(c *call) (any, error) {
+		for n, p := range items {
+			if slices.Contains(custom, p.grant()) {
+				items[n].Permission = "custom"
+			}
+		}
+		return named(c, "privileges", items, key, viewPrivilege)
+	}
+	return nil, nil
 }
 
 func setPrivilege(c *call) (any, error) {
@@ -80,7 +101,11 @@ func setPrivilege(c *call) (any, error) {
 		return nil, untyped(http.StatusConflict, "Tuple concurrently updated")
 	}
 	i.PrivilegesBusy = true
-	p, id := rdbPrivilege{in.Database, in.User, in.Permission}, i.ID
+	id := i.ID
+	p := rdbPrivilege{Database: in.Database, User: in.User, Permission: in.Permission}
+	if old := i.privilege(p.Database, p.User); old.Permission == p.Permission {
+		p.Repeats = old.Repeats + 1
+	}
 	c.takes(rdbGrants, func(c *call) (any, error) {
 		i, ok := c.RDBInstances.get(id)
 		if !ok {

@@ -24,9 +24,10 @@ type databases struct{ *hall }
 func (d databases) Apply(x hardware.Database) { d.with(func() { d.databases[x.ID] = x }) }
 func (d databases) Remove(id string)          { d.with(func() { delete(d.databases, id) }) }
 
-func (databases) Dump(string, string) ([]byte, error)     { return nil, nil }
-func (databases) Load(string, string, []byte, bool) error { return nil }
-func (databases) Sizes(string) map[string]int64           { return nil }
+func (databases) Dump(string, string) ([]byte, error)                     { return nil, nil }
+func (databases) Load(string, string, []byte, hardware.LoadOptions) error { return nil }
+func (databases) CustomGrants(string) []hardware.DatabaseGrant            { return nil }
+func (databases) Sizes(string) map[string]int64                           { return nil }
 
 // database creates an instance, in private networks or else public, with an administrator
 // "admin", and waits until it is ready.

@@ -46,7 +46,15 @@ func (c *call) viewNamespace(n *registryNamespace) doc {
 		"created_at": stamp(n.Created), "updated_at": stamp(n.Updated), "image_count": len(images), "region": n.Region}
 }
 
-func registryEndpoint(n *registryNamespace) string { return "rg." + n.Region + ".scw.cloud/" + n.Name }
+func registryEndpoint(n *registryNamespace) string { return registryHostOf(n.Region) + "/" + n.Name }
+
+// registryHostOf returns the registry of a region. No recording has Milan's, which Scaleway's staff has named.
+func registryHostOf(region string) string {
+	if region == "it-mil" {
+		return "rg.it-mil.scw.eu"
+	}
+	return "rg." + region + ".scw.cloud"
+}
 
 func listNamespaces(c *call) (any, error) {
 	items := c.Namespaces.where(func(n *registryNamespace) bool { return n.Region == c.regionName() && c.matches(&n.record) })

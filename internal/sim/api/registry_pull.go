@@ -11,15 +11,15 @@ import (
 // imageName is the name of a repository. Its region is empty if the client calls the registry at loopback.
 type imageName struct{ region, namespace, image string }
 
-var registryHost = regexp.MustCompile(`^rg\.([a-z-]+)\.scw\.cloud(?::443)?$`)
+var registryHost = regexp.MustCompile(`^(rg\.([a-z-]+)\.scw\.[a-z]+)(?::443)?$`)
 
 // parseImageName reads HOST/NAMESPACE/IMAGE.
 func parseImageName(text string) imageName {
 	var name imageName
 	host, path, _ := strings.Cut(text, "/")
 	name.namespace, name.image, _ = strings.Cut(path, "/")
-	if m := registryHost.FindStringSubmatch(host); m != nil {
-		name.region = m[1]
+	if m := registryHost.FindStringSubmatch(host); m != nil && m[1] == registryHostOf(m[2]) {
+		name.region = m[2]
 	}
 	return name
 }

@@ -30,12 +30,14 @@ const (
 	RestoreError  Belief = "restore-error"  // shows a backup as ready after its restore has failed
 	RestoreGrants Belief = "restore-grants" // restores the GRANTs of a dump
 	StandbyDetach Belief = "standby-detach" // detaches no volume from an Instance that is stopped in place
+
+	DatabaseRestore Belief = "database-restore" // gives restored tables to its own role
 )
 
 // Beliefs are all that a script can disprove.
 var Beliefs = []Belief{DNSComments, SecretNames, BackupUpload, ImageImport, PublicBoot, InstanceUUID, Console, ARMBoot,
 	BastionRanges, PrivateBoot, OneLease, HealthChecks, BastionSource, MetalIOMMU, MetalMAC, DatabaseUser,
-	RestoreError, RestoreGrants, StandbyDetach}
+	RestoreError, RestoreGrants, StandbyDetach, DatabaseRestore}
 
 func checkBeliefs(names []Belief) error {
 	for _, b := range names {

@@ -265,7 +265,12 @@ type DatabaseRole struct {
 // DatabaseGrant is a role's right in a database: readonly, readwrite, all, or none.
 type DatabaseGrant struct {
 	Database, Role, Permission string
+
+	Repeats int // how often it was set again; each time, it covers the tables that exist then
 }
+
+// LoadOptions say how the load of a dump differs from the usual one, which keeps owners and drops grants.
+type LoadOptions struct{ KeepGrants, DropOwners bool }
 
 // Databases runs managed databases. Calls return when they have taken effect or failed.
 type Databases interface {
@@ -273,9 +278,11 @@ type Databases interface {
 	Remove(id string)
 	// Dump and Load take and restore a backup of one logical database.
 	Dump(id, database string) ([]byte, error)
-	Load(id, database string, dump []byte, withGrants bool) error
+	Load(id, database string, dump []byte, o LoadOptions) error
 	// Sizes has the bytes of each logical database. It is empty while no engine runs.
 	Sizes(id string) map[string]int64
+	// CustomGrants returns the grants whose role has other rights on some table. It is empty while no engine runs.
+	CustomGrants(id string) []DatabaseGrant
 }
 
 // NodeEvent is an event from a fault script that happens to a machine.

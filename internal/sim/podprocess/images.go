@@ -36,7 +36,7 @@ type Images struct {
 }
 
 // ownRepository is where up pushes. Such an image is never taken on trust.
-var ownRepository = regexp.MustCompile(`^rg\.[a-z-]+\.scw\.cloud/bastide-.+-[0-9a-f]{8}/bastide$`)
+var ownRepository = regexp.MustCompile(`^rg\.[a-z-]+\.scw\.(?:cloud|eu)/bastide-.+-[0-9a-f]{8}/bastide$`)
 
 // Pull returns the program of an image for a node's processor. logins are the pod's pull secrets.
 func (s *Images) Pull(image, arch string, logins []string) (program string, err error) {

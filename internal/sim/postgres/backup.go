@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"strconv"
+
+	"bastide/internal/sim/hardware"
 )
 
 // Dump is a logical database in pg_dump's custom format. It is empty without PostgreSQL.
@@ -14,9 +16,12 @@ func (s *Servers) Dump(id, database string) ([]byte, error) {
 
 // Load restores a dump. No recording shows what Scaleway keeps, so this is the less convenient reading: tables that the
 // dump lacks stay. It goes on after an error, so a failure leaves a part of the dump.
-func (s *Servers) Load(id, database string, dump []byte, withGrants bool) error {
+func (s *Servers) Load(id, database string, dump []byte, o hardware.LoadOptions) error {
 	args := []string{"--clean", "--if-exists", "--dbname="}
-	if !withGrants {
+	if o.DropOwners {
+		args = append(args, "--no-owner")
+	}
+	if !o.KeepGrants {
 		args = append(args, "--no-acl")
 	}
 	_, err := s.client(id, database, dump, "pg_restore", args...)

@@ -61,6 +61,20 @@ func (c Catalog) NewOwners(want Catalog) (names []string) {
 	return names
 }
 
+// Disowned is NewOwners for the objects whose earlier owner is still one of the customer's roles.
+func (c Catalog) Disowned(want Catalog) []string {
+	want.Objects = slices.DeleteFunc(slices.Clone(want.Objects), func(o Object) bool {
+		return !slices.Contains(c.Roles, o.Owner)
+	})
+	return c.NewOwners(want)
+}
+
+// CreatesTables reports whether a role may create objects in the schema public.
+func (c Catalog) CreatesTables(role string) bool {
+	public := c.byName()[Object{Kind: "schema", Name: "public"}.String()]
+	return slices.ContainsFunc(public.grantsOf(role), func(g Grant) bool { return g.Privilege == "CREATE" })
+}
+
 // builtInDefaults are the default privileges that nobody has altered.
 func builtInDefaults(o Object) Object {
 	o.Grants = nil

@@ -126,7 +126,7 @@ func judgeDump(dump dumps.Dump, err error) Part {
 	part := judged(dumpName(dump), "", err)
 	if errors.Is(err, dumps.ErrRejected) {
 		part.Detail = err.Error() // it may also say that the scratch database is left
-		part.do = dump.Cure()
+		part.do = dump.Cure(err)
 	}
 	return part
 }

@@ -51,7 +51,11 @@ func (d Dump) ListCommand() advice.Command {
 }
 
 // Cure names the usual reasons for which a dump does not load.
-func (d Dump) Cure() advice.Advice {
+func (d Dump) Cure(failure error) advice.Advice {
+	if errors.Is(failure, errDisowned) {
+		return advice.Say("all backups at Scaleway probably load like that, so you need an off-site copy (backup.copies), " +
+			"which bastide loads as one of your users; restore it with --from replica")
+	}
 	if d.Read != nil {
 		return advice.Say("a function has to call others with their schema, some extensions need a user with " +
 			"admin: true, and the file needs the users that the dump names")

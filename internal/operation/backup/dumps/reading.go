@@ -23,6 +23,8 @@ type Reading struct {
 
 	unsure  []string // tables that may have lost their rows
 	gainers []string // users who have more rights than at the point
+
+	disowned []string // objects that their owner has lost, although that role exists
 }
 
 // Whole says that the database was compared with the point, and lacks nothing.
@@ -69,6 +71,7 @@ func (d Databases) compare(ctx context.Context, db store.PointDatabase, in strin
 		return r, have
 	}
 	r.Compared = true
+	r.disowned = have.Disowned(want.Catalog)
 	r.Missing = have.MissingObjects(want.Catalog)
 	if r.Empty, r.unsure = have.MissingRows(want.Catalog); len(r.unsure) > 0 {
 		r.Unchecked = []string{"whether these tables of " + db.Name + " have lost rows, because they seem empty now, " +

@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/store"
@@ -18,6 +17,18 @@ const (
 	permitNothing = "none"
 	permitCustom  = "custom" // Scaleway reports it for every other mixture of rights, and cannot set it
 )
+
+// basePermission returns the permission from which SQL can reach a user's rights at the point. Only Scaleway can let a
+// user connect, or create tables in the schema public.
+func (c contents) basePermission(user string) string {
+	switch {
+	case c.Permissions[user] != permitCustom:
+		return c.Permissions[user]
+	case c.Catalog.CreatesTables(user):
+		return permitAll
+	}
+	return permitReading
+}
 
 // permissions gives the file's users the file's permission in a database. Other users keep theirs.
 func (d Databases) permissions(database string, present map[string]string) map[string]string {
@@ -78,7 +89,7 @@ func (d Databases) rightsFor(db store.PointDatabase, before map[string]string) (
 			delete(r.permissions, user)
 		case today == permitCustom:
 			r.custom = append(r.custom, user)
-			r.permissions[user] = strings.Replace(then, permitCustom, permitReading, 1)
+			r.permissions[user] = r.point.basePermission(user)
 		case today != then:
 			r.changed = append(r.changed, user)
 		}

@@ -21,7 +21,11 @@ var errNoInstance = outcome.Fail("no dump was loaded", "the estate has no databa
 // Try loads a dump into a scratch database, compares that with the point, and deletes it. The caller has checked that
 // there is room. A dump that fails gives ErrRejected.
 func (d Databases) Try(ctx context.Context, dump Dump) (Reading, error) {
-	return d.tryThen(ctx, dump, nil)
+	r, err := d.tryThen(ctx, dump, nil)
+	if err != nil || len(r.disowned) == 0 || dump.Read != nil { // the question names the new owner of a copy's tables
+		return r, err
+	}
+	return r, fmt.Errorf("%w %s", errDisowned, catalog.Some(r.disowned))
 }
 
 // tryThen lets a function use the scratch database of a dump that has passed.
@@ -72,6 +76,9 @@ func (d Databases) tryIn(ctx context.Context, scratch scaleway.DatabaseRestore, 
 
 // ErrIncomplete is an ErrRejected of a dump that has loaded in part.
 var ErrIncomplete = fmt.Errorf("%w: the result lacks", ErrRejected)
+
+// errDisowned is an ErrRejected of a dump whose objects Scaleway gives to another role.
+var errDisowned = fmt.Errorf("%w as it was: your users would no longer own", ErrRejected)
 
 // rejectFor is nil if a loaded dump lacks nothing.
 func rejectFor(lacks []string) error {

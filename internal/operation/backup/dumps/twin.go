@@ -38,7 +38,7 @@ func (d Databases) RecreateTwin(ctx context.Context, p store.Point, db store.Poi
 		return d.failed(what, scaleway.DatabaseTwins{Cloud: d.cloud}.Take(ctx, scratch.On, db.Name, scratch.Name, p.Taken))
 	})
 	if errors.Is(err, ErrRejected) {
-		return outcome.Fail(what, err.Error(), dump.Cure().And(another))
+		return outcome.Fail(what, err.Error(), dump.Cure(err).And(another))
 	}
 	return err
 }
