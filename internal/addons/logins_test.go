@@ -26,7 +26,8 @@ func TestARestoreGetsTodaysLogins(t *testing.T) {
 	if url := string(got["shop/postgres-read-only"]["DATABASE_URL"]); url != want {
 		t.Errorf("a user of one database has the URL %q", url)
 	}
-	if keys := slices.Sorted(maps.Keys(got["shop/postgres-owner"])); !slices.Equal(keys, []string{"PGHOST", "PGPASSWORD", "PGPORT"}) {
+	keys := slices.Sorted(maps.Keys(got["shop/postgres-owner"]))
+	if !slices.Equal(keys, []string{"DATABASE_CA_CERT", "PGHOST", "PGPASSWORD", "PGPORT"}) {
 		t.Errorf("a user of two databases gets %v", keys)
 	}
 }

@@ -276,7 +276,7 @@ func TestDoctorSaysWhatItDidNotRead(t *testing.T) {
 	w.settled()
 	w.budget = time.Second // so that a listing without a fault is repeated if it loses its connection
 	estate := []string{"taken-names", "disks-set-aside", "idle-metal", "closed-products", "unexplained-marks", "in-the-way", "default-route",
-		"filtered-interfaces",
+		"filtered-interfaces", "network-name",
 		"cluster-load-balancers", "cluster-volumes", "cluster-snapshots"}
 	for path, mine := range map[string][]string{
 		"/instance/**/ips":          {"unused-flexible-addresses"},

@@ -190,6 +190,9 @@ var shownAttributes = map[blueprint.Kind][]string{
 func lineOf(a plan.Action) line {
 	l := line{op: a.Op, kind: string(a.Step.Kind), names: []string{a.Step.Name}}
 	l.what, l.details = brief(a)
+	if network, is := a.Step.Spec.(blueprint.PrivateNetwork); is && a.Op == plan.Create {
+		l.names = []string{network.Name}
+	}
 	switch {
 	case onlyCreates(a) && a.Step.Kind == blueprint.KindSnapshot,
 		onlyCreates(a) && a.Step.Kind == blueprint.KindImageObject:

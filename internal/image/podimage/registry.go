@@ -216,5 +216,8 @@ func explain(err error, permissionSet string) (why, do string) {
 	if denied(err) {
 		return why, "give your API key the permission set " + permissionSet + " in the estate's project"
 	}
+	if Declined(err) {
+		return why, "run the command again, and report this if it lasts"
+	}
 	return why, "check your connection, and run the command again"
 }

@@ -33,6 +33,10 @@ func podImage(ctx context.Context, l *lab) (answer, error) {
 	namespace, _ := created.Spec.(blueprint.Registry)
 
 	digest, err := b.pushSample(ctx, namespace.Endpoint)
+	if podimage.Declined(err) {
+		return answer{seen: reason(err), otherwise: "up fails before it buys a server; give your API key " +
+			"ContainerRegistryFullAccess, and if it has that, set maintenance.inCluster to false"}, nil
+	}
 	if err == nil {
 		err = l.pullAsPod(ctx, namespace.Endpoint, digest)
 	}

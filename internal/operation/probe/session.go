@@ -38,6 +38,7 @@ func openProbeSession(
 	c.Writes = true
 	c.Ask = nil
 	c.Reading = nil
+	c.Notice = func(text string) { s.Warn([]string{text}) } // each session would repeat those on the settings
 	c.LookupEnv = func(name string) (string, bool) {
 		if value, ok := variables[name]; ok {
 			return value, true

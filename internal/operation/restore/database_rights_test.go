@@ -66,6 +66,13 @@ func TestRightsThatAreLeftToSQLOutlastUpRestoreAndUndo(t *testing.T) {
 	wantClosed("1")
 	w.restore(undo + " " + unproven)
 	wantClosed("1 2")
+
+	// A restore stops between the permissions and their correction, and a point is taken then.
+	w.faults(`http: [{method: PUT, path: "/rdb/**/privileges", from: 3, status: 403}]`)
+	w.fails(unproven, "is not finished")
+	w.faults("{}")
+	w.restore(unproven + " --point " + w.point().ID)
+	wantClosed("1")
 }
 
 func TestATrialFindsTablesThatLoseTheirOwner(t *testing.T) {

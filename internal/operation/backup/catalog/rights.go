@@ -75,6 +75,24 @@ func (c Catalog) CreatesTables(role string) bool {
 	return slices.ContainsFunc(public.grantsOf(role), func(g Grant) bool { return g.Privilege == "CREATE" })
 }
 
+// WithRightsOf returns the catalog with the grants and the default privileges of another.
+func (c Catalog) WithRightsOf(other Catalog) Catalog {
+	theirs := other.byName()
+	c.Objects = slices.DeleteFunc(slices.Clone(c.Objects), Object.isDefault)
+	for i, o := range c.Objects {
+		if old, found := theirs[o.String()]; found {
+			c.Objects[i].Grants = old.Grants
+		}
+	}
+
+	for _, o := range other.Objects {
+		if o.isDefault() {
+			c.Objects = append(c.Objects, o)
+		}
+	}
+	return c
+}
+
 // builtInDefaults are the default privileges that nobody has altered.
 func builtInDefaults(o Object) Object {
 	o.Grants = nil

@@ -154,7 +154,7 @@ func (d Databases) Take(
 		case s.On.Databases[name] == nil:
 			why = NoSuchDatabase
 		default:
-			saved, err := d.take(ctx, s.On, name, point, forUndo)
+			saved, err := d.take(ctx, s, name, point, forUndo)
 			if err == nil {
 				taken = append(taken, saved)
 				continue
@@ -173,8 +173,9 @@ func (d Databases) Take(
 
 // take reads the catalog around the backup and its twin. A backup without one is still worth having.
 func (d Databases) take(
-	ctx context.Context, on scaleway.DatabaseInstance, name string, point time.Time, forUndo bool,
+	ctx context.Context, s State, name string, point time.Time, forUndo bool,
 ) (saved store.PointDatabase, err error) {
+	on := s.On
 	saved = store.PointDatabase{Name: name, Privileges: on.Databases[name], DiskSize: on.Sizes[name]}
 	saved.LostAfter = d.LostBefore(ctx, name, point.UTC().Format(time.RFC3339))
 	user := d.inspector(name)
@@ -191,7 +192,8 @@ func (d Databases) take(
 	}
 	if unread == nil {
 		saved.DiskSize = max(saved.DiskSize, after.Size)
-		saved.Catalog, unread = d.seal(contents{catalog.Common(before, after), d.effective(name, saved.Privileges)})
+		found := contents{catalog.Common(before, after), d.effective(name, saved.Privileges)}
+		saved.Catalog, unread = d.seal(d.withIntendedRights(found, s.Record.Database(name)))
 	}
 	if gap := timescaleGap(name, after, d.session.Estate.CopiesPoints() && !forUndo); gap != "" {
 		d.session.Warn([]string{advice.Sayf("warning: %s; try one with `%s`", gap,

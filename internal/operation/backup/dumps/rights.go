@@ -24,7 +24,7 @@ func (c contents) basePermission(user string) string {
 	switch {
 	case c.Permissions[user] != permitCustom:
 		return c.Permissions[user]
-	case c.Catalog.CreatesTables(user):
+	case c.CreatesTables(user):
 		return permitAll
 	}
 	return permitReading
@@ -61,6 +61,20 @@ func (s State) PermissionsBefore(db store.PointDatabase) map[string]string {
 		return present
 	}
 	return db.Privileges
+}
+
+// withIntendedRights replaces the rights in a database whose restore has stopped before it could correct them. A new
+// point would otherwise keep the wider ones for good.
+func (d Databases) withIntendedRights(found contents, unfinished store.PartRestore) contents {
+	if unfinished.Stage != store.Replaced || unfinished.Opened {
+		return found
+	}
+
+	intended, unknown := d.contentsOf(unfinished.Database)
+	if unknown != nil { // that restore has no rights to correct
+		return found
+	}
+	return contents{found.WithRightsOf(intended.Catalog), intended.Permissions}
 }
 
 // rights is what the users of a restored database get: first a permission, and then the point's rights to each object.
@@ -100,8 +114,8 @@ func (d Databases) rightsFor(db store.PointDatabase, before map[string]string) (
 // describeRights says for the question of a restore what becomes of the users' rights.
 func (d Databases) describeRights(s State, dump Dump) (lines []string) {
 	r := d.rightsFor(dump.PointDatabase, s.PermissionsBefore(dump.PointDatabase))
-	line := "Users get the rights in " + dump.Name + " that they had at the point. If PostgreSQL refuses that for a " +
-		"table, their permission applies to it, and the result says so"
+	line := "Users get the rights in " + dump.Name + " that they had at the point. Just before that, their permission " +
+		"applies to all tables; the result names each table where it stays so"
 	if r.unknown != nil {
 		line = "Users may gain rights in " + dump.Name + ": their permission applies to all tables again, because " +
 			r.unknown.Error() + ". Repeat your own GRANT and REVOKE afterwards"
