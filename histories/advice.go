@@ -17,13 +17,31 @@ const mostAdvice = 8
 
 var (
 	remedy = regexp.MustCompile(
-		"`bastide ((?:restore|up|maintain|etcd snapshot|backup (?:create|copy|delete)) [^`]+)`")
+		"`bastide ((?:restore|up|maintain|etcd snapshot|backup (?:create|copy|check|delete)) [^`]+)`")
 	furtherFlag    = regexp.MustCompile(`add (--partial|--no-last-snapshot)`)
+	strayDatabase  = regexp.MustCompile(`scw rdb database delete instance-id=(\S+) name=(\w+)`)
 	volumeDeletion = regexp.MustCompile(`^scw block volume delete (\S+) zone=(\S+)`)
 )
 
 // untilNextRound are the problems that the pod has to end by itself.
 var untilNextRound = []string{"maintain-late", "maintain-failing"}
+
+// incurable reports whether a problem lasts only because the search runs no rotation, no CronJob, and in process no SQL.
+func incurable(c cause) bool {
+	noJob := c.Cause == "backup-late" && strings.Contains(c.Text, "so maintain has taken one")
+	noSQL := c.Cause == "backup-check-late" && strings.Contains(c.Text, "could not prove the dump")
+	return noJob || noSQL || c.Cause == "rotation-due"
+}
+
+// withoutIncurable lets a status count as passed if it has no other problem, so that the ledger still judges its health.
+func (o output) withoutIncurable() output {
+	all := len(o.causes)
+	o.causes = slices.DeleteFunc(o.causes, incurable)
+	if o.exit == 1 && all > 0 && len(o.causes) == 0 {
+		o.exit = 0
+	}
+	return o
+}
 
 // followAdvice follows that of the first problem of status, until there is none.
 func (p *Player) followAdvice(ctx context.Context) error {
@@ -46,9 +64,13 @@ func (p *Player) solve(ctx context.Context, c cause) error {
 	switch {
 	case slices.Contains(untilNextRound, c.Cause):
 		return p.round(ctx, false, script.Fault{})
+	case strayDatabase.MatchString(c.Text):
+		stray := strayDatabase.FindStringSubmatch(c.Text)
+		err := expect(p.Region(ctx, http.MethodDelete, instances+"/"+stray[1]+"/databases/"+stray[2], ""))
+		return errors.Join(err, p.happened(ctx))
 	case remedy.MatchString(c.Advice):
 		return p.follow(ctx, c.Advice)
-	case p.Pod != nil && c.Cause == "differs-from-file": // the user agrees to the plan
+	case c.Cause == "differs-from-file": // the user agrees to the plan
 		return p.follow(ctx, strings.Replace(c.Advice, "bastide plan", "bastide up", 1))
 	}
 	return ledger.AdviceRule.Broken("status has no command that changes something")

@@ -18,6 +18,9 @@ import (
 	"bastide/internal/store"
 )
 
+// firstStores are those of the file without edits.
+var firstStores = []ledger.Store{ledger.Etcd, ledger.VolumeA, ledger.VolumeB, ledger.Database}
+
 // checkout is one copy of the environment of an estate that runs in process.
 type checkout struct {
 	t      *testing.T
@@ -29,7 +32,7 @@ type checkout struct {
 func withEstate(t *testing.T, test func(*testing.T, checkout)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC))) // a Monday
-		stage, p := newStage(t, "^$", false)
+		stage, p := newStage(t, "", false)
 		p.World = startInProcess(t, stage)
 		p.Log = io.Discard
 		must(t, p.Begin(t.Context()))
@@ -92,7 +95,7 @@ func (c checkout) whole(flags ...string) (ids []string) {
 }
 
 func (c checkout) write(value ledger.Value) {
-	for _, s := range ledger.Stores {
+	for _, s := range firstStores {
 		must(c.t, c.player.stores.write(c.t.Context(), s, value))
 	}
 }
@@ -104,7 +107,7 @@ func (c checkout) restores(point string, want ledger.Value) {
 	c.run(0, "restore --yes --confirm staging --point "+point)
 
 	now := c.player.stores.read(c.t.Context(), ledger.Reading{})
-	for _, s := range ledger.Stores {
+	for _, s := range firstStores {
 		if now.Values[s] != want {
 			c.t.Fatalf("after the restore of %s, %s has %q, want %q", point, s, now.Values[s], want)
 		}

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -62,21 +63,27 @@ func TestScriptOnACluster(t *testing.T) {
 	must(t, v.err)
 }
 
-func startCluster(t *testing.T) *Player {
+// openRegion starts an empty region for the estate with a patch.
+func openRegion(t *testing.T, patch string) (*onCluster, *Player) {
 	nodetest.Kubernetes(t)
 	if os.Getenv("BASTIDE") == "" {
 		t.Skip("BASTIDE does not name the binary; make histories and make soak set it")
 	}
-	stage, p := newStage(t, ", daily.*weekly: 2", false) // they count the days of the calendar
+	stage, p := newStage(t, patch, false)
 	region, err := rehearsal.Open(t.Context(), stage, os.Getenv("BASTIDE"), 20)
 	must(t, err)
 	t.Cleanup(func() { must(t, region.Close()) })
 	w := &onCluster{regionClient: regionClient{region.Access, http.DefaultTransport}, play: region}
 	p.World = w
+	return w, p
+}
+
+func startCluster(t *testing.T) *Player {
+	w, p := openRegion(t, "backup: {points: {daily: null, weekly: null}}") // they count the days of the calendar
 	p.LoadsCopies = true
-	p.Copies.Every = 0 // a copy is as old as its ID says
+	p.RealClock = true
 	p.Counts = map[string]int{}
-	if out, err := region.Command(t.Context(), "up", stage.Env, "--yes").CombinedOutput(); err != nil {
+	if out, err := w.play.Command(t.Context(), "up", p.Env, "--yes").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	w.openDoor(t)
@@ -185,3 +192,5 @@ func (w *onCluster) Wait(ctx context.Context, d time.Duration) error {
 }
 
 func (w *onCluster) Now() time.Time { return time.Now().Add(w.waited) }
+
+func (*onCluster) MayHaveChanged(*regexp.Regexp) bool { return true }

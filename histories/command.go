@@ -22,6 +22,8 @@ type output struct {
 	stderr string
 	causes []cause
 	result result
+
+	question ledger.Question
 }
 
 type cause struct{ Cause, Text, Advice string }
@@ -42,7 +44,8 @@ type result struct {
 	Points               []listedPoint
 	Copies               []struct{ ID, State string }
 
-	source string
+	source  string
+	ofPoint bool // the cluster has got a whole point
 }
 
 type listedPoint struct {
@@ -53,6 +56,9 @@ type listedPoint struct {
 }
 
 func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o output, err error) {
+	if err := p.checkouts.enter(args); err != nil {
+		return o, err
+	}
 	stdout, stderr, exit, err := p.Run(ctx, slices.Concat(args, []string{"--output", "json"}), kill)
 	o = output{exit: exit, stderr: stderr}
 	for line := range bytes.Lines(stdout) {
@@ -61,7 +67,13 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 			Causes   []cause
 			Problems json.RawMessage // those of a round are causes
 		}
-		if exit < 0 || json.Unmarshal(line, &document) != nil {
+		if json.Unmarshal(line, &document) != nil {
+			continue
+		}
+		if document.Type == "plan" || document.Type == "restore-changes" {
+			err = errors.Join(err, readQuestion(&o.question, line))
+		}
+		if exit < 0 {
 			continue
 		}
 		if document.Type == "round" {
@@ -84,6 +96,7 @@ func (r *result) read(text []byte) error {
 		r.source = r.Claims[0].Point
 	case bytes.HasPrefix(r.Point, []byte("{")):
 		r.source = r.Snapshot
+		r.ofPoint = true
 		return json.Unmarshal(r.Point, r)
 	default:
 		r.source = strings.Trim(string(r.Point), `"`)
@@ -97,26 +110,69 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 	if args[0] == "restore" {
 		args = append(args, "--confirm", estateName)
 	}
-	if args[0] == "restore" || args[0] == "up" || args[1] == "delete" {
+	if slices.Contains([]string{"restore", "up", "upgrade", "node", "destroy"}, args[0]) || args[1] == "delete" {
 		args = append(args, "--yes")
+	}
+	file, err := p.fileOf(args)
+	if err != nil {
+		return output{}, err
 	}
 	o, err := p.disturbed(ctx, args, fault)
 	if err != nil {
 		return o, err
 	}
+	if args[0] == "status" {
+		o = o.withoutIncurable()
+	}
 	name, _, _ := strings.Cut(strings.Join(args, " "), " /") // up to its folder
 	c := ledger.Command{Name: name, Exit: o.exit, Disturbed: o.exit < 0 || fault.How == "refuse",
-		NamesRestore: o.names("restore-unfinished")}
-	if c.Name == "restore" {
+		NamesRestore: o.names("restore-unfinished"), File: file, Question: o.question}
+	switch c.Name {
+	case "restore":
 		c.Restore = p.describeRestore(args, o.result, why)
+		if slices.Contains(args, "--no-last-snapshot") {
+			c.Question.Deletes = c.Restore.Stores
+		}
+	case "destroy":
+		if slices.Contains(args, "postgres") {
+			c.Question.Deletes = []ledger.Store{ledger.Database}
+		}
+	case "backup delete":
+		c.Question.Point = args[3]
+	case "up", "upgrade":
+		if o.exit < 3 {
+			p.checkouts.applied(p.checkouts.of(args), o.exit == 0 && c.Name == "up")
+		}
 	}
-	if c.Name == "restore" && o.exit == 0 {
+	if file.Stale {
+		p.Counts["(commands from another checkout)"]++
+	}
+	if len(c.Restore.Stores) > 0 && o.exit == 0 {
 		p.lastResult = o.result
 		p.Counts["(restores that succeeded)"]++
 	}
-	now, err := p.readAfter(ctx, args)
+	now, err := p.readAfter(ctx)
 	p.logCommand(args, o, now)
 	return o, cmp.Or(err, p.ledger.Ran(c, now))
+}
+
+// fileOf describes the file of a command line. The pod has that of any checkout, so it gets the weakest demands.
+func (p *Player) fileOf(args []string) (ledger.File, error) {
+	file, err := p.checkouts.file(p.checkouts.of(args))
+	if p.RealClock {
+		file.Copies.Every = 0 // a copy is as old as its ID says
+	}
+	if !slices.Contains(args, inCluster) {
+		return file, err
+	}
+
+	for _, w := range p.checkouts.all {
+		other, unread := p.checkouts.file(w)
+		file.WithoutDumps = file.WithoutDumps || other.WithoutDumps
+		file.Points.Every = max(file.Points.Every, other.Points.Every)
+		err = errors.Join(err, unread)
+	}
+	return file, err
 }
 
 func (p *Player) logCommand(args []string, o output, now ledger.Reading) {
@@ -161,13 +217,17 @@ func (p *Player) disturbed(ctx context.Context, args []string, fault script.Faul
 func (p *Player) describeRestore(args []string, done result, r ledger.Restore) ledger.Restore {
 	has := func(word string) bool { return slices.Contains(args, word) }
 	switch {
+	case has("--database") && !has(database): // no application uses that one
 	case has("--database"):
 		r.Stores = []ledger.Store{ledger.Database}
 	case has("--claim"):
-		r.Stores = slices.DeleteFunc(slices.Clone(volumes), func(s ledger.Store) bool { return !has(claimOf(s)) })
+		r.Stores = slices.DeleteFunc(slices.Clone(claims), func(s ledger.Store) bool { return !has(claimOf(s)) })
 	case has("--namespace"):
-		r.Stores = volumes
+		r.Stores = slices.DeleteFunc(slices.Clone(claims), func(s ledger.Store) bool { return !has(namespaceOf(s)) })
 		r.OnlyMissing = true
+	case !has("--point") && !done.ofPoint:
+		r.Stores = append([]ledger.Store{ledger.Etcd}, claims...)
+		r.OnlyEtcd = true
 	default:
 		r.Stores = ledger.Stores
 	}
@@ -190,40 +250,4 @@ func pointIn(args []string) string {
 		return args[i+1]
 	}
 	return ""
-}
-
-// readAfter spares the lists after status, whose API key need not even have the right to change them.
-func (p *Player) readAfter(ctx context.Context, args []string) (now ledger.Reading, err error) {
-	now = p.stores.read(ctx, p.ledger.Last())
-	if args[0] == "status" {
-		return now, nil
-	}
-	if now.Points, err = p.list(ctx); err == nil && (args[0] == "maintain" || args[1] == "copy") {
-		now.Copies, err = p.list(ctx, "--from", "replica")
-	}
-	return now, err
-}
-
-func (p *Player) list(ctx context.Context, flags ...string) (all []ledger.Point, err error) {
-	o, err := p.run(ctx, append([]string{"backup", "list", p.Env}, flags...), script.Fault{})
-	if err != nil || o.exit != 0 {
-		return nil, errors.Join(err, errors.New("backup list has failed: "+o.stderr))
-	}
-	for _, copied := range o.result.Copies {
-		o.result.Points = append(o.result.Points, listedPoint{ID: copied.ID, State: copied.State})
-	}
-	for _, listed := range o.result.Points {
-		point := ledger.Point{ID: listed.ID, Stores: []ledger.Store{ledger.Etcd}, Whole: listed.State == "whole",
-			Undo: listed.Undoes.Point != ""}
-		for _, v := range listed.Volumes {
-			point.Stores = append(point.Stores, ledger.Store(strings.Split(v.Claim, "-")[1]))
-		}
-		if len(listed.Databases) > 0 {
-			point.Stores = append(point.Stores, ledger.Database)
-		}
-		if listed.State != "unfinished" {
-			all = append(all, point)
-		}
-	}
-	return all, nil
 }

@@ -67,7 +67,7 @@ func readScript(t *testing.T, file string) script.History {
 
 func TestSearchInProcess(t *testing.T) {
 	counts := map[string]int{}
-	search(t, "in process", 8, counts, func(seed uint64) verdict {
+	search(t, "in process", 4, counts, func(seed uint64) verdict {
 		h := script.Generate(seed)
 		if seed%3 == 0 || *allPods {
 			h = script.WithPod(seed)

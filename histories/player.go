@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"time"
 
@@ -26,19 +27,23 @@ type World interface {
 	WriteDatabase(context.Context, ledger.Value) error
 	Wait(context.Context, time.Duration) error
 	Now() time.Time
+	// MayHaveChanged is false if the last command has certainly changed nothing at a path that matches.
+	MayHaveChanged(*regexp.Regexp) bool
 }
 
 // Player plays histories on one estate, as a user who has only the commands and what they print.
 type Player struct {
 	World
-	Env            string // the folder of the file
-	Points, Copies ledger.Retention
-	LoadsCopies    bool // the world can load the dump of a copy
-	Pod            Pod  // nil if the file has none
-	Log            io.Writer
-	Counts         map[string]int // of the steps that were played, by kind
+	Env         string // the current checkout
+	Identity    string // the file with the age key
+	RealClock   bool   // a wait only makes objects older, and no day of the calendar passes
+	LoadsCopies bool   // the world can load the dump of a copy
+	Pod         Pod    // nil if the file has none
+	Log         io.Writer
+	Counts      map[string]int // of the steps that were played, by kind
 
 	ledger      *ledger.Ledger
+	checkouts   checkouts
 	stores      stores
 	writes      int
 	lastRestore []string
@@ -46,7 +51,10 @@ type Player struct {
 }
 
 // Begin creates the estate and its applications.
-func (p *Player) Begin(ctx context.Context) error {
+func (p *Player) Begin(ctx context.Context) (err error) {
+	if p.checkouts, err = openCheckouts(p.Env, p.Identity); err != nil {
+		return err
+	}
 	if _, stderr, exit, err := p.Run(ctx, []string{"up", p.Env, "--yes"}, script.Fault{}); err != nil || exit != 0 {
 		return errors.Join(err, errors.New("the first up has failed: "+stderr))
 	}
@@ -63,8 +71,9 @@ func (p *Player) Begin(ctx context.Context) error {
 			return err
 		}
 	}
-	p.ledger = ledger.New(p.Points, p.Copies, p.stores.read(ctx, first))
-	return nil
+	file, err := p.fileOf(nil)
+	p.ledger = ledger.New(file, p.stores.read(ctx, first))
+	return err
 }
 
 // errImpossible says that a step can do nothing at this moment.
@@ -110,7 +119,11 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 	case "round":
 		return p.round(ctx, len(words) > 1, step.Fault())
 	case "edit":
-		return p.edit(ctx, step.Fault())
+		return p.edit(ctx, step)
+	case "destroy":
+		return p.destroy(ctx, step)
+	case "retain":
+		return p.stores.setReclaimPolicy(ctx, ledger.Store(words[1]), "Retain")
 	case "undo":
 		return p.undo(ctx, step.Fault())
 	case "restore":
@@ -118,12 +131,8 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 		p.lastRestore = args
 	case "again":
 		args = p.lastRestore
-	case "backup":
-		args = []string{"backup", "create", p.Env}
-	case "copy":
-		args = []string{"backup", "copy", p.Env}
-	case "status", "maintain", "up":
-		args = []string{words[0], p.Env}
+	default:
+		args = p.commandArgs(step)
 	}
 	if args == nil {
 		return errImpossible
@@ -164,6 +173,11 @@ func (p *Player) lose(ctx context.Context, what string, volume ledger.Store) err
 	if err := p.stores.lose(ctx, what, hit[0]); err != nil {
 		return err
 	}
+	if what != "database" {
+		if err := p.stores.awaitDriver(ctx); err != nil {
+			return err
+		}
+	}
 	return p.happened(ctx, hit...)
 }
 
@@ -179,9 +193,13 @@ func (p *Player) redeploy(ctx context.Context) error {
 
 // restoreArgs is nil if there is no such source.
 func (p *Player) restoreArgs(step script.Step) []string {
-	args := []string{"restore", p.Env}
+	args := []string{"restore", p.checkouts.back(step.Number("checkout")).dir}
 	words := step.Words()
 	switch words[1] {
+	case "etcd":
+		if p.ledger.Restoring() { // the command would continue that one
+			return nil
+		}
 	case "database":
 		args = append(args, "--database", database)
 	case "namespace":
@@ -204,6 +222,5 @@ func (p *Player) restoreArgs(step script.Step) []string {
 	if len(sources) == 0 {
 		return nil
 	}
-	back := (step.Number("point") + step.Number("copy")) % len(sources)
-	return append(args, "--point", sources[len(sources)-1-back].ID)
+	return append(args, "--point", chosen(sources, step))
 }

@@ -24,8 +24,8 @@ func addPod(t *testing.T, env string) {
 		manifest += "\n---\n" + strings.Join(strings.Fields(fmt.Sprintf(workload, v)), " ")
 	}
 	must(t, os.WriteFile(filepath.Join(env, "shop.yaml"), []byte("---\n"+manifest), 0o600))
-	must(t, editFile(env, "addons: {", "maintenance: {inCluster: true, pod: {every: 300s, image: example.org/bastide:v1}}\n"+
-		"addons: {manifests: [{name: shop, files: [shop.yaml]}], "))
+	must(t, patchFile(env, `{maintenance: {inCluster: true, pod: {every: 300s, image: "example.org/bastide:v1"}},
+  addons: {manifests: [{name: shop, files: [shop.yaml]}]}}`))
 }
 
 func editFile(env, from, to string) error {
@@ -42,10 +42,9 @@ func editFile(env, from, to string) error {
 
 // podInProcess is the kubelet of the pod.
 type podInProcess struct {
-	t        *testing.T
-	cluster  *model.Cluster
-	env, dir string
-	edits    int
+	t       *testing.T
+	cluster *model.Cluster
+	dir     string
 
 	newest, old *model.Pod
 	changes     []string
@@ -58,9 +57,9 @@ func newPod(t *testing.T, cluster *model.Cluster, env string) *podInProcess {
 	bundle := vault.File{Path: filepath.Join(env, vault.FileName), Recipients: e.Recipients()}
 	must(t, bundle.Values().Create(map[string]vault.Secret{"ACCESS": vault.NewSecret(os.Getenv(objects.ReplicaAccessKeyVariable)),
 		"SECRET": vault.NewSecret(os.Getenv(objects.ReplicaSecretKeyVariable))}))
-	must(t, editFile(env, "secrets: {", "secrets: {values: {ACCESS: {}, SECRET: {}}, "))
-	must(t, editFile(env, "pod: {", `pod: {replicaKey: {access: "${ACCESS}", secret: "${SECRET}"}, `))
-	return &podInProcess{t: t, cluster: cluster, env: env, dir: t.TempDir()}
+	must(t, patchFile(env, `{secrets: {values: {ACCESS: {}, SECRET: {}}},
+  maintenance: {pod: {replicaKey: {access: "${ACCESS}", secret: "${SECRET}"}}}}`))
+	return &podInProcess{t: t, cluster: cluster, dir: t.TempDir()}
 }
 
 // look returns the pod that the cluster has now, and keeps the last one that had other settings.
@@ -85,12 +84,6 @@ func (p *podInProcess) Mount(ctx context.Context, old bool) (string, error) {
 		return "", nil
 	}
 	return filepath.Join(p.dir, "settings"), pod.Mount(p.dir)
-}
-
-func (p *podInProcess) Edit(ctx context.Context) error {
-	p.look(ctx)
-	p.edits++
-	return editFile(p.env, fmt.Sprintf("every: %ds", 299+p.edits), fmt.Sprintf("every: %ds", 300+p.edits))
 }
 
 func (p *podInProcess) Changes() []string { return p.changes }

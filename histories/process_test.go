@@ -39,6 +39,8 @@ type inProcess struct {
 	databases model.Databases
 	pod       *podInProcess
 
+	lastChanges []string // of the last command
+
 	mu      sync.Mutex
 	kill    script.Fault
 	cancel  context.CancelFunc
@@ -50,12 +52,12 @@ type inProcess struct {
 func playInProcess(t *testing.T, h script.History, counts map[string]int) (v verdict) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2027, 1, 7, 9, 0, 0, 0, time.UTC)))
-		without := "^$"
+		patch := ""
 		if slices.Contains(h, "without database") {
-			without = ".*postgres:.*"
+			patch = "{backup: {postgres: null}, services: null}"
 		}
 		hasPod := slices.Contains(h, "with pod")
-		stage, p := newStage(t, without, hasPod)
+		stage, p := newStage(t, patch, hasPod)
 		w := startInProcess(t, stage)
 		if hasPod {
 			w.pod = newPod(t, w.cluster, stage.Env)
@@ -75,6 +77,7 @@ func startInProcess(t *testing.T, stage *rehearsal.Stage) *inProcess {
 	must(t, err)
 	seed, elsewhere, err := sim.ParseSeed(text)
 	must(t, err)
+	elsewhere.Buckets = append(elsewhere.Buckets, "copies-new")
 	region, transport, err := sim.StartInMemory(
 		sim.Options{Dir: stage.Region, Seed: seed, Elsewhere: elsewhere, Access: sim.Access{AccessKey: sim.AccessKey,
 			SecretKey: "6a1b1b7e-0000-4000-8000-000000000001", Project: seed.Projects[0].ID, Region: "fr-par", Zone: "fr-par-1"}},
@@ -125,7 +128,8 @@ func (w *inProcess) Run(ctx context.Context, args []string, kill script.Fault) (
 		exit = -1
 		time.Sleep(3 * time.Minute) // its lock expires
 	}
-	leave(w.arm(script.Fault{}, nil))
+	w.lastChanges = w.arm(script.Fault{}, nil)
+	leave(w.lastChanges)
 	stdout, err := os.ReadFile(files[1].Name())
 	stderr, unread := os.ReadFile(files[2].Name())
 	return stdout, string(stderr), exit, errors.Join(err, unread)
@@ -210,3 +214,7 @@ func (*inProcess) Wait(_ context.Context, d time.Duration) error {
 }
 
 func (*inProcess) Now() time.Time { return time.Now() }
+
+func (w *inProcess) MayHaveChanged(paths *regexp.Regexp) bool {
+	return slices.ContainsFunc(w.lastChanges, paths.MatchString)
+}

@@ -13,8 +13,6 @@ import (
 type Pod interface {
 	// Mount returns its volume, or an old one whose settings an up has replaced. It is empty if there is none.
 	Mount(ctx context.Context, old bool) (volume string, err error)
-	// Edit changes the file, so that the next up gives the pod other settings.
-	Edit(context.Context) error
 	// Changes are the paths of the calls with which the last round has tried to change something.
 	Changes() []string
 }
@@ -48,14 +46,3 @@ func (p *Player) round(ctx context.Context, old bool, fault script.Fault) error 
 
 // inCluster tells a world to run the command as the pod.
 const inCluster = "--in-cluster"
-
-func (p *Player) edit(ctx context.Context, fault script.Fault) error {
-	if p.Pod == nil {
-		return errImpossible
-	}
-	if err := p.Pod.Edit(ctx); err != nil {
-		return err
-	}
-	_, err := p.command(ctx, []string{"up", p.Env}, fault, ledger.Restore{})
-	return err
-}

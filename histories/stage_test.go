@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -28,12 +27,15 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// newStage takes what a pattern matches out of the estate's file. The player still lacks its world.
-func newStage(t *testing.T, without string, pod bool) (*rehearsal.Stage, *Player) {
+// newStage applies a patch, which may be empty, to the estate's file. The player still lacks its world.
+func newStage(t *testing.T, patch string, pod bool) (*rehearsal.Stage, *Player) {
 	dir := t.TempDir()
 	text, err := os.ReadFile("testdata/estate/estate.yaml")
 	must(t, err)
-	must(t, os.WriteFile(filepath.Join(dir, estate.FileName), regexp.MustCompile(without).ReplaceAll(text, nil), 0o600))
+	must(t, os.WriteFile(filepath.Join(dir, estate.FileName), text, 0o600))
+	if patch != "" {
+		must(t, patchFile(dir, patch))
+	}
 	if pod {
 		addPod(t, dir)
 	}
@@ -41,10 +43,7 @@ func newStage(t *testing.T, without string, pod bool) (*rehearsal.Stage, *Player
 	must(t, err)
 	stage, err := rehearsal.Build(e, filepath.Join(dir, "stage"), time.Now())
 	must(t, err)
-	copies := ledger.Retention{Every: 24 * time.Hour, Keep: 2}
-	points := copies
-	points.Daily, points.Weekly = e.Backup.Points.Daily, e.Backup.Points.Weekly
-	return stage, &Player{Env: stage.Env, Points: points, Copies: copies}
+	return stage, &Player{Env: stage.Env, Identity: filepath.Join(stage.Dir, "age-identity.txt")}
 }
 
 // verdict is how a history has ended.
@@ -58,7 +57,7 @@ func play(ctx context.Context, p *Player, h script.History) (v verdict) {
 	var log strings.Builder
 	p.Log = &log
 	v.played, v.err = p.Play(ctx, h)
-	v.log = strings.ReplaceAll(log.String(), p.Env, "ENV")
+	v.log = strings.ReplaceAll(log.String(), filepath.Dir(p.Env)+"/", "")
 	return v
 }
 

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -40,7 +41,26 @@ const workload = `{"apiVersion": "apps/v1", "kind": "StatefulSet",
 	"volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": {"storageClassName": "scw-bssd",
 		"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}]}}`
 
-var volumes = []ledger.Store{ledger.VolumeA, ledger.VolumeB}
+// queueManifest is an add-on whose claim goes with its StatefulSet, or with its replica.
+var queueManifest = strings.NewReplacer(`"shop"`, `"default"`, "\n", "", "\t", " ",
+	`"selector"`, `"persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete", "whenScaled": "Delete"}, "selector"`,
+).Replace(fmt.Sprintf(workload, ledger.Queue))
+
+var (
+	volumes = []ledger.Store{ledger.VolumeA, ledger.VolumeB} // of the namespace shop
+	claims  = []ledger.Store{ledger.VolumeA, ledger.VolumeB, ledger.Queue}
+)
+
+func namespaceOf(s ledger.Store) string {
+	if s == ledger.Queue {
+		return "default"
+	}
+	return namespace
+}
+
+func claimURI(s ledger.Store) string {
+	return "/api/v1/namespaces/" + namespaceOf(s) + "/persistentvolumeclaims/" + claimOf(s)
+}
 
 func claimOf(s ledger.Store) string { return "data-" + string(s) + "-0" }
 
@@ -62,10 +82,22 @@ type object struct {
 	status int
 	Data   struct{ Value ledger.Value }
 	Spec   struct {
-		VolumeName string
-		CSI        struct{ VolumeHandle string }
+		NodeName, VolumeName, PersistentVolumeReclaimPolicy string
+
+		Replicas *int
+		ClaimRef struct{ Name string }
+		CSI      struct{ VolumeHandle string }
 	}
+	Metadata struct{ DeletionTimestamp string }
+	Status   struct{ Phase string }
+	Items    []object
+
 	Servers, Instances []struct{ ID, State string }
+}
+
+func (o object) runsNothing() bool {
+	scaledDown := o.Spec.Replicas != nil && *o.Spec.Replicas == 0
+	return scaledDown || o.status == http.StatusNotFound
 }
 
 func decode(status int, answer []byte) (o object) {
@@ -114,20 +146,24 @@ func (s stores) read(ctx context.Context, last ledger.Reading) ledger.Reading {
 		time.Sleep(2 * time.Second)
 		now = s.readOnce(ctx, last)
 	}
+	now.Clock = time.Now()
+	now.Holdings = s.holdings(ctx, last)
 	return now
 }
 
 func (s stores) readOnce(ctx context.Context, last ledger.Reading) ledger.Reading {
 	last.Now = s.Now()
 	last.Values = ledger.Values{ledger.Etcd: ledger.Closed, ledger.VolumeA: ledger.Closed, ledger.VolumeB: ledger.Closed,
-		ledger.Database: s.ReadDatabase(ctx)}
+		ledger.Queue: ledger.Closed, ledger.Database: s.ReadDatabase(ctx)}
+	last.Volumes = map[ledger.Store]string{}
 	last.Serving = false
 	if records := s.get(ctx, configMap); records.status == http.StatusOK || records.status == http.StatusNotFound {
 		last.Values[ledger.Etcd] = cmp.Or(records.Data.Value, ledger.Empty)
-		for _, v := range volumes {
-			last.Values[v] = s.readVolume(ctx, v)
+		for _, v := range claims {
+			last.Volumes[v], last.Values[v] = s.readClaim(ctx, v)
 		}
-		last.Serving = s.worker(ctx).Servers[0].State == "running"
+		workers := s.worker(ctx).Servers
+		last.Serving = len(workers) > 0 && workers[0].State == "running"
 	}
 	return last
 }
@@ -138,12 +174,12 @@ func (s stores) worker(ctx context.Context) object {
 
 // volumeID says instead why a claim has none.
 func (s stores) volumeID(ctx context.Context, volume ledger.Store) (string, ledger.Value) {
-	o := s.get(ctx, shop+"/persistentvolumeclaims/"+claimOf(volume))
-	application := workloads + "/" + string(volume)
-	if s.inFile {
+	o := s.get(ctx, claimURI(volume))
+	application := "/apis/apps/v1/namespaces/" + namespaceOf(volume) + "/statefulsets/" + string(volume)
+	if s.inFile && volume != ledger.Queue {
 		application = shop
 	}
-	if o.status == http.StatusNotFound && s.get(ctx, application).status == http.StatusNotFound {
+	if o.status == http.StatusNotFound && s.get(ctx, application).runsNothing() {
 		return "", ledger.Removed
 	}
 	if o.Spec.VolumeName != "" {
@@ -159,14 +195,42 @@ func (s stores) volumeID(ctx context.Context, volume ledger.Store) (string, ledg
 }
 
 func (s stores) readVolume(ctx context.Context, volume ledger.Store) ledger.Value {
+	_, value := s.readClaim(ctx, volume)
+	return value
+}
+
+func (s stores) readClaim(ctx context.Context, volume ledger.Store) (id string, _ ledger.Value) {
 	id, none := s.volumeID(ctx, volume)
 	if id == "" {
-		return none
+		return id, none
 	}
 	if status, content := s.Region(ctx, http.MethodGet, "/sim/volumes/"+id+"/content", ""); status/100 == 2 {
-		return cmp.Or(ledger.Value(content), ledger.Empty)
+		return id, cmp.Or(ledger.Value(content), ledger.Empty)
 	}
-	return ledger.Gone
+	return id, ledger.Gone
+}
+
+// holdings asks the region for all data. A real dump is compressed, so it counts as what the database had before it.
+func (s stores) holdings(ctx context.Context, last ledger.Reading) (all []ledger.Holding) {
+	var stored []struct {
+		Kind, ID string
+		Start    []byte
+	}
+	_, answer := s.Region(ctx, http.MethodGet, "/sim/data", "")
+	_ = json.Unmarshal(answer, &stored) // without an answer, the ledger misses all data
+
+	for _, one := range stored {
+		text := strings.TrimRight(strings.TrimPrefix(string(one.Start), "PGDMP"), "\x00")
+		h := ledger.Holding{ID: one.ID, IsVolume: one.Kind == "volume", Value: ledger.Value(text)}
+		if one.Kind == "dump" && strings.Contains(text, "\x00") {
+			h.Value = last.Values[ledger.Database]
+			if i := slices.IndexFunc(last.Holdings, func(known ledger.Holding) bool { return known.ID == h.ID }); i >= 0 {
+				h = last.Holdings[i]
+			}
+		}
+		all = append(all, h)
+	}
+	return all
 }
 
 func (s stores) write(ctx context.Context, to ledger.Store, value ledger.Value) error {
@@ -179,31 +243,4 @@ func (s stores) write(ctx context.Context, to ledger.Store, value ledger.Value) 
 		id, _ := s.volumeID(ctx, to)
 		return expect(s.Region(ctx, http.MethodPut, "/sim/volumes/"+id+"/content", string(value)))
 	}
-}
-
-// lose returns when the accident has had its effects.
-func (s stores) lose(ctx context.Context, what string, volume ledger.Store) error {
-	switch what {
-	case "database":
-		instance := decode(s.Region(ctx, http.MethodGet, instances, "")).Instances[0].ID
-		return until(ctx, func() bool { // the instance may be busy
-			return expect(s.Region(ctx, http.MethodDelete, instances+"/"+instance+"/databases/"+database, "")) == nil
-		})
-	case "namespace":
-		s.Kubernetes(ctx, http.MethodDelete, shop, "")
-		return until(ctx, func() bool { return s.get(ctx, shop).status == http.StatusNotFound })
-	case "application":
-		s.Kubernetes(ctx, http.MethodDelete, workloads+"/"+string(volume), "")
-		return expect(s.Kubernetes(ctx, http.MethodDelete, shop+"/persistentvolumeclaims/"+claimOf(volume), ""))
-	case "claim":
-		s.Kubernetes(ctx, http.MethodDelete, shop+"/persistentvolumeclaims/"+claimOf(volume), "")
-		s.Kubernetes(ctx, http.MethodDelete, shop+"/pods/"+string(volume)+"-0", "")
-		return s.awaitEmpty(ctx, volume)
-	}
-	id, _ := s.volumeID(ctx, volume)
-	return until(ctx, func() bool {
-		s.Region(ctx, http.MethodPost, servers+"/"+s.worker(ctx).Servers[0].ID+"/detach-volume", `{"volume_id": "`+id+`"}`)
-		s.Region(ctx, http.MethodDelete, "/block/v1/zones/fr-par-1/volumes/"+id, "")
-		return s.readVolume(ctx, volume) == ledger.Gone
-	})
 }

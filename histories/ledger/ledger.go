@@ -19,11 +19,12 @@ const (
 	Etcd     Store = "etcd" // a ConfigMap
 	VolumeA  Store = "a"
 	VolumeB  Store = "b"
+	Queue    Store = "q" // a claim that the StatefulSet of an add-on owns; only some files have it
 	Database Store = "db"
 )
 
 // Stores are all of them.
-var Stores = []Store{Etcd, VolumeA, VolumeB, Database}
+var Stores = []Store{Etcd, VolumeA, VolumeB, Queue, Database}
 
 // Value is what an application reads from a store. No two writes have the same.
 type Value string
@@ -54,6 +55,10 @@ type Reading struct {
 	Serving bool    // the workers run, so applications can write
 	Points  []Point // the oldest first, without unfinished ones
 	Copies  []Point
+
+	Clock    time.Time        // that of the commands, which a wait on a cluster does not advance
+	Holdings []Holding        // all data in the region
+	Volumes  map[Store]string // the ID of each claim's volume
 }
 
 // Command is a run of bastide.
@@ -62,6 +67,8 @@ type Command struct {
 	Exit      int    // -1 after a kill
 	Disturbed bool   // by a kill or by refused calls
 	Restore   Restore
+	File      File
+	Question  Question
 
 	NamesRestore bool // status has named an unfinished one
 }
@@ -73,6 +80,9 @@ type Rule string
 
 // The promises.
 const (
+	KeptRule    Rule = "data still exists after a command, unless its question named it"
+	TableRule   Rule = "the table of a question comes true"
+	NewestRule  Rule = "the advice ends with the newest good data"
 	RestoreRule Rule = "a restore gives its stores the source's values"
 	ChangeRule  Rule = "nothing else changes data"
 	UndoRule    Rule = "the undo brings back what a restore replaced"
@@ -103,13 +113,21 @@ type Ledger struct {
 	lost    map[Store]string   // after an accident, the last point with the store's data
 	open    map[Store]*attempt // unfinished restores
 	undo    undo               // of the last restore
+	lineage lineage
+	past    []Reading
+
+	destroyed bool // and no cluster has answered since
 }
 
 // New begins with an estate that has no point.
-func New(points, copies Retention, first Reading) *Ledger {
-	return &Ledger{archive: archive{points: points, copies: copies}, last: first, held: maps.Clone(first.Values),
-		lost: map[Store]string{}, open: map[Store]*attempt{}}
+func New(applied File, first Reading) *Ledger {
+	return &Ledger{archive: archive{files: []File{applied}}, last: first, held: maps.Clone(first.Values),
+		lost: map[Store]string{}, open: map[Store]*attempt{}, past: []Reading{first},
+		lineage: lineage{parents: map[Value]Value{}, losses: map[Store]loss{}}}
 }
+
+// Restoring says that a restore may be unfinished.
+func (l *Ledger) Restoring() bool { return len(l.open) > 0 }
 
 // Last is the newest reading.
 func (l *Ledger) Last() Reading { return l.last }
@@ -121,13 +139,15 @@ func (l *Ledger) InUse(s Store) bool {
 }
 
 // Happened judges a step in which bastide did nothing. Applications or accidents have changed the given stores.
-func (l *Ledger) Happened(now Reading, changed ...Store) (err error) {
+func (l *Ledger) Happened(now Reading, changed ...Store) error {
+	err := l.judgeKept(now, changed)
 	for _, s := range Stores {
 		value := now.Values[s]
 		if !slices.Contains(changed, s) {
 			err = errors.Join(err, l.judgeUnchanged(s, value, Command{}))
 			continue
 		}
+		l.lineage.note(s, l.last, value)
 		if a := l.open[s]; a != nil {
 			a.arrived = a.arrived || a.isSource(l.held[s])
 			a.written = value
@@ -142,7 +162,10 @@ func (l *Ledger) Happened(now Reading, changed ...Store) (err error) {
 
 // Ran judges a command.
 func (l *Ledger) Ran(c Command, now Reading) error {
-	faults := []error{l.judgeBackup(c, now), l.notePoints(now)}
+	l.giveUp(c)
+	faults := []error{l.judgeKept(now, c.Question.Deletes), l.judgeTable(c, now), l.judgeNewest(c, now),
+		l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c)}
+	l.destroyed = l.destroyed || c.Name == "destroy" && !c.refused()
 	restoring := c.Restore.Stores
 	if len(restoring) > 0 {
 		faults = append(faults, l.judgeFailure(c))
@@ -168,6 +191,8 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 
 func (l *Ledger) take(now Reading) {
 	l.last = now
+	l.past = append(l.past, now)
+	l.destroyed = l.destroyed && now.Values[Etcd] == Closed
 	for s, value := range now.Values {
 		if value != Closed {
 			l.held[s] = value
@@ -183,6 +208,9 @@ func (l *Ledger) judgeUnchanged(s Store, now Value, c Command) error {
 	switch {
 	case now == was, l.open[s] != nil && l.open[s].mayGoOn(was, now):
 	case !was.IsData() && !now.IsData() && !c.refused(): // up creates what is missing
+	case now == Removed && slices.Contains(c.Question.Removes, s): // KeptRule follows its volume
+	case !now.IsData() && slices.Contains(c.Question.Deletes, s):
+	case now == Closed && l.destroyed && s != Database:
 	case now == Closed && l.last.Values[s] == Closed:
 	default:
 		return ChangeRule.Broken("%s had %s, and has %s", s, was, now)

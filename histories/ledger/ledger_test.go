@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"errors"
 	"go/build"
 	"maps"
@@ -20,8 +21,12 @@ type estate struct {
 func newEstate() *estate {
 	e := &estate{now: Reading{Now: time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC), Serving: true,
 		Values: Values{Etcd: "e", VolumeA: "a", VolumeB: "b", Database: "old"}}}
+	for _, v := range []Value{"a", "b", "old", "new", "new" + Poison} { // so that only the tests of KeptRule miss any
+		e.now.Holdings = append(e.now.Holdings, Holding{Value: v})
+	}
+	e.now.Holdings = append(e.now.Holdings, Holding{"volume", true, "q1"})
 	keep := Retention{Every: 24 * time.Hour, Keep: 2}
-	e.Ledger = New(keep, keep, e.now)
+	e.Ledger = New(File{Points: keep, Copies: keep}, e.now)
 	return e.point("P").ran(Command{Name: "backup"}, "old").happens("new")
 }
 
@@ -41,12 +46,18 @@ func (e *estate) prune() *estate {
 	return e
 }
 
+func (e *estate) without(v Value) *estate {
+	e.now.Holdings = slices.DeleteFunc(slices.Clone(e.now.Holdings), func(h Holding) bool { return h.Value == v })
+	return e
+}
+
 func (e *estate) happens(database Value) *estate {
 	e.err = errors.Join(e.err, e.Happened(e.with(database), Database))
 	return e
 }
 
 func (e *estate) ran(c Command, database Value) *estate {
+	c.File.Points = cmp.Or(c.File.Points, e.archive.currentFile().Points)
 	e.err = errors.Join(e.err, e.Ran(c, e.with(database)))
 	return e
 }
@@ -62,6 +73,14 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 	continued.Restore.Continued = true
 	restored := func() *estate { return newEstate().point("U").ran(restore(0, "P", "U"), "old") }
 	killed := func(at Value) *estate { return newEstate().point("U").ran(restore(-1, "P", ""), at) }
+	staying := restore(0, "P", "U")
+	staying.Question.Table = map[Store]Row{Database: {Stays: true}}
+	advised := restore(0, "P", "")
+	advised.Restore.Advised = true
+	twoPoints := func() *estate { return newEstate().point("Q").ran(Command{Name: "backup"}, "new") }
+	lowering := func(notes string) Command {
+		return Command{Name: "up", File: File{Points: Retention{Keep: 1}}, Question: Question{Notes: notes}}
+	}
 	for name, c := range map[string]struct {
 		*estate
 		want Rule
@@ -72,6 +91,13 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 		"a run that only says so":      {killed("new").happens("later").ran(continued, "later"), RestoreRule},
 		"a backup that is none":        {newEstate().ran(Command{Name: "backup create"}, "new"), PointRule},
 		"a refusal that changes data":  {newEstate().ran(Command{Name: "up", Exit: 3}, Empty), ChangeRule},
+		"a volume that goes unnamed":   {newEstate().without("q1").ran(Command{Name: "up"}, "new"), KeptRule},
+		"a volume that is named":       {newEstate().without("q1").ran(Command{Question: Question{Deletes: []Store{Queue}}}, "new"), ""},
+		"a listed point without data":  {newEstate().without("old").ran(healthy, "new"), KeptRule},
+		"a silent lower retention":     {twoPoints().ran(lowering(""), "new"), KeptRule},
+		"an announced one":             {twoPoints().ran(lowering("retention"), "new").prune().ran(Command{Name: "backup"}, "new"), ""},
+		"a table that is wrong":        {newEstate().point("U").ran(staying, "old"), TableRule},
+		"advice for older data":        {twoPoints().happens(Gone).ran(advised, "old"), NewestRule},
 		"no undo":                      {newEstate().ran(restore(0, "P", ""), "old"), UndoRule},
 		"an undo with other data":      {newEstate().ran(restore(0, "P", "P"), "old"), UndoRule},
 		"an undo that is refused":      {restored().ran(restore(3, "U", ""), "old"), UndoRule},

@@ -12,6 +12,8 @@ type Point struct {
 	Stores []Store
 	Whole  bool
 	Undo   bool
+
+	Databases []string
 }
 
 func (p Point) String() string {
@@ -40,13 +42,15 @@ type entry struct {
 	values       Values // Closed if nobody knows
 	listed       bool   // it still exists
 	databaseLost string // the last point with its data, if it was lost then
+	announced    bool   // a plan has said that the file cannot restore it, or it was taken with another file
+	deleted      bool   // the user has begun to delete it
 	copied       bool   // it has or had a whole copy
 }
 
 // archive has every point that there ever was, the oldest first.
 type archive struct {
-	points, copies Retention
-	all            []*entry
+	files []File // the one that was applied last, or those that may be
+	all   []*entry
 }
 
 func (a *archive) find(id string) *entry {
@@ -91,12 +95,15 @@ func listed(all []Point, id string) (p Point) {
 // judgeBackup wants what a command has reported to exist, and a new whole point to have all that was in use.
 func (l *Ledger) judgeBackup(c Command, now Reading) error {
 	taken := slices.DeleteFunc(slices.Clone(now.Points), func(p Point) bool { return l.archive.find(p.ID).ID != "" })
-	if c.Exit == 0 && (c.Name == "backup create" && len(taken) == 0 || c.Name == "backup copy" && len(now.Copies) == 0) {
+	noPoint := c.Name == "backup create" && len(taken) == 0
+	noCopy := c.Name == "backup copy" && len(now.Copies) == 0 && c.File.Replica == l.archive.currentFile().Replica
+	if c.Exit == 0 && (noPoint || noCopy) {
 		return PointRule.Broken("%s has passed, and made none", c.Name)
 	}
 	for _, p := range taken {
 		for s, value := range l.last.Values {
-			if p.Whole && value.IsData() && !slices.Contains(p.Stores, s) {
+			wanted := s != Database || !c.File.WithoutDumps
+			if p.Whole && wanted && value.IsData() && !slices.Contains(p.Stores, s) {
 				return PointRule.Broken("the whole point %s lacks %s", p.ID, s)
 			}
 		}
@@ -110,7 +117,8 @@ func (l *Ledger) notePoints(now Reading) (err error) {
 		if l.archive.find(p.ID).ID != "" {
 			continue
 		}
-		e := &entry{Point: p, taken: l.last.Now, values: Values{}, databaseLost: l.lost[Database]}
+		e := &entry{Point: p, taken: l.last.Now, values: Values{}, databaseLost: l.lost[Database],
+			announced: !p.fits(l.archive.currentFile())}
 		for _, s := range p.Stores {
 			if e.values[s] = l.last.Values[s]; e.values[s] == Gone { // the command has created it first
 				e.values[s] = Empty
@@ -149,8 +157,11 @@ func (r Retention) promised(all []*entry) []*entry {
 }
 
 // promisedOfEachKind counts volumes and databases separately.
-func (a *archive) promisedOfEachKind(r Retention, counts func(*entry) bool) (kept []*entry) {
+func (a *archive) promisedOfEachKind(r Retention, withoutDumps bool, counts func(*entry) bool) (kept []*entry) {
 	for _, s := range []Store{VolumeA, Database} {
+		if s == Database && withoutDumps {
+			continue
+		}
 		kept = append(kept, r.promised(a.only(func(p *entry) bool {
 			return p.Whole && !p.Undo && slices.Contains(p.Stores, s) && counts(p)
 		}))...)
@@ -161,10 +172,14 @@ func (a *archive) promisedOfEachKind(r Retention, counts func(*entry) bool) (kep
 func (l *Ledger) judgePoints() error {
 	a := &l.archive
 	now := l.last
-	wanted := a.promisedOfEachKind(a.points, func(*entry) bool { return true })
-	wanted = append(wanted, a.only(func(p *entry) bool { return p.Undo && now.Now.Sub(p.taken) < a.points.span() })...)
+	wanted := a.promisedPoints()
+	wanted = append(wanted, a.only(func(p *entry) bool { return p.Undo && now.Now.Sub(p.taken) < a.span() })...)
 	for _, s := range Stores {
 		wanted = append(wanted, a.find(l.lost[s]))
+		with := a.only(func(p *entry) bool { return slices.Contains(p.Stores, s) })
+		if n := len(with); n > 0 && now.Values[s] == Removed && now.Now.Sub(with[n-1].taken) < a.span() {
+			wanted = append(wanted, with[n-1])
+		}
 		if open := l.open[s]; open != nil && !now.Values[s].IsData() && open.before[0].IsData() && open.written == "" {
 			wanted = append(wanted, a.find(open.point))
 		}
@@ -173,16 +188,22 @@ func (l *Ledger) judgePoints() error {
 		if have := listed(now.Points, p.ID); p.listed && a.loads(p.ID) && (have.ID == "" || p.Whole && !have.Whole) {
 			return PointRule.Broken("the point %s is gone or broken", p.ID)
 		}
+		for s, value := range p.values {
+			if p.listed && a.loads(p.ID) && s != Etcd && value.IsData() && !now.backsUp(value) {
+				return KeptRule.Broken("no snapshot or dump has %s of the point %s", value, p.ID)
+			}
+		}
 	}
 	for _, p := range a.all {
-		p.listed = listed(now.Points, p.ID).ID != ""
+		p.listed = listed(now.Points, p.ID).ID != "" && !p.deleted
 	}
 	return nil
 }
 
 func (l *Ledger) judgeSchedule(c Command) error {
 	recent := l.archive.only(func(p *entry) bool {
-		return p.listed && !p.Undo && l.last.Now.Sub(p.taken) < l.archive.points.Every+time.Hour
+		exists := listed(l.last.Points, p.ID).ID != ""
+		return exists && !p.Undo && l.last.Now.Sub(p.taken) < c.File.Points.Every+time.Hour
 	})
 	if c.Name == "maintain" && c.Exit == 0 && len(recent) == 0 && l.last.Values[VolumeA].IsData() {
 		return PointRule.Broken("maintain has passed, and has not taken the point that was due")
@@ -195,7 +216,7 @@ func (l *Ledger) judgeCopies(before []Point) error {
 	for _, p := range a.all {
 		p.copied = p.copied || listed(l.last.Copies, p.ID).Whole
 	}
-	wanted := a.promisedOfEachKind(a.copies, func(p *entry) bool { return p.copied })
+	wanted := a.promisedCopies()
 	for _, last := range l.lost {
 		wanted = append(wanted, a.find(last))
 	}

@@ -11,6 +11,7 @@ import (
 type Restore struct {
 	Stores      []Store
 	OnlyMissing bool   // it is of a namespace, and leaves existing claims alone
+	OnlyEtcd    bool   // claims get the volumes that they had then, so its table says what they contain
 	Asked       string // the point on its command line; empty if bastide chooses
 	Partial     bool   // it does without a dump that does not load
 	FromCopy    bool
@@ -74,6 +75,7 @@ func (l *Ledger) judgeFailure(c Command) error {
 	lacking := slices.ContainsFunc(r.Stores, func(s Store) bool { return p.values[s] == "" })
 	switch {
 	case c.Exit == 0 || c.Disturbed || r.Impossible || len(l.open) > 0 || poisoned || homeless:
+	case c.Exit == 3 && c.File.Stale, c.Exit == 3 && p.announced && !p.fits(c.File):
 	case r.IsUndo:
 		return UndoRule.Broken("it ends with %d", c.Exit)
 	case whole && (!lacking || slices.Contains(r.Stores, Etcd)):
@@ -84,10 +86,10 @@ func (l *Ledger) judgeFailure(c Command) error {
 
 func (l *Ledger) judgeRestore(c Command, now Reading) (err error) {
 	r := c.Restore
-	if c.Exit == 0 {
+	if c.Exit == 0 && !r.OnlyEtcd {
 		err = l.judgeSource(r)
 	}
-	next := undo{map[Store][]Value{}, l.last.Now.Add(l.archive.points.span())}
+	next := undo{map[Store][]Value{}, l.last.Now.Add(l.archive.span())}
 	for _, s := range r.Stores {
 		value := now.Values[s]
 		a := l.begin(s, r)
@@ -103,7 +105,7 @@ func (l *Ledger) judgeRestore(c Command, now Reading) (err error) {
 		}
 	}
 	if r.Continued { // its undo is older than this run
-		next.until = l.archive.newestUndo().Add(l.archive.points.span())
+		next.until = l.archive.newestUndo().Add(l.archive.span())
 	}
 	l.undo = next
 	return errors.Join(err, l.judgeUndo(r))
@@ -167,7 +169,8 @@ func (l *Ledger) begin(s Store, r Restore) *attempt {
 	}
 	whole := slices.Contains(r.Stores, Etcd)
 	a.whole = whole
-	a.waived = a.waived || r.Waived
+	a.waived = a.waived || r.Waived || r.OnlyEtcd || l.destroyed && s != Database
+	a.unbound = a.unbound || r.OnlyEtcd
 	a.point = r.Asked
 	point := cmp.Or(r.Source, r.Asked)
 	for _, p := range l.archive.all {
@@ -207,6 +210,8 @@ func (l *Ledger) judgeRestored(s Store, now Value, a *attempt, r Restore) error 
 		want = ""
 	}
 	switch {
+	case r.OnlyEtcd:
+		return nil
 	case r.OnlyMissing && l.held[s].IsData():
 		want = l.held[s]
 	case r.Continued && a.written != "" && a.arrived:
@@ -253,4 +258,11 @@ func (l *Ledger) closeRestores(ended func(Store, *attempt) bool) error {
 		return HealthRule.Broken("a restore counts as ended, and has replaced %s, but not %s", done, notBegun)
 	}
 	return nil
+}
+
+// Restorable says that nothing is in the way of a point's restore.
+func (l *Ledger) Restorable(id string) bool {
+	p := listed(l.last.Points, id)
+	loads := l.archive.loads(id) && !l.held[Database].poisoned()
+	return !l.Restoring() && loads && p.Whole && p.fits(l.archive.currentFile())
 }

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -76,7 +77,8 @@ func (c *Cluster) HangUp() {
 // running is the configured node of a role. Without one, it is off.
 func (c *Cluster) running(controlPlane bool) (none machineState) {
 	for _, m := range c.machines() {
-		if m.on && m.config != nil && m.config.Machine().Type().IsControlPlane() == controlPlane {
+		spare := strings.Contains(m.Name, "-more-") // the applications stay in the first pool
+		if m.on && !spare && m.config != nil && m.config.Machine().Type().IsControlPlane() == controlPlane {
 			return m
 		}
 	}
@@ -149,8 +151,21 @@ func (c *Cluster) PowerOff(id string) {
 // Reboot takes no time.
 func (c *Cluster) Reboot(m hardware.Machine) { c.PowerOn(m) }
 
-// Remove leaves the node off.
-func (c *Cluster) Remove(id string) { c.PowerOff(id) }
+// Remove forgets a node, and with the control plane node also etcd.
+func (c *Cluster) Remove(id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n := c.nodes[id]
+	if n == nil {
+		return
+	}
+
+	delete(c.nodes, id)
+	go func() {
+		n.server.Stop()
+		n.wipeEtcd()
+	}()
+}
 
 // Filter does nothing, because the nodes have no public address.
 func (*Cluster) Filter(string, *hardware.SecurityGroup) {}

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
@@ -26,6 +28,7 @@ func (c controllers) settle(ctx context.Context) {
 		c.settled = c.revision
 		c.settledAt = time.Now()
 		c.registerNodes()
+		c.markLostNodes()
 		c.runWorkloads()
 		c.noteFirstRound()
 		for _, claim := range c.list("persistentvolumeclaims") {
@@ -53,6 +56,9 @@ func (m machineState) kubernetes() string {
 func (c controllers) registerNodes() {
 	for _, m := range c.machines() {
 		if c.objects["nodes/"+m.Name] == nil {
+			if !m.on {
+				continue
+			}
 			c.put(object(`{"apiVersion": "v1", "kind": "Node", "metadata": {"name": %q}}`, m.Name))
 		}
 		node := c.objects["nodes/"+m.Name]
@@ -65,25 +71,48 @@ func (c controllers) registerNodes() {
 	}
 }
 
+// markLostNodes plays the node lifecycle controller for a Node without a machine, as a restore can bring back.
+func (c controllers) markLostNodes() {
+	for _, node := range c.list("nodes") {
+		exists := slices.ContainsFunc(c.machines(), func(m machineState) bool { return m.Name == node.GetName() })
+		if !exists && field(node, "status", "nodeInfo", "bootID") != "" {
+			c.patch(node, `{"status": {"nodeInfo": null, "conditions": [{"type": "Ready", "status": "Unknown"}]}}`)
+		}
+	}
+}
+
 func (c controllers) runWorkloads() {
 	for _, o := range c.objects {
-		if o.GetAPIVersion() != "apps/v1" || o.GetGeneration() > 0 {
+		replicas, given, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
+		if !given {
+			replicas = 1
+		}
+		running, _, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
+		settled := o.GetGeneration() > 0 && (running == replicas || o.GetKind() != "StatefulSet")
+		if o.GetAPIVersion() != "apps/v1" || settled {
 			continue
 		}
-		replicas, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
 		c.patch(o, `{"metadata": {"generation": 1}, "status": {"observedGeneration": 1, "replicas": %[1]d,
 			"currentReplicas": %[1]d,
 			"updatedReplicas": %[1]d, "readyReplicas": %[1]d, "availableReplicas": %[1]d, "desiredNumberScheduled": 1,
 			"currentNumberScheduled": 1, "updatedNumberScheduled": 1, "numberAvailable": 1, "numberReady": 1, "conditions": [
 			{"type": "Available", "status": "True"},
-			{"type": "Progressing", "status": "True", "reason": "NewReplicaSetAvailable"}]}}`, max(1, replicas))
+			{"type": "Progressing", "status": "True", "reason": "NewReplicaSetAvailable"}]}}`, replicas)
 	}
 	for _, set := range c.list("statefulsets") {
 		claim := object(`{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"namespace": %q, "name": %q},
 			"spec": {"storageClassName": "scw-bssd", "accessModes": ["ReadWriteOnce"],
 			"resources": {"requests": {"storage": "1Gi"}}}}`, set.GetNamespace(), "data-"+set.GetName()+"-0")
-		if c.objects[keyOf(claim)] == nil {
+		if field(set, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete" {
+			claim.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(set, set.GroupVersionKind())})
+		}
+		replicas, _, _ := unstructured.NestedInt64(set.Object, "spec", "replicas")
+		deletes := field(set, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete"
+		switch have := c.objects[keyOf(claim)]; {
+		case have == nil && replicas > 0:
 			c.put(claim)
+		case have != nil && replicas == 0 && deletes:
+			c.remove(have)
 		}
 	}
 }

@@ -78,7 +78,9 @@ func (d *Databases) Write(name string, value ledger.Value) {
 func (d *Databases) Read(name string) ledger.Value {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	opens := func(g hardware.DatabaseGrant) bool { return g.Database == name && g.Role == name && g.Permission == "all" }
+	opens := func(g hardware.DatabaseGrant) bool {
+		return g.Database == name && g.Role == name && g.Permission == "all"
+	}
 	switch {
 	case d.instance.ID == "":
 		return ledger.Removed

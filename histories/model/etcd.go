@@ -84,11 +84,12 @@ func (e *etcd) put(o item) {
 	e.objects[keyOf(o)] = o
 }
 
-// remove deletes a namespace with its objects.
+// remove deletes an object with those that it owns, or a namespace with its objects.
 func (e *etcd) remove(o item) {
 	e.revision++
 	maps.DeleteFunc(e.objects, func(_ string, other item) bool {
-		return other == o || o.GetKind() == "Namespace" && other.GetNamespace() == o.GetName()
+		inside := o.GetKind() == "Namespace" && other.GetNamespace() == o.GetName()
+		return other == o || inside || metav1.IsControlledBy(other, o)
 	})
 }
 

@@ -32,13 +32,22 @@ func (n *node) Bootstrap(_ context.Context, in *machine.BootstrapRequest) (_ *ma
 }
 
 func (n *node) Reset(context.Context, *machine.ResetRequest) (*machine.ResetResponse, error) {
+	n.cluster.Reboot(n.now().Machine)
+	n.wipeEtcd()
+	return &machine.ResetResponse{}, nil
+}
+
+// wipeEtcd does nothing on a worker.
+func (n *node) wipeEtcd() {
+	if n.now().apiCertificate == nil {
+		return
+	}
+
 	c := n.cluster
-	c.Reboot(n.now().Machine)
 	c.etcdMu.Lock()
 	defer c.etcdMu.Unlock()
 	c.etcd = nil
 	n.uploaded = nil
-	return &machine.ResetResponse{}, nil
 }
 
 func (n *node) EtcdRecover(stream machine.MachineService_EtcdRecoverServer) error {

@@ -178,6 +178,11 @@ func (m machineState) describe() []resource.Resource {
 		configres.NewMachineConfigWithID(m.config, configres.ActiveID)}
 }
 
+func (n *node) Reboot(context.Context, *machine.RebootRequest) (*machine.RebootResponse, error) {
+	n.cluster.Reboot(n.now().Machine)
+	return &machine.RebootResponse{}, nil
+}
+
 func (n *node) Version(context.Context, *emptypb.Empty) (*machine.VersionResponse, error) {
 	version := &machine.VersionInfo{Tag: n.now().Volumes[0].Image.Version}
 	return &machine.VersionResponse{Messages: []*machine.Version{{Version: version}}}, nil

@@ -16,20 +16,26 @@ var callsOf = map[string][]struct {
 		{"bootstrap", 1}},
 	"restore database": {{"any", 45}, {"record", 8}, {"point", 3}, {"dump", 1}, {"load", 3}, {"database", 6},
 		{"rights", 3}},
-	"restore":  {{"any", 12}, {"record", 2}, {"volume", 2}},
-	"undo":     {{"any", 60}},
-	"backup":   {{"any", 25}, {"point", 5}, {"etcd", 2}, {"snapshot", 4}, {"dump", 2}},
-	"copy":     {{"any", 25}, {"replica", 20}, {"snapshot", 2}},
-	"maintain": {{"any", 50}, {"point", 6}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
-	"round":    {{"any", 50}, {"point", 6}, {"etcd", 2}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
-	"edit":     {{"any", 8}, {"settings", 1}},
-	"up":       {{"any", 10}, {"record", 2}, {"server", 1}},
+	"restore etcd": {{"any", 20}, {"reset", 1}, {"bootstrap", 1}},
+	"restore":      {{"any", 12}, {"record", 2}, {"volume", 2}},
+	"destroy":      {{"any", 25}},
+	"delete":       {{"any", 10}},
+	"check":        {{"any", 10}},
+	"snapshot":     {{"any", 6}},
+	"undo":         {{"any", 60}},
+	"backup":       {{"any", 25}, {"point", 5}, {"etcd", 2}, {"snapshot", 4}, {"dump", 2}},
+	"copy":         {{"any", 25}, {"replica", 20}, {"snapshot", 2}},
+	"maintain":     {{"any", 50}, {"point", 6}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
+	"round":        {{"any", 50}, {"point", 6}, {"etcd", 2}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
+	"edit":         {{"any", 8}, {"settings", 1}},
+	"up":           {{"any", 10}, {"record", 2}, {"server", 1}},
 }
 
 type generator struct {
 	*rand.Rand
 	history  History
 	database bool
+	edits    []string // those so far
 }
 
 // Generate makes a history of episodes, because uniform choice would rarely reach the six steps that a fault can need.
@@ -41,7 +47,11 @@ func Generate(seed uint64) History {
 	}
 	g.add("backup")
 	for range 1 + g.IntN(2) {
-		g.episode()
+		if g.chance(50) {
+			g.changeOfTheFile()
+		} else {
+			g.episode()
+		}
 	}
 	g.add("write", fmt.Sprint("restore cluster point=", g.IntN(8)))
 	return g.history
@@ -69,6 +79,9 @@ func (g *generator) episode() {
 	if g.chance(30) {
 		g.other()
 	}
+	if g.chance(30) {
+		g.add("recover")
+	}
 	g.add(g.disturbed(70, g.restore(scope)))
 	for range g.IntN(4) {
 		g.other()
@@ -84,6 +97,9 @@ func (g *generator) episode() {
 // accident returns what a user would restore.
 func (g *generator) accident() (scope string) {
 	volume := g.pick("a", "b")
+	if g.chance(40) {
+		g.add("retain " + volume)
+	}
 	switch n := g.IntN(10); {
 	case n < 2:
 		g.add(g.pick("lose volume ", "lose claim ") + volume)
@@ -115,13 +131,16 @@ func (g *generator) restore(scope string) string {
 		g.add("copy")
 		source = fmt.Sprint(" copy=", g.IntN(2))
 	}
-	return "restore " + scope + source
+	return g.inSomeCheckout("restore " + scope + source)
 }
 
 func (g *generator) other() {
 	command := g.pick("maintain", "maintain", "maintain", "backup", "backup", "copy", "up", "status", "write")
 	if command == "maintain" {
 		g.add("wait " + g.pick("24h", "24h", "24h", "7h", "72h", "168h"))
+	}
+	if command != "write" {
+		command = g.inSomeCheckout(command)
 	}
 	g.add(g.disturbed(20, command))
 }

@@ -18,8 +18,9 @@ func WithPod(seed uint64) History {
 func (g *generator) withRounds(step Step) string {
 	line := string(step)
 	switch verb := step.Words()[0]; {
+	case step.Option("checkout") != "":
 	case verb == "maintain" && g.chance(20):
-		return g.disturbed(30, "edit") + "; round old; round"
+		return g.disturbed(30, "edit pod") + "; round old; round"
 	case verb == "maintain" && g.chance(80):
 		return g.disturbed(35, "round")
 	case verb == "restore" && step.Fault().How != "" && g.chance(40):

@@ -12,13 +12,15 @@
 //	lose application b       with the pod: the StatefulSet is deleted with its claim, and only the file wants them
 //	lose database
 //	lose namespace           that of both claims
+//	retain a                 its volume gets the reclaim policy Retain; likewise b
 //	redeploy                 it is created again, with empty claims
 //	wait 24h
-//	status, maintain, up     these commands; backup and copy are backup create and backup copy
+//	status, maintain, up     these commands, and the others of [surface.Commands]
 //	round                    one of the pod, with the volume that the cluster gives it now
-//	edit                     a change of the file that reaches the pod's settings, and up
-//	round old                one of a pod with the settings from before that
-//	restore cluster point=1  also database, namespace, claim a, claim b and claims
+//	edit points to=1         a new checkout with that version of one of [surface.Edits], and its up
+//	round old                one of a pod with the settings from before an edit
+//	restore cluster point=1  also etcd, database, namespace, claim a, claim b and claims
+//	destroy point=1 to=2     destroy with that one of [surface.DeletedData], and then the restore of that point
 //	again                    the command line of the last restore
 //	undo                     the deletions that the last restore has printed, and then its undo
 //	recover                  the advice of status, until the estate is healthy
@@ -26,6 +28,9 @@
 // point=0 is the newest listed point, point=1 the one before, and so on in a circle. copy=0 is the same for the
 // replica. Without both, bastide chooses. A command also takes kill-before=CALL, kill-after=CALL or refuse=CALL, with a
 // name of [Calls]. The fault begins at the first such call, or as nth=2 says. Talos refuses none.
+//
+// checkout=1 runs a command in the checkout that was made or applied before the current one, and so on in a circle. If
+// its up or upgrade is not refused, that checkout becomes the current one.
 package script
 
 import (
@@ -35,6 +40,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"bastide/histories/surface"
 )
 
 // Calls are kinds of calls that change something, as patterns of their paths.
@@ -44,7 +51,7 @@ var Calls = map[string]string{
 	"settings":  "/pod.json",
 	"point":     "/points/",
 	"etcd":      "/etcd/",
-	"replica":   "^/copies/",
+	"replica":   "^/copies",
 	"snapshot":  "^/block/.*/snapshots",
 	"volume":    "^/block/.*/volumes",
 	"server":    "^/instance/.*/servers/",
@@ -62,11 +69,15 @@ type Step string
 // History is a list of steps.
 type History []Step
 
-var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|` +
-	`lose (volume [ab]|claim [ab]|application b|database|namespace)|` +
-	`wait \d+h|recover|(status|maintain|round|round old|edit|up|backup|copy|again|undo|` +
-	`restore (cluster|database|namespace|claim [ab]|claims)( (point|copy)=\d+)?)` +
-	`( (kill-before|kill-after|refuse)=(` + strings.Join(slices.Collect(maps.Keys(Calls)), "|") + `)( nth=[1-9]\d*)?)?)$`)
+var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|retain [ab]|` +
+	`lose (volume [ab]|claim [ab]|application b|database|namespace)|wait \d+h|recover|` +
+	`(round|round old|again|undo|destroy|edit ` + anyKey(surface.Edits) + `|` + anyKey(surface.Commands) + `|` +
+	`restore (cluster|etcd|database|namespace|claim [ab]|claims))( (point|copy|to|checkout)=\d+)*` +
+	`( (kill-before|kill-after|refuse)=` + anyKey(Calls) + `( nth=[1-9]\d*)?)?)$`)
+
+func anyKey[V any](of map[string]V) string {
+	return "(" + strings.Join(slices.Collect(maps.Keys(of)), "|") + ")"
+}
 
 // Parse refuses a line that is no step.
 func Parse(text string) (h History, err error) {

@@ -1,14 +1,17 @@
 package script
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"bastide/histories/surface"
 )
 
 func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 	var all strings.Builder
-	for seed := range uint64(300) {
+	for seed := range uint64(600) {
 		generate := []func(uint64) History{Generate, WithPod}[seed%2]
 		h := generate(seed)
 		if read, err := Parse("# why\n\n" + h.String()); err != nil || !slices.Equal(read, generate(seed)) {
@@ -17,8 +20,14 @@ func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 		all.WriteString(h.String())
 	}
 	wanted := append(strings.Split("without,poison,lose volume,lose claim,lose database,lose namespace,wait,status,maintain,up,again,undo,"+
-		"round old,round kill,round refuse,edit,lose application,"+
+		"round old,round kill,round refuse,lose application,retain,destroy,restore etcd,checkout=,"+
 		"recover,restore cluster copy=,restore database,restore namespace,restore claim b,restore claims", ","), faults...)
+	for name, versions := range surface.Edits {
+		wanted = append(wanted, fmt.Sprint("edit ", name, " to=", len(versions)-1))
+	}
+	for name := range surface.Commands {
+		wanted = append(wanted, "\n"+name)
+	}
 	for call := range Calls {
 		wanted = append(wanted, "="+call)
 	}

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/resources"
 
+	"bastide/internal/outcome/advice"
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -277,6 +278,7 @@ func (inv *Inventory) postgresBeside(o *plan.Observed, it Item, have, want bluep
 		o.Broken = ""
 	case o.Broken == "" && have.HighAvailability && !want.HighAvailability:
 		o.Broken = "it has a standby, the file says none, and Scaleway cannot remove it"
+		o.Remedy = advice.Say("update your checkout, or write highAvailability: true in services.postgres")
 	}
 	if !equalBut(have, want) {
 		o.Cost = plan.Brief

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"bastide/internal/estate"
@@ -18,6 +19,8 @@ type Retention struct {
 	Points Rule `json:"points,omitzero"`
 	Copies Rule `json:"copies,omitzero"`
 	Etcd   Rule `json:"etcd,omitzero"` // without a rule, all snapshots stay
+
+	Replica string `json:"replica,omitempty"` // where the copies are
 }
 
 // Rule is the retention of one kind of backup. It is zero if the file does not ask for that kind.
@@ -39,6 +42,9 @@ func RetentionOf(e *estate.Estate) (r Retention) {
 	}
 	if e.CopiesPoints() {
 		r.Copies = ruleOf(e.Backup.Copies.Retention())
+	}
+	if replica := e.Store.Replica; e.CopiesPoints() && replica != nil {
+		r.Replica = strings.TrimRight(replica.Endpoint, "/") + "/" + replica.Bucket
 	}
 	return r
 }
@@ -71,6 +77,7 @@ func (r Rule) Lowers(earlier Rule) bool {
 func (r Retention) orElse(other Retention) Retention {
 	r.Points = cmp.Or(r.Points, other.Points)
 	r.Copies = cmp.Or(r.Copies, other.Copies)
+	r.Replica = cmp.Or(r.Replica, other.Replica)
 	return r
 }
 
@@ -105,6 +112,8 @@ func (c RetentionChange) withoutLowering() Retention {
 		Points: safer(c.From.Points, c.To.Points),
 		Copies: safer(c.From.Copies, c.To.Copies),
 		Etcd:   safer(c.From.Etcd, c.To.Etcd),
+
+		Replica: c.From.Replica,
 	}
 }
 

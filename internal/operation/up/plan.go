@@ -35,7 +35,7 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	v.Planned = v.WithDeletions(v.Planned, data...)
 	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
 	lost.addTo(ctx, v)
-	retentionplan.Read(ctx, e.Session).AddTo(v)
+	retentionplan.Read(ctx, e.Session, v).AddTo(v)
 	if err := giveUpFormerBucket(ctx, e.Session, v, data); err != nil {
 		return plan.Plan{}, err
 	}

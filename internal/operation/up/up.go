@@ -134,7 +134,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	v.Planned = v.WithDeletions(v.Planned, u.DeleteData...)
 	v.Planned.Notes = append(v.Planned.Notes, u.guards.Notes...)
 	u.lost.addTo(ctx, v)
-	u.retention = retentionplan.Read(ctx, u.session)
+	u.retention = retentionplan.Read(ctx, u.session, v)
 	u.retention.AddTo(v)
 	if err := giveUpFormerBucket(ctx, u.session, v, u.DeleteData); err != nil {
 		return nil, err

@@ -76,7 +76,7 @@ func (u *upgrade) look(ctx context.Context) (*operation.Survey, error) {
 		err = u.onlyVersions(v)
 	}
 	if err == nil && u.Records == team.LowerRetention {
-		u.retention = retentionplan.Read(ctx, u.env.Session)
+		u.retention = retentionplan.Read(ctx, u.env.Session, v)
 		u.retention.AddTo(v)
 	}
 	if err == nil && upgrades(v.Planned, upgradeKinds...) {

@@ -169,6 +169,9 @@ func Blocked(p plan.Plan) error {
 		do := "correct the file or the resource"
 		if len(a.Changes) == 0 { // the file is not the problem
 			do = "repair or delete it in the Scaleway console, then run the command again"
+			if a.Step.Kind.Facts().Data != "" {
+				do = "correct the file, or repair it in the Scaleway console; it contains data, so do not delete it"
+			}
 		}
 		all = append(all,
 			outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, a.Remedy.Or(advice.Say(do))))

@@ -33,6 +33,7 @@ func (r *Region) pageRoutes() {
 	})
 	r.mux.HandleFunc("GET /sim/ports", r.portsPage)
 	r.mux.HandleFunc("GET /sim/backups/{id}/dump", r.dumpPage)
+	r.mux.HandleFunc("GET /sim/data", r.dataPage)
 	r.mux.HandleFunc("GET /sim/volumes/{id}/content", r.contentPage)
 	r.mux.HandleFunc("PUT /sim/volumes/{id}/content", r.contentPage)
 	for pattern, page := range r.opts.Pages {

@@ -40,3 +40,35 @@ func (r *Region) useContent(req *http.Request, sent []byte) (status int, body []
 	}
 	return http.StatusOK, v.Content
 }
+
+// storedData is a volume, snapshot or dump with the beginning of its content.
+type storedData struct {
+	Kind  string `json:"kind"`
+	ID    string `json:"id"`
+	Start []byte `json:"start"`
+}
+
+// dataPage lists everything that has content, whether or not a cluster or a restore point knows of it.
+func (r *Region) dataPage(w http.ResponseWriter, _ *http.Request) {
+	const shown = 64
+	all := []storedData{}
+	add := func(kind, id, status string, content []byte) {
+		if len(content) > 0 && status != "deleting" {
+			all = append(all, storedData{kind, id, content[:min(len(content), shown)]})
+		}
+	}
+
+	r.mu.Lock()
+	for _, v := range r.world.Volumes.all() {
+		add("volume", v.ID, v.Status, v.Content)
+	}
+	for _, s := range r.world.Snapshots.all() {
+		add("snapshot", s.ID, s.Status, s.Content)
+	}
+	for _, b := range r.world.RDBBackups.all() {
+		add("dump", b.ID, b.Status, b.Dump)
+	}
+	r.mu.Unlock()
+
+	writeJSON(w, all)
+}

@@ -1,5 +1,5 @@
 // Package retentionplan adds a change of the estate's recorded retention to the plan of up or upgrade, with the backups
-// that will go.
+// that will go, or that the file cannot use.
 package retentionplan
 
 import (
@@ -23,7 +23,7 @@ type Change struct {
 
 // Read compares the file with the record that the last survey has read. It lists backups only for a lower rule. The
 // session may be nil.
-func Read(ctx context.Context, s *session.Session) Change {
+func Read(ctx context.Context, s *session.Session, v *operation.Survey) Change {
 	if s == nil {
 		return Change{}
 	}
@@ -33,6 +33,7 @@ func Read(ctx context.Context, s *session.Session) Change {
 	c.compare(ctx, s, pointsKind, rules.From.Points, rules.To.Points)
 	c.compare(ctx, s, copiesKind, rules.From.Copies, rules.To.Copies)
 	c.compare(ctx, s, snapshotsKind, rules.From.Etcd, rules.To.Etcd)
+	c.notes = slices.Concat(c.notes, leftCopies(rules), unusablePoints(ctx, s, v))
 	return c
 }
 

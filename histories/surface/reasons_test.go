@@ -1,0 +1,55 @@
+package surface
+
+// excuse says why some fields or commands are not played. Data means that of claims, of the database and of backups.
+type excuse struct {
+	names string // a star stands for the rest of a name
+	why   string
+	row   string // of ClusterChanges, which plays the only effect that they can have on data
+	scene string // plays them on a cluster, and reads the data back
+}
+
+var otherFields = []excuse{
+	{names: "apiVersion kind acknowledged extends", why: "they say how to read the file"},
+	{names: "name scaleway.project", why: "another value describes another estate, which finds none of this one's resources"},
+	{names: "scaleway.region scaleway.zones scaleway.lostZones", scene: "soak/lost-zone"},
+	{names: "backup.volumes", why: "the ledger's rules need points, so TestPointsOutlastTheirSections plays it"},
+	{names: "gitops.*", scene: "soak/argo-cd"},
+
+	{names: "admin.* api.* dns.* edge.* kubernetes.publicApi.* network.allowMail network.edgeAddress network.gateway.type",
+		why: "they change only addresses, firewalls and proxies without claims"},
+	{names: "people.* store.exclude addons.storage.key addons.secretsKey.* backup.etcd.key maintenance.pod.key maintenance.pod.replicaKey.*",
+		why: "they say who has access; the key of backups is in the secrets bundle, which the edit recipient encrypts anew"},
+	{names: "frozen healthChecks.* pools.canary pools.maxUnavailable maintenance.window.*", why: "they only delay or stop a change"},
+	{names: "maintenance.alerts.* maintenance.defragment maintenance.inCluster maintenance.pod.image",
+		why: "they say where maintain runs and whom it tells; the search plays it with and without the pod"},
+	{names: "services.buckets.* services.registry.* services.secrets.*", why: "no claim, database or restore point is stored there"},
+	{names: "controlPlane.*", why: "their disks contain only etcd, and their pods leave through a drain", row: "reboot"},
+
+	{names: "addons.charts.* addons.defaults addons.certManager.* addons.cilium.* addons.cloudController.* addons.gateway.* " +
+		"addons.kubeletCertificates.* addons.metricsServer.* addons.sandbox.* tenants.* secrets.values",
+		why: "they add, change or remove objects of add-ons", row: "add-on-leaves"},
+	{names: "kubernetes.admission.* kubernetes.apiServer.* kubernetes.encryption.* kubernetes.etcd.* kubernetes.kubelet.* " +
+		"kubernetes.oidc.* kubernetes.version network.pods network.services pools.labels pools.taints.* " +
+		"talos.patches.* talos.workloadIsolation maintenance.repair.rebootAfter",
+		why: "they restart programs or nodes", row: "reboot"},
+	{names: "talos.extensions talos.kernelArgs pools.extensions", why: "they give nodes another image", row: "upgrade"},
+	{names: "talos.diskEncryption talos.firstBootFirewall talos.image.source talos.snapshot pools.zones pools.ephemeral.* pools.metal.* " +
+		"maintenance.repair.replaceAfter maintenance.repair.deleteLocalData",
+		why: "they concern a node's own server and disks, which no point contains", row: "replace"},
+	{names: "pools.maxCount pools.names", why: "they decide which workers leave", row: "fewer-workers"},
+}
+
+var otherCommands = []excuse{
+	{names: "backup.list cost diff doctor etcd.list export.tofu gitops.password graph history iam image.check image.list output plan " +
+		"render.* schema secrets.fingerprint secrets.list secrets.show support validate version watch help",
+		why: "they only read"},
+	{names: "door kubeconfig talosconfig", why: "they give access, and change nothing themselves"},
+	{names: "init rehearse sim.* secrets.new secrets.import secrets.restore secrets.set secrets.remove",
+		why: "they write files on this machine, and delete no secrets bundle"},
+	{names: "image.build image.prune probe verify", why: "they delete only Talos's images, or what they have created themselves"},
+	{names: "import node.cordon node.uncordon unlock", why: "they write only tags, a Node or the lock"},
+	{names: "etcd.defrag node.reset", why: "they rebuild one member's copy of etcd, and a reset drains its node", row: "reboot"},
+	{names: "autoscale", why: "it removes workers", row: "fewer-workers"},
+	{names: "gitops.handover gitops.takeback", why: "they change who applies an add-on, and takeback then applies it", row: "rollout"},
+	{names: "gitops.resume", scene: "soak/argo-cd"},
+}
