@@ -74,7 +74,7 @@ rehearse: ## create and destroy examples/private in a simulated region; ARGS=--k
 	@tools/needs.sh rehearse
 	@$(MAKE) build
 	"$(BASTIDE)" rehearse examples/private $(ARGS)
-	@echo 'next: `bin/bastide init demo` writes a file of your own, and docs/getting-started.md goes on from there. `make test` runs the tests.' >&2
+	@echo 'next: `export PATH="$$PWD/bin:$$PATH"`, and then `bastide init demo` writes a file of your own; docs/getting-started.md goes on from there. `make test` runs the tests.' >&2
 
 docs: ## the documentation as a site in bin/docs; a dead link fails it
 	@rm -rf bin/docs
@@ -112,7 +112,7 @@ check: lint workflows ## formatting, vet, the linters on new code, the workflows
 
 LINTED := ./...
 
-lint:
+lint: ## formatting, vet and the linters on new code
 	@tools/needs.sh history $(UNLINTED)
 	@bad=$$(gofmt -l */) && test -z "$$bad" || { echo "run gofmt -w on:" $$bad; exit 1; }
 	go vet -tags soak $(LINTED)

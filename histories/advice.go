@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"bastide/histories/ledger"
 	"bastide/histories/script"
@@ -14,6 +15,9 @@ import (
 
 // mostAdvice is how often a user follows the advice of status. A history can have several accidents at once.
 const mostAdvice = 8
+
+// lockExpiry is how long the lock of a run lasts that could not release it.
+const lockExpiry = 2 * time.Minute
 
 var (
 	remedy = regexp.MustCompile(
@@ -30,7 +34,8 @@ var untilNextRound = []string{"maintain-late", "maintain-failing"}
 func incurable(c cause) bool {
 	noJob := c.Cause == "backup-late" && strings.Contains(c.Text, "so maintain has taken one")
 	noSQL := c.Cause == "backup-check-late" && strings.Contains(c.Text, "could not prove the dump")
-	return noJob || noSQL || c.Cause == "rotation-due"
+	neverPasses := c.Cause == "backup-check-failed" && strings.Contains(c.Text, "the database")
+	return noJob || noSQL || neverPasses || c.Cause == "rotation-due"
 }
 
 // withoutIncurable lets a status count as passed if it has no other problem, so that the ledger still judges its health.
@@ -64,6 +69,13 @@ func (p *Player) solve(ctx context.Context, c cause) error {
 	switch {
 	case slices.Contains(untilNextRound, c.Cause):
 		return p.round(ctx, false, script.Fault{})
+	case c.Cause == "backup-check-failed": // the first command only shows the cause
+		for _, command := range remedy.FindAllString(c.Advice, -1)[1:] {
+			if err := p.follow(ctx, command); err != nil {
+				return err
+			}
+		}
+		return nil
 	case strayDatabase.MatchString(c.Text):
 		stray := strayDatabase.FindStringSubmatch(c.Text)
 		err := expect(p.Region(ctx, http.MethodDelete, instances+"/"+stray[1]+"/databases/"+stray[2], ""))
@@ -93,6 +105,9 @@ func (p *Player) follow(ctx context.Context, advice string) error {
 			return err
 		}
 		_, advice, _ = strings.Cut(o.stderr, "\n  do: ")
+		if strings.Contains(advice, "wait for it to end") {
+			return p.Wait(ctx, lockExpiry)
+		}
 	}
 	return nil
 }

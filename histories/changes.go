@@ -60,7 +60,7 @@ func (p *Player) destroy(ctx context.Context, step script.Step) error {
 
 	args := []string{"destroy", p.checkouts.back(step.Number("checkout")).dir}
 	if classes := surface.DeletedData[step.Number("to")%len(surface.DeletedData)]; classes != "" {
-		args = append(args, "--delete-data", classes, "--confirm", estateName)
+		args = append(args, "--delete-data", classes)
 	}
 	o, err := p.command(ctx, args, step.Fault(), ledger.Restore{})
 	if err == nil && o.exit != 0 {

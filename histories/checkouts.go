@@ -63,6 +63,19 @@ func (c *checkouts) applied(w *workingCopy, passed bool) {
 	}
 }
 
+// pullSecrets gives the current checkout the files that another has encrypted anew, and the keys that open them.
+func (c *checkouts) pullSecrets(from *workingCopy) error {
+	to := c.current()
+	to.keys = slices.Concat(from.keys, to.keys)
+
+	files, err := filepath.Glob(filepath.Join(from.dir, "*.age"))
+	for _, file := range files {
+		content, unread := os.ReadFile(file)
+		err = errors.Join(err, unread, os.WriteFile(filepath.Join(to.dir, filepath.Base(file)), content, 0o600))
+	}
+	return err
+}
+
 // branch copies the current checkout and edits its file. If its up is refused, it stays as one that was never applied.
 func (c *checkouts) branch(patch string) (*workingCopy, error) {
 	from := c.current()

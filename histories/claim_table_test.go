@@ -70,9 +70,18 @@ func TestClaimsOnACluster(t *testing.T) {
 	must(t, patchFile(c.env, "addons: {manifests: [{name: claims, files: [claims.yaml]}]}"))
 	c.run(t, "up ENV --yes")
 
+	var err error
+	p.checkouts, err = openCheckouts(p.Env, p.Identity)
+	must(t, err)
+	c.writeAll(t, "first")
+	c.run(t, "backup create ENV")
+	first, err := p.list(t.Context())
+	must(t, err)
+
 	for _, change := range surface.ClusterChanges {
 		passed := t.Run(change.Name, func(t *testing.T) {
-			c.prepare(t, change.Name)
+			c.writeAll(t, change.Name)
+			must(t, expect(c.Kubernetes(t.Context(), http.MethodDelete, claimURI(terminating), "")))
 			c.apply(t, change)
 			c.check(t, change.Name)
 		})
@@ -80,6 +89,10 @@ func TestClaimsOnACluster(t *testing.T) {
 			return // the later rows would begin with its damage
 		}
 	}
+
+	// The first point is from before all changes, and the retention keeps it as the first of its day.
+	c.run(t, "restore ENV --confirm staging --point "+first[0].ID)
+	c.check(t, "first")
 }
 
 func (c claimTable) try(t *testing.T, command string) (said string, exit int) {
@@ -95,8 +108,8 @@ func (c claimTable) run(t *testing.T, command string) {
 	}
 }
 
-// prepare moves the pods to the second worker, writes to each claim, and deletes one under its pod.
-func (c claimTable) prepare(t *testing.T, row string) {
+// writeAll moves the pods to the second worker, and writes to each claim.
+func (c claimTable) writeAll(t *testing.T, row string) {
 	ctx := t.Context()
 	c.world.openDoor(t)
 	must(t, expect(c.Kubernetes(ctx, http.MethodDelete, shop+"/pods", "")))
@@ -115,7 +128,6 @@ func (c claimTable) prepare(t *testing.T, row string) {
 			must(t, c.setReclaimPolicy(ctx, claim, "Delete"))
 		}
 	}
-	must(t, expect(c.Kubernetes(ctx, http.MethodDelete, claimURI(terminating), "")))
 }
 
 func (c claimTable) apply(t *testing.T, change surface.Change) {

@@ -107,7 +107,7 @@ func (r *result) read(text []byte) error {
 // command agrees to every question, and lets the ledger judge. why says how the user came to a restore.
 func (p *Player) command(ctx context.Context, args []string, fault script.Fault, why ledger.Restore) (output, error) {
 	args = slices.Clone(args)
-	if args[0] == "restore" {
+	if args[0] == "restore" || slices.Contains(args, "--delete-data") {
 		args = append(args, "--confirm", estateName)
 	}
 	if slices.Contains([]string{"restore", "up", "upgrade", "node", "destroy"}, args[0]) || args[1] == "delete" {
@@ -137,12 +137,19 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 		if slices.Contains(args, "postgres") {
 			c.Question.Deletes = []ledger.Store{ledger.Database}
 		}
+	case "secrets rekey":
+		if o.exit == 0 {
+			err = p.checkouts.pullSecrets(p.checkouts.of(args))
+		}
 	case "backup delete":
 		c.Question.Point = args[3]
 	case "up", "upgrade":
 		if o.exit < 3 {
 			p.checkouts.applied(p.checkouts.of(args), o.exit == 0 && c.Name == "up")
 		}
+	}
+	if err != nil {
+		return o, err
 	}
 	if file.Stale {
 		p.Counts["(commands from another checkout)"]++

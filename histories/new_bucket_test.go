@@ -31,6 +31,8 @@ func TestANewBucketIsRefusedWhileTheOldOneHasBackups(t *testing.T) {
 
 		c.edit("staging-own", "staging-new")
 		c.run(3, "up --delete-data buckets --yes --confirm staging", "is protected")
+		c.run(3, "destroy --yes", "is protected")
+		c.run(3, "destroy --delete-data buckets --yes --confirm staging", refusal)
 		c.edit("kind: Estate", "kind: Estate\nprotected: false")
 		c.run(3, "up --delete-data buckets --yes", "all restore points and snapshots of etcd in staging-own")
 		c.run(0, "up --delete-data buckets --yes --confirm staging")

@@ -122,6 +122,8 @@ func (n *newcomer) problems(code int, checks string) []plan.Problem {
 	stdout, stderr := n.readsOnly(code, "plan demo -o json")
 	var doc struct{ Preconditions []plan.Problem }
 	succeeds(n.T, json.NewDecoder(strings.NewReader(stdout)).Decode(&doc))
+	// The region's project is a default project. The scene first-up has that warning.
+	doc.Preconditions = slices.DeleteFunc(doc.Preconditions, func(p plan.Problem) bool { return p.Check == "project" })
 	var got []string
 	for _, p := range doc.Preconditions {
 		got = append(got, p.Check)

@@ -35,7 +35,8 @@ func (l *Ledger) noteFile(c Command) error {
 	for _, p := range a.all {
 		pointGoes := p.listed && slices.Contains(points, p) && !slices.Contains(a.promisedPoints(), p)
 		copyGoes := listed(l.last.Copies, p.ID).Whole && slices.Contains(copies, p) && !slices.Contains(a.promisedCopies(), p)
-		if (pointGoes || copyGoes) && !strings.Contains(c.Question.Notes, "retention") {
+		unsaid := func(kind string) bool { return !strings.Contains(c.Question.Notes, "retention of "+kind) }
+		if (pointGoes && unsaid("restore points")) || (copyGoes && unsaid("off-site copies")) {
 			return KeptRule.Broken("%s gives up %s, and its plan says nothing of a retention", c.Name, p.ID)
 		}
 	}
@@ -70,7 +71,7 @@ func (a *archive) currentFile() File { return a.files[len(a.files)-1] }
 // giveUp ends the promises for a point that the user deletes.
 func (l *Ledger) giveUp(c Command) {
 	id := c.Question.Point
-	if id == "" || c.refused() {
+	if id == "" {
 		return
 	}
 
@@ -106,7 +107,7 @@ func (a *archive) promisedCopies() []*entry {
 func (a *archive) promisedByAll(rule func(File) Retention, counts func(*entry) bool) []*entry {
 	kept := slices.Clone(a.all)
 	for _, f := range a.files {
-		promised := a.promisedOfEachKind(rule(f), f.WithoutDumps, counts)
+		promised := a.promisedOfEachKind(rule(f), counts)
 		kept = slices.DeleteFunc(kept, func(p *entry) bool { return !slices.Contains(promised, p) })
 	}
 	return kept

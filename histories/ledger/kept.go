@@ -69,6 +69,9 @@ func (l *Ledger) judgeTable(c Command, now Reading) error {
 		return nil
 	}
 
+	if c.Restore.OnlyEtcd && !c.Restore.Continued && c.Question.Table[Etcd].AsOf.IsZero() {
+		return TableRule.Broken("it names no time for etcd")
+	}
 	for s, row := range c.Question.Table {
 		want := l.valuesAt(s, row.AsOf)
 		if row.Stays {

@@ -162,6 +162,9 @@ func (l *Ledger) Happened(now Reading, changed ...Store) error {
 
 // Ran judges a command.
 func (l *Ledger) Ran(c Command, now Reading) error {
+	if c.refused() { // then nothing may go
+		c.Question = Question{}
+	}
 	l.giveUp(c)
 	faults := []error{l.judgeKept(now, c.Question.Deletes), l.judgeTable(c, now), l.judgeNewest(c, now),
 		l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c)}
@@ -179,6 +182,7 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 	for _, s := range Stores {
 		if !slices.Contains(restoring, s) {
 			faults = append(faults, l.judgeUnchanged(s, now.Values[s], c))
+			l.noteRemoval(s, now.Values[s])
 		}
 	}
 	if len(restoring) > 0 {

@@ -95,7 +95,7 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 		"a volume that is named":       {newEstate().without("q1").ran(Command{Question: Question{Deletes: []Store{Queue}}}, "new"), ""},
 		"a listed point without data":  {newEstate().without("old").ran(healthy, "new"), KeptRule},
 		"a silent lower retention":     {twoPoints().ran(lowering(""), "new"), KeptRule},
-		"an announced one":             {twoPoints().ran(lowering("retention"), "new").prune().ran(Command{Name: "backup"}, "new"), ""},
+		"an announced one":             {twoPoints().ran(lowering("retention of restore points"), "new").prune().ran(Command{Name: "backup"}, "new"), ""},
 		"a table that is wrong":        {newEstate().point("U").ran(staying, "old"), TableRule},
 		"advice for older data":        {twoPoints().happens(Gone).ran(advised, "old"), NewestRule},
 		"no undo":                      {newEstate().ran(restore(0, "P", ""), "old"), UndoRule},

@@ -25,6 +25,18 @@ func (l lineage) note(s Store, before Reading, now Value) {
 	}
 }
 
+// noteRemoval follows a claim that has left the file with its application. If it returns empty, its data is missing.
+func (l *Ledger) noteRemoval(s Store, now Value) {
+	_, waits := l.lineage.losses[s]
+	switch {
+	case s == Database || l.Restoring():
+	case now == Removed:
+		l.lineage.note(s, l.last, now)
+	case waits && l.held[s] == Removed && now == Empty:
+		l.lost[s] = l.archive.lastWith(s)
+	}
+}
+
 // judgeNewest wants an advised restore to pass over no newer data that the claim's own volume or a point still has.
 func (l *Ledger) judgeNewest(c Command, now Reading) error {
 	for _, s := range c.Restore.Stores {
@@ -49,4 +61,21 @@ func (l *Ledger) judgeNewest(c Command, now Reading) error {
 		}
 	}
 	return nil
+}
+
+// retained returns what the last volume of a claim contains; empty if that is deleted.
+func (l *Ledger) retained(s Store) Value {
+	var id string
+	for _, r := range l.past {
+		if r.Values[s].IsData() {
+			id = r.Volumes[s]
+		}
+	}
+
+	for _, h := range l.last.Holdings {
+		if h.ID == id {
+			return h.Value
+		}
+	}
+	return ""
 }

@@ -157,13 +157,11 @@ func (r Retention) promised(all []*entry) []*entry {
 }
 
 // promisedOfEachKind counts volumes and databases separately.
-func (a *archive) promisedOfEachKind(r Retention, withoutDumps bool, counts func(*entry) bool) (kept []*entry) {
-	for _, s := range []Store{VolumeA, Database} {
-		if s == Database && withoutDumps {
-			continue
-		}
+func (a *archive) promisedOfEachKind(r Retention, counts func(*entry) bool) (kept []*entry) {
+	for _, kind := range [][]Store{{VolumeA, VolumeB, Queue}, {Database}} {
+		ofKind := func(s Store) bool { return slices.Contains(kind, s) }
 		kept = append(kept, r.promised(a.only(func(p *entry) bool {
-			return p.Whole && !p.Undo && slices.Contains(p.Stores, s) && counts(p)
+			return p.Whole && !p.Undo && slices.ContainsFunc(p.Stores, ofKind) && counts(p)
 		}))...)
 	}
 	return kept

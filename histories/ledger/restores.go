@@ -78,6 +78,8 @@ func (l *Ledger) judgeFailure(c Command) error {
 	case c.Exit == 3 && c.File.Stale, c.Exit == 3 && p.announced && !p.fits(c.File):
 	case r.IsUndo:
 		return UndoRule.Broken("it ends with %d", c.Exit)
+	case r.OnlyEtcd && l.archive.lastWith(Etcd) != "":
+		return PointRule.Broken("the restore of etcd ends with %d", c.Exit)
 	case whole && (!lacking || slices.Contains(r.Stores, Etcd)):
 		return PointRule.Broken("the restore of %s ends with %d", p.ID, c.Exit)
 	}
@@ -100,7 +102,9 @@ func (l *Ledger) judgeRestore(c Command, now Reading) (err error) {
 		}
 		delete(l.open, s)
 		err = errors.Join(err, l.judgeRestored(s, value, a, r))
-		if !a.waived && !slices.ContainsFunc(a.before, func(v Value) bool { return !v.IsData() || v == value }) {
+		untouched := s == Database && value == l.held[s] && l.archive.find(r.Source).values[s] == ""
+		if !a.waived && !untouched &&
+			!slices.ContainsFunc(a.before, func(v Value) bool { return !v.IsData() || v == value }) {
 			next.values[s] = a.before
 		}
 	}
@@ -210,7 +214,7 @@ func (l *Ledger) judgeRestored(s Store, now Value, a *attempt, r Restore) error 
 		want = ""
 	}
 	switch {
-	case r.OnlyEtcd:
+	case r.OnlyEtcd, r.OnlyMissing && r.Asked == "" && now == l.retained(s):
 		return nil
 	case r.OnlyMissing && l.held[s].IsData():
 		want = l.held[s]

@@ -113,6 +113,10 @@ func (c controllers) runWorkloads() {
 			c.put(claim)
 		case have != nil && replicas == 0 && deletes:
 			c.remove(have)
+		case have != nil && len(have.GetOwnerReferences()) < len(claim.GetOwnerReferences()):
+			have = have.DeepCopy()
+			have.SetOwnerReferences(claim.GetOwnerReferences())
+			c.put(have)
 		}
 	}
 }

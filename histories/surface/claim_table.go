@@ -18,6 +18,8 @@ var ClusterChanges = []Change{
 	{Name: "driver-leaves", Patch: "{addons: {storage: {enabled: false}}, backup: null}", Revert: true},
 	{Name: "fewer-workers", Patch: "pools: [{name: web, count: 1, type: PLAY2-MICRO}]", Revert: true},
 	{Name: "pool-leaves", Patch: "pools: [{name: other, count: 1, type: PLAY2-MICRO}]", Revert: true},
+	{Name: "taint", Revert: true, Patch: "pools: [{name: other, count: 1, type: PLAY2-MICRO}, " +
+		"{name: web, count: 2, type: PLAY2-MICRO, labels: {a: b}, taints: [{key: a, value: b, effect: NoExecute}]}]"},
 	{Name: "server-type", Patch: "pools: [{name: web, count: 2, type: PLAY2-NANO, disk: {size: 30GB, iops: 15000}}]"},
 	{Name: "restore-etcd", Commands: []string{"etcd snapshot ENV", "restore ENV --confirm staging"}},
 	{Name: "restore-point", Commands: []string{"backup create ENV", "restore ENV --point latest --confirm staging"}},

@@ -1,6 +1,7 @@
 package surface
 
-// excuse says why some fields or commands are not played. Data means that of claims, of the database and of backups.
+// excuse says why some fields or commands are not played. Data means that of Block Storage claims, of the database and
+// of backups. A node's own disks go with it, also their local volumes: no point contains those, and the plan names them.
 type excuse struct {
 	names string // a star stands for the rest of a name
 	why   string
@@ -13,7 +14,6 @@ var otherFields = []excuse{
 	{names: "name scaleway.project", why: "another value describes another estate, which finds none of this one's resources"},
 	{names: "scaleway.region scaleway.zones scaleway.lostZones", scene: "soak/lost-zone"},
 	{names: "backup.volumes", why: "the ledger's rules need points, so TestPointsOutlastTheirSections plays it"},
-	{names: "gitops.*", scene: "soak/argo-cd"},
 
 	{names: "admin.* api.* dns.* edge.* kubernetes.publicApi.* network.allowMail network.edgeAddress network.gateway.type",
 		why: "they change only addresses, firewalls and proxies without claims"},
@@ -23,15 +23,17 @@ var otherFields = []excuse{
 	{names: "maintenance.alerts.* maintenance.defragment maintenance.inCluster maintenance.pod.image",
 		why: "they say where maintain runs and whom it tells; the search plays it with and without the pod"},
 	{names: "services.buckets.* services.registry.* services.secrets.*", why: "no claim, database or restore point is stored there"},
-	{names: "controlPlane.*", why: "their disks contain only etcd, and their pods leave through a drain", row: "reboot"},
+	{names: "controlPlane.*", why: "etcd is replicated to new members, and pods leave these nodes through a drain", row: "reboot"},
 
 	{names: "addons.charts.* addons.defaults addons.certManager.* addons.cilium.* addons.cloudController.* addons.gateway.* " +
-		"addons.kubeletCertificates.* addons.metricsServer.* addons.sandbox.* tenants.* secrets.values",
+		"addons.kubeletCertificates.* addons.metricsServer.* addons.sandbox.* tenants.* gitops.* secrets.values",
 		why: "they add, change or remove objects of add-ons", row: "add-on-leaves"},
-	{names: "kubernetes.admission.* kubernetes.apiServer.* kubernetes.encryption.* kubernetes.etcd.* kubernetes.kubelet.* " +
-		"kubernetes.oidc.* kubernetes.version network.pods network.services pools.labels pools.taints.* " +
-		"talos.patches.* talos.workloadIsolation maintenance.repair.rebootAfter",
+	{names: "kubernetes.admission.* kubernetes.apiServer.* kubernetes.etcd.* kubernetes.kubelet.* " +
+		"kubernetes.oidc.* kubernetes.version network.pods network.services pools.taints.startup " +
+		"talos.workloadIsolation maintenance.repair.rebootAfter",
 		why: "they restart programs or nodes", row: "reboot"},
+	{names: "kubernetes.encryption.* talos.patches.*", row: "reboot",
+		why: "they restart programs or nodes, and talos/atrest.go refuses a change that would make etcd's data unreadable"},
 	{names: "talos.extensions talos.kernelArgs pools.extensions", why: "they give nodes another image", row: "upgrade"},
 	{names: "talos.diskEncryption talos.firstBootFirewall talos.image.source talos.snapshot pools.zones pools.ephemeral.* pools.metal.* " +
 		"maintenance.repair.replaceAfter maintenance.repair.deleteLocalData",
@@ -48,7 +50,7 @@ var otherCommands = []excuse{
 		why: "they write files on this machine, and delete no secrets bundle"},
 	{names: "image.build image.prune probe verify", why: "they delete only Talos's images, or what they have created themselves"},
 	{names: "import node.cordon node.uncordon unlock", why: "they write only tags, a Node or the lock"},
-	{names: "etcd.defrag node.reset", why: "they rebuild one member's copy of etcd, and a reset drains its node", row: "reboot"},
+	{names: "etcd.defrag node.reset", why: "they rewrite one node's own disk, and a reset drains it first", row: "reboot"},
 	{names: "autoscale", why: "it removes workers", row: "fewer-workers"},
 	{names: "gitops.handover gitops.takeback", why: "they change who applies an add-on, and takeback then applies it", row: "rollout"},
 	{names: "gitops.resume", scene: "soak/argo-cd"},

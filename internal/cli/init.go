@@ -15,7 +15,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
-	"bastide/internal/scaleway/api"
 	"bastide/internal/ui"
 )
 
@@ -101,7 +100,7 @@ func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
 }
 
 func (a *app) showProject(ctx context.Context, e *estate.Estate) {
-	operation.ShowProject(ctx, api.Options{Estate: e, UserAgent: "bastide/" + Version}, a.ui.Notice)
+	operation.ShowProject(ctx, e, "bastide/"+Version, a.ui.Notice)
 }
 
 func (a *app) showEnvironment(dir string, r *wizard.Result) {

@@ -14,11 +14,11 @@ import (
 
 // ShowProject names the estate's project, and warns if the estate would share it. It is for commands that also work
 // without Scaleway, so it says nothing without an API key, and no failure stops it.
-func ShowProject(ctx context.Context, o api.Options, notice func(string)) {
-	if o.Estate.Scaleway.Project == estate.PlaceholderProject {
+func ShowProject(ctx context.Context, e *estate.Estate, userAgent string, notice func(string)) {
+	if e.Scaleway.Project == estate.PlaceholderProject {
 		return
 	}
-	o.Decorators = []api.Decorator{api.ReadOnly()}
+	o := api.Options{Estate: e, UserAgent: userAgent, Decorators: []api.Decorator{api.ReadOnly()}}
 	cloud, _, err := scaleway.New(ctx, o)
 	if err != nil {
 		return
@@ -27,9 +27,9 @@ func ShowProject(ctx context.Context, o api.Options, notice func(string)) {
 	project := preflight.ReadProject(ctx, cloud)
 	if project.Unread != nil {
 		why, _ := outcome.Explain(project.Unread)
-		notice("check that " + o.Estate.Name + " has the right project; bastide " + why)
+		notice("check that " + e.Name + " has the right project; bastide " + why)
 	} else {
-		notice(o.Estate.Name + " uses " + project.String())
+		notice(e.Name + " uses " + project.String())
 	}
 	for _, warning := range project.Problems().Warnings(false) {
 		notice(warning)

@@ -129,6 +129,9 @@ func (c *Cluster) relabel(ctx context.Context, nodes []kube.Node) error {
 	defer api.Close()
 	for _, k := range nodes {
 		if patch := c.relabelling(k).patch(); patch != nil {
+			if err := c.Drainer.RetainVolumes(ctx, api, k.Name); err != nil { // a taint or a label can end pods
+				return err
+			}
 			if err := api.Patch(ctx, "/api/v1/nodes/"+k.Name, patch); err != nil {
 				return fmt.Errorf("set labels and taints of %s: %w", k.Name, err)
 			}

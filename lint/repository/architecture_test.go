@@ -127,7 +127,7 @@ var house = map[string]room{
 		"poll", "workload", "team", "edge", "alert", "autoscaler", "kube", "secretref", "session", "preflight", "addons", "outcome",
 		"outcome/trace", "estate", "estate/iam", "estate/tenant", "plan/blueprint", "plan", "plan/price", "plan/run", "vault", "door",
 		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/quorum", "talos/snapshot",
-		"rehearsal", "sim", "rehearsal/supply", "ui", "ui/picture", "ui/report"},
+		"image/podimage", "rehearsal", "sim", "rehearsal/supply", "ui", "ui/picture", "ui/report"},
 		"each command has its folder here; it gets its flags as options, and knows no command line"},
 	"cli": {[]string{"operation", "session", "estate", "outcome", "outcome/trace", "vault/keyvar", "ui", "ui/picture", "ui/report",
 		"plan/blueprint", "plan", "plan/price", "plan/run", "estate/iam", "talos/quorum", "rehearsal", "sim", "sim/"},

@@ -26,6 +26,8 @@ func main() {
 	}
 }
 
+const repeatHint = "\nTo repeat one: go test ./FOLDER -run NAME, with -tags cluster for that tier"
+
 // event is a line of go test -json. See go doc cmd/test2json.
 type event struct {
 	Action, Package, Test, Output string
@@ -76,7 +78,7 @@ func summarize(in io.Reader, out io.Writer) error {
 	r.out.Printf("\n%d passed, %d failed, %d skipped", r.results["pass"], r.results["fail"], len(r.skipped))
 	switch {
 	case len(r.failed) > 0:
-		return errors.New("FAIL " + strings.Join(r.failed, "\nFAIL "))
+		return errors.New("FAIL " + strings.Join(r.failed, "\nFAIL ") + repeatHint)
 	case len(r.results) == 0:
 		return errors.New("no test ran")
 	}
@@ -105,7 +107,7 @@ func (r *report) endTest(e event) {
 	switch {
 	case e.Action == "fail":
 		r.out.Print(strings.Join(r.output[e.Package][e.Test], ""))
-		r.failed = append(r.failed, e.name())
+		r.noteFailure(e)
 	case e.Action == "skip":
 		r.skipped = append(r.skipped, e.name()+": "+skipReason(r.output[e.Package][e.Test]))
 	case strings.Contains(e.Test, "Scenes/"):
@@ -115,6 +117,17 @@ func (r *report) endTest(e event) {
 	if e.counts() {
 		r.results[e.Action]++
 		r.ended = append(r.ended, e)
+	}
+}
+
+// noteFailure lists a failed test or package, unless one of its own tests is the reason.
+func (r *report) noteFailure(e event) {
+	own := e.name() + "/"
+	if e.Test == "" {
+		own = e.name() + " "
+	}
+	if !slices.ContainsFunc(r.failed, func(name string) bool { return strings.HasPrefix(name, own) }) {
+		r.failed = append(r.failed, e.name())
 	}
 }
 
@@ -140,7 +153,7 @@ func (r *report) endPackage(e event) {
 		for _, test := range slices.Sorted(maps.Keys(output)) {
 			r.out.Print(strings.Join(output[test], ""))
 		}
-		r.failed = append(r.failed, e.name())
+		r.noteFailure(e)
 	case e.Action == "pass" && len(own) > 0:
 		verdict := own[len(own)-1]
 		r.out.Print(verdict)

@@ -2,9 +2,14 @@ package destroy
 
 import (
 	"context"
+	"slices"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+	"bastide/internal/store"
 )
 
 // Permitted refuses a file that protects its estate, or may do so. It makes no call.
@@ -25,11 +30,9 @@ func (s *Destroyer) permittedByBucket(ctx context.Context, d *Teardown) error {
 	if s.old != nil {
 		return s.permitRetiring(ctx, d)
 	}
-	if s.Estate.Protected != nil || !d.Stored {
-		return nil
-	}
-	bucket, err := s.Store()
-	if err != nil {
+
+	bucket, err := s.recordingBucket(ctx, d)
+	if bucket == nil || s.Estate.Protected != nil {
 		return err
 	}
 	if protected, err := bucket.Protected(ctx); err != nil || !protected {
@@ -38,6 +41,23 @@ func (s *Destroyer) permittedByBucket(ctx context.Context, d *Teardown) error {
 	return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted",
 		"an earlier up had protected: true, and "+s.Estate.File+" lacks the field, so it may be out of date",
 		unprotect(s.Estate))
+}
+
+// recordingBucket returns the bucket with the estate's backups and protection, even if the file names another; nil if
+// there is none. It refuses to delete such a bucket as if it were one of the application's.
+func (s *Destroyer) recordingBucket(ctx context.Context, d *Teardown) (*store.Store, error) {
+	v := &session.Survey{Inventory: d.Before}
+	if slices.Contains(d.data, blueprint.DataBuckets) && !slices.Contains(d.data, blueprint.DataStore) {
+		if err := s.RefuseNewBucket(ctx, v, advice.Say("to delete them too, add store to --delete-data")); err != nil {
+			return nil, err
+		}
+	}
+
+	former, err := s.FormerBucket(ctx, v)
+	if former != nil || err != nil || !d.Stored {
+		return former, err
+	}
+	return s.Store()
 }
 
 func unprotect(e *estate.Estate) string {

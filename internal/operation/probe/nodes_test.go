@@ -35,7 +35,7 @@ func resultOf(r *probe.Report, name string) probe.Result {
 func bootsServers(t *testing.T) {
 	t.Helper()
 	if tier.Pick(true, false, false) {
-		t.Skip("it boots servers, which takes too long for this tier")
+		t.Skip("it boots servers, so make test-all runs it")
 	}
 }
 

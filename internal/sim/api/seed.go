@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -39,6 +40,8 @@ type Seed struct {
 type SeedProject struct {
 	ID   string `json:"id"`
 	Name string `json:"name,omitempty"`
+
+	Organization string `json:"organization,omitempty"` // without it, the project is its organization's default one
 }
 
 // SeedSSHKey is a public key of a project, the first one when none is named.
@@ -164,7 +167,9 @@ func (w *world) seed(s Seed) error {
 		if name == "" {
 			name = "default"
 		}
-		w.addProject(p.ID, name)
+		added := w.addProject(p.ID, name)
+		added.Name = cmp.Or(p.Name, added.Name)
+		added.Organization = cmp.Or(p.Organization, added.Organization)
 		w.Open = false
 	}
 	first := func(project string) string {

@@ -26,7 +26,7 @@ type databaseWorld struct {
 
 func newDatabaseWorld(t *testing.T) databaseWorld {
 	if tier.Pick(true, false, false) {
-		t.Skip("it starts PostgreSQL")
+		t.Skip("it starts PostgreSQL, so make test-all runs it")
 	}
 	t.Parallel()
 	w := newWorld(t)
