@@ -23,6 +23,7 @@ var (
 	remedy = regexp.MustCompile(
 		"`bastide ((?:restore|up|maintain|etcd snapshot|backup (?:create|copy|check|delete)) [^`]+)`")
 	furtherFlag    = regexp.MustCompile(`add (--partial|--no-last-snapshot)`)
+	fromUndoPoint  = regexp.MustCompile(`if you want that state, restore with ([^;]+)`)
 	strayDatabase  = regexp.MustCompile(`scw rdb database delete instance-id=(\S+) name=(\w+)`)
 	volumeDeletion = regexp.MustCompile(`^scw block volume delete (\S+) zone=(\S+)`)
 )
@@ -30,7 +31,7 @@ var (
 // untilNextRound are the problems that the pod has to end by itself.
 var untilNextRound = []string{"maintain-late", "maintain-failing"}
 
-// incurable reports whether a problem lasts only because the search runs no rotation, no CronJob, and in process no SQL.
+// incurable reports whether a problem lasts only because the search runs no rotation, CronJob or SQL.
 func incurable(c cause) bool {
 	noJob := c.Cause == "backup-late" && strings.Contains(c.Text, "so maintain has taken one")
 	noSQL := c.Cause == "backup-check-late" && strings.Contains(c.Text, "could not prove the dump")
@@ -38,7 +39,7 @@ func incurable(c cause) bool {
 	return noJob || noSQL || neverPasses || c.Cause == "rotation-due"
 }
 
-// withoutIncurable lets a status count as passed if it has no other problem, so that the ledger still judges its health.
+// withoutIncurable lets a status count as passed if it has no other problem, so that the ledger still judges it.
 func (o output) withoutIncurable() output {
 	all := len(o.causes)
 	o.causes = slices.DeleteFunc(o.causes, incurable)
@@ -76,6 +77,8 @@ func (p *Player) solve(ctx context.Context, c cause) error {
 			}
 		}
 		return nil
+	case fromUndoPoint.MatchString(c.Advice):
+		return p.follow(ctx, "`bastide restore "+p.Env+" "+fromUndoPoint.FindStringSubmatch(c.Advice)[1]+"`")
 	case strayDatabase.MatchString(c.Text):
 		stray := strayDatabase.FindStringSubmatch(c.Text)
 		err := expect(p.Region(ctx, http.MethodDelete, instances+"/"+stray[1]+"/databases/"+stray[2], ""))

@@ -63,7 +63,7 @@ func (l *Ledger) judgeKept(now Reading, named []Store) error {
 	return nil
 }
 
-// judgeTable compares a restore that has passed with its question. Other rules judge one that follows an unfinished one.
+// judgeTable compares a restore that has passed with its question. Other rules judge one after an unfinished one.
 func (l *Ledger) judgeTable(c Command, now Reading) error {
 	if c.Exit != 0 || l.Restoring() {
 		return nil

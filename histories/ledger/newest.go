@@ -2,7 +2,7 @@ package ledger
 
 import "slices"
 
-// lineage knows which value each write has replaced. The good data of a store is its value and the ancestors of that, so
+// lineage knows which value each write has replaced. The good data of a store is its value with its ancestors, so
 // what a restore has left on purpose does not count.
 type lineage struct {
 	parents map[Value]Value

@@ -29,6 +29,8 @@ func (g *generator) changeOfTheFile() {
 			g.add("backup", "write")
 			g.edit(g.pick(g.edits...))
 			g.add("backup", g.inSomeCheckout("backup"))
+		case n < 5: // a revert
+			g.add(g.disturbed(15, fmt.Sprint("up checkout=", 1+g.IntN(len(g.edits)))))
 		case n < 8:
 			g.add(g.disturbed(15, g.inSomeCheckout(g.anyCommand())))
 		case n < 9:

@@ -97,10 +97,10 @@ func (g *generator) episode() {
 // accident returns what a user would restore.
 func (g *generator) accident() (scope string) {
 	volume := g.pick("a", "b")
-	if g.chance(40) {
-		g.add("retain " + volume)
-	}
-	switch n := g.IntN(10); {
+	switch n := g.IntN(12); {
+	case n >= 10:
+		g.add("retain "+volume, g.pick("lose claim "+volume, "lose namespace", "lose namespace; redeploy"))
+		return g.pick("claim "+volume, "namespace", "cluster")
 	case n < 2:
 		g.add(g.pick("lose volume ", "lose claim ") + volume)
 		return g.pick("claim "+volume, "cluster", g.scope())

@@ -3,7 +3,7 @@
 package surface
 
 // Edits are the changes of the file, by the name that a script gives them. Each has some versions, which are JSON merge
-// patches written as YAML. The player replaces $KEY with a new age recipient, $SECONDS with a new number, and $SHOP with
+// patches written as YAML. The player replaces $KEY with a new recipient, $SECONDS with a new number, and $SHOP with
 // the add-on of the applications, if the estate has it.
 var Edits = map[string][]string{
 	"points": {

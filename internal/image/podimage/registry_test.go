@@ -42,7 +42,8 @@ func newRegion(t *testing.T) (*sim.Region, environment) {
 func connect(t *testing.T, env environment, decorators ...api.Decorator) *Registry {
 	t.Helper()
 	r, err := NewRegistry(api.Options{Estate: staging, LookupEnv: env.lookup, Decorators: decorators,
-		Retry: api.Retry{Cap: time.Millisecond}, Pace: api.Pace{First: time.Millisecond, Settle: time.Millisecond}}, "rg.fr-par.scw.cloud/"+staging.PodNamespace())
+		Retry: api.Retry{Cap: time.Millisecond}, Pace: api.Pace{First: time.Millisecond, Settle: time.Millisecond}},
+		"rg.fr-par.scw.cloud/"+staging.PodNamespace())
 	check(t, err)
 	return r
 }

@@ -161,7 +161,7 @@ func (l *lab) changeInstances(ctx context.Context, pod *probeSession) error {
 	return err
 }
 
-// backUpAsPod takes a backup with the pod's key, if the pod takes that kind and has a key. If that fails, the user's key
+// backUpAsPod takes a backup with the pod's key, if the pod takes that kind and has one. If that fails, the user's key
 // shows whether rights are the reason, and podFailure is then set.
 func (b *variant) backUpAsPod(
 	ctx context.Context, inFile bool, take func(*scaleway.Cloud) error,
