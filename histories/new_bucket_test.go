@@ -45,6 +45,24 @@ func TestANewBucketIsRefusedWhileTheOldOneHasBackups(t *testing.T) {
 	})
 }
 
+// A killed move, or a run that could not read the old bucket, leaves a second bucket that looks as if it were in use.
+func TestASecondBucketHidesNeitherBackupsNorProtection(t *testing.T) {
+	withEstate(t, func(t *testing.T, c checkout) {
+		c.run(0, "backup create")
+		other := c.clone()
+		other.edit("staging-own", "staging-new")
+		must(t, other.bucket().Ensure(t.Context()))
+		must(t, other.bucket().KeepTeamRecord(t.Context(), c.record()))
+
+		other.run(0, "plan --delete-data buckets", "all restore points and snapshots of etcd in staging-own")
+		other.run(3, "destroy --delete-data buckets --confirm staging", "contains backups")
+
+		must(t, c.bucket().Protect(t.Context(), true))
+		other.run(3, "up --delete-data buckets --confirm staging", "is protected")
+		other.run(3, "destroy --yes", "is protected")
+	})
+}
+
 func TestABucketWithoutBackupsCanBeRenamed(t *testing.T) {
 	withEstate(t, func(_ *testing.T, c checkout) {
 		c.edit("staging-own", "staging-new")

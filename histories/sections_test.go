@@ -13,8 +13,8 @@ func TestPointsOutlastTheirSections(t *testing.T) {
 		c.run(0, "up --yes")
 		c.restores(point, "day0")
 
-		must(t, patchFile(c.dir, "services: null"))
-		c.run(0, "plan", "the file lacks the database app", point)
+		must(t, patchFile(c.dir, "{services: null, store: {replica: null}}"))
+		c.run(0, "plan", "the file lacks the database app", point, "the off-site copies in https://s3.example.net/copies stay")
 	})
 }
 

@@ -65,7 +65,8 @@ func compare(t *testing.T, product, played []string, excuses []excuse) {
 		e.check(t)
 	}
 
-	if slices.Sort(open); len(open) > 0 {
+	slices.Sort(open)
+	if len(open) > 0 {
 		t.Errorf("add an edit or a step for these, or say in reasons_test.go why they cannot touch data: %s", open)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
 
@@ -24,16 +25,32 @@ func (s *Session) FormerBucket(ctx context.Context, v *Survey) (*store.Store, er
 		return nil, err
 	}
 
-	for _, name := range others {
-		former := named.Renamed(name)
-		switch has, err := former.HasBackups(ctx); {
+	all, err := OtherBackupBuckets(ctx, s, v.Inventory)
+	if len(all) == 0 {
+		return nil, err
+	}
+	return all[0], nil
+}
+
+// OtherBackupBuckets returns the buckets that contain backups of the estate, besides the one that the file names. After
+// a killed move or a run from an old checkout, any of them can be the live one. So whoever deletes one has to name its
+// backups, and to respect its protection.
+func OtherBackupBuckets(ctx context.Context, s *Session, inv *scaleway.Inventory) (all []*store.Store, err error) {
+	for _, name := range inv.OtherStores() {
+		named, err := s.Store()
+		if err != nil {
+			return nil, err
+		}
+
+		other := named.Renamed(name)
+		switch has, err := other.HasBackups(ctx); {
 		case err != nil:
 			return nil, err
 		case has:
-			return former, nil
+			all = append(all, other)
 		}
 	}
-	return nil, nil
+	return all, nil
 }
 
 // hasMovedTo reports whether the estate uses the file's bucket already, or is being rebuilt in it. That the bucket

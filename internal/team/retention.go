@@ -43,7 +43,7 @@ func RetentionOf(e *estate.Estate) (r Retention) {
 	if e.CopiesPoints() {
 		r.Copies = ruleOf(e.Backup.Copies.Retention())
 	}
-	if replica := e.Store.Replica; e.CopiesPoints() && replica != nil {
+	if replica := e.Store.Replica; replica != nil {
 		r.Replica = strings.TrimRight(replica.Endpoint, "/") + "/" + replica.Bucket
 	}
 	return r
@@ -92,10 +92,11 @@ type RetentionChange struct {
 func changeOf(recorded *Retention, e *estate.Estate) RetentionChange {
 	file := RetentionOf(e)
 	if recorded == nil {
-		return RetentionChange{From: file, To: file, Due: file != Retention{}}
+		return RetentionChange{From: file, To: file, Due: file != Retention{Replica: file.Replica}}
 	}
 
 	next := file.orElse(*recorded)
+	next.Replica = file.Replica
 	return RetentionChange{From: recorded.orElse(file), To: next, Due: next != *recorded}
 }
 

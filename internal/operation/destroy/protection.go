@@ -6,7 +6,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -31,33 +30,40 @@ func (s *Destroyer) permittedByBucket(ctx context.Context, d *Teardown) error {
 		return s.permitRetiring(ctx, d)
 	}
 
-	bucket, err := s.recordingBucket(ctx, d)
-	if bucket == nil || s.Estate.Protected != nil {
+	buckets, err := s.backupBuckets(ctx, d)
+	if err != nil || s.Estate.Protected != nil {
 		return err
 	}
-	if protected, err := bucket.Protected(ctx); err != nil || !protected {
-		return err
-	}
-	return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted",
-		"an earlier up had protected: true, and "+s.Estate.File+" lacks the field, so it may be out of date",
-		unprotect(s.Estate))
-}
 
-// recordingBucket returns the bucket with the estate's backups and protection, even if the file names another; nil if
-// there is none. It refuses to delete such a bucket as if it were one of the application's.
-func (s *Destroyer) recordingBucket(ctx context.Context, d *Teardown) (*store.Store, error) {
-	v := &session.Survey{Inventory: d.Before}
-	if slices.Contains(d.data, blueprint.DataBuckets) && !slices.Contains(d.data, blueprint.DataStore) {
-		if err := s.RefuseNewBucket(ctx, v, advice.Say("to delete them too, add store to --delete-data")); err != nil {
-			return nil, err
+	for _, bucket := range buckets {
+		switch protected, err := bucket.Protected(ctx); {
+		case err != nil:
+			return err
+		case protected:
+			return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted",
+				"an earlier up had protected: true, and "+s.Estate.File+" lacks the field, so it may be out of date",
+				unprotect(s.Estate))
 		}
 	}
+	return nil
+}
 
-	former, err := s.FormerBucket(ctx, v)
-	if former != nil || err != nil || !d.Stored {
-		return former, err
+// backupBuckets returns the estate's bucket, and those with its backups that the file does not name. It refuses to
+// delete one of those as if it were the application's.
+func (s *Destroyer) backupBuckets(ctx context.Context, d *Teardown) ([]*store.Store, error) {
+	all, err := session.OtherBackupBuckets(ctx, s.Session, d.Before)
+	onlyBuckets := slices.Contains(d.data, blueprint.DataBuckets) && !slices.Contains(d.data, blueprint.DataStore)
+	if len(all) > 0 && onlyBuckets {
+		return nil, outcome.Refuse(outcome.NothingDeleted,
+			"--delete-data buckets would delete "+all[0].Name+", which contains backups of the estate",
+			"to keep them, write "+all[0].Name+" as store.bucket; to delete all backups, add store to --delete-data")
 	}
-	return s.Store()
+	if err != nil || !d.Stored {
+		return all, err
+	}
+
+	named, err := s.Store()
+	return append(all, named), err
 }
 
 func unprotect(e *estate.Estate) string {

@@ -10,23 +10,30 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
+	"bastide/internal/store"
 )
 
 func deletesBuckets(classes []blueprint.Data) bool {
 	return slices.Contains(classes, blueprint.DataBuckets)
 }
 
-// giveUpFormerBucket names the loss in a plan that deletes the bucket which was store.bucket until now. It refuses if
+// giveUpFormerBucket names the loss in a plan that deletes a bucket which was store.bucket before. It refuses if
 // that bucket protects the estate.
 func giveUpFormerBucket(ctx context.Context, s *session.Session, v *operation.Survey, data []blueprint.Data) error {
 	if s == nil || !deletesBuckets(data) {
 		return nil
 	}
-	former, err := s.FormerBucket(ctx, v.Survey)
-	if former == nil {
-		return err
-	}
 
+	all, err := session.OtherBackupBuckets(ctx, s, v.Inventory)
+	for _, former := range all {
+		if err := giveUpBackups(ctx, s, v, former); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func giveUpBackups(ctx context.Context, s *session.Session, v *operation.Survey, former *store.Store) error {
 	protected, err := former.Protected(ctx)
 	if err != nil {
 		return err

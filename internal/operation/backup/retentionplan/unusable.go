@@ -9,21 +9,19 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/team"
 )
 
-// leftCopies says that a new replica begins without the copies of the old one.
+// leftCopies says that the copies do not follow a replica that changes or leaves the file.
 func leftCopies(rules team.RetentionChange) []string {
-	if rules.From.Replica == rules.To.Replica {
+	if rules.From.Replica == rules.To.Replica || rules.From.Copies.IsZero() {
 		return nil
 	}
-	return []string{advice.Sayf("the off-site copies in %s stay there, but bastide lists, restores and prunes them only "+
-		"with a file that has it as store.replica; `%s` makes one in the new replica", rules.From.Replica,
-		advice.Bastide("backup", "copy", advice.Env)).Text}
+	return []string{"the off-site copies in " + rules.From.Replica + " stay there, but bastide lists, restores and " +
+		"prunes them only with a file that has it as store.replica"}
 }
 
 // unusablePoints names the points that contain a database which has left the file. It reads them only while such a
