@@ -151,7 +151,8 @@ func (l *Ledger) judgeSource(r Restore) error {
 // points that a restore has abandoned do not count there.
 func (l *Ledger) newestFor(r Restore) (id string) {
 	for _, p := range l.last.Points {
-		if !p.Undo && slices.Contains(r.Stores, Database) {
+		hasSource := slices.Contains(r.Stores, Etcd) || slices.Contains(p.Stores, Database)
+		if !p.Undo && hasSource && slices.Contains(r.Stores, Database) {
 			id = p.ID
 		}
 	}
