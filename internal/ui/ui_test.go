@@ -32,7 +32,8 @@ func created(kind blueprint.Kind, name, node string, spec blueprint.Spec) plan.A
 func firstPlan() plan.Plan {
 	return plan.Plan{Estate: "staging", Actions: []plan.Action{
 		created(blueprint.KindVPC, "staging", "", blueprint.VPC{Name: "staging"}),
-		created(blueprint.KindPrivateNetwork, "staging", "", blueprint.PrivateNetwork{VPC: "vpc/staging", CIDR: netip.MustParsePrefix("172.16.0.0/22")}),
+		created(blueprint.KindPrivateNetwork, "staging", "", blueprint.PrivateNetwork{Name: "staging",
+			VPC: "vpc/staging", CIDR: netip.MustParsePrefix("172.16.0.0/22")}),
 		created(blueprint.KindGatewayIP, "staging-gateway", "", blueprint.GatewayIP{Zone: "fr-par-1"}),
 		created(blueprint.KindAddress, "staging-cp-1", "staging-cp-1", blueprint.Address{Network: "private-network/staging", Address: netip.MustParseAddr("172.16.0.11")}),
 		created(blueprint.KindLoadBalancer, "staging-api", "", blueprint.LoadBalancer{Zone: "fr-par-1", Type: "LB-S", Private: true}),
