@@ -21,10 +21,10 @@ func TestADatabaseComesBackWithItsUsers(t *testing.T) {
 			t.Fatalf("%s as %s: %v", statement, user, err)
 		}
 	}
-	run("owner", "CREATE TABLE things AS SELECT 1 AS n")
 	name := w.application("owner").Dbname
 	backups := scaleway.DatabaseBackups{Cloud: w.cloud()}
-	on := must(backups.Instance(t.Context()))(w)
+	on := must(backups.Instance(t.Context()))(w) // after a new table, the permission of app would be custom
+	run("owner", "CREATE TABLE things AS SELECT 1 AS n")
 	id, _, err := backups.Take(t.Context(), on, name, time.Now())
 	if err != nil {
 		t.Fatal(err)
