@@ -2,11 +2,18 @@ package probe
 
 import (
 	"context"
+	"slices"
 
 	"bastide/internal/plan/blueprint"
 )
 
 func databaseUser(ctx context.Context, l *lab) (answer, error) {
+	if slices.Contains(l.Paid, Private) { // the database takes any free address, so it comes after the last booked one
+		if _, err := l.endpoint.ensure(ctx, l.endpointStep(blueprint.KindAddress)); err != nil {
+			return answer{}, err
+		}
+	}
+
 	b := l.private
 	database, err := b.ensure(ctx, b.database())
 	if err != nil {
