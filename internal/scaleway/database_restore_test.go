@@ -44,6 +44,6 @@ func TestADatabaseComesBackWithItsUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 	run("app", "SELECT 1 / count(*) FROM things; INSERT INTO things VALUES (2)")
-	run("owner", "ALTER TABLE things ADD more int; CREATE TABLE newer ()")
 	w.wantConverged()
+	run("owner", "ALTER TABLE things ADD more int; CREATE TABLE newer ()")
 }
