@@ -86,7 +86,7 @@ func TestStoredRestoresAreUnfinished(t *testing.T) {
 		got := offers{}
 		for _, file := range r.glob(t, "restores/restore-*.json") {
 			s.bucket.put(t, "restore.json", read(t, file))
-			intent, err := kept.Intent(t.Context())
+			intent, err := kept.StoredRestores(t.Context())
 			check(t, err)
 			name := strings.TrimSuffix(filepath.Base(file), ".json")
 			got.add("%s: snapshot %q, from %q, of a point: %t", name, intent.Snapshot, intent.From, intent.OfPoint())

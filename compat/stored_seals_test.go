@@ -17,6 +17,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/sim"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 func TestStoredSealsVouchForTheirPoints(t *testing.T) {
@@ -54,7 +55,7 @@ func TestStoredSealedRestoresAreUnfinished(t *testing.T) {
 		got := offers{}
 		for _, listing := range r.glob(t, "restores/*.xml") {
 			name := strings.TrimSuffix(filepath.Base(listing), ".xml")
-			record, err := r.replayRestores(t, name).Restores(t.Context())
+			record, err := r.replayRestores(t, name).StoredRestores(t.Context())
 			check(t, err)
 
 			if record.Unsealed || record.Stage == "" && len(record.Parts) == 0 {
@@ -73,12 +74,14 @@ func (o offers) restores(name string, record store.Restores) {
 	o.leaves(name+".Intent", reflect.ValueOf(fields(record.Intent)))
 	o.leaves(name+".Parts", reflect.ValueOf(record.Parts))
 	o.leaves(name+".Scratch", reflect.ValueOf(record.Scratch))
-	o.add("%s keeps the workers off: %t", name, record.StopsWorkers())
+
+	read := restores.FromStored(record)
+	o.add("%s keeps the workers off: %t", name, read.Cluster.KeepsWorkersOff())
 
 	if record.OfPoint() {
-		o.add("%s continues with: %q", name, []string(record.Needing(store.Point{ID: record.Snapshot})))
+		o.add("%s continues with: %q", name, []string(read.Needing(store.Point{ID: record.Snapshot})))
 	}
-	for i, part := range record.Parts {
+	for i, part := range read.Parts {
 		o.add("%s.Parts[%d] continues with: %q", name, i, []string(part.Command()))
 	}
 }

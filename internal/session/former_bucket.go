@@ -7,6 +7,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // FormerBucket finds the bucket that has the estate's backups, if the file names another one as store.bucket. It
@@ -71,8 +72,8 @@ func (s *Session) hasMovedTo(ctx context.Context, named *store.Store, v *Survey)
 		return err == nil, err
 	}
 
-	restores, err := named.Restores(ctx)
-	return restores.Intent != store.Intent{}, err
+	record, err := restores.Read(ctx, named)
+	return record.Cluster.Exists(), err
 }
 
 // RefuseNewBucket refuses a file whose store.bucket hides the estate's backups. With it, all restore points would look

@@ -9,16 +9,16 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
-	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // Restores reads the record of unfinished restores.
-func (s *Session) Restores(ctx context.Context) (none store.Restores, err error) {
+func (s *Session) Restores(ctx context.Context) (none restores.Record, err error) {
 	bucket, err := s.Store()
 	if err != nil {
 		return none, err
 	}
-	return bucket.Restores(ctx)
+	return restores.Read(ctx, bucket)
 }
 
 // holdRestoredDatabases keeps every plan from creating or opening a database that a restore is replacing, because
@@ -36,7 +36,7 @@ func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
 	_, exists := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
 	if err == nil && exists {
 		bucket, _ := s.Store() // Restores has opened it
-		v.Unrecorded, err = bucket.Unrecorded(ctx, record, slices.DeleteFunc(slices.Clone(differing), v.databaseUsed))
+		v.Unrecorded, err = record.Unrecorded(ctx, bucket, slices.DeleteFunc(slices.Clone(differing), v.databaseUsed))
 		record.Parts = append(record.Parts, v.Unrecorded...)
 	}
 	for _, name := range differing {
@@ -44,11 +44,11 @@ func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
 		why := advice.Sayf("its restore is unfinished; continue that with `%s`", entry.Command()).Text
 		if err != nil && exists {
 			why = "a restore of it may be unfinished: " + err.Error()
-		} else if entry.Stage == "" || entry.Stage == store.Preparing {
+		} else if !record.ReplacesDatabase(name) {
 			continue
 		}
 		v.holdDatabase(name)
-		if entry.Stage != store.Replaced { // up and restore finish that themselves
+		if !entry.Reached(restores.Replaced) { // up and restore finish that themselves
 			v.Held = append(v.Held, "the database "+name+" and its rights stay as they are, because "+why)
 		}
 	}
@@ -105,7 +105,7 @@ func (s *Session) readBesideNamesakes(ctx context.Context, r Request) (*Survey, 
 	if !v.Inventory.ContestsRecords {
 		return v, nil
 	}
-	if record, _ := s.Restores(ctx); record.Point.Rebuild == "" { // without the bucket, the records stay the other's
+	if record, _ := s.Restores(ctx); !record.Rebuilds() { // without the bucket, the records stay the other's
 		return v, nil
 	}
 	scaleway.RecordMarks{Cloud: v.Cloud}.TakeOver()

@@ -26,7 +26,7 @@ import (
 	"bastide/internal/session/member"
 	"bastide/internal/session/podsetup"
 	"bastide/internal/session/values"
-	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/talos/reach"
@@ -99,7 +99,7 @@ type Survey struct {
 	Continues    string      // the command under secrets that goes on with that
 	Held         []string    // says which databases the plan leaves alone, because their restores are unfinished
 
-	Unrecorded []store.PartRestore // those of them that an older release began
+	Unrecorded []restores.Entry // those of them that an older release began
 
 	uses   secretref.Uses  // of secrets, by the files
 	unread []values.Unread // those of them without a value

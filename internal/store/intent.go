@@ -44,13 +44,6 @@ func (i Intent) after(age time.Duration) Intent {
 	return i
 }
 
-// StopsWorkers says that the restore keeps the workers off.
-func (i Intent) StopsWorkers() bool { return i.Point.Stop != "" && i.Stage != Replaced }
-
-// ChoosesData says that a restore without a named snapshot goes on with this one's data, if etcd does not work. Once
-// the cluster has run with that data, it may have newer.
-func (i Intent) ChoosesData() bool { return i.Newest || i != Intent{} && i.Stage != Replaced }
-
 // String names the data; empty without an intent.
 func (i Intent) String() string {
 	switch {
@@ -66,13 +59,7 @@ func (i Intent) String() string {
 	return ""
 }
 
-// Intent reads the cluster's entry in the record of restores. It is empty if there is none.
-func (s *Store) Intent(ctx context.Context) (Intent, error) {
-	r, err := s.Restores(ctx)
-	return r.Intent, err
-}
-
-// SetIntent replaces that entry. An empty intent deletes it, together with those of its databases that are done.
+// SetIntent replaces the cluster's entry. An empty intent deletes it, with those of its databases that are done.
 func (s *Store) SetIntent(ctx context.Context, i Intent) error {
 	return s.changeRestores(ctx, func(r *Restores) {
 		if i == (Intent{}) {

@@ -5,11 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/objects"
 )
 
@@ -29,8 +27,8 @@ const (
 	Replaced  Stage = "replaced" // the data is in place, and not proven yet
 )
 
-// Restores is the record of unfinished restores. Each entry is written before data is touched, and deleted after the
-// proof. The cluster's entry is at the top level, where older releases look for it.
+// Restores is the stored format of the record of unfinished restores. Only package restores interprets it. The
+// cluster's entry is at the top level, where older releases look for it.
 type Restores struct {
 	Intent
 	Parts   []PartRestore   `json:"parts,omitempty"`
@@ -73,86 +71,8 @@ type PartRestore struct {
 	Incomplete  string            `json:"incomplete,omitempty"`  // why the dump did not load whole, which the user accepts
 }
 
-// Name names what is restored.
-func (p PartRestore) Name() string {
-	if len(p.Claims) > 0 {
-		return strings.Join(p.Claims, ", ") + " in the namespace " + p.Namespace
-	}
-	if p.Namespace != "" {
-		return "the namespace " + p.Namespace
-	}
-	return "the database " + p.Database.Name
-}
-
-// Command continues the restore.
-func (p PartRestore) Command() advice.Command {
-	c := advice.Bastide("restore", advice.Env)
-	switch {
-	case p.Namespace == "":
-		c = c.With("--database", p.Database.Name, "--point", p.Point)
-	case p.File != "":
-		c = c.With("--namespace", p.Namespace, "--file", p.File)
-	case p.Snapshot != "":
-		c = c.With("--namespace", p.Namespace, "--snapshot", p.Snapshot)
-	case len(p.Volumes) > 0:
-		c = c.With("--namespace", p.Namespace, "--volume", strings.Join(p.Volumes, ","))
-	default:
-		c = c.With("--namespace", p.Namespace, "--point", p.Point)
-	}
-	for _, claim := range p.Claims {
-		c = c.With("--claim", claim)
-	}
-	if p.As != "" {
-		c = c.With("--as", p.As)
-	}
-	if p.NoDigest {
-		c = c.With("--no-digest")
-	}
-	if p.Replica {
-		c = c.With("--from", "replica")
-	}
-	if p.Partial {
-		c = c.With("--partial")
-	}
-	return c
-}
-
-// Database finds the entry of a database. Its stage is empty if there is none.
-func (r Restores) Database(name string) (none PartRestore) {
-	for _, p := range r.Parts {
-		if p.Namespace == "" && p.Database.Name == name {
-			return p
-		}
-	}
-	return none
-}
-
-// Claims finds an entry that replaces claims in a namespace. Its stage is empty if there is none.
-func (r Restores) Claims(namespace string) (none PartRestore) {
-	for _, p := range r.Parts {
-		if p.Namespace == namespace && len(p.Claims) > 0 && p.As == "" {
-			return p
-		}
-	}
-	return none
-}
-
-// Needing is the command that finishes a restore whose source or undo is a point or a snapshot; nil if there is none.
-func (r Restores) Needing(p Point) advice.Command {
-	undo := r.Point.Undo == p.ID || r.Point.Stop != "" && r.Point.Stop == p.Undoes.Stop
-	if undo || r.Snapshot == p.ID || r.Newest { // a rescue may need any
-		return advice.Bastide("restore", advice.Env)
-	}
-	for _, part := range r.Parts {
-		if slices.Contains([]string{part.Point, part.Snapshot, part.Undo}, p.ID) {
-			return part.Command()
-		}
-	}
-	return nil
-}
-
-// Restores reads the record.
-func (s *Store) Restores(ctx context.Context) (r Restores, err error) {
+// StoredRestores reads the record.
+func (s *Store) StoredRestores(ctx context.Context) (r Restores, err error) {
 	history := restoresHistory{store: s}
 	r, err = history.believed(ctx)
 	switch {
@@ -170,7 +90,7 @@ func (s *Store) Restores(ctx context.Context) (r Restores, err error) {
 
 // changeRestores deletes a record that is left without an entry. It replaces a damaged one.
 func (s *Store) changeRestores(ctx context.Context, change func(*Restores)) error {
-	r, err := s.Restores(ctx)
+	r, err := s.StoredRestores(ctx)
 	if err != nil && !errors.Is(err, errDamaged) {
 		return err
 	}
@@ -201,7 +121,10 @@ func (s *Store) RemovePart(ctx context.Context, p PartRestore) error {
 }
 
 func (r Restores) without(p PartRestore) []PartRestore {
-	return slices.DeleteFunc(r.Parts, func(other PartRestore) bool { return other.Name() == p.Name() })
+	return slices.DeleteFunc(r.Parts, func(other PartRestore) bool {
+		return other.Database.Name == p.Database.Name && other.Namespace == p.Namespace &&
+			slices.Equal(other.Claims, p.Claims)
+	})
 }
 
 // SetScratch records a scratch database before it is created, and none after it is deleted.

@@ -52,7 +52,7 @@ func (r restoring) overwrite(text string) {
 
 func (r restoring) want(cluster Intent, parts ...PartRestore) Restores {
 	r.Helper()
-	have, err := r.bucket.Restores(r.Context())
+	have, err := r.bucket.StoredRestores(r.Context())
 	if err != nil || have.Intent != cluster || !reflect.DeepEqual(have.Parts, parts) {
 		r.Fatalf("the record is %#v: %v", have, err)
 	}
@@ -81,7 +81,7 @@ func TestAForgedVersionNeitherHidesNorRevivesARestore(t *testing.T) {
 		r.want(Intent{})
 	}
 	r.overwrite("no JSON")
-	_, err = r.bucket.Restores(t.Context())
+	_, err = r.bucket.StoredRestores(t.Context())
 	wantError(t, err, outcome.Unknown, "not as bastide wrote it")
 	if kept, err := r.bucket.Retire(t.Context(), r.acquire(r.bucket), false); kept || err != nil {
 		t.Errorf("the seals keep the bucket: %v", err)
@@ -141,7 +141,7 @@ func TestTheRecordOfRestoresKeepsFewVersions(t *testing.T) {
 	}
 	all, err := r.bucket.list(t.Context(), minio.ListObjectsOptions{Prefix: restoresKey, WithVersions: true})
 	r.must(err)
-	if record, err := r.bucket.Restores(t.Context()); err != nil || len(record.Parts) > 0 || len(all) > mostRestoreVersions/4 {
+	if record, err := r.bucket.StoredRestores(t.Context()); err != nil || len(record.Parts) > 0 || len(all) > mostRestoreVersions/4 {
 		t.Errorf("%d versions give %+v: %v", len(all), record, err)
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -318,14 +319,14 @@ func (s *Bucket) pruneSnapshots(ctx context.Context, kept *store.Store) error {
 			return err
 		}
 	}
-	old := Outdated(s.Estate, all, store.Restores{})
+	old := Outdated(s.Estate, all, restores.Record{})
 	if len(old) > 0 {
-		restores, err := s.Restores(ctx)
+		unfinished, err := s.Restores(ctx)
 		if err != nil {
 			s.Notice("old snapshots stay, because a restore may need them: " + err.Error())
 			return ctx.Err()
 		}
-		old = s.Prunable(ctx, all, restores)
+		old = s.Prunable(ctx, all, unfinished)
 	}
 	for _, snap := range old {
 		if err := kept.RemoveSnapshot(ctx, snap); err != nil {

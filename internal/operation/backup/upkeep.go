@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/backup/retention"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/team"
 )
 
@@ -17,9 +18,9 @@ import (
 
 // Outdated are the snapshots that the file does not keep. Good ones always stay, and so do the sources of
 // unfinished restores.
-func Outdated(e *estate.Estate, all []Snapshot, restores store.Restores) []Snapshot {
+func Outdated(e *estate.Estate, all []Snapshot, unfinished restores.Record) []Snapshot {
 	old := OutdatedBy(team.RetentionOf(e).Etcd, all)
-	return slices.DeleteFunc(old, func(s Snapshot) bool { return restores.Needing(store.Point{ID: s.ID}) != nil })
+	return slices.DeleteFunc(old, func(s Snapshot) bool { return unfinished.Needing(store.Point{ID: s.ID}) != nil })
 }
 
 // OutdatedBy returns the snapshots that a rule gives up. Without a rule, all stay.
@@ -31,8 +32,8 @@ func OutdatedBy(rule team.Rule, all []Snapshot) []Snapshot {
 }
 
 // Prunable returns the outdated snapshots that the recorded retention gives up too, and says why others stay.
-func (s *Bucket) Prunable(ctx context.Context, all []Snapshot, restores store.Restores) []Snapshot {
-	byFile := Outdated(s.Estate, all, restores)
+func (s *Bucket) Prunable(ctx context.Context, all []Snapshot, unfinished restores.Record) []Snapshot {
+	byFile := Outdated(s.Estate, all, unfinished)
 	if len(byFile) == 0 {
 		return nil
 	}

@@ -129,7 +129,7 @@ func (p *Predecessor) checkSuccessor(ctx context.Context, e operation.Env, cloud
 		p.copied = slices.ContainsFunc(copies, func(c offsite.Summary) bool { return c.State == points.Whole })
 	}
 	record, err := e.Restores(ctx)
-	if err != nil || inv.HasServers() && record.Point.Rebuild == "" {
+	if err != nil || (inv.HasServers() && !record.Rebuilds()) {
 		return err
 	}
 	return outcome.Refuse(nothingDeleted, "no finished rebuild in "+e.Estate.Scaleway.Region+" replaces the old estate",

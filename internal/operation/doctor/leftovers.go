@@ -17,7 +17,7 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
-	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 const (
@@ -30,7 +30,7 @@ type leftovers struct {
 	volumes    []core.PersistentVolume
 	claims     []core.PersistentVolumeClaim
 	namespaces []core.Namespace
-	restores   store.Restores
+	restores   restores.Record
 	points     points.List
 }
 
@@ -94,8 +94,7 @@ func (l *leftovers) find(suspects []scaleway.ClusterResource) (found []problem.P
 
 // restoring says that a restore of more than a database is unfinished. Older releases mark only the namespace.
 func (l *leftovers) restoring() bool {
-	return l.restores.Intent != store.Intent{} ||
-		slices.ContainsFunc(l.restores.Parts, func(p store.PartRestore) bool { return p.Database.Name == "" }) ||
+	return l.restores.MayNeedVolumes() ||
 		slices.ContainsFunc(l.namespaces, func(n core.Namespace) bool { return n.Annotations[restoringAnnotation] != "" })
 }
 

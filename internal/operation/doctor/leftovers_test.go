@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 func volumeIn(phase core.PersistentVolumePhase, policy core.PersistentVolumeReclaimPolicy) []core.PersistentVolume {
@@ -38,16 +39,17 @@ func TestWhatRestoresLeaveBehind(t *testing.T) {
 		want     string
 		offered  bool
 	}{
-		"saved":         {volume, leftovers{points: points.List{{Point: saved, State: points.Whole}}}, "point P has what a/b", true},
-		"not saved":     {volume, leftovers{points: points.List{{Point: saved, State: points.Broken}}}, "the only copy", true},
-		"attached":      {attached, leftovers{}, "a server still has it", false},
-		"replaced":      {volume, leftovers{volumes: volumeIn("Released", "Retain")}, "a restore gave", true},
-		"both go":       {volume, leftovers{volumes: volumeIn("Released", "Retain")}, "delete persistentvolume old", true},
-		"bound again":   {volume, leftovers{volumes: append(volumeIn("Released", "Retain"), volumeIn("Bound", "Retain")...)}, "", false},
-		"going":         {volume, leftovers{volumes: volumeIn("Released", "Delete")}, "", false},
-		"coming":        {volume, leftovers{claims: []core.PersistentVolumeClaim{{ObjectMeta: owner}}}, "", false},
-		"cluster":       {volume, leftovers{restores: store.Restores{Intent: store.Intent{Snapshot: "P"}}}, "keep it", false},
-		"namespace":     {volume, leftovers{restores: store.Restores{Parts: []store.PartRestore{{Namespace: "a"}}}}, "keep it", false},
+		"saved":       {volume, leftovers{points: points.List{{Point: saved, State: points.Whole}}}, "point P has what a/b", true},
+		"not saved":   {volume, leftovers{points: points.List{{Point: saved, State: points.Broken}}}, "the only copy", true},
+		"attached":    {attached, leftovers{}, "a server still has it", false},
+		"replaced":    {volume, leftovers{volumes: volumeIn("Released", "Retain")}, "a restore gave", true},
+		"both go":     {volume, leftovers{volumes: volumeIn("Released", "Retain")}, "delete persistentvolume old", true},
+		"bound again": {volume, leftovers{volumes: append(volumeIn("Released", "Retain"), volumeIn("Bound", "Retain")...)}, "", false},
+		"going":       {volume, leftovers{volumes: volumeIn("Released", "Delete")}, "", false},
+		"coming":      {volume, leftovers{claims: []core.PersistentVolumeClaim{{ObjectMeta: owner}}}, "", false},
+		"cluster":     {volume, leftovers{restores: restores.Record{Cluster: restores.ForCluster("t")}}, "keep it", false},
+		"namespace": {volume, leftovers{restores: restores.Record{Parts: []restores.Entry{restores.ForNamespace("a", restores.Source{})}}},
+			"keep it", false},
 		"older release": {volume, leftovers{namespaces: marked}, "keep it", false},
 		"no Service":    {balancer, leftovers{}, "euros a month, and its Service is gone", true},
 		"new Service":   {balancer, leftovers{services: served}, "", false},

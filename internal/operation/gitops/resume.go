@@ -105,11 +105,9 @@ func (r *resumer) refuseUnfinished(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, part := range record.Parts {
-		if part.As == "" {
-			return outcome.Refuse("Argo CD stays paused", "the restore of "+part.Name()+" is unfinished",
-				advice.Sayf("first finish it with `%s`", part.Command()))
-		}
+	if entry := record.BlockingSync(); entry.Exists() {
+		return outcome.Refuse("Argo CD stays paused", "the restore of "+entry.Name()+" is unfinished",
+			advice.Sayf("first finish it with `%s`", entry.Command()))
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func mayCheck(r *round.Round, of check.Target) bool {
 	}
 	// Only a node's answer proves the secrets bundle. With an outdated one, a good point would seem bad.
 	proven := slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == reach.Ours })
-	restoring := len(status.UnfinishedRestores(r.Status.Restores)) > 0
+	restoring := len(r.Status.Restores.Unfinished()) > 0
 	if !r.Can(rightsToCheck(r, of)) || !proven || restoring || r.Status.Points == nil || r.Status.Points.Unread != nil {
 		r.Unsure()
 		return false

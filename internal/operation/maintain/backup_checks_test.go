@@ -11,6 +11,7 @@ import (
 	"bastide/internal/operation/status"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/reach"
 )
@@ -27,7 +28,9 @@ func TestWhenARoundDoesBackupChecks(t *testing.T) {
 		"just aborted":    {func(r *round.Round) { r.Status.Points.Checks.Aborted = r.Now }, round.Noted, true},
 		"only an undo":    {func(r *round.Round) { r.Status.Points.All[0].Undoes.Point = "other" }, "", false},
 		"no node answers": {func(r *round.Round) { r.Status.Nodes = nil }, "", true},
-		"restoring":       {func(r *round.Round) { r.Status.Restores.Parts = []store.PartRestore{{Namespace: "shop"}} }, "", true},
+		"restoring": {func(r *round.Round) {
+			r.Status.Restores.Parts = []restores.Entry{restores.ForNamespace("shop", restores.Source{})}
+		}, "", true},
 	} {
 		e := &estate.Estate{Backup: &estate.Backup{Volumes: true, Points: estate.Points{Check: "24h"}}}
 		seen := &status.Points{All: points.List{{Point: store.Point{ID: "newest"}}}, Checks: status.BackupChecks{Every: 24 * time.Hour}}

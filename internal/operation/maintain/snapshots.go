@@ -18,6 +18,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/reach"
 )
@@ -54,7 +55,7 @@ type bucket interface {
 	List(context.Context) ([]store.Snapshot, error)
 	Judge(context.Context, store.Snapshot) error
 	StandIn(context.Context) error
-	Prunable(context.Context, []store.Snapshot, store.Restores) []store.Snapshot
+	Prunable(context.Context, []store.Snapshot, restores.Record) []store.Snapshot
 	Prune(context.Context) error
 	Copy(context.Context, store.Snapshot) error
 }

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/reach"
 )
@@ -51,15 +52,15 @@ func (s *stores) StandIn(context.Context) error {
 	return nil
 }
 
-func (s *stores) Prunable(_ context.Context, all []store.Snapshot, restores store.Restores) []store.Snapshot {
-	return backup.Outdated(s.estate, all, restores)
+func (s *stores) Prunable(_ context.Context, all []store.Snapshot, unfinished restores.Record) []store.Snapshot {
+	return backup.Outdated(s.estate, all, unfinished)
 }
 
 func (s *stores) Prune(context.Context) error {
 	if s.fails == "prune" {
 		return errors.New("denied")
 	}
-	old := backup.Outdated(s.estate, s.all, store.Restores{})
+	old := backup.Outdated(s.estate, s.all, restores.Record{})
 	s.all = slices.DeleteFunc(s.all, func(o store.Snapshot) bool { return slices.Contains(old, o) })
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"bastide/internal/operation/backup"
-	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/store"
@@ -14,7 +13,7 @@ import (
 // refuseOlderThanFile stops a restore that names no snapshot, if destroy left newer data in the environment than the
 // store has. The user chooses, because the file may have been copied from another environment.
 func (r *restore) refuseOlderThanFile(dir string) error {
-	if r.named() || r.agreed || r.committed {
+	if r.named() || r.agreed || r.committed() {
 		return nil
 	}
 	var chosen time.Time
@@ -31,7 +30,7 @@ func (r *restore) refuseOlderThanFile(dir string) error {
 			advice.Sayf("run `%s`", fromFile))
 	}
 	older := advice.Bastide("restore", advice.Env, "--snapshot", r.source.ID)
-	if r.From == secrets.FromReplica {
+	if r.fromReplica() {
 		older = older.With("--from", r.From)
 	}
 	return outcome.Refuse("nothing was restored",

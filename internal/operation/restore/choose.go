@@ -20,6 +20,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/talos/reach"
@@ -84,6 +85,8 @@ func (o Options) check(e *estate.Estate) error {
 
 // named says that the user chose the data.
 func (o Options) named() bool { return o.File != "" || o.ID != "" || o.At != "" || o.Point != "" }
+
+func (o Options) fromReplica() bool { return o.From == secrets.FromReplica }
 
 // choose finds the snapshot and checks it, so that nothing is deleted for one that cannot be used.
 func (r *restore) choose(ctx context.Context) error {
@@ -152,7 +155,7 @@ func (r *restore) useSnapshot(ctx context.Context, id string) error {
 func (r *restore) use(d *Data) error {
 	r.source.close()
 	r.source = d
-	err := r.target.Prepare(d, r.token)
+	err := r.target.Prepare(d, r.entry.Token())
 	d.recovery.OldMarks = r.oldMarks
 	return err
 }
@@ -176,7 +179,7 @@ func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 				v.Etcd.Nodes[i] = diagnosis.Node{Name: n.Name, Condition: diagnosis.Gone}
 			}
 		}
-		if repair, _ := r.RepairAccess(ctx, v); repair != nil || r.cameBack || r.committed {
+		if repair, _ := r.RepairAccess(ctx, v); repair != nil || r.goal == cameBack || r.committed() {
 			return v, nil
 		}
 		if again, err := r.reconsider(ctx, v); err != nil || !again {
@@ -202,16 +205,16 @@ func (r *restore) announceLostCheck() {
 // reconsider adapts the restore to a reading of the estate: it may choose other data, notice that the cluster came
 // back, or set nodes aside. again says that the reading no longer fits, and has to be repeated.
 func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bool, err error) {
-	if again, err := r.followMark(ctx, v); again || r.committed {
+	if again, err := r.followMark(ctx, v); again || r.committed() {
 		return again, err
 	}
-	if !r.decided {
+	if r.goal == undecided {
 		if again, err := r.decide(ctx, v.Etcd); again || err != nil {
 			return again, err
 		}
 	}
-	if r.rescue && v.Etcd.Works() {
-		r.cameBack = true
+	if r.rescues() && v.Etcd.Works() {
+		r.goal = cameBack
 		return true, nil
 	}
 	var aside []string
@@ -233,13 +236,15 @@ func (r *restore) followMark(ctx context.Context, v *operation.Survey) (again bo
 	bootstrap, _ := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)].Spec.(blueprint.EtcdBootstrap)
 	switch have := bootstrap.Snapshot; {
 	case r.source != nil && have == r.source.ID:
-		r.committed, r.unusable = true, nil
-		r.continued = true
+		r.etcd = replacedEarlier
+		r.unusable = nil
 	case have == "" || r.named():
-	case r.intent.File != "":
-		return true, r.continueIntent(ctx)
+	case r.earlier.File != "":
+		return true, r.continueEarlier(ctx)
 	case !strings.Contains(have, "@"): // another snapshot of the store
-		r.From = cmp.Or(r.intent.From, r.From)
+		if r.earlier.Snapshot != "" {
+			r.From = r.earlier.From()
+		}
 		return true, r.useSnapshot(ctx, have)
 	case strings.Contains(have, pointMark):
 		r.Point, _, _ = strings.Cut(have, pointMark)
@@ -247,46 +252,50 @@ func (r *restore) followMark(ctx context.Context, v *operation.Survey) (again bo
 			r.From = secrets.FromReplica
 			r.Rebuild = folder
 		}
-		r.Partial = r.Partial || !r.intent.OfPoint() // the mark alone does not say
+		r.Partial = r.Partial || r.earlier.Kind() != restores.Point // the mark alone does not say
 		return true, r.choose(ctx)
 	}
 	return false, nil
 }
 
-func (r *restore) continueIntent(ctx context.Context) error {
-	r.ID = r.intent.Snapshot
-	r.From = r.intent.From
-	r.File = r.intent.File
-	r.NoDigest = r.intent.File != ""
+func (r *restore) continueEarlier(ctx context.Context) error {
+	r.ID = r.earlier.Snapshot
+	r.From = r.earlier.From()
+	r.File = r.earlier.File
+	r.NoDigest = r.earlier.File != ""
 	r.unusable = nil
-	r.User.Notice("an interrupted restore goes on with " + r.intent.String())
+	r.User.Notice("an interrupted restore goes on with " + r.earlier.SourceName())
 	return r.choose(ctx)
 }
 
 // decide finds out what a restore without a named snapshot is for. One that was interrupted goes on as it began.
 func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, err error) {
-	if r.intent.Stage == store.Replaced && !r.intent.Newest || r.intent.Point.Loaded && s.Works() {
-		return true, r.beginAnew(ctx, s)
+	hasRun := r.earlier.Reached(restores.Replaced) || (r.earlier.Reached(restores.Loaded) && s.Works())
+	if hasRun && r.earlier.Kind() != restores.Rescue {
+		return true, r.startOver(ctx, s)
 	}
-	r.decided = true
+
+	r.goal = goBack
 	if !r.named() {
-		r.rescue = r.intent.Newest || (!s.Works() || s.Returned) && r.intent == store.Intent{}
 		switch {
-		case r.rescue:
-		case r.intent != store.Intent{}:
-			return true, r.continueIntent(ctx)
+		case r.earlier.Kind() == restores.Rescue:
+			r.goal = rescue
+		case r.earlier.Exists():
+			return true, r.continueEarlier(ctx)
+		case !s.Works() || s.Returned:
+			r.goal = rescue
 		case len(r.found.Parts) > 0:
 			return false, refuseBeside(r.found.Parts[0])
 		}
 	}
 	for _, node := range s.In(diagnosis.Voting) {
-		if s.Works() && !r.rescue && slices.Contains(r.Lost, node) {
+		if s.Works() && !r.rescues() && slices.Contains(r.Lost, node) {
 			return false, outcome.Refuse("nothing was restored", "--lost names "+node+", which works, and etcd has its quorum",
 				advice.Sayf("see `%s`; to take the cluster back to a snapshot, run the command without that node",
 					advice.Bastide("status", advice.Env)))
 		}
 	}
-	if r.rescue && r.unusable != nil {
+	if r.rescues() && r.unusable != nil {
 		r.User.Notice("going on without the newest snapshot: " + r.unusable.Error())
 	}
 	return false, nil
@@ -294,7 +303,7 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 
 // request makes a survey plan the restore, as if the nodes that are set aside were gone.
 func (r *restore) request() session.Request {
-	if r.cameBack {
+	if r.goal == cameBack {
 		return session.Request{SkipDead: true, Spares: true}
 	}
 	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
@@ -323,12 +332,12 @@ func (r *restore) resume() string {
 		command += " --no-digest --file " + shell.Word(r.File)
 	case r.File != "":
 		command += " --file " + shell.Word(r.File)
-	case !r.rescue && r.source != nil: // in a rescue, a named snapshot would win over newer data
+	case !r.rescues() && r.source != nil: // in a rescue, a named snapshot would win over newer data
 		command += " --snapshot " + shell.Word(r.source.ID)
 	}
 	if r.Rebuild != "" {
 		command += " --rebuild " + shell.Word(r.Rebuild)
-	} else if r.From == secrets.FromReplica {
+	} else if r.fromReplica() {
 		command += " --from " + shell.Word(r.From)
 	}
 	if r.NoTrial {

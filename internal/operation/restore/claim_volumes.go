@@ -22,15 +22,13 @@ type claimVolumes struct {
 }
 
 func newClaimVolumes(storage blockStorage) *claimVolumes {
-	return &claimVolumes{blockStorage: storage, line: semaphore.NewWeighted(1)}
+	return &claimVolumes{blockStorage: storage, copied: map[string]offsite.Source{}, line: semaphore.NewWeighted(1)}
 }
 
-// choose finds the data of claims, by their names. A copy goes to one of the zones that have workers, and those that
-// shared a zone share one again.
+// choose finds the data of claims, by their names.
 func (v *claimVolumes) choose(
 	ctx context.Context, backups *catalog, r source.Request, claims []store.PointVolume, zones []string,
 ) map[string]source.Claim {
-	v.copied = map[string]offsite.Source{}
 	data := map[string]source.Claim{}
 	strict := r
 	strict.Partial = false
@@ -43,14 +41,27 @@ func (v *claimVolumes) choose(
 		d := backups.Claim(r, of)
 		if d.State == source.Copied {
 			v.copied[d.Volume.SnapshotID] = backups.copyOf(d.Backup)
-			d.Volume.Zone = cmp.Or(of.Zone, d.Volume.Zone)
-			if !slices.Contains(zones, d.Volume.Zone) {
-				d.Volume.Zone = zones[0]
-			}
+			d.Volume.Zone = zoneOfCopy(cmp.Or(of.Zone, d.Volume.Zone), d.Backup.Point, zones)
 		}
 		data[of.Claim] = d
 	}
 	return data
+}
+
+// zoneOfCopy returns the zone for a copied volume. It stays in its own if that is usable. The point's other zones are
+// spread over the usable ones, so that volumes which shared a zone share one again.
+func zoneOfCopy(zone string, of store.Point, usable []string) string {
+	if slices.Contains(usable, zone) {
+		return zone
+	}
+
+	var gone []string
+	for _, v := range of.Volumes {
+		if !slices.Contains(usable, v.Zone) && !slices.Contains(gone, v.Zone) {
+			gone = append(gone, v.Zone)
+		}
+	}
+	return usable[max(0, slices.Index(gone, zone))%len(usable)]
 }
 
 func (v *claimVolumes) Unusable(ctx context.Context, from store.PointVolume) (string, error) {
@@ -69,12 +80,14 @@ func (v *claimVolumes) Create(ctx context.Context, wanted namespace.NewVolume) (
 		return "", err
 	}
 	defer v.line.Release(1)
+
+	original := wanted.From
 	if err := v.importFor(ctx, from, &wanted); err != nil {
 		return "", err
 	}
 	id, err := v.blockStorage.Create(ctx, wanted)
 	if err == nil {
-		v.deleteImported(ctx, from.Copy.Point)
+		v.deleteImported(ctx, from.Copy.Point, original)
 	}
 	return id, err
 }
@@ -88,14 +101,14 @@ func (b blockStorage) importFor(ctx context.Context, from offsite.Source, wanted
 	return err
 }
 
-// deleteImported spares the point's own snapshots.
-func (b blockStorage) deleteImported(ctx context.Context, of store.Point) {
+// deleteImported deletes the snapshots that were imported for a volume, and spares the point's own.
+func (b blockStorage) deleteImported(ctx context.Context, of store.Point, v store.PointVolume) {
 	snapshots := scaleway.PointSnapshots{Cloud: b.cloud}
 	all, err := snapshots.List(ctx)
 	if err == nil {
 		err = snapshots.Delete(ctx, slices.DeleteFunc(all, func(it scaleway.Item) bool {
-			imported := func(v store.PointVolume) bool { return v.VolumeID == it.PointVolume() && v.SnapshotID != it.CloudID }
-			return !it.Point().Equal(of.Taken) || !slices.ContainsFunc(of.Volumes, imported)
+			imported := it.Point().Equal(of.Taken) && v.VolumeID == it.PointVolume() && v.SnapshotID != it.CloudID
+			return !imported
 		}))
 	}
 	if err != nil {

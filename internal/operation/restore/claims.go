@@ -21,6 +21,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // ClaimsRestored is the result of Claims.
@@ -38,7 +39,7 @@ type claimRestore struct {
 	survey  *session.Survey
 	volumes *claimVolumes
 	swap    namespace.Swap
-	open    store.PartRestore // the entry of an unfinished restore of the same claims
+	open    restores.Entry // the entry of an unfinished restore of the same claims
 	git     syncpause.Plan
 	result  ClaimsRestored
 }
@@ -105,16 +106,16 @@ func (r *claimRestore) choose(ctx context.Context) error {
 		return err
 	}
 	newest := r.At == "" && (r.Point == "" || r.Point == moment.Latest && r.open.Point != "")
-	if r.open.Stage != "" && newest && len(r.Volumes) == 0 { // a later point may have the damage
+	if r.open.Exists() && newest && len(r.Volumes) == 0 { // a later point may have the damage
 		r.Point = r.open.Point
 		r.Volumes = r.open.Volumes
 		if r.open.Replica {
 			r.From = secrets.FromReplica
 		}
 	}
-	r.swap.Run = cmp.Or(r.open.Run, r.cluster.Token())
+	r.swap.Run = cmp.Or(r.open.VolumeSeed(), r.cluster.Token())
 	have, err := namespace.ReadStorage(ctx, r.swap.API, r.Namespace)
-	if r.open.Stage != "" && outcome.CodeOf(err) == outcome.Refused {
+	if r.open.Exists() && outcome.CodeOf(err) == outcome.Refused {
 		return outcome.Refuse("the restore of "+r.open.Name()+" cannot go on", "that namespace was deleted",
 			advice.Sayf("end it with `%s`, and then restore the namespace", advice.Up()))
 	}
@@ -128,18 +129,14 @@ func (r *claimRestore) choose(ctx context.Context) error {
 }
 
 // findOpen refuses only if another unfinished restore replaces one of these claims.
-func (r *claimRestore) findOpen(record store.Restores) error {
-	for _, p := range record.Parts {
-		shared := slices.ContainsFunc(p.Claims, func(name string) bool { return slices.Contains(r.Claims, name) })
-		switch {
-		case p.Namespace != r.Namespace || !shared:
-		case slices.Equal(p.Claims, r.Claims) && p.As == r.As:
-			r.open = p
-		case p.As == "":
-			return outcome.Refuse("nothing was restored", "the restore of "+p.Name()+" is unfinished",
-				advice.Sayf("first finish it with `%s`; `%s` ends it if it has no volume yet", p.Command(), advice.Up()))
-		}
+func (r *claimRestore) findOpen(record restores.Record) error {
+	same, other := record.Overlapping(r.entry())
+	if other.Exists() {
+		return outcome.Refuse("nothing was restored", "the restore of "+other.Name()+" is unfinished",
+			advice.Sayf("first finish it with `%s`; `%s` ends it if it has no volume yet", other.Command(), advice.Up()))
 	}
+
+	r.open = same
 	return nil
 }
 
@@ -193,52 +190,38 @@ func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage)
 	return nil
 }
 
-func (r *claimRestore) entry() store.PartRestore {
-	return store.PartRestore{Namespace: r.Namespace, Claims: r.Claims, As: r.As, Volumes: r.Volumes, Point: r.Point,
-		Replica: r.From == secrets.FromReplica, Run: r.swap.Run, Stage: store.Replacing}
+func (r *claimRestore) entry() restores.Entry {
+	from := restores.Source{Volumes: r.Volumes, Point: r.Point, Replica: r.fromReplica()}
+	return restores.ForClaims(r.Namespace, r.Claims, from).Into(r.swap.Run, r.As)
 }
 
-func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (*operation.Proposal, error) {
+func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ *operation.Proposal, err error) {
 	e := r.cluster.Env
+	part := partRestore{env: e, api: r.swap.API, entry: r.entry(), apply: s.Apply}
 	p := s.Plan(r.survey.Graph.Place)
 	if p.Empty() {
 		r.result.Unchanged = true
-		return closeNamespace(ctx, e, r.entry()), r.readBack(ctx, s)
+		return part.proposeClosing(ctx), r.readBack(ctx, s)
 	}
-	var err error
 	if r.git, err = s.Git(ctx); err != nil {
 		return nil, err
 	}
-	proposal := &operation.Proposal{Title: "restore " + r.entry().Name(), Plan: p, Resume: resumePart(e, r.entry()),
-		Preface:  strings.Join(append(s.Warnings(ctx), r.git.Question(nil)...), ".\n"),
-		Question: "Create " + cmp.Or(r.As, strings.Join(r.Claims, ", ")) + " with that data?",
-		Show: func() {
-			e.User.ShowPlan(e.Estate, p, nil)
-			r.show(r.changes(s))
-		},
-		Apply: func(ctx context.Context, report operation.Report) error {
-			bucket, err := e.Store()
-			if err == nil { // without the entry, the next run would buy the volumes again
-				err = bucket.SetPart(ctx, r.entry())
-			}
-			if err != nil {
-				return err
-			}
-			e.MarkChanged()
-			if err := r.git.Pause(ctx, r.swap.API); err != nil {
-				return err
-			}
-			if err = e.Each(ctx, p, report, continuable(s.Apply)); err == nil {
-				err = r.readBack(ctx, s)
-			}
-			if err == nil && r.As == "" {
-				noteSource(ctx, e, r.swap.API, r.entry(), r.Claims)
-			}
-			if err == nil {
-				recordPart(ctx, e, (*store.Store).RemovePart, r.entry())
-			}
-			return err
-		}}
+
+	part.git = r.git
+	part.readBack = func(ctx context.Context) (replaced []string, err error) {
+		if r.As == "" {
+			replaced = r.Claims
+		}
+		return replaced, r.readBack(ctx, s)
+	}
+
+	proposal := part.propose(p)
+	proposal.Show = func() {
+		e.User.ShowPlan(e.Estate, p, nil)
+		r.show(r.changes(s))
+	}
+	proposal.Preface = strings.Join(append(s.Warnings(ctx), r.git.Question(nil)...), ".\n")
+	proposal.Question = "Create " + cmp.Or(r.As, strings.Join(r.Claims, ", ")) + " with that data?"
 	if s.ReplacesData() {
 		proposal.Loss = "This replaces the data of " + strings.Join(r.Claims, ", ") + ". The old volumes are kept"
 		proposal.Resume += " --confirm " + shell.Word(e.Estate.Name)
@@ -265,7 +248,7 @@ func (r *claimRestore) readBack(ctx context.Context, s *namespace.SwapSurvey) (e
 	r.result.Namespace = r.Namespace
 	r.result.Claims, err = s.ReadBack(ctx)
 	r.result.GitOps = r.git.ReadBack(ctx, r.swap.API)
-	undo := store.PartRestore{Namespace: r.Namespace}
+	undo := restores.ForClaims(r.Namespace, nil, restores.Source{})
 	for _, c := range r.result.Claims {
 		if c.Kept != "" {
 			undo.Claims = append(undo.Claims, c.Claim)

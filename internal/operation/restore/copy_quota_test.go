@@ -8,7 +8,7 @@ import (
 	"bastide/internal/operation/backup"
 	"bastide/internal/plan"
 	"bastide/internal/session"
-	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // A new account may have three such workers, and the lost estate had at least one.
@@ -25,7 +25,7 @@ func TestARebuildWarnsOfTheLostEstatesQuota(t *testing.T) {
 	}
 	said := ""
 	warn := func(texts []string) { said += strings.Join(texts, "\n") }
-	stores := &pointStores{env: env, volumes: blockStorage{cloud: v.Cloud, warn: warn}, progress: &store.PointRestore{},
+	stores := &pointStores{env: env, volumes: blockStorage{cloud: v.Cloud, warn: warn}, entry: &restores.Entry{},
 		databases: &pointDatabases{}}
 	stores.writers.Cloud = v.Cloud
 	stores.keys, err = backup.KeysOf(s)

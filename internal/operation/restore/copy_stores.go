@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
+	"bastide/internal/store/restores"
 )
 
 // copyStores are Stores that come from a point's copy in the replica, so they can be in other zones.
@@ -32,19 +32,10 @@ type copyStores struct {
 	elsewhere *preflight.Usage // in a rebuild; it is read once, because a lost region makes each reading wait
 }
 
-// newVolumes stay in their zone if that still has workers. Those that shared another zone share one again.
 func (c *copyStores) newVolumes(e *estate.Estate) []namespace.NewVolume {
-	zones := volumeZones(e)
 	all := c.pointStores.newVolumes()
-	var gone []string
 	for i, v := range all {
-		if slices.Contains(zones, v.From.Zone) {
-			continue
-		}
-		if !slices.Contains(gone, v.From.Zone) {
-			gone = append(gone, v.From.Zone)
-		}
-		all[i].From.Zone = zones[slices.Index(gone, v.From.Zone)%len(zones)]
+		all[i].From.Zone = zoneOfCopy(v.From.Zone, c.point.Point, volumeZones(e))
 	}
 	return all
 }
@@ -63,11 +54,10 @@ func volumeZones(e *estate.Estate) (zones []string) {
 }
 
 func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
-	progress := c.progress
 	occupied := slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool {
 		return slices.Contains(blueprint.Servers, it.Kind) || it.Kind == blueprint.KindPostgres
 	})
-	if c.lost != "" && progress.Stop == "" && occupied {
+	if c.lost != "" && !c.entry.HasStoppedWorkers() && occupied {
 		return outcome.Refuse("nothing was rebuilt", "this region and project have servers or a database of "+v.Estate.Name,
 			"a rebuild needs an empty place: write another scaleway.region or scaleway.project into the file")
 	}
@@ -76,13 +66,16 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
 			return outcome.Refuse("nothing was restored", why, "add --partial to go on without that volume")
 		}
 	}
-	if err := cmp.Or(c.databases.check(ctx), c.checkStock(ctx, v)); err != nil {
+	if err := c.databases.check(ctx); err != nil {
 		return err
 	}
-	if err := c.checkQuotas(ctx, v); err != nil || c.verified || progress.Loaded {
+	if err := c.checkStock(ctx, v); err != nil {
 		return err
 	}
-	if progress.Stop == "" && !progress.Tried && !c.etcdOnly {
+	if err := c.checkQuotas(ctx, v); err != nil || c.verified || c.entry.Reached(restores.Loaded) {
+		return err
+	}
+	if !c.entry.HasStoppedWorkers() && !c.entry.Tried() && !c.etcdOnly {
 		defer activity.Begin(ctx, "reading the whole copy in the replica")()
 		if err := c.source.Verify(ctx); err != nil {
 			return err
@@ -150,17 +143,11 @@ func (c *copyStores) SwapVolumes(_ context.Context, v *operation.Survey) error {
 
 func (c *copyStores) CreateVolumes(ctx context.Context, v *operation.Survey) error {
 	defer activity.Begin(ctx, "importing the volumes")()
-	wanted := c.newVolumes(v.Estate)
-	for i := range wanted { // one after the other, because they share this machine's line
-		if err := c.volumes.importFor(ctx, c.source, &wanted[i]); err != nil {
-			return err
-		}
+	volumes := newClaimVolumes(c.volumes)
+	for _, volume := range c.point.Volumes {
+		volumes.copied[volume.SnapshotID] = c.source
 	}
-	if err := c.create(ctx, wanted); err != nil {
-		return err
-	}
-	c.volumes.deleteImported(ctx, c.point.Point)
-	return nil
+	return c.create(ctx, c.newVolumes(v.Estate), volumes)
 }
 
 func (c *copyStores) Result(ctx context.Context, v *operation.Survey) (*PointRestored, error) {

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // DatabaseRestored is the result of Database.
@@ -38,7 +39,7 @@ type databaseRestore struct {
 	bucket    *store.Store
 
 	dump   dumps.Dump
-	entry  store.PartRestore
+	entry  restores.Entry
 	result DatabaseRestored
 }
 
@@ -63,8 +64,8 @@ func Database(ctx context.Context, e operation.Env, o Options) (none DatabaseRes
 	}
 	r.result.Database = o.Database
 	r.result.Point = r.entry.Point
-	if r.entry.Undo != "" && r.entry.Undo != r.entry.Point {
-		r.result.Undo = dumps.UndoCommand(r.entry).String()
+	if undo := r.entry.Undo().Point; undo != "" && undo != r.entry.Point {
+		r.result.Undo = r.entry.UndoCommand().String()
 	}
 	return r.result, nil
 }
@@ -81,7 +82,7 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if err := r.chooseDump(ctx, newCatalog(r.env, all), s.Record.Database(r.Database)); err != nil {
 		return s, err
 	}
-	if r.entry.Stage != store.Replaced {
+	if !r.entry.Reached(restores.Replaced) {
 		r.entry = s.Entry(r.entry)
 	}
 	r.entry.Partial = r.Partial
@@ -93,9 +94,9 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 }
 
 // chooseDump goes on with an unfinished restore of the database, unless the user names other data.
-func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, open store.PartRestore) error {
+func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, open restores.Entry) error {
 	wish := r.wish()
-	if !r.named() && open.Stage != "" && (!wish.Replica || open.Replica) {
+	if !r.named() && open.Exists() && (!wish.Replica || open.Replica) {
 		wish.Point = open.Point
 		wish.Replica = open.Replica
 	}
@@ -103,24 +104,25 @@ func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, open
 		wish.Rebuild = open.Rebuild
 	}
 	continues := func(point string) bool {
-		return open.Stage != "" && point == open.Point && wish.Replica == open.Replica
+		return open.Exists() && point == open.Point && wish.Replica == open.Replica
 	}
-	r.entry = store.PartRestore{Database: open.Database, Point: wish.Point}
+	r.entry = restores.ForDatabase(open.Database, restores.Source{Point: wish.Point})
 	r.dump = dumps.Dump{}
 	// The entry has the dump's ID, which counts even if a failed load has broken the point.
-	known := continues(wish.Point) && (!wish.Replica && open.Database.BackupID != "" || open.Stage == store.Replaced)
+	hasDump := !wish.Replica && open.Database.BackupID != ""
+	known := continues(wish.Point) && (hasDump || open.Reached(restores.Replaced))
 	if !known {
 		b, err := backups.choose(ctx, wish, func() (source.Backup, error) { return backups.Database(wish, r.Database) })
 		if err != nil {
 			return err
 		}
-		r.entry = store.PartRestore{Database: b.Database(r.Database), Point: b.ID, Replica: wish.Replica,
-			Rebuild: wish.Rebuild}
+		r.entry = restores.ForDatabase(b.Database(r.Database),
+			restores.Source{Point: b.ID, Replica: wish.Replica, Rebuild: wish.Rebuild})
 		if wish.Replica {
 			r.dump.Read = backups.copyOf(b).Dump
 		}
 	}
-	if continues(r.entry.Point) && open.Stage == store.Replaced {
+	if continues(r.entry.Point) && open.Reached(restores.Replaced) {
 		r.entry = open
 	}
 	r.dump.PointDatabase = r.entry.Database
@@ -137,7 +139,7 @@ func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operatio
 		Apply: func(ctx context.Context, report operation.Report) error {
 			return e.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error { return apply(ctx, s) })
 		}}
-	if r.entry.Stage == store.Replaced {
+	if r.entry.Reached(restores.Replaced) {
 		apply = r.finish
 		proposal.Title = "finish the restore of the database " + r.Database
 		proposal.Question = "An earlier run has loaded the point " + r.Point + ". Give the users their rights?"
@@ -187,12 +189,13 @@ func (r *databaseRestore) question(s dumps.State) string {
 	if r.dump.Read != nil {
 		lines = append(lines, "The user who loads the copy can connect to the empty database, so stop its applications first")
 	}
-	if r.entry.Undo != "" {
-		lines = append(lines, "An earlier restore is unfinished. The content before that is in the point "+r.entry.Undo)
+	if undo := r.entry.Undo().Point; undo != "" {
+		lines = append(lines, "An earlier restore is unfinished. The content before that is in the point "+undo)
 	}
 	return strings.Join(append(lines, r.databases.Describe(s, r.dump)...), ".\n")
 }
 
+// replace is the whole restore of a database: it proves the dump and the undo, loads the dump, and closes the entry.
 func (r *databaseRestore) replace(ctx context.Context, s dumps.State) (err error) {
 	r.env.MarkChanged()
 	if err := r.databases.RemoveScratch(ctx); err != nil {
@@ -203,13 +206,13 @@ func (r *databaseRestore) replace(ctx context.Context, s dumps.State) (err error
 			return err
 		}
 	}
-	if r.entry.Undo != "" {
-		r.env.Notice("the state before the restore is in the restore point " + r.entry.Undo)
+	if undo := r.entry.Undo().Point; undo != "" {
+		r.env.Notice("the state before the restore is in the restore point " + undo)
 	}
 	if r.result.Reading, err = r.databases.Replace(ctx, &r.entry, r.dump); err != nil {
 		return cmp.Or(ctx.Err(), dumps.Unfinished(r.entry, err))
 	}
-	return r.bucket.RemovePart(ctx, r.entry)
+	return restores.Remove(ctx, r.bucket, r.entry)
 }
 
 // finish loads nothing, because applications may have written since.
@@ -221,15 +224,15 @@ func (r *databaseRestore) finish(ctx context.Context, _ dumps.State) (err error)
 
 // prepare proves the dump and the undo. The entry keeps the point for the next run, unless its dump is of no use.
 func (r *databaseRestore) prepare(ctx context.Context, s dumps.State) error {
-	if stage := s.Record.Database(r.Database).Stage; stage == store.Replaced || s.HalfRestored(r.Database) {
+	if s.Record.Database(r.Database).Reached(restores.Replaced) || s.HalfRestored(r.Database) {
 		return r.prove(ctx, s)
 	}
-	if err := r.bucket.SetPart(ctx, r.entry); err != nil {
+	if err := restores.Write(ctx, r.bucket, r.entry); err != nil {
 		return err
 	}
 	err := r.prove(ctx, s)
 	if errors.Is(err, dumps.ErrRejected) {
-		err = errors.Join(err, r.bucket.RemovePart(ctx, r.entry))
+		err = errors.Join(err, restores.Remove(ctx, r.bucket, r.entry))
 	}
 	return err
 }
@@ -241,21 +244,26 @@ func (r *databaseRestore) prove(ctx context.Context, s dumps.State) error {
 			return cmp.Or(ctx.Err(), trialFailed(r.dump, r.Point, err, advice.Advice{}))
 		}
 	}
+
 	replaced := points.Replaced{Point: store.Point{ID: r.Point, Databases: []store.PointDatabase{r.dump.PointDatabase}}}
-	undo, err := r.save(ctx, replaced)
-	if err == nil {
-		r.result.UndoDoubt, err = proof.undo(ctx, undo, replaced, r.Unsaved)
+	var saved points.Point
+	take := func(ctx context.Context) (id string, err error) {
+		saved, err = r.save(ctx, replaced)
+		return saved.ID, err
 	}
+	prove := func(ctx context.Context) (string, error) { return proof.undo(ctx, saved, replaced, r.Unsaved) }
+	undo, err := r.secureUndo(ctx, r.env.User, take, prove)
+	if err != nil || undo.Doubt == proofFailed {
+		return err
+	}
+
+	r.result.UndoDoubt = undo.Doubt
 	switch {
-	case err != nil && (!r.Unsaved || ctx.Err() != nil):
-		return cmp.Or(ctx.Err(), notSaved(err))
-	case err != nil:
-		r.env.Notice("the present state could not be saved: " + err.Error())
-	case undo.Database(r.Database).Name == "":
+	case saved.Database(r.Database).Name == "":
 	case s.HalfRestored(r.Database):
-		r.env.Notice("what was written since the earlier restore is in the restore point " + undo.ID)
+		r.env.Notice("what was written since the earlier restore is in the restore point " + saved.ID)
 	default:
-		r.entry.Undo = undo.ID
+		return r.entry.SettleUndo(undo)
 	}
 	return nil
 }

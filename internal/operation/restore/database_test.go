@@ -17,6 +17,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/tier"
 )
 
@@ -227,7 +228,7 @@ func TestTheRestoreOfAnOlderReleaseIsFinished(t *testing.T) {
 	w.up()
 	w.want("app", allRecords, postgres.InsufficientPrivilege)
 	p := w.point()
-	if record, err := w.bucket().Restores(t.Context()); err != nil || len(p.Databases) > 0 || record.Needing(source.Point) == nil {
+	if record, err := restores.Read(t.Context(), w.bucket()); err != nil || len(p.Databases) > 0 || record.Needing(source.Point) == nil {
 		t.Errorf("a new point has %+v, and the record is %+v: %v", p.Databases, record, err)
 	}
 	r := w.restore("")

@@ -71,9 +71,9 @@ func openKilledRun(t *testing.T, format string, want store.Lock, unfinished stor
 		t.Errorf("the lock is %#v, want %#v", lock, want)
 	}
 
-	intent, err := kept.Intent(ctx)
+	stored, err := kept.StoredRestores(ctx)
 	must(t, err)
-	if intent != unfinished {
+	if intent := stored.Intent; intent != unfinished {
 		t.Errorf("the unfinished restore is %#v, want %#v", intent, unfinished)
 	}
 

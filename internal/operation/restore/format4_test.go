@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/operation"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 )
 
@@ -29,7 +30,7 @@ func TestStoredRestoreNamesItsVolumes(t *testing.T) {
 	const want = "kept-pvc-81698d4c-b585-5b88-9736-70faa7a9f916"
 	intent := storedJSON[store.Intent](t, "restores/restore-stopped.json")
 	s, _ := openStored(t, format4)
-	stores := pointStores{env: operation.Env{Session: s}, progress: &intent.Point}
+	stores := pointStores{env: operation.Env{Session: s}, entry: new(restores.FromStored(store.Restores{Intent: intent}).Cluster)}
 	stores.point.Point = storedJSON[store.Point](t, "bucket/points/"+intent.Snapshot+".json")
 	if got := stores.newVolumes(); len(got) != 1 || got[0].Name != want {
 		t.Errorf("the new volumes are %+v, and the killed run created %s", got, want)

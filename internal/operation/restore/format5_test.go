@@ -12,6 +12,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 )
 
@@ -32,7 +33,7 @@ func TestStoredSealedRestoreNamesItsVolumes(t *testing.T) {
 	record := format5JSON[store.Restores](t, "restores/cluster.json")
 	e, err := estate.Load(format5 + "env")
 	must(t, err)
-	stores := pointStores{env: operation.Env{Session: &session.Session{Estate: e}}, progress: &record.Point}
+	stores := pointStores{env: operation.Env{Session: &session.Session{Estate: e}}, entry: new(restores.FromStored(record).Cluster)}
 	stores.point.Point = format5JSON[store.Point](t, "bucket/points/"+record.Snapshot+".json")
 
 	got := stores.newVolumes()

@@ -10,7 +10,7 @@ import (
 
 // gitQuestion has the sentences on Argo CD and Flux, each with the full stop and the line break that come before it.
 func (r *restore) gitQuestion(ctx context.Context, v *operation.Survey, d *Data) (text string) {
-	if d == nil || r.committed || len(d.git.Question(nil)) == 0 {
+	if d == nil || r.committed() || len(d.git.Question(nil)) == 0 {
 		return ""
 	}
 	var now argocd.Tree

@@ -23,6 +23,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
 )
@@ -330,7 +331,13 @@ func (m *model) Token() string {
 	return "a"
 }
 
-func (m *model) Restores(context.Context) (store.Restores, error) {
+func (m *model) Bucket() (restores.Bucket, error) { return m, nil }
+
+// Only the real stores write parts.
+func (m *model) SetPart(context.Context, store.PartRestore) error    { return errors.ErrUnsupported }
+func (m *model) RemovePart(context.Context, store.PartRestore) error { return errors.ErrUnsupported }
+
+func (m *model) StoredRestores(context.Context) (store.Restores, error) {
 	return store.Restores{Intent: m.intent, Parts: m.parts}, nil
 }
 

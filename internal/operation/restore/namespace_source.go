@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // namespaceSource finds the snapshot with the objects of a namespace.
@@ -164,20 +165,20 @@ func (s *namespaceSource) claims(
 }
 
 // entry lets a later run continue with the same snapshot.
-func (s *namespaceSource) entry(r namespace.Restore) store.PartRestore {
-	entry := store.PartRestore{Namespace: s.Namespace, Stage: store.Replacing, Snapshot: r.Content.Snapshot,
-		Point: r.Point(), File: s.File, NoDigest: s.NoDigest, Replica: s.From == secrets.FromReplica, Partial: s.Partial}
+func (s *namespaceSource) entry(r namespace.Restore) restores.Entry {
+	from := restores.Source{Snapshot: r.Content.Snapshot, Point: r.Point(), File: s.File, NoDigest: s.NoDigest,
+		Replica: s.fromReplica(), Partial: s.Partial}
 	if r.FromPoint {
-		entry.Point, entry.Snapshot = s.Point, ""
+		from.Point = s.Point
+		from.Snapshot = ""
 	}
-	return entry
+	return restores.ForNamespace(s.Namespace, from)
 }
 
 // keepPlace goes on with the replica if the unfinished restore began with it.
 func (s *namespaceSource) keepPlace(ctx context.Context) {
 	record, _ := s.cluster.Restores(ctx) // without it, the flags count
-	fromReplica := func(p store.PartRestore) bool { return p.Namespace == s.Namespace && p.Replica }
-	if slices.ContainsFunc(record.Parts, fromReplica) {
+	if record.Namespace(s.Namespace).Replica {
 		s.From = secrets.FromReplica
 	}
 }

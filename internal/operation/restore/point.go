@@ -6,11 +6,10 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/secrets"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
-	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 )
 
@@ -31,7 +30,7 @@ type Stores interface {
 	// StartWorkers starts those that the file lacks, for which no plan has a step.
 	StartWorkers(ctx context.Context, v *operation.Survey, nodes []string) error
 	// UndoID finds the point that a restore took after its stop of the workers, or has inherited; empty without one.
-	UndoID(store.PointRestore) string
+	UndoID(restores.Entry) string
 	TakeUndo(ctx context.Context, etcd *Data) (id string, err error)
 	// ProveUndo returns a doubt instead of an error if the user has waived the undo.
 	ProveUndo(context.Context) (doubt string, err error)
@@ -51,52 +50,63 @@ const pointMark = talos.MarkOfPoint
 // copyMark is for a copy in the replica. The mark is then ID@point/, and in a rebuild ID@point/FOLDER.
 const copyMark = "/"
 
-// pointRestore has the phases that a point adds to a restore. Until the control plane is reset, they replace nothing,
-// and up can take the restore back. The databases change only after the reset, because pods may run there too.
+// pointRestore has the phases that a point adds to a restore.
 type pointRestore struct {
 	*restore
-	stores   Stores // nil if no point is restored
-	progress store.PointRestore
+	stores Stores // nil if no point is restored
 
-	passed    bool // the checks under the lock
+	done      preparation
 	inherited bool // the undo is of a run that has reset the control plane
-	created   bool // the dumps are tried, and the new volumes exist
-	prepared  bool // the undo is proven, and the snapshot names those volumes
-	retried   bool
-	marked    bool // the DNS records of a rebuild
+
+	retryOnce, markRecordsOnce phase
 }
+
+// preparation says how much a run has done of the work that each run repeats, because its results are in memory.
+type preparation int
+
+const (
+	checkedUnderLock preparation = iota + 1
+	volumesCreated               // and the dumps are tried
+	snapshotReady                // it names those volumes, and the undo is settled
+)
+
+func newPointRestore(r *restore) *pointRestore {
+	p := &pointRestore{restore: r}
+	p.retryOnce = once(p.retry)
+	p.markRecordsOnce = once(p.markRecords)
+	return p
+}
+
+func (p *pointRestore) loaded() bool { return p.entry.Reached(restores.Loaded) }
 
 // choose opens the point that the user named, or that of an interrupted restore.
 func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 	if p.Point == "" && p.named() {
 		return false, nil
 	}
-	if intent := p.intent; intent.OfPoint() && (p.Point != "" || intent.ChoosesData()) {
-		if intent.ChoosesData() { // otherwise the cluster has run since, and the latest point may be a newer one
-			p.User.Notice("an interrupted restore goes on with " + intent.String())
-			p.Point = intent.Snapshot
+	if earlier := p.earlier; earlier.Kind() == restores.Point && (p.Point != "" || earlier.ChoosesData()) {
+		if earlier.ChoosesData() { // otherwise the cluster has run since, and the latest point may be a newer one
+			p.User.Notice("an interrupted restore goes on with " + earlier.SourceName())
+			p.Point = earlier.Point
 		}
-		p.Partial = p.Partial || intent.Point.Partial
-		p.From = intent.From
-		p.Rebuild = intent.Point.Rebuild
-		p.progress = intent.Point
+		p.Partial = p.Partial || earlier.Partial
+		p.From = earlier.From()
+		p.Rebuild = earlier.Rebuild
 	}
 	if p.Point == "" {
 		return false, nil
 	}
 	var d *Data
-	if p.stores, d, err = p.target.OpenPoint(ctx, p.Options, &p.progress); err != nil {
+	if p.stores, d, err = p.target.OpenPoint(ctx, p.Options, &p.entry); err != nil {
 		return false, err
 	}
-	if p.progress.Run == "" {
-		p.progress.Run = p.stores.Token()
-	}
-	p.progress.Partial = p.Partial
-	p.progress.Rebuild = p.Rebuild
+
+	from := restores.Source{Point: d.ID, Replica: p.fromReplica(), Rebuild: p.Rebuild, Partial: p.Partial}
+	p.entry.UsePoint(from, p.stores.Token())
 	p.unusable = nil
 	p.Point = d.ID
 	d.ID += pointMark
-	if p.From == secrets.FromReplica {
+	if p.fromReplica() {
 		d.ID += copyMark + p.Rebuild
 	}
 	return true, p.use(d)
@@ -110,7 +120,7 @@ func (p *pointRestore) pending(v *operation.Survey) bool {
 // stops says that a step which the plan keeps is the power of a worker that the restore stops.
 func (p *pointRestore) stops(v *operation.Survey, a plan.Action) bool {
 	powers := a.Step.Kind == blueprint.KindPower || a.Step.Kind == blueprint.KindMetalServer
-	return powers && a.Op == plan.Keep && a.Step.Turns.Role == estate.RoleWorker && !p.progress.Loaded && p.pending(v)
+	return powers && a.Op == plan.Keep && a.Step.Turns.Role == estate.RoleWorker && !p.loaded() && p.pending(v)
 }
 
 // databaseKinds are the steps that a database needs before it can be loaded.
@@ -120,7 +130,7 @@ var databaseKinds = []blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostg
 // machines is the part of the plan that may be created and started now.
 func (p *pointRestore) machines(v *operation.Survey) plan.Plan {
 	all := v.Planned.Machines()
-	if !p.pending(v) || p.progress.Loaded {
+	if !p.pending(v) || p.loaded() {
 		return all
 	}
 	needed := map[string]bool{}
@@ -137,41 +147,37 @@ func (p *pointRestore) machines(v *operation.Survey) plan.Plan {
 
 // load comes when no pod runs any more. After it, the workers may start: they run nothing until etcd has its data.
 func (p *pointRestore) load(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if !p.pending(v) || p.progress.Loaded {
+	if !p.pending(v) || p.loaded() {
 		return nil, nil
 	}
 	return p.propose(ctx, v, "restore the databases", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
-		if err := p.noteStage(ctx, store.Replacing); err != nil {
+		if err := p.advance(ctx, p.entry.BeginReplacing); err != nil {
 			return err
 		}
 		if err := p.stores.Load(ctx); err != nil {
 			return err
 		}
-		p.progress.Loaded = true
-		return p.noteIntent(ctx)
+		return p.advance(ctx, p.entry.MarkLoaded)
 	})
 }
 
 // retry gives the databases that failed in an earlier run another chance.
 func (p *pointRestore) retry(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	failed := func(part store.PartRestore) bool { return part.Run == p.progress.Run && !part.Opened }
-	if p.stores == nil || !p.continued || p.retried || !slices.ContainsFunc(p.found.Parts, failed) {
+	if p.etcd != replacedEarlier || !p.found.HasFailedDatabase(p.entry) {
 		return nil, nil
 	}
 	return p.propose(ctx, v, "restore the databases", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
-		p.retried = true
-		return p.stores.Retry(ctx, p.given.Partial && p.From == secrets.FromReplica)
+		return p.stores.Retry(ctx, p.given.Partial && p.fromReplica())
 	})
 }
 
 // markRecords takes over the DNS records that a rebuild did not change, because both estates have the same private
 // address.
 func (p *pointRestore) markRecords(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if p.Rebuild == "" || v.Estate.DNS == nil || p.pending(v) || p.marked {
+	if p.Rebuild == "" || v.Estate.DNS == nil || p.pending(v) {
 		return nil, nil
 	}
 	return p.propose(ctx, v, "mark the DNS records", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
-		p.marked = true
 		marks := scaleway.RecordMarks{Cloud: v.Cloud}
 		return marks.Write(ctx, marks.Lacking(v.Inventory))
 	})

@@ -5,25 +5,24 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/points"
-	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // pointDatabases are the databases in the restore of a point. Each has an entry of its own in the record, which
 // outlives the cluster's if that database fails.
 type pointDatabases struct {
 	prover
-	options  Options
-	bucket   *store.Store
-	point    points.Point
-	all      []dumps.Dump
-	progress *store.PointRestore
+	options Options
+	bucket  *store.Store
+	point   points.Point
+	all     []dumps.Dump
+	entry   *restores.Entry // of the cluster
 
 	state        dumps.State      // of the last check
 	failures     map[string]error // of this run, by database
@@ -56,7 +55,7 @@ func (d *pointDatabases) wanted() []dumps.Dump {
 }
 
 func (d *pointDatabases) skipped(db dumps.Dump) bool {
-	return slices.Contains(strings.Split(d.progress.Skipped, ","), db.Name)
+	return slices.Contains(d.entry.Skipped(), db.Name)
 }
 
 func (d *pointDatabases) read(ctx context.Context) (err error) {
@@ -66,11 +65,11 @@ func (d *pointDatabases) read(ctx context.Context) (err error) {
 
 // check does not hold up a restore that has reset the control plane: a database that fails then is left behind.
 func (d *pointDatabases) check(ctx context.Context) error {
-	if len(d.wanted()) == 0 || d.progress.Loaded {
+	if len(d.wanted()) == 0 || d.entry.Reached(restores.Loaded) {
 		return nil
 	}
 	if err := d.read(ctx); err != nil {
-		if d.options.skipsUnread() || d.progress.Tried && d.state.Record.Stage == store.Replacing {
+		if d.options.skipsUnread() || (d.entry.Tried() && d.state.Record.Cluster.Halfway()) {
 			return ctx.Err()
 		}
 		why, do := outcome.Explain(err)
@@ -78,8 +77,8 @@ func (d *pointDatabases) check(ctx context.Context) error {
 			do.And(advice.Say("to restore the rest while the databases cannot be read, add --partial --no-trial")))
 	}
 	with := d.options.safeguards()
-	with.Trial = with.Trial && !d.progress.Tried && d.options.Rebuild == ""
-	saved := d.progress.Saved && d.state.Record.Stage == store.Replacing
+	with.Trial = with.Trial && !d.entry.Tried() && d.options.Rebuild == ""
+	saved := d.entry.UndoSettled() && d.state.Record.Cluster.Halfway()
 	with.Undo = with.Undo && !saved && d.options.Rebuild == ""
 	return d.keeper.Databases().Check(ctx, d.state, d.wanted(), with)
 }
@@ -92,11 +91,11 @@ var withoutDatabase = advice.Say("to restore the rest, and leave that database a
 func (d *pointDatabases) describe() (lines []string) {
 	for _, db := range d.wanted() {
 		switch {
-		case d.progress.Loaded:
+		case d.entry.Reached(restores.Loaded):
 			continue
 		case d.options.NoTrial:
 			lines = append(lines, "The dump of "+db.Name+" is not tried first")
-		case d.options.Partial && !d.progress.Tried:
+		case d.options.Partial && !d.entry.Tried():
 			lines = append(lines, "The database "+db.Name+" stays as it is if its dump fails the trial")
 		}
 		lines = append(lines, d.keeper.Databases().Describe(d.state, db)...)
@@ -130,23 +129,22 @@ func (d *pointDatabases) try(ctx context.Context) (skipped []string, err error) 
 	return skipped, ctx.Err()
 }
 
-// load replaces the databases. One that fails keeps its entry, and does not keep the cluster down. If the cluster runs
-// already, only those are loaded to which no application can have written.
+// load replaces the databases. One that fails keeps its entry, and does not keep the cluster down.
 func (d *pointDatabases) load(ctx context.Context, undo points.Point, running bool) error {
 	if len(d.wanted()) == 0 {
 		return nil
 	}
 	unread := d.read(ctx)
-	if unread != nil && !d.state.Record.OfPoint() { // without the record, nothing would keep a database closed
+	if unread != nil && !d.state.Record.Cluster.Exists() { // without the record, nothing would keep a database closed
 		return unread
 	}
 	for _, db := range d.wanted() {
 		entry := d.state.Record.Database(db.Name)
-		own := entry.Run == d.progress.Run
-		if own && entry.Opened || running && (!own || entry.Stage != store.Replaced && d.state.HasContent(db.Name)) {
+		if !d.needsLoad(entry, running) {
 			continue
 		}
-		if !own {
+
+		if !entry.PartOf(*d.entry) {
 			entry = d.newEntry(db, undo)
 		}
 		entry.Partial = d.acceptsEmpty
@@ -161,31 +159,45 @@ func (d *pointDatabases) load(ctx context.Context, undo points.Point, running bo
 	return nil
 }
 
-func (d *pointDatabases) note(ctx context.Context, entry store.PartRestore, failure error) error {
+// needsLoad reports whether the restore still has to load or open a database. If the cluster runs already, it replaces
+// none to which an application can have written.
+func (d *pointDatabases) needsLoad(entry restores.Entry, running bool) bool {
+	switch {
+	case !entry.PartOf(*d.entry):
+		return !running
+	case entry.Reached(restores.Opened):
+		return false
+	case entry.Reached(restores.Replaced): // only the rights are left
+		return true
+	}
+	return !running || !d.state.HasContent(entry.Database.Name)
+}
+
+func (d *pointDatabases) note(ctx context.Context, entry restores.Entry, failure error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+
+	entry.Partial = false
 	if failure != nil {
 		d.failures[entry.Database.Name] = failure
 		why, _ := outcome.Explain(failure)
 		d.env.Notice("the restore goes on, although " + entry.Name() + " has failed: " + why)
+		return restores.Write(ctx, d.bucket, entry)
 	}
-	entry.Partial = false
-	entry.Opened = failure == nil
-	return d.bucket.SetPart(ctx, entry)
+	return restores.Advance(ctx, d.bucket, &entry, (*restores.Entry).MarkOpened)
 }
 
-func (d *pointDatabases) newEntry(db dumps.Dump, undo points.Point) store.PartRestore {
-	entry := store.PartRestore{Database: db.PointDatabase, Point: d.point.ID, Run: d.progress.Run,
-		Replica: d.options.From == secrets.FromReplica, Rebuild: d.options.Rebuild}
+func (d *pointDatabases) newEntry(db dumps.Dump, undo points.Point) restores.Entry {
+	var earlier restores.Undo
 	if undo.Database(db.Name).Name != "" {
-		entry.Undo = undo.ID
+		earlier.Point = undo.ID
 	}
-	return d.state.Entry(entry)
+	return d.state.Entry(d.entry.DatabasePart(db.PointDatabase, earlier))
 }
 
-func (d *pointDatabases) replace(ctx context.Context, entry *store.PartRestore, db dumps.Dump) (err error) {
-	if entry.Stage == store.Replaced {
+func (d *pointDatabases) replace(ctx context.Context, entry *restores.Entry, db dumps.Dump) (err error) {
+	if entry.Reached(restores.Replaced) {
 		_, err = d.keeper.Databases().Open(ctx, *entry)
 	} else {
 		_, err = d.keeper.Databases().Replace(ctx, entry, db)
@@ -198,25 +210,26 @@ func (d *pointDatabases) readBack(ctx context.Context, undo points.Point, r *Poi
 	if len(d.all) == 0 {
 		return nil
 	}
-	record, err := d.bucket.Restores(ctx)
+	record, err := restores.Read(ctx, d.bucket)
 	if err != nil {
 		return outcome.Unproven(err)
 	}
 	for _, db := range d.all {
 		entry := record.Database(db.Name)
 		switch {
-		case d.skipped(db) && !entry.Emptied:
+		case d.skipped(db) && !entry.Reached(restores.Emptied):
 			r.Warnings = append(r.Warnings, "the database "+db.Name+" was not restored, and is as it was")
-		case entry.Stage != "" && !entry.Opened:
+		case entry.Exists() && !entry.Reached(restores.Opened):
 			failed = errors.Join(failed, dumps.Unfinished(entry, cmp.Or(d.failures[db.Name], errEarlierFailure)))
-		case entry.Run != d.progress.Run:
+		case !entry.PartOf(*d.entry):
 			r.Unchecked = append(r.Unchecked, "from which point "+db.Name+" is, because another run has loaded it")
-			r.Readings = append(r.Readings, d.keeper.Databases().Read(ctx, store.PartRestore{Database: db.PointDatabase}))
+			unknown := restores.ForDatabase(db.PointDatabase, restores.Source{})
+			r.Readings = append(r.Readings, d.keeper.Databases().Read(ctx, unknown))
 		default:
 			r.addDatabase(d.keeper.Databases().Read(ctx, entry), entry)
-			if entry.Undo != "" && entry.Undo != undo.ID {
+			if own := entry.Undo().Point; own != "" && own != undo.ID {
 				r.Warnings = append(r.Warnings, advice.Sayf("the earlier content of %s has an undo of its own: %s", db.Name,
-					dumps.UndoCommand(entry)).Text)
+					entry.UndoCommand()).Text)
 			}
 		}
 	}
@@ -225,9 +238,9 @@ func (d *pointDatabases) readBack(ctx context.Context, undo points.Point, r *Poi
 
 var errEarlierFailure = errors.New("an earlier run failed at it")
 
-func (r *PointRestored) addDatabase(reading dumps.Reading, entry store.PartRestore) {
+func (r *PointRestored) addDatabase(reading dumps.Reading, entry restores.Entry) {
 	r.Readings = append(r.Readings, reading)
-	if entry.Incomplete != "" {
+	if entry.Incomplete() != "" {
 		r.Duties = append(r.Duties, "the database "+reading.Database+" could not be loaded, and is empty or incomplete")
 	} else if len(reading.Missing) == 0 {
 		r.Databases++

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // dataWorld is the workers, volumes and database of a world.
@@ -30,12 +31,12 @@ type dataWorld struct {
 // modelStores restore the first snapshot as a point.
 type modelStores struct {
 	*model
-	progress *store.PointRestore
+	entry *restores.Entry
 }
 
-func (m *model) OpenPoint(ctx context.Context, o Options, progress *store.PointRestore) (Stores, *Data, error) {
+func (m *model) OpenPoint(ctx context.Context, o Options, entry *restores.Entry) (Stores, *Data, error) {
 	d, err := m.Download(ctx, "", strings.Replace(o.Point, "latest", "2", 1)) // after the point and its undo
-	return modelStores{m, progress}, d, err
+	return modelStores{m, entry}, d, err
 }
 
 func (m modelStores) Check(context.Context, *operation.Survey) error { return nil }
@@ -43,7 +44,7 @@ func (m modelStores) Describe() []string                             { return ni
 func (m modelStores) Retry(context.Context, bool) error              { return nil }
 
 func (m modelStores) Result(context.Context, *operation.Survey) (*PointRestored, error) {
-	return &PointRestored{Undo: m.UndoID(*m.progress)}, nil
+	return &PointRestored{Undo: m.UndoID(*m.entry)}, nil
 }
 
 func (m modelStores) TryDumps(context.Context) ([]string, error) {
@@ -78,7 +79,7 @@ func (m modelStores) StartWorkers(context.Context, *operation.Survey, []string) 
 }
 
 func (m modelStores) StopWorkers(context.Context, *operation.Survey) error {
-	if !m.data.tried || m.data.run != m.progress.Run {
+	if !m.data.tried || m.data.run != m.entry.VolumeSeed() {
 		m.data.fault = "the workers stop before the replacement is proven"
 	}
 	m.data.workersOff = true
@@ -86,9 +87,9 @@ func (m modelStores) StopWorkers(context.Context, *operation.Survey) error {
 	return nil
 }
 
-func (m modelStores) UndoID(of store.PointRestore) string {
-	if of.Stop == "" || m.data.stop != of.Stop {
-		return of.Undo
+func (m modelStores) UndoID(of restores.Entry) string {
+	if of.StopID() == "" || m.data.stop != of.StopID() {
+		return of.Undo().Point
 	}
 	return "undo"
 }
@@ -99,15 +100,15 @@ func (m modelStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) {
 	}
 	m.data.undos++
 	m.data.proven = false
-	m.data.stop = m.progress.Stop
+	m.data.stop = m.entry.StopID()
 	_, err := m.Save(ctx, etcd, time.Time{}, store.TakenBeforeRestore)
 	return "undo", err
 }
 
 func (m modelStores) CreateVolumes(context.Context, *operation.Survey) error {
-	if m.data.run != m.progress.Run {
+	if m.data.run != m.entry.VolumeSeed() {
 		m.data.volumes++
-		m.data.run = m.progress.Run
+		m.data.run = m.entry.VolumeSeed()
 		m.changed()
 	}
 	return nil
@@ -202,7 +203,8 @@ func TestAFailedProofLeavesTheClusterRunning(t *testing.T) {
 	for _, m := range []*model{{badDump: true}, {badUndo: true}} {
 		m.world = newWorld([]string{"running"}, 0, 3)
 		err := m.run(restorePoint)
-		if err == nil || m.committed != 4 || m.data.workersOff || m.data.database != "" || m.intent.OfPoint() != m.badUndo || m.intent.StopsWorkers() {
+		if err == nil || m.committed != 4 || m.data.workersOff || m.data.database != "" || m.intent.OfPoint() != m.badUndo ||
+			m.record().Cluster.KeepsWorkersOff() {
 			t.Errorf("%v: %+v", err, m.world)
 		}
 		m = &model{world: m.world}

@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -14,36 +13,38 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // These phases prove a point and its undo. They replace nothing, so up can take them back.
 
 // check refuses a point that cannot come back, before the question and again under the lock.
 func (p *pointRestore) check(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if !p.pending(v) || p.passed {
+	if !p.pending(v) || p.done >= checkedUnderLock {
 		return nil, nil
 	}
-	p.passed = v.Locked
+	if v.Locked {
+		p.done = checkedUnderLock
+	}
+
 	p.inherit(v)
-	return nil, cmp.Or(operation.RefuseFrozen(v.Estate, p.stores.RunningWorkers(v)...), p.stores.Check(ctx, v))
+	if err := operation.RefuseFrozen(v.Estate, p.stores.RunningWorkers(v)...); err != nil {
+		return nil, err
+	}
+	return nil, p.stores.Check(ctx, v)
 }
 
 // inherit takes the undo of a restore that has reset the control plane. What is there now is half restored.
 func (p *pointRestore) inherit(v *operation.Survey) {
-	earlier := p.found.Intent
-	begun := earlier.OfPoint() && cmp.Or(earlier.Stage, store.Replacing) == store.Replacing // an old entry has none
+	earlier := p.found.Cluster
+	begun := earlier.Kind() == restores.Point && earlier.Halfway()
 	if !begun || v.Etcd.Has(holders...) || v.Etcd.Has(down...) || p.agreed {
 		return
 	}
-	p.stage = store.Replacing
-	same := p.intent == earlier
-	p.progress.Tried = p.progress.Tried || same && earlier.Point.Saved // by now, a waiver counts without its flag
-	if undo := p.stores.UndoID(earlier.Point); undo != "" {
-		p.inherited = true
-		p.progress.Undo = undo
-		p.progress.Saved = same && earlier.Point.Saved // another point may replace what that proof left out
-		p.progress.Doubt = earlier.Point.Doubt
-	}
+
+	undo := p.stores.UndoID(earlier)
+	p.inherited = undo != ""
+	p.entry.TakeOverCluster(earlier, undo)
 }
 
 // tryFirst comes while the applications still run.
@@ -56,38 +57,39 @@ func (p *pointRestore) tryFirst(ctx context.Context, v *operation.Survey) (*oper
 
 // try loads the dumps into a scratch database, and creates the new volumes.
 func (p *pointRestore) try(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if !p.pending(v) || p.created {
+	if !p.pending(v) || p.done >= volumesCreated {
 		return nil, nil
 	}
 	return p.propose(ctx, v, "prepare the data", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
-		err := p.noteIntent(ctx)
-		if err == nil && !p.progress.Tried && !p.progress.Loaded {
-			err = p.tryDumps(ctx)
+		if err := p.writeEntry(ctx); err != nil {
+			return err
 		}
-		if err == nil {
-			err = p.stores.CreateVolumes(ctx, v)
+		if err := p.tryDumps(ctx); err != nil {
+			return err
 		}
-		p.created = err == nil
-		return err
+		if err := p.stores.CreateVolumes(ctx, v); err != nil {
+			return err
+		}
+
+		p.done = volumesCreated
+		return nil
 	})
 }
 
 // tryDumps leaves the record as it was if a dump is rejected before any other change.
 func (p *pointRestore) tryDumps(ctx context.Context) error {
-	skipped, err := p.stores.TryDumps(ctx)
-	if err == nil {
-		p.progress.Tried = !p.NoTrial
-		p.progress.Skipped = strings.Join(skipped, ",")
-		return p.noteIntent(ctx)
+	if p.entry.Tried() || p.loaded() {
+		return nil
 	}
-	if !errors.Is(err, dumps.ErrRejected) || p.progress.Stop != "" {
+
+	skipped, err := p.stores.TryDumps(ctx)
+	if errors.Is(err, dumps.ErrRejected) && !p.entry.HasStoppedWorkers() {
+		return errors.Join(err, p.revertRecord(ctx))
+	}
+	if err != nil {
 		return err
 	}
-	earlier := p.found.Intent
-	if earlier.Token == p.token && earlier.Stage == store.Preparing {
-		earlier = store.Intent{}
-	}
-	return errors.Join(err, p.target.SetIntent(ctx, earlier))
+	return p.advance(ctx, func() error { return p.entry.EndTrial(skipped, p.NoTrial) })
 }
 
 // stopWorkers comes again if something has started a worker since.
@@ -96,19 +98,17 @@ func (p *pointRestore) stopWorkers(ctx context.Context, v *operation.Survey) (*o
 		return nil, nil
 	}
 	running := p.stores.RunningWorkers(v)
-	if p.progress.Loaded || p.progress.Stop != "" && len(running) == 0 {
+	if p.loaded() || (p.entry.HasStoppedWorkers() && len(running) == 0) {
 		return nil, nil
 	}
 	return p.propose(ctx, v, "stop the workers", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
-		p.progress.Stop = p.stores.Token()
-		p.prepared = false
-		if !p.inherited && !p.committed { // without a control plane, a worker starts no pod
-			p.progress.Undo = ""
-			p.progress.Saved = false
-		}
-		if err := p.noteIntent(ctx); err != nil || len(running) == 0 {
+		p.done = min(p.done, volumesCreated)
+		podsRan := !p.inherited && !p.committed() // without a control plane, a worker starts no pod
+		err := p.advance(ctx, func() error { return p.entry.StopWorkers(p.stores.Token(), podsRan) })
+		if err != nil || len(running) == 0 {
 			return err
 		}
+
 		p.User.Notice("stopping " + strings.Join(running, ", "))
 		return p.stores.StopWorkers(ctx, v)
 	})
@@ -116,7 +116,7 @@ func (p *pointRestore) stopWorkers(ctx context.Context, v *operation.Survey) (*o
 
 // prepare makes the present state a point of its own, and writes the new volumes into the snapshot.
 func (p *pointRestore) prepare(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if !p.pending(v) || p.prepared {
+	if !p.pending(v) || p.done >= snapshotReady {
 		return nil, nil
 	}
 	apply := func(ctx context.Context, report operation.Report) error {
@@ -124,8 +124,10 @@ func (p *pointRestore) prepare(ctx context.Context, v *operation.Survey) (*opera
 		if err == nil {
 			err = p.saveUndo(ctx, v)
 		}
-		p.prepared = err == nil
-		if err != nil && v.Etcd.Works() {
+
+		if err == nil {
+			p.done = snapshotReady
+		} else if v.Etcd.Works() {
 			p.startWorkers(ctx, v, report)
 		}
 		return err
@@ -137,8 +139,10 @@ func (p *pointRestore) prepare(ctx context.Context, v *operation.Survey) (*opera
 func (p *pointRestore) startWorkers(ctx context.Context, v *operation.Survey, report operation.Report) {
 	err := ctx.Err()
 	if err == nil {
-		p.progress.Stop = ""
-		err = p.noteStage(ctx, store.Preparing)
+		err = p.entry.RestartWorkers()
+	}
+	if err == nil {
+		err = p.writeEntry(ctx)
 		err = errors.Join(err, p.Target.Apply(ctx, v, v.Planned.Machines(), report))
 		p.startSpared(ctx, v)
 	}
@@ -161,36 +165,35 @@ func (p *pointRestore) startSpared(ctx context.Context, v *operation.Survey) {
 	}
 }
 
-func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) (err error) {
-	undo := p.stores.UndoID(p.progress)
-	waived := undo == "" || p.progress.Doubt != ""
-	saved := p.progress.Saved && undo == p.progress.Undo && (!waived || p.Unsaved || p.stage == store.Replacing)
-	if saved || p.progress.Loaded || p.Rebuild != "" {
+// saveUndo takes and proves the undo, unless an earlier run has. Until data is replaced, a waiver needs its flag again.
+func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) error {
+	existing := p.stores.UndoID(p.entry)
+	proven := existing != "" && p.entry.Undo().Doubt == ""
+	waived := p.Unsaved || p.entry.Reached(restores.Replacing)
+	settled := p.entry.UndoSettled() && existing == p.entry.Undo().Point && (proven || waived)
+	if settled || p.loaded() || p.Rebuild != "" {
 		return nil
 	}
-	if undo == "" {
-		undo, err = p.takeUndo(ctx, v)
-	}
-	if err == nil {
-		p.progress.Doubt, err = p.stores.ProveUndo(ctx)
-	}
+
+	take := func(ctx context.Context) (string, error) { return p.takeUndo(ctx, v) }
+	undo, err := p.secureUndo(ctx, p.User, take, p.stores.ProveUndo)
 	switch {
-	case err == nil && p.progress.Doubt != "":
-		p.User.Notice("the present state is in the restore point " + undo + ", but " + p.progress.Doubt)
-	case err == nil:
-		p.User.Notice("saved the present state as the restore point " + undo)
-	case !p.Unsaved || ctx.Err() != nil:
-		return cmp.Or(ctx.Err(), notSaved(err))
-	default:
-		p.progress.Doubt = "its proof failed"
-		p.User.Notice("the present state could not be saved: " + err.Error())
+	case err != nil:
+		return err
+	case undo.Doubt == "":
+		p.User.Notice("saved the present state as the restore point " + undo.Point)
+	case undo.Doubt != proofFailed:
+		p.User.Notice("the present state is in the restore point " + undo.Point + ", but " + undo.Doubt)
 	}
-	p.progress.Undo = undo
-	p.progress.Saved = true
-	return p.noteIntent(ctx)
+	return p.advance(ctx, func() error { return p.entry.SettleUndo(undo) })
 }
 
+// takeUndo returns the point that an earlier run has taken since the workers stopped, or else takes one.
 func (p *pointRestore) takeUndo(ctx context.Context, v *operation.Survey) (id string, err error) {
+	if existing := p.stores.UndoID(p.entry); existing != "" {
+		return existing, nil
+	}
+
 	m, err := p.readMembers(ctx, v)
 	defer m.close(nil)
 	if err != nil {
@@ -204,7 +207,7 @@ func (p *pointRestore) takeUndo(ctx context.Context, v *operation.Survey) (id st
 	if err == nil {
 		id, err = p.stores.TakeUndo(ctx, present)
 	}
-	p.saved = err == nil
+	p.etcdSaved = err == nil
 	return id, err
 }
 

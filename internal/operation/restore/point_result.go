@@ -17,13 +17,13 @@ import (
 	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/restore/namespace"
-	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // PointRestored is what came back with etcd, as it was read afterwards.
@@ -116,9 +116,9 @@ func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *P
 		}
 
 		r.faults = append(r.faults, faults[i])
-		if s.progress.Rebuild == "" {
-			r.repair = append(r.repair, store.PartRestore{Namespace: volume.Namespace, Claims: []string{volume.Claim},
-				Point: s.point.ID, Replica: s.databases.options.From == secrets.FromReplica}.Command())
+		if s.entry.Rebuild == "" {
+			from := restores.Source{Point: s.point.ID, Replica: s.entry.Replica}
+			r.repair = append(r.repair, restores.ForClaims(volume.Namespace, []string{volume.Claim}, from).Command())
 		}
 	}
 	return nil
@@ -156,16 +156,16 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 		s.points = all
 	}
 	undo := s.undo()
-	if last := s.points.NewestUndo(); s.progress.Stop == "" && last.Undoes.Point == s.point.ID {
+	if last := s.points.NewestUndo(); !s.entry.HasStoppedWorkers() && last.Undoes.Point == s.point.ID {
 		undo = last // of an older release, which has left no entry
 	}
 	if undo.ID != "" {
 		command := advice.Bastide("restore", advice.Env, "--point", undo.ID)
-		if undo.State == points.Partial || s.progress.Skipped != "" { // the dump of that database was not tried
+		if undo.State == points.Partial || len(s.entry.Skipped()) > 0 { // the dump of that database was not tried
 			command = command.With("--partial")
 		}
 		r.Undo = command.String()
-		r.UndoDoubt = s.progress.Doubt
+		r.UndoDoubt = s.entry.Undo().Doubt
 		r.Kept = append(r.Kept, Kept{What: "the restore point " + undo.ID, Monthly: undo.Monthly,
 			Delete: advice.Bastide("backup", "delete", advice.Env, undo.ID).String(), Why: "the undo needs it"})
 	}

@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -25,7 +24,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -38,7 +37,7 @@ type pointStores struct {
 	keys    snapshot.Keys
 
 	databases *pointDatabases
-	progress  *store.PointRestore
+	entry     *restores.Entry
 	points    points.List
 	point     points.Point
 	etcd      *Data
@@ -46,13 +45,13 @@ type pointStores struct {
 	created   map[string]volumeHandle // the new volumes, by the name of the PersistentVolume
 }
 
-func (c cluster) OpenPoint(ctx context.Context, o Options, progress *store.PointRestore) (Stores, *Data, error) {
+func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry) (Stores, *Data, error) {
 	cloud, err := c.Cloud(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	s := &pointStores{env: c.Env, volumes: blockStorage{cloud: cloud, warn: c.Warn},
-		writers: scaleway.Writers{Cloud: cloud, Notice: c.Notice}, progress: progress}
+		writers: scaleway.Writers{Cloud: cloud, Notice: c.Notice}, entry: entry}
 	if s.keys, err = backup.KeysOf(c.Session); err != nil {
 		return nil, nil, err
 	}
@@ -62,7 +61,7 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, progress *store.Point
 	if s.points, err = s.keeper.List(ctx); err != nil {
 		return nil, nil, err
 	}
-	d := &pointDatabases{prover: prover{c.Env, s.keeper}, options: o, progress: progress, failures: map[string]error{}}
+	d := &pointDatabases{prover: prover{c.Env, s.keeper}, options: o, entry: entry, failures: map[string]error{}}
 	if d.bucket, err = c.Store(); err != nil {
 		return nil, nil, err
 	}
@@ -70,7 +69,7 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, progress *store.Point
 	var stores Stores = s
 	backups := newCatalog(c.Env, s.points)
 	chosen, err := backups.choose(ctx, o.wish(), func() (source.Backup, error) {
-		return backups.Cluster(o.wish(), progress.Stop != "")
+		return backups.Cluster(o.wish(), entry.HasStoppedWorkers())
 	})
 	if o.Rebuild != "" && backups.lacksCopy(o.Point) {
 		chosen, err = backups.etcdAlone(ctx, o, err)
@@ -106,7 +105,7 @@ func (s *pointStores) Token() string { return uuid.NewString() }
 // newVolumes have names like the storage driver's, which only this restore gives.
 func (s *pointStores) newVolumes() (all []namespace.NewVolume) {
 	for _, v := range s.point.Volumes {
-		name := s.env.Estate.Name + "-pvc-" + uuid.NewSHA1(uuid.Nil, []byte(s.progress.Run+v.Volume)).String()
+		name := s.env.Estate.Name + "-pvc-" + uuid.NewSHA1(uuid.Nil, []byte(s.entry.VolumeSeed()+v.Volume)).String()
 		all = append(all, namespace.NewVolume{Name: name, Size: v.Size, From: v})
 	}
 	return all
@@ -124,7 +123,10 @@ func (s *pointStores) Check(ctx context.Context, survey *operation.Survey) error
 		return err
 	})
 	if err == nil {
-		err = cmp.Or(s.databases.check(ctx), s.checkStock(ctx, survey))
+		err = s.databases.check(ctx)
+	}
+	if err == nil {
+		err = s.checkStock(ctx, survey)
 	}
 	if err != nil {
 		return err
@@ -165,7 +167,7 @@ func (s *pointStores) Describe() []string {
 		lines = append(lines, "The claims get new volumes, and the old volumes stay")
 	}
 	lines = append(lines, s.databases.describe()...)
-	if !s.progress.Saved {
+	if !s.entry.UndoSettled() {
 		lines = append(lines, lateWriters(s.env.Estate, s.databases.replaced().Point)...)
 	}
 	if last := s.points.NewestUndo(); last.Undoes.Point == s.point.ID {
@@ -212,15 +214,15 @@ func (s *pointStores) StartWorkers(ctx context.Context, v *operation.Survey, nod
 	return s.writers.Start(ctx, v.Inventory, nodes)
 }
 
-func (s *pointStores) UndoID(of store.PointRestore) string { return s.undoOf(of).ID }
+func (s *pointStores) UndoID(of restores.Entry) string { return s.undoOf(of).ID }
 
-func (s *pointStores) undo() points.Point { return s.undoOf(*s.progress) }
+func (s *pointStores) undo() points.Point { return s.undoOf(*s.entry) }
 
 // undoOf passes over the undo of a point with other databases.
-func (s *pointStores) undoOf(restore store.PointRestore) (none points.Point) {
+func (s *pointStores) undoOf(restore restores.Entry) (none points.Point) {
 	for _, p := range slices.Backward(s.points.In(points.Whole, points.Partial)) {
 		knowsAll := !slices.ContainsFunc(s.databases.wanted(), func(db dumps.Dump) bool { return !p.Knows(db.Name) })
-		if knowsAll && (p.ID == restore.Undo || restore.Stop != "" && p.Undoes.Stop == restore.Stop) {
+		if knowsAll && restore.IsUndo(p.Point) {
 			return p
 		}
 	}
@@ -233,7 +235,7 @@ func (s *pointStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	undo, err := s.keeper.TakeUndo(ctx, bucket.Database(etcd.file), s.point.Point, s.progress.Stop)
+	undo, err := s.keeper.TakeUndo(ctx, bucket.Database(etcd.file), s.point.Point, s.entry.StopID())
 	s.points = append(s.points, undo)
 	return undo.ID, err
 }
@@ -249,12 +251,12 @@ func (s *pointStores) ProveUndo(ctx context.Context) (string, error) {
 }
 
 func (s *pointStores) CreateVolumes(ctx context.Context, _ *operation.Survey) error {
-	return s.create(ctx, s.newVolumes())
+	defer activity.Begin(ctx, "creating the volumes")()
+	return s.create(ctx, s.newVolumes(), newClaimVolumes(s.volumes))
 }
 
-func (s *pointStores) create(ctx context.Context, wanted []namespace.NewVolume) error {
-	defer activity.Begin(ctx, "creating the volumes")()
-	ids, err := api.Each(ctx, wanted, s.volumes.Create)
+func (s *pointStores) create(ctx context.Context, wanted []namespace.NewVolume, volumes *claimVolumes) error {
+	ids, err := api.Each(ctx, wanted, volumes.Create)
 	if err != nil {
 		return err
 	}

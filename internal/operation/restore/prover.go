@@ -10,7 +10,7 @@ import (
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // prover shows that a replacement and its undo work, before a restore deletes anything.
@@ -37,12 +37,39 @@ func trialFailed(dump dumps.Dump, point string, failure error, without advice.Ad
 		why, do := outcome.Explain(failure)
 		return outcome.Fail(what, subject+why, do.And(advice.Say("to go on without a trial, add --no-trial")))
 	}
-	forced := store.PartRestore{Database: dump.PointDatabase, Point: point, Replica: dump.Read != nil, Partial: true}
+	forced := restores.ForDatabase(dump.PointDatabase,
+		restores.Source{Point: point, Replica: dump.Read != nil, Partial: true})
 	do := advice.Sayf("give --point another ID from `%s`", dump.ListCommand()).And(without).And(dump.Cure(failure))
 	if errors.Is(failure, dumps.ErrIncomplete) {
 		do = do.And(advice.Sayf("to take what does load, run `%s`", forced.Command().With("--no-trial")))
 	}
 	return outcome.Fail(what, subject+failure.Error(), do).Because(failure)
+}
+
+// proofFailed is the doubt about an undo that the user does without.
+const proofFailed = "its proof failed"
+
+// secureUndo takes a restore point and proves it. A failure of either ends the restore, unless the user has waived the
+// undo. take returns the point's ID, and prove returns what is doubtful about it.
+func (o Options) secureUndo(
+	ctx context.Context, user operation.User, take, prove func(context.Context) (string, error),
+) (undo restores.Undo, err error) {
+	if undo.Point, err = take(ctx); err == nil {
+		undo.Doubt, err = prove(ctx)
+	}
+
+	switch {
+	case err == nil:
+		return undo, nil
+	case ctx.Err() != nil:
+		return undo, ctx.Err()
+	case !o.Unsaved:
+		return undo, notSaved(err)
+	}
+
+	user.Notice("the present state could not be saved: " + err.Error())
+	undo.Doubt = proofFailed
+	return undo, nil
 }
 
 // undo proves that a point has all that a restore replaces, and that its dumps load. It deletes one that fails, because

@@ -37,7 +37,7 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	}
 	var changes []Change
 	d := cmp.Or(r.better(m), r.source)
-	if d != nil && !r.committed {
+	if d != nil && !r.committed() {
 		changes = r.target.Compare(ctx, v, d, r.wish())
 	}
 	p.Show = func() {
@@ -51,15 +51,15 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 		p.Preface += ".\n" + staleFileWarning
 	}
 	p.Question = "Restore " + v.Estate.Name + "?"
-	deletes := !r.committed && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0 || r.Point != "")
+	deletes := !r.committed() && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0 || r.Point != "")
 	if deletes && !r.Confirmed {
 		p.Preface, p.Loss = "", p.Preface
 	}
 	return p.After(func(ctx context.Context) error {
 		r.agreed, r.Confirmed = true, r.Confirmed || deletes
 		r.User.Resume(r.resume())
-		if r.rescue {
-			return r.noteIntent(ctx)
+		if r.rescues() {
+			return r.writeEntry(ctx)
 		}
 		return nil
 	}), nil
@@ -75,7 +75,7 @@ func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 	whole.Survey = withoutRemovedNodes(*v.Survey)
 	whole.Planned.Actions = slices.Clone(v.Planned.Actions)
 	for i, a := range whole.Planned.Actions {
-		if a.Step.Kind == blueprint.KindAddOn && (!r.committed || operation.Begins(v.Planned)) {
+		if a.Step.Kind == blueprint.KindAddOn && (!r.committed() || operation.Begins(v.Planned)) {
 			whole.Planned.Actions[i] = addOnAfterRestore(v, a)
 		} else if r.point.stops(v, a) {
 			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
@@ -136,7 +136,7 @@ func (r *restore) outcome(s diagnosis.State, m members) string {
 	next := r.better(m)
 	d := cmp.Or(next, r.source)
 	switch {
-	case r.committed:
+	case r.committed():
 		return "the cluster has the data of the snapshot " + d.describe() + " already; restore finishes its work"
 	case s.Works():
 		say("The cluster works now. This takes it back to the snapshot %s. Everything written since is gone from it",
@@ -168,7 +168,7 @@ func (r *restore) outcome(s diagnosis.State, m members) string {
 	case s.Works():
 		say("bastide first saves the present data as a snapshot")
 	}
-	if starts := strings.Join(s.In(down...), ", "); starts != "" && r.rescue {
+	if starts := strings.Join(s.In(down...), ", "); starts != "" && r.rescues() {
 		say("restore first starts %s. If that brings the cluster back, it ends there; if that brings newer data, "+
 			"it uses that", starts)
 	}

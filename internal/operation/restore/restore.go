@@ -19,7 +19,6 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
-	"bastide/internal/store"
 	"bastide/internal/talos/diagnosis"
 )
 
@@ -75,19 +74,42 @@ type restore struct {
 	unusable error     // why the newest snapshot is not the source
 	newest   time.Time // of the newest snapshot
 
-	decided   bool     // whether this is a rescue
-	rescue    bool     // the newest data is wanted
+	goal      goal
+	etcd      etcdState
 	aside     []string // nodes whose servers go, and whose disks are set aside
 	agreed    bool     // the one question was answered
-	saved     bool     // the present data has its copy
-	committed bool     // etcd's data was replaced, or is being replaced
-	continued bool     // by an earlier run
-	cameBack  bool
+	etcdSaved bool     // the data that the members have now has its copy
 	resets    int
 	undo      string // the snapshot in which this run first saved the present data
 
 	mismatch, uncompared error // see Target.ReadBack
 }
+
+// goal says what a restore of the cluster is for. The first reading of the estate decides it.
+type goal int
+
+const (
+	undecided goal = iota
+	goBack         // to a snapshot, a file or a point
+	rescue         // the newest data is wanted
+	cameBack       // a rescue has found that etcd works again, and replaces nothing
+)
+
+// etcdState says what a run has seen or done to the data of etcd. The entry can be ahead of that, or behind it.
+type etcdState int
+
+const (
+	notReplaced etcdState = iota
+	replacedByThisRun
+	replacedEarlier
+)
+
+func (r *restore) rescues() bool { return r.goal == rescue || r.goal == cameBack }
+
+// committed reports whether the earlier data of etcd is gone, or is being deleted.
+func (r *restore) committed() bool { return r.etcd != notReplaced }
+
+func (r *restore) commit() { r.etcd = max(r.etcd, replacedByThisRun) }
 
 // Run restores the cluster, and checks the running nodes.
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
@@ -110,7 +132,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 
 func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options) (err error) {
 	r := &restore{Options: o, given: o, Converger: c, target: t}
-	r.point = &pointRestore{restore: r}
+	r.point = newPointRestore(r)
 	began := time.Now()
 	defer func() { r.source.close() }()
 	c.Resume = r.resume
@@ -120,10 +142,7 @@ func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options)
 	if err := r.choose(ctx); err != nil {
 		return err
 	}
-	err = operation.Run(ctx, c.Target, c.User, r.look, r.RepairAccess, r.endAsUp, r.refuse,
-		r.point.check, r.point.tryFirst, r.point.stopWorkers, r.setAside, r.createMachines, r.saveNewest,
-		r.point.try, r.point.prepare, r.reset, r.point.load, r.point.retry, r.point.markRecords, r.converge)
-	if err != nil {
+	if err := operation.Run(ctx, c.Target, c.User, r.look, r.next); err != nil {
 		return err
 	}
 	return r.finish(ctx, began)
@@ -131,9 +150,6 @@ func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options)
 
 // endAsUp does what is left if the cluster came back by itself.
 func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if !r.cameBack {
-		return nil, nil
-	}
 	p, err := r.StartMachines(ctx, v)
 	if p == nil && err == nil {
 		p, err = r.Converge(ctx, v)
@@ -145,7 +161,7 @@ func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.
 		p.Show = nil
 		p.Question = ""
 	}
-	return p.After(r.noteIntent), nil
+	return p.After(r.writeEntry), nil
 }
 
 // refuse ends a restore that cannot succeed, before its next change.
@@ -158,14 +174,14 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 		return nil, outcome.CannotTell("nothing was restored", d.What, d.Advice)
 	case d.Cause == problem.DisksLocked:
 		return nil, outcome.Refuse("nothing was restored", d.What, d.Advice)
-	case r.unusable != nil && !r.rescue:
+	case r.unusable != nil && !r.rescues():
 		return nil, r.unusable
 	case !mayHaveData:
 		if err := r.refuseOlderThanFile(v.Estate.Dir); err != nil {
 			return nil, err
 		}
 	}
-	if r.source == nil && (!r.rescue || !mayHaveData) {
+	if r.source == nil && (!r.rescues() || !mayHaveData) {
 		return nil, r.noData()
 	}
 	return nil, r.target.Restorable(v, r.source)
@@ -173,7 +189,7 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 
 func (r *restore) noData() error {
 	do := advice.Sayf("`%s` shows all; --file restores a file", advice.Bastide("etcd", "list", advice.Env))
-	if r.rescue {
+	if r.rescues() {
 		do = advice.Sayf("if you have a file, name it with --file; otherwise run `%s`, which begins an empty cluster",
 			advice.Up("--new-cluster"))
 	}
@@ -213,7 +229,7 @@ func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*ope
 // saveNewest is a phase of its own in a rescue: the next survey plans with that data, and sees whether the
 // cluster has come back meanwhile.
 func (r *restore) saveNewest(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if !r.rescue || r.saved || v.Planned.Resets().Empty() {
+	if r.etcdSaved || v.Planned.Resets().Empty() {
 		return nil, nil
 	}
 	return r.propose(ctx, v, "save the data of etcd", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
@@ -245,15 +261,16 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 				return outcome.Fail("the control plane nodes have data of etcd again and again", "",
 					advice.Sayf("look at them with %s, then run the command again", advice.Bastide("status", advice.Env)))
 			}
-			if !r.saved {
+			if !r.etcdSaved {
 				if err := r.save(ctx, v); err != nil {
 					return err
 				}
 			}
-			if err := r.noteStage(ctx, store.Replacing); err != nil {
+			if err := r.advance(ctx, r.entry.BeginReplacing); err != nil {
 				return err
 			}
-			r.saved, r.committed = false, true
+			r.etcdSaved = false
+			r.commit()
 			return r.Target.Apply(ctx, v, resets, report)
 		})
 }
@@ -272,9 +289,12 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 	}
 	more := whole.More || operation.Begins(whole.Plan)
 	p, err := r.propose(ctx, v, whole.Title, whole.Plan, func(ctx context.Context, report operation.Report) error {
-		r.committed = true
+		r.commit()
 		if operation.Begins(whole.Plan) {
-			if err := cmp.Or(r.target.Refresh(ctx, v, r.source), r.noteStage(ctx, store.Replacing)); err != nil {
+			if err := r.target.Refresh(ctx, v, r.source); err != nil {
+				return err
+			}
+			if err := r.advance(ctx, r.entry.BeginReplacing); err != nil {
 				return err
 			}
 			r.point.startSpared(ctx, v)
@@ -287,7 +307,7 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 		err = whole.Apply(ctx, func(e run.Event) {
 			report(e)
 			if e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished {
-				_ = r.noteStage(ctx, store.Replaced) // the token in etcd says the same
+				_ = r.advance(ctx, r.entry.MarkReplaced) // the token in etcd says the same
 			}
 		})
 		stop()
@@ -331,7 +351,7 @@ func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 // finish reads back what the control plane nodes, volumes and databases have. The entry goes only when the user has
 // seen that, with the undo.
 func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
-	if r.cameBack {
+	if r.goal == cameBack {
 		r.closeRecord(ctx)
 		r.CameBack()
 		return nil
@@ -340,7 +360,7 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 		return err
 	}
 	d := r.source
-	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision, Continued: r.continued,
+	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision, Continued: r.etcd == replacedEarlier,
 		AgeMS: max(0, began.Sub(d.Time)).Milliseconds(), Revived: r.revivedBy(ctx, r.Last, d),
 		GitOps: gitResult(ctx, r.Last, d), Spared: r.scope.spared}
 	result.GitOps.Warnings = append(result.GitOps.Warnings, d.old.warnings()...)
@@ -352,7 +372,7 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	}
 	err = cmp.Or(err, r.uncompared)
 	result.TookMS = time.Since(began).Milliseconds()
-	if r.undo != "" && r.given.Confirmed && !r.rescue && !r.named() {
+	if r.undo != "" && r.given.Confirmed && !r.rescues() && !r.named() {
 		r.User.Notice(unaskedWarning(r.undo))
 	}
 	r.Restored(result)

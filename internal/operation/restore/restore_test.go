@@ -24,7 +24,7 @@ func TestHowARestoreIsResumed(t *testing.T) {
 	a := &Data{ID: "A"}
 	for want, r := range map[string]restore{
 		" --snapshot A --confirm e":    {source: a, Options: Options{Confirmed: true}},
-		" --lost e-cp-2 --confirm e":   {source: a, rescue: true, Options: Options{Confirmed: true, Lost: []string{"e-cp-2"}}},
+		" --lost e-cp-2 --confirm e":   {source: a, goal: rescue, Options: Options{Confirmed: true, Lost: []string{"e-cp-2"}}},
 		" --snapshot A --from replica": {source: a, Options: Options{From: "replica"}},
 		" --file etcd.db":              {source: a, Options: Options{File: "etcd.db"}},
 		" --no-digest --file db":       {source: a, Options: Options{File: "db", NoDigest: true}},

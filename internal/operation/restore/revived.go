@@ -40,7 +40,7 @@ func (r *restore) revivedBy(ctx context.Context, v *operation.Survey, d *Data) R
 		return Revived{}
 	}
 	if d.revived == nil {
-		if r.committed || !v.Etcd.Works() {
+		if r.committed() || !v.Etcd.Works() {
 			v = nil
 		}
 		d.revived = new(r.target.Review(ctx, v, d))

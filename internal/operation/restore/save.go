@@ -110,7 +110,7 @@ func (r *restore) unlessUnsaved(ctx context.Context, why string, do advice.Advic
 // snapshot it also takes corrupt data.
 func (r *restore) better(m members) *Data {
 	switch {
-	case !r.rescue:
+	case !r.rescues():
 	case r.source == nil:
 		return cmp.Or(m.good, m.newest)
 	case m.good == nil:
@@ -132,7 +132,7 @@ func (r *restore) save(ctx context.Context, v *operation.Survey) error {
 	if kept == nil {
 		return r.noData()
 	}
-	if d := m.newest; d != nil && (!r.rescue || d.Cluster != kept.Cluster || d.Revision > kept.Revision) {
+	if d := m.newest; d != nil && (!r.rescues() || d.Cluster != kept.Cluster || d.Revision > kept.Revision) {
 		if err := r.copy(ctx, d, store.TakenBeforeRestore); err != nil {
 			return err
 		}
@@ -144,7 +144,7 @@ func (r *restore) save(ctx context.Context, v *operation.Survey) error {
 		r.From, r.unusable = secrets.FromStore, nil
 		err = r.use(next)
 	}
-	r.saved = err == nil
+	r.etcdSaved = err == nil
 	return err
 }
 

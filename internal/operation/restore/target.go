@@ -18,6 +18,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/talos/etcd"
@@ -52,12 +53,12 @@ type Target interface {
 	// Restorable gets nil while there is no data.
 	Restorable(*operation.Survey, *Data) error
 	SetAside(ctx context.Context, v *operation.Survey, node string) error
-	Restores(context.Context) (store.Restores, error)
-	SetIntent(context.Context, store.Intent) error
+	// Bucket returns the place of the record of restores.
+	Bucket() (restores.Bucket, error)
 	Prove(context.Context, *operation.Survey) error
 	TakeSnapshot(context.Context) error
-	// OpenPoint also returns the point's snapshot of etcd. The stores follow the progress, and never change it.
-	OpenPoint(context.Context, Options, *store.PointRestore) (Stores, *Data, error)
+	// OpenPoint also returns the point's snapshot of etcd. The stores follow the entry, and never change it.
+	OpenPoint(context.Context, Options, *restores.Entry) (Stores, *Data, error)
 }
 
 // Data is a database of etcd that was read and checked.
@@ -246,13 +247,7 @@ func (c cluster) SetAside(ctx context.Context, v *operation.Survey, node string)
 
 func (cluster) Token() string { return rand.Text() }
 
-func (c cluster) SetIntent(ctx context.Context, i store.Intent) error {
-	bucket, err := c.Store()
-	if err != nil {
-		return err
-	}
-	return bucket.SetIntent(ctx, i)
-}
+func (c cluster) Bucket() (restores.Bucket, error) { return c.Store() }
 
 func (c cluster) Prove(ctx context.Context, v *operation.Survey) error {
 	defer activity.Begin(ctx, "checking that each control plane node has the data")()

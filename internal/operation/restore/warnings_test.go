@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/status"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -28,7 +29,7 @@ func TestTheQuestionNamesWritersThatNoRestoreStops(t *testing.T) {
 func TestStatusSaysThatAKilledRestoreLeavesWideRights(t *testing.T) {
 	for opened, words := range map[bool]string{false: "revoked", true: "!revoked"} {
 		record := store.Restores{Parts: []store.PartRestore{{Stage: store.Replaced, Opened: opened}}}
-		wantWords(t, status.UnfinishedRestores(record)[0].What, words)
+		wantWords(t, status.UnfinishedRestores(restores.FromStored(record))[0].What, words)
 	}
 }
 

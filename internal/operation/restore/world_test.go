@@ -8,6 +8,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos/diagnosis"
 )
 
@@ -171,17 +172,17 @@ func (w *world) seen() diagnosis.State {
 // status is the diagnosis that the command of that name prints.
 func (w *world) status() problem.Problem {
 	s := w.seen()
-	if w.intent.ChoosesData() {
+	if w.record().Cluster.ChoosesData() {
 		s.Snapshots.Restoring = w.intent.String()
 	}
-	s.Snapshots.OfPoint = w.intent.StopsWorkers()
+	s.Snapshots.OfPoint = w.record().Cluster.KeepsWorkersOff()
 	s.Snapshots.Listed = true
 	if w.snapshots[0].revision > 0 {
 		s.Snapshots.Newest = timeOf(w.snapshots[0].revision)
 	}
 	d := diagnosis.Of(s)
 	if d.Cause == problem.None && w.intent != (store.Intent{}) {
-		return status.UnfinishedRestores(store.Restores{Intent: w.intent})[0]
+		return status.UnfinishedRestores(w.record())[0]
 	}
 	return d
 }
@@ -189,3 +190,5 @@ func (w *world) status() problem.Problem {
 func timeOf(revision int64) time.Time {
 	return time.Date(2026, 12, 24, 12, int(revision), 0, 0, time.UTC)
 }
+
+func (w world) record() restores.Record { return restores.FromStored(store.Restores{Intent: w.intent}) }

@@ -127,7 +127,7 @@ func isUnsure(unsure []string, subject string) bool {
 func (j *judge) applications() {
 	j.out.Pending = append(j.out.Pending, j.Applications.Notes...)
 	j.out.Unsure = j.Applications.Unsure
-	restoring := len(UnfinishedRestores(j.Restores)) > 0
+	restoring := len(j.Restores.Unfinished()) > 0
 	for _, p := range j.Applications.Problems {
 		f := ranked(rankRest, p)
 		if restoring {

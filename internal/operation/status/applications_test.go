@@ -14,6 +14,7 @@ import (
 	"bastide/internal/kube/argocd"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 var argoNoon = time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
@@ -116,7 +117,7 @@ func TestNoAdviceUndoesARestore(t *testing.T) {
 			t.Error(p)
 		}
 	}
-	w.Restores.Stage = store.Replaced
+	w.Restores = restores.FromStored(store.Restores{Intent: store.Intent{Stage: store.Replaced}})
 	for _, p := range w.wantCauses("restore-unfinished", "gitops-stopped", "applications-paused").Causes[1:] {
 		if p.Advice.Command != nil {
 			t.Error(p)

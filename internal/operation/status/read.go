@@ -39,6 +39,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/diagnosis"
@@ -74,7 +75,7 @@ type Status struct {
 	Points       *Points            // likewise
 	VolumesSince time.Time          // since when claims have volumes; zero if they have none, or were not read
 
-	Restores       store.Restores
+	Restores       restores.Record
 	RestoresUnread error
 
 	dnsOutage *dnsOutage // nil if there is none
@@ -93,7 +94,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	}
 	var all []store.Snapshot
 	var unlisted, restoresUnread error
-	var restores store.Restores
+	var record restores.Record
 	var bucket sync.WaitGroup // it needs no survey
 	early, cancel := context.WithCancel(ctx)
 	ahead := &objectsAhead{}
@@ -103,7 +104,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	bucket.Go(func() {
 		all, unlisted = s.Snapshots(early)
 		if unlisted == nil {
-			restores, restoresUnread = s.Restores(early)
+			record, restoresUnread = s.Restores(early)
 		}
 	})
 	var records pointRecords
@@ -150,8 +151,8 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	}
 	wg.Go(func() {
 		bucket.Wait()
-		st.ControlPlane.Snapshots = snapshotsOf(all, unlisted, restores.Intent)
-		st.Restores = restores
+		st.ControlPlane.Snapshots = snapshotsOf(all, unlisted, record.Cluster)
+		st.Restores = record
 		st.Restores.Parts = append(st.Restores.Parts, v.Unrecorded...)
 		st.RestoresUnread = restoresUnread
 		if asks {
@@ -289,22 +290,22 @@ func (st *Status) askTalos(ctx context.Context, recalled bool) {
 
 // Snapshots is what a restore would find in the bucket, for the diagnosis.
 func Snapshots(ctx context.Context, s *session.Session, all []store.Snapshot, err error) diagnosis.Snapshots {
-	var r store.Restores
+	var r restores.Record
 	if err == nil {
 		r, _ = s.Restores(ctx) // restore says so itself if it cannot read it
 	}
-	return snapshotsOf(all, err, r.Intent)
+	return snapshotsOf(all, err, r.Cluster)
 }
 
-func snapshotsOf(all []store.Snapshot, err error, intent store.Intent) diagnosis.Snapshots {
-	out := diagnosis.Snapshots{Listed: err == nil, OfPoint: intent.StopsWorkers()}
+func snapshotsOf(all []store.Snapshot, err error, entry restores.Entry) diagnosis.Snapshots {
+	out := diagnosis.Snapshots{Listed: err == nil, OfPoint: entry.KeepsWorkersOff()}
 	if snap, ok := store.Choose(all, time.Time{}); ok {
 		out.Newest = snap.Taken
 	} else if len(all) > 0 { // up begins no empty cluster over these either
 		out.Newest = all[len(all)-1].Taken
 	}
-	if intent.ChoosesData() {
-		out.Restoring = intent.String()
+	if entry.ChoosesData() {
+		out.Restoring = entry.SourceName()
 	}
 	return out
 }

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 )
 
@@ -31,8 +32,8 @@ type stoppedRestores struct {
 }
 
 // askRestores reads the record in the background.
-func askRestores(ctx context.Context, s *session.Session) func() (store.Restores, error) {
-	read := sync.OnceValues(func() (store.Restores, error) { return s.Restores(ctx) })
+func askRestores(ctx context.Context, s *session.Session) func() (restores.Record, error) {
+	read := sync.OnceValues(func() (restores.Record, error) { return s.Restores(ctx) })
 	if s != nil {
 		go func() { _, _ = read() }()
 	}
@@ -56,16 +57,16 @@ func (u *up) endRestores(ctx context.Context, v *operation.Survey, p *operation.
 	if name := record.Scratch.Name; name != "" {
 		r.add("up deletes the scratch database "+name, r.databases.RemoveScratch)
 	}
-	endsCluster := record.Intent != store.Intent{} && (v.Etcd.Works() || u.Options.NewCluster)
+	endsCluster := record.Cluster.Exists() && (v.Etcd.Works() || u.Options.NewCluster)
 	for _, part := range record.Parts {
-		if part.Namespace != "" {
+		if part.Kind() != restores.Database {
 			r.endNamespace(ctx, part)
-		} else if endsCluster || part.Run == "" || part.Run != record.Point.Run {
+		} else if endsCluster || !part.PartOf(record.Cluster) {
 			r.endDatabase(ctx, part)
 		}
 	}
 	if endsCluster {
-		r.endCluster(record.Intent, p)
+		r.endCluster(record.Cluster, p)
 	}
 	r.addTo(p)
 }
@@ -100,32 +101,33 @@ func (r *stoppedRestores) addTo(p *operation.Proposal) {
 
 // endCluster relies on etcd: while that works, the restore has replaced either nothing or everything. An entry that is
 // given up goes before the workers start, because its undo would lack what they write.
-func (r *stoppedRestores) endCluster(intent store.Intent, p *operation.Proposal) {
+func (r *stoppedRestores) endCluster(entry restores.Entry, p *operation.Proposal) {
 	remove := func(ctx context.Context) error {
-		if old := intent.Point.Rebuild; old != "" {
+		if old := entry.Rebuild; old != "" {
 			r.session.Notice(advice.Sayf("that restore was a rebuild: stop the old estate's maintain and servers, "+
 				"check the data here, and then run `%s`", advice.Bastide("destroy", advice.Env, "--retire", old)).Text)
 		}
-		return r.bucket.SetIntent(ctx, store.Intent{})
+		return restores.Remove(ctx, r.bucket, entry)
 	}
-	if intent.Stage != store.Preparing && r.survey.Etcd.Works() { // a kill can come before the entry says "replaced"
+	if entry.Reached(restores.Replacing) && r.survey.Etcd.Works() { // a kill can come before the entry says "replaced"
 		r.reconcile(p)
 	}
-	if intent.Stage != store.Replaced || !r.survey.Etcd.Works() {
+	if !entry.Reached(restores.Replaced) || !r.survey.Etcd.Works() {
 		r.lines = append(r.lines,
-			"up ends the interrupted restore of "+intent.String()+", and the cluster keeps its present data")
+			"up ends the interrupted restore of "+entry.SourceName()+", and the cluster keeps its present data")
 		p.After(remove)
 		return
 	}
-	r.add("up finishes the interrupted restore of "+intent.String(), func(ctx context.Context) error {
-		if err := talos.ProveRestoreOf(ctx, r.survey.Cluster, intent.Token, time.Now()); errors.Is(err, talos.ErrOtherData) {
+	r.add("up finishes the interrupted restore of "+entry.SourceName(), func(ctx context.Context) error {
+		err := talos.ProveRestoreOf(ctx, r.survey.Cluster, entry.Token(), time.Now())
+		if errors.Is(err, talos.ErrOtherData) {
 			r.session.Notice("the cluster no longer has the mark of that restore, so nothing shows which data it has")
 		} else if err != nil {
 			return err
 		} else {
-			r.session.Notice("every control plane node has the data of " + intent.String())
+			r.session.Notice("every control plane node has the data of " + entry.SourceName())
 		}
-		if undo := intent.Point.Undo; undo != "" {
+		if undo := entry.Undo().Point; undo != "" {
 			r.session.Notice("the state before the restore is in the restore point " + undo)
 		}
 		return remove(ctx)
@@ -144,19 +146,22 @@ func (r *stoppedRestores) reconcile(p *operation.Proposal) {
 }
 
 // endDatabase also keeps the entry of a half-restored database that the file lacks, because the file may be old.
-func (r *stoppedRestores) endDatabase(ctx context.Context, part store.PartRestore) {
+func (r *stoppedRestores) endDatabase(ctx context.Context, part restores.Entry) {
 	s, err := r.databases.State(ctx)
 	p := r.survey.Estate.Services.Postgres
 	inFile := p != nil && slices.Contains(p.Databases, part.Database.Name)
 	exists := s.On.Databases[part.Database.Name] != nil
+	loaded := part.Reached(restores.Replaced)
+	unwanted := !inFile && part.Reached(restores.Emptied)
+
 	switch {
 	case err != nil:
 		r.leave(part)
-	case !exists && (!inFile && part.Emptied || part.Stage == store.Replaced): // a person has deleted it
+	case !exists && (unwanted || loaded): // a person has deleted it
 		r.giveUp(part)
-	case s.HalfRestored(part.Database.Name), part.Stage == store.Replaced && !inFile:
+	case s.HalfRestored(part.Database.Name), loaded && !inFile:
 		r.leave(part)
-	case part.Stage != store.Replaced:
+	case !loaded:
 		r.giveUp(part)
 	default:
 		r.add("up finishes the interrupted restore of "+part.Name(), func(ctx context.Context) error {
@@ -170,7 +175,7 @@ func (r *stoppedRestores) endDatabase(ctx context.Context, part store.PartRestor
 }
 
 // endNamespace ends an entry whose namespace is gone, or says itself that no restore is under way.
-func (r *stoppedRestores) endNamespace(ctx context.Context, part store.PartRestore) {
+func (r *stoppedRestores) endNamespace(ctx context.Context, part restores.Entry) {
 	if !r.survey.Etcd.Works() {
 		return
 	}
@@ -181,14 +186,14 @@ func (r *stoppedRestores) endNamespace(ctx context.Context, part store.PartResto
 	defer k.Close()
 	from, err := namespace.Unfinished(ctx, k, part.Namespace)
 	begun := from != ""
-	if len(part.Claims) > 0 {
+	if part.Kind() != restores.Namespace {
 		begun, err = namespace.Swapping(ctx, k, part.Namespace)
 	}
 	if begun || err != nil {
 		r.leave(part)
 		return
 	}
-	if len(part.Claims) == 0 {
+	if part.Kind() == restores.Namespace {
 		r.giveUp(part)
 		return
 	}
@@ -201,17 +206,17 @@ func (r *stoppedRestores) endNamespace(ctx context.Context, part store.PartResto
 		if err := namespace.AbandonSwap(ctx, k, part.Namespace, part.Claims); err != nil {
 			return err
 		}
-		return r.bucket.RemovePart(ctx, part)
+		return restores.Remove(ctx, r.bucket, part)
 	})
 }
 
-func (r *stoppedRestores) giveUp(part store.PartRestore) {
+func (r *stoppedRestores) giveUp(part restores.Entry) {
 	r.add("up ends the interrupted restore of "+part.Name()+", which stays as it is",
-		func(ctx context.Context) error { return r.bucket.RemovePart(ctx, part) })
+		func(ctx context.Context) error { return restores.Remove(ctx, r.bucket, part) })
 }
 
 // leave names the command that continues, unless the survey has done so.
-func (r *stoppedRestores) leave(part store.PartRestore) {
+func (r *stoppedRestores) leave(part restores.Entry) {
 	named := func(line string) bool { return strings.Contains(line, part.Command().String()) }
 	if live := &r.survey.Live; !slices.ContainsFunc(live.Pending, named) {
 		live.Pending = append(live.Pending,

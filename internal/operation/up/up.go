@@ -34,7 +34,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
-	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos/reach"
 	"bastide/internal/team"
 )
@@ -62,8 +62,8 @@ type up struct {
 	revocation revocation
 	lost       *lostData
 	retention  retentionplan.Change
-	restores   func() (store.Restores, error) // as they were during the last survey
-	clearing   bool                           // the run deletes the old nodes of lost zones
+	restores   func() (restores.Record, error) // as they were during the last survey
+	clearing   bool                            // the run deletes the old nodes of lost zones
 }
 
 // Run makes the estate match its file, and checks the running nodes.

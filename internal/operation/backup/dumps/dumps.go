@@ -19,6 +19,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/talos/reach"
 )
 
@@ -102,34 +103,33 @@ func (d Databases) inFile() (none estate.Postgres) {
 // State is the instance, and the record of its unfinished restores.
 type State struct {
 	On     scaleway.DatabaseInstance
-	Record store.Restores
+	Record restores.Record
 
-	unrecorded []store.PartRestore // of an older release; Record has them too
+	unrecorded []restores.Entry // of an older release; Record has them too
 }
 
 // State reads both.
 func (d Databases) State(ctx context.Context) (s State, err error) {
-	if s.Record, err = d.bucket.Restores(ctx); err == nil {
+	if s.Record, err = restores.Read(ctx, d.bucket); err == nil {
 		s.On, err = d.backups().Instance(ctx)
 	}
 	if err != nil || s.On.ID == "" {
 		return s, err
 	}
 	used := func(name string) bool { return len(s.On.Databases[name]) > 0 }
-	s.unrecorded, err = d.bucket.Unrecorded(ctx, s.Record, slices.DeleteFunc(slices.Clone(d.inFile().Databases), used))
+	s.unrecorded, err = s.Record.Unrecorded(ctx, d.bucket, slices.DeleteFunc(slices.Clone(d.inFile().Databases), used))
 	s.Record.Parts = append(s.Record.Parts, s.unrecorded...)
 	return s, err
 }
 
 // closed says that a restore is replacing a database, and that no user can have written to it since.
 func (s State) closed(name string) bool {
-	return s.Record.Database(name).Stage == store.Replacing && len(s.On.Databases[name]) == 0
+	return s.Record.Database(name).Halfway() && len(s.On.Databases[name]) == 0
 }
 
 // HalfRestored says that a database has neither its earlier content nor that of the dump.
 func (s State) HalfRestored(name string) bool {
-	entry := s.Record.Database(name)
-	return s.closed(name) || entry.Stage == store.Replacing && entry.Emptied
+	return s.closed(name) || s.Record.Database(name).Step() == restores.Emptied
 }
 
 // HasContent says that replacing a database could lose something.
@@ -142,7 +142,7 @@ func (d Databases) Take(
 ) (taken []store.PointDatabase, left []store.LeftOut) {
 	s, unread := d.State(ctx)
 	for _, entry := range s.unrecorded { // so that the new point prunes nothing that they need
-		unread = errors.Join(unread, d.bucket.SetPart(ctx, entry))
+		unread = errors.Join(unread, restores.Write(ctx, d.bucket, entry))
 	}
 	for _, name := range d.inFile().Databases {
 		var why string

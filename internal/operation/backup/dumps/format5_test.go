@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/vault"
 )
 
@@ -24,7 +25,7 @@ func TestStoredCatalogsOpen(t *testing.T) {
 	for place, db := range map[string]store.PointDatabase{
 		"point":   format5JSON[store.Point](t, "bucket/points/2026-12-30T12_02_58Z.json").Database("app"),
 		"copy":    format5JSON[store.Point](t, "replica/copies/2026-12-30T12_02_58Z/record.json").Database("app"),
-		"restore": format5JSON[store.Restores](t, "restores/database.json").Database("app").Database,
+		"restore": restores.FromStored(format5JSON[store.Restores](t, "restores/database.json")).Database("app").Database,
 	} {
 		t.Run(place, func(t *testing.T) {
 			c, err := d.contentsOf(db)

@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/operation/backup/catalog"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 	"bastide/internal/ui"
 )
 
@@ -81,10 +82,10 @@ func (d Databases) compare(ctx context.Context, db store.PointDatabase, in strin
 }
 
 // Read compares a restored database and its users' rights with the point. It changes nothing.
-func (d Databases) Read(ctx context.Context, entry store.PartRestore) Reading {
+func (d Databases) Read(ctx context.Context, entry restores.Entry) Reading {
 	name := entry.Database.Name
 	r, have := d.compare(ctx, entry.Database, name)
-	want := d.rightsFor(entry.Database, entry.Permissions)
+	want := d.rightsFor(entry.Database, entry.PermissionsBefore())
 	warn := func(text string, names []string) {
 		if len(names) > 0 {
 			r.Warnings = append(r.Warnings, "in "+name+", "+text+": "+catalog.Some(names))
@@ -116,8 +117,8 @@ func (d Databases) Read(ctx context.Context, entry store.PartRestore) Reading {
 	if r.Compared {
 		warn("these settings are gone, so set them again with SQL", lostSettings(have, want.point.Catalog))
 	}
-	if entry.Incomplete != "" {
-		r.Warnings = append(r.Warnings, "the database "+name+" is empty or incomplete, because "+entry.Incomplete)
+	if entry.Incomplete() != "" {
+		r.Warnings = append(r.Warnings, "the database "+name+" is empty or incomplete, because "+entry.Incomplete())
 	}
 	return r
 }

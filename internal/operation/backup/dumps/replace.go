@@ -12,33 +12,31 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // Entry completes the entry for the restore of a database. If an earlier restore has left that half done, the entry
 // inherits its undo.
-func (s State) Entry(entry store.PartRestore) store.PartRestore {
+func (s State) Entry(entry restores.Entry) restores.Entry {
 	name := entry.Database.Name
-	entry.Stage = store.Preparing
-	entry.Permissions = s.PermissionsBefore(entry.Database)
+	entry.RememberPermissions(s.PermissionsBefore(entry.Database))
 	if s.HalfRestored(name) {
-		entry.Stage = store.Replacing
-		entry.Emptied = true
-		entry.Undo = s.Record.Database(name).Undo
+		entry.TakeOverDatabase(s.Record.Database(name))
 	}
 	return entry
 }
 
-// Replace gives a database the content of a dump, and opens it to its users. It notes each stage in the entry, which
+// Replace gives a database the content of a dump, and opens it to its users. It notes each step in the entry, which
 // the caller removes. After ErrRejected the database stays closed, unless the entry accepts a partial result.
-func (d Databases) Replace(ctx context.Context, entry *store.PartRestore, dump Dump) (r Reading, err error) {
+func (d Databases) Replace(ctx context.Context, entry *restores.Entry, dump Dump) (r Reading, err error) {
 	s, err := d.State(ctx)
 	if err != nil || s.On.ID == "" {
 		return r, cmp.Or[error](err, errNoInstance)
 	}
 	live := d.into(s.On, dump, dump.Name)
 	err = d.fill(ctx, s, live, entry, dump)
-	if errors.Is(err, ErrRejected) && entry.Partial && entry.Emptied {
-		entry.Incomplete = err.Error()
+	if errors.Is(err, ErrRejected) && entry.Partial && entry.Reached(restores.Emptied) {
+		entry.AcceptIncomplete(err.Error())
 		err = live.Create(ctx)
 	}
 	if err != nil {
@@ -47,8 +45,8 @@ func (d Databases) Replace(ctx context.Context, entry *store.PartRestore, dump D
 	if err := d.endLoss(ctx, dump.PointDatabase, entry.Point); err != nil {
 		return r, err
 	}
-	entry.Stage = store.Replaced // from now on applications may write, so no run loads the dump again
-	if err := d.bucket.SetPart(ctx, *entry); err != nil {
+
+	if err := restores.Advance(ctx, d.bucket, entry, (*restores.Entry).MarkReplaced); err != nil {
 		return r, err
 	}
 	if r, err = d.Open(ctx, *entry); err != nil {
@@ -58,15 +56,16 @@ func (d Databases) Replace(ctx context.Context, entry *store.PartRestore, dump D
 	if rejected == nil || entry.Partial {
 		return r, nil
 	}
-	entry.Stage = store.Replacing
-	users := slices.Collect(maps.Keys(d.permissions(dump.Name, entry.Permissions)))
-	return r, errors.Join(rejected, d.bucket.SetPart(ctx, *entry), permit(ctx, live, permitNothing, users...))
+
+	unwritten := restores.Advance(ctx, d.bucket, entry, (*restores.Entry).RejectLoad)
+	users := slices.Collect(maps.Keys(d.permissions(dump.Name, entry.PermissionsBefore())))
+	return r, errors.Join(rejected, unwritten, permit(ctx, live, permitNothing, users...))
 }
 
 func (d Databases) fill(
-	ctx context.Context, s State, live scaleway.DatabaseRestore, entry *store.PartRestore, dump Dump,
+	ctx context.Context, s State, live scaleway.DatabaseRestore, entry *restores.Entry, dump Dump,
 ) error {
-	if earlier := s.Record.Database(dump.Name); earlier.Stage == store.Replacing && !earlier.Replica {
+	if earlier := s.Record.Database(dump.Name); earlier.Halfway() && !earlier.Replica {
 		if err := d.into(s.On, Dump{PointDatabase: earlier.Database}, dump.Name).AwaitLoad(ctx); err != nil {
 			return err
 		}
@@ -74,31 +73,30 @@ func (d Databases) fill(
 	if err := d.Usable(ctx, dump); err != nil {
 		return err
 	}
-	entry.Stage = store.Replacing
-	if err := d.bucket.SetPart(ctx, *entry); err != nil {
+
+	if err := restores.Advance(ctx, d.bucket, entry, (*restores.Entry).BeginReplacing); err != nil {
 		return err
 	}
 	if err := live.Empty(ctx); err != nil {
 		return err
 	}
-	entry.Emptied = true
-	if err := d.bucket.SetPart(ctx, *entry); err != nil {
+	if err := restores.Advance(ctx, d.bucket, entry, (*restores.Entry).MarkEmptied); err != nil {
 		return err
 	}
 	return d.load(ctx, live, dump)
 }
 
 // Open gives the users of a loaded database their rights, and reads it back.
-func (d Databases) Open(ctx context.Context, entry store.PartRestore) (r Reading, err error) {
+func (d Databases) Open(ctx context.Context, entry restores.Entry) (r Reading, err error) {
 	name := entry.Database.Name
-	if entry.Opened {
+	if entry.Reached(restores.Opened) {
 		return d.Read(ctx, entry), ctx.Err()
 	}
 	on, err := d.backups().Instance(ctx)
 	if err != nil {
 		return r, err
 	}
-	want := d.rightsFor(entry.Database, entry.Permissions)
+	want := d.rightsFor(entry.Database, entry.PermissionsBefore())
 	live := scaleway.DatabaseRestore{Cloud: d.cloud, On: on, Name: name, Privileges: want.permissions}
 	what := "could not give the users of " + name + " their rights"
 	if err := live.Grant(ctx); err != nil {
@@ -126,12 +124,14 @@ func (d Databases) Open(ctx context.Context, entry store.PartRestore) (r Reading
 
 // Finish opens a database that an earlier run has loaded, and removes its entry. It fails if the database lacks objects
 // of the point, but leaves it open: applications may have dropped those, and written more.
-func (d Databases) Finish(ctx context.Context, entry store.PartRestore) (Reading, error) {
+func (d Databases) Finish(ctx context.Context, entry restores.Entry) (Reading, error) {
 	r, err := d.Open(ctx, entry)
 	if err != nil {
 		return r, cmp.Or(ctx.Err(), Unfinished(entry, err))
 	}
-	if err := d.bucket.RemovePart(ctx, entry); err != nil || len(r.Missing) == 0 || entry.Opened || entry.Partial {
+
+	acceptable := len(r.Missing) == 0 || entry.Reached(restores.Opened) || entry.Partial
+	if err := restores.Remove(ctx, d.bucket, entry); err != nil || acceptable {
 		return r, err
 	}
 	return r, outcome.Fail(entry.Name()+" differs from the point "+entry.Point, "it lacks "+catalog.Some(r.Missing),
@@ -139,32 +139,27 @@ func (d Databases) Finish(ctx context.Context, entry store.PartRestore) (Reading
 }
 
 // Unfinished explains a failure of Replace or Open, with every way to go on.
-func Unfinished(entry store.PartRestore, failure error) error {
+func Unfinished(entry restores.Entry, failure error) error {
 	why, cure := outcome.Explain(failure)
 	do := advice.Run(entry.Command(), "continues the restore").And(cure)
 	if errors.Is(failure, ErrRejected) {
 		other := entry
 		other.Point = "ID"
 		do = advice.Sayf("choose another point with `%s`", other.Command())
-		if entry.Emptied {
+		if entry.Reached(restores.Emptied) {
 			do = do.And(advice.Sayf("to open the database with what has loaded, run `%s`", entry.Command().With("--partial")))
 		}
 	}
 	what := "the restore of " + entry.Name() + " is not finished"
-	if entry.Stage == store.Replacing && entry.Emptied {
+	if entry.Step() == restores.Emptied {
 		what += ", and nobody can use it"
-	} else if entry.Stage != store.Replaced {
+	} else if !entry.Reached(restores.Replaced) {
 		what += ", and it may still be open with its earlier content"
 	}
-	if entry.Undo != "" && entry.Emptied {
-		do = do.And(advice.Sayf("to get its earlier content back, run `%s`", UndoCommand(entry)))
+	if entry.Undo().Point != "" && entry.Reached(restores.Emptied) {
+		do = do.And(advice.Sayf("to get its earlier content back, run `%s`", entry.UndoCommand()))
 	}
 	return outcome.Fail(what, why, do).Because(failure)
-}
-
-// UndoCommand brings back what a database had before its restore.
-func UndoCommand(entry store.PartRestore) advice.Command {
-	return store.PartRestore{Database: entry.Database, Point: entry.Undo}.Command()
 }
 
 // LostBefore is the last point before a database was lost and created empty, if another point is later than that.

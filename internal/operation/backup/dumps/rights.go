@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // Scaleway's permissions. Each applies to the tables that exist when it is set.
@@ -54,8 +55,8 @@ func (d Databases) effective(database string, reported map[string]string) map[st
 
 // PermissionsBefore are those that users had when the database was last whole.
 func (s State) PermissionsBefore(db store.PointDatabase) map[string]string {
-	if entry := s.Record.Database(db.Name); s.HalfRestored(db.Name) || entry.Stage == store.Replaced && !entry.Opened {
-		return entry.Permissions
+	if entry := s.Record.Database(db.Name); s.HalfRestored(db.Name) || entry.Step() == restores.Replaced {
+		return entry.PermissionsBefore()
 	}
 	if present := s.On.Databases[db.Name]; present != nil {
 		return present
@@ -65,8 +66,8 @@ func (s State) PermissionsBefore(db store.PointDatabase) map[string]string {
 
 // withIntendedRights replaces the rights in a database whose restore has stopped before it could correct them. A new
 // point would otherwise keep the wider ones for good.
-func (d Databases) withIntendedRights(found contents, unfinished store.PartRestore) contents {
-	if unfinished.Stage != store.Replaced || unfinished.Opened {
+func (d Databases) withIntendedRights(found contents, unfinished restores.Entry) contents {
+	if unfinished.Step() != restores.Replaced {
 		return found
 	}
 

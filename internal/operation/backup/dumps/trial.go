@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 var errNoInstance = outcome.Fail("no dump was loaded", "the estate has no database instance",
@@ -33,7 +34,10 @@ func (d Databases) tryThen(
 	ctx context.Context, dump Dump, use func(scratch scaleway.DatabaseRestore) error,
 ) (r Reading, err error) {
 	defer activity.Begin(ctx, "trying the dump of "+dump.Name+" in a scratch database")()
-	if err := cmp.Or(d.RemoveScratch(ctx), d.Usable(ctx, dump)); err != nil {
+	if err := d.RemoveScratch(ctx); err != nil {
+		return r, err
+	}
+	if err := d.Usable(ctx, dump); err != nil {
 		return r, err
 	}
 	on, err := d.backups().Instance(ctx)
@@ -98,7 +102,7 @@ func (d Databases) failed(what string, err error) error {
 
 // RemoveScratch deletes the scratch database that a stopped run has left, if there is one.
 func (d Databases) RemoveScratch(ctx context.Context) error {
-	record, err := d.bucket.Restores(ctx)
+	record, err := restores.Read(ctx, d.bucket)
 	left := record.Scratch
 	if err != nil || left.Name == "" {
 		return err

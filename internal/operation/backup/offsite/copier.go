@@ -15,6 +15,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // copier writes copies. It moves one part at a time, so at most one volume is staged.
@@ -162,7 +163,7 @@ func (c *copier) send(
 // prune does not fail a copy: object lock, or a key that may not delete, is a good way to protect the replica.
 func (c *copier) prune(ctx context.Context, made Copy) {
 	all, unlisted := c.copies.List(ctx)
-	restores, unread := c.bucket.Restores(ctx)
+	unfinished, unread := restores.Read(ctx, c.bucket)
 	recorded, unknown := c.session.Memory.Retention(ctx) // only now, because up may have changed it during the copy
 	if err := cmp.Or(unlisted, unread, unknown); err != nil {
 		c.session.Notice("old copies stay in the replica: " + err.Error())
@@ -178,7 +179,7 @@ func (c *copier) prune(ctx context.Context, made Copy) {
 
 	guard := loss.NewGuard(ctx, loss.Live{Session: c.session}, usable(all))
 	for _, old := range going {
-		if restores.Needing(old.Point) != nil {
+		if unfinished.Needing(old.Point) != nil {
 			c.session.Notice("the copy " + old.ID + " stays in the replica, because an unfinished restore needs it")
 			continue
 		}

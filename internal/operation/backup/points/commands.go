@@ -10,6 +10,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/store/restores"
 	"bastide/internal/ui"
 )
 
@@ -56,11 +57,11 @@ func Delete(ctx context.Context, e operation.Env, id string) error {
 	}
 	return operation.Run(ctx, e, e.User, k.List, func(ctx context.Context, all List) (*operation.Proposal, error) {
 		p, unknown := all.Find(id)
-		restores, err := k.bucket.Restores(ctx)
+		unfinished, err := restores.Read(ctx, k.bucket)
 		if err = cmp.Or(unknown, err); err != nil {
 			return nil, err
 		}
-		if finish := restores.Needing(p.Point); finish != nil {
+		if finish := unfinished.Needing(p.Point); finish != nil {
 			return nil, outcome.Refuse("the restore point "+id+" stays", "an unfinished restore needs it",
 				advice.Sayf("finish that with `%s`", finish))
 		}

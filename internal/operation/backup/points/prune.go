@@ -7,11 +7,12 @@ import (
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/retention"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // prune deletes the outdated points, except those that a stopped restore may need, and the last with lost data.
 func (k *Keeper) prune(ctx context.Context, all List, c content) error {
-	restores, err := k.bucket.Restores(ctx)
+	unfinished, err := restores.Read(ctx, k.bucket)
 	if err != nil {
 		return err
 	}
@@ -29,7 +30,7 @@ func (k *Keeper) prune(ctx context.Context, all List, c content) error {
 			k.notice("the restore point " + p.ID + " stays for now, because no later one has that volume of " + claim)
 			continue
 		}
-		if restores.Needing(p.Point) != nil || c.needs(p) != "" {
+		if unfinished.Needing(p.Point) != nil || c.needs(p) != "" {
 			k.notice("the restore point " + p.ID + " stays, because an unfinished restore needs it")
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 func format5JSON[T store.Restores | store.Point | core.PersistentVolumeList](t *testing.T, name string) (value T) {
@@ -29,10 +30,10 @@ func TestStoredSwapIsUnfinished(t *testing.T) {
 		before = "pvc-0efc40b4-6d03-430d-9ec4-3fb5236e3976"
 		target = "pvc-b2b1e10c-1887-5bb3-a36d-97cf87470252"
 	)
-	entry := format5JSON[store.Restores](t, "restores/claim.json").Claims("shop")
+	entry := restores.FromStored(format5JSON[store.Restores](t, "restores/claim.json")).ClaimsIn("shop")
 	point := format5JSON[store.Point](t, "bucket/points/2026-12-30T12_02_58Z.json")
 	volumes := format5JSON[core.PersistentVolumeList](t, "restores/volumes.json").Items
-	s := SwapSurvey{Swap: Swap{Estate: "kept", Namespace: "shop", Run: entry.Run}, have: &Storage{namespace: "shop", volumes: volumes}}
+	s := SwapSurvey{Swap: Swap{Estate: "kept", Namespace: "shop", Run: entry.VolumeSeed()}, have: &Storage{namespace: "shop", volumes: volumes}}
 
 	x := s.exchangeOf(Wish{Claim: "data-store-0", Data: source.Claim{Volume: point.Volumes[0]}})
 

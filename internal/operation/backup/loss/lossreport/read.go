@@ -16,13 +16,14 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/store/restores"
 )
 
 // Facts are what a command can read beside its other calls.
 type Facts struct {
 	Points   points.List
 	Emptied  map[string]string
-	Restores store.Restores
+	Restores restores.Record
 	Unread   error // why one of those is missing
 	Cluster  loss.Reading
 	Copies   []store.PointCopy // if the command has them anyway
@@ -110,11 +111,9 @@ func readCopies(ctx context.Context, s *session.Session) ([]store.PointCopy, err
 }
 
 // restoring says that a restore may itself have removed what is missing. One that has replaced nothing has not.
-func restoring(record store.Restores, l loss.Loss) bool {
+func restoring(record restores.Record, l loss.Loss) bool {
 	if l.IsDatabase() {
-		stage := record.Database(l.Name).Stage
-		return stage != "" && stage != store.Preparing
+		return record.ReplacesDatabase(l.Name)
 	}
-	return l.Kind != loss.Dead &&
-		slices.ContainsFunc(record.Parts, func(p store.PartRestore) bool { return p.Namespace == l.Namespace })
+	return l.Kind != loss.Dead && record.BringsClaimBack(l.Namespace, l.Name)
 }

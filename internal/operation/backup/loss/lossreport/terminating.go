@@ -12,7 +12,6 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
-	"bastide/internal/store"
 )
 
 // terminatingClaim was deleted, and exists only until its pod ends.
@@ -25,9 +24,7 @@ type terminatingClaim struct {
 // no problem, and neither is one that a restore is replacing.
 func findTerminating(ctx context.Context, v *session.Survey, f Facts) (all []terminatingClaim, _ error) {
 	deleted := slices.DeleteFunc(reclaim.Bind(f.Cluster.Claims, f.Cluster.Volumes), func(b reclaim.Binding) bool {
-		return !b.Terminating() || slices.ContainsFunc(f.Restores.Parts, func(p store.PartRestore) bool {
-			return p.Namespace == b.Claim.Namespace && slices.Contains(p.Claims, b.Claim.Name) && p.As == ""
-		})
+		return !b.Terminating() || f.Restores.ReplacesClaim(b.Claim.Namespace, b.Claim.Name)
 	})
 	if len(deleted) == 0 {
 		return nil, nil

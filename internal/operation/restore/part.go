@@ -1,0 +1,143 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"bastide/internal/kube"
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup/loss"
+	"bastide/internal/operation/restore/syncpause"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/store/restores"
+)
+
+// partRestore is the frame of the restores inside a running cluster: of a namespace, or of some claims.
+type partRestore struct {
+	env   operation.Env
+	api   *kube.Client
+	entry restores.Entry
+	git   syncpause.Plan
+
+	// outdated reports whether a last sync of Argo CD has changed what the plan has to do; optional.
+	outdated func(context.Context) (bool, error)
+	apply    func(context.Context, plan.Action) error
+	// readBack fills the result, and returns the claims that now have the data of the entry's source.
+	readBack func(context.Context) (claims []string, err error)
+}
+
+// propose returns the proposal without its question.
+func (r partRestore) propose(p plan.Plan) *operation.Proposal {
+	proposal := &operation.Proposal{Title: "restore " + r.entry.Name(), Plan: p, Resume: resumePart(r.env, r.entry)}
+	proposal.Apply = func(ctx context.Context, report operation.Report) (err error) {
+		proposal.More, err = r.run(ctx, p, report)
+		return err
+	}
+	return proposal
+}
+
+// run carries the restore out. It ends early if that needs a new plan.
+func (r partRestore) run(ctx context.Context, p plan.Plan, report operation.Report) (planAgain bool, err error) {
+	if err := r.writeEntry(ctx); err != nil {
+		return false, err
+	}
+	r.env.MarkChanged()
+
+	if err := r.git.Pause(ctx, r.api); err != nil {
+		return false, err
+	}
+	if r.git.Pauses() && r.outdated != nil {
+		if outdated, err := r.outdated(ctx); outdated || err != nil {
+			return outdated, err
+		}
+	}
+
+	if err := r.env.Each(ctx, p, report, r.applyStep); err != nil {
+		return false, err
+	}
+
+	claims, err := r.readBack(ctx)
+	if err != nil {
+		return false, err
+	}
+	r.noteSource(ctx, claims)
+
+	r.removeEntry(ctx)
+	return false, nil
+}
+
+// writeEntry only warns of a failure for a namespace, which replaces nothing, and has its own note of the progress.
+// Without the entry of claims, the next run would buy their volumes again.
+func (r partRestore) writeEntry(ctx context.Context) error {
+	bucket, err := r.env.Store()
+	if err == nil {
+		err = restores.Write(ctx, bucket, r.entry)
+	}
+
+	if r.entry.Kind() != restores.Namespace {
+		return err
+	}
+	r.warnOfRecord(err)
+	return nil
+}
+
+func (r partRestore) removeEntry(ctx context.Context) {
+	bucket, err := r.env.Store()
+	if err == nil {
+		err = restores.Remove(ctx, bucket, r.entry)
+	}
+	r.warnOfRecord(err)
+}
+
+func (r partRestore) warnOfRecord(err error) {
+	if err != nil {
+		r.env.Notice("status may be wrong about this restore: " + err.Error())
+	}
+}
+
+// applyStep gives the bare errors of a step their advice.
+func (r partRestore) applyStep(ctx context.Context, a plan.Action) error {
+	err := r.apply(ctx, a)
+	if _, told := errors.AsType[*outcome.Error](err); err == nil || told {
+		return err
+	}
+	return outcome.Fail("the restore is not finished", "", "run the command again: it continues").Because(err)
+}
+
+// noteSource tells status where some claims have got their data, so that it never advises a point that the user has
+// gone back over.
+func (r partRestore) noteSource(ctx context.Context, claims []string) {
+	if len(claims) == 0 {
+		return
+	}
+
+	source := loss.LastRestore{Point: r.entry.Point, At: time.Now()}
+	if err := loss.NoteRestore(ctx, r.api, r.entry.Namespace, claims, source); err != nil {
+		r.env.Notice("until the next restore point, status may advise a point from before this restore: " + err.Error())
+	}
+}
+
+// proposeClosing removes the entry of a run that was stopped after its last step. It returns nil if there is none.
+func (r partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
+	record, _ := r.env.Restores(ctx) // status goes on naming the entry
+	if !record.Has(r.entry) {
+		return nil
+	}
+
+	return &operation.Proposal{Title: "finish the restore of " + r.entry.Name(), OtherWork: true,
+		Apply: func(ctx context.Context, _ operation.Report) error {
+			r.removeEntry(ctx)
+			return nil
+		}}
+}
+
+// resumePart is the running command with the flags that continue an entry.
+func resumePart(e operation.Env, entry restores.Entry) string {
+	command := entry.Command()
+	flags := command[slices.Index(command, advice.Env)+1:]
+	return e.Command() + " " + flags.String()
+}
