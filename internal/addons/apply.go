@@ -102,6 +102,9 @@ func (r *rollout) run(ctx context.Context) error {
 	if err := r.begin(ctx); err != nil {
 		return err
 	}
+	if held, err := r.obeyHold(ctx); held || err != nil {
+		return err
+	}
 	old := r.known.left(r.name, r.all)
 	now := refsOf(r.everything())
 	if !r.prunes(r.name) {

@@ -32,6 +32,7 @@ type inventory struct {
 
 	application string  // NAMESPACE/NAME of the one that it was given to; empty if that is not known
 	overlap     overlap // is not stored, but read from the objects
+	heldAt      string  // the backup whose version a restore has kept; see holds.go
 }
 
 // withArgoCD says that up applies only the add-on's Secrets.
@@ -42,6 +43,13 @@ type inventories map[string]inventory
 func readInventories(ctx context.Context, api *kube.Client) (inventories, error) {
 	all, err := kube.List[core.ConfigMap](ctx, api, "/api/v1/namespaces/"+metav1.NamespaceSystem+"/configmaps",
 		url.Values{"labelSelector": {managedBy + "=" + kube.Manager}})
+	if err != nil {
+		return inventories{}, err
+	}
+	return inventoriesIn(all)
+}
+
+func inventoriesIn(all []core.ConfigMap) (inventories, error) {
 	out := inventories{}
 	for _, m := range all {
 		name, is := strings.CutPrefix(m.Name, inventoryPrefix)
@@ -55,7 +63,9 @@ func readInventories(ctx context.Context, api *kube.Client) (inventories, error)
 		}
 		out[name] = has
 	}
-	return out, err
+
+	out.addHolds(all)
+	return out, nil
 }
 
 func inventoryOf(name string) *kube.Object {

@@ -154,6 +154,7 @@ func (l *Layer) observeWith(
 	observeIngresses(ingresses, cmp.Or(unlisted, unrouted), out)
 	l.observeLeaving(ctx, guard, known, all, out)
 	l.review(ctx, api, all, known, out)
+	observeHolds(known, all, sights, out)
 	guard.planTerminating(ctx, out.Steps, known)
 	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
 		troubles = append(troubles, unserved...)

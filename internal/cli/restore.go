@@ -40,6 +40,7 @@ type restorer struct {
 	*app
 	options                restore.Options
 	onlyPrint, showSecrets bool
+	holdAddOns             bool
 }
 
 func (a *app) restoreCommand() *cobra.Command {
@@ -72,6 +73,9 @@ func (r *restorer) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	r.options.Confirmed = r.typed != ""
+	if cmd.Flags().Changed("hold-add-ons") {
+		r.options.HoldAddOns = &r.holdAddOns
+	}
 	switch scope {
 	case ofNamespace:
 		return r.in(cmd.Context(), args[0], changesPoints, r.namespace)

@@ -41,6 +41,8 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 		"replace databases without first loading each dump into a scratch database")
 	flags.BoolVar(&o.Unsaved, "no-last-snapshot", false,
 		"go on even if the present data cannot be saved, and do not try its dumps")
+	flags.BoolVar(&r.holdAddOns, "hold-add-ons", false,
+		"keep your charts and manifests as the backup has them (default: backup.holdAddOns of the file)")
 	flags.BoolVar(&r.onlyPrint, "print", false, "with --namespace: print its objects, and change nothing")
 	flags.BoolVar(&r.showSecrets, "show-secrets", false, "with --print: show the values of Secrets")
 	flags.StringVar(&r.typed, "confirm", "", "the estate's name, instead of typing it")
@@ -95,6 +97,7 @@ var scopesOf = map[string][]restoreScope{
 	"file":             {ofEtcd, ofNamespace},
 	"no-digest":        {ofEtcd, ofNamespace},
 	"lost":             {ofEtcd, ofPoint},
+	"hold-add-ons":     {ofEtcd, ofPoint},
 	"partial":          {ofPoint, ofNamespace, ofDatabase},
 	"no-trial":         {ofEtcd, ofPoint, ofDatabase}, // a bare restore may continue that of a point
 	"no-last-snapshot": {ofEtcd, ofPoint, ofDatabase},

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"bastide/internal/operation/restore"
 	"bastide/internal/outcome/advice"
@@ -61,5 +62,5 @@ func describeClaimsRestored(r restore.ClaimsRestored) string {
 		text = append(text, advice.Sayf("the old volumes stay; `%s` has their prices, and the commands that delete them",
 			advice.Bastide("doctor", advice.Env)).Text)
 	}
-	return strings.Join(text, "\n") + describeUndo(r.Undo, "") + lines("", r.GitOps.Lines())
+	return strings.Join(text, "\n") + describeUndo(r.Undo, "", time.Time{}) + lines("", r.GitOps.Lines())
 }

@@ -18,9 +18,14 @@ func describeRestored(r restore.Restored) string {
 		text += "\n" + onlyFinished
 	}
 	text += lines("warning: ", r.Revived.Warnings()) + lines("for you to do: ", r.Revived.Duties())
+	last := lines("", r.GitOps.Lines())
+	for _, hold := range r.Held {
+		last += "\nfor you to do: " + hold.String()
+	}
+
 	p := r.Point
 	if p == nil {
-		return text + lines("", r.GitOps.Lines())
+		return text + last
 	}
 	text += fmt.Sprintf("\n%s came back with it; that data is from within %s after %s UTC",
 		points.Describe(p.Volumes, p.Databases), seconds(p.WindowMS), r.Taken.UTC().Format(time.DateTime))
@@ -34,12 +39,12 @@ func describeRestored(r restore.Restored) string {
 	if p.Volumes+p.Databases > 0 {
 		text += "\nnot checked: the content of files and rows"
 	}
-	text += describeUndo(p.Undo, p.UndoDoubt)
+	text += describeUndo(p.Undo, p.UndoDoubt, p.UndoUntil)
 	for _, k := range p.Kept {
 		text += fmt.Sprintf("\nkept %s, for %s euros a month; %s", k.What, k.Monthly.Euros(2),
 			cmp.Or(k.Why, "to delete it: "+k.Delete))
 	}
-	return text + lines("for you to do: ", p.Duties) + lines("", r.GitOps.Lines())
+	return text + lines("for you to do: ", p.Duties) + last
 }
 
 const onlyFinished = "this run only finished an earlier restore, so what was written since is still there; " +
@@ -53,14 +58,19 @@ func lines(prefix string, texts []string) (all string) {
 	return all
 }
 
-func describeUndo(command, doubt string) string {
-	switch {
-	case command == "":
+func describeUndo(command, doubt string, until time.Time) (text string) {
+	if command == "" {
 		return ""
-	case doubt != "":
-		return "\nwarning: the undo is not proven, because " + doubt + "\nto undo the restore: " + command
 	}
-	return "\nto undo the restore: " + command
+
+	if doubt != "" {
+		text = "\nwarning: the undo is not proven, because " + doubt
+	}
+	text += "\nto undo the restore: " + command
+	if !until.IsZero() {
+		text += "\nthe undo can expire after " + until.UTC().Format(time.DateTime) + " UTC"
+	}
+	return text
 }
 
 func describeDatabaseRestored(r restore.DatabaseRestored) string {
@@ -71,5 +81,6 @@ func describeDatabaseRestored(r restore.DatabaseRestored) string {
 	case !r.Reading.Whole():
 		text = "the dump of the point " + r.Point + " was loaded into the database " + r.Database + ", but is not proven"
 	}
-	return text + lines("", r.Reading.Lines()) + "\nnot checked: the content of rows" + describeUndo(r.Undo, r.UndoDoubt)
+	return text + lines("", r.Reading.Lines()) + "\nnot checked: the content of rows" +
+		describeUndo(r.Undo, r.UndoDoubt, r.UndoUntil)
 }

@@ -15,6 +15,8 @@ type Backup struct {
 	Postgres bool       `yaml:"postgres"` // restore points also get a backup of each managed database
 	Points   Points     `yaml:"points"`   // how often, and how many stay
 	Copies   *Copies    `yaml:"copies"`   // let maintain copy restore points to store.replica
+
+	HoldAddOns bool `yaml:"holdAddOns"` // a restore keeps your charts and manifests as its backup has them
 }
 
 // Copies says how often bastide maintain copies a restore point to the replica, and how many copies stay.

@@ -236,10 +236,20 @@ func Answer(err error) *metav1.Status {
 
 // Refused says that the API server would not accept the request later either.
 func Refused(err error) bool {
+	if AdmissionIsStarting(err) {
+		return false
+	}
 	if told := Answer(err); told != nil && strings.Contains(told.Message, "failed to create typed patch object") {
 		return true // a field that the kind does not have, or a value of the wrong type
 	}
 	return apierrors.IsBadRequest(err) || apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
+}
+
+// AdmissionIsStarting reports whether an API server has answered 403 only because the caches of its admission plug-ins
+// are not filled yet. That answer has no reason or cause of its own.
+func AdmissionIsStarting(err error) bool {
+	told := Answer(err)
+	return told != nil && apierrors.IsForbidden(err) && strings.Contains(told.Message, "not yet ready to handle request")
 }
 
 // Why is the reason of an error in the API server's words, with the causes that it names.

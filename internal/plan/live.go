@@ -21,6 +21,7 @@ type Observed struct {
 	Settled bool          // false while Status is on its way to another
 	Dead    bool          // of a worker that is removed: its kubelet is silent
 	Owner   string        // who manages it, if that is not bastide
+	HeldAt  string        // the backup at whose version a restore holds an add-on, although the file differs
 	Broken  string        // why it can never become what is wanted (status error, locked); empty when it can
 	Remedy  advice.Advice // what a person can do about that, where more than the file's change helps
 	Spec    blueprint.Spec

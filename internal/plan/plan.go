@@ -74,6 +74,8 @@ type Plan struct {
 
 	Lowered []string // the rules for backups that the run lowers; they have no step, but need approval too
 
+	Explained []string // IDs of steps that the command describes itself, so that the short text leaves them out
+
 	Problems []Problem // preconditions that are not met; Make does not know them
 	Upgrade  *Plan     // what upgrade would do afterwards; only the command plan looks for it
 }

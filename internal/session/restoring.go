@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"bastide/internal/addons"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -113,4 +114,16 @@ func (s *Session) readBesideNamesakes(ctx context.Context, r Request) (*Survey, 
 		v.Inventory.AskNamesakes(ctx, v.Cloud, v.Graph)
 	}
 	return v, err
+}
+
+// noteHeldAddOns counts the held add-ons as work that the plan leaves out. A restore names them in its result instead.
+func (v *Survey) noteHeldAddOns() {
+	if v.Request.Spares {
+		return
+	}
+
+	for _, hold := range addons.HoldsIn(v.Live) {
+		v.Held = append(v.Held, hold.String())
+		v.Live.Pending = append(v.Live.Pending, hold.String())
+	}
 }

@@ -15,6 +15,8 @@ type Intent struct {
 	Token    string `json:"token,omitempty"` // the restored etcd has it too; empty if an older release wrote the entry
 	Stage    Stage  `json:"stage,omitempty"`
 
+	HoldAddOns bool `json:"holdAddOns,omitempty"`
+
 	Point PointRestore `json:"point,omitzero"` // the snapshot is that of a point, whose other parts come back too
 }
 

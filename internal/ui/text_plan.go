@@ -71,6 +71,12 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 		}
 		say(fmt.Sprintf("%s: project %s, region %s, zone %s\n", p.Estate, project, p.Place.Region, p.Place.Zone))
 	}
+	if len(p.Explained) > 0 && !t.o.Verbose {
+		if p = withoutExplained(p); p.Empty() {
+			t.result(strings.TrimSuffix(b.String(), "\n"))
+			return
+		}
+	}
 	actions, hidden := possible(p)
 	n := count(p)
 	if t.o.Verbose {
@@ -114,6 +120,16 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	}
 	t.result(b.String())
 	t.Stakes(p)
+}
+
+// withoutExplained returns what a plan does besides the steps that its command describes. Leftovers can wait for the
+// next plan.
+func withoutExplained(p plan.Plan) plan.Plan {
+	p.Strays = nil
+	p.Actions = slices.DeleteFunc(slices.Clone(p.Actions), func(a plan.Action) bool {
+		return (a.Op == plan.Create || a.Op == plan.Update || a.Op == plan.Wait) && slices.Contains(p.Explained, a.Step.ID)
+	})
+	return p
 }
 
 // nothingToDo is the last line of an empty plan.

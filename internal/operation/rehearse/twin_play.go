@@ -21,7 +21,8 @@ import (
 // playAll restores the twin, and plays the change and then the fault.
 func (t *twinRun) playAll(ctx context.Context) {
 	t.play.Files = []*os.File{t.drill.database}
-	t.run(ctx, "restore", outcome.Done, "restore", t.play.Stage.Env, "--file", "/dev/fd/3", "--yes")
+	t.run(ctx, "restore", outcome.Done, "restore", t.play.Stage.Env, "--file", "/dev/fd/3", "--yes",
+		"--hold-add-ons=false")
 	t.play.Files = nil
 	api := &rehearsal.API{Play: t.play}
 	defer api.Close()

@@ -343,6 +343,9 @@ func (r *restore) resume() string {
 	if r.NoTrial {
 		command += " --no-trial"
 	}
+	if r.HoldAddOns != nil {
+		command += fmt.Sprintf(" --hold-add-ons=%t", *r.HoldAddOns)
+	}
 	command += shell.ListFlag("--lost", r.Lost)
 	if r.Confirmed {
 		command += " --confirm " + shell.Word(r.Last.Estate.Name)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
@@ -26,6 +27,7 @@ type DatabaseRestored struct {
 	Point     string        `json:"point"`
 	Undo      string        `json:"undo,omitempty"`      // the command that brings back the content before the restore
 	UndoDoubt string        `json:"undoDoubt,omitempty"` // why that may fail
+	UndoUntil time.Time     `json:"undoUntil,omitzero"`  // no backup prunes its point before then
 	Continued bool          `json:"continued,omitempty"` // an earlier run loaded the dump, and this one loaded nothing
 	Reading   dumps.Reading `json:"reading"`
 }
@@ -66,6 +68,7 @@ func Database(ctx context.Context, e operation.Env, o Options) (none DatabaseRes
 	r.result.Point = r.entry.Point
 	if undo := r.entry.Undo().Point; undo != "" && undo != r.entry.Point {
 		r.result.Undo = r.entry.UndoCommand().String()
+		r.result.UndoUntil = undoExpiry(e.Estate, undo)
 	}
 	return r.result, nil
 }

@@ -103,7 +103,7 @@ func TestEveryCommandObeysAnUnfinishedRestoreOfADatabase(t *testing.T) {
 		t.Errorf("a point has the empty database: %+v", p)
 	}
 	record := w.state().Record
-	for _, id := range []string{first.ID, record.Database("app").Undo} {
+	for _, id := range []string{first.ID, record.Database("app").Undo().Point} {
 		if err := points.Delete(t.Context(), w.newRun(), id); !strings.Contains(fmt.Sprint(err), "an unfinished restore needs it") {
 			t.Errorf("deleting %q: %v", id, err)
 		}

@@ -8,10 +8,10 @@ import (
 	"bastide/internal/operation/restore/syncpause"
 )
 
-// gitQuestion has the sentences on Argo CD and Flux, each with the full stop and the line break that come before it.
-func (r *restore) gitQuestion(ctx context.Context, v *operation.Survey, d *Data) (text string) {
-	if d == nil || r.committed() || len(d.git.Question(nil)) == 0 {
-		return ""
+// gitQuestion returns the sentences on Argo CD and Flux.
+func (r *restore) gitQuestion(ctx context.Context, v *operation.Survey, d *Data) []string {
+	if d == nil || len(d.git.Question(nil)) == 0 {
+		return nil
 	}
 	var now argocd.Tree
 	if api, err := v.Cluster.Reach.Kubernetes(); err == nil {
@@ -20,10 +20,7 @@ func (r *restore) gitQuestion(ctx context.Context, v *operation.Survey, d *Data)
 			now, _ = argocd.List(ctx, api) // it only adds the present commits
 		}
 	}
-	for _, line := range d.git.Question(now) {
-		text += ".\n" + line
-	}
-	return text
+	return d.git.Question(now)
 }
 
 // gitResult reads back what the restored cluster has paused.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/addons"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/source"
@@ -42,7 +43,8 @@ type model struct {
 	asked, said []string
 	meanwhile   func() // happens while the user is asked
 	shown       int
-	rewritten   bool // the run has written the new volumes into its snapshot
+	rewritten   bool          // the run has written the new volumes into its snapshot
+	holds       []addons.Hold // and these
 }
 
 func (m *model) changed() {
@@ -71,6 +73,9 @@ func (m *model) run(command string) error {
 		if slices.Contains(words, "--point") {
 			o.Point = words[slices.Index(words, "--point")+1]
 			o.NoTrial = slices.Contains(words, "--no-trial")
+		}
+		if slices.Contains(words, "--hold-add-ons") {
+			o.HoldAddOns = new(true)
 		}
 		return runPhases(context.Background(), c, m, o)
 	case verb == "logs" || verb == "tag":
@@ -361,3 +366,15 @@ func (m *model) ReadBack(ctx context.Context, _ *operation.Survey) (failure, err
 	}
 	return nil, nil
 }
+
+// In the model, one add-on has had a release since each backup.
+func (m *model) CompareAddOns(*operation.Survey, *Data) (addons.BackupComparison, error) {
+	return addons.BackupComparison{Differing: []addons.Difference{{AddOn: "shop", Runs: []string{"the Job migrate"}}}}, nil
+}
+
+func (m *model) WriteHolds(_ *Data, holds []addons.Hold) error {
+	m.holds = holds
+	return nil
+}
+
+func (m *model) ReadHolds(context.Context, *operation.Survey) []addons.Hold { return m.holds }

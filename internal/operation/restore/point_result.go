@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -28,13 +29,14 @@ import (
 
 // PointRestored is what came back with etcd, as it was read afterwards.
 type PointRestored struct {
-	Volumes   int      `json:"volumes"` // claims that are bound to a volume from the point
-	Databases int      `json:"databases"`
-	WindowMS  int64    `json:"windowMs"`            // all data is of this time after the snapshot was taken
-	Undo      string   `json:"undo,omitempty"`      // the command that brings back the state before the restore
-	UndoDoubt string   `json:"undoDoubt,omitempty"` // why that may fail
-	Kept      []Kept   `json:"kept"`
-	Duties    []string `json:"duties,omitempty"` // what a person still has to do
+	Volumes   int       `json:"volumes"` // claims that are bound to a volume from the point
+	Databases int       `json:"databases"`
+	WindowMS  int64     `json:"windowMs"`            // all data is of this time after the snapshot was taken
+	Undo      string    `json:"undo,omitempty"`      // the command that brings back the state before the restore
+	UndoDoubt string    `json:"undoDoubt,omitempty"` // why that may fail
+	UndoUntil time.Time `json:"undoUntil,omitzero"`  // no backup prunes its point before then
+	Kept      []Kept    `json:"kept"`
+	Duties    []string  `json:"duties,omitempty"` // what a person still has to do
 
 	Readings  []dumps.Reading `json:"readings,omitempty"`
 	Warnings  []string        `json:"warnings,omitempty"`  // what did not come back
@@ -165,6 +167,7 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 			command = command.With("--partial")
 		}
 		r.Undo = command.String()
+		r.UndoUntil = undoExpiry(s.env.Estate, undo.ID)
 		r.UndoDoubt = s.entry.Undo().Doubt
 		r.Kept = append(r.Kept, Kept{What: "the restore point " + undo.ID, Monthly: undo.Monthly,
 			Delete: advice.Bastide("backup", "delete", advice.Env, undo.ID).String(), Why: "the undo needs it"})

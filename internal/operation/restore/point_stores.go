@@ -162,11 +162,7 @@ func (s *pointStores) TryDumps(ctx context.Context) ([]string, error) {
 }
 
 func (s *pointStores) Describe() []string {
-	var lines []string
-	if len(s.point.Volumes) > 0 {
-		lines = append(lines, "The claims get new volumes, and the old volumes stay")
-	}
-	lines = append(lines, s.databases.describe()...)
+	lines := s.databases.describe()
 	if !s.entry.UndoSettled() {
 		lines = append(lines, lateWriters(s.env.Estate, s.databases.replaced().Point)...)
 	}

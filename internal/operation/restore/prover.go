@@ -4,10 +4,14 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/dumps"
+	"bastide/internal/operation/backup/moment"
 	"bastide/internal/operation/backup/points"
+	"bastide/internal/operation/backup/retention"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/store/restores"
@@ -131,4 +135,13 @@ func notSaved(failure error) error {
 		why, do = outcome.Explain(told.error)
 	}
 	return outcome.Fail(outcome.NothingDeleted, "the present state could not be saved: "+why, do)
+}
+
+// undoExpiry returns the time after which an undo point may be pruned. It is zero if the file prunes no points.
+func undoExpiry(e *estate.Estate, point string) time.Time {
+	taken, isTime := moment.Parse(point)
+	if !isTime || !e.TakesPoints() {
+		return time.Time{}
+	}
+	return taken.Add(retention.UndoLife(e.Backup.Points.Retention()))
 }

@@ -3,17 +3,14 @@ package restore
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"bastide/internal/operation"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
-	"bastide/internal/talos/diagnosis"
 )
 
 // propose is the proposal of a phase. The first one shows the whole restore and asks for all of it. The later
@@ -35,21 +32,25 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []Change
+	var addOns addOnChanges
 	d := cmp.Or(r.better(m), r.source)
 	if d != nil && !r.committed() {
 		changes = r.target.Compare(ctx, v, d, r.wish())
+		addOns = r.compareAddOns(v, d)
 	}
+	if addOns.unknown != nil && r.holdsAddOns() {
+		return nil, cannotHold(addOns.unknown)
+	}
+
 	p.Show = func() {
-		shown := r.shown(v, r.better(m))
+		shown := r.shown(v, r.better(m), addOns)
 		r.scope.hold(shown.Planned)
 		r.Target.Show(withLosses(shown, changes))
 		r.show(changes)
 	}
-	p.Preface = r.outcome(v.Etcd, m) + r.gitQuestion(ctx, v, d) + r.revivedBy(ctx, v, d).question()
-	if v.Team.FileIsOld() {
-		p.Preface += ".\n" + staleFileWarning
-	}
+	p.Preface = strings.Join(r.cautions(ctx, v, m, addOns), ".\n")
 	p.Question = "Restore " + v.Estate.Name + "?"
 	deletes := !r.committed() && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0 || r.Point != "")
 	if deletes && !r.Confirmed {
@@ -65,18 +66,15 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	}), nil
 }
 
-const staleFileWarning = "Your file is older than the one that was applied last, and the nodes and add-ons will get " +
-	"its settings. If you can, update your checkout first"
-
 // shown is the survey with the plan of the whole restore. What only etcd could tell comes back with its data.
 // next is the data of a member that takes the place of the snapshot, if any does.
-func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
+func (r *restore) shown(v *operation.Survey, next *Data, addOns addOnChanges) *operation.Survey {
 	whole := *v
 	whole.Survey = withoutRemovedNodes(*v.Survey)
 	whole.Planned.Actions = slices.Clone(v.Planned.Actions)
 	for i, a := range whole.Planned.Actions {
 		if a.Step.Kind == blueprint.KindAddOn && (!r.committed() || operation.Begins(v.Planned)) {
-			whole.Planned.Actions[i] = addOnAfterRestore(v, a)
+			whole.Planned.Actions[i] = addOnAfterRestore(v, a, addOns)
 		} else if r.point.stops(v, a) {
 			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
 				Reason: "it is off while the data is replaced"}
@@ -88,7 +86,22 @@ func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 				nil
 		}
 	}
+	whole.Planned.Explained = r.routineSteps(v)
 	return &whole
+}
+
+// routineSteps returns the IDs of the steps that every such restore has. The table and the cautions describe those.
+func (r *restore) routineSteps(v *operation.Survey) (ids []string) {
+	if r.committed() { // what is left is known in detail
+		return nil
+	}
+
+	for _, a := range v.Planned.Actions {
+		if slices.Contains(etcdKinds, a.Step.Kind) || r.point.stops(v, a) {
+			ids = append(ids, a.Step.ID)
+		}
+	}
+	return ids
 }
 
 // withoutRemovedNodes keeps the price from promising a saving for the nodes that the file lacks.
@@ -102,9 +115,12 @@ func withoutRemovedNodes(v session.Survey) *session.Survey {
 }
 
 // addOnAfterRestore returns the step of an add-on for the question. Only the restored cluster can tell its changes.
-func addOnAfterRestore(v *operation.Survey, a plan.Action) plan.Action {
+func addOnAfterRestore(v *operation.Survey, a plan.Action, addOns addOnChanges) plan.Action {
 	if _, inFile := v.Graph.Step(a.Step.ID); !inFile {
 		return a
+	}
+	if addOns.holds(a.Step.Name) {
+		return plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.None, Reason: "it is held as the backup has it"}
 	}
 	return plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.None, Reason: "it is applied as the file has it"}
 }
@@ -128,65 +144,3 @@ func withLosses(v *operation.Survey, changes []Change) *operation.Survey {
 // etcdKinds are the steps that cannot be read before etcd runs with its new data.
 var etcdKinds = []blueprint.Kind{blueprint.KindEtcdBootstrap, blueprint.KindEtcdMembers, blueprint.KindKubernetesNodes,
 	blueprint.KindAddOn}
-
-// outcome says which data the cluster will have, and what is lost.
-func (r *restore) outcome(s diagnosis.State, m members) string {
-	var text []string
-	say := func(format string, args ...any) { text = append(text, fmt.Sprintf(format, args...)) }
-	next := r.better(m)
-	d := cmp.Or(next, r.source)
-	switch {
-	case r.committed():
-		return "the cluster has the data of the snapshot " + d.describe() + " already; restore finishes its work"
-	case s.Works():
-		say("The cluster works now. This takes it back to the snapshot %s. Everything written since is gone from it",
-			d.describe())
-	case next != nil:
-		say("This goes on with the data that a member still has: %s. Anything that was written later is lost", d.describe())
-	case d != nil:
-		say("The cluster will have the data of the snapshot %s. Everything written since is gone from it", d.describe())
-	default:
-		say("There is no snapshot, and no data that can be read now. All of it may be lost")
-	}
-	if next != nil && next != m.good {
-		say("etcd calls that data corrupt, but there is no other")
-	} else if next == nil && d != nil && d.corrupt {
-		say("That snapshot was taken during the alarm CORRUPT; --at chooses an earlier one")
-	}
-	if r.Point != "" {
-		text = append(text, r.point.stores.Describe()...)
-	}
-	text = append(text, r.displaced()...)
-	switch newer := m.newest != nil && m.newest != next && m.newest.NewerThan(d.Data); {
-	case r.Rebuild != "", r.point.inherited: // there is nothing to save
-	case newer && r.Unsaved, s.Works() && r.Unsaved, r.Point != "" && r.Unsaved:
-		say("The present data is lost if it cannot be saved")
-	case r.Point != "":
-		say("bastide first saves the present state as a restore point")
-	case newer:
-		say("bastide first saves the newer data of %s as a snapshot", m.newest.describe())
-	case s.Works():
-		say("bastide first saves the present data as a snapshot")
-	}
-	if starts := strings.Join(s.In(down...), ", "); starts != "" && r.rescues() {
-		say("restore first starts %s. If that brings the cluster back, it ends there; if that brings newer data, "+
-			"it uses that", starts)
-	}
-	if len(r.aside) > 0 {
-		say("%s: the server goes, and the disks are set aside. What only they have is not in the cluster",
-			strings.Join(r.aside, ", "))
-	}
-	if resets := slices.Concat(s.In(holders...), s.In(down...)); len(resets) > 0 {
-		say("Everything in /var is deleted on %s", strings.Join(resets, ", "))
-	}
-	text = append(text, r.scope.describe()...)
-	text = append(text, cmp.Or(d, &Data{}).deletions.describe()...)
-	if d != nil && d.note != "" {
-		say("%s", d.note)
-	}
-	return strings.Join(text, ".\n")
-}
-
-func (d *Data) describe() string {
-	return fmt.Sprintf("%s (revision %d, of %s UTC)", d.Name, d.Revision, d.Time.UTC().Format(time.DateTime))
-}

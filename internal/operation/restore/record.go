@@ -111,6 +111,7 @@ func (r *restore) writeEntry(ctx context.Context) error {
 	default:
 		r.entry.UseSnapshot(restores.Source{Snapshot: r.source.ID, Replica: r.fromReplica()})
 	}
+	r.entry.HoldAddOns = r.holdsAddOns()
 	if r.entry.Equal(r.written) {
 		return nil
 	}

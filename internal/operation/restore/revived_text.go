@@ -9,8 +9,8 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// question has the sentences for the question, each with the full stop and the line break that come before it.
-func (r Revived) question() (text string) {
+// question returns the sentences for the question.
+func (r Revived) question() []string {
 	lines := r.Warnings()
 	if r.Doubt != "" {
 		lines = append(lines, advice.Sayf(
@@ -20,10 +20,10 @@ func (r Revived) question() (text string) {
 	for _, duty := range r.Duties() {
 		lines = append(lines, "after the restore, "+duty)
 	}
-	for _, line := range lines {
-		text += ".\n" + strings.ToUpper(line[:1]) + line[1:]
+	for i, line := range lines {
+		lines[i] = strings.ToUpper(line[:1]) + line[1:]
 	}
-	return text
+	return lines
 }
 
 // Warnings fit both the question and the result.

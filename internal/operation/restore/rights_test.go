@@ -119,20 +119,21 @@ func TestRestoreNamesLeaversAndWhatIsValidAgain(t *testing.T) {
 	d := yesterday(t, map[string][]byte{})
 	now := &credentials{accounts: map[string]types.UID{"acme/deploy": "new", "acme/same": "old"},
 		secrets: map[string]map[string][]byte{"acme/same": {"key": []byte("sesame")}, "shop/password": {"key": []byte("new")}}}
-	wantWords(t, review(d, snapshot.Keys{}, now).question(),
+	wantWords(t, strings.Join(review(d, snapshot.Keys{}, now).question(), "."),
 		": ada, cleo, dan, otto, the group former, the group leaves, tom; the cluster starts without",
 		"valid again: acme/deploy, lab/robot.", "sets them: shop/password.", "-n acme delete serviceaccount deploy`",
 		"-n shop edit secret password`", "!sesame", "!could not")
 	now.filled = now.secrets
-	wantWords(t, review(d, snapshot.Keys{}, now).question(), "!shop/password")
-	wantWords(t, review(d, snapshot.Keys{}, nil).question(), "could not compare", "acme/deploy, acme/same, lab/robot.", "!shop")
+	wantWords(t, strings.Join(review(d, snapshot.Keys{}, now).question(), "."), "!shop/password")
+	wantWords(t, strings.Join(review(d, snapshot.Keys{}, nil).question(), "."), "could not compare",
+		"acme/deploy, acme/same, lab/robot.", "!shop")
 }
 
 func TestAnUnreadableBindingStopsNoRestore(t *testing.T) {
 	const locked = "rolebindings/locked/" + tenant.MembersName
 	d := yesterday(t, map[string][]byte{locked: []byte("k8s:enc:kms:v2:other:")})
 	wantWords(t, objectsBelow(t, d, "rolebindings/"), ":uma:", "!:tom:")
-	wantWords(t, review(d, snapshot.Keys{}, nil).question(), locked, "takes rights away first", "!starts without")
+	wantWords(t, strings.Join(review(d, snapshot.Keys{}, nil).question(), "."), locked, "takes rights away first", "!starts without")
 
 	failing := staleRights{objects: []string{locked}}
 	must(t, failing.remove(&estate.Estate{}, d.file, snapshot.Keys{}))

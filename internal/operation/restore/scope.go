@@ -126,13 +126,15 @@ func leftAlone(a plan.Action) plan.Action {
 }
 
 // describe returns the sentences of the question about what the file lacks.
-func (s scope) describe() []string {
+func (s scope) describe(lacksObjects bool) (lines []string) {
 	exceptions := "the rights of people, and the settings of tenants"
 	if s.moved {
 		exceptions = "the edge, " + exceptions
 	}
 
-	lines := []string{"What the backup has and the file lacks is not deleted, except " + exceptions}
+	if lacksObjects {
+		lines = append(lines, "What the backup has and the file lacks is not deleted, except "+exceptions)
+	}
 	if len(s.workers) > 0 {
 		lines = append(lines, "The file lacks these workers, which stay too: "+strings.Join(s.workers, ", "))
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/addons"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/source"
@@ -41,6 +42,11 @@ type Target interface {
 	Review(ctx context.Context, running *operation.Survey, d *Data) Revived
 	// Compare says what becomes of each claim and database with that data.
 	Compare(context.Context, *operation.Survey, *Data, source.Request) []Change
+	// CompareAddOns says which add-ons of the file differ from that data.
+	CompareAddOns(*operation.Survey, *Data) (addons.BackupComparison, error)
+	// WriteHolds replaces the holds in prepared data, and ReadHolds returns those of the running cluster.
+	WriteHolds(*Data, []addons.Hold) error
+	ReadHolds(context.Context, *operation.Survey) []addons.Hold
 	// Token returns a text that no earlier call returned.
 	Token() string
 	// Refresh gives bastide's controllers in prepared data the present place, keys and servers.

@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/operation/guard"
@@ -15,14 +14,6 @@ import (
 func lateWriters(e *estate.Estate, replaced store.Point) (lines []string) {
 	if e.ControlPlane.Workloads && len(replaced.Volumes)+len(replaced.Databases) > 0 {
 		lines = append(lines, "Stop your pods on control plane nodes first, or the undo lacks their last writes")
-	}
-	var names []string
-	for _, db := range replaced.Databases {
-		names = append(names, db.Name)
-	}
-	if len(names) > 0 {
-		lines = append(lines, "If clients outside the cluster use "+strings.Join(names, ", ")+
-			", stop them first, or the undo lacks their last writes")
 	}
 	return lines
 }

@@ -21,7 +21,7 @@ func TestTheQuestionNamesWritersThatNoRestoreStops(t *testing.T) {
 	e := &estate.Estate{}
 	volumes := store.Point{Volumes: []store.PointVolume{{}}}
 	wantWords(t, fmt.Sprint(lateWriters(e, volumes)), "[]")
-	wantWords(t, fmt.Sprint(lateWriters(e, store.Point{Databases: []store.PointDatabase{{Name: "app"}}})), "cluster use app", "!control plane")
+	wantWords(t, fmt.Sprint(lateWriters(e, store.Point{Databases: []store.PointDatabase{{Name: "app"}}})), "[]")
 	e.ControlPlane.Workloads = true
 	wantWords(t, fmt.Sprint(lateWriters(e, volumes)), "control plane", "!outside")
 }

@@ -1,9 +1,11 @@
 package status
 
 import (
+	"bastide/internal/addons"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store/restores"
+	"slices"
 )
 
 // UnfinishedRestores returns a problem for each restore that needs a command.
@@ -55,5 +57,15 @@ func (j *judge) restores(diagnosed problem.Cause) {
 		if !ofCluster || diagnosed != problem.RestoreUnfinished {
 			j.add(ranked(rankControlPlane, p), when(ofCluster && !j.ControlPlane.Works(), j.control))
 		}
+	}
+}
+
+// heldAddOns reports the add-ons that a restore keeps from following the file.
+func (j *judge) heldAddOns() {
+	for _, hold := range addons.HoldsIn(j.Survey.Live) {
+		j.add(newFinding(rankFile, problem.DiffersFromFile, "the hold of "+hold.AddOn, hold.State()).advise(hold.Advice()))
+		j.out.Pending = slices.DeleteFunc(slices.Clone(j.out.Pending), func(line string) bool {
+			return line == hold.String()
+		})
 	}
 }

@@ -141,6 +141,7 @@ func (j *judge) brokenResources() {
 
 // clusterSteps adds what differs from the file in the cluster, or could not be read there.
 func (j *judge) clusterSteps() {
+	j.heldAddOns()
 	unseen := cmp.Or(j.api, j.stopped) // why Kubernetes could not be read
 	for _, a := range j.actions {
 		if a.Step.Kind == blueprint.KindKubernetesNodes { // some add-ons come before it

@@ -89,6 +89,8 @@ type Entry struct {
 	Claims    []string
 	As        string // the name of the new claim
 
+	HoldAddOns bool // a restore of the cluster keeps the applications as its source has them
+
 	kind  Kind
 	step  Step
 	token string

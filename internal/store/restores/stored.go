@@ -65,7 +65,8 @@ func clusterFrom(i store.Intent) Entry {
 	}
 
 	p := i.Point
-	e := Entry{token: i.Token, stop: p.Stop, tried: p.Tried, undo: Undo{p.Undo, p.Doubt}, saved: p.Saved}
+	e := Entry{token: i.Token, stop: p.Stop, tried: p.Tried, undo: Undo{p.Undo, p.Doubt}, saved: p.Saved,
+		HoldAddOns: i.HoldAddOns}
 	if p.Skipped != "" {
 		e.skipped = strings.Split(p.Skipped, ",")
 	}
@@ -116,7 +117,8 @@ func (e Entry) Continued(token string) Entry {
 }
 
 func (e Entry) storedCluster() store.Intent {
-	i := store.Intent{Newest: e.kind == Rescue, Snapshot: e.Snapshot, File: e.File, Token: e.token}
+	i := store.Intent{Newest: e.kind == Rescue, Snapshot: e.Snapshot, File: e.File, Token: e.token,
+		HoldAddOns: e.HoldAddOns}
 	if e.token != "" { // the entry of an older release goes back as it was
 		i.Stage = e.storedStage()
 	}

@@ -17,6 +17,9 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 // ahead is how far a restored cluster's revisions are ahead of the snapshot, at least. Kubelets and
@@ -42,13 +45,30 @@ func (k Keys) Mark(f *os.File, namespace, name string, data map[string]string, n
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "data": data, "metadata": map[string]any{
-		"namespace": namespace, "name": name, "uid": uuid.NewString(), "creationTimestamp": now.UTC().Format(time.RFC3339)}})
+	mark := core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Data: data}
+	return k.put(f, mark, mvcc.Revision{Main: nextRevision(facts.Revision, now)}, now)
+}
+
+// PutConfigMap adds a ConfigMap to a snapshot that Mark has prepared, or replaces the one of that name.
+func (k Keys) PutConfigMap(f *os.File, m core.ConfigMap, now time.Time) error {
+	facts, err := Inspect(f)
 	if err != nil {
 		return err
 	}
-	next := mvcc.Revision{Main: nextRevision(facts.Revision, now)}
-	pair, err := proto.Marshal(&mvccpb.KeyValue{Key: fmt.Appendf(nil, "/registry/configmaps/%s/%s", namespace, name), Value: text,
+	return k.put(f, m, mvcc.Revision{Main: facts.Revision + 1}, now)
+}
+
+func (k Keys) put(f *os.File, m core.ConfigMap, next mvcc.Revision, now time.Time) error {
+	m.TypeMeta = metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}
+	m.UID = types.UID(uuid.NewString())
+	m.CreationTimestamp = metav1.NewTime(now)
+	text, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+
+	key := fmt.Appendf(nil, "/registry/configmaps/%s/%s", m.Namespace, m.Name)
+	pair, err := proto.Marshal(&mvccpb.KeyValue{Key: key, Value: text,
 		CreateRevision: next.Main, ModRevision: next.Main, Version: 1})
 	if err != nil {
 		return err

@@ -115,13 +115,14 @@ func (d Databases) rightsFor(db store.PointDatabase, before map[string]string) (
 // describeRights says for the question of a restore what becomes of the users' rights.
 func (d Databases) describeRights(s State, dump Dump) (lines []string) {
 	r := d.rightsFor(dump.PointDatabase, s.PermissionsBefore(dump.PointDatabase))
-	line := "Users get the rights in " + dump.Name + " that they had at the point. Just before that, their permission " +
-		"applies to all tables; the result names each table where it stays so"
-	if r.unknown != nil {
-		line = "Users may gain rights in " + dump.Name + ": their permission applies to all tables again, because " +
-			r.unknown.Error() + ". Repeat your own GRANT and REVOKE afterwards"
+	switch {
+	case r.unknown != nil:
+		lines = append(lines, "Users may gain rights in "+dump.Name+": their permission applies to all tables again, "+
+			"because "+r.unknown.Error()+". Repeat your own GRANT and REVOKE afterwards")
+	case len(r.permissions) > 1: // nothing is hidden from a single user
+		lines = append(lines, "For a moment, each user's permission applies to all tables of "+dump.Name+
+			"; then they get the rights of the point")
 	}
-	lines = append(lines, line)
 	for _, user := range r.changed {
 		lines = append(lines, "The user "+user+" had the permission "+cmp.Or(r.point.Permissions[user], permitNothing)+
 			" then, and gets today's for all tables: "+cmp.Or(r.permissions[user], permitNothing))

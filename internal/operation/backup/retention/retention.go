@@ -91,10 +91,15 @@ func (s series) firstOfEach(span time.Duration) (found series) {
 	return found
 }
 
+// UndoLife returns how long an undo point stays at least.
+func UndoLife(wanted estate.Retention) time.Duration {
+	return time.Duration(wanted.Keep) * wanted.Every
+}
+
 func (s series) youngUndos(wanted estate.Retention) series {
 	return s.where(func(b Backup) bool {
 		age := max(0, s[len(s)-1].At.Sub(b.At))
-		return b.Undo && age < time.Duration(wanted.Keep)*wanted.Every
+		return b.Undo && age < UndoLife(wanted)
 	})
 }
 

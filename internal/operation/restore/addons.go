@@ -1,0 +1,130 @@
+package restore
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"bastide/internal/addons"
+	"bastide/internal/kube"
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
+	"bastide/internal/outcome"
+	"bastide/internal/talos/snapshot"
+)
+
+// holdsAddOns reports whether the restore keeps the applications as its source has them. The file's default is only for
+// going back in time: a rescue or a rebuild follows the loss of servers, and not a bad release.
+func (r *restore) holdsAddOns() bool {
+	switch {
+	case r.HoldAddOns != nil:
+		return *r.HoldAddOns
+	case r.earlier.Exists():
+		return r.earlier.HoldAddOns
+	}
+
+	file := r.Last.Estate.Backup
+	return file != nil && file.HoldAddOns && !r.rescues() && !r.scope.moved
+}
+
+// addOnChanges says what a restore does to the add-ons that differ from its source.
+type addOnChanges struct {
+	addons.BackupComparison
+	unknown error
+}
+
+// compareAddOns adds the holds of this restore to those that the data has already.
+func (r *restore) compareAddOns(v *operation.Survey, d *Data) (c addOnChanges) {
+	c.BackupComparison, c.unknown = r.target.CompareAddOns(v, d)
+	for _, diff := range c.Differing {
+		if r.holdsAddOns() && !c.holds(diff.AddOn) {
+			c.Holds = append(c.Holds, addons.Hold{AddOn: diff.AddOn, Backup: d.Name})
+		}
+	}
+	return c
+}
+
+func (c addOnChanges) holds(addOn string) bool {
+	return slices.ContainsFunc(c.Holds, func(h addons.Hold) bool { return h.AddOn == addOn })
+}
+
+// describe returns the sentences of the question about the add-ons that are held, and about those that are applied.
+func (c addOnChanges) describe() (held, applied []string) {
+	if c.unknown != nil {
+		return nil, []string{"Your add-ons could not be compared with the backup, so their Jobs and hooks may run: " +
+			c.unknown.Error()}
+	}
+
+	for _, diff := range c.Differing {
+		text := "The add-on " + diff.AddOn + " differs from the backup"
+		if diff.New {
+			text = "The add-on " + diff.AddOn + " is newer than the backup"
+		}
+
+		switch runs := few(diff.Runs); {
+		case c.holds(diff.AddOn) && runs != "":
+			held = append(held, text+", and is held back, so the restore does not run "+runs)
+		case c.holds(diff.AddOn):
+			held = append(held, text+", and is held back")
+		case runs != "":
+			applied = append(applied, text+", and is applied as the file has it, which runs "+runs)
+		default:
+			applied = append(applied, text+", and is applied as the file has it")
+		}
+	}
+
+	if len(applied) > 0 {
+		applied = append(applied, "If a release did the damage, revert the file first, or add --hold-add-ons")
+	}
+	return held, applied
+}
+
+// writeHolds puts the holds into the data with which etcd is about to start.
+func (r *restore) writeHolds(v *operation.Survey) error {
+	if !r.holdsAddOns() {
+		return nil
+	}
+
+	c := r.compareAddOns(v, r.source)
+	if c.unknown != nil || len(c.Holds) == 0 {
+		return cannotHold(c.unknown)
+	}
+	return cannotHold(r.target.WriteHolds(r.source, c.Holds))
+}
+
+// cannotHold explains a failure, and returns nil without one.
+func cannotHold(failure error) error {
+	if failure == nil {
+		return nil
+	}
+	return outcome.Fail("could not hold the add-ons as the backup has them", failure.Error(),
+		"revert them in the file, and run the command again with --hold-add-ons=false")
+}
+
+func (c cluster) CompareAddOns(v *operation.Survey, d *Data) (addons.BackupComparison, error) {
+	keys, err := backup.KeysOf(c.Session)
+	if err != nil {
+		return addons.BackupComparison{}, err
+	}
+
+	return v.AddOns.CompareWithBackup(func(chosen func(string) bool) ([]*kube.Object, error) {
+		objects, _, err := snapshot.Objects(d.file, keys, chosen)
+		return objects, err
+	})
+}
+
+func (c cluster) WriteHolds(d *Data, holds []addons.Hold) error {
+	keys, err := backup.KeysOf(c.Session)
+	if err != nil {
+		return err
+	}
+	return keys.PutConfigMap(d.file, addons.HoldsConfigMap(holds), time.Now())
+}
+
+func (c cluster) ReadHolds(ctx context.Context, v *operation.Survey) []addons.Hold {
+	holds, err := v.AddOns.Holds(ctx)
+	if err != nil {
+		c.Notice("not checked: which add-ons are held, which status tells you too: " + err.Error())
+	}
+	return holds
+}

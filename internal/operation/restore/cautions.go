@@ -1,0 +1,129 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/operation"
+	"bastide/internal/talos/diagnosis"
+)
+
+const staleFileWarning = "Your file is older than the one that was applied last, and the nodes and add-ons will get " +
+	"its settings. If you can, update your checkout first"
+
+// cautions returns the sentences between the table and the prompt. The first says what the restore does. The others are
+// those that apply, in rising order of harm.
+func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, addOns addOnChanges) []string {
+	d := cmp.Or(r.better(m), r.source)
+	var staleFile []string
+	if v.Team.FileIsOld() {
+		staleFile = []string{staleFileWarning}
+	}
+
+	if r.committed() {
+		summary := "the cluster has the data of the snapshot " + d.describe() + " already; restore finishes its work"
+		return slices.Concat([]string{summary}, r.revivedBy(ctx, v, d).question(), staleFile)
+	}
+
+	var stores []string
+	if r.Point != "" {
+		stores = r.point.stores.Describe()
+	}
+	saved, unsaved := r.describeUndo(v.Etcd, m)
+	held, applied := addOns.describe()
+
+	return slices.Concat(
+		[]string{r.describeSource(v.Etcd, m)},
+		saved,
+		held,
+		r.scope.describe(addOns.FileLacks || addOns.unknown != nil),
+		r.describeNodes(v.Etcd),
+		r.displaced(),
+		stores,
+		r.gitQuestion(ctx, v, d),
+		r.revivedBy(ctx, v, d).question(),
+		staleFile,
+		r.doubtsAboutSource(m),
+		applied,
+		unsaved,
+	)
+}
+
+// describeSource says which data the cluster will have, and what is lost.
+func (r *restore) describeSource(s diagnosis.State, m members) string {
+	const lost = ". Everything written since is gone from it"
+
+	switch next := r.better(m); {
+	case s.Works():
+		return "The cluster works now. This takes it back to the snapshot " + cmp.Or(next, r.source).describe() + lost
+	case next != nil:
+		return "This goes on with the data that a member still has: " + next.describe() +
+			". Anything that was written later is lost"
+	case r.source != nil:
+		return "The cluster will have the data of the snapshot " + r.source.describe() + lost
+	}
+	return "There is no snapshot, and no data that can be read now. All of it may be lost"
+}
+
+// doubtsAboutSource says what is wrong with that data.
+func (r *restore) doubtsAboutSource(m members) []string {
+	next := r.better(m)
+	d := cmp.Or(next, r.source, &Data{})
+
+	lines := d.deletions.describe()
+	if d.note != "" {
+		lines = append(lines, d.note)
+	}
+	if next != nil && next != m.good {
+		lines = append(lines, "etcd calls that data corrupt, but there is no other")
+	} else if next == nil && d.corrupt {
+		lines = append(lines, "That snapshot was taken during the alarm CORRUPT; --at chooses an earlier one")
+	}
+	return lines
+}
+
+// describeUndo says how the present data is saved, or else that it may be lost.
+func (r *restore) describeUndo(s diagnosis.State, m members) (saved, unsaved []string) {
+	next := r.better(m)
+	newer := m.newest != nil && m.newest != next && m.newest.NewerThan(cmp.Or(next, r.source).Data)
+	hasData := newer || s.Works() || r.Point != ""
+
+	switch {
+	case !hasData, r.Rebuild != "", r.point.inherited:
+		return nil, nil
+	case r.Unsaved:
+		return nil, []string{"The present data is lost if it cannot be saved"}
+	case r.Point != "" && len(r.source.point.Databases) > 0:
+		return []string{"bastide first saves the present state as a restore point. Stop database clients outside the " +
+			"cluster, or it lacks their last writes"}, nil
+	case r.Point != "":
+		return []string{"bastide first saves the present state as a restore point"}, nil
+	case newer:
+		return []string{"bastide first saves the newer data of " + m.newest.describe() + " as a snapshot"}, nil
+	}
+	return []string{"bastide first saves the present data as a snapshot"}, nil
+}
+
+// describeNodes says what happens to the control plane nodes.
+func (r *restore) describeNodes(s diagnosis.State) (lines []string) {
+	if starts := strings.Join(s.In(down...), ", "); starts != "" && r.rescues() {
+		lines = append(lines, "restore first starts "+starts+". If that brings the cluster back, it ends there; "+
+			"if that brings newer data, it uses that")
+	}
+	if len(r.aside) > 0 {
+		lines = append(lines, strings.Join(r.aside, ", ")+": the server goes, and the disks are set aside. "+
+			"What only they have is not in the cluster")
+	}
+	if resets := slices.Concat(s.In(holders...), s.In(down...)); len(resets) > 0 {
+		lines = append(lines, "Everything in /var is deleted on "+strings.Join(resets, ", "))
+	}
+	return lines
+}
+
+func (d *Data) describe() string {
+	return fmt.Sprintf("%s (revision %d, of %s UTC)", d.Name, d.Revision, d.Time.UTC().Format(time.DateTime))
+}
