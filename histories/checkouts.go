@@ -63,7 +63,7 @@ func (c *checkouts) applied(w *workingCopy, passed bool) {
 	}
 }
 
-// pullSecrets gives the current checkout the files that another has encrypted anew, and the keys that open them.
+// pullSecrets gives the current checkout the files that another has encrypted again, and the keys that open them.
 func (c *checkouts) pullSecrets(from *workingCopy) error {
 	to := c.current()
 	to.keys = slices.Concat(from.keys, to.keys)

@@ -3,13 +3,19 @@
 //   - a statement in the head of an if or a switch, whose result the condition does not ask about;
 //   - an assignment of three values or more, or of two of which one has a call.
 //
-// Like that linter, it reads only the lines that are newer than a commit:
+// It also finds expressions whose order a reader has to guess:
 //
-//	go run ./lint COMMIT
+//   - && mixed with || without brackets;
+//   - cmp.Or with a later argument that takes a context, which looks as if an earlier error would stop that call.
+//
+// Like that linter, it reads only the lines that are newer than a commit, with one commit for each group of rules:
+//
+//	go run ./lint STATEMENTS EXPRESSIONS
 package main
 
 import (
 	"fmt"
+	"go/ast"
 	"go/parser"
 	"go/token"
 	"log"
@@ -24,13 +30,21 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) != 2 {
-		log.Fatal("usage: go run ./lint COMMIT")
+	if len(os.Args) != 3 {
+		log.Fatal("usage: go run ./lint COMMIT COMMIT")
 	}
+
+	if report(os.Args[1], findings)+report(os.Args[2], unclearExpressions) > 0 {
+		os.Exit(1)
+	}
+}
+
+// report prints what some rules find in the lines that are newer than a commit, and returns the count.
+func report(commit string, rules func(*ast.File) []finding) (count int) {
 	diff, err := exec.Command("git", "diff", "--find-renames", "--unified=0", "--no-prefix", "--no-color", "--no-ext-diff",
-		os.Args[1], "--", "*.go").Output()
+		commit, "--", "*.go").Output()
 	if err != nil {
-		log.Fatalf("git diff %s: %v", os.Args[1], err)
+		log.Fatalf("git diff %s: %v", commit, err)
 	}
 	added := addedLines(string(diff))
 	untracked, err := exec.Command("git", "ls-files", "--others", "--exclude-standard", "--", "*.go").Output()
@@ -40,23 +54,20 @@ func main() {
 	for name := range strings.Lines(string(untracked)) {
 		added[strings.TrimSpace(name)] = nil // all its lines are new
 	}
-	failed := false
 	for _, name := range slices.Sorted(maps.Keys(added)) {
 		set := token.NewFileSet()
 		file, err := parser.ParseFile(set, name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			log.Fatal(err)
 		}
-		for _, f := range findings(file) {
+		for _, f := range rules(file) {
 			if at := set.Position(f.at); added[name] == nil || added[name][at.Line] {
 				fmt.Printf("%s: %s\n", at, f.text)
-				failed = true
+				count++
 			}
 		}
 	}
-	if failed {
-		os.Exit(1)
-	}
+	return count
 }
 
 var hunk = regexp.MustCompile(`^@@ -\S+ \+(\d+)`)

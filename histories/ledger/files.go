@@ -57,7 +57,7 @@ func (l *Ledger) noteUnusable(c Command) {
 
 	for _, p := range a.all {
 		named := !p.listed || strings.Contains(c.Question.Notes, p.ID)
-		p.announced = p.announced || named && !p.fits(c.File)
+		p.announced = p.announced || (named && !p.fits(c.File))
 	}
 }
 

@@ -78,7 +78,7 @@ func (l *Ledger) judgeTable(c Command, now Reading) error {
 			want = []Value{l.held[s]}
 		}
 
-		unknown := slices.ContainsFunc(want, func(v Value) bool { return !v.IsData() || c.Restore.Partial && v.poisoned() })
+		unknown := slices.ContainsFunc(want, func(v Value) bool { return !v.IsData() || (c.Restore.Partial && v.poisoned()) })
 		if len(want) > 0 && !unknown && !slices.Contains(want, now.Values[s]) {
 			return TableRule.Broken("%s has %s instead of %s", s, now.Values[s], want)
 		}

@@ -168,7 +168,7 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 	l.giveUp(c)
 	faults := []error{l.judgeKept(now, c.Question.Deletes), l.judgeTable(c, now), l.judgeNewest(c, now),
 		l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c)}
-	l.destroyed = l.destroyed || c.Name == "destroy" && !c.refused()
+	l.destroyed = l.destroyed || (c.Name == "destroy" && !c.refused())
 	restoring := c.Restore.Stores
 	if len(restoring) > 0 {
 		faults = append(faults, l.judgeFailure(c))

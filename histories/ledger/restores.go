@@ -174,7 +174,7 @@ func (l *Ledger) begin(s Store, r Restore) *attempt {
 	}
 	whole := slices.Contains(r.Stores, Etcd)
 	a.whole = whole
-	a.waived = a.waived || r.Waived || r.OnlyEtcd || l.destroyed && s != Database
+	a.waived = a.waived || r.Waived || r.OnlyEtcd || (l.destroyed && s != Database)
 	a.unbound = a.unbound || r.OnlyEtcd
 	a.point = r.Asked
 	point := cmp.Or(r.Source, r.Asked)

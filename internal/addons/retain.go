@@ -67,7 +67,10 @@ func (g *volumeGuard) scaledAway(ctx context.Context, o, have *kube.Object) ([]r
 	if final(err) { // the change itself is refused too, with its remedy
 		return nil, nil
 	}
-	if err := cmp.Or(err, g.read(ctx)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := g.read(ctx); err != nil {
 		return nil, err
 	}
 
@@ -89,14 +92,17 @@ func asStatefulSet(o *kube.Object) *apps.StatefulSet {
 // retainOwned retains the volumes of the claims that an object owns, before that is deleted.
 func (g *volumeGuard) retainOwned(ctx context.Context, have *kube.Object) error {
 	claims, err := g.ownedBy(ctx, have)
-	return cmp.Or(err, reclaim.Retain(ctx, g.api, claims))
+	if err != nil {
+		return err
+	}
+	return reclaim.Retain(ctx, g.api, claims)
 }
 
 // prepareScaleDown retains the volumes of the replicas that an object removes, before that is applied. A run that
 // prunes nothing leaves such an object as it is.
 func (r *rollout) prepareScaleDown(ctx context.Context, o, have *kube.Object) (apply bool, err error) {
 	claims, err := r.guard().scaledAway(ctx, o, have)
-	if err != nil || len(claims) > 0 && !r.prunes(r.name) {
+	if err != nil || (len(claims) > 0 && !r.prunes(r.name)) {
 		return false, err
 	}
 	return true, reclaim.Retain(ctx, r.api, claims)
@@ -106,7 +112,10 @@ func (r *rollout) prepareScaleDown(ctx context.Context, o, have *kube.Object) (a
 func (r *rollout) retainTerminating(ctx context.Context) error {
 	return r.insist(ctx, inventoryOf(r.name), "was not applied", forAnswer, func(ctx context.Context) error {
 		claims, err := r.guard().terminating(ctx, r.has.objects)
-		return cmp.Or(err, reclaim.Retain(ctx, r.api, claims))
+		if err != nil {
+			return err
+		}
+		return reclaim.Retain(ctx, r.api, claims)
 	})
 }
 
@@ -124,7 +133,7 @@ func (g *volumeGuard) planOwned(ctx context.Context, step *plan.Observed, have *
 // these lines, because the rollout reads again.
 func (g *volumeGuard) planChanges(ctx context.Context, step *plan.Observed, a addOn, sights []seen) {
 	for i, o := range a.objects {
-		if len(sights[i].changes) == 0 || o.GetKind() != "StatefulSet" && o.GetKind() != "Job" {
+		if len(sights[i].changes) == 0 || (o.GetKind() != "StatefulSet" && o.GetKind() != "Job") {
 			continue
 		}
 

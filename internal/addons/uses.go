@@ -73,7 +73,7 @@ func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 	}
 	for _, v := range volumes {
 		state := reclaim.StateOf(&v)
-		goes := state == reclaim.Deleting || state.Kept() && reclaim.RetainedByBastide(&v)
+		goes := state == reclaim.Deleting || (state.Kept() && reclaim.RetainedByBastide(&v))
 		if v.Spec.CSI == nil || v.Spec.CSI.Driver != storageDriver || v.DeletionTimestamp != nil || goes {
 			continue
 		}

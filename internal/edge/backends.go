@@ -88,7 +88,7 @@ func (s backendJudge) judgeService(t target, source string) backend {
 	}
 
 	at := slices.IndexFunc(service.Spec.Ports, func(p core.ServicePort) bool {
-		return p.Port == t.port.Number || p.Name != "" && p.Name == t.port.Name
+		return p.Port == t.port.Number || (p.Name != "" && p.Name == t.port.Name)
 	})
 	ready := slices.DeleteFunc(s.slicesOf(t.service), func(o discovery.EndpointSlice) bool { return !HasReadyEndpoint(o) })
 	switch {

@@ -79,7 +79,7 @@ func (c Check) reachesAgain(ctx context.Context, h site) bool {
 func (c Check) balancerIsDead(ctx context.Context, s sites) (bool, error) {
 	// Simulated nodes have no stand-in for Cilium's proxy, so there it counts only once a host has answered.
 	answered := cmp.Or(slices.Collect(maps.Values(s.served.Hosts))...) != ""
-	if c.Cloud == nil || s.estate.Public() || s.edge.Proxy == estate.ProxyCilium && !answered {
+	if c.Cloud == nil || s.estate.Public() || (s.edge.Proxy == estate.ProxyCilium && !answered) {
 		return false, nil
 	}
 

@@ -119,6 +119,7 @@ func (r *Report) addMemoryError(err error, unread bool) {
 		return unread && o.why != "" && !o.deployed
 	})
 	if at >= 0 {
+		p.InApplication = true
 		p.Subject = sitePrefix + r.Hosts[at].Name
 		p.What = r.Hosts[at].Name + " is not served, and the bucket does not tell whether it ever was"
 		p.Advice = r.Outages[p.Subject].advice

@@ -98,7 +98,9 @@ func UnservedIngresses(ctx context.Context, connect func() (*kube.Client, error)
 	all, err := ListIngresses(ctx, api, e)
 	if len(all) > 0 {
 		classes, err = listNames(ctx, api, networkingAPI+"ingressclasses", nil)
-		err = cmp.Or(err, listInto(ctx, api, &routing.gateways, gatewaysURI)())
+		if err == nil {
+			err = listInto(ctx, api, &routing.gateways, gatewaysURI)()
+		}
 	}
 	if err != nil {
 		return []string{"could not check the Ingresses: " + err.Error()}

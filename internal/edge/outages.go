@@ -49,7 +49,7 @@ func (s sites) ofUnrouted(h estate.EdgeHost) *Outage {
 		if metav1.HasLabel(i.ObjectMeta, ingress.Unserved) {
 			o.advice = advice.Run(advice.Bastide("status", advice.Env, "--verbose"), `says why, under "for you to complete"`)
 		}
-		o.deployed = o.deployed || writtenByProxy(&i) && !s.hasOtherController(i)
+		o.deployed = o.deployed || (writtenByProxy(&i) && !s.hasOtherController(i))
 	}
 	return o
 }
@@ -64,7 +64,7 @@ func (s sites) ofBackends(ctx context.Context, faulty []backend) (last *Outage, 
 		if err != nil {
 			return nil, err
 		}
-		if last == nil || o.deployed && (!last.deployed || o.since.After(last.since)) {
+		if last == nil || (o.deployed && (!last.deployed || o.since.After(last.since))) {
 			last = o
 		}
 	}

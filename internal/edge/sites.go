@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -31,7 +30,7 @@ const (
 
 // AboutSite says whether a problem is that of a host's application, and not of the edge itself.
 func AboutSite(p problem.Problem) bool {
-	return p.Cause == problem.PathOpen || p.Cause == problem.HostUnserved && strings.HasPrefix(p.Subject, sitePrefix)
+	return p.Cause == problem.PathOpen || p.InApplication
 }
 
 // State is the verdict on a host.
@@ -191,7 +190,7 @@ func (r *Report) addSite(s site, now time.Time) {
 
 func (r *Report) addOutage(s site, now time.Time) State {
 	o := *s.outage
-	p := problem.Problem{Subject: sitePrefix + s.Name, Why: o.why, Advice: o.advice}
+	p := problem.Problem{Subject: sitePrefix + s.Name, Why: o.why, Advice: o.advice, InApplication: true}
 	r.Outages[p.Subject] = o
 
 	state := Waiting

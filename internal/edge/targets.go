@@ -88,7 +88,7 @@ func (o route) serves(host string) bool {
 	attached := slices.ContainsFunc(o.Spec.Parents, func(p reference) bool { return o.isListener(p, host) })
 	matches := func(name string) bool {
 		suffix, wildcard := strings.CutPrefix(name, "*")
-		return name == host || wildcard && strings.HasSuffix(host, suffix)
+		return name == host || (wildcard && strings.HasSuffix(host, suffix))
 	}
 	return attached && (len(o.Spec.Hostnames) == 0 || slices.ContainsFunc(o.Spec.Hostnames, matches))
 }
@@ -158,7 +158,7 @@ func (o route) target(kind, host string, m routeMatch, b reference) target {
 	unresolved := o.complaint(host, "ResolvedRefs")
 	onlyBackend := len(o.Spec.Rules) == 1 && len(o.Spec.Rules[0].Backends) == 1
 	foreign := t.service.Namespace != o.Namespace
-	if onlyBackend || foreign && strings.Contains(unresolved, backend.String()+":") {
+	if onlyBackend || (foreign && strings.Contains(unresolved, backend.String()+":")) {
 		t.rejected = cmp.Or(t.rejected, unresolved)
 	}
 	return t

@@ -12,7 +12,7 @@ func TestVersionsOfTraefikThatGetAWarning(t *testing.T) {
 		got := ""
 		g := Edge{Hosts: []EdgeHost{{}}, Proxy: ProxyTraefik, Traefik: Traefik{Version: version}}
 		g.versionWarnings(func(_, what, _, _ string) { got += what })
-		if !strings.Contains(got, want) || want == "" && got != "" {
+		if !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s: %q, want %q", version, got, want)
 		}
 	}

@@ -176,7 +176,7 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	// The firewalls still admit the address of a cancelled server for some seconds.
 	p.More = leaving && !c.left // the next plan takes the removed nodes out of the firewalls
 	addOnsFollow := v.AddOns.NeedsSecondPlan() && !part.Empty() && !c.converged
-	if addOnsFollow || v.RenewsSecret(part) || v.Copies != nil && team.Rekeys(part) {
+	if addOnsFollow || v.RenewsSecret(part) || (v.Copies != nil && team.Rekeys(part)) {
 		p.More, p.Covers = true, true
 	}
 	p.Check = func(ctx context.Context) error {

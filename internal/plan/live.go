@@ -137,3 +137,12 @@ func (l Live) Without(g *blueprint.Graph, nodes []string) Live {
 	}
 	return l
 }
+
+func (l Live) hasHeldAddOn() bool {
+	for _, o := range l.Steps {
+		if o.HeldAt != "" {
+			return true
+		}
+	}
+	return false
+}

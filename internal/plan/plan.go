@@ -74,6 +74,7 @@ type Plan struct {
 
 	Lowered []string // the rules for backups that the run lowers; they have no step, but need approval too
 
+	Held      bool     // an add-on differs from the file, and has no step because a restore holds it
 	Explained []string // IDs of steps that the command describes itself, so that the short text leaves them out
 
 	Problems []Problem // preconditions that are not met; Make does not know them
@@ -89,7 +90,7 @@ const (
 const PrivateTraffic = "traffic inside the private network is filtered by the nodes' own firewall (Talos ingress rules) only; security groups filter public interfaces, and Instances have none"
 
 func Make(g *blueprint.Graph, live Live) Plan {
-	p := Plan{Estate: g.Estate, Place: g.Place, Strays: live.Strays, Pending: live.Pending}
+	p := Plan{Estate: g.Estate, Place: g.Place, Strays: live.Strays, Pending: live.Pending, Held: live.hasHeldAddOn()}
 	for _, s := range g.Steps {
 		p.Actions = append(p.Actions, leave(decide(s, live)))
 		if s.Kind == blueprint.KindPrivateNetwork {

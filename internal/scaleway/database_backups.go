@@ -110,6 +110,15 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 	return found, err
 }
 
+// Users lists the names of the users of an instance.
+func (b DatabaseBackups) Users(ctx context.Context, on DatabaseInstance) (names []string, err error) {
+	users, err := b.Cloud.resources().ListDatabaseUsers(ctx, on.ID)
+	for _, u := range users {
+		names = append(names, u.Name)
+	}
+	return names, err
+}
+
 // Take backs up one database for a point, and returns when the backup is ready.
 func (b DatabaseBackups) Take(
 	ctx context.Context, on DatabaseInstance, database string, point time.Time,

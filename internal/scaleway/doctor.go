@@ -46,6 +46,8 @@ func ifNotNeeded[T advice.Advice | advice.Command](removal T) advice.Advice {
 type Premises struct {
 	Inventory *Inventory // nil when it could not be read
 	Used      Used       // the caller asks the cluster
+	// UserCautions go with the advice to delete a database user, by name.
+	UserCautions map[string]string
 
 	cloud       *Cloud
 	servers     []*instance.Server
@@ -113,7 +115,7 @@ func (c *Cloud) Examine(ctx context.Context) (*Premises, error) {
 			return across(ctx, c, c.all(), (*resources.Client).ListVolumes)
 		})},
 		{readSnapshots, into(&p.snapshots, func(ctx context.Context) ([]*block.Snapshot, error) {
-			return across(ctx, c, c.all(), (*resources.Client).ListImages)
+			return across(ctx, c, c.all(), (*resources.Client).ListBlockSnapshots)
 		})},
 		{readVPCs, into(&p.vpcs, func(ctx context.Context) ([]*vpc.VPC, error) { return c.resources().ListVPCs(ctx, nil) })},
 		{readNetworks, into(&p.networks,

@@ -70,6 +70,10 @@ func unexplained(p *Premises, g *blueprint.Graph) []problem.Problem {
 			why = "it has the estate's tag, but no tag that says what it is"
 		case !wanted || step.Kind != it.Kind:
 			why = "it has the estate's tags, but is not in the file"
+			if caution := p.UserCautions[it.Name]; caution != "" && it.left.why != "" &&
+				it.Kind == blueprint.KindPostgresUser {
+				it.left.why += "; " + caution
+			}
 			if it.left.why != "" {
 				out = append(out, finding(called(string(it.Kind), it.Name, it.CloudID, it.Zone), it.left.why, it.left.fix))
 				continue

@@ -101,7 +101,7 @@ func (c *Cloud) HeldVolumes(ctx context.Context) (out []Held, err error) {
 
 // HeldSnapshots is HeldServers for the snapshots of Block Storage.
 func (c *Cloud) HeldSnapshots(ctx context.Context) (out []Held, err error) {
-	all, err := across(ctx, c, c.used(), (*resources.Client).ListImages)
+	all, err := across(ctx, c, c.used(), (*resources.Client).ListBlockSnapshots)
 	for _, s := range all {
 		out = append(out, Held{ID: s.ID, Zone: string(s.Zone), Type: HeldSnapshot})
 	}

@@ -155,7 +155,7 @@ func failedImport(s *block.Snapshot, err error) error {
 // the content that is wanted where that is known. The step's own failed ones
 // are removed: they are billed, and useless.
 func (c *Cloud) usableImage(ctx context.Context, step blueprint.Step, digest string) (*block.Snapshot, bool, error) {
-	all, err := c.resources().ListImages(ctx, stepTag(step))
+	all, err := c.resources().ListBlockSnapshots(ctx, stepTag(step))
 	if err != nil {
 		return nil, false, err
 	}
@@ -207,12 +207,12 @@ var imageHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
 		switch name := c.estate.Talos.Snapshot; {
 		case name == "":
-			f.images, err = c.resources().ListImages(ctx, c.markTags())
+			f.images, err = c.resources().ListBlockSnapshots(ctx, c.markTags())
 		case !uuid.MatchString(name):
 			f.snapshots, err = c.resources().SnapshotsNamed(ctx, name)
 		}
 		if err == nil && c.estate.Talos.Snapshot != "" && c.estate.TakesPoints() {
-			f.points, err = c.resources().ListImages(ctx, c.markTags())
+			f.points, err = c.resources().ListBlockSnapshots(ctx, c.markTags())
 		}
 		return err
 	},

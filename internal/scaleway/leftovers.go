@@ -85,7 +85,7 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 			return across(ctx, c, c.all(), (*resources.Client).ListVolumes)
 		}),
 		into(&r.snapshots, func(ctx context.Context) ([]*block.Snapshot, error) {
-			return across(ctx, c, c.all(), (*resources.Client).ListImages)
+			return across(ctx, c, c.all(), (*resources.Client).ListBlockSnapshots)
 		}),
 		func(ctx context.Context) error { return c.findControllerBalancers(ctx, r) },
 	)

@@ -68,7 +68,7 @@ type PointSnapshots struct{ Cloud *Cloud }
 
 // List lists them in all zones of the region. Those that are ready are settled.
 func (p PointSnapshots) List(ctx context.Context) ([]Item, error) {
-	all, err := across(ctx, p.Cloud, p.Cloud.all(), (*resources.Client).ListImages)
+	all, err := across(ctx, p.Cloud, p.Cloud.all(), (*resources.Client).ListBlockSnapshots)
 	return p.Cloud.ofPoints(all), err
 }
 

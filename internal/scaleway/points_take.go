@@ -83,7 +83,7 @@ func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapsh
 		if !sent { // the point is new, so only a lost answer can have left one
 			return nil, false, nil
 		}
-		all, err := c.resources().ListImages(ctx, []string{tagVolume + s.VolumeID})
+		all, err := c.resources().ListBlockSnapshots(ctx, []string{tagVolume + s.VolumeID})
 		i := slices.IndexFunc(all, func(b *block.Snapshot) bool {
 			return c.marked(b.Tags) && tagged(b.Tags, tagPoint) == point && tagged(b.Tags, tagVolume) == s.VolumeID
 		})

@@ -74,7 +74,7 @@ func (f SnapshotFile) Import(ctx context.Context, point, volume, name string, st
 	what := "could not import the snapshot " + name
 	var failed []string
 	find := func(ctx context.Context) (*block.Snapshot, bool, error) {
-		all, err := c.resources().ListImages(ctx, []string{tagVolume + volume})
+		all, err := c.resources().ListBlockSnapshots(ctx, []string{tagVolume + volume})
 		for _, s := range all {
 			ours := c.marked(s.Tags) && tagged(s.Tags, tagPoint) == point && tagged(s.Tags, tagVolume) == volume
 			if ours && !leaving(s) && !slices.Contains(failed, s.ID) {

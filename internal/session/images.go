@@ -24,7 +24,7 @@ func (s *Session) proveSnapshots(ctx context.Context, g *blueprint.Graph, inv *s
 			continue
 		}
 		claims := inv.Claims(step.ID)
-		if claims == 0 || claims == 1 && !always && !inv.Needed(g, step.ID) {
+		if claims == 0 || (claims == 1 && !always && !inv.Needed(g, step.ID)) {
 			continue
 		}
 		file, _ := g.Step(want.Object)

@@ -194,7 +194,7 @@ type applying struct {
 // withFile returns the record after a run has applied a file.
 func (r record) withFile(e *estate.Estate, run applying) record {
 	remembersFile := len(r.Files) > 0 || r.Counts != nil || r.Retention != nil
-	if run.scope == OnlyKeys || run.scope == FirstFile && remembersFile {
+	if run.scope == OnlyKeys || (run.scope == FirstFile && remembersFile) {
 		return r
 	}
 

@@ -137,6 +137,8 @@ func nothingToDo(p plan.Plan, steps string) string {
 	switch {
 	case len(obstaclesOf(p)) > 0:
 		return p.Estate + ": no step changes, but up would refuse to run"
+	case p.Held:
+		return p.Estate + " differs from the file only in held add-ons, so up has nothing to do"
 	case p.Partial():
 		return fmt.Sprintf("%s: %s (%s)", p.Estate, noVisibleChange, steps)
 	case p.Upgrade != nil:

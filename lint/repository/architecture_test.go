@@ -269,6 +269,10 @@ var largeTypes = []struct {
 }{
 	{"scaleway", "Cloud", 261},
 	{"talos", "Cluster", 232},
+	{"sim/node", "node", 240},
+	{"sim/api", "call", 202},
+	{"estate", "source", 190},
+	{"cli", "app", 156},
 }
 
 func TestLargeTypesDoNotGrow(t *testing.T) {

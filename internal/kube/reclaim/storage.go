@@ -73,7 +73,7 @@ func (s *Storage) OwnedBy(ctx context.Context, owner *kube.Object) []Binding {
 
 		search := ownerSearch{s, owner.GetUID(), sets.New[parent]()}
 		namespace := parent{apiVersion: "v1", kind: "Namespace", name: b.Claim.Namespace}
-		return search.owns(ctx, &b.Claim) || clusterWide && search.ownsParent(ctx, namespace)
+		return search.owns(ctx, &b.Claim) || (clusterWide && search.ownsParent(ctx, namespace))
 	})
 }
 

@@ -174,13 +174,14 @@ func runChecks(ctx context.Context, s *session.Session) (r report, _ error) {
 		v.Live = v.Inventory.Live(v.Graph)
 		first, last, p.Used = checkCluster(ctx, s, v)
 	}
-	r.checks = slices.Concat(first, p.Checks(v.Graph), last)
 	var taken points.List
 	var unlisted error
 	if s.Estate.TakesPoints() || p.Inventory != nil && len(p.Inventory.PointSnapshots()) > 0 {
 		taken, unlisted = points.Read(ctx, s)
-		r.checks = append(r.checks, checkPoints(taken, unlisted))
+		last = append(last, checkPoints(taken, unlisted, p.Inventory))
+		p.UserCautions = taken.Needs(ctx, s, v.Live.Strays).Cautions()
 	}
+	r.checks = slices.Concat(first, p.Checks(v.Graph), last)
 	if p.Inventory != nil && p.Inventory.HasServers() {
 		r.quotas = recoveryQuotas(ctx, cloud, v, taken, unlisted)
 	}

@@ -23,7 +23,7 @@ func TestADeadSiteIsAnAlertUntilItIsReadyAndHoldsUpNoUpgrade(t *testing.T) {
 			return nil
 		}, nil)
 	}
-	down := problem.Problem{Cause: problem.HostUnserved, Subject: "the application of app.example.org"}
+	down := problem.Problem{Cause: problem.HostUnserved, Subject: "the application of app.example.org", InApplication: true}
 	outages := map[string]edge.Outage{down.Subject: {}}
 	dead := play(edge.Report{Failed: []problem.Problem{down}, Outages: outages})
 	all := alertsOf(dead, strings.Clone)

@@ -116,7 +116,7 @@ func (d *drill) run(ctx context.Context, r *rehearser) {
 	spared := false
 	r.reads = func(document []byte) {
 		var result struct{ Spared []string }
-		spared = spared || json.Unmarshal(document, &result) == nil && len(result.Spared) > 0
+		spared = spared || (json.Unmarshal(document, &result) == nil && len(result.Spared) > 0)
 	}
 	r.run(ctx, "restore", outcome.Done, "restore", env, "--file", "/dev/fd/3", "--yes", "--hold-add-ons=false")
 	r.reads = nil

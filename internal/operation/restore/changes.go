@@ -49,6 +49,7 @@ type comparison struct {
 	then, now map[string]string // now is nil if the cluster does not tell
 	deleted   map[string]bool   // of the volumes then
 	databases []string          // of the file
+	leftOut   []string          // databases of the point that stay as they are
 	rest      advice.Command    // restores a point, if only etcd is restored and there is one
 	rebuild   bool
 	fates     map[string]claimFate
@@ -60,7 +61,7 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 	ctx, cancel := context.WithTimeout(ctx, forOtherPlace) // nothing here may hold up a rescue
 	defer cancel()
 	t := comparison{taken: d.Time, point: d.point, deleted: map[string]bool{}, rebuild: r.Rebuild != "",
-		fates: d.deletions.fates}
+		fates: d.deletions.fates, leftOut: d.leftOut}
 	if p := c.Estate.Services.Postgres; p != nil {
 		t.databases = p.Databases
 	}
@@ -150,7 +151,7 @@ func (t comparison) rows() []Change {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		row := other
-		if t.point.Database(name).Name != "" {
+		if t.point.Database(name).Name != "" && !slices.Contains(t.leftOut, name) {
 			row = Change{Afterwards: asOf(t.point.Taken), Meanwhile: closed, replaced: !t.rebuild}
 		}
 		row.What = "database " + name

@@ -172,7 +172,7 @@ func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.scope.moved = r.Rebuild != "" || r.source != nil && r.source.old.elsewhere
+		r.scope.moved = r.Rebuild != "" || (r.source != nil && r.source.old.elsewhere)
 		r.scope.narrow(v)
 		for i, n := range v.Etcd.Nodes {
 			if slices.Contains(r.aside, n.Name) {

@@ -12,7 +12,9 @@ import (
 
 	"bastide/internal/door/postgres"
 	"bastide/internal/operation/backup/offsite"
+	"bastide/internal/operation/backup/points"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 )
 
@@ -89,4 +91,22 @@ func TestATrialFindsTablesThatLoseTheirOwner(t *testing.T) {
 	w.restore(flags + " " + w.fails(flags, "the trial of the present content.*and add (.*)"))
 	w.wantOnly("1")
 	w.sql("app", "ALTER TABLE records ADD COLUMN note text")
+}
+
+func TestADeletedUserIsNamedBeforeItCostsAPoint(t *testing.T) {
+	w := newDatabaseWorld(t)
+	p := w.point()
+	w.sql("app", "INSERT INTO records VALUES (2)")
+	leftover := []plan.Stray{{Kind: blueprint.KindPostgresUser, Name: "report"}}
+	wantWords(t, points.List{p}.Needs(t.Context(), w.env.Session, leftover).AddTo(leftover)[0].Why, "if you delete report", p.ID)
+
+	instance := "/rdb/v1/regions/fr-par/instances/" + w.state().On.ID
+	w.call("PUT", instance+"/privileges", `{"database_name":"app","user_name":"report","permission":"none"}`)
+	w.call("DELETE", instance+"/users/report", "")
+	user := w.fails("", `rights to the user report.*scw rdb user create \S+ name=(\S+)`)
+	w.wantOnly("1 2")
+
+	w.call("POST", instance+"/users", `{"name":"`+user+`","password":"Another-passw0rd"}`)
+	w.restore(unproven)
+	w.wantOnly("1")
 }

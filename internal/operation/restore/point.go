@@ -20,6 +20,8 @@ type Stores interface {
 	Check(context.Context, *operation.Survey) error
 	// Describe says for the question what its table leaves out.
 	Describe() []string
+	// LeftOut returns the databases that the restore is known to do without.
+	LeftOut() []string
 	// Token returns a text that no earlier call returned.
 	Token() string
 	// TryDumps loads each into a scratch database. It returns the databases that the restore has to do without.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"bastide/internal/operation/backup/dumps"
@@ -25,6 +26,7 @@ type pointDatabases struct {
 	entry   *restores.Entry // of the cluster
 
 	state        dumps.State      // of the last check
+	misfits      map[string]error // likewise, by database
 	failures     map[string]error // of this run, by database
 	acceptsEmpty bool             // a database whose dump fails is opened
 }
@@ -65,7 +67,8 @@ func (d *pointDatabases) read(ctx context.Context) (err error) {
 
 // check does not hold up a restore that has reset the control plane: a database that fails then is left behind.
 func (d *pointDatabases) check(ctx context.Context) error {
-	if len(d.wanted()) == 0 || d.entry.Reached(restores.Loaded) {
+	allSkipped := d.entry.Tried() && len(d.wanted()) == 0
+	if len(d.all) == 0 || allSkipped || d.entry.Reached(restores.Loaded) {
 		return nil
 	}
 	if err := d.read(ctx); err != nil {
@@ -80,7 +83,35 @@ func (d *pointDatabases) check(ctx context.Context) error {
 	with.Trial = with.Trial && !d.entry.Tried() && d.options.Rebuild == ""
 	saved := d.entry.UndoSettled() && d.state.Record.Cluster.Halfway()
 	with.Undo = with.Undo && !saved && d.options.Rebuild == ""
-	return d.keeper.Databases().Check(ctx, d.state, d.wanted(), with)
+
+	fitting, err := d.fitting(ctx)
+	if err != nil {
+		return err
+	}
+	return d.keeper.Databases().Check(ctx, d.state, fitting, with)
+}
+
+// fitting returns the dumps that fit the estate. With --partial the others are left out, until the trial has ended.
+func (d *pointDatabases) fitting(ctx context.Context) (all []dumps.Dump, _ error) {
+	d.misfits = map[string]error{}
+	for _, db := range d.all {
+		if d.entry.Tried() && d.skipped(db) {
+			continue
+		}
+
+		switch err := d.keeper.Databases().CheckFit(ctx, d.state.On, db); {
+		case err == nil:
+			all = append(all, db)
+		case !errors.Is(err, dumps.ErrMisfit), d.entry.Tried():
+			return nil, err
+		case d.options.Partial:
+			d.misfits[db.Name] = err
+		default:
+			why, do := outcome.Explain(err)
+			return nil, outcome.Refuse("nothing was restored", why, do.And(withoutDatabase))
+		}
+	}
+	return all, nil
 }
 
 // skipsUnread needs both flags, because --partial alone may be meant for a volume, and the failure may pass.
@@ -92,6 +123,10 @@ func (d *pointDatabases) describe() (lines []string) {
 	for _, db := range d.wanted() {
 		switch {
 		case d.entry.Reached(restores.Loaded):
+			continue
+		case d.misfits[db.Name] != nil:
+			why, _ := outcome.Explain(d.misfits[db.Name])
+			lines = append(lines, "The database "+db.Name+" is left out: "+why)
 			continue
 		case d.options.NoTrial:
 			lines = append(lines, "The dump of "+db.Name+" is not tried first")
@@ -106,20 +141,24 @@ func (d *pointDatabases) describe() (lines []string) {
 // try skips the trial of a dump that replaces nothing.
 func (d *pointDatabases) try(ctx context.Context) (skipped []string, err error) {
 	if len(d.all) == 0 || d.options.Rebuild != "" {
-		return nil, nil
+		return slices.Sorted(maps.Keys(d.misfits)), nil
 	}
 	if err := d.check(ctx); err != nil { // the run may have created the instance since
 		return nil, err
 	}
 	unread := d.read(ctx)
 	for _, db := range d.all {
-		err := cmp.Or(unread, d.keeper.Databases().Usable(ctx, db))
+		err := cmp.Or(unread, d.misfits[db.Name])
+		if err == nil {
+			err = d.keeper.Databases().Usable(ctx, db)
+		}
 		if err == nil && !d.options.NoTrial && d.state.HasContent(db.Name) {
 			err = d.prover.try(ctx, db, d.point.ID)
 		}
 		switch {
 		case err == nil:
-		case unread != nil && d.options.skipsUnread(), d.options.Partial && errors.Is(err, dumps.ErrRejected):
+		case d.misfits[db.Name] != nil, unread != nil && d.options.skipsUnread(),
+			d.options.Partial && errors.Is(err, dumps.ErrRejected):
 			d.env.Notice("the database " + db.Name + " stays as it is: " + err.Error())
 			skipped = append(skipped, db.Name)
 		default:

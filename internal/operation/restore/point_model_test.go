@@ -41,6 +41,7 @@ func (m *model) OpenPoint(ctx context.Context, o Options, entry *restores.Entry)
 
 func (m modelStores) Check(context.Context, *operation.Survey) error { return nil }
 func (m modelStores) Describe() []string                             { return nil }
+func (m modelStores) LeftOut() []string                              { return nil }
 func (m modelStores) Retry(context.Context, bool) error              { return nil }
 
 func (m modelStores) Result(context.Context, *operation.Survey) (*PointRestored, error) {

@@ -31,7 +31,10 @@ func (p *pointRestore) check(ctx context.Context, v *operation.Survey) (*operati
 	if err := operation.RefuseFrozen(v.Estate, p.stores.RunningWorkers(v)...); err != nil {
 		return nil, err
 	}
-	return nil, p.stores.Check(ctx, v)
+
+	err := p.stores.Check(ctx, v)
+	p.source.leftOut = p.stores.LeftOut()
+	return nil, err
 }
 
 // inherit takes the undo of a restore that has reset the control plane. What is there now is half restored.

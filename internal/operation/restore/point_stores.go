@@ -161,6 +161,10 @@ func (s *pointStores) TryDumps(ctx context.Context) ([]string, error) {
 	return s.databases.try(ctx)
 }
 
+func (s *pointStores) LeftOut() []string {
+	return slices.AppendSeq(slices.Clone(s.entry.Skipped()), maps.Keys(s.databases.misfits))
+}
+
 func (s *pointStores) Describe() []string {
 	lines := s.databases.describe()
 	if !s.entry.UndoSettled() {

@@ -28,7 +28,7 @@ type scope struct {
 // prunes reports whether the restore deletes the objects that have left an add-on.
 func (s scope) prunes(addOn string) bool {
 	isEdge := addOn == estate.EdgeName || addOn == estate.EdgeCertificatesName
-	return addOn == estate.PeopleName || addOn == estate.TenantsName || isEdge && s.moved
+	return addOn == estate.PeopleName || addOn == estate.TenantsName || (isEdge && s.moved)
 }
 
 // hold limits all later plans to the deletions of the plan that the user sees.

@@ -89,6 +89,7 @@ type Data struct {
 	revived   *Revived
 	git       syncpause.Plan
 	point     store.Point // what comes back with it; empty for etcd alone
+	leftOut   []string    // databases of that point that do not
 }
 
 // newData describes a database. Its time is that of the last write in it, or taken if the data does not show one.

@@ -122,6 +122,6 @@ func (j *judge) points(now time.Time) {
 		j.add(ranked(rankRest, newest.Problem()))
 	}
 	for _, broken := range p.All.Reported(points.Broken) {
-		j.add(ranked(rankRest, broken.Problem()))
+		j.add(ranked(rankRest, broken.ProblemIn(j.Survey.Inventory)))
 	}
 }

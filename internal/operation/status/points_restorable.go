@@ -1,6 +1,7 @@
 package status
 
 import (
+	"context"
 	"slices"
 
 	"bastide/internal/addons"
@@ -8,6 +9,7 @@ import (
 	"bastide/internal/operation/backup/offsite"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/ui"
 )
@@ -103,4 +105,14 @@ func (d presentData) compare(state ui.SavedState, p store.Point) ui.Saved {
 	s.ClaimsLeftOut = slices.Compact(claims)
 	s.DatabasesLeftOut = slices.Compact(databases)
 	return s
+}
+
+// noteNeededLeftovers names the points that the deletion of a leftover would make unusable.
+func (st *Status) noteNeededLeftovers(ctx context.Context, s *session.Session) {
+	if st.Points == nil {
+		return
+	}
+
+	live := &st.Survey.Live
+	live.Strays = st.Points.All.Needs(ctx, s, live.Strays).AddTo(live.Strays)
 }

@@ -168,6 +168,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	st.lossFacts.Unread = emptiedUnread
 	st.findLost(ctx, s.Session)
 	st.noteUnreadBackups(unlisted)
+	st.noteNeededLeftovers(ctx, s.Session)
 	st.noteUntriedKeys()
 	if keyUnread {
 		st.Unchecked = append(st.Unchecked, problem.Expired)

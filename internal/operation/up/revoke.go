@@ -101,7 +101,10 @@ func (r *revocation) propose(ctx context.Context, v *operation.Survey) (*operati
 
 func (r *revocation) apply(ctx context.Context, v *operation.Survey, report operation.Report) error {
 	r.tried = true
-	if err := cmp.Or(r.session.BeforeChange(ctx), v.Team.Record(ctx, r.steps, team.OnlyKeys)); err != nil {
+	if err := r.session.BeforeChange(ctx); err != nil {
+		return err
+	}
+	if err := v.Team.Record(ctx, r.steps, team.OnlyKeys); err != nil {
 		return err
 	}
 	steps := r.steps

@@ -29,6 +29,8 @@ type Problem struct {
 	Why     string   // the reason; may be empty
 	Advice  advice.Advice
 
+	InApplication bool // it is inside an application, and not of the edge or the cluster
+
 	Consequences []Consequence
 	Impact       string // the consequence that Text names; see Explain
 	impactCause  Cause

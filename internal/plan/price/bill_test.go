@@ -44,7 +44,7 @@ func TestEveryStepHasAPriceOrAReason(t *testing.T) {
 	lines := map[string]int{}
 	for _, l := range b.Lines {
 		lines[l.Step]++
-		if strings.Contains(l.NotPriced, "is not known to this build") {
+		if strings.Contains(l.NotPriced, unknownKind) {
 			t.Errorf("%s has no price: add its kind to Parts in price/part.go, or set Free: true in its row in blueprint/kinds.go", l.Step)
 		}
 		if (l.NotPriced == "") != (l.Want.Month > 0) {

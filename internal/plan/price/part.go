@@ -69,8 +69,10 @@ func Parts(spec blueprint.Spec) (parts []Part, billed bool) {
 	if spec.Kind().Facts().Free {
 		return nil, false
 	}
-	return []Part{{What: string(spec.Kind()), Open: "this version of bastide does not know its price"}}, true
+	return []Part{{What: string(spec.Kind()), Open: unknownKind}}, true
 }
+
+const unknownKind = "this version of bastide does not know its price"
 
 // parts is Parts, with the file sizes that the book knows.
 func (b Book) parts(spec blueprint.Spec) ([]Part, bool) {

@@ -9,8 +9,8 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// ListImages lists the snapshots of Block Storage, filtered by tags.
-func (c *Client) ListImages(ctx context.Context, tags []string) ([]*block.Snapshot, error) {
+// ListBlockSnapshots lists the snapshots of Block Storage, filtered by tags.
+func (c *Client) ListBlockSnapshots(ctx context.Context, tags []string) ([]*block.Snapshot, error) {
 	return c.snapshotsBy(ctx, block.ListSnapshotsRequest{Tags: tags})
 }
 

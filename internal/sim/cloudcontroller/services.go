@@ -87,7 +87,7 @@ func (c *controller) state(s *core.Service) string {
 
 func isExcluded(n *core.Node) bool {
 	value, labelled := n.Labels[core.LabelNodeExcludeBalancers]
-	return labelled && value != "false" || n.DeletionTimestamp != nil
+	return (labelled && value != "false") || n.DeletionTimestamp != nil
 }
 
 // targets are the addresses that get traffic.

@@ -56,7 +56,7 @@ func (c *controller) syncAttachment(ctx context.Context, a *storage.VolumeAttach
 	}
 
 	err := c.attachment(ctx, a)
-	if err == nil || errors.Is(err, errLater) || told != nil && told.Message == err.Error() {
+	if err == nil || errors.Is(err, errLater) || (told != nil && told.Message == err.Error()) {
 		return err
 	}
 	status := map[string]storage.VolumeError{field: {Time: metav1.Now(), Message: err.Error()}}
@@ -101,7 +101,7 @@ func (c *controller) attachment(ctx context.Context, a *storage.VolumeAttachment
 	if !onOneNode(v.Spec.AccessModes) {
 		return errAccessMode
 	}
-	if err := c.attach(ctx, has, a.Spec.NodeName); err != nil || a.Status.Attached && a.Status.AttachError == nil {
+	if err := c.attach(ctx, has, a.Spec.NodeName); err != nil || (a.Status.Attached && a.Status.AttachError == nil) {
 		return err
 	}
 	_, err = c.api.Attachments().Merge(ctx, a.Name, map[string]any{"status": map[string]any{"attached": true, "attachmentMetadata": map[string]string{

@@ -71,7 +71,8 @@ func clusterFrom(i store.Intent) Entry {
 		e.skipped = strings.Split(p.Skipped, ",")
 	}
 
-	switch replica := i.From == fromReplica; {
+	replica := i.From == fromReplica
+	switch {
 	case i.Newest:
 		e.UseNewest()
 	case i.OfPoint():

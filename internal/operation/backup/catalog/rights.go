@@ -143,3 +143,15 @@ func (o Object) statements(role string, grants []Grant) string {
 }
 
 func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
+// NamedRoles returns the customer's roles that own an object or have a right to one. A dump names each of them.
+func (c Catalog) NamedRoles() []string {
+	named := map[string]bool{}
+	for _, o := range c.Objects {
+		named[o.Owner] = true
+		for _, g := range o.Grants {
+			named[g.Role] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Sorted(slices.Values(c.Roles)), func(role string) bool { return !named[role] })
+}

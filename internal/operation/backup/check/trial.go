@@ -128,5 +128,8 @@ func judgeDump(dump dumps.Dump, err error) Part {
 		part.Detail = err.Error() // it may also say that the scratch database is left
 		part.do = dump.Cure(err)
 	}
+	if errors.Is(err, dumps.ErrMisfit) {
+		part.aborted = false // no second try changes that
+	}
 	return part
 }

@@ -23,10 +23,11 @@ func (d Databases) Check(ctx context.Context, s State, all []Dump, with Safeguar
 	const what = "nothing was restored"
 	var dumps, undos int64 // the largest scratch databases
 	for _, db := range all {
+		if err := d.CheckFit(ctx, s.On, db); err != nil {
+			return err
+		}
+
 		switch {
-		case !slices.Contains(d.inFile().Databases, db.Name):
-			return outcome.Refuse(what, "the point has the database "+db.Name+", and the file does not",
-				"add it to services.postgres.databases")
 		case slices.Contains(s.On.Unmanaged, db.Name):
 			return outcome.Refuse(what, "the database "+db.Name+" was created with SQL, so Scaleway cannot give its rights back",
 				"rename it with ALTER DATABASE, and run the command again, which creates a managed one")

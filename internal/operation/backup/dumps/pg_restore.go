@@ -110,7 +110,7 @@ func (d Databases) loadCopy(ctx context.Context, to scaleway.DatabaseRestore, du
 		return err
 	}
 	if err = stream(ctx, login, dump); err != nil || d.inspector(dump.Name) == "" {
-		return cmp.Or(err, permit(ctx, to, permitNothing, user))
+		return errors.Join(err, permit(ctx, to, permitNothing, user))
 	}
 	return nil
 }

@@ -44,6 +44,9 @@ func (d Databases) tryThen(
 	if err != nil || on.ID == "" {
 		return r, cmp.Or[error](err, errNoInstance)
 	}
+	if err := d.CheckFit(ctx, on, dump); err != nil {
+		return r, err
+	}
 	name := scaleway.ScratchDatabase
 	for n := 2; on.Databases[name] != nil || slices.Contains(d.inFile().Databases, name); n++ {
 		name = fmt.Sprintf("%s_%d", scaleway.ScratchDatabase, n) // what the record does not name is not bastide's

@@ -62,6 +62,8 @@ func (p Point) Size() (sum int64) {
 // List is the points of an estate, the newest last by the store's clock.
 type List []Point
 
+const noRecord = "the estate's bucket has no record of it"
+
 // Compare finds the state of each point. The parts in lost zones are not listed.
 func Compare(records []store.Point, etcd []store.Snapshot, parts []scaleway.Item, lostZones []string) List {
 	byID := map[string]*Point{}
@@ -72,7 +74,7 @@ func Compare(records []store.Point, etcd []store.Snapshot, parts []scaleway.Item
 		id := taken.Format(time.RFC3339)
 		if byID[id] == nil {
 			byID[id] = &Point{Point: store.Point{ID: id, Taken: taken, Written: taken,
-				Damaged: "the estate's bucket has no record of it"}}
+				Damaged: noRecord}}
 		}
 		return byID[id]
 	}

@@ -7,6 +7,7 @@ import (
 	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
 
@@ -45,6 +46,17 @@ func (p Point) Problem() problem.Problem {
 		if p.Undoes.Point != "" { // the restore may have replaced what it lacks
 			found.Advice = advice.Run(TakeOne, "takes a point of the restored data")
 		}
+	}
+	return found
+}
+
+// ProblemIn is Problem for an estate that may have a second bucket. A point whose records are there only looks broken,
+// so nobody is advised to delete it. The inventory may be nil.
+func (p Point) ProblemIn(inv *scaleway.Inventory) problem.Problem {
+	found := p.Problem()
+	if inv != nil && len(inv.OtherStores()) > 0 && p.Damaged == noRecord {
+		found.Advice = advice.Sayf("its record may be in the bucket %s, so before you delete either, run `%s` with that "+
+			"as store.bucket", strings.Join(inv.OtherStores(), " or "), advice.Bastide("backup", "list", advice.Env))
 	}
 	return found
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
 	"bastide/internal/team"
@@ -19,6 +20,7 @@ type Change struct {
 	due     bool
 	lowered []string // see plan.Plan.Lowered
 	notes   []string
+	needs   points.Needs
 }
 
 // Read compares the file with the record that the last survey has read. It lists backups only for a lower rule. The
@@ -33,7 +35,8 @@ func Read(ctx context.Context, s *session.Session, v *operation.Survey) Change {
 	c.compare(ctx, s, pointsKind, rules.From.Points, rules.To.Points)
 	c.compare(ctx, s, copiesKind, rules.From.Copies, rules.To.Copies)
 	c.compare(ctx, s, snapshotsKind, rules.From.Etcd, rules.To.Etcd)
-	c.notes = slices.Concat(c.notes, leftCopies(rules), unusablePoints(ctx, s, v))
+	c.notes = slices.Concat(c.notes, leftCopies(rules))
+	c.findUnusable(ctx, s, v)
 	return c
 }
 
@@ -80,6 +83,7 @@ func describe(r team.Rule) string {
 func (c Change) AddTo(v *operation.Survey) {
 	p := &v.Planned
 	p.Lowered = c.lowered
+	p.Strays = c.needs.AddTo(p.Strays)
 	if p.Empty() { // such a plan shows no notes
 		p.Pending = slices.Concat(p.Pending, c.notes)
 	} else {

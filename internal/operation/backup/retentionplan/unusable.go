@@ -9,8 +9,6 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
-	"bastide/internal/plan"
-	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/team"
 )
@@ -24,34 +22,23 @@ func leftCopies(rules team.RetentionChange) []string {
 		"prunes them only with a file that has it as store.replica"}
 }
 
-// unusablePoints names the points that contain a database which has left the file. It reads them only while such a
-// database exists.
-func unusablePoints(ctx context.Context, s *session.Session, v *operation.Survey) (notes []string) {
-	isDatabase := func(stray plan.Stray) bool {
-		return stray.Kind == blueprint.KindPostgres || stray.Kind == blueprint.KindPostgresDatabase
-	}
-	if !slices.ContainsFunc(v.Live.Strays, isDatabase) {
-		return nil
+// findUnusable names the points that need a database or a user which has left the file. It reads them only while one of
+// those exists.
+func (c *Change) findUnusable(ctx context.Context, s *session.Session, v *operation.Survey) {
+	if !points.HasDatabaseLeftovers(v.Live.Strays) {
+		return
 	}
 
 	all, err := points.Read(ctx, s)
 	if err != nil {
 		why, _ := outcome.Explain(err)
-		return []string{"cannot tell which restore points need a database that the file lacks: " + why}
+		c.notes = append(c.notes, "cannot tell which restore points need a database or a user that the file lacks: "+why)
+		return
 	}
 
-	needing := map[string][]string{}
-	for _, p := range all {
-		for _, db := range p.Databases {
-			if _, inFile := v.Graph.Step(blueprint.ID(blueprint.KindPostgresDatabase, db.Name)); !inFile {
-				needing[db.Name] = append(needing[db.Name], p.ID)
-			}
-		}
+	c.needs = all.Needs(ctx, s, v.Live.Strays)
+	for _, name := range slices.Sorted(maps.Keys(c.needs.Databases)) {
+		c.notes = append(c.notes, "the file lacks the database "+name+", so until you add it again, the cluster goes back "+
+			"to a point or copy that contains it only with --partial: "+strings.Join(c.needs.Databases[name], ", "))
 	}
-
-	for _, name := range slices.Sorted(maps.Keys(needing)) {
-		notes = append(notes, "the file lacks the database "+name+", so until you add it again, the cluster cannot go back "+
-			"to a point or copy that contains it: "+strings.Join(needing[name], ", "))
-	}
-	return notes
 }

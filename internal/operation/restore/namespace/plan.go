@@ -281,7 +281,7 @@ func (c claim) hasData() bool { return c.lost == "" && (c.retained || c.from != 
 
 // mayEnd reports whether an object can go without a fault, because it has done its work or its owner replaces it.
 func mayEnd(o *kube.Object) bool {
-	return kindOf(o) == "Pod" || kindOf(o) == "Job.batch" || len(o.GetOwnerReferences()) > 0 && !isClaim(o)
+	return kindOf(o) == "Pod" || kindOf(o) == "Job.batch" || (len(o.GetOwnerReferences()) > 0 && !isClaim(o))
 }
 
 // ClaimsFromPoint names the claims that get a new volume with the data of a point.

@@ -152,7 +152,7 @@ func (r *Reconciler) ReadBack(ctx context.Context) (failure, err error) {
 		if unread == nil && slices.ContainsFunc(left, func(m mismatch) bool { return !m.lasting && !m.warning }) {
 			answered = time.Now()
 		}
-		if unread == nil && len(left) == 0 || time.Since(answered) > forAnswer {
+		if (unread == nil && len(left) == 0) || time.Since(answered) > forAnswer {
 			return poll.ErrStop
 		}
 		return nil

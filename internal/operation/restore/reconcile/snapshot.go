@@ -108,7 +108,7 @@ func (all presentVolumes) edit(object runtime.Object) (keep bool) {
 	switch o := object.(type) {
 	case *storage.VolumeAttachment:
 		v, exists := all[volumeOf(*o)]
-		return !exists || v.Node == o.Spec.NodeName && o.DeletionTimestamp == nil
+		return !exists || (v.Node == o.Spec.NodeName && o.DeletionTimestamp == nil)
 	case *core.Node:
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			all[name].editNode(o)

@@ -81,7 +81,7 @@ func TestAdviceLeadsToTheNewestGoodData(t *testing.T) {
 		for _, p := range r.Problems() {
 			have += p.Advice.Command.String()
 		}
-		if !strings.HasSuffix(have, c.want) || c.want == "" && have != "" {
+		if !strings.HasSuffix(have, c.want) || (c.want == "" && have != "") {
 			t.Errorf("%s: the advice is %q, want %q", name, have, c.want)
 		}
 	}

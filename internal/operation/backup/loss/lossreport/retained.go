@@ -73,7 +73,7 @@ func (all retainedVolumes) addTo(records []store.Point, claims []core.Persistent
 		claimIsGone := !slices.ContainsFunc(claims, func(c core.PersistentVolumeClaim) bool {
 			return c.Namespace == s.Namespace && c.Name == s.Name
 		})
-		counts := reclaim.RetainedByBastide(&v) || !superseded && (hasBackups || claimIsGone)
+		counts := reclaim.RetainedByBastide(&v) || (!superseded && (hasBackups || claimIsGone))
 
 		if counts && !known {
 			records = append(records, store.Point{ID: created.Format(time.RFC3339), Taken: created,

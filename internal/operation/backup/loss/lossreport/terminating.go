@@ -58,7 +58,7 @@ func holdsClaim(p core.Pod) bool {
 	disrupted := slices.ContainsFunc(p.Status.Conditions, func(c core.PodCondition) bool {
 		return c.Type == core.DisruptionTarget && c.Status == core.ConditionTrue
 	})
-	return p.Spec.NodeName != "" && (disrupted || p.DeletionTimestamp == nil && !kube.Finished(p))
+	return p.Spec.NodeName != "" && (disrupted || (p.DeletionTimestamp == nil && !kube.Finished(p)))
 }
 
 func (c terminatingClaim) problem() problem.Problem {

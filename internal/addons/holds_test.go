@@ -1,0 +1,141 @@
+//go:build cluster || soak
+
+package addons
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"path"
+	"strings"
+	"sync/atomic"
+
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"bastide/internal/kube"
+	"bastide/internal/plan"
+)
+
+// hold does to the cluster what a restore does to its snapshot.
+func (b *bench) hold(names ...string) {
+	var holds []Hold
+	for _, name := range names {
+		holds = append(holds, Hold{name, "monday"})
+	}
+
+	o := &kube.Object{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(new(HoldsConfigMap(holds))))(b.t)}
+	o.SetAPIVersion("v1")
+	o.SetKind("ConfigMap")
+	must(b.api.Apply(b.t.Context(), o, kube.Applying{Force: true}))(b.t)
+}
+
+// differences compares the file with the cluster's present objects, as if those were in a snapshot.
+func (b *bench) differences() string {
+	l, _, _ := b.survey(b.t.Context())
+	c := must(l.CompareWithBackup(func(chosen func(string) bool) (all []*kube.Object, _ error) {
+		for _, list := range []string{"/api/v1/configmaps", "/api/v1/secrets", "/api/v1/namespaces", "/apis/batch/v1/jobs"} {
+			kind := path.Base(list)
+			type named struct {
+				Metadata struct{ Namespace, Name string }
+			}
+			for _, o := range must(kube.List[named](b.t.Context(), b.api, list, nil))(b.t) {
+				uri := path.Join(list, o.Metadata.Name)
+				if o.Metadata.Namespace != "" {
+					uri = path.Join(path.Dir(list), "namespaces", o.Metadata.Namespace, kind, o.Metadata.Name)
+				}
+				if chosen(path.Join(kind, o.Metadata.Namespace, o.Metadata.Name)) {
+					all = append(all, b.find(uri))
+				}
+			}
+		}
+		return all, nil
+	}))(b.t)
+	return fmt.Sprint(c.Differing)
+}
+
+func (b *bench) heldInPlan() string {
+	_, _, live := b.survey(b.t.Context())
+	return fmt.Sprint(HoldsIn(live))
+}
+
+// applyUnplanned applies each add-on as a restore does, whose plan is older than the cluster.
+func (b *bench) applyUnplanned() []string {
+	b.changes = nil
+	l, _, live := b.survey(b.t.Context())
+	for _, a := range l.Wanted.all {
+		var action plan.Action
+		action.Step.Name = a.name
+		must(l.Apply(b.t.Context(), action, live))(b.t)
+	}
+	return b.changes
+}
+
+func holdEndsWithARevert(b *bench) {
+	release := func(version, password string) {
+		b.chart("shop", "held", shop(version)...)
+		b.manifest("site", strings.Replace(job("held-job"), "image: c", "image: c"+version, 1),
+			"{apiVersion: v1, kind: Secret, metadata: {name: held-login}, stringData: {password: "+password+"}}")
+	}
+	release("1", "old")
+	b.up()
+	b.says(b.differences(), "[]", "!shop", "!site")
+
+	release("2", "new")
+	b.says(b.differences(), "shop false [the hook Job held/migrate the hook Job held/flush]", "site false [the Job held-job]")
+
+	b.hold("shop", "site")
+	b.did(b.up(), "", "apply secrets/held-login")
+	b.did(b.applyUnplanned(), "", "apply secrets/held-login")
+	b.says(b.heldInPlan(), "shop is held", "site is held", "first revert")
+
+	release("1", "new")
+	b.says(b.plan(), "its hold ends")
+	b.did(b.up(), "create|delete")
+
+	release("3", "new")
+	b.did(b.up(), "create jobs/held-job", "create jobs/held-job")
+}
+
+func holdOfANewAddOn(b *bench) {
+	b.chart("shop", "newer", shop("1")...)
+	b.manifest("site", job("newer-job"))
+	b.says(b.differences(), "shop true [the hook Job newer/migrate the hook Job newer/a-seed", "site true")
+
+	b.hold("shop", "site")
+	b.did(b.applyUnplanned(), "")
+	b.did(b.up(), "")
+
+	// One leaves the file, and a person ends the hold of the other.
+	b.drop("shop")
+	b.edit("kubectl-annotate", "/api/v1/namespaces/kube-system/configmaps/"+holdsName, `{"metadata":{"annotations":{"held.bastide/site":null}}}`)
+	b.did(b.up(), "jobs", "create jobs/newer-job")
+	b.says(fmt.Sprint(must(readInventories(b.t.Context(), b.api))(b.t).holds()), "[]")
+}
+
+// startingAdmission answers the first change as an API server does whose caches are still empty.
+type startingAdmission struct {
+	http.RoundTripper
+	answered atomic.Bool
+}
+
+func (s *startingAdmission) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method == http.MethodGet || s.answered.Swap(true) {
+		return s.RoundTripper.RoundTrip(r)
+	}
+
+	const status = `{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"Forbidden","code":403,
+		"message":"configmaps \"late\" is forbidden: not yet ready to handle request"}`
+	return &http.Response{StatusCode: http.StatusForbidden, Header: http.Header{"Content-Type": {"application/json"}},
+		Body: io.NopCloser(strings.NewReader(status))}, nil
+}
+
+func admissionIsStarting(b *bench) {
+	var waited string
+	b.said = func(text string) { waited += text }
+	b.transport = &startingAdmission{RoundTripper: b.transport}
+	b.manifest("late", configMap("late", "1"))
+
+	b.did(b.up(), "", "create configmaps/late")
+
+	b.says(waited, "not yet ready")
+}
