@@ -32,17 +32,20 @@ var (
 var untilNextRound = []string{"maintain-late", "maintain-failing"}
 
 // incurable reports whether a problem lasts only because the search runs no rotation, CronJob or SQL.
-func incurable(c cause) bool {
+func (p *Player) incurable(c cause) bool {
 	noJob := c.Cause == "backup-late" && strings.Contains(c.Text, "so maintain has taken one")
 	noSQL := c.Cause == "backup-check-late" && strings.Contains(c.Text, "could not prove the dump")
-	neverPasses := c.Cause == "backup-check-failed" && strings.Contains(c.Text, "the database")
+	neverPasses := c.Cause == "backup-check-failed" && (strings.Contains(c.Text, "the database") || p.checkLacksSQL)
 	return noJob || noSQL || neverPasses || c.Cause == "rotation-due"
 }
 
+// onlySQLIsMissing matches a check of a point that has found no fault, and could not log in to the database.
+var onlySQLIsMissing = regexp.MustCompile(`is not proven\s+why:\s+the dump of \S+ its load reported no error.*refused`)
+
 // withoutIncurable lets a status count as passed if it has no other problem, so that the ledger still judges it.
-func (o output) withoutIncurable() output {
+func (p *Player) withoutIncurable(o output) output {
 	all := len(o.causes)
-	o.causes = slices.DeleteFunc(o.causes, incurable)
+	o.causes = slices.DeleteFunc(o.causes, p.incurable)
 	if o.exit == 1 && all > 0 && len(o.causes) == 0 {
 		o.exit = 0
 	}

@@ -122,7 +122,10 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 		return o, err
 	}
 	if args[0] == "status" {
-		o = o.withoutIncurable()
+		o = p.withoutIncurable(o)
+	}
+	if args[0] == "backup" && args[1] == "check" {
+		p.checkLacksSQL = onlySQLIsMissing.MatchString(o.stderr)
 	}
 	name, _, _ := strings.Cut(strings.Join(args, " "), " /") // up to its folder
 	c := ledger.Command{Name: name, Exit: o.exit, Disturbed: o.exit < 0 || fault.How == "refuse",

@@ -76,6 +76,7 @@ func TestSearchInProcess(t *testing.T) {
 		if v.rule() == "" || *found == "" {
 			return v
 		}
+		t.Logf("seed %d before it is shrunk, which can lead to another fault of the same rule: %v\n%s", seed, v.err, v.log)
 		script.Shrink(v.played, func(shorter script.History) bool {
 			again := playInProcess(t, shorter, map[string]int{})
 			if again.rule() == v.rule() {

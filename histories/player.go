@@ -48,6 +48,8 @@ type Player struct {
 	writes      int
 	lastRestore []string
 	lastResult  result // of the last restore that succeeded
+
+	checkLacksSQL bool // the last backup check would have passed with a PostgreSQL
 }
 
 // Begin creates the estate and its applications.
