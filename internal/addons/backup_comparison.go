@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/addons/applied"
+	"bastide/internal/addons/chart"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -28,20 +30,42 @@ type BackupComparison struct {
 // Difference is an add-on that differs from a backup.
 type Difference struct {
 	AddOn string
-	New   bool     // the backup lacks it
+	How   Differs
 	Runs  []string // the Jobs and hooks that applying it would run
 }
+
+// Differs says how an add-on differs from a backup, in the words that follow its name.
+type Differs string
+
+// The ways in which it can differ.
+const (
+	Changed      Differs = "differs from the backup"
+	MaybeChanged Differs = "may differ from the backup" // only a dry run could tell
+	Added        Differs = "is newer than the backup"
+	Removed      Differs = "is only in the backup"
+)
 
 // CompareWithBackup compares the add-ons of the last Observe with the objects in a snapshot. It needs no cluster. An
 // object that it cannot read counts as different.
 func (l *Layer) CompareWithBackup(read SnapshotReader) (c BackupComparison, err error) {
+	if l.Wanted.Unread != nil {
+		return c, l.Wanted.Unread
+	}
+
 	known, err := inventoriesInSnapshot(read)
 	if err != nil {
 		return c, err
 	}
 	c.Holds = known.holds()
-	for name, has := range known {
-		c.FileLacks = c.FileLacks || (!has.given && len(known.left(name, l.Wanted.all)) > 0)
+	for _, name := range slices.Sorted(maps.Keys(known)) {
+		if known[name].given || len(known.left(name, l.Wanted.all)) == 0 {
+			continue
+		}
+
+		c.FileLacks = true
+		if !isUsersAddOn(l.Estate, name) && !l.Estate.IsBuiltInAddOn(name) {
+			c.Differing = append(c.Differing, Difference{AddOn: name, How: Removed})
+		}
 	}
 
 	own := slices.DeleteFunc(slices.Clone(l.Wanted.all), func(a addOn) bool {
@@ -53,13 +77,8 @@ func (l *Layer) CompareWithBackup(read SnapshotReader) (c BackupComparison, err 
 	}
 
 	for _, a := range own {
-		has := known[a.name]
-		changed := slices.DeleteFunc(slices.Clone(a.objects), func(o *kube.Object) bool {
-			return has.passesHold(o) || stored.matches(a, o)
-		})
-		runs := slices.Concat(hooksAfterRestore(a, has), jobsAmong(changed))
-		if len(changed)+len(runs)+len(known.left(a.name, l.Wanted.all)) > 0 {
-			c.Differing = append(c.Differing, Difference{AddOn: a.name, New: len(has.objects) == 0, Runs: runs})
+		if diff := stored.compare(a, known[a.name], known.left(a.name, l.Wanted.all)); diff.How != "" {
+			c.Differing = append(c.Differing, diff)
 		}
 	}
 	return c, nil
@@ -95,7 +114,7 @@ type storedObjects map[ref]*kube.Object
 func readCounterparts(read SnapshotReader, all []addOn) (storedObjects, error) {
 	names := sets.New[string]()
 	for _, a := range all {
-		for _, o := range a.objects {
+		for _, o := range a.everything() {
 			names.Insert(o.GetName())
 		}
 	}
@@ -108,15 +127,47 @@ func readCounterparts(read SnapshotReader, all []addOn) (storedObjects, error) {
 	return stored, err
 }
 
-// matches reports whether applying an object would leave the stored one as it is.
-func (s storedObjects) matches(a addOn, o *kube.Object) bool {
-	have := s[refOf(o).key()]
-	if have == nil {
-		return false
+// compare returns how an add-on differs from the stored objects. New passwords in Secrets do not count.
+func (s storedObjects) compare(a addOn, has inventory, leaving []ref) Difference {
+	a = s.withRandomValues(a)
+	hooks := hooksAfterRestore(a, has)
+	certain := len(hooks)+len(leaving) > 0
+
+	var changed []*kube.Object
+	for _, o := range a.objects {
+		have := s[refOf(o).key()]
+		offered := marked(a.withPasswordsOf(have, o), have)
+		if have != nil && applied.Already(have, offered) {
+			continue
+		}
+		changed = append(changed, o)
+		certain = certain || have == nil || len(compare(have, applied.Foresee(have, offered))) > 0
 	}
 
-	offered := marked(o, have)
-	return a.isRandom(o) || applied.Already(have, offered) || len(compare(have, applied.Foresee(have, offered))) == 0
+	diff := Difference{AddOn: a.name, Runs: slices.Concat(hooks, jobsAmong(changed))}
+	switch {
+	case certain && len(has.objects) == 0:
+		diff.How = Added
+	case certain:
+		diff.How = Changed
+	case len(changed) > 0:
+		diff.How = MaybeChanged
+	}
+	return diff
+}
+
+// withRandomValues gives a chart the random values that the stored objects have.
+func (s storedObjects) withRandomValues(a addOn) addOn {
+	if a.random == nil {
+		return a
+	}
+
+	stored := map[chart.Name]*kube.Object{}
+	for _, name := range a.random.Objects {
+		stored[name] = s[ref(name).key()]
+	}
+	filled, _ := a.withRandomValuesFrom(stored) // after a failure, its blanks count as differences
+	return filled
 }
 
 // hooksAfterRestore names the Jobs and Pods among the hooks that would be due in the restored cluster.

@@ -9,6 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -18,13 +19,15 @@ import (
 
 // The file may still have the release that made a restore necessary. So a restore can put a hold on the add-ons that
 // differ from its backup. It writes the holds into the data with which etcd starts, so every later command obeys them,
-// also after a kill. A held add-on gets only new values for its Secrets. Its hold ends when the file matches the cluster
+// also after a kill. A held add-on gets only new passwords. Its hold ends when the file matches the cluster
 // again, or when a person removes the annotation.
 
 const (
 	holdsName  = "bastide-held-addons" // a ConfigMap beside the inventories
 	holdPrefix = "held.bastide/"       // of its annotations: the rest is an add-on, and the value names the backup
 )
+
+var holdsRef = ref{"v1", "ConfigMap", metav1.NamespaceSystem, holdsName}
 
 // Hold keeps an add-on as a backup has it.
 type Hold struct {
@@ -92,32 +95,52 @@ func (l *Layer) Holds(ctx context.Context) ([]Hold, error) {
 
 // HoldsIn returns the holds that keep a plan from applying the file.
 func HoldsIn(live plan.Live) (all []Hold) {
-	for _, id := range slices.Sorted(maps.Keys(live.Steps)) {
-		if backup := live.Steps[id].HeldAt; backup != "" {
-			all = append(all, Hold{strings.TrimPrefix(id, blueprint.ID(blueprint.KindAddOn, "")), backup})
-		}
+	for _, name := range slices.Sorted(maps.Keys(live.Held)) {
+		all = append(all, Hold{name, live.Held[name]})
 	}
 	return all
 }
 
-// passesHold reports whether an object is applied despite a hold, because the application needs today's passwords.
-func (i inventory) passesHold(o *kube.Object) bool {
-	return o.GetKind() == "Secret" && slices.Contains(i.objects, refOf(o))
-}
+// withPasswordsOf returns a Secret of the add-on with the stored values of the keys that depend on a ${NAME}. It returns
+// any other object as it is.
+func (a addOn) withPasswordsOf(stored, o *kube.Object) *kube.Object {
+	twin := a.filled.twins[refOf(o)]
+	if stored == nil || twin == nil || o.GetKind() != "Secret" {
+		return o
+	}
 
-// holdsBack reports whether a hold keeps any object of an add-on from changing.
-func (i inventory) holdsBack(a addOn, sights []seen) bool {
-	for n, s := range sights {
-		s.uncompared = false // a reader's plan names what it could not compare
-		if s.mayChange() && !i.passesHold(a.objects[n]) {
-			return true
+	older := o.DeepCopy()
+	for key := range differingData(o, twin) {
+		if value, exists, _ := unstructured.NestedString(stored.Object, "data", key); exists {
+			_ = unstructured.SetNestedField(older.Object, value, "data", key) // it has that key already
 		}
 	}
-	return false
+	return older
+}
+
+// changesOnlyPasswords reports whether a changed object passes a hold, because the application needs today's passwords.
+func (a addOn) changesOnlyPasswords(ctx context.Context, api *kube.Client, o *kube.Object) (bool, error) {
+	if o.GetKind() != "Secret" {
+		return false, nil
+	}
+
+	have, err := api.Find(ctx, o)
+	if err != nil || have == nil {
+		return false, err
+	}
+	rest, err := judge(ctx, api, a.withPasswordsOf(have, o), have)
+	return err == nil && !rest.mayChange(), err
+}
+
+// heldBack reports whether a hold keeps an object from changing.
+func (s seen) heldBack() bool {
+	s.uncompared = false // a reader's plan names what it could not compare
+	return s.mayChange() && !s.passesHold
 }
 
 // observeHolds takes the changes out of the steps of held add-ons, or plans the end of a hold that has none to stop.
 func observeHolds(known inventories, all []addOn, sights [][]seen, out *plan.Live) {
+	out.Held = map[string]string{}
 	for _, h := range known.holds() {
 		id := blueprint.ID(blueprint.KindAddOn, h.AddOn)
 		step, observed := out.Steps[id]
@@ -125,43 +148,48 @@ func observeHolds(known inventories, all []addOn, sights [][]seen, out *plan.Liv
 			continue
 		}
 
-		has := known[h.AddOn]
 		spec, _ := step.Spec.(blueprint.AddOn)
 		i := slices.IndexFunc(all, func(a addOn) bool { return a.name == h.AddOn })
-		if i >= 0 && !has.withArgoCD() && (spec.Hooks+spec.Old > 0 || has.holdsBack(all[i], sights[i])) {
-			out.Steps[id] = heldStep(h, all[i], has, sights[i])
-			continue
-		}
+		differs := spec.Hooks+spec.Old > 0 || (i >= 0 && slices.ContainsFunc(sights[i], seen.heldBack))
 
-		spec.Differ++
-		step.Spec = spec
-		step.Why = "it matches the file again, so its hold ends"
-		out.Steps[id] = step
+		switch {
+		case !differs, known[h.AddOn].withArgoCD():
+			spec.Differ++
+			step.Spec = spec
+			step.Why = "it matches the file again, so its hold ends"
+			step.Detail = append(step.Detail, holdsRef.String()+": loses the annotation "+holdPrefix+h.AddOn)
+			out.Steps[id] = step
+		case i < 0: // the release has removed or renamed it
+			out.Held[h.AddOn] = h.Backup
+			delete(out.Steps, id)
+		default:
+			out.Held[h.AddOn] = h.Backup
+			out.Steps[id] = heldStep(h, all[i], sights[i])
+		}
 	}
 }
 
-// heldStep describes the health of a held add-on, and the changes of its Secrets.
-func heldStep(h Hold, a addOn, has inventory, sights []seen) plan.Observed {
+// heldStep describes the health of a held add-on, and its new passwords.
+func heldStep(h Hold, a addOn, sights []seen) plan.Observed {
 	visible := slices.Clone(sights)
 	for n, s := range sights {
-		if !has.passesHold(a.objects[n]) || s.refused != nil {
+		if !s.passesHold {
 			visible[n] = seen{exists: true, listed: true, waits: s.waits}
 		}
 	}
 
 	step, _ := describe(a, visible)
-	step.HeldAt = h.Backup
 	step.Remedy = h.Advice()
 	return step
 }
 
-// obeyHold applies only the Secrets of a held add-on, or else ends its hold. It compares again, because a restore makes
+// obeyHold applies only the new passwords of a held add-on, or else ends its hold. It compares again, because a restore makes
 // its plan before the cluster runs.
 func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 	if r.has.heldAt == "" {
 		return false, nil
 	}
-	if len(r.everything()) == 0 || r.has.withArgoCD() {
+	if r.has.withArgoCD() {
 		return false, r.endHold(ctx)
 	}
 
@@ -175,13 +203,17 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 	}
 
 	hooksAndDeletions := len(r.has.hooks.lines(r.addOn)) + len(r.known.left(r.name, r.all))
-	if hooksAndDeletions == 0 && !r.has.holdsBack(r.addOn, sights) {
+	if hooksAndDeletions == 0 && !slices.ContainsFunc(sights, seen.heldBack) {
 		return false, r.endHold(ctx)
+	}
+
+	if err := r.retainTerminating(ctx); err != nil { // a program may restart pods for a new password
+		return true, err
 	}
 
 	var secrets []*kube.Object
 	for n, o := range r.objects {
-		if r.has.passesHold(o) && sights[n].refused == nil {
+		if sights[n].passesHold {
 			secrets = append(secrets, o)
 		}
 	}
@@ -190,10 +222,9 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 
 func (r *rollout) endHold(ctx context.Context) error {
 	const uri = "/api/v1/namespaces/" + metav1.NamespaceSystem + "/configmaps/" + holdsName
-	holds := ref{"v1", "ConfigMap", metav1.NamespaceSystem, holdsName}.object()
 	removal := map[string]map[string]map[string]*string{"metadata": {"annotations": {holdPrefix + r.name: nil}}}
 
-	return r.applyWithRetries(ctx, holds, "was not written", func(ctx context.Context) error {
+	return r.applyWithRetries(ctx, holdsRef.object(), "was not written", func(ctx context.Context) error {
 		if err := r.api.Patch(ctx, uri, removal); !apierrors.IsNotFound(err) {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 )
@@ -71,24 +72,30 @@ func (b *bench) applyUnplanned() []string {
 }
 
 func holdEndsWithARevert(b *bench) {
+	b.estate.Secrets.Values = map[string]estate.SecretValue{"PIN": {}}
 	release := func(version, password string) {
+		b.estate.Secrets.Read = func(string) (string, bool) { return password + "-pin", true }
 		b.chart("shop", "held", shop(version)...)
 		b.manifest("site", strings.Replace(job("held-job"), "image: c", "image: c"+version, 1),
-			"{apiVersion: v1, kind: Secret, metadata: {name: held-login}, stringData: {password: "+password+"}}")
+			"{apiVersion: v1, kind: Secret, metadata: {name: held-login}, stringData: {password: '${PIN}'}}",
+			"{apiVersion: v1, kind: Secret, metadata: {name: held-key}, stringData: {key"+version+": '${PIN}'}}")
 	}
 	release("1", "old")
 	b.up()
 	b.says(b.differences(), "[]", "!shop", "!site")
 
 	release("2", "new")
-	b.says(b.differences(), "shop false [the hook Job held/migrate the hook Job held/flush]", "site false [the Job held-job]")
+	b.says(b.differences(), "shop differs from the backup [the hook Job held/migrate the hook Job held/flush]",
+		"site differs from the backup [the Job held-job]")
 
 	b.hold("shop", "site")
 	b.did(b.up(), "", "apply secrets/held-login")
+	release("2", "newer")
 	b.did(b.applyUnplanned(), "", "apply secrets/held-login")
 	b.says(b.heldInPlan(), "shop is held", "site is held", "first revert")
 
 	release("1", "new")
+	b.says(b.differences(), "!shop", "!site")
 	b.says(b.plan(), "its hold ends")
 	b.did(b.up(), "create|delete")
 
@@ -99,7 +106,7 @@ func holdEndsWithARevert(b *bench) {
 func holdOfANewAddOn(b *bench) {
 	b.chart("shop", "newer", shop("1")...)
 	b.manifest("site", job("newer-job"))
-	b.says(b.differences(), "shop true [the hook Job newer/migrate the hook Job newer/a-seed", "site true")
+	b.says(b.differences(), "shop is newer than the backup [the hook Job newer/migrate the hook Job newer/a-seed", "site is newer")
 
 	b.hold("shop", "site")
 	b.did(b.applyUnplanned(), "")
@@ -110,6 +117,34 @@ func holdOfANewAddOn(b *bench) {
 	b.edit("kubectl-annotate", "/api/v1/namespaces/kube-system/configmaps/"+holdsName, `{"metadata":{"annotations":{"held.bastide/site":null}}}`)
 	b.did(b.up(), "jobs", "create jobs/newer-job")
 	b.says(fmt.Sprint(must(readInventories(b.t.Context(), b.api))(b.t).holds()), "[]")
+}
+
+func holdOfARenamedAddOn(b *bench) {
+	b.manifest("first", configMap("first", "1"))
+	b.up()
+	b.drop("first")
+	b.manifest("second", configMap("second", "1"))
+	b.says(b.differences(), "first is only in the backup", "second is newer")
+
+	b.hold("first", "second")
+	b.did(b.up(), "")
+
+	b.drop("second")
+	b.manifest("first", configMap("first", "1"))
+	b.did(b.up(), "create|delete")
+	b.says(b.heldInPlan(), "[]")
+}
+
+func subtleReleasesDiffer(b *bench) {
+	const random = "{apiVersion: v1, kind: Secret, metadata: {name: made}, stringData: {key: {{ randAlphaNum 20 | quote }}, release: %s}}"
+	b.chart("shop", "subtle", fmt.Sprintf(random, "one"))
+	b.manifest("site", strings.Replace(job("subtle"), "spec: {", "spec: {backoffLimit: 1, ", 1))
+	b.up()
+	b.says(b.differences(), "!shop", "!site")
+
+	b.chart("shop", "subtle", fmt.Sprintf(random, "two"))
+	b.manifest("site", job("subtle"))
+	b.says(b.differences(), "shop differs", "site may differ")
 }
 
 // startingAdmission answers the first change as an API server does whose caches are still empty.

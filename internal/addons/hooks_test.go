@@ -38,6 +38,7 @@ func TestRollouts(t *testing.T) {
 		{"volumes: owners", retainsThroughOwners}, {"volumes: a restart", retainsBeforeARestart},
 		{"volumes: fewer replicas", retainsBeforeScalingDown}, {"spared objects", sparedObjectsGoWithTheNextUp},
 		{"holds: a revert", holdEndsWithARevert}, {"holds: a new add-on", holdOfANewAddOn}, {"admission starts", admissionIsStarting},
+		{"holds: a renamed add-on", holdOfARenamedAddOn}, {"holds: subtle releases", subtleReleasesDiffer},
 		{"upgrade: a new strategy", newStrategy}, {"upgrade: a dropped version", droppedVersion},
 		{"upgrade: a port of two managers", portOfTwoManagers}, {"upgrade: stale workloads", staleWorkloads},
 		{"git: a new cluster", gitOnNewCluster}, {"git: two owners", gitAndFileAgree}, {"git: one object", gitHasOneObject},

@@ -197,6 +197,9 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 			}
 			all[i], err = lookCached(ctx, api, a.cache, o)
 			all[i].listed = listed.Has(refOf(o))
+			if err == nil && has.heldAt != "" && len(all[i].changes) > 0 {
+				all[i].passesHold, err = a.changesOnlyPasswords(ctx, api, o)
+			}
 			return err
 		})
 	}
@@ -215,6 +218,7 @@ type seen struct {
 	waits   string   // what it lacks to be ready
 
 	uncompared bool // a reader cannot tell whether applying it would change it
+	passesHold bool // it is applied although its add-on is held
 
 	byArgoCD bool         // an Application may have applied it
 	watched  *kube.Object // the object itself, if it is left to Argo CD

@@ -142,7 +142,7 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 		return o.Kind == "CustomResourceDefinition" || len(r.objects) == 0 && slices.Contains(workloads, o.Kind)
 	}) {
 		for _, name := range slices.Sorted(maps.Keys(r.known)) {
-			if name != r.name && !r.known[name].given && r.prunes(name) {
+			if name != r.name && !r.known[name].given && r.known[name].heldAt == "" && r.prunes(name) {
 				old = append(old, slices.DeleteFunc(r.known.left(name, r.all), func(o ref) bool { return !o.custom() })...)
 			}
 		}

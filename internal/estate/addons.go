@@ -102,12 +102,24 @@ func hasRoleOrGroups(p Person) bool { return p.Role != "" || len(p.Groups) > 0 }
 
 // Profiles lists the profiles that are on, in the order in which they are applied.
 func (e *Estate) Profiles() []Profile {
+	beforeCharts, afterCharts := e.optionalProfiles()
+	return slices.Concat(switchedOn(beforeCharts), e.chartAddonProfiles(), switchedOn(afterCharts))
+}
+
+// IsBuiltInAddOn reports whether bastide has an add-on of a name, even if the file switches that off.
+func (e *Estate) IsBuiltInAddOn(name string) bool {
+	return name == ArgoCDName ||
+		slices.ContainsFunc(slices.Concat(e.optionalProfiles()), func(p optionalProfile) bool { return p.Name == name }) ||
+		slices.ContainsFunc(ChartAddons, func(c ChartAddon) bool { return c.Name == name })
+}
+
+func (e *Estate) optionalProfiles() (beforeCharts, afterCharts []optionalProfile) {
 	a := e.Addons
 	cilium := Profile{Name: CiliumName, First: true}
 	if e.CiliumGateways() {
 		cilium.Needs = GatewayName // its operator looks for the kinds only when it starts
 	}
-	beforeCharts := switchedOn([]optionalProfile{
+	beforeCharts = []optionalProfile{
 		{a.Gateway.On(), Profile{Name: GatewayName, First: true}},
 		{a.Cilium.On(), cilium},
 		{a.CloudController.On(), Profile{Name: CloudControllerName, First: true}},
@@ -117,8 +129,8 @@ func (e *Estate) Profiles() []Profile {
 		{e.Tenants != nil, Profile{Name: TenantsName, Needs: SandboxName}},
 		{a.Cilium.On() && e.HasMetal(), Profile{Name: HostFirewallName}}, // it names addresses that Scaleway assigns
 		{e.HasLocalVolumes(), Profile{Name: LocalVolumesName}},
-	})
-	afterCharts := switchedOn([]optionalProfile{
+	}
+	afterCharts = []optionalProfile{
 		{e.Edge.Serves(), Profile{Name: EdgeName, Needs: GatewayName}},
 		{e.Edge.Serves(), Profile{Name: EdgeCertificatesName, Needs: CertManagerName}},
 		{e.Backup != nil, Profile{Name: BackupName}},
@@ -126,8 +138,8 @@ func (e *Estate) Profiles() []Profile {
 		{len(e.Logins()) > 0, Profile{Name: LoginsName}},
 		{slices.ContainsFunc(e.Members(), hasRoleOrGroups), Profile{Name: PeopleName}},
 		{e.Maintenance.InCluster, Profile{Name: MaintainName}},
-	})
-	return slices.Concat(beforeCharts, e.chartAddonProfiles(), afterCharts)
+	}
+	return beforeCharts, afterCharts
 }
 
 // optionalProfile is a profile, and whether the estate has it.

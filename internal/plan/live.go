@@ -21,7 +21,6 @@ type Observed struct {
 	Settled bool          // false while Status is on its way to another
 	Dead    bool          // of a worker that is removed: its kubelet is silent
 	Owner   string        // who manages it, if that is not bastide
-	HeldAt  string        // the backup at whose version a restore holds an add-on, although the file differs
 	Broken  string        // why it can never become what is wanted (status error, locked); empty when it can
 	Remedy  advice.Advice // what a person can do about that, where more than the file's change helps
 	Spec    blueprint.Spec
@@ -86,6 +85,8 @@ type Live struct {
 	Warnings    []string // what a person may not have meant, where a layer found that
 	// Stakes says, by step ID, what the steps take away that drain a node or delete its data.
 	Stakes map[string]Stake
+	// Held names the backup at whose version a restore holds each add-on that differs from the file.
+	Held map[string]string
 }
 
 func (l Live) Get(stepID string) (Observed, bool) {
@@ -106,6 +107,9 @@ func (l *Live) Merge(other Live) {
 	l.Aside = append(l.Aside, other.Aside...)
 	l.Pending = append(l.Pending, other.Pending...)
 	l.Others = append(l.Others, other.Others...)
+	if other.Held != nil {
+		l.Held = other.Held
+	}
 	if other.Stakes != nil {
 		l.Stakes = other.Stakes
 	}
@@ -136,13 +140,4 @@ func (l Live) Without(g *blueprint.Graph, nodes []string) Live {
 		}
 	}
 	return l
-}
-
-func (l Live) hasHeldAddOn() bool {
-	for _, o := range l.Steps {
-		if o.HeldAt != "" {
-			return true
-		}
-	}
-	return false
 }

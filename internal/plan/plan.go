@@ -90,7 +90,7 @@ const (
 const PrivateTraffic = "traffic inside the private network is filtered by the nodes' own firewall (Talos ingress rules) only; security groups filter public interfaces, and Instances have none"
 
 func Make(g *blueprint.Graph, live Live) Plan {
-	p := Plan{Estate: g.Estate, Place: g.Place, Strays: live.Strays, Pending: live.Pending, Held: live.hasHeldAddOn()}
+	p := Plan{Estate: g.Estate, Place: g.Place, Strays: live.Strays, Pending: live.Pending, Held: len(live.Held) > 0}
 	for _, s := range g.Steps {
 		p.Actions = append(p.Actions, leave(decide(s, live)))
 		if s.Kind == blueprint.KindPrivateNetwork {

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -31,14 +32,21 @@ func (r *restore) holdsAddOns() bool {
 type addOnChanges struct {
 	addons.BackupComparison
 	unknown error
+	edited  bool // the holds differ from those in the data
 }
 
-// compareAddOns adds the holds of this restore to those that the data has already.
+// compareAddOns adds new holds to those that the data has already. --hold-add-ons=false drops those.
 func (r *restore) compareAddOns(v *operation.Survey, d *Data) (c addOnChanges) {
 	c.BackupComparison, c.unknown = r.target.CompareAddOns(v, d)
+	if r.HoldAddOns != nil && !*r.HoldAddOns {
+		c.edited = len(c.Holds) > 0
+		c.Holds = nil
+	}
+
 	for _, diff := range c.Differing {
 		if r.holdsAddOns() && !c.holds(diff.AddOn) {
 			c.Holds = append(c.Holds, addons.Hold{AddOn: diff.AddOn, Backup: d.Name})
+			c.edited = true
 		}
 	}
 	return c
@@ -56,16 +64,14 @@ func (c addOnChanges) describe() (held, applied []string) {
 	}
 
 	for _, diff := range c.Differing {
-		text := "The add-on " + diff.AddOn + " differs from the backup"
-		if diff.New {
-			text = "The add-on " + diff.AddOn + " is newer than the backup"
-		}
+		text := "The add-on " + diff.AddOn + " " + string(diff.How)
 
 		switch runs := few(diff.Runs); {
 		case c.holds(diff.AddOn) && runs != "":
 			held = append(held, text+", and is held back, so the restore does not run "+runs)
 		case c.holds(diff.AddOn):
-			held = append(held, text+", and is held back")
+			held = append(held, text+", and is held as it was then")
+		case diff.How == addons.Removed: // no restore deletes it
 		case runs != "":
 			applied = append(applied, text+", and is applied as the file has it, which runs "+runs)
 		default:
@@ -81,15 +87,23 @@ func (c addOnChanges) describe() (held, applied []string) {
 
 // writeHolds puts the holds into the data with which etcd is about to start.
 func (r *restore) writeHolds(v *operation.Survey) error {
-	if !r.holdsAddOns() {
+	switch c := r.compareAddOns(v, r.source); {
+	case c.unknown != nil && r.holdsAddOns():
+		return cannotHold(c.unknown)
+	case c.edited:
+		return cannotHold(r.target.WriteHolds(r.source, c.Holds))
+	}
+	return nil
+}
+
+// refuseLateHold refuses the flag for a restore whose data has started without holds.
+func (r *restore) refuseLateHold() error {
+	if r.etcd != replacedEarlier || r.HoldAddOns == nil || !*r.HoldAddOns || r.earlier.HoldAddOns {
 		return nil
 	}
-
-	c := r.compareAddOns(v, r.source)
-	if c.unknown != nil || len(c.Holds) == 0 {
-		return cannotHold(c.unknown)
-	}
-	return cannotHold(r.target.WriteHolds(r.source, c.Holds))
+	return outcome.Refuse("it is too late to hold the add-ons",
+		"an earlier run of this restore has started etcd without --hold-add-ons, and may have applied some of them",
+		"revert the release in the file, and run the command without that flag; if its Job has run, restore once more")
 }
 
 // cannotHold explains a failure, and returns nil without one.
@@ -97,8 +111,10 @@ func cannotHold(failure error) error {
 	if failure == nil {
 		return nil
 	}
-	return outcome.Fail("could not hold the add-ons as the backup has them", failure.Error(),
-		"revert them in the file, and run the command again with --hold-add-ons=false")
+
+	why, do := outcome.Explain(failure)
+	return outcome.Fail("could not hold the add-ons as the backup has them", why,
+		do.And(advice.Say("to apply them as the file has them instead, add --hold-add-ons=false")))
 }
 
 func (c cluster) CompareAddOns(v *operation.Survey, d *Data) (addons.BackupComparison, error) {

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -64,4 +65,12 @@ func TestTheFileHoldsAddOnsOnlyWhenGoingBack(t *testing.T) {
 			t.Errorf("%s: holds is %t", name, got)
 		}
 	}
+}
+
+func TestAHoldIsRefusedAfterEtcdHasStarted(t *testing.T) {
+	kills := killsOf(t, restorePoint)
+	m := &model{world: kills[len(kills)-1]}
+
+	wantWords(t, fmt.Sprint(m.run(restorePoint+" --hold-add-ons")), "too late")
+	must(t, m.run(restorePoint))
 }

@@ -162,6 +162,9 @@ func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operatio
 		proposal.Preface = proposal.Loss
 	}
 	proposal.Check = func(ctx context.Context) error { return r.databases.CheckClient(ctx, r.dump) }
+	if err := r.databases.CheckFit(ctx, s.On, r.dump); err != nil {
+		return nil, err
+	}
 	return proposal, r.databases.Check(ctx, s, []dumps.Dump{r.dump}, r.safeguards())
 }
 

@@ -32,6 +32,10 @@ func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.
 
 // refuse ends a restore that cannot succeed, before its next change.
 func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	if err := r.refuseLateHold(); err != nil {
+		return nil, err
+	}
+
 	mayHaveData := v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0
 	switch d := diagnosis.Of(v.Etcd); {
 	case v.NoAccess != nil:

@@ -369,7 +369,8 @@ func (m *model) ReadBack(ctx context.Context, _ *operation.Survey) (failure, err
 
 // In the model, one add-on has had a release since each backup.
 func (m *model) CompareAddOns(*operation.Survey, *Data) (addons.BackupComparison, error) {
-	return addons.BackupComparison{Differing: []addons.Difference{{AddOn: "shop", Runs: []string{"the Job migrate"}}}}, nil
+	shop := addons.Difference{AddOn: "shop", How: addons.Changed, Runs: []string{"the Job migrate"}}
+	return addons.BackupComparison{Differing: []addons.Difference{shop}}, nil
 }
 
 func (m *model) WriteHolds(_ *Data, holds []addons.Hold) error {

@@ -94,6 +94,10 @@ func (d *pointDatabases) check(ctx context.Context) error {
 // fitting returns the dumps that fit the estate. With --partial the others are left out, until the trial has ended.
 func (d *pointDatabases) fitting(ctx context.Context) (all []dumps.Dump, _ error) {
 	d.misfits = map[string]error{}
+	if d.entry.Tried() && d.state.Record.Cluster.Halfway() { // the load asks again, and fails for that database alone
+		return d.wanted(), nil
+	}
+
 	for _, db := range d.all {
 		if d.entry.Tried() && d.skipped(db) {
 			continue

@@ -23,6 +23,8 @@ type Catalog struct {
 	Roles   []string `json:"roles"`
 	Size    int64    `json:"size"` // bytes on the disk
 
+	// Referenced are the roles on which any object depends, also a type or a policy. Older points lack this list.
+	Referenced []string `json:"referenced,omitempty"`
 	Extensions []string `json:"extensions,omitempty"`
 	// Settings are the names of those from ALTER DATABASE and ALTER ROLE IN DATABASE. They go with a deleted database.
 	Settings []string `json:"settings,omitempty"`
@@ -101,7 +103,7 @@ func (c Catalog) Tables() (n int) {
 func Common(before, after Catalog) Catalog {
 	earlier := before.byName()
 	common := Catalog{Roles: after.Roles, Size: max(before.Size, after.Size), Extensions: after.Extensions,
-		Settings: after.Settings}
+		Settings: after.Settings, Referenced: after.Referenced}
 	for _, o := range after.Objects {
 		if old, existed := earlier[o.String()]; existed {
 			o.Rows = rowsBetween(old, o)

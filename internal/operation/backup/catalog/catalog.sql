@@ -56,6 +56,11 @@ WITH members AS (
 SELECT json_strip_nulls(json_build_object(
   'size', pg_database_size(current_database()),
   'roles', (SELECT json_agg(rolname) FROM pg_roles WHERE rolname !~ '^(pg_|_rdb)'),
+  'referenced', (
+    SELECT json_agg(DISTINCT pg_get_userbyid(refobjid)) FROM pg_shdepend
+    WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
+      AND refclassid = 'pg_authid'::regclass AND classid <> 'pg_extension'::regclass
+      AND (classid, objid) NOT IN (SELECT classid, objid FROM members)),
   'extensions', (SELECT json_agg(extname ORDER BY extname) FROM pg_extension),
   'settings', (
     SELECT json_agg(DISTINCT concat_ws(' of ', split_part(setting, '=', 1), pg_get_userbyid(nullif(setrole, 0))))

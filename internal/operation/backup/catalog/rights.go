@@ -147,6 +147,9 @@ func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`
 // NamedRoles returns the customer's roles that own an object or have a right to one. A dump names each of them.
 func (c Catalog) NamedRoles() []string {
 	named := map[string]bool{}
+	for _, role := range c.Referenced {
+		named[role] = true
+	}
 	for _, o := range c.Objects {
 		named[o.Owner] = true
 		for _, g := range o.Grants {

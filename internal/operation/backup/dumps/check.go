@@ -23,10 +23,6 @@ func (d Databases) Check(ctx context.Context, s State, all []Dump, with Safeguar
 	const what = "nothing was restored"
 	var dumps, undos int64 // the largest scratch databases
 	for _, db := range all {
-		if err := d.CheckFit(ctx, s.On, db); err != nil {
-			return err
-		}
-
 		switch {
 		case slices.Contains(s.On.Unmanaged, db.Name):
 			return outcome.Refuse(what, "the database "+db.Name+" was created with SQL, so Scaleway cannot give its rights back",

@@ -70,6 +70,9 @@ func (d Databases) fill(
 			return err
 		}
 	}
+	if err := d.CheckFit(ctx, s.On, dump); err != nil {
+		return err
+	}
 	if err := d.Usable(ctx, dump); err != nil {
 		return err
 	}
