@@ -98,8 +98,9 @@ test: ## the tests that need only Go and Linux; it installs nothing
 
 test-all: needs test test-rest ## everything that CI runs: test and test-rest
 
-test-rest: needs check size cluster-tools ## what CI runs after test: check, size, the cluster tier and race
-	@$(MAKE) --keep-going unit-rest stories race
+# The linters use the processor while the tests wait. The pipe only runs both at once, and fails if either does.
+test-rest: needs size cluster-tools ## what CI runs after test: check, size, the cluster tier and race
+	@nice -n 19 $(MAKE) check >&2 | $(MAKE) --keep-going unit-rest stories race
 
 needs: ## the packages that make test-all needs; root installs them, and others get the command
 	@tools/needs.sh test
@@ -168,11 +169,14 @@ RACED := ^TestLifeOfANewEstate$$
 race: cluster-tools ## one life of an estate, under the race detector
 	CGO_ENABLED=1 $(CLUSTER) -race -run '$(RACED)' ./stories | $(REPORT)
 
+# Go's runtime wakes up every 20 microseconds in each of dozens of programs. This lets Linux round that to a millisecond.
+LAZY_TIMERS := echo 1000000 2>/dev/null >/proc/self/timerslack_ns
+
 stories: cluster-tools ## scripts of the real binary; NODES=real plays those that can be on real Talos nodes
 ifeq ($(NODES),real)
 	@$(MAKE) real life
 else
-	$(call CLUSTER,$(RACED)) ./stories | $(REPORT)
+	$(LAZY_TIMERS); $(call CLUSTER,$(RACED)) -parallel 5 ./stories | $(REPORT)
 endif
 
 # The check of one change.
@@ -254,7 +258,10 @@ fuzz: ## each fuzz target in turn for FUZZTIME; their seeds run in the quick tie
 		go test ./$$(dirname $$file) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 50x -parallel 2 || exit 1; \
 	done
 
-histories: cluster-tools ## search for ways to lose data, in process and on a cluster; MINUTES=30, SEED=1, LEVELS=process
+hi# Go's runtime wakes up every 20 microseconds in each of dozens of programs. This lets Linux round that to a millisecond.
+LAZY_TIMERS := echo 1000000 2>/dev/null >/proc/self/timerslack_ns
+
+stories: cluster-tools ## search for ways to lose data, in process and on a cluster; MINUTES=30, SEED=1, LEVELS=process
 	@tools/histories.sh '$(or $(MINUTES),10)' '$(SEED)' $(or $(LEVELS),process cluster)
 
 # Short cuts to parts of packages and scenes.

@@ -23,26 +23,32 @@ func TestScenes(t *testing.T) {
 	}
 }
 
-// TestLongScenes starts scenes of some minutes at once. Parallel subtests would start after all other tests, and
+// TestLongScenes starts scenes of some minutes early. Parallel subtests would start after all other tests, and
 // then run alone.
 func TestLongScenes(t *testing.T) {
 	t.Parallel()
 	var running sync.WaitGroup
 	defer running.Wait()
-	testscript.RunT(atOnce{t, &running}, scriptsIn(longScenes))
+	testscript.RunT(atOnce{t, &running, make(chan struct{}, longAtOnce)}, scriptsIn(longScenes))
 }
 
-// atOnce is a test whose scripts do not wait for their turn.
+// longAtOnce spreads them over the run, because a cluster costs processor time also while it waits for its share.
+const longAtOnce = 3
+
+// atOnce is a test whose scripts wait only for each other.
 type atOnce struct {
 	*testing.T
 	running *sync.WaitGroup
+	slots   chan struct{}
 }
 
 func (atOnce) Parallel()     {}
 func (atOnce) Verbose() bool { return testing.Verbose() }
 
 func (a atOnce) Run(name string, script func(testscript.T)) {
+	a.slots <- struct{}{}
 	a.running.Go(func() {
-		a.T.Run(name, func(t *testing.T) { script(atOnce{t, a.running}) })
+		defer func() { <-a.slots }()
+		a.T.Run(name, func(t *testing.T) { script(atOnce{t, a.running, a.slots}) })
 	})
 }

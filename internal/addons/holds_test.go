@@ -3,6 +3,7 @@
 package addons
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,9 +13,11 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
+	"bastide/internal/vault"
 )
 
 // hold does to the cluster what a restore does to its snapshot.
@@ -136,6 +139,9 @@ func holdOfARenamedAddOn(b *bench) {
 }
 
 func subtleReleasesDiffer(b *bench) {
+	b.facts = func(context.Context, plan.Known) (profile.Facts, error) {
+		return profile.Facts{Derived: func(purpose string) vault.Secret { return vault.NewSecret("a secret for " + purpose) }}, nil
+	}
 	const random = "{apiVersion: v1, kind: Secret, metadata: {name: made}, stringData: {key: {{ randAlphaNum 20 | quote }}, release: %s}}"
 	b.chart("shop", "subtle", fmt.Sprintf(random, "one"))
 	b.manifest("site", strings.Replace(job("subtle"), "spec: {", "spec: {backoffLimit: 1, ", 1))

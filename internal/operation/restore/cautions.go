@@ -15,8 +15,7 @@ import (
 const staleFileWarning = "Your file is older than the one that was applied last, and the nodes and add-ons will get " +
 	"its settings. If you can, update your checkout first"
 
-// cautions returns the sentences between the table and the prompt. The first says what the restore does. The others are
-// those that apply, in rising order of harm.
+// cautions returns the sentences between the table and the prompt: those that apply, in rising order of harm.
 func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, addOns addOnChanges) []string {
 	d := cmp.Or(r.better(m), r.source)
 	var staleFile []string
@@ -37,17 +36,17 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 	held, applied := addOns.describe()
 
 	return slices.Concat(
-		[]string{r.describeSource(v.Etcd, m)},
-		saved,
 		held,
 		r.scope.describe(addOns.FileLacks || addOns.unknown != nil),
-		r.describeNodes(v.Etcd),
 		r.displaced(),
 		stores,
 		r.gitQuestion(ctx, v, d),
 		r.revivedBy(ctx, v, d).question(),
-		staleFile,
+		r.describeNodes(v.Etcd),
+		saved,
+		[]string{r.describeSource(v.Etcd, m)},
 		r.doubtsAboutSource(m),
+		staleFile,
 		applied,
 		unsaved,
 	)

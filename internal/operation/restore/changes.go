@@ -17,6 +17,7 @@ import (
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/store"
 )
@@ -34,6 +35,8 @@ const (
 	closed    = "closed to its users"
 )
 
+var createdEmpty = Change{Afterwards: "empty", Meanwhile: "not there yet"}
+
 func asOf(at time.Time) string { return "as of " + at.UTC().Format(time.DateTime) + " UTC" }
 
 func (o Options) show(changes []Change) {
@@ -49,6 +52,7 @@ type comparison struct {
 	then, now map[string]string // now is nil if the cluster does not tell
 	deleted   map[string]bool   // of the volumes then
 	databases []string          // of the file
+	created   []string          // those of them that do not exist yet
 	leftOut   []string          // databases of the point that stay as they are
 	rest      advice.Command    // restores a point, if only etcd is restored and there is one
 	rebuild   bool
@@ -64,6 +68,11 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 		fates: d.deletions.fates, leftOut: d.leftOut}
 	if p := c.Estate.Services.Postgres; p != nil {
 		t.databases = p.Databases
+	}
+	for _, a := range v.Planned.Having(plan.Create) {
+		if a.Step.Kind == blueprint.KindPostgresDatabase {
+			t.created = append(t.created, a.Step.Name)
+		}
 	}
 	t.then, t.doubt = c.volumesIn(d)
 	if v.Etcd.Works() && t.doubt == nil {
@@ -134,7 +143,7 @@ func (t comparison) rows() []Change {
 		other.Meanwhile = "all workers are off"
 	}
 	if t.rebuild {
-		other = Change{Afterwards: "empty", Meanwhile: "not there yet"}
+		other = createdEmpty
 	}
 	claims := slices.AppendSeq(slices.Collect(maps.Keys(t.then)), maps.Keys(t.now))
 	slices.Sort(claims)
@@ -151,6 +160,9 @@ func (t comparison) rows() []Change {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		row := other
+		if slices.Contains(t.created, name) {
+			row = createdEmpty
+		}
 		if t.point.Database(name).Name != "" && !slices.Contains(t.leftOut, name) {
 			row = Change{Afterwards: asOf(t.point.Taken), Meanwhile: closed, replaced: !t.rebuild}
 		}

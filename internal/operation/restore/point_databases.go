@@ -129,8 +129,8 @@ func (d *pointDatabases) describe() (lines []string) {
 		case d.entry.Reached(restores.Loaded):
 			continue
 		case d.misfits[db.Name] != nil:
-			why, _ := outcome.Explain(d.misfits[db.Name])
-			lines = append(lines, "The database "+db.Name+" is left out: "+why)
+			why, do := outcome.Explain(d.misfits[db.Name])
+			lines = append(lines, "The database "+db.Name+" is left out, because "+why+". To restore it too, "+do.Text)
 			continue
 		case d.options.NoTrial:
 			lines = append(lines, "The dump of "+db.Name+" is not tried first")

@@ -165,13 +165,20 @@ func (s *pointStores) LeftOut() []string {
 	return slices.AppendSeq(slices.Clone(s.entry.Skipped()), maps.Keys(s.databases.misfits))
 }
 
-func (s *pointStores) Describe() []string {
-	lines := s.databases.describe()
+func (s *pointStores) Describe() (lines []string) {
+	var undos []string
+	for _, p := range s.points.In(points.Whole, points.Partial) {
+		if p.Undoes.Point == s.point.ID {
+			undos = append(undos, p.ID)
+		}
+	}
+	if len(undos) > 0 {
+		lines = append(lines, "The state before each earlier restore from this point is in: "+few(undos))
+	}
+
+	lines = append(lines, s.databases.describe()...)
 	if !s.entry.UndoSettled() {
 		lines = append(lines, lateWriters(s.env.Estate, s.databases.replaced().Point)...)
-	}
-	if last := s.points.NewestUndo(); last.Undoes.Point == s.point.ID {
-		lines = append(lines, "The state before an earlier restore of this point is in the point "+last.ID)
 	}
 	return lines
 }

@@ -42,7 +42,7 @@ func (d Databases) Fit(dump Dump, lacksUser func(name string) bool) (m Misfit) {
 // not exist, the restore creates it with the users of the file.
 func (d Databases) CheckFit(ctx context.Context, on scaleway.DatabaseInstance, dump Dump) error {
 	m, err := d.fitNow(ctx, on, dump)
-	what := "the dump of " + dump.Name + " was not loaded"
+	what := "the dump of " + dump.Name + " does not fit"
 
 	switch {
 	case err != nil:
