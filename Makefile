@@ -258,10 +258,7 @@ fuzz: ## each fuzz target in turn for FUZZTIME; their seeds run in the quick tie
 		go test ./$$(dirname $$file) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 50x -parallel 2 || exit 1; \
 	done
 
-hi# Go's runtime wakes up every 20 microseconds in each of dozens of programs. This lets Linux round that to a millisecond.
-LAZY_TIMERS := echo 1000000 2>/dev/null >/proc/self/timerslack_ns
-
-stories: cluster-tools ## search for ways to lose data, in process and on a cluster; MINUTES=30, SEED=1, LEVELS=process
+histories: cluster-tools ## search for ways to lose data, in process and on a cluster; MINUTES=30, SEED=1, LEVELS=process
 	@tools/histories.sh '$(or $(MINUTES),10)' '$(SEED)' $(or $(LEVELS),process cluster)
 
 # Short cuts to parts of packages and scenes.
