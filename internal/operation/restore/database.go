@@ -68,7 +68,7 @@ func Database(ctx context.Context, e operation.Env, o Options) (none DatabaseRes
 	r.result.Point = r.entry.Point
 	if undo := r.entry.Undo().Point; undo != "" && undo != r.entry.Point {
 		r.result.Undo = r.entry.UndoCommand().String()
-		r.result.UndoUntil = undoExpiry(e.Estate, undo)
+		r.result.UndoUntil = undoExpiry(ctx, e, undo)
 	}
 	return r.result, nil
 }

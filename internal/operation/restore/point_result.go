@@ -167,7 +167,7 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 			command = command.With("--partial")
 		}
 		r.Undo = command.String()
-		r.UndoUntil = undoExpiry(s.env.Estate, undo.ID)
+		r.UndoUntil = undoExpiry(ctx, s.env, undo.ID)
 		r.UndoDoubt = s.entry.Undo().Doubt
 		r.Kept = append(r.Kept, Kept{What: "the restore point " + undo.ID, Monthly: undo.Monthly,
 			Delete: advice.Bastide("backup", "delete", advice.Env, undo.ID).String(), Why: "the undo needs it"})

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/moment"
@@ -137,11 +136,13 @@ func notSaved(failure error) error {
 	return outcome.Fail(outcome.NothingDeleted, "the present state could not be saved: "+why, do)
 }
 
-// undoExpiry returns the time after which an undo point may be pruned. It is zero if the file prunes no points.
-func undoExpiry(e *estate.Estate, point string) time.Time {
+// undoExpiry returns the time after which an undo point may be pruned. The recorded retention decides, because the
+// checkout may be stale. The time is zero if that cannot be read, or prunes no points.
+func undoExpiry(ctx context.Context, e operation.Env, point string) time.Time {
+	recorded, err := e.Memory.Retention(ctx)
 	taken, isTime := moment.Parse(point)
-	if !isTime || !e.TakesPoints() {
+	if err != nil || !isTime || recorded.Points.IsZero() {
 		return time.Time{}
 	}
-	return taken.Add(retention.UndoLife(e.Backup.Points.Retention()))
+	return taken.Add(retention.UndoLife(recorded.Points.ForPoints()))
 }
