@@ -72,7 +72,7 @@ func (p *Player) followAdvice(ctx context.Context) error {
 func (p *Player) solve(ctx context.Context, c cause) error {
 	switch {
 	case slices.Contains(untilNextRound, c.Cause):
-		return p.round(ctx, false, script.Fault{})
+		return p.followPodLog(ctx)
 	case c.Cause == "backup-check-failed": // the first command only shows the cause
 		for _, command := range remedy.FindAllString(c.Advice, -1)[1:] {
 			if err := p.follow(ctx, command); err != nil {
@@ -92,6 +92,20 @@ func (p *Player) solve(ctx context.Context, c cause) error {
 		return p.follow(ctx, strings.Replace(c.Advice, "bastide plan", "bastide up", 1))
 	}
 	return ledger.AdviceRule.Broken("status has no command that changes something")
+}
+
+// followPodLog waits for a round, and reads its log as status advises. An outdated pod names its cure only there.
+func (p *Player) followPodLog(ctx context.Context) error {
+	if err := p.round(ctx, false, script.Fault{}); err != nil {
+		return err
+	}
+
+	for _, c := range p.podLog.causes {
+		if c.Cause == "maintain-outdated" {
+			return p.follow(ctx, strings.Replace(c.Advice, "ENV", p.Env, 1))
+		}
+	}
+	return nil
 }
 
 // follow runs the first command that changes something. If that fails, it does what the error says, at most twice.

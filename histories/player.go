@@ -48,6 +48,7 @@ type Player struct {
 	writes      int
 	lastRestore []string
 	lastResult  result // of the last restore that succeeded
+	podLog      output // of the last round
 
 	checkLacksSQL bool // the last backup check would have passed with a PostgreSQL
 }

@@ -38,6 +38,7 @@ func (p *Player) round(ctx context.Context, old bool, fault script.Fault) error 
 	if err != nil {
 		return err
 	}
+	p.podLog = o
 	if len(p.Pod.Changes()) > 0 {
 		p.Counts["(rounds that changed something)"]++
 	}

@@ -101,8 +101,8 @@ func HoldsIn(live plan.Live) (all []Hold) {
 	return all
 }
 
-// withPasswordsOf returns a Secret of the add-on with the stored values of the keys that depend on a ${NAME}. It returns
-// any other object as it is.
+// withPasswordsOf returns a Secret of the add-on with the stored values of the keys that depend on a ${NAME}. It
+// returns any other object as it is.
 func (a addOn) withPasswordsOf(stored, o *kube.Object) *kube.Object {
 	twin := a.filled.twins[refOf(o)]
 	if stored == nil || twin == nil || o.GetKind() != "Secret" {
@@ -183,8 +183,8 @@ func heldStep(h Hold, a addOn, sights []seen) plan.Observed {
 	return step
 }
 
-// obeyHold applies only the new passwords of a held add-on, or else ends its hold. It compares again, because a restore makes
-// its plan before the cluster runs.
+// obeyHold applies only the new passwords of a held add-on, or else ends its hold. It compares again, because a
+// restore makes its plan before the cluster runs.
 func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 	if r.has.heldAt == "" {
 		return false, nil

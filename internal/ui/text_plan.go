@@ -49,6 +49,13 @@ func possible(p plan.Plan) (actions []plan.Action, hidden int) {
 }
 
 func (t *text) Plan(p plan.Plan, bill *price.Bill) {
+	if len(p.Explained) > 0 && !t.o.Verbose {
+		if p = withoutExplained(p); p.Empty() {
+			t.result(t.wrap(placeOf(p), 2) + "\n")
+			return
+		}
+	}
+
 	t.plan(p, bill)
 	if p.Upgrade != nil {
 		upgrade := *p.Upgrade
@@ -65,17 +72,7 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	var b strings.Builder
 	say := func(line string) { b.WriteString(t.wrap(line, 2) + "\n") }
 	if p.Place.Project != "" {
-		project := p.Place.Project
-		if p.ProjectName != "" {
-			project = fmt.Sprintf("%q (%s)", p.ProjectName, project)
-		}
-		say(fmt.Sprintf("%s: project %s, region %s, zone %s\n", p.Estate, project, p.Place.Region, p.Place.Zone))
-	}
-	if len(p.Explained) > 0 && !t.o.Verbose {
-		if p = withoutExplained(p); p.Empty() {
-			t.result(strings.TrimSuffix(b.String(), "\n"))
-			return
-		}
+		say(placeOf(p) + "\n")
 	}
 	actions, hidden := possible(p)
 	n := count(p)
@@ -120,6 +117,15 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	}
 	t.result(b.String())
 	t.Stakes(p)
+}
+
+// placeOf returns the first line of a plan.
+func placeOf(p plan.Plan) string {
+	project := p.Place.Project
+	if p.ProjectName != "" {
+		project = fmt.Sprintf("%q (%s)", p.ProjectName, project)
+	}
+	return fmt.Sprintf("%s: project %s, region %s, zone %s", p.Estate, project, p.Place.Region, p.Place.Zone)
 }
 
 // withoutExplained returns what a plan does besides the steps that its command describes. Leftovers can wait for the

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/operation/backup/points"
+	"bastide/internal/session"
 	"bastide/internal/store"
 )
 
@@ -32,6 +33,7 @@ func TestProblemsOfPoints(t *testing.T) {
 		"broken":         {old, points.List{point(points.Broken, old), point(points.Whole, now)}, nil, "point-broken"},
 	} {
 		j := &judge{Status: &Status{VolumesSince: c.volumes, Points: &Points{All: c.all, Every: 24 * time.Hour, Unread: c.unread}}}
+		j.Survey = &session.Survey{}
 		j.points(now)
 		var have []string
 		for _, f := range j.findings {

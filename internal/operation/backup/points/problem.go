@@ -54,7 +54,7 @@ func (p Point) Problem() problem.Problem {
 // so nobody is advised to delete it. The inventory may be nil.
 func (p Point) ProblemIn(inv *scaleway.Inventory) problem.Problem {
 	found := p.Problem()
-	if inv != nil && len(inv.OtherStores()) > 0 && p.Damaged == noRecord {
+	if len(inv.OtherStores()) > 0 && p.Damaged == noRecord {
 		found.Advice = advice.Sayf("its record may be in the bucket %s, so before you delete either, run `%s` with that "+
 			"as store.bucket", strings.Join(inv.OtherStores(), " or "), advice.Bastide("backup", "list", advice.Env))
 	}
