@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -33,7 +34,7 @@ func TestProblemsOfPoints(t *testing.T) {
 		"broken":         {old, points.List{point(points.Broken, old), point(points.Whole, now)}, nil, "point-broken"},
 	} {
 		j := &judge{Status: &Status{VolumesSince: c.volumes, Points: &Points{All: c.all, Every: 24 * time.Hour, Unread: c.unread}}}
-		j.Survey = &session.Survey{}
+		j.Survey = &session.Survey{Estate: &estate.Estate{}}
 		j.points(now)
 		var have []string
 		for _, f := range j.findings {
