@@ -67,8 +67,8 @@ func (d *pointDatabases) read(ctx context.Context) (err error) {
 
 // check does not hold up a restore that has reset the control plane: a database that fails then is left behind.
 func (d *pointDatabases) check(ctx context.Context) error {
-	allSkipped := d.entry.Tried() && len(d.wanted()) == 0
-	if len(d.all) == 0 || allSkipped || d.entry.Reached(restores.Loaded) {
+	noneLeft := len(d.all) == 0 || (d.entry.Tried() && len(d.wanted()) == 0)
+	if noneLeft || d.entry.Reached(restores.Loaded) {
 		return nil
 	}
 	if err := d.read(ctx); err != nil {
