@@ -23,7 +23,7 @@ import (
 // again, or when a person removes the annotation.
 
 const (
-	holdsName  = "bastide-held-addons" // a ConfigMap beside the inventories
+	holdsName  = "bastide-held-addons" // a ConfigMap in kube-system
 	holdPrefix = "held.bastide/"       // of its annotations: the rest is an add-on, and the value names the backup
 )
 

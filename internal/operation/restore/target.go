@@ -63,7 +63,7 @@ type Target interface {
 	Bucket() (restores.Bucket, error)
 	Prove(context.Context, *operation.Survey) error
 	TakeSnapshot(context.Context) error
-	// OpenPoint also returns the point's snapshot of etcd. The stores follow the entry, and never change it.
+	// OpenPoint also returns the point's etcd snapshot. The stores read the entry, and never change it.
 	OpenPoint(context.Context, Options, *restores.Entry) (Stores, *Data, error)
 }
 

@@ -33,7 +33,7 @@ const (
 	Database                  // one managed database, alone or as a part of a point
 	Namespace                 // the objects and claims that one namespace lacks
 	Claims                    // the data of some claims
-	NewClaim                  // the data of one claim, in a new claim beside it
+	NewClaim                  // the data of one claim, copied into a new claim
 )
 
 // Step says how far a restore has come.

@@ -14,7 +14,7 @@ import (
 // Needs has the IDs of the points that need something which has left the file, by its name.
 type Needs struct {
 	Databases map[string][]string
-	Users     map[string][]string // who still exist, so the points are usable until somebody deletes them
+	Users     map[string][]string // these points stay usable until the user is deleted
 }
 
 // HasDatabaseLeftovers reports whether a database, its instance or one of its users has left the file.
@@ -51,7 +51,7 @@ func (l List) Needs(ctx context.Context, s *session.Session, strays []plan.Stray
 	return n
 }
 
-// Cautions returns what belongs beside the advice to delete each user, by name.
+// Cautions returns the warning to print with the advice to delete a user, by user name.
 func (n Needs) Cautions() map[string]string {
 	byUser := map[string]string{}
 	for user, ids := range n.Users {
