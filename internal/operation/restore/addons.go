@@ -114,7 +114,7 @@ func cannotHold(failure error) error {
 
 	why, do := outcome.Explain(failure)
 	return outcome.Fail("could not hold the add-ons as the backup has them", why,
-		do.And(advice.Say("to apply them as the file has them instead, add --hold-add-ons=false")))
+		do.And(advice.Say("if the fault is in the backup and not in your add-ons, add --hold-add-ons=false")))
 }
 
 func (c cluster) CompareAddOns(v *operation.Survey, d *Data) (addons.BackupComparison, error) {
