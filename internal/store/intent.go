@@ -40,7 +40,8 @@ func (i Intent) OfPoint() bool { return i.Point.Run != "" }
 
 // after is the intent at an age; empty if it has expired.
 func (i Intent) after(age time.Duration) Intent {
-	if age > intentLife && !i.OfPoint() && i.Stage != Replaced {
+	mayHaveReset := i.Stage == Replacing || i.Stage == Replaced
+	if age > intentLife && !i.OfPoint() && !mayHaveReset {
 		return Intent{}
 	}
 	return i

@@ -14,7 +14,7 @@ import (
 // restoresKey is the object that says which restores are unfinished.
 const restoresKey = "restore.json"
 
-// intentLife is how long a later run continues a restore of etcd alone that has not replaced the data.
+// intentLife is how long a later run continues a restore of etcd alone that has not reset a node.
 const intentLife = 24 * time.Hour
 
 // Stage says how far a restore has come.
