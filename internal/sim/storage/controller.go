@@ -116,7 +116,7 @@ func (c *controller) pass(ctx context.Context, compare bool) (again bool) {
 			try("claim "+claim.Namespace+"/"+claim.Name, c.reportFailure(ctx, claim, c.provision(ctx, claim)))
 		}
 		for _, v := range c.volumes.All() {
-			try("volume "+v.Name, c.remove(ctx, v))
+			try("volume "+v.Name, c.reclaim(ctx, v))
 		}
 	}
 	if has(c.Process, "csi-attacher") {

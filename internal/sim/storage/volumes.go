@@ -13,8 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"bastide/internal/sim/container"
 )
 
 // Annotations with which Kubernetes and the provisioner talk.
@@ -114,7 +112,8 @@ func parameters(all map[string]string) (iops *uint32, encrypted bool, err error)
 // object is a volume as Kubernetes knows it.
 func object(claim *core.PersistentVolumeClaim, class *storage.StorageClass, v *block.Volume, encrypted bool) *core.PersistentVolume {
 	return &core.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: "pvc-" + string(claim.UID), Annotations: map[string]string{provisionedBy: driver}},
+		ObjectMeta: metav1.ObjectMeta{Name: "pvc-" + string(claim.UID), Annotations: map[string]string{provisionedBy: driver},
+			Finalizers: []string{deletionFinalizer}},
 		Spec: core.PersistentVolumeSpec{
 			Capacity:    core.ResourceList{core.ResourceStorage: *resource.NewQuantity(int64(v.Size), resource.BinarySI)},
 			AccessModes: claim.Spec.AccessModes, VolumeMode: claim.Spec.VolumeMode, StorageClassName: class.Name, MountOptions: class.MountOptions,
@@ -129,22 +128,6 @@ func object(claim *core.PersistentVolumeClaim, class *storage.StorageClass, v *b
 			}}}},
 		},
 	}
-}
-
-// remove deletes the volume of a deleted claim, if its class says so.
-func (c *controller) remove(ctx context.Context, v *core.PersistentVolume) error {
-	if v.Annotations[provisionedBy] != driver || v.Status.Phase != core.VolumeReleased || v.Spec.PersistentVolumeReclaimPolicy != core.PersistentVolumeReclaimDelete ||
-		v.Spec.CSI == nil || v.DeletionTimestamp != nil {
-		return nil
-	}
-	zone, id := splitHandle(v.Spec.CSI.VolumeHandle)
-	if err := c.blocks.DeleteVolume(&block.DeleteVolumeRequest{Zone: scw.Zone(zone), VolumeID: id}, scw.WithContext(ctx)); err != nil && !container.NotFound(err) {
-		return fmt.Errorf("failed to delete volume: %w", err)
-	}
-	if err := c.api.Volumes().Delete(ctx, v.Name); !apierrors.IsNotFound(err) {
-		return err
-	}
-	return nil
 }
 
 // resize gives a volume the size that its claim asks for. The kubelet's part, which makes
