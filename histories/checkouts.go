@@ -142,6 +142,7 @@ func (c *checkouts) file(w *workingCopy) (ledger.File, error) {
 			Postgres       bool
 			Points, Copies retention
 		}
+		Addons   struct{ Storage struct{ KeepDeleted string } }
 		Services struct{ Postgres struct{ Databases []string } }
 		Store    struct{ Replica struct{ Bucket string } }
 	}
@@ -149,6 +150,8 @@ func (c *checkouts) file(w *workingCopy) (ledger.File, error) {
 	if err == nil {
 		err = yaml.Unmarshal(text, &f)
 	}
+	keep, _ := time.ParseDuration(f.Addons.Storage.KeepDeleted) // 0 without the field
 	return ledger.File{Points: f.Backup.Points.parse(), Copies: f.Backup.Copies.parse(), WithoutDumps: !f.Backup.Postgres,
-		Databases: f.Services.Postgres.Databases, Replica: f.Store.Replica.Bucket, Stale: w != c.current()}, err
+		Databases: f.Services.Postgres.Databases, Replica: f.Store.Replica.Bucket, Stale: w != c.current(),
+		KeepDeleted: keep}, err
 }

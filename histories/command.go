@@ -24,6 +24,7 @@ type output struct {
 	result result
 
 	question ledger.Question
+	deleted  []deletedVolume
 }
 
 type cause struct{ Cause, Text, Advice string }
@@ -63,9 +64,10 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 	o = output{exit: exit, stderr: stderr}
 	for line := range bytes.Lines(stdout) {
 		var document struct {
-			Type     string
-			Causes   []cause
-			Problems json.RawMessage // those of a round are causes
+			Type           string
+			Causes         []cause
+			DeletedVolumes []deletedVolume
+			Problems       json.RawMessage // those of a round are causes
 		}
 		if json.Unmarshal(line, &document) != nil {
 			continue
@@ -80,6 +82,7 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 			err = errors.Join(err, json.Unmarshal(document.Problems, &document.Causes))
 		}
 		o.causes = append(o.causes, document.Causes...)
+		o.deleted = append(o.deleted, document.DeletedVolumes...)
 		if strings.HasSuffix(document.Type, "restored") || document.Type == "points" || document.Type == "point-copies" {
 			err = errors.Join(err, o.result.read(line))
 		}
@@ -117,6 +120,7 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 	if err != nil {
 		return output{}, err
 	}
+	why.OnlyMissing = slices.Contains(args, "--volume") && slices.Contains(args, namespace) && p.stores.lacksShop(ctx)
 	o, err := p.disturbed(ctx, args, fault)
 	if err != nil {
 		return o, err
@@ -230,7 +234,7 @@ func (p *Player) describeRestore(args []string, done result, r ledger.Restore) l
 	case has("--database") && !has(database): // no application uses that one
 	case has("--database"):
 		r.Stores = []ledger.Store{ledger.Database}
-	case has("--claim"):
+	case has("--claim") && !r.OnlyMissing:
 		r.Stores = slices.DeleteFunc(slices.Clone(claims), func(s ledger.Store) bool { return !has(claimOf(s)) })
 	case has("--namespace"):
 		r.Stores = slices.DeleteFunc(slices.Clone(claims), func(s ledger.Store) bool { return !has(namespaceOf(s)) })

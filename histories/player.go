@@ -130,6 +130,9 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 	case "undo":
 		return p.undo(ctx, step.Fault())
 	case "restore":
+		if words[1] == "deleted" {
+			return p.restoreDeleted(ctx, ledger.Store(words[2]), step.Fault())
+		}
 		args = p.restoreArgs(step)
 		p.lastRestore = args
 	case "again":
@@ -173,13 +176,11 @@ func (p *Player) lose(ctx context.Context, what string, volume ledger.Store) err
 	if now := p.ledger.Last(); !now.Serving && what != "database" || !now.Values[hit[0]].IsData() {
 		return errImpossible
 	}
+	if what != "database" && what != "volume" {
+		return p.deleteClaims(ctx, what, hit)
+	}
 	if err := p.stores.lose(ctx, what, hit[0]); err != nil {
 		return err
-	}
-	if what != "database" {
-		if err := p.stores.awaitDriver(ctx); err != nil {
-			return err
-		}
 	}
 	return p.happened(ctx, hit...)
 }

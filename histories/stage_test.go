@@ -51,12 +51,14 @@ type verdict struct {
 	played script.History
 	log    string
 	err    error
+	last   ledger.Reading
 }
 
 func play(ctx context.Context, p *Player, h script.History) (v verdict) {
 	var log strings.Builder
 	p.Log = &log
 	v.played, v.err = p.Play(ctx, h)
+	v.last = p.ledger.Last()
 	v.log = strings.ReplaceAll(log.String(), filepath.Dir(p.Env)+"/", "")
 	return v
 }

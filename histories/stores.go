@@ -88,9 +88,12 @@ type object struct {
 		ClaimRef struct{ Name string }
 		CSI      struct{ VolumeHandle string }
 	}
-	Metadata struct{ DeletionTimestamp string }
-	Status   struct{ Phase string }
-	Items    []object
+	Metadata struct {
+		DeletionTimestamp string
+		Annotations       map[string]string
+	}
+	Status struct{ Phase string }
+	Items  []object
 
 	Servers, Instances []struct{ ID, State string }
 }

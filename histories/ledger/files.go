@@ -9,6 +9,7 @@ import (
 // File is what the ledger has to know of the checkout in which a command runs.
 type File struct {
 	Points, Copies Retention
+	KeepDeleted    time.Duration
 	WithoutDumps   bool
 	Databases      []string
 	Replica        string

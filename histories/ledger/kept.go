@@ -43,7 +43,7 @@ type Row struct {
 func (l *Ledger) judgeKept(now Reading, named []Store) error {
 	var before []Value
 	for _, h := range l.last.Holdings {
-		if h.IsVolume {
+		if h.IsVolume && !l.mayExpire(h.ID, now) {
 			before = append(before, h.Value)
 		}
 	}

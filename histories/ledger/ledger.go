@@ -81,6 +81,7 @@ type Rule string
 // The promises.
 const (
 	KeptRule    Rule = "data still exists after a command, unless its question named it"
+	DeletedRule Rule = "a deleted claim's volume waits, and comes back with its last write"
 	TableRule   Rule = "the table of a question comes true"
 	NewestRule  Rule = "the advice ends with the newest good data"
 	RestoreRule Rule = "a restore gives its stores the source's values"
@@ -115,6 +116,7 @@ type Ledger struct {
 	undo    undo               // of the last restore
 	lineage lineage
 	past    []Reading
+	deleted map[string]*deletion // by the ID of the volume
 
 	destroyed bool // and no cluster has answered since
 }
@@ -122,7 +124,7 @@ type Ledger struct {
 // New begins with an estate that has no point.
 func New(applied File, first Reading) *Ledger {
 	return &Ledger{archive: archive{files: []File{applied}}, last: first, held: maps.Clone(first.Values),
-		lost: map[Store]string{}, open: map[Store]*attempt{}, past: []Reading{first},
+		lost: map[Store]string{}, open: map[Store]*attempt{}, past: []Reading{first}, deleted: map[string]*deletion{},
 		lineage: lineage{parents: map[Value]Value{}, losses: map[Store]loss{}}}
 }
 
@@ -194,6 +196,7 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 }
 
 func (l *Ledger) take(now Reading) {
+	l.followDeleted(now)
 	l.last = now
 	l.past = append(l.past, now)
 	l.destroyed = l.destroyed && now.Values[Etcd] == Closed

@@ -64,6 +64,17 @@ func (c *Cluster) withEtcd(ctx context.Context, use func(*etcd) error) error {
 	return use(c.etcd)
 }
 
+// serveCommand lets a kill strike at the changes of PersistentVolumes, which decide whether data stays.
+func (c *Cluster) serveCommand(w http.ResponseWriter, r *http.Request) {
+	if r.Method != http.MethodPatch || !strings.HasPrefix(r.URL.Path, "/api/v1/persistentvolumes/") {
+		c.ServeHTTP(w, r)
+		return
+	}
+	if killed := c.Change(r.URL.Path, func() { c.ServeHTTP(w, r) }); killed != nil {
+		panic(http.ErrAbortHandler)
+	}
+}
+
 // ServeHTTP is the Kubernetes API. It lets everybody in, and takes a server-side apply for a merge.
 func (c *Cluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)

@@ -46,7 +46,8 @@ const bufferSize = 16 << 10
 // New keeps its files in a folder.
 func New(dir string) *Cluster {
 	c := &Cluster{dir: dir, nodes: map[string]*node{}, listener: bufconn.Listen(bufferSize)}
-	c.api = &http.Server{Handler: c, ErrorLog: log.New(io.Discard, "", 0), ReadHeaderTimeout: time.Minute,
+	c.api = &http.Server{Handler: http.HandlerFunc(c.serveCommand), ErrorLog: log.New(io.Discard, "", 0),
+		ReadHeaderTimeout: time.Minute,
 		TLSConfig: &tls.Config{SessionTicketsDisabled: true,
 			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 				return c.running(true).apiCertificate, nil

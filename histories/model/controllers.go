@@ -167,6 +167,14 @@ func (c controllers) provision(ctx context.Context, claim item, worker machineSt
 		name, driver, worker.Zone+"/"+created.ID, claim.GetNamespace(), claim.GetName(), claim.GetUID()))
 }
 
+// refusesRelease plays the admission policy of addons.storage.keepDeleted.
+func (c controllers) refusesRelease(volume item) bool {
+	return c.objects["validatingadmissionpolicybindings/bastide-keep-deleted"] != nil &&
+		field(volume, "status", "phase") != "Released" &&
+		field(volume, "spec", "persistentVolumeReclaimPolicy") == "Delete" &&
+		volume.GetAnnotations()["bastide/discard"] != field(volume, "spec", "claimRef", "uid")
+}
+
 // tend attaches a bound volume to the worker, and detaches or deletes one whose claim is gone.
 func (c controllers) tend(ctx context.Context, volume item) {
 	phase := "Bound"
@@ -175,6 +183,7 @@ func (c controllers) tend(ctx context.Context, volume item) {
 	} else if c.claimOf(volume) == nil {
 		phase = "Released"
 	}
+	held := phase == "Released" && c.refusesRelease(volume)
 	worker := c.running(false)
 	id := path.Base(field(volume, "spec", "csi", "volumeHandle"))
 	call := func(method, uri string) int {
@@ -184,7 +193,7 @@ func (c controllers) tend(ctx context.Context, volume item) {
 	server := "/instance/v1/zones/" + worker.Zone + "/servers/" + worker.ServerID
 	attachment := c.objects["volumeattachments/"+volume.GetName()]
 	switch {
-	case field(volume, "status", "phase") != phase:
+	case field(volume, "status", "phase") != phase && !held:
 		c.patch(volume, `{"status": {"phase": %q}}`, phase)
 	case !worker.on:
 	case phase == "Bound" && attachment == nil && call(http.MethodPost, server+"/attach-volume")/100 == 2:
@@ -193,7 +202,7 @@ func (c controllers) tend(ctx context.Context, volume item) {
 			volume.GetName(), driver, worker.Name))
 	case phase != "Bound" && attachment != nil && call(http.MethodPost, server+"/detach-volume") != http.StatusForbidden:
 		c.remove(attachment)
-	case phase == "Released" && field(volume, "spec", "persistentVolumeReclaimPolicy") == "Delete":
+	case phase == "Released" && !held && field(volume, "spec", "persistentVolumeReclaimPolicy") == "Delete":
 		status := call(http.MethodDelete, "/block/v1/zones/"+worker.Zone+"/volumes/"+id)
 		if status/100 == 2 || status == http.StatusNotFound {
 			c.remove(volume)

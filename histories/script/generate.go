@@ -16,19 +16,20 @@ var callsOf = map[string][]struct {
 		{"bootstrap", 1}},
 	"restore database": {{"any", 45}, {"record", 8}, {"point", 3}, {"dump", 1}, {"load", 3}, {"database", 6},
 		{"rights", 3}},
-	"restore etcd": {{"any", 20}, {"reset", 1}, {"bootstrap", 1}},
-	"restore":      {{"any", 12}, {"record", 2}, {"volume", 2}},
-	"destroy":      {{"any", 25}},
-	"delete":       {{"any", 10}},
-	"check":        {{"any", 10}},
-	"snapshot":     {{"any", 6}},
-	"undo":         {{"any", 60}},
-	"backup":       {{"any", 25}, {"point", 5}, {"etcd", 2}, {"snapshot", 4}, {"dump", 2}},
-	"copy":         {{"any", 25}, {"replica", 20}, {"snapshot", 2}},
-	"maintain":     {{"any", 50}, {"point", 6}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
-	"round":        {{"any", 50}, {"point", 6}, {"etcd", 2}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
-	"edit":         {{"any", 8}, {"settings", 1}},
-	"up":           {{"any", 10}, {"record", 2}, {"server", 1}},
+	"restore etcd":    {{"any", 20}, {"reset", 1}, {"bootstrap", 1}},
+	"restore deleted": {{"any", 12}, {"record", 2}, {"mark", 3}},
+	"restore":         {{"any", 12}, {"record", 2}, {"volume", 2}},
+	"destroy":         {{"any", 25}},
+	"delete":          {{"any", 10}},
+	"check":           {{"any", 10}},
+	"snapshot":        {{"any", 6}},
+	"undo":            {{"any", 60}},
+	"backup":          {{"any", 25}, {"point", 5}, {"etcd", 2}, {"snapshot", 4}, {"dump", 2}},
+	"copy":            {{"any", 25}, {"replica", 20}, {"snapshot", 2}},
+	"maintain":        {{"any", 50}, {"point", 6}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
+	"round":           {{"any", 50}, {"point", 6}, {"etcd", 2}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
+	"edit":            {{"any", 8}, {"settings", 1}},
+	"up":              {{"any", 10}, {"record", 2}, {"server", 1}},
 }
 
 type generator struct {
@@ -47,10 +48,13 @@ func Generate(seed uint64) History {
 	}
 	g.add("backup")
 	for range 1 + g.IntN(2) {
-		if g.chance(50) {
+		switch n := g.IntN(5); {
+		case n < 2:
 			g.changeOfTheFile()
-		} else {
+		case n < 4:
 			g.episode()
+		default:
+			g.deletedVolumes()
 		}
 	}
 	g.add("write", fmt.Sprint("restore cluster point=", g.IntN(8)))
@@ -155,7 +159,8 @@ func (g *generator) disturbed(percent int, step string) string {
 	}
 	call := calls[g.IntN(len(calls))]
 	how := g.pick(faults...)
-	if how == "refuse" && strings.HasPrefix(Calls[call.name], "^/talos/") { // only Scaleway refuses
+	ofScaleway := !strings.HasPrefix(Calls[call.name], "^/talos/") && call.name != "mark"
+	if how == "refuse" && !ofScaleway {
 		how = "kill-after"
 	}
 	return fmt.Sprintf("%s %s=%s nth=%d", step, how, call.name, 1+g.IntN(call.most))

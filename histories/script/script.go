@@ -20,6 +20,7 @@
 //	edit points to=1         a new checkout with that version of one of [surface.Edits], and its up
 //	round old                one of a pod with the settings from before an edit
 //	restore cluster point=1  also etcd, database, namespace, claim a, claim b and claims
+//	restore deleted a        the command that status prints for the newest deleted volume of that claim; likewise b
 //	destroy point=1 to=2     destroy with that one of [surface.DeletedData], and then the restore of that point
 //	again                    the command line of the last restore
 //	undo                     the deletions that the last restore has printed, and then its undo
@@ -54,6 +55,7 @@ var Calls = map[string]string{
 	"replica":   "^/copies",
 	"snapshot":  "^/block/.*/snapshots",
 	"volume":    "^/block/.*/volumes",
+	"mark":      "/persistentvolumes/",
 	"server":    "^/instance/.*/servers/",
 	"dump":      "^/rdb/.*/backups$",
 	"load":      "^/rdb/.*/restore$",
@@ -72,7 +74,7 @@ type History []Step
 var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|retain [ab]|` +
 	`lose (volume [ab]|claim [ab]|application b|database|namespace)|wait \d+h|recover|` +
 	`(round|round old|again|undo|destroy|edit ` + anyKey(surface.Edits) + `|` + anyKey(surface.Commands) + `|` +
-	`restore (cluster|etcd|database|namespace|claim [ab]|claims))( (point|copy|to|checkout)=\d+)*` +
+	`restore (cluster|etcd|database|namespace|claim [ab]|deleted [ab]|claims))( (point|copy|to|checkout)=\d+)*` +
 	`( (kill-before|kill-after|refuse)=` + anyKey(Calls) + `( nth=[1-9]\d*)?)?)$`)
 
 func anyKey[V any](of map[string]V) string {

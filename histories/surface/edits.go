@@ -32,6 +32,11 @@ var Edits = map[string][]string{
 		"addons: {manifests: [$SHOP {name: jobs, files: [queue.yaml]}]}",
 		"addons: {manifests: [$SHOP {name: queue, files: [queue.yaml]}]}",
 	},
+	"keep-deleted": {
+		"addons: {storage: {keepDeleted: 168h}}",
+		"addons: {storage: {keepDeleted: null}}",
+		"addons: {storage: {keepDeleted: 48h}}",
+	},
 	"pod":       {"maintenance: {pod: {every: $SECONDSs}}"},
 	"recipient": {"secrets: {recipients: [$KEY]}"},
 	"protected": {"protected: true", "protected: false"},

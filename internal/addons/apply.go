@@ -144,6 +144,7 @@ func (r *rollout) run(ctx context.Context) error {
 	r.has.objects = slices.Concat(now, old)
 	for _, step := range []func() error{
 		func() error { return r.retainTerminating(ctx) },
+		func() error { return r.secureWaiting(ctx, now, reclaim.Waiting.Mark) },
 		func() error { return r.prepareFor(ctx) },
 		func() error { return r.limitOperatorsFirst(ctx) },
 		func() error { return r.guardIngresses(ctx) },
@@ -158,6 +159,7 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.labelIngresses(ctx, true) },
 		func() error { return r.awaitAdmission(ctx) },
 		func() error { return r.limitThenGrant(ctx, quotas, rights) },
+		func() error { return r.secureWaiting(ctx, old, reclaim.Waiting.RetainForever) },
 		func() error { return r.prune(ctx, old) },
 		func() error { return each(ctx, quotas, r.put) }, // in place of the interim quotas
 	} {

@@ -101,6 +101,9 @@ func (l *Layer) orphans(ctx context.Context, api *kube.Client, known inventories
 		if len(names) > 0 {
 			out = append(out, "without addons.storage, nothing attaches or deletes the volumes of the claims "+strings.Join(names, ", ")+
 				": pods that use them do not start again; delete these claims first if you do not need their data")
+			if holdsVolumes(known[estate.StorageName].objects) {
+				out[len(out)-1] += ", and then their volumes with the commands that status prints"
+			}
 		}
 	}
 	renamed, err := l.prefixWarnings(ctx, api, known)

@@ -160,6 +160,7 @@ func (l *Layer) observeWith(
 		troubles = append(troubles, unserved...)
 	}
 	troubles = append(troubles, unknownKindWarnings(ctx, api, l.Estate, all)...)
+	troubles = append(troubles, waitingVolumeWarnings(ctx, api, l.Estate)...)
 	out.Warnings = slices.Concat(out.Warnings, orphans, troubles, freeVolumeWarnings(ctx, api, l.Estate))
 }
 

@@ -92,6 +92,9 @@ func (l *Layer) leaving(
 	}
 	o.Detail = append(o.Detail, freed...)
 	o.Detail = append(o.Detail, lostViewNote(l.Estate, old)...)
+	if err := planEndOfWaiting(ctx, api, &o, old); err != nil {
+		return err
+	}
 	for _, r := range old {
 		have, spared, err := l.findLeftover(ctx, api, name, all, r)
 		switch {

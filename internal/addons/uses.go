@@ -54,9 +54,7 @@ func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 	var errs [2]error
 	var lists sync.WaitGroup
 	lists.Go(func() { services, errs[0] = kube.List[core.Service](ctx, api, "/api/v1/services", nil) })
-	lists.Go(func() {
-		volumes, errs[1] = kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
-	})
+	lists.Go(func() { volumes, _, errs[1] = reclaim.List(ctx, api) })
 	snapshots, err := kube.List[snapshotContent](ctx, api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshotcontents", nil)
 	lists.Wait()
 	if apierrors.IsNotFound(err) { // a cluster need not have that kind
@@ -73,7 +71,7 @@ func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 	}
 	for _, v := range volumes {
 		state := reclaim.StateOf(&v)
-		goes := state == reclaim.Deleting || (state.Kept() && reclaim.RetainedByBastide(&v))
+		goes := state == reclaim.Deleting || (state.Kept() && reclaim.RetainedByBastide(&v)) || reclaim.IsWaiting(&v)
 		if v.Spec.CSI == nil || v.Spec.CSI.Driver != storageDriver || v.DeletionTimestamp != nil || goes {
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/kube/reclaim"
 )
 
 const (
@@ -143,6 +144,10 @@ func (r *rollout) deleteServices(ctx context.Context) (left []string, err error)
 // deleteClaims deletes claims, and the pods that use them: Kubernetes keeps a claim as long as a
 // pod uses it.
 func (r *rollout) deleteClaims(ctx context.Context) (left []string, err error) {
+	if err := changeWaiting(ctx, r.api, reclaim.Waiting.EndHold); err != nil {
+		return nil, err
+	}
+
 	all, err := ListVolumes(ctx, r.api)
 	if err != nil {
 		return nil, err

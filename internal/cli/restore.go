@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -107,6 +108,9 @@ func (r *restorer) namespace(ctx context.Context, s operation.Env) error {
 
 func (r *restorer) claims(ctx context.Context, s operation.Env) error {
 	done, err := restore.Claims(ctx, s, r.options)
+	if done.WithNamespace != nil {
+		err = cmp.Or(r.showNamespaceRestored(*done.WithNamespace, nil), err)
+	}
 	if err == nil {
 		r.ui.Result("claims-restored", describeClaimsRestored(done), done)
 	}

@@ -22,6 +22,9 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 			"and for the data of a claim, add --claim",
 			r.Namespace, r.Snapshot)
 	}
+	if r.Bare() {
+		text = "created the namespace " + r.Namespace + " without its other objects, because no snapshot has it"
+	}
 	if len(r.Empty) > 0 {
 		text += "; empty claims: " + strings.Join(r.Empty, ", ")
 	}

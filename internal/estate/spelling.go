@@ -107,6 +107,7 @@ var forms = withChartAddonForms(map[string]form{
 		return caseless(p) + "|" + writtenTruth
 	}, truths: anyTruth},
 
+	"Storage.KeepDeleted":  duration,
 	"Tenants.DrainTimeout": duration,
 	"Allow.Ports":          noPorts,
 

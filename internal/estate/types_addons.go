@@ -50,6 +50,9 @@ type CloudController struct {
 type Storage struct {
 	Enabled *bool  `yaml:"enabled"` // needs an API key; bastide iam has the commands
 	Key     string `yaml:"key"`     // secret in Secret Manager with that key; by default NAME-storage
+
+	// KeepDeleted is how long a volume stays after its claim is deleted, such as 7d. Without it, the volume goes at once.
+	KeepDeleted string `yaml:"keepDeleted"`
 }
 
 // KubeletCertificates gives each kubelet a certificate that the cluster's authority signed.

@@ -18,6 +18,7 @@ func (s *source) validateKeyName(path, name string) {
 func (s *source) validateKeys(e *Estate) {
 	s.validateKeyName("addons.cloudController.key", e.Addons.CloudController.Key)
 	s.validateKeyName("addons.storage.key", e.Addons.Storage.Key)
+	validateKeepDeleted(s, e.Addons.Storage)
 	if e.Backup != nil {
 		s.validateKeyName("backup.etcd.key", e.Backup.Etcd.Key)
 	}

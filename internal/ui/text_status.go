@@ -25,7 +25,8 @@ func (t *text) Status(s Status) {
 	}
 	head := t.paint.bold(s.Estate+": ") + word + "\n" + t.problems(s)
 	if s.Verbose {
-		t.result(paragraphs(head, t.allRows(s), s.Restorable.Line()+upkeepLines(s), t.unseen(s), t.pending(s.Pending)))
+		t.result(paragraphs(head, t.allRows(s), s.Restorable.Line()+upkeepLines(s), t.unseen(s), t.pending(s.Pending),
+			t.deletedVolumes(s)))
 		return
 	}
 	var unwell []NodeItem
@@ -36,7 +37,7 @@ func (t *text) Status(s Status) {
 	}
 	out := paragraphs(head, t.nodeTable(unwell, false)+summary(s)+t.unseen(s), t.pending(s.Pending))
 	if s.Healthy || t.lines(out) <= screenLines {
-		t.result(out)
+		t.result(paragraphs(out, t.deletedVolumes(s)))
 		return
 	}
 	out = paragraphs(head, summary(s)+t.unseen(s), t.pending(s.Pending))
@@ -44,7 +45,7 @@ func (t *text) Status(s Status) {
 		out = paragraphs(head,
 			summary(s)+t.unseen(s)+Plural(len(s.Pending), "thing", "things")+" for you to complete; see --verbose\n")
 	}
-	t.result(out)
+	t.result(paragraphs(out, t.deletedVolumes(s)))
 }
 
 // paragraphs puts one empty line between texts.

@@ -30,6 +30,8 @@ type Status struct {
 	Pending []string `json:"pending,omitempty"`
 	Verbose bool     `json:"-"` // the text has the consequences, and all rows
 
+	DeletedVolumes []DeletedVolume `json:"deletedVolumes,omitempty"`
+
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
 	Unsure      []string `json:"-"`                     // subjects whose problems may not have ended
 }

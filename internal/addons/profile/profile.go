@@ -106,6 +106,7 @@ type values struct {
 	Public                                    publicPorts
 	Edge                                      edgeValues
 	Local                                     localVolumes
+	Deleted                                   deletedVolumes
 	Replicas                                  int
 	Prefix                                    string // of load balancers
 	Servers                                   []Server
@@ -153,7 +154,7 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.servers(), GitOps: e.GitOps,
 		SecretsKey: e.Addons.SecretsKey,
 		GVisor:     extensionOf(e, estate.GVisorExtension), Kata: extensionOf(e, estate.KataExtension),
-		Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix,
+		Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix, Deleted: deletedVolumesOf(e),
 	}
 	if f.Derived != nil && name == estate.ArgoCDName {
 		v.Admin = vault.Bcrypt(f.Derived(AdminPassword(e)))

@@ -153,3 +153,7 @@ spec:
         - {name: kubelet, hostPath: {path: /var/lib/kubelet, type: Directory}}
         - {name: devices, hostPath: {path: /dev}}
         - {name: instances, configMap: {name: scaleway-instances}}
+{{- if .Deleted.Period}}
+---
+{{template "storage_deleted.yaml" .Deleted}}
+{{- end}}

@@ -30,6 +30,11 @@ func Retain(ctx context.Context, api *kube.Client, bindings []Binding) error {
 		if Retains(&b.Volume) && RetainedByBastide(&b.Volume) {
 			continue
 		}
+		if b.Volume.DeletionTimestamp != nil { // with Retain the object would vanish, and a restore needs it
+			if applied, _ := ReadSettings(ctx, api); applied.Holds(b) {
+				continue
+			}
+		}
 
 		err := api.Patch(ctx, volumesURI+"/"+b.Volume.Name, json.RawMessage(b.patch()))
 		if err != nil && !apierrors.IsNotFound(err) && !Retains(&b.Volume) {

@@ -3,6 +3,8 @@
 // Kubernetes deletes a claim together with its owner, and completes the deletion of a claim when its last pod ends. A
 // volume with the reclaim policy Delete then goes within seconds. So code that deletes an object or ends a pod first
 // finds the affected claims in a [Storage], names them in its plan, and calls [Retain].
+//
+// With addons.storage.keepDeleted, an admission policy also covers all other deletions. See [Waiting].
 package reclaim
 
 import (
@@ -17,6 +19,8 @@ import (
 const (
 	// ReplacedAnnotation marks a volume whose claim got another from a restore. It has the earlier reclaim policy.
 	ReplacedAnnotation = "bastide/replaced"
+	// StandsForAnnotation marks a restored volume that has got the name of the old one.
+	StandsForAnnotation = "bastide/stands-for"
 	// retainedAnnotation has the UID of the claim for which bastide set Retain. It does not count for a later claim.
 	retainedAnnotation = "bastide/retained-for"
 )
@@ -32,12 +36,12 @@ const (
 	Replaced              // it is retained too, but has the data that a restore has left on purpose
 )
 
-// StateOf returns the state of a volume.
+// StateOf returns the state of a volume that [List] has read.
 func StateOf(v *core.PersistentVolume) State {
 	switch {
-	case v.Status.Phase != core.VolumeReleased:
+	case v.Status.Phase != core.VolumeReleased && v.Status.Phase != held:
 		return InUse
-	case !Retains(v):
+	case !Recoverable(v):
 		return Deleting
 	case v.Annotations[ReplacedAnnotation] != "":
 		return Replaced
@@ -55,8 +59,25 @@ func Retains(v *core.PersistentVolume) bool {
 
 // RetainedByBastide reports whether bastide has retained a volume because it foresaw the end of its last claim.
 func RetainedByBastide(v *core.PersistentVolume) bool {
-	ref := v.Spec.ClaimRef
-	return ref != nil && ref.UID != "" && v.Annotations[retainedAnnotation] == string(ref.UID)
+	return namesClaim(v, retainedAnnotation)
+}
+
+// namesClaim reports whether an annotation has the UID of the volume's claim, and so is not left from an earlier one.
+func namesClaim(v *core.PersistentVolume, annotation string) bool {
+	return claimUID(v) != "" && v.Annotations[annotation] == claimUID(v)
+}
+
+func claimUID(v *core.PersistentVolume) string {
+	if v.Spec.ClaimRef == nil {
+		return ""
+	}
+	return string(v.Spec.ClaimRef.UID)
+}
+
+// Recoverable reports whether a volume whose claim is gone can still be given to another.
+func Recoverable(v *core.PersistentVolume) bool {
+	unreleased := v.Status.Phase != core.VolumeReleased && v.Status.Phase != core.VolumeFailed && claimUID(v) != ""
+	return Retains(v) || (unreleased && !namesClaim(v, discardAnnotation))
 }
 
 // SetRetain gives a volume that names a claim the policy Retain, and notes that bastide has done so.

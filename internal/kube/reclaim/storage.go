@@ -16,8 +16,6 @@ import (
 	"bastide/internal/kube"
 )
 
-const volumesURI = "/api/v1/persistentvolumes"
-
 // Storage is the bound claims of a cluster at one moment. It is not safe for concurrent use.
 type Storage struct {
 	api      *kube.Client
@@ -43,7 +41,7 @@ func Read(ctx context.Context, api *kube.Client) (*Storage, error) {
 }
 
 func list(ctx context.Context, api *kube.Client, chosen func(core.PersistentVolumeClaim) bool) ([]Binding, error) {
-	claims, err := kube.List[core.PersistentVolumeClaim](ctx, api, "/api/v1/persistentvolumeclaims", nil)
+	claims, err := kube.List[core.PersistentVolumeClaim](ctx, api, claimsURI, nil)
 	claims = slices.DeleteFunc(claims, func(c core.PersistentVolumeClaim) bool { return !chosen(c) })
 	if err != nil || len(claims) == 0 {
 		return nil, err

@@ -64,11 +64,10 @@ func (e *examination) clusterLeftovers(ctx context.Context) (_ []problem.Problem
 }
 
 func (l *leftovers) readObjects(ctx context.Context, api *kube.Client) error {
-	var errs [4]error
+	var errs [3]error
 	l.namespaces, errs[0] = kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", nil)
-	l.claims, errs[1] = kube.List[core.PersistentVolumeClaim](ctx, api, "/api/v1/persistentvolumeclaims", nil)
-	l.volumes, errs[2] = kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
-	l.services, errs[3] = kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	l.volumes, l.claims, errs[1] = reclaim.List(ctx, api)
+	l.services, errs[2] = kube.List[core.Service](ctx, api, "/api/v1/services", nil)
 	return cmp.Or(errs[:]...)
 }
 
@@ -136,7 +135,8 @@ func (l *leftovers) volume(r scaleway.ClusterResource) (why string, fix advice.A
 
 // abandoned says that a PersistentVolume has outlived its claim, and that no other claim waits for it.
 func (l *leftovers) abandoned(v core.PersistentVolume) bool {
-	return reclaim.StateOf(&v).Kept() &&
+	expires := reclaim.IsWaiting(&v) && !reclaim.Waiting{PersistentVolume: v}.KeptForever()
+	return reclaim.StateOf(&v).Kept() && !expires &&
 		!slices.ContainsFunc(l.claims, func(c core.PersistentVolumeClaim) bool { return c.Spec.VolumeName == v.Name })
 }
 

@@ -19,7 +19,7 @@ import (
 
 // podRights are those of a pod with today's settings.
 func podRights(s *session.Session) round.Rights {
-	rights := round.Defragment | round.Reboot
+	rights := round.Defragment | round.Reboot | round.MarkVolumes
 	if !s.Pod().Rekeying { // otherwise nodes may have a newer key, and their snapshots would seem bad
 		rights |= round.BackUp
 	}

@@ -1,6 +1,7 @@
 package maintain
 
 import (
+	"bastide/internal/operation/maintain/deleted"
 	"bastide/internal/operation/maintain/repair"
 	"bastide/internal/operation/maintain/round"
 )
@@ -13,6 +14,8 @@ var tasks = []round.Task{
 	{Name: "repair", Run: repair.Run},
 	{Name: "snapshots", Run: snapshots},
 	{Name: "readmit", Run: readmit},
+	{Name: "keep-volumes", Run: deleted.Keep},
+	{Name: "expire-volumes", Run: deleted.Expire},
 	{Name: "points", Run: restorePoints},
 	{Name: "upgrade", Run: upgradeInWindow},
 	{Name: "reboots", Run: repair.Review},

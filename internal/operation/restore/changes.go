@@ -97,16 +97,25 @@ func (c cluster) volumesIn(d *Data) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := typedObjects(d.file, keys, func(key string) bool { return strings.HasPrefix(key, "persistentvolumes/") })
+	all, err := typedObjects(d.file, keys, isVolumeOrClaim)
 	volumes := map[string]string{}
 	for _, o := range all {
 		v, is := o.(*core.PersistentVolume)
-		if is && v.Spec.CSI != nil && v.Spec.CSI.Driver == storageDriver && v.Spec.ClaimRef != nil &&
-			v.Status.Phase == core.VolumeBound {
-			volumes[v.Spec.ClaimRef.Namespace+"/"+v.Spec.ClaimRef.Name] = v.Spec.CSI.VolumeHandle
+		if !is || v.Spec.CSI == nil || v.Spec.CSI.Driver != storageDriver || v.Spec.ClaimRef == nil {
+			continue
+		}
+
+		name := v.Spec.ClaimRef.Namespace + "/" + v.Spec.ClaimRef.Name
+		claim, exists := all["persistentvolumeclaims/"+name].(*core.PersistentVolumeClaim)
+		if exists && claim.UID == v.Spec.ClaimRef.UID && v.Status.Phase == core.VolumeBound {
+			volumes[name] = v.Spec.CSI.VolumeHandle
 		}
 	}
 	return volumes, err
+}
+
+func isVolumeOrClaim(key string) bool {
+	return strings.HasPrefix(key, "persistentvolumes/") || strings.HasPrefix(key, "persistentvolumeclaims/")
 }
 
 func volumesNow(ctx context.Context, v *operation.Survey) (map[string]string, error) {

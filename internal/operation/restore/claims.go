@@ -31,6 +31,8 @@ type ClaimsRestored struct {
 	Undo      string              `json:"undo,omitempty"`      // the command that gives them their old volumes again
 	Unchanged bool                `json:"unchanged,omitempty"` // they had those volumes already
 	GitOps    syncpause.Result    `json:"gitops,omitzero"`
+
+	WithNamespace *NamespaceRestored `json:"-"` // the namespace was gone, and came back first
 }
 
 // claimRestore gives some claims of a namespace the data of one point, or the volumes that they had before.
@@ -63,11 +65,31 @@ func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestore
 		return none, err
 	}
 	defer r.swap.API.Close()
+	if err := r.restoreNamespace(ctx); err != nil {
+		return none, err
+	}
 	if err := r.choose(ctx); err != nil {
 		return none, err
 	}
 	err = operation.Run(ctx, e, e.User, r.swap.Look, r.propose)
 	return r.result, err
+}
+
+// restoreNamespace brings a deleted namespace back with the named volumes. The swap after it has work only
+// for those that are deleted objects, or that an earlier swap has replaced.
+func (r *claimRestore) restoreNamespace(ctx context.Context) error {
+	if len(r.Volumes) == 0 || r.As != "" {
+		return nil
+	}
+
+	needed, err := namespace.NeededFor(ctx, r.swap.API, r.Namespace)
+	if !needed {
+		return err
+	}
+
+	done, err := Namespace(ctx, r.cluster.Env, r.Options)
+	r.result.WithNamespace = &done
+	return err
 }
 
 func (o Options) checkClaims() error {
@@ -200,7 +222,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 	part := partRestore{env: e, api: r.swap.API, entry: r.entry(), apply: s.Apply}
 	p := s.Plan(r.survey.Graph.Place)
 	if p.Empty() {
-		r.result.Unchanged = true
+		r.result.Unchanged = r.result.WithNamespace == nil
 		return part.proposeClosing(ctx), r.readBack(ctx, s)
 	}
 	if r.git, err = s.Git(ctx); err != nil {

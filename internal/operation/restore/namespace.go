@@ -32,6 +32,9 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	volumes := newClaimVolumes(blockStorage{cloud: v.Cloud, warn: e.Warn})
 	r := namespace.Restore{Estate: e.Estate.Name, Volumes: volumes, Partial: o.Partial, FromPoint: o.Point != "",
 		Named: o.named()}
+	r.Lost = func(ctx context.Context, handle string) (bool, error) {
+		return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
+	}
 	if r.API, err = v.Cluster.Reach.Kubernetes(); err != nil {
 		return none, err
 	}
@@ -48,20 +51,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 			advice.Sayf("first finish it with `%s`; if the namespace was deleted, `%s` ends it",
 				record.ClaimsIn(o.Namespace).Command(), advice.Up()))
 	}
-	unfinished, err := namespace.Unfinished(ctx, r.API, o.Namespace)
-	if err != nil {
-		return none, err
-	}
-	if unfinished != "" && !o.named() { // a newer snapshot may have half of the namespace
-		if file, _, is := strings.Cut(unfinished, "@"); is {
-			return none, outcome.Refuse("the restore of "+o.Namespace+" from the file "+file+" is not finished", "",
-				"name that file with --file again")
-		}
-		e.Notice("continuing the restore of " + o.Namespace + " from the snapshot " + unfinished)
-		source.ID = unfinished
-		source.keepPlace(ctx)
-	}
-	if r.Content, err = source.content(ctx); err != nil {
+	if r.Content, err = source.contentFor(ctx, r.API); err != nil {
 		return none, err
 	}
 	if r.Data, err = source.claims(ctx, r.Content, volumes, volumeZones(v.Estate)); err != nil {

@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"bastide/internal/kube"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/operation/restore/namespace"
@@ -32,9 +34,39 @@ func (s *namespaceSource) check() error {
 	return s.read(s.cluster.Estate)
 }
 
+// contentFor returns what a restore gives a cluster. It goes on with the choices of an unfinished one.
+func (s *namespaceSource) contentFor(ctx context.Context, api *kube.Client) (*namespace.Content, error) {
+	unfinished, err := namespace.Unfinished(ctx, api, s.Namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	// A newer snapshot may have half of the namespace.
+	if id := unfinished.Snapshot; id != "" && !s.named() {
+		if file, _, is := strings.Cut(id, "@"); is {
+			return nil, outcome.Refuse("the restore of "+s.Namespace+" from the file "+file+" is not finished", "",
+				"name that file with --file again")
+		}
+		s.cluster.Notice("continuing the restore of " + s.Namespace + " from the snapshot " + id)
+		s.ID = id
+		s.keepPlace(ctx)
+	}
+	if len(s.Volumes) == 0 && s.ID == unfinished.Snapshot {
+		s.Volumes = unfinished.Volumes
+	}
+
+	c, err := s.content(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.UseVolumes(ctx, api, s.Volumes, s.Claims)
+}
+
 func (s *namespaceSource) content(ctx context.Context) (c *namespace.Content, err error) {
 	s.cluster.Warn(newFieldsWarning(s.cluster.Estate, "built-in objects"))
 	switch {
+	case s.ID == namespace.NoSnapshot:
+		return namespace.Bare(s.Namespace), nil
 	case s.File != "":
 		c, err = s.open(s.cluster.ReadFile(s.File, s.NoDigest))
 	case s.Point != "" && s.ID == "":
@@ -84,7 +116,7 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 	if before := s.wish().Before; !before.IsZero() {
 		all = slices.DeleteFunc(all, func(snap store.Snapshot) bool { return snap.Taken.After(before) })
 	}
-	if len(all) == 0 {
+	if len(all) == 0 && len(s.Volumes) == 0 {
 		return nil, outcome.Refuse("there is no snapshot to restore "+s.Namespace+" from", "",
 			advice.Sayf("`%s` shows when snapshots were taken", advice.Bastide("etcd", "list", advice.Env)))
 	}
@@ -107,6 +139,9 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 	}
 	if unused != nil {
 		return unused, nil
+	}
+	if len(s.Volumes) > 0 {
+		return namespace.Bare(s.Namespace), nil
 	}
 	return nil, s.notFound(len(all), undo)
 }
@@ -149,7 +184,7 @@ func (s *namespaceSource) open(d *Data, err error) (*namespace.Content, error) {
 func (s *namespaceSource) claims(
 	ctx context.Context, c *namespace.Content, volumes *claimVolumes, zones []string,
 ) (map[string]source.Claim, error) {
-	if len(c.Claims()) == 0 {
+	if len(c.Claims()) == 0 || c.Snapshot == namespace.NoSnapshot {
 		return map[string]source.Claim{}, nil
 	}
 	wish := s.wish()

@@ -75,6 +75,7 @@ func (p *pendingDeletions) add(volume *core.PersistentVolume, graph ownerGraph) 
 
 	name := ref.Namespace + "/" + ref.Name
 	switch claim := graph.byUID[ref.UID]; {
+	case reclaim.IsMarked(volume):
 	case claim == nil && reclaim.Retains(volume):
 		return
 	case claim == nil: // another claim may have its name by now
@@ -106,7 +107,10 @@ func (p pendingDeletions) cancel(f *os.File, keys snapshot.Keys) error {
 			o.SetDeletionTimestamp(nil)
 			o.SetDeletionGracePeriodSeconds(nil)
 		}
-		if volume, is := object.(*core.PersistentVolume); is && !reclaim.Retains(volume) {
+		switch volume, is := object.(*core.PersistentVolume); {
+		case is && reclaim.IsMarked(volume):
+			reclaim.CancelExpiry(volume)
+		case is && !reclaim.Retains(volume):
 			reclaim.SetRetain(volume)
 		}
 		return true

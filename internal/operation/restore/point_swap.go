@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
@@ -65,7 +66,7 @@ func (s swap) edit(object runtime.Object) (keep bool) {
 			o.Spec.CSI.VolumeHandle = to.zone + "/" + to.id
 			moveToZone(o.Spec.NodeAffinity, to.zone)
 		} else if s.retains && o.Spec.CSI != nil && o.Spec.CSI.Driver == storageDriver {
-			s.retain(&o.Spec)
+			s.retain(o)
 		}
 	}
 	return true
@@ -76,11 +77,12 @@ const oldEstateLabel = "bastide/old-estate"
 
 // retain also keeps pods away from a volume of another estate. After an attachment that failed, the driver would detach
 // it from whichever server has it.
-func (s swap) retain(v *core.PersistentVolumeSpec) {
-	v.PersistentVolumeReclaimPolicy = core.PersistentVolumeReclaimRetain
+func (s swap) retain(v *core.PersistentVolume) {
+	v.Spec.PersistentVolumeReclaimPolicy = core.PersistentVolumeReclaimRetain
 	if s.fences {
+		reclaim.Unmark(v) // this estate must not offer to delete it
 		nowhere := []core.NodeSelectorRequirement{{Key: oldEstateLabel, Operator: core.NodeSelectorOpExists}}
-		v.NodeAffinity = &core.VolumeNodeAffinity{
+		v.Spec.NodeAffinity = &core.VolumeNodeAffinity{
 			Required: &core.NodeSelector{NodeSelectorTerms: []core.NodeSelectorTerm{{MatchExpressions: nowhere}}}}
 	}
 }
@@ -101,12 +103,15 @@ func moveToZone(affinity *core.VolumeNodeAffinity, zone string) {
 // otherVolumes lists the driver's volumes that a point's snapshot names, and that the point lacks, with their claims.
 // One without a claim has its own name instead. It refuses a record that does not fit the snapshot.
 func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (claimByID map[string]string, err error) {
-	objects, _, err := snapshot.Objects(etcd.file, keys, func(key string) bool {
-		return strings.HasPrefix(key, "persistentvolumes/")
-	})
+	objects, _, err := snapshot.Objects(etcd.file, keys, isVolumeOrClaim)
 	if err != nil {
 		return nil, err
 	}
+	exists := map[string]bool{}
+	for _, o := range objects {
+		exists[string(o.GetUID())] = true
+	}
+
 	named := map[string]string{}
 	claimByID = map[string]string{}
 	for _, o := range objects {
@@ -115,7 +120,8 @@ func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (claimByID map[
 		if driver == storageDriver {
 			named[o.GetName()] = path.Base(handle)
 			ref, _, _ := unstructured.NestedStringMap(o.Object, "spec", "claimRef")
-			if phase, _, _ := unstructured.NestedString(o.Object, "status", "phase"); phase != string(core.VolumeBound) {
+			phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
+			if phase != string(core.VolumeBound) || !exists[ref["uid"]] {
 				ref = nil // that claim may have another volume by now
 			}
 			claimByID[path.Base(handle)] = cmp.Or(path.Join(ref["namespace"], ref["name"]), o.GetName())

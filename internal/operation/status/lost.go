@@ -33,7 +33,10 @@ func (st *Status) findLost(ctx context.Context, s *session.Session) {
 	if st.APIErr != nil {
 		f.Cluster = loss.Reading{Unread: st.APIErr}
 	}
-	st.takeLost(lossreport.Make(ctx, s, st.Survey, f))
+
+	report := lossreport.Make(ctx, s, st.Survey, f)
+	st.takeLost(report)
+	st.Waiting = describeWaiting(st.Survey, &report)
 }
 
 func (st *Status) takeLost(r lossreport.Report) {

@@ -45,6 +45,7 @@ import (
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/talos/etcd"
 	"bastide/internal/team"
+	"bastide/internal/ui"
 	"bastide/internal/vault"
 )
 
@@ -63,6 +64,7 @@ type Status struct {
 	Deleted      []problem.Problem // objects in Kubernetes whose resources are gone
 	stuck        []stuckVolume
 	Lost         []problem.Problem // wanted data that only backups have
+	Waiting      []ui.DeletedVolume
 	Edge         edge.Report       // hosts that are not served, and the certificates
 	Tight        []problem.Problem // databases of etcd that near their quota
 	Applications Applications

@@ -185,7 +185,7 @@ func (r *stoppedRestores) endNamespace(ctx context.Context, part restores.Entry)
 	}
 	defer k.Close()
 	from, err := namespace.Unfinished(ctx, k, part.Namespace)
-	begun := from != ""
+	begun := from.Snapshot != ""
 	if part.Kind() != restores.Namespace {
 		begun, err = namespace.Swapping(ctx, k, part.Namespace)
 	}

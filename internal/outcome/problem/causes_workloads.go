@@ -83,7 +83,7 @@ var (
 		Topic:    OfWorkloads,
 		Severity: Critical,
 		Meaning: "A claim was deleted while a pod uses it. It goes when that pod ends, and so does its volume, " +
-			"unless that is retained.",
+			"unless that is retained or the file has `addons.storage.keepDeleted`.",
 		Do: advice.Say("Run the commands of the message, which " +
 			"[save the volume and the claim](volumes.md#save-a-claim-that-was-deleted-by-mistake). " +
 			"If you meant to delete the data, stop the pod."),

@@ -40,7 +40,7 @@ func (b *Bill) AddData(e *estate.Estate, d Data, book Book) {
 	}
 	if idle > 0 {
 		b.Notes = append(b.Notes, "the price includes "+idle.Euros(2)+" for volumes that no server has; "+
-			"the command doctor names those that a restore or a deleted claim has left")
+			"the commands status and doctor name those that a deleted claim or a restore has left")
 	}
 }
 

@@ -41,11 +41,7 @@ func Read(ctx context.Context, v *session.Survey) (r Reading) {
 	defer api.Close()
 	var calls errgroup.Group
 	calls.Go(func() (err error) {
-		r.Claims, err = kube.List[core.PersistentVolumeClaim](ctx, api, "/api/v1/persistentvolumeclaims", nil)
-		return err
-	})
-	calls.Go(func() (err error) {
-		r.Volumes, err = kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+		r.Volumes, r.Claims, err = reclaim.List(ctx, api)
 		return err
 	})
 	calls.Go(func() error { return api.Get(ctx, "/api/v1/namespaces/kube-system", &r.system) })

@@ -11,8 +11,9 @@ const (
 	Defragment                     // Talos's role os:operator
 	Reboot                         // the power of servers, and the record of repairs
 	ChangeNodes                    // the certificate authorities, with which nodes are configured
+	MarkVolumes                    // the right to patch PersistentVolumes
 
-	AllRights = BackUp | Copy | LoadDumps | Defragment | Reboot | ChangeNodes
+	AllRights = BackUp | Copy | LoadDumps | Defragment | Reboot | ChangeNodes | MarkVolumes
 )
 
 // Can says whether the round has all of some rights.

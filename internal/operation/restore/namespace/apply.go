@@ -62,7 +62,7 @@ func (s *Survey) patch(ctx context.Context, o *kube.Object, change metadataPatch
 
 func (s *Survey) begin(ctx context.Context) error {
 	s.progress = Progress{Snapshot: s.Content.Snapshot, Taken: s.Content.Taken, Run: cmp.Or(s.progress.Run, rand.Text()),
-		FromPoint: s.FromPoint}
+		FromPoint: s.FromPoint, Volumes: s.Content.named}
 	note, err := json.Marshal(s.progress)
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package namespace
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/util/retry"
 
 	"bastide/internal/kube"
 	"bastide/internal/operation/backup/source"
@@ -60,7 +58,7 @@ type claim struct {
 	damaged  bool               // the point should have had it
 
 	sameName bool // its new PersistentVolume gets the name of the old one, which its manifest has
-	spared   bool // its retained volume stays unused, because the user has named a point
+	spared   bool // its retained volume stays unused
 	begun    bool // an earlier run has created the claim, and may not have seen it bound
 }
 
@@ -96,11 +94,10 @@ func (s *Survey) lookAtClaim(ctx context.Context, o *kube.Object) (claim, error)
 	}
 	d := s.Data[o.GetName()]
 	own := live != nil && live.GetAnnotations()[standsForAnnotation] == s.uniqueName(o, d.Volume)
-	waits := live != nil && !own && waitsFor(live, o)
-	c.spared = waits && s.FromPoint && d.State.Usable()
-	// A volume that a swap has replaced has the data that the user wanted to leave.
-	if c.retained = waits && !c.spared && live.GetAnnotations()[replacedAnnotation] == ""; c.retained {
-		return c, nil
+	if live != nil && !own {
+		if err := s.considerRetained(ctx, &c, asVolume(live)); err != nil || c.retained {
+			return c, err
+		}
 	}
 	switch {
 	case c.old.Spec.CSI == nil || c.old.Spec.CSI.Driver != driver:
@@ -119,14 +116,6 @@ func (s *Survey) lookAtClaim(ctx context.Context, o *kube.Object) (claim, error)
 		c.sameName, err = s.needsOldName(ctx, c)
 	}
 	return c, err
-}
-
-// waitsFor says that a PersistentVolume stays, and that no other claim has it.
-func waitsFor(volume, claim *kube.Object) bool {
-	holder := text(volume, "spec", "claimRef", "namespace") + "/" + text(volume, "spec", "claimRef", "name")
-	return volume.GetDeletionTimestamp() == nil &&
-		(holder == "/" || holder == claim.GetNamespace()+"/"+claim.GetName()) &&
-		text(volume, "spec", "persistentVolumeReclaimPolicy") == string(core.PersistentVolumeReclaimRetain)
 }
 
 // volumeName is that of the PersistentVolume which this restore gives a claim; empty if it gives none.
@@ -174,7 +163,7 @@ func (s *Survey) createClaim(ctx context.Context, c claim) error {
 	case c.begun && volume == "":
 		return nil
 	case c.begun:
-		return awaitBound(ctx, s.API, o, volume)
+		return s.finishClaim(ctx, c, o)
 	case volume == "":
 		return s.noteRefusal(o, s.create(ctx, o))
 	}
@@ -199,29 +188,11 @@ func (s *Survey) createClaim(ctx context.Context, c claim) error {
 	if err := s.create(ctx, o); err != nil {
 		return err
 	}
-	return awaitBound(ctx, s.API, o, volume)
+	return s.finishClaim(ctx, c, o)
 }
 
 func (s *Survey) tryClaim(ctx context.Context, o *kube.Object) error {
 	return s.API.Create(ctx, "/api/v1/namespaces/"+s.name()+"/persistentvolumeclaims", true, o.Object, nil)
-}
-
-// reserveRetained looks at the volume again, because another claim can have taken it since the plan.
-func (s *Survey) reserveRetained(ctx context.Context, c claim) error {
-	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
-		live, err := s.API.Find(ctx, reference("v1", "PersistentVolume", "", c.old.Name))
-		if err != nil {
-			return err
-		}
-		if live == nil || !waitsFor(live, c.Object) {
-			return outcome.Fail("the claim "+c.GetName()+" cannot get its retained volume "+c.old.Name,
-				"that was deleted, changed or given to another claim meanwhile", "run the command again for a new plan")
-		}
-		const change = `{"metadata": {"resourceVersion": %q},
-			"spec": {"claimRef": {"namespace": %q, "name": %q, "uid": null, "resourceVersion": null}}}`
-		return s.API.PatchAs(ctx, manager, volumesURI+"/"+c.old.Name,
-			json.RawMessage(fmt.Sprintf(change, live.GetResourceVersion(), s.name(), c.GetName())))
-	})
 }
 
 func (s *Survey) createVolume(ctx context.Context, c claim) error {
@@ -241,15 +212,21 @@ func (s *Survey) createVolume(ctx context.Context, c claim) error {
 	return nil
 }
 
-// volumeLike is the PersistentVolume of a new volume with the data of an old one. It has only Kubernetes's own
-// annotations, because with the others Argo CD or Helm would take it for the old one.
-func volumeLike(old core.PersistentVolume, name string, from NewVolume, id string) core.PersistentVolume {
+// copyOfVolume returns a PersistentVolume like an old one. It has only Kubernetes's own annotations, because with the
+// others Argo CD or Helm would take it for the old one.
+func copyOfVolume(old core.PersistentVolume, name string) core.PersistentVolume {
 	v := core.PersistentVolume{Spec: *old.Spec.DeepCopy(),
 		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: maps.Clone(old.Annotations)}}
 	maps.DeleteFunc(v.Annotations, func(key, _ string) bool {
 		return key != "pv.kubernetes.io/provisioned-by" && !strings.HasPrefix(key, "volume.")
 	})
 	v.Spec.PersistentVolumeReclaimPolicy = policyOf(&old)
+	return v
+}
+
+// volumeLike is the PersistentVolume of a new volume with the data of an old one.
+func volumeLike(old core.PersistentVolume, name string, from NewVolume, id string) core.PersistentVolume {
+	v := copyOfVolume(old, name)
 	v.Spec.Capacity = core.ResourceList{core.ResourceStorage: *resource.NewQuantity(from.Size, resource.BinarySI)}
 	v.Spec.CSI.VolumeHandle = from.From.Zone + "/" + id
 	inZone := core.NodeSelectorRequirement{Key: zoneLabel, Operator: core.NodeSelectorOpIn,

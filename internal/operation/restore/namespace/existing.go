@@ -24,7 +24,7 @@ func (s *Survey) findOffers(ctx context.Context) error {
 	for _, o := range s.Content.objects {
 		d := s.Data[o.GetName()]
 		switch exists := slices.Contains(s.existing, o); {
-		case !isClaim(o):
+		case !isClaim(o), slices.Contains(s.Content.named, volumeOf(o)):
 		case d.Earlier != nil && !s.FromPoint && (exists || d.State.Usable() || d.State == source.Absent):
 			s.offers = append(s.offers, offer{*d.Earlier, loss.Succeeds(d.Volume.Volume, d.Earlier.Volume.Volume)})
 		case exists && d.State.Usable():

@@ -32,7 +32,8 @@ type Progress struct {
 	Taken    time.Time `json:"taken"` // points up to this time are not pruned
 	Run      string    `json:"run"`   // random; the names of new volumes follow from it, so a repeated run finds them
 
-	FromPoint bool `json:"fromPoint,omitempty"`
+	FromPoint bool     `json:"fromPoint,omitempty"`
+	Volumes   []string `json:"volumes,omitempty"` // see Content.UseVolumes
 }
 
 func progressOf(namespace *kube.Object) (p Progress) {
@@ -42,10 +43,10 @@ func progressOf(namespace *kube.Object) (p Progress) {
 	return p
 }
 
-// Unfinished is the snapshot from which an earlier run began to restore a namespace; empty if there is none.
-func Unfinished(ctx context.Context, api *kube.Client, name string) (string, error) {
+// Unfinished returns the progress of an earlier run that began to restore a namespace; empty if there is none.
+func Unfinished(ctx context.Context, api *kube.Client, name string) (Progress, error) {
 	live, err := findNamespace(ctx, api, name)
-	return progressOf(live).Snapshot, err
+	return progressOf(live), err
 }
 
 func findNamespace(ctx context.Context, api *kube.Client, name string) (*kube.Object, error) {
@@ -82,6 +83,8 @@ type Restore struct {
 	Estate  string
 	Data    map[string]source.Claim // by the name of the claim
 	Volumes Volumes
+	// Lost says whether the volume ZONE/ID is deleted at Scaleway, or in a lost zone; optional.
+	Lost    func(ctx context.Context, handle string) (bool, error)
 	Tenant  Tenant // nil if the file does not list the namespace as one
 	Partial bool   // go on although some objects or volumes cannot come back
 

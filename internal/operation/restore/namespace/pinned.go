@@ -7,11 +7,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 )
 
 // standsForAnnotation has the uniqueName of a new PersistentVolume with an old name, so that the next run knows it.
-const standsForAnnotation = "bastide/stands-for"
+const standsForAnnotation = reclaim.StandsForAnnotation
 
 // needsOldName says that a claim's manifest names its PersistentVolume, and that no earlier run has reserved another.
 func (s *Survey) needsOldName(ctx context.Context, c claim) (bool, error) {

@@ -41,9 +41,12 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 		p.Actions = append(p.Actions, a)
 		stages = append(stages, at)
 	}
-	if s.live == nil {
+	switch {
+	case s.Content.Snapshot == NoSnapshot:
+		add(claimStage-1, plan.Create, kindNamespace, s.name(), "without its other objects, because no snapshot has it")
+	case s.live == nil:
 		add(claimStage-1, plan.Create, kindNamespace, s.name(), "from the snapshot "+s.Content.Snapshot)
-	} else {
+	default:
 		add(claimStage-1, plan.Update, kindNamespace, s.name(),
 			"gets what it lacks from the snapshot "+s.Content.Snapshot)
 	}
@@ -210,6 +213,9 @@ type Restored struct {
 
 	lost []string // those of Gone that were meant to stay
 }
+
+// Bare reports whether only the namespace and some claims came back.
+func (r Restored) Bare() bool { return r.Snapshot == NoSnapshot }
 
 // Failure returns an error if a restored object is gone again, or could not be read back.
 func (r Restored) Failure() error {

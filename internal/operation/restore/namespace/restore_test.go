@@ -62,6 +62,7 @@ func TestANamespaceComesBack(t *testing.T) {
 	t.Run("git", func(t *testing.T) { c.outlastsGit(t, original) })
 	t.Run("goes on", c.goesOn)
 	t.Run("many kinds", func(t *testing.T) { space{c, t, "shop"}.bench(content).restoresShop(oldToken) })
+	t.Run("deleted volumes", c.keepsDeletedVolumes) // last, because its policy holds for the whole cluster
 }
 
 func (b *bench) kill(at string) {
@@ -75,7 +76,7 @@ func (b *bench) kill(at string) {
 
 func (b *bench) continuesAfterKill(at string) {
 	b.kill(at)
-	from := must(Unfinished(b.alive, b.api, b.name))(b.t)
+	from := must(Unfinished(b.alive, b.api, b.name))(b.t).Snapshot
 	if len(b.changes) > 0 && from != "tuesday" && !must(b.look())(b.t).whole() {
 		b.t.Errorf("the next run would continue from %q", from)
 	}

@@ -90,10 +90,8 @@ func ReadStorage(ctx context.Context, api *kube.Client, name string) (*Storage, 
 			advice.Run(advice.Bastide("restore", advice.Env, "--namespace", name), "brings it back with its claims"))
 	}
 	s := &Storage{namespace: name}
-	s.claims, err = kube.List[core.PersistentVolumeClaim](ctx, api, inNamespace(name, claimsResource), nil)
-	if err == nil {
-		s.volumes, err = kube.List[core.PersistentVolume](ctx, api, volumesURI, nil)
-	}
+	s.volumes, s.claims, err = reclaim.List(ctx, api)
+	s.claims = slices.DeleteFunc(s.claims, func(c core.PersistentVolumeClaim) bool { return c.Namespace != name })
 	if err == nil {
 		s.pods, err = kube.List[core.Pod](ctx, api, inNamespace(name, "pods"), nil)
 	}
@@ -150,7 +148,8 @@ func (s *Storage) volume(name string) *core.PersistentVolume {
 
 // ClaimOf is the claim of this namespace that a PersistentVolume has or had; empty if there is none.
 func (s *Storage) ClaimOf(volume string) string {
-	if v := s.volume(volume); v != nil && v.Spec.ClaimRef != nil && v.Spec.ClaimRef.Namespace == s.namespace {
+	v := cmp.Or(s.volume(volume), s.volume(substituteName(volume)))
+	if v != nil && v.Spec.ClaimRef != nil && v.Spec.ClaimRef.Namespace == s.namespace {
 		return v.Spec.ClaimRef.Name
 	}
 	return ""
@@ -257,7 +256,7 @@ func (w Swap) dropDeletedOwners(ctx context.Context, x *exchange) {
 }
 
 func (s *SwapSurvey) exchangeOf(wish Wish) *exchange {
-	x := &exchange{Wish: wish, target: wish.Volume}
+	x := &exchange{Wish: wish, target: s.have.nameInUse(wish.Volume)}
 	if x.target == "" {
 		x.target = "pvc-" + uuid.NewSHA1(uuid.Nil, []byte(s.Run+"/"+x.Claim+"/"+x.Data.Volume.SnapshotID)).String()
 	}
@@ -287,7 +286,7 @@ func (s *SwapSurvey) exchangeOf(wish Wish) *exchange {
 // describeClaim says what the new claim and its volume look like. What the cluster has now counts before the point.
 func (s *SwapSurvey) describeClaim(x *exchange, target, present *core.PersistentVolume) {
 	savedClaim, savedVolume := x.Objects.claimAndVolume(x.Data.Volume.Claim)
-	x.like = cmp.Or(target, savedVolume, s.have.VolumeOf(x.Data.Volume.Claim))
+	x.like = cmp.Or(target, s.have.volume(x.Volume), savedVolume, s.have.VolumeOf(x.Data.Volume.Claim))
 	if x.like == nil {
 		return
 	}
@@ -297,13 +296,11 @@ func (s *SwapSurvey) describeClaim(x *exchange, target, present *core.Persistent
 	}
 	x.note.Claim = cmp.Or(x.old, x.note.Claim, s.have.claim(x.Claim), savedClaim)
 	if x.Beside || x.note.Claim == nil { // without labels and owners, no controller takes it for its own
-		x.note.Claim = &core.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: x.Claim},
-			Spec: core.PersistentVolumeClaimSpec{AccessModes: x.like.Spec.AccessModes, VolumeMode: x.like.Spec.VolumeMode,
-				StorageClassName: &x.like.Spec.StorageClassName, VolumeAttributesClassName: x.like.Spec.VolumeAttributesClassName,
-				Resources: core.VolumeResourceRequirements{Requests: x.like.Spec.Capacity}}}
+		x.note.Claim = claimFor(x.Claim, x.like)
 	}
 	rescued := x.like.Annotations[replacedAnnotation] == "" && (x.old != nil || present == nil)
-	if x.Volume != "" && (x.Beside || rescued) { // it may be the only copy of its data, and be deleted again
+	waitsAgain := reclaim.IsWaiting(x.like) && reclaim.PolicyInUse(x.like) != retain
+	if x.Volume != "" && (x.Beside || rescued) && !waitsAgain { // it may be the only copy of its data, and be deleted again
 		x.note.Policy = cmp.Or(noteOf(target).Policy, core.PersistentVolumeReclaimRetain)
 	}
 	_, template := s.have.templateOf(x.Claim)
@@ -313,7 +310,7 @@ func (s *SwapSurvey) describeClaim(x *exchange, target, present *core.Persistent
 // policyOf is the reclaim policy that a volume has outside of a swap.
 func policyOf(v *core.PersistentVolume) core.PersistentVolumeReclaimPolicy {
 	return cmp.Or(noteOf(v).Policy, core.PersistentVolumeReclaimPolicy(v.Annotations[replacedAnnotation]),
-		v.Spec.PersistentVolumeReclaimPolicy)
+		reclaim.PolicyInUse(v))
 }
 
 // claimAndVolume are nil unless the snapshot has both. The claim has no owners, because those may be gone.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -93,16 +94,30 @@ func (s *SwapSurvey) reserve(ctx context.Context, x *exchange) error {
 		v.Spec.AccessModes = x.note.Claim.Spec.AccessModes
 		v.Spec.StorageClassName = *cmp.Or(x.note.Claim.Spec.StorageClassName, &v.Spec.StorageClassName)
 		v.Spec.VolumeAttributesClassName = attributesOf(x.note.Claim.Spec)
-		if leaving || v.Status.Phase != core.VolumeBound {
+		reclaim.Unmark(v)
+
+		// A held volume says Bound, although its claim is gone.
+		held := reclaim.StateOf(x.like).Kept() && equality.Semantic.DeepEqual(v.Spec.ClaimRef, x.like.Spec.ClaimRef)
+		if leaving || held || v.Status.Phase != core.VolumeBound {
 			v.Spec.ClaimRef = reservation(s.Namespace, x.Claim)
 		}
 	}
-	if s.have.volume(x.target) != nil {
+
+	switch {
+	case s.have.volume(x.target) != nil:
 		err = s.editVolume(ctx, x.target, reserve)
-	} else {
+	case x.needsSubstitute():
+		v := copyOfVolume(*x.like, x.target)
+		reserve(&v)
+		err = s.API.Post(ctx, volumesURI+"?fieldManager="+manager, v)
+	default:
 		err = s.createVolume(ctx, x, reserve)
 	}
 	if err != nil {
+		return err
+	}
+
+	if err := s.dismissDeleted(ctx, x); err != nil {
 		return err
 	}
 	if err := awaitNoticed(ctx, s.API, x.target); err != nil {
@@ -272,7 +287,9 @@ func (s *SwapSurvey) bind(ctx context.Context, x *exchange) error {
 	}
 	return s.editVolume(ctx, x.target, func(v *core.PersistentVolume) {
 		delete(v.Annotations, swapAnnotation)
-		v.Spec.PersistentVolumeReclaimPolicy = x.note.Policy
+		if v.Status.Phase != core.VolumeReleased { // the claim can be deleted again, and the driver would follow at once
+			v.Spec.PersistentVolumeReclaimPolicy = x.note.Policy
+		}
 	})
 }
 

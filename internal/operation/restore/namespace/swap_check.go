@@ -1,6 +1,7 @@
 package namespace
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -34,7 +35,7 @@ func (s *SwapSurvey) Check(ctx context.Context) error {
 			return err
 		case why != "":
 			obstacles = append(obstacles, why)
-		case s.have.volume(x.target) == nil:
+		case s.have.volume(x.target) == nil && !x.needsSubstitute():
 			volumes = append(volumes, s.newVolume(x))
 		}
 	}
@@ -51,7 +52,7 @@ func (s *SwapSurvey) Check(ctx context.Context) error {
 }
 
 func (s *SwapSurvey) volumeObstacle(ctx context.Context, x *exchange) (string, error) {
-	target := s.have.volume(x.target)
+	target := cmp.Or(s.have.volume(x.target), s.have.volume(x.Volume))
 	switch {
 	case target == nil && x.Volume != "":
 		return "there is no PersistentVolume " + x.Volume, nil
@@ -65,7 +66,7 @@ func (s *SwapSurvey) volumeObstacle(ctx context.Context, x *exchange) (string, e
 			why = x.Data.Lack(why)
 		}
 		return why, err
-	case target.DeletionTimestamp != nil, reclaim.StateOf(target) == reclaim.Deleting:
+	case target.DeletionTimestamp != nil && target.Name == x.target, reclaim.StateOf(target) == reclaim.Deleting:
 		return "the PersistentVolume " + x.target + " is being deleted", nil
 	case target.Status.Phase == core.VolumeBound && s.have.ClaimOf(x.target) != x.Claim:
 		return "the claim " + s.have.ClaimOf(x.target) + " uses the PersistentVolume " + x.target, nil
@@ -163,7 +164,7 @@ func (s *SwapSurvey) zoneOf(claim string) string {
 		if x.Claim != claim {
 			continue
 		}
-		if volume = s.have.volume(x.target); volume == nil {
+		if volume = cmp.Or(s.have.volume(x.target), s.have.volume(x.Volume)); volume == nil {
 			return x.Data.Volume.Zone
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	storage "k8s.io/api/storage/v1"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/scaleway"
 )
 
@@ -26,7 +27,7 @@ type clusterState struct {
 }
 
 func readCluster(ctx context.Context, api *kube.Client) (s clusterState, err error) {
-	if s.persistent, err = kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil); err != nil {
+	if s.persistent, _, err = reclaim.List(ctx, api); err != nil {
 		return s, err
 	}
 	if s.attachments, err = kube.List[storage.VolumeAttachment](ctx, api, attachmentsURI, nil); err != nil {

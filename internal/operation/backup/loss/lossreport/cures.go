@@ -70,10 +70,6 @@ func (r *Report) advise(l loss.Loss) advice.Advice {
 	if l.IsDatabase() && r.noInstance {
 		do = advice.Sayf("create the instance with `%s`, and then %s", advice.Up(), do)
 	}
-	if r.deletedNamespaces[l.Namespace] && !r.backupKnowsVolume(cures[0]) {
-		do = do.And(advice.Sayf("then get the other objects back with `%s`, or with `%s` if there is no etcd snapshot",
-			advice.Bastide("restore", advice.Env, "--namespace", l.Namespace), advice.Up()))
-	}
 	if len(cures) > 1 {
 		do = do.And(advice.Say(cures[len(cures)-1].origin() + " has what was written after an earlier loss"))
 	}
@@ -111,7 +107,7 @@ func (r *Report) command(l loss.Loss, c cure) advice.Command {
 	case n.allGoneInBackup && c.backup.State == source.Local && !newestHasClaims:
 		return restore.With("--snapshot", c.backup.Point)
 	case r.deletedNamespaces[l.Namespace] && !n.snapshotsKnowVolumes:
-		return advice.Sequence(advice.Kubectl("create", "namespace", l.Namespace), restore.With(n.fromVolumes...))
+		return restore.With(n.fromVolumes...)
 	case r.deletedNamespaces[l.Namespace]:
 		return restore
 	case c.volume != "":
@@ -142,7 +138,7 @@ func (r *Report) namespaceCures(namespace string, c cure) namespaceCures {
 			n.fromBackup = append(n.fromBackup, "--claim", l.Name)
 		}
 
-		known := r.backupKnowsVolume(its)
+		known := r.backupKnowsVolume(its) && r.volume(its.volume).DeletionTimestamp == nil
 		n.allGoneInBackup = n.allGoneInBackup && l.Kind == loss.Gone && its.backup == c.backup && known
 		n.snapshotsKnowVolumes = n.snapshotsKnowVolumes && known
 		n.lostBefore = n.lostBefore || len(l.Lives) > 1

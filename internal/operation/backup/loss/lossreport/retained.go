@@ -24,7 +24,8 @@ type retainedVolumes []core.PersistentVolume
 // because the restore checks it again.
 func findRetained(ctx context.Context, v *session.Survey, volumes []core.PersistentVolume) (all retainedVolumes) {
 	for _, volume := range volumes {
-		if reclaim.StateOf(&volume) != reclaim.Retained || volume.Spec.ClaimRef == nil || volume.DeletionTimestamp != nil {
+		vanishes := volume.DeletionTimestamp != nil && reclaim.Retains(&volume)
+		if reclaim.StateOf(&volume) != reclaim.Retained || volume.Spec.ClaimRef == nil || vanishes {
 			continue
 		}
 
@@ -121,4 +122,19 @@ func unusedVolumes(v *session.Survey, volumes []core.PersistentVolume) map[strin
 		}
 	}
 	return ids
+}
+
+// Waiting returns the volumes that addons.storage.keepDeleted keeps. It leaves out those that Scaleway has lost, and
+// those that are in use under another name.
+func (r *Report) Waiting() []reclaim.Waiting {
+	return slices.DeleteFunc(reclaim.WaitingIn(r.retained), func(w reclaim.Waiting) bool {
+		return w.HasOtherName(r.volumes)
+	})
+}
+
+// Needs reports whether a PersistentVolume has data of a claim that is reported as lost.
+func (r *Report) Needs(volume string) bool {
+	return slices.ContainsFunc(r.Losses, func(l loss.Loss) bool {
+		return slices.ContainsFunc(l.Lives, func(life loss.Life) bool { return life.Volume == volume })
+	})
 }

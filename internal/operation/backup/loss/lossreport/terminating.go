@@ -17,7 +17,8 @@ import (
 // terminatingClaim was deleted, and exists only until its pod ends.
 type terminatingClaim struct {
 	reclaim.Binding
-	pod string
+	pod   string
+	waits bool // addons.storage.keepDeleted will keep its volume
 }
 
 // findTerminating lists the pods only of namespaces with a deleted claim. A claim that goes together with its pods is
@@ -36,6 +37,7 @@ func findTerminating(ctx context.Context, v *session.Survey, f Facts) (all []ter
 	}
 	defer api.Close()
 
+	applied, _ := reclaim.ReadSettings(ctx, api) // in doubt, the user saves the volume
 	podsIn := map[string][]core.Pod{}
 	for _, b := range deleted {
 		pods, listed := podsIn[b.Claim.Namespace]
@@ -47,7 +49,7 @@ func findTerminating(ctx context.Context, v *session.Survey, f Facts) (all []ter
 		}
 
 		if i := slices.IndexFunc(pods, func(p core.Pod) bool { return b.MountedBy(p) && holdsClaim(p) }); i >= 0 {
-			all = append(all, terminatingClaim{b, pods[i].Name})
+			all = append(all, terminatingClaim{b, pods[i].Name, applied.Holds(b)})
 		}
 	}
 	return all, nil
@@ -66,6 +68,15 @@ func (c terminatingClaim) problem() problem.Problem {
 	p := problem.Problem{Cause: problem.ClaimTerminating, Subject: subject, What: subject + " is being deleted",
 		Why:    "it goes when the pod " + c.pod + " ends; its volume is retained",
 		Advice: advice.Run(c.RestoreCommand(), "creates the claim again with the same volume, and restarts its pods")}
+
+	if c.waits {
+		p.Why = "it goes when the pod " + c.pod + " ends; addons.storage.keepDeleted then keeps its volume"
+		if c.Volume.DeletionTimestamp != nil {
+			p.Advice = advice.Sayf("end the pod with `%s`, and then run `%s`",
+				advice.Kubectl("delete", "pod", "--namespace", c.Claim.Namespace, c.pod), c.RestoreCommand())
+		}
+		return p
+	}
 
 	if c.Volume.DeletionTimestamp != nil { // nothing can take that back
 		p.What += " together with its PersistentVolume"

@@ -1,0 +1,18 @@
+package profile
+
+import (
+	"time"
+
+	"bastide/internal/estate"
+)
+
+// deletedVolumes are the values of storage_deleted.yaml.
+type deletedVolumes struct {
+	Period  time.Duration
+	Tenants map[string]int64
+	HasPod  bool
+}
+
+func deletedVolumesOf(e *estate.Estate) deletedVolumes {
+	return deletedVolumes{e.Addons.Storage.KeepsDeletedFor(), e.Tenants.StorageQuotas(), e.Maintenance.InCluster}
+}

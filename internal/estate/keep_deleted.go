@@ -1,0 +1,42 @@
+package estate
+
+import (
+	"cmp"
+	"time"
+)
+
+// KeepsDeletedFor returns how long the volume of a deleted claim stays, or 0 if it does not.
+func (s Storage) KeepsDeletedFor() time.Duration {
+	if !s.On() {
+		return 0
+	}
+
+	d, _ := time.ParseDuration(s.KeepDeleted) // validation has checked it
+	return d
+}
+
+func validateKeepDeleted(s *source, storage Storage) {
+	const path = "addons.storage.keepDeleted"
+	const longest = 365 * 24 * time.Hour
+
+	_, written := s.at[path]
+	d, _ := time.ParseDuration(storage.KeepDeleted)
+	if written && (d < time.Hour || d > longest) {
+		s.refuse(path, quoted(storage.KeepDeleted)+" is not a time from 1h to 365d",
+			"the volume of a deleted claim can be recovered for that long",
+			"write a time such as 7d, or remove the field to let volumes go with their claims")
+	}
+}
+
+// StorageQuotas returns the bytes that each listed tenant may claim, or 0 without a storage quota. t may be nil.
+func (t *Tenants) StorageQuotas() map[string]int64 {
+	quotas := map[string]int64{}
+	for _, tenant := range cmp.Or(t, &Tenants{}).Namespaces {
+		var sum Size
+		for _, size := range cmp.Or(t.Of(tenant.Name).Quota, &Quota{}).Storage {
+			sum += size
+		}
+		quotas[tenant.Name] = int64(sum)
+	}
+	return quotas
+}

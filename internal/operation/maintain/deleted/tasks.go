@@ -1,0 +1,128 @@
+// Package deleted has the tasks of maintain for addons.storage.keepDeleted. [reclaim.Waiting] describes the stages.
+package deleted
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"bastide/internal/kube/reclaim"
+	"bastide/internal/kube/reclaim/expiry"
+	"bastide/internal/operation"
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/problem"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
+	"bastide/internal/ui"
+)
+
+// Keep retains and dates the volumes whose claims were deleted. That deletes nothing, so it needs no lock.
+func Keep(ctx context.Context, r *round.Round) error {
+	return withKeeper(ctx, r, func(k keeper) error {
+		changes, unread := k.planMarks(ctx, r.Status.Volumes())
+		if len(changes) == 0 {
+			return unread
+		}
+
+		_, err := r.Act(ctx, round.MarkVolumes, "keep "+describe(changes), func(ctx context.Context) error {
+			return k.apply(ctx, changes, r.Note)
+		})
+		return cmp.Or(err, unread)
+	})
+}
+
+// Expire lets the storage driver delete the volumes that have waited long enough, or that exceed a limit.
+func Expire(ctx context.Context, r *round.Round) error {
+	return withKeeper(ctx, r, func(k keeper) error {
+		changes, unread := k.planExpiry(ctx, r.Status.Volumes())
+		if len(changes) == 0 {
+			return unread
+		}
+
+		what := "expire " + describe(changes)
+		if why := reasonToWait(r); why != "" {
+			r.Note("not going to " + what + " now, because " + why)
+			return unread
+		}
+
+		_, err := r.Act(ctx, round.MarkVolumes, what, func(ctx context.Context) error {
+			return applyUnderLock(ctx, r, what, func(ctx context.Context) error { return k.apply(ctx, changes, r.Note) })
+		})
+		return cmp.Or(err, unread)
+	})
+}
+
+func reasonToWait(r *round.Round) string {
+	switch {
+	case r.Status.Restores.MayNeedVolumes():
+		return "a restore is unfinished"
+	case slices.Contains(r.Status.Unchecked, problem.ClaimLost):
+		return "it is not known whether data is missing"
+	}
+	return ""
+}
+
+// applyUnderLock does nothing if a restore has begun since the reading. One that has ended has changed the volumes that
+// it needed, so their patches fail.
+func applyUnderLock(ctx context.Context, r *round.Round, what string, do func(context.Context) error) error {
+	restoring := func(ctx context.Context) (bool, error) {
+		record, err := r.Restores(ctx)
+		return record.MayNeedVolumes(), err
+	}
+	propose := func(_ context.Context, restoring bool) (*operation.Proposal, error) {
+		if restoring {
+			return nil, round.ErrNothing
+		}
+		return r.Propose(blueprint.KindClusterVolume, r.Estate.Name, what, do), nil
+	}
+	return operation.Run(ctx, r.Env, r.User, restoring, propose)
+}
+
+// withKeeper runs a task if volumes wait, and both the file and the cluster have keepDeleted. It keeps what either
+// keeps, because the file may be an old checkout.
+func withKeeper(ctx context.Context, r *round.Round, task func(keeper) error) error {
+	rule := expiry.RuleOf(r.Estate)
+	if rule.Period == 0 || len(reclaim.WaitingIn(r.Status.Volumes())) == 0 {
+		return nil
+	}
+
+	v := r.Status.Survey
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+
+	applied, err := reclaim.ReadSettings(ctx, api)
+	if applied.Period == 0 {
+		return err
+	}
+
+	rule.Settings = rule.Or(applied)
+
+	for _, volume := range r.Status.Volumes() {
+		rule.Uncounted[volume.Name] = true
+	}
+	for _, listed := range r.Status.Waiting {
+		rule.Uncounted[listed.Volume] = false
+		rule.Needed[listed.Volume] = listed.Needed
+	}
+	return task(keeper{rule, api, scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.UseOf})
+}
+
+// describe names the claims of a few changes, and counts those of many.
+func describe(changes []change) string {
+	const most = 5
+
+	var claims []string
+	for _, c := range changes {
+		claims = append(claims, c.Claim())
+	}
+
+	text := ui.Plural(len(changes), "volume of a deleted claim", "volumes of deleted claims")
+	if len(changes) <= most {
+		text += " (" + strings.Join(claims, ", ") + ")"
+	}
+	return text
+}

@@ -1,0 +1,94 @@
+package namespace
+
+import (
+	"context"
+	"slices"
+
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+)
+
+// NoSnapshot takes the place of a snapshot's ID if none has the namespace.
+const NoSnapshot = "none"
+
+// Bare returns the content of a namespace that no snapshot has.
+func Bare(name string) *Content {
+	c := contentOf([]*kube.Object{reference("v1", "Namespace", "", name)}, name)
+	c.Snapshot = NoSnapshot
+	return c
+}
+
+// NeededFor reports whether the namespace has to come back before its claims can get some PersistentVolumes.
+func NeededFor(ctx context.Context, api *kube.Client, name string) (bool, error) {
+	live, err := findNamespace(ctx, api, name)
+	return err == nil && (live == nil || len(progressOf(live).Volumes) > 0), err
+}
+
+// claimFor returns a claim that fits a PersistentVolume.
+func claimFor(name string, v *core.PersistentVolume) *core.PersistentVolumeClaim {
+	return &core.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec: core.PersistentVolumeClaimSpec{AccessModes: v.Spec.AccessModes, VolumeMode: v.Spec.VolumeMode,
+			StorageClassName: &v.Spec.StorageClassName, VolumeAttributesClassName: v.Spec.VolumeAttributesClassName,
+			Resources: core.VolumeResourceRequirements{Requests: v.Spec.Capacity}}}
+}
+
+// UseVolumes gives some PersistentVolumes of the cluster to the claims that they had, whatever the snapshot says. If
+// claims are named, it refuses the volume of any other.
+func (c *Content) UseVolumes(ctx context.Context, api *kube.Client, volumes, claims []string) error {
+	c.named = volumes
+	for _, name := range volumes {
+		live, err := api.Find(ctx, reference("v1", "PersistentVolume", "", name))
+		if err != nil {
+			return unread("the PersistentVolume "+name, err)
+		}
+
+		ofNamespace := live != nil && text(live, "spec", "claimRef", "namespace") == c.namespace.GetName()
+		if len(claims) > 0 && (!ofNamespace || !slices.Contains(claims, text(live, "spec", "claimRef", "name"))) {
+			return outcome.Refuse(nothingChanged, "--volume "+name+" is no PersistentVolume that these claims have had",
+				advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
+		}
+		if !ofNamespace {
+			continue
+		}
+
+		if err := c.useVolume(live); err != nil {
+			return err
+		}
+	}
+
+	slices.SortStableFunc(c.objects, c.order.compare)
+	return nil
+}
+
+// useVolume leaves the claim out if only a swap can give it the volume.
+func (c *Content) useVolume(live *kube.Object) error {
+	v := asVolume(live)
+	claim := reference("v1", "PersistentVolumeClaim", c.namespace.GetName(), v.Spec.ClaimRef.Name)
+	stored := slices.IndexFunc(c.objects, func(o *kube.Object) bool { return nameOf(o) == nameOf(claim) })
+	if stored >= 0 {
+		claim = c.objects[stored]
+		c.objects = slices.Delete(c.objects, stored, stored+1)
+	}
+	if !waitsFor(v, claim) || v.Annotations[replacedAnnotation] != "" {
+		return nil
+	}
+
+	if volumeOf(claim) != v.Name {
+		spec := claimFor(claim.GetName(), v).Spec
+		spec.VolumeName = v.Name
+		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&spec)
+		if err != nil {
+			return err
+		}
+		claim.Object["spec"] = fields
+	}
+
+	c.volumes[v.Name] = live
+	c.objects = append(c.objects, claim)
+	return nil
+}

@@ -1,0 +1,70 @@
+package ui
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// DeletedVolume is the volume of a deleted claim, which addons.storage.keepDeleted keeps.
+type DeletedVolume struct {
+	Claim   string    `json:"claim"`  // as NAMESPACE/NAME
+	Volume  string    `json:"volume"` // its PersistentVolume
+	Bytes   int64     `json:"bytes"`
+	Created time.Time `json:"created"`
+	Monthly string    `json:"monthly,omitempty"` // in euros
+
+	KeptUntil time.Time `json:"keptUntil,omitzero"`
+	Forever   bool      `json:"forever,omitempty"` // only a person deletes it
+	Needed    bool      `json:"needed,omitempty"`  // it does not expire while its claim is reported as lost
+	Due       string    `json:"due,omitempty"`     // why the next round of maintain deletes it
+
+	Restore string `json:"restore"` // the command that gives it back
+	Delete  string `json:"delete"`  // and the one that deletes it now
+}
+
+func (v DeletedVolume) fate() string {
+	switch {
+	case v.Due != "":
+		return "maintain deletes it next, because " + v.Due
+	case v.Forever:
+		return "kept until you delete it"
+	case v.Needed:
+		return "kept while its data is missing"
+	case v.KeptUntil.IsZero():
+		return "kept"
+	}
+	return "kept until " + v.KeptUntil.UTC().Format(toTheMinute)
+}
+
+const (
+	toTheMinute        = "2006-01-02 15:04 MST"
+	mostDeletedVolumes = 5 // without --verbose
+)
+
+// deletedVolumes prints the commands only where no problem has the advice.
+func (t *text) deletedVolumes(s Status) string {
+	if len(s.DeletedVolumes) == 0 {
+		return ""
+	}
+
+	var b strings.Builder
+	b.WriteString(t.paint.bold("volumes of deleted claims") + "\n")
+	for i, v := range s.DeletedVolumes {
+		if i == mostDeletedVolumes && !s.Verbose {
+			fmt.Fprintf(&b, "  and %d more; see --verbose\n", len(s.DeletedVolumes)-i)
+			break
+		}
+
+		fmt.Fprintf(&b, "  %s: %s (%.0f GB, created %s", v.Claim, v.fate(), float64(v.Bytes)/1e9,
+			v.Created.Format(toTheMinute))
+		if v.Monthly != "" {
+			b.WriteString(", " + v.Monthly + " euros a month")
+		}
+		b.WriteString(")\n")
+		if !v.Needed || s.Verbose {
+			b.WriteString("    get it back: `" + v.Restore + "`\n    delete it now: `" + v.Delete + "`\n")
+		}
+	}
+	return b.String()
+}
