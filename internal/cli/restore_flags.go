@@ -19,7 +19,8 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 		"create only what this namespace lacks, while the cluster goes on")
 	flags.StringSliceVar(&o.Claims, "claim", nil, "with --namespace: replace the data of this claim, and restart its pods")
 	flags.StringVar(&o.As, "as", "", "with --claim: put the data into a new claim of this name, and replace nothing")
-	flags.StringSliceVar(&o.Volumes, "volume", nil, "with --claim: give it this PersistentVolume again, which it has had")
+	flags.StringSliceVar(&o.Volumes, "volume", nil,
+		"with --claim: give it this PersistentVolume again, which it has had; a deleted namespace comes back too")
 	flags.StringVar(&o.Database, "database", "",
 		"restore only this managed database, from --point or the newest restore point")
 	flags.StringVar(&o.Rebuild, "rebuild", "",

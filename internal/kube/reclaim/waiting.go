@@ -5,14 +5,17 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"time"
 
 	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -157,21 +160,37 @@ func (w Waiting) markedPolicy() core.PersistentVolumeReclaimPolicy {
 	return core.PersistentVolumeReclaimRetain
 }
 
-// patch ends in a conflict if the volume has changed since it was read, because somebody may want it by now.
+// patch ends in a conflict if the volume's spec or annotations have changed since it was read, because somebody may
+// want it by now. Its phase and finalizers change by themselves after the mark.
 func (w Waiting) patch(
 	ctx context.Context, api *kube.Client, policy core.PersistentVolumeReclaimPolicy, annotations map[string]string,
 ) error {
 	annotations[markAnnotation] = claimUID(&w.PersistentVolume)
-	metadata, err := json.Marshal(metav1.ObjectMeta{ResourceVersion: w.ResourceVersion, Annotations: annotations})
-	if err != nil {
-		return err
+	uri := volumesURI + "/" + w.Name
+
+	harmless := func(err error) bool {
+		var now core.PersistentVolume
+		if !apierrors.IsConflict(err) || api.Get(ctx, uri, &now) != nil {
+			return false
+		}
+
+		w.ResourceVersion = now.ResourceVersion
+		return equality.Semantic.DeepEqual(now.Spec, w.Spec) && maps.Equal(now.Annotations, w.Annotations) &&
+			now.DeletionTimestamp.Equal(w.DeletionTimestamp)
 	}
 
-	change := fmt.Sprintf(`{"metadata":%s,"spec":{"persistentVolumeReclaimPolicy":%q}}`, metadata, policy)
-	if err := api.Patch(ctx, volumesURI+"/"+w.Name, json.RawMessage(change)); !apierrors.IsNotFound(err) {
-		return err
-	}
-	return nil
+	return retry.OnError(retry.DefaultRetry, harmless, func() error {
+		metadata, err := json.Marshal(metav1.ObjectMeta{ResourceVersion: w.ResourceVersion, Annotations: annotations})
+		if err != nil {
+			return err
+		}
+
+		change := fmt.Sprintf(`{"metadata":%s,"spec":{"persistentVolumeReclaimPolicy":%q}}`, metadata, policy)
+		if err := api.Patch(ctx, uri, json.RawMessage(change)); !apierrors.IsNotFound(err) {
+			return err
+		}
+		return nil
+	})
 }
 
 // DiscardCommand returns the command with which a user deletes the volume now.

@@ -79,6 +79,7 @@ func (k keeper) apply(ctx context.Context, changes []change, say func(string)) (
 	for _, c := range changes {
 		switch err := c.apply(ctx, k.api); {
 		case apierrors.IsConflict(err):
+			say(c.String() + " has changed meanwhile, and is left as it is")
 		case err != nil:
 			failure = cmp.Or(failure, errors.New(c.String()+" could not be changed: "+kube.Why(err)))
 		case c.why != "":

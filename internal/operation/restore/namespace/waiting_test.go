@@ -114,7 +114,9 @@ func (s space) limitsThePod() {
 		s.says(fmt.Sprint(s.tryAsPod(change)), "may only mark or discard")
 	}
 
-	succeed(s.t, s.waiting().Date(s.alive, s.asPod(), time.Now(), time.Hour))
+	held := s.waiting()
+	s.edit(s.volumeOfData(), "metadata: {finalizers: [example.org/provisioner]}") // that is no conflict
+	succeed(s.t, held.Date(s.alive, s.asPod(), time.Now(), time.Hour))
 	s.await(s.volumeOfData(), `"phase":"Released"`)
 	const deletion = `{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}`
 	succeed(s.t, s.tryAsPod(deletion))
