@@ -16,6 +16,7 @@ func TestWhichDeletedVolumesAreLeftAfterEightDays(t *testing.T) {
 	for _, c := range []struct{ name, steps, left string }{
 		{"retained", "retain b; lose namespace; wait 1h; maintain kill-after=mark; wait 144h; maintain; wait 48h; maintain", "b1"},
 		{"missed", "lose claim a; wait 1h; maintain; wait 192h; maintain; recover", "a1 b1"},
+		{"held in a snapshot", "lose namespace; backup; restore etcd; restore deleted a; write", "a2 b2"},
 		{"old marks", "lose namespace; wait 1h; maintain; backup; restore deleted a kill-after=mark; recover; write; restore etcd; " +
 			"wait 192h; maintain", "a2 b2"},
 	} {

@@ -184,6 +184,9 @@ func (l *Ledger) begin(s Store, r Restore) *attempt {
 			a.unbound = a.unbound || p.values[s] == Closed || whole && p.values[s] == "" && s != Database
 		}
 	}
+	if kept := l.retained(s); kept != "" && r.Asked == "" && !whole && !held.IsData() {
+		a.sources = append(a.sources, kept)
+	}
 	a.sources = append(a.sources, l.undo.values[s]...)
 	return a
 }

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome/advice"
 )
 
@@ -46,15 +47,16 @@ func ListServices(ctx context.Context, api *kube.Client) ([]Service, error) {
 type Volume struct {
 	Namespace, Claim string // that it was created for
 	Goes             bool   // the driver deletes it with its claim
+	Waits            bool   // its claim is gone, and addons.storage.keepDeleted keeps it
 }
 
 // ListVolumes lists the volumes that the storage driver keeps.
 func ListVolumes(ctx context.Context, api *kube.Client) ([]Volume, error) {
-	all, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	all, _, err := reclaim.List(ctx, api)
 	var out []Volume
 	for _, v := range all {
 		if claim := v.Spec.ClaimRef; claim != nil && v.Spec.CSI != nil && v.Spec.CSI.Driver == storageDriver {
-			out = append(out, Volume{claim.Namespace, claim.Name, v.Spec.PersistentVolumeReclaimPolicy == core.PersistentVolumeReclaimDelete})
+			out = append(out, Volume{claim.Namespace, claim.Name, !reclaim.Retains(&v), reclaim.IsWaiting(&v)})
 		}
 	}
 	return out, err
@@ -96,14 +98,13 @@ func (l *Layer) orphans(ctx context.Context, api *kube.Client, known inventories
 		}
 		names = nil
 		for _, v := range volumes {
-			names = append(names, v.Namespace+"/"+v.Claim)
+			if !v.Waits {
+				names = append(names, v.Namespace+"/"+v.Claim)
+			}
 		}
 		if len(names) > 0 {
 			out = append(out, "without addons.storage, nothing attaches or deletes the volumes of the claims "+strings.Join(names, ", ")+
 				": pods that use them do not start again; delete these claims first if you do not need their data")
-			if holdsVolumes(known[estate.StorageName].objects) {
-				out[len(out)-1] += ", and then their volumes with the commands that status prints"
-			}
 		}
 	}
 	renamed, err := l.prefixWarnings(ctx, api, known)

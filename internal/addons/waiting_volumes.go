@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"bastide/internal/addons/expiry"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/kube/reclaim/expiry"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )

@@ -2,6 +2,10 @@ package estate
 
 // addonsMutations are rows of the table for add-ons.
 var addonsMutations = []mutation{
+	{"addons.storage", "{keepDeleted: 7 days}", "-"},
+	{"addons.storage", "{keepDeleted: 7}", "addons.storage.keepDeleted"},
+	{"addons.storage", "{keepDeleted: 7m}", "addons.storage.keepDeleted"},
+	{"addons.storage", "{keepDeleted: 366d}", "addons.storage.keepDeleted"},
 	{"addons.charts[0].name", "Edge", ""},
 	{"addons.charts[0].namespace", "Edge", ""},
 	{"addons.charts[0].podSecurity", "privileged", "-"},

@@ -59,7 +59,8 @@ spec:
         dyn(object.spec)[?field] == dyn(oldObject.spec)[?field])) &&
         ['labels', 'finalizers', 'ownerReferences'].all(field, dyn(object.metadata)[?field] == dyn(oldObject.metadata)[?field]) &&
         [variables.before, variables.after].all(notes, notes.all(key, variables.before[?key] == variables.after[?key] ||
-        key in ['bastide/deleted-claim', 'bastide/kept-since', 'bastide/keep-for', 'bastide/discard', 'bastide/retained-for']))
+        key in ['bastide/deleted-claim', 'bastide/kept-since', 'bastide/keep-for', 'bastide/tenant-storage', 'bastide/discard',
+        'bastide/retained-for']))
       message: the pod of maintain may only mark or discard the volume of a deleted claim
       reason: Forbidden
     - expression: >-

@@ -72,11 +72,12 @@ func unreleased(volumes []core.PersistentVolume, claims []core.PersistentVolumeC
 		chosen, exists := volumeOf[claimUID(v)]
 		claimed := claimUID(v) == "" || (exists && (chosen == "" || chosen == v.Name))
 		released := slices.Contains([]core.PersistentVolumePhase{core.VolumeReleased, core.VolumeFailed}, v.Status.Phase)
-		if ofDriver(v) && !claimed && !released {
+		if OfDriver(v) && !claimed && !released {
 			all = append(all, v)
 		}
 	}
 	return all
 }
 
-func ofDriver(v *core.PersistentVolume) bool { return v.Spec.CSI != nil && v.Spec.CSI.Driver == driver }
+// OfDriver reports whether a volume is in Scaleway's Block Storage.
+func OfDriver(v *core.PersistentVolume) bool { return v.Spec.CSI != nil && v.Spec.CSI.Driver == driver }

@@ -47,15 +47,20 @@ func ReadSettings(ctx context.Context, api *kube.Client) (none Settings, _ error
 func (s Settings) Or(other Settings) Settings {
 	both := Settings{Period: max(s.Period, other.Period), Tenants: map[string]int64{}}
 	for tenant, quota := range s.Tenants {
-		if min(quota, other.Tenants[tenant]) > 0 {
-			both.Tenants[tenant] = max(quota, other.Tenants[tenant])
-		}
+		both.Tenants[tenant] = looserQuota(quota, other.Tenants[tenant])
 	}
 	return both
+}
+
+func looserQuota(a, b int64) int64 {
+	if a == 0 || b == 0 {
+		return 0
+	}
+	return max(a, b)
 }
 
 // Holds reports whether the admission policy will hold the volume of a claim, whatever its age.
 func (s Settings) Holds(b Binding) bool {
 	_, ofTenant := s.Tenants[b.Claim.Namespace]
-	return s.Period > 0 && ofDriver(&b.Volume) && !ofTenant && !Retains(&b.Volume)
+	return s.Period > 0 && OfDriver(&b.Volume) && !ofTenant && !Retains(&b.Volume)
 }

@@ -9,6 +9,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	core "k8s.io/api/core/v1"
@@ -23,10 +24,11 @@ import (
 
 // Annotations of a waiting volume. The admission policies in addons/profile/storage_deleted.yaml name them too.
 const (
-	markAnnotation    = "bastide/deleted-claim" // the UID of that claim
-	sinceAnnotation   = "bastide/kept-since"    // when the volume was first seen without a server
-	periodAnnotation  = "bastide/keep-for"      // the least time after that; any other text means forever
-	discardAnnotation = "bastide/discard"       // with the claim's UID, it lets Kubernetes release the volume
+	markAnnotation    = "bastide/deleted-claim"  // the UID of that claim
+	sinceAnnotation   = "bastide/kept-since"     // when the volume was first seen without a server
+	periodAnnotation  = "bastide/keep-for"       // the least time after that; any other text means forever
+	quotaAnnotation   = "bastide/tenant-storage" // the quota of its tenant at that time, in bytes
+	discardAnnotation = "bastide/discard"        // with the claim's UID, it lets Kubernetes release the volume
 
 	forever = "forever"
 )
@@ -43,7 +45,7 @@ type Waiting struct{ core.PersistentVolume }
 
 // IsWaiting reports whether a volume that [List] has read is a [Waiting].
 func IsWaiting(v *core.PersistentVolume) bool {
-	return ofDriver(v) && StateOf(v) == Retained && (!Retains(v) || IsMarked(v))
+	return OfDriver(v) && StateOf(v) == Retained && (!Retains(v) || IsMarked(v))
 }
 
 // IsMarked reports whether a volume has got the mark after the end of the claim that it names.
@@ -109,6 +111,18 @@ func (w Waiting) Expires(period time.Duration) (never time.Time) {
 	return w.Since().Add(max(w.period(), period))
 }
 
+// Quota returns the bytes that may wait in the volume's namespace, or 0 for no limit. For a dated volume, settings can
+// only raise that.
+func (w Waiting) Quota(s Settings) int64 {
+	quota := s.Tenants[w.Spec.ClaimRef.Namespace]
+	if w.Since().IsZero() {
+		return quota
+	}
+
+	then, _ := strconv.ParseInt(w.Annotations[quotaAnnotation], 10, 64) // in doubt, it had no limit
+	return looserQuota(quota, then)
+}
+
 func (w Waiting) period() time.Duration {
 	period, _ := time.ParseDuration(w.Annotations[periodAnnotation]) // see KeptForever
 	return period
@@ -123,9 +137,10 @@ func (w Waiting) Mark(ctx context.Context, api *kube.Client) error {
 }
 
 // Date marks the volume, and starts its time.
-func (w Waiting) Date(ctx context.Context, api *kube.Client, since time.Time, period time.Duration) error {
+func (w Waiting) Date(ctx context.Context, api *kube.Client, since time.Time, s Settings) error {
 	return w.patch(ctx, api, w.markedPolicy(), map[string]string{sinceAnnotation: since.UTC().Format(time.RFC3339Nano),
-		periodAnnotation: max(w.period(), period).String()})
+		periodAnnotation: max(w.period(), s.Period).String(),
+		quotaAnnotation:  strconv.FormatInt(s.Tenants[w.Spec.ClaimRef.Namespace], 10)})
 }
 
 // KeepForever keeps the volume until a person deletes it.
@@ -230,13 +245,14 @@ func PolicyInUse(v *core.PersistentVolume) core.PersistentVolumeReclaimPolicy {
 
 // Unmark removes the annotations of a volume that goes back into use.
 func Unmark(v *core.PersistentVolume) {
-	for _, key := range []string{markAnnotation, sinceAnnotation, periodAnnotation, discardAnnotation} {
+	for _, key := range []string{markAnnotation, sinceAnnotation, periodAnnotation, quotaAnnotation, discardAnnotation} {
 		delete(v.Annotations, key)
 	}
 }
 
-// CancelExpiry keeps a marked volume of an etcd snapshot forever, because it may have been used or retained since.
+// CancelExpiry keeps a waiting volume of an etcd snapshot forever, because it may have been used or retained since.
 func CancelExpiry(v *core.PersistentVolume) {
+	metav1.SetMetaDataAnnotation(&v.ObjectMeta, markAnnotation, claimUID(v))
 	v.Annotations[periodAnnotation] = forever
 	v.Spec.PersistentVolumeReclaimPolicy = core.PersistentVolumeReclaimRetain
 }

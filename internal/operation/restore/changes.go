@@ -57,6 +57,7 @@ type comparison struct {
 	rest      advice.Command    // restores a point, if only etcd is restored and there is one
 	rebuild   bool
 	fates     map[string]claimFate
+	forgotten []Change
 	doubt     error
 }
 
@@ -77,6 +78,9 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 	t.then, t.doubt = c.volumesIn(d)
 	if v.Etcd.Works() && t.doubt == nil {
 		t.now, t.doubt = volumesNow(ctx, v)
+	}
+	if v.Etcd.Works() && t.doubt == nil {
+		t.forgotten, t.doubt = c.forgottenVolumes(ctx, v, d)
 	}
 	for claim, volume := range t.then {
 		if t.now[claim] != volume && !t.restores(claim) && !t.rebuild {
@@ -159,6 +163,7 @@ func (t comparison) rows() []Change {
 	for _, claim := range slices.Compact(claims) {
 		rows = append(rows, t.claim(claim, other))
 	}
+	rows = append(rows, t.forgotten...)
 	if t.doubt != nil {
 		rows = append(rows, Change{What: "claims", Afterwards: "not all were checked", Note: t.doubt.Error()})
 	}

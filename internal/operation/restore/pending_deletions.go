@@ -33,12 +33,16 @@ const (
 type pendingDeletions struct {
 	fates map[string]claimFate // by NAMESPACE/CLAIM
 	keys  []string             // of the claims and PersistentVolumes to edit
+
+	holds   bool     // the snapshot has the admission policy of addons.storage.keepDeleted
+	waiting []string // the PersistentVolumes that it keeps
 }
 
 // findPendingDeletions reads the claims and volumes of a snapshot, with their namespaces and owners.
 func findPendingDeletions(f *os.File, keys snapshot.Keys) (p pendingDeletions, err error) {
 	// The API server could not read an unreadable object either, so such an object deletes nothing.
 	objects, _, err := snapshot.Objects(f, keys, func(key string) bool {
+		p.holds = p.holds || key == "validatingadmissionpolicybindings/"+reclaim.PolicyName
 		resource, _, _ := strings.Cut(key, "/")
 		return slices.Contains([]string{"namespaces", "persistentvolumes", "persistentvolumeclaims"}, resource)
 	})
@@ -75,7 +79,8 @@ func (p *pendingDeletions) add(volume *core.PersistentVolume, graph ownerGraph) 
 
 	name := ref.Namespace + "/" + ref.Name
 	switch claim := graph.byUID[ref.UID]; {
-	case reclaim.IsMarked(volume):
+	case reclaim.IsMarked(volume), claim == nil && p.holds && !reclaim.Retains(volume) && reclaim.OfDriver(volume):
+		p.waiting = append(p.waiting, volume.Name)
 	case claim == nil && reclaim.Retains(volume):
 		return
 	case claim == nil: // another claim may have its name by now
@@ -108,7 +113,7 @@ func (p pendingDeletions) cancel(f *os.File, keys snapshot.Keys) error {
 			o.SetDeletionGracePeriodSeconds(nil)
 		}
 		switch volume, is := object.(*core.PersistentVolume); {
-		case is && reclaim.IsMarked(volume):
+		case is && slices.Contains(p.waiting, volume.Name):
 			reclaim.CancelExpiry(volume)
 		case is && !reclaim.Retains(volume):
 			reclaim.SetRetain(volume)

@@ -2,12 +2,14 @@ package status
 
 import (
 	"path"
+	"slices"
 
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/kube/reclaim/expiry"
+	"bastide/internal/addons/expiry"
 	"bastide/internal/operation/backup/loss/lossreport"
-	"bastide/internal/plan/price"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -15,11 +17,12 @@ import (
 // Volumes returns the PersistentVolumes as reclaim.List has read them; none if it could not.
 func (st *Status) Volumes() []core.PersistentVolume { return st.lossFacts.Cluster.Volumes }
 
-// describeWaiting lists the volumes that addons.storage.keepDeleted keeps. Those that are about to go come last.
-func describeWaiting(v *session.Survey, report *lossreport.Report) (kept []ui.DeletedVolume) {
-	prices := map[string]price.Amount{}
+// describeWaiting lists the volumes that addons.storage.keepDeleted keeps. Those that are about to go come first,
+// unless they were short-lived.
+func describeWaiting(v *session.Survey, report *lossreport.Report) []ui.DeletedVolume {
+	atScaleway := map[string]scaleway.ClusterResource{}
 	for _, r := range v.Inventory.ClusterResources() {
-		prices[r.ID] = r.Monthly
+		atScaleway[r.ID] = r
 	}
 
 	waiting := report.Waiting()
@@ -29,7 +32,7 @@ func describeWaiting(v *session.Survey, report *lossreport.Report) (kept []ui.De
 	}
 	due := rule.Due(waiting)
 
-	var going []ui.DeletedVolume
+	rows := map[expiry.Reason][]ui.DeletedVolume{}
 	for _, w := range waiting {
 		row := ui.DeletedVolume{Claim: w.Claim(), Volume: w.Name, Bytes: w.Size(), Created: w.CreationTimestamp.UTC(),
 			KeptUntil: w.Expires(rule.Period), Forever: w.KeptForever(), Needed: rule.Needed[w.Name],
@@ -37,15 +40,15 @@ func describeWaiting(v *session.Survey, report *lossreport.Report) (kept []ui.De
 		if row.KeptUntil.IsZero() && !row.Forever && rule.Period > 0 { // maintain can only date it later
 			row.KeptUntil = rule.Now.Add(rule.Period).UTC()
 		}
-		if monthly, known := prices[path.Base(w.Spec.CSI.VolumeHandle)]; known {
-			row.Monthly = monthly.Euros(2)
-		}
 
-		if row.Due == "" {
-			kept = append(kept, row)
-		} else {
-			going = append(going, row)
+		resource, known := atScaleway[path.Base(w.Spec.CSI.VolumeHandle)]
+		if known {
+			row.Monthly = resource.Monthly.Euros(2)
 		}
+		if known && !v.Estate.Addons.Storage.On() { // no driver would follow the reclaim policy
+			row.Delete = advice.Sequence(advice.Kubectl("delete", "persistentvolume", w.Name), resource.Delete).String()
+		}
+		rows[due[w.Name]] = append(rows[due[w.Name]], row)
 	}
-	return append(kept, going...)
+	return slices.Concat(rows[expiry.Expired], rows[expiry.TenantQuota], rows[""], rows[expiry.ShortLived])
 }

@@ -10,9 +10,9 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/addons/expiry"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/kube/reclaim/expiry"
 	"bastide/internal/scaleway"
 )
 
@@ -26,8 +26,9 @@ type keeper struct {
 // change is one patch of a volume.
 type change struct {
 	reclaim.Waiting
-	why   string // if the user has to know
-	apply func(context.Context, *kube.Client) error
+	why     string // if the user has to know
+	apply   func(context.Context, *kube.Client) error
+	deletes bool
 }
 
 // planMarks marks the new volumes, and dates those that no server has. It goes on after one that cannot be read.
@@ -41,7 +42,7 @@ func (k keeper) planMarks(ctx context.Context, volumes []core.PersistentVolume) 
 		}
 
 		since := slices.MaxFunc([]time.Time{k.Now, use.Detached}, time.Time.Compare) // the clocks may differ
-		date := func(ctx context.Context, api *kube.Client) error { return w.Date(ctx, api, since, k.Period) }
+		date := func(ctx context.Context, api *kube.Client) error { return w.Date(ctx, api, since, k.Settings) }
 		switch {
 		case use.Idle:
 			all = append(all, change{Waiting: w, apply: date})
@@ -66,9 +67,9 @@ func (k keeper) planExpiry(ctx context.Context, volumes []core.PersistentVolume)
 		unread = cmp.Or(unread, err)
 		switch {
 		case use.Detached.After(w.Since()), w.HasOtherName(volumes):
-			all = append(all, change{w, "stays until you delete it, because it was used again", w.KeepForever})
+			all = append(all, change{w, "stays until you delete it, because it was used again", w.KeepForever, false})
 		case use.Idle:
-			all = append(all, change{w, "is deleted, because " + string(due[w.Name]), w.Discard})
+			all = append(all, change{w, "is deleted, because " + string(due[w.Name]), w.Discard, true})
 		}
 	}
 	return all, unread

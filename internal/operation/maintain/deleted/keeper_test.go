@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/expiry"
 	"bastide/internal/estate"
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/kube/reclaim/expiry"
 	"bastide/internal/scaleway"
 )
 
@@ -31,7 +31,7 @@ func dated(name string, lived, waited time.Duration) core.PersistentVolume {
 	v.Name = provisioned + name
 	v.CreationTimestamp = metav1.NewTime(now.Add(-lived - waited))
 	v.Annotations = map[string]string{"bastide/deleted-claim": "uid", "bastide/keep-for": "168h0m0s",
-		"bastide/kept-since": now.Add(-waited).Format(time.RFC3339)}
+		"bastide/kept-since": now.Add(-waited).Format(time.RFC3339), "bastide/tenant-storage": "2147483648"}
 	v.Spec.ClaimRef = &core.ObjectReference{Namespace: "shop", Name: "data", UID: "uid"}
 	v.Spec.CSI = &core.CSIPersistentVolumeSource{Driver: "csi.scaleway.com", VolumeHandle: "fr-par-1/" + name}
 	v.Spec.Capacity = core.ResourceList{core.ResourceStorage: resource.MustParse("1Gi")}
@@ -62,7 +62,7 @@ func (w *world) deleted(t *testing.T) (names []string) {
 	}
 
 	for _, c := range changes {
-		if strings.HasPrefix(c.why, "is deleted") {
+		if c.deletes {
 			names = append(names, strings.TrimPrefix(c.Name, provisioned))
 		}
 	}
@@ -122,7 +122,7 @@ func TestATenantsVolumesFitItsQuota(t *testing.T) {
 	w := newWorld(dated("wanted", 2*day, 0), dated("younger", 3*day, 0), dated("older", 4*day, 0))
 	w.Needed[provisioned+"wanted"] = true
 	tenants := &estate.Tenants{Namespaces: []estate.Tenant{{Name: "shop"}},
-		Quota: &estate.Quota{Storage: map[string]estate.Size{"scw-bssd": 2 * estate.GiB}}}
+		Quota: &estate.Quota{Storage: map[string]estate.Size{"scw-bssd": estate.GiB}}} // lower than in the marks
 	w.Tenants = tenants.StorageQuotas()
 
 	if have := fmt.Sprint(w.deleted(t)); have != "[younger]" {

@@ -4,11 +4,12 @@ package deleted
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/expiry"
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/kube/reclaim/expiry"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/outcome/problem"
@@ -25,7 +26,7 @@ func Keep(ctx context.Context, r *round.Round) error {
 			return unread
 		}
 
-		_, err := r.Act(ctx, round.MarkVolumes, "keep "+describe(changes), func(ctx context.Context) error {
+		_, err := r.Act(ctx, round.MarkVolumes, describe(changes), func(ctx context.Context) error {
 			return k.apply(ctx, changes, r.Note)
 		})
 		return cmp.Or(err, unread)
@@ -40,7 +41,7 @@ func Expire(ctx context.Context, r *round.Round) error {
 			return unread
 		}
 
-		what := "expire " + describe(changes)
+		what := describe(changes)
 		if why := reasonToWait(r); why != "" {
 			r.Note("not going to " + what + " now, because " + why)
 			return unread
@@ -111,18 +112,27 @@ func withKeeper(ctx context.Context, r *round.Round, task func(keeper) error) er
 	return task(keeper{rule, api, scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.UseOf})
 }
 
-// describe names the claims of a few changes, and counts those of many.
+// describe counts the volumes that some changes keep and delete, and names the claims of a few.
 func describe(changes []change) string {
 	const most = 5
 
-	var claims []string
+	byVerb := map[string][]string{}
 	for _, c := range changes {
-		claims = append(claims, c.Claim())
+		verb := "keep"
+		if c.deletes {
+			verb = "expire"
+		}
+		byVerb[verb] = append(byVerb[verb], c.Claim())
 	}
 
-	text := ui.Plural(len(changes), "volume of a deleted claim", "volumes of deleted claims")
-	if len(changes) <= most {
-		text += " (" + strings.Join(claims, ", ") + ")"
+	var parts []string
+	for _, verb := range slices.Sorted(maps.Keys(byVerb)) {
+		claims := byVerb[verb]
+		part := verb + " " + ui.Plural(len(claims), "volume of a deleted claim", "volumes of deleted claims")
+		if len(claims) <= most {
+			part += " (" + strings.Join(claims, ", ") + ")"
+		}
+		parts = append(parts, part)
 	}
-	return text
+	return strings.Join(parts, ", and ")
 }

@@ -59,6 +59,7 @@ func (s *Survey) reserveRetained(ctx context.Context, c claim) error {
 			metav1.SetMetaDataAnnotation(&v.ObjectMeta, boundPolicyAnnotation, string(policy))
 		}
 		reclaim.Unmark(v)
+		delete(v.Annotations, replacesAnnotation) // that was of an earlier restore
 		v.Spec.PersistentVolumeReclaimPolicy = retain
 		v.Spec.ClaimRef = reservation(s.name(), c.GetName())
 	})

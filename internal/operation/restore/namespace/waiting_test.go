@@ -116,7 +116,7 @@ func (s space) limitsThePod() {
 
 	held := s.waiting()
 	s.edit(s.volumeOfData(), "metadata: {finalizers: [example.org/provisioner]}") // that is no conflict
-	succeed(s.t, held.Date(s.alive, s.asPod(), time.Now(), time.Hour))
+	succeed(s.t, held.Date(s.alive, s.asPod(), time.Now(), reclaim.Settings{Period: time.Hour}))
 	s.await(s.volumeOfData(), `"phase":"Released"`)
 	const deletion = `{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}`
 	succeed(s.t, s.tryAsPod(deletion))
@@ -133,7 +133,7 @@ func (s space) givesBack(kill string, volumeDeleted bool) {
 	s.deleteBoundClaim()
 	if volumeDeleted {
 		s.remove(s.volumeOfData())
-		succeed(s.t, s.waiting().Date(s.alive, s.asPod(), time.Now(), time.Hour))
+		succeed(s.t, s.waiting().Date(s.alive, s.asPod(), time.Now(), reclaim.Settings{Period: time.Hour}))
 	}
 
 	w := &swapper{bench: s.bench(nil)}

@@ -53,7 +53,7 @@ func (r Rule) Due(waiting []reclaim.Waiting) map[string]Reason {
 		expires := w.Expires(r.Period)
 		isShort := r.lifetime(w) < shortLife && w.BeganEmpty()
 		expired := !expires.IsZero() && !r.Now.Before(expires) && !r.Needed[w.Name]
-		quota := r.Tenants[namespace]
+		quota := w.Quota(r.Settings)
 
 		switch {
 		case expired:
