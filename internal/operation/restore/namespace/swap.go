@@ -300,7 +300,7 @@ func (s *SwapSurvey) describeClaim(x *exchange, target, present *core.Persistent
 	}
 	rescued := x.like.Annotations[replacedAnnotation] == "" && (x.old != nil || present == nil)
 	waitsAgain := reclaim.IsWaiting(x.like) && reclaim.PolicyInUse(x.like) != retain
-	if x.Volume != "" && (x.Beside || rescued) && !waitsAgain { // it may be the only copy of its data, and be deleted again
+	if x.Volume != "" && (x.Beside || rescued) && !waitsAgain { // its only copy may be deleted again
 		x.note.Policy = cmp.Or(noteOf(target).Policy, core.PersistentVolumeReclaimRetain)
 	}
 	_, template := s.have.templateOf(x.Claim)
