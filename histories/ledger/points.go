@@ -120,7 +120,9 @@ func (l *Ledger) notePoints(now Reading) (err error) {
 		e := &entry{Point: p, taken: l.last.Now, values: Values{}, databaseLost: l.lost[Database],
 			announced: !p.fits(l.archive.currentFile())}
 		for _, s := range p.Stores {
-			if e.values[s] = l.last.Values[s]; e.values[s] == Gone { // the command has created it first
+			e.values[s] = l.last.Values[s]
+			destroyed := s == Database && e.values[s] == Removed
+			if e.values[s] == Gone || destroyed { // the command has created it first
 				e.values[s] = Empty
 			}
 			if a := l.open[s]; a != nil && !p.Undo && !l.held[s].IsData() && a.before[0].IsData() && a.written == "" &&
