@@ -36,7 +36,7 @@ const (
 // Waiting is a volume that has outlived its claim only because of addons.storage.keepDeleted. It has these stages:
 //
 //	held       the admission policy refuses its release, so the driver does not delete it
-//	marked     it has the reclaim policy Retain, and a mark that tells it from volumes which somebody has retained
+//	marked     it has the reclaim policy Retain, and a mark, which volumes that a person has retained lack
 //	dated      no server has it, and its time runs
 //	discarded  it has the policy Delete again, and no longer waits
 //
@@ -175,7 +175,7 @@ func (w Waiting) markedPolicy() core.PersistentVolumeReclaimPolicy {
 	return core.PersistentVolumeReclaimRetain
 }
 
-// patch ends in a conflict if the volume's spec or annotations have changed since it was read, because somebody may
+// patch returns a conflict if the volume's spec or annotations have changed since it was read, because somebody may
 // want it by now. Its phase and finalizers change by themselves after the mark.
 func (w Waiting) patch(
 	ctx context.Context, api *kube.Client, policy core.PersistentVolumeReclaimPolicy, annotations map[string]string,

@@ -5,6 +5,7 @@ package namespace
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -96,7 +97,19 @@ func (s space) lose(names ...string) *bench {
 		succeed(s.t, s.api.Delete(s.alive, must(s.api.URI(s.alive, s.object(name)))(s.t)+"?gracePeriodSeconds=0"))
 		s.awaitGone(name)
 	}
+	if slices.Contains(names, dataClaim) {
+		s.awaitRelease()
+	}
 	return s.bench(content)
+}
+
+// awaitRelease waits until Kubernetes has noticed the end of the claim data. Before that, its volume looks recoverable.
+func (s space) awaitRelease() {
+	s.awaitGone(dataClaim)
+	s.until(func() bool {
+		v := s.find(s.dataVolume())
+		return v == nil || text(v, "status", "phase") != "Bound"
+	})
 }
 
 func (s space) dataVolume() string { return "v1 PersistentVolume " + s.name + "-data" }

@@ -115,7 +115,7 @@ func (b *bench) overwritesNothing() {
 	b.restore("Objects:2 Volumes:1")
 	b.says(all(), before)
 	b.remove(dataClaim)
-	b.awaitGone(dataClaim)
+	b.awaitRelease()
 	b.restore("Objects:1 Volumes:1")
 	b.says(b.volumeOf(dataClaim), "copy-of-data")
 }
