@@ -29,11 +29,19 @@ type checkout struct {
 }
 
 // withEstate creates an estate, and gives its checkout to a test.
-func withEstate(t *testing.T, test func(*testing.T, checkout)) {
+func withEstate(t *testing.T, test func(*testing.T, checkout)) { withPatchedEstate(t, "", false, test) }
+
+func withPatchedEstate(t *testing.T, patch string, hasPod bool, test func(*testing.T, checkout)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC))) // a Monday
-		stage, p := newStage(t, "", false)
-		p.World = startInProcess(t, stage)
+		stage, p := newStage(t, patch, hasPod)
+		w := startInProcess(t, stage)
+		if hasPod {
+			w.pod = newPod(t, w.cluster, stage.Env)
+			p.Pod = w.pod
+		}
+		p.World = w
+		p.Counts = map[string]int{}
 		p.Log = io.Discard
 		must(t, p.Begin(t.Context()))
 

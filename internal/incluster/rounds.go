@@ -27,6 +27,10 @@ const (
 // Logs is the command that shows what the pod did.
 var Logs = advice.Kubectl("--namespace", "kube-system", "logs", "deployment/"+estate.MaintainPod)
 
+// GrantRights is the advice for a pod whose API key is older than a product or a task of the file.
+var GrantRights = advice.Run(advice.Bastide("iam", advice.Env, estate.MaintainName, advice.Pipe, "sh"),
+	"gives the pod's API key its rights")
+
 // Rounds is what the pod has noted in its Lease.
 type Rounds struct {
 	Installed time.Time // zero if the add-on is missing

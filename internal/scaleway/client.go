@@ -64,6 +64,7 @@ type Cloud struct {
 	objects   *objects.Storage // nil where nothing says where it is
 	learnt    func(secrets ...string)
 	skipped   []string         // see Skipping
+	partial   *partialReading  // see Within
 	extraTags []string         // see AddTags
 	assumed   map[string]Match // by ID; see Assuming
 }

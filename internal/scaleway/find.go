@@ -76,14 +76,15 @@ func (c *Cloud) find(ctx context.Context, zones []scw.Zone) (*found, error) {
 	f, beside := &found{}, &found{}
 	lists := []func(context.Context) error{into(&beside, func(ctx context.Context) (*found, error) { return c.findIn(ctx, zones[1:]) })}
 	for _, k := range blueprint.Kinds() {
-		if list := handlers[k.Kind].list; list != nil {
-			lists = append(lists, func(ctx context.Context) error { return list(c, ctx, f) })
+		if handlers[k.Kind].list != nil {
+			lists = append(lists, func(ctx context.Context) error { return f.list(ctx, c, k.Kind) })
 		}
 	}
 	if err := api.All(ctx, lists...); err != nil {
 		return nil, err
 	}
 	f.join(beside)
+	f.discard(c.partial.result())
 	return f, c.findStrewn(ctx, f, c.all()[len(zones):])
 }
 
@@ -173,7 +174,7 @@ func (c *Cloud) findElsewhere(ctx context.Context, f *found) error {
 		}
 	}
 	mark := []string{blueprint.TagEstate + c.estate.Name}
-	if len(f.vpcs) == 0 && !c.Rebuilds && !c.BesideNamesake {
+	if len(f.vpcs) == 0 && f.leftOut[VPC] == nil && !c.Rebuilds && !c.BesideNamesake {
 		return ask(ctx, c, c.Region, c.vpc.Regions(), func(ctx context.Context, region scw.Region) (int, error) {
 			r, err := c.vpc.ListVPCs(&vpc.ListVPCsRequest{Region: region, ProjectID: &c.Project, Tags: mark}, scw.WithContext(ctx))
 			if err != nil {

@@ -25,7 +25,7 @@ func (r *reader) strangers() {
 			r.stranger(fmt.Sprintf("the private network %s (%s)", n.Name, n.ID), "it is in the estate's VPC")
 		}
 	}
-	known := map[string]bool{} // everything that carries the mark
+	known := r.f.unreadHolders() // and everything that carries the mark
 	for _, it := range r.inv.Items {
 		known[it.CloudID] = true
 	}
@@ -184,7 +184,7 @@ func (f *found) unexplained() (out []*ipam.IP) {
 // things are the IDs of what can hold an address: servers and their interfaces, load
 // balancers, networks of gateways and databases.
 func (f *found) things() map[string]bool {
-	known := map[string]bool{}
+	known := f.unreadHolders()
 	for _, s := range f.servers {
 		known[s.ID] = true // public addresses
 		for _, n := range s.PrivateNics {

@@ -29,9 +29,11 @@ type reader struct {
 }
 
 func (c *Cloud) interpret(f *found) *Inventory {
-	inv := &Inventory{estate: c.estate.Name, file: c.estate, keys: f.keys, KeysUnreadable: f.noKeys,
-		snapshots: f.snapshots,
-		parents:   map[string]string{}, holders: map[netip.Addr]string{}, squatters: map[string]string{},
+	f.discard(c.partial.result())
+	inv := &Inventory{estate: c.estate.Name, file: c.estate, keys: f.keys, LeftOut: f.leftOut,
+		KeysUnreadable: f.noKeys || f.leftOut[SSHKeys] != nil,
+		snapshots:      f.snapshots,
+		parents:        map[string]string{}, holders: map[netip.Addr]string{}, squatters: map[string]string{},
 		gone: f.gone, listings: f}
 	if f.noKeys {
 		inv.Warnings = append(inv.Warnings, "the API key may not read the project's SSH keys; bastide assumes that admin.sshKeys are registered")
@@ -47,6 +49,7 @@ func (c *Cloud) interpret(f *found) *Inventory {
 	r.expiry()
 	r.points()
 	r.leftovers()
+	inv.Items = slices.DeleteFunc(inv.Items, func(it Item) bool { return f.leftOut.OfKind(it.Kind) != nil })
 	r.resolve()
 	r.volumeKeys()
 	r.strangers()

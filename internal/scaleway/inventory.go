@@ -108,6 +108,8 @@ type Inventory struct {
 	proven         map[string]string   // step of an image's file -> digest that its proof says
 	closed         string              // status in which the database instance does not show what is on it
 
+	LeftOut UnreadProducts // empty unless the reading had a Scope
+
 	DNSPending []string // what the user has to change in the DNS zone
 
 	Namesakes       Namesakes // empty until AskNamesakes

@@ -66,7 +66,10 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 	var f *found
 	var unlisted error // it counts only if the estate has a database
 	r := &remains{networks: map[string][]string{}}
-	listSnapshots := sync.OnceFunc(func() { r.databaseSnapshots, unlisted = c.resources().ListDatabaseSnapshots(ctx) })
+	listSnapshots := sync.OnceFunc(func() {
+		unlisted = c.partial.read(ctx, Databases, into(&r.databaseSnapshots, c.resources().ListDatabaseSnapshots))
+	})
+	listBackups := into(&r.databaseBackups, DatabaseBackups{c}.List)
 	err := api.All(ctx,
 		func(context.Context) error {
 			if c.estate.Services.Postgres != nil {
@@ -76,7 +79,7 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 		},
 		func(ctx context.Context) (err error) {
 			if c.estate.DumpsDatabases() {
-				r.databaseBackups, err = DatabaseBackups{c}.List(ctx)
+				err = c.partial.read(ctx, Databases, listBackups)
 			}
 			return err
 		},
@@ -87,7 +90,10 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 		into(&r.snapshots, func(ctx context.Context) ([]*block.Snapshot, error) {
 			return across(ctx, c, c.all(), (*resources.Client).ListBlockSnapshots)
 		}),
-		func(ctx context.Context) error { return c.findControllerBalancers(ctx, r) },
+		func(ctx context.Context) error {
+			list := func(ctx context.Context) error { return c.findControllerBalancers(ctx, r) }
+			return c.partial.read(ctx, LoadBalancers, list)
+		},
 	)
 	if err != nil {
 		return nil, err
@@ -101,7 +107,7 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 		}
 	}
 	if len(f.databases) > 0 && c.estate.Services.Postgres == nil { // as for destroy, which reads only a part of the file
-		if r.databaseBackups, err = (DatabaseBackups{c}).List(ctx); err != nil {
+		if err := c.partial.read(ctx, Databases, listBackups); err != nil {
 			return nil, err
 		}
 	}

@@ -86,6 +86,7 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 	inv.astray(g, &live)
 	inv.removed(g, &live)
 	deletions{inv, g, &live}.mark()
+	inv.LeftOut.markUnknown(g, &live)
 	return live
 }
 

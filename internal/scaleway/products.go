@@ -3,11 +3,13 @@ package scaleway
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
 
+	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/identity"
@@ -30,6 +32,12 @@ const (
 	PrivateNetworks Product = "PrivateNetworks"
 	SecretManager   Product = "SecretManager"
 	DNS             Product = "DomainsDNS"
+	SSHKeys         Product = "SSHKeys"
+	Gateways        Product = "VPCGateway"
+	IPAM            Product = "IPAM"
+	LoadBalancers   Product = "LoadBalancers"
+	Databases       Product = "RelationalDatabases"
+	Registries      Product = "ContainerRegistry"
 )
 
 type productFacts struct {
@@ -47,10 +55,10 @@ func byTags[T any](
 var products = map[Product]productFacts{
 	VPC:             {[]blueprint.Kind{blueprint.KindVPC}, byTags((*resources.Client).ListVPCs)},
 	PrivateNetworks: {[]blueprint.Kind{blueprint.KindPrivateNetwork}, byTags((*resources.Client).ListNetworks)},
-	"SSHKeys":       {[]blueprint.Kind{blueprint.KindSSHKey}, nil},
-	"VPCGateway": {[]blueprint.Kind{blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork},
+	SSHKeys:         {[]blueprint.Kind{blueprint.KindSSHKey}, nil},
+	Gateways: {[]blueprint.Kind{blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork},
 		byTags((*resources.Client).ListGateways)},
-	"IPAM": {[]blueprint.Kind{blueprint.KindAddress},
+	IPAM: {[]blueprint.Kind{blueprint.KindAddress},
 		func(c *Cloud, ctx context.Context) error {
 			return errOf(c.resources().ListAddresses(ctx, nil, c.markTags()))
 		}},
@@ -62,22 +70,25 @@ var products = map[Product]productFacts{
 	ObjectStorage: {[]blueprint.Kind{blueprint.KindImageObject, blueprint.KindBucket}, nil},
 	ElasticMetal: {[]blueprint.Kind{blueprint.KindMetalServer, blueprint.KindMetalDisk, blueprint.KindMetalBilling},
 		byTags((*resources.Client).ListMetal)},
-	"LoadBalancers": {[]blueprint.Kind{blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend,
+	LoadBalancers: {[]blueprint.Kind{blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend,
 		blueprint.KindLBFrontend,
 		blueprint.KindEdgeIP}, byTags((*resources.Client).ListBalancers)},
-	"RelationalDatabases": {[]blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostgresDatabase,
+	Databases: {[]blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostgresDatabase,
 		blueprint.KindPostgresUser},
 		byTags((*resources.Client).ListPostgres)},
 	SecretManager: {[]blueprint.Kind{blueprint.KindPostgresSecret, blueprint.KindSecret},
 		func(c *Cloud, ctx context.Context) error {
 			return errOf(c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Tags: c.markTags()}))
 		}},
-	"ContainerRegistry": {[]blueprint.Kind{blueprint.KindRegistry, blueprint.KindPodRegistry},
+	Registries: {[]blueprint.Kind{blueprint.KindRegistry, blueprint.KindPodRegistry},
 		func(c *Cloud, ctx context.Context) error { return errOf(c.resources().ListNamespaces(ctx)) }},
 	DNS: {[]blueprint.Kind{blueprint.KindDNSRecord}, func(c *Cloud, ctx context.Context) error {
 		return errOf(c.resources().ListZones(ctx))
 	}},
 }
+
+// AllProducts returns the products that bastide uses, in order.
+func AllProducts() []Product { return slices.Sorted(maps.Keys(products)) }
 
 // ProductOf is the product that a step changes; empty for a step in the cluster.
 func ProductOf(s blueprint.Step, onMetal bool) Product {
@@ -100,6 +111,28 @@ func ProductOfSet(set string) (longest Product) {
 		}
 	}
 	return longest
+}
+
+// UsedBy reports whether a file asks for resources of the product.
+func (p Product) UsedBy(e *estate.Estate) bool {
+	switch p {
+	case VPC, PrivateNetworks, Gateways, IPAM, LoadBalancers:
+		return !e.Public()
+	case ElasticMetal:
+		return slices.ContainsFunc(e.Nodes(), isMetal)
+	case ObjectStorage:
+		return len(e.Services.Buckets) > 0
+	case Databases:
+		return e.Services.Postgres != nil
+	case SecretManager:
+		return len(e.Services.Secrets) > 0 || e.Services.Postgres != nil
+	case Registries:
+		return e.Services.Registry != nil || e.PushesPodImage()
+	case DNS:
+		return e.DNS != nil
+	default:
+		return true
+	}
 }
 
 // FullAccess is the permission set that allows every change of the product.

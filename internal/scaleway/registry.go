@@ -150,8 +150,7 @@ func (c *Cloud) removeNamespace(ctx context.Context, it Item) error {
 var registryHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
 		f.namespaces, err = c.resources().ListNamespaces(ctx) // those of others can have the name
-		used := c.estate.Services.Registry != nil || c.estate.PushesPodImage()
-		return f.optional("the project's registry namespaces", used, err)
+		return f.optional("the project's registry namespaces", Registries.UsedBy(c.estate), err)
 	},
 	claim:   func(r *reader) { r.namespaces(blueprint.KindRegistry) },
 	apply:   applying((*Cloud).applyNamespace),

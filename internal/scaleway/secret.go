@@ -187,7 +187,7 @@ func (c *Cloud) placeOf(s *secret.Secret) (blueprint.Kind, string) {
 // findSecrets reads those of others too: they can have the name. Deleted ones
 // matter only to names that are wanted.
 func (c *Cloud) findSecrets(ctx context.Context, f *found) error {
-	used := len(c.estate.Services.Secrets) > 0 || c.estate.Services.Postgres != nil
+	used := SecretManager.UsedBy(c.estate)
 	readings := []func(context.Context) error{
 		func(ctx context.Context) (err error) {
 			if f.secrets, err = c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{}); err == nil {

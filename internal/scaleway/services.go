@@ -23,6 +23,8 @@ type foundServices struct {
 	zones      []*zone
 	buckets    []*bucket
 
+	leftOut UnreadProducts
+
 	mu     sync.Mutex
 	unread []string // products that the key may not read and the file does not use
 }

@@ -124,7 +124,8 @@ func (w Writers) start(ctx context.Context, server Item) (err error) {
 // Detach takes the volumes of claims from the estate's servers: those that the storage driver made, and those with the
 // given IDs. The volumes of one server go one after the other, as the driver does it.
 func (w Writers) Detach(ctx context.Context, ids []string) error {
-	inv, err := w.Cloud.WholeInventory(ctx)
+	others := slices.DeleteFunc(AllProducts(), func(p Product) bool { return p == Instances || p == BlockStorage })
+	inv, err := Within(w.Cloud, Scope{Skipped: others}).WholeInventory(ctx)
 	if err != nil {
 		return err
 	}

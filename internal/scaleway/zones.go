@@ -102,7 +102,7 @@ func (c *Cloud) findIn(ctx context.Context, zones []scw.Zone) (*found, error) {
 	each := make([]found, kinds*len(zones))
 	err := api.Together(ctx, len(each), func(ctx context.Context, i int) error {
 		zone := zones[i/kinds]
-		return unlessUnsold(c.estate, zone, handlers[besideNodes[i%kinds]].list(c.in(zone), ctx, &each[i]))
+		return each[i].list(ctx, c.in(zone), besideNodes[i%kinds])
 	})
 	out := &found{rules: map[string][]*instance.SecurityGroupRule{}}
 	for i := range each {

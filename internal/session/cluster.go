@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/session/member"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
@@ -155,11 +156,11 @@ func (s *Session) Reachable(v *Survey) error {
 
 // Locate reads the estate's addresses at Scaleway. It refuses if there is no secrets bundle, or nothing to
 // connect to.
-func (s *Session) Locate(ctx context.Context) (v *Survey, a config.Addresses, err error) {
+func (s *Session) Locate(ctx context.Context, needs ...scaleway.Product) (v *Survey, a config.Addresses, err error) {
 	if _, err := s.Keyring(); err != nil {
 		return nil, a, err
 	}
-	if v, err = s.Resources(ctx, Request{AddressesOnly: true}); err != nil {
+	if v, err = s.Resources(ctx, Request{Purpose: ForAddresses, Needs: needs}); err != nil {
 		return nil, a, err
 	}
 	gateway := v.Inventory.GatewayIP()

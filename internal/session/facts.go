@@ -8,10 +8,10 @@ import (
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
-	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/identity"
 	"bastide/internal/talos/config"
@@ -19,7 +19,8 @@ import (
 )
 
 // facts are what the profiles need of Scaleway. A key that this run cannot read is left out.
-func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known) (profile.Facts, error) {
+func (s *Session) facts(ctx context.Context, v *Survey, known plan.Known) (profile.Facts, error) {
+	e := v.Estate
 	f := profile.Facts{
 		Keys: map[string]profile.Key{}, NoKeys: map[string]string{}, Addresses: config.Addresses{}.Now(e, known).Nodes,
 	}
@@ -47,6 +48,9 @@ func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known)
 			}
 			f.SnapshotKey = key.Recipient().String()
 		}
+	}
+	if v.Inventory != nil && v.Inventory.LeftOut[scaleway.SecretManager] != nil {
+		return f, nil
 	}
 	reads := map[string]func() (identity.Key, error){}
 	for program, name := range e.KeySecrets() { // all at the same time

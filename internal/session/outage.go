@@ -19,6 +19,7 @@ const outageAfter = 10 * time.Second
 // inventory reads the estate. If a zone does not answer, it goes on without it where that is safe, and otherwise says
 // what a person can do. A run that holds the lock waits as long as for any other failure.
 func (s *Session) inventory(ctx context.Context, cloud *scaleway.Cloud, r Request) (*scaleway.Inventory, error) {
+	cloud = scaleway.Within(cloud, r.scope(s.Estate))
 	read := (*scaleway.Cloud).Inventory
 	if r.Created {
 		read = (*scaleway.Cloud).WholeInventory
@@ -42,7 +43,7 @@ func (s *Session) inventory(ctx context.Context, cloud *scaleway.Cloud, r Reques
 	o := <-found
 	used := slices.ContainsFunc(s.Estate.NodeZones(), func(zone string) bool { return slices.Contains(o.Zones, zone) })
 	status := r.Created && r.Checks
-	if slices.Contains(o.Zones, s.Estate.Home()) || !r.AddressesOnly && (used || !status) {
+	if slices.Contains(o.Zones, s.Estate.Home()) || (r.Purpose != ForAddresses && (used || !status)) {
 		return nil, outageError(s.Estate, o)
 	}
 	s.Warn([]string{"warning: " + strings.Join(o.Zones, ", ") + " does not answer, so what it has is left out"})

@@ -40,6 +40,7 @@ func (s *Session) observeAddOns(ctx context.Context, v *Survey) error {
 	}
 	err := s.observe(ctx, v, blueprint.LayerAddOns, v.Installer)
 	v.Layers[blueprint.LayerAddOns] = s.leaving(v, v.Installer)
+	v.leaveOutAddOns()
 	v.noteHeldAddOns()
 	return err
 }

@@ -26,7 +26,7 @@ func (s *Session) Restores(ctx context.Context) (none restores.Record, err error
 // applications would take it for whole. It asks the bucket only if a database differs from the file.
 func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
 	p := v.Estate.Services.Postgres
-	if p == nil {
+	if p == nil || v.Inventory.LeftOut.OfKind(blueprint.KindPostgresDatabase) != nil {
 		return
 	}
 	differing := slices.DeleteFunc(slices.Clone(p.Databases), v.databaseMatches)
@@ -99,7 +99,7 @@ func (v *Survey) holdDatabase(name string) {
 // file's DNS records pass to this estate, whichever command goes on with it.
 func (s *Session) readBesideNamesakes(ctx context.Context, r Request) (*Survey, error) {
 	v, err := s.read(ctx, r)
-	if err != nil || r.AddressesOnly {
+	if err != nil || r.Purpose == ForAddresses {
 		return v, err
 	}
 	v.Inventory.AskNamesakes(ctx, v.Cloud, v.Graph)

@@ -54,7 +54,8 @@ type Request struct {
 	Upgrade    bool   // the graph also brings running nodes to the file's versions
 	Kubernetes string // the running version, in place of the file's; Survey sets it while an upgrade waits
 
-	AddressesOnly bool // nothing is planned, so a zone that does not answer may be left out
+	Purpose Purpose
+	Needs   []scaleway.Product // in addition to those of the purpose, if the file uses them
 
 	// SetsPermissions says that database users get the file's permission even if SQL has changed their rights.
 	SetsPermissions bool
@@ -230,7 +231,7 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 		l.Prunes = func(string) bool { return false } // the caller makes its exceptions before it applies any
 	}
 	l.Facts = func(ctx context.Context, known plan.Known) (profile.Facts, error) {
-		f, err := s.facts(ctx, v.Estate, known)
+		f, err := s.facts(ctx, v, known)
 		f.Spared = spared
 		if err == nil && v.Estate.Maintenance.InCluster {
 			f.Pod, err = s.podFacts(ctx, installer, known)
@@ -331,6 +332,7 @@ func (s *Session) read(ctx context.Context, r Request) (*Survey, error) {
 	if err = s.afterReading(ctx, inv, err); err != nil {
 		return nil, err
 	}
+	s.warnOfUnreadProducts(inv, r.Purpose)
 	cloud.LearnTypes(ctx, inv)
 	return s.Around(inv, r)
 }

@@ -29,7 +29,7 @@ const doorLife = 24 * time.Hour
 
 // Kubeconfig returns the user's kubeconfig, which is secret.
 func Kubeconfig(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
-	t, err := locate(ctx, s)
+	t, err := locateWithEndpoint(ctx, s)
 	if err != nil {
 		return nil, err
 	}

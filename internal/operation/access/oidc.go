@@ -20,7 +20,7 @@ func OIDCKubeconfig(ctx context.Context, s *session.Session) ([]byte, error) {
 		return nil, outcome.Refuse("no kubeconfig was written", "the file names no OpenID Connect provider",
 			advice.Sayf("write kubernetes.oidc, and run `%s`", advice.Up()))
 	}
-	t, err := locate(ctx, s)
+	t, err := locateWithEndpoint(ctx, s)
 	if err != nil {
 		return nil, err
 	}

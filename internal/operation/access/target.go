@@ -19,6 +19,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/session/member"
 	"bastide/internal/vault"
@@ -39,7 +40,15 @@ type target struct {
 	nodes        map[string]netip.Addr
 }
 
-func locate(ctx context.Context, s *session.Session) (*target, error) {
+// locateWithEndpoint also finds the address of the public endpoint, if the file has one.
+func locateWithEndpoint(ctx context.Context, s *session.Session) (*target, error) {
+	if s.Estate.Kubernetes.PublicAPI == nil {
+		return locate(ctx, s)
+	}
+	return locate(ctx, s, scaleway.LoadBalancers)
+}
+
+func locate(ctx context.Context, s *session.Session, needs ...scaleway.Product) (*target, error) {
 	c, err := s.Credentials()
 	if err != nil {
 		return nil, err
@@ -47,7 +56,7 @@ func locate(ctx context.Context, s *session.Session) (*target, error) {
 	if c != nil {
 		return issuedTo(s, c)
 	}
-	v, a, err := s.Locate(ctx)
+	v, a, err := s.Locate(ctx, needs...)
 	if err != nil {
 		return nil, err
 	}

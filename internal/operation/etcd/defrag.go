@@ -43,7 +43,9 @@ type Choice func(etcd.Health) (nodes []string, worth bool)
 // DefragOnly is Defrag for the members that a function chooses at each look; nil chooses all.
 func DefragOnly(ctx context.Context, e operation.Env, choose Choice) (Defragmented, error) {
 	var done Defragmented
-	look := func(ctx context.Context) (*session.Survey, error) { return e.Survey(ctx, session.Request{}) }
+	look := func(ctx context.Context) (*session.Survey, error) {
+		return e.Survey(ctx, session.Request{Purpose: session.ForChecks})
+	}
 	err := operation.Run(ctx, e, e.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
 		if err := e.Reachable(v); err != nil {
 			return nil, err

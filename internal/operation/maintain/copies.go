@@ -61,6 +61,10 @@ func listCopies(ctx context.Context, r *round.Round) ([]offsite.Copy, error) {
 
 func sweepStaged(ctx context.Context, r *round.Round) error {
 	left, err := offsite.Left(ctx, r.Session)
+	if err != nil && r.Status.Points.All.DumpsUnread() != nil { // the reading has reported that
+		r.Unsure()
+		return nil
+	}
 	if left {
 		_, err = r.Act(ctx, round.BackUp, "delete staged data", func(ctx context.Context) error {
 			return offsite.Sweep(ctx, r.Session)

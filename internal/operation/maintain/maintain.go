@@ -70,21 +70,23 @@ func runTasks(
 		r.Note("another run holds the lock, so what it is changing does not count as a problem: " + r.Excuse.String())
 	}
 	var survey *session.Survey
+	var productErr error
 	if err != nil {
 		seen = status.Unread(r.Estate.Name, err)
 	} else {
 		survey = r.Status.Survey
 		err = cmp.Or(survey.WrongCluster, survey.NoAccess)
+		productErr = r.Status.ProductErr()
 		r.Origins.Unchecked = r.Status.Unchecked
 		r.Task = ""
-		for _, text := range slices.Concat(r.Status.Applications.Notes, r.Status.UnmeasuredClaims()) {
+		for _, text := range slices.Concat(r.Status.Applications.Notes, r.Status.UnmeasuredClaims(), r.Status.UnusedProducts) {
 			r.Note(text)
 		}
 	}
 	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems),
 		News:   r.News,
 		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Read: !seen.Failed(), Err: err,
-		NotCompared: seen.NotCompared, Survey: survey}
+		NotCompared: seen.NotCompared, Survey: survey, ProductErr: productErr}
 }
 
 func subjectOfTask(name string) string { return "the task " + name }

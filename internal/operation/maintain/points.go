@@ -27,6 +27,7 @@ func restorePoints(ctx context.Context, r *round.Round) error {
 			_, err := k.Take(ctx)
 			return err
 		})
+	case seen.All.DumpsUnread() != nil:
 	case left(seen.All):
 		return changePoints(ctx, r, "delete unfinished restore points", left, (*points.Keeper).Sweep)
 	case r.Status.Restores.Scratch.Name != "":
@@ -56,7 +57,7 @@ func changePoints(
 				return do(k, ctx)
 			}), nil
 		}
-		err = operation.Run(ctx, r.Env, r.User, k.List, propose)
+		err = operation.Run(ctx, r.Env, r.User, k.ListAvailable, propose)
 		return cmp.Or(err, result)
 	})
 	return err

@@ -39,7 +39,8 @@ func roleToEnd(result round.Result, p problem.Problem) alert.Role {
 }
 
 // ofOwnAccess are the causes that say that a round could not look, for example because of its own keys or checkout.
-var ofOwnAccess = []problem.Cause{problem.FileBroken, problem.StatusUnread, problem.NoAccess, problem.WrongCluster}
+var ofOwnAccess = []problem.Cause{problem.FileBroken, problem.StatusUnread, problem.NoAccess, problem.WrongCluster,
+	problem.ProductUnread}
 
 // causeOf is problem.None for an open alert whose cause this version does not know.
 func causeOf(open alert.Alert) problem.Cause {

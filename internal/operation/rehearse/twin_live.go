@@ -82,7 +82,7 @@ func (t *twinRun) checkRemovedAPIs(ctx context.Context, s *session.Session) {
 }
 
 func (t *twinRun) removedAPIs(ctx context.Context, s *session.Session, version string) ([]string, error) {
-	v, err := s.Resources(ctx, session.Request{AddressesOnly: true})
+	v, err := s.Resources(ctx, session.Request{Purpose: session.ForAddresses})
 	if err == nil {
 		err = s.Connect(ctx, v)
 	}

@@ -37,15 +37,16 @@ func newCatalog(e operation.Env, local points.List) *catalog {
 }
 
 // readCatalog reads the place that the user has asked for. With the replica, it also tries the local points.
+// Its callers restore no dump.
 func readCatalog(ctx context.Context, e operation.Env, r source.Request) (c *catalog, err error) {
 	c = newCatalog(e, nil)
 	if !r.Replica {
-		c.Points, err = points.Read(ctx, e.Session)
+		c.Points, err = points.ReadAvailable(ctx, e.Session)
 		return c, err
 	}
 	soon, cancel := context.WithTimeout(ctx, forOtherPlace)
 	defer cancel()
-	if c.Points, err = points.Read(soon, e.Session); err != nil && !e.Estate.CopiesPoints() {
+	if c.Points, err = points.ReadAvailable(soon, e.Session); err != nil && !e.Estate.CopiesPoints() {
 		return c, err
 	} else if err != nil {
 		e.Warn([]string{"only copies are used, because the local points could not be read: " + err.Error()})

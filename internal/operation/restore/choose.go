@@ -18,6 +18,7 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
@@ -304,15 +305,25 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 // request makes a survey plan the restore, as if the nodes that are set aside were gone.
 func (r *restore) request() session.Request {
 	if r.goal == cameBack {
-		return session.Request{SkipDead: true, Spares: true}
+		return session.Request{SkipDead: true, Spares: true, Purpose: session.ForRestore}
 	}
 	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
 	var limits reach.Limits
 	if len(r.Lost) > 0 { // the user has waited for them already
 		limits.Patience = reach.Defaults().Patience
 	}
+
+	purpose := session.ForRestore
+	if r.Rebuild != "" {
+		purpose = session.ForRebuild
+	}
+	var needs []scaleway.Product
+	if len(d.point.Databases) > 0 {
+		needs = []scaleway.Product{scaleway.Databases, scaleway.SecretManager}
+	}
+
 	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, SkipDead: true,
-		Spares: true,
+		Spares: true, Purpose: purpose, Needs: needs,
 		Amend: func(v *session.Survey) error {
 			v.Graph.Restore(d.recovery.Snapshot)
 			v.Live = v.Live.Without(v.Graph, r.aside)

@@ -116,7 +116,7 @@ func withoutRemovedNodes(v session.Survey) *session.Survey {
 
 // addOnAfterRestore returns the step of an add-on for the question. Only the restored cluster can tell its changes.
 func addOnAfterRestore(v *operation.Survey, a plan.Action, addOns addOnChanges) plan.Action {
-	if _, inFile := v.Graph.Step(a.Step.ID); !inFile {
+	if _, inFile := v.Graph.Step(a.Step.ID); !inFile || v.LeftOut(a.Step) != nil {
 		return a
 	}
 	if addOns.holds(a.Step.Name) {

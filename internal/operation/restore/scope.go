@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 )
 
 // scope narrows the plan of up to what a restore may do. The checkout may be stale, so whatever the file lacks stays.
@@ -47,6 +48,8 @@ func (s *scope) narrow(v *operation.Survey) {
 		v.Planned.Actions[i] = s.narrowAction(a, v.Live)
 	}
 
+	leaveOutUnread(v)
+
 	if v.AddOns != nil {
 		v.AddOns.Prunes = s.prunes
 		v.AddOns.Dead = slices.Concat(v.AddOns.Dead, s.workers) // nobody has checked that they work
@@ -55,6 +58,25 @@ func (s *scope) narrow(v *operation.Survey) {
 		v.Live.Pending = append(slices.Clip(v.Live.Pending), advice.Sayf("the file lacks %s, which the restore has left "+
 			"alone; update your checkout if it is stale, and then run `%s`, which deletes what the file still lacks",
 			strings.Join(s.spared, ", "), advice.Up()).Text)
+	}
+}
+
+// leaveOutUnread takes the steps of products that the restore does without out of the plan, and names them.
+func leaveOutUnread(v *operation.Survey) {
+	var steps []string
+	for i, a := range v.Planned.Actions {
+		if v.LeftOut(a.Step) != nil {
+			v.Planned.Actions[i] = leftAlone(a)
+			steps = append(steps, a.Step.ID)
+		}
+	}
+
+	if v.Inventory != nil && v.Inventory.LeftOut[scaleway.SSHKeys] != nil {
+		steps = append(steps, "the SSH keys")
+	}
+	if len(steps) > 0 {
+		v.Held = append(v.Held, advice.Sayf("the restore could not read %s; run `%s` when Scaleway allows that again",
+			few(steps), advice.Up()).Text)
 	}
 }
 

@@ -126,7 +126,7 @@ func isUnsure(unsure []string, subject string) bool {
 // applications adds the verdict on the Applications. While a restore is unfinished, no advice sets Argo CD to work.
 func (j *judge) applications() {
 	j.out.Pending = append(j.out.Pending, j.Applications.Notes...)
-	j.out.Unsure = j.Applications.Unsure
+	j.out.Unsure = append(j.out.Unsure, j.Applications.Unsure...)
 	restoring := len(j.Restores.Unfinished()) > 0
 	for _, p := range j.Applications.Problems {
 		f := ranked(rankRest, p)

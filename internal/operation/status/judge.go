@@ -53,6 +53,7 @@ func Judge(name string, st *Status) ui.Status {
 		return j.out
 	}
 	j.actions = slices.DeleteFunc(st.Survey.Plan().Actions, func(a plan.Action) bool { return a.Op == plan.Keep })
+	j.unreadProducts()
 	j.out.DeletedVolumes = st.Waiting
 	j.out.NotCompared = unseen(st.Survey)
 	j.out.Pending = slices.Concat(st.Survey.Live.Pending, st.Pending)

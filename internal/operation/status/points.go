@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/ui"
@@ -63,8 +64,11 @@ func (r pointRecords) compare(ctx context.Context, s *session.Session, st *Statu
 	p := &Points{Every: s.Estate.Backup.Points.Period(), Unread: r.err, Checks: r.checks, CopyChecks: r.copyChecks,
 		Copies: r.copies,
 		All:    points.Compare(r.all, st.Backup.All, st.Survey.Inventory.PointParts(), s.Estate.Scaleway.LostZones)}
+	if s.Estate.DumpsDatabases() {
+		p.All = p.All.WithUnreadDumps(st.Survey.Inventory.LeftOut[scaleway.Databases], s.Estate.Scaleway.LostZones)
+	}
 	if len(p.All.In(points.Broken)) > 0 { // another run may have changed a point between those readings
-		p.All, p.Unread = points.Read(ctx, s)
+		p.All, p.Unread = points.ReadAvailable(ctx, s)
 	}
 	return p
 }
@@ -122,6 +126,8 @@ func (j *judge) points(now time.Time) {
 		j.add(ranked(rankRest, newest.Problem()))
 	}
 	for _, broken := range p.All.Reported(points.Broken) {
-		j.add(ranked(rankRest, broken.ProblemIn(j.Survey.Inventory)))
+		if broken.Sealed || p.All.DumpsUnread() == nil { // only its dumps may prove a record without a seal
+			j.add(ranked(rankRest, broken.ProblemIn(j.Survey.Inventory)))
+		}
 	}
 }

@@ -77,6 +77,8 @@ type Status struct {
 	Points       *Points            // likewise
 	VolumesSince time.Time          // since when claims have volumes; zero if they have none, or were not read
 
+	UnusedProducts []string // a note for each that could not be read; Pending has them too
+
 	Restores       restores.Record
 	RestoresUnread error
 
@@ -84,6 +86,7 @@ type Status struct {
 	lossFacts lossreport.Facts
 	keyTrials []*keyTrial
 	usage     claimUsage
+	products  []problem.Problem // those that the file uses, and that could not be read
 
 	boundClaims []string // as NAMESPACE/NAME
 }
@@ -116,9 +119,8 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	bucket.Go(func() { emptied, emptiedUnread = loss.ReadEmptied(early, s.Session) })
 	s.Memory.Refresh(ctx)
 	ctx = addons.WithoutRepositoryNotice(ctx)
-	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Reached: func(v *session.Survey) {
-		ahead.begin(early, v)
-	}})
+	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForChecks,
+		Reached: func(v *session.Survey) { ahead.begin(early, v) }})
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
@@ -172,6 +174,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	st.noteUnreadBackups(unlisted)
 	st.noteNeededLeftovers(ctx, s.Session)
 	st.noteUntriedKeys()
+	st.noteUnreadProducts(s.Session)
 	if keyUnread {
 		st.Unchecked = append(st.Unchecked, problem.Expired)
 	}

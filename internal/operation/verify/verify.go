@@ -16,6 +16,7 @@ import (
 	"bastide/internal/operation/verify/policies"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -44,7 +45,7 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 	if err != nil {
 		return ui.Verdict{}, 0, err
 	}
-	v, _, err := s.Locate(ctx)
+	v, _, err := s.Locate(ctx, scaleway.LoadBalancers, scaleway.Databases)
 	if err != nil {
 		return ui.Verdict{}, 0, err
 	}
@@ -111,7 +112,7 @@ func (o Options) choose(e *estate.Estate) (chosen []check, _ error) {
 
 // volumeAt finds the volume of a PersistentVolume at Scaleway.
 func volumeAt(ctx context.Context, s *session.Session, name string) (id string, _ error) {
-	v, err := s.Resources(ctx, session.Request{Created: true})
+	v, err := s.Resources(ctx, session.Request{Created: true, Purpose: session.ForChecks})
 	if err != nil {
 		return "", err
 	}

@@ -35,6 +35,15 @@ var (
 			"belongs to this environment."),
 	})
 
+	ProductUnread = define(Entry{
+		Name:     "product-unread",
+		Topic:    OfAccess,
+		Severity: Warning,
+		Meaning: "One of Scaleway's products does not answer, or the API key may not read it. Its resources are not " +
+			"checked, and all work that does not need them goes on.",
+		Do: advice.Say("If the message names a missing right, follow it. Otherwise look at Scaleway's status page."),
+	})
+
 	StatusUnread = define(Entry{
 		Name:     "status-unread",
 		Topic:    OfAccess,

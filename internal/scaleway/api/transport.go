@@ -68,18 +68,25 @@ type retrying struct {
 	retry   Retry
 	reached atomic.Bool // something answered once, so the endpoint is right
 	trouble trouble
+	breaker breaker
 }
 
 func (t *retrying) RoundTrip(req *http.Request) (*http.Response, error) {
+	res, err := t.repeat(req, t.breaker.limit(req, t.retry))
+	t.breaker.record(req, res)
+	return res, err
+}
+
+func (t *retrying) repeat(req *http.Request, retry Retry) (*http.Response, error) {
 	body, err := bodyOf(req)
 	if err != nil {
 		return nil, err
 	}
 	begun := time.Now()
-	deadline := begun.Add(t.retry.Budget)
+	deadline := begun.Add(retry.Budget)
 	var furthest int64
 	for n := 1; ; n++ {
-		ctx, watch := transfer.Start(req.Context(), t.retry.Attempt)
+		ctx, watch := transfer.Start(req.Context(), retry.Attempt)
 		res, err := t.attempt(ctx, watch, req, body)
 		watch.Stop()
 		if res != nil {
@@ -92,15 +99,15 @@ func (t *retrying) RoundTrip(req *http.Request) (*http.Response, error) {
 		// On a slow line one attempt outlasts the budget, so an attempt that got further than the others renews it.
 		if watch.Bytes() >= furthest+transfer.Large {
 			furthest = watch.Bytes()
-			deadline = time.Now().Add(t.retry.Budget)
+			deadline = time.Now().Add(retry.Budget)
 		}
 		// A wait that the server asks for and that goes beyond the budget is
 		// not cut short: coming back earlier is what it asked not to do.
-		wait := max(t.retry.Pause(n), retryAfter(res))
+		wait := max(retry.Pause(n), retryAfter(res))
 		if time.Now().Add(wait).After(deadline) {
 			return res, err
 		}
-		if time.Since(begun)+wait > t.retry.Quiet {
+		if time.Since(begun)+wait > retry.Quiet {
 			t.trouble.tell(t.String(), res, err, deadline)
 		}
 		if Sleep(req.Context(), wait) != nil {

@@ -80,7 +80,7 @@ func New(life context.Context, s *session.Session, cloud *scaleway.Cloud, bucket
 		mu.Lock()
 		defer mu.Unlock()
 		if v == nil || v.Shut != nil || !v.Inventory.GatewayIP().IsValid() {
-			if v, err = s.Resources(ctx, session.Request{AddressesOnly: true}); err != nil {
+			if v, err = s.Resources(ctx, session.Request{Purpose: session.ForAddresses}); err != nil {
 				return nil, err
 			}
 		}

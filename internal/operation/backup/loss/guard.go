@@ -26,7 +26,7 @@ func (l Live) Emptied(ctx context.Context) (map[string]string, error) {
 
 // Present surveys the estate.
 func (l Live) Present(ctx context.Context, emptied map[string]string, records []store.Point) (Present, error) {
-	v, err := l.Session.Survey(ctx, session.Request{Created: true})
+	v, err := l.Session.Survey(ctx, session.Request{Created: true, Purpose: session.ForChecks})
 	if err != nil {
 		return Present{}, err
 	}

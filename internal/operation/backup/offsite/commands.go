@@ -46,7 +46,7 @@ func Create(ctx context.Context, s *session.Session, id string) (made Summary, e
 		if err == nil {
 			made = summarize(copied)
 			c.prune(ctx, copied)
-			twinsOf(s, c.cloud).prune(ctx, p.Point)
+			twinsOf(s, c.cloud).prune(api.Optional(ctx), p.Point)
 		}
 		return err
 	})
@@ -94,7 +94,7 @@ func open(s *session.Session) (c *copier, err error) {
 }
 
 func (c *copier) choose(ctx context.Context, id string) (none points.Point, err error) {
-	all, err := points.Read(ctx, c.session)
+	all, err := points.ReadAvailable(ctx, c.session)
 	if err != nil {
 		return none, err
 	}
@@ -104,6 +104,9 @@ func (c *copier) choose(ctx context.Context, id string) (none points.Point, err 
 	}
 	backups := source.Catalog{Points: all, Copies: copies}
 	p, err := backups.ToCopy(moment.ID(id))
+	if c.dumpsUnread = all.DumpsUnread(); c.dumpsUnread != nil && len(p.Databases) > 0 {
+		return none, c.dumpsUnread
+	}
 	if err != nil || id != "" || !backups.Begun(p) {
 		return p, err
 	}

@@ -24,11 +24,16 @@ type copier struct {
 	bucket  *store.Store
 	copies  store.PointCopies
 	cloud   *scaleway.Cloud // set under the lock
+
+	dumpsUnread error // a point without a dump is copied all the same
 }
 
 // sweep leaves the files of imports while a run holds the estate's lock, because that may be a restore.
 func (c *copier) sweep(ctx context.Context) error {
-	exported := twinsOf(c.session, c.cloud).sweep(ctx)
+	var exported error
+	if c.dumpsUnread == nil {
+		exported = twinsOf(c.session, c.cloud).sweep(ctx)
+	}
 	unfinished := scaleway.PointSnapshots{Cloud: c.cloud}.AwaitExports(ctx)
 	staged := store.Staged{Store: c.bucket, Key: store.StagedExports}
 	lock, err := c.bucket.Current(ctx)

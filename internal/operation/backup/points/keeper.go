@@ -56,49 +56,6 @@ func Open(ctx context.Context, s *session.Session) (*Keeper, error) {
 		fetch:    func(ctx context.Context) (database, error) { return backup.In(s, bucket).Fetch(ctx) }}, err
 }
 
-// Read lists the points of an estate.
-func Read(ctx context.Context, s *session.Session) (List, error) {
-	k, err := Open(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	return k.List(ctx)
-}
-
-// List reads the records and the parts.
-func (k *Keeper) List(ctx context.Context) (List, error) {
-	records, err := k.bucket.PointRecords(ctx)
-	if err != nil {
-		return nil, err
-	}
-	etcd, err := k.bucket.Snapshots(ctx)
-	if err != nil {
-		return nil, err
-	}
-	parts, err := k.snapshots.List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	hasDatabases := func(p store.Point) bool { return len(p.Databases) > 0 }
-	if k.estate.DumpsDatabases() || slices.ContainsFunc(records, hasDatabases) {
-		backups, err := scaleway.DatabaseBackups{Cloud: k.snapshots.Cloud}.List(ctx)
-		if err != nil {
-			return nil, err
-		}
-		parts = append(parts, backups...)
-	}
-	all := Compare(records, etcd, parts, k.estate.Scaleway.LostZones)
-	for i, p := range all {
-		if p.State != Broken || p.invented {
-			continue
-		}
-		if all[i].originals, err = k.bucket.HiddenOriginals(ctx, p.Point); err != nil {
-			k.notice(err.Error()) // only the advice needs them
-		}
-	}
-	return all, nil
-}
-
 // Sweep deletes what stopped runs have left.
 func (k *Keeper) Sweep(ctx context.Context) error {
 	all, err := k.List(ctx)
@@ -109,6 +66,9 @@ func (k *Keeper) Sweep(ctx context.Context) error {
 }
 
 func (k *Keeper) sweep(ctx context.Context, all List) error {
+	if all.DumpsUnread() != nil { // a record must outlast its parts
+		return nil
+	}
 	for _, p := range all.In(Unfinished) {
 		if err := k.remove(ctx, p); err != nil {
 			return err
@@ -134,7 +94,7 @@ func (k *Keeper) remove(ctx context.Context, p Point) error {
 // Take takes a point, which may be partial, and deletes the outdated ones. If only a deletion fails, it returns the
 // point with the error.
 func (k *Keeper) Take(ctx context.Context) (none Point, err error) {
-	before, err := k.List(ctx)
+	before, err := k.ListAvailable(ctx)
 	if err != nil {
 		return none, err
 	}
@@ -143,7 +103,7 @@ func (k *Keeper) Take(ctx context.Context) (none Point, err error) {
 	if err != nil {
 		return none, err
 	}
-	all, err := k.List(ctx)
+	all, err := k.ListAvailable(ctx)
 	if err != nil {
 		return none, err
 	}

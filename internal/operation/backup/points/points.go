@@ -41,6 +41,8 @@ type Point struct {
 	parts     []scaleway.Item
 	originals []store.Version // of a broken point, which newer versions hide
 
+	dumpsUnread error
+
 	goodEtcd    bool
 	etcdChanged bool // its snapshot of etcd is there, but not as it was proven
 	unproven    bool // neither a seal nor a part shows that bastide wrote its record
@@ -128,7 +130,7 @@ func (p Point) judge(hasEtcd bool, lostZones []string) (State, string) {
 		}
 	}
 	for _, db := range p.Databases {
-		if !p.Has(db.BackupID) {
+		if p.dumpsUnread == nil && !p.Has(db.BackupID) {
 			lost = append(lost, "the database "+db.Name)
 		}
 	}

@@ -6,12 +6,19 @@ import (
 
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/retention"
+	"bastide/internal/outcome"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
 )
 
 // prune deletes the outdated points, except those that a stopped restore may need, and the last with lost data.
 func (k *Keeper) prune(ctx context.Context, all List, c content) error {
+	if unread := all.DumpsUnread(); unread != nil {
+		why, _ := outcome.Explain(unread)
+		k.notice("old restore points stay: " + why)
+		return nil
+	}
+
 	unfinished, err := restores.Read(ctx, k.bucket)
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ func (r *Round) Look(ctx context.Context) (*session.Survey, error) {
 	if r.Held() == nil {
 		return r.Status.Survey, nil
 	}
-	return r.Survey(ctx, session.Request{Limits: reach.Defaults()})
+	return r.Survey(ctx, session.Request{Limits: reach.Defaults(), Purpose: session.ForChecks})
 }
 
 // Propose is one change that disrupts nothing. Its step needs to be in no graph.

@@ -85,6 +85,8 @@ type Result struct {
 	Skipped  bool              `json:"-"` // the pod has not tried to read
 	Err      error             `json:"-"` // why the estate, or its nodes, could not be read
 
+	ProductErr error `json:"-"` // why a product that the file uses was left out
+
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
 }
 

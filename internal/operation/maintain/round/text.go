@@ -1,6 +1,7 @@
 package round
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -57,7 +58,7 @@ func (r Result) Verdict() string {
 
 // Code is the exit code of a single round. Those of a refusal and of an unknown state promise that nothing was changed.
 func (r Result) Code() outcome.Code {
-	err := r.Err
+	err := cmp.Or(r.Err, r.ProductErr)
 	for _, w := range r.Work {
 		if w.State == Done || w.State == Failed {
 			err = outcome.Begun(err)

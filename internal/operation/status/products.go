@@ -1,0 +1,74 @@
+package status
+
+import (
+	"slices"
+
+	"bastide/internal/incluster"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
+	"bastide/internal/plan"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/session"
+)
+
+// ProductErr returns why a product that the file uses could not be read, or nil.
+func (st *Status) ProductErr() error {
+	unread := st.Survey.Inventory.LeftOut
+	for _, p := range unread.Failed() {
+		if p.UsedBy(st.Survey.Estate) {
+			return unread[p]
+		}
+	}
+	return nil
+}
+
+// noteUnreadProducts makes a problem of each failed product that the file uses, and a note of the others.
+func (st *Status) noteUnreadProducts(s *session.Session) {
+	unread := st.Survey.Inventory.LeftOut
+	for _, p := range unread.Failed() {
+		why, do := outcome.Explain(unread[p])
+		if !p.UsedBy(s.Estate) {
+			st.UnusedProducts = append(st.UnusedProducts,
+				"could not check "+p.Title()+", where the file has no resources: "+oneLine(why))
+			continue
+		}
+
+		switch denied := api.Forbidden(unread[p]); {
+		case denied && s.Pod() != nil:
+			do = incluster.GrantRights
+		case !denied:
+			do = advice.Sayf("look at Scaleway's status page, and run `%s` later", advice.Bastide("status", advice.Env))
+		}
+		st.products = append(st.products, problem.Problem{Cause: problem.ProductUnread, Subject: p.Title(),
+			What: p.Title() + " could not be read", Why: why, Advice: do})
+	}
+
+	st.Pending = append(st.Pending, st.UnusedProducts...)
+
+	if len(unread) > 0 {
+		st.Unchecked = append(st.Unchecked, problem.Leftover, problem.ResourceBroken)
+	}
+	if unread[scaleway.SecretManager] != nil && s.Pod() == nil {
+		st.Unchecked = append(st.Unchecked, problem.APIKeyRejected, problem.Expired, problem.ExpiresSoon)
+	}
+	if unread[scaleway.Databases] != nil && s.Estate.DumpsDatabases() {
+		st.Unchecked = append(st.Unchecked, problem.PointBroken, problem.PointLate, problem.BackupCheckLate)
+	}
+}
+
+// unreadProducts reports the products in place of their steps, whose earlier problems stay open.
+func (j *judge) unreadProducts() {
+	for _, p := range j.products {
+		j.add(ranked(rankRest, p))
+	}
+
+	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
+		leftOut := a.Op == plan.Unknown && j.Survey.LeftOut(a.Step) != nil
+		if leftOut {
+			j.out.Unsure = append(j.out.Unsure, a.Step.ID)
+		}
+		return leftOut
+	})
+}

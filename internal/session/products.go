@@ -1,0 +1,94 @@
+package session
+
+import (
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
+)
+
+// Purpose decides which of Scaleway's products a survey needs.
+type Purpose int
+
+// The purposes of a survey.
+const (
+	ForChange    Purpose = iota // all products, because the run may delete what an earlier file has left there
+	ForAddresses                // only the way to the nodes; a zone that does not answer may be left out too
+	ForChecks                   // the nodes with their disks and their network
+	ForRestore                  // also the bucket, and what the built-in add-ons are rendered from
+	ForRebuild                  // also all else that the file asks for
+)
+
+// scope returns the products that a survey of a file can do without.
+func (r Request) scope(e *estate.Estate) (s scaleway.Scope) {
+	for _, p := range scaleway.AllProducts() {
+		switch {
+		case r.Purpose.needs(e, p), slices.Contains(r.Needs, p) && p.UsedBy(e):
+		case r.Purpose == ForAddresses && p != scaleway.SSHKeys: // the keys explain a door that stays shut
+			s.Skipped = append(s.Skipped, p)
+		default:
+			s.Optional = append(s.Optional, p)
+		}
+	}
+	return s
+}
+
+func (purpose Purpose) needs(e *estate.Estate, p scaleway.Product) bool {
+	if purpose == ForChange || (purpose == ForRebuild && p.UsedBy(e)) {
+		return true
+	}
+
+	restores := purpose == ForRestore || purpose == ForRebuild
+	switch p {
+	case scaleway.DNS, scaleway.Registries, scaleway.SSHKeys:
+		return false
+	case scaleway.ObjectStorage:
+		return restores
+	case scaleway.SecretManager: // the API keys in the snapshot may have been replaced
+		return restores && len(e.KeySecrets()) > 0
+	case scaleway.Databases: // the tenants' rules have its address, and must not keep the snapshot's rights
+		return restores && p.UsedBy(e) && e.Tenants != nil
+	case scaleway.BlockStorage, scaleway.LoadBalancers:
+		return purpose != ForAddresses && p.UsedBy(e)
+	default:
+		return p.UsedBy(e)
+	}
+}
+
+// LeftOut returns why a step is unknown, if the reason is a product that the survey did without.
+func (v *Survey) LeftOut(step blueprint.Step) error {
+	if v.Inventory == nil {
+		return nil
+	}
+
+	switch unread := v.Inventory.LeftOut; {
+	case blueprint.IsMaintainPod(step) && v.Estate.PushesPodImage():
+		return unread[scaleway.Registries]
+	case step.ID == blueprint.ID(blueprint.KindAddOn, estate.TenantsName) && scaleway.Databases.UsedBy(v.Estate):
+		return unread[scaleway.Databases]
+	default:
+		return unread.OfKind(step.Kind)
+	}
+}
+
+// leaveOutAddOns makes those add-ons unknown that were rendered without the facts of a product.
+func (v *Survey) leaveOutAddOns() {
+	for _, step := range v.Graph.Steps {
+		if err := v.LeftOut(step); err != nil {
+			delete(v.Live.Steps, step.ID)
+			v.Live.Unreachable[step.ID] = err.Error()
+		}
+	}
+}
+
+// warnOfUnreadProducts says once in a run what it goes on without. Checks say that in their result instead.
+func (s *Session) warnOfUnreadProducts(inv *scaleway.Inventory, purpose Purpose) {
+	for _, p := range inv.LeftOut.Failed() {
+		if _, said := s.warned.LoadOrStore(p, true); !said && purpose != ForChecks {
+			why, _ := outcome.Explain(inv.LeftOut[p])
+			s.Notice("going on without " + p.Title() + ": " + why)
+		}
+	}
+}
