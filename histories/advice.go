@@ -102,7 +102,7 @@ func (p *Player) followPodLog(ctx context.Context) error {
 
 	for _, c := range p.podLog.causes {
 		if c.Cause == "maintain-outdated" {
-			return p.follow(ctx, strings.Replace(c.Advice, "ENV", p.Env, 1))
+			return p.follow(ctx, strings.Replace(c.Advice, estateName, p.Env, 1))
 		}
 	}
 	return nil

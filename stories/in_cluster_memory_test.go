@@ -8,22 +8,29 @@ import (
 	"testing"
 )
 
-// BenchmarkMemoryOfThePod reads the peak of the pod's own process, which takes a point of an etcd of 1 GB.
-// The peak includes the pages of the binary.
+// BenchmarkMemoryOfThePod reads the peak of the pod's own process, which takes a point of an etcd of 1 GB and copies
+// it, while a round runs every two seconds. The peak includes the pages of the binary.
 func BenchmarkMemoryOfThePod(b *testing.B) {
 	p, _ := performWith(b, changed(b, "testdata/estates/data", func(text []byte) []byte {
-		return append(text, "store: {bucket: in-paris}\nmaintenance: {inCluster: true, snapshots: true, pod: {every: 20s}}\n"...)
+		return []byte(strings.NewReplacer("postgres: true}", "postgres: true, copies: {}}\n"+
+			"store: {bucket: in-paris, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
+			"  values:\n", "  values:\n    ACCESS: {}\n    SECRET: {}\n").Replace(string(text)))
 	}), "simulated")
 	run := func(lines string) string { return inRecords(b, p, "REGION="+p.Stage.Region+"\n"+podShell+lines) }
-	run(`after 'done: take a restore point' 'bastide up $ENV --yes'
+	run(`bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh
 		head -c 1000000 /dev/urandom > $ENV/filler
-		bastide door $ENV -- sh -ec 'seq 1000 | xargs -P 2 -I N kubectl create configmap filler-N --from-file $ENV/filler'`)
-	for b.Loop() {
-		b.Log(run(`point; bastide etcd list $ENV`))
-	}
+		bastide door $ENV -- sh -ec 'seq 1000 | xargs -P 2 -I N kubectl create configmap filler-N --from-file $ENV/filler'
+		echo 'maintenance: {inCluster: true, pod: {every: 2s, replicaKey: {access: "${ACCESS}", secret: "${SECRET}"}}}' >> $ENV/estate.yaml
+		printf %s "$BASTIDE_REPLICA_ACCESS_KEY" | bastide secrets set $ENV ACCESS
+		printf %s "$BASTIDE_REPLICA_SECRET_KEY" | bastide secrets set $ENV SECRET
+		bastide iam $ENV maintain | sh`)
+	fmt.Print(run(`after 'done: copy a restore point' 'bastide up $ENV --yes'
+		cat $REGION/bastide-maintain-*.log; bastide etcd list $ENV
+		test $(count 'running: take a restore point') = 1; test $(count 'running: copy a restore point') = 1`))
+
 	peak := run(`awk '/VmHWM/ {print $2}' /proc/$(pgrep -f "^[^ ]*bastide maintain $REGION")/status`)
 	kib, err := strconv.ParseFloat(strings.TrimSpace(peak), 64)
-	if err != nil || kib*1024 > 200e6 {
+	if err != nil || kib*1024 > 220e6 {
 		b.Errorf("the peak is %s KiB: %v", peak, err)
 	}
 	b.ReportMetric(kib*1024/1e6, "peak-MB")

@@ -87,6 +87,41 @@ func TestMaintainInTheClusterGoesOn(t *testing.T) {
 		test "$(scw registry namespace list -o json)" = '[]'; settled`)
 }
 
+// A pod on a node that is cut off goes on running while its successor works, and finds that no worker answers.
+func TestAPodThatIsCutOffDoesNoHarm(t *testing.T) {
+	t.Parallel()
+	p, _ := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
+		return []byte(strings.Replace(string(text), "controlPlane: {count: 1", "controlPlane: {count: 3", 1) +
+			"store: {bucket: in-paris}\nmaintenance: {inCluster: true, repair: {rebootAfter: 1s}, pod: {every: 4s}}\n")
+	}))
+
+	t.Log(inRecords(t, p, "REGION="+p.Stage.Region+"\n"+podShell+`set -x
+		rules() { curl -fsS $SCW_API_URL/sim/faults --data-binary "$1" >/dev/null; }
+		slow='http: [{method: GET, path: "/rdb/v1/regions/*/backups/*", status: 200, body: {status: creating}}]'
+		boots() { k get nodes -o 'jsonpath={.items[*].status.nodeInfo.bootID}'; }
+		rules "$slow"; bastide up $ENV --yes
+		until scw rdb backup list | grep point; do sleep 1; done
+		before=$(boots); test -n "$before"
+		node=$(k get pods --selector app=bastide-maintain -o 'jsonpath={.items[0].spec.nodeName}')
+
+		# The first pod still has the lock for its dump, so the second leaves the due point.
+		cut="events: [{node: $node, event: partition}]"
+		after 'another run holds the lock: take a restore point' 'rules "{$slow, $cut}"'
+		test $(pgrep -cf "^[^ ]*bastide maintain $REGION") = 2; test $(count '^> restore-point') = 1
+		rules {}; until bastide backup list $ENV | grep whole; do sleep 1; done
+		after '✓ restore-point' day
+		fault "{node: $node, event: heal}"; settled
+
+		# The gateway leaves the network. A simulated pod does not pass it, so a rule then takes Scaleway's API away.
+		link=$(scw vpc-gw gateway-network list -o template='{{ .ID }}')
+		after 'problem: gateway-network' "scw vpc-gw gateway-network delete $link"
+		after 'the status could not be read' "rules 'http: [{path: \"/*/v*/**\", drop: true}]'"
+		rules {}; bastide up $ENV --yes; point; settled
+
+		cat $REGION/bastide-maintain-*.log
+		test "$(boots)" = "$before"; test $(count '^> power/') = 0; test $(count 'taken over') = 0`))
+}
+
 // Talos lets the pod clear the alarm, but not examine the node afterwards as an admin does.
 func TestThePodMendsAFullEtcd(t *testing.T) {
 	t.Parallel()

@@ -105,7 +105,7 @@ func (c *Cluster) hasData() bool {
 func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	to, _ := netip.ParseAddrPort(address) // a name is refused like any other address
 	var listener *bufconn.Listener
-	if to.Port() == 6443 && c.running(true).on && c.hasData() {
+	if (to.Port() == 6443 || address == "localhost:7445") && c.running(true).on && c.hasData() {
 		listener = c.listener
 	}
 	c.mu.Lock()

@@ -118,6 +118,7 @@ func sign(by *pki.PEMEncodedCertificateAndKey, name string, addresses ...string)
 		}
 	}
 	pair, err := pki.NewKeyPair(authority, pki.CommonName(name), pki.IPAddresses(ips),
+		pki.DNSNames([]string{"localhost"}),
 		pki.NotAfter(time.Now().AddDate(5, 0, 0)), pki.ExtKeyUsage([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}))
 	if err != nil {
 		return nil, err

@@ -176,6 +176,7 @@ func TestQuotasAndMembers(t *testing.T) {
 		{"a namespace that is labelled by hand", quotaCluster.findsNamespaceWithoutQuota},
 		{"a person who leaves", quotaCluster.revokesBeforeTheAddOn},
 		{"a group that joins and leaves", quotaCluster.treatsGroupsLikePeople},
+		{"the login of a database", quotaCluster.protectsLogins},
 		{"a restored tenant", quotaCluster.confinesWithoutUp},
 		{"leaving", quotaCluster.endsWhatLeavesTheFile},
 	} {

@@ -5,6 +5,7 @@ package addons
 import (
 	"fmt"
 	"net/http"
+	"net/netip"
 	"strings"
 
 	"bastide/internal/estate"
@@ -78,6 +79,33 @@ func (c quotaCluster) keepsMembersInside() {
 	c.refuses(http.MethodDelete, quota, "{}", fromFile)
 	c.refuses(http.MethodDelete, acmeCore+"limitranges", "{}", fromFile)
 	c.admit("", http.MethodDelete, acmeBindings+"/wide", "{}")
+}
+
+func (c quotaCluster) protectsLogins() {
+	const secrets = acmeCore + "secrets"
+	const login = secrets + "/postgres-acme"
+	team := c.as("acme-team")
+
+	c.estate.Services.Postgres = &estate.Postgres{Databases: []string{"acme"},
+		Users: []estate.DatabaseUser{{Name: "acme", Namespaces: []string{"acme"}}}}
+	objects := must(tenant.Objects(c.estate, netip.AddrPort{}))(c.t)
+	c.estate.Services.Postgres = nil
+	for _, o := range objects {
+		if strings.HasSuffix(o.GetName(), "-logins") {
+			must(c.api.Apply(c.t.Context(), o, kube.Applying{}))(c.t)
+		}
+	}
+	c.until(func() bool {
+		answer, _ := team.send("", http.MethodPost, secrets+dry, "{metadata: {name: postgres-acme}}")
+		return strings.Contains(answer, fromFile)
+	})
+
+	c.create(secrets, "{metadata: {name: postgres-acme}}")
+	c.refuses(http.MethodPatch, login, "{immutable: true}", fromFile)
+	c.refuses(http.MethodDelete, login, "{}", fromFile)
+	c.refuses(http.MethodDelete, secrets+"?fieldSelector=metadata.name=postgres-acme", "{}", fromFile)
+	c.admit("", http.MethodDelete, login, "{}")
+	team.create(secrets+dry, "{metadata: {generateName: postgres-}}")
 }
 
 func (c quotaCluster) endsWhatLeavesTheFile() {

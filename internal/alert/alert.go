@@ -62,15 +62,28 @@ type Alert struct {
 	Role  Role     // the role that a round needs to see whether it has ended
 	Hides []string // the subjects of its consequences
 	since time.Time
+	// region keeps apart the alerts of an estate and of its rebuild. It is empty for one that an older release has
+	// opened, which has to end with the same labels.
+	region string
 }
 
 // Round is what one round found.
 type Round struct {
 	Estate, Project string
+	Region          string
 	At              time.Time
 	Alerts          []Alert
 	// Sees says whether the round would have found an open alert again. nil sees none.
 	Sees func(Alert) bool
+}
+
+// inRegion gives the round's region to its alerts.
+func (r Round) inRegion() Round {
+	r.Alerts = slices.Clone(r.Alerts)
+	for i := range r.Alerts {
+		r.Alerts[i].region = r.Region
+	}
+	return r
 }
 
 // compare sorts alerts by what became of them since some were open. Those that last have their newest text.
@@ -85,6 +98,7 @@ func (r Round) compare(open []Alert) (began, lasting, ended []Alert) {
 		case i >= 0:
 			now := r.Alerts[i]
 			now.since = was.since
+			now.region = was.region
 			now.Role = wider(was.Role, now.Role)
 			lasting = append(lasting, now)
 		case r.Sees == nil || !r.Sees(was) || slices.ContainsFunc(r.Alerts, was.hiddenBy):
@@ -135,6 +149,9 @@ func (r Round) item(source string, a Alert, ends time.Time) Item {
 	it.Labels["alertname"] = a.Name
 	it.Labels["subject"] = a.Subject
 	it.Labels["severity"] = string(a.Severity)
+	if a.region != "" {
+		it.Labels["region"] = a.region
+	}
 	annotations := map[string]string{
 		"cause": a.Cause, "summary": a.Summary, "advice": a.Advice, "command": a.Command, "task": a.Task,
 		"role": string(a.Role),

@@ -126,12 +126,13 @@ func listed(ctx context.Context, to receiver, r Round) (open []Alert, now time.T
 	}
 	for _, it := range items {
 		l, a := it.Labels, it.Annotations
-		if a[annotationEnded] != "" {
+		ofNamesake := l["region"] != "" && l["region"] != r.Region
+		if a[annotationEnded] != "" || ofNamesake {
 			continue
 		}
 		open = append(open, Alert{Identity: Identity{l["alertname"], l["subject"], problem.Severity(l["severity"])},
 			Cause: a["cause"], Summary: a["summary"], Advice: a["advice"], Command: a["command"], Task: a["task"],
-			Role: Role(a["role"]), since: it.StartsAt})
+			Role: Role(a["role"]), since: it.StartsAt, region: l["region"]})
 	}
 	return open, now, nil
 }

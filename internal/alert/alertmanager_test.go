@@ -89,6 +89,37 @@ func TestRoundEndsOnlyItsOwnAlerts(t *testing.T) {
 	}
 }
 
+func TestAnEstateAndItsRebuildKeepTheirAlertsApart(t *testing.T) {
+	t.Parallel()
+	am := alerttest.Alertmanager(t)
+
+	for i, step := range []struct {
+		region string // empty for an older release
+		alerts []alert.Alert
+		open   []string
+	}{
+		{"", []alert.Alert{node}, []string{""}},
+		{"fr-par", []alert.Alert{node}, []string{""}},
+		{"fr-par", nil, nil},
+		{"fr-par", []alert.Alert{node}, []string{"fr-par"}},
+		{"nl-ams", nil, []string{"fr-par"}},
+		{"nl-ams", []alert.Alert{node}, []string{"fr-par", "nl-ams"}},
+		{"fr-par", nil, []string{"nl-ams"}},
+	} {
+		r := found(step.alerts...)
+		r.Region = step.region
+		delivered(t, new(alert.Sender).Send(t.Context(), r, manager(am.URL)))
+
+		var open []string
+		for _, a := range openAt(t, am.URL) {
+			open = append(open, a.Labels["region"])
+		}
+		if slices.Sort(open); !slices.Equal(open, step.open) {
+			t.Fatalf("after round %d, alerts are open for %q, want %q", i, open, step.open)
+		}
+	}
+}
+
 func TestRestartedAlertmanagerGetsHiddenAlertsBack(t *testing.T) {
 	t.Parallel()
 	before := alerttest.Alertmanager(t)

@@ -21,6 +21,7 @@ type entry struct {
 	Undelivered bool      `json:"undelivered,omitempty"` // the alert or, if it is open, its end
 	Since       time.Time `json:"since,omitzero"`        // when a round first found the problem
 	Role        Role      `json:"role,omitempty"`
+	Region      string    `json:"region,omitempty"`
 }
 
 type state int
@@ -45,7 +46,8 @@ func (e entry) state() state {
 }
 
 func (e entry) alert() Alert {
-	return Alert{Identity: e.Identity, Cause: e.Cause, Task: e.Task, Role: e.Role, since: cmp.Or(e.Since, e.At)}
+	return Alert{Identity: e.Identity, Cause: e.Cause, Task: e.Task, Role: e.Role, since: cmp.Or(e.Since, e.At),
+		region: e.Region}
 }
 
 type record []entry
@@ -94,6 +96,7 @@ func (r record) undelivered(present []Alert) (out []Alert) {
 		if e := r.get(a.Identity); e.state() == stateUndelivered && find(out, a.Identity) < 0 {
 			a.since = e.alert().since
 			a.Role = e.Role
+			a.region = e.Region
 			out = append(out, a)
 		}
 	}
@@ -151,6 +154,10 @@ func (r *record) set(alerts []Alert, to state, now time.Time) {
 		e := entry{Identity: a.Identity, Cause: a.Cause, Task: a.Task, Role: a.Role, At: now.UTC(), Since: now.UTC(),
 			Open: to == stateOpen || to == stateEnding, Undelivered: to == stateUndelivered || to == stateEnding}
 		was := r.get(a.Identity)
+		e.Region = a.region
+		if was.state() != stateEnded {
+			e.Region = was.Region
+		}
 		beginsAgain := was.state() == stateEnding && to == stateUndelivered
 		if was.state() != stateEnded && !beginsAgain {
 			e.Since = was.alert().since

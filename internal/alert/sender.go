@@ -50,6 +50,7 @@ func (s *Sender) patience() time.Duration { return cmp.Or(s.Patience, 10*time.Se
 // Send tells the receivers of a round, at most one of each kind. The heartbeat goes last, and only if the others
 // have accepted everything: its silence is the only way to tell a person that alerts do not arrive.
 func (s *Sender) Send(ctx context.Context, r Round, to []Receiver, memories ...Memory) []Delivery {
+	r = r.inRegion()
 	deliveries := s.each(WithoutHeartbeat(to), func(to receiver) ([]string, error) {
 		if to.kind == Alertmanager {
 			return s.toAlertmanager(ctx, to, r, memories)
@@ -86,6 +87,7 @@ func (s *Sender) Test(ctx context.Context, r Round, severity problem.Severity, t
 		problem.TestAlert.String(), "the test of " + r.At.UTC().Format(time.RFC3339), severity,
 	},
 		Cause: problem.TestAlert.String(), Summary: "this is a test of the alerts, and nothing is wrong", since: r.At}}
+	r = r.inRegion()
 	deliveries := s.each(WithoutHeartbeat(to), func(to receiver) ([]string, error) {
 		if to.kind == Alertmanager {
 			return nil, testAlertmanager(ctx, to, r)

@@ -79,7 +79,7 @@ func (r Round) message(source, status string, all []Alert) Message {
 	for i, a := range worstFirst(all) {
 		it := r.item(source, a, time.Time{})
 		it.Status = status
-		it.Fingerprint = digest(r.Project, r.Estate, a.Name, a.Subject, string(a.Severity))
+		it.Fingerprint = digest(r.Project+a.region, r.Estate, a.Name, a.Subject, string(a.Severity))
 		if status == resolved {
 			it.EndsAt = r.At.UTC()
 			it.Annotations["summary"] = a.title()

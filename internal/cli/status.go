@@ -72,7 +72,7 @@ func (a *app) status(ctx context.Context, path string) (shown status.Reading, er
 		}
 		a.reportSurvey(ctx, s, st.Survey)
 		shown = status.Reading{Status: status.Judge(name, st), At: time.Now()}
-		return cmp.Or(st.Survey.WrongCluster, st.Survey.NoAccess, st.ProductErr())
+		return cmp.Or(st.Survey.WrongCluster, st.Survey.NoAccess, st.ProductErr)
 	})
 	if shown.Failed() {
 		shown = status.Unread(name, err)

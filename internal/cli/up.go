@@ -119,7 +119,7 @@ With a reader's credentials, plan names what it could not compare, and has no ID
 		RunE: a.with(session.Config{Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
 			debug.SetGCPercent(gcPercent)
 			p, err := up.Plan(ctx, s, base, data)
-			if err == nil && exitCode && (!p.Empty() || p.Held) {
+			if err == nil && exitCode && (!p.Empty() || p.Held || p.ChangesBucket) {
 				return exit(outcome.Changes)
 			}
 			return err

@@ -76,9 +76,9 @@ func (e *Estate) podWarnings(warn func(path, what, why, hint string)) {
 	if !m.InCluster {
 		return
 	}
-	if m.Alerts.Any() && m.Alerts.Heartbeat == "" {
+	if m.Alerts.Heartbeat == "" {
 		warn("maintenance.alerts.heartbeat", "is missing",
-			"the pod that sends the alerts dies with its cluster, and nobody would hear of that",
+			"nobody would hear that the pod, which takes the backups and sends the alerts, has died",
 			"give it the URL of a monitoring service that calls you when the requests stop")
 	}
 	if e.Store.Replica != nil && m.Pod.ReplicaKey == nil && (e.CopiesPoints() || m.Snapshots) {

@@ -17,26 +17,24 @@ const (
 	lease = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/" + estate.MaintainPod
 	// failureKey is the annotation of that Lease with Rounds.Failure.
 	failureKey = "bastide/failure"
+	cureKey    = "bastide/cure"
 
 	// slack is what a round may take, together with the move of its pod from a dead node.
 	slack = 10 * time.Minute
-	// longestWork is what a round may take that changes something, such as one that copies a point.
+	// longestWork is what a round of an older pod may take, which waits for its points and copies.
 	longestWork = 6 * time.Hour
 )
 
 // Logs is the command that shows what the pod did.
 var Logs = advice.Kubectl("--namespace", "kube-system", "logs", "deployment/"+estate.MaintainPod)
 
-// GrantRights is the advice for a pod whose API key is older than a product or a task of the file.
-var GrantRights = advice.Run(advice.Bastide("iam", advice.Env, estate.MaintainName, advice.Pipe, "sh"),
-	"gives the pod's API key its rights")
-
 // Rounds is what the pod has noted in its Lease.
 type Rounds struct {
 	Installed time.Time // zero if the add-on is missing
 	Last      time.Time // the end of the last round that read the estate; zero before the first
-	Working   time.Time // when a round last began to change something
-	Failure   string    // what failed in the last round; readers see it, so it only names tasks and receivers
+	Working   time.Time // when a round of an older pod last began to change something
+	Failure   string    // what failed in the last round, without secrets, because readers see it
+	Cure      Cure      // of that
 }
 
 // ReadRounds asks Kubernetes.
@@ -50,7 +48,11 @@ func ReadRounds(ctx context.Context, connect func() (*kube.Client, error)) (r Ro
 	if err := api.Get(ctx, lease, &l); err != nil && !apierrors.IsNotFound(err) {
 		return r, err
 	}
-	r = Rounds{Installed: l.CreationTimestamp.Time, Failure: l.Annotations[failureKey]}
+	r = Rounds{Installed: l.CreationTimestamp.Time, Failure: l.Annotations[failureKey],
+		Cure: Cure(l.Annotations[cureKey])}
+	if r.Failure == "" { // an older pod leaves the cure as it was
+		r.Cure = ""
+	}
 	if at := l.Spec.RenewTime; at != nil {
 		r.Last = at.Time
 	}
@@ -74,23 +76,12 @@ func (r Rounds) Late(now time.Time, every time.Duration) bool {
 	return !since.IsZero() && now.After(due)
 }
 
-// NoteWork says that a round begins to change something.
-func NoteWork(ctx context.Context, connect func() (*kube.Client, error)) error {
-	return patch(ctx, connect, coordination.Lease{Spec: coordination.LeaseSpec{AcquireTime: new(metav1.NowMicro())}})
-}
-
-// NoteRound says that a round has ended.
-func NoteRound(ctx context.Context, connect func() (*kube.Client, error), failure string) error {
-	return patch(ctx, connect, coordination.Lease{
-		ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{failureKey: failure}},
-		Spec:       coordination.LeaseSpec{RenewTime: new(metav1.NowMicro())}})
-}
-
-func patch(ctx context.Context, connect func() (*kube.Client, error), change coordination.Lease) error {
-	api, err := connect()
-	if err != nil {
-		return err
+// NoteRound says how a round has ended. One that could not read the estate does not count as Last.
+func NoteRound(ctx context.Context, api *kube.Client, read bool, failure string, cure Cure) error {
+	var change coordination.Lease
+	change.Annotations = map[string]string{failureKey: failure, cureKey: string(cure)}
+	if read {
+		change.Spec.RenewTime = new(metav1.NowMicro())
 	}
-	defer api.Close()
 	return api.PatchAs(ctx, estate.MaintainPod, lease, change)
 }

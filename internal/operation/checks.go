@@ -69,6 +69,14 @@ func (s Env) preflightInput(v *session.Survey, p plan.Plan) preflight.Input {
 	return in
 }
 
+// PodRights returns a line for each right that the pod's API key lacks.
+func (s Env) PodRights(ctx context.Context, v *Survey) []string {
+	if !s.Estate.Maintenance.InCluster {
+		return nil
+	}
+	return preflight.PodRights(ctx, s.preflightInput(v.Survey, v.Planned))
+}
+
 func (s Env) hasBundle() error {
 	there, err := s.Vault().Exists()
 	if err != nil || there {

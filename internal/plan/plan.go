@@ -74,8 +74,10 @@ type Plan struct {
 
 	Lowered []string // the rules for backups that the run lowers; they have no step, but need approval too
 
-	Held      bool     // an add-on differs from the file, and has no step because a restore holds it
-	Explained []string // IDs of steps that the command describes itself, so that the short text leaves them out
+	Held bool // an add-on differs from the file, and has no step because a restore holds it
+	// ChangesBucket says that up changes the policy or the protection of the estate's bucket, which is no step.
+	ChangesBucket bool
+	Explained     []string // IDs of steps that the command describes itself, so that the short text leaves them out
 
 	Problems []Problem // preconditions that are not met; Make does not know them
 	Upgrade  *Plan     // what upgrade would do afterwards; only the command plan looks for it

@@ -43,6 +43,26 @@ func checkPodRights(ctx context.Context, in Input, asPod *scaleway.Cloud, key id
 	})
 }
 
+// PodRights returns what the user has to do if the pod's API key lacks a right that the file needs.
+func PodRights(ctx context.Context, in Input) (todo []string) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+
+	key, err := in.Key(ctx, estate.MaintainName, in.Estate.KeySecrets()[estate.MaintainName])
+	if err != nil { // a plan that needs the key says so
+		return nil
+	}
+	asPod, err := scaleway.As(ctx, in.API, key)
+	if err != nil {
+		return nil
+	}
+
+	for _, lack := range checkPodRights(ctx, in, asPod, key) {
+		todo = append(todo, lack.What+", so the checks and backups that need it fail; "+lack.Advice.Text)
+	}
+	return todo
+}
+
 // checkPodReceivers refuses a secret that is no URL, because the pod could tell nobody of that.
 func checkPodReceivers(_ context.Context, in Input) (found List) {
 	m := in.Estate.Maintenance

@@ -10,6 +10,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -51,12 +52,25 @@ func stockIn(ctx context.Context, in Input, zone string, wanted map[string][]str
 				"choose another type or zone in the file")...)
 		case instance.ServerTypesAvailabilityShortage:
 			out = append(out, refuse("cannot create "+nodes, fmt.Sprintf("%s is out of stock in %s", kind, zone),
-				"choose another type or zone in the file, or try again later")...)
+				adviceInShortage(in, wanted[kind][0]))...)
 		case instance.ServerTypesAvailabilityScarce:
 			out = append(out, scarce(nodes, kind, zone)...)
 		}
 	}
 	return out
+}
+
+func adviceInShortage(in Input, node string) advice.Advice {
+	do := advice.Say("choose another type or zone in the file, or try again later")
+	if in.Inventory == nil {
+		return do
+	}
+
+	if server, _ := in.Inventory.Node(node); server != "" {
+		do = do.And(advice.Sayf("if a dead worker keeps volumes, `%s` says how to free them meanwhile",
+			advice.Bastide("status", advice.Env)))
+	}
+	return do
 }
 
 func scarce(nodes, kind, zone string) List {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -161,7 +160,7 @@ func (c *Cloud) Try(ctx context.Context, p Product) error {
 	}
 	err := read(c, ctx)
 	switch {
-	case errors.As(err, new(*scw.DeniedAuthenticationError)), api.StatusOf(err) == http.StatusUnauthorized:
+	case api.KeyRejected(err):
 		return ErrKeyRejected
 	case errors.As(err, new(*scw.PermissionsDeniedError)):
 		return ErrKeyDenied

@@ -29,7 +29,7 @@ func (s *Session) OrBusy(ctx context.Context, err error) error {
 	if code := outcome.CodeOf(err); err == nil || code != outcome.Refused && code != outcome.Unknown {
 		return err
 	}
-	if kept, _ := s.Store(); kept != nil {
+	if kept, _ := s.Store(); kept != nil && !s.config.SharedLock.inUse() {
 		if busy := kept.Busy(ctx, s.lockRequest()); busy != nil {
 			return busy
 		}
@@ -42,12 +42,27 @@ type Lock struct {
 	session *Session
 	held    *store.Held
 	Journal *store.Journal
+	shared  *SharedLock // nil if the session has it alone
 }
 
 // Lock takes the estate's lock. The context that it returns ends if the lock is lost. Read the
 // estate again afterwards: another run may just have ended.
-func (s *Session) Lock(ctx context.Context) (context.Context, *Lock, error) {
+func (s *Session) Lock(ctx context.Context) (_ context.Context, h *Lock, err error) {
 	defer activity.Begin(ctx, "taking the estate's lock")()
+	if shared := s.config.SharedLock; shared != nil {
+		ctx, h, err = shared.join(ctx, s)
+	} else {
+		ctx, h, err = s.acquire(ctx, ctx)
+	}
+	if err == nil {
+		s.lock.Store(h)
+		s.admitAgain(ctx)
+	}
+	return ctx, h, err
+}
+
+// acquire takes the lock in the bucket, and returns a context that ends with life or when the lock is lost.
+func (s *Session) acquire(ctx, life context.Context) (context.Context, *Lock, error) {
 	kept, err := s.Store()
 	if err != nil {
 		return ctx, nil, err
@@ -61,20 +76,24 @@ func (s *Session) Lock(ctx context.Context) (context.Context, *Lock, error) {
 		held.Release(ctx)
 		return ctx, nil, err
 	}
-	ctx = held.Keep(ctx)
-	h := &Lock{session: s, held: held, Journal: kept.Journal(ctx, held, first)}
-	s.lock.Store(h)
-	s.admitAgain(ctx)
-	return ctx, h, nil
+	return held.Keep(life), &Lock{session: s, held: held, Journal: kept.Journal(ctx, held, first)}, nil
 }
 
 // Release writes the command's result into the journal and releases the lock. It does nothing if
 // destroy has deleted the bucket with both.
 func (h *Lock) Release(ctx context.Context, result error) {
-	if h.session.lock.CompareAndSwap(h, nil) {
-		h.Journal.Close(ctx, h.session.masked(result), outcome.CodeOf(result) == outcome.Interrupted)
-		h.held.Release(ctx)
+	switch {
+	case !h.session.lock.CompareAndSwap(h, nil):
+	case h.shared != nil:
+		h.shared.leave(ctx, h, result)
+	default:
+		h.end(ctx, result)
 	}
+}
+
+func (h *Lock) end(ctx context.Context, result error) {
+	h.Journal.Close(ctx, h.session.masked(result), outcome.CodeOf(result) == outcome.Interrupted)
+	h.held.Release(ctx)
 }
 
 // Retire releases the lock and deletes the estate's bucket. If the bucket holds more than locks and

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/incluster"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
@@ -111,6 +112,18 @@ func (s *Session) dialDirectly(ctx context.Context, network, address string) (ne
 	ctx, cancel := context.WithTimeout(ctx, DirectTimeout)
 	defer cancel()
 	return incluster.Dial(ctx, s.Getenv(incluster.ProxyVariable), network, address)
+}
+
+// LocalAPI is [incluster.LocalAPI] for the pod that a configuration names.
+func LocalAPI(c Config) (*kube.Client, error) {
+	if PrivateNetwork != nil {
+		return incluster.LocalAPI(c.Path, PrivateNetwork)
+	}
+
+	proxy, _ := c.LookupEnv(incluster.ProxyVariable)
+	return incluster.LocalAPI(c.Path, func(ctx context.Context, network, address string) (net.Conn, error) {
+		return incluster.Dial(ctx, proxy, network, address)
+	})
 }
 
 // ignoreSSHKeys is for the pod, which lacks their files.

@@ -44,6 +44,8 @@ type Config struct {
 
 	RemembersHosts bool // even without Writes, it keeps the record of the hosts that were served
 
+	SharedLock *SharedLock // optional
+
 	pod *incluster.Mount // what Open has read there
 
 	Notice func(string) // prints information that is not an error; the others are optional

@@ -254,14 +254,33 @@ func TestScriptBesideANamesakeInAnotherRegion(t *testing.T) {
 	s.has(s.needs("secrets"), 1, paris.Rules()[1])
 }
 
-// A first run has 10 calls, and a second 9.
+func TestAPracticeRebuildTakesNoRight(t *testing.T) {
+	s := newTerminal(t)
+	s.estate.Maintenance.InCluster = true
+	s.estate.Backup = &file.Backup{Postgres: true}
+	s.gives("new policy", false, s.needs("maintain"))
+
+	// Alone, the estate loses the rights that have left its file, and also the script's own condition.
+	s.estate.Backup.Postgres = false
+	s.gives("(rights set, key kept", false, s.needs("maintain"))
+	s.has(s.needs("maintain"), 1)
+
+	s.estate.Scaleway.Region = "nl-ams"
+	s.estate.DNS = nil
+	for range 2 {
+		s.gives("DomainsDNSReadOnly kept for the estate in fr-par", false, s.needs("maintain"))
+		s.has(s.needs("maintain"), 2, iam.Rule{Sets: []string{"DomainsDNSReadOnly"}})
+	}
+}
+
+// A first run has 10 calls, and so has a second.
 func TestScriptStopsAtEachRefusedCall(t *testing.T) {
 	type refusal struct {
 		second bool
 		call   int32
 	}
 	var all []refusal
-	for i := range int32(19) {
+	for i := range int32(20) {
 		all = append(all, refusal{i >= 10, i%10 + 1})
 	}
 	if !tier.Pick(false, false, true) {
@@ -277,7 +296,7 @@ func TestScriptStopsAtEachRefusedCall(t *testing.T) {
 			s.refuse.Store(r.call)
 			out, err := s.pipe(iam.Script(s.estate, []iam.Application{a}, false))
 			want := r.call
-			if r.call == 10 {
+			if r.call == 10 && !r.second {
 				want++ // the key is deleted
 			}
 			if err == nil || s.calls.Load() != want || strings.Contains(out, "done:") || !strings.Contains(out, "run this again") {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -64,7 +65,9 @@ func (s services) RoundTrip(sent *http.Request) (*http.Response, error) {
 	received.Header.Set("Content-Length", fmt.Sprint(len(body)))
 	recorder := httptest.NewRecorder()
 	recorder.Header().Set("Date", time.Now().UTC().Format(http.TimeFormat))
-	s[sent.URL.Host].ServeHTTP(recorder, received)
+	if !answers(s[sent.URL.Host], recorder, received) {
+		return nil, cmp.Or(sent.Context().Err(), io.ErrUnexpectedEOF)
+	}
 	answer := recorder.Result()
 	answer.Request = sent
 	for name, values := range answer.Header.Clone() { // as a client does when it reads them
@@ -72,4 +75,17 @@ func (s services) RoundTrip(sent *http.Request) (*http.Response, error) {
 		answer.Header[http.CanonicalHeaderKey(name)] = values
 	}
 	return answer, nil
+}
+
+// answers serves a request, and reports false if a fault rule has cut the connection.
+func answers(h http.Handler, w http.ResponseWriter, r *http.Request) bool {
+	defer func() {
+		cause := recover()
+		if err, _ := cause.(error); cause != nil && !errors.Is(err, http.ErrAbortHandler) {
+			panic(cause)
+		}
+	}()
+
+	h.ServeHTTP(w, r)
+	return true
 }

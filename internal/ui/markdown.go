@@ -43,9 +43,13 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 	d := planDocument(p, bill)
 	var b strings.Builder
 	summary := d.Summary.String()
-	if p.Empty() && p.Partial() {
+	switch {
+	case !p.Empty():
+	case p.ChangesBucket:
+		summary = "only the settings of the bucket change"
+	case p.Partial():
 		summary = noVisibleChange
-	} else if p.Empty() {
+	default:
 		summary = "nothing to do"
 	}
 	if p.Upgrade != nil {

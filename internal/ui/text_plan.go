@@ -143,6 +143,8 @@ func nothingToDo(p plan.Plan, steps string) string {
 	switch {
 	case len(obstaclesOf(p)) > 0:
 		return p.Estate + ": no step changes, but up would refuse to run"
+	case p.ChangesBucket:
+		return p.Estate + ": up changes only the settings of the estate's bucket"
 	case p.Held:
 		return p.Estate + " differs from the file only in held add-ons, so up has nothing to do"
 	case p.Partial():

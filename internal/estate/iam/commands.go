@@ -1,6 +1,7 @@
 package iam
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"strconv"
@@ -20,7 +21,7 @@ var functions string
 // Commands returns commands for a POSIX shell that create an application, its policy and its key.
 // Run again, they set its rights, and create a key only if it needs one or newKey is true.
 func (a Application) Commands(newKey bool) []string {
-	return []string{inSubshell(a.Project, a.Region, newKey, a.calls(" "))}
+	return []string{inSubshell(a.estate, a.Project, cmp.Or(a.Region, a.home), newKey, a.calls(" "))}
 }
 
 // calls returns the lines that call the shell functions for the application, its policy and its key. space is put
@@ -52,11 +53,11 @@ func (a Application) calls(space string) string {
 
 // inSubshell returns the shell functions and then the calls, inside a subshell. A shell reads all of a subshell
 // before it runs any of it, so a truncated script does nothing, and no command can read the script as its input.
-func inSubshell(project, region string, newKey bool, calls string) string {
+func inSubshell(name, project, region string, newKey bool, calls string) string {
 	return fmt.Sprintf(
-		"(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t\n\n%s%s\nprintf 'done: "+
+		"(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t ESTATE=%s\n\n%s%s\nprintf 'done: "+
 			"%%s%%s\\n' \"$MADE\" \"$WHERE$LIMITED\"\n) </dev/null\n",
-		shell.Word(project), shell.Word(region), newKey, functions, calls)
+		shell.Word(project), shell.Word(region), newKey, shell.Word(name), functions, calls)
 }
 
 // comment formats a shell comment. It replaces control characters, so that no text can end the comment's line.
@@ -96,7 +97,7 @@ func Script(e *estate.Estate, of []Application, newKey bool) string {
 # (SecretManagerFullAccess). They stop at the first error, and can be run again.
 # Each run sets the rights as listed at the end. A key is shown only once.
 # ? marks what we could not test on a real account.
-` + inSubshell(e.Scaleway.Project, e.Scaleway.Region, newKey, b.String())
+` + inSubshell(e.Name, e.Scaleway.Project, e.Scaleway.Region, newKey, b.String())
 	if r := e.Store.Replica; r != nil && len(of) > 1 {
 		script += `
 # The replica: create a key at its provider and set BASTIDE_REPLICA_ACCESS_KEY and

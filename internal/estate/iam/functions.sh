@@ -52,17 +52,21 @@ policy() {
 }
 
 # set_rules RULE... replaces the rules of POLICY. An estate of this name in another region
-# shares the application, so the rule for that region's secrets stays.
+# shares the application, so its rights and the rule for that region's secrets stay.
 set_rules() {
   CONDITIONS=$(scw iam rule list "$POLICY" -o template='{{ .Condition }}')
   # Setting the rules would drop a condition that was added by hand, such as on the caller's address.
   BY_HAND=$CONDITIONS WANTED=$* KEPT=
-  # One that only names secrets is ours, if the new rules have one too.
-  case $WANTED in *.condition=*)
+  # One that only names secrets is ours, unless the new rules would then read all secrets.
+  case $WANTED in
+  *.condition=*) OPENS= ;;
+  *=SecretManagerSecretAccess* | *=SecretManagerFullAccess*) OPENS=yes ;;
+  *) OPENS= ;;
+  esac
+  if [ -z "$OPENS" ]; then
     BY_HAND=$(printf '%s\n' "$CONDITIONS" |
       sed -E '/^resource\.locality\.startsWith\("[a-z-]+"\) && \((resource\.name( == "[^"]*"|\.startsWith\("[^"]*"\))( \|\| )?)+\)$/d')
-    ;;
-  esac
+  fi
   case $BY_HAND in *[![:space:]]*)
     NEW="${NEW}rights NOT set, because its rules have a condition: compare them with this script"
     return
@@ -72,8 +76,7 @@ set_rules() {
   LAST=${LAST%%.*}
   while IFS= read -r CONDITION; do
     PLACE=$(printf '%s\n' "$CONDITION" | cut -s -d '"' -f 2)
-    [ "$PLACE" ] || continue
-    case $WANTED in *"locality.startsWith(\"$PLACE\")"*) continue ;; esac
+    case $PLACE in '' | "$REGION") continue ;; esac
     LAST=$((LAST + 1))
     set -- "$@" "rules.$LAST.project-ids.0=$PROJECT" "rules.$LAST.condition=$CONDITION" \
       "rules.$LAST.permission-set-names.0=SecretManagerSecretAccess"
@@ -81,8 +84,46 @@ set_rules() {
   done <<END
 $CONDITIONS
 END
+  ALL=$(scw iam rule list "$POLICY" -o template='{{ if not .Condition }}{{ if .OrganizationID }}organization-id={{ .OrganizationID }}
+    {{- else }}project-ids.0={{ end }}{{ range .PermissionSetNames }} {{ . }}{{ end }}{{ end }}')
+  while read -r SCOPE SETS; do
+    COUNT=0
+    for SET in $SETS; do
+      case "$WANTED " in *"=$SET "*) continue ;; esac
+      find_namesake
+      [ "$NAMESAKE" ] || continue
+      if [ "$COUNT" = 0 ]; then
+        LAST=$((LAST + 1))
+        [ "$SCOPE" != project-ids.0= ] || SCOPE=$SCOPE$PROJECT
+        set -- "$@" "rules.$LAST.$SCOPE"
+      fi
+      set -- "$@" "rules.$LAST.permission-set-names.$COUNT=$SET"
+      COUNT=$((COUNT + 1))
+      KEPT="$KEPT, $SET kept for $NAMESAKE"
+    done
+  done <<END
+$ALL
+END
   scw iam rule update "$POLICY" "$@" >/dev/null
   NEW="${NEW}rights set$KEPT"
+}
+
+# find_namesake sets NAMESAKE if another region has a stored key of an estate of this name, or does not answer.
+find_namesake() {
+  [ -z "$SEARCHED" ] || return 0
+  SEARCHED=yes
+  if ! STORED=$(scw secret secret list region=all project-id="$PROJECT" -o template='{{ .Region }} {{ .Description }}' </dev/null); then
+    NAMESAKE='an estate that another region may have'
+    return
+  fi
+  while read -r PLACE ABOUT; do
+    case ${ABOUT#"API key of $ESTATE-"} in "$ABOUT") ;; backup | maintain | storage | cloud-controller)
+      [ "$PLACE" = "$REGION" ] || NAMESAKE="the estate in $PLACE"
+      ;;
+    esac
+  done <<END
+$STORED
+END
 }
 
 # shown_key DAYS prints a new key, unless the application has one that lasts.
@@ -182,7 +223,7 @@ END
 made() { MADE="$MADE${MADE:+; }$NAME ($NEW, $1)"; }
 fail() { printf 'error: %s\n' "$*" >&2; exit 1; }
 
-NAME= MADE= WHERE= LIMITED=
+NAME= MADE= WHERE= LIMITED= NAMESAKE= SEARCHED=
 trap '[ $? = 0 ] || printf "stopped%s; correct the error above and run this again%s\n" "${NAME:+ at $NAME}" "${MADE:+; done: $MADE}" >&2' EXIT
 
 # scw calls nothing without an organization. If none is set, any ID will do to ask for the project's.

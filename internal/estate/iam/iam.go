@@ -32,6 +32,8 @@ type Application struct {
 	Region    string `json:"region,omitempty"` // of that secret
 	// Also is what the key can do beyond its purpose, because IAM has nothing narrower.
 	Also []string `json:"alsoAllows"`
+
+	estate, home string // the estate's name and region
 }
 
 // Grant is a permission set and the reason for it.
@@ -106,7 +108,8 @@ func inCluster(e *estate.Estate, secret string, a Application) Application {
 }
 
 func named(e *estate.Estate, suffix string) Application {
-	return Application{Name: e.Name + "-" + suffix, Project: e.Scaleway.Project, Days: KeyDays}
+	return Application{Name: e.Name + "-" + suffix, Project: e.Scaleway.Project, Days: KeyDays, estate: e.Name,
+		home: e.Scaleway.Region}
 }
 
 // SuffixedName is what the script calls an application whose name an estate in another project has taken.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -28,7 +29,7 @@ func Objects(e *estate.Estate, database netip.AddrPort) ([]*unstructured.Unstruc
 	for _, g := range append([]guard{podGuard(e)}, otherGuards(e)...) {
 		all = append(all, g.policy(), g.binding())
 	}
-	for _, g := range append(memberGuards(e), sizeGuards(e.Tenants)...) {
+	for _, g := range slices.Concat(memberGuards(e), sizeGuards(e.Tenants), loginGuards(e)) {
 		all = append(all, g.policy(), g.binding())
 	}
 	for _, g := range quotaGuards(e.Tenants) {

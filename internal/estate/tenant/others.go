@@ -149,11 +149,33 @@ func managedGuard() guard {
 		name:      prefix + "-managed",
 		resources: rules,
 		only:      `oldObject.metadata.?managedFields.orValue([]).exists(f, f.?manager.orValue('') == 'bastide')`,
-		checks: []check{{`request.userInfo.username == 'system:kube-controller-manager' ||
-			request.userInfo.username.startsWith('system:serviceaccount:kube-system:') || ` + clusterAdmin,
-			"bastide writes this object from the estate's file; ask an admin to change the file, " +
-				"or create an object with another name"}},
+		checks:    []check{onlyAdmins},
 	}
+}
+
+var onlyAdmins = check{`request.userInfo.username == 'system:kube-controller-manager' ||
+	request.userInfo.username.startsWith('system:serviceaccount:kube-system:') || ` + clusterAdmin,
+	"bastide writes this object from the estate's file; ask an admin to change the file, " +
+		"or create an object with another name"}
+
+// loginGuards protect the Secrets of database users. They go by name, so that no tenant can take the place of one.
+func loginGuards(e *estate.Estate) []guard {
+	var secrets []string
+	for _, u := range e.Logins() {
+		for _, namespace := range u.Namespaces {
+			secrets = append(secrets, namespace+"/"+u.SecretName())
+		}
+	}
+	if len(secrets) == 0 {
+		return nil
+	}
+
+	rule := writes("", "secrets")
+	rule.Operations = append(rule.Operations, admission.Delete)
+	return []guard{{name: prefix + "-logins", resources: []admission.NamedRuleWithOperations{rule},
+		only: `request.namespace + '/' + (request.operation == 'DELETE' ? oldObject : object).metadata.name in ` +
+			list(secrets...),
+		checks: []check{onlyAdmins}}}
 }
 
 // nodeGuard keeps a user who has rights only in the namespace from binding a pod to a node, and from changing a

@@ -15,7 +15,8 @@ const (
 	volumesURI = "/api/v1/persistentvolumes"
 	claimsURI  = "/api/v1/persistentvolumeclaims"
 
-	driver = "csi.scaleway.com"
+	// Driver is the name of Scaleway's storage driver.
+	Driver = "csi.scaleway.com"
 )
 
 // held is the phase that List gives a volume whose release the admission policy refuses. Kubernetes still says Bound.
@@ -80,4 +81,4 @@ func unreleased(volumes []core.PersistentVolume, claims []core.PersistentVolumeC
 }
 
 // OfDriver reports whether a volume is in Scaleway's Block Storage.
-func OfDriver(v *core.PersistentVolume) bool { return v.Spec.CSI != nil && v.Spec.CSI.Driver == driver }
+func OfDriver(v *core.PersistentVolume) bool { return v.Spec.CSI != nil && v.Spec.CSI.Driver == Driver }

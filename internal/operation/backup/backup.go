@@ -289,6 +289,11 @@ func (s *Bucket) retain(ctx context.Context, snap Snapshot, f *os.File) error {
 	return s.replicate(ctx, snap, f)
 }
 
+// reachesReplica is false without a replica, and for a pod that the file gives no key to it.
+func (s *Bucket) reachesReplica() bool {
+	return s.Estate.Store.Replica != nil && (s.Pod() == nil || s.Estate.Maintenance.Pod.ReplicaKey != nil)
+}
+
 // replicate copies a good snapshot to the replica, and prunes that.
 func (s *Bucket) replicate(ctx context.Context, snap Snapshot, f *os.File) error {
 	replica, err := s.ReplicaStore()

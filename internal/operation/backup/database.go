@@ -42,7 +42,7 @@ func (d *Database) Objects(chosen func(key string) bool) (objects []*kube.Object
 // SaveAs writes the database to the bucket, and reads it back. If the replica gets no copy, it only says so.
 func (d *Database) SaveAs(ctx context.Context, snap Snapshot) error {
 	snap, err := d.bucket.saveAs(ctx, d.file, snap)
-	if err != nil || d.bucket.Estate.Store.Replica == nil {
+	if err != nil || !d.bucket.reachesReplica() {
 		return err
 	}
 	if err := d.bucket.replicate(ctx, snap, d.file); err != nil {

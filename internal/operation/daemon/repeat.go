@@ -9,6 +9,11 @@ import (
 // Repeat calls round again and again, with a pause after each call. It returns the first error of a round, or nil when
 // the context ends.
 func Repeat(ctx context.Context, pause time.Duration, round func() error) error {
+	return RepeatOrWake(ctx, pause, func() <-chan struct{} { return nil }, round)
+}
+
+// RepeatOrWake is Repeat with a channel for each pause, which can end it early.
+func RepeatOrWake(ctx context.Context, pause time.Duration, wake func() <-chan struct{}, round func() error) error {
 	for {
 		if err := round(); err != nil || ctx.Err() != nil {
 			return err
@@ -16,6 +21,7 @@ func Repeat(ctx context.Context, pause time.Duration, round func() error) error 
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-wake():
 		case <-time.After(pause):
 		}
 	}

@@ -32,11 +32,8 @@ func alertsOf(result round.Result, finish func(string) string) (all []alert.Aler
 		if a.Role == alert.InCluster && ofPodItself(p.Cause, a.Task) {
 			a.Subject += " in the cluster"
 		}
-		if a.Role == alert.InCluster && p.Cause == problem.StatusUnread { // the error's own advice is for a person's machine
-			look := advice.Run(advice.Bastide("status", advice.Env), "shows whether the estate or the pod's key is the cause")
+		if a.Role == alert.InCluster && p.Cause == problem.StatusUnread {
 			a.Summary = "maintain in the cluster: " + a.Summary
-			a.Advice = finish(look.Text)
-			a.Command = finish(look.Command.String())
 		}
 		lostGuard := p.Cause == problem.DiffersFromFile && slices.Contains(result.Origins.Guards, p.Subject)
 		if lostGuard && a.Severity == problem.Info {

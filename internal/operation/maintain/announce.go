@@ -31,14 +31,12 @@ type announcer struct {
 // options are those of one round. It announces new problems before each change, which can take long and can
 // solve the problem before the round ends. The change does not wait for the receivers.
 func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
-	var once sync.Once
 	var sending sync.Mutex
 	announced := map[alert.Identity]bool{}
 	o := k.Options
 	o.news = &k.releases
 	o.memories = k.memories(s)
 	o.announce = func(r *round.Round) {
-		once.Do(func() { noteWork(ctx, r) })
 		seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen,
 			Origins: r.Origins}, k.finish)
 		if !slices.ContainsFunc(seen, func(a alert.Alert) bool { return !announced[a.Identity] }) {
@@ -122,7 +120,7 @@ func (k *Keeper) memories(s *session.Session) []alert.Memory {
 
 func (k *Keeper) about(e *estate.Estate) alert.Round {
 	k.sender.UserAgent, k.sender.Every = k.Config.UserAgent, k.Every
-	return alert.Round{Estate: e.Name, Project: e.Scaleway.Project, At: time.Now()}
+	return alert.Round{Estate: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, At: time.Now()}
 }
 
 func field(kind string) string { return "maintenance.alerts." + kind }

@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/alert"
 	"bastide/internal/estate"
+	"bastide/internal/incluster"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
@@ -50,15 +51,28 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 		k.last = s.Estate
 		k.opened = new(s.Config())
 		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.options(ctx, s))
+		k.stopLongTask(&result)
 		k.role = result.Origins.Role
 		k.keepAutoscaler(ctx, s, &result)
 	}
 	if k.last != nil && !k.DryRun && !errors.Is(ctx.Err(), context.Canceled) {
 		k.announce(ctx, s, k.last, &result)
-		noteRound(ctx, s, result)
+	}
+	if c.InCluster && !k.DryRun && ctx.Err() == nil {
+		k.noteRound(ctx, result)
 	}
 	result.Survey = nil // its session ends here
 	return result
+}
+
+// stopLongTask keeps a pod that skips its round from going on in the background.
+func (k *Keeper) stopLongTask(result *round.Result) {
+	if k.runner == nil || !result.Skipped {
+		return
+	}
+	if what := k.runner.Stop(); what != "" {
+		result.Work = append(result.Work, round.Work{What: "stopped for now: " + what, State: round.Noted})
+	}
 }
 
 // withoutRepeats leaves out the notices that the round before had too.
@@ -83,7 +97,7 @@ func (k *Keeper) broken(err error) round.Result {
 	p := problemOf(problem.FileBroken, "the file", "nothing was checked", err)
 	p.Advice = advice.Sayf("correct the file; `%s` shows each mistake", advice.Bastide("validate", advice.Env))
 	if k.Config.InCluster {
-		p.Advice = advice.Sayf("the pod's bastide may be older than the file; run `%s` with a newer one", advice.Up())
+		p.Advice = incluster.Update.Advice()
 	}
 	return round.Result{Estate: name, At: time.Now(), Problems: []problem.Problem{p},
 		Status: status.Unread(name, err).Status, Err: err,

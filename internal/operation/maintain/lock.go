@@ -10,6 +10,8 @@ import (
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
 
@@ -25,7 +27,7 @@ func readLock(ctx context.Context, r *round.Round) lockReading {
 		return lockReading{unread: true}
 	}
 	lock, err := bucket.Current(ctx)
-	if err != nil || lock == nil || lock.Expired || lock.Ended {
+	if err != nil || lock == nil || lock.Expired || lock.Ended || r.Config().SharedLock.Owns(lock) {
 		return lockReading{unread: err != nil}
 	}
 	return lockReading{held: lock}
@@ -53,4 +55,21 @@ func allowForLock(r *round.Round, before, after lockReading) {
 		What: "the lock is held for " + held.String() + ", and no upkeep is done meanwhile", Why: lock.String(),
 		Advice: advice.Sayf("see whether that run waits for an answer, and stop it if it hangs; "+
 			"if nobody can reach it, run `%s`, which also ends it", advice.Bastide("unlock", advice.Env, lock.ID))})
+}
+
+// allowForLongTask takes out what a dump or its trial does to the database instance. Earlier alerts stay open.
+func allowForLongTask(r *round.Round) {
+	if !r.Working {
+		return
+	}
+
+	r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p problem.Problem) bool {
+		ofDatabase := strings.HasPrefix(p.Subject, string(blueprint.KindPostgres))
+		scratch := slices.ContainsFunc(strings.Fields(p.Subject), scaleway.IsScratch)
+		expected := ofDatabase && (scratch || p.Cause == problem.StepWaiting)
+		if expected {
+			r.Origins.Hidden = append(r.Origins.Hidden, p.Subject)
+		}
+		return expected
+	})
 }

@@ -5,7 +5,8 @@
 //
 // Write a function for [round.Task], and list it in tasks.go. The task passes each problem that it finds to
 // [round.Round.Report], with a cause from the catalogue in outcome/problem, and that sends the alert. It makes each
-// change inside [round.Round.Act], which honours --dry-run, the lock and the rights that the change needs.
+// change inside [round.Round.Act], which honours --dry-run, the lock and the rights that the change needs. If the
+// work can take long, mark the task as Long; see package background.
 package maintain
 
 import (
@@ -16,13 +17,16 @@ import (
 	"time"
 
 	"bastide/internal/alert"
+	"bastide/internal/incluster"
 	"bastide/internal/operation"
+	"bastide/internal/operation/maintain/background"
 	"bastide/internal/operation/maintain/news"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
 )
 
@@ -33,6 +37,7 @@ type Options struct {
 	news     *news.Source       // a Keeper's lasts for many rounds
 	announce func(*round.Round) // see round.Round
 	memories []alert.Memory
+	runner   *background.Runner // nil if the round waits for its long tasks
 }
 
 // Round does one round. What fails is a problem of its result.
@@ -42,7 +47,12 @@ func Round(ctx context.Context, s operation.Env, o Options) round.Result {
 	if skipped := skippedRound(ctx, r); skipped != nil {
 		return *skipped
 	}
-	return runTasks(ctx, r, read, append(slices.Clip(tasks), releases(ctx, r, o.news)))
+
+	all := append(slices.Clip(tasks), releases(ctx, r, o.news))
+	if o.runner != nil {
+		all = o.runner.Begin(r, all)
+	}
+	return runTasks(ctx, r, read, all)
 }
 
 // runTasks runs the tasks, and reads again after each that changed something.
@@ -56,7 +66,7 @@ func runTasks(
 		}
 		r.Task = task.Name
 		if failure := task.Run(ctx, r); failure != nil {
-			r.Report(problemOf(problem.TaskFailed, subjectOfTask(task.Name), subjectOfTask(task.Name)+" failed", failure))
+			r.Report(failureOf(r, failure))
 			r.Unsure()
 		}
 		if r.Stale {
@@ -72,11 +82,11 @@ func runTasks(
 	var survey *session.Survey
 	var productErr error
 	if err != nil {
-		seen = status.Unread(r.Estate.Name, err)
+		seen = unread(r, err)
 	} else {
 		survey = r.Status.Survey
 		err = cmp.Or(survey.WrongCluster, survey.NoAccess)
-		productErr = r.Status.ProductErr()
+		productErr = r.Status.ProductErr
 		r.Origins.Unchecked = r.Status.Unchecked
 		r.Task = ""
 		for _, text := range slices.Concat(r.Status.Applications.Notes, r.Status.UnmeasuredClaims(), r.Status.UnusedProducts) {
@@ -91,20 +101,24 @@ func runTasks(
 
 func subjectOfTask(name string) string { return "the task " + name }
 
+// failureOf returns the problem of the present task.
+func failureOf(r *round.Round, err error) problem.Problem {
+	p := problemOf(problem.TaskFailed, subjectOfTask(r.Task), subjectOfTask(r.Task)+" failed", err)
+	if r.Pod() != nil && api.Forbidden(err) { // the error's own advice is for a person's key
+		p.Advice = incluster.GrantRights.Advice()
+	}
+	return p
+}
+
 // withPatience runs a change in a session of its own, which waits for nodes that do not answer at once. The round's
 // session asks each node only once, so that a dead one does not delay the alert.
 func withPatience(
 	r *round.Round, patience time.Duration, do func(context.Context, operation.Env) error,
 ) func(context.Context) error {
 	return func(ctx context.Context) error {
-		c := r.Config()
-		c.Patience = patience
-		s := session.New(r.Estate, c)
+		s := r.OwnSession(patience)
 		defer func() { _ = s.Close() }()
-		if bundle, closed := r.Bundle(); closed == nil {
-			s.Use(bundle)
-		}
-		return do(ctx, operation.Env{Session: s, User: r.User})
+		return do(ctx, s)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"bastide/internal/alert"
 	"bastide/internal/incluster"
 	"bastide/internal/operation/maintain/round"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/session/podsetup"
@@ -51,7 +50,7 @@ func skippedRound(ctx context.Context, r *round.Round) *round.Result {
 		result.Err = err
 		result.Problems = []problem.Problem{{Cause: problem.PodOutdated, Subject: "maintain",
 			What: "maintain in the cluster checks and changes nothing", Why: err.Error(),
-			Advice: advice.Run(advice.Up(), "gives it today's")}}
+			Advice: incluster.Apply.Advice()}}
 	case busy && (r.Pod().Stage != vault.Settled || takesDown(lock.Command)):
 		r.Note("this round is skipped during " + lock.Command)
 	default:
@@ -72,46 +71,11 @@ func followsFromNextFile(r *round.Round, p problem.Problem) bool {
 		(p.Cause.Entry().Topic == problem.OfFile || p.Cause == problem.CheckFailed || p.Cause == problem.HostUnserved)
 }
 
-// noteWork and noteRound tell status of the pod's rounds. If they cannot, status reports the pod as late.
-func noteWork(ctx context.Context, r *round.Round) {
-	if r.Pod() != nil {
-		_ = incluster.NoteWork(ctx, r.Status.Survey.Cluster.Reach.Kubernetes)
-	}
-}
-
-func noteRound(ctx context.Context, s *session.Session, result round.Result) {
-	if s == nil || s.Pod() == nil || result.Err != nil {
-		return
-	}
-	var failed []string
-	for _, p := range result.Problems {
-		own := p.Cause == problem.TaskFailed && p.Subject != subjectOfTask("upgrade")
-		if own || p.Cause == problem.AlertUndelivered {
-			failed = append(failed, p.Subject+" failed")
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	v := result.Survey
-	var err error
-	if v == nil {
-		if v, _, err = s.Locate(ctx); err == nil {
-			err = s.Connect(ctx, v)
-		}
-	}
-	if err == nil {
-		err = incluster.NoteRound(ctx, v.Cluster.Reach.Kubernetes, strings.Join(failed, ", and "))
-	}
-	if err != nil {
-		s.Notice("could not note this round for status: " + err.Error())
-	}
-}
-
 // ofPodItself says whether a problem that the pod finds is about its own keys, file or program. No other round can tell
 // that such a problem has ended, and it has a subject of its own.
 func ofPodItself(cause problem.Cause, task string) bool {
-	return slices.Contains(ofOwnAccess, cause) || cause == problem.PodOutdated ||
-		cause == problem.TaskFailed && task != "upgrade"
+	return slices.Contains(ofOwnAccess, cause) || cause == problem.PodOutdated || cause == problem.TaskStalled ||
+		(cause == problem.TaskFailed && task != "upgrade")
 }
 
 // podSees says whether the pod can judge an alert that only another role has found. It compares neither machine

@@ -85,6 +85,7 @@ func judge(r *round.Round, st *status.Status, before lockReading, lockNow func()
 	allowForLock(r, before, after)
 	markGuards(r)
 	r.Origins.Hidden = slices.Concat(st.FailedChecks(), r.Seen.Unsure)
+	allowForLongTask(r)
 }
 
 // replicaPatience keeps a replica that is down from holding up the round.

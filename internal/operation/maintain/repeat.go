@@ -4,7 +4,9 @@ import (
 	"context"
 
 	"bastide/internal/operation/daemon"
+	"bastide/internal/operation/maintain/background"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/session"
 	"bastide/internal/ui"
 )
 
@@ -17,8 +19,13 @@ func (k *Keeper) Repeat(ctx context.Context, listen string, show func(changes []
 	}
 	defer metrics.Close()
 	defer k.Close()
+
+	k.Config.SharedLock = &session.SharedLock{}
+	k.runner = background.NewRunner(k.Every)
+	defer k.runner.Stop()
+
 	var log round.Log
-	return daemon.Repeat(ctx, k.Every, func() error {
+	return daemon.RepeatOrWake(ctx, k.Every, k.runner.Ended, func() error {
 		r := k.Round(ctx)
 		if ctx.Err() != nil {
 			return nil // the user stopped it

@@ -18,7 +18,8 @@ var seenByAll = []problem.Cause{
 	problem.PointLate, problem.PointPartial, problem.PointBroken, problem.BackupCheckFailed, problem.BackupCheckLate,
 	problem.ClaimLost, problem.DatabaseLost, problem.GitOpsStopped, problem.ApplicationStuck,
 	problem.ApplicationDegraded, problem.ApplicationsPaused, problem.GrowthDue, problem.ClaimFull, problem.ClaimInodes,
-	problem.ClaimTerminating, problem.PathOpen, problem.VolumeStuck,
+	problem.ClaimTerminating, problem.PathOpen, problem.VolumeStuck, problem.ControllerFailing,
+	problem.NodeOutOfService,
 }
 
 // roleToEnd is the role that a later round needs to tell that a problem has ended. That is the role of the round that

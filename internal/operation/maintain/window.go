@@ -168,6 +168,8 @@ func holdsUp(r *round.Round, besides []string) string {
 		return "needs a person, because the plan also has " + strings.Join(besides, "; ")
 	case !w.Open(r.Now):
 		return "waits for the window, which opens on " + w.Next(r.Now).Format(windowTime)
+	case r.Working:
+		return "waits for the backup that is running"
 	case r.Status != nil && len(r.Status.UnusedProducts) > 0: // it would fail, and use up the window's one attempt
 		return "waits until all of Scaleway's products answer"
 	case slices.ContainsFunc(withoutClaimsOfTenants(r, withoutExternalHosts(r)), holdsUpUpgrades) || len(r.Problems) > 0:

@@ -98,6 +98,10 @@ func (c *copyStores) Describe() []string {
 	}
 	lines := []string{"This builds the estate here, from the folder " + c.lost + " of the replica, which stays as it is",
 		"If the old cluster can still run, stop it and its maintain first: both would serve and write"}
+	if c.env.Estate.Maintenance.Alerts.Any() {
+		lines = append(lines, "If the old estate goes on, first give this one its own maintenance.alerts: at one "+
+			"heartbeat, each would hide that the other has died, and a chat cannot tell their alerts apart")
+	}
 	if c.env.Estate.DNS != nil {
 		lines = append(lines, "The DNS records of the file pass from the old estate to this one")
 	}
@@ -162,8 +166,13 @@ func (c *copyStores) Result(ctx context.Context, v *operation.Survey) (*PointRes
 }
 
 func (c *copyStores) rebuildDuties() []string {
-	return []string{
-		"stop the old estate's maintain now, and commit the changed files, so that CI works on this estate",
+	stop := "stop the old estate's maintain now, and commit the changed files, so that CI works on this estate"
+	if c.env.Estate.Maintenance.InCluster {
+		stop += "; in the old cluster, `kubectl --namespace kube-system scale deployment " + estate.MaintainPod +
+			" --replicas 0` stops its pod"
+	}
+
+	return []string{stop,
 		"when the old place answers again, power its servers off at once; then retire it with `" + c.retirement() +
 			"`, which saves its etcd and keeps its data",
 		"retire the old estate before you rotate the secrets, because its last snapshot needs the present ones",

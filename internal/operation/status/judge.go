@@ -74,6 +74,7 @@ func Judge(name string, st *Status) ui.Status {
 	j.lostData()
 	j.cloudSteps()
 	j.runningNodes()
+	j.outOfService()
 	j.workers()
 	j.dns()
 	j.etcd()
@@ -97,6 +98,7 @@ func Judge(name string, st *Status) ui.Status {
 	j.applications() // after the checks, which it does not explain
 	j.doubtSites()
 	j.claims()
+	j.controllers()
 	if diagnosis.UpRefuses(d.Cause) || j.access != nil {
 		j.postpone()
 	}

@@ -28,6 +28,7 @@ func (j *judge) downNodes() {
 		if p == nil {
 			continue
 		}
+		j.offerToFreeVolumes(p, server)
 		unseen, unfinished := p.Cause == problem.NodeSilent, p.Cause == problem.NodeUnfinished
 		// If no control plane node answers either, the diagnosis names the way to the nodes.
 		nobody := j.ControlPlane.Has(diagnosis.Silent) &&

@@ -11,7 +11,9 @@ import (
 	"bastide/internal/edge"
 	"bastide/internal/incluster"
 	"bastide/internal/kube/argocd"
+	"bastide/internal/kube/backlog"
 	"bastide/internal/operation/backup/loss"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 )
 
@@ -26,9 +28,10 @@ type objects struct {
 
 	attachments  []storage.VolumeAttachment
 	applications []argocd.Application
+	backlog      []problem.Problem
 	unserved     []string // a line for each such Ingress
 
-	usesErr, edgeErr, versionErr, dnsErr, applicationsErr, roundsErr, attachmentsErr error
+	usesErr, edgeErr, versionErr, dnsErr, applicationsErr, roundsErr, attachmentsErr, backlogErr error
 }
 
 func readObjects(ctx context.Context, v *session.Survey) (o objects) {
@@ -40,6 +43,7 @@ func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	all.Go(func() { o.dns, o.dnsErr = readDNS(ctx, v.Cluster.Reach.Kubernetes) })
 	all.Go(func() { o.applications, o.applicationsErr = ReadApplications(ctx, v.Cluster.Reach.Kubernetes) })
 	all.Go(func() { o.unserved = edge.UnservedIngresses(ctx, v.Cluster.Reach.Kubernetes, v.Estate) })
+	all.Go(func() { o.backlog, o.backlogErr = backlog.Read(ctx, v.Cluster.Reach.Kubernetes, v.Estate) })
 	all.Go(func() { o.claims = loss.Read(ctx, v) })
 	if v.Estate.Maintenance.InCluster && !v.Reader.OfPod() {
 		all.Go(func() { o.rounds, o.roundsErr = incluster.ReadRounds(ctx, v.Cluster.Reach.Kubernetes) })

@@ -37,11 +37,12 @@ func (j *judge) pod(now time.Time) {
 	}
 	switch {
 	case shown.Late:
-		j.add(newFinding(rankRest, problem.PodLate, subjectPod, subjectPod+" is late: "+shown.Text).
-			run(incluster.Logs, "shows why"), j.stopped)
+		late := newFinding(rankRest, problem.PodLate, subjectPod, subjectPod+" is late: "+shown.Text)
+		late.Why = r.Failure
+		j.add(late.advise(r.Cure.Advice()), j.stopped)
 	case r.Failure != "":
-		j.add(newFinding(rankRest, problem.PodFailing, subjectPod,
-			"in the last round of "+subjectPod+", "+oneLine(r.Failure)).run(incluster.Logs, "shows why"), j.stopped)
+		j.add(newFinding(rankRest, problem.PodFailing, subjectPod, "in the last round of "+subjectPod+", "+r.Failure).
+			advise(r.Cure.Advice().And(advice.Say("the next round tries again"))), j.stopped)
 	}
 	if !m.Alerts.Any() {
 		shown.Text += "; it has no receiver for alerts"

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 
 	"bastide/internal/incluster"
@@ -13,17 +14,6 @@ import (
 	"bastide/internal/session"
 )
 
-// ProductErr returns why a product that the file uses could not be read, or nil.
-func (st *Status) ProductErr() error {
-	unread := st.Survey.Inventory.LeftOut
-	for _, p := range unread.Failed() {
-		if p.UsedBy(st.Survey.Estate) {
-			return unread[p]
-		}
-	}
-	return nil
-}
-
 // noteUnreadProducts makes a problem of each failed product that the file uses, and a note of the others.
 func (st *Status) noteUnreadProducts(s *session.Session) {
 	unread := st.Survey.Inventory.LeftOut
@@ -35,9 +25,10 @@ func (st *Status) noteUnreadProducts(s *session.Session) {
 			continue
 		}
 
+		st.ProductErr = cmp.Or(st.ProductErr, unread[p])
 		switch denied := api.Forbidden(unread[p]); {
 		case denied && s.Pod() != nil:
-			do = incluster.GrantRights
+			do = incluster.GrantRights.Advice()
 		case !denied:
 			do = advice.Sayf("look at Scaleway's status page, and run `%s` later", advice.Bastide("status", advice.Env))
 		}

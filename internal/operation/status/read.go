@@ -63,6 +63,7 @@ type Status struct {
 	Checks       []talos.Check     // the same as at the end of up
 	Deleted      []problem.Problem // objects in Kubernetes whose resources are gone
 	stuck        []stuckVolume
+	backlog      []problem.Problem // of built-in controllers
 	Lost         []problem.Problem // wanted data that only backups have
 	Waiting      []ui.DeletedVolume
 	Edge         edge.Report       // hosts that are not served, and the certificates
@@ -77,6 +78,7 @@ type Status struct {
 	Points       *Points            // likewise
 	VolumesSince time.Time          // since when claims have volumes; zero if they have none, or were not read
 
+	ProductErr     error    // why a product that the file uses could not be read
 	UnusedProducts []string // a note for each that could not be read; Pending has them too
 
 	Restores       restores.Record
@@ -240,6 +242,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 			st.takeDNS(o.dns, v.Cluster.InstallsCoreDNS(), time.Now())
 		}
 		st.Pending = append(st.Pending, o.unserved...)
+		st.takeBacklog(o.backlog, o.backlogErr)
 		st.takeRounds(o.rounds, o.roundsErr)
 		st.takeApplications(o.applications, o.applicationsErr, time.Now())
 		if unchecked = o.usesErr; unchecked == nil {

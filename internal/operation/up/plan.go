@@ -34,6 +34,7 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	}
 	v.Planned = v.WithDeletions(v.Planned, data...)
 	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
+	v.Planned.ChangesBucket = changes.Due()
 	lost.addTo(ctx, v)
 	retentionplan.Read(ctx, e.Session, v).AddTo(v)
 	if err := giveUpFormerBucket(ctx, e.Session, v, data); err != nil {

@@ -81,7 +81,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	}
 	result, err := c.Finish(ctx, err)
 	if err == nil {
-		result.Pending = slices.Concat(u.lost.afterwards(ctx, c.Last), result.Pending)
+		result.Pending = slices.Concat(u.lost.afterwards(ctx, c.Last), result.Pending, e.PodRights(ctx, c.Last))
 	}
 	return result, err
 }

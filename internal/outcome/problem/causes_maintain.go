@@ -23,6 +23,16 @@ var (
 			advice.Bastide("validate", advice.Env)),
 	})
 
+	TaskStalled = define(Entry{
+		Name:     "task-stalled",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning: "A point, a copy or a check has made no progress for three hours. Checks and repairs go on, but other " +
+			"backups wait for it.",
+		Do: advice.Say("Look in Scaleway's console at what the message names, because a very large dump can take that " +
+			"long. Restart `maintain` to begin the task again. After 13 hours, it does that by itself."),
+	})
+
 	LockHeld = define(Entry{
 		Name:     "lock-held",
 		Topic:    OfMaintain,
@@ -49,9 +59,8 @@ var (
 		Name:     "maintain-failing",
 		Topic:    OfMaintain,
 		Severity: Warning,
-		Meaning:  "A task or a receiver of alerts failed in the pod's last round.",
-		Do: advice.Sayf("Read its log with the command in the message. If its API key lacks a right, run `%s`.",
-			advice.Bastide("iam", advice.Env, "maintain", advice.Pipe, "sh")),
+		Meaning:  "The pod's last round could not read the estate or a product, or a task or a receiver of alerts failed.",
+		Do:       advice.Say("Run the command in the message. The problem ends with the pod's next round."),
 	})
 
 	PodOutdated = define(Entry{

@@ -18,6 +18,14 @@ var (
 			advice.Up()),
 	})
 
+	NodeOutOfService = define(Entry{
+		Name:     "node-out-of-service",
+		Topic:    OfNodes,
+		Severity: Warning,
+		Meaning:  "A node works again, but takes no pods, because it still has the taint that freed its volumes.",
+		Do:       advice.Say("Remove the taint with the command in the message."),
+	})
+
 	NodeOff = define(Entry{
 		Name:      "node-off",
 		Topic:     OfNodes,

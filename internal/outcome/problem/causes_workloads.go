@@ -59,6 +59,15 @@ var (
 			"that command [brings it back](restore.md#status-reports-lost-data)."),
 	})
 
+	ControllerFailing = define(Entry{
+		Name:     "controller-failing",
+		Topic:    OfWorkloads,
+		Severity: Warning,
+		Meaning: "A built-in controller has failed at one object for five minutes: the storage driver at a volume, the " +
+			"cloud controller at a load balancer, or the approver at a kubelet's certificate.",
+		Do: advice.Say("Follow the message, which has the controller's own error. It tries again by itself."),
+	})
+
 	VolumeStuck = define(Entry{
 		Name:     "volume-stuck",
 		Topic:    OfWorkloads,

@@ -62,7 +62,17 @@ func (w *Watch) Moved(n int) {
 	if n > 0 && w.ctx.Err() == nil {
 		w.extend(n, w.limit)
 		count(w.ctx, int64(n))
+		if moved, observed := w.ctx.Value(observerKey{}).(func()); observed && w.Bytes() >= Large {
+			moved()
+		}
 	}
+}
+
+type observerKey struct{}
+
+// Observing returns a context whose large transfers call a function whenever their data moves.
+func Observing(ctx context.Context, moved func()) context.Context {
+	return context.WithValue(ctx, observerKey{}, moved)
 }
 
 // Sent notes that the last byte of an upload has left the program.

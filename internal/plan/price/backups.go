@@ -33,6 +33,7 @@ func (b *Bill) AddData(e *estate.Estate, d Data, book Book) {
 	}
 	if e.CopiesPoints() {
 		b.copies(uint64(e.Backup.CopyPeriod().Hours()), d.PointSize, book)
+		b.Notes = append(b.Notes, gatewayNotes(e)...)
 	}
 	var idle Amount
 	for _, s := range d.Detached {
@@ -62,4 +63,25 @@ func (b *Bill) copies(everyHours uint64, size int64, book Book) {
 		Line{Step: "copies/traffic", Kind: "copies", Name: b.Estate, What: "traffic", Source: unit.Source, NotPriced: why},
 		Line{Step: "copies/storage", Kind: "copies", Name: b.Estate, What: "storage",
 			NotPriced: "the replica's provider bills it; each copy has all data"})
+}
+
+// gatewayMegabits is the bandwidth of each type of gateway, in Mbit/s.
+var gatewayMegabits = map[string]int64{"VPC-GW-S": 100, "VPC-GW-M": 1000, "VPC-GW-L": 10000, "VPC-GW-XL": 20000}
+
+// gatewayNotes say how long the pod needs for a copy, whose data passes the gateway.
+func gatewayNotes(e *estate.Estate) []string {
+	kind := e.Network.Gateway.Type
+	rate := gatewayMegabits[kind]
+	if rate == 0 || e.Public() || !e.Maintenance.InCluster {
+		return nil
+	}
+
+	const megabits = 100 * 8000
+	minutes := max(1, megabits/rate/60)
+	note := fmt.Sprintf("the pod needs at least %d min to copy 100 GB through the gateway %s (%d Mbit/s)", minutes, kind,
+		rate)
+	if kind == "VPC-GW-S" {
+		note += "; network.gateway.type: VPC-GW-M is ten times as fast"
+	}
+	return []string{note}
 }

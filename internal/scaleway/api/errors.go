@@ -51,6 +51,11 @@ func Forbidden(err error) bool {
 	return errors.As(err, &typed) || StatusOf(err) == http.StatusForbidden
 }
 
+// KeyRejected reports that the API key does not exist, or has expired.
+func KeyRejected(err error) bool {
+	return errors.As(err, new(*scw.DeniedAuthenticationError)) || StatusOf(err) == http.StatusUnauthorized
+}
+
 // Busy says that the thing is still working on another change: trying again is
 // right. A conflict of another sort, such as a name that is taken, is not.
 func Busy(err error) bool {

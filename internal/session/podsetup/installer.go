@@ -161,7 +161,7 @@ func (i *Installer) awaitRound(ctx context.Context, after time.Time) {
 	for end := time.Now().Add(forRound); time.Now().Before(end); {
 		if r, _ := incluster.ReadRounds(ctx, i.AddOns.API); r.Last.After(after) {
 			if r.Failure != "" {
-				i.Notice(fmt.Sprintf("warning: in the first round of maintain, %s; `%s` says why", r.Failure, incluster.Logs))
+				i.Notice(fmt.Sprintf("warning: in the first round of maintain, %s; %s", r.Failure, r.Cure.Advice().Text))
 			}
 			return
 		}

@@ -153,10 +153,15 @@ func (c *controller) try(ctx context.Context, what string, do func() error) {
 // event tells users what happened to an object.
 func (c *controller) event(ctx context.Context, o kube.Object, kind, of, reason, text string) {
 	namespace, now := cmp.Or(o.GetNamespace(), metav1.NamespaceDefault), metav1.Now()
+	component := "cloud-controller-manager"
+	if kind == "Service" {
+		component = "service-controller"
+	}
 	_, err := c.api.Events(namespace).Create(ctx, &core.Event{
 		ObjectMeta:     metav1.ObjectMeta{Namespace: namespace, GenerateName: o.GetName() + "."},
 		InvolvedObject: core.ObjectReference{APIVersion: "v1", Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()},
-		Type:           of, Reason: reason, Message: text, FirstTimestamp: now, LastTimestamp: now, Count: 1, Source: core.EventSource{Component: "cloud-controller-manager"},
+		Type:           of, Reason: reason, Message: text, FirstTimestamp: now, LastTimestamp: now, Count: 1,
+		Source: core.EventSource{Component: component},
 	})
 	if err != nil && ctx.Err() == nil {
 		c.Log("Server rejected event: " + err.Error())

@@ -58,8 +58,8 @@ func (c *controller) keepService(ctx context.Context, s *core.Service) error {
 			"status": map[string]any{"loadBalancer": map[string]any{"ingress": status}}}, "status"); err != nil {
 			return err
 		}
-		c.event(ctx, s, "Service", core.EventTypeNormal, "EnsuredLoadBalancer", "Ensured load balancer")
 	}
+	c.event(ctx, s, "Service", core.EventTypeNormal, "EnsuredLoadBalancer", "Ensured load balancer")
 	c.balanced[string(s.UID)] = state
 	return nil
 }

@@ -33,7 +33,7 @@ type controller struct {
 	attachments *kube.Followed[*storage.VolumeAttachment]
 	nodes       *kube.Followed[*storage.CSINode]
 
-	failures map[types.UID]string // the last event of each claim
+	failures map[types.UID]reported // the last event of each claim
 }
 
 // errLater says that Scaleway has not finished yet.
@@ -69,7 +69,7 @@ func control(ctx context.Context, p container.Process, prefix string) error {
 			Process: p, api: api, blocks: block.NewAPI(cloud), servers: servers.NewAPI(cloud), prefix: prefix,
 			claims: kube.Follow(api.Claims("")), volumes: kube.Follow(api.Volumes()), classes: kube.Follow(api.StorageClasses()),
 			attachments: kube.Follow(api.Attachments()), nodes: kube.Follow(api.StorageNodes()),
-			failures: map[types.UID]string{},
+			failures: map[types.UID]reported{},
 		}).run(ctx)
 	})
 	return ctx.Err()

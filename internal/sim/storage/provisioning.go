@@ -68,14 +68,25 @@ func (c *controller) ensureVolume(
 	return nil, fmt.Errorf("failed to create volume: %w", err)
 }
 
-// reportFailure gives a claim an event for each new error, and passes the error on.
+// reported is an error, and the minute in which it got an event.
+type reported struct {
+	text   string
+	minute int
+}
+
+// reportFailure gives a claim an event for each new error, and one in each minute that it lasts. It returns the error.
 func (c *controller) reportFailure(ctx context.Context, claim *core.PersistentVolumeClaim, failure error) error {
-	if failure == nil || errors.Is(failure, errLater) || c.failures[claim.UID] == failure.Error() {
+	if failure == nil || errors.Is(failure, errLater) {
 		return failure
 	}
-	c.failures[claim.UID] = failure.Error()
 
 	now := metav1.Now()
+	report := reported{failure.Error(), now.Minute()}
+	if c.failures[claim.UID] == report {
+		return failure
+	}
+	c.failures[claim.UID] = report
+
 	_, err := c.api.Events(claim.Namespace).Create(ctx, &core.Event{
 		ObjectMeta: metav1.ObjectMeta{Namespace: claim.Namespace, GenerateName: claim.Name + "."},
 		InvolvedObject: core.ObjectReference{APIVersion: "v1", Kind: "PersistentVolumeClaim", Namespace: claim.Namespace,

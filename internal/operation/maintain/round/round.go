@@ -21,18 +21,23 @@ import (
 type Task struct {
 	Name string
 	Run  func(context.Context, *Round) error
+	// Long says that its work can take hours. Such a task may outlast its round, so it must not use the connections of
+	// the round's survey.
+	Long bool
 }
 
 // Round is what a task gets.
 type Round struct {
 	operation.Env
-	Status *status.Status
-	Seen   ui.Status // the verdict on Status
-	May    estate.Maintenance
-	Now    time.Time // of the reading
-	DryRun bool
-	Rights Rights
-	Busy   bool // another run holds the lock
+	Status    *status.Status
+	Seen      ui.Status // the verdict on Status
+	May       estate.Maintenance
+	Now       time.Time // of the reading
+	DryRun    bool
+	Rights    Rights
+	Busy      bool // another run holds the lock
+	Working   bool // a long task of this run works in the background
+	Deferring bool // Act only notes its work as waiting
 	// Excuse is what that run is changing. Seen lacks the problems that follow from it.
 	Excuse status.Excuse
 	// Memories outlast the round: a folder on this machine, then the estate's bucket.
@@ -60,6 +65,8 @@ const (
 	Planned    State = "planned"     // with --dry-run
 	NeedsAdmin State = "needs-admin" // the round lacks a right
 	Busy       State = "busy"        // another run holds the lock
+	Running    State = "running"     // it goes on in the background
+	Waiting    State = "waiting"     // it comes after the work that is running
 	Noted      State = "note"        // a task says why it does nothing
 )
 
@@ -130,6 +137,9 @@ func (r *Round) Act(
 		return false, nil
 	case r.DryRun:
 		r.leave(what, Planned)
+		return false, nil
+	case r.Deferring:
+		r.leave(what, Waiting)
 		return false, nil
 	}
 	if r.Announce != nil {

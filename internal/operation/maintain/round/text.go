@@ -11,7 +11,7 @@ import (
 
 func (w Work) String() string {
 	switch w.State {
-	case Done, Failed:
+	case Done, Failed, Running, Waiting:
 		return string(w.State) + ": " + w.What
 	case Planned:
 		return "would " + w.What
