@@ -37,11 +37,11 @@ var outageCommands = []struct {
 	store                  ledger.Store
 }{
 	{"kubeconfig", wayToNodes, "", ""}, // it finds the cluster as door does, whose ports cannot open in fake time
-	{"maintain", wayToNodes + "block lb staging-own iam", "rdb secret-manager domain registry", ""},
+	{"maintain", wayToNodes + "block lb staging-own iam secret-manager", "rdb domain registry", ""},
 	{"backup create", wayToNodes + "block staging-own", "rdb", ""},
 	{"restore --namespace shop --point POINT", wayToNodes + "block staging-own", "", ledger.VolumeB},
 	{"restore --namespace shop --claim " + claimOf(ledger.VolumeA) + " --point POINT", wayToNodes + "block staging-own", "", ledger.VolumeA},
-	{"restore --database app --point POINT", wayToNodes + "block staging-own", "rdb", ledger.Database},
+	{"restore --database app --point POINT", "block staging-own", "rdb", ledger.Database},
 	{"restore --point POINT", wayToNodes + "block lb staging-own secret-manager", "rdb", ledger.VolumeA},
 	{"restore --snapshot POINT", wayToNodes + "block lb staging-own secret-manager", "", ledger.Etcd},
 }
@@ -51,6 +51,10 @@ func (c checkout) fault(rules string) {
 }
 
 func (c checkout) failProduct(product, rule string) {
+	if product == "staging-own" { // the bucket stands for Object Storage, which answers in XML
+		rule = strings.NewReplacer("{type: permissions_denied, message: insufficient permissions}", "'<Error><Code>AccessDenied</Code></Error>'",
+			"{message: unavailable}", "'<Error><Code>ServiceUnavailable</Code></Error>'").Replace(rule)
+	}
 	c.fault(fmt.Sprintf(`http: [{path: "~^/%s(/|$)", %s}]`, product, rule))
 }
 

@@ -24,7 +24,7 @@ func BenchmarkMemoryOfThePod(b *testing.B) {
 		printf %s "$BASTIDE_REPLICA_ACCESS_KEY" | bastide secrets set $ENV ACCESS
 		printf %s "$BASTIDE_REPLICA_SECRET_KEY" | bastide secrets set $ENV SECRET
 		bastide iam $ENV maintain | sh`)
-	fmt.Print(run(`after 'done: copy a restore point' 'bastide up $ENV --yes'
+	b.Log(run(`after 'done: copy a restore point' 'bastide up $ENV --yes'
 		cat $REGION/bastide-maintain-*.log; bastide etcd list $ENV
 		test $(count 'running: take a restore point') = 1; test $(count 'running: copy a restore point') = 1`))
 

@@ -66,9 +66,10 @@ func (m *Mount) Credentials() (*vault.Credentials, error) {
 		time.Now())
 }
 
-// Load replaces the content of a folder with the files, and reads the estate there.
+// Load writes the files into a folder, and reads the estate there. It leaves alone those that are right already,
+// because a long task may be reading them.
 func (f Files) Load(dir string) (*estate.Estate, error) {
-	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	root, err := os.OpenRoot(dir)
@@ -83,6 +84,9 @@ func (f Files) Load(dir string) (*estate.Estate, error) {
 	own := strings.Repeat(".env/", depth)
 	write := func(name, text string) {
 		name = filepath.Join(own, name)
+		if have, unread := root.ReadFile(name); unread == nil && string(have) == text {
+			return
+		}
 		err = errors.Join(err, root.MkdirAll(filepath.Dir(name), 0o700), root.WriteFile(name, []byte(text), 0o600))
 	}
 	for name, text := range f.Named {

@@ -3,6 +3,7 @@ package kube
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	core "k8s.io/api/core/v1"
@@ -71,4 +72,9 @@ func ReadNode(ctx context.Context, k *Client, name string) (Node, bool, error) {
 		return Node{}, false, nil
 	}
 	return NodeOf(item), err == nil, err
+}
+
+// OutOfService reports whether a node has the taint with which Kubernetes takes its pods and volumes away by force.
+func OutOfService(n *core.Node) bool {
+	return slices.ContainsFunc(n.Spec.Taints, func(t core.Taint) bool { return t.Key == core.TaintNodeOutOfService })
 }

@@ -76,9 +76,10 @@ func (s *Session) facts(ctx context.Context, v *Survey, known plan.Known) (profi
 
 // Key reads the API key of a program in the cluster, once.
 func (s *Session) Key(ctx context.Context, program, secret string) (identity.Key, error) {
-	turn, _ := s.reading.LoadOrStore(program, &sync.Mutex{})
-	turn.(*sync.Mutex).Lock()
-	defer turn.(*sync.Mutex).Unlock()
+	stored, _ := s.reading.LoadOrStore(program, make(chan struct{}, 1))
+	turn := stored.(chan struct{})
+	turn <- struct{}{}
+	defer func() { <-turn }()
 	if key, ok := s.keys.Load(program); ok {
 		return key.(identity.Key), nil
 	}

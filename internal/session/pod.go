@@ -32,7 +32,7 @@ func openPod(c Config) (*Session, error) {
 		return nil, outcome.Refuse(c.Path+" is not the volume of maintain's pod", err.Error(),
 			"only that pod uses --in-cluster; set maintenance.inCluster in the file, and run up")
 	}
-	e, err := m.Files.Load(filepath.Join(PodFolder(c), "files"))
+	e, err := m.Files.Load(filepath.Join(PodFolder(c), "files", m.Files.Digest()))
 	if err != nil {
 		return nil, outcome.Refuse("the pod cannot use its file", "", "").Because(err)
 	}

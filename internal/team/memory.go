@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -25,6 +26,8 @@ type Memory struct {
 	Bucket  func() (*store.Store, error)
 	Readmit []string // names of the file whose keys may come back
 	Notice  func(string)
+
+	refreshed atomic.Pointer[chan struct{}] // is closed when the last Refresh has its answer
 
 	mu   sync.Mutex
 	last *reading // nil before the first
@@ -63,11 +66,22 @@ type reading struct {
 
 // Refresh reads the bucket while the caller reads the estate. The other methods wait for the answer.
 func (m *Memory) Refresh(ctx context.Context) {
-	m.mu.Lock()
+	m.lock()
+	done := make(chan struct{})
+	m.refreshed.Store(&done)
 	go func() {
+		defer close(done)
 		defer m.mu.Unlock()
 		m.last = m.read(ctx)
 	}()
+}
+
+// lock waits for a Refresh on a channel, because a wait for a mutex would stop the fake clock of tests.
+func (m *Memory) lock() {
+	if done := m.refreshed.Load(); done != nil {
+		<-*done
+	}
+	m.mu.Lock()
 }
 
 func (m *Memory) read(ctx context.Context) *reading {
@@ -104,7 +118,7 @@ func malformed(k vault.KeyRecord) bool {
 
 // current is the last reading. A command that surveys nothing gets one when it first encrypts.
 func (m *Memory) current() reading {
-	m.mu.Lock()
+	m.lock()
 	defer m.mu.Unlock()
 	if m.last == nil {
 		m.last = m.read(context.Background())

@@ -116,6 +116,9 @@ find_namesake() {
     NAMESAKE='an estate that another region may have'
     return
   fi
+  # "all" lacks Milan, which is not open to every account.
+  STORED="$STORED
+$(scw secret secret list region=it-mil project-id="$PROJECT" -o template='it-mil {{ .Description }}' </dev/null 2>/dev/null || true)"
   while read -r PLACE ABOUT; do
     case ${ABOUT#"API key of $ESTATE-"} in "$ABOUT") ;; backup | maintain | storage | cloud-controller)
       [ "$PLACE" = "$REGION" ] || NAMESAKE="the estate in $PLACE"

@@ -57,7 +57,10 @@ var (
 		kind: "PersistentVolumeClaim", noun: "the claim ",
 		what: "the storage driver keeps failing to grow the volume of ",
 		undone: func(c core.PersistentVolumeClaim) (metav1.ObjectMeta, bool) {
-			return c.ObjectMeta, c.Spec.Resources.Requests.Storage().Cmp(*c.Status.Capacity.Storage()) > 0
+			awaitsPod := slices.ContainsFunc(c.Status.Conditions, func(at core.PersistentVolumeClaimCondition) bool {
+				return at.Type == core.PersistentVolumeClaimFileSystemResizePending
+			})
+			return c.ObjectMeta, !awaitsPod && c.Spec.Resources.Requests.Storage().Cmp(*c.Status.Capacity.Storage()) > 0
 		},
 	}
 

@@ -40,6 +40,9 @@ func defragment(ctx context.Context, r *round.Round) error {
 		}
 		return nil
 	}
+	if r.Working && !alarm && len(r.Status.Tight) == 0 { // the member would pause until a snapshot has been sent
+		return nil
+	}
 	what := "defragment etcd"
 	if alarm {
 		what += ", and clear the alarm NOSPACE"

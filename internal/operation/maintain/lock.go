@@ -26,6 +26,8 @@ func readLock(ctx context.Context, r *round.Round) lockReading {
 	if err != nil {
 		return lockReading{unread: true}
 	}
+	ctx, cancel := context.WithTimeout(ctx, replicaPatience)
+	defer cancel()
 	lock, err := bucket.Current(ctx)
 	if err != nil || lock == nil || lock.Expired || lock.Ended || r.Config().SharedLock.Owns(lock) {
 		return lockReading{unread: err != nil}

@@ -21,7 +21,11 @@ func (k *Keeper) Repeat(ctx context.Context, listen string, show func(changes []
 	defer k.Close()
 
 	k.Config.SharedLock = &session.SharedLock{}
-	k.runner = background.NewRunner(k.Every)
+	folder := ""
+	if k.Config.InCluster {
+		folder = session.PodFolder(k.Config)
+	}
+	k.runner = background.NewRunner(k.Every, folder)
 	defer k.runner.Stop()
 
 	var log round.Log

@@ -172,7 +172,7 @@ func holdsUp(r *round.Round, besides []string) string {
 		return "waits for the backup that is running"
 	case r.Status != nil && len(r.Status.UnusedProducts) > 0: // it would fail, and use up the window's one attempt
 		return "waits until all of Scaleway's products answer"
-	case slices.ContainsFunc(withoutClaimsOfTenants(r, withoutExternalHosts(r)), holdsUpUpgrades) || len(r.Problems) > 0:
+	case slices.ContainsFunc(withoutTenants(r, withoutExternalHosts(r)), holdsUpUpgrades) || len(r.Problems) > 0:
 		return "waits until the estate is healthy"
 	}
 	return ""
@@ -209,12 +209,23 @@ func carryOut(ctx context.Context, s operation.Env) error {
 	return nil
 }
 
-// withoutClaimsOfTenants leaves out the claims that tenants have deleted, so that no tenant can stop upgrades that way.
-func withoutClaimsOfTenants(r *round.Round, all []problem.Problem) []problem.Problem {
+// withoutTenants leaves out what tenants can cause, so that none can stop upgrades: a deleted claim, or a schema whose
+// dump does not load.
+func withoutTenants(r *round.Round, all []problem.Problem) []problem.Problem {
+	tenants := r.Estate.Tenants
+	if tenants == nil {
+		return all
+	}
+
 	return slices.DeleteFunc(all, func(p problem.Problem) bool {
-		deleted := p.Cause == problem.ClaimTerminating || p.Cause == problem.ClaimLost
-		return deleted && r.Estate.Tenants != nil && slices.ContainsFunc(r.Estate.Tenants.Names(), func(name string) bool {
-			return strings.HasPrefix(p.Subject, loss.Subject{Namespace: name}.String())
+		return slices.ContainsFunc(tenants.Names(), func(name string) bool {
+			switch p.Cause {
+			case problem.ClaimTerminating, problem.ClaimLost:
+				return strings.HasPrefix(p.Subject, loss.Subject{Namespace: name}.String())
+			case problem.BackupCheckFailed, problem.BackupCheckLate:
+				return r.Estate.DumpsDatabases() && tenants.Of(name).Allows(estate.ToDatabase)
+			}
+			return false
 		})
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"go.yaml.in/yaml/v4"
+
 	"bastide/internal/alert"
 	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
@@ -108,6 +110,20 @@ func TestAnUpgradeIsAProblemUntilItIsDone(t *testing.T) {
 			if slices.ContainsFunc(r.Problems, func(p problem.Problem) bool { return p.Cause == problem.TaskFailed && p.Subject != "the task upgrade" }) {
 				t.Errorf("%s: %+v", name, r.Problems)
 			}
+		}
+	}
+}
+
+func TestATenantsDumpHoldsUpNoUpgrade(t *testing.T) {
+	e := &estate.Estate{Backup: &estate.Backup{Postgres: true}, Services: estate.Services{Postgres: &estate.Postgres{}}}
+	for allowed, left := range map[string]int{"[]": 2, "[{to: database}]": 1} {
+		if err := yaml.Unmarshal([]byte("namespaces: [{name: acme, allow: "+allowed+"}]"), &e.Tenants); err != nil {
+			t.Fatal(err)
+		}
+
+		all := []problem.Problem{{Cause: problem.BackupCheckFailed}, {Cause: problem.PointBroken}}
+		if got := withoutTenants(roundOf(e), all); len(got) != left {
+			t.Errorf("with %s, these count: %v", allowed, got)
 		}
 	}
 }

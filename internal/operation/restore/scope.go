@@ -12,6 +12,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/session/podsetup"
 )
 
 // scope narrows the plan of up to what a restore may do. The checkout may be stale, so whatever the file lacks stays.
@@ -73,6 +74,10 @@ func leaveOutUnread(v *operation.Survey) {
 
 	if v.Inventory != nil && v.Inventory.LeftOut[scaleway.SSHKeys] != nil {
 		steps = append(steps, "the SSH keys")
+	}
+	if slices.Contains(steps, podsetup.Step) {
+		v.Held = append(v.Held, advice.Sayf("the cluster takes no points and sends no alerts until you run `%s`; "+
+			"meanwhile, run `%s` yourself", advice.Up(), advice.Bastide("maintain", advice.Env, "--every", "5m")).Text)
 	}
 	if len(steps) > 0 {
 		v.Held = append(v.Held, advice.Sayf("the restore could not read %s; run `%s` when Scaleway allows that again",

@@ -12,22 +12,21 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-func isOutOfService(n kube.Node) bool {
-	return slices.ContainsFunc(n.Object.Spec.Taints, func(t core.Taint) bool { return t.Key == core.TaintNodeOutOfService })
-}
-
 // offerToFreeVolumes adds a way on that needs no new server to the problem of a worker that is down. With the taint,
 // Kubernetes detaches volumes without asking the kubelet, so it is advised only for a server that is off.
 func (j *judge) offerToFreeVolumes(p *finding, server blueprint.Step) {
-	keepsVolumes := slices.ContainsFunc(j.Kubernetes, func(n kube.Node) bool {
-		return n.Name == server.Node && n.Silent && len(n.Object.Status.VolumesAttached) > 0 && !isOutOfService(n)
+	i := slices.IndexFunc(j.Kubernetes, func(n kube.Node) bool {
+		return n.Name == server.Node && n.Silent && len(n.Object.Status.VolumesAttached) > 0
 	})
-	if !keepsVolumes || server.Kind != blueprint.KindServer || server.Turns.Role != estate.RoleWorker {
+	if i < 0 || server.Kind != blueprint.KindServer || server.Turns.Role != estate.RoleWorker {
 		return
 	}
 
 	live := j.Survey.Live.Steps
 	switch {
+	case p.Cause == problem.NodeOff && kube.OutOfService(&j.Kubernetes[i].Object):
+		p.advise(advice.Sayf("leave it off while its volumes are detached, and run `%s` again",
+			advice.Bastide("status", advice.Env)))
 	case p.Cause == problem.NodeSilent:
 		p.Advice = p.Advice.And(advice.Sayf("to free its volumes without a new server, run `%s`, and then status again",
 			serverCommand(server, live[server.ID], "stop").With("--wait")))
@@ -40,7 +39,7 @@ func (j *judge) offerToFreeVolumes(p *finding, server blueprint.Step) {
 // outOfService adds the nodes that have come back with that taint.
 func (j *judge) outOfService() {
 	for _, n := range j.Kubernetes {
-		if n.Ready && j.down[n.Name] == nil && isOutOfService(n) {
+		if n.Ready && j.down[n.Name] == nil && kube.OutOfService(&n.Object) {
 			j.add(newFinding(rankNode, problem.NodeOutOfService, n.Name, n.Name+" works again, but is out of service").
 				about(n.Name).run(advice.Kubectl("taint", "node", n.Name, core.TaintNodeOutOfService+"-"), "lets it take pods"))
 		}

@@ -19,7 +19,8 @@ func (st *Status) noteUnreadProducts(s *session.Session) {
 	unread := st.Survey.Inventory.LeftOut
 	for _, p := range unread.Failed() {
 		why, do := outcome.Explain(unread[p])
-		if !p.UsedBy(s.Estate) {
+		hasKeys := p == scaleway.SecretManager && len(s.Estate.KeySecrets()) > 0 && s.Pod() == nil
+		if !p.UsedBy(s.Estate) && !hasKeys {
 			st.UnusedProducts = append(st.UnusedProducts,
 				"could not check "+p.Title()+", where the file has no resources: "+oneLine(why))
 			continue
@@ -45,7 +46,8 @@ func (st *Status) noteUnreadProducts(s *session.Session) {
 		st.Unchecked = append(st.Unchecked, problem.APIKeyRejected, problem.Expired, problem.ExpiresSoon)
 	}
 	if unread[scaleway.Databases] != nil && s.Estate.DumpsDatabases() {
-		st.Unchecked = append(st.Unchecked, problem.PointBroken, problem.PointLate, problem.BackupCheckLate)
+		st.Unchecked = append(st.Unchecked, problem.PointBroken, problem.PointLate, problem.BackupCheckLate,
+			problem.CopyLate)
 	}
 }
 

@@ -22,16 +22,24 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
+// Needed marks readings that get all their time, although an optional one of that product has failed.
+func Needed(ctx context.Context) context.Context {
+	return context.WithValue(ctx, optionalKey{}, false)
+}
+
 // breaker remembers the products at which an optional reading has failed, until they answer again.
 type breaker struct{ failed sync.Map }
 
 // limit returns how hard a call is tried.
 func (b *breaker) limit(req *http.Request, r Retry) Retry {
 	patience := optionalPatience
+	optional, marked := req.Context().Value(optionalKey{}).(bool)
 	switch _, failed := b.failed.Load(productOf(req)); {
+	case marked && !optional:
+		return r
 	case failed && req.Method == http.MethodGet:
 		patience = failedPatience
-	case req.Context().Value(optionalKey{}) == nil:
+	case !marked:
 		return r
 	}
 
@@ -44,10 +52,10 @@ func (b *breaker) limit(req *http.Request, r Retry) Retry {
 
 // record notes the last answer to a call, which is nil if there was none.
 func (b *breaker) record(req *http.Request, res *http.Response) {
-	switch ctx := req.Context(); {
+	switch optional, _ := req.Context().Value(optionalKey{}).(bool); {
 	case res != nil && res.StatusCode < http.StatusInternalServerError:
 		b.failed.Delete(productOf(req))
-	case ctx.Value(optionalKey{}) != nil && ctx.Err() == nil:
+	case optional && req.Context().Err() == nil:
 		b.failed.Store(productOf(req), true)
 	}
 }

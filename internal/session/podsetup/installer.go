@@ -158,18 +158,22 @@ const forRound = 2 * time.Minute
 // awaitRound reads back that the pod works. Kubernetes calls it ready as soon as its program starts.
 func (i *Installer) awaitRound(ctx context.Context, after time.Time) {
 	i.AddOns.Step(Step, "waiting for its first round")
+	var r incluster.Rounds
 	for end := time.Now().Add(forRound); time.Now().Before(end); {
-		if r, _ := incluster.ReadRounds(ctx, i.AddOns.API); r.Last.After(after) {
-			if r.Failure != "" {
-				i.Notice(fmt.Sprintf("warning: in the first round of maintain, %s; %s", r.Failure, r.Cure.Advice().Text))
-			}
-			return
+		if r, _ = incluster.ReadRounds(ctx, i.AddOns.API); r.Last.After(after) {
+			break
 		}
 		if api.Sleep(ctx, time.Second) != nil {
 			return
 		}
 	}
-	i.Notice(fmt.Sprintf("warning: maintain in the cluster has not finished a round; `%s` says why", incluster.Logs))
+
+	switch {
+	case r.Failure != "":
+		i.Notice(fmt.Sprintf("warning: in the last round of maintain, %s; %s", r.Failure, r.Cure.Advice().Text))
+	case !r.Last.After(after):
+		i.Notice(fmt.Sprintf("warning: maintain in the cluster has not finished a round; `%s` says why", incluster.Logs))
+	}
 }
 
 func applies(p plan.Plan) bool {

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/operation/backup/catalog"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
@@ -140,7 +141,7 @@ func (s State) HasContent(name string) bool { return s.On.Databases[name] != nil
 func (d Databases) Take(
 	ctx context.Context, point time.Time, forUndo bool,
 ) (taken []store.PointDatabase, left []store.LeftOut) {
-	s, unread := d.State(ctx)
+	s, unread := d.State(api.Needed(ctx))
 	for _, entry := range s.unrecorded { // so that the new point prunes nothing that they need
 		unread = errors.Join(unread, restores.Write(ctx, d.bucket, entry))
 	}

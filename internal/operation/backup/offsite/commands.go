@@ -105,6 +105,9 @@ func (c *copier) choose(ctx context.Context, id string) (none points.Point, err 
 	backups := source.Catalog{Points: all, Copies: copies}
 	p, err := backups.ToCopy(moment.ID(id))
 	if c.dumpsUnread = all.DumpsUnread(); c.dumpsUnread != nil && len(p.Databases) > 0 {
+		if newest, err := backups.ToCopy(moment.Latest); err == nil && id == "" && len(newest.Databases) == 0 {
+			return newest, nil // the begun copy must not hold it up
+		}
 		return none, c.dumpsUnread
 	}
 	if err != nil || id != "" || !backups.Begun(p) {

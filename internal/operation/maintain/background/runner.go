@@ -16,20 +16,28 @@ import (
 
 // Runner is used by one round at a time.
 type Runner struct {
-	patience time.Duration    // how long a round waits for a task before it goes on
-	job      *job             // nil unless a task runs, or has a result that no round has reported
-	over     bool             // that job had ended before this round's reading
-	failures map[string]error // by task, until its next try has ended
+	patience   time.Duration    // how long a round waits for a task before it goes on
+	job        *job             // nil unless a task runs, or has a result that no round has reported
+	over       bool             // that job had ended before this round's reading
+	failures   map[string]error // by task, until its next try has ended
+	passedOver bool             // a task of this round has waited for a job that had already succeeded
+	marker     marker
 }
 
-// NewRunner returns a runner for rounds with a given pause.
-func NewRunner(pause time.Duration) *Runner {
+// NewRunner returns a runner for rounds with a given pause. If it gets a folder that outlasts the process, it reports
+// a task during which that was killed.
+func NewRunner(pause time.Duration, folder string) *Runner {
 	const longestWait = 30 * time.Second
-	return &Runner{patience: min(pause, longestWait), failures: map[string]error{}}
+	m := marker{folder}
+	return &Runner{patience: min(pause, longestWait), failures: map[string]error{}, marker: m, job: m.killedJob()}
 }
 
 // Begin prepares a round before its first reading, and returns the tasks that it has to run instead of the given ones.
 func (b *Runner) Begin(r *round.Round, tasks []round.Task) []round.Task {
+	ofJob := func(t round.Task) bool { return t.Long && t.Name == b.job.round.Task }
+	if b.job != nil && !slices.ContainsFunc(tasks, ofJob) {
+		b.job = nil // the marker is damaged
+	}
 	b.over = b.job != nil && b.job.ended()
 	r.Working = b.job != nil && !b.over
 
@@ -42,8 +50,14 @@ func (b *Runner) Begin(r *round.Round, tasks []round.Task) []round.Task {
 	return tasks
 }
 
-// Ended returns a channel that gets one value when a task has ended, unless a round has begun since.
+// Ended returns a channel that gets one value when a task has ended, so that a round reports it and begins the next.
 func (b *Runner) Ended() <-chan struct{} {
+	if b.passedOver && b.job == nil {
+		b.passedOver = false
+		now := make(chan struct{})
+		close(now)
+		return now
+	}
 	if b.job == nil || b.over {
 		return nil
 	}
@@ -70,12 +84,13 @@ func (b *Runner) run(ctx context.Context, r *round.Round, task round.Task) error
 	look.Deferring = true
 	err := task.Run(ctx, look)
 
-	if due := slices.IndexFunc(look.Work, waits); due >= 0 && b.job == nil {
+	due := slices.IndexFunc(look.Work, waits)
+	if due >= 0 && b.job == nil {
 		if r.Announce != nil {
 			r.Announce(r)
 		}
 
-		j := start(ctx, r, task, look.Work[due].What)
+		j := start(ctx, r, b.marker.around(task), look.Work[due].What)
 		if j.endsWithin(b.patience) {
 			r.Join(j.round)
 			b.failures[task.Name] = j.err
@@ -91,6 +106,8 @@ func (b *Runner) run(ctx context.Context, r *round.Round, task round.Task) error
 		b.report(look)
 	case len(look.Origins.Untried) == 0: // nothing is left that could fail
 		delete(b.failures, task.Name)
+	case due >= 0 && b.over && b.job.err == nil: // after a failure, the pause keeps the tries apart
+		b.passedOver = true
 	}
 	r.Join(look)
 	return cmp.Or(err, b.failures[task.Name])

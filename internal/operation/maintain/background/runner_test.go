@@ -26,7 +26,7 @@ type rounds struct {
 
 func withRounds(t *testing.T, test func(*rounds)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &rounds{Runner: NewRunner(5 * time.Minute), t: t}
+		r := &rounds{Runner: NewRunner(5*time.Minute, t.TempDir()), t: t}
 		defer r.Stop()
 		test(r)
 	})
@@ -87,7 +87,8 @@ func TestAFailingTaskStaysReportedAndStarvesNoOther(t *testing.T) {
 		r.want(0, "failed: point, running: copy, denied")
 		<-r.Ended()
 		r.want(0, "waiting: point, done: copy, denied")
-		r.want(time.Minute, "running: point, denied")
+		<-r.Ended()
+		r.want(0, "running: point, denied")
 	})
 }
 
@@ -119,6 +120,20 @@ func TestAStoppedTaskIsNoFailure(t *testing.T) {
 		}
 
 		r.want(2*time.Hour, "running: copy")
+		r.want(time.Hour, "done: copy")
+	})
+}
+
+func TestTheNextProcessReportsAKilledTask(t *testing.T) {
+	withRounds(t, func(r *rounds) {
+		r.add("copy", takes(time.Hour, nil))
+		r.want(0, "running: copy")
+
+		killed := r.Runner
+		r.Runner = NewRunner(time.Minute, killed.marker.folder)
+		killed.Stop()
+		r.want(0, errKilled.Error())
+		r.want(0, "running: copy, "+errKilled.Error())
 		r.want(time.Hour, "done: copy")
 	})
 }

@@ -127,7 +127,7 @@ func (d *decider) resume(n Node) {
 func (d *decider) mayRepair(n Node) bool {
 	var sick []string
 	for _, other := range d.Nodes {
-		if other.Name != n.Name && !other.works() {
+		if other.Name != n.Name && !other.works() && !other.givenUp() {
 			sick = append(sick, other.Name)
 		}
 	}
@@ -135,6 +135,9 @@ func (d *decider) mayRepair(n Node) bool {
 	case n.Frozen:
 		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: it is frozen",
 			advice.Sayf("remove it from frozen in the file, or run `%s`", byHand(n)))
+	case n.givenUp(): // status reports it
+		d.note(n, "is not repaired: it is off and out of service")
+		return false
 	case n.Handled != "":
 		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: "+n.Handled,
 			advice.Sayf("end that, or run `%s`", byHand(n)))
@@ -144,7 +147,9 @@ func (d *decider) mayRepair(n Node) bool {
 	case len(sick) > 0:
 		return d.refuse(n, problem.RepairSeveralSick,
 			"is not repaired: other nodes are sick too, so they may have one cause: "+strings.Join(sick, ", "), solveFirst)
-	case !slices.ContainsFunc(d.Nodes, func(other Node) bool { return other.Name != n.Name && other.Zone == n.Zone }):
+	case !slices.ContainsFunc(d.Nodes, func(other Node) bool {
+		return other.Name != n.Name && other.Zone == n.Zone && !other.givenUp()
+	}):
 		return d.refuse(n, problem.RepairCannotSee,
 			"is not repaired: it is the only node in "+n.Zone+", so the zone may be what failed",
 			advice.Sayf("if the zone works, run `%s`", byHand(n)))

@@ -72,6 +72,14 @@ func TestDecide(t *testing.T) {
 		cause  problem.Cause
 		says   string // in the problem with its command, or in a note
 	}{
+		"off and out of service": {day, func(_ *World, n *Node) {
+			n.Power = Off
+			n.OutOfService = true
+		}, Nothing, problem.None, "out of service"},
+		"another is out of service": {day, func(w *World, _ *Node) {
+			w.Nodes[1].Power = Off
+			w.Nodes[1].OutOfService = true
+		}, Reboot, problem.None, ""},
 		"all work":                      {day, func(_ *World, n *Node) { *n = working("w-2", 0) }, Nothing, problem.None, ""},
 		"not due":                       {14 * m, same, Nothing, problem.None, "not Ready for 14m; a dead worker is rebooted after 15m"},
 		"due":                           {15 * m, same, Reboot, problem.None, ""},

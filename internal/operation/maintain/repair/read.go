@@ -80,7 +80,7 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 
 // addData reads the local data of the first worker that does not work. With a second one, none is replaced.
 func (w *World) addData(ctx context.Context, localData func(context.Context, string) ([]string, error)) (err error) {
-	i := slices.IndexFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() })
+	i := slices.IndexFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() && !n.givenUp() })
 	if i >= 0 && w.May.Replace() > 0 && len(w.Nodes[i].Parts) > 0 {
 		w.Nodes[i].Data, err = localData(ctx, w.Nodes[i].Name)
 	}
@@ -155,15 +155,14 @@ func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 	if seen.Node != nil {
 		n.UID = string(seen.Node.UID)
 		n.Kubelet, n.Since = kubeletOf(seen.Node)
+		n.OutOfService = kube.OutOfService(seen.Node)
 	}
 	switch {
 	case seen.Unwanted:
 		n.Handled = "the cluster autoscaler removes it"
 	case seen.Cordoner != "" && !seen.Emptied:
 		n.Handled = seen.Cordoner + " cordoned it"
-	case seen.Node != nil && slices.ContainsFunc(seen.Node.Spec.Taints, func(t core.Taint) bool {
-		return t.Key == core.TaintNodeOutOfService
-	}):
+	case n.OutOfService:
 		n.Handled = "it has the taint " + core.TaintNodeOutOfService
 	case handling.Rescue:
 		n.Handled = "its server boots a rescue system"

@@ -50,6 +50,8 @@ type Node struct {
 	Heard   time.Time // when its Lease was renewed, by the node's own clock
 	Emptied bool      // a run of bastide cordoned it
 
+	OutOfService bool // it has that taint
+
 	Handled string   // the sign that a person or another program works on it
 	Data    []string // that only its disks have
 	Differs string   // what a new node would get of the file that is not applied yet
@@ -100,6 +102,9 @@ type Attempt struct {
 }
 
 func (n Node) works() bool { return n.Power == Running && n.Answers && n.Kubelet == Ready }
+
+// givenUp says that a person has switched the node off to free its volumes, so its silence is explained.
+func (n Node) givenUp() bool { return n.OutOfService && n.Power == Off && !n.ControlPlane }
 
 // in says whether an attempt was made in the node's present outage.
 func (a Attempt) in(n Node) bool { return a.Server == n.Server && a.Outage.Equal(n.Since) }
