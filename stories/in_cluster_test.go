@@ -105,9 +105,10 @@ func TestAPodThatIsCutOffDoesNoHarm(t *testing.T) {
 		node=$(k get pods --selector app=bastide-maintain -o 'jsonpath={.items[0].spec.nodeName}')
 
 		# The first pod still has the lock for its dump, so the second leaves the due point.
-		cut="events: [{node: $node, event: partition}]"
+		cut="events: [{node: $node, event: partition}, {node: $node, event: partition, params: {from: [172.16.0.3]}}]" # the load balancer
 		after 'another run holds the lock: take a restore point' 'rules "{$slow, $cut}"'
 		test $(pgrep -cf "^[^ ]*bastide maintain $REGION") = 2; test $(count '^> restore-point') = 1
+		test $(count 'its own node may be cut off') != 0
 		rules {}; until bastide backup list $ENV | grep whole; do sleep 1; done
 		after '✓ restore-point' day
 		fault "{node: $node, event: heal}"; settled

@@ -10,9 +10,11 @@ import (
 	"bastide/internal/alert"
 	"bastide/internal/incluster"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/session/podsetup"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
@@ -69,6 +71,25 @@ func takesDown(command string) bool {
 func followsFromNextFile(r *round.Round, p problem.Problem) bool {
 	return r.Pod() != nil && slices.Contains(r.Excuse.Steps, podsetup.Step) &&
 		(p.Cause.Entry().Topic == problem.OfFile || p.Cause == problem.CheckFailed || p.Cause == problem.HostUnserved)
+}
+
+// doubtOwnNode replaces the advice of a pod that reaches only one of several nodes. The others may be working without
+// it, and their reboot would then cost the quorum.
+func doubtOwnNode(r *round.Round) {
+	answering := 0
+	for _, n := range r.Status.Nodes {
+		if n.State == reach.Ours {
+			answering++
+		}
+	}
+	if r.Pod() == nil || answering > 1 || r.Estate.ControlPlane.Count == 1 {
+		return
+	}
+
+	for i := range r.Seen.Causes {
+		r.Seen.Causes[i].Advice = advice.Sayf("the pod reaches no other node, so its own node may be cut off; "+
+			"run `%s` before you reboot anything", advice.Bastide("status", advice.Env))
+	}
 }
 
 // ofPodItself says whether a problem that the pod finds is about its own keys, file or program. No other round can tell

@@ -152,6 +152,8 @@ func (s *snapshotTask) replicate(ctx context.Context) error {
 	case slices.ContainsFunc(copies, func(c store.Snapshot) bool {
 		return c.ID == snap.ID && c.By == snap.By && c.Good()
 	}):
+	case s.Working && snap.OfPoint(): // a point copies its own snapshot
+		s.Unsure()
 	case !s.May.Snapshots:
 		report("the replica has no copy of the snapshot " + snap.ID)
 	default:

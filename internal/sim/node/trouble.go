@@ -269,6 +269,7 @@ func (f *Farm) cut(m *instance, e hardware.NodeEvent) error {
 	hw := m.hardware()
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.cutAddresses(hw.Name, places(hw.NICs, hw.PublicIPs), only)
 	for _, other := range f.machines {
 		o := other.hardware()
 		if other == m || (len(only) > 0 && !only[o.Name]) {
@@ -283,6 +284,17 @@ func (f *Farm) cut(m *instance, e hardware.NodeEvent) error {
 		}
 	}
 	return nil
+}
+
+// cutAddresses cuts a machine off from those peers that are named by an address, such as a load balancer.
+func (f *Farm) cutAddresses(name string, own []at, peers map[string]bool) {
+	for peer := range peers {
+		if address, err := netip.ParseAddr(peer); err == nil {
+			for _, at := range own {
+				f.cutPair(name, at.network, at.addr, address)
+			}
+		}
+	}
 }
 
 // cutPair remembers how to undo itself; the caller holds mu.

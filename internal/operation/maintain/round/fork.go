@@ -10,7 +10,7 @@ import (
 // Fork returns a round with the same reading for the present task alone. It may run in another goroutine.
 func (r *Round) Fork() *Round {
 	return &Round{Env: r.Env, Status: r.Status, May: r.May, Now: r.Now, DryRun: r.DryRun, Rights: r.Rights, Busy: r.Busy,
-		InReplica: r.InReplica, Task: r.Task}
+		Working: r.Working, InReplica: r.InReplica, Task: r.Task}
 }
 
 // Join takes over what a fork has found and done.
