@@ -109,8 +109,7 @@ func TestAPodThatIsCutOffDoesNoHarm(t *testing.T) {
 		after 'another run holds the lock: take a restore point' 'rules "{$slow, $cut}"'
 		test $(pgrep -cf "^[^ ]*bastide maintain $REGION") = 2; test $(count '^> restore-point') = 1
 		test $(count 'its own node may be cut off') != 0
-		rules {}; until bastide backup list $ENV | grep whole; do sleep 1; done
-		after '✓ restore-point' day
+		after 'done: take a restore point' 'rules {}'; point
 		fault "{node: $node, event: heal}"; settled
 
 		# The gateway leaves the network. A simulated pod does not pass it, so a rule then takes Scaleway's API away.

@@ -168,8 +168,9 @@ func (c *copyStores) Result(ctx context.Context, v *operation.Survey) (*PointRes
 func (c *copyStores) rebuildDuties() []string {
 	stop := "stop the old estate's maintain now, and commit the changed files, so that CI works on this estate"
 	if c.env.Estate.Maintenance.InCluster {
-		stop += "; in the old cluster, `kubectl --namespace kube-system scale deployment " + estate.MaintainPod +
-			" --replicas 0` stops its pod"
+		scale := advice.Command{"kubectl", "--namespace", "kube-system", "scale", "deployment", estate.MaintainPod,
+			"--replicas", "0"}
+		stop += advice.Sayf("; in the old cluster, `%s` stops its pod", scale).Text
 	}
 
 	return []string{stop,
