@@ -75,6 +75,11 @@ func TestStatusNamesTheCureOfAFailingPod(t *testing.T) {
 		c.pod().run(4, round, "bastide iam staging maintain | sh")
 		c.fault("{}")
 		c.run(1, "status", "the status could not be read", cure)
+
+		c.failProduct("staging-own", outages[0].rule)
+		c.pod().run(1, round)
+		c.fault("{}")
+		c.run(1, "status", "lacks the permission set ObjectStorage", cure)
 		c.pod().run(0, round)
 		c.run(0, "status")
 

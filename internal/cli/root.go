@@ -16,9 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/incluster"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
+	"bastide/internal/session"
 	"bastide/internal/ui"
 )
 
@@ -119,7 +119,7 @@ func environmentOf(cmd *cobra.Command, args []string) string {
 		return ""
 	}
 	if cmd.Flags().Changed("in-cluster") { // the pod's volume is no folder that a person could name
-		return incluster.EstateName(args[0])
+		return session.EstateOfPod(args[0])
 	}
 	passedOn := strings.Contains(cmd.Use, "[-- ") && cmd.ArgsLenAtDash() == 0 // all arguments are another program's
 	if strings.Contains(cmd.Use, " ENV") && len(args) > 0 && !passedOn {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v4"
 	"golang.org/x/net/proxy"
 
 	"bastide/internal/estate"
@@ -37,15 +36,6 @@ func Read(dir string) (*Mount, error) {
 	_ = json.Unmarshal([]byte(m.Text(KeyLivesKey)), &m.KeyLives) // without them, only a warning is lost
 	m.Settings, err = decode(encoded)
 	return m, err
-}
-
-// EstateName returns the name in a volume's file, or nothing if that cannot be read.
-func EstateName(dir string) string {
-	var file struct{ Name string }
-	if m, err := Read(dir); err == nil {
-		_ = yaml.Unmarshal([]byte(m.Files.Estate), &file) // the round reports a broken file
-	}
-	return file.Name
 }
 
 // Text is a file of the volume, or empty.

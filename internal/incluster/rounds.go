@@ -15,9 +15,10 @@ import (
 
 const (
 	lease = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/" + estate.MaintainPod
-	// failureKey is the annotation of that Lease with Rounds.Failure.
+	// These annotations of that Lease have the Summary.
 	failureKey = "bastide/failure"
 	cureKey    = "bastide/cure"
+	runningKey = "bastide/running"
 
 	// slack is what a round may take, together with the move of its pod from a dead node.
 	slack = 10 * time.Minute
@@ -33,8 +34,14 @@ type Rounds struct {
 	Installed time.Time // zero if the add-on is missing
 	Last      time.Time // the end of the last round that read the estate; zero before the first
 	Working   time.Time // when a round of an older pod last began to change something
-	Failure   string    // what failed in the last round, without secrets, because readers see it
-	Cure      Cure      // of that
+	Summary
+}
+
+// Summary is that of the last round. Readers see it, so it has no secrets.
+type Summary struct {
+	Failure string
+	Cure    Cure   // of that
+	Running string // the work that goes on in the background
 }
 
 // ReadRounds asks Kubernetes.
@@ -48,8 +55,8 @@ func ReadRounds(ctx context.Context, connect func() (*kube.Client, error)) (r Ro
 	if err := api.Get(ctx, lease, &l); err != nil && !apierrors.IsNotFound(err) {
 		return r, err
 	}
-	r = Rounds{Installed: l.CreationTimestamp.Time, Failure: l.Annotations[failureKey],
-		Cure: Cure(l.Annotations[cureKey])}
+	r = Rounds{Installed: l.CreationTimestamp.Time,
+		Summary: Summary{l.Annotations[failureKey], Cure(l.Annotations[cureKey]), l.Annotations[runningKey]}}
 	if r.Failure == "" { // an older pod leaves the cure as it was
 		r.Cure = ""
 	}
@@ -77,9 +84,9 @@ func (r Rounds) Late(now time.Time, every time.Duration) bool {
 }
 
 // NoteRound says how a round has ended. One that could not read the estate does not count as Last.
-func NoteRound(ctx context.Context, api *kube.Client, read bool, failure string, cure Cure) error {
+func NoteRound(ctx context.Context, api *kube.Client, read bool, s Summary) error {
 	var change coordination.Lease
-	change.Annotations = map[string]string{failureKey: failure, cureKey: string(cure)}
+	change.Annotations = map[string]string{failureKey: s.Failure, cureKey: string(s.Cure), runningKey: s.Running}
 	if read {
 		change.Spec.RenewTime = new(metav1.NowMicro())
 	}

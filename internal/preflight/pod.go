@@ -32,10 +32,18 @@ func checkPodRights(ctx context.Context, in Input, asPod *scaleway.Cloud, key id
 	return each(all[own].Sets(), func(set string) List {
 		p := scaleway.ProductOfSet(set)
 		writes := strings.HasSuffix(set, "FullAccess")
-		if !writes && !strings.HasSuffix(set, "ReadOnly") {
-			return nil
+
+		lacks := writes && unknown == nil && p.OnlyReadBy(grants)
+		switch {
+		case p == scaleway.ObjectStorage: // it has no listing to try
+			lacks = unknown == nil && !slices.ContainsFunc(grants, func(has string) bool {
+				return has == set || has == p.FullAccess() || strings.HasPrefix(has, "AllProducts")
+			})
+		case writes || strings.HasSuffix(set, "ReadOnly"):
+			lacks = lacks || errors.Is(asPod.Try(ctx, p), scaleway.ErrKeyDenied)
 		}
-		if errors.Is(asPod.Try(ctx, p), scaleway.ErrKeyDenied) || writes && unknown == nil && p.OnlyReadBy(grants) {
+
+		if lacks {
 			return warn("the API key of the add-on maintain lacks "+set, "the file has changed since its policy was written",
 				advice.Sayf("run `%s`", storeKey(estate.MaintainName)))
 		}

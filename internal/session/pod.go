@@ -9,9 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"go.yaml.in/yaml/v4"
+
 	"bastide/internal/estate"
 	"bastide/internal/incluster"
-	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
@@ -19,6 +20,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/objects"
 	"bastide/internal/store"
+	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 )
 
@@ -114,16 +116,25 @@ func (s *Session) dialDirectly(ctx context.Context, network, address string) (ne
 	return incluster.Dial(ctx, s.Getenv(incluster.ProxyVariable), network, address)
 }
 
-// LocalAPI is [incluster.LocalAPI] for the pod that a configuration names.
-func LocalAPI(c Config) (*kube.Client, error) {
+// PodDialer connects from the pod's node without a session.
+func PodDialer(c Config) reach.Dialer {
 	if PrivateNetwork != nil {
-		return incluster.LocalAPI(c.Path, PrivateNetwork)
+		return PrivateNetwork
 	}
 
 	proxy, _ := c.LookupEnv(incluster.ProxyVariable)
-	return incluster.LocalAPI(c.Path, func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		return incluster.Dial(ctx, proxy, network, address)
-	})
+	}
+}
+
+// EstateOfPod returns the estate's name in the pod's volume, or nothing if that cannot be read.
+func EstateOfPod(volume string) string {
+	var file struct{ Name string }
+	if m, err := incluster.Read(volume); err == nil {
+		_ = yaml.Unmarshal([]byte(m.Files.Estate), &file) // the round reports a broken file
+	}
+	return file.Name
 }
 
 // ignoreSSHKeys is for the pod, which lacks their files.

@@ -7,6 +7,7 @@ import (
 	"bastide/internal/operation/backup/offsite"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
+	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
 
@@ -61,7 +62,7 @@ func listCopies(ctx context.Context, r *round.Round) ([]offsite.Copy, error) {
 
 func sweepStaged(ctx context.Context, r *round.Round) error {
 	left, err := offsite.Left(ctx, r.Session)
-	if err != nil && r.Status.Points.All.DumpsUnread() != nil { // the reading has reported that
+	if err != nil && r.Status.Survey.Inventory.LeftOut[scaleway.Databases] != nil { // the reading has reported that
 		r.Unsure()
 		return nil
 	}

@@ -26,7 +26,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
 )
 
@@ -104,7 +103,7 @@ func subjectOfTask(name string) string { return "the task " + name }
 // failureOf returns the problem of the present task.
 func failureOf(r *round.Round, err error) problem.Problem {
 	p := problemOf(problem.TaskFailed, subjectOfTask(r.Task), subjectOfTask(r.Task)+" failed", err)
-	if r.Pod() != nil && api.Forbidden(err) { // the error's own advice is for a person's key
+	if r.Pod() != nil && lacksRight(err) { // the error's own advice is for a person's key
 		p.Advice = incluster.GrantRights.Advice()
 	}
 	return p

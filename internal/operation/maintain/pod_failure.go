@@ -16,6 +16,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/objects"
 	"bastide/internal/session"
 )
 
@@ -29,7 +30,7 @@ func unread(r *round.Round, err error) status.Reading {
 	why, _ := outcome.Explain(err)
 	seen := status.Unread(r.Estate.Name, errors.New(why))
 	switch p := &seen.Causes[0]; {
-	case api.Forbidden(err):
+	case lacksRight(err):
 		p.Advice = incluster.GrantRights.Advice()
 	case api.KeyRejected(err):
 		p.Advice = incluster.RenewKey.Advice()
@@ -39,19 +40,37 @@ func unread(r *round.Round, err error) status.Reading {
 	return seen
 }
 
-// describeFailure says what has kept a round of the pod from its work, and returns the first known cure.
-func describeFailure(result round.Result) (text string, cure incluster.Cure) {
+func lacksRight(err error) bool { return api.Forbidden(err) || objects.NamesMissingRight(err.Error()) }
+
+// adviseOnBucket gives the pod its own advice if it may not read the backups, because they work for an admin.
+func adviseOnBucket(r *round.Round) {
+	for i, p := range r.Seen.Causes {
+		if r.Pod() != nil && p.Cause == problem.BackupUnread && objects.NamesMissingRight(p.Text()) {
+			r.Seen.Causes[i].Advice = incluster.GrantRights.Advice()
+		}
+	}
+}
+
+// summarize says what a round of the pod has left running, and what has failed, with the first known cure.
+func summarize(result round.Result) (s incluster.Summary) {
+	for _, w := range result.Work {
+		if w.State == round.Running {
+			s.Running = w.What
+		}
+	}
+
 	var failures []string
 	for _, p := range result.Problems {
 		switch {
 		case p.Cause == problem.AlertUndelivered: // the reason may quote the receiver
 			failures = append(failures, p.What)
-		case ofPodItself(p.Cause, result.Origins.TaskOf(p)):
+		case ofPodItself(p.Cause, result.Origins.TaskOf(p)), p.Cause == problem.BackupUnread && len(failures) == 0:
 			failures = append(failures, fmt.Sprintf("%.400s", p.Text()))
-			cure = cmp.Or(cure, incluster.CureWith(p.Advice))
+			s.Cure = cmp.Or(s.Cure, incluster.CureWith(p.Advice))
 		}
 	}
-	return strings.Join(failures, ", and "), cure
+	s.Failure = strings.Join(failures, ", and ")
+	return s
 }
 
 // noteRound tells status how the pod's round has ended. If it cannot, status reports the pod as late.
@@ -59,7 +78,7 @@ func (k *Keeper) noteRound(ctx context.Context, result round.Result) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 
-	connect := func() (*kube.Client, error) { return session.LocalAPI(k.Config) }
+	connect := func() (*kube.Client, error) { return incluster.LocalAPI(k.Config.Path, session.PodDialer(k.Config)) }
 	if result.Err == nil && result.Survey != nil {
 		connect = result.Survey.Cluster.Reach.Kubernetes
 	}
@@ -67,8 +86,9 @@ func (k *Keeper) noteRound(ctx context.Context, result round.Result) {
 	cluster, err := connect()
 	if err == nil {
 		defer cluster.Close()
-		failure, cure := describeFailure(result)
-		err = incluster.NoteRound(ctx, cluster, result.Err == nil, k.Mask(failure), cure)
+		s := summarize(result)
+		s.Failure = k.Mask(s.Failure)
+		err = incluster.NoteRound(ctx, cluster, result.Err == nil, s)
 	}
 	if err != nil {
 		k.Config.Notice("could not note this round for status: " + err.Error())

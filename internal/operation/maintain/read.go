@@ -86,6 +86,7 @@ func judge(r *round.Round, st *status.Status, before lockReading, lockNow func()
 	markGuards(r)
 	r.Origins.Hidden = slices.Concat(st.FailedChecks(), r.Seen.Unsure)
 	allowForLongTask(r)
+	adviseOnBucket(r)
 	doubtOwnNode(r)
 }
 

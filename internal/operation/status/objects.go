@@ -11,8 +11,8 @@ import (
 	"bastide/internal/edge"
 	"bastide/internal/incluster"
 	"bastide/internal/kube/argocd"
-	"bastide/internal/kube/backlog"
 	"bastide/internal/operation/backup/loss"
+	"bastide/internal/operation/status/backlog"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 )

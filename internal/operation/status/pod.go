@@ -21,6 +21,12 @@ func (st *Status) takeRounds(rounds incluster.Rounds, unread error) {
 		st.Pending = append(st.Pending, "could not check "+subjectPod+": "+oneLine(unread.Error()))
 	}
 	st.Rounds = rounds
+
+	wanted := st.Survey.Estate.Maintenance.InCluster && !st.Survey.Reader.OfPod()
+	if wanted && unread == nil && rounds.Installed.IsZero() {
+		st.Pending = append(st.Pending, advice.Sayf("%s is not installed, so it takes no points and sends no alerts "+
+			"until you run `%s`", subjectPod, advice.Up()).Text)
+	}
 }
 
 // pod shows the last round of maintain in the cluster. A missing add-on is the problem of its step.
@@ -42,7 +48,10 @@ func (j *judge) pod(now time.Time) {
 		j.add(late.advise(r.Cure.Advice()), j.stopped)
 	case r.Failure != "":
 		j.add(newFinding(rankRest, problem.PodFailing, subjectPod, "in the last round of "+subjectPod+", "+r.Failure).
-			advise(r.Cure.Advice().And(advice.Say("the next round tries again"))), j.stopped)
+			advise(r.Cure.Advice().And(advice.Say("this ends when a new try has succeeded"))), j.stopped)
+	}
+	if r.Running != "" && !shown.Late {
+		shown.Text += "; running: " + oneLine(r.Running)
 	}
 	if !m.Alerts.Any() {
 		shown.Text += "; it has no receiver for alerts"

@@ -60,7 +60,7 @@ var (
 		Topic:    OfMaintain,
 		Severity: Warning,
 		Meaning:  "The pod's last round could not read the estate or a product, or a task or a receiver of alerts failed.",
-		Do:       advice.Say("Run the command in the message. The problem ends with the pod's next round."),
+		Do:       advice.Say("Run the command in the message. The problem ends when the pod's next try has succeeded."),
 	})
 
 	PodOutdated = define(Entry{

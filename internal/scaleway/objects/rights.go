@@ -122,3 +122,9 @@ func (e *deniedError) remedy() string {
 	return "give the key's application the permission set ObjectStorageFullAccess in the project (" + e.right + " is missing here), " +
 		"and check that no bucket policy excludes it"
 }
+
+const lacksSet = "lacks the permission set"
+
+// NamesMissingRight reports whether a message is about a right that the API key lacks in the estate's own project. A
+// replica's refusal has other words.
+func NamesMissingRight(message string) bool { return strings.Contains(message, lacksSet) }
