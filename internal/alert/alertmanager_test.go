@@ -114,7 +114,8 @@ func TestAnEstateAndItsRebuildKeepTheirAlertsApart(t *testing.T) {
 		for _, a := range openAt(t, am.URL) {
 			open = append(open, a.Labels["region"])
 		}
-		if slices.Sort(open); !slices.Equal(open, step.open) {
+		slices.Sort(open)
+		if !slices.Equal(open, step.open) {
 			t.Fatalf("after round %d, alerts are open for %q, want %q", i, open, step.open)
 		}
 	}

@@ -18,6 +18,7 @@ func withoutReceivers(whole estate.Whole, e *estate.Estate) ([]byte, error) {
 	if !alerts && !key {
 		return whole.Standalone()
 	}
+	acknowledgeLostHeartbeat(whole.Root, e)
 	needed := rehearsedUses(e).Names()
 	for name := range e.Secrets.Values {
 		if !slices.Contains(needed, name) {
@@ -25,6 +26,15 @@ func withoutReceivers(whole estate.Whole, e *estate.Estate) ([]byte, error) {
 		}
 	}
 	return whole.YAML(false)
+}
+
+// acknowledgeLostHeartbeat keeps the copy from warning of a heartbeat that the real file has.
+func acknowledgeLostHeartbeat(root *yaml.Node, e *estate.Estate) {
+	const field = "maintenance.alerts.heartbeat"
+	if e.Maintenance.InCluster && e.Maintenance.Alerts.Heartbeat != "" && !slices.Contains(e.Acknowledged, field) {
+		list := value(root, "acknowledged", yaml.SequenceNode)
+		list.Content = append(list.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: field})
+	}
 }
 
 // rehearsedUses are the references to secrets that withoutReceivers leaves.

@@ -1,6 +1,8 @@
 package rehearsal
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -56,5 +58,30 @@ func TestCopyGivesThePodNoKeyOfTheReplica(t *testing.T) {
 	copied, err := withoutReceivers(estate.Whole{Root: file.Content[0]}, e)
 	if err != nil || strings.Contains(string(copied), "KEY") || !strings.Contains(string(copied), "every: 1m") {
 		t.Errorf("%v:\n%s", err, copied)
+	}
+}
+
+func TestCopyDoesNotWarnOfItsRemovedHeartbeat(t *testing.T) {
+	dir := t.TempDir()
+	text, err := os.ReadFile("../estate/testdata/valid/minimal.yaml")
+	text = append(text, "maintenance: {inCluster: true, alerts: {heartbeat: 'https://beats.example.org/x'}}\n"...)
+	if err := errors.Join(err, writeFile(filepath.Join(dir, estate.FileName), text)); err != nil {
+		t.Fatal(err)
+	}
+
+	e, err := estate.Load(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := Build(e, filepath.Join(dir, "stage"), time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if e, err = estate.Load(s.Env); err != nil {
+		t.Fatal(err)
+	}
+	if said := fmt.Sprint(e.Warnings(), e.VagueEntries()); strings.Contains(said, "heartbeat") {
+		t.Error(said)
 	}
 }

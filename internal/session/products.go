@@ -63,7 +63,8 @@ func (v *Survey) LeftOut(step blueprint.Step) error {
 		return nil
 	}
 
-	switch unread := v.Inventory.LeftOut; {
+	unread := v.Inventory.LeftOut
+	switch {
 	case blueprint.IsMaintainPod(step) && v.Estate.PushesPodImage():
 		return unread[scaleway.Registries]
 	case step.ID == blueprint.ID(blueprint.KindAddOn, estate.TenantsName) && scaleway.Databases.UsedBy(v.Estate):

@@ -88,7 +88,8 @@ func runTasks(
 		productErr = r.Status.ProductErr
 		r.Origins.Unchecked = r.Status.Unchecked
 		r.Task = ""
-		for _, text := range slices.Concat(r.Status.Applications.Notes, r.Status.UnmeasuredClaims(), r.Status.UnusedProducts) {
+		notes := slices.Concat(r.Status.Applications.Notes, r.Status.UnmeasuredClaims(), r.Status.UnusedProducts)
+		for _, text := range notes {
 			r.Note(text)
 		}
 	}

@@ -29,7 +29,8 @@ func unread(r *round.Round, err error) status.Reading {
 
 	why, _ := outcome.Explain(err)
 	seen := status.Unread(r.Estate.Name, errors.New(why))
-	switch p := &seen.Causes[0]; {
+	p := &seen.Causes[0]
+	switch {
 	case lacksRight(err):
 		p.Advice = incluster.GrantRights.Advice()
 	case api.KeyRejected(err):

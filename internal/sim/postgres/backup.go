@@ -36,7 +36,7 @@ func (s *Servers) client(id, database string, input []byte, program string, args
 	if one == nil || s.opt.Programs == "" {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(one.ctx, patience)
+	ctx, cancel := context.WithTimeout(one.ctx, 10*patience) // a dump of a gigabyte takes minutes
 	defer cancel()
 	if _, err := one.ready(ctx); err != nil {
 		return nil, err
