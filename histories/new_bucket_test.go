@@ -67,5 +67,8 @@ func TestABucketWithoutBackupsCanBeRenamed(t *testing.T) {
 	withEstate(t, func(_ *testing.T, c checkout) {
 		c.edit("staging-own", "staging-new")
 		c.run(0, "up --yes")
+
+		c.edit("kind: Estate", "kind: Estate\nprotected: true")
+		c.run(2, "plan --exit-code", "up changes only the settings of the estate's bucket")
 	})
 }

@@ -33,14 +33,16 @@ const (
 
 // outageCommands need some products. A restore has to bring a store back, and to leave it alone if it fails.
 var outageCommands = []struct {
-	line, needs, withDumps string
-	store                  ledger.Store
+	line, needs, withServices string
+	store                     ledger.Store
 }{
-	{"kubeconfig", wayToNodes, "", ""}, // it finds the cluster as door does, whose ports cannot open in fake time
+	{"kubeconfig", wayToNodes, "", ""}, // it finds the cluster as door does, which has the scene door-outages
 	{"maintain", wayToNodes + "block lb staging-own iam secret-manager", "rdb domain registry", ""},
 	{"backup create", wayToNodes + "block staging-own", "rdb", ""},
 	{"restore --namespace shop --point POINT", wayToNodes + "block staging-own", "", ledger.VolumeB},
 	{"restore --namespace shop --claim " + claimOf(ledger.VolumeA) + " --point POINT", wayToNodes + "block staging-own", "", ledger.VolumeA},
+	{"restore --from replica --namespace shop --claim " + claimOf(ledger.VolumeA) + " --point POINT",
+		wayToNodes + "block staging-own", "", ledger.VolumeA},
 	{"restore --database app --point POINT", "block staging-own", "rdb", ledger.Database},
 	{"restore --point POINT", wayToNodes + "block lb staging-own secret-manager", "rdb", ledger.VolumeA},
 	{"restore --snapshot POINT", wayToNodes + "block lb staging-own secret-manager", "", ledger.Etcd},
@@ -61,8 +63,8 @@ func (c checkout) failProduct(product, rule string) {
 // The cluster tier plays a few rows, and the soak tier the whole table.
 func TestOnlyCommandsThatNeedAProductFailWithIt(t *testing.T) {
 	sample := []string{"plain/rdb/503", "services/rdb/403", "services/registry/silence"}
-	files := map[string]string{"plain": "{backup: {postgres: null, copies: null}, services: null}",
-		"services": "{backup: {copies: null}, services: {registry: {name: shop-images}}, dns: {zone: example.org, api: api}}"}
+	files := map[string]string{"plain": "{backup: {postgres: null}, services: null}",
+		"services": "{services: {registry: {name: shop-images}}, dns: {zone: example.org, api: api}}"}
 
 	for file, patch := range files {
 		for product := range strings.FieldsSeq(allProducts) {
@@ -89,7 +91,7 @@ func (c checkout) playOutage(product, rule string, hasServices bool) {
 	for _, command := range outageCommands {
 		needs := strings.Fields(command.needs)
 		if hasServices {
-			needs = append(needs, strings.Fields(command.withDumps)...)
+			needs = append(needs, strings.Fields(command.withServices)...)
 		} else if command.store == ledger.Database {
 			continue
 		}
@@ -98,6 +100,9 @@ func (c checkout) playOutage(product, rule string, hasServices bool) {
 		if command.store != "" {
 			args[slices.Index(args, "POINT")] = c.damage(command.store)
 			args = append(args, "--yes", "--confirm", estateName)
+		}
+		if slices.Contains(args, "replica") {
+			c.run(0, "backup copy")
 		}
 		before := read(command.store)
 

@@ -33,6 +33,7 @@ func (c checkout) lease() (l coordination.Lease) {
 
 func TestRoundsGoOnDuringADumpOfHours(t *testing.T) {
 	withPatchedEstate(t, "", true, func(t *testing.T, c checkout) {
+		c.run(0, "cost", "at least 133 min to copy 100 GB through the gateway VPC-GW-S")
 		c.write("saved")
 		c.fault(`http: [{method: GET, path: "/rdb/v1/regions/*/backups/*", status: 200, body: {status: creating}}]`)
 
