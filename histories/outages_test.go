@@ -62,7 +62,7 @@ func (c checkout) failProduct(product, rule string) {
 
 // The cluster tier plays a few rows, and the soak tier the whole table.
 func TestOnlyCommandsThatNeedAProductFailWithIt(t *testing.T) {
-	sample := []string{"plain/rdb/503", "services/rdb/403", "services/registry/silence"}
+	sample := []string{"plain/rdb/503", "plain/secret-manager/403", "services/rdb/403", "services/registry/silence"}
 	files := map[string]string{"plain": "{backup: {postgres: null}, services: null}",
 		"services": "{services: {registry: {name: shop-images}}, dns: {zone: example.org, api: api}}"}
 

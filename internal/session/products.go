@@ -1,12 +1,15 @@
 package session
 
 import (
+	"context"
+	"maps"
 	"slices"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
 )
 
 // Purpose decides which of Scaleway's products a survey needs.
@@ -92,4 +95,21 @@ func (s *Session) warnOfUnreadProducts(inv *scaleway.Inventory, purpose Purpose)
 			s.Notice("going on without " + p.Title() + ": " + why)
 		}
 	}
+}
+
+// checkKeysForRestore fails if a restore may not read the API keys of the add-ons. Their own check would come only
+// after the reset of the control plane. A restore can do without the pod's key.
+func (s *Session) checkKeysForRestore(ctx context.Context, r Request) error {
+	if r.Recovery == nil {
+		return nil
+	}
+
+	e := s.meant()
+	secrets := e.KeySecrets()
+	for _, program := range slices.Sorted(maps.Keys(secrets)) {
+		if _, err := s.Key(ctx, program, secrets[program]); api.Forbidden(err) && program != estate.MaintainName {
+			return err
+		}
+	}
+	return nil
 }

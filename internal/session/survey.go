@@ -332,6 +332,9 @@ func (s *Session) read(ctx context.Context, r Request) (*Survey, error) {
 	if err = s.afterReading(ctx, inv, err); err != nil {
 		return nil, err
 	}
+	if err := s.checkKeysForRestore(ctx, r); err != nil {
+		return nil, err
+	}
 	s.warnOfUnreadProducts(inv, r.Purpose)
 	cloud.LearnTypes(ctx, inv)
 	return s.Around(inv, r)
