@@ -53,6 +53,8 @@ func (m machineState) kubernetes() string {
 	return image[strings.LastIndex(image, ":")+1:]
 }
 
+func (m machineState) bootID() string { return fmt.Sprint(m.boots, m.on) }
+
 func (c controllers) registerNodes() {
 	for _, m := range c.machines() {
 		if c.objects["nodes/"+m.Name] == nil {
@@ -62,7 +64,7 @@ func (c controllers) registerNodes() {
 			c.put(object(`{"apiVersion": "v1", "kind": "Node", "metadata": {"name": %q}}`, m.Name))
 		}
 		node := c.objects["nodes/"+m.Name]
-		if boot := fmt.Sprint(m.boots, m.on); field(node, "status", "nodeInfo", "bootID") != boot {
+		if boot := m.bootID(); field(node, "status", "nodeInfo", "bootID") != boot {
 			c.patch(node, `{"status": {"nodeInfo": {"bootID": %q, "kubeletVersion": %q},
 				"addresses": [{"type": "InternalIP", "address": %q}],
 				"conditions": [{"type": "Ready", "status": %q, "lastTransitionTime": %q}]}}`, boot, c.running(true).kubernetes(),

@@ -197,7 +197,7 @@ func (n *node) Read(in *machine.ReadRequest, stream machine.MachineService_ReadS
 	if path.Base(in.Path) != "boot_id" {
 		return fmt.Errorf("stat %s: no such file or directory", in.Path)
 	}
-	return stream.Send(&common.Data{Bytes: fmt.Append(nil, n.now().boots)})
+	return stream.Send(&common.Data{Bytes: []byte(n.now().bootID())})
 }
 
 func (n *node) ServiceList(context.Context, *emptypb.Empty) (*machine.ServiceListResponse, error) {

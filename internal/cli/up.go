@@ -100,7 +100,7 @@ const (
 func (a *app) planCommand() *cobra.Command {
 	var exitCode bool
 	var base string
-	var data []string
+	var o up.Options
 	cmd := env(&cobra.Command{
 		Use:   "plan ENV",
 		Short: "Show what up would do, why, and what each step disrupts",
@@ -118,7 +118,7 @@ With a reader's credentials, plan names what it could not compare, and has no ID
   bastide plan envs/staging --output markdown --report plan.html`,
 		RunE: a.with(session.Config{Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
 			debug.SetGCPercent(gcPercent)
-			p, err := up.Plan(ctx, s, base, data)
+			p, err := up.Plan(ctx, s, base, o)
 			if err == nil && exitCode && (!p.Empty() || p.Held || p.ChangesBucket) {
 				return exit(outcome.Changes)
 			}
@@ -128,7 +128,9 @@ With a reader's credentials, plan names what it could not compare, and has no ID
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
 	cmd.Flags().StringVar(&base, "base", "",
 		"for a reader: a copy of the environment before the change, to show how machine configurations change")
-	cmd.Flags().StringSliceVar(&data, "delete-data", nil, "show the plan of up --delete-data with these classes")
+	cmd.Flags().StringSliceVar(&o.DeleteData, "delete-data", nil, "show the plan of up --delete-data with these classes")
+	cmd.Flags().BoolVar(&o.NewCluster, "new-cluster", false, "show the plan of up --new-cluster")
+	skips(cmd, &o.SkipChecks, operation.DrainChecks())
 	completes(cmd, "delete-data", up.DataClasses...)
 	return a.reports(a.plans(a.readmits(cmd)))
 }

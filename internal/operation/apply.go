@@ -53,6 +53,7 @@ func (s Env) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) e
 	}
 	if v.Cluster != nil {
 		v.Cluster.Expect(p)
+		v.Cluster.Drainer.Expect(p, v.SkipChecks)
 	}
 	p, err := s.root(ctx, v.Survey, p)
 	if err != nil {

@@ -2,7 +2,6 @@ package operation
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -26,39 +25,37 @@ import (
 )
 
 // Obstacles lists all that stands in the way of a plan. It only reads.
-func (s Env) Obstacles(ctx context.Context, v *session.Survey, p plan.Plan) preflight.List {
+func (s Env) Obstacles(ctx context.Context, v *Survey, p plan.Plan) preflight.List {
 	return append(preflight.Run(ctx, s.preflightInput(v, p)), v.SecretProblems(p, true)...)
 }
 
 // Preflight refuses a plan with all that stands in its way, before anything is bought or deleted.
 func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
-	in := s.preflightInput(v.Survey, p)
+	in := s.preflightInput(v, p)
 	withoutImage := in
 	withoutImage.Image = nil // Images.Ask checks it below, and only if all else is right: it registers the image
 	found := append(preflight.Run(ctx, withoutImage), v.SecretProblems(p, false)...)
 	s.Warn(found.Warnings(false))
 	if found.Err() != nil {
-		err := append(found, preflight.Image(ctx, in)...).Err()
-		if v.Cluster != nil && v.NoAccess == nil {
-			err = errors.Join(err, v.Cluster.Upgradable(ctx, p, v.SkipChecks))
-		}
-		return err
+		return append(found, preflight.Image(ctx, in)...).Err()
 	}
+
 	if _, err := s.Bundle(); err != nil {
 		return err
 	}
-	if err := v.Images.Ask(ctx, factoryQuestion(v.Survey, p)); err != nil || v.Cluster == nil {
-		return err
-	}
-	return errors.Join(v.Cluster.Upgradable(ctx, p, v.SkipChecks), v.Cluster.Healthy(ctx, v.Planned))
+	return v.Images.Ask(ctx, factoryQuestion(v.Survey, p))
 }
 
-func (s Env) preflightInput(v *session.Survey, p plan.Plan) preflight.Input {
+func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 	in := preflight.Input{Estate: v.Estate, Plan: p, Live: v.Live, Inventory: v.Inventory, Cloud: v.Cloud, API: s.API(),
 		Ahead: s.Clock.Ahead(), Undecided: v.Undecided, Bundle: s.hasBundle, Key: s.Key, LookupEnv: s.Config().LookupEnv,
 		PodImage: v.Installer.Check, Restoring: v.Request.Recovery != nil,
 		Replica: func() error { return secrets.CheckReplica(s.Session) },
-		Image:   func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v, p)) }}
+		Image:   func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v.Survey, p)) }}
+	if v.Cluster != nil && v.NoAccess == nil {
+		in.Drains = func(ctx context.Context) error { return v.Cluster.Upgradable(ctx, p, v.SkipChecks) }
+		in.Health = func(ctx context.Context) error { return v.Cluster.Healthy(ctx, v.Planned) }
+	}
 	if v.Reader != nil { // up runs elsewhere, with other keys
 		in.Bundle, in.Replica = nil, nil
 	}
@@ -74,7 +71,7 @@ func (s Env) PodRights(ctx context.Context, v *Survey) []string {
 	if !s.Estate.Maintenance.InCluster {
 		return nil
 	}
-	return preflight.PodRights(ctx, s.preflightInput(v.Survey, v.Planned))
+	return preflight.PodRights(ctx, s.preflightInput(v, v.Planned))
 }
 
 func (s Env) hasBundle() error {

@@ -7,10 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
-	"bastide/internal/edge"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
@@ -84,16 +82,24 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	if err != nil {
 		return nil, err
 	}
-	if at := v.Inventory.Expires; r.Expires.IsZero() && !at.IsZero() && time.Now().After(at) {
-		return nil, outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime),
-			"`bastide destroy --expired` can delete it at any time",
-			advice.Sayf("keep it with %s, or delete it with %s", advice.Up("--ttl", "4h"),
-				advice.Bastide("destroy", advice.Env)))
+	if err := RefuseExpired(v); err != nil && r.Expires.IsZero() {
+		return nil, err
 	}
 	c.Last = v
 	v.SkipChecks = c.Skip
 	v.Copies, err = c.Target.Copies(ctx)
 	return v, err
+}
+
+// RefuseExpired refuses to change an estate after its deadline.
+func RefuseExpired(v *Survey) error {
+	if at := v.Inventory.Expires; !at.IsZero() && time.Now().After(at) {
+		return outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime),
+			"`bastide destroy --expired` can delete it at any time",
+			advice.Sayf("keep it with %s, or delete it with %s", advice.Up("--ttl", "4h"),
+				advice.Bastide("destroy", advice.Env)))
+	}
+	return nil
 }
 
 // Propose is the usual proposal for a part of a survey's plan.
@@ -228,6 +234,19 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 	return v.Cluster.AwaitReplaced(ctx)
 }
 
+// ErrEmptyCluster is the cause of the refusal to begin a new cluster in place of one that can be restored.
+var ErrEmptyCluster = errors.New("there are etcd snapshots of an earlier cluster")
+
+// RefuseEmptyCluster returns what up says to a plan that begins etcd, unless up would first start servers to see what
+// their disks contain.
+func (c *Converger) RefuseEmptyCluster(ctx context.Context, v *Survey) error {
+	p := v.Planned
+	if p.EtcdAwaitsServers() || p.Revives() || (v.Undecided && !p.Machines().Empty()) {
+		return nil
+	}
+	return c.mayBegin(ctx, p)
+}
+
 // mayBegin refuses an empty cluster in place of one that can be restored: all control plane nodes may be lost,
 // or a restore was interrupted.
 func (c *Converger) mayBegin(ctx context.Context, p plan.Plan) error {
@@ -242,70 +261,7 @@ func (c *Converger) mayBegin(ctx context.Context, p plan.Plan) error {
 		fmt.Sprintf("the estate's bucket has snapshots of an earlier one, the newest of %s",
 			all[len(all)-1].Taken.Local().Format(time.DateTime)),
 		advice.Sayf("bring it back with `%s`; if you want an empty one, add --new-cluster",
-			advice.Bastide("restore", advice.Env)))
-}
-
-// Result is the state of the running nodes after a change.
-type Result struct {
-	Estate  string
-	Checks  []talos.Check
-	Pending []string // what the user still has to do
-	Skipped []string // work of the command that was left out; Pending has these lines too
-	Reached string   // the versions that the nodes run after an upgrade
-}
-
-// Failed are the checks that did not pass.
-func (r Result) Failed() []talos.Check { return talos.Failed(r.Checks) }
-
-// Sentence sums up a result without a failed check.
-func (r Result) Sentence() string {
-	passed := slices.DeleteFunc(slices.Clone(r.Checks), func(c talos.Check) bool { return !c.OK })
-	text := fmt.Sprintf("%s is up: %d checks on the running nodes passed", r.Estate, len(passed))
-	if len(r.Skipped) > 0 {
-		text = r.Estate + ` is up, but work was left out (see "for you to complete")`
-	}
-	if r.Reached != "" {
-		text += "; it runs " + r.Reached
-	}
-	return text
-}
-
-// Finish checks the running nodes, unless the run failed.
-func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
-	if failure != nil {
-		if len(c.told) > 0 { // those steps are done, so no later plan says it again
-			c.User.Notice("for you to complete:\n  " + strings.Join(c.told, "\n  "))
-		}
-		return Result{}, failure
-	}
-	unserved := sync.OnceValue(func() []string {
-		lines := edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.HostCheck()))
-		if c.Last.Estate.Edge.Serves() {
-			lines = append(lines, edge.UnservedIngresses(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.Estate)...)
-		}
-		return lines
-	})
-	if c.Last.Cluster != nil && !c.Last.Locked { // nothing restarts, so it need not wait for the checks
-		go unserved()
-	}
-	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
-	if cluster := c.Last.Cluster; cluster != nil {
-		r.Skipped = slices.Concat(c.kept, c.Last.Held, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades))
-		r.Pending = append(r.Pending, unserved()...)
-	}
-	for _, name := range c.unchecked {
-		r.Skipped = append(r.Skipped, "the check "+name+" was skipped")
-	}
-	r.Skipped = slices.Compact(slices.Sorted(slices.Values(r.Skipped)))
-	if c.Upgrades {
-		r.Reached = talos.Reached(r.Checks)
-	}
-	for _, line := range slices.Concat(r.Skipped, c.told) {
-		if !slices.Contains(r.Pending, line) {
-			r.Pending = append(r.Pending, line)
-		}
-	}
-	return r, ctx.Err() // if the run was stopped, the checks failed for that reason alone
+			advice.Bastide("restore", advice.Env))).Because(ErrEmptyCluster)
 }
 
 // Begins says whether a plan starts etcd.

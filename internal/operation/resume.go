@@ -7,10 +7,11 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/talos"
 	"bastide/internal/talos/reach"
+	"bastide/internal/workload"
 )
 
 // DrainChecks are the checks that a user can skip in a command that drains nodes.
-func DrainChecks() []string { return []string{talos.BudgetsCheck} }
+func DrainChecks() []string { return []string{talos.BudgetsCheck, workload.PlacementCheck} }
 
 // zeros are the 0m0s of 4h0m0s.
 var zeros = regexp.MustCompile(`([hm])(0m)?0s$`)

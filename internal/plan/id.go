@@ -16,7 +16,9 @@ func (p Plan) ID() string {
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %q\n", p.Estate, p.Place)
+	var stranded []string
 	for _, a := range p.Actions {
+		stranded = append(stranded, a.Stranded...)
 		switch a.Op {
 		case Refuse, Unknown:
 			return ""
@@ -27,8 +29,9 @@ func (p Plan) ID() string {
 			}
 		}
 	}
-	for _, rule := range p.Lowered {
-		_, _ = fmt.Fprintf(h, "%q\n", rule)
+	slices.Sort(stranded) // it does not matter on which of the nodes they run
+	for _, text := range slices.Concat(p.Lowered, slices.Compact(stranded)) {
+		_, _ = fmt.Fprintf(h, "%q\n", text)
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:10])
 }

@@ -51,6 +51,7 @@ type Action struct {
 	Detail     []string        // the difference in lines, where Changes cannot show it
 	Objects    Objects         // of an add-on: what the lines of Detail are about
 	Losses     []Loss          // what Detail names as lost
+	Stranded   []string        // of a removal: the workloads that Detail names as left without a node
 	Grant      string          // the rights that it gives, and to whom
 	Stale      []string        // workloads that have read a secret which it changes, and how to restart them
 	Existing   blueprint.AddOn // of an add-on that is updated: what the cluster has

@@ -9,12 +9,13 @@ import (
 
 // Stake is what a step takes away from the cluster, or gives to a person.
 type Stake struct {
-	Detail  []string      // what is lost, and what the step waits for
-	Losses  []Loss        // the losses among these lines
-	Grant   string        // the rights that the step gives, and to whom
-	Stale   []string      // workloads that have read a secret which the step changes
-	Refusal string        // why the step must not take it; empty if it may
-	Remedy  advice.Advice // what a person can do about the refusal
+	Detail   []string      // what is lost, and what the step waits for
+	Losses   []Loss        // the losses among these lines
+	Stranded []string      // the workloads that these lines name as left without a node by a deletion
+	Grant    string        // the rights that the step gives, and to whom
+	Stale    []string      // workloads that have read a secret which the step changes
+	Refusal  string        // why the step must not take it; empty if it may
+	Remedy   advice.Advice // what a person can do about the refusal
 }
 
 // Loss is something that a step destroys, for the summary above the question. That summary does not read Detail, so
@@ -28,6 +29,7 @@ type Loss struct {
 func Join(stakes ...Stake) (all Stake) {
 	for _, s := range stakes {
 		all.Detail = append(all.Detail, s.Detail...)
+		all.Stranded = append(all.Stranded, s.Stranded...)
 		all.Losses = append(all.Losses, s.Losses...)
 	}
 	return all
@@ -55,6 +57,7 @@ func (p *Plan) addStakes(live Live) {
 		}
 		a.Detail = slices.Concat(a.Detail, stake.Detail)
 		a.Losses = slices.Concat(a.Losses, stake.Losses)
+		a.Stranded = stake.Stranded
 		a.Grant = stake.Grant
 		a.Stale = stake.Stale
 		if stake.Refusal != "" {

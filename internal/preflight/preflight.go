@@ -40,6 +40,8 @@ type Input struct {
 	Bundle  func() error
 	Replica func() error
 	Image   func(context.Context) error
+	Drains  func(context.Context) error // what would stop a drain or an upgrade
+	Health  func(context.Context) error // the health checks of the file
 	// PodImage says why this machine cannot make the image for maintain, and whether that stops the plan.
 	PodImage func(plan.Plan) (blocks bool, err error)
 	// Key reads the stored key of a program in the cluster.
@@ -70,6 +72,7 @@ var checks = []check{
 	{problem.SecretWithoutValue, checkPodReceivers},
 	{problem.NoFittingSSHKey, checkSSHKey},
 	{problem.ClockWrong, checkClock},
+	{problem.DrainBlocked, checkDrains},
 }
 
 // Run makes all checks side by side.
@@ -140,6 +143,13 @@ func checkImage(ctx context.Context, in Input) List {
 		return nil
 	}
 	return From(in.Image(ctx))
+}
+
+func checkDrains(ctx context.Context, in Input) List {
+	if in.Drains == nil {
+		return nil
+	}
+	return append(From(in.Drains(ctx)), From(in.Health(ctx))...)
 }
 
 func checkSnapshot(ctx context.Context, in Input) List {

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/health"
 	"bastide/internal/talos/reach"
+	"bastide/internal/workload"
 )
 
 // comeback is the return of a changed node.
@@ -19,6 +20,7 @@ type comeback struct {
 	before  etcd.Health
 	arrived func(context.Context) string // why it does not run as changed yet; empty when it does
 	failed  func(health.Ailment) error
+	pods    workload.Vacancy // optional
 }
 
 // waitRecovered waits until a changed node works again, and for as long as the load balancer needs to
@@ -63,11 +65,15 @@ func (c *Cluster) returned(ctx context.Context, b comeback) health.Ailment {
 	if why := b.arrived(ctx); why != "" {
 		return health.Ailment{Why: why}
 	}
+	cordoned := b.pods.UncordonRebooted(ctx)
 	if b.node.Role == estate.RoleControlPlane && !b.before.Bootstrapped() {
 		return health.Ailment{}
 	}
 	if a := c.examined(ctx, b.node); !a.Well() {
 		return a
+	}
+	if cordoned != nil { // only now, because a broken kubelet or API server would be the cause
+		return health.Ailment{Why: cordoned.Error()}
 	}
 	if b.node.Role != estate.RoleControlPlane {
 		return health.Ailment{}

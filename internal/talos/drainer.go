@@ -27,6 +27,7 @@ func (c *Cluster) newDrainer() *workload.Drainer {
 			Silence: l.Silence, Pauses: poll.Pauses{Min: l.Poll, Max: l.MaxPoll}},
 		Command:   c.Reach.Command,
 		Restoring: c.recovery != nil,
+		BootID:    c.bootOf,
 		Warn:      c.tell,
 	}
 }
@@ -80,5 +81,5 @@ func (c *Cluster) shutBudgets(ctx context.Context, p plan.Plan) ([]string, error
 	if len(nodes) == 0 && !upgrades(p) { // the plan may be the repair of the API
 		return nil, nil
 	}
-	return c.Drainer.BlockingBudgets(ctx, nodes)
+	return c.Drainer.BlockingBudgets(ctx, p, nodes)
 }

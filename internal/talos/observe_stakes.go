@@ -32,6 +32,7 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 			live.Stakes[a.Step.ID] = plan.Stake{Detail: c.Drainer.HealthLines()}
 		}
 	}
+	scope := c.Drainer.ScopeOf(p)
 	actions := slices.DeleteFunc(p.Actions, func(a plan.Action) bool { return workload.ImpactOf(a, cloud.Renewed) == 0 })
 	if len(actions) == 0 || !seen.health.Bootstrapped() {
 		return
@@ -52,6 +53,7 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 		}
 	}
 	for i, a := range actions {
+		held[i].Scope = scope
 		stake := plan.Join(held[i].Losses(), plan.Lines(c.Edge.Consequences(a.Step.Node, gone...)), live.Stakes[a.Step.ID])
 		stake.Refusal = held[i].refusal
 		stake.Remedy = held[i].remedy

@@ -84,16 +84,7 @@ func (o outage) disturb(ctx context.Context, before etcd.Health) (err error) {
 	if err := o.change(); err != nil {
 		return errors.Join(err, o.rotate(ctx, before, true), pods.Uncordon(ctx))
 	}
-	back := comeback{node: o.node, before: before, failed: o.lost, arrived: func(ctx context.Context) string {
-		if why := o.arrived(ctx); why != "" {
-			return why
-		}
-		if err := pods.Uncordon(ctx); err != nil { // its own API server may be the only one
-			return err.Error()
-		}
-		return ""
-	}}
-	err = o.wait(ctx, back)
+	err = o.wait(ctx, comeback{node: o.node, before: before, failed: o.lost, arrived: o.arrived, pods: *pods})
 	if err == nil && o.confirm != nil {
 		err = o.confirm()
 	}

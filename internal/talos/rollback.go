@@ -12,7 +12,6 @@ import (
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/health"
 	"bastide/internal/talos/reach"
-	"bastide/internal/workload"
 )
 
 // RollBack moves the node's pods away, boots its older system, and waits until it works with that.
@@ -107,7 +106,7 @@ func (b *rollingBack) arrived(ctx context.Context) string {
 		return err.Error()
 	}
 	defer api.Close()
-	err = workload.Uncordon(ctx, api, b.node.Name)
+	err = b.c.Drainer.Uncordon(ctx, api, b.node.Name)
 	if err != nil {
 		return "Kubernetes API: " + err.Error()
 	}

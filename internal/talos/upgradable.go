@@ -17,6 +17,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
+	"bastide/internal/workload"
 )
 
 // upgradeChecks find what would make an upgrade or a drain fail, or would break workloads. Each returns what is
@@ -33,7 +34,7 @@ var upgradeChecks = []struct {
 	{"disk-space", newVersion, (*Cluster).fullDisks},
 }
 
-// BudgetsCheck is the only check that also concerns other commands than upgrade.
+// BudgetsCheck is the only one of these that also concerns other commands than upgrade.
 const BudgetsCheck = "disruption-budgets"
 
 func updates(kinds ...blueprint.Kind) func(plan.Action) bool {
@@ -50,7 +51,7 @@ func UpgradeChecks() []string {
 	for _, c := range upgradeChecks {
 		out = append(out, c.name)
 	}
-	return append(out, imagesCheck)
+	return append(out, imagesCheck, workload.PlacementCheck)
 }
 
 // Skipped are those of some checks that a plan would have had.

@@ -17,6 +17,7 @@ const (
 	restarts  = "restarts:"
 	moves     = "drains:"
 	reboots   = "reboots:"
+	stops     = "stops:"
 	grants    = "grants:"
 	retains   = "retains:"
 	deletes   = "deletes:"
@@ -119,6 +120,9 @@ func (s *stakes) deleted(a plan.Action) bool {
 
 // lost adds what the details of an action name as lost or deleted.
 func (s *stakes) lost(a plan.Action) {
+	for _, name := range a.Stranded {
+		s.add(stops, "pods of", name)
+	}
 	for _, loss := range a.Losses {
 		s.add(loses, loss.What, cmp.Or(strings.Join(loss.Nodes, ", "), a.Step.Name))
 	}
@@ -159,7 +163,7 @@ func (t *text) stakes(p plan.Plan) string {
 	for _, grant := range p.Grants() {
 		all.add(grants, grant, "")
 	}
-	for _, heading := range []string{briefly, restarts, moves, reboots, grants, retains, deletes, loses} {
+	for _, heading := range []string{briefly, restarts, moves, reboots, stops, grants, retains, deletes, loses} {
 		var parts []string
 		for _, s := range all {
 			if s.heading == heading {

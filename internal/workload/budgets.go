@@ -107,7 +107,7 @@ func (dr *Drainer) EmptiedBy(p plan.Plan, known []kube.Node) map[string]int {
 }
 
 // BlockingBudgets names the budgets that would stop the drain of the nodes that EmptiedBy has returned.
-func (dr *Drainer) BlockingBudgets(ctx context.Context, nodes map[string]int) ([]string, error) {
+func (dr *Drainer) BlockingBudgets(ctx context.Context, p plan.Plan, nodes map[string]int) ([]string, error) {
 	api, err := dr.Connect()
 	if err != nil {
 		return nil, err
@@ -117,7 +117,23 @@ func (dr *Drainer) BlockingBudgets(ctx context.Context, nodes map[string]int) ([
 	if err != nil {
 		return nil, err
 	}
+
+	state.budgets = slices.DeleteFunc(state.budgets, func(b disruptionBudget) bool { return b.deletedBeforeDrains(p) })
 	return dr.blockingBudgets(state, nodes), nil
+}
+
+// deletedBeforeDrains reports whether a plan deletes the budget in time. Add-ons change after the reboots of nodes, and
+// before their removal.
+func (b disruptionBudget) deletedBeforeDrains(p plan.Plan) (deleted bool) {
+	for _, a := range p.Actions {
+		if a.Drains() && a.Op != plan.Delete {
+			return false
+		}
+		for _, o := range a.Objects {
+			deleted = deleted || (o.Op == plan.ObjectDeleted && o.Name == "PodDisruptionBudget "+b.String())
+		}
+	}
+	return deleted
 }
 
 // blockingBudgets names the budgets because of which a pod could never leave one of the nodes. It only warns of those

@@ -24,7 +24,9 @@ type workload struct {
 	Name       string `json:"name"`
 }
 
-func (w workload) String() string { return w.Kind + " " + w.Namespace + "/" + w.Name }
+func (w workload) String() string { return w.Kind + " " + w.path() }
+
+func (w workload) path() string { return w.Namespace + "/" + w.Name }
 
 // workloadOf finds the workload of a pod. A pod that ends by itself, as that of a Job, has none.
 func workloadOf(p pod) (workload, bool) {
@@ -135,7 +137,7 @@ func (s *census) lacks(ctx context.Context, w workload, want int, leaving string
 	return shortage{
 		why: and(fmt.Sprintf("%s has %d of %s ready", w, ready, count(want, "pod")), cause),
 		unplaceable: slices.ContainsFunc(pods, func(p core.Pod) bool {
-			return reason.Unschedulable(p) != "" || p.Spec.NodeName == leaving && leaving != ""
+			return pod{p}.unschedulable() || (p.Spec.NodeName == leaving && leaving != "")
 		}),
 	}, nil
 }

@@ -47,6 +47,7 @@ type Contents struct {
 
 	Disks     Disks
 	Labelling Labelling
+	Scope     Scope // of the whole plan, if it deletes nodes
 
 	PodsErr, VolumesErr, DisksErr error
 

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -75,7 +76,7 @@ func (dr *Drainer) UncordonLeft(ctx context.Context, nodes []kube.Node) error {
 		if _, now := dr.emptied.Load(node); now { // by this run
 			continue
 		}
-		if err := cordon(ctx, api, node, false); err != nil {
+		if err := dr.Uncordon(ctx, api, node); err != nil {
 			return err
 		}
 	}
@@ -125,12 +126,26 @@ func (dr *Drainer) Cordon(ctx context.Context, name string, on bool) error {
 }
 
 // Uncordon lets a node take pods again, if a run of bastide cordoned it.
-func Uncordon(ctx context.Context, api *kube.Client, name string) error {
+func (dr *Drainer) Uncordon(ctx context.Context, api *kube.Client, name string) error {
 	k, _, err := kube.ReadNode(ctx, api, name)
 	if err != nil || !k.CordonedHere() {
 		return err
 	}
-	return cordon(ctx, api, name, false)
+	return dr.uncordon(ctx, api, k)
+}
+
+// ErrStaleStatus means that a node stays cordoned for now, because Kubernetes still has its status from an earlier boot.
+var ErrStaleStatus = errors.New("its kubelet has not reported since the reboot")
+
+// uncordon refuses a stale status, with which the scheduler would fill a smaller server up to its old size. A node that
+// is not Ready gets no pods before its kubelet reports.
+func (dr *Drainer) uncordon(ctx context.Context, api *kube.Client, k kube.Node) error {
+	n, _ := dr.node(k.Name)
+	reported := k.Object.Status.NodeInfo.BootID
+	if k.Ready && reported != "" && reported != dr.BootID(ctx, n) {
+		return fmt.Errorf("%s stays cordoned: %w", k.Name, ErrStaleStatus)
+	}
+	return cordon(ctx, api, k.Name, false)
 }
 
 // AutoscalerRemoves says that the cluster autoscaler has begun to empty a node.

@@ -26,11 +26,16 @@ func (dr *Drainer) Drain(ctx context.Context, api *kube.Client, k kube.Node, say
 	if err := dr.awaitTurn(ctx, api, k, say); err != nil {
 		return err
 	}
+	removal, err := dr.beginRemoval(ctx, api, k)
+	if err != nil {
+		return err
+	}
+
 	defer dr.notes.back(k.Name)
 	if err := dr.empty(ctx, api, k, say); err != nil || !k.Ready { // the pods of a dead node can move only when it is gone
 		return err
 	}
-	return dr.giveBack(ctx, api, k, say, dr.awaitElsewhere(ctx, api, k.Name, say))
+	return dr.giveBack(ctx, api, k, say, dr.awaitElsewhere(ctx, api, k.Name, removal, say))
 }
 
 // empty cordons a node and evicts its pods. It is the part that a reboot and a removal have in common.

@@ -10,9 +10,11 @@
 //     its workloads in a ConfigMap, and evict its pods as PodDisruptionBudgets allow.
 //  3. It waits until the noted workloads are ready again ([Vacancy.AwaitReturn], [Drainer.AwaitReplaced]). If the run
 //     is killed before that, the next one finds the note and waits in its place.
+//  4. It names those that are left without a node ([Drainer.Unplaced]).
 package workload
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -34,9 +36,13 @@ type Drainer struct {
 	Restoring    bool              // the run restores a snapshot of etcd, so no drain waits for other workloads
 	Warn         func(text string) // prints a line that stays, unlike the progress of a step
 
+	// BootID asks a node for the ID of its present boot, and returns nothing if it does not answer.
+	BootID func(context.Context, estate.Node) string
+
 	emptied  sync.Map // names of nodes that this run cordoned, and uncordons itself
 	retained sync.Map // UIDs of the deleted claims that this run has warned of
 	notes    noteStore
+	consent  consent
 }
 
 // Limits are the deadlines of the drainer's waits.

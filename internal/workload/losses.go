@@ -85,7 +85,7 @@ func (c Contents) podLosses() plan.Stake {
 			"pods without a controller on"),
 		loss("interrupted before their work is done: the pods", interrupted, "the work of unfinished pods on"),
 		plan.Lines(listLine("no other node can run the pods", pinned)),
-		plan.Lines(listLine("stopped, because no other node can take them now: the pods of", c.stranded())),
+		c.placementStake(),
 	)
 }
 

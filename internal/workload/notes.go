@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -25,7 +26,7 @@ const (
 	notesName     = "bastide-moved"
 	configMapsURI = "/api/v1/namespaces/kube-system/configmaps"
 
-	// noteLifetime is how long a note counts. Later, a missing pod has other reasons than that drain.
+	// noteLifetime is how long runs wait for a note. Later, a missing pod has other reasons than that drain.
 	noteLifetime = 24 * time.Hour
 )
 
@@ -38,12 +39,19 @@ type drainNote struct {
 	Workloads []notedWorkload `json:"workloads"`
 }
 
-// notedWorkload is a workload that had a ready pod on the node.
+// notedWorkload is a workload that had a ready pod on the node, or lost another one in its drain.
 type notedWorkload struct {
 	workload
 	Ready  int `json:"ready"`            // its ready pods on all nodes, before the drain
 	Pinned int `json:"pinned,omitempty"` // those of them that only this node can run
+	Placed int `json:"placed,omitempty"` // its pods with a node, ready or not; only a removal counts them
+
+	Planned bool `json:"planned,omitempty"` // the plan has said that it stops when the node is deleted
+	Forced  bool `json:"forced,omitempty"`  // the user has skipped PlacementCheck
 }
+
+// planned also covers pinned pods, which the plan names by themselves.
+func (m notedWorkload) planned() bool { return m.Planned || m.Pinned > 0 }
 
 // noteStore has the notes that a run knows. The run goes on with them even if the cluster does not store them.
 type noteStore struct {
@@ -92,22 +100,38 @@ func (m *noteStore) read(ctx context.Context, api *kube.Client) (map[string]drai
 	if m.loaded {
 		return maps.Clone(m.notes), nil
 	}
-	var stored core.ConfigMap
-	if err := api.Get(ctx, configMapsURI+"/"+notesName, &stored); err != nil && !apierrors.IsNotFound(err) {
+	stored, err := storedNotes(ctx, api)
+	if err != nil {
 		return nil, err
 	}
 	m.loaded = true
 	if m.notes == nil {
 		m.notes = map[string]drainNote{}
 	}
-	for node, text := range stored.Data {
-		var note drainNote
+	for node, note := range stored {
 		_, newer := m.notes[node]
-		if !newer && json.Unmarshal([]byte(text), &note) == nil && time.Since(note.At) < noteLifetime {
+		if !newer && time.Since(note.At) < noteLifetime {
 			m.notes[node] = note
 		}
 	}
 	return maps.Clone(m.notes), nil
+}
+
+// storedNotes reads the notes of the cluster, whatever their age.
+func storedNotes(ctx context.Context, api *kube.Client) (map[string]drainNote, error) {
+	var stored core.ConfigMap
+	if err := api.Get(ctx, configMapsURI+"/"+notesName, &stored); err != nil && !apierrors.IsNotFound(err) {
+		return nil, err
+	}
+
+	notes := map[string]drainNote{}
+	for node, text := range stored.Data {
+		var note drainNote
+		if json.Unmarshal([]byte(text), &note) == nil {
+			notes[node] = note
+		}
+	}
+	return notes, nil
 }
 
 // write replaces the note about a node. One without workloads is deleted.
@@ -165,15 +189,17 @@ func (dr *Drainer) noteWorkloads(
 		if err != nil {
 			return err
 		}
-		m := notedWorkload{w, counts.ready(all, ""), found[w].Pinned}
+		m := notedWorkload{workload: w, Ready: counts.ready(all, ""), Pinned: found[w].Pinned}
 		if p.pinned(volumes) {
 			m.Pinned++
 		}
-		found[w] = m
+		found[w] = dr.consent.mark(k.Name, m)
 	}
 	for _, old := range notes[k.Name].Workloads { // an earlier drain of this node may have counted more ready pods
-		found[old.workload] = notedWorkload{old.workload, max(old.Ready, found[old.workload].Ready),
-			max(old.Pinned, found[old.workload].Pinned)}
+		m := cmp.Or(found[old.workload], old)
+		m.Ready = max(m.Ready, old.Ready)
+		m.Pinned = max(m.Pinned, old.Pinned)
+		found[old.workload] = m
 	}
 	note := drainNote{At: time.Now().UTC().Truncate(time.Second)}
 	note.Workloads = slices.SortedFunc(maps.Values(found), func(a, b notedWorkload) int {

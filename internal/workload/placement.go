@@ -7,24 +7,47 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
+	"bastide/internal/plan"
 )
 
-// stranded names the applications whose pods no other node takes. It leaves out the pods that are named as pinned,
-// and those of the system, which would bury the others.
+// stranded names the workloads whose pods no other node takes. It leaves out the pods that are named as pinned. If the
+// node comes back, it also leaves out those of the system, which would bury the others.
 func (c Contents) stranded() (names []string) {
-	if !c.Node.Ready { // its pods have stopped already
+	permanent := c.Impact == Deleted && !slices.Contains(c.Scope.Returning, c.Node.Name)
+	if !c.Node.Ready || (permanent && c.Scope.AddsNodes) { // its pods have stopped already, or may fit a new node
 		return nil
 	}
+
+	others := slices.DeleteFunc(slices.Clone(c.others), func(n kube.Node) bool {
+		return c.Impact == Deleted && slices.Contains(c.Scope.Deleted, n.Name)
+	})
 	for _, p := range c.pods {
 		w, has := workloadOf(p)
-		if !has || p.Namespace == "kube-system" || p.stays() || p.finished() || c.Evicts && p.pinned(c.volumes) {
-			continue
-		}
-		if name := w.Namespace + "/" + w.Name; !slices.ContainsFunc(c.others, p.fits) && !slices.Contains(names, name) {
-			names = append(names, name)
+		leftOut := (p.Namespace == "kube-system" && !permanent) || (c.Evicts && p.pinned(c.volumes))
+		if has && !leftOut && !p.stays() && !p.finished() && !slices.ContainsFunc(others, p.fits) {
+			names = append(names, w.path())
 		}
 	}
-	return names
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// placementStake says which pods lose their place to run.
+func (c Contents) placementStake() plan.Stake {
+	names := c.stranded()
+	stake := plan.Lines(listLine("stopped, because no other node can take them now: the pods of", names))
+	if c.Impact == Deleted {
+		stake.Stranded = names
+	}
+
+	mayWait := func(p pod) bool {
+		w, has := workloadOf(p)
+		return has && !p.stays() && p.Namespace != "kube-system" && !slices.Contains(names, w.path())
+	}
+	if c.Node.Ready && slices.Contains(c.Scope.Returning, c.Node.Name) && slices.ContainsFunc(c.pods, mayWait) {
+		stake.Detail = append(stake.Detail, "pods that find no room elsewhere wait for the new node")
+	}
+	return stake
 }
 
 // fits says that a node's state, labels and taints admit the pod. It does not consider free resources or other pods.

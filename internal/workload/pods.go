@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
 )
 
@@ -29,6 +30,16 @@ func (p pod) controller() string {
 
 func (p pod) finished() bool {
 	return p.Status.Phase == core.PodSucceeded || p.Status.Phase == core.PodFailed
+}
+
+// placed reports whether a pod has a node, and is not ending.
+func (p pod) placed() bool {
+	return p.Spec.NodeName != "" && !p.finished() && p.DeletionTimestamp == nil
+}
+
+// unschedulable reports whether the scheduler has found no node for a pod, not even by preemption.
+func (p pod) unschedulable() bool {
+	return reason.Unschedulable(p.Pod) != "" && p.Status.NominatedNodeName == "" && p.DeletionTimestamp == nil
 }
 
 // stays says that a pod belongs to its node, as a DaemonSet's does: it would return after an

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"errors"
 
 	core "k8s.io/api/core/v1"
 
@@ -45,7 +46,8 @@ func (dr *Drainer) uncordonBeforeTurn(ctx context.Context, api *kube.Client) err
 		if !inFile || byThisRun || !kube.NodeOf(item).CordonedHere() {
 			continue
 		}
-		if err := cordon(ctx, api, item.Name, false); err != nil {
+		// A node that does not answer must not hold up the others.
+		if err := dr.uncordon(ctx, api, kube.NodeOf(item)); err != nil && !errors.Is(err, ErrStaleStatus) {
 			return err
 		}
 	}
@@ -63,14 +65,18 @@ func (dr *Drainer) awaitReturn(ctx context.Context, api *kube.Client, node strin
 		awaited: func(name string) bool { return name == node }}.wait(ctx)
 }
 
-// awaitElsewhere waits, before a node is deleted, for those of its workloads that other nodes take.
-func (dr *Drainer) awaitElsewhere(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
-	if !dr.notes.has(node) {
-		return nil
-	}
-	return workloadWait{drainer: dr, api: api, say: say,
+// awaitElsewhere waits, before a node is deleted, for those of its workloads that other nodes take. With a removal, it
+// fails if no node takes the others.
+func (dr *Drainer) awaitElsewhere(
+	ctx context.Context, api *kube.Client, node string, r *removal, say func(text string),
+) error {
+	w := workloadWait{drainer: dr, api: api, say: say, removal: r,
 		failure: node + " is not deleted: its workloads are not ready on other nodes", leaving: node,
-		awaited: func(name string) bool { return name == node }}.wait(ctx)
+		awaited: func(name string) bool { return name == node }}
+	if r != nil {
+		w.beforeLook = r.noteDisplaced
+	}
+	return w.wait(ctx)
 }
 
 // AwaitReplaced waits for the workloads of the nodes that were deleted, and that this run has created again.
@@ -80,6 +86,11 @@ func (dr *Drainer) AwaitReplaced(ctx context.Context, replaced func(node string)
 		return err
 	}
 	defer api.Close()
-	return workloadWait{drainer: dr, api: api, say: say, awaited: replaced, changed: true,
+
+	err = workloadWait{drainer: dr, api: api, say: say, awaited: replaced, changed: true,
 		failure: "the nodes are replaced, but their workloads are not ready again"}.wait(ctx)
+	if err != nil {
+		return err
+	}
+	return dr.awaitScheduler(ctx, api)
 }

@@ -68,6 +68,14 @@ func (v *Vacancy) Uncordon(ctx context.Context) error {
 	return cordon(ctx, v.api, v.node, false)
 }
 
+// UncordonRebooted is Uncordon after the reboot. It returns ErrStaleStatus until the kubelet has reported.
+func (v *Vacancy) UncordonRebooted(ctx context.Context) error {
+	if v.before.Name == "" {
+		return nil
+	}
+	return v.drainer.Uncordon(ctx, v.api, v.node)
+}
+
 // AwaitReturn waits until the workloads that left the node are ready again. Call it when the node is back.
 func (v *Vacancy) AwaitReturn(ctx context.Context) error {
 	if v.api == nil {

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -22,6 +23,7 @@ type workloadWait struct {
 	failure    string                      // what the error says if the wait expires
 	awaited    func(node string) bool      // whether the workloads of a node are waited for
 	leaving    string                      // optional: a node that is deleted next
+	removal    *removal                    // optional: its pods need other nodes
 	beforeLook func(context.Context) error // optional: called before each look
 	changed    bool                        // the node has its change, so the advice must not be to repeat the command
 	readOnly   bool                        // it leaves the notes as they are, because the run may not hold the lock
@@ -32,11 +34,13 @@ type missingPods struct {
 	own         []string // the owner's workloads, which fail the wait when its time is over
 	ofTenants   []string // these only delay it
 	unplaceable []string // no other node takes these, so the drain of the next node waits for them
+	unconfirmed []string // no other node takes these either, which stops a removal
 }
 
 // wait looks at the workloads until they are ready, for at most Limits.Drain.
 func (w workloadWait) wait(ctx context.Context) error {
 	why := []string{"the Kubernetes API did not answer"}
+	var unconfirmed []string
 	return w.drainer.Limits.Until(ctx, w.drainer.Limits.Drain, func(ctx context.Context) error {
 		missing, err := w.look(ctx)
 		switch {
@@ -44,14 +48,19 @@ func (w workloadWait) wait(ctx context.Context) error {
 			return nil
 		case err != nil:
 			missing.own = []string{err.Error()}
-		case len(missing.own)+len(missing.ofTenants) == 0:
+		case w.removal != nil && w.removal.overdue(missing.unconfirmed):
+			return w.removal.refusal(missing.unconfirmed)
+		case len(missing.unconfirmed)+len(missing.own)+len(missing.ofTenants) == 0:
 			return poll.ErrStop
 		}
-		why = missing.own
-		all := slices.Concat(missing.own, missing.ofTenants)
+		why, unconfirmed = missing.own, missing.unconfirmed
+		all := slices.Concat(missing.unconfirmed, missing.own, missing.ofTenants)
 		w.say("waiting for " + count(len(all), "workload") + " that moved: " + all[0])
 		return nil
 	}, func(after time.Duration) error {
+		if len(unconfirmed) > 0 {
+			return w.removal.refusal(unconfirmed)
+		}
 		if len(why) == 0 {
 			return nil // only tenants were waited for
 		}
@@ -99,51 +108,87 @@ func (w workloadWait) look(ctx context.Context) (missingPods, error) {
 	return missing, nil
 }
 
-// checkNote adds to missing what the workloads of one node lack, and returns those that stay in its note. A tenant's
-// workload counts only until tenants.drainTimeout has passed since the drain.
+// checkNote adds to missing what the workloads of one node lack, and returns those that stay in its note.
 func (w workloadWait) checkNote(ctx context.Context, counts *census, node string, note drainNote,
 	missing *missingPods) (kept []notedWorkload, err error) {
 	if err := counts.readNodes(ctx); err != nil {
 		return nil, err
 	}
-	tenants, err := w.drainer.ReadTenants(ctx, w.api)
+	c := noteCheck{workloadWait: w, counts: counts, node: node, missing: missing,
+		age: time.Since(note.At).Abs()} // the note may be from a computer whose clock is ahead
+	c.tenants, err = w.drainer.ReadTenants(ctx, w.api)
 	if err != nil {
 		return nil, err
 	}
+
 	_, exists := counts.nodes[node]
-	_, inFile := w.drainer.node(node)
-	absent := !exists || !inFile || node == w.leaving
+	_, c.inFile = w.drainer.node(node)
+	c.absent = !exists || !c.inFile || node == w.leaving
 	for _, m := range note.Workloads {
-		want := m.Ready
-		if absent {
-			want -= m.Pinned
-		}
-		lack, err := counts.lacks(ctx, m.workload, want, w.leaving)
-		limited := tenants.Limited(m.Namespace)
-		if err != nil && limited { // a tenant can name any owner in its pods, also one that cannot be read
-			lack = shortage{why: m.String() + " could not be read"}
-			err = nil
-		}
-		age := time.Since(note.At).Abs() // the note may be from a computer whose clock is ahead
-		switch {
-		case err != nil:
+		keep, err := c.check(ctx, m)
+		if err != nil {
 			return nil, err
-		case limited && age >= tenants.timeout:
-			if lack.why != "" {
-				w.drainer.Warn(fmt.Sprintf(
-					"a tenant's %s is not ready again after the drain of %s; bastide goes on without it", m, node))
-			}
-			continue
-		case lack.unplaceable && w.leaving != "":
-			missing.unplaceable = append(missing.unplaceable, lack.why)
-		case lack.why != "" && limited:
-			missing.ofTenants = append(missing.ofTenants, lack.why)
-		case lack.why != "":
-			missing.own = append(missing.own, and(lack.why, tenants.timeoutAdvice(m.Namespace).Text))
-		case want == m.Ready || !inFile: // otherwise its pinned pods wait for the new node, so it stays in the note
-			continue
 		}
-		kept = append(kept, m)
+		if keep {
+			kept = append(kept, m)
+		}
 	}
 	return kept, nil
+}
+
+// noteCheck is one look at the workloads of one node.
+type noteCheck struct {
+	workloadWait
+	counts  *census
+	tenants Tenants
+	missing *missingPods
+
+	node   string
+	age    time.Duration // of its note
+	inFile bool
+	absent bool // it is deleted, or about to be
+}
+
+// check records what a workload lacks, and reports whether it stays in the note. A tenant's workload is waited for only
+// until tenants.drainTimeout has passed since the drain.
+func (c noteCheck) check(ctx context.Context, m notedWorkload) (keep bool, _ error) {
+	want := m.Ready
+	if c.absent {
+		want -= m.Pinned
+	}
+	state, unread := c.counts.placement(ctx, m, c.leaving)
+	lack, err := c.counts.lacks(ctx, m.workload, want, c.leaving)
+	limited := c.tenants.Limited(m.Namespace)
+	if err := cmp.Or(unread, err); err != nil {
+		if !limited { // a tenant can name any owner in its pods, also one that cannot be read
+			return false, err
+		}
+		lack = shortage{why: m.String() + " could not be read"}
+	}
+
+	unplaced := state.unplaced > 0
+	remedy := c.tenants.timeoutAdvice(m.Namespace).Text
+	switch {
+	case unplaced && c.absent && (m.planned() || m.Forced), unplaced && limited && c.age >= c.tenants.timeout:
+		// Nothing waits for it, but the result and status name it.
+	case limited && c.age >= c.tenants.timeout:
+		if lack.why != "" {
+			c.drainer.Warn(fmt.Sprintf(
+				"a tenant's %s is not ready again after the drain of %s; bastide goes on without it", m, c.node))
+		}
+		return false, nil
+	case unplaced && c.removal != nil && !limited:
+		c.missing.unconfirmed = append(c.missing.unconfirmed, and(state.sentence(m.workload)+": "+state.why, remedy))
+	case lack.unplaceable && c.leaving != "":
+		c.missing.unplaceable = append(c.missing.unplaceable, lack.why)
+	case lack.why != "" && limited:
+		c.missing.ofTenants = append(c.missing.ofTenants, lack.why)
+	case lack.why != "":
+		c.missing.own = append(c.missing.own, and(lack.why, remedy))
+	default:
+		awaitsNewNode := want < m.Ready && c.inFile
+		awaitsScheduler := state.short && c.leaving != ""
+		return unplaced || awaitsNewNode || awaitsScheduler, nil
+	}
+	return true, nil
 }

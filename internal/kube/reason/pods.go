@@ -127,3 +127,9 @@ func exitReason(last *core.ContainerStateTerminated) string {
 	}
 	return fmt.Sprintf("exit code %d (%s)", last.ExitCode, last.Reason)
 }
+
+// NoNode returns the first sentence of Unschedulable, without the scheduler's account of what else it has tried.
+func NoNode(p core.Pod) string {
+	text, _, _ := strings.Cut(Unschedulable(p), ". ")
+	return strings.TrimSuffix(text, ".")
+}

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/rehearsal"
 	"bastide/internal/ui"
 	"bastide/internal/ui/report"
+	"bastide/internal/workload"
 )
 
 // playAll restores the twin, and plays the change and then the fault.
@@ -101,7 +102,8 @@ func (t *twinRun) applyFile(ctx context.Context) {
 	// Simulated pods start at once, so a drain that takes longer than this is stuck.
 	drain := cmp.Or(t.Drain, time.Minute+time.Duration(t.result.Pods/5)*time.Second)
 	for _, command := range t.commands(ctx) {
-		args := []string{command, t.play.Stage.Env, "--yes", "--drain-timeout", drain.String()}
+		args := []string{command, t.play.Stage.Env, "--yes", "--drain-timeout", drain.String(),
+			"--skip-check", workload.PlacementCheck} // the comparison names all pods that fit nowhere
 		for _, name := range t.SkipChecks {
 			if command == "upgrade" || slices.Contains(operation.DrainChecks(), name) {
 				args = append(args, "--skip-check", name)

@@ -97,6 +97,8 @@ func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 		})
 	case problem.DNSDown: // its pods may wait for a node that is away
 		return len(e.Nodes) > 0 && st.dnsOutage != nil && !st.dnsOutage.removed()
+	case problem.WorkloadUnplaced:
+		return len(e.Nodes) > 0
 	case problem.HostUnserved:
 		return e.coversOutage(st, p)
 	case problem.MemberDown, problem.MemberBroken:

@@ -84,6 +84,7 @@ func Judge(name string, st *Status) ui.Status {
 		j.add(ranked(rankRest, p))
 	}
 	j.stuckVolumes()
+	j.unplacedWorkloads()
 	j.edge()
 	j.expiries(now)
 	j.rejectedKeys()

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/operation/status/backlog"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
+	"bastide/internal/workload"
 )
 
 // objects is what status reads from Kubernetes besides its nodes.
@@ -29,9 +30,10 @@ type objects struct {
 	attachments  []storage.VolumeAttachment
 	applications []argocd.Application
 	backlog      []problem.Problem
+	unplaced     []workload.Unplaced
 	unserved     []string // a line for each such Ingress
 
-	usesErr, edgeErr, versionErr, dnsErr, applicationsErr, roundsErr, attachmentsErr, backlogErr error
+	usesErr, edgeErr, versionErr, dnsErr, applicationsErr, roundsErr, attachmentsErr, backlogErr, unplacedErr error
 }
 
 func readObjects(ctx context.Context, v *session.Survey) (o objects) {
@@ -44,6 +46,7 @@ func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	all.Go(func() { o.applications, o.applicationsErr = ReadApplications(ctx, v.Cluster.Reach.Kubernetes) })
 	all.Go(func() { o.unserved = edge.UnservedIngresses(ctx, v.Cluster.Reach.Kubernetes, v.Estate) })
 	all.Go(func() { o.backlog, o.backlogErr = backlog.Read(ctx, v.Cluster.Reach.Kubernetes, v.Estate) })
+	all.Go(func() { o.unplaced, o.unplacedErr = v.Cluster.Drainer.Unplaced(ctx) })
 	all.Go(func() { o.claims = loss.Read(ctx, v) })
 	if v.Estate.Maintenance.InCluster && !v.Reader.OfPod() {
 		all.Go(func() { o.rounds, o.roundsErr = incluster.ReadRounds(ctx, v.Cluster.Reach.Kubernetes) })

@@ -64,6 +64,7 @@ type Status struct {
 	Deleted      []problem.Problem // objects in Kubernetes whose resources are gone
 	stuck        []stuckVolume
 	backlog      []problem.Problem // of built-in controllers
+	unplaced     []problem.Problem
 	Lost         []problem.Problem // wanted data that only backups have
 	Waiting      []ui.DeletedVolume
 	Edge         edge.Report       // hosts that are not served, and the certificates
@@ -243,6 +244,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		}
 		st.Pending = append(st.Pending, o.unserved...)
 		st.takeBacklog(o.backlog, o.backlogErr)
+		st.takeUnplaced(o.unplaced, o.unplacedErr)
 		st.takeRounds(o.rounds, o.roundsErr)
 		st.takeApplications(o.applications, o.applicationsErr, time.Now())
 		if unchecked = o.usesErr; unchecked == nil {

@@ -14,7 +14,7 @@ import (
 // OfApplication says that a problem is inside an application, which may be a tenant's. The cluster itself is well.
 func OfApplication(p problem.Problem) bool {
 	return edge.AboutSite(p) || p.Cause == problem.ClaimFull || p.Cause == problem.ClaimInodes ||
-		p.Cause == problem.VolumeStuck || p.Cause == problem.ControllerFailing
+		p.Cause == problem.VolumeStuck || p.Cause == problem.ControllerFailing || p.Cause == problem.WorkloadUnplaced
 }
 
 // explainsOutage is the problem of a node that keeps a host's pods from running, or nil.

@@ -17,9 +17,11 @@ import (
 )
 
 // Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
-// version of the environment, for a reader; it is optional. So are the classes of data to delete.
+// version of the environment, for a reader; it is optional. Of the options, it uses those that decide what
+// up refuses or deletes.
 // Unlike up and doctor, it does not check the copies of the secrets bundle.
-func Plan(ctx context.Context, e operation.Env, base string, data []string) (plan.Plan, error) {
+func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Plan, error) {
+	data := o.DeleteData
 	if err := permitData(ctx, e.Session, data); err != nil {
 		return plan.Plan{}, err
 	}
@@ -40,7 +42,8 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	if err := giveUpFormerBucket(ctx, e.Session, v, data); err != nil {
 		return plan.Plan{}, err
 	}
-	found := e.Obstacles(ctx, v.Survey, v.Planned)
+	v.SkipChecks = o.SkipChecks
+	found := e.Obstacles(ctx, v, v.Planned)
 	v.Planned.Problems = found.Printed()
 	err = found.PlanErr()
 	v.Planned.Upgrade = planUpgrade(ctx, e, v)
@@ -49,6 +52,7 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 		e.Warn(changes.Notes)
 	}
 	e.Warn(found.Warnings(err == nil))
+	err = errors.Join(err, refuseToBegin(ctx, e, v, o))
 	p := v.Planned
 	if v.UsesPublicAPI() && v.Inventory.HasServers() && v.Cluster.View().Err != nil {
 		return p, cmp.Or(err, v.WrongCluster, operation.ControlPlaneBlocks(v), member.NoAnswer(v.Cluster.View().Err))
@@ -59,6 +63,15 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	// If access needs a repair by hand, say that before what depends on it.
 	return p,
 		cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, operation.ControlPlaneBlocks(v), run.Blocked(p))
+}
+
+// refuseToBegin returns the refusals that come before the checks of a plan.
+func refuseToBegin(ctx context.Context, e operation.Env, v *operation.Survey, o Options) error {
+	empty := (&operation.Converger{Target: e, NewCluster: o.NewCluster}).RefuseEmptyCluster(ctx, v)
+	if !errors.Is(empty, operation.ErrEmptyCluster) {
+		empty = nil // the key of a plan needs no access to the bucket
+	}
+	return cmp.Or(operation.RefuseExpired(v), empty)
 }
 
 // planUpgrade is what upgrade would do after up; nil if the file asks for no upgrade. A failure is only a warning,
@@ -78,7 +91,7 @@ func planUpgrade(ctx context.Context, e operation.Env, before *operation.Survey)
 	}
 	if v.Reader != nil {
 		p.Notes = []string{"only an admin's plan makes the checks before an upgrade"}
-	} else if found, is := errors.AsType[*outcome.Error](v.Cluster.Upgradable(ctx, p, nil)); is {
+	} else if found, is := errors.AsType[*outcome.Error](v.Cluster.Upgradable(ctx, p, before.SkipChecks)); is {
 		p.Notes = []string{"upgrade refuses until this is corrected, or its check is skipped: " + found.Why}
 	}
 	return &p

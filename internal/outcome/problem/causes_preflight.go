@@ -40,6 +40,15 @@ var (
 			"also change a type, a zone or a count in the file."),
 	})
 
+	DrainBlocked = define(Entry{
+		Name:     "drain",
+		Topic:    OfPreflight,
+		Severity: Warning,
+		Meaning: "The plan drains a node, and a PodDisruptionBudget or a health check [would stop " +
+			"that](node-changes.md#drains-and-health-checks).",
+		Do: advice.Say("Correct what the message names."),
+	})
+
 	StoredKeyUnusable = define(Entry{
 		Name:     "stored-key",
 		Topic:    OfPreflight,

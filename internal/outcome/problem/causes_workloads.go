@@ -59,6 +59,15 @@ var (
 			"that command [brings it back](restore.md#status-reports-lost-data)."),
 	})
 
+	WorkloadUnplaced = define(Entry{
+		Name:     "workload-unplaced",
+		Topic:    OfWorkloads,
+		Severity: Warning,
+		Meaning: "bastide has drained a node, and [no node takes some of the evicted pods](node-changes.md#pods-that-" +
+			"fit-nowhere). The message has the scheduler's reason.",
+		Do: advice.Sayf("Add a suitable node to the file and run `%s`, or scale the workload down.", advice.Up()),
+	})
+
 	ControllerFailing = define(Entry{
 		Name:     "controller-failing",
 		Topic:    OfWorkloads,

@@ -154,7 +154,7 @@ const staysOn = " stays on "
 // causeOf says why a workload lacks pods, and whether waiting is unlikely to help.
 func (c *Cluster) causeOf(ctx context.Context, s *State, w *status) (cause string, stuck bool) {
 	for _, p := range w.pods {
-		if text := unschedulable(p); text != "" {
+		if text := reason.NoNode(p); text != "" {
 			return text, true
 		}
 		if name := p.Spec.SchedulerName; p.Spec.NodeName == "" && name != core.DefaultSchedulerName {
@@ -174,12 +174,6 @@ func (c *Cluster) causeOf(ctx context.Context, s *State, w *status) (cause strin
 		return cmp.Or(cause, "its pod "+p.Name+staysOn+p.Spec.NodeName+" until that node is back or replaced"), exists
 	}
 	return cmp.Or(cause, "Kubernetes gives no reason"), false
-}
-
-// unschedulable is the scheduler's reason, without its account of what else it has tried.
-func unschedulable(p core.Pod) string {
-	text, _, _ := strings.Cut(reason.Unschedulable(p), ". ")
-	return strings.TrimSuffix(text, ".")
 }
 
 // until repeats a step until it is done. The API may be down for a while, so errors end it only if they last.

@@ -42,7 +42,7 @@ func (g *Gaps) observe(p core.Pod, gone bool) {
 	if wasReady {
 		g.causes[k] = cmp.Or(g.causes[k], "its last ready pod "+fateOf(p, gone))
 	}
-	g.waits[k] = cmp.Or(g.waits[k], unschedulable(p))
+	g.waits[k] = cmp.Or(g.waits[k], reason.NoNode(p))
 }
 
 func fateOf(p core.Pod, gone bool) string {

@@ -1,0 +1,98 @@
+package operation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"bastide/internal/edge"
+	"bastide/internal/talos"
+	"bastide/internal/workload"
+)
+
+// Result is the state of the running nodes after a change.
+type Result struct {
+	Estate   string
+	Checks   []talos.Check
+	Pending  []string // what the user still has to do
+	Skipped  []string // work of the command that was left out; Pending has these lines too
+	Unplaced []string // workloads that drains have left without a node
+	Reached  string   // the versions that the nodes run after an upgrade
+}
+
+// Failed are the checks that did not pass.
+func (r Result) Failed() []talos.Check { return talos.Failed(r.Checks) }
+
+// Sentence sums up a result without a failed check.
+func (r Result) Sentence() string {
+	passed := slices.DeleteFunc(slices.Clone(r.Checks), func(c talos.Check) bool { return !c.OK })
+	text := fmt.Sprintf("%s is up: %d checks on the running nodes passed", r.Estate, len(passed))
+	if len(r.Skipped) > 0 {
+		text = r.Estate + ` is up, but work was left out (see "for you to complete")`
+	}
+	if r.Reached != "" {
+		text += "; it runs " + r.Reached
+	}
+	if len(r.Unplaced) > 0 {
+		text += "; pods of " + strings.Join(r.Unplaced, ", ") + " have no node"
+	}
+	return text
+}
+
+// Finish checks the running nodes, unless the run failed.
+func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
+	if failure != nil {
+		if len(c.told) > 0 { // those steps are done, so no later plan says it again
+			c.User.Notice("for you to complete:\n  " + strings.Join(c.told, "\n  "))
+		}
+		return Result{}, failure
+	}
+	unserved := sync.OnceValue(func() []string {
+		lines := edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.HostCheck()))
+		if c.Last.Estate.Edge.Serves() {
+			lines = append(lines, edge.UnservedIngresses(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.Estate)...)
+		}
+		return lines
+	})
+	unplaced := sync.OnceValues(func() ([]workload.Unplaced, error) { return c.Last.Cluster.Drainer.Unplaced(ctx) })
+	if c.Last.Cluster != nil && !c.Last.Locked { // nothing restarts, so it need not wait for the checks
+		go unserved()
+		go func() { _, _ = unplaced() }()
+	}
+	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
+	if cluster := c.Last.Cluster; cluster != nil {
+		r.Skipped = slices.Concat(c.kept, c.Last.Held, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades))
+		r.Pending = append(r.Pending, unserved()...)
+		r.addUnplaced(unplaced())
+	}
+	for _, name := range c.unchecked {
+		r.Skipped = append(r.Skipped, "the check "+name+" was skipped")
+	}
+	r.Skipped = slices.Compact(slices.Sorted(slices.Values(r.Skipped)))
+	if c.Upgrades {
+		r.Reached = talos.Reached(r.Checks)
+	}
+	for _, line := range slices.Concat(r.Skipped, c.told) {
+		if !slices.Contains(r.Pending, line) {
+			r.Pending = append(r.Pending, line)
+		}
+	}
+	return r, ctx.Err() // if the run was stopped, the checks failed for that reason alone
+}
+
+// addUnplaced names the workloads without a node. Only those that a plan has announced leave the result complete.
+func (r *Result) addUnplaced(all []workload.Unplaced, unread error) {
+	if unread != nil {
+		r.Pending = append(r.Pending, "could not check whether the pods of drained nodes have a node: "+unread.Error())
+	}
+
+	for _, u := range all {
+		r.Unplaced = append(r.Unplaced, u.Name)
+		r.Pending = append(r.Pending, u.String())
+		if !u.Expected {
+			r.Skipped = append(r.Skipped, u.String())
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package status
+
+import (
+	"bastide/internal/outcome/problem"
+	"bastide/internal/workload"
+)
+
+// takeUnplaced keeps the workloads without a node as problems. One that a plan has announced is only a note.
+func (st *Status) takeUnplaced(all []workload.Unplaced, unread error) {
+	if unread != nil {
+		st.Unchecked = append(st.Unchecked, problem.WorkloadUnplaced)
+		st.Pending = append(st.Pending, "could not check the pods of drained nodes: "+oneLine(unread.Error()))
+	}
+
+	for _, u := range all {
+		if u.Expected {
+			st.Pending = append(st.Pending, u.String())
+		} else {
+			st.unplaced = append(st.unplaced, u.Problem)
+		}
+	}
+}
+
+func (j *judge) unplacedWorkloads() {
+	for _, p := range j.unplaced {
+		j.add(ranked(rankRest, p), j.stopped, j.noWorker, j.anyNode)
+	}
+}
