@@ -116,6 +116,7 @@ func observeIngresses(all []edge.Ingress, unread error, out *plan.Live) {
 		if i.Refusal != "" {
 			line = i.String() + " is no longer served: " + i.Refusal
 			o.Guards = append(o.Guards, line)
+			o.Harm = append(o.Harm, line)
 		}
 		spec.Differ++
 		o.Detail = append(o.Detail, line)

@@ -139,6 +139,17 @@ type reading struct {
 }
 
 func (c Check) read(ctx context.Context, api *kube.Client) (*reading, error) {
+	records := make(chan []Record, 1)
+	go func() { records <- c.Check(ctx) }()
+
+	r, err := c.readObjects(ctx, api)
+	if err == nil {
+		r.records = <-records
+	}
+	return r, err
+}
+
+func (c Check) readObjects(ctx context.Context, api *kube.Client) (*reading, error) {
 	const in = "/v1/namespaces/" + estate.EdgeNamespace
 	r := &reading{orders: orders{now: time.Now()}}
 
@@ -158,7 +169,6 @@ func (c Check) read(ctx context.Context, api *kube.Client) (*reading, error) {
 		r.served, r.servedUnread = readServed(ctx, c.Memory)
 		return nil
 	})
-	r.records = c.Check(ctx)
 	return r, group.Wait()
 }
 

@@ -82,6 +82,9 @@ func (r *Router) isAway(node string) bool {
 	return away
 }
 
+// Downtime is the consequence of disturbing the only node that serves.
+const Downtime = "the edge is down for that time: no other node of it serves"
+
 // Consequences say, for a plan, what visitors notice if a node is disturbed while other nodes are gone too.
 func (r *Router) Consequences(node string, gone ...string) []string {
 	if r.Cloud == nil {
@@ -108,5 +111,5 @@ func (r *Router) Consequences(node string, gone ...string) []string {
 	case slices.ContainsFunc(r.nodes(), takesOver), !slices.Contains(r.nodes(), node): // the records change first
 		return []string{fmt.Sprintf("it first leaves DNS, and bastide waits %s for clients to forget its address", ttl)}
 	}
-	return []string{"the edge is down for that time: no other node of it serves"}
+	return []string{Downtime}
 }

@@ -39,6 +39,9 @@ type Observed struct {
 	Damage string
 	Repair advice.Advice
 
+	// Harm has the lines of Detail that say what stops working.
+	Harm []string
+
 	// Guards are the lines of Detail about what restricts access, such as a policy or the label of tenants' nodes.
 	Guards []string
 }

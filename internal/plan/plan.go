@@ -51,6 +51,7 @@ type Action struct {
 	Detail     []string        // the difference in lines, where Changes cannot show it
 	Objects    Objects         // of an add-on: what the lines of Detail are about
 	Losses     []Loss          // what Detail names as lost
+	Harm       []string        // the lines of Detail that say what stops or is lost
 	Stranded   []string        // of a removal: the workloads that Detail names as left without a node
 	Grant      string          // the rights that it gives, and to whom
 	Stale      []string        // workloads that have read a secret which it changes, and how to restart them
@@ -293,6 +294,7 @@ func decide(s blueprint.Step, live Live) Action {
 		a.Disruption, a.Detail = cmp.Or(o.Cost, s.Kind.Facts().Disruption, None), o.Detail
 		a.Objects = o.Objects
 		a.Losses = o.Losses
+		a.Harm = o.Harm
 		a.Existing, _ = o.Spec.(blueprint.AddOn)
 	case !o.Settled:
 		a.Op, a.Reason = Wait, fmt.Sprintf("it is %s", o.Status)

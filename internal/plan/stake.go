@@ -11,6 +11,7 @@ import (
 type Stake struct {
 	Detail   []string      // what is lost, and what the step waits for
 	Losses   []Loss        // the losses among these lines
+	Harm     []string      // those of the lines that say what stops or is lost
 	Stranded []string      // the workloads that these lines name as left without a node by a deletion
 	Grant    string        // the rights that the step gives, and to whom
 	Stale    []string      // workloads that have read a secret which the step changes
@@ -29,6 +30,7 @@ type Loss struct {
 func Join(stakes ...Stake) (all Stake) {
 	for _, s := range stakes {
 		all.Detail = append(all.Detail, s.Detail...)
+		all.Harm = append(all.Harm, s.Harm...)
 		all.Stranded = append(all.Stranded, s.Stranded...)
 		all.Losses = append(all.Losses, s.Losses...)
 	}
@@ -57,6 +59,7 @@ func (p *Plan) addStakes(live Live) {
 		}
 		a.Detail = slices.Concat(a.Detail, stake.Detail)
 		a.Losses = slices.Concat(a.Losses, stake.Losses)
+		a.Harm = slices.Concat(a.Harm, stake.Harm)
 		a.Stranded = stake.Stranded
 		a.Grant = stake.Grant
 		a.Stale = stake.Stale

@@ -10,6 +10,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"google.golang.org/grpc/codes"
 
+	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -55,6 +56,9 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 	for i, a := range actions {
 		held[i].Scope = scope
 		stake := plan.Join(held[i].Losses(), plan.Lines(c.Edge.Consequences(a.Step.Node, gone...)), live.Stakes[a.Step.ID])
+		if slices.Contains(stake.Detail, edge.Downtime) {
+			stake.Harm = append(stake.Harm, edge.Downtime)
+		}
 		stake.Refusal = held[i].refusal
 		stake.Remedy = held[i].remedy
 		if a.Drains() && held[i].Evicts && len(seen.health.Alarms()) == 0 {

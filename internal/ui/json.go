@@ -40,6 +40,8 @@ type PlanDocument struct {
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not compare
 	ToRestart   []string `json:"toRestart,omitempty"`   // workloads that have read a secret which changes
 
+	Harm []string `json:"harm,omitempty"` // what the plan interrupts, stops, deletes and loses, in sentences
+
 	Preconditions []plan.Problem `json:"preconditions,omitempty"` // those that are not met; only from plan
 
 	Upgrade *PlanDocument `json:"upgrade,omitempty"` // what upgrade would do afterwards; only from plan
@@ -166,6 +168,7 @@ func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 		Strays:      []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(),
 		Preconditions: p.Problems,
 		Grants:        p.Grants(),
+		Harm:          harmOf(p),
 		ToRestart:     p.Stale(),
 		NotCompared:   p.Uncompared()}
 	for _, a := range p.Actions {

@@ -43,6 +43,33 @@ func (s *stakes) add(heading, what, name string) {
 	}
 }
 
+// under returns the texts for one heading.
+func (s stakes) under(heading string) (parts []string) {
+	for _, one := range s {
+		if one.heading == heading {
+			parts = append(parts, strings.TrimSpace(one.what+" "+strings.Join(one.names, ", ")))
+		}
+	}
+	return parts
+}
+
+// harmOf returns the summary of a plan, and the details about what stops or is lost.
+func harmOf(p plan.Plan) (lines []string) {
+	all := stakesOf(p)
+	for _, heading := range []string{briefly, restarts, moves, reboots, deletes, loses} {
+		if parts := all.under(heading); len(parts) > 0 {
+			lines = append(lines, strings.TrimSuffix(heading, ":")+" "+strings.Join(parts, "; "))
+		}
+	}
+
+	for _, a := range p.Actions {
+		for _, line := range a.Harm {
+			lines = append(lines, a.Step.Name+": "+line)
+		}
+	}
+	return lines
+}
+
 const allData = "all data on the disks of"
 
 // stakesOf sums up what a plan disrupts, deletes and loses.
@@ -164,12 +191,7 @@ func (t *text) stakes(p plan.Plan) string {
 		all.add(grants, grant, "")
 	}
 	for _, heading := range []string{briefly, restarts, moves, reboots, stops, grants, retains, deletes, loses} {
-		var parts []string
-		for _, s := range all {
-			if s.heading == heading {
-				parts = append(parts, strings.TrimSpace(s.what+" "+strings.Join(s.names, ", ")))
-			}
-		}
+		parts := all.under(heading)
 		shade := t.paint.yellow
 		if heading == deletes || heading == loses {
 			shade = t.paint.red

@@ -64,6 +64,15 @@ func (t *text) Error(err error, resume string) {
 	t.print(t.err, b.String())
 }
 
+// effect formats what a twin has found.
+func (t *text) effect(fails bool, what, why string) string {
+	label := t.paint.yellow("note: ")
+	if fails {
+		label = t.paint.red("problem: ")
+	}
+	return t.wrap(label+what, 2) + "\n" + t.wrap("  why: "+why, 7) + "\n"
+}
+
 func (t *text) Verdict(v Verdict) {
 	var b strings.Builder
 	var rows [][]string
@@ -79,12 +88,14 @@ func (t *text) Verdict(v Verdict) {
 	for _, n := range v.NotChecked {
 		b.WriteString(t.wrap(t.paint.yellow("not checked: ")+n.What+": "+n.Why, 2) + "\n")
 	}
+	for _, line := range v.Planned {
+		b.WriteString(t.wrap(t.paint.yellow("planned: ")+line, 2) + "\n")
+	}
 	for _, w := range v.Workloads {
-		label := t.paint.yellow("note: ")
-		if w.Fails {
-			label = t.paint.red("problem: ")
-		}
-		b.WriteString(t.wrap(label+w.Sentence(), 2) + "\n" + t.wrap("  why: "+w.Why, 7) + "\n")
+		b.WriteString(t.effect(w.Fails, w.Sentence(), w.Why))
+	}
+	for _, h := range v.Hosts {
+		b.WriteString(t.effect(h.Fails, h.Sentence(), h.Why))
 	}
 	word := t.paint.green("passed")
 	if len(v.Skipped) > 0 {

@@ -165,7 +165,23 @@ type Verdict struct {
 	NotChecked []NotChecked `json:"notChecked,omitempty"`
 	// Workloads are those that a change or a fault has affected on a twin.
 	Workloads []Workload `json:"workloads,omitempty"`
+	// Hosts are those that a twin no longer serves.
+	Hosts []HostEffect `json:"hosts,omitempty"`
+	// Planned is the harm that the plans on a twin have named.
+	Planned []string `json:"planned,omitempty"`
 }
+
+// HostEffect is a host, or one of its paths, that a twin no longer serves.
+type HostEffect struct {
+	Name  string `json:"name"`
+	Path  string `json:"path,omitempty"`
+	After string `json:"after"` // change or fault
+	Fails bool   `json:"fails"` // the rehearsal fails because of it
+	Why   string `json:"why"`
+}
+
+// Sentence says what has happened to the host.
+func (h HostEffect) Sentence() string { return h.Name + h.Path + " is not served after the " + h.After }
 
 // Workload is what happened to one workload on a twin.
 type Workload struct {

@@ -27,7 +27,10 @@ func (c Contents) Losses() plan.Stake {
 	if c.Impact > Drained {
 		all = append(all, unknownLoss("its PersistentVolumes", c.VolumesErr), unknownLoss("its user volumes", c.DisksErr))
 	}
-	return plan.Join(all...)
+
+	stake := plan.Join(all...)
+	stake.Harm = stake.Detail
+	return stake
 }
 
 // diskLosses lists the data that would outlast a reboot, and does not outlast the impact.

@@ -40,9 +40,14 @@ type twinRun struct {
 	stage         *rehearsal.Twin
 	cluster       *twin.Cluster
 
+	applied time.Time // when the last change to the placement of pods ended
+	broken  bool      // the twin itself has failed, which says nothing about the change
+
 	result   twinResult
 	live     []ui.Check // of the real cluster
 	findings []ui.Workload
+	hosts    []ui.HostEffect
+	planned  []string        // the harm that its plans have named
 	unjudged []ui.NotChecked // these leave the verdict incomplete
 	limits   []ui.NotChecked
 }

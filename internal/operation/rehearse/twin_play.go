@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/rehearse/twin"
 	"bastide/internal/outcome"
@@ -36,6 +37,8 @@ func (t *twinRun) playAll(ctx context.Context) {
 		t.result.Workloads, t.result.Pods = state.Ready()
 		return true, fmt.Sprintf("%d workloads with %d ready pods", t.result.Workloads, t.result.Pods)
 	})
+	t.broken = t.failed
+
 	state = t.compare(ctx, twin.AfterChange, state, func() { t.applyFile(ctx) })
 	if t.fault != nil {
 		t.compare(ctx, twin.AfterFault, state, func() { t.lose(ctx, t.fault.Busiest(state)) })
@@ -64,7 +67,33 @@ func (t *twinRun) prepareCluster(ctx context.Context, api *rehearsal.API) (_ *tw
 	}
 	healed, err := t.cluster.Healed(ctx, t.original, state)
 	t.unjudged = slices.Concat(t.unjudged, twin.Unjudged(t.original, state), healed)
+	if err == nil {
+		err = t.examine(ctx, state, t.before, twin.Trial{Since: time.Now()})
+	}
 	return state, cmp.Or(err, t.stage.Change(t.play))
+}
+
+// examine adds to a settled state which hosts are served, and which workloads would get no node for a new pod.
+func (t *twinRun) examine(ctx context.Context, state *twin.State, e *estate.Estate, trial twin.Trial) error {
+	if err := t.cluster.ReadHosts(ctx, state, e); err != nil {
+		return err
+	}
+
+	t.UI.Notice("asking the scheduler about the next pod of each workload")
+	from := t.play.Elapsed()
+	unjudged, err := t.cluster.Reschedule(ctx, state, trial)
+	t.bars = append(t.bars, ui.Bar{Label: "pods are replaced", From: from, To: t.play.Elapsed(), Failed: err != nil})
+	t.unjudged = appendNew(t.unjudged, unjudged...)
+	return err
+}
+
+func appendNew[T comparable](list []T, more ...T) []T {
+	for _, item := range more {
+		if !slices.Contains(list, item) {
+			list = append(list, item)
+		}
+	}
+	return list
 }
 
 func (t *twinRun) settle(ctx context.Context, earlier *twin.State) (*twin.State, error) {
@@ -83,17 +112,24 @@ func (t *twinRun) compare(ctx context.Context, event string, before *twin.State,
 	c := twin.Comparison{Event: event, Before: before}
 	stop, err := t.cluster.Watch(ctx)
 	if err == nil {
+		t.applied = time.Now()
 		play()
 		c.After, err = t.settle(ctx, before)
 		c.Gaps = stop()
 	}
+	if err == nil {
+		last := event == twin.AfterFault || (t.fault == nil && len(t.result.Played) > 0)
+		err = t.examine(ctx, c.After, t.after, twin.Trial{Last: last, Since: t.applied})
+	}
 	if err != nil {
+		t.broken = !t.failed
 		t.failed = true
 		t.checks = append(t.checks, ui.Check{Name: "reading the workloads after the " + event, Detail: err.Error()})
 		return nil
 	}
 	t.findings = append(t.findings, c.Findings()...)
-	t.unjudged = append(t.unjudged, c.Shrunk()...)
+	t.hosts = append(t.hosts, c.Hosts(t.after)...)
+	t.unjudged = appendNew(t.unjudged, c.Shrunk()...)
 	return c.After
 }
 
@@ -101,6 +137,13 @@ func (t *twinRun) compare(ctx context.Context, event string, before *twin.State,
 func (t *twinRun) applyFile(ctx context.Context) {
 	// Simulated pods start at once, so a drain that takes longer than this is stuck.
 	drain := cmp.Or(t.Drain, time.Minute+time.Duration(t.result.Pods/5)*time.Second)
+	t.reads = func(document []byte) {
+		var plan struct{ Harm []string }
+		if json.Unmarshal(document, &plan) == nil {
+			t.planned = appendNew(t.planned, plan.Harm...)
+		}
+	}
+
 	for _, command := range t.commands(ctx) {
 		args := []string{command, t.play.Stage.Env, "--yes", "--drain-timeout", drain.String(),
 			"--skip-check", workload.PlacementCheck} // the comparison names all pods that fit nowhere
@@ -116,6 +159,9 @@ func (t *twinRun) applyFile(ctx context.Context) {
 			t.result.Played = append(t.result.Played, command)
 		}
 		t.run(ctx, command, outcome.Done, args...)
+		if command == "up" { // upgrade changes only versions
+			t.applied = time.Now()
+		}
 	}
 }
 
@@ -127,7 +173,8 @@ func (t *twinRun) commands(ctx context.Context) (commands []string) {
 		var plan struct{ Upgrade json.RawMessage }
 		upgrades = upgrades || json.Unmarshal(document, &plan) == nil && plan.Upgrade != nil
 	}
-	code, _, err := t.play.Run(ctx, func(rehearsal.Event) {}, "plan", t.play.Stage.Env, "--exit-code")
+	code, _, err := t.play.Run(ctx, func(rehearsal.Event) {}, "plan", t.play.Stage.Env, "--exit-code",
+		"--skip-check", strings.Join(operation.DrainChecks(), ","))
 	t.play.Record = nil
 	if code == outcome.Changes || !upgrades && (err != nil || code != outcome.Done) {
 		commands = append(commands, "up")

@@ -22,6 +22,7 @@ func TestATwinPassesOnlyIfItJudgedEverything(t *testing.T) {
 		{twinRun{findings: []ui.Workload{{Effect: "interrupted"}}}, true, false, "survive up"},
 		{twinRun{unjudged: unjudged}, false, true, "could not judge Deployment shop/web"},
 		{twinRun{unjudged: unjudged, findings: []ui.Workload{{Namespace: "shop", Name: "db", Fails: true}}}, false, false, "harmed shop/db"},
+		{twinRun{hosts: []ui.HostEffect{{Name: "a.example.org", Fails: true}}}, false, false, "harmed a.example.org"},
 		{twinRun{live: []ui.Check{{Name: "removed APIs"}}}, false, false, `failed at "removed APIs"`},
 	} {
 		c.run.rehearser = &rehearser{file: &estate.Estate{Name: "prod"}}
@@ -29,6 +30,13 @@ func TestATwinPassesOnlyIfItJudgedEverything(t *testing.T) {
 		if v := c.run.judge(); v.Passed != c.passed || len(v.Skipped) > 0 != c.incomplete || !strings.Contains(v.Sentence, c.says) {
 			t.Errorf("want %q: %+v", c.says, v)
 		}
+	}
+}
+
+func TestATwinWhoseRestoreFailsIsIncomplete(t *testing.T) {
+	run := twinRun{broken: true, rehearser: &rehearser{file: &estate.Estate{}, checks: []ui.Check{{Name: "restore"}}}}
+	if v := run.judge(); v.Passed || len(v.Skipped) == 0 || !strings.Contains(v.Sentence, `"restore"`) {
+		t.Errorf("%+v", v)
 	}
 }
 

@@ -66,7 +66,8 @@ func (t *twinRun) judge() ui.Verdict {
 	harmed := slices.DeleteFunc(slices.Clone(t.findings), func(w ui.Workload) bool { return !w.Fails })
 	others := slices.DeleteFunc(slices.Clone(t.findings), func(w ui.Workload) bool { return w.Fails })
 	v := ui.Verdict{Checks: slices.Concat(t.live, t.checks), NotRehearsed: t.unverified,
-		NotChecked: slices.Concat(t.limits, t.unjudged), Workloads: slices.Concat(others, harmed)}
+		NotChecked: slices.Concat(t.limits, t.unjudged), Workloads: slices.Concat(others, harmed),
+		Hosts: t.hosts, Planned: t.planned}
 	failed := slices.IndexFunc(v.Checks, func(c ui.Check) bool { return !c.Passed })
 	events := slices.Clone(t.result.Played)
 	if t.result.Lost != "" {
@@ -74,9 +75,13 @@ func (t *twinRun) judge() ui.Verdict {
 	}
 	played := strings.Replace(strings.Join(events, " and "), " and ", ", ", max(len(events)-2, 0))
 	name := "the twin of " + t.file.Name
+	victims := namesOf(harmed, t.hosts)
 	switch {
-	case len(harmed) > 0:
-		v.Sentence = fmt.Sprintf("on %s, %s harmed %s", name, played, namesOf(harmed))
+	case victims != "":
+		v.Sentence = fmt.Sprintf("on %s, %s harmed %s", name, played, victims)
+	case t.broken && failed >= len(t.live):
+		v.Skipped = []string{"the change"}
+		v.Sentence = fmt.Sprintf("%s could not judge the change, because it failed at %q", name, v.Checks[failed].Name)
 	case failed >= 0:
 		v.Sentence = fmt.Sprintf("%s failed at %q", name, v.Checks[failed].Name)
 	case len(t.unjudged) > 0:
@@ -94,7 +99,7 @@ func (t *twinRun) judge() ui.Verdict {
 	return v
 }
 
-func namesOf(workloads []ui.Workload) string {
+func namesOf(workloads []ui.Workload, hosts []ui.HostEffect) string {
 	const most = 5
 	var names []string
 	for _, w := range workloads {
@@ -102,7 +107,13 @@ func namesOf(workloads []ui.Workload) string {
 	}
 	slices.Sort(names)
 	if names = slices.Compact(names); len(names) > most {
-		return fmt.Sprintf("%d workloads", len(names))
+		names = []string{fmt.Sprintf("%d workloads", len(names))}
+	}
+
+	for _, h := range hosts {
+		if h.Fails {
+			names = appendNew(names, h.Name)
+		}
 	}
 	return strings.Join(names, ", ")
 }
@@ -113,6 +124,7 @@ func (t *twinRun) generalLimits() []ui.NotChecked {
 		{What: "your applications", Why: "no container runs, volumes are empty, and a pod needs only what it requests"},
 		{What: "operators, webhooks and autoscalers",
 			Why: "none runs, so webhooks allow everything, and health checks see an old status"},
+		{What: "network policies", Why: "no traffic flows, so hosts are judged only by their routes and ready pods"},
 		{What: "your account", Why: fmt.Sprintf("the twin has all quotas and rights; `%s` checks yours",
 			advice.Bastide("plan", advice.Env))},
 	}

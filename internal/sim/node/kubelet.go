@@ -46,6 +46,7 @@ type kubelet struct {
 	// Used only by runPods: what ends the containers of a pod.
 	containers map[types.UID]context.CancelFunc
 	pulls      imagePulls
+	admitted   admittedPods
 
 	workers   podWorkers
 	hadClaims atomic.Bool // see noteClaims

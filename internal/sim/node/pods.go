@@ -21,6 +21,7 @@ import (
 // the host network, then the rest.
 func (k *kubelet) runPods(ctx context.Context) {
 	n := k.node
+	k.admitted = admittedPods{}
 	for ctx.Err() == nil {
 		c, err := k.client()
 		if err != nil {
@@ -47,6 +48,10 @@ func (k *kubelet) watchPods(ctx context.Context, c *kube.Client) error {
 		}
 	}
 	k.pulls.keepOnly(list.Items)
+	k.admitted.keepOnly(list.Items)
+	slices.SortStableFunc(list.Items, func(a, b core.Pod) int { // the oldest is admitted first
+		return a.CreationTimestamp.Compare(b.CreationTimestamp.Time)
+	})
 	hadCNI := k.hasCNI()
 	for i := range list.Items {
 		if err := k.runPod(ctx, c, &list.Items[i]); err != nil {
@@ -84,6 +89,7 @@ func (k *kubelet) followPods(ctx context.Context, c *kube.Client, events <-chan 
 			}
 			if e.Type == watch.Deleted {
 				delete(k.pulls, p.UID)
+				delete(k.admitted, p.UID)
 				k.endContainers(p.UID)
 				continue
 			}
@@ -105,6 +111,9 @@ func (k *kubelet) hasCNI() bool {
 func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error {
 	pull, pulling := k.pulls[p.UID]
 	delete(k.pulls, p.UID)
+	if rejected, err := k.rejects(ctx, c, p); rejected {
+		return err
+	}
 	k.noteClaims(p)
 	if k.executes(p) {
 		return k.syncWorker(ctx, c, p.DeepCopy())

@@ -28,7 +28,7 @@ type Comparison struct {
 func (c Comparison) Findings() (all []ui.Workload) {
 	for _, k := range c.Before.keys() {
 		before := c.Before.workloads[k]
-		if before.ready == 0 && k.kind != kindCronJob {
+		if before.ready == 0 && !before.idle(k) {
 			continue
 		}
 		after := cmp.Or(c.After.workloads[k], &status{})
@@ -53,7 +53,7 @@ func (c Comparison) judge(k key, before, after *status) (found []ui.Workload) {
 			f.Fails = false
 		}
 		return []ui.Workload{f}
-	case after.ready == 0 && (k.kind != kindCronJob || after.controller == nil):
+	case after.ready == 0 && (!before.idle(k) || after.controller == nil):
 		return []ui.Workload{c.removal(k, before, after)}
 	case k.kind == kindDaemonSet && !before.fromFile() && c.nodesLeft(before, after) != "":
 		return []ui.Workload{{Effect: "not-ready", Fails: true, What: "no longer runs on " + c.nodesLeft(before, after),

@@ -41,6 +41,7 @@ func TestFindings(t *testing.T) {
 	applied := &kube.Object{}
 	applied.SetManagedFields([]metav1.ManagedFieldsEntry{{Manager: kube.Manager}})
 	whole := status{ready: 3, wanted: 3, controller: &kube.Object{}}
+	idle := status{controller: applied}
 	refused := status{ready: 3, wanted: 3, restart: obstacles{admission: "no"}}
 	for _, c := range []struct {
 		name, kind, event string
@@ -59,7 +60,9 @@ func TestFindings(t *testing.T) {
 		{"refused before", db.kind, AfterChange, refused, refused, "cannot-restart false"},
 		{"a second obstacle", db.kind, AfterChange, refused, status{ready: 3, restart: obstacles{"no", "no", ""}}, "cannot-restart true"},
 		{"unknown cause", db.kind, AfterFault, whole, status{ready: 2, wanted: 3, cause: "FailedMount"}, "not-ready true"},
-		{"nightly", kindCronJob, AfterChange, status{}, status{controller: applied, restart: obstacles{admission: "no"}}, "cannot-restart true"},
+		{"scaled to zero", db.kind, AfterChange, idle, idle, ""},
+		{"no node to wake up on", db.kind, AfterChange, idle, status{controller: applied, restart: obstacles{placement: "no"}}, "cannot-restart true"},
+		{"nightly", kindCronJob, AfterChange, idle, status{controller: applied, restart: obstacles{admission: "no"}}, "cannot-restart true"},
 		{"one for each zone", db.kind, AfterFault, whole, status{ready: 2, wanted: 3, cause: "0/3 nodes are available"}, "degraded false"},
 		{"no room", db.kind, AfterFault, whole, status{ready: 2, wanted: 3, cause: "0/3 nodes are available: 2 Insufficient cpu"}, "not-ready true"},
 		{"all in one zone", db.kind, AfterFault, whole, status{wanted: 3}, "not-ready true"},
@@ -143,7 +146,7 @@ func TestADaemonSetNeedsEachOfItsNodes(t *testing.T) {
 		}
 	}
 	nodes[1].Spec.Taints = []core.Taint{{Key: "own", Effect: core.TaintEffectNoSchedule}}
-	if got := newState(nodes, pods).placement(key{kindDaemonSet, db.namespace, db.name}, core.Pod{}); !strings.HasSuffix(got, "taint of b") {
+	if got := newState(nodes, pods).untoleratedTaint(&status{pods: pods}); !strings.HasSuffix(got, "taint of b") {
 		t.Errorf("after a new taint: %q", got)
 	}
 }

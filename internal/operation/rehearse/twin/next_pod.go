@@ -15,6 +15,9 @@ func (w *status) nextPod(k key) (core.PodTemplateSpec, bool) {
 	if k.kind == kindCronJob {
 		return w.template("spec", "jobTemplate", "spec", "template")
 	}
+	if w.idle(k) {
+		return w.firstPod()
+	}
 	if k.kind == kindPod || w.ready == 0 {
 		return core.PodTemplateSpec{}, false
 	}
@@ -28,6 +31,27 @@ func (w *status) nextPod(k key) (core.PodTemplateSpec, bool) {
 		next.Spec.Tolerations = own.Spec.Tolerations
 	}
 	return next, true
+}
+
+// firstPod returns the template of a workload that is scaled to zero, with an emptyDir for each claim template.
+func (w *status) firstPod() (core.PodTemplateSpec, bool) {
+	t, has := w.template("spec", "template")
+	for name := range claimTemplates(w.controller) {
+		t.Spec.Volumes = slices.DeleteFunc(t.Spec.Volumes, func(v core.Volume) bool { return v.Name == name })
+		t.Spec.Volumes = append(t.Spec.Volumes, core.Volume{Name: name})
+	}
+
+	for _, containers := range [][]core.Container{t.Spec.InitContainers, t.Spec.Containers} {
+		for i := range containers {
+			containers[i].VolumeDevices = nil // an emptyDir is no device
+		}
+	}
+	return t, has
+}
+
+func newPod(k key, t core.PodTemplateSpec) *core.Pod {
+	return &core.Pod{Spec: t.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: k.namespace, GenerateName: k.name + "-",
+		Labels: t.Labels, Annotations: t.Annotations}}
 }
 
 func (w *status) template(path ...string) (t core.PodTemplateSpec, has bool) {

@@ -2,7 +2,6 @@ package twin
 
 import (
 	"context"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
 	"bastide/internal/workload"
@@ -33,7 +31,7 @@ func (o obstacles) since(before obstacles) string {
 }
 
 // tryRestarts notes why the next pod of a workload could not start. A running pod survives a stricter admission and the
-// loss of its node's label, so the harm would only show at some later drain.
+// loss of its Secret, so the harm would only show at some later drain.
 func (c *Cluster) tryRestarts(ctx context.Context, s *State) error {
 	var all errgroup.Group
 	all.SetLimit(8)
@@ -43,14 +41,10 @@ func (c *Cluster) tryRestarts(ctx context.Context, s *State) error {
 			continue
 		}
 		all.Go(func() (err error) {
-			pod := &core.Pod{ObjectMeta: next.ObjectMeta, Spec: next.Spec}
-			pod.Namespace = k.namespace
-			pod.Name = ""
-			pod.GenerateName = k.name + "-"
+			pod := newPod(k, next)
 			if w.restart.admission, err = c.admit(ctx, pod, w.usesQuota()); err != nil {
 				return err
 			}
-			w.restart.placement = s.placement(k, *pod)
 			w.restart.reference, err = c.missingReference(ctx, pod)
 			return err
 		})
@@ -70,11 +64,10 @@ func (w *status) usesQuota() bool {
 // admit asks admission with a dry run, and gives the pod what admission adds.
 func (c *Cluster) admit(ctx context.Context, pod *core.Pod, replaces bool) (refusal string, _ error) {
 	var admitted core.Pod
-	switch err := c.api.Create(ctx, "/api/v1/namespaces/"+pod.Namespace+"/pods", true, pod, &admitted); {
+	switch err := c.api.Create(ctx, podsURI(pod.Namespace), true, pod, &admitted); {
 	case err == nil:
 		*pod = admitted
 	case replaces && quotaIsOnlyFull(kube.Why(err)):
-		pod.Spec.Tolerations = []core.Toleration{{Operator: core.TolerationOpExists}} // admission may add any
 	case kube.Refused(err), strings.Contains(err.Error(), "failed calling webhook"):
 		return "admission refuses it: " + withoutPodName(kube.Why(err)), nil
 	default:
@@ -103,25 +96,13 @@ func quotaIsOnlyFull(refusal string) bool {
 		func(used, limit string) bool { return amount(used).Cmp(*amount(limit)) <= 0 })
 }
 
-// placement says why no node takes a pod; it is empty if one does. A DaemonSet needs each of its nodes.
-func (s *State) placement(k key, next core.Pod) string {
-	if k.kind == kindDaemonSet {
-		for _, p := range s.workloads[k].pods {
-			p.Spec.Affinity = nil // its controller removes the pods of nodes whose labels no longer fit
-			if n := s.nodes[p.Spec.NodeName]; n.Ready && p.DeletionTimestamp == nil && !workload.Fits(p, n) {
-				return "it does not tolerate a taint of " + n.Name
-			}
+// untoleratedTaint names a node for which a DaemonSet would create no new pod, so that the scheduler is never asked.
+func (s *State) untoleratedTaint(w *status) string {
+	for _, p := range w.pods {
+		p.Spec.Affinity = nil // its controller removes the pods of nodes whose labels no longer fit
+		if n := s.nodes[p.Spec.NodeName]; n.Ready && p.DeletionTimestamp == nil && !workload.Fits(p, n) {
+			return "it does not tolerate a taint of " + n.Name
 		}
-		return ""
 	}
-	nodes := slices.Collect(maps.Values(s.nodes))
-	if s.nodes[next.Spec.NodeName].Ready ||
-		slices.ContainsFunc(nodes, func(n kube.Node) bool { return workload.Fits(next, n) }) {
-		return ""
-	}
-	selector := labels.SelectorFromSet(next.Spec.NodeSelector)
-	if !slices.ContainsFunc(nodes, func(n kube.Node) bool { return selector.Matches(labels.Set(n.Object.Labels)) }) {
-		return "no node matches its node selector " + selector.String()
-	}
-	return "no node that takes pods matches its node selector, its node affinity and its tolerations"
+	return ""
 }

@@ -9,6 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/edge"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/workload"
@@ -43,6 +44,7 @@ func keyOf(p core.Pod) (key, bool) {
 type State struct {
 	nodes     map[string]kube.Node
 	workloads map[key]*status
+	hosts     map[string]edge.HostPaths // see ReadHosts
 }
 
 // status is one workload.
@@ -58,7 +60,7 @@ type status struct {
 }
 
 func newState(nodes []core.Node, pods []core.Pod) *State {
-	s := &State{map[string]kube.Node{}, map[key]*status{}}
+	s := &State{nodes: map[string]kube.Node{}, workloads: map[key]*status{}}
 	for _, n := range nodes {
 		s.nodes[n.Name] = kube.NodeOf(n)
 	}
@@ -106,6 +108,11 @@ func (s *State) Ready() (workloads, pods int) {
 		pods += w.ready
 	}
 	return workloads, pods
+}
+
+// idle reports whether a workload wants no pod now, and may want one later.
+func (w *status) idle(k key) bool {
+	return w.controller != nil && w.wanted == 0 && w.ready == 0 && k.kind != kindDaemonSet
 }
 
 // lacksPods says that a workload is worse off than it was. One that lacked pods then may lack as many now.

@@ -1,0 +1,114 @@
+package twin
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/url"
+	"slices"
+	"time"
+
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
+	"bastide/internal/poll"
+)
+
+var errNoVerdict = errors.New("no new pod reached the scheduler within a minute")
+
+func podsURI(namespace string) string { return "/api/v1/namespaces/" + namespace + "/pods" }
+
+// retry repeats a call while the API server is briefly away.
+func retry(ctx context.Context, call func() error) error {
+	return until(ctx, func() (bool, error) { return true, call() })
+}
+
+func ignoreGone(err error) error {
+	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
+		return nil
+	}
+	return err
+}
+
+func (c *Cluster) listPods(ctx context.Context, uri string, query url.Values) (pods []core.Pod, err error) {
+	err = retry(ctx, func() (err error) {
+		pods, err = kube.List[core.Pod](ctx, c.api, uri, query)
+		return err
+	})
+	return pods, err
+}
+
+func (c *Cluster) podsOn(ctx context.Context, node string) ([]core.Pod, error) {
+	return c.listPods(ctx, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName=" + node}})
+}
+
+// siblingsOf lists the pods that have the same controller as one.
+func (c *Cluster) siblingsOf(ctx context.Context, p core.Pod) ([]core.Pod, error) {
+	shared := maps.Clone(p.Labels) // only to keep the list short
+	maps.DeleteFunc(shared, func(name, _ string) bool { return name != apps.DefaultDeploymentUniqueLabelKey })
+	pods, err := c.listPods(ctx, podsURI(p.Namespace), url.Values{"labelSelector": {labels.Set(shared).String()}})
+
+	return slices.DeleteFunc(pods, func(other core.Pod) bool {
+		owner := metav1.GetControllerOf(&other)
+		return owner == nil || owner.UID != metav1.GetControllerOf(&p).UID || other.DeletionTimestamp != nil
+	}), err
+}
+
+// deletePod frees a pod's room at once. It removes its finalizers too, because their controllers do not run on a twin.
+func (c *Cluster) deletePod(ctx context.Context, p core.Pod) error {
+	return retry(ctx, func() error {
+		if len(p.Finalizers) > 0 {
+			none := map[string]map[string][]string{"metadata": {"finalizers": nil}}
+			if err := c.api.Patch(ctx, podsURI(p.Namespace)+"/"+p.Name, none); err != nil {
+				return ignoreGone(err)
+			}
+		}
+		return ignoreGone(c.api.DeletePodNow(ctx, p.Namespace, p.Name, p.UID))
+	})
+}
+
+// bind gives a pod a node without asking the scheduler.
+func (c *Cluster) bind(ctx context.Context, p core.Pod, node string) error {
+	binding := core.Binding{ObjectMeta: metav1.ObjectMeta{Name: p.Name, UID: p.UID},
+		Target: core.ObjectReference{Kind: "Node", Name: node}}
+	return retry(ctx, func() error {
+		return ignoreGone(c.api.Post(ctx, podsURI(p.Namespace)+"/"+p.Name+"/binding", binding))
+	})
+}
+
+// awaitScheduler returns the first pod that find lists, once that has a node or has stayed unschedulable.
+func awaitScheduler(ctx context.Context, find func() ([]core.Pod, error)) (p core.Pod, _ error) {
+	undecided := time.Now()
+	pauses := poll.Pauses{Min: 20 * time.Millisecond, Max: lookEvery}
+	err := pauses.Until(ctx, time.Minute, func(context.Context) error {
+		found, err := find()
+		if len(found) > 0 {
+			p = found[0]
+		}
+
+		switch {
+		case p.Spec.NodeName != "":
+			return poll.ErrStop
+		case reason.NoNode(p) == "" || p.Status.NominatedNodeName != "":
+			undecided = time.Now()
+		case time.Since(undecided) >= finalAfter(p):
+			return poll.ErrStop
+		}
+		return err
+	}, func(time.Duration) error { return errNoVerdict })
+	return p, err
+}
+
+// finalAfter returns how long a pod has to stay unschedulable. One with claims may wait for the storage driver.
+func finalAfter(p core.Pod) time.Duration {
+	claims := func(v core.Volume) bool { return v.Ephemeral != nil || v.PersistentVolumeClaim != nil }
+	if slices.ContainsFunc(p.Spec.Volumes, claims) {
+		return quietStuck
+	}
+	return quietWhole
+}
