@@ -49,7 +49,7 @@ func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
 func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 	in := preflight.Input{Estate: v.Estate, Plan: p, Live: v.Live, Inventory: v.Inventory, Cloud: v.Cloud, API: s.API(),
 		Ahead: s.Clock.Ahead(), Undecided: v.Undecided, Bundle: s.hasBundle, Key: s.Key, LookupEnv: s.Config().LookupEnv,
-		PodImage: v.Installer.Check, Restoring: v.Request.Recovery != nil,
+		PodImage: v.Installer.Check, Restoring: v.Request.Recovery != nil, Reader: v.Reader != nil,
 		Replica: func() error { return secrets.CheckReplica(s.Session) },
 		Image:   func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v.Survey, p)) }}
 	if v.Cluster != nil && v.NoAccess == nil {

@@ -33,6 +33,7 @@ type Input struct {
 	Ahead     time.Duration // of this machine's clock
 	First     bool          // the plan begins a new cluster
 	Restoring bool          // etcd begins with the data of a snapshot
+	Reader    bool          // the credentials are those of a reader
 	Undecided bool          // the add-ons are not known yet
 
 	LookupEnv func(name string) (string, bool)
@@ -149,7 +150,12 @@ func checkDrains(ctx context.Context, in Input) List {
 	if in.Drains == nil {
 		return nil
 	}
-	return append(From(in.Drains(ctx)), From(in.Health(ctx))...)
+
+	found := append(From(in.Drains(ctx)), From(in.Health(ctx))...)
+	for i := range found {
+		found[i].Local = found[i].Local && in.Reader // what an admin cannot read, up cannot read either
+	}
+	return found
 }
 
 func checkSnapshot(ctx context.Context, in Input) List {

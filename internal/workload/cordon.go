@@ -135,7 +135,7 @@ func (dr *Drainer) Uncordon(ctx context.Context, api *kube.Client, name string) 
 }
 
 // ErrStaleStatus means that a node stays cordoned for now, because Kubernetes still has its status from an earlier boot.
-var ErrStaleStatus = errors.New("its kubelet has not reported since the reboot")
+var ErrStaleStatus = errors.New("its kubelet has not reported since the reboot, or Talos does not answer")
 
 // uncordon refuses a stale status, with which the scheduler would fill a smaller server up to its old size. A node that
 // is not Ready gets no pods before its kubelet reports.

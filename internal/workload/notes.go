@@ -39,6 +39,20 @@ type drainNote struct {
 	Workloads []notedWorkload `json:"workloads"`
 }
 
+// aged returns the note as it counts today. After noteLifetime, it only says how many pods should have a node.
+func (n drainNote) aged() drainNote {
+	if time.Since(n.At) < noteLifetime {
+		return n
+	}
+
+	old := drainNote{At: n.At}
+	for _, m := range n.Workloads {
+		old.Workloads = append(old.Workloads,
+			notedWorkload{workload: m.workload, Placed: max(m.Ready, m.Placed), Planned: m.planned(), Forced: m.Forced})
+	}
+	return old
+}
+
 // notedWorkload is a workload that had a ready pod on the node, or lost another one in its drain.
 type notedWorkload struct {
 	workload
@@ -109,9 +123,8 @@ func (m *noteStore) read(ctx context.Context, api *kube.Client) (map[string]drai
 		m.notes = map[string]drainNote{}
 	}
 	for node, note := range stored {
-		_, newer := m.notes[node]
-		if !newer && time.Since(note.At) < noteLifetime {
-			m.notes[node] = note
+		if _, newer := m.notes[node]; !newer {
+			m.notes[node] = note.aged()
 		}
 	}
 	return maps.Clone(m.notes), nil
@@ -198,6 +211,7 @@ func (dr *Drainer) noteWorkloads(
 	for _, old := range notes[k.Name].Workloads { // an earlier drain of this node may have counted more ready pods
 		m := cmp.Or(found[old.workload], old)
 		m.Ready = max(m.Ready, old.Ready)
+		m.Placed = old.Placed
 		m.Pinned = max(m.Pinned, old.Pinned)
 		found[old.workload] = m
 	}

@@ -36,15 +36,19 @@ func (c Contents) stranded() (names []string) {
 func (c Contents) placementStake() plan.Stake {
 	names := c.stranded()
 	stake := plan.Lines(listLine("stopped, because no other node can take them now: the pods of", names))
-	if c.Impact == Deleted {
-		stake.Stranded = names
+	if c.Impact != Deleted || !c.Node.Ready {
+		return stake
 	}
+	stake.Stranded = names
 
-	mayWait := func(p pod) bool {
+	unnamed := func(p pod) bool {
 		w, has := workloadOf(p)
-		return has && !p.stays() && p.Namespace != "kube-system" && !slices.Contains(names, w.path())
+		return has && !p.stays() && !p.pinned(c.volumes) && p.Namespace != "kube-system" && !slices.Contains(names, w.path())
 	}
-	if c.Node.Ready && slices.Contains(c.Scope.Returning, c.Node.Name) && slices.ContainsFunc(c.pods, mayWait) {
+	if !slices.Contains(c.Scope.Returning, c.Node.Name) {
+		stake.Detail = append(stake.Detail, listLine("may be left without a node, because they tolerate the cordon:",
+			namesOf(c.pods, func(p pod) bool { return unnamed(p) && p.ignoresCordon() }))...)
+	} else if slices.ContainsFunc(c.pods, unnamed) {
 		stake.Detail = append(stake.Detail, "pods that find no room elsewhere wait for the new node")
 	}
 	return stake

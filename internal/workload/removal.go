@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -48,8 +49,13 @@ func (dr *Drainer) ScopeOf(p plan.Plan) (s Scope) {
 func (dr *Drainer) returnsUnchanged(removed blueprint.RemovedNode) bool {
 	next, inFile := dr.node(removed.Node)
 	return inFile && !slices.ContainsFunc(removed.Parts, func(part blueprint.RemovedPart) bool {
-		old, isServer := part.Spec.(blueprint.Server)
-		return isServer && (old.Zone != next.Zone || !strings.EqualFold(old.Type, next.Type))
+		switch old := part.Spec.(type) {
+		case blueprint.Server:
+			return old.Zone != next.Zone || !strings.EqualFold(old.Type, next.Type)
+		case blueprint.MetalServer:
+			return old.Zone != next.Zone || !strings.EqualFold(old.Type, next.Type)
+		}
+		return false
 	})
 }
 
@@ -83,6 +89,7 @@ type removal struct {
 	api     *kube.Client
 	node    string
 	placed  map[workload]int // the pods with a node before the drain, in the whole cluster
+	emptied time.Time        // when the last pod had left
 	since   time.Time        // when such pods were first seen; zero if there are none
 }
 
@@ -110,16 +117,27 @@ func (dr *Drainer) beginRemoval(ctx context.Context, api *kube.Client, k kube.No
 			r.placed[w]++
 		}
 	}
-	return r, err
+	if err != nil {
+		return nil, err
+	}
+
+	return r, r.note(ctx, slices.DeleteFunc(pods, func(p pod) bool {
+		return p.Spec.NodeName != k.Name || !p.placed() || reason.Ready(p.Pod) // the drain notes the ready ones
+	}))
 }
 
-// noteDisplaced adds the workloads with a pending pod to the node's note. The drain has noted only those with a ready
-// pod there, but an evicted pod can also preempt one on another node.
+// noteDisplaced adds the workloads with a pending pod to the node's note. An evicted pod can preempt one on another
+// node.
 func (r *removal) noteDisplaced(ctx context.Context) error {
 	pending, err := kube.List[pod](ctx, r.api, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName="}})
 	if err != nil {
 		return err
 	}
+	return r.note(ctx, pending)
+}
+
+// note adds the workloads of some pods to the node's note, with their counts from before the drain.
+func (r *removal) note(ctx context.Context, pods []pod) error {
 	notes, err := r.drainer.notes.read(ctx, r.api)
 	if err != nil {
 		return err
@@ -127,10 +145,9 @@ func (r *removal) noteDisplaced(ctx context.Context) error {
 
 	note := notes[r.node]
 	all := slices.Clone(note.Workloads)
-	for _, p := range pending {
+	for _, p := range pods {
 		w, _ := workloadOf(p)
-		placeholder := p.Spec.Priority != nil && *p.Spec.Priority < 0 // it exists to be preempted
-		if r.placed[w] == 0 || placeholder {
+		if r.placed[w] == 0 {
 			continue
 		}
 
@@ -153,6 +170,12 @@ func (r *removal) noteDisplaced(ctx context.Context) error {
 		_ = r.drainer.notes.write(ctx, r.api, r.node, note) // this run knows the note even if the cluster refuses it
 	}
 	return nil
+}
+
+// awaitsScheduler reports whether a workload may still get an unschedulable pod for one that was not ready. No other
+// wait covers the time until its controller and the scheduler have acted.
+func (r *removal) awaitsScheduler(m notedWorkload, state placement) bool {
+	return r != nil && state.short && m.Placed > m.Ready && time.Since(r.emptied) < schedulerTime
 }
 
 // overdue reports whether pods have been without a node for too long. New nodes get the whole time of the wait,

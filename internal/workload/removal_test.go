@@ -46,6 +46,16 @@ func TestANodeStaysForPodsThatNobodyGaveUp(t *testing.T) {
 			}
 		}
 	}
+	lateSuccessor := func(k *fakeKube) {
+		began := time.Now()
+		k.pods[0].Status.Conditions = nil
+		k.successor = nil
+		k.before = func(*http.Request) {
+			if len(k.pods) == 1 && time.Since(began) > 5*time.Second {
+				k.pods = append(k.pods, unplaced(readyPod("db-0", "StatefulSet", "")))
+			}
+		}
+	}
 	preempts := func(k *fakeKube) {
 		k.successor = func(core.Pod) []core.Pod {
 			k.pods[0] = unplaced(k.pods[0])
@@ -69,9 +79,9 @@ func TestANodeStaysForPodsThatNobodyGaveUp(t *testing.T) {
 		"a second attempt works": {plan: removalOf(""), prepare: placedAfter(10 * time.Second)},
 		"a new node is slow":     {plan: growing, prepare: placedAfter(3 * time.Minute)},
 		"it preempts another":    {plan: removalOf(""), prepare: preempts, stops: true, left: "shop/batch false"},
-		"it was not ready": {plan: removalOf(""), prepare: func(k *fakeKube) { k.pods[0].Status.Conditions = nil },
-			stops: true, left: "shop/db false"},
-		"it had no node before": {plan: removalOf(""), prepare: func(k *fakeKube) { k.pods[0] = unplaced(k.pods[0]) }},
+		"a placeholder":          {plan: removalOf(""), prepare: func(k *fakeKube) { k.pods[0].Spec.Priority = new(int32(-10)) }, left: "shop/db true"},
+		"it was not ready":       {plan: removalOf(""), prepare: lateSuccessor, stops: true, left: "shop/db false"},
+		"it had no node before":  {plan: removalOf(""), prepare: func(k *fakeKube) { k.pods[0] = unplaced(k.pods[0]) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

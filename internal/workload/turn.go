@@ -3,6 +3,7 @@ package workload
 import (
 	"context"
 	"errors"
+	"time"
 
 	core "k8s.io/api/core/v1"
 
@@ -74,6 +75,7 @@ func (dr *Drainer) awaitElsewhere(
 		failure: node + " is not deleted: its workloads are not ready on other nodes", leaving: node,
 		awaited: func(name string) bool { return name == node }}
 	if r != nil {
+		r.emptied = time.Now()
 		w.beforeLook = r.noteDisplaced
 	}
 	return w.wait(ctx)

@@ -18,7 +18,7 @@ import (
 type Unplaced struct {
 	problem.Problem
 	Name     string // NAMESPACE/NAME
-	Expected bool   // the plan has named it, or it is a tenant's
+	Expected bool   // the plan has named it, or it is a placeholder or a tenant's
 }
 
 // Unplaced lists such workloads. It only reads.
@@ -56,7 +56,7 @@ func (dr *Drainer) unplaced(ctx context.Context, api *kube.Client) (all []Unplac
 				continue
 			}
 
-			expected := (m.planned() && !inFile) || tenants.Limited(m.Namespace)
+			expected := (m.planned() && !inFile) || state.expendable || tenants.Limited(m.Namespace)
 			if i := slices.IndexFunc(all, func(u Unplaced) bool { return u.Subject == m.String() }); i >= 0 {
 				all[i].Expected = all[i].Expected && expected
 				continue
@@ -82,6 +82,8 @@ type placement struct {
 	short    bool   // fewer have one
 	unplaced int    // if so: the pods that no node takes
 	why      string // usually the scheduler's reason
+
+	expendable bool // they have a negative priority, as the placeholders of an autoscaler do
 }
 
 // placement does not count the pods on the node that is leaving, if one is named.
@@ -95,6 +97,7 @@ func (s *census) placement(ctx context.Context, m notedWorkload, leaving string)
 		case (pod{p}).unschedulable():
 			state.unplaced++
 			state.why = reason.NoNode(p)
+			state.expendable = p.Spec.Priority != nil && *p.Spec.Priority < 0
 		case !(pod{p}).placed(), node == leaving:
 		case exists:
 			placed++

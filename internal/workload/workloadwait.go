@@ -32,7 +32,7 @@ type workloadWait struct {
 // missingPods has one sentence for each workload that lacks ready pods.
 type missingPods struct {
 	own         []string // the owner's workloads, which fail the wait when its time is over
-	ofTenants   []string // these only delay it
+	delaying    []string // these only delay it, as those of tenants do
 	unplaceable []string // no other node takes these, so the drain of the next node waits for them
 	unconfirmed []string // no other node takes these either, which stops a removal
 }
@@ -50,11 +50,11 @@ func (w workloadWait) wait(ctx context.Context) error {
 			missing.own = []string{err.Error()}
 		case w.removal != nil && w.removal.overdue(missing.unconfirmed):
 			return w.removal.refusal(missing.unconfirmed)
-		case len(missing.unconfirmed)+len(missing.own)+len(missing.ofTenants) == 0:
+		case len(missing.unconfirmed)+len(missing.own)+len(missing.delaying) == 0:
 			return poll.ErrStop
 		}
 		why, unconfirmed = missing.own, missing.unconfirmed
-		all := slices.Concat(missing.unconfirmed, missing.own, missing.ofTenants)
+		all := slices.Concat(missing.unconfirmed, missing.own, missing.delaying)
 		w.say("waiting for " + count(len(all), "workload") + " that moved: " + all[0])
 		return nil
 	}, func(after time.Duration) error {
@@ -62,7 +62,7 @@ func (w workloadWait) wait(ctx context.Context) error {
 			return w.removal.refusal(unconfirmed)
 		}
 		if len(why) == 0 {
-			return nil // only tenants were waited for
+			return nil // the rest could only delay the wait
 		}
 		do := advice.Sayf("repair them, then %s; to go on without them, first run `%s`", w.drainer.again(), forgetNotes)
 		if w.changed {
@@ -169,7 +169,8 @@ func (c noteCheck) check(ctx context.Context, m notedWorkload) (keep bool, _ err
 	unplaced := state.unplaced > 0
 	remedy := c.tenants.timeoutAdvice(m.Namespace).Text
 	switch {
-	case unplaced && c.absent && (m.planned() || m.Forced), unplaced && limited && c.age >= c.tenants.timeout:
+	case unplaced && c.absent && (m.planned() || m.Forced || state.expendable),
+		unplaced && limited && c.age >= c.tenants.timeout:
 		// Nothing waits for it, but the result and status name it.
 	case limited && c.age >= c.tenants.timeout:
 		if lack.why != "" {
@@ -182,9 +183,11 @@ func (c noteCheck) check(ctx context.Context, m notedWorkload) (keep bool, _ err
 	case lack.unplaceable && c.leaving != "":
 		c.missing.unplaceable = append(c.missing.unplaceable, lack.why)
 	case lack.why != "" && limited:
-		c.missing.ofTenants = append(c.missing.ofTenants, lack.why)
+		c.missing.delaying = append(c.missing.delaying, lack.why)
 	case lack.why != "":
 		c.missing.own = append(c.missing.own, and(lack.why, remedy))
+	case !unplaced && c.removal.awaitsScheduler(m, state):
+		c.missing.delaying = append(c.missing.delaying, m.String()+" waits for the scheduler")
 	default:
 		awaitsNewNode := want < m.Ready && c.inFile
 		awaitsScheduler := state.short && c.leaving != ""

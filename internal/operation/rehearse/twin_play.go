@@ -119,7 +119,7 @@ func (t *twinRun) compare(ctx context.Context, event string, before *twin.State,
 	}
 	if err == nil {
 		last := event == twin.AfterFault || (t.fault == nil && len(t.result.Played) > 0)
-		err = t.examine(ctx, c.After, t.after, twin.Trial{Last: last, Since: t.applied})
+		err = t.examine(ctx, c.After, t.after, twin.Trial{Last: last, Since: t.applied, Before: before})
 	}
 	if err != nil {
 		t.broken = !t.failed

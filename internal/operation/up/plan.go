@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/run"
+	"bastide/internal/preflight"
 	"bastide/internal/session"
 	"bastide/internal/session/member"
 )
@@ -68,7 +69,8 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 // refuseToBegin returns the refusals that come before the checks of a plan.
 func refuseToBegin(ctx context.Context, e operation.Env, v *operation.Survey, o Options) error {
 	empty := (&operation.Converger{Target: e, NewCluster: o.NewCluster}).RefuseEmptyCluster(ctx, v)
-	if !errors.Is(empty, operation.ErrEmptyCluster) {
+	if empty != nil && !errors.Is(empty, operation.ErrEmptyCluster) {
+		e.Warn(preflight.From(empty).Warnings(true))
 		empty = nil // the key of a plan needs no access to the bucket
 	}
 	return cmp.Or(operation.RefuseExpired(v), empty)

@@ -19,7 +19,7 @@ import (
 	"bastide/internal/poll"
 )
 
-var errNoVerdict = errors.New("no new pod reached the scheduler within a minute")
+var errNoVerdict = errors.New("no new pod was judged by a scheduler")
 
 func podsURI(namespace string) string { return "/api/v1/namespaces/" + namespace + "/pods" }
 
@@ -78,6 +78,12 @@ func (c *Cluster) bind(ctx context.Context, p core.Pod, node string) error {
 		Target: core.ObjectReference{Kind: "Node", Name: node}}
 	return retry(ctx, func() error {
 		return ignoreGone(c.api.Post(ctx, podsURI(p.Namespace)+"/"+p.Name+"/binding", binding))
+	})
+}
+
+func (c *Cluster) awaitPod(ctx context.Context, p core.Pod) (core.Pod, error) {
+	return awaitScheduler(ctx, func() ([]core.Pod, error) {
+		return c.listPods(ctx, podsURI(p.Namespace), url.Values{"fieldSelector": {"metadata.name=" + p.Name}})
 	})
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 
 	apps "k8s.io/api/apps/v1"
@@ -38,9 +37,7 @@ func (r *rescheduler) probe(ctx context.Context, k key, next core.PodTemplateSpe
 		return "", err
 	}
 
-	judged, err := awaitScheduler(ctx, func() ([]core.Pod, error) {
-		return r.listPods(ctx, podsURI(k.namespace), url.Values{"fieldSelector": {"metadata.name=" + created.Name}})
-	})
+	judged, err := r.awaitPod(ctx, created)
 	return reason.NoNode(judged), cmp.Or(r.deletePod(ctx, created), err)
 }
 

@@ -25,6 +25,8 @@ type Trial struct {
 	Last bool
 	// Since is when the rules for placement last changed. The scheduler has judged younger pods already.
 	Since time.Time
+	// Before is the state before the event, if there was one.
+	Before *State
 }
 
 // rescheduler asks the scheduler about one pod at a time, so that each has at least the room of its predecessor.
@@ -38,7 +40,10 @@ type rescheduler struct {
 // Reschedule notes in a state which workloads get no node for their next pod. It returns what it could not judge.
 func (c *Cluster) Reschedule(ctx context.Context, s *State, trial Trial) (unjudged []ui.NotChecked, _ error) {
 	r := &rescheduler{Cluster: c, Trial: trial, state: s}
-	for _, k := range s.keys() {
+	idle := slices.DeleteFunc(s.keys(), func(k key) bool { return !s.workloads[k].idle(k) })
+	running := slices.DeleteFunc(s.keys(), func(k key) bool { return s.workloads[k].idle(k) })
+
+	for _, k := range slices.Concat(idle, running) { // replacements may spread pods into the room that idle ones need
 		w := s.workloads[k]
 		why, err := r.try(ctx, k, w)
 		if errors.Is(err, errNoVerdict) {
@@ -79,7 +84,9 @@ func (r *rescheduler) finalState(ctx context.Context) (s *State, err error) {
 func (r *rescheduler) try(ctx context.Context, k key, w *status) (string, error) {
 	next, has := w.nextPod(k)
 	switch {
-	case !has || w.controller == nil || next.Spec.SchedulerName != core.DefaultSchedulerName:
+	case !has || w.controller == nil:
+		return "", nil
+	case r.Before != nil && w.lacksPods(r.Before.workloads[k]): // that is a finding already
 		return "", nil
 	case k.kind == kindDaemonSet:
 		return r.state.untoleratedTaint(w), nil
@@ -87,10 +94,13 @@ func (r *rescheduler) try(ctx context.Context, k key, w *status) (string, error)
 		return "its nodeName is " + next.Spec.NodeName + ", which is gone or not Ready", nil
 	case w.restart.admission != "" || w.restart.reference != "" || next.Spec.NodeName != "":
 		return "", nil
+	case next.Spec.SchedulerName != core.DefaultSchedulerName:
+		if slices.ContainsFunc(w.pods, r.misplaced) {
+			return "", fmt.Errorf("%w, because %s does not run on a twin", errNoVerdict, next.Spec.SchedulerName)
+		}
+		return "", nil
 	case w.idle(k):
 		return r.probe(ctx, k, next)
-	case w.ready < w.wanted: // it has a cause already, and a StatefulSet would not create the pod again
-		return "", nil
 	}
 	return r.replacePods(ctx, k, w)
 }
@@ -124,7 +134,12 @@ func (r *rescheduler) selects(p core.Pod) bool {
 	if !reason.Ready(p) || r.state.strands(p) || p.CreationTimestamp.After(r.Since) {
 		return false
 	}
-	return r.Last || dependsOnPods(p.Spec) || !workload.Fits(p, r.state.nodes[p.Spec.NodeName])
+	return r.Last || dependsOnPods(p.Spec) || r.misplaced(p)
+}
+
+// misplaced reports whether the labels or taints of a pod's node no longer admit it.
+func (r *rescheduler) misplaced(p core.Pod) bool {
+	return p.Spec.NodeName != "" && !workload.Fits(p, r.state.nodes[p.Spec.NodeName])
 }
 
 // dependsOnPods reports whether a pod can lose the right to its node when other pods come or go.
@@ -169,15 +184,16 @@ func (r *rescheduler) replace(ctx context.Context, old core.Pod) (core.Pod, erro
 func (r *rescheduler) parkPending(ctx context.Context) error {
 	pending, err := r.podsOn(ctx, "")
 	for _, p := range pending {
-		why := reason.NoNode(p)
-		if why == "" {
+		if reason.NoNode(p) == "" {
 			continue
 		}
 
 		k, _ := keyOf(p)
 		placeholder := p.Spec.Priority != nil && *p.Spec.Priority < 0
 		if w := r.state.workloads[k]; w != nil && w.ready >= w.wanted && !placeholder {
-			w.restart.placement = why
+			judged, unread := r.awaitPod(ctx, p)
+			w.restart.placement = cmp.Or(w.restart.placement, reason.NoNode(judged))
+			err = cmp.Or(err, unread)
 		}
 		err = cmp.Or(err, r.bind(ctx, p, parkingNode))
 	}
