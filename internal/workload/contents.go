@@ -52,6 +52,7 @@ type Contents struct {
 	PodsErr, VolumesErr, DisksErr error
 
 	pods    []pod
+	evicted []pod // see evictedFrom
 	held    heldClaims
 	others  []kube.Node
 	tenants Tenants
@@ -99,6 +100,9 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 	contents.tenants, contents.PodsErr = dr.ReadTenants(ctx, api)
 	if contents.PodsErr == nil {
 		contents.pods, contents.PodsErr = podsOn(ctx, api, name)
+	}
+	if contents.PodsErr == nil && impact == Deleted && !contents.Node.Schedulable {
+		contents.evicted, contents.PodsErr = evictedFrom(ctx, api, name)
 	}
 	contents.held, _ = claimsHeldBy(ctx, api, contents.pods) // the drain reads them again
 	contents.volumes, contents.VolumesErr = localVolumes(ctx, api, contents.Node.Object, contents.pods)

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"context"
 	"slices"
 
 	core "k8s.io/api/core/v1"
@@ -21,15 +22,29 @@ func (c Contents) stranded() (names []string) {
 	others := slices.DeleteFunc(slices.Clone(c.others), func(n kube.Node) bool {
 		return c.Impact == Deleted && slices.Contains(c.Scope.Deleted, n.Name)
 	})
-	for _, p := range c.pods {
+	for _, p := range slices.Concat(c.pods, c.evicted) {
 		w, has := workloadOf(p)
-		leftOut := (p.Namespace == "kube-system" && !permanent) || (c.Evicts && p.pinned(c.volumes))
+		leftOut := (p.Namespace == "kube-system" && !permanent) || (c.Evicts && p.Spec.NodeName != "" && p.pinned(c.volumes))
 		if has && !leftOut && !p.stays() && !p.finished() && !slices.ContainsFunc(others, p.fits) {
 			names = append(names, w.path())
 		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// evictedFrom lists the pods that have had no node since an interrupted drain.
+func evictedFrom(ctx context.Context, api *kube.Client, node string) ([]pod, error) {
+	notes, err := storedNotes(ctx, api)
+	if err != nil || len(notes[node].Workloads) == 0 {
+		return nil, err
+	}
+
+	pending, err := podsOn(ctx, api, "")
+	return slices.DeleteFunc(pending, func(p pod) bool {
+		w, _ := workloadOf(p)
+		return !slices.ContainsFunc(notes[node].Workloads, func(m notedWorkload) bool { return m.workload == w })
+	}), err
 }
 
 // placementStake says which pods lose their place to run.

@@ -2,7 +2,6 @@ package workload
 
 import (
 	"context"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -74,11 +73,12 @@ func (dr *Drainer) Expect(p plan.Plan, skipped []string) {
 	}
 }
 
-// mark stores the consent in the note about a workload, so that it also holds for the run after a kill.
+// mark stores the consent in the note about a workload, for the drains of other nodes and for status. It replaces
+// that of an interrupted run, whose plan may have been another.
 func (c consent) mark(node string, m notedWorkload) notedWorkload {
 	if slices.Contains(c.Deleted, node) {
-		m.Planned = m.Planned || slices.Contains(c.named, m.path())
-		m.Forced = m.Forced || c.forced
+		m.Planned = slices.Contains(c.named, m.path())
+		m.Forced = c.forced
 	}
 	return m
 }
@@ -129,7 +129,7 @@ func (dr *Drainer) beginRemoval(ctx context.Context, api *kube.Client, k kube.No
 // noteDisplaced adds the workloads with a pending pod to the node's note. An evicted pod can preempt one on another
 // node.
 func (r *removal) noteDisplaced(ctx context.Context) error {
-	pending, err := kube.List[pod](ctx, r.api, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName="}})
+	pending, err := podsOn(ctx, r.api, "")
 	if err != nil {
 		return err
 	}

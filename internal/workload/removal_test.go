@@ -114,18 +114,23 @@ func TestANodeStaysForPodsThatNobodyGaveUp(t *testing.T) {
 	}
 }
 
-// The next plan cannot name the pods that have left the node already.
-func TestConsentOutlastsAKill(t *testing.T) {
-	for _, named := range []string{"shop/db", "shop/other"} {
+// The run after a kill needs its own consent, so its plan also judges the pods that have left the node already.
+func TestConsentEndsWithItsRun(t *testing.T) {
+	for _, deleted := range [][]string{workers, workers[:1]} {
 		k := fullCluster(t)
 		dr, api := k.run(endless)
-		dr.Expect(removalOf("", named), nil)
+		dr.Expect(removalOf("", "shop/db"), []string{PlacementCheck})
 		if err := dr.empty(t.Context(), api, kube.NodeOf(k.nodes[0]), k.say); err != nil {
 			t.Fatal(err)
 		}
 
-		if err := k.remove(instant, "web-1"); (err == nil) != (named == "shop/db") {
-			t.Errorf("the first plan named %s: %v", named, err)
+		dr, api = k.run(instant)
+		has := dr.ReadContents(t.Context(), api, []kube.Node{kube.NodeOf(k.nodes[0]), kube.NodeOf(k.nodes[1])}, "web-1", Deleted)
+		has.Scope.Deleted = deleted
+		dr.Expect(removalOf("", has.Losses().Stranded...), nil)
+
+		if err := drainNamed(t, dr, api, "web-1", k.say); (err == nil) != slices.Equal(deleted, workers) {
+			t.Errorf("the second plan deletes %v: %v", deleted, err)
 		}
 	}
 }

@@ -124,6 +124,10 @@ func (w workloadWait) checkNote(ctx context.Context, counts *census, node string
 	_, exists := counts.nodes[node]
 	_, c.inFile = w.drainer.node(node)
 	c.absent = !exists || !c.inFile || node == w.leaving
+	if exists && !c.inFile && w.leaving == "" {
+		c.unfinished = fmt.Sprintf("the removal of %s is unfinished, so run `%s` first", node, advice.Up())
+	}
+
 	for _, m := range note.Workloads {
 		keep, err := c.check(ctx, m)
 		if err != nil {
@@ -147,6 +151,8 @@ type noteCheck struct {
 	age    time.Duration // of its note
 	inFile bool
 	absent bool // it is deleted, or about to be
+
+	unfinished string // says so if an earlier run has begun to remove it
 }
 
 // check records what a workload lacks, and reports whether it stays in the note. A tenant's workload is waited for only
@@ -185,7 +191,7 @@ func (c noteCheck) check(ctx context.Context, m notedWorkload) (keep bool, _ err
 	case lack.why != "" && limited:
 		c.missing.delaying = append(c.missing.delaying, lack.why)
 	case lack.why != "":
-		c.missing.own = append(c.missing.own, and(lack.why, remedy))
+		c.missing.own = append(c.missing.own, and(and(lack.why, remedy), c.unfinished))
 	case !unplaced && c.removal.awaitsScheduler(m, state):
 		c.missing.delaying = append(c.missing.delaying, m.String()+" waits for the scheduler")
 	default:
