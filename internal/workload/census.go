@@ -48,6 +48,7 @@ type census struct {
 	api   *kube.Client
 	pods  map[string][]core.Pod // by namespace
 	nodes map[string]bool       // whether each is Ready
+	known []kube.Node
 }
 
 func newCensus(api *kube.Client) *census { return &census{api: api, pods: map[string][]core.Pod{}} }
@@ -79,6 +80,7 @@ func (s *census) readNodes(ctx context.Context) error {
 	}
 	s.nodes = map[string]bool{}
 	for _, n := range nodes {
+		s.known = append(s.known, kube.NodeOf(n))
 		s.nodes[n.Name] = kube.NodeOf(n).Ready
 	}
 	return nil

@@ -39,10 +39,11 @@ type Drainer struct {
 	// BootID asks a node for the ID of its present boot, and returns nothing if it does not answer.
 	BootID func(context.Context, estate.Node) string
 
-	emptied  sync.Map // names of nodes that this run cordoned, and uncordons itself
-	retained sync.Map // UIDs of the deleted claims that this run has warned of
-	notes    noteStore
-	consent  consent
+	emptied   sync.Map // names of nodes that this run cordoned, and uncordons itself
+	retained  sync.Map // UIDs of the deleted claims that this run has warned of
+	movesLate sync.Map // names of nodes with pods that can move only after the deletion
+	notes     noteStore
+	consent   consent
 }
 
 // Limits are the deadlines of the drainer's waits.

@@ -19,7 +19,12 @@ func (dr *Drainer) Forget(ctx context.Context, node string, gone bool, say func(
 		return err
 	}
 	defer api.Close()
-	return dr.forget(ctx, api, node, gone, say)
+
+	err = dr.forget(ctx, api, node, gone, say)
+	if _, late := dr.movesLate.Load(node); late && err == nil {
+		return dr.awaitScheduler(ctx, api)
+	}
+	return err
 }
 
 func (dr *Drainer) forget(ctx context.Context, api *kube.Client, node string, gone bool, say func(text string)) error {

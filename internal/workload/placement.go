@@ -19,9 +19,7 @@ func (c Contents) stranded() (names []string) {
 		return nil
 	}
 
-	others := slices.DeleteFunc(slices.Clone(c.others), func(n kube.Node) bool {
-		return c.Impact == Deleted && slices.Contains(c.Scope.Deleted, n.Name)
-	})
+	others := c.staying()
 	for _, p := range slices.Concat(c.pods, c.evicted) {
 		w, has := workloadOf(p)
 		leftOut := (p.Namespace == "kube-system" && !permanent) || (c.Evicts && p.Spec.NodeName != "" && p.pinned(c.volumes))
@@ -31,6 +29,13 @@ func (c Contents) stranded() (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// staying returns the other nodes, without those that are deleted together with this one.
+func (c Contents) staying() []kube.Node {
+	return slices.DeleteFunc(slices.Clone(c.others), func(n kube.Node) bool {
+		return c.Impact == Deleted && slices.Contains(c.Scope.Deleted, n.Name)
+	})
 }
 
 // evictedFrom lists the pods that have had no node since an interrupted drain.
@@ -61,8 +66,9 @@ func (c Contents) placementStake() plan.Stake {
 		return has && !p.stays() && !p.pinned(c.volumes) && p.Namespace != "kube-system" && !slices.Contains(names, w.path())
 	}
 	if !slices.Contains(c.Scope.Returning, c.Node.Name) {
-		stake.Detail = append(stake.Detail, listLine("may be left without a node, because they tolerate the cordon:",
-			namesOf(c.pods, func(p pod) bool { return unnamed(p) && p.ignoresCordon() }))...)
+		untried := func(p pod) bool { return unnamed(p) && (p.ignoresCordon() || p.spreadsOver(c.Node, c.staying())) }
+		stake.Detail = append(stake.Detail, listLine("at risk, because their tolerations or topology spread may let them "+
+			"move only after the deletion:", namesOf(c.pods, untried))...)
 	} else if slices.ContainsFunc(c.pods, unnamed) {
 		stake.Detail = append(stake.Detail, "pods that find no room elsewhere wait for the new node")
 	}
@@ -72,18 +78,20 @@ func (c Contents) placementStake() plan.Stake {
 // fits says that a node's state, labels and taints admit the pod. It does not consider free resources or other pods.
 func (p pod) fits(n kube.Node) bool {
 	open := n.Schedulable || n.CordonedHere() || p.ignoresCordon() // bastide ends its own cordons before a drain
-	if !n.Ready || !open || !labels.SelectorFromSet(p.Spec.NodeSelector).Matches(labels.Set(n.Object.Labels)) {
-		return false
-	}
+	return n.Ready && open && p.selects(n) && !slices.ContainsFunc(n.Object.Spec.Taints, func(t core.Taint) bool {
+		return t.Effect != core.TaintEffectPreferNoSchedule && t.Key != core.TaintNodeUnschedulable && !p.tolerates(t)
+	})
+}
+
+// selects reports whether the pod's node selector and node affinity allow a node.
+func (p pod) selects(n kube.Node) bool {
 	if a := p.Spec.Affinity; a != nil && a.NodeAffinity != nil {
 		required := a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution
 		if required != nil && !selects(required, n.Object) {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(n.Object.Spec.Taints, func(t core.Taint) bool {
-		return t.Effect != core.TaintEffectPreferNoSchedule && t.Key != core.TaintNodeUnschedulable && !p.tolerates(t)
-	})
+	return labels.SelectorFromSet(p.Spec.NodeSelector).Matches(labels.Set(n.Object.Labels))
 }
 
 func (p pod) tolerates(taint core.Taint) bool {

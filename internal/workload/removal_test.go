@@ -56,6 +56,19 @@ func TestANodeStaysForPodsThatNobodyGaveUp(t *testing.T) {
 			}
 		}
 	}
+	spreadOver := func(key string) func(*fakeKube) {
+		return func(k *fakeKube) {
+			for i, n := range k.nodes {
+				k.nodes[i].Labels = map[string]string{"host": n.Name, "zone": "a"}
+			}
+			k.successor = func(next core.Pod) []core.Pod {
+				next = unplaced(next)
+				next.Spec.TopologySpreadConstraints = []core.TopologySpreadConstraint{{TopologyKey: key, WhenUnsatisfiable: core.DoNotSchedule}}
+				next.Status.Conditions[0].Message += ", 1 node(s) didn't match pod topology spread constraints"
+				return []core.Pod{next}
+			}
+		}
+	}
 	preempts := func(k *fakeKube) {
 		k.successor = func(core.Pod) []core.Pod {
 			k.pods[0] = unplaced(k.pods[0])
@@ -78,6 +91,8 @@ func TestANodeStaysForPodsThatNobodyGaveUp(t *testing.T) {
 		"the node moves":         {plan: removalOf("fr-par-2"), stay: workers, stops: true, left: "shop/db false"},
 		"a second attempt works": {plan: removalOf(""), prepare: placedAfter(10 * time.Second)},
 		"a new node is slow":     {plan: growing, prepare: placedAfter(3 * time.Minute)},
+		"its domain goes":        {plan: removalOf(""), prepare: spreadOver("host"), left: "shop/db false"},
+		"its domain stays":       {plan: removalOf(""), prepare: spreadOver("zone"), stops: true, left: "shop/db false"},
 		"it preempts another":    {plan: removalOf(""), prepare: preempts, stops: true, left: "shop/batch false"},
 		"a placeholder":          {plan: removalOf(""), prepare: func(k *fakeKube) { k.pods[0].Spec.Priority = new(int32(-10)) }, left: "shop/db true"},
 		"it was not ready":       {plan: removalOf(""), prepare: lateSuccessor, stops: true, left: "shop/db false"},

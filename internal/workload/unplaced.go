@@ -94,6 +94,7 @@ func (s *census) placement(ctx context.Context, m notedWorkload, leaving string)
 		node := p.Spec.NodeName
 		_, exists := s.nodes[node]
 		switch {
+		case (pod{p}).awaitsDeletion(leaving, s.known):
 		case (pod{p}).unschedulable():
 			state.unplaced++
 			state.why = reason.NoNode(p)

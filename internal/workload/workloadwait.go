@@ -101,6 +101,9 @@ func (w workloadWait) look(ctx context.Context) (missingPods, error) {
 		}
 	}
 	if len(missing.own) == 0 && len(missing.unplaceable) > 0 {
+		if w.removal != nil {
+			w.drainer.movesLate.Store(w.leaving, true)
+		}
 		w.say("no other node takes these pods now: " + strings.Join(missing.unplaceable, "; "))
 	}
 	slices.Sort(missing.own)
