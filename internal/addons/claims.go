@@ -60,14 +60,19 @@ func providesStorage(o *kube.Object) bool {
 // mayBringStorage reports whether an add-on can give claims their volumes. It is also true if an add-on of the user's
 // could not be read.
 func mayBringStorage(e *estate.Estate, all []addOn) bool {
-	return e.Addons.Storage.On() || slices.ContainsFunc(all, func(a addOn) bool {
+	return (e.Addons.Storage.On() && !onlyMetalTakesPods(e)) || slices.ContainsFunc(all, func(a addOn) bool {
 		return a.missing != nil && hasUserValues(e, a.name) || slices.ContainsFunc(a.everything(), providesStorage)
 	})
 }
 
+func onlyMetalTakesPods(e *estate.Estate) bool {
+	ofInstances := func(p estate.Pool) bool { return p.Metal == nil }
+	return e.HasMetal() && !e.ControlPlane.Workloads && !slices.ContainsFunc(e.Pools, ofInstances)
+}
+
 func storageAdvice(e *estate.Estate) string {
-	if e.Public() { // Scaleway's driver needs a private estate
-		return "add a storage driver or PersistentVolumes to addons.charts or addons.manifests"
+	if onlyMetalTakesPods(e) {
+		return "Elastic Metal takes no block volumes, so give its pool metal.volumes, or add a pool of Instances"
 	}
 	return "set `addons.storage.enabled: true`, or add another storage driver to addons.charts"
 }

@@ -30,8 +30,13 @@ func TestClaimsWithoutStorageGetAWarning(t *testing.T) {
 		"an operator's claim": {own: "{apiVersion: example.org/v1, kind: Store, metadata: {name: a}, spec: {storage: {volumeClaimTemplate: {spec: {}}}}}",
 			want: field},
 		"no templates": {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: []}}"},
-		"a public estate": {own: claim, want: "addons.charts or addons.manifests", change: func(e *estate.Estate) {
+		"a public estate": {own: claim, want: field, change: func(e *estate.Estate) {
 			e.Network.Mode = estate.ModePublic
+		}},
+		"only Elastic Metal": {own: claim, want: "metal.volumes", change: func(e *estate.Estate) {
+			e.Addons.Storage.Enabled = new(true)
+			e.Scaleway.Zones = []string{"fr-par-1"}
+			e.Pools = []estate.Pool{{Name: "metal", Count: 1, Metal: &estate.Metal{}}}
 		}},
 		"the storage driver": {own: claim, change: func(e *estate.Estate) {
 			e.Addons.Storage.Enabled = new(true)
@@ -51,7 +56,7 @@ func TestClaimsWithoutStorageGetAWarning(t *testing.T) {
 		}
 		warnings, err := Check(e)
 		got := strings.Join(warnings, "\n")
-		if err != nil || (got == "") != (c.want == "") || !strings.Contains(got, c.want) || e.Public() && strings.Contains(got, field) {
+		if err != nil || (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %v, %q; want %q", name, err, got, c.want)
 		}
 	}

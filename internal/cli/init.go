@@ -39,7 +39,7 @@ func (a *app) initCommand() *cobra.Command {
 schema for your editor, an age key, the secrets bundle and a .gitignore. A flag answers
 its question. init replaces no file, and changes nothing at Scaleway.
 
-A private estate gets restore points, which are bastide's backups, and a pod that takes
+The estate gets restore points, which are bastide's backups, and a pod that takes
 them and sends alerts. The URLs of --alerts and --heartbeat are secret, so init stores
 them in values.age.
 

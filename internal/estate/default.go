@@ -23,8 +23,8 @@ func Default(e *Estate) {
 	e.Addons.switchOn(e.AnyPoolHas(GVisorExtension), !e.Public())
 }
 
-// switchOn sets the profiles of which the file says nothing. private says that the nodes have a
-// private network, which Scaleway's own programs need.
+// switchOn sets the profiles of which the file says nothing. A public estate cannot have the cloud controller,
+// and has to ask for the storage driver, because released files lack its API key.
 func (a *Addons) switchOn(gVisor, private bool) {
 	for enabled, on := range map[**bool]bool{
 		&a.Cilium.Enabled: true, &a.CloudController.Enabled: private, &a.Storage.Enabled: private, &a.KubeletCertificates.Enabled: true,

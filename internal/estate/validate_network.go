@@ -165,10 +165,9 @@ func (s *source) validatePublic(e *Estate) {
 	if e.Services.Postgres != nil {
 		s.refuse("services.postgres", "needs a private network", "its only endpoint is there", private)
 	}
-	for path, on := range map[string]bool{"addons.cloudController": e.Addons.CloudController.On(), "addons.storage": e.Addons.Storage.On()} {
-		if on {
-			s.refuse(path+".enabled", "needs a private network", "this version of bastide runs it in private estates only", "remove the line, or "+private)
-		}
+	if e.Addons.CloudController.On() {
+		s.refuse("addons.cloudController.enabled", "needs a private network", "its load balancers reach the nodes there",
+			"remove the line, or "+private)
 	}
 }
 

@@ -115,3 +115,10 @@ func (e *Estate) zoneWarnings(warn func(path, what, why, hint string)) {
 		list(indexed("pools", i)+".zones", p.Zones)
 	}
 }
+
+// RegionZones lists the known zones of an estate's region, and those that its nodes use.
+func RegionZones(e *Estate) []string {
+	all := slices.Concat(zonesOf[e.Scaleway.Region], e.NodeZones())
+	slices.Sort(all)
+	return slices.Compact(all)
+}

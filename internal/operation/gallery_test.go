@@ -113,7 +113,8 @@ func (g *gallery) plan() (operation.Env, *session.Survey, plan.Plan) {
 // foresee returns what plan says about the image.
 func (g *gallery) foresee() error {
 	e, v, p := g.plan()
-	return e.Obstacles(g.t.Context(), &session.Survey{Estate: v.Estate, Cloud: v.Cloud, Images: v.Images}, p).PlanErr()
+	bare := &session.Survey{Estate: v.Estate, Cloud: v.Cloud, Images: v.Images}
+	return e.Obstacles(g.t.Context(), &operation.Survey{Survey: bare}, p).PlanErr()
 }
 
 // prune deletes unused images.

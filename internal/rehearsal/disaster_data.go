@@ -25,10 +25,6 @@ func checkLoseData(e *estate.Estate) error {
 		return nil
 	}
 	what := e.Name + " cannot rehearse " + LoseData
-	if e.Public() {
-		return outcome.Refuse(what, "a public estate has neither block volumes nor PostgreSQL for a restore point",
-			"practise the restore of etcd with --fault lose-quorum or --restore-drill")
-	}
 	lines := []string{"backup.volumes: true"}
 	if !e.Addons.Storage.On() {
 		lines = append(lines, "addons.storage.enabled: true")

@@ -116,7 +116,9 @@ type values struct {
 	SecretsKey                                *estate.SecretsKey
 	Admin, Signature, Redis                   string // passwords of Argo CD
 	GVisor, Kata                              extension
-	Metal                                     bool   // some nodes are no Instances
+	Metal                                     bool // some nodes are no Instances
+	PublicNodes                               bool
+	RegionZones                               []string
 	Bucket, SnapshotKey, Schedule             string // of snapshots of etcd
 }
 
@@ -152,8 +154,8 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	v := values{
 		Name: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, Zone: e.Scaleway.Zones[0], Network: f.Network,
 		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.servers(), GitOps: e.GitOps,
-		SecretsKey: e.Addons.SecretsKey,
-		GVisor:     extensionOf(e, estate.GVisorExtension), Kata: extensionOf(e, estate.KataExtension),
+		SecretsKey: e.Addons.SecretsKey, PublicNodes: e.Public(), RegionZones: estate.RegionZones(e),
+		GVisor: extensionOf(e, estate.GVisorExtension), Kata: extensionOf(e, estate.KataExtension),
 		Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix, Deleted: deletedVolumesOf(e),
 	}
 	if f.Derived != nil && name == estate.ArgoCDName {

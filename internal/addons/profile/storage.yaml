@@ -12,6 +12,7 @@ provisioner: csi.scaleway.com
 reclaimPolicy: Delete
 volumeBindingMode: WaitForFirstConsumer
 allowVolumeExpansion: true
+{{- template "only-instances" .}}
 ---
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
@@ -20,6 +21,7 @@ provisioner: csi.scaleway.com
 reclaimPolicy: Retain
 volumeBindingMode: WaitForFirstConsumer
 allowVolumeExpansion: true
+{{- template "only-instances" .}}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -87,6 +89,9 @@ spec:
     spec:
       priorityClassName: system-cluster-critical
       serviceAccountName: scaleway-storage
+{{- if .PublicNodes}}
+      nodeSelector: {node-role.kubernetes.io/control-plane: ""} # its API key stays off the workers, which face the internet
+{{- end}}
       tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}]
       containers:
         - name: scaleway-csi
@@ -156,4 +161,10 @@ spec:
 {{- if .Deleted.Period}}
 ---
 {{template "storage_deleted.yaml" .Deleted}}
+{{- end}}
+{{- define "only-instances"}}
+{{- if .Metal}}
+# Only nodes with the driver have this label. On another one, a pod would wait for its volume for ever.
+allowedTopologies: [{matchLabelExpressions: [{key: topology.csi.scaleway.com/zone, values: [{{range .RegionZones}}{{json .}}, {{end}}]}]}]
+{{- end}}
 {{- end}}

@@ -86,7 +86,7 @@ func (w *wizard) cloud(ctx context.Context) (*scaleway.Cloud, error) {
 func (*wizard) modes(context.Context) []ui.Choice {
 	return []ui.Choice{
 		{Value: estate.ModePrivate, Note: "no node has a public address; you come in through a gateway"},
-		{Value: estate.ModePublic, Note: "costs less, but has no load balancers, volumes or PostgreSQL"},
+		{Value: estate.ModePublic, Note: "costs less, but has no load balancers or PostgreSQL"},
 	}
 }
 

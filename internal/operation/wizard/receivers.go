@@ -24,9 +24,6 @@ var chatDomains = map[string]string{
 	"chat.googleapis.com":   "google-chat",
 }
 
-// InCluster says whether the estate gets restore points, and the pod that takes them.
-func (a answers) InCluster() bool { return a.Mode != estate.ModePublic }
-
 // Chat is the chat that the webhook belongs to, if its host tells.
 func (a answers) Chat() string {
 	u, err := url.Parse(a.Alerts)
@@ -59,10 +56,6 @@ func (a answers) Receivers() map[string]vault.Secret {
 // checkReceivers quotes no URL, because these are secret.
 func (a answers) checkReceivers() error {
 	for _, address := range a.Receivers() {
-		if !a.InCluster() {
-			return errors.New("init gives a public estate no pod that sends alerts; leave out --alerts and --heartbeat, " +
-				"and write maintenance.alerts into the file")
-		}
 		if strings.HasPrefix(address.Reveal(), "$") {
 			return errors.New("it is a variable; write the URL itself, which init encrypts")
 		}
@@ -86,7 +79,7 @@ func (w *wizard) warnOfEmptyReceivers() {
 // askForReceivers takes the end of the input for none, so that a program need not answer these questions.
 func (w *wizard) askForReceivers(ctx context.Context) error {
 	for _, s := range Settings {
-		if !s.receiver || w.gave(s.Flag) || !w.InCluster() {
+		if !s.receiver || w.gave(s.Flag) {
 			continue
 		}
 		if err := w.ask(ctx, s, s.title); errors.Is(err, io.EOF) {

@@ -104,7 +104,7 @@ func TestWhoIsAskedForReceivers(t *testing.T) {
 		answers, asked int
 	}{
 		"private":        {nil, 13, 13},
-		"public":         {map[string]string{"from": "public"}, 13, 10},
+		"public":         {map[string]string{"from": "public"}, 13, 12},
 		"empty flags":    {map[string]string{"alerts": "", "heartbeat": none}, 13, 11},
 		"the input ends": {nil, 11, 12},
 		"all by flags":   {flags, 0, 0},
@@ -119,14 +119,14 @@ func TestWhoIsAskedForReceivers(t *testing.T) {
 			return accept(q.Default)
 		}
 		e := initialized(t, c).Estate
-		if m := e.Maintenance; asked != want.asked || m.InCluster != e.TakesPoints() || m.Alerts != (estate.Alerts{}) {
+		if m := e.Maintenance; asked != want.asked || !m.InCluster || !e.TakesPoints() || m.Alerts != (estate.Alerts{}) {
 			t.Errorf("%s: %d questions give %+v", name, asked, m)
 		}
 	}
 }
 
 func TestAWrongReceiverIsNotQuoted(t *testing.T) {
-	for _, given := range []map[string]string{{"alerts": "example.org/CANARY"}, {"heartbeat": "$CANARY"}, {"from": "public", "alerts": hook}} {
+	for _, given := range []map[string]string{{"alerts": "example.org/CANARY"}, {"heartbeat": "$CANARY"}} {
 		if _, err := Run(t.Context(), offline(t, given)); err == nil || strings.Contains(err.Error(), "CANARY") {
 			t.Errorf("%v: %v", given, err)
 		}

@@ -7,6 +7,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -81,7 +82,8 @@ func New(v *session.Survey, notice func(string)) *Reconciler {
 		}
 	}
 	r.node = func(name string) holder {
-		return talos.Holder{Cluster: v.Cluster, Name: name, Address: r.addresses[name]}
+		// A public estate books no addresses, but knows those of the nodes that its file lacks.
+		return talos.Holder{Cluster: v.Cluster, Name: name, Address: cmp.Or(r.addresses[name], v.Estate.Leaving[name])}
 	}
 	return r
 }
