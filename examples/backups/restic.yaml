@@ -64,6 +64,8 @@ spec:
 
                   # Retention counts by host, and each pod has a new host name.
                   restic backup --host shop-data --exclude "$PWD/.restic" .
+                  # restic also saves a snapshot if some files cannot be read, but then the job has failed above.
+                  restic tag --host shop-data --add complete latest
                   restic check --read-data-subset 2%
                   restic forget --host shop-data --keep-within 2d --keep-daily 14 --keep-weekly 8 --keep-monthly 12 --prune
                   timeout 60 wget -q -O /dev/null "$HEARTBEAT"
@@ -108,7 +110,7 @@ spec:
 
                   # The present files stay in place until the whole snapshot is here and verified.
                   rm -rf .restic/incoming
-                  restic restore "$SNAPSHOT" --host shop-data --target .restic/incoming --verify
+                  restic restore "$SNAPSHOT" --host shop-data --tag complete --target .restic/incoming --verify
 
                   rm -f .restic/source
                   before=$(mktemp -d ".restic/before-$(date -u +%Y%m%d)-XXXXXX")

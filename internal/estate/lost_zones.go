@@ -12,7 +12,8 @@ func (s *source) validateLostZones(e *Estate) {
 		inPool := func(p Pool) bool { return slices.Contains(p.Zones, zone) }
 		switch {
 		case zone == e.Home():
-			s.refuse(indexed(path, i), quoted(zone)+" is the estate's own zone", "an estate cannot leave that zone",
+			s.refuse(indexed(path, i), quoted(zone)+" is the estate's own zone",
+				"bastide cannot move the gateway, load balancers or security groups that it keeps there",
 				"take it out here; status says how to rebuild the estate elsewhere")
 		case !zoneForm.MatchString(zone) || RegionOf(zone) != e.Scaleway.Region:
 			s.refuse(indexed(path, i), quoted(zone)+" is not a zone of "+e.Scaleway.Region,

@@ -48,7 +48,7 @@ func (e *Estate) allWarnings() Problems {
 	}
 	e.firstBootWarning(warn)
 	e.Talos.isolationWarning(warn)
-	e.Admin.openWarning(warn)
+	e.openWarning(warn)
 	e.Kubernetes.PublicAPI.warnings(warn)
 	e.peopleWarnings(warn)
 	e.Maintenance.Alerts.heartbeatWarning(warn)

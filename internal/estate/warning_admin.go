@@ -10,8 +10,9 @@ import (
 const wideAdmin = 24
 
 // openWarning is for estates that strangers may talk to.
-func (a Admin) openWarning(warn func(path, what, why, hint string)) {
+func (e *Estate) openWarning(warn func(path, what, why, hint string)) {
 	const path = "admin.openToTheWorld"
+	a := e.Admin
 	if !a.OpenToTheWorld {
 		return
 	}
@@ -21,7 +22,11 @@ func (a Admin) openWarning(warn func(path, what, why, hint string)) {
 		warn(about(path, "unused"), "is true", "no range in admin.cidrs needs it", "remove it")
 	}
 	if len(admins) > 0 {
-		warn(about(path, admins...), "is true", "strangers from "+strings.Join(admins, " and ")+" can try to log in",
+		risk := " can try to log in"
+		if e.Public() || e.HasMetal() {
+			risk = " reach new nodes, which require no login, and " + configuresFirst
+		}
+		warn(about(path, admins...), "is true", "strangers from "+strings.Join(admins, " and ")+risk,
 			"list only the addresses that you use in admin.cidrs, and remove it")
 	}
 	if len(users) > 0 {

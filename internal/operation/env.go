@@ -62,6 +62,9 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 		if barred := team.Barred(s.Estate, s.Vault()); len(barred) > 0 {
 			return append(barred, s.Memory.Named()...).Refusal() // the advised flag has to name them all
 		}
+		if err := s.refuseSecondHome(ctx, v); err != nil {
+			return err
+		}
 		if !s.AllowsNewBucket {
 			if err := s.RefuseNewBucket(ctx, v, adviceToMove(r)); err != nil {
 				return err

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"bastide/internal/outcome"
@@ -165,11 +164,10 @@ func (c *Cloud) findBalancers(ctx context.Context, f *found) error {
 // findElsewhere refuses an estate that is in another region or zone than the file
 // says: it would be made a second time, and the first would be forgotten. Other
 // regions are asked only while this one has no VPC of the estate, other zones
-// only while addresses are booked and this one has no gateway. The names of the home's security groups do
-// not have the zone in them.
+// only while addresses are booked and this one has no gateway.
 func (c *Cloud) findElsewhere(ctx context.Context, f *found) error {
 	for _, g := range f.groups {
-		if step := stepOf(g.Tags); g.Zone != c.Zone && step != "" && !strings.Contains(step, "_") {
+		if g.Zone != c.Zone && ofHome(g) {
 			return c.moved(g.Zone, c.Zone)
 		}
 	}

@@ -130,7 +130,8 @@ func (v *Survey) Plan() plan.Plan {
 			v.Inventory.Expires.Local().Format(time.DateTime))
 	}
 	p.Notes = slices.Concat(p.Notes, talos.Risks(v.Estate, p), v.Installer.Notes(p), v.Team.Notes(!p.Empty()),
-		customRightsNotes(v.Estate, p, v.Live), lostZoneNotes(p, v.Estate))
+		customRightsNotes(v.Estate, p, v.Live), lostZoneNotes(p, v.Estate), zoneNotes(p, v.Estate),
+		unsavedDataNotes(p, v.Estate))
 	return p
 }
 

@@ -19,8 +19,8 @@ import (
 )
 
 // Memory is what the estate's bucket remembers against old checkouts: the ledger of keys, the files that were
-// applied, the counts of the last one, and the retention of backups. It is no state file. If it is lost, only those
-// checks know less. It is safe for concurrent use.
+// applied, the counts and the home zone of the last one, and the retention of backups. It is no state file. If it is
+// lost, only those checks know less. It is safe for concurrent use.
 type Memory struct {
 	Estate  *estate.Estate
 	Bucket  func() (*store.Store, error)
@@ -43,6 +43,7 @@ type record struct {
 	Named  string         `json:"named,omitempty"`  // see Revision
 
 	Retention *Retention `json:"retention,omitempty"` // older releases drop it
+	Home      string     `json:"home,omitempty"`      // the zone of scaleway.zones; likewise
 }
 
 const (
@@ -172,6 +173,12 @@ func (m *Memory) Counts(ctx context.Context) (map[string]int, error) {
 	return have.Counts, nil
 }
 
+// Home returns the home zone of the last applied file, or nothing. applied says that there may be such a file.
+func (m *Memory) Home() (zone string, applied bool) {
+	have := m.current()
+	return have.Home, len(have.Files) > 0 || have.unread != nil || have.lost == damaged
+}
+
 // countsOf is nil for a file without pools.
 func countsOf(e *estate.Estate) map[string]int {
 	if len(e.Pools) == 0 {
@@ -208,6 +215,9 @@ type applying struct {
 // withFile returns the record after a run has applied a file.
 func (r record) withFile(e *estate.Estate, run applying) record {
 	remembersFile := len(r.Files) > 0 || r.Counts != nil || r.Retention != nil
+	if run.scope >= FirstFile {
+		r.Home = e.Home()
+	}
 	if run.scope == OnlyKeys || (run.scope == FirstFile && remembersFile) {
 		return r
 	}

@@ -11,6 +11,8 @@ import (
 type Restorable struct {
 	Point Saved `json:"point"`
 	Copy  Saved `json:"copy"`
+
+	BucketsLeftOut []string `json:"bucketsLeftOut,omitempty"` // those of the applications, which no backup includes
 }
 
 // SavedState says whether there is a whole point or copy. The values are in the JSON, so they never change.
@@ -40,6 +42,13 @@ func (r *Restorable) Line() string {
 	if r == nil {
 		return ""
 	}
+	if len(r.BucketsLeftOut) == 0 {
+		return r.backups() + "\n"
+	}
+	return r.backups() + "; buckets are not included: " + strings.Join(r.BucketsLeftOut, ", ") + "\n"
+}
+
+func (r *Restorable) backups() string {
 	line := "restore points: " + r.Point.text()
 	switch out := r.Point.leftOut(); {
 	case out == "":
@@ -49,13 +58,13 @@ func (r *Restorable) Line() string {
 		line += ", although there is data in " + out
 	}
 	if r.Point.State == SavedOff {
-		return line + "\n"
+		return line
 	}
 	line += "; copies: " + r.Copy.text()
 	if r.Copy.State == SavedWhole && r.Copy.leftOut() != "" {
 		line += ", without " + r.Copy.leftOut()
 	}
-	return line + "\n"
+	return line
 }
 
 func (s Saved) text() string {

@@ -14,8 +14,8 @@ import (
 	"bastide/internal/ui"
 )
 
-// presentData is what a point could have today.
-type presentData struct{ claims, databases []string }
+// presentData is the data that the estate has today.
+type presentData struct{ claims, databases, buckets []string }
 
 // boundClaims names the claims that have a volume at Scaleway.
 func boundClaims(uses []addons.Use) (names []string) {
@@ -38,20 +38,23 @@ func restorableOf(st *Status) *ui.Restorable {
 			data.databases = append(data.databases, it.Name)
 		}
 	}
+	for _, b := range st.Survey.Estate.Services.Buckets {
+		data.buckets = append(data.buckets, b.Name)
+	}
 	return data.restorable(st.Points)
 }
 
 // restorable takes nil if the file asks for no points. It is nil if there is neither data nor a backup.
 func (d presentData) restorable(p *Points) *ui.Restorable {
 	off := d.compare(ui.SavedOff, store.Point{})
-	r := &ui.Restorable{Point: off, Copy: off}
+	r := &ui.Restorable{Point: off, Copy: off, BucketsLeftOut: d.buckets}
 	if p != nil {
 		r.Point = d.newestPoint(p)
 	}
 	if p != nil && p.Copies != nil {
 		r.Copy = d.newestCopy(p.Copies)
 	}
-	if len(d.claims)+len(d.databases) == 0 && r.Point.ID == "" && r.Copy.ID == "" {
+	if len(d.claims)+len(d.databases)+len(d.buckets) == 0 && r.Point.ID == "" && r.Copy.ID == "" {
 		return nil
 	}
 	return r
