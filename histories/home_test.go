@@ -33,10 +33,14 @@ func TestUpBuildsNoSecondHome(t *testing.T) {
 
 func TestAPlanNamesTheLimitsOfAFeatureOnce(t *testing.T) {
 	const zones, bucket = "do not protect against the loss of fr-par-1", "do not include the bucket shop-uploads"
+	const pools = "pools: [{name: web, type: PLAY2-MICRO, zones: [fr-par-1, fr-par-2], count: "
+	const twoZones = "{services: {buckets: [{name: shop-uploads}]}, " + pools + "2}]}"
 	withEstate(t, func(t *testing.T, c checkout) {
-		const pools = "pools: [{name: web, type: PLAY2-MICRO, zones: [fr-par-1, fr-par-2], count: "
-		must(t, patchFile(c.dir, "{services: {buckets: [{name: shop-uploads}]}, "+pools+"2}]}"))
-		c.run(0, "up --yes", zones, bucket)
+		must(t, patchFile(c.dir, twoZones))
+		c.run(0, "plan", zones, bucket)
+	})
+
+	withPatchedEstate(t, twoZones, false, func(t *testing.T, c checkout) {
 		c.run(0, "backup create")
 		c.run(0, "backup copy")
 		c.run(0, "status", "buckets are not included: shop-uploads")
