@@ -10,6 +10,7 @@ import (
 
 func TestUpBuildsNoSecondHome(t *testing.T) {
 	withEstate(t, func(t *testing.T, c checkout) {
+		c.run(0, "backup create")
 		moved := c.clone()
 		must(t, patchFile(moved.dir, "{scaleway: {zones: [fr-par-2], lostZones: [fr-par-1]}}"))
 		recorded := c.record()
@@ -23,6 +24,10 @@ func TestUpBuildsNoSecondHome(t *testing.T) {
 			c.fault(`http: [{path: "~/zones/fr-par-1/", status: 503}]`)
 			moved.run(4, "up --yes --new-cluster", "it may still be in fr-par-1")
 			c.run(4, "status", "--rebuild")
+
+			c.fault(`http: [{path: "~/zones/fr-par-1/", status: 403}]`)
+			moved.run(4, "restore --confirm staging", "it may still be in fr-par-1")
+			moved.run(4, "status", "undo your edit")
 
 			c.fault("{}")
 			moved.run(3, "up --yes", "an estate cannot move")

@@ -84,7 +84,7 @@ func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 	l.keepPresent(ctx, all, known)
 	for i, a := range all {
 		if why := f.NoKeys[a.name]; why != "" && cluster {
-			all[i].notes = append(a.notes, "it keeps its present key, because "+why)
+			all[i].notes = append(a.notes, "it gets no new key, because "+why)
 		}
 	}
 	return all, err

@@ -62,7 +62,7 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 		if barred := team.Barred(s.Estate, s.Vault()); len(barred) > 0 {
 			return append(barred, s.Memory.Named()...).Refusal() // the advised flag has to name them all
 		}
-		if err := s.refuseSecondHome(ctx, v); err != nil {
+		if err := s.RefuseSecondHome(ctx, v); err != nil {
 			return err
 		}
 		if !s.AllowsNewBucket {

@@ -9,9 +9,9 @@ import (
 	"bastide/internal/session"
 )
 
-// refuseSecondHome refuses a file with another home zone while the estate may still exist in the old one. The inventory
+// RefuseSecondHome refuses a file with another home zone while the estate may still exist in the old one. The inventory
 // cannot tell, because it leaves out zones that are lost or silent.
-func (s Env) refuseSecondHome(ctx context.Context, v *session.Survey) error {
+func (s Env) RefuseSecondHome(ctx context.Context, v *session.Survey) error {
 	former, applied := s.Memory.Home()
 	if former == v.Estate.Home() || v.Cloud == nil || v.Inventory == nil {
 		return nil

@@ -31,10 +31,12 @@ func RefuseSecondHome(ctx context.Context, c *Cloud, former string) error {
 		defer cancel()
 		groups, err := c.in(zones[i]).resources().ListSecurityGroups(soon, c.markTags())
 
+		// A zone that is closed to the account has no estate, unless the bucket or the file says that it had.
+		closed := api.Forbidden(err) && former == "" && !c.estate.Lost(string(zones[i]))
 		switch {
 		case slices.ContainsFunc(groups, ofHome):
 			return c.moved(zones[i], c.Zone)
-		case err == nil, api.Forbidden(err), ctx.Err() != nil: // a zone that is closed to the account has no estate
+		case err == nil, closed, ctx.Err() != nil:
 			return ctx.Err()
 		}
 		return outcome.CannotTell(c.estate.Name+" is not built in "+string(c.Zone),

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -41,6 +42,12 @@ func (s *Session) inventory(ctx context.Context, cloud *scaleway.Cloud, r Reques
 		return inv, err
 	}
 	o := <-found
+	if !slices.Contains(o.Zones, s.Estate.Home()) {
+		if former, _ := s.Memory.Home(); slices.Contains(o.Zones, former) {
+			return nil, cmp.Or(scaleway.RefuseSecondHome(ctx, cloud, former), outageError(s.Estate, o))
+		}
+	}
+
 	used := slices.ContainsFunc(s.Estate.NodeZones(), func(zone string) bool { return slices.Contains(o.Zones, zone) })
 	status := r.Created && r.Checks
 	if slices.Contains(o.Zones, s.Estate.Home()) || (r.Purpose != ForAddresses && (used || !status)) {

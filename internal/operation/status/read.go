@@ -127,6 +127,9 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
+	if err := s.RefuseSecondHome(ctx, v); err != nil {
+		return nil, err
+	}
 	if err := s.RefuseNewBucket(ctx, v, session.AskPlanToMove); err != nil {
 		return nil, err
 	}

@@ -26,10 +26,11 @@ func parseImageName(text string) imageName {
 
 func (n imageName) path() string { return n.namespace + "/" + n.image }
 
-// namespaceOf finds a namespace that is ready. One port serves all regions, of which the default one comes first.
+// namespaceOf finds a namespace that is ready. One port serves all regions, and a call to it names none. Then
+// the newest of that name counts, as a rebuilt estate needs.
 func (g *Registry) namespaceOf(name imageName) (found *registryNamespace) {
 	for _, n := range g.region.world.Namespaces.all() {
-		fits := n.Region == name.region || name.region == "" && (found == nil || n.Region == g.home)
+		fits := n.Region == name.region || name.region == ""
 		if fits && n.Name == name.namespace && n.Status == "ready" {
 			found = n
 		}
