@@ -73,7 +73,7 @@ func replaceByHand(o, have *kube.Object) advice.Advice {
 		cost = "it loses its addresses"
 	}
 	return advice.Sayf("Kubernetes cannot change that field: %s, or delete the object with `%s`%s, "+
-		"and run the command again, which creates it; %s", back, remove, then, cost)
+		"and run the command again, which creates it; %s", back, remove, then, cost).And(growClaims(o, have))
 }
 
 // oldSelector is the selector of a workload's present pods, and says whether the file has another.

@@ -89,6 +89,12 @@ func withClashRemedy(ctx context.Context, api *kube.Client, o *kube.Object, refu
 	if !apierrors.IsAlreadyExists(err) {
 		return refusal
 	}
+
+	have, _ := api.Find(ctx, o) // without it, the advice is the general one
+	if do := keepClaimSize(o, have); !do.IsZero() {
+		return &advisedRefusal{refusal, do}
+	}
+
 	r := refOf(o)
 	return &advisedRefusal{refusal, advice.Sayf("the new object is valid, but not as a change of the present one: "+
 		"write the old value or version back into the file; or, if a field from another tool is in the way, "+
