@@ -101,10 +101,11 @@ func (a *app) backupListCommand() *cobra.Command {
   STATE      whole, partial (a part failed), broken (a part was lost later),
              unfinished, or unreachable (a part is in a lost zone)
   SIZE       the size of its volumes
-  WINDOW     how long it took to save all parts; their data can be that far apart
+  WINDOW     how long it took to save all parts, so their data can be that far
+             apart
   DATABASES  the managed databases that it has
-  UNDOES     if a restore took this point to save what it replaced: the ID of the
-             point that was restored. This point has the data to undo that restore.
+  UNDOES     if a restore took this point to save what it replaced: the ID of
+             the point that was restored. This point can undo that restore.
 
 With --from replica, it lists the points' off-site copies instead.`,
 		Example: "  bastide backup list envs/staging",

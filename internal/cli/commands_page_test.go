@@ -50,7 +50,7 @@ func commandsPage(root *cobra.Command) string {
 				continue
 			}
 			if top.HasSubCommands() && top.Long != "" {
-				fmt.Fprintf(&sections, "\n### `%s`\n\n```\n%s\n```\n", top.Name(), top.Long)
+				fmt.Fprintf(&sections, "\n### `%s`\n\n```\n%s```\n", top.Name(), description(top))
 			}
 			for _, c := range leaves(top) {
 				name := commandName(c)
@@ -59,22 +59,15 @@ func commandsPage(root *cobra.Command) string {
 			}
 		}
 	}
-	everywhere := "\n## Flags of every command\n\n```\n" + root.PersistentFlags().FlagUsages() + "```\n"
+	everywhere := "\n## Flags of every command\n\n```\n" + root.PersistentFlags().FlagUsagesWrapped(helpWidth) + "```\n"
 	return commandsIntroduction + table.String() + everywhere + sections.String()
 }
 
 // helpOf leaves out the flags that every command has.
 func helpOf(c *cobra.Command) string {
-	description := c.Long
-	if description == "" {
-		description = c.Short
-	}
-	help := c.UseLine() + "\n\n" + strings.TrimSpace(description) + "\n"
+	help := c.UseLine() + "\n\n" + description(c)
 	if c.Example != "" {
 		help += "\nExamples:\n" + strings.TrimRight(c.Example, "\n") + "\n"
 	}
-	if flags := c.LocalFlags().FlagUsages(); flags != "" {
-		help += "\nFlags:\n" + flags
-	}
-	return help
+	return strings.Join(append([]string{help}, flagSections(c)...), "\n")
 }

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -87,7 +89,7 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 	if err := destroy.Permitted(s.Estate); err != nil && o.Retire == nil {
 		return err
 	}
-	if a.typed == "" && len(o.Data) > 0 && !a.questions().Interactive() {
+	if a.typed == "" && len(o.Data) > 0 && !a.questions().Interactive() && !operation.IsDryRun(ctx) {
 		return outcome.Refuse("nothing was done",
 			"bastide deletes data only if you type the estate's name, and there is no terminal",
 			"check what would be deleted, then add --confirm with the estate's name")
@@ -113,8 +115,8 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 	if last != nil {
 		a.showLastSnapshot(*last, o.Retire != nil)
 	}
-	if err == nil && o.Retire == nil {
-		err = a.sweepProbe(ctx, s, o.Expired)
+	if (err == nil || errors.Is(err, operation.ErrDryRun)) && o.Retire == nil {
+		err = cmp.Or(a.sweepProbe(ctx, s, o.Expired), err)
 	}
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,11 +12,13 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/access"
+	"bastide/internal/operation/access/configfile"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/session"
 	"bastide/internal/sim/program"
+	"bastide/internal/ui"
 )
 
 func init() { add("access", (*app).doorCommand, (*app).kubeconfigCommand, (*app).talosconfigCommand) }
@@ -28,7 +29,7 @@ func (a *app) doorCommand() *cobra.Command {
 	var database access.Database
 	cmd := &cobra.Command{
 		Use:   "door ENV [-- COMMAND [ARGS...]]",
-		Short: "Run a command or a shell with access to the nodes, or keep a port open",
+		Short: "Run a command or shell with access to the nodes, or keep a port open",
 		Long: `Run a command with access to the nodes: in a private estate through the gateway's SSH
 bastion, in a public one directly. door sets KUBECONFIG, TALOSCONFIG and BASTIDE_ESTATE
 for this command, and HTTPS_PROXY if there is a bastion, so that kubectl and talosctl
@@ -135,7 +136,7 @@ func addTools() error {
 
 func (a *app) kubeconfigCommand() *cobra.Command {
 	var oidc bool
-	cmd := a.credentialCommand("kubeconfig", "kubectl",
+	cmd := a.credentialCommand("kubeconfig", "kubectl", configfile.Kubeconfig,
 		func(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
 			if oidc {
 				return access.OIDCKubeconfig(ctx, s)
@@ -155,10 +156,10 @@ kubernetes.oidc. kubectl logs them in with its plug-in kubelogin.`
 }
 
 func (a *app) talosconfigCommand() *cobra.Command {
-	return a.credentialCommand("talosconfig", "talosctl", access.Talosconfig)
+	return a.credentialCommand("talosconfig", "talosctl", configfile.Talosconfig, access.Talosconfig)
 }
 
-func (a *app) credentialCommand(name, program string,
+func (a *app) credentialCommand(name, program string, merge configfile.Merge,
 	get func(context.Context, *session.Session, time.Duration) ([]byte, error)) *cobra.Command {
 	var life time.Duration
 	var out string
@@ -179,31 +180,22 @@ run ` + program + ` with bastide door.`,
 				return a.ui.Reveal(name, s.Estate.Name, string(text))
 			}
 			a.ignoreSecrets(s.Estate.Dir, out)
-			if err := replaceFile(out, text); err != nil {
-				return outcome.Fail("the "+name+" was not written", err.Error(), "name another file with --out")
+			merged, err := configfile.Write(out, text, merge)
+			if err != nil {
+				return err
 			}
-			a.ui.Result("written", name+" of "+s.Estate.Name+" written to "+out, map[string]string{"file": out})
+
+			result := name + " of " + s.Estate.Name + " written to " + out
+			if merged.Others > 0 {
+				result += ", which keeps " + ui.Plural(merged.Others, "other context", "other contexts") +
+					"; the current one is " + merged.Context
+			}
+			a.ui.Result("written", result, map[string]string{"file": out})
 			return nil
 		}),
 	})
 	cmd.Flags().DurationVar(&life, "valid", access.CredentialLife, "how long the credential is valid")
-	cmd.Flags().StringVar(&out, "out", "", "write it to this file, which only you can read; an existing file is replaced")
+	cmd.Flags().StringVar(&out, "out", "",
+		"write it to this file, which only you can read; an existing file keeps its other contexts")
 	return cmd
-}
-
-// replaceFile writes a file that only its owner may read. It writes a temporary file and renames
-// it, so an existing file is replaced only by a complete one.
-func replaceFile(path string, text []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // with mode 0600
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-	}
-	return err
 }

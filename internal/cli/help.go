@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-const introduction = `bastide creates, runs and destroys Kubernetes clusters on Talos Linux at Scaleway.
-One file describes an estate: a cluster, with all that it needs there.
+const introduction = `bastide creates, runs and destroys Kubernetes clusters on Talos Linux at
+Scaleway. One file describes an estate: a cluster, and all that it needs there.
 
 First steps:
   bastide init demo                       # write demo/estate.yaml and its keys
@@ -33,12 +33,11 @@ var everyday = []string{
 	"init", "rehearse", "iam", "plan", "up", "status", "door", "upgrade", "node", "backup", "restore", "destroy",
 }
 
-// helpWithOverview makes the overview the help of bastide itself. Its commands keep Cobra's help.
+// helpWithOverview makes the overview the help of bastide itself. Its commands get commandHelp.
 func helpWithOverview(root *cobra.Command) {
-	usual := root.HelpFunc()
-	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		if cmd.HasParent() {
-			usual(cmd, args)
+			cmd.Print(commandHelp(cmd))
 			return
 		}
 		cmd.Print(overview(cmd))
@@ -49,7 +48,7 @@ func overview(root *cobra.Command) string {
 	return introduction + "\n" +
 		"\nEveryday commands:\n" + everydayCommands(root) +
 		"\nMore commands:\n" + otherCommands(root) +
-		"\nFlags:\n" + root.LocalFlags().FlagUsagesWrapped(80) +
+		"\nFlags:\n" + root.LocalFlags().FlagUsagesWrapped(helpWidth) +
 		"\n" + exitCodes + "\n" +
 		"\nRun \"bastide COMMAND --help\" for a command's flags and examples.\n"
 }

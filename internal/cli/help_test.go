@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 )
 
 func TestTheHelpListsEveryCommandOnce(t *testing.T) {
@@ -62,4 +64,27 @@ func TestFormatOfAWrongCommandLine(t *testing.T) {
 			t.Errorf("%s: %s, want %s", line, got, want)
 		}
 	}
+}
+
+func TestTheHelpFitsATerminal(t *testing.T) {
+	t.Setenv("TMPDIR", "/tmp") // a default names it
+	var check func(c *cobra.Command)
+	check = func(c *cobra.Command) {
+		var help strings.Builder
+		c.SetOut(&help)
+		c.HelpFunc()(c, nil)
+		if !strings.Contains(help.String(), "--output") {
+			t.Errorf("%s has no help", c.CommandPath())
+		}
+
+		for line := range strings.SplitSeq(help.String(), "\n") {
+			if len(line) > helpWidth && !strings.Contains(c.Example, line) {
+				t.Errorf("%s: %d columns in %q", c.CommandPath(), len(line), line)
+			}
+		}
+		for _, sub := range c.Commands() {
+			check(sub)
+		}
+	}
+	check(Commands())
 }

@@ -66,6 +66,7 @@ inherit unseen. --name, --project, --admin and --ssh-key set values of its own.`
 			completes(cmd, s.Flag, s.Values...)
 		}
 	}
+	cmd.Flag("admin").Value = commaList{cmd.Flag("admin").Value}
 	return a.reports(cmd)
 }
 

@@ -64,10 +64,16 @@ left, then 1. An unknown answer does not change the exit code.`,
 	cmd.Flags().StringSliceVar(&paid, "paid", nil, "sets of experiments that cost money: "+strings.Join(names, ", "))
 	completes(cmd, "paid", names...)
 	cmd.Flags().BoolVarP(&a.yes, "yes", "y", false, "do not ask")
+	addDryRun(cmd, a.Notice)
 	return cmd
 }
 
 func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) error {
+	if operation.IsDryRun(ctx) && len(sets) == 0 {
+		a.Notice("probe would run only the free experiments")
+		return operation.ErrDryRun
+	}
+
 	ctx, stop := outliveTerminal(ctx)
 	defer stop()
 	report, err := probe.Run(ctx, s.Session, probe.Options{Paid: sets, Redact: a.ui.Redact, Note: s.Say,
@@ -183,6 +189,9 @@ func (a *app) sweepProbe(ctx context.Context, s operation.Env, expired bool) err
 			return a.Confirm(ctx, "A probe of "+s.Estate.Name+" did not end. Delete what it left?")
 		}})
 	switch {
+	case errors.Is(err, operation.ErrDryRun):
+		a.Notice("destroy would also delete what a probe has left")
+		return nil
 	case errors.Is(err, probe.ErrRunning):
 		a.ui.Notice("a probe of " + s.Estate.Name +
 			" runs, or was killed within two minutes, so its resources stay; if it was killed, run the command again")

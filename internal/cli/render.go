@@ -111,6 +111,12 @@ func machineFiles(machines []render.Machine, dir string) (files []string) {
 
 func (a *app) writeMachines(machines []render.Machine, dir string) error {
 	files := machineFiles(machines, dir)
+	for i := 0; dir != "" && i < len(files); i++ { // a patch can have the name of its node too
+		if err := refuseForeignFile(files[i], "--out", "version: v1alpha1", "token:", machines[i].Node); err != nil {
+			return err
+		}
+	}
+
 	for i, m := range machines {
 		if dir == "" {
 			text := "# " + m.Node + "\n" + string(m.Text)

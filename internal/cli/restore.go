@@ -13,13 +13,13 @@ import (
 	"bastide/internal/ui"
 )
 
-const restoreHelp = `restore has five jobs. bastide status prints the command for a loss that it sees.
+const restoreHelp = `restore brings back five things. bastide status prints the command for a loss that it sees.
 
-  bring back a claim's data        bastide restore ENV --namespace NAME --claim CLAIM
-  bring back a deleted namespace   bastide restore ENV --namespace NAME
-  bring back a managed database    bastide restore ENV --database NAME
-  take the cluster back in time    bastide restore ENV --point latest
-  recover etcd's lost quorum       bastide restore ENV
+  a claim's data        bastide restore ENV --namespace NAME --claim CLAIM
+  a deleted namespace   bastide restore ENV --namespace NAME
+  a managed database    bastide restore ENV --database NAME
+  the whole cluster     bastide restore ENV --point latest
+  etcd's lost quorum    bastide restore ENV
 
 The first four use a restore point, which is bastide's backup. In the first three, the
 rest of the cluster goes on. In the fourth, the workers are off meanwhile. The fifth
@@ -28,9 +28,9 @@ disk or a snapshot of etcd, and ends early if the cluster comes back.
 
 For rarer cases:
 
-  get an older version of a file   bastide restore ENV -n NAME --claim CLAIM --as OTHER
-  take only etcd back in time      bastide restore ENV --at TIME
-  rebuild in another region        bastide restore ENV --rebuild BUCKET
+  an older file         bastide restore ENV -n NAME --claim CLAIM --as OTHER
+  an older etcd         bastide restore ENV --at TIME
+  a lost region         bastide restore ENV --rebuild BUCKET
 
 restore shows what changes, and asks once. Before it replaces data, it saves that, and you
 type the estate's name, or give it with --confirm. You can stop or kill it at any moment:

@@ -12,6 +12,14 @@ import (
 	"bastide/internal/outcome"
 )
 
+var restoreFlagGroups = []flagGroup{
+	{"Which backup", []string{"point", "snapshot", "at", "from"}},
+	{"A namespace", []string{"namespace", "print", "show-secrets"}},
+	{"A claim", []string{"claim", "as", "volume"}},
+	{"A managed database", []string{"database", "no-trial"}},
+	{"etcd, or the whole cluster", []string{"file", "no-digest", "lost", "hold-add-ons", "rebuild"}},
+}
+
 func (r *restorer) addFlags(cmd *cobra.Command) {
 	o := &r.options
 	flags := cmd.Flags()

@@ -38,6 +38,7 @@ type app struct {
 	command      string // shown to others, such as "bastide up"
 	line         string // the whole command line
 	args         []string
+	repeated     []string // see repeatedFlags
 	yes, verbose bool     // the flags of these names
 	typed        string   // the estate's name, given with --confirm
 	readmit      []string // of --readmit
@@ -65,6 +66,8 @@ func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 	}
 	a := &app{Streams: s, out: &sink{to: s.Out}, getenv: os.Getenv, cancel: func() {}}
 	a.heartbeat.TerminalTaken = func() bool { return ui.TerminalTaken(s.Err) }
+	args = withCurrentFolder(args)
+	a.repeated = repeatedFlags(args)
 	a.redactKeys(args)
 	a.line = a.commandLine(args)
 	root := a.root()
@@ -169,6 +172,9 @@ func (a *app) root() *cobra.Command {
 			}
 			a.env = environmentOf(cmd, args)
 			a.choosePrinter(cmd.Annotations[streams] != "", a.env)
+			for _, name := range a.repeated {
+				a.ui.Warn("--" + name + " takes one value, so only the last one counts")
+			}
 			a.limitHeartbeat(cmd)
 			a.logCalls(cmd)
 			return a.limit(cmd)
@@ -191,7 +197,8 @@ func (a *app) root() *cobra.Command {
 		if err := refuseHabit(cmd, cmd.Flags().Args()); err != nil {
 			return err
 		}
-		return outcome.Refuse(err.Error(), "bastide does not understand the command line", "see "+cmd.CommandPath()+" --help")
+		return outcome.Refuse(err.Error(), "bastide does not understand the command line",
+			flagHint(cmd, err)+"see "+cmd.CommandPath()+" --help")
 	})
 	for _, g := range groups {
 		root.AddGroup(&cobra.Group{ID: g.id, Title: g.title + ":"})

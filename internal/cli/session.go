@@ -97,6 +97,7 @@ func (a *app) with(
 func (a *app) in(
 	ctx context.Context, path string, c session.Config, f func(context.Context, operation.Env) error,
 ) error {
+	c.DryRun = operation.IsDryRun(ctx)
 	s, err := session.Open(a.configure(path, c))
 	if err != nil {
 		return err
@@ -121,9 +122,10 @@ func (a *app) in(
 
 // The app is the operation.User of every command.
 
-// asks gives --yes and --report to a command that changes an estate.
+// asks gives --yes, --dry-run and --report to a command that changes an estate.
 func (a *app) asks(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().BoolVarP(&a.yes, "yes", "y", false, "do not ask")
+	addDryRun(cmd, a.Notice)
 	return a.reports(cmd)
 }
 
@@ -146,6 +148,9 @@ func (a *app) ShowPlan(e *estate.Estate, p plan.Plan, bill *price.Bill) {
 }
 
 func (a *app) Confirm(ctx context.Context, question string) error {
+	if operation.IsDryRun(ctx) {
+		return operation.ErrDryRun
+	}
 	if a.yes || a.typed != "" {
 		return nil
 	}

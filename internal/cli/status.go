@@ -81,6 +81,10 @@ func (a *app) status(ctx context.Context, path string) (shown status.Reading, er
 }
 
 func (a *app) oneStatus(ctx context.Context, path, metrics string) error {
+	if err := refuseForeignFile(metrics, "--metrics", "# TYPE bastide_"); err != nil {
+		return err
+	}
+
 	shown, err := a.status(ctx, path)
 	shown.Verbose = a.verbose
 	if !shown.Failed() {

@@ -168,7 +168,7 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 				func(ctx context.Context, s operation.Env) error {
 					return a.verdict(upgrade.Run(ctx, s, o))
 				})
-			if o.To != "" && a.unbegun(err) {
+			if o.To != "" && (a.unbegun(err) || operation.IsDryRun(cmd.Context())) {
 				err = a.undo(edit, o.To, err)
 			}
 			return err
@@ -215,6 +215,9 @@ func (a *app) undo(edit estate.Edit, to string, because error) error {
 		if a.resume != "" {
 			a.resume += " --to " + shell.Word(to)
 		}
+	}
+	if err != nil && errors.Is(because, operation.ErrDryRun) { // which would hide it
+		return err
 	}
 	return errors.Join(because, err)
 }

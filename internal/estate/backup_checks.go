@@ -2,7 +2,7 @@ package estate
 
 import "time"
 
-var checkPeriods = []string{"24h", "48h", "72h", "168h", "336h", "720h"}
+var checkPeriods = []string{"24h", "48h", "72h", "168h", "336h", "672h", "720h"}
 
 // CheckPeriod is the time between two checks of a point; 0 if the file asks for none.
 func (p Points) CheckPeriod() time.Duration {

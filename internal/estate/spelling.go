@@ -111,7 +111,7 @@ var forms = withChartAddonForms(map[string]form{
 	"Tenants.DrainTimeout": duration,
 	"Allow.Ports":          noPorts,
 
-	"Pod.Every":           duration,
+	"Pod.Every":           period,
 	"Repair.RebootAfter":  duration,
 	"Repair.ReplaceAfter": durationOrNever,
 	"Window.Start":        windowStart,
@@ -263,7 +263,7 @@ var (
 	wholeDuration = regexp.MustCompile(`^(` + durationPart + `)+$`)
 	timeUnits     = map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour,
 		'w': 7 * 24 * time.Hour}
-	periodWords = map[string]string{"hourly": "1h", "daily": "24h", "weekly": "168h"}
+	periodWords = map[string]string{"hourly": "1h", "daily": "24h", "weekly": "168h", "monthly": "720h", "1 month": "720h"}
 )
 
 // spellPeriod spells the time between two backups, which may also be a word such as daily.

@@ -89,6 +89,12 @@ func Run[S any](
 	if err == nil {
 		err = p.agree(ctx, u, false)
 	}
+	if err == nil && IsDryRun(ctx) {
+		if p.nothing() {
+			u.Notice("there is nothing to do")
+		}
+		return ErrDryRun
+	}
 	if err != nil || p.nothing() {
 		return l.OrBusy(ctx, err)
 	}
@@ -167,6 +173,11 @@ func (p *Proposal) agree(ctx context.Context, u User, covered bool) error {
 	switch {
 	case err != nil:
 		return err
+	case IsDryRun(ctx):
+		if question := cmp.Or(p.Loss, p.Question); question != "" {
+			u.Notice("the question would be: " + question)
+		}
+		return nil
 	case p.Loss != "":
 		return u.ConfirmLoss(ctx, p.Loss, p.Plan.Estate)
 	case p.Question == "" || covered:

@@ -26,6 +26,8 @@ const (
 type Switch struct {
 	API  *kube.Client
 	Wait time.Duration // for each answer of Argo CD
+
+	NoRefresh bool // Look takes the last comparison with git, because a new one can start a sync
 }
 
 func (s Switch) patch(ctx context.Context, a Application, change patch) error {
@@ -52,6 +54,10 @@ func (a Application) watched() bool { return a.Status.Sync.Status != "" }
 
 // refresh lets Argo CD compare some Applications with the newest commit. Those without an answer are still refreshing.
 func (s Switch) refresh(ctx context.Context, some Tree) (Tree, error) {
+	if s.NoRefresh {
+		return ReadTree(ctx, s.API)
+	}
+
 	for _, a := range some {
 		if err := s.patch(ctx, a, patch{"metadata": annotation(refreshRequest, new("normal"))}); err != nil {
 			return nil, err

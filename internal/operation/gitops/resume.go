@@ -38,7 +38,10 @@ func Resume(ctx context.Context, e operation.Env, limit time.Duration) ([]string
 		return nil, err
 	}
 	defer api.Close()
-	r := &resumer{env: e, argo: argocd.Switch{API: api, Wait: limit}}
+	r := &resumer{env: e, argo: argocd.Switch{API: api, Wait: limit, NoRefresh: operation.IsDryRun(ctx)}}
+	if r.argo.NoRefresh {
+		e.Notice("a dry run uses Argo CD's last comparison, which may be older than your newest commit")
+	}
 	if err = operation.Run(ctx, e, e.User, r.look, r.propose); err == nil {
 		err = r.readBack(ctx)
 	}

@@ -17,6 +17,7 @@ package up
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -104,7 +105,7 @@ func (u *up) run(ctx context.Context) error {
 	u.revocation = revocation{converger: c, session: u.session}
 	err := operation.Run(ctx, c.Target, c.User, u.look, c.Approval(o.Approved), u.revocation.propose,
 		c.RepairAccess, c.StartMachines, u.clearLostZones, u.converge)
-	if err != nil {
+	if err != nil && !errors.Is(err, operation.ErrDryRun) {
 		u.revocation.warn()
 	}
 	return err

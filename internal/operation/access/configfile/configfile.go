@@ -1,0 +1,101 @@
+// Package configfile merges an estate's credentials into a kubeconfig or a talosconfig, and keeps all other entries.
+package configfile
+
+import (
+	"bytes"
+	"encoding/pem"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"bastide/internal/outcome"
+)
+
+// Merged is a file with the estate's context as the current one.
+type Merged struct {
+	Text    []byte
+	Context string
+	Others  int // contexts that the file had, and keeps
+}
+
+// Merge adds the only context of own to an existing file. It fails if that is of another kind.
+type Merge func(existing, own []byte) (Merged, error)
+
+// Write creates a file that only its owner may read, or merges into one. It follows a symbolic link.
+func Write(path string, own []byte, merge Merge) (Merged, error) {
+	const another = "name another file with --out"
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+
+	merged := Merged{Text: own}
+	existing, err := readRegular(path)
+	if len(bytes.TrimSpace(existing)) > 0 && err == nil {
+		merged, err = merge(existing, own)
+		if err != nil {
+			return merged, outcome.Refuse(path+" was not changed", err.Error(), "repair or delete it, or "+another)
+		}
+	}
+
+	if err == nil {
+		err = replace(path, merged.Text)
+	}
+	if err != nil {
+		return merged, outcome.Fail(path+" was not written", err.Error(), another)
+	}
+	return merged, nil
+}
+
+// readRegular returns nothing for a missing file.
+func readRegular(path string) ([]byte, error) {
+	info, err := os.Lstat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular():
+		return nil, errors.New("it is not a regular file")
+	}
+	return os.ReadFile(path)
+}
+
+// replace renames a complete file into place, so that neither a kill nor a power cut costs the old entries.
+func replace(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // with mode 0600
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(f.Name()) }()
+
+	_, err = f.Write(text)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
+}
+
+// freeSuffix returns the first of "", "-1", "-2" and so on whose names no other cluster has.
+func freeSuffix(taken func(suffix string) bool) (suffix string) {
+	for n := 1; taken(suffix); n++ {
+		suffix = "-" + strconv.Itoa(n)
+	}
+	return suffix
+}
+
+// shareAuthority reports whether two lists in PEM have a certificate in common. During a rotation, a list has two.
+func shareAuthority(first, second []byte) bool {
+	for a, rest := pem.Decode(first); a != nil; a, rest = pem.Decode(rest) {
+		for b, more := pem.Decode(second); b != nil; b, more = pem.Decode(more) {
+			if bytes.Equal(a.Bytes, b.Bytes) {
+				return true
+			}
+		}
+	}
+	return false
+}
