@@ -39,7 +39,8 @@ func TestADryRunChangesNothingEvenWithYes(t *testing.T) {
 		larger := c.clone()
 		must(t, patchFile(larger.dir, "{pools: [{name: web, count: 2, type: PLAY2-MICRO}]}"))
 
-		files, runs := c.files(), c.run(0, "history --output json")
+		files := c.files()
+		runs := c.run(0, "history --output json")
 		data := c.player.stores.read(t.Context(), ledger.Reading{}).Values
 		restore := "restore --confirm staging --point " + point
 		for _, command := range []string{

@@ -14,7 +14,8 @@ import (
 
 // growClaims says how the claims of a StatefulSet get the size of its new templates. It is empty if none is larger.
 func growClaims(o, have *kube.Object) (do advice.Advice) {
-	next, old := typed[apps.StatefulSet](o), typed[apps.StatefulSet](have)
+	next := typed[apps.StatefulSet](o)
+	old := typed[apps.StatefulSet](have)
 	var first int32
 	if old.Spec.Ordinals != nil {
 		first = old.Spec.Ordinals.Start

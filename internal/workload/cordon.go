@@ -134,7 +134,7 @@ func (dr *Drainer) Uncordon(ctx context.Context, api *kube.Client, name string) 
 	return dr.uncordon(ctx, api, k)
 }
 
-// ErrStaleStatus means that a node stays cordoned for now, because Kubernetes still has its status from an earlier boot.
+// ErrStaleStatus means that a node stays cordoned, because Kubernetes still has its status from an earlier boot.
 var ErrStaleStatus = errors.New("its kubelet has not reported since the reboot, or Talos does not answer")
 
 // uncordon refuses a stale status, with which the scheduler would fill a smaller server up to its old size. A node that

@@ -33,48 +33,52 @@ func fullCluster(t *testing.T) *fakeKube {
 	return k
 }
 
+func placedAfter(d time.Duration) func(*fakeKube) {
+	return func(k *fakeKube) {
+		began := time.Now()
+		k.before = func(*http.Request) {
+			if time.Since(began) > d {
+				k.pods[1] = readyPod("db-0", "StatefulSet", "web-2")
+			}
+		}
+	}
+}
+
+func lateSuccessor(k *fakeKube) {
+	began := time.Now()
+	k.pods[0].Status.Conditions = nil
+	k.successor = nil
+	k.before = func(*http.Request) {
+		if len(k.pods) == 1 && time.Since(began) > 5*time.Second {
+			k.pods = append(k.pods, unplaced(readyPod("db-0", "StatefulSet", "")))
+		}
+	}
+}
+
+func spreadOver(key string) func(*fakeKube) {
+	return func(k *fakeKube) {
+		for i, n := range k.nodes {
+			k.nodes[i].Labels = map[string]string{"host": n.Name, "zone": "a"}
+		}
+		k.successor = func(next core.Pod) []core.Pod {
+			next = unplaced(next)
+			next.Spec.TopologySpreadConstraints = []core.TopologySpreadConstraint{{TopologyKey: key, WhenUnsatisfiable: core.DoNotSchedule}}
+			next.Status.Conditions[0].Message += ", 1 node(s) didn't match pod topology spread constraints"
+			return []core.Pod{next}
+		}
+	}
+}
+
+func preempts(k *fakeKube) {
+	k.successor = func(core.Pod) []core.Pod {
+		k.pods[0] = unplaced(k.pods[0])
+		return []core.Pod{readyPod("db-0", "StatefulSet", "web-2")}
+	}
+}
+
 func TestANodeStaysForPodsThatNobodyGaveUp(t *testing.T) {
 	growing := removalOf("")
 	growing.Actions = append(growing.Actions, plan.Action{Op: plan.Create, Step: blueprint.Step{Kind: blueprint.KindMachine}})
-	placedAfter := func(d time.Duration) func(*fakeKube) {
-		return func(k *fakeKube) {
-			began := time.Now()
-			k.before = func(*http.Request) {
-				if time.Since(began) > d {
-					k.pods[1] = readyPod("db-0", "StatefulSet", "web-2")
-				}
-			}
-		}
-	}
-	lateSuccessor := func(k *fakeKube) {
-		began := time.Now()
-		k.pods[0].Status.Conditions = nil
-		k.successor = nil
-		k.before = func(*http.Request) {
-			if len(k.pods) == 1 && time.Since(began) > 5*time.Second {
-				k.pods = append(k.pods, unplaced(readyPod("db-0", "StatefulSet", "")))
-			}
-		}
-	}
-	spreadOver := func(key string) func(*fakeKube) {
-		return func(k *fakeKube) {
-			for i, n := range k.nodes {
-				k.nodes[i].Labels = map[string]string{"host": n.Name, "zone": "a"}
-			}
-			k.successor = func(next core.Pod) []core.Pod {
-				next = unplaced(next)
-				next.Spec.TopologySpreadConstraints = []core.TopologySpreadConstraint{{TopologyKey: key, WhenUnsatisfiable: core.DoNotSchedule}}
-				next.Status.Conditions[0].Message += ", 1 node(s) didn't match pod topology spread constraints"
-				return []core.Pod{next}
-			}
-		}
-	}
-	preempts := func(k *fakeKube) {
-		k.successor = func(core.Pod) []core.Pod {
-			k.pods[0] = unplaced(k.pods[0])
-			return []core.Pod{readyPod("db-0", "StatefulSet", "web-2")}
-		}
-	}
 
 	for name, c := range map[string]struct {
 		plan       plan.Plan

@@ -58,7 +58,7 @@ func (c *Cluster) Reschedule(ctx context.Context, s *State, trial Trial) (unjudg
 		return unjudged, nil
 	}
 
-	if err := cmp.Or(r.parkPending(ctx), r.unpark(ctx)); err != nil {
+	if err := errors.Join(r.parkPending(ctx), r.unpark(ctx)); err != nil {
 		return nil, err
 	}
 	now, err := r.finalState(ctx)
@@ -193,9 +193,9 @@ func (r *rescheduler) parkPending(ctx context.Context) error {
 		if w := r.state.workloads[k]; w != nil && w.ready >= w.wanted && !placeholder {
 			judged, unread := r.awaitPod(ctx, p)
 			w.restart.placement = cmp.Or(w.restart.placement, reason.NoNode(judged))
-			err = cmp.Or(err, unread)
+			err = errors.Join(err, unread)
 		}
-		err = cmp.Or(err, r.bind(ctx, p, parkingNode))
+		err = errors.Join(err, r.bind(ctx, p, parkingNode))
 	}
 	return err
 }
@@ -204,7 +204,7 @@ func (r *rescheduler) parkPending(ctx context.Context) error {
 func (r *rescheduler) unpark(ctx context.Context) error {
 	parked, err := r.podsOn(ctx, parkingNode)
 	for _, p := range parked {
-		err = cmp.Or(err, r.deletePod(ctx, p))
+		err = errors.Join(err, r.deletePod(ctx, p))
 	}
 	return err
 }
