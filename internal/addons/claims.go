@@ -60,7 +60,14 @@ func providesStorage(o *kube.Object) bool {
 // mayBringStorage reports whether an add-on can give claims their volumes. It is also true if an add-on of the user's
 // could not be read.
 func mayBringStorage(e *estate.Estate, all []addOn) bool {
-	return (e.Addons.Storage.On() && !onlyMetalTakesPods(e)) || slices.ContainsFunc(all, func(a addOn) bool {
+	if e.Addons.Storage.On() && !onlyMetalTakesPods(e) {
+		return true
+	}
+
+	return slices.ContainsFunc(all, func(a addOn) bool {
+		if a.name == estate.StorageName && e.Addons.Storage.On() {
+			return false
+		}
 		return a.missing != nil && hasUserValues(e, a.name) || slices.ContainsFunc(a.everything(), providesStorage)
 	})
 }

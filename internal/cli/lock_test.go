@@ -148,7 +148,7 @@ func TestFieldReport33LookingLeavesNothing(t *testing.T) {
 		{outcome.Done, []string{"unlock", s.Env, "00112233445566aa"}},
 		{outcome.Refused, []string{"up", s.Env}},
 		{outcome.Refused, []string{"plan", s.Env, "--dry_run"}},
-		{outcome.Refused, []string{"up", s.Env, "--dry-run", "--yes"}},
+		{outcome.Done, []string{"up", s.Env, "--dry-run", "--yes"}},
 		{outcome.Refused, []string{"up", s.Env, "DRY_RUN=true"}},
 		{outcome.Refused, []string{"kubeconfig", s.Env}},
 		{outcome.Done, []string{"destroy", s.Env, "--yes"}},
