@@ -53,6 +53,7 @@ type Contents struct {
 
 	pods    []pod
 	evicted []pod // see evictedFrom
+	all     []pod // of the cluster; only if the last workers are deleted
 	held    heldClaims
 	others  []kube.Node
 	tenants Tenants
@@ -103,6 +104,9 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 	}
 	if contents.PodsErr == nil && impact == Deleted && !contents.Node.Schedulable {
 		contents.evicted, contents.PodsErr = evictedFrom(ctx, api, name)
+	}
+	if contents.PodsErr == nil && impact == Deleted && dr.workers() == 0 {
+		contents.all, contents.PodsErr = kube.List[pod](ctx, api, "/api/v1/pods", nil)
 	}
 	contents.held, _ = claimsHeldBy(ctx, api, contents.pods) // the drain reads them again
 	contents.volumes, contents.VolumesErr = localVolumes(ctx, api, contents.Node.Object, contents.pods)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
@@ -23,12 +24,40 @@ func (c Contents) stranded() (names []string) {
 	for _, p := range slices.Concat(c.pods, c.evicted) {
 		w, has := workloadOf(p)
 		leftOut := (p.Namespace == "kube-system" && !permanent) || (c.Evicts && p.Spec.NodeName != "" && p.pinned(c.volumes))
-		if has && !leftOut && !p.stays() && !p.finished() && !slices.ContainsFunc(others, p.fits) {
+		nowhere := !slices.ContainsFunc(others, p.fits) || c.outnumbers(p, others)
+		if has && !leftOut && !p.stays() && !p.finished() && nowhere {
 			names = append(names, w.path())
 		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// outnumbers reports whether an application needs a node for each pod, and has more pods than the control plane has
+// nodes for it. It is false while a worker stays: then the scheduler decides, and the run stops.
+func (c Contents) outnumbers(p pod, staying []kube.Node) bool {
+	if p.Namespace == "kube-system" || !p.avoidsSiblings() { // the same plan scales the built-in add-ons down
+		return false
+	}
+
+	own, _ := workloadOf(p)
+	siblings := namesOf(c.all, func(other pod) bool {
+		w, _ := workloadOf(other)
+		return w == own && !other.finished() && other.DeletionTimestamp == nil
+	})
+	fitting := slices.DeleteFunc(slices.Clone(staying), func(n kube.Node) bool { return !p.fits(n) })
+	return len(siblings) > len(fitting)
+}
+
+// avoidsSiblings reports whether a required anti-affinity keeps pods like this one on different nodes.
+func (p pod) avoidsSiblings() bool {
+	a := p.Spec.Affinity
+	return a != nil && a.PodAntiAffinity != nil &&
+		slices.ContainsFunc(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution,
+			func(term core.PodAffinityTerm) bool {
+				selector, err := metav1.LabelSelectorAsSelector(term.LabelSelector)
+				return err == nil && term.TopologyKey == core.LabelHostname && selector.Matches(labels.Set(p.Labels))
+			})
 }
 
 // staying returns the other nodes, without those that are deleted together with this one.

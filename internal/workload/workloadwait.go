@@ -37,6 +37,9 @@ type missingPods struct {
 	unconfirmed []string // no other node takes these either, which stops a removal
 }
 
+// awaited reports whether any of them keeps the wait going.
+func (m missingPods) awaited() bool { return len(m.unconfirmed)+len(m.own)+len(m.delaying) > 0 }
+
 // wait looks at the workloads until they are ready, for at most Limits.Drain.
 func (w workloadWait) wait(ctx context.Context) error {
 	why := []string{"the Kubernetes API did not answer"}
@@ -50,7 +53,7 @@ func (w workloadWait) wait(ctx context.Context) error {
 			missing.own = []string{err.Error()}
 		case w.removal != nil && w.removal.overdue(missing.unconfirmed):
 			return w.removal.refusal(missing.unconfirmed)
-		case len(missing.unconfirmed)+len(missing.own)+len(missing.delaying) == 0:
+		case !missing.awaited():
 			return poll.ErrStop
 		}
 		why, unconfirmed = missing.own, missing.unconfirmed
@@ -100,7 +103,7 @@ func (w workloadWait) look(ctx context.Context) (missingPods, error) {
 			_ = w.drainer.notes.write(ctx, w.api, node, drainNote{At: note.At, Workloads: kept})
 		}
 	}
-	if len(missing.own) == 0 && len(missing.unplaceable) > 0 {
+	if !missing.awaited() && len(missing.unplaceable) > 0 {
 		if w.removal != nil {
 			w.drainer.movesLate.Store(w.leaving, true)
 		}
