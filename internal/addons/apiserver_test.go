@@ -115,10 +115,11 @@ func startServer(t *testing.T, flags ...string) server {
 // bench is an environment on a server. It plays the controllers of Jobs and Deployments.
 type bench struct {
 	server
-	t      *testing.T
-	api    *kube.Client
-	estate *estate.Estate
-	facts  func(context.Context, plan.Known) (profile.Facts, error)
+	t       *testing.T
+	api     *kube.Client
+	estate  *estate.Estate
+	facts   func(context.Context, plan.Known) (profile.Facts, error)
+	partial *Partial
 
 	mu      sync.Mutex
 	changes []string        // such as "create jobs/migrate", in their order
@@ -239,7 +240,7 @@ func (b *bench) find(uri string) *kube.Object {
 // survey is what a new process sees.
 func (b *bench) survey(ctx context.Context) (*Layer, plan.Plan, plan.Live) {
 	b.t.Helper()
-	l := &Layer{Estate: b.estate, Facts: b.facts, Step: func(_, text string) {
+	l := &Layer{Estate: b.estate, Facts: b.facts, Partial: b.partial, Step: func(_, text string) {
 		b.said(text)
 	}, API: func() (*kube.Client, error) { return kube.New(b.address, b, time.Hour) }}
 	nodes := blueprint.ID(blueprint.KindKubernetesNodes, b.estate.Name)

@@ -35,6 +35,9 @@ func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (pla
 		return plan.Observed{}, err
 	}
 	on := findAddOn(all, a.Step.Name)
+	if on.missing != nil {
+		return plan.Observed{}, LeftOutError{on.missing}
+	}
 	api, err := l.API()
 	if err != nil {
 		return plan.Observed{}, err
@@ -49,34 +52,6 @@ func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (pla
 	}
 	on = findAddOn(r.all, on.name) // without the objects that the cluster cannot have yet, as other rollouts count them
 	return plan.Observed{Step: a.Step.ID, Status: "applied", Settled: true, Spec: blueprint.AddOn{Objects: len(on.objects)}}, nil
-}
-
-// Settle waits for the add-ons that came before the nodes, because they were ready while some
-// nodes were still missing.
-func (l *Layer) Settle(ctx context.Context, known plan.Known) error {
-	if !slices.ContainsFunc(l.Estate.Profiles(), func(p estate.Profile) bool { return p.First }) {
-		return nil
-	}
-	all, err := l.read(ctx, known)
-	if err != nil {
-		return err
-	}
-	api, err := l.API()
-	if err != nil {
-		return err
-	}
-	defer api.Close()
-	for _, p := range l.Estate.Profiles() {
-		i := slices.IndexFunc(all, func(a addOn) bool { return a.name == p.Name })
-		if !p.First || i < 0 {
-			continue
-		}
-		r := rollout{Layer: l, api: api, step: blueprint.ID(blueprint.KindAddOn, p.Name), addOn: all[i]}
-		if err := r.await(ctx, all[i].objects); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // rollout is one add-on on its way to what the file says.
@@ -323,7 +298,7 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 	if text == "" {
 		return nil
 	}
-	if done, err := kube.RollOutWithout(ctx, r.api, have, r.Dead); done || err != nil {
+	if done, err := r.readyWithoutDead(ctx, have); done || err != nil {
 		return err
 	}
 	if cause := reason.Of(ctx, r.api, have); cause != "" {

@@ -43,12 +43,13 @@ const (
 	MaybeChanged Differs = "may differ from the backup" // only a dry run could tell
 	Added        Differs = "is newer than the backup"
 	Removed      Differs = "is only in the backup"
+	Uncompared   Differs = "was not compared with the backup" // it is left out
 )
 
 // CompareWithBackup compares the add-ons of the last Observe with the objects in a snapshot. It needs no cluster. An
 // object that it cannot read counts as different.
 func (l *Layer) CompareWithBackup(read SnapshotReader) (c BackupComparison, err error) {
-	if l.Wanted.Unread != nil {
+	if l.Wanted.Unread != nil && len(l.Wanted.LeftOut) == 0 {
 		return c, l.Wanted.Unread
 	}
 
@@ -129,6 +130,10 @@ func readCounterparts(read SnapshotReader, all []addOn) (storedObjects, error) {
 
 // compare returns how an add-on differs from the stored objects. New passwords in Secrets do not count.
 func (s storedObjects) compare(a addOn, has inventory, leaving []ref) Difference {
+	if a.missing != nil {
+		return Difference{AddOn: a.name, How: Uncompared}
+	}
+
 	a = s.withRandomValues(a)
 	hooks := hooksAfterRestore(a, has)
 	certain := len(hooks)+len(leaving) > 0

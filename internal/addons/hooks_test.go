@@ -38,6 +38,8 @@ func TestRollouts(t *testing.T) {
 		{"volumes: owners", retainsThroughOwners}, {"volumes: a restart", retainsBeforeARestart},
 		{"volumes: fewer replicas", retainsBeforeScalingDown}, {"spared objects", sparedObjectsGoWithTheNextUp},
 		{"holds: a revert", holdEndsWithARevert}, {"holds: a new add-on", holdOfANewAddOn}, {"admission starts", admissionIsStarting},
+		{"partial: nothing is pruned", unreadAddOnIsLeftAlone}, {"partial: claims", claimsOfAnUnreadAddOn},
+		{"a pod on an abandoned worker", abandonedPodIsNotAwaited},
 		{"holds: a renamed add-on", holdOfARenamedAddOn}, {"holds: subtle releases", subtleReleasesDiffer},
 		{"upgrade: a new strategy", newStrategy}, {"upgrade: a dropped version", droppedVersion},
 		{"upgrade: a port of two managers", portOfTwoManagers}, {"upgrade: stale workloads", staleWorkloads},

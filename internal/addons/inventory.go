@@ -112,6 +112,10 @@ func (i inventories) write(ctx context.Context, api *kube.Client, name string, h
 
 // left lists what an add-on had, and neither an add-on of the file nor Argo CD has any more.
 func (i inventories) left(name string, all []addOn) []ref {
+	if findAddOn(all, name).missing != nil { // it is unknown what the file wants
+		return nil
+	}
+
 	old := keysOf(i[name].objects)
 	for _, a := range all {
 		for _, o := range a.everything() {

@@ -39,6 +39,10 @@ type Layer struct {
 	// Dead are the workers on which a DaemonSet need not run. A Deployment or a StatefulSet with a pod there is still
 	// awaited: Kubernetes moves the first after five minutes, and the second when the worker is replaced.
 	Dead []string
+	// Abandoned are the dead workers whose Deployments and StatefulSets are not awaited either.
+	Abandoned []string
+	// Partial is nil if an unreadable add-on fails all of them. It needs Facts.
+	Partial *Partial
 	// Prunes chooses the add-ons whose objects are deleted when they have left the file; nil means all. The others keep
 	// such objects in their inventories, for a later run.
 	Prunes func(addOn string) bool
@@ -59,6 +63,10 @@ func (l *Layer) NeedsSecondPlan() bool { return l != nil && l.secondPlan.Load() 
 
 // read gives the add-ons with all that they need. It also downloads charts that are not there yet.
 func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
+	if l.Partial != nil {
+		return l.readPartially(ctx, known)
+	}
+
 	if err := Download(ctx, l.Charts, l.Estate); err != nil {
 		return nil, err
 	}

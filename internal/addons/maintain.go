@@ -13,14 +13,16 @@ import (
 	"bastide/internal/kube"
 )
 
-// withMaintain adds the add-on maintain to the others, and tells its pod which claims they want.
+// withMaintain adds the add-on maintain to the others, and tells its pod which claims they want. The facts supply
+// the claimants of unreadable add-ons.
 func withMaintain(e *estate.Estate, f profile.Facts, all []addOn, first owners) ([]addOn, error) {
 	if !e.Maintenance.InCluster {
 		return all, nil
 	}
+	ofUnread := f.Pod.Claimants
 	f.Pod.Claimants = map[string][]*kube.Object{}
 	for _, a := range all {
-		for _, o := range a.objects {
+		for _, o := range slices.Concat(a.objects, ofUnread[a.name]) {
 			if short := claimant(o); short != nil {
 				f.Pod.Claimants[a.name] = append(f.Pod.Claimants[a.name], short)
 			}
@@ -73,13 +75,15 @@ func copyNames(to, from *kube.Object, list, part, field string) bool {
 }
 
 // PodSettings is the digest of the settings that the file asks for, after Observe. It is empty if it asks for no pod.
-func (l *Layer) PodSettings() string {
-	secret := refOf(profile.KeyObject(l.Estate, estate.MaintainName))
-	i := slices.IndexFunc(l.Wanted.Objects, func(o *kube.Object) bool { return refOf(o) == secret })
-	if i < 0 || !l.Estate.Maintenance.InCluster {
+func (l *Layer) PodSettings() string { return podSettingsIn(l.Estate, l.Wanted.Objects) }
+
+func podSettingsIn(e *estate.Estate, objects []*kube.Object) string {
+	secret := refOf(profile.KeyObject(e, estate.MaintainName))
+	i := slices.IndexFunc(objects, func(o *kube.Object) bool { return refOf(o) == secret })
+	if i < 0 || !e.Maintenance.InCluster {
 		return ""
 	}
-	text, _, _ := unstructured.NestedString(l.Wanted.Objects[i].Object, "data", incluster.SettingsKey)
+	text, _, _ := unstructured.NestedString(objects[i].Object, "data", incluster.SettingsKey)
 	encoded, _ := base64.StdEncoding.DecodeString(text) // the profile has encoded it
 	return incluster.Digest(encoded)
 }

@@ -43,6 +43,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 	out.Stakes = withStale(live.Stakes, out.Stakes)
 	unread = cmp.Or(unread, r.unread)
 	complete(g, all)
+	defer l.Wanted.markLeftOut(out)
 	if !exists && unread == "" {
 		addGroupGrants(l.Estate, nil, out.Stakes)
 		out.Warnings = append(out.Warnings, claimWarnings(l.Estate, all)...)

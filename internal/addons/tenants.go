@@ -67,7 +67,7 @@ func (l *Layer) inCluster(
 	}
 	all = l.withClusterScopes(ctx, api, all, known)
 	asked.Wait()
-	return keepTenants(all, tenants), err
+	return keepTenants(withoutNamespacesOfLeftOut(all, known), tenants), err
 }
 
 // TenantPods lists the pods of some namespaces that have not ended.

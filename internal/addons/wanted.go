@@ -1,6 +1,8 @@
 package addons
 
 import (
+	"cmp"
+
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -8,15 +10,19 @@ import (
 
 // Wanted is what the add-ons of the file had when they were observed.
 type Wanted struct {
-	Objects []*kube.Object // without those that Argo CD manages, because git may have moved on
-	Unread  error          // a file or a chart has a mistake
+	Objects []*kube.Object   // without those that Argo CD manages, because git may have moved on
+	Unread  error            // a file or a chart has a mistake
+	LeftOut map[string]error // why, by add-on; see Partial
 
 	all []addOn
 }
 
 func wantedOf(all []addOn, live plan.Live, mistake error) Wanted {
-	w := Wanted{Unread: mistake, all: all}
+	w := Wanted{Unread: cmp.Or(mistake, firstMissing(all)), LeftOut: map[string]error{}, all: all}
 	for _, a := range all {
+		if a.missing != nil {
+			w.LeftOut[a.name] = a.missing
+		}
 		if live.Steps[blueprint.ID(blueprint.KindAddOn, a.name)].Owner == "" {
 			w.Objects = append(w.Objects, a.objects...)
 		}

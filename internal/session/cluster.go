@@ -92,6 +92,9 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 	}
 	v.Etcd = v.Cluster.Observed()
 	v.AddOns.Dead = v.Cluster.Dead
+	if v.Request.Purpose.restores() {
+		v.AddOns.Abandoned = v.Cluster.Dead
+	}
 	return err
 }
 

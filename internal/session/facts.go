@@ -49,6 +49,10 @@ func (s *Session) facts(ctx context.Context, v *Survey, known plan.Known) (profi
 			f.SnapshotKey = key.Recipient().String()
 		}
 	}
+	if v.Request.Purpose.restores() {
+		f.Keys = s.keysForRestore(ctx, v)
+		return f, ctx.Err()
+	}
 	if v.Inventory != nil && v.Inventory.LeftOut[scaleway.SecretManager] != nil {
 		return f, nil
 	}
@@ -74,6 +78,36 @@ func (s *Session) facts(ctx context.Context, v *Survey, known plan.Known) (profi
 	return f, nil
 }
 
+// keysForRestore returns the API keys that can be read. It records the other ones, so that their add-ons are left out
+// and the run does not wait for them again.
+func (s *Session) keysForRestore(ctx context.Context, v *Survey) map[string]profile.Key {
+	var reading sync.WaitGroup
+	for program, secret := range v.Estate.KeySecrets() {
+		if _, known := s.keys.Load(program); known {
+			continue
+		}
+
+		reading.Go(func() {
+			err := v.Inventory.LeftOut[scaleway.SecretManager]
+			if err == nil {
+				_, err = s.Key(api.Optional(ctx), program, secret)
+			}
+			if err != nil && ctx.Err() == nil {
+				s.partial.LoseKey(program, err)
+			}
+		})
+	}
+	reading.Wait()
+
+	keys := map[string]profile.Key{}
+	for program, key := range s.KeysRead {
+		if v.Estate.KeySecrets()[program] != "" {
+			keys[program] = profile.Key{Access: key.Access, Secret: key.Secret}
+		}
+	}
+	return keys
+}
+
 // Key reads the API key of a program in the cluster, once.
 func (s *Session) Key(ctx context.Context, program, secret string) (identity.Key, error) {
 	stored, _ := s.reading.LoadOrStore(program, make(chan struct{}, 1))
@@ -83,6 +117,10 @@ func (s *Session) Key(ctx context.Context, program, secret string) (identity.Key
 	if key, ok := s.keys.Load(program); ok {
 		return key.(identity.Key), nil
 	}
+	if err := s.partial.KeyError(program); err != nil {
+		return identity.Key{}, err
+	}
+
 	key, err := s.cloud.Identity().Key(ctx, program, secret)
 	if err == nil {
 		s.learn(key.Secret)

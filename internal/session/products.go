@@ -1,15 +1,12 @@
 package session
 
 import (
-	"context"
-	"maps"
 	"slices"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
-	"bastide/internal/scaleway/api"
 )
 
 // Purpose decides which of Scaleway's products a survey needs.
@@ -38,19 +35,21 @@ func (r Request) scope(e *estate.Estate) (s scaleway.Scope) {
 	return s
 }
 
+func (purpose Purpose) restores() bool { return purpose == ForRestore || purpose == ForRebuild }
+
 func (purpose Purpose) needs(e *estate.Estate, p scaleway.Product) bool {
 	if purpose == ForChange || (purpose == ForRebuild && p.UsedBy(e)) {
 		return true
 	}
 
-	restores := purpose == ForRestore || purpose == ForRebuild
+	restores := purpose.restores()
 	switch p {
 	case scaleway.DNS, scaleway.Registries, scaleway.SSHKeys:
 		return false
 	case scaleway.ObjectStorage:
 		return restores
-	case scaleway.SecretManager: // the API keys in the snapshot may have been replaced
-		return restores && len(e.KeySecrets()) > 0
+	case scaleway.SecretManager: // a restore in place can keep the API keys of its snapshot
+		return purpose == ForRebuild && len(e.KeySecrets()) > 0
 	case scaleway.Databases: // the tenants' rules have its address, and must not keep the snapshot's rights
 		return restores && p.UsedBy(e) && e.Tenants != nil
 	case scaleway.BlockStorage, scaleway.LoadBalancers:
@@ -60,8 +59,11 @@ func (purpose Purpose) needs(e *estate.Estate, p scaleway.Product) bool {
 	}
 }
 
-// LeftOut returns why a step is unknown, if the reason is a product that the survey did without.
+// LeftOut returns why a step is unknown, if the reason is a product or an add-on that the survey did without.
 func (v *Survey) LeftOut(step blueprint.Step) error {
+	if err := v.AddOns.LeftOut(step.Name); err != nil && step.Kind == blueprint.KindAddOn {
+		return err
+	}
 	if v.Inventory == nil {
 		return nil
 	}
@@ -95,21 +97,4 @@ func (s *Session) warnOfUnreadProducts(inv *scaleway.Inventory, purpose Purpose)
 			s.Notice("going on without " + p.Title() + ": " + why)
 		}
 	}
-}
-
-// checkKeysForRestore fails if a restore may not read the API keys of the add-ons. Their own check would come only
-// after the reset of the control plane. A restore can do without the pod's key.
-func (s *Session) checkKeysForRestore(ctx context.Context, r Request) error {
-	if r.Recovery == nil {
-		return nil
-	}
-
-	e := s.meant()
-	secrets := e.KeySecrets()
-	for _, program := range slices.Sorted(maps.Keys(secrets)) {
-		if _, err := s.Key(ctx, program, secrets[program]); api.Forbidden(err) && program != estate.MaintainName {
-			return err
-		}
-	}
-	return nil
 }

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"bastide/internal/addons"
 	"bastide/internal/estate"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
@@ -128,16 +130,26 @@ func (v *Survey) sends(a plan.Action, uses secretref.Uses) bool {
 }
 
 // leaving wraps the layer of add-ons. It leaves an add-on as it is if one of its secrets has no value, and the
-// preflight did not refuse the plan for that, as after a restore.
+// preflight did not refuse the plan for that, as after a restore. It does the same if one has become unreadable.
 func (s *Session) leaving(v *Survey, addOns run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		uses := v.uses.OfAddOn(a.Step.Name)
 		i := slices.IndexFunc(v.unread, func(u values.Unread) bool { return len(uses.Of(u.Name)) > 0 })
 		if i < 0 || v.sends(a, uses) || a.Op == plan.Delete || blueprint.IsMaintainPod(a.Step) {
-			return addOns.Apply(ctx, a, known)
+			seen, err := addOns.Apply(ctx, a, known)
+			if _, leftOut := errors.AsType[addons.LeftOutError](err); leftOut {
+				why, _ := outcome.Explain(err)
+				return s.leaveAsItIs(a, why), nil
+			}
+			return seen, err
 		}
-		s.Warn([]string{fmt.Sprintf("the add-on %s stays as it is, because %s; run `%s` when that is solved",
-			a.Step.Name, v.unread[i].What, advice.Up())})
-		return plan.Observed{Step: a.Step.ID, Status: "left as it is", Settled: true, Spec: a.Step.Spec}, nil
+		return s.leaveAsItIs(a, v.unread[i].What), nil
 	}
+}
+
+// leaveAsItIs warns that an add-on is not applied, and returns the result of its step.
+func (s *Session) leaveAsItIs(a plan.Action, why string) plan.Observed {
+	s.Warn([]string{fmt.Sprintf("the add-on %s stays as it is, because %s; run `%s` when that is solved",
+		a.Step.Name, why, advice.Up())})
+	return plan.Observed{Step: a.Step.ID, Status: "left as it is", Settled: true, Spec: a.Step.Spec}
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bastide/internal/addons"
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/image/images"
@@ -91,6 +92,7 @@ type Session struct {
 	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
 
 	silences talos.Silences
+	partial  addons.Partial                  // what a restore could not read
 	podFiles func() (incluster.Files, error) // read once, so that a run applies what it has shown
 
 	opening sync.Mutex

@@ -224,6 +224,10 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 func (s *Session) addOns(v *Survey) *addons.Layer {
 	l := &addons.Layer{Estate: v.Estate, Charts: s.Charts(), Step: s.Say, Reader: v.Reader != nil,
 		NewPasswords: v.newPasswords}
+	if v.Request.Purpose.restores() {
+		l.Partial = &s.partial
+	}
+
 	installer := s.podInstaller(v, l)
 	v.Installer = installer
 	var spared []profile.SparedNode
@@ -331,9 +335,6 @@ func (s *Session) read(ctx context.Context, r Request) (*Survey, error) {
 	cloud = cmp.Or(r.Assumed, cloud)
 	inv, err := s.inventory(ctx, cloud, r)
 	if err = s.afterReading(ctx, inv, err); err != nil {
-		return nil, err
-	}
-	if err := s.checkKeysForRestore(ctx, r); err != nil {
 		return nil, err
 	}
 	s.warnOfUnreadProducts(inv, r.Purpose)

@@ -35,11 +35,13 @@ func (s *Silences) patience(node string, usual time.Duration) time.Duration {
 }
 
 // note takes the result of a survey that waited so long. A dead worker is asked only once from then on. Another silent
-// node keeps the short default wait, because the run may have repaired the way to it.
-func (s *Silences) note(sights []sight, dead []string, patience time.Duration) {
+// node keeps the short default wait, because the run may have repaired the way to it. A restore stops and starts
+// the workers, which does not earn a dead one a second wait.
+func (s *Silences) note(sights []sight, dead []string, patience time.Duration, restoring bool) {
 	for _, seen := range sights {
 		switch {
 		case s == nil:
+		case restoring && seen.off && seen.node.Role == estate.RoleWorker:
 		case !seen.silent():
 			s.limits.Delete(seen.node.Name)
 		case slices.Contains(dead, seen.node.Name):

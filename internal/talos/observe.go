@@ -41,7 +41,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	seen := <-looked
 	c.observed = seen
 	dead := deadWorkers(seen, c.recovery != nil)
-	c.silences.note(seen.sights, dead, c.Reach.Limits.Patience)
+	c.silences.note(seen.sights, dead, c.Reach.Limits.Patience, c.recovery != nil)
 	if c.skipDead {
 		c.Dead = dead
 	}

@@ -72,6 +72,7 @@ func (c addOnChanges) describe() (held, applied []string) {
 		case c.holds(diff.AddOn):
 			held = append(held, text+", and is held as it was then")
 		case diff.How == addons.Removed: // no restore deletes it
+		case diff.How == addons.Uncompared: // it is not applied either
 		case runs != "":
 			applied = append(applied, text+", and is applied as the file has it, which runs "+runs)
 		default:

@@ -25,7 +25,8 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 
 	if r.committed() {
 		summary := "the cluster has the data of the snapshot " + d.describe() + " already; restore finishes its work"
-		return slices.Concat([]string{summary}, r.revivedBy(ctx, v, d).question(), staleFile)
+		return slices.Concat([]string{summary}, r.revivedBy(ctx, v, d).question(), describeDeadWorkers(v),
+			describeUnreadAddOns(v), staleFile)
 	}
 
 	var stores []string
@@ -42,6 +43,8 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 		stores,
 		r.gitQuestion(ctx, v, d),
 		r.revivedBy(ctx, v, d).question(),
+		describeDeadWorkers(v),
+		describeUnreadAddOns(v),
 		r.describeNodes(v.Etcd),
 		saved,
 		[]string{r.describeSource(v.Etcd, m)},
@@ -121,6 +124,15 @@ func (r *restore) describeNodes(s diagnosis.State) (lines []string) {
 		lines = append(lines, "Everything in /var is deleted on "+strings.Join(resets, ", "))
 	}
 	return lines
+}
+
+// describeDeadWorkers names the workers that the restore does not wait for.
+func describeDeadWorkers(v *operation.Survey) []string {
+	if v.Cluster == nil || len(v.Cluster.Dead) == 0 {
+		return nil
+	}
+	return []string{"These workers do not answer, so the restore continues without them: " +
+		strings.Join(v.Cluster.Dead, ", ") + ". Their pods might not run until you replace them"}
 }
 
 func (d *Data) describe() string {

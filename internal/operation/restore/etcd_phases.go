@@ -54,6 +54,9 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 	if r.source == nil && (!r.rescues() || !mayHaveData) {
 		return nil, r.noData()
 	}
+	if err := r.refuseUnreadAddOns(v); err != nil {
+		return nil, err
+	}
 	return nil, r.target.Restorable(v, r.source)
 }
 

@@ -35,6 +35,7 @@ type model struct {
 	bad              map[int]string // why a snapshot is bad, by its index
 	bucketFails      bool
 	badDump, badUndo bool
+	unreadAddOn      string // its manifest has a mistake
 	parts            []store.PartRestore
 	result           Restored
 	unsaved          bool // restore gets --no-last-snapshot
@@ -144,6 +145,12 @@ func (m *model) Look(_ context.Context, r session.Request) (*operation.Survey, e
 	}
 	if w.data.workersOff {
 		add(blueprint.KindPower, "worker", plan.Update).Step.Turns.Role = estate.RoleWorker
+	}
+	if m.unreadAddOn != "" {
+		typo := outcome.Refuse("app.yaml has a typo", "", "correct it")
+		v.Graph = &blueprint.Graph{}
+		v.AddOns = &addons.Layer{Wanted: addons.Wanted{Unread: typo, LeftOut: map[string]error{m.unreadAddOn: typo}}}
+		add(blueprint.KindAddOn, "", plan.Unknown).Step.Name = m.unreadAddOn
 	}
 	bootstrap, marked := plan.Keep, ""
 	if r.Recovery != nil && w.quorum() && (w.token == r.Recovery.Token || w.token == "" && r.Recovery.OldMarks) {

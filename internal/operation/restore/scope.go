@@ -62,7 +62,7 @@ func (s *scope) narrow(v *operation.Survey) {
 	}
 }
 
-// leaveOutUnread takes the steps of products that the restore does without out of the plan, and names them.
+// leaveOutUnread takes the products and add-ons that the restore does without out of the plan, and names them.
 func leaveOutUnread(v *operation.Survey) {
 	var steps []string
 	for i, a := range v.Planned.Actions {
@@ -71,11 +71,17 @@ func leaveOutUnread(v *operation.Survey) {
 			steps = append(steps, a.Step.ID)
 		}
 	}
+	lacksPod := slices.Contains(steps, podsetup.Step)
+
+	v.Held = append(v.Held, describeUnreadAddOns(v)...)
+	for name := range unreadAddOns(v) {
+		steps = slices.DeleteFunc(steps, func(id string) bool { return id == blueprint.ID(blueprint.KindAddOn, name) })
+	}
 
 	if v.Inventory != nil && v.Inventory.LeftOut[scaleway.SSHKeys] != nil {
 		steps = append(steps, "the SSH keys")
 	}
-	if slices.Contains(steps, podsetup.Step) {
+	if lacksPod {
 		v.Held = append(v.Held, advice.Sayf("the cluster takes no points and sends no alerts until you run `%s`; "+
 			"meanwhile, run `%s` yourself", advice.Up(), advice.Bastide("maintain", advice.Env, "--every", "5m")).Text)
 	}

@@ -100,7 +100,7 @@ func (i *Installer) Apply(ctx context.Context, a plan.Action, known plan.Known) 
 	switch {
 	case a.Step.ID != Step:
 	case !i.AddOns.Estate.Maintenance.InCluster:
-		if err := i.record(ctx); err != nil {
+		if err := i.record(ctx, known); err != nil {
 			return plan.Observed{}, err
 		}
 	default:
@@ -123,7 +123,7 @@ func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known
 	if err != nil {
 		return o, err
 	}
-	if err := i.record(ctx); err != nil {
+	if err := i.record(ctx, known); err != nil {
 		return o, err
 	}
 	before, _ := incluster.ReadRounds(ctx, i.AddOns.API) // without it, any round counts
@@ -140,16 +140,21 @@ func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known
 }
 
 // record comes before the Secret, so that a pod never acts on settings that a killed run was about to replace.
-func (i *Installer) record(ctx context.Context) error {
+func (i *Installer) record(ctx context.Context, known plan.Known) error {
+	settings, err := i.AddOns.PodSettingsToApply(ctx, known)
+	if err != nil {
+		return err
+	}
+
 	bucket, err := i.Bucket()
 	if err != nil {
 		return err
 	}
 	have, err := bucket.PodRecord(ctx)
-	if err != nil || have.Settings == i.AddOns.PodSettings() {
+	if err != nil || have.Settings == settings {
 		return err
 	}
-	return bucket.KeepPodRecord(ctx, store.PodRecord{Settings: i.AddOns.PodSettings()})
+	return bucket.KeepPodRecord(ctx, store.PodRecord{Settings: settings})
 }
 
 // forRound is how long a run waits for the first round of a new pod.

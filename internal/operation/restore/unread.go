@@ -1,0 +1,57 @@
+package restore
+
+import (
+	"maps"
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+)
+
+// unreadAddOns returns why a survey has left out each add-on whose chart, manifest or API key it could not read.
+func unreadAddOns(v *operation.Survey) map[string]error {
+	if v.AddOns == nil {
+		return nil
+	}
+	return v.AddOns.Wanted.LeftOut
+}
+
+// refuseUnreadAddOns keeps a working cluster from being replaced by a half-configured one. Once etcd or the workers are
+// down, ending the outage matters more. A backup from another place always needs the add-ons of the file, because its
+// own ones lead to the old estate.
+func (r *restore) refuseUnreadAddOns(v *operation.Survey) error {
+	intact := v.Etcd.Works() && !r.committed() && !r.entry.HasStoppedWorkers()
+	needsAll := intact || r.scope.moved
+	if !needsAll || v.AddOns == nil || v.AddOns.Wanted.Unread == nil {
+		return nil
+	}
+
+	if unread := unreadAddOns(v); len(unread) == 1 && unread[estate.MaintainName] != nil {
+		return nil // no application needs the pod
+	}
+
+	const what = "the restore cannot read the add-ons that it has to apply"
+	why, do := outcome.Explain(v.AddOns.Wanted.Unread)
+	if outcome.CodeOf(v.AddOns.Wanted.Unread) == outcome.Refused {
+		return outcome.Refuse(what, why, do)
+	}
+	return outcome.CannotTell(what, why, do)
+}
+
+// describeUnreadAddOns returns a sentence for each reason why add-ons are left out.
+func describeUnreadAddOns(v *operation.Survey) (lines []string) {
+	byCause := map[string][]string{}
+	for name, err := range unreadAddOns(v) {
+		why, _ := outcome.Explain(err)
+		byCause[why] = append(byCause[why], name)
+	}
+
+	for _, why := range slices.Sorted(maps.Keys(byCause)) {
+		slices.Sort(byCause[why])
+		lines = append(lines, advice.Sayf("restore does not apply these add-ons: %s (%s); fix that, and then run `%s`",
+			few(byCause[why]), why, advice.Up()).Text)
+	}
+	return lines
+}
