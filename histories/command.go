@@ -25,6 +25,7 @@ type output struct {
 
 	question ledger.Question
 	deleted  []deletedVolume
+	printed  []printedCommand
 }
 
 type cause struct{ Cause, Text, Advice string }
@@ -61,7 +62,7 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 		return o, err
 	}
 	stdout, stderr, exit, err := p.Run(ctx, slices.Concat(args, []string{"--output", "json"}), kill)
-	o = output{exit: exit, stderr: stderr}
+	o = output{exit: exit, stderr: stderr, question: ledger.Question{Text: stderr}}
 	for line := range bytes.Lines(stdout) {
 		var document struct {
 			Type           string
@@ -87,6 +88,9 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 			err = errors.Join(err, o.result.read(line))
 		}
 	}
+	if err == nil && exit >= 0 {
+		o.printed, err = readCommands(stringsIn(stdout) + "\n" + stderr)
+	}
 	return o, err
 }
 
@@ -109,22 +113,23 @@ func (r *result) read(text []byte) error {
 
 // command agrees to every question, and lets the ledger judge. why says how the user came to a restore.
 func (p *Player) command(ctx context.Context, args []string, fault script.Fault, why ledger.Restore) (output, error) {
-	args = slices.Clone(args)
-	if args[0] == "restore" || slices.Contains(args, "--delete-data") {
-		args = append(args, "--confirm", estateName)
-	}
-	if slices.Contains([]string{"restore", "up", "upgrade", "node", "destroy"}, args[0]) || args[1] == "delete" {
-		args = append(args, "--yes")
-	}
+	args = confirmed(args)
 	file, err := p.fileOf(args)
 	if err != nil {
 		return output{}, err
 	}
 	why.OnlyMissing = slices.Contains(args, "--volume") && slices.Contains(args, namespace) && p.stores.lacksShop(ctx)
-	o, err := p.disturbed(ctx, args, fault)
+
+	run := p.disturbed
+	if why.Typo {
+		run = p.withTypo
+	}
+	o, err := run(ctx, args, fault)
 	if err != nil {
 		return o, err
 	}
+
+	p.offers = o.offers()
 	if args[0] == "status" {
 		o = p.withoutIncurable(o)
 	}
@@ -133,7 +138,8 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 	}
 	name, _, _ := strings.Cut(strings.Join(args, " "), " /") // up to its folder
 	c := ledger.Command{Name: name, Exit: o.exit, Disturbed: o.exit < 0 || fault.How == "refuse",
-		NamesRestore: o.names("restore-unfinished"), File: file, Question: o.question}
+		NamesRestore: o.names("restore-unfinished"), Outdated: o.names("maintain-outdated"),
+		File: file, Question: o.question}
 	switch c.Name {
 	case "restore":
 		c.Restore = p.describeRestore(args, o.result, why)
@@ -170,6 +176,18 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 	return o, cmp.Or(err, p.ledger.Ran(c, now))
 }
 
+// confirmed adds the flags that answer a command's confirmation prompt.
+func confirmed(args []string) []string {
+	args = slices.Clone(args)
+	if args[0] == "restore" || slices.Contains(args, "--delete-data") {
+		args = append(args, "--confirm", estateName)
+	}
+	if slices.Contains([]string{"restore", "up", "upgrade", "node", "destroy"}, args[0]) || args[1] == "delete" {
+		args = append(args, "--yes")
+	}
+	return args
+}
+
 // fileOf describes the file of a command line. The pod has that of any checkout, so it gets the weakest demands.
 func (p *Player) fileOf(args []string) (ledger.File, error) {
 	file, err := p.checkouts.file(p.checkouts.of(args))
@@ -196,6 +214,9 @@ func (p *Player) logCommand(args []string, o output, now ledger.Reading) {
 	}
 	if _, failure, failed := strings.Cut(o.stderr, "bastide: error: "); failed && o.exit > 0 {
 		p.logf("      %s", strings.ReplaceAll(strings.TrimSpace(failure), "\n", "\n      "))
+	}
+	for _, c := range o.offers() {
+		p.logf("      offers: %s", c.general())
 	}
 	before := p.ledger.Last()
 	if !maps.Equal(before.Values, now.Values) {
@@ -246,6 +267,7 @@ func (p *Player) describeRestore(args []string, done result, r ledger.Restore) l
 		r.Stores = ledger.Stores
 	}
 	r.Asked = pointIn(args)
+	r.Chosen = !r.Advised && (has("--point") || has("--volume") || r.OnlyEtcd)
 	r.UndoPoint = pointIn(strings.Fields(done.Undo))
 	_, second, _ := strings.Cut(strings.Join(done.Warnings, " "), "an undo of its own")
 	r.DatabaseUndo = pointIn(strings.Fields(second))

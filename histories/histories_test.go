@@ -28,6 +28,7 @@ var (
 	scripts   = flag.String("scripts", "testdata/scripts/*.txt", "the saved histories")
 	found     = flag.String("found", "", "the folder for failing histories; with it, they are shrunk first")
 	allPods   = flag.Bool("pod", false, "give each history in process the pod of maintain, instead of every third")
+	mostSteps = flag.Int("steps", 0, "in process, skip the seeds whose histories have more steps than this")
 	goOn      = flag.Bool("go-on", false, "search on after a failure")
 )
 
@@ -72,6 +73,11 @@ func TestSearchInProcess(t *testing.T) {
 		if seed%3 == 0 || *allPods {
 			h = script.WithPod(seed)
 		}
+		if *mostSteps > 0 && len(h) > *mostSteps {
+			return verdict{}
+		}
+
+		counts["(histories begun)"]++
 		v := playInProcess(t, h, counts)
 		if v.rule() == "" || *found == "" {
 			return v
@@ -98,7 +104,7 @@ func search(t *testing.T, level string, number uint64, counts map[string]int, pl
 		if v.err == nil {
 			continue
 		}
-		t.Errorf("seed %d, after %s: %v\n%s", seed, after, v.err, v.log)
+		t.Errorf("seed %d, after %s and %d passed histories: %v\n%s", seed, after, counts["histories"], v.err, v.log)
 		if *found != "" {
 			file := filepath.Join(*found, fmt.Sprintf("%s-%d.txt", strings.ReplaceAll(level, " ", "-"), seed))
 			must(t, os.WriteFile(file, fmt.Appendf(nil, "# %s\n%s", strings.ReplaceAll(v.err.Error(), "\n", "\n# "), v.played), 0o600))

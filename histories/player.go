@@ -39,6 +39,7 @@ type Player struct {
 	RealClock   bool   // a wait only makes objects older, and no day of the calendar passes
 	LoadsCopies bool   // the world can load the dump of a copy
 	Pod         Pod    // nil if the file has none
+	LoseEtcd    func() // deletes the data of etcd; nil if the world cannot
 	Log         io.Writer
 	Counts      map[string]int // of the steps that were played, by kind
 
@@ -47,8 +48,9 @@ type Player struct {
 	stores      stores
 	writes      int
 	lastRestore []string
-	lastResult  result // of the last restore that succeeded
-	podLog      output // of the last round
+	lastResult  result           // of the last restore that succeeded
+	podLog      output           // of the last round
+	offers      []printedCommand // of the last command, until something else happens
 
 	checkLacksSQL bool // the last backup check would have passed with a PostgreSQL
 }
@@ -119,6 +121,14 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 		return errors.Join(p.Wait(ctx, d), p.happened(ctx))
 	case "recover":
 		return p.followAdvice(ctx)
+	case "follow":
+		return p.followPrinted(ctx, step)
+	case "stop":
+		return p.scale(ctx, ledger.Store(words[1]), 0)
+	case "start":
+		return p.scale(ctx, ledger.Store(words[1]), 1)
+	case "rescue":
+		return p.rescue(ctx, step)
 	case "round":
 		return p.round(ctx, len(words) > 1, step.Fault())
 	case "edit":
@@ -143,11 +153,12 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 	if args == nil {
 		return errImpossible
 	}
-	_, err := p.command(ctx, args, step.Fault(), ledger.Restore{})
+	_, err := p.command(ctx, args, step.Fault(), ledger.Restore{Typo: step.HasTypo()})
 	return err
 }
 
 func (p *Player) happened(ctx context.Context, changed ...ledger.Store) error {
+	p.offers = nil
 	now := p.stores.read(ctx, p.ledger.Last())
 	p.logf("    %v", now.Values)
 	return p.ledger.Happened(now, changed...)
@@ -171,6 +182,9 @@ func (p *Player) lose(ctx context.Context, what string, volume ledger.Store) err
 	hit := map[string][]ledger.Store{"volume": {volume}, "claim": {volume}, "database": {ledger.Database},
 		"namespace": volumes, "application": {volume}}[what]
 	if what == "application" && !p.stores.inFile {
+		return errImpossible
+	}
+	if what == "claim" && p.ledger.Last().Stopped[volume] { // nothing would create it again
 		return errImpossible
 	}
 	if now := p.ledger.Last(); !now.Serving && what != "database" || !now.Values[hit[0]].IsData() {

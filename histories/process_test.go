@@ -64,6 +64,7 @@ func playInProcess(t *testing.T, h script.History, counts map[string]int) (v ver
 			p.Pod = w.pod
 		}
 		p.World = w
+		p.LoseEtcd = w.cluster.LoseEtcd
 		p.Counts = counts
 		must(t, p.Begin(t.Context()))
 		v = play(t.Context(), p, h)

@@ -20,6 +20,7 @@ func readQuestion(q *ledger.Question, line []byte) error {
 		return err
 	}
 
+	q.Text += stringsIn(line) + "\n"
 	q.Notes += strings.Join(slices.Concat(shown.Notes, shown.Pending), "\n")
 	for _, a := range shown.Actions {
 		if strings.Contains(strings.Join(a.Detail, "\n"), claimOf(ledger.Queue)) {
@@ -31,14 +32,38 @@ func readQuestion(q *ledger.Question, line []byte) error {
 		q.Table = map[ledger.Store]ledger.Row{}
 	}
 	for _, row := range shown.Rows {
-		at, _ := time.Parse("as of "+time.DateTime+" MST", row.DataAfterwards) // other texts name no time
-		for _, s := range ledger.Stores {
-			if row.What == nameInTable(s) {
-				q.Table[s] = ledger.Row{Stays: row.DataAfterwards == "stays as it is now", AsOf: at}
-			}
+		if err := readRow(q.Table, row.What, row.DataAfterwards); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// readRow adds a row to a table, and fails on one that known.go lacks.
+func readRow(table map[ledger.Store]ledger.Row, what, afterwards string) error {
+	at, _ := time.Parse(rowAsOf, afterwards) // other texts name no time
+	row := ledger.Row{Stays: afterwards == rowStays, AsOf: at}
+	i := slices.IndexFunc(ledger.Stores, func(s ledger.Store) bool { return what == nameInTable(s) })
+
+	knownText := row.Stays || !at.IsZero() || hasReason(unjudgedRows, afterwards)
+	knownSubject := i >= 0 || hasReason(otherSubjects, what)
+	if !knownText || !knownSubject {
+		return ledger.OutputRule.Broken("histories/known.go lacks the row %q: %q", what, afterwards)
+	}
+
+	if i >= 0 {
+		table[ledger.Stores[i]] = row
+	}
+	return nil
+}
+
+func hasReason(reasons map[string]string, text string) bool {
+	for pattern := range reasons {
+		if matches(pattern, text) {
+			return true
+		}
+	}
+	return false
 }
 
 func nameInTable(s ledger.Store) string {

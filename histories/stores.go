@@ -89,6 +89,7 @@ type object struct {
 		CSI      struct{ VolumeHandle string }
 	}
 	Metadata struct {
+		Name              string
 		DeletionTimestamp string
 		Annotations       map[string]string
 	}
@@ -160,11 +161,16 @@ func (s stores) readOnce(ctx context.Context, last ledger.Reading) ledger.Readin
 		ledger.Queue: ledger.Closed, ledger.Database: s.ReadDatabase(ctx)}
 	last.Volumes = map[ledger.Store]string{}
 	last.Serving = false
+	last.VolumeNames = map[string]string{}
 	if records := s.get(ctx, configMap); records.status == http.StatusOK || records.status == http.StatusNotFound {
 		last.Values[ledger.Etcd] = cmp.Or(records.Data.Value, ledger.Empty)
 		for _, v := range claims {
 			last.Volumes[v], last.Values[v] = s.readClaim(ctx, v)
 		}
+		for _, v := range s.get(ctx, persistentVolumes).Items {
+			last.VolumeNames[path.Base(v.Spec.CSI.VolumeHandle)] = v.Metadata.Name
+		}
+		last.Stopped = s.stopped(ctx)
 		workers := s.worker(ctx).Servers
 		last.Serving = len(workers) > 0 && workers[0].State == "running"
 	}

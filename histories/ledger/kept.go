@@ -30,6 +30,7 @@ type Question struct {
 	Point   string        // this point goes
 	Notes   string        // of its plans; they name the backups that go or become unusable
 	Table   map[Store]Row // of a restore
+	Text    string        // of its plans, tables and notices
 }
 
 // Row says which data a store has after a restore. The zero value promises nothing.
@@ -74,6 +75,9 @@ func (l *Ledger) judgeTable(c Command, now Reading) error {
 	}
 	for s, row := range c.Question.Table {
 		want := l.valuesAt(s, row.AsOf)
+		if s == Etcd && c.Restore.OnlyEtcd && len(want) > 0 { // an earlier restore may have ended with that snapshot
+			want = append(want, l.valueAfter(s, row.AsOf))
+		}
 		if row.Stays {
 			want = []Value{l.held[s]}
 		}
@@ -84,6 +88,16 @@ func (l *Ledger) judgeTable(c Command, now Reading) error {
 		}
 	}
 	return nil
+}
+
+// valueAfter returns what a store had at the end of the command that ran at some time.
+func (l *Ledger) valueAfter(s Store, at time.Time) Value {
+	for _, r := range l.past {
+		if r.Clock.After(at) {
+			return r.Values[s]
+		}
+	}
+	return l.held[s]
 }
 
 // valuesAt returns what a store had at the time of a backup. That time is rounded down, and can be of a lease.

@@ -59,6 +59,9 @@ type Reading struct {
 	Clock    time.Time        // that of the commands, which a wait on a cluster does not advance
 	Holdings []Holding        // all data in the region
 	Volumes  map[Store]string // the ID of each claim's volume
+
+	VolumeNames map[string]string // the PersistentVolume of each volume, by its ID
+	Stopped     map[Store]bool    // its StatefulSet has no replicas
 }
 
 // Command is a run of bastide.
@@ -71,6 +74,7 @@ type Command struct {
 	Question  Question
 
 	NamesRestore bool // status has named an unfinished one
+	Outdated     bool // a pod has said that its settings are old
 }
 
 func (c Command) refused() bool { return c.Exit == 3 || c.Exit == 4 }
@@ -80,17 +84,21 @@ type Rule string
 
 // The promises.
 const (
-	KeptRule    Rule = "data still exists after a command, unless its question named it"
-	DeletedRule Rule = "a deleted claim's volume waits, and comes back with its last write"
-	TableRule   Rule = "the table of a question comes true"
-	NewestRule  Rule = "the advice ends with the newest good data"
-	RestoreRule Rule = "a restore gives its stores the source's values"
-	ChangeRule  Rule = "nothing else changes data"
-	UndoRule    Rule = "the undo brings back what a restore replaced"
-	PointRule   Rule = "each promised point exists and restores"
-	HealthRule  Rule = "healthy means that nothing is unfinished or missing"
-	AdviceRule  Rule = "the advice leads to health"
-	PodRule     Rule = "a pod makes changes with today's settings, and with no others"
+	KeptRule      Rule = "data still exists after a command, unless its question named it"
+	DeletedRule   Rule = "a deleted claim's volume waits, and comes back with its last write"
+	TableRule     Rule = "the table of a question comes true"
+	NewestRule    Rule = "the advice ends with the newest good data"
+	AbandonedRule Rule = "no advice brings back data that a restore has abandoned"
+	SkippedRule   Rule = "a restore names the newer kept volume that it skips"
+	RescueRule    Rule = "a rescue starts etcd, and leaves each claim its data"
+	OutputRule    Rule = "the search understands each table row and printed command"
+	RestoreRule   Rule = "a restore gives its stores the source's values"
+	ChangeRule    Rule = "nothing else changes data"
+	UndoRule      Rule = "the undo brings back what a restore replaced"
+	PointRule     Rule = "each promised point exists and restores"
+	HealthRule    Rule = "healthy means that nothing is unfinished or missing"
+	AdviceRule    Rule = "the advice leads to health"
+	PodRule       Rule = "a pod makes changes with today's settings, and with no others"
 )
 
 // Violation is a broken promise.
@@ -118,6 +126,8 @@ type Ledger struct {
 	past    []Reading
 	deleted map[string]*deletion // by the ID of the volume
 
+	restoredVolumes map[Store]string // the ID of the last volume that a restore has given to a claim
+
 	destroyed bool // and no cluster has answered since
 }
 
@@ -125,7 +135,7 @@ type Ledger struct {
 func New(applied File, first Reading) *Ledger {
 	return &Ledger{archive: archive{files: []File{applied}}, last: first, held: maps.Clone(first.Values),
 		lost: map[Store]string{}, open: map[Store]*attempt{}, past: []Reading{first}, deleted: map[string]*deletion{},
-		lineage: lineage{parents: map[Value]Value{}, losses: map[Store]loss{}}}
+		lineage: lineage{parents: map[Value]Value{}, losses: map[Store]loss{}}, restoredVolumes: map[Store]string{}}
 }
 
 // Restoring says that a restore may be unfinished.
@@ -137,7 +147,8 @@ func (l *Ledger) Last() Reading { return l.last }
 // InUse says that applications write to a store now. They leave an empty one alone while its data may come back.
 func (l *Ledger) InUse(s Store) bool {
 	value := l.last.Values[s]
-	return l.last.Serving && (value.IsData() || value == Empty && l.lost[s] == "" && l.open[s] == nil)
+	runs := l.last.Serving && !l.last.Stopped[s]
+	return runs && (value.IsData() || value == Empty && l.lost[s] == "" && l.open[s] == nil)
 }
 
 // Happened judges a step in which bastide did nothing. Applications or accidents have changed the given stores.
@@ -168,8 +179,11 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 		c.Question = Question{}
 	}
 	l.giveUp(c)
+	skipped := l.judgeSkipped(c, now) // before judgeNewest forgets the losses
 	faults := []error{l.judgeKept(now, c.Question.Deletes), l.judgeTable(c, now), l.judgeNewest(c, now),
-		l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c)}
+		skipped, l.judgeRescue(c, now), l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c)}
+	l.noteRestoredVolumes(c, now)
+	l.noteSeenNeeds(c)
 	l.destroyed = l.destroyed || (c.Name == "destroy" && !c.refused())
 	restoring := c.Restore.Stores
 	if len(restoring) > 0 {
@@ -203,6 +217,9 @@ func (l *Ledger) take(now Reading) {
 	for s, value := range now.Values {
 		if value != Closed {
 			l.held[s] = value
+		}
+		if value.IsData() {
+			delete(l.lineage.losses, s)
 		}
 		if value.IsData() || value == Removed {
 			delete(l.lost, s)
@@ -242,7 +259,8 @@ func (l *Ledger) judgeHealth(c Command) error {
 		return nil
 	}
 	for _, s := range Stores {
-		if value := l.last.Values[s]; value == Gone || value == Closed || l.archive.loads(l.lost[s]) {
+		missed := l.archive.loads(l.lost[s]) && !l.last.Stopped[s]
+		if value := l.last.Values[s]; value == Gone || value == Closed || missed {
 			return HealthRule.Broken("%s is %s", s, value)
 		}
 	}

@@ -77,7 +77,10 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 	staying.Question.Table = map[Store]Row{Database: {Stays: true}}
 	advised := restore(0, "P", "")
 	advised.Restore.Advised = true
+	revival := restore(0, "Q", "")
+	revival.Restore.Advised = true
 	twoPoints := func() *estate { return newEstate().point("Q").ran(Command{Name: "backup"}, "new") }
+	rolledBack := twoPoints().point("U").ran(restore(0, "P", "U"), "old")
 	lowering := func(notes string) Command {
 		return Command{Name: "up", File: File{Points: Retention{Keep: 1}}, Question: Question{Notes: notes}}
 	}
@@ -98,6 +101,7 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 		"an announced one":             {twoPoints().ran(lowering("retention of restore points"), "new").prune().ran(Command{Name: "backup"}, "new"), ""},
 		"a table that is wrong":        {newEstate().point("U").ran(staying, "old"), TableRule},
 		"advice for older data":        {twoPoints().happens(Gone).ran(advised, "old"), NewestRule},
+		"advice for abandoned data":    {rolledBack.happens(Gone).ran(revival, "new"), AbandonedRule},
 		"no undo":                      {newEstate().ran(restore(0, "P", ""), "old"), UndoRule},
 		"an undo with other data":      {newEstate().ran(restore(0, "P", "P"), "old"), UndoRule},
 		"an undo that is refused":      {restored().ran(restore(3, "U", ""), "old"), UndoRule},

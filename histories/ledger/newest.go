@@ -1,6 +1,10 @@
 package ledger
 
-import "slices"
+import (
+	"errors"
+	"slices"
+	"strings"
+)
 
 // lineage knows which value each write has replaced. The good data of a store is its value with its ancestors, so
 // what a restore has left on purpose does not count.
@@ -37,30 +41,65 @@ func (l *Ledger) noteRemoval(s Store, now Value) {
 	}
 }
 
-// judgeNewest wants an advised restore to pass over no newer data that the claim's own volume or a point still has.
-func (l *Ledger) judgeNewest(c Command, now Reading) error {
-	for _, s := range c.Restore.Stores {
-		lost, waits := l.lineage.losses[s]
-		restored := now.Values[s]
-		chosen := !c.Restore.Advised || l.Restoring()
-		if chosen || restored.IsData() {
-			delete(l.lineage.losses, s)
-		}
-		if !waits || chosen || !restored.IsData() {
-			continue
-		}
+// LossAccepted notes that the user continues without the lost data of a store.
+func (l *Ledger) LossAccepted(s Store) {
+	delete(l.lost, s)
+	delete(l.lineage.losses, s)
+}
 
-		for v := lost.value; v.IsData() && v != restored; v = l.lineage.parents[v] {
-			retained := slices.Contains(l.last.Holdings, Holding{lost.volume, true, v})
-			points := l.archive.only(func(p *entry) bool {
-				return listed(l.last.Points, p.ID).Whole && !p.Undo && p.values[s] == v && l.archive.loads(p.ID)
-			})
-			if retained || len(points) > 0 {
-				return NewestRule.Broken("%s has got %s, although %s exists", s, restored, v)
-			}
+// isChoiceFor reports whether the user has chosen a store's data. The restore of a namespace skips existing claims.
+func (l *Ledger) isChoiceFor(s Store, r Restore) bool {
+	return r.Chosen && (!r.OnlyMissing || l.last.Volumes[s] == "")
+}
+
+// judgeNewest wants a restore to end a loss with the newest good data, unless the user has named another source.
+func (l *Ledger) judgeNewest(c Command, now Reading) (err error) {
+	if c.refused() {
+		return nil
+	}
+
+	for _, s := range c.Restore.Stores {
+		_, waits := l.lineage.losses[s]
+		switch {
+		case l.isChoiceFor(s, c.Restore) || l.Restoring():
+			delete(l.lineage.losses, s)
+		case waits && now.Values[s].IsData():
+			err = errors.Join(err, l.judgeRecovered(s, now.Values[s], c.Restore))
 		}
 	}
-	return nil
+	return err
+}
+
+// judgeRecovered compares what a lost store has got with the good data on its own volume and in restore points.
+func (l *Ledger) judgeRecovered(s Store, restored Value, r Restore) error {
+	lost := l.lineage.losses[s]
+	name := l.last.VolumeNames[lost.volume]
+	declined := name != "" && strings.Contains(r.Alternatives, name) && r.Asked != ""
+
+	var best Value
+	v := lost.value
+	for ; v.IsData() && v != restored; v = l.lineage.parents[v] {
+		retained := !declined && slices.Contains(l.last.Holdings, Holding{lost.volume, true, v})
+		if best == "" && (retained || l.inRegularPoint(s, v)) {
+			best = v
+		}
+	}
+
+	switch {
+	case best == "":
+		return nil
+	case v == restored:
+		return NewestRule.Broken("%s has got %s, although %s exists", s, restored, best)
+	case s == Database && !r.Advised: // --database alone means the latest restore point
+		return nil
+	}
+	return AbandonedRule.Broken("%s has got %s, although %s exists", s, restored, best)
+}
+
+func (l *Ledger) inRegularPoint(s Store, v Value) bool {
+	return slices.ContainsFunc(l.archive.all, func(p *entry) bool {
+		return listed(l.last.Points, p.ID).Whole && !p.Undo && p.values[s] == v && l.archive.loads(p.ID)
+	})
 }
 
 // retained returns what the last volume of a claim contains; empty if that is deleted.

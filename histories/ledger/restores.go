@@ -19,6 +19,11 @@ type Restore struct {
 	Advised     bool // bastide has printed the command as a remedy
 	IsUndo      bool // or as the undo of the last restore
 	Impossible  bool // this machine lacks a program for it
+	Chosen      bool // the script itself has named the source
+	Rescue      bool // etcd has lost its data just before
+	Typo        bool // the manifests cannot be parsed
+
+	Alternatives string // the commands that were printed together with it, if the user has picked any one of them
 
 	Source       string // the point that its result names; empty if kept volumes came back
 	Continued    bool   // the result says that an earlier run has replaced the data
@@ -76,6 +81,7 @@ func (l *Ledger) judgeFailure(c Command) error {
 	switch {
 	case c.Exit == 0 || c.Disturbed || r.Impossible || len(l.open) > 0 || poisoned || homeless:
 	case c.Exit == 3 && c.File.Stale, c.Exit == 3 && p.announced && !p.fits(c.File):
+	case r.Typo && (c.refused() || r.Rescue): // ChangeRule and RescueRule judge these
 	case r.IsUndo:
 		return UndoRule.Broken("it ends with %d", c.Exit)
 	case r.OnlyEtcd && l.archive.lastWith(Etcd) != "":
@@ -204,7 +210,7 @@ func (l *Ledger) judgeInterrupted(s Store, now Value, c Command) error {
 }
 
 func (l *Ledger) judgeRestored(s Store, now Value, a *attempt, r Restore) error {
-	if !r.Advised { // the user has chosen this data
+	if l.isChoiceFor(s, r) {
 		delete(l.lost, s)
 	}
 	if last := l.archive.find(l.archive.find(r.Source).databaseLost); s == Database && last.listed {

@@ -37,6 +37,13 @@ func (n *node) Reset(context.Context, *machine.ResetRequest) (*machine.ResetResp
 	return &machine.ResetResponse{}, nil
 }
 
+// LoseEtcd deletes the data of etcd, and leaves its node running.
+func (c *Cluster) LoseEtcd() {
+	c.etcdMu.Lock()
+	defer c.etcdMu.Unlock()
+	c.etcd = nil
+}
+
 // wipeEtcd does nothing on a worker.
 func (n *node) wipeEtcd() {
 	if n.now().apiCertificate == nil {

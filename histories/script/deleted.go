@@ -12,10 +12,16 @@ func (g *generator) deletedVolumes() {
 	if g.chance(30) {
 		g.add("retain " + g.pick("a", "b"))
 	}
-	g.add(g.pick("lose claim "+volume, "lose namespace", "lose namespace", "lose namespace; redeploy"), "wait 1h")
+	g.add(g.pick("lose claim "+volume, "lose namespace", "lose namespace; redeploy"), "wait 1h")
+	g.daysOfWaiting()
+	g.react(volume)
 	g.daysOfWaiting()
 
-	g.add(g.disturbed(60, g.pick("restore deleted "+volume, "restore deleted "+volume, "restore namespace")))
+	scope := g.pick("deleted "+volume, "deleted "+volume, "namespace", "namespace", "claim "+volume,
+		g.pick("namespace", "claim "+volume, "cluster")+" point=0")
+	g.add(g.disturbed(40, "restore "+scope))
+	g.follow(70)
+	g.add("start " + volume)
 	if g.chance(30) {
 		g.daysOfWaiting()
 	}

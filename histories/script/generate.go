@@ -48,16 +48,18 @@ func Generate(seed uint64) History {
 	}
 	g.add("backup")
 	for range 1 + g.IntN(2) {
-		switch n := g.IntN(5); {
+		switch n := g.IntN(8); {
 		case n < 2:
 			g.changeOfTheFile()
 		case n < 4:
 			g.episode()
+		case n < 6:
+			g.twoRecoveries()
 		default:
 			g.deletedVolumes()
 		}
 	}
-	g.add("write", fmt.Sprint("restore cluster point=", g.IntN(8)))
+	g.add("write", g.withTypo(10, fmt.Sprint("restore cluster point=", g.IntN(8))))
 	return g.history
 }
 
@@ -87,6 +89,7 @@ func (g *generator) episode() {
 		g.add("recover")
 	}
 	g.add(g.disturbed(70, g.restore(scope)))
+	g.follow(30)
 	for range g.IntN(4) {
 		g.other()
 	}
@@ -147,6 +150,7 @@ func (g *generator) other() {
 		command = g.inSomeCheckout(command)
 	}
 	g.add(g.disturbed(20, command))
+	g.follow(20)
 }
 
 func (g *generator) disturbed(percent int, step string) string {

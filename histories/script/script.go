@@ -14,6 +14,7 @@
 //	lose namespace           that of both claims
 //	retain a                 its volume gets the reclaim policy Retain; likewise b
 //	redeploy                 it is created again, with empty claims
+//	stop a, start a          its StatefulSet is scaled to 0 or to 1; likewise b
 //	wait 24h
 //	status, maintain, up     these commands, and the others of [surface.Commands]
 //	round                    one of the pod, with the volume that the cluster gives it now
@@ -24,11 +25,16 @@
 //	destroy point=1 to=2     destroy with that one of [surface.DeletedData], and then the restore of that point
 //	again                    the command line of the last restore
 //	undo                     the deletions that the last restore has printed, and then its undo
+//	rescue                   etcd loses its data, and restore runs without flags
+//	follow to=1              the second playable command that the last step has printed, and so on in a circle
+//	follow restore to=1      likewise among its restores; follow accept, among the commands that accept a loss
 //	recover                  the advice of status, until the estate is healthy
 //
 // point=0 is the newest listed point, point=1 the one before, and so on in a circle. copy=0 is the same for the
 // replica. Without both, bastide chooses. A command also takes kill-before=CALL, kill-after=CALL or refuse=CALL, with a
 // name of [Calls]. The fault begins at the first such call, or as nth=2 says. Talos refuses none.
+//
+// typo=1 breaks the manifests of the checkout during a restore or a rescue.
 //
 // checkout=1 runs a command in the checkout that was made or applied before the current one, and so on in a circle. If
 // its up or upgrade is not refused, that checkout becomes the current one.
@@ -71,10 +77,11 @@ type Step string
 // History is a list of steps.
 type History []Step
 
-var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|retain [ab]|` +
+var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|(retain|stop|start) [ab]|` +
 	`lose (volume [ab]|claim [ab]|application b|database|namespace)|wait \d+h|recover|` +
-	`(round|round old|again|undo|destroy|edit ` + anyKey(surface.Edits) + `|` + anyKey(surface.Commands) + `|` +
-	`restore (cluster|etcd|database|namespace|claim [ab]|deleted [ab]|claims))( (point|copy|to|checkout)=\d+)*` +
+	`(rescue|follow|follow restore|follow accept|` +
+	`round|round old|again|undo|destroy|edit ` + anyKey(surface.Edits) + `|` + anyKey(surface.Commands) + `|` +
+	`restore (cluster|etcd|database|namespace|claim [ab]|deleted [ab]|claims))( (point|copy|to|checkout|typo)=\d+)*` +
 	`( (kill-before|kill-after|refuse)=` + anyKey(Calls) + `( nth=[1-9]\d*)?)?)$`)
 
 func anyKey[V any](of map[string]V) string {
@@ -127,6 +134,9 @@ func (s Step) Number(name string) int {
 	n, _ := strconv.Atoi(s.Option(name))
 	return n
 }
+
+// HasTypo reports whether the manifests are broken during the step.
+func (s Step) HasTypo() bool { return s.Number("typo") > 0 }
 
 // Fault disturbs one command. The zero value is none.
 type Fault struct {

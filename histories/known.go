@@ -1,0 +1,65 @@
+package histories
+
+// This file lists what the search understands of bastide's output. Anything else breaks ledger.OutputRule, so that a
+// new or reworded message cannot switch a rule off.
+
+// These are the texts under "data afterwards" in the table of a restore that ledger.TableRule judges.
+const (
+	rowStays = "stays as it is now"
+	rowAsOf  = "as of 2006-01-02 15:04:05 MST"
+)
+
+// unjudgedRows are patterns for all other texts in that column, each with the reason why the rule skips it.
+var unjudgedRows = map[string]string{
+	"empty":                                 "it promises no data",
+	"not all were checked":                  "it promises no data",
+	"none: its volume of that time is lost": "it promises no data",
+	"deleted again; its volume is retained": "KeptRule follows the volume",
+	"removed, because it is newer":          "KeptRule follows the volume",
+	"stay at Scaleway":                      "KeptRule follows the volumes",
+	"what an earlier volume has":            "the row does not say which volume",
+	"what its kept volume has":              "DeletedRule, NewestRule and UndoRule check which volume the claim gets",
+	"what its volume of that time has now":  "RescueRule checks the claim",
+}
+
+// otherSubjects are patterns for the texts under "what" that name none of the ledger's stores, each with a reason.
+var otherSubjects = map[string]string{
+	"all other data":            "ChangeRule checks the other stores",
+	"buckets, disks of workers": "no application writes to them",
+	"database other":            "no application writes to it",
+	"claims":                    "the row only says that a check has failed",
+	"newer deleted volumes":     "KeptRule follows them",
+}
+
+// These patterns match whole printed commands that the step "follow" plays. ENV stands for the environment, and kubectl
+// for "bastide door ENV -- kubectl".
+const (
+	playableRestore = `bastide restore ENV( --(namespace|claim|volume|database|point|snapshot|from|confirm) \S+|` +
+		` --(partial|no-last-snapshot|no-trial|yes))*`
+	playableUpkeep = `bastide (up|upgrade|maintain|etcd snapshot|backup (create|copy|check|delete)) ENV` +
+		`( \d\S+| --(point|from) \S+| --yes)*`
+	acceptsLoss = `kubectl annotate --overwrite namespace kube-system '?(\S*bastide/[^=]+)=([^' ]+)'?`
+)
+
+// unplayableCommands are patterns for the beginnings of all other printed commands, each with the reason why the step
+// "follow" skips it.
+var unplayableCommands = map[string]string{
+	`bastide (status|plan|doctor|verify|validate|history|output|cost|render|support|kubeconfig)`: "it only reads",
+
+	`bastide (backup list|etcd (list|check))`:             "it only reads",
+	`kubectl( (-n|--namespace) \S+)? (get|describe|logs)`: "it only reads",
+	`bastide iam`:                           "the estate has its API keys from the beginning",
+	`bastide secrets rotate`:                "the model takes no new machine configuration",
+	`bastide upgrade ENV --(to|kubernetes)`: "the model installs no other version",
+	`bastide unlock`:                        "the user waits until the lock expires",
+	`bastide destroy`:                       "the step destroy plays it, together with a restore",
+	`bastide up ENV .*--delete-data`:        "the user keeps the data, and gives up the edit",
+	`bastide up ENV .*--new-cluster`:        "the user wants the old cluster back",
+	`kubectl patch pv \S+ --type json`:      "it deletes a kept volume with a JSON patch, which the model lacks",
+	`kubectl delete persistentvolume \S`:    "it removes the object of a volume that is lost or unwanted",
+	`scw rdb snapshot create`:               "it is a precaution that changes no data",
+	`scw instance server detach-volume`:     "the model has no pods that would wait for the volume",
+	`bastide node replace`:                  "no history loses a node",
+	`scw block volume delete`:               "the step undo plays it",
+	`scw rdb database delete`:               "the step recover plays it",
+}

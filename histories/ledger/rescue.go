@@ -1,0 +1,36 @@
+package ledger
+
+import "strings"
+
+// judgeRescue wants a rescue to start etcd, and to leave each claim its data. No etcd snapshot might know a volume that
+// the storage driver has just created, so it is enough to name such a volume.
+func (l *Ledger) judgeRescue(c Command, now Reading) error {
+	if !c.Restore.Rescue || c.Disturbed {
+		return nil
+	}
+	if now.Values[Etcd] == Closed {
+		return RescueRule.Broken("it exits with %d, and etcd is down", c.Exit)
+	}
+
+	for _, s := range c.Restore.Stores {
+		was := l.last.Values[s]
+		volume := l.last.Volumes[s]
+		switch {
+		case s == Etcd || !was.IsData() || now.Values[s] == was:
+		case l.restoredVolumes[s] == volume:
+			return RescueRule.Broken("it has undone a restore: %s had %s, and has %s", s, was, now.Values[s])
+		case !strings.Contains(c.Question.Text, volume):
+			return RescueRule.Broken("%s has lost %s, and the prompt does not name the volume %s", s, was, volume)
+		}
+	}
+	return nil
+}
+
+// noteRestoredVolumes records the volumes that an undisturbed restore has given to claims.
+func (l *Ledger) noteRestoredVolumes(c Command, now Reading) {
+	for _, s := range c.Restore.Stores {
+		if c.Exit == 0 && !c.Disturbed && now.Volumes[s] != l.last.Volumes[s] {
+			l.restoredVolumes[s] = now.Volumes[s]
+		}
+	}
+}
