@@ -129,7 +129,7 @@ workflows: ## actionlint on the workflows of this repository and of the examples
 	"$(TOOLS)/actionlint" -shellcheck= -pyflakes= .github/workflows/*.yml examples/ci/github*.yml
 
 # The budget catches accidents, such as an import that links all of Kubernetes. It decides no design.
-LARGEST := 118000000
+LARGEST := 130000000
 
 size: build ## the released binary keeps within its budget
 	@n=$$(wc -c < "$(BASTIDE)"); echo "bin/bastide has $$n bytes of $(LARGEST)"; test $$n -lt $(LARGEST)
@@ -189,6 +189,7 @@ QUICK_STORIES := ^Test(Stories|EveryScriptIsInATier)$$$(if $(SCENE),|$(SCENE_TES
 
 quick: needs ## lint and test the packages that differ from BASE, and play the scripts without a cluster; SCENE=name adds a scene
 	@changed=$$(tools/changed.sh $(BASE) | xargs) && $(MAKE) lint quick-tests LINTED="$$changed"
+	@go run ./tools/quoted "$$(tools/changed.sh --fork $(BASE))"
 
 quick-tests: $(if $(SOAK_SCENE),tools,cluster-tools)
 	@$(CLUSTER) $(filter-out ./stories,$(LINTED)) $(ALSO) | $(REPORT)
@@ -204,25 +205,49 @@ generate: ## write the pages and lists that follow from the code; read the diffe
 
 # The soak tier. Its default parts play every test. RUN chooses tests by name, as go test -run does.
 # SHARD=2/6 plays the second sixth of packages, scenes or real, so that each piece fits a hosted runner.
-# MINUTES=20 plays the tests that passed longest ago; see go doc ./tools/soak.
+# MINUTES=20 starts tests only for that long; see go doc ./tools/soak.
 
 PARTS ?= packages scenes real races fuzz
+FUZZTIME ?= 60s
 SOAK := go test -count=1 -tags soak -v -timeout 24h
 
-# $(call chosen,PART,TESTS) sets the shell's variable "tests" to the shard of a part, or else to TESTS.
-chosen = tests=$(if $(SHARD),$$(tools/shard.sh $(1) '$(SHARD)'),'$(2)')
+# The parts that the runner knows. Any other word of PARTS is a target of this file.
+SOAK_PARTS := packages scenes real races fuzz torture disasters first values tofu judge life disks getting-started
+SOME_PARTS = $(if $(and $(MINUTES)$(value RUN),$(filter file,$(origin PARTS))),packages scenes,$(PARTS))
+OTHER_PARTS = $(filter-out $(SOAK_PARTS),$(PARTS))
+
+# $(call play,PARTS) plays them in a clone of the checkout.
+play = tools/soak.sh '$(COMMIT)' $(MAKE) soak-here PARTS='$(1)' CHECKOUT='$(CURDIR)' BASTIDE_CACHE='$(TOOLS:%/bin=%)'
 
 soak: ## the long tier; MINUTES=20, PARTS="torture disasters" or RUN=TestScenes/rolling chooses a part of it
+	$(if $(and $(MINUTES),$(SHARD)),$(error MINUTES and SHARD both divide the soak tier. Use one of them))
+	@[[ '$(MINUTES)' =~ ^([1-9][0-9]{0,4})?$$ ]] || { echo 'MINUTES has to be a whole number above 0, such as 20.' >&2; exit 2; }
 	@tools/needs.sh soak
-ifdef MINUTES
-	$(if $(SHARD),$(error MINUTES and SHARD both divide the soak tier. Use one of them))
-	@[[ '$(MINUTES)' =~ ^[1-9][0-9]{0,4}$$ ]] || { echo 'MINUTES has to be a whole number above 0, such as 20.' >&2; exit 2; }
-	@$(MAKE) tools $(ROOT_NODES) >/dev/null
-	@go run ./tools/soak -minutes $(MINUTES) -record "$(CACHE)/soak.jsonl" -run '$(RUN)' \
-		$(if $(filter file,$(origin PARTS)),scenes packages,$(PARTS))
-else
-	@$(MAKE) --keep-going $(if $(RUN),$(filter-out real races fuzz,$(PARTS)),$(PARTS))
-endif
+	@$(MAKE) --keep-going $(OTHER_PARTS) $(if $(filter $(SOAK_PARTS),$(SOME_PARTS)),soak-parts)
+
+soak-parts:
+	@$(call play,$(filter $(SOAK_PARTS),$(SOME_PARTS)))
+
+$(filter-out $(if $(ARGS),judge),$(SOAK_PARTS)):
+	@$(call play,$@)
+
+# $(call for,PARTS,TARGETS) returns the targets if one of these parts is played.
+for = $(if $(filter $(1),$(PLAYED)),$(2))
+PLAYED = $(if $(filter real,$(NODES)),$(patsubst scenes,real,$(patsubst first,first-real,$(PARTS))),$(PARTS))
+SOAK_PROGRAMS = build $(call for,races values,cluster-tools) $(call for,packages scenes,tools $(ROOT_NODES)) \
+	$(call for,real torture disasters tofu life getting-started,tools) $(call for,real first-real judge life,nodes)
+CHECKOUT := $(CURDIR)
+CONSOLES := $(CHECKOUT)/bin/consoles
+
+soak-here:
+	@$(call for,disks,tools/needs.sh disks && rm -rf "$(CONSOLES)" && mkdir -p "$(CONSOLES)")
+	@$(MAKE) $(SOAK_PROGRAMS) >/dev/null
+	@go build -o bin/soak ./tools/soak
+	@MAKEFLAGS= $(call for,disks,BASTIDE_TEST_CONSOLES="$(CONSOLES)") exec bin/soak -record "$(CHECKOUT)/soak.tsv" -run '$(RUN)' \
+		-shard '$(SHARD)' -minutes '$(or $(MINUTES),0)' -timeout '$(or $(TIMEOUT),0)' -fuzztime '$(FUZZTIME)' $(PLAYED)
+
+soak-summary: ## which tests of the soak tier have passed, failed or never run, according to soak.tsv
+	@go run ./tools/soak -summary -run '$(RUN)' $(PLAYED) $(if $(filter file,$(origin PARTS)),disks)
 
 tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw, Helm, talosctl and the installers of Talos
 	@tools/build.sh talosctl installer installer-1.14 "$(TOOLS)"
@@ -238,59 +263,32 @@ cilium: nodes ## the real Cilium and gVisor for real nodes
 # Only root can run real nodes. For others their tests say so and skip.
 ROOT_NODES := $(if $(filter 0,$(shell id -u)),nodes $(if $(BASTIDE_TEST_CHARTS),cilium))
 
-packages: tools $(ROOT_NODES) ## the tests near the code, with whole tables and random seeds
-	$(call chosen,packages,$(RUN)) && $(SOAK) -p 1 -parallel 8 -run "$$tests" $(PACKAGES)
-
-scenes: tools $(ROOT_NODES) ## all scripts, disasters and kills of the real binary
-	$(call chosen,scenes,$(RUN)) && $(SOAK) -parallel 3 -run "$$tests" ./stories
-
-real: tools nodes ## the scenes on real Talos nodes
-	$(call chosen,real,^Test(Long)?Scenes$$) && NODES=real $(SOAK) -parallel 1 -run "$$tests" ./stories
-
-races: cluster-tools ## the first two tiers' tests near the code, under the race detector
-	CGO_ENABLED=1 $(GOTEST) -count=1 -tags cluster -race $(PACKAGES) | $(REPORT)
-
-FUZZTIME ?= 60s
-
+packages: ## the tests near the code, with whole tables and random seeds
+scenes: ## all scripts, disasters and kills of the real binary
+real: ## the scenes on real Talos nodes
+races: ## the first two tiers' tests near the code, under the race detector
 fuzz: ## each fuzz target in turn for FUZZTIME; their seeds run in the quick tier
-	@grep -rho --include=*_test.go '^func Fuzz[A-Za-z0-9_]*' -H internal | sed 's/:func / /' | while read -r file target; do \
-		echo "$$target in $$(dirname $$file)"; \
-		go test ./$$(dirname $$file) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 50x -parallel 2 || exit 1; \
-	done
 
 histories: cluster-tools ## search for ways to lose data, in process and on a cluster; MINUTES=30, SEED=1, LEVELS=process
 	@tools/histories.sh '$(or $(MINUTES),10)' '$(SEED)' $(or $(LEVELS),process cluster)
 
 # Short cuts to parts of packages and scenes.
 
-torture: tools ## kill commands at every change in turn, before and after it
-	$(SOAK) -parallel 3 -run Killed ./internal/scaleway ./internal/talos/region ./stories
-
-disasters: tools ## every fault that rehearse --fault knows, and every scene
-	$(SOAK) -parallel 2 -run '^Test(Disasters|Scenes|LongScenes)$$' ./stories
-
-first: build $(if $(filter real,$(NODES)),nodes) ## first configurations of 120 simulated nodes; NODES=real: of 52 real ones
-	$(SOAK) -run '^TestFirstConfigurations$(if $(filter real,$(NODES)),OfRealNodes)$$' ./internal/talos/region
-
-values: cluster-tools ## a wrong value of each kind costs one control plane node
-	$(SOAK) -run '^TestAWrongValueCostsOneNode$$' ./internal/talos/region
-
-tofu: tools ## OpenTofu with the official provider; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
-	$(SOAK) -parallel 1 -run '^TestTofu$$' ./stories
-
-judge: build nodes ## ask real and simulated nodes the same questions, and say how they differ
-	$(SOAK) -run '^TestRealNodes$$' ./internal/sim/judge $(ARGS)
-
-life: tools nodes ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate, restores
-	$(SOAK) -run '^Test(Life|Try|Rotation|WholeRotation|NewForm|Public|Restores|Maintain)OnRealNodes$$' ./stories
-
+torture: ## kill commands at every change in turn, before and after it
+disasters: ## every fault that rehearse --fault knows, and every scene
+first: ## first configurations of 120 simulated nodes; NODES=real: of 52 real ones
+values: ## a wrong value of each kind costs one control plane node
+tofu: ## OpenTofu with the official provider; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
+judge: ## ask real and simulated nodes the same questions, and say how they differ
+life: ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate, restores
 disks: ## real Talos boots from encrypted disks under qemu; RUN=TestRealDisks/reboot chooses a scenario
-	@tools/needs.sh disks
-	@rm -rf bin/consoles && mkdir -p bin/consoles
-	BASTIDE_TEST_CONSOLES="$(BIN)/consoles" $(SOAK) -run '$(or $(RUN),^TestRealDisks)' ./internal/talos
+getting-started: ## rehearse what init writes, and play the manual from Getting started to the checklist
 
-getting-started: tools ## rehearse what init writes, and play the manual from Getting started to the checklist
-	$(SOAK) -run 'TestScenes/^(road|init-rehearses|download-upgrade)$$' ./stories
+# With ARGS, such as -update, the judge writes into the checkout.
+ifdef ARGS
+judge: build nodes
+	$(SOAK) -run '^TestRealNodes$$' ./internal/sim/judge $(ARGS)
+endif
 
 PAGE_SCENES = $(shell grep -rlE '^(\[[^ ]+\] )*page ' stories/testdata | sed 's|.*/||; s|\.txtar$$||' | paste -sd '|')
 

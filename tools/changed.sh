@@ -2,18 +2,26 @@
 # Prints the packages of the checkout in the working directory that differ from a base, one a line. Uncommitted,
 # new and deleted files count.
 #
-#   tools/changed.sh [BASE]
+#   tools/changed.sh [--fork] [BASE]
 #
 # BASE is the branch's upstream by default, and HEAD if it has none. A file belongs to the nearest package above it.
-# lint/repository is always printed, because its tests read the whole checkout.
+# lint/repository is always printed, because its tests read the whole checkout. A package without tests brings in
+# those that import it. --fork prints only the commit with which the checkout is compared.
 set -euo pipefail
 export LC_ALL=C
+
+only_fork=false
+[[ ${1:-} != --fork ]] || { only_fork=true; shift; }
 
 base=${1:-$(git rev-parse --verify --quiet '@{upstream}' 2>/dev/null || echo HEAD)}
 fork=$(git merge-base "$base" HEAD 2>/dev/null) || {
 	echo "BASE=$base is no commit that shares history with this one. Name a branch or a commit, such as BASE=HEAD~1." >&2
 	exit 2
 }
+if $only_fork; then
+	echo "$fork"
+	exit
+fi
 packages=$(go list -e -find -tags soak ./... | sed 's|^[^/]*|.|')
 
 package_of() {
@@ -22,6 +30,20 @@ package_of() {
 		dir=${dir%/*}
 	done
 	[[ $dir == . ]] || echo "$dir"
+}
+
+# with_importers adds to a list of packages, until each without tests is followed by all that import it.
+with_importers() {
+	local graph
+	graph=$(go list -e -tags cluster -f '{{.ImportPath}} {{len .TestGoFiles}}{{len .XTestGoFiles}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}' ./... |
+		sed -E "s#(^| )$(go list -m)/#\1./#g")
+	awk 'function add(name,    users, i) {
+			if (seen[name]++) return
+			print name
+			if (untested[name]) for (i = split(importers[name], users); i > 0; i--) add(users[i])
+		}
+		NR == FNR { untested[$1] = $2 == "00"; for (i = 3; i <= NF; i++) importers[$i] = importers[$i] " " $1; next }
+		{ add($1) }' <(echo "$graph") -
 }
 
 {
@@ -34,4 +56,4 @@ package_of() {
 			*) package_of "$file" ;;
 			esac
 		done
-} | sort -u
+} | with_importers | sort -u

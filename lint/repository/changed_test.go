@@ -14,6 +14,8 @@ func TestQuickFindsTheChangedPackages(t *testing.T) {
 		commit() { git add -A; git -c user.name=test -c user.email=test@example.org commit -qm change; }
 		git init -q; echo module example > go.mod; mkdir -p a/testdata a/inner b
 		for p in a a/inner b; do echo package p > $p/p.go; done; echo data > a/testdata/file; commit; git branch base
+		imports() { mkdir -p $1; echo "package p; import _ \"example/$2\"" > $1/$3.go; }
+		chain() { imports c b p; imports d c p_test; imports e d p; commit; }
 	`
 	for change, want := range map[string]string{
 		"changed":                       "./lint/repository",
@@ -25,9 +27,31 @@ func TestQuickFindsTheChangedPackages(t *testing.T) {
 		"echo >> go.mod; changed":                         "./a ./a/inner ./b ./lint/repository",
 		"echo >> b/p.go; commit; changed base":            "./b ./lint/repository",
 		"git branch -qu base; touch b/x; commit; changed": "./b ./lint/repository",
+		"chain; echo >> b/p.go; changed":                  "./b ./c ./d ./lint/repository",
 		"changed nothing 2>/dev/null || echo refused":     "refused",
 	} {
 		cmd := exec.Command("bash", "-ec", checkout+`changed() { bash -c "$0" changed.sh "$@"; }; `+change, read(t, "tools/changed.sh"))
+		cmd.Dir = t.TempDir()
+		out, err := cmd.CombinedOutput()
+		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != want {
+			t.Errorf("%s: %q, want %q; error: %v", change, got, want, err)
+		}
+	}
+}
+
+func TestTheSoakTierPlaysAFrozenClone(t *testing.T) {
+	t.Chdir(root)
+	const checkout = `export GIT_CONFIG_GLOBAL=/dev/null OUTSIDE=$PWD
+		git init -q; echo first | tee a soak.tsv > b; git add -A; git -c user.name=test -c user.email=test@example.org commit -qm first
+		soak() { bash -c "$0" soak.sh "$1" sh -c 'echo later > "$OUTSIDE/a"; cat a; git status --porcelain; exit 7' || echo $?; }
+	`
+	for change, want := range map[string]string{
+		"echo >> soak.tsv; soak ''":                 "first 7",
+		"echo edited > a; rm b; touch c; soak ''":   "edited M a D b ?? c 7",
+		"echo edited > a; rm b; touch c; soak HEAD": "first 7",
+		"soak nothing 2>/dev/null":                  "2",
+	} {
+		cmd := exec.Command("bash", "-ec", checkout+change, read(t, "tools/soak.sh"))
 		cmd.Dir = t.TempDir()
 		out, err := cmd.CombinedOutput()
 		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != want {

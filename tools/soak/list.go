@@ -1,9 +1,9 @@
 package main
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,89 +12,135 @@ import (
 	"bastide/internal/rehearsal"
 )
 
-// test is the smallest thing that is played alone: a test function, a scene or a disaster.
+// id names a test in the record.
+type id struct{ Part, Dir, Name string }
+
+// test is the smallest thing that is played alone: a test function, a scene, a disaster, or a package of races.
 type test struct {
-	Part string `json:"part"`
-	Dir  string `json:"package"`
-	Name string `json:"name"`
+	id
+	source string // the digest of its file
+	only   string // the pattern for some of its subtests, whose result says nothing of the whole test
 }
 
-func (t test) String() string {
-	if t.Part == realNodes {
-		return t.Name + " on real nodes"
-	}
-	return t.Dir + " " + t.Name
-}
-
-// The parts of the soak tier that consist of single tests.
+// The parts of the soak tier.
 const (
 	packages  = "packages"
 	scenes    = "scenes"
 	realNodes = "real"
+	races     = "races"
+	fuzz      = "fuzz"
+	disks     = "disks"
 )
 
-const stories = "stories"
+const (
+	stories      = "stories"
+	wholePackage = "*"
+)
 
-// listTests lists the tests of some parts. The working directory is the root of the repository.
-func listTests(parts []string) ([]test, error) {
-	for _, part := range parts {
-		if !slices.Contains([]string{packages, scenes, realNodes}, part) {
-			return nil, fmt.Errorf("MINUTES divides only the parts packages, scenes and real; run make %s without it", part)
-		}
+func (t test) String() string {
+	if t.Part == packages || t.Part == scenes {
+		return t.Dir + " " + t.Name
 	}
-	functions, err := listFunctions()
-	all := slices.Concat(listScenes(scenes), listDisasters(), functions, listScenes(realNodes))
-	return slices.DeleteFunc(all, func(t test) bool { return !slices.Contains(parts, t.Part) }), err
+	return t.Part + ": " + t.Dir + " " + t.Name
 }
 
-// listScenes begins with the scenes that make test-all never plays.
-func listScenes(part string) (tests []test) {
+// pattern returns the value of -run for the whole test.
+func (t test) pattern() string {
+	if t.Name == wholePackage {
+		return "."
+	}
+	return "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name), "/", "$/^") + "$"
+}
+
+var needsTheMachine = regexp.MustCompile(`RealNodes$|RealCilium|^TestTofu$|^TestSpeed`)
+
+// runsAlone reports whether a test needs all cores.
+func (t test) runsAlone() bool {
+	return (t.Part != packages && t.Part != scenes) || needsTheMachine.MatchString(t.Name)
+}
+
+func digest(text []byte) string { return fmt.Sprintf("%.4x", sha256.Sum256(text)) }
+
+// listTests lists the tests of all parts. It begins with the scenes that make test-all never plays.
+func listTests() (all []test, _ error) {
 	for _, folder := range []struct{ name, player string }{
 		{"soak", "TestScenes"}, {"cluster", "TestScenes"}, {"long", "TestLongScenes"},
 	} {
 		files, _ := filepath.Glob("stories/testdata/scenes/" + folder.name + "/*.txtar") // only a bad pattern fails
 		for _, file := range files {
-			tests = append(tests, test{part, stories, folder.player + "/" + strings.TrimSuffix(filepath.Base(file), ".txtar")})
-		}
-	}
-	return tests
-}
+			text, err := os.ReadFile(file)
+			if err != nil {
+				return nil, err
+			}
 
-func listDisasters() (tests []test) {
-	for _, name := range rehearsal.DisasterNames() {
-		if name != rehearsal.BadNight { // it has a test function
-			tests = append(tests, test{scenes, stories, "TestDisasters/" + name})
+			name := folder.player + "/" + strings.TrimSuffix(filepath.Base(file), ".txtar")
+			all = append(all, test{id: id{scenes, stories, name}, source: digest(text)},
+				test{id: id{realNodes, stories, name}, source: digest(text)})
 		}
 	}
-	return tests
+
+	functions, err := listFunctions()
+	all = append(all, functions...)
+
+	order := []string{scenes, packages, realNodes, races, fuzz, disks}
+	slices.SortStableFunc(all, func(a, b test) int { return slices.Index(order, a.Part) - slices.Index(order, b.Part) })
+	return all, err
 }
 
 var testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w*)\(\w* ?\*testing\.[TF]\)`)
 
-// listFunctions leaves out the tests that are listed by scene or disaster.
-func listFunctions() (tests []test, err error) {
+// listFunctions lists the tests in Go files.
+func listFunctions() (tests []test, _ error) {
 	const file = "{{$.ImportPath}}/{{.}} {{end}}"
-	list := exec.Command("go", "list", "-tags", "soak",
+	paths, err := output("go", "list", "-find", "-tags", "soak",
 		"-f", "{{range .TestGoFiles}}"+file+"{{range .XTestGoFiles}}"+file, "./...")
-	list.Stderr = os.Stderr
-	out, err := list.Output()
 	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
+		return nil, err
 	}
-	for path := range strings.FieldsSeq(string(out)) {
+
+	raced := map[string]bool{stories: true}
+	for path := range strings.FieldsSeq(paths) {
 		_, path, _ = strings.Cut(path, "/") // without the module's name
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
+
+		dir := filepath.Dir(path)
 		for _, m := range testFunction.FindAllStringSubmatch(string(text), -1) {
-			switch dir := filepath.Dir(path); {
-			case dir != stories:
-				tests = append(tests, test{packages, dir, m[1]})
-			case !slices.Contains([]string{"TestScenes", "TestLongScenes", "TestDisasters"}, m[1]):
-				tests = append(tests, test{scenes, dir, m[1]})
+			for _, one := range testsOf(dir, m[1]) {
+				tests = append(tests, test{id: one, source: digest(text)})
 			}
+		}
+		if !raced[dir] && testFunction.Match(text) && !onlyInSoak.Match(text) {
+			raced[dir] = true
+			tests = append(tests, test{id: id{races, dir, wholePackage}, source: "-"})
 		}
 	}
 	return tests, nil
+}
+
+var onlyInSoak = regexp.MustCompile(`^//go:build [^|!\n]*soak`)
+
+// testsOf returns the tests that one function plays, apart from scenes.
+func testsOf(dir, function string) (all []id) {
+	switch {
+	case strings.HasPrefix(function, "TestRealDisks"):
+		return []id{{disks, dir, function}}
+	case strings.HasPrefix(function, "Fuzz"):
+		return []id{{packages, dir, function}, {fuzz, dir, function}}
+	case dir != stories:
+		return []id{{packages, dir, function}}
+	case function == "TestScenes", function == "TestLongScenes":
+		return nil
+	case function != "TestDisasters":
+		return []id{{scenes, dir, function}}
+	}
+
+	for _, name := range rehearsal.DisasterNames() {
+		if name != rehearsal.BadNight { // it has a test function
+			all = append(all, id{scenes, dir, function + "/" + name})
+		}
+	}
+	return all
 }

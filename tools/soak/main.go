@@ -1,115 +1,97 @@
-// Command soak plays a piece of the soak tier: the tests that passed longest ago, for some minutes. Run it with
-// make soak MINUTES=20, which builds the programs that the tests need.
+// Command soak plays the soak tier, and records the latest result of each test. Run it with make soak, which gives it a
+// clone of the checkout, and the programs that the tests need.
 //
-// After those minutes it starts no further test. A test that has begun runs to its end, because a long one could
-// otherwise never pass.
+// It begins with the tests that failed, never ran or have changed. After -minutes it starts no further test. A test
+// that has begun runs to its end, because a long one could otherwise never pass.
 package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"log"
 	"os"
+	"os/exec"
 	"os/signal"
-	"regexp"
-	"slices"
-	"sync"
+	"strings"
 	"syscall"
 	"time"
 )
 
+type options struct {
+	selection
+	minutes  uint
+	record   string
+	timeout  time.Duration
+	fuzzTime string
+	summary  bool
+}
+
 func main() {
 	log.SetFlags(0)
-	minutes := flag.Uint("minutes", 0, "how long to start tests")
-	file := flag.String("record", "", "the file that says when each test passed")
-	pattern := flag.String("run", "", "play only the tests whose name matches this regular expression")
+	var o options
+	flag.UintVar(&o.minutes, "minutes", 0, "how long to start tests; 0 plays all")
+	flag.StringVar(&o.record, "record", "soak.tsv", "the file with the latest result of each test")
+	flag.StringVar(&o.run, "run", "", "play only the tests that go test -run would")
+	flag.StringVar(&o.shard, "shard", "", "play only this shard of each part, such as 2/6")
+	flag.DurationVar(&o.timeout, "timeout", 0, "when a test counts as hanging; 0 goes by its last duration")
+	flag.StringVar(&o.fuzzTime, "fuzztime", "60s", "how long to fuzz each target")
+	flag.BoolVar(&o.summary, "summary", false, "only summarise the record")
 	flag.Parse()
-	if err := soak(time.Duration(*minutes)*time.Minute, record(*file), *pattern, flag.Args()); err != nil {
+	o.parts = flag.Args()
+
+	if err := soak(o); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func soak(length time.Duration, r record, pattern string, parts []string) error {
-	chosen, err := regexp.Compile(pattern)
-	if err != nil {
-		return fmt.Errorf("RUN is no regular expression: %w", err)
-	}
-	tests, err := listTests(parts)
+func soak(o options) error {
+	tests, err := o.tests()
 	if err != nil {
 		return err
 	}
-	tests = slices.DeleteFunc(tests, func(t test) bool { return !chosen.MatchString(t.Name) })
-	if len(tests) == 0 {
-		return fmt.Errorf("no test of %v matches %q; correct PARTS or RUN", parts, pattern)
+	out := log.New(os.Stdout, "", 0)
+	if o.summary {
+		return record(o.record).summarise(out, tests)
 	}
+
+	commit, err := cleanCommit()
+	if err != nil {
+		return err
+	}
+	if commit == "" {
+		out.Print("nothing is recorded, because the checkout has uncommitted changes; COMMIT=HEAD leaves them out")
+	}
+
 	dir, err := os.MkdirTemp("", "bastide-soak-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	p := piece{length: length, parallel: 3, record: r, run: newRunner(dir, tests).run, out: log.New(os.Stdout, "", 0)}
-	if slices.Contains(parts, realNodes) {
-		p.parallel = 1
-	}
+
+	p := piece{length: time.Duration(o.minutes) * time.Minute, parallel: 3, timeout: o.timeout, commit: commit,
+		record: record(o.record), run: newRunner(dir, tests, o.fuzzTime).run, out: out}
 	return p.play(ctx, tests)
 }
 
-// piece is one run of limited length.
-type piece struct {
-	length   time.Duration
-	parallel int
-	record   record
-	run      func(context.Context, test) (r result, output string)
-	out      *log.Logger
+// cleanCommit returns the commit of the working directory, or nothing if any file but the record differs from it.
+func cleanCommit() (string, error) {
+	changes, err := output("git", "status", "--porcelain", "--untracked-files=normal", "--", ".", ":!soak.tsv")
+	if changes != "" || err != nil {
+		return "", err
+	}
+	return output("git", "rev-parse", "--short=8", "HEAD")
 }
 
-func (p piece) play(ctx context.Context, tests []test) error {
-	if err := p.record.sortOldestFirst(tests); err != nil {
-		return err
+func output(name string, args ...string) (string, error) {
+	cmd := exec.Command(name, args...)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s %s: %w", name, args[0], err)
 	}
-	var (
-		mu       sync.Mutex
-		counts   = map[result]int{}
-		failures []error
-		running  sync.WaitGroup
-	)
-	end := time.Now().Add(p.length)
-	slots := make(chan struct{}, p.parallel)
-	for _, t := range tests {
-		slots <- struct{}{}
-		if ctx.Err() != nil || !time.Now().Before(end) {
-			break
-		}
-		running.Go(func() {
-			defer func() { <-slots }()
-			r, err := p.playTest(ctx, t)
-			mu.Lock()
-			defer mu.Unlock()
-			counts[r]++
-			failures = append(failures, err)
-		})
-	}
-	running.Wait()
-	p.out.Printf("\n%d passed, %d failed, %d skipped, %d waiting", counts[passed], counts[failed], counts[skipped],
-		len(tests)-counts[passed]-counts[failed]-counts[skipped])
-	return errors.Join(append(failures, context.Cause(ctx))...)
-}
-
-func (p piece) playTest(ctx context.Context, t test) (result, error) {
-	began := time.Now()
-	r, output := p.run(ctx, t)
-	if ctx.Err() != nil {
-		return interrupted, nil
-	}
-	took := time.Since(began).Round(time.Second)
-	p.out.Printf("%s\t%s\t%s\n%s", r, t, took, output)
-	err := p.record.add(entry{test: t, Result: r, At: began, Seconds: took.Seconds()})
-	if r == failed {
-		err = errors.Join(err, fmt.Errorf("FAIL %s", t))
-	}
-	return r, err
+	return strings.TrimSpace(string(out)), nil
 }

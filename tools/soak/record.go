@@ -1,12 +1,14 @@
 package main
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 	"time"
 )
 
@@ -16,43 +18,97 @@ const (
 	passed      result = "passed"
 	failed      result = "failed"
 	skipped     result = "skipped"
+	partial     result = "partial" // it has skipped some subtests, and passed the others
 	interrupted result = "interrupted"
 )
 
-// record is a file with a line of JSON for each test that was played. Lines are only appended, so a killed run
-// keeps what it has done, and several checkouts can share the file.
+// record is the path of a file with a sorted line for each test that was played.
 type record string
 
+const header = "# Written by make soak; do not edit. make soak-summary summarises it.\n" +
+	"# part\tpackage\ttest\tresult\tcommit\tended\tduration\tdigest of its file\n"
+
+// entry is the latest result of a test.
 type entry struct {
-	test
-	Result  result    `json:"result"`
-	At      time.Time `json:"at"`
-	Seconds float64   `json:"seconds"`
+	result result
+	commit string
+	at     time.Time
+	took   time.Duration
+	source string
 }
 
-func (r record) add(e entry) error {
-	f, err := os.OpenFile(string(r), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+// timeout returns the time after which the test counts as hanging. It is generous, because the machine may be slower or
+// busier than the one that has recorded the duration.
+func (e entry) timeout() time.Duration {
+	if e.result != passed {
+		return 4 * time.Hour
+	}
+	return max(30*time.Minute, 5*e.took)
+}
+
+type results map[id]entry
+
+// read ignores all lines that are no entries, and takes the later of two for one test. So the next run also resolves
+// the conflicts of a merge.
+func (r record) read() (results, error) {
+	text, err := os.ReadFile(string(r))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+
+	all := results{}
+	for line := range strings.Lines(string(text)) {
+		if t, e, err := parseLine(line); err == nil && e.at.After(all[t].at) {
+			all[t] = e
+		}
+	}
+	return all, nil
+}
+
+func parseLine(line string) (t id, e entry, err error) {
+	var at, took string
+	if _, err := fmt.Sscan(line, &t.Part, &t.Dir, &t.Name, &e.result, &e.commit, &at, &took, &e.source); err != nil {
+		return t, e, err
+	}
+
+	if e.at, err = time.Parse(time.RFC3339, at); err == nil {
+		e.took, err = time.ParseDuration(took)
+	}
+	return t, e, err
+}
+
+// set replaces the line of one test. Neither a kill nor another run at the same time can cost a line.
+func (r record) set(t id, e entry) error {
+	folder, err := os.Open(filepath.Dir(string(r)))
 	if err != nil {
 		return err
 	}
-	return errors.Join(json.NewEncoder(f).Encode(e), f.Close())
-}
+	defer func() { _ = folder.Close() }()
+	if err := syscall.Flock(int(folder.Fd()), syscall.LOCK_EX); err != nil {
+		return fmt.Errorf("locking the folder of %s: %w", r, err)
+	}
 
-// sortOldestFirst orders tests by their last pass. A skipped test also goes to the end of the queue, because it
-// would otherwise begin every piece on a machine that cannot play it.
-func (r record) sortOldestFirst(tests []test) error {
-	text, err := os.ReadFile(string(r))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	all, err := r.read()
+	if err != nil {
 		return err
 	}
-	last := map[test]time.Time{}
-	for line := range bytes.Lines(text) {
-		var e entry
-		// A damaged line only lets its test come earlier.
-		if json.Unmarshal(line, &e) == nil && e.Result != failed {
-			last[e.test] = e.At
-		}
+	all[t] = e
+
+	next := string(r) + ".new"
+	if err := os.WriteFile(next, []byte(all.String()), 0o644); err != nil {
+		return err
 	}
-	slices.SortStableFunc(tests, func(a, b test) int { return last[a].Compare(last[b]) })
-	return nil
+	return os.Rename(next, string(r))
+}
+
+func (all results) String() string {
+	var lines []string
+	for t, e := range all {
+		fields := []string{t.Part, t.Dir, t.Name, string(e.result), e.commit, e.at.UTC().Format(time.RFC3339),
+			e.took.String(), e.source}
+		lines = append(lines, strings.Join(fields, "\t")+"\n")
+	}
+
+	slices.Sort(lines)
+	return header + strings.Join(lines, "")
 }

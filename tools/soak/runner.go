@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,8 +16,18 @@ import (
 	"time"
 )
 
-// runner plays each test in a process of its own. It has the test program of each package, by folder.
-type runner map[string]*program
+// runner plays each test in a process of its own.
+type runner struct {
+	programs map[string]*program // by folder
+	fuzzTime string
+}
+
+// outcome is what one test has done. Its output is complete after a failure, and otherwise only names the skips.
+type outcome struct {
+	result result
+	took   time.Duration
+	output string
+}
 
 // program is linked for the first test of its package, and deleted after the last, because all together need
 // some gigabytes.
@@ -26,16 +38,22 @@ type program struct {
 	left atomic.Int32
 }
 
-func newRunner(scratch string, tests []test) runner {
-	r := runner{}
+func newRunner(scratch string, tests []test, fuzzTime string) runner {
+	r := runner{programs: map[string]*program{}, fuzzTime: fuzzTime}
 	for _, t := range tests {
-		if r[t.Dir] == nil {
-			r[t.Dir] = &program{file: filepath.Join(scratch, fmt.Sprintf("%d.test", len(r)))}
+		if t.instrumented() {
+			continue
 		}
-		r[t.Dir].left.Add(1)
+		if r.programs[t.Dir] == nil {
+			r.programs[t.Dir] = &program{file: filepath.Join(scratch, fmt.Sprintf("%d.test", len(r.programs)))}
+		}
+		r.programs[t.Dir].left.Add(1)
 	}
 	return r
 }
+
+// instrumented reports whether a test needs a build of its own.
+func (t test) instrumented() bool { return t.Part == races || t.Part == fuzz }
 
 func (p *program) build(ctx context.Context, dir string) error {
 	p.once.Do(func() {
@@ -53,29 +71,103 @@ func (p *program) release() {
 	}
 }
 
-// run returns all output of a test that failed, and the reason of one that was skipped.
-func (r runner) run(ctx context.Context, t test) (result, string) {
-	p := r[t.Dir]
-	defer p.release()
-	if err := p.build(ctx, t.Dir); err != nil {
-		return failed, err.Error()
+// forStacks is how long a test may outlast its own time-out, which ends it with the stacks of its goroutines. It also
+// covers the build of an instrumented test.
+const forStacks = 30 * time.Minute
+
+func (r runner) run(ctx context.Context, t test, timeout time.Duration) outcome {
+	if p := r.programs[t.Dir]; !t.instrumented() {
+		defer p.release()
+		if err := p.build(ctx, t.Dir); err != nil {
+			return outcome{result: failed, output: err.Error()}
+		}
 	}
-	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name), "/", "$/^") + "$"
-	cmd := command(ctx, t.Dir, p.file, "-test.v", "-test.parallel=2", "-test.timeout=24h", "-test.run", pattern)
-	if t.Part == realNodes {
-		cmd.Env = append(cmd.Environ(), "NODES=real")
+	if fuzzing, _ := time.ParseDuration(r.fuzzTime); t.Part == fuzz && fuzzing > 0 { // it may also be a count
+		timeout += fuzzing
 	}
+
+	ctx, cancel := context.WithTimeout(ctx, timeout+forStacks)
+	defer cancel()
+	cmd := r.commandFor(ctx, t)
+	cmd.Args = append(cmd.Args, "-test.v", "-test.parallel=2", "-test.timeout="+timeout.String(),
+		"-test.run", cmp.Or(t.only, t.pattern()))
+
+	began := time.Now()
 	out, err := cmd.CombinedOutput()
-	switch text := string(out); {
-	case err != nil:
-		return failed, text + err.Error()
-	case strings.Contains(text, "--- PASS: "+t.Name+" ("):
-		return passed, ""
-	case strings.Contains(text, "--- SKIP: "+t.Name+" ("):
-		return skipped, strings.Join(logLine.FindAllString(text, 1), "")
-	default:
-		return failed, text + "the test did not run"
+	if cmd.Process != nil {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // usually no child is left
 	}
+
+	o := judge(t, string(out))
+	if err != nil {
+		o = outcome{result: failed, output: string(out) + failingInput(t, string(out)) + err.Error()}
+	}
+	o.took = time.Since(began)
+	return o
+}
+
+func (r runner) commandFor(ctx context.Context, t test) (cmd *exec.Cmd) {
+	switch t.Part {
+	case fuzz:
+		return command(ctx, t.Dir, "go", "test", "-fuzz", t.pattern(), "-fuzztime", r.fuzzTime, "-fuzzminimizetime", "50x")
+	case races:
+		cmd = command(ctx, t.Dir, "go", "test", "-tags", "cluster", "-race")
+		cmd.Env = append(cmd.Environ(), "CGO_ENABLED=1")
+		return cmd
+	}
+
+	cmd = command(ctx, t.Dir, r.programs[t.Dir].file)
+	cmd.Env = append(cmd.Environ(), "NODES=") // the record tells the two kinds of nodes apart
+	if t.Part == realNodes {
+		cmd.Env = append(cmd.Env, "NODES=real")
+	}
+	return cmd
+}
+
+var savedInput = regexp.MustCompile(`Failing input written to (\S+)`)
+
+// failingInput returns the file that the fuzzer has written, because the clone that contains it is deleted.
+func failingInput(t test, output string) string {
+	m := savedInput.FindStringSubmatch(output)
+	if m == nil {
+		return ""
+	}
+
+	file := filepath.Join(t.Dir, m[1])
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err.Error() + "\n"
+	}
+	return fmt.Sprintf("to repeat it, save these lines as %s:\n%s", file, text)
+}
+
+var verdictLine = regexp.MustCompile(`(?m)^ *--- (PASS|SKIP): (\S+) \(`)
+
+// judge reads the output of a program that has exited with 0. Go lets a test pass whose subtests have all skipped, or
+// have not matched, so only the innermost tests count.
+func judge(t test, output string) outcome {
+	verdicts := verdictLine.FindAllStringSubmatch(output, -1)
+	names := map[string][]string{}
+	for _, v := range verdicts {
+		name := v[2]
+		meant := t.Name == wholePackage || strings.HasPrefix(name, t.Name+"/") || (name == t.Name && t.only == "")
+		hasSubtests := slices.ContainsFunc(verdicts, func(other []string) bool {
+			return strings.HasPrefix(other[2], name+"/")
+		})
+		if v[1] == "SKIP" || (meant && !hasSubtests) {
+			names[v[1]] = append(names[v[1]], name)
+		}
+	}
+
+	switch passes, skips := names["PASS"], names["SKIP"]; {
+	case len(passes) > 0 && len(skips) > 0:
+		return outcome{result: partial, output: "    it has skipped " + strings.Join(skips, ", ")}
+	case len(passes) > 0:
+		return outcome{result: passed}
+	case len(skips) > 0:
+		return outcome{result: skipped, output: strings.Join(logLine.FindAllString(output, 2), "\n")}
+	}
+	return outcome{result: failed, output: output + "the test did not run"}
 }
 
 var logLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: .+`)

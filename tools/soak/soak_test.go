@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"io"
 	"log"
 	"os"
 	"path/filepath"
@@ -14,25 +16,37 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
-func TestPiecesGoThroughAllTestsAndRepeatFailuresFirst(t *testing.T) {
+func named(names string) (all []test) {
+	for name := range strings.FieldsSeq(names) {
+		all = append(all, test{id: id{scenes, stories, name}, source: "first"})
+	}
+	return all
+}
+
+func TestPiecesBeginWithWhatHasNoPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "record")
-		if err := os.WriteFile(file, []byte("a damaged line\n"), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte("<<<<<<< a damaged line\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
+		tests := named("a b c d e")
 		for _, want := range []struct {
-			results        []result
-			played, counts string
+			commit, sourceOfE string
+			results           []result
+			played            string
 		}{
-			{[]result{passed, failed, skipped}, "abc", "1 passed, 1 failed, 1 skipped, 2 waiting"},
-			{[]result{passed, interrupted}, "bd", "1 passed, 0 failed, 0 skipped, 4 waiting"},
-			{[]result{passed, passed, passed}, "dea", "3 passed, 0 failed, 0 skipped, 2 waiting"},
-			{[]result{passed, passed, passed}, "cbd", "3 passed, 0 failed, 0 skipped, 2 waiting"},
+			{"", "first", []result{passed, passed, passed}, "abc"},
+			{"one", "first", []result{passed, failed, skipped}, "abc"},
+			{"one", "first", []result{passed, interrupted}, "bd"},
+			{"two", "first", []result{passed, passed, passed}, "dec"},
+			{"two", "edited", []result{passed, passed, failed}, "eab"},
+			{"three", "edited", []result{failed, passed, partial}, "bdc"},
 		} {
-			var out, played strings.Builder
+			var played strings.Builder
 			ctx, interrupt := context.WithCancel(t.Context())
-			p := piece{length: 5 * time.Minute, parallel: 1, record: record(file), out: log.New(&out, "", 0)}
-			p.run = func(_ context.Context, next test) (result, string) {
+			p := piece{length: 5 * time.Minute, parallel: 1, commit: want.commit, record: record(file), out: log.New(io.Discard, "", 0)}
+			p.run = func(_ context.Context, next test, _ time.Duration) outcome {
 				time.Sleep(2 * time.Minute)
 				r := want.results[played.Len()]
 				played.WriteString(next.Name)
@@ -40,15 +54,44 @@ func TestPiecesGoThroughAllTestsAndRepeatFailuresFirst(t *testing.T) {
 					interrupt()
 					r = failed
 				}
-				return r, ""
+				return outcome{result: r}
 			}
-			err := p.play(ctx, []test{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}, {Name: "e"}})
+
+			tests[4].source = want.sourceOfE
+			err := p.play(ctx, slices.Clone(tests))
 			interrupt()
-			if played.String() != want.played || !strings.HasSuffix(out.String(), want.counts+"\n") || (err == nil) != (want.results[1] == passed) {
-				t.Errorf("played %s with error %v, want %+v:\n%s", &played, err, want, &out)
+			fails := slices.Contains(want.results, failed) || slices.Contains(want.results, interrupted)
+			if played.String() != want.played || (err != nil) != fails {
+				t.Errorf("played %s with error %v, want %+v", &played, err, want)
 			}
 		}
+
+		var out strings.Builder
+		err := record(file).summarise(log.New(&out, "", 0), named("a b c d e f"))
+		const want = "scenes 1 1 1 0 1 2 failed: stories b, at three on 2000-01-01 oldest pass: stories a, at two"
+		if err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("the summary is (%v):\n%s", err, &out)
+		}
 	})
+}
+
+func TestRunChoosesAsGoDoes(t *testing.T) {
+	for pattern, want := range map[string]string{
+		"":                                  "TestScenes/a TestScenes/ab TestDisks",
+		"Scenes":                            "TestScenes/a TestScenes/ab",
+		"^Test(Long)?Scenes$/^(a|c)$|Disks": "TestScenes/a TestDisks",
+		"Disks/boot":                        "^TestDisks$/boot",
+		"Disks/boot|Disks":                  "TestDisks",
+	} {
+		chosen, err := filter(named("TestScenes/a TestScenes/ab TestDisks"), pattern)
+		var have []string
+		for _, one := range chosen {
+			have = append(have, cmp.Or(one.only, one.Name))
+		}
+		if err != nil || strings.Join(have, " ") != want {
+			t.Errorf("%q chooses %v (%v), want %s", pattern, have, err, want)
+		}
+	}
 }
 
 const repository = `-- go.mod --
@@ -62,6 +105,9 @@ import "testing"
 FUNC TestPasses(t *testing.T) {}
 FUNC TestFails(t *testing.T) { t.Error("wrong") }
 FUNC TestSkips(t *testing.T) { t.Skip("no charts") }
+FUNC TestSkipsAll(t *testing.T) { t.Run("a", TestSkips) }
+FUNC TestSkipsSome(t *testing.T) { t.Run("a", TestSkips); t.Run("b", TestPasses) }
+FUNC TestHangs(t *testing.T) { select {} }
 -- stories/stories_test.go --
 package stories
 import "testing"
@@ -76,22 +122,26 @@ func TestTestsAreFoundAndJudged(t *testing.T) {
 	if err := txtar.Write(txtar.Parse([]byte(strings.ReplaceAll(repository, "FUNC", "func"))), "."); err != nil {
 		t.Fatal(err)
 	}
-	tests, err := listTests([]string{packages, scenes})
+	tests, err := selection{parts: []string{packages, scenes}}.tests()
 	if err != nil {
 		t.Fatal(err)
 	}
-	tests = slices.DeleteFunc(tests, func(next test) bool { return slices.Contains(listDisasters(), next) })
 	want := []struct {
 		result result
 		says   string
-	}{{failed, "did not run"}, {passed, ""}, {passed, ""}, {failed, "wrong"}, {skipped, "no charts"}}
+	}{{failed, "did not run"}, {passed, ""}, {passed, ""}, {failed, "wrong"}, {skipped, "no charts"},
+		{skipped, "no charts"}, {partial, "TestSkipsSome/a"}, {failed, "timed out"}}
 	if len(tests) != len(want) {
 		t.Fatalf("the tests are %v", tests)
 	}
-	r := newRunner(t.TempDir(), tests)
+	r := newRunner(t.TempDir(), tests, "")
 	for i, next := range tests {
-		if got, output := r.run(t.Context(), next); got != want[i].result || !strings.Contains(output, want[i].says) {
-			t.Errorf("%s %s, want %+v:\n%s", next, got, want[i], output)
+		timeout := entry{}.timeout()
+		if next.Name == "TestHangs" {
+			timeout = time.Millisecond
+		}
+		if got := r.run(t.Context(), next, timeout); got.result != want[i].result || !strings.Contains(got.output, want[i].says) {
+			t.Errorf("%s %s, want %+v:\n%s", next, got.result, want[i], got.output)
 		}
 	}
 }

@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Runs a command in a temporary clone of the checkout, so that edits during a long run do not reach it.
+#
+#   tools/soak.sh COMMIT COMMAND…
+#
+# If COMMIT is empty, the clone has HEAD with the uncommitted changes, apart from those of soak.tsv.
+set -euo pipefail
+
+copy_changes() {
+	git diff --binary --no-ext-diff --no-color --src-prefix=a/ --dst-prefix=b/ HEAD -- . ':!soak.tsv' | git -C "$clone" apply --allow-empty --whitespace=nowarn
+	git ls-files -z --others --exclude-standard -- . ':!soak.tsv*' | xargs -0r cp --archive --parents --target-directory "$clone" --
+}
+
+main() {
+	commit=$(git rev-parse --verify --quiet "${1:-HEAD}^{commit}") || {
+		echo "${1:-HEAD} is no commit of this checkout. The soak tier needs a git clone; name a commit such as COMMIT=HEAD." >&2
+		exit 2
+	}
+
+	clone=$(mktemp -d -t bastide-soak-XXXXXX)
+	trap 'rm -rf "$clone"' EXIT
+	chmod 755 "$clone" # tests run programs as other users
+	git clone --quiet --shared --no-checkout . "$clone"
+	git -C "$clone" checkout --quiet --detach "$commit"
+	[[ -n $1 ]] || copy_changes
+
+	set -m # a process group of its own, which one signal ends as a whole
+	(cd "$clone" && exec "${@:2}") </dev/null &
+	trap 'kill -TERM -- "-$!"; wait; exit 130' INT TERM HUP
+	wait "$!"
+}
+
+main "$@"; exit # on one line, so that bash reads no more of this file
