@@ -28,7 +28,8 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 	flags.StringSliceVar(&o.Claims, "claim", nil, "with --namespace: replace the data of this claim, and restart its pods")
 	flags.StringVar(&o.As, "as", "", "with --claim: put the data into a new claim of this name, and replace nothing")
 	flags.StringSliceVar(&o.Volumes, "volume", nil,
-		"with --claim: bind the claim to this PersistentVolume, which it used before; also restores a deleted namespace")
+		"with --claim: bind the claim to a PersistentVolume that it used before, even if its namespace was deleted, "+
+			"or to the volume with this ID at Scaleway")
 	flags.StringVar(&o.Database, "database", "",
 		"restore only this managed database, from --point or the newest restore point")
 	flags.StringVar(&o.Rebuild, "rebuild", "",

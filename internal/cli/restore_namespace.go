@@ -60,10 +60,14 @@ func describeClaimsRestored(r restore.ClaimsRestored) string {
 	if r.Unchanged {
 		text = append(text, "this run changed nothing, so what was written since is still there")
 	}
+	for _, line := range r.OtherData {
+		text = append(text, "warning: "+line)
+	}
 	text = append(text, "not checked: the content of the volumes, and whether the pods work with it")
 	if r.Undo != "" {
 		text = append(text, advice.Sayf("the old volumes stay; `%s` has their prices, and the commands that delete them",
 			advice.Bastide("doctor", advice.Env)).Text)
 	}
-	return strings.Join(text, "\n") + describeUndo(r.Undo, "", time.Time{}) + lines("", r.GitOps.Lines())
+	return strings.Join(text, "\n") + describeNewerPoint(r.NewerPoint) + describeUndo(r.Undo, "", time.Time{}) +
+		lines("", r.GitOps.Lines())
 }

@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/restore"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/ui"
 )
 
@@ -39,7 +40,7 @@ func describeRestored(r restore.Restored) string {
 	if p.Volumes+p.Databases > 0 {
 		text += "\nnot checked: the content of files and rows"
 	}
-	text += describeUndo(p.Undo, p.UndoDoubt, p.UndoUntil)
+	text += describeNewerPoint(p.NewerPoint) + describeUndo(p.Undo, p.UndoDoubt, p.UndoUntil)
 	for _, k := range p.Kept {
 		text += fmt.Sprintf("\nkept %s, for %s euros a month; %s", k.What, k.Monthly.Euros(2),
 			cmp.Or(k.Why, "to delete it: "+k.Delete))
@@ -56,6 +57,14 @@ func lines(prefix string, texts []string) (all string) {
 		all += "\n" + prefix + text
 	}
 	return all
+}
+
+func describeNewerPoint(id string) string {
+	if id == "" {
+		return ""
+	}
+	return advice.Sayf("\nthe latest restore point, %s, may still contain the damage; check your data, and then run `%s`",
+		id, advice.Bastide("backup", "create", advice.Env)).Text
 }
 
 func describeUndo(command, doubt string, until time.Time) (text string) {
@@ -82,5 +91,5 @@ func describeDatabaseRestored(r restore.DatabaseRestored) string {
 		text = "the dump of the point " + r.Point + " was loaded into the database " + r.Database + ", but is not proven"
 	}
 	return text + lines("", r.Reading.Lines()) + "\nnot checked: the content of rows" +
-		describeUndo(r.Undo, r.UndoDoubt, r.UndoUntil)
+		describeNewerPoint(r.NewerPoint) + describeUndo(r.Undo, r.UndoDoubt, r.UndoUntil)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -25,6 +26,8 @@ type Attachments struct {
 type BlockVolume struct {
 	ID, Name, Zone string
 	Size           int64
+	Created        time.Time
+	Detached       time.Time // from its last server; zero if Scaleway does not say
 
 	Server   string // the ID of the server that has it, if any
 	Node     string // the name of that server's node, if it is the estate's
@@ -68,6 +71,7 @@ func (a Attachments) describe(all []*block.Volume) map[string]BlockVolume {
 	byID := map[string]BlockVolume{}
 	for _, v := range all {
 		found := BlockVolume{ID: v.ID, Name: v.Name, Zone: string(v.Zone), Size: int64(v.Size), read: v,
+			Created: orZero(v.CreatedAt), Detached: orZero(v.LastDetachedAt),
 			Server: resources.ServerOf(v), OfDriver: strings.HasPrefix(v.Name, a.Cloud.estate.Name+"-pvc-")}
 		if server, isOwn := servers[found.Server]; isOwn {
 			found.Node = nodeOf(server.Step)

@@ -11,6 +11,14 @@ const (
 	TakenToRestore     = "rescued"        // from a member that outlived the quorum, to go on with it
 )
 
+// TakenForRescue marks the snapshot with which the restore of a namespace or of claims ends, so that the loss of etcd
+// does not undo that restore. It may contain the rest of the damage, so it counts only if etcd is lost, or by name.
+// The word sorts last, so a search by ID prefers any other snapshot of the same second.
+const TakenForRescue = "volumes-restored"
+
+// ForRescue reports whether the snapshot is such a one.
+func (s Snapshot) ForRescue() bool { return s.By == TakenForRescue }
+
 // ofRestore says that a restore took the snapshot to save what it deleted.
 func (s Snapshot) ofRestore() bool { return s.By == TakenBeforeRestore || s.By == TakenToRestore }
 
@@ -18,6 +26,11 @@ func (s Snapshot) ofRestore() bool { return s.By == TakenBeforeRestore || s.By =
 // if there is one. What a restore deleted comes back only if the user names it. A bad snapshot is chosen only
 // if there is no other, so that the restore tries it once more, and says what is wrong with it.
 func Choose(all []Snapshot, before time.Time) (Snapshot, bool) {
+	return ChooseForRescue(slices.DeleteFunc(slices.Clone(all), Snapshot.ForRescue), before)
+}
+
+// ChooseForRescue is Choose for a cluster whose etcd is lost.
+func ChooseForRescue(all []Snapshot, before time.Time) (Snapshot, bool) {
 	usable := slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return s.Bad != "" })
 	if s, found := newestBefore(usable, before); found {
 		return s, true
@@ -32,6 +45,20 @@ func newestBefore(all []Snapshot, before time.Time) (Snapshot, bool) {
 		}
 	}
 	return Snapshot{}, false
+}
+
+// SearchOrder returns the snapshots in the order in which the restore of a namespace tries them: the newest first, but
+// those for rescues last. Otherwise the restore of one namespace would hide what the next one has lost.
+func SearchOrder(all []Snapshot) []Snapshot {
+	var regular, last []Snapshot
+	for _, s := range slices.Backward(all) {
+		if s.ForRescue() {
+			last = append(last, s)
+		} else {
+			regular = append(regular, s)
+		}
+	}
+	return append(regular, last...)
 }
 
 // FirstOfDestroy finds the oldest of the good snapshots of destroy with which a list ends. If destroy ran several

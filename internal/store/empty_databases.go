@@ -13,7 +13,8 @@ import (
 const emptyDatabasesKey = checksPrefix + "empty-databases.json"
 
 // EmptyDatabases is the record of the lost databases that up has created again. A database has no ID at Scaleway, so
-// nothing else tells it from its predecessor.
+// nothing else tells it from its predecessor. The record also notes the last restore of each database; see
+// [RestoreNoteKey].
 type EmptyDatabases struct{ Store *Store }
 
 // Read returns the ID of the last point before each loss, by the name of the database.
@@ -58,6 +59,18 @@ func (e EmptyDatabases) Remove(ctx context.Context, database string) error {
 	}
 	delete(last, database)
 	return e.write(ctx, last)
+}
+
+// RestoreNoteKey returns the key of the note on a database's last restore. No database has such a name, so older
+// releases ignore the note, and keep it.
+func RestoreNoteKey(database string) string { return "restored/" + database }
+
+// NoteRestore records where a database has got its data. A damaged record does not hold up a restore.
+func (e EmptyDatabases) NoteRestore(ctx context.Context, database, note string) error {
+	if err := e.Add(ctx, RestoreNoteKey(database), note); !errors.Is(err, errDamaged) {
+		return err
+	}
+	return nil
 }
 
 func (e EmptyDatabases) write(ctx context.Context, last map[string]string) error {

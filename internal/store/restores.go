@@ -55,6 +55,7 @@ type PartRestore struct {
 	Point    string `json:"point,omitempty"`
 	Snapshot string `json:"snapshot,omitempty"` // of a namespace's objects
 	File     string `json:"file,omitempty"`     // likewise
+	Newest   bool   `json:"newest,omitempty"`   // the user has not named that snapshot
 	NoDigest bool   `json:"noDigest,omitempty"`
 	Partial  bool   `json:"partial,omitempty"`
 	Replica  bool   `json:"replica,omitempty"` // the source is there

@@ -13,10 +13,12 @@ type Keep struct{ Last, Daily, Weekly int }
 // Outdated are the snapshots that may be deleted. Scheduled ones, those that were taken on purpose, and those that
 // restores took each have places of their own, so that no kind pushes out another.
 func Outdated(all []Snapshot, keep Keep) []Snapshot {
-	var scheduled, requested, saved []Snapshot
+	var scheduled, requested, saved, forRescue []Snapshot
 	for _, s := range all {
 		switch {
 		case s.By == TakenForPoint: // it goes with its point
+		case s.ForRescue():
+			forRescue = append(forRescue, s)
 		case s.ofRestore():
 			saved = append(saved, s)
 		case s.By == TakenByCommand || s.By == TakenByDestroy:
@@ -25,7 +27,8 @@ func Outdated(all []Snapshot, keep Keep) []Snapshot {
 			scheduled = append(scheduled, s)
 		}
 	}
-	return slices.Concat(keep.outdated(scheduled), keep.outdated(requested), keep.outdated(saved))
+	return slices.Concat(keep.outdated(scheduled), keep.outdated(requested), keep.outdated(saved),
+		keep.outdated(forRescue))
 }
 
 // outdated is Outdated for one kind. A snapshot that was never checked may be damaged, so it counts among all of

@@ -16,8 +16,9 @@ type DeletedVolume struct {
 
 	KeptUntil time.Time `json:"keptUntil,omitzero"`
 	Forever   bool      `json:"forever,omitempty"` // only a person deletes it
-	Needed    bool      `json:"needed,omitempty"`  // it does not expire while its claim is reported as lost
+	Needed    bool      `json:"needed,omitempty"`  // it does not expire while its claim misses the data
 	Due       string    `json:"due,omitempty"`     // why the next round of maintain deletes it
+	Limit     string    `json:"limit,omitempty"`   // why it is not kept for the whole period
 
 	Restore string `json:"restore"` // the command that gives it back
 	Delete  string `json:"delete"`  // and the one that deletes it now
@@ -33,6 +34,8 @@ func (v DeletedVolume) fate() string {
 		return "kept while its data is missing"
 	case v.KeptUntil.IsZero():
 		return "kept"
+	case v.Limit != "":
+		return "kept only until " + v.KeptUntil.UTC().Format(toTheMinute) + ", because " + v.Limit
 	}
 	return "kept until " + v.KeptUntil.UTC().Format(toTheMinute)
 }

@@ -17,6 +17,13 @@ const (
 	shortLife      = 24 * time.Hour
 )
 
+// A volume counts against that limit only after a grace period, in which a person can react. Without a ceiling on
+// these, CI jobs could fill the quota that restores need.
+const (
+	gracePeriod = 6 * time.Hour
+	ceiling     = 50
+)
+
 // Reason says why a volume has to go.
 type Reason string
 
@@ -24,6 +31,7 @@ type Reason string
 const (
 	Expired     Reason = "its time is over"
 	ShortLived  Reason = "only ten volumes are kept that lived for less than a day"
+	TooMany     Reason = "more than fifty volumes wait that lived for less than a day"
 	TenantQuota Reason = "a tenant's deleted volumes must fit its storage quota"
 )
 
@@ -32,7 +40,7 @@ type Rule struct {
 	reclaim.Settings
 	Now time.Time
 
-	Needed    map[string]bool // volumes with the data of a claim that is reported as lost
+	Needed    map[string]bool // volumes with the data of a claim that is lost and still wanted
 	Uncounted map[string]bool // volumes that cost nothing, such as one that Scaleway has lost
 }
 
@@ -42,38 +50,93 @@ func RuleOf(e *estate.Estate) Rule {
 	return Rule{Settings: settings, Now: time.Now(), Needed: map[string]bool{}, Uncounted: map[string]bool{}}
 }
 
-// Due returns the volumes that have to go, by their names. One that is not dated counts as if it were dated now.
+// Deadline says when and why a volume is deleted, unless something changes.
+type Deadline struct {
+	At     time.Time
+	Reason Reason
+}
+
+// Due returns the volumes that have to go now, by their names.
 func (r Rule) Due(waiting []reclaim.Waiting) map[string]Reason {
 	due := map[string]Reason{}
-	shortLived := 0
-	bytesIn := map[string]int64{}
-
-	for _, w := range r.byValue(waiting) {
-		namespace := w.Spec.ClaimRef.Namespace
-		expires := w.Expires(r.Period)
-		isShort := r.lifetime(w) < shortLife && w.BeganEmpty()
-		expired := !expires.IsZero() && !r.Now.Before(expires) && !r.Needed[w.Name]
-		quota := w.Quota(r.Settings)
-
-		switch {
-		case expired:
-			due[w.Name] = Expired
-		case w.KeptForever(), r.Uncounted[w.Name]:
-			continue
-		case quota > 0 && bytesIn[namespace]+w.Size() > quota: // a tenant can make any of its volumes needed
-			due[w.Name] = TenantQuota
-		case r.Needed[w.Name]:
-		case isShort && shortLived == mostShortLived:
-			due[w.Name] = ShortLived
-		case isShort:
-			shortLived++
-		}
-
-		if due[w.Name] == "" {
-			bytesIn[namespace] += w.Size()
+	for name, d := range r.Deadlines(waiting) {
+		if r.Reached(d) {
+			due[name] = d.Reason
 		}
 	}
 	return due
+}
+
+// Reached reports whether there is a deadline, and its time has come.
+func (r Rule) Reached(d Deadline) bool { return d.Reason != "" && !r.Now.Before(d.At) }
+
+// Deadlines returns those of the volumes that have one, by their names. One that is not dated counts as if it were
+// dated now.
+func (r Rule) Deadlines(waiting []reclaim.Waiting) map[string]Deadline {
+	deadlines := map[string]Deadline{}
+	bytesIn := map[string]int64{}
+	var graceEnds []time.Time // of the more valuable short-lived volumes that are still kept
+
+	for _, w := range r.byValue(waiting) {
+		namespace := w.Spec.ClaimRef.Namespace
+		quota := w.Quota(r.Settings)
+		counts := !w.KeptForever() && !r.Uncounted[w.Name]
+		graceEnd := cmp.Or(w.Since(), r.Now).Add(gracePeriod)
+
+		d := r.endOfPeriod(w)
+		switch {
+		case r.Reached(d), !counts:
+		case quota > 0 && bytesIn[namespace]+w.Size() > quota: // a tenant can make any of its volumes needed
+			d = Deadline{r.Now, TenantQuota}
+		case r.isShortLived(w):
+			d = r.limit(d, graceEnd, graceEnds)
+		}
+
+		if d.Reason != "" {
+			deadlines[w.Name] = d
+		}
+		if r.Reached(d) || !counts {
+			continue
+		}
+
+		bytesIn[namespace] += w.Size()
+		if r.isShortLived(w) {
+			graceEnds = append(graceEnds, graceEnd)
+		}
+	}
+	return deadlines
+}
+
+// endOfPeriod returns the deadline that a volume has apart from all limits.
+func (r Rule) endOfPeriod(w reclaim.Waiting) (none Deadline) {
+	expires := w.Expires(r.Period)
+	if r.Needed[w.Name] || w.KeptForever() || (expires.IsZero() && r.Period == 0) {
+		return none
+	}
+	return Deadline{cmp.Or(expires, r.Now.Add(r.Period)), Expired}
+}
+
+// limit advances the deadline of a short-lived volume to the time when its own grace period is over, and also those of
+// the volumes that displace it.
+func (r Rule) limit(d Deadline, graceEnd time.Time, ofOthers []time.Time) Deadline {
+	if len(ofOthers) >= ceiling {
+		return Deadline{r.Now, TooMany}
+	}
+	if len(ofOthers) < mostShortLived {
+		return d
+	}
+
+	displaced := slices.SortedFunc(slices.Values(ofOthers), time.Time.Compare)[mostShortLived-1]
+	if at := slices.MaxFunc([]time.Time{graceEnd, displaced}, time.Time.Compare); at.Before(d.At) {
+		return Deadline{at, ShortLived}
+	}
+	return d
+}
+
+// isShortLived reports whether a volume may be an ephemeral one. No claim has ever missed the data of such a volume.
+func (r Rule) isShortLived(w reclaim.Waiting) bool {
+	everNeeded := r.Needed[w.Name] || w.Need() != reclaim.NeverNeeded
+	return !everNeeded && r.lifetime(w) < shortLife && w.BeganEmpty()
 }
 
 // byValue puts the needed volumes first, and then those that have lived longest.

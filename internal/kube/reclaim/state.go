@@ -10,6 +10,7 @@ package reclaim
 import (
 	"slices"
 	"strings"
+	"time"
 
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -126,4 +127,13 @@ func (b Binding) MountedBy(p core.Pod) bool {
 	return p.Namespace == b.Claim.Namespace && slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
 		return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == b.Claim.Name
 	})
+}
+
+// UnusedSince reports whether a kept volume had certainly lost its claim before a time.
+func UnusedSince(v *core.PersistentVolume, at time.Time) bool {
+	ended := Waiting{*v}.Since()
+	if changed := v.Status.LastPhaseTransitionTime; changed != nil && v.Status.Phase == core.VolumeReleased {
+		ended = changed.Time
+	}
+	return !ended.IsZero() && ended.Before(at)
 }

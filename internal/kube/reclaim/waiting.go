@@ -25,7 +25,7 @@ import (
 // Annotations of a waiting volume. The admission policies in addons/profile/storage_deleted.yaml name them too.
 const (
 	markAnnotation    = "bastide/deleted-claim"  // the UID of that claim
-	sinceAnnotation   = "bastide/kept-since"     // when the volume was first seen without a server
+	sinceAnnotation   = "bastide/kept-since"     // the start of the volume's time, and its Need after a comma
 	periodAnnotation  = "bastide/keep-for"       // the least time after that; any other text means forever
 	quotaAnnotation   = "bastide/tenant-storage" // the quota of its tenant at that time, in bytes
 	discardAnnotation = "bastide/discard"        // with the claim's UID, it lets Kubernetes release the volume
@@ -37,7 +37,7 @@ const (
 //
 //	held       the admission policy refuses its release, so the driver does not delete it
 //	marked     it has the reclaim policy Retain, and a mark, which volumes that a person has retained lack
-//	dated      no server has it, and its time runs
+//	dated      no server has it, and its time runs unless a claim needs it; see [Need]
 //	discarded  it has the policy Delete again, and no longer waits
 //
 // If its PersistentVolume was deleted too, it stays held until the end, because that object would go with the release.
@@ -91,9 +91,8 @@ func (w Waiting) HasOtherName(volumes []core.PersistentVolume) bool {
 
 // Since returns the start of the volume's time, or zero if it is not dated.
 func (w Waiting) Since() (since time.Time) {
-	if IsMarked(&w.PersistentVolume) {
-		since, _ = time.Parse(time.RFC3339, w.Annotations[sinceAnnotation]) // otherwise it is dated again
-	}
+	date, _ := w.dateAndNeed()
+	since, _ = time.Parse(time.RFC3339, date) // otherwise it is dated again
 	return since
 }
 
@@ -105,7 +104,7 @@ func (w Waiting) KeptForever() bool {
 
 // Expires returns the end of the volume's time, or zero if it has none. A period can postpone that, but not advance it.
 func (w Waiting) Expires(period time.Duration) (never time.Time) {
-	if w.KeptForever() || w.Since().IsZero() {
+	if w.KeptForever() || w.Since().IsZero() || w.Need() == Needed {
 		return never
 	}
 	return w.Since().Add(max(w.period(), period))
@@ -138,7 +137,11 @@ func (w Waiting) Mark(ctx context.Context, api *kube.Client) error {
 
 // Date marks the volume, and starts its time.
 func (w Waiting) Date(ctx context.Context, api *kube.Client, since time.Time, s Settings) error {
-	return w.patch(ctx, api, w.markedPolicy(), map[string]string{sinceAnnotation: since.UTC().Format(time.RFC3339Nano),
+	return w.date(ctx, api, w.Need().withDate(since), s)
+}
+
+func (w Waiting) date(ctx context.Context, api *kube.Client, since string, s Settings) error {
+	return w.patch(ctx, api, w.markedPolicy(), map[string]string{sinceAnnotation: since,
 		periodAnnotation: max(w.period(), s.Period).String(),
 		quotaAnnotation:  strconv.FormatInt(s.Tenants[w.Spec.ClaimRef.Namespace], 10)})
 }

@@ -211,7 +211,7 @@ func walk(ctx context.Context, p plan.Plan, report operation.Report, do func(con
 func newest(all []store.Snapshot, is func(store.Snapshot) bool) (found store.Snapshot, there bool) {
 	var written time.Time
 	for _, s := range all {
-		if s.By != store.TakenBeforeRestore && is(s) && !s.Written.Before(written) {
+		if s.By != store.TakenBeforeRestore && !s.ForRescue() && is(s) && !s.Written.Before(written) {
 			found = s
 			there = true
 			written = s.Written

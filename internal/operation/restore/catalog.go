@@ -92,6 +92,15 @@ func (c *catalog) choose(
 	return b, err
 }
 
+// newerThan returns the latest point if a restore goes back over it. It remains what --point latest, the next off-site
+// copy and a rebuild use. A restore takes no point itself, because that could prune the good one.
+func (c *catalog) newerThan(restored string) string {
+	if latest, _ := c.Latest(); latest.ID > restored { // IDs sort by time
+		return latest.ID
+	}
+	return ""
+}
+
 // copyOf reads the data of a backup's copy.
 func (c *catalog) copyOf(b source.Backup) offsite.Source {
 	from := offsite.Source{Session: c.env.Session, Replica: c.replica, Copy: b.Copy}

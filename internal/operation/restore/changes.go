@@ -80,7 +80,10 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 		t.now, t.doubt = volumesNow(ctx, v)
 	}
 	if v.Etcd.Works() && t.doubt == nil {
-		t.forgotten, t.doubt = c.forgottenVolumes(ctx, v, d)
+		t.forgotten, t.doubt = c.skippedVolumes(ctx, v, d)
+	}
+	if !v.Etcd.Works() && t.doubt == nil && d.point.ID == "" {
+		t.forgotten, t.doubt = c.unclaimedRows(ctx, v, d)
 	}
 	for claim, volume := range t.then {
 		if t.now[claim] != volume && !t.restores(claim) && !t.rebuild {

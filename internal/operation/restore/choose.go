@@ -296,10 +296,13 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 					advice.Bastide("status", advice.Env)))
 		}
 	}
+	if r.rescues() || (r.At != "" && r.Point == "" && !s.Works() && !r.earlier.Exists()) {
+		again, err = r.keepEarlierRestores(ctx)
+	}
 	if r.rescues() && r.unusable != nil {
 		r.User.Notice("going on without the newest snapshot: " + r.unusable.Error())
 	}
-	return false, nil
+	return again, err
 }
 
 // request makes a survey plan the restore, as if the nodes that are set aside were gone.

@@ -11,7 +11,6 @@ import (
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/moment"
-	"bastide/internal/operation/backup/source"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/operation/secrets"
@@ -20,17 +19,18 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
-	"bastide/internal/store"
 	"bastide/internal/store/restores"
 )
 
 // ClaimsRestored is the result of Claims.
 type ClaimsRestored struct {
-	Namespace string              `json:"namespace"`
-	Claims    []namespace.Swapped `json:"claims"`
-	Undo      string              `json:"undo,omitempty"`      // the command that gives them their old volumes again
-	Unchanged bool                `json:"unchanged,omitempty"` // they had those volumes already
-	GitOps    syncpause.Result    `json:"gitops,omitzero"`
+	Namespace  string              `json:"namespace"`
+	Claims     []namespace.Swapped `json:"claims"`
+	Undo       string              `json:"undo,omitempty"`       // the command that gives them their old volumes again
+	Unchanged  bool                `json:"unchanged,omitempty"`  // they had those volumes already
+	OtherData  []string            `json:"otherData,omitempty"`  // where claims have data that they did not get
+	NewerPoint string              `json:"newerPoint,omitempty"` // see catalog.newerThan
+	GitOps     syncpause.Result    `json:"gitops,omitzero"`
 
 	WithNamespace *NamespaceRestored `json:"-"` // the namespace was gone, and came back first
 }
@@ -40,6 +40,8 @@ type claimRestore struct {
 	namespaceSource
 	survey  *session.Survey
 	volumes *claimVolumes
+	locator *locator
+	skipped namespace.Skipped
 	swap    namespace.Swap
 	open    restores.Entry // the entry of an unfinished restore of the same claims
 	git     syncpause.Plan
@@ -78,7 +80,7 @@ func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestore
 // restoreNamespace brings a deleted namespace back with the named volumes. The swap after it has work only
 // for those that are deleted objects, or that an earlier swap has replaced.
 func (r *claimRestore) restoreNamespace(ctx context.Context) error {
-	if len(r.Volumes) == 0 || r.As != "" {
+	if len(r.Volumes) == 0 || r.As != "" || slices.ContainsFunc(r.Volumes, isVolumeID) {
 		return nil
 	}
 
@@ -144,7 +146,14 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(r.Volumes) > 0 {
+	if r.locator, err = readLocator(ctx, r.cluster.Env, r.survey, r.Namespace); err != nil {
+		return err
+	}
+
+	switch {
+	case slices.ContainsFunc(r.Volumes, func(v string) bool { return isVolumeID(v) && have.ClaimOf(v) == "" }):
+		return r.chooseByID(ctx, have)
+	case len(r.Volumes) > 0:
 		return r.chooseVolumes(have)
 	}
 	return r.choosePoint(ctx, have)
@@ -162,56 +171,6 @@ func (r *claimRestore) findOpen(record restores.Record) error {
 	return nil
 }
 
-// chooseVolumes gives a claim only a volume that it had, so that no mistake hands out another namespace's data.
-func (r *claimRestore) chooseVolumes(have *namespace.Storage) error {
-	for _, claim := range r.Claims {
-		i := slices.IndexFunc(r.Volumes, func(v string) bool {
-			return have.ClaimOf(v) == claim || r.As != "" && have.ClaimOf(v) == r.As
-		})
-		if i < 0 {
-			return outcome.Refuse("nothing was restored", "--volume names no PersistentVolume that "+claim+" has had",
-				advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
-		}
-		r.swap.Wishes = append(r.swap.Wishes,
-			namespace.Wish{Claim: cmp.Or(r.As, claim), Beside: r.As != "", Volume: r.Volumes[i]})
-	}
-	return nil
-}
-
-func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage) error {
-	var claims []store.PointVolume
-	for _, name := range r.Claims {
-		of := store.PointVolume{Namespace: r.Namespace, Claim: name}
-		if v := have.VolumeOf(name); v != nil {
-			of.Volume = v.Name
-			of.Zone, of.VolumeID, _ = strings.Cut(namespace.HandleOf(v), "/")
-		}
-		claims = append(claims, of)
-	}
-	backups, err := readCatalog(ctx, r.cluster.Env, r.wish())
-	if err != nil {
-		return err
-	}
-	b, err := backups.choose(ctx, r.wish(), func() (source.Backup, error) { return backups.Claims(r.wish(), claims) })
-	if err != nil && (r.Point == "" || r.Point != r.open.Point) { // an earlier run may have made the volumes
-		return err
-	}
-	r.Point = cmp.Or(b.ID, r.Point)
-	data := r.volumes.choose(ctx, backups, r.wish(), claims, volumeZones(r.survey.Estate))
-	finder := r.namespaceSource // it changes the options
-	objects, err := finder.objectsIn(ctx, backups)
-	if err != nil && outcome.CodeOf(err) != outcome.Refused {
-		return err
-	} else if err != nil {
-		r.cluster.Notice("the new volumes are mounted like the present ones, because the point does not say: " + err.Error())
-	}
-	for _, name := range r.Claims {
-		r.swap.Wishes = append(r.swap.Wishes,
-			namespace.Wish{Claim: cmp.Or(r.As, name), Beside: r.As != "", Data: data[name], Objects: objects})
-	}
-	return nil
-}
-
 func (r *claimRestore) entry() restores.Entry {
 	from := restores.Source{Volumes: r.Volumes, Point: r.Point, Replica: r.fromReplica()}
 	return restores.ForClaims(r.Namespace, r.Claims, from).Into(r.swap.Run, r.As)
@@ -219,7 +178,7 @@ func (r *claimRestore) entry() restores.Entry {
 
 func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ *operation.Proposal, err error) {
 	e := r.cluster.Env
-	part := partRestore{env: e, api: r.swap.API, entry: r.entry(), apply: s.Apply}
+	part := partRestore{env: e, api: r.swap.API, entry: r.entry(), apply: s.Apply, skipped: r.skipped}
 	p := s.Plan(r.survey.Graph.Place)
 	if p.Empty() {
 		r.result.Unchanged = r.result.WithNamespace == nil
@@ -230,12 +189,9 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 	}
 
 	part.git = r.git
-	part.readBack = func(ctx context.Context) (replaced []string, err error) {
-		if r.As == "" {
-			replaced = r.Claims
-		}
-		return replaced, r.readBack(ctx, s)
-	}
+	part.readBack = func(ctx context.Context) ([]string, error) { return s.RolledBack(), r.readBack(ctx, s) }
+	r.result.OtherData = r.skipped.Lines()
+	p.Notes = r.result.OtherData
 
 	proposal := part.propose(p)
 	proposal.Show = func() {
@@ -255,7 +211,7 @@ func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
 	for _, w := range r.swap.Wishes {
 		row := Change{What: "claim " + r.Namespace + "/" + w.Claim, Afterwards: asOf(w.Data.Backup.Taken),
 			Meanwhile: "no pod stops"}
-		if w.Volume != "" {
+		if len(r.Volumes) > 0 {
 			row.Afterwards = "what its kept volume has"
 		}
 		if pods := s.Stops(w.Claim); pods != "" {

@@ -30,6 +30,8 @@ type DatabaseRestored struct {
 	UndoUntil time.Time     `json:"undoUntil,omitzero"`  // no backup prunes its point before then
 	Continued bool          `json:"continued,omitempty"` // an earlier run loaded the dump, and this one loaded nothing
 	Reading   dumps.Reading `json:"reading"`
+
+	NewerPoint string `json:"newerPoint,omitempty"` // see catalog.newerThan
 }
 
 // databaseRestore takes one managed database back to a point, while the cluster goes on.
@@ -82,7 +84,7 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if s, err = r.databases.State(ctx); err != nil {
 		return s, err
 	}
-	if err := r.chooseDump(ctx, newCatalog(r.env, all), s.Record.Database(r.Database)); err != nil {
+	if err := r.chooseDump(ctx, newCatalog(r.env, all), s); err != nil {
 		return s, err
 	}
 	if !r.entry.Reached(restores.Replaced) {
@@ -96,9 +98,27 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	return s, nil
 }
 
-// chooseDump goes on with an unfinished restore of the database, unless the user names other data.
-func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, open restores.Entry) error {
+// wishFor lets a lost database skip the points that its last restore has gone back over, unless the user names one.
+func (r *databaseRestore) wishFor(ctx context.Context, s dumps.State) source.Request {
 	wish := r.wish()
+	if r.named() {
+		return wish
+	}
+
+	record, err := store.EmptyDatabases{Store: r.bucket}.Read(ctx)
+	if err != nil {
+		r.env.Warn([]string{"not checked: whether an earlier restore has gone back over this point: " + err.Error()})
+	}
+	if lost := !s.HasContent(r.Database) || record[r.Database] != ""; lost {
+		wish.After.Databases = record
+	}
+	return wish
+}
+
+// chooseDump goes on with an unfinished restore of the database, unless the user names other data.
+func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s dumps.State) error {
+	open := s.Record.Database(r.Database)
+	wish := r.wishFor(ctx, s)
 	if !r.named() && open.Exists() && (!wish.Replica || open.Replica) {
 		wish.Point = open.Point
 		wish.Replica = open.Replica
@@ -129,6 +149,7 @@ func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, open
 		r.entry = open
 	}
 	r.dump.PointDatabase = r.entry.Database
+	r.result.NewerPoint = backups.newerThan(r.entry.Point)
 	return nil
 }
 

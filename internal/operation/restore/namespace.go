@@ -46,7 +46,8 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	if tenant != nil {
 		r.Tenant = tenant
 	}
-	if record, _ := e.Restores(ctx); record.ClaimsIn(o.Namespace).Exists() { // a claim that is missing may be reserved
+	record, _ := e.Restores(ctx)               // a namespace has its own note of the progress
+	if record.ClaimsIn(o.Namespace).Exists() { // a claim that is missing may be reserved
 		return none, outcome.Refuse("nothing was restored", "the restore of some claims of "+o.Namespace+" is unfinished",
 			advice.Sayf("first finish it with `%s`; if the namespace was deleted, `%s` ends it",
 				record.ClaimsIn(o.Namespace).Command(), advice.Up()))
@@ -54,7 +55,8 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	if r.Content, err = source.contentFor(ctx, r.API); err != nil {
 		return none, err
 	}
-	if r.Data, err = source.claims(ctx, r.Content, volumes, volumeZones(v.Estate)); err != nil {
+	r.Newest = source.wantsNewest(record.Namespace(o.Namespace))
+	if err := source.claims(ctx, v, &r, volumes); err != nil {
 		return none, err
 	}
 	run := &namespaceRun{partRestore: partRestore{env: e, api: r.API, entry: source.entry(r)}, place: v.Graph.Place}
@@ -83,6 +85,7 @@ func (r *namespaceRun) ask(ctx context.Context, s *namespace.Survey) (_ *operati
 	}
 
 	r.apply = s.Apply
+	r.skipped = s.Skipped()
 	r.outdated = func(ctx context.Context) (bool, error) {
 		now, err := s.Look(ctx)
 		return err == nil && !reflect.DeepEqual(now.Plan(r.place).Actions, p.Actions), err

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
 )
@@ -51,11 +52,11 @@ func (s *namespaceSource) contentFor(ctx context.Context, api *kube.Client) (*na
 		s.ID = id
 		s.keepPlace(ctx)
 	}
-	if len(s.Volumes) == 0 && s.ID == unfinished.Snapshot {
-		s.Volumes = unfinished.Volumes
-	}
 
 	c, err := s.content(ctx)
+	if err == nil && s.ID == unfinished.Snapshot && s.Point == "" {
+		err = c.UseVolumes(ctx, api, unfinished.Volumes, nil)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +123,7 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 	}
 	var unused *namespace.Content
 	undo := ""
-	for _, snap := range slices.Backward(all) {
+	for _, snap := range store.SearchOrder(all) {
 		c, err := s.open(s.cluster.download(ctx, s.From, snap))
 		switch {
 		case backup.Damaged(err):
@@ -154,6 +155,10 @@ func (s *namespaceSource) notFound(tried int, undo string) error {
 			advice.Sayf("if you want that state, run `%s`", again.With("--snapshot", undo, "--from", s.From)))
 	}
 	do := advice.Sayf("check the name; `%s` shows when snapshots were taken", advice.Bastide("etcd", "list", advice.Env))
+	if s.cluster.Estate.Addons.Storage.KeepsDeletedFor() > 0 {
+		do = do.And(advice.Sayf("`%s` lists the volumes of deleted claims, which need no snapshot",
+			advice.Bastide("status", advice.Env)))
+	}
 	if s.cluster.Estate.Store.Replica != nil && s.From != secrets.FromReplica {
 		do = do.And(advice.Sayf("`%s` searches the replica", again.With("--from", "replica")))
 	}
@@ -182,27 +187,54 @@ func (s *namespaceSource) open(d *Data, err error) (*namespace.Content, error) {
 
 // claims finds the data of each claim, up to the time of the objects. The snapshot of a point names that point.
 func (s *namespaceSource) claims(
-	ctx context.Context, c *namespace.Content, volumes *claimVolumes, zones []string,
-) (map[string]source.Claim, error) {
-	if len(c.Claims()) == 0 || c.Snapshot == namespace.NoSnapshot {
-		return map[string]source.Claim{}, nil
+	ctx context.Context, v *session.Survey, r *namespace.Restore, volumes *claimVolumes,
+) error {
+	c := r.Content
+	l, err := readLocator(ctx, s.cluster.Env, v, s.Namespace)
+	if err != nil {
+		return err
 	}
+	r.Locator = l.Locator
+	if len(c.Claims()) == 0 || c.Snapshot == namespace.NoSnapshot {
+		return nil
+	}
+
 	wish := s.wish()
 	wish.Before = c.Taken
 	backups, err := readCatalog(ctx, s.cluster.Env, wish)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if backups.IsUndo(s.ID) {
 		wish.Point = s.ID
 	}
-	return volumes.choose(ctx, backups, wish, c.Claims(), zones), nil
+	if r.Newest {
+		wish.After = l.Now.Restored
+	}
+	r.Data = volumes.choose(ctx, backups, wish, c.Claims(), volumeZones(v.Estate))
+
+	var inSnapshot []string
+	for _, claim := range c.Claims() {
+		inSnapshot = append(inSnapshot, claim.Volume)
+	}
+	l.compare(backups, inSnapshot)
+	r.Locator = l.Locator
+	if !r.Newest {
+		return nil
+	}
+	return c.UseNewest(ctx, r.API, &r.Locator)
+}
+
+// wantsNewest reports whether the user has left the choice of the data to bastide, in this run or in the one that it
+// continues. open is the entry of that run, if any.
+func (s *namespaceSource) wantsNewest(open restores.Entry) bool {
+	return !s.named() || (open.Newest && s.Point == "" && s.ID == open.Snapshot)
 }
 
 // entry lets a later run continue with the same snapshot.
 func (s *namespaceSource) entry(r namespace.Restore) restores.Entry {
 	from := restores.Source{Snapshot: r.Content.Snapshot, Point: r.Point(), File: s.File, NoDigest: s.NoDigest,
-		Replica: s.fromReplica(), Partial: s.Partial}
+		Replica: s.fromReplica(), Partial: s.Partial, Newest: r.Newest}
 	if r.FromPoint {
 		from.Point = s.Point
 		from.Snapshot = ""

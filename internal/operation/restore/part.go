@@ -8,9 +8,12 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/loss"
+	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/store/restores"
@@ -22,6 +25,8 @@ type partRestore struct {
 	api   *kube.Client
 	entry restores.Entry
 	git   syncpause.Plan
+
+	skipped namespace.Skipped
 
 	// outdated reports whether a last sync of Argo CD has changed what the plan has to do; optional.
 	outdated func(context.Context) (bool, error)
@@ -42,6 +47,9 @@ func (r partRestore) propose(p plan.Plan) *operation.Proposal {
 
 // run carries the restore out. It ends early if that needs a new plan.
 func (r partRestore) run(ctx context.Context, p plan.Plan, report operation.Report) (planAgain bool, err error) {
+	if err := r.skipped.Keep(ctx, r.api); err != nil {
+		return false, err
+	}
 	if err := r.writeEntry(ctx); err != nil {
 		return false, err
 	}
@@ -66,8 +74,31 @@ func (r partRestore) run(ctx context.Context, p plan.Plan, report operation.Repo
 	}
 	r.noteSource(ctx, claims)
 
+	return false, r.close(ctx)
+}
+
+// forRescueSnapshot limits the wait for the etcd snapshot with which a restore ends.
+const forRescueSnapshot = 3 * time.Minute
+
+// close saves etcd, which alone knows the claims' new volumes, and removes the entry.
+func (r partRestore) close(ctx context.Context) error {
+	done := activity.Begin(ctx, "taking an etcd snapshot")
+	soon, cancel := context.WithTimeout(ctx, forRescueSnapshot)
+	err := backup.TakeForRescue(soon, r.env.Session)
+	cancel()
+	done()
+
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		why, _ := outcome.Explain(err)
+		r.env.Notice(advice.Sayf("warning: no etcd snapshot contains this restore, so the loss of etcd would undo it: %s; %s",
+			why, backup.TakeOne).Text)
+	}
+
 	r.removeEntry(ctx)
-	return false, nil
+	return nil
 }
 
 // writeEntry only warns of a failure for a namespace, which replaces nothing, and has its own note of the progress.
@@ -121,7 +152,7 @@ func (r partRestore) noteSource(ctx context.Context, claims []string) {
 	}
 }
 
-// proposeClosing removes the entry of a run that was stopped after its last step. It returns nil if there is none.
+// proposeClosing finishes a run that was stopped after its last step. It returns nil if there is none.
 func (r partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
 	record, _ := r.env.Restores(ctx) // status goes on naming the entry
 	if !record.Has(r.entry) {
@@ -129,10 +160,7 @@ func (r partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
 	}
 
 	return &operation.Proposal{Title: "finish the restore of " + r.entry.Name(), OtherWork: true,
-		Apply: func(ctx context.Context, _ operation.Report) error {
-			r.removeEntry(ctx)
-			return nil
-		}}
+		Apply: func(ctx context.Context, _ operation.Report) error { return r.close(ctx) }}
 }
 
 // resumePart is the running command with the flags that continue an entry.

@@ -38,6 +38,8 @@ type PointRestored struct {
 	Kept      []Kept    `json:"kept"`
 	Duties    []string  `json:"duties,omitempty"` // what a person still has to do
 
+	NewerPoint string `json:"newerPoint,omitempty"` // see catalog.newerThan
+
 	Readings  []dumps.Reading `json:"readings,omitempty"`
 	Warnings  []string        `json:"warnings,omitempty"`  // what did not come back
 	Unchecked []string        `json:"unchecked,omitempty"` // what could not be read
@@ -79,6 +81,7 @@ func (s *pointStores) Result(ctx context.Context, v *operation.Survey) (*PointRe
 			"run the command again, which only finishes this restore").Because(unread))
 	}
 	s.addUndo(ctx, r)
+	r.NewerPoint = newCatalog(s.env, s.points).newerThan(s.point.ID)
 	return r, errors.Join(s.databases.readBack(ctx, s.undo(), r), unread, ctx.Err())
 }
 

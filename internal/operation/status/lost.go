@@ -19,6 +19,7 @@ var ofLostData = []problem.Cause{problem.ClaimLost, problem.DatabaseLost, proble
 // findLost compares the restore points and retained volumes with the claims and databases, when all else is read.
 func (st *Status) findLost(ctx context.Context, s *session.Session) {
 	if st.Points == nil && s.Estate.TakesPoints() {
+		st.Expiry = st.expiryRule(&lossreport.Report{})
 		st.Unchecked = append(st.Unchecked, ofLostData...)
 		return
 	}
@@ -36,7 +37,8 @@ func (st *Status) findLost(ctx context.Context, s *session.Session) {
 
 	report := lossreport.Make(ctx, s, st.Survey, f)
 	st.takeLost(report)
-	st.Waiting = describeWaiting(st.Survey, &report)
+	st.Expiry = st.expiryRule(&report)
+	st.Waiting = describeWaiting(st.Survey, report.Waiting(), st.Expiry)
 }
 
 func (st *Status) takeLost(r lossreport.Report) {

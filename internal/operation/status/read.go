@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/expiry"
 	"bastide/internal/edge"
 	"bastide/internal/incluster"
 	"bastide/internal/kube"
@@ -67,6 +68,7 @@ type Status struct {
 	unplaced     []problem.Problem
 	Lost         []problem.Problem // wanted data that only backups have
 	Waiting      []ui.DeletedVolume
+	Expiry       expiry.Rule       // by which those are deleted
 	Edge         edge.Report       // hosts that are not served, and the certificates
 	Tight        []problem.Problem // databases of etcd that near their quota
 	Applications Applications
@@ -313,7 +315,7 @@ func Snapshots(ctx context.Context, s *session.Session, all []store.Snapshot, er
 
 func snapshotsOf(all []store.Snapshot, err error, entry restores.Entry) diagnosis.Snapshots {
 	out := diagnosis.Snapshots{Listed: err == nil, OfPoint: entry.KeepsWorkersOff()}
-	if snap, ok := store.Choose(all, time.Time{}); ok {
+	if snap, ok := store.ChooseForRescue(all, time.Time{}); ok {
 		out.Newest = snap.Taken
 	} else if len(all) > 0 { // up begins no empty cluster over these either
 		out.Newest = all[len(all)-1].Taken

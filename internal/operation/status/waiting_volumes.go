@@ -1,12 +1,15 @@
 package status
 
 import (
+	"cmp"
+	"math"
 	"path"
 	"slices"
 
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/addons/expiry"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/backup/loss/lossreport"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
@@ -17,27 +20,44 @@ import (
 // Volumes returns the PersistentVolumes as reclaim.List has read them; none if it could not.
 func (st *Status) Volumes() []core.PersistentVolume { return st.lossFacts.Cluster.Volumes }
 
-// describeWaiting lists the volumes that addons.storage.keepDeleted keeps. Those that are about to go come first,
-// unless they were short-lived.
-func describeWaiting(v *session.Survey, report *lossreport.Report) []ui.DeletedVolume {
+// expiryRule returns the file's rule, with the volumes that are needed and those that Scaleway has lost.
+func (st *Status) expiryRule(report *lossreport.Report) expiry.Rule {
+	rule := expiry.RuleOf(st.Survey.Estate)
+	for _, volume := range st.Volumes() {
+		rule.Uncounted[volume.Name] = true
+	}
+
+	for _, w := range report.Waiting() {
+		rule.Uncounted[w.Name] = false
+		rule.Needed[w.Name] = report.Needs(w.Name)
+	}
+	return rule
+}
+
+// describeWaiting lists the volumes that addons.storage.keepDeleted keeps, the next one to be deleted first.
+func describeWaiting(v *session.Survey, waiting []reclaim.Waiting, rule expiry.Rule) (rows []ui.DeletedVolume) {
 	atScaleway := map[string]scaleway.ClusterResource{}
 	for _, r := range v.Inventory.ClusterResources() {
 		atScaleway[r.ID] = r
 	}
 
-	waiting := report.Waiting()
-	rule := expiry.RuleOf(v.Estate)
-	for _, w := range waiting {
-		rule.Needed[w.Name] = report.Needs(w.Name)
-	}
-	due := rule.Due(waiting)
+	deadlines := rule.Deadlines(waiting)
+	never := rule.Now.Add(math.MaxInt64)
+	slices.SortStableFunc(waiting, func(a, b reclaim.Waiting) int {
+		return cmp.Or(deadlines[a.Name].At, never).Compare(cmp.Or(deadlines[b.Name].At, never))
+	})
 
-	rows := map[expiry.Reason][]ui.DeletedVolume{}
 	for _, w := range waiting {
+		deadline := deadlines[w.Name]
 		row := ui.DeletedVolume{Claim: w.Claim(), Volume: w.Name, Bytes: w.Size(), Created: w.CreationTimestamp.UTC(),
-			KeptUntil: w.Expires(rule.Period), Forever: w.KeptForever(), Needed: rule.Needed[w.Name],
-			Due: string(due[w.Name]), Restore: w.RestoreCommand().String(), Delete: w.DiscardCommand().String()}
-		if row.KeptUntil.IsZero() && !row.Forever && rule.Period > 0 { // maintain can only date it later
+			KeptUntil: deadline.At.UTC(), Forever: w.KeptForever(), Needed: rule.Needed[w.Name],
+			Restore: w.RestoreCommand().String(), Delete: w.DiscardCommand().String()}
+		switch {
+		case rule.Reached(deadline):
+			row.Due = string(deadline.Reason)
+		case deadline.Reason == expiry.ShortLived:
+			row.Limit = string(deadline.Reason)
+		case row.Needed && !row.Forever && rule.Period > 0: // at the least
 			row.KeptUntil = rule.Now.Add(rule.Period).UTC()
 		}
 
@@ -48,7 +68,7 @@ func describeWaiting(v *session.Survey, report *lossreport.Report) []ui.DeletedV
 		if known && !v.Estate.Addons.Storage.On() { // no driver would follow the reclaim policy
 			row.Delete = advice.Sequence(advice.Kubectl("delete", "persistentvolume", w.Name), resource.Delete).String()
 		}
-		rows[due[w.Name]] = append(rows[due[w.Name]], row)
+		rows = append(rows, row)
 	}
-	return slices.Concat(rows[expiry.Expired], rows[expiry.TenantQuota], rows[""], rows[expiry.ShortLived])
+	return rows
 }

@@ -65,6 +65,7 @@ type Source struct {
 	Rebuild  string // in this folder of a lost estate
 	NoDigest bool   // the file is a copy from a member's disk
 	Partial  bool   // the user accepts that some of it cannot come back
+	Newest   bool   // bastide has chosen the snapshot of a namespace, so its claims get their newest data
 }
 
 // From returns the source's value of the flag --from.

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"bastide/internal/operation/backup/catalog"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
@@ -43,6 +45,9 @@ func (d Databases) Replace(ctx context.Context, entry *restores.Entry, dump Dump
 		return r, d.failed("could not restore the database "+dump.Name, err)
 	}
 	if err := d.endLoss(ctx, dump.PointDatabase, entry.Point); err != nil {
+		return r, err
+	}
+	if err := d.noteSource(ctx, dump.Name, entry.Point); err != nil {
 		return r, err
 	}
 
@@ -185,4 +190,10 @@ func (d Databases) endLoss(ctx context.Context, dump store.PointDatabase, point 
 		return record.Add(ctx, dump.Name, dump.LostAfter)
 	}
 	return record.Remove(ctx, dump.Name)
+}
+
+// noteSource records the point that a database comes from, so that no advice leads to one that it has gone back over.
+func (d Databases) noteSource(ctx context.Context, database, point string) error {
+	note := loss.LastRestore{Point: point, At: time.Now()}
+	return store.EmptyDatabases{Store: d.bucket}.NoteRestore(ctx, database, note.String())
 }

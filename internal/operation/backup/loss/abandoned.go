@@ -40,10 +40,14 @@ func RestoreInMark(mark map[string]string) LastRestore {
 // IsUndo reports whether a point has a state that a restore replaced. That ends when the user restores it.
 func (r LastRestore) IsUndo(p store.Point) bool { return p.Undoes.Point != "" && p.ID != r.Point }
 
-// Restores are the last restores of the cluster and of its claims.
+// Restores are the last restores of the cluster, of its claims and of its databases.
 type Restores struct {
 	Cluster LastRestore
 	Notes   map[string]string // the annotations of kube-system; see NoteRestore
+
+	// Databases is what store.EmptyDatabases has read. It is in the bucket, because a database can be restored while
+	// the cluster is down, and does not go back with etcd.
+	Databases map[string]string
 }
 
 const restoredTopic = "restored"
@@ -60,7 +64,12 @@ func NoteRestore(ctx context.Context, api *kube.Client, namespace string, claims
 
 // Of returns the last restore that concerned a claim or a database.
 func (r Restores) Of(s Subject) LastRestore {
-	if own := parseRestore(r.Notes[s.annotation(restoredTopic)]); own.At.After(r.Cluster.At) {
+	note := r.Notes[s.annotation(restoredTopic)]
+	if s.IsDatabase() {
+		note = r.Databases[store.RestoreNoteKey(s.Name)]
+	}
+
+	if own := parseRestore(note); own.At.After(r.Cluster.At) {
 		return own
 	}
 	return r.Cluster
@@ -101,4 +110,12 @@ func (r Restores) WithoutAbandoned(records []store.Point) (current []store.Point
 // what the user has left must not cost the last backup.
 func findInBothViews(records []store.Point, now Present) []Loss {
 	return slices.Concat(Find(now.Restored.WithoutAbandoned(records), now), Find(records, now))
+}
+
+// Abandoned reports whether the last restore of a subject has gone back over a point, to another of the records.
+func (r Restores) Abandoned(s Subject, p store.Point, records []store.Point) bool {
+	last := r.Of(s)
+	return p.Taken.Before(last.At) && slices.ContainsFunc(records, func(from store.Point) bool {
+		return from.ID == last.Point && p.Taken.After(from.Taken) && slices.Contains(subjectsOf(from), s)
+	})
 }

@@ -59,11 +59,16 @@ func NewGuard(ctx context.Context, e Estate, usable []store.Point) Guard {
 		if err != nil {
 			return nil, err
 		}
-		// People stop an application that has come back empty. That ends its alert, but must not cost its data.
-		stopped := now
-		stopped.Wants = func(s Subject) bool { return now.Wants(s) || now.Paused != nil && now.Paused(s) }
-		return findInBothViews(usable, stopped), nil
+		return FindProtected(usable, now), nil
 	})}
+}
+
+// FindProtected returns the losses whose data must not be deleted. People stop an application that has come back empty.
+// That ends its alert, but must not cost its data.
+func FindProtected(records []store.Point, now Present) []Loss {
+	stopped := now
+	stopped.Wants = func(s Subject) bool { return now.Wants(s) || (now.Paused != nil && now.Paused(s)) }
+	return findInBothViews(records, stopped)
 }
 
 // Keeps says why a backup has to stay; empty if it may go. It asks the cluster only about the last backup of some data.

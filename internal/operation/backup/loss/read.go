@@ -60,9 +60,9 @@ func Read(ctx context.Context, v *session.Survey) (r Reading) {
 	return r
 }
 
-// Restores returns the restores that the cluster's data comes from.
-func (r Reading) Restores() Restores {
-	return Restores{RestoreInMark(r.mark.Data), r.system.Annotations}
+// Restores returns the restores that the estate's data comes from. databases is the result of ReadEmptied.
+func (r Reading) Restores(databases map[string]string) Restores {
+	return Restores{Cluster: RestoreInMark(r.mark.Data), Notes: r.system.Annotations, Databases: databases}
 }
 
 // ReadIfUp does not wait for a cluster that has not answered the survey.
@@ -91,13 +91,14 @@ func (r Reading) Present(
 	ctx context.Context, v *session.Survey, emptied map[string]string, records []store.Point,
 ) (Present, error) {
 	databases, unlisted := databasesOf(v)
-	now := Present{Databases: databases, Wants: Wishes{}.Wants}
+	now := Present{Databases: databases, Wants: Wishes{}.Wants, Restored: r.Restores(emptied)}
 	if r.Unread != nil {
 		return now, r.Unread
 	}
-	claims, unasked := r.claims(ctx, v)
-	now = Present{Claims: claims, Databases: databases, Emptied: emptied, LetGo: r.system.Annotations,
-		Restored: r.Restores(), Wants: func(Subject) bool { return true }}
+	now, unasked := r.AllWanted(ctx, v)
+	now.Databases = databases
+	now.Emptied = emptied
+	now.Restored = r.Restores(emptied)
 	doubtful := map[string]bool{}
 	for _, l := range findInBothViews(records, now) {
 		if !l.IsDatabase() && l.Kind != Dead {
@@ -114,6 +115,13 @@ func (r Reading) Present(
 	now.Wants = wishes.Wants
 	now.Paused = wishes.Paused
 	return now, cmp.Or(unlisted, unasked, unread)
+}
+
+// AllWanted returns the present of the claims, as if each were wanted. With an error, a dead volume may count as alive.
+func (r Reading) AllWanted(ctx context.Context, v *session.Survey) (Present, error) {
+	claims, err := r.claims(ctx, v)
+	return Present{Claims: claims, LetGo: r.system.Annotations, Restored: r.Restores(nil),
+		Wants: func(Subject) bool { return true }}, err
 }
 
 func databasesOf(v *session.Survey) (exist map[string]bool, err error) {

@@ -26,11 +26,6 @@ func (d Claim) Command() advice.Command {
 	return command([]string{"--namespace", d.Volume.Namespace}, d.Backup.ID, d.State, "")
 }
 
-// ReplaceCommand gives this data to a claim that exists, in place of what it has.
-func (d Claim) ReplaceCommand() advice.Command {
-	return command([]string{"--namespace", d.Volume.Namespace, "--claim", d.Volume.Claim}, d.Backup.ID, d.State, "")
-}
-
 // Origin names the backup in a sentence.
 func (d Claim) Origin() string {
 	if d.State == Copied {
@@ -124,7 +119,7 @@ func (c Catalog) Claim(r Request, of store.PointVolume) Claim {
 // history lists what the backups know of a claim, the newest first. It leaves out those that a restore has abandoned.
 // undo is the newest usable data that it left out only because a restore took it.
 func (c Catalog) history(r Request, of store.PointVolume) (history []Claim, undo *Claim) {
-	all := c.backups()
+	all := c.current(r, loss.Subject{Namespace: of.Namespace, Name: of.Claim})
 	next := "" // the backups up to this one are skipped
 	if r.named() {
 		next = r.Point
@@ -150,6 +145,14 @@ func (c Catalog) history(r Request, of store.PointVolume) (history []Claim, undo
 		}
 	}
 	return history, undo
+}
+
+// current returns the backups without those that Request.After skips for a subject.
+func (c Catalog) current(r Request, s loss.Subject) []Backup {
+	records := c.Records()
+	return slices.DeleteFunc(c.backups(), func(b Backup) bool {
+		return !r.named() && !b.undo() && r.After.Abandoned(s, b.Point, records)
+	})
 }
 
 // gaveVolume says that a claim's volume may come from the restore of a point: its PersistentVolume is the same as

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/store"
@@ -107,7 +108,10 @@ func (c Catalog) Database(r Request, name string) (Backup, error) {
 	has := func(b Backup, place State) bool {
 		return b.Database(name).Name != "" && b.hasDatabase(place, b.Database(name))
 	}
-	b, _ := c.find(r, func(b Backup) bool { return b.in(place) && b.Database(name).Name != "" })
+	records := c.Records()
+	b, _ := c.find(r, func(b Backup) bool {
+		return b.in(place) && b.Database(name).Name != "" && !r.After.Abandoned(loss.Subject{Name: name}, b.Point, records)
+	})
 	if has(b, place) {
 		return b, nil
 	}

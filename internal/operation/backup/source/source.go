@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/moment"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
@@ -38,6 +39,10 @@ type Request struct {
 	Replica bool
 	Rebuild string // the copies are those in this folder of a lost estate
 	Partial bool   // the user does without what is missing
+
+	// After makes the choice skip the backups that these restores have gone back over. It is for lost data, if the user
+	// names no backup.
+	After loss.Restores
 }
 
 func (r Request) named() bool { return r.Point != "" && r.Point != moment.Latest }

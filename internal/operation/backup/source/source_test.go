@@ -173,9 +173,9 @@ func TestClaimsThatAreReplacedGetOnePointAndNoGuess(t *testing.T) {
 	next.Volume = "pvc-second"
 	c := catalogOf(recordOf(1, volume), recordOf(2, next))
 	c.Copies = []store.PointCopy{copyOf(recordOf(1, volume), "")}
-	for r, want := range map[Request]string{{}: "--point day1 for its earlier volume", {Point: "latest"}: "day2<nil>",
+	for r, want := range map[*Request]string{{}: "--point day1 for its earlier volume", {Point: "latest"}: "day2<nil>",
 		{Replica: true}: "day1<nil>", {Point: "day"}: "did you mean day2 or day1?"} {
-		if b, err := c.Claims(r, []store.PointVolume{next}); !strings.Contains(fmt.Sprint(b.ID, err), want) {
+		if b, err := c.Claims(*r, []store.PointVolume{next}); !strings.Contains(fmt.Sprint(b.ID, err), want) {
 			t.Errorf("%+v gives %q: %v", r, b.ID, err)
 		}
 	}

@@ -21,6 +21,8 @@ type keeper struct {
 	expiry.Rule
 	api   *kube.Client
 	useOf func(ctx context.Context, handle string) (scaleway.VolumeUse, error)
+
+	needsUnknown bool // a volume may be needed although the rule does not say so
 }
 
 // change is one patch of a volume.
@@ -31,26 +33,52 @@ type change struct {
 	deletes bool
 }
 
-// planMarks marks the new volumes, and dates those that no server has. It goes on after one that cannot be read.
+// planMarks marks the new volumes, dates those that no server has, and records which are needed. It goes on after one
+// that cannot be read.
 func (k keeper) planMarks(ctx context.Context, volumes []core.PersistentVolume) (all []change, unread error) {
 	for _, w := range reclaim.WaitingIn(volumes) {
-		var use scaleway.VolumeUse
-		if w.Since().IsZero() && !w.KeptForever() {
-			var err error
-			use, err = k.useOf(ctx, w.Spec.CSI.VolumeHandle)
-			unread = cmp.Or(unread, err)
-		}
-
-		since := slices.MaxFunc([]time.Time{k.Now, use.Detached}, time.Time.Compare) // the clocks may differ
-		date := func(ctx context.Context, api *kube.Client) error { return w.Date(ctx, api, since, k.Settings) }
-		switch {
-		case use.Idle:
-			all = append(all, change{Waiting: w, apply: date})
-		case !reclaim.IsMarked(&w.PersistentVolume):
-			all = append(all, change{Waiting: w, apply: w.Mark})
+		c, err := k.planMark(ctx, w)
+		unread = cmp.Or(unread, err)
+		if c.apply != nil {
+			all = append(all, c)
 		}
 	}
 	return all, unread
+}
+
+// planMark returns a change without a function if the volume has the right marks.
+func (k keeper) planMark(ctx context.Context, w reclaim.Waiting) (c change, unread error) {
+	needed := k.Needed[w.Name]
+	undated := w.Since().IsZero()
+	needEnds := w.Need() == reclaim.Needed && !needed && !k.needsUnknown
+
+	var use scaleway.VolumeUse
+	if (undated || needEnds) && !w.KeptForever() {
+		use, unread = k.useOf(ctx, w.Spec.CSI.VolumeHandle)
+	}
+	since := slices.MaxFunc([]time.Time{k.Now, use.Detached}, time.Time.Compare) // the clocks may differ
+
+	c.Waiting = w
+	switch {
+	case use.Idle && undated && needed:
+		c.apply = func(ctx context.Context, api *kube.Client) error { return w.DateAsNeeded(ctx, api, since, k.Settings) }
+	case use.Idle && undated:
+		c.apply = func(ctx context.Context, api *kube.Client) error { return w.Date(ctx, api, since, k.Settings) }
+	case use.Idle && use.Detached.After(w.Since()): // a new date would hide that
+		c = usedAgain(w)
+	case use.Idle:
+		c.why = "is no longer needed, so the period of addons.storage.keepDeleted starts now"
+		c.apply = func(ctx context.Context, api *kube.Client) error { return w.EndNeed(ctx, api, since) }
+	case needed && w.Need() != reclaim.Needed && !w.KeptForever():
+		c.apply = w.BeginNeed
+	case !reclaim.IsMarked(&w.PersistentVolume):
+		c.apply = w.Mark
+	}
+	return c, unread
+}
+
+func usedAgain(w reclaim.Waiting) change {
+	return change{Waiting: w, why: "stays until you delete it, because it was used again", apply: w.KeepForever}
 }
 
 // planExpiry discards the dated volumes that are due. It keeps one that was used again, as after a restore of etcd by
@@ -67,7 +95,7 @@ func (k keeper) planExpiry(ctx context.Context, volumes []core.PersistentVolume)
 		unread = cmp.Or(unread, err)
 		switch {
 		case use.Detached.After(w.Since()), w.HasOtherName(volumes):
-			all = append(all, change{w, "stays until you delete it, because it was used again", w.KeepForever, false})
+			all = append(all, usedAgain(w))
 		case use.Idle:
 			all = append(all, change{w, "is deleted, because " + string(due[w.Name]), w.Discard, true})
 		}

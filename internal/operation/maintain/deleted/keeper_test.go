@@ -53,9 +53,11 @@ func newWorld(volumes ...core.PersistentVolume) *world {
 	return w
 }
 
+func (w *world) useOf(context.Context, string) (scaleway.VolumeUse, error) { return w.use, w.unread }
+
 // deleted names the volumes that a round would delete.
 func (w *world) deleted(t *testing.T) (names []string) {
-	k := keeper{Rule: w.Rule, useOf: func(context.Context, string) (scaleway.VolumeUse, error) { return w.use, w.unread }}
+	k := keeper{Rule: w.Rule, useOf: w.useOf}
 	changes, err := k.planExpiry(t.Context(), w.volumes)
 	if !errors.Is(err, w.unread) {
 		t.Errorf("the error is %v", err)
@@ -82,6 +84,7 @@ func TestOnlyAnUnwantedVolumeExpires(t *testing.T) {
 		"of a later claim":      func(w *world) { w.volumes[0].Spec.ClaimRef.UID = "other" },
 		"bound":                 func(w *world) { w.volumes[0].Status.Phase = core.VolumeBound },
 		"reported as lost":      func(w *world) { w.Needed[provisioned+"old"] = true },
+		"needed until now":      func(w *world) { w.volumes[0].Annotations["bastide/kept-since"] += ",needed" },
 		"attached":              func(w *world) { w.use.Idle = false },
 		"used after its mark":   func(w *world) { w.use.Detached = now.Add(-day) },
 		"under a longer period": func(w *world) { w.Period = 9 * day },
@@ -109,7 +112,7 @@ func TestShortLivedVolumesDisplaceNoOthers(t *testing.T) {
 	w.Needed[provisioned+"wanted"] = true
 	var want []string
 	for n := range 200 {
-		w.volumes = append(w.volumes, dated(fmt.Sprint(n), time.Duration(n+1)*time.Minute, 0))
+		w.volumes = append(w.volumes, dated(fmt.Sprint(n), time.Duration(n+1)*time.Minute, 6*time.Hour))
 		want = append(want, fmt.Sprint(n))
 	}
 
@@ -134,6 +137,57 @@ func TestATenantsVolumesFitItsQuota(t *testing.T) {
 		w.Settings = old.Or(reclaim.Settings{Tenants: applied})
 		if have := w.deleted(t); have != nil {
 			t.Errorf("an old checkout deletes %v under the quotas %v", have, applied)
+		}
+	}
+}
+
+func TestTheLimitLeavesTimeToReact(t *testing.T) {
+	batch := func(prefix string, count int, lived, waited time.Duration) (all []core.PersistentVolume) {
+		for n := range count {
+			all = append(all, dated(fmt.Sprint(prefix, n), lived+time.Duration(n)*time.Second, waited))
+		}
+		return all
+	}
+	onceNeeded := dated("once", 0, day)
+	onceNeeded.Annotations["bastide/kept-since"] += ",was-needed"
+
+	for name, c := range map[string]struct {
+		volumes []core.PersistentVolume
+		want    string
+	}{
+		"twelve, within six hours":   {batch("a", 12, time.Hour, 359*time.Minute), "[]"},
+		"twelve, after six hours":    {batch("a", 12, time.Hour, 6*time.Hour), "[a0 a1]"},
+		"displaced by new ones":      {append(batch("a", 10, time.Hour, time.Hour), dated("old", 0, day)), "[]"},
+		"displaced six hours ago":    {append(batch("a", 10, time.Hour, 6*time.Hour), dated("old", 0, day)), "[old]"},
+		"a claim has missed it":      {append(batch("a", 10, time.Hour, day), onceNeeded), "[]"},
+		"more than the quota allows": {batch("a", 52, time.Hour, 0), "[a0 a1]"},
+	} {
+		if have := fmt.Sprint(newWorld(c.volumes...).deleted(t)); have != c.want {
+			t.Errorf("%s: deleted %s, want %s", name, have, c.want)
+		}
+	}
+}
+
+func TestThePeriodStartsWhenTheNeedIsKnownToBeOver(t *testing.T) {
+	for name, c := range map[string]struct {
+		needed, unknown bool
+		detached        time.Time
+		want            string
+	}{
+		"over":       {want: "no longer needed"},
+		"needed":     {needed: true},
+		"not known":  {unknown: true},
+		"used again": {detached: now.Add(-day), want: "used again"},
+	} {
+		w := newWorld(dated("old", 30*day, 8*day))
+		w.volumes[0].Annotations["bastide/kept-since"] += ",needed"
+		w.Needed[provisioned+"old"] = c.needed
+		w.use.Detached = c.detached
+
+		k := keeper{Rule: w.Rule, needsUnknown: c.unknown, useOf: w.useOf}
+		have, err := k.planMark(t.Context(), reclaim.WaitingIn(w.volumes)[0])
+		if err != nil || (have.apply == nil) != (c.want == "") || !strings.Contains(have.why, c.want) {
+			t.Errorf("%s: the change is %q (%v), want %q", name, have.why, err, c.want)
 		}
 	}
 }

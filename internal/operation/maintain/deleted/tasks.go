@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/addons/expiry"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
@@ -83,7 +82,7 @@ func applyUnderLock(ctx context.Context, r *round.Round, what string, do func(co
 // withKeeper runs a task if volumes wait, and both the file and the cluster have keepDeleted. It keeps what either
 // keeps, because the file may be an old checkout.
 func withKeeper(ctx context.Context, r *round.Round, task func(keeper) error) error {
-	rule := expiry.RuleOf(r.Estate)
+	rule := r.Status.Expiry
 	if rule.Period == 0 || len(reclaim.WaitingIn(r.Status.Volumes())) == 0 {
 		return nil
 	}
@@ -101,15 +100,8 @@ func withKeeper(ctx context.Context, r *round.Round, task func(keeper) error) er
 	}
 
 	rule.Settings = rule.Or(applied)
-
-	for _, volume := range r.Status.Volumes() {
-		rule.Uncounted[volume.Name] = true
-	}
-	for _, listed := range r.Status.Waiting {
-		rule.Uncounted[listed.Volume] = false
-		rule.Needed[listed.Volume] = listed.Needed
-	}
-	return task(keeper{rule, api, scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.UseOf})
+	return task(keeper{Rule: rule, api: api, needsUnknown: reasonToWait(r) != "",
+		useOf: scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.UseOf})
 }
 
 // describe counts the volumes that some changes keep and delete, and names the claims of a few.

@@ -16,6 +16,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
@@ -167,6 +168,13 @@ func (b *bench) look() (*Survey, error) {
 	for _, of := range b.Content.Claims() {
 		b.Data[of.Claim] = source.Catalog{Copies: []store.PointCopy{copied}}.Claim(source.Request{}, of)
 	}
+
+	volumes, _, err := reclaim.List(b.alive, b.api)
+	succeed(b.t, err)
+	b.Locator.Kept = slices.DeleteFunc(volumes, func(v core.PersistentVolume) bool {
+		return reclaim.StateOf(&v) != reclaim.Retained || v.Spec.ClaimRef == nil || v.Spec.ClaimRef.Namespace != b.name
+	})
+
 	b.API = must(kube.New(b.address, b, time.Hour))(b.t)
 	return b.Look(b.alive)
 }

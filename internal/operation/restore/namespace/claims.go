@@ -58,7 +58,6 @@ type claim struct {
 	damaged  bool               // the point should have had it
 
 	sameName bool // its new PersistentVolume gets the name of the old one, which its manifest has
-	spared   bool // its retained volume stays unused
 	begun    bool // an earlier run has created the claim, and may not have seen it bound
 }
 

@@ -28,7 +28,7 @@ type Content struct {
 	backups    []string                // requests for a backup that are left out
 	unreadable []string
 	order      order
-	named      []string // PersistentVolumes that the user has chosen
+	named      []string // PersistentVolumes that take the place of those in the snapshot
 }
 
 // Read returns nil if the snapshot lacks the namespace, or was taken while that was being deleted.

@@ -1,41 +1,54 @@
 package namespace
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"strings"
 
 	"bastide/internal/kube"
-	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 )
 
-// offer is data of a point that a claim does not get from this restore, because it replaces nothing.
+// offer is data that a claim does not get from this restore, because it replaces nothing.
 type offer struct {
-	source.Claim
-	anew bool // the claim was created anew since, so it may be empty
+	source.Candidate
+	claim string
+	anew  bool // the claim was created anew since, so it may be empty
 }
 
-// findOffers looks at the claims that exist, and at those whose point may have saved an empty successor.
-func (s *Survey) findOffers(ctx context.Context) error {
+// findOffers looks at the claims that exist, and at those that may get an empty successor of their lost volume.
+func (s *Survey) findOffers() {
 	for _, o := range s.Content.objects {
-		d := s.Data[o.GetName()]
-		switch exists := slices.Contains(s.existing, o); {
-		case !isClaim(o), slices.Contains(s.Content.named, volumeOf(o)):
-		case d.Earlier != nil && !s.FromPoint && (exists || d.State.Usable() || d.State == source.Absent):
-			s.offers = append(s.offers, offer{*d.Earlier, loss.Succeeds(d.Volume.Volume, d.Earlier.Volume.Volume)})
-		case exists && d.State.Usable():
-			have, err := s.API.Find(ctx, o)
-			if err != nil {
-				return unread(nameOf(o), err)
-			}
-			s.offers = append(s.offers, offer{d, have == nil || loss.Succeeds(volumeOf(have), d.Volume.Volume)})
+		if !isClaim(o) || slices.Contains(s.Content.named, volumeOf(o)) {
+			continue
+		}
+		if found := s.offerFor(o); found.Found() {
+			s.offers = append(s.offers, found)
 		}
 	}
-	return s.refuseGuess()
+}
+
+func (s *Survey) offerFor(claim *kube.Object) (none offer) {
+	d := s.Data[claim.GetName()]
+	exists := slices.Contains(s.existing, claim)
+	newest := s.Locator.Newest(s.subject(claim))
+	inPoint := func(d source.Claim) source.Candidate {
+		return source.Candidate{Backup: source.Cure{Point: d.Backup.ID, State: d.State}}
+	}
+
+	lacksData := newest.Found() && !s.Locator.Now.Claims[s.subject(claim)].Dead
+	hasEarlier := d.Earlier != nil && newest.Found() && newest.Volume == "" && newest.Backup.Point < d.Backup.ID
+	switch {
+	case !s.FromPoint && ((exists && newest.Found()) || hasEarlier):
+		return offer{newest, claim.GetName(), lacksData}
+	case exists && d.State.Usable():
+		return offer{inPoint(d), claim.GetName(), lacksData}
+	case d.Earlier != nil && !s.FromPoint && newest.Volume == "" && (exists || d.State == source.Absent):
+		return offer{inPoint(*d.Earlier), claim.GetName(), !exists}
+	}
+	return none
 }
 
 // refuseGuess lets the user choose between two volumes of a claim, because a restore of either ends the alert, and so
@@ -53,28 +66,47 @@ func (s *Survey) refuseGuess() error {
 
 func volumeOf(claim *kube.Object) string { return text(claim, "spec", "volumeName") }
 
-// describeOffers gives one command for the claims of each point.
+// describeOffers gives one command for the claims of each point, and one for those with retained volumes.
 func (s *Survey) describeOffers(anew bool) (lines []string) {
-	byPoint := map[string][]source.Claim{}
+	byPoint := map[string][]offer{}
 	for _, o := range s.offers {
-		if o.anew == anew {
-			byPoint[o.Backup.ID] = append(byPoint[o.Backup.ID], o.Claim)
+		switch {
+		case o.anew != anew:
+		case o.Volume != "":
+			byPoint[""] = append(byPoint[""], o)
+		default:
+			byPoint[o.Backup.Point] = append(byPoint[o.Backup.Point], o)
 		}
+	}
+
+	what := "these claims keep their present volumes: "
+	if anew {
+		what = "these claims were created anew, and lack the data of their earlier volumes: "
 	}
 	for _, point := range slices.Sorted(maps.Keys(byPoint)) {
-		first := byPoint[point][0]
-		command := first.ReplaceCommand()
-		names := []string{first.Volume.Claim}
-		for _, d := range byPoint[point][1:] {
-			command = command.With("--claim", d.Volume.Claim)
-			names = append(names, d.Volume.Claim)
-		}
-		what := "these claims keep their present volumes: "
-		if anew {
-			what = "these claims were created anew, and lack the data of their earlier volumes: "
-		}
-		lines = append(lines, advice.Sayf("%s; `%s` gives them that of %s, and you need not stop a workload or Argo CD",
-			what+strings.Join(names, ", "), command, first.Origin()).Text)
+		lines = append(lines, what+s.describeCommand(byPoint[point]))
 	}
 	return lines
+}
+
+// describeCommand names some claims with the same source, and the command that restores them.
+func (s *Survey) describeCommand(offers []offer) string {
+	var names []string
+	flags := []string{"--namespace", s.name()}
+	for _, o := range offers {
+		names = append(names, o.claim)
+		flags = append(flags, "--claim", o.claim)
+		if o.Volume != "" {
+			flags = append(flags, "--volume", o.Volume)
+		}
+	}
+
+	command := advice.Bastide("restore", advice.Env).With(flags...)
+	data := "their retained volumes"
+	if first := offers[0]; first.Volume == "" {
+		command = first.Backup.Command(flags)
+		data = "that of " + first.Origin()
+	}
+	return advice.Sayf("%s; `%s` gives them %s, and you need not stop a workload or Argo CD",
+		strings.Join(names, ", "), command, data).Text
 }

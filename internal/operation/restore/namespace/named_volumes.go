@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/kube"
+	"bastide/internal/operation/backup/loss"
+	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 )
@@ -40,7 +42,8 @@ func claimFor(name string, v *core.PersistentVolume) *core.PersistentVolumeClaim
 // UseVolumes gives some PersistentVolumes of the cluster to the claims that they had, whatever the snapshot says. If
 // claims are named, it refuses the volume of any other.
 func (c *Content) UseVolumes(ctx context.Context, api *kube.Client, volumes, claims []string) error {
-	c.named = volumes
+	c.named = slices.DeleteFunc(c.named, func(name string) bool { return slices.Contains(volumes, name) })
+	c.named = append(c.named, volumes...)
 	for _, name := range volumes {
 		live, err := api.Find(ctx, reference("v1", "PersistentVolume", "", name))
 		if err != nil {
@@ -63,6 +66,35 @@ func (c *Content) UseVolumes(ctx context.Context, api *kube.Client, volumes, cla
 
 	slices.SortStableFunc(c.objects, c.order.compare)
 	return nil
+}
+
+// UseNewest gives each missing claim the kept volume with its newest data, if the snapshot names another.
+func (c *Content) UseNewest(ctx context.Context, api *kube.Client, l *source.Locator) error {
+	wishes := loss.Wishes{Workloads: slices.DeleteFunc(slices.Clone(c.objects), isClaim)}
+
+	var volumes []string
+	for _, stored := range c.Claims() {
+		claim := loss.Subject{Namespace: stored.Namespace, Name: stored.Claim}
+		newest := l.Kept.Find(claim, l.Newest(claim).Volume)
+		_, exists := l.Now.Claims[claim]
+		if newest == nil || exists || newest.Name == stored.Volume || slices.Contains(c.named, stored.Volume) {
+			continue
+		}
+
+		// If no workload wanted the claim, status has never reported that its earlier volume was lost.
+		own := l.Kept.Find(claim, stored.Volume)
+		wanted := wishes.Wants(claim) || wishes.Paused(claim)
+		unmissed := own != nil && newest.CreationTimestamp.Before(&own.CreationTimestamp) && !wanted
+		needsSwap := newest.DeletionTimestamp != nil
+		if !unmissed && !needsSwap {
+			volumes = append(volumes, newest.Name)
+		}
+	}
+	return c.UseVolumes(ctx, api, volumes, nil)
+}
+
+func (c *Content) hasClaim(name string) bool {
+	return slices.ContainsFunc(c.objects, func(o *kube.Object) bool { return isClaim(o) && o.GetName() == name })
 }
 
 // useVolume leaves the claim out if only a swap can give it the volume.

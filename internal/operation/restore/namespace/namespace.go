@@ -82,12 +82,14 @@ type Restore struct {
 	Content *Content
 	Estate  string
 	Data    map[string]source.Claim // by the name of the claim
+	Locator source.Locator
 	Volumes Volumes
 	// Lost says whether the volume ZONE/ID is deleted at Scaleway, or in a lost zone; optional.
 	Lost    func(ctx context.Context, handle string) (bool, error)
 	Tenant  Tenant // nil if the file does not list the namespace as one
 	Partial bool   // go on although some objects or volumes cannot come back
 
+	Newest    bool // no run of this restore has named the data
 	Named     bool // the user has chosen the data
 	FromPoint bool // the user has named the point, so its data counts more than a retained volume
 }
@@ -159,7 +161,8 @@ func (r Restore) Look(ctx context.Context) (*Survey, error) {
 			return nil, err
 		}
 	}
-	return s, s.findOffers(ctx)
+	s.findOffers()
+	return s, s.refuseGuess()
 }
 
 // listFor chooses the list of the survey to which an object belongs.

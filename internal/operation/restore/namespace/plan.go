@@ -103,7 +103,7 @@ func (s *Survey) notes() []string {
 	notes = append(notes, s.describePinned()...)
 	notes = append(notes, s.describeOffers(false)...)
 	note("these exist and stay as they are", only(func(o *kube.Object) bool {
-		offered := slices.ContainsFunc(s.offers, func(d offer) bool { return isClaim(o) && d.Volume.Claim == o.GetName() })
+		offered := slices.ContainsFunc(s.offers, func(d offer) bool { return isClaim(o) && d.claim == o.GetName() })
 		return !offered && !isDefaultAccount(o) && !managedBy(o, kube.Manager)
 	}))
 	note("left out, because they are still being deleted", s.leaving)
@@ -130,16 +130,11 @@ func mayBeRepeated(o *kube.Object) bool {
 // otherData says where claims have data that the user may want more than what they get.
 func (s *Survey) otherData() (lines []string) {
 	for _, c := range s.claims {
-		if c.spared {
-			back := advice.Bastide("restore", advice.Env, "--namespace", s.name(), "--claim", c.GetName(),
-				"--volume", c.old.Name)
-			lines = append(lines, advice.Sayf("the retained volume of %s has newer data than the point, and stays unused; "+
-				"`%s` gives it to the claim", c.GetName(), back).Text)
-		} else if c.retained && s.FromPoint {
+		if c.retained && s.FromPoint {
 			lines = append(lines, c.GetName()+" gets its retained volume, because the point has no data of it")
 		}
 	}
-	return append(lines, s.describeOffers(true)...)
+	return slices.Concat(s.Skipped().Lines(), lines, s.describeOffers(true))
 }
 
 // lackedLabels matter because the labels of a namespace choose the policies for its pods.

@@ -39,11 +39,8 @@ func (s *Survey) considerRetained(ctx context.Context, c *claim, v *core.Persist
 		}
 	}
 
-	waits := waitsFor(v, c.Object)
-	needsSwap := v.DeletionTimestamp != nil && reclaim.Recoverable(v) && !reclaim.Retains(v)
-	leftOnPurpose := v.Annotations[replacedAnnotation] != ""
-	c.spared = needsSwap || (waits && s.FromPoint && inPoint)
-	c.retained = waits && !c.spared && !leftOnPurpose
+	leftOnPurpose := v.Annotations[replacedAnnotation] != "" || (s.FromPoint && inPoint)
+	c.retained = waitsFor(v, c.Object) && !leftOnPurpose
 	return nil
 }
 

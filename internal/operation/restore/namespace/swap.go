@@ -32,6 +32,8 @@ const (
 type swapNote struct {
 	Claim  *core.PersistentVolumeClaim        `json:"claim"`
 	Policy core.PersistentVolumeReclaimPolicy `json:"policy"` // that the volume gets in the end
+
+	Returns bool `json:"returns,omitempty"` // see exchange.returns
 }
 
 func noteOf(v *core.PersistentVolume) (n swapNote) {
@@ -60,6 +62,7 @@ type Wish struct {
 	Data    source.Claim // from a point
 	Objects *Content     // of that point; nil if they cannot be read
 	Volume  string       // or else in this PersistentVolume
+	Orphan  Orphan       // or in this volume
 }
 
 // Storage is the claims of a namespace, with their volumes and their users.
@@ -258,7 +261,8 @@ func (w Swap) dropDeletedOwners(ctx context.Context, x *exchange) {
 func (s *SwapSurvey) exchangeOf(wish Wish) *exchange {
 	x := &exchange{Wish: wish, target: s.have.nameInUse(wish.Volume)}
 	if x.target == "" {
-		x.target = "pvc-" + uuid.NewSHA1(uuid.Nil, []byte(s.Run+"/"+x.Claim+"/"+x.Data.Volume.SnapshotID)).String()
+		data := cmp.Or(x.Orphan.ID, x.Data.Volume.SnapshotID)
+		x.target = "pvc-" + uuid.NewSHA1(uuid.Nil, []byte(s.Run+"/"+x.Claim+"/"+data)).String()
 	}
 	for i, v := range s.have.volumes {
 		if s.have.ClaimOf(v.Name) == x.Claim && v.Name != x.target && noteOf(&v).Claim != nil {
@@ -286,7 +290,7 @@ func (s *SwapSurvey) exchangeOf(wish Wish) *exchange {
 // describeClaim says what the new claim and its volume look like. What the cluster has now counts before the point.
 func (s *SwapSurvey) describeClaim(x *exchange, target, present *core.PersistentVolume) {
 	savedClaim, savedVolume := x.Objects.claimAndVolume(x.Data.Volume.Claim)
-	x.like = cmp.Or(target, s.have.volume(x.Volume), savedVolume, s.have.VolumeOf(x.Data.Volume.Claim))
+	x.like = cmp.Or(s.existingVolume(x), savedVolume, s.have.VolumeOf(x.Data.Volume.Claim))
 	if x.like == nil {
 		return
 	}
@@ -300,9 +304,11 @@ func (s *SwapSurvey) describeClaim(x *exchange, target, present *core.Persistent
 	}
 	rescued := x.like.Annotations[replacedAnnotation] == "" && (x.old != nil || present == nil)
 	waitsAgain := reclaim.IsWaiting(x.like) && reclaim.PolicyInUse(x.like) != retain
-	if x.Volume != "" && (x.Beside || rescued) && !waitsAgain { // its only copy may be deleted again
+	onlyCopy := x.Orphan.ID != "" || (x.Volume != "" && (x.Beside || rescued) && !waitsAgain)
+	if onlyCopy { // it may be deleted again
 		x.note.Policy = cmp.Or(noteOf(target).Policy, core.PersistentVolumeReclaimRetain)
 	}
+	x.note.Returns = noteOf(target).Returns || (noteOf(target).Claim == nil && x.returns(present))
 	_, template := s.have.templateOf(x.Claim)
 	x.size = max(template.Resources.Requests.Storage().Value(), x.note.Claim.Spec.Resources.Requests.Storage().Value())
 }

@@ -106,7 +106,7 @@ func (s *SwapSurvey) reserve(ctx context.Context, x *exchange) error {
 	switch {
 	case s.have.volume(x.target) != nil:
 		err = s.editVolume(ctx, x.target, reserve)
-	case x.needsSubstitute():
+	case s.existingVolume(x) != nil: // it is an orphan, or its PersistentVolume is deleted
 		v := copyOfVolume(*x.like, x.target)
 		reserve(&v)
 		err = s.API.Post(ctx, volumesURI+"?fieldManager="+manager, v)

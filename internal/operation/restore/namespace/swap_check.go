@@ -1,7 +1,6 @@
 package namespace
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -35,7 +34,7 @@ func (s *SwapSurvey) Check(ctx context.Context) error {
 			return err
 		case why != "":
 			obstacles = append(obstacles, why)
-		case s.have.volume(x.target) == nil && !x.needsSubstitute():
+		case s.existingVolume(x) == nil:
 			volumes = append(volumes, s.newVolume(x))
 		}
 	}
@@ -52,7 +51,7 @@ func (s *SwapSurvey) Check(ctx context.Context) error {
 }
 
 func (s *SwapSurvey) volumeObstacle(ctx context.Context, x *exchange) (string, error) {
-	target := cmp.Or(s.have.volume(x.target), s.have.volume(x.Volume))
+	target := s.existingVolume(x)
 	switch {
 	case target == nil && x.Volume != "":
 		return "there is no PersistentVolume " + x.Volume, nil
@@ -164,7 +163,7 @@ func (s *SwapSurvey) zoneOf(claim string) string {
 		if x.Claim != claim {
 			continue
 		}
-		if volume = cmp.Or(s.have.volume(x.target), s.have.volume(x.Volume)); volume == nil {
+		if volume = s.existingVolume(x); volume == nil {
 			return x.Data.Volume.Zone
 		}
 	}

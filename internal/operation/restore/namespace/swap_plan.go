@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	core "k8s.io/api/core/v1"
+
 	"bastide/internal/kube/reclaim"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -59,6 +62,9 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 }
 
 func (s *SwapSurvey) describeVolume(x *exchange) string {
+	if x.Orphan.ID != "" {
+		return "a new PersistentVolume for the volume " + x.Orphan.ID
+	}
 	if x.Volume != "" || x.like == nil {
 		return "reserves the PersistentVolume " + x.target
 	}
@@ -79,6 +85,22 @@ func (s *SwapSurvey) ReplacesData() bool {
 
 // keepsVolume reports whether a deleted claim is only created again, with the volume that it has.
 func (x *exchange) keepsVolume() bool { return x.old != nil && x.old.Spec.VolumeName == x.target }
+
+// returns reports whether a claim only gets back the volume that it has lost. That undoes no earlier restore.
+func (x *exchange) returns(present *core.PersistentVolume) bool {
+	restoredSince := present != nil && present.Name != x.Volume && !loss.Succeeds(present.Name, x.Volume)
+	return x.Volume != "" && x.like.Annotations[replacedAnnotation] == "" && !restoredSince
+}
+
+// RolledBack names the claims whose data comes from this restore, and no longer from an earlier one.
+func (s *SwapSurvey) RolledBack() (claims []string) {
+	for _, x := range s.exchanges {
+		if !x.Beside && !x.note.Returns {
+			claims = append(claims, x.Claim)
+		}
+	}
+	return claims
+}
 
 // otherDeletedClaims returns the deleted claims outside the swap that go when it stops their pods.
 func (s *SwapSurvey) otherDeletedClaims() []reclaim.Binding {

@@ -118,6 +118,9 @@ func (s space) limitsThePod() {
 	s.edit(s.volumeOfData(), "metadata: {finalizers: [example.org/provisioner]}") // that is no conflict
 	succeed(s.t, held.Date(s.alive, s.asPod(), time.Now(), reclaim.Settings{Period: time.Hour}))
 	s.await(s.volumeOfData(), `"phase":"Released"`)
+	succeed(s.t, s.waiting().BeginNeed(s.alive, s.asPod()))
+	succeed(s.t, s.waiting().EndNeed(s.alive, s.asPod(), time.Now()))
+	s.says(s.json(s.volumeOfData()), "Z,was-needed")
 	const deletion = `{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}`
 	succeed(s.t, s.tryAsPod(deletion))
 

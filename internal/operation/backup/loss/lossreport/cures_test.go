@@ -32,8 +32,8 @@ func dailyCopies(volumes string) (all []store.PointCopy) {
 	return all
 }
 
-func retainedSince(name string, created int) retainedVolumes {
-	return retainedVolumes{{ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(day(created))},
+func retainedSince(name string, created int) loss.KeptVolumes {
+	return loss.KeptVolumes{{ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(day(created))},
 		Spec: core.PersistentVolumeSpec{ClaimRef: &core.ObjectReference{Namespace: "shop", Name: "data", UID: "u"}}}}
 }
 
@@ -44,7 +44,7 @@ func TestAdviceLeadsToTheNewestGoodData(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		points                 string
-		retained               retainedVolumes
+		retained               loss.KeptVolumes
 		last, ofClaim          loss.LastRestore
 		successor, noNamespace bool
 		want                   string // the end of the command; empty if there is no problem
@@ -54,6 +54,7 @@ func TestAdviceLeadsToTheNewestGoodData(t *testing.T) {
 		"retained without a namespace":  {points: "a", retained: retainedSince("a", 0), noNamespace: true, want: "--namespace shop"},
 		"retained after a restore":      {points: "a", retained: retainedSince(restored, 2), want: "--volume " + restored},
 		"and without a namespace":       {points: "a", retained: retainedSince(restored, 2), noNamespace: true, want: "--volume " + restored},
+		"retained between two points":   {points: "a b", retained: retainedSince(restored, 1), successor: true, want: "--volume " + restored},
 		"retained without any point":    {retained: retainedSince("a", 0), want: "--volume a"},
 		"retained by bastide":           {points: "b", retained: byBastide, successor: true, want: "--volume a"},
 		"an archive is no loss":         {retained: retainedSince("a", 0), successor: true},
@@ -67,15 +68,16 @@ func TestAdviceLeadsToTheNewestGoodData(t *testing.T) {
 		"the restore was undone":        {points: "a undo:a undo:a", last: loss.LastRestore{Point: idOf(2), At: day(3)}, want: fromDay(2)},
 	} {
 		restores := loss.Restores{Cluster: c.last, Notes: map[string]string{"shop.restored.bastide/data": c.ofClaim.String()}}
-		r := Report{retained: c.retained, deletedNamespaces: map[string]bool{"shop": c.noNamespace},
-			now: loss.Present{Restored: restores, Wants: func(loss.Subject) bool { return true }}}
-		r.backups.Copies = dailyCopies(c.points)
+		r := Report{deletedNamespaces: map[string]bool{"shop": c.noNamespace}}
+		r.Kept = c.retained
+		r.Now = loss.Present{Restored: restores, Wants: func(loss.Subject) bool { return true }}
+		r.Copies = dailyCopies(c.points)
 		var claims []core.PersistentVolumeClaim
 		if c.successor {
 			claims = []core.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data"}}}
-			r.now.Claims = map[loss.Subject]loss.Claim{{Namespace: "shop", Name: "data"}: {Volume: "b", VolumeID: "b", Since: day(2)}}
+			r.Now.Claims = map[loss.Subject]loss.Claim{{Namespace: "shop", Name: "data"}: {Volume: "b", VolumeID: "b", Since: day(2)}}
 		}
-		r.Losses = loss.Find(r.retained.addTo(restores.WithoutAbandoned(r.backups.Records()), claims), r.now)
+		r.Losses = loss.Find(r.Lineage(claims), r.Now)
 
 		have := ""
 		for _, p := range r.Problems() {

@@ -32,13 +32,13 @@ func (r *Report) Problems() (all []problem.Problem) {
 			p.Why = "it was created again, and began empty"
 		case loss.Dead:
 			p.Cause = problem.VolumeDeleted
-			p.Subject = VolumeSubject(r.now.Claims[l.Subject].Volume)
+			p.Subject = VolumeSubject(r.Now.Claims[l.Subject].Volume)
 			p.Why = "its volume is deleted, or in a lost zone"
 		}
-		leftOnPurpose := l.Original().Points[0].ID == r.now.Restored.Of(l.Subject).Point
+		leftOnPurpose := l.Original().Points[0].ID == r.Now.Restored.Of(l.Subject).Point
 		if r.unused[l.VolumeID()] && !leftOnPurpose {
 			p.Why += "; its volume " + l.VolumeID() + " is still at Scaleway without a PersistentVolume, and may have " +
-				"newer data than any point, so keep it until you have checked"
+				"newer data than any point, so keep it until you have checked; restore accepts its ID as --volume"
 		}
 		all = append(all, p)
 	}
@@ -56,8 +56,8 @@ func (r *Report) volume(name string) (none core.PersistentVolume) {
 }
 
 func (r *Report) inLostZone(l loss.Loss) bool {
-	csi := r.volume(r.now.Claims[l.Subject].Volume).Spec.CSI
-	return csi != nil && slices.ContainsFunc(r.backups.LostZones, func(zone string) bool {
+	csi := r.volume(r.Now.Claims[l.Subject].Volume).Spec.CSI
+	return csi != nil && slices.ContainsFunc(r.LostZones, func(zone string) bool {
 		return strings.HasPrefix(csi.VolumeHandle, zone+"/")
 	})
 }
@@ -68,7 +68,7 @@ func (r *Report) Replaced() (names []string) {
 		if !reclaim.StateOf(&v).Kept() || v.Spec.ClaimRef == nil {
 			continue
 		}
-		claim := r.now.Claims[loss.Subject{Namespace: v.Spec.ClaimRef.Namespace, Name: v.Spec.ClaimRef.Name}]
+		claim := r.Now.Claims[loss.Subject{Namespace: v.Spec.ClaimRef.Namespace, Name: v.Spec.ClaimRef.Name}]
 		if claim.Volume != v.Name && !loss.Succeeds(claim.Volume, v.Name) {
 			names = append(names, v.Name)
 		}

@@ -25,9 +25,9 @@ func TestOneCommandRestoresTheClaimsOfANamespace(t *testing.T) {
 		"--namespace shop --claim a --claim b": {a: {}},
 		"--namespace shop --claim b":           {a: {Volume: "a"}, b: {Volume: "b", Dead: true}},
 	} {
-		r := Report{backups: source.Catalog{Copies: []store.PointCopy{copied}},
-			now: loss.Present{Claims: claims, Wants: func(loss.Subject) bool { return true }}}
-		r.Losses = loss.Find(r.backups.Records(), r.now)
+		r := Report{Locator: source.Locator{Catalog: source.Catalog{Copies: []store.PointCopy{copied}},
+			Now: loss.Present{Claims: claims, Wants: func(loss.Subject) bool { return true }}}}
+		r.Losses = loss.Find(r.Records(), r.Now)
 		if len(r.Losses) == 0 {
 			t.Errorf("%s: nothing is lost", want)
 		}

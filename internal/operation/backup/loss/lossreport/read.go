@@ -31,16 +31,14 @@ type Facts struct {
 
 // Report is the lost data of an estate.
 type Report struct {
-	Losses    []loss.Loss
+	source.Locator
 	Restoring bool  // it leaves out losses for which an unfinished restore has the advice
 	Unread    error // why it may lack others, or their copies
 
-	backups    source.Catalog
-	now        loss.Present
+	protected  []loss.Loss
 	volumes    []core.PersistentVolume
 	noInstance bool
 
-	retained          retainedVolumes
 	unused            map[string]bool // IDs of the volumes at Scaleway that no PersistentVolume names
 	terminating       []terminatingClaim
 	deletedNamespaces map[string]bool // only those with retained volumes are asked for
@@ -52,12 +50,14 @@ const forReplica = 20 * time.Second
 // Make asks the replica only if something is lost that no local point has.
 func Make(ctx context.Context, s *session.Session, v *session.Survey, f Facts) Report {
 	_, instance := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
-	r := Report{backups: source.Catalog{Points: f.Points, Copies: f.Copies, LostZones: v.Estate.Scaleway.LostZones},
-		volumes: f.Cluster.Volumes, retained: findRetained(ctx, v, f.Cluster.Volumes), noInstance: !instance}
+	r := Report{volumes: f.Cluster.Volumes, noInstance: !instance}
+	r.Catalog = source.Catalog{Points: f.Points, Copies: f.Copies, LostZones: v.Estate.Scaleway.LostZones}
+	r.Kept = f.Cluster.Kept(ctx, v, "")
+	r.Now.Restored = f.Cluster.Restores(f.Emptied)
 	r.unused = unusedVolumes(v, f.Cluster.Volumes)
 	r.find(ctx, v, f)
 	if v.Estate.CopiesPoints() && f.Copies == nil && r.needsCopies() {
-		r.backups.Copies, r.backups.CopiesUnread = readCopies(ctx, s)
+		r.Copies, r.CopiesUnread = readCopies(ctx, s)
 		r.find(ctx, v, f)
 	}
 	found := len(r.Losses)
@@ -72,30 +72,31 @@ func Make(ctx context.Context, s *session.Session, v *session.Survey, f Facts) R
 }
 
 func (r *Report) find(ctx context.Context, v *session.Survey, f Facts) {
-	records := r.retained.addTo(f.Cluster.Restores().WithoutAbandoned(r.backups.Records()), f.Cluster.Claims)
+	records := r.Lineage(f.Cluster.Claims)
 	if len(records) == 0 && !v.Estate.TakesPoints() {
 		r.Unread = f.Cluster.Unread
 		return
 	}
 
 	now, err := f.Cluster.Present(ctx, v, f.Emptied, records)
-	r.now = now
+	r.Now = now
 	r.Losses = loss.Find(records, now)
-	r.Unread = cmp.Or(f.Unread, err, r.backups.CopiesUnread)
+	r.protected = loss.FindProtected(records, now)
+	r.Unread = cmp.Or(f.Unread, err, r.CopiesUnread)
 }
 
 func (r *Report) needsCopies() bool {
 	lacks := map[loss.Subject]bool{}
-	for s, c := range r.now.Claims {
+	for s, c := range r.Now.Claims {
 		lacks[s] = c.Dead
 	}
-	for name, exists := range r.now.Databases {
+	for name, exists := range r.Now.Databases {
 		lacks[loss.Subject{Name: name}] = !exists
 	}
 	for _, l := range r.Losses {
 		life := l.Original()
-		local := r.backups.Cure(l.Subject, life, r.now.Claims[l.Subject], r.now.Restored.Of(l.Subject))
-		lacks[l.Subject] = (local.Undo || local.Point != life.Points[0].ID) && !r.retained.has(l.Subject, life.Volume)
+		local := r.Cure(l.Subject, life, r.Now.Claims[l.Subject], r.Now.Restored.Of(l.Subject))
+		lacks[l.Subject] = (local.Undo || local.Point != life.Points[0].ID) && r.Kept.Find(l.Subject, life.Volume) == nil
 	}
 	return slices.Contains(slices.Collect(maps.Values(lacks)), true)
 }

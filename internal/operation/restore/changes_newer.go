@@ -1,0 +1,122 @@
+package restore
+
+import (
+	"context"
+	"maps"
+	"path"
+	"slices"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/kube/reclaim"
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/loss"
+	"bastide/internal/operation/backup/source"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
+	"bastide/internal/store"
+)
+
+// storedVolumes returns the PersistentVolumes of Block Storage in a snapshot, by their IDs at Scaleway.
+func (c cluster) storedVolumes(d *Data) (map[string]*core.PersistentVolume, error) {
+	keys, err := backup.KeysOf(c.Session)
+	if err != nil {
+		return nil, err
+	}
+
+	objects, err := typedObjects(d.file, keys, isVolumeOrClaim)
+	byID := map[string]*core.PersistentVolume{}
+	for _, o := range objects {
+		if v, is := o.(*core.PersistentVolume); is && reclaim.OfDriver(v) {
+			byID[path.Base(v.Spec.CSI.VolumeHandle)] = v
+		}
+	}
+	return byID, err
+}
+
+// skippedVolumes returns a row for each kept volume with writes that the restored cluster lacks. None of them expires
+// afterwards: it either loses its PersistentVolume, or pendingDeletions cancels its expiry.
+func (c cluster) skippedVolumes(ctx context.Context, v *operation.Survey, d *Data) (rows []Change, _ error) {
+	reading := loss.Read(ctx, v.Survey)
+	l := source.Locator{Kept: reading.Kept(ctx, v.Survey, "")}
+	if len(l.Kept) == 0 {
+		return nil, reading.Unread
+	}
+	stored, err := c.storedVolumes(d)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, kept := range l.Kept {
+		if !reclaim.OfDriver(&kept) {
+			continue
+		}
+
+		claim := loss.ClaimOf(kept)
+		id := path.Base(kept.Spec.CSI.VolumeHandle)
+		swapped := slices.ContainsFunc(d.point.Volumes, func(p store.PointVolume) bool { return p.VolumeID == id })
+		usedAgain := stored[id] != nil && stored[id].Status.Phase == core.VolumeBound && !swapped
+		newer := stored[id] == nil || l.Skipped(claim, d.Time, "").Find(claim, kept.Name) != nil
+		if usedAgain || !newer {
+			continue
+		}
+
+		note := advice.Sayf("it may contain newer data than the backup; after the restore, `%s` gives it to that claim",
+			advice.Bastide("restore", advice.Env, "--namespace", claim.Namespace, "--claim", claim.Name, "--volume", id))
+		rows = append(rows, unusedVolumeRow(kept.Name, note.Text))
+	}
+	return rows, nil
+}
+
+func unusedVolumeRow(name, note string) Change {
+	return Change{What: "volume " + name, Afterwards: "kept, unused", Note: note}
+}
+
+// UnclaimedVolume was in use after an etcd snapshot was taken, in which no claim has it.
+type UnclaimedVolume struct {
+	ID   string `json:"id"` // at Scaleway
+	Name string `json:"name"`
+	Zone string `json:"zone"`
+}
+
+// Advice says how to get its data back.
+func (u UnclaimedVolume) Advice() string {
+	return advice.Sayf("no claim in the snapshot has it, but it was used later, so it may contain newer data; "+
+		"in the restored cluster, `%s` gives it to a claim",
+		advice.Bastide("restore", advice.Env, "--namespace", "NAMESPACE", "--claim", "CLAIM", "--volume", u.ID)).Text
+}
+
+// Unclaimed asks Scaleway for the volumes that a snapshot does not give to any claim.
+func (c cluster) Unclaimed(ctx context.Context, v *operation.Survey, d *Data) (all []UnclaimedVolume, _ error) {
+	present, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Volumes(ctx)
+	if err != nil || len(present) == 0 {
+		return nil, err
+	}
+	stored, err := c.storedVolumes(d)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(present)) {
+		volume := present[id]
+		attached := volume.Node != ""
+		usedLater := attached || !volume.Created.Before(d.Time) || volume.Detached.After(d.Time)
+
+		unknown := stored[id] == nil && usedLater
+		rebound := stored[id] != nil && stored[id].Status.Phase != core.VolumeBound && attached
+		if volume.OfDriver && (unknown || rebound) {
+			all = append(all, UnclaimedVolume{ID: id, Name: volume.Name, Zone: volume.Zone})
+		}
+	}
+	return all, nil
+}
+
+// unclaimedRows returns a row for each such volume, if no cluster can say whose it is.
+func (c cluster) unclaimedRows(ctx context.Context, v *operation.Survey, d *Data) (rows []Change, _ error) {
+	all, err := c.Unclaimed(ctx, v, d)
+	for _, u := range all {
+		rows = append(rows, unusedVolumeRow(u.ID, u.Advice()))
+	}
+	return rows, err
+}

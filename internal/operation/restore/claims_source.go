@@ -1,0 +1,141 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/operation/backup/loss"
+	"bastide/internal/operation/backup/source"
+	"bastide/internal/operation/restore/namespace"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/store"
+)
+
+func (r *claimRestore) subject(claim string) loss.Subject {
+	return loss.Subject{Namespace: r.Namespace, Name: claim}
+}
+
+// add lets a claim get data, and notes the kept volumes that may be newer than asOf.
+func (r *claimRestore) add(claim string, wish namespace.Wish, asOf time.Time) {
+	wish.Claim = cmp.Or(r.As, claim)
+	wish.Beside = r.As != ""
+	r.swap.Wishes = append(r.swap.Wishes, wish)
+	r.skipped = append(r.skipped, r.locator.Skipped(r.subject(claim), asOf, wish.Volume)...)
+}
+
+// chooseVolumes gives a claim only a volume that it had, so that no mistake hands out another namespace's data.
+func (r *claimRestore) chooseVolumes(have *namespace.Storage) error {
+	for _, claim := range r.Claims {
+		i := slices.IndexFunc(r.Volumes, func(v string) bool {
+			return have.ClaimOf(v) == claim || r.As != "" && have.ClaimOf(v) == r.As
+		})
+		if i < 0 {
+			return outcome.Refuse("nothing was restored", "--volume names no PersistentVolume that "+claim+" has had",
+				advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
+		}
+
+		var created time.Time
+		if v := have.Named(r.Volumes[i]); v != nil {
+			created = v.CreationTimestamp.Time
+		}
+		r.add(claim, namespace.Wish{Volume: r.Volumes[i]}, created)
+	}
+	return nil
+}
+
+func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage) error {
+	var claims []store.PointVolume
+	for _, name := range r.Claims {
+		of := store.PointVolume{Namespace: r.Namespace, Claim: name}
+		if v := have.VolumeOf(name); v != nil {
+			of.Volume = v.Name
+			of.Zone, of.VolumeID, _ = strings.Cut(namespace.HandleOf(v), "/")
+		}
+		claims = append(claims, of)
+	}
+	backups, err := readCatalog(ctx, r.cluster.Env, r.wish())
+	if err != nil {
+		return err
+	}
+	b, err := backups.choose(ctx, r.wish(), func() (source.Backup, error) { return r.pick(backups, claims) })
+	if err != nil && (r.Point == "" || r.Point != r.open.Point) { // an earlier run may have made the volumes
+		return err
+	}
+	r.Point = cmp.Or(b.ID, r.Point)
+	if r.As == "" {
+		r.result.NewerPoint = backups.newerThan(r.Point)
+	}
+
+	data := r.volumes.choose(ctx, backups, r.wish(), claims, volumeZones(r.survey.Estate))
+	finder := r.namespaceSource // it changes the options
+	objects, err := finder.objectsIn(ctx, backups)
+	if err != nil && outcome.CodeOf(err) != outcome.Refused {
+		return err
+	} else if err != nil {
+		r.cluster.Notice("the new volumes are mounted like the present ones, because the point does not say: " + err.Error())
+	}
+	for _, name := range r.Claims {
+		r.add(name, namespace.Wish{Data: data[name], Objects: objects}, data[name].Backup.Taken)
+	}
+	return nil
+}
+
+// pick chooses the point. If the user has named none, a claim that has lost its data gets nothing older or worse than
+// status would advise.
+func (r *claimRestore) pick(backups *catalog, claims []store.PointVolume) (source.Backup, error) {
+	r.locator.compare(backups, r.keptWithoutPoint(backups, claims))
+
+	wish := r.wish()
+	lost := slices.ContainsFunc(r.Claims, func(name string) bool { return r.locator.Newest(r.subject(name)).Found() })
+	if r.named() || !lost {
+		return backups.Claims(wish, claims)
+	}
+
+	wish.After = r.locator.Now.Restored
+	b, err := backups.Claims(wish, claims)
+	if r.As != "" || r.fromReplica() {
+		return b, err
+	}
+	return b, cmp.Or(r.refuseToSkipVolumes(b.ID), err)
+}
+
+// refuseToSkipVolumes lets the user choose between a claim's kept volume and an older point, because the claim may have
+// been deleted for its damage. point is the one that bastide would use, if any.
+func (r *claimRestore) refuseToSkipVolumes(point string) error {
+	var claims []string
+	fromVolumes := advice.Bastide("restore", advice.Env, "--namespace", r.Namespace)
+	for _, name := range r.Claims {
+		if newest := r.locator.Newest(r.subject(name)); newest.Volume != "" {
+			claims = append(claims, name)
+			fromVolumes = fromVolumes.With("--claim", name, "--volume", newest.Volume)
+			point = cmp.Or(point, newest.Backup.Point)
+		}
+	}
+	if len(claims) == 0 {
+		return nil
+	}
+
+	do := advice.Sayf("for the last write, run `%s`", fromVolumes)
+	if point != "" {
+		do = do.And(advice.Say("for the older data of a restore point, add --point " + point))
+	}
+	return outcome.Refuse("nothing was restored",
+		"the newest data of "+strings.Join(claims, ", ")+" is on a retained volume, and not in a restore point", do)
+}
+
+// keptWithoutPoint returns the kept volumes of the claims that no point has. They are all that those claims can get.
+func (r *claimRestore) keptWithoutPoint(backups *catalog, claims []store.PointVolume) (kept []string) {
+	for _, claim := range claims {
+		if backups.Claim(r.wish(), claim).State.Usable() {
+			continue
+		}
+		for _, v := range r.locator.Skipped(r.subject(claim.Claim), time.Time{}, "") {
+			kept = append(kept, v.Name)
+		}
+	}
+	return kept
+}
