@@ -35,14 +35,19 @@ var (
 		"defa287316ed128c26f49fbb46b371b07e0c06c6ee37dfb287a1296778722c76", "testdata/format4/", time.Date(2026, 12, 30, 0, 0, 0, 0, time.UTC)}
 	fifth = release{"37a5ecb3", "testdata/released-37a5ecb3.txt",
 		"b3b977f193695549ae2e95a2d5b667696cd1c63c3cc504c3ea250164320198dd", "testdata/format5/", time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC)}
+	sixth = release{"e2f1e4fb", "testdata/released-e2f1e4fb.txt",
+		"67f7b6499dffd8c247db539450bb662bc12ee5c34ec40b1b64feaeac6e2c7a62", "testdata/format6/", time.Date(2027, 1, 2, 0, 0, 0, 0, time.UTC)}
 
-	releases = []release{first, second, third, fourth, fifth}
+	releases = []release{first, second, third, fourth, fifth, sixth}
 	withTeam = releases[1:] // the first release had no people, values or alerts
 
 	withPoints = releases[3:]
-	withAlerts = releases[1:3] // the later folders have no records of alerts or repairs
+	withAlerts = releases[1:3] // the later folders do not repeat these records of alerts and repairs
 	withSeals  = releases[4:]
 	withPod    = releases[4:]
+
+	withKeptVolumes = releases[5:]
+	withRetention   = releases[5:]
 )
 
 const (

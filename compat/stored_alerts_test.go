@@ -73,6 +73,7 @@ func (r release) storedRound(t *testing.T, folder string, present ...alert.Ident
 		for _, a := range m.Alerts {
 			got.add("%s %s: %s, %s, cause %q, task %q, since %s", a.Status, a.Labels["alertname"], a.Labels["subject"],
 				a.Labels["severity"], a.Annotations["cause"], a.Annotations["task"], a.StartsAt)
+			got.add("region of %s: %q", a.Labels["subject"], a.Labels["region"])
 		}
 	}
 	got.add("alerts: %d", len(webhook.Heard()))
@@ -94,4 +95,9 @@ func TestStoredAlertsAreRemembered(t *testing.T) {
 			forEach(t, withAlerts, func(t *testing.T, r release) { r.storedRound(t, folder, node).includes(t, r, "alerts") })
 		})
 	}
+}
+
+// A receiver matches the end of an alert by its labels, which include the region since the sixth release.
+func TestStoredAlertEndsInItsRegion(t *testing.T) {
+	forEach(t, releases[5:], func(t *testing.T, r release) { r.storedRound(t, "local/alerts").includes(t, r, "alerts") })
 }

@@ -31,3 +31,23 @@ func TestStoredTeamIsRemembered(t *testing.T) {
 		}
 	})
 }
+
+func TestStoredRetentionOutlastsAnotherFile(t *testing.T) {
+	forEach(t, withRetention, func(t *testing.T, r release) {
+		memory := r.open(t).Memory
+		home, _ := memory.Home()
+
+		got := offers{}
+		got.add("home zone: %s", home)
+		got.add("backup facts that no plan has shown: %d", len(memory.NewFacts()))
+		got.add("a plan has shown the price of the points: %t", memory.PointsUnchanged())
+
+		memory.Estate.Backup = nil // so that no rule can come from the file
+		memory.Estate.Store.Replica = nil
+		retention, err := memory.Retention(t.Context())
+		check(t, err)
+
+		got.leaves("retention", reflect.ValueOf(retention))
+		got.includes(t, r, "retention")
+	})
+}

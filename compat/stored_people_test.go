@@ -83,6 +83,7 @@ func bundleNamesItsRecipients(t *testing.T, r release) {
 		third:  {"age1ujpc287qwe...", "age1h9hawralw2...", "age1lenlfzvfcx..."},
 		fourth: {"age1xrt54ym2v9...", "ines"},
 		fifth:  {"age1trlrpwd0zp...", "ines"},
+		sixth:  {"age1n3gtxsejkf...", "ines"},
 	}[r]
 	if unchanged.Due() || !slices.Equal(unchanged.Have, want) {
 		t.Errorf("with the same recipients it says %+v, want nothing due for %q", unchanged, want)

@@ -73,6 +73,8 @@ func TestStoredPodRoundsAreRead(t *testing.T) {
 		got.add("last round: %s", rounds.Last.UTC())
 		got.add("last work: %s", rounds.Working.UTC())
 		got.add("failure: %q", rounds.Failure)
+		got.add("cure: %q", string(rounds.Cure))
+		got.add("running: %q", rounds.Running)
 		got.includes(t, r, "rounds")
 	})
 }

@@ -28,6 +28,10 @@ const identity = "throwaway-identity.txt"
 func TestStoredFilesKeepTheirMeaning(t *testing.T) {
 	for _, r := range releases {
 		for _, file := range append(r.glob(t, "files/*.yaml"), r.stored+"env/estate.yaml") {
+			if filepath.Base(file) == "site.yaml" { // a manifest that an estate file names
+				continue
+			}
+
 			t.Run(r.commit+"/"+filepath.Base(file), func(t *testing.T) {
 				e, err := estate.Parse(file, read(t, file))
 				check(t, err)

@@ -9,10 +9,13 @@ import (
 
 // releasedAddresses are the pages and headings of docs/ that released binaries name in their messages and examples.
 var releasedAddresses = []string{
-	"add-ons.md", "api-keys.md", "autoscale.md", "backup.md", "create.md", "estate-file.md", "https.md", "install.md", "limits.md",
-	"node-changes.md#budgets", "points.md#what-a-point-has", "problems.md", "pull-requests.md", "recover.md",
+	"add-ons.md", "api-keys.md", "autoscale.md", "backup.md", "backup.md#what-a-restore-point-contains", "create.md",
+	"develop/simulator.md", "estate-file.md", "first-application.md", "https.md", "https.md#closed-paths", "install.md", "limits.md",
+	"node-changes.md#budgets", "node-changes.md#drains-and-health-checks", "node-changes.md#pods-that-fit-nowhere", "other-data.md",
+	"points.md#what-a-point-has", "problems.md", "pull-requests.md", "recover.md", "restore.md#status-reports-lost-data",
 	"simulator.md#real-talos-nodes", "team.md#an-admin-leaves", "team.md#an-old-checkout", "tenants.md",
-	"troubleshoot.md#etcd-is-full", "upkeep.md#when-a-receiver-fails",
+	"troubleshoot.md#etcd-is-full", "upkeep.md#run-maintain-in-the-cluster", "upkeep.md#when-a-receiver-fails",
+	"volumes.md#a-claim-is-nearly-full", "volumes.md#save-a-claim-that-was-deleted-by-mistake",
 }
 
 func TestReleasedAddressesKeepWorking(t *testing.T) {

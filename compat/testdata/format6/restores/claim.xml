@@ -1,0 +1,5 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ListVersionsResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Name>bastide-kept-fe596db9</Name><Prefix>restore.json</Prefix><IsTruncated>false</IsTruncated><KeyMarker></KeyMarker><MaxKeys>1000</MaxKeys>
+<Version><ETag>&#34;390d6e6c0b823773389206c02a9f2b49&#34;</ETag><IsLatest>true</IsLatest><Key>restore.json</Key><LastModified>2027-01-01T03:04:22.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><Size>145</Size><StorageClass>STANDARD</StorageClass><VersionId>1798772662781267</VersionId></Version>
+<DeleteMarker><IsLatest>true</IsLatest><Key>restore.json.7c0729316b16cec5dc4f17571f9e06f26bde3b296fd6e9e7b2f252305e3ea77a</Key><LastModified>2027-01-01T03:04:22.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><VersionId>1798772662820748</VersionId></DeleteMarker>
+</ListVersionsResult>

@@ -1,0 +1,5 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ListVersionsResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Name>bastide-kept-fe596db9</Name><Prefix>restore.json</Prefix><IsTruncated>false</IsTruncated><KeyMarker></KeyMarker><MaxKeys>1000</MaxKeys>
+<Version><ETag>&#34;2b9247fa5043148802d95aa0e084d9a2&#34;</ETag><IsLatest>true</IsLatest><Key>restore.json</Key><LastModified>2027-01-01T03:03:08.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><Size>1601</Size><StorageClass>STANDARD</StorageClass><VersionId>1798772588707093</VersionId></Version>
+<DeleteMarker><IsLatest>true</IsLatest><Key>restore.json.5756af634b1f57cfb6c0b960cc167f566bea3642145719900d7e8b7da6a1a1ee</Key><LastModified>2027-01-01T03:03:08.000Z</LastModified><Owner><DisplayName>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</DisplayName><ID>11111111-1111-4111-8111-111111111111:11111111-1111-4111-8111-111111111111</ID></Owner><VersionId>1798772588712736</VersionId></DeleteMarker>
+</ListVersionsResult>
