@@ -55,6 +55,7 @@ var unplayableCommands = map[string]string{
 	`bastide destroy`:                       "the step destroy plays it, together with a restore",
 	`bastide up ENV .*--delete-data`:        "the user keeps the data, and gives up the edit",
 	`bastide up ENV .*--new-cluster`:        "the user wants the old cluster back",
+	`bastide up ENV .*--readmit`:            "the user does not want a removed age key back",
 	`kubectl patch pv \S+ --type json`:      "it deletes a kept volume with a JSON patch, which the model lacks",
 	`kubectl delete persistentvolume \S`:    "it removes the object of a volume that is lost or unwanted",
 	`scw rdb snapshot create`:               "it is a precaution that changes no data",
