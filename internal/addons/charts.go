@@ -58,6 +58,10 @@ func renderCharts(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 
 func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []string) (addOn, error) {
 	a := addOn{name: c.Name}
+	if err := e.FileError(c.Name); err != nil {
+		return a, err
+	}
+
 	values, err := valuesOf(e, c)
 	if err != nil {
 		return a, err

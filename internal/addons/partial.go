@@ -91,7 +91,7 @@ func (l *Layer) readPartially(ctx context.Context, known plan.Known) ([]addOn, e
 	for name := range e.KeySecrets() {
 		leaveOut(all, name, l.Partial.KeyError(name))
 	}
-	leaveOut(all, estate.MaintainName, unknownClaims)
+	leaveOut(all, estate.MaintainName, cmp.Or(e.PodFileError(), unknownClaims))
 
 	hasPod := slices.ContainsFunc(all, func(a addOn) bool { return a.name == estate.MaintainName })
 	if e.Maintenance.InCluster && !hasPod {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -98,5 +99,42 @@ func TestAPartialReadingKeepsTheLabelsOfAnUnreadNamespace(t *testing.T) {
 
 	if have := fmt.Sprint(refsOf(all[0].objects)); have != "[Namespace new Secret old/login Secret new/login]" {
 		t.Errorf("the logins apply %s", have)
+	}
+}
+
+func TestAPartialReadingLeavesOutWhatTheEstateCouldNotLoad(t *testing.T) {
+	minimal, err := os.ReadFile("../estate/testdata/valid/minimal.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const rest = `maintenance: {inCluster: true, pod: {image: "example.org/bastide:1"}}
+addons: {defaults: false, storage: {enabled: true}, %s}`
+
+	for section, want := range map[string]string{
+		"manifests: [{name: site, files: [lost.yaml]}]":                              "site",
+		"manifests: [{name: site, files: [lost/*.yaml]}]":                            "site",
+		"charts: [{name: shop, namespace: shop, path: lost}]":                        "shop",
+		"charts: [{name: shop, namespace: shop, path: shop, valuesFiles: [lost/*]}]": "shop",
+		"metricsServer: {enabled: true, valuesFiles: [lost.yaml]}":                   "maintain metrics-server",
+	} {
+		t.Run(section, func(t *testing.T) {
+			dir := estateWith(t, map[string]string{
+				estate.FileName:         string(minimal) + fmt.Sprintf(rest, section),
+				"shop/Chart.yaml":       "{apiVersion: v2, name: shop, version: 1.0.0}",
+				"shop/templates/a.yaml": siteSettings,
+			}).Dir
+			e, _, err := estate.LoadFor(dir, estate.Restoring)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			l := &Layer{Estate: e, Partial: &Partial{}, Facts: noFacts}
+			l.Charts = source.Options{Transport: &emptyRepository{}, LookupEnv: func(string) (string, bool) { return "", false }}
+			wantLeftOut(t, l, strings.Fields(want)...)
+
+			if !strings.Contains(l.Wanted.Unread.Error(), "lost") {
+				t.Errorf("the reason does not name the file: %v", l.Wanted.Unread)
+			}
+		})
 	}
 }

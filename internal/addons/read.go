@@ -104,16 +104,8 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 		out = append(out, addOn{name: p.Name, objects: objects})
 	}
 	for _, m := range e.Manifests() {
-		a := addOn{name: m.Name, files: map[ref]string{}}
-		for _, file := range m.Files {
-			err := a.read(e, f, file, first)
-			if errors.Is(err, source.ErrMissing) {
-				a.missing = err
-			} else if err != nil {
-				a.missing = &mistake{m.Name, err}
-				failed = cmp.Or(failed, a.missing)
-			}
-		}
+		a, err := readManifests(e, f, m, first)
+		failed = cmp.Or(failed, err)
 		out = append(out, a)
 	}
 	out, err := renderCharts(e, f, out, first)
@@ -134,6 +126,26 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 		out[i].release = func() (string, error) { return a.digest(f) }
 	}
 	return out, errors.Join(failed, err, unfit)
+}
+
+// readManifests returns the add-on of an entry of addons.manifests, and its first mistake.
+func readManifests(e *estate.Estate, f profile.Facts, m estate.Manifests, first owners) (a addOn, failed error) {
+	a = addOn{name: m.Name, files: map[ref]string{}}
+	if err := e.FileError(m.Name); err != nil { // a pattern without files would look like an add-on without objects
+		a.missing = &mistake{m.Name, err}
+		return a, a.missing
+	}
+
+	for _, file := range m.Files {
+		err := a.read(e, f, file, first)
+		if errors.Is(err, source.ErrMissing) {
+			a.missing = err
+		} else if err != nil {
+			a.missing = &mistake{m.Name, err}
+			failed = cmp.Or(failed, a.missing)
+		}
+	}
+	return a, failed
 }
 
 // read adds the objects of a manifest.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/restore"
 	"bastide/internal/session"
@@ -90,7 +91,9 @@ func (r *restorer) run(cmd *cobra.Command, args []string) error {
 	case ofDatabase:
 		return r.in(cmd.Context(), args[0], changesPoints, r.database)
 	}
-	return r.in(cmd.Context(), args[0], session.Config{Writes: true, Patience: longWait}, r.cluster)
+
+	config := session.Config{Need: estate.Restoring, Writes: true, Patience: longWait}
+	return r.in(cmd.Context(), args[0], config, r.cluster)
 }
 
 func (r *restorer) cluster(ctx context.Context, s operation.Env) error {

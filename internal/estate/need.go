@@ -30,6 +30,8 @@ const (
 	Door
 	// InCluster is Running with only the files that the pod of maintain gets.
 	InCluster
+	// Restoring is Everything, but an unusable file of an add-on fails only that add-on; see FileError.
+	Restoring
 )
 
 // LoadFor is Load for a part of the file. It also returns the problems of the other parts.
@@ -52,6 +54,11 @@ func loadText(file string, data []byte, need Need) (*Estate, Problems, error) {
 			e.FlannelAddons = e.flannelAddons(s.addons)
 		}
 	}
+	if need == Restoring && e != nil {
+		s.problems = slices.Concat(s.problems[:inText], e.deferAddOnProblems(s.problems[inText:]))
+		need = Everything
+	}
+
 	wrong, ignored := divideProblems(s.problems, e, need, inText)
 	if need == Place && e != nil {
 		e = &Estate{APIVersion: e.APIVersion, Kind: e.Kind, Name: e.Name, Dir: e.Dir, File: e.File, Scaleway: e.Scaleway,

@@ -108,3 +108,30 @@ func TestModeOfAFileWithMistakes(t *testing.T) {
 		}
 	}
 }
+
+func TestARestoreNeedsOnlyTheFilesThatConfigureNodes(t *testing.T) {
+	dir := t.TempDir()
+	text := string(mustRead(t, "testdata/valid/minimal.yaml"))
+	for _, c := range []struct {
+		from, to string
+		loads    bool
+	}{
+		{"network:", "addons: {manifests: [{name: site, files: [lost.yaml]}]}\nnetwork:", true},
+		{"network:", "addons: {manifests: [{name: Not_A_Name, files: [lost.yaml]}]}\nnetwork:", false},
+		{"network:", "addons: {cilium: {enabled: true, valuesFiles: [lost.yaml]}}\nnetwork:", false},
+		{"talos: {", "talos: {patches: {all: [lost.yaml]}, ", false},
+		{"1.35.0", "1.20.0", false},
+	} {
+		changed := strings.Replace(text, c.from, c.to, 1)
+		if err := os.WriteFile(filepath.Join(dir, FileName), []byte(changed), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		if _, _, err := LoadFor(dir, Restoring); (err == nil) != c.loads {
+			t.Errorf("%q: %v", c.to, err)
+		}
+		if _, err := Load(dir); err == nil {
+			t.Errorf("up accepts %q", c.to)
+		}
+	}
+}

@@ -68,7 +68,8 @@ type Estate struct {
 	// FileValues are the merged valuesFiles of built-in add-ons, by the add-on's name; see OwnValues.
 	FileValues map[string]map[string]any `yaml:"-"`
 
-	passedOver Problems // warnings about files that a folder or pattern leaves out, and about doubtful forms
+	passedOver  Problems // warnings about files that a folder or pattern leaves out, and about doubtful forms
+	unreadFiles Problems // see FileError
 }
 
 // Scaleway says where the estate is built. These values always win over the

@@ -52,6 +52,7 @@ func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 		PodImage: v.Installer.Check, Restoring: v.Request.Recovery != nil, Reader: v.Reader != nil,
 		Replica: func() error { return secrets.CheckReplica(s.Session) },
 		Image:   func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v.Survey, p)) }}
+	in.Outage = v.Request.Purpose == session.ForRestore && !v.Etcd.Works()
 	if v.Cluster != nil && v.NoAccess == nil {
 		in.Drains = func(ctx context.Context) error { return v.Cluster.Upgradable(ctx, p, v.SkipChecks) }
 		in.Health = func(ctx context.Context) error { return v.Cluster.Healthy(ctx, v.Planned) }

@@ -18,7 +18,7 @@ import (
 )
 
 // checkStoredKeys looks at the keys of programs in the cluster. One that does not work would show only at the end
-// of a run, when everything is bought.
+// of a run, when everything is bought. In an outage it only warns, because etcd starts without these keys.
 func checkStoredKeys(ctx context.Context, in Input) List {
 	if in.Key == nil || in.Undecided {
 		return nil
@@ -45,7 +45,7 @@ func checkStoredKeys(ctx context.Context, in Input) List {
 			return nil
 		}
 		return tryKey(ctx, in, program, secrets[program], key).blocksIf(releases || in.First && in.buys())
-	}))
+	})).blocksIf(!in.Outage)
 }
 
 // joinMissingKeys makes one problem of many missing keys, so that a first plan fits on a screen.

@@ -33,6 +33,7 @@ type Input struct {
 	Ahead     time.Duration // of this machine's clock
 	First     bool          // the plan begins a new cluster
 	Restoring bool          // etcd begins with the data of a snapshot
+	Outage    bool          // the plan restores a cluster in place whose etcd is down
 	Reader    bool          // the credentials are those of a reader
 	Undecided bool          // the add-ons are not known yet
 

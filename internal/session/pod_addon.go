@@ -30,7 +30,9 @@ func (s *Session) podFacts(ctx context.Context, i *podsetup.Installer, known pla
 		pod.Settings = incluster.Settings{Keyring: bundle.Keyring(), Stage: bundle.Stage(), Continues: bundle.Continues(),
 			Rekeying: bundle.Whole()}
 	}
-	pod.Files, err = s.podFiles()
+	if s.Estate.PodFileError() == nil { // otherwise the restore leaves the pod out
+		pod.Files, err = s.podFiles()
+	}
 	return pod, err
 }
 
