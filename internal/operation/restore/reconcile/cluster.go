@@ -13,6 +13,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/scaleway"
+	"bastide/internal/talos"
 )
 
 // driverIDs is the annotation in which a Node names its server to the storage drivers.
@@ -70,7 +71,7 @@ func neededClaims(p core.Pod) (all []string) {
 }
 
 // volumes returns those that the cluster names, or that its driver has created.
-func (s clusterState) volumes(present map[string]scaleway.BlockVolume) (all []volume) {
+func (s clusterState) volumes(present map[string]scaleway.BlockVolume, dead talos.DeadWorkers) (all []volume) {
 	for _, id := range slices.Sorted(maps.Keys(present)) {
 		v := volume{BlockVolume: present[id], handle: present[id].Zone + "/" + id}
 		for _, o := range s.persistent {
@@ -92,7 +93,9 @@ func (s clusterState) volumes(present map[string]scaleway.BlockVolume) (all []vo
 			}
 		}
 
-		v.awaited = slices.ContainsFunc(v.podNodes, func(node string) bool { return isReady(s.nodes[node]) })
+		v.awaited = slices.ContainsFunc(v.podNodes, func(node string) bool {
+			return isReady(s.nodes[node]) && !dead.Has(node) // the snapshot may still call a dead worker ready
+		})
 		v.inUse = slices.Contains(s.nodes[v.Node].Status.VolumesInUse, uniqueName(v.handle))
 		if v.OfDriver || len(v.objects) > 0 {
 			all = append(all, v)

@@ -61,6 +61,7 @@ type Reconciler struct {
 
 	addresses map[string]netip.Addr // in the private network, by node
 	network   netip.Prefix
+	dead      talos.DeadWorkers // the survey has already waited for them
 	// Whether the estate has the add-ons that attach volumes, and that keep load balancers.
 	hasDriver, hasController bool
 
@@ -74,7 +75,7 @@ func New(v *session.Survey, notice func(string)) *Reconciler {
 	r := &Reconciler{cloud: scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}, notice: notice,
 		connect: v.Cluster.Reach.Kubernetes, addresses: map[string]netip.Addr{}, network: v.Estate.Network.CIDR.Prefix,
 		hasDriver: v.Estate.Addons.Storage.On(), hasController: v.Estate.Addons.CloudController.On(),
-		firstSeen: map[string]time.Time{}}
+		firstSeen: map[string]time.Time{}, dead: v.Cluster.Dead}
 
 	for _, it := range v.Inventory.Items {
 		if node, isAddress := strings.CutPrefix(it.Step, blueprint.ID(blueprint.KindAddress, "")); isAddress && !it.Second {
@@ -119,6 +120,7 @@ type mismatch struct {
 	text    string
 	advice  advice.Advice
 	lasting bool // waiting is unlikely to help
+	final   bool // it is caused by a dead worker, which gets no second wait
 	warning bool // it neither fails the restore nor prolongs the wait
 }
 
@@ -129,7 +131,7 @@ func (r *Reconciler) explainWait(left []mismatch, now time.Time) {
 		if _, seen := r.firstSeen[m.text]; !seen {
 			r.firstSeen[m.text] = now
 		}
-		if !m.warning && now.Sub(r.firstSeen[m.text]) > forAnswer/2 {
+		if !m.warning && !m.final && now.Sub(r.firstSeen[m.text]) > forAnswer/2 {
 			r.noticeOnce("waiting, because " + m.text + "; " + m.advice.Text)
 		}
 	}
@@ -154,7 +156,9 @@ func (r *Reconciler) ReadBack(ctx context.Context) (failure, err error) {
 		if unread == nil && slices.ContainsFunc(left, func(m mismatch) bool { return !m.lasting && !m.warning }) {
 			answered = time.Now()
 		}
-		if (unread == nil && len(left) == 0) || time.Since(answered) > forAnswer {
+
+		mayChange := slices.ContainsFunc(left, func(m mismatch) bool { return !m.final })
+		if (unread == nil && !mayChange) || time.Since(answered) > forAnswer {
 			return poll.ErrStop
 		}
 		return nil

@@ -247,3 +247,28 @@ func TestTheSnapshotGetsWhatScalewayHas(t *testing.T) {
 		}
 	}
 }
+
+func TestADeadWorkerThatHoldsAVolumeIsAskedOnce(t *testing.T) {
+	w := newWorld(t)
+	w.dead = []string{"web-1"}
+	w.silence = errors.New("no answer")
+	questions := 0
+	w.asked = func() { questions++ }
+
+	failure, err := w.ReadBack(t.Context())
+
+	if err != nil || questions != 1 || w.detached || !strings.Contains(fmt.Sprint(failure), "web-1, which does not answer") {
+		t.Errorf("%d questions, detached: %t, %v, %v", questions, w.detached, failure, err)
+	}
+}
+
+func TestADeadWorkerThatIsReadyInTheSnapshotIsNotAwaited(t *testing.T) {
+	w := newWorld(t)
+	w.dead = []string{"web-2"}
+	w.volume.Node, w.volume.Server = "", ""
+	w.addresses["web-2"] = netip.MustParseAddr("172.16.0.9")
+
+	if left, err := w.compare(t.Context()); err != nil || len(left) > 0 {
+		t.Error(left, err)
+	}
+}

@@ -81,7 +81,7 @@ func (r *Reconciler) moveVolumes(ctx context.Context) (left []mismatch, err erro
 	}
 
 	strays := map[string][]volume{}
-	for _, v := range state.volumes(present) {
+	for _, v := range state.volumes(present, r.dead) {
 		switch {
 		case v.Node == "" && v.awaited && r.hasDriver:
 			left = append(left, notAttached(v))
@@ -140,6 +140,7 @@ func (r *Reconciler) release(ctx context.Context, api *kube.Client, strays []vol
 			m.advice = m.advice.And(advice.Sayf("if the node is lost, `%s` frees it",
 				advice.Bastide("node", "replace", advice.Env, node)))
 			m.lasting = true
+			m.final = r.dead.Has(node)
 			m.warning = len(v.podNodes) == 0
 		case !isOff && (v.inUse || slices.ContainsFunc(mounts, v.isAt)):
 			m.text += ", where its old pod has not ended"
