@@ -41,6 +41,7 @@ func withPatchedEstate(t *testing.T, patch string, hasPod bool, test func(*testi
 			p.Pod = w.pod
 		}
 		p.World = w
+		p.LoseEtcd = w.cluster.LoseEtcd
 		p.Counts = map[string]int{}
 		p.Log = io.Discard
 		must(t, p.Begin(t.Context()))

@@ -19,7 +19,7 @@ func TestWhichDeletedVolumesAreLeft(t *testing.T) {
 		{"held in a snapshot", "lose namespace; backup; restore etcd; restore deleted a; write", "a2 b2"},
 		{"lost at Scaleway", "lose volume b; lose namespace; restore namespace", "a1 b0"},
 		{"newer than the point", "restore claims; write; lose namespace; restore cluster point=0; undo; restore deleted a; write",
-			"a0 a1 a3 b0 b1 b2 b3"},
+			"a0 a1 a3 b0 b1 b3"},
 		{"old marks", "lose namespace; wait 1h; maintain; backup; restore deleted a kill-after=mark; recover; write; restore etcd; " +
 			"wait 192h; maintain", "a2 b2"},
 	} {

@@ -16,7 +16,7 @@ var unjudgedRows = map[string]string{
 	"none: its volume of that time is lost": "it promises no data",
 	"deleted again; its volume is retained": "KeptRule follows the volume",
 	"removed, because it is newer":          "KeptRule follows the volume",
-	"stay at Scaleway":                      "KeptRule follows the volumes",
+	"kept, unused":                          "KeptRule and SkippedRule follow the volume",
 	"what an earlier volume has":            "the row does not say which volume",
 	"what its kept volume has":              "DeletedRule, NewestRule and UndoRule check which volume the claim gets",
 	"what its volume of that time has now":  "RescueRule checks the claim",
@@ -28,14 +28,14 @@ var otherSubjects = map[string]string{
 	"buckets, disks of workers": "no application writes to them",
 	"database other":            "no application writes to it",
 	"claims":                    "the row only says that a check has failed",
-	"newer deleted volumes":     "KeptRule follows them",
+	`volume \S+`:                "KeptRule follows it",
 }
 
 // These patterns match whole printed commands that the step "follow" plays. ENV stands for the environment, and kubectl
 // for "bastide door ENV -- kubectl".
 const (
-	playableRestore = `bastide restore ENV( --(namespace|claim|volume|database|point|snapshot|from|confirm) \S+|` +
-		` --(partial|no-last-snapshot|no-trial|yes))*`
+	playableRestore = `bastide restore ENV( --namespace [a-z]\S*| --(claim|volume|database|point|snapshot|from) \S+|` +
+		` --(confirm \S+|partial|no-last-snapshot|no-trial|yes))*`
 	playableUpkeep = `bastide (up|upgrade|maintain|etcd snapshot|backup (create|copy|check|delete)) ENV` +
 		`( \d\S+| --(point|from) \S+| --yes)*`
 	acceptsLoss = `kubectl annotate --overwrite namespace kube-system '?(\S*bastide/[^=]+)=([^' ]+)'?`
@@ -55,11 +55,13 @@ var unplayableCommands = map[string]string{
 	`bastide destroy`:                        "the step destroy plays it, together with a restore",
 	`bastide up ENV .*--delete-data`:         "the user keeps the data, and gives up the edit",
 	`bastide up ENV .*--new-cluster`:         "the user wants the old cluster back",
+	`bastide restore ENV --namespace NAME`:   "TestARescueNamesTheVolumeThatItsSnapshotLacks fills in the claim",
 	`bastide restore ENV --file`:             "the step destroy restores a restore point instead",
 	`scw (iam api-key|secret secret) delete`: "the restore after a destroy needs those API keys",
 	`bastide up ENV .*--readmit`:             "the user does not want a removed age key back",
 	`kubectl patch pv \S+ --type json`:       "it deletes a kept volume with a JSON patch, which the model lacks",
 	`kubectl delete persistentvolume \S`:     "it removes the object of a volume that is lost or unwanted",
+	`scw (rdb backup|block snapshot) delete`: "the restore after a destroy needs those backups",
 	`scw rdb snapshot create`:                "it is a precaution that changes no data",
 	`scw instance server detach-volume`:      "the model has no pods that would wait for the volume",
 	`bastide node replace`:                   "no history loses a node",

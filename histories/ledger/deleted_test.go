@@ -70,7 +70,7 @@ func TestRulesForKeptVolumes(t *testing.T) {
 		"a rescue that undoes it":       {restored().rescues("second", Empty), RescueRule},
 	} {
 		broken, _ := errors.AsType[*Violation](c.err)
-		if c.want == "" && c.err != nil || c.want != "" && (broken == nil || broken.Rule != c.want) {
+		if (c.want == "" && c.err != nil) || (c.want != "" && (broken == nil || broken.Rule != c.want)) {
 			t.Errorf("%s: %v, want %q", name, c.err, c.want)
 		}
 	}

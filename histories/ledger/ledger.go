@@ -148,7 +148,7 @@ func (l *Ledger) Last() Reading { return l.last }
 func (l *Ledger) InUse(s Store) bool {
 	value := l.last.Values[s]
 	runs := l.last.Serving && !l.last.Stopped[s]
-	return runs && (value.IsData() || value == Empty && l.lost[s] == "" && l.open[s] == nil)
+	return runs && (value.IsData() || (value == Empty && l.lost[s] == "" && l.open[s] == nil))
 }
 
 // Happened judges a step in which bastide did nothing. Applications or accidents have changed the given stores.

@@ -90,8 +90,6 @@ func (l *Ledger) judgeRecovered(s Store, restored Value, r Restore) error {
 		return nil
 	case v == restored:
 		return NewestRule.Broken("%s has got %s, although %s exists", s, restored, best)
-	case s == Database && !r.Advised: // --database alone means the latest restore point
-		return nil
 	}
 	return AbandonedRule.Broken("%s has got %s, although %s exists", s, restored, best)
 }

@@ -189,6 +189,11 @@ func (n *node) Version(context.Context, *emptypb.Empty) (*machine.VersionRespons
 	return &machine.VersionResponse{Messages: []*machine.Version{{Version: version}}}, nil
 }
 
+// Mounts reports no volume, because the model has no pods.
+func (n *node) Mounts(context.Context, *emptypb.Empty) (*machine.MountsResponse, error) {
+	return &machine.MountsResponse{Messages: []*machine.Mounts{{}}}, nil
+}
+
 func (n *node) SystemStat(context.Context, *emptypb.Empty) (*machine.SystemStatResponse, error) {
 	return &machine.SystemStatResponse{Messages: []*machine.SystemStat{{BootTime: uint64(n.now().since.Unix())}}}, nil
 }

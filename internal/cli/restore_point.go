@@ -19,6 +19,10 @@ func describeRestored(r restore.Restored) string {
 		text += "\n" + onlyFinished
 	}
 	text += lines("warning: ", r.Revived.Warnings()) + lines("for you to do: ", r.Revived.Duties())
+	for _, u := range r.Unclaimed {
+		text += "\nwarning: the volume " + u.ID + " is unused: " + u.Advice()
+	}
+
 	last := lines("", r.GitOps.Lines())
 	for _, hold := range r.Held {
 		last += "\nfor you to do: " + hold.String()

@@ -2,12 +2,14 @@ package scaleway
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/resources"
 )
@@ -35,4 +37,29 @@ func (a Attachments) UseOf(ctx context.Context, handle string) (unknown VolumeUs
 	}
 
 	return VolumeUse{Idle: resources.ServerOf(v) == "", Detached: orZero(v.LastDetachedAt)}, nil
+}
+
+// precaution is the name of the snapshot that SnapshotCommand takes.
+const precaution = "before-restore"
+
+// HasSnapshot reports whether a detached volume has a finished snapshot from after its last use.
+func (a Attachments) HasSnapshot(ctx context.Context, v BlockVolume) (bool, error) {
+	zone := scw.Zone(v.Zone)
+	list, err := a.Cloud.blocks.ListSnapshots(&block.ListSnapshotsRequest{Zone: zone, VolumeID: &v.ID},
+		scw.WithContext(ctx), scw.WithAllPages())
+	if err != nil {
+		return false, a.Cloud.in(zone).CannotTell("could not list the snapshots of "+called("volume", "", v.ID, v.Zone), err)
+	}
+
+	return slices.ContainsFunc(list.Snapshots, func(s *block.Snapshot) bool {
+		ofVolume := s.ParentVolume != nil && s.ParentVolume.ID == v.ID
+		recent := !orZero(s.CreatedAt).Before(v.Detached) && (!v.Detached.IsZero() || s.Name == precaution)
+		return ofVolume && recent && s.Status == block.SnapshotStatusAvailable
+	}), nil
+}
+
+// SnapshotCommand returns the command with which a person takes such a snapshot.
+func (v BlockVolume) SnapshotCommand() advice.Command {
+	return advice.Command{"scw", "block", "snapshot", "create", "volume-id=" + v.ID, "name=" + precaution,
+		"project-id=" + v.read.ProjectID, "zone=" + v.Zone, "--wait"}
 }

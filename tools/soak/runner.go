@@ -76,7 +76,8 @@ func (p *program) release() {
 const forStacks = 30 * time.Minute
 
 func (r runner) run(ctx context.Context, t test, timeout time.Duration) outcome {
-	if p := r.programs[t.Dir]; !t.instrumented() {
+	if !t.instrumented() {
+		p := r.programs[t.Dir]
 		defer p.release()
 		if err := p.build(ctx, t.Dir); err != nil {
 			return outcome{result: failed, output: err.Error()}

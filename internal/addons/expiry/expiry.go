@@ -75,21 +75,26 @@ func (r Rule) Reached(d Deadline) bool { return d.Reason != "" && !r.Now.Before(
 func (r Rule) Deadlines(waiting []reclaim.Waiting) map[string]Deadline {
 	deadlines := map[string]Deadline{}
 	bytesIn := map[string]int64{}
-	var graceEnds []time.Time // of the more valuable short-lived volumes that are still kept
+	// These are of the more valuable short-lived volumes that are still kept. Those that were needed count apart.
+	graceEnds := map[bool][]time.Time{}
 
 	for _, w := range r.byValue(waiting) {
 		namespace := w.Spec.ClaimRef.Namespace
 		quota := w.Quota(r.Settings)
 		counts := !w.KeptForever() && !r.Uncounted[w.Name]
 		graceEnd := cmp.Or(w.Since(), r.Now).Add(gracePeriod)
+		wasNeeded := w.Need() != reclaim.NeverNeeded
 
 		d := r.endOfPeriod(w)
 		switch {
 		case r.Reached(d), !counts:
 		case quota > 0 && bytesIn[namespace]+w.Size() > quota: // a tenant can make any of its volumes needed
 			d = Deadline{r.Now, TenantQuota}
-		case r.isShortLived(w):
-			d = r.limit(d, graceEnd, graceEnds)
+		case !r.isShortLived(w):
+		case len(graceEnds[wasNeeded]) >= ceiling:
+			d = Deadline{r.Now, TooMany}
+		case !wasNeeded:
+			d = limit(d, graceEnd, graceEnds[wasNeeded])
 		}
 
 		if d.Reason != "" {
@@ -101,7 +106,7 @@ func (r Rule) Deadlines(waiting []reclaim.Waiting) map[string]Deadline {
 
 		bytesIn[namespace] += w.Size()
 		if r.isShortLived(w) {
-			graceEnds = append(graceEnds, graceEnd)
+			graceEnds[wasNeeded] = append(graceEnds[wasNeeded], graceEnd)
 		}
 	}
 	return deadlines
@@ -118,10 +123,7 @@ func (r Rule) endOfPeriod(w reclaim.Waiting) (none Deadline) {
 
 // limit advances the deadline of a short-lived volume to the time when its own grace period is over, and also those of
 // the volumes that displace it.
-func (r Rule) limit(d Deadline, graceEnd time.Time, ofOthers []time.Time) Deadline {
-	if len(ofOthers) >= ceiling {
-		return Deadline{r.Now, TooMany}
-	}
+func limit(d Deadline, graceEnd time.Time, ofOthers []time.Time) Deadline {
 	if len(ofOthers) < mostShortLived {
 		return d
 	}
@@ -133,10 +135,10 @@ func (r Rule) limit(d Deadline, graceEnd time.Time, ofOthers []time.Time) Deadli
 	return d
 }
 
-// isShortLived reports whether a volume may be an ephemeral one. No claim has ever missed the data of such a volume.
+// isShortLived reports whether a volume may be an ephemeral one.
 func (r Rule) isShortLived(w reclaim.Waiting) bool {
-	everNeeded := r.Needed[w.Name] || w.Need() != reclaim.NeverNeeded
-	return !everNeeded && r.lifetime(w) < shortLife && w.BeganEmpty()
+	needed := r.Needed[w.Name] || w.Need() == reclaim.Needed
+	return !needed && r.lifetime(w) < shortLife && w.BeganEmpty()
 }
 
 // byValue puts the needed volumes first, and then those that have lived longest.

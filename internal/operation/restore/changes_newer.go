@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"maps"
 	"path"
 	"slices"
 
@@ -14,7 +13,6 @@ import (
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
 
@@ -71,52 +69,4 @@ func (c cluster) skippedVolumes(ctx context.Context, v *operation.Survey, d *Dat
 
 func unusedVolumeRow(name, note string) Change {
 	return Change{What: "volume " + name, Afterwards: "kept, unused", Note: note}
-}
-
-// UnclaimedVolume was in use after an etcd snapshot was taken, in which no claim has it.
-type UnclaimedVolume struct {
-	ID   string `json:"id"` // at Scaleway
-	Name string `json:"name"`
-	Zone string `json:"zone"`
-}
-
-// Advice says how to get its data back.
-func (u UnclaimedVolume) Advice() string {
-	return advice.Sayf("no claim in the snapshot has it, but it was used later, so it may contain newer data; "+
-		"in the restored cluster, `%s` gives it to a claim",
-		advice.Bastide("restore", advice.Env, "--namespace", "NAMESPACE", "--claim", "CLAIM", "--volume", u.ID)).Text
-}
-
-// Unclaimed asks Scaleway for the volumes that a snapshot does not give to any claim.
-func (c cluster) Unclaimed(ctx context.Context, v *operation.Survey, d *Data) (all []UnclaimedVolume, _ error) {
-	present, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Volumes(ctx)
-	if err != nil || len(present) == 0 {
-		return nil, err
-	}
-	stored, err := c.storedVolumes(d)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, id := range slices.Sorted(maps.Keys(present)) {
-		volume := present[id]
-		attached := volume.Node != ""
-		usedLater := attached || !volume.Created.Before(d.Time) || volume.Detached.After(d.Time)
-
-		unknown := stored[id] == nil && usedLater
-		rebound := stored[id] != nil && stored[id].Status.Phase != core.VolumeBound && attached
-		if volume.OfDriver && (unknown || rebound) {
-			all = append(all, UnclaimedVolume{ID: id, Name: volume.Name, Zone: volume.Zone})
-		}
-	}
-	return all, nil
-}
-
-// unclaimedRows returns a row for each such volume, if no cluster can say whose it is.
-func (c cluster) unclaimedRows(ctx context.Context, v *operation.Survey, d *Data) (rows []Change, _ error) {
-	all, err := c.Unclaimed(ctx, v, d)
-	for _, u := range all {
-		rows = append(rows, unusedVolumeRow(u.ID, u.Advice()))
-	}
-	return rows, err
 }

@@ -113,9 +113,10 @@ func (r *restore) choose(ctx context.Context) error {
 		return r.useSnapshot(ctx, r.ID)
 	}
 	before := r.wish().Before
+	all = slices.DeleteFunc(all, func(s store.Snapshot) bool { return s.ForRescue() && s.ID != r.earlier.Snapshot })
 	r.announceBad(all, before)
 	for {
-		snap, ok := store.Choose(all, before)
+		snap, ok := store.ChooseForRescue(all, before)
 		if !ok && r.named() {
 			return r.noData()
 		} else if !ok {
@@ -132,7 +133,7 @@ func (r *restore) choose(ctx context.Context) error {
 
 // announceBad names the bad snapshots that are newer than the chosen one.
 func (r *restore) announceBad(all []store.Snapshot, before time.Time) {
-	chosen, found := store.Choose(all, before)
+	chosen, found := store.ChooseForRescue(all, before)
 	for _, s := range slices.Backward(all) {
 		if !found || s.Key == chosen.Key {
 			return

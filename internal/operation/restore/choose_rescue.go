@@ -20,7 +20,7 @@ func (r *restore) keepEarlierRestores(ctx context.Context) (changed bool, _ erro
 	chosen := slices.IndexFunc(all, func(s store.Snapshot) bool { return r.source != nil && s.ID == r.source.ID })
 	for _, snap := range slices.Backward(all[chosen+1:]) {
 		tooNew := !before.IsZero() && snap.Taken.After(before)
-		if !snap.ForRescue() || tooNew {
+		if !snap.ForRescue() || tooNew || snap.Bad != "" {
 			continue
 		}
 

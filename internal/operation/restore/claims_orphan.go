@@ -36,6 +36,9 @@ func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) 
 			advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
 	}
 	if known != nil {
+		if owner := have.ClaimOf(known.Name); owner != claim && owner != r.As {
+			r.cluster.Warn([]string{"warning: the volume " + id + " was last used by the claim " + owner + ", which loses it"})
+		}
 		r.add(claim, namespace.Wish{Volume: known.Name}, time.Time{})
 		return nil
 	}
@@ -50,6 +53,12 @@ func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) 
 	if like == nil {
 		return outcome.Refuse(what, "the claim "+claim+" has no volume, so nothing says how "+id+" has to be mounted",
 			"deploy the application, wait until that claim is bound, and run the command again")
+	}
+
+	if have.MayFormat(like) {
+		if err := r.requireSnapshot(ctx, v); err != nil {
+			return err
+		}
 	}
 
 	r.add(claim, namespace.Wish{Orphan: namespace.Orphan{Zone: v.Zone, ID: v.ID, Size: v.Size, Like: like}}, v.Created)
@@ -76,4 +85,17 @@ func (r *claimRestore) findOrphan(ctx context.Context, id string) (v scaleway.Bl
 			"add a worker in that zone, and run the command again")
 	}
 	return v, nil
+}
+
+// requireSnapshot refuses a volume whose data has no second copy.
+func (r *claimRestore) requireSnapshot(ctx context.Context, v scaleway.BlockVolume) error {
+	saved, err := scaleway.Attachments{Cloud: r.survey.Cloud}.HasSnapshot(ctx, v)
+	if saved || err != nil {
+		return err
+	}
+
+	return outcome.Refuse("nothing was restored",
+		"the cluster has encrypted or raw volumes, and the storage driver formats "+v.ID+" if it is of another kind",
+		advice.Sayf("save it with `%s`, and run this command again; delete that snapshot when you have checked the data",
+			v.SnapshotCommand()))
 }

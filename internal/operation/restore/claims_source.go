@@ -31,7 +31,7 @@ func (r *claimRestore) add(claim string, wish namespace.Wish, asOf time.Time) {
 func (r *claimRestore) chooseVolumes(have *namespace.Storage) error {
 	for _, claim := range r.Claims {
 		i := slices.IndexFunc(r.Volumes, func(v string) bool {
-			return have.ClaimOf(v) == claim || r.As != "" && have.ClaimOf(v) == r.As
+			return have.ClaimOf(v) == claim || (r.As != "" && have.ClaimOf(v) == r.As)
 		})
 		if i < 0 {
 			return outcome.Refuse("nothing was restored", "--volume names no PersistentVolume that "+claim+" has had",
@@ -107,24 +107,29 @@ func (r *claimRestore) pick(backups *catalog, claims []store.PointVolume) (sourc
 // been deleted for its damage. point is the one that bastide would use, if any.
 func (r *claimRestore) refuseToSkipVolumes(point string) error {
 	var claims []string
+	var latest source.Claim
 	fromVolumes := advice.Bastide("restore", advice.Env, "--namespace", r.Namespace)
 	for _, name := range r.Claims {
 		if newest := r.locator.Newest(r.subject(name)); newest.Volume != "" {
 			claims = append(claims, name)
 			fromVolumes = fromVolumes.With("--claim", name, "--volume", newest.Volume)
 			point = cmp.Or(point, newest.Backup.Point)
+			latest = r.locator.Claim(r.wish(), store.PointVolume{Namespace: r.Namespace, Claim: name})
 		}
 	}
 	if len(claims) == 0 {
 		return nil
 	}
 
-	do := advice.Sayf("for the last write, run `%s`", fromVolumes)
+	do := advice.Sayf("for the last write before that, run `%s`", fromVolumes)
 	if point != "" {
-		do = do.And(advice.Say("for the older data of a restore point, add --point " + point))
+		do = do.And(advice.Say("for the data of a restore point, add --point " + point))
+	}
+	if latest.Earlier != nil && latest.State.Usable() {
+		do = do.And(advice.Say("for what was written since the claim came back empty, add --point " + latest.Backup.ID))
 	}
 	return outcome.Refuse("nothing was restored",
-		"the newest data of "+strings.Join(claims, ", ")+" is on a retained volume, and not in a restore point", do)
+		"these claims were deleted, and their volumes are retained: "+strings.Join(claims, ", "), do)
 }
 
 // keptWithoutPoint returns the kept volumes of the claims that no point has. They are all that those claims can get.

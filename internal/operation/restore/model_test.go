@@ -386,3 +386,7 @@ func (m *model) WriteHolds(_ *Data, holds []addons.Hold) error {
 }
 
 func (m *model) ReadHolds(context.Context, *operation.Survey) []addons.Hold { return m.holds }
+
+func (*model) Unclaimed(context.Context, *operation.Survey, *Data, time.Time) ([]UnclaimedVolume, error) {
+	return nil, nil
+}

@@ -167,5 +167,8 @@ func (r partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
 func resumePart(e operation.Env, entry restores.Entry) string {
 	command := entry.Command()
 	flags := command[slices.Index(command, advice.Env)+1:]
+	if i := slices.Index(flags, "--snapshot"); entry.Newest && i >= 0 { // without the entry, it would be a choice
+		flags = slices.Delete(flags, i, i+2)
+	}
 	return e.Command() + " " + flags.String()
 }

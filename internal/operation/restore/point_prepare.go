@@ -220,7 +220,7 @@ func newestSnapshot(ctx context.Context, t Target) (*Data, error) {
 	if err != nil {
 		return nil, err
 	}
-	snap, found := store.Choose(all, time.Time{})
+	snap, found := store.ChooseForRescue(all, time.Time{})
 	if !found {
 		return nil, outcome.Fail("the estate's bucket has no good etcd snapshot", "", "")
 	}

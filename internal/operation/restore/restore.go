@@ -54,6 +54,8 @@ type Restored struct {
 	GitOps  syncpause.Result `json:"gitops,omitzero"`
 	Spared  []string         `json:"spared,omitempty"` // what the file lacks, so that up would delete it
 	Held    []addons.Hold    `json:"held,omitempty"`
+
+	Unclaimed []UnclaimedVolume `json:"unclaimedVolumes,omitempty"`
 }
 
 type restore struct {
@@ -159,6 +161,7 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 		AgeMS: max(0, began.Sub(d.Time)).Milliseconds(), Revived: r.revivedBy(ctx, r.Last, d),
 		GitOps: gitResult(ctx, r.Last, d), Spared: r.scope.spared, Held: r.target.ReadHolds(ctx, r.Last)}
 	result.GitOps.Warnings = append(result.GitOps.Warnings, d.old.warnings()...)
+	result.Unclaimed = r.unclaimedAfter(ctx, began)
 	if r.point.stores != nil {
 		result.Point, err = r.point.stores.Result(ctx, r.Last)
 		if ctx.Err() != nil {

@@ -42,6 +42,8 @@ type Target interface {
 	Review(ctx context.Context, running *operation.Survey, d *Data) Revived
 	// Compare says what becomes of each claim and database with that data.
 	Compare(context.Context, *operation.Survey, *Data, source.Request) []Change
+	// Unclaimed returns the volumes that were in use after that data was saved, and that it gives to no claim.
+	Unclaimed(ctx context.Context, v *operation.Survey, d *Data, began time.Time) ([]UnclaimedVolume, error)
 	// CompareAddOns says which add-ons of the file differ from that data.
 	CompareAddOns(*operation.Survey, *Data) (addons.BackupComparison, error)
 	// WriteHolds replaces the holds in prepared data, and ReadHolds returns those of the running cluster.

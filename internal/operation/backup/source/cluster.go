@@ -88,10 +88,16 @@ func (b Backup) rest(place State) (rest Backup, lost []string) {
 }
 
 // Beside is the command that restores the volumes and databases which a snapshot of etcd lacks, from the newest whole
-// backup up to its time. It is nil if there is none.
+// backup up to its time that no restore has gone back over. It is nil if there is none.
 func (c Catalog) Beside(snapshot time.Time) advice.Command {
 	r := Request{Before: snapshot}
+	restored := "" // the last restore has gone back to this point
 	for _, b := range c.backups() {
+		restored = cmp.Or(restored, b.Undoes.Point)
+		if restored != "" && b.ID > restored { // IDs sort by time
+			continue
+		}
+
 		for _, place := range []State{Local, Copied} {
 			if r.allows(b) && b.whole(place) && len(b.Volumes)+len(b.Databases) > 0 {
 				return command(nil, b.ID, place, "")

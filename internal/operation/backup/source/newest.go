@@ -75,6 +75,13 @@ func (l *Locator) Newest(s loss.Subject) (none Candidate) {
 	return none
 }
 
+// Ambiguous reports whether a claim has a kept volume, and a later life that only backups contain. Those are pruned
+// when the loss ends, so a restore does not choose by itself.
+func (l *Locator) Ambiguous(s loss.Subject) bool {
+	all, _ := l.Candidates(s)
+	return slices.IndexFunc(all, func(c Candidate) bool { return c.Volume == "" }) > 0
+}
+
 // Skipped returns the kept volumes whose writes a claim may lack if it gets the data of some time. chosen is the volume
 // that it gets, if any.
 func (l *Locator) Skipped(s loss.Subject, asOf time.Time, chosen string) (skipped loss.KeptVolumes) {

@@ -148,8 +148,10 @@ func TestTheLimitLeavesTimeToReact(t *testing.T) {
 		}
 		return all
 	}
-	onceNeeded := dated("once", 0, day)
-	onceNeeded.Annotations["bastide/kept-since"] += ",was-needed"
+	onceNeeded := batch("once", 51, 0, day)
+	for _, v := range onceNeeded {
+		v.Annotations["bastide/kept-since"] += ",was-needed"
+	}
 
 	for name, c := range map[string]struct {
 		volumes []core.PersistentVolume
@@ -159,7 +161,7 @@ func TestTheLimitLeavesTimeToReact(t *testing.T) {
 		"twelve, after six hours":    {batch("a", 12, time.Hour, 6*time.Hour), "[a0 a1]"},
 		"displaced by new ones":      {append(batch("a", 10, time.Hour, time.Hour), dated("old", 0, day)), "[]"},
 		"displaced six hours ago":    {append(batch("a", 10, time.Hour, 6*time.Hour), dated("old", 0, day)), "[old]"},
-		"a claim has missed it":      {append(batch("a", 10, time.Hour, day), onceNeeded), "[]"},
+		"claims have missed them":    {append(batch("a", 10, time.Hour, day), onceNeeded...), "[once0]"},
 		"more than the quota allows": {batch("a", 52, time.Hour, 0), "[a0 a1]"},
 	} {
 		if have := fmt.Sprint(newWorld(c.volumes...).deleted(t)); have != c.want {

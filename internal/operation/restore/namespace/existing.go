@@ -55,13 +55,37 @@ func (s *Survey) offerFor(claim *kube.Object) (none offer) {
 // lets the other's points go.
 func (s *Survey) refuseGuess() error {
 	for _, c := range s.claims {
-		if d := s.Data[c.GetName()]; c.from != nil && d.Earlier != nil && !s.Named && s.progress.Run == "" {
-			return outcome.Refuse(nothingChanged,
-				"the claim "+c.GetName()+" was created anew, so "+d.Origin()+" may have an empty volume of it",
-				advice.Sayf("for its earlier volume, run `%s`; for the new one, add --snapshot latest", d.Earlier.Command()))
+		d := s.Data[c.GetName()]
+		claim := s.subject(c.Object)
+
+		var earlier advice.Command
+		switch volume := s.Locator.Newest(claim).Volume; {
+		case c.from == nil || s.Named || s.progress.Run != "":
+			continue
+		case volume != "" && (d.Earlier != nil || s.Locator.Ambiguous(claim)):
+			earlier = s.commandForKeptVolumes()
+		case d.Earlier != nil:
+			earlier = d.Earlier.Command()
+		default:
+			continue
 		}
+
+		return outcome.Refuse(nothingChanged,
+			"the claim "+claim.Name+" was created anew, so "+d.Origin()+" may have an empty volume of it",
+			advice.Sayf("for its earlier volume, run `%s`; for the new one, add --snapshot latest", earlier))
 	}
 	return nil
+}
+
+// commandForKeptVolumes names the volumes of all claims, so that it is not refused because of the next one.
+func (s *Survey) commandForKeptVolumes() advice.Command {
+	command := advice.Bastide("restore", advice.Env, "--namespace", s.name())
+	for _, c := range s.claims {
+		if volume := s.Locator.Newest(s.subject(c.Object)).Volume; volume != "" {
+			command = command.With("--claim", c.GetName(), "--volume", volume)
+		}
+	}
+	return command
 }
 
 func volumeOf(claim *kube.Object) string { return text(claim, "spec", "volumeName") }

@@ -86,7 +86,7 @@ func (c *Content) UseNewest(ctx context.Context, api *kube.Client, l *source.Loc
 		wanted := wishes.Wants(claim) || wishes.Paused(claim)
 		unmissed := own != nil && newest.CreationTimestamp.Before(&own.CreationTimestamp) && !wanted
 		needsSwap := newest.DeletionTimestamp != nil
-		if !unmissed && !needsSwap {
+		if !unmissed && !needsSwap && !l.Ambiguous(claim) {
 			volumes = append(volumes, newest.Name)
 		}
 	}

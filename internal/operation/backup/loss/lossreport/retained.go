@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
+	"bastide/internal/store"
 )
 
 // findDeletedNamespaces asks for the namespaces of lost claims with retained volumes, which decide the command.
@@ -60,9 +61,15 @@ func unusedVolumes(v *session.Survey, volumes []core.PersistentVolume) map[strin
 func (r *Report) Waiting() []reclaim.Waiting { return reclaim.WaitingIn(r.Kept) }
 
 // Needs reports whether a PersistentVolume contains the data of a lost claim that is wanted, if only by a StatefulSet
-// that is stopped.
+// that is stopped. A pipeline may create one claim again and again, so a volume between its first and its last counts
+// only if a point has recorded it.
 func (r *Report) Needs(volume string) bool {
+	recorded := slices.ContainsFunc(r.Records(), func(p store.Point) bool {
+		return slices.ContainsFunc(p.Volumes, func(v store.PointVolume) bool { return v.Volume == volume })
+	})
+
 	return slices.ContainsFunc(r.protected, func(l loss.Loss) bool {
-		return slices.ContainsFunc(l.Lives, func(life loss.Life) bool { return life.Volume == volume })
+		i := slices.IndexFunc(l.Lives, func(life loss.Life) bool { return life.Volume == volume })
+		return i == 0 || i == len(l.Lives)-1 || (i > 0 && recorded)
 	})
 }

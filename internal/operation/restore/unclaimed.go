@@ -1,0 +1,95 @@
+package restore
+
+import (
+	"context"
+	"maps"
+	"path"
+	"slices"
+	"time"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/operation"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
+)
+
+// UnclaimedVolume was in use after an etcd snapshot was taken, in which no claim has it.
+type UnclaimedVolume struct {
+	ID   string `json:"id"` // at Scaleway
+	Name string `json:"name"`
+	Zone string `json:"zone"`
+}
+
+// Advice says how to get its data back.
+func (u UnclaimedVolume) Advice() string {
+	return advice.Sayf("no claim in the snapshot has it, but it was used later, so it may contain newer data; "+
+		"in the restored cluster, `%s` gives it to a claim",
+		advice.Bastide("restore", advice.Env, "--namespace", "NAMESPACE", "--claim", "CLAIM", "--volume", u.ID)).Text
+}
+
+// unclaimedIn compares a snapshot with Scaleway. began is the start of the restore, which detaches such volumes.
+func (c cluster) unclaimedIn(
+	ctx context.Context, v *operation.Survey, d *Data, began time.Time,
+) (all []UnclaimedVolume, _ error) {
+	present, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Volumes(ctx)
+	if err != nil || len(present) == 0 {
+		return nil, err
+	}
+	stored, err := c.storedVolumes(d)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(present)) {
+		volume := present[id]
+		attached := volume.Node != "" || volume.Detached.After(began)
+		usedLater := attached || !volume.Created.Before(d.Time) || volume.Detached.After(d.Time)
+
+		unknown := stored[id] == nil && usedLater
+		rebound := stored[id] != nil && stored[id].Status.Phase != core.VolumeBound && attached
+		if volume.OfDriver && (unknown || rebound) {
+			all = append(all, UnclaimedVolume{ID: id, Name: volume.Name, Zone: volume.Zone})
+		}
+	}
+	return all, nil
+}
+
+// unclaimedRows returns a row for each such volume, if no cluster can say whose it is.
+func (c cluster) unclaimedRows(ctx context.Context, v *operation.Survey, d *Data) (rows []Change, _ error) {
+	all, err := c.unclaimedIn(ctx, v, d, time.Now())
+	for _, u := range all {
+		rows = append(rows, unusedVolumeRow(u.ID, u.Advice()))
+	}
+	return rows, err
+}
+
+// unclaimedAfter returns them for the result of a restore of etcd alone. That of a point lists its old volumes itself.
+func (r *restore) unclaimedAfter(ctx context.Context, began time.Time) []UnclaimedVolume {
+	if r.point.stores != nil {
+		return nil
+	}
+
+	all, err := r.target.Unclaimed(ctx, r.Last, r.source, began)
+	if err != nil {
+		r.User.Notice(advice.Sayf("not checked: whether a volume is newer than the snapshot: %s; `%s` lists unused volumes",
+			err.Error(), advice.Bastide("doctor", advice.Env)).Text)
+	}
+	return all
+}
+
+// Unclaimed leaves out the volumes that the restored cluster has given to a claim by now.
+func (c cluster) Unclaimed(
+	ctx context.Context, v *operation.Survey, d *Data, began time.Time,
+) ([]UnclaimedVolume, error) {
+	all, err := c.unclaimedIn(ctx, v, d, began)
+	if len(all) == 0 {
+		return nil, err
+	}
+
+	handles, err := boundVolumes(ctx, v)
+	for _, handle := range handles {
+		all = slices.DeleteFunc(all, func(u UnclaimedVolume) bool { return u.ID == path.Base(handle) })
+	}
+	return all, err
+}
