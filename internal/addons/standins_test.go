@@ -8,9 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	apps "k8s.io/api/apps/v1"
-	core "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
 	"bastide/internal/addons/profile"
@@ -143,21 +140,6 @@ func TestCiliumsStandInFollowsItsValues(t *testing.T) {
 		}
 		if _, err := fromRegion(t, e, t.TempDir()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", values, err, want)
-		}
-	}
-}
-
-func TestCiliumsStandInOperatorStartsOnANewNodeAndLeavesADeadOne(t *testing.T) {
-	o := objectsFromRegion(t, withAllCharts(t), t.TempDir())["Deployment kube-system/cilium-operator"]
-	var operator apps.Deployment
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &operator); err != nil {
-		t.Fatal(err)
-	}
-
-	tolerations := operator.Spec.Template.Spec.Tolerations
-	for taint, want := range map[string]bool{core.TaintNodeNotReady: true, core.TaintNodeUnreachable: false} {
-		if slices.ContainsFunc(tolerations, func(one core.Toleration) bool { return one.Key == "" || one.Key == taint }) != want {
-			t.Errorf("%s: the tolerations are %+v", taint, tolerations)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func Settings(e *estate.Estate) []estate.Setting {
 			"DAC_OVERRIDE", "FOWNER", "SETGID", "SETUID"}, "the chart's list has SYS_MODULE, and Talos lets no pod load kernel modules"),
 		estate.Set("securityContext.capabilities.cleanCiliumState", []any{"NET_ADMIN", "SYS_ADMIN", "SYS_RESOURCE"}, "for the same reason"),
 		estate.Set("socketLB.hostNamespaceOnly", true, "otherwise pods in gVisor and Kata reach no Service"),
-		estate.Set("operator.replicas", min(2, operatorNodes(e)), "each needs a node of its own"),
+		estate.Set("operator.replicas", min(2, e.FixedCount()), "each needs a node of its own"),
 		estate.Set("operator.rollOutPods", true, "a changed setting takes effect at once"),
 		estate.Set("rollOutCiliumPods", true, "a changed setting takes effect at once"),
 	}
@@ -96,17 +96,4 @@ func Openings(e *estate.Estate) []Opening {
 		out = append(out, Opening{Name: "hubble", Protocol: "tcp", First: 4244, Last: 4244, Pods: true})
 	}
 	return append(out, metrics(v)...)
-}
-
-// operatorNodes counts the permanent nodes that can run Cilium's operator. It does not tolerate the taints of a pool.
-func operatorNodes(e *estate.Estate) int {
-	repels := func(t estate.Taint) bool { return !t.IsStartup() && t.Effect != "PreferNoSchedule" }
-
-	count := e.FixedCount()
-	for _, p := range e.Pools {
-		if slices.ContainsFunc(p.Taints, repels) {
-			count -= p.Count
-		}
-	}
-	return count
 }

@@ -169,21 +169,3 @@ func TestValuesFilesCount(t *testing.T) {
 		t.Errorf("the tunnel is %+v", got)
 	}
 }
-
-func TestEachOperatorHasANodeThatItTolerates(t *testing.T) {
-	e, err := estate.Load("../testdata/valid/minimal.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for taint, want := range map[estate.Taint]int{
-		{Key: "dedicated", Effect: "NoSchedule"}:                1,
-		{Key: "dedicated", Effect: "PreferNoSchedule"}:          2,
-		{Key: "dedicated", Effect: "NoSchedule", Startup: true}: 2,
-	} {
-		e.Pools = []estate.Pool{{Name: "web", Type: "DEV1-S", Count: 2, Taints: []estate.Taint{taint}}}
-		if have := at(estate.Values(Settings(e), nil), "operator.replicas"); have != want {
-			t.Errorf("%+v: %v replicas, want %d", taint, have, want)
-		}
-	}
-}

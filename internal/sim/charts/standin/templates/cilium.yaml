@@ -2,6 +2,11 @@
 {{- $tag := print "v" (trimPrefix "v" .Chart.Version) }}
 {{- $runs := not (.Values.preflight).enabled }}
 
+{{- define "network" }}
+      hostNetwork: true
+      tolerations: [{operator: Exists}]
+{{- end }}
+
 {{- define "env" }}
           env:
             - {name: K8S_NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
@@ -52,8 +57,7 @@ spec:
       labels: {k8s-app: cilium}
       annotations: { {{- include "restart" . -}} }
     spec:
-      hostNetwork: true
-      tolerations: [{operator: Exists}]
+      {{- include "network" . }}
       serviceAccountName: cilium
       priorityClassName: system-node-critical
       {{- with .Values.nodeSelector }}
@@ -84,16 +88,7 @@ spec:
       labels: {io.cilium/app: operator, name: cilium-operator}
       annotations: { {{- include "restart" . -}} }
     spec:
-      hostNetwork: true
-      tolerations: # as in the real chart since 1.18.2, so the pod leaves a dead or drained node
-        {{- range (.Values.operator).tolerations }}
-        - {{ toJson . }}
-        {{- else }}
-        - {key: node-role.kubernetes.io/control-plane, operator: Exists}
-        - {key: node.kubernetes.io/not-ready, operator: Exists}
-        - {key: node.cloudprovider.kubernetes.io/uninitialized, operator: Exists}
-        {{- end }}
-        - {key: node.cilium.io/agent-not-ready, operator: Exists}
+      {{- include "network" . }}
       serviceAccountName: cilium-operator
       priorityClassName: system-cluster-critical
       containers:
