@@ -48,6 +48,7 @@ var unplayableCommands = map[string]string{
 
 	`bastide (backup list|etcd (list|check))`:             "it only reads",
 	`kubectl( (-n|--namespace) \S+)? (get|describe|logs)`: "it only reads",
+	`talosctl -n \S+ (dmesg|logs|service|get)`:            "it only reads",
 	`bastide iam`:                            "the estate has its API keys from the beginning",
 	`bastide secrets rotate`:                 "the model takes no new machine configuration",
 	`bastide upgrade ENV --(to|kubernetes)`:  "the model installs no other version",
@@ -65,6 +66,7 @@ var unplayableCommands = map[string]string{
 	`scw rdb snapshot create`:                "it is a precaution that changes no data",
 	`scw instance server detach-volume`:      "the model has no pods that would wait for the volume",
 	`bastide node replace`:                   "no history loses a node",
+	`bastide node reboot`:                    "the step reboot plays it",
 	`scw block volume delete`:                "the step undo plays it",
 	`scw rdb database delete`:                "the step recover plays it",
 }

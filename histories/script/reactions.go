@@ -13,7 +13,7 @@ func (g *generator) follow(percent int) {
 func (g *generator) react(volume string) {
 	switch n := g.IntN(10); {
 	case n < 4:
-		g.add("stop " + volume)
+		g.add("stop "+volume, "maintain") // the next round is minutes away
 	case n < 5:
 		g.add("status", fmt.Sprint("follow accept to=", g.IntN(2)))
 	case n < 6:

@@ -324,7 +324,8 @@ func (r *rollout) applyWithRetries(
 		err := r.insist(ctx, o, failure, forAnswer, func(ctx context.Context) error {
 			err := change(ctx)
 			if !errors.Is(err, context.DeadlineExceeded) {
-				mayPass = tooEarly(err) && (mayPass || r.starting.Load() > 0 || r.ownWebhook(o))
+				starting := r.starting.Load() > 0 || len(r.Abandoned) > 0 // or moving away from a dead worker
+				mayPass = tooEarly(err) && (mayPass || starting || r.ownWebhook(o))
 			}
 			return err
 		})
