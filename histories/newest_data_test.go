@@ -84,6 +84,19 @@ func (c checkout) loseEtcd() string {
 	return c.run(0, "restore --yes --confirm staging")
 }
 
+// losesEtcdAfterAKill kills the restore of a claim before its etcd snapshot, and writes "last" to the new volume.
+func (c checkout) losesEtcdAfterAKill() {
+	c.write("damaged")
+	kill := script.Step("restore claim a kill-before=etcd").Fault()
+	_, _, _, err := c.player.Run(c.t.Context(), append(strings.Fields(restoreClaim), c.dir), kill)
+	must(c.t, err)
+
+	c.write("last")
+	time.Sleep(time.Hour) // its lock expires
+	c.loseEtcd()
+	c.has(ledger.VolumeA, "damaged")
+}
+
 func TestEveryRestoreLeadsToTheLastWrite(t *testing.T) {
 	for name, story := range map[string]func(c checkout, point string){
 		"a pipeline has created the namespace again": func(c checkout, _ string) {
@@ -109,6 +122,23 @@ func TestEveryRestoreLeadsToTheLastWrite(t *testing.T) {
 			c.lose("volume")
 			c.lose("namespace")
 			c.follow(c.run(3, restoreShop, "--snapshot latest"), "--volume")
+		},
+		"the user has tried the volume of a second loss": func(c checkout, _ string) {
+			c.lose("claim")
+			c.write("after the loss")
+			c.lose("claim")
+			c.follow(c.follow(c.run(1, "status"), "--volume"), "--volume")
+			c.has(ledger.VolumeA, "after the loss")
+			c.follow(c.run(1, "status"), "data-a-0")
+		},
+		"etcd is lost after a killed restore": func(c checkout, _ string) {
+			c.losesEtcdAfterAKill()
+			c.follow(c.run(1, "status"), "data-a-0")
+		},
+		"up has ended that restore": func(c checkout, _ string) {
+			c.losesEtcdAfterAKill()
+			c.run(0, "up --yes")
+			c.follow(c.run(0, restoreClaim+" --dry-run"), "--volume")
 		},
 		"a claim without a point": func(c checkout, point string) {
 			c.lose("claim")

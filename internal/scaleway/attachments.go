@@ -36,6 +36,9 @@ type BlockVolume struct {
 	read *block.Volume
 }
 
+// Parent returns the ID of the snapshot from which the volume was created, if any.
+func (v BlockVolume) Parent() string { return orZero(v.read.ParentSnapshotID) }
+
 // DetachCommand returns the command with which a person takes the volume from its server.
 func (v BlockVolume) DetachCommand() advice.Command {
 	return advice.Command{"scw", "instance", "server", "detach-volume", "server-id=" + v.Server, "volume-id=" + v.ID,

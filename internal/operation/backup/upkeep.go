@@ -6,12 +6,9 @@ import (
 	"os"
 	"slices"
 	"syscall"
-	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/operation/backup/retention"
-	"bastide/internal/operation/secrets"
-	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
 	"bastide/internal/team"
@@ -70,24 +67,6 @@ func (s *Bucket) Judge(ctx context.Context, snap Snapshot) error {
 // StandIn takes a snapshot in place of the cluster's job.
 func (s *Bucket) StandIn(ctx context.Context) error {
 	_, err := s.take(ctx, store.TakenInstead, func(context.Context, Snapshot, *os.File) error { return nil })
-	return err
-}
-
-// TakeForRescue takes the snapshot that store.TakenForRescue describes, and prunes nothing.
-func TakeForRescue(ctx context.Context, s *session.Session) error {
-	b, err := Open(s, secrets.FromStore)
-	if err != nil {
-		return err
-	}
-
-	// An ID is a time in seconds, and must differ from that of a snapshot which was taken during the restore.
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second))):
-	}
-
-	_, err = b.take(ctx, store.TakenForRescue, func(context.Context, Snapshot, *os.File) error { return nil })
 	return err
 }
 

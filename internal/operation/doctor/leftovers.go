@@ -126,7 +126,7 @@ func (l *leftovers) volume(r scaleway.ClusterResource) (why string, fix advice.A
 		why = "its PersistentVolume " + v.Name + " is Released, because " + whyReleased(v)
 		deletion = advice.Sequence(advice.Kubectl("delete", "persistentvolume", v.Name), deletion)
 	}
-	why += "; " + l.savedIn(r.ID)
+	why += "; " + l.savedIn(r.ID) + "; restore --claim accepts its ID as --volume"
 	if r.Attached {
 		return why, advice.Say("a server still has it; if no pod uses it, detach it, and run doctor again")
 	}

@@ -42,6 +42,7 @@ type claimRestore struct {
 	volumes *claimVolumes
 	locator *locator
 	skipped namespace.Skipped
+	orphans []string // see describeOrphans
 	swap    namespace.Swap
 	open    restores.Entry // the entry of an unfinished restore of the same claims
 	git     syncpause.Plan
@@ -143,6 +144,9 @@ func (r *claimRestore) choose(ctx context.Context) error {
 		return outcome.Refuse("the restore of "+r.open.Name()+" cannot go on", "that namespace was deleted",
 			advice.Sayf("end it with `%s`, and then restore the namespace", advice.Up()))
 	}
+	if outcome.CodeOf(err) == outcome.Refused && slices.ContainsFunc(r.Volumes, isVolumeID) {
+		return outcome.Refuse("nothing was restored", "the namespace "+r.Namespace+" is missing", deployFirst)
+	}
 	if err != nil {
 		return err
 	}
@@ -190,7 +194,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 
 	part.git = r.git
 	part.readBack = func(ctx context.Context) ([]string, error) { return s.RolledBack(), r.readBack(ctx, s) }
-	r.result.OtherData = r.skipped.Lines()
+	r.result.OtherData = append(r.skipped.Lines(), r.orphans...)
 	p.Notes = r.result.OtherData
 
 	proposal := part.propose(p)

@@ -7,11 +7,14 @@ import (
 
 	"github.com/google/uuid"
 
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 )
+
+const deployFirst = "deploy the application, wait until its claim is bound, and run the command again"
 
 // isVolumeID reports whether a value of --volume has the form of an ID at Scaleway.
 func isVolumeID(value string) bool {
@@ -36,7 +39,7 @@ func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) 
 			advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
 	}
 	if known != nil {
-		if owner := have.ClaimOf(known.Name); owner != claim && owner != r.As {
+		if owner := have.ClaimOf(known.Name); owner != claim && owner != r.As && reclaim.StateOf(known).Kept() {
 			r.cluster.Warn([]string{"warning: the volume " + id + " was last used by the claim " + owner + ", which loses it"})
 		}
 		r.add(claim, namespace.Wish{Volume: known.Name}, time.Time{})
@@ -52,7 +55,7 @@ func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) 
 	like := have.AnyVolumeOf(claim)
 	if like == nil {
 		return outcome.Refuse(what, "the claim "+claim+" has no volume, so nothing says how "+id+" has to be mounted",
-			"deploy the application, wait until that claim is bound, and run the command again")
+			deployFirst)
 	}
 
 	if have.MayFormat(like) {
@@ -98,4 +101,35 @@ func (r *claimRestore) requireSnapshot(ctx context.Context, v scaleway.BlockVolu
 		"the cluster has encrypted or raw volumes, and the storage driver formats "+v.ID+" if it is of another kind",
 		advice.Sayf("save it with `%s`, and run this command again; delete that snapshot when you have checked the data",
 			v.SnapshotCommand()))
+}
+
+// describeOrphans names the volumes that earlier restores made for these claims, that were used after the chosen point,
+// and that Kubernetes has forgotten. Their parent snapshots say whose they are.
+func (r *claimRestore) describeOrphans(ctx context.Context, have *namespace.Storage, taken time.Time) (lines []string) {
+	ctx, cancel := context.WithTimeout(ctx, forOtherPlace) // a zone may be silent
+	defer cancel()
+	all, err := scaleway.Attachments{Cloud: r.survey.Cloud, Inventory: r.survey.Inventory}.Volumes(ctx)
+	if err != nil {
+		r.cluster.Warn([]string{"not checked: whether a volume without a PersistentVolume has newer data: " + err.Error()})
+	}
+
+	claimOf := map[string]string{}
+	for _, p := range r.locator.Records() {
+		for _, saved := range p.Volumes {
+			if saved.Namespace == r.Namespace && slices.Contains(r.Claims, saved.Claim) {
+				claimOf[saved.SnapshotID] = saved.Claim
+			}
+		}
+	}
+
+	for id, v := range all {
+		claim := claimOf[v.Parent()]
+		if claim != "" && v.Parent() != "" && v.OfDriver && v.Detached.After(taken) && have.Named(id) == nil {
+			back := advice.Bastide("restore", advice.Env, "--namespace", r.Namespace, "--claim", claim, "--volume", id)
+			lines = append(lines, advice.Sayf("%s had the volume %s until %s UTC, so that may contain newer data; "+
+				"`%s` gives it back", claim, id, v.Detached.UTC().Format(time.DateTime), back).Text)
+		}
+	}
+	slices.Sort(lines)
+	return lines
 }

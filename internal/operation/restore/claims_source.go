@@ -66,6 +66,9 @@ func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage)
 		return err
 	}
 	r.Point = cmp.Or(b.ID, r.Point)
+	if !r.open.Exists() { // a continued restore finds its volumes by their names
+		r.orphans = r.describeOrphans(ctx, have, b.Taken)
+	}
 	if r.As == "" {
 		r.result.NewerPoint = backups.newerThan(r.Point)
 	}

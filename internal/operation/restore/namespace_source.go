@@ -134,6 +134,7 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 			undo = cmp.Or(undo, snap.ID)
 			continue
 		case err != nil, c != nil && !c.Unused():
+			s.announceNewer(snap, all[len(all)-1])
 			return c, err
 		}
 		unused = cmp.Or(unused, c)
@@ -145,6 +146,14 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 		return namespace.Bare(s.Namespace), nil
 	}
 	return nil, s.notFound(len(all), undo)
+}
+
+// announceNewer names the newest snapshot if the search has passed over it because it is meant for rescues.
+func (s *namespaceSource) announceNewer(chosen, newest store.Snapshot) {
+	if newest.ForRescue() && !chosen.ForRescue() {
+		s.cluster.Notice("skipping the newer snapshot " + newest.ID + ", because a restore took it, perhaps after the " +
+			"damage; if objects are missing afterwards, run the command again with --snapshot " + newest.ID)
+	}
 }
 
 func (s *namespaceSource) notFound(tried int, undo string) error {

@@ -13,7 +13,6 @@ import (
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/store/restores"
@@ -77,24 +76,10 @@ func (r partRestore) run(ctx context.Context, p plan.Plan, report operation.Repo
 	return false, r.close(ctx)
 }
 
-// forRescueSnapshot limits the wait for the etcd snapshot with which a restore ends.
-const forRescueSnapshot = 3 * time.Minute
-
 // close saves etcd, which alone knows the claims' new volumes, and removes the entry.
 func (r partRestore) close(ctx context.Context) error {
-	done := activity.Begin(ctx, "taking an etcd snapshot")
-	soon, cancel := context.WithTimeout(ctx, forRescueSnapshot)
-	err := backup.TakeForRescue(soon, r.env.Session)
-	cancel()
-	done()
-
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	if err != nil {
-		why, _ := outcome.Explain(err)
-		r.env.Notice(advice.Sayf("warning: no etcd snapshot contains this restore, so the loss of etcd would undo it: %s; %s",
-			why, backup.TakeOne).Text)
+	if err := backup.TakeForRescue(ctx, r.env.Session); err != nil {
+		return err
 	}
 
 	r.removeEntry(ctx)

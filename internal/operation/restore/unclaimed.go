@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -19,12 +20,16 @@ type UnclaimedVolume struct {
 	ID   string `json:"id"` // at Scaleway
 	Name string `json:"name"`
 	Zone string `json:"zone"`
+
+	size    int64
+	created time.Time
 }
 
 // Advice says how to get its data back.
 func (u UnclaimedVolume) Advice() string {
-	return advice.Sayf("no claim in the snapshot has it, but it was used later, so it may contain newer data; "+
-		"in the restored cluster, `%s` gives it to a claim",
+	facts := fmt.Sprintf("%.0f GB, created %s UTC", float64(u.size)/1e9, u.created.UTC().Format(time.DateTime))
+	return advice.Sayf("no claim in the snapshot has it (%s), but it was used later, so it may contain newer data; "+
+		"in the restored cluster, `%s` gives it to a claim", facts,
 		advice.Bastide("restore", advice.Env, "--namespace", "NAMESPACE", "--claim", "CLAIM", "--volume", u.ID)).Text
 }
 
@@ -49,7 +54,8 @@ func (c cluster) unclaimedIn(
 		unknown := stored[id] == nil && usedLater
 		rebound := stored[id] != nil && stored[id].Status.Phase != core.VolumeBound && attached
 		if volume.OfDriver && (unknown || rebound) {
-			all = append(all, UnclaimedVolume{ID: id, Name: volume.Name, Zone: volume.Zone})
+			all = append(all, UnclaimedVolume{ID: id, Name: volume.Name, Zone: volume.Zone, size: volume.Size,
+				created: volume.Created})
 		}
 	}
 	return all, nil

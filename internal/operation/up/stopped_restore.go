@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/reconcile"
@@ -206,13 +207,23 @@ func (r *stoppedRestores) endNamespace(ctx context.Context, part restores.Entry)
 		if err := namespace.AbandonSwap(ctx, k, part.Namespace, part.Claims); err != nil {
 			return err
 		}
-		return restores.Remove(ctx, r.bucket, part)
+		return r.removeEntry(ctx, part)
 	})
+}
+
+// removeEntry first saves etcd if the restore may have given claims other volumes.
+func (r *stoppedRestores) removeEntry(ctx context.Context, part restores.Entry) error {
+	if part.Kind() != restores.Database {
+		if err := backup.TakeForRescue(ctx, r.session); err != nil {
+			return err
+		}
+	}
+	return restores.Remove(ctx, r.bucket, part)
 }
 
 func (r *stoppedRestores) giveUp(part restores.Entry) {
 	r.add("up ends the interrupted restore of "+part.Name()+", which stays as it is",
-		func(ctx context.Context) error { return restores.Remove(ctx, r.bucket, part) })
+		func(ctx context.Context) error { return r.removeEntry(ctx, part) })
 }
 
 // leave names the command that continues, unless the survey has done so.

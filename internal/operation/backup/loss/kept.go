@@ -13,6 +13,9 @@ import (
 	"bastide/internal/store"
 )
 
+// ReplacesAnnotation names the PersistentVolume that a claim had before a restore gave it this one, if any.
+const ReplacesAnnotation = "bastide/replaces"
+
 // KeptVolumes contain the last data of claims that were deleted. The one that was created last comes first.
 type KeptVolumes []core.PersistentVolume
 
@@ -21,7 +24,8 @@ type KeptVolumes []core.PersistentVolume
 func (r Reading) Kept(ctx context.Context, v *session.Survey, namespace string) (all KeptVolumes) {
 	for _, volume := range r.Volumes {
 		vanishes := volume.DeletionTimestamp != nil && reclaim.Retains(&volume)
-		kept := reclaim.StateOf(&volume) == reclaim.Retained && volume.Spec.ClaimRef != nil && !vanishes
+		hasLastData := reclaim.StateOf(&volume) == reclaim.Retained || r.gaveWayToSuccessor(&volume)
+		kept := hasLastData && volume.Spec.ClaimRef != nil && !vanishes
 		if !kept || (namespace != "" && namespace != volume.Spec.ClaimRef.Namespace) {
 			continue
 		}
@@ -40,6 +44,15 @@ func (r Reading) Kept(ctx context.Context, v *session.Survey, namespace string) 
 		return b.CreationTimestamp.Compare(a.CreationTimestamp.Time)
 	})
 	return all
+}
+
+// gaveWayToSuccessor reports whether a restore has replaced a volume with a later one that began empty. The claim then
+// lacks its data again, and nothing says that this data is damaged.
+func (r Reading) gaveWayToSuccessor(v *core.PersistentVolume) bool {
+	return reclaim.StateOf(v) == reclaim.Replaced && slices.ContainsFunc(r.Volumes, func(next core.PersistentVolume) bool {
+		replaces := next.Annotations[ReplacesAnnotation] == v.Name && reclaim.StateOf(&next) != reclaim.Replaced
+		return replaces && Succeeds(next.Name, v.Name) && !next.CreationTimestamp.Before(&v.CreationTimestamp)
+	})
 }
 
 // ClaimOf returns the claim that a kept volume had.

@@ -85,7 +85,7 @@ func (c *Content) UseNewest(ctx context.Context, api *kube.Client, l *source.Loc
 		own := l.Kept.Find(claim, stored.Volume)
 		wanted := wishes.Wants(claim) || wishes.Paused(claim)
 		unmissed := own != nil && newest.CreationTimestamp.Before(&own.CreationTimestamp) && !wanted
-		needsSwap := newest.DeletionTimestamp != nil
+		needsSwap := newest.DeletionTimestamp != nil || newest.Annotations[replacedAnnotation] != ""
 		if !unmissed && !needsSwap && !l.Ambiguous(claim) {
 			volumes = append(volumes, newest.Name)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -23,8 +24,8 @@ import (
 
 // Annotations of PersistentVolumes.
 const (
-	swapAnnotation     = "bastide/swap"     // the swapNote of a volume that is reserved for a claim
-	replacesAnnotation = "bastide/replaces" // the volume that its claim had before, if any
+	swapAnnotation     = "bastide/swap" // the swapNote of a volume that is reserved for a claim
+	replacesAnnotation = loss.ReplacesAnnotation
 	replacedAnnotation = reclaim.ReplacedAnnotation
 )
 

@@ -1,6 +1,7 @@
 package namespace
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -70,8 +71,8 @@ func (s *SwapSurvey) volumeObstacle(ctx context.Context, x *exchange) (string, e
 	case target.Status.Phase == core.VolumeBound && s.have.ClaimOf(x.target) != x.Claim:
 		return "the claim " + s.have.ClaimOf(x.target) + " uses the PersistentVolume " + x.target, nil
 	case target.Spec.Capacity.Storage().Value() < x.size && target != s.have.VolumeOf(x.Claim):
-		return x.Claim + " has outgrown the PersistentVolume " + x.target + ", so Kubernetes would give it an empty one; " +
-			"--as puts that volume into a new claim", nil
+		return x.Claim + " has outgrown the volume " + cmp.Or(x.Orphan.ID, x.target) +
+			", so Kubernetes would give it an empty one; --as puts that volume into a new claim", nil
 	}
 	if lost, err := s.Deleted(ctx, HandleOf(target)); err != nil || !lost {
 		return "", err
