@@ -67,6 +67,7 @@ var unplayableCommands = map[string]string{
 	`scw instance server detach-volume`:      "the model has no pods that would wait for the volume",
 	`bastide node replace`:                   "no history loses a node",
 	`bastide node reboot`:                    "the step reboot plays it",
+	`bastide node uncordon`:                  "the model has no pods that a cordon would keep away",
 	`scw block volume delete`:                "the step undo plays it",
 	`scw rdb database delete`:                "the step recover plays it",
 }
