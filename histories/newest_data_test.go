@@ -140,6 +140,10 @@ func TestEveryRestoreLeadsToTheLastWrite(t *testing.T) {
 			c.run(0, "up --yes")
 			c.follow(c.run(0, restoreClaim+" --dry-run"), "--volume")
 		},
+		"the named point has an empty successor": func(c checkout, _ string) {
+			c.lose("claim")
+			c.follow(c.run(0, restoreShop+" --point "+c.save("after the loss")), "data-a-0")
+		},
 		"a claim without a point": func(c checkout, point string) {
 			c.lose("claim")
 			c.follow(c.run(3, restoreClaim, "--point "+point), "--volume")

@@ -40,8 +40,9 @@ func (s *Survey) offerFor(claim *kube.Object) (none offer) {
 
 	lacksData := newest.Found() && !s.Locator.Now.Claims[s.subject(claim)].Dead
 	hasEarlier := d.Earlier != nil && newest.Found() && newest.Volume == "" && newest.Backup.Point < d.Backup.ID
+	pointFallsShort := newest.Volume != "" || d.Earlier != nil // it is older, or of the empty successor
 	switch {
-	case !s.FromPoint && ((exists && newest.Found()) || hasEarlier):
+	case exists && lacksData && pointFallsShort, !s.FromPoint && ((exists && newest.Found()) || hasEarlier):
 		return offer{newest, claim.GetName(), lacksData}
 	case exists && d.State.Usable():
 		return offer{inPoint(d), claim.GetName(), lacksData}
