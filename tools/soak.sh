@@ -26,6 +26,7 @@ main() {
 
 	set -m # a process group of its own, which one signal ends as a whole
 	(cd "$clone" && exec "${@:2}") </dev/null &
+	set +m
 	trap 'kill -TERM -- "-$!"; wait; exit 130' INT TERM HUP
 	wait "$!"
 }
