@@ -44,6 +44,9 @@ type Observed struct {
 
 	// Guards are the lines of Detail about what restricts access, such as a policy or the label of tenants' nodes.
 	Guards []string
+
+	// Unmask shows the values that Detail masks; optional.
+	Unmask Unmask `json:"-"`
 }
 
 // Damaged returns the observation as broken, with what a person has to do at the resource. repair may be empty.
@@ -90,6 +93,8 @@ type Live struct {
 	Stakes map[string]Stake
 	// Held names the backup at whose version a restore holds each add-on that differs from the file.
 	Held map[string]string
+	// HeldBack lists the changes that those holds prevent, without secrets.
+	HeldBack []string
 }
 
 func (l Live) Get(stepID string) (Observed, bool) {
@@ -112,6 +117,7 @@ func (l *Live) Merge(other Live) {
 	l.Others = append(l.Others, other.Others...)
 	if other.Held != nil {
 		l.Held = other.Held
+		l.HeldBack = other.HeldBack
 	}
 	if other.Stakes != nil {
 		l.Stakes = other.Stakes

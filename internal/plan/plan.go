@@ -84,6 +84,8 @@ type Plan struct {
 
 	Problems []Problem // preconditions that are not met; Make does not know them
 	Upgrade  *Plan     // what upgrade would do afterwards; only the command plan looks for it
+
+	Masked []MaskedStep // for plan --show-secrets
 }
 
 // Absent is the usual reason to create something, and Differs begins the usual reason to change it.
@@ -118,7 +120,9 @@ func Make(g *blueprint.Graph, live Live) Plan {
 	p.serveLast(served)
 	p.addStakes(live)
 	p.pushBeforeBuying()
+	p.addOnsAfterOutage()
 	p.alarmFirst(live)
+	p.Masked = maskedSteps(p.Actions, live)
 	p.Notes = append(p.Notes, networkNameNotes(p)...)
 	if idle := idleIOPS(p); idle != "" {
 		p.Notes = append(p.Notes, idle)
