@@ -90,7 +90,7 @@ func TestOnlyUpLowersTheRetention(t *testing.T) {
 		}
 
 		firstSnapshot := current.snapshots()[0]
-		old.run(0, "plan --exit-code", "restore points from", "off-site copies from", first, firstSnapshot)
+		old.run(2, "plan --exit-code", "restore points from", "off-site copies from", first, firstSnapshot)
 		old.run(3, "up", first)
 		old.run(3, "upgrade", first)
 		old.run(3, "up --approved 00000000000000000000", "this is not the approved plan")

@@ -28,7 +28,7 @@ func (l *leavers) loseTheMemory(old string) {
 		},
 	} {
 		succeeds(l.T, lose())
-		l.says(0, "team.json in the estate's bucket is "+state, "plan", l.env, "--exit-code")
+		l.says(2, "team.json in the estate's bucket is "+state, "plan", l.env, "--exit-code")
 		l.says(3, "have left the estate: ines, otto", "up", oldFile, "--yes")
 		play(l.T, l.p, 0, "up", l.env, "--yes")
 		l.says(3, "have left the estate: ines, otto", "up", old, "--yes")

@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -79,6 +80,14 @@ func (s *stage) setPolicy(text string) {
 	}
 }
 
+// planID returns the ID of the plan that a new key of a bearer gets.
+func (s *stage) planID(who bearer) string {
+	s.Helper()
+	s.as(who)
+	text := s.want(outcome.Done, "", "plan", s.Env, "--output", "markdown")
+	return regexp.MustCompile(`<!-- bastide plan (\w+) -->`).FindStringSubmatch(text)[1]
+}
+
 func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	s := newStage(t)
 	var rules string // up fails after it has changed the bucket, and IAM stays open to the test
@@ -95,6 +104,13 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	stranger := s.application("stranger", "InstancesFullAccess")
 	colleague := s.grant(`"user_id": "22222222-2222-4222-8222-222222222222"`, "AllProductsFullAccess")
 
+	upAsApproved := func(says string) {
+		id := s.planID(ci)
+		s.as(deploy)
+		s.want(outcome.Failed, says, "up", s.Env, "--approved", id)
+	}
+	withoutPolicy := s.planID("")
+
 	s.edit("store: {", "store: {exclude: [shopp], ")
 	up(outcome.Refused, "shopp, which is no application of IAM")
 	s.edit("shopp", "shop, deploy")
@@ -105,7 +121,8 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	s.create("/iam/v1alpha1/policies", readIAM, deploy)
 	up(outcome.Refused, "deploy, whose API key this run uses")
 	s.edit("shop, deploy", "shop")
-	up(outcome.Failed, "keeps out shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
+	s.want(outcome.Refused, "this is not the approved plan", "up", s.Env, "--approved", withoutPolicy)
+	upAsApproved("keeps out shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
 	for who, want := range map[bearer]string{app: "", stranger: "", backup: "w", ci: "r", deploy: "wrd", colleague: "wrd", "": "wrd"} {
 		if have := s.may(who); have != want {
 			t.Errorf("a later key of %s may %q, want %q", who, have, want)
@@ -121,8 +138,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	// Both ways back for an admin who is newer than the policy.
 	s.as(s.application("new", own...))
 	s.want(outcome.Unknown, "let an admin with access run bastide up", "history", s.Env)
-	s.as(deploy)
-	up(outcome.Failed, "deploy, new, ")
+	upAsApproved("deploy, new, ")
 	newer := s.application("newer", own...)
 	s.create("/iam/v1alpha1/policies", readIAM, newer)
 	s.as(newer)

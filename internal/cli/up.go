@@ -124,7 +124,7 @@ With a reader's credentials, plan lists what it could not compare, and prints no
 		RunE: a.with(session.Config{Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
 			debug.SetGCPercent(gcPercent)
 			p, err := up.Plan(ctx, s, base, o)
-			if err == nil && exitCode && (!p.Empty() || p.Held || p.ChangesBucket) {
+			if err == nil && exitCode && (p.NeedsConsent() || p.Held) {
 				return exit(outcome.Changes)
 			}
 			return err

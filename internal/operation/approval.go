@@ -11,8 +11,7 @@ import (
 // that it checks is the first one under the lock: later ones are the rest of that.
 func (c *Converger) Approval(id string) Phase[*Survey] {
 	return func(_ context.Context, v *Survey) (*Proposal, error) {
-		changes := !v.Planned.Empty() || len(v.Planned.Lowered) > 0
-		if id != "" && changes && v.Planned.ID() != id {
+		if id != "" && v.Planned.NeedsConsent() && v.Planned.ID() != id {
 			c.Target.Show(v)
 			why := "the ID is wrong, or the estate or the file has changed since"
 			if c.Upgrades {

@@ -8,25 +8,32 @@ import (
 
 // consent is what the user has agreed to during one run.
 type consent struct {
-	lasting   bool     // an answer counts for later questions too
-	deletions []string // of the plans so far
+	lasting bool     // an answer counts for later questions too
+	grave   []string // the grave changes of the plans so far
 }
 
 // add notes a proposal that the user has agreed to.
 func (c *consent) add(p *Proposal) {
 	c.lasting = c.lasting || p.Covers
-	c.deletions = append(c.deletions, deletionsOf(p.Plan)...)
+	c.grave = append(c.grave, graveChanges(p.Plan)...)
 }
 
-// covers reports whether a proposal needs no question. One with a further deletion always does, because a stale
-// checkout may be its cause.
+// covers reports whether a proposal needs no question. One with a further grave change always does, because a
+// stale checkout may be its cause.
 func (c *consent) covers(p *Proposal) bool {
-	isNew := func(deletion string) bool { return !slices.Contains(c.deletions, deletion) }
-	return c.lasting && !slices.ContainsFunc(deletionsOf(p.Plan), isNew)
+	isNew := func(change string) bool { return !slices.Contains(c.grave, change) }
+	return c.lasting && !slices.ContainsFunc(graveChanges(p.Plan), isNew)
 }
 
-// deletionsOf names the steps and the objects that a plan deletes.
-func deletionsOf(p plan.Plan) (names []string) {
+// lacksExtras reports whether a proposal needs consent for an extra change that the one before it did not list.
+func (c *consent) lacksExtras(before, p *Proposal) bool {
+	isNew := func(e plan.Extra) bool { return e.Question != "" && !slices.Contains(before.Plan.ExtraTexts(), e.Text) }
+	return slices.ContainsFunc(p.Plan.Extras, isNew) && !c.covers(p)
+}
+
+// graveChanges names the steps and the objects that a plan deletes, and the extra changes that its ID covers.
+func graveChanges(p plan.Plan) []string {
+	names := p.ExtraKeys()
 	for _, a := range p.Actions {
 		if a.Op == plan.Delete {
 			names = append(names, a.Step.ID)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"bastide/internal/operation/secrets"
@@ -88,7 +87,11 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	c.Last = v
 	v.SkipChecks = c.Skip
 	v.Copies, err = c.Target.Copies(ctx)
-	return v, err
+	if err != nil {
+		return v, err
+	}
+	v.addCopies()
+	return v, nil
 }
 
 // RefuseExpired refuses to change an estate after its deadline.
@@ -173,11 +176,12 @@ func (c *Converger) Converge(_ context.Context, v *Survey) (*Proposal, error) {
 	return c.ConvergeTo(v, v.Planned), nil
 }
 
-// ConvergeTo proposes a part of it.
+// ConvergeTo proposes a part of its steps, with all its extra changes.
 func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
+	part.Extras = v.Planned.Extras
 	p := c.Propose(c.Title+" "+v.Estate.Name, v, part)
 	leaving := len(v.Estate.Leaving) > 0
-	p.OtherWork = len(v.Copies.Lacking()) > 0
+	p.OtherWork = len(part.Extras) > 0
 	p.Covers = leaving
 	// The firewalls still admit the address of a cancelled server for some seconds.
 	p.More = leaving && !c.left // the next plan takes the removed nodes out of the firewalls
@@ -203,6 +207,10 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 			return err
 		}
 		return c.Settle(ctx, v, part, report)
+	}
+
+	for _, attach := range v.extraWork {
+		attach(p)
 	}
 	return p
 }
@@ -269,17 +277,6 @@ func Begins(p plan.Plan) bool {
 	return slices.ContainsFunc(p.Having(plan.Create), func(a plan.Action) bool {
 		return a.Step.Kind == blueprint.KindEtcdBootstrap
 	})
-}
-
-// Question names the nodes whose data the plan would delete.
-func Question(p plan.Plan) string {
-	if p.Empty() {
-		return "Back up the secrets bundle now?"
-	}
-	if lost := p.Losing(); len(lost) > 0 {
-		return "Apply this plan? All data on the disks of " + strings.Join(lost, ", ") + " is lost for good."
-	}
-	return "Apply this plan?"
 }
 
 // AccessRepair is the part of a plan that lets bastide reach the nodes, such as a changed admin range. It

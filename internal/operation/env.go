@@ -33,6 +33,8 @@ type Survey struct {
 	Copies     *secrets.Copies // of the secrets bundle; only a Converger lists them
 	Disks      rescue.Wish     // for the disks of Elastic Metal that are written
 	SkipChecks []string        // checks before an upgrade that the user does not want
+
+	extraWork []func(*Proposal) // see AddExtras
 }
 
 // Hold takes the estate's lock.
@@ -95,9 +97,6 @@ func (s Env) Show(v *Survey) {
 	bill := price.Make(v.Graph, v.Live.ForBill(v.Planned.Deletes), s.Prices(time.Second))
 	bill.PointsKnown = s.Memory.PointsUnchanged()
 	s.User.ShowPlan(v.Estate, v.Planned, &bill)
-	for _, lack := range v.Copies.Lacking() {
-		s.Detail(lack + "; up creates one first")
-	}
 }
 
 // Copies lists the copies of the secrets bundle.

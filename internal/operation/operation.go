@@ -61,7 +61,7 @@ type Proposal struct {
 	Preface  string // is said before the question
 	Question string // empty for none
 	Loss     string // instead of the question: the user types the estate's name
-	Covers   bool   // the answer also counts for later questions, but not for a loss or a further deletion
+	Covers   bool   // the answer also counts for later questions, but not for a loss or a further grave change
 
 	Show  func()                      // optional
 	Check func(context.Context) error // optional; refuses a plan that would fail
@@ -112,10 +112,11 @@ func Run[S any](
 		if p, err = propose(ctx); err != nil || p.nothing() {
 			return err
 		}
+		otherChange := p.Title != before.Title || given.lacksExtras(before, p)
 		switch {
-		case p.Plan.Empty() && p.Title == before.Title:
+		case p.Plan.Empty() && !otherChange:
 			repeats = 0
-		case p.Title != before.Title || !reflect.DeepEqual(before.Plan.Actions, p.Plan.Actions):
+		case otherChange || !reflect.DeepEqual(before.Plan.Actions, p.Plan.Actions):
 			// another run just ended, or bastide can read more now
 			repeats = 0
 			if err := p.agree(ctx, asking{u, changes}, given.covers(p)); err != nil {

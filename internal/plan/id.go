@@ -30,7 +30,7 @@ func (p Plan) ID() string {
 		}
 	}
 	slices.Sort(stranded) // it does not matter on which of the nodes they run
-	for _, text := range slices.Concat(p.Lowered, slices.Compact(stranded)) {
+	for _, text := range slices.Concat(p.ExtraKeys(), slices.Compact(stranded)) {
 		_, _ = fmt.Fprintf(h, "%q\n", text)
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:10])

@@ -16,6 +16,7 @@ func TestAnotherPlanHasAnotherID(t *testing.T) {
 		"disruption": func(_ *Plan, a *Action) { a.Disruption = Restart },
 		"old value":  func(_ *Plan, a *Action) { a.Changes[0].Have = "3" },
 		"new value":  func(_ *Plan, a *Action) { a.Changes[0].Want = "3" },
+		"extra":      func(p *Plan, _ *Action) { p.Extras = []Extra{{Key: "protected false"}} },
 		"objects":    func(_ *Plan, a *Action) { a.Detail = []string{"Deployment web: is deleted"} },
 	} {
 		p := Plan{Actions: []Action{{Step: blueprint.Step{Kind: blueprint.KindAddOn}, Op: Update, Changes: []Change{{Have: "1", Want: "2"}}}}}
@@ -24,5 +25,12 @@ func TestAnotherPlanHasAnotherID(t *testing.T) {
 			t.Errorf("%s and %s have the same ID", name, other)
 		}
 		seen[p.ID()] = name
+	}
+}
+
+func TestAnExtraWithoutAKeyLeavesTheID(t *testing.T) {
+	p := Plan{Extras: []Extra{{Text: "new deadline", Question: "Change the deadline?"}}}
+	if have, want := p.ID(), (Plan{}).ID(); have != want {
+		t.Errorf("the ID is %s, want %s", have, want)
 	}
 }

@@ -68,19 +68,16 @@ type Plan struct {
 	Estate  string
 	Place   blueprint.Place
 	Actions []Action
+	Extras  []Extra
 	Strays  []Stray
 	Pending []string // what a person still has to complete; up does not
 	Notes   []string // what a reader could take for granted and must not
 
 	ProjectName string // only in the plan of a new estate, if it can be read
 
-	Lowered []string // the rules for backups that the run lowers; they have no step, but need approval too
-
-	Held bool // an add-on differs from the file, and has no step because a restore holds it
-	// ChangesBucket says that up changes the policy or the protection of the estate's bucket, which is no step.
-	ChangesBucket bool
-	Warnings      []string // about the file; only Markdown includes them, because a terminal gets them on stderr
-	Explained     []string // IDs of steps that the command describes itself, so that the short text leaves them out
+	Held      bool     // an add-on differs from the file, and has no step because a restore holds it
+	Warnings  []string // about the file; only Markdown includes them, because a terminal gets them on stderr
+	Explained []string // IDs of steps that the command describes itself, so that the short text leaves them out
 
 	Problems []Problem // preconditions that are not met; Make does not know them
 	Upgrade  *Plan     // what upgrade would do afterwards; only the command plan looks for it
@@ -154,6 +151,7 @@ func idleIOPS(p Plan) string {
 	return ""
 }
 
+// Empty reports whether no step changes. The plan can still have Extras.
 func (p Plan) Empty() bool { return len(p.changed()) == 0 }
 
 // changed are the steps that the plan does not keep.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -39,6 +40,8 @@ type PlanDocument struct {
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not compare
 	ToRestart   []string `json:"toRestart,omitempty"`   // workloads that have read a secret which changes
+
+	ExtraChanges []string `json:"extraChanges,omitempty"` // the notes that describe a change which is not a step
 
 	Harm []string `json:"harm,omitempty"` // what the plan interrupts, stops, deletes and loses, in sentences
 
@@ -165,7 +168,9 @@ func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
 func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	d := PlanDocument{Type: "plan", Estate: p.Estate, Place: p.Place, Summary: count(p), Actions: []ActionDocument{},
 		ProjectName: p.ProjectName,
-		Strays:      []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(),
+		Strays:      []StrayDocument{}, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(),
+		Notes:         slices.Concat(p.Notes, p.ExtraTexts()),
+		ExtraChanges:  p.ExtraTexts(),
 		Preconditions: p.Problems,
 		Grants:        p.Grants(),
 		Harm:          harmOf(p),

@@ -46,10 +46,12 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 	summary := total(p, m.o.Verbose).String()
 	switch {
 	case !p.Empty():
-	case p.ChangesBucket:
-		summary = "only the settings of the bucket change"
+	case p.NeedsConsent():
+		summary = onlyExtras(p)
 	case p.Partial():
 		summary = noVisibleChange
+	case len(p.Extras) > 0:
+		summary = onlyBookkeeping
 	default:
 		summary = "nothing to do"
 	}
@@ -87,16 +89,20 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 	if len(d.Grants) > 0 {
 		b.WriteString("**This plan grants:**\n\n" + fenced(m.lines("+", d.Grants...), roomForObstacles))
 	}
+	extras := fenced(m.lines("!", d.ExtraChanges...), roomForBlock)
+	if extras != "" {
+		b.WriteString("**Changes that are not steps:**\n\n" + extras)
+	}
 	if !p.Empty() {
 		b.WriteString("| changes | operation | disruption |\n|--:|---|---|\n")
 		for _, t := range tallies(p, m.o.Verbose) {
 			fmt.Fprintf(&b, "| %d | %s | %s |\n", t.Steps, t.Op, t.Disruption)
 		}
 		b.WriteString("\n<details><summary>The steps of these changes, the most serious first</summary>\n\n" +
-			m.steps(rows, part.room) + "</details>\n\n")
+			m.steps(rows, part.room-len(extras)) + "</details>\n\n")
 	}
 	b.WriteString(fenced(m.lines("#", slices.Concat(d.Remarks(), p.Warnings)...), roomForBlock))
-	if d.ID != "" && !p.Empty() {
+	if d.ID != "" && p.NeedsConsent() {
 		fmt.Fprintf(&b, "ID of this plan, for `%s --approved`: `%s`\n\n", part.command, d.ID)
 	}
 	return b.String()

@@ -66,7 +66,7 @@ func tallyRows(rows []Row) (out []Tally) {
 	return out
 }
 
-// Remarks is what a plan says besides its steps.
+// Remarks is what a plan says besides its steps and its extra changes.
 func (d PlanDocument) Remarks() (out []string) {
 	for _, p := range d.Preconditions {
 		if !p.Blocks && !p.Local { // the others are in the error, or do not concern a reader elsewhere
@@ -77,7 +77,8 @@ func (d PlanDocument) Remarks() (out []string) {
 		out = append(out, "for you to complete: "+line)
 	}
 	if d.Summary.Keep+d.Summary.NotCompared < len(d.Actions) {
-		out = append(out, slices.DeleteFunc(slices.Clone(d.Notes), constant)...)
+		omitted := func(note string) bool { return constant(note) || slices.Contains(d.ExtraChanges, note) }
+		out = append(out, slices.DeleteFunc(slices.Clone(d.Notes), omitted)...)
 	}
 	if d.Price != nil {
 		out = append(out, d.Price.NewNotes()...)

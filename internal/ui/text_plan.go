@@ -94,6 +94,9 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	}
 	b.WriteString(t.pending(p.Pending))
 	b.WriteString(t.uncompared(p))
+	for _, change := range p.ExtraTexts() {
+		say("note: " + change)
+	}
 	if p.Empty() {
 		say(nothingToDo(p, Plural(n.Keep, "step", "steps")))
 	} else {
@@ -139,16 +142,25 @@ func nothingToDo(p plan.Plan, steps string) string {
 	switch {
 	case len(obstaclesOf(p)) > 0:
 		return p.Estate + ": no step changes, but up would refuse to run"
-	case p.ChangesBucket:
-		return p.Estate + ": up changes only the settings of the estate's bucket"
+	case p.NeedsConsent():
+		return p.Estate + ": " + onlyExtras(p)
 	case p.Held:
 		return p.Estate + " differs from the file only in held add-ons, so up has nothing to do"
 	case p.Partial():
 		return fmt.Sprintf("%s: %s (%s)", p.Estate, noVisibleChange, steps)
+	case len(p.Extras) > 0:
+		return p.Estate + ": " + onlyBookkeeping
 	case p.Upgrade != nil:
 		return p.Estate + ": up has nothing to do"
 	}
 	return fmt.Sprintf("%s is up to date (%s), nothing to do", p.Estate, steps)
+}
+
+const onlyBookkeeping = "only bookkeeping, which needs no confirmation"
+
+// onlyExtras sums up a plan in which no step changes, but something else does.
+func onlyExtras(p plan.Plan) string {
+	return Plural(len(p.ExtraTexts()), "change that is not a step", "changes that are not steps")
 }
 
 // constant says that a note is in every plan of its kind of estate.

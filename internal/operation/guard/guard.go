@@ -13,13 +13,15 @@ import (
 	"context"
 	"sync"
 
+	"bastide/internal/plan"
 	"bastide/internal/session"
 	"bastide/internal/store"
 )
 
 // Changes are what up has to change of the bucket.
 type Changes struct {
-	Notes []string // for the plan: each change, and what could not be compared
+	Extras []plan.Extra
+	Notes  []string // what could not be compared
 
 	session *session.Session
 	steps   []func(context.Context) error
@@ -70,8 +72,8 @@ func (c *Changes) read(ctx context.Context) error {
 	return err
 }
 
-func (c *Changes) add(note string, step func(context.Context) error) {
-	c.Notes = append(c.Notes, note)
+func (c *Changes) add(extra plan.Extra, step func(context.Context) error) {
+	c.Extras = append(c.Extras, extra)
 	c.steps = append(c.steps, step)
 }
 
@@ -81,10 +83,13 @@ func (c *Changes) compareTag(ctx context.Context, bucket *store.Store) error {
 	if err != nil || have == want {
 		return err
 	}
-	note := "up ends the protection of " + c.session.Estate.Name
+
+	extra := plan.Extra{Key: "protected false", Question: "End the estate's protection?",
+		Text: "up ends the protection of " + c.session.Estate.Name}
 	if want {
-		note = "up marks the estate's bucket as protected, so that destroy also refuses a file without that field"
+		extra = plan.Extra{Key: "protected true", Question: "Protect the estate?",
+			Text: "up marks the estate's bucket as protected, so that destroy also refuses a file without that field"}
 	}
-	c.add(note, func(ctx context.Context) error { return bucket.Protect(ctx, want) })
+	c.add(extra, func(ctx context.Context) error { return bucket.Protect(ctx, want) })
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/identity"
 	"bastide/internal/store"
@@ -183,7 +184,7 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 	have, own := parse(text)
 	switch {
 	case len(exclude) == 0 && own:
-		c.add("up removes its policy from the estate's bucket, because store.exclude is empty", set(""))
+		c.add(policyChange(have, exclude), set(""))
 		return nil
 	case len(exclude) == 0:
 		return nil
@@ -200,7 +201,7 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 			err.Error())
 		return nil
 	case !c.session.Config().Writes:
-		c.Notes = append(c.Notes, "up writes the policy of the estate's bucket, which keeps out "+strings.Join(exclude, ", "))
+		c.Extras = append(c.Extras, policyChange(have, exclude))
 		return nil
 	default:
 		return outcome.Refuse("cannot write the policy for store.exclude",
@@ -216,10 +217,25 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 		for _, p := range allowed {
 			names = append(names, p.Name+limits[statementFor(c.session.Estate, p)])
 		}
-		c.add("up writes the policy of the estate's bucket, which keeps out "+strings.Join(exclude, ", ")+" and lets in "+
-			strings.Join(names, ", "), set(want))
+		change := policyChange(have, exclude)
+		change.Text += " and lets in " + strings.Join(names, ", ")
+		c.add(change, set(want))
 	}
 	return nil
+}
+
+// policyChange describes a change of the policy. The plan's ID covers who is kept out. It does not cover who is let in,
+// because a read-only API key cannot read IAM.
+func policyChange(have policy, exclude []string) plan.Extra {
+	change := plan.Extra{Question: "Change the policy of the estate's bucket?",
+		Text: "up writes the policy of the estate's bucket, which keeps out " + strings.Join(exclude, ", ")}
+	if len(exclude) == 0 {
+		change.Text = "up removes its policy from the estate's bucket, because store.exclude is empty"
+	}
+	if want := policyID(exclude); want != have.ID {
+		change.Key = "policy " + have.ID + " " + want
+	}
+	return change
 }
 
 var errNoIAM = errors.New("the API key lacks the permission set IAMReadOnly")

@@ -26,15 +26,15 @@ type lostData struct {
 }
 
 // askLostData reads the backups in the background. The session may be nil.
-func askLostData(ctx context.Context, s *session.Session) *lostData {
+func askLostData(ctx context.Context, s *session.Session, awaitRestores restoresReading) *lostData {
 	d := &lostData{session: s}
 	if s != nil && s.Estate.TakesPoints() {
-		d.reading.Go(func() { d.facts.Unread = d.readBackups(ctx) })
+		d.reading.Go(func() { d.facts.Unread = d.readBackups(ctx, awaitRestores) })
 	}
 	return d
 }
 
-func (d *lostData) readBackups(ctx context.Context) (err error) {
+func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReading) (err error) {
 	f := &d.facts
 	if f.Points, err = points.Read(ctx, d.session); err != nil || len(f.Points) == 0 {
 		return err
@@ -42,7 +42,7 @@ func (d *lostData) readBackups(ctx context.Context) (err error) {
 	if f.Emptied, err = loss.ReadEmptied(ctx, d.session); err != nil {
 		return err
 	}
-	f.Restores, _ = d.session.Restores(ctx) // without it, the loss is named although a restore has begun
+	f.Restores, _ = awaitRestores() // without it, the loss is named although a restore has begun
 	return nil
 }
 
@@ -87,7 +87,7 @@ func (d *lostData) afterwards(ctx context.Context, v *operation.Survey) []string
 	if !unknown || !v.Locked {
 		return d.told
 	}
-	fresh := askLostData(ctx, d.session)
+	fresh := askLostData(ctx, d.session, askRestores(ctx, d.session))
 	now, err := d.session.Survey(ctx, session.Request{Created: true, SkipDead: true})
 	if err != nil {
 		fresh.reading.Wait()

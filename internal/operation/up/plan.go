@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup/retentionplan"
-	"bastide/internal/operation/guard"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/run"
@@ -22,27 +20,13 @@ import (
 // up refuses or deletes.
 // Unlike up and doctor, it does not check the copies of the secrets bundle.
 func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Plan, error) {
-	data := o.DeleteData
-	if err := permitData(ctx, e.Session, data); err != nil {
+	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
+	planning := planner{Options: o, session: e.Session, look: e.Look}
+	v, _, err := planning.survey(ctx, session.Request{Amend: withBase(e.Session, base)})
+	if err != nil {
 		return plan.Plan{}, err
 	}
-	e.AllowsNewBucket = deletesBuckets(data)
-	guards := guard.Ask(ctx, e.Session)
-	lost := askLostData(ctx, e.Session)
-	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, SetsPermissions: true,
-		Amend: withBase(e.Session, base)})
-	changes, refused := guards()
-	if err != nil || refused != nil {
-		return plan.Plan{}, cmp.Or(refused, err)
-	}
-	v.Planned = v.WithDeletions(v.Planned, data...)
-	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
-	v.Planned.ChangesBucket = changes.Due()
-	lost.addTo(ctx, v)
-	retentionplan.Read(ctx, e.Session, v).AddTo(v)
-	if err := giveUpFormerBucket(ctx, e.Session, v, data); err != nil {
-		return plan.Plan{}, err
-	}
+
 	v.SkipChecks = o.SkipChecks
 	found := e.Obstacles(ctx, v, v.Planned)
 	v.Planned.Problems = found.Printed()
@@ -52,9 +36,6 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 		v.Planned.Warnings = append(v.Planned.Warnings, "warning: "+w.Error())
 	}
 	e.Show(v)
-	if v.Planned.Empty() && changes.Due() { // such a plan shows no notes
-		e.Warn(changes.Notes)
-	}
 	e.Warn(found.Warnings(err == nil))
 	err = errors.Join(err, refuseToBegin(ctx, e, v, o))
 	p := v.Planned

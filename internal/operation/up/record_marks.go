@@ -4,13 +4,15 @@ import (
 	"context"
 
 	"bastide/internal/operation"
+	"bastide/internal/plan"
 	"bastide/internal/scaleway"
+	"bastide/internal/session"
 )
 
 // markRecords writes the estate's place into DNS records that lack it. That changes no answer, so it needs no question,
 // and a failure holds up nothing.
-func (u *up) markRecords(v *operation.Survey, p *operation.Proposal) {
-	if u.session == nil {
+func markRecords(s *session.Session, v *operation.Survey) {
+	if s == nil {
 		return
 	}
 	marks := scaleway.RecordMarks{Cloud: v.Cloud}
@@ -18,14 +20,13 @@ func (u *up) markRecords(v *operation.Survey, p *operation.Proposal) {
 	if len(lacking) == 0 {
 		return
 	}
-	if p.Plan.Empty() && !p.OtherWork {
-		p.Question = ""
-	}
-	p.OtherWork = true
-	p.After(func(ctx context.Context) error {
+
+	write := func(ctx context.Context) error {
 		if err := marks.Write(ctx, lacking); err != nil {
-			u.User.Notice("warning: " + err.Error())
+			s.Notice("warning: " + err.Error())
 		}
 		return ctx.Err()
-	})
+	}
+	v.AddExtras(operation.BeforeSteps(write),
+		plan.Extra{Text: "up marks the estate's DNS records as its own, which changes no DNS answer"})
 }

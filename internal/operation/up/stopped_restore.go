@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/reconcile"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
@@ -28,12 +29,17 @@ type stoppedRestores struct {
 	bucket    *store.Store
 	databases dumps.Databases
 
-	lines []string
-	work  []func(context.Context) error
+	extras []plan.Extra
+	during func(context.Context) (stop func()) // runs during the steps; optional
+	first  func(context.Context) error         // runs before them; optional
+	work   []func(context.Context) error       // runs after them
 }
 
+// restoresReading waits for the record of unfinished restores.
+type restoresReading func() (restores.Record, error)
+
 // askRestores reads the record in the background.
-func askRestores(ctx context.Context, s *session.Session) func() (restores.Record, error) {
+func askRestores(ctx context.Context, s *session.Session) restoresReading {
 	read := sync.OnceValues(func() (restores.Record, error) { return s.Restores(ctx) })
 	if s != nil {
 		go func() { _, _ = read() }()
@@ -41,24 +47,26 @@ func askRestores(ctx context.Context, s *session.Session) func() (restores.Recor
 	return read
 }
 
-// endRestores adds that work to a proposal.
-func (u *up) endRestores(ctx context.Context, v *operation.Survey, p *operation.Proposal) {
-	if u.session == nil {
+// endRestores adds that work to the plan.
+func (p planner) endRestores(ctx context.Context, v *operation.Survey, awaitRestores restoresReading) {
+	if p.session == nil {
 		return
 	}
-	record, err := u.restores()
+	record, err := awaitRestores()
 	if err != nil { // status goes on naming them
 		return
 	}
-	r := &stoppedRestores{session: u.session, survey: v}
-	if r.bucket, err = u.session.Store(); err != nil {
+	r := &stoppedRestores{session: p.session, survey: v}
+	if r.bucket, err = p.session.Store(); err != nil {
 		return
 	}
-	r.databases = dumps.New(ctx, u.session, v.Cloud, r.bucket)
+	r.databases = dumps.New(ctx, p.session, v.Cloud, r.bucket)
 	if name := record.Scratch.Name; name != "" {
-		r.add("up deletes the scratch database "+name, r.databases.RemoveScratch)
+		// This needs no consent: maintain does the same, and each of its trials would otherwise change the ID.
+		r.extras = append(r.extras, plan.Extra{Text: "up deletes the scratch database " + name})
+		r.work = append(r.work, r.databases.RemoveScratch)
 	}
-	endsCluster := record.Cluster.Exists() && (v.Etcd.Works() || u.Options.NewCluster)
+	endsCluster := record.Cluster.Exists() && (v.Etcd.Works() || p.NewCluster)
 	for _, part := range record.Parts {
 		if part.Kind() != restores.Database {
 			r.endNamespace(ctx, part)
@@ -67,27 +75,35 @@ func (u *up) endRestores(ctx context.Context, v *operation.Survey, p *operation.
 		}
 	}
 	if endsCluster {
-		r.endCluster(record.Cluster, p)
+		r.endCluster(record.Cluster)
 	}
-	r.addTo(p)
+	v.AddExtras(r.addTo, r.extras...)
+}
+
+// list names the end of a restore in the plan. The line is part of the plan's ID.
+func (r *stoppedRestores) list(line string) {
+	r.extras = append(r.extras, plan.Extra{Text: line, Key: line, Question: "End the interrupted restore?"})
 }
 
 func (r *stoppedRestores) add(line string, work func(context.Context) error) {
-	r.lines = append(r.lines, line)
+	r.list(line)
 	r.work = append(r.work, work)
 }
 
 // addTo puts the work after the plan, which may open the way to the nodes and databases. A failure of one piece leaves
 // its entry, and holds up nothing else.
 func (r *stoppedRestores) addTo(p *operation.Proposal) {
-	if len(r.lines) == 0 {
-		return
+	if r.during != nil {
+		steps := p.Apply
+		p.Apply = func(ctx context.Context, report operation.Report) error {
+			defer r.during(ctx)()
+			return steps(ctx, report)
+		}
 	}
-	p.OtherWork = true
-	p.Preface = strings.Join(r.lines, "\n")
-	if p.Plan.Empty() {
-		p.Question = "End that restore?"
+	if r.first != nil {
+		p.After(r.first)
 	}
+
 	apply := p.Apply
 	p.Apply = func(ctx context.Context, report operation.Report) (err error) {
 		if err := apply(ctx, report); err != nil {
@@ -102,7 +118,7 @@ func (r *stoppedRestores) addTo(p *operation.Proposal) {
 
 // endCluster relies on etcd: while that works, the restore has replaced either nothing or everything. An entry that is
 // given up goes before the workers start, because its undo would lack what they write.
-func (r *stoppedRestores) endCluster(entry restores.Entry, p *operation.Proposal) {
+func (r *stoppedRestores) endCluster(entry restores.Entry) {
 	remove := func(ctx context.Context) error {
 		if old := entry.Rebuild; old != "" {
 			r.session.Notice(advice.Sayf("that restore was a rebuild: stop the old estate's maintain and servers, "+
@@ -111,12 +127,11 @@ func (r *stoppedRestores) endCluster(entry restores.Entry, p *operation.Proposal
 		return restores.Remove(ctx, r.bucket, entry)
 	}
 	if entry.Reached(restores.Replacing) && r.survey.Etcd.Works() { // a kill can come before the entry says "replaced"
-		r.reconcile(p)
+		r.reconcile()
 	}
 	if !entry.Reached(restores.Replaced) || !r.survey.Etcd.Works() {
-		r.lines = append(r.lines,
-			"up ends the interrupted restore of "+entry.SourceName()+", and the cluster keeps its present data")
-		p.After(remove)
+		r.list("up ends the interrupted restore of " + entry.SourceName() + ", and the cluster keeps its present data")
+		r.first = remove
 		return
 	}
 	r.add("up finishes the interrupted restore of "+entry.SourceName(), func(ctx context.Context) error {
@@ -136,13 +151,9 @@ func (r *stoppedRestores) endCluster(entry restores.Entry, p *operation.Proposal
 }
 
 // reconcile moves volumes to their pods during the plan, and reads that back after it.
-func (r *stoppedRestores) reconcile(p *operation.Proposal) {
+func (r *stoppedRestores) reconcile() {
 	reconciler := reconcile.New(r.survey.Survey, r.session.Notice)
-	apply := p.Apply
-	p.Apply = func(ctx context.Context, report operation.Report) error {
-		defer reconciler.Start(ctx)()
-		return apply(ctx, report)
-	}
+	r.during = reconciler.Start
 	r.work = append(r.work, func(ctx context.Context) error { return errors.Join(reconciler.ReadBack(ctx)) })
 }
 

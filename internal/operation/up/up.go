@@ -1,5 +1,8 @@
 // Package up creates an estate, or changes it to match the file.
 //
+// A change that is not a step goes into the plan with Survey.AddExtras, in planner.survey. The confirmation prompt, the
+// plan's ID, --exit-code, the screens and the second look under the lock all derive from that list.
+//
 // # Add a command
 //
 //  1. Give it a folder like this one, with its options and a function Run. If it changes the estate,
@@ -15,7 +18,6 @@
 package up
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -26,8 +28,6 @@ import (
 
 	"bastide/internal/image/rescue"
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup/retentionplan"
-	"bastide/internal/operation/guard"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
@@ -35,7 +35,6 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
-	"bastide/internal/store/restores"
 	"bastide/internal/talos/reach"
 	"bastide/internal/team"
 )
@@ -59,12 +58,9 @@ type up struct {
 	*operation.Converger
 	expires    time.Time        // the new deadline
 	session    *session.Session // nil if the run leaves the guards of the bucket alone, and revokes nothing first
-	guards     guard.Changes
 	revocation revocation
 	lost       *lostData
-	retention  retentionplan.Change
-	restores   func() (restores.Record, error) // as they were during the last survey
-	clearing   bool                            // the run deletes the old nodes of lost zones
+	clearing   bool // the run deletes the old nodes of lost zones
 }
 
 // Run makes the estate match its file, and checks the running nodes.
@@ -118,41 +114,20 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		}
 		return written
 	})
-	if err := permitData(ctx, u.session, u.DeleteData); err != nil {
+
+	planning := planner{Options: u.Options, session: u.session, look: u.revocation.survey}
+	v, lost, err := planning.survey(ctx, session.Request{Checks: true, Expires: u.expires,
+		Limits: reach.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
+	if err != nil {
 		return nil, err
 	}
-	guards := guard.Ask(ctx, u.session)
-	u.restores = askRestores(ctx, u.session)
-	u.lost = askLostData(ctx, u.session)
-	v, err := u.revocation.survey(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
-		SetsPermissions: true,
-		Limits:          reach.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks, SkipDead: true})
-	var refused error
-	u.guards, refused = guards()
-	if err != nil || refused != nil {
-		return nil, cmp.Or(refused, err)
-	}
-	v.Planned = v.WithDeletions(v.Planned, u.DeleteData...)
-	v.Planned.Notes = append(v.Planned.Notes, u.guards.Notes...)
-	u.lost.addTo(ctx, v)
-	u.retention = retentionplan.Read(ctx, u.session, v)
-	u.retention.AddTo(v)
-	if err := giveUpFormerBucket(ctx, u.session, v, u.DeleteData); err != nil {
-		return nil, err
-	}
+	u.lost = lost
+
 	if err := v.MissingSecrets(); err != nil && !u.revocation.due() {
 		return nil, err
 	}
 	v.Disks = rescue.Wish{Position: u.DiskPosition, Erase: u.EraseDisks}
-	if have := v.Inventory.Expires; u.TTL > 0 && !have.Equal(u.expires) {
-		if begun(v) && have.IsZero() {
-			return nil, outcome.Refuse(v.Estate.Name+" gets no deadline", "it was created without --ttl, so it may be needed",
-				"run the command without --ttl")
-		}
-		v.Planned.Notes = append(v.Planned.Notes,
-			"new deadline: "+u.expires.Local().Format(time.DateTime)+"; then bastide destroy --expired deletes the estate")
-	}
-	return v, nil
+	return v, u.setDeadline(v)
 }
 
 // begun says whether the estate exists, at least in part.
@@ -163,39 +138,34 @@ func begun(v *operation.Survey) bool {
 		})
 }
 
-// converge also guards the bucket, moves the deadline, and records the retention.
-func (u *up) converge(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+// converge proposes the whole plan.
+func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
-	if p.Plan.Empty() && !p.OtherWork && v.Team.Unrecorded() { // for example after secrets rekey
-		p.Question = "Record in the estate's bucket whose keys have left, and which nodes are permanent?"
-		p.OtherWork = true
-	}
 	p.More = p.More || u.clearing && !p.Plan.Empty() // their addresses go after the firewalls have changed
-	u.endRestores(ctx, v, p)
-	if u.guards.Due() {
-		if p.Plan.Empty() {
-			p.Question = "Change the estate's bucket as the notes say?"
-			u.session.Warn(u.guards.Notes) // an empty plan shows none
-		}
-		p.OtherWork = true
-		p.After(u.guards.Apply)
-	}
-	u.markRecords(v, p)
 	askForName(p)
-	u.moveDeadline(v, p)
-	u.retention.Propose(p)
 	return p, nil
 }
 
-func (u *up) moveDeadline(v *operation.Survey, p *operation.Proposal) {
-	if u.TTL == 0 || !begun(v) || v.Inventory.Expires.Equal(u.expires) {
-		return
+// setDeadline adds the deadline of --ttl to the plan. It is not in the ID, because plan has no such flag.
+func (u *up) setDeadline(v *operation.Survey) error {
+	have := v.Inventory.Expires
+	if u.TTL == 0 || have.Equal(u.expires) {
+		return nil
 	}
-	p.OtherWork = true
-	if p.Plan.Empty() {
-		p.Question = "Change the deadline?"
+
+	at := u.expires.Local().Format(time.DateTime)
+	extra := plan.Extra{Text: "new deadline: " + at + "; then bastide destroy --expired deletes the estate"}
+	switch {
+	case !begun(v): // the steps create the estate with its deadline
+		v.AddExtras(nil, extra)
+	case have.IsZero():
+		return outcome.Refuse(v.Estate.Name+" gets no deadline", "it was created without --ttl, so it may be needed",
+			"run the command without --ttl")
+	default:
+		extra.Question = "Change the deadline?"
+		v.AddExtras(operation.BeforeSteps(v.Cloud.Extend), extra)
 	}
-	p.After(v.Cloud.Extend)
+	return nil
 }
 
 // forgetDisks makes the plan write disks again. Nobody then asks these nodes, which may belong to a stranger.

@@ -41,8 +41,7 @@ func NotPulled(err error) bool { return errors.Is(err, talos.ErrNotPulled) }
 type upgrade struct {
 	Options
 	*operation.Converger
-	env       operation.Env
-	retention retentionplan.Change // of the last survey; none without a person
+	env operation.Env
 }
 
 // Run does what up does, brings the nodes to the file's versions, and checks them.
@@ -76,8 +75,7 @@ func (u *upgrade) look(ctx context.Context) (*operation.Survey, error) {
 		err = u.onlyVersions(v)
 	}
 	if err == nil && u.Records == team.LowerRetention {
-		u.retention = retentionplan.Read(ctx, u.env.Session, v)
-		u.retention.AddTo(v)
+		retentionplan.Add(ctx, u.env.Session, v)
 	}
 	if err == nil && upgrades(v.Planned, upgradeKinds...) {
 		note := "upgrade first takes an etcd snapshot, and keeps it in the estate's bucket"
@@ -108,14 +106,12 @@ func (u *upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*o
 		return !slices.Contains(upgradeKinds, a.Step.Kind) && a.Step.Kind != blueprint.KindManifests
 	}))
 	p.More = true
-	u.retention.Propose(p)
 	return p.After(u.prepare(v)), nil
 }
 
 func (u *upgrade) upgrade(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
 	p.More = p.More || upgrades(p.Plan, blueprint.KindTalos) // a node with a new Talos may need other settings
-	u.retention.Propose(p)
 	return p.After(u.prepare(v)), nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/price"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
@@ -88,6 +89,8 @@ func (p page) Headline() headline {
 		h = headline{"warn", "Incomplete", c.Verdict.Sentence}
 	case c.Verdict != nil:
 		h.Sentence = c.Verdict.Sentence
+	case p.Status != nil && problem.OnlyFailedReadings(p.Status.Causes):
+		return headline{"warn", "Not fully checked", p.Status.Causes[0].Text()}
 	case p.Status != nil && !p.Status.Healthy:
 		return headline{"bad", "Not healthy", p.Status.Estate + " has " + ui.Plural(len(c.Problems), "problem", "problems")}
 	case p.Status != nil && len(p.Status.NotCompared) > 0:
@@ -98,6 +101,8 @@ func (p page) Headline() headline {
 		h.Sentence = ui.Plural(len(c.Steps), "step", "steps") + " done"
 	case len(c.Plans) > 0 && len(c.Plans[0].Rows()) > 0:
 		h = headline{"info", "Changes", c.Plans[0].Summary.String()}
+	case len(c.Plans) > 0 && len(c.Plans[0].ExtraChanges) > 0:
+		h = headline{"info", "Changes", strings.Join(c.Plans[0].ExtraChanges, "; ")}
 	case len(c.Plans) > 0 && c.Plans[0].Upgrade != nil:
 		h = headline{"info", "Upgrade", c.Plans[0].Upgrade.Summary.String()}
 	case len(c.Plans) > 0 && len(c.Plans[0].NotCompared) > 0:

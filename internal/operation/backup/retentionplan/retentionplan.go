@@ -11,46 +11,58 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
+	"bastide/internal/plan"
 	"bastide/internal/session"
 	"bastide/internal/team"
 )
 
-// Change is what a run does to the record. The zero value does nothing.
-type Change struct {
-	due     bool
-	lowered []string // see plan.Plan.Lowered
-	notes   []string
-	needs   points.Needs
-	facts   []string // about backups that the plan switches on
-	notify  func([]string)
+// change is what a run does to the record.
+type change struct {
+	extras []plan.Extra
+	notes  []string
+	needs  points.Needs
 }
 
-// Read compares the file with the record that the last survey has read. It lists backups only for a lower rule. The
-// session may be nil.
-func Read(ctx context.Context, s *session.Session, v *operation.Survey) Change {
+// Add compares the file with the record that the survey has read, and puts the difference into its plan. It lists
+// backups only for a lower rule, and only such a rule needs consent. The session may be nil.
+func Add(ctx context.Context, s *session.Session, v *operation.Survey) {
 	if s == nil {
-		return Change{}
+		return
 	}
 
 	rules := s.Memory.RetentionChange()
-	facts := s.Memory.NewFacts()
-	c := Change{due: rules.Due || len(facts) > 0, facts: facts, notify: s.Warn}
+	c := change{notes: leftCopies(rules)}
 	c.compare(ctx, s, pointsKind, rules.From.Points, rules.To.Points)
 	c.compare(ctx, s, copiesKind, rules.From.Copies, rules.To.Copies)
 	c.compare(ctx, s, snapshotsKind, rules.From.Etcd, rules.To.Etcd)
-	c.notes = slices.Concat(c.notes, leftCopies(rules))
 	c.findUnusable(ctx, s, v)
-	return c
+	v.AddExtras(nil, c.extras...)
+
+	facts := s.Memory.NewFacts() // about backups that the plan switches on
+	p := &v.Planned
+	p.Strays = c.needs.AddTo(p.Strays)
+	if !p.Empty() {
+		p.Notes = slices.Concat(p.Notes, c.notes, facts)
+		return
+	}
+
+	p.Pending = slices.Concat(p.Pending, c.notes) // a plan without steps shows no notes
+	for _, fact := range facts {
+		s.Warn([]string{"note: " + fact})
+	}
+	if due := rules.Due || len(facts) > 0; due && len(c.extras) == 0 {
+		v.AddExtras(nil, plan.Extra{Text: "up records the file's backup settings in the estate's bucket"})
+	}
 }
 
-func (c *Change) compare(ctx context.Context, s *session.Session, k kind, from, to team.Rule) {
+func (c *change) compare(ctx context.Context, s *session.Session, k kind, from, to team.Rule) {
 	if from == to || to.IsZero() {
 		return
 	}
 
 	note := fmt.Sprintf("up changes the recorded retention of %s from %s to %s", k.name, describe(from), describe(to))
 	if !to.Lowers(from) {
-		c.notes = append(c.notes, note)
+		c.extras = append(c.extras, plan.Extra{Text: note})
 		return
 	}
 
@@ -68,8 +80,8 @@ func (c *Change) compare(ctx context.Context, s *session.Session, k kind, from, 
 		note += "; that gives up none of the present ones yet"
 	}
 
-	c.lowered = append(c.lowered, k.name+" "+describe(from)+" "+describe(to))
-	c.notes = append(c.notes, note)
+	c.extras = append(c.extras, plan.Extra{Text: note, Question: "Keep fewer backups, as the plan says?",
+		Key: k.name + " " + describe(from) + " " + describe(to)})
 }
 
 func describe(r team.Rule) string {
@@ -80,36 +92,4 @@ func describe(r team.Rule) string {
 		return fmt.Sprintf("{last: %d, daily: %d, weekly: %d}", r.Keep, r.Daily, r.Weekly)
 	}
 	return fmt.Sprintf("{every: %dh, keep: %d, daily: %d, weekly: %d}", r.EveryHours, r.Keep, r.Daily, r.Weekly)
-}
-
-// AddTo names the change in a survey's plan.
-func (c Change) AddTo(v *operation.Survey) {
-	p := &v.Planned
-	p.Lowered = c.lowered
-	p.Strays = c.needs.AddTo(p.Strays)
-	if p.Empty() { // such a plan shows no notes
-		p.Pending = slices.Concat(p.Pending, c.notes)
-		for _, fact := range c.facts {
-			c.notify([]string{"note: " + fact})
-		}
-	} else {
-		p.Notes = slices.Concat(p.Notes, c.notes, c.facts)
-	}
-}
-
-// Propose lets a proposal of ConvergeTo write the record although its plan is empty. Only a lower rule needs a yes.
-func (c Change) Propose(p *operation.Proposal) {
-	if !c.due {
-		return
-	}
-
-	if p.Plan.Empty() && !p.OtherWork {
-		p.Question = ""
-	}
-	p.OtherWork = true
-
-	if len(c.lowered) > 0 {
-		p.Title += " with a lower retention" // the user is asked again if this shows only under the lock
-		p.Question = strings.TrimSpace(p.Question + " Keep fewer backups, as the plan says?")
-	}
 }

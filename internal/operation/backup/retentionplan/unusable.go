@@ -24,7 +24,7 @@ func leftCopies(rules team.RetentionChange) []string {
 
 // findUnusable names the points that need a database or a user which has left the file. It reads them only while one of
 // those exists.
-func (c *Change) findUnusable(ctx context.Context, s *session.Session, v *operation.Survey) {
+func (c *change) findUnusable(ctx context.Context, s *session.Session, v *operation.Survey) {
 	if !points.HasDatabaseLeftovers(v.Live.Strays) {
 		return
 	}

@@ -1,0 +1,46 @@
+package operation
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"bastide/internal/plan"
+)
+
+// AddExtras puts changes that are not steps into the plan. ConvergeTo calls attach to add their work to its proposal,
+// so no work is done that the plan does not list. attach is nil for what ConvergeTo writes anyway.
+func (v *Survey) AddExtras(attach func(*Proposal), extras ...plan.Extra) {
+	v.Planned.Extras = slices.Concat(v.Planned.Extras, extras)
+	if attach != nil && len(extras) > 0 {
+		v.extraWork = append(v.extraWork, attach)
+	}
+}
+
+// BeforeSteps returns a function for AddExtras that does the work before the plan's first step.
+func BeforeSteps(work func(context.Context) error) func(*Proposal) {
+	return func(p *Proposal) { p.After(work) }
+}
+
+// addCopies lists the missing copies of the secrets bundle. They are not in the ID, because plan does not read them.
+func (v *Survey) addCopies() {
+	for _, lack := range v.Copies.Lacking() {
+		extra := plan.Extra{Text: lack + "; up creates one first"}
+		if v.Planned.Empty() {
+			extra.Question = "Back up the secrets bundle now?"
+		}
+		v.AddExtras(nil, extra)
+	}
+}
+
+// Question returns the confirmation prompt for a plan. It is empty if the plan needs no consent.
+func Question(p plan.Plan) string {
+	var parts []string
+	if !p.Empty() {
+		parts = append(parts, "Apply this plan?")
+	}
+	if lost := p.Losing(); len(lost) > 0 {
+		parts = append(parts, "All data on the disks of "+strings.Join(lost, ", ")+" is lost for good.")
+	}
+	return strings.Join(append(parts, p.ExtraQuestions()...), " ")
+}

@@ -1,0 +1,63 @@
+package up
+
+import (
+	"cmp"
+	"context"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup/retentionplan"
+	"bastide/internal/operation/guard"
+	"bastide/internal/plan"
+	"bastide/internal/session"
+)
+
+// planner makes the plan for both plan and up, so that they get the same ID.
+type planner struct {
+	Options
+	session *session.Session // nil for a plan with only the steps
+	look    func(context.Context, session.Request) (*operation.Survey, error)
+}
+
+// survey reads the estate and its bucket at the same time, and adds the changes that are not steps to the plan.
+func (p planner) survey(ctx context.Context, request session.Request) (*operation.Survey, *lostData, error) {
+	s := p.session
+	if err := permitData(ctx, s, p.DeleteData); err != nil {
+		return nil, nil, err
+	}
+
+	awaitGuards := guard.Ask(ctx, s)
+	awaitRestores := askRestores(ctx, s)
+	lost := askLostData(ctx, s, awaitRestores)
+
+	request.Strict = true
+	request.Renew = true
+	request.SkipDead = true
+	request.SetsPermissions = true
+	v, err := p.look(ctx, request)
+	guards, refused := awaitGuards()
+	if err != nil || refused != nil {
+		return nil, nil, cmp.Or(refused, err)
+	}
+
+	v.Planned = v.WithDeletions(v.Planned, p.DeleteData...)
+	v.Planned.Notes = append(v.Planned.Notes, guards.Notes...)
+	if v.Planned.Empty() && guards.Due() { // a plan without steps shows no notes
+		s.Warn(guards.Notes)
+	}
+	lost.addTo(ctx, v)
+
+	recordTeam(v)
+	p.endRestores(ctx, v, awaitRestores)
+	v.AddExtras(operation.BeforeSteps(guards.Apply), guards.Extras...)
+	markRecords(s, v)
+	retentionplan.Add(ctx, s, v)
+	return v, lost, giveUpFormerBucket(ctx, s, v, p.DeleteData)
+}
+
+// recordTeam lists a change of the team's record that no step explains, for example after secrets rekey.
+func recordTeam(v *operation.Survey) {
+	if v.Planned.Empty() && v.Team.Unrecorded() {
+		v.AddExtras(nil, plan.Extra{Question: "Update the team's record?",
+			Text: "up records in the estate's bucket whose age keys were removed, and which nodes are permanent"})
+	}
+}
