@@ -33,7 +33,7 @@ prints what has changed. If a pool sets maxCount, maintain also runs the autosca
 autoscale does, and passes it the flags after --.
 
 Exit codes of a single round: 0 if no problem remains, 1 if a problem remains, 3 if the
-file or a credential is invalid, 4 if the estate could not be read.`,
+file or a credential is invalid, 4 if the estate could not be read or fully checked.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide maintain envs/staging --dry-run
   bastide maintain envs/staging

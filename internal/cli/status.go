@@ -38,7 +38,8 @@ runs. --verbose shows all results. If you pass several environments, status prin
 line for each.
 
 Exit codes: 0 if the estate is healthy, 1 if something is wrong or the estate does not
-exist, 3 if a node belongs to another cluster, 4 if the nodes cannot be reached.`,
+exist, 3 if a node belongs to another cluster, 4 if the nodes cannot be reached, or if
+a check could not run and the others found nothing.`,
 		Example: `  bastide status envs/staging
   bastide status envs/*
   bastide status envs/staging --metrics /var/lib/node_exporter/staging.prom`,
@@ -99,7 +100,7 @@ func (a *app) oneStatus(ctx context.Context, path, metrics string) error {
 		}
 	}
 	if err == nil && !shown.Healthy {
-		return exit(outcome.Failed)
+		return exit(status.Code(shown.Causes))
 	}
 	return err
 }

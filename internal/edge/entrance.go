@@ -42,13 +42,12 @@ func (c Check) checkEntrance(ctx context.Context, s sites, all []site, report *R
 	case c.InPod && s.served.FromPod && !c.reachesAgain(ctx, all[failed]):
 		p.Why = "maintain in the cluster gets " + all[failed].visit.unchecked
 	case err != nil:
-		report.add(problem.Problem{Subject: subjectEdge, What: "could not check the edge's load balancer",
-			Why: oneLine(err.Error())}, false)
+		report.addFailure("the edge's load balancer", err, subjectEdge)
 	}
 
 	if p.Why == "" {
-		if err != nil || s.served.FromPod {
-			report.Unsure = append(report.Unsure, subjectEdge)
+		if s.served.FromPod {
+			report.Gaps.DoubtSubjects(subjectEdge)
 		}
 		return
 	}

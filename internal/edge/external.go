@@ -112,12 +112,12 @@ func (r *Report) checkRecords(hosts []estate.EdgeHost, records []Record, o order
 		served := certificate.Status.NotAfter != nil
 		p := problem.Problem{Subject: name, Why: record.Wrong, Advice: record.Advice}
 		switch {
+		case record.Unknown != nil && served:
+			r.addFailure("the DNS record of "+name, record.Unknown, name)
+			continue
 		case record.Unknown != nil:
 			p.What = "could not check the DNS record of " + name
 			p.Why = record.Unknown.Error()
-			if served {
-				r.Unsure = append(r.Unsure, name)
-			}
 		case record.Wrong != "" && served:
 			p.What = name + " no longer points to the edge"
 		case record.Wrong != "":
@@ -150,7 +150,8 @@ func (o orders) explainFor(h estate.EdgeHost, certificate object) (problem.Probl
 	issuer, _ := named(o.issuers, certificate.Spec.Issuer.Name)
 	state := newest(o.challenges, certificate).Status.State
 	waits := state == "pending" || state == "expired" || newest(o.orders, certificate).Status.State == "expired"
-	if waits && certificate.Status.NotAfter == nil && issuer.condition("Ready").Status != metav1.ConditionFalse {
+	mayWait := waits || o.unread != nil
+	if mayWait && certificate.Status.NotAfter == nil && issuer.condition("Ready").Status != metav1.ConditionFalse {
 		return p, false
 	}
 	return p, failed

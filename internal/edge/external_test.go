@@ -61,8 +61,8 @@ func TestRecordsOfExternalHosts(t *testing.T) {
 		var r Report
 		r.checkCertificates(r.checkRecords(e.Edge.Hosts, x.Check(t.Context()), o), o)
 		got := strings.Join(Lines(r, nil), "\n")
-		if !strings.Contains(got, c.says) || (got == "") != (c.says == "") || (len(r.Failed) > 0) != c.failed || (len(r.Unsure) > 0) != (c.err != nil) {
-			t.Errorf("%s: %d failed, incomplete %t: %s", name, len(r.Failed), (len(r.Unsure) > 0), got)
+		if !strings.Contains(got, c.says) || (got == "") != (c.says == "") || (len(r.Failed) > 0) != c.failed || (len(r.Gaps) > 0) != (c.err != nil) {
+			t.Errorf("%s: %d failed, incomplete %t: %s", name, len(r.Failed), (len(r.Gaps) > 0), got)
 		}
 	}
 }

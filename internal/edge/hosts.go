@@ -29,7 +29,7 @@ type Report struct {
 	Certificates []Certificate // those that are valid
 
 	Outages map[string]Outage // by the subject of their problem
-	Unsure  []string          // subjects whose problems could not be checked
+	Gaps    problem.Gaps      // what could not be checked
 }
 
 func (r *Report) add(p problem.Problem, failed bool) {
@@ -42,11 +42,19 @@ func (r *Report) add(p problem.Problem, failed bool) {
 	}
 }
 
-// Lines has a line for each problem of a report, and one for the error of CheckHosts.
+// addFailure records a failed reading, which hides the problems of some subjects.
+func (r *Report) addFailure(name string, err error, subjects ...string) {
+	r.Gaps = append(r.Gaps, problem.Gap{Name: name, Err: err, Subjects: subjects})
+}
+
+// Lines has a line for each problem and each failed reading of a report, and one for the error of CheckHosts.
 func Lines(report Report, unread error) []string {
 	var lines []string
 	for _, p := range report.All {
 		lines = append(lines, p.String())
+	}
+	for _, gap := range report.Gaps.Failures() {
+		lines = append(lines, gap.Problem().Text())
 	}
 	if unread != nil {
 		lines = append(lines, "could not check the hosts of the edge: "+unread.Error())
@@ -66,7 +74,7 @@ type Check struct {
 }
 
 // CheckHosts asks the edge for each host, and the cluster why one is not served. It changes nothing but the memory, and
-// does not connect if the estate has no hosts.
+// does not connect if the estate has no hosts. An error means that no host was checked; the report lists smaller gaps.
 func CheckHosts(ctx context.Context, connect func() (*kube.Client, error), c Check) (Report, error) {
 	e := c.Estate
 	if !e.Edge.Serves() {
@@ -97,8 +105,9 @@ func CheckHosts(ctx context.Context, connect func() (*kube.Client, error), c Che
 
 	for _, h := range all {
 		report.addSite(h, read.orders.now)
-		if s.served.Failing[h.Name] && h.visit.blocked() {
-			report.Unsure = append(report.Unsure, sitePrefix+h.Name)
+		mayBeFailing := s.served.Failing[h.Name] || read.servedUnread != nil
+		if mayBeFailing && h.visit.blocked() {
+			report.Gaps.DoubtSubjects(sitePrefix + h.Name)
 		}
 	}
 	c.checkEntrance(ctx, s, all, &report)
@@ -153,22 +162,29 @@ func (c Check) readObjects(ctx context.Context, api *kube.Client) (*reading, err
 	const in = "/v1/namespaces/" + estate.EdgeNamespace
 	r := &reading{orders: orders{now: time.Now()}}
 
+	// These only explain why a certificate is missing, so the hosts are checked without them.
+	var details errgroup.Group
+	details.Go(listInto(ctx, api, &r.orders.issuers, "/apis/cert-manager.io/v1/clusterissuers"))
+	details.Go(listInto(ctx, api, &r.orders.orders, "/apis/acme.cert-manager.io"+in+"/orders"))
+	details.Go(listInto(ctx, api, &r.orders.challenges, "/apis/acme.cert-manager.io"+in+"/challenges"))
+
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(listInto(ctx, api, &r.orders.issuers, "/apis/cert-manager.io/v1/clusterissuers"))
 	group.Go(listInto(ctx, api, &r.orders.certificates, "/apis/cert-manager.io"+in+"/certificates"))
-	group.Go(listInto(ctx, api, &r.orders.orders, "/apis/acme.cert-manager.io"+in+"/orders"))
-	group.Go(listInto(ctx, api, &r.orders.challenges, "/apis/acme.cert-manager.io"+in+"/challenges"))
 	group.Go(listInto(ctx, api, &r.backends.services, "/api/v1/services"))
 	group.Go(listInto(ctx, api, &r.backends.endpoints, "/apis/discovery.k8s.io/v1/endpointslices"))
 	group.Go(func() (err error) {
 		r.routing, err = ReadRouting(ctx, api, c.Estate)
-		r.backends.closed = r.routing.Closed()
+		if err == nil {
+			r.backends.closed = r.routing.Closed()
+		}
 		return err
 	})
 	group.Go(func() error {
 		r.served, r.servedUnread = readServed(ctx, c.Memory)
 		return nil
 	})
+
+	r.orders.unread = details.Wait()
 	return r, group.Wait()
 }
 
@@ -180,6 +196,10 @@ func (c Check) remember(ctx context.Context, read *reading, all []site) error {
 
 	served := read.served.current(read.routing)
 	for _, h := range all {
+		if h.unread != nil {
+			continue
+		}
+
 		if h.outage != nil && (h.outage.AnyNode || h.visit.displaced) {
 			served.Failing[h.Name] = true
 		} else if !h.visit.blocked() {

@@ -260,8 +260,8 @@ func TestARunThatCannotAskEndsNoAlertOfARequest(t *testing.T) {
 		s.wants(state, "")
 
 		s.answers(403, "")
-		if r := s.wants(NotChecked, "cidrs"); (len(r.Unsure) > 0) != (state == Down) {
-			t.Errorf("after the status %d, it is unsure of %v", status, r.Unsure)
+		if r := s.wants(NotChecked, "cidrs"); (len(r.Gaps) > 0) != (state == Down) {
+			t.Errorf("after the status %d, it is unsure of %v", status, r.Gaps)
 		}
 	}
 }

@@ -87,10 +87,21 @@ func IngressAdvice(e *estate.Estate) string {
 
 // UnservedIngresses has a line for each of the first Ingresses that nothing serves, or that the edge does not serve as
 // they were meant. Such an Ingress is no failure, because charts bring some that nobody wants.
-func UnservedIngresses(ctx context.Context, connect func() (*kube.Client, error), e *estate.Estate) (lines []string) {
+func UnservedIngresses(ctx context.Context, connect func() (*kube.Client, error), e *estate.Estate) []string {
+	lines, err := ReadUnservedIngresses(ctx, connect, e)
+	if err != nil {
+		return []string{"could not check the Ingresses: " + err.Error()}
+	}
+	return lines
+}
+
+// ReadUnservedIngresses returns the same lines, but a failed reading as an error.
+func ReadUnservedIngresses(
+	ctx context.Context, connect func() (*kube.Client, error), e *estate.Estate,
+) (lines []string, _ error) {
 	api, err := connect()
 	if err != nil {
-		return nil // the caller's other readings report that
+		return nil, err
 	}
 	defer api.Close()
 	var classes []string
@@ -103,7 +114,7 @@ func UnservedIngresses(ctx context.Context, connect func() (*kube.Client, error)
 		}
 	}
 	if err != nil {
-		return []string{"could not check the Ingresses: " + err.Error()}
+		return nil, err
 	}
 	for _, i := range all {
 		if why := i.unserved(e, classes); why != "" {
@@ -118,7 +129,7 @@ func UnservedIngresses(ctx context.Context, connect func() (*kube.Client, error)
 	if more := len(lines) - most; more > 1 {
 		lines = append(lines[:most], fmt.Sprintf("there are %d more such notes about Ingresses", more))
 	}
-	return lines
+	return lines, nil
 }
 
 func (i Ingress) unserved(e *estate.Estate, classes []string) string {

@@ -50,6 +50,8 @@ type orders struct {
 	issuers, certificates, orders, challenges []object
 
 	now time.Time
+
+	unread error // why issuers, orders or challenges are missing
 }
 
 // patience is how long an order may wait, mostly for DNS, before it counts as failed.
@@ -83,6 +85,7 @@ func newest(all []object, certificate object) (found object) {
 // checkCertificates finds the hosts without a certificate, and those whose renewal fails. It leaves a missing object of
 // the kind Certificate to the plan.
 func (r *Report) checkCertificates(hosts []estate.EdgeHost, o orders) {
+	var ordering []string
 	for _, h := range hosts {
 		c, exists := named(o.certificates, h.Name)
 		issuing := c.condition("Issuing")
@@ -92,6 +95,8 @@ func (r *Report) checkCertificates(hosts []estate.EdgeHost, o orders) {
 		if !exists || ready && !expired && issuing.Status == "" {
 			continue
 		}
+
+		ordering = append(ordering, h.Name)
 		p, failed := o.explainFor(h, c)
 		p.Subject = h.Name
 		switch {
@@ -106,6 +111,10 @@ func (r *Report) checkCertificates(hosts []estate.EdgeHost, o orders) {
 			p.What = h.Name + " has no certificate yet"
 		}
 		r.add(p, failed)
+	}
+
+	if o.unread != nil {
+		r.addFailure("the certificate orders", o.unread, ordering...)
 	}
 }
 
@@ -163,6 +172,8 @@ func (o orders) explain(certificate object) (p problem.Problem, failed bool) {
 	case p.Why != "":
 	case ended:
 		p.Why = "the order has failed"
+	case o.unread != nil:
+		p.Why = "its order could not be read"
 	case issuing.Status == "":
 		p.Why = "cert-manager has not begun the order"
 	case overdue:

@@ -60,7 +60,7 @@ func TestCausesOfOrders(t *testing.T) {
 			return all
 		}
 		o := orders{parse("bastide-edge", c.issuer), parse("a.example.org", c.certificate), parse("x", c.order), parse("x", c.challenge),
-			time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)}
+			time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC), nil}
 		var report Report
 		report.checkCertificates([]estate.EdgeHost{{Name: "a.example.org"}}, o)
 		got := report.All

@@ -59,6 +59,7 @@ type site struct {
 	backends []backend
 	visit    visit
 	outage   *Outage // nil if it works, as far as is known
+	unread   error   // why its faulty backends could not be examined
 }
 
 // asked returns the backends of the longest path that takes the request.
@@ -101,9 +102,9 @@ func (s sites) check(ctx context.Context) ([]site, error) {
 	var group errgroup.Group
 	group.SetLimit(sitesAtOnce)
 	for i := range all {
-		group.Go(func() (err error) {
-			all[i].outage, err = s.explain(ctx, all[i])
-			return err
+		group.Go(func() error {
+			all[i].outage, all[i].unread = s.explain(ctx, all[i])
+			return nil
 		})
 	}
 	return all, cmp.Or(group.Wait(), ctx.Err())
@@ -167,6 +168,9 @@ func (s sites) explain(ctx context.Context, h site) (o *Outage, err error) {
 func (r *Report) addSite(s site, now time.Time) {
 	host := Host{Name: s.Name, State: Served, Path: s.visit.path}
 	switch {
+	case s.unread != nil:
+		host.State, host.Why = NotChecked, oneLine(s.unread.Error())
+		r.addFailure("the backends of "+s.Name, s.unread, sitePrefix+s.Name)
 	case s.outage != nil:
 		host.State = r.addOutage(s, now)
 		host.Why = cmp.Or(s.outage.why, "up has not applied its entry")

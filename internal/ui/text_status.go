@@ -20,7 +20,9 @@ const (
 
 func (t *text) Status(s Status) {
 	word := t.paint.green("healthy")
-	if !s.Healthy {
+	if problem.OnlyFailedReadings(s.Causes) {
+		word = t.paint.yellow("not fully checked")
+	} else if !s.Healthy {
 		word = t.paint.red("not healthy")
 	}
 	head := t.paint.bold(s.Estate+": ") + word + "\n" + t.problems(s)

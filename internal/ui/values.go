@@ -33,7 +33,8 @@ type Status struct {
 	DeletedVolumes []DeletedVolume `json:"deletedVolumes,omitempty"`
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
-	Unsure      []string `json:"-"`                     // subjects whose problems may not have ended
+
+	Gaps problem.Gaps `json:"-"` // what was not checked; Causes reports the failures among them
 }
 
 // PassedCheck is the last check of a restore point, or of a copy, that passed.

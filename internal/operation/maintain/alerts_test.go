@@ -83,15 +83,19 @@ func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
 		open   alert.Alert
 		hiding status.Status
 	}{
-		{alert.Alert{Cause: "expires-soon", Task: "expiries"}, status.Status{Unchecked: []problem.Cause{problem.Expired}}},
-		{alert.Alert{Cause: "volume-deleted"}, status.Status{Unchecked: []problem.Cause{problem.VolumeDeleted}}},
+		{alert.Alert{Cause: "expires-soon", Task: "expiries"}, status.Status{Gaps: problem.Gaps{{Causes: []problem.Cause{problem.Expired}}}}},
+		{alert.Alert{Cause: "volume-deleted"}, status.Status{Gaps: problem.Gaps{{Causes: []problem.Cause{problem.VolumeDeleted}}}}},
 		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{Etcd: full}},
 		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{Etcd: silent}},
 		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{}},
 	} {
-		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []problem.Cause{problem.HostUnserved}, Etcd: roomy}} {
+		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Gaps: problem.Gaps{{Causes: []problem.Cause{problem.HostUnserved}}}, Etcd: roomy}} {
 			st.Survey = &session.Survey{}
-			read := func(_ context.Context, r *round.Round) error { r.Status = &st; return nil }
+			read := func(_ context.Context, r *round.Round) error {
+				r.Status = &st
+				r.Seen.Gaps = st.Gaps
+				return nil
+			}
 			result := runTasks(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}, {Name: "space", Run: space}})
 			if sees(result, c.open) != ends {
 				t.Errorf("%s should end: %v", c.open.Cause, ends)

@@ -37,8 +37,10 @@ func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
 	o.news = &k.releases
 	o.memories = k.memories(s)
 	o.announce = func(r *round.Round) {
+		origins := r.Origins
+		origins.Recent = failedReadings(r.Seen.Causes) // the end of the round decides on these
 		seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen,
-			Origins: r.Origins}, k.finish)
+			Origins: origins}, k.finish)
 		if !slices.ContainsFunc(seen, func(a alert.Alert) bool { return !announced[a.Identity] }) {
 			return
 		}

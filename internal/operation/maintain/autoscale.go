@@ -28,7 +28,7 @@ func (k *Keeper) keepAutoscaler(ctx context.Context, s *session.Session, result 
 		return
 	}
 	if k.Autoscaler == nil || k.DryRun { // another run may drive it
-		result.Origins.Unchecked = append(result.Origins.Unchecked, problem.AutoscalerStopped)
+		result.Status.Gaps.DoubtCauses(problem.AutoscalerStopped)
 		return
 	}
 	if _, closed := s.Bundle(); closed != nil {

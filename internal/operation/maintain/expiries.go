@@ -1,8 +1,8 @@
 package maintain
 
 import (
+	"cmp"
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -15,7 +15,7 @@ import (
 
 // expiries reports what expires soon. status reports what has expired.
 func expiries(_ context.Context, r *round.Round) error {
-	if slices.Contains(r.Status.Unchecked, problem.Expired) {
+	if r.Status.Gaps.HideAll(problem.Expired) {
 		r.Unsure()
 	}
 	for _, e := range r.Status.Expiries {
@@ -28,11 +28,11 @@ func expiries(_ context.Context, r *round.Round) error {
 }
 
 // undatedKeys asks IAM when those API keys of programs expire whose secrets do not say so. It leaves out what the
-// user may not read. unread says that a call of Secret Manager or IAM failed.
-func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry, unread bool) {
+// user may not read. unread is why a call of Secret Manager or IAM failed.
+func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry, unread error) {
 	cloud, err := r.Cloud(ctx)
 	if err != nil {
-		return nil, true
+		return nil, err
 	}
 	var all sync.WaitGroup
 	var adding sync.Mutex
@@ -51,7 +51,7 @@ func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry, unre
 			}
 			adding.Lock()
 			defer adding.Unlock()
-			unread = unread || err != nil
+			unread = cmp.Or(unread, err)
 			if !life.Expires.IsZero() {
 				out = append(out, status.KeyExpiry(program, life))
 			}

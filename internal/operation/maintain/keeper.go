@@ -33,6 +33,7 @@ type Keeper struct {
 	last   *estate.Estate  // the last file that loaded
 	opened *session.Config // of its session; nil before that
 	role   alert.Role      // of the last round with a file
+	failed []string        // the subjects of the last round's failed readings
 	announcer
 }
 
@@ -52,6 +53,7 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 		k.opened = new(s.Config())
 		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.options(ctx, s))
 		k.stopLongTask(&result)
+		k.markRecent(&result)
 		k.role = result.Origins.Role
 		k.keepAutoscaler(ctx, s, &result)
 	}

@@ -46,7 +46,7 @@ func allowForLock(r *round.Round, before, after lockReading) {
 		return inUse || r.Excuse.Covers(r.Status, p) || followsFromNextFile(r, p)
 	})
 	if after.unread {
-		r.Status.Unchecked = append(r.Status.Unchecked, problem.LockHeld)
+		r.Seen.Gaps.DoubtCauses(problem.LockHeld)
 	}
 	lock := after.held
 	if lock == nil || lock.Since(lock.Acquired) < status.LongestRun {
@@ -70,7 +70,7 @@ func allowForLongTask(r *round.Round) {
 		scratch := slices.ContainsFunc(strings.Fields(p.Subject), scaleway.IsScratch)
 		expected := ofDatabase && (scratch || p.Cause == problem.StepWaiting)
 		if expected {
-			r.Origins.Hidden = append(r.Origins.Hidden, p.Subject)
+			r.Seen.Gaps.DoubtSubjects(p.Subject)
 		}
 		return expected
 	})

@@ -86,7 +86,6 @@ func runTasks(
 		survey = r.Status.Survey
 		err = cmp.Or(survey.WrongCluster, survey.NoAccess)
 		productErr = r.Status.ProductErr
-		r.Origins.Unchecked = r.Status.Unchecked
 		r.Task = ""
 		notes := slices.Concat(r.Status.Applications.Notes, r.Status.UnmeasuredClaims(), r.Status.UnusedProducts)
 		for _, text := range notes {

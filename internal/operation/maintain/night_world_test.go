@@ -134,7 +134,7 @@ func (s *site) status(role alert.Role) *status.Status {
 	switch {
 	case role != alert.Admin:
 	case s.keyUnread:
-		st.Unchecked = []problem.Cause{problem.Expired}
+		st.Gaps.DoubtCauses(problem.Expired)
 	case s.keyExpires:
 		st.AddExpiries(status.Expiry{What: "API key of storage", At: time.Now().Add(time.Hour), Early: 24 * time.Hour})
 	}

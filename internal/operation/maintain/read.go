@@ -12,6 +12,7 @@ import (
 	"bastide/internal/operation/secrets"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
 )
@@ -32,7 +33,7 @@ func read(ctx context.Context, r *round.Round) error {
 		return err
 	}
 	var keys []status.Expiry
-	var keysUnread bool
+	var keysUnread error
 	var before lockReading
 	others.Go(func() { before = readLock(ctx, r) })
 	if r.Origins.Role == alert.Admin {
@@ -45,8 +46,11 @@ func read(ctx context.Context, r *round.Round) error {
 	}
 	others.Wait()
 	st.AddExpiries(keys...)
-	if keysUnread {
-		st.Unchecked = append(st.Unchecked, problem.Expired)
+	if st.Survey.Inventory.LeftOut[scaleway.SecretManager] == nil { // otherwise the status has that gap
+		st.Fail(status.ExpiryProbe, keysUnread)
+	}
+	if p := st.Points; p != nil && p.Copies != nil && r.Can(round.BackUp|round.Copy) {
+		p.Copies.Err = nil // their task asks again with more patience, and reports its own failure
 	}
 	if r.Origins.Role == alert.Reader && !st.Survey.WithoutTalos() {
 		r.Origins.Role = alert.TalosReader
@@ -84,7 +88,6 @@ func judge(r *round.Round, st *status.Status, before lockReading, lockNow func()
 	}
 	allowForLock(r, before, after)
 	markGuards(r)
-	r.Origins.Hidden = slices.Concat(st.FailedChecks(), r.Seen.Unsure)
 	allowForLongTask(r)
 	adviseOnBucket(r)
 	doubtOwnNode(r)

@@ -41,7 +41,7 @@ func roleToEnd(result round.Result, p problem.Problem) alert.Role {
 
 // ofOwnAccess are the causes that say that a round could not look, for example because of its own keys or checkout.
 var ofOwnAccess = []problem.Cause{problem.FileBroken, problem.StatusUnread, problem.NoAccess, problem.WrongCluster,
-	problem.ProductUnread}
+	problem.ProductUnread, problem.ReadingFailed}
 
 // causeOf is problem.None for an open alert whose cause this version does not know.
 func causeOf(open alert.Alert) problem.Cause {
@@ -83,6 +83,7 @@ func sees(result round.Result, open alert.Alert) bool {
 	}
 	origins := result.Origins
 	cause := causeOf(open)
+	hidden := result.Status.Gaps.Hide(cause, open.Subject)
 	switch cause {
 	case problem.FileBroken:
 		return true
@@ -91,7 +92,11 @@ func sees(result round.Result, open alert.Alert) bool {
 	case problem.NoAccess, problem.WrongCluster:
 		return result.Err == nil
 	case problem.LockHeld: // it needs only the bucket
-		return result.Read && !slices.Contains(origins.Unchecked, cause)
+		return result.Read && !hidden
+	case problem.CopyLate: // its task lists the copies itself if the status could not
+		hidden = result.Status.Gaps.HideAll(cause)
+	case problem.ReadingFailed: // after a restart, a lasting failure seems recent
+		hidden = slices.Contains(origins.Recent, strings.TrimSuffix(open.Subject, inCluster))
 	case problem.RepairRebootFailed: // an admin's round may know another reason why the node is not replaced
 		if open.Role == alert.InCluster && has(problem.RepairObstacle, problem.RepairFileDiffers) {
 			return false
@@ -106,6 +111,5 @@ func sees(result round.Result, open alert.Alert) bool {
 			return false
 		}
 	}
-	return result.SawAll && !has(problem.ReadingsDiffer) && !slices.Contains(origins.Unsure, open.Task) &&
-		!slices.Contains(origins.Unchecked, cause) && !slices.Contains(origins.Hidden, open.Subject)
+	return result.SawAll && !has(problem.ReadingsDiffer) && !slices.Contains(origins.Unsure, open.Task) && !hidden
 }

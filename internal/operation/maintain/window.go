@@ -174,6 +174,8 @@ func holdsUp(r *round.Round, besides []string) string {
 		return "waits until all of Scaleway's products answer"
 	case slices.ContainsFunc(withoutTenants(r, withoutExternalHosts(r)), holdsUpUpgrades) || len(r.Problems) > 0:
 		return "waits until the estate is healthy"
+	case slices.ContainsFunc(r.Seen.Gaps.Failures(), hidesObstacle):
+		return "waits until the estate can be checked"
 	}
 	return ""
 }
@@ -182,7 +184,14 @@ func holdsUp(r *round.Round, besides []string) string {
 // Neither does the pod of maintain, a dead site or a full claim.
 func holdsUpUpgrades(p problem.Problem) bool {
 	return p.Cause.Entry().Topic != problem.OfArgoCD && p.Cause != problem.PodLate && p.Cause != problem.PodFailing &&
-		!status.OfApplication(p)
+		p.Cause != problem.ReadingFailed && !status.OfApplication(p)
+}
+
+// hidesObstacle reports whether a failed reading might have found a problem that holds up upgrades.
+func hidesObstacle(gap problem.Gap) bool {
+	return slices.ContainsFunc(gap.Causes, func(c problem.Cause) bool {
+		return holdsUpUpgrades(problem.Problem{Cause: c})
+	})
 }
 
 // withoutExternalHosts leaves out the problems of hosts whose DNS somebody else controls.

@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -41,9 +42,7 @@ func tryKeys(ctx context.Context, s *session.Session, cloud *scaleway.Cloud) (al
 func (st *Status) noteUntriedKeys() {
 	for _, trial := range st.keyTrials {
 		if trial.err != nil {
-			st.Unchecked = append(st.Unchecked, problem.APIKeyRejected)
-			st.Pending = append(st.Pending,
-				"could not check the API key of "+trial.program+": "+oneLine(trial.err.Error()))
+			st.Fail(keysProbe, fmt.Errorf("%s: %w", trial.program, trial.err))
 		}
 	}
 }

@@ -2,7 +2,6 @@ package status
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,8 +12,8 @@ func TestARejectedKeyIsAProblemAndAnUntriedOneNoPass(t *testing.T) {
 	w := newWorld(t)
 	w.keyTrials = []*keyTrial{{program: "backup"}, {program: "storage", rejected: true}, {program: "secrets", err: errors.New("no answer")}}
 	w.noteUntriedKeys()
-	got := w.wantCauses("api-key-rejected")
-	if !strings.Contains(got.Problems[0], "storage --new-key") || !slices.Contains(w.Unchecked, problem.APIKeyRejected) {
-		t.Errorf("problems %q, unchecked %v", got.Problems, w.Unchecked)
+	got := w.wantCauses("api-key-rejected", "reading-failed")
+	if !strings.Contains(got.Problems[0], "storage --new-key") || !w.Gaps.HideAll(problem.APIKeyRejected) {
+		t.Errorf("problems %q, unchecked %v", got.Problems, w.Gaps)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
@@ -30,12 +32,7 @@ type Applications struct {
 
 // ReadApplications lists the Applications of a cluster.
 func ReadApplications(ctx context.Context, connect func() (*kube.Client, error)) ([]argocd.Application, error) {
-	api, err := connect()
-	if err != nil {
-		return nil, err
-	}
-	defer api.Close()
-	return argocd.ReadTree(ctx, api)
+	return withAPI(ctx, connect, argocd.ReadTree)
 }
 
 // JudgeApplications finds their problems. Without gitops in the file, Argo CD is no part of the estate, so
@@ -105,28 +102,25 @@ func (st *Status) takeApplications(all []argocd.Application, err error, now time
 		st.Applications = JudgeApplications(st.Survey.Estate, all, now)
 		return
 	}
-	st.Unchecked = append(st.Unchecked, problem.GitOpsStopped, problem.ApplicationStuck, problem.ApplicationDegraded,
-		problem.ApplicationsPaused)
+
 	f := newFinding(rankRest, problem.ApplicationsUnread, subjectApplications,
 		"could not check the Applications of Argo CD: "+err.Error()).readAgain()
-	st.Applications.Unsure = []string{subjectApplications}
-	if st.Survey.Estate.GitOps == nil { // Kubernetes also refuses the list of a kind that it does not have
-		st.Applications.Notes = []string{f.What}
-	} else {
+	switch {
+	case st.Survey.Estate.GitOps != nil:
+		st.failReported(err, applicationsProbe.Hides...)
 		st.Applications.Problems = []problem.Problem{f.Problem}
+	case apierrors.IsForbidden(err): // Kubernetes also refuses the list of a kind that it does not have
+		st.Gaps.DoubtCauses(applicationsProbe.Hides...)
+		st.Applications.Notes = []string{f.What}
+	default:
+		st.Fail(applicationsProbe, err)
 	}
-}
-
-// isUnsure says that a reading cannot show the end of a problem of Applications.
-func isUnsure(unsure []string, subject string) bool {
-	ofArgoCD := subject == subjectPaused || strings.HasPrefix(subject, subjectApplication)
-	return slices.Contains(unsure, subject) || ofArgoCD && slices.Contains(unsure, subjectApplications)
 }
 
 // applications adds the verdict on the Applications. While a restore is unfinished, no advice sets Argo CD to work.
 func (j *judge) applications() {
 	j.out.Pending = append(j.out.Pending, j.Applications.Notes...)
-	j.out.Unsure = append(j.out.Unsure, j.Applications.Unsure...)
+	j.out.Gaps.DoubtSubjects(j.Applications.Unsure...)
 	restoring := len(j.Restores.Unfinished()) > 0
 	for _, p := range j.Applications.Problems {
 		f := ranked(rankRest, p)

@@ -104,8 +104,8 @@ func TestWithoutGitOpsOnlyThePauseIsAProblem(t *testing.T) {
 	if !strings.Contains(got.Problems[0], "argocd/root, argocd/shop") || len(got.Pending) != 1 {
 		t.Errorf("%q, %q", got.Problems, got.Pending)
 	}
-	w := argoWorld(t, nil, errors.New("forbidden"))
-	if len(w.wantCauses().Pending) != 1 || !slices.Contains(w.Unchecked, problem.ApplicationsPaused) {
+	w := argoWorld(t, nil, errForbidden)
+	if len(w.wantCauses().Pending) != 1 || !w.Gaps.HideAll(problem.ApplicationsPaused) {
 		t.Errorf("a failed reading passes: %+v", w.Applications)
 	}
 }

@@ -21,12 +21,7 @@ import (
 // forAttachment is how long the driver gets for a new attachment. Scaleway's volumes were also read a moment earlier.
 const forAttachment = 2 * time.Minute
 
-func readAttachments(ctx context.Context, connect func() (*kube.Client, error)) ([]storage.VolumeAttachment, error) {
-	api, err := connect()
-	if err != nil {
-		return nil, err
-	}
-	defer api.Close()
+func listAttachments(ctx context.Context, api *kube.Client) ([]storage.VolumeAttachment, error) {
 	return kube.List[storage.VolumeAttachment](ctx, api, "/apis/storage.k8s.io/v1/volumeattachments", nil)
 }
 

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 
 	core "k8s.io/api/core/v1"
@@ -13,17 +14,11 @@ import (
 // fullPercent is the use from which a claim is a problem.
 const fullPercent = 90
 
-// UnmeasuredClaims has a line for each failure to read how full claims are.
+// UnmeasuredClaims has a line for each node whose claims were not measured because it is not ready.
 func (st *Status) UnmeasuredClaims() (lines []string) {
-	note := func(what string, err error) { lines = append(lines, "could not check "+what+": "+oneLine(err.Error())) }
-	if st.usage.unread != nil {
-		note("how full the claims are", st.usage.unread)
-	}
 	for _, n := range st.usage.nodes {
-		if n.bytesErr != nil {
-			note("how full the claims on "+n.name+" are", n.bytesErr)
-		} else if n.inodesErr != nil {
-			note("the inodes of the claims on "+n.name, n.inodesErr)
+		if n.skipped {
+			lines = append(lines, "could not check how full the claims on "+n.name+" are: the node is not ready")
 		}
 	}
 	return lines
@@ -32,6 +27,12 @@ func (st *Status) UnmeasuredClaims() (lines []string) {
 // claims adds those that are nearly full, and says what was not measured.
 func (j *judge) claims() {
 	j.out.Pending = append(j.out.Pending, j.UnmeasuredClaims()...)
+	for _, n := range j.usage.nodes {
+		if err := cmp.Or(n.bytesErr, n.inodesErr); err != nil { // each claim without a number adds what this hides
+			j.out.Gaps = append(j.out.Gaps, problem.Gap{Name: usageProbe.Name + " on " + n.name, Err: err})
+		}
+	}
+
 	switch {
 	case len(j.usage.nodes) == 0:
 	case j.Survey.WithoutTalos():
@@ -64,7 +65,7 @@ func (j *judge) claim(c core.PersistentVolumeClaim) {
 	add := func(cause problem.Cause, of string, room *talos.Room) {
 		subject := "the " + of + " of the claim " + id
 		if room == nil {
-			j.out.Unsure = append(j.out.Unsure, subject)
+			j.out.Gaps.DoubtSubjects(subject)
 		} else if used := percentUsed(*room); used >= fullPercent {
 			what := fmt.Sprintf("the claim %s has used %d %% of its %s", id, used, of)
 			j.add(newFinding(rankRest, cause, subject, what).advise(growClaim(c)))

@@ -2,7 +2,6 @@ package status
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -32,6 +31,7 @@ type nodeUsage struct {
 	inodes map[string]talos.Room // by claim, as NAMESPACE/NAME
 
 	bytesErr, inodesErr error
+	skipped             bool // the node is not ready
 }
 
 // readUsage needs the nodes of the status, so that it waits for none that is down.
@@ -56,7 +56,7 @@ func readUsage(ctx context.Context, st *Status) (u claimUsage) {
 		}
 		answers := func(s talos.NodeStatus) bool { return s.Name == k.Name && s.State == reach.Ours }
 		if !k.Ready || !slices.ContainsFunc(st.Nodes, answers) {
-			n.bytesErr = errors.New("the node is not ready")
+			n.skipped = true
 			continue
 		}
 		calls.Go(func() { n.bytes, n.bytesErr = talos.MountedVolumes(short, v.Cluster, n.name) })

@@ -28,8 +28,9 @@ func TestANearlyFullClaimIsAProblem(t *testing.T) {
 		"inodes":         {node: nodeUsage{bytes: free(11), inodes: free(0)}, causes: "claim-inodes", says: "100 %"},
 		"endless inodes": {node: nodeUsage{bytes: free(11), inodes: map[string]talos.Room{"web/data": {}}}},
 		"growing":        {node: nodeUsage{bytes: free(0), inodes: free(11)}, asks: 20 << 30, causes: "claim-full", says: "not grown to 20Gi"},
-		"silent kubelet": {node: nodeUsage{bytes: free(11), inodesErr: errors.New("EOF")}, says: "could not check the inodes", unsure: 1},
-		"silent node":    {node: nodeUsage{bytesErr: errors.New("EOF")}, says: "could not check how full", unsure: 2},
+		"silent kubelet": {node: nodeUsage{bytes: free(11), inodesErr: errors.New("EOF")}, causes: "reading-failed", says: "EOF", unsure: 2},
+		"silent node":    {node: nodeUsage{bytesErr: errors.New("EOF")}, causes: "reading-failed", says: "EOF", unsure: 3},
+		"node not ready": {node: nodeUsage{skipped: true}, says: "could not check how full", unsure: 2},
 		"not mounted":    {unsure: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -40,8 +41,8 @@ func TestANearlyFullClaimIsAProblem(t *testing.T) {
 			w := newWorld(t)
 			w.usage = claimUsage{claims: []core.PersistentVolumeClaim{claim}, nodes: []*nodeUsage{&c.node}}
 			got := w.wantCauses(strings.Fields(c.causes)...)
-			if !strings.Contains(fmt.Sprint(got.Problems, got.Pending), c.says) || len(got.Unsure) != c.unsure {
-				t.Errorf("unsure of %q:\n%s", got.Unsure, printed(got, false))
+			if !strings.Contains(fmt.Sprint(got.Problems, got.Pending), c.says) || len(got.Gaps) != c.unsure {
+				t.Errorf("unsure of %q:\n%s", got.Gaps, printed(got, false))
 			}
 		})
 	}

@@ -19,12 +19,7 @@ import (
 
 // Uses asks Kubernetes what it counts on at Scaleway.
 func Uses(ctx context.Context, c *talos.Cluster) ([]addons.Use, error) {
-	api, err := c.Reach.Kubernetes()
-	if err != nil {
-		return nil, err
-	}
-	defer api.Close()
-	return addons.ListUses(ctx, api)
+	return withAPI(ctx, c.Reach.Kubernetes, addons.ListUses)
 }
 
 // Deleted finds Services, PersistentVolumes and snapshots whose resource at Scaleway is gone. No controller

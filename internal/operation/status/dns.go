@@ -110,16 +110,12 @@ func (st *Status) takeDNS(o *dnsOutage, ofTalos bool, now time.Time) {
 		}
 	}
 	if !o.removed() && now.Sub(o.changed).Abs() < dnsGrace {
-		st.doubtDNS("the cluster's DNS has no ready pod yet; that is a problem if it lasts for two minutes")
+		st.Gaps.DoubtCauses(problem.DNSDown)
+		st.Pending = append(st.Pending,
+			"the cluster's DNS has no ready pod yet; that is a problem if it lasts for two minutes")
 		return
 	}
 	st.dnsOutage = o
-}
-
-// doubtDNS notes why DNS is not known to work, so that an open alert does not end.
-func (st *Status) doubtDNS(note string) {
-	st.Unchecked = append(st.Unchecked, problem.DNSDown)
-	st.Pending = append(st.Pending, note)
 }
 
 // dns adds the outage of the cluster's DNS.

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,11 +17,16 @@ import (
 // answers are those of a Kubernetes API, by the last part of their path. An empty one is not found.
 type answers map[string]string
 
+// unavailable is the answer of an API that fails.
+const unavailable = "503"
+
 func (a answers) serve(t *testing.T) func() (*kube.Client, error) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		if text := a[path.Base(r.URL.Path)]; text == "" {
 			http.NotFound(w, r)
+		} else if text == unavailable {
+			w.WriteHeader(http.StatusServiceUnavailable)
 		} else if _, err := io.WriteString(w, text); err != nil {
 			t.Error(err)
 		}
@@ -65,8 +69,8 @@ func TestNoDNSIsCritical(t *testing.T) {
 			if outage := api.readDNS(t); outage != nil {
 				w.takeDNS(outage, !c.ownDNS, noon.Add(c.after))
 			}
-			if slices.Contains(w.Unchecked, problem.DNSDown) != c.doubted {
-				t.Errorf("unchecked: %v", w.Unchecked)
+			if w.Gaps.HideAll(problem.DNSDown) != c.doubted {
+				t.Errorf("unchecked: %v", w.Gaps)
 			}
 			if c.advice == "" {
 				w.wantCauses()

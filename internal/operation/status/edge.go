@@ -9,11 +9,13 @@ import (
 	"bastide/internal/ui"
 )
 
+const subjectCertificate = "the certificate of " // and its host
+
 // edgeExpiries are due halfway between a renewal and the end. If cert-manager does not run, nothing else says so.
 func edgeExpiries(all []edge.Certificate) (out []Expiry) {
 	for _, c := range all {
 		describe := advice.Kubectl("describe", "certificate", "--namespace", estate.EdgeNamespace, c.Host)
-		out = append(out, Expiry{What: "the certificate of " + c.Host, At: c.Expires, Early: c.Expires.Sub(c.Renews) / 2,
+		out = append(out, Expiry{What: subjectCertificate + c.Host, At: c.Expires, Early: c.Expires.Sub(c.Renews) / 2,
 			Renew: advice.Sayf("cert-manager should have renewed it; run `%s`, and check that cert-manager runs", describe)})
 	}
 	return out

@@ -119,7 +119,7 @@ func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	case problem.CheckFailed:
 		i := slices.IndexFunc(st.Checks, func(c talos.Check) bool { return subjectOfCheck(c) == p.Subject })
 		return i >= 0 && e.coversCheck(st.Checks[i])
-	case problem.Leftover, problem.ReadingsDiffer, problem.PodLate:
+	case problem.Leftover, problem.ReadingsDiffer, problem.PodLate, problem.ReadingFailed:
 		return e.Any()
 	}
 	return false
@@ -169,8 +169,8 @@ func (st *Status) notVoting() (nodes []string) {
 	return nodes
 }
 
-// FailedChecks are the subjects of all failed checks. The verdict leaves some out while it has other problems.
-func (st *Status) FailedChecks() (subjects []string) {
+// failedChecks are the subjects of all failed checks. The verdict leaves some out while it has other problems.
+func (st *Status) failedChecks() (subjects []string) {
 	for _, c := range talos.Failed(st.Checks) {
 		subjects = append(subjects, subjectOfCheck(c))
 	}

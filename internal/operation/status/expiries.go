@@ -55,7 +55,7 @@ func estateExpiry(at time.Time) Expiry {
 // expiries lists the credentials of the estate that expire, the first one first: API keys, the
 // user's kubeconfig and talosconfig, and the cluster's certificate authorities. Talos renews all
 // other certificates by itself. The cluster has to be read before.
-func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Expiry, unread bool) {
+func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Expiry, unread error) {
 	add := func(what string, at time.Time, early time.Duration, renew advice.Advice) {
 		if !at.IsZero() {
 			out = append(out, Expiry{what, at, early, renew})
@@ -74,7 +74,7 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Ex
 		}
 	} else {
 		access, life, failed := v.Cloud.Identity().OwnKey(ctx)
-		unread = failed != nil
+		unread = failed
 		add("your API key "+access, life.Expires, keyWarning(life),
 			advice.Sayf("create another one with the commands of `%s`",
 				advice.Bastide("iam", advice.Env, "bastide", "--new-key")))

@@ -27,7 +27,8 @@ const (
 	rankControlPlane
 	rankNode
 	rankRest
-	rankFile // the estate works, and the file asks for something else
+	rankFile      // the estate works, and the file asks for something else
+	rankUnchecked // nothing is known to be wrong
 )
 
 // finding is a problem with its place in the list.

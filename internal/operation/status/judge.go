@@ -100,6 +100,7 @@ func Judge(name string, st *Status) ui.Status {
 	j.doubtSites()
 	j.claims()
 	j.controllers()
+	j.gaps()
 	if diagnosis.UpRefuses(d.Cause) || j.access != nil {
 		j.postpone()
 	}

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"bastide/internal/operation/backup/loss"
@@ -13,14 +14,11 @@ import (
 	"bastide/internal/session"
 )
 
-// ofLostData are the causes that findLost reports.
-var ofLostData = []problem.Cause{problem.ClaimLost, problem.DatabaseLost, problem.ClaimTerminating}
-
 // findLost compares the restore points and retained volumes with the claims and databases, when all else is read.
 func (st *Status) findLost(ctx context.Context, s *session.Session) {
 	if st.Points == nil && s.Estate.TakesPoints() {
 		st.Expiry = st.expiryRule(&lossreport.Report{})
-		st.Unchecked = append(st.Unchecked, ofLostData...)
+		st.Gaps.DoubtCauses(lossProbe.Hides...)
 		return
 	}
 	points := cmp.Or(st.Points, &Points{})
@@ -42,12 +40,21 @@ func (st *Status) findLost(ctx context.Context, s *session.Session) {
 }
 
 func (st *Status) takeLost(r lossreport.Report) {
-	if r.Unread != nil || r.Restoring {
-		st.Unchecked = append(st.Unchecked, ofLostData...)
+	if r.Restoring {
+		st.Gaps.DoubtCauses(lossProbe.Hides...)
 	}
-	if r.Unread != nil && st.APIErr == nil {
+
+	switch {
+	case r.Unread == nil:
+	case st.APIErr != nil:
+		st.failReported(r.Unread, lossProbe.Hides...)
+	case st.explainsUnread(r):
+		st.failReported(r.Unread, lossProbe.Hides...)
 		st.Pending = append(st.Pending, "could not check whether data is lost: "+oneLine(r.Unread.Error()))
+	default:
+		st.Fail(lossProbe, r.Unread)
 	}
+
 	for _, name := range r.Replaced() {
 		if _, found := st.takeDeleted(lossreport.VolumeSubject(name)); found {
 			st.Pending = append(st.Pending, advice.Sayf("a restore has replaced the lost PersistentVolume %s; `%s` removes it",
@@ -64,6 +71,12 @@ func (st *Status) takeLost(r lossreport.Report) {
 	if r.Unread != nil {
 		doubtBackups(st.Deleted)
 	}
+}
+
+// explainsUnread reports whether the status already says why a report is incomplete.
+func (st *Status) explainsUnread(r lossreport.Report) bool {
+	pointsUnread := st.Points != nil && st.Points.Unread != nil
+	return pointsUnread || st.ProductErr != nil || errors.Is(r.Unread, r.CopiesUnread)
 }
 
 // takeDeleted removes the problem of a subject from Deleted.

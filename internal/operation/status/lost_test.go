@@ -2,7 +2,6 @@ package status
 
 import (
 	"errors"
-	"slices"
 	"testing"
 
 	"bastide/internal/addons"
@@ -13,8 +12,8 @@ import (
 func TestUnreadBackupsEndNoAlertAndDeleteNoClaim(t *testing.T) {
 	st := Status{Deleted: []problem.Problem{deletedVolume(addons.Use{Namespace: "shop", Claim: "data"}, "id").Problem}}
 	st.takeLost(lossreport.Report{Unread: errors.New("no answer")})
-	if !slices.Contains(st.Unchecked, problem.ClaimLost) || !slices.Contains(st.Unchecked, problem.DatabaseLost) || len(st.Pending) != 1 {
-		t.Error(st.Unchecked, st.Pending)
+	if !st.Gaps.HideAll(problem.ClaimLost) || !st.Gaps.HideAll(problem.DatabaseLost) || len(st.Gaps.Failures()) != 1 {
+		t.Error(st.Gaps, st.Pending)
 	}
 	if do := st.Deleted[0].Advice; !do.Command.Is("bastide", "status") {
 		t.Error(do)

@@ -4,16 +4,18 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"time"
 
 	storage "k8s.io/api/storage/v1"
 
 	"bastide/internal/addons"
 	"bastide/internal/edge"
 	"bastide/internal/incluster"
+	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
 	"bastide/internal/operation/backup/loss"
-	"bastide/internal/operation/status/backlog"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/workload"
 )
@@ -33,26 +35,83 @@ type objects struct {
 	unplaced     []workload.Unplaced
 	unserved     []string // a line for each such Ingress
 
-	usesErr, edgeErr, versionErr, dnsErr, applicationsErr, roundsErr, attachmentsErr, backlogErr, unplacedErr error
+	failed map[*Probe]error
 }
 
-func readObjects(ctx context.Context, v *session.Survey) (o objects) {
+// cluster is what the probes read from.
+type cluster struct {
+	*session.Survey
+	connect    func() (*kube.Client, error)
+	drainer    *workload.Drainer
+	readClaims func(context.Context, *session.Survey) loss.Reading
+}
+
+func clusterOf(v *session.Survey) cluster {
+	return cluster{Survey: v, connect: v.Cluster.Reach.Kubernetes, drainer: v.Cluster.Drainer, readClaims: loss.Read}
+}
+
+// readObjects runs the probes of Kubernetes at the same time.
+func readObjects(ctx context.Context, c cluster) objects {
+	o := objects{failed: map[*Probe]error{}}
+	errs := make([]error, len(Probes))
+
 	var all sync.WaitGroup
-	all.Go(func() { o.uses, o.usesErr = Uses(ctx, v.Cluster) })
-	all.Go(func() { o.attachments, o.attachmentsErr = readAttachments(ctx, v.Cluster.Reach.Kubernetes) })
-	all.Go(func() { o.edge, o.edgeErr = edge.CheckHosts(ctx, v.Cluster.Reach.Kubernetes, v.HostCheck()) })
-	all.Go(func() { o.version, o.versionErr = v.Cluster.Reach.KubernetesVersion(ctx) })
-	all.Go(func() { o.dns, o.dnsErr = readDNS(ctx, v.Cluster.Reach.Kubernetes) })
-	all.Go(func() { o.applications, o.applicationsErr = ReadApplications(ctx, v.Cluster.Reach.Kubernetes) })
-	all.Go(func() { o.unserved = edge.UnservedIngresses(ctx, v.Cluster.Reach.Kubernetes, v.Estate) })
-	all.Go(func() { o.backlog, o.backlogErr = backlog.Read(ctx, v.Cluster.Reach.Kubernetes, v.Estate) })
-	all.Go(func() { o.unplaced, o.unplacedErr = v.Cluster.Drainer.Unplaced(ctx) })
-	all.Go(func() { o.claims = loss.Read(ctx, v) })
-	if v.Estate.Maintenance.InCluster && !v.Reader.OfPod() {
-		all.Go(func() { o.rounds, o.roundsErr = incluster.ReadRounds(ctx, v.Cluster.Reach.Kubernetes) })
+	for i, p := range Probes {
+		if p.read != nil {
+			all.Go(func() { errs[i] = p.read(ctx, c, &o) })
+		}
 	}
 	all.Wait()
+
+	for i, err := range errs {
+		if err != nil {
+			o.failed[Probes[i]] = err
+		}
+	}
 	return o
+}
+
+// takeObjects keeps what the probes have found, and a gap for each that failed.
+func (st *Status) takeObjects(ctx context.Context, o objects) {
+	v := st.Survey
+	st.Edge = o.edge
+	st.lossFacts.Cluster = o.claims
+	if o.failed[hostsProbe] != nil {
+		for _, h := range v.Estate.Edge.Hosts {
+			st.Gaps.DoubtSubjects(subjectCertificate + h.Name)
+		}
+	}
+
+	st.APIErr = cmp.Or(st.APIErr, o.failed[versionProbe])
+	if st.APIErr != nil { // see Reading.SeesAll
+		return
+	}
+	for _, p := range Probes {
+		if p != applicationsProbe { // the file decides what its failure means
+			st.Fail(p, o.failed[p])
+		}
+	}
+
+	st.Version = o.version
+	st.backlog = o.backlog
+	if o.dns != nil {
+		st.takeDNS(o.dns, v.Cluster.InstallsCoreDNS(), time.Now())
+	}
+	st.Pending = append(st.Pending, o.unserved...)
+	st.takeUnplaced(o.unplaced)
+	if o.failed[roundsProbe] == nil {
+		st.takeRounds(o.rounds)
+	}
+	st.takeApplications(o.applications, o.failed[applicationsProbe], time.Now())
+
+	st.VolumesSince = oldestVolume(o.uses)
+	st.boundClaims = boundClaims(o.uses)
+	volumes := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.ListedVolumes()
+	st.stuck = findStuck(o.attachments, o.uses, volumes, time.Now())
+
+	var err error
+	st.Deleted, err = findDeleted(ctx, v, o.uses)
+	st.Fail(deletedProbe, err)
 }
 
 // objectsAhead reads the objects while the survey still asks the nodes.
@@ -63,25 +122,25 @@ type objectsAhead struct {
 }
 
 // begin starts the reading, and returns at once.
-func (a *objectsAhead) begin(ctx context.Context, v *session.Survey) {
+func (a *objectsAhead) begin(ctx context.Context, c cluster) {
 	a.once.Do(func() {
 		a.read = make(chan objects, 1)
-		a.running.Go(func() { a.read <- readObjects(ctx, v) })
+		a.running.Go(func() { a.read <- readObjects(ctx, c) })
 	})
 }
 
-// get returns that reading. If it failed, found no DNS or never began, get reads now.
-func (a *objectsAhead) get(ctx context.Context, v *session.Survey) objects {
+// get returns that reading. If any part failed, or if it found no DNS or never began, get reads now.
+func (a *objectsAhead) get(ctx context.Context, c cluster) objects {
 	a.once.Do(func() {}) // no reading may begin after this
 	if a.read != nil {
 		select {
 		case o := <-a.read:
-			failed := cmp.Or(o.usesErr, o.edgeErr, o.versionErr, o.dnsErr, o.applicationsErr, o.roundsErr, o.claims.Unread)
-			if failed == nil && o.dns == nil {
+			complete := len(o.failed) == 0 && len(o.edge.Gaps.Failures()) == 0
+			if complete && o.dns == nil {
 				return o
 			}
 		case <-ctx.Done():
 		}
 	}
-	return readObjects(ctx, v)
+	return readObjects(ctx, c)
 }

@@ -20,7 +20,7 @@ type Overview struct {
 func (o *Overview) Add(path string, s ui.Status, err error) {
 	nodes := ""
 	state := "healthy"
-	code := outcome.Done
+	code := Code(s.Causes)
 	if k := s.Kubernetes; k != nil && k.Reachable && err == nil {
 		nodes = fmt.Sprintf("%d of %d ready", k.Ready, k.Nodes)
 	}
@@ -29,12 +29,12 @@ func (o *Overview) Add(path string, s ui.Status, err error) {
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		state = "unknown: " + first
 		code = outcome.CodeOf(err)
+	case code == outcome.Unknown:
+		state = "unknown: " + s.Causes[0].Text()
 	case len(s.Causes) > 1:
 		state = fmt.Sprintf("%d problems, the first: %s", len(s.Causes), s.Causes[0].Text())
-		code = outcome.Failed
 	case len(s.Causes) == 1:
 		state = "problem: " + s.Causes[0].Text()
-		code = outcome.Failed
 	}
 	o.Rows = append(o.Rows, []string{path, s.Estate, nodes, advice.Fill(state, shell.Path(path))})
 	o.Code = max(o.Code, code)

@@ -10,20 +10,18 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
 	"bastide/internal/ui"
 )
 
 const subjectPod = "maintain in the cluster"
 
-func (st *Status) takeRounds(rounds incluster.Rounds, unread error) {
-	if unread != nil {
-		st.Unchecked = append(st.Unchecked, problem.PodLate, problem.PodFailing)
-		st.Pending = append(st.Pending, "could not check "+subjectPod+": "+oneLine(unread.Error()))
-	}
-	st.Rounds = rounds
+// watchesPod reports whether there should be a maintenance pod, and this is not that pod.
+func watchesPod(v *session.Survey) bool { return v.Estate.Maintenance.InCluster && !v.Reader.OfPod() }
 
-	wanted := st.Survey.Estate.Maintenance.InCluster && !st.Survey.Reader.OfPod()
-	if wanted && unread == nil && rounds.Installed.IsZero() {
+func (st *Status) takeRounds(rounds incluster.Rounds) {
+	st.Rounds = rounds
+	if watchesPod(st.Survey) && rounds.Installed.IsZero() {
 		st.Pending = append(st.Pending, advice.Sayf("%s is not installed, so it takes no points and sends no alerts "+
 			"until you run `%s`", subjectPod, advice.Up()).Text)
 	}

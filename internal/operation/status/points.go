@@ -102,6 +102,10 @@ func (j *judge) points(now time.Time) {
 	if p == nil {
 		return
 	}
+	if c := p.Copies; c != nil && c.Unchecked != "" {
+		gap := problem.Gap{Name: "the off-site copies", Err: c.Err, Subjects: []string{subjectCopies}}
+		j.out.Gaps = append(j.out.Gaps, gap)
+	}
 	if trouble, found := p.Copies.Problem(p.All, j.DataSince(), now); found {
 		j.add(ranked(rankRest, trouble))
 	}

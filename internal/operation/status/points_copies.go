@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -25,7 +26,8 @@ const replicaPatience = 5 * time.Second
 type Copies struct {
 	All       []offsite.Copy // the newest last
 	Every     time.Duration
-	Unchecked string // why they were not read; that is no problem, because few users have the replica's key
+	Unchecked string // why they were not read
+	Err       error  // nil if the user only lacks the replica's key, as most users do
 }
 
 // readCopies is nil if the file asks for none.
@@ -44,8 +46,10 @@ func readCopies(ctx context.Context, s *session.Session, patience time.Duration)
 	c.All, err = store.PointCopies{Store: replica}.List(ctx)
 	if err != nil && ctx.Err() != nil {
 		c.Unchecked = "the replica did not answer within " + patience.String()
+		c.Err = errors.New(c.Unchecked)
 	} else if err != nil {
 		c.Unchecked = "the replica could not be read"
+		c.Err = err
 	}
 	return c
 }
@@ -76,9 +80,4 @@ func (c *Copies) Problem(local points.List, dataSince, now time.Time) (none prob
 	}
 	p.What = fmt.Sprintf("%s are late: %s, and one is due every %.0fh", subjectCopies, text, c.Every.Hours())
 	return p, true
-}
-
-// copiesUnchecked says that a reading cannot show the end of a problem of copies.
-func copiesUnchecked(s ui.Status) bool {
-	return s.Restorable != nil && s.Restorable.Copy.State == ui.SavedUnchecked
 }

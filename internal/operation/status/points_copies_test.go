@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -13,7 +14,6 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/store"
-	"bastide/internal/ui"
 )
 
 func hoursAgo(n time.Duration) time.Time { return time.Now().Add(-n * time.Hour) }
@@ -69,18 +69,23 @@ func TestAReplicaOutOfReachIsNotChecked(t *testing.T) {
 		vars := map[string]string{"SCW_ACCESS_KEY": "SCWXXXXXXXXXXXXXXXXX", "SCW_SECRET_KEY": uuid, "HOME": t.TempDir(),
 			"BASTIDE_REPLICA_ACCESS_KEY": key, "BASTIDE_REPLICA_SECRET_KEY": key}
 		s := session.New(e, session.Config{LookupEnv: func(name string) (string, bool) { return vars[name], vars[name] != "" }})
-		if have := readCopies(t.Context(), s, 20*time.Millisecond); !strings.Contains(have.Unchecked, want) {
+		if have := readCopies(t.Context(), s, 20*time.Millisecond); !strings.Contains(have.Unchecked, want) || (have.Err == nil) != (key == "") {
 			t.Errorf("have %+v, want %q", have, want)
 		}
 	}
 }
 
 func TestUncheckedCopiesAreNotSolved(t *testing.T) {
-	for state, solved := range map[ui.SavedState]bool{ui.SavedUnchecked: false, ui.SavedWhole: true} {
-		w := Watch{open: []string{subjectCopies}}
-		lines := w.Next(Reading{At: time.Now(), Status: ui.Status{Healthy: true, Restorable: &ui.Restorable{Copy: ui.Saved{State: state}}}})
-		if strings.Contains(strings.Join(lines, " "), "solved") != solved {
-			t.Errorf("%s: %q", state, lines)
+	for want, copies := range map[string]*Copies{
+		"solved: " + subjectCopies: {},
+		"healthy":                  {Unchecked: "no key"},
+		"problem: could not check the off-site copies": {Unchecked: "no answer", Err: errors.New("503")},
+	} {
+		w := newWorld(t)
+		w.Points = &Points{Copies: copies}
+		watch := Watch{open: []problem.Problem{{Cause: problem.CopyLate, Subject: subjectCopies}}}
+		if lines := watch.Next(Reading{At: time.Now(), Status: w.judge()}); !strings.HasPrefix(lines[0], want) {
+			t.Errorf("watch says %q, want %q first", lines, want)
 		}
 	}
 }

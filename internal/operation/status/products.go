@@ -40,13 +40,13 @@ func (st *Status) noteUnreadProducts(s *session.Session) {
 	st.Pending = append(st.Pending, st.UnusedProducts...)
 
 	if len(unread) > 0 {
-		st.Unchecked = append(st.Unchecked, problem.Leftover, problem.ResourceBroken)
+		st.Gaps.DoubtCauses(problem.Leftover, problem.ResourceBroken)
 	}
-	if unread[scaleway.SecretManager] != nil && s.Pod() == nil {
-		st.Unchecked = append(st.Unchecked, problem.APIKeyRejected, problem.Expired, problem.ExpiresSoon)
+	if s.Pod() == nil {
+		st.failReported(unread[scaleway.SecretManager], problem.APIKeyRejected, problem.Expired, problem.ExpiresSoon)
 	}
-	if unread[scaleway.Databases] != nil && s.Estate.DumpsDatabases() {
-		st.Unchecked = append(st.Unchecked, problem.PointBroken, problem.PointLate, problem.BackupCheckLate,
+	if s.Estate.DumpsDatabases() {
+		st.failReported(unread[scaleway.Databases], problem.PointBroken, problem.PointLate, problem.BackupCheckLate,
 			problem.CopyLate)
 	}
 }
@@ -60,7 +60,7 @@ func (j *judge) unreadProducts() {
 	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
 		leftOut := a.Op == plan.Unknown && j.Survey.LeftOut(a.Step) != nil
 		if leftOut {
-			j.out.Unsure = append(j.out.Unsure, a.Step.ID)
+			j.out.Gaps.DoubtSubjects(a.Step.ID)
 		}
 		return leftOut
 	})

@@ -6,8 +6,8 @@
 // # Add a problem
 //
 //  1. Define its cause in outcome/problem, as the comment of that package says.
-//  2. If [Status] lacks the facts, add a field, and fill it in Read. Make no further round of calls if you can avoid
-//     it.
+//  2. If [Status] lacks the facts, add a field, and a [Probe] that reads them and lists your cause. Its failure then
+//     becomes a [problem.Gap], so that it ends no alert. Make no further round of calls if you can avoid it.
 //  3. In judge.go, write a method of judge, and call it in Judge. It adds each problem as below. The rank orders the
 //     list; finding.go has all ranks. If another problem can explain yours, pass that one to add as well, and yours
 //     becomes its consequence.
@@ -37,7 +37,6 @@ import (
 	"bastide/internal/operation/backup/loss/lossreport"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
@@ -75,7 +74,7 @@ type Status struct {
 	Rounds       incluster.Rounds // of maintain in the cluster
 	Pending      []string
 	Expiries     []Expiry
-	Unchecked    []problem.Cause    // causes that a failed call may hide
+	Gaps         problem.Gaps       // what was not checked
 	Barred       vault.LeaversError // keys of the file that have left the estate
 	Backup       *Backup            // nil if there is nothing to say
 	Points       *Points            // likewise
@@ -125,7 +124,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	s.Memory.Refresh(ctx)
 	ctx = addons.WithoutRepositoryNotice(ctx)
 	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForChecks,
-		Reached: func(v *session.Survey) { ahead.begin(early, v) }})
+		Reached: func(v *session.Survey) { ahead.begin(early, clusterOf(v)) }})
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
@@ -143,7 +142,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		st.Off = v.Cluster.Off(v.Live)
 	}
 	var wg sync.WaitGroup
-	var keyUnread bool
+	var keyUnread error
 	if v.Inventory.HasServers() {
 		wg.Go(func() { st.keyTrials = tryKeys(ctx, s.Session, v.Cloud) })
 		wg.Go(func() {
@@ -178,14 +177,12 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	wg.Wait()
 	st.lossFacts.Emptied = emptied
 	st.lossFacts.Unread = emptiedUnread
+	st.noteUnreadProducts(s.Session)
 	st.findLost(ctx, s.Session)
 	st.noteUnreadBackups(unlisted)
 	st.noteNeededLeftovers(ctx, s.Session)
 	st.noteUntriedKeys()
-	st.noteUnreadProducts(s.Session)
-	if keyUnread {
-		st.Unchecked = append(st.Unchecked, problem.Expired)
-	}
+	st.Fail(ExpiryProbe, keyUnread)
 	st.AddExpiries(edgeExpiries(st.Edge.Certificates)...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
@@ -196,14 +193,15 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 
 // noteUnreadBackups lists the causes that a failed reading of the bucket may hide.
 func (st *Status) noteUnreadBackups(unlisted error) {
-	if st.Points != nil && st.Points.Unread != nil {
-		st.Unchecked = append(st.Unchecked, problem.PointLate, problem.PointPartial, problem.PointBroken)
+	st.failReported(cmp.Or(unlisted, st.RestoresUnread), problem.RestoreUnfinished)
+	if b := st.Backup; b != nil {
+		st.failReported(b.Unread, problem.BackupLate)
 	}
-	if unlisted != nil || st.RestoresUnread != nil {
-		st.Unchecked = append(st.Unchecked, problem.RestoreUnfinished)
-	}
-	if p := st.Points; p != nil && errors.Join(p.Unread, p.Checks.Unread, p.CopyChecks.Unread) != nil {
-		st.Unchecked = append(st.Unchecked, problem.BackupCheckFailed, problem.BackupCheckLate)
+
+	if p := st.Points; p != nil {
+		st.failReported(p.Unread, problem.PointLate, problem.PointPartial, problem.PointBroken)
+		st.failReported(cmp.Or(p.Unread, p.Checks.Unread, p.CopyChecks.Unread),
+			problem.BackupCheckFailed, problem.BackupCheckLate)
 	}
 }
 
@@ -212,7 +210,6 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 	v := st.Survey
 	var wg sync.WaitGroup
 	var served []talos.Check
-	var unchecked, edgeErr error
 	var recalled bool
 	if v.WithoutTalos() {
 		st.takeView()
@@ -225,7 +222,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		var others sync.WaitGroup
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		others.Go(func() { o = ahead.get(ctx, v) })
+		others.Go(func() { o = ahead.get(ctx, clusterOf(v)) })
 		if !recalled && !v.WithoutTalos() {
 			st.Kubernetes, st.APIErr = v.Cluster.Reach.KubernetesNodes(ctx)
 		}
@@ -233,33 +230,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 			cancel()
 		}
 		others.Wait()
-		st.Edge = o.edge
-		st.lossFacts.Cluster = o.claims
-		edgeErr = o.edgeErr
-		if st.APIErr == nil {
-			st.Version, st.APIErr = o.version, o.versionErr
-		}
-		if st.APIErr != nil {
-			return
-		}
-		if o.dnsErr != nil {
-			st.doubtDNS("could not check the cluster's DNS: " + oneLine(o.dnsErr.Error()))
-		} else if o.dns != nil {
-			st.takeDNS(o.dns, v.Cluster.InstallsCoreDNS(), time.Now())
-		}
-		st.Pending = append(st.Pending, o.unserved...)
-		st.takeBacklog(o.backlog, o.backlogErr)
-		st.takeUnplaced(o.unplaced, o.unplacedErr)
-		st.takeRounds(o.rounds, o.roundsErr)
-		st.takeApplications(o.applications, o.applicationsErr, time.Now())
-		if unchecked = o.usesErr; unchecked == nil {
-			st.VolumesSince = oldestVolume(o.uses)
-			st.boundClaims = boundClaims(o.uses)
-			st.Deleted, unchecked = findDeleted(ctx, v, o.uses)
-			volumes := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.ListedVolumes()
-			st.stuck = findStuck(o.attachments, o.uses, volumes, time.Now())
-			unchecked = cmp.Or(unchecked, o.attachmentsErr)
-		}
+		st.takeObjects(ctx, o)
 	})
 	wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
 	if !recalled { // the nodes are not known yet
@@ -269,24 +240,10 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		st.usage = readUsage(ctx, st)
 	}
 	wg.Wait()
-	if st.usage.unread != nil {
-		st.Unchecked = append(st.Unchecked, problem.ClaimFull, problem.ClaimInodes)
-	}
+	st.Fail(usageProbe, st.usage.unread)
 	st.Checks = append(st.Checks, served...)
 	for _, t := range st.Tight {
 		st.Pending = append(st.Pending, t.String())
-	}
-	if st.APIErr == nil {
-		st.Pending = append(st.Pending, edge.Lines(edge.Report{}, edgeErr)...)
-	}
-	if edgeErr != nil {
-		st.Unchecked = append(st.Unchecked, problem.HostUnserved, problem.PathOpen, problem.Expired)
-	}
-	if unchecked != nil {
-		st.Unchecked = append(st.Unchecked, problem.LoadBalancerDeleted, problem.VolumeDeleted, problem.SnapshotDeleted,
-			problem.PointLate, problem.BackupCheckLate, problem.VolumeStuck)
-		st.Pending = append(st.Pending,
-			"could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))
 	}
 }
 

@@ -30,7 +30,8 @@ func (j *judge) explainsOutage(p problem.Problem) (f *finding) {
 
 // doubtSites keeps the alert of a host open until it is served. A new pod or a deleted route is no cure.
 func (j *judge) doubtSites() {
-	j.out.Unsure = slices.AppendSeq(slices.Concat(j.out.Unsure, j.Edge.Unsure), maps.Keys(j.Edge.Outages))
+	j.out.Gaps = append(j.out.Gaps, j.Edge.Gaps...)
+	j.out.Gaps.DoubtSubjects(slices.Collect(maps.Keys(j.Edge.Outages))...)
 }
 
 // coversOutage says that the run moves a host's pods, or is writing its route.

@@ -41,9 +41,7 @@ func worldWithSite(t *testing.T, service string, differs answers) world {
 	var err error
 	e := &estate.Estate{Edge: estate.Edge{Ingress: true, Hosts: []estate.EdgeHost{host}}}
 	w.Edge, err = edge.CheckHosts(t.Context(), api.serve(t), edge.Check{External: edge.External{Estate: e}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	w.Fail(hostsProbe, err)
 	return w
 }
 
@@ -76,8 +74,8 @@ func TestAHostThatLostItsPodsIsAProblem(t *testing.T) {
 				!strings.Contains(fmt.Sprint(got.Pending, got.Hosts), c.note) || got.Healthy == slices.ContainsFunc(got.Causes, OfApplication) {
 				t.Error(printed(got, false))
 			}
-			if served := c.problem+c.note == ""; served != (len(got.Unsure) == 0) {
-				t.Errorf("these alerts stay open: %q", got.Unsure)
+			if served := c.problem+c.note == ""; served != (len(got.Gaps) == 0) {
+				t.Errorf("these alerts stay open: %q", got.Gaps)
 			}
 		})
 	}

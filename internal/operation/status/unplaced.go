@@ -1,17 +1,11 @@
 package status
 
 import (
-	"bastide/internal/outcome/problem"
 	"bastide/internal/workload"
 )
 
 // takeUnplaced keeps the workloads without a node as problems. One that a plan has announced is only a note.
-func (st *Status) takeUnplaced(all []workload.Unplaced, unread error) {
-	if unread != nil {
-		st.Unchecked = append(st.Unchecked, problem.WorkloadUnplaced)
-		st.Pending = append(st.Pending, "could not check the pods of drained nodes: "+oneLine(unread.Error()))
-	}
-
+func (st *Status) takeUnplaced(all []workload.Unplaced) {
 	for _, u := range all {
 		if u.Expected {
 			st.Pending = append(st.Pending, u.String())

@@ -30,8 +30,8 @@ func Unread(name string, err error) Reading {
 
 // Watch compares each reading with those before it.
 type Watch struct {
-	Last Reading  // if it failed, it has the estate's name and the time of the last one that did not
-	open []string // the subjects of problems that were reported, and are not known to be solved
+	Last Reading           // if it failed, it has the estate's name and the time of the last one that did not
+	open []problem.Problem // those that were reported, and are not known to be solved
 
 	noted bool // it has said what a reader's readings leave out
 }
@@ -43,21 +43,13 @@ func (w *Watch) Next(r Reading) []string {
 		r.At = w.Last.At
 	}
 	s := r.Status
-	var lines []string
-	w.open = slices.DeleteFunc(w.open, func(subject string) bool {
-		solved := r.SeesAll() && !concerns(s, subject) && (subject != subjectCopies || !copiesUnchecked(s)) &&
-			!isUnsure(s.Unsure, subject)
-		if solved {
-			lines = append(lines, "solved: "+subject)
-		}
-		return solved
-	})
+	lines := w.closeSolved(r)
 	for _, p := range s.Causes {
 		if !slices.ContainsFunc(w.Last.Causes, func(known problem.Problem) bool { return same(known, p) }) {
 			lines = append(lines, "problem: "+p.String())
 		}
-		if !slices.Contains(w.open, p.Subject) {
-			w.open = append(w.open, p.Subject)
+		if !slices.ContainsFunc(w.open, func(known problem.Problem) bool { return same(known, p) }) {
+			w.open = append(w.open, p)
 		}
 	}
 	if s.Healthy && !w.Last.Healthy {
@@ -71,13 +63,30 @@ func (w *Watch) Next(r Reading) []string {
 	return lines
 }
 
+// closeSolved forgets the problems that have ended, and returns a line for each subject that has none left.
+func (w *Watch) closeSolved(r Reading) (lines []string) {
+	before := slices.Clone(w.open)
+	w.open = slices.DeleteFunc(w.open, func(p problem.Problem) bool {
+		return r.SeesAll() && !concerns(r.Status, p.Subject) && !r.Gaps.Hide(p.Cause, p.Subject)
+	})
+
+	for _, p := range before {
+		line := "solved: " + p.Subject
+		remains := slices.ContainsFunc(w.open, func(other problem.Problem) bool { return other.Subject == p.Subject })
+		if !remains && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
 // same ignores the text, whose details change from one reading to the next.
 func same(a, b problem.Problem) bool {
 	return a.Cause == b.Cause && a.Subject == b.Subject && slices.Equal(a.Nodes, b.Nodes) &&
 		(a.Impact == "") == (b.Impact == "")
 }
 
-// SeesAll says that a problem which the reading does not list is solved, and not hidden by a worse one.
+// SeesAll says that a problem which the reading does not list is solved, unless one of its gaps hides it.
 func (r Reading) SeesAll() bool {
 	return !r.Partial && (r.Healthy || r.Kubernetes != nil && r.Kubernetes.Reachable)
 }

@@ -23,7 +23,7 @@ func (st *Status) takeView() {
 	st.Nodes = view.Nodes
 	st.Kubernetes = view.Kubernetes
 	st.APIErr = view.Err
-	st.Unchecked = append(st.Unchecked, onlyTalosShows...)
+	st.Gaps.DoubtCauses(onlyTalosShows...)
 }
 
 // withUnseenTalos completes a list of what was left out. A plan names these parts only if it could read their steps.

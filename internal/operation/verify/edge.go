@@ -48,6 +48,9 @@ func (r *run) edge(ctx context.Context) []result {
 	inZone := r.Estate.Edge.ZoneHosts()
 	hosts := slices.Concat(inZone, r.Estate.Edge.ExternalHosts())
 	out := make([]result, 3*len(hosts))
+	for _, gap := range report.Gaps.Failures() {
+		out = append(out, notRun("edge: "+gap.Name, gap.Err))
+	}
 	for i, record := range external {
 		out[3*(len(inZone)+i)+2] = externalRecord(record)
 	}

@@ -45,6 +45,16 @@ var (
 			"Otherwise check Scaleway's status page."),
 	})
 
+	ReadingFailed = define(Entry{
+		Name:     "reading-failed",
+		Topic:    OfAccess,
+		Severity: Warning,
+		Meaning: "One of the checks of `status` could not run, so the estate is not known to be healthy. The " +
+			"alerts that depend on that check stay open, and all other checks continue.",
+		Do: advice.Sayf("Run `%s` again. If the error remains, fix the API or the permission that it names.",
+			advice.Bastide("status", advice.Env)),
+	})
+
 	StatusUnread = define(Entry{
 		Name:     "status-unread",
 		Topic:    OfAccess,

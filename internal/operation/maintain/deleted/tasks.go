@@ -57,7 +57,7 @@ func reasonToWait(r *round.Round) string {
 	switch {
 	case r.Status.Restores.MayNeedVolumes():
 		return "a restore is unfinished"
-	case slices.Contains(r.Status.Unchecked, problem.ClaimLost):
+	case r.Status.Gaps.HideAll(problem.ClaimLost):
 		return "it is not known whether data is missing"
 	}
 	return ""

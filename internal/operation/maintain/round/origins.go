@@ -8,14 +8,13 @@ import (
 // Origins say who found what, and what the round could not look at, so that it ends only the alerts that it could
 // have found again.
 type Origins struct {
-	Role      alert.Role      // of the round's user
-	Rights    Rights          // likewise
-	HasPod    bool            // the file has maintenance.inCluster
-	Unsure    []string        // tasks that may have missed a problem or news
-	Untried   []string        // tasks that left their work, so they could not fail
-	Unchecked []problem.Cause // causes that the reading may have missed
-	Hidden    []string        // subjects that have a problem, although the verdict may not list it
-	Guards    []string        // steps that restrict access, and differ from the file
+	Role    alert.Role // of the round's user
+	Rights  Rights     // likewise
+	HasPod  bool       // the file has maintenance.inCluster
+	Unsure  []string   // tasks that may have missed a problem or news
+	Untried []string   // tasks that left their work, so they could not fail
+	Recent  []string   // subjects of failed readings that have not lasted long enough for an alert
+	Guards  []string   // steps that restrict access, and differ from the file
 
 	tasks map[finding]string
 }

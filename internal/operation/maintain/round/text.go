@@ -3,9 +3,11 @@ package round
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/ui"
 )
 
@@ -44,6 +46,10 @@ func (r Result) String() string {
 
 // Verdict counts the problems.
 func (r Result) Verdict() string {
+	if problem.OnlyFailedReadings(r.Problems) {
+		return r.Estate + " is not fully checked"
+	}
+
 	switch len(r.Problems) {
 	case 0:
 		if !r.SawAll {
@@ -59,10 +65,13 @@ func (r Result) Verdict() string {
 // Code is the exit code of a single round. Those of a refusal and of an unknown state promise that nothing was changed.
 func (r Result) Code() outcome.Code {
 	err := cmp.Or(r.Err, r.ProductErr)
-	for _, w := range r.Work {
-		if w.State == Done || w.State == Failed {
-			err = outcome.Begun(err)
-		}
+	changed := slices.ContainsFunc(r.Work, func(w Work) bool { return w.State == Done || w.State == Failed })
+	if changed {
+		err = outcome.Begun(err)
+	}
+
+	if err == nil && problem.OnlyFailedReadings(r.Problems) && !changed {
+		return outcome.Unknown
 	}
 	if err == nil && len(r.Problems) > 0 {
 		return outcome.Failed
