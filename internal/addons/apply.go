@@ -360,14 +360,7 @@ func (r *rollout) explain(o *kube.Object, failure string, last error) error {
 			advice.Sayf("make sure that `%s` succeeds, then run the command again", unsafe.Binding.RetainCommand()))
 	}
 
-	do := advice.Sayf("correct the add-on, then run `%s` again", advice.Up())
-	if none := (*kube.NoKindError)(nil); errors.As(last, &none) {
-		do = advice.Sayf("correct its kind and apiVersion, or add the program that brings its "+
-			"CustomResourceDefinition to addons; then run `%s` again", advice.Up())
-	}
-	if fixed := (*advisedRefusal)(nil); errors.As(last, &fixed) {
-		do = fixed.remedy
-	}
+	do := adviceAfter(last, advice.Sayf("run `%s` again", advice.Up()))
 	return outcome.Fail("the add-on "+r.name+": "+failure, why(o, last), do)
 }
 

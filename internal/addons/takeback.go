@@ -152,9 +152,16 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 		return err
 	}
 	for _, o := range slices.Concat(foundations, slices.DeleteFunc(g.addOn.public(), isFoundation)) {
-		err := r.insist(ctx, o, "was not taken back", forAnswer, func(ctx context.Context) error { return r.reclaim(ctx, o) })
+		var last error
+		err := r.insist(ctx, o, "was not taken back", forAnswer, func(ctx context.Context) error {
+			failure := r.reclaim(ctx, o)
+			if last == nil || ctx.Err() == nil { // an earlier answer says more than the end of the wait
+				last = failure
+			}
+			return failure
+		})
 		if failed := (*outcome.Error)(nil); errors.As(err, &failed) {
-			failed.Do = advice.Say("correct the add-on, then run the command again")
+			failed.Do = adviceAfter(last, advice.Say("run the command again"))
 		}
 		if err != nil {
 			return err
