@@ -21,9 +21,29 @@ var served = []string{
 // widest is how much of a value a plan shows.
 const widest = 60
 
+// fieldChange is a field that an apply would change. Its values might be secret.
+type fieldChange struct {
+	path       string
+	have, want any
+	masked     string // the line of a plan
+}
+
 // compare says, field by field, how an object would change. It shows only harmless values.
 func compare(have, want *kube.Object) []string {
-	var lines []string
+	return seen{}.withChanges(have, want).changes
+}
+
+// withChanges records how an object would change.
+func (s seen) withChanges(have, want *kube.Object) seen {
+	s.fields = changedFields(have, want)
+	s.changes = nil
+	for _, field := range s.fields {
+		s.changes = append(s.changes, field.masked)
+	}
+	return s
+}
+
+func changedFields(have, want *kube.Object) (fields []fieldChange) {
 	secret := want.GetKind() == "Secret" // its annotations can repeat its data
 	rules := rulesOf(have, want)
 	var walk func(path string, keys []string, have, want any)
@@ -54,17 +74,19 @@ func compare(have, want *kube.Object) []string {
 		}
 		a := text(rules.Value(keys, have, nil))
 		b := text(rules.Value(keys, want, nil))
+		field := fieldChange{path: path, have: have, want: want}
 		switch {
 		case secret:
-			lines = append(lines, path+": (secret) -> (another secret)")
+			field.masked = path + ": (secret) -> (another secret)"
 		case a == b:
-			lines = append(lines, path+": "+brief(b)+mask.Changed)
+			field.masked = path + ": " + brief(b) + mask.Changed
 		default:
-			lines = append(lines, fmt.Sprintf("%s: %s -> %s", path, brief(a), brief(b)))
+			field.masked = fmt.Sprintf("%s: %s -> %s", path, brief(a), brief(b))
 		}
+		fields = append(fields, field)
 	}
 	walk("", rootOf(want), have.Object, want.Object)
-	return lines
+	return fields
 }
 
 func at(list []any, i int) any {

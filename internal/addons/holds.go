@@ -2,6 +2,7 @@ package addons
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -20,7 +22,8 @@ import (
 // The file may still have the release that made a restore necessary. So a restore can put a hold on the add-ons that
 // differ from its backup. It writes the holds into the data with which etcd starts, so every later command obeys them,
 // also after a kill. A held add-on gets only new passwords. Its hold ends when the file matches the cluster
-// again, or when a person removes the annotation.
+// again, or when a person removes the annotation. A field that was changed by hand keeps the hold, because the cluster
+// no longer tells whether the file has the backup's value or that of the bad release.
 
 const (
 	holdsName  = "bastide-held-addons" // a ConfigMap in kube-system
@@ -37,14 +40,16 @@ type Hold struct {
 
 // State says what the hold does.
 func (h Hold) State() string {
-	return "the add-on " + h.AddOn + " is held as it was in the backup " + h.Backup + ", and the file differs from that"
+	return "the add-on " + h.AddOn + " is held after the restore of the backup " + h.Backup +
+		", and the file differs from the cluster"
 }
 
 // Advice says how to end the hold.
 func (h Hold) Advice() advice.Advice {
 	release := advice.Kubectl("-n", metav1.NamespaceSystem, "annotate", "configmap", holdsName, holdPrefix+h.AddOn+"-")
 	return advice.Sayf("first revert that add-on in the file, and then run `%s`; "+
-		"if the file's version is good, end the hold with `%s` instead of reverting", advice.Up(), release)
+		"if the file's version is good, or the plan shows that only manual changes such as scaling still differ, "+
+		"end the hold with `%s`, and then run `%s`", advice.Up(), release, advice.Up())
 }
 
 func (h Hold) String() string { return h.State() + "; " + h.Advice().Text }
@@ -161,12 +166,48 @@ func observeHolds(known inventories, all []addOn, sights [][]seen, out *plan.Liv
 			out.Steps[id] = step
 		case i < 0: // the release has removed or renamed it
 			out.Held[h.AddOn] = h.Backup
+			out.HeldBack = append(out.HeldBack, h.list(step.Detail)...)
 			delete(out.Steps, id)
 		default:
 			out.Held[h.AddOn] = h.Backup
-			out.Steps[id] = heldStep(h, all[i], sights[i])
+			held := heldStep(h, all[i], sights[i])
+			held.Unmask = step.Unmask
+			out.Steps[id] = held
+
+			objects, _ := describe(all[i], sights[i]) // the step of a new add-on does not list them
+			out.HeldBack = append(out.HeldBack, h.list(preventedChanges(held, objects, step))...)
 		}
 	}
+}
+
+// preventedChanges returns the changes and refusals of an add-on that its held step lacks.
+func preventedChanges(held plan.Observed, unheld ...plan.Observed) (lines []string) {
+	omitted := sets.New(held.Detail...)
+	for _, step := range unheld {
+		for _, line := range slices.Concat([]string{step.Broken}, step.Detail) {
+			if line != "" && !omitted.Has(line) {
+				omitted.Insert(line)
+				lines = append(lines, line)
+			}
+		}
+	}
+	return lines
+}
+
+// mostHeldLines keeps the upgrade of a large chart from burying the rest of a plan.
+const mostHeldLines = 20
+
+// list returns the lines of a plan for the changes that the hold prevents.
+func (h Hold) list(changes []string) (lines []string) {
+	prefix := "held back in " + h.AddOn + ": "
+	for i, change := range changes {
+		if i == mostHeldLines {
+			return append(lines, fmt.Sprintf("%s%d more; `%s` lists every changed field", prefix, len(changes)-i,
+				advice.Bastide("plan", advice.Env, "--show-secrets")))
+		}
+		lines = append(lines, prefix+change)
+	}
+	return lines
 }
 
 // heldStep describes the health of a held add-on, and its new passwords.

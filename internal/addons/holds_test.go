@@ -59,7 +59,7 @@ func (b *bench) differences() string {
 
 func (b *bench) heldInPlan() string {
 	_, _, live := b.survey(b.t.Context())
-	return fmt.Sprint(HoldsIn(live))
+	return fmt.Sprint(HoldsIn(live)) + strings.Join(live.HeldBack, "\n")
 }
 
 // applyUnplanned applies each add-on as a restore does, whose plan is older than the cluster.
@@ -92,10 +92,11 @@ func holdEndsWithARevert(b *bench) {
 		"site differs from the backup [the Job held-job]")
 
 	b.hold("shop", "site")
+	b.says(b.heldInPlan(), "Secret held-key", "!held-login", "!new-pin")
 	b.did(b.up(), "", "apply secrets/held-login")
 	release("2", "newer")
 	b.did(b.applyUnplanned(), "", "apply secrets/held-login")
-	b.says(b.heldInPlan(), "shop is held", "site is held", "first revert")
+	b.says(b.heldInPlan(), "shop is held", "site is held", "first revert", "held/migrate", "held back in site: Job held-job")
 
 	release("1", "new")
 	b.says(b.differences(), "!shop", "!site")
@@ -114,6 +115,7 @@ func holdOfANewAddOn(b *bench) {
 	b.hold("shop", "site")
 	b.did(b.applyUnplanned(), "")
 	b.did(b.up(), "")
+	b.says(b.heldInPlan(), "held back in site: Job newer-job: does not exist")
 
 	// One leaves the file, and a person ends the hold of the other.
 	b.drop("shop")
@@ -131,6 +133,7 @@ func holdOfARenamedAddOn(b *bench) {
 
 	b.hold("first", "second")
 	b.did(b.up(), "")
+	b.says(b.heldInPlan(), "held back in first: ConfigMap first: is deleted")
 
 	b.drop("second")
 	b.manifest("first", configMap("first", "1"))

@@ -147,6 +147,7 @@ func (l *Layer) observeWith(
 			o.Detail = append(o.Detail, closing...)
 		}
 		guard.planChanges(ctx, &o, a, seen)
+		o.Unmask = l.unmasker(a, seen)
 		out.Steps[o.Step] = o
 	}
 	out.Stakes = l.observeStale(ctx, api, all, sights, live)
@@ -219,6 +220,8 @@ type seen struct {
 	refused error    // by the API server, if it was applied
 	waits   string   // what it lacks to be ready
 
+	fields []fieldChange // the values behind changes
+
 	uncompared bool // a reader cannot tell whether applying it would change it
 	passesHold bool // it is applied although its add-on is held
 
@@ -265,8 +268,7 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 		failed.byArgoCD = s.byArgoCD
 		return failed, err
 	}
-	s.changes = compare(have, want)
-	return s, nil
+	return s.withChanges(have, want), nil
 }
 
 // watch looks at an object that Argo CD manages: only at its health.

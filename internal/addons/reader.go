@@ -97,7 +97,7 @@ func (f secretFill) hasStandIn(o *kube.Object) bool {
 // withPredictedChanges predicts the changes of an apply without a dry run. If it finds none, it marks the object as
 // not compared, because only a dry run could be sure.
 func withPredictedChanges(s seen, have, offered *kube.Object) seen {
-	s.changes = compare(have, applied.Foresee(have, offered))
+	s = s.withChanges(have, applied.Foresee(have, offered))
 	s.uncompared = len(s.changes) == 0
 	return s
 }

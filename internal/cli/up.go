@@ -100,7 +100,7 @@ const (
 )
 
 func (a *app) planCommand() *cobra.Command {
-	var exitCode bool
+	var exitCode, showSecrets bool
 	var base string
 	var o up.Options
 	cmd := env(&cobra.Command{
@@ -124,6 +124,9 @@ With a reader's credentials, plan lists what it could not compare, and prints no
 		RunE: a.with(session.Config{Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
 			debug.SetGCPercent(gcPercent)
 			p, err := up.Plan(ctx, s, base, o)
+			if showSecrets {
+				err = errors.Join(err, a.revealPlan(p))
+			}
 			if err == nil && exitCode && (p.NeedsConsent() || p.Held) {
 				return exit(outcome.Changes)
 			}
@@ -131,6 +134,8 @@ With a reader's credentials, plan lists what it could not compare, and prints no
 		}),
 	})
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
+	cmd.Flags().BoolVar(&showSecrets, "show-secrets", false,
+		"also print the changed values unmasked; reports, Markdown and JSON stay masked")
 	cmd.Flags().StringVar(&base, "base", "",
 		"for a reader: a copy of the environment before the change, to show how machine configurations change")
 	cmd.Flags().StringSliceVar(&o.DeleteData, "delete-data", nil, "show the plan of up --delete-data with these classes")

@@ -115,6 +115,9 @@ type Survey struct {
 // Plan compares the two.
 func (v *Survey) Plan() plan.Plan {
 	p := plan.Make(v.Graph, v.Live)
+	if !v.Request.Spares { // a restore describes its holds itself
+		p.Pending = slices.Concat(p.Pending, v.Live.HeldBack)
+	}
 	for _, pool := range v.Estate.Pools { // prices count only the nodes that exist
 		if pool.Autoscaled() {
 			p.Notes = append(p.Notes,

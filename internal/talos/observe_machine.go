@@ -115,6 +115,7 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 		}
 		change, err := config.Compare(s.holding.Active, text, wanted.Filled(s.holding.Active)...)
 		o.Detail = change.Lines
+		o.Unmask = change.Unmask
 		if err != nil {
 			o.Detail = []string{"cannot show the difference: " + c.Reach.Clean(err).Error()}
 		}

@@ -103,6 +103,8 @@ type Change struct {
 	Firewall  bool       // only the node's firewall changes, so no program restarts
 	Logins    bool       // a login for a registry changes
 	Conflicts []Conflict // what a running control plane must not change
+
+	Unmask func() ([]string, error) // returns the changed lines with their secrets
 }
 
 // Compare says what it would change to apply want to a node that has have. The result contains no
@@ -136,7 +138,10 @@ func Compare(have, want []byte, filled ...string) (Change, error) {
 	if err != nil {
 		return Change{}, err
 	}
-	return changeOf(was, next, text)
+
+	change, err := changeOf(was, next, text)
+	change.Unmask = func() ([]string, error) { return unmaskedLines(old, wanted) }
+	return change, err
 }
 
 func changeOf(old, wanted view, text string) (c Change, err error) {
