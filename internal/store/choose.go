@@ -13,8 +13,9 @@ const (
 
 // TakenForRescue marks the snapshot with which the restore of a namespace or of claims ends, so that the loss of etcd
 // does not undo that restore. It may contain the rest of the damage, so it counts only if etcd is lost, or by name.
-// The word sorts last, so a search by ID prefers any other snapshot of the same second.
-const TakenForRescue = "volumes-restored"
+// The word sorts last, so a search by ID prefers any other snapshot of the same second. Its underscore hides it from
+// older releases, which would count it as scheduled, and prune other snapshots early.
+const TakenForRescue = "volumes_restored"
 
 // ForRescue reports whether the snapshot is such a one.
 func (s Snapshot) ForRescue() bool { return s.By == TakenForRescue }

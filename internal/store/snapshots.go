@@ -66,7 +66,8 @@ func (s Snapshot) OfPoint() bool {
 
 // snapshotName is the form that talos-backup, the program that takes snapshots in the cluster, gives
 // to its files.
-var snapshotName = regexp.MustCompile(`^([a-z0-9-]+)-([0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}(?:Z|[+-][0-9:]{5}))\.snap(\.zst)?\.age$`)
+var snapshotName = regexp.MustCompile(`^([a-z0-9-]+|` + TakenForRescue + `)` +
+	`-([0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}(?:Z|[+-][0-9:]{5}))\.snap(\.zst)?\.age$`)
 
 // NewSnapshot names a snapshot that was taken at a time, for a purpose. Only one run gets the name: the others
 // take the next second. An empty proof reserves it.
