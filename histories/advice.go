@@ -3,6 +3,7 @@ package histories
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"regexp"
 	"slices"
@@ -22,10 +23,12 @@ const lockExpiry = 2 * time.Minute
 var (
 	remedy = regexp.MustCompile(
 		"`bastide ((?:restore|up|maintain|etcd snapshot|backup (?:create|copy|check|delete)) [^`]+)`")
-	furtherFlag    = regexp.MustCompile(`add (--partial|--no-last-snapshot)`)
-	fromUndoPoint  = regexp.MustCompile(`if you want that state, restore with ([^;]+)`)
-	strayDatabase  = regexp.MustCompile(`scw rdb database delete instance-id=(\S+) name=(\w+)`)
-	volumeDeletion = regexp.MustCompile(`^scw block volume delete (\S+) zone=(\S+)`)
+	furtherFlag     = regexp.MustCompile(`add (--partial|--no-last-snapshot)`)
+	fromUndoPoint   = regexp.MustCompile(`if you want that state, restore with ([^;]+)`)
+	strayDatabase   = regexp.MustCompile(`scw rdb database delete instance-id=(\S+) name=(\w+)`)
+	volumeDeletion  = regexp.MustCompile(`^scw block volume delete (\S+) zone=(\S+)`)
+	unclaimedVolume = regexp.MustCompile(`(unclaimed\.bastide/\S+)=let-go`)
+	precaution      = regexp.MustCompile(`scw block snapshot create volume-id=(\S+) name=(\S+) project-id=(\S+) zone=(\S+)`)
 )
 
 // untilNextRound are the problems that the pod has to end by itself.
@@ -86,6 +89,9 @@ func (p *Player) solve(ctx context.Context, c cause) error {
 		stray := strayDatabase.FindStringSubmatch(c.Text)
 		err := expect(p.Region(ctx, http.MethodDelete, instances+"/"+stray[1]+"/databases/"+stray[2], ""))
 		return errors.Join(err, p.happened(ctx))
+	case unclaimedVolume.MatchString(c.Advice): // the user cannot tell whose it is, and RescueRule has judged the claims
+		patch := `{"metadata": {"annotations": {"` + unclaimedVolume.FindStringSubmatch(c.Advice)[1] + `": "let-go"}}}`
+		return expect(p.Kubernetes(ctx, http.MethodPatch, "/api/v1/namespaces/kube-system", patch))
 	case remedy.MatchString(c.Advice):
 		return p.follow(ctx, c.Advice)
 	case c.Cause == "differs-from-file": // the user agrees to the plan
@@ -130,6 +136,16 @@ func (p *Player) follow(ctx context.Context, advice string) error {
 		}
 	}
 	return nil
+}
+
+// takePrecaution takes the snapshot that a refusal asks for.
+func (p *Player) takePrecaution(ctx context.Context, refusal string) error {
+	m := precaution.FindStringSubmatch(refusal)
+	body := fmt.Sprintf(`{"volume_id": %q, "name": %q, "project_id": %q}`, m[1], m[2], m[3])
+	if err := expect(p.Region(ctx, http.MethodPost, "/block/v1/zones/"+m[4]+"/snapshots", body)); err != nil {
+		return err
+	}
+	return p.Wait(ctx, time.Minute)
 }
 
 var askingForAPoint = regexp.MustCompile("(`bastide [^`]+ --point) ID([^`]*`)")

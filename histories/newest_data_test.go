@@ -63,7 +63,12 @@ func (c checkout) follow(said, text string) string {
 	if match == nil {
 		c.t.Fatalf("no printed restore contains %q: %s", text, said)
 	}
-	return c.run(0, "restore --yes --confirm staging "+match[1])
+
+	command := "restore --yes --confirm staging " + match[1]
+	if regexp.MustCompile(`--volume [0-9a-f]{8}-`).MatchString(command) {
+		must(c.t, c.player.takePrecaution(c.t.Context(), c.run(3, command, "scw block snapshot create")))
+	}
+	return c.run(0, command)
 }
 
 // maintainFor does a round before and after some time.
@@ -211,8 +216,10 @@ func TestARescueNamesTheVolumeThatItsSnapshotLacks(t *testing.T) {
 		c.run(3, restoreShop+" --claim other --volume "+id, "deploy the application")
 		c.run(3, restoreClaim+",data-b-0 --volume "+id+","+used, "once for each claim")
 
+		c.run(1, "status", "--volume "+id)
 		c.follow(said, id)
 		c.has(ledger.VolumeA, "last")
+		c.run(0, "status")
 		c.run(0, restoreClaim+" --volume "+id, "changed nothing")
 	})
 }
@@ -241,8 +248,6 @@ func TestAVolumesWeekStartsWhenItsNeedEnds(t *testing.T) {
 }
 
 func TestALaterLossDoesNotBringTheDamageBack(t *testing.T) {
-	const restoreDatabase = "restore --yes --confirm staging --database app"
-
 	for name, story := range map[string]func(c checkout, good string) ledger.Store{
 		"the advice for a database, after a rescue": func(c checkout, good string) ledger.Store {
 			c.run(0, restoreDatabase+" --point "+good, "may still contain the damage")

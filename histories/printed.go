@@ -113,7 +113,16 @@ func (p *Player) followPrinted(ctx context.Context, step script.Step) error {
 	}
 
 	p.Counts["(advised commands)"]++
-	_, err := p.command(ctx, args, step.Fault(), ledger.Restore{Advised: true, Alternatives: fmt.Sprint(offers)})
+	advised := ledger.Restore{Advised: true, Alternatives: fmt.Sprint(offers)}
+	o, err := p.command(ctx, args, step.Fault(), advised)
+	if err != nil || !precaution.MatchString(o.stderr) {
+		return err
+	}
+
+	if err := p.takePrecaution(ctx, o.stderr); err != nil {
+		return err
+	}
+	_, err = p.command(ctx, args, script.Fault{}, advised)
 	return err
 }
 

@@ -83,3 +83,17 @@ func (e EmptyDatabases) write(ctx context.Context, last map[string]string) error
 	}
 	return nil
 }
+
+// LostBefore returns the last point before a database was lost and created empty, if another point is later than that.
+// A damaged record names none, so that it holds up no restore; status reports it, and no restore overwrites it.
+func (e EmptyDatabases) LostBefore(ctx context.Context, database, point string) (string, error) {
+	emptied, err := e.Read(ctx)
+	if err != nil && !errors.Is(err, errDamaged) {
+		return "", err
+	}
+
+	if last := emptied[database]; last < point { // IDs sort by time
+		return last, nil
+	}
+	return "", nil
+}

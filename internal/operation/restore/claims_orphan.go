@@ -58,10 +58,8 @@ func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) 
 			deployFirst)
 	}
 
-	if have.MayFormat(like) {
-		if err := r.requireSnapshot(ctx, v); err != nil {
-			return err
-		}
+	if err := r.requireSnapshot(ctx, v); err != nil {
+		return err
 	}
 
 	r.add(claim, namespace.Wish{Orphan: namespace.Orphan{Zone: v.Zone, ID: v.ID, Size: v.Size, Like: like}}, v.Created)
@@ -90,7 +88,8 @@ func (r *claimRestore) findOrphan(ctx context.Context, id string) (v scaleway.Bl
 	return v, nil
 }
 
-// requireSnapshot refuses a volume whose data has no second copy.
+// requireSnapshot refuses a volume whose data has no second copy. The storage driver encrypts any device without a LUKS
+// header, and creates a file system on any without a known signature.
 func (r *claimRestore) requireSnapshot(ctx context.Context, v scaleway.BlockVolume) error {
 	saved, err := scaleway.Attachments{Cloud: r.survey.Cloud}.HasSnapshot(ctx, v)
 	if saved || err != nil {
@@ -98,7 +97,7 @@ func (r *claimRestore) requireSnapshot(ctx context.Context, v scaleway.BlockVolu
 	}
 
 	return outcome.Refuse("nothing was restored",
-		"the cluster has encrypted or raw volumes, and the storage driver formats "+v.ID+" if it is of another kind",
+		"the volume "+v.ID+" has no snapshot, and the storage driver formats it if it belongs to another kind of claim",
 		advice.Sayf("save it with `%s`, and run this command again; delete that snapshot when you have checked the data",
 			v.SnapshotCommand()))
 }

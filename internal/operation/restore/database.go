@@ -98,27 +98,14 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	return s, nil
 }
 
-// wishFor lets a lost database skip the points that its last restore has gone back over, unless the user names one.
-func (r *databaseRestore) wishFor(ctx context.Context, s dumps.State) source.Request {
-	wish := r.wish()
-	if r.named() {
-		return wish
-	}
-
-	record, err := store.EmptyDatabases{Store: r.bucket}.Read(ctx)
-	if err != nil {
-		r.env.Warn([]string{"not checked: whether an earlier restore has gone back over this point: " + err.Error()})
-	}
-	if lost := !s.HasContent(r.Database) || record[r.Database] != ""; lost {
-		wish.After.Databases = record
-	}
-	return wish
-}
-
 // chooseDump goes on with an unfinished restore of the database, unless the user names other data.
 func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s dumps.State) error {
 	open := s.Record.Database(r.Database)
-	wish := r.wishFor(ctx, s)
+	wish, err := r.wishFor(ctx, s)
+	if err != nil {
+		return err
+	}
+
 	if !r.named() && open.Exists() && (!wish.Replica || open.Replica) {
 		wish.Point = open.Point
 		wish.Replica = open.Replica
@@ -150,7 +137,11 @@ func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s du
 	}
 	r.dump.PointDatabase = r.entry.Database
 	r.result.NewerPoint = backups.newerThan(r.entry.Point)
-	return nil
+
+	if r.named() || continues(r.entry.Point) {
+		return nil
+	}
+	return r.refuseEmptySuccessor(ctx, backups, wish)
 }
 
 func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operation.Proposal, error) {
@@ -169,7 +160,12 @@ func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operatio
 		proposal.Question = "An earlier run has loaded the point " + r.Point + ". Give the users their rights?"
 		return proposal, nil
 	}
-	if last := r.databases.LostBefore(ctx, r.Database, r.Point); last != "" {
+
+	last, err := store.EmptyDatabases{Store: r.bucket}.LostBefore(ctx, r.Database, r.Point)
+	if err != nil {
+		return nil, err
+	}
+	if last != "" {
 		e.Warn([]string{"warning: " + r.Database + " was lost and created empty before this point; its earlier data is in " +
 			"--point " + last})
 	}

@@ -46,13 +46,16 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	if tenant != nil {
 		r.Tenant = tenant
 	}
-	record, _ := e.Restores(ctx)               // a namespace has its own note of the progress
+	record, err := source.readRecord(ctx)
+	if err != nil {
+		return none, err
+	}
 	if record.ClaimsIn(o.Namespace).Exists() { // a claim that is missing may be reserved
 		return none, outcome.Refuse("nothing was restored", "the restore of some claims of "+o.Namespace+" is unfinished",
 			advice.Sayf("first finish it with `%s`; if the namespace was deleted, `%s` ends it",
 				record.ClaimsIn(o.Namespace).Command(), advice.Up()))
 	}
-	if r.Content, err = source.contentFor(ctx, r.API); err != nil {
+	if r.Content, err = source.contentFor(ctx, r.API, record.Namespace(o.Namespace)); err != nil {
 		return none, err
 	}
 	r.Newest = source.wantsNewest(record.Namespace(o.Namespace))

@@ -36,7 +36,9 @@ func (s *namespaceSource) check() error {
 }
 
 // contentFor returns what a restore gives a cluster. It goes on with the choices of an unfinished one.
-func (s *namespaceSource) contentFor(ctx context.Context, api *kube.Client) (*namespace.Content, error) {
+func (s *namespaceSource) contentFor(
+	ctx context.Context, api *kube.Client, open restores.Entry,
+) (*namespace.Content, error) {
 	unfinished, err := namespace.Unfinished(ctx, api, s.Namespace)
 	if err != nil {
 		return nil, err
@@ -50,7 +52,9 @@ func (s *namespaceSource) contentFor(ctx context.Context, api *kube.Client) (*na
 		}
 		s.cluster.Notice("continuing the restore of " + s.Namespace + " from the snapshot " + id)
 		s.ID = id
-		s.keepPlace(ctx)
+		if open.Replica {
+			s.From = secrets.FromReplica
+		}
 	}
 
 	c, err := s.content(ctx)
@@ -251,10 +255,12 @@ func (s *namespaceSource) entry(r namespace.Restore) restores.Entry {
 	return restores.ForNamespace(s.Namespace, from)
 }
 
-// keepPlace goes on with the replica if the unfinished restore began with it.
-func (s *namespaceSource) keepPlace(ctx context.Context) {
-	record, _ := s.cluster.Restores(ctx) // without it, the flags count
-	if record.Namespace(s.Namespace).Replica {
-		s.From = secrets.FromReplica
+// readRecord reads the unfinished restores. A file or the replica does without them: the bucket may be lost.
+func (s *namespaceSource) readRecord(ctx context.Context) (restores.Record, error) {
+	record, err := s.cluster.Restores(ctx)
+	if err != nil && (s.File != "" || s.fromReplica()) {
+		s.cluster.Warn([]string{"not checked: whether another restore of " + s.Namespace + " is unfinished: " + err.Error()})
+		return restores.Record{}, nil
 	}
+	return record, err
 }

@@ -139,7 +139,8 @@ func (r partRestore) noteSource(ctx context.Context, claims []string) {
 
 // proposeClosing finishes a run that was stopped after its last step. It returns nil if there is none.
 func (r partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
-	record, _ := r.env.Restores(ctx) // status goes on naming the entry
+	record, err := r.env.Restores(ctx)
+	r.warnOfRecord(err)
 	if !record.Has(r.entry) {
 		return nil
 	}

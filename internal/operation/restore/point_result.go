@@ -157,7 +157,8 @@ func boundVolumes(ctx context.Context, v *operation.Survey) (map[string]string, 
 
 // addUndo offers to delete only those old volumes of which the undo has a snapshot now.
 func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
-	if all, err := s.keeper.List(ctx); err == nil {
+	all, listErr := s.keeper.List(ctx)
+	if listErr == nil {
 		s.points = all
 	}
 	undo := s.undo()
@@ -189,6 +190,8 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 		switch {
 		case slices.ContainsFunc(undo.Volumes, has) && !proven:
 			kept.Why = "keep it until each claim has its data"
+		case slices.ContainsFunc(undo.Volumes, has) && listErr != nil:
+			kept.Why = "keep it, because the undo could not be checked: " + listErr.Error()
 		case slices.ContainsFunc(undo.Volumes, has):
 			kept.Delete = v.Delete.String()
 		case slices.ContainsFunc(undo.Volumes, hasClaim): // an earlier restore took it out of use

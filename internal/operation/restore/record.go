@@ -87,7 +87,12 @@ func (r *restore) checkRecord(ctx context.Context, v *operation.Survey) error {
 		return nil
 	}
 	r.checked = true
-	if now, err := restores.Read(ctx, r.bucket); err == nil && !now.Cluster.Equal(r.written) {
+
+	now, err := restores.Read(ctx, r.bucket)
+	if err != nil {
+		return err
+	}
+	if !now.Cluster.Equal(r.written) {
 		return outcome.Refuse("nothing was restored", "another run has begun or ended a restore meanwhile",
 			advice.Sayf("see `%s`, and run the command again", advice.Bastide("status", advice.Env)))
 	}

@@ -11,6 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 )
@@ -29,8 +30,7 @@ type UnclaimedVolume struct {
 func (u UnclaimedVolume) Advice() string {
 	facts := fmt.Sprintf("%.0f GB, created %s UTC", float64(u.size)/1e9, u.created.UTC().Format(time.DateTime))
 	return advice.Sayf("no claim in the snapshot has it (%s), but it was used later, so it may contain newer data; "+
-		"in the restored cluster, `%s` gives it to a claim", facts,
-		advice.Bastide("restore", advice.Env, "--namespace", "NAMESPACE", "--claim", "CLAIM", "--volume", u.ID)).Text
+		"in the restored cluster, `%s` gives it to a claim", facts, loss.ClaimUnclaimed(u.ID)).Text
 }
 
 // unclaimedIn compares a snapshot with Scaleway. began is the start of the restore, which detaches such volumes.
@@ -81,7 +81,28 @@ func (r *restore) unclaimedAfter(ctx context.Context, began time.Time) []Unclaim
 		r.User.Notice(advice.Sayf("not checked: whether a volume is newer than the snapshot: %s; `%s` lists unused volumes",
 			err.Error(), advice.Bastide("doctor", advice.Env)).Text)
 	}
+
+	if len(all) > 0 && (r.rescues() || r.etcd == replacedEarlier) { // otherwise the user has chosen to go back
+		if err := noteUnclaimed(ctx, r.Last, all); err != nil {
+			r.User.Notice("warning: status will not remind you of the volumes without a claim: " + err.Error())
+		}
+	}
 	return all
+}
+
+// noteUnclaimed lets status report the volumes until somebody has decided on them.
+func noteUnclaimed(ctx context.Context, v *operation.Survey, all []UnclaimedVolume) error {
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+
+	var ids []string
+	for _, u := range all {
+		ids = append(ids, u.ID)
+	}
+	return loss.NoteUnclaimed(ctx, api, ids)
 }
 
 // Unclaimed leaves out the volumes that the restored cluster has given to a claim by now.

@@ -178,7 +178,11 @@ func (d Databases) take(
 ) (saved store.PointDatabase, err error) {
 	on := s.On
 	saved = store.PointDatabase{Name: name, Privileges: on.Databases[name], DiskSize: on.Sizes[name]}
-	saved.LostAfter = d.LostBefore(ctx, name, point.UTC().Format(time.RFC3339))
+	saved.LostAfter, err = store.EmptyDatabases{Store: d.bucket}.LostBefore(ctx, name, point.UTC().Format(time.RFC3339))
+	if err != nil { // the dump of an empty successor would pass for the original
+		return saved, err
+	}
+
 	user := d.inspector(name)
 	before, unread := d.readCatalog(ctx, name, user)
 	if saved.BackupID, saved.Size, err = d.backups().Take(ctx, on, name, point); err != nil {

@@ -170,22 +170,14 @@ func Unfinished(entry restores.Entry, failure error) error {
 	return outcome.Fail(what, why, do).Because(failure)
 }
 
-// LostBefore is the last point before a database was lost and created empty, if another point is later than that.
-func (d Databases) LostBefore(ctx context.Context, database, point string) string {
-	emptied, _ := store.EmptyDatabases{Store: d.bucket}.Read(ctx) // status reports a record that cannot be read
-	if last := emptied[database]; last < point {                  // IDs sort by time
-		return last
-	}
-	return ""
-}
-
 // endLoss keeps the loss for a dump of the empty successor, or brings it back, so that the last point with the data
 // stays.
 func (d Databases) endLoss(ctx context.Context, dump store.PointDatabase, point string) error {
 	record := store.EmptyDatabases{Store: d.bucket}
+	last, err := record.LostBefore(ctx, dump.Name, point)
 	switch {
-	case d.LostBefore(ctx, dump.Name, point) != "":
-		return nil
+	case err != nil || last != "":
+		return err
 	case dump.LostAfter != "":
 		return record.Add(ctx, dump.Name, dump.LostAfter)
 	}

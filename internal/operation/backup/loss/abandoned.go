@@ -58,6 +58,10 @@ func NoteRestore(ctx context.Context, api *kube.Client, namespace string, claims
 	for _, name := range claims {
 		notes[Subject{namespace, name}.annotation(restoredTopic)] = r.String()
 	}
+	return annotate(ctx, api, notes)
+}
+
+func annotate(ctx context.Context, api *kube.Client, notes map[string]string) error {
 	return api.Patch(ctx, "/api/v1/namespaces/kube-system",
 		map[string]map[string]map[string]string{"metadata": {"annotations": notes}})
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"path"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 	core "k8s.io/api/core/v1"
@@ -63,6 +64,13 @@ func Read(ctx context.Context, v *session.Survey) (r Reading) {
 // Restores returns the restores that the estate's data comes from. databases is the result of ReadEmptied.
 func (r Reading) Restores(databases map[string]string) Restores {
 	return Restores{Cluster: RestoreInMark(r.mark.Data), Notes: r.system.Annotations, Databases: databases}
+}
+
+// HasLetGo reports whether the user has given up the data that a subject has in a point.
+func (r Reading) HasLetGo(s Subject, point string) bool {
+	until := r.system.Annotations[s.letGoKey()]
+	_, err := time.Parse(time.RFC3339, until)
+	return err == nil && until >= point
 }
 
 // ReadIfUp does not wait for a cluster that has not answered the survey.

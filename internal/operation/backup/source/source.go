@@ -68,6 +68,13 @@ type Catalog struct {
 	CopiesUnread error
 }
 
+// Until returns the catalog without the backups that are newer than a point.
+func (c Catalog) Until(id string) Catalog {
+	c.Points = slices.DeleteFunc(slices.Clone(c.Points), func(p points.Point) bool { return p.ID > id })
+	c.Copies = slices.DeleteFunc(slices.Clone(c.Copies), func(p store.PointCopy) bool { return p.ID > id })
+	return c
+}
+
 // Backup is a restore point, its copy, or both.
 type Backup struct {
 	store.Point

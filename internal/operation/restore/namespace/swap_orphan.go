@@ -3,8 +3,6 @@ package namespace
 import (
 	"cmp"
 	"path"
-	"slices"
-	"strconv"
 
 	core "k8s.io/api/core/v1"
 
@@ -56,13 +54,4 @@ func (s *SwapSurvey) existingVolume(x *exchange) *core.PersistentVolume {
 		return x.Orphan.persistentVolume(x.target)
 	}
 	return v
-}
-
-// MayFormat reports whether the storage driver might format an orphan that is mounted like some volume. It encrypts any
-// device without a LUKS header, and creates a file system on any without a known signature.
-func (s *Storage) MayFormat(like *core.PersistentVolume) bool {
-	encrypted, _ := strconv.ParseBool(like.Spec.CSI.VolumeAttributes["encrypted"]) // most volumes lack the attribute
-	return encrypted || slices.ContainsFunc(s.volumes, func(v core.PersistentVolume) bool {
-		return HandleOf(&v) != "" && v.Spec.VolumeMode != nil && *v.Spec.VolumeMode == core.PersistentVolumeBlock
-	})
 }

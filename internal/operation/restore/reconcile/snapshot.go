@@ -71,19 +71,22 @@ func (r *Reconciler) CorrectSnapshot(
 // unmount reboots a node that has mounted volumes of the snapshot, and is not in it. No Node says that those are in
 // use, so the driver could detach them at any time. The node's pods would end anyway.
 func (r *Reconciler) unmount(ctx context.Context, node string, held []volume) {
-	hasMounts := func() bool {
-		mounts, _ := r.node(node).MountPoints(ctx) // a silent node has begun to boot, or cannot be asked to
-		return slices.ContainsFunc(held, func(v volume) bool { return slices.ContainsFunc(mounts, v.isAt) })
-	}
-	if !hasMounts() {
-		return
+	hasMounts := func() (bool, error) {
+		mounts, err := r.node(node).MountPoints(ctx)
+		if err != nil {
+			return false, err
+		}
+		return slices.ContainsFunc(held, func(v volume) bool { return slices.ContainsFunc(mounts, v.isAt) }), nil
 	}
 
-	r.notice("rebooting " + node + ", which is newer than the snapshot, so that its pods let go of their volumes")
-	err := r.node(node).Reboot(ctx)
-	if err == nil {
+	mounted, err := hasMounts()
+	if mounted {
+		r.notice("rebooting " + node + ", which is newer than the snapshot, so that its pods let go of their volumes")
+		err = r.node(node).Reboot(ctx)
+	}
+	if mounted && err == nil {
 		err = pauses.Until(ctx, forControllers, func(context.Context) error {
-			if hasMounts() {
+			if still, err := hasMounts(); err == nil && still { // a silent node has begun to boot
 				return nil
 			}
 			return poll.ErrStop

@@ -42,6 +42,9 @@ func (r *Report) Problems() (all []problem.Problem) {
 		}
 		all = append(all, p)
 	}
+	for _, id := range r.unclaimed {
+		all = append(all, unclaimedProblem(id))
+	}
 	return all
 }
 

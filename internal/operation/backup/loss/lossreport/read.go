@@ -40,6 +40,7 @@ type Report struct {
 	noInstance bool
 
 	unused            map[string]bool // IDs of the volumes at Scaleway that no PersistentVolume names
+	unclaimed         []string        // see loss.Reading.Unclaimed
 	terminating       []terminatingClaim
 	deletedNamespaces map[string]bool // only those with retained volumes are asked for
 }
@@ -64,6 +65,7 @@ func Make(ctx context.Context, s *session.Session, v *session.Survey, f Facts) R
 	r.Losses = slices.DeleteFunc(r.Losses, func(l loss.Loss) bool { return restoring(f.Restores, l) })
 	r.Restoring = len(r.Losses) < found
 	r.findDeletedNamespaces(ctx, v)
+	r.findUnclaimed(v, f)
 
 	var err error
 	r.terminating, err = findTerminating(ctx, v, f)
