@@ -212,7 +212,7 @@ FUZZTIME ?= 60s
 SOAK := go test -count=1 -tags soak -v -timeout 24h
 
 # The parts that the runner knows. Any other word of PARTS is a target of this file.
-SOAK_PARTS := packages scenes real races fuzz torture disasters first values tofu judge life disks getting-started
+SOAK_PARTS := packages scenes real races fuzz torture disasters first values tofu $(if $(ARGS),,judge) life disks getting-started
 SOME_PARTS = $(if $(and $(MINUTES)$(value RUN),$(filter file,$(origin PARTS))),packages scenes,$(PARTS))
 OTHER_PARTS = $(filter-out $(SOAK_PARTS),$(PARTS))
 
@@ -228,14 +228,15 @@ soak: ## the long tier; MINUTES=20, PARTS="torture disasters" or RUN=TestScenes/
 soak-parts:
 	@$(call play,$(filter $(SOAK_PARTS),$(SOME_PARTS)))
 
-$(filter-out $(if $(ARGS),judge),$(SOAK_PARTS)):
+$(SOAK_PARTS):
 	@$(call play,$@)
 
 # $(call for,PARTS,TARGETS) returns the targets if one of these parts is played.
 for = $(if $(filter $(1),$(PLAYED)),$(2))
-PLAYED = $(if $(filter real,$(NODES)),$(patsubst scenes,real,$(patsubst first,first-real,$(PARTS))),$(PARTS))
+PLAYED = $(if $(filter real,$(NODES)),$(patsubst first,first-real,$(PARTS)),$(PARTS))
 SOAK_PROGRAMS = build $(call for,races values,cluster-tools) $(call for,packages scenes,tools $(ROOT_NODES)) \
-	$(call for,real torture disasters tofu life getting-started,tools) $(call for,real first-real judge life,nodes)
+	$(call for,real torture disasters tofu life getting-started,tools) $(call for,real first-real judge life,nodes) \
+	$(if $(filter real,$(NODES)),nodes)
 CHECKOUT := $(CURDIR)
 CONSOLES := $(CHECKOUT)/bin/consoles
 
@@ -244,10 +245,10 @@ soak-here:
 	@$(MAKE) $(SOAK_PROGRAMS) >/dev/null
 	@go build -o bin/soak ./tools/soak
 	@MAKEFLAGS= $(call for,disks,BASTIDE_TEST_CONSOLES="$(CONSOLES)") exec bin/soak -record "$(CHECKOUT)/soak.tsv" -run '$(RUN)' \
-		-shard '$(SHARD)' -minutes '$(or $(MINUTES),0)' -timeout '$(or $(TIMEOUT),0)' -fuzztime '$(FUZZTIME)' $(PLAYED)
+		-nodes '$(NODES)' -shard '$(SHARD)' -minutes '$(or $(MINUTES),0)' -timeout '$(or $(TIMEOUT),0)' -fuzztime '$(FUZZTIME)' $(PLAYED)
 
 soak-summary: ## which tests of the soak tier have passed, failed or never run, according to soak.tsv
-	@go run ./tools/soak -summary -run '$(RUN)' $(PLAYED) $(if $(filter file,$(origin PARTS)),disks)
+	@go run ./tools/soak -summary -nodes '$(NODES)' -run '$(RUN)' $(PLAYED) $(if $(filter file,$(origin PARTS)),disks)
 
 tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw, Helm, talosctl and the installers of Talos
 	@tools/build.sh talosctl installer installer-1.14 "$(TOOLS)"

@@ -20,7 +20,8 @@ main() {
 	clone=$(mktemp -d -t bastide-soak-XXXXXX)
 	trap 'rm -rf "$clone"' EXIT
 	chmod 755 "$clone" # tests run programs as other users
-	git clone --quiet --shared --no-checkout . "$clone"
+	# Git compares this path with safe.directory letter by letter.
+	git clone --quiet --shared --no-checkout "$(git rev-parse --absolute-git-dir)" "$clone"
 	git -C "$clone" checkout --quiet --detach "$commit"
 	[[ -n $1 ]] || copy_changes
 

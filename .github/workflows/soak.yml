@@ -74,8 +74,10 @@ jobs:
         with:
           fetch-depth: 0 # the tests of compatibility build old commits
           persist-credentials: false
-      - name: Let git read a checkout that another user owns
-        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Let git read and clone a checkout that another user owns
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"
       - uses: actions/cache/restore@v5
         with:
           path: /cache/bastide

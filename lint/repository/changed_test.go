@@ -59,3 +59,17 @@ func TestTheSoakTierPlaysAFrozenClone(t *testing.T) {
 		}
 	}
 }
+
+func TestTheJudgeGetsItsArgumentsAsAPartOfTheSoakTier(t *testing.T) {
+	t.Chdir(root)
+	cmd := exec.Command("make", "--dry-run", "soak", "PARTS=judge", "ARGS=-update")
+	cmd.Env = append(cmd.Environ(), "MAKEFLAGS=")
+	read(t, "Makefile") // so that Go repeats the test after a change
+	if cmd.Err != nil {
+		t.Skip("it needs make")
+	}
+
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "./internal/sim/judge -update") {
+		t.Errorf("%v:\n%s", err, out)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"go/token"
 	"io/fs"
 	"maps"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -68,6 +69,25 @@ func TestTheNightlyJobsPlayTheWholeSoakTier(t *testing.T) {
 		if !slices.Equal(list, []string{""}) {
 			t.Errorf("%s cannot be divided, so it needs one job without a shard; it has %q", part, list)
 		}
+	}
+}
+
+func TestTheNightlyJobsCanCloneTheirCheckout(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("only root can give a checkout to another user")
+	}
+	t.Chdir(root)
+	_, job, _ := strings.Cut(read(t, ".github/workflows/soak.yml"), "\n  soak:\n")
+	settings := regexp.MustCompile(`git config .*\n`).FindAllString(job, -1)
+	script := `export GIT_CONFIG_GLOBAL=$PWD/config GITHUB_WORKSPACE=$(pwd -P)/checkout
+		git init -q checkout; cd checkout; git -c user.name=test -c user.email=test@example.org commit -qm first --allow-empty
+		chown -R 1001 .
+	` + strings.Join(settings, "") + `bash -c "$0" soak.sh '' git log`
+
+	cmd := exec.Command("bash", "-ec", script, read(t, "tools/soak.sh"))
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v:\n%s", err, out)
 	}
 }
 

@@ -34,6 +34,7 @@ func main() {
 	flag.StringVar(&o.record, "record", "soak.tsv", "the file with the latest result of each test")
 	flag.StringVar(&o.run, "run", "", "play only the tests that go test -run would")
 	flag.StringVar(&o.shard, "shard", "", "play only this shard of each part, such as 2/6")
+	flag.StringVar(&o.nodes, "nodes", "", "real plays all stories on real nodes")
 	flag.DurationVar(&o.timeout, "timeout", 0, "when a test counts as hanging; 0 goes by its last duration")
 	flag.StringVar(&o.fuzzTime, "fuzztime", "60s", "how long to fuzz each target")
 	flag.BoolVar(&o.summary, "summary", false, "only summarise the record")
@@ -69,12 +70,18 @@ func soak(o options) error {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, stop := untilInterrupted()
 	defer stop()
 
 	p := piece{length: time.Duration(o.minutes) * time.Minute, parallel: 3, timeout: o.timeout, commit: commit,
 		record: record(o.record), run: newRunner(dir, tests, o.fuzzTime).run, out: out}
 	return p.play(ctx, tests)
+}
+
+// untilInterrupted returns a context that ends with a signal. A closed output counts too, as in make soak | head,
+// because Go would otherwise exit at once and leave the tests running.
+func untilInterrupted() (context.Context, context.CancelFunc) {
+	return signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 }
 
 // cleanCommit returns the commit of the working directory, or nothing if any file but the record differs from it.

@@ -60,7 +60,11 @@ func (p piece) play(ctx context.Context, tests []test) error {
 	}
 	running.Wait()
 
-	incomplete := counts[skipped] + counts[partial]
+	if counts[unmatched] > 0 && len(counts) == 1 {
+		failures = append(failures, errors.New("no subtest matches RUN; correct its part after the slash"))
+	}
+
+	incomplete := counts[skipped] + counts[partial] + counts[unmatched]
 	p.out.Printf("\n%d passed, %d failed, %d skipped wholly or in part, %d waiting", counts[passed], counts[failed],
 		incomplete, len(tests)-counts[passed]-counts[failed]-incomplete)
 	return errors.Join(append(failures, context.Cause(ctx))...)

@@ -18,7 +18,8 @@ const (
 	passed      result = "passed"
 	failed      result = "failed"
 	skipped     result = "skipped"
-	partial     result = "partial" // it has skipped some subtests, and passed the others
+	partial     result = "partial"   // it has skipped some subtests, and passed the others
+	unmatched   result = "unmatched" // it has none of the subtests that -run names
 	interrupted result = "interrupted"
 )
 

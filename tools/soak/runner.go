@@ -142,7 +142,8 @@ func failingInput(t test, output string) string {
 	return fmt.Sprintf("to repeat it, save these lines as %s:\n%s", file, text)
 }
 
-var verdictLine = regexp.MustCompile(`(?m)^ *--- (PASS|SKIP): (\S+) \(`)
+// verdictLine may begin in the middle of a line, after a test has printed something without a line break.
+var verdictLine = regexp.MustCompile(`--- (PASS|SKIP): (\S+) \(`)
 
 // judge reads the output of a program that has exited with 0. Go lets a test pass whose subtests have all skipped, or
 // have not matched, so only the innermost tests count.
@@ -167,6 +168,8 @@ func judge(t test, output string) outcome {
 		return outcome{result: passed}
 	case len(skips) > 0:
 		return outcome{result: skipped, output: strings.Join(logLine.FindAllString(output, 2), "\n")}
+	case t.only != "" && len(verdicts) > 0:
+		return outcome{result: unmatched}
 	}
 	return outcome{result: failed, output: output + "the test did not run"}
 }

@@ -10,8 +10,8 @@ import (
 
 // selection says which tests to play.
 type selection struct {
-	parts      []string
-	run, shard string
+	parts             []string
+	run, shard, nodes string
 }
 
 // shortcuts are the names for some tests of packages and scenes, with patterns for "PACKAGE TEST".
@@ -46,6 +46,10 @@ func (s selection) tests() (chosen []test, _ error) {
 	}
 
 	all = slices.DeleteFunc(all, func(t test) bool { return !inParts[t.id] })
+	if s.nodes == realNodes {
+		all = onRealNodes(all)
+	}
+
 	if chosen, err = filter(all, s.run); err == nil && len(chosen) == 0 {
 		chosen, err = filter(all, "/("+s.run+")") // such as the bare name of a scene
 		chosen = slices.DeleteFunc(chosen, func(t test) bool { return t.only != "" })
@@ -54,6 +58,19 @@ func (s selection) tests() (chosen []test, _ error) {
 		err = fmt.Errorf("no test of %v matches %q; correct PARTS, SHARD or RUN", s.parts, s.run)
 	}
 	return chosen, err
+}
+
+// onRealNodes moves the stories to the part for real nodes, apart from those that always have such nodes.
+func onRealNodes(tests []test) (moved []test) {
+	for _, t := range tests {
+		if t.Part == scenes && !strings.HasSuffix(t.Name, "RealNodes") {
+			t.Part = realNodes
+		}
+		if !slices.Contains(moved, t) {
+			moved = append(moved, t)
+		}
+	}
+	return moved
 }
 
 func (s selection) ofPart(all []test, part string) (some []test, _ error) {

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"log"
 	"os"
@@ -94,6 +95,36 @@ func TestRunChoosesAsGoDoes(t *testing.T) {
 	}
 }
 
+func TestASubtestHasToMatchInOneTest(t *testing.T) {
+	const out = "--- PASS: TestDisks (0s)\n    --- PASS: TestDisks/boot (0s)\n--- PASS: TestDisksToo (0s)\n"
+	p := piece{parallel: 1, record: record(filepath.Join(t.TempDir(), "record")), out: log.New(io.Discard, "", 0)}
+	p.run = func(_ context.Context, next test, _ time.Duration) outcome { return judge(next, out) }
+
+	for pattern, fails := range map[string]bool{"TestDisks/boot": false, "TestDisksToo/boot": true} {
+		tests, err := filter(named("TestDisks TestDisksToo"), pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := p.play(t.Context(), tests); (err != nil) != fails {
+			t.Errorf("%s ends with the error %v", pattern, err)
+		}
+	}
+}
+
+func TestAClosedPipeInterrupts(t *testing.T) {
+	ctx, stop := untilInterrupted()
+	defer stop()
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	_ = reader.Close()
+	_, _ = writer.WriteString("starting")
+	_ = writer.Close()
+	<-ctx.Done()
+}
+
 const repository = `-- go.mod --
 module example
 -- a/a_test.go --
@@ -102,7 +133,7 @@ module example
 package a
 import "testing"
  func TestPassesNot(t *testing.T) { t.Error("only its name is similar") }
-FUNC TestPasses(t *testing.T) {}
+FUNC TestPasses(t *testing.T) { print("no line break") }
 FUNC TestFails(t *testing.T) { t.Error("wrong") }
 FUNC TestSkips(t *testing.T) { t.Skip("no charts") }
 FUNC TestSkipsAll(t *testing.T) { t.Run("a", TestSkips) }
@@ -116,12 +147,26 @@ FUNC TestScenes(t *testing.T) { t.Run("played", func(*testing.T) {}) }
 -- stories/testdata/scenes/soak/forgotten.txtar --
 `
 
-func TestTestsAreFoundAndJudged(t *testing.T) {
+func enterRepository(t *testing.T) {
 	t.Chdir(t.TempDir())
 	// With "func" in this file, the soak tier would take these lines for its own tests.
 	if err := txtar.Write(txtar.Parse([]byte(strings.ReplaceAll(repository, "FUNC", "func"))), "."); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestRealNodesApplyToShortcuts(t *testing.T) {
+	enterRepository(t)
+	for _, parts := range [][]string{{"disasters"}, {scenes, realNodes}} {
+		tests, err := selection{parts: parts, run: "played", nodes: "real"}.tests()
+		if err != nil || fmt.Sprint(tests) != "[real: stories TestScenes/played]" {
+			t.Errorf("%v chooses %v (%v)", parts, tests, err)
+		}
+	}
+}
+
+func TestTestsAreFoundAndJudged(t *testing.T) {
+	enterRepository(t)
 	tests, err := selection{parts: []string{packages, scenes}}.tests()
 	if err != nil {
 		t.Fatal(err)
