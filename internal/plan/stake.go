@@ -24,6 +24,16 @@ type Stake struct {
 type Loss struct {
 	What  string   // words that the names of nodes follow, such as "emptyDir volumes on"
 	Nodes []string // empty if the step's own name follows
+
+	Outage bool // it only stops working for a while
+}
+
+// Outage returns a stake that tells the summary what stops working. Without names nothing stops.
+func Outage(what string, names []string) Stake {
+	if len(names) == 0 {
+		return Stake{}
+	}
+	return Stake{Losses: []Loss{{What: what, Nodes: names, Outage: true}}}
 }
 
 // Join puts the lines and losses of several stakes together, in their order. It leaves out refusals.

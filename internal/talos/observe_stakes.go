@@ -10,7 +10,6 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"google.golang.org/grpc/codes"
 
-	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -53,12 +52,11 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 			gone = append(gone, a.Step.Node)
 		}
 	}
+	forecast := c.Edge.Forecast(ctx, api)
 	for i, a := range actions {
 		held[i].Scope = scope
-		stake := plan.Join(held[i].Losses(), plan.Lines(c.Edge.Consequences(a.Step.Node, gone...)), live.Stakes[a.Step.ID])
-		if slices.Contains(stake.Detail, edge.Downtime) {
-			stake.Harm = append(stake.Harm, edge.Downtime)
-		}
+		forVisitors := forecast.Without(a.Step.Node, held[i].StoppingPods(), gone...)
+		stake := plan.Join(held[i].Losses(), forVisitors, live.Stakes[a.Step.ID])
 		stake.Refusal = held[i].refusal
 		stake.Remedy = held[i].remedy
 		if a.Drains() && held[i].Evicts && len(seen.health.Alarms()) == 0 {
@@ -89,7 +87,8 @@ func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact,
 	if !slices.ContainsFunc(c.observed.known, kube.Node.CordonedHere) { // a check may need the end of that cordon
 		err = c.Drainer.Healthy(ctx, refusal)
 	}
-	return plan.Join(h.Losses(), plan.Lines(c.Edge.Consequences(n.Name)), plan.Lines(c.Drainer.HealthLines())), err
+	forVisitors := c.Edge.Forecast(ctx, api).Without(n.Name, h.StoppingPods())
+	return plan.Join(h.Losses(), forVisitors, plan.Lines(c.Drainer.HealthLines())), err
 }
 
 // nodeStakes are what a node has to lose, by Kubernetes's word and by its Talos configuration.

@@ -89,9 +89,9 @@ func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
 	if alone, remedy := h.Abandoned(); alone != "" && h.Evicts {
 		return outcome.Refuse(r.node.Name+" is not rolled back", alone, remedy)
 	}
-	lost := h.Losses()
+	lost := plan.Join(h.Losses(), c.Edge.Forecast(ctx, api).Without(r.node.Name, h.StoppingPods()))
 	r.Losses = lost.Losses
-	r.Detail = slices.Concat(r.Detail, lost.Detail, c.Edge.Consequences(r.node.Name))
+	r.Detail = slices.Concat(r.Detail, lost.Detail)
 	return nil
 }
 

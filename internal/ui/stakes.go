@@ -56,7 +56,7 @@ func (s stakes) under(heading string) (parts []string) {
 // harmOf returns the summary of a plan, and the details about what stops or is lost.
 func harmOf(p plan.Plan) (lines []string) {
 	all := stakesOf(p)
-	for _, heading := range []string{briefly, restarts, moves, reboots, deletes, loses} {
+	for _, heading := range []string{briefly, restarts, moves, reboots, stops, deletes, loses} {
 		if parts := all.under(heading); len(parts) > 0 {
 			lines = append(lines, strings.TrimSuffix(heading, ":")+" "+strings.Join(parts, "; "))
 		}
@@ -151,7 +151,13 @@ func (s *stakes) lost(a plan.Action) {
 		s.add(stops, "pods of", name)
 	}
 	for _, loss := range a.Losses {
-		s.add(loses, loss.What, cmp.Or(strings.Join(loss.Nodes, ", "), a.Step.Name))
+		if !loss.Outage {
+			s.add(loses, loss.What, cmp.Or(strings.Join(loss.Nodes, ", "), a.Step.Name))
+			continue
+		}
+		for _, name := range loss.Nodes {
+			s.add(stops, loss.What, name)
+		}
 	}
 	for _, line := range a.Detail {
 		if claim := a.Objects[line]; claim.Op == plan.ObjectRetained {

@@ -15,7 +15,7 @@ import (
 
 // Losses says, in lines and by name, what the impact takes from the node.
 func (c Contents) Losses() plan.Stake {
-	all := []plan.Stake{c.diskLosses(), c.podLosses(), c.held.stake()}
+	all := []plan.Stake{c.diskLosses(), c.podLosses(), c.held.stake(), c.outage()}
 	if c.Evicts {
 		all = append(all, plan.Lines(c.tenants.planLines(c.pods)))
 	}

@@ -1,12 +1,14 @@
 package workload
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 
 	"sigs.k8s.io/yaml"
 
 	"bastide/internal/kube"
+	"bastide/internal/plan"
 )
 
 func TestThePlanNamesPodsWithNowhereToGo(t *testing.T) {
@@ -41,6 +43,14 @@ func TestThePlanNamesPodsWithNowhereToGo(t *testing.T) {
 		has := Contents{Impact: Drained, Evicts: true, Node: kube.NodeOf(nodes[0]), pods: []pod{{p}, {p}}, others: []kube.Node{kube.NodeOf(nodes[1])}}
 		if got := strings.Join(has.Losses().Detail, "\n"); (got != "") != c.stops || c.stops && !strings.HasSuffix(got, "the pods of shop/front") {
 			t.Errorf("%s: %q", name, got)
+		}
+
+		var summary plan.Stake
+		if c.stops {
+			summary = plan.Outage("pods of", []string{"shop/front"})
+		}
+		if got := has.Losses(); !reflect.DeepEqual(got.Losses, summary.Losses) || got.Stranded != nil { // Stranded is part of the plan's ID
+			t.Errorf("%s: the summary has %v and %v", name, got.Losses, got.Stranded)
 		}
 	}
 }
