@@ -96,6 +96,9 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 func (s Env) Show(v *Survey) {
 	bill := price.Make(v.Graph, v.Live.ForBill(v.Planned.Deletes), s.Prices(time.Second))
 	bill.PointsKnown = s.Memory.PointsUnchanged()
+	if v.AddOns != nil {
+		bill.Without = v.AddOns.Wanted.Unpriced()
+	}
 	s.User.ShowPlan(v.Estate, v.Planned, &bill)
 }
 

@@ -38,6 +38,9 @@ type Bill struct {
 	Delta *Cost    `json:"delta,omitempty"` // what up adds to Have
 	Notes []string `json:"notes,omitempty"`
 
+	// Without names what the totals lack, although `bastide cost` counts it once it exists.
+	Without string `json:"without,omitempty"`
+
 	// PointsKnown says that an earlier plan has shown what restore points cost.
 	PointsKnown bool `json:"-"`
 
@@ -276,6 +279,9 @@ func (b Bill) Summary() string {
 		text += "; without the image file (some cents)"
 	default:
 		text += fmt.Sprintf("; %d not priced, see `bastide cost`", len(open))
+	}
+	if b.Without != "" {
+		text += "; without " + b.Without
 	}
 	return text
 }
