@@ -9,7 +9,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/operation/upgrade"
@@ -226,15 +225,11 @@ func withoutTenants(r *round.Round, all []problem.Problem) []problem.Problem {
 		return all
 	}
 
+	inDumps := r.Estate.DumpsDatabases() && slices.ContainsFunc(tenants.Names(), func(name string) bool {
+		return tenants.Of(name).Allows(estate.ToDatabase)
+	})
 	return slices.DeleteFunc(all, func(p problem.Problem) bool {
-		return slices.ContainsFunc(tenants.Names(), func(name string) bool {
-			switch p.Cause {
-			case problem.ClaimTerminating, problem.ClaimLost:
-				return strings.HasPrefix(p.Subject, loss.Subject{Namespace: name}.String())
-			case problem.BackupCheckFailed, problem.BackupCheckLate:
-				return r.Estate.DumpsDatabases() && tenants.Of(name).Allows(estate.ToDatabase)
-			}
-			return false
-		})
+		ofCheck := p.Cause == problem.BackupCheckFailed || p.Cause == problem.BackupCheckLate
+		return p.ByTenant || (ofCheck && inDumps)
 	})
 }

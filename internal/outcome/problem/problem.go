@@ -30,6 +30,7 @@ type Problem struct {
 	Advice  advice.Advice
 
 	InApplication bool // it is inside an application, and not of the edge or the cluster
+	ByTenant      bool // a tenant can cause it at will, and it harms only that tenant
 
 	Consequences []Consequence
 	Impact       string // the consequence that Text names; see Explain
@@ -58,8 +59,13 @@ func (p *Problem) Explain(other Problem) {
 
 const moreHosts = ", among others"
 
-// Severity returns that of the problem's cause, or of its worst consequence.
-func (p Problem) Severity() Severity { return cmp.Or(p.impactCause, p.Cause).Entry().Severity }
+// Severity returns that of the problem's cause, or of its worst consequence. No tenant can wake an admin.
+func (p Problem) Severity() Severity {
+	if p.ByTenant {
+		return Warning
+	}
+	return cmp.Or(p.impactCause, p.Cause).Entry().Severity
+}
 
 // Text is what is wrong, why, and what follows from it, in one sentence.
 func (p Problem) Text() string {

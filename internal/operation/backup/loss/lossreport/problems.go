@@ -17,7 +17,9 @@ func VolumeSubject(name string) string { return "the PersistentVolume " + name }
 // Problems has one for each loss, and for each claim that is about to be lost.
 func (r *Report) Problems() (all []problem.Problem) {
 	for _, c := range r.terminating {
-		all = append(all, c.problem())
+		p := c.problem()
+		p.ByTenant = slices.Contains(r.tenants, c.Claim.Namespace)
+		all = append(all, p)
 	}
 	for _, l := range r.Losses {
 		p := problem.Problem{Cause: problem.ClaimLost, Subject: l.String(), What: l.String() + " has lost its data",
@@ -35,6 +37,7 @@ func (r *Report) Problems() (all []problem.Problem) {
 			p.Subject = VolumeSubject(r.Now.Claims[l.Subject].Volume)
 			p.Why = "its volume is deleted, or in a lost zone"
 		}
+		p.ByTenant = p.Cause == problem.ClaimLost && slices.Contains(r.tenants, l.Namespace)
 		leftOnPurpose := l.Original().Points[0].ID == r.Now.Restored.Of(l.Subject).Point
 		if r.unused[l.VolumeID()] && !leftOnPurpose {
 			p.Why += "; its volume " + l.VolumeID() + " is still at Scaleway without a PersistentVolume, and may have " +

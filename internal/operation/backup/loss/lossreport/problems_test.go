@@ -38,3 +38,25 @@ func TestOneCommandRestoresTheClaimsOfANamespace(t *testing.T) {
 		}
 	}
 }
+
+func TestATenantsOwnDeletionIsNotCritical(t *testing.T) {
+	for name, c := range map[string]struct {
+		namespace string
+		claim     loss.Claim
+		want      problem.Severity
+	}{
+		"a tenant has recreated its claim":    {"acme", loss.Claim{}, problem.Warning},
+		"Scaleway has lost a tenant's volume": {"acme", loss.Claim{Volume: "a", Dead: true}, problem.Critical},
+		"another claim was recreated":         {"acme-admin", loss.Claim{}, problem.Critical},
+	} {
+		point := store.Point{ID: "P", Taken: time.Now(), Volumes: []store.PointVolume{{Namespace: c.namespace, Claim: "a", Volume: "a", VolumeID: "a"}}}
+		r := Report{tenants: []string{"acme"}}
+		r.Now.Claims = map[loss.Subject]loss.Claim{{Namespace: c.namespace, Name: "a"}: c.claim}
+		r.Now.Wants = func(loss.Subject) bool { return true }
+		r.Losses = loss.Find([]store.Point{point}, r.Now)
+
+		if all := r.Problems(); len(all) != 1 || all[0].Severity() != c.want {
+			t.Errorf("%s: want one problem that is %s: %v", name, c.want, all)
+		}
+	}
+}

@@ -38,6 +38,7 @@ type Report struct {
 	protected  []loss.Loss
 	volumes    []core.PersistentVolume
 	noInstance bool
+	tenants    []string
 
 	unused            map[string]bool // IDs of the volumes at Scaleway that no PersistentVolume names
 	unclaimed         []string        // see loss.Reading.Unclaimed
@@ -53,6 +54,9 @@ func Make(ctx context.Context, s *session.Session, v *session.Survey, f Facts) R
 	_, instance := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
 	r := Report{volumes: f.Cluster.Volumes, noInstance: !instance}
 	r.Catalog = source.Catalog{Points: f.Points, Copies: f.Copies, LostZones: v.Estate.Scaleway.LostZones}
+	if v.Estate.Tenants != nil {
+		r.tenants = v.Estate.Tenants.Names()
+	}
 	r.Kept = f.Cluster.Kept(ctx, v, "")
 	r.Now.Restored = f.Cluster.Restores(f.Emptied)
 	r.unused = unusedVolumes(v, f.Cluster.Volumes)
