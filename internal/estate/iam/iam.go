@@ -30,7 +30,7 @@ type Application struct {
 	Keep      string `json:"keep"`             // where to store the key
 	Secret    string `json:"secret,omitempty"` // secret in Secret Manager from which bastide gives the key to the program
 	Region    string `json:"region,omitempty"` // of that secret
-	// Also is what the key can do beyond its purpose, because IAM has nothing narrower.
+	// Also is what the key can do beyond its purpose, because its permission sets cover more.
 	Also []string `json:"alsoAllows"`
 
 	estate, home string // the estate's name and region
@@ -244,7 +244,7 @@ func storage(e *estate.Estate) Application {
 	a.Grants = []Grant{
 		{Set: "BlockStorageFullAccess", Why: "to create volumes and snapshots"},
 		{Set: "InstancesFullAccess", Why: "to attach them to nodes, which is a change of the Instance",
-			Doubt: "it covers more than attaching; no smaller set does"},
+			Doubt: "it covers more than attaching; whether a narrower set is enough is untested"},
 	}
 	return a
 }
