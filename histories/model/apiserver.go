@@ -32,7 +32,7 @@ var kinds = map[string]string{
 	"policy/v1":                       "PodDisruptionBudget",
 	"coordination.k8s.io/v1":          "Lease",
 	"discovery.k8s.io/v1":             "EndpointSlice",
-	"networking.k8s.io/v1":            "NetworkPolicy",
+	"networking.k8s.io/v1":            "NetworkPolicy Ingress *IngressClass",
 	"storage.k8s.io/v1":               "*StorageClass *CSIDriver *CSINode *VolumeAttachment",
 	"rbac.authorization.k8s.io/v1":    "Role RoleBinding *ClusterRole *ClusterRoleBinding",
 	"admissionregistration.k8s.io/v1": "*ValidatingAdmissionPolicy *ValidatingAdmissionPolicyBinding",
