@@ -25,7 +25,7 @@ talos:
     all: [patches/common.yaml]
 
 kubernetes:
-  version: 1.36.3
+  version: 1.36.8
   apiServer:
     auditPolicy: audit-policy.yaml
 
@@ -78,6 +78,7 @@ addons: # docs/add-ons.md; Cilium, load balancers, volumes, gVisor and kubelets'
   cilium:
     values: {hubble: {enabled: true, relay: {enabled: true}}} # see which pods talk to each other
   metricsServer: {enabled: true} # for kubectl top
+  certManager: {version: v1.21.3} # for the certificates of edge.hosts
   manifests:
     - {name: site, files: [manifests/site.yaml]}
 
@@ -85,7 +86,7 @@ dns: # a zone that you have at Scaleway
   zone: example.org
 
 edge: # docs/https.md; each host gets a DNS record and a certificate, behind one load balancer
-  traefik: {version: v3.7.20}
+  traefik: {version: v3.7.23}
   hosts:
     - {name: app.staging.example.org, service: web/site:80}
 

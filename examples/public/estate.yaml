@@ -22,7 +22,7 @@ talos:
   diskEncryption: true
 
 kubernetes:
-  version: 1.36.3
+  version: 1.36.8
 
 network:
   mode: public
@@ -39,7 +39,7 @@ dns: # in a zone that you have at Scaleway
 
 edge: # ports 80 and 443 are open to everybody there, and nowhere else
   pools: [edge]
-  traefik: {version: v3.7.20}
+  traefik: {version: v3.7.23}
   hosts: # docs/https.md; each gets a DNS record and a certificate
     - {name: app.example.org, service: web/site:80}
 
@@ -56,6 +56,7 @@ pools:
       disk: {position: 1} # this type has two equal disks; this is the one at the first port
 
 addons:
+  certManager: {version: v1.21.3} # for the certificates of edge.hosts
   manifests:
     - {name: site, files: [manifests/site.yaml]}
 

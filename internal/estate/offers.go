@@ -52,8 +52,9 @@ func (e *Estate) offerWarnings(warn func(path, what, why, hint string)) {
 	}
 	unseen("network.gateway.type", e.Network.Gateway.Type, gatewayTypes, "a type of gateway", "vpc-gw gateway-type list")
 	unseen("api.loadBalancer", e.API.LoadBalancer, loadBalancerTypes, "a type of load balancer", "lb lb-types list")
-	if p := e.Services.Postgres; p != nil {
-		unseen("services.postgres.engine", p.Engine, postgresEngines, "a current engine", "rdb engine list")
+	if p := e.Services.Postgres; p != nil && !slices.Contains(postgresEngines, p.Engine) {
+		// Another major version is not a misspelling, so no known one is suggested.
+		unseen("services.postgres.engine", p.Engine, nil, "a current engine", "rdb engine list")
 	}
 }
 

@@ -14,6 +14,7 @@ func TestEndedAndUnknownOffersOnlyWarn(t *testing.T) {
 		{"network.gateway.type", "VPC-GW-XS", "did you mean VPC-GW-S?"},
 		{"api.loadBalancer", "LB-XS", "did you mean LB-S?"},
 		{"services.postgres.engine", "PostgreSQL-18", "PostgreSQL-18 is not a current engine"},
+		{"services.postgres.engine", "PostgreSQL-19", "scw rdb engine list"},
 		{"services.postgres.engine", "PostgreSQL-13", "PostgreSQL-13 is not a current engine"},
 		{"services.postgres.type", "DB-DEV-SS", "did you mean DB-DEV-S?"},
 	} {

@@ -28,14 +28,16 @@ type TalosMinor struct {
 // Dates are from Talos's support matrix: support of a minor version ends with the release
 // of the next one. That of 1.14.0 is the planned date.
 var TalosMinors = []TalosMinor{
-	{Minor: 12, Newest: "v1.12.7", Etcd: "3.6", EtcdHTTP: 2379, Oldest: "1.30", Latest: "1.35", Ended: "2026-04-27", Until: "1.13.0"},
-	{Minor: 13, Newest: "v1.13.9", Etcd: "3.6", EtcdHTTP: 2379, Oldest: "1.31", Latest: "1.36", Ended: "2026-08-30", Until: "1.14.0"},
+	{Minor: 12, Newest: "v1.12.9", Etcd: "3.6", EtcdHTTP: 2379, Oldest: "1.30", Latest: "1.35",
+		Ended: "2026-04-27", Until: "1.13.0"},
+	{Minor: 13, Newest: "v1.13.14", Etcd: "3.6", EtcdHTTP: 2379, Oldest: "1.31", Latest: "1.36",
+		Ended: "2026-08-30", Until: "1.14.0"},
 	{Minor: 14, Newest: "v1.14.9", Documents: true, Etcd: "3.7", EtcdHTTP: 2383, Oldest: "1.32", Latest: "1.37",
 		Until: "1.15.0"},
 }
 
-// TablesDate is the day on which the tables of versions were last compared with the releases.
-const TablesDate = "2026-12-28"
+// TablesDate is the date of the oldest source of the version tables, so they might lack anything newer.
+const TablesDate = "2026-11-26"
 
 func newestTalos() TalosMinor { return TalosMinors[len(TalosMinors)-1] }
 

@@ -160,7 +160,7 @@ func (s *source) validateTraefik(g Edge) {
 	if v := g.Traefik.Version; v != "" && !traefikVersion.MatchString(v) {
 		s.refuse("edge.traefik.version", quoted(v)+" is not a version that bastide can set up",
 			"its arguments and rights are for Traefik 3, from 3.7 on",
-			"write all three numbers, such as "+CurrentTraefik)
+			"write all three numbers, such as "+Recommended(traefikField))
 	}
 	if len(g.Traefik.Args) > 0 && g.Proxy == ProxyCilium {
 		s.refuse("edge.traefik.args", "has no use", "edge.proxy is cilium", "remove one of the two")

@@ -56,7 +56,8 @@ func (e *Estate) allWarnings() Problems {
 	e.podWarnings(warn)
 	e.offerWarnings(warn)
 	e.Edge.warnings(warn)
-	e.Edge.versionWarnings(warn)
+	ws = append(ws, e.vulnerableVersions()...)
+	e.untestedVersionWarnings(warn)
 	e.externalHostWarning(warn)
 	if e.Edge.Serves() && !e.Public() && e.Edge.Pools != nil && len(e.Edge.Pools) == 0 {
 		warn(about("edge.pools", "none/listed"), "is empty",

@@ -21,7 +21,7 @@ import (
 	"bastide/internal/input"
 )
 
-// kubernetes is the version of a new estate if no newer patch release can be found, as in the examples.
+// kubernetes is the version of a new estate if no newer patch release can be found.
 const kubernetes = "1.36.3"
 
 // Answers that are no values of the file.
@@ -31,9 +31,6 @@ const (
 	none   = "none"  // no host, tenant or receiver
 )
 
-// cilium is the version of its chart in a new file.
-const cilium = "1.20.5"
-
 // answers are all that differs between new files, as the user typed it.
 type answers struct {
 	Name, Mode, Project, Zone       string
@@ -42,7 +39,6 @@ type answers struct {
 	Admin, SSHKey                   string
 	Host, DNSZone, Tenant           string
 	Recipient, Talos, Kubernetes    string
-	Cilium                          string
 	Alerts, Heartbeat               string // secret URLs
 }
 
@@ -52,7 +48,7 @@ func defaults(dir, recipient string) answers {
 		ControlPlanes: "3", ControlPlaneType: "PLAY2-NANO", Workers: "2", WorkerType: "PLAY2-MICRO",
 		Admin: later, SSHKey: newKey,
 		Host: none, Tenant: none, Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest,
-		Kubernetes: kubernetes, Cilium: cilium, Alerts: none, Heartbeat: none}
+		Kubernetes: kubernetes, Alerts: none, Heartbeat: none}
 }
 
 var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
@@ -154,7 +150,7 @@ func (a answers) file() ([]byte, *estate.Estate, error) {
 		a.Project = estate.PlaceholderProject
 	}
 	t, err := template.New("").Funcs(template.FuncMap{"yaml": scalar, "number": number,
-		"traefik":     func() string { return estate.CurrentTraefik },
+		"recommended": estate.Recommended,
 		"placeholder": func(s string) bool { return s == estate.PlaceholderProject || s == estate.PlaceholderAdmin },
 	}).Parse(fileTemplate)
 	if err != nil {

@@ -21,6 +21,15 @@ var (
 		Do:       advice.Say("Upgrade one step at a time. The message names the next step."),
 	})
 
+	VersionVulnerable = define(Entry{
+		Name:     "version-vulnerable",
+		Topic:    OfUpgrades,
+		Severity: Warning,
+		Meaning: "The file selects an add-on version with published vulnerabilities. bastide knows only the " +
+			"advisories that were published before it was built.",
+		Do: advice.Sayf("Write the line from the message into the file, and run `%s`.", advice.Up()),
+	})
+
 	ReleaseBroken = define(Entry{
 		Name:     "release-broken",
 		Topic:    OfUpgrades,

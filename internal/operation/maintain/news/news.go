@@ -75,7 +75,7 @@ type adviser struct {
 	talos, kubernetes product
 }
 
-// Of compares the file with the releases.
+// Of compares the file with the releases, and with the safe versions that this build knows.
 func Of(e *estate.Estate, r Releases) (news []problem.Problem) {
 	a := adviser{
 		e:          e,
@@ -106,6 +106,19 @@ func Of(e *estate.Estate, r Releases) (news []problem.Problem) {
 		what := fmt.Sprintf("%s is not among the three newest minor versions, "+
 			"and its patches end about two months after the release of 1.%d", name, used+3)
 		add(problem.SupportEnded, name, what, a.afterKubernetes())
+	}
+	return append(news, vulnerabilities(e)...)
+}
+
+// vulnerabilities reports each vulnerable add-on version that the file does not acknowledge.
+func vulnerabilities(e *estate.Estate) (news []problem.Problem) {
+	for _, w := range e.VulnerableVersions() {
+		news = append(news, problem.Problem{
+			Cause:   problem.VersionVulnerable,
+			Subject: w.Path,
+			What:    w.Path + " " + w.What + ": " + w.Why,
+			Advice:  advice.Sayf("%s; then run `%s`", w.Hint, advice.Up()),
+		})
 	}
 	return news
 }

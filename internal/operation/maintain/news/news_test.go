@@ -157,3 +157,18 @@ func TestSourceAsksSeldom(t *testing.T) {
 		}
 	}
 }
+
+func TestAVulnerableVersionIsNewsUntilItIsAcknowledged(t *testing.T) {
+	e := load(t, environment(t, "v1.14.1", "1.36.9"))
+	e.GitOps = &estate.GitOps{Version: "10.8.0"}
+
+	news := Of(e, Releases{})
+	if len(news) != 1 || news[0].Cause != problem.VersionVulnerable || !strings.Contains(news[0].Text(), "under gitops") {
+		t.Errorf("the news are %v", news)
+	}
+
+	e.Acknowledged = []string{"gitops.version=10.8.0"}
+	if news := Of(e, Releases{}); len(news) > 0 {
+		t.Errorf("the acknowledged version is news: %v", news)
+	}
+}

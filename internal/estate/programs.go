@@ -1,0 +1,125 @@
+package estate
+
+import (
+	"slices"
+	"strings"
+
+	semantic "k8s.io/apimachinery/pkg/util/version"
+)
+
+// Program is an add-on whose version a field of the file pins.
+type Program struct {
+	Name        string
+	Field       string
+	Recommended string // what init, the examples and the manual use; the field's default never changes
+	Safe        string // the first version without a known vulnerability; empty if none is known
+	Risk        string // what the vulnerabilities of older versions allow
+
+	// version returns the estate's version, and whether the estate runs the program.
+	version func(*Estate) (string, bool)
+}
+
+const traefikField = "edge.traefik.version"
+
+// Programs is the table of safe versions. docs/develop/releases.md lists the advisories.
+var Programs = []Program{
+	{
+		Name: "Cilium", Field: "addons.cilium.version", Recommended: "1.20.5",
+		version: func(e *Estate) (string, bool) { return e.Addons.Cilium.Version, e.Addons.Cilium.On() },
+	},
+	{
+		Name: "Gateway API", Field: "addons.gateway.version", Recommended: "v1.6.3",
+		version: func(e *Estate) (string, bool) { return e.Addons.Gateway.Version, e.Addons.Gateway.On() },
+	},
+	{
+		Name: "metrics-server", Field: "addons.metricsServer.version", Recommended: "3.13.0",
+		version: func(e *Estate) (string, bool) {
+			return e.Addons.MetricsServer.Version, is(e.Addons.MetricsServer.Enabled)
+		},
+	},
+	{
+		Name: "cert-manager", Field: "addons.certManager.version", Recommended: "v1.21.3", Safe: "v1.21.3",
+		Risk:    "an attacker on the network path can pose as a server that cert-manager calls",
+		version: func(e *Estate) (string, bool) { return e.Addons.CertManager.Version, e.Addons.CertManager.On() },
+	},
+	{
+		Name: "Traefik", Field: traefikField, Recommended: "v3.7.23", Safe: "v3.7.18",
+		Risk:    "a visitor can get past routes and address lists",
+		version: func(e *Estate) (string, bool) { return e.Edge.Traefik.Version, e.Edge.runsTraefik() },
+	},
+	{
+		Name: "Argo CD", Field: "gitops.version", Recommended: "10.20.0", Safe: "10.20.0",
+		Risk: "a user or a repository can attack Argo CD, which controls the whole cluster",
+		version: func(e *Estate) (string, bool) {
+			if e.GitOps == nil {
+				return "", false
+			}
+			return e.GitOps.Version, true
+		},
+	},
+}
+
+// Recommended returns the recommended version for a field of Programs. It panics for any other field.
+func Recommended(field string) string {
+	i := slices.IndexFunc(Programs, func(p Program) bool { return p.Field == field })
+	return Programs[i].Recommended
+}
+
+// VulnerableVersions returns the warnings about vulnerable versions that the file does not acknowledge.
+func (e *Estate) VulnerableVersions() Problems {
+	return slices.DeleteFunc(e.vulnerableVersions(), e.accepts)
+}
+
+// vulnerableVersions returns a warning for each program that the estate runs in a version before the safe one.
+func (e *Estate) vulnerableVersions() (warnings Problems) {
+	for _, p := range Programs {
+		version, runs := p.version(e)
+		if !runs || p.Safe == "" || !precedes(version, p.Safe) {
+			continue
+		}
+
+		what := "is " + version + ", which has published vulnerabilities"
+		warning := newWarning(about(p.Field, version), what, p.Risk, p.fix(version))
+		warnings = append(warnings, warning)
+	}
+	return warnings
+}
+
+// fix returns the line to paste, and what else an upgrade from a version requires.
+func (p Program) fix(from string) string {
+	keys := strings.Split(p.Field, ".")
+	line := "version: " + p.Recommended
+	if len(keys) > 2 {
+		line = keys[1] + ": {" + line + "}"
+	}
+
+	hint := "write `" + line + "` under " + keys[0]
+	if p.Field == traefikField && precedes(from, "v3.7.15") {
+		hint += ", and set `appProtocol: https` on each Service port that an HTTPRoute reaches with HTTPS"
+	}
+	return hint
+}
+
+// precedes reports whether a version is valid and older than a release.
+func precedes(version, release string) bool {
+	v, err := semantic.ParseSemantic(version)
+	return err == nil && v.LessThan(semantic.MustParseSemantic(release))
+}
+
+func (g Edge) runsTraefik() bool { return g.Serves() && g.Proxy == ProxyTraefik }
+
+// untestedVersionWarnings warns of versions that might not work with the rest of the estate.
+func (e *Estate) untestedVersionWarnings(warn func(path, what, why, hint string)) {
+	if traefik := e.Edge.Traefik.Version; e.Edge.runsTraefik() && !precedes(traefik, "v3.8.0-0") {
+		warn(about(traefikField, traefik), "is "+traefik+", and bastide was checked only with Traefik 3.7",
+			"the proxy may need other rights or a newer Gateway API, and may treat address lists differently",
+			"write "+Recommended(traefikField)+", or try this version in another environment first")
+	}
+
+	cilium := e.Addons.Cilium
+	if cilium.On() && minorOf(cilium.Version) >= 20 && precedes(e.Kubernetes.Version, "1.33.0") {
+		warn(about("kubernetes.version", e.Kubernetes.Version+"/cilium"),
+			e.Kubernetes.Version+" is older than Cilium "+cilium.Version+" supports",
+			"the pod network is not tested with it", "upgrade Kubernetes to 1.33 or later")
+	}
+}
