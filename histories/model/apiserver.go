@@ -101,6 +101,9 @@ func (c *Cluster) answer(e *etcd, r *http.Request, body []byte) ([]byte, error) 
 	if r.URL.Path == "/version" {
 		return json.Marshal(map[string]string{"gitVersion": c.running(true).kubernetes()})
 	}
+	if strings.HasSuffix(r.URL.Path, "/proxy/stats/summary") {
+		return []byte(`{"pods": []}`), nil // no pod runs
+	}
 	notFound := apierrors.NewNotFound(schema.GroupResource{}, r.URL.Path)
 	at := route.FindStringSubmatch(r.URL.Path)
 	if at == nil {
