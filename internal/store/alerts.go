@@ -27,18 +27,5 @@ func (s *Store) KeepAlertRecord(ctx context.Context, name string, text []byte) e
 	} else if !exists {
 		return errors.New("the estate has no bucket")
 	}
-	o, err := s.put(ctx, alertsPrefix+name, text, "application/json")
-	if err != nil {
-		return s.objects.Failed("could not write "+alertsPrefix+" to the bucket "+s.Name, err)
-	}
-	// Only older versions are deleted, because newer ones are another run's. The next write repeats what fails here.
-	all, _ := s.versions(ctx, alertsPrefix+name)
-	older := false
-	for _, v := range all {
-		if older {
-			_ = s.erase(ctx, v.Key, v.VersionID)
-		}
-		older = older || v.VersionID == o.version
-	}
-	return nil
+	return s.overwrite(ctx, alertsPrefix+name, text, 0)
 }

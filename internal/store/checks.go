@@ -54,5 +54,9 @@ func (s *Store) Checks(ctx context.Context, of Checked) (c Checks, err error) {
 
 // KeepChecks replaces a record.
 func (s *Store) KeepChecks(ctx context.Context, of Checked, c Checks) error {
-	return keepJSON(ctx, s, of.key(), c)
+	text, err := json.MarshalIndent(c, "", "  ")
+	if err != nil {
+		return err
+	}
+	return s.overwrite(ctx, of.key(), append(text, '\n'), keptVersions)
 }

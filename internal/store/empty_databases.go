@@ -75,13 +75,10 @@ func (e EmptyDatabases) NoteRestore(ctx context.Context, database, note string) 
 
 func (e EmptyDatabases) write(ctx context.Context, last map[string]string) error {
 	text, err := json.Marshal(last)
-	if err == nil {
-		_, err = e.Store.put(ctx, emptyDatabasesKey, append(text, '\n'), "application/json")
-	}
 	if err != nil {
-		return e.Store.objects.Failed("could not write "+emptyDatabasesKey+" to the bucket "+e.Store.Name, err)
+		return err
 	}
-	return nil
+	return e.Store.overwrite(ctx, emptyDatabasesKey, append(text, '\n'), keptVersions)
 }
 
 // LostBefore returns the last point before a database was lost and created empty, if another point is later than that.

@@ -38,10 +38,7 @@ func (s *Store) KeepPodRecord(ctx context.Context, r PodRecord) error {
 	if err != nil {
 		return err
 	}
-	if _, err := s.put(ctx, podKey, append(text, '\n'), "application/json"); err != nil {
-		return s.objects.Failed("could not write "+podKey+" to the bucket "+s.Name, err)
-	}
-	return nil
+	return s.overwrite(ctx, podKey, append(text, '\n'), keptVersions)
 }
 
 // podPatience is how long a command waits for a task of the pod.

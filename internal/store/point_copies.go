@@ -177,7 +177,7 @@ func (c PointCopies) Keep(ctx context.Context, p PointCopy) error {
 	return keepJSON(ctx, c.Store, proofOf(c.key(p.ID, copyRecord)), p)
 }
 
-func keepJSON[T PointCopy | CopyPart | Checks](ctx context.Context, s *Store, key string, v T) error {
+func keepJSON[T PointCopy | CopyPart](ctx context.Context, s *Store, key string, v T) error {
 	text, err := json.MarshalIndent(v, "", "  ")
 	if err == nil {
 		_, err = s.put(ctx, key, append(text, '\n'), "application/json")

@@ -21,8 +21,5 @@ func (s *Store) TeamRecord(ctx context.Context) ([]byte, error) {
 
 // KeepTeamRecord writes it. The caller holds the lock.
 func (s *Store) KeepTeamRecord(ctx context.Context, text []byte) error {
-	if _, err := s.put(ctx, TeamKey, text, "application/json"); err != nil {
-		return s.objects.Failed("could not write "+TeamKey+" to the bucket "+s.Name, err)
-	}
-	return nil
+	return s.overwrite(ctx, TeamKey, text, keptVersions)
 }
