@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/operation"
 	"bastide/internal/outcome"
 )
 
@@ -22,4 +23,9 @@ func skips(cmd *cobra.Command, into *[]string, checks []string) {
 		}
 		return run(cmd, args)
 	}
+}
+
+// allowsOutdated gives a command the flag that skips the check of this build.
+func allowsOutdated(cmd *cobra.Command, into *bool) {
+	cmd.Flags().BoolVar(into, operation.OutdatedFlag, false, "continue although the estate needs a newer bastide")
 }

@@ -78,6 +78,7 @@ bundle to the estate's bucket and to the replica.`,
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "confirm with the estate's name, instead of typing it at the prompt")
 	completes(cmd, "delete-data", up.DataClasses...)
 	completesFrom(cmd, "reinstall", nodeNames)
+	allowsOutdated(cmd, &o.AllowOutdated)
 	skips(cmd, &o.SkipChecks, operation.DrainChecks())
 	return a.converges(a.readmits(cmd))
 }
@@ -140,6 +141,7 @@ With a reader's credentials, plan lists what it could not compare, and prints no
 		"for a reader: a copy of the environment before the change, to show how machine configurations change")
 	cmd.Flags().StringSliceVar(&o.DeleteData, "delete-data", nil, "show the plan of up --delete-data with these classes")
 	cmd.Flags().BoolVar(&o.NewCluster, "new-cluster", false, "show the plan of up --new-cluster")
+	allowsOutdated(cmd, &o.AllowOutdated)
 	skips(cmd, &o.SkipChecks, operation.DrainChecks())
 	completes(cmd, "delete-data", up.DataClasses...)
 	return a.reports(a.plans(a.readmits(cmd)))
@@ -204,6 +206,7 @@ You can interrupt or kill upgrade at any time: run it again, and it continues.`,
 	cmd.Flags().BoolVar(&o.AllowUnknown, "allow-unknown-version", false,
 		"upgrade even if this bastide release does not know the Talos version in the file")
 	completes(cmd, "to") // no names of files
+	allowsOutdated(cmd, &o.AllowOutdated)
 	skips(cmd, &o.SkipChecks, upgrade.Checks())
 	return a.converges(cmd)
 }

@@ -22,6 +22,19 @@ func BeforeSteps(work func(context.Context) error) func(*Proposal) {
 	return func(p *Proposal) { p.After(work) }
 }
 
+// AfterSteps returns a function for AddExtras that does the work when all steps have succeeded.
+func AfterSteps(work func(context.Context) error) func(*Proposal) {
+	return func(p *Proposal) {
+		steps := p.Apply
+		p.Apply = func(ctx context.Context, report Report) error {
+			if err := steps(ctx, report); err != nil {
+				return err
+			}
+			return work(ctx)
+		}
+	}
+}
+
 // addCopies lists the missing copies of the secrets bundle. They are not in the ID, because plan does not read them.
 func (v *Survey) addCopies() {
 	for _, lack := range v.Copies.Lacking() {

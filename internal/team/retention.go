@@ -142,5 +142,9 @@ func (m *Memory) Retention(ctx context.Context) (Retention, error) {
 		return Retention{}, errors.New(advice.Sayf("this file is older than the one that was applied last, whose "+
 			"retention is not recorded yet; update your checkout, and run `%s`", advice.Up()).Text)
 	}
+
+	if err := m.CheckPruning(ctx); err != nil {
+		return Retention{}, err
+	}
 	return changeOf(have.Retention, m.Estate).From, nil
 }

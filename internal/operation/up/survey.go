@@ -25,6 +25,7 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 		return nil, nil, err
 	}
 
+	build := operation.CheckBuild(ctx, s)
 	awaitGuards := guard.Ask(ctx, s)
 	awaitRestores := askRestores(ctx, s)
 	lost := askLostData(ctx, s, awaitRestores)
@@ -37,6 +38,9 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	guards, refused := awaitGuards()
 	if err != nil || refused != nil {
 		return nil, nil, cmp.Or(refused, err)
+	}
+	if err := build.Refuse(v, p.AllowOutdated); err != nil {
+		return nil, nil, err
 	}
 
 	v.Planned = v.WithDeletions(v.Planned, p.DeleteData...)
@@ -51,6 +55,7 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	v.AddExtras(operation.BeforeSteps(guards.Apply), guards.Extras...)
 	markRecords(s, v)
 	retentionplan.Add(ctx, s, v)
+	build.AddRaise(v)
 	return v, lost, giveUpFormerBucket(ctx, s, v, p.DeleteData)
 }
 
@@ -59,5 +64,9 @@ func recordTeam(v *operation.Survey) {
 	if v.Planned.Empty() && v.Team.Unrecorded() {
 		v.AddExtras(nil, plan.Extra{Question: "Update the team's record?",
 			Text: "up records in the estate's bucket whose age keys were removed, and which nodes are permanent"})
+	}
+	if v.Planned.Empty() && v.Team.UnwatchedExpiries() {
+		v.AddExtras(nil, plan.Extra{Question: "Record when credentials expire?",
+			Text: "up records in the estate's bucket when people's credentials expire, so that the maintenance pod can alert"})
 	}
 }

@@ -51,6 +51,8 @@ type Options struct {
 	EraseDisks   []string      // IDs of disks of Elastic Metal whose data may go
 	DeleteData   []string      // classes of data that is deleted if it has left the file
 	SkipChecks   []string
+
+	AllowOutdated bool // see operation.OutdatedFlag
 }
 
 type up struct {
@@ -206,6 +208,9 @@ func (u *up) resume() string {
 		shell.ListFlag("--skip-check", u.SkipChecks)
 	if u.Options.NewCluster && (u.Last == nil || operation.Begins(u.Last.Planned)) {
 		command += " --new-cluster"
+	}
+	if u.AllowOutdated {
+		command += " --" + operation.OutdatedFlag
 	}
 	if u.session != nil {
 		command += shell.ListFlag("--readmit", u.session.Config().Readmit)

@@ -23,6 +23,8 @@ import (
 
 // Options are the flags of upgrade.
 type Options struct {
+	AllowOutdated bool // see operation.OutdatedFlag
+
 	Approved     string        // the ID of the only plan that may begin; empty for any
 	Drain        time.Duration // how long the pods of a node may take to leave
 	SkipChecks   []string
@@ -61,6 +63,9 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 			if o.AllowUnknown {
 				command += " --" + talos.UnknownFlag
 			}
+			if o.AllowOutdated {
+				command += " --" + operation.OutdatedFlag
+			}
 			return command
 		}
 		err = operation.Run(ctx, e, e.User, u.look, c.Approval(o.Approved), c.RepairAccess, c.StartMachines,
@@ -70,7 +75,11 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 }
 
 func (u *upgrade) look(ctx context.Context) (*operation.Survey, error) {
+	build := operation.CheckBuild(ctx, u.env.Session)
 	v, err := u.Look(ctx, session.Request{Limits: reach.Limits{Drain: u.Drain}, Upgrade: true})
+	if err == nil {
+		err = build.Refuse(v, u.AllowOutdated)
+	}
 	if err == nil && u.OnlyVersions {
 		err = u.onlyVersions(v)
 	}

@@ -4,6 +4,7 @@ package deleted
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -44,6 +45,9 @@ func Expire(ctx context.Context, r *round.Round) error {
 		if why := reasonToWait(r); why != "" {
 			r.Note("not going to " + what + " now, because " + why)
 			return unread
+		}
+		if err := r.Memory.CheckPruning(ctx); err != nil {
+			return fmt.Errorf("did not %s: %w", what, err)
 		}
 
 		_, err := r.Act(ctx, round.MarkVolumes, what, func(ctx context.Context) error {
