@@ -14,7 +14,7 @@ import (
 )
 
 // forUsage keeps a file system that hangs from holding up the status.
-const forUsage = 5 * time.Second
+const forUsage = 15 * time.Second
 
 // claimUsage is how full the claims are. Talos tells the bytes. Only a kubelet tells the inodes, and only admins ask
 // it: the way through the API server also runs programs, and the direct one would give each worker the caller's token.

@@ -20,7 +20,7 @@ import (
 const subjectCopies = "the copies of restore points"
 
 // replicaPatience is short, because a replica that is down must not delay the news about the cluster.
-const replicaPatience = 5 * time.Second
+const replicaPatience = 15 * time.Second
 
 // Copies is what the replica has.
 type Copies struct {
