@@ -2,6 +2,7 @@ package team
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"net/netip"
 	"slices"
@@ -16,20 +17,6 @@ import (
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 )
-
-// RenewBefore is how long before their end credentials are issued again.
-const RenewBefore = vault.CredentialsLifetime / 3
-
-// Expiries says when the credentials of each person in the file expire, by name.
-func (t *Layer) Expiries() map[string]time.Time {
-	out := map[string]time.Time{}
-	for _, p := range t.Estate.Members() {
-		if have, there := t.issued[p.Name]; there {
-			out[p.Name] = have.Expires
-		}
-	}
-	return out
-}
 
 // credentials adds a step for each person who is no admin, and finds the files of those who left.
 func (t *Layer) credentials() (err error) {
@@ -73,8 +60,7 @@ func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 		until = t.bundle.IssuesUntil(t.now)
 	}
 	spec := specOf(want)
-	// no certificate outlives its authority
-	ends := t.Renew && have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires)
+	ends := t.renews(have.Expires, until)
 	if ends {
 		spec.Valid = "for 90 days"
 	}
@@ -109,6 +95,9 @@ func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 		t.afterwards[id] = t.stillValid("the earlier file of "+p.Name, have)
 	}
 	o.Detail = t.afterwards[id]
+	if ends && have.AgeKey == want.AgeKey && have.Authorities == want.Authorities {
+		t.afterwards[id] = append(t.afterwards[id], replaceKubeconfigs(p.Name, have.Expires))
+	}
 	t.seen[id] = o
 }
 
@@ -172,7 +161,7 @@ func (t *Layer) access(known plan.Known) (a vault.Access, whole bool) {
 	return a, whole && there && at.Gateway.IsValid()
 }
 
-func (t *Layer) issue(name string, known plan.Known) error {
+func (t *Layer) issue(ctx context.Context, name string, known plan.Known) error {
 	b, err := t.User.Bundle()
 	if err != nil {
 		return err
@@ -184,12 +173,18 @@ func (t *Layer) issue(name string, known plan.Known) error {
 	}
 	people := t.Estate.People
 	p := people[slices.IndexFunc(people, func(p estate.Person) bool { return p.Name == name })]
-	c, err := b.Issue(p, access, time.Now())
+	now := time.Now()
+	c, err := b.IssueFor(p, access, now, t.nextTerm(p, b, now))
 	if err != nil {
 		return err
 	}
 	if !p.ReadsTalos() && t.knowsToken(t.issued[name]) {
 		c.NoteKnownToken(b)
 	}
-	return t.User.Vault().People().Write(c, p.AgeKey)
+	if err := t.User.Vault().People().Write(c, p.AgeKey); err != nil {
+		return err
+	}
+
+	t.remember(ctx, nil, applying{terms: terms{name: termOf(c.Issued())}})
+	return nil
 }

@@ -1,6 +1,8 @@
 package team
 
 import (
+	"encoding/json"
+
 	"bastide/internal/plan"
 	"bastide/internal/vault"
 )
@@ -8,3 +10,17 @@ import (
 var SuspectKeys = suspectKeys
 
 func (t *Layer) Access(known plan.Known) (vault.Access, bool) { return t.access(known) }
+
+// Follow gives a memory what the bucket would contain after the run of another one.
+func (m *Memory) Follow(earlier *Memory) error {
+	m.last = &reading{}
+	if earlier.last == nil {
+		return nil
+	}
+
+	text, err := json.Marshal(earlier.last.record)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, &m.last.record)
+}

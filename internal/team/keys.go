@@ -2,11 +2,13 @@ package team
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
 
+	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -147,11 +149,56 @@ func (t *Layer) homeEntry() string {
 	return ""
 }
 
-// mayBeShared says that a key which is not in the file here may be in it on a colleague's machine. In an estate
-// without people, admins share such an entry, and each up would delete the keys of all others.
+// mayBeShared reports whether a key that is not in the file here may be in it on a colleague's machine. Such a key is
+// deleted only if it was removed from the file, or if it may be a leaver's.
 func (t *Layer) mayBeShared(s plan.Stray) bool {
 	key, _ := s.Spec.(blueprint.SSHKey)
-	return t.homeEntry() != "" && !key.Disabled && len(t.Estate.People)+len(t.issued) == 0 && !t.adminLeft
+	if t.homeEntry() == "" || key.Disabled || t.adminLeft || t.isMembersKey(key) {
+		return false
+	}
+
+	wasListed := slices.Contains(t.Memory.current().ListedKeys, vault.ShortDigest(key.PublicKey))
+	leaversKeyUnknown := slices.ContainsFunc(Leaving(t.Estate, t.User.Vault()), func(name string) bool {
+		return t.issued[name].SSHKey == ""
+	})
+	return !wasListed && !leaversKeyUnknown
+}
+
+// isMembersKey reports whether credentials in the folder were issued to a person with an SSH key.
+func (t *Layer) isMembersKey(key blueprint.SSHKey) bool {
+	for _, have := range t.issued {
+		if have.SSHKey == vault.ShortDigest(key.PublicKey) {
+			return true
+		}
+	}
+	return false
+}
+
+// listedKeys updates the digests of the SSH keys that a file has listed in a way that means the same on every machine.
+// It drops a key that is now listed only by its path in the home directory.
+func listedKeys(e *estate.Estate, earlier []string) []string {
+	var entries []string
+	for _, p := range e.People {
+		entries = append(entries, p.PublicKey)
+	}
+	for _, entry := range e.Admin.SSHKeys {
+		if !strings.HasPrefix(entry, "~") {
+			content, _ := os.ReadFile(e.Path(entry)) // it fails if the entry is the key itself
+			entries = append(entries, entry, string(content))
+		}
+	}
+	text := strings.Join(entries, "\n")
+
+	digests := slices.Clone(earlier)
+	for _, key := range e.ProjectKeys() {
+		digest := vault.ShortDigest(key)
+		digests = slices.DeleteFunc(digests, func(other string) bool { return other == digest })
+		if strings.Contains(text, key) {
+			digests = append(digests, digest)
+		}
+	}
+	slices.Sort(digests)
+	return digests
 }
 
 // homeEntryWarning says that a deleted key may be a colleague's, if admin.sshKeys has a path in the home directory.
@@ -175,12 +222,7 @@ func fingerprint(key string) []string {
 // all the same, because it opens every bastion of the project.
 func (t *Layer) mayBeNamesakes(s plan.Stray) bool {
 	key, _ := s.Spec.(blueprint.SSHKey)
-	for _, have := range t.issued {
-		if have.SSHKey == vault.ShortDigest(key.PublicKey) {
-			return false
-		}
-	}
-	return len(t.Inventory.Namesakes.Homes) > 0 && !key.Disabled && !t.adminLeft
+	return len(t.Inventory.Namesakes.Homes) > 0 && !key.Disabled && !t.adminLeft && !t.isMembersKey(key)
 }
 
 func (t *Layer) namesakesKeyWarning(s plan.Stray) string {

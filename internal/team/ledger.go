@@ -112,11 +112,14 @@ func (t *Layer) Record(ctx context.Context, p plan.Plan, scope Scope) error {
 	if err := cmp.Or(t.refuseUnchecked(p), t.User.CheckLock(ctx)); err != nil {
 		return err
 	}
-	t.remember(ctx, t.ledger, applying{scope: scope, changes: !p.Empty()})
+	t.remember(ctx, t.ledger, applying{scope: scope, changes: !p.Empty(), terms: termsOf(t.Estate, t.issued)})
 	return ctx.Err()
 }
 
 func (t *Layer) remember(ctx context.Context, keys vault.Ledger, run applying) {
+	t.remembering <- struct{}{}
+	defer func() { <-t.remembering }()
+
 	if err := t.Memory.keep(ctx, keys, run); err != nil && ctx.Err() == nil {
 		t.Memory.Notice("the estate will not remember this run's keys and file: " + err.Error())
 	}

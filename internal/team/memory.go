@@ -45,6 +45,9 @@ type record struct {
 	Retention *Retention `json:"retention,omitempty"` // older releases drop it
 	Home      string     `json:"home,omitempty"`      // the zone of scaleway.zones; likewise
 	Facts     []string   `json:"facts,omitempty"`     // names of the file's backup facts, which a plan has shown; likewise
+
+	Terms      terms    `json:"terms,omitempty"`      // of people's credentials; likewise
+	ListedKeys []string `json:"listedKeys,omitempty"` // see listedKeys; likewise
 }
 
 const (
@@ -211,6 +214,7 @@ const (
 type applying struct {
 	scope   Scope
 	changes bool // its plan is not empty
+	terms   terms
 }
 
 // withFile returns the record after a run has applied a file.
@@ -230,6 +234,7 @@ func (r record) withFile(e *estate.Estate, run applying) record {
 	}
 	r.Retention = &retention
 	r.Counts = countsOf(e)
+	r.ListedKeys = listedKeys(e, r.ListedKeys)
 	if run.scope == LowerRetention { // a person has seen the plan
 		r.Facts = factNames(e)
 	}
@@ -256,6 +261,7 @@ func (m *Memory) keep(ctx context.Context, keys vault.Ledger, run applying) erro
 	want := have.withFile(m.Estate, run)
 	want.Format = recordFormat
 	want.Keys = have.Keys.Merge(keys...)
+	want.Terms = have.Terms.merge(run.terms)
 	if reflect.DeepEqual(want, have.record) {
 		return nil
 	}

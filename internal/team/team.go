@@ -54,6 +54,9 @@ type Layer struct {
 	knowToken      []string
 	adminLeft      bool
 	ledger         vault.Ledger // as it is after the plan
+
+	// remembering lets one step at a time write the memory. A mutex would stop the fake clock of tests.
+	remembering chan struct{}
 }
 
 // Observe adds the steps of people to the graph, and what exists of them to live. Unlike the other layers it changes
@@ -62,6 +65,7 @@ func (t *Layer) Observe(g *blueprint.Graph, live *plan.Live) error {
 	t.graph = g
 	t.live = live
 	t.now = time.Now()
+	t.remembering = make(chan struct{}, 1)
 	t.seen = map[string]plan.Observed{}
 	t.afterwards = map[string][]string{}
 	there, err := t.User.Vault().Exists()
@@ -106,7 +110,7 @@ func (t *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (pla
 		done.Status = "removed"
 		return done, t.User.Vault().People().Remove(a.Step.Name)
 	}
-	return done, t.issue(a.Step.Name, known)
+	return done, t.issue(ctx, a.Step.Name, known)
 }
 
 // Afterwards is what the user has to know and to do after a plan. The team may be nil.

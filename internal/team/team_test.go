@@ -61,6 +61,9 @@ type place struct {
 	unattended bool
 	blind      bool // the API key may not read SSH keys
 	home       bool // the file has no people, and the user's SSH key as a path in the home directory
+
+	edit   func(*estate.Estate) // optional
+	memory *team.Memory         // of the last run; nil if the bucket cannot be read
 }
 
 const file = `apiVersion: bastide/v1
@@ -108,6 +111,13 @@ func (p *place) look(people ...string) (observed, []plan.Action) {
 		e.Secrets.Recipients = e.Recipients()
 		e.Admin.SSHKeys = []string{"~/.ssh/id_ed25519.pub"}
 		e.People = nil
+	}
+	if p.edit != nil {
+		p.edit(s.Estate)
+	}
+	if p.memory != nil {
+		check(s.Memory.Follow(p.memory))
+		p.memory = s.Memory
 	}
 	v := &session.Survey{Estate: s.Estate, Request: session.Request{Renew: !p.unattended}, Inventory: &scaleway.Inventory{KeysUnreadable: p.blind},
 		Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},

@@ -79,6 +79,12 @@ type pair struct {
 // Issue signs the credentials of a person who is no admin. They carry no right in Kubernetes: bindings of
 // the person's own group give those.
 func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credentials, error) {
+	return b.IssueFor(p, access, now, Term{Expires: now.Add(CredentialsLifetime)})
+}
+
+// IssueFor is Issue for a given term.
+func (b *Bundle) IssueFor(p estate.Person, access Access, now time.Time, term Term) (*Credentials, error) {
+	lifetime := term.Expires.Sub(now)
 	kubernetesKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -88,31 +94,32 @@ func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credenti
 	c.talos.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS))
 	c.kubernetes.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))
 	if p.ReadsTalos() {
-		c.talos.Certificate, c.talos.Key, err = b.talosReader(p.Name, now)
+		c.talos.Certificate, c.talos.Key, err = b.talosReader(p.Name, now, lifetime)
 		if err != nil {
 			return nil, err
 		}
 	}
 	if c.kubernetes.Certificate, c.kubernetes.Key, err = encodePair(b.client(b.machine.Certs.K8s, b.rotation.K8s,
 		pkix.Name{CommonName: p.Name, Organization: []string{p.Group()}}, kubernetesKey, now,
-		CredentialsLifetime)); err != nil {
+		lifetime)); err != nil {
 		return nil, err
 	}
 	err = c.check()
 	c.issued.Authorities = b.Issuer()
 	c.issued.Expires = c.Expires
+	c.issued.EarlierExpires = term.EarlierExpires
 	return c, err
 }
 
 // talosReader signs a certificate with the role os:reader. Never sign one without a role: on Talos 1.13, apid then
 // passes on the role that the caller names in its metadata, so it would be an admin's.
-func (b *Bundle) talosReader(name string, now time.Time) (certificate, key string, err error) {
+func (b *Bundle) talosReader(name string, now time.Time, lifetime time.Duration) (certificate, key string, err error) {
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return "", "", err
 	}
 	subject := pkix.Name{CommonName: name, Organization: []string{string(role.Reader)}}
-	return encodePair(b.client(b.machine.Certs.OS, b.rotation.OS, subject, private, now, CredentialsLifetime))
+	return encodePair(b.client(b.machine.Certs.OS, b.rotation.OS, subject, private, now, lifetime))
 }
 
 // pairs are those that have a certificate.

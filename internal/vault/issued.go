@@ -16,7 +16,7 @@ import (
 )
 
 // Issued says for what a person's credentials were issued. An admin cannot decrypt them, so it is in the clear.
-// All but the role and the date are digests.
+// All but the role and the dates are digests.
 type Issued struct {
 	Role        string    `json:"role"` // or the groups
 	Talos       bool      `json:"talos"`
@@ -27,9 +27,20 @@ type Issued struct {
 	Authorities string    `json:"authorities"`
 	Expires     time.Time `json:"expires"`
 
+	EarlierExpires time.Time `json:"earlierExpires,omitzero"` // see Term
+
 	// KnownToken is the TokenDigest of the time when the person lost their certificate for Talos.
 	KnownToken string `json:"knownToken,omitempty"`
 }
+
+// Term says when the kubeconfigs stop working that a person has exported.
+type Term struct {
+	Expires        time.Time `json:"expires"`
+	EarlierExpires time.Time `json:"earlierExpires,omitzero"` // of those from before the last renewal
+}
+
+// Issued describes credentials that this run has issued.
+func (c *Credentials) Issued() Issued { return c.issued }
 
 // TokenDigest stands for the token with which nodes join. It is made of the token's ID, which is no secret.
 func (b *Bundle) TokenDigest() string { return ShortDigest(b.TokenID()) }

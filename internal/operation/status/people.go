@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -20,17 +21,20 @@ func issueAgain(name string) advice.Advice {
 	return advice.Sayf("an admin runs `%s`, and commits %s", advice.Up(), shell.Word(vault.PeopleFolder+"/"+name+".age"))
 }
 
-// peopleExpiries are the ends of people's credentials.
-func peopleExpiries(t *team.Layer) (out []Expiry) {
-	if t == nil {
-		return nil
+// peopleExpiries lists the ends of people's credentials. The maintenance pod has no team, and asks the memory instead.
+func peopleExpiries(t *team.Layer, memory *team.Memory) (out []Expiry, unread error) {
+	var all map[string]time.Time
+	if t != nil {
+		all = t.Expiries()
+	} else {
+		all, unread = memory.Expiries()
 	}
-	all := t.Expiries()
+
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		out = append(out,
-			Expiry{What: "the certificate of " + name, At: all[name], Early: team.RenewBefore, Renew: issueAgain(name)})
+		renew := advice.Sayf("%s; then replace the kubeconfigs of %s", issueAgain(name), name)
+		out = append(out, Expiry{What: "the certificate of " + name, At: all[name], Early: team.RenewBefore, Renew: renew})
 	}
-	return out
+	return out, unread
 }
 
 // credentials takes out the steps that issue credentials. The estate is healthy without them, and this copy of the
@@ -43,6 +47,7 @@ func (j *judge) credentials() {
 		j.out.Pending = append(j.out.Pending, a.Step.Name+" has no current credentials; "+issueAgain(a.Step.Name).Text)
 		return true
 	})
+	j.out.Pending = append(j.out.Pending, j.Survey.Team.Reminders()...)
 }
 
 // RotationDue is a problem from when a person loses access to secrets until these are replaced. Only an admin's

@@ -25,7 +25,7 @@ type Probe struct {
 // Probes lists the readings. Those of the bucket and of Scaleway's products have problems of their own instead.
 var Probes = []*Probe{
 	versionProbe, hostsProbe, applicationsProbe, roundsProbe, lossProbe, deletedProbe, usageProbe, keysProbe,
-	ExpiryProbe,
+	ExpiryProbe, peopleProbe,
 	{
 		Name: "the load balancers and volumes that the cluster uses",
 		Hides: []problem.Cause{problem.LoadBalancerDeleted, problem.VolumeDeleted, problem.SnapshotDeleted,
@@ -135,6 +135,7 @@ var (
 
 	// ExpiryProbe asks IAM when API keys expire.
 	ExpiryProbe = &Probe{Name: "the expiry of API keys", Hides: []problem.Cause{problem.Expired, problem.ExpiresSoon}}
+	peopleProbe = &Probe{Name: "the expiry of people's credentials", Hides: ExpiryProbe.Hides}
 )
 
 // withAPI runs one reading on a connection of its own.

@@ -23,7 +23,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -142,13 +141,14 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		st.Off = v.Cluster.Off(v.Live)
 	}
 	var wg sync.WaitGroup
-	var keyUnread error
+	var keyUnread, peopleUnread error
 	if v.Inventory.HasServers() {
 		wg.Go(func() { st.keyTrials = tryKeys(ctx, s.Session, v.Cloud) })
 		wg.Go(func() {
 			st.Expiries, keyUnread = expiries(ctx, s, v)
-			st.Expiries = append(st.Expiries, peopleExpiries(v.Team)...)
-			slices.SortStableFunc(st.Expiries, func(a, b Expiry) int { return a.At.Compare(b.At) })
+			var people []Expiry
+			people, peopleUnread = peopleExpiries(v.Team, s.Memory)
+			st.AddExpiries(people...)
 			if at := v.Inventory.Expires; !at.IsZero() {
 				st.Expiries = append([]Expiry{estateExpiry(at)}, st.Expiries...)
 			}
@@ -183,6 +183,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	st.noteNeededLeftovers(ctx, s.Session)
 	st.noteUntriedKeys()
 	st.Fail(ExpiryProbe, keyUnread)
+	st.Fail(peopleProbe, peopleUnread)
 	st.AddExpiries(edgeExpiries(st.Edge.Certificates)...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
