@@ -180,30 +180,59 @@ use it inside the private network, or run ` + program + ` with bastide door.`,
 			if err != nil {
 				return err
 			}
-			if out == "" {
-				return a.ui.Reveal(name, s.Estate.Name, string(text))
-			}
-			a.ignoreSecrets(s.Estate.Dir, out)
-			merged, err := configfile.Write(out, text, merge)
-			if err != nil {
-				return err
+			if out != "" {
+				return a.writeCredentials(s.Estate, name, out, text, merge)
 			}
 
-			result := name + " of " + s.Estate.Name + " written to " + out
-			if merged.Others > 0 {
-				result += ", which keeps " + ui.Plural(merged.Others, "other context", "other contexts") +
-					"; the current one is " + merged.Context
+			if login, found := access.LoginOf(text); found {
+				a.ui.Notice(name + " of " + s.Estate.Name + ": " + login.String())
 			}
-			a.ui.Result("written", result, map[string]string{"file": out})
-			if !s.Estate.Public() && s.Estate.Kubernetes.PublicAPI == nil {
-				a.Notice(advice.Sayf("it works only inside the private network; from elsewhere, use `%s`",
-					advice.Bastide("door", advice.Env, "--stay")).Text)
-			}
-			return nil
+			return a.ui.Reveal(name, s.Estate.Name, string(text))
 		}),
 	})
 	cmd.Flags().DurationVar(&life, "valid", access.CredentialLife, "how long the credential is valid")
 	cmd.Flags().StringVar(&out, "out", "",
 		"write to this file, readable only by you; other contexts in an existing file are kept")
 	return cmd
+}
+
+// writeCredentials merges a kubeconfig or talosconfig into the file out, and says where it is and whose it is.
+func (a *app) writeCredentials(e *estate.Estate, kind, out string, text []byte, merge configfile.Merge) error {
+	path, err := configfile.Absolute(out)
+	if err != nil {
+		return err
+	}
+
+	a.ignoreSecrets(e.Dir, path)
+	merged, err := configfile.Write(path, text, merge)
+	if err != nil {
+		return err
+	}
+
+	result := kind + " of " + e.Name + " written to " + path
+	if merged.Others > 0 {
+		result += ", which keeps " + ui.Plural(merged.Others, "other context", "other contexts") +
+			"; the current one is " + merged.Context
+	}
+	written := writtenCredentials{File: out, Path: path}
+	if login, found := access.LoginOf(text); found {
+		result += "\n" + login.String()
+		written.User = login.User
+		written.Expires = login.Expires
+	}
+	a.ui.Result("written", result, written)
+
+	if !e.Public() && e.Kubernetes.PublicAPI == nil {
+		a.Notice(advice.Sayf("it works only inside the private network; from elsewhere, use `%s`",
+			advice.Bastide("door", advice.Env, "--stay")).Text)
+	}
+	return nil
+}
+
+// writtenCredentials is the JSON result of kubeconfig and talosconfig with --out.
+type writtenCredentials struct {
+	File    string    `json:"file"` // the value of --out
+	Path    string    `json:"path"` // absolute
+	User    string    `json:"user,omitempty"`
+	Expires time.Time `json:"expires,omitzero"`
 }

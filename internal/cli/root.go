@@ -169,6 +169,9 @@ func (a *app) root() *cobra.Command {
 			if err := cmd.ValidateFlagGroups(); err != nil {
 				return outcome.Refuse(err.Error(), "these options exclude each other", "see "+cmd.CommandPath()+" --help")
 			}
+			if err := expandHome(cmd); err != nil {
+				return err
+			}
 			if err := a.beginReport(cmd, args); err != nil {
 				return err
 			}

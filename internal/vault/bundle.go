@@ -36,6 +36,7 @@ type Bundle struct {
 	rotation   rotation
 	identities []age.Identity // that decrypted it
 	person     string         // their owner's name in people
+	fellBack   bool
 }
 
 // BundleOptions are empty, except in tests: an RSA key takes a second, so most ask for another kind.

@@ -30,22 +30,9 @@ func earliest(pairs ...*talosx509.PEMEncodedCertificateAndKey) (at time.Time) {
 // Expiry returns when the first client certificate of this cluster in a kubeconfig or talosconfig
 // expires. It is zero if the file has none.
 func (b *Bundle) Expiry(file []byte) time.Time {
-	var content any
-	if yaml.Unmarshal(file, &content) != nil {
-		return time.Time{}
-	}
 	authorities := b.authorities()
 	var first time.Time
-	for _, text := range certificates(content) {
-		raw, _ := base64.StdEncoding.DecodeString(text)
-		block, _ := pem.Decode(raw)
-		if block == nil {
-			continue
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil || cert.IsCA {
-			continue
-		}
+	for _, cert := range ClientCertificates(file) {
 		for _, ca := range authorities {
 			if cert.CheckSignatureFrom(ca) == nil && (first.IsZero() || cert.NotAfter.Before(first)) {
 				first = cert.NotAfter
@@ -53,6 +40,27 @@ func (b *Bundle) Expiry(file []byte) time.Time {
 		}
 	}
 	return first
+}
+
+// ClientCertificates returns the readable client certificates of a kubeconfig or talosconfig.
+func ClientCertificates(file []byte) (out []*x509.Certificate) {
+	var content any
+	if yaml.Unmarshal(file, &content) != nil {
+		return nil
+	}
+
+	for _, text := range certificates(content) {
+		raw, _ := base64.StdEncoding.DecodeString(text)
+		block, _ := pem.Decode(raw)
+		if block == nil {
+			continue
+		}
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err == nil && !cert.IsCA {
+			out = append(out, cert)
+		}
+	}
+	return out
 }
 
 func (b *Bundle) authorities() []*x509.Certificate {

@@ -113,6 +113,11 @@ func (f File) Sealed() ([]byte, error) {
 
 // Load decrypts the bundle. It uses the identity next to it if the user names none, or one that does not fit.
 func (f File) Load(keys Keys, now time.Time) (*Bundle, error) {
+	return f.loadWithFallback(keys, now, func() bool { return true })
+}
+
+// loadWithFallback is Load. If the named identity does not fit, it asks mayFallBack before it tries the other one.
+func (f File) loadWithFallback(keys Keys, now time.Time, mayFallBack func() bool) (*Bundle, error) {
 	beside := filepath.Join(filepath.Dir(f.Path), IdentityName)
 	if _, err := os.Stat(beside); err != nil {
 		return f.load(keys, now)
@@ -120,7 +125,7 @@ func (f File) Load(keys Keys, now time.Time) (*Bundle, error) {
 	var named error
 	if keys.IdentityFile != "" {
 		var b *Bundle
-		if b, named = f.load(keys, now); !errors.Is(named, errNoMatch) {
+		if b, named = f.load(keys, now); !errors.Is(named, errNoMatch) || !mayFallBack() {
 			return b, named
 		}
 	}
@@ -129,8 +134,14 @@ func (f File) Load(keys Keys, now time.Time) (*Bundle, error) {
 	if errors.Is(err, errNoMatch) && errors.As(named, new(passedError)) { // it says more
 		return nil, named
 	}
+	if err == nil {
+		b.fellBack = named != nil
+	}
 	return b, err
 }
+
+// FellBack reports whether the identity next to the bundle opened it, although the user named another one.
+func (b *Bundle) FellBack() bool { return b.fellBack }
 
 func (f File) load(keys Keys, now time.Time) (*Bundle, error) {
 	sealed, err := f.Sealed()

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -218,4 +219,35 @@ func TestTurnover(t *testing.T) {
 	}
 	want(file, nil, nil, false)
 	want(File{Path: file.Path, Recipients: []string{own, ada.AgeKey}}, nil, nil, true)
+}
+
+func TestANamedPersonNeverGetsTheAdminsKeyOfTheFolder(t *testing.T) {
+	file, adminKeys := person(t)
+	stored(t, file)
+	if err := os.Rename(adminKeys.IdentityFile, filepath.Join(filepath.Dir(file.Path), IdentityName)); err != nil {
+		t.Fatal(err)
+	}
+	ci, ciKeys := member(t, "ci", estate.PersonReader)
+	open := func(keys Keys) (*Bundle, *Credentials, error) {
+		user := User{File: file, Keys: keys, People: []estate.Person{ci}}
+		return user.Open(now)
+	}
+
+	bundle, _, err := open(Keys{})
+	if err != nil || bundle.FellBack() {
+		t.Fatalf("without a named key: %v", err)
+	}
+	if _, _, err := open(ciKeys); err == nil || !strings.Contains(err.Error(), "found no credentials") {
+		t.Errorf("before ci has a file: %v", err)
+	}
+
+	issueTo(t, file, bundle, ci)
+	if b, c, err := open(ciKeys); b != nil || c == nil || c.Name != "ci" {
+		t.Errorf("ci gets %v: %v", c, err)
+	}
+
+	_, ofAnotherEstate := person(t)
+	if b, _, err := open(ofAnotherEstate); err != nil || !b.FellBack() {
+		t.Errorf("with the key of another estate: %v", err)
+	}
 }

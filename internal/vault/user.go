@@ -42,7 +42,8 @@ func roleText(role string) string {
 	return "the role " + role
 }
 
-// Open returns the bundle or the credentials, never both.
+// Open returns the bundle or the credentials, never both. If the user names the age key of a person who is no admin,
+// an admin's age key in the folder is not used.
 func (u *User) Open(now time.Time) (*Bundle, *Credentials, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -51,14 +52,23 @@ func (u *User) Open(now time.Time) (*Bundle, *Credentials, error) {
 	}
 	keys := u.Keys
 	keys.read = &u.read
-	b, unopened := u.File.Load(keys, now)
+	members := slices.DeleteFunc(slices.Clone(u.People), estate.Person.Admin)
+
+	var unusable error // why the named person's credentials do not open
+	b, unopened := u.File.loadWithFallback(keys, now, func() bool {
+		u.credentials, unusable = u.File.People().open(members, u.read)
+		return u.credentials == nil && unusable == nil
+	})
+	if u.credentials != nil || unusable != nil {
+		return nil, u.credentials, unusable
+	}
 	if unopened == nil {
 		b.person = u.adminOf(b.identities)
 		u.addOtherKeys(b)
 		u.bundle = b
 		return b, nil, nil
 	}
-	members := slices.DeleteFunc(slices.Clone(u.People), estate.Person.Admin)
+
 	if len(members) == 0 {
 		return nil, nil, unopened
 	}

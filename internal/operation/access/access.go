@@ -34,6 +34,7 @@ func Kubeconfig(ctx context.Context, s *session.Session, life time.Duration) ([]
 		return nil, err
 	}
 	t.tellExpiry(life)
+	t.warnOfFallback()
 	return t.client.Kubeconfig(s.Estate.Name, t.apiServer(ctx), time.Now(), life)
 }
 
@@ -48,6 +49,7 @@ func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([
 		return nil, err
 	}
 	t.tellExpiry(life)
+	t.warnOfFallback()
 	switch {
 	case t.onDemand() && t.member != nil:
 		s.Notice(closedToMembers)

@@ -8,7 +8,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/outcome"
 )
@@ -23,6 +27,17 @@ type Merged struct {
 // Merge adds the only context of own to an existing file. It fails if that is of another kind.
 type Merge func(existing, own []byte) (Merged, error)
 
+// Absolute returns the absolute path of a file. It refuses a list of files, such as KUBECONFIG can contain.
+func Absolute(path string) (string, error) {
+	const separator = string(filepath.ListSeparator)
+	_, err := os.Stat(path)
+	isList := strings.Contains(path, separator+"/") || strings.Contains(path, separator+"~/")
+	if isList && err != nil {
+		return "", outcome.Refuse("nothing was written", path+" is a list of files", "name one of them with --out")
+	}
+	return filepath.Abs(path)
+}
+
 // Write creates a file that only its owner may read, or merges into one. It follows a symbolic link.
 func Write(path string, own []byte, merge Merge) (Merged, error) {
 	const another = "name another file with --out"
@@ -33,6 +48,12 @@ func Write(path string, own []byte, merge Merge) (Merged, error) {
 	merged := Merged{Text: own}
 	existing, err := readRegular(path)
 	if len(bytes.TrimSpace(existing)) > 0 && err == nil {
+		if isConcatenated(existing) {
+			return Merged{}, outcome.Refuse(path+" was not changed",
+				"it contains several configurations one after another, and a merge would keep only one",
+				another+", or move each configuration into a file of its own")
+		}
+
 		merged, err = merge(existing, own)
 		if err != nil {
 			return merged, outcome.Refuse(path+" was not changed", err.Error(), another+", or repair this one if it is damaged")
@@ -46,6 +67,29 @@ func Write(path string, own []byte, merge Merge) (Merged, error) {
 		return merged, outcome.Fail(path+" was not written", err.Error(), another)
 	}
 	return merged, nil
+}
+
+// isConcatenated reports whether YAML repeats a top-level key, in one document or in several.
+func isConcatenated(text []byte) bool {
+	seen := map[string]bool{}
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	for {
+		var document yaml.Node
+		if decoder.Decode(&document) != nil { // the end, or an error that the merge reports
+			return false
+		}
+		if len(document.Content) == 0 || document.Content[0].Kind != yaml.MappingNode {
+			continue
+		}
+
+		for entry := range slices.Chunk(document.Content[0].Content, 2) {
+			key := entry[0].Value
+			if seen[key] {
+				return true
+			}
+			seen[key] = true
+		}
+	}
 }
 
 // readRegular returns nothing for a missing file.

@@ -123,3 +123,30 @@ func TestReplaceFile(t *testing.T) {
 		t.Errorf("%v is left, %v", left, err)
 	}
 }
+
+func TestConcatenatedFilesAreNotMerged(t *testing.T) {
+	for _, format := range formats {
+		first := fmt.Sprintf(format.text, "first", "here", authority("a"), "OLDK")
+		second := fmt.Sprintf(format.text, "second", "there", authority("b"), "OLDK")
+		for text, refused := range map[string]bool{first + "\n" + second: true, first + "\n---\n" + second: true, "---\n" + first + "\n---\n": false} {
+			path := filepath.Join(t.TempDir(), "config")
+			must(t, os.WriteFile(path, []byte(text), 0o600))
+
+			_, refusal := Write(path, []byte(second), format.merge)
+			after, err := os.ReadFile(path)
+			must(t, err)
+			if (refusal != nil) != refused || (string(after) == text) != refused {
+				t.Errorf("%q became %q: %v", text, after, refusal)
+			}
+		}
+	}
+}
+
+func TestAListIsNotAPath(t *testing.T) {
+	for given, refused := range map[string]bool{"/a/config:/b/config": true, "config:~/config": true, "config-12:30": false} {
+		path, err := Absolute(given)
+		if (err != nil) != refused || filepath.IsAbs(path) == refused {
+			t.Errorf("%s became %q: %v", given, path, err)
+		}
+	}
+}
