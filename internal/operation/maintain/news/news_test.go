@@ -163,7 +163,7 @@ func TestAVulnerableVersionIsNewsUntilItIsAcknowledged(t *testing.T) {
 	e.GitOps = &estate.GitOps{Version: "10.8.0"}
 
 	news := Of(e, Releases{})
-	if len(news) != 1 || news[0].Cause != problem.VersionVulnerable || !strings.Contains(news[0].Text(), "under gitops") {
+	if len(news) != 1 || news[0].Cause != problem.VersionVulnerable || !strings.Contains(news[0].Advice.Text, "under gitops") {
 		t.Errorf("the news are %v", news)
 	}
 
