@@ -18,7 +18,8 @@ var otherFields = []excuse{
 
 	{names: "admin.* api.* dns.* edge.* kubernetes.publicApi.* network.allowMail network.edgeAddress network.gateway.type",
 		why: "they change only addresses, firewalls and proxies without claims"},
-	{names: "people.* store.exclude addons.storage.key addons.secretsKey.* backup.etcd.key maintenance.pod.key maintenance.pod.replicaKey.*",
+	{names: "people.* store.policy store.exclude addons.storage.key " +
+		"addons.secretsKey.* backup.etcd.key maintenance.pod.key maintenance.pod.replicaKey.*",
 		why: "they say who has access; the key of backups is in the secrets bundle, which the edit recipient encrypts again"},
 	{names: "frozen healthChecks.* pools.canary pools.maxUnavailable maintenance.window.*", why: "they only delay or stop a change"},
 	{names: "maintenance.alerts.* maintenance.defragment maintenance.inCluster maintenance.pod.image",

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/minio/minio-go/v7"
@@ -43,14 +42,10 @@ func (s *stage) writesOf(who bearer) []string {
 // With the whole bucket, the key in the cluster could replace the lock, a journal or the image, and publish any object.
 func TestBucketPolicyLimitsTheBackupKeyToSnapshots(t *testing.T) {
 	s := newStage(t)
-	var rules string // up fails after it has changed the bucket
-	for _, product := range []string{"vpc", "vpc-gw", "lb", "block", "instance", "ipam", "registry", "secret-manager"} {
-		rules += strings.Replace(stop, "/*/v*/", "/"+product+"/", 1)
-	}
-	s.faults(rules)
+	s.failAfterBucket()
 	backup := s.application("backup", "ObjectStorageObjectsWrite")
 	s.application("storage", "BlockStorageFullAccess")
-	s.edit("store: {", "store: {exclude: [storage], ") // as the manual advises for an estate without an application's buckets
+	s.edit("store: {", "store: {exclude: [storage], ")
 	limited, everything := []string{"snapshot", "snapshot in parts"}, []string{"snapshot", "snapshot in parts", "ACL", "elsewhere"}
 
 	s.want(outcome.Failed, "backup (only to write snapshots)", "up", s.Env, "--yes")

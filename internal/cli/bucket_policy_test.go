@@ -88,13 +88,18 @@ func (s *stage) planID(who bearer) string {
 	return regexp.MustCompile(`<!-- bastide plan (\w+) -->`).FindStringSubmatch(text)[1]
 }
 
-func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
-	s := newStage(t)
-	var rules string // up fails after it has changed the bucket, and IAM stays open to the test
+// failAfterBucket makes up fail after it has changed the bucket. IAM stays open to the test.
+func (s *stage) failAfterBucket() {
+	var rules string
 	for _, product := range []string{"vpc", "vpc-gw", "lb", "block", "instance", "ipam", "registry", "secret-manager"} {
 		rules += strings.Replace(stop, "/*/v*/", "/"+product+"/", 1)
 	}
 	s.faults(rules)
+}
+
+func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
+	s := newStage(t)
+	s.failAfterBucket()
 	up := func(code outcome.Code, says string) string { return s.want(code, says, "up", s.Env, "--yes") }
 	own := append(iam.Needed(s.estate)[0].Sets(), "OrganizationReadOnly", "ProjectReadOnly", "DomainsDNSReadOnly")
 	app := s.application("shop", "ObjectStorageObjectsRead", "ObjectStorageObjectsWrite", "ObjectStorageObjectsDelete")
@@ -122,7 +127,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	up(outcome.Refused, "deploy, whose API key this run uses")
 	s.edit("shop, deploy", "shop")
 	s.want(outcome.Refused, "this is not the approved plan", "up", s.Env, "--approved", withoutPolicy)
-	upAsApproved("keeps out shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
+	upAsApproved("keeps out small-objects, shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
 	for who, want := range map[bearer]string{app: "", stranger: "", backup: "w", ci: "r", deploy: "wrd", colleague: "wrd", "": "wrd"} {
 		if have := s.may(who); have != want {
 			t.Errorf("a later key of %s may %q, want %q", who, have, want)
@@ -145,7 +150,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	up(outcome.Unknown, "let the organization's owner delete the policy")
 	s.setPolicy("")
 	s.as(newer)
-	up(outcome.Failed, "keeps out shop")
+	up(outcome.Failed, "keeps out small-objects, shop")
 	if s.may(newer) != "wrd" || s.may(app) != "" {
 		t.Errorf("the policy is %s", s.policy())
 	}
@@ -170,4 +175,25 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	s.setPolicy(ours)
 	s.as(deploy)
 	s.want(outcome.Done, "has no resources at Scaleway", "destroy", s.Env, "--delete-data", "store,buckets", "--confirm", s.estate.Name)
+}
+
+func TestBucketPolicyNeedsNoName(t *testing.T) {
+	s := newStage(t)
+	s.failAfterBucket()
+	s.edit("store: {", "store: {policy: true, ")
+	s.want(outcome.Failed, "keeps out "+s.estate.ObjectsApplication(), "up", s.Env, "--yes")
+
+	app := s.application(s.estate.ObjectsApplication(), "ObjectStorageFullAccess")
+	other := s.application("other", "ObjectStorageFullAccess")
+	s.want(outcome.Failed, "lets in owner@example.org, other", "up", s.Env, "--yes")
+	if s.may(app) != "" || s.may(other) != "wrd" {
+		t.Errorf("the policy is %s", s.policy())
+	}
+
+	s.as("")
+	s.edit("policy: true", "policy: false")
+	s.want(outcome.Failed, "up removes its policy", "up", s.Env, "--yes")
+	if s.may(app) != "wrd" {
+		t.Errorf("false leaves the policy %s", s.policy())
+	}
 }

@@ -50,7 +50,7 @@ project and your IP address, which are enough for rehearsals. If this machine is
 init looks up the newest patch releases of Talos and Kubernetes.
 
 With --extends, init writes a second environment without asking questions. That
-environment gets its own keys, secrets bundle and names, and inherits everything else
+environment gets its own keys, secrets bundle, names and versions, and inherits the rest
 from the base. init lists the inherited settings that you should review. --name,
 --project, --admin and --ssh-key override the base.`,
 		Example: `  bastide init envs/staging

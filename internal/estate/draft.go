@@ -45,6 +45,24 @@ func (d *Draft) SetList(path string, values []string) {
 	}
 }
 
+// OwnVersions copies the versions of Talos, Kubernetes and the built-in add-ons into the file, so that an upgrade of
+// the base does not change the new estate. The rest of the draft has to be complete.
+func (d *Draft) OwnVersions() error {
+	_, e, err := d.Finish()
+	if err != nil {
+		return err
+	}
+
+	d.Set("talos.version", e.Talos.Version)
+	d.Set("kubernetes.version", e.Kubernetes.Version)
+	for _, p := range Programs {
+		if version, runs := p.version(e); runs {
+			d.Set(p.Field, version)
+		}
+	}
+	return nil
+}
+
 // Finish returns the text of the file, and the estate that it describes together with its base.
 func (d *Draft) Finish() ([]byte, *Estate, error) {
 	text, err := Whole{Root: d.own}.YAML(false)

@@ -32,6 +32,7 @@ func (d *Draft) OwnNames() {
 	d.renameField("services.registry.name", d.ownName)
 	d.renameItems("services.buckets", d.ownName)
 	d.renameSecrets()
+	d.ownExclusions()
 	d.renameField("dns.api", d.ownRecord)
 	d.renameField("dns.edge", d.ownRecord)
 	d.renameItems("edge.hosts", d.ownHost)
@@ -62,11 +63,38 @@ func (d *Draft) renameItems(path string, rename func(string) string) {
 	}
 }
 
+// sharesProject reports whether the new estate is in the project of its base.
+func (d *Draft) sharesProject() bool {
+	own := valueAtPath(d.own, "scaleway.project")
+	return own == nil || strings.EqualFold(own.Value, d.Base.Scaleway.Project)
+}
+
+// ownExclusions adapts store.exclude if the base has a bucket policy. In a shared project, the base's application key
+// reaches the new bucket too. In another project, the base's keys have no access, and their names might not resolve.
+func (d *Draft) ownExclusions() {
+	if !d.Base.Store.HasPolicy() || d.Base.Name == "" {
+		return
+	}
+
+	own, theirs := d.name+"-objects", d.Base.ObjectsApplication()
+	others := slices.DeleteFunc(slices.Clone(d.Base.Store.Exclude), func(name string) bool {
+		return name == own || name == theirs || name == d.Base.Name+"-storage"
+	})
+	theirsExists := len(d.Base.Services.Buckets) > 0 || slices.Contains(d.Base.Store.Exclude, theirs)
+	if d.sharesProject() && theirsExists {
+		others = append(others, theirs)
+	}
+
+	if len(others)+len(d.Base.Store.Exclude) > 0 {
+		d.SetList("store.exclude", append([]string{own}, others...))
+	}
+}
+
 // renameSecrets renames the base's secrets in Secret Manager, unless the project keeps them apart. References to
 // them, and to the passwords of the database, lead to those of the new estate.
 func (d *Draft) renameSecrets() {
 	renamed := map[string]string{}
-	if own := valueAtPath(d.own, "scaleway.project"); own == nil || strings.EqualFold(own.Value, d.Base.Scaleway.Project) {
+	if d.sharesProject() {
 		d.renameItems("services.secrets", func(name string) string {
 			name = strings.TrimPrefix(name, "/")
 			renamed[name] = d.ownName(name)

@@ -105,7 +105,7 @@ func (n Need) standsOn(path string, inText bool) bool {
 	case InCluster:
 		return inText || podReads(path)
 	case Place:
-		if strings.HasPrefix(path, "store.exclude") { // only up needs it
+		if strings.HasPrefix(path, "store.exclude") || path == "store.policy" { // only up needs them
 			return false
 		}
 		return top == "" || slices.Contains([]string{"apiVersion", "kind", "name", "scaleway", "store"}, top) || path == "dns.zone"

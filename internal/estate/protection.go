@@ -8,6 +8,25 @@ import (
 // IsProtected reports whether the file says protected: true.
 func (e *Estate) IsProtected() bool { return e.Protected != nil && *e.Protected }
 
+// HasPolicy reports whether the file asks for a policy on the estate's bucket.
+func (s Store) HasPolicy() bool { return is(s.Policy) || len(s.Exclude) > 0 }
+
+// DecidesPolicy reports whether the file asks for that policy or for its removal. Otherwise up leaves it alone.
+func (s Store) DecidesPolicy() bool { return s.Policy != nil || s.Exclude != nil }
+
+// ObjectsApplication returns the name of the IAM application with which the user's programs reach their buckets.
+func (e *Estate) ObjectsApplication() string { return e.Name + "-objects" }
+
+// Excluded returns the IAM applications that the bucket policy keeps out. It is empty only without a policy.
+// The policy's ID is derived from it, so a file with neither buckets nor store.policy gets exactly its own list.
+func (e *Estate) Excluded() []string {
+	implied := is(e.Store.Policy) || e.Store.HasPolicy() && len(e.Services.Buckets) > 0
+	if !implied || slices.Contains(e.Store.Exclude, e.ObjectsApplication()) {
+		return e.Store.Exclude
+	}
+	return append([]string{e.ObjectsApplication()}, e.Store.Exclude...)
+}
+
 // aboutProtection separates from the other problems those that may mean that the user wanted to protect the estate:
 // a wrong value of protected, and a key that is misspelt or in the wrong section.
 func aboutProtection(all Problems) (about, others Problems) {
@@ -28,6 +47,11 @@ func aboutProtection(all Problems) (about, others Problems) {
 // estate's bucket.
 func (s *source) validateExclude(e *Estate) {
 	const path = "store.exclude"
+	if policy := e.Store.Policy; policy != nil && !*policy && len(e.Store.Exclude) > 0 {
+		s.refuse("store.policy", "is false, but store.exclude lists applications", "only the policy keeps them out",
+			"write true, or write `exclude: []` under store")
+	}
+
 	s.noRepeat(path, e.Store.Exclude)
 	for i, name := range e.Store.Exclude {
 		own, ofEstate := strings.CutPrefix(name, e.Name+"-")

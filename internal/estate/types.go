@@ -106,8 +106,12 @@ type Store struct {
 	Bucket  string   `yaml:"bucket"`  // name of the bucket; one is derived from project and name where none is given
 	Replica *Replica `yaml:"replica"` // a second, off-site store for copies of the secrets bundle and of snapshots
 
-	// Exclude are applications of IAM, by name or ID, that a bucket policy keeps out of the bucket. An empty list removes
-	// that policy.
+	// Policy gives the bucket a policy that keeps your application's API key out, and restricts the API keys for
+	// backups and for readers. False removes that policy.
+	Policy *bool `yaml:"policy"`
+
+	// Exclude are more IAM applications, by name or ID, that the policy keeps out. If policy is not set, an entry
+	// switches the policy on, and an empty list removes it.
 	Exclude []string `yaml:"exclude"`
 }
 

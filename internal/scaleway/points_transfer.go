@@ -53,7 +53,7 @@ func (f SnapshotFile) Export(ctx context.Context, id string, size func(context.C
 	if err == nil && written == 0 {
 		err = outcome.Fail("the export of the snapshot "+id+" wrote no file to the bucket "+f.Bucket,
 			"Scaleway gives no reason; a policy or encryption of the bucket can be one",
-			"run the command again; if it fails again and the file has store.exclude, set that to []")
+			"run the command again; if it fails again, "+removePolicy)
 	}
 	return written, err
 }
@@ -107,7 +107,7 @@ func (f SnapshotFile) Import(ctx context.Context, point, volume, name string, st
 	id, err := f.imported(ctx, s)
 	if id == "" && err == nil {
 		err = outcome.Fail(what, "Scaleway does not say why it could not create a disk from the file",
-			"run the command again; if it fails again and the file has store.exclude, set that to []").Because(ErrImport)
+			"run the command again; if it fails again, "+removePolicy).Because(ErrImport)
 	}
 	return id, err
 }
@@ -126,3 +126,6 @@ func (f SnapshotFile) imported(ctx context.Context, s *block.Snapshot) (string, 
 	it := Item{Kind: blueprint.KindClusterSnapshot, Name: s.Name, CloudID: s.ID, Zone: string(s.Zone)}
 	return "", c.Delete(ctx, Removal{Item: it})
 }
+
+// removePolicy is the advice for a failed transfer, because Scaleway does not say whether one passes a bucket policy.
+const removePolicy = "remove any bucket policy with `store: {policy: false, exclude: []}`"

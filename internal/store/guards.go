@@ -75,9 +75,10 @@ func (s *Store) SetPolicy(ctx context.Context, before, text string) error {
 	const why = "it shut out this API key, although it names its bearer"
 	if err := s.objects.Client.SetBucketPolicy(ctx, s.Name, before); err != nil {
 		return outcome.Fail(what, why+", and could not be undone",
-			ownerDeletes+"; then remove store.exclude, and "+bugs.Report()).Because(err)
+			ownerDeletes+"; then remove store.policy and store.exclude, and "+bugs.Report()).Because(err)
 	}
-	return outcome.Fail(what, why+", so the earlier one is back", "remove store.exclude, and "+bugs.Report())
+	return outcome.Fail(what, why+", so the earlier one is back",
+		"remove store.policy and store.exclude, and "+bugs.Report())
 }
 
 // ownerDeletes is advice that always works: no policy can take the right to delete it from the organization's owner.
@@ -88,7 +89,7 @@ const ownerDeletes = "let the organization's owner delete the policy, " +
 func (s *Store) shutOut(what string, refused error) error {
 	err := s.objects.CannotTell(what, refused)
 	if told, is := errors.AsType[*outcome.Error](err); is {
-		told.Do = told.Do.And(advice.Sayf("the policy of store.exclude lacks all who got their rights after the last up, "+
+		told.Do = told.Do.And(advice.Sayf("the bucket policy lacks all who got their rights after the last up, "+
 			"so let an admin with access run %s, or %s and run up yourself", advice.Up(), ownerDeletes))
 	}
 	return err

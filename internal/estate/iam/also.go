@@ -35,8 +35,8 @@ func alsoOfCI(e *estate.Estate) []string {
 	if e.CopiesPoints() && e.DumpsDatabases() {
 		also = append(also, "download the plain dump of a database while bastide copies it to the replica")
 	}
-	if e.CopiesPoints() && e.Backup.Volumes && len(e.Store.Exclude) == 0 {
-		also = append(also, "download a plain volume on its way to or from the replica; store.exclude prevents that")
+	if e.CopiesPoints() && e.Backup.Volumes && !e.Store.HasPolicy() {
+		also = append(also, "download a plain volume on its way to or from the replica; store.policy prevents that")
 	}
 	if e.Services.Registry != nil || e.PushesPodImage() {
 		also = append(also, "pull every private image of the project")
@@ -69,21 +69,21 @@ func alsoOfStorage() []string {
 func alsoOfBackup(e *estate.Estate) []string {
 	also := []string{"overwrite objects in every bucket of the project that has no policy; " + otherProject,
 		"there, " + publish}
-	if len(e.Store.Exclude) > 0 {
+	if e.Store.HasPolicy() {
 		return append(also,
 			"overwrite snapshots, whose old versions stay; "+
-				"the policy of store.exclude keeps it from the rest of the estate's bucket")
+				"the bucket policy keeps it from the rest of the estate's bucket")
 	}
 	return append(also,
 		"overwrite the estate's snapshots, records of points, lock, journals and image file; "+
-			"store.exclude limits it to the snapshots")
+			"store.policy limits it to the snapshots")
 }
 
 func alsoOfObjects(e *estate.Estate) []string {
 	also := []string{"read, overwrite, delete and publish the objects of every bucket in the project that has no policy"}
-	if len(e.Store.Exclude) == 0 {
+	if !e.Store.HasPolicy() {
 		also = append(also,
-			"delete the estate's etcd snapshots for good; add store.exclude: ["+e.Name+"-objects] to the file")
+			"delete the estate's etcd snapshots for good; add store.policy: true to the file")
 	}
 	return also
 }

@@ -171,9 +171,9 @@ func bastide(e *estate.Estate) Application {
 	a.Also = alsoOfBastide()
 	a.Organization = []Grant{{Set: "OrganizationReadOnly", Why: "to read quotas before a purchase"},
 		{Set: "ProjectReadOnly", Why: "to find the organization for that"}}
-	if len(e.Store.Exclude) > 0 {
+	if e.Store.HasPolicy() {
 		a.Organization = append(a.Organization,
-			Grant{Set: "IAMReadOnly", Why: "to list who else may use the estate's bucket, for store.exclude"})
+			Grant{Set: "IAMReadOnly", Why: "to list who else may use the estate's bucket, for its policy"})
 	}
 	for _, p := range products(e) {
 		a.Grants = append(a.Grants, Grant{Set: p.full, Why: p.why})
@@ -266,7 +266,7 @@ func objectsUser(e *estate.Estate) Application {
 	a := named(e, "objects")
 	a.For, a.Keep = "the application: objects in its buckets", "a secret of the application"
 	a.Also = alsoOfObjects(e)
-	const whole = "IAM cannot limit it to one bucket, so it covers the estate's bucket too; store.exclude keeps it out"
+	const whole = "IAM cannot limit it to one bucket, so it covers the estate's bucket too; store.policy keeps it out"
 	a.Grants = []Grant{{"ObjectStorageObjectsRead", "to read objects", whole},
 		{"ObjectStorageObjectsWrite", "to write them", whole}, {"ObjectStorageObjectsDelete", "to delete them", whole}}
 	return a

@@ -1,4 +1,4 @@
-// Package guard writes what guards the estate into its bucket: the tag for protected, and the policy for store.exclude.
+// Package guard writes what guards the estate into its bucket: the tag for protected, and the bucket policy.
 //
 // A file without the field changes neither, and costs no call. So an old checkout cannot end a protection.
 //
@@ -48,7 +48,7 @@ func Ask(ctx context.Context, s *session.Session) func() (Changes, error) {
 	c := Changes{session: s}
 	var err error
 	var reading sync.WaitGroup
-	if s != nil && (s.Estate.Protected != nil || s.Estate.Store.Exclude != nil) {
+	if s != nil && (s.Estate.Protected != nil || s.Estate.Store.DecidesPolicy()) {
 		reading.Go(func() { err = c.read(ctx) })
 	}
 	return func() (Changes, error) {
@@ -66,7 +66,7 @@ func (c *Changes) read(ctx context.Context) error {
 	if err == nil && c.session.Estate.Protected != nil {
 		err = c.compareTag(ctx, bucket)
 	}
-	if err == nil && c.session.Estate.Store.Exclude != nil {
+	if err == nil && c.session.Estate.Store.DecidesPolicy() {
 		err = c.comparePolicy(ctx, bucket, there)
 	}
 	return err

@@ -51,7 +51,7 @@ func (w *stringList) UnmarshalJSON(text []byte) error {
 
 const ownPolicy = "bastide-"
 
-// policyID has a digest of store.exclude, so that a key that cannot read IAM still sees whether that has changed.
+// policyID hashes the excluded names, so that a key that cannot read IAM still sees whether they have changed.
 func policyID(exclude []string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", slices.Sorted(slices.Values(exclude))))
 	return fmt.Sprintf("%s%x", ownPolicy, sum[:8])
@@ -90,7 +90,7 @@ func newPolicy(bucket string, e *estate.Estate, allowed []identity.Principal) po
 			statements = append(statements, s)
 		}
 	}
-	return policy{Version: "2023-04-17", ID: policyID(e.Store.Exclude), Statement: statements}
+	return policy{Version: "2023-04-17", ID: policyID(e.Excluded()), Statement: statements}
 }
 
 // statementFor names the statement that admits a user or an application.
@@ -164,9 +164,18 @@ func (p policy) risks(e *estate.Estate) string {
 	return lack
 }
 
-const notCompared = "store.exclude was not compared with "
+// policyField returns the field with which the file asks for the policy, or for its removal.
+func policyField(e *estate.Estate) string {
+	if e.Store.Policy != nil {
+		return "store.policy"
+	}
+	return "store.exclude"
+}
 
 func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there bool) (err error) {
+	field := policyField(c.session.Estate)
+	notCompared := field + " was not compared with "
+
 	var text string
 	if there {
 		text, err = bucket.Policy(ctx)
@@ -180,7 +189,7 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 	set := func(to string) func(context.Context) error {
 		return func(ctx context.Context) error { return bucket.SetPolicy(ctx, text, to) }
 	}
-	exclude := c.session.Estate.Store.Exclude
+	exclude := c.session.Estate.Excluded()
 	have, own := parse(text)
 	switch {
 	case len(exclude) == 0 && own:
@@ -190,8 +199,8 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 		return nil
 	case text != "" && !own:
 		return outcome.Refuse("the bucket "+bucket.Name+" has a policy that bastide did not write",
-			"a bucket has only one, so store.exclude would replace it",
-			"remove store.exclude and keep the applications out with your policy, or delete that policy")
+			"a bucket has only one, so "+field+" would replace it",
+			"remove "+field+" and keep the applications out with your policy, or delete that policy")
 	}
 	allowed, err := c.allowed(ctx)
 	switch {
@@ -204,7 +213,7 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 		c.Extras = append(c.Extras, policyChange(have, exclude))
 		return nil
 	default:
-		return outcome.Refuse("cannot write the policy for store.exclude",
+		return outcome.Refuse("cannot write the policy for "+field,
 			"it has to name all others who use the bucket, and "+err.Error(),
 			advice.Sayf("give the key's application that permission set; `%s` prints the commands",
 				advice.Bastide("iam", advice.Env)))
@@ -230,7 +239,7 @@ func policyChange(have policy, exclude []string) plan.Extra {
 	change := plan.Extra{Question: "Change the policy of the estate's bucket?",
 		Text: "up writes the policy of the estate's bucket, which keeps out " + strings.Join(exclude, ", ")}
 	if len(exclude) == 0 {
-		change.Text = "up removes its policy from the estate's bucket, because store.exclude is empty"
+		change.Text = "up removes its policy from the estate's bucket, because the file switches it off"
 	}
 	if want := policyID(exclude); want != have.ID {
 		change.Key = "policy " + have.ID + " " + want
@@ -255,26 +264,35 @@ func (c *Changes) allowed(ctx context.Context) ([]identity.Principal, error) {
 	return withoutExcluded(c.session.Estate, all)
 }
 
-// withoutExcluded leaves those who use object storage in the project, and whom store.exclude does not name.
+// withoutExcluded leaves those who use object storage in the project, and whom the file does not exclude.
 func withoutExcluded(e *estate.Estate, all []identity.Principal) ([]identity.Principal, error) {
-	for _, name := range e.Store.Exclude {
+	for _, name := range e.Excluded() {
 		named := func(p identity.Principal) bool { return isApplication(e, p, name) }
 		switch {
-		case !slices.ContainsFunc(all, named):
+		// The policy lists who is let in, so it also keeps out an application that bastide iam creates later.
+		case name != e.ObjectsApplication() && !slices.ContainsFunc(all, named):
 			return nil, outcome.Refuse("store.exclude names "+name+", which is no application of IAM",
 				"a misspelt name would keep nobody out",
-				advice.Sayf("correct or remove it; `%s` prints the commands that create %s-objects",
-					advice.Bastide("iam", advice.Env), e.Name))
+				"correct or remove the name, or create that application first")
 		case slices.ContainsFunc(all, func(p identity.Principal) bool { return named(p) && p.Caller }):
 			return nil,
-				outcome.Refuse("store.exclude names "+name+", whose API key this run uses", "the policy would shut it out",
-					"run the command with another application's key, or remove the name")
+				outcome.Refuse("the bucket policy excludes "+name+", whose API key this run uses", "it would be shut out",
+					"run the command with another application's key, or change "+policyField(e))
 		}
 	}
 	return slices.DeleteFunc(all, func(p identity.Principal) bool {
 		excluded := slices.ContainsFunc(e.Store.Exclude, func(name string) bool { return isApplication(e, p, name) })
-		return excluded || !p.Caller && !p.UsesObjects()
+		// The application key can outlive the file's buckets, so it is never let in.
+		needsBucket := p.UsesObjects() && !isApplication(e, p, e.ObjectsApplication()) && !isOtherEstates(e, p)
+		return excluded || !p.Caller && !needsBucket
 	}), nil
+}
+
+// isOtherEstates reports whether an application may be the objects key of another estate in the project. Only
+// store.policy keeps those out by their names, so that a file with store.exclude keeps its meaning.
+func isOtherEstates(e *estate.Estate, p identity.Principal) bool {
+	name := strings.TrimSuffix(p.Name, iam.SuffixedName("", e.Scaleway.Project))
+	return e.Store.Policy != nil && p.Application && strings.HasSuffix(name, "-objects")
 }
 
 func isApplication(e *estate.Estate, p identity.Principal, name string) bool {

@@ -68,3 +68,41 @@ func TestThePlainNameExcludesTheApplicationWithTheProjectsSuffix(t *testing.T) {
 		}
 	}
 }
+
+func TestNoPolicyLetsTheApplicationKeyIn(t *testing.T) {
+	all := []identity.Principal{
+		{Name: "staging-objects", Application: true},
+		{Name: "prod-objects", Application: true, Grants: identity.Grants{"ObjectStorageObjectsDelete"}},
+	}
+	inherited := estate.Store{Exclude: []string{"staging-objects"}}
+	withBucket := estate.Services{Buckets: []estate.Bucket{{}}}
+
+	for name, c := range map[string]struct {
+		e      estate.Estate
+		sameID bool // as that of the inherited list alone
+	}{
+		"the switch":             {estate.Estate{Store: estate.Store{Policy: new(true)}}, false},
+		"an inherited list":      {estate.Estate{Store: inherited, Services: withBucket}, false},
+		"a list without buckets": {estate.Estate{Store: inherited}, true},
+	} {
+		c.e.Name = "prod"
+		if left, err := withoutExcluded(&c.e, slices.Clone(all)); err != nil || len(left) > 0 {
+			t.Errorf("%s lets in %+v: %v", name, left, err)
+		}
+		if same := policyID(c.e.Excluded()) == policyID(inherited.Exclude); same != c.sameID {
+			t.Errorf("%s keeps the policy's ID: %t", name, same)
+		}
+	}
+}
+
+func TestThePolicyKeepsOtherEstatesApplicationKeysOut(t *testing.T) {
+	e := &estate.Estate{Name: "prod", Store: estate.Store{Policy: new(true)}}
+	e.Scaleway.Project = "12345678-1111-4111-8111-111111111111"
+
+	for name, want := range map[string]int{"staging-objects": 0, "test-objects-12345678": 0, "staging-cluster": 1} {
+		other := identity.Principal{Name: name, Application: true, Grants: identity.Grants{"ObjectStorageObjectsDelete"}}
+		if left, err := withoutExcluded(e, []identity.Principal{other}); err != nil || len(left) != want {
+			t.Errorf("with %s, the policy lets in %+v: %v", name, left, err)
+		}
+	}
+}

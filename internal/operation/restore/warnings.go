@@ -29,7 +29,7 @@ func newFieldsWarning(e *estate.Estate, objects string) []string {
 
 // bucketWarning is for a bucket that the lock of a restore has created, because only up protects one.
 func bucketWarning(ctx context.Context, s *session.Session) []string {
-	if !s.Estate.IsProtected() && len(s.Estate.Store.Exclude) == 0 {
+	if !s.Estate.IsProtected() && !s.Estate.Store.HasPolicy() {
 		return nil
 	}
 	switch changes, err := guard.Ask(ctx, s)(); {

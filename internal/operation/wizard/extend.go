@@ -19,10 +19,10 @@ var extendFlags = []string{"name", "project", "admin", "ssh-key"}
 
 const extendHeading = `# yaml-language-server: $schema=estate.schema.json
 #
-# This file has only what differs from its base. bastide render estate prints the whole estate.
+# This file inherits the rest from its base. bastide render estate prints the whole estate.
 `
 
-// extend writes an environment that has its own keys and names, and all else from a base.
+// extend writes an environment that has its own keys, names and versions, and all else from a base.
 func (w *wizard) extend(f *folder) (*Result, error) {
 	for _, s := range Settings {
 		if w.gave(s.Flag) && !slices.Contains(extendFlags, s.Flag) {
@@ -45,6 +45,9 @@ func (w *wizard) extend(f *folder) (*Result, error) {
 		return nil, err
 	}
 	d.OwnNames()
+	if err := d.OwnVersions(); err != nil {
+		return nil, w.refuseBase(err)
+	}
 	text, e, err := d.Finish()
 	if err != nil {
 		return nil, w.refuseBase(err)
