@@ -24,3 +24,6 @@ func (m *Memory) Follow(earlier *Memory) error {
 	}
 	return json.Unmarshal(text, &m.last.record)
 }
+
+// DropHomeKeys changes the record as an older release does.
+func (m *Memory) DropHomeKeys() { m.last.HomeKeys = nil }

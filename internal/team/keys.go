@@ -2,13 +2,11 @@ package team
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -44,11 +42,13 @@ func (t *Layer) keys() {
 				"an admin with a key of the file has to run `%s`", s.Name, advice.Up()))
 		case t.mayBeNamesakes(s):
 			t.pending(t.namesakesKeyWarning(s))
-		case t.mayBeShared(s):
-			s.Why = "it is not in the file, but it may be a colleague's " + t.homeEntry()
+		case t.Memory.mayBeShared(t.User.Vault(), s):
+			t.sharedKeys = append(t.sharedKeys, vault.ShortDigest(key))
+			s.Why = "it is not in the file, but it may be a colleague's " + homeEntry(t.Estate)
 			strays = append(strays, s)
 			t.pending(fmt.Sprintf("the SSH key %s stays, because %s is another key on each machine; "+
-				"write the keys themselves into admin.sshKeys, and `%s` deletes all others", s.Name, t.homeEntry(), advice.Up()))
+				"write the keys themselves into admin.sshKeys, and `%s` deletes all others",
+				s.Name, homeEntry(t.Estate), advice.Up()))
 		default:
 			t.afterwards[s.Step] = t.otherEstatesWarning(s.Name)
 			t.seen[s.Step] = plan.Observed{Step: s.Step, CloudID: s.CloudID, Status: "not in the file", Settled: true,
@@ -139,31 +139,6 @@ func (t *Layer) otherEstatesWarning(key string) []string {
 		"for all bastions of the project"}
 }
 
-// homeEntry is an entry of admin.sshKeys that means another key on each machine; empty if there is none.
-func (t *Layer) homeEntry() string {
-	for _, entry := range t.Estate.Admin.SSHKeys {
-		if strings.HasPrefix(entry, "~") {
-			return entry
-		}
-	}
-	return ""
-}
-
-// mayBeShared reports whether a key that is not in the file here may be in it on a colleague's machine. Such a key is
-// deleted only if it was removed from the file, or if it may be a leaver's.
-func (t *Layer) mayBeShared(s plan.Stray) bool {
-	key, _ := s.Spec.(blueprint.SSHKey)
-	if t.homeEntry() == "" || key.Disabled || t.adminLeft || t.isMembersKey(key) {
-		return false
-	}
-
-	wasListed := slices.Contains(t.Memory.current().ListedKeys, vault.ShortDigest(key.PublicKey))
-	leaversKeyUnknown := slices.ContainsFunc(Leaving(t.Estate, t.User.Vault()), func(name string) bool {
-		return t.issued[name].SSHKey == ""
-	})
-	return !wasListed && !leaversKeyUnknown
-}
-
 // isMembersKey reports whether credentials in the folder were issued to a person with an SSH key.
 func (t *Layer) isMembersKey(key blueprint.SSHKey) bool {
 	for _, have := range t.issued {
@@ -174,39 +149,12 @@ func (t *Layer) isMembersKey(key blueprint.SSHKey) bool {
 	return false
 }
 
-// listedKeys updates the digests of the SSH keys that a file has listed in a way that means the same on every machine.
-// It drops a key that is now listed only by its path in the home directory.
-func listedKeys(e *estate.Estate, earlier []string) []string {
-	var entries []string
-	for _, p := range e.People {
-		entries = append(entries, p.PublicKey)
-	}
-	for _, entry := range e.Admin.SSHKeys {
-		if !strings.HasPrefix(entry, "~") {
-			content, _ := os.ReadFile(e.Path(entry)) // it fails if the entry is the key itself
-			entries = append(entries, entry, string(content))
-		}
-	}
-	text := strings.Join(entries, "\n")
-
-	digests := slices.Clone(earlier)
-	for _, key := range e.ProjectKeys() {
-		digest := vault.ShortDigest(key)
-		digests = slices.DeleteFunc(digests, func(other string) bool { return other == digest })
-		if strings.Contains(text, key) {
-			digests = append(digests, digest)
-		}
-	}
-	slices.Sort(digests)
-	return digests
-}
-
 // homeEntryWarning says that a deleted key may be a colleague's, if admin.sshKeys has a path in the home directory.
 func (t *Layer) homeEntryWarning() []string {
-	if t.homeEntry() == "" {
+	if homeEntry(t.Estate) == "" {
 		return nil
 	}
-	return []string{"if it is a colleague's " + t.homeEntry() + ", write the key itself into the file to keep it"}
+	return []string{"if it is a colleague's " + homeEntry(t.Estate) + ", write the key itself into the file to keep it"}
 }
 
 // fingerprint lets the user recognise a key, as ssh-keygen -l prints it.

@@ -57,7 +57,7 @@ func (t *Layer) nextLedger() vault.Ledger {
 		}
 	}
 	// An SSH key leaves when it is deleted. With a path in the home directory, it may be that of a colleague who stays.
-	if t.homeEntry() == "" || len(Leaving(t.Estate, file)) > 0 {
+	if homeEntry(t.Estate) == "" || len(Leaving(t.Estate, file)) > 0 {
 		for _, o := range t.seen {
 			if key, deleted := o.Spec.(blueprint.SSHKey); deleted {
 				held = append(held, vault.SSHRecord(key.PublicKey))
@@ -112,7 +112,9 @@ func (t *Layer) Record(ctx context.Context, p plan.Plan, scope Scope) error {
 	if err := cmp.Or(t.refuseUnchecked(p), t.User.CheckLock(ctx)); err != nil {
 		return err
 	}
-	t.remember(ctx, t.ledger, applying{scope: scope, changes: !p.Empty(), terms: termsOf(t.Estate, t.issued)})
+
+	run := applying{scope: scope, changes: !p.Empty(), terms: termsOf(t.Estate, t.issued), homeKeys: t.nextHomeKeys()}
+	t.remember(ctx, t.ledger, run)
 	return ctx.Err()
 }
 

@@ -1,6 +1,7 @@
 package team
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -46,8 +47,8 @@ type record struct {
 	Home      string     `json:"home,omitempty"`      // the zone of scaleway.zones; likewise
 	Facts     []string   `json:"facts,omitempty"`     // names of the file's backup facts, which a plan has shown; likewise
 
-	Terms      terms    `json:"terms,omitempty"`      // of people's credentials; likewise
-	ListedKeys []string `json:"listedKeys,omitempty"` // see listedKeys; likewise
+	Terms    terms     `json:"terms,omitempty"`    // of people's credentials; likewise
+	HomeKeys *homeKeys `json:"homeKeys,omitempty"` // likewise
 }
 
 const (
@@ -212,9 +213,10 @@ const (
 
 // applying says what a run does with the file.
 type applying struct {
-	scope   Scope
-	changes bool // its plan is not empty
-	terms   terms
+	scope    Scope
+	changes  bool // its plan is not empty
+	terms    terms
+	homeKeys *homeKeys // nil if they do not change
 }
 
 // withFile returns the record after a run has applied a file.
@@ -234,7 +236,6 @@ func (r record) withFile(e *estate.Estate, run applying) record {
 	}
 	r.Retention = &retention
 	r.Counts = countsOf(e)
-	r.ListedKeys = listedKeys(e, r.ListedKeys)
 	if run.scope == LowerRetention { // a person has seen the plan
 		r.Facts = factNames(e)
 	}
@@ -262,6 +263,7 @@ func (m *Memory) keep(ctx context.Context, keys vault.Ledger, run applying) erro
 	want.Format = recordFormat
 	want.Keys = have.Keys.Merge(keys...)
 	want.Terms = have.Terms.merge(run.terms)
+	want.HomeKeys = cmp.Or(run.homeKeys, have.HomeKeys)
 	if reflect.DeepEqual(want, have.record) {
 		return nil
 	}

@@ -44,8 +44,12 @@ func (m *Memory) LastApplied(ctx context.Context) (Revision, error) {
 		return Revision{}, outcome.CannotTell("cannot tell which file was applied last",
 			store.TeamKey+" in the estate's bucket was not read: "+have.unread.Error(), "try again when it can be read")
 	}
-	if len(have.Files) == 0 {
-		return Revision{}, nil
+	return have.lastApplied(), nil
+}
+
+func (r record) lastApplied() Revision {
+	if len(r.Files) == 0 {
+		return Revision{}
 	}
-	return Revision{have.Files[len(have.Files)-1], have.Named}, nil
+	return Revision{r.Files[len(r.Files)-1], r.Named}
 }

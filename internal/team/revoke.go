@@ -8,10 +8,11 @@ import (
 	"bastide/internal/vault"
 )
 
-// RemovedSSHKeys names the SSH keys that bastide has registered, and that the file no longer has.
-func RemovedSSHKeys(g *blueprint.Graph, live plan.Live) (names []string) {
+// RemovedSSHKeys names the SSH keys that bastide has registered, and that the file no longer has. It leaves out
+// those that stay as colleagues'.
+func (m *Memory) RemovedSSHKeys(file vault.File, g *blueprint.Graph, live plan.Live) (names []string) {
 	for _, s := range live.Strays {
-		if key := removedKey(g, s); key != "" {
+		if key := removedKey(g, s); key != "" && !m.mayBeShared(file, s) {
 			names = append(names, vault.SSHRecord(key).Name)
 		}
 	}
@@ -40,5 +41,5 @@ func (t *Layer) Revocations(p plan.Plan) plan.Plan {
 // Unremoved names the keys that have left the file, and that this user cannot remove. The plan says why.
 func (t *Layer) Unremoved() []string {
 	turnover, _ := t.User.Vault().Turnover() // Observe has reported the error
-	return append(RemovedSSHKeys(t.graph, *t.live), turnover.Left...)
+	return append(t.Memory.RemovedSSHKeys(t.User.Vault(), t.graph, *t.live), turnover.Left...)
 }

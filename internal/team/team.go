@@ -52,6 +52,7 @@ type Layer struct {
 	afterwards     map[string][]string // what the user has to know after a step, by its ID
 	rotationAdvice []string            // the lines of afterwards that advise a rotation
 	knowToken      []string
+	sharedKeys     []string // digests of the SSH keys that stay as colleagues'
 	adminLeft      bool
 	ledger         vault.Ledger // as it is after the plan
 

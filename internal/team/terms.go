@@ -78,11 +78,16 @@ func (t *Layer) renews(expires, until time.Time) bool {
 	return t.Renew && expires.Sub(t.now) < RenewBefore && until.After(expires)
 }
 
+// ReplaceKubeconfig says how to replace a person's kubeconfig.
+func ReplaceKubeconfig(name string) advice.Advice {
+	export := advice.Bastide("kubeconfig", advice.Env, "--out", name+".kubeconfig")
+	return advice.Sayf("to replace one, set %s to that person's age key, and run `%s`", vault.IdentityVariable, export)
+}
+
 // replaceKubeconfigs says what a person has to do after a renewal.
 func replaceKubeconfigs(name string, earlier time.Time) string {
-	export := advice.Bastide("kubeconfig", advice.Env, "--out", name+".kubeconfig")
-	return fmt.Sprintf("kubeconfigs of %s from before the renewal are valid only until %s; to replace one, set %s to "+
-		"that person's age key, and run `%s`", name, day(earlier), vault.IdentityVariable, export)
+	return fmt.Sprintf("kubeconfigs of %s from before the renewal are valid only until %s; %s",
+		name, day(earlier), ReplaceKubeconfig(name).Text)
 }
 
 // Reminders name the kubeconfigs that a renewal has replaced, until they have expired. The team may be nil.
@@ -100,12 +105,12 @@ func (t *Layer) Reminders() (lines []string) {
 }
 
 // Expiries says when the credentials of each person in the file expire, by name.
-func (t *Layer) Expiries() map[string]time.Time {
+func (t *Layer) Expiries() map[string]vault.Term {
 	return termsOf(t.Estate, t.issued).expiries(t.Estate)
 }
 
 // Expiries says the same without a checkout.
-func (m *Memory) Expiries() (map[string]time.Time, error) {
+func (m *Memory) Expiries() (map[string]vault.Term, error) {
 	have := m.current()
 	if have.unread != nil && len(m.Estate.Members()) > 0 {
 		return nil, fmt.Errorf("%s in the estate's bucket was not read: %w", store.TeamKey, have.unread)
@@ -113,11 +118,11 @@ func (m *Memory) Expiries() (map[string]time.Time, error) {
 	return have.Terms.expiries(m.Estate), nil
 }
 
-func (ts terms) expiries(e *estate.Estate) map[string]time.Time {
-	out := map[string]time.Time{}
+func (ts terms) expiries(e *estate.Estate) map[string]vault.Term {
+	out := map[string]vault.Term{}
 	for _, p := range e.Members() {
 		if have, there := ts[p.Name]; there {
-			out[p.Name] = have.Expires
+			out[p.Name] = have.Term
 		}
 	}
 	return out

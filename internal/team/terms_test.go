@@ -39,8 +39,8 @@ func (p *place) record(people ...string) {
 func (p *place) watched(people ...string) time.Time {
 	p.Helper()
 	seen, _ := p.look(people...)
-	inFolder := seen.Expiries()["ci"]
-	if inPod := must(seen.Memory.Expiries())["ci"]; !inPod.Equal(inFolder) || seen.UnwatchedExpiries() {
+	inFolder := seen.Expiries()["ci"].Expires
+	if inPod := must(seen.Memory.Expiries())["ci"].Expires; !inPod.Equal(inFolder) || seen.UnwatchedExpiries() {
 		p.Errorf("status watches %s, and the pod %s", inFolder, inPod)
 	}
 	return inFolder
@@ -97,9 +97,13 @@ func TestARenewalNamesTheEarlierKubeconfigs(t *testing.T) {
 		t.Errorf("status says %q", got)
 	}
 
+	if got := must(p.memory.Expiries())["ci"].EarlierExpires; !got.Equal(exported) {
+		t.Errorf("the pod expects the earlier kubeconfigs to end on %s, want %s", got, exported)
+	}
+
 	p.issuedAgo(70, people...)
 	p.record(people...)
-	if got := must(p.memory.Expiries())["ci"]; !got.Equal(renewed) {
+	if got := must(p.memory.Expiries())["ci"].Expires; !got.Equal(renewed) {
 		t.Errorf("an old checkout moved the pod's date from %s to %s", renewed, got)
 	}
 }

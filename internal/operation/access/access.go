@@ -29,18 +29,25 @@ const doorLife = 24 * time.Hour
 
 // Kubeconfig returns the user's kubeconfig, which is secret.
 func Kubeconfig(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
+	if err := refuseFallback(s); err != nil {
+		return nil, err
+	}
+
 	t, err := locateWithEndpoint(ctx, s)
 	if err != nil {
 		return nil, err
 	}
 	t.tellExpiry(life)
-	t.warnOfFallback()
 	return t.client.Kubeconfig(s.Estate.Name, t.apiServer(ctx), time.Now(), life)
 }
 
 // Talosconfig returns the user's talosconfig, which is secret. Its endpoints are the control plane
 // nodes. In a private estate only machines in the private network can reach them.
 func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
+	if err := refuseFallback(s); err != nil {
+		return nil, err
+	}
+
 	t, err := locate(ctx, s)
 	if err != nil {
 		return nil, err
@@ -49,7 +56,6 @@ func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([
 		return nil, err
 	}
 	t.tellExpiry(life)
-	t.warnOfFallback()
 	switch {
 	case t.onDemand() && t.member != nil:
 		s.Notice(closedToMembers)

@@ -7,6 +7,8 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/role"
 
+	"bastide/internal/outcome"
+	"bastide/internal/session"
 	"bastide/internal/vault"
 )
 
@@ -39,11 +41,18 @@ func (l Login) String() string {
 	return text
 }
 
-// warnOfFallback warns a user who named one age key, and gets the credentials of another.
-func (t *target) warnOfFallback() {
-	if bundle, isAdmin := t.client.(*vault.Bundle); isAdmin && bundle.FellBack() {
-		t.Notice("warning: these are an admin's credentials, from " + vault.IdentityName + " in " + t.Path() +
-			", because the age key in " + vault.IdentityVariable + " has no access to this estate; " +
-			"if you meant that key's owner, delete these credentials, and add the owner to people first")
+// refuseFallback refuses a user who named one age key, and would get an admin's certificate through another.
+func refuseFallback(s *session.Session) error {
+	if member, err := s.Credentials(); member != nil || err != nil {
+		return err
 	}
+
+	bundle, _ := s.Bundle() // locate reports the error
+	if bundle == nil || !bundle.FellBack() {
+		return nil
+	}
+	return outcome.Refuse("no credentials were written",
+		"the age key in "+vault.IdentityVariable+" has no access to this estate",
+		"add its owner to people, and apply the file; or unset the variable to get an admin's credentials from "+
+			vault.IdentityName+" in "+s.Path())
 }

@@ -24,6 +24,13 @@ func expiries(_ context.Context, r *round.Round) error {
 				What: e.What + " expires on " + e.At.Format(time.DateOnly), Advice: e.Renew})
 		}
 	}
+
+	for _, e := range r.Status.OldConfigs { // only news, because they may all have been replaced
+		if e.Soon(r.Now) && !r.Now.After(e.At) {
+			r.Tell(problem.Problem{Cause: problem.ExpiresSoon, Subject: e.What, Advice: e.Renew,
+				What: e.What + " expire on " + e.At.Format(time.DateOnly), Why: "a renewal does not extend them"})
+		}
+	}
 	return nil
 }
 

@@ -138,6 +138,18 @@ func TestWarnsBeforeAnExpiry(t *testing.T) {
 	}
 }
 
+func TestKubeconfigsFromBeforeARenewalAreNews(t *testing.T) {
+	r := roundOf(&estate.Estate{})
+	for what, days := range map[string]int{"past": -1, "soon": 6, "later": 8} {
+		r.Status.OldConfigs = append(r.Status.OldConfigs, status.Expiry{What: what, At: saturday.AddDate(0, 0, days), Early: 7 * 24 * time.Hour})
+	}
+
+	err := expiries(t.Context(), r)
+	if err != nil || len(r.Problems) > 0 || len(r.News) != 1 || r.News[0].What != "soon expire on 2027-01-15" {
+		t.Errorf("problems %+v, news %+v, %v", r.Problems, r.News, err)
+	}
+}
+
 func TestALongRunPrintsWhatChanges(t *testing.T) {
 	down := []problem.Problem{{Cause: problem.NodeOff, Subject: "w", What: "w is off"}}
 	waits := []round.Work{{What: "reboot w", State: round.NeedsAdmin}}

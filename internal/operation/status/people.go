@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -21,9 +20,10 @@ func issueAgain(name string) advice.Advice {
 	return advice.Sayf("an admin runs `%s`, and commits %s", advice.Up(), shell.Word(vault.PeopleFolder+"/"+name+".age"))
 }
 
-// peopleExpiries lists the ends of people's credentials. The maintenance pod has no team, and asks the memory instead.
-func peopleExpiries(t *team.Layer, memory *team.Memory) (out []Expiry, unread error) {
-	var all map[string]time.Time
+// peopleExpiries lists the ends of people's credentials, and of those that a renewal has replaced. The maintenance pod
+// has no team, and asks the memory instead.
+func peopleExpiries(t *team.Layer, memory *team.Memory) (current, replaced []Expiry, unread error) {
+	var all map[string]vault.Term
 	if t != nil {
 		all = t.Expiries()
 	} else {
@@ -32,9 +32,15 @@ func peopleExpiries(t *team.Layer, memory *team.Memory) (out []Expiry, unread er
 
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		renew := advice.Sayf("%s; then replace the kubeconfigs of %s", issueAgain(name), name)
-		out = append(out, Expiry{What: "the certificate of " + name, At: all[name], Early: team.RenewBefore, Renew: renew})
+		current = append(current,
+			Expiry{What: "the certificate of " + name, At: all[name].Expires, Early: team.RenewBefore, Renew: renew})
+
+		if at := all[name].EarlierExpires; !at.IsZero() {
+			replaced = append(replaced,
+				Expiry{What: "the earlier kubeconfigs of " + name, At: at, Early: 7 * day, Renew: team.ReplaceKubeconfig(name)})
+		}
 	}
-	return out, unread
+	return current, replaced, unread
 }
 
 // credentials takes out the steps that issue credentials. The estate is healthy without them, and this copy of the

@@ -73,6 +73,7 @@ type Status struct {
 	Rounds       incluster.Rounds // of maintain in the cluster
 	Pending      []string
 	Expiries     []Expiry
+	OldConfigs   []Expiry           // kubeconfigs from before a renewal, which may still be in use
 	Gaps         problem.Gaps       // what was not checked
 	Barred       vault.LeaversError // keys of the file that have left the estate
 	Backup       *Backup            // nil if there is nothing to say
@@ -147,7 +148,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		wg.Go(func() {
 			st.Expiries, keyUnread = expiries(ctx, s, v)
 			var people []Expiry
-			people, peopleUnread = peopleExpiries(v.Team, s.Memory)
+			people, st.OldConfigs, peopleUnread = peopleExpiries(v.Team, s.Memory)
 			st.AddExpiries(people...)
 			if at := v.Inventory.Expires; !at.IsZero() {
 				st.Expiries = append([]Expiry{estateExpiry(at)}, st.Expiries...)

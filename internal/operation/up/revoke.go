@@ -38,7 +38,8 @@ func (r *revocation) survey(ctx context.Context, request session.Request) (*oper
 	}
 	quick := request
 	quick.Amend = func(v *session.Survey) error {
-		r.people = slices.Concat(team.Leaving(v.Estate, r.session.Vault()), team.RemovedSSHKeys(v.Graph, v.Live))
+		file := r.session.Vault()
+		r.people = slices.Concat(team.Leaving(v.Estate, file), r.session.Memory.RemovedSSHKeys(file, v.Graph, v.Live))
 		if r.hurried = len(r.people) > 0; r.hurried {
 			v.Request.Limits.Patience = time.Nanosecond
 		}

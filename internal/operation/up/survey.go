@@ -16,6 +16,8 @@ type planner struct {
 	Options
 	session *session.Session // nil for a plan with only the steps
 	look    func(context.Context, session.Request) (*operation.Survey, error)
+
+	onlyPlans bool // the command is plan, whose API key needs no access to the bucket
 }
 
 // survey reads the estate and its bucket at the same time, and adds the changes that are not steps to the plan.
@@ -64,6 +66,10 @@ func recordTeam(v *operation.Survey) {
 	if v.Planned.Empty() && v.Team.Unrecorded() {
 		v.AddExtras(nil, plan.Extra{Question: "Update the team's record?",
 			Text: "up records in the estate's bucket whose age keys were removed, and which nodes are permanent"})
+	}
+	if v.Planned.Empty() && v.Team.ListsHomeKey() {
+		v.AddExtras(nil, plan.Extra{Question: "Record the file's SSH keys?",
+			Text: "up records in the estate's bucket that an SSH key from a home directory is now listed in the file"})
 	}
 	if v.Planned.Empty() && v.Team.UnwatchedExpiries() {
 		v.AddExtras(nil, plan.Extra{Question: "Record when credentials expire?",
