@@ -97,9 +97,6 @@ func (c *Client) TrustNext(ctx context.Context, say func(text string)) error {
 	}, failed); err != nil {
 		return err
 	}
-	if err := c.awaitDelivery(ctx, api, next, say); err != nil {
-		return err
-	}
 	for _, kind := range []string{"DaemonSet", "Deployment"} {
 		path := "/apis/apps/v1/namespaces/kube-system/" + strings.ToLower(kind) + "s"
 		all, err := kube.List[named](ctx, api, path, nil)
@@ -161,6 +158,6 @@ func (c *Client) restart(
 		return nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("a program in %s did not restart within %s", namespace, after), last,
-			"repair it, or delete its pods that are not ready; then run the command again")
+			"repair it, then run the command again")
 	})
 }
