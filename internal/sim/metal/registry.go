@@ -168,6 +168,8 @@ func (i image) pack(tag string, authority []byte) (blob []byte, sum string, err 
 	l.add("etc/ssl/certs/ca-certificates.crt", authority)
 	l.add("etc/passwd", []byte("root:x:0:0:root:/root:/bin/sh\n"))
 	l.add("etc/group", []byte("root:x:0:\n"))
+	// Without these names nft lists numbers, and a kube-proxy that restarts deletes the rules of all Services.
+	l.add("etc/protocols", []byte("tcp 6 TCP\nudp 17 UDP\nsctp 132 SCTP\n"))
 	for to, from := range i.files {
 		for _, library := range linked(from) {
 			l.copy(library, library)
