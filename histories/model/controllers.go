@@ -29,6 +29,7 @@ func (c controllers) settle(ctx context.Context) {
 		c.settledAt = time.Now()
 		c.registerNodes()
 		c.markLostNodes()
+		c.releaseVolumes()
 		c.runWorkloads()
 		c.noteFirstRound()
 		for _, claim := range c.list("persistentvolumeclaims") {
@@ -167,6 +168,15 @@ func (c controllers) provision(ctx context.Context, claim item, worker machineSt
 		"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": "scw-bssd",
 		"persistentVolumeReclaimPolicy": "Delete"}}`,
 		name, driver, worker.Zone+"/"+created.ID, claim.GetNamespace(), claim.GetName(), claim.GetUID()))
+}
+
+// releaseVolumes plays the kubelets, which correct what a restore has marked as in use. No pod of the model mounts any.
+func (c controllers) releaseVolumes() {
+	for _, node := range c.list("nodes") {
+		if inUse, _, _ := unstructured.NestedSlice(node.Object, "status", "volumesInUse"); len(inUse) > 0 {
+			c.patch(node, `{"status": {"volumesInUse": null}}`)
+		}
+	}
 }
 
 // refusesRelease plays the admission policy of addons.storage.keepDeleted.
