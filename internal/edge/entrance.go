@@ -42,7 +42,7 @@ func (c Check) checkEntrance(ctx context.Context, s sites, all []site, report *R
 	case c.InPod && s.served.FromPod && !c.reachesAgain(ctx, all[failed]):
 		p.Why = "maintain in the cluster gets " + all[failed].visit.unchecked
 	case err != nil:
-		report.addFailure("the edge's load balancer", err, subjectEdge)
+		report.addFailure(balancerGap, err, subjectEdge)
 	}
 
 	if p.Why == "" {

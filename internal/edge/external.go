@@ -16,8 +16,8 @@ import (
 	"bastide/internal/outcome/problem"
 )
 
-// forLookup is how long all lookups together may take.
-const forLookup = 3 * time.Second
+// forLookup is how long all lookups together may take. A resolver repeats a lost query after five seconds.
+const forLookup = 15 * time.Second
 
 // External checks the DNS records that the user keeps for external hosts.
 type External struct {
@@ -113,7 +113,7 @@ func (r *Report) checkRecords(hosts []estate.EdgeHost, records []Record, o order
 		p := problem.Problem{Subject: name, Why: record.Wrong, Advice: record.Advice}
 		switch {
 		case record.Unknown != nil && served:
-			r.addFailure("the DNS record of "+name, record.Unknown, name)
+			r.addFailure(recordGap+name, record.Unknown, name)
 			continue
 		case record.Unknown != nil:
 			p.What = "could not check the DNS record of " + name

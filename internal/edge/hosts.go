@@ -30,6 +30,8 @@ type Report struct {
 
 	Outages map[string]Outage // by the subject of their problem
 	Gaps    problem.Gaps      // what could not be checked
+
+	MemoryUnread error // why the record of the served hosts could not be read
 }
 
 func (r *Report) add(p problem.Problem, failed bool) {
@@ -40,6 +42,23 @@ func (r *Report) add(p problem.Problem, failed bool) {
 	} else {
 		r.Pending = append(r.Pending, p)
 	}
+}
+
+// These are the names of a report's gaps.
+const (
+	ordersGap   = "the certificate orders"
+	balancerGap = "the edge's load balancer"
+	recordGap   = "the DNS record of " // and a host
+	backendsGap = "the backends of "   // likewise
+)
+
+// GapNames lists the parts of CheckHosts that can fail on their own.
+func GapNames(e *estate.Estate) []string {
+	names := []string{ordersGap, balancerGap}
+	for _, h := range e.Edge.Hosts {
+		names = append(names, recordGap+h.Name, backendsGap+h.Name)
+	}
+	return names
 }
 
 // addFailure records a failed reading, which hides the problems of some subjects.
@@ -112,6 +131,7 @@ func CheckHosts(ctx context.Context, connect func() (*kube.Client, error), c Che
 	}
 	c.checkEntrance(ctx, s, all, &report)
 
+	report.MemoryUnread = read.servedUnread
 	if err := c.remember(ctx, read, all); err != nil {
 		report.addMemoryError(err, read.servedUnread != nil)
 	}

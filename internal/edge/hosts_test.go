@@ -229,7 +229,7 @@ func TestWithoutTheMemoryAnUnservedHostIsAProblem(t *testing.T) {
 	s := newShop(t, 1)
 	s.breaks("ingresses", "h0", "other")
 	s.unread = errors.New("denied")
-	if r := s.wants(Waiting, "whether it ever was: denied"); len(r.Failed) != 1 {
+	if r := s.wants(Waiting, "whether it ever was: denied"); len(r.Failed) != 1 || r.MemoryUnread == nil {
 		t.Errorf("the problems are %v", r.Failed)
 	}
 }

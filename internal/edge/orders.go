@@ -114,7 +114,7 @@ func (r *Report) checkCertificates(hosts []estate.EdgeHost, o orders) {
 	}
 
 	if o.unread != nil {
-		r.addFailure("the certificate orders", o.unread, ordering...)
+		r.addFailure(ordersGap, o.unread, ordering...)
 	}
 }
 

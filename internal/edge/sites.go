@@ -170,7 +170,7 @@ func (r *Report) addSite(s site, now time.Time) {
 	switch {
 	case s.unread != nil:
 		host.State, host.Why = NotChecked, oneLine(s.unread.Error())
-		r.addFailure("the backends of "+s.Name, s.unread, sitePrefix+s.Name)
+		r.addFailure(backendsGap+s.Name, s.unread, sitePrefix+s.Name)
 	case s.outage != nil:
 		host.State = r.addOutage(s, now)
 		host.Why = cmp.Or(s.outage.why, "up has not applied its entry")

@@ -76,7 +76,7 @@ func TestAFailedReadingIsAnAlertIfItLasts(t *testing.T) {
 	probe := status.ExpiryProbe
 	for i, result := range []round.Result{play(k, probe), play(k), play(k, probe), play(k, probe)} {
 		lasts := i == 3
-		if all := alertsOf(result, strings.Clone); (len(all) > 0) != lasts || (summarize(result).Failure != "") != lasts {
+		if all := alertsOf(result, strings.Clone); (len(all) > 0) != lasts || summarize(result).Failure != "" {
 			t.Errorf("round %d has the alerts %+v, and tells status %q", i, all, summarize(result).Failure)
 		}
 	}
@@ -96,5 +96,35 @@ func TestAFailedReadingHoldsUpAnUpgradeOnlyIfItsProblemsWould(t *testing.T) {
 		if holds := hidesObstacle(gap) || holdsUpUpgrades(gap.Problem()); holds != want {
 			t.Errorf("an unchecked %s holds up upgrades: %t", cause, holds)
 		}
+	}
+}
+
+func TestAFailedCheckStaysOpenWhileItCannotRun(t *testing.T) {
+	s := newSite(t)
+	for child, parent := range map[string]string{
+		"the certificate orders":                               "the hosts of the edge",
+		"the cluster's load balancers and volumes at Scaleway": "the load balancers and volumes that the cluster uses",
+	} {
+		at := slices.IndexFunc(status.Probes, func(p *status.Probe) bool { return p.Name == parent })
+		failed := s.roundWith(t, nil, &status.Probe{Name: child})
+		blind := s.roundWith(t, nil, status.Probes[at])
+
+		var watch status.Watch
+		watch.Next(status.Reading{Status: failed.Status, At: saturday})
+		said := watch.Next(status.Reading{Status: blind.Status, At: saturday})
+		if len(said) != 1 || sees(blind, alertsOf(failed, strings.Clone)[0]) {
+			t.Errorf("the check of %s counts as solved; watch says %q", child, said)
+		}
+	}
+}
+
+func TestAnUnreadLockIsNotHealthy(t *testing.T) {
+	s := newSite(t)
+	r := roundOf(s.estate)
+	lock := lockReading{unread: errors.New("503")}
+
+	judge(r, s.status(alert.Admin), lock, func() lockReading { return lock })
+	if r.Seen.Healthy || status.Code(r.Seen.Causes) != outcome.Unknown || !r.Seen.Gaps.HideAll(problem.LockHeld) {
+		t.Errorf("the problems are %v, and the gaps %v", r.Seen.Causes, r.Seen.Gaps)
 	}
 }

@@ -18,19 +18,19 @@ import (
 // lockReading is the estate's lock at one moment.
 type lockReading struct {
 	held   *store.State // nil unless a run that lives holds it
-	unread bool
+	unread error
 }
 
 func readLock(ctx context.Context, r *round.Round) lockReading {
 	bucket, err := r.Store()
 	if err != nil {
-		return lockReading{unread: true}
+		return lockReading{unread: err}
 	}
 	ctx, cancel := context.WithTimeout(ctx, replicaPatience)
 	defer cancel()
 	lock, err := bucket.Current(ctx)
 	if err != nil || lock == nil || lock.Expired || lock.Ended || r.Config().SharedLock.Owns(lock) {
-		return lockReading{unread: err != nil}
+		return lockReading{unread: err}
 	}
 	return lockReading{held: lock}
 }
@@ -45,9 +45,6 @@ func allowForLock(r *round.Round, before, after lockReading) {
 		inUse := r.Busy && p.Cause == problem.Leftover && scratch != "" && strings.Contains(p.Subject, scratch)
 		return inUse || r.Excuse.Covers(r.Status, p) || followsFromNextFile(r, p)
 	})
-	if after.unread {
-		r.Seen.Gaps.DoubtCauses(problem.LockHeld)
-	}
 	lock := after.held
 	if lock == nil || lock.Since(lock.Acquired) < status.LongestRun {
 		return

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -64,7 +63,7 @@ func summarize(result round.Result) (s incluster.Summary) {
 	var failures []string
 	for _, p := range result.Problems {
 		switch {
-		case slices.Contains(result.Origins.Recent, p.Subject):
+		case p.Cause == problem.ReadingFailed: // it has its own alert, and the rest of the round has worked
 		case p.Cause == problem.AlertUndelivered: // the reason may quote the receiver
 			failures = append(failures, p.What)
 		case ofPodItself(p.Cause, result.Origins.TaskOf(p)), p.Cause == problem.BackupUnread && len(failures) == 0:

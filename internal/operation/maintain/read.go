@@ -77,20 +77,31 @@ func roleOf(s *session.Session) (alert.Role, round.Rights) {
 // judge gives a round the verdict on a status. before is the lock at the start of the reading.
 func judge(r *round.Round, st *status.Status, before lockReading, lockNow func() lockReading) {
 	r.Status = st
-	r.Seen = status.Judge(r.Estate.Name, st)
-	r.Seen.Causes = slices.DeleteFunc(withoutUpgrade(r), func(p problem.Problem) bool {
-		// Their tasks report these, so that they hold up no upgrade.
-		return p.Cause == problem.RotationDue || p.Cause == problem.CopyLate
-	})
+	judgeStatus(r)
+
 	after := before
 	if len(r.Seen.Causes) > 0 { // a run may have begun meanwhile, or have gone on to another node
 		after = lockNow()
 	}
+	if after.unread != nil {
+		st.Gaps = append(st.Gaps, st.BucketGap(status.LockProbe, after.unread))
+		judgeStatus(r)
+	}
+
 	allowForLock(r, before, after)
 	markGuards(r)
 	allowForLongTask(r)
 	adviseOnBucket(r)
 	doubtOwnNode(r)
+}
+
+// judgeStatus sets the round's verdict, without the problems that its tasks report.
+func judgeStatus(r *round.Round) {
+	r.Seen = status.Judge(r.Estate.Name, r.Status)
+	r.Seen.Causes = slices.DeleteFunc(withoutUpgrade(r), func(p problem.Problem) bool {
+		// Their tasks report these, so that they hold up no upgrade.
+		return p.Cause == problem.RotationDue || p.Cause == problem.CopyLate
+	})
 }
 
 // replicaPatience keeps a replica that is down from holding up the round.

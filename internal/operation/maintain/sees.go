@@ -96,7 +96,8 @@ func sees(result round.Result, open alert.Alert) bool {
 	case problem.CopyLate: // its task lists the copies itself if the status could not
 		hidden = result.Status.Gaps.HideAll(cause)
 	case problem.ReadingFailed: // after a restart, a lasting failure seems recent
-		hidden = slices.Contains(origins.Recent, strings.TrimSuffix(open.Subject, inCluster))
+		subject := strings.TrimSuffix(open.Subject, inCluster)
+		hidden = slices.Contains(origins.Recent, subject) || result.Status.Gaps.Hide(cause, subject)
 	case problem.RepairRebootFailed: // an admin's round may know another reason why the node is not replaced
 		if open.Role == alert.InCluster && has(problem.RepairObstacle, problem.RepairFileDiffers) {
 			return false

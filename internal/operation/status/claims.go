@@ -24,12 +24,18 @@ func (st *Status) UnmeasuredClaims() (lines []string) {
 	return lines
 }
 
+// usageOn names the check of the claims on one node.
+func usageOn(node string) string { return "the usage of the claims on " + node }
+
 // claims adds those that are nearly full, and says what was not measured.
 func (j *judge) claims() {
 	j.out.Pending = append(j.out.Pending, j.UnmeasuredClaims()...)
 	for _, n := range j.usage.nodes {
 		if err := cmp.Or(n.bytesErr, n.inodesErr); err != nil { // each claim without a number adds what this hides
-			j.out.Gaps = append(j.out.Gaps, problem.Gap{Name: usageProbe.Name + " on " + n.name, Err: err})
+			j.out.Gaps = append(j.out.Gaps, problem.Gap{Name: usageOn(n.name), Err: err})
+		}
+		if n.skipped {
+			j.out.Gaps.DoubtSubjects(subjectOfGap(usageOn(n.name)))
 		}
 	}
 

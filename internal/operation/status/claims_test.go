@@ -30,7 +30,7 @@ func TestANearlyFullClaimIsAProblem(t *testing.T) {
 		"growing":        {node: nodeUsage{bytes: free(0), inodes: free(11)}, asks: 20 << 30, causes: "claim-full", says: "not grown to 20Gi"},
 		"silent kubelet": {node: nodeUsage{bytes: free(11), inodesErr: errors.New("EOF")}, causes: "reading-failed", says: "EOF", unsure: 2},
 		"silent node":    {node: nodeUsage{bytesErr: errors.New("EOF")}, causes: "reading-failed", says: "EOF", unsure: 3},
-		"node not ready": {node: nodeUsage{skipped: true}, says: "could not check how full", unsure: 2},
+		"node not ready": {node: nodeUsage{skipped: true}, says: "could not check how full", unsure: 3},
 		"not mounted":    {unsure: 2},
 	} {
 		t.Run(name, func(t *testing.T) {

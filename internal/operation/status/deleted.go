@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
 	"bastide/internal/talos"
 )
@@ -25,52 +26,94 @@ func Uses(ctx context.Context, c *talos.Cluster) ([]addons.Use, error) {
 // Deleted finds Services, PersistentVolumes and snapshots whose resource at Scaleway is gone. No controller
 // notices that by itself. With an error, it also returns what it found until then.
 func Deleted(ctx context.Context, v *session.Survey, uses []addons.Use) ([]problem.Problem, error) {
-	found, err := findDeleted(ctx, v, uses)
+	found, denied, err := findDeleted(ctx, v, uses)
 	if v.Estate.TakesPoints() {
 		doubtBackups(found)
+	}
+	if err == nil && len(denied) > 0 {
+		err = denied[0].Err
 	}
 	return found, err
 }
 
-// findDeleted advises as if no backup had the data of a volume.
-func findDeleted(ctx context.Context, v *session.Survey, uses []addons.Use) (out []problem.Problem, err error) {
-	for _, u := range uses {
-		gone, err := v.Cloud.Deleted(ctx, v.Inventory, u.Kind, u.Handle)
-		if err != nil {
-			return out, err
-		}
-		if !gone {
-			continue
-		}
-		zone, id, _ := strings.Cut(u.Handle, "/")
-		switch u.Kind {
-		case blueprint.KindClusterBalancer:
-			reserved, err := stillReserved(ctx, v, zone, u.Reserved)
-			if err != nil {
-				return out, err
-			}
-			out = append(out, deletedBalancer(u, id, reserved, v.Inventory.Lookalikes).Problem)
-		case blueprint.KindClusterVolume:
-			found := deletedVolume(u, id).Problem
-			if v.Estate.Lost(zone) {
-				found = inLostZone(v.Estate, found, zone)
-			}
-			out = append(out, found)
-		default:
-			subject := "the VolumeSnapshotContent " + u.Name
-			out = append(out,
-				newFinding(rankRest, problem.SnapshotDeleted, subject, subject+" cannot be restored: Scaleway has no snapshot "+id).
-					run(advice.Kubectl("get", "volumesnapshotcontent", u.Name), "names the VolumeSnapshot to delete").Problem)
-		}
+// checkUses records what is deleted. A resource that the API key is not allowed to read is only a note, because a
+// cluster can use one of another project.
+func (st *Status) checkUses(ctx context.Context, uses []addons.Use) {
+	found, denied, err := findDeleted(ctx, st.Survey, uses)
+	st.Deleted = found
+	st.Fail(deletedProbe, err)
+
+	for _, gap := range denied {
+		st.Gaps.DoubtSubjects(gap.Name)
+		st.Pending = append(st.Pending, "could not check "+gap.Name+
+			": the API key is not allowed to read its resource at Scaleway, which might be in another project")
 	}
-	return out, nil
 }
 
-// stillReserved are those of a Service's reserved addresses that exist.
+// findDeleted advises as if no backup had the data of a volume. It skips what the API key is not allowed to read, and
+// stops at any other error, because each further call might wait as long.
+func findDeleted(
+	ctx context.Context, v *session.Survey, uses []addons.Use,
+) (out []problem.Problem, denied problem.Gaps, _ error) {
+	for _, u := range uses {
+		found, err := checkUse(ctx, v, u)
+		switch {
+		case api.Forbidden(err):
+			denied = append(denied, problem.Gap{Name: subjectOfUse(u), Err: err})
+		case err != nil:
+			return out, denied, err
+		case found != nil:
+			out = append(out, found.Problem)
+		}
+	}
+	return out, denied, nil
+}
+
+// checkUse returns nil if the resource exists.
+func checkUse(ctx context.Context, v *session.Survey, u addons.Use) (*finding, error) {
+	gone, err := v.Cloud.Deleted(ctx, v.Inventory, u.Kind, u.Handle)
+	if err != nil || !gone {
+		return nil, err
+	}
+
+	zone, id, _ := strings.Cut(u.Handle, "/")
+	switch u.Kind {
+	case blueprint.KindClusterBalancer:
+		reserved, err := stillReserved(ctx, v, zone, u.Reserved)
+		if err != nil {
+			return nil, err
+		}
+		return deletedBalancer(u, id, reserved, v.Inventory.Lookalikes), nil
+	case blueprint.KindClusterVolume:
+		found := deletedVolume(u, id)
+		if v.Estate.Lost(zone) {
+			found.Problem = inLostZone(v.Estate, found.Problem, zone)
+		}
+		return found, nil
+	default:
+		subject := subjectOfUse(u)
+		what := subject + " cannot be restored: Scaleway has no snapshot " + id
+		return newFinding(rankRest, problem.SnapshotDeleted, subject, what).
+			run(advice.Kubectl("get", "volumesnapshotcontent", u.Name), "names the VolumeSnapshot to delete"), nil
+	}
+}
+
+func subjectOfUse(u addons.Use) string {
+	switch u.Kind {
+	case blueprint.KindClusterBalancer:
+		return "the Service " + u.Namespace + "/" + u.Name
+	case blueprint.KindClusterVolume:
+		return lossreport.VolumeSubject(u.Name)
+	default:
+		return "the VolumeSnapshotContent " + u.Name
+	}
+}
+
+// stillReserved are those of a Service's reserved addresses that are not known to be deleted.
 func stillReserved(ctx context.Context, v *session.Survey, zone string, ids []string) (out []string, err error) {
 	for _, id := range ids {
 		gone, err := v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterAddress, zone+"/"+id)
-		if err != nil {
+		if err != nil && !api.Forbidden(err) {
 			return nil, err
 		}
 		if !gone {

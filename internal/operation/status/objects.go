@@ -109,9 +109,7 @@ func (st *Status) takeObjects(ctx context.Context, o objects) {
 	volumes := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.ListedVolumes()
 	st.stuck = findStuck(o.attachments, o.uses, volumes, time.Now())
 
-	var err error
-	st.Deleted, err = findDeleted(ctx, v, o.uses)
-	st.Fail(deletedProbe, err)
+	st.checkUses(ctx, o.uses)
 }
 
 // objectsAhead reads the objects while the survey still asks the nodes.

@@ -17,19 +17,23 @@ type Probe struct {
 	Name  string          // see problem.Gap
 	Hides []problem.Cause // the problems that cannot be found without it
 
+	// dependents names the checks that do not run if this one fails. It is optional.
+	dependents func(*Status) []string
+
 	// read fills the probe's own field of the objects. It is nil if the probe needs more than Kubernetes; the code
 	// that reads it then calls [Status.Fail].
 	read func(context.Context, cluster, *objects) error
 }
 
-// Probes lists the readings. Those of the bucket and of Scaleway's products have problems of their own instead.
+// Probes lists the readings. Those of the backups and of Scaleway's products have problems of their own instead.
 var Probes = []*Probe{
 	versionProbe, hostsProbe, applicationsProbe, roundsProbe, lossProbe, deletedProbe, usageProbe, keysProbe,
-	ExpiryProbe, peopleProbe,
+	ExpiryProbe, peopleProbe, servedProbe, LockProbe,
 	{
 		Name: "the load balancers and volumes that the cluster uses",
 		Hides: []problem.Cause{problem.LoadBalancerDeleted, problem.VolumeDeleted, problem.SnapshotDeleted,
 			problem.VolumeStuck, problem.PointLate, problem.CopyLate, problem.BackupCheckLate},
+		dependents: func(*Status) []string { return []string{deletedProbe.Name} },
 		read: func(ctx context.Context, c cluster, o *objects) (err error) {
 			o.uses, err = withAPI(ctx, c.connect, addons.ListUses)
 			return err
@@ -87,8 +91,9 @@ var (
 	}
 
 	hostsProbe = &Probe{
-		Name:  "the hosts of the edge",
-		Hides: []problem.Cause{problem.HostUnserved, problem.PathOpen},
+		Name:       "the hosts of the edge",
+		Hides:      []problem.Cause{problem.HostUnserved, problem.PathOpen},
+		dependents: func(st *Status) []string { return append(edge.GapNames(st.Survey.Estate), servedProbe.Name) },
 		read: func(ctx context.Context, c cluster, o *objects) (err error) {
 			o.edge, err = edge.CheckHosts(ctx, c.connect, c.HostCheck())
 			return err
@@ -130,8 +135,22 @@ var (
 		Hides: []problem.Cause{problem.LoadBalancerDeleted, problem.VolumeDeleted, problem.SnapshotDeleted},
 	}
 
-	usageProbe = &Probe{Name: "the usage of the claims", Hides: []problem.Cause{problem.ClaimFull, problem.ClaimInodes}}
-	keysProbe  = &Probe{Name: "the API keys of the add-ons", Hides: []problem.Cause{problem.APIKeyRejected}}
+	usageProbe = &Probe{
+		Name:  "the usage of the claims",
+		Hides: []problem.Cause{problem.ClaimFull, problem.ClaimInodes},
+		dependents: func(st *Status) (names []string) {
+			for _, n := range st.Kubernetes {
+				names = append(names, usageOn(n.Name))
+			}
+			return names
+		},
+	}
+
+	// LockProbe reads the estate's lock. Only maintain does that.
+	LockProbe = &Probe{Name: "the estate's lock", Hides: []problem.Cause{problem.LockHeld}}
+
+	servedProbe = &Probe{Name: "the record of the served hosts"}
+	keysProbe   = &Probe{Name: "the API keys of the add-ons", Hides: []problem.Cause{problem.APIKeyRejected}}
 
 	// ExpiryProbe asks IAM when API keys expire.
 	ExpiryProbe = &Probe{Name: "the expiry of API keys", Hides: []problem.Cause{problem.Expired, problem.ExpiresSoon}}

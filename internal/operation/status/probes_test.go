@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minio/minio-go/v7"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -110,4 +111,26 @@ func TestWhatAReaderIsDeniedIsNoFailure(t *testing.T) {
 
 	w.Fail(usageProbe, errors.New("EOF"))
 	w.wantCauses("reading-failed")
+}
+
+func TestAnUnreadRecordOfHostsIsAFailureUnlessAReaderIsDenied(t *testing.T) {
+	w := newWorld(t)
+	w.Edge.MemoryUnread = outcome.CannotTell("could not read it", "", "").Because(minio.ErrorResponse{Code: "AccessDenied"})
+	w.wantCauses("reading-failed")
+
+	w.Survey.Reader = &vault.Credentials{}
+	if got := w.wantCauses(); !slices.Contains(got.NotCompared, servedProbe.Name) {
+		t.Errorf("the note is missing:\n%s", printed(got, false))
+	}
+}
+
+func TestAFailedCheckOfClaimsStaysOpenWhileItsNodeIsSkipped(t *testing.T) {
+	w := newWorld(t)
+	w.usage.nodes = []*nodeUsage{{name: "a", bytesErr: errors.New("EOF")}}
+	failed := w.wantCauses("reading-failed").Causes[0]
+
+	w.usage.nodes = []*nodeUsage{{name: "a", skipped: true}}
+	if !w.judge().Gaps.Hide(failed.Cause, failed.Subject) {
+		t.Errorf("%s counts as solved", failed.Subject)
+	}
 }

@@ -21,7 +21,7 @@ import (
 // Unlike up and doctor, it does not check the copies of the secrets bundle.
 func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Plan, error) {
 	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
-	planning := planner{Options: o, session: e.Session, look: e.Look}
+	planning := planner{Options: o, session: e.Session, look: e.Look, onlyPlans: true}
 	v, _, err := planning.survey(ctx, session.Request{Amend: withBase(e.Session, base)})
 	if err != nil {
 		return plan.Plan{}, err

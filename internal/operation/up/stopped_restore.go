@@ -13,8 +13,10 @@ import (
 	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/reconcile"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
+	"bastide/internal/scaleway/objects"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
@@ -52,14 +54,17 @@ func (p planner) endRestores(ctx context.Context, v *operation.Survey, awaitRest
 	if p.session == nil {
 		return
 	}
+	bucket, err := p.session.Store()
+	if err != nil { // plan needs no object storage, and up reports this when it takes the lock
+		return
+	}
 	record, err := awaitRestores()
-	if err != nil { // status goes on naming them
+	if err != nil {
+		p.noteUnreadRestores(v, err)
 		return
 	}
-	r := &stoppedRestores{session: p.session, survey: v}
-	if r.bucket, err = p.session.Store(); err != nil {
-		return
-	}
+
+	r := &stoppedRestores{session: p.session, survey: v, bucket: bucket}
 	r.databases = dumps.New(ctx, p.session, v.Cloud, r.bucket)
 	if name := record.Scratch.Name; name != "" {
 		// This needs no consent: maintain does the same, and each of its trials would otherwise change the ID.
@@ -78,6 +83,18 @@ func (p planner) endRestores(ctx context.Context, v *operation.Survey, awaitRest
 		r.endCluster(record.Cluster)
 	}
 	v.AddExtras(r.addTo, r.extras...)
+}
+
+// noteUnreadRestores tells the plan and the result that the record was not read.
+func (p planner) noteUnreadRestores(v *operation.Survey, err error) {
+	if p.onlyPlans && objects.Is(err, "AccessDenied") {
+		return
+	}
+
+	why, _ := outcome.Explain(err)
+	note := []string{"could not check whether a restore is unfinished: " + why}
+	v.Planned.Pending = slices.Concat(v.Planned.Pending, note)
+	v.Live.Pending = slices.Concat(v.Live.Pending, note)
 }
 
 // list names the end of a restore in the plan. The line is part of the plan's ID.

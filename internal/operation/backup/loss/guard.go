@@ -2,6 +2,7 @@ package loss
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
@@ -64,11 +65,28 @@ func NewGuard(ctx context.Context, e Estate, usable []store.Point) Guard {
 }
 
 // FindProtected returns the losses whose data must not be deleted. People stop an application that has come back empty.
-// That ends its alert, but must not cost its data.
+// That ends its alert, but must not cost its data. A volume that could not be read counts as both alive and dead.
 func FindProtected(records []store.Point, now Present) []Loss {
 	stopped := now
 	stopped.Wants = func(s Subject) bool { return now.Wants(s) || (now.Paused != nil && now.Paused(s)) }
-	return findInBothViews(records, stopped)
+	return append(findInBothViews(records, stopped), findUnchecked(records, stopped)...)
+}
+
+// findUnchecked returns what is lost if the volumes that the API key is not allowed to read are dead.
+func findUnchecked(records []store.Point, now Present) (all []Loss) {
+	now.Claims = maps.Clone(now.Claims)
+	for s, c := range now.Claims {
+		c.Dead = c.Dead || c.Denied != nil
+		now.Claims[s] = c
+	}
+
+	for _, l := range findInBothViews(records, now) {
+		l.unchecked = now.Claims[l.Subject].Denied
+		if l.unchecked != nil {
+			all = append(all, l)
+		}
+	}
+	return all
 }
 
 // Keeps says why a backup has to stay; empty if it may go. It asks the cluster only about the last backup of some data.
@@ -82,13 +100,16 @@ func (g Guard) Keeps(id string) string {
 			continue
 		}
 		all, err := g.losses()
+		at := slices.IndexFunc(all, func(l Loss) bool { return l.Subject == s && l.recordedIn(id) })
+		if at >= 0 {
+			err = all[at].unchecked
+		}
+
 		if err != nil {
 			return "it may have the last data of " + s.String() + ", and that could not be checked: " + err.Error()
 		}
-		for _, l := range all {
-			if l.Subject == s && l.recordedIn(id) {
-				return advice.Sayf("it has the lost data of %s; to let that go, run `%s`", s, l.LetGo()).Text
-			}
+		if at >= 0 {
+			return advice.Sayf("it has the lost data of %s; to let that go, run `%s`", s, all[at].LetGo()).Text
 		}
 	}
 	return ""

@@ -58,6 +58,7 @@ type Claim struct {
 	VolumeID string    // at Scaleway
 	Since    time.Time // when that PersistentVolume was created
 	Dead     bool      // the volume is deleted, or in a lost zone
+	Denied   error     // the API key is not allowed to read the volume, so it might be dead
 	Filled   bool      // it has a data source
 	OptedOut bool
 }
@@ -91,6 +92,8 @@ type Life struct {
 
 // Loss is wanted data that only backups have.
 type Loss struct {
+	unchecked error // why it is only assumed; see FindProtected
+
 	Subject
 	Kind Kind
 	// Lives are those that were lost, the newest first. Each but the last began empty.

@@ -205,3 +205,16 @@ func TestTheRestoredPointStaysWhileItsClaimIsLost(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLastBackupOfAnUnreadableVolumeIsKept(t *testing.T) {
+	points := daily("a a")
+	now := wanting(&Claim{Volume: "a", Denied: errors.New("403")})
+	if found := Find(points, now); len(found) > 0 {
+		t.Errorf("it is reported as lost: %v", found)
+	}
+
+	g := NewGuard(t.Context(), fakeEstate{now: now}, points)
+	if first, last := g.Keeps(idOf(1)), g.Keeps(idOf(2)); first != "" || !strings.Contains(last, "could not be checked: 403") {
+		t.Errorf("the reasons to keep the points are %q and %q", first, last)
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/plan/blueprint"
+	cloud "bastide/internal/scaleway/api"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos"
@@ -103,7 +104,7 @@ func (r Reading) Present(
 	if r.Unread != nil {
 		return now, r.Unread
 	}
-	now, unasked := r.AllWanted(ctx, v)
+	now, unasked := r.allWanted(ctx, v)
 	now.Databases = databases
 	now.Emptied = emptied
 	now.Restored = r.Restores(emptied)
@@ -127,6 +128,15 @@ func (r Reading) Present(
 
 // AllWanted returns the present of the claims, as if each were wanted. With an error, a dead volume may count as alive.
 func (r Reading) AllWanted(ctx context.Context, v *session.Survey) (Present, error) {
+	now, err := r.allWanted(ctx, v)
+	for _, c := range now.Claims {
+		err = cmp.Or(err, c.Denied)
+	}
+	return now, err
+}
+
+// allWanted does the same, but returns no error for what [Claim.Denied] records.
+func (r Reading) allWanted(ctx context.Context, v *session.Survey) (Present, error) {
 	claims, err := r.claims(ctx, v)
 	return Present{Claims: claims, LetGo: r.system.Annotations, Restored: r.Restores(nil),
 		Wants: func(Subject) bool { return true }}, err
@@ -167,6 +177,10 @@ func (r Reading) claims(ctx context.Context, v *session.Survey) (map[Subject]Cla
 			list[i].VolumeID = path.Base(csi.VolumeHandle)
 			calls.Go(func() (err error) {
 				list[i].Dead, err = v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, csi.VolumeHandle)
+				if cloud.Forbidden(err) {
+					list[i].Denied = err
+					return nil
+				}
 				return err
 			})
 		}
