@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	core "k8s.io/api/core/v1"
+	discovery "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"bastide/internal/estate"
@@ -52,39 +53,61 @@ func (f *Forecast) Without(node string, stopping []types.NamespacedName, gone ..
 		return plan.Join(stake, unchecked, plan.Outage("possibly hosts that depend on", []string{node}))
 	}
 
+	stops := func(namespace string, e discovery.Endpoint) bool {
+		return e.TargetRef != nil &&
+			slices.Contains(stopping, types.NamespacedName{Namespace: namespace, Name: e.TargetRef.Name})
+	}
+	moves := func(_ string, e discovery.Endpoint) bool { return e.NodeName != nil && *e.NodeName == node }
 	noEntrance := len(stake.Harm) > 0 || f.router.isOnlyEntrance(node)
-	noProxy := slices.ContainsFunc(f.backends.services, func(s core.Service) bool {
-		return s.Spec.Type == core.ServiceTypeLoadBalancer &&
-			f.losesAllPods(types.NamespacedName{Namespace: s.Namespace, Name: s.Name}, stopping)
-	})
 
-	var down []string
+	var down, paused []string
 	for _, h := range f.router.Estate.Edge.Hosts {
-		if f.routing != nil && slices.ContainsFunc(f.routing.targets(h), func(t target) bool {
-			return noEntrance || noProxy || f.losesAllPods(t.service, stopping)
-		}) {
+		switch {
+		case f.routing == nil || len(f.routing.targets(h)) == 0:
+		case noEntrance || f.dependsOn(h, stops):
 			down = append(down, h.Name)
+		case f.dependsOn(h, moves):
+			paused = append(paused, h.Name)
 		}
 	}
-	return plan.Join(stake, plan.Outage("requests to", down))
+	return plan.Join(stake, plan.Outage("requests to", down), plan.Outage(untilMoved, paused))
 }
 
-// losesAllPods reports whether a Service has ready pods, and all of them stop.
-func (f *Forecast) losesAllPods(service types.NamespacedName, stopping []types.NamespacedName) (loses bool) {
+// untilMoved describes hosts whose pods all run on one node. A drain ends those before their replacements are ready.
+const untilMoved = "until their pods have moved, requests to"
+
+// endpointFilter chooses among the endpoints of a namespace.
+type endpointFilter func(namespace string, e discovery.Endpoint) bool
+
+// dependsOn reports whether the proxy, or a backend of a host, has only such endpoints.
+func (f *Forecast) dependsOn(h estate.EdgeHost, chosen endpointFilter) bool {
+	var services []types.NamespacedName
+	for _, t := range f.routing.targets(h) {
+		services = append(services, t.service)
+	}
+	for _, s := range f.backends.services {
+		if s.Spec.Type == core.ServiceTypeLoadBalancer {
+			services = append(services, types.NamespacedName{Namespace: s.Namespace, Name: s.Name})
+		}
+	}
+
+	return slices.ContainsFunc(services, func(s types.NamespacedName) bool { return f.hasOnly(s, chosen) })
+}
+
+// hasOnly reports whether a Service has ready endpoints, and all of them are chosen.
+func (f *Forecast) hasOnly(service types.NamespacedName, chosen endpointFilter) (has bool) {
 	for _, slice := range f.backends.slicesOf(service) {
 		for _, e := range slice.Endpoints {
 			if e.Conditions.Ready != nil && !*e.Conditions.Ready {
 				continue
 			}
-
-			pod := e.TargetRef
-			if pod == nil || !slices.Contains(stopping, types.NamespacedName{Namespace: slice.Namespace, Name: pod.Name}) {
+			if !chosen(slice.Namespace, e) {
 				return false
 			}
-			loses = true
+			has = true
 		}
 	}
-	return loses
+	return has
 }
 
 // isOnlyEntrance reports whether visitors reach a node, and no other one.

@@ -23,6 +23,7 @@ func TestThePlanNamesTheHostsThatGoDown(t *testing.T) {
 		"its only pod":              {first, "web", down},
 		"one of its two pods":       {first + "," + second, "web", plan.Stake{}},
 		"its only ready pod":        {first + `, {"conditions": {"ready": false}}`, "web", down},
+		"its only pod moves":        {`{"nodeName": "web-1"}`, "web", plan.Outage(untilMoved, []string{"h0.example.com"})},
 		"another application":       {first, "blog", plan.Stake{}},
 		"it is down already":        {"", "web", plan.Stake{}},
 		"the only proxy":            {first + "," + second, "bastide-edge", down},
