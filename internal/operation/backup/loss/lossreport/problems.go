@@ -37,7 +37,8 @@ func (r *Report) Problems() (all []problem.Problem) {
 			p.Subject = VolumeSubject(r.Now.Claims[l.Subject].Volume)
 			p.Why = "its volume is deleted, or in a lost zone"
 		}
-		p.ByTenant = p.Cause == problem.ClaimLost && slices.Contains(r.tenants, l.Namespace)
+		deleted := p.Cause == problem.ClaimLost && !r.unused[l.VolumeID()] // and not forgotten in a restore of etcd
+		p.ByTenant = deleted && slices.Contains(r.tenants, l.Namespace)
 		leftOnPurpose := l.Original().Points[0].ID == r.Now.Restored.Of(l.Subject).Point
 		if r.unused[l.VolumeID()] && !leftOnPurpose {
 			p.Why += "; its volume " + l.VolumeID() + " is still at Scaleway without a PersistentVolume, and may have " +
