@@ -28,6 +28,7 @@ func TestAnOutdatedBuildPrunesNoBackup(t *testing.T) {
 			c.run(0, command+" --allow-outdated", "a newer bastide")
 		}
 		c.run(3, "upgrade --yes", "too old")
+		c.run(3, "secrets rotate-ca --yes", "too old")
 		c.backUp("update bastide")
 		c.hasOfEachKind(3)
 
@@ -35,7 +36,8 @@ func TestAnOutdatedBuildPrunesNoBackup(t *testing.T) {
 		c.backUpDaily(1)
 		c.hasOfEachKind(4)
 
-		c.run(0, "up", "safeguards of level")
+		c.run(3, "up", "is damaged")
+		c.run(0, "up --allow-outdated", "safeguards of level")
 		c.backUp()
 		c.hasOfEachKind(1)
 	})
@@ -47,6 +49,7 @@ func TestAnOutdatedBuildKeepsVolumesAndRestoresThem(t *testing.T) {
 		c.lose("namespace")
 		c.maintainFor(2 * week)
 
+		c.run(1, "maintain", "prunes no backups")
 		c.run(0, restoreShop)
 		c.has(ledger.VolumeA, "last")
 

@@ -6,6 +6,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/team"
 )
@@ -13,8 +14,8 @@ import (
 // OutdatedFlag lets a build apply a file although the estate has newer safeguards.
 const OutdatedFlag = "allow-outdated"
 
-// BuildCheck compares this build with the estate's safeguards, for up and upgrade. Restores, repairs and backups must
-// work with any build, so they do not use it.
+// BuildCheck compares this build with the estate's safeguards. Restores, repairs and backups must work with any build,
+// so they never call Refuse.
 type BuildCheck struct {
 	session *session.Session
 	done    chan struct{}
@@ -34,19 +35,41 @@ func CheckBuild(ctx context.Context, s *session.Session) *BuildCheck {
 	return c
 }
 
-// Refuse returns an error for an outdated build, unless the user allows it.
+// Refuse returns an error if the build is outdated, or may be, unless the user allows that.
 func (c *BuildCheck) Refuse(v *Survey, allowed bool) error {
+	const override = "add --" + OutdatedFlag + ", which may remove the safeguards of newer builds"
+	const unknown = "cannot tell whether this bastide is outdated"
+
 	<-c.done
 	switch {
+	case allowed:
+		c.Warn()
 	case c.err != nil && v.Locked: // a plan needs no access to the bucket
-		c.session.Warn([]string{"not checked: whether this bastide is outdated: " + c.err.Error()})
-	case c.found.NeedNewerBuild() && allowed:
-		c.session.Warn([]string{"warning: " + c.found.Outdated()})
+		return outcome.CannotTell(unknown, c.err.Error(), "run the command again; in an emergency, "+override)
+	case c.err == nil && c.found.Damaged():
+		return outcome.Refuse(unknown, team.SafeguardsRecord+" in the estate's bucket is damaged",
+			"make sure that you have the team's newest build, and "+override)
 	case c.found.NeedNewerBuild():
 		return outcome.Refuse("this bastide is too old to change "+v.Estate.Name, c.found.Outdated(),
-			"update bastide; in an emergency, add --"+OutdatedFlag+", which may remove those safeguards")
+			"update bastide; in an emergency, "+override)
 	}
 	return nil
+}
+
+// Warn tells the user if the build is known to be outdated, and reports whether it is.
+func (c *BuildCheck) Warn() bool {
+	<-c.done
+	if c.found.NeedNewerBuild() {
+		c.session.Warn([]string{"warning: " + c.found.Outdated()})
+	}
+	return c.found.NeedNewerBuild()
+}
+
+// SpareAddOns takes the add-ons out of an outdated build's plan, because newer safeguards may be among their objects.
+func (c *BuildCheck) SpareAddOns(v *Survey) {
+	if c.Warn() {
+		v.Planned = v.Planned.Only(func(a plan.Action) bool { return a.Step.Kind != blueprint.KindAddOn })
+	}
 }
 
 // AddRaise lets a plan record this build's level after its steps, which give the maintenance pod this build.

@@ -29,6 +29,9 @@ type Safeguards struct {
 // NeedNewerBuild reports whether this build could undo them.
 func (s Safeguards) NeedNewerBuild() bool { return s.Level > SafeguardLevel }
 
+// Damaged reports whether the record names no level.
+func (s Safeguards) Damaged() bool { return s.Level < firstLevel }
+
 // Outdated explains NeedNewerBuild.
 func (s Safeguards) Outdated() string {
 	return fmt.Sprintf("a newer bastide has added safeguards that this one does not know (level %d, and this one has %d)",
@@ -79,7 +82,7 @@ func (m *Memory) CheckPruning(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf(what+"was not read (%w); the next run tries again", err)
-	case s.Level < firstLevel:
+	case s.Damaged():
 		return errors.New(what + advice.Sayf("is damaged; `%s` writes it again", advice.Up()).Text)
 	case s.NeedNewerBuild():
 		return errors.New(s.Outdated() + "; update bastide")

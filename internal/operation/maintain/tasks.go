@@ -22,6 +22,7 @@ var tasks = []round.Task{
 	{Name: "growth", Run: growth},
 	{Name: "expiries", Run: expiries},
 	{Name: "rotation", Run: rotation},
+	{Name: "safeguards", Run: safeguards},
 	{Name: "copies", Run: copyPoints, Long: true},
 	{Name: "point-check", Run: checkPoints, Long: true},
 	{Name: "copy-check", Run: checkCopies, Long: true},

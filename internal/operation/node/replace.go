@@ -56,10 +56,14 @@ func Replace(
 				return server != "" || parts && slices.Contains(nodes, n.Name)
 			}})
 	}
+	build := operation.CheckBuild(ctx, e.Session)
 	look := func(ctx context.Context) (*operation.Survey, error) {
 		v, err := survey(ctx)
 		if err == nil && r.skipDone(v.Survey, e.Notice) {
-			return survey(ctx)
+			v, err = survey(ctx)
+		}
+		if err == nil {
+			build.SpareAddOns(v)
 		}
 		return v, err
 	}

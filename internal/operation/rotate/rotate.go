@@ -56,6 +56,11 @@ func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	if v.Stage == vault.Settled && !r.done && operation.CheckBuild(ctx, r.env.Session).Warn() {
+		return nil, outcome.Refuse("nothing was replaced", "a rotation applies the whole file, and this bastide is too old",
+			"update bastide")
+	}
 	return v, r.env.Reachable(v.Survey)
 }
 
