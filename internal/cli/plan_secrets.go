@@ -17,5 +17,5 @@ func (a *app) revealPlan(p plan.Plan) error {
 	if err != nil {
 		return err
 	}
-	return a.ui.Reveal("plan", p.Estate, text)
+	return a.ui.Reveal("add-on", p.Estate, text)
 }
