@@ -149,6 +149,15 @@ func TestEveryRestoreLeadsToTheLastWrite(t *testing.T) {
 			c.lose("claim")
 			c.follow(c.run(0, restoreShop+" --point "+c.save("after the loss")), "data-a-0")
 		},
+		"a volume is lost again after its first point is gone": func(c checkout, point string) {
+			c.lose("claim")
+			c.save("after the loss")
+			c.follow(c.run(1, "status"), "--volume")
+			c.save("last")
+			c.run(0, "backup delete --yes ENV "+point)
+			c.lose("claim")
+			c.follow(c.run(1, "status"), "data-a-0")
+		},
 		"a claim without a point": func(c checkout, point string) {
 			c.lose("claim")
 			c.follow(c.run(3, restoreClaim, "--point "+point), "--volume")

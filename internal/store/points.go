@@ -66,6 +66,8 @@ type PointVolume struct {
 	SnapshotID string `json:"snapshotId"`
 	Size       int64  `json:"size"` // bytes
 	IOPS       int    `json:"iops"`
+
+	Created time.Time `json:"created,omitzero"` // of its PersistentVolume; older releases do not record it
 }
 
 // PointDatabase is the logical backup of one managed database.

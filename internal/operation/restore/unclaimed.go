@@ -90,7 +90,7 @@ func (r *restore) unclaimedAfter(ctx context.Context, began time.Time) []Unclaim
 	return all
 }
 
-// noteUnclaimed lets status report the volumes until somebody has decided on them.
+// noteUnclaimed lets status report the volumes until the user restores them or accepts the loss.
 func noteUnclaimed(ctx context.Context, v *operation.Survey, all []UnclaimedVolume) error {
 	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {

@@ -225,6 +225,9 @@ func livesOf(s Subject, records []store.Point) (lives []Life) {
 			lives = lives[i:]
 			lives[0].Points = slices.Insert(lives[0].Points, 0, p)
 		case volume != "":
+			if created := s.volumeIn(p).Created; !created.IsZero() { // it may be back, after its first points were pruned
+				lives = begunBefore(lives, created)
+			}
 			lives = slices.Insert(lives, 0, Life{volume, []store.Point{p}})
 		}
 	}
@@ -234,12 +237,19 @@ func livesOf(s Subject, records []store.Point) (lives []Life) {
 // clockSkew is how far the clock that dates points may be ahead of the cluster's.
 const clockSkew = time.Minute
 
+// begunBefore returns the lives that a point had recorded when some volume was created.
+func begunBefore(lives []Life, created time.Time) []Life {
+	return slices.DeleteFunc(slices.Clone(lives), func(life Life) bool {
+		return life.Points[len(life.Points)-1].Taken.After(created.Add(clockSkew))
+	})
+}
+
 // predecessors are those of some lives whose data the claim has not got. A life that began after its volume was left by
 // a restore, and does not count.
 func (c Claim) predecessors(lives []Life) []Life {
-	lives = slices.DeleteFunc(slices.Clone(lives), func(life Life) bool {
-		return c.Volume != "" && life.Points[len(life.Points)-1].Taken.After(c.Since.Add(clockSkew))
-	})
+	if c.Volume != "" {
+		lives = begunBefore(lives, c.Since)
+	}
 	if c.Filled || len(lives) == 0 || !Succeeds(c.Volume, lives[0].Volume) {
 		return nil
 	}

@@ -87,7 +87,7 @@ func (c *content) add(claim, volume *kube.Object, home string) {
 		zone, id = home, zone
 	}
 	c.volumes = append(c.volumes, store.PointVolume{Namespace: claim.GetNamespace(), Claim: claim.GetName(),
-		Volume: volume.GetName(), Zone: zone, VolumeID: id})
+		Volume: volume.GetName(), Zone: zone, VolumeID: id, Created: volume.GetCreationTimestamp().UTC()})
 }
 
 func (c *content) leaveVolumesOut() {
