@@ -80,6 +80,8 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 		fmt.Fprintf(&b, "**All data on the disks of %s is lost for good:**\n\n%s", Plural(len(d.Losing), "node", "nodes"),
 			fenced(m.lines("-", d.Losing...), roomForBlock))
 	}
+	outages := m.outages(p)
+	b.WriteString(outages)
 	if names := deletedRecords(p); len(names) > 0 {
 		b.WriteString("**This plan deletes DNS records:**\n\n" + fenced(m.lines("-", names...), roomForObstacles))
 	}
@@ -99,13 +101,22 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 			fmt.Fprintf(&b, "| %d | %s | %s |\n", t.Steps, t.Op, t.Disruption)
 		}
 		b.WriteString("\n<details><summary>The steps of these changes, the most serious first</summary>\n\n" +
-			m.steps(rows, part.room-len(extras)) + "</details>\n\n")
+			m.steps(rows, part.room-len(extras)-len(outages)) + "</details>\n\n")
 	}
 	b.WriteString(fenced(m.lines("#", slices.Concat(d.Remarks(), p.Warnings)...), roomForBlock))
 	if d.ID != "" && p.NeedsConsent() {
 		fmt.Fprintf(&b, "ID of this plan, for `%s --approved`: `%s`\n\n", part.command, d.ID)
 	}
 	return b.String()
+}
+
+// outages returns a paragraph with the workloads and hosts that a plan stops, if there are any.
+func (m *markdown) outages(p plan.Plan) string {
+	stopped := stakesOf(p).under(stops)
+	if len(stopped) == 0 {
+		return ""
+	}
+	return "**This plan stops:**\n\n" + fenced(m.lines("-", stopped...), roomForObstacles)
 }
 
 // obstaclesOf names what makes plan fail, and up refuse on any machine.

@@ -72,3 +72,19 @@ func FuzzTextStaysInCodeBlocks(f *testing.F) {
 		}
 	})
 }
+
+func TestTheSummaryNamesWhatARebootStops(t *testing.T) {
+	outage := plan.Join(plan.Outage("pods of", []string{"web/site"}), plan.Outage("requests to", []string{"app.example.org"}))
+	reboot := plan.Action{Step: blueprint.Step{Kind: blueprint.KindServer, Name: "web-1", Node: "web-1"}, Op: plan.Update,
+		Disruption: plan.Reboot, Losses: outage.Losses}
+
+	for markdown, want := range map[bool]string{false: "pods of web/site; requests to app.example.org", true: "- requests to app.example.org"} {
+		var s streams
+		New(Options{Out: &s.out, Err: &s.err, Markdown: markdown}).Plan(plan.Plan{Estate: "staging", Actions: []plan.Action{reboot}}, nil)
+
+		unfolded, _, _ := strings.Cut(s.out.String(), "<details>")
+		if _, stopped, _ := strings.Cut(unfolded, "stops:"); !strings.Contains(stopped, want) || strings.Contains(unfolded, "loses:") {
+			t.Errorf("want %q among what stops:\n%s", want, unfolded)
+		}
+	}
+}
