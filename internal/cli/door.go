@@ -181,7 +181,7 @@ use it inside the private network, or run ` + program + ` with bastide door.`,
 				return err
 			}
 			if out != "" {
-				return a.writeCredentials(s.Estate, name, out, text, merge)
+				return credentialsFile{app: a, kind: name, out: out, merge: merge}.write(s.Estate, text)
 			}
 
 			if login, found := access.LoginOf(text); found {
@@ -196,34 +196,41 @@ use it inside the private network, or run ` + program + ` with bastide door.`,
 	return cmd
 }
 
-// writeCredentials merges a kubeconfig or talosconfig into the file out, and says where it is and whose it is.
-func (a *app) writeCredentials(e *estate.Estate, kind, out string, text []byte, merge configfile.Merge) error {
-	path, err := configfile.Absolute(out)
+// credentialsFile is the file that kubeconfig or talosconfig writes with --out.
+type credentialsFile struct {
+	app       *app
+	kind, out string
+	merge     configfile.Merge
+}
+
+// write merges credentials into the file, and says where it is and whose they are.
+func (f credentialsFile) write(e *estate.Estate, text []byte) error {
+	path, err := configfile.Absolute(f.out)
 	if err != nil {
 		return err
 	}
 
-	a.ignoreSecrets(e.Dir, path)
-	merged, err := configfile.Write(path, text, merge)
+	f.app.ignoreSecrets(e.Dir, path)
+	merged, err := configfile.Write(path, text, f.merge)
 	if err != nil {
 		return err
 	}
 
-	result := kind + " of " + e.Name + " written to " + path
+	result := f.kind + " of " + e.Name + " written to " + path
 	if merged.Others > 0 {
 		result += ", which keeps " + ui.Plural(merged.Others, "other context", "other contexts") +
 			"; the current one is " + merged.Context
 	}
-	written := writtenCredentials{File: out, Path: path}
+	written := writtenCredentials{File: f.out, Path: path}
 	if login, found := access.LoginOf(text); found {
 		result += "\n" + login.String()
 		written.User = login.User
 		written.Expires = login.Expires
 	}
-	a.ui.Result("written", result, written)
+	f.app.ui.Result("written", result, written)
 
 	if !e.Public() && e.Kubernetes.PublicAPI == nil {
-		a.Notice(advice.Sayf("it works only inside the private network; from elsewhere, use `%s`",
+		f.app.Notice(advice.Sayf("it works only inside the private network; from elsewhere, use `%s`",
 			advice.Bastide("door", advice.Env, "--stay")).Text)
 	}
 	return nil

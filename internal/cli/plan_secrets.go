@@ -7,9 +7,9 @@ import (
 
 // revealPlan prints the changed values of a plan without masks. Markdown and JSON stay masked, because pipelines
 // publish and store them.
-func (a *app) revealPlan(p plan.Plan) error {
-	if a.output == "json" || a.output == "markdown" {
-		a.ui.Warn("--output " + a.output + " is always masked; omit it to see the secrets")
+func revealPlan(printer ui.Printer, output string, p plan.Plan) error {
+	if output == "json" || output == "markdown" {
+		printer.Warn("--output " + output + " is always masked; omit it to see the secrets")
 		return nil
 	}
 
@@ -17,5 +17,5 @@ func (a *app) revealPlan(p plan.Plan) error {
 	if err != nil {
 		return err
 	}
-	return a.ui.Reveal("add-on", p.Estate, text)
+	return printer.Reveal("add-on", p.Estate, text)
 }

@@ -126,7 +126,7 @@ With a reader's credentials, plan lists what it could not compare, and prints no
 			debug.SetGCPercent(gcPercent)
 			p, err := up.Plan(ctx, s, base, o)
 			if showSecrets {
-				err = errors.Join(err, a.revealPlan(p))
+				err = errors.Join(err, revealPlan(a.ui, a.output, p))
 			}
 			if err == nil && exitCode && (p.NeedsConsent() || p.Held) {
 				return exit(outcome.Changes)
