@@ -42,7 +42,7 @@ func TestANearlyFullClaimIsAProblem(t *testing.T) {
 			w.usage = claimUsage{claims: []core.PersistentVolumeClaim{claim}, nodes: []*nodeUsage{&c.node}}
 			got := w.wantCauses(strings.Fields(c.causes)...)
 			if !strings.Contains(fmt.Sprint(got.Problems, got.Pending), c.says) || len(got.Gaps) != c.unsure {
-				t.Errorf("unsure of %q:\n%s", got.Gaps, printed(got, false))
+				t.Errorf("unsure of %v:\n%s", got.Gaps, printed(got, false))
 			}
 		})
 	}

@@ -75,7 +75,7 @@ func TestAHostThatLostItsPodsIsAProblem(t *testing.T) {
 				t.Error(printed(got, false))
 			}
 			if served := c.problem+c.note == ""; served != (len(got.Gaps) == 0) {
-				t.Errorf("these alerts stay open: %q", got.Gaps)
+				t.Errorf("these alerts stay open: %v", got.Gaps)
 			}
 		})
 	}
