@@ -75,7 +75,8 @@ func TestAlertsReachAPerson(t *testing.T) {
 		sameLines(t, hook.Heard(), told)
 		am.Await(lines...)
 	}
-	round(false, true, "scene is healthy", "firing new-release Talos v1.13.14", "firing new-release Kubernetes 1.36.8", "firing support-ended Talos 1.13")
+	round(false, true, "scene is healthy", "firing new-release Talos v1.13.14", "firing new-release Kubernetes 1.36.8",
+		"firing support-ended Talos 1.13")
 	round(false, true, "scene is healthy")
 	r.edit("100.7/32", "100.7/32, 198.51.100.8/32")
 	round(false, false, "scene has 1 problem", "firing differs-from-file gateway/scene-gateway")

@@ -169,7 +169,8 @@ func (r *Report) addSite(s site, now time.Time) {
 	host := Host{Name: s.Name, State: Served, Path: s.visit.path}
 	switch {
 	case s.unread != nil:
-		host.State, host.Why = NotChecked, oneLine(s.unread.Error())
+		host.State = NotChecked
+		host.Why = oneLine(s.unread.Error())
 		r.addFailure(backendsGap+s.Name, s.unread, sitePrefix+s.Name)
 	case s.outage != nil:
 		host.State = r.addOutage(s, now)

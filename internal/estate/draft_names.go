@@ -76,7 +76,8 @@ func (d *Draft) ownExclusions() {
 		return
 	}
 
-	own, theirs := d.name+"-objects", d.Base.ObjectsApplication()
+	own := d.name + "-objects"
+	theirs := d.Base.ObjectsApplication()
 	others := slices.DeleteFunc(slices.Clone(d.Base.Store.Exclude), func(name string) bool {
 		return name == own || name == theirs || name == d.Base.Name+"-storage"
 	})

@@ -20,7 +20,7 @@ func (e *Estate) ObjectsApplication() string { return e.Name + "-objects" }
 // Excluded returns the IAM applications that the bucket policy keeps out. It is empty only without a policy.
 // The policy's ID is derived from it, so a file with neither buckets nor store.policy gets exactly its own list.
 func (e *Estate) Excluded() []string {
-	implied := is(e.Store.Policy) || e.Store.HasPolicy() && len(e.Services.Buckets) > 0
+	implied := is(e.Store.Policy) || (e.Store.HasPolicy() && len(e.Services.Buckets) > 0)
 	if !implied || slices.Contains(e.Store.Exclude, e.ObjectsApplication()) {
 		return e.Store.Exclude
 	}

@@ -30,7 +30,7 @@ func TestAnotherPlanHasAnotherID(t *testing.T) {
 
 func TestAnExtraWithoutAKeyLeavesTheID(t *testing.T) {
 	p := Plan{Extras: []Extra{{Text: "new deadline", Question: "Change the deadline?"}}}
-	if have, want := p.ID(), (Plan{}).ID(); have != want {
-		t.Errorf("the ID is %s, want %s", have, want)
+	if want := (Plan{}).ID(); p.ID() != want {
+		t.Errorf("the ID is %s, want %s", p.ID(), want)
 	}
 }

@@ -284,7 +284,7 @@ func withoutExcluded(e *estate.Estate, all []identity.Principal) ([]identity.Pri
 		excluded := slices.ContainsFunc(e.Store.Exclude, func(name string) bool { return isApplication(e, p, name) })
 		// The application key can outlive the file's buckets, so it is never let in.
 		needsBucket := p.UsesObjects() && !isApplication(e, p, e.ObjectsApplication()) && !isOtherEstates(e, p)
-		return excluded || !p.Caller && !needsBucket
+		return excluded || (!p.Caller && !needsBucket)
 	}), nil
 }
 

@@ -89,7 +89,8 @@ func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
 		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{Etcd: silent}},
 		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{}},
 	} {
-		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Gaps: problem.Gaps{{Causes: []problem.Cause{problem.HostUnserved}}}, Etcd: roomy}} {
+		unrelated := problem.Gaps{{Causes: []problem.Cause{problem.HostUnserved}}}
+		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Gaps: unrelated, Etcd: roomy}} {
 			st.Survey = &session.Survey{}
 			read := func(_ context.Context, r *round.Round) error {
 				r.Status = &st

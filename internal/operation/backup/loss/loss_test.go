@@ -214,7 +214,8 @@ func TestTheLastBackupOfAnUnreadableVolumeIsKept(t *testing.T) {
 	}
 
 	g := NewGuard(t.Context(), fakeEstate{now: now}, points)
-	if first, last := g.Keeps(idOf(1)), g.Keeps(idOf(2)); first != "" || !strings.Contains(last, "could not be checked: 403") {
+	first := g.Keeps(idOf(1))
+	if last := g.Keeps(idOf(2)); first != "" || !strings.Contains(last, "could not be checked: 403") {
 		t.Errorf("the reasons to keep the points are %q and %q", first, last)
 	}
 }
