@@ -135,6 +135,7 @@ func (r *Region) build(o Options) (*api.Region, error) {
 		return nil, err
 	}
 	gateways := ssh.New(ssh.Options{Fabric: packets, Log: o.Log, RoundTrip: calls.roundTrip,
+		Behaviour:   func() fault.Bastion { return calls.region.Faults().Bastion() },
 		OtherSource: func() bool { return calls.disproves(fault.BastionSource) }})
 	balancers := balancer.New(c, packets, o.Log)
 	balancers.OtherChecker = func() bool { return calls.disproves(fault.HealthChecks) }

@@ -21,7 +21,7 @@ const (
 	ARMBoot       Belief = "arm64-boot"     // an Instance with arm64 never answers
 	BastionRanges Belief = "bastion-ranges" // refuses ranges while the bastion is off
 	PrivateBoot   Belief = "private-boot"   // an Instance without a public address never answers
-	OneLease      Belief = "one-lease"      // Talos reports a second default route
+	OneLease      Belief = "one-lease"      // a second default route leads nowhere, and wins a tie
 	HealthChecks  Belief = "health-checks"  // sends them from 198.18.0.1
 	BastionSource Belief = "bastion-source" // connects from another private address
 	MetalIOMMU    Belief = "metal-iommu"    // Talos logs a fault of the IOMMU
@@ -52,5 +52,5 @@ func checkBeliefs(names []Belief) error {
 func (e *Engine) Disproves(b Belief) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Contains(e.script.Disprove, b)
+	return slices.Contains(e.script.Disprove, b) || slices.Contains(e.seeded.Disprove, b)
 }

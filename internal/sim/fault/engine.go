@@ -21,6 +21,7 @@ type Engine struct {
 
 	mu       sync.Mutex
 	script   Script
+	seeded   Seeded
 	paths    []*regexp.Regexp
 	seen     []map[string]int // per http rule: matching calls, by what the rule counts per
 	httpHits []int

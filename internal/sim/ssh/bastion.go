@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	xssh "golang.org/x/crypto/ssh"
@@ -143,8 +144,19 @@ func (b *bastion) serve(c net.Conn) {
 	// The answer to all global requests is no. OpenSSH's server answers keepalives like
 	// that too, and a bastion does not listen for its clients.
 	b.running.Go(func() { xssh.DiscardRequests(requests) })
+
+	var open atomic.Int64
 	for asked := range channels {
-		b.running.Go(func() { b.openChannel(ctx, asked) })
+		if limit := b.gateway.behaves().Channels; limit > 0 && open.Load() >= int64(limit) {
+			_ = asked.Reject(xssh.ResourceShortage, "too many channels")
+			continue
+		}
+
+		open.Add(1)
+		b.running.Go(func() {
+			defer open.Add(-1)
+			b.openChannel(ctx, asked)
+		})
 	}
 }
 

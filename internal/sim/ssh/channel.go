@@ -11,6 +11,8 @@ import (
 	"time"
 
 	xssh "golang.org/x/crypto/ssh"
+
+	"bastide/internal/sim/fault"
 )
 
 // dialLimit is the time limit of a connection attempt.
@@ -26,15 +28,40 @@ type forwardRequest struct {
 
 // openChannel answers a client's request for a channel.
 func (b *bastion) openChannel(ctx context.Context, asked xssh.NewChannel) {
+	refusal := b.gateway.behaves().Refusal
+	if refusal == fault.RefusalAfterAccept && asked.ChannelType() == "direct-tcpip" {
+		b.acceptFirst(ctx, asked)
+		return
+	}
+
 	target, reason, text := b.connect(ctx, asked)
 	if target == nil {
 		b.gateway.log.Debug("bastion refuses a channel", "type", asked.ChannelType(), "reason", reason, "text", text)
+		if refusal == fault.RefusalBare {
+			text = "open failed"
+		}
 		_ = asked.Reject(reason, text)
 		return
 	}
 	channel, requests, err := asked.Accept()
 	if err != nil {
 		_ = target.Close()
+		return
+	}
+	splice(ctx, channel, requests, target)
+}
+
+// acceptFirst accepts a channel, and closes it if the connection then fails.
+func (b *bastion) acceptFirst(ctx context.Context, asked xssh.NewChannel) {
+	channel, requests, err := asked.Accept()
+	if err != nil {
+		return
+	}
+
+	target, _, _ := b.connect(ctx, asked)
+	if target == nil {
+		_ = channel.Close()
+		xssh.DiscardRequests(requests)
 		return
 	}
 	splice(ctx, channel, requests, target)

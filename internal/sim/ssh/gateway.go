@@ -11,6 +11,7 @@ import (
 	xssh "golang.org/x/crypto/ssh"
 
 	"bastide/internal/sim/fabric"
+	"bastide/internal/sim/fault"
 	"bastide/internal/sim/hardware"
 )
 
@@ -22,6 +23,7 @@ type gateway struct {
 	hostKey xssh.Signer
 	trip    func() time.Duration // see Options.RoundTrip
 	other   func() bool          // see Options.OtherSource
+	behaves func() fault.Bastion // see Options.Behaviour
 
 	rules   atomic.Pointer[rules]
 	bastion *bastion // nil while off
@@ -36,7 +38,7 @@ type rules struct {
 
 func newGateway(o Options, id string, hostKey xssh.Signer) *gateway {
 	g := &gateway{fabric: o.Fabric, log: o.Log.With("gateway", id), client: o.ClientAddress, hostKey: hostKey,
-		trip: o.RoundTrip, other: o.OtherSource}
+		trip: o.RoundTrip, other: o.OtherSource, behaves: o.Behaviour}
 	g.rules.Store(&rules{})
 	return g
 }

@@ -14,6 +14,7 @@ import (
 	xssh "golang.org/x/crypto/ssh"
 
 	"bastide/internal/sim/fabric"
+	"bastide/internal/sim/fault"
 	"bastide/internal/sim/hardware"
 )
 
@@ -30,6 +31,8 @@ type Options struct {
 	RoundTrip func() time.Duration
 	// OtherSource says whether a bastion connects from the address before its gateway's; nil is no.
 	OtherSource func() bool
+	// Behaviour says how a bastion refuses and limits channels; nil is as OpenSSH does.
+	Behaviour func() fault.Bastion
 }
 
 // Gateways is all public gateways of a region.
@@ -52,6 +55,9 @@ func New(o Options) *Gateways {
 	}
 	if o.RoundTrip == nil {
 		o.RoundTrip = func() time.Duration { return 0 }
+	}
+	if o.Behaviour == nil {
+		o.Behaviour = func() fault.Bastion { return fault.Bastion{} }
 	}
 	return &Gateways{options: o, running: map[string]*gateway{}, hostKeys: map[string]xssh.Signer{}}
 }
