@@ -34,8 +34,8 @@ func (c *Cloud) applyGatewayIP(ctx context.Context, j job, want blueprint.Gatewa
 	return j.done(ip.ID, want.Zone, present, want), nil
 }
 
-// applyGateway makes the gateway with its bastion shut, limits who may reach
-// the bastion, and only then opens it: a bastion is born open to the world.
+// applyGateway creates the gateway with its bastion on, and then limits who may reach that, as Scaleway's Terraform
+// provider does. No private network is behind the bastion meanwhile, because the attachment needs this step.
 func (c *Cloud) applyGateway(ctx context.Context, j job, want blueprint.Gateway) (plan.Observed, error) {
 	ip, err := j.id(want.IP)
 	if err != nil {
@@ -45,7 +45,7 @@ func (c *Cloud) applyGateway(ctx context.Context, j job, want blueprint.Gateway)
 		claimed(c, j.step, stepTag(j.step), c.resources().ListGateways, func(v *vpcgw.Gateway) []string { return v.Tags }),
 		func(ctx context.Context) (*vpcgw.Gateway, error) {
 			return c.gateways.CreateGateway(&vpcgw.CreateGatewayRequest{Zone: c.Zone, ProjectID: c.Project, Name: j.step.Name, Tags: c.tags(j.step),
-				Type: want.Type, IPID: &ip, EnableBastion: false, BastionPort: scw.Uint32Ptr(uint32(want.BastionPort))}, scw.WithContext(ctx))
+				Type: want.Type, IPID: &ip, EnableBastion: true}, scw.WithContext(ctx))
 		})
 	if err != nil {
 		return plan.Observed{}, err
@@ -53,43 +53,11 @@ func (c *Cloud) applyGateway(ctx context.Context, j job, want blueprint.Gateway)
 	if g, err = c.resources().GatewayRunning(ctx, c.Zone, g.ID, fresh); err != nil {
 		return plan.Observed{}, err
 	}
-	if g, err = c.restrictBastion(ctx, g, want); err != nil {
+	b := bastion{cloud: c, gateway: g.ID, want: want}
+	if err := b.apply(ctx, g); err != nil {
 		return plan.Observed{}, err
 	}
 	return j.done(g.ID, want.Zone, string(g.Status), want), nil
-}
-
-// restrictBastion sets who may reach the bastion, then opens it, then looks.
-func (c *Cloud) restrictBastion(ctx context.Context, g *vpcgw.Gateway, want blueprint.Gateway) (*vpcgw.Gateway, error) {
-	if rangeText(bastionRanges(g)) != rangeText(want.BastionAllowed) {
-		set := &vpcgw.SetBastionAllowedIPsRequest{Zone: c.Zone, GatewayID: g.ID, IPRanges: []string{}}
-		for _, p := range want.BastionAllowed {
-			set.IPRanges = append(set.IPRanges, p.String())
-		}
-		if err := c.resources().OnGateway(ctx, c.Zone, g.ID, func(ctx context.Context) error {
-			return errOf(c.gateways.SetBastionAllowedIPs(set, scw.WithContext(ctx)))
-		}); err != nil {
-			return g, err
-		}
-	}
-	if !g.BastionEnabled || int(g.BastionPort) != want.BastionPort || g.Name != want.Name {
-		if err := c.resources().OnGateway(ctx, c.Zone, g.ID, func(ctx context.Context) error {
-			return errOf(c.gateways.UpdateGateway(&vpcgw.UpdateGatewayRequest{Zone: c.Zone, GatewayID: g.ID, EnableBastion: scw.BoolPtr(true),
-				Name: &want.Name, BastionPort: scw.Uint32Ptr(uint32(want.BastionPort))}, scw.WithContext(ctx)))
-		}); err != nil {
-			return g, err
-		}
-	}
-	return api.Until(ctx, c.Caller,
-		api.Wait{What: "the bastion of the gateway " + g.Name, To: "take its settings", Limit: resources.ForGateway},
-		c.resources().ReadGateway(c.Zone, g.ID), func(g *vpcgw.Gateway) api.Verdict {
-			v := resources.GatewayVerdict(g)
-			if open := rangeText(bastionRanges(g)); open != rangeText(want.BastionAllowed) || !g.BastionEnabled ||
-				int(g.BastionPort) != want.BastionPort || g.Name != want.Name {
-				v.Done, v.Status = false, fmt.Sprintf("%s, reachable from %s", g.Status, cmp.Or(open, "nowhere"))
-			}
-			return v
-		})
 }
 
 // applyGatewayNetwork attaches the gateway to the private network and waits
@@ -101,11 +69,29 @@ func (c *Cloud) applyGatewayNetwork(ctx context.Context, j job, want blueprint.G
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return plan.Observed{}, err
 	}
+
+	n, err := attachment{gateway, network, address, want.NAT, want.DefaultRoute}.ensure(ctx, c, j.step.Name)
+	if err != nil {
+		return plan.Observed{}, err
+	}
+	return j.done(n.ID, string(c.Zone), string(n.Status), want), nil
+}
+
+// attachment connects a gateway to a private network, at a reserved address.
+type attachment struct {
+	gateway, network, address string // IDs
+	nat, defaultRoute         bool
+}
+
+// ensure creates or corrects the attachment of the gateway with that name, and waits for both.
+func (a attachment) ensure(ctx context.Context, c *Cloud, name string) (*vpcgw.GatewayNetwork, error) {
+	gateway := a.gateway
+	what := fmt.Sprintf("the %s %s", blueprint.KindGatewayNetwork, name)
 	n, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForGateway,
 		func(ctx context.Context) (*vpcgw.GatewayNetwork, bool, error) {
 			all, err := c.resources().ListGatewayNetworks(ctx, []string{gateway})
 			for _, n := range all {
-				if n.GatewayID == gateway && n.PrivateNetworkID == network {
+				if n.GatewayID == gateway && n.PrivateNetworkID == a.network {
 					return n, true, err
 				}
 			}
@@ -113,42 +99,42 @@ func (c *Cloud) applyGatewayNetwork(ctx context.Context, j job, want blueprint.G
 		},
 		func(ctx context.Context) (n *vpcgw.GatewayNetwork, err error) {
 			err = c.resources().OnGateway(ctx, c.Zone, gateway, func(ctx context.Context) (err error) {
-				n, err = c.gateways.CreateGatewayNetwork(&vpcgw.CreateGatewayNetworkRequest{Zone: c.Zone, GatewayID: gateway, PrivateNetworkID: network,
-					IpamIPID: &address, EnableMasquerade: want.NAT, PushDefaultRoute: want.DefaultRoute}, scw.WithContext(ctx))
+				n, err = c.gateways.CreateGatewayNetwork(&vpcgw.CreateGatewayNetworkRequest{Zone: c.Zone, GatewayID: gateway,
+					PrivateNetworkID: a.network, IpamIPID: &a.address,
+					EnableMasquerade: a.nat, PushDefaultRoute: a.defaultRoute}, scw.WithContext(ctx))
 				return err
 			})
 			return n, err
 		})
 	if err != nil {
-		return plan.Observed{}, err
+		return nil, err
 	}
-	if n, err = c.resources().GatewayNetworkReady(ctx, j.name(), n.ID, fresh); err != nil {
-		return plan.Observed{}, err
+	if n, err = c.resources().GatewayNetworkReady(ctx, what, n.ID, fresh); err != nil {
+		return nil, err
 	}
-	if n.MasqueradeEnabled != want.NAT || n.PushDefaultRoute != want.DefaultRoute {
+	if n.MasqueradeEnabled != a.nat || n.PushDefaultRoute != a.defaultRoute {
 		if err := c.resources().OnGateway(ctx, c.Zone, gateway, func(ctx context.Context) error {
 			return errOf(c.gateways.UpdateGatewayNetwork(&vpcgw.UpdateGatewayNetworkRequest{Zone: c.Zone, GatewayNetworkID: n.ID,
-				EnableMasquerade: &want.NAT, PushDefaultRoute: &want.DefaultRoute}, scw.WithContext(ctx)))
+				EnableMasquerade: &a.nat, PushDefaultRoute: &a.defaultRoute}, scw.WithContext(ctx)))
 		}); err != nil {
-			return plan.Observed{}, err
+			return nil, err
 		}
-		if n, err = c.resources().GatewayNetworkReady(ctx, j.name(), n.ID, fresh); err != nil {
-			return plan.Observed{}, err
+		if n, err = c.resources().GatewayNetworkReady(ctx, what, n.ID, fresh); err != nil {
+			return nil, err
 		}
 	}
-	if n.IpamIPID != address {
-		return plan.Observed{}, outcome.Fail(fmt.Sprintf("the gateway %s is attached with another address than the reserved one", j.step.Name),
+	if n.IpamIPID != a.address {
+		return nil, outcome.Fail(fmt.Sprintf("the gateway %s is attached with another address than the reserved one", name),
 			fmt.Sprintf("it has the reserved address %s", n.IpamIPID), "detach it in the Scaleway console; then run the command again")
 	}
 	// The network can be ready while the gateway is still being configured for it.
 	if _, err := c.resources().GatewayRunning(ctx, c.Zone, gateway, false); err != nil {
-		return plan.Observed{}, err
+		return nil, err
 	}
-	return j.done(n.ID, string(c.Zone), string(n.Status), want), nil
+	return n, nil
 }
 
-// gatewaySpec shows a bastion that is still shut as one without a port, so that
-// a run that was interrupted before it opened the bastion is finished.
+// gatewaySpec shows a bastion that is off as one without a port, so that a plan switches it on.
 func (r refs) gatewaySpec(g *vpcgw.Gateway) blueprint.Gateway {
 	spec := blueprint.Gateway{Name: g.Name, Zone: string(g.Zone), Type: g.Type, BastionAllowed: bastionRanges(g)}
 	if g.IPv4 != nil {

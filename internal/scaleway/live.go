@@ -116,6 +116,8 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 			spec.Name = want.Name
 		}
 		o.Spec = spec
+	case blueprint.Gateway:
+		o.Detail = detachmentNotice(spec, step.Spec.(blueprint.Gateway), inv.Items)
 	case blueprint.Registry:
 		if spec.ForPod && o.Settled && !inv.HasServers() { // its step also pushes the image, and that may have failed
 			o.Settled = false

@@ -79,7 +79,7 @@ func (w *world) census() string {
 	return strings.Join(lines, "\n")
 }
 
-// wantBastionShut checks that no gateway is open to more than the file allows.
+// wantBastionShut checks that no attached gateway is open to more than the file allows.
 func (w *world) wantBastionShut() {
 	w.Helper()
 	gateways, err := vpcgw.NewAPI(w.console()).ListGateways(&vpcgw.ListGatewaysRequest{})
@@ -87,7 +87,7 @@ func (w *world) wantBastionShut() {
 		w.Fatal(err)
 	}
 	for _, g := range gateways.Gateways {
-		if g.BastionEnabled && len(g.BastionAllowedIPs) != len(w.estate.Admin.CIDRs) {
+		if g.BastionEnabled && len(g.GatewayNetworks) > 0 && len(g.BastionAllowedIPs) != len(w.estate.Admin.CIDRs) {
 			w.Errorf("the bastion is open to %v", g.BastionAllowedIPs)
 		}
 	}

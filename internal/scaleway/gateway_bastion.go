@@ -1,0 +1,202 @@
+package scaleway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
+
+	"github.com/scaleway/scaleway-sdk-go/api/vpcgw/v2"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+)
+
+// bastion changes the bastion of one gateway. Scaleway's manual says that a newly activated bastion allows 0.0.0.0/0,
+// so it is only switched on while no private network is behind it.
+type bastion struct {
+	cloud   *Cloud
+	gateway string // its ID
+	want    blueprint.Gateway
+}
+
+// apply gives a running gateway its name and the settings of its bastion, and reads them back.
+func (b bastion) apply(ctx context.Context, g *vpcgw.Gateway) error {
+	attached, err := b.cloud.resources().ListGatewayNetworks(ctx, []string{b.gateway})
+	switch {
+	case err != nil:
+		return err
+	case len(attached) == 0:
+		_, err := b.configureOrSwitchOff(ctx, g)
+		return err
+	case g.BastionEnabled, allowsEverybody(b.want):
+		return b.configure(ctx, g)
+	}
+
+	if err := b.checkDetachable(ctx, attached); err != nil {
+		return err
+	}
+	return b.configureDetached(ctx, g, attached[0])
+}
+
+func allowsEverybody(g blueprint.Gateway) bool {
+	return slices.Contains(g.BastionAllowed, netip.PrefixFrom(netip.IPv4Unspecified(), 0))
+}
+
+// detachmentNotice returns the line of a plan that announces configureDetached, if the change needs that.
+func detachmentNotice(have, want blueprint.Gateway, items []Item) []string {
+	attached := slices.ContainsFunc(items, func(it Item) bool { return it.Kind == blueprint.KindGatewayNetwork })
+	if have.BastionPort != 0 || !attached || allowsEverybody(want) {
+		return nil
+	}
+	return []string{"the bastion is off: up detaches the gateway to switch it on, " +
+		"so the nodes cannot reach the internet meanwhile"}
+}
+
+// configure switches the bastion on, and then sets its ranges.
+func (b bastion) configure(ctx context.Context, g *vpcgw.Gateway) error {
+	if !g.BastionEnabled {
+		if err := b.update(ctx, vpcgw.UpdateGatewayRequest{EnableBastion: new(true)}); err != nil {
+			return err
+		}
+	}
+
+	if !g.BastionEnabled || !b.hasRanges(g) {
+		if err := b.setRanges(ctx); err != nil {
+			return err
+		}
+	}
+
+	if !b.hasNameAndPort(g) {
+		change := vpcgw.UpdateGatewayRequest{Name: &b.want.Name, BastionPort: new(uint32(b.want.BastionPort))}
+		if err := b.update(ctx, change); err != nil {
+			return err
+		}
+	}
+	return b.await(ctx, b.asWanted)
+}
+
+// configureOrSwitchOff reports as safe that the bastion was read back as restricted, or after an error as off.
+func (b bastion) configureOrSwitchOff(ctx context.Context, g *vpcgw.Gateway) (safe bool, err error) {
+	err = b.configure(ctx, g)
+	if err == nil {
+		return true, nil
+	}
+
+	off := b.update(ctx, vpcgw.UpdateGatewayRequest{EnableBastion: new(false)})
+	if off == nil {
+		off = b.await(ctx, func(g *vpcgw.Gateway) bool { return !g.BastionEnabled })
+	}
+	return off == nil, err
+}
+
+// checkDetachable returns an error unless the gateway serves only the estate's network.
+func (b bastion) checkDetachable(ctx context.Context, attached []*vpcgw.GatewayNetwork) error {
+	c := b.cloud
+	networks, err := c.resources().ListNetworks(ctx, c.markTags())
+	if err != nil {
+		return err
+	}
+
+	var own string
+	for _, n := range networks {
+		if c.marked(n.Tags) {
+			own = cmp.Or(own, n.ID)
+		}
+	}
+
+	for _, n := range attached {
+		if n.PrivateNetworkID != own {
+			return outcome.Fail("cannot safely switch on the bastion of the gateway "+b.want.Name,
+				"Scaleway might allow 0.0.0.0/0 at first, and the gateway also serves the private network "+
+					n.PrivateNetworkID+", which is not the estate's",
+				advice.Sayf("in the Scaleway console, detach that network, or accept the risk and activate the bastion; "+
+					"then run `%s`", advice.Up()))
+		}
+	}
+	return nil
+}
+
+// configureDetached detaches the network, configures the bastion, and attaches the network as it was. After an
+// interruption, the next plan has the rest as ordinary steps.
+func (b bastion) configureDetached(ctx context.Context, g *vpcgw.Gateway, n *vpcgw.GatewayNetwork) error {
+	it := Item{Kind: blueprint.KindGatewayNetwork, Name: b.want.Name, CloudID: n.ID, Zone: string(n.Zone), on: b.gateway}
+	if err := b.cloud.removeGatewayNetwork(ctx, it); err != nil && !api.NotFound(err) {
+		return err
+	}
+
+	safe, failure := b.configureOrSwitchOff(ctx, g)
+	if !safe {
+		return b.leftDetached(failure)
+	}
+
+	before := attachment{b.gateway, n.PrivateNetworkID, n.IpamIPID, n.MasqueradeEnabled, n.PushDefaultRoute}
+	if _, err := before.ensure(ctx, b.cloud, b.want.Name); err != nil {
+		return b.leftDetached(err)
+	}
+	return failure
+}
+
+// leftDetached explains the outage. It does not wrap err: Apply repeats a step after "not found", and the second
+// try would succeed without the attachment.
+func (b bastion) leftDetached(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return err
+	}
+	return outcome.Fail("the gateway "+b.want.Name+" is still detached, so the nodes cannot reach the internet",
+		err.Error(), advice.Sayf("run `%s` again, which restricts the bastion and attaches the gateway", advice.Up()))
+}
+
+func (b bastion) update(ctx context.Context, change vpcgw.UpdateGatewayRequest) error {
+	change.Zone = b.cloud.Zone
+	change.GatewayID = b.gateway
+	return b.cloud.resources().OnGateway(ctx, b.cloud.Zone, b.gateway, func(ctx context.Context) error {
+		return errOf(b.cloud.gateways.UpdateGateway(&change, scw.WithContext(ctx)))
+	})
+}
+
+func (b bastion) setRanges(ctx context.Context) error {
+	set := &vpcgw.SetBastionAllowedIPsRequest{Zone: b.cloud.Zone, GatewayID: b.gateway, IPRanges: []string{}}
+	for _, p := range b.want.BastionAllowed {
+		set.IPRanges = append(set.IPRanges, p.String())
+	}
+	return b.cloud.resources().OnGateway(ctx, b.cloud.Zone, b.gateway, func(ctx context.Context) error {
+		return errOf(b.cloud.gateways.SetBastionAllowedIPs(set, scw.WithContext(ctx)))
+	})
+}
+
+// await waits until the gateway runs with the settings that done accepts.
+func (b bastion) await(ctx context.Context, done func(*vpcgw.Gateway) bool) error {
+	wait := api.Wait{What: "the bastion of the gateway " + b.want.Name, To: "take its settings",
+		Limit: resources.ForGateway}
+	read := b.cloud.resources().ReadGateway(b.cloud.Zone, b.gateway)
+
+	_, err := api.Until(ctx, b.cloud.Caller, wait, read, func(g *vpcgw.Gateway) api.Verdict {
+		v := resources.GatewayVerdict(g)
+		if !done(g) {
+			open := rangeText(bastionRanges(g))
+			v.Done = false
+			v.Status = fmt.Sprintf("%s, reachable from %s", g.Status, cmp.Or(open, "nowhere"))
+		}
+		return v
+	})
+	return err
+}
+
+func (b bastion) asWanted(g *vpcgw.Gateway) bool {
+	return g.BastionEnabled && b.hasRanges(g) && b.hasNameAndPort(g)
+}
+
+func (b bastion) hasRanges(g *vpcgw.Gateway) bool {
+	return rangeText(bastionRanges(g)) == rangeText(b.want.BastionAllowed)
+}
+
+func (b bastion) hasNameAndPort(g *vpcgw.Gateway) bool {
+	return g.Name == b.want.Name && int(g.BastionPort) == b.want.BastionPort
+}
