@@ -34,7 +34,9 @@ type bastion struct {
 	conns    map[net.Conn]bool
 	mute     bool // keepalives and channels get no answer
 	accepted int
+	channels int           // how many one connection may ask for; 0 for any number
 	tries    chan struct{} // one for each refused key
+	alive    chan struct{} // one for each answered keepalive
 	wg       sync.WaitGroup
 }
 
@@ -63,7 +65,7 @@ func newKey(t testing.TB) ssh.Signer {
 func startBastion(t *testing.T, allowed ...ssh.Signer) *bastion {
 	t.Helper()
 	b := &bastion{t: t, signer: newKey(t), allowed: map[string]bool{}, targets: map[string]string{}, conns: map[net.Conn]bool{},
-		tries: make(chan struct{}, 100)}
+		tries: make(chan struct{}, 100), alive: make(chan struct{}, 1)}
 	for _, s := range allowed {
 		b.allowed[string(s.PublicKey().Marshal())] = true
 	}
@@ -161,16 +163,32 @@ func (b *bastion) serve(c net.Conn) {
 	go func() {
 		defer b.wg.Done()
 		for r := range requests {
-			if !b.isMute() && r.WantReply {
+			if !b.isMute() && r.Type == "keepalive@openssh.com" { // it ignores names that it does not know
 				_ = r.Reply(false, nil)
+				select {
+				case b.alive <- struct{}{}:
+				default:
+				}
 			}
 		}
 	}()
+	asked := 0
 	for ch := range channels {
+		asked++
+		if b.prohibits(asked) {
+			_ = ch.Reject(ssh.Prohibited, "open failed")
+			continue
+		}
 		b.wg.Add(1)
 		go b.forward(ch)
 	}
 	_ = conn.Wait()
+}
+
+func (b *bastion) prohibits(nth int) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.channels > 0 && nth > b.channels
 }
 
 func (b *bastion) isMute() bool {

@@ -17,27 +17,38 @@ import (
 type conn struct {
 	ssh.Channel
 	link   *link
-	remote net.Addr
+	remote *net.TCPAddr
 	gone   sync.Once
 
 	reads, writes deadline
 	ended         atomic.Bool // closed by a deadline
+	mayEnd        atomic.Bool // data has come, or this side has closed, so an end is no failure to connect
 }
 
 // Read returns io.EOF only if the other side closed the connection. If the bastion is
-// lost, it returns io.ErrUnexpectedEOF.
+// lost, it returns io.ErrUnexpectedEOF. A bastion might accept a channel before it connects, so a channel
+// that stays silent and then ends is a *DialError.
 func (c *conn) Read(p []byte) (int, error) {
 	if !c.reads.enter() {
 		return 0, os.ErrDeadlineExceeded
 	}
 	defer c.reads.leave()
+
+	begun := time.Now()
 	n, err := c.Channel.Read(p)
+	if n > 0 {
+		c.mayEnd.Store(true)
+	}
+	neverAnswered := !c.mayEnd.Load() && time.Since(begun) >= slowFailure
+
 	switch {
 	case err == nil:
 	case c.ended.Load():
 		err = os.ErrDeadlineExceeded
 	case errors.Is(err, io.EOF) && (c.link.wire.failed.Load() || c.link.isDead()):
 		err = io.ErrUnexpectedEOF
+	case errors.Is(err, io.EOF) && neverAnswered:
+		err = &DialError{Address: c.remote.AddrPort(), Failure: Unreachable}
 	}
 	return n, err
 }
@@ -58,7 +69,13 @@ func (c *conn) Write(p []byte) (int, error) {
 	return n, err
 }
 
+func (c *conn) CloseWrite() error {
+	c.mayEnd.Store(true)
+	return c.Channel.CloseWrite()
+}
+
 func (c *conn) Close() error {
+	c.mayEnd.Store(true)
 	c.gone.Do(func() { c.link.open.Add(-1) })
 	c.reads.stop()
 	c.writes.stop()

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 
@@ -76,12 +77,38 @@ func bastionFailure(target netip.AddrPort, err error) error {
 	return &DialError{Address: target, Failure: NoBastion, Err: err}
 }
 
-var timedOut = regexp.MustCompile("timed out|timeout|deadline")
+var (
+	timedOut = regexp.MustCompile("timed out|timeout|deadline")
+	noWay    = regexp.MustCompile("no route|unreachable|is down")
+)
 
-// channelFailure converts the bastion's answer. Its reason code only separates policy from
-// failure. The kind of failure is in the text, the server's message for errno.
+// slowFailure tells a closed port from a silent host if the bastion gives no reason. A closed port fails within one
+// round trip, and Linux needs three seconds to give up on a neighbour.
+const slowFailure = time.Second
+
+// rejection is the bastion's no to a channel.
+type rejection struct {
+	*ssh.OpenChannelError
+	after time.Duration
+}
+
+// failure reads the kind of failure from the text, which in OpenSSH is the message for errno, or else from the time.
+func (r *rejection) failure() Failure {
+	text := strings.ToLower(r.Message)
+	switch {
+	case strings.Contains(text, "refused"):
+		return Refused
+	case timedOut.MatchString(text):
+		return TimedOut
+	case noWay.MatchString(text), r.Reason != ssh.ConnectionFailed, r.after >= slowFailure:
+		return Unreachable
+	}
+	return Refused
+}
+
+// channelFailure converts the bastion's answer. Its reason code only separates policy from failure.
 func channelFailure(ctx context.Context, target netip.AddrPort, err error) error {
-	var refused *ssh.OpenChannelError
+	var refused *rejection
 	if !errors.As(err, &refused) {
 		if errors.Is(err, context.DeadlineExceeded) {
 			return &DialError{Address: target, Failure: TimedOut, Err: err}
@@ -94,11 +121,6 @@ func channelFailure(ctx context.Context, target netip.AddrPort, err error) error
 	if refused.Reason == ssh.Prohibited {
 		return &DialError{Address: target, Failure: Prohibited, Err: errors.New("the bastion does not allow it")}
 	}
-	failure := Unreachable
-	if text := strings.ToLower(refused.Message); strings.Contains(text, "refused") {
-		failure = Refused
-	} else if timedOut.MatchString(text) {
-		failure = TimedOut
-	}
-	return &DialError{Address: target, Failure: failure, Err: fmt.Errorf("the bastion says %q", refused.Message)}
+	said := fmt.Errorf("the bastion says %q", refused.Message)
+	return &DialError{Address: target, Failure: refused.failure(), Err: said}
 }

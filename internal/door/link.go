@@ -106,6 +106,7 @@ func NotAccepted(err error) error {
 // channel that comes too late is closed.
 func (l *link) dial(ctx context.Context, target netip.AddrPort) (net.Conn, error) {
 	l.open.Add(1)
+	begun := time.Now()
 	type result struct {
 		channel  ssh.Channel
 		requests <-chan *ssh.Request
@@ -129,7 +130,7 @@ func (l *link) dial(ctx context.Context, target netip.AddrPort) (net.Conn, error
 		}
 		l.open.Add(-1)
 		if refused := (*ssh.OpenChannelError)(nil); errors.As(r.err, &refused) {
-			return nil, r.err
+			return nil, &rejection{OpenChannelError: refused, after: time.Since(begun)}
 		}
 		l.close()
 		return nil, errLost
@@ -158,7 +159,7 @@ func (l *link) keepAlive(every time.Duration) {
 		}
 		answered := make(chan error, 1)
 		go func() {
-			_, _, err := l.client.SendRequest("keepalive@bastide", true, nil)
+			_, _, err := l.client.SendRequest("keepalive@openssh.com", true, nil)
 			answered <- err
 		}()
 		l.await(answered, every)

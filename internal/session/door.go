@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 
@@ -57,6 +58,9 @@ func (s *Session) Dialer(life context.Context, v *Survey) reach.Dialer {
 		return d.DialContext(ctx, network, address)
 	}
 }
+
+// lateKeys is how long a gateway that the run has created or changed may take to learn the project's SSH keys.
+const lateKeys = 3 * time.Minute
 
 // Door opens the way into the private network, once. A user without the bundle needs no survey: their credentials
 // name the bastion.
@@ -113,6 +117,9 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	default:
 		if err := s.cloud.RefreshKeys(ctx, s.Estate.Scaleway.Zones[0], gateway.CloudID); err != nil {
 			return nil, err
+		}
+		if config.Fresh {
+			config.Patience = lateKeys
 		}
 		config.Fresh = true
 		opened, err = openDoor(ctx, config)

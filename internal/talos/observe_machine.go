@@ -76,6 +76,9 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 			waiting("not answering: " + s.contact.Why)
 		case health.Bootstrapped():
 			waiting("not answering yet and not part of the cluster")
+		case s.node.Role == estate.RoleWorker && s.silent():
+			// It might only wait for the bootstrap: not every bastion tells a closed port from a silent machine.
+			waiting("not answering: " + s.contact.Why)
 		default:
 			live.Unreachable[id] = s.contact.Why
 		}
