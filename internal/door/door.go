@@ -134,20 +134,7 @@ func (d *Door) DialContext(ctx context.Context, network, address string) (net.Co
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
 	defer cancel()
-	for {
-		l, err := d.link(ctx, false)
-		if err != nil {
-			return nil, bastionFailure(target, err)
-		}
-		conn, err := l.dial(ctx, target)
-		if errors.Is(err, errLost) && ctx.Err() == nil {
-			continue // the connection died under the dial; the next one may live
-		}
-		if err != nil {
-			return nil, channelFailure(ctx, target, err)
-		}
-		return conn, nil
-	}
+	return d.awaitChannel(ctx, target)
 }
 
 // Close closes every connection and waits for the door's goroutines.

@@ -64,8 +64,8 @@ func TestManyChannelsShareFewConnections(t *testing.T) {
 	for err := range errs {
 		t.Error(err)
 	}
-	if n := b.count(); n > maxLinks {
-		t.Errorf("%d SSH connections were made, want at most %d", n, maxLinks)
+	if n := b.count(); n > usualLinks {
+		t.Errorf("%d SSH connections were made, want at most %d", n, usualLinks)
 	}
 }
 

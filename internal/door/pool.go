@@ -10,9 +10,11 @@ import (
 )
 
 // The channels of an SSH connection share its window and end with it. A second connection
-// is opened when the first is busy.
+// is opened when the first is busy. More are opened only if the bastion limits the channels of
+// a connection, because a hardware key asks for a touch at each login.
 const (
-	maxLinks        = 2
+	usualLinks      = 2
+	maxLinks        = 8
 	channelsPerLink = 32
 )
 
@@ -31,11 +33,11 @@ type attempt struct {
 // link returns a live SSH connection, and opens one if necessary. A gateway that is being
 // reconfigured closes its connections and refuses new ones for a while, so link tries
 // again, with growing pauses, until ctx ends. It returns permanent failures at once: a
-// wrong host key, or a refused key (unless patient).
-func (d *Door) link(ctx context.Context, patient bool) (*link, error) {
+// wrong host key, or a refused key (unless patient). It skips the connections in full.
+func (d *Door) link(ctx context.Context, patient bool, full ...*link) (*link, error) {
 	backoff := firstBackoff
 	for {
-		l, a, err := d.pick()
+		l, a, err := d.pick(full)
 		if l != nil || err != nil {
 			return l, err
 		}
@@ -65,7 +67,7 @@ func (d *Door) link(ctx context.Context, patient bool) (*link, error) {
 }
 
 // pick returns the connection with the fewest channels, or the attempt to wait for.
-func (d *Door) pick() (*link, *attempt, error) {
+func (d *Door) pick(full []*link) (*link, *attempt, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.ctx.Err() != nil {
@@ -74,12 +76,19 @@ func (d *Door) pick() (*link, *attempt, error) {
 	d.links = slices.DeleteFunc(d.links, func(l *link) bool { return l.isDead() })
 	var best *link
 	for _, l := range d.links {
+		if slices.Contains(full, l) {
+			continue
+		}
 		if best == nil || l.open.Load() < best.open.Load() {
 			best = l
 		}
 	}
-	full := best != nil && best.open.Load() >= channelsPerLink && len(d.links) < maxLinks
-	if (best == nil || full) && d.connecting == nil {
+	if best == nil && len(d.links) >= maxLinks {
+		return nil, nil, errAllFull
+	}
+
+	busy := best != nil && best.open.Load() >= channelsPerLink && len(d.links) < usualLinks
+	if (best == nil || busy) && d.connecting == nil {
 		a := &attempt{done: make(chan struct{})}
 		d.connecting = a
 		d.wg.Add(1)
