@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/factory"
+	"bastide/internal/sim/fault"
 	"bastide/internal/sim/hardware"
 )
 
@@ -40,6 +41,10 @@ type Prepared struct {
 	Quotas map[string]int `json:"quotas,omitempty"`
 	// Verified says that the account has a verified identity, so that it may send mail.
 	Verified bool `json:"verified,omitempty"`
+	// Instance is that of api.Seed.
+	Instance fault.Instance `json:"instance,omitzero"`
+	// Seeded adds the keys disprove and bastion.
+	fault.Seeded
 	// Permissions are the rights that the API key lacks, or all that it has.
 	Permissions *Permissions `json:"permissions,omitempty"`
 }
@@ -86,6 +91,9 @@ func (p Prepared) seed() (api.Seed, error) {
 	if a := p.Admin; a.IsValid() && (!a.Is4() || a.IsLoopback() || a.IsMulticast() || a.IsUnspecified()) {
 		return s, fmt.Errorf("admin: %s is no IPv4 address of a host on the internet", a)
 	}
+	if err := p.Instance.Check(); err != nil {
+		return s, fmt.Errorf("instance: %w", err)
+	}
 	id, err := factory.SchematicID(p.Extensions, p.KernelArgs)
 	if err != nil {
 		return s, err
@@ -120,6 +128,8 @@ func (p Prepared) seed() (api.Seed, error) {
 	s.Volumes = p.Volumes
 	s.Quotas = p.Quotas
 	s.Verified = p.Verified
+	s.Readings = p.Seeded
+	s.Instance = p.Instance
 	s.Clock, s.Admin = p.Clock, p.Admin
 	if p.Permissions != nil {
 		s.Permissions = &api.Credential{Deny: p.Permissions.Deny, PermissionSets: p.Permissions.Only}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/sim/fault"
 	"bastide/internal/sim/hardware"
 )
 
@@ -30,10 +31,21 @@ type Seed struct {
 	Quotas map[string]int `json:"quotas,omitempty"`
 	// Verified says that the account has a verified identity, so that it may send mail.
 	Verified bool `json:"verified,omitempty"`
+	// Instance is how Instances behave, unless the fault script says otherwise.
+	Instance fault.Instance `json:"instance,omitzero"`
+	// Readings count only at the region's start.
+	Readings fault.Seeded `json:"-"`
 	// Admin is the address from which real nodes see the admin's commands. It counts only at the region's start.
 	Admin netip.Addr `json:"-"`
 	// Permissions limits every key without limits of its own.
 	Permissions *Credential `json:"permissions,omitempty"`
+}
+
+// machineUUID returns the UUID in a server's firmware, or nothing if that is the server's ID.
+func (w *world) machineUUID(s *server) string {
+	reading := w.region.faults.Instance()
+	reading.UUID = cmp.Or(reading.UUID, w.MachineUUID)
+	return reading.MachineUUID(s.ID)
 }
 
 // SeedProject is a project that exists.
@@ -108,6 +120,7 @@ func (r *Region) Seed(s Seed) error {
 		return err
 	}
 	r.seeds = append(r.seeds, s)
+	r.faults.Seed(s.Readings)
 	return nil
 }
 
@@ -122,6 +135,9 @@ func (r *Region) seedOnce(s Seed) error {
 }
 
 func (s Seed) check() error {
+	if err := s.Readings.Check(); err != nil {
+		return err
+	}
 	for i, p := range s.Projects {
 		if !uuidPattern.MatchString(p.ID) {
 			return fmt.Errorf("seed: project %d: id %q is not a UUID", i+1, p.ID)
@@ -205,6 +221,7 @@ func (w *world) seed(s Seed) error {
 		w.seedRegistryImage(first(i.Project), i)
 	}
 	w.Verified = w.Verified || s.Verified
+	w.MachineUUID = cmp.Or(s.Instance.UUID, w.MachineUUID)
 	for kind, limit := range s.Quotas {
 		if w.Quotas == nil {
 			w.Quotas = map[string]int{}

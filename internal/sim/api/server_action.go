@@ -182,6 +182,7 @@ func (w *world) anyState(*server) error { return nil }
 func (w *world) machine(s *server) hardware.Machine {
 	m := hardware.Machine{ServerID: s.ID, Name: s.Name, Hostname: s.Hostname, Zone: s.Zone, Project: s.Project, CommercialType: s.Type,
 		UserData: map[string][]byte{}, Group: w.filter(s)}
+	m.UUID = w.machineUUID(s)
 	if s.BootType == "rescue" {
 		m.BootsRescue = true
 		m.RescueKeys = w.rescueKeys(s)

@@ -82,6 +82,7 @@ type State struct {
 	Revoked      map[string]bool // both halves of keys that were deleted
 	Rights       Credential      // of keys that nobody limited
 	Verified     bool            // the account's identity
+	MachineUUID  string          // of the seed; see fault.Instance
 	MaxKeyLife   time.Duration   // of new API keys; zero for no limit
 	Quotas       map[string]int  // of servers, by type; "*" for every other type
 	ClientAhead  time.Duration   // see Seed.Clock

@@ -41,6 +41,7 @@ type Script struct {
 	Kill        []KillRule       `yaml:"kill" json:"kill,omitempty"`
 	Store       Store            `yaml:"store" json:"store,omitzero"`
 	Factory     Factory          `yaml:"factory" json:"factory,omitzero"`
+	Instance    Instance         `yaml:"instance" json:"instance,omitzero"`
 	Metal       Metal            `yaml:"metal" json:"metal,omitzero"`
 	Disprove    []Belief         `yaml:"disprove" json:"disprove,omitempty"`
 	Account     Account          `yaml:"account" json:"account,omitzero"`
@@ -268,6 +269,9 @@ func (s Script) check() error {
 	}
 	if err := s.Bastion.check(); err != nil {
 		return fmt.Errorf("bastion: %w", err)
+	}
+	if err := s.Instance.Check(); err != nil {
+		return fmt.Errorf("instance: %w", err)
 	}
 	if err := s.Metal.check(); err != nil {
 		return fmt.Errorf("metal: %w", err)
