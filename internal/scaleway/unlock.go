@@ -22,7 +22,7 @@ import (
 	"bastide/internal/scaleway/resources"
 )
 
-// KeyWriter logs in as root to a rescue system that has the disks of one node. It writes the ID of their old server
+// KeyWriter logs in as root to a rescue system that has the disks of one node. It writes the UUID of their old server
 // to where Talos looks for its UUID. It writes nothing if no disk is encrypted, or if the ID does not open them
 // (blueprint.ErrWrongKey).
 type KeyWriter func(ctx context.Context, at netip.Addr, login ssh.Signer, id string) (encrypted bool, err error)
@@ -51,11 +51,13 @@ func (c *Cloud) unlock(ctx context.Context, j job, want blueprint.Server) error 
 		return err
 	}
 	key := disks.key()
+	machine := disks.keyUUID()
 	if !encrypted { // the old server never got a configuration, so the next one makes the key
 		key = blueprint.NoKeyYet
+		machine = ""
 	}
 	for _, v := range slices.Backward(disks) { // the system volume last
-		tags := withKey(v.Tags, key)
+		tags := withKeyUUID(withKey(v.Tags, key), machine)
 		if encrypted && isSystem(v) {
 			tags = withTags(tags, blueprint.TagKeyOnDisk)
 		}
@@ -81,13 +83,19 @@ func (c *Cloud) writeKey(ctx context.Context, node, serverType string, disks nod
 		return false, err
 	}
 	what := "could not open the encrypted disks of " + node
-	encrypted, err = c.WriteKey(ctx, at, login, disks.key())
+	for _, id := range disks.possibleKeys() {
+		encrypted, err = c.WriteKey(ctx, at, login, id)
+		if !errors.Is(err, blueprint.ErrWrongKey) {
+			break
+		}
+	}
 	switch {
 	case err == nil || ctx.Err() != nil:
 		return encrypted, err
 	case errors.Is(err, blueprint.ErrWrongKey):
 		return false, outcome.Fail(what,
-			fmt.Sprintf("their tag names the server %s, and that ID is not their key; nothing was written", disks.key()),
+			fmt.Sprintf("their key is not %s, which their tags name; nothing was written",
+				strings.Join(disks.possibleKeys(), " or ")),
 			advice.Sayf(
 				"find the ID of their first server (%s), put it for OLD_ID in `%s`, then run the command again; "+
 					"if you do not need the node's data: %s; "+

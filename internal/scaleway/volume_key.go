@@ -105,7 +105,7 @@ func tagCommand(v *block.Volume) advice.Command {
 
 // whereOldID says how a person finds the ID of a deleted server.
 const whereOldID = "Scaleway's Audit Trail, the node's providerID in Kubernetes or in an etcd snapshot, " +
-	"and an old `bastide status -o json` have it"
+	"and an old `bastide status -o json` have it; if the node's systemUUID in Kubernetes differs from it, use that"
 
 // volumeKeys notes on each volume of a node what its tags say about its key.
 func (r *reader) volumeKeys() {
@@ -199,20 +199,25 @@ func (c *Cloud) readDisks(ctx context.Context, node string, ids []string) (nodeD
 	}), nil
 }
 
-// noteKey tags the encrypted volumes of a node's server with the ID of their key. That is the ID that one of them
-// already has, or else the server's own. It never changes an ID.
-func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
-	s, err := c.resources().ReadServer(server)(ctx)
-	if err != nil || !c.ours(s.Tags, serverStep(node)) {
-		return err
-	}
+// attachedDisks reads those volumes of a server that are its node's own.
+func (c *Cloud) attachedDisks(ctx context.Context, node string, s *instance.Server) (nodeDisks, error) {
 	var ids []string
 	for _, v := range s.Volumes {
 		if v != nil && v.VolumeType == instance.VolumeServerVolumeTypeSbsVolume {
 			ids = append(ids, v.ID)
 		}
 	}
-	disks, err := c.readDisks(ctx, node, ids)
+	return c.readDisks(ctx, node, ids)
+}
+
+// noteKey tags the encrypted volumes of a node's server with the ID of their key. That is the ID that one of them
+// already has, or else the server's own. It never changes an ID. A new volume also gets the others' machine UUID.
+func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
+	s, err := c.resources().ReadServer(server)(ctx)
+	if err != nil || !c.ours(s.Tags, serverStep(node)) {
+		return err
+	}
+	disks, err := c.attachedDisks(ctx, node, s)
 	if err != nil {
 		return err
 	}
@@ -220,7 +225,9 @@ func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
 		if !disks.untagged(v, s) {
 			continue
 		}
-		if err := c.retagVolume(ctx, v, nil, withKey(v.Tags, cmp.Or(disks.key(), s.ID))); err != nil {
+		tags := withKey(v.Tags, cmp.Or(disks.key(), s.ID))
+		tags = withKeyUUID(tags, disks.keyUUID())
+		if err := c.retagVolume(ctx, v, nil, tags); err != nil {
 			return err
 		}
 	}

@@ -65,6 +65,7 @@ func (c *Cluster) applyMachine(ctx context.Context, a plan.Action, known plan.Kn
 		return plan.Observed{}, err
 	}
 	m := &machineStep{c: c, node: n, config: config, lane: a.Lane}
+	m.server, _ = known.Get(blueprint.ID(blueprint.KindServer, n.Name))
 	limit := c.Reach.Limits.Node
 	if n.Metal != nil {
 		m.disk = diskOf(known, n)
@@ -73,7 +74,7 @@ func (c *Cluster) applyMachine(ctx context.Context, a plan.Action, known plan.Kn
 	if _, left := c.left.Load(n.Name); left && a.Op == plan.Wait {
 		m.left, limit = true, c.Reach.Limits.Trial // it runs, so it answers soon or never
 	}
-	if err := m.await(ctx, limit); err != nil {
+	if err := m.awaitWithStableKey(ctx, limit); err != nil {
 		return plan.Observed{}, err
 	}
 	if m.differs {
@@ -93,6 +94,9 @@ type machineStep struct {
 	lane   plan.Lane          // in which it is
 	disk   blueprint.DiskNote // on Elastic Metal
 	left   bool               // it was configured, and outside the private network since then
+
+	server    plan.Observed // of an Instance
+	firstUUID string        // the machine's before its power cycle; empty without one
 
 	again   time.Time     // before which the configuration is not sent once more
 	last    string        // what was last seen
@@ -186,9 +190,13 @@ func (m *machineStep) maintained(ctx context.Context, s *reach.Session) error {
 		return outcome.Fail(m.node.Name+" runs another version of Talos",
 			fmt.Sprintf("it runs %s and talos.version is %s: %s", version, want, why), do)
 	}
-	if wait, err := m.keyStays(ctx, s); err != nil || wait != "" {
-		m.saw(wait)
+	wait, err := m.keyStays(ctx, s)
+	if err != nil {
 		return err
+	}
+	if wait != "" {
+		m.saw(wait)
+		return nil
 	}
 	return m.send(ctx, s)
 }

@@ -33,6 +33,8 @@ type Options struct {
 	Recovery *Recovery // optional: the snapshot with which etcd starts
 	// Rotation is used while control plane nodes change. Without it the load balancer keeps them.
 	Rotation Rotation
+	// DiskKeys is used for an Instance whose UUID is not its server's ID. Without it, such a node is refused.
+	DiskKeys DiskKeys
 	// Edge is used around each reboot. Without it, visitors keep coming to the node.
 	Edge edge.Cloud
 	// Warn receives what the user must still see when a step is over, from several goroutines; optional.
@@ -66,6 +68,7 @@ type Cluster struct {
 	noteStep func(step, text string)
 	warn     func(texts []string)
 	rotation Rotation
+	diskKeys DiskKeys
 	quorum   func(quorum.Reading)
 	recovery *Recovery
 	checks   bool
@@ -88,6 +91,7 @@ type Cluster struct {
 	marked   func(context.Context, estate.Node) (map[string]string, error) // markOn, likewise
 
 	fresh   sync.Map // nodes that this run configured for the first time
+	uuids   sync.Map // the node that last showed each machine UUID; see claimUUID
 	revived sync.Map // services that this run started again
 	left    sync.Map // configured nodes that were outside the private network
 }
@@ -103,7 +107,7 @@ func New(o Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, reader: o.Reader, renderer: renderer,
-		noteStep: o.Step, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
+		noteStep: o.Step, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum, diskKeys: o.DiskKeys,
 		warn: o.Warn, checks: o.Checks, skipDead: o.SkipDead, changed: o.Changed, silences: o.Silences,
 	}
 	c.Reach = reach.Client{

@@ -40,8 +40,8 @@ func (c *Cluster) plainDisks(seen Seen) []string {
 }
 
 // keyStays refuses to encrypt disks with a key that may change. Talos makes it from the machine's UUID.
-// Scaleway promises nothing about that, but a server keeps its ID: so the two have to be the same. Elastic
-// Metal has the UUID of its mainboard, which Talos has to accept.
+// Scaleway promises nothing about that, but a server keeps its ID: so any other UUID is tested and recorded first.
+// Elastic Metal has the UUID of its mainboard, which Talos has to accept.
 func (m *machineStep) keyStays(ctx context.Context, s *reach.Session) (wait string, err error) {
 	if !m.c.estate.Encrypts(m.node) {
 		return "", nil
@@ -57,6 +57,9 @@ func (m *machineStep) keyStays(ctx context.Context, s *reach.Session) (wait stri
 	if m.node.Metal != nil {
 		return "", m.boardKey(info.TypedSpec().UUID)
 	}
+	if m.firstUUID != "" && m.firstUUID != info.TypedSpec().UUID {
+		return "", m.changedKey(m.firstUUID, info.TypedSpec().UUID)
+	}
 	if reach.SameUUID(info.TypedSpec().UUID, path.Base(m.c.Reach.At().Instances[m.node.Name])) {
 		return "", nil
 	}
@@ -67,9 +70,7 @@ func (m *machineStep) keyStays(ctx context.Context, s *reach.Session) (wait stri
 	if err != nil && !state.IsNotFoundError(err) {
 		return "its META is not readable yet: " + err.Error(), nil
 	}
-	return "", outcome.Fail("the disks of "+m.node.Name+" were not encrypted",
-		fmt.Sprintf("Talos makes the key from the machine's UUID, %s; this is not the server's ID, so it may change, and then the disks would not open again", info.TypedSpec().UUID),
-		advice.Sayf("write `diskEncryption: false` under talos: in the file, then run `%s` again", advice.Up()))
+	return "", m.recordKey(ctx, info.TypedSpec().UUID)
 }
 
 // boardKey refuses a mainboard's UUID that Talos would refuse after it has taken its configuration.

@@ -59,8 +59,8 @@ func (b *variant) loneNode(ctx context.Context, m *machine) (*talos.LoneNode, er
 		b.Redact(secret.Reveal())
 	}
 	return talos.NewLoneNode(talos.Options{Estate: b.estate, Bundle: bundle, Graph: b.graph, Dial: m.Dial,
-		Limits: reach.Limits{Node: b.Limits.Boot, Reboot: b.Limits.Reboot},
-		Note:   func(_, text string) { showProgress(ctx, text) }})
+		Limits: reach.Limits{Node: b.Limits.Boot, Reboot: b.Limits.Reboot}, DiskKeys: b.Cloud,
+		Note: func(_, text string) { showProgress(ctx, text) }})
 }
 
 // protections names the settings of the file that the node had, as the end of a sentence.
