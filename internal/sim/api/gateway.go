@@ -113,6 +113,9 @@ func createGateway(c *call) (any, error) {
 	if bandwidth(in.Type) == 0 {
 		return nil, invalid("type", "constraint", "gateway type "+in.Type+" does not exist")
 	}
+	if in.Port != 0 && !in.Bastion && c.region.faults.Bastion().PortOnlyIfOn {
+		return nil, invalid("bastion_port", "constraint", "the bastion is not enabled")
+	}
 	if in.Port == 0 {
 		in.Port = 61000
 	} else if err := checkBastionPort(in.Port); err != nil {
@@ -224,6 +227,9 @@ func updateGateway(c *call) (any, error) {
 	}
 	if err := c.rename(&g.record); err != nil {
 		return nil, err
+	}
+	if in.Bastion.value && c.region.faults.Bastion().ResetsRanges {
+		g.Allowed = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}
 	}
 	in.Bastion.set(&g.Bastion)
 	in.SMTP.set(&g.SMTP)
