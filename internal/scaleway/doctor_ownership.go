@@ -199,7 +199,9 @@ func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 		look(blueprint.KindVolume, v.Name, v.ID, string(v.Zone), v.Tags)
 	}
 	for _, v := range p.vpcs {
-		look(blueprint.KindVPC, v.Name, v.ID, "", v.Tags)
+		if !p.sharesVPC() { // with the tags, destroy would delete a VPC of others
+			look(blueprint.KindVPC, v.Name, v.ID, "", v.Tags)
+		}
 	}
 	for _, v := range p.networks {
 		look(blueprint.KindPrivateNetwork, v.Name, v.ID, "", v.Tags)
@@ -223,6 +225,16 @@ func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 		look(blueprint.KindSecurityGroup, v.Name, v.ID, string(v.Zone), v.Tags)
 	}
 	return out
+}
+
+// sharesVPC reports whether the estate's network is in a VPC of others, so that no VPC is the estate's.
+func (p *Premises) sharesVPC() bool {
+	for _, n := range p.networks {
+		if p.cloud.marked(n.Tags) && slices.Contains(n.Tags, tagSharedVPC) {
+			return true
+		}
+	}
+	return false
 }
 
 // ofSomeEstate says that tags carry the mark of an estate, this one or another:

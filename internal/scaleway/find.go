@@ -163,7 +163,7 @@ func (c *Cloud) findBalancers(ctx context.Context, f *found) error {
 
 // findElsewhere refuses an estate that is in another region or zone than the file
 // says: it would be made a second time, and the first would be forgotten. Other
-// regions are asked only while this one has no VPC of the estate, other zones
+// regions are asked only while this one has no VPC or network of the estate, other zones
 // only while addresses are booked and this one has no gateway.
 func (c *Cloud) findElsewhere(ctx context.Context, f *found) error {
 	for _, g := range f.groups {
@@ -172,13 +172,11 @@ func (c *Cloud) findElsewhere(ctx context.Context, f *found) error {
 		}
 	}
 	mark := []string{blueprint.TagEstate + c.estate.Name}
-	if len(f.vpcs) == 0 && f.leftOut[VPC] == nil && !c.Rebuilds && !c.BesideNamesake {
+	hasNetwork := slices.ContainsFunc(f.networks, func(n *vpc.PrivateNetwork) bool { return c.marked(n.Tags) })
+	absent := len(f.vpcs) == 0 && !hasNetwork && f.leftOut[VPC] == nil
+	if absent && !c.Rebuilds && !c.BesideNamesake {
 		return ask(ctx, c, c.Region, c.vpc.Regions(), func(ctx context.Context, region scw.Region) (int, error) {
-			r, err := c.vpc.ListVPCs(&vpc.ListVPCsRequest{Region: region, ProjectID: &c.Project, Tags: mark}, scw.WithContext(ctx))
-			if err != nil {
-				return 0, err
-			}
-			return len(r.Vpcs), nil
+			return countNetworks(ctx, c, region, mark)
 		})
 	}
 	booked := false
@@ -196,6 +194,25 @@ func (c *Cloud) findElsewhere(ctx context.Context, f *found) error {
 		}
 		return len(r.Gateways), nil
 	})
+}
+
+// countNetworks counts the estate's VPCs in a region, or else its private networks, because a shared VPC has no tags.
+func countNetworks(ctx context.Context, c *Cloud, region scw.Region, mark []string) (int, error) {
+	vpcs, err := c.vpc.ListVPCs(&vpc.ListVPCsRequest{Region: region, ProjectID: &c.Project, Tags: mark},
+		scw.WithContext(ctx))
+	if err != nil {
+		return 0, err
+	}
+	if len(vpcs.Vpcs) > 0 {
+		return len(vpcs.Vpcs), nil
+	}
+
+	networks, err := c.vpc.ListPrivateNetworks(
+		&vpc.ListPrivateNetworksRequest{Region: region, ProjectID: &c.Project, Tags: mark}, scw.WithContext(ctx))
+	if err != nil {
+		return 0, err
+	}
+	return len(networks.PrivateNetworks), nil
 }
 
 // briefly is how long other places may take to answer.

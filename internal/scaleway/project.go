@@ -24,8 +24,8 @@ type ProjectContents struct {
 func ReadProjectContents(ctx context.Context, c *Cloud) ProjectContents {
 	r := &projectReader{cloud: c}
 	var listings sync.WaitGroup
-	for _, zone := range estate.Zones() {
-		listings.Go(func() { r.readZone(ctx, zone) })
+	for _, zone := range scw.AllZones {
+		listings.Go(func() { r.readZone(ctx, string(zone)) })
 	}
 	r.readBuckets(ctx)
 	listings.Wait()
