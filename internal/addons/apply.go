@@ -154,7 +154,7 @@ func (r *rollout) run(ctx context.Context) error {
 
 // begin reads what the cluster has of the add-on, and decides which hooks are due.
 func (r *rollout) begin(ctx context.Context) error {
-	return r.insist(ctx, inventoryOf(r.name), "was not read", forReady, func(ctx context.Context) (err error) {
+	return r.insist(ctx, inventoryOf(r.name), "was not read", r.forStart(), func(ctx context.Context) (err error) {
 		if r.known, err = readInventories(ctx, r.api); err != nil { // the API server of a new cluster may still be starting
 			return err
 		}
@@ -281,7 +281,7 @@ func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
 		if err := r.rollProxy(ctx, o); err != nil {
 			return err
 		}
-		return r.insist(ctx, o, "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, o) })
+		return r.insist(ctx, o, "is not ready", r.forStart(), func(ctx context.Context) error { return r.ready(ctx, o) })
 	})
 }
 

@@ -186,7 +186,8 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 	logs := advice.Sayf("read its logs with `%s`",
 		advice.Kubectl("logs", "--namespace", o.Namespace, o.resource()+"/"+o.Name, "--all-containers"))
 	var failure error
-	err := r.insist(ctx, h.Object, "("+string(event)+" hook) has not finished", forReady, func(ctx context.Context) error {
+	unfinished := "(" + string(event) + " hook) has not finished"
+	err := r.insist(ctx, h.Object, unfinished, r.forStart(), func(ctx context.Context) error {
 		have, err := r.api.Find(ctx, h.Object)
 		if err != nil {
 			return err

@@ -231,7 +231,7 @@ func (r *rollout) putAfterEdge(ctx context.Context, ingresses []*kube.Object) er
 
 // awaitEdge waits until the run has finished the add-on edge.
 func (r *rollout) awaitEdge(ctx context.Context) error {
-	for end := time.Now().Add(forReady); r.steps != nil; {
+	for end := time.Now().Add(r.forStart()); r.steps != nil; {
 		if err := r.awaitProviders(ctx, []string{estate.EdgeName}); err != nil {
 			return err
 		}

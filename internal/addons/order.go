@@ -319,7 +319,7 @@ func (r *rollout) finished(a addOn) bool {
 func (r *rollout) applyWithRetries(
 	ctx context.Context, o *kube.Object, failure string, change func(context.Context) error,
 ) error {
-	for end := time.Now().Add(forReady); ; {
+	for end := time.Now().Add(r.forStart()); ; {
 		var mayPass bool
 		err := r.insist(ctx, o, failure, forAnswer, func(ctx context.Context) error {
 			err := change(ctx)
