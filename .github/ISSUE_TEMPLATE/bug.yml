@@ -44,6 +44,6 @@ body:
     attributes:
       label: The result of `bastide probe`
       description: |
-        If Scaleway behaved differently from the simulated region, run `bastide probe ENV` and paste its result.
+        If Scaleway behaved differently from the simulated region, run `bastide probe ENV --verbose` and paste its result.
         The result has no secret and no ID of your account. Without `--paid`, the command runs only the free experiments.
       render: text

@@ -18,7 +18,6 @@ import (
 	"bastide/internal/plan/price"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
-	"bastide/internal/ui"
 )
 
 func init() { add("create", (*app).probeCommand) }
@@ -29,7 +28,8 @@ func (a *app) probeCommand() *cobra.Command {
 		Use:   "probe ENV",
 		Short: "Test bastide's assumptions about Scaleway on your account",
 		Long: `Test on your account the assumptions about Scaleway, called beliefs, that a rehearsal
-cannot check. For each belief, probe prints the result and what it means for your file.
+cannot check. probe prints the wrong or open beliefs on which your file relies, and what
+to change. --verbose and --output json report every belief.
 The output contains no secrets and no IDs from your account, so you can paste it into a
 bug report. Report a wrong belief ` + bugs.Where() + `.
 
@@ -64,6 +64,7 @@ and 0 otherwise. An unknown result does not affect the exit code.`,
 	cmd.Flags().StringSliceVar(&paid, "paid", nil, "sets of experiments that cost money: "+strings.Join(names, ", "))
 	completes(cmd, "paid", names...)
 	cmd.Flags().BoolVarP(&a.yes, "yes", "y", false, "do not ask for confirmation")
+	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "show every belief, and the price of each set that did not run")
 	addDryRun(cmd, a.Notice)
 	return cmd
 }
@@ -97,17 +98,20 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 		return err
 	}
 	report.Version = Version
-	a.ui.Result("probe", probeText(report), report)
-	if sets, _ := stillToPay(report); len(sets) > 0 && err == nil {
-		paid := advice.Bastide("probe", advice.Env, "--paid", strings.Join(sets, ","))
+	a.ui.Result("probe", probeText(report, a.verbose), report)
+	if err != nil {
+		return err
+	}
+
+	verdict := report.Verdict()
+	if len(verdict.Sets) > 0 {
+		paid := advice.Bastide("probe", advice.Env, "--paid", strings.Join(verdict.Sets, ","))
 		a.ui.Notice("to test the rest of what this file relies on: " + paid.String())
 	}
-	for _, r := range report.Results {
-		if r.Blocks && err == nil {
-			return exit(outcome.Failed)
-		}
+	if len(verdict.Wrong) > 0 {
+		return exit(outcome.Failed)
 	}
-	return err
+	return nil
 }
 
 // cents rounds a price up to a cent.
@@ -122,63 +126,6 @@ func offerText(o probe.Offer) string {
 	if len(o.NotPriced) > 0 {
 		text += ", and an unknown price for " + strings.Join(o.NotPriced, ", ")
 	}
-	return text
-}
-
-// probeText is Markdown that also reads well on a terminal.
-func probeText(r *probe.Report) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Probe in %s, version %s, for a %s estate with Talos %s\n\n", r.Zone, r.Version, r.Network, r.Talos)
-	count := map[probe.Answer]int{}
-	for _, x := range r.Results {
-		count[x.Answer]++
-		fmt.Fprintf(&b, "- %s: %s\n  - belief: %s\n  - seen: %s\n  - for this file: %s\n", x.Name, x.Answer, x.Belief,
-			x.Seen, x.Meaning)
-	}
-	if len(r.NotRun) > 0 {
-		b.WriteString("\nNot run, because they cost money:\n\n")
-	}
-	for _, o := range r.NotRun {
-		fmt.Fprintf(&b, "- %s\n  - %s\n", offerText(o), strings.Join(o.Experiments, ", "))
-	}
-	b.WriteString(openBeliefs(r))
-	end := "Scaleway lists no resource of the probe any more."
-	if !r.Clean {
-		end = "Resources of the probe may be left."
-	}
-	fmt.Fprintf(&b, "\n%s, %d wrong, %d unknown. %s\n", ui.Plural(count[probe.Holds], "belief holds", "beliefs hold"),
-		count[probe.Wrong], count[probe.Unknown], end)
-	return b.String()
-}
-
-// stillToPay names the sets that did not run although the file relies on some of their beliefs, and those beliefs.
-func stillToPay(r *probe.Report) (sets, beliefs []string) {
-	for _, o := range r.NotRun {
-		if len(o.Needed) > 0 {
-			sets = append(sets, string(o.Set))
-			beliefs = append(beliefs, o.Needed...)
-		}
-	}
-	return sets, beliefs
-}
-
-// openBeliefs names the beliefs on which the file relies, and which a run has not settled.
-func openBeliefs(r *probe.Report) (text string) {
-	var unknown []string
-	for _, x := range r.Results {
-		if x.Needed && x.Answer == probe.Unknown {
-			unknown = append(unknown, x.Name)
-		}
-	}
-	add := func(which string, names []string) {
-		if len(names) > 0 {
-			text += fmt.Sprintf("\nThis file relies on %s that %s: %s.\n",
-				ui.Plural(len(names), "belief", "beliefs"), which, strings.Join(names, ", "))
-		}
-	}
-	_, unpaid := stillToPay(r)
-	add("stayed unknown", unknown)
-	add("only a paid run settles", unpaid)
 	return text
 }
 

@@ -184,13 +184,13 @@ func (c *Cloud) TryDemotion(ctx context.Context, database, user string) (admin b
 	return admin, notAnAnswer(err)
 }
 
-// Bastion reads the bastion of the estate's gateway. found is false if there is no gateway.
-func (c *Cloud) Bastion(ctx context.Context) (on, found bool, err error) {
+// HasGateway reports whether the estate's gateway exists.
+func (c *Cloud) HasGateway(ctx context.Context) (bool, error) {
 	all, err := c.resources().ListGateways(ctx, c.markTags())
 	for _, g := range all {
 		if c.marked(g.Tags) {
-			return g.BastionEnabled, true, err
+			return true, err
 		}
 	}
-	return false, false, err
+	return false, err
 }

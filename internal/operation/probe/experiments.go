@@ -63,7 +63,7 @@ var Experiments = []Experiment{
 	{"public-boot", Instance, "Talos for metal boots on an Instance, and answers at its public address",
 		publicBoot, public,
 		"no node ever answers; use network.mode: private"},
-	{"instance-uuid", Instance, "the UUID of an Instance is the server's ID, also after a stop", instanceUUID,
+	{"instance-uuid", Instance, "the UUID of an Instance is hard to guess, and the same after a stop", instanceUUID,
 		func(e *estate.Estate) bool { return e.Talos.DiskEncryption },
 		"up stops before it configures a node; write talos.diskEncryption: false"},
 	{"console", Instance, "the kernel of an Instance starts with the serial console", console, nil,
@@ -83,13 +83,18 @@ var Experiments = []Experiment{
 		},
 		"nodes with arm64 never answer; choose types with x86_64"},
 
-	{"bastion-ranges", Private, "a gateway takes the ranges of its bastion while that is off", bastionRanges, private,
-		"up fails at the gateway and leaves the bastion closed; use network.mode: public"},
+	{"bastion-ranges", Private, "a gateway takes the ranges of its bastion while that is on", bastionRanges, private,
+		"up fails before it attaches the gateway to the private network; use network.mode: public"},
+	{"gateway-attachment", Private, "a gateway whose attachment is ready reaches the private network",
+		gatewayAttachment, nil, "the first up takes longer, because it attaches the gateway a second time"},
+	{"bastion-refusal", Private, `the bastion reports a closed port with the word "refused"`, bastionRefusal, nil,
+		"up works, but bastide might confuse a node that is starting with one that is down"},
 	{"private-boot", Private,
 		"an Instance without a public address boots Talos, gets a default route, and answers through the bastion",
 		privateBoot, private, "no node can start; use network.mode: public"},
-	{"one-lease", Private, "such an Instance gets no second default route from its public interface", oneLease, private,
-		"nodes may not reach the internet; use network.mode: public"},
+	{"one-lease", Private, "such an Instance gets no second default route from its public interface", oneLease,
+		func(e *estate.Estate) bool { return !e.Public() && !e.PrefersPrivateRoute() },
+		"nodes might not reach the internet; write network.preferPrivateRoute: true"},
 	{"controller-rights", Private,
 		"the key of the cloud controller may create a load balancer and attach it to the private network", controllerRights,
 		func(e *estate.Estate) bool { return e.Addons.CloudController.On() },
@@ -143,6 +148,17 @@ var Experiments = []Experiment{
 	{"restore-error", Database, "a backup whose dump does not load gets the status error", restoreError, nil,
 		"Scaleway hides a failed restore, so only the content of the database shows it"},
 }
+
+// documented names the source of each belief that Scaleway states itself.
+var documented = map[string]string{
+	"backup-upload":  "the table of Object Storage permissions",
+	"snapshot-alone": "the Block Storage API reference",
+	"bastion-ranges": "the guide to the SSH bastion",
+}
+
+// DocumentedIn returns where Scaleway states a belief, or nothing. Such a belief is not open while it is untested, but
+// its experiment can still find it wrong.
+func DocumentedIn(experiment string) string { return documented[experiment] }
 
 var (
 	withoutPod = fmt.Sprintf("run `%s`, and if that changes nothing, set maintenance.inCluster to false",

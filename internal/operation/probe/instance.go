@@ -11,6 +11,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/talos"
 	"bastide/internal/talos/reach"
 )
 
@@ -21,6 +22,7 @@ type machine struct {
 	server      string // its ID
 	hasFirewall bool   // an experiment has given it a firewall
 	served      bool   // it has passed the health check of a load balancer
+	reattached  bool   // it was silent until the gateway got a new attachment
 }
 
 // bootInstance creates the Instance of a set, and waits until Talos answers there. All its experiments share one
@@ -47,6 +49,9 @@ func (l *lab) bootInstance(ctx context.Context, set Set) (*machine, error) {
 		m.server = power.CloudID
 		m.Unconfigured = reach.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(at.Spec)}
 		m.Hardware, err = l.readHardware(ctx, m, l.Limits.Boot)
+		if set == Private && errors.Is(err, reach.ErrSilent) {
+			return l.retryWithNewAttachment(ctx, m)
+		}
 		return err
 	})
 }
@@ -170,8 +175,10 @@ func instanceUUID(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, err
 	case again.UUID != m.UUID:
 		return wrong("the UUID changed with a stop and a start")
+	case talos.WeakUUID(m.UUID):
+		return wrong("the UUID is too easy to guess")
 	case !m.Is(m.server):
-		return wrong("the UUID is not the server's ID, but it stayed the same after a stop and a start")
+		return holds("the UUID is not the server's ID, but it stayed the same after a stop and a start")
 	}
 	return holds("the UUID was the server's ID before and after a stop")
 }

@@ -33,6 +33,7 @@ type lab struct {
 	private, public, arm *variant
 	endpoint             *variant                 // private, with a public endpoint
 	machines             map[Set]*machine         // each is filled by one task
+	running              []Experiment             // the experiments of this run
 	ended                map[string]chan struct{} // by the name of an experiment
 	loadedElsewhere      *sampleDatabase          // set by restore-elsewhere, if that holds
 
@@ -120,6 +121,14 @@ func (l *lab) once(name string, task func() error) error {
 	return do()
 }
 
+// forget drops a step whose resource was deleted, so that the teardown does not wait to see it.
+func (l *lab) forget(step string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.known, step)
+	delete(l.tasks, step)
+}
+
 // waitFor waits until other experiments of this run have ended.
 func (l *lab) waitFor(ctx context.Context, names ...string) {
 	for _, name := range names {
@@ -135,7 +144,7 @@ func (b *variant) ensure(ctx context.Context, step blueprint.Step) (plan.Observe
 	}
 	showProgress(ctx, "waiting for "+step.ID)
 	err := b.once(step.ID, func() error {
-		seen, err := b.Apply(ctx, step, b.lab)
+		seen, err := b.Apply(ctx, step, b.lab) // with the calls of up, so that only what stops up stops a set
 		if err == nil {
 			b.mu.Lock()
 			defer b.mu.Unlock()

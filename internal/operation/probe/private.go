@@ -23,20 +23,6 @@ func (b *variant) openDoor(ctx context.Context) error {
 	})
 }
 
-// bastionRanges creates the gateway as up does: with the bastion off. It then sets the ranges, and switches the bastion
-// on.
-func bastionRanges(ctx context.Context, l *lab) (answer, error) {
-	b := l.private
-	_, err := b.ensure(ctx, b.namedStep(blueprint.KindGateway, "gateway"))
-	if err == nil {
-		return holds("the gateway took the ranges, and kept them when the bastion was switched on")
-	}
-	if on, found, unread := b.Cloud.Bastion(ctx); unread != nil || !found || on {
-		return answer{}, err
-	}
-	return judgeRefusal(b.Cloud, "could not set the ranges", err)
-}
-
 func privateBoot(ctx context.Context, l *lab) (answer, error) {
 	m, err := l.bootInstance(ctx, Private)
 	switch {
@@ -184,7 +170,7 @@ func bastionSource(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	l.waitFor(ctx, "private-boot", "one-lease", "health-checks", "access-list")
+	l.waitFor(ctx, "bastion-refusal")
 	gateway, _ := l.Get(l.private.namedStep(blueprint.KindAddress, "gateway").ID)
 	firewall := estate.FirstBootFirewall(blueprint.AddressIn(gateway.Spec))
 	if err = l.retry(ctx, l.Limits.Shut, func() error { return m.Apply(ctx, firewall) }); err == nil {

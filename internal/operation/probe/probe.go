@@ -164,6 +164,7 @@ func (l *lab) runExperiments(user, held context.Context, deadline time.Time) []R
 	tell, end := l.Progress("probe "+l.file.Name, len(chosen))
 	defer end()
 	results := make([]Result, len(chosen))
+	l.running = chosen
 	l.ended = map[string]chan struct{}{}
 	for _, x := range chosen {
 		l.ended[x.Name] = make(chan struct{})

@@ -58,7 +58,10 @@ func TestEveryBeliefHolds(t *testing.T) {
 const agreeing = `account: {mail: allowed}`
 
 // withoutLogins keeps the bastion closed in the fast tier, so that no PostgreSQL has to start.
-var withoutLogins = tier.Pick("\ndisprove: [bastion-ranges]", "", "")
+var withoutLogins = tier.Pick(refusedRanges, "", "")
+
+const refusedRanges = `
+http: [{method: PUT, path: "/vpc-gw/**/bastion-allowed-ips", status: 400, body: {message: no}}]`
 
 // disproofs has a fault script against each belief.
 var disproofs = []struct {
@@ -75,13 +78,15 @@ http: [{method: PUT, path: "/instance/**/rules", nth: 2, status: 403, body: {typ
 	{nil, `http: [{method: GET, path: /iam/v1alpha1/quota, status: 200, body: {quota: [{name: other, limit: 1}], total_count: 1}}]`,
 		[]string{"quota-names"}, false},
 	{[]probe.Set{probe.Private}, `{account: {mail: ignored}, disprove: [image-import]}`, []string{"mail", "controller-rights"}, false},
-	{[]probe.Set{probe.Private, probe.Database}, `disprove: [bastion-ranges, database-user, image-import]`,
+	{[]probe.Set{probe.Private, probe.Database}, `disprove: [database-user, image-import]` + refusedRanges,
 		[]string{"bastion-ranges", "database-user"}, false},
 	{[]probe.Set{probe.Instance}, `disprove: [image-import]`, []string{"image-import"}, false},
 	{[]probe.Set{probe.Instance, probe.Private}, `disprove: [instance-uuid, console, one-lease, health-checks]`,
 		[]string{"instance-uuid", "console", "one-lease", "health-checks", "public-config", "private-config"}, false},
 	{[]probe.Set{probe.Instance, probe.ARM, probe.Private}, `disprove: [public-boot, arm64-boot, private-boot]`,
 		[]string{"public-boot", "arm64-boot", "private-boot"}, true},
+	{[]probe.Set{probe.Private}, `bastion: {refusal: afterAccept}`, []string{"bastion-refusal"}, false},
+	{[]probe.Set{probe.Instance}, `instance: {uuid: 00000000-0000-0000-0000-000000000000}`, []string{"instance-uuid"}, false},
 	{[]probe.Set{probe.Private}, `disprove: [bastion-source]`, []string{"bastion-source"}, false},
 	{[]probe.Set{probe.Metal}, `{disprove: [metal-iommu, metal-mac], metal: {uuid: 00000000-0000-0000-0000-000000000000}}`,
 		[]string{"metal-iommu", "metal-mac", "metal-uuid"}, false},
@@ -290,7 +295,11 @@ func TestLimitsNameTheExperiments(t *testing.T) {
 	var have, want []string
 	have = append(have, regexp.MustCompile(`(?m)^(\| |- ).*`).FindAllString(section, -1)...)
 	for _, x := range probe.Experiments {
-		want = append(want, fmt.Sprintf("| `%s` | %s | %s |", x.Name, x.Set, x.Belief))
+		belief := x.Belief
+		if source := probe.DocumentedIn(x.Name); source != "" {
+			belief += " (**documented** in " + source + ")"
+		}
+		want = append(want, fmt.Sprintf("| `%s` | %s | %s |", x.Name, x.Set, belief))
 	}
 	if len(have) == 0 || !slices.Equal(have[1:], want) {
 		t.Errorf("the rows have to be\n%s", strings.Join(want, "\n"))
