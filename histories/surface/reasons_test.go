@@ -16,7 +16,7 @@ var otherFields = []excuse{
 	{names: "backup.holdAddOns", scene: "soak/bad-release"},
 	{names: "backup.volumes", why: "the ledger's rules need points, so TestPointsOutlastTheirSections plays it"},
 
-	{names: "admin.* api.* dns.* edge.* kubernetes.publicApi.* network.allowMail network.edgeAddress network.gateway.type",
+	{names: "admin.* api.* dns.* edge.* kubernetes.publicApi.* network.allowMail network.edgeAddress network.gateway.type network.preferPrivateRoute",
 		why: "they change only addresses, firewalls and proxies without claims"},
 	{names: "people.* store.policy store.exclude addons.storage.key " +
 		"addons.secretsKey.* backup.etcd.key maintenance.pod.key maintenance.pod.replicaKey.*",

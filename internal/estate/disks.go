@@ -54,6 +54,9 @@ func (e *Estate) GuardsFirstBoot() bool {
 	return e.wantsFirstBootFirewall() && !e.Public() && e.Talos.Snapshot == ""
 }
 
+// PrefersPrivateRoute reports whether Instances rank the routes of the private network first.
+func (e *Estate) PrefersPrivateRoute() bool { return e.Network.PreferPrivateRoute && !e.Public() }
+
 func (e *Estate) wantsFirstBootFirewall() bool {
 	return is(e.Talos.FirstBootFirewall) || e.Talos.FirstBootFirewall == nil && e.Tenants != nil
 }

@@ -9,6 +9,8 @@ var networkMutations = []mutation{
 	{"network.mode", "Private", "-"},
 	{"network.allowMail", "true", ""},
 	{"network.allowMail", "false", "-"},
+	{"network.preferPrivateRoute", "true", "-"},
+	{"network.preferPrivateRoute", "sometimes", ""},
 	{"network.mode", `""`, ""},
 	{"network.cidr", "172.16.0.0", ""},
 	{"network.cidr", "172.16.0.1/22", ""},

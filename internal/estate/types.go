@@ -237,6 +237,8 @@ type Network struct {
 	// family, for the load balancer that the cluster's ingress will ask for.
 	EdgeAddress string `yaml:"edgeAddress" estate:"default=none"` // none or reserved
 	AllowMail   bool   `yaml:"allowMail"`                         // Instances of a public estate may send mail; the account needs a verified identity
+	// PreferPrivateRoute makes the gateway's default route win on private Instances, if another interface gets one too.
+	PreferPrivateRoute bool `yaml:"preferPrivateRoute"`
 }
 
 // Gateway is the public gateway: NAT for the nodes and the SSH bastion.

@@ -136,6 +136,9 @@ func (b bastion) configureDetached(ctx context.Context, g *vpcgw.Gateway, n *vpc
 		return b.leftDetached(failure)
 	}
 
+	if err := awaitUnused(ctx, b.cloud, Item{Name: "of " + b.want.Name, CloudID: n.IpamIPID}); err != nil {
+		return b.leftDetached(err)
+	}
 	before := attachment{b.gateway, n.PrivateNetworkID, n.IpamIPID, n.MasqueradeEnabled, n.PushDefaultRoute}
 	if _, err := before.ensure(ctx, b.cloud, b.want.Name); err != nil {
 		return b.leftDetached(err)

@@ -147,7 +147,9 @@ func failedImport(s *block.Snapshot, err error) error {
 	return outcome.Fail(fmt.Sprintf("the import of the snapshot %s (%s) failed", s.Name, s.ID),
 		"Scaleway does not say why it could not create a disk from the object",
 		"run the command again: it deletes this snapshot and imports the object again; "+
-			"if that fails too, delete the object with an S3 client, so that bastide builds it again").Because(
+			"if that fails too, delete the object with an S3 client, so that bastide builds it again; "+
+			"if Scaleway takes no such file (image-import), import a Talos disk yourself, and write `snapshot: ID` and "+
+			"`firstBootFirewall: false` under talos; Scaleway bills what was created so far until you destroy the estate").Because(
 		errors.Join(err, ErrImport))
 }
 

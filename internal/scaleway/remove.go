@@ -110,19 +110,25 @@ func (c *Cloud) removeGateway(ctx context.Context, it Item) error {
 func (c *Cloud) releaseAddress(ctx context.Context, it Item) error {
 	_, node, _ := strings.Cut(it.Step, "/")
 	c.freeOfOrphan(ctx, node, it.CloudID)
-	if _, err := api.Until(ctx, c.Caller,
+	if err := awaitUnused(ctx, c, it); err != nil {
+		return err
+	}
+	return c.resources().Freed(ctx, func() error {
+		return c.ipam.ReleaseIP(&ipam.ReleaseIPRequest{Region: c.Region, IPID: it.CloudID}, scw.WithContext(ctx))
+	})
+}
+
+// awaitUnused waits until IPAM shows no user of an address.
+func awaitUnused(ctx context.Context, c *Cloud, it Item) error {
+	_, err := api.Until(ctx, c.Caller,
 		api.Wait{What: "the address " + it.Name, To: "be released", Limit: resources.ForFree},
 		func(ctx context.Context) (*ipam.IP, error) {
 			return c.ipam.GetIP(&ipam.GetIPRequest{Region: c.Region, IPID: it.CloudID}, scw.WithContext(ctx))
 		},
 		func(ip *ipam.IP) api.Verdict {
 			return api.Verdict{Done: ip.Resource == nil || ip.Resource.ID == "", Status: "used by " + holder(ip)}
-		}); err != nil {
-		return err
-	}
-	return c.resources().Freed(ctx, func() error {
-		return c.ipam.ReleaseIP(&ipam.ReleaseIPRequest{Region: c.Region, IPID: it.CloudID}, scw.WithContext(ctx))
-	})
+		})
+	return err
 }
 
 // removeInterface detaches an interface from its server, if it has one, and

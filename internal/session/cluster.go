@@ -130,6 +130,7 @@ func (s *Session) clusterBy(dial reach.Dialer, v *Survey, bundle *vault.Bundle) 
 		Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
 		Checks: v.Request.Checks, Edge: v.Cloud, DiskKeys: v.Cloud, Warn: s.Warn,
 		SkipDead: v.Request.SkipDead, Silences: &s.silences, Changed: s.Wrote()}
+	o.Limits = withPullTime(o.Limits, v.Estate)
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 	if v.Reader != nil {
 		o.Reader = &reach.Reader{Identity: v.Reader, Token: v.Reader.Token, WithoutTalos: v.WithoutTalos(),
@@ -142,8 +143,14 @@ func (s *Session) clusterBy(dial reach.Dialer, v *Survey, bundle *vault.Bundle) 
 		o.Rotation = func(ctx context.Context, node netip.Addr, in bool) error {
 			return v.Cloud.Backends().Rotate(ctx, node, in) // a survey that changes no node may have no Cloud
 		}
+		o.Reattach = v.Reattach
 	}
 	return talos.New(o)
+}
+
+// Reattach recreates the attachment of the gateway. The caller holds the lock.
+func (v *Survey) Reattach(ctx context.Context) error {
+	return scaleway.Reattach(ctx, v.Cloud, v.Graph, v.Now())
 }
 
 // Reachable refuses what needs nodes, if there are none or nobody can ask them.

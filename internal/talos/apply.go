@@ -139,6 +139,9 @@ func (m *machineStep) look(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
+	if err := m.c.Attachment.note(ctx, m.node.Name, seen); err != nil {
+		return err
+	}
 	switch seen.State {
 	case reach.Foreign:
 		return m.c.stranger(m.node, seen)
@@ -299,11 +302,13 @@ func (m *machineStep) expired(after time.Duration) error {
 	}
 	if m.c.estate.GuardsFirstBoot() && m.silence.State == reach.Unreachable {
 		do = do.And(advice.Sayf("if it waits for a configuration there, talos.firstBootFirewall keeps the bastion out: "+
-			"it admits only %s", m.c.estate.DoorAddress()))
+			"it admits only %s, from where bastide assumes that the bastion connects (bastion-source); "+
+			"`firstBootFirewall: false` helps only nodes with new disks", m.c.estate.DoorAddress()))
 	}
 	if m.node.Metal != nil && (m.last == "" || m.silence.State == reach.Refusing || m.silence.State == reach.Unreachable) {
 		do = m.silentMetal()
 	}
+	do = do.And(m.doubts())
 	return outcome.Fail(fmt.Sprintf("%s was not configured within %s", m.node.Name, after), last, do)
 }
 

@@ -35,6 +35,8 @@ type Options struct {
 	Rotation Rotation
 	// DiskKeys is used for an Instance whose UUID is not its server's ID. Without it, such a node is refused.
 	DiskKeys DiskKeys
+	// Reattach recreates the gateway's attachment if nothing answers behind the bastion; optional.
+	Reattach func(context.Context) error
 	// Edge is used around each reboot. Without it, visitors keep coming to the node.
 	Edge edge.Cloud
 	// Warn receives what the user must still see when a step is over, from several goroutines; optional.
@@ -57,6 +59,7 @@ type Cluster struct {
 	Installers Installers        // what the nodes would be upgraded from, when they were observed
 	Drainer    *workload.Drainer // moves the pods of a node before it reboots or goes
 	Edge       edge.Router       // leads visitors away from a node before it reboots or goes
+	Attachment Attachment        // of the gateway
 	Dead       DeadWorkers       // by the last Observe, with Options.SkipDead
 
 	// Reach has the next five too. None of them changes after New.
@@ -115,6 +118,7 @@ func New(o Options) (*Cluster, error) {
 		Addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), Dial: o.Dial, Limits: o.Limits.WithDefaults(),
 		Note: o.Note, Command: o.Command,
 	}
+	c.Attachment = Attachment{c: c, recreate: o.Reattach}
 	c.Drainer = c.newDrainer()
 	c.registrar = &registrar{c: c, nodes: map[string]*registration{}}
 	c.Edge = c.newRouter(o.Edge, o.Graph)

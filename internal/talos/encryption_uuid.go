@@ -93,8 +93,6 @@ func (m *machineStep) unfitKey(why string) error {
 	return outcome.Fail("the disks of "+m.node.Name+" were not encrypted",
 		"Talos derives their key from the machine's UUID, which bastide assumes to be random, unique and stable "+
 			"(instance-uuid), but "+why,
-		advice.Sayf("write `diskEncryption: false` under talos: in the file, then run `%s` again; meanwhile Scaleway "+
-			"bills the servers, volumes and everything else created so far, which `%s` lists; to stop paying, delete "+
-			"the whole estate with `%s`",
-			advice.Up(), advice.Bastide("cost", advice.Env), advice.Bastide("destroy", advice.Env)))
+		advice.Sayf("write `diskEncryption: false` under talos: in the file, then run `%s` again", advice.Up()).
+			And(billedMeanwhile))
 }

@@ -24,10 +24,12 @@ func TestRealDisksWithTheFileOfInit(t *testing.T) {
 	g := l.powerOn(t, l.newServer(t, t.TempDir()))
 	g.admitsOnlyTheGateway()
 	g.configure()
+	g.prefersThePrivateRoute()
 	data := g.data()
 	g.isolatesContainerd()
 	g.restart("it takes the reboot", func(s *reach.Session) error { return reboot(g.ctx, s, g.node.Name, g.say) })
 	g.hasData(data)
+	g.prefersThePrivateRoute()
 	g.isolatesContainerd()
 }
 
@@ -51,6 +53,19 @@ func estateOfInit(t *testing.T) *estate.Estate {
 	}
 	e.Talos.Version = newerTalos // the patch release that tools builds
 	return e
+}
+
+// prefersThePrivateRoute fails unless the kernel's default route has the metric of network.preferPrivateRoute.
+func (g *guest) prefersThePrivateRoute() {
+	g.t.Helper()
+	preferred := regexp.MustCompile(`(?m)^\S+\t00000000(\t\S+){4}\t512\t`)
+	g.call("its default route has the metric 512", func(s *reach.Session) error {
+		routes, err := s.File(g.ctx, "/proc/net/route")
+		if err == nil && !preferred.MatchString(routes) {
+			return fmt.Errorf("its routes are:\n%s", routes)
+		}
+		return err
+	})
 }
 
 // isolatesContainerd fails unless the containerd of pods is healthy in another PID namespace than Talos.

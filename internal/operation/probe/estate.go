@@ -109,6 +109,7 @@ func configurable(e, file *estate.Estate) *estate.Estate {
 	e.Talos.WorkloadIsolation = file.Talos.WorkloadIsolation
 	if !file.Public() { // the image's firewall has an address of this range
 		e.Network.CIDR = file.Network.CIDR
+		e.Network.PreferPrivateRoute = file.Network.PreferPrivateRoute
 		e.Network.Pods = file.Network.Pods
 		e.Network.Services = file.Network.Services
 	}

@@ -63,6 +63,7 @@ type up struct {
 	revocation revocation
 	lost       *lostData
 	clearing   bool // the run deletes the old nodes of lost zones
+	reattached bool // it has recreated the attachment of the gateway
 }
 
 // Run makes the estate match its file, and checks the running nodes.
@@ -102,7 +103,7 @@ func (u *up) run(ctx context.Context) error {
 	}
 	u.revocation = revocation{converger: c, session: u.session}
 	err := operation.Run(ctx, c.Target, c.User, u.look, c.Approval(o.Approved), u.revocation.propose,
-		c.RepairAccess, c.StartMachines, u.clearLostZones, u.converge)
+		c.RepairAccess, u.reattach, c.StartMachines, u.clearLostZones, u.converge)
 	if err != nil && !errors.Is(err, operation.ErrDryRun) {
 		u.revocation.warn()
 	}

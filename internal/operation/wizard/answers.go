@@ -21,7 +21,8 @@ import (
 	"bastide/internal/input"
 )
 
-// kubernetes is the version of a new estate if no newer patch release can be found.
+// kubernetes is the version of a new estate if no newer patch release can be found. It is the one that
+// tools/build.sh builds, so an offline rehearsal runs the version of its file.
 const kubernetes = "1.36.3"
 
 // Answers that are no values of the file.

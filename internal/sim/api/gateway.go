@@ -23,6 +23,8 @@ type gateway struct {
 	Keys        []string       // SSH keys as last pushed to it
 	Status      string
 	Settled     int // counts changes, so that an older timer does not end a newer one
+
+	Attached uint // how many attachments it has ever had
 }
 
 type gatewayIP struct {
@@ -192,7 +194,7 @@ func (w *world) applyGateway(g *gateway) {
 	for _, n := range w.GatewayNetworks.all() {
 		if n.Gateway == g.ID && n.Status == "ready" {
 			h.Attachments = append(h.Attachments, hardware.Attachment{
-				NetworkID: n.PrivateNetwork, Address: w.address4([]string{n.IPAM}).Addr()})
+				NetworkID: n.pluggedInto(), Address: w.address4([]string{n.IPAM}).Addr()})
 		}
 	}
 	w.region.effects.open(h)

@@ -19,6 +19,15 @@ type gatewayNetwork struct {
 	PushDefault    bool
 	MAC            string
 	Status         string // created, configuring, ready, detaching
+	Dead           bool   // the gateway is not plugged in, whatever the status says
+}
+
+// pluggedInto returns the ID of the network that the gateway reaches. A dead attachment leads into an empty one.
+func (n *gatewayNetwork) pluggedInto() string {
+	if n.Dead {
+		return n.ID
+	}
+	return n.PrivateNetwork
 }
 
 type patRule struct {
@@ -101,6 +110,8 @@ func createGatewayNetwork(c *call) (any, error) {
 		return nil, err
 	}
 	n.IPAM = ids[0]
+	n.Dead = g.Attached < c.region.faults.Bastion().DeadAttachments
+	g.Attached++
 	add(c.world, c.GatewayNetworks, n)
 	c.configure(g, networkReady-time.Second)
 	c.stages(

@@ -74,7 +74,7 @@ func (n *node) addresses() []netip.Addr {
 // defaultRoute says whether the node reaches addresses outside its subnets.
 func (n *node) defaultRoute() bool {
 	for _, nic := range n.nics() {
-		if nic.Gateway.IsValid() {
+		if nic.Gateway.IsValid() && !losesToSecondRoute(n, nic) {
 			return true
 		}
 	}

@@ -28,7 +28,7 @@ func (n *node) publishNetwork() {
 		}
 		n.publishAddress(link, index, nic.Address)
 		if nic.Gateway.IsValid() {
-			n.publishRoute(nethelpers.TableMain, link, netip.Prefix{}, nic.Gateway, network.DefaultRouteMetric)
+			n.publishRoute(nethelpers.TableMain, link, netip.Prefix{}, nic.Gateway, routeMetric(n.config(), nic))
 		}
 	}
 	for _, r := range []struct {

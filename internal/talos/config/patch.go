@@ -52,7 +52,7 @@ func (r rules) draft(p config.Provider, where string, docs []*yaml.Node) (d draf
 }
 
 // of is a pool's configuration for one of its nodes.
-func (d draft) of(name string, sans []string, providerID string, vlan *wiring) draft {
+func (d draft) of(name string, sans []string, providerID string, vlan *wiring, privateFirst bool) draft {
 	d.texts = maps.Clone(d.texts)
 	personal := func(p config.Provider) config.Provider {
 		p = p.Clone()
@@ -66,6 +66,9 @@ func (d draft) of(name string, sans []string, providerID string, vlan *wiring) d
 					identify(&m.MachineKubelet.KubeletExtraArgs, providerID)
 				}
 				vlan.link(m)
+				if privateFirst {
+					preferPrivateRoute(m)
+				}
 				if !newer {
 					vlan.label(&m.MachineNodeLabels)
 				}

@@ -124,7 +124,7 @@ func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 		return Rendered{}, err
 	}
 	rules := r.rules(n, a)
-	d = d.of(n.Name, rules.sans, a.Instances[n.Name], r.wiring(n, a))
+	d = d.of(n.Name, rules.sans, a.Instances[n.Name], r.wiring(n, a), n.Metal == nil && r.estate.PrefersPrivateRoute())
 	if breach := rules.first(d.older); breach != nil {
 		_, err := r.shared(n, a) // names the patch that does not fit this node of the pool
 		return Rendered{}, cmp.Or(err, breach.refusal("the environment file", n.Name))

@@ -10,8 +10,8 @@ import (
 	"bastide/internal/poll"
 )
 
-// Limits are the deadlines of everything that waits. None grows with the
-// number of nodes.
+// Limits are the deadlines of everything that waits. The session lengthens
+// those for image pulls if many nodes share the gateway.
 type Limits struct {
 	Contact time.Duration // one handshake
 	Foreign time.Duration // how long a node must show another cluster's certificate before that is believed
@@ -42,6 +42,8 @@ type Limits struct {
 	Doubt    time.Duration // how long a kubelet may tell of the pod of the settings before
 	Crashing time.Duration // how long a program may end again and again before nobody waits for it
 	Steady   time.Duration // how long it must be well before the next one may go: the load balancer has to see it
+
+	FirstAnswer time.Duration // until any new node answers; then the gateway is attached again
 }
 
 // Defaults are the limits of a real region.
@@ -55,7 +57,7 @@ var DefaultLimits = Limits{
 	Etcd: 10 * time.Minute, Ready: 15 * time.Minute, Reboot: 15 * time.Minute, Trial: 2 * time.Minute,
 	Drain: 10 * time.Minute, Shutdown: 30 * time.Second, Silence: 3 * time.Minute, Canary: 5 * time.Minute,
 	Pull: 10 * time.Minute, Install: 10 * time.Minute, Doubt: time.Minute, Crashing: 5 * time.Minute,
-	Steady: blueprint.CheckDelay + time.Second, Register: 20 * time.Second,
+	Steady: blueprint.CheckDelay + time.Second, Register: 20 * time.Second, FirstAnswer: 5 * time.Minute,
 }
 
 // WithDefaults gives each zero field its default.

@@ -1,0 +1,38 @@
+package up
+
+import (
+	"context"
+	"slices"
+
+	"bastide/internal/operation"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// reattach proposes to recreate a gateway attachment that an earlier run has left dead. It does so once.
+func (u *up) reattach(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	blocked := v.Cluster != nil && len(v.Planned.Having(plan.Unknown)) > 0
+	if u.reattached || !blocked || !balancerListens(v.Planned) || !v.Cluster.Attachment.SeemsDead(ctx) {
+		return nil, nil
+	}
+
+	p := u.Propose("attach the gateway of "+v.Estate.Name+" again", v, plan.Plan{})
+	p.Check = nil
+	p.OtherWork = true
+	p.Preface = "the bastion reaches neither a node nor the load balancer, so up first attaches the gateway to the " +
+		"private network again; meanwhile the nodes cannot reach the internet"
+	p.Question = "Attach the gateway again?"
+	p.Apply = func(ctx context.Context, _ operation.Report) error {
+		u.reattached = true
+		return v.Reattach(ctx)
+	}
+	return p, nil
+}
+
+// balancerListens reports whether the API's load balancer is complete. Otherwise its silence proves nothing.
+func balancerListens(p plan.Plan) bool {
+	parts := []blueprint.Kind{blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBFrontend}
+	return !slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Op != plan.Keep && slices.Contains(parts, a.Step.Kind)
+	})
+}

@@ -1,0 +1,29 @@
+package config
+
+import (
+	"slices"
+
+	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
+)
+
+const (
+	// privateMACs matches the interfaces of Instances in private networks. An exact address would change with the
+	// interface. If nothing matches, Talos logs a warning and keeps its defaults.
+	privateMACs = "02:00:00:*"
+	// privateMetric is lower than the 1024 that Talos gives to the routes of all other leases.
+	privateMetric = 512
+)
+
+// preferPrivateRoute ranks the routes of the private network first. Its entry precedes those of patches, so that theirs
+// win. The newer documents about links would switch DHCP off on all other interfaces.
+func preferPrivateRoute(m *v1alpha1.MachineConfig) {
+	if m.MachineNetwork == nil {
+		m.MachineNetwork = &v1alpha1.NetworkConfig{}
+	}
+
+	selector := &v1alpha1.NetworkDeviceSelector{NetworkDeviceHardwareAddress: privateMACs}
+	selector.NetworkDevicePhysical = new(true)
+	private := &v1alpha1.Device{DeviceSelector: selector, DeviceDHCP: new(true),
+		DeviceDHCPOptions: &v1alpha1.DHCPOptions{DHCPRouteMetric: privateMetric}}
+	m.MachineNetwork.NetworkInterfaces = slices.Insert(m.MachineNetwork.NetworkInterfaces, 0, private)
+}
