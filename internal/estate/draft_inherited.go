@@ -18,6 +18,7 @@ var doubtfulFields = []struct{ path, why, hint string }{
 	{"talos.snapshot", "both estates need that snapshot of a disk", "check that this project has it"},
 	{"store.replica", "one key reaches the copies of both estates", "write a bucket of its own"},
 	{"dns.zone", "both estates write records there", "check the new names in the file"},
+	{"addons.charts", "a new version there changes both estates", "copy the list, to try each version in one first"},
 	{"gitops", "both clusters run the same applications", "write a path or revision of its own"},
 	{"maintenance.alerts", "both estates report to the same receivers", "write addresses of its own"},
 }

@@ -18,13 +18,17 @@ func (s Store) DecidesPolicy() bool { return s.Policy != nil || s.Exclude != nil
 func (e *Estate) ObjectsApplication() string { return e.Name + "-objects" }
 
 // Excluded returns the IAM applications that the bucket policy keeps out. It is empty only without a policy.
-// The policy's ID is derived from it, so a file with neither buckets nor store.policy gets exactly its own list.
+// The policy's ID is derived from it, so a file without store.policy gets exactly its own list.
 func (e *Estate) Excluded() []string {
-	implied := is(e.Store.Policy) || (e.Store.HasPolicy() && len(e.Services.Buckets) > 0)
-	if !implied || slices.Contains(e.Store.Exclude, e.ObjectsApplication()) {
+	if !is(e.Store.Policy) || slices.Contains(e.Store.Exclude, e.ObjectsApplication()) {
 		return e.Store.Exclude
 	}
 	return append([]string{e.ObjectsApplication()}, e.Store.Exclude...)
+}
+
+// ExcludesObjectsKey reports whether the bucket policy keeps out the API key of the user's programs.
+func (e *Estate) ExcludesObjectsKey() bool {
+	return slices.Contains(e.Excluded(), e.ObjectsApplication())
 }
 
 // aboutProtection separates from the other problems those that may mean that the user wanted to protect the estate:

@@ -81,7 +81,7 @@ func alsoOfBackup(e *estate.Estate) []string {
 
 func alsoOfObjects(e *estate.Estate) []string {
 	also := []string{"read, overwrite, delete and publish the objects of every bucket in the project that has no policy"}
-	if !e.Store.HasPolicy() {
+	if !e.ExcludesObjectsKey() {
 		also = append(also,
 			"delete the estate's etcd snapshots for good; add store.policy: true to the file")
 	}

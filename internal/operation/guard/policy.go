@@ -281,9 +281,8 @@ func withoutExcluded(e *estate.Estate, all []identity.Principal) ([]identity.Pri
 		}
 	}
 	return slices.DeleteFunc(all, func(p identity.Principal) bool {
-		excluded := slices.ContainsFunc(e.Store.Exclude, func(name string) bool { return isApplication(e, p, name) })
-		// The application key can outlive the file's buckets, so it is never let in.
-		needsBucket := p.UsesObjects() && !isApplication(e, p, e.ObjectsApplication()) && !isOtherEstates(e, p)
+		excluded := slices.ContainsFunc(e.Excluded(), func(name string) bool { return isApplication(e, p, name) })
+		needsBucket := p.UsesObjects() && !isOtherEstates(e, p)
 		return excluded || (!p.Caller && !needsBucket)
 	}), nil
 }

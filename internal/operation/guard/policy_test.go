@@ -69,29 +69,22 @@ func TestThePlainNameExcludesTheApplicationWithTheProjectsSuffix(t *testing.T) {
 	}
 }
 
-func TestNoPolicyLetsTheApplicationKeyIn(t *testing.T) {
+func TestOnlyTheSwitchAddsTheApplicationKeyToAList(t *testing.T) {
 	all := []identity.Principal{
 		{Name: "staging-objects", Application: true},
 		{Name: "prod-objects", Application: true, Grants: identity.Grants{"ObjectStorageObjectsDelete"}},
 	}
-	inherited := estate.Store{Exclude: []string{"staging-objects"}}
-	withBucket := estate.Services{Buckets: []estate.Bucket{{}}}
+	e := &estate.Estate{Name: "prod", Store: estate.Store{Exclude: []string{"staging-objects"}},
+		Services: estate.Services{Buckets: []estate.Bucket{{}}}}
 
-	for name, c := range map[string]struct {
-		e      estate.Estate
-		sameID bool // as that of the inherited list alone
-	}{
-		"the switch":             {estate.Estate{Store: estate.Store{Policy: new(true)}}, false},
-		"an inherited list":      {estate.Estate{Store: inherited, Services: withBucket}, false},
-		"a list without buckets": {estate.Estate{Store: inherited}, true},
-	} {
-		c.e.Name = "prod"
-		if left, err := withoutExcluded(&c.e, slices.Clone(all)); err != nil || len(left) > 0 {
-			t.Errorf("%s lets in %+v: %v", name, left, err)
-		}
-		if same := policyID(c.e.Excluded()) == policyID(inherited.Exclude); same != c.sameID {
-			t.Errorf("%s keeps the policy's ID: %t", name, same)
-		}
+	left, err := withoutExcluded(e, slices.Clone(all))
+	if err != nil || len(left) != 1 || policyID(e.Excluded()) != policyID(e.Store.Exclude) {
+		t.Errorf("the list alone excludes %v, and lets in %+v: %v", e.Excluded(), left, err)
+	}
+
+	e.Store.Policy = new(true)
+	if left, err := withoutExcluded(e, all); err != nil || len(left) > 0 {
+		t.Errorf("the switch lets in %+v: %v", left, err)
 	}
 }
 
