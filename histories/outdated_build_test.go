@@ -55,6 +55,8 @@ func TestAnOutdatedBuildKeepsVolumesAndRestoresThem(t *testing.T) {
 
 		c.run(0, "restore --yes --confirm staging --point "+point)
 		c.has(ledger.VolumeA, "saved")
+		c.run(0, "node replace ENV staging-web-1 --yes")
+		c.has(ledger.VolumeA, "saved")
 		c.run(3, "up --yes", "too old")
 	})
 }

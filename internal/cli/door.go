@@ -229,6 +229,10 @@ func (f credentialsFile) write(e *estate.Estate, text []byte) error {
 	}
 	f.app.ui.Result("written", result, written)
 
+	if whole, err := os.ReadFile(path); err == nil && access.HasAdmin(whole) && !access.HasAdmin(text) {
+		f.app.Notice("another context in that file contains an admin's certificate; " +
+			"to pass these credentials on, write them to a new file")
+	}
 	if !e.Public() && e.Kubernetes.PublicAPI == nil {
 		f.app.Notice(advice.Sayf("it works only inside the private network; from elsewhere, use `%s`",
 			advice.Bastide("door", advice.Env, "--stay")).Text)

@@ -27,3 +27,6 @@ func (m *Memory) Follow(earlier *Memory) error {
 
 // DropHomeKeys changes the record as an older release does.
 func (m *Memory) DropHomeKeys() { m.last.HomeKeys = nil }
+
+// FailReading makes the last reading of the bucket a failed one.
+func (m *Memory) FailReading(err error) { m.last = &reading{unread: err} }

@@ -78,6 +78,9 @@ func (m *Memory) mayBeShared(file vault.File, s plan.Stray) bool {
 		return false
 	}
 
+	if m.current().unread != nil { // a removal of a person must not wait for the record
+		return len(Leaving(m.Estate, file)) == 0
+	}
 	if have := m.current().HomeKeys; have != nil {
 		return slices.Contains(have.valid(m.Estate), vault.ShortDigest(key.PublicKey))
 	}

@@ -1,6 +1,7 @@
 package team_test
 
 import (
+	"errors"
 	"testing"
 
 	"bastide/internal/estate"
@@ -55,6 +56,12 @@ func TestAnUnchangedFileKeepsAColleaguesSSHKey(t *testing.T) {
 	p.want("", firstStays, p.people...)
 	p.record(p.people...)
 	p.want("create credentials/ada", firstStays, append(p.people, newKeys().as("ada", "reader"))...)
+}
+
+func TestAnUnreadRecordDeletesNoColleaguesSSHKey(t *testing.T) {
+	p := newSharedPath(t)
+	p.memory.FailReading(errors.New("503"))
+	p.want("", firstStays, p.people...)
 }
 
 func TestAReplacedSSHKeyIsDeleted(t *testing.T) {

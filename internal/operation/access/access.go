@@ -118,6 +118,7 @@ func enter(ctx, life context.Context, s *session.Session, db Database, child doo
 	if err := t.requireTalos(); err != nil && filepath.Base(child.Argv[0]) == "talosctl" {
 		return 0, err
 	}
+	t.noteFallback()
 	cleaned, err := door.Sweep(s.Estate.Name)
 	for _, what := range cleaned {
 		s.Notice("cleaned up after a killed run: " + what)

@@ -2,6 +2,7 @@ package access
 
 import (
 	"cmp"
+	"crypto/x509"
 	"slices"
 	"time"
 
@@ -26,10 +27,16 @@ func LoginOf(file []byte) (_ Login, found bool) {
 		return Login{}, false
 	}
 
-	subject := all[0].Subject
-	groups := subject.Organization
-	admin := slices.Contains(groups, "system:masters") || slices.Contains(groups, string(role.Admin))
-	return Login{User: cmp.Or(subject.CommonName, "admin"), Admin: admin, Expires: all[0].NotAfter.UTC()}, true
+	c := all[0]
+	return Login{User: cmp.Or(c.Subject.CommonName, "admin"), Admin: isAdmin(c), Expires: c.NotAfter.UTC()}, true
+}
+
+// HasAdmin reports whether any context of a kubeconfig or talosconfig has full access.
+func HasAdmin(file []byte) bool { return slices.ContainsFunc(vault.ClientCertificates(file), isAdmin) }
+
+func isAdmin(c *x509.Certificate) bool {
+	groups := c.Subject.Organization
+	return slices.Contains(groups, "system:masters") || slices.Contains(groups, string(role.Admin))
 }
 
 // String describes the login to the user who exported it.
@@ -55,4 +62,17 @@ func refuseFallback(s *session.Session) error {
 		"the age key in "+vault.IdentityVariable+" has no access to this estate",
 		"add its owner to people, and apply the file; or unset the variable to get an admin's credentials from "+
 			vault.IdentityName+" in "+s.Path())
+}
+
+// noteFallback tells the user of a door that it did not open with the age key that they named. A door is not refused,
+// because its credentials end with it, and one shell often serves an estate and its rehearsal.
+func (t *target) noteFallback() {
+	if t.member != nil {
+		return
+	}
+
+	if bundle, _ := t.Bundle(); bundle != nil && bundle.FellBack() {
+		t.Notice("the age key in " + vault.IdentityVariable + " has no access to this estate; " +
+			"you are logged in as an admin, through " + vault.IdentityName + " in " + t.Path())
+	}
 }
