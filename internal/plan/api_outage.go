@@ -25,6 +25,19 @@ func (p Plan) addOnsAfterOutage() {
 	}
 }
 
+// nameAPIOutage tells the summary that the Kubernetes API stops with the only control plane node.
+func (p Plan) nameAPIOutage(g *blueprint.Graph) {
+	if g.Voters() != 1 {
+		return
+	}
+
+	for i, a := range p.Actions {
+		if a.Step.Turns.Role == estate.RoleControlPlane && a.Drains() {
+			p.Actions[i].Losses = slices.Concat(a.Losses, Outage("the Kubernetes API of", []string{p.Estate}).Losses)
+		}
+	}
+}
+
 // rebootsOfOnlyControlPlaneNode returns the steps that reboot a control plane of one node. It omits Talos upgrades,
 // which come after the add-ons.
 func (p Plan) rebootsOfOnlyControlPlaneNode() (reboots []string) {

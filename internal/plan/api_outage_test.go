@@ -44,6 +44,11 @@ func TestAddOnsWaitForTheOnlyControlPlaneNode(t *testing.T) {
 			if slices.Contains(after, node) != c.waits {
 				t.Errorf("the add-on comes after %q", after)
 			}
+
+			stopsAPI := c.nodes == 1 && c.cost == Reboot
+			if losses := action(t, Make(g, l), node).Losses; (len(losses) == 1) != stopsAPI {
+				t.Errorf("the summary gets %+v", losses)
+			}
 		})
 	}
 }

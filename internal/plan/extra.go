@@ -10,6 +10,8 @@ type Extra struct {
 	// Key stands for the change in the plan's ID. It must not depend on the command, the API key or the machine, so it
 	// is empty for a change that plan cannot see with a read-only API key.
 	Key string
+
+	AlsoPending bool // the JSON of a plan without steps has it under pending too, where programs read it
 }
 
 // NeedsConsent reports whether a plan changes more than bastide's bookkeeping.

@@ -118,6 +118,7 @@ func Make(g *blueprint.Graph, live Live) Plan {
 	p.addStakes(live)
 	p.pushBeforeBuying()
 	p.addOnsAfterOutage()
+	p.nameAPIOutage(g)
 	p.alarmFirst(live)
 	p.Masked = maskedSteps(p.Actions, live)
 	p.Notes = append(p.Notes, networkNameNotes(p)...)
@@ -125,7 +126,7 @@ func Make(g *blueprint.Graph, live Live) Plan {
 		p.Notes = append(p.Notes, idle)
 	}
 	if len(live.Others) > 0 && slices.ContainsFunc(p.Actions,
-		func(a Action) bool { return a.Step.Kind == blueprint.KindVPC && a.Op == Create }) {
+		func(a Action) bool { return a.Step.Kind == blueprint.KindPrivateNetwork && a.Op == Create }) {
 		p.Notes = append(p.Notes,
 			fmt.Sprintf("this is a new estate; the project already has %s; if you mean that one, correct the name in the file",
 				strings.Join(live.Others, ", ")))

@@ -162,6 +162,12 @@ func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
 			d.Actions[i].Disruption = removes
 		}
 	}
+
+	for _, extra := range p.Extras {
+		if extra.AlsoPending && p.Empty() && !j.o.forPage {
+			d.Pending = append(slices.Clip(d.Pending), extra.Text)
+		}
+	}
 	j.document(d)
 }
 

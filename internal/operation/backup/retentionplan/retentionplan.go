@@ -62,7 +62,7 @@ func (c *change) compare(ctx context.Context, s *session.Session, k kind, from, 
 
 	note := fmt.Sprintf("up changes the recorded retention of %s from %s to %s", k.name, describe(from), describe(to))
 	if !to.Lowers(from) {
-		c.extras = append(c.extras, plan.Extra{Text: note})
+		c.extras = append(c.extras, plan.Extra{Text: note, AlsoPending: true})
 		return
 	}
 
@@ -81,7 +81,7 @@ func (c *change) compare(ctx context.Context, s *session.Session, k kind, from, 
 	}
 
 	c.extras = append(c.extras, plan.Extra{Text: note, Question: "Keep fewer backups, as the plan says?",
-		Key: k.name + " " + describe(from) + " " + describe(to)})
+		Key: k.name + " " + describe(from) + " " + describe(to), AlsoPending: true})
 }
 
 func describe(r team.Rule) string {
