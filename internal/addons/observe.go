@@ -56,11 +56,22 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 		case exists && !cluster.Settled: // up looks again
 			delete(out.Unreachable, id)
 			out.Steps[id] = plan.Observed{Step: id, Status: cluster.Status, Spec: blueprint.AddOn{Objects: len(a.objects)}}
+		case unread == "" && l.mayRevive(cluster):
+			delete(out.Unreachable, id)
+			out.Steps[id] = plan.Observed{Step: id, Status: "unknown, and applied when it can be read: " + why,
+				Spec: blueprint.AddOn{Objects: len(a.objects)}}
 		default:
 			out.Unreachable[id] = why
 		}
 	}
 	return out, ctx.Err()
+}
+
+// mayRevive reports whether this run may bring back the pods of an API that does not answer. An add-on that needs such
+// an API must not block the run.
+func (l *Layer) mayRevive(cluster plan.Observed) bool {
+	nodes, _ := cluster.Spec.(blueprint.KubernetesNodes)
+	return l.Partial != nil || len(nodes.Ready) < len(l.Estate.Nodes())
 }
 
 // observe adds what is in the cluster. An error is about all add-ons; what concerns one is in out.
@@ -158,6 +169,9 @@ func (l *Layer) observeWith(
 	l.review(ctx, api, all, known, out)
 	observeHolds(known, all, sights, out)
 	guard.planTerminating(ctx, out.Steps, known)
+	for id := range out.Unreachable { // a part of a comparison must not pass for the whole
+		delete(out.Steps, id)
+	}
 	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
 		troubles = append(troubles, unserved...)
 	}

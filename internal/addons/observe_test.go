@@ -27,7 +27,7 @@ func TestSlowAnswersAreAwaited(t *testing.T) {
 			case "v1":
 				return answer(http.StatusOK, `{"resources": [{"name": "configmaps", "kind": "ConfigMap", "namespaced": true}]}`), nil
 			case "configmaps":
-				return answer(http.StatusOK, `{"items": []}`), nil
+				return answer(http.StatusOK, `{"items": [{"metadata": {"name": "`+inventoryPrefix+`silent"}, "data": {"objects": "[]"}}]}`), nil
 			case "silent":
 				<-r.Context().Done()
 				return nil, r.Context().Err()

@@ -70,6 +70,12 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 		unlisted = c.partial.read(ctx, Databases, into(&r.databaseSnapshots, c.resources().ListDatabaseSnapshots))
 	})
 	listBackups := into(&r.databaseBackups, DatabaseBackups{c}.List)
+	listVolumes := into(&r.volumes, func(ctx context.Context) ([]*block.Volume, error) {
+		return across(ctx, c, c.all(), (*resources.Client).ListVolumes)
+	})
+	listBlockSnapshots := into(&r.snapshots, func(ctx context.Context) ([]*block.Snapshot, error) {
+		return across(ctx, c, c.all(), (*resources.Client).ListBlockSnapshots)
+	})
 	err := api.All(ctx,
 		func(context.Context) error {
 			if c.estate.Services.Postgres != nil {
@@ -84,12 +90,8 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 			return err
 		},
 		func(ctx context.Context) (err error) { f, err = c.findAll(ctx, c.all()); return err },
-		into(&r.volumes, func(ctx context.Context) ([]*block.Volume, error) {
-			return across(ctx, c, c.all(), (*resources.Client).ListVolumes)
-		}),
-		into(&r.snapshots, func(ctx context.Context) ([]*block.Snapshot, error) {
-			return across(ctx, c, c.all(), (*resources.Client).ListBlockSnapshots)
-		}),
+		func(ctx context.Context) error { return c.partial.read(ctx, BlockStorage, listVolumes) },
+		func(ctx context.Context) error { return c.partial.read(ctx, BlockStorage, listBlockSnapshots) },
 		func(ctx context.Context) error {
 			list := func(ctx context.Context) error { return c.findControllerBalancers(ctx, r) }
 			return c.partial.read(ctx, LoadBalancers, list)

@@ -16,7 +16,8 @@ type Purpose int
 const (
 	ForChange    Purpose = iota // all products, because the run may delete what an earlier file has left there
 	ForAddresses                // only the way to the nodes; a zone that does not answer may be left out too
-	ForChecks                   // the nodes with their disks and their network
+	ForStatus                   // the nodes and their network
+	ForChecks                   // also their disks and load balancers
 	ForRestore                  // also the bucket, and what the built-in add-ons are rendered from
 	ForRebuild                  // also all else that the file asks for
 )
@@ -53,7 +54,7 @@ func (purpose Purpose) needs(e *estate.Estate, p scaleway.Product) bool {
 	case scaleway.Databases: // the tenants' rules have its address, and must not keep the snapshot's rights
 		return restores && p.UsedBy(e) && e.Tenants != nil
 	case scaleway.BlockStorage, scaleway.LoadBalancers:
-		return purpose != ForAddresses && p.UsedBy(e)
+		return purpose != ForAddresses && purpose != ForStatus && p.UsedBy(e)
 	default:
 		return p.UsedBy(e)
 	}
@@ -91,8 +92,9 @@ func (v *Survey) leaveOutAddOns() {
 
 // warnOfUnreadProducts says once in a run what it goes on without. Checks say that in their result instead.
 func (s *Session) warnOfUnreadProducts(inv *scaleway.Inventory, purpose Purpose) {
+	checks := purpose == ForStatus || purpose == ForChecks
 	for _, p := range inv.LeftOut.Failed() {
-		if _, said := s.warned.LoadOrStore(p, true); !said && purpose != ForChecks {
+		if _, said := s.warned.LoadOrStore(p, true); !said && !checks {
 			why, _ := outcome.Explain(inv.LeftOut[p])
 			s.Notice("going on without " + p.Title() + ": " + why)
 		}

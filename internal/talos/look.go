@@ -89,10 +89,11 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 			go func() { known <- c.knownSoon(ctx, <-known) }()
 		}
 	}
+	health = c.Etcd().CrossCheck(ctx, health)
 	if !health.Bootstrapped() || health.Leaderless() {
 		return Seen{sights: sights, health: health} // without etcd there is no Kubernetes API to wait for
 	}
-	seen := Seen{sights, health, <-known, !led}
+	seen := Seen{sights, health, <-known, !led && health.Unread == ""}
 	if slices.ContainsFunc(sights, func(s sight) bool { return s.silent() && s.looks > 1 }) {
 		if now, err := c.Reach.KubernetesNodes(ctx); err == nil { // Kubernetes may have noticed it during the wait
 			seen.known = now

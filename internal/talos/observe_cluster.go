@@ -23,6 +23,10 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 			Remedy: c.Etcd().KeepOne(health), Spec: blueprint.EtcdMembers{}}
 		return
 	}
+	if health.Unread != "" {
+		live.Unreachable[members] = health.Unread
+		return
+	}
 	if health.Leaderless() {
 		c.observeNoQuorum(live, c.diagnose(health))
 		return

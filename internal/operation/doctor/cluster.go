@@ -43,7 +43,7 @@ func checkCluster(
 	}
 	found.Findings = append(found.Findings, others...)
 	first = []scaleway.Check{found}
-	if !state.Has(diagnosis.Voting) { // each question would only time out
+	if !state.Has(diagnosis.Voting) && state.Unread == "" { // each question would only time out
 		return first, notRun(v, why), scaleway.Used{Unasked: true}
 	}
 	last, used = checkKubernetes(ctx, s, v)
@@ -60,7 +60,8 @@ func unreached(v *session.Survey, err error) (first, last []scaleway.Check, used
 // returns the problems that the state cannot express.
 func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey) (diagnosis.State, []problem.Problem) {
 	if !v.WithoutTalos() {
-		return v.Cluster.ControlPlane(v.Live, v.Cluster.Etcd().Health(ctx, v.Cluster.Off(v.Live)...)), nil
+		health := v.Cluster.Etcd().Health(ctx, v.Cluster.Off(v.Live)...)
+		return v.Cluster.ControlPlane(v.Live, v.Cluster.Etcd().CrossCheck(ctx, health)), nil
 	}
 	view := v.Cluster.LookInKubernetes(ctx, v.Live)
 	finding := problem.Problem{Subject: theControlPlane, What: theControlPlane, Advice: status.AskAdmin}
@@ -108,7 +109,9 @@ func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []
 // controlPlane is the check for a diagnosis, which has no cause if all is well.
 func controlPlane(d problem.Problem) scaleway.Check {
 	c := scaleway.Check{Name: controlPlaneName}
-	if d.Cause != problem.None {
+	if d.Cause == problem.ReadingFailed {
+		c.Unread = d.Why
+	} else if d.Cause != problem.None {
 		c.Findings = []problem.Problem{asFinding(theControlPlane, d)}
 	}
 	return c

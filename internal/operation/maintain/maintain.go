@@ -64,6 +64,11 @@ func runTasks(
 			break
 		}
 		r.Task = task.Name
+		if r.Status.Incomplete {
+			r.Unsure()
+			continue
+		}
+
 		if failure := task.Run(ctx, r); failure != nil {
 			r.Report(failureOf(r, failure))
 			r.Unsure()

@@ -40,6 +40,8 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 	switch d := diagnosis.Of(v.Etcd); {
 	case v.NoAccess != nil:
 		return nil, v.NoAccess
+	case d.Cause == problem.ReadingFailed: // a rescue would reset a cluster that works
+		return nil, outcome.CannotTell("nothing was restored", d.Text(), d.Advice)
 	case v.Etcd.Has(diagnosis.Silent): // it may have the newest data, and its old member must not come back
 		return nil, outcome.CannotTell("nothing was restored", d.What, d.Advice)
 	case d.Cause == problem.DisksLocked:

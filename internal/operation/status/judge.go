@@ -164,6 +164,11 @@ func (j *judge) diagnose() problem.Problem {
 		return d
 	}
 	j.control = j.add(ranked(rankControlPlane, d))
+	if d.Cause == problem.ReadingFailed {
+		j.out.Gaps.DoubtSubjects(diagnosis.Subject)
+		j.out.Gaps.DoubtCauses(problem.CheckFailed)
+		return d
+	}
 	if d.Cause == problem.MemberBroken && s.Full.What != "" {
 		// Kubernetes takes no writes, which is worse than that member
 		j.add(newFinding(rankControlPlane, problem.EtcdFull, diagnosis.Subject, s.Full.What).advise(solveFirst))
@@ -258,7 +263,7 @@ func (j *judge) checks() {
 
 // diagnosed says whether the diagnosis is about a node.
 func (j *judge) diagnosed(node string) bool {
-	return j.control != nil && slices.ContainsFunc(j.ControlPlane.Nodes, func(n diagnosis.Node) bool {
+	return j.control != nil && j.ControlPlane.Unread == "" && slices.ContainsFunc(j.ControlPlane.Nodes, func(n diagnosis.Node) bool {
 		return n.Name == node && n.Condition != diagnosis.Voting
 	})
 }

@@ -16,9 +16,11 @@ import (
 
 // findLost compares the restore points and retained volumes with the claims and databases, when all else is read.
 func (st *Status) findLost(ctx context.Context, s *session.Session) {
-	if st.Points == nil && s.Estate.TakesPoints() {
+	lacksPoints := st.Points == nil && s.Estate.TakesPoints()
+	if lacksPoints || disksUnread(st.Survey) != nil {
 		st.Expiry = st.expiryRule(&lossreport.Report{})
 		st.Gaps.DoubtCauses(lossProbe.Hides...)
+		doubtBackups(st.Deleted)
 		return
 	}
 	points := cmp.Or(st.Points, &Points{})

@@ -64,6 +64,10 @@ func (r pointRecords) compare(ctx context.Context, s *session.Session, st *Statu
 	p := &Points{Every: s.Estate.Backup.Points.Period(), Unread: r.err, Checks: r.checks, CopyChecks: r.copyChecks,
 		Copies: r.copies,
 		All:    points.Compare(r.all, st.Backup.All, st.Survey.Inventory.PointParts(), s.Estate.Scaleway.LostZones)}
+	if err := disksUnread(st.Survey); err != nil { // each point would seem to have lost its snapshots
+		return &Points{Every: p.Every, Unread: err, Checks: p.Checks, CopyChecks: p.CopyChecks}
+	}
+
 	if s.Estate.DumpsDatabases() {
 		p.All = p.All.WithUnreadDumps(st.Survey.Inventory.LeftOut[scaleway.Databases], s.Estate.Scaleway.LostZones)
 	}

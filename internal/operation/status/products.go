@@ -12,7 +12,25 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
+	"bastide/internal/talos/diagnosis"
 )
+
+// incomplete reports whether a survey lacks a product from which the steps of other products are derived.
+func incomplete(v *session.Survey) bool { return balancersUnread(v) || disksUnread(v) != nil }
+
+func balancersUnread(v *session.Survey) bool {
+	return v.Inventory.LeftOut[scaleway.LoadBalancers] != nil && scaleway.LoadBalancers.UsedBy(v.Estate)
+}
+
+func disksUnread(v *session.Survey) error { return v.Inventory.LeftOut[scaleway.BlockStorage] }
+
+// needsDisks returns the error of Block Storage if a control plane node has no server. Only its disk tells what helps.
+func needsDisks(v *session.Survey) error {
+	if !v.Inventory.HasServers() || v.Etcd.Has(diagnosis.Gone) {
+		return disksUnread(v)
+	}
+	return nil
+}
 
 // noteUnreadProducts makes a problem of each failed product that the file uses, and a note of the others.
 func (st *Status) noteUnreadProducts(s *session.Session) {
@@ -42,6 +60,10 @@ func (st *Status) noteUnreadProducts(s *session.Session) {
 	if len(unread) > 0 {
 		st.Gaps.DoubtCauses(problem.Leftover, problem.ResourceBroken)
 	}
+	if st.Incomplete {
+		st.Survey.Live.Strays = nil // what they belong to may be unknown
+		st.Gaps.DoubtCauses(problem.CheckFailed, problem.VolumeStuck, problem.CopyLate)
+	}
 	if s.Pod() == nil {
 		st.failReported(unread[scaleway.SecretManager], problem.APIKeyRejected, problem.Expired, problem.ExpiresSoon)
 	}
@@ -58,7 +80,8 @@ func (j *judge) unreadProducts() {
 	}
 
 	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
-		leftOut := a.Op == plan.Unknown && j.Survey.LeftOut(a.Step) != nil
+		derived := j.Incomplete && a.Op != plan.Wait
+		leftOut := derived || (a.Op == plan.Unknown && j.Survey.LeftOut(a.Step) != nil)
 		if leftOut {
 			j.out.Gaps.DoubtSubjects(a.Step.ID)
 		}

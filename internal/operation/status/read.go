@@ -81,6 +81,7 @@ type Status struct {
 	VolumesSince time.Time          // since when claims have volumes; zero if they have none, or were not read
 
 	ProductErr     error    // why a product that the file uses could not be read
+	Incomplete     bool     // the disks or the load balancers are unknown, so no change may rest on this survey
 	UnusedProducts []string // a note for each that could not be read; Pending has them too
 
 	Restores       restores.Record
@@ -123,7 +124,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	bucket.Go(func() { emptied, emptiedUnread = loss.ReadEmptied(early, s.Session) })
 	s.Memory.Refresh(ctx)
 	ctx = addons.WithoutRepositoryNotice(ctx)
-	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForChecks,
+	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForStatus,
 		Reached: func(v *session.Survey) { ahead.begin(early, clusterOf(v)) }})
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
@@ -137,7 +138,10 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if err := s.ObserveTeam(v); err != nil {
 		return nil, err
 	}
-	st := &Status{Survey: v, ControlPlane: v.Etcd, Barred: team.Barred(s.Estate, s.Vault())}
+	if err := needsDisks(v); err != nil {
+		return nil, err
+	}
+	st := &Status{Survey: v, ControlPlane: v.Etcd, Barred: team.Barred(s.Estate, s.Vault()), Incomplete: incomplete(v)}
 	if v.Cluster != nil {
 		st.Off = v.Cluster.Off(v.Live)
 	}
@@ -234,7 +238,9 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		others.Wait()
 		st.takeObjects(ctx, o)
 	})
-	wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
+	if !balancersUnread(v) {
+		wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
+	}
 	if !recalled { // the nodes are not known yet
 		wg.Wait()
 	}

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -25,6 +26,8 @@ func Of(s State) problem.Problem {
 	switch {
 	case s.Divided.What != "":
 		return found(problem.EtcdDivided, nil, s.Divided.What, s.Divided.Advice)
+	case s.Unread != "":
+		return problem.Gap{Name: "etcd", Err: errors.New(s.Unread + "; Kubernetes works, so etcd has a quorum")}.Problem()
 	case !s.Has(Voting, Silent, DiskLocked) && s.Snapshots.Restoring != "":
 		return found(problem.RestoreUnfinished, s.In(Conditions...),
 			"etcd has no quorum, and a restore runs or was interrupted",

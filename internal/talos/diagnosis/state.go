@@ -15,6 +15,8 @@ type State struct {
 	Nodes     []Node
 	Snapshots Snapshots
 	Returned  bool // etcd had no leader when the reading began, and got one while that waited
+	// Unread is why no member could be read, although etcd has a quorum. The nodes' conditions then mean nothing.
+	Unread string
 	// Divided is set if the nodes have several clusters, and Full during the alarm NOSPACE. What helps then
 	// depends on sizes and addresses, so the cluster layer says it.
 	Divided, Full problem.Problem

@@ -42,6 +42,7 @@ type Node struct {
 	stranded bool    // a learner that Talos does not promote any more
 
 	Unconfigured bool // it is in maintenance mode
+	CallFailed   bool // Talos answers, but a question about etcd has failed
 }
 
 // State describes etcd on the node: what is wrong, and the state of its service.
@@ -76,6 +77,8 @@ type Health struct {
 	Divided string
 
 	Implied bool // no node was asked, but Kubernetes answers, so there is a cluster
+	// Unread is why no member could be read, although Kubernetes shows that etcd has a quorum.
+	Unread string
 }
 
 // started is less than an API server writes when it first starts, and more than an unused etcd
@@ -106,7 +109,7 @@ func (h Health) Votes(node string) bool {
 
 // Bootstrapped says whether any node is part of an etcd cluster.
 func (h Health) Bootstrapped() bool {
-	return h.Implied ||
+	return h.Implied || h.Unread != "" ||
 		slices.ContainsFunc(h.Nodes, func(n Node) bool { return n.MemberID != 0 || len(n.Members) > 0 })
 }
 
@@ -216,6 +219,7 @@ func readNode(ctx context.Context, s *reach.Session, out *Node) {
 	v, err := s.Service(ctx, "etcd")
 	if err != nil {
 		out.Problem = "its services could not be read: " + err.Error()
+		out.CallFailed = true
 		return
 	}
 	out.Service = v.String()
@@ -245,6 +249,7 @@ func readNode(ctx context.Context, s *reach.Session, out *Node) {
 	var listed []Member
 	all.Go(func() { listed, members = readMembers(led, s) })
 	all.Wait()
+	out.CallFailed = errors.Join(status, alarms, members) != nil
 	switch {
 	case status != nil:
 		out.Problem = "etcd's status could not be read: " + status.Error()
