@@ -11,7 +11,6 @@ func TestProbeEndsWithWhatTheFileReliesOn(t *testing.T) {
 	r := &probe.Report{Clean: true, Results: []probe.Result{
 		{Name: "mail", Answer: probe.Wrong},
 		{Name: "dns-comments", Answer: probe.Holds, Needed: true},
-		{Name: "backup-upload", Answer: probe.Unknown, Needed: true},
 		{Name: "backup-acl", Answer: probe.Unknown},
 	}, NotRun: []probe.Offer{{Set: probe.Instance, Needed: []string{"snapshot-alone"}}}}
 	if text := probeText(r, false); !strings.HasSuffix(text, "no wrong or open belief.\n") || strings.Contains(text, "\n- ") {
@@ -21,14 +20,14 @@ func TestProbeEndsWithWhatTheFileReliesOn(t *testing.T) {
 	r.NotRun[0].Needed = []string{"image-import", "snapshot-alone"}
 	r.Results = append(r.Results,
 		probe.Result{Name: "bastion-ranges", Answer: probe.Wrong, Needed: true, Blocks: true, Belief: "b", Seen: "s", Meaning: "m"},
-		probe.Result{Name: "pod-image", Answer: probe.Unknown, Needed: true, Seen: "no key"},
+		probe.Result{Name: "backup-upload", Answer: probe.Unknown, Needed: true, Seen: "no key"},
 		probe.Result{Name: "pod-key", Answer: probe.Unknown, Needed: true, Seen: "no key"})
 	const want = `
 This file relies on 1 belief that only a paid run settles: image-import.
 
 This file relies on 2 beliefs that stayed unknown:
 
-- pod-image, pod-key: no key
+- backup-upload, pod-key: no key
 
 This file relies on 1 wrong belief:
 

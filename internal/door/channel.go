@@ -3,7 +3,6 @@ package door
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"time"
@@ -38,6 +37,9 @@ func (d *Door) openChannel(ctx context.Context, target netip.AddrPort) (net.Conn
 	var full []*link
 	for {
 		l, err := d.link(ctx, false, full...)
+		if err != nil && len(full) > 0 && !permanent(err) { // it may also limit connections
+			return nil, errAllFull
+		}
 		if err != nil {
 			return nil, bastionFailure(target, err)
 		}
@@ -68,6 +70,6 @@ func seemsFull(l *link, err error) bool {
 // noChannel blames the bastion, so that nobody takes the node for dead.
 func noChannel(target netip.AddrPort) error {
 	err := outcome.CannotTell("the bastion opens no more channels",
-		fmt.Sprintf("it rejected the request on each of %d SSH connections", maxLinks), "run the command again")
+		"it rejected the request on each SSH connection", "run the command again")
 	return &DialError{Address: target, Failure: NoBastion, Err: err}
 }

@@ -63,6 +63,9 @@ func (e *DialError) Timeout() bool { return e.Failure == TimedOut }
 
 func (e *DialError) Temporary() bool { return e.Failure != Outside && e.Failure != Prohibited }
 
+// AboutBastion reports whether the failure says nothing about the private network.
+func (e *DialError) AboutBastion() bool { return e.Failure == NoBastion || !e.Temporary() }
+
 // permanent says whether another try is pointless.
 func permanent(err error) bool {
 	var told *outcome.Error

@@ -12,33 +12,30 @@ import (
 // Scaleway's cure for one that is ready and carries no traffic. After an interruption, the next plan creates it.
 func Reattach(ctx context.Context, c *Cloud, g *blueprint.Graph, known plan.Known) error {
 	for _, step := range g.Steps {
-		want, isAttachment := step.Spec.(blueprint.GatewayNetwork)
-		if !isAttachment {
-			continue
-		}
-
-		if err := detach(ctx, c, step, want, known); err != nil {
-			return c.Failed("could not detach the gateway "+step.Name, err)
-		}
-		if _, err := c.Apply(ctx, plan.Action{Step: step, Op: plan.Create}, known); err != nil {
-			return err
+		if want, isAttachment := step.Spec.(blueprint.GatewayNetwork); isAttachment {
+			return reattach(ctx, c, job{step, known}, want)
 		}
 	}
 	return nil
 }
 
-func detach(ctx context.Context, c *Cloud, step blueprint.Step, want blueprint.GatewayNetwork, known plan.Known) error {
-	have, exists := known.Get(step.ID)
-	if !exists {
-		return nil
+func reattach(ctx context.Context, c *Cloud, j job, want blueprint.GatewayNetwork) error {
+	name := j.step.Name
+	if have, exists := j.known.Get(j.step.ID); exists {
+		gateway, _ := j.known.Get(want.Gateway)
+		it := Item{Kind: j.step.Kind, Name: name, CloudID: have.CloudID, Zone: have.Zone, on: gateway.CloudID}
+		if err := c.removeGatewayNetwork(ctx, it); err != nil && !api.NotFound(err) {
+			return c.Failed("could not detach the gateway "+name, err)
+		}
 	}
 
-	gateway, _ := known.Get(want.Gateway)
-	it := Item{Kind: step.Kind, Name: step.Name, CloudID: have.CloudID, Zone: have.Zone, on: gateway.CloudID}
-	if err := c.removeGatewayNetwork(ctx, it); err != nil && !api.NotFound(err) {
-		return err
+	address, _ := j.known.Get(want.Address)
+	err := awaitUnused(ctx, c, Item{Name: "of " + name, CloudID: address.CloudID})
+	if err == nil {
+		_, err = c.apply(ctx, j)
 	}
-
-	address, _ := known.Get(want.Address)
-	return awaitUnused(ctx, c, Item{Name: "of " + step.Name, CloudID: address.CloudID})
+	if err != nil {
+		return bastion{want: blueprint.Gateway{Name: name}}.leftDetached(err)
+	}
+	return nil
 }

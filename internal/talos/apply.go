@@ -139,7 +139,7 @@ func (m *machineStep) look(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	if err := m.c.Attachment.note(ctx, m.node.Name, seen); err != nil {
+	if err := m.c.Attachment.note(ctx, m.node, seen); err != nil {
 		return err
 	}
 	switch seen.State {

@@ -2,11 +2,14 @@ package talos
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/reach"
 )
@@ -25,13 +28,18 @@ type Attachment struct {
 // SeemsDead reports whether the bastion reaches neither any running node nor the API's load balancer.
 func (a *Attachment) SeemsDead(ctx context.Context) bool {
 	asked := slices.ContainsFunc(a.c.observed.sights, func(s sight) bool { return s.powered })
-	return asked && a.surveyWasSilent() && !a.balancerAnswers(ctx)
+	return asked && a.surveyWasSilent() && a.balancerIsSilent(ctx)
 }
 
 func (a *Attachment) surveyWasSilent() bool {
 	return a.recreate != nil && !slices.ContainsFunc(a.c.observed.sights, func(s sight) bool {
-		return s.powered && !silentBehindBastion(s.contact)
+		return s.powered && !bypassesBastion(s.node, s.contact) && !silentBehindBastion(s.contact)
 	})
+}
+
+// bypassesBastion reports whether a node has answered at its public address.
+func bypassesBastion(n estate.Node, seen reach.Contact) bool {
+	return n.Metal != nil && seen.State == reach.Maintenance
 }
 
 // silentBehindBastion reports whether the bastion has let bastide in, and nothing came from the node.
@@ -41,12 +49,13 @@ func silentBehindBastion(seen reach.Contact) bool {
 }
 
 // note takes one look of a step at its node. It recreates the attachment, once, if nothing has answered for long.
-func (a *Attachment) note(ctx context.Context, node string, seen reach.Contact) error {
-	if seen.Hopeless != nil || !a.due(seen) || !a.surveyWasSilent() || a.balancerAnswers(ctx) {
+func (a *Attachment) note(ctx context.Context, n estate.Node, seen reach.Contact) error {
+	tellsNothing := seen.Hopeless != nil || bypassesBastion(n, seen)
+	if tellsNothing || !a.due(seen) || !a.surveyWasSilent() || !a.balancerIsSilent(ctx) {
 		return nil
 	}
 
-	a.c.Reach.Note(node, "nothing in the private network answers, so the gateway is attached again")
+	a.c.Reach.Note(n.Name, "nothing in the private network answers, so the gateway is attached again")
 	return a.recreate(ctx)
 }
 
@@ -71,11 +80,21 @@ func (a *Attachment) due(seen reach.Contact) bool {
 // it connects needs longer to give up, because Linux asks for a neighbour's address for three seconds.
 const promptly = 2 * time.Second
 
-// balancerAnswers compares the load balancer with an address that nobody has, because such a bastion also closes a
-// channel at once if it has no route.
-func (a *Attachment) balancerAnswers(ctx context.Context) bool {
-	unused := lastHost(a.c.estate.Network.CIDR.Prefix)
-	return a.reacts(ctx, a.c.Reach.At().API, a.c.Reach.Limits.Contact) && !a.reacts(ctx, unused, promptly)
+// balancerIsSilent compares the load balancer with an address that nobody has, because such a bastion also closes a
+// channel at once if it has no route. It returns false if the bastion itself cannot be asked.
+func (a *Attachment) balancerIsSilent(ctx context.Context) bool {
+	answers, err := a.reacts(ctx, a.c.Reach.At().API, a.c.Reach.Limits.Contact)
+	if aboutBastion(err) || ctx.Err() != nil {
+		return false
+	}
+
+	alsoNobody, err := a.reacts(ctx, lastHost(a.c.estate.Network.CIDR.Prefix), promptly)
+	return !aboutBastion(err) && (!answers || alsoNobody)
+}
+
+func aboutBastion(err error) bool {
+	var dial interface{ AboutBastion() bool }
+	return errors.As(err, new(*outcome.Error)) || (errors.As(err, &dial) && dial.AboutBastion())
 }
 
 // lastHost returns the address before the broadcast address. bastide books from the other end.
@@ -88,17 +107,17 @@ func lastHost(network netip.Prefix) netip.Addr {
 }
 
 // reacts reports whether a connection opens within a limit, and promptly answers a request or closes.
-func (a *Attachment) reacts(ctx context.Context, address netip.Addr, limit time.Duration) bool {
+func (a *Attachment) reacts(ctx context.Context, address netip.Addr, limit time.Duration) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	conn, err := a.c.Reach.Dial(ctx, "tcp", netip.AddrPortFrom(address, blueprint.APIPort).String())
 	if err != nil {
-		return false
+		return false, err
 	}
 	defer func() { _ = conn.Close() }()
 
 	impatience := time.AfterFunc(promptly, func() { _ = conn.Close() }) // an SSH channel has no deadlines
 	_, _ = conn.Write([]byte("GET / HTTP/1.0\r\n\r\n"))
 	_, _ = conn.Read(make([]byte, 1))
-	return impatience.Stop()
+	return impatience.Stop(), nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/door"
 	"bastide/internal/outcome"
 )
 
@@ -71,5 +72,21 @@ func TestAnAttachmentIsNotDeadIfTheLoadBalancerAnswers(t *testing.T) {
 		if dead := s.cluster.Attachment.SeemsDead(t.Context()); dead != c.dead {
 			t.Errorf("%s: it seems dead: %t", name, dead)
 		}
+	}
+}
+
+func TestALostBastionIsNoDeadAttachment(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	s.unplug(1, noAddress)
+	s.cluster.Reach.Dial = func(context.Context, string, string) (net.Conn, error) {
+		return nil, &door.DialError{Failure: door.NoBastion}
+	}
+
+	if _, err := s.observe(); err != nil {
+		t.Fatal(err)
+	}
+	if s.cluster.Attachment.SeemsDead(t.Context()) {
+		t.Error("it seems dead")
 	}
 }

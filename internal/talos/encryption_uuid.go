@@ -94,5 +94,5 @@ func (m *machineStep) unfitKey(why string) error {
 		"Talos derives their key from the machine's UUID, which bastide assumes to be random, unique and stable "+
 			"(instance-uuid), but "+why,
 		advice.Sayf("write `diskEncryption: false` under talos: in the file, then run `%s` again", advice.Up()).
-			And(billedMeanwhile))
+			And(m.billedMeanwhile()))
 }

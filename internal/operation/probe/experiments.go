@@ -110,7 +110,7 @@ var Experiments = []Experiment{
 		(*estate.Estate).GuardsFirstBoot,
 		"no new node answers; write talos.firstBootFirewall: false"},
 	{"private-config", Private, "an Instance behind the gateway runs a whole configuration, also after a reboot",
-		privateConfig, private, withoutProtections},
+		privateConfig, private, withoutProtections + "; also try it without network.preferPrivateRoute"},
 
 	{"metal-rescue", Metal, "a new server boots a rescue system in which bastide can write a disk", metalRescue,
 		(*estate.Estate).HasMetal,

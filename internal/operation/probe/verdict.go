@@ -10,7 +10,7 @@ type Verdict struct {
 	Sets    []string // those sets
 }
 
-// Verdict returns what the user still has to act on. A belief that Scaleway documents counts only if it is wrong.
+// Verdict returns what the user still has to act on. A belief that Scaleway documents needs no paid set.
 func (r *Report) Verdict() Verdict {
 	var v Verdict
 	isDocumented := func(name string) bool { return DocumentedIn(name) != "" }
@@ -19,7 +19,7 @@ func (r *Report) Verdict() Verdict {
 		switch {
 		case x.Blocks:
 			v.Wrong = append(v.Wrong, x)
-		case x.Needed && x.Answer == Unknown && !isDocumented(x.Name):
+		case x.Needed && x.Answer == Unknown:
 			v.Unknown = append(v.Unknown, x)
 		}
 	}

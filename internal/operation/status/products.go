@@ -9,6 +9,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
@@ -80,7 +81,7 @@ func (j *judge) unreadProducts() {
 	}
 
 	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
-		derived := j.Incomplete && a.Op != plan.Wait
+		derived := j.Incomplete && a.Op != plan.Wait && a.Op != plan.Unknown && a.Step.Kind != blueprint.KindPrivateNIC
 		leftOut := derived || (a.Op == plan.Unknown && j.Survey.LeftOut(a.Step) != nil)
 		if leftOut {
 			j.out.Gaps.DoubtSubjects(a.Step.ID)

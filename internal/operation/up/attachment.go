@@ -3,19 +3,26 @@ package up
 import (
 	"context"
 	"slices"
+	"time"
 
 	"bastide/internal/operation"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 )
 
 // reattach proposes to recreate a gateway attachment that an earlier run has left dead. It does so once.
 func (u *up) reattach(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	blocked := v.Cluster != nil && len(v.Planned.Having(plan.Unknown)) > 0
-	if u.reattached || !blocked || !balancerListens(v.Planned) || !v.Cluster.Attachment.SeemsDead(ctx) {
+	unasked := v.Locked && !u.reattaches // an earlier answer must not cover this
+	if !blocked || unasked || !recentlyAttached(v) {
+		return nil, nil
+	}
+	if !balancerListens(v.Planned) || !v.Cluster.Attachment.SeemsDead(ctx) {
 		return nil, nil
 	}
 
+	u.reattaches = true
 	p := u.Propose("attach the gateway of "+v.Estate.Name+" again", v, plan.Plan{})
 	p.Check = nil
 	p.OtherWork = true
@@ -23,10 +30,17 @@ func (u *up) reattach(ctx context.Context, v *operation.Survey) (*operation.Prop
 		"private network again; meanwhile the nodes cannot reach the internet"
 	p.Question = "Attach the gateway again?"
 	p.Apply = func(ctx context.Context, _ operation.Report) error {
-		u.reattached = true
+		u.reattaches = false
 		return v.Reattach(ctx)
 	}
 	return p, nil
+}
+
+// recentlyAttached reports whether the attachment is less than a week old. An older one has most likely worked.
+func recentlyAttached(v *operation.Survey) bool {
+	return slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool {
+		return it.Kind == blueprint.KindGatewayNetwork && time.Since(it.Created) < 7*24*time.Hour
+	})
 }
 
 // balancerListens reports whether the API's load balancer is complete. Otherwise its silence proves nothing.

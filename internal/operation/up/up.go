@@ -63,7 +63,7 @@ type up struct {
 	revocation revocation
 	lost       *lostData
 	clearing   bool // the run deletes the old nodes of lost zones
-	reattached bool // it has recreated the attachment of the gateway
+	reattaches bool // it has proposed to recreate the attachment of the gateway
 }
 
 // Run makes the estate match its file, and checks the running nodes.
