@@ -64,7 +64,7 @@ func seemsFull(l *link, err error) bool {
 	if !errors.As(err, &r) {
 		return false
 	}
-	return r.Reason == ssh.ResourceShortage || r.Reason == ssh.Prohibited && l.open.Load() > 0
+	return r.Reason == ssh.ResourceShortage || (r.Reason == ssh.Prohibited && l.open.Load() > 0)
 }
 
 // noChannel blames the bastion, so that nobody takes the node for dead.

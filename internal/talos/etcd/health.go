@@ -310,7 +310,8 @@ func etcdStatus(ctx context.Context, s *reach.Session, out *Node) error {
 	}
 	for _, m := range st.GetMessages() {
 		v := m.GetMemberStatus()
-		out.MemberID, out.Learner = v.GetMemberId(), v.GetIsLearner()
+		out.MemberID = v.GetMemberId()
+		out.Learner = v.GetIsLearner()
 		out.DBSize = v.GetDbSize()
 		out.DBInUse = v.GetDbSizeInUse()
 		out.Errors, out.told = splitAlarms(v.GetErrors())
