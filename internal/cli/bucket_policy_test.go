@@ -127,7 +127,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	up(outcome.Refused, "deploy, whose API key this run uses")
 	s.edit("shop, deploy", "shop")
 	s.want(outcome.Refused, "this is not the approved plan", "up", s.Env, "--approved", withoutPolicy)
-	upAsApproved("keeps out small-objects, shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
+	upAsApproved("keeps out shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
 	for who, want := range map[bearer]string{app: "", stranger: "", backup: "w", ci: "r", deploy: "wrd", colleague: "wrd", "": "wrd"} {
 		if have := s.may(who); have != want {
 			t.Errorf("a later key of %s may %q, want %q", who, have, want)
@@ -150,7 +150,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	up(outcome.Unknown, "let the organization's owner delete the policy")
 	s.setPolicy("")
 	s.as(newer)
-	up(outcome.Failed, "keeps out small-objects, shop")
+	up(outcome.Failed, "keeps out shop")
 	if s.may(newer) != "wrd" || s.may(app) != "" {
 		t.Errorf("the policy is %s", s.policy())
 	}
