@@ -28,6 +28,9 @@ const (
 	forReady  = 10 * time.Minute
 )
 
+// forStart returns how long a program may take to pull its images and become ready.
+func (r *rollout) forStart() time.Duration { return forReady + r.ExtraPullTime }
+
 // Apply makes an add-on what the file says. One that left the file has no objects.
 func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 	all, err := l.read(ctx, known)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
@@ -43,6 +44,8 @@ type Layer struct {
 	Abandoned []string
 	// Partial is nil if an unreadable add-on fails all of them. It needs Facts.
 	Partial *Partial
+	// ExtraPullTime lengthens each wait for a program that has to pull its images.
+	ExtraPullTime time.Duration
 	// Prunes chooses the add-ons whose objects are deleted when they have left the file; nil means all. The others keep
 	// such objects in their inventories, for a later run.
 	Prunes func(addOn string) bool

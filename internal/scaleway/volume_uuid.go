@@ -49,8 +49,12 @@ func withKeyUUID(tags []string, id string) []string {
 	return append(others, TagKeyUUID+id)
 }
 
+// DiskKeys records the machine UUIDs from which nodes derive the keys of their disks.
+type DiskKeys struct{ Cloud *Cloud }
+
 // RecordedUUIDs returns the machine UUIDs that the estate's volumes are tagged with, by node.
-func (c *Cloud) RecordedUUIDs(ctx context.Context) (map[string]string, error) {
+func (k DiskKeys) RecordedUUIDs(ctx context.Context) (map[string]string, error) {
+	c := k.Cloud
 	nodes := map[string]nodeDisks{}
 	for _, zone := range c.used() {
 		volumes, err := c.in(zone).resources().ListVolumes(ctx, c.markTags())
@@ -76,15 +80,15 @@ func (c *Cloud) RecordedUUIDs(ctx context.Context) (map[string]string, error) {
 
 // RecordUUID tags a node's volumes with its machine UUID, and returns when all of them show the tag. It never
 // replaces another UUID, because that one might be the key of their data.
-func (c *Cloud) RecordUUID(ctx context.Context, node string, server plan.Observed, id string) error {
-	err := c.in(scw.Zone(server.Zone)).recordUUID(ctx, node, server.CloudID, id)
-	if err != nil {
+func (k DiskKeys) RecordUUID(ctx context.Context, node string, server plan.Observed, id string) error {
+	c := k.Cloud.in(scw.Zone(server.Zone))
+	if err := recordUUID(ctx, c, node, server.CloudID, id); err != nil {
 		return c.Failed("could not record the disk encryption key of "+node, err)
 	}
 	return nil
 }
 
-func (c *Cloud) recordUUID(ctx context.Context, node, server, id string) error {
+func recordUUID(ctx context.Context, c *Cloud, node, server, id string) error {
 	s, err := c.resources().ReadServer(server)(ctx)
 	if err != nil {
 		return err
@@ -120,8 +124,8 @@ func hasKeyTags(v *block.Volume, id string) bool {
 
 // PowerCycle powers a node's server off, so that it gives up its hardware, and starts it again. If a kill leaves it
 // off, the next plan starts it.
-func (c *Cloud) PowerCycle(ctx context.Context, node string, server plan.Observed) error {
-	c = c.in(scw.Zone(server.Zone))
+func (k DiskKeys) PowerCycle(ctx context.Context, node string, server plan.Observed) error {
+	c := k.Cloud.in(scw.Zone(server.Zone))
 	for _, goal := range []instance.ServerState{stopped, running} {
 		// The server was in this state a moment ago, so a late reading could make the action seem done.
 		if err := api.Sleep(ctx, c.Pace.Settle); err != nil {

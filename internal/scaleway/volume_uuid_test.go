@@ -106,7 +106,8 @@ func (w *booted) layer(c *scaleway.Cloud) (talos.Options, plan.Live) {
 	w.Helper()
 	inv := must(c.Inventory(w.Context()))(w)
 	g := must(blueprint.Build(w.estate, inv.Booked(), []string{sshKey}))(w)
-	return talos.Options{Estate: w.estate, Bundle: talostest.Bundle(w), Graph: g, Dial: new(net.Dialer).DialContext, DiskKeys: c}, inv.Live(g)
+	return talos.Options{Estate: w.estate, Bundle: talostest.Bundle(w), Graph: g, Dial: new(net.Dialer).DialContext,
+		DiskKeys: scaleway.DiskKeys{Cloud: c}}, inv.Live(g)
 }
 
 // configure returns when the control plane node runs its kubelet from encrypted disks.
@@ -150,7 +151,7 @@ func (w *world) wantUUID(id string) {
 }
 
 func (w *world) recordUUID(id string) error {
-	return w.cloud().RecordUUID(w.Context(), theNode, plan.Observed{CloudID: w.find(theServer).CloudID}, id)
+	return scaleway.DiskKeys{Cloud: w.cloud()}.RecordUUID(w.Context(), theNode, plan.Observed{CloudID: w.find(theServer).CloudID}, id)
 }
 
 func TestUUIDOfItsOwnOutlivesTwoServers(t *testing.T) {
@@ -218,7 +219,7 @@ func TestUUIDIsRecordedBeforeItEncrypts(t *testing.T) {
 		}
 
 		w.settled()
-		recorded := must(w.cloud().RecordedUUIDs(t.Context()))(t)
+		recorded := must(scaleway.DiskKeys{Cloud: w.cloud()}.RecordedUUIDs(t.Context()))(t)
 		before := w.calls("/action")
 		w.mustRun()
 

@@ -128,7 +128,7 @@ func (s *Session) clusterBy(dial reach.Dialer, v *Survey, bundle *vault.Bundle) 
 	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: dial, Note: s.config.Note,
 		Step:    s.config.Step,
 		Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
-		Checks: v.Request.Checks, Edge: v.Cloud, DiskKeys: v.Cloud, Warn: s.Warn,
+		Checks: v.Request.Checks, Edge: v.Cloud, DiskKeys: scaleway.DiskKeys{Cloud: v.Cloud}, Warn: s.Warn,
 		SkipDead: v.Request.SkipDead, Silences: &s.silences, Changed: s.Wrote()}
 	o.Limits = withPullTime(o.Limits, v.Estate)
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)

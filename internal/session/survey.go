@@ -226,7 +226,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 // addOns is the layer of add-ons. Without a cluster it only reads the file.
 func (s *Session) addOns(v *Survey) *addons.Layer {
 	l := &addons.Layer{Estate: v.Estate, Charts: s.Charts(), Step: s.Say, Reader: v.Reader != nil,
-		NewPasswords: v.newPasswords}
+		NewPasswords: v.newPasswords, ExtraPullTime: extraPullTime(v.Estate)}
 	if v.Request.Purpose.restores() {
 		l.Partial = &s.partial
 	}

@@ -18,6 +18,7 @@ func (m *Memory) Follow(earlier *Memory) error {
 		return nil
 	}
 
+	m.last.unread = earlier.last.unread
 	text, err := json.Marshal(earlier.last.record)
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/scaleway"
 	"bastide/internal/talos"
 	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
@@ -59,7 +60,7 @@ func (b *variant) loneNode(ctx context.Context, m *machine) (*talos.LoneNode, er
 		b.Redact(secret.Reveal())
 	}
 	return talos.NewLoneNode(talos.Options{Estate: b.estate, Bundle: bundle, Graph: b.graph, Dial: m.Dial,
-		Limits: reach.Limits{Node: b.Limits.Boot, Reboot: b.Limits.Reboot}, DiskKeys: b.Cloud,
+		Limits: reach.Limits{Node: b.Limits.Boot, Reboot: b.Limits.Reboot}, DiskKeys: scaleway.DiskKeys{Cloud: b.Cloud},
 		Note: func(_, text string) { showProgress(ctx, text) }})
 }
 
