@@ -210,7 +210,7 @@ func writePolicy(w databaseWorld) {
 	for _, due := range []bool{true, false} {
 		changes, err := guard.Ask(w.Context(), s)()
 		if err != nil || changes.Due() != due {
-			w.Fatalf("%q: %v", changes.Extras, err)
+			w.Fatalf("%v: %v", changes.Extras, err)
 		}
 		w.must(changes.Apply(w.Context()))
 	}
