@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
 
@@ -38,7 +37,7 @@ func TestUnknownKindIsNamed(t *testing.T) {
 			t.Fatal(err)
 		}
 		told := 0
-		r := rollout{Layer: &Layer{Estate: &estate.Estate{}, Step: func(string, string) { told++ }}, api: api, addOn: addOn{name: "teams"}}
+		r := rollout{Layer: &Layer{Step: func(string, string) { told++ }}, api: api, addOn: addOn{name: "teams"}}
 		start := time.Now()
 		err = r.apply(context.Background(), team)
 		if err == nil || !strings.Contains(err.Error(), "the cluster has no kind Team in example.org/v1") ||

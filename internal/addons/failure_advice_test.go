@@ -48,7 +48,7 @@ func TestOnlyARejectionBlamesTheAddOn(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := &rollout{Layer: &Layer{Estate: behindGateway("VPC-GW-S", 1), Step: func(string, string) {}}}
+			r := &rollout{Layer: &Layer{Step: func(string, string) {}}}
 
 			err = r.applyWithRetries(t.Context(), holdsRef.object(), "was not applied", func(ctx context.Context) error {
 				return api.Patch(ctx, "/api/v1/namespaces/default/configmaps/shop", struct{}{})

@@ -90,7 +90,7 @@ func TestAnObjectIsTriedWhileOthersStart(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := rollout{Layer: &Layer{Estate: behindGateway("VPC-GW-S", 1), Step: func(string, string) {}}, api: api,
+			r := rollout{Layer: &Layer{Step: func(string, string) {}}, api: api,
 				addOn: addOnWith(t, "teams", "{apiVersion: example.org/v1, kind: Team, metadata: {name: a}}")}
 			r.starting.Add(starting)
 			if err := r.put(t.Context(), r.objects[0]); (err == nil) != (starting > 0) {
