@@ -169,15 +169,20 @@ func (l *Layer) observeWith(
 	l.review(ctx, api, all, known, out)
 	observeHolds(known, all, sights, out)
 	guard.planTerminating(ctx, out.Steps, known)
-	for id := range out.Unreachable { // a part of a comparison must not pass for the whole
-		delete(out.Steps, id)
-	}
+	dropUnread(out)
 	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
 		troubles = append(troubles, unserved...)
 	}
 	troubles = append(troubles, unknownKindWarnings(ctx, api, l.Estate, all)...)
 	troubles = append(troubles, waitingVolumeWarnings(ctx, api, l.Estate)...)
 	out.Warnings = slices.Concat(out.Warnings, orphans, troubles, freeVolumeWarnings(ctx, api, l.Estate))
+}
+
+// dropUnread removes the steps of unread add-ons, so that a part of a comparison does not pass for the whole.
+func dropUnread(out *plan.Live) {
+	for id := range out.Unreachable {
+		delete(out.Steps, id)
+	}
 }
 
 // observeLeaving adds to the steps what the cluster still has although it has left the file.

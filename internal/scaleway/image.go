@@ -149,7 +149,7 @@ func failedImport(s *block.Snapshot, err error) error {
 		"run the command again: it deletes this snapshot and imports the object again; "+
 			"if that fails too, delete the object with an S3 client, so that bastide builds it again; "+
 			"if Scaleway takes no such file (image-import), import a Talos disk yourself, and write `snapshot: ID` and "+
-			"`firstBootFirewall: false` under talos; Scaleway bills what was created so far until you destroy the estate").Because(
+			"`firstBootFirewall: false` under talos; meanwhile Scaleway bills what was created so far").Because(
 		errors.Join(err, ErrImport))
 }
 

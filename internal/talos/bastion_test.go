@@ -115,7 +115,7 @@ func TestBastionWithFewChannels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
+	defer func() { _ = l.Close() }()
 	address := netip.AddrPortFrom(node, reach.APIPort).String()
 
 	held := make([]io.Closer, 16)

@@ -263,7 +263,8 @@ func (j *judge) checks() {
 
 // diagnosed says whether the diagnosis is about a node.
 func (j *judge) diagnosed(node string) bool {
-	return j.control != nil && j.ControlPlane.Unread == "" && slices.ContainsFunc(j.ControlPlane.Nodes, func(n diagnosis.Node) bool {
+	aboutNodes := j.control != nil && j.ControlPlane.Unread == ""
+	return aboutNodes && slices.ContainsFunc(j.ControlPlane.Nodes, func(n diagnosis.Node) bool {
 		return n.Name == node && n.Condition != diagnosis.Voting
 	})
 }
