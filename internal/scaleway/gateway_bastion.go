@@ -89,11 +89,20 @@ func (b bastion) configureOrSwitchOff(ctx context.Context, g *vpcgw.Gateway) (sa
 		return true, nil
 	}
 
-	off := b.update(ctx, vpcgw.UpdateGatewayRequest{EnableBastion: new(false)})
-	if off == nil {
-		off = b.await(ctx, func(g *vpcgw.Gateway) bool { return !g.BastionEnabled })
+	return b.switchOff(ctx), err
+}
+
+// switchOff reports whether the bastion was read back as off. It may be so although the call is refused.
+func (b bastion) switchOff(ctx context.Context) bool {
+	if b.update(ctx, vpcgw.UpdateGatewayRequest{EnableBastion: new(false)}) == nil {
+		return b.await(ctx, func(g *vpcgw.Gateway) bool { return !g.BastionEnabled }) == nil
 	}
-	return off == nil, err
+
+	if api.Sleep(ctx, b.cloud.Pace.Settle) != nil { // a reading can lag behind the activation
+		return false
+	}
+	g, err := b.cloud.resources().GatewayRunning(ctx, b.cloud.Zone, b.gateway, false)
+	return err == nil && !g.BastionEnabled
 }
 
 // checkDetachable returns an error unless the gateway serves only the estate's network.
@@ -143,7 +152,11 @@ func (b bastion) configureDetached(ctx context.Context, g *vpcgw.Gateway, n *vpc
 	if _, err := before.ensure(ctx, b.cloud, b.want.Name); err != nil {
 		return b.leftDetached(err)
 	}
-	return failure
+	if failure == nil {
+		return nil
+	}
+	return b.cloud.Failed("the bastion of the gateway "+b.want.Name+
+		" is still off; do not switch it on by hand, because it might allow 0.0.0.0/0", failure)
 }
 
 // leftDetached explains the outage. It does not wrap err: Apply repeats a step after "not found", and the second
@@ -152,8 +165,10 @@ func (b bastion) leftDetached(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return err
 	}
+
+	why, do := outcome.Explain(b.cloud.Failed("a call failed", err))
 	return outcome.Fail("the gateway "+b.want.Name+" is still detached, so the nodes cannot reach the internet",
-		err.Error(), advice.Sayf("run `%s` again, which restricts the bastion and attaches the gateway", advice.Up()))
+		why, do.And(advice.Sayf("`%s` restricts the bastion and attaches the gateway", advice.Up())))
 }
 
 func (b bastion) update(ctx context.Context, change vpcgw.UpdateGatewayRequest) error {

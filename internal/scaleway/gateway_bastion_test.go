@@ -130,6 +130,18 @@ func TestBastionThatTakesNoRangesIsSwitchedOff(t *testing.T) {
 	}
 }
 
+func TestBastionThatCannotBeSwitchedOnIsAttachedAgain(t *testing.T) {
+	t.Parallel()
+	w := withBastionOff(t)
+	w.loadFaults(`http: [{method: PATCH, path: "/vpc-gw/**", status: 400, body: {message: never}}]`)
+
+	_, err := w.watchedUp(0)
+	wantError(t, err, outcome.Failed, "never", "do not switch it on by hand")
+	if g := w.steadyGateway(); g.BastionEnabled || len(g.GatewayNetworks) != 1 {
+		t.Errorf("the gateway is left as %+v", g)
+	}
+}
+
 func TestBastionStaysOffBeforeAForeignNetwork(t *testing.T) {
 	t.Parallel()
 	w := withBastionOff(t)

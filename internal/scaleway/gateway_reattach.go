@@ -35,7 +35,7 @@ func reattach(ctx context.Context, c *Cloud, j job, want blueprint.GatewayNetwor
 		_, err = c.apply(ctx, j)
 	}
 	if err != nil {
-		return bastion{want: blueprint.Gateway{Name: name}}.leftDetached(err)
+		return bastion{cloud: c, want: blueprint.Gateway{Name: name}}.leftDetached(err)
 	}
 	return nil
 }
