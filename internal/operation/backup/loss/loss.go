@@ -225,13 +225,24 @@ func livesOf(s Subject, records []store.Point) (lives []Life) {
 			lives = lives[i:]
 			lives[0].Points = slices.Insert(lives[0].Points, 0, p)
 		case volume != "":
-			if created := s.volumeIn(p).Created; !created.IsZero() { // it may be back, after its first points were pruned
+			// It may be back, after its first points were pruned.
+			if created := s.creationOf(volume, records); !created.IsZero() {
 				lives = begunBefore(lives, created)
 			}
 			lives = slices.Insert(lives, 0, Life{volume, []store.Point{p}})
 		}
 	}
 	return lives
+}
+
+// creationOf returns when a volume was created, or zero. The points of older builds do not record that.
+func (s Subject) creationOf(volume string, records []store.Point) time.Time {
+	for _, p := range records {
+		if v := s.volumeIn(p); v.Volume == volume && !v.Created.IsZero() {
+			return v.Created
+		}
+	}
+	return time.Time{}
 }
 
 // clockSkew is how far the clock that dates points may be ahead of the cluster's.

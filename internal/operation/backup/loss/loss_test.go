@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -217,5 +218,15 @@ func TestTheLastBackupOfAnUnreadableVolumeIsKept(t *testing.T) {
 	first := g.Keeps(idOf(1))
 	if last := g.Keeps(idOf(2)); first != "" || !strings.Contains(last, "could not be checked: 403") {
 		t.Errorf("the reasons to keep the points are %q and %q", first, last)
+	}
+}
+
+func TestAnyPointOfAReturnedVolumeTellsItsAge(t *testing.T) {
+	records := daily("empty returned returned")
+	records[2].Volumes[0].Created = day(0)
+	slices.Reverse(records)
+
+	if lives := livesOf(data, records); len(lives) != 1 || lives[0].Volume != "returned" {
+		t.Errorf("the returned volume passes for a successor: %+v", lives)
 	}
 }
