@@ -72,6 +72,8 @@ type Present struct {
 	Emptied   map[string]string  // see store.EmptyDatabases
 	LetGo     map[string]string  // the annotations of kube-system
 	Restored  Restores
+	// Created has the volumes that still exist, by the name of their PersistentVolume and by their ID at Scaleway.
+	Created map[string]time.Time
 }
 
 // Kind says how data was lost.
@@ -189,7 +191,7 @@ func (now Present) database(s Subject, records []store.Point) Loss {
 func (now Present) claim(s Subject, records []store.Point) Loss {
 	l := Loss{Subject: s}
 	c, exists := now.Claims[s]
-	lives := livesOf(s, records)
+	lives := now.livesOf(s, records)
 	own := slices.IndexFunc(lives, func(life Life) bool {
 		return life.Volume == c.Volume || s.volumeIn(life.Points[0]).VolumeID == c.VolumeID
 	})
@@ -213,7 +215,7 @@ func (now Present) claim(s Subject, records []store.Point) Loss {
 
 // livesOf orders the volumes of a claim by their first points, the newest first. It drops one that the restore of a
 // point has left for an earlier one.
-func livesOf(s Subject, records []store.Point) (lives []Life) {
+func (now Present) livesOf(s Subject, records []store.Point) (lives []Life) {
 	optedOut := store.LeftOut{Namespace: s.Namespace, Claim: s.Name, Why: OptedOut}
 	for _, p := range slices.Backward(records) {
 		volume := s.volumeIn(p).Volume
@@ -226,7 +228,7 @@ func livesOf(s Subject, records []store.Point) (lives []Life) {
 			lives[0].Points = slices.Insert(lives[0].Points, 0, p)
 		case volume != "":
 			// It may be back, after its first points were pruned.
-			if created := s.creationOf(volume, records); !created.IsZero() {
+			if created := now.creationOf(s, s.volumeIn(p), records); !created.IsZero() {
 				lives = begunBefore(lives, created)
 			}
 			lives = slices.Insert(lives, 0, Life{volume, []store.Point{p}})
@@ -235,14 +237,15 @@ func livesOf(s Subject, records []store.Point) (lives []Life) {
 	return lives
 }
 
-// creationOf returns when a volume was created, or zero. The points of older builds do not record that.
-func (s Subject) creationOf(volume string, records []store.Point) time.Time {
+// creationOf returns when a volume was created, or zero. The points of older builds do not record that, but the volume
+// may still exist.
+func (now Present) creationOf(s Subject, volume store.PointVolume, records []store.Point) time.Time {
 	for _, p := range records {
-		if v := s.volumeIn(p); v.Volume == volume && !v.Created.IsZero() {
+		if v := s.volumeIn(p); v.Volume == volume.Volume && !v.Created.IsZero() {
 			return v.Created
 		}
 	}
-	return time.Time{}
+	return cmp.Or(now.Created[volume.Volume], now.Created[volume.VolumeID])
 }
 
 // clockSkew is how far the clock that dates points may be ahead of the cluster's.

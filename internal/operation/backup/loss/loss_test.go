@@ -9,10 +9,13 @@ import (
 	"testing"
 	"time"
 
+	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/yaml"
 
 	"bastide/internal/kube"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
 
@@ -226,7 +229,32 @@ func TestAnyPointOfAReturnedVolumeTellsItsAge(t *testing.T) {
 	records[2].Volumes[0].Created = day(0)
 	slices.Reverse(records)
 
-	if lives := livesOf(data, records); len(lives) != 1 || lives[0].Volume != "returned" {
+	if lives := (Present{}).livesOf(data, records); len(lives) != 1 || lives[0].Volume != "returned" {
 		t.Errorf("the returned volume passes for a successor: %+v", lives)
+	}
+}
+
+func TestAReturnedVolumeTellsItsAgeIfNoPointDoes(t *testing.T) {
+	var kept core.PersistentVolume
+	kept.Name = "returned"
+	kept.CreationTimestamp.Time = day(0)
+	atScaleway := func(created time.Time) map[string]time.Time {
+		return Reading{}.creations(&scaleway.Inventory{
+			Items: []scaleway.Item{{Kind: blueprint.KindClusterVolume, CloudID: "id-returned", Created: created}}})
+	}
+
+	for name, c := range map[string]struct {
+		created  map[string]time.Time
+		original string
+	}{
+		"its PersistentVolume is kept": {Reading{Volumes: []core.PersistentVolume{kept}}.creations(nil), "returned"},
+		"only Scaleway has it":         {atScaleway(day(0)), "returned"},
+		"it really is a successor":     {atScaleway(day(2)), "first"},
+	} {
+		now := wanting(nil)
+		now.Created = c.created
+		if found := Find(daily("first returned returned"), now); len(found) != 1 || found[0].Original().Volume != c.original {
+			t.Errorf("%s: want the loss of %q, got %+v", name, c.original, found)
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	cloud "bastide/internal/scaleway/api"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -139,7 +140,23 @@ func (r Reading) AllWanted(ctx context.Context, v *session.Survey) (Present, err
 func (r Reading) allWanted(ctx context.Context, v *session.Survey) (Present, error) {
 	claims, err := r.claims(ctx, v)
 	return Present{Claims: claims, LetGo: r.system.Annotations, Restored: r.Restores(nil),
-		Wants: func(Subject) bool { return true }}, err
+		Created: r.creations(v.Inventory), Wants: func(Subject) bool { return true }}, err
+}
+
+// creations returns [Present.Created].
+func (r Reading) creations(inventory *scaleway.Inventory) map[string]time.Time {
+	all := map[string]time.Time{}
+	for _, volume := range r.Volumes {
+		all[volume.Name] = volume.CreationTimestamp.Time
+	}
+	if inventory != nil {
+		for _, it := range inventory.Items {
+			if it.Kind == blueprint.KindClusterVolume {
+				all[it.CloudID] = it.Created
+			}
+		}
+	}
+	return all
 }
 
 func databasesOf(v *session.Survey) (exist map[string]bool, err error) {
