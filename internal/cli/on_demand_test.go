@@ -93,7 +93,8 @@ func (s *stage) wantTalosPort(want bool, when string) {
 	rules, err := api.ListSecurityGroupRules(&instance.ListSecurityGroupRulesRequest{SecurityGroupID: groups.SecurityGroups[0].ID})
 	s.must(err)
 	open := slices.ContainsFunc(rules.Rules, func(r *instance.SecurityGroupRule) bool {
-		return r.DestPortFrom != nil && *r.DestPortFrom == blueprint.TalosPort
+		ofAdmins := r.IPRange.String() == s.estate.Admin.CIDRs[0].String()
+		return ofAdmins && r.DestPortFrom != nil && *r.DestPortFrom == blueprint.TalosPort
 	})
 	if open != want {
 		s.Errorf("%s, Talos's API is open: %t, want %t", when, open, want)

@@ -78,14 +78,18 @@ func explainInterrupt(err error) error {
 
 // sink remembers that writing to a stream failed.
 type sink struct {
-	to  io.Writer
-	err error
+	to     io.Writer
+	err    error
+	closed func() // is called if the reader is gone; optional
 }
 
 func (s *sink) Write(p []byte) (int, error) {
 	n, err := s.to.Write(p)
 	if err != nil && s.err == nil {
 		s.err = err
+	}
+	if errors.Is(err, syscall.EPIPE) && s.closed != nil {
+		s.closed()
 	}
 	return n, err
 }
@@ -95,6 +99,9 @@ func (s *sink) Write(p []byte) (int, error) {
 func (a *app) checkOutput(err error) error {
 	if a.out.err == nil {
 		return err
+	}
+	if a.hangUp.caught.Load() && errors.Is(a.out.err, syscall.EPIPE) {
+		return exitByPipe
 	}
 	lost := outcome.Fail("could not write all output", a.out.err.Error(), "write it to another place; the command itself is done")
 	var quiet exit

@@ -31,6 +31,7 @@ type app struct {
 	Streams
 	reporting
 	debugging
+	hangUp       hangUp
 	out          *sink // standard output, except for the command behind the door
 	getenv       func(string) string
 	ui           ui.Printer
@@ -67,6 +68,9 @@ func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 		debug.SetGCPercent(400)
 	}
 	a := &app{Streams: s, out: &sink{to: s.Out}, getenv: os.Getenv, cancel: func() {}}
+	ctx, stop := a.hangUp.begin(ctx)
+	defer stop()
+	a.out.closed = a.hangUp.pipeClosed
 	a.heartbeat.TerminalTaken = func() bool { return ui.TerminalTaken(s.Err) }
 	args = withCurrentFolder(args)
 	a.repeated = repeatedFlags(args)

@@ -36,6 +36,7 @@ func (a *app) configure(path string, c session.Config) session.Config {
 	c.Command = a.command + " " + shell.Path(path)
 	c.Readmit = a.readmit
 	c.Detail = a.ui.Detail
+	c.Opening = a.hangUp.catch
 	c.UserAgent = "bastide/" + Version
 	c.LookupEnv = os.LookupEnv
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()

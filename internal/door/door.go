@@ -42,6 +42,9 @@ type Config struct {
 	// Notice gets messages for the user, such as a first contact or a lost connection. It
 	// may be nil, and is called from any goroutine.
 	Notice func(string)
+	// Knock is called when a connection to the bastion fails or is lost, so that the caller can check the allowed
+	// ranges while the door tries again. It may be nil, and must not block.
+	Knock func()
 
 	// Patience is how long Open waits for a bastion that does not answer; 30 s when 0.
 	Patience time.Duration
@@ -95,6 +98,9 @@ func Open(ctx context.Context, cfg Config) (*Door, error) {
 func withDefaults(cfg Config) Config {
 	if cfg.Notice == nil {
 		cfg.Notice = func(string) {}
+	}
+	if cfg.Knock == nil {
+		cfg.Knock = func() {}
 	}
 	cfg.Patience = cmp.Or(cfg.Patience, 30*time.Second)
 	cfg.DialTimeout = cmp.Or(cfg.DialTimeout, 20*time.Second)

@@ -15,6 +15,8 @@ import (
 type Issued struct {
 	HostKey string        // as in authorized_keys; if it is empty, Config.KnownHosts decides
 	Renew   advice.Advice // how to get newer credentials
+
+	ShutAtRest bool // the bastion is open only while an admin's command runs
 }
 
 // trust returns the types of host keys to ask the bastion for, and a function that checks the key which it presents.
@@ -45,6 +47,11 @@ func (i *Issued) explain(what string, err error) error {
 		return outcome.Refuse(what, "it accepted none of your SSH keys",
 			advice.Sayf("set %s to the private half of your sshKey in people, or add it to the SSH agent; "+
 				"if the key is new, ask an admin to run `%s`", IdentityVariable, advice.Up())).Because(err)
+	}
+	if i.ShutAtRest {
+		return outcome.CannotTell(what, "admin.talosApi is onDemand, so it is shut unless an admin's command is running",
+			advice.Sayf("ask an admin to list your address in kubernetes.publicApi.cidrs, or to keep `%s` open",
+				advice.Bastide("door", advice.Env))).Because(err)
 	}
 	return outcome.CannotTell(what, "it does not admit your address, or the estate has another gateway by now",
 		advice.Sayf("check that your public address is in admin.cidrs; if it is, %s", i.Renew)).Because(err)

@@ -112,6 +112,7 @@ func (d *Door) connect(a *attempt) {
 	defer close(a.done)
 	d.connecting = nil
 	if a.err != nil {
+		d.cfg.Knock()
 		return
 	}
 	if d.ctx.Err() != nil {
@@ -137,6 +138,7 @@ func (d *Door) watch(l *link) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.cfg.Knock()
 	if !d.lost {
 		d.lost = true
 		d.notify(fmt.Sprintf("lost the connection to the bastion at %s; the next use connects again", d.cfg.Gateway))

@@ -72,7 +72,7 @@ var networkMutations = []mutation{
 	{"admin.cidrs[1]", "198.51.100.0/24", ""},
 	{"admin.kubernetesCidrs", "[51.15.0.1]", ""}, // the estate is private
 	{"admin.openToTheWorld", "yes", "-"},
-	{"admin.talosApi", "onDemand", ""}, // the estate is private
+	{"admin.talosApi", "onDemand", "-"},
 	{"edge", "{onControlPlane: true}", ""},
 	{"admin.door", "pat", ""},
 	{"admin.door", "open", ""},

@@ -257,8 +257,8 @@ type Admin struct {
 	KubernetesCIDRs []Prefix `yaml:"kubernetesCidrs"`
 	// OpenToTheWorld allows ranges such as 0.0.0.0/0 in cidrs and kubernetesCidrs. Each run then says so.
 	OpenToTheWorld bool `yaml:"openToTheWorld"`
-	// TalosAPI says when a public estate's nodes open Talos's API to cidrs: always, or
-	// onDemand while bastide works on them.
+	// TalosAPI says when cidrs reach the bastion, or the Talos API of a public estate: always, or
+	// onDemand while bastide works on the nodes.
 	TalosAPI string `yaml:"talosApi" estate:"default=always"`
 
 	// PublicKeys are the admins' SSH keys as one line each, type and key without

@@ -5,21 +5,10 @@ import (
 	"slices"
 )
 
-// The two ways to open Talos's API in a public estate.
-const (
-	TalosAPIAlways   = "always"
-	TalosAPIOnDemand = "onDemand"
-)
-
-var talosAPIs = []string{TalosAPIAlways, TalosAPIOnDemand}
-
 // validateEdge checks what opens nodes with public addresses.
 func (s *source) validateEdge(e *Estate) {
 	if !e.Public() && !s.silenced("network.mode") {
 		const why = "nodes of a private estate have no public address"
-		if e.Admin.TalosAPI != TalosAPIAlways {
-			s.refuse("admin.talosApi", "is "+quoted(e.Admin.TalosAPI), why, "remove it")
-		}
 		if !e.Edge.Serves() && (len(e.Edge.Pools) > 0 || e.Edge.OnControlPlane) {
 			s.refuse("edge", "opens ports of nodes", why, "remove it, or name edge.hosts: they get a load balancer")
 		}

@@ -51,6 +51,7 @@ func (e *Estate) allWarnings() Problems {
 	e.openWarning(warn)
 	e.Kubernetes.PublicAPI.warnings(warn)
 	e.peopleWarnings(warn)
+	e.shutDoorWarnings(warn)
 	e.adminAccessWarnings(warn)
 	e.Maintenance.Alerts.heartbeatWarning(warn)
 	e.podWarnings(warn)

@@ -264,12 +264,13 @@ func clean(environ []string) []string {
 }
 
 // Writes counts the calls so far that changed something at Scaleway. With admin.talosApi: onDemand, each
-// command opens Talos's API for itself and closes it again. That changes nothing, unless it stays open.
+// command opens the Talos API or the bastion, and shuts it again. That changes nothing, unless it stays open.
 func (p *Play) Writes(ctx context.Context) (int, error) {
 	var log []struct {
 		Mutating bool `json:"mutating"`
 		Effects  []struct{ ID, Text string }
 		Caller   string
+		Path     string
 	}
 	if err := p.Page(ctx, "/sim/requests", &log); err != nil {
 		return 0, err
@@ -282,6 +283,12 @@ func (p *Play) Writes(ctx context.Context) (int, error) {
 		n++
 		for _, e := range r.Effects {
 			switch {
+			case strings.HasSuffix(r.Path, "/bastion-allowed-ips"):
+				shuts := strings.Contains(e.Text, estate.Nobody.String())
+				if shuts && opened[e.ID] {
+					n -= 2
+				}
+				opened[e.ID] = !shuts
 			case !strings.HasPrefix(e.Text, "inbound accept TCP 50000 "):
 			case opened[e.ID]:
 				n -= 2

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"bastide/internal/estate"
 	"bastide/internal/plan"
@@ -15,13 +16,49 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// With admin.talosApi: onDemand, the rules that let admins reach Talos's API exist only while a
-// command needs them. Plans do not compare them, and a run that replaces the other rules keeps them.
+// Switch opens and shuts the admins' way to the nodes, for admin.talosApi: onDemand. It is not safe for concurrent use.
+type Switch interface {
+	// Open admits admin.cidrs.
+	Open(context.Context) error
+	// Reopen admits them if another command has shut the way, and reports whether it did.
+	Reopen(context.Context) (bool, error)
+	// Shut ends that, also after a killed run.
+	Shut(context.Context) error
+}
 
-// Admit opens Talos's API to admins. Groups that this run makes later are open too.
-func (c *Cloud) Admit(ctx context.Context) error {
-	c.admits.Store(true)
-	return c.allow(ctx, func(string) []blueprint.Rule { return blueprint.OnDemand(c.estate) })
+// NewSwitch returns the switch for the estate's form.
+func NewSwitch(c *Cloud) Switch {
+	if c.estate.Public() {
+		return groupSwitch{c}
+	}
+	return &bastionSwitch{cloud: c}
+}
+
+// groupSwitch is the Switch of a public estate. The rules that let admins reach the Talos API exist only while a
+// command needs them. Plans do not compare them, and a run that replaces the other rules keeps them.
+type groupSwitch struct{ cloud *Cloud }
+
+func (s groupSwitch) Open(ctx context.Context) error {
+	return s.cloud.allow(ctx, func(string) []blueprint.Rule { return blueprint.OnDemand(s.cloud.estate) })
+}
+
+func (s groupSwitch) Reopen(ctx context.Context) (bool, error) {
+	var reopened atomic.Bool
+	err := s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
+		have := rulesOf(live)
+		if len(have) == 0 { // a run has just created the group, and is about to set its rules
+			return nil
+		}
+
+		for _, r := range without(blueprint.OnDemand(c.estate), have) {
+			if err := c.addRule(ctx, g.ID, r); err != nil {
+				return err
+			}
+			reopened.Store(true)
+		}
+		return nil
+	})
+	return reopened.Load(), err
 }
 
 // LetIn opens the firewalls of all Instances to the servers of Elastic Metal that have an address by now.
@@ -86,13 +123,11 @@ func (c *Cloud) addRule(ctx context.Context, group string, r blueprint.Rule) err
 		}))
 }
 
-// Admitted says that another Cloud has opened it.
+// Admitted says that a Switch is open, so that the groups and the gateway that this run changes stay open.
 func (c *Cloud) Admitted() { c.admits.Store(true) }
 
-// Dismiss closes it again, also after a killed run.
-func (c *Cloud) Dismiss(ctx context.Context) error {
-	c.admits.Store(false)
-	return c.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
+func (s groupSwitch) Shut(ctx context.Context) error {
+	return s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
 		for _, r := range live {
 			if len(without(rulesOf([]*instance.SecurityGroupRule{r}), blueprint.OnDemand(c.estate))) > 0 || !r.Editable {
 				continue

@@ -77,7 +77,7 @@ type shared struct {
 
 	takesRecords atomic.Bool // see RecordMarks.TakeOver
 
-	admits      atomic.Bool // this run works on nodes: see Admit
+	admits      atomic.Bool // this run works on nodes: see Admitted
 	letIn       sync.Mutex
 	zoneChange  sync.Mutex
 	oneDatabase chan struct{} // holds one: see alone

@@ -1,7 +1,6 @@
 package scaleway
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -63,14 +62,12 @@ func (c *Cloud) applyGateway(ctx context.Context, j job, want blueprint.Gateway)
 // applyGatewayNetwork attaches the gateway to the private network and waits
 // until it is ready: "created" is not, though the SDK's wait thinks so.
 func (c *Cloud) applyGatewayNetwork(ctx context.Context, j job, want blueprint.GatewayNetwork) (plan.Observed, error) {
-	gateway, err1 := j.id(want.Gateway)
-	network, err2 := j.id(want.Network)
-	address, err3 := j.id(want.Address)
-	if err := cmp.Or(err1, err2, err3); err != nil {
+	a, err := attachmentOf(j, want)
+	if err != nil {
 		return plan.Observed{}, err
 	}
 
-	n, err := attachment{gateway, network, address, want.NAT, want.DefaultRoute}.ensure(ctx, c, j.step.Name)
+	n, err := a.ensure(ctx, c, j.step.Name)
 	if err != nil {
 		return plan.Observed{}, err
 	}

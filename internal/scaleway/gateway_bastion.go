@@ -68,7 +68,7 @@ func (b bastion) configure(ctx context.Context, g *vpcgw.Gateway) error {
 	}
 
 	if !g.BastionEnabled || !b.hasRanges(g) {
-		if err := b.setRanges(ctx); err != nil {
+		if err := b.setRanges(ctx, b.ranges()); err != nil {
 			return err
 		}
 	}
@@ -135,8 +135,7 @@ func (b bastion) checkDetachable(ctx context.Context, attached []*vpcgw.GatewayN
 // configureDetached detaches the network, configures the bastion, and attaches the network as it was. After an
 // interruption, the next plan has the rest as ordinary steps.
 func (b bastion) configureDetached(ctx context.Context, g *vpcgw.Gateway, n *vpcgw.GatewayNetwork) error {
-	it := Item{Kind: blueprint.KindGatewayNetwork, Name: b.want.Name, CloudID: n.ID, Zone: string(n.Zone), on: b.gateway}
-	if err := b.cloud.removeGatewayNetwork(ctx, it); err != nil && !api.NotFound(err) {
+	if err := b.detach(ctx, n.ID); err != nil {
 		return err
 	}
 
@@ -145,12 +144,9 @@ func (b bastion) configureDetached(ctx context.Context, g *vpcgw.Gateway, n *vpc
 		return b.leftDetached(failure)
 	}
 
-	if err := awaitUnused(ctx, b.cloud, Item{Name: "of " + b.want.Name, CloudID: n.IpamIPID}); err != nil {
-		return b.leftDetached(err)
-	}
 	before := attachment{b.gateway, n.PrivateNetworkID, n.IpamIPID, n.MasqueradeEnabled, n.PushDefaultRoute}
-	if _, err := before.ensure(ctx, b.cloud, b.want.Name); err != nil {
-		return b.leftDetached(err)
+	if err := b.attachAgain(ctx, before); err != nil {
+		return err
 	}
 	if failure == nil {
 		return nil
@@ -179,9 +175,17 @@ func (b bastion) update(ctx context.Context, change vpcgw.UpdateGatewayRequest) 
 	})
 }
 
-func (b bastion) setRanges(ctx context.Context) error {
+// ranges returns what to allow now. A door that is shut at rest stays shut until the run needs it.
+func (b bastion) ranges() []netip.Prefix {
+	if b.cloud.estate.ShutsDoor() && !b.cloud.admits.Load() {
+		return shutRanges
+	}
+	return b.want.BastionAllowed
+}
+
+func (b bastion) setRanges(ctx context.Context, ranges []netip.Prefix) error {
 	set := &vpcgw.SetBastionAllowedIPsRequest{Zone: b.cloud.Zone, GatewayID: b.gateway, IPRanges: []string{}}
-	for _, p := range b.want.BastionAllowed {
+	for _, p := range ranges {
 		set.IPRanges = append(set.IPRanges, p.String())
 	}
 	return b.cloud.resources().OnGateway(ctx, b.cloud.Zone, b.gateway, func(ctx context.Context) error {
@@ -212,6 +216,9 @@ func (b bastion) asWanted(g *vpcgw.Gateway) bool {
 }
 
 func (b bastion) hasRanges(g *vpcgw.Gateway) bool {
+	if b.cloud.estate.ShutsDoor() && IsShut(bastionRanges(g)) {
+		return true
+	}
 	return rangeText(bastionRanges(g)) == rangeText(b.want.BastionAllowed)
 }
 

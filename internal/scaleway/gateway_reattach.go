@@ -1,6 +1,7 @@
 package scaleway
 
 import (
+	"cmp"
 	"context"
 
 	"bastide/internal/plan"
@@ -20,22 +21,44 @@ func Reattach(ctx context.Context, c *Cloud, g *blueprint.Graph, known plan.Know
 }
 
 func reattach(ctx context.Context, c *Cloud, j job, want blueprint.GatewayNetwork) error {
-	name := j.step.Name
-	if have, exists := j.known.Get(j.step.ID); exists {
-		gateway, _ := j.known.Get(want.Gateway)
-		it := Item{Kind: j.step.Kind, Name: name, CloudID: have.CloudID, Zone: have.Zone, on: gateway.CloudID}
-		if err := c.removeGatewayNetwork(ctx, it); err != nil && !api.NotFound(err) {
-			return c.Failed("could not detach the gateway "+name, err)
-		}
+	a, err := attachmentOf(j, want)
+	if err != nil {
+		return err
 	}
 
-	address, _ := j.known.Get(want.Address)
-	err := awaitUnused(ctx, c, Item{Name: "of " + name, CloudID: address.CloudID})
-	if err == nil {
-		_, err = c.apply(ctx, j)
+	b := bastion{cloud: c, gateway: a.gateway, want: blueprint.Gateway{Name: j.step.Name}}
+	if have, exists := j.known.Get(j.step.ID); exists {
+		if err := b.detach(ctx, have.CloudID); err != nil {
+			return c.Failed("could not detach the gateway "+j.step.Name, err)
+		}
 	}
-	if err != nil {
-		return bastion{cloud: c, want: blueprint.Gateway{Name: name}}.leftDetached(err)
+	return b.attachAgain(ctx, a)
+}
+
+func attachmentOf(j job, want blueprint.GatewayNetwork) (attachment, error) {
+	gateway, err1 := j.id(want.Gateway)
+	network, err2 := j.id(want.Network)
+	address, err3 := j.id(want.Address)
+	return attachment{gateway, network, address, want.NAT, want.DefaultRoute}, cmp.Or(err1, err2, err3)
+}
+
+// detach deletes the attachment with that ID, if it still exists.
+func (b bastion) detach(ctx context.Context, id string) error {
+	it := Item{Kind: blueprint.KindGatewayNetwork, Name: b.want.Name, CloudID: id, Zone: string(b.cloud.Zone),
+		on: b.gateway}
+	if err := b.cloud.removeGatewayNetwork(ctx, it); !api.NotFound(err) {
+		return err
+	}
+	return nil
+}
+
+// attachAgain creates an attachment as soon as the deleted one has released its address.
+func (b bastion) attachAgain(ctx context.Context, a attachment) error {
+	if err := awaitUnused(ctx, b.cloud, Item{Name: "of " + b.want.Name, CloudID: a.address}); err != nil {
+		return b.leftDetached(err)
+	}
+	if _, err := a.ensure(ctx, b.cloud, b.want.Name); err != nil {
+		return b.leftDetached(err)
 	}
 	return nil
 }

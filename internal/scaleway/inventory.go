@@ -40,6 +40,7 @@ type Item struct {
 	Settled bool
 	Broken  string // why it can never become what is wanted
 	Created time.Time
+	Changed time.Time      // only of a gateway
 	Spec    blueprint.Spec // in the blueprint's terms
 	Second  bool           // another thing has the step that it claims: an older one, or of snapshots the one with the right content
 	Doubt   string         // why nothing is made of a snapshot: its content is another one, or not known; empty when it is not doubted

@@ -117,7 +117,12 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 		}
 		o.Spec = spec
 	case blueprint.Gateway:
-		o.Detail = detachmentNotice(spec, step.Spec.(blueprint.Gateway), inv.Items)
+		want := step.Spec.(blueprint.Gateway)
+		o.Detail = detachmentNotice(spec, want, inv.Items)
+		if IsShut(spec.BastionAllowed) && inv.file.ShutsDoor() { // a shut door is not drift
+			spec.BastionAllowed = want.BastionAllowed
+			o.Spec = spec
+		}
 	case blueprint.Registry:
 		if spec.ForPod && o.Settled && !inv.HasServers() { // its step also pushes the image, and that may have failed
 			o.Settled = false

@@ -43,6 +43,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 		if s.Estate.Public() && s.Pod() == nil {
 			v.NoAccess = s.shutOut(ctx, v)
 		}
+		s.admitAhead(ctx, v)
 	}
 	v.Stage = bundle.Stage()
 	v.Continues = bundle.Continues()
@@ -103,7 +104,12 @@ func (s *Session) Connect(ctx context.Context, v *Survey) error {
 	if err := s.CheckAccess(v); err != nil {
 		return err
 	}
-	return s.Attach(ctx, v)
+	if err := s.Attach(ctx, v); err != nil {
+		return err
+	}
+
+	s.admitAhead(ctx, v)
+	return nil
 }
 
 // Attach is Connect, also if there is no way to the nodes.

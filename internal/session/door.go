@@ -17,6 +17,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/session/member"
 	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
@@ -89,9 +90,13 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	if err := s.findKeys(); err != nil {
 		return nil, err
 	}
+	if err := s.admitToBastion(ctx, v); err != nil {
+		v.Shut = err
+		return nil, err
+	}
 	config := door.Config{
 		Gateway: netip.AddrPortFrom(address, port), GatewayID: gateway.CloudID, Network: s.Estate.Network.CIDR.Prefix,
-		KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice,
+		KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice, Knock: s.knock,
 		Fresh: !reflect.DeepEqual(gateway, v.Live.Steps[gateway.Step]), // the run created or changed it
 	}
 	opened, err := s.enter(ctx, config)
@@ -139,7 +144,7 @@ func (s *Session) issuedDoor(ctx context.Context, c *vault.Credentials) (*door.D
 	return openDoor(ctx,
 		door.Config{Gateway: c.Access.Bastion, GatewayID: c.Access.GatewayID, Network: s.Estate.Network.CIDR.Prefix,
 			KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice,
-			Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew()}})
+			Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew(), ShutAtRest: s.Estate.ShutsDoor()}})
 }
 
 // findKeys finds the user's SSH keys, once. The caller holds mu.
@@ -244,6 +249,8 @@ func (s *Session) accessProblem(known plan.Known) (why string, broken *plan.Obse
 		return address.Broken, &address
 	case spec.BastionPort == 0:
 		return "the bastion of the gateway " + name + " is off", nil
+	case scaleway.IsShut(spec.BastionAllowed) && !s.Estate.ShutsDoor():
+		return "the bastion is shut, but this file does not set admin.talosApi: onDemand", nil
 	}
 	link, there := known.Get(blueprint.ID(blueprint.KindGatewayNetwork, name))
 	switch {

@@ -74,6 +74,9 @@ func (s *Session) newEarlyDoor(gateway string, at netip.AddrPort) *earlyDoor {
 	if _, err := os.Stat(s.knownHosts()); err != nil || s.opened != nil || s.Estate.Public() {
 		return nil
 	}
+	if s.Estate.ShutsDoor() { // it has to be opened first
+		return nil
+	}
 	s.early = &earlyDoor{began: time.Now(), signers: make(chan func() ([]ssh.Signer, error), 1), done: make(chan struct{}),
 		config: door.Config{Gateway: at, GatewayID: gateway, Network: s.Estate.Network.CIDR.Prefix,
 			KnownHosts: s.knownHosts(), Notice: s.config.Notice}}

@@ -47,6 +47,7 @@ type Config struct {
 	RemembersHosts bool // even without Writes, it keeps the record of the hosts that were served
 
 	SharedLock *SharedLock // optional
+	Outer      *Session    // the session that holds the lock, if the same command opens this one too
 
 	pod *incluster.Mount // what Open has read there
 
@@ -60,6 +61,8 @@ type Config struct {
 	Learnt  func(secrets ...string)            // gets secrets, to mask them in all output
 	Redact  func(string) string                // masks all that Learnt got
 	Ask     func(label string) ([]byte, error) // prompts for a secret
+
+	Opening func() // is called before the session opens a way that Close has to shut; optional
 
 	Draft *estate.Edit // an unwritten edit of the file, which a dry run plans
 }
@@ -100,12 +103,15 @@ type Session struct {
 	store   *store.Store
 	quote   *quote.Quote // nil before AskPrices
 
-	mu      sync.Mutex
-	porter  *scaleway.Cloud // opened Talos's API for this run; see Admit
-	port    *door.Shared    // says who else needs that
-	opened  *door.Door
-	early   *earlyDoor // the door while it opens ahead of time
-	sshKeys *door.Keys
+	knocks chan struct{} // for the porter
+
+	mu          sync.Mutex
+	porter      *porter // nil unless this run has opened the way; see Admit
+	keepsClosed bool
+	hadLock     bool
+	opened      *door.Door
+	early       *earlyDoor // the door while it opens ahead of time
+	sshKeys     *door.Keys
 }
 
 func (c Config) load() (*estate.Estate, estate.Problems, error) {
@@ -140,7 +146,7 @@ func (s *Session) Config() Config { return s.config }
 
 // New opens an estate that has no file.
 func New(e *estate.Estate, c Config) *Session {
-	s := &Session{Estate: e, config: c}
+	s := &Session{Estate: e, config: c, knocks: make(chan struct{}, 1)}
 	s.Memory = &team.Memory{Estate: e, Bucket: s.Store, Readmit: c.Readmit, Notice: s.noticeOnce}
 	s.podFiles = sync.OnceValues(func() (incluster.Files, error) { return incluster.ReadFiles(e) })
 	s.user = sync.OnceValue(s.newUser)
@@ -152,14 +158,14 @@ func New(e *estate.Estate, c Config) *Session {
 func (s *Session) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.dismiss()
-	for closeIdle := range s.pools.Range {
-		(*closeIdle.(*func()))()
-	}
 	var err error
 	if s.opened != nil {
 		err = s.opened.Close()
 		s.opened = nil
+	}
+	s.dismiss()
+	for closeIdle := range s.pools.Range {
+		(*closeIdle.(*func()))()
 	}
 	if s.sshKeys != nil {
 		_ = s.sshKeys.Close()

@@ -23,9 +23,9 @@ type Rule struct {
 }
 
 // OnDemand returns the rule that opens Talos's API to admins if admin.talosAPI is on demand. A security group has
-// this rule only while the API is needed, so Rules leaves it out.
+// this rule only while the API is needed, so Rules leaves it out. A private estate shuts its bastion instead.
 func OnDemand(e *estate.Estate) []Rule {
-	if e.Admin.TalosAPI != estate.TalosAPIOnDemand {
+	if e.Admin.TalosAPI != estate.TalosAPIOnDemand || !e.Public() {
 		return nil
 	}
 	return []Rule{{Name: "apid-on-demand", Protocol: tcp, First: constants.ApidPort, Last: constants.ApidPort, From: ranges(e, nil)[admins]}}

@@ -32,7 +32,7 @@ type row struct {
 func table(e *estate.Estate, pool string) []row {
 	operators := []party{admins, controlPlane}
 	metal := slices.ContainsFunc(e.Pools, func(p estate.Pool) bool { return p.Name == pool && p.Metal != nil })
-	if e.Admin.TalosAPI == estate.TalosAPIOnDemand && !metal { // a security group opens it: see OnDemand
+	if len(OnDemand(e)) > 0 && !metal { // a security group opens it
 		operators = []party{controlPlane}
 	}
 	rows := []row{

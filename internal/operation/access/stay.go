@@ -44,6 +44,8 @@ func Stay(ctx context.Context, s *session.Session, port uint16, ready func(Open)
 	case !t.hasTalos(): // the relay says so to each call of talosctl
 	case t.onDemand() && t.member != nil:
 		s.Notice(closedToMembers)
+	case s.Estate.ShutsDoor():
+		s.Notice("admin.talosApi is onDemand: the bastion is open to admin.cidrs until this door closes")
 	case t.onDemand():
 		s.Notice("admin.talosApi is onDemand: the first call of talosctl opens Talos's API, until this door closes")
 	}

@@ -231,6 +231,7 @@ func (s *Destroyer) connect(ctx context.Context, inv *scaleway.Inventory) error 
 	if err != nil {
 		return outcome.Refuse(c.Path+" cannot be used", "", "").Because(err)
 	}
+	c.Outer = s.Session
 	s.whole = session.New(e, c)
 	v, err := s.whole.Around(inv, session.Request{})
 	if err == nil {

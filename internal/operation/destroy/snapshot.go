@@ -132,6 +132,7 @@ func (s *Destroyer) reach(
 	e.Kubernetes.APIServer = estate.APIServer{}
 	c.Notice = func(string) {} // the first session has given the warnings
 	c.Note = func(_, _ string) {}
+	c.Outer = s.Session
 	whole := session.New(e, c)
 	if _, err := whole.Cloud(ctx); err != nil {
 		return whole, nil, err

@@ -19,7 +19,7 @@ var seenByAll = []problem.Cause{
 	problem.ClaimLost, problem.DatabaseLost, problem.GitOpsStopped, problem.ApplicationStuck,
 	problem.ApplicationDegraded, problem.ApplicationsPaused, problem.GrowthDue, problem.ClaimFull, problem.ClaimInodes,
 	problem.ClaimTerminating, problem.PathOpen, problem.VolumeStuck, problem.ControllerFailing,
-	problem.NodeOutOfService, problem.WorkloadUnplaced,
+	problem.NodeOutOfService, problem.WorkloadUnplaced, problem.DoorLeftOpen,
 }
 
 // roleToEnd is the role that a later round needs to tell that a problem has ended. That is the role of the round that

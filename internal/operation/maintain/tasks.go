@@ -23,6 +23,7 @@ var tasks = []round.Task{
 	{Name: "expiries", Run: expiries},
 	{Name: "rotation", Run: rotation},
 	{Name: "safeguards", Run: safeguards},
+	{Name: "door", Run: openDoor},
 	{Name: "copies", Run: copyPoints, Long: true},
 	{Name: "point-check", Run: checkPoints, Long: true},
 	{Name: "copy-check", Run: checkCopies, Long: true},

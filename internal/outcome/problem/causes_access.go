@@ -26,6 +26,16 @@ var (
 			advice.Up()),
 	})
 
+	DoorLeftOpen = define(Entry{
+		Name:     "door-left-open",
+		Topic:    OfAccess,
+		Severity: Warning,
+		Meaning: "The file sets `admin.talosApi: onDemand`, but the bastion has been open to `admin.cidrs` for more " +
+			"than three hours. A command was killed, or is still running.",
+		Do: advice.Sayf("End any door that is no longer needed. Then run `%s` as an admin, which shuts the bastion "+
+			"when it ends.", advice.Bastide("status", advice.Env)),
+	})
+
 	WrongCluster = define(Entry{
 		Name:     "wrong-cluster",
 		Topic:    OfAccess,

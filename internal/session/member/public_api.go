@@ -14,9 +14,13 @@ import (
 	"bastide/internal/vault"
 )
 
-// UsesPublicAPI says that a person reaches the cluster through its public endpoint alone, because they have no SSH key.
+// UsesPublicAPI says that a person reaches the cluster through its public endpoint alone, because they have no SSH key
+// or cannot open the bastion.
 func UsesPublicAPI(e *estate.Estate, c *vault.Credentials) bool {
-	return c != nil && c.Access.PublicAPI.IsValid() && len(e.SSHKeyOf(c.Name)) == 0
+	if c == nil || !c.Access.PublicAPI.IsValid() {
+		return false
+	}
+	return len(e.SSHKeyOf(c.Name)) == 0 || e.ShutsDoor()
 }
 
 // CheckAddress is what a person can do if that endpoint does not answer.
@@ -24,8 +28,8 @@ const CheckAddress = "check that your public address is in kubernetes.publicApi.
 
 // NeedsSSHKey refuses what only the bastion leads to.
 func NeedsSSHKey(name string) error {
-	return outcome.Refuse(name+" reaches only Kubernetes's API", "they have no sshKey for the bastion",
-		"ask an admin to run it")
+	return outcome.Refuse(name+" reaches only Kubernetes's API",
+		"they have no sshKey for the bastion, or admin.talosApi keeps it shut", "ask an admin to run it")
 }
 
 // PublicDialer sends each connection for an API server to the public endpoint. The certificate is the same there.

@@ -166,6 +166,7 @@ func (c *call) steadyGateway(id string) (*gateway, error) {
 func (w *world) configure(g *gateway, d time.Duration) {
 	g.Status = "configuring"
 	change(w, w.Gateways, g)
+	w.logRanges(g)
 	w.settle(g, d)
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 
@@ -101,4 +102,13 @@ func allowedRange(text string) (netip.Prefix, error) {
 		return p, invalid("ip_range", "format", text+" is not a network in CIDR notation")
 	}
 	return p.Masked(), nil
+}
+
+// logRanges adds to the request log whom the bastion of a changed gateway allows.
+func (w *world) logRanges(g *gateway) {
+	for i, e := range w.touched {
+		if e.ID == g.ID && g.Bastion {
+			w.touched[i].Text = fmt.Sprint("bastion allows ", g.Allowed)
+		}
+	}
 }

@@ -150,7 +150,7 @@ type Effect struct {
 	Verb string `json:"verb"` // created, changed, deleted
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
-	Text string `json:"text,omitempty"` // of a firewall rule: what it says
+	Text string `json:"text,omitempty"` // what a firewall rule says, or whom a bastion allows
 }
 
 func (w *world) effect(verb, kind, id string) {

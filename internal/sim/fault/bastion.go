@@ -14,6 +14,8 @@ type Bastion struct {
 	RoundTrip Duration `yaml:"roundTrip" json:"roundTrip,omitempty"`
 	// ResetsRanges allows 0.0.0.0/0 again whenever a call switches a bastion on.
 	ResetsRanges bool `yaml:"resetsRanges" json:"resetsRanges,omitempty"`
+	// CutsConnections ends all connections of a bastion when its allowed ranges change.
+	CutsConnections bool `yaml:"cutsConnections" json:"cutsConnections,omitempty"`
 	// PortOnlyIfOn refuses to create a gateway with a port for a bastion that is off.
 	PortOnlyIfOn bool `yaml:"portOnlyIfOn" json:"portOnlyIfOn,omitempty"`
 	// Refusal is empty for OpenSSH's behaviour, which names the reason.

@@ -74,11 +74,18 @@ func (b *bastion) close() {
 	if b.listener != nil {
 		_ = b.listener.Close()
 	}
+	b.mu.Unlock()
+	b.cut()
+	b.running.Wait()
+}
+
+// cut ends all connections.
+func (b *bastion) cut() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	for c := range b.open {
 		_ = c.Close()
 	}
-	b.mu.Unlock()
-	b.running.Wait()
 }
 
 func (b *bastion) accept(l net.Listener) {

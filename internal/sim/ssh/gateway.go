@@ -52,7 +52,10 @@ func (g *gateway) apply(conf hardware.Gateway) {
 			now.legs = append(now.legs, leg)
 		}
 	}
-	g.rules.Store(now)
+	before := g.rules.Swap(now)
+	if g.bastion != nil && !slices.Equal(before.allowed, now.allowed) && g.behaves().CutsConnections {
+		g.bastion.cut()
+	}
 	for _, leg := range had {
 		if !slices.Contains(now.legs, leg) {
 			g.fabric.HostDown(leg.NetworkID, leg.Address)
@@ -103,6 +106,13 @@ func (g *gateway) parseKeys(lines []string) map[string]bool {
 // unnamed is the source address of all clients on this host that do not bind another one.
 var unnamed = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
+// elsewhere never includes the administrator, as in the firewalls of public nodes.
+var elsewhere = netip.MustParsePrefix("192.0.2.0/24")
+
+func includesAdministrator(p netip.Prefix) bool {
+	return p.IsValid() && (p.Bits() < elsewhere.Bits() || !elsewhere.Contains(p.Addr()))
+}
+
 // admits says whether a client may connect at all.
 func (r *rules) admits(from net.Addr, administrator netip.Addr) bool {
 	at, err := netip.ParseAddrPort(from.String())
@@ -112,7 +122,7 @@ func (r *rules) admits(from net.Addr, administrator netip.Addr) bool {
 	source := at.Addr().Unmap()
 	if source == unnamed {
 		if !administrator.IsValid() {
-			return len(r.allowed) > 0 && r.allowed[0].IsValid()
+			return slices.ContainsFunc(r.allowed, includesAdministrator)
 		}
 		source = administrator.Unmap()
 	}

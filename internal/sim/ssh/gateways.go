@@ -23,8 +23,8 @@ type Options struct {
 	Fabric *fabric.Fabric
 	Log    *slog.Logger // nil is silent
 	// ClientAddress is the apparent address of the administrator. Clients on this host all
-	// connect from 127.0.0.1, which is in no allowed range. The zero value is inside the
-	// first allowed range; an empty list still admits nobody. A client that binds another
+	// connect from 127.0.0.1, which is in no allowed range. The zero value is inside every
+	// range outside 192.0.2.0/24; an empty list admits nobody. A client that binds another
 	// loopback address keeps it.
 	ClientAddress netip.Addr
 	// RoundTrip is how far away a new client is, in real time; nil is near.

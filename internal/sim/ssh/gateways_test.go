@@ -71,6 +71,7 @@ func TestSourceAddress(t *testing.T) {
 		in                        bool
 	}{
 		{"the administrator is inside the first range", "127.0.0.1", "", allow("198.51.100.7/32"), true},
+		{"an unusable address", "127.0.0.1", "", allow("192.0.2.0/32"), false},
 		{"nobody is allowed", "127.0.0.1", "", nil, false},
 		{"no range is valid", "127.0.0.1", "", make([]netip.Prefix, 1), false},
 		{"inside", "127.0.0.1", "198.51.100.7", allow("203.0.113.0/24", "198.51.100.0/24"), true},

@@ -1,0 +1,115 @@
+package scaleway
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
+
+	"github.com/scaleway/scaleway-sdk-go/api/vpcgw/v2"
+)
+
+var shutRanges = []netip.Prefix{estate.Nobody}
+
+// IsShut reports whether a bastion's ranges are those of a shut door.
+func IsShut(ranges []netip.Prefix) bool { return slices.Equal(ranges, shutRanges) }
+
+// bastionSwitch is the Switch of a private estate. It only replaces the ranges, and leaves the bastion on.
+type bastionSwitch struct {
+	cloud  *Cloud
+	opened bool // it may have opened the bastion, even if a listing does not show that yet
+}
+
+func (s *bastionSwitch) Open(ctx context.Context) error {
+	_, err := s.open(ctx, func(have, want []netip.Prefix) bool { return rangeText(have) != rangeText(want) })
+	return err
+}
+
+// Reopen leaves other ranges alone, so that two commands with different files do not keep replacing them.
+func (s *bastionSwitch) Reopen(ctx context.Context) (bool, error) {
+	return s.open(ctx, func(have, _ []netip.Prefix) bool { return IsShut(have) })
+}
+
+func (s *bastionSwitch) open(ctx context.Context, due func(have, want []netip.Prefix) bool) (bool, error) {
+	want, err := adminRanges(s.cloud.estate.Admin)
+	if err != nil {
+		return false, err
+	}
+
+	g, err := s.find(ctx)
+	if g == nil || !due(bastionRanges(g), want) {
+		return false, err
+	}
+
+	err = s.set(ctx, g, want)
+	s.opened = s.opened || !api.Forbidden(err)
+	return err == nil, err
+}
+
+func (s *bastionSwitch) Shut(ctx context.Context) error {
+	g, err := s.find(ctx)
+	if g == nil || (!s.opened && IsShut(bastionRanges(g))) {
+		return err
+	}
+
+	if err := s.set(ctx, g, shutRanges); !api.NotFound(err) {
+		return err
+	}
+	return nil
+}
+
+// find returns the estate's gateway, or nil if it has none with a bastion.
+func (s *bastionSwitch) find(ctx context.Context) (*vpcgw.Gateway, error) {
+	all, err := s.cloud.resources().ListGateways(ctx, s.cloud.markTags())
+	if err != nil {
+		return nil, err
+	}
+
+	for _, g := range all {
+		if s.cloud.marked(g.Tags) && g.BastionEnabled && g.Status != vpcgw.GatewayStatusDeleting {
+			return g, nil
+		}
+	}
+	return nil, nil
+}
+
+// set waits for the gateway, but not for the ranges: another command may have replaced them by then.
+func (s *bastionSwitch) set(ctx context.Context, g *vpcgw.Gateway, ranges []netip.Prefix) error {
+	b := bastion{cloud: s.cloud, gateway: g.ID}
+	if err := b.setRanges(ctx, ranges); err != nil {
+		return err
+	}
+	return errOf(s.cloud.resources().GatewayRunning(ctx, g.Zone, g.ID, false))
+}
+
+// adminRanges checks admin.cidrs again, because some commands run in spite of mistakes in the file.
+func adminRanges(admin estate.Admin) ([]netip.Prefix, error) {
+	const widest = 16
+
+	var out []netip.Prefix
+	for _, r := range admin.CIDRs {
+		if r.IsValid() && (r.Bits() >= widest || admin.OpenToTheWorld) {
+			out = append(out, r.Masked())
+		}
+	}
+	if len(out) == 0 {
+		return nil, errors.New("admin.cidrs contains no valid range")
+	}
+	return out, nil
+}
+
+// DoorOpenSince reports whether the bastion admitted anybody at the reading, and when its gateway last changed.
+func (inv *Inventory) DoorOpenSince() (since time.Time, open bool) {
+	for _, it := range inv.Items {
+		g, isGateway := it.Spec.(blueprint.Gateway)
+		if isGateway && g.BastionPort != 0 && !IsShut(g.BastionAllowed) {
+			return it.Changed, true
+		}
+	}
+	return time.Time{}, false
+}

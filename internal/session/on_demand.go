@@ -1,0 +1,170 @@
+package session
+
+import (
+	"context"
+	"time"
+
+	"bastide/internal/door"
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+)
+
+// Admit opens the bastion, or the Talos API of a public estate, until the session closes, if admin.talosApi is
+// onDemand. Commands that only read do that too: they cannot ask the nodes otherwise.
+func (s *Session) Admit(ctx context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.admit(ctx)
+}
+
+// admit is Admit for a caller that holds mu.
+func (s *Session) admit(ctx context.Context) error {
+	if !s.opensOnDemand() || s.porter != nil {
+		return nil
+	}
+
+	p, err := s.newPorter(ctx)
+	if err != nil {
+		return err
+	}
+	if s.config.Opening != nil {
+		s.config.Opening()
+	}
+	if err := p.open(ctx); err != nil {
+		p.leave()
+		return s.notAdmitted(ctx, err)
+	}
+
+	s.porter = p
+	if s.cloud != nil {
+		s.cloud.Admitted()
+	}
+	return nil
+}
+
+func (s *Session) opensOnDemand() bool {
+	return s.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand && s.Pod() == nil && !s.keepsClosed
+}
+
+func (s *Session) newPorter(ctx context.Context) (*porter, error) {
+	o := s.API()
+	o.Decorators = nil
+	cloud, _, err := scaleway.New(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+
+	bundle, err := s.Bundle()
+	if err != nil {
+		return nil, err
+	}
+
+	p := &porter{name: "the bastion", way: scaleway.NewSwitch(cloud), notice: s.config.Notice,
+		needed: s.lockedByAnother, knocks: s.knocks}
+	if s.Estate.Public() {
+		p.name = "Talos's API"
+	}
+	p.users, err = door.Share(bundle.Fingerprint())
+	return p, err
+}
+
+func (s *Session) notAdmitted(ctx context.Context, err error) error {
+	const what = "cannot open the bastion to admin.cidrs"
+	const why = "admin.talosApi is onDemand, so each command has to change the "
+	switch {
+	case ctx.Err() != nil:
+		return err
+	case s.Estate.Public():
+		return outcome.CannotTell("cannot open Talos's API to admin.cidrs", why+"security groups",
+			"use an API key with InstancesFullAccess, or write admin.talosApi: always").Because(err)
+	case api.Forbidden(err):
+		return outcome.CannotTell(what, why+"gateway",
+			"use an API key with VPCGatewayFullAccess, or write admin.talosApi: always").Because(err)
+	}
+	return outcome.CannotTell(what, why+"gateway, and that failed: "+err.Error(),
+		"run the command again when that is fixed").Because(err)
+}
+
+// admitAhead opens a shut bastion before any node is asked, because that can take longer than a node gets to answer.
+func (s *Session) admitAhead(ctx context.Context, v *Survey) {
+	if !s.Estate.ShutsDoor() || v.Reader != nil || v.NoAccess != nil {
+		return
+	}
+
+	defer activity.Begin(ctx, "opening the bastion")()
+	v.Shut = s.Admit(ctx)
+}
+
+// admitToBastion returns an error at once if the door is shut and stays so. The caller holds mu.
+func (s *Session) admitToBastion(ctx context.Context, v *Survey) error {
+	if !s.keepsClosed || !s.Estate.ShutsDoor() {
+		return s.admit(ctx)
+	}
+	if _, open := v.Inventory.DoorOpenSince(); open {
+		return nil
+	}
+	return outcome.CannotTell(CannotReach, "admin.talosApi is onDemand, and this command does not open the bastion",
+		advice.Sayf("run it in the shell of `%s`", advice.Bastide("door", advice.Env)))
+}
+
+// KeepClosed makes the session open nothing. It then reaches the nodes only if the way is open already.
+func (s *Session) KeepClosed() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.keepsClosed = true
+}
+
+// knock asks the porter, if there is one, to check the way now.
+func (s *Session) knock() {
+	select {
+	case s.knocks <- struct{}{}:
+	default:
+	}
+}
+
+// admitAgain is for a run that has just taken the lock. Until then, as while its user read the plan, a command on
+// another machine could shut the way that it had opened.
+func (s *Session) admitAgain(ctx context.Context) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hadLock = true
+	if s.porter != nil {
+		s.porter.openForLock(ctx)
+	}
+}
+
+// dismiss shuts the way after the run. Other commands leave that to the run with the lock, even if it asks no node.
+// The caller holds mu.
+func (s *Session) dismiss() {
+	inherits := s.hadLock && s.opensOnDemand() && s.bundle.Load() != nil
+	if s.porter == nil && inherits {
+		if p, err := s.newPorter(context.Background()); err == nil {
+			s.porter = p
+		}
+	}
+
+	if s.porter != nil {
+		s.porter.leave()
+	}
+	s.porter = nil
+	s.hadLock = false
+}
+
+// lockPatience leaves time to shut the way while the bucket is down.
+const lockPatience = 10 * time.Second
+
+// lockedByAnother is false if the lock cannot be read, so that the way does not stay open for nobody.
+func (s *Session) lockedByAnother(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, lockPatience)
+	defer cancel()
+
+	if outer := s.config.Outer; outer != nil {
+		return outer.lockedByAnother(ctx)
+	}
+	kept, err := s.Store()
+	return err == nil && s.lock.Load() == nil && kept.Busy(ctx, s.lockRequest()) != nil
+}

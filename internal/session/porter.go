@@ -1,0 +1,115 @@
+package session
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"bastide/internal/door"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+)
+
+// A porter checks the way at this interval, and after a knock. Knocks alone are not enough: a firewall drops packets
+// silently, and talosctl connects to public nodes by itself.
+const (
+	porterInterval = 10 * time.Second
+	porterPause    = time.Second // at least, between two checks
+)
+
+// shutLimit is how long a command that has ended tries to shut the way.
+const shutLimit = time.Minute
+
+// porter keeps the way to the nodes open for one command, and shuts it afterwards.
+type porter struct {
+	name   string       // of the way, for messages
+	users  *door.Shared // the commands on this machine that need it
+	notice func(string)
+	needed func(context.Context) bool // by another run, which holds the lock
+	knocks chan struct{}
+	stop   func() // ends the checks; nil before open
+
+	mu  sync.Mutex
+	way scaleway.Switch
+}
+
+// open opens the way, and keeps it open until leave.
+func (p *porter) open(ctx context.Context) error {
+	if err := p.way.Open(ctx); err != nil {
+		return err
+	}
+
+	life, cancel := context.WithCancel(context.Background()) // a command still cleans up after Ctrl-C
+	var watching sync.WaitGroup
+	watching.Go(func() { p.watch(life) })
+	p.stop = func() {
+		cancel()
+		watching.Wait()
+	}
+	return nil
+}
+
+func (p *porter) watch(ctx context.Context) {
+	failing := false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-p.knocks:
+		case <-time.After(porterInterval):
+		}
+
+		reopened, err := p.reopen(ctx)
+		switch {
+		case ctx.Err() != nil:
+		case reopened:
+			p.notice("opened " + p.name + " again, because another command had shut it")
+		case err != nil && !failing:
+			p.notice("cannot keep " + p.name + " open: " + err.Error())
+		}
+		failing = err != nil
+		_ = api.Sleep(ctx, porterPause)
+	}
+}
+
+func (p *porter) reopen(ctx context.Context) (bool, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.way.Reopen(ctx)
+}
+
+// openForLock opens the way for a run that has just taken the lock, and must not wait for the next check.
+func (p *porter) openForLock(ctx context.Context) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.way.Open(ctx); err != nil {
+		p.notice(p.name + " may be closed for the run that holds the lock: " + err.Error())
+	}
+}
+
+// leave shuts the way, even if the run was stopped. If another command on this machine still needs it, such as a shell
+// of bastide door, that one shuts it. So does a run that holds the lock.
+func (p *porter) leave() {
+	if p.stop != nil {
+		p.stop()
+	}
+	defer p.users.Close()
+	if !p.users.Last() {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), shutLimit)
+	defer cancel()
+	if p.needed(ctx) {
+		p.notice(p.name + " stays open to admin.cidrs, because another run holds the lock")
+		return
+	}
+
+	if err := p.way.Shut(ctx); err != nil {
+		p.notice(p.name + " might stay open to admin.cidrs until the next command that works on the nodes: " + err.Error())
+		return
+	}
+	if p.needed(ctx) { // it took the lock just now, and may have found the way still open
+		p.openForLock(ctx)
+	}
+}
