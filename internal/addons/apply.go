@@ -14,7 +14,6 @@ import (
 	"bastide/internal/addons/chart"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/kube/reason"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -304,7 +303,7 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 	if done, err := r.readyWithoutDead(ctx, have); done || err != nil {
 		return err
 	}
-	if cause := reason.Of(ctx, r.api, have); cause != "" {
+	if cause := causeOfWait(ctx, r.api, have); cause != "" {
 		text += "; " + r.hidden(o, have).From(cause) + r.podSecurityAdvice(o, cause)
 	}
 	return r.waiting(ctx, text)

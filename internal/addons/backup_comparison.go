@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/addons/applied"
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/nulls"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -77,8 +78,9 @@ func (l *Layer) CompareWithBackup(read SnapshotReader) (c BackupComparison, err 
 		return c, err
 	}
 
+	defined := dependenciesOf(l.Estate, l.Wanted.all)
 	for _, a := range own {
-		if diff := stored.compare(a, known[a.name], known.left(a.name, l.Wanted.all)); diff.How != "" {
+		if diff := stored.compare(a, known[a.name], known.left(a.name, l.Wanted.all), defined); diff.How != "" {
 			c.Differing = append(c.Differing, diff)
 		}
 	}
@@ -129,7 +131,7 @@ func readCounterparts(read SnapshotReader, all []addOn) (storedObjects, error) {
 }
 
 // compare returns how an add-on differs from the stored objects. New passwords in Secrets do not count.
-func (s storedObjects) compare(a addOn, has inventory, leaving []ref) Difference {
+func (s storedObjects) compare(a addOn, has inventory, leaving []ref, defined dependencies) Difference {
 	if a.missing != nil {
 		return Difference{AddOn: a.name, How: Uncompared}
 	}
@@ -145,6 +147,12 @@ func (s storedObjects) compare(a addOn, has inventory, leaving []ref) Difference
 		if have != nil && applied.Already(have, offered) {
 			continue
 		}
+
+		pruned := nulls.DropBy(defined.kinds[refOf(o).groupKind()].Object, offered)
+		if have != nil && pruned != nil && applied.Already(have, pruned) {
+			continue
+		}
+
 		changed = append(changed, o)
 		certain = certain || have == nil || len(compare(have, applied.Foresee(have, offered))) > 0
 	}

@@ -15,7 +15,8 @@ import (
 
 const (
 	claim = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {}}"
-	class = "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: a}, provisioner: a}"
+	class = "{apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: a, " +
+		`metadata: {name: a, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}}`
 )
 
 func TestClaimsWithoutStorageGetAWarning(t *testing.T) {

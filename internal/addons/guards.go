@@ -34,7 +34,7 @@ func guardDiffers(o, have *kube.Object) bool { return isGuard(o) && !applied.Exa
 
 // applyWhole applies an object. If it is a guard, it then removes what others have added.
 func applyWhole(ctx context.Context, api *kube.Client, o *kube.Object, how kube.Applying) (*kube.Object, error) {
-	merged, err := applyWithStrategy(ctx, api, o, how)
+	merged, err := applyDroppingNulls(ctx, api, o, how)
 	if err != nil || !guardDiffers(o, merged) {
 		return merged, err
 	}

@@ -15,7 +15,6 @@ import (
 
 	"bastide/internal/addons/chart"
 	"bastide/internal/kube"
-	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 )
@@ -227,7 +226,7 @@ func hookTrouble(ctx context.Context, api *kube.Client, have *kube.Object) strin
 	if _, failed := ended(have); failed {
 		text = "it ended with an error"
 	}
-	for _, cause := range []string{reason.Of(ctx, api, have), lastExit(ctx, api, have)} {
+	for _, cause := range []string{causeOfWait(ctx, api, have), lastExit(ctx, api, have)} {
 		if cause != "" {
 			text += "; " + cause
 		}

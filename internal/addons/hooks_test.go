@@ -30,6 +30,8 @@ func TestRollouts(t *testing.T) {
 		{"hooks run as with Helm", hooksRun}, {"a hook fails", hookFails}, {"a random hook", randomHook},
 		{"hooks and unread secrets", hooksWithoutSecrets}, {"a kill skips no hook", hooksAfterKills},
 		{"hooks of a release that exists", hooksOfOthers}, {"hooks after a hand-over", hooksOfArgoCD},
+		{"empty keys", emptyKeys}, {"a pod waits for an unbound claim", waitForClaim},
+		{"an unbound claim changes", unboundClaimChanges}, {"a template of unbound claims changes", unboundTemplateChanges},
 		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder}, {"a kind gets a field", newField},
 		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers}, {"random values", randomValues},
 		{"a hook guards definitions", hookGuardsDefinitions}, {"a borrowed definition", borrowedDefinition}, {"a key of a hook", keyOfHook},

@@ -47,6 +47,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 	if !exists && unread == "" {
 		addGroupGrants(l.Estate, nil, out.Stakes)
 		out.Warnings = append(out.Warnings, claimWarnings(l.Estate, all)...)
+		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supplyOf(l.Estate, all), all...)...)
 		return out, nil
 	}
 	for _, a := range all {
@@ -131,6 +132,7 @@ func (l *Layer) observeWith(
 	excuseBeforeNewHosts(sights)
 	excuseBeforeNewDefinitions(all, sights)
 	guard := &volumeGuard{api: api}
+	supply := supplyOf(l.Estate, all)
 	for i, a := range all {
 		seen, err := sights[i], errs[i]
 		if err != nil {
@@ -142,6 +144,7 @@ func (l *Layer) observeWith(
 		out.Warnings = append(out.Warnings, tenantKindWarnings(ctx, api, l.Estate, a, seen)...)
 		out.Warnings = append(out.Warnings, extendedRoleWarnings(ctx, api, l.Estate, a, seen)...)
 		out.Warnings = append(out.Warnings, reofferedVolumeWarnings(a, seen, known[a.name])...)
+		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supply, unsettledPart(a, seen))...)
 		o, exists := describe(a, seen)
 		if !exists && (len(a.hooks) == 0 || len(known[a.name].objects) == 0) {
 			continue
@@ -278,12 +281,16 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 	if api.Reader() && isGuard(o) {
 		return judgeGuardAsReader(ctx, api, s, offered, have)
 	}
+	if api.Reader() && appliedWithoutNulls(ctx, api, offered, have) {
+		return s, nil
+	}
 	if api.Reader() {
 		return withPredictedChanges(s, have, offered).unlessRewritten(ctx, api, o)
 	}
 	want, err := applyWhole(ctx, api, offered, kube.Applying{Try: true, Force: overrides(have)})
 	if err != nil {
 		failed, err := afterFailedDryRun(o, have, withClashRemedy(ctx, api, offered, err))
+		failed.refused = withUnboundRemedy(ctx, api, o, have, failed.refused)
 		failed.byArgoCD = s.byArgoCD
 		return failed, err
 	}

@@ -59,7 +59,9 @@ func Check(e *estate.Estate) ([]string, error) {
 			all[i].notes = []string{what + " not checked: " + a.missing.Error()}
 		}
 	}
-	return slices.Concat(warnings(all), claimWarnings(e, all), misspeltKindWarnings(e, all)), nil
+
+	needs := unmetWarnings(e, supplyOf(e, all), all...)
+	return slices.Concat(warnings(all), claimWarnings(e, all), needs, misspeltKindWarnings(e, all)), nil
 }
 
 func warnings(all []addOn) []string {
