@@ -267,7 +267,7 @@ var largeTypes = []struct {
 	folder, name string
 	methods      int
 }{
-	{"scaleway", "Cloud", 261},
+	{"scaleway", "Cloud", 259},
 	{"talos", "Cluster", 232},
 	{"sim/node", "node", 240},
 	{"sim/api", "call", 202},
