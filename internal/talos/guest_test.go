@@ -44,7 +44,7 @@ func (l *guestLab) powerOn(t *testing.T, server metal.Guest) *guest {
 	g := &guest{guestLab: l, t: t, server: server, cloud: cloud(l.estate), console: console.Name(), begun: time.Now()}
 	g.cloud[blueprint.ID(blueprint.KindServer, l.node.Name)] = plan.Observed{CloudID: server.UUID}
 	g.cluster = g.clusterFrom(l.estate.DoorAddress())
-	g.RunningGuest, err = l.network.PowerOn(server, console)
+	g.RunningGuest, err = l.network.PowerOn(l.system(t, l.estate.Talos.Version), server, console)
 	fatalIf(t, err)
 	t.Cleanup(g.CutPower)
 	fatalIf(t, console.Close())

@@ -3,8 +3,8 @@
 #
 #   tools/guest/build.sh 1.13|1.14 [FIRST_CONFIG [SCHEMATIC]]
 #
-# FIRST_CONFIG is the text of the configuration that the image has until it gets one. The folder has disk.raw, and
-# installer.tar, which is the only layer of the installer's image. A system of the same parts is kept.
+# FIRST_CONFIG is the text of the configuration that the image has until it gets one. The folder has disk.raw, the qemu
+# that runs it, and installer.tar, which is the only layer of the installer's image. A system of the same parts is kept.
 # SCHEMATIC is the text that the system reports as its schematic, as those of the Image Factory do. It is not applied.
 set -euo pipefail
 
@@ -41,12 +41,20 @@ talos=$(cd "$here/../machined$suffix" && go mod download github.com/siderolabs/t
 	go list -m -f '{{.Dir}}' github.com/siderolabs/talos)
 cd "$scratch"
 
+# launcher FILE PROGRAM ARGUMENT… writes a script that runs a program of Debian 13 with its own libraries.
+launcher() {
+	local libs=$debian/usr/lib/x86_64-linux-gnu
+	local words=(env "QEMU_MODULE_DIR=$libs/qemu" "$libs/ld-linux-x86-64.so.2" --library-path "$libs" "$debian/usr/bin/$2" "${@:3}")
+	printf '#!/bin/bash\nexec %s "$@"\n' "${words[*]@Q}" >"$1"
+	chmod +x "$1"
+}
+
+# Debian 12's qemu emulates AES slowly and SHA not at all, which matters for each byte of an image.
+launcher out/qemu qemu-system-x86_64 -L "$debian/usr/share/qemu"
+
 # The installer is the imager when it has that name. It needs a newer mksquashfs than Debian 12 has.
 ln -s "$tools/installer$suffix" bin/imager
-libs=$debian/usr/lib/x86_64-linux-gnu
-printf '#!/bin/bash\nexec %q --library-path %q %q "$@"\n' \
-	"$libs/ld-linux-x86-64.so.2" "$libs" "$debian/usr/bin/mksquashfs" >bin/mksquashfs
-chmod +x bin/mksquashfs
+launcher bin/mksquashfs mksquashfs
 PATH=$scratch/bin:$PATH:/usr/sbin:/sbin
 
 mkdir -p schematic/rootfs
@@ -61,7 +69,8 @@ metadata:
 END
 tar -C schematic -cf schematic.tar manifest.yaml rootfs
 
-# image OUTPUT runs the imager. The second line of kernel arguments saves time under emulation.
+# image OUTPUT runs the imager. The kubelet demands oops=panic, which is the default in Talos's own kernel.
+# The second line of kernel arguments saves time under emulation.
 image() {
 	imager --output "$scratch" - >imager.log 2>&1 <<END || { cat imager.log >&2 && exit 1; }
 arch: amd64
@@ -69,7 +78,7 @@ platform: metal
 secureboot: false
 version: ${talos##*@}
 customization:
-  extraKernelArgs: [console=ttyS0, -selinux, selinux=0, talos.dashboard.disabled=1,
+  extraKernelArgs: [console=ttyS0, -selinux, selinux=0, oops=panic, talos.dashboard.disabled=1,
     pti=off, mitigations=off, init_on_alloc=0, cryptomgr.notests]
   embeddedMachineConfiguration: |
     ${first_config//$'\n'/$'\n    '}

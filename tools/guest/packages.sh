@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Unpacks Debian 13's kernel, boot loader and programs for a Talos guest into a folder. Nothing is installed.
+# Unpacks Debian 13's kernel, boot loader and programs for a Talos guest, and its qemu, into a folder. Nothing is installed.
 #
 #   tools/guest/packages.sh FOLDER
 #
@@ -8,7 +8,7 @@ set -euo pipefail
 
 out=${1:?usage: tools/guest/packages.sh FOLDER}
 packages=(udev systemd-boot-efi cryptsetup-bin dmsetup lvm2 xfsprogs dosfstools kmod iptables nftables containerd runc
-	busybox-static squashfs-tools)
+	containernetworking-plugins busybox-static squashfs-tools qemu-system-x86)
 [[ $(cat "$out/.packages" 2>/dev/null) != "${packages[*]}" ]] || exit 0
 
 mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)}

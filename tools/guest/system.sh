@@ -68,6 +68,7 @@ add_programs() {
 	add_links mkfs.fat mkfs.vfat
 	add_links xtables-nft-multi iptables ip6tables
 	cp -a "$debian/usr/lib/modules" usr/lib
+	install -D -t opt/cni/bin "$debian"/usr/lib/cni/{bridge,host-local,loopback,portmap}
 
 	# The usual key derivation can take minutes under emulation. Talos accepts only argon2.
 	mv usr/bin/cryptsetup usr/libexec
@@ -92,8 +93,20 @@ add_settings() {
 	# Debian's containerd does not read the syntax of Talos's settings.
 	printf 'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n' \
 		>etc/containerd/config.toml
-	echo 'version = 2' >etc/cri/containerd.toml
+	cat >etc/cri/containerd.toml <<-'END'
+		version = 2
+		[plugins."io.containerd.grpc.v1.cri"]
+		sandbox_image = "registry.k8s.io/pause:3.10.1"
+		registry.config_path = "/etc/cri/conf.d/hosts"
+		cni.bin_dir = "/opt/cni/bin"
+		[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
+		runtime_type = "io.containerd.runc.v2"
+		base_runtime_spec = "/etc/cri/conf.d/base-spec.json"
+		options.SystemdCgroup = false
+	END
 	echo 'version = 3' >etc/cri/conf.d/00-base.part
+	# qemu hands over the certificate authority of the simulated internet, so the configuration needs no patch.
+	ln -s /sys/firmware/qemu_fw_cfg/by_name/opt/bastide/authority/raw usr/etc/ca-certificates
 }
 
 # early_init prints the first program. It loads the modules that Talos's own kernel has built in.
@@ -102,7 +115,7 @@ early_init() {
 	echo '#!/busybox sh'
 	PATH=$PATH:/usr/sbin:/sbin modprobe -C /dev/null -d "$debian/usr" -S "$(ls "$debian/usr/lib/modules")" --show-depends -a \
 		loop squashfs overlay efivarfs configfs virtio_pci virtio_blk virtio_net xfs vfat nls_cp437 nls_ascii nls_utf8 \
-		dm_crypt nf_tables br_netfilter nf_conntrack | awk '$1 == "insmod" && !seen[$2]++ { print $2 }' |
+		dm_crypt nf_tables br_netfilter nf_conntrack qemu_fw_cfg | awk '$1 == "insmod" && !seen[$2]++ { print $2 }' |
 		while read -r file; do
 			name=$(basename "$file" .xz)
 			xz -dc "$file" >"$early/$name"

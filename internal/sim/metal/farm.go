@@ -22,6 +22,7 @@ type Farm struct {
 	opt     Options
 	outside *outside
 	public  *public
+	guests  hypervisor // optional
 
 	mu       sync.Mutex
 	machines map[string]*machine // by server id
@@ -53,6 +54,9 @@ func New(opt Options) (*Farm, error) {
 	var err error
 	if f.outside, err = newOutside(opt); err != nil {
 		return nil, err
+	}
+	if newHypervisor != nil {
+		f.guests = newHypervisor(f)
 	}
 	for version, machined := range machineds {
 		if opt.Programs[machined] == "" {
@@ -176,6 +180,9 @@ func (f *Farm) Close() error {
 		all.Go(m.off)
 	}
 	all.Wait()
+	if f.guests != nil {
+		f.guests.close()
+	}
 	f.outside.acme.close()
 	for _, l := range lans {
 		l.close()

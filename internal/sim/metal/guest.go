@@ -7,11 +7,14 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 )
 
 const (
-	guestFirmware = "/usr/share/OVMF/OVMF_CODE_4M.fd"
+	// guestProcessor has the instructions for AES and SHA, and few others that are costly to emulate.
+	guestProcessor = "Westmere,+xsave,+avx,+sha-ni"
+	guestFirmware  = "/usr/share/OVMF/OVMF_CODE_4M.fd"
 	// NewVariables is the file with the EFI variables of a server that has never run.
 	NewVariables = "/usr/share/OVMF/OVMF_VARS_4M.fd"
 )
@@ -23,22 +26,34 @@ type Guest struct {
 	Variables string   // a copy of NewVariables, to which the firmware writes
 }
 
+// port is a guest's place in a network.
+type port struct{ tap, mac string }
+
 // RunningGuest is the qemu process of a guest.
 type RunningGuest struct{ qemu *child }
 
-// PowerOn starts a guest. The console also gets qemu's own errors.
-func (n *GuestNetwork) PowerOn(g Guest, console io.Writer) (*RunningGuest, error) {
-	cmd := exec.Command("qemu-system-x86_64", "-nodefaults", "-display", "none", "-serial", "stdio",
-		"-machine", "q35", "-accel", Accelerator(), "-cpu", "Nehalem", "-m", "3072", "-uuid", g.UUID,
+// PowerOn starts a guest with the qemu in a result of tools/guest/build.sh. The console also gets its errors.
+func (n *GuestNetwork) PowerOn(system string, g Guest, console io.Writer) (*RunningGuest, error) {
+	return n.powerOn(g.command(system, port{tap: guestTap, mac: guestMAC}), console)
+}
+
+// command returns qemu's command. With csum=off, the guest sends packets of the size that they have on a wire.
+func (g Guest) command(system string, at port) *exec.Cmd {
+	cmd := exec.Command(filepath.Join(system, "qemu"), "-nodefaults", "-display", "none", "-serial", "stdio",
+		"-machine", "q35", "-accel", Accelerator(), "-cpu", guestProcessor, "-m", "3072", "-uuid", g.UUID,
 		"-drive", "if=pflash,format=raw,readonly=on,file="+guestFirmware,
 		"-drive", "if=pflash,format=raw,file="+g.Variables,
-		"-netdev", "tap,id=net,script=no,downscript=no,ifname="+guestTap,
-		"-device", "virtio-net-pci,netdev=net,romfile=,mac="+guestMAC, "-device", "virtio-rng-pci")
+		"-netdev", "tap,id=net,script=no,downscript=no,ifname="+at.tap,
+		"-device", "virtio-net-pci,netdev=net,romfile=,csum=off,mac="+at.mac, "-device", "virtio-rng-pci")
 	for i, disk := range g.Disks {
 		cmd.Args = append(cmd.Args,
 			"-drive", fmt.Sprintf("if=none,id=disk%d,format=qcow2,discard=unmap,detect-zeroes=unmap,file=%s", i, disk),
 			"-device", fmt.Sprintf("virtio-blk-pci,drive=disk%d", i))
 	}
+	return cmd
+}
+
+func (n *GuestNetwork) powerOn(cmd *exec.Cmd, console io.Writer) (*RunningGuest, error) {
 	cmd.Stdout, cmd.Stderr = console, console
 	qemu, err := n.start(cmd)
 	if err != nil {

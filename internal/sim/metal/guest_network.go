@@ -28,14 +28,14 @@ type GuestAddresses struct {
 	Neighbour netip.Addr // another machine from which a test can connect
 }
 
-// GuestNetwork is a network namespace for one guest at a time. It has no way out.
+// GuestNetwork is a network namespace for guests. It has no way out.
 type GuestNetwork struct {
 	space *namespace
 	clock net.PacketConn
 	dhcp  *child
 }
 
-// NewGuestNetwork creates the network, and keeps its files in dir.
+// NewGuestNetwork creates a network for one guest at a time, and keeps its files in dir.
 func NewGuestNetwork(dir string, a GuestAddresses) (*GuestNetwork, error) {
 	space, err := newNamespace()
 	if err != nil {
@@ -46,7 +46,9 @@ func NewGuestNetwork(dir string, a GuestAddresses) (*GuestNetwork, error) {
 		fmt.Sprintf("address add %s dev %s", a.Gateway, guestTap),
 		fmt.Sprintf("address add %s/32 dev %s", a.Neighbour, guestTap))
 	if err == nil {
-		err = errors.Join(n.serveTime(a.Gateway.Addr()), n.serveDHCP(dir, a))
+		offer := leases{device: guestTap, gateway: a.Gateway, services: a.Gateway.Addr(),
+			addresses: map[string]netip.Addr{guestMAC: a.Guest}}
+		err = errors.Join(n.serveTime(offer.services), n.serveDHCP(dir, offer))
 	}
 	if err != nil {
 		n.Close()
@@ -57,13 +59,17 @@ func NewGuestNetwork(dir string, a GuestAddresses) (*GuestNetwork, error) {
 
 // Close ends the network's servers.
 func (n *GuestNetwork) Close() {
+	n.stopServers()
+	n.space.close()
+}
+
+func (n *GuestNetwork) stopServers() {
 	if n.dhcp != nil {
 		n.dhcp.kill()
 	}
 	if n.clock != nil {
 		_ = n.clock.Close()
 	}
-	n.space.close()
 }
 
 // Dialer connects from the gateway's or the neighbour's address.
@@ -77,20 +83,35 @@ func (n *GuestNetwork) Dialer(from netip.Addr) func(ctx context.Context, network
 	}
 }
 
-func (n *GuestNetwork) serveDHCP(dir string, a GuestAddresses) (err error) {
+// leases are what DHCP tells the guests of a network.
+type leases struct {
+	device    string
+	gateway   netip.Prefix          // with the length of the network
+	services  netip.Addr            // DNS and the time
+	addresses map[string]netip.Addr // by MAC
+}
+
+// serveDHCP starts the network's DHCP server, in place of an earlier one.
+func (n *GuestNetwork) serveDHCP(dir string, l leases) (err error) {
+	if n.dhcp != nil {
+		n.dhcp.kill()
+	}
+
 	file := filepath.Join(dir, "udhcpd.conf")
 	text := fmt.Sprintf(`interface %[1]s
 start %[2]s
 end %[2]s
-max_leases 1
-static_lease %[3]s %[2]s
-lease_file %[4]s.leases
-pidfile %[4]s.pid
-option subnet %[5]s
-option router %[6]s
-option dns %[6]s
-option ntpsrv %[6]s
-`, guestTap, a.Guest, guestMAC, file, net.IP(net.CIDRMask(a.Gateway.Bits(), 32)), a.Gateway.Addr())
+lease_file %[3]s.leases
+pidfile %[3]s.pid
+option subnet %[4]s
+option router %[2]s
+option dns %[5]s
+option ntpsrv %[5]s
+`, l.device, l.gateway.Addr(), file, net.IP(net.CIDRMask(l.gateway.Bits(), 32)), l.services)
+	for mac, address := range l.addresses {
+		text += fmt.Sprintf("static_lease %s %s\n", mac, address)
+	}
+
 	if err := errors.Join(os.WriteFile(file, []byte(text), 0o600), os.WriteFile(file+".leases", nil, 0o600)); err != nil {
 		return err
 	}

@@ -3,31 +3,68 @@
 package metal
 
 import (
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
 	"os"
+	"path"
 	"strings"
 	"time"
 )
 
-// ServeImage serves one image by plain HTTP, as a mirror of its registry. Its only layer is a tar file, which stays
-// uncompressed because unpacking is slow under emulation.
-func (n *GuestNetwork) ServeImage(at netip.AddrPort, reference, layerFile string) (stop func(), err error) {
+// addLayer adds an image whose only layer is a tar file. It stays uncompressed, because unpacking is slow under
+// emulation.
+func (g *registry) addLayer(name, layerFile string) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.tagged[name] != "" {
+		return nil
+	}
+
 	content, err := os.ReadFile(layerFile)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	g := newRegistry(nil, nil)
+
 	digest := g.put(content)
 	config := encode(object{"architecture": "amd64", "os": "linux",
 		"rootfs": object{"type": "layers", "diff_ids": []string{digest}}})
-	_, name, _ := strings.Cut(reference, "/")
 	g.tagged[name] = g.put(encode(object{"schemaVersion": 2, "mediaType": manifestType,
 		"config": object{
 			"mediaType": "application/vnd.oci.image.config.v1+json", "digest": g.put(config), "size": len(config)},
 		"layers": []object{
 			{"mediaType": "application/vnd.oci.image.layer.v1.tar", "digest": digest, "size": len(content)}}}))
+	return nil
+}
+
+// guestImages returns the images of real nodes, without the wrappers that protect this machine's kernel.
+func (o Options) guestImages() map[string]image {
+	all := o.images()
+
+	kubelet := all["kubelet"]
+	kubelet.files[kubelet.entry[0]] = o.Programs["kubelet"]
+	delete(kubelet.files, realKubelet)
+	kubelet.links = map[string]string{"/var/run": "../run"}
+	all["kubelet"] = kubelet
+
+	if agent, built := all[path.Base(CiliumImage)]; built {
+		agent.texts = maps.Clone(agent.texts)
+		agent.texts["/usr/bin/cilium-agent"] = `#!/bin/bash
+exec -a cilium-agent /usr/libexec/cilium-agent "$@" --disable-envoy-version-check
+`
+		all[path.Base(CiliumImage)] = agent
+	}
+	return all
+}
+
+// ServeImage serves one image by plain HTTP, as a mirror of its registry.
+func (n *GuestNetwork) ServeImage(at netip.AddrPort, reference, layerFile string) (stop func(), err error) {
+	g := newRegistry(nil, nil)
+	_, name, _ := strings.Cut(reference, "/")
+	if err := g.addLayer(name, layerFile); err != nil {
+		return nil, err
+	}
 
 	var listener net.Listener
 	err = n.space.inside(func() (err error) {

@@ -127,6 +127,10 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 		<-stop
 		return false, nil
 	}
+	if f.guests != nil && f.guests.has(hw) {
+		err := f.guests.run(hw, console, stop)
+		return err == nil, err
+	}
 	ns, err := newNamespace()
 	if err != nil {
 		return false, err

@@ -25,7 +25,7 @@ import (
 // region answers as a container registry, as Scaleway's API or as Let's Encrypt. It has a certificate for each name,
 // and the nodes trust its authority.
 type outside struct {
-	registry *registry
+	registry http.Handler
 	cloud    http.Handler
 	service  func(*http.Request) http.Handler
 	acme     *letsEncrypt

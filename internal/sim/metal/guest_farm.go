@@ -1,0 +1,180 @@
+//go:build linux && soak
+
+package metal
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"bastide/internal/sim/hardware"
+)
+
+func init() { newHypervisor = newGuestFarm }
+
+// guestFarm runs the servers that a GuestFolder names under qemu, on the bridge of the other real nodes.
+type guestFarm struct {
+	farm     *Farm
+	folder   GuestFolder
+	registry *registry
+
+	mu        sync.Mutex
+	network   *GuestNetwork         // nil until the first guest starts
+	addresses map[string]netip.Addr // by MAC
+}
+
+func newGuestFarm(f *Farm) hypervisor {
+	g := &guestFarm{farm: f, folder: GuestFolder(f.opt.Dir), addresses: map[string]netip.Addr{},
+		registry: newRegistry(f.opt.guestImages(), f.outside.authority())}
+
+	native := f.outside.registry
+	f.outside.registry = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if g.sent(r) {
+			g.serveImage(w, r)
+		} else {
+			native.ServeHTTP(w, r)
+		}
+	})
+	return g
+}
+
+// sent reports whether a request comes from a guest.
+func (g *guestFarm) sent(r *http.Request) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	from, err := netip.ParseAddrPort(r.RemoteAddr)
+	return err == nil && slices.Contains(slices.Collect(maps.Values(g.addresses)), from.Addr().Unmap())
+}
+
+// serveImage answers as every registry, and as the Image Factory for installers.
+func (g *guestFarm) serveImage(w http.ResponseWriter, r *http.Request) {
+	asked := askedManifest.FindStringSubmatch(r.URL.Path)
+	isInstaller := asked != nil && strings.HasPrefix(asked[1], "metal-installer/") && release.MatchString(asked[2])
+	if isInstaller {
+		layer := filepath.Join(g.folder.system(path.Base(asked[1]), asked[2]), "installer.tar")
+		if err := g.registry.addLayer(asked[1]+":"+asked[2], layer); err != nil {
+			g.farm.opt.Log.Error("a guest asks for an installer that was not built", "err", err)
+		}
+	}
+
+	g.registry.ServeHTTP(w, r)
+}
+
+func (g *guestFarm) has(hw hardware.Machine) bool {
+	_, err := os.Stat(g.folder.Capture(hw.Name))
+	return err == nil
+}
+
+func (g *guestFarm) run(hw hardware.Machine, console io.Writer, stop <-chan struct{}) error {
+	if len(hw.NICs) != 1 || len(hw.Volumes) != 1 {
+		return errors.New("a guest needs exactly one private network and one volume")
+	}
+
+	nic := hw.NICs[0]
+	address := nic.Address.Addr()
+	cmd, err := g.command(hw)
+	if err != nil {
+		return err
+	}
+
+	l, err := g.plug(nic)
+	if err != nil {
+		return err
+	}
+	defer l.unplug(address)
+	l.fabric.Attach(nic.NetworkID, address, l.dialer(address))
+	defer l.fabric.HostDown(nic.NetworkID, address)
+
+	guest, err := g.network.powerOn(cmd, console)
+	if err != nil {
+		return err
+	}
+	defer guest.CutPower()
+
+	select {
+	case <-stop:
+	case <-guest.Off():
+	}
+	return nil
+}
+
+// command returns qemu's command for a server. At its first start, that gets a disk and EFI variables.
+func (g *guestFarm) command(hw hardware.Machine) (*exec.Cmd, error) {
+	volume := hw.Volumes[0]
+	system := g.folder.system(volume.Image.Schematic, volume.Image.Version)
+	dir := g.farm.disk(volume.ID)
+	authority := filepath.Join(dir, "authority.pem")
+	guest := Guest{UUID: hw.ServerID, Disks: []string{filepath.Join(dir, "disk.qcow2")},
+		Variables: filepath.Join(dir, "variables.fd")}
+
+	if _, err := os.Stat(guest.Variables); err != nil {
+		err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(authority, g.farm.outside.authority(), 0o600),
+			guest.install(filepath.Join(system, "disk.raw"), volume.SizeBytes))
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	nic := hw.NICs[0]
+	cmd := guest.command(system, port{tap: portOf(nic.Address.Addr()), mac: nic.MAC})
+	cmd.Args = append(cmd.Args, "-fw_cfg", "name=opt/bastide/authority,file="+authority,
+		"-object", "filter-dump,id=capture,netdev=net,file="+g.folder.Capture(hw.Name))
+	return cmd, nil
+}
+
+// install creates the guest's files from a raw disk image.
+func (g Guest) install(raw string, size int64) error {
+	for _, argv := range [][]string{
+		{"qemu-img", "convert", "-f", "raw", "-O", "qcow2", raw, g.Disks[0]},
+		{"qemu-img", "resize", g.Disks[0], fmt.Sprint(size)},
+		{"cp", NewVariables, g.Variables},
+	} {
+		if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
+			return fmt.Errorf("%s: %w: %s", argv[0], err, out)
+		}
+	}
+	return nil
+}
+
+// plug gives a guest a lease, and a port on the bridge of its private network.
+func (g *guestFarm) plug(nic hardware.NIC) (*lan, error) {
+	l, err := g.farm.lan(nic.NetworkID)
+	if err != nil {
+		return nil, err
+	}
+	l.sync() // the DHCP server needs an address on the bridge
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.addresses[nic.MAC] = nic.Address.Addr()
+	offer := leases{device: "br0", gateway: netip.PrefixFrom(nic.Gateway, nic.Address.Bits()),
+		services: netip.MustParseAddr(internet[0]), addresses: g.addresses}
+
+	if g.network == nil {
+		g.network = &GuestNetwork{space: l.ns}
+		err = g.network.serveTime(offer.services)
+	}
+	if err := errors.Join(err, g.network.serveDHCP(g.folder.file(""), offer)); err != nil {
+		return nil, err
+	}
+
+	tap := portOf(nic.Address.Addr())
+	return l, l.ns.ip("route replace "+nic.Address.Masked().String()+" dev br0", "tuntap add "+tap+" mode tap",
+		"link set "+tap+" master br0 up")
+}
+
+func (g *guestFarm) close() {
+	if g.network != nil {
+		g.network.stopServers()
+	}
+}

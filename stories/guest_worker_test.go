@@ -1,0 +1,81 @@
+//go:build linux && soak
+
+package stories
+
+import (
+	"crypto/rand"
+	_ "embed"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+//go:embed testdata/guest-pods.yaml
+var guestPods string
+
+// Cilium is the region's stand-in here, so this test needs no chart.
+func TestRealDisksOfAWorker(t *testing.T) {
+	g := withGuests(t, 1, func(guestEstate) {})
+	node := g.workers()[0]
+
+	g.step("pod", func(g guestEstate) { g.protectsItself(node) })
+	g.step("reboot", func(g guestEstate) { g.drains(node, "node", "reboot", g.Stage.Env, node, "--yes") })
+	g.step("upgrade", func(g guestEstate) {
+		if len(g.file().Pools[0].Extensions) == 0 {
+			g.edit("- name: web\n", "- name: web\n    extensions: [siderolabs/util-linux-tools]\n")
+		}
+		schematic := g.buildSystem()
+
+		g.drains(node, "upgrade", g.Stage.Env, "--yes")
+		g.says(g.field("node/"+node, "{.metadata.annotations.extensions\\.talos\\.dev/schematic}"), schematic)
+		g.protectsItself(node)
+	})
+}
+
+// podOn returns the running pod with a label on a node, as NAMESPACE/NAME.
+func (g guestEstate) podOn(node, label string) string {
+	g.t.Helper()
+	return g.field("pods", "{.items[0].metadata.namespace}/{.items[0].metadata.name}", "--all-namespaces", "--selector", label,
+		"--field-selector", "status.phase=Running,spec.nodeName="+node)
+}
+
+// protectsItself fails unless pods see the effects of disk encryption, workload isolation and the firewall.
+func (g guestEstate) protectsItself(node string) {
+	g.t.Log(g.field("node/"+node, "{.status.nodeInfo['osImage','kernelVersion','containerRuntimeVersion','kubeletVersion']}"))
+	inspector := g.podOn(node, "app=inspector")
+
+	g.says(g.shell(inspector, `cat /sys/dev/block/$(mountpoint -d /data)/dm/uuid`), "CRYPT-LUKS2-")
+
+	processes := g.shell(inspector, "ps -o comm")
+	g.says(processes, "kubelet")
+	if regexp.MustCompile(`apid|udevd|kthreadd`).MatchString(processes) {
+		g.t.Errorf("a pod with hostPID sees the processes of Talos:\n%s", processes)
+	}
+
+	visit := "wget -qO- http://" + g.addressOf(node).String() + ":8080/; echo ended with $?"
+	g.says(g.shell(inspector, visit), "page of the node")
+	g.says(g.shell(g.podOn(node, "app=web"), "timeout 20 "+visit), "ended with 143")
+}
+
+// drains runs a command that has to drain a node, reboot it with its data, and uncordon it.
+func (g guestEstate) drains(node string, command ...string) {
+	boot := g.boots()[node]
+	pod := strings.TrimPrefix(g.podOn(node, "app=web"), "default/")
+	note := rand.Text()
+	g.shell(g.podOn(node, "app=inspector"), "echo "+note+" >/data/note")
+
+	g.t.Log(g.bastide(0, command...))
+	if g.boots()[node] == boot {
+		g.t.Errorf("Kubernetes still has the boot ID %s", boot)
+	}
+	if g.field("node/"+node, "{.spec.unschedulable}") != "" {
+		g.t.Fatal("the node is still cordoned")
+	}
+	// Without a drain, the pod would stay: restarted, or ended by the kubelet's shutdown.
+	if left := g.kubectl("get", "pods"); strings.Contains(left, pod) {
+		g.t.Errorf("%s was not evicted:\n%s", pod, left)
+	}
+
+	g.settles()
+	g.says(g.shell(g.podOn(node, "app=inspector"), "cat /data/note"), note)
+}
