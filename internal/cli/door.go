@@ -114,7 +114,7 @@ func checkDatabaseFlags(cmd *cobra.Command, d access.Database, stay bool) error 
 
 // stay keeps a door open, and says how to use it.
 func (a *app) stay(ctx context.Context, s operation.Env, port uint16) error {
-	ctx, stop := outliveTerminal(ctx) // to close Talos's API again
+	ctx, stop := a.hangUp.outliveTerminal(ctx) // to close Talos's API again
 	defer stop()
 	return access.Stay(ctx, s.Session, port, func(open access.Open) {
 		a.ui.Notice("the door to " + s.Estate.Name + " is open at " + open.Address +

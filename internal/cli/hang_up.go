@@ -2,10 +2,13 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/signal"
 	"sync/atomic"
 	"syscall"
+
+	"bastide/internal/outcome"
 )
 
 // exitByPipe is what a shell reports for a process that a closed pipe has killed.
@@ -16,6 +19,7 @@ type hangUp struct {
 	ended     <-chan struct{}
 	interrupt context.CancelFunc
 	caught    atomic.Bool
+	outlives  atomic.Bool // see outliveTerminal
 }
 
 // begin returns the command's context.
@@ -47,8 +51,31 @@ func (h *hangUp) catch() {
 	}()
 }
 
+// outliveTerminal makes a closed terminal stop a command as Ctrl-C does, so that it can still clean up. A closed
+// pipe does not end it at all.
+func (h *hangUp) outliveTerminal(ctx context.Context) (context.Context, context.CancelFunc) {
+	h.outlives.Store(true)
+	signal.Ignore(syscall.SIGPIPE)
+	if signal.Ignored(syscall.SIGHUP) { // nohup
+		return context.WithCancel(ctx)
+	}
+	return signal.NotifyContext(ctx, syscall.SIGHUP)
+}
+
+func (h *hangUp) endsByPipe() bool { return h.caught.Load() && !h.outlives.Load() }
+
 func (h *hangUp) pipeClosed() {
-	if h.caught.Load() {
+	if h.endsByPipe() {
 		h.interrupt()
 	}
+}
+
+// afterClosedPipe ends a command quietly, unless it has an error of its own, or work to resume.
+func afterClosedPipe(err error, resume string) error {
+	onlyStopped := outcome.CodeOf(err) == outcome.Interrupted || errors.Is(err, syscall.EPIPE)
+	_, quiet := errors.AsType[exit](err)
+	if err == nil || quiet || (onlyStopped && resume == "") {
+		return exitByPipe
+	}
+	return err
 }

@@ -87,3 +87,18 @@ func TestLostOutput(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestClosedPipeHidesNoFailure(t *testing.T) {
+	failed := outcome.Fail("a step failed", "", "")
+	stopped := explainInterrupt(context.Canceled)
+	for _, c := range []struct {
+		end, want error
+		resume    string
+	}{{nil, exitByPipe, ""}, {stopped, exitByPipe, ""}, {stopped, stopped, "bastide up"}, {failed, failed, ""}} {
+		a := &app{out: &sink{err: syscall.EPIPE}, resume: c.resume}
+		a.hangUp.caught.Store(true)
+		if got := a.checkOutput(c.end); !errors.Is(got, c.want) {
+			t.Errorf("%v becomes %v, want %v", c.end, got, c.want)
+		}
+	}
+}

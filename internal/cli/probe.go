@@ -75,7 +75,7 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 		return operation.ErrDryRun
 	}
 
-	ctx, stop := outliveTerminal(ctx)
+	ctx, stop := a.hangUp.outliveTerminal(ctx)
 	defer stop()
 	report, err := probe.Run(ctx, s.Session, probe.Options{Paid: sets, Redact: a.ui.Redact, Note: s.Say,
 		Progress: func(title string, steps int) (func(run.Event), func()) {

@@ -100,8 +100,8 @@ func (a *app) checkOutput(err error) error {
 	if a.out.err == nil {
 		return err
 	}
-	if a.hangUp.caught.Load() && errors.Is(a.out.err, syscall.EPIPE) {
-		return exitByPipe
+	if a.hangUp.endsByPipe() && errors.Is(a.out.err, syscall.EPIPE) {
+		return afterClosedPipe(err, a.resume)
 	}
 	lost := outcome.Fail("could not write all output", a.out.err.Error(), "write it to another place; the command itself is done")
 	var quiet exit
@@ -109,16 +109,6 @@ func (a *app) checkOutput(err error) error {
 		return lost
 	}
 	return errors.Join(err, lost)
-}
-
-// outliveTerminal makes a closed terminal stop a command as Ctrl-C does, so that it can still clean up. A closed
-// pipe does not end it either.
-func outliveTerminal(ctx context.Context) (context.Context, context.CancelFunc) {
-	signal.Ignore(syscall.SIGPIPE)
-	if signal.Ignored(syscall.SIGHUP) { // nohup
-		return context.WithCancel(ctx)
-	}
-	return signal.NotifyContext(ctx, syscall.SIGHUP)
 }
 
 // Process runs the command of this process, with its arguments, streams and signals. It returns the exit code.

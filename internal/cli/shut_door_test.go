@@ -106,16 +106,22 @@ func TestShutDoorIsDriftOnlyWithoutTheSetting(t *testing.T) {
 
 	opened.Estate.Admin.TalosAPI = estate.TalosAPIAlways
 	v := s.cloudOf(opened)
-	if v.Plan().OpensDoor().Empty() || opened.CheckAccess(v) == nil {
+	if v.Plan().OpensDoor().Empty() {
 		t.Error("with always, the shut door goes unnoticed")
 	}
 
+	s.must(opened.Admit(t.Context()))
 	s.applyWayIn(opened)
 	s.must(opened.Close())
 	s.wantBastion(true, "with always")
 
 	s.must(s.admittedElsewhere().Close())
-	s.wantBastion(false, "after a command that found it open")
+	s.wantBastion(true, "after a preview of onDemand")
+
+	up := s.admittedElsewhere()
+	s.applyWayIn(up)
+	s.must(up.Close())
+	s.wantBastion(false, "after onDemand was applied")
 }
 
 func TestShutDoorOpensAgainForAnOverlappingCommand(t *testing.T) {

@@ -42,7 +42,7 @@ type Config struct {
 	// Notice gets messages for the user, such as a first contact or a lost connection. It
 	// may be nil, and is called from any goroutine.
 	Notice func(string)
-	// Knock is called when a connection to the bastion fails or is lost, so that the caller can check the allowed
+	// Knock is called when a connection to the bastion is slow, fails or is lost. The caller can check the allowed
 	// ranges while the door tries again. It may be nil, and must not block.
 	Knock func()
 

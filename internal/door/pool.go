@@ -106,7 +106,11 @@ func (d *Door) connect(a *attempt) {
 	defer d.wg.Done()
 	ctx, cancel := context.WithTimeout(d.ctx, d.cfg.DialTimeout)
 	defer cancel()
+
+	slow := time.AfterFunc(time.Second, d.cfg.Knock) // a filter is silent, and TCP tries again meanwhile
 	a.link, a.err = connect(ctx, d.cfg, d.hosts)
+	slow.Stop()
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	defer close(a.done)

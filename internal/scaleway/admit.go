@@ -2,6 +2,7 @@ package scaleway
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -20,8 +21,9 @@ import (
 type Switch interface {
 	// Open admits admin.cidrs.
 	Open(context.Context) error
-	// Reopen admits them if another command has shut the way, and reports whether it did.
-	Reopen(context.Context) (bool, error)
+	// Reopen admits them if another command has shut the way, and reports whether it did. Unless this run holds the
+	// lock, it does not bring back a range that another run has revoked.
+	Reopen(ctx context.Context, locked bool) (bool, error)
 	// Shut ends that, also after a killed run.
 	Shut(context.Context) error
 }
@@ -42,7 +44,7 @@ func (s groupSwitch) Open(ctx context.Context) error {
 	return s.cloud.allow(ctx, func(string) []blueprint.Rule { return blueprint.OnDemand(s.cloud.estate) })
 }
 
-func (s groupSwitch) Reopen(ctx context.Context) (bool, error) {
+func (s groupSwitch) Reopen(ctx context.Context, locked bool) (bool, error) {
 	var reopened atomic.Bool
 	err := s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
 		have := rulesOf(live)
@@ -51,6 +53,9 @@ func (s groupSwitch) Reopen(ctx context.Context) (bool, error) {
 		}
 
 		for _, r := range without(blueprint.OnDemand(c.estate), have) {
+			if !locked && revoked(r.Range, have) {
+				continue
+			}
 			if err := c.addRule(ctx, g.ID, r); err != nil {
 				return err
 			}
@@ -59,6 +64,14 @@ func (s groupSwitch) Reopen(ctx context.Context) (bool, error) {
 		return nil
 	})
 	return reopened.Load(), err
+}
+
+// revoked reports whether a range is outside the admin.cidrs of the last up. Each group shows those in its ICMP rules.
+func revoked(admin netip.Prefix, rules []blueprint.Rule) bool {
+	return !slices.ContainsFunc(rules, func(r blueprint.Rule) bool {
+		covers := r.Range.Contains(admin.Addr()) && r.Range.Bits() <= admin.Bits()
+		return r.Protocol == "ICMP" && covers
+	})
 }
 
 // LetIn opens the firewalls of all Instances to the servers of Elastic Metal that have an address by now.

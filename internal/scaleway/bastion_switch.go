@@ -3,6 +3,7 @@ package scaleway
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -21,33 +22,66 @@ func IsShut(ranges []netip.Prefix) bool { return slices.Equal(ranges, shutRanges
 
 // bastionSwitch is the Switch of a private estate. It only replaces the ranges, and leaves the bastion on.
 type bastionSwitch struct {
-	cloud  *Cloud
-	opened bool // it may have opened the bastion, even if a listing does not show that yet
+	cloud   *Cloud
+	opened  bool   // it may have opened the bastion, even if a listing does not show that yet
+	applied string // the gateway's appliedRanges at Open
 }
+
+// openLimit keeps a gateway that is stuck from holding up the commands that would report it.
+const openLimit = time.Minute
 
 func (s *bastionSwitch) Open(ctx context.Context) error {
-	_, err := s.open(ctx, func(have, want []netip.Prefix) bool { return rangeText(have) != rangeText(want) })
-	return err
-}
-
-// Reopen leaves other ranges alone, so that two commands with different files do not keep replacing them.
-func (s *bastionSwitch) Reopen(ctx context.Context) (bool, error) {
-	return s.open(ctx, func(have, _ []netip.Prefix) bool { return IsShut(have) })
-}
-
-func (s *bastionSwitch) open(ctx context.Context, due func(have, want []netip.Prefix) bool) (bool, error) {
-	want, err := adminRanges(s.cloud.estate.Admin)
-	if err != nil {
-		return false, err
-	}
-
 	g, err := s.find(ctx)
-	if g == nil || !due(bastionRanges(g), want) {
+	if g == nil {
+		return err
+	}
+
+	s.applied = appliedRanges(g.Tags)
+	return errOf(s.open(ctx, g))
+}
+
+// Reopen replaces other ranges only with the lock, so that two commands with different files do not take turns.
+func (s *bastionSwitch) Reopen(ctx context.Context, locked bool) (bool, error) {
+	g, err := s.find(ctx)
+	switch {
+	case g == nil:
+		return false, err
+	case locked:
+	case !IsShut(bastionRanges(g)):
+		return false, nil
+	case s.outdated(g):
+		return false, errors.New("another run has changed admin.cidrs; pull the file, and start this command again")
+	}
+	return s.open(ctx, g)
+}
+
+// outdated reports whether ranges other than the file's were applied since Open.
+func (s *bastionSwitch) outdated(g *vpcgw.Gateway) bool {
+	own, _ := adminRanges(s.cloud.estate.Admin) // open reports the error
+	now := appliedRanges(g.Tags)
+	return now != s.applied && now != rangeDigest(own)
+}
+
+func (s *bastionSwitch) open(ctx context.Context, g *vpcgw.Gateway) (bool, error) {
+	want, err := adminRanges(s.cloud.estate.Admin)
+	if err != nil || rangeText(bastionRanges(g)) == rangeText(want) {
 		return false, err
 	}
 
-	err = s.set(ctx, g, want)
-	s.opened = s.opened || !api.Forbidden(err)
+	soon, cancel := context.WithTimeout(ctx, openLimit)
+	defer cancel()
+	if g.Status != vpcgw.GatewayStatusRunning { // if it never runs, Shut has nothing to wait for
+		_, err = s.cloud.resources().GatewayRunning(soon, g.Zone, g.ID, false)
+	}
+	if err == nil {
+		err = s.set(soon, g, want)
+		s.opened = s.opened || !api.Forbidden(err)
+	}
+
+	timedOut := soon.Err() != nil && ctx.Err() == nil
+	if err != nil && timedOut {
+		return false, fmt.Errorf("the gateway was %s, and did not take the change within %s", g.Status, openLimit)
+	}
 	return err == nil, err
 }
 
@@ -63,7 +97,7 @@ func (s *bastionSwitch) Shut(ctx context.Context) error {
 	return nil
 }
 
-// find returns the estate's gateway, or nil if it has none with a bastion.
+// find returns the estate's gateway, or nil if it has none with a bastion that is shut at rest.
 func (s *bastionSwitch) find(ctx context.Context) (*vpcgw.Gateway, error) {
 	all, err := s.cloud.resources().ListGateways(ctx, s.cloud.markTags())
 	if err != nil {
@@ -71,7 +105,8 @@ func (s *bastionSwitch) find(ctx context.Context) (*vpcgw.Gateway, error) {
 	}
 
 	for _, g := range all {
-		if s.cloud.marked(g.Tags) && g.BastionEnabled && g.Status != vpcgw.GatewayStatusDeleting {
+		onDemand := g.BastionEnabled && appliedRanges(g.Tags) != ""
+		if s.cloud.marked(g.Tags) && onDemand && g.Status != vpcgw.GatewayStatusDeleting {
 			return g, nil
 		}
 	}

@@ -134,6 +134,7 @@ func (a attachment) ensure(ctx context.Context, c *Cloud, name string) (*vpcgw.G
 // gatewaySpec shows a bastion that is off as one without a port, so that a plan switches it on.
 func (r refs) gatewaySpec(g *vpcgw.Gateway) blueprint.Gateway {
 	spec := blueprint.Gateway{Name: g.Name, Zone: string(g.Zone), Type: g.Type, BastionAllowed: bastionRanges(g)}
+	spec.ShutAtRest = appliedRanges(g.Tags) != ""
 	if g.IPv4 != nil {
 		spec.IP = r.step(g.IPv4.ID)
 	}

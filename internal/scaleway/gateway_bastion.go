@@ -73,8 +73,11 @@ func (b bastion) configure(ctx context.Context, g *vpcgw.Gateway) error {
 		}
 	}
 
-	if !b.hasNameAndPort(g) {
+	if !b.hasNameAndPort(g) || !b.hasTag(g) {
 		change := vpcgw.UpdateGatewayRequest{Name: &b.want.Name, BastionPort: new(uint32(b.want.BastionPort))}
+		if !b.hasTag(g) {
+			change.Tags = new(withDoorTag(g.Tags, b.want))
+		}
 		if err := b.update(ctx, change); err != nil {
 			return err
 		}
@@ -212,8 +215,10 @@ func (b bastion) await(ctx context.Context, done func(*vpcgw.Gateway) bool) erro
 }
 
 func (b bastion) asWanted(g *vpcgw.Gateway) bool {
-	return g.BastionEnabled && b.hasRanges(g) && b.hasNameAndPort(g)
+	return g.BastionEnabled && b.hasRanges(g) && b.hasNameAndPort(g) && b.hasTag(g)
 }
+
+func (b bastion) hasTag(g *vpcgw.Gateway) bool { return appliedRanges(g.Tags) == doorTagValue(b.want) }
 
 func (b bastion) hasRanges(g *vpcgw.Gateway) bool {
 	if b.cloud.estate.ShutsDoor() && IsShut(bastionRanges(g)) {

@@ -114,6 +114,7 @@ func (r *reader) gateways() {
 		it := Item{Step: stepOf(g.Tags), Name: g.Name, CloudID: g.ID, Zone: string(g.Zone), Status: string(g.Status),
 			Settled: g.Status == vpcgw.GatewayStatusRunning, Created: orZero(g.CreatedAt), Spec: r.refs.gatewaySpec(g)}
 		it.Changed = orZero(g.UpdatedAt)
+		it.applied = appliedRanges(g.Tags)
 		switch g.Status {
 		case vpcgw.GatewayStatusLocked, vpcgw.GatewayStatusStopped: // a gateway looks failed for a moment while it gets another type
 			it.Broken = fmt.Sprintf("Scaleway says that it is %s", g.Status)

@@ -60,6 +60,7 @@ type Item struct {
 	releases bool          // of a load balancer: its public addresses go with it
 	left     leftover      // of what is on a database instance and the file does not name
 	group    NICGroup      // of an interface in the estate's private network
+	applied  string        // of a gateway: see appliedRanges
 	offers   metalOffers   // of a server of Elastic Metal
 
 	evidence recordEvidence // of a DNS record

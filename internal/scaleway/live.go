@@ -119,10 +119,7 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 	case blueprint.Gateway:
 		want := step.Spec.(blueprint.Gateway)
 		o.Detail = detachmentNotice(spec, want, inv.Items)
-		if IsShut(spec.BastionAllowed) && inv.file.ShutsDoor() { // a shut door is not drift
-			spec.BastionAllowed = want.BastionAllowed
-			o.Spec = spec
-		}
+		o.Spec, o.Why = gatewayAtRest(spec, want, it.applied)
 	case blueprint.Registry:
 		if spec.ForPod && o.Settled && !inv.HasServers() { // its step also pushes the image, and that may have failed
 			o.Settled = false

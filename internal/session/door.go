@@ -249,8 +249,8 @@ func (s *Session) accessProblem(known plan.Known) (why string, broken *plan.Obse
 		return address.Broken, &address
 	case spec.BastionPort == 0:
 		return "the bastion of the gateway " + name + " is off", nil
-	case scaleway.IsShut(spec.BastionAllowed) && !s.Estate.ShutsDoor():
-		return "the bastion is shut, but this file does not set admin.talosApi: onDemand", nil
+	case scaleway.IsShut(spec.BastionAllowed) && !spec.ShutAtRest:
+		return "the bastion of the gateway " + name + " admits nobody", nil
 	}
 	link, there := known.Get(blueprint.ID(blueprint.KindGatewayNetwork, name))
 	switch {

@@ -79,7 +79,7 @@ func (s *Session) newEarlyDoor(gateway string, at netip.AddrPort) *earlyDoor {
 	}
 	s.early = &earlyDoor{began: time.Now(), signers: make(chan func() ([]ssh.Signer, error), 1), done: make(chan struct{}),
 		config: door.Config{Gateway: at, GatewayID: gateway, Network: s.Estate.Network.CIDR.Prefix,
-			KnownHosts: s.knownHosts(), Notice: s.config.Notice}}
+			KnownHosts: s.knownHosts(), Notice: s.config.Notice, Knock: s.knock}}
 	if s.Getenv(door.IdentityVariable) == "" || s.config.Ask == nil { // reading that key may ask for its passphrase
 		_ = s.findKeys() // Door gets the error itself
 	}

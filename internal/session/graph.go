@@ -31,6 +31,8 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 	if err := s.checkRange(inv); err != nil {
 		return nil, err
 	}
+	s.NoteDoor(inv)
+
 	e := s.meant().With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), Unlisted: inv.Unlisted,
 		PlainDisk: inv.PlainDisk(s.Estate.Talos), Expires: r.Expires, Fenced: inv.Fenced()})
 	e = e.Reading(s.Values.Value)

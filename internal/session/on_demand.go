@@ -2,6 +2,9 @@ package session
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
+	"strings"
 	"time"
 
 	"bastide/internal/door"
@@ -23,11 +26,19 @@ func (s *Session) Admit(ctx context.Context) error {
 
 // admit is Admit for a caller that holds mu.
 func (s *Session) admit(ctx context.Context) error {
-	if !s.opensOnDemand() || s.porter != nil {
+	if !s.opensOnDemand(s.Estate) || s.porter != nil {
 		return nil
 	}
 
-	p, err := s.newPorter(ctx)
+	if _, err := s.Bundle(); err != nil { // only an admin opens the way
+		return err
+	}
+	if s.Estate.Admin.TalosAPI != estate.TalosAPIOnDemand {
+		s.noticeOnce("the estate runs with admin.talosApi: onDemand, but this file does not set that; " +
+			"pull the file first, unless you want up to leave the bastion open")
+	}
+
+	p, err := s.newPorter(ctx, s.Estate)
 	if err != nil {
 		return err
 	}
@@ -46,29 +57,52 @@ func (s *Session) admit(ctx context.Context) error {
 	return nil
 }
 
-func (s *Session) opensOnDemand() bool {
-	return s.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand && s.Pod() == nil && !s.keepsClosed
+// NoteDoor makes the session open and shut a bastion that is shut at rest, even if its own file does not say so.
+func (s *Session) NoteDoor(inv *scaleway.Inventory) {
+	if inv != nil && inv.ShutAtRest() {
+		s.shutAtRest.Store(true)
+	}
 }
 
-func (s *Session) newPorter(ctx context.Context) (*porter, error) {
+func (s *Session) shutsDoor() bool { return s.Estate.ShutsDoor() || s.shutAtRest.Load() }
+
+func (s *Session) opensOnDemand(e *estate.Estate) bool {
+	onDemand := e.Admin.TalosAPI == estate.TalosAPIOnDemand || s.shutsDoor()
+	return onDemand && s.Pod() == nil && !s.keepsClosed
+}
+
+// outermost returns the command's first session, which takes the lock and whose notices reach the user.
+func (s *Session) outermost() *Session {
+	if outer := s.config.Outer; outer != nil {
+		return outer.outermost()
+	}
+	return s
+}
+
+// wayName identifies the estate among the commands on this machine. A rebuilt estate differs from its predecessor in
+// project or region, and a simulated one in the API's address.
+func (s *Session) wayName() string {
+	at := s.Estate.Scaleway
+	place := []string{s.Getenv("SCW_API_URL"), strings.ToLower(at.Project), at.Region, s.Estate.Name}
+	return fmt.Sprintf("way-%x", sha256.Sum256([]byte(strings.Join(place, " "))))
+}
+
+func (s *Session) newPorter(ctx context.Context, e *estate.Estate) (*porter, error) {
 	o := s.API()
+	o.Estate = e
 	o.Decorators = nil
 	cloud, _, err := scaleway.New(ctx, o)
 	if err != nil {
 		return nil, err
 	}
 
-	bundle, err := s.Bundle()
-	if err != nil {
-		return nil, err
-	}
-
-	p := &porter{name: "the bastion", way: scaleway.NewSwitch(cloud), notice: s.config.Notice,
-		needed: s.lockedByAnother, knocks: s.knocks}
+	first := s.outermost()
+	p := &porter{name: "the bastion", way: scaleway.NewSwitch(cloud), notice: first.config.Notice,
+		needed: first.lockedByAnother, locked: func() bool { return first.lock.Load() != nil }, knocks: s.knocks}
 	if s.Estate.Public() {
 		p.name = "Talos's API"
 	}
-	p.users, err = door.Share(bundle.Fingerprint())
+	p.users, err = door.Share(s.wayName())
 	return p, err
 }
 
@@ -80,10 +114,10 @@ func (s *Session) notAdmitted(ctx context.Context, err error) error {
 		return err
 	case s.Estate.Public():
 		return outcome.CannotTell("cannot open Talos's API to admin.cidrs", why+"security groups",
-			"use an API key with InstancesFullAccess, or write admin.talosApi: always").Because(err)
+			"use an API key with InstancesFullAccess").Because(err)
 	case api.Forbidden(err):
 		return outcome.CannotTell(what, why+"gateway",
-			"use an API key with VPCGatewayFullAccess, or write admin.talosApi: always").Because(err)
+			"use an API key with VPCGatewayFullAccess").Because(err)
 	}
 	return outcome.CannotTell(what, why+"gateway, and that failed: "+err.Error(),
 		"run the command again when that is fixed").Because(err)
@@ -91,7 +125,7 @@ func (s *Session) notAdmitted(ctx context.Context, err error) error {
 
 // admitAhead opens a shut bastion before any node is asked, because that can take longer than a node gets to answer.
 func (s *Session) admitAhead(ctx context.Context, v *Survey) {
-	if !s.Estate.ShutsDoor() || v.Reader != nil || v.NoAccess != nil {
+	if !s.shutsDoor() || v.Reader != nil || v.NoAccess != nil {
 		return
 	}
 
@@ -101,7 +135,7 @@ func (s *Session) admitAhead(ctx context.Context, v *Survey) {
 
 // admitToBastion returns an error at once if the door is shut and stays so. The caller holds mu.
 func (s *Session) admitToBastion(ctx context.Context, v *Survey) error {
-	if !s.keepsClosed || !s.Estate.ShutsDoor() {
+	if !s.keepsClosed || !s.shutsDoor() {
 		return s.admit(ctx)
 	}
 	if _, open := v.Inventory.DoorOpenSince(); open {
@@ -140,11 +174,8 @@ func (s *Session) admitAgain(ctx context.Context) {
 // dismiss shuts the way after the run. Other commands leave that to the run with the lock, even if it asks no node.
 // The caller holds mu.
 func (s *Session) dismiss() {
-	inherits := s.hadLock && s.opensOnDemand() && s.bundle.Load() != nil
-	if s.porter == nil && inherits {
-		if p, err := s.newPorter(context.Background()); err == nil {
-			s.porter = p
-		}
+	if s.porter == nil && s.hadLock {
+		s.inheritWay()
 	}
 
 	if s.porter != nil {
@@ -152,6 +183,23 @@ func (s *Session) dismiss() {
 	}
 	s.porter = nil
 	s.hadLock = false
+}
+
+// inheritWay gives the session a porter that has opened nothing. The caller holds mu.
+func (s *Session) inheritWay() {
+	e := *s.Estate
+	if s.config.Need == estate.Place { // that part of the file lacks admin
+		if whole, _, err := estate.LoadFor(s.config.Path, estate.Layout); err == nil {
+			e.Admin = whole.Admin
+		}
+	}
+	if !s.opensOnDemand(&e) {
+		return
+	}
+
+	if p, err := s.newPorter(context.Background(), &e); err == nil {
+		s.porter = p
+	}
 }
 
 // lockPatience leaves time to shut the way while the bucket is down.
@@ -162,9 +210,6 @@ func (s *Session) lockedByAnother(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, lockPatience)
 	defer cancel()
 
-	if outer := s.config.Outer; outer != nil {
-		return outer.lockedByAnother(ctx)
-	}
 	kept, err := s.Store()
 	return err == nil && s.lock.Load() == nil && kept.Busy(ctx, s.lockRequest()) != nil
 }

@@ -26,6 +26,7 @@ type porter struct {
 	users  *door.Shared // the commands on this machine that need it
 	notice func(string)
 	needed func(context.Context) bool // by another run, which holds the lock
+	locked func() bool                // this command holds the lock
 	knocks chan struct{}
 	stop   func() // ends the checks; nil before open
 
@@ -75,7 +76,7 @@ func (p *porter) watch(ctx context.Context) {
 func (p *porter) reopen(ctx context.Context) (bool, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.way.Reopen(ctx)
+	return p.way.Reopen(ctx, p.locked())
 }
 
 // openForLock opens the way for a run that has just taken the lock, and must not wait for the next check.

@@ -103,7 +103,8 @@ type Session struct {
 	store   *store.Store
 	quote   *quote.Quote // nil before AskPrices
 
-	knocks chan struct{} // for the porter
+	knocks     chan struct{} // for the porter
+	shutAtRest atomic.Bool   // see NoteDoor
 
 	mu          sync.Mutex
 	porter      *porter // nil unless this run has opened the way; see Admit

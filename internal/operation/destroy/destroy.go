@@ -82,6 +82,7 @@ func deleteEstate(ctx context.Context, e operation.Env, o Options) (d Teardown, 
 			err = outcome.Refuse("nothing was done", "another run changed the deadline: "+stays(name, d.Before.Expires), "")
 		}
 		if err == nil {
+			s.NoteDoor(d.Before)
 			err = s.permittedByBucket(ctx, &d)
 		}
 		return &d, err

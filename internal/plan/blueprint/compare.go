@@ -31,6 +31,9 @@ func (s Gateway) bastion() string {
 	if s.BastionPort == 0 {
 		return "off"
 	}
+	if s.ShutAtRest {
+		return fmt.Sprintf("shut at rest, port %d", s.BastionPort)
+	}
 	return fmt.Sprintf("on, port %d", s.BastionPort)
 }
 

@@ -46,6 +46,7 @@ type Gateway struct {
 	IP             string // step
 	BastionPort    int
 	BastionAllowed []netip.Prefix
+	ShutAtRest     bool `json:",omitempty"` // the bastion allows those ranges only while a command runs
 }
 
 // Address is a booked address in the private network. It is booked before anything uses it, so that
