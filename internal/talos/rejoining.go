@@ -22,18 +22,16 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/workload"
 )
 
 const (
 	storageDriver    = "csi.scaleway.com"
-	storageDaemonSet = "scaleway-storage-node"
+	storageDaemonSet = workload.StorageAgent
 	serverListURI    = "/api/v1/namespaces/kube-system/configmaps/scaleway-instances"
 	systemPodsURI    = "/api/v1/namespaces/kube-system/pods"
 	attachmentsURI   = "/apis/storage.k8s.io/v1/volumeattachments"
 )
-
-// nodeAgents are the DaemonSets whose pods read their Node or their server only when they start.
-var nodeAgents = []string{"cilium", "kube-flannel", storageDaemonSet}
 
 var errNotListed = errors.New("the storage driver's list of servers is out of date")
 
@@ -139,10 +137,11 @@ func daemonSetOf(p core.Pod) string {
 	return ""
 }
 
+// deleteAgents deletes the pods that read their Node or their server only when they start.
 func (r *rejoiner) deleteAgents(ctx context.Context) error {
 	pods, err := r.systemPods(ctx)
 	for _, p := range pods {
-		if set := daemonSetOf(p); slices.Contains(nodeAgents, set) {
+		if set := daemonSetOf(p); slices.Contains(workload.Agents, set) {
 			r.agents = append(r.agents, set)
 			err = errors.Join(err, r.api.Delete(ctx, systemPodsURI+"/"+p.Name))
 		}

@@ -62,6 +62,7 @@ type notedWorkload struct {
 
 	Planned bool `json:"planned,omitempty"` // the plan has said that it stops when the node is deleted
 	Forced  bool `json:"forced,omitempty"`  // the user has skipped PlacementCheck
+	Agent   bool `json:"agent,omitempty"`   // it is one of Agents, and only its pod on this node counts
 }
 
 // planned also covers pinned pods, which the plan names by themselves.
@@ -198,6 +199,11 @@ func (dr *Drainer) noteWorkloads(
 	found := map[workload]notedWorkload{}
 	for _, p := range pods {
 		w, _ := workloadOf(p)
+		if p.isAgent() {
+			found[w] = notedWorkload{workload: w, Agent: true}
+			continue
+		}
+
 		all, err := counts.podsOf(ctx, w)
 		if err != nil {
 			return err

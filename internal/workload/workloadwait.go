@@ -164,6 +164,10 @@ type noteCheck struct {
 // check records what a workload lacks, and reports whether it stays in the note. A tenant's workload is waited for only
 // until tenants.drainTimeout has passed since the drain.
 func (c noteCheck) check(ctx context.Context, m notedWorkload) (keep bool, _ error) {
+	if m.Agent {
+		return c.checkAgent(ctx, m.workload)
+	}
+
 	want := m.Ready
 	if c.absent {
 		want -= m.Pinned
