@@ -234,7 +234,7 @@ $(SOAK_PARTS):
 # $(call for,PARTS,TARGETS) returns the targets if one of these parts is played.
 for = $(if $(filter $(1),$(PLAYED)),$(2))
 PLAYED = $(if $(filter real,$(NODES)),$(patsubst first,first-real,$(PARTS)),$(PARTS))
-SOAK_PROGRAMS = build $(call for,races values,cluster-tools) $(call for,packages scenes,tools $(ROOT_NODES)) \
+SOAK_PROGRAMS = build $(call for,races values,cluster-tools) $(call for,packages scenes disks,tools $(ROOT_NODES)) \
 	$(call for,real torture disasters tofu life getting-started,tools) $(call for,real first-real judge life,nodes) \
 	$(if $(filter real,$(NODES)),nodes)
 CHECKOUT := $(CURDIR)
@@ -282,7 +282,7 @@ values: ## a wrong value of each kind costs one control plane node
 tofu: ## OpenTofu with the official provider; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
 judge: ## ask real and simulated nodes the same questions, and say how they differ
 life: ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate, restores
-disks: ## real Talos boots from encrypted disks under qemu; RUN=TestRealDisks/reboot chooses a scenario
+disks: ## real Talos under qemu: encrypted disks, pods, upgrades and WireGuard; RUN=TestRealDisks/reboot chooses a scenario
 getting-started: ## rehearse what init writes, and play the manual from Getting started to the checklist
 
 # With ARGS, such as -update, the judge writes into the checkout.

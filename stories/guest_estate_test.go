@@ -87,7 +87,7 @@ func (g guestEstate) up() {
 	for range 3 {
 		out, err := g.Command(g.t.Context(), "up", g.Stage.Env, "--yes").CombinedOutput()
 		g.t.Log(string(out))
-		if err == nil || !strings.Contains(string(out), "is not ready: ") {
+		if err == nil || !strings.Contains(string(out), "is not ready\n") {
 			succeeds(g.t, err)
 			return
 		}
@@ -214,8 +214,18 @@ func (g guestEstate) output(name string, args ...string) string {
 // settles waits for the test's pods, and fails unless the estate is then healthy and matches its file.
 func (g guestEstate) settles() {
 	g.t.Helper()
-	g.kubectl("rollout", "status", "--namespace=kube-system", "daemonset/cilium", "daemonset/inspector", "deployment/coredns")
+	for _, workload := range []string{"daemonset/cilium", "daemonset/inspector", "deployment/coredns"} {
+		g.kubectl("rollout", "status", "--namespace=kube-system", workload, "--timeout=1h")
+	}
 	g.kubectl("rollout", "status", "deployment/web")
-	g.bastide(0, "plan", g.Stage.Env, "--exit-code")
+
+	// Talos gives its health checks half a second, which an emulated processor often misses.
+	for range 10 {
+		if g.Command(g.t.Context(), "status", g.Stage.Env).Run() == nil {
+			g.bastide(0, "plan", g.Stage.Env, "--exit-code")
+			return
+		}
+		<-time.After(10 * time.Second)
+	}
 	g.bastide(0, "status", g.Stage.Env)
 }

@@ -18,8 +18,9 @@ import (
 
 const (
 	linkMTU = 1500 // of a private network
-	// VXLAN takes 50 bytes and WireGuard 60. Cilium leaves room for IPv6 and for padding too.
-	largestOverhead = 50 + 60 + 20 + 15
+
+	vxlanOverhead, wireGuardOverhead = 50, 60
+	unusedOverhead                   = 20 + 15 // Cilium leaves room for IPv6 and for padding
 )
 
 // slowCilium are the values that an emulated processor needs. The operator runs on the control plane node.
@@ -50,13 +51,13 @@ func TestRealDisksWithWireGuard(t *testing.T) {
 		g.encrypts()
 	})
 	g.step("switched off", func(g guestEstate) {
-		if cilium.On(g.file(), "encryption.enabled") {
-			g.edit("startupProbe:", "encryption: {enabled: false}, startupProbe:")
-		}
+		const on, off = "startupProbe:", "encryption: {enabled: false}, startupProbe:"
+		g.edit(on, off)
+		defer g.edit(off, on) // for the first step of another attempt
 		g.up()
 		g.settles()
 
-		if seen := g.talk(); seen.clearText == 0 {
+		if seen := g.talk(vxlanOverhead); seen.clearText == 0 {
 			g.t.Errorf("the capture misses the clear text: %+v", seen)
 		}
 	})
@@ -70,7 +71,7 @@ func (g guestEstate) moveDNSToWorkers() {
 
 // talk sends packets of the full MTU from the first worker's pod to the second's, and downloads a file from there,
 // directly and through the Service's name. It returns what the link between the two workers has carried.
-func (g guestEstate) talk() traffic {
+func (g guestEstate) talk(overhead int) traffic {
 	workers := g.workers()
 	client := g.podOn(workers[0], "app=web")
 	_, server := g.webOn(workers[1])
@@ -78,9 +79,7 @@ func (g guestEstate) talk() traffic {
 	g.answers(client, server)
 	capture := openCapture(g.t, g.folder().Capture(workers[0]))
 
-	routes := g.shell(client, "cat /sys/class/net/eth0/mtu; ip route")
 	mtu := g.routeMTU(workers[0])
-	g.t.Log(routes)
 	const headers = 20 + 8
 	g.says(g.shell(client, fmt.Sprintf("ping -c 3 -W 30 -s %d %s", mtu-headers, server)), " 0% packet loss")
 
@@ -89,11 +88,16 @@ func (g guestEstate) talk() traffic {
 		g.shell(client, fmt.Sprintf(`for i in $(seq 30); do wget -qO got http://%s/large || exit
 			if test $(grep -cx %q got) = 10000; then exit 0; fi; done; exit 1`, host, secret))
 	}
-	g.says(g.shell(client, "nslookup -type=a registry.k8s.io."), "Address: 1.1.1.1") // CoreDNS asks its node
+
+	// CoreDNS is on the other worker, and asks its node.
+	g.says(g.shell(g.podOn(workers[1], "app=web"), "nslookup -type=a registry.k8s.io."), "Address: 1.1.1.1")
+	// A node calls another's pod, as an API server calls a webhook.
+	g.says(g.shell(g.podOn(workers[0], "app=inspector"), "wget -qO- http://"+server+":8080/large | wc -l"), "10000")
 
 	seen := capture.with(g.addressOf(workers[1]), secret)
 	g.t.Logf("pods have the MTU %d, and the link has carried %+v", mtu, seen)
-	if mtu < linkMTU-largestOverhead || seen.largest <= mtu || seen.largest > linkMTU || seen.fragments > 0 {
+	filled := seen.largest >= max(mtu+overhead, linkMTU-unusedOverhead) && seen.largest <= linkMTU
+	if !filled || seen.fragments > 0 {
 		g.t.Error("the pods' largest packets have to fill those of the link, without fragments")
 	}
 	return seen
@@ -125,24 +129,22 @@ func (g guestEstate) wireGuardPort() uint16 {
 
 // encrypts fails unless pods talk, with nothing but WireGuard as their tunnel.
 func (g guestEstate) encrypts() {
-	seen := g.talk()
+	seen := g.talk(vxlanOverhead + wireGuardOverhead)
 	if seen.clearText > 0 || seen.udp[g.wireGuardPort()] == 0 || len(seen.udp) != 1 {
 		g.t.Errorf("the link has carried more than WireGuard: %+v", seen)
 	}
 }
 
-// needsThePort drops WireGuard's packets at one worker. To delete Talos's rule would not do: both ends send from that
-// port, so each firewall takes the other's packets for replies.
+// needsThePort gives bastide's rule in one worker's firewall another port, and lets up repair that.
 func (g guestEstate) needsThePort() {
 	workers := g.workers()
 	client := g.podOn(workers[0], "app=web")
-	agent := g.podOn(workers[1], "k8s-app=cilium")
 	_, server := g.webOn(workers[1])
-	rule := fmt.Sprintf("INPUT -p udp --dport %d -j DROP", g.wireGuardPort())
 
-	g.shell(agent, "iptables -I "+rule)
-	said := g.shell(client, "ping -c 5 -W 15 "+server+"; true")
-	g.shell(agent, "iptables -D "+rule)
+	g.talosctl(workers[1], fmt.Sprintf(`get machineconfig v1alpha1 -o 'jsonpath={.spec}' | sed 's/- %d$/- 9/' |
+		t apply-config --mode no-reboot --file /dev/stdin`, g.wireGuardPort()))
+	said := g.shell(client, "for i in $(seq 20); do ping -c 5 -W 20 "+server+" || break; done")
+	g.up()
 
 	if !strings.Contains(said, "100% packet loss") {
 		g.t.Errorf("pods talk although the port is closed:\n%s", said)

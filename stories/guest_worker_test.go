@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"bastide/internal/sim/program"
 )
 
 //go:embed testdata/guest-pods.yaml
@@ -21,8 +23,11 @@ func TestRealDisksOfAWorker(t *testing.T) {
 	g.step("pod", func(g guestEstate) { g.protectsItself(node) })
 	g.step("reboot", func(g guestEstate) { g.drains(node, "node", "reboot", g.Stage.Env, node, "--yes") })
 	g.step("upgrade", func(g guestEstate) {
+		const plain, extended = "- name: web\n", "- name: web\n    extensions: [siderolabs/util-linux-tools]\n"
 		if len(g.file().Pools[0].Extensions) == 0 {
-			g.edit("- name: web\n", "- name: web\n    extensions: [siderolabs/util-linux-tools]\n")
+			g.edit(plain, extended)
+		} else { // after an earlier attempt
+			g.edit(extended, plain)
 		}
 		schematic := g.buildSystem()
 
@@ -39,12 +44,19 @@ func (g guestEstate) podOn(node, label string) string {
 		"--field-selector", "status.phase=Running,spec.nodeName="+node)
 }
 
+// talosctl runs a line of the shell that begins with the arguments of talosctl. It can call that again as t.
+func (g guestEstate) talosctl(node, line string) string {
+	g.t.Helper()
+	script := `program=$0 node=$1; t() { "$program" --nodes "$node" "$@"; }; t ` + line
+	return play(g.t, g.Play, 0, "door", g.Stage.Env, "--", "bash", "-o", "pipefail", "-c", script, program.Need(g.t, "talosctl"), node)
+}
+
 // protectsItself fails unless pods see the effects of disk encryption, workload isolation and the firewall.
 func (g guestEstate) protectsItself(node string) {
 	g.t.Log(g.field("node/"+node, "{.status.nodeInfo['osImage','kernelVersion','containerRuntimeVersion','kubeletVersion']}"))
 	inspector := g.podOn(node, "app=inspector")
 
-	g.says(g.shell(inspector, `cat /sys/dev/block/$(mountpoint -d /data)/dm/uuid`), "CRYPT-LUKS2-")
+	g.says(g.shell(inspector, `cat /sys/dev/block/$(awk '$5 == "/data" {print $3}' /proc/self/mountinfo)/dm/uuid`), "CRYPT-LUKS2-")
 
 	processes := g.shell(inspector, "ps -o comm")
 	g.says(processes, "kubelet")
@@ -54,7 +66,9 @@ func (g guestEstate) protectsItself(node string) {
 
 	visit := "wget -qO- http://" + g.addressOf(node).String() + ":8080/; echo ended with $?"
 	g.says(g.shell(inspector, visit), "page of the node")
-	g.says(g.shell(g.podOn(node, "app=web"), "timeout 20 "+visit), "ended with 143")
+	web := g.podOn(node, "app=web")
+	g.says(g.shell(web, "timeout 20 "+visit), "ended with 143")
+	g.says(g.shell(web, "timeout 20 "+strings.Replace(visit, ":8080", ":10250", 1)), "400 Bad Request") // the kubelet's is open
 }
 
 // drains runs a command that has to drain a node, reboot it with its data, and uncordon it.
@@ -65,9 +79,14 @@ func (g guestEstate) drains(node string, command ...string) {
 	g.shell(g.podOn(node, "app=inspector"), "echo "+note+" >/data/note")
 
 	g.t.Log(g.bastide(0, command...))
-	if g.boots()[node] == boot {
+	g.says(g.field("pods", "ready: {.items[*].status.containerStatuses[0].ready}", "--namespace=kube-system",
+		"--selector=k8s-app=cilium", "--field-selector=status.phase=Running,spec.nodeName="+node), "ready: true")
+
+	next := g.boots()[node]
+	if next == boot {
 		g.t.Errorf("Kubernetes still has the boot ID %s", boot)
 	}
+	g.says(g.talosctl(node, "read /proc/sys/kernel/random/boot_id"), next)
 	if g.field("node/"+node, "{.spec.unschedulable}") != "" {
 		g.t.Fatal("the node is still cordoned")
 	}

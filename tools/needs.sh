@@ -76,7 +76,7 @@ base=(flock=util-linux sha256sum=coreutils)
 cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3 age-keygen=age)
 soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq chromium=chromium prometheus-alertmanager=prometheus-alertmanager promtool=prometheus
 	restic=restic rclone=rclone)
-disks=(qemu-img=qemu-utils OVMF=ovmf ip=iproute2 busybox=busybox-static cpio=cpio depmod=kmod
+disks=(qemu-img=qemu-utils OVMF=ovmf ip=iproute2 nft=nftables busybox=busybox-static cpio=cpio depmod=kmod
 	mkfs.vfat=dosfstools mcopy=mtools zstd=zstd xz=xz-utils debian-archive-keyring=debian-archive-keyring)
 
 # fingerprint TOOL… goes by size and time of change, as Go's cache does for the files of the checkout.

@@ -70,7 +70,8 @@ END
 tar -C schematic -cf schematic.tar manifest.yaml rootfs
 
 # image OUTPUT runs the imager. The kubelet demands oops=panic, which is the default in Talos's own kernel.
-# The second line of kernel arguments saves time under emulation.
+# The second line of kernel arguments saves time under emulation. With precise timers, each Go program would interrupt
+# the guest thousands of times a second.
 image() {
 	imager --output "$scratch" - >imager.log 2>&1 <<END || { cat imager.log >&2 && exit 1; }
 arch: amd64
@@ -79,7 +80,7 @@ secureboot: false
 version: ${talos##*@}
 customization:
   extraKernelArgs: [console=ttyS0, -selinux, selinux=0, oops=panic, talos.dashboard.disabled=1,
-    pti=off, mitigations=off, init_on_alloc=0, cryptomgr.notests]
+    pti=off, mitigations=off, init_on_alloc=0, cryptomgr.notests, highres=off, preempt=none, nowatchdog]
   embeddedMachineConfiguration: |
     ${first_config//$'\n'/$'\n    '}
 input:

@@ -162,7 +162,7 @@ func (g *guestFarm) plug(nic hardware.NIC) (*lan, error) {
 
 	if g.network == nil {
 		g.network = &GuestNetwork{space: l.ns}
-		err = g.network.serveTime(offer.services)
+		err = errors.Join(g.network.serveTime(offer.services), g.serveCompiler(l))
 	}
 	if err := errors.Join(err, g.network.serveDHCP(g.folder.file(""), offer)); err != nil {
 		return nil, err
@@ -171,6 +171,19 @@ func (g *guestFarm) plug(nic hardware.NIC) (*lan, error) {
 	tap := portOf(nic.Address.Addr())
 	return l, l.ns.ip("route replace "+nic.Address.Masked().String()+" dev br0", "tuntap add "+tap+" mode tap",
 		"link set "+tap+" master br0 up")
+}
+
+func (g *guestFarm) serveCompiler(l *lan) error {
+	listener, err := l.listen(internet[0] + compilerPort)
+	if err != nil {
+		return err
+	}
+	l.also(listener)
+
+	programs := g.farm.opt.Programs
+	sources := filepath.Join(filepath.Dir(programs["cilium-agent"]), "cilium-bpf")
+	go bpfCompiler{clang: programs["clang-19"], sources: sources}.serve(listener)
+	return nil
 }
 
 func (g *guestFarm) close() {

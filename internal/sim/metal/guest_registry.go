@@ -53,6 +53,9 @@ func (o Options) guestImages() map[string]image {
 		agent.texts["/usr/bin/cilium-agent"] = `#!/bin/bash
 exec -a cilium-agent /usr/libexec/cilium-agent "$@" --disable-envoy-version-check
 `
+		delete(agent.files, "/usr/bin/clang-19")
+		agent.texts["/usr/bin/clang-19"] = guestClang
+		agent.files["/usr/bin/cat"] = "/usr/bin/cat"
 		all[path.Base(CiliumImage)] = agent
 	}
 	return all
