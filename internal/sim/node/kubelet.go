@@ -51,6 +51,8 @@ type kubelet struct {
 	workers   podWorkers
 	hadClaims atomic.Bool // see noteClaims
 
+	shuttingDown atomic.Bool
+
 	mu      sync.Mutex
 	end     context.CancelFunc // ends the present life
 	spec    string             // what it was started with; see present

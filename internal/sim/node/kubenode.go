@@ -181,6 +181,9 @@ func (k *kubelet) fillStatus(s *core.NodeStatus, ready bool) {
 	setCondition(s, core.NodeMemoryPressure, core.ConditionFalse, "KubeletHasSufficientMemory", "kubelet has sufficient memory available")
 	setCondition(s, core.NodeDiskPressure, core.ConditionFalse, "KubeletHasNoDiskPressure", "kubelet has no disk pressure")
 	setCondition(s, core.NodePIDPressure, core.ConditionFalse, "KubeletHasSufficientPID", "kubelet has sufficient PID available")
+	if k.noteShutdown(s) {
+		return
+	}
 	if ready {
 		setCondition(s, core.NodeReady, core.ConditionTrue, "KubeletReady", "kubelet is posting ready status")
 	} else {

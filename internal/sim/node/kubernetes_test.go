@@ -35,6 +35,21 @@ func TestOneControlPlane(t *testing.T) {
 	r.voters(c, 1)
 	r.until("kubernetes", func(ctx context.Context) error { _, err := r.tryKube(ctx, c); return err })
 	r.readyNodes(c, 1)
+
+	changes, err := r.kube(c).CoreV1().Nodes().Watch(t.Context(), metav1.ListOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer changes.Stop()
+	if err := c.Reboot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for change := range changes.ResultChan() {
+		if strings.Contains(fmt.Sprint(change.Object), "node is shutting down") {
+			return
+		}
+	}
+	t.Error("the node was Ready until its API server ended")
 }
 
 // Three control plane nodes and a worker of Elastic Metal have only public addresses. What they

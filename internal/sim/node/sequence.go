@@ -45,6 +45,7 @@ func (n *node) rebootSequence(actor string) {
 		return
 	}
 	n.setStage(runtime.MachineStageRebooting)
+	n.kubelet.announceShutdown()
 	n.stopServices(actor)
 	n.end(errRebooting)
 }
@@ -54,6 +55,7 @@ func (n *node) shutdownSequence(actor string) {
 		return
 	}
 	n.setStage(runtime.MachineStageShuttingDown)
+	n.kubelet.announceShutdown()
 	n.stopServices(actor)
 	n.end(errHalting)
 }
