@@ -4,11 +4,13 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 )
@@ -81,12 +83,37 @@ func TestShutDoorReturnsToTheRangesOfTheRunWithTheLock(t *testing.T) {
 	ctx, lock, err := run.Lock(t.Context())
 	s.must(err)
 
-	s.must(s.admittedFromAnotherRange().Close())
+	old := s.admittedFromAnotherRange()
 	<-reopened.Done()
+	s.must(old.Close())
 	s.wantBastion(true, "after a command from an old checkout")
 
 	lock.Release(ctx, nil)
 	s.must(run.Close())
+}
+
+func TestShutDoorStaysOpenForTheAppliedRanges(t *testing.T) {
+	s := withShutDoor(t)
+	door := s.openOnDemand()
+	s.must(door.Admit(t.Context()))
+
+	old := s.openOnDemand()
+	old.Estate.Admin.CIDRs[0].Prefix = netip.MustParsePrefix("203.0.113.9/32")
+	s.must(old.Admit(t.Context()))
+	var allowed []netip.Prefix
+	for _, it := range s.cloudOf(door).Inventory.Items {
+		if g, isGateway := it.Spec.(blueprint.Gateway); isGateway {
+			allowed = g.BastionAllowed
+		}
+	}
+	if !slices.Contains(allowed, door.Estate.Admin.CIDRs[0].Prefix) || !slices.Contains(allowed, old.Estate.Admin.CIDRs[0].Prefix) {
+		t.Errorf("while both commands run, the bastion allows %v", allowed)
+	}
+
+	s.must(old.Close())
+	s.wantBastion(true, "after the command from an old checkout")
+	s.must(door.Close())
+	s.wantBastion(false, "after both")
 }
 
 // An old checkout has such a file, and so can the successor of an estate that destroy retires.

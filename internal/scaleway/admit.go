@@ -24,6 +24,8 @@ type Switch interface {
 	// Reopen admits them if another command has shut the way, and reports whether it did. Unless this run holds the
 	// lock, it does not bring back a range that another run has revoked.
 	Reopen(ctx context.Context, locked bool) (bool, error)
+	// Withdraw leaves the way open for another command, without the ranges that Open added to the applied ones.
+	Withdraw(context.Context) error
 	// Shut ends that, also after a killed run.
 	Shut(context.Context) error
 }
@@ -65,6 +67,9 @@ func (s groupSwitch) Reopen(ctx context.Context, locked bool) (bool, error) {
 	})
 	return reopened.Load(), err
 }
+
+// Withdraw does nothing. A rule of another file locks nobody out, and a plan shows it.
+func (groupSwitch) Withdraw(context.Context) error { return nil }
 
 // revoked reports whether a range is outside the admin.cidrs of the last up. Each group shows those in its ICMP rules.
 func revoked(admin netip.Prefix, rules []blueprint.Rule) bool {

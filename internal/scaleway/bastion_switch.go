@@ -25,6 +25,8 @@ type bastionSwitch struct {
 	cloud   *Cloud
 	opened  bool   // it may have opened the bastion, even if a listing does not show that yet
 	applied string // the gateway's appliedRanges at Open
+
+	joined []netip.Prefix // the applied ranges, if Open found them open and added others
 }
 
 // openLimit keeps a gateway that is stuck from holding up the commands that would report it.
@@ -37,7 +39,37 @@ func (s *bastionSwitch) Open(ctx context.Context) error {
 	}
 
 	s.applied = appliedRanges(g.Tags)
-	return errOf(s.open(ctx, g))
+	own, err := adminRanges(s.cloud.estate.Admin)
+	if err != nil {
+		return err
+	}
+
+	// An old checkout or a preview must not lock out a running command that has the applied file.
+	have := bastionRanges(g)
+	both := slices.Concat(have, slices.DeleteFunc(slices.Clone(own), func(r netip.Prefix) bool {
+		return slices.Contains(have, r)
+	}))
+	switch {
+	case rangeDigest(own) == s.applied:
+	case len(both) == len(have):
+		return nil
+	case rangeDigest(have) == s.applied:
+		s.joined = have
+		own = both
+	}
+	return errOf(s.open(ctx, g, own))
+}
+
+func (s *bastionSwitch) Withdraw(ctx context.Context) error {
+	if s.joined == nil {
+		return nil
+	}
+
+	g, err := s.find(ctx)
+	if g == nil || appliedRanges(g.Tags) != rangeDigest(s.joined) {
+		return err
+	}
+	return errOf(s.open(ctx, g, s.joined))
 }
 
 // Reopen replaces other ranges only with the lock, so that two commands with different files do not take turns.
@@ -52,20 +84,24 @@ func (s *bastionSwitch) Reopen(ctx context.Context, locked bool) (bool, error) {
 	case s.outdated(g):
 		return false, errors.New("another run has changed admin.cidrs; pull the file, and start this command again")
 	}
-	return s.open(ctx, g)
+
+	own, err := adminRanges(s.cloud.estate.Admin)
+	if err != nil {
+		return false, err
+	}
+	return s.open(ctx, g, own)
 }
 
 // outdated reports whether ranges other than the file's were applied since Open.
 func (s *bastionSwitch) outdated(g *vpcgw.Gateway) bool {
-	own, _ := adminRanges(s.cloud.estate.Admin) // open reports the error
+	own, _ := adminRanges(s.cloud.estate.Admin) // Open has reported the error
 	now := appliedRanges(g.Tags)
 	return now != s.applied && now != rangeDigest(own)
 }
 
-func (s *bastionSwitch) open(ctx context.Context, g *vpcgw.Gateway) (bool, error) {
-	want, err := adminRanges(s.cloud.estate.Admin)
-	if err != nil || rangeText(bastionRanges(g)) == rangeText(want) {
-		return false, err
+func (s *bastionSwitch) open(ctx context.Context, g *vpcgw.Gateway, want []netip.Prefix) (_ bool, err error) {
+	if rangeText(bastionRanges(g)) == rangeText(want) {
+		return false, nil
 	}
 
 	soon, cancel := context.WithTimeout(ctx, openLimit)

@@ -46,7 +46,7 @@ func gatewayAtRest(have, want blueprint.Gateway, applied string) (_ blueprint.Ga
 		why = "this file switches off admin.talosApi: onDemand; pull the file first if you did not change that"
 	case applied != doorTagValue(want):
 		have.BastionAllowed = shutRanges
-		why = "admin.cidrs differs from what the last up applied"
+		why = "admin.cidrs differs from what the last up applied; pull the file first if you did not change it"
 	case IsShut(have.BastionAllowed):
 		have.BastionAllowed = want.BastionAllowed
 	}

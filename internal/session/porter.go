@@ -95,12 +95,15 @@ func (p *porter) leave() {
 		p.stop()
 	}
 	defer p.users.Close()
-	if !p.users.Last() {
-		return
-	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), shutLimit)
 	defer cancel()
+	if err := p.way.Withdraw(ctx); err != nil {
+		p.notice(p.name + " might still admit ranges of this file that up has not applied: " + err.Error())
+	}
+	if !p.users.Last() {
+		return
+	}
 	if p.needed(ctx) {
 		p.notice(p.name + " stays open to admin.cidrs, because another run holds the lock")
 		return
