@@ -121,6 +121,7 @@ early_init() {
 			xz -dc "$file" >"$early/$name"
 			echo "/busybox insmod /$name"
 		done
+	echo '/busybox ip link set lo up' # or Talos's DNS controller fails in a loop, which slows the boot
 	echo 'exec /talos-init'
 }
 
