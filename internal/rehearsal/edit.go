@@ -21,7 +21,7 @@ func (s *Stage) edit(change func(root *yaml.Node)) error {
 	return editYAML(filepath.Join(s.Env, estate.FileName), change)
 }
 
-// editYAML reads a YAML file, lets change alter its top mapping, and writes the file back.
+// editYAML reads a YAML file, lets change alter its top mapping, and writes the file back, indented as init does.
 func editYAML(path string, change func(root *yaml.Node)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -32,7 +32,7 @@ func editYAML(path string, change func(root *yaml.Node)) error {
 		return err
 	}
 	change(file.Content[0])
-	if text, err = yaml.Marshal(&file); err != nil {
+	if text, err = yaml.Dump(&file, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1)); err != nil {
 		return err
 	}
 	return os.WriteFile(path, text, 0o600)

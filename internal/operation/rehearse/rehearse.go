@@ -68,11 +68,11 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	if err != nil {
 		return err
 	}
-	standIns, err := a.equip(ctx, stage, e)
-	if err == nil && a.Nodes == "real" {
-		e, err = stage.RealVersions(*e, os.Getenv)
-		a.UI.Notice("real nodes run Talos " + e.Talos.Version + " and Kubernetes " + e.Kubernetes.Version)
+	e, err = a.fitNodes(stage, e)
+	if err != nil {
+		return err
 	}
+	standIns, err := a.equip(ctx, stage, e)
 	if err != nil {
 		return err
 	}

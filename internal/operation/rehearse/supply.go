@@ -40,6 +40,21 @@ func CanSimulate(metal bool) error {
 	return nil
 }
 
+// fitNodes returns the estate as the rehearsal's nodes can run it, and says how real nodes change it.
+func (a *Options) fitNodes(stage *rehearsal.Stage, e *estate.Estate) (*estate.Estate, error) {
+	if a.Nodes != "real" {
+		return e, nil
+	}
+
+	e, err := stage.RealVersions(*e, os.Getenv)
+	if err != nil {
+		return nil, err
+	}
+	a.UI.Notice(fmt.Sprintf("real nodes run Talos %s and Kubernetes %s, without metrics-server",
+		e.Talos.Version, e.Kubernetes.Version))
+	return e, nil
+}
+
 // equip gets the programs and charts of a rehearsal before its region starts, so that the user sees the progress.
 // It returns what stand-ins will replace.
 func (a *Options) equip(ctx context.Context, stage *rehearsal.Stage, e *estate.Estate) ([]ui.NotRehearsed, error) {
