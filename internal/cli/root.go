@@ -32,6 +32,7 @@ type app struct {
 	reporting
 	debugging
 	hangUp       hangUp
+	doors        openDoors
 	out          *sink // standard output, except for the command behind the door
 	getenv       func(string) string
 	ui           ui.Printer
@@ -85,7 +86,7 @@ func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 	err := a.checkOutput(explainInterrupt(a.explainTimeout(root.ExecuteContext(activity.With(ctx, &a.heartbeat)))))
 	stopHeartbeat()
 	a.cancel()
-	return a.endReport(a.explain(err, args))
+	return a.endReport(a.explain(a.doors.check(err), args))
 }
 
 // explain prints the error of a command, and returns its exit code.

@@ -37,6 +37,7 @@ func (a *app) configure(path string, c session.Config) session.Config {
 	c.Readmit = a.readmit
 	c.Detail = a.ui.Detail
 	c.Opening = a.hangUp.catch
+	c.Shut = a.doors.note
 	c.UserAgent = "bastide/" + Version
 	c.LookupEnv = os.LookupEnv
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()

@@ -182,3 +182,18 @@ func TestShutDoorFailureIsToldByAMutedSession(t *testing.T) {
 		t.Errorf("the command says %q", said)
 	}
 }
+
+func TestShutDoorThatStaysOpenFailsTheCommand(t *testing.T) {
+	s := withShutDoor(t)
+	s.openedSwitch()
+	s.regionBehaves(`http: [{method: PUT, path: "/vpc-gw/**", status: 403, body: {type: permissions_denied}}]`)
+
+	code, said := s.run("plan", s.Env, "--exit-code")
+	if code != outcome.Failed || !strings.Contains(said, "-- true`, using an API key with VPCGatewayFullAccess") {
+		t.Fatalf("plan exits with %d, want a failure that says how to shut the door: %s", code, said)
+	}
+
+	s.regionBehaves("http: []")
+	_, said = s.run("door", s.Env, "--", "true")
+	s.wantBastion(false, "after the advised command, which said: "+said)
+}

@@ -98,9 +98,11 @@ func (s *Session) newPorter(ctx context.Context, e *estate.Estate) (*porter, err
 
 	first := s.outermost()
 	p := &porter{name: "the bastion", way: scaleway.NewSwitch(cloud), notice: first.config.Notice,
+		right: "VPCGatewayFullAccess", shut: s.reportShut,
 		needed: first.lockedByAnother, locked: func() bool { return first.lock.Load() != nil }, knocks: s.knocks}
 	if s.Estate.Public() {
 		p.name = "Talos's API"
+		p.right = "InstancesFullAccess"
 	}
 	p.users, err = door.Share(s.wayName())
 	return p, err
@@ -183,6 +185,12 @@ func (s *Session) dismiss() {
 	}
 	s.porter = nil
 	s.hadLock = false
+}
+
+func (s *Session) reportShut(err error) {
+	if s.config.Shut != nil {
+		s.config.Shut(s.wayName(), err)
+	}
 }
 
 // inheritWay gives the session a porter that has opened nothing. The caller holds mu.

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"bastide/internal/door"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 )
@@ -20,11 +22,16 @@ const (
 // shutLimit is how long a command that has ended tries to shut the way.
 const shutLimit = time.Minute
 
+// shutNotice is when it tells the user why it has not ended.
+const shutNotice = 5 * time.Second
+
 // porter keeps the way to the nodes open for one command, and shuts it afterwards.
 type porter struct {
 	name   string       // of the way, for messages
 	users  *door.Shared // the commands on this machine that need it
+	right  string       // the permission set that changes it
 	notice func(string)
+	shut   func(error)                // gets the result of shutting it
 	needed func(context.Context) bool // by another run, which holds the lock
 	locked func() bool                // this command holds the lock
 	knocks chan struct{}
@@ -109,11 +116,26 @@ func (p *porter) leave() {
 		return
 	}
 
+	slow := time.AfterFunc(shutNotice, func() { p.notice("still shutting " + p.name + "; Ctrl-C might leave it open") })
+	defer slow.Stop()
 	if err := p.way.Shut(ctx); err != nil {
-		p.notice(p.name + " might stay open to admin.cidrs until the next command that works on the nodes: " + err.Error())
+		p.notice(p.name + " might stay open to admin.cidrs") // maintain may not end for days
+		p.shut(p.notShut(err))
 		return
 	}
+
+	p.shut(nil)
 	if p.needed(ctx) { // it took the lock just now, and may have found the way still open
 		p.openForLock(ctx)
 	}
+}
+
+func (p *porter) notShut(err error) error {
+	what := "could not shut " + p.name + " after the command"
+	again := advice.Bastide("door", advice.Env, "--", "true")
+	if api.Forbidden(err) {
+		return outcome.Fail(what, "Scaleway refused the change",
+			advice.Sayf("shut it with `%s`, using an API key with %s", again, p.right))
+	}
+	return outcome.Fail(what, err.Error(), advice.Sayf("when that is fixed, shut it with `%s`", again))
 }

@@ -62,7 +62,8 @@ type Config struct {
 	Redact  func(string) string                // masks all that Learnt got
 	Ask     func(label string) ([]byte, error) // prompts for a secret
 
-	Opening func() // is called before the session opens a way that Close has to shut; optional
+	Opening func()                      // is called before the session opens a way that Close has to shut; optional
+	Shut    func(way string, err error) // gets the result of that; optional
 
 	Draft *estate.Edit // an unwritten edit of the file, which a dry run plans
 }
