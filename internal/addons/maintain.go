@@ -11,6 +11,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/incluster"
 	"bastide/internal/kube"
+	"bastide/internal/workload/cnpg"
 )
 
 // withMaintain adds the add-on maintain to the others, and tells its pod which claims they want. The facts supply
@@ -42,7 +43,7 @@ func withMaintain(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 // it does not reach the pod. It is nil if the object wants none.
 func claimant(o *kube.Object) *kube.Object {
 	short := refOf(o).object()
-	wants := o.GetKind() == "PersistentVolumeClaim"
+	wants := o.GetKind() == "PersistentVolumeClaim" || o.GroupVersionKind().GroupKind().String() == cnpg.Kind
 	for _, pod := range []string{"spec", "spec.template.spec", "spec.jobTemplate.spec.template.spec"} {
 		wants = copyNames(short, o, pod+".volumes", "persistentVolumeClaim", "claimName") || wants
 	}

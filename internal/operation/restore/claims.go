@@ -158,7 +158,7 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	case slices.ContainsFunc(r.Volumes, func(v string) bool { return isVolumeID(v) && have.ClaimOf(v) == "" }):
 		return r.chooseByID(ctx, have)
 	case len(r.Volumes) > 0:
-		return r.chooseVolumes(have)
+		return cmp.Or(r.chooseVolumes(have), r.refuseBareInstances(ctx, have))
 	}
 	return r.choosePoint(ctx, have)
 }
@@ -202,7 +202,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 		e.User.ShowPlan(e.Estate, p, nil)
 		r.show(r.changes(s))
 	}
-	proposal.Preface = strings.Join(append(s.Warnings(ctx), r.git.Question(nil)...), ".\n")
+	proposal.Preface = strings.Join(slices.Concat(r.peerWarnings(s.Peers()), s.Warnings(ctx), r.git.Question(nil)), ".\n")
 	proposal.Question = "Create " + cmp.Or(r.As, strings.Join(r.Claims, ", ")) + " with that data?"
 	if s.ReplacesData() {
 		proposal.Loss = "This replaces the data of " + strings.Join(r.Claims, ", ") + ". The old volumes are kept"

@@ -132,6 +132,7 @@ func TestEveryNameCanBeLetGo(t *testing.T) {
 func TestWhoWantsAClaim(t *testing.T) {
 	const pod = "spec: {volumes: [{persistentVolumeClaim: {claimName: data-store-1}}]}"
 	const set = "kind: StatefulSet, spec: {volumeClaimTemplates: [{metadata: {name: data}}], "
+	const operated = "apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: data-store}"
 	objects := func(fields string) []*kube.Object {
 		o := &kube.Object{}
 		if err := yaml.Unmarshal([]byte("{"+fields+"}"), &o.Object); err != nil {
@@ -158,6 +159,8 @@ func TestWhoWantsAClaim(t *testing.T) {
 		{set + "replicas: 1}", set + "replicas: 2}", false},
 		{set + "replicas: 2, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}", "", false},
 		{"", set + "replicas: 2}", true},
+		{"", operated, true},
+		{"kind: Pod, metadata: {labels: {cnpg.io/cluster: data-store, cnpg.io/instanceName: data-store-2}}", operated, false},
 		{"", "kind: PersistentVolumeClaim, metadata: {name: data-store-1}", true},
 	} {
 		w := Wishes{Workloads: objects(c.cluster), File: objects(c.file)}
@@ -255,6 +258,29 @@ func TestAReturnedVolumeTellsItsAgeIfNoPointDoes(t *testing.T) {
 		now.Created = c.created
 		if found := Find(daily("first returned returned"), now); len(found) != 1 || found[0].Original().Volume != c.original {
 			t.Errorf("%s: want the loss of %q, got %+v", name, c.original, found)
+		}
+	}
+}
+
+func TestAClonedStandbyHasLostNothing(t *testing.T) {
+	primary := Subject{data.Namespace, "data-store-2"}
+	points := daily("old")
+	points[0].Volumes = append(points[0].Volumes, store.PointVolume{Namespace: primary.Namespace, Claim: primary.Name, Volume: "first"})
+
+	for name, c := range map[string]struct {
+		primary Claim
+		lost    bool
+	}{
+		"the primary has its volume": {Claim{Volume: "first"}, false},
+		"it was restored before":     {Claim{Volume: restored, Since: day(2)}, false},
+		"it was restored later":      {Claim{Volume: restored, Since: day(4)}, true},
+		"it is new too":              {Claim{Volume: "second", Since: day(2)}, true},
+		"its volume is deleted":      {Claim{Volume: "first", Dead: true}, true},
+	} {
+		now := wanting(&Claim{Volume: "new", VolumeID: "id-new", Since: day(3), Sources: []Subject{primary}})
+		now.Claims[primary] = c.primary
+		if lost := len(now.claim(data, points).Lives) > 0; lost != c.lost {
+			t.Errorf("%s: lost is %t, want %t", name, lost, c.lost)
 		}
 	}
 }

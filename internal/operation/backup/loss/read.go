@@ -20,6 +20,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/workload/cnpg"
 )
 
 // Reading is all that the decision needs while no claim is missing or new.
@@ -189,7 +190,7 @@ func (r Reading) claims(ctx context.Context, v *session.Survey) (map[Subject]Cla
 		volume := volumes[claim.Spec.VolumeName]
 		list[i] = Claim{Volume: volume.Name, Since: volume.CreationTimestamp.Time,
 			Filled:   claim.Spec.DataSource != nil || claim.Spec.DataSourceRef != nil,
-			OptedOut: claim.Annotations[BackupAnnotation] == "false"}
+			OptedOut: claim.Annotations[BackupAnnotation] == "false", Sources: r.sourcesOf(&claim)}
 		if csi := volume.Spec.CSI; csi != nil && csi.Driver == StorageDriver {
 			list[i].VolumeID = path.Base(csi.VolumeHandle)
 			calls.Go(func() (err error) {
@@ -208,6 +209,20 @@ func (r Reading) claims(ctx context.Context, v *session.Survey) (map[Subject]Cla
 		all[Subject{claim.Namespace, claim.Name}] = list[i]
 	}
 	return all, err
+}
+
+// sourcesOf returns [Claim.Sources].
+func (r Reading) sourcesOf(claim *core.PersistentVolumeClaim) (all []Subject) {
+	if cnpg.ClusterOf(claim) == "" {
+		return nil
+	}
+
+	for i := range r.Claims {
+		if other := &r.Claims[i]; cnpg.CanClone(claim, other) {
+			all = append(all, Subject{other.Namespace, other.Name})
+		}
+	}
+	return all
 }
 
 // StorageDriver is the one whose volumes points have.

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
+	"bastide/internal/workload/cnpg"
 )
 
 // podSpecs says where each kind of workload has the spec of its pods.
@@ -41,10 +42,23 @@ func (w Wishes) Wants(s Subject) (wanted bool) {
 		if replica > 0 && disposable && !slices.Contains(w.Retained, s) {
 			return false // it gets an empty volume each time that the set grows
 		}
-		wanted = wanted || id == "PersistentVolumeClaim/"+s.Name || mounts(o, s.Name) ||
-			replica >= 0 && replica < number(o, "spec.replicas", 1)
+		wanted = wanted || id == "PersistentVolumeClaim/"+s.Name || mounts(o, s.Name) || w.stoppedDatabaseHas(o, s) ||
+			(replica >= 0 && replica < number(o, "spec.replicas", 1))
 	}
 	return wanted
+}
+
+// stoppedDatabaseHas reports whether a claim is of a database of CloudNativePG that has no pods. While it has some, they
+// say which claims it wants.
+func (w Wishes) stoppedDatabaseHas(database *kube.Object, s Subject) bool {
+	name := database.GetName()
+	if database.GroupVersionKind().GroupKind().String() != cnpg.Kind || cnpg.ClusterNamedBy(s.Name) != name {
+		return false
+	}
+
+	return !slices.ContainsFunc(w.Workloads, func(pod *kube.Object) bool {
+		return pod.GetNamespace() == s.Namespace && pod.GetDeletionTimestamp() == nil && cnpg.RunsInstanceOf(pod, name)
+	})
 }
 
 // Paused says that a claim is of a StatefulSet which somebody has stopped.

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/bugs"
 	"bastide/internal/store"
+	"bastide/internal/workload/cnpg"
 )
 
 const (
@@ -25,6 +26,7 @@ const (
 // content is what a snapshot of etcd means for a point.
 type content struct {
 	volumes []store.PointVolume // without their snapshots
+	turns   map[string]int      // of their snapshots, by volume ID; see cnpg.SnapshotTurn
 	leftOut []store.LeftOut
 	// restoring has the namespaces whose restore is unfinished, each with the time of its snapshot.
 	restoring map[string]time.Time
@@ -33,7 +35,7 @@ type content struct {
 // readContent sorts the claims. home is the zone of a volume whose handle names none. The claims of a point
 // that is being restored count in spite of their annotation.
 func readContent(d database, home string, restored store.Point) (content, error) {
-	c := content{restoring: map[string]time.Time{}}
+	c := content{restoring: map[string]time.Time{}, turns: map[string]int{}}
 	objects, unreadable, err := d.Objects(func(key string) bool {
 		resource, _, _ := strings.Cut(key, "/")
 		return slices.Contains([]string{"namespaces", "persistentvolumes", "persistentvolumeclaims"}, resource)
@@ -86,6 +88,7 @@ func (c *content) add(claim, volume *kube.Object, home string) {
 	if !zoned {
 		zone, id = home, zone
 	}
+	c.turns[id] = cnpg.SnapshotTurn(claim)
 	c.volumes = append(c.volumes, store.PointVolume{Namespace: claim.GetNamespace(), Claim: claim.GetName(),
 		Volume: volume.GetName(), Zone: zone, VolumeID: id, Created: volume.GetCreationTimestamp().UTC()})
 }

@@ -3,6 +3,7 @@ package points
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -146,7 +147,7 @@ func (k *Keeper) createFrom(
 	p := store.Point{ID: snap.ID, Taken: snap.Taken, LeftOut: c.leftOut,
 		Undoes: store.Undo{Point: restored.ID, Stop: stop}}
 	databases := k.estate.DumpsDatabases() || len(restored.Databases) > 0
-	if err := k.addParts(ctx, &p, c.volumes, databases); err != nil {
+	if err := k.addParts(ctx, &p, c, databases); err != nil {
 		return "", c, err
 	}
 	p.WindowMS = max(time.Since(begun), time.Since(p.Taken)).Milliseconds()
@@ -170,16 +171,33 @@ func (k *Keeper) fits(ctx context.Context, volumes []store.PointVolume) error {
 }
 
 // addParts takes the volumes and the databases at the same time.
-func (k *Keeper) addParts(ctx context.Context, p *store.Point, volumes []store.PointVolume, databases bool) error {
+func (k *Keeper) addParts(ctx context.Context, p *store.Point, c content, databases bool) error {
 	var left []store.LeftOut
 	var dumping sync.WaitGroup
 	if databases {
 		dumping.Go(func() { p.Databases, left = k.databases.Take(ctx, p.Taken, p.Undoes.Point != "") })
 	}
-	err := k.addVolumes(ctx, p, volumes)
+	err := k.addInTurns(ctx, p, c)
 	dumping.Wait()
 	p.LeftOut = append(p.LeftOut, left...)
 	return cmp.Or(err, ctx.Err())
+}
+
+// addInTurns waits for the snapshots of one turn before it starts the next, because Scaleway does not say at which
+// instant it takes one.
+func (k *Keeper) addInTurns(ctx context.Context, p *store.Point, c content) error {
+	turns := map[int][]store.PointVolume{}
+	for _, v := range c.volumes {
+		turn := c.turns[v.VolumeID]
+		turns[turn] = append(turns[turn], v)
+	}
+
+	for _, turn := range slices.Sorted(maps.Keys(turns)) {
+		if err := k.addVolumes(ctx, p, turns[turn]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (k *Keeper) addVolumes(ctx context.Context, p *store.Point, volumes []store.PointVolume) error {

@@ -38,6 +38,8 @@ func (s *Survey) Apply(ctx context.Context, a plan.Action) error {
 	case kindClaim:
 		i := slices.IndexFunc(s.claims, func(c claim) bool { return c.GetName() == a.Step.Name })
 		return s.createClaim(ctx, s.claims[i])
+	case kindPrimary:
+		return s.elect(ctx, a.Step.Name)
 	case kindObjects:
 		return each(ctx, s.missingOf(a.Step.Name), s.createOrNote)
 	}
@@ -129,6 +131,8 @@ type answers struct {
 	sync.Mutex
 	refused  map[string]string // the reason, by nameOf
 	newPorts []string          // Services
+
+	unelected []string // see elect
 }
 
 func (s *Survey) createOrNote(ctx context.Context, _ int, stored *kube.Object) error {

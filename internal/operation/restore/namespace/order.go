@@ -12,10 +12,11 @@ import (
 type stage int
 
 const (
-	claimStage   stage = iota
-	accountStage       // Kubernetes deletes the token of a ServiceAccount that does not exist
-	settingStage       // what pods read, and what confines them; operators must find their Secrets, not generate others
-	otherStage         // kinds that own nothing, such as a mesh's policies; pods and operators may need them
+	claimStage    stage = iota
+	accountStage        // Kubernetes deletes the token of a ServiceAccount that does not exist
+	settingStage        // what pods read, and what confines them; operators must find their Secrets, not generate others
+	electionStage       // its pods need the pull secrets, and must end before a database starts
+	otherStage          // kinds that own nothing, such as a mesh's policies; pods and operators may need them
 	workloadStage
 	ownerStage // the first of several; an operator creates anew what it does not find
 

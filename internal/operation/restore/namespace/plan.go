@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"bastide/internal/kube"
 	"bastide/internal/operation/restore/syncpause"
@@ -21,6 +22,7 @@ const (
 	kindClaim     blueprint.Kind = "claim"
 	kindObjects   blueprint.Kind = "objects" // all that are missing of one kind
 	kindOwners    blueprint.Kind = "owners"
+	kindPrimary   blueprint.Kind = "primary"
 )
 
 // Plan is empty if the cluster lacks nothing.
@@ -54,11 +56,21 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 		reason, losses := s.describe(c)
 		add(claimStage, plan.Create, kindClaim, c.GetName(), reason, losses...)
 	}
+	elect := sync.OnceFunc(func() {
+		for _, e := range s.elections() {
+			add(electionStage, plan.Update, kindPrimary, e.Cluster.GetName(),
+				"a pod reads each volume, to find the instance that wrote last")
+		}
+	})
 	for _, kind := range slices.Compact(namesOf(s.missing, kindOf)) {
 		objects := s.missingOf(kind)
+		if s.Content.order.stage(objects[0]) > electionStage {
+			elect()
+		}
 		names := namesOf(objects, (*kube.Object).GetName)
 		add(s.Content.order.stage(objects[0]), plan.Create, kindObjects, kind, some(names))
 	}
+	elect()
 	add(quotaStage+1, plan.Update, kindOwners, s.name(), "the new objects get their owners and field managers back")
 	return p
 }
@@ -134,7 +146,7 @@ func (s *Survey) otherData() (lines []string) {
 			lines = append(lines, c.GetName()+" gets its retained volume, because the point has no data of it")
 		}
 	}
-	return slices.Concat(s.Skipped().Lines(), lines, s.describeOffers(true))
+	return slices.Concat(s.Skipped().Lines(), lines, s.describeOffers(true), s.answers.unelected)
 }
 
 // lackedLabels matter because the labels of a namespace choose the policies for its pods.

@@ -111,14 +111,17 @@ func ReadStorage(ctx context.Context, api *kube.Client, name string) (*Storage, 
 	return s, nil
 }
 
-// Swapping says whether a swap in a namespace has reserved a volume, and can still be finished.
+// Swapping says whether a swap in a namespace has reserved a volume or paused an operator, and can still be finished.
 func Swapping(ctx context.Context, api *kube.Client, name string) (bool, error) {
 	live, err := api.Find(ctx, reference("v1", "Namespace", "", name))
 	if err != nil || live == nil || live.GetDeletionTimestamp() != nil {
 		return false, err
 	}
 	reserved, err := reservedIn(ctx, api, name)
-	return len(reserved) > 0, err
+	if len(reserved) > 0 || err != nil {
+		return len(reserved) > 0, err
+	}
+	return hasPausedDatabase(ctx, api, name)
 }
 
 func reservedIn(ctx context.Context, api *kube.Client, namespace string) ([]core.PersistentVolume, error) {
@@ -222,6 +225,7 @@ type SwapSurvey struct {
 	Swap
 	have      *Storage
 	exchanges []*exchange
+	databases []swappedDatabase
 }
 
 // Look only reads.
@@ -241,7 +245,9 @@ func (w Swap) Look(ctx context.Context) (*SwapSurvey, error) {
 		w.dropDeletedOwners(ctx, x)
 		s.exchanges = append(s.exchanges, x)
 	}
-	return s, nil
+
+	s.databases, err = s.findDatabases(ctx)
+	return s, err
 }
 
 // dropDeletedOwners keeps the garbage collector from deleting the new claim for the reason that it deleted the old one.

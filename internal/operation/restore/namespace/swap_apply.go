@@ -37,6 +37,10 @@ func (s *SwapSurvey) Apply(ctx context.Context, a plan.Action) error {
 	switch a.Step.Kind {
 	case kindVolume:
 		return s.reserve(ctx, s.exchange(a.Step.Name))
+	case kindPause:
+		return s.database(a.Step.Name).Pause(ctx)
+	case kindPrimary:
+		return s.resumeDatabase(ctx, s.database(a.Step.Name))
 	case kindPods:
 		return s.removeOldClaims(ctx)
 	}

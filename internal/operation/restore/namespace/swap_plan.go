@@ -18,6 +18,7 @@ import (
 const (
 	kindVolume blueprint.Kind = "claim-volume"
 	kindPods   blueprint.Kind = "pods"
+	kindPause  blueprint.Kind = "operator"
 )
 
 const nothingChanged = "nothing was changed"
@@ -49,6 +50,7 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 		claims = append(claims, claim)
 	}
 	stage(volumes...)
+	stage(s.forDatabases(kindPause, "is paused for this database")...)
 	if s.Replaces() {
 		pods := plan.Action{Step: blueprint.Step{Kind: kindPods, Name: s.Namespace}, Op: plan.Update,
 			Disruption: plan.None, Reason: "those that use these claims stop together, and start again"}
@@ -58,7 +60,16 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 		stage(pods)
 	}
 	stage(claims...)
+	stage(s.forDatabases(kindPrimary, "the operator is resumed, with the instance that wrote last to these volumes")...)
 	return p
+}
+
+func (s *SwapSurvey) forDatabases(kind blueprint.Kind, reason string) (all []plan.Action) {
+	for _, d := range s.databases {
+		all = append(all, plan.Action{Step: blueprint.Step{Kind: kind, Name: d.GetName()}, Op: plan.Update,
+			Disruption: plan.None, Reason: reason})
+	}
+	return all
 }
 
 func (s *SwapSurvey) describeVolume(x *exchange) string {
@@ -78,10 +89,10 @@ func (s *SwapSurvey) Replaces() bool {
 
 // ReplacesData reports whether a claim which exists gets another volume.
 func (s *SwapSurvey) ReplacesData() bool {
-	return slices.ContainsFunc(s.exchanges, func(x *exchange) bool {
-		return x.old != nil && !x.Beside && !x.keepsVolume()
-	})
+	return slices.ContainsFunc(s.exchanges, (*exchange).replacesData)
 }
+
+func (x *exchange) replacesData() bool { return x.old != nil && !x.Beside && !x.keepsVolume() }
 
 // keepsVolume reports whether a deleted claim is only created again, with the volume that it has.
 func (x *exchange) keepsVolume() bool { return x.old != nil && x.old.Spec.VolumeName == x.target }
@@ -105,11 +116,10 @@ func (s *SwapSurvey) RolledBack() (claims []string) {
 // otherDeletedClaims returns the deleted claims outside the swap that go when it stops their pods.
 func (s *SwapSurvey) otherDeletedClaims() []reclaim.Binding {
 	return slices.DeleteFunc(reclaim.Bind(s.have.claims, s.have.volumes), func(b reclaim.Binding) bool {
-		swapped := slices.ContainsFunc(s.exchanges, func(x *exchange) bool { return x.Claim == b.Claim.Name })
 		stopped := slices.ContainsFunc(s.exchanges, func(x *exchange) bool {
 			return x.old != nil && slices.ContainsFunc(holding(s.have.pods, x.Claim), b.MountedBy)
 		})
-		return !b.Terminating() || swapped || !stopped
+		return !b.Terminating() || s.swaps(b.Claim.Name) || !stopped
 	})
 }
 

@@ -36,6 +36,9 @@ func (s *SwapSurvey) warnings(budgets []policy.PodDisruptionBudget) (lines []str
 	for _, p := range pods {
 		owners = append(owners, customOwners(&p)...)
 	}
+	for _, d := range s.databases { // the swap pauses these itself
+		owners = slices.DeleteFunc(owners, func(owner string) bool { return owner == "Cluster "+d.GetName() })
+	}
 	slices.Sort(owners)
 	for _, owner := range slices.Compact(owners) {
 		lines = append(lines, "Pause the operator of "+owner+" first, because it may replace an instance whose claim "+

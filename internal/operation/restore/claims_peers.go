@@ -1,0 +1,33 @@
+package restore
+
+import (
+	"slices"
+	"strings"
+
+	"bastide/internal/operation/restore/namespace"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/store/restores"
+)
+
+// peerWarnings explain the risk of restoring only some claims of an application, and name the command for all of them.
+func (r *claimRestore) peerWarnings(peers namespace.Peers) []string {
+	if len(peers.Claims) == 0 {
+		return nil
+	}
+
+	names := strings.Join(peers.Claims, ", ")
+	risk := "The same application also uses " + names + ". If its instances replicate their data, " +
+		"the others might overwrite the restored data, or stop replicating"
+	if peers.Replicated {
+		risk = "This is unsafe, because the same database also uses " + names + ". " +
+			"Its instances would overwrite the restored data, or stop replicating"
+	}
+
+	if len(r.Volumes) > 0 {
+		return []string{risk, "To restore them together, add --claim and --volume for each"}
+	}
+
+	all := slices.Sorted(slices.Values(slices.Concat(r.Claims, peers.Claims)))
+	together := restores.ForClaims(r.Namespace, all, restores.Source{Point: r.Point, Replica: r.fromReplica()})
+	return []string{risk, advice.Sayf("To restore them together, run `%s`", together.Command()).Text}
+}

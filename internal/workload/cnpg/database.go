@@ -1,0 +1,105 @@
+package cnpg
+
+import (
+	"context"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
+)
+
+// The annotations of a database.
+const (
+	loopAnnotation   = "cnpg.io/reconciliationLoop"
+	pausedAnnotation = "bastide/paused-for-restore" // has the earlier value of the other one
+)
+
+// Database is a Cluster that exists.
+type Database struct {
+	*kube.Object
+	api     *kube.Client
+	manager string // of the fields that it writes
+}
+
+func databasesURI(namespace string) string {
+	return "/apis/postgresql.cnpg.io/v1/namespaces/" + namespace + "/clusters"
+}
+
+// List returns the databases of a namespace, and whether the operator is installed at all.
+func List(ctx context.Context, api *kube.Client, namespace, manager string) (all []Database, served bool, err error) {
+	items, err := kube.List[map[string]any](ctx, api, databasesURI(namespace), nil)
+	if apierrors.IsNotFound(err) {
+		return nil, false, nil
+	}
+	if err != nil {
+		return nil, false, err
+	}
+
+	for _, item := range items {
+		all = append(all, Database{&kube.Object{Object: item}, api, manager})
+	}
+	return all, true, nil
+}
+
+func (d Database) uri() string { return databasesURI(d.GetNamespace()) + "/" + d.GetName() }
+
+// Paused reports whether a restore has paused the operator for the database, and nobody has resumed it.
+func (d Database) Paused() bool {
+	_, marked := d.GetAnnotations()[pausedAnnotation]
+	return marked && d.GetAnnotations()[loopAnnotation] == "disabled"
+}
+
+// Pause keeps the operator from starting or replacing instances.
+func (d Database) Pause(ctx context.Context) error {
+	if d.Paused() {
+		return nil
+	}
+
+	before := d.GetAnnotations()[loopAnnotation]
+	err := d.annotate(ctx, new("disabled"), &before)
+	if err != nil && strings.Contains(err.Error(), "no endpoints available") { // the user has stopped the operator
+		return nil
+	}
+	return err
+}
+
+// SetPrimary tells the operator which instance it has to start first. No instance may be running.
+func (d Database) SetPrimary(ctx context.Context, instance string) error {
+	change := map[string]map[string]string{"status": {"targetPrimary": instance, "currentPrimary": instance}}
+	return d.api.PatchAs(ctx, d.manager, d.uri()+"/status", change)
+}
+
+// Resume undoes Pause, also that of an earlier run.
+func (d Database) Resume(ctx context.Context) error {
+	now, err := d.api.Find(ctx, d.Object)
+	if err != nil || now == nil {
+		return err
+	}
+
+	switch before, marked := now.GetAnnotations()[pausedAnnotation]; {
+	case !marked:
+		return nil
+	case before == "":
+		return d.annotate(ctx, nil, nil)
+	default:
+		return d.annotate(ctx, &before, nil)
+	}
+}
+
+// ResumeCommand returns the command that resumes the operator by hand.
+func (d Database) ResumeCommand() advice.Command {
+	return advice.Kubectl("annotate", "--namespace", d.GetNamespace(), "clusters.postgresql.cnpg.io/"+d.GetName(),
+		loopAnnotation+"-", pausedAnnotation+"-")
+}
+
+// annotate removes an annotation whose value is nil.
+func (d Database) annotate(ctx context.Context, loop, paused *string) error {
+	type metadata struct {
+		Annotations map[string]*string `json:"annotations"`
+	}
+
+	change := map[string]metadata{"metadata": {map[string]*string{loopAnnotation: loop, pausedAnnotation: paused}}}
+	return d.api.PatchAs(ctx, d.manager, d.uri(), change)
+}
