@@ -13,7 +13,7 @@ set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw helm talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble
-	talos-init talos-init-1.14
+	talos-init talos-init-1.14 kube{let,-apiserver,-controller-manager,-scheduler,-proxy}-1.37 cloudnative-pg
 	cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
 	runsc containerd-shim-runsc-v1 golangci-lint actionlint cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
@@ -29,6 +29,16 @@ without_inlining() {
 	done
 }
 
+# stamp_kubernetes MINOR PATCH sets the version, which only Kubernetes' own scripts fill in.
+# Tree state "archive" is what those scripts say of sources without their git history.
+stamp_kubernetes() {
+	local where
+	for where in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
+		stamps+=" -X $where.gitVersion=v1.$1.$2 -X $where.gitMajor=1 -X $where.gitMinor=$1"
+		stamps+=" -X $where.gitCommit= -X $where.gitTreeState=archive"
+	done
+}
+
 # recipe NAME sets, for one program: its nested module, the package of its main, build tags, the compiler's flags,
 # -X stamps, and what a first build costs on two cores (measured, see README.md).
 recipe() {
@@ -37,14 +47,20 @@ recipe() {
 	kube-apiserver | kubectl | kubelet | kube-controller-manager | kube-scheduler | kube-proxy)
 		module=kubernetes package=k8s.io/kubernetes/cmd/$1
 		[[ $1 != kube-apiserver ]] || package=./kube-apiserver # Kubernetes's own, for every version
-		# From a module these are "v0.0.0-master+$Format:…": only Kubernetes' own scripts fill them.
-		# Tree state "archive" is what those scripts say of sources without their git history.
-		for where in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
-			stamps+=" -X $where.gitVersion=v1.36.3 -X $where.gitMajor=1 -X $where.gitMinor=36"
-			stamps+=" -X $where.gitCommit= -X $where.gitTreeState=archive"
-		done
+		stamp_kubernetes 36 3
 		cost='up to 2 minutes after kube-apiserver'
 		[[ $1 != kube-apiserver ]] || cost='about 6 minutes'
+		;;
+	kube-apiserver-1.37 | kubelet-1.37 | kube-controller-manager-1.37 | kube-scheduler-1.37 | kube-proxy-1.37)
+		module=kubernetes-1.37 package=k8s.io/kubernetes/cmd/${1%-1.37}
+		stamp_kubernetes 37 2
+		without_inlining k8s.io
+		cost='up to 6 minutes'
+		;;
+	cloudnative-pg)
+		module=$1 package=github.com/cloudnative-pg/cloudnative-pg/cmd/manager
+		without_inlining k8s.io sigs.k8s.io github.com/cloudnative-pg
+		cost='about 3 minutes'
 		;;
 	scw)
 		module=scw package=github.com/scaleway/scaleway-cli/v2/cmd/scw

@@ -51,6 +51,10 @@ func ownGroups() ([]group, error) {
 // region's process follow.
 const groupPrefix = "bastide-"
 
+func groupName(machine string) string {
+	return fmt.Sprintf("%s%s.%d", groupPrefix, machine, os.Getpid())
+}
+
 // makeGroups creates a machine's groups below those of this process.
 func makeGroups(machine string) ([]group, error) {
 	if _, err := os.Stat(unifiedRoot + "/cgroup.controllers"); err != nil && v1() {
@@ -63,7 +67,7 @@ func makeGroups(machine string) ([]group, error) {
 	}
 	for i := range out {
 		g := &out[i]
-		g.Dir = filepath.Join(g.Dir, fmt.Sprintf("%s%s.%d", groupPrefix, machine, os.Getpid()))
+		g.Dir = filepath.Join(g.Dir, groupName(machine))
 		if err := os.MkdirAll(g.Dir, 0o755); err != nil {
 			return nil, fmt.Errorf("making a control group: %w", err)
 		}

@@ -45,7 +45,9 @@ func newOutside(opt Options) (*outside, error) {
 	}
 	o := &outside{cloud: httputil.NewSingleHostReverseProxy(cloud), ca: *ca, names: opt.Names, service: opt.Service}
 	o.acme = newLetsEncrypt(o, opt)
-	o.registry = newRegistry(opt.images(), o.authority())
+	images := newRegistry(opt.images(), o.authority())
+	images.offers = offersIn(opt.Dir)
+	o.registry = images
 	return o, nil
 }
 

@@ -25,6 +25,7 @@ import (
 type registry struct {
 	authority []byte           // that the programs in images trust, as PEM
 	images    map[string]image // by the last part of their names
+	offers    offers           // optional
 
 	mu     sync.Mutex
 	blobs  map[string][]byte // by digest
@@ -100,7 +101,9 @@ func (g *registry) image(name, tag string) string {
 	}
 	part := name[strings.LastIndexByte(name, '/')+1:]
 	it, ok := g.images[part]
-	if !ok || !release.MatchString(tag) || it.tag != "" && it.tag != tag {
+	if offered, found := g.offers.find(part, tag, it); found {
+		it = offered
+	} else if !ok || !release.MatchString(tag) || (it.tag != "" && it.tag != tag) {
 		return ""
 	}
 	layer, err := g.layer(it, tag)

@@ -34,8 +34,14 @@ func (a attached) PlugVolume(server, volume string, content []byte) error {
 	return nil
 }
 
-// ReadVolume implements hardware.Folders.
+// ReadVolume implements hardware.Folders. It freezes the server, because a snapshot of a disk is of one instant.
 func (a attached) ReadVolume(server, volume string) ([]byte, error) {
+	thaw, err := freeze(server)
+	defer thaw()
+	if err != nil {
+		return nil, err
+	}
+
 	return packFolder(a.device(server, volume))
 }
 
