@@ -281,7 +281,7 @@ first: ## first configurations of 120 simulated nodes; NODES=real: of 52 real on
 values: ## a wrong value of each kind costs one control plane node
 tofu: ## OpenTofu with the official provider; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
 judge: ## ask real and simulated nodes the same questions, and say how they differ
-life: ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate, restores
+life: ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate, restores, an operator, metrics
 disks: ## real Talos under qemu: encrypted disks, pods, upgrades and WireGuard; RUN=TestRealDisks/reboot chooses a scenario
 getting-started: ## rehearse what init writes, and play the manual from Getting started to the checklist
 

@@ -7,6 +7,7 @@ import (
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/store"
 	"bastide/internal/workload/cnpg"
 )
 
@@ -19,32 +20,32 @@ func (r *claimRestore) refuseBareInstances(ctx context.Context, have *namespace.
 
 	for _, w := range r.swap.Wishes {
 		volume := have.Named(w.Volume)
-		released := volume != nil && volume.Status.LastPhaseTransitionTime != nil
-		if !released || have.VolumeOf(w.Claim) != nil || cnpg.ClusterNamedBy(w.Claim) == "" {
+		if volume == nil || have.VolumeOf(w.Claim) != nil || cnpg.ClusterNamedBy(w.Claim) == "" {
 			continue
 		}
 		if _, served, err := cnpg.List(ctx, r.swap.API, r.Namespace, ""); err != nil || !served {
 			return err
 		}
 
-		if err := r.refuseBareInstance(ctx, w.Claim, volume.Status.LastPhaseTransitionTime.Time); err != nil {
+		if err := r.refuseBareInstance(ctx, w.Claim, volume.CreationTimestamp.Time); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// refuseBareInstance looks for the claim in the last etcd snapshot before its deletion.
-func (r *claimRestore) refuseBareInstance(ctx context.Context, claim string, deleted time.Time) error {
-	finder := r.namespaceSource
-	finder.At = deleted.UTC().Format(time.RFC3339)
-	objects, err := finder.newest(ctx)
+func (r *claimRestore) refuseBareInstance(ctx context.Context, claim string, created time.Time) error {
+	objects, err := r.newestWithClaim(ctx, claim, created)
 	if err != nil { // a kept volume needs no backup
 		r.cluster.Notice("cannot tell whether " + claim + " belongs to CloudNativePG: " + err.Error())
 		return ctx.Err()
 	}
 
-	database := objects.DatabaseOf(claim)
+	if objects == nil {
+		return nil
+	}
+
+	database := cnpg.ClusterOf(objects.Claim(claim))
 	if database == "" {
 		return nil
 	}
@@ -52,4 +53,26 @@ func (r *claimRestore) refuseBareInstance(ctx context.Context, claim string, del
 		claim+" belongs to the database "+database+", whose operator would not recognise a new claim",
 		advice.Sayf("restore its objects together with their volumes: run `%s`",
 			advice.Bastide("restore", advice.Env, "--namespace", r.Namespace, "--snapshot", objects.Snapshot)))
+}
+
+// newestWithClaim searches the etcd snapshots since some time. It returns nil if none has the claim.
+func (s *namespaceSource) newestWithClaim(
+	ctx context.Context, claim string, since time.Time,
+) (*namespace.Content, error) {
+	all, err := s.cluster.List(ctx, s.From)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, snap := range store.SearchOrder(all) {
+		if snap.Taken.Before(since) {
+			continue
+		}
+
+		c, err := s.open(s.cluster.download(ctx, s.From, snap))
+		if err != nil || (c.Claim(claim) != nil && !c.HalfRestored()) {
+			return c, err
+		}
+	}
+	return nil, nil
 }

@@ -8,8 +8,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Kind is that of a database, with its API group.
-const Kind = "Cluster.postgresql.cnpg.io"
+// The operator's API group, and the kind of a database.
+const (
+	Group = "postgresql.cnpg.io"
+	Kind  = "Cluster." + Group
+)
 
 // The labels of a claim, and their values.
 const (

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
+	"bastide/internal/workload/cnpg"
 )
 
 // Content is one namespace as a snapshot of etcd has it.
@@ -124,6 +125,8 @@ func derived(o *kube.Object) bool {
 		return controlled && metav1.GetControllerOf(o).Kind == "CronJob"
 	case "HorizontalPodAutoscaler.autoscaling": // KEDA refuses a ScaledObject if it finds one that has no owner
 		return controlled && metav1.GetControllerOf(o).Kind == "ScaledObject"
+	case "Service": // CloudNativePG deletes those without an owner
+		return controlled && strings.HasPrefix(metav1.GetControllerOf(o).APIVersion, cnpg.Group+"/")
 	case "Endpoints":
 		return managedBy(o, "kube-controller-manager")
 	case "ConfigMap":

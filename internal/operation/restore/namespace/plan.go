@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/workload/cnpg"
 )
 
 // The steps of a restore. No graph has them.
@@ -136,7 +137,7 @@ func (s *Survey) notes() []string {
 // mayBeRepeated passes over the common groups whose resources are known not to be tasks.
 func mayBeRepeated(o *kube.Object) bool {
 	harmless := []string{"gateway.networking.k8s.io", "gateway.envoyproxy.io", "cert-manager.io", "cilium.io"}
-	return losesStatus(o) && !slices.Contains(harmless, o.GroupVersionKind().Group)
+	return losesStatus(o) && !slices.Contains(harmless, o.GroupVersionKind().Group) && kindOf(o) != cnpg.Kind
 }
 
 // otherData says where claims have data that the user may want more than what they get.

@@ -111,10 +111,8 @@ func hasPausedDatabase(ctx context.Context, api *kube.Client, namespace string) 
 	return slices.ContainsFunc(all, cnpg.Database.Paused), err
 }
 
-// DatabaseOf returns the database of CloudNativePG to which a claim belongs in the snapshot, or "".
-func (c *Content) DatabaseOf(claim string) string {
-	if saved, _ := c.claimAndVolume(claim); saved != nil {
-		return cnpg.ClusterOf(saved)
-	}
-	return ""
+// Claim returns a bound claim as the snapshot has it, or nil.
+func (c *Content) Claim(name string) *core.PersistentVolumeClaim {
+	saved, _ := c.claimAndVolume(name)
+	return saved
 }
