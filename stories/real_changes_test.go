@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"bastide/internal/sim/metal"
 	"bastide/internal/sim/program"
@@ -131,4 +132,24 @@ func TestNewFormOnRealNodes(t *testing.T) {
 	r.says(r.kubectl("get", "-n", "kube-system", "daemonset/kube-proxy", "-o", "yaml"), "--config=")
 	r.bastide(0, "upgrade", r.Stage.Env) // which would ask if anything was left
 	r.works()
+}
+
+// await repeats a call of kubectl until it succeeds with an answer that is accepted.
+func (r *real) await(what string, accept func(string) bool, args ...string) string {
+	r.t.Helper()
+	args = append([]string{"door", r.Stage.Env, "--", program.Need(r.t, "kubectl")}, args...)
+	for last := ""; ; <-time.After(3 * time.Second) {
+		var problem strings.Builder
+		cmd := r.Command(r.t.Context(), args...)
+		cmd.Stderr = &problem
+		out, err := cmd.Output()
+		if err == nil && accept(string(out)) {
+			return string(out)
+		}
+
+		if line := "waiting for " + what + ": " + problem.String(); line != last {
+			r.t.Log(line)
+			last = line
+		}
+	}
 }

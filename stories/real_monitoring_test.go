@@ -48,7 +48,7 @@ func TestMonitoringOnRealNodes(t *testing.T) {
 	r.apply(os.Expand(string(objects), r.addressOfComponent))
 	r.kubectl("rollout", "status", "statefulset/prometheus")
 	for _, job := range scrapeJobs {
-		if scraped := r.scrapes(job.name, 3); scraped == job.needsPatch {
+		if scraped := r.scrapes(job.name, 2); scraped == job.needsPatch {
 			t.Errorf("without the patch, Prometheus scrapes the job %s: %v", job.name, scraped)
 		}
 	}
@@ -112,12 +112,8 @@ func (r *real) scrapes(job string, attempts int) bool {
 
 // awaitSeries repeats a query until Prometheus has a result for it, and returns that.
 func (r *real) awaitSeries(query string) string {
-	r.t.Log("waiting for " + query)
-	for ; ; <-time.After(2 * time.Second) {
-		result := r.kubectl("exec", "prometheus-0", "--", "/bin/promtool", "query", "instant", "http://127.0.0.1:9090", query)
-		if strings.Contains(result, " => ") {
-			r.t.Log(result)
-			return result
-		}
-	}
+	result := r.await(query, func(result string) bool { return strings.Contains(result, " => ") },
+		"exec", "prometheus-0", "--", "/bin/promtool", "query", "instant", "http://127.0.0.1:9090", query)
+	r.t.Log(result)
+	return result
 }

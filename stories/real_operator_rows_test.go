@@ -6,35 +6,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
-
-	"bastide/internal/sim/program"
 )
 
 // orderRow has a random part, because a database that has lost rows gives their numbers to others.
 var orderRow = regexp.MustCompile(`\d+\|[-0-9a-f]{36}`)
-
-// await repeats a call of kubectl until it succeeds with an answer that is accepted.
-func (o operated) await(what string, accept func(string) bool, args ...string) string {
-	o.t.Helper()
-	args = append([]string{"door", o.Stage.Env, "--", program.Need(o.t, "kubectl")}, args...)
-	for last := ""; ; <-time.After(3 * time.Second) {
-		var problem strings.Builder
-		cmd := o.Command(o.t.Context(), args...)
-		cmd.Stderr = &problem
-		out, err := cmd.Output()
-		if err == nil && accept(string(out)) {
-			return string(out)
-		}
-
-		if line := "waiting for " + what + ": " + problem.String(); line != last {
-			o.t.Log(line)
-			last = line
-		}
-	}
-}
 
 // acknowledged waits until the client writes, and returns all rows that it has noted.
 func (o operated) acknowledged() []string {

@@ -177,5 +177,10 @@ func (o operated) restoreNamespace() {
 
 func (o operated) restorePoint() {
 	o.loseServer("life-cp-1") // a real node cannot be reset
-	o.t.Log(o.bastide(0, "restore", o.Stage.Env, "--point", "latest", "--confirm", "life"))
+	said := o.bastide(0, "restore", o.Stage.Env, "--point", "latest", "--confirm", "life")
+
+	o.t.Log(said)
+	if strings.Contains(said, "The add-on cnpg") {
+		o.t.Error("the restore takes the operator's chart for changed")
+	}
 }

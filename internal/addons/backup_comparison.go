@@ -125,7 +125,9 @@ func readCounterparts(read SnapshotReader, all []addOn) (storedObjects, error) {
 	objects, err := read(func(key string) bool { return names.Has(path.Base(key)) })
 	stored := storedObjects{}
 	for _, o := range objects {
-		stored[refOf(o).key()] = o
+		if served, err := asServed(o); err == nil { // otherwise it counts as different
+			stored[refOf(o).key()] = served
+		}
 	}
 	return stored, err
 }
