@@ -23,11 +23,12 @@ func (r *claimRestore) peerWarnings(peers namespace.Peers) []string {
 			"Its instances would overwrite the restored data, or stop replicating"
 	}
 
-	if len(r.Volumes) > 0 {
-		return []string{risk, "To restore them together, add --claim and --volume for each"}
+	from := restores.Source{Volumes: slices.Concat(r.Volumes, peers.Volumes), Point: r.Point, Replica: r.fromReplica()}
+	if len(r.Volumes) > 0 && len(peers.Volumes) < len(peers.Claims) {
+		return []string{risk, "To read that data without replacing any, put it into a new claim with --as"}
 	}
 
 	all := slices.Sorted(slices.Values(slices.Concat(r.Claims, peers.Claims)))
-	together := restores.ForClaims(r.Namespace, all, restores.Source{Point: r.Point, Replica: r.fromReplica()})
+	together := restores.ForClaims(r.Namespace, all, from)
 	return []string{risk, advice.Sayf("To restore them together, run `%s`", together.Command()).Text}
 }
