@@ -2,8 +2,10 @@ package cnpg
 
 import (
 	"context"
-	"strings"
+	"net/url"
+	"slices"
 
+	discovery "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/kube"
@@ -59,10 +61,18 @@ func (d Database) Pause(ctx context.Context) error {
 
 	before := d.GetAnnotations()[loopAnnotation]
 	err := d.annotate(ctx, new("disabled"), &before)
-	if err != nil && strings.Contains(err.Error(), "no endpoints available") { // the user has stopped the operator
+	if err != nil && d.operatorIsStopped(ctx) { // its webhook then refuses every change
 		return nil
 	}
 	return err
+}
+
+// operatorIsStopped reports whether the operator certainly has no pod, as after the user has scaled it down.
+func (d Database) operatorIsStopped(ctx context.Context) bool {
+	all, err := kube.List[discovery.EndpointSlice](ctx, d.api, "/apis/discovery.k8s.io/v1/endpointslices",
+		url.Values{"labelSelector": {discovery.LabelServiceName + "=cnpg-webhook-service"}})
+	hasPod := slices.ContainsFunc(all, func(s discovery.EndpointSlice) bool { return len(s.Endpoints) > 0 })
+	return err == nil && len(all) > 0 && !hasPod
 }
 
 // SetPrimary tells the operator which instance it has to start first. No instance may be running.
