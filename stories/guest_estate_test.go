@@ -144,12 +144,18 @@ func (g guestEstate) settles() {
 	g.kubectl("rollout", "status", "deployment/web")
 
 	// Talos gives its health checks half a second, which an emulated processor often misses.
+	g.eventually("status", g.Stage.Env)
+	g.eventually("plan", g.Stage.Env, "--exit-code")
+}
+
+// eventually fails unless one of several runs of a command succeeds.
+func (g guestEstate) eventually(args ...string) {
+	g.t.Helper()
 	for range 10 {
-		if g.Command(g.t.Context(), "status", g.Stage.Env).Run() == nil {
-			g.bastide(0, "plan", g.Stage.Env, "--exit-code")
+		if g.Command(g.t.Context(), args...).Run() == nil {
 			return
 		}
 		<-time.After(10 * time.Second)
 	}
-	g.bastide(0, "status", g.Stage.Env)
+	g.bastide(0, args...)
 }
