@@ -48,7 +48,7 @@ func (w Wishes) Wants(s Subject) (wanted bool) {
 	return wanted
 }
 
-// stoppedDatabaseHas reports whether a claim is of a database of CloudNativePG that has no pods. While it has some, they
+// stoppedDatabaseHas reports whether a claim is of a database of CloudNativePG without pods. While it has some, they
 // say which claims it wants.
 func (w Wishes) stoppedDatabaseHas(database *kube.Object, s Subject) bool {
 	name := database.GetName()

@@ -14,7 +14,7 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// swappedDatabase is a database of CloudNativePG whose claims all get other volumes. Its operator would keep the present
+// swappedDatabase is a database of CloudNativePG whose claims all get other volumes. Its operator would keep its
 // primary, and remove all rows that this one lacks from the others. So the swap pauses it, and holds an election.
 type swappedDatabase struct {
 	cnpg.Database
@@ -102,7 +102,7 @@ func (s *SwapSurvey) retryOrResume(d *swappedDatabase) advice.Advice {
 		advice.Kubectl("events", "--namespace", s.Namespace), d.ResumeCommand())
 }
 
-// hasPausedDatabase reports whether a swap still has to resume an operator. It is false for a reader without that right.
+// hasPausedDatabase reports whether a swap still has to resume an operator. It is false without the right to ask.
 func hasPausedDatabase(ctx context.Context, api *kube.Client, namespace string) (bool, error) {
 	all, _, err := cnpg.List(ctx, api, namespace, manager)
 	if apierrors.IsForbidden(err) {
