@@ -36,7 +36,8 @@ func (o operated) agreed(last string) sets.Set[string] {
 		return orderRow.FindAllString(rows, -1)
 	}
 
-	first, second := read("pg-1"), read("pg-2")
+	first := read("pg-1")
+	second := read("pg-2")
 	if !slices.Equal(first, second) {
 		o.t.Errorf("the instances differ: pg-1 has %d rows, and pg-2 has %d", len(first), len(second))
 	}

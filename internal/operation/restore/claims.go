@@ -158,7 +158,10 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	case slices.ContainsFunc(r.Volumes, func(v string) bool { return isVolumeID(v) && have.ClaimOf(v) == "" }):
 		return r.chooseByID(ctx, have)
 	case len(r.Volumes) > 0:
-		return cmp.Or(r.chooseVolumes(have), r.refuseBareInstances(ctx, have))
+		if err := r.chooseVolumes(have); err != nil {
+			return err
+		}
+		return r.refuseBareInstances(ctx, have)
 	}
 	return r.choosePoint(ctx, have)
 }

@@ -3,6 +3,7 @@ package cnpg
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -41,7 +42,7 @@ func (e Election) readControlFile(ctx context.Context, claim string) (string, er
 
 	uri := e.uri("pods/" + wanted.Name)
 	text, err := e.awaitAnswer(ctx, uri)
-	return text, cmp.Or(err, e.API.Delete(context.WithoutCancel(ctx), uri))
+	return text, errors.Join(err, e.API.Delete(context.WithoutCancel(ctx), uri))
 }
 
 func (e Election) awaitAnswer(ctx context.Context, uri string) (string, error) {
