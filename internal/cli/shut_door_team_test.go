@@ -188,9 +188,9 @@ func TestShutDoorThatStaysOpenFailsTheCommand(t *testing.T) {
 	s.openedSwitch()
 	s.regionBehaves(`http: [{method: PUT, path: "/vpc-gw/**", status: 403, body: {type: permissions_denied}}]`)
 
-	code, said := s.run("plan", s.Env, "--exit-code")
+	code, said := s.run("door", s.Env, "--", "true")
 	if code != outcome.Failed || !strings.Contains(said, "-- true`, using an API key with VPCGatewayFullAccess") {
-		t.Fatalf("plan exits with %d, want a failure that says how to shut the door: %s", code, said)
+		t.Fatalf("door exits with %d, want a failure that says how to shut the door: %s", code, said)
 	}
 
 	s.regionBehaves("http: []")
