@@ -12,7 +12,7 @@ import (
 // Each command is either destructive or harmless, so a new one that deletes something has to get a row.
 func TestTheManualSaysWhatProtectsEachDestructiveCommand(t *testing.T) {
 	const heading = "### What an old checkout can delete\n"
-	page := filepath.Join(repository, "docs", "team.md")
+	page := filepath.Join(repository, "docs", "develop", "protocols.md")
 	text, err := os.ReadFile(page)
 	succeeds(t, err)
 	_, section, _ := strings.Cut(string(text), heading)
@@ -25,12 +25,12 @@ func TestTheManualSaysWhatProtectsEachDestructiveCommand(t *testing.T) {
 
 	for _, command := range destructive {
 		if !slices.Contains(listed, command) {
-			t.Errorf("say what bastide %s deletes, and what protects that, in docs/team.md under %s", command, heading)
+			t.Errorf("say what bastide %s deletes, and what protects that, in docs/develop/protocols.md under %s", command, heading)
 		}
 	}
 	for _, command := range listed {
 		if !slices.Contains(destructive, command) {
-			t.Errorf("docs/team.md lists bastide %s, which is not in destructive", command)
+			t.Errorf("docs/develop/protocols.md lists bastide %s, which is not in destructive", command)
 		}
 	}
 }
