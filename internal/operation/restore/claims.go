@@ -86,7 +86,10 @@ func (r *claimRestore) restoreNamespace(ctx context.Context) error {
 	}
 
 	needed, err := namespace.NeededFor(ctx, r.swap.API, r.Namespace)
-	if !needed {
+	if err != nil {
+		return err
+	}
+	if err := r.checkInstances(ctx, needed); err != nil || !needed {
 		return err
 	}
 
@@ -158,10 +161,7 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	case slices.ContainsFunc(r.Volumes, func(v string) bool { return isVolumeID(v) && have.ClaimOf(v) == "" }):
 		return r.chooseByID(ctx, have)
 	case len(r.Volumes) > 0:
-		if err := r.chooseVolumes(have); err != nil {
-			return err
-		}
-		return r.refuseBareInstances(ctx, have)
+		return r.chooseVolumes(have)
 	}
 	return r.choosePoint(ctx, have)
 }
@@ -231,6 +231,7 @@ func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
 
 func (r *claimRestore) readBack(ctx context.Context, s *namespace.SwapSurvey) (err error) {
 	r.result.Namespace = r.Namespace
+	r.result.OtherData = append(r.result.OtherData, s.StandbyWarnings()...)
 	r.result.Claims, err = s.ReadBack(ctx)
 	r.result.GitOps = r.git.ReadBack(ctx, r.swap.API)
 	undo := restores.ForClaims(r.Namespace, nil, restores.Source{})

@@ -2,8 +2,13 @@ package restore
 
 import (
 	"context"
+	"path"
+	"slices"
 	"time"
 
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -11,67 +16,112 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// refuseBareInstances refuses to create a deleted claim of CloudNativePG from its volume alone. The operator does not
-// know a claim without its labels, and starts an empty database on it.
-func (r *claimRestore) refuseBareInstances(ctx context.Context, have *namespace.Storage) error {
-	if r.As != "" || r.open.Exists() {
+// checkInstances refuses to create a deleted claim of CloudNativePG from its volume alone. The operator does not know a
+// claim without its labels, and starts an empty database on it. withNamespace says that all objects come back too.
+func (r *claimRestore) checkInstances(ctx context.Context, withNamespace bool) error {
+	if !slices.ContainsFunc(r.Claims, func(claim string) bool { return cnpg.ClusterNamedBy(claim) != "" }) {
 		return nil
 	}
 
-	for _, w := range r.swap.Wishes {
-		volume := have.Named(w.Volume)
-		if volume == nil || have.VolumeOf(w.Claim) != nil || cnpg.ClusterNamedBy(w.Claim) == "" {
-			continue
-		}
-		if _, served, err := cnpg.List(ctx, r.swap.API, r.Namespace, ""); err != nil || !served {
-			return err
-		}
+	live, served, err := cnpg.List(ctx, r.swap.API, r.Namespace, "")
+	if err != nil || !served {
+		return err
+	}
 
-		if err := r.refuseBareInstance(ctx, w.Claim, volume.CreationTimestamp.Time); err != nil {
+	volumes, err := r.volumesOfDeletedClaims(ctx)
+	if err != nil {
+		return err
+	}
+	for _, v := range volumes {
+		if err := r.checkInstance(ctx, v, live, withNamespace); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *claimRestore) refuseBareInstance(ctx context.Context, claim string, created time.Time) error {
-	objects, err := r.newestWithClaim(ctx, claim, created)
-	if err != nil { // a kept volume needs no backup
-		r.cluster.Notice("cannot tell whether " + claim + " belongs to CloudNativePG: " + err.Error())
-		return ctx.Err()
+// volumesOfDeletedClaims returns none during an unfinished restore, which has noted the labels of its claims.
+func (r *claimRestore) volumesOfDeletedClaims(ctx context.Context) ([]core.PersistentVolume, error) {
+	record, err := r.cluster.Restores(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.findOpen(record); err != nil || r.open.Exists() {
+		return nil, err
 	}
 
-	if objects == nil {
-		return nil
+	volumes, claims, err := reclaim.List(ctx, r.swap.API)
+	if err != nil {
+		return nil, err
 	}
+	return slices.DeleteFunc(volumes, func(v core.PersistentVolume) bool {
+		ref := v.Spec.ClaimRef
+		named := slices.Contains(r.Volumes, v.Name) && ref != nil && ref.Namespace == r.Namespace
+		return !named || slices.ContainsFunc(claims, func(c core.PersistentVolumeClaim) bool {
+			return c.Namespace == ref.Namespace && c.Name == ref.Name
+		})
+	}), nil
+}
 
-	database := cnpg.ClusterOf(objects.Claim(claim))
+func (r *claimRestore) checkInstance(
+	ctx context.Context, v core.PersistentVolume, live []cnpg.Database, withNamespace bool,
+) error {
+	claim := v.Spec.ClaimRef.Name
+	database := cnpg.ClusterNamedBy(claim)
 	if database == "" {
 		return nil
 	}
-	return outcome.Refuse("nothing was restored",
-		claim+" belongs to the database "+database+", whose operator would not recognise a new claim",
-		advice.Sayf("restore its objects together with their volumes: run `%s`",
-			advice.Bastide("restore", advice.Env, "--namespace", r.Namespace, "--snapshot", objects.Snapshot)))
+
+	objects, err := r.newestKnowing(ctx, claim, v.CreationTimestamp.Time)
+	if err != nil { // a kept volume needs no backup
+		r.cluster.Notice("could not search the etcd snapshots for " + claim + ": " + err.Error())
+	}
+
+	stored := objects != nil && objects.Claim(claim) != nil
+	exists := slices.ContainsFunc(live, func(d cnpg.Database) bool { return d.GetName() == database })
+	why := claim + " belongs to the database " + database + ", whose operator would not recognise a new claim"
+	command := advice.Bastide("restore", advice.Env, "--namespace", r.Namespace)
+
+	switch {
+	case exists && !stored && !withNamespace:
+		return outcome.Refuse("nothing was restored", why,
+			advice.Sayf("create a database with one instance, and give this volume to its claim with `%s`",
+				command.With("--claim", "CLAIM", "--volume", path.Base(namespace.HandleOf(&v)))))
+	case objects == nil:
+		r.cluster.Warn([]string{"warning: if " + claim + " belongs to CloudNativePG, create its Cluster first, and then " +
+			"restore all its claims together; the operator ignores the data of a claim that it has not created"})
+	case !withNamespace && (!stored || cnpg.ClusterOf(objects.Claim(claim)) != ""):
+		return outcome.Refuse("nothing was restored", why,
+			advice.Sayf("restore its objects together with their volumes: run `%s`",
+				command.With("--snapshot", objects.Snapshot)))
+	}
+	return ctx.Err()
 }
 
-// newestWithClaim searches the etcd snapshots since some time. It returns nil if none has the claim.
-func (s *namespaceSource) newestWithClaim(
-	ctx context.Context, claim string, since time.Time,
+// newestKnowing returns the newest etcd snapshot that contains a claim or its database, or nil. It searches back to the
+// last one before the claim was created.
+func (s *namespaceSource) newestKnowing(
+	ctx context.Context, claim string, created time.Time,
 ) (*namespace.Content, error) {
 	all, err := s.cluster.List(ctx, s.From)
 	if err != nil {
 		return nil, err
 	}
 
+	triedOlder := false
 	for _, snap := range store.SearchOrder(all) {
-		if snap.Taken.Before(since) {
+		older := snap.Taken.Before(created)
+		if older && triedOlder {
 			continue
 		}
+		triedOlder = triedOlder || older
 
 		c, err := s.open(s.cluster.download(ctx, s.From, snap))
-		if err != nil || (c.Claim(claim) != nil && !c.HalfRestored()) {
-			return c, err
+		if err != nil {
+			return nil, err
+		}
+		if c != nil && !c.HalfRestored() && (c.Claim(claim) != nil || c.DatabaseOf(claim) != nil) {
+			return c, nil
 		}
 	}
 	return nil, nil

@@ -232,10 +232,16 @@ func (s *namespaceSource) claims(
 	}
 	l.compare(backups, inSnapshot)
 	r.Locator = l.Locator
-	if !r.Newest {
+	if r.Newest {
+		if err := c.UseNewest(ctx, r.API, &r.Locator); err != nil {
+			return err
+		}
+	}
+
+	if r.FromPoint {
 		return nil
 	}
-	return c.UseNewest(ctx, r.API, &r.Locator)
+	return c.UseLaterInstances(ctx, r.API, r.Locator.Kept, s.Volumes)
 }
 
 // wantsNewest reports whether the user has left the choice of the data to bastide, in this run or in the one that it

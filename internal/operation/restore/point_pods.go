@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
+	"bastide/internal/workload/cnpg"
 )
 
 // renewPods gives new UIDs to the pods of swapped volumes in a snapshot. A kubelet mounts a volume at a path that it
@@ -110,4 +111,21 @@ func (n newUIDs) followOwner(object runtime.Object) (keep bool) {
 		o.SetOwnerReferences(owners)
 	}
 	return true
+}
+
+// suspendFailovers lets each database of CloudNativePG start with the primary that it had in a restore point.
+func suspendFailovers(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) error {
+	claims := map[string]bool{}
+	for _, v := range swapped {
+		if cnpg.ClusterNamedBy(v.Claim) != "" {
+			claims[v.Namespace+"/"+v.Claim] = true
+		}
+	}
+	if len(claims) == 0 {
+		return nil
+	}
+
+	return keys.RewriteJSON(f, []string{cnpg.StoredAt}, func(stored []byte) ([]byte, error) {
+		return cnpg.SuspendStoredFailover(stored, claims)
+	})
 }

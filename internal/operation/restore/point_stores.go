@@ -286,6 +286,10 @@ func (s *pointStores) swap(survey *operation.Survey, move relocation) error {
 	if err := renewPods(s.etcd.file, s.keys, s.point.Volumes); err != nil {
 		return err
 	}
+	if err := suspendFailovers(s.etcd.file, s.keys, s.point.Volumes); err != nil {
+		return err
+	}
+
 	if s.etcd.old.elsewhere {
 		move.newPlace = placeOf(survey.Estate)
 	}

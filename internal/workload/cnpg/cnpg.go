@@ -4,6 +4,7 @@ package cnpg
 import (
 	"cmp"
 	"regexp"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -37,6 +38,13 @@ func ClusterOf(claim metav1.Object) string {
 // isData reports whether a claim contains the main folder of an instance.
 func isData(claim metav1.Object) bool { return claim.GetLabels()[contentLabel] == data }
 
+const statusAnnotation = "cnpg.io/pvcStatus"
+
+// IsInitializing reports whether the operator is still filling a claim.
+func IsInitializing(claim metav1.Object) bool {
+	return claim.GetAnnotations()[statusAnnotation] == "initializing"
+}
+
 // isPrimary reports whether a claim is labelled as one of the primary.
 func isPrimary(claim metav1.Object) bool {
 	return cmp.Or(claim.GetLabels()[roleLabel], claim.GetLabels()[oldRoleLabel]) == primary
@@ -67,7 +75,7 @@ func SnapshotTurn(claim metav1.Object) int {
 	return turn
 }
 
-var claimName = regexp.MustCompile(`^(.+)-[1-9][0-9]*(-wal|-tbs-.+)?$`)
+var claimName = regexp.MustCompile(`^(.+)-([1-9][0-9]*)(-wal|-tbs-.+)?$`)
 
 // ClusterNamedBy returns the database that would give a claim this name, or "".
 func ClusterNamedBy(claim string) string {
@@ -75,6 +83,21 @@ func ClusterNamedBy(claim string) string {
 		return parts[1]
 	}
 	return ""
+}
+
+// Label gives a new claim what the operator needs to adopt it. ClusterNamedBy has to accept its name.
+func Label(claim metav1.Object) {
+	parts := claimName.FindStringSubmatch(claim.GetName())
+	labels := map[string]string{clusterLabel: parts[1], instanceLabel: parts[1] + "-" + parts[2], contentLabel: data}
+	if name, is := strings.CutPrefix(parts[3], "-tbs-"); is {
+		labels[contentLabel] = "PG_TABLESPACE"
+		labels["cnpg.io/tablespaceName"] = name
+	} else if parts[3] != "" {
+		labels[contentLabel] = wal
+	}
+
+	claim.SetLabels(labels)
+	claim.SetAnnotations(map[string]string{"cnpg.io/nodeSerial": parts[2], statusAnnotation: "ready"})
 }
 
 // RunsInstanceOf reports whether a pod belongs to an instance of a database.

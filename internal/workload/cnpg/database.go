@@ -7,6 +7,7 @@ import (
 
 	discovery "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -65,6 +66,14 @@ func (d Database) Pause(ctx context.Context) error {
 		return nil
 	}
 	return err
+}
+
+// MarkPaused pauses a database that is about to be created.
+func MarkPaused(manifest *kube.Object) {
+	if have := manifest.GetAnnotations(); !(Database{Object: manifest}).Paused() {
+		marks := labels.Set{loopAnnotation: "disabled", pausedAnnotation: have[loopAnnotation]}
+		manifest.SetAnnotations(labels.Merge(have, marks))
+	}
 }
 
 // operatorIsStopped reports whether the operator certainly has no pod, as after the user has scaled it down.

@@ -2,15 +2,13 @@ package cnpg
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
 )
 
 // Election finds the primary on the restored volumes of a database. No instance may be running.
@@ -22,6 +20,8 @@ type Election struct {
 	Manager string // of the fields that it writes
 	Cluster *kube.Object
 	Claims  []metav1.Object // all that it has
+
+	FromPoint []string // those with the data of a restore point, if others have kept volumes
 }
 
 // HasChoice reports whether the claims are those of several instances.
@@ -29,85 +29,60 @@ func (e Election) HasChoice() bool {
 	return slices.ContainsFunc(e.Claims, func(other metav1.Object) bool { return CanClone(e.Claims[0], other) })
 }
 
-// Run reads the control file on each volume, labels the claims of the latest primary, and returns its name.
-func (e Election) Run(ctx context.Context) (instance string, err error) {
-	var all []candidate
-	for _, claim := range e.Claims {
-		if !isData(claim) {
-			continue
-		}
+// Instances counts those that have a claim.
+func (e Election) Instances() int { return len(e.dataClaims()) }
 
+func (e Election) dataClaims() []metav1.Object {
+	return slices.DeleteFunc(slices.Clone(e.Claims), func(claim metav1.Object) bool { return !isData(claim) })
+}
+
+// Result is what an election has found.
+type Result struct {
+	Primary  string
+	Warnings []string // of standbys that the user has to replace
+}
+
+// Run reads the control file on each volume, and labels the claims of the latest primary.
+func (e Election) Run(ctx context.Context) (r Result, _ error) {
+	var all []candidate
+	for _, claim := range e.dataClaims() {
+		instance := claim.GetLabels()[instanceLabel]
 		text, err := e.readControlFile(ctx, claim.GetName())
 		if err != nil {
-			return "", fmt.Errorf("reading the claim %s: %w", claim.GetName(), err)
+			return r, fmt.Errorf("reading the claim %s: %w", claim.GetName(), err)
 		}
 		if text == noDatabase {
+			r.Warnings = append(r.Warnings, e.cloneAgain(instance, "contains no database, so it cannot start"))
 			continue
 		}
 
 		c, err := parseControlFile(text)
 		if err != nil {
-			return "", fmt.Errorf("reading the claim %s: %w", claim.GetName(), err)
+			return r, fmt.Errorf("reading the claim %s: %w", claim.GetName(), err)
 		}
-		c.instance = claim.GetLabels()[instanceLabel]
+		c.instance = instance
+		c.fromPoint = slices.Contains(e.FromPoint, claim.GetName())
 		all = append(all, c)
 	}
 
-	if len(all) == 0 {
-		return "", errors.New("none of its volumes contains a database")
+	best, err := latest(all)
+	if err != nil {
+		return r, err
 	}
-
-	instance = latest(all).instance
-	return instance, e.label(ctx, instance)
-}
-
-// candidate is an instance, as its control file describes it.
-type candidate struct {
-	instance   string
-	timeline   int // each promotion begins a higher one
-	wasPrimary bool
-	checkpoint string // its position in the log, padded so that it sorts
-}
-
-var (
-	stateLine      = regexp.MustCompile(`(?m)^Database cluster state: +(.+)$`)
-	timelineLine   = regexp.MustCompile(`(?m)^Latest checkpoint's TimeLineID: +(\d+)$`)
-	checkpointLine = regexp.MustCompile(`(?m)^Latest checkpoint location: +(\w+)/(\w+)$`)
-)
-
-func parseControlFile(text string) (c candidate, err error) {
-	state := stateLine.FindStringSubmatch(text)
-	timeline := timelineLine.FindStringSubmatch(text)
-	checkpoint := checkpointLine.FindStringSubmatch(text)
-	if state == nil || timeline == nil || checkpoint == nil {
-		return c, fmt.Errorf("pg_controldata printed %q", text)
-	}
-
-	c.wasPrimary = state[1] != "in archive recovery" && state[1] != "shut down in recovery"
-	c.checkpoint = fmt.Sprintf("%08s%08s", checkpoint[1], checkpoint[2])
-	c.timeline, err = strconv.Atoi(timeline[1])
-	return c, err
-}
-
-func latest(all []candidate) candidate {
-	best := all[0]
-	for _, c := range all[1:] {
-		if c.follows(best) {
-			best = c
+	for _, c := range all {
+		if c.lagsFarBehind(best) {
+			r.Warnings = append(r.Warnings, e.cloneAgain(c.instance, "is far behind, and might never catch up"))
 		}
 	}
-	return best
+
+	r.Primary = best.instance
+	return r, e.label(ctx, r.Primary)
 }
 
-// follows compares timelines first, because a failed primary may never have learnt of its successor.
-func (c candidate) follows(other candidate) bool {
-	switch {
-	case c.timeline != other.timeline:
-		return c.timeline > other.timeline
-	case c.wasPrimary != other.wasPrimary:
-		return c.wasPrimary
-	}
-	return c.checkpoint > other.checkpoint
+func (e Election) cloneAgain(standby, why string) string {
+	deletion := advice.Kubectl("delete", "pvc,pod", "--namespace", e.Cluster.GetNamespace(),
+		"--selector", instanceLabel+"="+standby)
+	return advice.Sayf("the standby %s %s; to let the operator clone it again, run `%s`", standby, why, deletion).Text
 }
 
 func (e Election) label(ctx context.Context, instance string) error {

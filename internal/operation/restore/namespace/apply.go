@@ -132,7 +132,7 @@ type answers struct {
 	refused  map[string]string // the reason, by nameOf
 	newPorts []string          // Services
 
-	unelected []string // see elect
+	warnings []string // about databases
 }
 
 func (s *Survey) createOrNote(ctx context.Context, _ int, stored *kube.Object) error {
@@ -142,6 +142,9 @@ func (s *Survey) createOrNote(ctx context.Context, _ int, stored *kube.Object) e
 	}
 	if kindOf(o) == "Service" {
 		return s.noteRefusal(o, s.createService(ctx, o))
+	}
+	if err := s.prepareDatabase(o); err != nil {
+		return err
 	}
 	return s.noteRefusal(o, s.create(ctx, o))
 }
@@ -187,6 +190,10 @@ func (s *Survey) finish(ctx context.Context) error {
 	if err := s.retryRefused(ctx); err != nil {
 		return err
 	}
+	if err := s.startDatabases(ctx); err != nil {
+		return err
+	}
+
 	if refused := s.refused(); len(refused) > 0 && !s.Partial {
 		return outcome.Fail("the cluster refuses some objects of "+s.name()+"; the others are back",
 			strings.Join(refused, "\n"), "correct that and run the command again, or go on without them with --partial")

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/workload/cnpg"
 )
 
 // NoSnapshot takes the place of a snapshot's ID if none has the namespace.
@@ -105,6 +106,8 @@ func (c *Content) useVolume(live *kube.Object) error {
 	if stored >= 0 {
 		claim = c.objects[stored]
 		c.objects = slices.Delete(c.objects, stored, stored+1)
+	} else if c.DatabaseOf(claim.GetName()) != nil {
+		cnpg.Label(claim)
 	}
 	if !waitsFor(v, claim) || v.Annotations[replacedAnnotation] != "" {
 		return nil

@@ -21,6 +21,7 @@ import (
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/workload/cnpg"
 )
 
 const progressAnnotation = "bastide/restoring"
@@ -176,7 +177,8 @@ func (s *Survey) listFor(ctx context.Context, o *kube.Object) (*[]*kube.Object, 
 		have, err = s.API.Find(ctx, o)
 	}
 	// An old RoleBinding could let in a person who has left. Where up has been, it has created all that the file wants.
-	stale := kindOf(o) == roleBinding || s.live != nil && managedBy(s.live, kube.Manager) && !isClaim(o)
+	hasData := isClaim(o) || kindOf(o) == cnpg.Kind
+	stale := kindOf(o) == roleBinding || (s.live != nil && managedBy(s.live, kube.Manager) && !hasData)
 	switch {
 	case have != nil && have.GetDeletionTimestamp() != nil:
 		return &s.leaving, nil

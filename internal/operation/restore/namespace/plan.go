@@ -147,7 +147,7 @@ func (s *Survey) otherData() (lines []string) {
 			lines = append(lines, c.GetName()+" gets its retained volume, because the point has no data of it")
 		}
 	}
-	return slices.Concat(s.Skipped().Lines(), lines, s.describeOffers(true), s.answers.unelected)
+	return slices.Concat(s.Skipped().Lines(), lines, s.describeOffers(true), s.answers.warnings)
 }
 
 // lackedLabels matter because the labels of a namespace choose the policies for its pods.

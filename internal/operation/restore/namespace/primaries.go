@@ -2,45 +2,106 @@ package namespace
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/workload/cnpg"
 )
 
-// elections returns one for each missing database of CloudNativePG that has several instances, and gets a retained
-// volume. The labels of a restore point are as old as its data, so they need none.
-func (s *Survey) elections() (all []cnpg.Election) {
-	for _, database := range slices.Concat(s.missing, s.forUp) {
-		if kindOf(database) != cnpg.Kind {
+// electionOf returns the election among the restored claims of an object, and whether it is needed. It is not if all
+// their data is from restore points, because their labels are then of the same time.
+func (s *Survey) electionOf(o *kube.Object) (e cnpg.Election, needed bool) {
+	if kindOf(o) != cnpg.Kind {
+		return e, false
+	}
+
+	e = cnpg.Election{API: s.API, Manager: manager, Cluster: o}
+	hasData := false
+	for _, c := range s.claims {
+		if cnpg.ClusterOf(c) != o.GetName() {
 			continue
 		}
 
-		e := cnpg.Election{API: s.API, Manager: manager, Cluster: database}
-		retained := false
-		for _, c := range s.claims {
-			if cnpg.ClusterOf(c) != database.GetName() {
-				continue
-			}
-
-			e.Claims = append(e.Claims, c.Object)
-			retained = retained || c.retained
+		e.Claims = append(e.Claims, c.Object)
+		hasData = hasData || c.hasData()
+		if c.from != nil {
+			e.FromPoint = append(e.FromPoint, c.GetName())
 		}
+	}
 
-		if retained && e.HasChoice() {
+	wholePoint := len(e.FromPoint) == len(e.Claims) && !slices.ContainsFunc(e.Claims, cnpg.IsInitializing)
+	return e, hasData && !wholePoint && e.HasChoice()
+}
+
+func (s *Survey) elections() (all []cnpg.Election) {
+	for _, o := range s.missing {
+		if e, needed := s.electionOf(o); needed {
 			all = append(all, e)
 		}
 	}
 	return all
 }
 
+// prepareDatabase pauses the manifest of a database with standbys, until startDatabases has suspended its failover.
+// It also keeps the operator from deleting the claim of an instance that has joined after the snapshot.
+func (s *Survey) prepareDatabase(manifest *kube.Object) error {
+	e, _ := s.electionOf(manifest)
+	if !e.HasChoice() {
+		return nil
+	}
+
+	cnpg.MarkPaused(manifest)
+	stored, _, _ := unstructured.NestedInt64(manifest.Object, "spec", "instances")
+	if int(stored) >= e.Instances() {
+		return nil
+	}
+
+	s.warn(fmt.Sprintf("the database %s has %d instances instead of %d, one for each volume; "+
+		"it does not fail over until all are ready, or you lower spec.instances", manifest.GetName(), e.Instances(), stored))
+	return unstructured.SetNestedField(manifest.Object, int64(e.Instances()), "spec", "instances")
+}
+
+// startDatabases resumes those that this restore has created.
+func (s *Survey) startDatabases(ctx context.Context) error {
+	isDatabase := func(o *kube.Object) bool { return kindOf(o) == cnpg.Kind }
+	if !slices.ContainsFunc(s.Content.objects, isDatabase) {
+		return nil
+	}
+
+	all, _, err := cnpg.List(ctx, s.API, s.name(), manager)
+	if err != nil {
+		return err
+	}
+
+	for _, d := range all {
+		if !d.Paused() || !managedBy(d.Object, creator) {
+			continue
+		}
+		if err := d.ResumeWithoutFailover(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Survey) warn(lines ...string) {
+	s.answers.Lock()
+	defer s.answers.Unlock()
+	s.answers.warnings = append(s.answers.warnings, lines...)
+}
+
 // elect labels the primary of a database. If that fails, --partial keeps the labels of the snapshot.
 func (s *Survey) elect(ctx context.Context, database string) error {
 	all := s.elections()
 	i := slices.IndexFunc(all, func(e cnpg.Election) bool { return e.Cluster.GetName() == database })
-	_, err := all[i].Run(ctx)
+	result, err := all[i].Run(ctx)
 	if err == nil || ctx.Err() != nil {
+		s.warn(result.Warnings...)
 		return err
 	}
 
@@ -51,9 +112,7 @@ func (s *Survey) elect(ctx context.Context, database string) error {
 			advice.Kubectl("events", "--namespace", s.name())))
 	}
 
-	s.answers.Lock()
-	defer s.answers.Unlock()
-	s.answers.unelected = append(s.answers.unelected, what+", so its last rows might be lost: "+err.Error())
+	s.warn(what + ", so its last rows might be lost: " + err.Error())
 	return nil
 }
 

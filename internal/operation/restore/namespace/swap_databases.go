@@ -18,7 +18,8 @@ import (
 // primary, and remove all rows that this one lacks from the others. So the swap pauses it, and holds an election.
 type swappedDatabase struct {
 	cnpg.Database
-	claims []metav1.Object
+	claims   []metav1.Object
+	warnings []string // of its election
 }
 
 // findDatabases returns those for which the swap has work left.
@@ -44,7 +45,7 @@ func (s *SwapSurvey) findDatabases(ctx context.Context) (all []swappedDatabase, 
 	for _, d := range live {
 		hasWork := unfinished[d.GetName()] || (d.Paused() && len(claims[d.GetName()]) > 0)
 		if hasWork && !s.leavesAnInstanceOf(d.GetName()) {
-			all = append(all, swappedDatabase{d, claims[d.GetName()]})
+			all = append(all, swappedDatabase{Database: d, claims: claims[d.GetName()]})
 		}
 	}
 	return all, nil
@@ -82,7 +83,7 @@ func (s *SwapSurvey) resumeDatabase(ctx context.Context, d *swappedDatabase) err
 		return d.Resume(ctx)
 	}
 
-	primary, err := election.Run(ctx)
+	result, err := election.Run(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -90,10 +91,19 @@ func (s *SwapSurvey) resumeDatabase(ctx context.Context, d *swappedDatabase) err
 		return outcome.Fail(unknownPrimary(d.GetName()), err.Error(), s.retryOrResume(d))
 	}
 
-	if err := d.SetPrimary(ctx, primary); err != nil {
+	d.warnings = result.Warnings
+	if err := d.SetPrimary(ctx, result.Primary); err != nil {
 		return err
 	}
-	return d.Resume(ctx)
+	return d.ResumeWithoutFailover(ctx)
+}
+
+// StandbyWarnings names the standbys that cannot follow their primary after the swap.
+func (s *SwapSurvey) StandbyWarnings() (lines []string) {
+	for _, d := range s.databases {
+		lines = append(lines, d.warnings...)
+	}
+	return lines
 }
 
 func (s *SwapSurvey) retryOrResume(d *swappedDatabase) advice.Advice {

@@ -1,0 +1,46 @@
+package cnpg
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/kube"
+)
+
+// restartPhase is the operator's own way to suspend failovers. It leaves this phase when all instances are ready.
+const restartPhase = "Primary instance is being restarted without a switchover"
+
+// StoredAt is the folder of the databases in etcd.
+const StoredAt = Group + "/clusters"
+
+// ResumeWithoutFailover keeps the operator from promoting a standby while the restored primary replays its log. That
+// would discard the rows that only the primary has.
+func (d Database) ResumeWithoutFailover(ctx context.Context) error {
+	change := map[string]map[string]string{"status": {"phase": restartPhase}}
+	if err := d.api.PatchAs(ctx, d.manager, d.uri()+"/status", change); err != nil {
+		return err
+	}
+	return d.Resume(ctx)
+}
+
+// SuspendStoredFailover does the same for a running database in an etcd snapshot, if its primary's claim is restored.
+// restored contains claims as NAMESPACE/NAME.
+func SuspendStoredFailover(stored []byte, restored map[string]bool) ([]byte, error) {
+	var o kube.Object
+	if err := o.UnmarshalJSON(stored); err != nil {
+		return nil, err
+	}
+
+	current, _, _ := unstructured.NestedString(o.Object, "status", "currentPrimary")
+	target, _, _ := unstructured.NestedString(o.Object, "status", "targetPrimary")
+	ready, _, _ := unstructured.NestedInt64(o.Object, "status", "readyInstances")
+	if current != target || ready == 0 || !restored[o.GetNamespace()+"/"+current] {
+		return stored, nil
+	}
+
+	if err := unstructured.SetNestedField(o.Object, restartPhase, "status", "phase"); err != nil {
+		return nil, err
+	}
+	return o.MarshalJSON()
+}
