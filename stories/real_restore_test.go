@@ -68,6 +68,28 @@ func TestRestoresOnRealNodes(t *testing.T) {
 	r.bastide(0, "plan", p.Stage.Env, "--exit-code")
 }
 
+// The only node runs the application, and is lost.
+func TestRestoreOnARealControlPlane(t *testing.T) {
+	needRealNodes(t)
+	program.Need(t, "coredns")
+	program.Need(t, "busybox")
+	p, _ := performWith(t, changed(t, "testdata/life", func(text []byte) []byte {
+		return []byte(strings.NewReplacer("count: 3", "count: 1, workloads: true", "count: 1", "count: 0",
+			"defaults: false", "defaults: false\n  storage: {enabled: true}\nbackup: {volumes: true}").Replace(string(text)))
+	}), "real")
+
+	l := ledger{&real{p, t, 1}}
+	l.bastide(0, "up", p.Stage.Env, "--yes")
+	l.apply(strings.ReplaceAll(ledgerObjects, "life-worker-1", "life-cp-1"))
+
+	l.goesBack(func(l ledger) {
+		l.loseServer("life-cp-1") // a real node cannot be reset
+		t.Log(l.bastide(0, "restore", p.Stage.Env, "--point", "latest", "--confirm", "life"))
+	})
+	t.Log(l.kubectl("describe", "nodes"))
+	l.bastide(0, "plan", p.Stage.Env, "--exit-code")
+}
+
 // ledger is the pod that keeps numbered files on its volume.
 type ledger struct{ *real }
 

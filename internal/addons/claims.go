@@ -74,7 +74,7 @@ func mayBringStorage(e *estate.Estate, all []addOn) bool {
 
 func onlyMetalTakesPods(e *estate.Estate) bool {
 	ofInstances := func(p estate.Pool) bool { return p.Metal == nil }
-	return e.HasMetal() && !e.ControlPlane.Workloads && !slices.ContainsFunc(e.Pools, ofInstances)
+	return e.HasMetal() && !e.ControlPlaneRunsApplications() && !slices.ContainsFunc(e.Pools, ofInstances)
 }
 
 func storageAdvice(e *estate.Estate) string {

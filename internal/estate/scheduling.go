@@ -10,14 +10,26 @@ import (
 
 const controlPlaneTaint = "node-role.kubernetes.io/control-plane"
 
-// controlPlaneSchedules says whether the file or its patches let a control plane node run applications.
-func (e *Estate) controlPlaneSchedules() bool {
+// ApplicationNodes returns the nodes that can run applications: all workers, and the control plane nodes that the file
+// or its patches open to them. A worker's taints do not count, because the applications of its pool tolerate them.
+func (e *Estate) ApplicationNodes() []Node {
 	p := e.Talos.Patches
 	shared := e.schedulesAfter(e.ControlPlane.Workloads, slices.Concat(p.All, p.ControlPlane))
-	return slices.ContainsFunc(e.Nodes(), func(n Node) bool {
-		return n.Role == RoleControlPlane && e.schedulesAfter(shared, slices.Concat(p.Pools[n.Pool], p.Nodes[n.Name]))
+	return slices.DeleteFunc(e.Nodes(), func(n Node) bool {
+		return n.IsControlPlane() && !e.schedulesAfter(shared, slices.Concat(p.Pools[n.Pool], p.Nodes[n.Name]))
 	})
 }
+
+// ControlPlaneRunsApplications reports whether one of those nodes belongs to the control plane.
+func (e *Estate) ControlPlaneRunsApplications() bool {
+	return slices.ContainsFunc(e.ApplicationNodes(), Node.IsControlPlane)
+}
+
+// IsControlPlane reports whether the node runs etcd and the Kubernetes API.
+func (n Node) IsControlPlane() bool { return n.Role == RoleControlPlane }
+
+// KeepsPodsAway reports whether a pod needs a toleration for the taints of the node's pool.
+func (n Node) KeepsPodsAway() bool { return Pool{Taints: n.Taints}.keepsPodsAway() }
 
 // schedulesAfter reports whether control plane nodes may run applications after the patches. allowed is the setting
 // before them. It ignores invalid patches, which rendering refuses.

@@ -16,20 +16,17 @@ func (e *Estate) ProxyApart() bool {
 		slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return len(p.lastingTaints()) == 0 })
 }
 
-// ProxyNodes counts the nodes on which the proxy of a private estate can run, without those that the autoscaler
-// adds.
-func (e *Estate) ProxyNodes() (n int) {
-	chosen := len(e.Edge.Pools) > 0
-	if chosen && e.Edge.OnControlPlane || !chosen && e.ControlPlane.Workloads {
-		n = e.ControlPlane.Count
+// ProxyNodes returns the nodes on which the proxy can run, without those that the autoscaler adds.
+func (e *Estate) ProxyNodes() []Node {
+	if e.Public() || len(e.Edge.Pools) > 0 {
+		return slices.DeleteFunc(e.Nodes(), func(n Node) bool { return n.Extra || !e.Edge.On(n.Pool) })
 	}
-	for _, p := range e.Pools {
-		if e.Edge.On(p.Name) ||
-			!chosen && !p.keepsPodsAway() && (!e.ProxyApart() || !slices.Contains(e.Tenants.Pools, p.Name)) {
-			n += p.Count
-		}
-	}
-	return n
+
+	return slices.DeleteFunc(e.ApplicationNodes(), func(n Node) bool {
+		outsideBalancer := n.IsControlPlane() && !e.ControlPlane.Workloads // a patch of its taint does not add it
+		forTenants := e.ProxyApart() && slices.Contains(e.Tenants.Pools, n.Pool)
+		return n.Extra || n.KeepsPodsAway() || outsideBalancer || forTenants
+	})
 }
 
 // poolsWithoutTenants returns the pools that run no tenants and always have a node.
@@ -47,8 +44,8 @@ func (p Pool) keepsPodsAway() bool {
 // taintWarnings warns of a tenants' pool without a taint that keeps other pods away, if those pods have somewhere
 // else to run.
 func (e *Estate) taintWarnings(warn func(path, what, why, hint string)) {
-	if e.Tenants == nil || !e.ControlPlane.Workloads &&
-		!slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return !p.keepsPodsAway() }) {
+	elsewhere := func(n Node) bool { return !n.KeepsPodsAway() && !slices.Contains(e.Tenants.Pools, n.Pool) }
+	if e.Tenants == nil || !slices.ContainsFunc(e.ApplicationNodes(), elsewhere) {
 		return
 	}
 	for i, p := range e.Pools {

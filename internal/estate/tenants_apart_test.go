@@ -99,7 +99,7 @@ func TestProxyNodes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := e.ProxyNodes(); got != want {
+		if got := len(e.ProxyNodes()); got != want {
 			t.Errorf("%v: %d nodes, want %d", changes, got, want)
 		}
 	}

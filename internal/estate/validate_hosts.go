@@ -110,12 +110,13 @@ func (s *source) validateEdgeNodes(e *Estate) {
 			"name pools in edge.pools, or set edge.onControlPlane")
 	case e.Public():
 	case g.OnControlPlane:
-		s.refuse("edge.onControlPlane", "is true", "the load balancer of a private estate leads only to workers", "remove it")
+		s.refuse("edge.onControlPlane", "is true", "the nodes of a private estate have no public address",
+			"remove it; with controlPlane.workloads, the load balancer also leads to the control plane")
 	case len(g.Pools) > 0 && g.Proxy == ProxyCilium:
 		s.refuse("edge.pools", "has no use", "behind a load balancer, Cilium's proxy runs on every node", "remove it")
-	case !slices.ContainsFunc(e.Pools, func(p Pool) bool { return p.Count != 0 }):
-		s.refuse("edge.hosts", "has no nodes that serve it", "the load balancer of a private estate leads only to workers",
-			"add a pool with nodes")
+	case !slices.ContainsFunc(e.Pools, func(p Pool) bool { return p.Count != 0 }) && len(e.ProxyNodes()) == 0:
+		s.refuse("edge.hosts", "has no nodes that serve it", "the load balancer leads only to nodes that run applications",
+			"add a pool with nodes, or write `workloads: true` under controlPlane")
 	}
 }
 

@@ -45,6 +45,8 @@ func reservedLabel(key string, worker bool) string {
 		return "the kubelet and the cloud controller set " + name + " themselves"
 	case domain == "node-role.kubernetes.io" && name == "control-plane":
 		return "bastide sets it on control plane nodes, and only there"
+	case domain == "node-role.kubernetes.io" && name != "master": // bastide sets it as an admin
+		return ""
 	case !worker, within(domain, "kubelet.kubernetes.io"), within(domain, "node.kubernetes.io"):
 		return ""
 	case within(domain, "kubernetes.io"), within(domain, "k8s.io"):

@@ -42,7 +42,7 @@ func (e *Estate) allWarnings() Problems {
 	if e.Public() && !e.Addons.Cilium.On() {
 		warn("addons.cilium", "is off", "what pods send to other nodes crosses the internet, and nothing encrypts it", "switch it on, or install a network plug-in that encrypts")
 	}
-	if e.nodeCount() == e.ControlPlane.Count && !e.controlPlaneSchedules() {
+	if e.nodeCount() == e.ControlPlane.Count && len(e.ApplicationNodes()) == 0 {
 		warn("pools", "there is no worker", "control plane nodes do not run your applications",
 			"add a pool, or write `workloads: true` under controlPlane")
 	}

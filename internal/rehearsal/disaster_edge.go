@@ -29,11 +29,8 @@ events: [{node: $EDGE, event: power-on}]`}, well}}
 
 // edgeNodes are the nodes that can run the proxy.
 func edgeNodes(e *estate.Estate) (names []string) {
-	anywhere := !e.Public() && len(e.Edge.Pools) == 0 && !e.Edge.OnControlPlane
-	for _, n := range e.Nodes() {
-		if e.Edge.On(n.Pool) || anywhere && n.Role == estate.RoleWorker {
-			names = append(names, n.Name)
-		}
+	for _, n := range e.ProxyNodes() {
+		names = append(names, n.Name)
 	}
 	return names
 }
@@ -52,7 +49,7 @@ func checkLoseEdge(e *estate.Estate) error {
 	case len(nodes) < 2:
 		return outcome.Refuse(e.Name+" would not survive "+LoseEdge,
 			"its edge has no second node, so every request fails until the lost one is back",
-			"write count: 2 in the pool of the edge")
+			"write count: 2 in the pool of the edge, or count: 3 for a control plane that serves it")
 	case e.Edge.Proxy == estate.ProxyCilium:
 		return outcome.Refuse(what, "Cilium's Envoy does not run in the region",
 			"write edge.proxy: traefik, or choose another fault")

@@ -48,16 +48,13 @@ func (configMapRecords) damage(ctx context.Context, d openDoor) error {
 }
 
 func whyNoVolumes(e *estate.Estate) (why, do string) {
-	mounts := func(p estate.Pool) bool {
-		return p.Metal == nil && p.Count > 0 &&
-			!slices.ContainsFunc(p.Taints, func(t estate.Taint) bool { return t.Effect != "PreferNoSchedule" })
-	}
+	mounts := func(n estate.Node) bool { return n.Metal == nil && !n.KeepsPodsAway() }
 	switch {
 	case !e.Addons.Storage.On():
 		return "the file has no storage driver", "if pods need volumes, write addons.storage.enabled: true"
 	case e.Backup == nil || !e.Backup.Volumes:
 		return "the file's restore points have no volumes", "write backup.volumes: true"
-	case !e.ControlPlane.Workloads && !slices.ContainsFunc(e.Pools, mounts):
+	case !slices.ContainsFunc(e.ApplicationNodes(), mounts):
 		return "no worker is an Instance without taints, so the rehearsal's pods can mount no volume",
 			"rehearse a copy of the file that has such a pool"
 	}

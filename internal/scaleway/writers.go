@@ -39,6 +39,20 @@ func (w Writers) Running(inv *Inventory) (servers []Item) {
 	return servers
 }
 
+// OnControlPlane reports whether the volume of a claim is attached to a control plane node.
+func (w Writers) OnControlPlane(inv *Inventory) bool {
+	hasVolume := map[string]bool{}
+	for _, it := range inv.Items {
+		if it.Kind == blueprint.KindClusterVolume {
+			hasVolume[it.on] = true
+		}
+	}
+
+	return slices.ContainsFunc(inv.Items, func(it Item) bool {
+		return it.Kind == blueprint.KindServer && hasVolume[it.CloudID] && !w.ofWorker(it)
+	})
+}
+
 func (w Writers) ofWorker(it Item) bool {
 	pool, _, ours := w.Cloud.estate.ParseName(nodeOf(it.Step))
 	return ours && pool != estate.ControlPlanePool

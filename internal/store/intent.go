@@ -29,6 +29,7 @@ type PointRestore struct {
 	Undo    string `json:"undo,omitempty"`    // the point with the state before the restore
 	Saved   bool   `json:"saved,omitempty"`   // that point is proven, or the user does without the proof
 	Doubt   string `json:"doubt,omitempty"`   // why that point may not bring all of it back
+	Early   bool   `json:"early,omitempty"`   // pods on the control plane have run since that point
 	Loaded  bool   `json:"loaded,omitempty"`  // each database has the point's data, or an entry that says otherwise
 	Partial bool   `json:"partial,omitempty"` // the user accepts a partial point
 	Rebuild string `json:"rebuild,omitempty"` // the lost estate's folder in the replica

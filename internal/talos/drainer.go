@@ -21,6 +21,7 @@ func (c *Cluster) newDrainer() *workload.Drainer {
 	return &workload.Drainer{
 		Connect:      c.Reach.Kubernetes,
 		Nodes:        c.nodes,
+		Candidates:   c.estate.ApplicationNodes(),
 		Tenants:      c.estate.Tenants,
 		HealthChecks: c.estate.HealthChecks,
 		Limits: workload.Limits{Call: l.Call, Patience: l.Patience, Drain: l.Drain, Shutdown: l.Shutdown,

@@ -95,7 +95,7 @@ func (c *Cluster) updateInLane(
 		unmark = markChanging(ctx, c, m.node)
 		return change()
 	}
-	if err := o.run(ctx); err != nil {
+	if err := c.Edge.MoveProxyBefore(ctx, m.node, o.say, func() error { return o.run(ctx) }); err != nil {
 		return err
 	}
 	unmark()

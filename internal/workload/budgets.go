@@ -27,10 +27,10 @@ type disruptionBudget struct {
 func (b disruptionBudget) String() string { return b.Metadata.Namespace + "/" + b.Metadata.Name }
 
 // blocksDrain says that a budget never lets the last pods go, however healthy they are: it wants all of them, or
-// there is no other worker on which new ones could start first.
-func (b disruptionBudget) blocksDrain(workers int) bool {
+// there is no other node on which new ones could start first.
+func (b disruptionBudget) blocksDrain(candidates int) bool {
 	return b.Status.ExpectedPods > 0 &&
-		(b.Status.DesiredHealthy >= b.Status.ExpectedPods || workers < 2 && b.Status.DesiredHealthy > 0)
+		(b.Status.DesiredHealthy >= b.Status.ExpectedPods || (candidates < 2 && b.Status.DesiredHealthy > 0))
 }
 
 // remedy is the end of a sentence about a budget that blocks a drain. It says what would let the pods go.
@@ -81,14 +81,13 @@ func (s budgetState) of(p pod) []disruptionBudget {
 
 // candidatesFor is the number of nodes that could have the pods of a node, itself included.
 func (dr *Drainer) candidatesFor(node string) int {
-	workers := dr.workers()
-	switch n, stays := dr.node(node); {
-	case !stays:
-		return workers + 1
-	case n.Role == estate.RoleControlPlane:
+	if slices.ContainsFunc(dr.Candidates, func(n estate.Node) bool { return n.Name == node }) {
+		return len(dr.Candidates)
+	}
+	if _, stays := dr.node(node); stays { // its pods tolerate the control plane's taint
 		return len(dr.Nodes)
 	}
-	return workers
+	return len(dr.Candidates) + 1
 }
 
 // EmptiedBy returns the nodes that a plan drains, each with the number of nodes that could have its pods, itself

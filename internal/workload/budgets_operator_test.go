@@ -110,6 +110,7 @@ func TestWhatElseWouldStopALaterDrain(t *testing.T) {
 	k.nodes[1].Spec.Unschedulable = true
 	c, api := k.run(instant, workers...)
 	c.Nodes[1].Role = estate.RoleControlPlane
+	c.Candidates = c.Nodes[:1]
 	err := c.drainable(t.Context(), api, c.Nodes, "nothing is done")
 	if outcome.CodeOf(err) != outcome.Refused {
 		t.Fatal(err)

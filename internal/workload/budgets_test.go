@@ -38,6 +38,7 @@ func TestBudgetsThatHoldUpADrain(t *testing.T) {
 func TestNodesThatAPlanDrains(t *testing.T) {
 	worker := func(name string) estate.Node { return estate.Node{Name: name, Role: estate.RoleWorker} }
 	c := &Drainer{Nodes: []estate.Node{{Name: "cp", Role: estate.RoleControlPlane}, worker("reboots"), worker("restarts"), worker("dead")}}
+	c.Candidates = c.Nodes[1:]
 	var p plan.Plan
 	var known []kube.Node
 	for node, a := range map[string]plan.Action{"reboots": {Op: plan.Update, Disruption: plan.Reboot},
@@ -49,6 +50,11 @@ func TestNodesThatAPlanDrains(t *testing.T) {
 	}
 	if got := c.EmptiedBy(p, known); !maps.Equal(got, map[string]int{"reboots": 3, "leaves": 4}) {
 		t.Errorf("drained: %v", got)
+	}
+
+	c.Candidates = c.Nodes
+	if got := c.EmptiedBy(p, known); got["reboots"] != 4 {
+		t.Errorf("drained: %v, want the control plane node to count as room", got)
 	}
 }
 

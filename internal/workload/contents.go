@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -105,7 +106,8 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 	if contents.PodsErr == nil && impact == Deleted && !contents.Node.Schedulable {
 		contents.evicted, contents.PodsErr = evictedFrom(ctx, api, name)
 	}
-	if contents.PodsErr == nil && impact == Deleted && dr.workers() == 0 {
+	workerStays := slices.ContainsFunc(dr.Candidates, func(n estate.Node) bool { return !n.IsControlPlane() })
+	if contents.PodsErr == nil && impact == Deleted && !workerStays {
 		contents.all, contents.PodsErr = kube.List[pod](ctx, api, "/api/v1/pods", nil)
 	}
 	contents.held, _ = claimsHeldBy(ctx, api, contents.pods) // the drain reads them again

@@ -29,6 +29,7 @@ import (
 type Drainer struct {
 	Connect      func() (*kube.Client, error) // returns a new client, which the drainer closes
 	Nodes        []estate.Node                // those that the file has
+	Candidates   []estate.Node                // those of them that can run applications
 	Tenants      *estate.Tenants              // nil if the file has none
 	HealthChecks []estate.HealthCheck
 	Limits       Limits
@@ -63,16 +64,6 @@ func (dr *Drainer) node(name string) (estate.Node, bool) {
 		return estate.Node{}, false
 	}
 	return dr.Nodes[i], true
-}
-
-// workers counts the nodes of the file outside the control plane.
-func (dr *Drainer) workers() (count int) {
-	for _, n := range dr.Nodes {
-		if n.Role != estate.RoleControlPlane {
-			count++
-		}
-	}
-	return count
 }
 
 // again is the advice to repeat what the user ran.

@@ -61,6 +61,7 @@ func (k *fakeKube) run(patience time.Duration, stay ...string) (*Drainer, *kube.
 	for _, name := range stay {
 		c.Nodes = append(c.Nodes, estate.Node{Name: name, Role: estate.RoleWorker})
 	}
+	c.Candidates = c.Nodes
 	api, err := kube.New("https://172.16.0.3:6443", k, time.Minute)
 	if err != nil {
 		k.t.Fatal(err)

@@ -27,8 +27,12 @@ func (dr *Drainer) StuckBudgets(ctx context.Context) ([]problem.Problem, error) 
 }
 
 func (dr *Drainer) stuckBudgets(state budgetState) (out []problem.Problem) {
+	if len(dr.Nodes) == 1 && dr.Nodes[0].IsControlPlane() { // it reboots without a drain
+		return nil
+	}
+
 	for _, b := range state.budgets {
-		if !b.blocksDrain(dr.workers()) {
+		if !b.blocksDrain(len(dr.Candidates)) {
 			continue
 		}
 		fix := advice.Sayf("%s", b.deletion())

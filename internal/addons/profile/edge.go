@@ -69,7 +69,7 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	v.RoutersDigest = fmt.Sprintf("%.6x", sha256.Sum256([]byte(v.Routers)))
 	v.Apart = e.ProxyApart()
 	v.Avoids = e.Tenants != nil && !v.Public
-	v.Budget = e.ProxyNodes() > 1
+	v.Budget = len(e.ProxyNodes()) > 1
 	if v.Cilium {
 		v.Class = "cilium"
 	}

@@ -169,6 +169,10 @@ func (s *Destroyer) permitRetiring(ctx context.Context, d *Teardown) error {
 	if running != "" {
 		s.Warn([]string{"warning: the old estate may still be in use, because these workers run: " + running})
 	}
+	if s.Estate.ControlPlaneRunsApplications() && d.Before.HasServers() {
+		s.Warn([]string{"warning: the old control plane runs applications whenever it is on, so it may still be in use; " +
+			"if it is off, it is started for a last snapshot, unless you add --no-last-snapshot"})
+	}
 	if !d.Stored && d.Before.HasServers() {
 		return outcome.Refuse(nothingDeleted, "the old estate has no bucket "+s.old.Bucket,
 			"correct --retire; if that bucket is lost, run destroy with the old file, without dns and edge")

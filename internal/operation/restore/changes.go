@@ -156,7 +156,7 @@ func (t comparison) rows() []Change {
 	rows := []Change{objects}
 	other := Change{Afterwards: unchanged, Meanwhile: inUse}
 	if t.point.ID != "" {
-		other.Meanwhile = "all workers are off"
+		other.Meanwhile = "applications are down"
 	}
 	if t.rebuild {
 		other = createdEmpty

@@ -34,7 +34,7 @@ func TestTheTableSaysWhatBecomesOfEachClaimAndDatabase(t *testing.T) {
 
 	facts.point = store.Point{ID: "P", Taken: noon, Volumes: []store.PointVolume{{Namespace: "shop", Claim: "deleted"}},
 		Databases: []store.PointDatabase{{Name: "app"}}}
-	want("shop/deleted|as of 2026-12-24 12:00:00 UTC|all workers are off|true", "shop/same|stays as it is now|all workers are off",
+	want("shop/deleted|as of 2026-12-24 12:00:00 UTC|applications are down|true", "shop/same|stays as it is now|applications are down",
 		"database app|as of 2026-12-24 12:00:00 UTC|closed to its users|true")
 
 	facts.now = nil // without a quorum, nothing says that a claim keeps its volume

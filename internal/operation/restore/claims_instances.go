@@ -12,6 +12,8 @@ import (
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/workload/cnpg"
 )
@@ -125,4 +127,24 @@ func (s *namespaceSource) newestKnowing(
 		}
 	}
 	return nil, nil
+}
+
+func (s *namespaceSource) useLaterInstances(ctx context.Context, v *session.Survey, r *namespace.Restore) error {
+	if r.FromPoint || !r.Content.OtherInstances(r.Locator.Kept) {
+		return nil
+	}
+
+	all, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Volumes(ctx)
+	if err != nil {
+		return err
+	}
+
+	used := namespace.LastUse{}
+	for id, volume := range all {
+		used[id] = volume.Detached
+		if volume.Server != "" {
+			used[id] = time.Now()
+		}
+	}
+	return r.Content.UseLaterInstances(ctx, r.API, r.Locator.Kept, used, s.Volumes)
 }

@@ -42,8 +42,8 @@ func (c *copyStores) newVolumes(e *estate.Estate) []namespace.NewVolume {
 
 // volumeZones are the zones in which a pod can use a volume.
 func volumeZones(e *estate.Estate) (zones []string) {
-	for _, n := range e.Nodes() {
-		if n.Role == estate.RoleWorker && n.Metal == nil {
+	for _, n := range e.ApplicationNodes() {
+		if n.Metal == nil {
 			zones = append(zones, n.Zone)
 		}
 	}

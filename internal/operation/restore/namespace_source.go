@@ -238,10 +238,7 @@ func (s *namespaceSource) claims(
 		}
 	}
 
-	if r.FromPoint {
-		return nil
-	}
-	return c.UseLaterInstances(ctx, r.API, r.Locator.Kept, s.Volumes)
+	return s.useLaterInstances(ctx, v, r)
 }
 
 // wantsNewest reports whether the user has left the choice of the data to bastide, in this run or in the one that it

@@ -72,8 +72,9 @@ func (p *pointRestore) phases() []phase {
 		p.prepare,        // takes and proves the undo
 
 		// The databases change only after the reset, because pods may run on the control plane too.
-		p.reset, // Replacing
-		p.load,  // Loaded
+		p.reset,        // Replacing
+		p.completeUndo, // with the last writes of those pods
+		p.load,         // Loaded
 
 		// These two wait until the cluster has its data, and come before the last round of converge.
 		p.retryOnce,

@@ -36,6 +36,12 @@ type Stores interface {
 	TakeUndo(ctx context.Context, etcd *Data) (id string, err error)
 	// ProveUndo returns a doubt instead of an error if the user has waived the undo.
 	ProveUndo(context.Context) (doubt string, err error)
+	// ControlPlaneWrites reports whether pods on control plane nodes might change what the restore replaces.
+	ControlPlaneWrites(context.Context, *operation.Survey) bool
+	// FitsSecondUndo refuses if the quota has no room for another one like the present undo.
+	FitsSecondUndo(context.Context) error
+	// DeleteUndo deletes one that a later undo of the same restore has replaced.
+	DeleteUndo(ctx context.Context, id string) error
 	// SwapVolumes writes the new volumes into the data with which etcd starts.
 	SwapVolumes(context.Context, *operation.Survey) error
 	// Load detaches the old volumes, and replaces the content of the databases. A database that fails is no error.

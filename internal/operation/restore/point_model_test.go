@@ -26,6 +26,9 @@ type dataWorld struct {
 	undos         int
 	stop          string // of the last undo point
 	fault         string // a rule that was broken
+
+	podsOnControlPlane bool
+	undoIsEarly        bool // they were running at the last undo point
 }
 
 // modelStores restore the first snapshot as a point.
@@ -92,7 +95,28 @@ func (m modelStores) UndoID(of restores.Entry) string {
 	if of.StopID() == "" || m.data.stop != of.StopID() {
 		return of.Undo().Point
 	}
+	return m.lastUndo()
+}
+
+// lastUndo names an early one after its snapshot, which the restore downloads.
+func (m modelStores) lastUndo() string {
+	if m.data.undoIsEarly {
+		return "1"
+	}
 	return "undo"
+}
+
+func (m modelStores) ControlPlaneWrites(context.Context, *operation.Survey) bool {
+	return m.data.podsOnControlPlane
+}
+
+func (m modelStores) FitsSecondUndo(context.Context) error { return nil }
+
+func (m modelStores) DeleteUndo(_ context.Context, id string) error {
+	if id == m.entry.Undo().Point || (id != m.lastUndo() && !m.data.proven) {
+		m.data.fault = "the only proven undo is deleted"
+	}
+	return nil
 }
 
 func (m modelStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) {
@@ -100,10 +124,11 @@ func (m modelStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) {
 		m.data.fault = "the undo point is not of the last state before the restore"
 	}
 	m.data.undos++
+	m.data.undoIsEarly = m.data.podsOnControlPlane && m.seen().Has(holders...)
 	m.data.proven = false
 	m.data.stop = m.entry.StopID()
 	_, err := m.Save(ctx, etcd, time.Time{}, store.TakenBeforeRestore)
-	return "undo", err
+	return m.lastUndo(), err
 }
 
 func (m modelStores) CreateVolumes(context.Context, *operation.Survey) error {
@@ -121,7 +146,7 @@ func (m modelStores) SwapVolumes(context.Context, *operation.Survey) error {
 }
 
 func (m modelStores) Load(context.Context) error {
-	if !m.data.workersOff || m.seen().Has(holders...) || !m.data.proven {
+	if !m.data.workersOff || m.seen().Has(holders...) || !m.data.proven || m.data.undoIsEarly {
 		m.data.fault = "the database is replaced while pods run, or without a copy"
 	}
 	for _, m.data.database = range []string{"half", "restored"} {
@@ -284,6 +309,32 @@ func TestAWaivedTrialNeedsItsFlagUntilTheReset(t *testing.T) {
 		m := &model{world: w, badDump: true}
 		if err := m.run(restorePoint); errors.Is(err, dumps.ErrRejected) != (w.nodes[0].revision == 4) {
 			t.Errorf("%v: %+v", err, w)
+		}
+	}
+}
+
+func TestTheUndoHasTheLastWritesOfPodsOnTheControlPlane(t *testing.T) {
+	t.Parallel()
+	first := &model{world: newWorld([]string{"running"}, 0, 3)}
+	first.data.podsOnControlPlane = true
+	start := first.world
+	must(t, first.run(restorePoint))
+
+	for _, w := range append(first.kills, start) {
+		for _, point := range []string{w.intent.Snapshot, "other"} {
+			m := &model{world: w}
+			if m.record().Cluster.Halfway() && !w.data.swapped {
+				m.intent.Snapshot = point
+			}
+
+			err := m.run(restorePoint)
+			if err != nil || m.committed != 3 || m.highest() != 4 || m.data.fault != "" || m.result.Point.Undo != "undo" {
+				t.Errorf("%v\nfrom %+v\nto   %+v", err, w, m.world)
+			}
+		}
+
+		if m := (&model{world: w, badUndo: true}); w.intent.Point.Early && (m.run(restorePoint) == nil || m.data.database != "") {
+			t.Errorf("the restore goes on without a proven undo: %+v", m.world)
 		}
 	}
 }

@@ -114,7 +114,7 @@ func (n newUIDs) followOwner(object runtime.Object) (keep bool) {
 }
 
 // suspendFailovers lets each database of CloudNativePG start with the primary that it had in a restore point.
-func suspendFailovers(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) error {
+func suspendFailovers(f *os.File, keys snapshot.Keys, swapped []store.PointVolume, warn func(string)) error {
 	claims := map[string]bool{}
 	for _, v := range swapped {
 		if cnpg.ClusterNamedBy(v.Claim) != "" {
@@ -126,6 +126,6 @@ func suspendFailovers(f *os.File, keys snapshot.Keys, swapped []store.PointVolum
 	}
 
 	return keys.RewriteJSON(f, []string{cnpg.StoredAt}, func(stored []byte) ([]byte, error) {
-		return cnpg.SuspendStoredFailover(stored, claims)
+		return cnpg.SuspendStoredFailover(stored, claims, warn)
 	})
 }

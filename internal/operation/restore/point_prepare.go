@@ -95,18 +95,19 @@ func (p *pointRestore) tryDumps(ctx context.Context) error {
 	return p.advance(ctx, func() error { return p.entry.EndTrial(skipped, p.NoTrial) })
 }
 
-// stopWorkers comes again if something has started a worker since.
+// stopWorkers comes again if something has started a worker since, or the control plane has kept its pods running.
 func (p *pointRestore) stopWorkers(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if !p.pending(v) {
 		return nil, nil
 	}
 	running := p.stores.RunningWorkers(v)
-	if p.loaded() || (p.entry.HasStoppedWorkers() && len(running) == 0) {
+	podsRan := !p.inherited && !p.committed() // without a control plane, a worker starts no pod
+	undoIsOld := p.entry.Undo().Early && podsRan && p.done < snapshotReady && v.Etcd.Works()
+	if p.loaded() || (p.entry.HasStoppedWorkers() && len(running) == 0 && !undoIsOld) {
 		return nil, nil
 	}
 	return p.propose(ctx, v, "stop the workers", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		p.done = min(p.done, volumesCreated)
-		podsRan := !p.inherited && !p.committed() // without a control plane, a worker starts no pod
 		err := p.advance(ctx, func() error { return p.entry.StopWorkers(p.stores.Token(), podsRan) })
 		if err != nil || len(running) == 0 {
 			return err
@@ -149,7 +150,7 @@ func (p *pointRestore) startWorkers(ctx context.Context, v *operation.Survey, re
 		err = errors.Join(err, p.Target.Apply(ctx, v, v.Planned.Machines(), report))
 		p.startSpared(ctx, v)
 	}
-	text := "nothing was replaced, and the workers were started again; `%s` gives the restore up"
+	text := "nothing was replaced, and all nodes are running; `%s` gives the restore up"
 	if err != nil {
 		text = "nothing was replaced, but the workers may be stopped; `%s` gives the restore up, and starts them"
 	}
@@ -174,15 +175,31 @@ func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) error 
 	proven := existing != "" && p.entry.Undo().Doubt == ""
 	waived := p.Unsaved || p.entry.Reached(restores.Replacing)
 	settled := p.entry.UndoSettled() && existing == p.entry.Undo().Point && (proven || waived)
-	if settled || p.loaded() || p.Rebuild != "" {
+	running := !v.Planned.Resets().Empty()
+	comesAgain := p.entry.Undo().Early && !running // see completeUndo
+	if settled || comesAgain || p.loaded() || p.Rebuild != "" {
 		return nil
 	}
 
 	take := func(ctx context.Context) (string, error) { return p.takeUndo(ctx, v) }
 	undo, err := p.secureUndo(ctx, p.User, take, p.stores.ProveUndo)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	undo.Early = running && undo.Point != "" && p.stores.ControlPlaneWrites(ctx, v)
+	if undo.Early && !p.Unsaved && !p.entry.Reached(restores.Replacing) {
+		if err := p.stores.FitsSecondUndo(ctx); err != nil {
+			return notSaved(errors.Join(err, p.stores.DeleteUndo(ctx, undo.Point)))
+		}
+	}
+	return p.settleUndo(ctx, undo)
+}
+
+func (p *pointRestore) settleUndo(ctx context.Context, undo restores.Undo) error {
+	switch {
+	case undo.Early:
+		p.User.Notice("saved the present state; it is saved again when the pods on the control plane have stopped")
 	case undo.Doubt == "":
 		p.User.Notice("saved the present state as the restore point " + undo.Point)
 	case undo.Doubt != proofFailed:

@@ -192,6 +192,8 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 			kept.Why = "keep it until each claim has its data"
 		case slices.ContainsFunc(undo.Volumes, has) && listErr != nil:
 			kept.Why = "keep it, because the undo could not be checked: " + listErr.Error()
+		case slices.ContainsFunc(undo.Volumes, has) && r.UndoDoubt == lacksLastWrites:
+			kept.Why = "only " + v.ID + " contains its last writes"
 		case slices.ContainsFunc(undo.Volumes, has):
 			kept.Delete = v.Delete.String()
 		case slices.ContainsFunc(undo.Volumes, hasClaim): // an earlier restore took it out of use

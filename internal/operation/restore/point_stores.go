@@ -176,11 +176,7 @@ func (s *pointStores) Describe() (lines []string) {
 		lines = append(lines, "The state before each earlier restore from this point is in: "+few(undos))
 	}
 
-	lines = append(lines, s.databases.describe()...)
-	if !s.entry.UndoSettled() {
-		lines = append(lines, lateWriters(s.env.Estate, s.databases.replaced().Point)...)
-	}
-	return lines
+	return append(lines, s.databases.describe()...)
 }
 
 func (s *pointStores) RunningWorkers(v *operation.Survey) (names []string) {
@@ -229,7 +225,8 @@ func (s *pointStores) undo() points.Point { return s.undoOf(*s.entry) }
 func (s *pointStores) undoOf(restore restores.Entry) (none points.Point) {
 	for _, p := range slices.Backward(s.points.In(points.Whole, points.Partial)) {
 		knowsAll := !slices.ContainsFunc(s.databases.wanted(), func(db dumps.Dump) bool { return !p.Knows(db.Name) })
-		if knowsAll && restore.IsUndo(p.Point) {
+		rejected := restore.Undo().Doubt == lacksLastWrites && p.ID != restore.Undo().Point
+		if knowsAll && restore.IsUndo(p.Point) && !rejected {
 			return p
 		}
 	}
@@ -286,7 +283,7 @@ func (s *pointStores) swap(survey *operation.Survey, move relocation) error {
 	if err := renewPods(s.etcd.file, s.keys, s.point.Volumes); err != nil {
 		return err
 	}
-	if err := suspendFailovers(s.etcd.file, s.keys, s.point.Volumes); err != nil {
+	if err := suspendFailovers(s.etcd.file, s.keys, s.point.Volumes, s.env.Notice); err != nil {
 		return err
 	}
 

@@ -7,16 +7,7 @@ import (
 	"bastide/internal/operation/guard"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
-	"bastide/internal/store"
 )
-
-// lateWriters names for the question who can still write after the undo point is taken.
-func lateWriters(e *estate.Estate, replaced store.Point) (lines []string) {
-	if e.ControlPlane.Workloads && len(replaced.Volumes)+len(replaced.Databases) > 0 {
-		lines = append(lines, "Stop your pods on control plane nodes first, or the undo lacks their last writes")
-	}
-	return lines
-}
 
 // newFieldsWarning is for objects that pass through the Go types of the Kubernetes that bastide was built with.
 func newFieldsWarning(e *estate.Estate, objects string) []string {

@@ -17,15 +17,6 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-func TestTheQuestionNamesWritersThatNoRestoreStops(t *testing.T) {
-	e := &estate.Estate{}
-	volumes := store.Point{Volumes: []store.PointVolume{{}}}
-	wantWords(t, fmt.Sprint(lateWriters(e, volumes)), "[]")
-	wantWords(t, fmt.Sprint(lateWriters(e, store.Point{Databases: []store.PointDatabase{{Name: "app"}}})), "[]")
-	e.ControlPlane.Workloads = true
-	wantWords(t, fmt.Sprint(lateWriters(e, volumes)), "control plane", "!outside")
-}
-
 func TestStatusSaysThatAKilledRestoreLeavesWideRights(t *testing.T) {
 	for opened, words := range map[bool]string{false: "revoked", true: "!revoked"} {
 		record := store.Restores{Parts: []store.PartRestore{{Stage: store.Replaced, Opened: opened}}}

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	core "k8s.io/api/core/v1"
 
@@ -43,7 +44,7 @@ func (j *judge) claims() {
 	case len(j.usage.nodes) == 0:
 	case j.Survey.WithoutTalos():
 		j.out.NotCompared = append(j.out.NotCompared, "how full claims are")
-	case j.Survey.Reader != nil:
+	case j.Survey.Reader != nil, slices.ContainsFunc(j.Kubernetes, onLoopback):
 		j.out.NotCompared = append(j.out.NotCompared, "the inodes of claims")
 	}
 	for _, c := range j.usage.claims {

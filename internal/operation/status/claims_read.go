@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -60,13 +61,19 @@ func readUsage(ctx context.Context, st *Status) (u claimUsage) {
 			continue
 		}
 		calls.Go(func() { n.bytes, n.bytesErr = talos.MountedVolumes(short, v.Cluster, n.name) })
-		if v.Reader == nil {
+		if v.Reader == nil && !onLoopback(k) {
 			calls.Go(func() { n.inodes, n.inodesErr = readInodes(short, api, n.name) })
 		}
 	}
 	u.claims, u.unread = kube.List[core.PersistentVolumeClaim](ctx, api, "/api/v1/persistentvolumeclaims", nil)
 	calls.Wait()
 	return u
+}
+
+// onLoopback reports whether a node has an address to which the API server refuses to proxy. The public nodes of a
+// rehearsal do.
+func onLoopback(k kube.Node) bool {
+	return len(k.InternalIPs) > 0 && net.ParseIP(k.InternalIPs[0]).IsLoopback()
 }
 
 func readInodes(ctx context.Context, api *kube.Client, node string) (map[string]talos.Room, error) {

@@ -92,7 +92,7 @@ func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	case problem.NodeNotReady:
 		return e.changes(p.Nodes...) || e.Kubernetes && st.alive(p.Subject)
 	case problem.NoWorker:
-		return slices.ContainsFunc(st.nodesWith(estate.RoleWorker), func(node string) bool {
+		return slices.ContainsFunc(st.applicationNodes(), func(node string) bool {
 			return e.changes(node) || e.Kubernetes && st.alive(node)
 		})
 	case problem.DNSDown: // its pods may wait for a node that is away

@@ -12,13 +12,13 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// offerToFreeVolumes adds a way on that needs no new server to the problem of a worker that is down. With the taint,
+// offerToFreeVolumes adds a way on that needs no new server to the problem of a node that is down. With the taint,
 // Kubernetes detaches volumes without asking the kubelet, so it is advised only for a server that is off.
 func (j *judge) offerToFreeVolumes(p *finding, server blueprint.Step) {
 	i := slices.IndexFunc(j.Kubernetes, func(n kube.Node) bool {
 		return n.Name == server.Node && n.Silent && len(n.Object.Status.VolumesAttached) > 0
 	})
-	if i < 0 || server.Kind != blueprint.KindServer || server.Turns.Role != estate.RoleWorker {
+	if i < 0 || server.Kind != blueprint.KindServer {
 		return
 	}
 
@@ -27,7 +27,7 @@ func (j *judge) offerToFreeVolumes(p *finding, server blueprint.Step) {
 	case p.Cause == problem.NodeOff && kube.OutOfService(&j.Kubernetes[i].Object):
 		p.advise(advice.Sayf("leave it off while its volumes are detached, and run `%s` again",
 			advice.Bastide("status", advice.Env)))
-	case p.Cause == problem.NodeSilent:
+	case p.Cause == problem.NodeSilent && server.Turns.Role == estate.RoleWorker: // etcd may need a control plane node
 		p.Advice = p.Advice.And(advice.Sayf("to free its volumes without a new server, run `%s`, and then status again",
 			serverCommand(server, live[server.ID], "stop").With("--wait")))
 	case p.Cause == problem.NodeOff && live[blueprint.ID(blueprint.KindPower, server.Node)].Settled:

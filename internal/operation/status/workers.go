@@ -14,19 +14,27 @@ import (
 // workers finds that no worker can take pods. That is a problem of its own, because those of single nodes are only
 // warnings.
 func (j *judge) workers() {
-	workers := j.nodesWith(estate.RoleWorker)
 	takesPods := func(k kube.Node) bool { return k.Schedulable && j.fitForPods(k) }
-	if len(workers) == 0 || j.APIErr != nil || slices.ContainsFunc(j.Kubernetes, takesPods) {
+	if len(j.applicationNodes()) == 0 || j.APIErr != nil || slices.ContainsFunc(j.Kubernetes, takesPods) {
 		return
 	}
-	f := newFinding(rankNode, problem.NoWorker, subjectWorkers, "no worker can take pods, so no application can start")
-	f.advise(advice.Sayf("solve the problems of the workers, which `%s` lists", advice.Bastide("status", advice.Env)))
+	f := newFinding(rankNode, problem.NoWorker, subjectWorkers, "no node can take pods, so no application can start")
+	f.advise(advice.Sayf("solve the problems of the nodes, which `%s` lists", advice.Bastide("status", advice.Env)))
 	if i := slices.IndexFunc(j.Kubernetes, j.fitForPods); i >= 0 {
 		cordoned := j.Kubernetes[i].Name
 		f.Why = cordoned + " is cordoned"
 		f.run(advice.Bastide("node", "uncordon", advice.Env, cordoned), "lets it take pods again")
 	}
 	j.noWorker = j.add(f, j.stopped)
+}
+
+// applicationNodes names the nodes that are meant to run applications.
+func (st *Status) applicationNodes() []string {
+	names := st.nodesWith(estate.RoleWorker)
+	if st.Survey != nil && st.Survey.Estate != nil && st.Survey.Estate.ControlPlaneRunsApplications() {
+		names = append(names, st.nodesWith(estate.RoleControlPlane)...)
+	}
+	return names
 }
 
 // fitForPods says that nothing but a cordon can keep applications from a node. A worker's taints do not count, because

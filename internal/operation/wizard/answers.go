@@ -86,6 +86,17 @@ func (a answers) Region() string { return estate.RegionOf(a.Zone) }
 // MetalWorkers says whether the workers are servers of Elastic Metal.
 func (a answers) MetalWorkers() bool { return estate.IsMetal(a.WorkerType) }
 
+// HasWorkers reports whether applications get a pool. Otherwise they run on the control plane.
+func (a answers) HasWorkers() bool { return number(a.Workers) != "0" }
+
+// EdgeNodes returns the field that says which nodes of a public estate serve its hosts.
+func (a answers) EdgeNodes() string {
+	if a.HasWorkers() {
+		return "pools: [web]"
+	}
+	return "onControlPlane: true"
+}
+
 // Serves says whether the estate gets an edge.
 func (a answers) Serves() bool { return a.Host != none }
 

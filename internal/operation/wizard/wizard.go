@@ -69,8 +69,10 @@ var Settings = []Setting{
 		offer:  (*wizard).workerTypes,
 		title:  "Which Instance type for the workers?",
 		why:    "Workers run your applications; you can change their type later."},
-	{Flag: "workers", Usage: "number of workers (default 2)", field: func(a *answers) *string { return &a.Workers },
-		title: "How many workers?", why: "With two or more, your applications keep running while one reboots. The control plane nodes come on top."},
+	{Flag: "workers", Usage: "number of workers; with 0, the control plane runs your applications (default 2)",
+		field: func(a *answers) *string { return &a.Workers },
+		title: "How many workers?",
+		why:   "With two or more, your applications keep running while one reboots. With 0, they run on the control plane."},
 	{Flag: "admin", Usage: "public IPv4 addresses or ranges of the admins, separated by commas (default: a placeholder)",
 		field: func(a *answers) *string { return &a.Admin },
 		offer: func(*wizard, context.Context) []ui.Choice { return []ui.Choice{placeholder} },
@@ -138,6 +140,10 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 	if c.Extends != "" {
 		return w.extend(f)
 	}
+	if !w.HasWorkers() && !w.HasTenant() {
+		open = slices.DeleteFunc(open, func(s Setting) bool { return s.Flag == "worker-type" })
+	}
+
 	w.warnOfEmptyReceivers()
 	takeVersions := w.askForVersions(ctx)
 	w.connect()
@@ -206,6 +212,10 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 	for _, p := range w.allowance(ctx).Advise(e.Nodes(), w.readRoom(ctx)) {
 		w.Notice("warning: " + p.String())
 	}
+	if !w.HasWorkers() {
+		w.Notice(withoutWorkers(e))
+	}
+
 	bill := price.Make(g, nil, w.prices(ctx))
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -213,4 +223,16 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 	f.values = w.Receivers()
 	files, err := f.write(text, e, w.SSHKey == newKey)
 	return &Result{Estate: e, Files: files, Bill: bill}, err
+}
+
+// withoutWorkers says what an estate gives up if its control plane runs the applications.
+func withoutWorkers(e *estate.Estate) string {
+	text := "your applications share their nodes with etcd and the cluster's keys, and nothing reboots a dead node for you."
+	if e.Public() {
+		text += " The HTTPS proxy faces the internet on those same nodes."
+	}
+	if e.ControlPlane.Count == 1 {
+		text += " With one node, each reboot is an outage, and only a heartbeat can tell you that the node has died."
+	}
+	return text
 }

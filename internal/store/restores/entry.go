@@ -80,6 +80,7 @@ func (s Source) From() string {
 type Undo struct {
 	Point string // empty if there is none
 	Doubt string // why it may not bring all of the state back
+	Early bool   // pods on the control plane were still running, so it has to be taken again
 }
 
 // Entry is one unfinished restore. The zero value means that there is none.

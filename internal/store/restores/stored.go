@@ -65,7 +65,7 @@ func clusterFrom(i store.Intent) Entry {
 	}
 
 	p := i.Point
-	e := Entry{token: i.Token, stop: p.Stop, tried: p.Tried, undo: Undo{p.Undo, p.Doubt}, saved: p.Saved,
+	e := Entry{token: i.Token, stop: p.Stop, tried: p.Tried, undo: Undo{p.Undo, p.Doubt, p.Early}, saved: p.Saved,
 		HoldAddOns: i.HoldAddOns}
 	if p.Skipped != "" {
 		e.skipped = strings.Split(p.Skipped, ",")
@@ -128,7 +128,7 @@ func (e Entry) storedCluster() store.Intent {
 		i.Snapshot = e.Point
 		i.Point = store.PointRestore{Run: e.run, Tried: e.tried, Skipped: strings.Join(e.skipped, ","), Stop: e.stop,
 			Undo: e.undo.Point, Saved: e.saved, Doubt: e.undo.Doubt, Loaded: e.Reached(Loaded), Partial: e.Partial,
-			Rebuild: e.Rebuild}
+			Rebuild: e.Rebuild, Early: e.undo.Early}
 	}
 	if i.Snapshot != "" {
 		i.From = e.From()

@@ -84,6 +84,9 @@ func (e *Entry) TakeOverCluster(earlier Entry, undoPoint string) {
 	e.tried = e.tried || proven // by now, a waiver counts without its flag
 	if undoPoint != "" {
 		e.undo = Undo{Point: undoPoint, Doubt: earlier.undo.Doubt}
+		if earlier.undo.Early { // a later one is not proven yet
+			e.undo = earlier.undo
+		}
 		e.saved = proven
 	}
 }

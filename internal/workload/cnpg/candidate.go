@@ -12,6 +12,7 @@ type candidate struct {
 	instance   string
 	system     string // initdb chooses it, and standbys inherit it
 	timeline   int    // each promotion begins a higher one
+	replayed   int    // the timeline that a standby has reached since its checkpoint
 	wasPrimary bool
 	checkpoint uint64 // its position in the log, in bytes
 	fromPoint  bool
@@ -21,6 +22,7 @@ var (
 	systemLine     = regexp.MustCompile(`(?m)^Database system identifier: +(\d+)$`)
 	stateLine      = regexp.MustCompile(`(?m)^Database cluster state: +(.+)$`)
 	timelineLine   = regexp.MustCompile(`(?m)^Latest checkpoint's TimeLineID: +(\d+)$`)
+	replayedLine   = regexp.MustCompile(`(?m)^Min recovery ending loc's timeline: +(\d{1,9})$`)
 	checkpointLine = regexp.MustCompile(`(?m)^Latest checkpoint location: +(\w+)/(\w+)$`)
 )
 
@@ -37,6 +39,10 @@ func parseControlFile(text string) (c candidate, err error) {
 	c.wasPrimary = state[1] != "in archive recovery" && state[1] != "shut down in recovery"
 	if c.timeline, err = strconv.Atoi(timeline[1]); err != nil {
 		return c, err
+	}
+
+	if found := replayedLine.FindStringSubmatch(text); found != nil {
+		c.replayed, _ = strconv.Atoi(found[1]) // it has only digits
 	}
 
 	c.checkpoint, err = strconv.ParseUint(fmt.Sprintf("%s%08s", checkpoint[1], checkpoint[2]), 16, 64)
@@ -77,7 +83,9 @@ func (c candidate) follows(other candidate) bool {
 // keptLog is the operator's default of wal_keep_size.
 const keptLog = 512 << 20
 
-// lagsFarBehind reports whether a primary might have deleted the log that a standby needs.
+// lagsFarBehind reports whether a primary might lack the log that a standby needs. One that was cloned and promoted
+// after the standby had stopped has never had it.
 func (c candidate) lagsFarBehind(primary candidate) bool {
-	return c.checkpoint+keptLog < primary.checkpoint
+	missedPromotion := max(c.timeline, c.replayed) < primary.timeline
+	return missedPromotion || c.checkpoint+keptLog < primary.checkpoint
 }

@@ -82,7 +82,8 @@ func (e Election) Run(ctx context.Context) (r Result, _ error) {
 func (e Election) cloneAgain(standby, why string) string {
 	deletion := advice.Kubectl("delete", "pvc,pod", "--namespace", e.Cluster.GetNamespace(),
 		"--selector", instanceLabel+"="+standby)
-	return advice.Sayf("the standby %s %s; to let the operator clone it again, run `%s`", standby, why, deletion).Text
+	return advice.Sayf("the standby %s %s; the database does not fail over until all its instances are ready; "+
+		"to let the operator clone it again, run `%s`", standby, why, deletion).Text
 }
 
 func (e Election) label(ctx context.Context, instance string) error {

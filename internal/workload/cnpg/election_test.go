@@ -50,6 +50,12 @@ func TestVolumesOfTwoDatabasesHaveNoPrimary(t *testing.T) {
 }
 
 func TestAStandbyIsFarBehindBeyondTheKeptLog(t *testing.T) {
+	for replayed, want := range map[int]bool{1: true, 2: false} {
+		if got := (candidate{timeline: 1, replayed: replayed}).lagsFarBehind(candidate{timeline: 2}); got != want {
+			t.Errorf("on timeline %d: far behind is %t, want %t", replayed, got, want)
+		}
+	}
+
 	for checkpoint, want := range map[uint64]bool{100 << 20: true, 900 << 20: false, 2 << 30: false} {
 		if got := (candidate{checkpoint: checkpoint}).lagsFarBehind(candidate{checkpoint: 1 << 30}); got != want {
 			t.Errorf("at %d: far behind is %t, want %t", checkpoint, got, want)

@@ -2,10 +2,12 @@ package cnpg
 
 import (
 	"context"
+	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
 )
 
 // restartPhase is the operator's own way to suspend failovers. It leaves this phase when all instances are ready.
@@ -26,7 +28,7 @@ func (d Database) ResumeWithoutFailover(ctx context.Context) error {
 
 // SuspendStoredFailover does the same for a running database in an etcd snapshot, if its primary's claim is restored.
 // restored contains claims as NAMESPACE/NAME.
-func SuspendStoredFailover(stored []byte, restored map[string]bool) ([]byte, error) {
+func SuspendStoredFailover(stored []byte, restored map[string]bool, warn func(string)) ([]byte, error) {
 	var o kube.Object
 	if err := o.UnmarshalJSON(stored); err != nil {
 		return nil, err
@@ -42,5 +44,27 @@ func SuspendStoredFailover(stored []byte, restored map[string]bool) ([]byte, err
 	if err := unstructured.SetNestedField(o.Object, restartPhase, "status", "phase"); err != nil {
 		return nil, err
 	}
+	if err := delayForPlugins(&o, warn); err != nil {
+		return nil, err
+	}
 	return o.MarshalJSON()
+}
+
+// delayForPlugins protects a database in another way, because the operator leaves restartPhase if it starts before
+// one of the plugins.
+func delayForPlugins(o *kube.Object, warn func(string)) error {
+	const startDelay = 3600 // the seconds that the operator gives an instance to start, by default
+
+	plugins, _, _ := unstructured.NestedSlice(o.Object, "status", "pluginStatus")
+	instances, _, _ := unstructured.NestedInt64(o.Object, "spec", "instances")
+	delay, _, _ := unstructured.NestedInt64(o.Object, "spec", "failoverDelay")
+	if len(plugins) == 0 || instances < 2 || delay >= startDelay {
+		return nil
+	}
+
+	reset := advice.Kubectl("patch", "--namespace", o.GetNamespace(), "clusters."+Group+"/"+o.GetName(),
+		"--type=merge", "--patch", fmt.Sprintf(`{"spec":{"failoverDelay":%d}}`, delay))
+	warn(advice.Sayf("warning: the database %s gets a failoverDelay of one hour, so that its primary can start; "+
+		"when it is ready, run `%s`", o.GetName(), reset).Text)
+	return unstructured.SetNestedField(o.Object, int64(startDelay), "spec", "failoverDelay")
 }

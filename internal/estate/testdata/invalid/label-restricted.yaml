@@ -23,5 +23,5 @@ controlPlane:
 pools:
   - name: system
     count: 2
-    labels: {node-role.kubernetes.io/system: ""}
+    labels: {node-role.kubernetes.io/master: ""}
     type: PLAY2-MICRO

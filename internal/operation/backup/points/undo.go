@@ -89,3 +89,9 @@ func (k *Keeper) DiscardUndo(ctx context.Context, p Point) error {
 	}
 	return k.remove(ctx, p)
 }
+
+// DeleteReplacedUndo deletes an undo point after its restore has proven a later one.
+func (k *Keeper) DeleteReplacedUndo(ctx context.Context, p Point) error { return k.remove(ctx, p) }
+
+// FitsAgain refuses if the quota has no room for another point like this one.
+func (k *Keeper) FitsAgain(ctx context.Context, p Point) error { return k.fits(ctx, p.Volumes) }

@@ -28,7 +28,7 @@ func originalOwner(o metav1.Object) (key, bool) {
 // StandInForOperators does the two things without which each drain would wait for an operator that does not run: it
 // deletes the budgets that one would open, and gives each of its pods a ReplicaSet. It returns the objects' names.
 func (c *Cluster) StandInForOperators(ctx context.Context, e *estate.Estate) (names []string, _ error) {
-	budgets, err := (&workload.Drainer{Nodes: e.Nodes()}).OperatorBudgets(ctx, c.api)
+	budgets, err := (&workload.Drainer{Nodes: e.Nodes(), Candidates: e.ApplicationNodes()}).OperatorBudgets(ctx, c.api)
 	if err != nil {
 		return nil, err
 	}

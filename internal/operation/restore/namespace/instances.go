@@ -2,6 +2,7 @@ package namespace
 
 import (
 	"context"
+	"path"
 	"slices"
 	"time"
 
@@ -22,36 +23,51 @@ func (c *Content) DatabaseOf(claim string) *kube.Object {
 	return nil
 }
 
+// LastUse says when each volume was last attached to a server, by its ID. Kubernetes does not know that, because a
+// held volume stays Bound.
+type LastUse map[string]time.Time
+
+func (l LastUse) of(v core.PersistentVolume) time.Time { return l[path.Base(HandleOf(&v))] }
+
+// OtherInstances reports whether a kept volume that no claim gets might belong to one of the databases.
+func (c *Content) OtherInstances(kept []core.PersistentVolume) bool {
+	return slices.ContainsFunc(kept, func(v core.PersistentVolume) bool {
+		return c.DatabaseOf(v.Spec.ClaimRef.Name) != nil && !slices.Contains(c.chosenVolumes(), v.Name)
+	})
+}
+
+func (c *Content) chosenVolumes() (names []string) {
+	for _, claim := range c.Claims() {
+		names = append(names, claim.Volume)
+	}
+	return names
+}
+
 // UseLaterInstances adds the kept volumes of instances that have joined a deleted database after the snapshot. One of
 // them may have become its primary. It replaces no volume that the user has named.
 func (c *Content) UseLaterInstances(
-	ctx context.Context, api *kube.Client, kept []core.PersistentVolume, named []string,
+	ctx context.Context, api *kube.Client, kept []core.PersistentVolume, used LastUse, named []string,
 ) error {
 	byDatabase := map[*kube.Object][]core.PersistentVolume{}
 	for _, v := range kept {
-		if database := c.DatabaseOf(v.Spec.ClaimRef.Name); database != nil && v.Annotations[replacedAnnotation] == "" {
+		leftEarlier := used.of(v).Before(c.Taken) || v.Annotations[replacedAnnotation] != ""
+		if database := c.DatabaseOf(v.Spec.ClaimRef.Name); database != nil && !leftEarlier {
 			byDatabase[database] = append(byDatabase[database], v)
 		}
-	}
-	if len(byDatabase) == 0 {
-		return nil
 	}
 
 	if earlier, err := Unfinished(ctx, api, c.namespace.GetName()); err != nil || earlier.Snapshot == c.Snapshot {
 		return err // that run has noted its choice
 	}
 
-	var chosen, later []string
-	for _, claim := range c.Claims() {
-		chosen = append(chosen, claim.Volume)
-	}
+	var later []string
 	for database, volumes := range byDatabase {
 		live, err := api.Find(ctx, database)
 		if err != nil {
 			return unread(nameOf(database), err)
 		}
 		if live == nil {
-			later = append(later, laterInstances(volumes, chosen, named)...)
+			later = append(later, laterInstances(volumes, used, c.chosenVolumes(), named)...)
 		}
 	}
 
@@ -61,15 +77,15 @@ func (c *Content) UseLaterInstances(
 
 // laterInstances returns the volumes that were in use together with the chosen ones, and until the end. Those of a
 // database that was created again under the same name never were.
-func laterInstances(kept []core.PersistentVolume, chosen, named []string) (later []string) {
+func laterInstances(kept []core.PersistentVolume, used LastUse, chosen, named []string) (later []string) {
 	const shutdown = time.Hour // twice the operator's default of stopDelay
 
 	byClaim := map[string]core.PersistentVolume{}
 	var end time.Time
 	use := func(v core.PersistentVolume) {
 		byClaim[v.Spec.ClaimRef.Name] = v
-		if releasedAt(v).After(end) {
-			end = releasedAt(v)
+		if used.of(v).After(end) {
+			end = used.of(v)
 		}
 	}
 
@@ -84,8 +100,8 @@ func laterInstances(kept []core.PersistentVolume, chosen, named []string) (later
 	})
 	for _, v := range kept {
 		rival := byClaim[v.Spec.ClaimRef.Name]
-		joined := v.CreationTimestamp.Time.Before(end) && releasedAt(v).After(end.Add(-shutdown))
-		if joined && releasedAt(v).After(releasedAt(rival)) && !slices.Contains(named, rival.Name) {
+		joined := v.CreationTimestamp.Time.Before(end) && used.of(v).After(end.Add(-shutdown))
+		if joined && used.of(v).After(used.of(rival)) && !slices.Contains(named, rival.Name) {
 			use(v)
 		}
 	}
@@ -96,11 +112,4 @@ func laterInstances(kept []core.PersistentVolume, chosen, named []string) (later
 		}
 	}
 	return later
-}
-
-func releasedAt(v core.PersistentVolume) (at time.Time) {
-	if v.Status.LastPhaseTransitionTime != nil {
-		at = v.Status.LastPhaseTransitionTime.Time
-	}
-	return at
 }

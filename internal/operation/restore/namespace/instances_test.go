@@ -1,6 +1,7 @@
 package namespace
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -13,11 +14,14 @@ import (
 func TestLaterInstancesAreThoseOfTheSameDatabase(t *testing.T) {
 	type volumes = []core.PersistentVolume
 	day := func(n int) metav1.Time { return metav1.Date(2027, 1, n, 0, 0, 0, 0, time.UTC) }
+	last := LastUse{}
 	used := func(name, claim string, from, until int) (v core.PersistentVolume) {
 		v.Name = name
 		v.CreationTimestamp = day(from)
 		v.Spec.ClaimRef = reservation("shop", claim)
-		v.Status.LastPhaseTransitionTime = new(day(until))
+		id := fmt.Sprint(len(last))
+		v.Spec.CSI = &core.CSIPersistentVolumeSource{Driver: driver, VolumeHandle: "zone/" + id}
+		last[id] = day(until).Time
 		return v
 	}
 
@@ -33,7 +37,7 @@ func TestLaterInstancesAreThoseOfTheSameDatabase(t *testing.T) {
 		"a database that began new": {volumes{used("c", "pg-1", 6, 7), used("d", "pg-3", 6, 7)}, "", ""},
 	} {
 		kept := append(volumes{used("a", "pg-1", 1, 3), used("b", "pg-2", 1, 5)}, c.others...)
-		got := laterInstances(kept, []string{"a", "b"}, strings.Fields(c.named))
+		got := laterInstances(kept, last, []string{"a", "b"}, strings.Fields(c.named))
 
 		slices.Sort(got)
 		if strings.Join(got, " ") != c.want {
