@@ -307,7 +307,7 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	$(SOAK) -run '^$$' -bench 'MemoryOfThePod|Twin' -benchtime 1x ./stories
 	go run ./bench -binary "$(BASTIDE)" $(ARGS)
 
-bench-plan: cluster-tools ## only the table of plan with add-ons, beside status, up and, if it is there, OpenTofu
+bench-plan: cluster-tools ## plan, status and up on the production checklist's estate, next to OpenTofu if it is installed
 	go run ./bench -binary "$(BASTIDE)" -nodes= -up=false -roll 0 -runs 3 $(ARGS)
 
 bench-image: ## a compressed disk to a qcow2 file in a store, against zstd, qemu-img and aws; it needs these, 12 GB and an idle machine

@@ -7,6 +7,8 @@
 //	make bench
 //	make bench ARGS="-nodes 5 -up=false"
 //	make bench-plan ARGS="-table 5"
+//	make bench-plan ARGS="-table 5 -scale 1 -objects=false -hold"
+//	make bench-plan ARGS="-env examples/private -baseline /path/to/older/bastide"
 package main
 
 import (
@@ -15,6 +17,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"strconv"
@@ -42,6 +45,11 @@ type config struct {
 	tableSpeed float64       // of their regions
 	objects    bool          // the first of them is also planned with more objects
 	bastion    time.Duration // the round trip
+	production bool          // they follow the production checklist instead of env
+	scale      int           // the first of them is also measured with this many times the restore points and claims
+	baseline   string        // another binary, whose plan runs in the same turns
+	hold       bool          // the last region keeps running
+	receiver   string        // the URL that accepts their alerts and heartbeats
 }
 
 func main() {
@@ -61,7 +69,8 @@ func parse() (config, error) {
 	var c config
 	var nodes, table string
 	flag.StringVar(&c.binary, "binary", "bin/bastide", "the program to measure")
-	flag.StringVar(&c.env, "env", "examples/private", "the environment whose first pool is grown")
+	flag.StringVar(&c.env, "env", "",
+		"the environment whose first pool is grown (default: the production checklist's for -table, else examples/private)")
 	flag.StringVar(&c.dir, "dir", filepath.Join(os.TempDir(), fmt.Sprintf("bastide-bench-%d", os.Getuid())), "scratch folder")
 	flag.StringVar(&nodes, "nodes", "5,50,200", "sizes of estates to plan")
 	flag.IntVar(&c.runs, "runs", 5, "how often each is measured; the median counts")
@@ -75,7 +84,23 @@ func parse() (config, error) {
 	flag.DurationVar(&c.bastion, "bastion", 30*time.Millisecond, "their round trip to the bastion")
 	flag.BoolVar(&c.claim, "claim", false, "measure only the restore of a claim")
 	flag.BoolVar(&c.restore, "restore", false, "measure only the restore of a point")
+	flag.IntVar(&c.scale, "scale", 10,
+		"without -env: also measure the table's first size with this many times the restore points and claims; 1 skips it")
+	flag.StringVar(&c.baseline, "baseline", "", "an older binary, whose plan runs in the table's turns")
+	flag.BoolVar(&c.hold, "hold", false,
+		"end with the table, and keep its last region running with the delays on until interrupted")
 	flag.Parse()
+
+	if c.env == "" {
+		c.production = true
+		c.env = "examples/private"
+	}
+	if c.baseline != "" {
+		if _, err := exec.LookPath(c.baseline); err != nil {
+			return c, fmt.Errorf("-baseline: %w", err)
+		}
+	}
+
 	var err error
 	if c.nodes, err = sizes("-nodes", nodes); err != nil {
 		return c, err
@@ -125,7 +150,7 @@ func run(ctx context.Context, c config) error {
 	}
 	b.print(os.Stdout)
 	if len(c.table) > 0 {
-		if err := runSpeed(ctx, c); err != nil {
+		if err := runSpeed(ctx, c); err != nil || c.hold {
 			return err
 		}
 	}

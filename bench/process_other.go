@@ -10,5 +10,5 @@ import (
 // peak is unknown: other systems use other units.
 func peak(*os.ProcessState) int64 { return 0 }
 
-// session is unknown on other systems.
-func session(int) time.Duration { return 0 }
+// treeCPU is unknown on other systems.
+func treeCPU(int) time.Duration { return 0 }

@@ -3,14 +3,15 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 )
 
@@ -20,11 +21,15 @@ type sample struct {
 	calls   map[string]int // by service
 	dryRuns int
 	chain   time.Duration
+
+	regionCPU time.Duration // of the simulated region's process tree meanwhile, including its background work
 }
 
 // sideBySide has the median runs on one estate with its add-ons. What was not measured is zero.
 type sideBySide struct {
 	nodes                        int
+	scale                        int    // multiplies the restore points and claims
+	baseline                     sample // plan of another binary
 	plan, cold, status, up, tofu sample
 	maintain                     sample // a round with nothing to do
 	few, many                    sample // plan with more objects
@@ -36,19 +41,22 @@ const (
 	manyObjects = 3000
 )
 
-// measureSpeed creates the environment with its add-ons, and runs the commands in turns, so that the same load meets
-// all.
-func measureSpeed(ctx context.Context, c config, nodes int, objects bool) (sideBySide, error) {
-	r := sideBySide{nodes: nodes}
-	s, err := open(ctx, c, size{3, nodes - 3}, c.tableSpeed)
-	if err != nil {
-		return r, err
+// create creates the estate with its add-ons.
+func (s *scene) create(ctx context.Context, c config, r sideBySide) error {
+	fmt.Fprintf(os.Stderr, "bench: creating an estate with add-ons: %s\n", r.label())
+	if c.production {
+		return s.createProduction(ctx, c.receiver, r.scale)
 	}
-	defer func() { _ = s.Close() }()
-	fmt.Fprintf(os.Stderr, "bench: raising %d nodes with add-ons\n", nodes)
-	if _, err := s.bastide(ctx, "up", s.Stage.Env, "--yes", "--timeout", "30m"); err != nil {
-		return r, err
+	_, err := s.bastide(ctx, "up", s.Stage.Env, "--yes", "--timeout", "30m")
+	return err
+}
+
+// measureSpeed creates the estate, and runs the commands in turns, so that the same load meets all.
+func (s *scene) measureSpeed(ctx context.Context, c config, r *sideBySide, objects bool) error {
+	if err := s.create(ctx, c, *r); err != nil {
+		return err
 	}
+
 	plan := s.sampler(ctx, "plan", s.Stage.Env, "--exit-code") // 0 means that it is empty
 	turns := []turn{
 		{&r.cold, func() (sample, error) {
@@ -62,19 +70,40 @@ func measureSpeed(ctx context.Context, c config, nodes int, objects bool) (sideB
 		{&r.maintain, s.sampler(ctx, "maintain", s.Stage.Env)},
 		{&r.up, s.sampler(ctx, "up", s.Stage.Env, "--yes")},
 	}
-	if tofuPlan, err := s.openTofu(ctx); err != nil {
-		return r, err
-	} else if tofuPlan != nil {
-		turns = append(turns, turn{&r.tofu, tofuPlan})
+	others, err := s.comparisons(ctx, c, r)
+	if err != nil {
+		return err
 	}
-	if err := s.inTurns(ctx, c, turns...); err != nil || !objects {
-		return r, err
+	if err := s.inTurns(ctx, c, append(turns, others...)...); err != nil || !objects {
+		return err
 	}
+
 	if r.few, err = s.withObjects(ctx, c, fewObjects, plan); err != nil {
-		return r, err
+		return err
 	}
 	r.many, err = s.withObjects(ctx, c, manyObjects, plan)
-	return r, err
+	return err
+}
+
+// comparisons returns the turns of OpenTofu and the baseline, if they are available.
+func (s *scene) comparisons(ctx context.Context, c config, r *sideBySide) ([]turn, error) {
+	if r.scale > 1 {
+		return nil, nil
+	}
+	tofu, err := s.openTofu(ctx)
+	if err != nil {
+		return nil, err
+	}
+	turns := []turn{{&r.tofu, tofu}}
+
+	if c.baseline != "" {
+		baseline, err := s.baselinePlan(ctx, c.baseline)
+		if err != nil {
+			return nil, err
+		}
+		turns = append(turns, turn{&r.baseline, baseline})
+	}
+	return slices.DeleteFunc(turns, func(t turn) bool { return t.run == nil }), nil
 }
 
 // turn is a command to measure, and the place for its median run.
@@ -91,10 +120,12 @@ func (s *scene) inTurns(ctx context.Context, c config, turns ...turn) error {
 	samples := make([][]sample, len(turns))
 	for range c.runs {
 		for i, t := range turns {
+			before := treeCPU(s.Access.PID)
 			one, err := t.run()
 			if err != nil {
 				return err
 			}
+			one.regionCPU = treeCPU(s.Access.PID) - before
 			samples[i] = append(samples[i], one)
 		}
 	}
@@ -105,7 +136,10 @@ func (s *scene) inTurns(ctx context.Context, c config, turns ...turn) error {
 	return s.slow(ctx, c.tableSpeed, 0, 0, 0)
 }
 
-// traced is a line of --debug.
+// debugLine is any line of --debug. In an error, these lines would bury the reason.
+var debugLine = regexp.MustCompile(`(?m)^bastide: debug: .*\n`)
+
+// traced is the line of --debug for a call.
 var traced = regexp.MustCompile(`(?m)debug: (\d{4}-\S+Z) (\w+) (.*) -> .* \(([\d.]+m?s)\)$`)
 
 // sampler runs a command. The region does not see the calls of Kubernetes, so they are counted from --debug.
@@ -145,66 +179,87 @@ func sampleOf(o outcomeOf) (sample, error) {
 	return out, nil
 }
 
-func printSpeed(w io.Writer, c config, charts string, results []sideBySide) {
-	_, _ = fmt.Fprintf(w,
-		"\n%s with its add-ons (%s): %s added to every call of Scaleway, a round trip of %s to the bastion, medians of %d\n",
-		c.env, charts, added, c.bastion, c.runs)
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	line := func(format string, values ...any) { _, _ = fmt.Fprintf(t, format+"\n", values...) }
-	line("nodes\tcommand\twall\tchain\tCPU\tmemory\tScaleway\tTalos\tKubernetes\tdry runs")
-	for _, r := range results {
-		for _, row := range []struct {
-			what string
-			sample
-		}{{"plan", r.plan}, {"plan, cold cache", r.cold}, {"status", r.status}, {"maintain, nothing to do", r.maintain},
-			{"up, nothing to do", r.up},
-			{fmt.Sprintf("plan, %d objects", fewObjects), r.few}, {fmt.Sprintf("plan, %d objects", manyObjects), r.many},
-			{"tofu plan", r.tofu}} {
-			if row.wall() > 0 {
-				line("%d\t%s\t%.2f s\t%.2f s\t%.2f s\t%d MB\t%d\t%d\t%d\t%d", r.nodes, row.what, row.wall().Seconds(),
-					row.chain.Seconds(), row.cpu.Seconds(),
-					row.peak>>20, row.calls["scaleway"]+row.calls["storage"], row.calls["talos"], row.calls["kubernetes"], row.dryRuns)
-			}
-		}
+// prepareTable replaces c.env with a scratch environment that has its charts, and prints what the table measures.
+func (c *config) prepareTable(ctx context.Context) error {
+	env := filepath.Join(c.dir, "pinned")
+	err := errors.Join(os.RemoveAll(env), os.MkdirAll(c.dir, 0o700))
+	if err != nil {
+		return err
 	}
-	_ = t.Flush()
-	line("\nside by side\tmeasured\tgoal")
-	for _, r := range results {
-		ratio := func(what string, a, b time.Duration, goal string) {
-			if a > 0 && b > 0 {
-				line("%s, %d nodes\t%.2f\t%s", what, r.nodes, a.Seconds()/b.Seconds(), goal)
-			}
-		}
-		ratio("plan / tofu plan", r.plan.wall(), r.tofu.wall(), map[int]string{5: "at most 0.4", 50: "at most 0.15"}[r.nodes])
-		ratio("plan with a cold cache / tofu plan", r.cold.wall(), r.tofu.wall(), "")
-		ratio("plan / its slowest chain of calls", r.plan.wall(), r.plan.chain, "at most 1.5")
-		ratio("status / plan", r.status.wall(), r.plan.wall(), "at most 1.3")
-		ratio("maintain with nothing to do / status", r.maintain.wall(), r.status.wall(), "at most 1.3")
-		ratio("up with nothing to do / plan", r.up.wall(), r.plan.wall(), "at most 1.3")
-		ratio(fmt.Sprintf("plan with %d objects / with %d", manyObjects, fewObjects), r.many.wall(),
-			r.few.wall(), "at most 5")
-		if r.many.peak > 0 {
-			line("memory with %d objects\t%d MB\tunder 400 MB", manyObjects, r.many.peak>>20)
-		}
-	}
-	_ = t.Flush()
-}
 
-// runSpeed measures and prints the table.
-func runSpeed(ctx context.Context, c config) error {
-	named := c
-	charts, err := c.pinCharts(ctx)
+	title := c.env
+	if c.production {
+		title = fmt.Sprintf("The production checklist's estate, with %d restore points", retainedPoints)
+		err = writeProduction(ctx, c.binary, env)
+	} else {
+		err = os.CopyFS(env, os.DirFS(c.env))
+	}
+	if err != nil {
+		return err
+	}
+	c.env = env
+
+	charts, err := pinCharts(ctx, env)
 	if err != nil {
 		return fmt.Errorf("charts: %w", err)
 	}
-	var results []sideBySide
-	defer func() { printSpeed(os.Stdout, named, charts, results) }() // also if a larger estate fails
-	for i, n := range c.table {
-		r, err := measureSpeed(ctx, c, n, c.objects && i == 0)
-		if err != nil {
-			return fmt.Errorf("add-ons at %d nodes: %w", n, err)
-		}
-		results = append(results, r)
-	}
+	fmt.Printf("\n%s\n%s", title, charts)
+	fmt.Printf("%s added to every call of Scaleway and object storage, %s round trip to the bastion, medians of %d\n",
+		added, c.bastion, c.runs)
 	return nil
+}
+
+// tableEstates lists the estates to measure, each of which gets its own region.
+func (c config) tableEstates() []sideBySide {
+	var estates []sideBySide
+	for _, nodes := range c.table {
+		estates = append(estates, sideBySide{nodes: nodes, scale: 1})
+	}
+	if c.production && c.scale > 1 {
+		estates = append(estates, sideBySide{nodes: c.table[0], scale: c.scale})
+	}
+	return estates
+}
+
+// runSpeed measures and prints the table. After a failure, it prints what was measured before.
+func runSpeed(ctx context.Context, c config) error {
+	if err := c.prepareTable(ctx); err != nil {
+		return err
+	}
+	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer receiver.Close()
+	c.receiver = receiver.URL
+
+	results := c.tableEstates()
+	last, err := measureEstates(ctx, c, results)
+	printSpeed(os.Stdout, results)
+	if last == nil {
+		return err
+	}
+	defer func() { _ = last.Close() }()
+
+	if !c.hold || ctx.Err() != nil {
+		return err
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "bench:", err)
+	}
+	return errors.Join(err, last.hold(ctx, c))
+}
+
+// measureEstates fills in the results until one fails. The caller closes the last region, unless it is nil.
+func measureEstates(ctx context.Context, c config, results []sideBySide) (last *scene, err error) {
+	for i := range results {
+		if last != nil {
+			_ = last.Close()
+		}
+		r := &results[i]
+		if last, err = open(ctx, c, size{3, r.nodes - 3}, c.tableSpeed); err != nil {
+			return nil, err
+		}
+		if err := last.measureSpeed(ctx, c, r, c.objects && i == 0); err != nil {
+			return last, fmt.Errorf("%s: %w", r.label(), err)
+		}
+	}
+	return last, nil
 }

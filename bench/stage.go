@@ -4,17 +4,17 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
 	"bastide/internal/rehearsal"
@@ -32,8 +32,6 @@ type scene struct {
 	shipped int // objects of the add-ons, before any were added
 }
 
-var poolCount = regexp.MustCompile(`(?m)^(\s+)count: \d+$`)
-
 // open starts a region for the environment with that many nodes.
 func open(ctx context.Context, c config, of size, speed float64) (*scene, error) {
 	dir := filepath.Join(c.dir, fmt.Sprintf("%d-nodes-%g", of.nodes(), speed))
@@ -45,26 +43,28 @@ func open(ctx context.Context, c config, of size, speed float64) (*scene, error)
 		return nil, err
 	}
 	file := filepath.Join(grown, "estate.yaml")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	counts := poolCount.FindAllIndex(text, -1)
-	if len(counts) < 2 {
-		return nil, fmt.Errorf("%s has no pool", file)
-	}
 	shipped, err := estate.Load(grown)
 	if err != nil {
 		return nil, err
+	}
+	if len(shipped.Pools) == 0 {
+		return nil, fmt.Errorf("%s has no pool", file)
 	}
 	firstPool := of.workers
 	for _, pool := range shipped.Pools[1:] {
 		firstPool -= pool.Count
 	}
-	first, last := counts[0], counts[1]
-	sized := slices.Concat(text[:first[0]], fmt.Appendf(nil, "  count: %d", of.controlPlane), text[first[1]:last[0]],
-		fmt.Appendf(nil, "    count: %d", firstPool), text[last[1]:])
-	if err := os.WriteFile(file, sized, 0o600); err != nil {
+	resize := func(root *yaml.Node) error {
+		pools := field(root, "pools").Content
+		if len(pools) == 0 {
+			return fmt.Errorf("%s lists no pool of its own", file)
+		}
+		count := func(n int) yaml.Node { return yaml.Node{Kind: yaml.ScalarNode, Value: strconv.Itoa(n)} }
+		*field(field(root, "controlPlane"), "count") = count(of.controlPlane)
+		*field(pools[0], "count") = count(firstPool)
+		return nil
+	}
+	if err := editFile(grown, resize); err != nil {
 		return nil, err
 	}
 	e, err := estate.Load(grown)
@@ -78,7 +78,7 @@ func open(ctx context.Context, c config, of size, speed float64) (*scene, error)
 	if err != nil {
 		return nil, err
 	}
-	play, err := rehearsal.Open(ctx, stage, c.binary, speed)
+	play, err := rehearsal.Open(ctx, stage, c.binary, speed, "--offline")
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,8 @@ func timed(cmd *exec.Cmd) (outcomeOf, error) {
 	err := cmd.Run()
 	o.end, o.output = time.Now(), words.String()
 	if err != nil {
-		return o, fmt.Errorf("%s: %w\n%s", strings.Join(cmd.Args, " "), err, o.output[max(0, len(o.output)-4000):])
+		said := debugLine.ReplaceAllString(o.output, "")
+		return o, fmt.Errorf("%s: %w\n%s", strings.Join(cmd.Args, " "), err, said[max(0, len(said)-4000):])
 	}
 	o.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	o.peak = peak(cmd.ProcessState)
@@ -142,22 +143,36 @@ func (s *scene) calls(ctx context.Context) ([]request, error) {
 	return log, err
 }
 
-// slow adds a delay, in real time, to every call of Scaleway's API and, if wanted, of the
-// nodes' API and to all that goes through the bastion.
-func (s *scene) slow(ctx context.Context, speed float64, http_, rpc, bastion time.Duration) error {
+// standInPaths match the downloads of stand-in charts. Every command repeats them, whereas a user's charts are cached.
+const standInPaths = `~^/(helm\.cilium\.io|[a-z-]+\.github\.io|quay\.io|github\.com)/`
+
+// slow adds a delay, in real time, to every call of Scaleway's API, object storage, the registry and the replica. If
+// wanted, it also delays the Talos API and all that goes through the bastion.
+func (s *scene) slow(ctx context.Context, speed float64, api, rpc, bastion time.Duration) error {
+	script, err := delayScript(speed, api, rpc, bastion)
+	if err != nil {
+		return err
+	}
+	return s.send(ctx, http.MethodPost, "/sim/faults", script)
+}
+
+// delayScript returns the fault script for slow.
+func delayScript(speed float64, api, rpc, bastion time.Duration) ([]byte, error) {
 	scaled := func(d time.Duration) string { return time.Duration(float64(d) * speed).String() } // the script is in the region's time
 	script := map[string]any{"bastion": map[string]string{"roundTrip": scaled(bastion)}}
-	if http_ > 0 {
-		script["http"] = []map[string]any{{"path": "/**", "delay": scaled(http_)}}
+	if api > 0 {
+		// The first matching rule applies, and a rule must have an effect.
+		script["http"] = []map[string]string{{"path": standInPaths, "delay": "1ns"}, {"path": "/**", "delay": scaled(api)}}
 	}
 	if rpc > 0 {
 		script["rpc"] = []map[string]any{{"rpc": "*", "delay": scaled(rpc)}}
 	}
-	body, err := json.Marshal(script)
-	if err != nil {
-		return err
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.Access.URL+"/sim/faults", bytes.NewReader(body))
+	return json.Marshal(script)
+}
+
+// send changes a setting of the simulated region.
+func (s *scene) send(ctx context.Context, method, path string, body []byte) error {
+	req, err := http.NewRequestWithContext(ctx, method, s.Access.URL+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -168,7 +183,7 @@ func (s *scene) slow(ctx context.Context, speed float64, http_, rpc, bastion tim
 	defer res.Body.Close()
 	if res.StatusCode/100 != 2 {
 		text, _ := io.ReadAll(io.LimitReader(res.Body, 1000))
-		return errors.New("the region does not take the fault script: " + string(text))
+		return fmt.Errorf("the simulated region refuses %s %s: %s", method, path, text)
 	}
 	return nil
 }

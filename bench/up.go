@@ -56,7 +56,7 @@ func measureUpAt(ctx context.Context, c config, speed float64) (upResult, error)
 		return r, err
 	}
 	r.wall = o.wall()
-	r.servers = session(s.Access.PID)
+	r.servers = treeCPU(s.Access.PID)
 	simulated, all, err := s.delays(ctx, o)
 	if err != nil {
 		return r, err
