@@ -35,7 +35,7 @@ func (r *real) works() {
 	r.kubectl("rollout", "restart", "deployment/web")
 	r.kubectl("rollout", "status", "deployment/web", "--timeout=10m")
 	r.kubectl("exec", "deployment/web", "--", "sleep", "0")
-	if said := r.bastide(0, "plan", r.Stage.Env, "--exit-code"); strings.Contains(said, "for you to complete") {
+	if said := r.bastide(0, "plan", r.Stage.Env, "--exit-code"); strings.Contains(said, "action required") {
 		r.t.Errorf("something is left:\n%s", said)
 	}
 	r.bastide(0, "status", r.Stage.Env)
@@ -64,7 +64,8 @@ func (r *real) kubelets(setting string) (n int) {
 func TestTryOnRealNodes(t *testing.T) {
 	r := pair(t)
 	r.edit("maxPods: 100", "maxPods: 90")
-	r.says(r.bastide(0, "up", r.Stage.Env, "--yes", "--try", "10m"), "life-cp-1: trying its configuration", "life-worker-1: trying its configuration")
+	r.says(r.bastide(0, "up", r.Stage.Env, "--yes", "--try", "10m", "--verbose"),
+		"life-cp-1: trying its configuration", "life-worker-1: trying its configuration")
 	if n := r.kubelets(`"maxPods":90`); n != 2 {
 		t.Errorf("%d kubelets have kept the change, want 2", n)
 	}

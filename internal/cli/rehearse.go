@@ -107,7 +107,7 @@ you add --keep.`,
 	flags.BoolVar(&f.Keep, "keep", false, "keep the cluster and its simulated region running, and print how to use them")
 	flags.BoolVar(&f.Offline, "offline", false, offlineUsage)
 	flags.BoolVar(&f.RealCharts, "real-charts", false, "fail if a chart is unavailable, instead of using a stand-in")
-	flags.BoolVar(&a.verbose, "verbose", false, "show each step in the timeline, and not only each command")
+	flags.BoolVar(&a.verbose, "verbose", false, "show each step and what it waits for, and not only each command")
 	cmd.MarkFlagsMutuallyExclusive("fault", "faults", "restore-drill")
 	t.add(cmd)
 	return a.reports(cmd)

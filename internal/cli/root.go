@@ -113,6 +113,7 @@ func (a *app) choosePrinter(stream bool, environment string) {
 	o.Out, o.Redactor = a.out, a.redactor
 	o.JSON, o.Stream, o.Environment = a.output == "json", stream, environment
 	o.Verbose = a.verbose
+	o.Quiet = a.command == "bastide up" || a.command == "bastide rehearse"
 	o.Heartbeat = &a.heartbeat
 	o.Partial = !slices.Contains([]string{"bastide plan", "bastide up", "bastide upgrade"}, a.command)
 	o.Markdown = a.output == "markdown" && a.command == "bastide plan"

@@ -227,7 +227,7 @@ func interrupted(err error) error {
 // converges is asks for a command that ends with the checks of up.
 func (a *app) converges(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().BoolVar(&a.verbose, "verbose", false,
-		"show each step of the plan with all values, and the checks that passed")
+		"show each step of the plan with all values, all progress, and the checks that passed")
 	return a.asks(cmd)
 }
 
@@ -264,7 +264,7 @@ func (a *app) verdict(r operation.Result, err error) error {
 		v.Skipped = r.Skipped
 		a.ui.Verdict(v)
 		if len(pending) > 0 { // one notice, so that each command can be pasted
-			a.ui.Notice("for you to complete:\n  " + strings.Join(pending, "\n  "))
+			a.ui.Notice("action required:\n  " + strings.Join(pending, "\n  "))
 		}
 		return nil
 	}

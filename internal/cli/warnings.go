@@ -28,6 +28,12 @@ func (a *app) showWarnings(e *estate.Estate) {
 		return
 	}
 	warnings := e.Warnings()
+	if a.command == "bastide rehearse" { // a simulated cluster needs no monitoring
+		warnings = slices.DeleteFunc(warnings, func(w estate.Problem) bool {
+			return w.Path == "maintenance.alerts.heartbeat" && e.Maintenance.Alerts.Heartbeat == ""
+		})
+	}
+
 	vague := e.VagueEntries()
 	for _, w := range warnings {
 		a.ui.Warn(w.Error())

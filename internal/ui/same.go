@@ -1,10 +1,12 @@
 package ui
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // mergeSame shows a difference only at the first of several actions that share it, and names the
@@ -14,7 +16,7 @@ func mergeSame(actions []plan.Action) []plan.Action {
 	first := map[string]int{}
 	also := map[int][]string{}
 	for i, a := range out {
-		text := difference(a.Detail)
+		text := difference(a.Step, a.Detail)
 		if text == "" {
 			continue
 		}
@@ -32,7 +34,21 @@ func mergeSame(actions []plan.Action) []plan.Action {
 	return out
 }
 
-// difference removes a diff's line numbers, which vary from node to node.
-func difference(lines []string) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return strings.HasPrefix(l, "@@") }), "\n")
+// serverID matches a UUID with its prefix, as in a provider ID.
+var serverID = regexp.MustCompile(`\S*[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+
+// difference returns a diff without what varies from node to node: line numbers, and the node's name and ID in
+// unchanged lines.
+func difference(step blueprint.Step, lines []string) string {
+	var kept []string
+	for _, line := range lines {
+		if step.Kind == blueprint.KindMachine && strings.HasPrefix(line, " ") {
+			line = serverID.ReplaceAllString(line, "")
+			line = strings.ReplaceAll(line, step.Name, "")
+		}
+		if !strings.HasPrefix(line, "@@") {
+			kept = append(kept, line)
+		}
+	}
+	return strings.Join(kept, "\n")
 }

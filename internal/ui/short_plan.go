@@ -34,6 +34,11 @@ var partOf = map[blueprint.Kind]blueprint.Kind{
 	blueprint.KindEtcdMembers: blueprint.KindEtcdBootstrap, blueprint.KindKubernetesNodes: blueprint.KindEtcdBootstrap,
 }
 
+// canBePart reports whether an action needs no line if the resource that it belongs to is also new.
+func canBePart(a plan.Action) bool {
+	return partOf[a.Step.Kind] != "" && onlyCreates(a) && a.Step.Node == "" && len(a.Detail) == 0
+}
+
 // shorten folds the steps of each new node into one line, and so it does with steps whose lines would be alike.
 func shorten(actions []plan.Action) (lines []line) {
 	created := map[blueprint.Kind]bool{}
@@ -50,12 +55,12 @@ func shorten(actions []plan.Action) (lines []line) {
 			continue
 		}
 		for _, a := range groups[name] {
-			isPart := onlyCreates(a) && a.Step.Node == "" && len(a.Detail) == 0 && created[partOf[a.Step.Kind]]
+			isPart := canBePart(a) && created[partOf[a.Step.Kind]]
 			if isPart || onlyAwaits(a, fresh) || onlyRegisters(a, fresh) {
 				continue
 			}
 			l := lineOf(a)
-			key := strings.Join(slices.Concat([]string{string(l.op), l.kind, l.what}, l.details), "\n")
+			key := strings.Join([]string{string(l.op), l.kind, l.what, difference(a.Step, l.details)}, "\n")
 			if at, seen := first[key]; seen && (a.Op == plan.Update || a.Op == plan.Unknown || onlyCreates(a)) {
 				lines[at].names = append(lines[at].names, l.names...)
 				continue

@@ -49,6 +49,7 @@ func possible(p plan.Plan) (actions []plan.Action, hidden int) {
 }
 
 func (t *text) Plan(p plan.Plan, bill *price.Bill) {
+	t.lastPlan.Store(new(p))
 	if len(p.Explained) > 0 && !t.o.Verbose {
 		if p = withoutExplained(p); p.Empty() {
 			t.result(t.wrap(placeOf(p), 2) + "\n")
@@ -60,7 +61,7 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 	if p.Upgrade != nil {
 		upgrade := *p.Upgrade
 		upgrade.Place = blueprint.Place{}
-		t.result("\n" + t.paint.bold("the upgrade, which up leaves out") + "\n")
+		t.result("\n" + t.paint.bold("pending upgrade, which up does not apply") + "\n")
 		t.plan(upgrade, nil)
 	}
 }
@@ -106,7 +107,7 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 			}
 		}
 		if hidden > 0 {
-			say(fmt.Sprintf("%s refused, so up does none of the other changes (%d)",
+			say(fmt.Sprintf("%s refused, so up applies none of the other changes (%d)",
 				Plural(n.Refuse, "step is", "steps are"), hidden))
 		}
 		say(t.paint.bold(n.String()))
@@ -171,7 +172,7 @@ func (t *text) pending(lines []string) string {
 	if len(lines) == 0 {
 		return ""
 	}
-	return t.paint.bold("for you to complete") + t.wrap("\n  "+strings.Join(lines, "\n  "), 4) + "\n\n"
+	return t.paint.bold("action required") + t.wrap("\n  "+strings.Join(lines, "\n  "), 4) + "\n\n"
 }
 
 // actions prints a line for each action, with its details below.

@@ -15,7 +15,7 @@
 //     refused or failed, faint for details. It is on only for a terminal, and off with --no-color,
 //     NO_COLOR or TERM=dumb.
 //   - On a terminal, the last line is redrawn, and no other. Elsewhere, progress is one plain line
-//     for each step that starts or ends.
+//     for each step that starts or ends, or with Quiet, for each item of the plan.
 //   - A Heartbeat says what a command waits for, if it has printed nothing for a while.
 //   - On a terminal, lines break between words, but never inside a command. Columns of a table that
 //     do not fit go below their row.
@@ -123,6 +123,9 @@ type Options struct {
 	Wrap  bool // both streams go to a terminal, so lines break between words
 	// Verbose shows each step of a plan with all its values, and each step in a timeline.
 	Verbose bool
+	// Quiet shows progress in the groups of the short plan, and explains only long waits and failures.
+	// It does nothing with Verbose or JSON.
+	Quiet bool
 	// Partial means that the command does more than its plans show, so they cannot say that nothing is lost.
 	Partial bool
 	// Environment is the environment as the command line names it. It replaces ENV in messages.
@@ -206,6 +209,8 @@ type screen struct {
 
 	painted     bool   // allow colours in texts
 	environment string // replaces ENV in texts
+
+	lastPlan atomic.Pointer[plan.Plan]
 
 	atStake string // the end of the last plan
 	buried  bool   // something was printed after it

@@ -14,7 +14,7 @@ func (a *Options) checkAlertmanager() error {
 		return nil
 	}
 	if a.Fault != rehearsal.BadNight {
-		return outcome.Refuse("--alertmanager would get no alert", "only one rehearsal sends some",
+		return outcome.Refuse("--alertmanager would get no alert", "only one disaster sends alerts",
 			"add --fault "+rehearsal.BadNight)
 	}
 	if err := estate.CheckAddress(a.Alertmanager); err != nil {

@@ -123,11 +123,11 @@ func (d *drill) run(ctx context.Context, r *rehearser) {
 	d.took = r.play.Elapsed() - from
 
 	if spared {
-		r.run(ctx, "up deletes what has left the file", outcome.Done, "up", env, "--yes")
+		r.run(ctx, "up deletes what was removed from the file", outcome.Done, "up", env, "--yes")
 	}
 	r.run(ctx, "plan is empty", outcome.Done, "plan", env, "--exit-code")
 	if d.point != nil {
-		r.check("the newest restore point is whole", d.point.check)
+		r.check("the newest restore point is complete", d.point.check)
 	}
 }
 

@@ -52,7 +52,7 @@ func (d *drilledPoint) unread() []ui.NotRehearsed {
 	switch {
 	case d == nil:
 		return []ui.NotRehearsed{{What: "the parts of a restore point",
-			Why: "the file asks for points, and none exists",
+			Why: "the file enables restore points, but none exists",
 			Do:  fmt.Sprintf("take one with `%s`", points.TakeOne)}}
 	case len(d.NotRead) == 0:
 		return nil

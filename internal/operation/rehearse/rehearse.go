@@ -173,7 +173,7 @@ func (r *rehearser) conclude(ctx context.Context, d *drill, standIns []ui.NotReh
 	}
 	v.NotRehearsed = append(v.NotRehearsed, r.unverified...)
 	if err := r.play.Page(ctx, "/sim/unchecked", &v.NotChecked); err == nil && len(v.NotChecked) > 0 {
-		v.Sentence += "; what only a real kubelet or container can show was not checked"
+		v.Sentence += "; checks that need a real kubelet or container were skipped"
 	}
 	if r.file.Edge.Serves() && r.Nodes != "real" {
 		v.NotChecked = append(v.NotChecked, ui.NotChecked{What: "HTTPS for edge.hosts",

@@ -54,7 +54,7 @@ func (r *rehearser) runAll(ctx context.Context) {
 			if err := r.play.Stage.Unprotect(); err != nil {
 				return false, err.Error()
 			}
-			return true, "your file stays as it is"
+			return true, "your own file is unchanged"
 		})
 	}
 	r.run(ctx, "destroy", outcome.Done, "destroy", env, "--delete-data", strings.Join(blueprint.DataClasses, ","),
@@ -83,11 +83,18 @@ func (r *rehearser) unprotect(ctx context.Context) {
 	})
 }
 
+// announce names the next stage. Without --verbose, its steps appear only if they are slow or fail.
+func (r *rehearser) announce(stage string) {
+	r.UI.Brief()
+	r.UI.Notice("rehearsing: " + stage)
+}
+
 // run runs one command and shows its progress. It returns the command's messages.
 func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, args ...string) string {
 	if r.failed {
 		return ""
 	}
+	r.announce(name)
 	from := r.play.Elapsed()
 	recorded := r.record(name, args)
 	steps := map[string]time.Duration{}
@@ -231,6 +238,7 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 }
 
 func (r *rehearser) runKilled(ctx context.Context, act rehearsal.Act, args []string) {
+	r.announce(act.Title)
 	from := r.play.Elapsed()
 	recorded := r.record(act.Title, args)
 	kills, code, err := r.play.RunKilled(ctx, act.Kill, args...)

@@ -106,7 +106,7 @@ func (r *rehearser) reportFaults(ctx context.Context, verdict string) {
 	defer cancel()
 	hits, err := r.play.Hits(ctx)
 	if err != nil {
-		r.UI.Warn("the report lacks the calls that met a fault: " + err.Error())
+		r.UI.Warn("the report omits the API calls that a fault affected: " + err.Error())
 	}
 	for _, h := range hits {
 		r.ToPage.Result("fault", "", report.Fault(h))

@@ -49,7 +49,7 @@ func (t *twinRun) checkHistory(runs []history.Run) error {
 			"the estate was changed after it, at "+last.UTC().Format(time.RFC3339), backup.TakeOne)
 	}
 	if age := t.drill.age(); age > oldSnapshot {
-		t.warn("what was deployed lately", fmt.Sprintf("the snapshot %s is %.0f hours old; if you have deployed since, %s",
+		t.warn("recent deployments", fmt.Sprintf("the snapshot %s is %.0f hours old; if you have deployed since, %s",
 			t.drill.snapshot.ID, age.Hours(), backup.TakeOne))
 	}
 	if i := slices.IndexFunc(runs, func(r history.Run) bool { return r.Unread != "" && r.Began.After(taken) }); i >= 0 {

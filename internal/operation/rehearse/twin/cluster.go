@@ -27,7 +27,7 @@ type Cluster struct {
 // server stands for the host, which the transport chooses.
 const server = "https://twin.invalid"
 
-// The waits are in real time, because the programs of Kubernetes do not know the region's speed.
+// The waits are in real time, because Kubernetes components do not know the region's speed.
 const (
 	callLimit  = 20 * time.Second
 	lookEvery  = 500 * time.Millisecond
