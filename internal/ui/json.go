@@ -157,6 +157,10 @@ func (j *jsonPrinter) document(v any) {
 
 func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
 	d := planDocument(p, bill)
+	if j.o.forPage {
+		d.Summary = total(p, false)
+	}
+
 	for i, a := range p.Actions {
 		if j.o.forPage && onlyRemoves(a) { // the page could not tell that from the document
 			d.Actions[i].Disruption = removes

@@ -151,7 +151,9 @@ func (r *Region) indexPage(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	var b strings.Builder
 	b.WriteString("<!doctype html><title>Simulated region</title><style>body{font:15px sans-serif;margin:2em;max-width:70em}" +
-		"td,th{padding:.2em .8em .2em 0;text-align:left}code{background:#eee}</style><h1>Simulated region</h1><p>")
+		"table{width:100%;table-layout:fixed;border-collapse:collapse}tr{border-bottom:1px solid #ddd}" +
+		"td,th{padding:.3em .8em .3em 0;text-align:left;vertical-align:top;overflow-wrap:anywhere}" +
+		"th:nth-child(n+4){width:28%}pre{overflow:auto}code{background:#eee}</style><h1>Simulated region</h1><p>")
 	for _, l := range []string{"requests", "state", "faults", "host", "unchecked"} {
 		fmt.Fprintf(&b, `<a href="/sim/%s">%s</a> `, l, l)
 	}

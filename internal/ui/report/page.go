@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"html/template"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -49,6 +50,7 @@ func (r *Report) html(code outcome.Code) (string, error) {
 	}
 	t, err := template.New("page").Funcs(template.FuncMap{
 		"join": strings.Join, "plural": ui.Plural, "signed": price.Signed, "place": p.place, "firstLine": firstLine,
+		"prose": prose,
 		"since": func(at time.Time) string { return ui.Duration(at.Sub(p.Own.From)) },
 		"took":  func(from, to time.Time) string { return ui.Duration(to.Sub(from)) },
 	}).Parse(layout)
@@ -58,6 +60,13 @@ func (r *Report) html(code outcome.Code) (string, error) {
 	var b strings.Builder
 	err = t.Execute(&b, p)
 	return signature + ui.Visible(b.String()), err
+}
+
+var backticked = regexp.MustCompile("`([^`\n]+)`")
+
+// prose escapes a message, and formats the commands between its backticks as code.
+func prose(text string) template.HTML {
+	return template.HTML(backticked.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>"))
 }
 
 func firstLine(text string) string {

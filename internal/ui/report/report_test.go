@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -124,4 +125,21 @@ func TestThePictureHasEveryWayIn(t *testing.T) {
 	e, g = example(t, "public", 1)
 	e.Admin.KubernetesCIDRs = e.Admin.CIDRs
 	counts(t, page(), map[string]int{">Users of Kubernetes<": 1, "Edge load balancer": 0})
+}
+
+func TestCommandsAreFormattedAsCode(t *testing.T) {
+	page := pageOf(t, outcome.Refused, func(p ui.Printer) { p.Error(outcome.Refuse("no", "", "run `bastide up <env>`"), "") })
+	counts(t, page, map[string]int{"run <code>bastide up &lt;env&gt;</code>": 1, "`bastide": 0})
+}
+
+func TestThePlanComesFirstWithTheTotalOfTheTerminal(t *testing.T) {
+	_, g := example(t, "private", 2)
+	made := plan.Make(g, plan.Live{})
+	var terminal strings.Builder
+	ui.New(ui.Options{Out: &terminal, Err: io.Discard}).Plan(made, nil)
+	total := regexp.MustCompile(`\d+ to create`).FindString(terminal.String())
+
+	page := pageOf(t, outcome.Done, func(p ui.Printer) { p.Plan(made, nil) })
+	beforeEstate, _, _ := strings.Cut(page, `id="estate"`)
+	counts(t, beforeEstate, map[string]int{`id="plan"`: 1, total: 2, `href="#quorum"`: 0, `href="#faults"`: 0})
 }
