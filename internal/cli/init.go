@@ -87,12 +87,12 @@ func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
 	}
 	if !yes && c.Extends == "" {
 		if !a.questions().Interactive() {
-			return outcome.Refuse("nothing was done", "there is no terminal to answer on",
+			return outcome.Refuse("nothing was done", "there is no terminal for the prompt",
 				advice.Sayf("run the command again with --yes; %s lists the defaults and their flags",
 					advice.Bastide("init", "--help")))
 		}
 		c.Ask = a.questions().Choose
-		a.ui.Notice("type the number of a choice or your own value; Enter takes the one in brackets")
+		a.ui.Notice("type the number of a choice or your own value; press Enter for the default in brackets")
 	}
 	r, err := wizard.Run(cmd.Context(), c)
 	if err == nil {
@@ -122,9 +122,9 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 		fmt.Fprintf(out, "  %s\t%s\t%s\n", done, f.Path, f.What)
 	}
 	if e.TakesPoints() && e.Maintenance.InCluster {
-		_, _ = fmt.Fprintln(out, "\nvolumes get restore points, which a pod in the cluster takes")
+		_, _ = fmt.Fprintln(out, "\nvolumes are backed up in restore points by the maintenance pod")
 	} else if e.TakesPoints() {
-		_, _ = fmt.Fprintln(out, "\nvolumes get restore points, but only while bastide maintain runs")
+		_, _ = fmt.Fprintln(out, "\nvolumes are backed up in restore points, but only while bastide maintain runs")
 	}
 	doc.Inherited = r.Inherited
 	if len(doc.Inherited) > 0 {
@@ -146,10 +146,11 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 		_, _ = fmt.Fprintf(out, "\n  %s\t# %s", command, effect)
 	}
 	next("bastide rehearse "+env, "try it in a simulated region, for free")
-	next("bastide iam "+env, "print the commands that create its API keys")
+	next("bastide iam "+env+" cluster", "print the commands that create its API keys")
 	for _, name := range r.Unset() {
 		next(advice.Fill(advice.Bastide("secrets", "set", advice.Env, name).String(), env), "store this URL")
 	}
+	next("bastide probe "+env, "test bastide's assumptions about Scaleway")
 	next("bastide up "+env, "see the plan, and create it at Scaleway")
 	_ = out.Flush() // into memory
 	a.ui.Result("initialized", text.String(), doc)

@@ -61,7 +61,8 @@ func openFolder(dir string) (*folder, error) {
 	}
 	for name, key := range map[string]string{vault.FileName: vault.IdentityName, sshKeyFile + ".pub": sshKeyFile} {
 		if f.has(name) && !f.has(key) {
-			return nil, outcome.Refuse(f.path(name)+" exists without "+key, "a new key would not fit it", "put its key there, or name another folder")
+			return nil, outcome.Refuse(f.path(name)+" exists without "+key, "a new key could not decrypt it",
+				"put its key there, or name another folder")
 		}
 	}
 	if f.has(vault.IdentityName) {
@@ -125,9 +126,11 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		})
 	}
 	create(schemaFile, "for your editor", f.writeSchema)
-	create(estate.FileName, "the estate; read it and change it", func(path string) error { return vault.Create(path, text, 0o644) })
+	create(estate.FileName, "the estate file; review and edit it",
+		func(path string) error { return vault.Create(path, text, 0o644) })
 	if err != nil {
-		return nil, outcome.Fail("could not write the environment "+f.dir, "", "correct that and run the command again: it continues").Because(err)
+		return nil, outcome.Fail("could not write the environment "+f.dir, "",
+			"fix that, and run the command again to continue").Because(err)
 	}
 	return files, nil
 }

@@ -44,7 +44,7 @@ func (w *wizard) connect() {
 	_, w.profile, err = w.API.Settings()
 	switch {
 	case err != nil:
-		w.Notice("going on without your Scaleway settings: " + err.Error())
+		w.Notice("continuing without your Scaleway settings: " + err.Error())
 	case w.profile.SecretKey == "":
 		w.Notice("there is no API key, so bastide uses its own lists and prices")
 	default:
@@ -64,7 +64,7 @@ func (w *wizard) read(ctx context.Context, what string, f func(context.Context, 
 		err = f(ctx, c)
 	}
 	if err != nil {
-		w.Notice(fmt.Sprintf("going on without %s: %v", what, err))
+		w.Notice(fmt.Sprintf("continuing without %s: %v", what, err))
 		w.online = api.Forbidden(err) || api.NotFound(err) // the key may have other rights
 	}
 }
@@ -85,7 +85,7 @@ func (w *wizard) cloud(ctx context.Context) (*scaleway.Cloud, error) {
 
 func (*wizard) modes(context.Context) []ui.Choice {
 	return []ui.Choice{
-		{Value: estate.ModePrivate, Note: "no node has a public address; you come in through a gateway"},
+		{Value: estate.ModePrivate, Note: "no node has a public address; you connect through a gateway"},
 		{Value: estate.ModePublic, Note: "costs less, but has no load balancers or PostgreSQL"},
 	}
 }

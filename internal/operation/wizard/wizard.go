@@ -76,27 +76,29 @@ var Settings = []Setting{
 	{Flag: "admin", Usage: "public IPv4 addresses or ranges of the admins, separated by commas (default: a placeholder)",
 		field: func(a *answers) *string { return &a.Admin },
 		offer: func(*wizard, context.Context) []ui.Choice { return []ui.Choice{placeholder} },
-		title: "What is your public IP address?", why: "Only this address or range may come in; bastide does not look it up."},
+		title: "What is your public IP address?",
+		why:   "Admin access is limited to this address or range. bastide does not look it up."},
 	{Flag: "ssh-key", Usage: "public SSH key, its file, or new (default: yours in ~/.ssh, or a new one)",
 		field: func(a *answers) *string { return &a.SSHKey }, offer: (*wizard).sshKeys,
-		title: "Which public SSH key?", why: "bastide logs in with it at the gateway, and to install servers of Elastic Metal."},
+		title: "Which public SSH key?",
+		why:   "bastide uses it to log in to the gateway and to install Elastic Metal servers."},
 	{Flag: "dns-zone", Usage: "DNS zone of --host at Scaleway, or elsewhere (default: its registered domain)",
 		field: func(a *answers) *string { return &a.DNSZone }},
 	{Flag: "host", Usage: "name that the edge serves with HTTPS, such as app.example.org (default none)",
 		field: func(a *answers) *string { return &a.Host }, offer: offerNone("no HTTPS host; you can add one later"),
 		title: "Which host should the cluster serve over HTTPS?",
 		why: "Enter a name such as app.example.org whose DNS zone is at Scaleway. For DNS at another provider, " +
-			"answer none, and add the host as in docs/first-application.md."},
+			"run init with --dns-zone elsewhere."},
 	{Flag: "tenant", Usage: "namespace of a first tenant, whose pods run in gVisor on one more worker (default none)",
 		field: func(a *answers) *string { return &a.Tenant }, offer: offerNone("the cluster runs only your own code"),
-		title: "Which namespace runs strangers' code?",
+		title: "Which namespace will run untrusted workloads?",
 		why:   "Its pods run in gVisor on one more worker, and reach only each other and the internet."},
 	{Flag: "alerts", Usage: "URL of a webhook that gets the estate's alerts (default none)", receiver: true,
-		field: func(a *answers) *string { return &a.Alerts }, offer: offerNone("nobody hears of problems"),
+		field: func(a *answers) *string { return &a.Alerts }, offer: offerNone("you are not notified of problems"),
 		title: "Optional: where should alerts go?",
-		why:   "Paste the URL of a webhook, such as one of Slack, Discord, Teams or Google Chat. It is stored encrypted."},
+		why:   "Paste a webhook URL, for example from Slack, Discord, Teams or Google Chat. It is stored encrypted."},
 	{Flag: "heartbeat", Usage: "URL that the estate calls every few minutes (default none)", receiver: true,
-		field: func(a *answers) *string { return &a.Heartbeat }, offer: offerNone("nobody hears if the whole cluster stops"),
+		field: func(a *answers) *string { return &a.Heartbeat }, offer: offerNone("you are not notified of a total outage"),
 		title: "Optional: where should the heartbeat go?",
 		why:   "Paste the URL of a service that warns you when the calls stop. It is stored encrypted."},
 }
@@ -196,7 +198,8 @@ func (w *wizard) ask(ctx context.Context, s Setting, title string) error {
 
 func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 	if w.DNSZone != "" && !w.Serves() {
-		return nil, outcome.Refuse("--dns-zone has no use", "the estate has no host", "add --host with a name in that zone")
+		return nil, outcome.Refuse("--dns-zone requires a host", "the estate has no host",
+			"add --host with a name in that zone")
 	}
 	if err := w.inlineDefaultKey(w.Home); err != nil {
 		return nil, err
