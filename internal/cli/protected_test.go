@@ -14,7 +14,7 @@ func TestProtectedFileRefusesDestroy(t *testing.T) {
 	}
 	s.edit("colour: blue\n", "")
 	s.want(outcome.Refused, "write protected: false in ", "up", s.Env, "--delete-data", "buckets", "--confirm", s.estate.Name)
-	s.want(outcome.Refused, "store is no class of data that up deletes", "plan", s.Env, "--delete-data", "store")
+	s.want(outcome.Refused, "store is not a class of data that up can delete", "plan", s.Env, "--delete-data", "store")
 	s.want(outcome.Refused, "without --ttl", "up", s.Env, "--ttl", "1h", "--yes")
 	s.edit("protected: true", "protectd: true")
 	s.want(outcome.Refused, "did you mean protected?", "destroy", s.Env, "--yes")

@@ -47,7 +47,7 @@ func (s sites) ofUnrouted(h estate.EdgeHost) *Outage {
 		o.why = fmt.Sprintf("the edge does not serve its Ingress %s/%s", i.Namespace, i.Name)
 		o.advice = advice.Say(IngressAdvice(s.estate))
 		if metav1.HasLabel(i.ObjectMeta, ingress.Unserved) {
-			o.advice = advice.Run(advice.Bastide("status", advice.Env, "--verbose"), `says why, under "for you to complete"`)
+			o.advice = advice.Run(advice.Bastide("status", advice.Env, "--verbose"), `says why, under "action required"`)
 		}
 		o.deployed = o.deployed || (writtenByProxy(&i) && !s.hasOtherController(i))
 	}

@@ -30,7 +30,7 @@ func (r Result) Sentence() string {
 	passed := slices.DeleteFunc(slices.Clone(r.Checks), func(c talos.Check) bool { return !c.OK })
 	text := fmt.Sprintf("%s is up: %d checks on the running nodes passed", r.Estate, len(passed))
 	if len(r.Skipped) > 0 {
-		text = r.Estate + ` is up, but work was left out (see "for you to complete")`
+		text = r.Estate + ` is up, but work was left out (see "action required")`
 	}
 	if r.Reached != "" {
 		text += "; it runs " + r.Reached
@@ -45,7 +45,7 @@ func (r Result) Sentence() string {
 func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	if failure != nil {
 		if len(c.told) > 0 { // those steps are done, so no later plan says it again
-			c.User.Notice("for you to complete:\n  " + strings.Join(c.told, "\n  "))
+			c.User.Notice("action required:\n  " + strings.Join(c.told, "\n  "))
 		}
 		return Result{}, failure
 	}

@@ -35,7 +35,7 @@ func (q Questions) Interactive() bool { return q.In != nil && term.IsTerminal(in
 // Confirm asks for a yes. Without a terminal it refuses and names the flag.
 func (q Questions) Confirm(ctx context.Context, question string) (bool, error) {
 	if !q.Interactive() {
-		return false, outcome.Refuse("nothing was done", "there is no terminal to answer on",
+		return false, outcome.Refuse("nothing was done", "there is no terminal for the prompt",
 			"check the plan, then run the command again with --yes")
 	}
 	return q.answer(ctx, func() (bool, error) { return confirm(q.In, q.Err, question) })
@@ -76,7 +76,7 @@ func (q Questions) answer(ctx context.Context, ask func() (bool, error)) (bool, 
 	case <-ctx.Done():
 		fmt.Fprintln(q.Err)
 		return false, &outcome.Error{Code: outcome.Interrupted, What: "nothing was done",
-			Why: "it was interrupted at the question", Err: ctx.Err()}
+			Why: "it was interrupted at the prompt", Err: ctx.Err()}
 	}
 }
 
@@ -117,7 +117,8 @@ func reply(in io.Reader, out io.Writer, question string) (string, error) {
 // Secret asks for a secret, such as a passphrase, without an echo.
 func (q Questions) Secret(question string) ([]byte, error) {
 	if !q.Interactive() {
-		return nil, outcome.Refuse("a secret is needed", "there is no terminal to ask for it on", "run the command on a terminal")
+		return nil, outcome.Refuse("a secret is needed", "there is no terminal for the prompt",
+			"run the command on a terminal")
 	}
 	defer q.pauseHeartbeat()()
 	_, _ = fmt.Fprint(q.Err, forTerminal(q.Err, prefix+question+":")+" ")

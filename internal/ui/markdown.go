@@ -86,7 +86,7 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 		b.WriteString("**This plan deletes DNS records:**\n\n" + fenced(m.lines("-", names...), roomForObstacles))
 	}
 	if len(d.ToRestart) > 0 {
-		b.WriteString("**For you to restart:**\n\n" + fenced(m.lines("!", d.ToRestart...), roomForObstacles))
+		b.WriteString("**Restart required:**\n\n" + fenced(m.lines("!", d.ToRestart...), roomForObstacles))
 	}
 	if len(d.Grants) > 0 {
 		b.WriteString("**This plan grants:**\n\n" + fenced(m.lines("+", d.Grants...), roomForObstacles))

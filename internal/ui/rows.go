@@ -74,7 +74,7 @@ func (d PlanDocument) Remarks() (out []string) {
 		}
 	}
 	for _, line := range d.Pending {
-		out = append(out, "for you to complete: "+line)
+		out = append(out, "action required: "+line)
 	}
 	if d.Summary.Keep+d.Summary.NotCompared < len(d.Actions) {
 		omitted := func(note string) bool { return constant(note) || slices.Contains(d.ExtraChanges, note) }

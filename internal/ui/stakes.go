@@ -101,17 +101,17 @@ func (s *stakes) disrupted(a plan.Action) {
 	switch {
 	case a.Disruption == plan.None, a.Disruption == "", onlyRemoves(a):
 	case a.Disruption == plan.Brief && node != "":
-		s.add(briefly, "for some seconds, connections to", node)
+		s.add(briefly, "for a few seconds, connections to", node)
 	case a.Disruption == plan.Brief:
-		s.add(briefly, "for some seconds, connections through", string(kind)+" "+a.Step.Name)
+		s.add(briefly, "for a few seconds, connections through", string(kind)+" "+a.Step.Name)
 	case a.Disruption == plan.Restart && node != "":
-		s.add(restarts, "programs on", node)
+		s.add(restarts, "services on", node)
 	case a.Disruption == plan.Restart && kind == blueprint.KindAddOn:
 		s.add(restarts, "pods of", a.Step.Name)
 	case a.Disruption == plan.Restart && kind == blueprint.KindManifests:
 		s.add(restarts, "pods of", "Talos's manifests")
 	case a.Disruption == plan.Restart && (kind == blueprint.KindKubernetes || kind == blueprint.KindForm):
-		s.add(restarts, "the programs of Kubernetes", "")
+		s.add(restarts, "Kubernetes components", "")
 	case a.Disruption == plan.Restart:
 		s.add(restarts, "", string(kind)+" "+a.Step.Name)
 	case node != "": // a node that stays is drained only for a reboot
@@ -178,6 +178,8 @@ func (s *stakes) lost(a plan.Action) {
 	}
 }
 
+const harmless = "nothing reboots or restarts, and nothing is lost\n"
+
 // stakes is the end of a plan. It says so if nothing is at stake, unless a step could not be read.
 func (t *text) stakes(p plan.Plan) string {
 	unknown := len(p.Having(plan.Unknown)) > 0
@@ -188,7 +190,7 @@ func (t *text) stakes(p plan.Plan) string {
 	var b strings.Builder
 	stale := p.Stale()
 	if len(all)+len(stale) == 0 && !unknown && !t.o.Partial && !p.Partial() {
-		b.WriteString("nothing reboots or restarts, and nothing is lost\n")
+		b.WriteString(harmless)
 	}
 	for _, line := range stale {
 		b.WriteString(t.paint.yellow(t.wrap(toRestart+" "+line, len(briefly)+1)) + "\n")
@@ -222,7 +224,7 @@ func (t *text) Recap() {
 	text, buried := t.atStake, t.buried
 	t.atStake = ""
 	t.mu.Unlock()
-	if text != "" && buried {
+	if text != "" && text != harmless && buried {
 		t.print(t.err, text)
 	}
 }

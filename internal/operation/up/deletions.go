@@ -21,7 +21,7 @@ var DataClasses = []blueprint.Data{
 func permitData(ctx context.Context, s *session.Session, classes []blueprint.Data) error {
 	for _, class := range classes {
 		if !slices.Contains(DataClasses, class) {
-			return outcome.Refuse("nothing was done", class+" is no class of data that up deletes",
+			return outcome.Refuse("nothing was done", class+" is not a class of data that up can delete",
 				"give --delete-data one or more of "+strings.Join(DataClasses, ", "))
 		}
 	}
@@ -57,7 +57,7 @@ func protection(ctx context.Context, s *session.Session) (string, error) {
 // askForName makes the user type the estate's name if the proposal deletes data.
 func askForName(p *operation.Proposal) {
 	if classes := p.Plan.DeletedData(); len(classes) > 0 {
-		p.Loss = "This applies the plan, and deletes for good the data that has left the file (" +
+		p.Loss = "This applies the plan, and permanently deletes the data that was removed from the file (" +
 			strings.Join(classes, ", ") + ")"
 		p.Resume += " --confirm " + shell.Word(p.Plan.Estate)
 	}

@@ -152,7 +152,7 @@ func (r *revocation) warn() {
 		r.people = append(r.people, team.Leaving(r.session.Estate, r.session.Vault())...)
 	}
 	if len(r.people) > 0 {
-		r.session.Notice(advice.Sayf("these may still have access that the file takes away: %s; solve the error, "+
+		r.session.Notice(advice.Sayf("these might still have access that the file revokes: %s; fix the error, "+
 			"and run `%s` again", r.names(), advice.Up()).Text)
 	}
 }

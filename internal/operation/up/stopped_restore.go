@@ -147,7 +147,7 @@ func (r *stoppedRestores) endCluster(entry restores.Entry) {
 		r.reconcile()
 	}
 	if !entry.Reached(restores.Replaced) || !r.survey.Etcd.Works() {
-		r.list("up ends the interrupted restore of " + entry.SourceName() + ", and the cluster keeps its present data")
+		r.list("up ends the interrupted restore of " + entry.SourceName() + ", and the cluster keeps its current data")
 		r.first = remove
 		return
 	}

@@ -40,8 +40,8 @@ func (b *Bill) AddData(e *estate.Estate, d Data, book Book) {
 		idle += book.Monthly(s.Spec)
 	}
 	if idle > 0 {
-		b.Notes = append(b.Notes, "the price includes "+idle.Euros(2)+" for volumes that no server has; "+
-			"the commands status and doctor name those that a deleted claim or a restore has left")
+		b.Notes = append(b.Notes, "the price includes "+idle.Euros(2)+" for unattached volumes; "+
+			"status and doctor list those left by a deleted claim or a restore")
 	}
 }
 
@@ -62,7 +62,7 @@ func (b *Bill) copies(everyHours uint64, size int64, book Book) {
 	b.Lines = append(b.Lines,
 		Line{Step: "copies/traffic", Kind: "copies", Name: b.Estate, What: "traffic", Source: unit.Source, NotPriced: why},
 		Line{Step: "copies/storage", Kind: "copies", Name: b.Estate, What: "storage",
-			NotPriced: "the replica's provider bills it; each copy has all data"})
+			NotPriced: "the replica's provider bills it; each copy is a full copy"})
 }
 
 // gatewayMegabits is the bandwidth of each type of gateway, in Mbit/s.

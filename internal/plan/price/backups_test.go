@@ -22,7 +22,7 @@ func TestPriceOfDumpsCopiesAndLeftovers(t *testing.T) {
 		t.Errorf("%s, and now %+v", b.Summary(), b.Have)
 	}
 	text := fmt.Sprint(b.NotPriced(), b.Notes)
-	for _, want := range []string{"every 24h costs 30.42", "up to 60.83", Monthly(volume).Euros(2) + " for volumes that no server has"} {
+	for _, want := range []string{"every 24h costs 30.42", "up to 60.83", Monthly(volume).Euros(2) + " for unattached volumes"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q lacks %q", text, want)
 		}

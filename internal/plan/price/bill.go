@@ -276,7 +276,7 @@ func (b Bill) Summary() string {
 	switch open := b.NotPriced(); {
 	case len(open) == 0:
 	case !slices.ContainsFunc(open, func(l Line) bool { return l.Kind != blueprint.KindImageObject }):
-		text += "; without the image file (some cents)"
+		text += "; excludes image storage (a few cents)"
 	default:
 		text += fmt.Sprintf("; %d not priced, see `bastide cost`", len(open))
 	}

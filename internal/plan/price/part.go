@@ -49,22 +49,23 @@ func Parts(spec blueprint.Spec) (parts []Part, billed bool) {
 		return parts, true
 	case blueprint.Secret:
 		return []Part{{What: "versions of the secret", Item: "secret-version",
-			Open: "the file does not say how many versions it gets"}}, true
+			Open: "the price depends on the number of versions"}}, true
 	case blueprint.Bucket:
 		return []Part{
-			{Role: "content", What: "objects", Item: "object-storage", Open: "the file does not say how much it will hold"},
+			{Role: "content", What: "objects", Item: "object-storage", Open: "the price depends on how much you store"},
 			{Role: "egress", What: "traffic to the Internet", Item: "object-egress",
-				Open: "the file does not say how much will be read from it"},
+				Open: "the price depends on how much is downloaded"},
 		}, true
 	case blueprint.Registry:
 		if s.ForPod {
 			return []Part{{What: "image of maintain", Item: "registry", Bytes: 100e6,
-				Note: "an estimate for the present image and the one before it"}}, true
+				Note: "an estimate for the current and the previous image"}}, true
 		}
 		if s.Public {
-			return []Part{{What: "public images", Item: "registry-public", Open: "the file does not say how much it will hold"}}, true
+			return []Part{{What: "public images", Item: "registry-public",
+				Open: "the price depends on how much you store"}}, true
 		}
-		return []Part{{What: "private images", Item: "registry", Open: "the file does not say how much it will hold"}}, true
+		return []Part{{What: "private images", Item: "registry", Open: "the price depends on how much you store"}}, true
 	}
 	if spec.Kind().Facts().Free {
 		return nil, false
