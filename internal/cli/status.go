@@ -49,7 +49,7 @@ a check could not run and the others found nothing.`,
 			}
 			if metrics != "" {
 				return outcome.Refuse("--metrics needs one environment", fmt.Sprintf("there are %d", len(args)),
-					"run status for each, with a file of its own")
+					"run status once per environment, each time with a different metrics file")
 			}
 			return a.overview(cmd.Context(), args)
 		},
@@ -138,7 +138,7 @@ does the maintenance that the file allows, so you do not need both.`,
   bastide watch envs/staging --every 5m --listen 127.0.0.1:9750`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if w.Every < time.Second {
-				return outcome.Refuse(fmt.Sprintf("--every %s is not possible", w.Every), "each reading asks all nodes",
+				return outcome.Refuse(fmt.Sprintf("--every %s is not possible", w.Every), "each check queries every node",
 					"give one second or more, such as 1m")
 			}
 			w.Read = func(ctx context.Context) (status.Reading, error) { return a.status(ctx, args[0]) }

@@ -70,13 +70,13 @@ func (r *Restorable) backups() string {
 func (s Saved) text() string {
 	switch s.State {
 	case SavedWhole:
-		return "the newest whole one is " + Age(*s.Taken) + " old"
+		return "the newest complete one is " + Age(*s.Taken) + " old"
 	case SavedOff:
-		return "the file asks for none"
+		return "not enabled in the file"
 	case SavedUnchecked:
 		return "not checked, because " + s.Why
 	default:
-		return "there is no whole one"
+		return "no complete one exists"
 	}
 }
 

@@ -45,7 +45,7 @@ func (t *text) Status(s Status) {
 	out = paragraphs(head, summary(s)+t.unseen(s), t.pending(s.Pending))
 	if t.lines(out) > screenLines && len(s.Pending) > 0 {
 		out = paragraphs(head,
-			summary(s)+t.unseen(s)+Plural(len(s.Pending), "thing", "things")+" for you to complete; see --verbose\n")
+			summary(s)+t.unseen(s)+"action required: "+Plural(len(s.Pending), "item", "items")+"; see --verbose\n")
 	}
 	t.result(paragraphs(out, t.deletedVolumes(s)))
 }
@@ -135,10 +135,10 @@ func upkeepLines(s Status) (out string) {
 		out += "maintain in the cluster: " + s.Maintain.Text + "\n"
 	}
 	if s.PointCheck != nil {
-		out += "the check of a restore point last passed " + Age(s.PointCheck.Passed) + " ago\n"
+		out += "a restore point last passed its check " + Age(s.PointCheck.Passed) + " ago\n"
 	}
 	if s.CopyCheck != nil {
-		out += "the check of a copy last passed " + Age(s.CopyCheck.Passed) + " ago\n"
+		out += "an off-site copy last passed its check " + Age(s.CopyCheck.Passed) + " ago\n"
 	}
 	return out
 }

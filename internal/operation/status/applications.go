@@ -46,8 +46,8 @@ func JudgeApplications(e *estate.Estate, all []argocd.Application, now time.Time
 	}
 	if len(paused) > 0 {
 		out.Problems = append(out.Problems, problem.Problem{Cause: problem.ApplicationsPaused, Subject: subjectPaused,
-			What: "a restore has paused these Applications of Argo CD: " + strings.Join(paused, ", "),
-			Advice: advice.Sayf("make git agree with what was restored, and run `%s`",
+			What: "a restore has paused these Argo CD Applications: " + strings.Join(paused, ", "),
+			Advice: advice.Sayf("update git to match what was restored, and run `%s`",
 				advice.Bastide("gitops", "resume", advice.Env))})
 	}
 	for _, a := range all {
@@ -75,7 +75,7 @@ func applicationProblem(a argocd.Application, trouble argocd.Trouble, paused []s
 		p.Cause = problem.GitOpsStopped
 	}
 	if trouble.Kind == argocd.GaveUp && len(paused) > 0 { // its sync may apply a paused Application as git has it
-		p.Advice = advice.Sayf("first end the pause with `%s`, then run status again",
+		p.Advice = advice.Sayf("resume syncing with `%s`, then run status again",
 			advice.Bastide("gitops", "resume", advice.Env))
 	}
 	return p
@@ -104,7 +104,7 @@ func (st *Status) takeApplications(all []argocd.Application, err error, now time
 	}
 
 	f := newFinding(rankRest, problem.ApplicationsUnread, subjectApplications,
-		"could not check the Applications of Argo CD: "+err.Error()).readAgain()
+		"could not check the Argo CD Applications: "+err.Error()).readAgain()
 	switch {
 	case st.Survey.Estate.GitOps != nil:
 		st.failReported(err, applicationsProbe.Hides...)

@@ -58,7 +58,7 @@ func attachmentProblem(a storage.VolumeAttachment, u addons.Use, v scaleway.Bloc
 	subject := "the volume of " + cmp.Or(path.Join(u.Namespace, u.Claim), u.Name)
 	p := problem.Problem{Cause: problem.VolumeStuck, Subject: subject,
 		What:   subject + " is not attached to " + a.Spec.NodeName,
-		Advice: advice.Run(advice.Kubectl("describe", "volumeattachment", a.Name), "shows the driver's last try")}
+		Advice: advice.Run(advice.Kubectl("describe", "volumeattachment", a.Name), "shows the storage driver's last attempt")}
 
 	switch {
 	case a.Status.DetachError != nil:
@@ -67,7 +67,7 @@ func attachmentProblem(a storage.VolumeAttachment, u addons.Use, v scaleway.Bloc
 	case a.DeletionTimestamp != nil, v.Node == a.Spec.NodeName:
 	case v.Server != "":
 		holder := cmp.Or(v.Node, "the server "+v.Server)
-		p.Why = "Scaleway has it at " + holder
+		p.Why = "Scaleway reports it as attached to " + holder
 		p.Advice = advice.Sayf("make sure that nothing on %s still writes to it, as after a reboot, and then run `%s`",
 			holder, v.DetachCommand())
 	case a.Status.AttachError != nil:

@@ -25,7 +25,7 @@ func TestAnAttachmentIsComparedWithScaleway(t *testing.T) {
 		want     string
 	}{
 		"at its node":     {"id", "web-1", time.Hour, storage.VolumeAttachmentStatus{AttachError: denied}, ""},
-		"at another node": {"id", "web-2", time.Hour, storage.VolumeAttachmentStatus{Attached: true}, "Scaleway has it at web-2"},
+		"at another node": {"id", "web-2", time.Hour, storage.VolumeAttachmentStatus{Attached: true}, "Scaleway reports it as attached to web-2"},
 		"on its way":      {"id", "web-2", time.Second, storage.VolumeAttachmentStatus{}, ""},
 		"held elsewhere":  {"id", "web-2", time.Second, storage.VolumeAttachmentStatus{AttachError: held}, "detach-volume"},
 		"refused":         {"id", "", time.Hour, storage.VolumeAttachmentStatus{AttachError: denied}, "not attached to web-1: denied"},

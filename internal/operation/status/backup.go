@@ -108,7 +108,7 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 	if n := len(b.All); n > 0 && b.All[n-1].Bad != "" {
 		shown.Text = "no usable snapshot"
 		bad := b.All[n-1].ID
-		out.Pending = append(out.Pending, fmt.Sprintf("the snapshot %s of etcd is bad, and does not count; `%s` says why",
+		out.Pending = append(out.Pending, fmt.Sprintf("the etcd snapshot %s is unusable, and is ignored; `%s` says why",
 			bad, advice.Bastide("etcd", "check", advice.Env, bad)))
 	}
 	if b.Newest != nil {
@@ -117,17 +117,18 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 	}
 	if b.Good != nil {
 		shown.Good = &b.Good.Taken
-		shown.Text += ", the newest that was checked " + ageOf(b.Good)
+		shown.Text += ", and the newest verified one is " + ageOf(b.Good) + " old"
 	}
 	takeSnapshot := advice.Bastide("etcd", "snapshot", advice.Env)
 	switch {
 	case b.Missing(now):
 		shown.Text = "no backup"
 		out.Pending = append(out.Pending, fmt.Sprintf(
-			"etcd has no backup of the last 7 days; take one with `%s`, or add `backup: {}` to the file", takeSnapshot))
+			"etcd has not been backed up in the last 7 days; take a snapshot with `%s`, or add `backup: {}` to the file",
+			takeSnapshot))
 	case shown.Late:
 		p := newFinding(rankRest, problem.BackupLate, subjectBackup,
-			fmt.Sprintf("etcd's snapshots are late: %s, and one is due every %s", shown.Text, b.Every))
+			fmt.Sprintf("the etcd snapshots are late: %s, and one is due every %s", shown.Text, b.Every))
 		if b.stoodIn(now) {
 			p.What = "the cluster's job for etcd snapshots is late, so maintain has taken one: " + shown.Text
 		}

@@ -55,15 +55,16 @@ func (j *judge) backupCheck(of check.Target, c BackupChecks, now time.Time) (pas
 	case c.Failed.Point != "":
 		j.add(newFinding(rankRest, problem.BackupCheckFailed, subject,
 			of.Name(c.Failed.Point)+" has failed the check of "+c.Failed.Why).
-			advise(advice.Sayf("correct the cause, which `%s` shows unless it was pruned",
+			advise(advice.Sayf("fix the cause, which `%s` shows unless that backup has been pruned",
 				of.Command().With(c.Failed.Point)).And(of.Renew())))
 	case c.Every > 0 && !since.IsZero() && min(now.Sub(since), now.Sub(c.Passed.At)) > 2*c.Every:
 		what := fmt.Sprintf("%s are late: %s, and one is due every %.0fh", subject, last, c.Every.Hours())
 		if c.Last.Why != "" {
-			what += "; the last could not prove " + c.Last.Why
+			what += "; the last check could not verify " + c.Last.Why
 		}
-		j.add(newFinding(rankRest, problem.BackupCheckLate, subject, what).advise(advice.Run(of.Command(), "does one now").
-			And(advice.Sayf("the schedule needs `%s`", advice.Bastide("maintain", advice.Env)))))
+		j.add(newFinding(rankRest, problem.BackupCheckLate, subject, what).advise(
+			advice.Run(of.Command(), "runs a check now").
+				And(advice.Sayf("the schedule needs `%s`", advice.Bastide("maintain", advice.Env)))))
 	}
 	return passed
 }

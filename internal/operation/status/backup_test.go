@@ -62,7 +62,7 @@ func TestABadSnapshotIsNotTheNewest(t *testing.T) {
 	w.Backup = backupState(t.Context(), w.Survey, []store.Snapshot{{Taken: old, Written: old}, {ID: "B", Taken: now, Written: now, Bad: "cut"}}, nil)
 	w.Backup.Every = 6 * time.Hour
 	got := w.wantCauses("backup-late")
-	if !got.Backup.Newest.Equal(old) || !strings.Contains(strings.Join(got.Pending, "\n"), "B of etcd is bad") {
+	if !got.Backup.Newest.Equal(old) || !strings.Contains(strings.Join(got.Pending, "\n"), "B is unusable") {
 		t.Errorf("%+v, %q", got.Backup, got.Pending)
 	}
 }

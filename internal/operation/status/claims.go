@@ -66,7 +66,8 @@ func (j *judge) claim(c core.PersistentVolumeClaim) {
 		if room, counted := n.inodes[id]; counted {
 			inodes = &room
 		} else if mounted && n.inodes != nil {
-			j.out.Pending = append(j.out.Pending, "could not check the inodes of the claim "+id+": its kubelet has no count")
+			j.out.Pending = append(j.out.Pending, "could not check the inodes of the claim "+id+
+				": the kubelet does not report them")
 		}
 	}
 	add := func(cause problem.Cause, of string, room *talos.Room) {
@@ -98,6 +99,6 @@ func growClaim(c core.PersistentVolumeClaim) advice.Advice {
 			"shows why it has not grown to "+asked.String()+" yet")
 	}
 	patch := fmt.Sprintf(`{"spec":{"resources":{"requests":{"storage":"%dGi"}}}}`, (has+has/2+gibibyte-1)/gibibyte)
-	return advice.Sayf("delete files, or grow it with `%s`; if a manifest or a chart has the claim itself, "+
-		"write that size there too", advice.Kubectl("patch", "pvc", c.Name, "--namespace", c.Namespace, "--patch", patch))
+	return advice.Sayf("delete files, or expand the claim with `%s`; if a manifest or a chart defines the claim, "+
+		"set the new size there too", advice.Kubectl("patch", "pvc", c.Name, "--namespace", c.Namespace, "--patch", patch))
 }

@@ -145,11 +145,11 @@ func deletedBalancer(u addons.Use, id string, reserved []string, idle []scaleway
 	switch {
 	case len(keep) > 0:
 		return p.run(annotate.With(addons.ReservedAddresses+"="+strings.Join(keep, ",")),
-			"gets it a new one at the old address")
+			"creates a new one at the old address")
 	case len(u.Reserved) > 0:
 		annotate = annotate.With(addons.ReservedAddresses + "-")
 	}
-	p.run(annotate, "gets it a new one; its address may change")
+	p.run(annotate, "creates a new one; its address may change")
 	if u.Fixed != "" {
 		p.Advice.Text += ", so remove spec.loadBalancerIP if that address is gone"
 	}
@@ -171,9 +171,9 @@ func deletedVolume(u addons.Use, id string) *finding {
 // inLostZone corrects the problem of a volume that may still exist. Deleting its claim would delete it later.
 func inLostZone(e *estate.Estate, p problem.Problem, zone string) problem.Problem {
 	p.What = p.Subject + " has its data in the lost zone " + zone
-	p.Advice = advice.Say("keep the claim until the zone returns, because the file has no backup.copies")
+	p.Advice = advice.Say("keep the claim until the zone returns, because the file does not set backup.copies")
 	if e.Backup != nil && e.Backup.Copies != nil {
-		p.Advice = advice.Say("keep the claim until the zone returns, because no copy has its data")
+		p.Advice = advice.Say("keep the claim until the zone returns, because no off-site copy contains its data")
 	}
 	return p
 }

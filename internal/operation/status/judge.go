@@ -141,7 +141,7 @@ func (j *judge) findAccess() {
 		told = &outcome.Error{What: err.Error()}
 	}
 	p := problem.Problem{Cause: problem.NoAccess, Subject: subjectAccess, Advice: told.Do,
-		What: "could not ask the nodes, etcd and Kubernetes", Why: told.Summary()}
+		What: "could not query the nodes, etcd and Kubernetes", Why: told.Summary()}
 	switch {
 	case v.WrongCluster != nil:
 		p.Cause = problem.WrongCluster

@@ -212,7 +212,7 @@ func TestAMissingKeyTagIsNoProblem(t *testing.T) {
 	have.Key.Untagged, step.Spec = true, want
 	w.Survey.Graph.Replace(step)
 	w.Survey.Live.Steps[step.ID] = plan.Observed{Step: step.ID, Settled: true, Spec: have}
-	if got := w.wantCauses(); !got.Healthy || !strings.Contains(strings.Join(got.Pending, "\n"), "lack the tag") {
+	if got := w.wantCauses(); !got.Healthy || !strings.Contains(strings.Join(got.Pending, "\n"), "missing the tag") {
 		t.Errorf("healthy %t, pending %q", got.Healthy, got.Pending)
 	}
 }

@@ -96,7 +96,7 @@ func doubtBackups(all []problem.Problem) {
 	for i, p := range all {
 		if p.Cause == problem.VolumeDeleted {
 			all[i].Advice = advice.Run(advice.Bastide("status", advice.Env),
-				"names the restore if it can read a point or a copy with that data")
+				"prints the restore command if it can read a restore point or an off-site copy with that data")
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (j *judge) whyDown(server blueprint.Step) *finding {
 	case off && known && !power.Settled:
 		return down(problem.NodeOff, " is "+power.Status).run(up, "waits for it, and starts it")
 	case off:
-		return down(problem.NodeOff, " is off").run(up, "starts what is off")
+		return down(problem.NodeOff, " is off").run(up, "starts the stopped servers")
 	case state == reach.Ours:
 		return nil
 	case state == reach.Foreign:
@@ -173,7 +173,7 @@ func (j *judge) notReady(role estate.Role, cause *finding) {
 			reboot := advice.Bastide("node", "reboot", advice.Env, n.Name)
 			p.Advice = p.Advice.And(advice.Sayf("if its Node was deleted, `%s` registers it again", reboot))
 		case n.Kube == kubeUnknown || n.Kube == kubeReady:
-			j.runTalosctl(p, "shows what Talos waits for", "-n", n.Address, "get", "machinestatus", "-o", "yaml")
+			j.runTalosctl(p, "shows what Talos is waiting for", "-n", n.Address, "get", "machinestatus", "-o", "yaml")
 		default:
 			p.run(advice.Kubectl("describe", "node", n.Name), "shows its events")
 		}

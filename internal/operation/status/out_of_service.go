@@ -28,7 +28,8 @@ func (j *judge) offerToFreeVolumes(p *finding, server blueprint.Step) {
 		p.advise(advice.Sayf("leave it off while its volumes are detached, and run `%s` again",
 			advice.Bastide("status", advice.Env)))
 	case p.Cause == problem.NodeSilent && server.Turns.Role == estate.RoleWorker: // etcd may need a control plane node
-		p.Advice = p.Advice.And(advice.Sayf("to free its volumes without a new server, run `%s`, and then status again",
+		p.Advice = p.Advice.And(advice.Sayf("to release its volumes without a new server, run `%s`, "+
+			"and then run status again",
 			serverCommand(server, live[server.ID], "stop").With("--wait")))
 	case p.Cause == problem.NodeOff && live[blueprint.ID(blueprint.KindPower, server.Node)].Settled:
 		p.Advice = p.Advice.And(advice.Sayf("or leave it off, and let its pods move with their volumes: `%s`",
@@ -40,8 +41,9 @@ func (j *judge) offerToFreeVolumes(p *finding, server blueprint.Step) {
 func (j *judge) outOfService() {
 	for _, n := range j.Kubernetes {
 		if n.Ready && j.down[n.Name] == nil && kube.OutOfService(&n.Object) {
-			j.add(newFinding(rankNode, problem.NodeOutOfService, n.Name, n.Name+" works again, but is out of service").
-				about(n.Name).run(advice.Kubectl("taint", "node", n.Name, core.TaintNodeOutOfService+"-"), "lets it take pods"))
+			j.add(newFinding(rankNode, problem.NodeOutOfService, n.Name, n.Name+
+				" has recovered, but is still marked out of service").
+				about(n.Name).run(advice.Kubectl("taint", "node", n.Name, core.TaintNodeOutOfService+"-"), "makes it schedulable"))
 		}
 	}
 }

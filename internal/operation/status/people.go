@@ -69,7 +69,7 @@ func RotationDue(v *session.Survey) (out []problem.Problem) {
 				Advice: advice.Sayf("run `%s`", advice.Bastide("secrets", "rotate", advice.Env))})
 		}
 	}
-	add("the secrets bundle", v.KnowSecrets, "the cluster's present secrets with a key that has left")
+	add("the secrets bundle", v.KnowSecrets, "the cluster's current secrets with a key that has left")
 	add("the join token", v.KnowToken, "the token with which nodes join")
 	return out
 }

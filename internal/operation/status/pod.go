@@ -22,8 +22,8 @@ func watchesPod(v *session.Survey) bool { return v.Estate.Maintenance.InCluster 
 func (st *Status) takeRounds(rounds incluster.Rounds) {
 	st.Rounds = rounds
 	if watchesPod(st.Survey) && rounds.Installed.IsZero() {
-		st.Pending = append(st.Pending, advice.Sayf("%s is not installed, so it takes no points and sends no alerts "+
-			"until you run `%s`", subjectPod, advice.Up()).Text)
+		st.Pending = append(st.Pending, advice.Sayf("%s is not installed, "+
+			"so it takes no restore points and sends no alerts until you run `%s`", subjectPod, advice.Up()).Text)
 	}
 }
 
@@ -46,7 +46,7 @@ func (j *judge) pod(now time.Time) {
 		j.add(late.advise(r.Cure.Advice()), j.stopped)
 	case r.Failure != "":
 		j.add(newFinding(rankRest, problem.PodFailing, subjectPod, "in the last round of "+subjectPod+", "+r.Failure).
-			advise(r.Cure.Advice().And(advice.Say("this ends when a new try has succeeded"))), j.stopped)
+			advise(r.Cure.Advice().And(advice.Say("this problem clears when the next attempt succeeds"))), j.stopped)
 	}
 	if r.Running != "" && !shown.Late {
 		shown.Text += "; running: " + oneLine(r.Running)
@@ -69,7 +69,7 @@ func (j *judge) podFile() {
 			return false
 		}
 		j.out.Pending = append(j.out.Pending,
-			advice.Sayf("%s works with another file than this one until you run `%s`", subjectPod, advice.Up()).Text)
+			advice.Sayf("%s uses a different version of the file until you run `%s`", subjectPod, advice.Up()).Text)
 		return true
 	})
 }

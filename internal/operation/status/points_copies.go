@@ -38,7 +38,7 @@ func readCopies(ctx context.Context, s *session.Session, patience time.Duration)
 	c := &Copies{Every: s.Estate.Backup.CopyPeriod()}
 	replica, err := s.ReplicaStore()
 	if err != nil {
-		c.Unchecked = "you have no usable key or address of the replica"
+		c.Unchecked = "the replica's access key or address is missing or unusable"
 		return c
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -60,7 +60,7 @@ func (c *Copies) Problem(local points.List, dataSince, now time.Time) (none prob
 		return none, false
 	}
 	p := problem.Problem{Cause: problem.CopyLate, Subject: subjectCopies,
-		Advice: advice.Run(offsite.CopyOne, "copies a point now")}
+		Advice: advice.Run(offsite.CopyOne, "copies a restore point now")}
 	finished := slices.DeleteFunc(slices.Clone(c.All), func(one offsite.Copy) bool { return one.Unfinished })
 	if n := len(finished); n > 0 && finished[n-1].Damaged != "" {
 		p.What = "the copy of the restore point " + finished[n-1].ID + " is broken: " + finished[n-1].Damaged
@@ -72,11 +72,11 @@ func (c *Copies) Problem(local points.List, dataSince, now time.Time) (none prob
 	}
 	next, _ := source.Catalog{Points: local}.ToCopy("")
 	if now.Sub(next.Taken) > 2*c.Every { // there is none, or its copy would be late too
-		p.Advice = advice.Sayf("take a new point with `%s`, and copy it with `%s`", points.TakeOne, offsite.CopyOne)
+		p.Advice = advice.Sayf("take a new restore point with `%s`, and copy it with `%s`", points.TakeOne, offsite.CopyOne)
 	}
 	text := "the replica has none"
 	if !newest.IsZero() {
-		text = "the data of the newest is " + ui.Age(newest) + " old"
+		text = "the newest contains data that is " + ui.Age(newest) + " old"
 	}
 	p.What = fmt.Sprintf("%s are late: %s, and one is due every %.0fh", subjectCopies, text, c.Every.Hours())
 	return p, true

@@ -36,7 +36,7 @@ func TestProblemsOfCopies(t *testing.T) {
 		want   string
 	}{
 		{copiesOf(store.Point{Taken: hoursAgo(47)}), hoursAgo(99), ""},
-		{copiesOf(old), hoursAgo(99), "the data of the newest"},
+		{copiesOf(old), hoursAgo(99), "the newest contains data"},
 		{copiesOf(old), hoursAgo(1), ""},
 		{copiesOf(old), time.Time{}, ""},
 		{copiesOf(begun), hoursAgo(99), "has none"},
@@ -65,7 +65,7 @@ func TestAReplicaOutOfReachIsNotChecked(t *testing.T) {
 	e := &estate.Estate{Name: "shop", Backup: &estate.Backup{Volumes: true, Copies: &estate.Copies{}},
 		Scaleway: estate.Scaleway{Project: uuid, Region: "fr-par", Zones: []string{"fr-par-1"}},
 		Store:    estate.Store{Replica: &estate.Replica{Endpoint: silent.URL, Region: "eu-west-1", Bucket: "copies"}}}
-	for key, want := range map[string]string{"": "no usable key", "replica-key": "did not answer"} {
+	for key, want := range map[string]string{"": "missing or unusable", "replica-key": "did not answer"} {
 		vars := map[string]string{"SCW_ACCESS_KEY": "SCWXXXXXXXXXXXXXXXXX", "SCW_SECRET_KEY": uuid, "HOME": t.TempDir(),
 			"BASTIDE_REPLICA_ACCESS_KEY": key, "BASTIDE_REPLICA_SECRET_KEY": key}
 		s := session.New(e, session.Config{LookupEnv: func(name string) (string, bool) { return vars[name], vars[name] != "" }})
@@ -97,15 +97,15 @@ func TestWhatWouldComeBack(t *testing.T) {
 	undo := store.Point{ID: "c", Undoes: store.Undo{Point: "a"}}
 	all := points.List{{Point: whole, State: points.Whole}, {Point: partial, State: points.Partial}, {Point: undo, State: points.Whole}}
 	data := presentData{claims: []string{"shop/data", "shop/new"}, databases: []string{"app"}}
-	const saved = "the newest whole one is 1d1h old, without shop/local, shop/new"
+	const saved = "the newest complete one is 1d1h old, without shop/local, shop/new"
 	const unsaved = ", although there is data in the database app, shop/data, shop/new"
 	for want, p := range map[string]*Points{
-		"the file asks for none" + unsaved:                                    nil,
-		"there is no whole one" + unsaved + "; copies: there is no whole one": {All: all[1:], Copies: copiesOf(partial)},
+		"not enabled in the file" + unsaved:                                     nil,
+		"no complete one exists" + unsaved + "; copies: no complete one exists": {All: all[1:], Copies: copiesOf(partial)},
 
-		saved + "; copies: the file asks for none": {All: all},
-		saved + "; copies: not checked, because x": {All: all, Copies: &Copies{Unchecked: "x"}},
-		saved + "; copies: " + saved:               {All: all, Copies: copiesOf(whole, partial, undo, store.Point{Damaged: "x"})},
+		saved + "; copies: not enabled in the file": {All: all},
+		saved + "; copies: not checked, because x":  {All: all, Copies: &Copies{Unchecked: "x"}},
+		saved + "; copies: " + saved:                {All: all, Copies: copiesOf(whole, partial, undo, store.Point{Damaged: "x"})},
 	} {
 		if have := data.restorable(p).Line(); have != "restore points: "+want+"\n" {
 			t.Errorf("have %q, want %q", have, want)

@@ -192,7 +192,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	st.AddExpiries(edgeExpiries(st.Edge.Certificates)...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
-			"the command ran out of time while it asked the nodes", "give it more time").Because(ctx.Err())
+			"the command timed out while querying the nodes", "give it more time").Because(ctx.Err())
 	}
 	return st, ctx.Err()
 }

@@ -14,27 +14,27 @@ func UnfinishedRestores(r restores.Record) (all []problem.Problem) {
 		state, do := describeRestore(entry)
 		subject := "the restore of " + entry.Name()
 		all = append(all, problem.Problem{Cause: problem.RestoreUnfinished, Subject: subject,
-			What: subject + " runs or was interrupted" + state, Advice: do})
+			What: subject + " is running or was interrupted" + state, Advice: do})
 	}
 	return all
 }
 
 func describeRestore(e restores.Entry) (state string, do advice.Advice) {
-	const unproven = "; the data is in place, and not proven yet"
-	keep := advice.Sayf("to keep the present data instead, run `%s`", advice.Up())
+	const unproven = "; the data is in place, but has not been verified yet"
+	keep := advice.Sayf("to keep the current data instead, run `%s`", advice.Up())
 	goOn := advice.Run(e.Command(), "continues it")
 
 	switch {
 	case e.OfCluster() && e.Reached(restores.Replaced):
 		return unproven, advice.Run(e.Command(), "finishes the restore of "+e.SourceName())
 	case e.OfCluster():
-		return "", advice.Run(e.Command(), "goes on with "+e.SourceName()).And(keep)
+		return "", advice.Run(e.Command(), "continues with "+e.SourceName()).And(keep)
 	case e.Kind() != restores.Database:
 		return "", goOn
 	case e.Step() == restores.Preparing:
-		return "; nothing is replaced yet", goOn.And(keep)
+		return "; nothing has been replaced yet", goOn.And(keep)
 	case e.Halfway():
-		return "; applications may be shut out of it", goOn
+		return "; applications might be unable to connect to it", goOn
 	case e.Step() == restores.Replaced:
 		return unproven + "; until it is finished, users may have rights to tables that you had revoked", goOn
 	}

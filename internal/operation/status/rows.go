@@ -114,7 +114,7 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 		}
 		item.OK = (n.State == reach.Ours || n.State == reach.Unasked) && n.Problem == "" && item.Kube == kubeReady
 		if n.Staged {
-			item.OK, item.Note = false, "a change waits for a reboot"
+			item.OK, item.Note = false, "a change is waiting for a reboot"
 		}
 		out = append(out, item)
 	}

@@ -101,7 +101,8 @@ func (j *judge) cloudSteps() {
 		// An estate of the first release lacks this tag, and works.
 		have, _ := j.Survey.Live.Steps[a.Step.ID].Spec.(blueprint.Volume)
 		if have.Key.Untagged && a.Op == plan.Update && len(a.Changes) == 1 {
-			line := fmt.Sprintf("encrypted disks lack the tag that opens them if their server is lost; `%s` adds it",
+			line := fmt.Sprintf("encrypted disks are missing the tag that is needed to unlock them if their server is lost; "+
+				"`%s` adds it",
 				advice.Up())
 			if !slices.Contains(j.out.Pending, line) {
 				j.out.Pending = append(j.out.Pending, line)
@@ -177,7 +178,7 @@ func (j *judge) clusterSteps() {
 func (j *judge) kubernetesNodes(a plan.Action, p, unseen *finding) *finding {
 	if missedAPI(j.Survey) {
 		return j.add(newFinding(rankRest, problem.ReadingsDiffer, subjectAPI,
-			"the first reading got no nodes from Kubernetes, so it left out the add-ons").readAgain(),
+			"the add-ons were not checked, because Kubernetes listed no nodes at first").readAgain(),
 			unseen, j.control, j.anyNode)
 	}
 	if a.Op != plan.Update || len(a.Changes) != 1 || a.Changes[0].Attribute != "ready" {
@@ -217,7 +218,7 @@ func (j *judge) leftovers() {
 		p := newFinding(rankRest, problem.Leftover, subject, subject+": "+stray.Why)
 		switch {
 		case stray.Deletion != nil:
-			p.run(stray.Command(), "deletes it, and asks first")
+			p.run(stray.Command(), "deletes it after you confirm")
 		case stray.Kind == blueprint.KindPostgresDatabase && stray.Name == j.Restores.Scratch.Name:
 			p.run(advice.Up(), "deletes it")
 		case !stray.Kind.Cluster():

@@ -19,11 +19,11 @@ func (j *judge) workers() {
 		return
 	}
 	f := newFinding(rankNode, problem.NoWorker, subjectWorkers, "no node can take pods, so no application can start")
-	f.advise(advice.Sayf("solve the problems of the nodes, which `%s` lists", advice.Bastide("status", advice.Env)))
+	f.advise(advice.Sayf("fix the node problems that `%s` lists", advice.Bastide("status", advice.Env)))
 	if i := slices.IndexFunc(j.Kubernetes, j.fitForPods); i >= 0 {
 		cordoned := j.Kubernetes[i].Name
 		f.Why = cordoned + " is cordoned"
-		f.run(advice.Bastide("node", "uncordon", advice.Env, cordoned), "lets it take pods again")
+		f.run(advice.Bastide("node", "uncordon", advice.Env, cordoned), "makes it schedulable again")
 	}
 	j.noWorker = j.add(f, j.stopped)
 }

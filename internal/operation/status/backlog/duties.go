@@ -138,7 +138,7 @@ func (d duty[T]) advise(o metav1.ObjectMeta, reason string) advice.Advice {
 
 	switch {
 	case strings.Contains(reason, "insufficient permissions"):
-		return advice.Run(iam.With(advice.Pipe, "sh"), "gives the controller's API key its rights")
+		return advice.Run(iam.With(advice.Pipe, "sh"), "grants the controller's API key the permissions that it needs")
 	case strings.Contains(reason, "denied authentication"):
 		return advice.Sayf("run `%s`, then `%s`", iam.With("--new-key", advice.Pipe, "sh"), advice.Up())
 	case strings.Contains(reason, "quota exceeded"):
@@ -150,5 +150,5 @@ func (d duty[T]) advise(o metav1.ObjectMeta, reason string) advice.Advice {
 	if o.Namespace != "" {
 		describe = describe.With("--namespace", o.Namespace)
 	}
-	return advice.Sayf("correct what the reason names, and the controller tries again; `%s` shows all attempts", describe)
+	return advice.Sayf("fix the reported error, and the controller will retry; `%s` shows all attempts", describe)
 }

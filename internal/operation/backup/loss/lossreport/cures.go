@@ -10,21 +10,22 @@ import (
 )
 
 func (r *Report) advise(l loss.Loss) advice.Advice {
-	letGo := advice.Sayf("to go on without that data, run `%s`", l.LetGo())
+	letGo := advice.Sayf("to accept the data loss, run `%s`", l.LetGo())
 	cures, undo := r.Candidates(l.Subject)
 	switch {
 	case len(cures) > 0:
 	case r.CopiesUnread != nil:
-		return advice.Sayf("no local point can restore it, and the copies could not be read; with the replica's key, "+
-			"`%s` names the restore", advice.Bastide("status", advice.Env))
+		return advice.Sayf("no local restore point can restore it, and the off-site copies could not be read; "+
+			"with the replica's access key, `%s` prints the restore command", advice.Bastide("status", advice.Env))
 	case r.inLostZone(l):
-		return advice.Say("keep the claim until the zone returns, because no copy has its data")
+		return advice.Say("keep the claim until the zone returns, because no off-site copy contains its data")
 	case undo.Point != "":
-		return advice.Sayf("only an undo point in `%s` has it, with the state that a restore replaced; if you want that "+
-			"state, restore with %s --point %s", advice.Bastide("backup", "list", advice.Env),
+		return advice.Sayf("only an undo point in `%s` contains it, in the state that a restore replaced; "+
+			"if you want that state, restore with %s --point %s", advice.Bastide("backup", "list", advice.Env),
 			strings.Join(flagsOf(l), " "), undo.Point).And(letGo)
 	default:
-		return advice.Sayf("no point can restore it, and `%s` says why", advice.Bastide("backup", "list", advice.Env)).
+		return advice.Sayf("it cannot be restored from any restore point; `%s` says why",
+			advice.Bastide("backup", "list", advice.Env)).
 			And(letGo)
 	}
 
@@ -33,10 +34,10 @@ func (r *Report) advise(l loss.Loss) advice.Advice {
 		do = advice.Sayf("create the instance with `%s`, and then %s", advice.Up(), do)
 	}
 	if len(cures) > 1 {
-		do = do.And(advice.Say(cures[len(cures)-1].Origin() + " has what was written after an earlier loss"))
+		do = do.And(advice.Say(cures[len(cures)-1].Origin() + " contains the data that was written after an earlier loss"))
 	}
 	if r.inLostZone(l) {
-		return do.And(advice.Sayf("or wait for the zone, or take all data back to the newest copy with `%s`",
+		return do.And(advice.Sayf("or wait for the zone, or roll all data back to the newest off-site copy with `%s`",
 			advice.Bastide("restore", advice.Env, "--point", "latest", "--from", "replica")))
 	}
 	return do.And(letGo)

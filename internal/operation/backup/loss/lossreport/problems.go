@@ -22,34 +22,47 @@ func (r *Report) Problems() (all []problem.Problem) {
 		all = append(all, p)
 	}
 	for _, l := range r.Losses {
-		p := problem.Problem{Cause: problem.ClaimLost, Subject: l.String(), What: l.String() + " has lost its data",
-			Why: "it is gone, and a workload or the file still wants it", Advice: r.advise(l)}
-		if l.IsDatabase() {
-			p.Cause = problem.DatabaseLost
-			p.Why = "it is gone, and the file still has it"
-		}
-		switch l.Kind {
-		case loss.Gone:
-		case loss.Empty:
-			p.Why = "it was created again, and began empty"
-		case loss.Dead:
-			p.Cause = problem.VolumeDeleted
-			p.Subject = VolumeSubject(r.Now.Claims[l.Subject].Volume)
-			p.Why = "its volume is deleted, or in a lost zone"
-		}
-		deleted := p.Cause == problem.ClaimLost && !r.unused[l.VolumeID()] // and not forgotten in a restore of etcd
-		p.ByTenant = deleted && slices.Contains(r.tenants, l.Namespace)
-		leftOnPurpose := l.Original().Points[0].ID == r.Now.Restored.Of(l.Subject).Point
-		if r.unused[l.VolumeID()] && !leftOnPurpose {
-			p.Why += "; its volume " + l.VolumeID() + " is still at Scaleway without a PersistentVolume, and may have " +
-				"newer data than any point, so keep it until you have checked; restore accepts its ID as --volume"
-		}
-		all = append(all, p)
+		all = append(all, r.problemOf(l))
 	}
 	for _, id := range r.unclaimed {
 		all = append(all, unclaimedProblem(id))
 	}
 	return all
+}
+
+// problemOf describes a loss. Data on a retained volume is not called lost.
+func (r *Report) problemOf(l loss.Loss) problem.Problem {
+	p := problem.Problem{Cause: problem.ClaimLost, Subject: l.String(), What: l.String() + " has lost its data",
+		Why: "it was deleted, but a workload or the estate file still uses it", Advice: r.advise(l)}
+	if l.IsDatabase() {
+		p.Cause = problem.DatabaseLost
+		p.Why = "it was deleted, but the estate file still lists it"
+	}
+	switch l.Kind {
+	case loss.Gone:
+	case loss.Empty:
+		p.Why = "it was recreated empty"
+	case loss.Dead:
+		p.Cause = problem.VolumeDeleted
+		p.Subject = VolumeSubject(r.Now.Claims[l.Subject].Volume)
+		p.Why = "its volume was deleted, or is in a lost zone"
+	}
+
+	retained := r.Newest(l.Subject).Volume != ""
+	if l.Kind != loss.Dead && retained {
+		p.What = l.String() + " needs to be restored"
+		p.Why += "; its original volume is retained"
+	}
+
+	deleted := p.Cause == problem.ClaimLost && !r.unused[l.VolumeID()] // and not forgotten in a restore of etcd
+	p.ByTenant = deleted && slices.Contains(r.tenants, l.Namespace)
+	leftOnPurpose := l.Original().Points[0].ID == r.Now.Restored.Of(l.Subject).Point
+	if r.unused[l.VolumeID()] && !leftOnPurpose {
+		p.What = l.String() + " needs to be restored"
+		p.Why += "; its volume " + l.VolumeID() + " is still at Scaleway without a PersistentVolume, and may have newer " +
+			"data than any restore point, so keep it until you have checked; restore accepts its ID as --volume"
+	}
+	return p
 }
 
 // volume is empty if the cluster has none of that name.

@@ -39,6 +39,22 @@ func TestOneCommandRestoresTheClaimsOfANamespace(t *testing.T) {
 	}
 }
 
+func TestDataOnARetainedVolumeIsNotCalledLost(t *testing.T) {
+	for want, kept := range map[string]loss.KeptVolumes{
+		"the claim shop/data has lost its data":    nil,
+		"the claim shop/data needs to be restored": retainedSince("a", 0),
+	} {
+		r := Report{Locator: source.Locator{Catalog: source.Catalog{Copies: dailyCopies("a")}, Kept: kept}}
+		r.Now.Wants = func(loss.Subject) bool { return true }
+		r.Losses = loss.Find(r.Records(), r.Now)
+
+		all := r.Problems()
+		if len(all) != 1 || all[0].What != want || all[0].Cause != problem.ClaimLost {
+			t.Errorf("want %q, got %v", want, all)
+		}
+	}
+}
+
 func TestATenantsOwnDeletionIsNotCritical(t *testing.T) {
 	for name, c := range map[string]struct {
 		namespace string

@@ -66,11 +66,11 @@ func holdsClaim(p core.Pod) bool {
 func (c terminatingClaim) problem() problem.Problem {
 	subject := loss.Subject{Namespace: c.Claim.Namespace, Name: c.Claim.Name}.String()
 	p := problem.Problem{Cause: problem.ClaimTerminating, Subject: subject, What: subject + " is being deleted",
-		Why:    "it goes when the pod " + c.pod + " ends; its volume is retained",
+		Why:    "it will disappear when the pod " + c.pod + " ends; its volume is retained",
 		Advice: advice.Run(c.RestoreCommand(), "creates the claim again with the same volume, and restarts its pods")}
 
 	if c.waits {
-		p.Why = "it goes when the pod " + c.pod + " ends; addons.storage.keepDeleted then keeps its volume"
+		p.Why = "it will disappear when the pod " + c.pod + " ends; addons.storage.keepDeleted then keeps its volume"
 		if c.Volume.DeletionTimestamp != nil {
 			p.Advice = advice.Sayf("end the pod with `%s`, and then run `%s`",
 				advice.Kubectl("delete", "pod", "--namespace", c.Claim.Namespace, c.pod), c.RestoreCommand())
