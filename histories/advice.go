@@ -37,13 +37,14 @@ var untilNextRound = []string{"maintain-late", "maintain-failing"}
 // incurable reports whether a problem lasts only because the search runs no rotation, CronJob or SQL.
 func (p *Player) incurable(c cause) bool {
 	noJob := c.Cause == "backup-late" && strings.Contains(c.Text, "so maintain has taken one")
-	noSQL := c.Cause == "backup-check-late" && strings.Contains(c.Text, "could not prove the dump")
+	noSQL := c.Cause == "backup-check-late" && strings.Contains(c.Text, "could not verify the dump")
 	neverPasses := c.Cause == "backup-check-failed" && (strings.Contains(c.Text, "the database") || p.checkLacksSQL)
 	return noJob || noSQL || neverPasses || c.Cause == "rotation-due"
 }
 
 // onlySQLIsMissing matches a check of a point that has found no fault, and could not log in to the database.
-var onlySQLIsMissing = regexp.MustCompile(`is not proven\s+why:\s+the dump of \S+ its load reported no error.*refused`)
+var onlySQLIsMissing = regexp.MustCompile(
+	`could not be verified\s+why:\s+the dump of \S+ it loaded without errors.*refused`)
 
 // withoutIncurable lets a status count as passed if it has no other problem, so that the ledger still judges it.
 func (p *Player) withoutIncurable(o output) output {

@@ -118,7 +118,8 @@ With --from replica, the off-site copies are listed instead.`,
 				return a.listCopies(ctx, s)
 			}
 			if from != secrets.FromStore {
-				return outcome.Refuse("no restore point was read", "--from does not know "+from, "write store or replica")
+				return outcome.Refuse("no restore point was read", "--from does not know "+from,
+					"use --from store or --from replica")
 			}
 			all, err := points.Read(ctx, s.Session)
 			if err == nil {

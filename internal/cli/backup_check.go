@@ -40,7 +40,7 @@ The exit code is 1 if a part fails the check, and 4 if a part could not be check
 			}
 			a.ui.Result("point-check", r.Text(), r)
 			if err != nil {
-				a.Notice("warning: status will not know this verdict: " + err.Error())
+				a.Notice("warning: this result was not recorded, so status will not show it: " + err.Error())
 			}
 			return r.Err()
 		}),

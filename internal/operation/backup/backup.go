@@ -30,7 +30,7 @@ type Snapshot = store.Snapshot
 // TakeOne is the advice for an estate without a snapshot.
 var TakeOne = advice.Sayf("take one with `%s`", advice.Bastide("etcd", "snapshot", advice.Env))
 
-var listAll = advice.Sayf("`%s` shows all", advice.Bastide("etcd", "list", advice.Env))
+var listAll = advice.Sayf("`%s` lists them", advice.Bastide("etcd", "list", advice.Env))
 
 // Bucket has the snapshots of an estate.
 type Bucket struct {
@@ -49,7 +49,7 @@ func Open(s *session.Session, from string) (b *Bucket, err error) {
 		err = outcome.Refuse("no snapshot was read", "--from does not know "+from,
 			"write "+secrets.FromStore+" or "+secrets.FromReplica)
 	case s.Estate.Store.Replica == nil:
-		err = outcome.Refuse("no snapshot was read", "the file names no store.replica",
+		err = outcome.Refuse("no snapshot was read", "the file does not set store.replica",
 			"add it to the file, or leave out --from")
 	default:
 		b.store, err = s.ReplicaStore()
@@ -191,7 +191,7 @@ func (s *Bucket) packSnapshot(to io.Writer, f *os.File) error {
 	sealed, err := s.Vault().EncryptSnapshot(keyring, to)
 	if err != nil {
 		return outcome.Refuse("could not encrypt the snapshot", "",
-			"correct secrets.recipients in the environment file").Because(err)
+			"correct secrets.recipients in the estate file").Because(err)
 	}
 	packed, err := zstd.NewWriter(sealed)
 	if err != nil {
@@ -301,11 +301,11 @@ func (s *Bucket) replicate(ctx context.Context, snap Snapshot, f *os.File) error
 		err = replica.CopySnapshot(ctx, snap, func(to io.Writer) error { return s.packSnapshot(to, f) })
 	}
 	if err != nil {
-		return outcome.Fail("the snapshot "+snap.ID+" is good, but it has no copy in the replica", "",
+		return outcome.Fail("the snapshot "+snap.ID+" is good, but was not copied to the replica", "",
 			advice.Sayf("when the replica works again, run %s", advice.Bastide("etcd", "check", advice.Env))).Because(err)
 	}
 	if err := s.pruneSnapshots(ctx, replica); err != nil {
-		s.Notice("old snapshots stay in the replica: " + err.Error())
+		s.Notice("old snapshots are kept in the replica: " + err.Error())
 	}
 	return nil
 }
@@ -328,7 +328,7 @@ func (s *Bucket) pruneSnapshots(ctx context.Context, kept *store.Store) error {
 	if len(old) > 0 {
 		unfinished, err := s.Restores(ctx)
 		if err != nil {
-			s.Notice("old snapshots stay, because a restore may need them: " + err.Error())
+			s.Notice("old snapshots are kept, because a restore may need them: " + err.Error())
 			return ctx.Err()
 		}
 		old = s.Prunable(ctx, all, unfinished)

@@ -40,7 +40,7 @@ func (s *Bucket) Prunable(ctx context.Context, all []Snapshot, unfinished restor
 
 	recorded, err := s.Memory.Retention(ctx)
 	if err != nil {
-		s.Warn([]string{"old snapshots stay: " + err.Error()})
+		s.Warn([]string{"old snapshots are kept: " + err.Error()})
 		return nil
 	}
 

@@ -68,7 +68,7 @@ func open(ctx context.Context, e operation.Env, of Target) (c checker, err error
 	c = checker{env: e, of: of, source: offsite.Source{Session: e.Session}}
 	if of == Copies {
 		if e.Estate.Store.Replica == nil {
-			return c, outcome.Refuse(nothingChecked, "the file names no store.replica",
+			return c, outcome.Refuse(nothingChecked, "the file does not set store.replica",
 				"add it to the file, or leave out --from")
 		}
 		if c.source.Replica, err = e.ReplicaStore(); err != nil {
@@ -188,13 +188,14 @@ func judgeVolume(v store.PointVolume, listed []scaleway.Item, lostZones []string
 func (c checker) lacks() (all []Part) {
 	for _, l := range c.source.Copy.LeftOut {
 		if l.Failed {
-			all = append(all, Part{Name: l.Name(), Verdict: Failed, Detail: "the point lacks it, because " + l.Why})
+			all = append(all, Part{Name: l.Name(), Verdict: Failed,
+				Detail: "the restore point does not include it, because " + l.Why})
 		}
 	}
 	for _, v := range c.source.Copy.Volumes {
 		if why := offsite.Unimportable(v); why != "" && c.of == Copies {
 			all = append(all, Part{Name: volumeName(v), Verdict: Failed, Detail: why,
-				do: advice.Say("move its data to volumes of such a size, or leave the claim out of points")})
+				do: advice.Say("move its data to volumes within that size range, or exclude the claim from restore points")})
 		}
 	}
 	return all

@@ -56,11 +56,11 @@ func resultOf(of Target, p store.Point, parts []Part) Result {
 		}
 	}
 	if len(p.Volumes) > 0 {
-		r.Limits = append(r.Limits, "the files on the volumes, because a check mounts none")
+		r.Limits = append(r.Limits, "the files on the volumes, because a check does not mount them")
 	}
 	for _, l := range p.LeftOut {
 		if !l.Failed {
-			r.Limits = append(r.Limits, l.Name()+", which the point leaves out: "+l.Why)
+			r.Limits = append(r.Limits, l.Name()+", which the restore point excludes: "+l.Why)
 		}
 	}
 	return r
@@ -110,7 +110,7 @@ func (r Result) Err() error {
 	case Failed:
 		return outcome.Fail(r.of.Name(r.ID)+" has failed its check", why, do.And(r.of.Renew()))
 	case Unchecked:
-		return outcome.Unproven(outcome.CannotTell(r.of.Name(r.ID)+" is not proven", why, do))
+		return outcome.Unproven(outcome.CannotTell(r.of.Name(r.ID)+" could not be verified", why, do))
 	default:
 		return nil
 	}

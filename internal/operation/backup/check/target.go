@@ -33,7 +33,7 @@ func From(flag string) (Target, error) {
 			return t, nil
 		}
 	}
-	return Target{}, outcome.Refuse(nothingChecked, "--from does not know "+flag, "write store or replica")
+	return Target{}, outcome.Refuse(nothingChecked, "--from does not know "+flag, "use --from store or --from replica")
 }
 
 // Name names one point or copy in a sentence.
@@ -63,10 +63,11 @@ func (t Target) at(c advice.Command) advice.Command {
 // Renew is the way to a new one that is checked.
 func (t Target) Renew() advice.Advice {
 	if t == Copies {
-		return advice.Sayf("take a new point with `%s`, copy it with `%s`, and run `%s`", points.TakeOne, offsite.CopyOne,
+		return advice.Sayf("take a new restore point with `%s`, copy it with `%s`, and run `%s`",
+			points.TakeOne, offsite.CopyOne,
 			t.Command())
 	}
-	return advice.Sayf("take a new point with `%s`, and run `%s`", points.TakeOne, t.Command())
+	return advice.Sayf("take a new restore point with `%s`, and run `%s`", points.TakeOne, t.Command())
 }
 
 // Regular says that a point is finished, and that no restore took it. A check without an ID takes the newest of those.
@@ -82,5 +83,5 @@ func (t Target) choose(all []offsite.Copy, id string) (none offsite.Copy, err er
 		return none, outcome.Refuse(nothingChecked, "there is no "+t.noun+", not counting undo points", t.Renew())
 	}
 	return none, outcome.Refuse(nothingChecked, "there is no finished "+t.noun+" "+id,
-		advice.Sayf("`%s` shows all", t.at(advice.Bastide("backup", "list", advice.Env))))
+		advice.Sayf("`%s` lists them", t.at(advice.Bastide("backup", "list", advice.Env))))
 }

@@ -75,7 +75,7 @@ func (t trial) obstacle(ctx context.Context, s dumps.State, dump dumps.Dump) (Pa
 	}
 	switch file := t.env.Estate.Services.Postgres; {
 	case file == nil || !slices.Contains(file.Databases, dump.Name):
-		return unchecked(name, "the file no longer has that database", t.target().Renew()), true
+		return unchecked(name, "the file no longer lists that database", t.target().Renew()), true
 	case s.On.ID == "":
 		return unchecked(name, "the estate has no database instance", advice.Run(advice.Up(), "creates it")), true
 	}
@@ -91,7 +91,9 @@ func (t trial) obstacle(ctx context.Context, s dumps.State, dump dumps.Dump) (Pa
 func (t trial) refuse(ctx context.Context, s dumps.State, dump dumps.Dump) error {
 	what := dumpName(dump) + " was not tried"
 	if finish := s.Record.Needing(t.point); finish != nil {
-		return outcome.Refuse(what, "an unfinished restore needs the point", advice.Sayf("finish that with `%s`", finish))
+		return outcome.Refuse(what, "an unfinished restore needs the restore point",
+			advice.Sayf("finish that restore with `%s`",
+				finish))
 	}
 	size := s.LoadedSize(dump)
 	if room := t.databases.Room(ctx, s); !room.Fits(size) {
@@ -115,11 +117,12 @@ func (t trial) load(ctx context.Context, dump dumps.Dump) Part {
 	case err != nil:
 		return judgeDump(dump, err)
 	case !r.Whole():
-		return unchecked(dumpName(dump), "its load reported no error, but bastide cannot check "+
+		return unchecked(dumpName(dump), "it loaded without errors, but bastide cannot check "+
 			strings.Join(r.Unchecked, ", and "), t.target().Renew())
 	}
 	return Part{Name: dumpName(dump), Verdict: Passed,
-		Detail: "it loads, has " + ui.Plural(*r.Tables, "table", "tables") + ", and lacks no object of the point"}
+		Detail: "it loads, has " + ui.Plural(*r.Tables, "table", "tables") +
+			", and contains every object in the restore point"}
 }
 
 func judgeDump(dump dumps.Dump, err error) Part {

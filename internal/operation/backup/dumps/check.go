@@ -25,12 +25,13 @@ func (d Databases) Check(ctx context.Context, s State, all []Dump, with Safeguar
 	for _, db := range all {
 		switch {
 		case slices.Contains(s.On.Unmanaged, db.Name):
-			return outcome.Refuse(what, "the database "+db.Name+" was created with SQL, so Scaleway cannot give its rights back",
+			return outcome.Refuse(what, "the database "+db.Name+
+				" was created with SQL, so Scaleway cannot restore its permissions",
 				"rename it with ALTER DATABASE, and run the command again, which creates a managed one")
 		case !s.HasContent(db.Name):
 			continue
 		case with.Undo && s.On.Size > estate.LargestDumped:
-			return outcome.Refuse(what, fmt.Sprintf("the present databases cannot be saved, because their volume is above %s",
+			return outcome.Refuse(what, fmt.Sprintf("the current databases cannot be saved, because their volume is above %s",
 				estate.LargestDumped), d.WithoutUndo(s))
 		}
 		if with.Trial {
@@ -59,13 +60,13 @@ func (d Databases) refuseLackOfRoom(s State, room Room, dumps, undos int64) erro
 	}
 	why, do := room.Explain(max(dumps, undos))
 	return outcome.Refuse("nothing was restored", why, do.And(advice.Sayf(
-		"to go on without that proof, save the instance with `%s`, and add %s", d.snapshotCommand(s),
+		"to continue without that test, save the instance with `%s`, and add %s", d.snapshotCommand(s),
 		strings.Join(flags, " "))))
 }
 
 // WithoutUndo is the way to go on if the present content has no dump that loads.
 func (d Databases) WithoutUndo(s State) advice.Advice {
-	return advice.Sayf("to go on without an undo, save the instance with `%s`, and add --no-last-snapshot",
+	return advice.Sayf("to continue without an undo, save the instance with `%s`, and add --no-last-snapshot",
 		d.snapshotCommand(s))
 }
 
@@ -126,7 +127,7 @@ func (r Room) Explain(size int64) (why string, do advice.Advice) {
 	}
 	const step = 5 * estate.GB
 	enough := (estate.Size(r.volumeFor(size))/step + 1) * step
-	return fmt.Sprintf("the trial of a dump needs a scratch database of %.2f GB, and the instance uses %.1f of %.0f GB",
+	return fmt.Sprintf("testing a dump needs a scratch database of %.2f GB, and the instance uses %.1f of %.0f GB",
 			float64(size)/1e9, float64(r.used)/1e9, float64(r.volume)/1e9),
 		advice.Sayf("raise services.postgres.volume.size to %s, and run `%s`", enough.String(), advice.Up())
 }

@@ -26,7 +26,7 @@ const (
 	largestPlain  = 256 << 20
 )
 
-var errNoCatalog = errors.New("the point has no list of its tables and rights")
+var errNoCatalog = errors.New("the restore point does not list its tables and rights")
 
 func (d Databases) seal(c contents) (string, error) {
 	keyring, err := d.session.Keyring()

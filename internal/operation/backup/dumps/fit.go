@@ -48,7 +48,7 @@ func (d Databases) CheckFit(ctx context.Context, on scaleway.DatabaseInstance, d
 	case err != nil:
 		return err
 	case m.Database:
-		return outcome.Refuse(what, "the point has the database "+dump.Name+", and the file does not",
+		return outcome.Refuse(what, "the restore point contains the database "+dump.Name+", and the file does not",
 			"add it to services.postgres.databases").Because(ErrMisfit)
 	case len(m.Users) > 0:
 		return outcome.Refuse(what, "it gives objects or rights to the user "+strings.Join(m.Users, " and the user ")+

@@ -26,7 +26,7 @@ func timescaleGap(database string, c catalog.Catalog, copied bool) string {
 	if !copied || !slices.Contains(c.Extensions, "timescaledb") {
 		return ""
 	}
-	return "bastide does not call timescaledb_pre_restore(), so a copy of " + database + " may not load whole"
+	return "bastide does not call timescaledb_pre_restore(), so a copy of " + database + " might not load completely"
 }
 
 func lostSettings(have, point catalog.Catalog) []string {

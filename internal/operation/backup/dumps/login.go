@@ -18,7 +18,7 @@ import (
 // sqlPatience ends statements whose connection has died without a word.
 const sqlPatience = 10 * time.Minute
 
-var errNoUser = errors.New("no user of the file may use it")
+var errNoUser = errors.New("no user in the file is allowed to use it")
 
 // inspector is the first of the file's users with the widest permission in a database; empty if none has any.
 func (d Databases) inspector(database string) string {

@@ -38,7 +38,7 @@ func (d Databases) CheckClient(ctx context.Context, dump Dump) error {
 	}
 	if err := cmp.Or(err, checkClient(string(client), contents)); err != nil {
 		return outcome.Refuse("the dump of "+dump.Name+" cannot be loaded from here", err.Error(),
-			"install PostgreSQL's client programs of the version "+d.inFile().Engine+", so that pg_restore is in your PATH")
+			"install the PostgreSQL client programs, version "+d.inFile().Engine+", so that pg_restore is in your PATH")
 	}
 	return nil
 }

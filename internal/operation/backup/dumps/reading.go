@@ -38,7 +38,7 @@ func (r Reading) Lines() (lines []string) {
 	if r.Tables != nil {
 		text := "read back: " + subject + " has " + ui.Plural(*r.Tables, "table", "tables")
 		if r.Whole() {
-			text += ", and lacks no object of the point"
+			text += ", and contains every object in the restore point"
 		}
 		if r.Rights {
 			text += "; its users have their rights"
@@ -68,7 +68,7 @@ func (d Databases) compare(ctx context.Context, db store.PointDatabase, in strin
 	r.Tables = new(have.Tables())
 	want, err := d.contentsOf(db)
 	if err != nil {
-		r.Unchecked = []string{"whether " + db.Name + " is as it was, because " + err.Error()}
+		r.Unchecked = []string{"whether " + db.Name + " is unchanged, because " + err.Error()}
 		return r, have
 	}
 	r.Compared = true
@@ -103,7 +103,7 @@ func (d Databases) Read(ctx context.Context, entry restores.Entry) Reading {
 		}
 		warn("these rights are wider than at the point, so their owner has to REVOKE them", wider)
 		warn("these rights are narrower than at the point, so their owner has to GRANT them", narrower)
-		warn("these have another owner than at the point", have.NewOwners(want.point.Catalog))
+		warn("these have a different owner than in the restore point", have.NewOwners(want.point.Catalog))
 	}
 	on, err := d.backups().Instance(ctx)
 	if err != nil {

@@ -153,9 +153,10 @@ func Unfinished(entry restores.Entry, failure error) error {
 	if errors.Is(failure, ErrRejected) {
 		other := entry
 		other.Point = "ID"
-		do = advice.Sayf("choose another point with `%s`", other.Command())
+		do = advice.Sayf("choose another restore point with `%s`", other.Command())
 		if entry.Reached(restores.Emptied) {
-			do = do.And(advice.Sayf("to open the database with what has loaded, run `%s`", entry.Command().With("--partial")))
+			do = do.And(advice.Sayf("to open the database with the data that was loaded, run `%s`",
+				entry.Command().With("--partial")))
 		}
 	}
 	what := "the restore of " + entry.Name() + " is not finished"

@@ -29,7 +29,8 @@ func (d Databases) RecreateTwin(ctx context.Context, p store.Point, db store.Poi
 		return err
 	}
 	what := "the point " + p.ID + " has no second backup of " + db.Name + " to export, and bastide could not create one"
-	another := advice.Sayf("take a new point with `%s`, and copy that", advice.Bastide("backup", "create", advice.Env))
+	another := advice.Sayf("take a new restore point with `%s`, and copy that",
+		advice.Bastide("backup", "create", advice.Env))
 	dump := Dump{PointDatabase: db}
 	if why := d.untriable(ctx, s, p, dump); why != "" {
 		return outcome.Refuse(what, why, another)
@@ -49,7 +50,7 @@ func (d Databases) untriable(ctx context.Context, s State, p store.Point, dump D
 		return "the estate no longer has that database"
 	}
 	if s.Record.Needing(p) != nil { // a load that fails can cost Scaleway's backup
-		return "an unfinished restore needs the point"
+		return "an unfinished restore needs the restore point"
 	}
 	size := s.LoadedSize(dump)
 	if room := d.Room(ctx, s); !room.Fits(size) {

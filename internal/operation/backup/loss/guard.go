@@ -106,10 +106,11 @@ func (g Guard) Keeps(id string) string {
 		}
 
 		if err != nil {
-			return "it may have the last data of " + s.String() + ", and that could not be checked: " + err.Error()
+			return "it might contain the only remaining data of " +
+				s.String() + ", and that could not be checked: " + err.Error()
 		}
 		if at >= 0 {
-			return advice.Sayf("it has the lost data of %s; to let that go, run `%s`", s, all[at].LetGo()).Text
+			return advice.Sayf("it contains the lost data of %s; to accept the data loss, run `%s`", s, all[at].LetGo()).Text
 		}
 	}
 	return ""

@@ -34,7 +34,7 @@ type Reading struct {
 }
 
 // ErrNoCluster says that Kubernetes was not asked.
-var ErrNoCluster = errors.New("the cluster cannot be asked")
+var ErrNoCluster = errors.New("the cluster cannot be queried")
 
 // Read asks Kubernetes, in one round of calls.
 func Read(ctx context.Context, v *session.Survey) (r Reading) {

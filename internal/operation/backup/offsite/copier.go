@@ -171,7 +171,7 @@ func (c *copier) prune(ctx context.Context, made Copy) {
 	unfinished, unread := restores.Read(ctx, c.bucket)
 	recorded, unknown := c.session.Memory.Retention(ctx) // only now, because up may have changed it during the copy
 	if err := cmp.Or(unlisted, unread, unknown); err != nil {
-		c.session.Notice("old copies stay in the replica: " + err.Error())
+		c.session.Notice("old copies are kept in the replica: " + err.Error())
 		return
 	}
 
@@ -185,15 +185,15 @@ func (c *copier) prune(ctx context.Context, made Copy) {
 	guard := loss.NewGuard(ctx, loss.Live{Session: c.session}, usable(all))
 	for _, old := range going {
 		if unfinished.Needing(old.Point) != nil {
-			c.session.Notice("the copy " + old.ID + " stays in the replica, because an unfinished restore needs it")
+			c.session.Notice("the copy " + old.ID + " is kept in the replica, because an unfinished restore needs it")
 			continue
 		}
 		if why := guard.Keeps(old.ID); why != "" {
-			c.session.Notice("the copy " + old.ID + " stays in the replica, because " + why)
+			c.session.Notice("the copy " + old.ID + " is kept in the replica, because " + why)
 			continue
 		}
 		if err := c.copies.Remove(ctx, old.ID); err != nil {
-			c.session.Notice("the copy " + old.ID + " stays in the replica for now: " + err.Error())
+			c.session.Notice("the copy " + old.ID + " is kept in the replica for now: " + err.Error())
 			continue
 		}
 		c.session.Notice("deleted the copy " + old.ID + " from the replica, as backup.copies says")

@@ -64,7 +64,7 @@ func summarize(c Copy) Summary {
 // Read lists all copies of an estate, also unfinished ones.
 func Read(ctx context.Context, s *session.Session) ([]Summary, error) {
 	if s.Estate.Store.Replica == nil {
-		return nil, outcome.Refuse("no copy was read", "the file names no store.replica",
+		return nil, outcome.Refuse("no copy was read", "the file does not set store.replica",
 			"add it to the file, or leave out --from")
 	}
 	replica, err := s.ReplicaStore()

@@ -28,7 +28,8 @@ type Source struct {
 var ErrDamaged = errors.New("the copy is damaged")
 
 func (s Source) damaged(why string) error {
-	do := advice.Sayf("use another one; `%s` shows all", advice.Bastide("backup", "list", advice.Env, "--from", "replica"))
+	do := advice.Sayf("use another one; `%s` lists them",
+		advice.Bastide("backup", "list", advice.Env, "--from", "replica"))
 	if s.Earlier != "" {
 		do = advice.Say("for the copy before it, run the command with --point " + s.Earlier)
 	}

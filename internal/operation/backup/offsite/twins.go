@@ -134,7 +134,7 @@ func (t twins) download(ctx context.Context, twin scaleway.Twin, to io.Writer) e
 			outcome.Fail("could not download the dump of the database "+twin.Database, why.Error(), api.Again))
 	}
 	if !fetch.Remote(link) {
-		return failed(errors.New("its link is no web address"))
+		return failed(errors.New("its download link is not a web address"))
 	}
 	dump, err := fetch.Open(ctx, link, &http.Client{}, fetch.Options{Notice: t.session.Notice})
 	if err != nil {

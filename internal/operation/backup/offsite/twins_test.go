@@ -145,7 +145,7 @@ func TestInterruptedCopyDeletesItsTwin(t *testing.T) {
 	w.wantBackups("staging-point")
 
 	// No scratch database can replace the twin, because the instance lacks the estate's tags.
-	if _, err := Create(t.Context(), w.run(), ""); !strings.Contains(fmt.Sprint(err), "take a new point") {
+	if _, err := Create(t.Context(), w.run(), ""); !strings.Contains(fmt.Sprint(err), "take a new restore point") {
 		t.Fatal(err)
 	}
 	newer, _ := w.twinnedPoint()

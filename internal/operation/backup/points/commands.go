@@ -63,14 +63,14 @@ func Delete(ctx context.Context, e operation.Env, id string) error {
 		}
 		if finish := unfinished.Needing(p.Point); finish != nil {
 			return nil, outcome.Refuse("the restore point "+id+" stays", "an unfinished restore needs it",
-				advice.Sayf("finish that with `%s`", finish))
+				advice.Sayf("finish that restore with `%s`", finish))
 		}
 		proposal := propose(e, plan.Delete, id, func(ctx context.Context) error { return k.remove(ctx, p) })
-		proposal.Question = fmt.Sprintf("Delete the %s restore point %s for good, with the data of %s?", p.State, id,
+		proposal.Question = fmt.Sprintf("Permanently delete the %s restore point %s, with the data of %s?", p.State, id,
 			Describe(max(0, len(p.parts)-len(p.Databases)), len(p.Databases)))
 		proposal.Plan.Actions[0].Reason = "it is " + string(p.State) // if that changes, the user is asked again
 		if p.State == Whole && len(all.In(Whole)) == 1 {
-			proposal.Preface = "this is the last whole restore point of " + e.Estate.Name
+			proposal.Preface = "this is the last complete restore point of " + e.Estate.Name
 		}
 		return proposal, nil
 	})

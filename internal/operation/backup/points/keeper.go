@@ -223,7 +223,7 @@ func (k *Keeper) addVolumes(ctx context.Context, p *store.Point, volumes []store
 	return nil
 }
 
-var listAll = advice.Sayf("`%s` shows all", advice.Bastide("backup", "list", advice.Env))
+var listAll = advice.Sayf("`%s` lists them", advice.Bastide("backup", "list", advice.Env))
 
 // Find finds a point by any spelling of its ID.
 func (l List) Find(id string) (Point, error) {

@@ -19,16 +19,16 @@ func (p Point) Problem() problem.Problem {
 	subject := "the restore point " + p.ID
 	found := problem.Problem{Cause: problem.PointBroken, Subject: subject, What: subject + " is " + string(p.State),
 		Why: p.Why, Advice: advice.Run(advice.Bastide("backup", "delete", advice.Env, p.ID),
-			"deletes the rest of it, if you do not need that")}
+			"deletes its remaining parts, if you do not need them")}
 	if p.Unfinished {
-		found.Why = "a run is taking or deleting it, or was stopped at that"
+		found.Why = "another run is creating or deleting it, or was interrupted while doing so"
 	}
 	if p.lostOnlyDatabases() {
 		found.Why += "; it was deleted, or did not load"
 	}
 	if p.undoesVolumes() {
 		found.Advice = advice.Run(TakeOne,
-			"takes a new point; keep this one, because it has the volumes from before a restore")
+			"takes a new restore point; keep this one, because it contains the volumes from before a restore")
 	}
 	if len(p.originals) > 0 {
 		found.Advice = p.Repair().And(advice.Sayf("or %s", found.Advice))
@@ -44,7 +44,7 @@ func (p Point) Problem() problem.Problem {
 			found.Advice = advice.Sayf("when that restore is finished, run `%s`", TakeOne)
 		}
 		if p.Undoes.Point != "" { // the restore may have replaced what it lacks
-			found.Advice = advice.Run(TakeOne, "takes a point of the restored data")
+			found.Advice = advice.Run(TakeOne, "takes a restore point of the restored data")
 		}
 	}
 	return found

@@ -15,7 +15,7 @@ import (
 func (k *Keeper) prune(ctx context.Context, all List, c content) error {
 	if unread := all.DumpsUnread(); unread != nil {
 		why, _ := outcome.Explain(unread)
-		k.notice("old restore points stay: " + why)
+		k.notice("old restore points are kept: " + why)
 		return nil
 	}
 
@@ -28,17 +28,17 @@ func (k *Keeper) prune(ctx context.Context, all List, c content) error {
 	guard := loss.NewGuard(ctx, k.present, all.usable())
 	for _, p := range old {
 		if why := guard.Keeps(p.ID); why != "" {
-			k.notice("the restore point " + p.ID + " stays, because " + why)
+			k.notice("the restore point " + p.ID + " is kept, because " + why)
 			continue
 		}
 		// Requested points must not shorten the time in which a deletion can be noticed.
 		young := time.Since(p.Written) < youth
 		if claim := all.lastCopyIn(p); claim != "" && young {
-			k.notice("the restore point " + p.ID + " stays for now, because no later one has that volume of " + claim)
+			k.notice("the restore point " + p.ID + " is kept for now, because no later one includes that volume of " + claim)
 			continue
 		}
 		if unfinished.Needing(p.Point) != nil || c.needs(p) != "" {
-			k.notice("the restore point " + p.ID + " stays, because an unfinished restore needs it")
+			k.notice("the restore point " + p.ID + " is kept, because an unfinished restore needs it")
 			continue
 		}
 		copying, err := k.bucket.Copying(ctx, p.ID)
@@ -46,7 +46,7 @@ func (k *Keeper) prune(ctx context.Context, all List, c content) error {
 			return err
 		}
 		if copying {
-			k.notice("the restore point " + p.ID + " stays for now, because a run is copying it to the replica")
+			k.notice("the restore point " + p.ID + " is kept for now, because another run is copying it to the replica")
 			continue
 		}
 		if err := k.remove(ctx, p); err != nil {
@@ -68,7 +68,7 @@ func (k *Keeper) outdated(ctx context.Context, all List) (old List, youth time.D
 
 	rules, err := k.recorded(ctx)
 	if err != nil {
-		k.notice("old restore points stay: " + err.Error())
+		k.notice("old restore points are kept: " + err.Error())
 		return nil, 0
 	}
 

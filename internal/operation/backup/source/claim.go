@@ -96,12 +96,12 @@ func (c Catalog) Claim(r Request, of store.PointVolume) Claim {
 	switch {
 	case len(history) > 0:
 	case undo != nil:
-		return Claim{Volume: of, State: Gone, Why: "only a point that a restore took has it", Earlier: undo}
+		return Claim{Volume: of, State: Gone, Why: "only an undo point contains it", Earlier: undo}
 	case c.CopiesUnread != nil:
 		return Claim{Volume: of, State: Unreachable,
-			Why: "no local point has it, and the copies could not be read: " + c.CopiesUnread.Error()}
+			Why: "no local restore point contains it, and the off-site copies could not be read: " + c.CopiesUnread.Error()}
 	default:
-		return Claim{Volume: of, State: Absent, Why: "no restore point up to that time has it"}
+		return Claim{Volume: of, State: Absent, Why: "no restore point up to that time contains it"}
 	}
 	d := history[0]
 	for _, earlier := range history[1:] {
@@ -168,10 +168,11 @@ func gaveVolume(all []Backup, point string, of store.PointVolume) bool {
 // Claims chooses one backup for claims whose data is replaced together. It does not guess between a claim's present
 // volume and an earlier one.
 func (c Catalog) Claims(r Request, claims []store.PointVolume) (b Backup, err error) {
-	list := advice.Sayf("check the names; `%s` shows the points", advice.Bastide("backup", "list", advice.Env))
+	list := advice.Sayf("check the names; `%s` lists the restore points", advice.Bastide("backup", "list", advice.Env))
 	if r.Replica { // a local point may have the damage
 		c.Points = nil
-		list = advice.Sayf("`%s` shows the copies", advice.Bastide("backup", "list", advice.Env, "--from", "replica"))
+		list = advice.Sayf("`%s` lists the off-site copies",
+			advice.Bastide("backup", "list", advice.Env, "--from", "replica"))
 	}
 	if _, found := c.find(r, func(Backup) bool { return true }); !found && r.named() {
 		return b, c.missing(r, list)
@@ -185,10 +186,12 @@ func (c Catalog) Claims(r Request, claims []store.PointVolume) (b Backup, err er
 		case r.named() && d.Backup.ID != r.Point:
 			why = "the point " + r.Point + " lacks " + of.Claim + "; --point " + d.Backup.ID + " has it"
 		case r.Point == "" && r.Before.IsZero() && d.Earlier != nil:
-			return b, outcome.Refuse(notRestored, of.Claim+" was created anew, so its newest point may have an empty volume",
+			return b, outcome.Refuse(notRestored, of.Claim+
+				" was recreated, so its newest restore point may contain an empty volume",
 				"add --point "+d.Earlier.Backup.ID+" for its earlier volume, or --point "+d.Backup.ID+" for the new one")
 		case b.ID != "" && b.ID != d.Backup.ID:
-			why = "the newest data of these claims is in two points, " + b.ID + " and " + d.Backup.ID + "; name one with --point"
+			why = "the newest data of these claims is in two restore points, " +
+				b.ID + " and " + d.Backup.ID + "; name one with --point"
 		}
 		if why != "" {
 			return Backup{}, outcome.Refuse(notRestored, why, list)

@@ -34,7 +34,7 @@ func (c Catalog) Cluster(r Request, begun bool) (Backup, error) {
 		return rest, nil
 	}
 	if b.hasEtcd(place) {
-		do = do.And(advice.Say("or add --partial: what it lacks then stays as it is now"))
+		do = do.And(advice.Say("or add --partial, which leaves unchanged whatever it does not include"))
 	}
 	if place == Copied {
 		return b, outcome.Refuse("the copy of the restore point "+b.ID+" cannot be used",
@@ -127,9 +127,9 @@ func (c Catalog) Database(r Request, name string) (Backup, error) {
 	case !b.in(place) && r.named():
 		return b, c.missing(r, do)
 	case !b.in(place) && r.Replica:
-		why = "no copy in the replica has it"
+		why = "no copy in the replica contains it"
 	case !b.in(place):
-		why = "no restore point has it; check its name and backup.postgres"
+		why = "no restore point contains it; check its name and backup.postgres"
 	case b.Damaged != "":
 		why = "the point " + b.ID + " is broken: " + b.Damaged
 		do = b.local.Repair().Or(do)

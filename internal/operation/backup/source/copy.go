@@ -25,10 +25,11 @@ func (c Catalog) ToCopy(id string) (none points.Point, err error) {
 		return b.local, nil
 	}
 	if r.named() {
-		return none, outcome.Refuse(what, "there is no whole restore point "+id+", and no partial one",
-			advice.Sayf("`%s` shows all", advice.Bastide("backup", "list", advice.Env)))
+		return none, outcome.Refuse(what, "there is no complete restore point "+id+", and no partial one",
+			advice.Sayf("`%s` lists them", advice.Bastide("backup", "list", advice.Env)))
 	}
-	return none, outcome.Refuse(what, "there is no whole restore point", advice.Sayf("take one with `%s`", points.TakeOne))
+	return none, outcome.Refuse(what, "there is no complete restore point",
+		advice.Sayf("take one with `%s`", points.TakeOne))
 }
 
 // Begun says that a point has a copy that is worth completing, because no intact one is as new.

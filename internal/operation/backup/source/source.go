@@ -201,9 +201,10 @@ func (c Catalog) alternative(r Request, failed Backup, scope []string, serves fu
 	case r.Rebuild != "":
 		return advice.Say("give --rebuild the name of the lost estate's bucket, which is a folder in the replica")
 	case r.Replica || c.CopiesUnread != nil:
-		return advice.Sayf("`%s` shows the copies", advice.Bastide("backup", "list", advice.Env, "--from", "replica"))
+		return advice.Sayf("`%s` lists the off-site copies",
+			advice.Bastide("backup", "list", advice.Env, "--from", "replica"))
 	}
-	return advice.Sayf("`%s` shows the points", advice.Bastide("backup", "list", advice.Env))
+	return advice.Sayf("`%s` lists the restore points", advice.Bastide("backup", "list", advice.Env))
 }
 
 func command(scope []string, id string, place State, rebuild string) advice.Command {
