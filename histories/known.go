@@ -11,15 +11,15 @@ const (
 
 // unjudgedRows are patterns for all other texts in that column, each with the reason why the rule skips it.
 var unjudgedRows = map[string]string{
-	"empty":                                 "it promises no data",
-	"not all were checked":                  "it promises no data",
-	"none: its volume of that time is lost": "it promises no data",
-	"deleted again; its volume is retained": "KeptRule follows the volume",
-	"removed, because it is newer":          "KeptRule follows the volume",
-	"kept, unused":                          "KeptRule and SkippedRule follow the volume",
-	"what an earlier volume has":            "the row does not say which volume",
-	"what its kept volume has":              "DeletedRule, NewestRule and UndoRule check which volume the claim gets",
-	"what its volume of that time has now":  "RescueRule checks the claim",
+	"empty":                                       "it promises no data",
+	"not all were checked":                        "it promises no data",
+	"none: the volume it used then is lost":       "it promises no data",
+	"deleted again; its volume is retained":       "KeptRule follows the volume",
+	"removed, because it is newer":                "KeptRule follows the volume",
+	"kept, unused":                                "KeptRule and SkippedRule follow the volume",
+	"contents of an earlier volume":               "the row does not say which volume",
+	"contents of its retained volume":             "DeletedRule, NewestRule and UndoRule check the claim's volume",
+	"current contents of the volume it used then": "RescueRule checks the claim",
 }
 
 // otherSubjects are patterns for the texts under "what" that name none of the ledger's stores, each with a reason.

@@ -56,7 +56,7 @@ func (a *app) restoreCommand() *cobra.Command {
 	r.options.Restored = func(done restore.Restored) { a.ui.Result("restored", describeRestored(done), done) }
 	r.options.CameBack = func() {
 		a.ui.Result("came-back",
-			"the cluster came back with its own data, so nothing was restored; to take it back to a snapshot, "+
+			"the cluster recovered with its own data, so nothing was restored; to roll it back to an etcd snapshot, "+
 				"name one with --snapshot", nil)
 	}
 	cmd := a.converges(env(&cobra.Command{

@@ -157,12 +157,12 @@ func checkRestoreFlag(f *pflag.Flag, scope restoreScope) error {
 		return outcome.Refuse(notRestored, "--"+f.Name+" is empty",
 			"give it a value; in a script, check that its variable is set")
 	case f.Name == "from" && value != secrets.FromStore && value != secrets.FromReplica:
-		return outcome.Refuse(notRestored, "--from does not know "+value, "write store or replica")
+		return outcome.Refuse(notRestored, "--from does not know "+value, "use --from store or --from replica")
 	case f.Name == "as" && scope == ofNamespace:
 		return outcome.Refuse(notRestored, "--as needs --claim, because a namespace comes back only under its own name",
 			"name the claim to copy, or leave --as out")
 	case limited && isOn(f) && !slices.Contains(scopes, scope):
-		return outcome.Refuse(notRestored, fmt.Sprintf("--%s does not go with %s", f.Name, scope),
+		return outcome.Refuse(notRestored, fmt.Sprintf("--%s cannot be used with %s", f.Name, scope),
 			fmt.Sprintf("use it for %s, for example; --help has a command for each symptom", scopes[0]))
 	}
 	return nil

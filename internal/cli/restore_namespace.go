@@ -16,14 +16,14 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 	text := fmt.Sprintf("restored %s from the snapshot %s; objects: %d, claims with their data: %d",
 		r.Namespace, r.Snapshot, r.Objects, r.Volumes)
 	if r.Unchanged && len(r.OtherData) > 0 {
-		text = "nothing was restored, because " + r.Namespace + " lacks no object of the snapshot " + r.Snapshot
+		text = "nothing was restored, because " + r.Namespace + " already contains every object in the snapshot " + r.Snapshot
 	} else if r.Unchanged {
 		text = fmt.Sprintf("nothing to restore in %s from the snapshot %s; for an earlier one, add --at or --snapshot, "+
 			"and for the data of a claim, add --claim",
 			r.Namespace, r.Snapshot)
 	}
 	if r.Bare() {
-		text = "created the namespace " + r.Namespace + " without its other objects, because no snapshot has it"
+		text = "created the namespace " + r.Namespace + " without its other objects, because no etcd snapshot contains it"
 	}
 	if len(r.Empty) > 0 {
 		text += "; empty claims: " + strings.Join(r.Empty, ", ")
@@ -39,7 +39,8 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 		text += "\nnot checked: the content of the volumes"
 	}
 	if len(r.NewPorts) > 0 {
-		a.ui.Notice("these Services have other node ports, because theirs were taken: " + strings.Join(r.NewPorts, ", "))
+		a.ui.Notice("these Services got new node ports, because their old ports were in use: " +
+			strings.Join(r.NewPorts, ", "))
 	}
 	for _, line := range r.Refused {
 		a.ui.Notice("left out: " + line)
@@ -58,14 +59,14 @@ func describeClaimsRestored(r restore.ClaimsRestored) string {
 		text = append(text, "read back: the claim "+r.Namespace+"/"+c.Claim+" has "+what)
 	}
 	if r.Unchanged {
-		text = append(text, "this run changed nothing, so what was written since is still there")
+		text = append(text, "this run changed nothing, so any data written since the earlier restore is still there")
 	}
 	for _, line := range r.OtherData {
 		text = append(text, "warning: "+line)
 	}
 	text = append(text, "not checked: the content of the volumes, and whether the pods work with it")
 	if r.Undo != "" {
-		text = append(text, advice.Sayf("the old volumes stay; `%s` has their prices, and the commands that delete them",
+		text = append(text, advice.Sayf("the replaced volumes are kept; `%s` shows what they cost, and how to delete them",
 			advice.Bastide("doctor", advice.Env)).Text)
 	}
 	return strings.Join(text, "\n") + describeNewerPoint(r.NewerPoint) + describeUndo(r.Undo, "", time.Time{}) +

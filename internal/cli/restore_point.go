@@ -18,21 +18,21 @@ func describeRestored(r restore.Restored) string {
 	if r.Continued {
 		text += "\n" + onlyFinished
 	}
-	text += lines("warning: ", r.Revived.Warnings()) + lines("for you to do: ", r.Revived.Duties())
+	text += lines("warning: ", r.Revived.Warnings()) + lines("action required: ", r.Revived.Duties())
 	for _, u := range r.Unclaimed {
 		text += "\nwarning: the volume " + u.ID + " is unused: " + u.Advice()
 	}
 
 	last := lines("", r.GitOps.Lines())
 	for _, hold := range r.Held {
-		last += "\nfor you to do: " + hold.String()
+		last += "\naction required: " + hold.String()
 	}
 
 	p := r.Point
 	if p == nil {
 		return text + last
 	}
-	text += fmt.Sprintf("\n%s came back with it; that data is from within %s after %s UTC",
+	text += fmt.Sprintf("\n%s came back with it; that data was captured within %s after %s UTC",
 		points.Describe(p.Volumes, p.Databases), seconds(p.WindowMS), r.Taken.UTC().Format(time.DateTime))
 	if p.Volumes > 0 {
 		text += "\nread back: " + ui.Plural(p.Volumes, "claim has a volume", "claims have volumes") + " from the point"
@@ -49,11 +49,11 @@ func describeRestored(r restore.Restored) string {
 		text += fmt.Sprintf("\nkept %s, for %s euros a month; %s", k.What, k.Monthly.Euros(2),
 			cmp.Or(k.Why, "to delete it: "+k.Delete))
 	}
-	return text + lines("for you to do: ", p.Duties) + last
+	return text + lines("action required: ", p.Duties) + last
 }
 
-const onlyFinished = "this run only finished an earlier restore, so what was written since is still there; " +
-	"to go back once more, restore again"
+const onlyFinished = "this run only finished an earlier restore, so any data written since then is still there; " +
+	"to roll back once more, restore again"
 
 // lines begins each text with a line break and a prefix.
 func lines(prefix string, texts []string) (all string) {
@@ -77,7 +77,7 @@ func describeUndo(command, doubt string, until time.Time) (text string) {
 	}
 
 	if doubt != "" {
-		text = "\nwarning: the undo is not proven, because " + doubt
+		text = "\nwarning: the undo has not been verified, because " + doubt
 	}
 	text += "\nto undo the restore: " + command
 	if !until.IsZero() {
@@ -92,7 +92,8 @@ func describeDatabaseRestored(r restore.DatabaseRestored) string {
 	case r.Continued:
 		text = "the database " + r.Database + " got the content of the point " + r.Point + "\n" + onlyFinished
 	case !r.Reading.Whole():
-		text = "the dump of the point " + r.Point + " was loaded into the database " + r.Database + ", but is not proven"
+		text = "the dump of the point " + r.Point + " was loaded into the database " + r.Database +
+			", but has not been verified"
 	}
 	return text + lines("", r.Reading.Lines()) + "\nnot checked: the content of rows" +
 		describeNewerPoint(r.NewerPoint) + describeUndo(r.Undo, r.UndoDoubt, r.UndoUntil)

@@ -70,13 +70,13 @@ func (c addOnChanges) describe() (held, applied []string) {
 		case c.holds(diff.AddOn) && runs != "":
 			held = append(held, text+", and is held back, so the restore does not run "+runs)
 		case c.holds(diff.AddOn):
-			held = append(held, text+", and is held as it was then")
+			held = append(held, text+", and is held as it is in the backup")
 		case diff.How == addons.Removed: // no restore deletes it
 		case diff.How == addons.Uncompared: // it is not applied either
 		case runs != "":
-			applied = append(applied, text+", and is applied as the file has it, which runs "+runs)
+			applied = append(applied, text+", and is applied from the current file, which runs "+runs)
 		default:
-			applied = append(applied, text+", and is applied as the file has it")
+			applied = append(applied, text+", and is applied from the current file")
 		}
 	}
 
@@ -114,7 +114,7 @@ func cannotHold(failure error) error {
 	}
 
 	why, do := outcome.Explain(failure)
-	return outcome.Fail("could not hold the add-ons as the backup has them", why,
+	return outcome.Fail("could not hold the add-ons as they are in the backup", why,
 		do.And(advice.Say("if the fault is in the backup and not in your add-ons, add --hold-add-ons=false")))
 }
 
@@ -141,7 +141,7 @@ func (c cluster) WriteHolds(d *Data, holds []addons.Hold) error {
 func (c cluster) ReadHolds(ctx context.Context, v *operation.Survey) []addons.Hold {
 	holds, err := v.AddOns.Holds(ctx)
 	if err != nil {
-		c.Notice("not checked: which add-ons are held, which status tells you too: " + err.Error())
+		c.Notice("not checked: which add-ons are held (status also shows this): " + err.Error())
 	}
 	return holds
 }

@@ -26,7 +26,7 @@ func (r *restore) refuseOlderThanFile(dir string) error {
 	}
 	fromFile := advice.Bastide("restore", advice.Env, "--file", file)
 	if r.source == nil {
-		return outcome.Refuse("nothing was restored", "the bucket has no snapshot that fits, but destroy left "+file,
+		return outcome.Refuse("nothing was restored", "the bucket contains no suitable snapshot, but destroy left "+file,
 			advice.Sayf("run `%s`", fromFile))
 	}
 	older := advice.Bastide("restore", advice.Env, "--snapshot", r.source.ID)

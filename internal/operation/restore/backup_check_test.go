@@ -71,7 +71,7 @@ func TestBackupChecksGiveNoVerdictWithoutAProof(t *testing.T) {
 	w.faults("{}")
 	p.Databases[0].Catalog = "" // as release 5f6e5cd4 wrote it
 	must(t, w.bucket().KeepPoint(t.Context(), p.Point))
-	record := w.checkEnds(check.Points, outcome.Unknown, "no list of its tables")
+	record := w.checkEnds(check.Points, outcome.Unknown, "does not list its tables")
 	if record.Last.Point != p.ID || record.Passed.Point != "" || record.Failed.Point != "" {
 		t.Errorf("%+v", record)
 	}

@@ -49,7 +49,7 @@ func readCatalog(ctx context.Context, e operation.Env, r source.Request) (c *cat
 	if c.Points, err = points.ReadAvailable(soon, e.Session); err != nil && !e.Estate.CopiesPoints() {
 		return c, err
 	} else if err != nil {
-		e.Warn([]string{"only copies are used, because the local points could not be read: " + err.Error()})
+		e.Warn([]string{"only off-site copies are used, because the local restore points could not be read: " + err.Error()})
 	}
 	return c, c.readCopies(ctx, r.Rebuild)
 }
@@ -122,7 +122,7 @@ func (c cluster) undos(ctx context.Context, all []store.Snapshot) (ids []string)
 	defer cancel()
 	records, err := bucket.PointRecords(ctx)
 	if err != nil {
-		c.Warn([]string{"not checked: whether a restore took one of the snapshots: " + err.Error()})
+		c.Warn([]string{"not checked: whether any of the snapshots was taken by a restore: " + err.Error()})
 	}
 	for _, p := range records {
 		if p.Undoes.Point != "" {

@@ -57,13 +57,14 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 
 // describeSource says which data the cluster will have, and what is lost.
 func (r *restore) describeSource(s diagnosis.State, m members) string {
-	const lost = ". Everything written since is gone from it"
+	const lost = ". All later changes to Kubernetes objects will be lost"
 
 	switch next := r.better(m); {
 	case s.Works():
-		return "The cluster works now. This takes it back to the snapshot " + cmp.Or(next, r.source).describe() + lost
+		return "The cluster is currently working. This takes it back to the snapshot " +
+			cmp.Or(next, r.source).describe() + lost
 	case next != nil:
-		return "This goes on with the data that a member still has: " + next.describe() +
+		return "The restore uses the data that remains on an etcd member: " + next.describe() +
 			". Anything that was written later is lost"
 	case r.source != nil:
 		return "The cluster will have the data of the snapshot " + r.source.describe() + lost
@@ -81,7 +82,7 @@ func (r *restore) doubtsAboutSource(m members) []string {
 		lines = append(lines, d.note)
 	}
 	if next != nil && next != m.good {
-		lines = append(lines, "etcd calls that data corrupt, but there is no other")
+		lines = append(lines, "etcd reports that data as corrupt, but no other data exists")
 	} else if next == nil && d.corrupt {
 		lines = append(lines, "That snapshot was taken during the alarm CORRUPT; --at chooses an earlier one")
 	}
@@ -98,27 +99,27 @@ func (r *restore) describeUndo(s diagnosis.State, m members) (saved, unsaved []s
 	case !hasData, r.Rebuild != "", r.point.inherited:
 		return nil, nil
 	case r.Unsaved:
-		return nil, []string{"The present data is lost if it cannot be saved"}
+		return nil, []string{"The current data is lost if it cannot be saved"}
 	case r.Point != "" && len(r.source.point.Databases) > 0:
-		return []string{"bastide first saves the present state as a restore point. Stop database clients outside the " +
-			"cluster, or it lacks their last writes"}, nil
+		return []string{"bastide first saves the current state as a restore point. Stop database clients outside the " +
+			"cluster, or their last writes will not be saved"}, nil
 	case r.Point != "":
-		return []string{"bastide first saves the present state as a restore point"}, nil
+		return []string{"bastide first saves the current state as a restore point"}, nil
 	case newer:
 		return []string{"bastide first saves the newer data of " + m.newest.describe() + " as a snapshot"}, nil
 	}
-	return []string{"bastide first saves the present data as a snapshot"}, nil
+	return []string{"bastide first saves the current data as a snapshot"}, nil
 }
 
 // describeNodes says what happens to the control plane nodes.
 func (r *restore) describeNodes(s diagnosis.State) (lines []string) {
 	if starts := strings.Join(s.In(down...), ", "); starts != "" && r.rescues() {
-		lines = append(lines, "restore first starts "+starts+". If that brings the cluster back, it ends there; "+
-			"if that brings newer data, it uses that")
+		lines = append(lines, "restore first starts "+starts+
+			". If the cluster then recovers, the restore stops there; if newer data is found, the restore uses it")
 	}
 	if len(r.aside) > 0 {
-		lines = append(lines, strings.Join(r.aside, ", ")+": the server goes, and the disks are set aside. "+
-			"What only they have is not in the cluster")
+		lines = append(lines, strings.Join(r.aside, ", ")+
+			": the server is deleted, and the disks are set aside. Data that exists only on those disks is not restored")
 	}
 	if resets := slices.Concat(s.In(holders...), s.In(down...)); len(resets) > 0 {
 		lines = append(lines, "Everything in /var is deleted on "+strings.Join(resets, ", "))

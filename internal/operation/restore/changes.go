@@ -151,7 +151,7 @@ func (t comparison) restores(claim string) bool {
 func (t comparison) rows() []Change {
 	objects := Change{What: "Kubernetes objects", Afterwards: asOf(t.taken), Meanwhile: "the API is down"}
 	if t.rest != nil {
-		objects.Note = advice.Sayf("only these go back; `%s` would also take volumes and databases back", t.rest).Text
+		objects.Note = advice.Sayf("only these are restored; `%s` would also restore volumes and databases", t.rest).Text
 	}
 	rows := []Change{objects}
 	other := Change{Afterwards: unchanged, Meanwhile: inUse}
@@ -208,15 +208,15 @@ func (t comparison) claim(name string, row Change) Change {
 	case then == "":
 		row.Afterwards = "removed, because it is newer"
 	case t.deleted[name]:
-		row.Afterwards = "none: its volume of that time is lost"
+		row.Afterwards = "none: the volume it used then is lost"
 	case t.now == nil:
-		row.Afterwards = "what its volume of that time has now"
+		row.Afterwards = "current contents of the volume it used then"
 	default:
-		row.Afterwards = "what an earlier volume has"
+		row.Afterwards = "contents of an earlier volume"
 	}
 	if now != "" {
 		row.replaced = true
-		row.Note = "it loses its present volume " + path.Base(now) + ", which stays at Scaleway"
+		row.Note = "it loses its current volume " + path.Base(now) + ", which is kept at Scaleway"
 	}
 	return row
 }

@@ -28,8 +28,8 @@ func TestTheTableSaysWhatBecomesOfEachClaimAndDatabase(t *testing.T) {
 			}
 		}
 	}
-	want("objects|as of 2026-12-24 12:00:00 UTC|the API is down|false|only these go back; `bastide restore --point P`",
-		"shop/same|stays as it is now|in use|false", "shop/swapped|what an earlier volume has|in use|true|it loses its present volume 4",
+	want("objects|as of 2026-12-24 12:00:00 UTC|the API is down|false|only these are restored; `bastide restore --point P`",
+		"shop/same|stays as it is now|in use|false", "shop/swapped|contents of an earlier volume|in use|true|it loses its current volume 4",
 		"shop/deleted|none", "shop/new|removed, because it is newer|in use|true", "database app|stays as it is now|in use|false")
 
 	facts.point = store.Point{ID: "P", Taken: noon, Volumes: []store.PointVolume{{Namespace: "shop", Claim: "deleted"}},
@@ -38,5 +38,5 @@ func TestTheTableSaysWhatBecomesOfEachClaimAndDatabase(t *testing.T) {
 		"database app|as of 2026-12-24 12:00:00 UTC|closed to its users|true")
 
 	facts.now = nil // without a quorum, nothing says that a claim keeps its volume
-	want("shop/same|what its volume of that time has now")
+	want("shop/same|current contents of the volume it used then")
 }

@@ -73,7 +73,7 @@ func (o Options) check(e *estate.Estate) error {
 		if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool {
 			return n.Name == node && n.Role == estate.RoleControlPlane
 		}) {
-			return outcome.Refuse("nothing was restored", "--lost names "+node+", which is no control plane node of "+e.Name,
+			return outcome.Refuse("nothing was restored", "--lost names "+node+", which is not a control plane node of "+e.Name,
 				advice.Sayf("`%s` shows their names", advice.Bastide("status", advice.Env)))
 		}
 	}
@@ -266,7 +266,7 @@ func (r *restore) continueEarlier(ctx context.Context) error {
 	r.File = r.earlier.File
 	r.NoDigest = r.earlier.File != ""
 	r.unusable = nil
-	r.User.Notice("an interrupted restore goes on with " + r.earlier.SourceName())
+	r.User.Notice("an interrupted restore continues with " + r.earlier.SourceName())
 	return r.choose(ctx)
 }
 
@@ -301,7 +301,7 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 		again, err = r.keepEarlierRestores(ctx)
 	}
 	if r.rescues() && r.unusable != nil {
-		r.User.Notice("going on without the newest snapshot: " + r.unusable.Error())
+		r.User.Notice("continuing without the newest snapshot: " + r.unusable.Error())
 	}
 	return again, err
 }

@@ -110,7 +110,7 @@ func (o Options) checkClaims() error {
 	case o.As != "" && (len(o.Claims) != 1 || o.Claims[0] == o.As):
 		return outcome.Refuse(what, "--as is another name for one claim", "give --claim once, and --as a new name")
 	case len(o.Volumes) > 0 && (len(o.Volumes) != len(o.Claims) || o.named() || o.From == secrets.FromReplica):
-		return outcome.Refuse(what, "--volume takes the place of a point",
+		return outcome.Refuse(what, "--volume is used instead of a restore point",
 			"give it once for each claim, and leave out --point, --at and --from")
 	}
 	return nil
@@ -144,7 +144,7 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	r.swap.Run = cmp.Or(r.open.VolumeSeed(), r.cluster.Token())
 	have, err := namespace.ReadStorage(ctx, r.swap.API, r.Namespace)
 	if r.open.Exists() && outcome.CodeOf(err) == outcome.Refused {
-		return outcome.Refuse("the restore of "+r.open.Name()+" cannot go on", "that namespace was deleted",
+		return outcome.Refuse("the restore of "+r.open.Name()+" cannot continue", "that namespace was deleted",
 			advice.Sayf("end it with `%s`, and then restore the namespace", advice.Up()))
 	}
 	if outcome.CodeOf(err) == outcome.Refused && slices.ContainsFunc(r.Volumes, isVolumeID) {
@@ -219,7 +219,7 @@ func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
 		row := Change{What: "claim " + r.Namespace + "/" + w.Claim, Afterwards: asOf(w.Data.Backup.Taken),
 			Meanwhile: "no pod stops"}
 		if len(r.Volumes) > 0 {
-			row.Afterwards = "what its kept volume has"
+			row.Afterwards = "contents of its retained volume"
 		}
 		if pods := s.Stops(w.Claim); pods != "" {
 			row.Meanwhile = "down: " + pods

@@ -54,7 +54,7 @@ func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) 
 	// A guess could cost the data: the storage driver formats a raw volume that it is asked to mount.
 	like := have.AnyVolumeOf(claim)
 	if like == nil {
-		return outcome.Refuse(what, "the claim "+claim+" has no volume, so nothing says how "+id+" has to be mounted",
+		return outcome.Refuse(what, "the claim "+claim+" has no volume, so bastide cannot tell how "+id+" has to be mounted",
 			deployFirst)
 	}
 

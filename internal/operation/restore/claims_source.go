@@ -79,7 +79,8 @@ func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage)
 	if err != nil && outcome.CodeOf(err) != outcome.Refused {
 		return err
 	} else if err != nil {
-		r.cluster.Notice("the new volumes are mounted like the present ones, because the point does not say: " + err.Error())
+		r.cluster.Notice("the new volumes are mounted like the current ones, " +
+			"because their settings could not be read from the restore point: " + err.Error())
 	}
 	for _, name := range r.Claims {
 		r.add(name, namespace.Wish{Data: data[name], Objects: objects}, data[name].Backup.Taken)
@@ -129,7 +130,7 @@ func (r *claimRestore) refuseToSkipVolumes(point string) error {
 		do = do.And(advice.Say("for the data of a restore point, add --point " + point))
 	}
 	if latest.Earlier != nil && latest.State.Usable() {
-		do = do.And(advice.Say("for what was written since the claim came back empty, add --point " + latest.Backup.ID))
+		do = do.And(advice.Say("for the data written since the claim was recreated empty, add --point " + latest.Backup.ID))
 	}
 	return outcome.Refuse("nothing was restored",
 		"these claims were deleted, and their volumes are retained: "+strings.Join(claims, ", "), do)

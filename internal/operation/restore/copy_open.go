@@ -23,11 +23,13 @@ func inFolder(e operation.Env, folder string) (operation.Env, error) {
 	const what = "nothing was restored"
 	switch {
 	case e.Estate.Store.Replica == nil:
-		return e, outcome.Refuse(what, "the file names no store.replica", "add it as the lost estate had it")
+		return e, outcome.Refuse(what, "the file does not set store.replica",
+			"add it, with the same settings as in the lost estate")
 	case folder == "":
 		return e, nil
 	case folder == e.Estate.BucketName():
-		return e, outcome.Refuse(what, "the new estate would have the bucket of the lost one, and prune its copies",
+		return e, outcome.Refuse(what,
+			"the new estate would use the same bucket name as the lost one, and prune its off-site copies",
 			"write another scaleway.region or scaleway.project into the file, and a new name as store.bucket")
 	}
 	lost := *e.Estate
@@ -87,10 +89,12 @@ func (c *catalog) etcdAlone(ctx context.Context, o Options, refusal error) (b so
 		return b, cmp.Or(err, refusal)
 	}
 	if n := len(c.Copies); n > 0 && !o.Partial {
-		return b, outcome.Refuse("nothing was rebuilt", "the replica has only etcd of "+snap.ID+", and no volume or database",
+		return b, outcome.Refuse("nothing was rebuilt", "the replica contains only the etcd data of "+
+			snap.ID+", and no volume or database",
 			"leave out --point for the copy "+c.Copies[n-1].ID+", or add --partial to do without them")
 	}
-	c.env.Notice("warning: the replica has only etcd of " + snap.ID + ", so no volume or database comes back")
+	c.env.Notice("warning: the replica contains only the etcd data of " +
+		snap.ID + ", so no volume or database comes back")
 	b.Point = store.Point{ID: snap.ID, Taken: snap.Taken}
 	return b, nil
 }

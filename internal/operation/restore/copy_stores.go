@@ -63,7 +63,7 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
 	}
 	for _, volume := range c.point.Volumes {
 		if why := offsite.Unimportable(volume); why != "" {
-			return outcome.Refuse("nothing was restored", why, "add --partial to go on without that volume")
+			return outcome.Refuse("nothing was restored", why, "add --partial to continue without that volume")
 		}
 	}
 	if err := c.databases.check(ctx); err != nil {
@@ -99,11 +99,11 @@ func (c *copyStores) Describe() []string {
 	lines := []string{"This builds the estate here, from the folder " + c.lost + " of the replica, which stays as it is",
 		"If the old cluster can still run, stop it and its maintain first: both would serve and write"}
 	if c.env.Estate.Maintenance.Alerts.Any() {
-		lines = append(lines, "If the old estate goes on, first give this one its own maintenance.alerts: at one "+
-			"heartbeat, each would hide that the other has died, and a chat cannot tell their alerts apart")
+		lines = append(lines, "If the old estate keeps running, first give this one its own maintenance.alerts: "+
+			"a shared heartbeat would hide the failure of either estate, and their alerts would look the same in a chat")
 	}
 	if c.env.Estate.DNS != nil {
-		lines = append(lines, "The DNS records of the file pass from the old estate to this one")
+		lines = append(lines, "The DNS records in the file move from the old estate to this one")
 	}
 	for _, h := range c.env.Estate.Edge.ExternalHosts() {
 		if c.env.Estate.EdgeAlias() == "" {
@@ -132,7 +132,7 @@ func (c *copyStores) lacking() (lines []string) {
 		}
 	}
 	if len(services.Buckets)+len(services.Secrets) > 0 || services.Registry != nil {
-		lines = append(lines, "the buckets, registry and secrets of services begin empty, so fill them again")
+		lines = append(lines, "the buckets, registry and secrets under services are created empty, so fill them again")
 	}
 	return lines
 }
@@ -174,9 +174,9 @@ func (c *copyStores) rebuildDuties() []string {
 	}
 
 	return []string{stop,
-		"when the old place answers again, power its servers off at once; then retire it with `" + c.retirement() +
+		"when the old location is reachable again, power its servers off at once; then retire it with `" + c.retirement() +
 			"`, which saves its etcd and keeps its data",
-		"retire the old estate before you rotate the secrets, because its last snapshot needs the present ones",
+		"retire the old estate before you rotate the secrets, because its last snapshot needs the current ones",
 		advice.Sayf("the public addresses are new: give those of `%s` to partners, and to DNS that bastide does not "+
 			"manage", advice.Bastide("output", advice.Env)).Text,
 		"the folder " + c.lost + " stays in the replica; delete it when this estate has copies of its own"}

@@ -198,15 +198,15 @@ func (r *databaseRestore) resume() string {
 }
 
 func (r *databaseRestore) question(s dumps.State) string {
-	lines := []string{"The database " + r.Database + " goes back to the point " + r.Point +
+	lines := []string{"The database " + r.Database + " is rolled back to the restore point " + r.Point +
 		", and cannot be used meanwhile"}
 	if s.HasContent(r.Database) {
-		lines = append(lines, "bastide first saves the present state as a restore point. What is written after that is lost")
+		lines = append(lines, "bastide first saves the current state as a restore point. What is written after that is lost")
 		if r.NoTrial {
-			lines = append(lines, "The dump is not tried first")
+			lines = append(lines, "The dump is not tested first")
 		}
 		if r.Unsaved {
-			lines = append(lines, "The present content is lost if it cannot be saved, or if its dump does not load")
+			lines = append(lines, "The current content is lost if it cannot be saved, or if its dump does not load")
 		}
 	}
 	if r.dump.Read != nil {
@@ -284,7 +284,7 @@ func (r *databaseRestore) prove(ctx context.Context, s dumps.State) error {
 	switch {
 	case saved.Database(r.Database).Name == "":
 	case s.HalfRestored(r.Database):
-		r.env.Notice("what was written since the earlier restore is in the restore point " + saved.ID)
+		r.env.Notice("the data written since the earlier restore is in the restore point " + saved.ID)
 	default:
 		return r.entry.SettleUndo(undo)
 	}

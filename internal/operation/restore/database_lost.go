@@ -47,7 +47,7 @@ func (r *databaseRestore) refuseEmptySuccessor(ctx context.Context, backups *cat
 
 	return outcome.Refuse("nothing was restored",
 		"the database "+r.Database+" was lost and created empty before its newest restore point",
-		earlier.And(advice.Sayf("for what was written after the loss, add --point %s instead", r.entry.Point)))
+		earlier.And(advice.Sayf("for the data written after the loss, add --point %s instead", r.entry.Point)))
 }
 
 // lossIsAccepted reports whether the user has given up the data of a point. It is false if the cluster does not answer.

@@ -88,7 +88,7 @@ func TestATrialFindsTablesThatLoseTheirOwner(t *testing.T) {
 	flags := w.fails("", "nothing was replaced.*the table public.records \\(now of _rdb.*with (--from replica)")
 	w.wantOnly("1 2")
 
-	w.restore(flags + " " + w.fails(flags, "the trial of the present content.*and add (.*)"))
+	w.restore(flags + " " + w.fails(flags, "the trial of the current content.*and add (.*)"))
 	w.wantOnly("1")
 	w.sql("app", "ALTER TABLE records ADD COLUMN note text")
 }

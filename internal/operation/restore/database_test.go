@@ -48,7 +48,7 @@ func TestADumpThatDoesNotLoadCostsNothing(t *testing.T) {
 			w.sql("app", "INSERT INTO records VALUES (2)")
 			w.fails("", "nothing was replaced.*"+c.why+".*give --point another ID")
 			w.wantOnly("1 2")
-			flag := w.fails(good, "the trial of the present content.*"+c.why+".*and add (.*)")
+			flag := w.fails(good, "the trial of the current content.*"+c.why+".*and add (.*)")
 			w.want("app", allRecords, "1 2")
 			if all, err := w.keeper().List(t.Context()); err != nil || len(all) != 2 {
 				t.Errorf("the undo that failed is left: %d points, %v", len(all), err)
@@ -72,7 +72,7 @@ func TestWithoutATrialTheAdviceStillLeadsOut(t *testing.T) {
 			w.sql("app", "DROP INDEX searched; INSERT INTO records VALUES (2)")
 			undo := w.fails("--no-trial", "nobody can use it.*earlier content back, run `(.*)`")
 			w.want("app", allRecords, postgres.InsufficientPrivilege)
-			if r := w.restore(w.fails("", "with what has loaded, run `(.*?)`")); r.Reading.Whole() || r.Undo != undo {
+			if r := w.restore(w.fails("", "that was loaded, run `(.*?)`")); r.Reading.Whole() || r.Undo != undo {
 				t.Errorf("%+v", r)
 			}
 			w.wantOnly("1")

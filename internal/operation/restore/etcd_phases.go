@@ -63,12 +63,12 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 }
 
 func (r *restore) noData() error {
-	do := advice.Sayf("`%s` shows all; --file restores a file", advice.Bastide("etcd", "list", advice.Env))
+	do := advice.Sayf("`%s` lists them; --file restores a file", advice.Bastide("etcd", "list", advice.Env))
 	if r.rescues() {
 		do = advice.Sayf("if you have a file, name it with --file; otherwise run `%s`, which begins an empty cluster",
 			advice.Up("--new-cluster"))
 	}
-	return outcome.Refuse("there is no snapshot to restore", "the bucket has none that fits", do)
+	return outcome.Refuse("there is no snapshot to restore", "the bucket contains no suitable one", do)
 }
 
 // setAside deletes the servers of lost nodes and keeps their disks, so that new nodes can take their names.
@@ -133,7 +133,7 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 		func(ctx context.Context, report operation.Report) error {
 			r.resets++
 			if r.resets > mostResets {
-				return outcome.Fail("the control plane nodes have data of etcd again and again", "",
+				return outcome.Fail("etcd data keeps reappearing on the control plane nodes", "",
 					advice.Sayf("look at them with %s, then run the command again", advice.Bastide("status", advice.Env)))
 			}
 			if !r.etcdSaved {
@@ -224,7 +224,7 @@ func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 	for _, a := range v.Planned.Actions {
 		if n, ok := a.Step.Spec.(blueprint.RemovedNode); ok && n.Votes() {
 			return outcome.Refuse("the cluster cannot be restored while "+n.Node+" is to be removed",
-				"its member would go on with the old data",
+				"its member would continue with the old data",
 				"update your checkout if it is stale; or raise controlPlane.count again, restore, and lower it then")
 		}
 	}

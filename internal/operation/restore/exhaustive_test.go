@@ -146,7 +146,7 @@ func (s *search) run(w world, command string) (world, error) {
 
 func (m *model) namedLoss() bool {
 	return slices.ContainsFunc(slices.Concat(m.asked, m.said), func(text string) bool {
-		return strings.Contains(text, " lost") || strings.Contains(text, " is gone from it")
+		return strings.Contains(text, " lost")
 	})
 }
 

@@ -26,7 +26,7 @@ func readLocator(ctx context.Context, e operation.Env, v *session.Survey, namesp
 	reading := loss.Read(ctx, v)
 	if reading.Unread != nil {
 		return nil, outcome.CannotTell("could not read the claims and retained volumes of "+namespace, "",
-			advice.Sayf("this needs a cluster that works, so run `%s`", advice.Bastide("status", advice.Env))).
+			advice.Sayf("this needs a working cluster, so run `%s`", advice.Bastide("status", advice.Env))).
 			Because(reading.Unread)
 	}
 	reading.Claims = slices.DeleteFunc(reading.Claims, func(c core.PersistentVolumeClaim) bool {

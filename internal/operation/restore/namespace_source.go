@@ -83,7 +83,8 @@ func (s *namespaceSource) content(ctx context.Context) (c *namespace.Content, er
 	}
 	if c == nil && err == nil {
 		err = outcome.Refuse("the snapshot "+cmp.Or(s.File, s.ID)+" has no namespace "+s.Namespace,
-			"it did not exist then, or was being deleted", "name no snapshot, and bastide takes the newest that has it")
+			"it did not exist then, or was being deleted",
+			"if you do not name a snapshot, bastide uses the newest one that contains it")
 	}
 	return c, err
 }
@@ -164,7 +165,7 @@ func (s *namespaceSource) notFound(tried int, undo string) error {
 	again := advice.Bastide("restore", advice.Env, "--namespace", s.Namespace)
 	if undo != "" {
 		return outcome.Refuse("the namespace "+s.Namespace+" is only in a state that a restore has replaced",
-			"bastide takes such a snapshot only by name",
+			"bastide uses such a snapshot only if you name it",
 			advice.Sayf("if you want that state, run `%s`", again.With("--snapshot", undo, "--from", s.From)))
 	}
 	do := advice.Sayf("check the name; `%s` shows when snapshots were taken", advice.Bastide("etcd", "list", advice.Env))

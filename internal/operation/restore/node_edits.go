@@ -13,7 +13,7 @@ import (
 
 // lostNodeEdits names for the question what people have set on nodes that are going to register again.
 func lostNodeEdits(e *estate.Estate, etcd *Data, keys snapshot.Keys) []string {
-	const text = "Nodes register again, so set the labels and taints again that you gave them by hand"
+	const text = "Nodes register again, so reapply any labels and taints that you set by hand"
 	nodes, err := typedObjects(etcd.file, keys, func(key string) bool { return strings.HasPrefix(key, "minions/") })
 	if err != nil {
 		return []string{text}

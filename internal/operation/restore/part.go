@@ -121,7 +121,7 @@ func (r partRestore) applyStep(ctx context.Context, a plan.Action) error {
 	if _, told := errors.AsType[*outcome.Error](err); err == nil || told {
 		return err
 	}
-	return outcome.Fail("the restore is not finished", "", "run the command again: it continues").Because(err)
+	return outcome.Fail("the restore is not finished", "", "run the command again to continue").Because(err)
 }
 
 // noteSource tells status where some claims have got their data, so that it never advises a point that the user has

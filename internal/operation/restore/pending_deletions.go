@@ -134,8 +134,8 @@ func (p pendingDeletions) describe() (lines []string) {
 			lines = append(lines, "The claim "+name+" was being deleted then. bastide cancels that, and retains its volume")
 		}
 		if p.fates[name] == claimGoes {
-			lines = append(lines, "The namespace or owner of the claim "+name+" was being deleted then, so the claim "+
-				"goes again. bastide retains its volume")
+			lines = append(lines, "The namespace or owner of the claim "+name+
+				" was being deleted then, so the claim will be deleted again. bastide retains its volume")
 		}
 	}
 	return lines

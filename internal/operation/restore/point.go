@@ -94,7 +94,7 @@ func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 	}
 	if earlier := p.earlier; earlier.Kind() == restores.Point && (p.Point != "" || earlier.ChoosesData()) {
 		if earlier.ChoosesData() { // otherwise the cluster has run since, and the latest point may be a newer one
-			p.User.Notice("an interrupted restore goes on with " + earlier.SourceName())
+			p.User.Notice("an interrupted restore continues with " + earlier.SourceName())
 			p.Point = earlier.Point
 		}
 		p.Partial = p.Partial || earlier.Partial

@@ -133,9 +133,9 @@ func (d *pointDatabases) describe() (lines []string) {
 			lines = append(lines, "The database "+db.Name+" is left out, because "+why+". To restore it too, "+do.Text)
 			continue
 		case d.options.NoTrial:
-			lines = append(lines, "The dump of "+db.Name+" is not tried first")
+			lines = append(lines, "The dump of "+db.Name+" is not tested first")
 		case d.options.Partial && !d.entry.Tried():
-			lines = append(lines, "The database "+db.Name+" stays as it is if its dump fails the trial")
+			lines = append(lines, "The database "+db.Name+" is left unchanged if its dump fails the test")
 		}
 		lines = append(lines, d.keeper.Databases().Describe(d.state, db)...)
 	}
@@ -225,7 +225,7 @@ func (d *pointDatabases) note(ctx context.Context, entry restores.Entry, failure
 	if failure != nil {
 		d.failures[entry.Database.Name] = failure
 		why, _ := outcome.Explain(failure)
-		d.env.Notice("the restore goes on, although " + entry.Name() + " has failed: " + why)
+		d.env.Notice("the restore continues, although " + entry.Name() + " has failed: " + why)
 		return restores.Write(ctx, d.bucket, entry)
 	}
 	return restores.Advance(ctx, d.bucket, &entry, (*restores.Entry).MarkOpened)
@@ -261,7 +261,7 @@ func (d *pointDatabases) readBack(ctx context.Context, undo points.Point, r *Poi
 		entry := record.Database(db.Name)
 		switch {
 		case d.skipped(db) && !entry.Reached(restores.Emptied):
-			r.Warnings = append(r.Warnings, "the database "+db.Name+" was not restored, and is as it was")
+			r.Warnings = append(r.Warnings, "the database "+db.Name+" was not restored, and is unchanged")
 		case entry.Exists() && !entry.Reached(restores.Opened):
 			failed = errors.Join(failed, dumps.Unfinished(entry, cmp.Or(d.failures[db.Name], errEarlierFailure)))
 		case !entry.PartOf(*d.entry):
@@ -279,7 +279,7 @@ func (d *pointDatabases) readBack(ctx context.Context, undo points.Point, r *Poi
 	return failed
 }
 
-var errEarlierFailure = errors.New("an earlier run failed at it")
+var errEarlierFailure = errors.New("an earlier run failed to restore it")
 
 func (r *PointRestored) addDatabase(reading dumps.Reading, entry restores.Entry) {
 	r.Readings = append(r.Readings, reading)

@@ -199,7 +199,7 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 		case slices.ContainsFunc(undo.Volumes, hasClaim): // an earlier restore took it out of use
 			continue
 		default:
-			kept.Why = "the undo lacks it, so " + v.ID + " may be the only copy of its data"
+			kept.Why = "the undo point does not include it, so " + v.ID + " may be the only copy of its data"
 		}
 		r.Kept = append(r.Kept, kept)
 	}

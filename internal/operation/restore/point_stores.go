@@ -78,7 +78,7 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry
 		return nil, nil, err
 	}
 	if chosen.Skipped != "" {
-		c.Notice("warning: skipping the newer copy " + chosen.Skipped + ", which lacks some data; --partial takes it")
+		c.Notice("warning: skipping the newer copy " + chosen.Skipped + ", which lacks some data; add --partial to use it")
 	}
 	s.point = points.Point{Point: chosen.Point}
 	if o.From == secrets.FromReplica {
@@ -117,8 +117,8 @@ func (s *pointStores) Check(ctx context.Context, survey *operation.Survey) error
 		v := s.point.Volumes[i]
 		why, err := s.volumes.Unusable(ctx, v)
 		if why != "" {
-			return outcome.Refuse("nothing was restored", v.Namespace+"/"+v.Claim+" cannot come back: "+why,
-				advice.Sayf("choose another point from `%s`", advice.Bastide("backup", "list", advice.Env)))
+			return outcome.Refuse("nothing was restored", v.Namespace+"/"+v.Claim+" cannot be restored: "+why,
+				advice.Sayf("choose another restore point from `%s`", advice.Bastide("backup", "list", advice.Env)))
 		}
 		return err
 	})
@@ -213,7 +213,7 @@ func retainTerminating(ctx context.Context, v *operation.Survey) error {
 }
 
 func (s *pointStores) StartWorkers(ctx context.Context, v *operation.Survey, nodes []string) error {
-	defer activity.Begin(ctx, "starting the workers that the file lacks")()
+	defer activity.Begin(ctx, "starting the workers that are not in the file")()
 	return s.writers.Start(ctx, v.Inventory, nodes)
 }
 
@@ -234,7 +234,7 @@ func (s *pointStores) undoOf(restore restores.Entry) (none points.Point) {
 }
 
 func (s *pointStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) {
-	defer activity.Begin(ctx, "saving the present state as a restore point")()
+	defer activity.Begin(ctx, "saving the current state as a restore point")()
 	bucket, err := backup.Open(s.env.Session, secrets.FromStore)
 	if err != nil {
 		return "", err

@@ -130,7 +130,7 @@ func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (claimByID map[
 	for _, v := range p.Volumes {
 		if named[v.Volume] != v.VolumeID {
 			return nil, outcome.Refuse("nothing was restored", "the record of the point "+p.ID+" names a volume of "+
-				v.Namespace+"/"+v.Claim+" that its etcd snapshot lacks", "choose another point")
+				v.Namespace+"/"+v.Claim+" that its etcd snapshot lacks", "choose another restore point")
 		}
 		delete(claimByID, v.VolumeID)
 	}

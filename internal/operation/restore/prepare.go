@@ -24,9 +24,9 @@ func (c cluster) Prepare(d *Data, token string) error {
 		return strings.HasPrefix(member, e.Name+"-cp-") || slices.Contains(e.ControlPlane.Names, member)
 	}
 	if members := d.facts.Members; len(members) > 0 && !slices.ContainsFunc(members, own) {
-		return outcome.Refuse("the snapshot "+d.ID+" is not of "+e.Name,
+		return outcome.Refuse("the snapshot "+d.ID+" does not belong to "+e.Name,
 			"its cluster had the nodes "+strings.Join(members, ", "),
-			"choose another snapshot, or the environment that it is of")
+			"choose another snapshot, or the environment that it belongs to")
 	}
 	keys, err := backup.KeysOf(c.Session)
 	if err != nil {
@@ -95,14 +95,14 @@ func (c cluster) checkKeys(d *Data, keys snapshot.Keys) (origin snapshot.Origin,
 	case err != nil:
 		return origin, fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 	case origin.Foreign:
-		return origin, outcome.Refuse("the snapshot "+d.ID+" is not of this cluster",
-			"the key in "+c.Vault().Path+" opens none of its Secrets, so it is of another cluster with the same name",
+		return origin, outcome.Refuse("the snapshot "+d.ID+" does not belong to this cluster",
+			"the key in "+c.Vault().Path+" decrypts none of its Secrets, so it belongs to another cluster with the same name",
 			"choose another snapshot, or restore this one into a new estate with the secrets.age of its own cluster; "+
 				"nothing was changed")
 	case !origin.Own:
-		d.note = "It has no Secret that shows whether it is of this cluster"
+		d.note = "It contains no Secret that shows whether it belongs to this cluster"
 	case len(origin.Locked) > 0:
-		d.note = "The cluster's key does not open these Secrets of it: " + strings.Join(origin.Locked, ", ")
+		d.note = "The cluster's key cannot decrypt these Secrets in it: " + strings.Join(origin.Locked, ", ")
 	}
 	return origin, nil
 }

@@ -38,19 +38,19 @@ func trialFailed(dump dumps.Dump, point string, failure error, without advice.Ad
 	subject := "the trial of " + dump.Name + " from the point " + point + " failed: "
 	if !errors.Is(failure, dumps.ErrRejected) {
 		why, do := outcome.Explain(failure)
-		return outcome.Fail(what, subject+why, do.And(advice.Say("to go on without a trial, add --no-trial")))
+		return outcome.Fail(what, subject+why, do.And(advice.Say("to continue without a trial, add --no-trial")))
 	}
 	forced := restores.ForDatabase(dump.PointDatabase,
 		restores.Source{Point: point, Replica: dump.Read != nil, Partial: true})
 	do := advice.Sayf("give --point another ID from `%s`", dump.ListCommand()).And(without).And(dump.Cure(failure))
 	if errors.Is(failure, dumps.ErrIncomplete) {
-		do = do.And(advice.Sayf("to take what does load, run `%s`", forced.Command().With("--no-trial")))
+		do = do.And(advice.Sayf("to restore the part that does load, run `%s`", forced.Command().With("--no-trial")))
 	}
 	return outcome.Fail(what, subject+failure.Error(), do).Because(failure)
 }
 
 // proofFailed is the doubt about an undo that the user does without.
-const proofFailed = "its proof failed"
+const proofFailed = "its verification failed"
 
 // secureUndo takes a restore point and proves it. A failure of either ends the restore, unless the user has waived the
 // undo. take returns the point's ID, and prove returns what is doubtful about it.
@@ -70,7 +70,7 @@ func (o Options) secureUndo(
 		return undo, notSaved(err)
 	}
 
-	user.Notice("the present state could not be saved: " + err.Error())
+	user.Notice("the current state could not be saved: " + err.Error())
 	undo.Doubt = proofFailed
 	return undo, nil
 }
@@ -93,7 +93,7 @@ func (p prover) undo(
 			continue
 		}
 		if waived {
-			return "its dumps were not tried", nil
+			return "its dumps were not tested", nil
 		}
 		if err := p.try(ctx, dumps.Dump{PointDatabase: saved}, undo.ID); err != nil {
 			return "", p.undoFailed(ctx, undo, db.Name, err)
@@ -111,7 +111,7 @@ func (p prover) undoFailed(ctx context.Context, undo points.Point, database stri
 	if errors.Is(failure, dumps.ErrRejected) {
 		do = dumps.Dump{}.Cure(failure)
 	}
-	return p.discard(ctx, undo, outcome.Fail("the trial of the present content of "+database+" failed", why,
+	return p.discard(ctx, undo, outcome.Fail("the trial of the current content of "+database+" failed", why,
 		do.And(p.keeper.Databases().WithoutUndo(s))))
 }
 
@@ -133,7 +133,7 @@ func notSaved(failure error) error {
 	if told, is := errors.AsType[undoError](failure); is {
 		why, do = outcome.Explain(told.error)
 	}
-	return outcome.Fail(outcome.NothingDeleted, "the present state could not be saved: "+why, do)
+	return outcome.Fail(outcome.NothingDeleted, "the current state could not be saved: "+why, do)
 }
 
 // undoExpiry returns the time after which an undo point may be pruned. The recorded retention decides, because the

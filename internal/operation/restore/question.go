@@ -120,9 +120,9 @@ func addOnAfterRestore(v *operation.Survey, a plan.Action, addOns addOnChanges) 
 		return a
 	}
 	if addOns.holds(a.Step.Name) {
-		return plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.None, Reason: "it is held as the backup has it"}
+		return plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.None, Reason: "it is held as it is in the backup"}
 	}
-	return plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.None, Reason: "it is applied as the file has it"}
+	return plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.None, Reason: "it is applied from the current file"}
 }
 
 // withLosses puts the claims and databases whose data is replaced into the summary above the question.

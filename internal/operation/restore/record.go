@@ -167,7 +167,7 @@ func (r *restore) displaced() (lines []string) {
 		return nil
 	}
 
-	lines = append(lines, "This takes the place of the unfinished restore of "+other.SourceName())
+	lines = append(lines, "This replaces the unfinished restore of "+other.SourceName())
 	if undo := other.Undo().Point; other.Reached(restores.Replacing) && undo != "" {
 		lines = append(lines, "That may have replaced data. The state before it is in the point "+undo)
 	}

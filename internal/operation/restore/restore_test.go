@@ -47,13 +47,13 @@ func TestTheOneQuestion(t *testing.T) {
 		want  []string
 	}{
 		"etcd works": {[]string{"running", "running", "running"},
-			[]string{"The cluster works now", "snapshot 0 (revision 3" + at + "3:00 UTC)", "Everything written since", "first saves"}},
+			[]string{"The cluster is currently working", "snapshot 0 (revision 3" + at + "3:00 UTC)", "All later changes", "first saves"}},
 		"a member has more": {
-			[]string{"restarted", "gone", "gone"}, []string{"a member still has: cp-1 (revision 4" + at + "4:00 UTC)", "deleted on cp-1",
+			[]string{"restarted", "gone", "gone"}, []string{"remains on an etcd member: cp-1 (revision 4" + at + "4:00 UTC)", "deleted on cp-1",
 				"written later is lost"},
 		},
 		"disks are left": {[]string{"gone", "disk left", "locked"},
-			[]string{"snapshot 0 (revision 3", "first starts cp-2", "cp-3: the server goes, and the disks are set aside"}},
+			[]string{"snapshot 0 (revision 3", "first starts cp-2", "cp-3: the server is deleted, and the disks are set aside"}},
 	} {
 		m := &model{world: newWorld(c.kinds, 0, 3)}
 		if err := m.run("bastide restore ENV"); err != nil || m.shown != 1 || len(m.asked) != 1 {

@@ -56,7 +56,7 @@ func (r Revived) Duties() (lines []string) {
 	accounts := byNamespace(r.ServiceAccounts)
 	for _, name := range slices.Sorted(maps.Keys(accounts)) {
 		lines = append(lines, advice.Sayf(
-			"end the old tokens with `%s`; then create those that you need again, and restart their pods",
+			"revoke the old tokens with `%s`; then recreate the ServiceAccounts that you need, and restart their pods",
 			advice.Kubectl("-n", name, "delete", "serviceaccount").With(accounts[name]...)).Text)
 	}
 	secrets := byNamespace(r.Secrets)

@@ -77,7 +77,7 @@ func (r *restore) readMembers(ctx context.Context, v *operation.Survey) (m membe
 	if len(unread) == 0 {
 		return m, nil
 	}
-	failure := "the data of etcd could not be read: " + strings.Join(why, "; ")
+	failure := "the etcd data could not be read: " + strings.Join(why, "; ")
 	return m, r.unlessUnsaved(ctx, failure, r.adviceForUnread(v.Etcd, unread))
 }
 
@@ -86,7 +86,7 @@ var loseUnsavedData = advice.Say("run the command again; to lose that data, add 
 
 // adviceForUnread says how to go on if the data of some nodes cannot be read.
 func (r *restore) adviceForUnread(etcd diagnosis.State, unread []string) advice.Advice {
-	const goOn = "run the command again; to go on without that data and keep its disks, "
+	const goOn = "run the command again; to continue without that data and keep its disks, "
 	lost := slices.Concat(r.Lost, unread)
 	switch {
 	case etcd.Works():
@@ -157,9 +157,9 @@ func (r *restore) copy(ctx context.Context, d *Data, by string) error {
 	}
 	snap, err := r.target.Save(ctx, d, at, by)
 	if err != nil {
-		return r.unlessUnsaved(ctx, "the data that etcd has now could not be saved: "+err.Error(), loseUnsavedData)
+		return r.unlessUnsaved(ctx, "the current etcd data could not be saved: "+err.Error(), loseUnsavedData)
 	}
-	r.User.Notice(fmt.Sprintf("saved the present data of %s as the snapshot %s", d.Name, snap.ID))
+	r.User.Notice(fmt.Sprintf("saved the current data of %s as the snapshot %s", d.Name, snap.ID))
 	r.undo = cmp.Or(r.undo, snap.ID)
 	d.ID = snap.ID
 	d.Name = snap.ID

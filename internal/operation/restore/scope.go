@@ -56,8 +56,9 @@ func (s *scope) narrow(v *operation.Survey) {
 		v.AddOns.Dead = slices.Concat(v.AddOns.Dead, s.workers) // nobody has checked that they work
 	}
 	if len(s.spared) > 0 {
-		v.Live.Pending = append(slices.Clip(v.Live.Pending), advice.Sayf("the file lacks %s, which the restore has left "+
-			"alone; update your checkout if it is stale, and then run `%s`, which deletes what the file still lacks",
+		v.Live.Pending = append(slices.Clip(v.Live.Pending), advice.Sayf("the file does not list %s, which the restore has "+
+			"left alone; update your checkout if it is stale, and then run `%s`, "+
+			"which deletes whatever is still not in the file",
 			strings.Join(s.spared, ", "), advice.Up()).Text)
 	}
 }
@@ -82,7 +83,7 @@ func leaveOutUnread(v *operation.Survey) {
 		steps = append(steps, "the SSH keys")
 	}
 	if lacksPod {
-		v.Held = append(v.Held, advice.Sayf("the cluster takes no points and sends no alerts until you run `%s`; "+
+		v.Held = append(v.Held, advice.Sayf("the cluster takes no restore points and sends no alerts until you run `%s`; "+
 			"meanwhile, run `%s` yourself", advice.Up(), advice.Bastide("maintain", advice.Env, "--every", "5m")).Text)
 	}
 	if len(steps) > 0 {
@@ -166,10 +167,10 @@ func (s scope) describe(lacksObjects bool) (lines []string) {
 	}
 
 	if lacksObjects {
-		lines = append(lines, "What the backup has and the file lacks is not deleted, except "+exceptions)
+		lines = append(lines, "Anything that is in the backup but not in the file is kept, except "+exceptions)
 	}
 	if len(s.workers) > 0 {
-		lines = append(lines, "The file lacks these workers, which stay too: "+strings.Join(s.workers, ", "))
+		lines = append(lines, "These workers are not in the file, and are kept too: "+strings.Join(s.workers, ", "))
 	}
 	return lines
 }

@@ -168,12 +168,12 @@ func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
 		signed, err := snapshot.Signed(to)
 		if err == nil && !signed && !noDigest {
 			do = "if it is a copy of member/snap/db from a node's disk, add --no-digest; otherwise " + do
-			err = errors.New("it lacks etcd's digest, so nothing shows that it is whole")
+			err = errors.New("it has no etcd digest, so bastide cannot tell whether it is complete")
 		}
 		return !signed, err
 	})
 	if err == nil && facts.Cluster == "" {
-		err = errors.Join(errors.New("it has no data of Kubernetes"), f.Close())
+		err = errors.Join(errors.New("it contains no Kubernetes data"), f.Close())
 	}
 	if err != nil {
 		return nil, outcome.Refuse("the snapshot "+path+" cannot be restored", "", do).Because(err)
@@ -218,7 +218,7 @@ func fill(write func(*os.File) (sign bool, err error)) (_ *os.File, facts snapsh
 // ReadMember may copy the database from the disk. That lacks the writes which are only in the member's log, because the
 // member did not know yet that they were committed.
 func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error) {
-	defer activity.Begin(ctx, "reading the data of etcd from "+node)()
+	defer activity.Begin(ctx, "reading the etcd data from "+node)()
 	f, facts, err := fill(func(to *os.File) (bool, error) { return v.Cluster.Etcd().MemberData(ctx, node, to) })
 	switch {
 	case errors.Is(err, etcd.ErrNoData):

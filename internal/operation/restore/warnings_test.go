@@ -89,7 +89,7 @@ func TestARebuildNamesWhatStillNeedsTheOldEstate(t *testing.T) {
 
 func TestTheResultSaysWhatGetsPastThePause(t *testing.T) {
 	wantWords(t, fmt.Sprint(syncpause.Result{}.Lines()), "[]")
-	wantWords(t, fmt.Sprint(syncpause.Result{Paused: []string{"argocd/shop"}}.Lines()), "sync by hand", "enabled: true")
+	wantWords(t, fmt.Sprint(syncpause.Result{Paused: []string{"argocd/shop"}}.Lines()), "manual sync", "enabled: true")
 }
 
 func TestAnArgoCDInAnotherClusterIsWarnedOf(t *testing.T) {

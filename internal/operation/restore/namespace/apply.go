@@ -195,8 +195,8 @@ func (s *Survey) finish(ctx context.Context) error {
 	}
 
 	if refused := s.refused(); len(refused) > 0 && !s.Partial {
-		return outcome.Fail("the cluster refuses some objects of "+s.name()+"; the others are back",
-			strings.Join(refused, "\n"), "correct that and run the command again, or go on without them with --partial")
+		return outcome.Fail("the cluster refuses some objects of "+s.name()+"; the others were restored",
+			strings.Join(refused, "\n"), "correct that and run the command again, or continue without them with --partial")
 	}
 	namespace := s.Content.namespace
 	if err := each(ctx, append([]*kube.Object{namespace}, s.Content.objects...), s.restoreOwners); err != nil {

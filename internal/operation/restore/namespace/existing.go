@@ -72,7 +72,7 @@ func (s *Survey) refuseGuess() error {
 		}
 
 		return outcome.Refuse(nothingChanged,
-			"the claim "+claim.Name+" was created anew, so "+d.Origin()+" may have an empty volume of it",
+			"the claim "+claim.Name+" was recreated, so "+d.Origin()+" may have an empty volume of it",
 			advice.Sayf("for its earlier volume, run `%s`; for the new one, add --snapshot latest", earlier))
 	}
 	return nil
@@ -104,9 +104,9 @@ func (s *Survey) describeOffers(anew bool) (lines []string) {
 		}
 	}
 
-	what := "these claims keep their present volumes: "
+	what := "these claims keep their current volumes: "
 	if anew {
-		what = "these claims were created anew, and lack the data of their earlier volumes: "
+		what = "these claims were recreated without their data: "
 	}
 	for _, point := range slices.Sorted(maps.Keys(byPoint)) {
 		lines = append(lines, what+s.describeCommand(byPoint[point]))

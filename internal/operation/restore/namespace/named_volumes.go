@@ -53,7 +53,7 @@ func (c *Content) UseVolumes(ctx context.Context, api *kube.Client, volumes, cla
 
 		ofNamespace := live != nil && text(live, "spec", "claimRef", "namespace") == c.namespace.GetName()
 		if len(claims) > 0 && (!ofNamespace || !slices.Contains(claims, text(live, "spec", "claimRef", "name"))) {
-			return outcome.Refuse(nothingChanged, "--volume "+name+" is gone, or none of these claims has had it",
+			return outcome.Refuse(nothingChanged, "--volume "+name+" no longer exists, or never belonged to any of these claims",
 				advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
 		}
 		if !ofNamespace {

@@ -65,7 +65,7 @@ func findNamespace(ctx context.Context, api *kube.Client, name string) (*kube.Ob
 
 func unread(what string, err error) error {
 	return outcome.CannotTell("could not read "+what, "",
-		advice.Sayf("this needs a cluster that works, so run `%s`", advice.Bastide("status", advice.Env))).Because(err)
+		advice.Sayf("this needs a working cluster, so run `%s`", advice.Bastide("status", advice.Env))).Because(err)
 }
 
 func reference(version, kind, namespace, name string) *kube.Object {

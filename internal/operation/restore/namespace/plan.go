@@ -109,19 +109,19 @@ func (s *Survey) notes() []string {
 	only := func(keep func(*kube.Object) bool) []*kube.Object {
 		return slices.DeleteFunc(slices.Clone(s.existing), func(o *kube.Object) bool { return !keep(o) })
 	}
-	note("these had not finished, and run again", s.missingOf("Job.batch"))
+	note("these had not finished, and will run again", s.missingOf("Job.batch"))
 	note("these lose their status, so pause their operator first if it must not repeat a finished task",
 		slices.DeleteFunc(slices.Clone(s.missing), func(o *kube.Object) bool { return !mayBeRepeated(o) }))
 	note("these get no owner, so that their operator can adopt them", s.claimsToAdopt())
 	notes = append(notes, s.describePinned()...)
 	notes = append(notes, s.describeOffers(false)...)
-	note("these exist and stay as they are", only(func(o *kube.Object) bool {
+	note("these already exist, and are not changed", only(func(o *kube.Object) bool {
 		offered := slices.ContainsFunc(s.offers, func(d offer) bool { return isClaim(o) && d.claim == o.GetName() })
 		return !offered && !isDefaultAccount(o) && !managedBy(o, kube.Manager)
 	}))
 	note("left out, because they are still being deleted", s.leaving)
 	note("left out, because the cluster no longer serves their kinds", s.unserved)
-	note(advice.Sayf("left to `%s`, which creates them as the file says now", advice.Up()).Text, s.forUp)
+	note(advice.Sayf("left to `%s`, which creates them from the current file", advice.Up()).Text, s.forUp)
 	if s.Tenant != nil && !s.whole() {
 		notes = append(notes, "the file lists "+s.name()+" as a tenant, so it is confined before its objects come back")
 	}
@@ -191,10 +191,10 @@ func (s *Survey) Check(ctx context.Context) error {
 	}
 	var partial, full error
 	if len(lacks) > 0 && !s.Partial {
-		partial = outcome.Refuse("the namespace "+s.name()+" cannot come back whole, and nothing was changed",
+		partial = outcome.Refuse("the namespace "+s.name()+" cannot be restored completely, and nothing was changed",
 			strings.Join(slices.Compact(lacks), "\n"),
-			advice.Sayf("correct that if you can, or give --snapshot an earlier point of `%s`; --partial restores the rest, "+
-				"and such claims get earlier data or begin empty", advice.Bastide("backup", "list", advice.Env)))
+			advice.Sayf("fix that if you can, or give --snapshot an earlier restore point from `%s`; --partial restores the "+
+				"rest, and the affected claims get earlier data or start empty", advice.Bastide("backup", "list", advice.Env)))
 	}
 	if len(volumes) > 0 {
 		full = s.Volumes.Fit(ctx, volumes)
@@ -230,7 +230,7 @@ func (r Restored) Failure() error {
 	switch {
 	case len(r.lost) > 0:
 		return outcome.Fail("these restored objects are gone again: "+strings.Join(r.lost, ", "),
-			"something has deleted them, such as Argo CD if git lacks them", "correct that, and run the command again")
+			"something has deleted them, as Argo CD does if they are not in git", "correct that, and run the command again")
 	case r.Unchecked != "":
 		return outcome.Unproven(outcome.CannotTell("the namespace "+r.Namespace+" could not be read back", r.Unchecked,
 			"run the command again, which creates only what is missing"))

@@ -81,7 +81,7 @@ func (b *bench) continuesAfterKill(at string) {
 		b.t.Errorf("the next run would continue from %q", from)
 	}
 	if b.find(ledger) == nil {
-		b.says(b.plan(), "!these exist")
+		b.says(b.plan(), "!these already exist")
 		b.restore("Volumes:2")
 	} else {
 		b.restore()
@@ -134,7 +134,7 @@ func (b *bench) restoresShop(oldToken string) {
 	b.awaitGone("v1 PersistentVolume shop-data")
 	space{b.cluster, b.t, "default"}.apply("helm",
 		"{apiVersion: v1, kind: Service, metadata: {name: other}, spec: {type: NodePort, ports: [{port: 80, nodePort: 30001}]}}")
-	b.says(b.plan(), "do not run again: finished", "run again: Job running", "file says now: RoleBinding members", "Pod: single (",
+	b.says(b.plan(), "do not run again: finished", "run again: Job running", "current file: RoleBinding members", "Pod: single (",
 		"data: a new volume of 2 GB from the copy of the point monday", "kept: gets its retained volume", "!ReplicaSet", "!Endpoint", "!Event", "!1 lost")
 	b.restore("Volumes:2", "Refused:[]", "NewPorts:[taken]")
 	b.createdInOrder("persistentvolumeclaims+", "secrets", "pods", "resourcequotas")

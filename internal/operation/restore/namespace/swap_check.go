@@ -181,7 +181,7 @@ func (s *SwapSurvey) newClaimObstacle(ctx context.Context, x *exchange) (string,
 	case x.Beside && set != "":
 		return "the StatefulSet " + set + " would take the claim " + x.Claim + " for its own; give --as another name", nil
 	case isBlock(x.like.Spec.VolumeMode) != isBlock(x.note.Claim.Spec.VolumeMode):
-		return "the claim " + x.Claim + " has another volumeMode than its data; --as puts that into a new claim", nil
+		return "the claim " + x.Claim + " has a different volumeMode than its data; --as puts the data into a new claim", nil
 	case set != "" && (!equality.Semantic.DeepEqual(attributesOf(template), attributesOf(x.note.Claim.Spec)) ||
 		!sets.New(x.note.Claim.Spec.AccessModes...).HasAll(template.AccessModes...)):
 		return "the StatefulSet " + set + " asks for other access modes or volume attributes than " + x.Claim + " has, so " +

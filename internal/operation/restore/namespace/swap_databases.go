@@ -108,7 +108,7 @@ func (s *SwapSurvey) StandbyWarnings() (lines []string) {
 
 func (s *SwapSurvey) retryOrResume(d *swappedDatabase) advice.Advice {
 	return advice.Sayf("the database is down; look for the cause with `%s`, and run the command again; "+
-		"`%s` starts it with its present primary, which discards the rows that only another instance has",
+		"`%s` starts it with its current primary, which discards the rows that only another instance has",
 		advice.Kubectl("events", "--namespace", s.Namespace), d.ResumeCommand())
 }
 

@@ -156,7 +156,7 @@ func (s *SwapSurvey) ReadBack(ctx context.Context) (all []Swapped, err error) {
 		v := have.VolumeOf(x.Claim)
 		if v == nil || v.Name != x.target || have.claim(x.Claim).DeletionTimestamp != nil {
 			return nil, outcome.Fail("the claim "+x.Claim+" does not have its restored volume",
-				"something has deleted it again, such as Argo CD if git lacks it", "correct that, and run the command again")
+				"something has deleted it again, as Argo CD does if it is not in git", "correct that, and run the command again")
 		}
 		done := Swapped{Claim: x.Claim, Point: x.Data.Backup.ID, Volume: v.Name}
 		if kept := have.volume(x.before); kept != nil && kept.DeletionTimestamp == nil {

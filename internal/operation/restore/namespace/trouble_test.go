@@ -33,7 +33,7 @@ func troubles() map[string]func(*bench) {
 		"a claim on its way out":        (*bench).waitsForDeletion,
 		"a refused setting":             func(b *bench) { b.meetsQuota("configmaps", "ConfigMap orders, so no workload") },
 		"a refused claim":               func(b *bench) { b.meetsQuota("persistentvolumeclaims", "refuses PersistentVolumeClaim") },
-		"a refused workload":            func(b *bench) { b.meetsQuota("count/ledgers.example.org", "the others are back") },
+		"a refused workload":            func(b *bench) { b.meetsQuota("count/ledgers.example.org", "the others were restored") },
 		"a claim deleted again":         (*bench).countsWhatIsThere,
 		"a claim made meanwhile":        (*bench).noticesAnotherClaim,
 		"a volume taken meanwhile":      (*bench).takesNoVolumeFromOthers,
@@ -47,11 +47,11 @@ func (b *bench) stored(name string) *kube.Object {
 
 func (b *bench) namesLostData() {
 	b.point = store.Point{}
-	b.says(b.plan(), "data: begins empty; no restore point up to that time has it (1 lost)")
+	b.says(b.plan(), "data: begins empty; no restore point up to that time contains it (1 lost)")
 	b.restore("Volumes:1 Empty:[data]")
 	b.says(b.json(dataClaim), "Pending", `!"volumeName"`, `!"pv.kubernetes.io/bind-completed"`)
 	b.says(b.volumeOf(keptClaim), "old-kept")
-	b.says(b.plan(), "stay as they are: PersistentVolumeClaim data", "!--claim")
+	b.says(b.plan(), "are not changed: PersistentVolumeClaim data", "!--claim")
 }
 
 func (b *bench) acceptsOptOut() {
@@ -111,7 +111,7 @@ func (b *bench) overwritesNothing() {
 	b.claim("data", "Delete")
 	all := func() string { return b.json(orders) + b.json(dataClaim) + b.json("v1 ServiceAccount default") }
 	before := all()
-	b.says(b.plan(), "stay as they are: ConfigMap orders", "--claim data --point monday", "labels back: team=red")
+	b.says(b.plan(), "are not changed: ConfigMap orders", "--claim data --point monday", "labels back: team=red")
 	b.restore("Objects:2 Volumes:1")
 	b.says(all(), before)
 	b.remove(dataClaim)
@@ -127,7 +127,7 @@ func (b *bench) leavesItsOwnToUp() {
 		managers[slices.IndexFunc(managers, func(m metav1.ManagedFieldsEntry) bool { return m.Manager == "helm" })].Manager = kube.Manager
 		b.stored(name).SetManagedFields(managers)
 	}
-	b.says(b.plan(), "file says now: ConfigMap orders\n")
+	b.says(b.plan(), "current file: ConfigMap orders\n")
 	b.restore("Volumes:2")
 	b.lacks(orders)
 	b.says(b.json("v1 ServiceAccount default"), "registry")
@@ -204,7 +204,7 @@ func (b *bench) keepsWhatAnotherPointGave() {
 	for i := range b.point.Volumes {
 		b.point.Volumes[i].SnapshotID = "older"
 	}
-	b.says(b.plan(), "keep their present volumes: data;")
+	b.says(b.plan(), "keep their current volumes: data;")
 	b.restore()
 	b.isWhole()
 }

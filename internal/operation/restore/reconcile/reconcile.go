@@ -169,7 +169,7 @@ func (r *Reconciler) ReadBack(ctx context.Context) (failure, err error) {
 		return nil, err
 	case unread != nil:
 		return nil, outcome.CannotTell("the cluster is restored, but was not compared with Scaleway", unread.Error(),
-			advice.Run(advice.Bastide("status", advice.Env), "names the command that goes on, and any volume that is stuck"))
+			advice.Run(advice.Bastide("status", advice.Env), "shows how to continue, and lists any volume that is stuck"))
 	}
 	return r.report(left), nil
 }

@@ -107,7 +107,7 @@ func (w *world) edit(resource, from, to string) {
 func (w *world) mount(at string) { w.mounted = []string{"/var", "/var/lib/kubelet/" + at} }
 
 func TestAVolumeIsDetachedOnlyWhenNothingWritesToIt(t *testing.T) {
-	const moving, waiting, agreed = "still at web-1", "has not ended", ""
+	const moving, waiting, agreed = "still attached to web-1", "has not ended", ""
 	silence := errors.New("no answer")
 	staged := fmt.Sprintf("plugins/kubernetes.io/csi/csi.scaleway.com/%x/globalmount", sha256.Sum256([]byte("zone/id")))
 
@@ -179,7 +179,7 @@ func TestALongWaitNamesItsReasonOnce(t *testing.T) {
 	for minute, want := range []int{0, 1, 1} {
 		left, err := w.compare(t.Context())
 		w.explainWait(left, time.Unix(int64(minute)*60, 0))
-		if err != nil || strings.Count(said, "still at web-1: denied") != want {
+		if err != nil || strings.Count(said, "still attached to web-1: denied") != want {
 			t.Error(minute, said, err)
 		}
 	}

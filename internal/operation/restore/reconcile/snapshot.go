@@ -93,7 +93,7 @@ func (r *Reconciler) unmount(ctx context.Context, node string, held []volume) {
 		}, func(time.Duration) error { return errors.New(node + " has not unmounted them") })
 	}
 	if err != nil { // the cluster is down meanwhile, and bastide itself detaches nothing that is mounted
-		r.notice("warning: going on, although " + err.Error())
+		r.notice("warning: continuing, although " + err.Error())
 	}
 }
 

@@ -131,7 +131,7 @@ func (r *Reconciler) release(ctx context.Context, api *kube.Client, strays []vol
 	isOff := silence != nil && r.cloud.ServerIsOff(ctx, strays[0].BlockVolume)
 
 	for _, v := range strays {
-		m := mismatch{text: fmt.Sprintf("%s is still at %s", v, node), warning: v.claim == "",
+		m := mismatch{text: fmt.Sprintf("%s is still attached to %s", v, node), warning: v.claim == "",
 			advice: advice.Sayf("when no pod there uses it, run `%s`", v.DetachCommand())}
 
 		switch {

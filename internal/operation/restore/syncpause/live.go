@@ -40,7 +40,7 @@ func inCluster(
 	}
 	all, err := argocd.ReadTree(ctx, api)
 	if err != nil && len(claims) > 0 {
-		return p, outcome.CannotTell("could not read the Applications of Argo CD, which may prune what comes back", "",
+		return p, outcome.CannotTell("could not read the Argo CD Applications, which might prune the restored objects", "",
 			"run the command again").Because(err)
 	} else if err != nil {
 		p.unread = err.Error()
@@ -49,9 +49,10 @@ func inCluster(
 	p.applications = all.Syncers(concerned)
 	if leaving := p.applications.Only(argocd.Application.Deleting); len(leaving) > 0 && len(claims) > 0 {
 		return p, outcome.Refuse("nothing was restored",
-			"Argo CD is deleting the Application "+leaving[0].ID()+" with its objects, and would delete what comes back",
-			advice.Sayf("wait until it is gone, or let it go without its objects: `%s`", advice.Kubectl("patch", "application",
-				"--namespace", leaving[0].Namespace, leaving[0].Name, "--type=merge", `-p={"metadata":{"finalizers":null}}`)))
+			"Argo CD is deleting the Application "+leaving[0].ID()+" with its objects, and would delete the restored objects",
+			advice.Sayf("wait until it is deleted, or remove it without deleting its objects: `%s`",
+				advice.Kubectl("patch", "application",
+					"--namespace", leaving[0].Namespace, leaving[0].Name, "--type=merge", `-p={"metadata":{"finalizers":null}}`)))
 	}
 	p.flux = fluxOwners(created)
 	for _, claim := range claims {
@@ -65,7 +66,7 @@ func (p Plan) Pause(ctx context.Context, api *kube.Client) error {
 	if !p.Pauses() {
 		return nil
 	}
-	defer activity.Begin(ctx, "pausing the Applications of Argo CD")()
+	defer activity.Begin(ctx, "pausing the Argo CD Applications")()
 	if err := (argocd.Switch{API: api, Wait: patience}).Pause(ctx, p.applications, p.claims); err != nil {
 		return cmp.Or[error](ctx.Err(), outcome.Fail("nothing was restored, because Argo CD could not be paused", "",
 			"run the command again; if a program undoes the pause, such as the controller of ApplicationSets, "+

@@ -37,13 +37,13 @@ func (p Plan) Question(now argocd.Tree) []string {
 		}
 		names = append(names, name)
 	}
-	const danger = "These Applications of Argo CD could delete or change what comes back, "
+	const danger = "These Argo CD Applications could delete or change the restored objects, "
 	lines := p.fluxWarnings()
 	switch {
 	case p.unread != "":
-		lines = append(lines, "It is not known whether Argo CD applies git to what comes back: "+p.unread)
+		lines = append(lines, "It is not known whether Argo CD manages the restored objects: "+p.unread)
 	case p.remote:
-		lines = append(lines, "Argo CD has applied some of what comes back, but this cluster has no Application; "+
+		lines = append(lines, "Argo CD has applied some of the objects to restore, but this cluster has no Application; "+
 			"if it runs in another cluster, pause it there first")
 	case p.Pauses():
 		lines = append(lines, advice.Sayf("%sso bastide pauses them until `%s`: %s", danger, resume(),
@@ -73,8 +73,9 @@ func (p Plan) ReadBack(ctx context.Context, api *kube.Client) Result {
 	}
 	r.Paused = now.Only(argocd.Application.PausedByRestore).Names()
 	if running := now.Only(p.applications.Has).Only(argocd.Application.Automated); len(running) > 0 {
-		r.Warnings = append(r.Warnings, "these Applications of Argo CD are not paused, and apply git to what came back: "+
-			strings.Join(running.Names(), ", "))
+		r.Warnings = append(r.Warnings,
+			"these Argo CD Applications are not paused, and will sync the restored objects from git: "+
+				strings.Join(running.Names(), ", "))
 	}
 	return r
 }
@@ -87,10 +88,10 @@ func (r Result) Lines() (lines []string) {
 	if len(r.Paused) == 0 {
 		return lines
 	}
-	lines = append(lines, "note: the pause does not stop a sync by hand or a commit with automated.enabled: true, "+
-		"so avoid both")
-	return append(lines, "read back: these Applications of Argo CD are paused: "+strings.Join(r.Paused, ", "),
-		advice.Sayf("for you to do: make git fit the restored data, and run `%s`", resume()).Text)
+	lines = append(lines,
+		"note: the pause does not stop a manual sync or a commit with automated.enabled: true, so avoid both")
+	return append(lines, "read back: these Argo CD Applications are paused: "+strings.Join(r.Paused, ", "),
+		advice.Sayf("action required: update git to match the restored data, and run `%s`", resume()).Text)
 }
 
 // tracked does not count the default label of Argo CD 2, because Helm's charts set that too.
@@ -131,6 +132,6 @@ func (p Plan) fluxWarnings() []string {
 	if p.whole { // the restore undoes an earlier suspension
 		when = " as soon as the restored cluster answers,"
 	}
-	return []string{"Flux can delete or change what comes back, and bastide does not pause it; correct git, " +
+	return []string{"Flux can delete or change the restored objects, and bastide does not pause it; correct git, " +
 		"or suspend it" + when + " with " + strings.Join(slices.Compact(slices.Sorted(slices.Values(commands))), " and ")}
 }
