@@ -205,7 +205,7 @@ func (now Present) claim(s Subject, records []store.Point) Loss {
 	case c.Dead:
 		l.Kind = Dead
 		l.Lives = unrestored(lives)
-	case !now.Wants(s), now.cloned(c, lives[own+1:]):
+	case !now.Wants(s), now.cloned(s, lives[own+1:], records):
 	case exists:
 		l.Kind = Empty
 		l.Lives = c.predecessors(lives[own+1:])
@@ -213,23 +213,6 @@ func (now Present) claim(s Subject, records []store.Point) Loss {
 		l.Lives = unrestored(lives)
 	}
 	return l
-}
-
-// cloned reports whether a new claim has got the data of its earlier lives from another instance: one that has outlived
-// them, or was restored before the claim got its volume.
-func (now Present) cloned(c Claim, earlier []Life) bool {
-	if len(earlier) == 0 {
-		return false
-	}
-
-	lost := unrestored(earlier)
-	first := lost[len(lost)-1]
-	return slices.ContainsFunc(c.Sources, func(s Subject) bool {
-		from := now.Claims[s]
-		outlived := s.volumeIn(first.Points[0]).Volume == from.Volume
-		restored := !Succeeds(from.Volume, "") && (c.Volume == "" || from.Since.Before(c.Since))
-		return from.Volume != "" && !from.Dead && (outlived || restored)
-	})
 }
 
 // livesOf orders the volumes of a claim by their first points, the newest first. It drops one that the restore of a

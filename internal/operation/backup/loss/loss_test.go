@@ -284,3 +284,20 @@ func TestAClonedStandbyHasLostNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestInstancesThatWereClonedInTurnHaveLostNothing(t *testing.T) {
+	other := Subject{data.Namespace, "data-store-2"}
+	for nextToNew, lost := range map[string]bool{"first": false, "second": true} {
+		points := daily("old new")
+		for i, p := range points {
+			volume := map[string]string{"old": "first", "new": nextToNew}[data.volumeIn(p).Volume]
+			points[i].Volumes = append(p.Volumes, store.PointVolume{Namespace: other.Namespace, Claim: other.Name, Volume: volume})
+		}
+
+		now := wanting(&Claim{Volume: "new", VolumeID: "id-new", Since: day(3), Sources: []Subject{other}})
+		now.Claims[other] = Claim{Volume: "second", Since: day(4), Sources: []Subject{data}}
+		if found := Find(points, now); (len(found) > 0) != lost {
+			t.Errorf("next to the %s volume: found %+v, want a loss: %t", nextToNew, found, lost)
+		}
+	}
+}
