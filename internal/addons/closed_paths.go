@@ -65,19 +65,38 @@ func closePathsOfCluster(ctx context.Context, api *kube.Client, all []addOn, kno
 	if at < 0 || all[at].paths.estate == nil {
 		return all, nil
 	}
+	return readRouting(ctx, api, all[at].paths.estate).closePaths(all, known)
+}
 
-	e := all[at].paths.estate
-	live, err := edge.ReadRouting(ctx, api, e)
-	if err != nil {
-		return all, err
+// routingReading has the routes and Ingresses of the cluster.
+type routingReading struct {
+	live *edge.Routing // nil if the edge closes no paths
+	err  error
+}
+
+func readRouting(ctx context.Context, api *kube.Client, e *estate.Estate) (r routingReading) {
+	if e.Edge.Serves() && e.Edge.HasOwnRouters() {
+		r.live, r.err = edge.ReadRouting(ctx, api, e)
+	}
+	return r
+}
+
+// closePaths is closePathsOfCluster for a reading that was made earlier.
+func (r routingReading) closePaths(all []addOn, known inventories) ([]addOn, error) {
+	at := edgeIndex(all)
+	if at < 0 || all[at].paths.estate == nil {
+		return all, nil
+	}
+	if r.err != nil {
+		return all, r.err
 	}
 
 	all = slices.Clone(all)
-	all[at].paths.before = live.Closed()
+	all[at].paths.before = r.live.Closed()
 	if known[estate.EdgeName].withArgoCD() {
 		return all, nil
 	}
-	return all, all[at].closePaths(plannedRouting(e, *live, all).ToClose())
+	return all, all[at].closePaths(plannedRouting(all[at].paths.estate, *r.live, all).ToClose())
 }
 
 // closePaths replaces the objects of the edge that depend on the closed paths.

@@ -87,7 +87,9 @@ func (l *Layer) readAhead(
 	running := plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: cloud.Unreachable}
 	running.Steps[nodes] = plan.Observed{Step: nodes, Settled: true}
 	var known inventories
+	var routing routingReading
 	var asking sync.WaitGroup
+	asking.Go(func() { routing = readRouting(ctx, api, l.Estate) })
 	asking.Go(func() {
 		if known, err = readInventories(first, api); err == nil {
 			close(answered)
@@ -105,7 +107,7 @@ func (l *Layer) readAhead(
 		return nil
 	}
 	if r.mistake == nil {
-		l.observeWith(ctx, api, known, r.all, running, &r.out)
+		l.observeWith(ctx, api, known, routing, r.all, running, &r.out)
 	}
 	return &r
 }

@@ -84,17 +84,18 @@ func (l *Layer) observe(ctx context.Context, all []addOn, live plan.Live, out *p
 	defer api.Close()
 	known, err := readInventories(ctx, api)
 	if err == nil {
-		l.observeWith(ctx, api, known, all, live, out)
+		l.observeWith(ctx, api, known, readRouting(ctx, api, l.Estate), all, live, out)
 	}
 	return err
 }
 
 // observeWith reads all add-ons at the same time.
 func (l *Layer) observeWith(
-	ctx context.Context, api *kube.Client, known inventories, all []addOn, live plan.Live, out *plan.Live,
+	ctx context.Context, api *kube.Client, known inventories, routing routingReading,
+	all []addOn, live plan.Live, out *plan.Live,
 ) {
 	all, _ = l.inCluster(ctx, api, all, known) // the plan may then drop a tenant's label, but up asks again
-	all, unrouted := closePathsOfCluster(ctx, api, all, known)
+	all, unrouted := routing.closePaths(all, known)
 	var objects []*kube.Object
 	for _, a := range all {
 		objects = append(objects, a.objects...)

@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/door"
 	"bastide/internal/scaleway"
+	"bastide/internal/secretref"
 )
 
 // earlyDoor is a door that begins to open while Scaleway is still read, because SSH needs five round trips before it
@@ -38,15 +39,23 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 	}
 	life, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
+	readKeys := sync.OnceFunc(func() {
+		if e := s.meant(); e.FlannelAddons == nil {
+			for program, name := range e.KeySecrets() {
+				running.Go(func() { _, _ = s.Key(life, program, name) }) // the add-ons ask again, and get the error
+			}
+		}
+	})
+	if s.expectsCluster(ctx) {
+		readKeys()
+		running.Go(s.Values.ReadAhead(life, func() []string { return secretref.UsesOf(s.Estate).Names() }))
+	}
+
 	var once sync.Once
 	var early *earlyDoor
 	seen := func(gateway string, at netip.AddrPort) {
 		once.Do(func() {
-			if e := s.meant(); e.FlannelAddons == nil {
-				for program, name := range e.KeySecrets() {
-					running.Go(func() { _, _ = s.Key(life, program, name) }) // the add-ons ask again, and get the error
-				}
-			}
+			readKeys()
 			if early = s.newEarlyDoor(gateway, at); early != nil {
 				running.Go(func() { early.open(life) })
 			}
@@ -62,6 +71,17 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 			_ = early.opened.Close()
 		}
 	}
+}
+
+// expectsCluster reports whether this machine has reached the cluster before, so that its secrets are worth reading
+// before the inventory says that it exists.
+func (s *Session) expectsCluster(ctx context.Context) bool {
+	if _, err := os.Stat(s.knownHosts()); err != nil || s.Wrote() || s.Pod() != nil {
+		return false
+	}
+
+	_, err := s.Cloud(ctx)
+	return err == nil
 }
 
 func (s *Session) knownHosts() string { return filepath.Join(s.Estate.Dir, ".bastide", "known_hosts") }

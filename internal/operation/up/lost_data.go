@@ -23,6 +23,8 @@ type lostData struct {
 	reading sync.WaitGroup
 	report  lossreport.Report
 	told    []string // what the user has to do about it
+
+	early chan loss.Reading // see readAhead
 }
 
 // askLostData reads the backups in the background. The session may be nil.
@@ -46,6 +48,29 @@ func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReadin
 	return nil
 }
 
+// readAhead returns a function that begins to read the claims, for the moment when a survey has reached the nodes.
+func (d *lostData) readAhead(ctx context.Context) func(*session.Survey) {
+	d.early = make(chan loss.Reading, 1)
+	var once sync.Once
+	return func(v *session.Survey) {
+		if v.Estate.TakesPoints() {
+			once.Do(func() { go func() { d.early <- loss.Read(ctx, v) }() })
+		}
+	}
+}
+
+// readCluster uses that reading if it has succeeded by now.
+func (d *lostData) readCluster(ctx context.Context, v *session.Survey) loss.Reading {
+	select {
+	case r := <-d.early:
+		if r.Unread == nil {
+			return r
+		}
+	default:
+	}
+	return loss.ReadIfUp(ctx, v)
+}
+
 // addTo names the losses in the plan.
 func (d *lostData) addTo(ctx context.Context, v *operation.Survey) {
 	d.find(ctx, v.Survey, !v.Planned.Empty())
@@ -67,7 +92,7 @@ func (d *lostData) find(ctx context.Context, v *session.Survey, changes bool) {
 	d.reading.Wait()
 	hasPoints := len(d.facts.Points) > 0
 	if hasPoints || changes {
-		d.facts.Cluster = loss.ReadIfUp(ctx, v)
+		d.facts.Cluster = d.readCluster(ctx, v)
 	}
 	if hasPoints || len(d.facts.Cluster.Volumes) > 0 {
 		d.report = lossreport.Make(ctx, d.session, v, d.facts)

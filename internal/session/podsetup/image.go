@@ -46,10 +46,11 @@ func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
 	defer i.mu.Unlock()
 	e := i.AddOns.Estate
 	if i.chosen == nil && clusterAnswers(e, known) && i.AddOns.API != nil {
-		c, err := i.choose(ctx, known)
+		c, err := i.chooseUnchecked(ctx, known)
 		i.unread = err
 		if err == nil { // the other add-ons do not need it
 			i.chosen = &c
+			i.beginCheck(ctx, c, known)
 		}
 	}
 	c := cmp.Or(i.chosen, &choice{})
@@ -59,7 +60,53 @@ func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
 	return pod
 }
 
-func (i *Installer) choose(ctx context.Context, known plan.Known) (c choice, err error) {
+// beginCheck asks the registry in the background, because that takes three round trips. Meanwhile the add-ons are
+// compared as if it had the image. The caller holds mu.
+func (i *Installer) beginCheck(ctx context.Context, c choice, known plan.Known) {
+	endpoint := i.endpoint(known)
+	lost := make(chan bool, 1)
+	i.imageLost = lost
+
+	// The reading that began it may be cancelled, and its choice is still used.
+	go func() { lost <- i.lacksImage(context.WithoutCancel(ctx), c.wanted, endpoint) }()
+}
+
+// endCheck waits for that answer, and reports whether it has changed the choice.
+func (i *Installer) endCheck(ctx context.Context) (changed bool) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.imageLost == nil {
+		return false
+	}
+
+	select {
+	case changed = <-i.imageLost:
+		i.imageLost = nil
+	case <-ctx.Done():
+	}
+
+	if changed {
+		i.chosen.wanted = i.newImage(i.chosen.present)
+	}
+	return changed
+}
+
+func (i *Installer) choose(ctx context.Context, known plan.Known) (choice, error) {
+	c, err := i.chooseUnchecked(ctx, known)
+	if err == nil && i.lacksImage(ctx, c.wanted, i.endpoint(known)) {
+		c.wanted = i.newImage(c.present)
+	}
+	return c, err
+}
+
+func (i *Installer) newImage(present profile.PodImage) profile.PodImage {
+	arch := archFor(i.AddOns.Estate, present.Arch)
+	_, build, _ := i.binary(arch) // Check reports the error
+	return profile.PodImage{Arch: arch, Build: build.String()}
+}
+
+// chooseUnchecked assumes that the registry still has the present image.
+func (i *Installer) chooseUnchecked(ctx context.Context, known plan.Known) (c choice, err error) {
 	cluster, err := i.AddOns.API()
 	if err != nil {
 		return c, err
@@ -74,16 +121,14 @@ func (i *Installer) choose(ctx context.Context, known plan.Known) (c choice, err
 	c.canDelete = m.Data["canDelete"]
 	c.present = profile.PodImage{Digest: m.Data["digest"], Build: m.Data["build"], Arch: m.Data["arch"]}
 	c.wanted = c.present
-	if e := i.AddOns.Estate; e.PushesPodImage() && !i.keeps(ctx, c.present, known) {
-		c.wanted = profile.PodImage{Arch: archFor(e, c.present.Arch)}
-		_, build, _ := i.binary(c.wanted.Arch) // Check reports the error
-		c.wanted.Build = build.String()
+	if i.AddOns.Estate.PushesPodImage() && !i.keeps(c.present, known) {
+		c.wanted = i.newImage(c.present)
 	}
 	return c, nil
 }
 
 // keeps says whether the present image stays. Only a later build replaces one that works.
-func (i *Installer) keeps(ctx context.Context, present profile.PodImage, known plan.Known) bool {
+func (i *Installer) keeps(present profile.PodImage, known plan.Known) bool {
 	e := i.AddOns.Estate
 	_, namespace := known.Get(blueprint.PodRegistryStep(e))
 	if present.Digest == "" || !namespace || archFor(e, present.Arch) != present.Arch {
@@ -97,14 +142,24 @@ func (i *Installer) keeps(ctx context.Context, present profile.PodImage, known p
 			return false
 		}
 	}
-	registry, err := podimage.NewRegistry(i.API, i.endpoint(known))
-	if err != nil {
-		return true
+	return true
+}
+
+// lacksImage reports whether the registry certainly lacks an image that was pushed earlier.
+func (i *Installer) lacksImage(ctx context.Context, image profile.PodImage, endpoint string) bool {
+	if image.Digest == "" || i.AddOns.Reader || !i.AddOns.Estate.PushesPodImage() {
+		return false
 	}
+
+	registry, err := podimage.NewRegistry(i.API, endpoint)
+	if err != nil {
+		return false
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	has, err := registry.Has(ctx, present.Digest)
-	return has || err != nil
+	has, err := registry.Has(ctx, image.Digest)
+	return err == nil && !has
 }
 
 // archFor is the processor of a control plane node. While they differ, that of most of them counts.

@@ -61,9 +61,12 @@ func TestWhoReplacesTheImage(t *testing.T) {
 		i := &Installer{AddOns: &addons.Layer{Estate: e, Reader: c.reader, API: connect}, Renew: !c.status,
 			API: api.Options{Estate: e, UserAgent: "bastide/" + c.version,
 				LookupEnv: func(name string) (string, bool) { return env[name], env[name] != "" }}}
-		image := i.Facts(t.Context(), plan.Live{Steps: map[string]plan.Observed{
+		known := plan.Live{Steps: map[string]plan.Observed{
 			blueprint.PodRegistryStep(e):                        {Spec: blueprint.Registry{Endpoint: "rg.fr-par.scw.cloud/" + e.PodNamespace()}},
-			blueprint.ID(blueprint.KindKubernetesNodes, e.Name): {Settled: true}}}).Image
+			blueprint.ID(blueprint.KindKubernetesNodes, e.Name): {Settled: true}}}
+		i.Facts(t.Context(), known)
+		i.endCheck(t.Context())
+		image := i.Facts(t.Context(), known).Image
 		if i.unread != nil || (image.Digest != digest) != c.replaces || image.Arch != arch {
 			t.Errorf("%s: the pod gets %+v: %v", name, image, i.unread)
 		}

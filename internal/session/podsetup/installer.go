@@ -38,6 +38,8 @@ type Installer struct {
 	mu     sync.Mutex
 	chosen *choice // nil until the cluster was asked
 	unread error   // why that failed
+
+	imageLost <-chan bool // see beginCheck
 }
 
 // Observe observes all add-ons.
@@ -69,7 +71,11 @@ func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, l
 		reading.Go(func() { record, unread = readRecord(ctx, bucket) })
 	}
 	out, err := i.AddOns.Observe(ctx, g, live)
+	if err == nil && i.endCheck(ctx) {
+		out, err = i.AddOns.Observe(ctx, g, live)
+	}
 	reading.Wait()
+
 	o := out.Steps[Step]
 	spec, exists := o.Spec.(blueprint.AddOn)
 	if c := i.current(); exists && c.wanted.Digest == "" && i.AddOns.Estate.PushesPodImage() {

@@ -36,6 +36,8 @@ type Reader struct {
 	Estate *estate.Estate
 	Learn  func(vault.Secret) // gets each value, to mask it
 
+	ahead sync.WaitGroup
+
 	mu      sync.Mutex
 	known   map[string]vault.Secret
 	unknown map[string]Unread
@@ -56,8 +58,33 @@ func (r *Reader) Value(name string) (string, bool) {
 	return value.Reveal(), known
 }
 
+// ReadAhead begins to read those of the named secrets that are at Scaleway. The others might need a passphrase. The
+// caller ends ctx and calls wait when it no longer needs them.
+func (r *Reader) ReadAhead(ctx context.Context, names func() []string) (wait func()) {
+	r.ahead.Go(func() {
+		remote := slices.DeleteFunc(names(), func(name string) bool {
+			return r.Estate.SecretValues()[name].SecretManager == ""
+		})
+		failed := r.read(ctx, remote)
+
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		for _, u := range failed {
+			if ctx.Err() != nil { // that says nothing about the secret
+				delete(r.unknown, u.Name)
+			}
+		}
+	})
+	return r.ahead.Wait
+}
+
 // Read reads the named secrets, unless it has tried before. It returns all of them that have no value.
 func (r *Reader) Read(ctx context.Context, names []string) []Unread {
+	r.ahead.Wait()
+	return r.read(ctx, names)
+}
+
+func (r *Reader) read(ctx context.Context, names []string) []Unread {
 	r.mu.Lock()
 	untried := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return !r.known[name].Empty() || r.unknown[name].Error != nil
