@@ -154,7 +154,11 @@ func (o operated) restoreClaims() {
 	inPoint, _ := o.primary()
 	o.switchOver()
 	primary, _ := o.primary()
-	said := o.bastide(3, "restore", o.Stage.Env, "--namespace", "shop", "--claim", primary)
+	command := []string{"restore", o.Stage.Env, "--namespace", "shop", "--claim", primary}
+	said := o.bastide(3, command...)
+	if cloned := regexp.MustCompile(`--point (\S+) for the new one`).FindStringSubmatch(said); cloned != nil {
+		said = o.bastide(3, append(command, "--point", cloned[1])...)
+	}
 	o.t.Log(said)
 	o.says(said, "This is unsafe")
 

@@ -180,6 +180,6 @@ func (a *app) showVersion() {
 	v := versions{Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, constants.DefaultKubernetesVersion,
 		estate.TablesDate, newest.Newest, newest.Latest}
 	a.ui.Result("version", fmt.Sprintf("bastide %s (%s, %s)", v.Bastide, v.Go, v.Platform), v)
-	a.ui.Notice(fmt.Sprintf("its tables are of %s, and end with Talos %s and Kubernetes %s",
+	a.ui.Notice(fmt.Sprintf("its list of versions is dated %s, and ends with Talos %s and Kubernetes %s",
 		v.Tables, v.NewestTalos, v.NewestKubernetes))
 }

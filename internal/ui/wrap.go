@@ -55,7 +55,12 @@ func (t *text) breakLines(s string, breakOne func(string) string) string {
 	if !t.o.Wrap {
 		return s
 	}
-	return mapLines(t.o.Redactor.String(advice.Fill(s, t.environment)), breakOne)
+	return mapLines(t.o.Redactor.String(advice.Fill(s, t.environment)), func(line string) string {
+		if broken, isAdvice := breakAdvice(line, t.o.Width); isAdvice {
+			return broken
+		}
+		return breakOne(line)
+	})
 }
 
 func mapLines(s string, f func(string) string) string {

@@ -30,18 +30,18 @@ func Of(s State) problem.Problem {
 		return problem.Gap{Name: "etcd", Err: errors.New(s.Unread + "; Kubernetes works, so etcd has a quorum")}.Problem()
 	case !s.Has(Voting, Silent, DiskLocked) && s.Snapshots.Restoring != "":
 		return found(problem.RestoreUnfinished, s.In(Conditions...),
-			"etcd has no quorum, and a restore runs or was interrupted",
-			advice.Run(restore(), "goes on with "+s.Snapshots.Restoring))
+			"etcd has no quorum, and a restore is running or was interrupted",
+			advice.Run(restore(), "continues with "+s.Snapshots.Restoring))
 	case !s.Has(Silent, DiskLocked) && s.Snapshots.OfPoint:
-		return found(problem.RestoreUnfinished, nil, "a restore that stops the workers runs or was interrupted",
-			advice.Run(restore(), "goes on with "+s.Snapshots.Restoring).
+		return found(problem.RestoreUnfinished, nil, "a restore that stops your applications is running or was interrupted",
+			advice.Run(restore(), "continues with "+s.Snapshots.Restoring).
 				And(advice.Sayf("to keep the present data instead, run `%s`", advice.Up())))
 	case !s.Has(Voting):
 		return s.withoutLeader()
 	case len(corrupt) > 0 && !s.Has(Silent):
 		what := "etcd takes no writes, because it found corrupt data on " + and(corrupt) + " (alarm CORRUPT)"
 		return found(problem.EtcdCorrupt, corrupt, what,
-			advice.Run(restore(), "goes on with the data of another member, or with the newest snapshot"))
+			advice.Run(restore(), "continues with the data of another member, or with the newest snapshot"))
 	case len(corrupt) > 0:
 		return s.silent("etcd found corrupt data on " + and(corrupt) + " (alarm CORRUPT), and ")
 	case s.Full.What != "" && s.Has(Silent, DiskLocked): // etcd cannot be freed until such a node is repaired
@@ -107,7 +107,7 @@ func (s State) withoutLeader() problem.Problem {
 		if s.Has(DiskLocked) {
 			what = "etcd has lost its quorum: " + s.describe(append(missing, down...)...)
 		}
-		return found(problem.QuorumLost, s.In(missing...), what, advice.Run(restore(), "goes on with the data that is left"))
+		return found(problem.QuorumLost, s.In(missing...), what, advice.Run(restore(), "continues with the data that is left"))
 	}
 	return s.withoutData(s.In(missing...))
 }
@@ -118,7 +118,7 @@ func (s State) withoutData(nodes []string) problem.Problem {
 	case !s.Snapshots.Newest.IsZero():
 		taken := s.Snapshots.Newest.UTC().Format(time.DateTime)
 		return found(problem.DataLost, nodes, "no control plane node has the cluster's data",
-			advice.Run(restore(), "goes on with the snapshot of "+taken+" UTC"))
+			advice.Run(restore(), "continues with the snapshot of "+taken+" UTC"))
 	case !s.Snapshots.Listed:
 		return found(problem.NoClusterYet, nodes, "no control plane node has data of etcd",
 			advice.Run(advice.Up(), "creates the cluster, unless there are snapshots to restore"))
