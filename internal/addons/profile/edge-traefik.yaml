@@ -70,6 +70,9 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: traefik}
+{{- if .OnAllNodes}}
+      annotations: {bastide/control-plane: allowed} # its removal replaces the pods, also those of a restored snapshot
+{{- end}}
     spec:
       serviceAccountName: edge
 {{- if .Routers}}

@@ -24,6 +24,7 @@ type edgeValues struct {
 	Apart          bool // it stays off the nodes of tenants, because it can read all Secrets
 	Avoids         bool // otherwise it takes them last
 	Budget         bool // on a single node, a budget would stop each drain
+	OnAllNodes     bool // a private estate's control plane runs it too; it has to move when that ends
 	Class          string
 	Routes         []edgeRoute
 	Taints         []estate.Taint // of the edge's nodes
@@ -67,6 +68,7 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	}
 	v.Routers = ownRouters(g, f.ClosedPaths)
 	v.RoutersDigest = fmt.Sprintf("%.6x", sha256.Sum256([]byte(v.Routers)))
+	v.OnAllNodes = !v.Chosen && e.ControlPlane.Workloads
 	v.Apart = e.ProxyApart()
 	v.Avoids = e.Tenants != nil && !v.Public
 	v.Budget = len(e.ProxyNodes()) > 1

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"errors"
 	"net/url"
 	"slices"
 
@@ -35,11 +36,18 @@ func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err != nil && !p.Unsaved:
-			return outcome.Fail("the cluster is down, and its volumes and databases are unchanged",
-				"the last writes of its pods could not be saved: "+err.Error(),
+			if told, is := errors.AsType[undoError](err); is {
+				err = told.error
+			}
+			why, _ := outcome.Explain(err)
+			return outcome.Fail("the control plane is reset, but no volume or database is replaced yet",
+				"the last writes of its pods could not be saved: "+why,
 				advice.Sayf("run the command again; --no-last-snapshot continues although the undo %s lacks them",
 					early.Point))
-		case err != nil:
+		case err != nil, !slices.Contains([]string{"", notTried, early.Doubt}, last.Doubt):
+			if err == nil {
+				p.User.Notice("some last writes are in the restore point " + last.Point + ", but " + last.Doubt)
+			}
 			return p.settleUndo(ctx, restores.Undo{Point: early.Point, Doubt: lacksLastWrites})
 		}
 
@@ -72,9 +80,7 @@ func (p *pointRestore) takeLastUndo(ctx context.Context, early restores.Undo) (l
 		return last, err
 	}
 
-	if last.Doubt, err = p.stores.ProveUndo(ctx); err == nil && last.Doubt != "" && early.Doubt == "" {
-		last.Doubt += "; " + early.Point + " is proven, but " + lacksLastWrites
-	}
+	last.Doubt, err = p.stores.ProveUndo(ctx)
 	return last, err
 }
 

@@ -136,7 +136,7 @@ func (p *pointRestore) prepare(ctx context.Context, v *operation.Survey) (*opera
 		}
 		return err
 	}
-	return p.propose(ctx, v, "save the present state", plan.Plan{}, apply)
+	return p.propose(ctx, v, "save the current state", plan.Plan{}, apply)
 }
 
 // startWorkers ends the downtime of a restore that cannot go on. Its entry stays, so the next run finds its volumes.
@@ -199,11 +199,11 @@ func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) error 
 func (p *pointRestore) settleUndo(ctx context.Context, undo restores.Undo) error {
 	switch {
 	case undo.Early:
-		p.User.Notice("saved the present state; it is saved again when the pods on the control plane have stopped")
+		p.User.Notice("saved the current state; it is saved again when the pods on the control plane have stopped")
 	case undo.Doubt == "":
-		p.User.Notice("saved the present state as the restore point " + undo.Point)
+		p.User.Notice("saved the current state as the restore point " + undo.Point)
 	case undo.Doubt != proofFailed:
-		p.User.Notice("the present state is in the restore point " + undo.Point + ", but " + undo.Doubt)
+		p.User.Notice("the current state is in the restore point " + undo.Point + ", but " + undo.Doubt)
 	}
 	return p.advance(ctx, func() error { return p.entry.SettleUndo(undo) })
 }

@@ -168,7 +168,7 @@ func (s *pointStores) LeftOut() []string {
 func (s *pointStores) Describe() (lines []string) {
 	var undos []string
 	for _, p := range s.points.In(points.Whole, points.Partial) {
-		if p.Undoes.Point == s.point.ID {
+		if p.Undoes.Point == s.point.ID && !s.entry.IsUndo(p.Point) {
 			undos = append(undos, p.ID)
 		}
 	}

@@ -49,6 +49,9 @@ func trialFailed(dump dumps.Dump, point string, failure error, without advice.Ad
 	return outcome.Fail(what, subject+failure.Error(), do).Because(failure)
 }
 
+// notTried is the doubt about an undo that contains everything, and whose proof the user has waived.
+const notTried = "its dumps were not tested"
+
 // proofFailed is the doubt about an undo that the user does without.
 const proofFailed = "its verification failed"
 
@@ -93,7 +96,7 @@ func (p prover) undo(
 			continue
 		}
 		if waived {
-			return "its dumps were not tested", nil
+			return notTried, nil
 		}
 		if err := p.try(ctx, dumps.Dump{PointDatabase: saved}, undo.ID); err != nil {
 			return "", p.undoFailed(ctx, undo, db.Name, err)
