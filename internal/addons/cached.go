@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -105,10 +106,28 @@ func manifestObjects(e *estate.Estate, f profile.Facts, file string, text []byte
 		return decodeManifest(e, file, text)
 	}
 	shared, err := memoized(cacheOf(e, f), func() ([]*kube.Object, error) { return decodeManifest(e, file, text) },
-		"manifest", sha256.Sum256(text), e.Kubernetes.Version)
+		"manifest", digestOfManifest(file, text), e.Kubernetes.Version)
 	objects := make([]*kube.Object, len(shared))
 	for i, o := range shared {
 		objects[i] = o.DeepCopy()
 	}
 	return objects, err
+}
+
+type hashedManifest struct {
+	text   []byte
+	digest [sha256.Size]byte
+}
+
+// lastManifests has an entry for each file, because comparing a megabyte is much faster than hashing it again.
+var lastManifests sync.Map
+
+func digestOfManifest(file string, text []byte) [sha256.Size]byte {
+	stored, _ := lastManifests.Load(file)
+	last, _ := stored.(hashedManifest)
+	if !bytes.Equal(last.text, text) {
+		last = hashedManifest{text, sha256.Sum256(text)}
+		lastManifests.Store(file, last)
+	}
+	return last.digest
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -44,7 +45,9 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 		answered: make(chan struct{}),
 		done:     make(chan *reading, 1),
 	}
-	prepared := sync.OnceValues(func() ([]addOn, bool) { return l.prepare(ctx, cloud) })
+	facts := sync.OnceValues(func() (profile.Facts, error) { return l.Facts(ctx, cloud) })
+	prepared := sync.OnceValues(func() ([]addOn, bool) { return l.prepare(facts) })
+	running.Go(func() { l.askFacts(ctx, cloud, reached, facts) })
 	running.Go(func() { prepared() })
 	running.Go(func() { a.done <- l.readAhead(ctx, cloud, reached, a.answered, prepared) })
 	l.ahead = a
@@ -53,13 +56,37 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 
 // prepare reads the keys and renders the charts, so that the process has them cached. It downloads nothing. whole is
 // true if each add-on could be read. It drops errors, because the later reading reports them.
-func (l *Layer) prepare(ctx context.Context, cloud plan.Live) (all []addOn, whole bool) {
-	f, err := l.Facts(ctx, cloud)
+func (l *Layer) prepare(facts func() (profile.Facts, error)) (all []addOn, whole bool) {
+	f, err := facts()
 	if err != nil {
 		return nil, false
 	}
-	all, err = readFilled(l.Estate, f)
+	all, err = readPresent(l.Estate, f)
 	return all, err == nil && !slices.ContainsFunc(all, func(a addOn) bool { return a.missing != nil })
+}
+
+// askFacts reads those that come from the cluster, while prepare works with the others. The later reading finds them
+// cached, or gets the error itself.
+func (l *Layer) askFacts(
+	ctx context.Context, cloud plan.Live, reached <-chan struct{}, others func() (profile.Facts, error),
+) {
+	if _, err := others(); err != nil || !l.Estate.Maintenance.InCluster {
+		return
+	}
+
+	select {
+	case <-reached:
+		_, _ = l.Facts(ctx, l.asRunning(cloud))
+	case <-ctx.Done():
+	}
+}
+
+// asRunning adds to what the cloud has that the cluster answers.
+func (l *Layer) asRunning(cloud plan.Live) plan.Live {
+	nodes := blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name)
+	running := plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: cloud.Unreachable}
+	running.Steps[nodes] = plan.Observed{Step: nodes, Settled: true}
+	return running
 }
 
 // readAhead waits until the nodes can be reached, and then reads the file and the cluster. It closes answered when
@@ -83,9 +110,7 @@ func (l *Layer) readAhead(
 		askScopes(ctx, api, kindsOf(all, nil)) // the client keeps the answers
 	})
 	defer stop()
-	nodes := blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name)
-	running := plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: cloud.Unreachable}
-	running.Steps[nodes] = plan.Observed{Step: nodes, Settled: true}
+	running := l.asRunning(cloud)
 	var known inventories
 	var routing routingReading
 	var asking sync.WaitGroup

@@ -30,9 +30,14 @@ func (c *Cluster) EarlierKubernetes() string {
 		if !s.node.Frozen {
 			versions = append(versions, runs...)
 		}
+
+		// This spares the usual plan from parsing the configuration of every node.
+		if len(versions) > 0 && !config.EarlierMinor(versions[0], "v"+c.estate.Kubernetes.Version) {
+			return ""
+		}
 	}
 	versions = slices.Compact(versions)
-	if voters == 0 || len(versions) != 1 || !config.EarlierMinor(versions[0], "v"+c.estate.Kubernetes.Version) {
+	if voters == 0 || len(versions) != 1 {
 		return ""
 	}
 	if talos, _ := estate.MinorOf(c.estate.Talos.Version); config.EarlierMinor(versions[0], oldestRelease(talos.Oldest)) {

@@ -43,7 +43,8 @@ func Kinds(objects []*kube.Object) []string {
 		}
 		group, _, _ := unstructured.NestedString(o.Object, "spec", "group")
 		kind, _, _ := unstructured.NestedString(o.Object, "spec", "names", "kind")
-		versions, _, _ := unstructured.NestedSlice(o.Object, "spec", "versions")
+		field, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "versions") // they contain the schemas
+		versions, _ := field.([]any)
 		for _, v := range versions {
 			if v, is := v.(map[string]any); is {
 				name, _, _ := unstructured.NestedString(v, "name")

@@ -87,7 +87,7 @@ func (v podValues) render() ([]*kube.Object, error) {
 		return nil, err
 	}
 	role, unmade := rbac.MaintainRole()
-	objects, err := kube.Decode(text.Bytes())
+	objects, err := decodeOnce(estate.MaintainName, text.String())
 	return append([]*kube.Object{role}, objects...), errors.Join(unmade, err)
 }
 

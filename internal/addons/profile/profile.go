@@ -196,7 +196,7 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	if err := t.Execute(&text, v); err != nil {
 		return nil, err
 	}
-	objects, err := kube.Decode(text.Bytes())
+	objects, err := decodeOnce(name, text.String())
 	return append(own, objects...), err
 }
 

@@ -35,6 +35,9 @@ func judgeOf(all []rule) Judge {
 	return Judge{all, sync.OnceValues(func() ([]cel.Program, error) { return compile(all) })}
 }
 
+// compiled has the programs by their expressions, because a run judges with the same rules several times.
+var compiled sync.Map
+
 func compile(all []rule) ([]cel.Program, error) {
 	env, err := cel.NewEnv(cel.OptionalTypes(),
 		cel.Variable("object", cel.DynType), cel.Variable("variables", cel.DynType))
@@ -43,6 +46,11 @@ func compile(all []rule) ([]cel.Program, error) {
 	}
 	programs := make([]cel.Program, len(all))
 	for i, r := range all {
+		if program, known := compiled.Load(r.expression); known {
+			programs[i] = program.(cel.Program)
+			continue
+		}
+
 		ast, issues := env.Compile(r.expression)
 		if issues.Err() != nil {
 			return nil, issues.Err()
@@ -50,6 +58,7 @@ func compile(all []rule) ([]cel.Program, error) {
 		if programs[i], err = env.Program(ast); err != nil {
 			return nil, err
 		}
+		compiled.Store(r.expression, programs[i])
 	}
 	return programs, nil
 }

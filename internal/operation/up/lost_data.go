@@ -54,7 +54,7 @@ func (d *lostData) readAhead(ctx context.Context) func(*session.Survey) {
 	var once sync.Once
 	return func(v *session.Survey) {
 		if v.Estate.TakesPoints() {
-			once.Do(func() { go func() { d.early <- loss.Read(ctx, v) }() })
+			once.Do(func() { go func() { d.early <- loss.Read(ctx, v).WithVolumesChecked(ctx, v) }() })
 		}
 	}
 }

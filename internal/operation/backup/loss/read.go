@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"path"
 	"sync"
 	"time"
@@ -31,6 +32,8 @@ type Reading struct {
 
 	system core.Namespace
 	mark   core.ConfigMap // of the last restore of etcd
+
+	checked map[Subject]Claim // see WithVolumesChecked
 }
 
 // ErrNoCluster says that Kubernetes was not asked.
@@ -178,7 +181,19 @@ func databasesOf(v *session.Survey) (exist map[string]bool, err error) {
 	return exist, err
 }
 
+// WithVolumesChecked asks Scaleway now whether the claims' volumes exist, instead of when a decision needs that.
+func (r Reading) WithVolumesChecked(ctx context.Context, v *session.Survey) Reading {
+	if all, err := r.claims(ctx, v); err == nil {
+		r.checked = all
+	}
+	return r
+}
+
 func (r Reading) claims(ctx context.Context, v *session.Survey) (map[Subject]Claim, error) {
+	if r.checked != nil {
+		return maps.Clone(r.checked), nil
+	}
+
 	volumes := map[string]core.PersistentVolume{}
 	for _, volume := range r.Volumes {
 		volumes[volume.Name] = volume

@@ -1,8 +1,10 @@
 package points
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
@@ -39,16 +41,16 @@ func (k *Keeper) list(ctx context.Context, needsDumps bool) (List, error) {
 	if err != nil {
 		return nil, err
 	}
-	etcd, err := k.bucket.Snapshots(ctx)
-	if err != nil {
-		return nil, err
-	}
-	parts, err := k.snapshots.List(ctx)
-	if err != nil {
-		return nil, err
-	}
 
+	// The parts are listed after the records, so that a point which has just ended does not look broken.
+	awaitEtcd := begin(ctx, k.bucket.Snapshots)
+	awaitParts := begin(ctx, k.snapshots.List)
 	backups, unread := k.listDumps(ctx, records, needsDumps)
+	etcd, etcdErr := awaitEtcd()
+	parts, partsErr := awaitParts()
+	if err := cmp.Or(etcdErr, partsErr); err != nil {
+		return nil, err
+	}
 	if unread != nil && (needsDumps || ctx.Err() != nil) {
 		return nil, unread
 	}
@@ -93,4 +95,11 @@ func (l List) DumpsUnread() error {
 		return nil
 	}
 	return l[0].dumpsUnread
+}
+
+// begin starts a reading in the background.
+func begin[T any](ctx context.Context, read func(context.Context) (T, error)) (await func() (T, error)) {
+	await = sync.OnceValues(func() (T, error) { return read(ctx) })
+	go func() { _, _ = await() }()
+	return await
 }
