@@ -36,20 +36,21 @@ import (
 
 // Request is what an operation adds to a survey. All of it is optional.
 type Request struct {
-	Created  bool            // also read what the cluster created at Scaleway, for which bastide has no step
-	Checks   bool            // also read what the checks of the nodes need
-	Reached  func(*Survey)   // is called when the way to the nodes is open, and must not wait; optional
-	Strict   bool            // the caller refuses secrets that are not set, so they need no warning
-	Renew    bool            // people's credentials that expire soon are issued again; a person has to commit them
-	SkipDead bool            // dead workers are left out of the plan
-	Image    bool            // read the image even if nothing needs it
-	Replace  []string        // nodes that are created again, so they get the file's zone and type
-	Expires  time.Time       // a new deadline
-	Limits   reach.Limits    // of waits
-	Command  string          // that continues after a failed wait, for advice
-	Recovery *talos.Recovery // the data with which etcd starts
-	Flannel  bool            // that data is of a cluster with flannel
-	Assumed  *scaleway.Cloud // reads the estate as it will be
+	Created   bool            // also read what the cluster created at Scaleway, for which bastide has no step
+	Checks    bool            // also read what the checks of the nodes need
+	Reached   func(*Survey)   // is called when the way to the nodes is open, and must not wait; optional
+	Meanwhile func(*Survey)   // is called when the nodes have answered, while the add-ons are still read; optional
+	Strict    bool            // the caller refuses secrets that are not set, so they need no warning
+	Renew     bool            // people's credentials that expire soon are issued again; a person has to commit them
+	SkipDead  bool            // dead workers are left out of the plan
+	Image     bool            // read the image even if nothing needs it
+	Replace   []string        // nodes that are created again, so they get the file's zone and type
+	Expires   time.Time       // a new deadline
+	Limits    reach.Limits    // of waits
+	Command   string          // that continues after a failed wait, for advice
+	Recovery  *talos.Recovery // the data with which etcd starts
+	Flannel   bool            // that data is of a cluster with flannel
+	Assumed   *scaleway.Cloud // reads the estate as it will be
 
 	Upgrade    bool   // the graph also brings running nodes to the file's versions
 	Kubernetes string // the running version, in place of the file's; Survey sets it while an upgrade waits
@@ -211,6 +212,9 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 		return s.Survey(ctx, r)
 	}
 	s.noteWaitingUpgrade(v)
+	if err == nil && r.Meanwhile != nil {
+		r.Meanwhile(v)
+	}
 	if err == nil {
 		end := activity.Begin(ctx, "comparing the add-ons")
 		err = s.observeAddOns(ctx, v)

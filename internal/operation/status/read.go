@@ -124,8 +124,10 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	bucket.Go(func() { emptied, emptiedUnread = loss.ReadEmptied(early, s.Session) })
 	s.Memory.Refresh(ctx)
 	ctx = addons.WithoutRepositoryNotice(ctx)
+	var answers earlyAnswers
 	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForStatus,
-		Reached: func(v *session.Survey) { ahead.begin(early, clusterOf(v)) }})
+		Meanwhile: func(v *session.Survey) { answers = readEarly(ctx, s, v) },
+		Reached:   func(v *session.Survey) { ahead.begin(early, clusterOf(v)) }})
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
@@ -148,9 +150,12 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	var wg sync.WaitGroup
 	var keyUnread, peopleUnread error
 	if v.Inventory.HasServers() {
-		wg.Go(func() { st.keyTrials = tryKeys(ctx, s.Session, v.Cloud) })
 		wg.Go(func() {
-			st.Expiries, keyUnread = expiries(ctx, s, v)
+			keys := answers.allKeys(ctx, s, v)
+			st.keyTrials = keys.trials
+			st.Expiries = keys.expiries
+			keyUnread = keys.unread
+
 			var people []Expiry
 			people, st.OldConfigs, peopleUnread = peopleExpiries(v.Team, s.Memory)
 			st.AddExpiries(people...)
@@ -159,8 +164,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 			}
 		})
 	}
-	asks := v.Cluster != nil && v.Inventory.HasServers() && (v.Inventory.GatewayIP().IsValid() || s.Estate.Public()) &&
-		v.NoAccess == nil
+	asks := reachable(v)
 	if asks {
 		st.Endpoint = config.AddressesOf(v.Graph, v.Estate, v.Inventory.GatewayIP()).Endpoint()
 		v.Cluster.Reach.Place(v.Live)
@@ -177,7 +181,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		}
 	})
 	if asks {
-		st.ask(ctx, s, ahead)
+		st.ask(ctx, s, ahead, answers)
 	}
 	wg.Wait()
 	st.lossFacts.Emptied = emptied
@@ -211,48 +215,68 @@ func (st *Status) noteUnreadBackups(unlisted error) {
 	}
 }
 
-// ask asks the nodes, etcd, Kubernetes and the load balancer at the same time.
-func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead) {
-	v := st.Survey
-	var wg sync.WaitGroup
-	var served []talos.Check
-	var recalled bool
-	if v.WithoutTalos() {
-		st.takeView()
+// ask asks the nodes, etcd, Kubernetes and the load balancer at the same time, as far as they have not answered yet.
+func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead, early earlyAnswers) {
+	if early.belongTo(st.Survey) {
+		st.Nodes = early.nodes.Nodes
+		st.Etcd = early.nodes.Etcd
+		st.Kubernetes = early.nodes.Kubernetes
+		st.Checks = early.nodes.Checks
+		st.Tight = early.nodes.Tight
+		st.usage = early.nodes.usage
+		st.takeObjects(ctx, ahead.get(ctx, clusterOf(st.Survey)))
 	} else {
-		st.Nodes, st.Etcd, st.Kubernetes, recalled = v.Cluster.Recall()
-		wg.Go(func() { st.askTalos(ctx, recalled) })
+		st.askAll(ctx, s, ahead)
 	}
-	wg.Go(func() {
-		var o objects
-		var others sync.WaitGroup
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		others.Go(func() { o = ahead.get(ctx, clusterOf(v)) })
-		if !recalled && !v.WithoutTalos() {
-			st.Kubernetes, st.APIErr = v.Cluster.Reach.KubernetesNodes(ctx)
-		}
-		if st.APIErr != nil {
-			cancel()
-		}
-		others.Wait()
-		st.takeObjects(ctx, o)
-	})
-	if !balancersUnread(v) {
-		wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
-	}
-	if !recalled { // the nodes are not known yet
-		wg.Wait()
-	}
-	if recalled || st.APIErr == nil {
-		st.usage = readUsage(ctx, st)
-	}
-	wg.Wait()
+
 	st.Fail(usageProbe, st.usage.unread)
-	st.Checks = append(st.Checks, served...)
 	for _, t := range st.Tight {
 		st.Pending = append(st.Pending, t.String())
 	}
+}
+
+// askAll is for a cluster with a problem, and for a user who cannot ask Talos.
+func (st *Status) askAll(ctx context.Context, s operation.Env, ahead *objectsAhead) {
+	v := st.Survey
+	if v.WithoutTalos() {
+		st.takeView()
+	}
+
+	var nodes, others sync.WaitGroup
+	nodes.Go(func() { st.askNodes(ctx, s, false) })
+
+	var o objects
+	ofObjects, cancel := context.WithCancel(ctx)
+	defer cancel()
+	others.Go(func() { o = ahead.get(ofObjects, clusterOf(v)) })
+	if !v.WithoutTalos() {
+		st.Kubernetes, st.APIErr = v.Cluster.Reach.KubernetesNodes(ctx)
+	}
+	if st.APIErr != nil {
+		cancel()
+	}
+	others.Wait()
+	st.takeObjects(ofObjects, o)
+
+	nodes.Wait()
+	if st.APIErr == nil {
+		st.usage = readUsage(ctx, st)
+	}
+}
+
+// askNodes asks Talos and the load balancer.
+func (st *Status) askNodes(ctx context.Context, s operation.Env, recalled bool) {
+	var served []talos.Check
+	var balancer sync.WaitGroup
+	if !balancersUnread(st.Survey) {
+		balancer.Go(func() { served = s.Served(ctx, st.Survey, st.Off...) })
+	}
+	if !st.Survey.WithoutTalos() {
+		st.askTalos(ctx, recalled)
+	}
+
+	balancer.Wait()
+	st.Checks = append(st.Checks, served...)
 }
 
 // askTalos asks the nodes and etcd at the same time. If all was well in the survey, it asks only for what that lacks.

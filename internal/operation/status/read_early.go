@@ -1,0 +1,78 @@
+package status
+
+import (
+	"context"
+	"sync"
+
+	"bastide/internal/operation"
+	"bastide/internal/session"
+)
+
+// earlyAnswers are read while a survey still compares the add-ons. That is done only if all nodes work.
+type earlyAnswers struct {
+	nodes *Status // what askNodes fills in; nil if nothing was read
+	keys  keyAnswers
+}
+
+func readEarly(ctx context.Context, s operation.Env, v *session.Survey) (early earlyAnswers) {
+	if !reachable(v) || v.WithoutTalos() {
+		return early
+	}
+
+	st := &Status{Survey: v, Off: v.Cluster.Off(v.Live)}
+	var allWell bool
+	if st.Nodes, st.Etcd, st.Kubernetes, allWell = v.Cluster.Recall(); !allWell {
+		return early
+	}
+
+	var asking sync.WaitGroup
+	asking.Go(func() { early.keys = askAboutKeys(ctx, s, v) })
+	asking.Go(func() { st.usage = readUsage(ctx, st) })
+	st.askNodes(ctx, s, true)
+	asking.Wait()
+
+	early.nodes = st
+	return early
+}
+
+// reachable reports whether there are nodes, and a way to them.
+func reachable(v *session.Survey) bool {
+	hasWay := v.Inventory.GatewayIP().IsValid() || v.Estate.Public()
+	return v.Cluster != nil && v.Inventory.HasServers() && hasWay && v.NoAccess == nil
+}
+
+// belongTo is false if the survey had to begin again.
+func (e earlyAnswers) belongTo(v *session.Survey) bool { return e.nodes != nil && e.nodes.Survey == v }
+
+// keyAnswers say whether the API keys work, and when they and other credentials expire.
+type keyAnswers struct {
+	known    int // how many keys of add-ons had been read
+	trials   []*keyTrial
+	expiries []Expiry
+	unread   error
+}
+
+func askAboutKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAnswers {
+	k := keyAnswers{known: countKeys(s.Session)}
+
+	var trying sync.WaitGroup
+	trying.Go(func() { k.trials = tryKeys(ctx, s.Session, v.Cloud) })
+	k.expiries, k.unread = expiries(ctx, s, v)
+	trying.Wait()
+	return k
+}
+
+// allKeys asks again if the early answers lack a key.
+func (e earlyAnswers) allKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAnswers {
+	if e.belongTo(v) && e.keys.known == countKeys(s.Session) {
+		return e.keys
+	}
+	return askAboutKeys(ctx, s, v)
+}
+
+func countKeys(s *session.Session) (n int) {
+	for range s.KeysRead {
+		n++
+	}
+	return n
+}
