@@ -35,7 +35,7 @@ func (r *Router) MoveProxyBefore(ctx context.Context, n estate.Node, say func(st
 	defer api.Close()
 
 	cordon := func(on bool) error {
-		if k := observed[i]; !k.Schedulable && !k.CordonedHere() {
+		if k := observed[i]; !k.Schedulable && !k.CordonedHere() { // a person's cordon stays
 			return nil
 		}
 		spec := map[string]map[string]bool{"spec": {"unschedulable": on}}
@@ -45,10 +45,14 @@ func (r *Router) MoveProxyBefore(ctx context.Context, n estate.Node, say func(st
 	if err := cordon(true); err != nil {
 		return err
 	}
-	if err = r.evictProxy(ctx, api, n.Name, say); err == nil {
-		err = change()
+	if err := r.evictProxy(ctx, api, n.Name, say); err != nil {
+		return errors.Join(err, cordon(false))
 	}
-	return errors.Join(err, cordon(false))
+
+	if err := change(); err != nil {
+		return err // the next run uncordons the node when it works
+	}
+	return cordon(false)
 }
 
 // evictProxy moves the proxy's pods away from a node, each when those on other nodes serve.

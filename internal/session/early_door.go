@@ -31,6 +31,9 @@ type earlyDoor struct {
 // earlyDoorLife is how long an early door may be taken over. After that, too much of its time limit has passed.
 const earlyDoorLife = 2 * time.Second
 
+// forHeadStart limits the readings of secrets that begin together with the inventory.
+const forHeadStart = 1500 * time.Millisecond
+
 // headStart returns the context for a survey's inventory. When that sees the bastion, the door begins to open and the
 // keys of the add-ons are read. stop ends what was not used.
 func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()) {
@@ -39,29 +42,33 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 	}
 	life, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	readKeys := sync.OnceFunc(func() {
+	readKeys := func(ctx context.Context) {
 		if e := s.meant(); e.FlannelAddons == nil {
 			for program, name := range e.KeySecrets() {
-				running.Go(func() { _, _ = s.Key(life, program, name) }) // the add-ons ask again, and get the error
+				running.Go(func() { _, _ = s.Key(ctx, program, name) }) // the add-ons ask again, and get the error
 			}
 		}
-	})
+	}
+
+	// An outage is left to the later readings, which know how long each command waits for it.
+	brief, endBrief := context.WithTimeout(life, forHeadStart)
 	if s.expectsCluster(ctx) {
-		readKeys()
-		running.Go(s.Values.ReadAhead(life, func() []string { return secretref.UsesOf(s.Estate).Names() }))
+		readKeys(brief)
+		running.Go(s.Values.ReadAhead(brief, func() []string { return secretref.UsesOf(s.Estate).Names() }))
 	}
 
 	var once sync.Once
 	var early *earlyDoor
 	seen := func(gateway string, at netip.AddrPort) {
 		once.Do(func() {
-			readKeys()
+			readKeys(life)
 			if early = s.newEarlyDoor(gateway, at); early != nil {
 				running.Go(func() { early.open(life) })
 			}
 		})
 	}
 	return scaleway.OnBastion(ctx, seen), func() {
+		endBrief()
 		cancel()
 		running.Wait()
 		s.mu.Lock()

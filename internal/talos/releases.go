@@ -45,7 +45,8 @@ func (c *Cluster) observeReleases(live *plan.Live, g *blueprint.Graph) {
 			if from == "" {
 				from, o.Detail = oldest, behind
 			}
-			o.Spec, o.Why = blueprint.KubernetesRelease{Version: from}, "one component at a time, API servers first, kubelets last"
+			o.Spec = blueprint.KubernetesRelease{Version: from}
+			o.Why = "one component at a time, API servers first, kubelets last"
 			from = r.Version
 		}
 		live.Steps[step.ID] = o

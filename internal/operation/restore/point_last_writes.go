@@ -44,7 +44,7 @@ func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*
 				"the last writes of its pods could not be saved: "+why,
 				advice.Sayf("run the command again; --no-last-snapshot continues although the undo %s lacks them",
 					early.Point))
-		case err != nil, !slices.Contains([]string{"", notTried, early.Doubt}, last.Doubt):
+		case err != nil, hasAllParts(early) && !hasAllParts(last):
 			if err == nil {
 				p.User.Notice("some last writes are in the restore point " + last.Point + ", but " + last.Doubt)
 			}
@@ -60,6 +60,8 @@ func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*
 		return nil
 	})
 }
+
+func hasAllParts(u restores.Undo) bool { return u.Doubt == "" || u.Doubt == notTried }
 
 // lacksLastWrites is stored in the record of the restore.
 const lacksLastWrites = "it lacks the last writes of the pods on the control plane"

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/loss"
@@ -24,7 +25,7 @@ type lostData struct {
 	report  lossreport.Report
 	told    []string // what the user has to do about it
 
-	early chan loss.Reading // see readAhead
+	early atomic.Pointer[func() loss.Reading] // see readAhead
 }
 
 // askLostData reads the backups in the background. The session may be nil.
@@ -50,23 +51,20 @@ func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReadin
 
 // readAhead returns a function that begins to read the claims, for the moment when a survey has reached the nodes.
 func (d *lostData) readAhead(ctx context.Context) func(*session.Survey) {
-	d.early = make(chan loss.Reading, 1)
-	var once sync.Once
 	return func(v *session.Survey) {
-		if v.Estate.TakesPoints() {
-			once.Do(func() { go func() { d.early <- loss.Read(ctx, v).WithVolumesChecked(ctx, v) }() })
+		read := sync.OnceValue(func() loss.Reading { return loss.Read(ctx, v).WithVolumesChecked(ctx, v) })
+		if v.Estate.TakesPoints() && d.early.CompareAndSwap(nil, &read) {
+			go read()
 		}
 	}
 }
 
-// readCluster uses that reading if it has succeeded by now.
+// readCluster uses that reading, unless it has failed or the cluster is down.
 func (d *lostData) readCluster(ctx context.Context, v *session.Survey) loss.Reading {
-	select {
-	case r := <-d.early:
-		if r.Unread == nil {
+	if read := d.early.Load(); read != nil && loss.IsUp(v) {
+		if r := (*read)(); r.Unread == nil {
 			return r
 		}
-	default:
 	}
 	return loss.ReadIfUp(ctx, v)
 }

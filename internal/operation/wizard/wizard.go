@@ -42,9 +42,11 @@ type Setting struct {
 
 // Settings are in the order of the questions.
 var Settings = []Setting{
-	{Flag: "name", Usage: "name of the estate (default: that of the folder)", field: func(a *answers) *string { return &a.Name }},
-	{Flag: "from", Usage: "kind of estate: private or public (default private)", Values: []string{estate.ModePrivate, estate.ModePublic},
-		field: func(a *answers) *string { return &a.Mode }, offer: (*wizard).modes,
+	{Flag: "name", Usage: "name of the estate (default: that of the folder)",
+		field: func(a *answers) *string { return &a.Name }},
+	{Flag: "from", Usage: "kind of estate: private or public (default private)",
+		Values: []string{estate.ModePrivate, estate.ModePublic},
+		field:  func(a *answers) *string { return &a.Mode }, offer: (*wizard).modes,
 		title: "Private or public?", why: "This decides how nodes reach each other, and it cannot change later."},
 	{Flag: "project",
 		Usage: "ID of the Scaleway project (default: that of your settings or API key, or a placeholder)",
@@ -62,7 +64,8 @@ var Settings = []Setting{
 		Usage: "Instance type of the control plane (default PLAY2-NANO, if stock and quota allow)", Values: controlPlaneTypes,
 		field: func(a *answers) *string { return &a.ControlPlaneType },
 		offer: (*wizard).controlPlaneTypes,
-		title: "Which Instance type for the control plane?", why: "These nodes run etcd and the Kubernetes API; 4 GiB suit a small cluster."},
+		title: "Which Instance type for the control plane?",
+		why:   "These nodes run etcd and the Kubernetes API; 4 GiB suit a small cluster."},
 	{Flag: "worker-type", Usage: "Instance type of the workers (default PLAY2-MICRO, if stock and quota allow)",
 		Values: workerTypes,
 		field:  func(a *answers) *string { return &a.WorkerType },
@@ -230,7 +233,8 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 
 // withoutWorkers says what an estate gives up if its control plane runs the applications.
 func withoutWorkers(e *estate.Estate) string {
-	text := "your applications share their nodes with etcd and the cluster's keys, and nothing reboots a dead node for you."
+	text := "your applications share their nodes with etcd and the cluster's keys, " +
+		"and nothing reboots a dead node of the control plane."
 	if e.Public() {
 		text += " The HTTPS proxy faces the internet on those same nodes."
 	}

@@ -151,7 +151,9 @@ func (i *Installer) lacksImage(ctx context.Context, image profile.PodImage, endp
 		return false
 	}
 
-	registry, err := podimage.NewRegistry(i.API, endpoint)
+	quiet := i.API
+	quiet.Notice = func(string) {} // the check can outlive its survey
+	registry, err := podimage.NewRegistry(quiet, endpoint)
 	if err != nil {
 		return false
 	}

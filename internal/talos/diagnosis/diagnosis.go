@@ -107,7 +107,8 @@ func (s State) withoutLeader() problem.Problem {
 		if s.Has(DiskLocked) {
 			what = "etcd has lost its quorum: " + s.describe(append(missing, down...)...)
 		}
-		return found(problem.QuorumLost, s.In(missing...), what, advice.Run(restore(), "continues with the data that is left"))
+		return found(problem.QuorumLost, s.In(missing...), what,
+			advice.Run(restore(), "continues with the data that is left"))
 	}
 	return s.withoutData(s.In(missing...))
 }

@@ -79,9 +79,14 @@ func (r Reading) HasLetGo(s Subject, point string) bool {
 	return err == nil && until >= point
 }
 
+// IsUp reports whether Kubernetes has answered the survey.
+func IsUp(v *session.Survey) bool {
+	return v.Cluster != nil && v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)].Settled
+}
+
 // ReadIfUp does not wait for a cluster that has not answered the survey.
 func ReadIfUp(ctx context.Context, v *session.Survey) Reading {
-	if v.Cluster == nil || !v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)].Settled {
+	if !IsUp(v) {
 		return Reading{Unread: ErrNoCluster}
 	}
 	return Read(ctx, v)
