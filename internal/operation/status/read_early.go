@@ -21,7 +21,8 @@ func readEarly(ctx context.Context, s operation.Env, v *session.Survey) (early e
 
 	st := &Status{Survey: v, Off: v.Cluster.Off(v.Live)}
 	var allWell bool
-	if st.Nodes, st.Etcd, st.Kubernetes, allWell = v.Cluster.Recall(); !allWell {
+	st.Nodes, st.Etcd, st.Kubernetes, allWell = v.Cluster.Recall()
+	if !allWell {
 		return early
 	}
 

@@ -70,7 +70,8 @@ func (d Database) Pause(ctx context.Context) error {
 
 // MarkPaused pauses a database that is about to be created.
 func MarkPaused(manifest *kube.Object) {
-	if have := manifest.GetAnnotations(); !(Database{Object: manifest}).Paused() {
+	have := manifest.GetAnnotations()
+	if !(Database{Object: manifest}).Paused() {
 		marks := labels.Set{loopAnnotation: "disabled", pausedAnnotation: have[loopAnnotation]}
 		manifest.SetAnnotations(labels.Merge(have, marks))
 	}
