@@ -71,7 +71,7 @@ func TestWrongHostsAreRefused(t *testing.T) {
 		{both, "addons", "{manifests: [{name: edge, files: [a.yaml]}]}", "addons.manifests[0].name", "a profile"},
 		{ModePublic, "edge.pools", "(removed)", "edge.hosts", "edge.pools"},
 		{private, "edge.pools", "[web]", "", ""},
-		{private, "edge.onControlPlane", "true", "edge.onControlPlane", "only to workers"},
+		{private, "edge.onControlPlane", "true", "edge.onControlPlane", "no public address"},
 		{private, "pools", "[]", "edge.hosts", "add a pool"},
 		{private, "network.edgeAddress", "none", "network.edgeAddress", "edge.hosts"},
 		{private, "addons", "{cloudController: {enabled: false}}", "addons.cloudController.enabled", "load balancer"},
