@@ -7,11 +7,11 @@ import (
 
 var (
 	adviceLabel   = regexp.MustCompile(`^ +do: +`)
-	quotedCommand = regexp.MustCompile(" ?`((?:bastide|kubectl|scw|talosctl) [^`]+)`[,;.]? ?")
+	quotedCommand = regexp.MustCompile(" ?`((?:bastide|kubectl|scw|talosctl) [^`]+)`(?:[,;.] ?|$)")
 )
 
-// breakAdvice puts each command of a line of advice on its own line, so that a triple click selects it. It returns
-// false for any other line.
+// breakAdvice puts each command of a line of advice on its own line, so that a triple click selects it. A command in
+// the middle of a clause stays there. It returns false if there is nothing to break.
 func breakAdvice(line string, width int) (string, bool) {
 	label := adviceLabel.FindString(line)
 	commands := quotedCommand.FindAllStringSubmatch(line, -1)
