@@ -57,7 +57,7 @@ func (a *argo) pausesForANamespace(original *Content) {
 	}
 	a.says(a.json(application+"shop"), `"enabled":false`, `!"operation":{`, "Failed")
 	b.restore("Volumes:2")
-	a.says(fmt.Sprint(git.ReadBack(ctx, a.api).Lines()), "are paused: git-namespace/shop for", "gitops resume", "!warning")
+	a.says(fmt.Sprint(git.ReadBack(ctx, a.api).Lines()), "are paused: git-namespace/shop action required", "gitops resume", "!warning")
 
 	a.commit("shop", claimPruned)
 	a.resumes(a.patient(), "shop: PersistentVolumeClaim")
