@@ -101,7 +101,7 @@ func (l *leavers) failedUpNamesThem() {
 	for !strings.Contains(l.kubectl("delete", "clusterrolebinding", "bastide:person:otto:reader", "--dry-run=server"), "denied") {
 		l.Log("the policy is not in force yet")
 	}
-	l.says(1, `(?s)may still have access[^\n]*otto.*the old key of ines still opens`, "up", l.env, "--yes")
+	l.says(1, `(?s)might still have access[^\n]*otto.*the old key of ines still opens`, "up", l.env, "--yes")
 	said := l.kubectl("--as", "otto", "--as-group", l.otto.Group(), "label", "node", l.estate.Nodes()[0].Name, "a=b")
 	if !strings.Contains(said, "may only cordon") {
 		l.Errorf("an operator who is leaving has lost their limit: %s", said)
