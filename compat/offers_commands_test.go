@@ -56,7 +56,7 @@ func (o offers) command(c *cobra.Command) {
 // checksOf lists the checks that a flag can name, as the shell completes them.
 func checksOf(c *cobra.Command, flag string) []string {
 	complete, has := c.GetFlagCompletionFunc(flag)
-	if !has || flag != "check" && flag != "skip-check" {
+	if !has || (flag != "check" && flag != "skip-check") {
 		return nil
 	}
 	names, _ := complete(c, nil, "")

@@ -78,7 +78,7 @@ func (r region) isNotDisturbed() {
 	for _, a := range steps {
 		deletes := a.Kind == string(blueprint.KindRemovedNode) || a.Kind == string(blueprint.KindCleanup) ||
 			strings.Contains(strings.Join(a.Detail, "\n"), "is deleted")
-		if deletes || a.Disruption != plan.None || a.Op != plan.Create && a.Op != plan.Update {
+		if deletes || a.Disruption != plan.None || (a.Op != plan.Create && a.Op != plan.Update) {
 			r.Errorf("the plan disturbs the estate: %+v", a)
 		}
 	}

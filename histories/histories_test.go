@@ -98,7 +98,7 @@ func TestSearchInProcess(t *testing.T) {
 func search(t *testing.T, level string, number uint64, counts map[string]int, play func(seed uint64) verdict) {
 	began := time.Now()
 	seed := *firstSeed
-	for ; (*goOn || !t.Failed()) && (*minutes == 0 && seed < *firstSeed+number || time.Since(began).Minutes() < *minutes); seed++ {
+	for ; (*goOn || !t.Failed()) && ((*minutes == 0 && seed < *firstSeed+number) || time.Since(began).Minutes() < *minutes); seed++ {
 		after := time.Since(began).Round(time.Second)
 		v := play(seed)
 		if v.err == nil {

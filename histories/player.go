@@ -187,7 +187,7 @@ func (p *Player) lose(ctx context.Context, what string, volume ledger.Store) err
 	if what == "claim" && p.ledger.Last().Stopped[volume] { // nothing would create it again
 		return errImpossible
 	}
-	if now := p.ledger.Last(); !now.Serving && what != "database" || !now.Values[hit[0]].IsData() {
+	if now := p.ledger.Last(); (!now.Serving && what != "database") || !now.Values[hit[0]].IsData() {
 		return errImpossible
 	}
 	if what != "database" && what != "volume" {

@@ -165,7 +165,7 @@ func (w *inProcess) change(path string, effect func()) error {
 	}
 	w.killed = w.killed || strikes
 	killed, cancel := w.killed, w.cancel
-	passes := !killed || strikes && w.kill.Kills() == "after"
+	passes := !killed || (strikes && w.kill.Kills() == "after")
 	w.mu.Unlock()
 	if passes {
 		effect()

@@ -192,7 +192,7 @@ func (r *real) sendProbes(to sender, probes []probe) []bool {
 			}
 		})
 	}
-	for round, missing := 0, true; round < 3 || missing && round < 30; round++ {
+	for round, missing := 0, true; round < 3 || (missing && round < 30); round++ {
 		missing = false
 		for i, k := range probes {
 			mu.Lock()

@@ -189,7 +189,7 @@ func successesInCI(t *testing.T, script string) (runs [][]string) {
 // on the whole page if there are none. It leaves out lines with several commands, of which one may fail unnoticed.
 func successesOnPage(page string, headings []string) (runs [][]string) {
 	for _, b := range blocksOf(page) {
-		if !b.isCommands() || b.options != "" || len(headings) > 0 && !slices.Contains(headings, b.heading) {
+		if !b.isCommands() || b.options != "" || (len(headings) > 0 && !slices.Contains(headings, b.heading)) {
 			continue
 		}
 		for line := range strings.Lines(b.body) {

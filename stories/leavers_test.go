@@ -202,7 +202,7 @@ func (l *leavers) readable(checkout string) map[string]string {
 	found := map[string]string{}
 	for _, dir := range []string{checkout, l.p.Stage.Region} {
 		succeeds(l.T, filepath.WalkDir(dir, func(file string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || dir != checkout && !strings.Contains(file, "/objects/") {
+			if err != nil || d.IsDir() || (dir != checkout && !strings.Contains(file, "/objects/")) {
 				return nil // the nodes' own files come and go
 			}
 			sealed, _ := os.ReadFile(file) // so do the versions of the lock

@@ -308,7 +308,7 @@ func TestInitOffersWhatTheAccountMayHave(t *testing.T) {
 	} {
 		stderr := n.must("rm -f demo/estate.yaml; " + c.env + "bastide init demo --yes " + c.flags)
 		types, _, _ := n.sh(`echo $(sed -n 's/^ *type: //p' demo/estate.yaml)`)
-		if strings.TrimSpace(types) != c.types || !strings.Contains(stderr, c.warning) || c.warning == "" && strings.Contains(stderr, "account may") {
+		if strings.TrimSpace(types) != c.types || !strings.Contains(stderr, c.warning) || (c.warning == "" && strings.Contains(stderr, "account may")) {
 			t.Errorf("%+v: got %s%s", c, types, stderr)
 		}
 	}

@@ -81,7 +81,7 @@ func (r *real) admits(from netip.Addr, to netip.AddrPort, open bool) {
 		_ = c.Close()
 	}
 	silent := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
-	if open && err != nil || !open && !silent {
+	if (open && err != nil) || (!open && !silent) {
 		r.t.Errorf("from %s to %s: %v, want open: %t", from, to, err, open)
 	}
 }

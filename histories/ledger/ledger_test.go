@@ -115,7 +115,7 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 		"a loss that is covered again": {newEstate().happens(Gone).ran(Command{Name: "up"}, Empty).ran(healthy, Empty), HealthRule},
 	} {
 		broken, _ := errors.AsType[*Violation](c.err)
-		if c.want == "" && c.err != nil || c.want != "" && (broken == nil || broken.Rule != c.want) {
+		if (c.want == "" && c.err != nil) || (c.want != "" && (broken == nil || broken.Rule != c.want)) {
 			t.Errorf("%s: %v, want %q", name, c.err, c.want)
 		}
 	}

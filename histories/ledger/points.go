@@ -185,7 +185,7 @@ func (l *Ledger) judgePoints() error {
 		}
 	}
 	for _, p := range wanted {
-		if have := listed(now.Points, p.ID); p.listed && a.loads(p.ID) && (have.ID == "" || p.Whole && !have.Whole) {
+		if have := listed(now.Points, p.ID); p.listed && a.loads(p.ID) && (have.ID == "" || (p.Whole && !have.Whole)) {
 			return PointRule.Broken("the point %s is gone or broken", p.ID)
 		}
 		for s, value := range p.values {

@@ -46,13 +46,13 @@ type attempt struct {
 
 // mayGoOn allows what Scaleway and Kubernetes finish after a kill, and what up gives back.
 func (a *attempt) mayGoOn(was, now Value) bool {
-	return now == Closed || a.written == "" && a.isSource(now) ||
-		!was.IsData() && (!now.IsData() || slices.Contains(a.before, now))
+	return now == Closed || (a.written == "" && a.isSource(now)) ||
+		(!was.IsData() && (!now.IsData() || slices.Contains(a.before, now)))
 }
 
 // noteReplacement makes what an application has written meanwhile the value of the undo.
 func (a *attempt) noteReplacement(now Value, reported bool) {
-	if a.written != "" && (reported || now != a.written && now != Closed) {
+	if a.written != "" && (reported || (now != a.written && now != Closed)) {
 		a.before = []Value{a.written}
 		a.written = ""
 	}
@@ -74,7 +74,7 @@ func (l *Ledger) CanUndo() bool {
 func (l *Ledger) judgeFailure(c Command) error {
 	r := c.Restore
 	p := l.archive.find(cmp.Or(r.Asked, l.newestFor(r)))
-	whole := p.Whole && (p.listed || r.FromCopy && listed(l.last.Copies, p.ID).Whole)
+	whole := p.Whole && (p.listed || (r.FromCopy && listed(l.last.Copies, p.ID).Whole))
 	poisoned := slices.Contains(r.Stores, Database) && (l.held[Database].poisoned() || p.values[Database].poisoned())
 	homeless := !r.OnlyMissing && l.held[r.Stores[0]] == Removed // claims need their namespace
 	lacking := slices.ContainsFunc(r.Stores, func(s Store) bool { return p.values[s] == "" })
@@ -132,7 +132,8 @@ func (l *Ledger) judgeUndo(r Restore) error {
 			p = l.archive.find(r.DatabaseUndo)
 			delete(l.undo.values, s)
 		}
-		if p.ID != "" && (!slices.Contains(p.Stores, s) || p.values[s] != Closed && !slices.Contains(replaced, p.values[s])) {
+		if p.ID != "" &&
+			(!slices.Contains(p.Stores, s) || (p.values[s] != Closed && !slices.Contains(replaced, p.values[s]))) {
 			return UndoRule.Broken("its point lacks %s", replaced)
 		}
 	}
@@ -187,7 +188,7 @@ func (l *Ledger) begin(s Store, r Restore) *attempt {
 	for _, p := range l.archive.all {
 		if point == "" || p.ID == point {
 			a.sources = append(a.sources, p.values[s])
-			a.unbound = a.unbound || p.values[s] == Closed || whole && p.values[s] == "" && s != Database
+			a.unbound = a.unbound || p.values[s] == Closed || (whole && p.values[s] == "" && s != Database)
 		}
 	}
 	if kept := l.retained(s); kept != "" && r.Asked == "" && !whole && !held.IsData() {
@@ -254,7 +255,7 @@ func (l *Ledger) closeRestores(ended func(Store, *attempt) bool) error {
 		}
 		delete(l.open, s)
 		value := l.last.Values[s]
-		old := slices.Contains(a.before, value) || !value.IsData() && !a.before[0].IsData()
+		old := slices.Contains(a.before, value) || (!value.IsData() && !a.before[0].IsData())
 		switch {
 		case value == a.written, old && a.isSource(value):
 		case !old && (value == Closed || !a.isSource(value)):

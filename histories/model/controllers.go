@@ -128,7 +128,7 @@ func (c controllers) runWorkloads() {
 func (c controllers) claimOf(volume item) item {
 	ref, _, _ := unstructured.NestedStringMap(volume.Object, "spec", "claimRef")
 	claim := c.objects[path.Join("persistentvolumeclaims", ref["namespace"], ref["name"])]
-	if claim == nil || ref["uid"] != "" && ref["uid"] != string(claim.GetUID()) {
+	if claim == nil || (ref["uid"] != "" && ref["uid"] != string(claim.GetUID())) {
 		return nil
 	}
 	return claim

@@ -134,7 +134,7 @@ func (g *generator) scope() string {
 
 func (g *generator) restore(scope string) string {
 	source := g.pick("", " point=0", " point=0", fmt.Sprint(" point=", g.IntN(6)))
-	if g.chance(10) || !g.database && g.chance(40) {
+	if g.chance(10) || (!g.database && g.chance(40)) {
 		g.add("copy")
 		source = fmt.Sprint(" copy=", g.IntN(2))
 	}

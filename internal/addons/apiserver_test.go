@@ -190,7 +190,7 @@ func (b *bench) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if verb != "delete" && name != b.stalls && (kind == "deployments" || kind == "jobs" && verb == "create") {
+	if verb != "delete" && name != b.stalls && (kind == "deployments" || (kind == "jobs" && verb == "create")) {
 		b.finish(r.URL.Path)
 	}
 	b.changes = append(b.changes, verb+" "+kind+"/"+name)

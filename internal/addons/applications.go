@@ -65,7 +65,7 @@ func (a *application) applied(have *kube.Object) bool {
 		return false
 	}
 	named := strings.HasPrefix(have.GetAnnotations()[argocd.TrackingID], a.Name+":")
-	return a.Tracks(have) || (named || a.lists(have)) && writtenByArgoCD(have)
+	return a.Tracks(have) || ((named || a.lists(have)) && writtenByArgoCD(have))
 }
 
 // lists says that git has an object.

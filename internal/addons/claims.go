@@ -68,7 +68,7 @@ func mayBringStorage(e *estate.Estate, all []addOn) bool {
 		if a.name == estate.StorageName && e.Addons.Storage.On() {
 			return false
 		}
-		return a.missing != nil && hasUserValues(e, a.name) || slices.ContainsFunc(a.everything(), providesStorage)
+		return (a.missing != nil && hasUserValues(e, a.name)) || slices.ContainsFunc(a.everything(), providesStorage)
 	})
 }
 

@@ -33,7 +33,7 @@ func edgeLacks(o *kube.Object) (text string, own bool) {
 	switch r := refOf(o); {
 	case r.groupKind().Group == "cert-manager.io": // DNS may need hours; the package edge says what they wait for
 		return "", r.Namespace == estate.EdgeNamespace ||
-			r.Kind == "ClusterIssuer" && strings.HasPrefix(r.Name, estate.EdgeNamespace)
+			(r.Kind == "ClusterIssuer" && strings.HasPrefix(r.Name, estate.EdgeNamespace))
 	case r == ref{"apps/v1", "DaemonSet", estate.EdgeNamespace, estate.EdgeName}: // a later step replaces outdated pods
 		var set apps.DaemonSet
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &set); err != nil {

@@ -57,7 +57,7 @@ func toApply(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *ku
 		}
 		switch {
 		case scaled, program && (t.Blank || filledIn.MatchString(t.Field)):
-		case t.Blank && (o.GetKind() == "Secret" && strings.HasPrefix(t.Field, ".data") || filledIn.MatchString(t.Field)):
+		case t.Blank && ((o.GetKind() == "Secret" && strings.HasPrefix(t.Field, ".data")) || filledIn.MatchString(t.Field)):
 			// hooks run kubectl too
 			left = append(left, fmt.Sprintf("%s has filled in %s of %s, which the file leaves empty, so that value stays",
 				t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))

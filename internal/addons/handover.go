@@ -18,7 +18,7 @@ import (
 // readHandOver reads what is missing for a hand-over, and what that would change.
 func (g *Gift) readHandOver(ctx context.Context, api *kube.Client) error {
 	has := g.known[g.Name]
-	if has.given || g.overlap.leavesAll() || g.overlap.whole && g.overlap.renamed {
+	if has.given || g.overlap.leavesAll() || (g.overlap.whole && g.overlap.renamed) {
 		return g.readOtherVersion(ctx, api)
 	}
 	if has.hooks.Due != "" {

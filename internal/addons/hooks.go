@@ -137,7 +137,7 @@ func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook
 func renewed(h chart.Hook) bool {
 	r := refOf(h.Object)
 	return runsOnce(h.Object) || slices.Contains(h.Policies, chart.Succeeded) ||
-		slices.Contains(h.Policies, chart.BeforeCreation) && r.Kind != "Secret" && r.Kind != "ServiceAccount" && !r.custom()
+		(slices.Contains(h.Policies, chart.BeforeCreation) && r.Kind != "Secret" && r.Kind != "ServiceAccount" && !r.custom())
 }
 
 // deleteHook deletes the object of a hook if spent returns true for it, and waits until it is gone. It never deletes an
@@ -148,7 +148,7 @@ func (r *rollout) deleteHook(ctx context.Context, h chart.Hook, spent func(have 
 		if err != nil || have == nil {
 			return err
 		}
-		if !isHook(have) && !isManaged(have) || holdsData(have) || !spent(have) {
+		if (!isHook(have) && !isManaged(have)) || holdsData(have) || !spent(have) {
 			return nil
 		}
 		err = r.clear(ctx, have)

@@ -260,7 +260,7 @@ func (a addOn) firstOccasion(ctx context.Context, api *kube.Client) (occasion, e
 		}
 		return err
 	})
-	if byHelm.Load() || found.Load() && !missing.Load() {
+	if byHelm.Load() || (found.Load() && !missing.Load()) {
 		return upgrade, err
 	}
 	return install, err
@@ -289,7 +289,7 @@ func (a addOn) occasionWithoutDigest(ctx context.Context, api *kube.Client, has 
 				return nil
 			}
 			s, err := look(ctx, api, o)
-			changed.CompareAndSwap(false, !listed[key] || ordinary[key] && !s.exists || s.refused != nil || len(s.changes) > 0)
+			changed.CompareAndSwap(false, !listed[key] || (ordinary[key] && !s.exists) || s.refused != nil || len(s.changes) > 0)
 			return err
 		})
 	if changed.Load() {

@@ -19,7 +19,7 @@ import (
 func (a addOn) forArgoCD() addOn {
 	objects, ordinary := slices.Clone(a.objects), keysOf(refsOf(a.objects))
 	for _, h := range a.hooks {
-		if h.Upgrade || holdsData(h.Object) && ordinary[refOf(h.Object).key()] {
+		if h.Upgrade || (holdsData(h.Object) && ordinary[refOf(h.Object).key()]) {
 			continue
 		}
 		annotations := h.Object.GetAnnotations()

@@ -34,7 +34,7 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 	applied := keysOf(refsOf(
 		slices.Concat(a.objects, chart.ObjectsOf(slices.Concat(p.pending(a, p.Due.before()), p.pending(a, p.Due.after()))))))
 	hooks := slices.DeleteFunc(a.hooksAt(chart.PreInstall, chart.PostInstall), func(o *kube.Object) bool {
-		return o.GetKind() != "Secret" && o.GetKind() != "ConfigMap" || temporary(o) || applied[refOf(o).key()]
+		return (o.GetKind() != "Secret" && o.GetKind() != "ConfigMap") || temporary(o) || applied[refOf(o).key()]
 	})
 	notes := make([]string, len(hooks))
 	var group sync.WaitGroup

@@ -134,7 +134,7 @@ func mislabelled(ctx context.Context, api *kube.Client, e *estate.Estate) ([]edg
 	all, err := edge.ListIngresses(ctx, api, e)
 	return slices.DeleteFunc(all, func(i edge.Ingress) bool {
 		hidden := edgeingress.Hidden(i.Object)
-		return edgeingress.ClassOf(i.Object) != edgeingress.Class || hidden == (i.Refusal != "") || hidden && i.OfTenant
+		return edgeingress.ClassOf(i.Object) != edgeingress.Class || hidden == (i.Refusal != "") || (hidden && i.OfTenant)
 	}), err
 }
 

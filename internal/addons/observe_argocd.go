@@ -39,7 +39,7 @@ func (w argoObserver) revise(ctx context.Context, a addOn, sights []seen) ([]see
 	}
 	needed := w.layer.needed(a.name)
 	touched := slices.ContainsFunc(sights, func(s seen) bool { return s.byArgoCD })
-	if !touched || needed == "" && !slices.ContainsFunc(sights, seen.mayChange) {
+	if !touched || (needed == "" && !slices.ContainsFunc(sights, seen.mayChange)) {
 		return sights, nil
 	}
 	apps, err := w.apps()
@@ -116,7 +116,7 @@ func (all applications) keepersOf(a addOn, has inventory, found clusterObjects, 
 	for _, app := range all {
 		recorded := app.ID() == has.application
 		uncompared := len(app.inGit) == 0 && app.Status.Sync.Status == "Unknown"
-		if recorded && uncompared || (recorded || has.application == "") && app.renamed(telling, file) {
+		if (recorded && uncompared) || ((recorded || has.application == "") && app.renamed(telling, file)) {
 			out = append(out, app)
 		}
 	}
@@ -133,7 +133,7 @@ func (w argoObserver) describe(a addOn, sights []seen, o *plan.Observed) {
 		return
 	}
 	for i, s := range sights {
-		upCures := a.private(a.objects[i]) || s.watched != nil && unrolled(s.watched) != ""
+		upCures := a.private(a.objects[i]) || (s.watched != nil && unrolled(s.watched) != "")
 		if s.waits == "" || upCures || o.Broken != "" {
 			continue
 		}

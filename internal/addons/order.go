@@ -125,7 +125,7 @@ func (s dependencies) providers(name string, o *kube.Object) []string {
 	}
 	slices.Sort(out)
 	return slices.DeleteFunc(slices.Compact(out), func(other string) bool {
-		return other == name || other == estate.ArgoCDName && s.estate.GitOps != nil
+		return other == name || (other == estate.ArgoCDName && s.estate.GitOps != nil)
 	})
 }
 
@@ -144,8 +144,8 @@ func (s dependencies) guards(name string, o *kube.Object) bool {
 		})
 	}
 	return slices.ContainsFunc(s.webhooks[name], func(r admission.RuleWithOperations) bool {
-		return names(r.APIGroups, own.Group) && names(r.Resources, own.Resource) ||
-			slices.Contains(workloads, o.GetKind()) && names(r.APIGroups, "") && names(r.Resources, "pods")
+		return (names(r.APIGroups, own.Group) && names(r.Resources, own.Resource)) ||
+			(slices.Contains(workloads, o.GetKind()) && names(r.APIGroups, "") && names(r.Resources, "pods"))
 	})
 }
 

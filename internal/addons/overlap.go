@@ -98,7 +98,7 @@ func (all applications) extent(a addOn, found clusterObjects, file []addOn) (v o
 		return v
 	}
 	runs := func(o *kube.Object) bool { return slices.Contains(workloads, o.GetKind()) }
-	v.whole = 2*len(others) <= len(telling) || slices.ContainsFunc(telling, runs) && !slices.ContainsFunc(others, runs)
+	v.whole = 2*len(others) <= len(telling) || (slices.ContainsFunc(telling, runs) && !slices.ContainsFunc(others, runs))
 	v.renamed = v.app.renamed(others, file)
 	return v
 }

@@ -89,7 +89,7 @@ func (j podJudge) judge(all []addOn, a addOn) map[string]*violation {
 		pod, has := podOf(o)
 		namespace := cmp.Or(o.GetNamespace(), core.NamespaceDefault)
 		if !has || slices.Contains(j.exempt.Namespaces, namespace) ||
-			pod.Spec.RuntimeClassName != nil && slices.Contains(j.exempt.RuntimeClasses, *pod.Spec.RuntimeClassName) {
+			(pod.Spec.RuntimeClassName != nil && slices.Contains(j.exempt.RuntimeClasses, *pod.Spec.RuntimeClassName)) {
 			continue
 		}
 		rules, _ := security.PolicyToEvaluate(labelsOf(all, namespace), j.defaults) // a wrong label means restricted
@@ -157,9 +157,9 @@ func levelAdvice(e *estate.Estate, all []addOn, name, namespace string, level se
 	_, labelled := labelsOf(all, namespace)[security.EnforceLevelLabel]
 	var fields []string
 	for _, c := range e.Addons.Charts {
-		if c.Namespace == namespace && (c.PodSecurity != "" || c.Name == name && !labelled) {
+		if c.Namespace == namespace && (c.PodSecurity != "" || (c.Name == name && !labelled)) {
 			fields = append(fields, c.Name)
-			own = own || c.Name == name && c.PodSecurity != ""
+			own = own || (c.Name == name && c.PodSecurity != "")
 		}
 	}
 	if len(fields) > 0 {

@@ -74,7 +74,7 @@ func TestPodSecurityIsJudgedOffline(t *testing.T) {
 				t.Fatal(err)
 			}
 			warnings, err := CheckPods(e, configuration)
-			if (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+			if (err != nil) != (c.refusal != "") || (err != nil && !strings.Contains(err.Error(), c.refusal)) {
 				t.Errorf("the refusal is %v, want %q", err, c.refusal)
 			}
 			if (len(warnings) > 0) != (c.warning != "") || !strings.Contains(strings.Join(warnings, "\n"), c.warning) {

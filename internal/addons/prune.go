@@ -142,7 +142,7 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 	old = slices.Clone(old)
 	slices.Reverse(old)
 	if slices.ContainsFunc(old, func(o ref) bool {
-		return o.Kind == "CustomResourceDefinition" || len(r.objects) == 0 && slices.Contains(workloads, o.Kind)
+		return o.Kind == "CustomResourceDefinition" || (len(r.objects) == 0 && slices.Contains(workloads, o.Kind))
 	}) {
 		for _, name := range slices.Sorted(maps.Keys(r.known)) {
 			if name != r.name && !r.known[name].given && r.known[name].heldAt == "" && r.prunes(name) {

@@ -79,7 +79,7 @@ func (a addOn) lookAsReader(
 		}
 	default:
 		s, err = look(ctx, api, o)
-		s.uncompared = s.uncompared || s.exists && a.filled.hasStandIn(o)
+		s.uncompared = s.uncompared || (s.exists && a.filled.hasStandIn(o))
 	}
 	if api.Hidden(err) {
 		s, err = seen{exists: listed, uncompared: listed}, nil
@@ -91,7 +91,7 @@ func (a addOn) lookAsReader(
 // hasStandIn says whether an object has a field whose value this run could not read.
 func (f secretFill) hasStandIn(o *kube.Object) bool {
 	twin := f.twins[refOf(o)]
-	return len(f.unread) > 0 && (o.GetAnnotations()[secretFields] != "" || twin != nil && !reflect.DeepEqual(o, twin))
+	return len(f.unread) > 0 && (o.GetAnnotations()[secretFields] != "" || (twin != nil && !reflect.DeepEqual(o, twin)))
 }
 
 // withPredictedChanges predicts the changes of an apply without a dry run. If it finds none, it marks the object as

@@ -170,7 +170,7 @@ func findDuplicate(all []addOn) *mistake {
 func stillWanted(ctx context.Context, api *kube.Client, namesakes []*kube.Object, have *kube.Object) (bool, error) {
 	for _, o := range namesakes {
 		other, err := api.Find(ctx, o)
-		if err != nil || other != nil && other.GetUID() == have.GetUID() {
+		if err != nil || (other != nil && other.GetUID() == have.GetUID()) {
 			return true, err
 		}
 	}

@@ -95,7 +95,7 @@ func (c objectChanges) touch(namespace string, in podInput) bool {
 	return slices.ContainsFunc(c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}], func(line string) bool {
 		field, _, _ := strings.Cut(line, ":")
 		key, isData := strings.CutPrefix(field, "data.")
-		return field == "data" || isData && (in.key == "" || in.key == key)
+		return field == "data" || (isData && (in.key == "" || in.key == key))
 	})
 }
 

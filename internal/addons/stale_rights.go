@@ -57,7 +57,7 @@ func trimMembers(e *estate.Estate, b *rbacv1.RoleBinding) (stale []StaleRight) {
 		if personal {
 			holder, _, _ = strings.Cut(rest, ":")
 		}
-		fromFile := personal || own && subject.Kind == rbacv1.GroupKind
+		fromFile := personal || (own && subject.Kind == rbacv1.GroupKind)
 		if !fromFile || tenant.IsMember(e, b.Namespace, subject) {
 			return false
 		}

@@ -15,7 +15,7 @@ import (
 func extendedRoles(a addOn, sights []seen) (roles []string) {
 	nested := []string{"view", "edit", "admin"} // each includes those before it
 	for i, o := range a.objects {
-		if o.GetKind() != "ClusterRole" || sights[i].exists && len(sights[i].changes) == 0 {
+		if o.GetKind() != "ClusterRole" || (sights[i].exists && len(sights[i].changes) == 0) {
 			continue
 		}
 		for j, role := range nested {

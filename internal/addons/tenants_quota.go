@@ -62,7 +62,7 @@ func completeQuota(ctx context.Context, api *kube.Client, uri string) error {
 // outlivesTenant says whether an object is the quota or the default limits of a tenant that has left the file. Its
 // namespace stays, and its pods keep running, so they must not get more than they had.
 func outlivesTenant(all []addOn, r ref) bool {
-	if r.Name != tenant.OwnName || r.Kind != "ResourceQuota" && r.Kind != "LimitRange" {
+	if r.Name != tenant.OwnName || (r.Kind != "ResourceQuota" && r.Kind != "LimitRange") {
 		return false
 	}
 	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.TenantsName })

@@ -49,8 +49,8 @@ func (d definedKinds) meant(entry string) (names []string) {
 	version, afterVersion, _ := strings.Cut(rest, ".")
 	for name, singular := range d {
 		plural, group, _ := strings.Cut(name, ".")
-		inGroup := rest == group || afterVersion == group && strings.HasPrefix(version, "v")
-		if entry == group || inGroup && (first == singular || first == plural) {
+		inGroup := rest == group || (afterVersion == group && strings.HasPrefix(version, "v"))
+		if entry == group || (inGroup && (first == singular || first == plural)) {
 			names = append(names, name)
 		}
 	}

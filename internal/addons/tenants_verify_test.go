@@ -133,7 +133,7 @@ func (v verification) countQuota(full bool) {
 	succeed(v.t, v.api.Patch(v.t.Context(), uri+"/status", map[string]core.ResourceQuotaStatus{"status": status}))
 	v.until(func() bool {
 		answer, admitted := v.send("", http.MethodPost, inNamespace("metered", servicesURI)+dry, serviceWith(""))
-		return admitted && !full || full && strings.Contains(answer, "exceeded quota")
+		return (admitted && !full) || (full && strings.Contains(answer, "exceeded quota"))
 	})
 }
 

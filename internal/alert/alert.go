@@ -112,7 +112,7 @@ func (r Round) compare(open []Alert) (began, lasting, ended []Alert) {
 
 func (a Alert) hiddenBy(other Alert) bool {
 	milder := slices.Index(problem.Severities, other.Severity) < slices.Index(problem.Severities, a.Severity)
-	return other.Subject == a.Subject && !milder || slices.Contains(other.Hides, a.Subject)
+	return (other.Subject == a.Subject && !milder) || slices.Contains(other.Hides, a.Subject)
 }
 
 func find(all []Alert, id Identity) int {

@@ -42,7 +42,7 @@ func fit(lines []string, limit int, escape func(string) string) (shown []string)
 	for i, line := range lines {
 		line = oneLine.Replace(line)
 		text := escape(line)
-		if i == maxLines || i > 0 && length(text) > room {
+		if i == maxLines || (i > 0 && length(text) > room) {
 			return append(shown, more(len(lines)-i))
 		}
 		for rest := []rune(line); length(text) > room; {

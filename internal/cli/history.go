@@ -152,7 +152,7 @@ func describeRun(r history.Run) string {
 		}
 	}
 	for i, step := range r.Steps {
-		if i == 0 || step.Plan != "" && step.Planned != r.Steps[i-1].Planned {
+		if i == 0 || (step.Plan != "" && step.Planned != r.Steps[i-1].Planned) {
 			fmt.Fprintf(&b, "\n%s:\n", cmp.Or(oneLine(step.Plan), "steps"))
 		}
 		about := []string{step.Reason}

@@ -99,7 +99,7 @@ func (m *maintainer) run(ctx context.Context, path string, scaling []string) err
 		return m.keeper.Repeat(ctx, m.listen, func(changes []string, r round.Result) { m.print(r, withTime(r.At, changes)) })
 	}
 	r := m.keeper.Round(ctx)
-	if r.Estate == "" || ctx.Err() != nil && r.Err != nil && len(r.Work) == 0 {
+	if r.Estate == "" || (ctx.Err() != nil && r.Err != nil && len(r.Work) == 0) {
 		return r.Err
 	}
 	m.print(r, r.String())

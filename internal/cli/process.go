@@ -45,7 +45,7 @@ func (a *app) timeoutError() *outcome.Error {
 // the command was waiting for.
 func (a *app) explainTimeout(err error) error {
 	mine := a.over != nil && errors.Is(err, a.over)
-	if err == nil || a.timeout <= 0 || !mine && !errors.Is(err, context.DeadlineExceeded) {
+	if err == nil || a.timeout <= 0 || (!mine && !errors.Is(err, context.DeadlineExceeded)) {
 		return err
 	}
 	late := a.timeoutError()

@@ -99,7 +99,7 @@ func TestHardwareKeyInTheAgent(t *testing.T) {
 			if err == nil {
 				err = d.Close()
 			}
-			if (err == nil) != (c.want == "") || err != nil && (outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), c.want)) {
+			if (err == nil) != (c.want == "") || (err != nil && (outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), c.want))) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})

@@ -92,7 +92,7 @@ func (r *Report) checkCertificates(hosts []estate.EdgeHost, o orders) {
 		ready := c.condition("Ready").Status == metav1.ConditionTrue
 		end := c.Status.NotAfter
 		expired := end != nil && end.Time.Before(o.now)
-		if !exists || ready && !expired && issuing.Status == "" {
+		if !exists || (ready && !expired && issuing.Status == "") {
 			continue
 		}
 

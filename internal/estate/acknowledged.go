@@ -112,7 +112,7 @@ func vagueEffect(entry string, warnings Problems) string {
 	var silenced []string
 	vague := false
 	for _, w := range warnings {
-		vague = vague || w.subjects != "" && withoutIndexes(w.Path) == withoutIndexes(entry)
+		vague = vague || (w.subjects != "" && withoutIndexes(w.Path) == withoutIndexes(entry))
 		if w.Path == entry {
 			silenced = append(silenced, w.What+"; "+w.Why)
 		}

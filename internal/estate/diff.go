@@ -94,7 +94,7 @@ func (d *differ) compareParts(path string, keys []string, a, b reflect.Value) {
 
 // dereference is the value behind a pointer or an interface; not valid for a nil pointer.
 func dereference(v reflect.Value) reflect.Value {
-	if v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface && !v.IsNil() {
+	if v.Kind() == reflect.Pointer || (v.Kind() == reflect.Interface && !v.IsNil()) {
 		return v.Elem()
 	}
 	return v
@@ -172,7 +172,7 @@ func (show Show) text(keys []string, v reflect.Value) string {
 			text := show.item(append(slices.Clip(keys), p.key), p.value)
 			f := p.field
 			if f == nil || f.required ||
-				!p.value.IsZero() && text != f.fallback && (text != "{}" || p.value.Kind() == reflect.Pointer) {
+				(!p.value.IsZero() && text != f.fallback && (text != "{}" || p.value.Kind() == reflect.Pointer)) {
 				items = append(items, p.key+": "+text)
 			}
 		}

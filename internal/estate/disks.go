@@ -58,7 +58,7 @@ func (e *Estate) GuardsFirstBoot() bool {
 func (e *Estate) PrefersPrivateRoute() bool { return e.Network.PreferPrivateRoute && !e.Public() }
 
 func (e *Estate) wantsFirstBootFirewall() bool {
-	return is(e.Talos.FirstBootFirewall) || e.Talos.FirstBootFirewall == nil && e.Tenants != nil
+	return is(e.Talos.FirstBootFirewall) || (e.Talos.FirstBootFirewall == nil && e.Tenants != nil)
 }
 
 // DoorAddress returns the gateway's address in the private network, from which the bastion connects. bastide

@@ -37,7 +37,7 @@ const (
 // On says whether the nodes of a pool (or ControlPlanePool) are in the edge. In a public estate, they are open to
 // everybody.
 func (g Edge) On(pool string) bool {
-	return slices.Contains(g.Pools, pool) || pool == ControlPlanePool && g.OnControlPlane
+	return slices.Contains(g.Pools, pool) || (pool == ControlPlanePool && g.OnControlPlane)
 }
 
 // Serves says whether the estate serves hosts, and so has the add-on edge.

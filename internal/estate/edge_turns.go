@@ -10,7 +10,7 @@ const (
 // EdgeTTL returns the time to live of the records that lead to the edge, in seconds. Clients keep the address of a
 // lost node for that long, so records that point straight at nodes get the shortest one.
 func (e *Estate) EdgeTTL() int {
-	if e.DNS == nil || e.Public() && e.Edge.Serves() {
+	if e.DNS == nil || (e.Public() && e.Edge.Serves()) {
 		return shortestTTL
 	}
 	return e.DNS.TTL

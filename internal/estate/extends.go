@@ -100,7 +100,7 @@ func (s *source) readBase(named *yaml.Node) *yaml.Node {
 	}
 	s.files = append(s.files, file)
 	base := s.compose(data, input.Options{})
-	if base == nil || (valueAt(base, "apiVersion") != nil || valueAt(base, "kind") != nil) && !s.sniff(base) {
+	if base == nil || ((valueAt(base, "apiVersion") != nil || valueAt(base, "kind") != nil) && !s.sniff(base)) {
 		return nil
 	}
 	dir, err := filepath.Rel(absolute(filepath.Dir(s.files[0])), absolute(filepath.Dir(file)))
@@ -160,7 +160,7 @@ func movePaths(n *yaml.Node, field, dir string) {
 	if dir == "." || n.Kind != yaml.ScalarNode || name == "" || n.ShortTag() == "!!null" ||
 		!pathFields.MatchString(field) ||
 		filepath.IsAbs(name) || strings.HasPrefix(name, "~") || IsAddress(name) ||
-		strings.Contains(field, ".sshKey") && IsInlineSSHKey(name) {
+		(strings.Contains(field, ".sshKey") && IsInlineSSHKey(name)) {
 		return
 	}
 	n.Value = path.Join(dir, name)

@@ -33,7 +33,7 @@ func TestOtherMinorVersionsStopOnlyCommandsThatConfigure(t *testing.T) {
 		text := string(mustRead(t, dir+"/"+FileName))
 		edit(t, dir, text, string(mutate(t, []byte(text), at, value)))
 		for need, refused := range map[Need]bool{Everything: true, Running: false, Layout: false, Place: false} {
-			if _, ignored, err := LoadFor(dir, need); (err != nil) != refused || !refused && !strings.Contains(ignored.Error(), value) {
+			if _, ignored, err := LoadFor(dir, need); (err != nil) != refused || (!refused && !strings.Contains(ignored.Error(), value)) {
 				t.Errorf("%s, needing %d: %v, ignored %v", value, need, err, ignored)
 			}
 		}

@@ -23,7 +23,7 @@ func (s *source) overlay(base, over *yaml.Node, t reflect.Type, path string) *ya
 	case scalar:
 		return over
 	case t == reflect.TypeFor[SecretValue]() && base.Kind == yaml.MappingNode &&
-		(isNull(over) || over.Kind == yaml.MappingNode && len(over.Content) == 0):
+		(isNull(over) || (over.Kind == yaml.MappingNode && len(over.Content) == 0)):
 		own := *base // an empty declaration means that the value is stored with the environment
 		deleteKeys(&own, func(key string) bool { return key == "secretManager" || key == "key" })
 		return &own

@@ -62,7 +62,7 @@ func TestFoldersAndPatterns(t *testing.T) {
 		{patches: "{all: p}", files: "p/Chart.yaml p/templates/a.yaml", refused: "name it as path in addons.charts"},
 	} {
 		e, err := Load(environment(t, "talos.patches", c.patches, filled(c.files)))
-		if (err == nil) != (c.refused == "") || err != nil && !strings.Contains(err.Error(), c.refused) {
+		if (err == nil) != (c.refused == "") || (err != nil && !strings.Contains(err.Error(), c.refused)) {
 			t.Errorf("%s with %s: %v, want %q", c.patches, c.files, err, c.refused)
 		}
 		if err != nil {

@@ -37,8 +37,8 @@ func aboutProtection(all Problems) (about, others Problems) {
 	for _, p := range all {
 		key := p.Path[strings.LastIndexByte(p.Path, '.')+1:]
 		similar := Nearest(key, []string{"protected"}) != "" ||
-			key == p.Path && strings.Contains(strings.ToLower(key), "protect")
-		if p.Path == "protected" || similar && p.unknownKey {
+			(key == p.Path && strings.Contains(strings.ToLower(key), "protect"))
+		if p.Path == "protected" || (similar && p.unknownKey) {
 			about = append(about, p)
 		} else {
 			others = append(others, p)

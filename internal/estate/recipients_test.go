@@ -38,7 +38,7 @@ func TestRecipientsOfPlugins(t *testing.T) {
 		{[]string{identity}, "is the identity of an age plug-in"},
 	} {
 		_, err := Parse("estate.yaml", regexp.MustCompile(`age1\w+`).ReplaceAll(file, []byte(strings.Join(c.recipients, ", "))))
-		if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "AGE-PLUGIN")) {
+		if (err == nil) != (c.want == "") || (err != nil && (!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "AGE-PLUGIN"))) {
 			t.Errorf("%.40q: got %v, want %q", c.recipients, err, c.want)
 		}
 	}

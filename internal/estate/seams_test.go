@@ -47,7 +47,7 @@ func TestASecretIsRefusedWhereNothingFillsItIn(t *testing.T) {
 		`addons: {charts: [{name: shop, values: {a: "${A}", b: ["${A}"]}}]}`:  false,
 	} {
 		_, err := overMiddle(t, "secrets: {values: {A: {}}}\n", text)
-		if refused != (err != nil) || refused && !strings.Contains(err.Error(), "refers to the secret A") {
+		if refused != (err != nil) || (refused && !strings.Contains(err.Error(), "refers to the secret A")) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -41,7 +41,7 @@ func (s *source) validateSecretsKey(e *Estate) {
 	s.validateKeyName(path+".key", k.Key)
 	taken := slices.ContainsFunc(e.Services.Secrets, func(c SecretContainer) bool { return c.Name == e.secretsKey() })
 	for program, secret := range e.KeySecrets() {
-		taken = taken || program != SecretsKeyName && secret == e.secretsKey()
+		taken = taken || (program != SecretsKeyName && secret == e.secretsKey())
 	}
 	if taken {
 		s.refuse(path+".key", quoted(e.secretsKey())+" is also the name of another secret of the file",

@@ -66,7 +66,7 @@ func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 	}
 	anywhere := !e.Public() && len(g.Pools) == 0
 	i := slices.IndexFunc(e.Pools, func(p Pool) bool {
-		return slices.Contains(e.Tenants.Pools, p.Name) && (g.On(p.Name) || anywhere && !p.keepsPodsAway())
+		return slices.Contains(e.Tenants.Pools, p.Name) && (g.On(p.Name) || (anywhere && !p.keepsPodsAway()))
 	})
 	if i < 0 {
 		return
@@ -81,7 +81,7 @@ func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 		hint = "write `pools: [" + strings.Join(rest, ", ") + "]` under edge"
 	case len(others) > 0:
 		hint = "write `pools: [" + others[0].Name + "]` under edge"
-	case g.OnControlPlane || e.ControlPlane.Workloads && !e.Public():
+	case g.OnControlPlane || (e.ControlPlane.Workloads && !e.Public()):
 		hint = "remove edge.pools, and it runs on the control plane"
 	case e.ControlPlane.Workloads:
 		hint = "remove edge.pools, and write `onControlPlane: true` under edge"

@@ -27,7 +27,7 @@ func TestTenantsNeedASandboxAndCilium(t *testing.T) {
 		lines := "pools: [{name: a, count: 1, type: PLAY2-MICRO" + c.pool + "}]\ntenants: {pools: [a], runtime: " + c.runtime + "}\naddons: " +
 			c.addons + "\n"
 		e, err := Parse("estate.yaml", []byte(string(text)+lines))
-		if (err == nil) != (c.advice == "") || err != nil && !strings.Contains(err.Error(), c.advice) {
+		if (err == nil) != (c.advice == "") || (err != nil && !strings.Contains(err.Error(), c.advice)) {
 			t.Errorf("%sgot %v, want %q", lines, err, c.advice)
 		}
 		if err != nil {

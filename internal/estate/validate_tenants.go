@@ -206,7 +206,8 @@ func (s *source) validateAllow(e *Estate, path string, a Allow) {
 	}
 	offered := slices.DeleteFunc(slices.Clone(allowTargets), func(to string) bool { // the hint names what the file has
 		return to != a.To &&
-			(to == ToDatabase && e.Services.Postgres == nil || to == ToEdge && (!e.Edge.Serves() || e.Edge.Proxy == ProxyCilium))
+			((to == ToDatabase && e.Services.Postgres == nil) ||
+				(to == ToEdge && (!e.Edge.Serves() || e.Edge.Proxy == ProxyCilium)))
 	})
 	s.oneOf(path+".to", a.To, offered, "it names a part of the estate")
 	switch {

@@ -65,7 +65,7 @@ func homeZones(in ...string) []string {
 
 // canBeRegion takes a name that is close to a known one for a slip.
 func canBeRegion(name string) bool {
-	return slices.Contains(regions, name) || regionForm.MatchString(name) && Nearest(name, regions) == ""
+	return slices.Contains(regions, name) || (regionForm.MatchString(name) && Nearest(name, regions) == "")
 }
 
 // validateZone refuses what cannot be a zone of the region, and proposes the known ones.

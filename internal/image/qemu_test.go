@@ -43,7 +43,7 @@ func TestTheDiskInsideAQCOW2(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = Check(t.Context(), local{bytes.NewReader(file)}, Options{})
-		if r := format.Refused(err); (err == nil) != (c.reason == "") || r != nil && r.Reason != c.reason {
+		if r := format.Refused(err); (err == nil) != (c.reason == "") || (r != nil && r.Reason != c.reason) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

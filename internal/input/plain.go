@@ -90,7 +90,7 @@ func tagOf(n *yaml.Node) string {
 	}
 	var escaped strings.Builder
 	for _, b := range []byte(n.LongTag()) {
-		if b >= 'a' && b <= 'z' || strings.IndexByte("0123456789!:,.", b) >= 0 {
+		if (b >= 'a' && b <= 'z') || strings.IndexByte("0123456789!:,.", b) >= 0 {
 			escaped.WriteByte(b)
 		} else {
 			escaped.WriteString("%" + strconv.FormatUint(0x100|uint64(b), 16)[1:])

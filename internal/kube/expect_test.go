@@ -30,7 +30,7 @@ func (c *countingAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	words := strings.Split(strings.TrimPrefix(r.URL.Path, "/api/v1"), "/")[1:]
 	var items []any
 	for _, o := range c.objects {
-		if len(words) < 3 || words[1] == o[0] && (len(words) == 3 || words[3] == o[1]) {
+		if len(words) < 3 || (words[1] == o[0] && (len(words) == 3 || words[3] == o[1])) {
 			items = append(items, map[string]any{"metadata": map[string]any{"namespace": o[0], "name": o[1]}})
 		}
 	}
@@ -99,7 +99,7 @@ func TestExpect(t *testing.T) {
 			api.Expect(t.Context(), objects)
 			for i, o := range objects {
 				found, err := api.Find(t.Context(), o)
-				if err != nil || (found == nil) != (i == 0) || found != nil && (found.GetName() != o.GetName() || found.GetNamespace() != o.GetNamespace()) {
+				if err != nil || (found == nil) != (i == 0) || (found != nil && (found.GetName() != o.GetName() || found.GetNamespace() != o.GetNamespace())) {
 					t.Fatalf("%s is %v, %v", o.GetName(), found, err)
 				}
 			}

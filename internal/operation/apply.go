@@ -255,7 +255,7 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 				return plan.Observed{}, errors.Join(err, away.Undo(ctx))
 			}
 			node.Parts = slices.DeleteFunc(slices.Clone(node.Parts), func(p blueprint.RemovedPart) bool {
-				return p.Kind == blueprint.KindPublicIP || p.Kind == blueprint.KindAddress && node.Votes()
+				return p.Kind == blueprint.KindPublicIP || (p.Kind == blueprint.KindAddress && node.Votes())
 			})
 		}
 		if node.Votes() {

@@ -81,7 +81,7 @@ func (c *changes) beginStep(ctx context.Context, a plan.Action) (ended func()) {
 	c.mu.Lock()
 	_, named := c.rebuilt[node]
 	c.mu.Unlock()
-	if named || a.Op == plan.Wait || node == "" && !slices.Contains(restartsKubernetes, a.Step.Kind) {
+	if named || a.Op == plan.Wait || (node == "" && !slices.Contains(restartsKubernetes, a.Step.Kind)) {
 		return func() {}
 	}
 	c.update(func() {

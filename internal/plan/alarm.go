@@ -19,7 +19,7 @@ func (p *Plan) alarmFirst(live Live) {
 	var back []string
 	earlier := p.withNeeds(func(a Action) bool {
 		starts := slices.Contains(seen.Away, a.Step.Node) &&
-			(a.Step.Kind == blueprint.KindPower && a.Op != Keep || a.Step.Kind == blueprint.KindMachine && a.Op == Create)
+			((a.Step.Kind == blueprint.KindPower && a.Op != Keep) || (a.Step.Kind == blueprint.KindMachine && a.Op == Create))
 		if starts && !slices.Contains(back, a.Step.Node) {
 			back = append(back, a.Step.Node)
 		}

@@ -44,7 +44,7 @@ func checkStoredKeys(ctx context.Context, in Input) List {
 		case program == estate.ArgoCDName: // only its repository knows that one
 			return nil
 		}
-		return tryKey(ctx, in, program, secrets[program], key).blocksIf(releases || in.First && in.buys())
+		return tryKey(ctx, in, program, secrets[program], key).blocksIf(releases || (in.First && in.buys()))
 	})).blocksIf(!in.Outage)
 }
 

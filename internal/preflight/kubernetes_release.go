@@ -22,7 +22,7 @@ func checkKubernetes(ctx context.Context, in Input) List {
 		return a.Step.Kind == blueprint.KindKubernetes && a.Op != plan.Keep
 	})
 	found := checkKubernetesRelease(ctx, in)
-	if len(found) > 0 || in.LookupEnv == nil || !in.buys() || !in.First && !upgrades {
+	if len(found) > 0 || in.LookupEnv == nil || !in.buys() || (!in.First && !upgrades) {
 		return found
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)

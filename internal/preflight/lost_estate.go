@@ -81,7 +81,7 @@ func (l LostEstate) sites(ctx context.Context, in Input) []site {
 	sameProject := strings.EqualFold(l.Project, in.Cloud.Project)
 	ctx, cancel := context.WithTimeout(ctx, elsewherePatience)
 	defer cancel()
-	if l.Home == "" || !sameProject && in.Cloud.Offers().OutsideOrganization(ctx, l.Project) {
+	if l.Home == "" || (!sameProject && in.Cloud.Offers().OutsideOrganization(ctx, l.Project)) {
 		return all
 	}
 	all = slices.DeleteFunc(all, l.has)

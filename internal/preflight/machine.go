@@ -26,7 +26,7 @@ func checkSecrets(_ context.Context, in Input) (out List) {
 // checkSSHKey looks for a private key that the bastion and rescue systems will accept: one of the file, or any other
 // of the project. A public estate needs one only for Elastic Metal.
 func checkSSHKey(_ context.Context, in Input) List {
-	needed := len(created[blueprint.MetalServer](in.Plan)) > 0 || !in.Estate.Public() && in.buys()
+	needed := len(created[blueprint.MetalServer](in.Plan)) > 0 || (!in.Estate.Public() && in.buys())
 	if in.SSHKeys == nil || !needed {
 		return nil
 	}

@@ -112,7 +112,7 @@ const patience = 30 * time.Second
 // buys says whether the plan creates something that costs money.
 func (in Input) buys() bool {
 	return slices.ContainsFunc(in.Plan.Actions, func(a plan.Action) bool {
-		return a.Op == plan.Create && !a.Step.Kind.Facts().Free || changesType(a)
+		return (a.Op == plan.Create && !a.Step.Kind.Facts().Free) || changesType(a)
 	})
 }
 

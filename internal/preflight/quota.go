@@ -119,7 +119,7 @@ func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Acc
 	err = api.All(ctx, reads...)
 	for _, action := range in.Plan.Actions { // what is replaced, or gets another type, gives its place back
 		old := in.Live.Steps[action.Step.ID]
-		if s, is := old.Spec.(blueprint.MetalServer); is && s.Billing != blueprint.Hourly ||
+		if s, is := old.Spec.(blueprint.MetalServer); (is && s.Billing != blueprint.Hourly) ||
 			action.Step.Kind == blueprint.KindMetalDisk {
 			continue // a monthly server may stay until its month ends, and a disk has the ID of its server
 		}

@@ -34,8 +34,8 @@ func checkRights(ctx context.Context, in Input) (out List) {
 			continue
 		}
 		// The zone may belong to another project, and the two sets of networks may overlap.
-		doubt := p == scaleway.DNS || p == scaleway.VPC && !scaleway.PrivateNetworks.OnlyReadBy(grants) ||
-			p == scaleway.PrivateNetworks && !scaleway.VPC.OnlyReadBy(grants)
+		doubt := p == scaleway.DNS || (p == scaleway.VPC && !scaleway.PrivateNetworks.OnlyReadBy(grants)) ||
+			(p == scaleway.PrivateNetworks && !scaleway.VPC.OnlyReadBy(grants))
 		out = append(out, refuse("your API key may not change "+changes[p],
 			fmt.Sprintf("no policy gives it %s in the project %s", p.FullAccess(), in.Estate.Scaleway.Project),
 			giveSet(p)).blocksIf(in.buys() && !doubt)...)

@@ -37,7 +37,7 @@ var badNight = Disaster{Name: BadNight,
 // has no worker.
 func workerToKill(e *estate.Estate) (name string) {
 	for _, n := range slices.Backward(e.Nodes()) {
-		if n.Role == estate.RoleWorker && (name == "" || n.Metal == nil && !n.Frozen) {
+		if n.Role == estate.RoleWorker && (name == "" || (n.Metal == nil && !n.Frozen)) {
 			name = n.Name
 		}
 	}

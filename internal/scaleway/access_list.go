@@ -106,7 +106,8 @@ func (l accessList) put(ctx context.Context, name string, index int32, do lb.ACL
 		return c.balancers.CreateACL(&lb.ZonedAPICreateACLRequest{Zone: c.Zone, FrontendID: l.frontend, Name: name,
 			Index: index, Action: action, Match: match}, scw.WithContext(ctx))
 	})
-	if err != nil || have.Index == index && accessRules(have)[0] == accessRules(&lb.ACL{Action: action, Match: match})[0] {
+	if err != nil ||
+		(have.Index == index && accessRules(have)[0] == accessRules(&lb.ACL{Action: action, Match: match})[0]) {
 		return err
 	}
 	return errOf(c.balancers.UpdateACL(&lb.ZonedAPIUpdateACLRequest{Zone: c.Zone, ACLID: have.ID, Name: name,

@@ -16,7 +16,7 @@ const ScratchDatabase = "bastide_trial"
 // IsScratch says that a database has that name, alone or with a number.
 func IsScratch(name string) bool {
 	number, numbered := strings.CutPrefix(name, ScratchDatabase+"_")
-	return name == ScratchDatabase || numbered && number != "" && strings.Trim(number, "0123456789") == ""
+	return name == ScratchDatabase || (numbered && number != "" && strings.Trim(number, "0123456789") == "")
 }
 
 // Used is how many bytes of an instance's volume are taken. The metrics also count logs, and the list of databases is

@@ -36,7 +36,7 @@ func (d deletions) mark() {
 		}
 		deletion, why := d.describe(it)
 		for _, part := range d.inv.Items {
-			belongs := part.Kind.Facts().PartOf == it.Kind && part.on == it.CloudID || removalID(part) == removalID(it)
+			belongs := (part.Kind.Facts().PartOf == it.Kind && part.on == it.CloudID) || removalID(part) == removalID(it)
 			if i := slices.IndexFunc(d.live.Strays, part.isStray); belongs && i >= 0 {
 				d.live.Strays[i].Deletion = deletion
 				d.live.Strays[i].Why = why
@@ -102,7 +102,7 @@ func (d deletions) leavesGroups(server Item) bool {
 	node := nodeOf(server.Step)
 	_, removed := d.live.Steps[blueprint.ID(blueprint.KindRemovedNode, node)]
 	managed := d.live.Steps[server.Step].CloudID == server.CloudID
-	return api.Leaving(server.Status) || (removed || managed) && !slices.Contains(d.inv.file.Frozen, node)
+	return api.Leaving(server.Status) || ((removed || managed) && !slices.Contains(d.inv.file.Frozen, node))
 }
 
 // hasGuests reports whether a security group has servers that are not the estate's.

@@ -70,7 +70,7 @@ func (inv *Inventory) AskNamesakes(ctx context.Context, c *Cloud, g *blueprint.G
 		if g != nil {
 			_, wanted = g.Step(it.Step)
 		}
-		return it.evidence.unproven() && !c.takesRecords.Load() || it.Kind == blueprint.KindSSHKey && !wanted
+		return (it.evidence.unproven() && !c.takesRecords.Load()) || (it.Kind == blueprint.KindSSHKey && !wanted)
 	})
 	if !matters {
 		return

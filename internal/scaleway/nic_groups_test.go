@@ -32,7 +32,7 @@ func TestAGroupOnAPrivateInterfaceIsReported(t *testing.T) {
 		inv, p, _, err := w.plan(t.Context(), w.cloud())
 		w.did(err)
 		for _, text := range []string{strings.Join(p.Pending, "\n"), inv.NICGroup(node).Describe(node)} {
-			if !p.Empty() || !strings.Contains(text, words) || words == "" && text != "" {
+			if !p.Empty() || !strings.Contains(text, words) || (words == "" && text != "") {
 				t.Errorf("%q, want %q; the plan is empty: %t", text, words, p.Empty())
 			}
 		}

@@ -58,7 +58,7 @@ func firstAnswer(ctx context.Context, c *Cloud, limit time.Duration) time.Durati
 	for range cap(results) {
 		err := <-results
 		status := api.StatusOf(err)
-		refused := status > 0 && status < http.StatusInternalServerError || status == http.StatusNotImplemented
+		refused := (status > 0 && status < http.StatusInternalServerError) || status == http.StatusNotImplemented
 		if err == nil || refused || api.Forbidden(err) || api.NotFound(err) {
 			return time.Since(begun)
 		}

@@ -126,7 +126,7 @@ func (p PointSnapshots) await(ctx context.Context, all []VolumeSnapshot) error {
 func (s *VolumeSnapshot) settle(listed []Item, waited, limit time.Duration) bool {
 	i := slices.IndexFunc(listed, func(it Item) bool { return it.CloudID == s.ID })
 	switch {
-	case s.Failed != "" || i >= 0 && listed[i].Settled:
+	case s.Failed != "" || (i >= 0 && listed[i].Settled):
 		return true
 	case i < 0 && waited > api.ForVisible:
 		s.Failed = "its snapshot " + s.ID + " has disappeared"

@@ -49,7 +49,7 @@ func (c *Cloud) DropUntagged(ctx context.Context) error {
 func (c *Cloud) probeRecords(records []*domain.Record, zone string) []*domain.Record {
 	return slices.DeleteFunc(records, func(r *domain.Record) bool {
 		return r.Type != domain.RecordTypeTXT || fullName(r.Name, zone) != c.estate.Name+"."+zone ||
-			r.Data != c.comment() && r.Data != `"`+c.comment()+`"`
+			(r.Data != c.comment() && r.Data != `"`+c.comment()+`"`)
 	})
 }
 
@@ -111,7 +111,8 @@ func (c *Cloud) deleteBalancersAndAddresses(ctx context.Context) error {
 			return err
 		}
 		for _, ip := range addresses {
-			if len(ip.Tags) > 0 || ip.Resource != nil && ip.Resource.ID != "" && ip.Resource.Type != ipam.ResourceTypeLBServer ||
+			if len(ip.Tags) > 0 ||
+				(ip.Resource != nil && ip.Resource.ID != "" && ip.Resource.Type != ipam.ResourceTypeLBServer) ||
 				(&found{networks: networks}).networkOf(ip) != n.ID {
 				continue
 			}

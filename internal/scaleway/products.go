@@ -141,7 +141,7 @@ func (p Product) FullAccess() string { return string(p) + "FullAccess" }
 func (p Product) OnlyReadBy(g identity.Grants) bool {
 	return !slices.ContainsFunc(g, func(set string) bool {
 		reads := strings.HasSuffix(set, "ReadOnly") || strings.HasSuffix(set, "Read") || set == "SecretManagerSecretAccess"
-		return set == identity.AllProducts || ProductOfSet(set) == p && !reads
+		return set == identity.AllProducts || (ProductOfSet(set) == p && !reads)
 	})
 }
 

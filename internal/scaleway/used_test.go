@@ -33,7 +33,7 @@ func TestDoctorKeepsWhatTheClusterUses(t *testing.T) {
 				fix = check.Findings[0].Advice.Text
 			}
 		}
-		if !strings.HasPrefix(fix, c.want) || c.want == "" && fix != "" {
+		if !strings.HasPrefix(fix, c.want) || (c.want == "" && fix != "") {
 			t.Errorf("%s: %q, want %q", name, fix, c.want)
 		}
 	}

@@ -135,7 +135,7 @@ func (r *reader) volumeKeys() {
 				if isSystem(v) {
 					it.todo = r.keyAdvice(node, disks, s)
 				}
-			case disks.unknownKey(v) && it.Broken == "" && (r.f.gone[it.on] || it.on == "" && v.LastDetachedAt != nil):
+			case disks.unknownKey(v) && it.Broken == "" && (r.f.gone[it.on] || (it.on == "" && v.LastDetachedAt != nil)):
 				it.Broken = "it is encrypted with the ID of its deleted server, and has no tag with that ID"
 				it.remedy = advice.Sayf("find the ID (%s), put it for OLD_ID in `%s`, then run `%s`",
 					whereOldID, tagCommand(v), advice.Up())

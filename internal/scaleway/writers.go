@@ -27,10 +27,10 @@ type Writers struct {
 // Running are the servers of workers that are not stopped, also of those that have left the file.
 func (w Writers) Running(inv *Inventory) (servers []Item) {
 	for _, it := range inv.Items {
-		hasTalos := it.Kind == blueprint.KindServer || it.Kind == blueprint.KindMetalServer &&
+		hasTalos := it.Kind == blueprint.KindServer || (it.Kind == blueprint.KindMetalServer &&
 			slices.ContainsFunc(inv.Items, func(disk Item) bool {
 				return disk.Kind == blueprint.KindMetalDisk && disk.on == it.CloudID
-			})
+			}))
 		off := it.Status == string(stopped) || it.Status == string(standby)
 		if hasTalos && w.ofWorker(it) && !off && !api.Leaving(it.Status) {
 			servers = append(servers, it)

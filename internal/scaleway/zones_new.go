@@ -16,7 +16,7 @@ import (
 func zonesWith(region scw.Region, listed []scw.Zone) []scw.Zone {
 	return slices.DeleteFunc(slices.Clone(scw.AllZones), func(z scw.Zone) bool {
 		name := string(z)
-		return estate.RegionOf(name) != string(region) || estate.KnownZone(name) && !slices.Contains(listed, z)
+		return estate.RegionOf(name) != string(region) || (estate.KnownZone(name) && !slices.Contains(listed, z))
 	})
 }
 
@@ -27,7 +27,7 @@ func unlessUnsold(e *estate.Estate, zone scw.Zone, err error) error {
 		return err
 	}
 	r, answered := errors.AsType[*scw.ResponseError](err)
-	if api.NotFound(err) || answered && r.StatusCode == http.StatusNotImplemented {
+	if api.NotFound(err) || (answered && r.StatusCode == http.StatusNotImplemented) {
 		return nil
 	}
 	return err

@@ -145,7 +145,7 @@ func suspect(secrets estate.Secrets, kind Kind, s scalar, note func(suspicion, *
 	}
 	for line := range strings.Lines(s.Value) {
 		if !strings.Contains(line, "${") ||
-			s.isProgram() && (kind != Patch || s.under("pod", "pods") || strings.HasPrefix(s.Value, "#!")) {
+			(s.isProgram() && (kind != Patch || s.under("pod", "pods") || strings.HasPrefix(s.Value, "#!"))) {
 			continue
 		}
 		for _, m := range variable.FindAllStringSubmatch(line, -1) {
@@ -193,10 +193,10 @@ func isTemplate(kind Kind, s scalar) bool {
 	}
 	// Only kinds of Kubernetes itself are known to have no templates.
 	group, _, grouped := strings.Cut(s.field("apiVersion"), "/")
-	if grouped && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !s.names(kind) ||
+	if (grouped && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !s.names(kind)) ||
 		s.under("annotations") {
 		return false
 	}
-	return s.kind() != "ConfigMap" && (helm.MatchString(s.Value) || jinja.MatchString(s.Value)) ||
-		strings.Contains(s.Value, "{{") && (s.names(kind) || s.key() == "image")
+	return (s.kind() != "ConfigMap" && (helm.MatchString(s.Value) || jinja.MatchString(s.Value))) ||
+		(strings.Contains(s.Value, "{{") && (s.names(kind) || s.key() == "image"))
 }

@@ -204,7 +204,7 @@ func TestValue(t *testing.T) {
 	} {
 		got, err := Value([]byte(c.data), c.key)
 		if got != c.want || (err == nil) != (c.wrong == "") ||
-			err != nil && (!strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "CANARY")) {
+			(err != nil && (!strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "CANARY"))) {
 			t.Errorf("%q gives %q: %v", c.data, got, err)
 		}
 	}

@@ -26,7 +26,7 @@ func refuseSOPS(from origin, documents []*yaml.Node) error {
 		if s.isKey || !strings.HasPrefix(s.Value, sopsValue) || s.kind() == "SopsSecret" {
 			return
 		}
-		if first == nil || !secretKey(first.key()) && secretKey(s.key()) {
+		if first == nil || (!secretKey(first.key()) && secretKey(s.key())) {
 			first = &s
 		}
 	})

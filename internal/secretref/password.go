@@ -45,7 +45,7 @@ func isPassword(kind Kind, s scalar) bool {
 			value = string(plain)
 		}
 	}
-	if m := login.FindStringSubmatch(value); keyBlock.MatchString(value) || m != nil && literal(m[1]) && !s.isProgram() {
+	if m := login.FindStringSubmatch(value); keyBlock.MatchString(value) || (m != nil && literal(m[1]) && !s.isProgram()) {
 		return true
 	}
 	if m := assignment.FindStringSubmatch(value); m != nil && secretKey(m[1]) {

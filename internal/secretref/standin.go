@@ -49,7 +49,7 @@ func shapeOf(kind Kind, s scalar, reference string) shape {
 		return ip
 	case addressKey.MatchString(key) && !s.isSecretData() && !strings.Contains(s.Value, "://"):
 		return address
-	case kind != Patch || pem == word || key == "key" && !s.under("clientIdentity"):
+	case kind != Patch || pem == word || (key == "key" && !s.under("clientIdentity")):
 		return word
 	case s.kind() == "": // the keys of machine: have them in base64
 		return pem + encodedPrivateKey - privateKey

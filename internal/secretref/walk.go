@@ -68,7 +68,7 @@ func walk(documents []*yaml.Node, visit func(scalar)) {
 			visit(s)
 		case yaml.MappingNode:
 			s.parent = n
-			if s.object == nil || mask.Lookup(n, "apiVersion") != "" && mask.Lookup(n, "kind") != "" {
+			if s.object == nil || (mask.Lookup(n, "apiVersion") != "" && mask.Lookup(n, "kind") != "") {
 				s.nested = s.object != nil
 				s.object = n
 				s.keys = nil
@@ -123,17 +123,17 @@ func (s scalar) names(kind Kind) bool {
 	}
 	return s.kind() != "" && s.field("apiVersion") != "" &&
 		(slices.Contains([]string{"apiVersion", "kind", "metadata.name", "metadata.namespace"}, path) ||
-			kind == Patch && path == "name")
+			(kind == Patch && path == "name"))
 }
 
 func (s scalar) isSecretData() bool {
-	return s.kind() == "Secret" && strings.HasPrefix(s.path(), "data.") ||
-		s.kind() == "SecretList" && strings.HasPrefix(s.path(), "items.data.")
+	return (s.kind() == "Secret" && strings.HasPrefix(s.path(), "data.")) ||
+		(s.kind() == "SecretList" && strings.HasPrefix(s.path(), "items.data."))
 }
 
 // isManifest says whether a value of a patch is a text with Kubernetes objects.
 func (s scalar) isManifest() bool {
-	return !s.isKey && (s.kind() == "KubeInlineManifestConfig" && s.path() == "manifest" ||
+	return !s.isKey && ((s.kind() == "KubeInlineManifestConfig" && s.path() == "manifest") ||
 		s.path() == "cluster.inlineManifests.contents") &&
 		strings.Contains(s.Value, "kind")
 }

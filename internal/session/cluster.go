@@ -185,7 +185,7 @@ func (s *Session) Locate(ctx context.Context, needs ...scaleway.Product) (v *Sur
 			advice.Sayf("create it with %s", advice.Up()))
 	}
 	a = config.AddressesOf(v.Graph, v.Estate, gateway)
-	if !gateway.IsValid() && !s.Estate.Public() || len(v.ControlPlaneAddresses(a)) == 0 {
+	if (!gateway.IsValid() && !s.Estate.Public()) || len(v.ControlPlaneAddresses(a)) == 0 {
 		err = cmp.Or(s.CheckAccess(v), s.Reachable(v))
 	}
 	return v, a, err

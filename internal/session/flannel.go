@@ -56,8 +56,8 @@ func hidesNodes(p plan.Plan) bool {
 	}
 	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
 		starts := a.Step.Kind == blueprint.KindPower || a.Step.Kind == blueprint.KindPrivateNIC
-		return starts && a.Op != plan.Keep && disks[a.Step.Node] ||
-			a.Step.Kind == blueprint.KindMachine && a.Op == plan.Unknown
+		return (starts && a.Op != plan.Keep && disks[a.Step.Node]) ||
+			(a.Step.Kind == blueprint.KindMachine && a.Op == plan.Unknown)
 	})
 }
 

@@ -31,7 +31,8 @@ func (s *Session) surveyValues(ctx context.Context, v *Survey) {
 			continue
 		}
 		v.unread = append(v.unread, u)
-		if v.Inventory.HasServers() && !s.config.Quiet && (!u.Missing && v.Reader == nil || u.Missing && !v.Request.Strict) {
+		if v.Inventory.HasServers() && !s.config.Quiet &&
+			((!u.Missing && v.Reader == nil) || (u.Missing && !v.Request.Strict)) {
 			s.Warn([]string{
 				"warning: " + u.What + ", so the fields that have it are not compared and stay as they are\n  why:   " + u.Why +
 					"\n  do:    " + u.Do.Text,
@@ -100,7 +101,7 @@ func (v *Survey) SecretProblems(p plan.Plan, missing bool) preflight.List {
 		if v.Reader != nil && !u.Missing {
 			continue // the steps say that they were not compared
 		}
-		if missing && u.Missing || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return v.sends(a, uses) }) {
+		if (missing && u.Missing) || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return v.sends(a, uses) }) {
 			out = append(out, preflight.Precondition{
 				Problem: problem.Problem{Cause: problem.SecretWithoutValue, Subject: u.Name, What: u.What, Why: u.Why,
 					Advice: u.Do},

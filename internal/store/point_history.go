@@ -97,7 +97,7 @@ func (h *pointHistory) point(ctx context.Context) (p Point, err error) {
 		return p, nil
 	}
 	original, err := h.original(ctx)
-	if len(h.seals) > 0 || original.Key != "" && unquoted(original.ETag) != etag {
+	if len(h.seals) > 0 || (original.Key != "" && unquoted(original.ETag) != etag) {
 		return h.damaged("was overwritten"), err
 	}
 	return p, err
@@ -140,7 +140,7 @@ func (h *pointHistory) original(ctx context.Context) (none minio.ObjectInfo, err
 			return none, err
 		}
 		finished := p.ID != "" && p.Damaged == "" && !p.Unfinished
-		if p.Sealed || finished && len(h.seals) == 0 {
+		if p.Sealed || (finished && len(h.seals) == 0) {
 			return v, nil
 		}
 	}

@@ -18,7 +18,7 @@ func TestAnUndoneUpgradeOrRollbackIsNamed(t *testing.T) {
 	} {
 		entries := bootEntries{Old: system{Talos: "v1.13.1"}, New: system{Talos: file}, Boot: "first", Rollback: c.rollback}
 		seen := Seen{sights: []sight{{node: s.estate.Nodes()[0], runs: runs{talos: c.runs, boot: "now", entries: entries}}}}
-		if got := strings.Join(undoneChoices(s.cluster, seen), "\n"); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if got := strings.Join(undoneChoices(s.cluster, seen), "\n"); !strings.Contains(got, c.want) || (c.want == "" && got != "") {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

@@ -112,7 +112,7 @@ type DeadWorkers []string
 // deadWorkers finds them. In a restore, what Kubernetes says is missing or old, so Talos alone decides.
 func deadWorkers(seen Seen, restoring bool) (dead DeadWorkers) {
 	for _, s := range seen.sights {
-		if s.dead(seen.known) || restoring && s.node.Role == estate.RoleWorker && s.silent() {
+		if s.dead(seen.known) || (restoring && s.node.Role == estate.RoleWorker && s.silent()) {
 			dead = append(dead, s.node.Name)
 		}
 	}

@@ -41,7 +41,7 @@ func (c *Cluster) condition(
 ) (_ diagnosis.Condition, locked problem.Problem) {
 	_, exists := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
 	switch {
-	case member.Empty || member.Unconfigured || member.Learner && !member.Lost:
+	case member.Empty || member.Unconfigured || (member.Learner && !member.Lost):
 		return diagnosis.Empty, locked
 	case member.MemberID != 0 && !member.Lost && member.Problem == "":
 		// for some seconds, a member still names a leader that is gone

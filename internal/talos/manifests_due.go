@@ -170,7 +170,7 @@ func (c *Cluster) observeManifests(
 func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (names []string) {
 	source := c.source().Name
 	for _, s := range g.Steps {
-		brings := s.Kind == blueprint.KindTalos && s.Node == source || s.Kind == blueprint.KindForm
+		brings := (s.Kind == blueprint.KindTalos && s.Node == source) || s.Kind == blueprint.KindForm
 		if brings && changes(live, g, s.ID) {
 			names = []string{config.OwnManifests}
 		}

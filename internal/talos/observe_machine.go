@@ -182,7 +182,7 @@ func refusedConflict(
 ) (config.Conflict, bool) {
 	for _, k := range all {
 		undoes := k.TakesBack() && (othersAsWanted || etcd.Blank())
-		if etcd.Bootstrapped() && (k.Upgrade() || n.Role == estate.RoleControlPlane && !undoes) {
+		if etcd.Bootstrapped() && (k.Upgrade() || (n.Role == estate.RoleControlPlane && !undoes)) {
 			return k, true
 		}
 	}

@@ -20,8 +20,8 @@ func (c *Cluster) allWasWell() bool {
 	return len(seen.sights) > 0 && len(seen.known) > 0 && seen.health.Split == "" && len(seen.health.Alarms()) == 0 &&
 		!slices.ContainsFunc(seen.known, func(n kube.Node) bool { return !n.Ready }) &&
 		!slices.ContainsFunc(seen.sights, func(s sight) bool {
-			return s.contact.State != reach.Ours || s.err != nil || !s.stage.Ready || s.node.Role == estate.RoleControlPlane &&
-				!seen.health.Votes(s.node.Name)
+			return s.contact.State != reach.Ours || s.err != nil || !s.stage.Ready || (s.node.Role == estate.RoleControlPlane &&
+				!seen.health.Votes(s.node.Name))
 		})
 }
 

@@ -114,7 +114,7 @@ func candidates(ctx context.Context, s *reach.Session, v config.DataVolume, own 
 			has := r.TypedSpec()
 			return has.DevPath == spec.DevPath && has.Name != "" && has.Name != "gpt"
 		})
-		if spec.DevPath == own || matches && !formatted && !spec.Readonly && spec.DevPath != system {
+		if spec.DevPath == own || (matches && !formatted && !spec.Readonly && spec.DevPath != system) {
 			out = append(out, spec)
 		}
 	}

@@ -55,7 +55,7 @@ func TestAResetSparesTheVolumesOfPods(t *testing.T) {
 		})
 		before := s.count("Reset")
 		err := s.cluster.Reset(t.Context(), node, func(string) {})
-		if reset := s.count("Reset") > before; reset != c.reset || reset && err != nil {
+		if reset := s.count("Reset") > before; reset != c.reset || (reset && err != nil) {
 			t.Fatalf("%s: reset %t: %v", c.name, reset, err)
 		}
 		if !c.reset {

@@ -71,7 +71,7 @@ func (b *rollingBack) call(ctx context.Context, say func(text string)) error {
 	call, cancel := context.WithTimeout(ctx, s.Limits.Send)
 	defer cancel()
 	_, err = s.Machine.Rollback(call, &machine.RollbackRequest{})
-	if err == nil || reach.Ambiguous(err) && reach.Code(err) != codes.Unknown { // its boot loaders' errors have no code
+	if err == nil || (reach.Ambiguous(err) && reach.Code(err) != codes.Unknown) { // its boot loaders' errors have no code
 		return nil
 	}
 	if err := noteRollback(ctx, s, b.noted); err != nil {

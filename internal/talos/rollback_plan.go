@@ -177,7 +177,7 @@ func (c *Cluster) etcdVersion(ctx context.Context, of estate.Node, old estate.Ta
 			continue
 		}
 		runs, _ := estate.MinorOf(talos)
-		if etcdOf(runs) == etcdOf(old) && n.Name != of.Name ||
+		if (etcdOf(runs) == etcdOf(old) && n.Name != of.Name) ||
 			strings.HasPrefix(status.GetMessages()[0].GetMemberStatus().GetStorageVersion(), etcdOf(old)+".") {
 			return etcdOf(old)
 		}

@@ -33,7 +33,7 @@ func (s Seen) controlPlaneRuns(version string) bool {
 // lacksNodes says whether a plan will create or configure a node, which then begins with the file's Talos.
 func (s Seen) lacksNodes() bool {
 	return slices.ContainsFunc(s.sights, func(s sight) bool {
-		return !s.powered && !s.off || s.contact.State == reach.Maintenance
+		return (!s.powered && !s.off) || s.contact.State == reach.Maintenance
 	})
 }
 

@@ -52,7 +52,7 @@ func oldestRelease(minor string) string { return "v" + minor + ".0" }
 // kubernetesOn lists the versions of a node's programs of Kubernetes. It is empty if they were not read.
 func (c *Cluster) kubernetesOn(s sight) (versions []string) {
 	node, _ := nodeNamed(c.observed.known, s.node.Name)
-	if s.contact.State != reach.Ours || s.err != nil || c.reader != nil && !node.Ready {
+	if s.contact.State != reach.Ours || s.err != nil || (c.reader != nil && !node.Ready) {
 		return nil
 	}
 	images, err := config.ImagesOf(s.texts.Active)
@@ -74,7 +74,7 @@ func (c *Cluster) NeedsUpgrade() bool {
 			return false
 		}
 		node, _ := nodeNamed(c.observed.known, s.node.Name) // the kubelets come last
-		return c.outdated(s.node, s.runs) && !c.takesBack(s.runs) ||
+		return (c.outdated(s.node, s.runs) && !c.takesBack(s.runs)) ||
 			config.EarlierMinor(node.KubeletVersion, "v"+c.estate.Kubernetes.Version)
 	})
 }

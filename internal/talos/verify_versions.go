@@ -45,7 +45,7 @@ func (c *Cluster) Behind(checks []Check, upgrade bool) (lines []string) {
 		for _, k := range checks {
 			image := k.About == TalosVersion || k.About == Schematic
 			switch {
-			case k.Node != n.Name || k.OK || !k.Pending || image && !upgrade:
+			case k.Node != n.Name || k.OK || !k.Pending || (image && !upgrade):
 			case k.About == TalosVersion || k.About == KubernetesVersion:
 				keeps = append(keeps, k.Name+" ("+k.Have+")")
 			default:

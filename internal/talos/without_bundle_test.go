@@ -34,7 +34,7 @@ func (n *fakeNode) authorize(ctx context.Context, what string) error {
 	shown := info.State.PeerCertificates
 	open := []string{"Version", "ServiceList", "Processes", "SystemStat", "EtcdStatus", "EtcdMemberList", "EtcdAlarmList", "Get"}
 	if len(shown) == 0 || !slices.Contains(shown[0].Subject.Organization, string(role.Reader)) || slices.Contains(open, what) ||
-		strings.HasSuffix(what, ".talos.dev") && what != configres.MachineConfigType {
+		(strings.HasSuffix(what, ".talos.dev") && what != configres.MachineConfigType) {
 		return nil
 	}
 	n.farm.t.Errorf("a reader asked %s for %s", n.name, what)

@@ -167,7 +167,7 @@ func (t *Layer) issue(ctx context.Context, name string, known plan.Known) error 
 		return err
 	}
 	access, whole := t.access(known)
-	if !whole || !t.Estate.Public() && access.HostKey == "" {
+	if !whole || (!t.Estate.Public() && access.HostKey == "") {
 		return outcome.Fail("could not issue the credentials of "+name, "an address or the bastion's host key is not known",
 			"make sure that the environment's folder is writable, then run the command again")
 	}

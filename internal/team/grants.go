@@ -69,7 +69,7 @@ func (t *Layer) grantBindings() {
 	for _, p := range t.Estate.Members() {
 		gains := !installed && (p.Role != "" || len(p.Groups) > 0)
 		for _, o := range addOn.Objects {
-			gains = gains || o.Op == plan.ObjectMissing && strings.Contains(o.Name, rbac.PersonPrefix+p.Name+":")
+			gains = gains || (o.Op == plan.ObjectMissing && strings.Contains(o.Name, rbac.PersonPrefix+p.Name+":"))
 		}
 		if gains && t.live.Stakes[blueprint.ID(blueprint.KindCredentials, p.Name)].Grant == "" {
 			names = append(names, p.Name)

@@ -21,7 +21,7 @@ func (t *Layer) recipients() error {
 	back := append(vault.KeysOf(t.Estate).Where(file.Former().Bars),
 		t.Memory.Named().Where(t.Memory.current().Keys.Bars)...)
 	readmitted := len(back) > 0 && len(Barred(t.Estate, file)) == 0
-	if err != nil || !turnover.Due() && !readmitted {
+	if err != nil || (!turnover.Due() && !readmitted) {
 		return err
 	}
 	const stays = "the secrets bundle is not encrypted to the admins of the file"

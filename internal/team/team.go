@@ -98,7 +98,7 @@ func (t *Layer) KnowToken() []string { return t.knowToken }
 func (t *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 	done := plan.Observed{Step: a.Step.ID, Status: "written", Settled: true, Spec: a.Step.Spec}
 	// Another estate of the project may have deleted the person's SSH key, and no other step tells this bastion.
-	if a.Op == plan.Delete || a.Step.Kind == blueprint.KindRecipients && t.adminLeft {
+	if a.Op == plan.Delete || (a.Step.Kind == blueprint.KindRecipients && t.adminLeft) {
 		if err := t.Cloud.RefreshBastions(ctx); err != nil {
 			return plan.Observed{}, err
 		}

@@ -15,7 +15,7 @@ import (
 // knowsToken says whether the holder of some credentials could read the token that is valid now. A user without the
 // bundle cannot tell whether it was replaced, so they hear only of certificates that are still in the folder.
 func (t *Layer) knowsToken(have vault.Issued) bool {
-	return have.Talos || t.bundle != nil && have.KnownToken == t.bundle.TokenDigest()
+	return have.Talos || (t.bundle != nil && have.KnownToken == t.bundle.TokenDigest())
 }
 
 // lossOfTalos says what a person loses with their certificate for Talos, and how they get it back.

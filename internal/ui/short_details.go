@@ -76,7 +76,7 @@ func newValues(a plan.Action) string {
 // onlyCounts reports whether a change compares only digests or numbers of objects.
 func onlyCounts(c plan.Change) bool {
 	digests := c.Attribute == "configuration" && strings.HasPrefix(c.Have, "sha256:")
-	return c.Unknown == "" && (digests || c.Attribute == blueprint.ObjectsAttribute && c.Have != "")
+	return c.Unknown == "" && (digests || (c.Attribute == blueprint.ObjectsAttribute && c.Have != ""))
 }
 
 // inWords says a change whose values would tell a reader nothing. The text is empty if the details say it.

@@ -183,7 +183,7 @@ const harmless = "nothing reboots or restarts, and nothing is lost\n"
 // stakes is the end of a plan. It says so if nothing is at stake, unless a step could not be read.
 func (t *text) stakes(p plan.Plan) string {
 	unknown := len(p.Having(plan.Unknown)) > 0
-	if p.Empty() || !unknown && len(p.Having(plan.Refuse)) > 0 {
+	if p.Empty() || (!unknown && len(p.Having(plan.Refuse)) > 0) {
 		return ""
 	}
 	all := stakesOf(p)

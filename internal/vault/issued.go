@@ -88,7 +88,7 @@ func (b *Bundle) IssuesUntil(now time.Time) time.Time {
 // List gives the credentials in the folder, by name. It passes over files that bastide did not write.
 func (p People) List() (map[string]Issued, error) {
 	out := map[string]Issued{}
-	if info, err := os.Stat(p.dir()); errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+	if info, err := os.Stat(p.dir()); errors.Is(err, fs.ErrNotExist) || (err == nil && !info.IsDir()) {
 		return out, nil
 	}
 	files, err := os.ReadDir(p.dir())

@@ -135,7 +135,7 @@ func (l Ledger) Changed() Ledger { return l.Where(func(k KeyRecord) bool { retur
 // Bars says whether a key of a file would get back what was taken from it.
 func (l Ledger) Bars(wanted KeyRecord) bool {
 	have, _ := l.Find(wanted.Digest)
-	return have.State == Removed || have.State == Demoted && wanted.Use == AdminKey
+	return have.State == Removed || (have.State == Demoted && wanted.Use == AdminKey)
 }
 
 // Readmit gives keys the rights that they have in a file, and no others that they once had.

@@ -183,7 +183,7 @@ func (r rotation) validateWhole(now time.Time) error {
 	second := r.Stage == AcceptData || r.Stage == IssueData
 	needsAccount := first || r.Stage == AcceptData
 	needsAggregator := first && r.Stage != Finish
-	if r.Whole && r.Stage == Settled || needsAccount != (r.Account != nil) || needsAggregator != (r.Aggregator != nil) ||
+	if (r.Whole && r.Stage == Settled) || needsAccount != (r.Account != nil) || needsAggregator != (r.Aggregator != nil) ||
 		second != (r.Etcd != nil) || second != (r.Data != nil) {
 		return errors.New("rotation does not have the keys of its stage")
 	}
@@ -200,7 +200,7 @@ func (r rotation) validateWhole(now time.Time) error {
 		}
 	}
 	for _, keys := range r.otherKeys() {
-		if keys == (DataKeys{}) || keys.Secretbox != "" && checkBase64(keys.Secretbox, 32) != nil {
+		if keys == (DataKeys{}) || (keys.Secretbox != "" && checkBase64(keys.Secretbox, 32) != nil) {
 			return errors.New("rotation has a key for Secrets that cannot be read")
 		}
 	}

@@ -84,7 +84,7 @@ func replacesEveryField(t *testing.T, first *Bundle, empty string) {
 	all := rotated(t, first)
 	last := all[len(all)-1]
 	for path, value := range fields(t, last) {
-		if _, kept := stays[path]; (before[path] == "") != (path == empty) || before[path] != "" && kept != (value == before[path]) {
+		if _, kept := stays[path]; (before[path] == "") != (path == empty) || (before[path] != "" && kept != (value == before[path])) {
 			t.Errorf("%s: empty before: %t, the same afterwards: %t", path, before[path] == "", value == before[path])
 		}
 	}

@@ -150,7 +150,7 @@ func (dr *Drainer) blockingBudgets(state budgetState, nodes map[string]int) (lin
 			names = append(names, b.String())
 		}
 		all := strings.Join(names, " and ")
-		if len(own) == 0 || reported[all] || len(own) == 1 && !own[0].blocksDrain(candidates) {
+		if len(own) == 0 || reported[all] || (len(own) == 1 && !own[0].blocksDrain(candidates)) {
 			continue
 		}
 		b := own[0]

@@ -91,7 +91,7 @@ func TestBudgetsThatNeverOpen(t *testing.T) {
 	} {
 		var b disruptionBudget
 		b.Status.ExpectedPods, b.Status.DesiredHealthy = c.pods, c.healthy
-		if b.blocksDrain(c.workers) != (c.cure != "") || c.cure != "" && b.remedy() != c.cure {
+		if b.blocksDrain(c.workers) != (c.cure != "") || (c.cure != "" && b.remedy() != c.cure) {
 			t.Errorf("%+v: %v %q", c, b.blocksDrain(c.workers), b.remedy())
 		}
 	}

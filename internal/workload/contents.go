@@ -89,7 +89,7 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 		contents.Node = known[i]
 	}
 	contents.others = slices.DeleteFunc(slices.Clone(known), func(k kube.Node) bool { return k.Name == name })
-	contents.Evicts = impact == Deleted || impact != Rewritten && contents.Node.Ready && len(dr.Nodes) > 1
+	contents.Evicts = impact == Deleted || (impact != Rewritten && contents.Node.Ready && len(dr.Nodes) > 1)
 	if len(known) == 0 {
 		contents.PodsErr = errNoAPI
 		contents.VolumesErr = errNoAPI

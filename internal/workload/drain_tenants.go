@@ -56,7 +56,7 @@ func (d *draining) ignores(p pod) bool {
 		return false
 	}
 	deletedAt, deleted := d.deleted[p.UID]
-	return p.onlyFinalizersLeft() || deleted && time.Since(deletedAt) >= d.drainer.Limits.Shutdown
+	return p.onlyFinalizersLeft() || (deleted && time.Since(deletedAt) >= d.drainer.Limits.Shutdown)
 }
 
 // deleteOverdue deletes the pods of tenants whose time is over, which asks no budget. It shortens the grace period of
@@ -65,7 +65,7 @@ func (d *draining) deleteOverdue(ctx context.Context) {
 	var deleted []string
 	for _, p := range d.left {
 		_, tried := d.deleted[p.UID]
-		if !d.overdue(p) || tried && d.refused[p.UID] == nil {
+		if !d.overdue(p) || (tried && d.refused[p.UID] == nil) {
 			continue
 		}
 		if !tried {

@@ -34,7 +34,7 @@ func (d *draining) evictAll(ctx context.Context) (accepted bool, err error) {
 		if p.DeletionTimestamp != nil {
 			delete(d.refused, p.UID)
 		}
-		if d.asked[p.UID] || p.DeletionTimestamp != nil || d.refused[p.UID] != nil && !retry {
+		if d.asked[p.UID] || p.DeletionTimestamp != nil || (d.refused[p.UID] != nil && !retry) {
 			continue
 		}
 		due = append(due, p)

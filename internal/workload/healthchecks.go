@@ -201,8 +201,8 @@ func (dr *Drainer) Healthy(ctx context.Context, what string) error {
 
 // AsksHealth says whether an action upgrades Kubernetes, or drains a node that serves.
 func AsksHealth(a plan.Action, nodes []kube.Node) bool {
-	return a.Step.Kind == blueprint.KindKubernetes && a.Op == plan.Update ||
-		a.Drains() && slices.ContainsFunc(nodes, func(k kube.Node) bool { return k.Name == a.Step.Node && Serves(k) })
+	return (a.Step.Kind == blueprint.KindKubernetes && a.Op == plan.Update) ||
+		(a.Drains() && slices.ContainsFunc(nodes, func(k kube.Node) bool { return k.Name == a.Step.Node && Serves(k) }))
 }
 
 // mayRepair says whether a plan brings what a check may need: a node, an add-on, or the end of a cordon or

@@ -23,7 +23,7 @@ func isLocal(v core.PersistentVolume, node core.Node, pods []pod) bool {
 	}
 	// Drivers of local storage name the node, each with a label of its own. Those of block storage name a zone.
 	where := v.Spec.NodeAffinity.Required
-	return selectsOnly(where, node.Name) || pathOf(v) != "" && selects(where, node)
+	return selectsOnly(where, node.Name) || (pathOf(v) != "" && selects(where, node))
 }
 
 // pathOf is the folder or device of a volume on its node; empty if only its driver knows.

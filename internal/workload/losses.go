@@ -69,7 +69,7 @@ func (c Contents) podLosses() plan.Stake {
 		return v.Name
 	})
 	ephemeral := c.volumesOf(func(p pod, v core.Volume) string {
-		if v.Ephemeral == nil || !leaves(p) && c.Impact != Deleted {
+		if v.Ephemeral == nil || (!leaves(p) && c.Impact != Deleted) {
 			return ""
 		}
 		return v.Name
@@ -147,7 +147,7 @@ func (c Contents) lostVolumes() (out []string) {
 	for _, v := range c.volumes {
 		// A reset keeps the disks that a driver uses, and those that a volume names as devices.
 		at := pathOf(v)
-		if c.keeps(at) || c.Impact == Wiped && below(at, "/dev") {
+		if c.keeps(at) || (c.Impact == Wiped && below(at, "/dev")) {
 			continue
 		}
 		var about []string

@@ -62,7 +62,7 @@ func (v *Vacancy) empty(ctx context.Context, role estate.Role, repairs bool) err
 
 // Uncordon lets the node take pods again, unless a person cordoned it.
 func (v *Vacancy) Uncordon(ctx context.Context) error {
-	if v.before.Name == "" || !v.before.Schedulable && !v.before.CordonedHere() {
+	if v.before.Name == "" || (!v.before.Schedulable && !v.before.CordonedHere()) {
 		return nil
 	}
 	return cordon(ctx, v.api, v.node, false)

@@ -109,7 +109,7 @@ func (c comparison) keys(owned fields, sent, stored, live map[string]any) bool {
 	}
 	for name, value := range sent {
 		below, owns := owned["f:"+name].(fields)
-		if owns && !c.part(below, name, value, stored[name], live[name]) || !owns && !c.namesNothing(value, live[name]) {
+		if (owns && !c.part(below, name, value, stored[name], live[name])) || (!owns && !c.namesNothing(value, live[name])) {
 			return false
 		}
 	}

@@ -63,6 +63,6 @@ func (c comparison) isDefault(parent, name string, value any) bool {
 // changing it. Charts often send these maps without any key.
 func (c comparison) keepsLiveMap(name string, sent any) bool {
 	keys, isMap := sent.(map[string]any)
-	return c.builtIn && (sent == nil || isMap && len(keys) == 0) &&
+	return c.builtIn && (sent == nil || (isMap && len(keys) == 0)) &&
 		slices.Contains([]string{"annotations", "labels", "strategy", "updateStrategy"}, name)
 }

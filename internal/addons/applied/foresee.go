@@ -38,7 +38,7 @@ func (c comparison) next(owned fields, name string, sent, stored, live any) any 
 		return live
 	case []any:
 		stored, _ := stored.([]any)
-		if items, _ := live.([]any); len(stored) == len(sent) && (len(sent) > 0 || len(items) > 0 && owned != nil) {
+		if items, _ := live.([]any); len(stored) == len(sent) && (len(sent) > 0 || (len(items) > 0 && owned != nil)) {
 			return c.nextItems(owned, name, sent, stored, items)
 		}
 		return live
@@ -47,7 +47,7 @@ func (c comparison) next(owned fields, name string, sent, stored, live any) any 
 			return sent
 		}
 	}
-	if stored == nil || c.equal(name, stored, live) || live == nil && (stored == "" || stored == false) {
+	if stored == nil || c.equal(name, stored, live) || (live == nil && (stored == "" || stored == false)) {
 		return live
 	}
 	return stored

@@ -60,7 +60,7 @@ func (f ValuesFile) whyUnread(c *helm.Chart) string {
 		// An alias can be any word, so all keys below it have to fit. A section of any kind has the key enabled.
 		alias := noneKnown && len(below) > 0 && !slices.Equal(below, []string{"enabled"}) &&
 			!slices.ContainsFunc(below, func(k string) bool { return !known(k) })
-		if alias || key == c.Name() && len(below) > 0 && !known(key) {
+		if alias || (key == c.Name() && len(below) > 0 && !known(key)) {
 			return wrapped("the values of an umbrella chart, as used with Argo CD", key)
 		}
 	}
@@ -80,7 +80,7 @@ func reads(c *helm.Chart, key string) bool {
 		return true
 	}
 	for _, d := range c.Metadata.Dependencies {
-		if d.Alias == key || key == "tags" && len(d.Tags) > 0 {
+		if d.Alias == key || (key == "tags" && len(d.Tags) > 0) {
 			return true
 		}
 	}

@@ -24,7 +24,7 @@ func TestValuesThatDoNotReachTheChart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if said := strings.Join(got.Warnings, "\n"); !strings.Contains(said, want) || want == "" && said != "" {
+		if said := strings.Join(got.Warnings, "\n"); !strings.Contains(said, want) || (want == "" && said != "") {
 			t.Errorf("%s: got %q, want %q", text, said, want)
 		}
 	}

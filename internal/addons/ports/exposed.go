@@ -127,7 +127,7 @@ func (m Metal) Closing(claims []Claim) []string {
 		switch {
 		case c.address.IsValid(): // the change does not close a fixed address; the loop below reports it
 		case !m.Estate.Public():
-			onPublicMetal := c.node == "" && len(m.Public) > 0 || m.Public[c.node].IsValid()
+			onPublicMetal := (c.node == "" && len(m.Public) > 0) || m.Public[c.node].IsValid()
 			if onPublicMetal {
 				out = append(out,
 					c.String()+": stops answering at the public address of Elastic Metal, and stays in the private network")

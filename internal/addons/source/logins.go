@@ -183,7 +183,7 @@ func (d *client) addedToHelm(repository string) (helmRepository, error) {
 	var all struct {
 		Repositories []helmRepository `yaml:"repositories"`
 	}
-	if err != nil || len(documents) > 0 && documents[0].Decode(&all) != nil {
+	if err != nil || (len(documents) > 0 && documents[0].Decode(&all) != nil) {
 		return helmRepository{}, errors.New(file + " cannot be read as Helm's list of repositories")
 	}
 	var found helmRepository
@@ -216,7 +216,7 @@ func (a helmRepository) login() login {
 // nil if the repository has neither.
 func (a helmRepository) transport(base http.RoundTripper) (*http.Transport, error) {
 	plain, can := cmp.Or(base, http.DefaultTransport).(*http.Transport)
-	if !can || a.CAFile == "" && a.CertFile == "" {
+	if !can || (a.CAFile == "" && a.CertFile == "") {
 		return nil, nil
 	}
 	t := plain.Clone()

@@ -59,7 +59,7 @@ func newPrivate(t *testing.T) *private {
 
 func (p *private) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	user, given, has := r.BasicAuth()
-	known := user == "me" && given == password || r.PostFormValue("refresh_token") == password || p.public && !has
+	known := (user == "me" && given == password) || r.PostFormValue("refresh_token") == password || (p.public && !has)
 	tokens := strings.HasPrefix(r.URL.Path, "/v2/") && !p.basic
 	switch {
 	case tokens && r.Header.Get("Authorization") != "Bearer "+bearer:
@@ -137,7 +137,7 @@ func (p *private) download(c Chart) error {
 
 func (p *private) gives(c Chart, words string) {
 	p.Helper()
-	if err := p.download(c); (err == nil) != (words == "") || err != nil && !strings.Contains(err.Error(), words) {
+	if err := p.download(c); (err == nil) != (words == "") || (err != nil && !strings.Contains(err.Error(), words)) {
 		p.Errorf("got %v, want %q", err, words)
 	}
 }

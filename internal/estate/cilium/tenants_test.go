@@ -31,7 +31,7 @@ func TestValuesThatFreeTenants(t *testing.T) {
 			t.Errorf("%v without tenants: %v", c.values, err)
 		}
 		e.Tenants = &estate.Tenants{}
-		if _, err := Check(e, false); (err == nil) != (c.refused == "") || err != nil && !strings.Contains(err.Error(), c.refused) {
+		if _, err := Check(e, false); (err == nil) != (c.refused == "") || (err != nil && !strings.Contains(err.Error(), c.refused)) {
 			t.Errorf("%v: got %v, want %q", c.values, err, c.refused)
 		}
 	}

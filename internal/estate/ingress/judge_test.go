@@ -43,7 +43,7 @@ func TestWhichIngressesAreServed(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := judge.Refusal(&o, c.namespace == "acme" || c.namespace == "shop--eu")
-		if !strings.Contains(got, c.refusal) || c.refusal == "" && got != "" {
+		if !strings.Contains(got, c.refusal) || (c.refusal == "" && got != "") {
 			t.Errorf("%s: %q, want %q", text, got, c.refusal)
 		}
 	}

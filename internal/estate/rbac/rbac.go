@@ -135,7 +135,7 @@ func Stale(e *estate.Estate, b rbac.ClusterRoleBinding) (person string, stale bo
 		"view":     p.Role != "", // of earlier versions
 		"operator": p.Role == estate.PersonOperator}[right]
 	sameKey := slices.ContainsFunc(b.Subjects, func(s rbac.Subject) bool { return s.Name == p.Group() })
-	return person, own && known && (!sameKey || !given && !p.Admin())
+	return person, own && known && (!sameKey || (!given && !p.Admin()))
 }
 
 // IsViewBinding says whether a ClusterRoleBinding is the one with which earlier versions gave Kubernetes's role view to

@@ -102,7 +102,7 @@ func Harms(e *estate.Estate, pod core.Pod, defaultClass string) []Harm {
 		out = append(out, Harm{fmt.Sprintf("it may take %d seconds to end", longest),
 			fmt.Sprintf("set terminationGracePeriodSeconds to at most %d", MaxGraceSeconds)})
 	}
-	if spec.SchedulerName != "" && spec.SchedulerName != core.DefaultSchedulerName || spec.SchedulingGroup != nil {
+	if (spec.SchedulerName != "" && spec.SchedulerName != core.DefaultSchedulerName) || spec.SchedulingGroup != nil {
 		out = append(out, Harm{"it has its own rules for scheduling", "remove schedulerName and schedulingGroup"})
 	}
 	if len(spec.EvictionResponders) > 0 {

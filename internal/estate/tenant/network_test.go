@@ -124,7 +124,7 @@ func (d end) matches(r egress, p port) bool {
 	return peer && r.ICMP == nil && (r.Ports == nil || slices.ContainsFunc(r.Ports, func(some portRule) bool {
 		return slices.ContainsFunc(some.Ports, func(x portRange) bool {
 			first, _ := strconv.Atoi(x.First)
-			return x.Protocol == p.protocol && (first == 0 || first <= p.number && p.number <= max(first, x.Last))
+			return x.Protocol == p.protocol && (first == 0 || (first <= p.number && p.number <= max(first, x.Last)))
 		})
 	}))
 }

@@ -79,8 +79,8 @@ func Opens(e *estate.Estate, p networking.NetworkPolicy) bool {
 	wide := func(peers []networking.NetworkPolicyPeer) bool {
 		return len(peers) == 0 || slices.ContainsFunc(peers, func(peer networking.NetworkPolicyPeer) bool {
 			s := peer.NamespaceSelector
-			return s != nil && (s.MatchLabels[nameLabel] != p.Namespace &&
-				!slices.Contains(noTenants, s.MatchLabels[nameLabel]) || namesCilium(peer.PodSelector))
+			return s != nil && ((s.MatchLabels[nameLabel] != p.Namespace &&
+				!slices.Contains(noTenants, s.MatchLabels[nameLabel])) || namesCilium(peer.PodSelector))
 		})
 	}
 	return !slices.Contains(e.Tenants.Names(), p.Namespace) &&

@@ -56,8 +56,8 @@ func Outside(pod core.Pod) string {
 	switch s := pod.Spec; {
 	case s.HostNetwork || s.HostPID || s.HostIPC:
 		return "it shares a namespace of its node"
-	case s.RuntimeClassName == nil || *s.RuntimeClassName != estate.RuntimeGVisor &&
-		*s.RuntimeClassName != estate.RuntimeKata:
+	case s.RuntimeClassName == nil || (*s.RuntimeClassName != estate.RuntimeGVisor &&
+		*s.RuntimeClassName != estate.RuntimeKata):
 		return "it runs on its node's own kernel"
 	case slices.ContainsFunc(s.Volumes, func(v core.Volume) bool { return v.HostPath != nil }):
 		return "it mounts a path of its node"
@@ -70,7 +70,7 @@ func Outside(pod core.Pod) string {
 }
 
 func asksForHost(c core.Container) bool {
-	return c.SecurityContext != nil && c.SecurityContext.Privileged != nil && *c.SecurityContext.Privileged ||
+	return (c.SecurityContext != nil && c.SecurityContext.Privileged != nil && *c.SecurityContext.Privileged) ||
 		slices.ContainsFunc(c.Ports, func(p core.ContainerPort) bool { return p.HostPort != 0 })
 }
 

@@ -63,7 +63,7 @@ func Reaches(e *estate.Estate, namespace string, database, to netip.AddrPort) bo
 		}
 	}
 	p := port{tcp, int(to.Port())}
-	return slices.Contains(nearest.open.ports, p) || nearest.open.all && !slices.Contains(guardedNodePorts(e), p)
+	return slices.Contains(nearest.open.ports, p) || (nearest.open.all && !slices.Contains(guardedNodePorts(e), p))
 }
 
 // ReachesNamespace says whether the file opens a TCP port of another namespace's pods to a tenant.

@@ -133,5 +133,5 @@ func runsAlone(file *os.File, binary *elf.File, arch string) error {
 
 // isBastide also accepts the module's test programs, because they play bastide.
 func isBastide(main string) bool {
-	return main == "bastide/cmd/bastide" || strings.HasPrefix(main, "bastide/") && strings.HasSuffix(main, ".test")
+	return main == "bastide/cmd/bastide" || (strings.HasPrefix(main, "bastide/") && strings.HasSuffix(main, ".test"))
 }

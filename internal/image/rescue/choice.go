@@ -135,7 +135,7 @@ func decide(disks []Disk, rule estate.MetalDisk, note blueprint.DiskNote, wish W
 	for _, d := range disks {
 		agreed := note.Installed || slices.Contains(wish.Erase, d.label())
 		switch {
-		case d.Path == c.target.Path || d.hasTalos() || d.sharesRAID(c.target) || agreed && d.hasData():
+		case d.Path == c.target.Path || d.hasTalos() || d.sharesRAID(c.target) || (agreed && d.hasData()):
 			c.clear = append(c.clear, d)
 			own := d.Path == old.Path && (wish.Again || d.hasTalos())
 			if d.hasData() && !own && !agreed {

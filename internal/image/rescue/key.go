@@ -117,7 +117,7 @@ func (s *System) overrideUUID(ctx context.Context, p volume, id string, hasState
 		return fmt.Errorf("could not read META: %w", err)
 	}
 	values, err := adv.NewADV(bytes.NewReader(before))
-	if values == nil || err != nil && hasState { // a disk that never booted may have no values
+	if values == nil || (err != nil && hasState) { // a disk that never booted may have no values
 		return fmt.Errorf("META is damaged: %w", err)
 	}
 	if !values.SetTag(meta.UUIDOverride, id) {

@@ -74,7 +74,7 @@ func TestKeyIsWrittenOnlyWhereItOpensSomething(t *testing.T) {
 			encrypted, err := rescue.Keys{LookupEnv: l.layer.LookupEnv, Limits: l.layer.Limits}.Write(t.Context(), m.PublicIPs[0], l.key, id)
 			all.PowerOff(m.ServerID)
 
-			if (err != nil) != c.fails || errors.Is(err, blueprint.ErrWrongKey) != (c.ephemeral == other) || err == nil && encrypted != (c.want != "") {
+			if (err != nil) != c.fails || errors.Is(err, blueprint.ErrWrongKey) != (c.ephemeral == other) || (err == nil && encrypted != (c.want != "")) {
 				t.Fatalf("encrypted: %v, %v", encrypted, err)
 			}
 			if c.meta == nil {

@@ -98,7 +98,7 @@ func (a Application) errorSince(c Condition) time.Time {
 // after a cure that needed no sync, such as a reverted commit.
 func (a Application) gaveUp() bool {
 	phase := a.Status.OperationState.Phase
-	if !a.Automated() || a.Syncing() || phase != "Failed" && phase != "Error" || a.Status.Sync.Status != "OutOfSync" {
+	if !a.Automated() || a.Syncing() || (phase != "Failed" && phase != "Error") || a.Status.Sync.Status != "OutOfSync" {
 		return false
 	}
 	resources := a.Status.Resources

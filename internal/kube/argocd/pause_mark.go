@@ -103,7 +103,7 @@ func (a Application) resumesWith(parent Application) bool {
 	if a.Kind == setKind {
 		return a.note().ApplicationsSync != nil
 	}
-	return parent.Kind == setKind || a.Spec.SyncPolicy.Automated == nil || before != nil && before.Enabled != nil ||
+	return parent.Kind == setKind || a.Spec.SyncPolicy.Automated == nil || (before != nil && before.Enabled != nil) ||
 		slices.Contains(parent.Spec.SyncPolicy.SyncOptions, "Replace=true") ||
 		strings.Contains(a.Annotations[SyncOptions], "Replace=true")
 }

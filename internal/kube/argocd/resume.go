@@ -101,7 +101,7 @@ func (t Tree) next() Tree {
 	paused := t.Only(Application.PausedByRestore)
 	free := paused.Only(func(a Application) bool {
 		return !slices.ContainsFunc(paused, func(b Application) bool {
-			return b.applies(a) && !a.resumesWith(b) || a.applies(b) && b.resumesWith(a)
+			return (b.applies(a) && !a.resumesWith(b)) || (a.applies(b) && b.resumesWith(a))
 		})
 	})
 	if len(free) == 0 { // they apply each other
@@ -174,7 +174,7 @@ func (r Resumption) obstaclesOf(a Application) (found []Obstacle) {
 	if a.refreshing() && (a.watched() || r.atStake(a)) {
 		found = append(found, Obstacle{Application: a, Unknown: "Argo CD has not compared it within " + r.Wait.String()})
 	}
-	if !r.atStake(a) || !a.watched() && len(found) > 0 {
+	if !r.atStake(a) || (!a.watched() && len(found) > 0) {
 		return found
 	}
 	if state := a.Status.Sync.Status; state != "Synced" && state != "OutOfSync" { // all its objects seem to be lacking
@@ -201,7 +201,7 @@ func (r Resumption) ToRetain() []*kube.Object {
 	unjudged := r.all.Only(func(a Application) bool {
 		return (a.Prunes() || a.cascades()) && slices.ContainsFunc(r.all.parents(a), func(p Application) bool {
 			if p.PausedByRestore() {
-				return ready.Has(a) || ready.Has(p) && (p.Kind == setKind || p.differs(a))
+				return ready.Has(a) || (ready.Has(p) && (p.Kind == setKind || p.differs(a)))
 			}
 			return ready.Has(a) && p.Automated() && (p.differs(a) || p.Status.Sync.Status == "Unknown")
 		})

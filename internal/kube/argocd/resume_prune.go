@@ -40,8 +40,8 @@ func (r Resource) carries(claim *kube.Object) bool {
 	return r.isNamespace(claim.GetNamespace()) ||
 		slices.ContainsFunc(claim.GetOwnerReferences(), func(o metav1.OwnerReference) bool {
 			ownerGroup, _, _ := strings.Cut(o.APIVersion, "/")
-			return r.Kind == o.Kind && r.Name == o.Name && (r.Namespace == "" || r.Namespace == claim.GetNamespace()) ||
-				r.Kind == "CustomResourceDefinition" && strings.HasSuffix(r.Name, "."+ownerGroup)
+			return (r.Kind == o.Kind && r.Name == o.Name && (r.Namespace == "" || r.Namespace == claim.GetNamespace())) ||
+				(r.Kind == "CustomResourceDefinition" && strings.HasSuffix(r.Name, "."+ownerGroup))
 		})
 }
 
@@ -61,14 +61,14 @@ func (a Application) cascades() bool {
 // carriers are the objects of an Application with which a claim would go, by the action Prune or Delete.
 func (t Tree) carriers(a Application, claim *kube.Object, action string) (found []Resource) {
 	own, listed := a.Listing(claim) // Argo CD's cache may not have a new claim yet
-	if (listed || a.Tracks(claim) && len(claim.GetOwnerReferences()) == 0) && !kept(claim, action) {
+	if (listed || (a.Tracks(claim) && len(claim.GetOwnerReferences()) == 0)) && !kept(claim, action) {
 		found = append(found, own)
 	}
 	others := t.Only(func(b Application) bool { return b.uri() != a.uri() })
 	for _, r := range a.Status.Resources {
-		if r.carries(claim) || r.Group == group && slices.ContainsFunc(others, func(child Application) bool {
+		if r.carries(claim) || (r.Group == group && slices.ContainsFunc(others, func(child Application) bool {
 			return child.is(r) && child.Local() && child.cascades() && len(others.carriers(child, claim, "Delete")) > 0
-		}) {
+		})) {
 			found = append(found, r)
 		}
 	}

@@ -79,7 +79,7 @@ func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
 		t.balancer, _ = netip.ParseAddr(u.Hostname()) // a public estate has a name
 	}
 	if len(t.controlPlane) == 0 ||
-		!s.Estate.Public() && (!c.Access.Bastion.IsValid() || !s.Estate.Network.CIDR.Contains(t.balancer)) {
+		(!s.Estate.Public() && (!c.Access.Bastion.IsValid() || !s.Estate.Network.CIDR.Contains(t.balancer))) {
 		return nil,
 			outcome.Refuse("the credentials of "+c.Name+" cannot be used", "their addresses do not fit the file", c.Renew())
 	}

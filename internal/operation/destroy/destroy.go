@@ -172,11 +172,11 @@ const forCluster = 30 * time.Second
 func (s *Destroyer) askCluster(ctx context.Context, inv *scaleway.Inventory, data []string) bool {
 	goes := func(k blueprint.Kind) bool {
 		return k == blueprint.KindClusterBalancer ||
-			k == blueprint.KindClusterVolume && slices.Contains(data, blueprint.DataVolumes)
+			(k == blueprint.KindClusterVolume && slices.Contains(data, blueprint.DataVolumes))
 	}
 	created := slices.ContainsFunc(inv.Items, func(it scaleway.Item) bool { return goes(it.Kind) })
 	perhaps := slices.ContainsFunc(inv.Lookalikes, func(l scaleway.Lookalike) bool { return goes(l.Kind) })
-	if !created && !perhaps || !inv.HasServers() || s.NoCluster {
+	if (!created && !perhaps) || !inv.HasServers() || s.NoCluster {
 		return false
 	}
 	asking, cancel := context.WithTimeout(ctx, forCluster)

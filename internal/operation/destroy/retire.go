@@ -177,7 +177,7 @@ func (s *Destroyer) permitRetiring(ctx context.Context, d *Teardown) error {
 		return outcome.Refuse(nothingDeleted, "the old estate has no bucket "+s.old.Bucket,
 			"correct --retire; if that bucket is lost, run destroy with the old file, without dns and edge")
 	}
-	if !d.Stored || s.old.Unprotect && running == "" {
+	if !d.Stored || (s.old.Unprotect && running == "") {
 		return nil
 	}
 	bucket, err := s.Store()

@@ -176,7 +176,7 @@ func runChecks(ctx context.Context, s *session.Session) (r report, _ error) {
 	}
 	var taken points.List
 	var unlisted error
-	if s.Estate.TakesPoints() || p.Inventory != nil && len(p.Inventory.PointSnapshots()) > 0 {
+	if s.Estate.TakesPoints() || (p.Inventory != nil && len(p.Inventory.PointSnapshots()) > 0) {
 		taken, unlisted = points.Read(ctx, s)
 		last = append(last, checkPoints(taken, unlisted, p.Inventory))
 		p.UserCautions = taken.Needs(ctx, s, v.Live.Strays).Cautions()

@@ -58,7 +58,7 @@ func TestWhatRestoresLeaveBehind(t *testing.T) {
 		for _, p := range c.cluster.find([]scaleway.ClusterResource{c.resource}) {
 			have += p.Why + "; " + p.Advice.Text
 		}
-		if !strings.Contains(have, c.want) || c.want == "" && have != "" || strings.Contains(have, "scw delete") != c.offered {
+		if !strings.Contains(have, c.want) || (c.want == "" && have != "") || strings.Contains(have, "scw delete") != c.offered {
 			t.Errorf("%s: %q", name, have)
 		}
 	}

@@ -47,7 +47,7 @@ func (e *examination) exposedPorts(ctx context.Context) ([]problem.Problem, erro
 // shutNodePorts finds Services whose node ports nothing can reach. They have one fix, so they are one finding.
 func (e *examination) shutNodePorts(ctx context.Context) ([]problem.Problem, error) {
 	agents, err := e.agents()
-	if err != nil || agents.Serve && e.answersOnNodes(agents) {
+	if err != nil || (agents.Serve && e.answersOnNodes(agents)) {
 		return nil, err
 	}
 	shut, err := e.survey.Cluster.Logs().ShutServices(ctx, e.survey.Inventory.GatewayIP(), !agents.Serve)

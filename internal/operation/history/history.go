@@ -42,7 +42,7 @@ func Page(ctx context.Context, s *session.Session, q Query) (runs []Run, older i
 		return nil, 0, err
 	}
 	all = slices.DeleteFunc(all, func(j store.SealedJournal) bool {
-		return !strings.HasPrefix(j.ID, q.ID) || j.Began.Before(q.Since) && j.Written.Before(q.Since)
+		return !strings.HasPrefix(j.ID, q.ID) || (j.Began.Before(q.Since) && j.Written.Before(q.Since))
 	})
 	if q.ID != "" && len(all) != 1 {
 		return nil, 0,

@@ -78,7 +78,7 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 	})()
 	to, unusable := receivers(sending, s, false)
 	// The heartbeat says that the estate is checked, and that alerts arrive.
-	if fileBroken || len(unusable) > 0 || s.Pod() != nil && result.Err != nil {
+	if fileBroken || len(unusable) > 0 || (s.Pod() != nil && result.Err != nil) {
 		to = alert.WithoutHeartbeat(to)
 	}
 	deliveries := k.send(sending, s, to, alertsOf(*result, k.finish), func(a alert.Alert) bool { return sees(*result, a) })

@@ -73,7 +73,7 @@ func worthDefragmenting(e *estate.Estate, now time.Time, handsOver bool) etcd.Ch
 		whole := len(h.Voters()) == len(h.Nodes) && !slices.ContainsFunc(h.Members, func(m quorum.Member) bool {
 			return !m.Healthy
 		})
-		if h.Raised(quorum.Corrupt) || h.Split != "" || !h.Members.Has() || !alarm && !whole {
+		if h.Raised(quorum.Corrupt) || h.Split != "" || !h.Members.Has() || (!alarm && !whole) {
 			return nil, false
 		}
 		for _, n := range h.Nodes {
@@ -82,8 +82,9 @@ func worthDefragmenting(e *estate.Estate, now time.Time, handsOver bool) etcd.Ch
 			}
 			s := n.Space()
 			gain := s.Size - s.InUse
-			pays := s.Tight() && gain >= s.Quota/10 || mayPause(e, now, h, n, handsOver) && gain >= max(leastGain, s.Size/2) ||
-				alarm && !s.Room() && s.Defragmented().Room()
+			pays := (s.Tight() && gain >= s.Quota/10) ||
+				(mayPause(e, now, h, n, handsOver) && gain >= max(leastGain, s.Size/2)) ||
+				(alarm && !s.Room() && s.Defragmented().Room())
 			switch {
 			case pays && !slices.Contains(e.Frozen, n.Node) && (!alarm || s.Defragmented().Room()):
 				nodes = append(nodes, n.Node)
@@ -98,7 +99,8 @@ func worthDefragmenting(e *estate.Estate, now time.Time, handsOver bool) etcd.Ch
 // mayPause is false for a member that stays the leader, because it pauses the API. That one waits for the window, or
 // until it has to.
 func mayPause(e *estate.Estate, now time.Time, h talosetcd.Health, n talosetcd.Node, handsOver bool) bool {
-	return len(h.Members) > 1 && (handsOver || !n.Leader) || e.Maintenance.Window != nil && e.Maintenance.Window.Open(now)
+	return (len(h.Members) > 1 && (handsOver || !n.Leader)) ||
+		(e.Maintenance.Window != nil && e.Maintenance.Window.Open(now))
 }
 
 // space reports the databases that are still near their quota.

@@ -26,7 +26,7 @@ func isGuard(s blueprint.Step) bool {
 	if frontend, is := s.Spec.(blueprint.LBFrontend); is {
 		return len(frontend.Rules) > 0 // the access list of the public endpoint
 	}
-	return slices.Contains(guardKinds, s.Kind) || s.Kind == blueprint.KindAddOn && slices.Contains(guardAddOns, s.Name)
+	return slices.Contains(guardKinds, s.Kind) || (s.Kind == blueprint.KindAddOn && slices.Contains(guardAddOns, s.Name))
 }
 
 // markGuards finds the problems of guards, which are never mere information, and adds to each what differs.
@@ -38,7 +38,7 @@ func markGuards(r *round.Round) {
 	for _, a := range r.Status.Survey.Plan().Actions {
 		i := slices.IndexFunc(r.Seen.Causes, func(p problem.Problem) bool { return p.Subject == a.Step.ID })
 		parts := r.Status.Survey.Live.Steps[a.Step.ID].Guards
-		if i < 0 || !isGuard(a.Step) && len(parts) == 0 {
+		if i < 0 || (!isGuard(a.Step) && len(parts) == 0) {
 			continue
 		}
 		if !isGuard(a.Step) {

@@ -91,7 +91,7 @@ func TestDefragmentsOnlyIfThatPays(t *testing.T) {
 		}
 		choose := worthDefragmenting(e, saturday, true)
 		nodes, worth := choose(h)
-		if got := strings.Join(nodes, " "); worth && got != c.want || !worth && c.want != "no" {
+		if got := strings.Join(nodes, " "); (worth && got != c.want) || (!worth && c.want != "no") {
 			t.Errorf("%s: %q, %t; want %q", name, got, worth, c.want)
 		}
 		for i, n := range h.Nodes {
@@ -118,7 +118,7 @@ func TestWhatHoldsUpAnUpgrade(t *testing.T) {
 		r := roundOf(&estate.Estate{
 			Maintenance: estate.Maintenance{Window: &estate.Window{Days: []string{"sat"}, Start: "12:30", Hours: 1, TimeZone: "Europe/Paris"}},
 		})
-		if got := holdsUp(r, change(r)); !strings.HasSuffix(got, want) || want == "" && got != "" {
+		if got := holdsUp(r, change(r)); !strings.HasSuffix(got, want) || (want == "" && got != "") {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -80,7 +80,7 @@ func (in *inbox) take(r *http.Request) {
 	}
 	for _, it := range m.Alerts {
 		name := it.Labels["severity"] + " " + it.Labels["alertname"] + " " + it.Labels["subject"]
-		firing := it.Status == "firing" || in.kind == alert.Alertmanager && it.EndsAt.After(in.now.Add(groupInterval))
+		firing := it.Status == "firing" || (in.kind == alert.Alertmanager && it.EndsAt.After(in.now.Add(groupInterval)))
 		in.log("the %s got %s; firing: %t", in.kind, name, firing)
 		if _, lasts := in.problems("")[name]; lasts && (!firing || it.Annotations["ended"] != "") {
 			in.fail("the %s was told that %s has ended, and it has not", in.kind, name)

@@ -113,7 +113,7 @@ func (s *site) status(role alert.Role) *status.Status {
 	st := &status.Status{Survey: v, Endpoint: "https://172.16.0.3:6443"}
 	for _, n := range s.estate.Nodes() {
 		node := talos.NodeStatus{Name: n.Name, Role: n.Role, State: reach.Ours, Stage: "running", Version: s.estate.Talos.Version}
-		if s.off[n.Name] || s.deaf[n.Name] && role == alert.Admin {
+		if s.off[n.Name] || (s.deaf[n.Name] && role == alert.Admin) {
 			node.State = reach.Unreachable
 			node.Stage = ""
 			node.Version = ""

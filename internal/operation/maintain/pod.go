@@ -46,7 +46,7 @@ func skippedRound(ctx context.Context, r *round.Round) *round.Result {
 	lock := readLock(ctx, r).held
 	busy := lock != nil && !lock.InCluster && lock.Since(lock.Acquired) < time.Hour
 	switch outdated := errors.Is(err, session.ErrOutdated); {
-	case outdated && (busy || record.Settings != "" && record.Age < forSettings):
+	case outdated && (busy || (record.Settings != "" && record.Age < forSettings)):
 		r.Note("this round is skipped, because new settings are on their way")
 	case outdated:
 		result.Err = err

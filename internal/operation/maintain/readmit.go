@@ -87,7 +87,7 @@ func readmits(step blueprint.Step, c plan.Change, stranded []string) bool {
 	}
 	switch {
 	case step.Kind == blueprint.KindKubernetesNodes:
-		return c.Attribute == "cordoned" || c.Attribute == blueprint.RelabelAttribute && hasOnly(stranded)
+		return c.Attribute == "cordoned" || (c.Attribute == blueprint.RelabelAttribute && hasOnly(stranded))
 	case step.Kind == blueprint.KindLBBackend && c.Attribute == "servers",
 		len(step.EdgeNodes()) > 0 && c.Attribute == "values":
 		return hasOnly(strings.Fields(c.Want))

@@ -117,7 +117,7 @@ func (s *snapshotTask) takeIfLate(ctx context.Context) error {
 		snap, there := newestUsable(all)
 		return !there || s.Now.Sub(snap.Written) > b.Every
 	}
-	if b.Every == 0 || !b.Late(s.Now) && !bad || !due(s.all) {
+	if b.Every == 0 || (!b.Late(s.Now) && !bad) || !due(s.all) {
 		return nil
 	}
 	_, err := s.change(ctx, "take", "take an etcd snapshot in place of the cluster's job", due, s.bucket.StandIn)
@@ -227,7 +227,7 @@ func newestUsable(all []store.Snapshot) (store.Snapshot, bool) {
 // newestBad finds a bad snapshot that no good one has followed, except those that maintain took in its place.
 func newestBad(all []store.Snapshot) (store.Snapshot, bool) {
 	snap, _ := newest(all, func(s store.Snapshot) bool {
-		return s.Bad != "" || s.Good() && s.By != store.TakenInstead && s.By != store.TakenForPoint
+		return s.Bad != "" || (s.Good() && s.By != store.TakenInstead && s.By != store.TakenForPoint)
 	})
 	return snap, snap.Bad != ""
 }

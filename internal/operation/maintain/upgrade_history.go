@@ -37,7 +37,7 @@ func recallUpgrade(ctx context.Context, r *round.Round) (upgradeHistory, error) 
 		return newest, err
 	}
 	// A reader cannot write the bucket, so one copy is enough for it.
-	if !r.DryRun && (copies == 0 || r.Can(round.BackUp) && copies < len(r.Memories)) {
+	if !r.DryRun && (copies == 0 || (r.Can(round.BackUp) && copies < len(r.Memories))) {
 		if err := newest.write(ctx, r); err != nil {
 			r.Note(err.Error())
 		}

@@ -19,7 +19,7 @@ const forBeginning = 10 * time.Minute
 func (u *dueUpgrade) report(why string) {
 	_, name := u.words()
 	tried := u.history.Tried
-	if u.Excuse.Upgrades() || !u.history.Failed && u.Now.Sub(tried) < forBeginning {
+	if u.Excuse.Upgrades() || (!u.history.Failed && u.Now.Sub(tried) < forBeginning) {
 		u.Note(name + " is under way in another run")
 		u.Unsure()
 		return

@@ -32,7 +32,7 @@ func (r Renewal) Look(ctx context.Context) (*operation.Survey, error) {
 	v, err := r.env.Survey(ctx, session.Request{Amend: r.all.addRemovals, Limits: reach.Defaults(),
 		Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
 			server, parts := inv.Node(n.Name)
-			return server != "" || parts && n.Name == r.node
+			return server != "" || (parts && n.Name == r.node)
 		}})
 	return &operation.Survey{Survey: v}, err
 }

@@ -53,7 +53,7 @@ func Replace(
 		return c.Look(ctx, session.Request{Replace: r.nodes, Limits: reach.Limits{Drain: drain}, Amend: r.addRemovals,
 			Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
 				server, parts := inv.Node(n.Name)
-				return server != "" || parts && slices.Contains(nodes, n.Name)
+				return server != "" || (parts && slices.Contains(nodes, n.Name))
 			}})
 	}
 	build := operation.CheckBuild(ctx, e.Session)

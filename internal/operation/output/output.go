@@ -204,7 +204,7 @@ func (s *collector) network() {
 func (s *collector) edge() {
 	e := s.Estate
 	reserved := e.Network.EdgeAddress == "reserved"
-	if reserved || e.Public() && (len(e.Edge.Pools) > 0 || e.Edge.OnControlPlane) {
+	if reserved || (e.Public() && (len(e.Edge.Pools) > 0 || e.Edge.OnControlPlane)) {
 		s.addresses("edge.addresses", s.at.Edge)
 	}
 	if reserved {

@@ -121,7 +121,7 @@ func TestEveryBeliefIsDisproved(t *testing.T) {
 				answers(t, r, probe.Unknown, []string{"private-config"}, "")
 			}
 			for _, x := range r.Results {
-				if x.Name == "dns-comments" && x.Blocks != (x.Answer == probe.Wrong) || x.Name == "secret-names" && x.Blocks {
+				if (x.Name == "dns-comments" && x.Blocks != (x.Answer == probe.Wrong)) || (x.Name == "secret-names" && x.Blocks) {
 					t.Errorf("%+v", x)
 				}
 			}

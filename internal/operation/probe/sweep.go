@@ -202,7 +202,7 @@ type Sweeping struct {
 // makes one call.
 func Sweep(ctx context.Context, s *session.Session, o Sweeping) (swept bool, err error) {
 	k, err := newCleaner(ctx, s, nil, o.Progress)
-	if err != nil || !k.found || o.Expired && time.Now().Before(k.expires) {
+	if err != nil || !k.found || (o.Expired && time.Now().Before(k.expires)) {
 		return false, err
 	}
 	if err := o.Consent(ctx); err != nil {

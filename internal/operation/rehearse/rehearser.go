@@ -127,7 +127,7 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 	if progress != nil {
 		progress.End()
 	}
-	passed := err == nil && (code == want || r.troubled && code == outcome.Failed)
+	passed := err == nil && (code == want || (r.troubled && code == outcome.Failed))
 	recorded(passed, words)
 	r.bars = append(r.bars, ui.Bar{Label: name, From: from, To: r.play.Elapsed(), Failed: !passed})
 	r.check(name, func() (bool, string) {

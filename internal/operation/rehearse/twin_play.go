@@ -171,12 +171,12 @@ func (t *twinRun) commands(ctx context.Context) (commands []string) {
 		t.before.Kubernetes.Version != t.after.Kubernetes.Version
 	t.play.Record = func(document []byte) {
 		var plan struct{ Upgrade json.RawMessage }
-		upgrades = upgrades || json.Unmarshal(document, &plan) == nil && plan.Upgrade != nil
+		upgrades = upgrades || (json.Unmarshal(document, &plan) == nil && plan.Upgrade != nil)
 	}
 	code, _, err := t.play.Run(ctx, func(rehearsal.Event) {}, "plan", t.play.Stage.Env, "--exit-code",
 		"--skip-check", strings.Join(operation.DrainChecks(), ","))
 	t.play.Record = nil
-	if code == outcome.Changes || !upgrades && (err != nil || code != outcome.Done) {
+	if code == outcome.Changes || (!upgrades && (err != nil || code != outcome.Done)) {
 		commands = append(commands, "up")
 	}
 	if upgrades {

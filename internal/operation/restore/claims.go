@@ -133,7 +133,7 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	if err := r.findOpen(record); err != nil {
 		return err
 	}
-	newest := r.At == "" && (r.Point == "" || r.Point == moment.Latest && r.open.Point != "")
+	newest := r.At == "" && (r.Point == "" || (r.Point == moment.Latest && r.open.Point != ""))
 	if r.open.Exists() && newest && len(r.Volumes) == 0 { // a later point may have the damage
 		r.Point = r.open.Point
 		r.Volumes = r.open.Volumes

@@ -145,7 +145,7 @@ func (p *pointRestore) machines(v *operation.Survey) plan.Plan {
 	for _, a := range all.Actions {
 		kind := a.Step.Kind
 		starts := kind == blueprint.KindPower || kind == blueprint.KindMetalDisk ||
-			kind == blueprint.KindMetalServer && a.Op != plan.Create
+			(kind == blueprint.KindMetalServer && a.Op != plan.Create)
 		needed[a.Step.ID] = a.Op != plan.Keep && (!starts || a.Step.Turns.Role == estate.RoleControlPlane)
 	}
 	return v.Planned.Only(func(a plan.Action) bool {

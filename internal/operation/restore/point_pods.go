@@ -59,8 +59,8 @@ func hasEnded(pod *core.Pod) bool {
 
 func mountsAny(pod *core.Pod, claims map[string]bool) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v core.Volume) bool {
-		return v.PersistentVolumeClaim != nil && claims[pod.Namespace+"/"+v.PersistentVolumeClaim.ClaimName] ||
-			v.Ephemeral != nil && claims[pod.Namespace+"/"+pod.Name+"-"+v.Name]
+		return (v.PersistentVolumeClaim != nil && claims[pod.Namespace+"/"+v.PersistentVolumeClaim.ClaimName]) ||
+			(v.Ephemeral != nil && claims[pod.Namespace+"/"+pod.Name+"-"+v.Name])
 	})
 }
 

@@ -77,7 +77,7 @@ func review(d *Data, keys snapshot.Keys, now *credentials) Revived {
 	}
 	old, err := typedObjects(d.file, keys, func(key string) bool {
 		return strings.HasPrefix(key, "serviceaccounts/") ||
-			strings.HasPrefix(key, "secrets/") && !strings.HasPrefix(path.Base(key), "sh.helm.release.")
+			(strings.HasPrefix(key, "secrets/") && !strings.HasPrefix(path.Base(key), "sh.helm.release."))
 	})
 	r.Uncompared = now == nil || err != nil
 	for _, key := range slices.Sorted(maps.Keys(old)) {
@@ -146,7 +146,7 @@ func (c *credentials) endedAccount(old *core.ServiceAccount, known bool) bool {
 		return known
 	}
 	uid, exists := c.accounts[old.Namespace+"/"+old.Name]
-	return uid != old.UID && (known || exists && !strings.HasPrefix(old.Namespace, "kube-"))
+	return uid != old.UID && (known || (exists && !strings.HasPrefix(old.Namespace, "kube-")))
 }
 
 // endedSecret is the same for a Secret. A token in a Secret is ended by deleting that, and an owner renews its Secret
@@ -157,7 +157,7 @@ func (c *credentials) endedSecret(old *core.Secret, known bool) bool {
 	}
 	data, exists := c.secrets[old.Namespace+"/"+old.Name]
 	if !exists {
-		return known || len(old.Data[core.ServiceAccountTokenKey]) > 0 && old.Type == core.SecretTypeServiceAccountToken
+		return known || (len(old.Data[core.ServiceAccountTokenKey]) > 0 && old.Type == core.SecretTypeServiceAccountToken)
 	}
 	for key, value := range old.Data {
 		if _, set := c.filled[old.Namespace+"/"+old.Name][key]; !set && !bytes.Equal(value, data[key]) {

@@ -52,7 +52,7 @@ func (m *members) close(inUse *Data) {
 // readMembers reads every node that may have data. While etcd works, one is enough.
 func (r *restore) readMembers(ctx context.Context, v *operation.Survey) (m members, err error) {
 	nodes := slices.DeleteFunc(slices.Clone(v.Etcd.Nodes), func(n diagnosis.Node) bool {
-		return !slices.Contains(holders, n.Condition) || v.Etcd.Works() && n.Condition != diagnosis.Voting
+		return !slices.Contains(holders, n.Condition) || (v.Etcd.Works() && n.Condition != diagnosis.Voting)
 	})
 	if i := slices.IndexFunc(nodes, func(n diagnosis.Node) bool { return n.Leader }); i > 0 {
 		nodes[0], nodes[i] = nodes[i], nodes[0]
@@ -71,7 +71,7 @@ func (r *restore) readMembers(ctx context.Context, v *operation.Survey) (m membe
 			return members{d, d}, nil
 		}
 		// The alarm is in the data of all members. Only a member that answers says whose data it is about.
-		suspect := n.Corrupt || d.corrupt && len(v.Etcd.Corrupt()) == 0
+		suspect := n.Corrupt || (d.corrupt && len(v.Etcd.Corrupt()) == 0)
 		m.add(d, suspect)
 	}
 	if len(unread) == 0 {

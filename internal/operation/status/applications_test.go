@@ -91,7 +91,7 @@ func TestTheStatesOfAnApplication(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			got := argoWorld(t, &estate.GitOps{}, nil, application(t, c.states...)).wantCauses(strings.Fields(c.causes)...)
 			said := strings.Join(slices.Concat(got.Problems, got.Pending), "\n")
-			if !strings.Contains(said, c.says) || c.says == "" && said != "" || strings.Contains(said, "--patch") != (name == "it has given up") {
+			if !strings.Contains(said, c.says) || (c.says == "" && said != "") || strings.Contains(said, "--patch") != (name == "it has given up") {
 				t.Errorf("%q, want %q", said, c.says)
 			}
 		})

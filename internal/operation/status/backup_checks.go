@@ -22,7 +22,7 @@ type BackupChecks struct {
 
 // readBackupChecks is empty if the file asks for no such backups.
 func readBackupChecks(ctx context.Context, s *session.Session, of check.Target) (c BackupChecks) {
-	if !s.Estate.TakesPoints() || of == check.Copies && !s.Estate.CopiesPoints() {
+	if !s.Estate.TakesPoints() || (of == check.Copies && !s.Estate.CopiesPoints()) {
 		return c
 	}
 	c.Every = of.Period(s.Estate)

@@ -48,7 +48,7 @@ func TestStatusOfSnapshots(t *testing.T) {
 			have []string
 			want string
 		}{{out.Problems, c.problem}, {out.Pending, c.pending}} {
-			if all := strings.Join(got.have, "\n"); !strings.Contains(all, got.want) || got.want == "" && all != "" {
+			if all := strings.Join(got.have, "\n"); !strings.Contains(all, got.want) || (got.want == "" && all != "") {
 				t.Errorf("%s: %q, want %q", name, all, got.want)
 			}
 		}

@@ -90,10 +90,10 @@ func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	case problem.NodeGone, problem.NodeOff, problem.NodeSilent, problem.NodeUnfinished:
 		return e.changes(p.Nodes...)
 	case problem.NodeNotReady:
-		return e.changes(p.Nodes...) || e.Kubernetes && st.alive(p.Subject)
+		return e.changes(p.Nodes...) || (e.Kubernetes && st.alive(p.Subject))
 	case problem.NoWorker:
 		return slices.ContainsFunc(st.applicationNodes(), func(node string) bool {
-			return e.changes(node) || e.Kubernetes && st.alive(node)
+			return e.changes(node) || (e.Kubernetes && st.alive(node))
 		})
 	case problem.DNSDown: // its pods may wait for a node that is away
 		return len(e.Nodes) > 0 && st.dnsOutage != nil && !st.dnsOutage.removed()
@@ -131,7 +131,7 @@ func (e Excuse) changesStep(st *Status, id string) bool {
 	step, _ := st.Survey.Graph.Step(id)
 	listsNodes := []blueprint.Kind{blueprint.KindKubernetesNodes, blueprint.KindEtcdMembers, blueprint.KindLBBackend,
 		blueprint.KindDNSRecord}
-	return e.changes(step.Node) || len(e.Nodes) > 0 && slices.Contains(listsNodes, step.Kind)
+	return e.changes(step.Node) || (len(e.Nodes) > 0 && slices.Contains(listsNodes, step.Kind))
 }
 
 // coversCheck also excuses a node that has not had its turn, because its versions and settings are still the old ones.

@@ -118,7 +118,8 @@ func (j *judge) gone(name string) *finding {
 	f := newFinding(rankAccess, problem.EstateGone, subjectEstate, name+" has no resources at Scaleway")
 	const check = "check name and scaleway.project in the file"
 	switch d := diagnosis.Of(j.ControlPlane); {
-	case d.Cause == problem.DataLost || d.Cause == problem.RestoreUnfinished && !j.ControlPlane.Snapshots.Newest.IsZero():
+	case d.Cause == problem.DataLost ||
+		(d.Cause == problem.RestoreUnfinished && !j.ControlPlane.Snapshots.Newest.IsZero()):
 		f.What += ", but its bucket has etcd snapshots"
 		return f.advise(d.Advice)
 	case !j.ControlPlane.Snapshots.Listed:
@@ -156,7 +157,7 @@ func (j *judge) findAccess() {
 // diagnose takes the control plane's problem from the diagnosis. Without access, a silent node means nothing.
 func (j *judge) diagnose() problem.Problem {
 	s := j.ControlPlane
-	if len(s.Nodes) == 0 || j.access != nil && s.Has(diagnosis.Silent) {
+	if len(s.Nodes) == 0 || (j.access != nil && s.Has(diagnosis.Silent)) {
 		return problem.Problem{}
 	}
 	d := diagnosis.Of(s)

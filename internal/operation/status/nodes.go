@@ -61,7 +61,7 @@ func (j *judge) whyDown(server blueprint.Step) *finding {
 	}
 	live, exists := j.Survey.Live.Steps[server.ID]
 	power, known := j.Survey.Live.Steps[blueprint.ID(blueprint.KindPower, node)]
-	off := slices.Contains(j.Off, node) || known && !power.Settled
+	off := slices.Contains(j.Off, node) || (known && !power.Settled)
 	state := reach.Ours
 	if i := slices.IndexFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.Name == node }); i >= 0 {
 		state = j.Nodes[i].State
@@ -156,7 +156,7 @@ func (j *judge) runningNodes() {
 // notReady adds the nodes of a role that are not Ready. If cause is not nil, it explains them.
 func (j *judge) notReady(role estate.Role, cause *finding) {
 	for i, n := range j.out.Nodes {
-		if n.Role != string(role) || n.OK || n.Kube == kubeUnknown && n.Note == "" {
+		if n.Role != string(role) || n.OK || (n.Kube == kubeUnknown && n.Note == "") {
 			continue
 		}
 		p := newFinding(rankNode, problem.NodeNotReady, n.Name, describe(n)).about(n.Name)

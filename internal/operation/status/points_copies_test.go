@@ -52,7 +52,7 @@ func TestProblemsOfCopies(t *testing.T) {
 				have += f.What
 			}
 		}
-		if !strings.Contains(have, c.want) || c.want == "" && have != "" {
+		if !strings.Contains(have, c.want) || (c.want == "" && have != "") {
 			t.Errorf("%d: %q", i, have)
 		}
 	}

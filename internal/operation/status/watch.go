@@ -88,7 +88,7 @@ func same(a, b problem.Problem) bool {
 
 // SeesAll says that a problem which the reading does not list is solved, unless one of its gaps hides it.
 func (r Reading) SeesAll() bool {
-	return !r.Partial && (r.Healthy || r.Kubernetes != nil && r.Kubernetes.Reachable)
+	return !r.Partial && (r.Healthy || (r.Kubernetes != nil && r.Kubernetes.Reachable))
 }
 
 func concerns(s ui.Status, subject string) bool {

@@ -251,9 +251,9 @@ func troubledNodes(st *status.Status, shown ui.Status) []string {
 		cordoned := slices.ContainsFunc(st.Kubernetes, func(k kube.Node) bool { return k.Name == n.Name && !k.Schedulable })
 		if !n.OK || cordoned ||
 			slices.ContainsFunc(talos.Failed(st.Checks), func(c talos.Check) bool { return c.Node == n.Name }) ||
-			shown.Etcd != nil && slices.ContainsFunc(shown.Etcd.Members, func(m ui.EtcdMember) bool {
+			(shown.Etcd != nil && slices.ContainsFunc(shown.Etcd.Members, func(m ui.EtcdMember) bool {
 				return m.Name == n.Name && !m.Healthy
-			}) {
+			})) {
 			out = append(out, n.Name)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // shows this before, so an approved run leaves it out.
 func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	zones := strings.Join(v.Estate.Scaleway.LostZones, ", ")
-	if zones == "" || u.session == nil || u.Approved != "" || !v.Planned.Empty() || v.Locked && !u.clearing {
+	if zones == "" || u.session == nil || u.Approved != "" || !v.Planned.Empty() || (v.Locked && !u.clearing) {
 		return nil, nil
 	}
 	lost := scaleway.LostZones{Cloud: v.Cloud, Inventory: v.Inventory}

@@ -63,7 +63,7 @@ func refuseToBegin(ctx context.Context, e operation.Env, v *operation.Survey, o 
 // planUpgrade is what upgrade would do after up; nil if the file asks for no upgrade. A failure is only a warning,
 // because up does not depend on it.
 func planUpgrade(ctx context.Context, e operation.Env, before *operation.Survey) *plan.Plan {
-	if before.Cluster == nil || before.NoAccess != nil || !before.UpgradeWaits() && !before.Cluster.NeedsUpgrade() {
+	if before.Cluster == nil || before.NoAccess != nil || (!before.UpgradeWaits() && !before.Cluster.NeedsUpgrade()) {
 		return nil
 	}
 	v, err := e.Look(ctx, session.Request{Upgrade: true, Amend: before.Request.Amend})

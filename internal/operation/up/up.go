@@ -144,7 +144,7 @@ func begun(v *operation.Survey) bool {
 // converge proposes the whole plan.
 func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
-	p.More = p.More || u.clearing && !p.Plan.Empty() // their addresses go after the firewalls have changed
+	p.More = p.More || (u.clearing && !p.Plan.Empty()) // their addresses go after the firewalls have changed
 	askForName(p)
 	return p, nil
 }

@@ -107,7 +107,7 @@ func (c *cluster) list(uri, selector string) (items []json.RawMessage) {
 	for _, at := range slices.Sorted(maps.Keys(c.objects)) {
 		var o meta.PartialObjectMetadata
 		_ = json.Unmarshal(c.objects[at], &o)
-		if in := path.Dir(at); (in == uri || uri == "/api/v1/pods" && path.Base(in) == "pods") && chosen.Matches(labels.Set(o.Labels)) {
+		if in := path.Dir(at); (in == uri || (uri == "/api/v1/pods" && path.Base(in) == "pods")) && chosen.Matches(labels.Set(o.Labels)) {
 			items = append(items, c.objects[at])
 		}
 	}
@@ -130,7 +130,7 @@ func (c *cluster) delete(uri string) {
 }
 
 func isTenant(namespace string) bool {
-	return namespace == "acme" || strings.HasPrefix(namespace, "bastide-verify-") && strings.Count(namespace, "-") == 3
+	return namespace == "acme" || (strings.HasPrefix(namespace, "bastide-verify-") && strings.Count(namespace, "-") == 3)
 }
 
 func (c *cluster) create(w http.ResponseWriter, uri string, body []byte) {

@@ -46,7 +46,7 @@ func (w *wizard) affordable(ctx context.Context, names []string, field func(*ans
 		*field(&with) = name
 		_, e, err := with.file()
 		return err != nil || len(a.Fits(slices.DeleteFunc(e.Nodes(), func(n estate.Node) bool {
-			return n.Type != name || !workers && n.Role != estate.RoleControlPlane
+			return n.Type != name || (!workers && n.Role != estate.RoleControlPlane)
 		}))) > 0
 	})
 }

@@ -49,7 +49,7 @@ func within(path []string, place [][]string) bool {
 	case len(place) == 0:
 		return len(path) == 0
 	case place[0][0] == "**":
-		return within(path, place[1:]) || len(path) > 0 && within(path[1:], place)
+		return within(path, place[1:]) || (len(path) > 0 && within(path[1:], place))
 	}
 	return len(path) > 0 && (place[0][0] == "*" || slices.Contains(place[0], path[0])) && within(path[1:], place[1:])
 }
@@ -93,5 +93,5 @@ func (r Rules) Text(path []string, text string) string {
 
 // number says whether a number may be shown.
 func (r Rules) number(path []string) bool {
-	return r.has(path, "#") && !suspect(path) || r.Text(path, "0") == "0"
+	return (r.has(path, "#") && !suspect(path)) || r.Text(path, "0") == "0"
 }

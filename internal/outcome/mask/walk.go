@@ -69,9 +69,9 @@ func (r Rules) Node(kind string, document *yaml.Node) []Field {
 				key.LineComment = ""
 				key.FootComment = ""
 				// After a slip such as {{ abc }}, {abc} or password:abc, the value is in the key.
-				if bare := value.ShortTag() == "!!null"; key.Kind != yaml.ScalarNode || bare && n.Style&yaml.FlowStyle != 0 {
+				if bare := value.ShortTag() == "!!null"; key.Kind != yaml.ScalarNode || (bare && n.Style&yaml.FlowStyle != 0) {
 					*key = yaml.Node{Kind: yaml.ScalarNode, Value: Hidden}
-				} else if bare || value.Value == "" && strings.Contains(key.Value, "=") {
+				} else if bare || (value.Value == "" && strings.Contains(key.Value, "=")) {
 					key.Value = Key(key.Value)
 				}
 				key.Value = Addresses(key.Value)

@@ -110,7 +110,7 @@ func (c *Client) AwaitHealthCheck(
 			failed = failed || s.LastHealthCheckStatus == lb.BackendServerStatsHealthCheckStatusFailed
 		}
 		waited := time.Since(begun)
-		if passed || waited > patience && failed || waited > resources.ForLB {
+		if passed || (waited > patience && failed) || waited > resources.ForLB {
 			return passed, failed, nil
 		}
 		if err := api.Sleep(ctx, c.Pace.Next(waited)); err != nil {

@@ -95,7 +95,7 @@ func (c *Client) groupsAndPolicies(
 func withGroups(groups []*iam.Group, id string, application bool) []string {
 	bearers := []string{id}
 	for _, g := range groups {
-		if application && g.AllApplications || !application && g.AllUsers ||
+		if (application && g.AllApplications) || (!application && g.AllUsers) ||
 			slices.Contains(slices.Concat(g.ApplicationIDs, g.UserIDs), id) {
 			bearers = append(bearers, g.ID)
 		}

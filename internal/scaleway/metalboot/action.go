@@ -51,7 +51,7 @@ func (c *Client) BringMetal(ctx context.Context, s *baremetal.Server, to string,
 				return s, nil
 			}
 			switch err := act(ctx, s); {
-			case err == nil || api.Uncertain(err) && api.StatusOf(err) == 0: // taken, or its answer is lost
+			case err == nil || (api.Uncertain(err) && api.StatusOf(err) == 0): // taken, or its answer is lost
 				sent = sent + 1
 				moved = time.Now()
 			case api.Passing(err):

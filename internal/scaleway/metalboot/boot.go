@@ -95,7 +95,7 @@ func loginOf(s *baremetal.Server) blueprint.RescueLogin {
 // Boot boots a server from its disk, unless it does.
 func (c *Client) Boot(ctx context.Context, id string) error {
 	s, err := c.resources.ReadMetal(id)(ctx)
-	if err != nil || s.BootType == normal && s.Status == baremetal.ServerStatusReady {
+	if err != nil || (s.BootType == normal && s.Status == baremetal.ServerStatusReady) {
 		return err
 	}
 	return errOf(c.boots(ctx, s, normal, nil))

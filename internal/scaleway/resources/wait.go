@@ -61,7 +61,7 @@ func (c *Client) Freed(ctx context.Context, remove func() error) error {
 	for {
 		err := remove()
 		waited := time.Since(begun)
-		if err == nil || waited > ForFree || !api.InUse(err) && !api.Passing(err) {
+		if err == nil || waited > ForFree || (!api.InUse(err) && !api.Passing(err)) {
 			return err
 		}
 		if ended := api.Sleep(ctx, c.Pace.Next(waited)); ended != nil {

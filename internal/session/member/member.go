@@ -27,5 +27,5 @@ func StandIn(e *estate.Estate, c *vault.Credentials, now time.Time) (*vault.Bund
 // AsksTalos says whether a person's commands can ask Talos's API. That takes a certificate, and a port that is open
 // without an admin's help.
 func AsksTalos(e *estate.Estate, c *vault.Credentials) bool {
-	return c.OfPod() || c.ReadsTalos() && e.Admin.TalosAPI != estate.TalosAPIOnDemand && !UsesPublicAPI(e, c)
+	return c.OfPod() || (c.ReadsTalos() && e.Admin.TalosAPI != estate.TalosAPIOnDemand && !UsesPublicAPI(e, c))
 }

@@ -88,13 +88,13 @@ func firstLine(in io.Reader) string {
 // aptGet installs programs that the system lacks.
 func (r *rescue) aptGet(hc interp.HandlerContext, args []string) error {
 	args = slices.DeleteFunc(slices.Clone(args), func(a string) bool { return strings.HasPrefix(a, "-") })
-	if len(args) == 0 || args[0] != "update" && args[0] != "install" {
+	if len(args) == 0 || (args[0] != "update" && args[0] != "install") {
 		return failure(hc, "apt-get: the simulated one knows only update and install")
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.lacks = slices.DeleteFunc(r.lacks, func(name string) bool {
-		return slices.Contains(args[1:], name) || name == "cryptsetup" && slices.Contains(args[1:], "cryptsetup-bin")
+		return slices.Contains(args[1:], name) || (name == "cryptsetup" && slices.Contains(args[1:], "cryptsetup-bin"))
 	})
 	return nil
 }

@@ -17,7 +17,7 @@ func getKubernetes(w http.ResponseWriter, r *http.Request) {
 	for i, version := range kubernetes {
 		minor := version[1:strings.LastIndexByte(version, '.')]
 		marker := r.PathValue("marker")
-		if marker == "stable-"+minor+".txt" || marker == "stable.txt" && i == len(kubernetes)-1 {
+		if marker == "stable-"+minor+".txt" || (marker == "stable.txt" && i == len(kubernetes)-1) {
 			_, _ = io.WriteString(w, version)
 			return
 		}

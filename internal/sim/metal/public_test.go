@@ -167,7 +167,7 @@ func dropped(t *testing.T, f *Farm, from netip.Addr, to netip.AddrPort) {
 		must(t, f.public.ns.inside(func() (err error) { sockets, err = os.ReadFile("/proc/thread-self/net/tcp"); return err }))
 		for line := range strings.Lines(string(sockets)) {
 			c := strings.Fields(line)
-			resent = resent || c[3] == "02" && c[6] != "00000000" // SYN_SENT, with retransmissions
+			resent = resent || (c[3] == "02" && c[6] != "00000000") // SYN_SENT, with retransmissions
 		}
 	}
 	cancel()

@@ -26,7 +26,7 @@ func (n *node) manifestImages() (coreDNS, flannel string) {
 	_, _ = fmt.Sscanf(n.version(), "v1.%d.%d", &minor, &patch)
 	coreDNS = n.config().K8sCoreDNSConfig().Image()
 	for _, v := range manifestVersions {
-		if minor > v.minor || minor == v.minor && patch >= v.patch {
+		if minor > v.minor || (minor == v.minor && patch >= v.patch) {
 			if coreDNS == constants.CoreDNSImage+":"+constants.DefaultCoreDNSVersion {
 				coreDNS = constants.CoreDNSImage + ":" + v.coreDNS
 			}

@@ -78,7 +78,7 @@ func (a applier) shows(pod, phase, event string) {
 			return err
 		}
 		events, err := a.k.CoreV1().Events("made").List(ctx, metav1.ListOptions{FieldSelector: "reason=FailedMount,involvedObject.name=" + pod})
-		if err == nil && (string(p.Status.Phase) != phase || event != "" && (len(events.Items) == 0 || events.Items[0].Message != event)) {
+		if err == nil && (string(p.Status.Phase) != phase || (event != "" && (len(events.Items) == 0 || events.Items[0].Message != event))) {
 			err = fmt.Errorf("%s, with %+v", p.Status.Phase, events.Items)
 		}
 		return err

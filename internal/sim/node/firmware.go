@@ -35,7 +35,7 @@ func (d *disk) addEntry(next *installed) error {
 
 func (i installed) sortsBefore(other *installed) bool {
 	if i.Version == other.Version {
-		return i.Suffix == 0 || other.Suffix != 0 && i.Suffix > other.Suffix
+		return i.Suffix == 0 || (other.Suffix != 0 && i.Suffix > other.Suffix)
 	}
 	own, err := version.ParseSemantic(i.Version)
 	if err != nil {

@@ -131,7 +131,7 @@ func (n need) missingKeys(ctx context.Context, c *kube.Client, namespace string)
 	return slices.DeleteFunc(slices.Clone(n.keys), func(key string) bool {
 		_, text := o.Data[key]
 		_, binary := o.BinaryData[key]
-		return text || binary && n.volume != ""
+		return text || (binary && n.volume != "")
 	}), err
 }
 

@@ -30,7 +30,7 @@ func (n *node) playKubelet(c net.Conn, address string) bool {
 			k = other.kubelet
 		}
 	}
-	if k == nil || len(k.workers.all()) == 0 && !k.hadClaims.Load() {
+	if k == nil || (len(k.workers.all()) == 0 && !k.hadClaims.Load()) {
 		return false
 	}
 	_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\n")

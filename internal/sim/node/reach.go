@@ -161,7 +161,7 @@ func (d datapath) replacesKubeProxy() bool { return d.cilium["kube-proxy-replace
 // open says whether a packet arrives at a port. Cilium may serve the port before Talos's firewall, and another program
 // may serve it behind that firewall.
 func (d datapath) open(port int32, byCilium, behindFirewall bool) bool {
-	served := d.replacesKubeProxy() && byCilium || behindFirewall && d.firewallAdmits(int(port))
+	served := (d.replacesKubeProxy() && byCilium) || (behindFirewall && d.firewallAdmits(int(port)))
 	return d.groupAdmits(int(port)) && served
 }
 

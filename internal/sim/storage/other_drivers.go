@@ -89,7 +89,7 @@ func (o OtherDrivers) standsFor(ctx context.Context, name string) bool {
 }
 
 func (o OtherDrivers) attachment(ctx context.Context, a *storage.VolumeAttachment) (err error) {
-	if a.Status.Attached && a.DeletionTimestamp == nil || !o.standsFor(ctx, a.Spec.Attacher) {
+	if (a.Status.Attached && a.DeletionTimestamp == nil) || !o.standsFor(ctx, a.Spec.Attacher) {
 		return nil
 	}
 	a = a.DeepCopy()

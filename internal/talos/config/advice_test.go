@@ -75,7 +75,7 @@ func TestTheAdviceOfRefusalsWorks(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s with %q: %v", c.patch, right, err)
 		}
-		if have := effective(t, got.Bytes())[c.name]; !strings.Contains(have, c.effect) || c.effect == "" && have != "" {
+		if have := effective(t, got.Bytes())[c.name]; !strings.Contains(have, c.effect) || (c.effect == "" && have != "") {
 			t.Errorf("%s with %q: %s is %s", c.patch, right, c.name, have)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // apply merges a patch of any form. docs is its text, which has the order of its documents.
 func (r rules) apply(p, patch config.Provider, docs []*yaml.Node) (config.Provider, error) {
 	main := slices.IndexFunc(docs, isMain)
-	if !r.renderer.estate.Talos.Documents() || !hasOlderKeys(p) && (main < 0 || !hasMovedKey(docs[main], "")) {
+	if !r.renderer.estate.Talos.Documents() || (!hasOlderKeys(p) && (main < 0 || !hasMovedKey(docs[main], ""))) {
 		return merge(p, patch.Documents())
 	}
 	var before, keys, after []documents.Document
@@ -76,7 +76,7 @@ func hasOlderKeys(p config.Provider) bool {
 		return false
 	}
 	f := c.MachineConfig.MachineFeatures
-	return len(mainImages(c)) > 0 || f != nil && (f.KubePrismSupport != nil || f.KubernetesTalosAPIAccessConfig != nil)
+	return len(mainImages(c)) > 0 || (f != nil && (f.KubePrismSupport != nil || f.KubernetesTalosAPIAccessConfig != nil))
 }
 
 // hasMovedKey says whether a patch sets or deletes a key that has a new place.
@@ -86,7 +86,7 @@ func hasMovedKey(node *yaml.Node, above string) bool {
 	}
 	for pair := range slices.Chunk(node.Content, 2) {
 		here := join(above, pair[0].Value)
-		if newPlace(here) != "" && !stays(here) || deeper(here) && hasMovedKey(pair[1], here) {
+		if (newPlace(here) != "" && !stays(here)) || (deeper(here) && hasMovedKey(pair[1], here)) {
 			return true
 		}
 	}

@@ -115,7 +115,7 @@ func (s *conversion) settleAccess(oidc *estate.OIDC) (lost string) {
 	}
 	if doc := s.docs[k8s.KubeAuthenticationConfig]; doc != nil {
 		flags, ok := flagsOf(doc["configuration"])
-		if !ok || flags != nil && (oidc == nil || !maps.Equal(flags, oidcFlags(oidc))) {
+		if !ok || (flags != nil && (oidc == nil || !maps.Equal(flags, oidcFlags(oidc)))) {
 			return k8s.KubeAuthenticationConfig + ".configuration"
 		}
 		for flag, value := range flags {

@@ -10,7 +10,7 @@ func hasOlderHostname(p config.Provider) bool {
 		return false
 	}
 	f := c.MachineConfig.MachineFeatures
-	return c.Hostname() != "" || f != nil && f.StableHostname != nil && *f.StableHostname
+	return c.Hostname() != "" || (f != nil && f.StableHostname != nil && *f.StableHostname)
 }
 
 // withoutOlderHostname drops these keys. It comes after all patches, because a later one may delete them.

@@ -37,7 +37,7 @@ func normalized(p config.Provider) (config.Provider, error) {
 
 // cutResolver moves the settings of DNS into their document; nil if there are none.
 func cutResolver(n *v1alpha1.NetworkConfig) *network.ResolverConfigV1Alpha1 {
-	if n == nil || len(n.NameServers)+len(n.Searches) == 0 && n.NetworkDisableSearchDomain == nil {
+	if n == nil || (len(n.NameServers)+len(n.Searches) == 0 && n.NetworkDisableSearchDomain == nil) {
 		return nil
 	}
 	doc := network.NewResolverConfigV1Alpha1()
@@ -102,7 +102,7 @@ func normalizeCluster(c *v1alpha1.ClusterConfig, control bool) {
 	n := c.ClusterNetwork
 	switch {
 	case n == nil || n.CNI == nil:
-	case !control || n.CNI.CNIName == constants.FlannelCNI && n.CNI.CNIFlannel == nil:
+	case !control || (n.CNI.CNIName == constants.FlannelCNI && n.CNI.CNIFlannel == nil):
 		n.CNI = nil
 	case n.CNI.CNIName == constants.CustomCNI:
 		c.ExtraManifests = c.ExtraManifestURLs()

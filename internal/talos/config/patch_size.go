@@ -128,7 +128,7 @@ func mayReplace(doc *yaml.Node, part string, sameFile bool) bool {
 	}
 	return slices.ContainsFunc(slices.Concat(moves, places), func(m move) bool {
 		key, _ := lookup(doc, m.old)
-		return m.kind == part && key != nil || m.kind == kind && strings.HasPrefix(m.old+".", part+".")
+		return (m.kind == part && key != nil) || (m.kind == kind && strings.HasPrefix(m.old+".", part+"."))
 	})
 }
 

@@ -33,7 +33,7 @@ func (r *Renderer) refuseForVersion(path string, doc *yaml.Node) (wrong []error)
 	}
 	for _, name := range bundleKeys {
 		if key, value := lookup(doc, "cluster."+name); key != nil &&
-			(value.Value != "" && value.Tag != "!!null" || len(value.Content) > 0) {
+			((value.Value != "" && value.Tag != "!!null") || len(value.Content) > 0) {
 			refuse("cluster", key, "secrets come from the bundle alone",
 				"remove it; `bastide secrets import` takes the secrets of a cluster that exists")
 		}

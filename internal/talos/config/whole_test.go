@@ -109,7 +109,7 @@ func TestTheWarningOfNoWorkerFollowsThePatches(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if open := *c.older.RawV1Alpha1().ClusterConfig.AllowSchedulingOnControlPlanes; open != (warning(e) == "") || i == 0 && !open {
+			if open := *c.older.RawV1Alpha1().ClusterConfig.AllowSchedulingOnControlPlanes; open != (warning(e) == "") || (i == 0 && !open) {
 				t.Errorf("%s %q: the node runs applications: %t; the warning is %q", version, patches, open, warning(e))
 			}
 		}
@@ -155,7 +155,7 @@ func TestAPatchThatCannotFitIsRefusedUnmerged(t *testing.T) {
 			e.Talos.Patches.All = append(e.Talos.Patches.All, talostest.Write(t, e, fmt.Sprintf("%d.yaml", i+1), text))
 		}
 		_, err := NewRenderer(e, nil)
-		if (err != nil) != c.refused || c.refused && !strings.HasPrefix(err.Error(), "1.yaml:1: machine.pods is too large") {
+		if (err != nil) != c.refused || (c.refused && !strings.HasPrefix(err.Error(), "1.yaml:1: machine.pods is too large")) {
 			t.Errorf("%.30s: got %v", c.patches, err)
 		}
 	}

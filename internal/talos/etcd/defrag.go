@@ -69,7 +69,7 @@ func (c *Client) freeDisk(ctx context.Context, node string) (bytes uint64, known
 		mounts, err := reach.Ask(ctx, s, s.Machine.Mounts)
 		for _, m := range mounts.GetMessages() {
 			for _, at := range m.GetStats() {
-				if on := at.GetMountedOn(); at.GetSize() > 0 && (on == "/var/lib/etcd" || on == "/var" && !known) {
+				if on := at.GetMountedOn(); at.GetSize() > 0 && (on == "/var/lib/etcd" || (on == "/var" && !known)) {
 					bytes = at.GetAvailable()
 					known = true
 				}

@@ -73,7 +73,7 @@ func Lost(before, now Health, node string) string {
 		return now.Split
 	}
 	for _, was := range before.Members {
-		if !was.Voter || was.Node == "" || !was.Healthy && was.Node != node {
+		if !was.Voter || was.Node == "" || (!was.Healthy && was.Node != node) {
 			continue
 		}
 		if !now.Votes(was.Node) {

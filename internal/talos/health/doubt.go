@@ -21,5 +21,5 @@ func (d *Doubt) Over(a Ailment, l reach.Limits) bool {
 	if (a.likely || a.crashed) && d.since.IsZero() {
 		d.since = time.Now()
 	}
-	return a.Final || a.likely && time.Since(d.since) > l.Doubt || a.crashed && time.Since(d.since) > l.Crashing
+	return a.Final || (a.likely && time.Since(d.since) > l.Doubt) || (a.crashed && time.Since(d.since) > l.Crashing)
 }

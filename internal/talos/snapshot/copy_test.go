@@ -96,7 +96,7 @@ func TestCopyIsWholeOrFails(t *testing.T) {
 				}
 			}), nil
 		})
-		if !errors.Is(err, test.want) || err != nil && len(contentOf(t, f)) > 0 {
+		if !errors.Is(err, test.want) || (err != nil && len(contentOf(t, f)) > 0) {
 			t.Errorf("%s: %v, want %v", name, err, test.want)
 		}
 		if err != nil {

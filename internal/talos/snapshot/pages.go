@@ -181,7 +181,7 @@ func elements(page, low, high []byte) ([]element, error) {
 	}
 	kind := native.Uint16(page[8:])
 	count := int(native.Uint16(page[10:]))
-	if kind != leafPage && (kind != branchPage || count == 0) || pageHeader+count*elementSize > len(page) {
+	if (kind != leafPage && (kind != branchPage || count == 0)) || pageHeader+count*elementSize > len(page) {
 		return nil, errors.New("is not part of a tree")
 	}
 	all := make([]element, count)
@@ -206,8 +206,8 @@ func elements(page, low, high []byte) ([]element, error) {
 		}
 		e.key = raw[at : at+key]
 		e.value = raw[at+key : at+key+value]
-		if bytes.Compare(e.key, low) < 0 || high != nil && bytes.Compare(e.key, high) >= 0 ||
-			i > 0 && bytes.Compare(e.key, all[i-1].key) <= 0 {
+		if bytes.Compare(e.key, low) < 0 || (high != nil && bytes.Compare(e.key, high) >= 0) ||
+			(i > 0 && bytes.Compare(e.key, all[i-1].key) <= 0) {
 			return nil, errors.New("has keys in the wrong order")
 		}
 	}

@@ -88,7 +88,7 @@ func (k Keys) renew(entry []byte) ([]byte, error) {
 		return nil, err
 	}
 	name := string(pair.Key)
-	if id, is := strings.CutPrefix(name, tokenPrefix); is && slices.Contains(k.RetiredTokens, id) || name == trustKey {
+	if id, is := strings.CutPrefix(name, tokenPrefix); (is && slices.Contains(k.RetiredTokens, id)) || name == trustKey {
 		return nil, nil
 	}
 	plain, old := k.openRetired(pair.Value)

@@ -37,7 +37,7 @@ func Due(record store.Checks, newest store.Point, now time.Time, every time.Dura
 	doubt := record.Last.Why != "" || record.Failed.Point != ""
 	untried := newest.Taken.After(record.Last.Taken) && newest.Taken.After(record.Failed.Taken)
 	const margin = 30 * time.Minute // so that a daily cron job does not miss its day by the length of the check
-	return doubt && untried || now.Sub(record.Last.At) >= every-margin
+	return (doubt && untried) || now.Sub(record.Last.At) >= every-margin
 }
 
 // pause keeps a lasting fault from loading every dump, and downloading a whole copy, in each round.

@@ -75,7 +75,7 @@ func Regular(p store.Point) bool { return !p.Unfinished && p.Undoes.Point == "" 
 
 func (t Target) choose(all []offsite.Copy, id string) (none offsite.Copy, err error) {
 	for _, c := range slices.Backward(all) {
-		if id == c.ID && !c.Unfinished || id == "" && Regular(c.Point) {
+		if (id == c.ID && !c.Unfinished) || (id == "" && Regular(c.Point)) {
 			return c, nil
 		}
 	}

@@ -178,7 +178,7 @@ func databasesOf(v *session.Survey) (exist map[string]bool, err error) {
 		step := blueprint.ID(blueprint.KindPostgresDatabase, name)
 		database, there := v.Live.Get(step)
 		exist[name] = there
-		if there && !database.Settled || v.Live.Unreachable[step] != "" {
+		if (there && !database.Settled) || v.Live.Unreachable[step] != "" {
 			delete(exist, name)
 			err = errors.New("the database instance does not list its databases now")
 		}

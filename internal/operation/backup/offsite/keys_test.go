@@ -125,7 +125,7 @@ func onObject(w *world, writer apiKey, address string) func(apiKey) rights {
 		if !writer.may(w, "PUT", address, "content") {
 			w.Fatalf("bastide cannot write %s", address)
 		}
-		reads := k.may(w, "GET", address, "") || k.may(w, "PUT", address+"?acl", "") && apiKey{}.may(w, "GET", address, "")
+		reads := k.may(w, "GET", address, "") || (k.may(w, "PUT", address+"?acl", "") && apiKey{}.may(w, "GET", address, ""))
 		return rights{reads, k.may(w, "PUT", address, "other"), k.may(w, "DELETE", address, "")}
 	}
 }

@@ -202,7 +202,7 @@ func (l List) proven() List {
 func (l List) judged() (judged []retention.Backup) {
 	qualities := map[State]retention.Quality{Whole: retention.Whole, Partial: retention.Partial, Broken: retention.Broken}
 	for _, p := range l.In(Whole, Partial, Broken) {
-		if p.emptied || p.Damaged == "" && !p.etcdChanged {
+		if p.emptied || (p.Damaged == "" && !p.etcdChanged) {
 			began := p.Written.Add(-p.Window()) // by the store's clock, as in Due
 			judged = append(judged, retention.Backup{ID: p.ID, At: began, Quality: qualities[p.State],
 				Undo: p.Undoes.Point != "", Volumes: p.emptied || len(p.Volumes) > 0, Databases: len(p.Databases) > 0})

@@ -39,7 +39,7 @@ type Replaced struct {
 func (p Point) Lacks(r Replaced) (names []string) {
 	for _, l := range p.LeftOut {
 		stays := slices.ContainsFunc(r.LeftOut, func(other store.LeftOut) bool { return other.Name() == l.Name() })
-		replaced := r.Etcd && l.Claim != "" && !stays || r.Database(l.Database).Name != ""
+		replaced := (r.Etcd && l.Claim != "" && !stays) || r.Database(l.Database).Name != ""
 		exists := l.Why != dumps.NoSuchDatabase && l.Why != dumps.HalfRestored && !scaleway.VolumeIsLost(l.Why)
 		if l.Failed && replaced && exists {
 			names = append(names, l.Name()+" ("+l.Why+")")

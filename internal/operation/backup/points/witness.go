@@ -70,14 +70,14 @@ func (w witness) hear(p *Point) {
 // tooNew says that a record is not from the time before seals. One with only etcd has no part that could
 // contradict it, so this is all that shows that it was invented.
 func (w witness) tooNew(p Point) bool {
-	return !w.firstSeal.IsZero() && !p.Written.Before(w.firstSeal) || p.Taken.Sub(p.Written) > machineSkew
+	return (!w.firstSeal.IsZero() && !p.Written.Before(w.firstSeal)) || p.Taken.Sub(p.Written) > machineSkew
 }
 
 // contradiction says how a finished record differs from the names and tags at Scaleway; empty if it does not.
 func (w witness) contradiction(p Point) string {
 	for _, it := range w.parts {
 		own := it.Point().Equal(p.Taken)
-		if own && !p.explains(it) || !own && p.names(it) {
+		if (own && !p.explains(it)) || (!own && p.names(it)) {
 			return "its record does not agree with " + it.Name + " at Scaleway"
 		}
 	}
@@ -109,14 +109,14 @@ func (p Point) explains(it scaleway.Item) bool {
 		if v.SnapshotID == it.CloudID && !fits {
 			return false
 		}
-		found = found || fits && p.owns(v.SnapshotID)
+		found = found || (fits && p.owns(v.SnapshotID))
 	}
 	for _, db := range p.Databases {
 		fits := it.Kind == blueprint.KindPostgresSnapshot && db.Name == of
 		if db.BackupID == it.CloudID && !fits {
 			return false
 		}
-		found = found || fits && p.owns(db.BackupID)
+		found = found || (fits && p.owns(db.BackupID))
 	}
 	return found
 }

@@ -85,7 +85,7 @@ func eachRelease(t *testing.T, test func(*world, Point)) {
 func (w *world) refused(what, id string) Point {
 	w.Helper()
 	p, err := w.list().Find(id)
-	if p.HasEtcd() && !slices.ContainsFunc(p.Volumes, func(v store.PointVolume) bool { return !p.Has(v.SnapshotID) }) || p.State != Broken {
+	if (p.HasEtcd() && !slices.ContainsFunc(p.Volumes, func(v store.PointVolume) bool { return !p.Has(v.SnapshotID) })) || p.State != Broken {
 		w.Fatalf("%s: the point is %s: %v", what, p.State, err)
 	}
 	return p

@@ -125,12 +125,12 @@ func (c Catalog) history(r Request, of store.PointVolume) (history []Claim, undo
 		next = r.Point
 	}
 	for _, b := range all {
-		if b.ID != next && (next != "" || !r.Before.IsZero() && b.Taken.After(r.Before)) {
+		if b.ID != next && (next != "" || (!r.Before.IsZero() && b.Taken.After(r.Before))) {
 			continue
 		}
 		d, knows := b.claim(r.place(), of)
 		restored := b.ID == next
-		chosen := restored && (b.ID == r.Point || !b.undo()) || r.allows(b)
+		chosen := (restored && (b.ID == r.Point || !b.undo())) || r.allows(b)
 		next = ""
 		switch {
 		case !knows:

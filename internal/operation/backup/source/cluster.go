@@ -30,7 +30,7 @@ func (c Catalog) Cluster(r Request, begun bool) (Backup, error) {
 	}
 	rest, lost := b.rest(place)
 	lostVolume := len(rest.Volumes) < len(b.Volumes)
-	if b.hasEtcd(place) && (len(lost) == 0 || r.Partial || begun && !lostVolume && place == Local) {
+	if b.hasEtcd(place) && (len(lost) == 0 || r.Partial || (begun && !lostVolume && place == Local)) {
 		return rest, nil
 	}
 	if b.hasEtcd(place) {

@@ -89,7 +89,7 @@ func (b Backup) undo() bool { return b.Undoes.Point != "" }
 
 // in says whether the backup is finished in a place, whatever it has lost since.
 func (b Backup) in(place State) bool {
-	return place == Local && b.local.ID != "" || place == Copied && b.Copy.ID != ""
+	return (place == Local && b.local.ID != "") || (place == Copied && b.Copy.ID != "")
 }
 
 // backups are the finished ones, the newest first.
@@ -123,22 +123,22 @@ func (c Catalog) backups() (all []Backup) {
 func (b Backup) hasLocally(id string) bool { return b.local.Damaged == "" && b.local.Has(id) }
 
 func (b Backup) hasEtcd(place State) bool {
-	return place == Local && b.local.HasEtcd() || place == Copied && b.Copy.Has(store.EtcdPart)
+	return (place == Local && b.local.HasEtcd()) || (place == Copied && b.Copy.Has(store.EtcdPart))
 }
 
 func (b Backup) hasVolume(place State, v store.PointVolume) bool {
-	return place == Local && b.hasLocally(v.SnapshotID) && !slices.Contains(b.lostZones, v.Zone) ||
-		place == Copied && b.Copy.Has(store.VolumePart(v))
+	return (place == Local && b.hasLocally(v.SnapshotID) && !slices.Contains(b.lostZones, v.Zone)) ||
+		(place == Copied && b.Copy.Has(store.VolumePart(v)))
 }
 
 func (b Backup) hasDatabase(place State, db store.PointDatabase) bool {
-	return place == Local && b.hasLocally(db.BackupID) || place == Copied && b.Copy.Has(store.DatabasePart(db.Name))
+	return (place == Local && b.hasLocally(db.BackupID)) || (place == Copied && b.Copy.Has(store.DatabasePart(db.Name)))
 }
 
 // find returns the named backup, or the newest that the request allows and that fits.
 func (c Catalog) find(r Request, fits func(Backup) bool) (none Backup, found bool) {
 	for _, b := range c.backups() {
-		if r.named() && b.ID == r.Point || !r.named() && r.allows(b) && fits(b) {
+		if (r.named() && b.ID == r.Point) || (!r.named() && r.allows(b) && fits(b)) {
 			return b, true
 		}
 	}
@@ -185,7 +185,7 @@ func (c Catalog) missing(r Request, do advice.Advice) error {
 func (c Catalog) alternative(r Request, failed Backup, scope []string, serves func(Backup, State) bool) advice.Advice {
 	r.Before = cmp.Or(failed.Taken, r.Before)
 	for _, b := range c.backups() {
-		if b.ID != failed.ID && (!r.allows(b) || r.named() && failed.ID == "") {
+		if b.ID != failed.ID && (!r.allows(b) || (r.named() && failed.ID == "")) {
 			continue
 		}
 		for _, place := range []State{r.place(), Local, Copied} {

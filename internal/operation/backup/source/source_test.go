@@ -135,7 +135,7 @@ func TestAClaimsOldVolumeIsToldFromItsSuccessor(t *testing.T) {
 		next := volume
 		next.Volume = name
 		d := catalogOf(recordOf(1, volume), recordOf(2, volume), recordOf(3, next)).Claim(Request{}, next)
-		if d.Backup.ID != "day3" || (d.Earlier != nil) != isNew || isNew && d.Earlier.Backup.ID != "day2" {
+		if d.Backup.ID != "day3" || (d.Earlier != nil) != isNew || (isNew && d.Earlier.Backup.ID != "day2") {
 			t.Errorf("%s: the data is in %s, and earlier data in %+v", name, d.Backup.ID, d.Earlier)
 		}
 	}

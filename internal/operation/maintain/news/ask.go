@@ -56,7 +56,7 @@ func (s *Source) Ask(ctx context.Context, e *estate.Estate, o factory.Options, n
 	versions := [2]string{e.Talos.Version, e.Kubernetes.Version}
 	age := now.Sub(s.asked)
 	if versions != s.versions || age > fresh ||
-		age > retry && cmp.Or(s.answer().TalosErr, s.answer().KubernetesErr) != nil {
+		(age > retry && cmp.Or(s.answer().TalosErr, s.answer().KubernetesErr) != nil) {
 		s.versions, s.asked = versions, now
 		s.answer = sync.OnceValue(func() Releases { return ask(ctx, versions[0], versions[1], o) })
 		go s.answer()

@@ -32,7 +32,7 @@ func parse(text string) (v version) {
 // follows says whether v is a release after w. No pre-release is ever proposed.
 func (v version) follows(w version) bool {
 	order := cmp.Or(v.minor-w.minor, v.patch-w.patch)
-	return v.final && (order > 0 || order == 0 && !w.final)
+	return v.final && (order > 0 || (order == 0 && !w.final))
 }
 
 // product is Talos or Kubernetes.

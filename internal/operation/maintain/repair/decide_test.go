@@ -188,7 +188,7 @@ func TestDecide(t *testing.T) {
 				cause += p.Cause.String()
 				said += p.Text() + "\n$ " + p.Advice.Command.String()
 			}
-			if d.Step != c.step || cause != c.cause.String() || !strings.Contains(said, c.says) || d.Step != Nothing && d.Node.Name != "w-2" {
+			if d.Step != c.step || cause != c.cause.String() || !strings.Contains(said, c.says) || (d.Step != Nothing && d.Node.Name != "w-2") {
 				t.Errorf("step %d of %q with the cause %q, want %d, %q and %q:\n%s", d.Step, d.Node.Name, cause, c.step, c.cause, c.says, said)
 			}
 			if slices.ContainsFunc(d.Problems, hasNoCommand) {

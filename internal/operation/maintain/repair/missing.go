@@ -47,7 +47,7 @@ func (s *step) noteMissing(ctx context.Context) error {
 func noteReturns(ctx context.Context, r *round.Round, records map[string]Record) error {
 	for _, n := range r.Status.Survey.Estate.Nodes() {
 		seen := r.Status.Survey.Cluster.Vitals(n.Name)
-		if records[n.Name].Missing.Server == "" || seen.Node == nil && !seen.Answers {
+		if records[n.Name].Missing.Server == "" || (seen.Node == nil && !seen.Answers) {
 			continue
 		}
 		s := &step{Round: r, node: n.Name}

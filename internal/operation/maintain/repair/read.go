@@ -64,7 +64,7 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 	if w.Now.IsZero() {
 		return w, errors.New("no control plane node is Ready")
 	}
-	if !slices.ContainsFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() || w.unfinished(n) }) {
+	if !slices.ContainsFunc(w.Nodes, func(n Node) bool { return (!n.ControlPlane && !n.works()) || w.unfinished(n) }) {
 		return w, nil
 	}
 	if w.OtherFault = otherFault(v, p); w.OtherFault == "" {
@@ -220,7 +220,7 @@ func differs(v *session.Survey, p plan.Plan, of estate.Node, works bool) string 
 	}
 	alike := map[string]bool{}
 	for _, n := range v.Estate.Nodes() {
-		if n.Frozen || n.Pool != of.Pool && n.Role != estate.RoleControlPlane {
+		if n.Frozen || (n.Pool != of.Pool && n.Role != estate.RoleControlPlane) {
 			continue
 		}
 		alike[n.Name] = true

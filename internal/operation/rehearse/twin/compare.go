@@ -76,7 +76,7 @@ func (c Comparison) judge(k key, before, after *status) (found []ui.Workload) {
 // of room or because of admission.
 func awaitsLostNodes(cause string) bool {
 	has := func(words string) bool { return strings.Contains(cause, words) }
-	return has(staysOn) || has("nodes are available") && !has("Insufficient ") && !has("Too many pods")
+	return has(staysOn) || (has("nodes are available") && !has("Insufficient ") && !has("Too many pods"))
 }
 
 // nodesLeft names the nodes that are still Ready, and have lost the pod of a DaemonSet.

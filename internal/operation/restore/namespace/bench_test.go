@@ -218,7 +218,7 @@ func (b *bench) restore(words ...string) {
 // ends wants an error with a code and some words. Only a failure may have changed something.
 func (b *bench) ends(err error, code outcome.Code, words ...string) {
 	b.t.Helper()
-	if outcome.CodeOf(err) != code || code != outcome.Failed && len(b.changes) > 0 {
+	if outcome.CodeOf(err) != code || (code != outcome.Failed && len(b.changes) > 0) {
 		b.t.Fatalf("want code %v, got %v after %q", code, err, b.changes)
 	}
 	b.says(err.Error(), words...)

@@ -37,7 +37,7 @@ func Read(f *os.File, keys snapshot.Keys, id, name string) (*Content, error) {
 	all, unreadable, err := snapshot.Objects(f, keys, func(key string) bool {
 		folder := path.Dir(key)
 		return key == "namespaces/"+name || folder == "persistentvolumes" ||
-			strings.HasSuffix(folder, "/"+name) && !strings.HasPrefix(key, "events/")
+			(strings.HasSuffix(folder, "/"+name) && !strings.HasPrefix(key, "events/"))
 	})
 	c := contentOf(all, name)
 	if err != nil || c == nil {
@@ -62,7 +62,7 @@ func contentOf(all []*kube.Object, name string) *Content {
 		case passesOnOwner(o): // its operator creates it again, and its claims come back
 		case takenBackup(o):
 			c.backups = append(c.backups, nameOf(o))
-		case derived(o) || o.GetDeletionTimestamp() != nil && !isClaim(o): // a deleted claim serves until its pod ends
+		case derived(o) || (o.GetDeletionTimestamp() != nil && !isClaim(o)): // a deleted claim serves until its pod ends
 			leftOut[o.GetUID()] = true
 		case finishedJob(o): // what it owns comes back, because that can be its result
 			c.finished = append(c.finished, o.GetName())

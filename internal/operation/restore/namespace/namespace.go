@@ -146,7 +146,7 @@ func (r Restore) Look(ctx context.Context) (*Survey, error) {
 		return nil, err
 	}
 	s.progress = progressOf(s.live)
-	s.FromPoint = s.FromPoint || s.progress.FromPoint && s.progress.Snapshot == r.Content.Snapshot
+	s.FromPoint = s.FromPoint || (s.progress.FromPoint && s.progress.Snapshot == r.Content.Snapshot)
 	lists := make([]*[]*kube.Object, len(r.Content.objects))
 	err = each(ctx, r.Content.objects, func(ctx context.Context, i int, o *kube.Object) (err error) {
 		lists[i], err = s.listFor(ctx, o)
@@ -156,7 +156,7 @@ func (r Restore) Look(ctx context.Context) (*Survey, error) {
 		return nil, unread("the objects of "+s.name(), err)
 	}
 	for i, o := range r.Content.objects {
-		if !isClaim(o) || lists[i] != &s.missing && lists[i] != &s.begun {
+		if !isClaim(o) || (lists[i] != &s.missing && lists[i] != &s.begun) {
 			*lists[i] = append(*lists[i], o)
 		} else if err := s.addClaim(ctx, o, lists[i] == &s.begun); err != nil {
 			return nil, err

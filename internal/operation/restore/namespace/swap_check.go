@@ -139,7 +139,7 @@ func (s *SwapSurvey) refusedPods(ctx context.Context, x *exchange) (lines []stri
 		}
 		why := kube.Why(err)
 		if strings.Contains(why, "failed quota") || strings.Contains(why, "violates PodSecurity") ||
-			overQuota(err) && s.have.exceedsQuota("pods", "cpu", "memory") {
+			(overQuota(err) && s.have.exceedsQuota("pods", "cpu", "memory")) {
 			lines = append(lines, "the cluster would not let the pod "+p.Name+" start again: "+why)
 		}
 	}

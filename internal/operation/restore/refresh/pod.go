@@ -25,5 +25,5 @@ var podFolders = []string{
 func ofMaintain(object runtime.Object) bool {
 	o, named := object.(metav1.Object)
 	return named && (o.GetName() == estate.MaintainPod || o.GetName() == pullSecret ||
-		o.GetName() == podSecret && appliedFields(o) != nil || o.GetLabels()["app"] == estate.MaintainPod)
+		(o.GetName() == podSecret && appliedFields(o) != nil) || o.GetLabels()["app"] == estate.MaintainPod)
 }

@@ -53,7 +53,7 @@ func Snapshot(f *os.File, keys snapshot.Keys, e *estate.Estate, facts profile.Fa
 }
 
 func (ed *editor) addProfile(e *estate.Estate, name string, facts profile.Facts) error {
-	on := name == estate.ArgoCDName && e.GitOps != nil ||
+	on := (name == estate.ArgoCDName && e.GitOps != nil) ||
 		slices.ContainsFunc(e.Profiles(), func(p estate.Profile) bool { return p.Name == name })
 	if !on {
 		return nil

@@ -27,7 +27,7 @@ func ForClaims(ctx context.Context, api *kube.Client, existing, missing []*kube.
 	return inCluster(ctx, api, missing, all, func(a argocd.Application) bool {
 		return (a.Prunes() || a.Deleting()) && slices.ContainsFunc(all, func(claim *kube.Object) bool {
 			listing, listed := a.Listing(claim)
-			return (listing.RequiresPruning || a.Deleting()) && (listed || a.Marked(claim) && slices.Contains(missing, claim))
+			return (listing.RequiresPruning || a.Deleting()) && (listed || (a.Marked(claim) && slices.Contains(missing, claim)))
 		})
 	})
 }

@@ -133,7 +133,7 @@ func (r *Report) add(policy, evidence string, err error) {
 
 func (c *Checker) applies(p policy, namespace string) bool {
 	listed := slices.Contains(c.estate.Tenants.Names(), namespace)
-	if p.scratch && listed || p.needs != "" && len(c.objects(p.needs, namespace)) == 0 {
+	if (p.scratch && listed) || (p.needs != "" && len(c.objects(p.needs, namespace)) == 0) {
 		return false
 	}
 	if p.sized {
