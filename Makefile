@@ -107,8 +107,9 @@ needs: ## the packages that make test-all needs; root installs them, and others 
 
 # The linters read only lines that are newer than this commit.
 UNLINTED := 56530c70
-# The rules for expressions in ./lint begin later.
+# The rules for expressions and for unchecked results in ./lint begin later.
 UNLINTED_EXPRESSIONS := 37a5ecb3
+UNLINTED_RESULTS := f4bcd62b
 
 check: lint workflows ## formatting, vet, the linters on new code, the workflows, and go.mod
 	tools/go.sh mod tidy -diff
@@ -121,7 +122,7 @@ lint: ## formatting, vet and the linters on new code
 	go vet -tags soak $(LINTED)
 	@tools/build.sh golangci-lint "$(TOOLS)" >/dev/null
 	"$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED) $(LINTED)
-	go run ./lint $(UNLINTED) $(UNLINTED_EXPRESSIONS)
+	go run ./lint $(UNLINTED) $(UNLINTED_EXPRESSIONS) $(UNLINTED_RESULTS)
 
 # actionlint would also call shellcheck and pyflakes where they are installed, and so differ between machines.
 workflows: ## actionlint on the workflows of this repository and of the examples

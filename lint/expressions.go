@@ -12,22 +12,37 @@ const (
 	sequence = "cmp.Or runs every call, also after an error; write one if for each step, or errors.Join for cleaning up"
 )
 
-// unclearExpressions lists the expressions of a file whose order a reader has to guess.
-func unclearExpressions(file *ast.File) (found []finding) {
+// missingBrackets lists the conditions of a file that mix && and || without brackets.
+func missingBrackets(file *ast.File) (found []finding) {
 	for node := range ast.Preorder(file) {
-		switch n := node.(type) {
-		case *ast.BinaryExpr:
-			for _, side := range []ast.Expr{n.X, n.Y} {
-				if and, is := side.(*ast.BinaryExpr); is && n.Op == token.LOR && and.Op == token.LAND {
-					found = append(found, finding{and.Pos(), mixed})
-				}
-			}
-		case *ast.CallExpr:
-			if isCmpOr(n.Fun) && len(n.Args) > 1 && slices.ContainsFunc(n.Args[1:], passesContext) {
-				found = append(found, finding{n.Pos(), sequence})
+		or, is := node.(*ast.BinaryExpr)
+		if !is || or.Op != token.LOR {
+			continue
+		}
+
+		for _, side := range []ast.Expr{or.X, or.Y} {
+			if and, is := side.(*ast.BinaryExpr); is && and.Op == token.LAND {
+				found = append(found, finding{and.Pos(), mixed})
 			}
 		}
 	}
+
+	return found
+}
+
+// hiddenSequences lists the calls of cmp.Or that run a step even if an earlier one has failed.
+func hiddenSequences(file *ast.File) (found []finding) {
+	for node := range ast.Preorder(file) {
+		call, is := node.(*ast.CallExpr)
+		if !is || !isCmpOr(call.Fun) {
+			continue
+		}
+
+		if len(call.Args) > 1 && slices.ContainsFunc(call.Args[1:], passesContext) {
+			found = append(found, finding{call.Pos(), sequence})
+		}
+	}
+
 	return found
 }
 

@@ -25,13 +25,20 @@ func TestStatementsThatDoSeveralThingsAreFound(t *testing.T) {
 		`_ = cmp.Or(check(ctx), write(ctx))`:                   {sequence},
 		`_ = cmp.Or[error](err, wrap(s.Write(ctx, x)))`:        {sequence},
 		`_ = cmp.Or(read(ctx), ctx.Err(), context.Cause(ctx))`: nil,
+
+		`v, err := f(); use(v); return err`:                    {unchecked},
+		`v, readErr := f(); for range v {}; return readErr`:    {unchecked},
+		`v, err := f(); s.err = v; return err`:                 {unchecked},
+		`v, err := f(); /* v is partial */ use(v); return err`: nil,
+		`v, err := f(); if err != nil { return }; use(v)`:      nil,
+		`v, err := f(); use(s.v); return v, err`:               nil,
 	} {
-		file, err := parser.ParseFile(token.NewFileSet(), "", "package p\nfunc _() {"+code+"}", 0)
+		file, err := parser.ParseFile(token.NewFileSet(), "", "package p\nfunc _() {"+code+"}", parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, f := range slices.Concat(findings(file), unclearExpressions(file)) {
+		for _, f := range slices.Concat(findings(file), missingBrackets(file), hiddenSequences(file), uncheckedResults(file)) {
 			got = append(got, f.text)
 		}
 		if !slices.Equal(got, want) {
@@ -43,8 +50,17 @@ func TestStatementsThatDoSeveralThingsAreFound(t *testing.T) {
 func TestOnlyAddedLinesAreRead(t *testing.T) {
 	const diff = "--- a.go\n+++ a.go\n@@ -3 +3,2 @@\n-old\n+new\n+newer\n@@ -9,0 +11 @@\n+last\n" +
 		"--- gone.go\n+++ /dev/null\n@@ -1 +0,0 @@\n-package gone\n"
-	want := map[string]map[int]bool{"a.go": {3: true, 4: true, 11: true}}
+	want := scope{"a.go": {3: true, 4: true, 11: true}}
 	if got := addedLines(diff); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestFileKeepsItsAgeWhenItIsRenamed(t *testing.T) {
+	const changes = "A\tnew.go\nA\tdeleted.go\nM\told.go\n\nR060\told.go\tolder.go\nR100\tnew.go\tnewer.go\nD\tdeleted.go\n"
+
+	want := map[string]bool{"newer.go": true}
+	if got := createdFiles(changes); !reflect.DeepEqual(got, want) {
+		t.Errorf("the created files are %v, want %v", got, want)
 	}
 }

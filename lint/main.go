@@ -8,9 +8,13 @@
 //   - && mixed with || without brackets;
 //   - cmp.Or with a later argument that takes a context, which looks as if an earlier error would stop that call.
 //
+// Lastly, it finds a result that is used before its error is checked, unless a comment after the call says why.
+//
 // Like that linter, it reads only the lines that are newer than a commit, with one commit for each group of rules:
 //
-//	go run ./lint STATEMENTS EXPRESSIONS
+//	go run ./lint STATEMENTS EXPRESSIONS RESULTS
+//
+// The rule on brackets also reads all lines of the files that were created after the first commit.
 package main
 
 import (
@@ -21,74 +25,44 @@ import (
 	"log"
 	"maps"
 	"os"
-	"os/exec"
-	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 )
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) != 3 {
-		log.Fatal("usage: go run ./lint COMMIT COMMIT")
+	if len(os.Args) != 4 {
+		log.Fatal("usage: go run ./lint COMMIT COMMIT COMMIT")
 	}
 
-	if report(os.Args[1], findings)+report(os.Args[2], unclearExpressions) > 0 {
+	statements := linesSince(os.Args[1])
+	expressions := linesSince(os.Args[2])
+	brackets := maps.Clone(expressions).withFilesSince(os.Args[1])
+
+	count := report(statements, findings)
+	count += report(expressions, hiddenSequences)
+	count += report(linesSince(os.Args[3]), uncheckedResults)
+	count += report(brackets, missingBrackets)
+	if count > 0 {
 		os.Exit(1)
 	}
 }
 
-// report prints what some rules find in the lines that are newer than a commit, and returns the count.
-func report(commit string, rules func(*ast.File) []finding) (count int) {
-	diff, err := exec.Command("git", "diff", "--find-renames", "--unified=0", "--no-prefix", "--no-color", "--no-ext-diff",
-		commit, "--", "*.go").Output()
-	if err != nil {
-		log.Fatalf("git diff %s: %v", commit, err)
-	}
-	added := addedLines(string(diff))
-	untracked, err := exec.Command("git", "ls-files", "--others", "--exclude-standard", "--", "*.go").Output()
-	if err != nil {
-		log.Fatalf("git ls-files: %v", err)
-	}
-	for name := range strings.Lines(string(untracked)) {
-		added[strings.TrimSpace(name)] = nil // all its lines are new
-	}
-	for _, name := range slices.Sorted(maps.Keys(added)) {
+// report prints what a rule finds in some lines, and returns the count.
+func report(lines scope, rule func(*ast.File) []finding) (count int) {
+	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		set := token.NewFileSet()
-		file, err := parser.ParseFile(set, name, nil, parser.SkipObjectResolution)
+		file, err := parser.ParseFile(set, name, nil, parser.SkipObjectResolution|parser.ParseComments)
 		if err != nil {
 			log.Fatal(err)
 		}
-		for _, f := range rules(file) {
-			if at := set.Position(f.at); added[name] == nil || added[name][at.Line] {
+
+		for _, f := range rule(file) {
+			if at := set.Position(f.at); lines[name] == nil || lines[name][at.Line] {
 				fmt.Printf("%s: %s\n", at, f.text)
 				count++
 			}
 		}
 	}
+
 	return count
-}
-
-var hunk = regexp.MustCompile(`^@@ -\S+ \+(\d+)`)
-
-// addedLines lists the numbers of the lines that a diff without context adds, by file.
-func addedLines(diff string) map[string]map[int]bool {
-	added := map[string]map[int]bool{}
-	var file string
-	var number int
-	for line := range strings.Lines(diff) {
-		if name, ok := strings.CutPrefix(line, "+++ "); ok {
-			file = strings.TrimSpace(name)
-		} else if m := hunk.FindStringSubmatch(line); m != nil {
-			number, _ = strconv.Atoi(m[1])
-		} else if strings.HasPrefix(line, "+") {
-			if added[file] == nil {
-				added[file] = map[int]bool{}
-			}
-			added[file][number] = true
-			number++
-		}
-	}
-	return added
 }

@@ -70,7 +70,7 @@ func isHidden(first ast.Stmt, conditions ...ast.Expr) bool {
 // isJoined reports whether an assignment should be several. A swap cannot be split, and a pair without a call, such as
 // x, y := 0, 0, reads well.
 func isJoined(a *ast.AssignStmt) bool {
-	if len(a.Rhs) < 2 || len(a.Rhs) == 2 && !slices.ContainsFunc(a.Rhs, hasCall) {
+	if len(a.Rhs) < 2 || (len(a.Rhs) == 2 && !slices.ContainsFunc(a.Rhs, hasCall)) {
 		return false
 	}
 	for i, target := range a.Lhs {
