@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -123,7 +122,6 @@ With a reader's credentials, plan lists what it could not compare, and prints no
   bastide plan envs/staging --exit-code --output json
   bastide plan envs/staging --output markdown --report plan.html`,
 		RunE: a.with(session.Config{Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
-			debug.SetGCPercent(gcPercent)
 			p, err := up.Plan(ctx, s, base, o)
 			if showSecrets {
 				err = errors.Join(err, revealPlan(a.ui, a.output, p))
@@ -146,11 +144,6 @@ With a reader's credentials, plan lists what it could not compare, and prints no
 	completes(cmd, "delete-data", up.DataClasses...)
 	return a.reports(a.plans(a.readmits(cmd)))
 }
-
-// gcPercent makes plan collect garbage less often. A plan of hundreds of nodes takes a second and
-// keeps little of what it reads; with Go's default, garbage collection takes a seventh of that
-// time.
-const gcPercent = 400
 
 func init() { add("maintain", (*app).upgradeCommand) }
 
