@@ -128,23 +128,31 @@ func (dr *Drainer) Cordon(ctx context.Context, name string, on bool) error {
 // Uncordon lets a node take pods again, if a run of bastide cordoned it.
 func (dr *Drainer) Uncordon(ctx context.Context, api *kube.Client, name string) error {
 	k, _, err := kube.ReadNode(ctx, api, name)
-	if err != nil || !k.CordonedHere() {
+	if err != nil {
 		return err
 	}
-	return dr.uncordon(ctx, api, k)
+
+	return dr.uncordon(ctx, api, k, true)
 }
 
 // ErrStaleStatus means that a node stays cordoned, because Kubernetes still has its status from an earlier boot.
 var ErrStaleStatus = errors.New("its kubelet has not reported since the reboot, or Talos does not answer")
 
-// uncordon refuses a stale status, with which the scheduler would fill a smaller server up to its old size. A node that
-// is not Ready gets no pods before its kubelet reports.
-func (dr *Drainer) uncordon(ctx context.Context, api *kube.Client, k kube.Node) error {
+// uncordon removes bastide's own cordon, and leaves that of anybody else. If the node might have rebooted, it refuses a
+// stale status, with which the scheduler would fill a smaller server up to its old size. A node that is not Ready gets
+// no pods before its kubelet reports.
+func (dr *Drainer) uncordon(ctx context.Context, api *kube.Client, k kube.Node, mightHaveRebooted bool) error {
+	if !k.CordonedHere() {
+		return nil
+	}
+
 	n, _ := dr.node(k.Name)
 	reported := k.Object.Status.NodeInfo.BootID
-	if k.Ready && reported != "" && reported != dr.BootID(ctx, n) {
+	mightBeStale := mightHaveRebooted && k.Ready && reported != ""
+	if mightBeStale && reported != dr.BootID(ctx, n) {
 		return fmt.Errorf("%s stays cordoned: %w", k.Name, ErrStaleStatus)
 	}
+
 	return cordon(ctx, api, k.Name, false)
 }
 

@@ -48,7 +48,7 @@ func (dr *Drainer) uncordonBeforeTurn(ctx context.Context, api *kube.Client) err
 			continue
 		}
 		// A node that does not answer must not hold up the others.
-		if err := dr.uncordon(ctx, api, kube.NodeOf(item)); err != nil && !errors.Is(err, ErrStaleStatus) {
+		if err := dr.uncordon(ctx, api, kube.NodeOf(item), true); err != nil && !errors.Is(err, ErrStaleStatus) {
 			return err
 		}
 	}

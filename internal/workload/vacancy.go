@@ -16,7 +16,7 @@ type Vacancy struct {
 	node    string
 	api     *kube.Client
 	say     func(text string)
-	before  kube.Node // empty if the node had nothing to lose
+	drained bool // false if the node had nothing to lose
 }
 
 // Vacate moves a node's pods away. It leaves them if there is no other node, or if the node or the API
@@ -56,24 +56,27 @@ func (v *Vacancy) empty(ctx context.Context, role estate.Role, repairs bool) err
 	if alone {
 		return v.drainer.RetainVolumes(ctx, v.api, v.node)
 	}
-	v.before = k
+	v.drained = true
 	return v.drainer.empty(ctx, v.api, k, v.say)
 }
 
-// Uncordon lets the node take pods again, unless a person cordoned it.
-func (v *Vacancy) Uncordon(ctx context.Context) error {
-	if v.before.Name == "" || (!v.before.Schedulable && !v.before.CordonedHere()) {
-		return nil
-	}
-	return cordon(ctx, v.api, v.node, false)
-}
+// Uncordon lets the node take pods again if its reboot has not begun, unless a person cordoned it.
+func (v *Vacancy) Uncordon(ctx context.Context) error { return v.uncordon(ctx, false) }
 
 // UncordonRebooted is Uncordon after the reboot. It returns ErrStaleStatus until the kubelet has reported.
-func (v *Vacancy) UncordonRebooted(ctx context.Context) error {
-	if v.before.Name == "" {
+func (v *Vacancy) UncordonRebooted(ctx context.Context) error { return v.uncordon(ctx, true) }
+
+func (v *Vacancy) uncordon(ctx context.Context, rebooted bool) error {
+	if !v.drained {
 		return nil
 	}
-	return v.drainer.Uncordon(ctx, v.api, v.node)
+
+	k, _, err := kube.ReadNode(ctx, v.api, v.node)
+	if err != nil {
+		return err
+	}
+
+	return v.drainer.uncordon(ctx, v.api, k, rebooted)
 }
 
 // AwaitReturn waits until the workloads that left the node are ready again. Call it when the node is back.
