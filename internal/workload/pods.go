@@ -115,11 +115,7 @@ func (p pod) pinned(local []core.PersistentVolume) bool {
 		})
 }
 
-func (p pod) claims(name string) bool {
-	return slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
-		return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == name
-	})
-}
+func (p pod) claims(name string) bool { return kube.MountsClaim(&p.Pod, name) }
 
 // podsOn lists all pods of a node.
 func podsOn(ctx context.Context, k *kube.Client, node string) ([]pod, error) {

@@ -8,12 +8,13 @@
 package reclaim
 
 import (
-	"slices"
 	"strings"
 	"time"
 
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/kube"
 )
 
 // Annotations of PersistentVolumes.
@@ -124,9 +125,7 @@ func (b Binding) Terminating() bool { return b.Claim.DeletionTimestamp != nil }
 
 // MountedBy reports whether a pod uses the claim.
 func (b Binding) MountedBy(p core.Pod) bool {
-	return p.Namespace == b.Claim.Namespace && slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
-		return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == b.Claim.Name
-	})
+	return p.Namespace == b.Claim.Namespace && kube.MountsClaim(&p, b.Claim.Name)
 }
 
 // UnusedSince reports whether a kept volume had certainly lost its claim before a time.

@@ -107,12 +107,8 @@ func (s *Storage) find(ctx context.Context, p parent) lookup {
 		return found
 	}
 
-	o := &kube.Object{}
-	o.SetAPIVersion(p.apiVersion)
-	o.SetKind(p.kind)
-	o.SetNamespace(p.namespace)
-	o.SetName(p.name)
-	found.object, found.err = s.api.Find(ctx, o)
+	ref := metav1.OwnerReference{APIVersion: p.apiVersion, Kind: p.kind, Name: p.name}
+	found.object, found.err = kube.FindOwner(ctx, s.api, p.namespace, ref)
 	s.parents[p] = found
 	return found
 }
