@@ -289,6 +289,7 @@ func (a addOn) occasionWithoutDigest(ctx context.Context, api *kube.Client, has 
 				return nil
 			}
 			s, err := look(ctx, api, o)
+			// An object that is not listed is a change, even if it could not be read.
 			changed.CompareAndSwap(false, !listed[key] || (ordinary[key] && !s.exists) || s.refused != nil || len(s.changes) > 0)
 			return err
 		})

@@ -78,7 +78,7 @@ func (a addOn) lookAsReader(
 			s = seen{exists: true, waits: cmp.Or(lacks(have), unrolled(have)), uncompared: true}
 		}
 	default:
-		s, err = look(ctx, api, o)
+		s, err = look(ctx, api, o) // the errors of all cases are handled below
 		s.uncompared = s.uncompared || (s.exists && a.filled.hasStandIn(o))
 	}
 	if api.Hidden(err) {
