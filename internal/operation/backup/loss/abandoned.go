@@ -101,7 +101,7 @@ func (r Restores) WithoutAbandoned(records []store.Point) (current []store.Point
 				return !hasRegular[s]
 			}
 			from, restored := restoredFrom[s]
-			return !restored || !p.Taken.After(from) || !p.Taken.Before(last.At)
+			return !restored || !between(p, from, last.At)
 		}
 		current = append(current, Usable(p,
 			func(v store.PointVolume) bool { return counts(Subject{v.Namespace, v.Claim}) },
@@ -119,7 +119,12 @@ func findInBothViews(records []store.Point, now Present) []Loss {
 // Abandoned reports whether the last restore of a subject has gone back over a point, to another of the records.
 func (r Restores) Abandoned(s Subject, p store.Point, records []store.Point) bool {
 	last := r.Of(s)
-	return p.Taken.Before(last.At) && slices.ContainsFunc(records, func(from store.Point) bool {
-		return from.ID == last.Point && p.Taken.After(from.Taken) && slices.Contains(subjectsOf(from), s)
+	return slices.ContainsFunc(records, func(from store.Point) bool {
+		return from.ID == last.Point && between(p, from.Taken, last.At) && slices.Contains(subjectsOf(from), s)
 	})
+}
+
+// between reports whether a restore point is newer than the one that was restored, and older than that restore.
+func between(p store.Point, from, restored time.Time) bool {
+	return p.Taken.After(from) && p.Taken.Before(restored)
 }
