@@ -14,8 +14,8 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// holdsAddOns reports whether the restore keeps the applications as its source has them. The file's default is only for
-// going back in time: a rescue or a rebuild follows the loss of servers, and not a bad release.
+// holdsAddOns reports whether the restore keeps the applications as they are in the backup. The default in the file
+// applies only to a rollback, because a rescue or a rebuild follows the loss of servers, and not a bad release.
 func (r *restore) holdsAddOns() bool {
 	switch {
 	case r.HoldAddOns != nil:
@@ -24,20 +24,22 @@ func (r *restore) holdsAddOns() bool {
 		return r.earlier.HoldAddOns
 	}
 
-	file := r.Last.Estate.Backup
-	return file != nil && file.HoldAddOns && !r.rescues() && !r.scope.moved
+	settings := r.Last.Estate.Backup
+	holdsByDefault := settings != nil && settings.HoldAddOns
+	return holdsByDefault && !r.rescues() && !r.scope.moved
 }
 
 // addOnChanges says what a restore does to the add-ons that differ from its source.
 type addOnChanges struct {
 	addons.BackupComparison
-	unknown error
-	edited  bool // the holds differ from those in the data
+	err    error // why the add-ons could not be compared
+	edited bool  // the holds differ from those in the data
 }
 
-// compareAddOns adds new holds to those that the data has already. --hold-add-ons=false drops those.
+// compareAddOns compares the add-ons with the backup, and adds new holds to those that the backup already contains.
+// --hold-add-ons=false drops the existing holds.
 func (r *restore) compareAddOns(v *operation.Survey, d *Data) (c addOnChanges) {
-	c.BackupComparison, c.unknown = r.target.CompareAddOns(v, d)
+	c.BackupComparison, c.err = r.target.CompareAddOns(v, d)
 	if r.HoldAddOns != nil && !*r.HoldAddOns {
 		c.edited = len(c.Holds) > 0
 		c.Holds = nil
@@ -56,11 +58,11 @@ func (c addOnChanges) holds(addOn string) bool {
 	return slices.ContainsFunc(c.Holds, func(h addons.Hold) bool { return h.AddOn == addOn })
 }
 
-// describe returns the sentences of the question about the add-ons that are held, and about those that are applied.
+// describe returns the sentences of the confirmation prompt about the held add-ons, and about the applied ones.
 func (c addOnChanges) describe() (held, applied []string) {
-	if c.unknown != nil {
+	if c.err != nil {
 		return nil, []string{"Your add-ons could not be compared with the backup, so their Jobs and hooks may run: " +
-			c.unknown.Error()}
+			c.err.Error()}
 	}
 
 	for _, diff := range c.Differing {
@@ -89,31 +91,33 @@ func (c addOnChanges) describe() (held, applied []string) {
 // writeHolds puts the holds into the data with which etcd is about to start.
 func (r *restore) writeHolds(v *operation.Survey) error {
 	switch c := r.compareAddOns(v, r.source); {
-	case c.unknown != nil && r.holdsAddOns():
-		return cannotHold(c.unknown)
+	case c.err != nil && r.holdsAddOns():
+		return cannotHold(c.err)
 	case c.edited:
 		return cannotHold(r.target.WriteHolds(r.source, c.Holds))
 	}
 	return nil
 }
 
-// refuseLateHold refuses the flag for a restore whose data has started without holds.
+// refuseLateHold refuses --hold-add-ons if an earlier run has already started etcd without holds.
 func (r *restore) refuseLateHold() error {
-	if r.etcd != replacedEarlier || r.HoldAddOns == nil || !*r.HoldAddOns || r.earlier.HoldAddOns {
+	wantsHold := r.HoldAddOns != nil && *r.HoldAddOns
+	if r.etcd != replacedEarlier || !wantsHold || r.earlier.HoldAddOns {
 		return nil
 	}
+
 	return outcome.Refuse("it is too late to hold the add-ons",
 		"an earlier run of this restore has started etcd without --hold-add-ons, and may have applied some of them",
 		"revert the release in the file, and run the command without that flag; if its Job has run, restore once more")
 }
 
-// cannotHold explains a failure, and returns nil without one.
-func cannotHold(failure error) error {
-	if failure == nil {
+// cannotHold adds advice to an error. It returns nil if err is nil.
+func cannotHold(err error) error {
+	if err == nil {
 		return nil
 	}
 
-	why, do := outcome.Explain(failure)
+	why, do := outcome.Explain(err)
 	return outcome.Fail("could not hold the add-ons as they are in the backup", why,
 		do.And(advice.Say("if the fault is in the backup and not in your add-ons, add --hold-add-ons=false")))
 }

@@ -10,12 +10,13 @@ import (
 	"bastide/internal/store"
 )
 
-// refuseOlderThanFile stops a restore that names no snapshot, if destroy left newer data in the environment than the
-// store has. The user chooses, because the file may have been copied from another environment.
+// refuseOlderThanFile stops a restore that names no etcd snapshot, if destroy left newer data in the environment than
+// the bucket contains. The user has to choose, because the file might have been copied from another environment.
 func (r *restore) refuseOlderThanFile(dir string) error {
 	if r.named() || r.agreed || r.committed() {
 		return nil
 	}
+
 	var chosen time.Time
 	if r.source != nil {
 		chosen = r.source.Time
@@ -24,11 +25,13 @@ func (r *restore) refuseOlderThanFile(dir string) error {
 	if file == "" {
 		return nil
 	}
+
 	fromFile := advice.Bastide("restore", advice.Env, "--file", file)
 	if r.source == nil {
 		return outcome.Refuse("nothing was restored", "the bucket contains no suitable snapshot, but destroy left "+file,
 			advice.Sayf("run `%s`", fromFile))
 	}
+
 	older := advice.Bastide("restore", advice.Env, "--snapshot", r.source.ID)
 	if r.fromReplica() {
 		older = older.With("--from", r.From)
@@ -38,9 +41,10 @@ func (r *restore) refuseOlderThanFile(dir string) error {
 		advice.Sayf("run `%s`; to go back to the older data, run `%s`", fromFile, older))
 }
 
-// noteRepeatedDestroy names the snapshot of the first destroy, if the newest is of a later one.
+// noteRepeatedDestroy names the etcd snapshot from the first run of destroy, if the newest one is from a later run.
 func (r *restore) noteRepeatedDestroy(all []store.Snapshot) {
-	if first, found := store.FirstOfDestroy(all); found && !r.named() && first.Taken.Before(r.newest) {
+	first, found := store.FirstOfDestroy(all)
+	if found && !r.named() && first.Taken.Before(r.newest) {
 		r.User.Notice(fmt.Sprintf("destroy ran more than once, so the newest snapshot may lack Services and claims; "+
 			"for the data from before its first run, add --snapshot %s", first.ID))
 	}

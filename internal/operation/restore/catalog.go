@@ -14,70 +14,86 @@ import (
 	"bastide/internal/store"
 )
 
-// wish is what the flags say about the data.
+// wish returns the data that the flags ask for.
 func (o Options) wish() source.Request {
-	before, _ := moment.Parse(o.At) // check has read it
+	before, _ := moment.Parse(o.At) // check has validated it
 	return source.Request{Point: o.Point, Before: before, Replica: o.From == secrets.FromReplica, Rebuild: o.Rebuild,
 		Partial: o.Partial}
 }
 
-// forOtherPlace limits the wait for backups that the user has not asked for.
-const forOtherPlace = 20 * time.Second
+// optionalReadTimeout limits the wait for what a restore can do without, such as backups that the user has not asked
+// for.
+const optionalReadTimeout = 20 * time.Second
 
 // catalog reads backups for package source, which chooses among them.
 type catalog struct {
 	source.Catalog
 	env     operation.Env
 	replica *store.Store // nil until it is read
-	listed  bool         // with success
+	listed  bool         // the off-site copies were listed without an error
 }
 
 func newCatalog(e operation.Env, local points.List) *catalog {
 	return &catalog{Catalog: source.Catalog{Points: local, LostZones: e.Estate.Scaleway.LostZones}, env: e}
 }
 
-// readCatalog reads the place that the user has asked for. With the replica, it also tries the local points.
-// Its callers restore no dump.
+// readCatalog lists the backups in the place that the user has asked for. If that is the replica, it also tries to list
+// the local restore points. Its callers restore no dump. The catalog is never nil, even with an error.
 func readCatalog(ctx context.Context, e operation.Env, r source.Request) (c *catalog, err error) {
 	c = newCatalog(e, nil)
 	if !r.Replica {
 		c.Points, err = points.ReadAvailable(ctx, e.Session)
 		return c, err
 	}
-	soon, cancel := context.WithTimeout(ctx, forOtherPlace)
+
+	localCtx, cancel := context.WithTimeout(ctx, optionalReadTimeout)
 	defer cancel()
-	if c.Points, err = points.ReadAvailable(soon, e.Session); err != nil && !e.Estate.CopiesPoints() {
-		return c, err
-	} else if err != nil {
+	c.Points, err = points.ReadAvailable(localCtx, e.Session)
+	if err != nil {
+		if !e.Estate.CopiesPoints() {
+			return c, err
+		}
 		e.Warn([]string{"only off-site copies are used, because the local restore points could not be read: " + err.Error()})
 	}
+
 	return c, c.readCopies(ctx, r.Rebuild)
 }
 
+// readCopies lists the off-site copies in a folder of the replica. An empty folder means the estate's own.
 func (c *catalog) readCopies(ctx context.Context, folder string) error {
+	c.listed = false
+
 	from, err := inFolder(c.env, folder)
-	if err == nil {
-		c.replica, err = from.ReplicaStore()
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		c.Copies, err = offsite.List(ctx, c.replica)
+	if c.replica, err = from.ReplicaStore(); err != nil {
+		return err
 	}
-	c.listed = err == nil
-	return err
+	if c.Copies, err = offsite.List(ctx, c.replica); err != nil {
+		return err
+	}
+
+	c.listed = true
+	return nil
 }
 
-// widen adds the copies to a catalog of local points, and says whether that may change a choice.
-func (c *catalog) widen(ctx context.Context) bool {
+// addCopies adds the off-site copies to a catalog of local restore points, and reports whether that might change a
+// choice.
+func (c *catalog) addCopies(ctx context.Context) bool {
 	if c.replica != nil || c.CopiesUnread != nil || !c.env.Estate.CopiesPoints() {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, forOtherPlace)
+
+	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout)
 	defer cancel()
+
 	c.CopiesUnread = c.readCopies(ctx, "")
 	return true
 }
 
-// choose asks the replica only if the user wants it, or if its copies may give a refusal its advice.
+// choose returns the backup that pick selects. It reads the replica only if the user has asked for it, or if the
+// off-site copies might improve the advice of a refusal.
 func (c *catalog) choose(
 	ctx context.Context, r source.Request, pick func() (source.Backup, error),
 ) (b source.Backup, err error) {
@@ -86,14 +102,16 @@ func (c *catalog) choose(
 			return b, err
 		}
 	}
-	if b, err = pick(); err != nil && c.widen(ctx) {
+
+	b, err = pick()
+	if err != nil && c.addCopies(ctx) {
 		return pick()
 	}
 	return b, err
 }
 
-// newerThan returns the latest point if a restore goes back over it. It remains what --point latest, the next off-site
-// copy and a rebuild use. A restore takes no point itself, because that could prune the good one.
+// newerThan returns the latest restore point if it is newer than the restored one. It remains what --point latest, the
+// next off-site copy and a rebuild use. A restore does not take a new one, because that could prune the good one.
 func (c *catalog) newerThan(restored string) string {
 	if latest, _ := c.Latest(); latest.ID > restored { // IDs sort by time
 		return latest.ID
@@ -101,7 +119,7 @@ func (c *catalog) newerThan(restored string) string {
 	return ""
 }
 
-// copyOf reads the data of a backup's copy.
+// copyOf returns the source from which the off-site copy of a backup can be read.
 func (c *catalog) copyOf(b source.Backup) offsite.Source {
 	from := offsite.Source{Session: c.env.Session, Replica: c.replica, Copy: b.Copy}
 	for _, other := range c.Copies {
@@ -112,18 +130,22 @@ func (c *catalog) copyOf(b source.Backup) offsite.Source {
 	return from
 }
 
-// undos are the IDs of the points among some snapshots that restores took. A rescue must not depend on their records.
+// undos returns the IDs of the undo points, if any of the etcd snapshots belongs to a restore point. It returns no
+// error, because a rescue must not depend on the records of restore points.
 func (c cluster) undos(ctx context.Context, all []store.Snapshot) (ids []string) {
 	bucket, err := c.Store()
 	if err != nil || !slices.ContainsFunc(all, store.Snapshot.OfPoint) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, forOtherPlace)
+
+	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout)
 	defer cancel()
 	records, err := bucket.PointRecords(ctx)
 	if err != nil {
 		c.Warn([]string{"not checked: whether any of the snapshots was taken by a restore: " + err.Error()})
+		return nil
 	}
+
 	for _, p := range records {
 		if p.Undoes.Point != "" {
 			ids = append(ids, p.ID)

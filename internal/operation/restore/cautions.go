@@ -15,9 +15,9 @@ import (
 const staleFileWarning = "Your file is older than the one that was applied last, and the nodes and add-ons will get " +
 	"its settings. If you can, update your checkout first"
 
-// cautions returns the sentences between the table and the prompt: those that apply, in rising order of harm.
+// cautions returns the sentences between the table and the confirmation prompt, with the most serious last.
 func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, addOns addOnChanges) []string {
-	d := cmp.Or(r.better(m), r.source)
+	d := cmp.Or(r.betterMember(m), r.source)
 	var staleFile []string
 	if v.Team.FileIsOld() {
 		staleFile = []string{staleFileWarning}
@@ -38,7 +38,7 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 
 	return slices.Concat(
 		held,
-		r.scope.describe(addOns.FileLacks || addOns.unknown != nil),
+		r.scope.describe(addOns.FileLacks || addOns.err != nil),
 		r.displaced(),
 		stores,
 		r.gitQuestion(ctx, v, d),
@@ -59,7 +59,7 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 func (r *restore) describeSource(s diagnosis.State, m members) string {
 	const lost = ". All later changes to Kubernetes objects will be lost"
 
-	switch next := r.better(m); {
+	switch next := r.betterMember(m); {
 	case s.Works():
 		return "The cluster is currently working. This takes it back to the snapshot " +
 			cmp.Or(next, r.source).describe() + lost
@@ -72,15 +72,16 @@ func (r *restore) describeSource(s diagnosis.State, m members) string {
 	return "There is no snapshot, and no data that can be read now. All of it may be lost"
 }
 
-// doubtsAboutSource says what is wrong with that data.
+// doubtsAboutSource says what is wrong with the data that the cluster will have.
 func (r *restore) doubtsAboutSource(m members) []string {
-	next := r.better(m)
+	next := r.betterMember(m)
 	d := cmp.Or(next, r.source, &Data{})
 
 	lines := d.deletions.describe()
 	if d.note != "" {
 		lines = append(lines, d.note)
 	}
+
 	if next != nil && next != m.good {
 		lines = append(lines, "etcd reports that data as corrupt, but no other data exists")
 	} else if next == nil && d.corrupt {
@@ -89,9 +90,9 @@ func (r *restore) doubtsAboutSource(m members) []string {
 	return lines
 }
 
-// describeUndo says how the present data is saved, or else that it may be lost.
+// describeUndo says how the current data is saved, or else that it might be lost.
 func (r *restore) describeUndo(s diagnosis.State, m members) (saved, unsaved []string) {
-	next := r.better(m)
+	next := r.betterMember(m)
 	newer := m.newest != nil && m.newest != next && m.newest.NewerThan(cmp.Or(next, r.source).Data)
 	hasData := newer || s.Works() || r.Point != ""
 

@@ -22,7 +22,7 @@ import (
 	"bastide/internal/store"
 )
 
-// Change is a row of the table above the question: what a restore does to one kind of data.
+// Change is a row of the table above the confirmation prompt: what a restore does to one kind of data.
 type Change struct {
 	What, Afterwards, Meanwhile string
 	Note                        string // what does not fit into the row
@@ -45,26 +45,27 @@ func (o Options) show(changes []Change) {
 	}
 }
 
-// comparison has the facts for the table of a restore of the cluster. Volumes are ZONE/ID, by NAMESPACE/CLAIM.
+// comparison contains the facts for the table of a cluster restore. Volumes are ZONE/ID, by NAMESPACE/CLAIM.
 type comparison struct {
 	taken     time.Time
 	point     store.Point       // empty if only etcd is restored
-	then, now map[string]string // now is nil if the cluster does not tell
-	deleted   map[string]bool   // of the volumes then
+	then, now map[string]string // now is nil if the cluster cannot be read
+	deleted   map[string]bool   // by claim: the volume that it used then no longer exists
 	databases []string          // of the file
 	created   []string          // those of them that do not exist yet
-	leftOut   []string          // databases of the point that stay as they are
+	leftOut   []string          // databases in the restore point that are not restored
 	rest      advice.Command    // restores a point, if only etcd is restored and there is one
 	rebuild   bool
 	fates     map[string]claimFate
-	forgotten []Change
-	doubt     error
+	unused    []Change // the rows of volumes that no claim uses afterwards
+	err       error    // why some claims were not checked
 }
 
 func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r source.Request) []Change {
 	defer activity.Begin(ctx, "comparing the claims with those of "+d.Name)()
-	ctx, cancel := context.WithTimeout(ctx, forOtherPlace) // nothing here may hold up a rescue
+	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout) // the table must not delay a rescue
 	defer cancel()
+
 	t := comparison{taken: d.Time, point: d.point, deleted: map[string]bool{}, rebuild: r.Rebuild != "",
 		fates: d.deletions.fates, leftOut: d.leftOut}
 	if p := c.Estate.Services.Postgres; p != nil {
@@ -75,40 +76,61 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 			t.created = append(t.created, a.Step.Name)
 		}
 	}
-	t.then, t.doubt = c.volumesIn(d)
-	if v.Etcd.Works() && t.doubt == nil {
-		t.now, t.doubt = volumesNow(ctx, v)
-	}
-	if v.Etcd.Works() && t.doubt == nil {
-		t.forgotten, t.doubt = c.skippedVolumes(ctx, v, d)
-	}
-	if !v.Etcd.Works() && t.doubt == nil && d.point.ID == "" {
-		t.forgotten, t.doubt = c.unclaimedRows(ctx, v, d)
-	}
+
+	t.err = t.readVolumes(ctx, c, v, d)
+
 	for claim, volume := range t.then {
 		if t.now[claim] != volume && !t.restores(claim) && !t.rebuild {
 			gone, err := v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, volume)
+			// An error only adds a row to the table, so the other claims are still checked.
 			t.deleted[claim] = gone
-			t.doubt = cmp.Or(t.doubt, err)
+			t.err = cmp.Or(t.err, err)
 		}
 	}
+
 	if d.point.ID == "" && len(t.then)+len(t.databases) > 0 {
 		backups, _ := readCatalog(ctx, c.Env, r) // without them, no point is named
 		t.rest = backups.Beside(d.Time)
 	}
+
 	return t.rows()
 }
 
+// readVolumes finds the volumes that the claims used then and use now, and those that will be unused. After an error,
+// the comparison keeps what was read so far.
+func (t *comparison) readVolumes(ctx context.Context, c cluster, v *operation.Survey, d *Data) (err error) {
+	if t.then, err = c.volumesIn(d); err != nil {
+		return err
+	}
+
+	if !v.Etcd.Works() {
+		if d.point.ID == "" {
+			t.unused, err = c.unclaimedRows(ctx, v, d)
+		}
+		return err
+	}
+
+	if t.now, err = volumesNow(ctx, v); err != nil {
+		return err
+	}
+	t.unused, err = c.skippedVolumes(ctx, v, d)
+	return err
+}
+
+// volumesIn returns the handles of the bound volumes in an etcd snapshot, by NAMESPACE/CLAIM.
 func (c cluster) volumesIn(d *Data) (map[string]string, error) {
 	keys, err := backup.KeysOf(c.Session)
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := typedObjects(d.file, keys, isVolumeOrClaim)
+	// The readable volumes are returned with the error, so that the table can still show them.
 	volumes := map[string]string{}
 	for _, o := range all {
-		v, is := o.(*core.PersistentVolume)
-		if !is || v.Spec.CSI == nil || v.Spec.CSI.Driver != storageDriver || v.Spec.ClaimRef == nil {
+		v, ok := o.(*core.PersistentVolume)
+		ofDriver := ok && v.Spec.CSI != nil && v.Spec.CSI.Driver == storageDriver
+		if !ofDriver || v.Spec.ClaimRef == nil {
 			continue
 		}
 
@@ -125,16 +147,19 @@ func isVolumeOrClaim(key string) bool {
 	return strings.HasPrefix(key, "persistentvolumes/") || strings.HasPrefix(key, "persistentvolumeclaims/")
 }
 
+// volumesNow returns the handles of the volumes in the running cluster, by NAMESPACE/CLAIM.
 func volumesNow(ctx context.Context, v *operation.Survey) (map[string]string, error) {
 	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}
 	defer api.Close()
+
 	uses, err := addons.ListUses(ctx, api)
 	if err != nil {
 		return nil, err
 	}
+
 	volumes := map[string]string{}
 	for _, u := range uses {
 		if u.Claim != "" {
@@ -148,35 +173,39 @@ func (t comparison) restores(claim string) bool {
 	return slices.ContainsFunc(t.point.Volumes, func(v store.PointVolume) bool { return v.Namespace+"/"+v.Claim == claim })
 }
 
+// rows returns the table: first the Kubernetes objects, then the claims, the databases and all other data.
 func (t comparison) rows() []Change {
 	objects := Change{What: "Kubernetes objects", Afterwards: asOf(t.taken), Meanwhile: "the API is down"}
 	if t.rest != nil {
 		objects.Note = advice.Sayf("only these are restored; `%s` would also restore volumes and databases", t.rest).Text
 	}
 	rows := []Change{objects}
-	other := Change{Afterwards: unchanged, Meanwhile: inUse}
+
+	notRestored := Change{Afterwards: unchanged, Meanwhile: inUse}
 	if t.point.ID != "" {
-		other.Meanwhile = "applications are down"
+		notRestored.Meanwhile = "applications are down"
 	}
 	if t.rebuild {
-		other = createdEmpty
+		notRestored = createdEmpty
 	}
+
 	claims := slices.AppendSeq(slices.Collect(maps.Keys(t.then)), maps.Keys(t.now))
 	slices.Sort(claims)
 	for _, claim := range slices.Compact(claims) {
-		rows = append(rows, t.claim(claim, other))
+		rows = append(rows, t.claim(claim, notRestored))
 	}
-	rows = append(rows, t.forgotten...)
-	if t.doubt != nil {
-		rows = append(rows, Change{What: "claims", Afterwards: "not all were checked", Note: t.doubt.Error()})
+	rows = append(rows, t.unused...)
+	if t.err != nil {
+		rows = append(rows, Change{What: "claims", Afterwards: "not all were checked", Note: t.err.Error()})
 	}
+
 	names := slices.Clone(t.databases)
 	for _, db := range t.point.Databases {
 		names = append(names, db.Name)
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		row := other
+		row := notRestored
 		if slices.Contains(t.created, name) {
 			row = createdEmpty
 		}
@@ -186,18 +215,20 @@ func (t comparison) rows() []Change {
 		row.What = "database " + name
 		rows = append(rows, row)
 	}
-	other.What = "buckets, disks of workers"
-	return append(rows, other)
+
+	notRestored.What = "buckets, disks of workers"
+	return append(rows, notRestored)
 }
 
-// claim changes the row of data that stays. A snapshot names the volumes that claims had at its time, so even a restore
-// of etcd alone can give a claim other data.
+// claim returns the row of a claim, given the row for data that is not restored. An etcd snapshot names the volumes
+// that the claims used at that time, so even a restore of etcd alone can give a claim other data.
 func (t comparison) claim(name string, row Change) Change {
 	row.What = "claim " + name
 	then := t.then[name]
 	now := t.now[name]
+
 	switch {
-	case t.fates[name] == claimGoes:
+	case t.fates[name] == claimDeleted:
 		row.Afterwards = "deleted again; its volume is retained"
 	case t.restores(name):
 		row.Afterwards = asOf(t.point.Taken)
@@ -214,6 +245,7 @@ func (t comparison) claim(name string, row Change) Change {
 	default:
 		row.Afterwards = "contents of an earlier volume"
 	}
+
 	if now != "" {
 		row.replaced = true
 		row.Note = "it loses its current volume " + path.Base(now) + ", which is kept at Scaleway"

@@ -16,7 +16,7 @@ import (
 	"bastide/internal/store"
 )
 
-// storedVolumes returns the PersistentVolumes of Block Storage in a snapshot, by their IDs at Scaleway.
+// storedVolumes returns the Block Storage PersistentVolumes in an etcd snapshot, by their IDs at Scaleway.
 func (c cluster) storedVolumes(d *Data) (map[string]*core.PersistentVolume, error) {
 	keys, err := backup.KeysOf(c.Session)
 	if err != nil {
@@ -24,9 +24,10 @@ func (c cluster) storedVolumes(d *Data) (map[string]*core.PersistentVolume, erro
 	}
 
 	objects, err := typedObjects(d.file, keys, isVolumeOrClaim)
+	// Like typedObjects, this returns the readable volumes together with the error.
 	byID := map[string]*core.PersistentVolume{}
 	for _, o := range objects {
-		if v, is := o.(*core.PersistentVolume); is && reclaim.OfDriver(v) {
+		if v, ok := o.(*core.PersistentVolume); ok && reclaim.OfDriver(v) {
 			byID[path.Base(v.Spec.CSI.VolumeHandle)] = v
 		}
 	}
@@ -41,6 +42,7 @@ func (c cluster) skippedVolumes(ctx context.Context, v *operation.Survey, d *Dat
 	if len(l.Kept) == 0 {
 		return nil, reading.Unread
 	}
+
 	stored, err := c.storedVolumes(d)
 	if err != nil {
 		return nil, err

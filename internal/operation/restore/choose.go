@@ -1,17 +1,14 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
-	"bastide/internal/operation/backup/moment"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -33,67 +30,12 @@ var (
 	down    = []diagnosis.Condition{diagnosis.Off, diagnosis.DiskLeft}
 )
 
-// read gives each choice one spelling, and refuses those that contradict each other.
-func (o *Options) read(e *estate.Estate) error {
-	o.ID = moment.ID(o.ID)
-	o.Point = moment.ID(o.Point)
-	if o.Rebuild != "" {
-		o.Rebuild = strings.TrimSuffix(o.Rebuild, "/")
-		o.Point = cmp.Or(o.Point, moment.Latest)
-		o.From = secrets.FromReplica
-	}
-	if o.ID == moment.Latest && o.At+o.Point == "" {
-		o.ID, o.At = "", moment.Latest
-	}
-	return o.check(e)
-}
-
-func (o Options) check(e *estate.Estate) error {
-	named := slices.DeleteFunc([]string{o.ID, o.At, o.File}, func(text string) bool { return text == "" })
-	if len(named) > 1 {
-		return outcome.Refuse("nothing was restored", "--snapshot, --at and --file each name a snapshot",
-			"choose one of them")
-	}
-	if o.Point != "" && o.ID+o.File != "" {
-		return outcome.Refuse("nothing was restored", "--point and --rebuild choose the etcd snapshot themselves",
-			"leave out --snapshot and --file")
-	}
-	if o.Point != "" && o.Point != moment.Latest && o.At != "" {
-		return outcome.Refuse("nothing was restored", "--point and --at each choose a point",
-			"leave out --at, or write --point latest")
-	}
-	if o.NoTrial && len(named) > 0 && o.Point+o.Database == "" {
-		return outcome.Refuse("nothing was restored", "--no-trial is only for a point or a database", "leave it out")
-	}
-	if o.NoDigest && o.File == "" {
-		return outcome.Refuse("nothing was restored", "--no-digest is only for --file",
-			"name the file, or leave the flag out")
-	}
-	for _, node := range o.Lost {
-		if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool {
-			return n.Name == node && n.Role == estate.RoleControlPlane
-		}) {
-			return outcome.Refuse("nothing was restored", "--lost names "+node+", which is not a control plane node of "+e.Name,
-				advice.Sayf("`%s` shows their names", advice.Bastide("status", advice.Env)))
-		}
-	}
-	if _, ok := moment.Parse(o.At); !ok && o.At != "" && o.At != moment.Latest {
-		return outcome.Refuse("nothing was restored", "--at does not understand "+o.At,
-			"write a time such as 2026-12-24T12:00, which means UTC, or 2026-12-24T13:00+01:00")
-	}
-	return operation.RefuseFrozen(e, o.Lost...)
-}
-
-// named says that the user chose the data.
-func (o Options) named() bool { return o.File != "" || o.ID != "" || o.At != "" || o.Point != "" }
-
-func (o Options) fromReplica() bool { return o.From == secrets.FromReplica }
-
-// choose finds the snapshot and checks it, so that nothing is deleted for one that cannot be used.
+// choose finds the etcd snapshot and checks it, so that nothing is deleted for one that cannot be used.
 func (r *restore) choose(ctx context.Context) error {
 	if chosen, err := r.point.choose(ctx); chosen || err != nil {
 		return err
 	}
+
 	if r.File != "" {
 		d, err := r.target.ReadFile(r.File, r.NoDigest)
 		if err != nil {
@@ -101,6 +43,7 @@ func (r *restore) choose(ctx context.Context) error {
 		}
 		return r.use(d)
 	}
+
 	all, err := r.target.List(ctx, r.From)
 	if err != nil {
 		return err
@@ -109,36 +52,54 @@ func (r *restore) choose(ctx context.Context) error {
 		r.newest = all[len(all)-1].Taken
 	}
 	r.noteRepeatedDestroy(all)
+
 	if r.ID != "" {
 		return r.useSnapshot(ctx, r.ID)
 	}
+	return r.chooseNewest(ctx, all)
+}
+
+// chooseNewest uses the newest suitable etcd snapshot. It skips damaged ones, unless the user has named a time.
+func (r *restore) chooseNewest(ctx context.Context, all []store.Snapshot) error {
 	before := r.wish().Before
 	all = slices.DeleteFunc(all, func(s store.Snapshot) bool { return s.ForRescue() && s.ID != r.earlier.Snapshot })
 	r.announceBad(all, before)
+
 	for {
 		snap, ok := store.ChooseForRescue(all, before)
-		if !ok && r.named() {
-			return r.noData()
-		} else if !ok {
+		if !ok {
+			if r.named() {
+				return r.noData()
+			}
 			return nil
 		}
-		if err := r.useSnapshot(ctx, snap.ID); r.named() || !backup.Damaged(err) {
+
+		err := r.useSnapshot(ctx, snap.ID)
+		if r.named() || !backup.Damaged(err) {
 			return err
-		} else if r.unusable == nil { // a rescue may not need it
-			r.unusable = err
+		}
+
+		if r.snapshotErr == nil { // it is reported later, because a rescue might not need that snapshot
+			r.snapshotErr = err
 		}
 		all = slices.DeleteFunc(all, func(other store.Snapshot) bool { return other.Key == snap.Key })
 	}
 }
 
-// announceBad names the bad snapshots that are newer than the chosen one.
+// announceBad names the bad etcd snapshots that are newer than the chosen one.
 func (r *restore) announceBad(all []store.Snapshot, before time.Time) {
 	chosen, found := store.ChooseForRescue(all, before)
+	if !found {
+		return
+	}
+
 	for _, s := range slices.Backward(all) {
-		if !found || s.Key == chosen.Key {
+		if s.Key == chosen.Key {
 			return
 		}
-		if s.Bad != "" && (before.IsZero() || !s.Taken.After(before)) {
+
+		tooNew := !before.IsZero() && s.Taken.After(before)
+		if s.Bad != "" && !tooNew {
 			r.User.Notice(fmt.Sprintf("skipping the bad snapshot %s: %s; to try it anyway, name it with --snapshot",
 				s.ID, s.Bad))
 		}
@@ -157,8 +118,9 @@ func (r *restore) useSnapshot(ctx context.Context, id string) error {
 func (r *restore) use(d *Data) error {
 	r.source.close()
 	r.source = d
+
 	err := r.target.Prepare(d, r.entry.Token())
-	d.recovery.OldMarks = r.oldMarks
+	d.recovery.OldMarks = r.oldMarks // Prepare overwrites d.recovery
 	return err
 }
 
@@ -166,21 +128,25 @@ func (r *restore) use(d *Data) error {
 func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 	r.aside = nil // a node may have come back while the user was asked
 	r.announceLostCheck()
+
 	for {
 		v, err := r.Look(ctx, r.request())
-		if err == nil {
-			err = r.checkRecord(ctx, v)
-		}
 		if err != nil {
 			return nil, err
 		}
-		r.scope.moved = r.Rebuild != "" || (r.source != nil && r.source.old.elsewhere)
+		if err := r.checkRecord(ctx, v); err != nil {
+			return nil, err
+		}
+
+		fromElsewhere := r.source != nil && r.source.old.elsewhere
+		r.scope.moved = r.Rebuild != "" || fromElsewhere
 		r.scope.narrow(v)
 		for i, n := range v.Etcd.Nodes {
 			if slices.Contains(r.aside, n.Name) {
 				v.Etcd.Nodes[i] = diagnosis.Node{Name: n.Name, Condition: diagnosis.Gone}
 			}
 		}
+
 		if repair, _ := r.RepairAccess(ctx, v); repair != nil || r.goal == cameBack || r.committed() {
 			return v, nil
 		}
@@ -190,12 +156,13 @@ func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 	}
 }
 
-// announceLostCheck explains the short wait for the nodes that the user has called lost. Such a node may only be
-// rebooting, and may have the newest data. So it is asked before the question, and again before its server is deleted.
+// announceLostCheck explains the short wait for the nodes that --lost names. Such a node might only be rebooting, and
+// might have the newest data. So it is checked before the confirmation prompt, and again before its server is deleted.
 func (r *restore) announceLostCheck() {
 	if len(r.Lost) == 0 {
 		return
 	}
+
 	check := "checking whether"
 	if r.Last != nil {
 		check = "checking once more whether"
@@ -215,42 +182,48 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 			return again, err
 		}
 	}
+
 	if r.rescues() && v.Etcd.Works() {
 		r.goal = cameBack
 		return true, nil
 	}
+
 	var aside []string
 	if len(r.Lost) > 0 || diagnosis.Of(v.Etcd).Cause != problem.DisksLocked { // otherwise they have the only data
 		aside = v.Etcd.In(diagnosis.DiskLocked)
 	}
+
+	exempt := []diagnosis.Condition{diagnosis.Voting, diagnosis.Empty, diagnosis.Gone, diagnosis.DiskLocked}
 	for _, n := range v.Etcd.Nodes {
-		if slices.Contains(r.Lost, n.Name) && !slices.Contains([]diagnosis.Condition{diagnosis.Voting, diagnosis.Empty,
-			diagnosis.Gone, diagnosis.DiskLocked}, n.Condition) {
+		if slices.Contains(r.Lost, n.Name) && !slices.Contains(exempt, n.Condition) {
 			aside = append(aside, n.Name)
 		}
 	}
+
 	r.aside = append(r.aside, aside...) // the next survey does not see them
 	return len(aside) > 0, nil
 }
 
-// followMark goes on with the data that etcd has, if this restore has put it there in an earlier run.
+// followMark continues with the data that etcd contains, if an earlier run of this restore has put it there.
 func (r *restore) followMark(ctx context.Context, v *operation.Survey) (again bool, err error) {
 	bootstrap, _ := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)].Spec.(blueprint.EtcdBootstrap)
-	switch have := bootstrap.Snapshot; {
-	case r.source != nil && have == r.source.ID:
+
+	switch mark := bootstrap.Snapshot; {
+	case r.source != nil && mark == r.source.ID:
 		r.etcd = replacedEarlier
-		r.unusable = nil
-	case have == "" || r.named():
+		r.snapshotErr = nil
+	case mark == "" || r.named():
+		return false, nil
 	case r.earlier.File != "":
 		return true, r.continueEarlier(ctx)
-	case !strings.Contains(have, "@"): // another snapshot of the store
+	case !strings.Contains(mark, "@"): // another snapshot of the store
 		if r.earlier.Snapshot != "" {
 			r.From = r.earlier.From()
 		}
-		return true, r.useSnapshot(ctx, have)
-	case strings.Contains(have, pointMark):
-		r.Point, _, _ = strings.Cut(have, pointMark)
-		if _, folder, copied := strings.Cut(have, copyMark); copied {
+		return true, r.useSnapshot(ctx, mark)
+	case strings.Contains(mark, pointMark):
+		r.Point, _, _ = strings.Cut(mark, pointMark)
+		if _, folder, copied := strings.Cut(mark, copyMark); copied {
 			r.From = secrets.FromReplica
 			r.Rebuild = folder
 		}
@@ -260,19 +233,22 @@ func (r *restore) followMark(ctx context.Context, v *operation.Survey) (again bo
 	return false, nil
 }
 
+// continueEarlier chooses the etcd snapshot or the file of an interrupted restore.
 func (r *restore) continueEarlier(ctx context.Context) error {
 	r.ID = r.earlier.Snapshot
 	r.From = r.earlier.From()
 	r.File = r.earlier.File
 	r.NoDigest = r.earlier.File != ""
-	r.unusable = nil
+	r.snapshotErr = nil
+
 	r.User.Notice("an interrupted restore continues with " + r.earlier.SourceName())
 	return r.choose(ctx)
 }
 
-// decide finds out what a restore without a named snapshot is for. One that was interrupted goes on as it began.
+// decide sets the goal of the restore. If the user has named no data, an interrupted restore continues as it began.
 func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, err error) {
-	hasRun := r.earlier.Reached(restores.Replaced) || (r.earlier.Reached(restores.Loaded) && s.Works())
+	startedAfterLoad := r.earlier.Reached(restores.Loaded) && s.Works()
+	hasRun := r.earlier.Reached(restores.Replaced) || startedAfterLoad
 	if hasRun && r.earlier.Kind() != restores.Rescue {
 		return true, r.startOver(ctx, s)
 	}
@@ -287,9 +263,10 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 		case !s.Works() || s.Returned:
 			r.goal = rescue
 		case len(r.found.Parts) > 0:
-			return false, refuseBeside(r.found.Parts[0])
+			return false, refuseUnfinishedPart(r.found.Parts[0])
 		}
 	}
+
 	for _, node := range s.In(diagnosis.Voting) {
 		if s.Works() && !r.rescues() && slices.Contains(r.Lost, node) {
 			return false, outcome.Refuse("nothing was restored", "--lost names "+node+", which works, and etcd has its quorum",
@@ -297,21 +274,29 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 					advice.Bastide("status", advice.Env)))
 		}
 	}
-	if r.rescues() || (r.At != "" && r.Point == "" && !s.Works() && !r.earlier.Exists()) {
+
+	snapshotByTime := r.At != "" && r.Point == ""
+	rescuesByTime := snapshotByTime && !s.Works() && !r.earlier.Exists()
+	if r.rescues() || rescuesByTime {
 		again, err = r.keepEarlierRestores(ctx)
 	}
-	if r.rescues() && r.unusable != nil {
-		r.User.Notice("continuing without the newest snapshot: " + r.unusable.Error())
+	if r.rescues() && r.snapshotErr != nil {
+		r.User.Notice("continuing without the newest snapshot: " + r.snapshotErr.Error())
 	}
 	return again, err
 }
 
-// request makes a survey plan the restore, as if the nodes that are set aside were gone.
+// request returns the request for a survey that plans the restore, as if the nodes to set aside were already deleted.
 func (r *restore) request() session.Request {
 	if r.goal == cameBack {
 		return session.Request{SkipDead: true, Spares: true, Purpose: session.ForRestore}
 	}
-	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
+
+	d := r.source
+	if d == nil { // the data of an etcd member becomes the source once it is saved
+		d = &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}
+	}
+
 	var limits reach.Limits
 	if len(r.Lost) > 0 { // the user has waited for them already
 		limits.Patience = reach.Defaults().Patience
@@ -335,7 +320,7 @@ func (r *restore) request() session.Request {
 		}}
 }
 
-// resume is the command with which a later run chooses the same data.
+// resume returns the command with which a later run chooses the same data.
 func (r *restore) resume() string {
 	command := r.Target.Command()
 	switch {
@@ -350,11 +335,13 @@ func (r *restore) resume() string {
 	case !r.rescues() && r.source != nil: // in a rescue, a named snapshot would win over newer data
 		command += " --snapshot " + shell.Word(r.source.ID)
 	}
+
 	if r.Rebuild != "" {
 		command += " --rebuild " + shell.Word(r.Rebuild)
 	} else if r.fromReplica() {
 		command += " --from " + shell.Word(r.From)
 	}
+
 	if r.NoTrial {
 		command += " --no-trial"
 	}

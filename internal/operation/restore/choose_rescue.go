@@ -8,8 +8,8 @@ import (
 	"bastide/internal/store"
 )
 
-// keepEarlierRestores takes the snapshot with which the restore of a namespace or of claims has ended, if that is newer
-// than the source. choose leaves those out, because it runs before it is known that etcd is lost.
+// keepEarlierRestores switches to the etcd snapshot that a restore of a namespace or of claims took at its end, if that
+// is newer than the source. choose leaves those out, because it runs before it is known that etcd is lost.
 func (r *restore) keepEarlierRestores(ctx context.Context) (changed bool, _ error) {
 	all, err := r.target.List(ctx, r.From)
 	if err != nil {

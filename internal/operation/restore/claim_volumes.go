@@ -14,54 +14,58 @@ import (
 	"bastide/internal/store"
 )
 
-// claimVolumes makes volumes for claims, each from a local snapshot or from a copy.
+// claimVolumes creates volumes for claims, each from a local volume snapshot or from an off-site copy.
 type claimVolumes struct {
 	blockStorage
-	copied map[string]offsite.Source // by the ID of the point's snapshot
-	line   *semaphore.Weighted       // imports share this machine's line
+	copied    map[string]offsite.Source // by the ID of the volume snapshot in the restore point
+	importing *semaphore.Weighted       // one import at a time, because they share this machine's bandwidth
 }
 
 func newClaimVolumes(storage blockStorage) *claimVolumes {
-	return &claimVolumes{blockStorage: storage, copied: map[string]offsite.Source{}, line: semaphore.NewWeighted(1)}
+	return &claimVolumes{blockStorage: storage, copied: map[string]offsite.Source{}, importing: semaphore.NewWeighted(1)}
 }
 
-// choose finds the data of claims, by their names.
+// choose finds the data for each claim, and returns it by the name of the claim.
 func (v *claimVolumes) choose(
 	ctx context.Context, backups *catalog, r source.Request, claims []store.PointVolume, zones []string,
 ) map[string]source.Claim {
-	data := map[string]source.Claim{}
 	strict := r
 	strict.Partial = false
-	for _, of := range claims {
-		if of.Volume != "" && !backups.Claim(strict, of).State.Usable() {
-			backups.widen(ctx)
+	for _, claim := range claims {
+		if claim.Volume != "" && !backups.Claim(strict, claim).State.Usable() {
+			backups.addCopies(ctx)
 		}
 	}
-	for _, of := range claims {
-		d := backups.Claim(r, of)
+
+	data := map[string]source.Claim{}
+	for _, claim := range claims {
+		d := backups.Claim(r, claim)
 		if d.State == source.Copied {
 			v.copied[d.Volume.SnapshotID] = backups.copyOf(d.Backup)
-			d.Volume.Zone = zoneOfCopy(cmp.Or(of.Zone, d.Volume.Zone), d.Backup.Point, zones)
+			d.Volume.Zone = zoneOfCopy(cmp.Or(claim.Zone, d.Volume.Zone), d.Backup.Point, zones)
 		}
-		data[of.Claim] = d
+		data[claim.Claim] = d
 	}
 	return data
 }
 
-// zoneOfCopy returns the zone for a copied volume. It stays in its own if that is usable. The point's other zones are
-// spread over the usable ones, so that volumes which shared a zone share one again.
-func zoneOfCopy(zone string, of store.Point, usable []string) string {
+// zoneOfCopy returns the zone for a volume from an off-site copy. The volume keeps its zone if that is usable. The
+// other zones of the restore point are spread over the usable ones, so that volumes which shared a zone share one
+// again.
+func zoneOfCopy(zone string, point store.Point, usable []string) string {
 	if slices.Contains(usable, zone) {
 		return zone
 	}
 
-	var gone []string
-	for _, v := range of.Volumes {
-		if !slices.Contains(usable, v.Zone) && !slices.Contains(gone, v.Zone) {
-			gone = append(gone, v.Zone)
+	var unusable []string
+	for _, v := range point.Volumes {
+		if !slices.Contains(usable, v.Zone) && !slices.Contains(unusable, v.Zone) {
+			unusable = append(unusable, v.Zone)
 		}
 	}
-	return usable[max(0, slices.Index(gone, zone))%len(usable)]
+
+	position := max(0, slices.Index(unusable, zone))
+	return usable[position%len(usable)]
 }
 
 func (v *claimVolumes) Unusable(ctx context.Context, from store.PointVolume) (string, error) {
@@ -76,42 +80,53 @@ func (v *claimVolumes) Create(ctx context.Context, wanted namespace.NewVolume) (
 	if !copied {
 		return v.blockStorage.Create(ctx, wanted)
 	}
-	if err := v.line.Acquire(ctx, 1); err != nil {
+
+	if err := v.importing.Acquire(ctx, 1); err != nil {
 		return "", err
 	}
-	defer v.line.Release(1)
+	defer v.importing.Release(1)
 
 	original := wanted.From
 	if err := v.importFor(ctx, from, &wanted); err != nil {
 		return "", err
 	}
 	id, err := v.blockStorage.Create(ctx, wanted)
-	if err == nil {
-		v.deleteImported(ctx, from.Copy.Point, original)
+	if err != nil {
+		return id, err
 	}
-	return id, err
+
+	v.deleteImported(ctx, from.Copy.Point, original)
+	return id, nil
 }
 
-// importFor gives a volume a snapshot from a copy, unless an earlier run has created that volume.
+// importFor imports a volume snapshot from an off-site copy, and makes it the source of the wanted volume. It does
+// nothing if an earlier run has created that volume.
 func (b blockStorage) importFor(ctx context.Context, from offsite.Source, wanted *namespace.NewVolume) error {
 	exists, err := b.volume(*wanted).Exists(ctx)
-	if err == nil && !exists {
-		wanted.From.SnapshotID, err = from.Import(ctx, wanted.From, wanted.From.Zone)
+	if err != nil || exists {
+		return err
 	}
+
+	wanted.From.SnapshotID, err = from.Import(ctx, wanted.From, wanted.From.Zone)
 	return err
 }
 
-// deleteImported deletes the snapshots that were imported for a volume, and spares the point's own.
-func (b blockStorage) deleteImported(ctx context.Context, of store.Point, v store.PointVolume) {
+// deleteImported deletes the volume snapshots that were imported for a volume, and keeps the restore point's own.
+func (b blockStorage) deleteImported(ctx context.Context, point store.Point, v store.PointVolume) {
+	const warning = "the imported snapshots stay: "
+
 	snapshots := scaleway.PointSnapshots{Cloud: b.cloud}
 	all, err := snapshots.List(ctx)
-	if err == nil {
-		err = snapshots.Delete(ctx, slices.DeleteFunc(all, func(it scaleway.Item) bool {
-			imported := it.Point().Equal(of.Taken) && v.VolumeID == it.PointVolume() && v.SnapshotID != it.CloudID
-			return !imported
-		}))
-	}
 	if err != nil {
-		b.warn([]string{"the imported snapshots stay: " + err.Error()})
+		b.warn([]string{warning + err.Error()})
+		return
+	}
+
+	imported := slices.DeleteFunc(all, func(it scaleway.Item) bool {
+		ofVolume := it.Point().Equal(point.Taken) && v.VolumeID == it.PointVolume()
+		return !ofVolume || v.SnapshotID == it.CloudID
+	})
+	if err := snapshots.Delete(ctx, imported); err != nil {
+		b.warn([]string{warning + err.Error()})
 	}
 }

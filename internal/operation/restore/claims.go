@@ -35,7 +35,7 @@ type ClaimsRestored struct {
 	WithNamespace *NamespaceRestored `json:"-"` // the namespace was gone, and came back first
 }
 
-// claimRestore gives some claims of a namespace the data of one point, or the volumes that they had before.
+// claimRestore gives some claims of a namespace the data of one restore point, or the volumes that they used before.
 type claimRestore struct {
 	namespaceSource
 	survey  *session.Survey
@@ -49,37 +49,44 @@ type claimRestore struct {
 	result  ClaimsRestored
 }
 
-// Claims restores the claims that the options name. It asks no node, so a dead worker does not hold it up.
+// Claims restores the claims that the options name. It contacts no node, so a dead worker does not delay it.
 func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestored, err error) {
 	o.Claims = slices.Compact(slices.Sorted(slices.Values(o.Claims)))
 	r := &claimRestore{namespaceSource: namespaceSource{o, cluster{e}}}
-	if err := cmp.Or(r.check(), r.checkClaims()); err != nil {
+	if err := r.check(); err != nil {
 		return none, err
 	}
-	if r.survey, _, err = e.Locate(ctx); err == nil {
-		err = e.Connect(ctx, r.survey)
-	}
-	if err != nil {
+	if err := r.checkClaims(); err != nil {
 		return none, err
 	}
+
+	if r.survey, _, err = e.Locate(ctx); err != nil {
+		return none, err
+	}
+	if err := e.Connect(ctx, r.survey); err != nil {
+		return none, err
+	}
+
 	r.volumes = newClaimVolumes(blockStorage{cloud: r.survey.Cloud, warn: e.Warn})
 	r.swap = namespace.Swap{Estate: e.Estate.Name, Namespace: o.Namespace, Volumes: r.volumes, Deleted: r.deleted}
 	if r.swap.API, err = r.survey.Cluster.Reach.Kubernetes(); err != nil {
 		return none, err
 	}
 	defer r.swap.API.Close()
+
 	if err := r.restoreNamespace(ctx); err != nil {
 		return none, err
 	}
 	if err := r.choose(ctx); err != nil {
 		return none, err
 	}
+
 	err = operation.Run(ctx, e, e.User, r.swap.Look, r.propose)
 	return r.result, err
 }
 
-// restoreNamespace brings a deleted namespace back with the named volumes. The swap after it has work only
-// for those that are deleted objects, or that an earlier swap has replaced.
+// restoreNamespace restores a deleted namespace with the named volumes. The swap that follows only has to handle the
+// volumes whose objects are deleted, or that an earlier swap has replaced.
 func (r *claimRestore) restoreNamespace(ctx context.Context) error {
 	if len(r.Volumes) == 0 || r.As != "" || slices.ContainsFunc(r.Volumes, isVolumeID) {
 		return nil
@@ -94,29 +101,40 @@ func (r *claimRestore) restoreNamespace(ctx context.Context) error {
 	}
 
 	done, err := Namespace(ctx, r.cluster.Env, r.Options)
+	// The caller discards the result after an error.
 	r.result.WithNamespace = &done
 	return err
 }
 
+// checkClaims refuses invalid values of --claim, --volume and --as.
 func (o Options) checkClaims() error {
 	const what = "nothing was restored"
-	for _, name := range slices.Concat(o.Claims, o.Volumes, []string{cmp.Or(o.As, "none")}) {
+
+	names := slices.Concat(o.Claims, o.Volumes)
+	if o.As != "" {
+		names = append(names, o.As)
+	}
+	for _, name := range names {
 		if len(validation.IsDNS1123Subdomain(name)) > 0 {
 			return outcome.Refuse(what, fmt.Sprintf("%q is not the name of a claim or a volume", name),
 				"give each name as kubectl shows it, without its namespace")
 		}
 	}
+
+	renamesOne := len(o.Claims) == 1 && o.Claims[0] != o.As
+	namesBackup := o.named() || o.fromReplica()
+	volumesAreValid := len(o.Volumes) == len(o.Claims) && !namesBackup
 	switch {
-	case o.As != "" && (len(o.Claims) != 1 || o.Claims[0] == o.As):
+	case o.As != "" && !renamesOne:
 		return outcome.Refuse(what, "--as is another name for one claim", "give --claim once, and --as a new name")
-	case len(o.Volumes) > 0 && (len(o.Volumes) != len(o.Claims) || o.named() || o.From == secrets.FromReplica):
+	case len(o.Volumes) > 0 && !volumesAreValid:
 		return outcome.Refuse(what, "--volume is used instead of a restore point",
 			"give it once for each claim, and leave out --point, --at and --from")
 	}
 	return nil
 }
 
-// deleted is false in a lost zone, which may return.
+// deleted reports whether a volume no longer exists at Scaleway. It is false in a lost zone, which might recover.
 func (r *claimRestore) deleted(ctx context.Context, handle string) (bool, error) {
 	if zone, _, _ := strings.Cut(handle, "/"); r.survey.Estate.Lost(zone) {
 		return false, nil
@@ -124,7 +142,8 @@ func (r *claimRestore) deleted(ctx context.Context, handle string) (bool, error)
 	return r.survey.Cloud.Deleted(ctx, r.survey.Inventory, blueprint.KindClusterVolume, handle)
 }
 
-// choose goes on with an unfinished restore of the same claims, unless the user names other data.
+// choose finds the data for the claims. It continues an unfinished restore of the same claims, unless the user names
+// other data.
 func (r *claimRestore) choose(ctx context.Context) error {
 	record, err := r.cluster.Restores(ctx)
 	if err != nil {
@@ -133,8 +152,10 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	if err := r.findOpen(record); err != nil {
 		return err
 	}
-	newest := r.At == "" && (r.Point == "" || (r.Point == moment.Latest && r.open.Point != ""))
-	if r.open.Exists() && newest && len(r.Volumes) == 0 { // a later point may have the damage
+
+	repeatsLatest := r.Point == moment.Latest && r.open.Point != ""
+	newest := r.At == "" && (r.Point == "" || repeatsLatest)
+	if r.open.Exists() && newest && len(r.Volumes) == 0 { // a later restore point might contain the damage
 		r.Point = r.open.Point
 		r.Volumes = r.open.Volumes
 		if r.open.Replica {
@@ -142,6 +163,7 @@ func (r *claimRestore) choose(ctx context.Context) error {
 		}
 	}
 	r.swap.Run = cmp.Or(r.open.VolumeSeed(), r.cluster.Token())
+
 	have, err := namespace.ReadStorage(ctx, r.swap.API, r.Namespace)
 	if r.open.Exists() && outcome.CodeOf(err) == outcome.Refused {
 		return outcome.Refuse("the restore of "+r.open.Name()+" cannot continue", "that namespace was deleted",
@@ -153,6 +175,7 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if r.locator, err = readLocator(ctx, r.cluster.Env, r.survey, r.Namespace); err != nil {
 		return err
 	}
@@ -166,7 +189,7 @@ func (r *claimRestore) choose(ctx context.Context) error {
 	return r.choosePoint(ctx, have)
 }
 
-// findOpen refuses only if another unfinished restore replaces one of these claims.
+// findOpen looks for an unfinished restore of the same claims. It refuses if a different one replaces any of them.
 func (r *claimRestore) findOpen(record restores.Record) error {
 	same, other := record.Overlapping(r.entry())
 	if other.Exists() {
@@ -191,6 +214,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 		r.result.Unchanged = r.result.WithNamespace == nil
 		return part.proposeClosing(ctx), r.readBack(ctx, s)
 	}
+
 	if r.git, err = s.Git(ctx); err != nil {
 		return nil, err
 	}
@@ -205,6 +229,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 		e.User.ShowPlan(e.Estate, p, nil)
 		r.show(r.changes(s))
 	}
+
 	proposal.Preface = strings.Join(slices.Concat(r.peerWarnings(s.Peers()), s.Warnings(ctx), r.git.Question(nil)), ".\n")
 	proposal.Question = "Create " + cmp.Or(r.As, strings.Join(r.Claims, ", ")) + " with that data?"
 	if s.ReplacesData() {
@@ -214,6 +239,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 	return proposal, s.Check(ctx)
 }
 
+// changes returns the table above the confirmation prompt.
 func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
 	for _, w := range r.swap.Wishes {
 		row := Change{What: "claim " + r.Namespace + "/" + w.Claim, Afterwards: asOf(w.Data.Backup.Taken),
@@ -229,11 +255,15 @@ func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
 	return append(rows, Change{What: "all other data", Afterwards: unchanged, Meanwhile: inUse})
 }
 
+// readBack fills in the result, with the command that undoes the restore.
 func (r *claimRestore) readBack(ctx context.Context, s *namespace.SwapSurvey) (err error) {
 	r.result.Namespace = r.Namespace
 	r.result.OtherData = append(r.result.OtherData, s.StandbyWarnings()...)
+
 	r.result.Claims, err = s.ReadBack(ctx)
+	// The rest of the result does not depend on that error, which is returned at the end.
 	r.result.GitOps = r.git.ReadBack(ctx, r.swap.API)
+
 	undo := restores.ForClaims(r.Namespace, nil, restores.Source{})
 	for _, c := range r.result.Claims {
 		if c.Kept != "" {

@@ -18,8 +18,9 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// checkInstances refuses to create a deleted claim of CloudNativePG from its volume alone. The operator does not know a
-// claim without its labels, and starts an empty database on it. withNamespace says that all objects come back too.
+// checkInstances refuses to create a deleted CloudNativePG claim from its volume alone. The Kubernetes operator does
+// not recognise a claim without its labels, and starts an empty database on it. withNamespace says that all objects of
+// the namespace are restored too.
 func (r *claimRestore) checkInstances(ctx context.Context, withNamespace bool) error {
 	if !slices.ContainsFunc(r.Claims, func(claim string) bool { return cnpg.ClusterNamedBy(claim) != "" }) {
 		return nil
@@ -42,7 +43,8 @@ func (r *claimRestore) checkInstances(ctx context.Context, withNamespace bool) e
 	return nil
 }
 
-// volumesOfDeletedClaims returns none during an unfinished restore, which has noted the labels of its claims.
+// volumesOfDeletedClaims returns the named volumes whose claims no longer exist. It returns none during an unfinished
+// restore, which has recorded the labels of its claims.
 func (r *claimRestore) volumesOfDeletedClaims(ctx context.Context) ([]core.PersistentVolume, error) {
 	record, err := r.cluster.Restores(ctx)
 	if err != nil {
@@ -56,15 +58,20 @@ func (r *claimRestore) volumesOfDeletedClaims(ctx context.Context) ([]core.Persi
 	if err != nil {
 		return nil, err
 	}
+
 	return slices.DeleteFunc(volumes, func(v core.PersistentVolume) bool {
 		ref := v.Spec.ClaimRef
 		named := slices.Contains(r.Volumes, v.Name) && ref != nil && ref.Namespace == r.Namespace
-		return !named || slices.ContainsFunc(claims, func(c core.PersistentVolumeClaim) bool {
+		if !named {
+			return true
+		}
+		return slices.ContainsFunc(claims, func(c core.PersistentVolumeClaim) bool {
 			return c.Namespace == ref.Namespace && c.Name == ref.Name
 		})
 	}), nil
 }
 
+// checkInstance makes the check of checkInstances for one volume.
 func (r *claimRestore) checkInstance(
 	ctx context.Context, v core.PersistentVolume, live []cnpg.Database, withNamespace bool,
 ) error {
@@ -74,7 +81,7 @@ func (r *claimRestore) checkInstance(
 		return nil
 	}
 
-	objects, err := r.newestKnowing(ctx, claim, v.CreationTimestamp.Time)
+	objects, err := r.newestContaining(ctx, claim, v.CreationTimestamp.Time)
 	if err != nil { // a kept volume needs no backup
 		r.cluster.Notice("could not search the etcd snapshots for " + claim + ": " + err.Error())
 	}
@@ -92,7 +99,8 @@ func (r *claimRestore) checkInstance(
 	case objects == nil:
 		r.cluster.Warn([]string{"warning: if " + claim + " belongs to CloudNativePG, create its Cluster first, and then " +
 			"restore all its claims together; the operator ignores the data of a claim that it has not created"})
-	case !withNamespace && (!stored || cnpg.ClusterOf(objects.Claim(claim)) != ""):
+	case withNamespace: // the claim is restored with the other objects
+	case !stored || cnpg.ClusterOf(objects.Claim(claim)) != "":
 		return outcome.Refuse("nothing was restored", why,
 			advice.Sayf("restore its objects together with their volumes: run `%s`",
 				command.With("--snapshot", objects.Snapshot)))
@@ -100,9 +108,9 @@ func (r *claimRestore) checkInstance(
 	return ctx.Err()
 }
 
-// newestKnowing returns the newest etcd snapshot that contains a claim or its database, or nil. It searches back to the
-// last one before the claim was created.
-func (s *namespaceSource) newestKnowing(
+// newestContaining returns the newest etcd snapshot that contains a claim or its database, or nil. It searches back to
+// the last one before the claim was created.
+func (s *namespaceSource) newestContaining(
 	ctx context.Context, claim string, created time.Time,
 ) (*namespace.Content, error) {
 	all, err := s.cluster.List(ctx, s.From)
@@ -122,13 +130,17 @@ func (s *namespaceSource) newestKnowing(
 		if err != nil {
 			return nil, err
 		}
-		if c != nil && !c.HalfRestored() && (c.Claim(claim) != nil || c.DatabaseOf(claim) != nil) {
+		if c == nil || c.HalfRestored() {
+			continue
+		}
+		if c.Claim(claim) != nil || c.DatabaseOf(claim) != nil {
 			return c, nil
 		}
 	}
 	return nil, nil
 }
 
+// useLaterInstances reads when each volume was last used, and passes that to Content.UseLaterInstances.
 func (s *namespaceSource) useLaterInstances(ctx context.Context, v *session.Survey, r *namespace.Restore) error {
 	if r.FromPoint || !r.Content.OtherInstances(r.Locator.Kept) {
 		return nil

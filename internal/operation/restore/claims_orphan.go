@@ -22,7 +22,8 @@ func isVolumeID(value string) bool {
 	return err == nil && id.String() == value
 }
 
-// chooseByID gives one claim a volume at Scaleway. Nothing there says whose data that is, so the user's word counts.
+// chooseByID gives one claim a volume by its ID. Scaleway does not record whose data it contains, so bastide relies on
+// the user.
 func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) error {
 	const what = "nothing was restored"
 	if len(r.Claims) > 1 {
@@ -39,7 +40,8 @@ func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) 
 			advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
 	}
 	if known != nil {
-		if owner := have.ClaimOf(known.Name); owner != claim && owner != r.As && reclaim.StateOf(known).Kept() {
+		owner := have.ClaimOf(known.Name)
+		if owner != claim && owner != r.As && reclaim.StateOf(known).Kept() {
 			r.cluster.Warn([]string{"warning: the volume " + id + " was last used by the claim " + owner + ", which loses it"})
 		}
 		r.add(claim, namespace.Wish{Volume: known.Name}, time.Time{})
@@ -66,7 +68,8 @@ func (r *claimRestore) chooseByID(ctx context.Context, have *namespace.Storage) 
 	return nil
 }
 
-// findOrphan refuses a volume that is not of this estate's claims, or that no pod could use.
+// findOrphan returns the volume with an ID. It refuses one that is not from this estate's claims, or that no pod could
+// use.
 func (r *claimRestore) findOrphan(ctx context.Context, id string) (v scaleway.BlockVolume, _ error) {
 	const what = "nothing was restored"
 	all, err := scaleway.Attachments{Cloud: r.survey.Cloud, Inventory: r.survey.Inventory}.Volumes(ctx)
@@ -74,7 +77,8 @@ func (r *claimRestore) findOrphan(ctx context.Context, id string) (v scaleway.Bl
 		return v, err
 	}
 
-	switch v = all[id]; {
+	v = all[id]
+	switch {
 	case !v.OfDriver:
 		return v, outcome.Refuse(what, "no claim of "+r.survey.Estate.Name+" has left a volume with the ID "+id,
 			advice.Sayf("`%s` lists the volumes without a PersistentVolume", advice.Bastide("doctor", advice.Env)))
@@ -88,11 +92,11 @@ func (r *claimRestore) findOrphan(ctx context.Context, id string) (v scaleway.Bl
 	return v, nil
 }
 
-// requireSnapshot refuses a volume whose data has no second copy. The storage driver encrypts any device without a LUKS
-// header, and creates a file system on any without a known signature.
+// requireSnapshot refuses a volume without a volume snapshot, because mounting it might destroy its data. The storage
+// driver encrypts any device without a LUKS header, and creates a file system on any without a known signature.
 func (r *claimRestore) requireSnapshot(ctx context.Context, v scaleway.BlockVolume) error {
 	saved, err := scaleway.Attachments{Cloud: r.survey.Cloud}.HasSnapshot(ctx, v)
-	if saved || err != nil {
+	if err != nil || saved {
 		return err
 	}
 
@@ -102,11 +106,12 @@ func (r *claimRestore) requireSnapshot(ctx context.Context, v scaleway.BlockVolu
 			v.SnapshotCommand()))
 }
 
-// describeOrphans names the volumes that earlier restores made for these claims, that were used after the chosen point,
-// and that Kubernetes has forgotten. Their parent snapshots say whose they are.
+// describeOrphans names the volumes that earlier restores created for these claims, that were used after the chosen
+// restore point, and that have no PersistentVolume. Their parent volume snapshots say which claim they belong to.
 func (r *claimRestore) describeOrphans(ctx context.Context, have *namespace.Storage, taken time.Time) (lines []string) {
-	ctx, cancel := context.WithTimeout(ctx, forOtherPlace) // a zone may be silent
+	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout) // a zone might not answer
 	defer cancel()
+
 	all, err := scaleway.Attachments{Cloud: r.survey.Cloud, Inventory: r.survey.Inventory}.Volumes(ctx)
 	if err != nil {
 		r.cluster.Warn([]string{"not checked: whether a volume without a PersistentVolume has newer data: " + err.Error()})
@@ -123,12 +128,14 @@ func (r *claimRestore) describeOrphans(ctx context.Context, have *namespace.Stor
 
 	for id, v := range all {
 		claim := claimOf[v.Parent()]
-		if claim != "" && v.Parent() != "" && v.OfDriver && v.Detached.After(taken) && have.Named(id) == nil {
+		ofClaim := claim != "" && v.Parent() != "" && v.OfDriver
+		if ofClaim && v.Detached.After(taken) && have.Named(id) == nil {
 			back := advice.Bastide("restore", advice.Env, "--namespace", r.Namespace, "--claim", claim, "--volume", id)
 			lines = append(lines, advice.Sayf("%s had the volume %s until %s UTC, so that may contain newer data; "+
 				"`%s` gives it back", claim, id, v.Detached.UTC().Format(time.DateTime), back).Text)
 		}
 	}
+
 	slices.Sort(lines)
 	return lines
 }

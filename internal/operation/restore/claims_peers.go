@@ -9,7 +9,8 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// peerWarnings explain the risk of restoring only some claims of an application, and name the command for all of them.
+// peerWarnings explains the risk of restoring only some claims of an application, and names the command for all of
+// them.
 func (r *claimRestore) peerWarnings(peers namespace.Peers) []string {
 	if len(peers.Claims) == 0 {
 		return nil
@@ -23,11 +24,11 @@ func (r *claimRestore) peerWarnings(peers namespace.Peers) []string {
 			"Its instances would overwrite the restored data, or stop replicating"
 	}
 
-	from := restores.Source{Volumes: slices.Concat(r.Volumes, peers.Volumes), Point: r.Point, Replica: r.fromReplica()}
 	if len(r.Volumes) > 0 && len(peers.Volumes) < len(peers.Claims) {
 		return []string{risk, "To read that data without replacing any, put it into a new claim with --as"}
 	}
 
+	from := restores.Source{Volumes: slices.Concat(r.Volumes, peers.Volumes), Point: r.Point, Replica: r.fromReplica()}
 	all := slices.Sorted(slices.Values(slices.Concat(r.Claims, peers.Claims)))
 	together := restores.ForClaims(r.Namespace, all, from)
 	return []string{risk, advice.Sayf("To restore them together, run `%s`", together.Command()).Text}

@@ -19,7 +19,7 @@ func (r *claimRestore) subject(claim string) loss.Subject {
 	return loss.Subject{Namespace: r.Namespace, Name: claim}
 }
 
-// add lets a claim get data, and notes the kept volumes that may be newer than asOf.
+// add records which data a claim gets, and notes the kept volumes that might be newer than asOf.
 func (r *claimRestore) add(claim string, wish namespace.Wish, asOf time.Time) {
 	wish.Claim = cmp.Or(r.As, claim)
 	wish.Beside = r.As != ""
@@ -27,11 +27,14 @@ func (r *claimRestore) add(claim string, wish namespace.Wish, asOf time.Time) {
 	r.skipped = append(r.skipped, r.locator.Skipped(r.subject(claim), asOf, wish.Volume)...)
 }
 
-// chooseVolumes gives a claim only a volume that it had, so that no mistake hands out another namespace's data.
+// chooseVolumes assigns the named volumes to the claims. A claim only gets a volume that it has used, so that a mistake
+// cannot expose the data of another namespace.
 func (r *claimRestore) chooseVolumes(have *namespace.Storage) error {
 	for _, claim := range r.Claims {
 		i := slices.IndexFunc(r.Volumes, func(v string) bool {
-			return have.ClaimOf(v) == claim || (r.As != "" && have.ClaimOf(v) == r.As)
+			owner := have.ClaimOf(v)
+			ofNewClaim := r.As != "" && owner == r.As
+			return owner == claim || ofNewClaim
 		})
 		if i < 0 {
 			return outcome.Refuse("nothing was restored", "--volume names no PersistentVolume that "+claim+" has had",
@@ -47,24 +50,29 @@ func (r *claimRestore) chooseVolumes(have *namespace.Storage) error {
 	return nil
 }
 
+// choosePoint finds the restore point for the claims, and the data of each claim in it.
 func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage) error {
 	var claims []store.PointVolume
 	for _, name := range r.Claims {
-		of := store.PointVolume{Namespace: r.Namespace, Claim: name}
+		claim := store.PointVolume{Namespace: r.Namespace, Claim: name}
 		if v := have.VolumeOf(name); v != nil {
-			of.Volume = v.Name
-			of.Zone, of.VolumeID, _ = strings.Cut(namespace.HandleOf(v), "/")
+			claim.Volume = v.Name
+			claim.Zone, claim.VolumeID, _ = strings.Cut(namespace.HandleOf(v), "/")
 		}
-		claims = append(claims, of)
+		claims = append(claims, claim)
 	}
+
 	backups, err := readCatalog(ctx, r.cluster.Env, r.wish())
 	if err != nil {
 		return err
 	}
+
+	continued := r.Point != "" && r.Point == r.open.Point
 	b, err := backups.choose(ctx, r.wish(), func() (source.Backup, error) { return r.pick(backups, claims) })
-	if err != nil && (r.Point == "" || r.Point != r.open.Point) { // an earlier run may have made the volumes
+	if err != nil && !continued { // an earlier run might have created the volumes
 		return err
 	}
+
 	r.Point = cmp.Or(b.ID, r.Point)
 	if !r.open.Exists() { // a continued restore finds its volumes by their names
 		r.orphans = r.describeOrphans(ctx, have, b.Taken)
@@ -74,22 +82,24 @@ func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage)
 	}
 
 	data := r.volumes.choose(ctx, backups, r.wish(), claims, volumeZones(r.survey.Estate))
-	finder := r.namespaceSource // it changes the options
+	finder := r.namespaceSource // a copy, because objectsIn changes the options
 	objects, err := finder.objectsIn(ctx, backups)
-	if err != nil && outcome.CodeOf(err) != outcome.Refused {
-		return err
-	} else if err != nil {
+	if err != nil {
+		if outcome.CodeOf(err) != outcome.Refused {
+			return err
+		}
 		r.cluster.Notice("the new volumes are mounted like the current ones, " +
 			"because their settings could not be read from the restore point: " + err.Error())
 	}
+
 	for _, name := range r.Claims {
 		r.add(name, namespace.Wish{Data: data[name], Objects: objects}, data[name].Backup.Taken)
 	}
 	return nil
 }
 
-// pick chooses the point. If the user has named none, a claim that has lost its data gets nothing older or worse than
-// status would advise.
+// pick chooses the restore point. If the user has named none, a claim that has lost its data gets nothing older or
+// worse than status would advise.
 func (r *claimRestore) pick(backups *catalog, claims []store.PointVolume) (source.Backup, error) {
 	r.locator.compare(backups, r.keptWithoutPoint(backups, claims))
 
@@ -104,11 +114,16 @@ func (r *claimRestore) pick(backups *catalog, claims []store.PointVolume) (sourc
 	if r.As != "" || r.fromReplica() {
 		return b, err
 	}
-	return b, cmp.Or(r.refuseToSkipVolumes(b.ID), err)
+
+	// A kept volume is offered even if no restore point was found.
+	if refusalErr := r.refuseToSkipVolumes(b.ID); refusalErr != nil {
+		return b, refusalErr
+	}
+	return b, err
 }
 
-// refuseToSkipVolumes lets the user choose between a claim's kept volume and an older point, because the claim may have
-// been deleted for its damage. point is the one that bastide would use, if any.
+// refuseToSkipVolumes lets the user choose between a claim's kept volume and an older restore point, because the claim
+// might have been deleted for being damaged. point is the one that bastide would use, if any.
 func (r *claimRestore) refuseToSkipVolumes(point string) error {
 	var claims []string
 	var latest source.Claim
@@ -136,7 +151,8 @@ func (r *claimRestore) refuseToSkipVolumes(point string) error {
 		"these claims were deleted, and their volumes are retained: "+strings.Join(claims, ", "), do)
 }
 
-// keptWithoutPoint returns the kept volumes of the claims that no point has. They are all that those claims can get.
+// keptWithoutPoint returns the kept volumes of the claims that no restore point includes. Those claims have no other
+// data.
 func (r *claimRestore) keptWithoutPoint(backups *catalog, claims []store.PointVolume) (kept []string) {
 	for _, claim := range claims {
 		if backups.Claim(r.wish(), claim).State.Usable() {

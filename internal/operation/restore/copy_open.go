@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -17,8 +16,8 @@ import (
 	"bastide/internal/store"
 )
 
-// inFolder is the environment with another estate's folder in the replica; with its own if folder is empty. Nothing may
-// write or prune through it.
+// inFolder returns an Env that reads another estate's folder in the replica, or e itself if folder is empty. Callers
+// must not write or prune through it.
 func inFolder(e operation.Env, folder string) (operation.Env, error) {
 	const what = "nothing was restored"
 	switch {
@@ -32,6 +31,7 @@ func inFolder(e operation.Env, folder string) (operation.Env, error) {
 			"the new estate would use the same bucket name as the lost one, and prune its off-site copies",
 			"write another scaleway.region or scaleway.project into the file, and a new name as store.bucket")
 	}
+
 	lost := *e.Estate
 	lost.Store.Bucket = folder
 	config := e.Config()
@@ -39,60 +39,72 @@ func inFolder(e operation.Env, folder string) (operation.Env, error) {
 	return operation.Env{Session: session.New(&lost, config), User: e.User}, nil
 }
 
-// ensureBundle brings a missing secrets bundle back. For a rebuild, only the lost estate's folder has it.
+// ensureBundle restores a missing secrets bundle. In a rebuild, only the lost estate's folder contains it.
 func ensureBundle(ctx context.Context, e operation.Env, o Options) error {
 	if o.Rebuild == "" {
 		return secrets.EnsureBundle(ctx, e.Session)
 	}
+
 	lost, err := inFolder(e, o.Rebuild)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = lost.Close() }()
+
 	return secrets.EnsureFromReplica(ctx, lost.Session)
 }
 
-// openCopy makes the stores take their data from the replica.
+// openCopy returns stores that take their data from an off-site copy.
 func openCopy(ctx context.Context, s *pointStores, copied offsite.Source, o Options) (*copyStores, error) {
 	from, err := inFolder(s.env, o.Rebuild)
 	if err != nil {
 		return nil, err
 	}
+
 	c := &copyStores{pointStores: s, source: copied, lost: o.Rebuild, etcdOnly: copied.Copy.ID == ""}
 	s.point.Volumes = slices.DeleteFunc(slices.Clone(s.point.Volumes), func(v store.PointVolume) bool {
 		return o.Partial && offsite.Unimportable(v) != ""
 	})
 	s.databases.use(s.point, dumps.Dump{Read: c.source.Dump})
+
 	if o.Rebuild != "" {
 		s.volumes.cloud.Rebuilds = true
 		scaleway.RecordMarks{Cloud: s.volumes.cloud}.TakeOver()
 	}
+
 	s.etcd, err = cluster{from}.Download(ctx, secrets.FromReplica, s.point.ID)
 	return c, err
 }
 
-// lacksCopy says that the replica was read, and has no copy with this ID; for the latest, none at all.
+// lacksCopy reports whether the replica was listed, and contains no off-site copy with this ID. Any copy matches
+// "latest".
 func (c *catalog) lacksCopy(id string) bool {
 	return c.listed && !slices.ContainsFunc(c.Copies, func(other offsite.Copy) bool {
 		return id == moment.Latest || id == other.ID
 	})
 }
 
-// etcdAlone lets a rebuild take a snapshot of etcd instead. If there is none either, it returns the given refusal.
-func (c *catalog) etcdAlone(ctx context.Context, o Options, refusal error) (b source.Backup, err error) {
+// etcdAlone chooses an etcd snapshot for a rebuild that has no off-site copy. If there is none, it returns noCopyErr.
+func (c *catalog) etcdAlone(ctx context.Context, o Options, noCopyErr error) (b source.Backup, err error) {
 	snapshots, err := c.replica.Snapshots(ctx)
+	if err != nil {
+		return b, err
+	}
+
 	snapshots = slices.DeleteFunc(snapshots, func(s store.Snapshot) bool {
 		return o.Point != moment.Latest && o.Point != s.ID
 	})
 	snap, found := store.Choose(snapshots, o.wish().Before)
-	if err != nil || !found {
-		return b, cmp.Or(err, refusal)
+	if !found {
+		return b, noCopyErr
 	}
+
 	if n := len(c.Copies); n > 0 && !o.Partial {
 		return b, outcome.Refuse("nothing was rebuilt", "the replica contains only the etcd data of "+
 			snap.ID+", and no volume or database",
 			"leave out --point for the copy "+c.Copies[n-1].ID+", or add --partial to do without them")
 	}
+
 	c.env.Notice("warning: the replica contains only the etcd data of " +
 		snap.ID + ", so no volume or database comes back")
 	b.Point = store.Point{ID: snap.ID, Taken: snap.Taken}

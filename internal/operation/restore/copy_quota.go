@@ -13,18 +13,21 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// checkQuotas counts the lost estate too in a rebuild, because most quotas are those of the whole organization.
+// checkQuotas refuses a restore that would exceed a quota. In a rebuild, it also counts the lost estate, because most
+// quotas apply to the whole organization.
 func (c *copyStores) checkQuotas(ctx context.Context, v *operation.Survey) error {
 	volumes := c.volumes
 	if c.lost == "" {
 		volumes.planned = plannedVolumes(v.Planned)
 		return volumes.Fit(ctx, c.newVolumes(v.Estate))
 	}
+
 	defer activity.Begin(ctx, "checking the quotas")()
 	claims, err := volumes.missing(ctx, c.newVolumes(v.Estate))
 	if err != nil {
 		return err
 	}
+
 	in := preflight.Input{Estate: v.Estate, Plan: v.Planned, Live: v.Live, Cloud: v.Cloud}
 	if c.elsewhere == nil {
 		lost, err := c.lostEstate()
@@ -33,10 +36,12 @@ func (c *copyStores) checkQuotas(ctx context.Context, v *operation.Survey) error
 		}
 		c.elsewhere = new(lost.Usage(ctx, in))
 	}
+
 	found := preflight.RebuildFits(ctx, in, claims, *c.elsewhere)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	if c.elsewhere.Doubt != "" {
 		volumes.warn([]string{"quotas: " + c.elsewhere.Doubt})
 	}
@@ -44,21 +49,26 @@ func (c *copyStores) checkQuotas(ctx context.Context, v *operation.Survey) error
 	return found.Err()
 }
 
+// lostEstate reads the location, the volumes and the server types of the lost estate from its off-site copy.
 func (c *copyStores) lostEstate() (preflight.LostEstate, error) {
 	lost := preflight.LostEstate{Types: map[string]string{}}
 	lost.Project, lost.Home, _ = strings.Cut(c.source.Copy.Origin, "/")
 	for _, v := range c.source.Copy.Volumes {
 		lost.Claims = append(lost.Claims, preflight.Storage{Zone: v.Zone, Size: estate.Size(v.Size), Volumes: 1})
 	}
-	isNode := func(key string) bool { return strings.HasPrefix(key, "minions/") }
-	nodes, _, err := snapshot.Objects(c.etcd.file, c.keys, isNode)
+
+	nodes, _, err := snapshot.Objects(c.etcd.file, c.keys, isNodeKey)
+	if err != nil {
+		return lost, err
+	}
+
 	for _, n := range nodes {
-		kind := n.GetLabels()[core.LabelInstanceTypeStable]
-		if kind == "" { // only the cloud controller gives Instances that label
+		serverType := n.GetLabels()[core.LabelInstanceTypeStable]
+		if serverType == "" { // only the cloud controller gives Instances that label
 			lost.Types = nil
 			break
 		}
-		lost.Types[n.GetName()] = kind
+		lost.Types[n.GetName()] = serverType
 	}
-	return lost, err
+	return lost, nil
 }

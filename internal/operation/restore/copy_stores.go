@@ -21,12 +21,12 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// copyStores are Stores that come from a point's copy in the replica, so they can be in other zones.
+// copyStores are Stores that are restored from an off-site copy, so their volumes can be in other zones.
 type copyStores struct {
 	*pointStores
 	source   offsite.Source
 	lost     string // in a rebuild, the folder of the lost estate
-	etcdOnly bool   // the source is no copy, but a snapshot, which its download has checked
+	etcdOnly bool   // the source is only an etcd snapshot, which was checked when it was downloaded
 	verified bool   // this run began the restore, and has read the whole copy
 
 	elsewhere *preflight.Usage // in a rebuild; it is read once, because a lost region makes each reading wait
@@ -40,13 +40,14 @@ func (c *copyStores) newVolumes(e *estate.Estate) []namespace.NewVolume {
 	return all
 }
 
-// volumeZones are the zones in which a pod can use a volume.
+// volumeZones returns the zones in which a pod can use a volume.
 func volumeZones(e *estate.Estate) (zones []string) {
 	for _, n := range e.ApplicationNodes() {
 		if n.Metal == nil {
 			zones = append(zones, n.Zone)
 		}
 	}
+
 	if len(zones) == 0 {
 		return []string{e.Home()}
 	}
@@ -61,20 +62,26 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
 		return outcome.Refuse("nothing was rebuilt", "this region and project have servers or a database of "+v.Estate.Name,
 			"a rebuild needs an empty place: write another scaleway.region or scaleway.project into the file")
 	}
+
 	for _, volume := range c.point.Volumes {
 		if why := offsite.Unimportable(volume); why != "" {
 			return outcome.Refuse("nothing was restored", why, "add --partial to continue without that volume")
 		}
 	}
+
 	if err := c.databases.check(ctx); err != nil {
 		return err
 	}
 	if err := c.checkStock(ctx, v); err != nil {
 		return err
 	}
-	if err := c.checkQuotas(ctx, v); err != nil || c.verified || c.entry.Reached(restores.Loaded) {
+	if err := c.checkQuotas(ctx, v); err != nil {
 		return err
 	}
+	if c.verified || c.entry.Reached(restores.Loaded) {
+		return nil
+	}
+
 	if !c.entry.HasStoppedWorkers() && !c.entry.Tried() && !c.etcdOnly {
 		defer activity.Begin(ctx, "reading the whole copy in the replica")()
 		if err := c.source.Verify(ctx); err != nil {
@@ -82,6 +89,7 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
 		}
 		c.verified = true
 	}
+
 	for _, dump := range c.databases.wanted() {
 		if err := c.keeper.Databases().CheckClient(ctx, dump); err != nil {
 			return err
@@ -96,12 +104,14 @@ func (c *copyStores) Describe() []string {
 		return slices.Concat(c.pointStores.Describe(),
 			[]string{"The data comes from the replica, and all pods are scheduled again"}, edits)
 	}
+
 	lines := []string{"This builds the estate here, from the folder " + c.lost + " of the replica, which stays as it is",
 		"If the old cluster can still run, stop it and its maintain first: both would serve and write"}
 	if c.env.Estate.Maintenance.Alerts.Any() {
 		lines = append(lines, "If the old estate keeps running, first give this one its own maintenance.alerts: "+
 			"a shared heartbeat would hide the failure of either estate, and their alerts would look the same in a chat")
 	}
+
 	if c.env.Estate.DNS != nil {
 		lines = append(lines, "The DNS records in the file move from the old estate to this one")
 	}
@@ -111,6 +121,7 @@ func (c *copyStores) Describe() []string {
 				"The edge gets a new address, so change the record or the CDN's origin of "+h.Name+" afterwards")
 		}
 	}
+
 	return slices.Concat(lines, c.databases.describe(), edits, c.lacking())
 }
 
@@ -123,6 +134,7 @@ func (c *copyStores) lacking() (lines []string) {
 		lines = append(lines, "the copy lacks the volumes of "+strings.Join(claims, ", ")+
 			", so their pods cannot start until you delete those claims and pods")
 	}
+
 	services := c.env.Estate.Services
 	if p := services.Postgres; p != nil {
 		for _, name := range p.Databases {
@@ -131,6 +143,7 @@ func (c *copyStores) lacking() (lines []string) {
 			}
 		}
 	}
+
 	if len(services.Buckets)+len(services.Secrets) > 0 || services.Registry != nil {
 		lines = append(lines, "the buckets, registry and secrets under services are created empty, so fill them again")
 	}
@@ -156,6 +169,7 @@ func (c *copyStores) CreateVolumes(ctx context.Context, v *operation.Survey) err
 
 func (c *copyStores) Result(ctx context.Context, v *operation.Survey) (*PointRestored, error) {
 	r, err := c.pointStores.Result(ctx, v)
+	// The result is shown even with an error, so it needs its duties.
 	if slices.ContainsFunc(r.Readings, func(db dumps.Reading) bool { return !db.Rights }) {
 		r.Duties = append(r.Duties, "one user now owns all tables of a database: repeat your own GRANT, REVOKE and OWNER TO")
 	}
@@ -165,6 +179,7 @@ func (c *copyStores) Result(ctx context.Context, v *operation.Survey) (*PointRes
 	return r, err
 }
 
+// rebuildDuties returns what the user has to do after a rebuild.
 func (c *copyStores) rebuildDuties() []string {
 	stop := "stop the old estate's maintain now, and commit the changed files, so that CI works on this estate"
 	if c.env.Estate.Maintenance.InCluster {
@@ -182,7 +197,8 @@ func (c *copyStores) rebuildDuties() []string {
 		"the folder " + c.lost + " stays in the replica; delete it when this estate has copies of its own"}
 }
 
-// retirement is the command that deletes the lost estate. Without a copy, that command has to find its place.
+// retirement returns the command that deletes the lost estate. Without an off-site copy, its project and zone are
+// unknown, so that command has to find them.
 func (c *copyStores) retirement() string {
 	e := c.env.Estate
 	old := destroy.Predecessor{Bucket: c.lost, Unprotect: e.IsProtected()}

@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -34,7 +33,7 @@ type DatabaseRestored struct {
 	NewerPoint string `json:"newerPoint,omitempty"` // see catalog.newerThan
 }
 
-// databaseRestore takes one managed database back to a point, while the cluster goes on.
+// databaseRestore rolls one managed database back to a restore point, while the cluster keeps running.
 type databaseRestore struct {
 	Options
 	env       operation.Env
@@ -52,6 +51,7 @@ func Database(ctx context.Context, e operation.Env, o Options) (none DatabaseRes
 	if err := o.read(e.Estate); err != nil {
 		return none, err
 	}
+
 	r := &databaseRestore{Options: o, env: e}
 	if r.keeper, err = points.Open(ctx, e.Session); err != nil {
 		return none, err
@@ -60,12 +60,14 @@ func Database(ctx context.Context, e operation.Env, o Options) (none DatabaseRes
 	if r.bucket, err = e.Store(); err != nil {
 		return none, err
 	}
-	if _, err := e.Bundle(); err != nil { // it may ask for a key, so not under the lock
+	if _, err := e.Bundle(); err != nil { // it might ask for a key, so it comes before the lock
 		return none, err
 	}
+
 	if err := operation.Run(ctx, e, e.User, r.look, r.propose); err != nil {
 		return none, err
 	}
+
 	r.result.Database = o.Database
 	r.result.Point = r.entry.Point
 	if undo := r.entry.Undo().Point; undo != "" && undo != r.entry.Point {
@@ -75,7 +77,7 @@ func Database(ctx context.Context, e operation.Env, o Options) (none DatabaseRes
 	return r.result, nil
 }
 
-// look chooses the dump. The reading under the lock keeps the point of the question.
+// look chooses the dump. When it runs again under the lock, it keeps the restore point that the user has confirmed.
 func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	all, err := r.keeper.List(ctx)
 	if err != nil {
@@ -87,6 +89,7 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if err := r.chooseDump(ctx, newCatalog(r.env, all), s); err != nil {
 		return s, err
 	}
+
 	if !r.entry.Reached(restores.Replaced) {
 		r.entry = s.Entry(r.entry)
 	}
@@ -98,7 +101,8 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	return s, nil
 }
 
-// chooseDump goes on with an unfinished restore of the database, unless the user names other data.
+// chooseDump finds the dump to load. It continues an unfinished restore of the database, unless the user names other
+// data.
 func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s dumps.State) error {
 	open := s.Record.Database(r.Database)
 	wish, err := r.wishFor(ctx, s)
@@ -106,19 +110,22 @@ func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s du
 		return err
 	}
 
-	if !r.named() && open.Exists() && (!wish.Replica || open.Replica) {
+	switchesToReplica := wish.Replica && !open.Replica
+	if !r.named() && open.Exists() && !switchesToReplica {
 		wish.Point = open.Point
 		wish.Replica = open.Replica
 	}
 	if wish.Replica { // after a rebuild whose database failed, the dump is in the lost estate's folder
 		wish.Rebuild = open.Rebuild
 	}
+
 	continues := func(point string) bool {
 		return open.Exists() && point == open.Point && wish.Replica == open.Replica
 	}
 	r.entry = restores.ForDatabase(open.Database, restores.Source{Point: wish.Point})
 	r.dump = dumps.Dump{}
-	// The entry has the dump's ID, which counts even if a failed load has broken the point.
+
+	// The entry stores the dump's ID, which is used even if a failed load has broken the restore point.
 	hasDump := !wish.Replica && open.Database.BackupID != ""
 	known := continues(wish.Point) && (hasDump || open.Reached(restores.Replaced))
 	if !known {
@@ -132,6 +139,7 @@ func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s du
 			r.dump.Read = backups.copyOf(b).Dump
 		}
 	}
+
 	if continues(r.entry.Point) && open.Reached(restores.Replaced) {
 		r.entry = open
 	}
@@ -149,11 +157,13 @@ func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operatio
 	const kind = blueprint.KindPostgresDatabase
 	p := plan.Plan{Estate: e.Estate.Name, Actions: []plan.Action{{Op: plan.Update, Disruption: plan.Restart,
 		Step: blueprint.Step{ID: blueprint.ID(kind, r.Database), Kind: kind, Name: r.Database}}}}
+
 	apply := r.replace
 	proposal := &operation.Proposal{Title: "restore the database " + r.Database, Plan: p, Resume: r.resume(),
 		Apply: func(ctx context.Context, report operation.Report) error {
 			return e.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error { return apply(ctx, s) })
 		}}
+
 	if r.entry.Reached(restores.Replaced) {
 		apply = r.finish
 		proposal.Title = "finish the restore of the database " + r.Database
@@ -169,15 +179,17 @@ func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operatio
 		e.Warn([]string{"warning: " + r.Database + " was lost and created empty before this point; its earlier data is in " +
 			"--point " + last})
 	}
+
 	proposal.Show = func() {
 		taken, _ := moment.Parse(r.Point) // an ID is a time
 		r.show([]Change{{What: "database " + r.Database, Afterwards: asOf(taken), Meanwhile: closed},
 			{What: "all other data", Afterwards: unchanged, Meanwhile: inUse}})
 	}
 	proposal.Loss = r.question(s)
-	if r.Confirmed { // then nobody is asked
+	if r.Confirmed { // there is no confirmation prompt that would show it
 		proposal.Preface = proposal.Loss
 	}
+
 	proposal.Check = func(ctx context.Context) error { return r.databases.CheckClient(ctx, r.dump) }
 	if err := r.databases.CheckFit(ctx, s.On, r.dump); err != nil {
 		return nil, err
@@ -197,6 +209,7 @@ func (r *databaseRestore) resume() string {
 	return command
 }
 
+// question returns the text of the confirmation prompt.
 func (r *databaseRestore) question(s dumps.State) string {
 	lines := []string{"The database " + r.Database + " is rolled back to the restore point " + r.Point +
 		", and cannot be used meanwhile"}
@@ -209,21 +222,24 @@ func (r *databaseRestore) question(s dumps.State) string {
 			lines = append(lines, "The current content is lost if it cannot be saved, or if its dump does not load")
 		}
 	}
+
 	if r.dump.Read != nil {
 		lines = append(lines, "The user who loads the copy can connect to the empty database, so stop its applications first")
 	}
 	if undo := r.entry.Undo().Point; undo != "" {
 		lines = append(lines, "An earlier restore is unfinished. The content before that is in the point "+undo)
 	}
+
 	return strings.Join(append(lines, r.databases.Describe(s, r.dump)...), ".\n")
 }
 
-// replace is the whole restore of a database: it proves the dump and the undo, loads the dump, and closes the entry.
+// replace runs the whole restore: it tests the dump and the undo point, loads the dump, and removes the entry.
 func (r *databaseRestore) replace(ctx context.Context, s dumps.State) (err error) {
 	r.env.MarkChanged()
 	if err := r.databases.RemoveScratch(ctx); err != nil {
 		r.env.Notice(err.Error())
 	}
+
 	if s.HasContent(r.Database) {
 		if err := r.prepare(ctx, s); err != nil {
 			return err
@@ -232,39 +248,45 @@ func (r *databaseRestore) replace(ctx context.Context, s dumps.State) (err error
 	if undo := r.entry.Undo().Point; undo != "" {
 		r.env.Notice("the state before the restore is in the restore point " + undo)
 	}
+
 	if r.result.Reading, err = r.databases.Replace(ctx, &r.entry, r.dump); err != nil {
-		return cmp.Or(ctx.Err(), dumps.Unfinished(r.entry, err))
+		return interruptedOr(ctx, dumps.Unfinished(r.entry, err))
 	}
 	return restores.Remove(ctx, r.bucket, r.entry)
 }
 
-// finish loads nothing, because applications may have written since.
+// finish completes a restore whose dump is already loaded. It loads nothing, because applications might have written
+// since.
 func (r *databaseRestore) finish(ctx context.Context, _ dumps.State) (err error) {
 	r.result.Continued = true
 	r.result.Reading, err = r.databases.Finish(ctx, r.entry)
 	return err
 }
 
-// prepare proves the dump and the undo. The entry keeps the point for the next run, unless its dump is of no use.
+// prepare tests the dump and the undo point. The entry records the restore point for the next run, unless its dump is
+// rejected.
 func (r *databaseRestore) prepare(ctx context.Context, s dumps.State) error {
 	if s.Record.Database(r.Database).Reached(restores.Replaced) || s.HalfRestored(r.Database) {
 		return r.prove(ctx, s)
 	}
+
 	if err := restores.Write(ctx, r.bucket, r.entry); err != nil {
 		return err
 	}
+
 	err := r.prove(ctx, s)
 	if errors.Is(err, dumps.ErrRejected) {
-		err = errors.Join(err, restores.Remove(ctx, r.bucket, r.entry))
+		return errors.Join(err, restores.Remove(ctx, r.bucket, r.entry))
 	}
 	return err
 }
 
+// prove runs the trial of the dump, and then takes and tests the undo point.
 func (r *databaseRestore) prove(ctx context.Context, s dumps.State) error {
 	proof := prover{r.env, r.keeper}
 	if !r.NoTrial {
 		if err := proof.try(ctx, r.dump, r.Point); err != nil {
-			return cmp.Or(ctx.Err(), trialFailed(r.dump, r.Point, err, advice.Advice{}))
+			return interruptedOr(ctx, trialFailed(r.dump, r.Point, err, advice.Advice{}))
 		}
 	}
 
@@ -275,6 +297,7 @@ func (r *databaseRestore) prove(ctx context.Context, s dumps.State) error {
 		return saved.ID, err
 	}
 	prove := func(ctx context.Context) (string, error) { return proof.undo(ctx, saved, replaced, r.Unsaved) }
+
 	undo, err := r.secureUndo(ctx, r.env.User, take, prove)
 	if err != nil || undo.Doubt == proofFailed {
 		return err
@@ -282,7 +305,7 @@ func (r *databaseRestore) prove(ctx context.Context, s dumps.State) error {
 
 	r.result.UndoDoubt = undo.Doubt
 	switch {
-	case saved.Database(r.Database).Name == "":
+	case saved.Database(r.Database).Name == "": // the undo point does not include this database
 	case s.HalfRestored(r.Database):
 		r.env.Notice("the data written since the earlier restore is in the restore point " + saved.ID)
 	default:
@@ -291,12 +314,13 @@ func (r *databaseRestore) prove(ctx context.Context, s dumps.State) error {
 	return nil
 }
 
-// save takes a whole point. If the cluster does not answer, its newest snapshot stands in for etcd.
+// save takes a complete restore point. If the cluster does not answer, it uses the newest etcd snapshot in the bucket.
 func (r *databaseRestore) save(ctx context.Context, replaced points.Replaced) (none points.Point, err error) {
 	bucket, err := backup.Open(r.env.Session, secrets.FromStore)
 	if err != nil {
 		return none, err
 	}
+
 	etcd, err := bucket.Fetch(ctx)
 	if err != nil {
 		r.env.Notice("the new restore point gets the newest etcd snapshot: " + err.Error())
@@ -307,5 +331,6 @@ func (r *databaseRestore) save(ctx context.Context, replaced points.Replaced) (n
 		etcd = bucket.Database(d.file)
 	}
 	defer func() { _ = etcd.Close() }()
+
 	return r.keeper.TakeUndo(ctx, etcd, replaced.Point, cluster{}.Token())
 }

@@ -11,7 +11,8 @@ import (
 	"bastide/internal/store"
 )
 
-// wishFor lets a lost database skip the points that its last restore has gone back over, unless the user names one.
+// wishFor returns the data to look for. For a lost database, it skips the restore points that its last restore has
+// rolled back, unless the user names one.
 func (r *databaseRestore) wishFor(ctx context.Context, s dumps.State) (source.Request, error) {
 	wish := r.wish()
 	if r.named() {
@@ -25,13 +26,14 @@ func (r *databaseRestore) wishFor(ctx context.Context, s dumps.State) (source.Re
 				advice.Bastide("backup", "list", advice.Env)))
 	}
 
-	if lost := !s.HasContent(r.Database) || record[r.Database] != ""; lost {
+	lost := !s.HasContent(r.Database) || record[r.Database] != ""
+	if lost {
 		wish.After.Databases = record
 	}
 	return wish, nil
 }
 
-// refuseEmptySuccessor lets the user choose if the newest point is from after a loss that nobody has accepted.
+// refuseEmptySuccessor lets the user choose if the newest restore point was taken after a loss that is not accepted.
 func (r *databaseRestore) refuseEmptySuccessor(ctx context.Context, backups *catalog, wish source.Request) error {
 	last := wish.After.Databases[r.Database]
 	if last == "" || last >= r.entry.Point || r.lossIsAccepted(ctx, last) { // IDs sort by time
@@ -50,14 +52,18 @@ func (r *databaseRestore) refuseEmptySuccessor(ctx context.Context, backups *cat
 		earlier.And(advice.Sayf("for the data written after the loss, add --point %s instead", r.entry.Point)))
 }
 
-// lossIsAccepted reports whether the user has given up the data of a point. It is false if the cluster does not answer.
+// lossIsAccepted reports whether the user has given up the data of a restore point. It is false if the cluster does not
+// answer.
 func (r *databaseRestore) lossIsAccepted(ctx context.Context, point string) bool {
 	v, _, err := r.env.Locate(ctx)
-	if err != nil || r.env.Connect(ctx, v) != nil {
+	if err != nil {
+		return false
+	}
+	if err := r.env.Connect(ctx, v); err != nil {
 		return false
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, forOtherPlace)
+	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout)
 	defer cancel()
 	return loss.Read(ctx, v).HasLetGo(loss.Subject{Name: r.Database}, point)
 }

@@ -14,7 +14,7 @@ import (
 	"bastide/internal/talos/diagnosis"
 )
 
-// endAsUp does what is left if the cluster came back by itself.
+// endAsUp proposes the remaining work of up, if the cluster has recovered by itself.
 func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p, err := r.StartMachines(ctx, v)
 	if p == nil && err == nil {
@@ -23,6 +23,7 @@ func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.
 	if err != nil {
 		return nil, err
 	}
+
 	if r.agreed {
 		p.Show = nil
 		p.Question = ""
@@ -46,14 +47,16 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 		return nil, outcome.CannotTell("nothing was restored", d.What, d.Advice)
 	case d.Cause == problem.DisksLocked:
 		return nil, outcome.Refuse("nothing was restored", d.What, d.Advice)
-	case r.unusable != nil && !r.rescues():
-		return nil, r.unusable
+	case r.snapshotErr != nil && !r.rescues():
+		return nil, r.snapshotErr
 	case !mayHaveData:
 		if err := r.refuseOlderThanFile(v.Estate.Dir); err != nil {
 			return nil, err
 		}
 	}
-	if r.source == nil && (!r.rescues() || !mayHaveData) {
+
+	canUseMember := r.rescues() && mayHaveData
+	if r.source == nil && !canUseMember {
 		return nil, r.noData()
 	}
 	if err := r.refuseUnreadAddOns(v); err != nil {
@@ -62,6 +65,7 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 	return nil, r.target.Restorable(v, r.source)
 }
 
+// noData returns the refusal for a restore that has found no etcd snapshot.
 func (r *restore) noData() error {
 	do := advice.Sayf("`%s` lists them; --file restores a file", advice.Bastide("etcd", "list", advice.Env))
 	if r.rescues() {
@@ -76,6 +80,7 @@ func (r *restore) setAside(ctx context.Context, v *operation.Survey) (*operation
 	if len(r.aside) == 0 {
 		return nil, nil
 	}
+
 	return r.propose(ctx, v, "set disks aside", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		for _, node := range r.aside {
 			r.User.Notice("setting the disks of " + node + " aside")
@@ -83,7 +88,9 @@ func (r *restore) setAside(ctx context.Context, v *operation.Survey) (*operation
 				return err
 			}
 		}
-		r.aside, r.Lost = nil, nil
+
+		r.aside = nil
+		r.Lost = nil
 		return nil
 	})
 }
@@ -95,27 +102,29 @@ func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*ope
 	if machines.Empty() {
 		return nil, nil
 	}
+
 	return r.propose(ctx, v, "create the machines of "+v.Estate.Name, machines,
 		func(ctx context.Context, report operation.Report) error {
 			return r.Target.Apply(ctx, v, machines, report)
 		})
 }
 
-// saveNewest is a phase of its own in a rescue: the next survey plans with that data, and sees whether the
-// cluster has come back meanwhile.
+// saveNewest saves the newest data of the etcd members. It is a separate phase in a rescue, so that the next survey
+// plans with that data, and sees whether the cluster has recovered meanwhile.
 func (r *restore) saveNewest(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if r.etcdSaved || v.Planned.Resets().Empty() {
 		return nil, nil
 	}
+
 	return r.propose(ctx, v, "save the data of etcd", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		return r.save(ctx, v)
 	})
 }
 
-// mostResets is how often a restore resets the control plane nodes before it gives up, if data of etcd keeps appearing.
-const mostResets = 3
+// maxResets is how often a restore resets the control plane nodes before it gives up, if etcd data keeps reappearing.
+const maxResets = 3
 
-// reset deletes etcd's data. After that, the estate is like a new one.
+// reset deletes the etcd data. After that, the estate is like a new one.
 //
 // With edge.onControlPlane, the nodes' addresses stay in DNS, and only health checks take them out. A wait for the TTL
 // would prolong the outage, and a failure of DNS would stop the restore.
@@ -129,13 +138,15 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 			return nil, err
 		}
 	}
+
 	return r.propose(ctx, v, "reset the control plane nodes of "+v.Estate.Name, resets,
 		func(ctx context.Context, report operation.Report) error {
 			r.resets++
-			if r.resets > mostResets {
+			if r.resets > maxResets {
 				return outcome.Fail("etcd data keeps reappearing on the control plane nodes", "",
 					advice.Sayf("look at them with %s, then run the command again", advice.Bastide("status", advice.Env)))
 			}
+
 			if !r.etcdSaved {
 				if err := r.save(ctx, v); err != nil {
 					return err
@@ -144,6 +155,7 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 			if err := r.advance(ctx, r.entry.BeginReplacing); err != nil {
 				return err
 			}
+
 			r.etcdSaved = false
 			r.commit()
 			return r.Target.Apply(ctx, v, resets, report)
@@ -155,6 +167,7 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 	if r.source == nil {
 		return nil, r.noData()
 	}
+
 	r.NewCluster = true // the guard against an empty cluster does not apply, because etcd starts with data
 	whole := r.ConvergeTo(v, v.Planned)
 	if whole.Plan.Empty() && !whole.OtherWork {
@@ -162,6 +175,7 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 			Plan:  plan.Plan{Estate: v.Estate.Name},
 			Apply: func(ctx context.Context, _ operation.Report) error { return r.readBack(ctx, v) }}, nil
 	}
+
 	more := whole.More || operation.Begins(whole.Plan)
 	p, err := r.propose(ctx, v, whole.Title, whole.Plan, func(ctx context.Context, report operation.Report) error {
 		r.commit()
@@ -188,14 +202,16 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 		}
 		return r.readBack(ctx, v)
 	})
-	if err == nil {
-		p.Check = whole.Check
-		p.More = more
+	if err != nil {
+		return nil, err
 	}
-	return p, err
+
+	p.Check = whole.Check
+	p.More = more
+	return p, nil
 }
 
-// beforeEtcdStarts makes the last edits of the source, which need the present servers and the rendered add-ons.
+// beforeEtcdStarts makes the last edits to the source, which need the current servers and the rendered add-ons.
 func (r *restore) beforeEtcdStarts(ctx context.Context, v *operation.Survey) error {
 	if err := r.target.Refresh(ctx, v, r.source); err != nil {
 		return err
@@ -211,15 +227,15 @@ func (r *restore) beforeEtcdStarts(ctx context.Context, v *operation.Survey) err
 	return nil
 }
 
-// readBack is the last work under the lock, which it needs to detach a volume. It leaves its findings to finish, so
-// that the user also gets the result with the undo.
+// readBack compares the cluster with Scaleway. It is the last work under the lock, which it needs to detach a volume.
+// finish reports what it finds, so that the user also gets the result with the undo command.
 func (r *restore) readBack(ctx context.Context, v *operation.Survey) error {
-	r.mismatch, r.uncompared = r.target.ReadBack(ctx, v)
+	r.mismatchErr, r.readBackErr = r.target.ReadBack(ctx, v)
 	return ctx.Err()
 }
 
-// checkRest checks what a restore needs after the resets: then it is too late to find out that another part of
-// the plan cannot be applied.
+// checkRest checks the part of the plan that follows the resets. After them, it would be too late to find out that it
+// cannot be applied.
 func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 	for _, a := range v.Planned.Actions {
 		if n, ok := a.Step.Spec.(blueprint.RemovedNode); ok && n.Votes() {
@@ -228,6 +244,7 @@ func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 				"update your checkout if it is stale; or raise controlPlane.count again, restore, and lower it then")
 		}
 	}
+
 	rest := v.Planned.Only(func(a plan.Action) bool { return !slices.Contains(etcdKinds, a.Step.Kind) })
 	if err := run.Blocked(rest); err != nil || rest.Empty() {
 		return err

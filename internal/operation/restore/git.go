@@ -8,17 +8,21 @@ import (
 	"bastide/internal/operation/restore/syncpause"
 )
 
-// gitQuestion returns the sentences on Argo CD and Flux.
+// gitQuestion returns the sentences of the confirmation prompt about Argo CD and Flux.
 func (r *restore) gitQuestion(ctx context.Context, v *operation.Survey, d *Data) []string {
 	if d == nil || len(d.git.Question(nil)) == 0 {
 		return nil
 	}
+
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return d.git.Question(nil)
+	}
+	defer api.Close()
+
 	var now argocd.Tree
-	if api, err := v.Cluster.Reach.Kubernetes(); err == nil {
-		defer api.Close()
-		if v.Etcd.Works() {
-			now, _ = argocd.List(ctx, api) // it only adds the present commits
-		}
+	if v.Etcd.Works() {
+		now, _ = argocd.List(ctx, api) // it only adds the current commits
 	}
 	return d.git.Question(now)
 }
@@ -28,10 +32,12 @@ func gitResult(ctx context.Context, v *operation.Survey, d *Data) (r syncpause.R
 	if len(d.git.Question(nil)) == 0 {
 		return r
 	}
+
 	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return syncpause.Result{Warnings: []string{"could not read whether Argo CD is paused: " + err.Error()}}
 	}
 	defer api.Close()
+
 	return d.git.ReadBack(ctx, api)
 }

@@ -21,7 +21,7 @@ type locator struct {
 	claims []core.PersistentVolumeClaim
 }
 
-// readLocator reads the cluster. The result knows no losses before compare.
+// readLocator reads the claims and kept volumes of a namespace. The result lists no losses until compare is called.
 func readLocator(ctx context.Context, e operation.Env, v *session.Survey, namespace string) (l *locator, err error) {
 	reading := loss.Read(ctx, v)
 	if reading.Unread != nil {
@@ -29,11 +29,12 @@ func readLocator(ctx context.Context, e operation.Env, v *session.Survey, namesp
 			advice.Sayf("this needs a working cluster, so run `%s`", advice.Bastide("status", advice.Env))).
 			Because(reading.Unread)
 	}
+
 	reading.Claims = slices.DeleteFunc(reading.Claims, func(c core.PersistentVolumeClaim) bool {
 		return c.Namespace != namespace
 	})
 
-	ctx, cancel := context.WithTimeout(ctx, forOtherPlace) // a zone may be silent
+	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout) // a zone might not answer
 	defer cancel()
 
 	l = &locator{claims: reading.Claims}
@@ -45,7 +46,8 @@ func readLocator(ctx context.Context, e operation.Env, v *session.Survey, namesp
 	return l, nil
 }
 
-// compare finds the claims that lack data. The kept volumes in vouched count even if no point knows their claims.
+// compare finds the claims that lack data. The kept volumes in vouched count even if no restore point includes their
+// claims.
 func (l *locator) compare(backups *catalog, vouched []string) {
 	l.Catalog = backups.Catalog
 	l.Losses = loss.Find(l.Lineage(l.claims, vouched...), l.Now)

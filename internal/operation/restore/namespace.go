@@ -16,19 +16,21 @@ import (
 // NamespaceRestored is the result of Namespace.
 type NamespaceRestored = namespace.Restored
 
-// Namespace creates what the cluster lacks of one namespace. It asks no node, so a dead worker does not hold it up.
+// Namespace creates the missing objects of one namespace. It contacts no node, so a dead worker does not delay it.
 func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceRestored, err error) {
 	source := namespaceSource{o, cluster{e}}
 	if err := source.check(); err != nil {
 		return none, err
 	}
+
 	v, _, err := e.Locate(ctx)
-	if err == nil {
-		err = e.Connect(ctx, v)
-	}
 	if err != nil {
 		return none, err
 	}
+	if err := e.Connect(ctx, v); err != nil {
+		return none, err
+	}
+
 	volumes := newClaimVolumes(blockStorage{cloud: v.Cloud, warn: e.Warn})
 	r := namespace.Restore{Estate: e.Estate.Name, Volumes: volumes, Partial: o.Partial, FromPoint: o.Point != "",
 		Named: o.named()}
@@ -39,6 +41,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 		return none, err
 	}
 	defer r.API.Close()
+
 	tenant, err := addons.ConfinementOf(e.Estate, r.API, o.Namespace)
 	if err != nil {
 		return none, err
@@ -46,6 +49,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	if tenant != nil {
 		r.Tenant = tenant
 	}
+
 	record, err := source.readRecord(ctx)
 	if err != nil {
 		return none, err
@@ -55,6 +59,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 			advice.Sayf("first finish it with `%s`; if the namespace was deleted, `%s` ends it",
 				record.ClaimsIn(o.Namespace).Command(), advice.Up()))
 	}
+
 	if r.Content, err = source.contentFor(ctx, r.API, record.Namespace(o.Namespace)); err != nil {
 		return none, err
 	}
@@ -62,11 +67,14 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	if err := source.claims(ctx, v, &r, volumes); err != nil {
 		return none, err
 	}
+
 	run := &namespaceRun{partRestore: partRestore{env: e, api: r.API, entry: source.entry(r)}, place: v.Graph.Place}
-	if err = operation.Run(ctx, e, e.User, r.Look, run.ask); err == nil {
-		run.done.GitOps = run.git.ReadBack(ctx, r.API)
+	if err := operation.Run(ctx, e, e.User, r.Look, run.ask); err != nil {
+		return run.done, err
 	}
-	return run.done, err
+
+	run.done.GitOps = run.git.ReadBack(ctx, r.API)
+	return run.done, nil
 }
 
 // namespaceRun asks for the restore of a namespace, and carries it out.
@@ -76,6 +84,7 @@ type namespaceRun struct {
 	done  NamespaceRestored
 }
 
+// ask returns the proposal for the restore, with its confirmation prompt.
 func (r *namespaceRun) ask(ctx context.Context, s *namespace.Survey) (_ *operation.Proposal, err error) {
 	p := s.Plan(r.place)
 	r.done = s.Result()
@@ -83,6 +92,7 @@ func (r *namespaceRun) ask(ctx context.Context, s *namespace.Survey) (_ *operati
 		r.env.Warn(p.Notes)
 		return r.proposeClosing(ctx), s.Check(ctx)
 	}
+
 	if r.git, err = s.Git(ctx); err != nil {
 		return nil, err
 	}
@@ -91,7 +101,10 @@ func (r *namespaceRun) ask(ctx context.Context, s *namespace.Survey) (_ *operati
 	r.skipped = s.Skipped()
 	r.outdated = func(ctx context.Context) (bool, error) {
 		now, err := s.Look(ctx)
-		return err == nil && !reflect.DeepEqual(now.Plan(r.place).Actions, p.Actions), err
+		if err != nil {
+			return false, err
+		}
+		return !reflect.DeepEqual(now.Plan(r.place).Actions, p.Actions), nil
 	}
 	r.readBack = func(ctx context.Context) ([]string, error) {
 		r.done = s.ReadBack(ctx)
@@ -109,16 +122,18 @@ func (r *namespaceRun) ask(ctx context.Context, s *namespace.Survey) (_ *operati
 	return proposal, nil
 }
 
-// NamespaceYAML reads the objects of one namespace out of a snapshot. It needs no cluster.
+// NamespaceYAML reads the objects of one namespace from an etcd snapshot. It needs no cluster.
 func NamespaceYAML(ctx context.Context, e operation.Env, o Options, showSecrets bool) (string, error) {
 	source := namespaceSource{o, cluster{e}}
 	if err := source.check(); err != nil {
 		return "", err
 	}
+
 	content, err := source.content(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	e.Notice("these are the objects of " + o.Namespace + " in the snapshot " + content.Snapshot)
 	e.Warn(content.Notes())
 	return content.YAML(showSecrets)

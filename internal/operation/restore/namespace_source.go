@@ -21,7 +21,7 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// namespaceSource finds the snapshot with the objects of a namespace.
+// namespaceSource finds the etcd snapshot that contains the objects of a namespace.
 type namespaceSource struct {
 	Options
 	cluster cluster
@@ -35,7 +35,7 @@ func (s *namespaceSource) check() error {
 	return s.read(s.cluster.Estate)
 }
 
-// contentFor returns what a restore gives a cluster. It goes on with the choices of an unfinished one.
+// contentFor returns the objects to restore. It continues with the choices of an unfinished restore.
 func (s *namespaceSource) contentFor(
 	ctx context.Context, api *kube.Client, open restores.Entry,
 ) (*namespace.Content, error) {
@@ -44,12 +44,13 @@ func (s *namespaceSource) contentFor(
 		return nil, err
 	}
 
-	// A newer snapshot may have half of the namespace.
+	// A newer etcd snapshot might contain only half of the namespace.
 	if id := unfinished.Snapshot; id != "" && !s.named() {
-		if file, _, is := strings.Cut(id, "@"); is {
+		if file, _, isFile := strings.Cut(id, "@"); isFile {
 			return nil, outcome.Refuse("the restore of "+s.Namespace+" from the file "+file+" is not finished", "",
 				"name that file with --file again")
 		}
+
 		s.cluster.Notice("continuing the restore of " + s.Namespace + " from the snapshot " + id)
 		s.ID = id
 		if open.Replica {
@@ -58,17 +59,22 @@ func (s *namespaceSource) contentFor(
 	}
 
 	c, err := s.content(ctx)
-	if err == nil && s.ID == unfinished.Snapshot && s.Point == "" {
-		err = c.UseVolumes(ctx, api, unfinished.Volumes, nil)
-	}
 	if err != nil {
 		return nil, err
+	}
+
+	if s.ID == unfinished.Snapshot && s.Point == "" {
+		if err := c.UseVolumes(ctx, api, unfinished.Volumes, nil); err != nil {
+			return nil, err
+		}
 	}
 	return c, c.UseVolumes(ctx, api, s.Volumes, s.Claims)
 }
 
+// content reads the namespace from the etcd snapshot that the flags name, or else from the newest that contains it.
 func (s *namespaceSource) content(ctx context.Context) (c *namespace.Content, err error) {
 	s.cluster.Warn(newFieldsWarning(s.cluster.Estate, "built-in objects"))
+
 	switch {
 	case s.ID == namespace.NoSnapshot:
 		return namespace.Bare(s.Namespace), nil
@@ -81,12 +87,16 @@ func (s *namespaceSource) content(ctx context.Context) (c *namespace.Content, er
 	default:
 		return s.newest(ctx)
 	}
-	if c == nil && err == nil {
-		err = outcome.Refuse("the snapshot "+cmp.Or(s.File, s.ID)+" has no namespace "+s.Namespace,
+	if err != nil {
+		return c, err
+	}
+
+	if c == nil {
+		return nil, outcome.Refuse("the snapshot "+cmp.Or(s.File, s.ID)+" has no namespace "+s.Namespace,
 			"it did not exist then, or was being deleted",
 			"if you do not name a snapshot, bastide uses the newest one that contains it")
 	}
-	return c, err
+	return c, nil
 }
 
 func (s *namespaceSource) ofPoint(ctx context.Context) (*namespace.Content, error) {
@@ -97,14 +107,17 @@ func (s *namespaceSource) ofPoint(ctx context.Context) (*namespace.Content, erro
 	return s.objectsIn(ctx, backups)
 }
 
+// objectsIn reads the namespace from the etcd snapshot of a restore point, and sets the options to that restore point.
 func (s *namespaceSource) objectsIn(ctx context.Context, backups *catalog) (*namespace.Content, error) {
 	id, place, err := backups.Objects(s.wish(), s.Namespace)
-	if local, _ := backups.Points.Find(id); !local.HasEtcd() && backups.widen(ctx) {
+	// Even after an error, an off-site copy might contain the objects.
+	if local, _ := backups.Points.Find(id); !local.HasEtcd() && backups.addCopies(ctx) {
 		id, place, err = backups.Objects(s.wish(), s.Namespace)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	if place == source.Copied {
 		s.From = secrets.FromReplica
 	}
@@ -113,12 +126,14 @@ func (s *namespaceSource) objectsIn(ctx context.Context, backups *catalog) (*nam
 	return s.content(ctx)
 }
 
-// newest opens one snapshot after the other. An unused namespace counts only if no snapshot has more of it.
+// newest searches the etcd snapshots for the namespace. It returns an unused namespace only if no snapshot contains
+// more of it.
 func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error) {
 	all, err := s.cluster.List(ctx, s.From)
 	if err != nil {
 		return nil, err
 	}
+
 	if before := s.wish().Before; !before.IsZero() {
 		all = slices.DeleteFunc(all, func(snap store.Snapshot) bool { return snap.Taken.After(before) })
 	}
@@ -126,24 +141,27 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 		return nil, outcome.Refuse("there is no snapshot to restore "+s.Namespace+" from", "",
 			advice.Sayf("`%s` shows when snapshots were taken", advice.Bastide("etcd", "list", advice.Env)))
 	}
+
 	var unused *namespace.Content
 	undo := ""
 	for _, snap := range store.SearchOrder(all) {
 		c, err := s.open(s.cluster.download(ctx, s.From, snap))
+		found := err == nil && c != nil
 		switch {
 		case backup.Damaged(err):
 			s.cluster.Notice("skipping the damaged snapshot " + snap.ID)
-		case err == nil && c != nil && c.HalfRestored():
+		case found && c.HalfRestored():
 			s.cluster.Notice("skipping the snapshot " + snap.ID + ", which was taken during a restore of " + s.Namespace)
-		case err == nil && c != nil && snap.OfPoint() && snap.By == store.TakenBeforeRestore:
+		case found && snap.OfPoint() && snap.By == store.TakenBeforeRestore:
 			undo = cmp.Or(undo, snap.ID)
 			continue
-		case err != nil, c != nil && !c.Unused():
+		case err != nil, found && !c.Unused():
 			s.announceNewer(snap, all[len(all)-1])
 			return c, err
 		}
 		unused = cmp.Or(unused, c)
 	}
+
 	if unused != nil {
 		return unused, nil
 	}
@@ -153,7 +171,7 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 	return nil, s.notFound(len(all), undo)
 }
 
-// announceNewer names the newest snapshot if the search has passed over it because it is meant for rescues.
+// announceNewer names the newest etcd snapshot if the search has skipped it because it is meant for rescues.
 func (s *namespaceSource) announceNewer(chosen, newest store.Snapshot) {
 	if newest.ForRescue() && !chosen.ForRescue() {
 		s.cluster.Notice("skipping the newer snapshot " + newest.ID + ", because a restore took it, perhaps after the " +
@@ -161,6 +179,7 @@ func (s *namespaceSource) announceNewer(chosen, newest store.Snapshot) {
 	}
 }
 
+// notFound returns the refusal for a failed search. undo is an undo point that contains the namespace, if there is one.
 func (s *namespaceSource) notFound(tried int, undo string) error {
 	again := advice.Bastide("restore", advice.Env, "--namespace", s.Namespace)
 	if undo != "" {
@@ -168,6 +187,7 @@ func (s *namespaceSource) notFound(tried int, undo string) error {
 			"bastide uses such a snapshot only if you name it",
 			advice.Sayf("if you want that state, run `%s`", again.With("--snapshot", undo, "--from", s.From)))
 	}
+
 	do := advice.Sayf("check the name; `%s` shows when snapshots were taken", advice.Bastide("etcd", "list", advice.Env))
 	if s.cluster.Estate.Addons.Storage.KeepsDeletedFor() > 0 {
 		do = do.And(advice.Sayf("`%s` lists the volumes of deleted claims, which need no snapshot",
@@ -176,30 +196,35 @@ func (s *namespaceSource) notFound(tried int, undo string) error {
 	if s.cluster.Estate.Store.Replica != nil && s.From != secrets.FromReplica {
 		do = do.And(advice.Sayf("`%s` searches the replica", again.With("--from", "replica")))
 	}
+
 	return outcome.Refuse("no snapshot has the namespace "+s.Namespace,
 		fmt.Sprintf("snapshots that bastide tried: %d", tried), do)
 }
 
-// open takes the namespace out of a database that was just opened, and closes that.
+// open reads the namespace from the result of a download or of ReadFile, and closes the data. It returns nil if the
+// data does not contain the namespace.
 func (s *namespaceSource) open(d *Data, err error) (*namespace.Content, error) {
 	defer d.close()
 	if err != nil {
 		return nil, err
 	}
+
 	keys, err := backup.KeysOf(s.cluster.Session)
 	if err != nil {
 		return nil, err
 	}
 	c, err := namespace.Read(d.file, keys, d.ID, s.Namespace)
-	if c == nil {
+	if err != nil || c == nil {
 		return nil, err
 	}
+
 	c.Taken = d.Time
 	_, err = s.cluster.checkKeys(d, keys)
 	return c, err
 }
 
-// claims finds the data of each claim, up to the time of the objects. The snapshot of a point names that point.
+// claims finds the data of each claim, up to the time of the objects. Naming the etcd snapshot of an undo point also
+// chooses that undo point.
 func (s *namespaceSource) claims(
 	ctx context.Context, v *session.Survey, r *namespace.Restore, volumes *claimVolumes,
 ) error {
@@ -219,6 +244,7 @@ func (s *namespaceSource) claims(
 	if err != nil {
 		return err
 	}
+
 	if backups.IsUndo(s.ID) {
 		wish.Point = s.ID
 	}
@@ -233,6 +259,7 @@ func (s *namespaceSource) claims(
 	}
 	l.compare(backups, inSnapshot)
 	r.Locator = l.Locator
+
 	if r.Newest {
 		if err := c.UseNewest(ctx, r.API, &r.Locator); err != nil {
 			return err
@@ -245,10 +272,11 @@ func (s *namespaceSource) claims(
 // wantsNewest reports whether the user has left the choice of the data to bastide, in this run or in the one that it
 // continues. open is the entry of that run, if any.
 func (s *namespaceSource) wantsNewest(open restores.Entry) bool {
-	return !s.named() || (open.Newest && s.Point == "" && s.ID == open.Snapshot)
+	continuesNewest := open.Newest && s.Point == "" && s.ID == open.Snapshot
+	return !s.named() || continuesNewest
 }
 
-// entry lets a later run continue with the same snapshot.
+// entry returns the entry with which a later run continues from the same etcd snapshot.
 func (s *namespaceSource) entry(r namespace.Restore) restores.Entry {
 	from := restores.Source{Snapshot: r.Content.Snapshot, Point: r.Point(), File: s.File, NoDigest: s.NoDigest,
 		Replica: s.fromReplica(), Partial: s.Partial, Newest: r.Newest}
@@ -259,10 +287,13 @@ func (s *namespaceSource) entry(r namespace.Restore) restores.Entry {
 	return restores.ForNamespace(s.Namespace, from)
 }
 
-// readRecord reads the unfinished restores. A file or the replica does without them: the bucket may be lost.
+// readRecord reads the unfinished restores. A restore from a file or from the replica continues without them, because
+// the estate's bucket might be lost.
 func (s *namespaceSource) readRecord(ctx context.Context) (restores.Record, error) {
+	optional := s.File != "" || s.fromReplica()
+
 	record, err := s.cluster.Restores(ctx)
-	if err != nil && (s.File != "" || s.fromReplica()) {
+	if err != nil && optional {
 		s.cluster.Warn([]string{"not checked: whether another restore of " + s.Namespace + " is unfinished: " + err.Error()})
 		return restores.Record{}, nil
 	}

@@ -15,9 +15,13 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
+// instancePrefix begins the provider ID of a node that runs on an Instance.
 const instancePrefix = "scaleway://instance/"
 
-// newServers are the Instances that have replaced those of a snapshot's nodes, by node.
+// isNodeKey reports whether an etcd key is that of a Node, which Kubernetes stores under its former name.
+func isNodeKey(key string) bool { return strings.HasPrefix(key, "minions/") }
+
+// newServers are the Instances that have replaced the servers in an etcd snapshot, by node.
 type newServers map[string]newServer
 
 type newServer struct {
@@ -25,13 +29,17 @@ type newServer struct {
 	plan.Observed
 }
 
-// nameNewServers writes them into the snapshot, because a running Kubernetes changes neither a provider ID nor what a
-// storage driver has registered. Such a node keeps its labels, its pods and their range of addresses. One that is in
-// another zone now is dropped instead, and registers again.
+// nameNewServers writes the new servers into the etcd snapshot, because a running Kubernetes changes neither a provider
+// ID nor what a storage driver has registered. Such a node keeps its labels, its pods and their address range. A node
+// that is now in another zone is deleted instead, and registers again.
 func nameNewServers(d *Data, keys snapshot.Keys, live plan.Known) error {
-	nodes, _, err := snapshot.Objects(d.file, keys, func(key string) bool { return strings.HasPrefix(key, "minions/") })
+	nodes, _, err := snapshot.Objects(d.file, keys, isNodeKey)
+	if err != nil {
+		return err
+	}
+
 	servers := newServers{}
-	move := relocation{staying: map[string]bool{"": true}}
+	move := relocation{staying: map[string]bool{"": true}} // pods without a node are left alone
 	for _, n := range nodes {
 		id, _, _ := unstructured.NestedString(n.Object, "spec", "providerID")
 		server, exists := live.Get(blueprint.ID(blueprint.KindServer, n.GetName()))
@@ -41,9 +49,10 @@ func nameNewServers(d *Data, keys snapshot.Keys, live plan.Known) error {
 		}
 		move.staying[n.GetName()] = !replaced || strings.HasPrefix(id, instancePrefix+server.Zone+"/")
 	}
-	if err != nil || len(servers) == 0 {
-		return err
+	if len(servers) == 0 {
+		return nil
 	}
+
 	return keys.Rewrite(d.file, append(move.folders(), "volumeattachments"), func(o runtime.Object) bool {
 		servers.edit(o)
 		return move.edit(o)
@@ -73,6 +82,7 @@ func (s newServer) editNode(n *core.Node) {
 	for name, value := range n.Annotations {
 		n.Annotations[name] = strings.ReplaceAll(value, s.oldID, s.CloudID)
 	}
+
 	for _, label := range []string{core.LabelInstanceType, core.LabelInstanceTypeStable} {
 		if spec, known := s.Spec.(blueprint.Server); known && n.Labels[label] != "" {
 			n.Labels[label] = spec.Type

@@ -11,22 +11,30 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// lostNodeEdits names for the question what people have set on nodes that are going to register again.
+// lostNodeEdits names, for the confirmation prompt, the labels and taints that were set by hand on nodes that will
+// register again.
 func lostNodeEdits(e *estate.Estate, etcd *Data, keys snapshot.Keys) []string {
 	const text = "Nodes register again, so reapply any labels and taints that you set by hand"
-	nodes, err := typedObjects(etcd.file, keys, func(key string) bool { return strings.HasPrefix(key, "minions/") })
+
+	nodes, err := typedObjects(etcd.file, keys, isNodeKey)
 	if err != nil {
 		return []string{text}
 	}
+
 	var edited []string
 	for _, o := range nodes {
-		if n, is := o.(*core.Node); is && len(editsOf(e, n)) > 0 {
-			edited = append(edited, n.Name+" ("+strings.Join(editsOf(e, n), ", ")+")")
+		n, ok := o.(*core.Node)
+		if !ok {
+			continue
+		}
+		if edits := editsOf(e, n); len(edits) > 0 {
+			edited = append(edited, n.Name+" ("+strings.Join(edits, ", ")+")")
 		}
 	}
 	if len(edited) == 0 {
 		return nil
 	}
+
 	slices.Sort(edited)
 	return []string{text + ": " + strings.Join(edited, ", ")}
 }
@@ -43,6 +51,7 @@ func editsOf(e *estate.Estate, n *core.Node) (edits []string) {
 			}
 		}
 	}
+
 	for _, taint := range n.Spec.Taints {
 		inFile := slices.ContainsFunc(e.Nodes(), func(node estate.Node) bool {
 			return node.Name == n.Name &&
@@ -52,6 +61,7 @@ func editsOf(e *estate.Estate, n *core.Node) (edits []string) {
 			edits = append(edits, taint.ToString())
 		}
 	}
+
 	slices.Sort(edits)
 	return slices.Compact(edits)
 }

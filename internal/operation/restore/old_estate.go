@@ -17,7 +17,8 @@ import (
 
 const balancerID = balancerAnnotation + "id"
 
-// oldEstate is what a snapshot from another project or region says about the estate there, which must not change.
+// oldEstate is what an etcd snapshot from another project or region says about the estate there. The restore must not
+// change that estate.
 type oldEstate struct {
 	elsewhere bool
 	balancers []string // as ZONE/ID
@@ -30,39 +31,53 @@ func readOldEstate(e *estate.Estate, d *Data, keys snapshot.Keys) (old oldEstate
 	if old.elsewhere, err = refresh.Moved(e, d.file, keys); err != nil || !old.elsewhere {
 		return old, err
 	}
+
 	services, _, err := snapshot.Objects(d.file, keys, func(key string) bool {
 		return strings.HasPrefix(key, "services/specs/")
 	})
+	if err != nil {
+		return old, err
+	}
+
 	for _, s := range services {
-		if id := s.GetAnnotations()[balancerID]; id != "" {
+		name := s.GetNamespace() + "/" + s.GetName()
+		annotations := s.GetAnnotations()
+		hasCertificate := annotations[balancerAnnotation+"certificate-ids"] != ""
+		externallyManaged := annotations[balancerAnnotation+"externally-managed"] == "true"
+
+		if id := annotations[balancerID]; id != "" {
 			old.balancers = append(old.balancers, id)
 		}
-		if a := s.GetAnnotations(); a[balancerAnnotation+"certificate-ids"] != "" ||
-			a[balancerAnnotation+"externally-managed"] == "true" {
-			old.dependent = append(old.dependent, s.GetNamespace()+"/"+s.GetName())
+		if hasCertificate || externallyManaged {
+			old.dependent = append(old.dependent, name)
 		}
 		if pinsBalancer(s) {
-			old.pinned = append(old.pinned, s.GetNamespace()+"/"+s.GetName())
+			old.pinned = append(old.pinned, name)
 		}
 	}
-	return old, err
+	return old, nil
 }
 
-// pinsBalancer says that the ID came with the Service's manifest. The cloud controller writes it too, but no spec.
+// pinsBalancer reports whether the manifest of a Service sets the load balancer's ID. The cloud controller also writes
+// that annotation, but never the spec.
 func pinsBalancer(service *kube.Object) bool {
-	return strings.Contains(service.GetAnnotations()[core.LastAppliedConfigAnnotation], balancerID+`"`) ||
-		slices.ContainsFunc(service.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-			fields := entry.FieldsV1.GetRawString()
-			return strings.Contains(fields, balancerID+`"`) && strings.Contains(fields, `"f:spec"`)
-		})
+	if strings.Contains(service.GetAnnotations()[core.LastAppliedConfigAnnotation], balancerID+`"`) {
+		return true
+	}
+
+	return slices.ContainsFunc(service.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+		fields := entry.FieldsV1.GetRawString()
+		return strings.Contains(fields, balancerID+`"`) && strings.Contains(fields, `"f:spec"`)
+	})
 }
 
-// warnings are about manifests that bastide does not see.
+// warnings names the Services that the user has to edit, because bastide does not see their manifests.
 func (old oldEstate) warnings() (lines []string) {
 	if len(old.dependent) > 0 {
 		lines = append(lines, "these Services need a certificate or a load balancer of the old estate, so create that "+
 			"here and edit their annotations: "+strings.Join(old.dependent, ", "))
 	}
+
 	if len(old.pinned) == 0 {
 		return lines
 	}
@@ -70,7 +85,7 @@ func (old oldEstate) warnings() (lines []string) {
 		"from the old estate; remove the annotation "+balancerID+" before you or Argo CD apply them here")
 }
 
-// checkAddOns refuses those that would give a load balancer of the old estate to this one.
+// checkAddOns refuses add-ons that would take a load balancer from the old estate.
 func (old oldEstate) checkAddOns(objects []*kube.Object) error {
 	for _, o := range objects {
 		if id := o.GetAnnotations()[balancerID]; o.GetKind() == "Service" && slices.Contains(old.balancers, id) {
@@ -82,12 +97,14 @@ func (old oldEstate) checkAddOns(objects []*kube.Object) error {
 	return nil
 }
 
-// separate does for a snapshot without a point, such as that of --file, what a rebuild does.
+// separate removes the references to the old estate from an etcd snapshot without a restore point, such as that of
+// --file. A rebuild makes the same edits.
 func separate(e *estate.Estate, d *Data, keys snapshot.Keys) error {
 	if !d.old.elsewhere || d.old.separated {
 		return nil
 	}
 	d.old.separated = true
+
 	move := relocation{newPlace: placeOf(e)}
 	volumes := swap{retains: true, fences: true}
 	return keys.Rewrite(d.file, slices.Concat(volumes.folders(), move.folders()),

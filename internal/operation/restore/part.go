@@ -18,7 +18,7 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// partRestore is the frame of the restores inside a running cluster: of a namespace, or of some claims.
+// partRestore runs the steps that restores inside a running cluster share: those of a namespace, and of some claims.
 type partRestore struct {
 	env   operation.Env
 	api   *kube.Client
@@ -34,7 +34,7 @@ type partRestore struct {
 	readBack func(context.Context) (claims []string, err error)
 }
 
-// propose returns the proposal without its question.
+// propose returns the proposal, without its confirmation prompt.
 func (r partRestore) propose(p plan.Plan) *operation.Proposal {
 	proposal := &operation.Proposal{Title: "restore " + r.entry.Name(), Plan: p, Resume: resumePart(r.env, r.entry)}
 	proposal.Apply = func(ctx context.Context, report operation.Report) (err error) {
@@ -76,7 +76,7 @@ func (r partRestore) run(ctx context.Context, p plan.Plan, report operation.Repo
 	return false, r.close(ctx)
 }
 
-// close saves etcd, which alone knows the claims' new volumes, and removes the entry.
+// close takes an etcd snapshot, because only etcd records the new volumes of the claims. It then removes the entry.
 func (r partRestore) close(ctx context.Context) error {
 	if err := backup.TakeForRescue(ctx, r.env.Session); err != nil {
 		return err
@@ -86,8 +86,8 @@ func (r partRestore) close(ctx context.Context) error {
 	return nil
 }
 
-// writeEntry only warns of a failure for a namespace, which replaces nothing, and has its own note of the progress.
-// Without the entry of claims, the next run would buy their volumes again.
+// writeEntry records the restore as unfinished. Claims need the entry, or the next run would buy their volumes again.
+// For a namespace, a failure is only a warning, because that restore replaces nothing and records its own progress.
 func (r partRestore) writeEntry(ctx context.Context) error {
 	bucket, err := r.env.Store()
 	if err == nil {
@@ -103,9 +103,12 @@ func (r partRestore) writeEntry(ctx context.Context) error {
 
 func (r partRestore) removeEntry(ctx context.Context) {
 	bucket, err := r.env.Store()
-	if err == nil {
-		err = restores.Remove(ctx, bucket, r.entry)
+	if err != nil {
+		r.warnOfRecord(err)
+		return
 	}
+
+	err = restores.Remove(ctx, bucket, r.entry)
 	r.warnOfRecord(err)
 }
 
@@ -115,17 +118,21 @@ func (r partRestore) warnOfRecord(err error) {
 	}
 }
 
-// applyStep gives the bare errors of a step their advice.
+// applyStep applies one step, and adds advice to an error that has none.
 func (r partRestore) applyStep(ctx context.Context, a plan.Action) error {
 	err := r.apply(ctx, a)
-	if _, told := errors.AsType[*outcome.Error](err); err == nil || told {
+	if err == nil {
+		return nil
+	}
+
+	if _, hasAdvice := errors.AsType[*outcome.Error](err); hasAdvice {
 		return err
 	}
 	return outcome.Fail("the restore is not finished", "", "run the command again to continue").Because(err)
 }
 
-// noteSource tells status where some claims have got their data, so that it never advises a point that the user has
-// gone back over.
+// noteSource records where the data of some claims comes from, so that status never advises a restore point that the
+// user has rolled back.
 func (r partRestore) noteSource(ctx context.Context, claims []string) {
 	if len(claims) == 0 {
 		return
@@ -149,11 +156,13 @@ func (r partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
 		Apply: func(ctx context.Context, _ operation.Report) error { return r.close(ctx) }}
 }
 
-// resumePart is the running command with the flags that continue an entry.
+// resumePart returns the running command with the flags that continue an entry.
 func resumePart(e operation.Env, entry restores.Entry) string {
 	command := entry.Command()
 	flags := command[slices.Index(command, advice.Env)+1:]
-	if i := slices.Index(flags, "--snapshot"); entry.Newest && i >= 0 { // without the entry, it would be a choice
+
+	// The user did not name this etcd snapshot. Without the entry, the flag would count as their choice.
+	if i := slices.Index(flags, "--snapshot"); entry.Newest && i >= 0 {
 		flags = slices.Delete(flags, i, i+2)
 	}
 	return e.Command() + " " + flags.String()

@@ -22,27 +22,27 @@ import (
 type claimFate int
 
 const (
-	claimStays     claimFate = iota
+	claimKept      claimFate = iota
 	claimRevived             // its deletion is cancelled, and its volume retained
-	claimGoes                // with its namespace or its owner; its volume is retained
-	claimEphemeral           // it ends with its pod, as it is meant to
+	claimDeleted             // with its namespace or its owner; its volume is retained
+	claimEphemeral           // it is deleted with its pod, as intended
 )
 
-// pendingDeletions are the deletions of claims and volumes that were under way when a snapshot was taken. The restored
-// cluster would complete them, and so delete the restored data.
+// pendingDeletions are the deletions of claims and volumes that were in progress when an etcd snapshot was taken. The
+// restored cluster would complete them, and so delete the restored data.
 type pendingDeletions struct {
 	fates map[string]claimFate // by NAMESPACE/CLAIM
 	keys  []string             // of the claims and PersistentVolumes to edit
 
-	holds   bool     // the snapshot has the admission policy of addons.storage.keepDeleted
-	waiting []string // the PersistentVolumes that it keeps
+	hasPolicy bool     // the etcd snapshot contains the admission policy of addons.storage.keepDeleted
+	waiting   []string // the PersistentVolumes that it keeps
 }
 
-// findPendingDeletions reads the claims and volumes of a snapshot, with their namespaces and owners.
+// findPendingDeletions reads the claims and volumes of an etcd snapshot, with their namespaces and owners.
 func findPendingDeletions(f *os.File, keys snapshot.Keys) (p pendingDeletions, err error) {
 	// The API server could not read an unreadable object either, so such an object deletes nothing.
 	objects, _, err := snapshot.Objects(f, keys, func(key string) bool {
-		p.holds = p.holds || key == "validatingadmissionpolicybindings/"+reclaim.PolicyName
+		p.hasPolicy = p.hasPolicy || key == "validatingadmissionpolicybindings/"+reclaim.PolicyName
 		resource, _, _ := strings.Cut(key, "/")
 		return slices.Contains([]string{"namespaces", "persistentvolumes", "persistentvolumeclaims"}, resource)
 	})
@@ -51,7 +51,7 @@ func findPendingDeletions(f *os.File, keys snapshot.Keys) (p pendingDeletions, e
 	}
 
 	graph := ownerGraph{byUID: map[types.UID]*kube.Object{}, namespaces: map[string]*kube.Object{},
-		going: map[types.UID]bool{}}
+		deleted: map[types.UID]bool{}}
 	if err := graph.addWithOwners(f, keys, objects); err != nil {
 		return p, err
 	}
@@ -71,6 +71,7 @@ func findPendingDeletions(f *os.File, keys snapshot.Keys) (p pendingDeletions, e
 	return p, nil
 }
 
+// add records what would happen to a volume and its claim, and which of the two have to be edited.
 func (p *pendingDeletions) add(volume *core.PersistentVolume, graph ownerGraph) {
 	ref := volume.Spec.ClaimRef
 	if ref == nil || ref.UID == "" {
@@ -78,8 +79,11 @@ func (p *pendingDeletions) add(volume *core.PersistentVolume, graph ownerGraph) 
 	}
 
 	name := ref.Namespace + "/" + ref.Name
-	switch claim := graph.byUID[ref.UID]; {
-	case reclaim.IsMarked(volume), claim == nil && p.holds && !reclaim.Retains(volume) && reclaim.OfDriver(volume):
+	claim := graph.byUID[ref.UID]
+	keptByPolicy := p.hasPolicy && !reclaim.Retains(volume) && reclaim.OfDriver(volume)
+
+	switch {
+	case reclaim.IsMarked(volume), claim == nil && keptByPolicy:
 		p.waiting = append(p.waiting, volume.Name)
 	case claim == nil && reclaim.Retains(volume):
 		return
@@ -88,7 +92,7 @@ func (p *pendingDeletions) add(volume *core.PersistentVolume, graph ownerGraph) 
 		p.fates[name] = claimEphemeral
 		return
 	case graph.losesParent(claim), slices.ContainsFunc(claim.GetOwnerReferences(), isPod):
-		p.fates[name] = claimGoes
+		p.fates[name] = claimDeleted
 	case claim.GetDeletionTimestamp() != nil:
 		p.fates[name] = claimRevived
 		p.keys = append(p.keys, "persistentvolumeclaims/"+name)
@@ -101,21 +105,27 @@ func (p *pendingDeletions) add(volume *core.PersistentVolume, graph ownerGraph) 
 // isPod recognises the owner that a StatefulSet gives to the claim of a replica which it is about to remove.
 func isPod(owner metav1.OwnerReference) bool { return owner.Kind == "Pod" }
 
-// cancel edits a marked snapshot, so that none of these deletions reaches a volume.
+// cancel edits a marked etcd snapshot, so that none of these deletions reaches a volume.
 func (p pendingDeletions) cancel(f *os.File, keys snapshot.Keys) error {
 	if len(p.keys) == 0 {
 		return nil
 	}
 
 	return keys.Rewrite(f, p.keys, func(object runtime.Object) bool {
-		if o, is := object.(metav1.Object); is {
+		if o, ok := object.(metav1.Object); ok {
 			o.SetDeletionTimestamp(nil)
 			o.SetDeletionGracePeriodSeconds(nil)
 		}
-		switch volume, is := object.(*core.PersistentVolume); {
-		case is && slices.Contains(p.waiting, volume.Name):
+
+		volume, ok := object.(*core.PersistentVolume)
+		if !ok {
+			return true
+		}
+
+		switch {
+		case slices.Contains(p.waiting, volume.Name):
 			reclaim.CancelExpiry(volume)
-		case is && !reclaim.Retains(volume):
+		case !reclaim.Retains(volume):
 			reclaim.SetRetain(volume)
 		}
 		return true
@@ -124,16 +134,16 @@ func (p pendingDeletions) cancel(f *os.File, keys snapshot.Keys) error {
 
 // mayGo reports whether Kubernetes is expected to delete a claim after the restore.
 func (p pendingDeletions) mayGo(claim string) bool {
-	return p.fates[claim] == claimGoes || p.fates[claim] == claimEphemeral
+	return p.fates[claim] == claimDeleted || p.fates[claim] == claimEphemeral
 }
 
-// describe returns the sentences of the question about these claims.
+// describe returns the sentences of the confirmation prompt about these claims.
 func (p pendingDeletions) describe() (lines []string) {
 	for _, name := range slices.Sorted(maps.Keys(p.fates)) {
-		if p.fates[name] == claimRevived {
+		switch p.fates[name] {
+		case claimRevived:
 			lines = append(lines, "The claim "+name+" was being deleted then. bastide cancels that, and retains its volume")
-		}
-		if p.fates[name] == claimGoes {
+		case claimDeleted:
 			lines = append(lines, "The namespace or owner of the claim "+name+
 				" was being deleted then, so the claim will be deleted again. bastide retains its volume")
 		}
@@ -141,17 +151,18 @@ func (p pendingDeletions) describe() (lines []string) {
 	return lines
 }
 
-// ownerGraph has some objects of a snapshot, with all their owners.
+// ownerGraph contains some objects of an etcd snapshot, with all their owners.
 type ownerGraph struct {
 	byUID      map[types.UID]*kube.Object
 	namespaces map[string]*kube.Object
-	going      map[types.UID]bool // the answers of goes
+	deleted    map[types.UID]bool // the cached results of willBeDeleted
 }
 
-// addWithOwners finds owners by their names, because a reference does not tell the key of its kind in etcd.
+// addWithOwners adds objects and all their owners to the graph. It finds the owners by their names, because an owner
+// reference does not say under which etcd key its kind is stored.
 func (g ownerGraph) addWithOwners(f *os.File, keys snapshot.Keys, objects []*kube.Object) (err error) {
 	searched := sets.New[string]()
-	for err == nil {
+	for {
 		names := sets.New[string]()
 		for _, o := range objects {
 			g.byUID[o.GetUID()] = o
@@ -163,31 +174,38 @@ func (g ownerGraph) addWithOwners(f *os.File, keys snapshot.Keys, objects []*kub
 			}
 		}
 
-		if names = names.Difference(searched); names.Len() == 0 {
+		names = names.Difference(searched)
+		if names.Len() == 0 {
 			return nil
 		}
 		searched = searched.Union(names)
+
 		objects, _, err = snapshot.Objects(f, keys, func(key string) bool { return names.Has(path.Base(key)) })
+		if err != nil {
+			return err
+		}
 	}
-	return err
 }
 
-// losesParent reports whether the namespace of an object, or each of its owners, is gone or on its way out.
+// losesParent reports whether the namespace of an object, or each of its owners, is deleted or will be.
 func (g ownerGraph) losesParent(o *kube.Object) bool {
-	if namespace := g.namespaces[o.GetNamespace()]; namespace != nil && g.goes(namespace.GetUID()) {
+	if namespace := g.namespaces[o.GetNamespace()]; namespace != nil && g.willBeDeleted(namespace.GetUID()) {
 		return true
 	}
 
 	owners := o.GetOwnerReferences()
-	oneStays := slices.ContainsFunc(owners, func(r metav1.OwnerReference) bool { return !g.goes(r.UID) })
-	return len(owners) > 0 && !oneStays
+	oneIsKept := slices.ContainsFunc(owners, func(r metav1.OwnerReference) bool { return !g.willBeDeleted(r.UID) })
+	return len(owners) > 0 && !oneIsKept
 }
 
-func (g ownerGraph) goes(uid types.UID) bool {
-	if _, known := g.going[uid]; !known {
-		g.going[uid] = false // references can form a cycle
-		o := g.byUID[uid]
-		g.going[uid] = o == nil || o.GetDeletionTimestamp() != nil || g.losesParent(o)
+// willBeDeleted reports whether an object is missing, is being deleted, or will be garbage collected.
+func (g ownerGraph) willBeDeleted(uid types.UID) bool {
+	if deleted, known := g.deleted[uid]; known {
+		return deleted
 	}
-	return g.going[uid]
+
+	g.deleted[uid] = false // references can form a cycle
+	o := g.byUID[uid]
+	g.deleted[uid] = o == nil || o.GetDeletionTimestamp() != nil || g.losesParent(o)
+	return g.deleted[uid]
 }

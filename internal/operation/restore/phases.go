@@ -30,19 +30,19 @@ func (r *restore) next(ctx context.Context, v *operation.Survey) (*operation.Pro
 	return nil, nil
 }
 
-// snapshotPhases take etcd back to a snapshot or a file.
+// snapshotPhases returns the phases that roll etcd back to an etcd snapshot or a file.
 func (r *restore) snapshotPhases() []phase {
 	return []phase{
 		r.RepairAccess,
 		r.refuse,
 		r.setAside,
 		r.createMachines,
-		r.reset,    // saves the present data first; then the step is Replacing
+		r.reset,    // saves the current data first; then the step is Replacing
 		r.converge, // Replaced
 	}
 }
 
-// rescuePhases bring etcd back with the newest data that a member or a snapshot has.
+// rescuePhases returns the phases that recover etcd with the newest data of any member or etcd snapshot.
 func (r *restore) rescuePhases() []phase {
 	return []phase{
 		r.RepairAccess,
@@ -55,7 +55,7 @@ func (r *restore) rescuePhases() []phase {
 	}
 }
 
-// phases take etcd, the volumes and the databases back to a point.
+// phases returns the phases that roll etcd, the volumes and the databases back to a restore point.
 func (p *pointRestore) phases() []phase {
 	return []phase{
 		// The applications still run.
@@ -64,12 +64,12 @@ func (p *pointRestore) phases() []phase {
 		p.check,
 		p.tryFirst,
 
-		// They are down, but nothing is replaced, so up can take the restore back.
+		// They are down, but nothing is replaced, so up can cancel the restore.
 		p.stopWorkers, // Stopped
 		p.setAside,
 		p.createMachines, // but no worker starts before the load
 		p.try,            // if no worker ran
-		p.prepare,        // takes and proves the undo
+		p.prepare,        // takes and tests the undo point
 
 		// The databases change only after the reset, because pods may run on the control plane too.
 		p.reset,        // Replacing

@@ -13,34 +13,34 @@ import (
 	"bastide/internal/talos"
 )
 
-// Stores are the volumes and databases of an estate, with the point that they go back to. Tests give a model.
-// Every change can be repeated.
+// Stores are the volumes and databases of an estate, with the restore point that they are rolled back to. Tests use a
+// model instead. Every change can be repeated.
 type Stores interface {
-	// Check refuses a point that cannot come back.
+	// Check refuses a restore point that cannot be restored.
 	Check(context.Context, *operation.Survey) error
-	// Describe says for the question what its table leaves out.
+	// Describe returns the sentences of the confirmation prompt about what its table leaves out.
 	Describe() []string
 	// LeftOut returns the databases that the restore is known to do without.
 	LeftOut() []string
 	// Token returns a text that no earlier call returned.
 	Token() string
-	// TryDumps loads each into a scratch database. It returns the databases that the restore has to do without.
+	// TryDumps loads each dump into a scratch database. It returns the databases that the restore has to do without.
 	TryDumps(context.Context) (skipped []string, err error)
 	CreateVolumes(context.Context, *operation.Survey) error
 	RunningWorkers(*operation.Survey) []string
 	StopWorkers(context.Context, *operation.Survey) error
-	// StartWorkers starts those that the file lacks, for which no plan has a step.
+	// StartWorkers starts workers that are not in the file, for which no plan has a step.
 	StartWorkers(ctx context.Context, v *operation.Survey, nodes []string) error
-	// UndoID finds the point that a restore took after its stop of the workers, or has inherited; empty without one.
+	// UndoID finds the undo point that a restore took after it stopped the workers, or has inherited, if any.
 	UndoID(restores.Entry) string
 	TakeUndo(ctx context.Context, etcd *Data) (id string, err error)
-	// ProveUndo returns a doubt instead of an error if the user has waived the undo.
+	// ProveUndo returns a doubt instead of an error if the user has waived the undo point.
 	ProveUndo(context.Context) (doubt string, err error)
 	// ControlPlaneWrites reports whether pods on control plane nodes might change what the restore replaces.
 	ControlPlaneWrites(context.Context, *operation.Survey) bool
-	// FitsSecondUndo refuses if the quota has no room for another one like the present undo.
+	// FitsSecondUndo refuses if the quota has no room for another undo point like the current one.
 	FitsSecondUndo(context.Context) error
-	// DeleteUndo deletes one that a later undo of the same restore has replaced.
+	// DeleteUndo deletes an undo point that a later one of the same restore has replaced.
 	DeleteUndo(ctx context.Context, id string) error
 	// SwapVolumes writes the new volumes into the data with which etcd starts.
 	SwapVolumes(context.Context, *operation.Survey) error
@@ -52,19 +52,20 @@ type Stores interface {
 	Result(context.Context, *operation.Survey) (*PointRestored, error)
 }
 
-// pointMark follows the point's ID in the restored cluster's mark, which tells it from a restore of etcd alone.
+// pointMark follows the restore point's ID in the mark of the restored cluster, to distinguish it from a restore of
+// etcd alone. It is stored in etcd, so it must not change.
 const pointMark = talos.MarkOfPoint
 
-// copyMark is for a copy in the replica. The mark is then ID@point/, and in a rebuild ID@point/FOLDER.
+// copyMark follows pointMark for an off-site copy. The stored mark is then ID@point/, or ID@point/FOLDER in a rebuild.
 const copyMark = "/"
 
-// pointRestore has the phases that a point adds to a restore.
+// pointRestore contains the phases that a restore point adds to a restore.
 type pointRestore struct {
 	*restore
 	stores Stores // nil if no point is restored
 
 	done      preparation
-	inherited bool // the undo is of a run that has reset the control plane
+	inherited bool // the undo point is from a run that has reset the control plane
 
 	retryOnce, markRecordsOnce phase
 }
@@ -87,12 +88,15 @@ func newPointRestore(r *restore) *pointRestore {
 
 func (p *pointRestore) loaded() bool { return p.entry.Reached(restores.Loaded) }
 
-// choose opens the point that the user named, or that of an interrupted restore.
+// choose opens the restore point that the user has named, or that of an interrupted restore.
 func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 	if p.Point == "" && p.named() {
 		return false, nil
 	}
-	if earlier := p.earlier; earlier.Kind() == restores.Point && (p.Point != "" || earlier.ChoosesData()) {
+
+	earlier := p.earlier
+	continues := earlier.Kind() == restores.Point && (p.Point != "" || earlier.ChoosesData())
+	if continues {
 		if earlier.ChoosesData() { // otherwise the cluster has run since, and the latest point may be a newer one
 			p.User.Notice("an interrupted restore continues with " + earlier.SourceName())
 			p.Point = earlier.Point
@@ -104,6 +108,7 @@ func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 	if p.Point == "" {
 		return false, nil
 	}
+
 	var d *Data
 	if p.stores, d, err = p.target.OpenPoint(ctx, p.Options, &p.entry); err != nil {
 		return false, err
@@ -111,8 +116,9 @@ func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 
 	from := restores.Source{Point: d.ID, Replica: p.fromReplica(), Rebuild: p.Rebuild, Partial: p.Partial}
 	p.entry.UsePoint(from, p.stores.Token())
-	p.unusable = nil
+	p.snapshotErr = nil
 	p.Point = d.ID
+
 	d.ID += pointMark
 	if p.fromReplica() {
 		d.ID += copyMark + p.Rebuild
@@ -120,44 +126,53 @@ func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 	return true, p.use(d)
 }
 
-// pending says that a point is restored, and that etcd does not have its data yet.
+// pending reports whether a restore point is being restored, and etcd does not contain its data yet.
 func (p *pointRestore) pending(v *operation.Survey) bool {
-	return p.stores != nil && (operation.Begins(v.Planned) || !v.Planned.Resets().Empty())
+	if p.stores == nil {
+		return false
+	}
+	return operation.Begins(v.Planned) || !v.Planned.Resets().Empty()
 }
 
-// stops says that a step which the plan keeps is the power of a worker that the restore stops.
+// stops reports whether an action keeps the power of a worker unchanged, although the restore stops that worker.
 func (p *pointRestore) stops(v *operation.Survey, a plan.Action) bool {
 	powers := a.Step.Kind == blueprint.KindPower || a.Step.Kind == blueprint.KindMetalServer
-	return powers && a.Op == plan.Keep && a.Step.Turns.Role == estate.RoleWorker && !p.loaded() && p.pending(v)
+	keepsWorkerPower := powers && a.Op == plan.Keep && a.Step.Turns.Role == estate.RoleWorker
+	return keepsWorkerPower && !p.loaded() && p.pending(v)
 }
 
 // databaseKinds are the steps that a database needs before it can be loaded.
 var databaseKinds = []blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostgresDatabase,
 	blueprint.KindPostgresSecret, blueprint.KindPostgresUser}
 
-// machines is the part of the plan that may be created and started now.
+// machines returns the part of the plan that can be applied now. No worker starts before the databases are loaded.
 func (p *pointRestore) machines(v *operation.Survey) plan.Plan {
 	all := v.Planned.Machines()
 	if !p.pending(v) || p.loaded() {
 		return all
 	}
+
 	needed := map[string]bool{}
 	for _, a := range all.Actions {
 		kind := a.Step.Kind
-		starts := kind == blueprint.KindPower || kind == blueprint.KindMetalDisk ||
-			(kind == blueprint.KindMetalServer && a.Op != plan.Create)
-		needed[a.Step.ID] = a.Op != plan.Keep && (!starts || a.Step.Turns.Role == estate.RoleControlPlane)
+		existingMetal := kind == blueprint.KindMetalServer && a.Op != plan.Create
+		starts := kind == blueprint.KindPower || kind == blueprint.KindMetalDisk || existingMetal
+		startsWorker := starts && a.Step.Turns.Role != estate.RoleControlPlane
+		needed[a.Step.ID] = a.Op != plan.Keep && !startsWorker
 	}
+
 	return v.Planned.Only(func(a plan.Action) bool {
 		return needed[a.Step.ID] || slices.Contains(databaseKinds, a.Step.Kind)
 	})
 }
 
-// load comes when no pod runs any more. After it, the workers may start: they run nothing until etcd has its data.
+// load restores the databases, once no pod is running. After that, the workers are allowed to start, because they run
+// nothing until etcd has its data.
 func (p *pointRestore) load(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if !p.pending(v) || p.loaded() {
 		return nil, nil
 	}
+
 	return p.propose(ctx, v, "restore the databases", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		if err := p.advance(ctx, p.entry.BeginReplacing); err != nil {
 			return err
@@ -169,11 +184,12 @@ func (p *pointRestore) load(ctx context.Context, v *operation.Survey) (*operatio
 	})
 }
 
-// retry gives the databases that failed in an earlier run another chance.
+// retry loads the databases that failed in an earlier run.
 func (p *pointRestore) retry(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if p.etcd != replacedEarlier || !p.found.HasFailedDatabase(p.entry) {
 		return nil, nil
 	}
+
 	return p.propose(ctx, v, "restore the databases", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		return p.stores.Retry(ctx, p.given.Partial && p.fromReplica())
 	})
@@ -185,6 +201,7 @@ func (p *pointRestore) markRecords(ctx context.Context, v *operation.Survey) (*o
 	if p.Rebuild == "" || v.Estate.DNS == nil || p.pending(v) {
 		return nil, nil
 	}
+
 	return p.propose(ctx, v, "mark the DNS records", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		marks := scaleway.RecordMarks{Cloud: v.Cloud}
 		return marks.Write(ctx, marks.Lacking(v.Inventory))

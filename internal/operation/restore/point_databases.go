@@ -15,8 +15,8 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// pointDatabases are the databases in the restore of a point. Each has an entry of its own in the record, which
-// outlives the cluster's if that database fails.
+// pointDatabases are the databases of the restore point that is being restored. Each has its own entry in the record,
+// which outlives the cluster's entry if that database fails.
 type pointDatabases struct {
 	prover
 	options Options
@@ -31,7 +31,7 @@ type pointDatabases struct {
 	acceptsEmpty bool             // a database whose dump fails is opened
 }
 
-// use takes the databases of a point. Each dump is read like the given one.
+// use selects the databases of a restore point. Each dump is read in the same way as the given one.
 func (d *pointDatabases) use(p points.Point, like dumps.Dump) {
 	d.point = p
 	for _, db := range p.Databases {
@@ -39,7 +39,7 @@ func (d *pointDatabases) use(p points.Point, like dumps.Dump) {
 	}
 }
 
-// replaced is the point, with only those databases that have something to lose.
+// replaced returns the restore point, with only those databases that currently have content to lose.
 func (d *pointDatabases) replaced() points.Replaced {
 	r := points.Replaced{Point: d.point.Point, Etcd: true}
 	r.Databases = nil
@@ -51,7 +51,7 @@ func (d *pointDatabases) replaced() points.Replaced {
 	return r
 }
 
-// wanted leaves out those that the user does without.
+// wanted returns the dumps that are not skipped.
 func (d *pointDatabases) wanted() []dumps.Dump {
 	return slices.DeleteFunc(slices.Clone(d.all), d.skipped)
 }
@@ -65,30 +65,35 @@ func (d *pointDatabases) read(ctx context.Context) (err error) {
 	return err
 }
 
-// check does not hold up a restore that has reset the control plane: a database that fails then is left behind.
+// check refuses databases that cannot be restored. It does not stop a restore that has reset the control plane, which
+// continues without a database that fails.
 func (d *pointDatabases) check(ctx context.Context) error {
-	noneLeft := len(d.all) == 0 || (d.entry.Tried() && len(d.wanted()) == 0)
-	if noneLeft || d.entry.Reached(restores.Loaded) {
+	allSkipped := d.entry.Tried() && len(d.wanted()) == 0
+	if len(d.all) == 0 || allSkipped || d.entry.Reached(restores.Loaded) {
 		return nil
 	}
+
 	if err := d.read(ctx); err != nil {
-		if d.options.skipsUnread() || (d.entry.Tried() && d.state.Record.Cluster.Halfway()) {
+		replacing := d.entry.Tried() && d.state.Record.Cluster.Halfway()
+		if d.options.skipsUnread() || replacing {
 			return ctx.Err()
 		}
+
 		why, do := outcome.Explain(err)
 		return outcome.CannotTell("nothing was restored", why,
 			do.And(advice.Say("to restore the rest while the databases cannot be read, add --partial --no-trial")))
 	}
-	with := d.options.safeguards()
-	with.Trial = with.Trial && !d.entry.Tried() && d.options.Rebuild == ""
+
+	safeguards := d.options.safeguards()
+	safeguards.Trial = safeguards.Trial && !d.entry.Tried() && d.options.Rebuild == ""
 	saved := d.entry.UndoSettled() && d.state.Record.Cluster.Halfway()
-	with.Undo = with.Undo && !saved && d.options.Rebuild == ""
+	safeguards.Undo = safeguards.Undo && !saved && d.options.Rebuild == ""
 
 	fitting, err := d.fitting(ctx)
 	if err != nil {
 		return err
 	}
-	return d.keeper.Databases().Check(ctx, d.state, fitting, with)
+	return d.keeper.Databases().Check(ctx, d.state, fitting, safeguards)
 }
 
 // fitting returns the dumps that fit the estate. With --partial the others are left out, until the trial has ended.
@@ -118,7 +123,8 @@ func (d *pointDatabases) fitting(ctx context.Context) (all []dumps.Dump, _ error
 	return all, nil
 }
 
-// skipsUnread needs both flags, because --partial alone may be meant for a volume, and the failure may pass.
+// skipsUnread reports whether the restore continues without databases that cannot be read. That needs both flags,
+// because --partial alone might be meant for a volume, and the failure might be temporary.
 func (o Options) skipsUnread() bool { return o.Partial && o.NoTrial }
 
 var withoutDatabase = advice.Say("to restore the rest, and leave that database as it is, add --partial")
@@ -142,34 +148,52 @@ func (d *pointDatabases) describe() (lines []string) {
 	return lines
 }
 
-// try skips the trial of a dump that replaces nothing.
+// try runs the trial of each dump, and returns the databases that the restore has to skip.
 func (d *pointDatabases) try(ctx context.Context) (skipped []string, err error) {
 	if len(d.all) == 0 || d.options.Rebuild != "" {
 		return slices.Sorted(maps.Keys(d.misfits)), nil
 	}
+
 	if err := d.check(ctx); err != nil { // the run may have created the instance since
 		return nil, err
 	}
-	unread := d.read(ctx)
+
+	readErr := d.read(ctx)
 	for _, db := range d.all {
-		err := cmp.Or(unread, d.misfits[db.Name])
+		err := readErr
 		if err == nil {
-			err = d.keeper.Databases().Usable(ctx, db)
+			err = d.tryDump(ctx, db)
 		}
-		if err == nil && !d.options.NoTrial && d.state.HasContent(db.Name) {
-			err = d.prover.try(ctx, db, d.point.ID)
+		if err == nil {
+			continue
 		}
-		switch {
-		case err == nil:
-		case d.misfits[db.Name] != nil, unread != nil && d.options.skipsUnread(),
-			d.options.Partial && errors.Is(err, dumps.ErrRejected):
-			d.env.Notice("the database " + db.Name + " stays as it is: " + err.Error())
-			skipped = append(skipped, db.Name)
-		default:
-			return nil, cmp.Or(ctx.Err(), trialFailed(db, d.point.ID, err, withoutDatabase))
+
+		skipsUnread := readErr != nil && d.options.skipsUnread()
+		skipsRejected := d.options.Partial && errors.Is(err, dumps.ErrRejected)
+		canSkip := d.misfits[db.Name] != nil || skipsUnread || skipsRejected
+		if !canSkip {
+			return nil, interruptedOr(ctx, trialFailed(db, d.point.ID, err, withoutDatabase))
 		}
+
+		d.env.Notice("the database " + db.Name + " stays as it is: " + err.Error())
+		skipped = append(skipped, db.Name)
 	}
 	return skipped, ctx.Err()
+}
+
+// tryDump checks that one dump can be loaded. It skips the trial of a dump that replaces nothing.
+func (d *pointDatabases) tryDump(ctx context.Context, db dumps.Dump) error {
+	if err := d.misfits[db.Name]; err != nil {
+		return err
+	}
+	if err := d.keeper.Databases().Usable(ctx, db); err != nil {
+		return err
+	}
+
+	if d.options.NoTrial || !d.state.HasContent(db.Name) {
+		return nil
+	}
+	return d.prover.try(ctx, db, d.point.ID)
 }
 
 // load replaces the databases. One that fails keeps its entry, and does not keep the cluster down.
@@ -177,10 +201,12 @@ func (d *pointDatabases) load(ctx context.Context, undo points.Point, running bo
 	if len(d.wanted()) == 0 {
 		return nil
 	}
-	unread := d.read(ctx)
-	if unread != nil && !d.state.Record.Cluster.Exists() { // without the record, nothing would keep a database closed
-		return unread
+
+	readErr := d.read(ctx)
+	if readErr != nil && !d.state.Record.Cluster.Exists() { // without the record, nothing would keep a database closed
+		return readErr
 	}
+
 	for _, db := range d.wanted() {
 		entry := d.state.Record.Database(db.Name)
 		if !d.needsLoad(entry, running) {
@@ -191,11 +217,12 @@ func (d *pointDatabases) load(ctx context.Context, undo points.Point, running bo
 			entry = d.newEntry(db, undo)
 		}
 		entry.Partial = d.acceptsEmpty
-		failure := unread
-		if failure == nil {
-			failure = d.replace(ctx, &entry, db)
+
+		loadErr := readErr
+		if loadErr == nil {
+			loadErr = d.replace(ctx, &entry, db)
 		}
-		if err := d.note(ctx, entry, failure); err != nil {
+		if err := d.note(ctx, entry, loadErr); err != nil {
 			return err
 		}
 	}
@@ -216,15 +243,16 @@ func (d *pointDatabases) needsLoad(entry restores.Entry, running bool) bool {
 	return !running || !d.state.HasContent(entry.Database.Name)
 }
 
-func (d *pointDatabases) note(ctx context.Context, entry restores.Entry, failure error) error {
+// note records in the entry of a database how its load has ended.
+func (d *pointDatabases) note(ctx context.Context, entry restores.Entry, loadErr error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 
 	entry.Partial = false
-	if failure != nil {
-		d.failures[entry.Database.Name] = failure
-		why, _ := outcome.Explain(failure)
+	if loadErr != nil {
+		d.failures[entry.Database.Name] = loadErr
+		why, _ := outcome.Explain(loadErr)
 		d.env.Notice("the restore continues, although " + entry.Name() + " has failed: " + why)
 		return restores.Write(ctx, d.bucket, entry)
 	}
@@ -239,31 +267,35 @@ func (d *pointDatabases) newEntry(db dumps.Dump, undo points.Point) restores.Ent
 	return d.state.Entry(d.entry.DatabasePart(db.PointDatabase, earlier))
 }
 
-func (d *pointDatabases) replace(ctx context.Context, entry *restores.Entry, db dumps.Dump) (err error) {
+// replace loads a dump. If an earlier run has loaded it, it only opens the database to its users.
+func (d *pointDatabases) replace(ctx context.Context, entry *restores.Entry, db dumps.Dump) error {
 	if entry.Reached(restores.Replaced) {
-		_, err = d.keeper.Databases().Open(ctx, *entry)
-	} else {
-		_, err = d.keeper.Databases().Replace(ctx, entry, db)
+		_, err := d.keeper.Databases().Open(ctx, *entry)
+		return err
 	}
+
+	_, err := d.keeper.Databases().Replace(ctx, entry, db)
 	return err
 }
 
 // readBack adds each database to the result. It returns the failures of those that are not restored.
-func (d *pointDatabases) readBack(ctx context.Context, undo points.Point, r *PointRestored) (failed error) {
+func (d *pointDatabases) readBack(ctx context.Context, undo points.Point, r *PointRestored) (loadErr error) {
 	if len(d.all) == 0 {
 		return nil
 	}
+
 	record, err := restores.Read(ctx, d.bucket)
 	if err != nil {
 		return outcome.Unproven(err)
 	}
+
 	for _, db := range d.all {
 		entry := record.Database(db.Name)
 		switch {
 		case d.skipped(db) && !entry.Reached(restores.Emptied):
 			r.Warnings = append(r.Warnings, "the database "+db.Name+" was not restored, and is unchanged")
 		case entry.Exists() && !entry.Reached(restores.Opened):
-			failed = errors.Join(failed, dumps.Unfinished(entry, cmp.Or(d.failures[db.Name], errEarlierFailure)))
+			loadErr = errors.Join(loadErr, dumps.Unfinished(entry, cmp.Or(d.failures[db.Name], errEarlierFailure)))
 		case !entry.PartOf(*d.entry):
 			r.Unchecked = append(r.Unchecked, "from which point "+db.Name+" is, because another run has loaded it")
 			unknown := restores.ForDatabase(db.PointDatabase, restores.Source{})
@@ -276,7 +308,7 @@ func (d *pointDatabases) readBack(ctx context.Context, undo points.Point, r *Poi
 			}
 		}
 	}
-	return failed
+	return loadErr
 }
 
 var errEarlierFailure = errors.New("an earlier run failed to restore it")

@@ -20,10 +20,10 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// completeUndo replaces an undo that was taken while pods on the control plane could still write.
+// completeUndo replaces an undo point that was taken while pods on the control plane could still write.
 //
 // Only the reset stops all those pods. A drain needs the Kubernetes API, spares DaemonSets, and deletes bare pods. The
-// reset must not come before a proven undo, so there are two. Volumes and databases are untouched until the second.
+// reset must not come before a tested undo point, so there are two. No volume or database changes until the second.
 func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	early := p.entry.Undo()
 	if !p.pending(v) || p.loaded() || !early.Early {
@@ -36,18 +36,18 @@ func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err != nil && !p.Unsaved:
-			if told, is := errors.AsType[undoError](err); is {
-				err = told.error
+			if undoErr, ok := errors.AsType[undoError](err); ok {
+				err = undoErr.error
 			}
 			why, _ := outcome.Explain(err)
 			return outcome.Fail("the control plane is reset, but no volume or database is replaced yet",
 				"the last writes of its pods could not be saved: "+why,
 				advice.Sayf("run the command again; --no-last-snapshot continues although the undo %s lacks them",
 					early.Point))
-		case err != nil, hasAllParts(early) && !hasAllParts(last):
-			if err == nil {
-				p.User.Notice("some last writes are in the restore point " + last.Point + ", but " + last.Doubt)
-			}
+		case err != nil:
+			return p.settleUndo(ctx, restores.Undo{Point: early.Point, Doubt: lacksLastWrites})
+		case hasAllParts(early) && !hasAllParts(last):
+			p.User.Notice("some last writes are in the restore point " + last.Point + ", but " + last.Doubt)
 			return p.settleUndo(ctx, restores.Undo{Point: early.Point, Doubt: lacksLastWrites})
 		}
 
@@ -63,10 +63,11 @@ func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*
 
 func hasAllParts(u restores.Undo) bool { return u.Doubt == "" || u.Doubt == notTried }
 
-// lacksLastWrites is stored in the record of the restore.
+// lacksLastWrites is the doubt about an early undo point that could not be replaced. It is stored in the record of the
+// restore, and later runs compare it, so its wording must not change.
 const lacksLastWrites = "it lacks the last writes of the pods on the control plane"
 
-// takeLastUndo takes and proves a restore point with the etcd snapshot of the early one.
+// takeLastUndo takes and tests an undo point with the etcd snapshot of the early one.
 func (p *pointRestore) takeLastUndo(ctx context.Context, early restores.Undo) (last restores.Undo, err error) {
 	if err := p.deleteUnproven(ctx, early.Point); err != nil { // of an interrupted run
 		return last, err
@@ -86,7 +87,8 @@ func (p *pointRestore) takeLastUndo(ctx context.Context, early restores.Undo) (l
 	return last, err
 }
 
-// deleteUnproven deletes an undo that is later than the early one. Its data is still in the volumes and databases.
+// deleteUnproven deletes an undo point that is later than the early one. Its data is still in the volumes and
+// databases.
 func (p *pointRestore) deleteUnproven(ctx context.Context, early string) error {
 	if later := p.stores.UndoID(p.entry); later != early && later != "" {
 		return p.stores.DeleteUndo(ctx, later)
@@ -98,7 +100,8 @@ func (s *pointStores) FitsSecondUndo(ctx context.Context) error {
 	return s.keeper.FitsAgain(ctx, s.undo())
 }
 
-// ControlPlaneWrites also notices pods that tolerate the control plane's taint, or were there before it.
+// ControlPlaneWrites reports whether pods on the control plane might change what the restore replaces. That includes
+// pods that tolerate its taint, or were scheduled before the taint was set.
 func (s *pointStores) ControlPlaneWrites(ctx context.Context, v *operation.Survey) bool {
 	if s.writers.OnControlPlane(v.Inventory) {
 		return true

@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"maps"
 	"os"
 	"path"
@@ -18,9 +17,9 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// renewPods gives new UIDs to the pods of swapped volumes in a snapshot. A kubelet mounts a volume at a path that it
-// makes from the pod's UID and the PersistentVolume's name. After a power loss it still unmounts the old volume there,
-// and that can remove the mount of the new one.
+// renewPods gives new UIDs to the pods of swapped volumes in an etcd snapshot. A kubelet mounts a volume at a path that
+// it derives from the pod's UID and the PersistentVolume's name. After a power loss, it still unmounts the old volume
+// there, and that can remove the mount of the new one.
 //
 // The pods are not dropped, because nothing would create a bare one again, and a StatefulSet that starts its pods in
 // turn may never get its quorum.
@@ -36,9 +35,10 @@ func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) erro
 	if len(claims) == 0 {
 		return nil
 	}
+
 	uids := newUIDs{}
 	err := keys.Rewrite(f, podFolders, func(o runtime.Object) bool {
-		if pod, is := o.(*core.Pod); is && !hasEnded(pod) && mountsAny(pod, claims) {
+		if pod, ok := o.(*core.Pod); ok && !hasEnded(pod) && mountsAny(pod, claims) {
 			uids.renew(pod)
 		}
 		return true
@@ -46,6 +46,7 @@ func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) erro
 	if err != nil || len(uids) == 0 {
 		return err
 	}
+
 	owned, err := uids.dependents(f, keys, podFolders)
 	if err != nil || len(owned) == 0 {
 		return err
@@ -59,21 +60,24 @@ func hasEnded(pod *core.Pod) bool {
 
 func mountsAny(pod *core.Pod, claims map[string]bool) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v core.Volume) bool {
-		return (v.PersistentVolumeClaim != nil && claims[pod.Namespace+"/"+v.PersistentVolumeClaim.ClaimName]) ||
-			(v.Ephemeral != nil && claims[pod.Namespace+"/"+pod.Name+"-"+v.Name])
+		named := v.PersistentVolumeClaim != nil && claims[pod.Namespace+"/"+v.PersistentVolumeClaim.ClaimName]
+		ephemeral := v.Ephemeral != nil && claims[pod.Namespace+"/"+pod.Name+"-"+v.Name]
+		return named || ephemeral
 	})
 }
 
-// newUIDs are those of pods, by their old ones.
+// newUIDs maps the old UIDs of pods to their new ones.
 type newUIDs map[types.UID]types.UID
 
-// renew lets a pod fail that may run only once, as a power loss does. With a new UID it would begin again.
+// renew gives a pod a new UID. A running pod that must not restart is marked as failed instead, as after a power loss,
+// because with a new UID it would run again.
 func (n newUIDs) renew(pod *core.Pod) {
 	if pod.Spec.RestartPolicy == core.RestartPolicyNever && pod.Status.Phase == core.PodRunning {
 		pod.Status = core.PodStatus{Phase: core.PodFailed, QOSClass: pod.Status.QOSClass, StartTime: pod.Status.StartTime,
 			Reason: "Restored", Message: "The pod was running when the restore point was taken."}
 		return
 	}
+
 	n[pod.UID] = types.UID(uuid.NewString())
 	pod.UID = n[pod.UID]
 	pod.Status = core.PodStatus{Phase: core.PodPending, QOSClass: pod.Status.QOSClass}
@@ -82,38 +86,47 @@ func (n newUIDs) renew(pod *core.Pod) {
 	}
 }
 
-// ownedFolders have what a pod may own and need, by kind.
+// ownedFolders are the etcd folders of the objects that a pod might own and need, by kind.
 var ownedFolders = map[string]string{"PersistentVolumeClaim": "persistentvolumeclaims", "ConfigMap": "configmaps",
 	"Secret": "secrets", "Service": "services/specs", "Pod": "pods"}
 
-// dependents are the keys of the objects that the renewed pods own.
+// dependents returns the etcd keys of the objects that the renewed pods own.
 func (n newUIDs) dependents(f *os.File, keys snapshot.Keys, podFolders []string) (owned []string, err error) {
 	kinds := slices.Collect(maps.Values(ownedFolders))
 	objects, _, err := snapshot.Objects(f, keys, func(key string) bool {
 		folder := path.Dir(key)
 		return slices.Contains(kinds, path.Dir(folder)) && slices.Contains(podFolders, "pods/"+path.Base(folder))
 	})
+	if err != nil {
+		return nil, err
+	}
+
 	for _, o := range objects {
 		if slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return n[r.UID] != "" }) {
 			owned = append(owned, path.Join(ownedFolders[o.GetKind()], o.GetNamespace(), o.GetName()))
 		}
 	}
-	return owned, err
+	return owned, nil
 }
 
-// followOwner keeps such an object from the garbage collector.
+// followOwner writes the new UIDs into the owner references of an object, so that it is not garbage collected.
 func (n newUIDs) followOwner(object runtime.Object) (keep bool) {
-	if o, is := object.(metav1.Object); is {
-		owners := o.GetOwnerReferences()
-		for i, owner := range owners {
-			owners[i].UID = cmp.Or(n[owner.UID], owner.UID)
-		}
-		o.SetOwnerReferences(owners)
+	o, ok := object.(metav1.Object)
+	if !ok {
+		return true
 	}
+
+	owners := o.GetOwnerReferences()
+	for i, owner := range owners {
+		if uid := n[owner.UID]; uid != "" {
+			owners[i].UID = uid
+		}
+	}
+	o.SetOwnerReferences(owners)
 	return true
 }
 
-// suspendFailovers lets each database of CloudNativePG start with the primary that it had in a restore point.
+// suspendFailovers lets each CloudNativePG database start with the primary that it had in the restore point.
 func suspendFailovers(f *os.File, keys snapshot.Keys, swapped []store.PointVolume, warn func(string)) error {
 	claims := map[string]bool{}
 	for _, v := range swapped {

@@ -16,9 +16,10 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// These phases prove a point and its undo. They replace nothing, so up can take them back.
+// These phases test a restore point and its undo point. They replace nothing, so up can still cancel the restore.
 
-// check refuses a point that cannot come back, before the question and again under the lock.
+// check refuses a restore point that cannot be restored. It runs before the confirmation prompt, and again under the
+// lock.
 func (p *pointRestore) check(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if !p.pending(v) || p.done >= checkedUnderLock {
 		return nil, nil
@@ -37,11 +38,13 @@ func (p *pointRestore) check(ctx context.Context, v *operation.Survey) (*operati
 	return nil, err
 }
 
-// inherit takes the undo of a restore that has reset the control plane. What is there now is half restored.
+// inherit takes over the undo point of a restore that has reset the control plane, because the current state is half
+// restored.
 func (p *pointRestore) inherit(v *operation.Survey) {
 	earlier := p.found.Cluster
 	begun := earlier.Kind() == restores.Point && earlier.Halfway()
-	if !begun || v.Etcd.Has(holders...) || v.Etcd.Has(down...) || p.agreed {
+	mayHaveData := v.Etcd.Has(holders...) || v.Etcd.Has(down...)
+	if !begun || mayHaveData || p.agreed {
 		return
 	}
 
@@ -50,10 +53,10 @@ func (p *pointRestore) inherit(v *operation.Survey) {
 	p.entry.TakeOverCluster(earlier, undo)
 }
 
-// tryFirst comes while the applications still run.
+// tryFirst runs try while the applications are still running.
 func (p *pointRestore) tryFirst(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if !p.pending(v) || len(p.stores.RunningWorkers(v)) == 0 {
-		return nil, nil // the way to the databases may have to be created first
+		return nil, nil // the route to the databases might have to be created first
 	}
 	return p.try(ctx, v)
 }
@@ -63,6 +66,7 @@ func (p *pointRestore) try(ctx context.Context, v *operation.Survey) (*operation
 	if !p.pending(v) || p.done >= volumesCreated {
 		return nil, nil
 	}
+
 	return p.propose(ctx, v, "prepare the data", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		if err := p.writeEntry(ctx); err != nil {
 			return err
@@ -79,7 +83,7 @@ func (p *pointRestore) try(ctx context.Context, v *operation.Survey) (*operation
 	})
 }
 
-// tryDumps leaves the record as it was if a dump is rejected before any other change.
+// tryDumps runs the trial, and records its result. It reverts the record if a dump is rejected before any other change.
 func (p *pointRestore) tryDumps(ctx context.Context) error {
 	if p.entry.Tried() || p.loaded() {
 		return nil
@@ -95,17 +99,22 @@ func (p *pointRestore) tryDumps(ctx context.Context) error {
 	return p.advance(ctx, func() error { return p.entry.EndTrial(skipped, p.NoTrial) })
 }
 
-// stopWorkers comes again if something has started a worker since, or the control plane has kept its pods running.
+// stopWorkers stops the workers. It runs again if a worker was started since, or if the control plane has kept its pods
+// running.
 func (p *pointRestore) stopWorkers(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if !p.pending(v) {
 		return nil, nil
 	}
+
 	running := p.stores.RunningWorkers(v)
 	podsRan := !p.inherited && !p.committed() // without a control plane, a worker starts no pod
-	undoIsOld := p.entry.Undo().Early && podsRan && p.done < snapshotReady && v.Etcd.Works()
-	if p.loaded() || (p.entry.HasStoppedWorkers() && len(running) == 0 && !undoIsOld) {
+	wroteSinceUndo := p.entry.Undo().Early && podsRan && v.Etcd.Works()
+	undoIsOld := wroteSinceUndo && p.done < snapshotReady
+	stopped := p.entry.HasStoppedWorkers() && len(running) == 0 && !undoIsOld
+	if p.loaded() || stopped {
 		return nil, nil
 	}
+
 	return p.propose(ctx, v, "stop the workers", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		p.done = min(p.done, volumesCreated)
 		err := p.advance(ctx, func() error { return p.entry.StopWorkers(p.stores.Token(), podsRan) })
@@ -118,46 +127,59 @@ func (p *pointRestore) stopWorkers(ctx context.Context, v *operation.Survey) (*o
 	})
 }
 
-// prepare makes the present state a point of its own, and writes the new volumes into the snapshot.
+// prepare writes the new volumes into the etcd snapshot, and saves the current state as an undo point.
 func (p *pointRestore) prepare(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if !p.pending(v) || p.done >= snapshotReady {
 		return nil, nil
 	}
+
+	swapAndSave := func(ctx context.Context) error {
+		if err := p.stores.SwapVolumes(ctx, v); err != nil {
+			return err
+		}
+		return p.saveUndo(ctx, v)
+	}
+
 	apply := func(ctx context.Context, report operation.Report) error {
-		err := p.stores.SwapVolumes(ctx, v)
-		if err == nil {
-			err = p.saveUndo(ctx, v)
+		if err := swapAndSave(ctx); err != nil {
+			if v.Etcd.Works() {
+				p.endDowntime(ctx, v, report)
+			}
+			return err
 		}
 
-		if err == nil {
-			p.done = snapshotReady
-		} else if v.Etcd.Works() {
-			p.startWorkers(ctx, v, report)
-		}
-		return err
+		p.done = snapshotReady
+		return nil
 	}
 	return p.propose(ctx, v, "save the current state", plan.Plan{}, apply)
 }
 
-// startWorkers ends the downtime of a restore that cannot go on. Its entry stays, so the next run finds its volumes.
-func (p *pointRestore) startWorkers(ctx context.Context, v *operation.Survey, report operation.Report) {
-	err := ctx.Err()
-	if err == nil {
-		err = p.entry.RestartWorkers()
-	}
-	if err == nil {
-		err = p.writeEntry(ctx)
-		err = errors.Join(err, p.Target.Apply(ctx, v, v.Planned.Machines(), report))
-		p.startSpared(ctx, v)
-	}
+// endDowntime starts the workers of a restore that cannot continue. Its entry is kept, so the next run finds its
+// volumes.
+func (p *pointRestore) endDowntime(ctx context.Context, v *operation.Survey, report operation.Report) {
 	text := "nothing was replaced, and all nodes are running; `%s` gives the restore up"
-	if err != nil {
+	if err := p.restartWorkers(ctx, v, report); err != nil {
 		text = "nothing was replaced, but the workers may be stopped; `%s` gives the restore up, and starts them"
 	}
 	p.User.Notice(advice.Sayf(text, advice.Up()).Text)
 }
 
-// startSpared starts the workers that the file lacks. A failure is only a warning, because they may be broken.
+// restartWorkers records that the workers run again, and starts them even if the record cannot be written.
+func (p *pointRestore) restartWorkers(ctx context.Context, v *operation.Survey, report operation.Report) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := p.entry.RestartWorkers(); err != nil {
+		return err
+	}
+
+	writeErr := p.writeEntry(ctx)
+	applyErr := p.Target.Apply(ctx, v, v.Planned.Machines(), report)
+	p.startSpared(ctx, v)
+	return errors.Join(writeErr, applyErr)
+}
+
+// startSpared starts the workers that are not in the file. A failure is only a warning, because they might be broken.
 func (p *pointRestore) startSpared(ctx context.Context, v *operation.Survey) {
 	if p.stores == nil || len(p.scope.workers) == 0 {
 		return
@@ -169,15 +191,19 @@ func (p *pointRestore) startSpared(ctx context.Context, v *operation.Survey) {
 	}
 }
 
-// saveUndo takes and proves the undo, unless an earlier run has. Until data is replaced, a waiver needs its flag again.
+// saveUndo takes and tests the undo point, unless an earlier run has done so. Until data is replaced, each run needs
+// --no-last-snapshot again to waive it.
 func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) error {
 	existing := p.stores.UndoID(p.entry)
 	proven := existing != "" && p.entry.Undo().Doubt == ""
 	waived := p.Unsaved || p.entry.Reached(restores.Replacing)
-	settled := p.entry.UndoSettled() && existing == p.entry.Undo().Point && (proven || waived)
+	recorded := p.entry.UndoSettled() && existing == p.entry.Undo().Point
+	settled := recorded && (proven || waived)
+
 	running := !v.Planned.Resets().Empty()
-	comesAgain := p.entry.Undo().Early && !running // see completeUndo
-	if settled || comesAgain || p.loaded() || p.Rebuild != "" {
+	takenLater := p.entry.Undo().Early && !running // see completeUndo
+	nothingToSave := p.loaded() || p.Rebuild != ""
+	if settled || takenLater || nothingToSave {
 		return nil
 	}
 
@@ -196,6 +222,7 @@ func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) error 
 	return p.settleUndo(ctx, undo)
 }
 
+// settleUndo tells the user about the undo point, and records it in the entry.
 func (p *pointRestore) settleUndo(ctx context.Context, undo restores.Undo) error {
 	switch {
 	case undo.Early:
@@ -208,35 +235,42 @@ func (p *pointRestore) settleUndo(ctx context.Context, undo restores.Undo) error
 	return p.advance(ctx, func() error { return p.entry.SettleUndo(undo) })
 }
 
-// takeUndo returns the point that an earlier run has taken since the workers stopped, or else takes one.
+// takeUndo returns the undo point that an earlier run has taken since the workers stopped, or else takes one.
 func (p *pointRestore) takeUndo(ctx context.Context, v *operation.Survey) (id string, err error) {
 	if existing := p.stores.UndoID(p.entry); existing != "" {
 		return existing, nil
 	}
 
 	m, err := p.readMembers(ctx, v)
+	// Even after an error, the data of some members might be open.
 	defer m.close(nil)
 	if err != nil {
 		return "", undoError{err}
 	}
-	present := m.newest
-	if present == nil {
-		present, err = newestSnapshot(ctx, p.target)
-		defer present.close()
+
+	p.etcdSaved = false
+	current := m.newest
+	if current == nil {
+		if current, err = newestSnapshot(ctx, p.target); err != nil {
+			return "", err
+		}
+		defer current.close()
 	}
-	if err == nil {
-		id, err = p.stores.TakeUndo(ctx, present)
+
+	if id, err = p.stores.TakeUndo(ctx, current); err != nil {
+		return id, err
 	}
-	p.etcdSaved = err == nil
-	return id, err
+	p.etcdSaved = true
+	return id, nil
 }
 
-// newestSnapshot stands in for the data of a control plane that is lost.
+// newestSnapshot downloads the newest good etcd snapshot, as a substitute for the data of a lost control plane.
 func newestSnapshot(ctx context.Context, t Target) (*Data, error) {
 	all, err := t.List(ctx, secrets.FromStore)
 	if err != nil {
 		return nil, err
 	}
+
 	snap, found := store.ChooseForRescue(all, time.Time{})
 	if !found {
 		return nil, outcome.Fail("the estate's bucket has no good etcd snapshot", "", "")

@@ -27,7 +27,7 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// PointRestored is what came back with etcd, as it was read afterwards.
+// PointRestored describes the volumes and databases that were restored with etcd, as they were read afterwards.
 type PointRestored struct {
 	Volumes   int       `json:"volumes"` // claims that are bound to a volume from the point
 	Databases int       `json:"databases"`
@@ -48,7 +48,7 @@ type PointRestored struct {
 	repair []advice.Command // for each of them; empty after a rebuild, whose copy is in the old estate's folder
 }
 
-// failure returns an error if a claim does not have the point's data. The result may be nil.
+// failure returns an error if a claim does not have the data of the restore point. r can be nil.
 func (r *PointRestored) failure() error {
 	if r == nil || len(r.faults) == 0 {
 		return nil
@@ -74,33 +74,41 @@ type Kept struct {
 func (s *pointStores) Result(ctx context.Context, v *operation.Survey) (*PointRestored, error) {
 	defer activity.Begin(ctx, "reading the volumes and databases back")()
 	r := &PointRestored{WindowMS: s.point.Window().Milliseconds(), Kept: []Kept{}}
-	unread := s.readVolumes(ctx, v, r)
-	if unread != nil {
-		r.Unchecked = append(r.Unchecked, "the volumes, because they could not be read: "+unread.Error())
-		unread = outcome.Unproven(outcome.CannotTell("the restored volumes could not be read back", "",
-			"run the command again, which only finishes this restore").Because(unread))
+
+	var volumesErr error
+	if err := s.readVolumes(ctx, v, r); err != nil {
+		r.Unchecked = append(r.Unchecked, "the volumes, because they could not be read: "+err.Error())
+		volumesErr = outcome.Unproven(outcome.CannotTell("the restored volumes could not be read back", "",
+			"run the command again, which only finishes this restore").Because(err))
 	}
+
 	s.addUndo(ctx, r)
 	r.NewerPoint = newCatalog(s.env, s.points).newerThan(s.point.ID)
-	return r, errors.Join(s.databases.readBack(ctx, s.undo(), r), unread, ctx.Err())
+
+	databasesErr := s.databases.readBack(ctx, s.undo(), r)
+	return r, errors.Join(databasesErr, volumesErr, ctx.Err())
 }
 
-// readVolumes follows each claim to its volume at Scaleway, and asks where that comes from.
+// readVolumes follows each claim to its volume at Scaleway, and checks that this was created from the restore point.
 func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *PointRestored) error {
 	if len(s.point.Volumes) == 0 {
 		return nil
 	}
+
 	handles, err := boundVolumes(ctx, v)
 	if err != nil {
 		return err
 	}
+
 	faults, err := api.Each(ctx, s.newVolumes(), func(ctx context.Context, want namespace.NewVolume) (string, error) {
 		claim := want.From.Namespace + "/" + want.From.Claim
 		handle, bound := handles[claim]
 		if !bound {
 			return "the claim " + claim + " is gone, is being deleted, or has no volume", nil
 		}
-		if restored, err := s.volumes.volume(want).Is(ctx, path.Dir(handle), path.Base(handle)); restored || err != nil {
+
+		restored, err := s.volumes.volume(want).Is(ctx, path.Dir(handle), path.Base(handle))
+		if err != nil || restored {
 			return "", err
 		}
 		return fmt.Sprintf("the claim %s has the volume %s, and nothing shows that it is from the point", claim, handle), nil
@@ -129,42 +137,48 @@ func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *P
 	return nil
 }
 
-// boundVolumes are the handles of the volumes in the running cluster, by NAMESPACE/CLAIM.
+// boundVolumes returns the handles of the volumes in the running cluster, by NAMESPACE/CLAIM. It leaves out claims that
+// are being deleted.
 func boundVolumes(ctx context.Context, v *operation.Survey) (map[string]string, error) {
-	k, err := v.Cluster.Reach.Kubernetes()
+	client, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
 	}
-	defer k.Close()
-	claims, err := kube.List[core.PersistentVolumeClaim](ctx, k, "/api/v1/persistentvolumeclaims", nil)
+	defer client.Close()
+
+	claims, err := kube.List[core.PersistentVolumeClaim](ctx, client, "/api/v1/persistentvolumeclaims", nil)
 	if err != nil {
 		return nil, err
 	}
-	staying := map[types.UID]bool{}
+	alive := map[types.UID]bool{}
 	for _, claim := range claims {
-		staying[claim.UID] = claim.DeletionTimestamp == nil
+		alive[claim.UID] = claim.DeletionTimestamp == nil
 	}
 
-	volumes, err := kube.List[core.PersistentVolume](ctx, k, "/api/v1/persistentvolumes", nil)
+	volumes, err := kube.List[core.PersistentVolume](ctx, client, "/api/v1/persistentvolumes", nil)
+	// After an error the list is empty, and so is the result.
 	handles := map[string]string{}
 	for _, pv := range volumes {
-		if ref := pv.Spec.ClaimRef; ref != nil && pv.Spec.CSI != nil && staying[ref.UID] {
+		if ref := pv.Spec.ClaimRef; ref != nil && pv.Spec.CSI != nil && alive[ref.UID] {
 			handles[ref.Namespace+"/"+ref.Name] = pv.Spec.CSI.VolumeHandle
 		}
 	}
 	return handles, err
 }
 
-// addUndo offers to delete only those old volumes of which the undo has a snapshot now.
+// addUndo adds the undo point and the old volumes to the result. It offers to delete an old volume only if the undo
+// point currently includes a volume snapshot of it.
 func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 	all, listErr := s.keeper.List(ctx)
 	if listErr == nil {
 		s.points = all
 	}
+
 	undo := s.undo()
 	if last := s.points.NewestUndo(); !s.entry.HasStoppedWorkers() && last.Undoes.Point == s.point.ID {
 		undo = last // of an older release, which has left no entry
 	}
+
 	if undo.ID != "" {
 		command := advice.Bastide("restore", advice.Env, "--point", undo.ID)
 		if undo.State == points.Partial || len(s.entry.Skipped()) > 0 { // the dump of that database was not tried
@@ -176,25 +190,29 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 		r.Kept = append(r.Kept, Kept{What: "the restore point " + undo.ID, Monthly: undo.Monthly,
 			Delete: advice.Bastide("backup", "delete", advice.Env, undo.ID).String(), Why: "the undo needs it"})
 	}
+
 	claims := s.oldVolumes(undo)
 	old, err := s.writers.Detached(ctx, slices.Collect(maps.Keys(claims)))
 	if err != nil {
 		s.env.Notice(advice.Sayf("the old volumes could not be listed: %s; `%s` names them", err.Error(),
 			advice.Bastide("doctor", advice.Env)).Text)
 	}
+
+	// After an error, the volumes that could be listed are still reported.
 	proven := r.Volumes == len(s.point.Volumes)
 	for _, v := range old {
 		kept := Kept{What: "the old volume of " + claims[v.ID], Monthly: price.Monthly(v.Spec)}
-		has := func(saved store.PointVolume) bool { return saved.VolumeID == v.ID }
+		inUndo := slices.ContainsFunc(undo.Volumes, func(saved store.PointVolume) bool { return saved.VolumeID == v.ID })
 		hasClaim := func(saved store.PointVolume) bool { return saved.Namespace+"/"+saved.Claim == claims[v.ID] }
+
 		switch {
-		case slices.ContainsFunc(undo.Volumes, has) && !proven:
+		case inUndo && !proven:
 			kept.Why = "keep it until each claim has its data"
-		case slices.ContainsFunc(undo.Volumes, has) && listErr != nil:
+		case inUndo && listErr != nil:
 			kept.Why = "keep it, because the undo could not be checked: " + listErr.Error()
-		case slices.ContainsFunc(undo.Volumes, has) && r.UndoDoubt == lacksLastWrites:
+		case inUndo && r.UndoDoubt == lacksLastWrites:
 			kept.Why = "only " + v.ID + " contains its last writes"
-		case slices.ContainsFunc(undo.Volumes, has):
+		case inUndo:
 			kept.Delete = v.Delete.String()
 		case slices.ContainsFunc(undo.Volumes, hasClaim): // an earlier restore took it out of use
 			continue

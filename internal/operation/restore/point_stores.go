@@ -41,7 +41,7 @@ type pointStores struct {
 	points    points.List
 	point     points.Point
 	etcd      *Data
-	staying   map[string]string       // the claims of volumes that the snapshot names and the point lacks, by ID
+	staying   map[string]string       // the claims of volumes that only the etcd snapshot names, by ID
 	created   map[string]volumeHandle // the new volumes, by the name of the PersistentVolume
 }
 
@@ -50,6 +50,7 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry
 	if err != nil {
 		return nil, nil, err
 	}
+
 	s := &pointStores{env: c.Env, volumes: blockStorage{cloud: cloud, warn: c.Warn},
 		writers: scaleway.Writers{Cloud: cloud, Notice: c.Notice}, entry: entry}
 	if s.keys, err = backup.KeysOf(c.Session); err != nil {
@@ -61,12 +62,13 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry
 	if s.points, err = s.keeper.List(ctx); err != nil {
 		return nil, nil, err
 	}
+
 	d := &pointDatabases{prover: prover{c.Env, s.keeper}, options: o, entry: entry, failures: map[string]error{}}
 	if d.bucket, err = c.Store(); err != nil {
 		return nil, nil, err
 	}
 	s.databases = d
-	var stores Stores = s
+
 	backups := newCatalog(c.Env, s.points)
 	chosen, err := backups.choose(ctx, o.wish(), func() (source.Backup, error) {
 		return backups.Cluster(o.wish(), entry.HasStoppedWorkers())
@@ -77,9 +79,12 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry
 	if err != nil {
 		return nil, nil, err
 	}
+
 	if chosen.Skipped != "" {
 		c.Notice("warning: skipping the newer copy " + chosen.Skipped + ", which lacks some data; add --partial to use it")
 	}
+
+	var stores Stores = s
 	s.point = points.Point{Point: chosen.Point}
 	if o.From == secrets.FromReplica {
 		stores, err = openCopy(ctx, s, backups.copyOf(chosen), o)
@@ -91,10 +96,12 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry
 	if err != nil {
 		return nil, nil, err
 	}
+
 	if s.staying, err = otherVolumes(s.etcd, s.keys, s.point.Point); err != nil {
 		s.etcd.close()
 		return nil, nil, err
 	}
+
 	c.Warn(newFieldsWarning(c.Estate, "the pods, volumes and Services that it changes"))
 	s.etcd.point = s.point.Point
 	return stores, s.etcd, nil
@@ -102,7 +109,7 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry
 
 func (s *pointStores) Token() string { return uuid.NewString() }
 
-// newVolumes have names like the storage driver's, which only this restore gives.
+// newVolumes returns the volumes to create. Their names look like the storage driver's, and are unique to this restore.
 func (s *pointStores) newVolumes() (all []namespace.NewVolume) {
 	for _, v := range s.point.Volumes {
 		name := s.env.Estate.Name + "-pvc-" + uuid.NewSHA1(uuid.Nil, []byte(s.entry.VolumeSeed()+v.Volume)).String()
@@ -113,24 +120,30 @@ func (s *pointStores) newVolumes() (all []namespace.NewVolume) {
 
 func (s *pointStores) Check(ctx context.Context, survey *operation.Survey) error {
 	defer activity.Begin(ctx, "checking the parts of the restore point")()
+
 	err := api.Together(ctx, len(s.point.Volumes), func(ctx context.Context, i int) error {
 		v := s.point.Volumes[i]
 		why, err := s.volumes.Unusable(ctx, v)
+		if err != nil {
+			return err
+		}
 		if why != "" {
 			return outcome.Refuse("nothing was restored", v.Namespace+"/"+v.Claim+" cannot be restored: "+why,
 				advice.Sayf("choose another restore point from `%s`", advice.Bastide("backup", "list", advice.Env)))
 		}
-		return err
+		return nil
 	})
-	if err == nil {
-		err = s.databases.check(ctx)
-	}
-	if err == nil {
-		err = s.checkStock(ctx, survey)
-	}
 	if err != nil {
 		return err
 	}
+
+	if err := s.databases.check(ctx); err != nil {
+		return err
+	}
+	if err := s.checkStock(ctx, survey); err != nil {
+		return err
+	}
+
 	volumes := s.volumes
 	volumes.planned = plannedVolumes(survey.Planned)
 	return volumes.Fit(ctx, s.newVolumes())
@@ -145,6 +158,7 @@ func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error
 		want, inFile := step.Spec.(blueprint.Server)
 		return !inFile || want.Type != have.Type
 	})
+
 	names, err := s.writers.OutOfStock(ctx, &unchanged)
 	if err != nil {
 		s.env.Warn([]string{"not checked: whether the workers that are off can start: " + err.Error()})
@@ -152,6 +166,7 @@ func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error
 	if len(names) == 0 {
 		return ctx.Err()
 	}
+
 	return outcome.Refuse("nothing was restored",
 		"these workers are off and could not start, because their type is out of stock: "+strings.Join(names, ", "),
 		"give their pool another type in the file, and run the command again")
@@ -196,19 +211,19 @@ func (s *pointStores) StopWorkers(ctx context.Context, v *operation.Survey) erro
 	return s.writers.Stop(ctx, s.writers.Running(v.Inventory))
 }
 
-// retainTerminating keeps the volumes of deleted claims in the running cluster, because the undo needs them.
+// retainTerminating keeps the volumes of deleted claims in the running cluster, because the undo point needs them.
 func retainTerminating(ctx context.Context, v *operation.Survey) error {
 	if !v.Etcd.Works() {
 		return nil
 	}
 
-	k, err := v.Cluster.Reach.Kubernetes()
+	client, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
-	defer k.Close()
+	defer client.Close()
 
-	_, err = reclaim.RetainTerminating(ctx, k)
+	_, err = reclaim.RetainTerminating(ctx, client)
 	return err
 }
 
@@ -221,7 +236,7 @@ func (s *pointStores) UndoID(of restores.Entry) string { return s.undoOf(of).ID 
 
 func (s *pointStores) undo() points.Point { return s.undoOf(*s.entry) }
 
-// undoOf passes over the undo of a point with other databases.
+// undoOf returns the newest undo point of a restore. It skips one that was taken for other databases.
 func (s *pointStores) undoOf(restore restores.Entry) (none points.Point) {
 	for _, p := range slices.Backward(s.points.In(points.Whole, points.Partial)) {
 		knowsAll := !slices.ContainsFunc(s.databases.wanted(), func(db dumps.Dump) bool { return !p.Knows(db.Name) })
@@ -239,7 +254,9 @@ func (s *pointStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) 
 	if err != nil {
 		return "", err
 	}
+
 	undo, err := s.keeper.TakeUndo(ctx, bucket.Database(etcd.file), s.point.Point, s.entry.StopID())
+	// After an error this adds an empty restore point, which undoOf never chooses.
 	s.points = append(s.points, undo)
 	return undo.ID, err
 }
@@ -264,6 +281,7 @@ func (s *pointStores) create(ctx context.Context, wanted []namespace.NewVolume, 
 	if err != nil {
 		return err
 	}
+
 	s.created = map[string]volumeHandle{}
 	for i, v := range wanted {
 		s.created[v.From.Volume] = volumeHandle{v.From.Zone, ids[i]}
@@ -279,6 +297,7 @@ func (s *pointStores) SwapVolumes(_ context.Context, survey *operation.Survey) e
 	return s.swap(survey, relocation{staying: staying})
 }
 
+// swap edits the etcd snapshot, so that the cluster starts with the new volumes.
 func (s *pointStores) swap(survey *operation.Survey, move relocation) error {
 	if err := renewPods(s.etcd.file, s.keys, s.point.Volumes); err != nil {
 		return err
@@ -291,13 +310,14 @@ func (s *pointStores) swap(survey *operation.Survey, move relocation) error {
 		move.newPlace = placeOf(survey.Estate)
 	}
 	s.etcd.old.separated = move.newPlace != ""
+
 	changes := swap{volumes: s.created, secrets: addons.FilledSecrets(survey.Estate), retains: move.fromCopy,
 		fences: s.etcd.old.separated}
 	return s.keys.Rewrite(s.etcd.file, append(changes.folders(), move.folders()...),
 		func(o runtime.Object) bool { return changes.edit(o) && move.edit(o) })
 }
 
-// oldVolumes are the volumes that claims had at the time of the point, or before the restore.
+// oldVolumes returns the volumes that the claims used at the time of the restore point, or before the restore.
 func (s *pointStores) oldVolumes(undo points.Point) (claimByID map[string]string) {
 	claimByID = map[string]string{}
 	for _, v := range slices.Concat(s.point.Volumes, undo.Volumes) {
@@ -306,6 +326,7 @@ func (s *pointStores) oldVolumes(undo points.Point) (claimByID map[string]string
 	for _, l := range undo.LeftOut {
 		claimByID[l.VolumeID] = l.Name()
 	}
+
 	maps.DeleteFunc(claimByID, func(id, _ string) bool { return id == "" || s.staying[id] != "" })
 	return claimByID
 }

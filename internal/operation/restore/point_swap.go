@@ -25,11 +25,11 @@ const (
 
 type volumeHandle struct{ zone, id string }
 
-// swap is what changes in a point's snapshot before etcd starts. There no immutable field, finalizer or reclaim policy
-// is in the way, and no pod sees an old value.
+// swap describes the edits to the etcd snapshot of a restore point. They are made before etcd starts, so that no
+// immutable field, finalizer or reclaim policy prevents them, and no pod sees an old value.
 type swap struct {
 	volumes map[string]volumeHandle      // by the name of the PersistentVolume
-	secrets map[string]map[string][]byte // today's passwords, by NAMESPACE/NAME and key
+	secrets map[string]map[string][]byte // the current passwords, by NAMESPACE/NAME and key
 	// retains says that the driver must not delete the volumes that are not swapped.
 	retains bool
 	// fences says that those are another estate's, so no pod may use them.
@@ -44,11 +44,13 @@ func (s swap) folders() []string {
 	return folders
 }
 
-// edit also forgets where the driver's volumes were attached, because the restore detaches them all.
+// edit applies the swap to one object. It also removes the attachments of the storage driver's volumes, because the
+// restore detaches them all.
 func (s swap) edit(object runtime.Object) (keep bool) {
 	ofDriver := func(name core.UniqueVolumeName) bool {
 		return strings.HasPrefix(string(name), "kubernetes.io/csi/"+storageDriver+"^")
 	}
+
 	switch o := object.(type) {
 	case *storage.VolumeAttachment:
 		return o.Spec.Attacher != storageDriver
@@ -72,11 +74,11 @@ func (s swap) edit(object runtime.Object) (keep bool) {
 	return true
 }
 
-// oldEstateLabel is one that no node has.
+// oldEstateLabel is a label that no node has, so no pod can use a volume that requires it.
 const oldEstateLabel = "bastide/old-estate"
 
-// retain also keeps pods away from a volume of another estate. After an attachment that failed, the driver would detach
-// it from whichever server has it.
+// retain keeps a volume from being deleted. It also keeps pods away from a volume of another estate, because after a
+// failed attachment, the storage driver would detach it from whichever server uses it.
 func (s swap) retain(v *core.PersistentVolume) {
 	v.Spec.PersistentVolumeReclaimPolicy = core.PersistentVolumeReclaimRetain
 	if s.fences {
@@ -91,44 +93,50 @@ func moveToZone(affinity *core.VolumeNodeAffinity, zone string) {
 	if affinity == nil || affinity.Required == nil {
 		return
 	}
+
 	for _, term := range affinity.Required.NodeSelectorTerms {
 		for i, rule := range term.MatchExpressions {
-			if (rule.Key == zoneKey || rule.Key == core.LabelTopologyZone) && rule.Operator == core.NodeSelectorOpIn {
+			isZone := rule.Key == zoneKey || rule.Key == core.LabelTopologyZone
+			if isZone && rule.Operator == core.NodeSelectorOpIn {
 				term.MatchExpressions[i].Values = []string{zone}
 			}
 		}
 	}
 }
 
-// otherVolumes lists the driver's volumes that a point's snapshot names, and that the point lacks, with their claims.
-// One without a claim has its own name instead. It refuses a record that does not fit the snapshot.
+// otherVolumes returns the claims of the storage driver's volumes that are in the etcd snapshot, but not in its restore
+// point. A volume without a claim is listed with its own name. It refuses a record that does not match the snapshot.
 func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (claimByID map[string]string, err error) {
 	objects, _, err := snapshot.Objects(etcd.file, keys, isVolumeOrClaim)
 	if err != nil {
 		return nil, err
 	}
+
 	exists := map[string]bool{}
 	for _, o := range objects {
 		exists[string(o.GetUID())] = true
 	}
 
-	named := map[string]string{}
+	idByName := map[string]string{}
 	claimByID = map[string]string{}
 	for _, o := range objects {
 		driver, _, _ := unstructured.NestedString(o.Object, "spec", "csi", "driver")
 		handle, _, _ := unstructured.NestedString(o.Object, "spec", "csi", "volumeHandle")
-		if driver == storageDriver {
-			named[o.GetName()] = path.Base(handle)
-			ref, _, _ := unstructured.NestedStringMap(o.Object, "spec", "claimRef")
-			phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
-			if phase != string(core.VolumeBound) || !exists[ref["uid"]] {
-				ref = nil // that claim may have another volume by now
-			}
-			claimByID[path.Base(handle)] = cmp.Or(path.Join(ref["namespace"], ref["name"]), o.GetName())
+		if driver != storageDriver {
+			continue
 		}
+		idByName[o.GetName()] = path.Base(handle)
+
+		ref, _, _ := unstructured.NestedStringMap(o.Object, "spec", "claimRef")
+		phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
+		if phase != string(core.VolumeBound) || !exists[ref["uid"]] {
+			ref = nil // that claim may have another volume by now
+		}
+		claimByID[path.Base(handle)] = cmp.Or(path.Join(ref["namespace"], ref["name"]), o.GetName())
 	}
+
 	for _, v := range p.Volumes {
-		if named[v.Volume] != v.VolumeID {
+		if idByName[v.Volume] != v.VolumeID {
 			return nil, outcome.Refuse("nothing was restored", "the record of the point "+p.ID+" names a volume of "+
 				v.Namespace+"/"+v.Claim+" that its etcd snapshot lacks", "choose another restore point")
 		}

@@ -20,14 +20,15 @@ import (
 func (c cluster) Prepare(d *Data, token string) error {
 	e := c.Estate
 	// The Secrets of another estate could not be decrypted, and its nodes are others.
-	own := func(member string) bool {
+	isOwnNode := func(member string) bool {
 		return strings.HasPrefix(member, e.Name+"-cp-") || slices.Contains(e.ControlPlane.Names, member)
 	}
-	if members := d.facts.Members; len(members) > 0 && !slices.ContainsFunc(members, own) {
+	if members := d.facts.Members; len(members) > 0 && !slices.ContainsFunc(members, isOwnNode) {
 		return outcome.Refuse("the snapshot "+d.ID+" does not belong to "+e.Name,
 			"its cluster had the nodes "+strings.Join(members, ", "),
 			"choose another snapshot, or the environment that it belongs to")
 	}
+
 	keys, err := backup.KeysOf(c.Session)
 	if err != nil {
 		return err
@@ -36,36 +37,31 @@ func (c cluster) Prepare(d *Data, token string) error {
 	if err != nil {
 		return err
 	}
+
 	if e.Talos.Unknown() {
 		c.Notice("new nodes get Talos " + e.Talos.Version + ", which this bastide does not know; " +
 			"if the cluster has not run it yet, first write the version that it ran into the file")
 	}
 	if e.FlannelAddons != nil {
-		has, err := snapshot.DaemonSets(d.file)
-		d.flannel = has["kube-system/kube-flannel"] && !has["kube-system/cilium"]
+		daemonSets, err := snapshot.DaemonSets(d.file)
 		if err != nil {
 			return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 		}
+		d.flannel = daemonSets["kube-system/kube-flannel"] && !daemonSets["kube-system/cilium"]
 	}
-	now := time.Now()
-	mark := map[string]string{talos.MarkSnapshot: d.ID, "taken": d.Time.UTC().Format(time.RFC3339),
-		talos.MarkToken: token, talos.MarkRestored: now.UTC().Format(time.RFC3339)}
-	if earlier := earlierRestore(d, keys); earlier.Point != "" && d.point.ID == "" {
-		mark[talos.MarkEarlierPoint] = earlier.String()
-	}
-	if err := keys.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now); err != nil {
+
+	if err := writeMark(d, keys, token); err != nil {
 		return fmt.Errorf("preparing the snapshot %s: %w", d.ID, err)
 	}
+
 	d.stale = findStaleRights(e, d.file, keys)
 	if err := d.stale.remove(e, d.file, keys); err != nil {
 		return fmt.Errorf("taking old rights out of the snapshot %s: %w", d.ID, err)
 	}
-	if d.deletions, err = findPendingDeletions(d.file, keys); err == nil {
-		err = d.deletions.cancel(d.file, keys)
-	}
-	if err != nil {
+	if err := cancelDeletions(d, keys); err != nil {
 		return fmt.Errorf("retaining the volumes of deleted claims in the snapshot %s: %w", d.ID, err)
 	}
+
 	if d.old, err = readOldEstate(e, d, keys); err != nil {
 		return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 	}
@@ -73,13 +69,35 @@ func (c cluster) Prepare(d *Data, token string) error {
 	if d.git, err = syncpause.InSnapshot(d.file, keys, pause); err != nil {
 		return fmt.Errorf("pausing Argo CD in the snapshot %s: %w", d.ID, err)
 	}
+
 	d.recovery = talos.Recovery{Snapshot: d.ID, Token: token, Etcd: origin.Etcd, Encrypted: origin.Encrypted,
 		Database: func() io.Reader { return io.NewSectionReader(d.file, 0, 1<<62) }}
 	c.Notice(fmt.Sprintf("the snapshot %s is good: %.1f MB, revision %d", d.ID, float64(d.facts.Size)/1e6, d.Revision))
 	return nil
 }
 
-// earlierRestore reads from the mark in a snapshot which point its volumes come from. Only advice depends on that.
+// writeMark records in an etcd snapshot which restore starts etcd with it.
+func writeMark(d *Data, keys snapshot.Keys, token string) error {
+	now := time.Now()
+	mark := map[string]string{talos.MarkSnapshot: d.ID, "taken": d.Time.UTC().Format(time.RFC3339),
+		talos.MarkToken: token, talos.MarkRestored: now.UTC().Format(time.RFC3339)}
+	if earlier := earlierRestore(d, keys); earlier.Point != "" && d.point.ID == "" {
+		mark[talos.MarkEarlierPoint] = earlier.String()
+	}
+
+	return keys.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now)
+}
+
+// cancelDeletions finds the pending deletions in a marked etcd snapshot, and keeps them from reaching a volume.
+func cancelDeletions(d *Data, keys snapshot.Keys) (err error) {
+	if d.deletions, err = findPendingDeletions(d.file, keys); err != nil {
+		return err
+	}
+	return d.deletions.cancel(d.file, keys)
+}
+
+// earlierRestore reads from the mark in an etcd snapshot which restore point its volumes come from. It ignores errors,
+// because only advice depends on the result.
 func earlierRestore(d *Data, keys snapshot.Keys) (none loss.LastRestore) {
 	const key = "configmaps/" + talos.MarkNamespace + "/" + talos.MarkName
 	objects, _ := typedObjects(d.file, keys, func(other string) bool { return other == key })
@@ -89,11 +107,14 @@ func earlierRestore(d *Data, keys snapshot.Keys) (none loss.LastRestore) {
 	return none
 }
 
-// checkKeys refuses a snapshot whose Secrets the cluster could not read, and returns what made it.
+// checkKeys refuses an etcd snapshot whose Secrets the cluster could not decrypt, and returns its origin.
 func (c cluster) checkKeys(d *Data, keys snapshot.Keys) (origin snapshot.Origin, err error) {
-	switch origin, err = snapshot.OriginOf(d.file, keys); {
-	case err != nil:
+	origin, err = snapshot.OriginOf(d.file, keys)
+	if err != nil {
 		return origin, fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
+	}
+
+	switch {
 	case origin.Foreign:
 		return origin, outcome.Refuse("the snapshot "+d.ID+" does not belong to this cluster",
 			"the key in "+c.Vault().Path+" decrypts none of its Secrets, so it belongs to another cluster with the same name",

@@ -16,47 +16,52 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// prover shows that a replacement and its undo work, before a restore deletes anything.
+// prover tests the dumps and the undo point, before a restore deletes anything.
 type prover struct {
 	env    operation.Env
 	keeper *points.Keeper
 }
 
+// try loads a dump into a scratch database, and tells the user that it worked.
 func (p prover) try(ctx context.Context, dump dumps.Dump, point string) error {
 	r, err := p.keeper.Databases().Try(ctx, dump)
 	if err != nil {
 		return err
 	}
+
 	text := "the dump of " + dump.Name + " in the point " + point + " loaded into a scratch database"
 	p.env.Notice(strings.Join(append([]string{text}, r.Unchecked...), "; not checked: "))
 	return nil
 }
 
-// trialFailed names the ways to go on. without is how the command does without that database, if it can.
-func trialFailed(dump dumps.Dump, point string, failure error, without advice.Advice) error {
+// trialFailed explains a failed trial, and names the ways to continue. without says how to leave that database out, if
+// the command can do so.
+func trialFailed(dump dumps.Dump, point string, err error, without advice.Advice) error {
 	const what = "nothing was replaced"
 	subject := "the trial of " + dump.Name + " from the point " + point + " failed: "
-	if !errors.Is(failure, dumps.ErrRejected) {
-		why, do := outcome.Explain(failure)
+	if !errors.Is(err, dumps.ErrRejected) {
+		why, do := outcome.Explain(err)
 		return outcome.Fail(what, subject+why, do.And(advice.Say("to continue without a trial, add --no-trial")))
 	}
+
 	forced := restores.ForDatabase(dump.PointDatabase,
 		restores.Source{Point: point, Replica: dump.Read != nil, Partial: true})
-	do := advice.Sayf("give --point another ID from `%s`", dump.ListCommand()).And(without).And(dump.Cure(failure))
-	if errors.Is(failure, dumps.ErrIncomplete) {
+	do := advice.Sayf("give --point another ID from `%s`", dump.ListCommand()).And(without).And(dump.Cure(err))
+	if errors.Is(err, dumps.ErrIncomplete) {
 		do = do.And(advice.Sayf("to restore the part that does load, run `%s`", forced.Command().With("--no-trial")))
 	}
-	return outcome.Fail(what, subject+failure.Error(), do).Because(failure)
+	return outcome.Fail(what, subject+err.Error(), do).Because(err)
 }
 
-// notTried is the doubt about an undo that contains everything, and whose proof the user has waived.
+// notTried is the doubt about a complete undo point whose trial the user has waived. It is stored in the record of the
+// restore, and later runs compare it, so its wording must not change.
 const notTried = "its dumps were not tested"
 
-// proofFailed is the doubt about an undo that the user does without.
+// proofFailed is the doubt about a waived undo point that could not be taken or tested. Like notTried, it is stored.
 const proofFailed = "its verification failed"
 
-// secureUndo takes a restore point and proves it. A failure of either ends the restore, unless the user has waived the
-// undo. take returns the point's ID, and prove returns what is doubtful about it.
+// secureUndo takes an undo point and tests it. A failure of either ends the restore, unless the user has waived the
+// undo point. take returns its ID, and prove returns what is doubtful about it.
 func (o Options) secureUndo(
 	ctx context.Context, user operation.User, take, prove func(context.Context) (string, error),
 ) (undo restores.Undo, err error) {
@@ -78,8 +83,8 @@ func (o Options) secureUndo(
 	return undo, nil
 }
 
-// undo proves that a point has all that a restore replaces, and that its dumps load. It deletes one that fails, because
-// the data itself is still there. If the user has waived the undo, it only returns what is doubtful about it.
+// undo checks that an undo point includes all that the restore replaces, and that its dumps load. It deletes an undo
+// point that fails, because the data itself still exists. If the user has waived it, undo only returns the doubt.
 func (p prover) undo(
 	ctx context.Context, undo points.Point, replaced points.Replaced, waived bool,
 ) (doubt string, err error) {
@@ -90,6 +95,7 @@ func (p prover) undo(
 		}
 		return "", p.discard(ctx, undo, outcome.Fail("the new restore point is partial", doubt, loseUnsavedData))
 	}
+
 	for _, db := range replaced.Databases {
 		saved := undo.Database(db.Name)
 		if saved.Name == "" {
@@ -105,36 +111,39 @@ func (p prover) undo(
 	return "", nil
 }
 
-func (p prover) undoFailed(ctx context.Context, undo points.Point, database string, failure error) error {
+// undoFailed discards an undo point whose dump has failed the trial, and adds advice to the error.
+func (p prover) undoFailed(ctx context.Context, undo points.Point, database string, trialErr error) error {
 	s, err := p.keeper.Databases().State(ctx)
 	if err != nil {
-		return failure
+		return trialErr
 	}
-	why, do := outcome.Explain(failure)
-	if errors.Is(failure, dumps.ErrRejected) {
-		do = dumps.Dump{}.Cure(failure)
+
+	why, do := outcome.Explain(trialErr)
+	if errors.Is(trialErr, dumps.ErrRejected) {
+		do = dumps.Dump{}.Cure(trialErr)
 	}
 	return p.discard(ctx, undo, outcome.Fail("the trial of the current content of "+database+" failed", why,
 		do.And(p.keeper.Databases().WithoutUndo(s))))
 }
 
-// discard spares a point that is the only copy of what an earlier run has replaced.
-func (p prover) discard(ctx context.Context, undo points.Point, failure error) error {
+// discard deletes a failed undo point, unless it is the only copy of what an earlier run has replaced. It returns
+// proofErr as an undoError.
+func (p prover) discard(ctx context.Context, undo points.Point, proofErr error) error {
 	if err := p.keeper.DiscardUndo(ctx, undo); err != nil {
 		p.env.Notice(err.Error())
 	}
-	return undoError{failure}
+	return undoError{proofErr}
 }
 
-// undoError has advice that names the way to go on without an undo.
+// undoError wraps an error whose advice already says how to continue without an undo point.
 type undoError struct{ error }
 
-// notSaved ends a restore whose undo was not taken or not proven.
-func notSaved(failure error) error {
-	why := failure.Error()
+// notSaved returns the error for a restore whose undo point could not be taken or tested.
+func notSaved(err error) error {
+	why := err.Error()
 	do := loseUnsavedData
-	if told, is := errors.AsType[undoError](failure); is {
-		why, do = outcome.Explain(told.error)
+	if undoErr, ok := errors.AsType[undoError](err); ok {
+		why, do = outcome.Explain(undoErr.error)
 	}
 	return outcome.Fail(outcome.NothingDeleted, "the current state could not be saved: "+why, do)
 }
@@ -143,8 +152,12 @@ func notSaved(failure error) error {
 // checkout may be stale. The time is zero if that cannot be read, or prunes no points.
 func undoExpiry(ctx context.Context, e operation.Env, point string) time.Time {
 	recorded, err := e.Memory.Retention(ctx)
+	if err != nil {
+		return time.Time{}
+	}
+
 	taken, isTime := moment.Parse(point)
-	if err != nil || !isTime || recorded.Points.IsZero() {
+	if !isTime || recorded.Points.IsZero() {
 		return time.Time{}
 	}
 	return taken.Add(retention.UndoLife(recorded.Points.ForPoints()))

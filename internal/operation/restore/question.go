@@ -13,8 +13,8 @@ import (
 	"bastide/internal/session"
 )
 
-// propose is the proposal of a phase. The first one shows the whole restore and asks for all of it. The later
-// ones ask nothing, because the scope keeps every deletion out of them that the first has not shown.
+// propose returns the proposal of a phase. The first one shows the whole restore, and asks the user to confirm all of
+// it. The later ones ask nothing, because the scope removes every deletion that the first has not shown.
 func (r *restore) propose(ctx context.Context, v *operation.Survey, title string, part plan.Plan,
 	apply func(context.Context, operation.Report) error) (*operation.Proposal, error) {
 	part.Estate = v.Estate.Name
@@ -23,41 +23,52 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	if r.agreed {
 		return p, nil
 	}
-	var m members
-	err := r.checkRest(ctx, v)
-	if err == nil && !v.Etcd.Works() {
-		m, err = r.readMembers(ctx, v)
-		defer m.close(nil)
-	}
-	if err != nil {
+
+	if err := r.checkRest(ctx, v); err != nil {
 		return nil, err
+	}
+
+	var m members
+	if !v.Etcd.Works() {
+		var err error
+		m, err = r.readMembers(ctx, v)
+		// Even after an error, the data of some members might be open.
+		defer m.close(nil)
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	var changes []Change
 	var addOns addOnChanges
-	d := cmp.Or(r.better(m), r.source)
+	d := cmp.Or(r.betterMember(m), r.source)
 	if d != nil && !r.committed() {
 		changes = r.target.Compare(ctx, v, d, r.wish())
 		addOns = r.compareAddOns(v, d)
 	}
-	if addOns.unknown != nil && r.holdsAddOns() {
-		return nil, cannotHold(addOns.unknown)
+	if addOns.err != nil && r.holdsAddOns() {
+		return nil, cannotHold(addOns.err)
 	}
 
 	p.Show = func() {
-		shown := r.shown(v, r.better(m), addOns)
+		shown := r.shown(v, r.betterMember(m), addOns)
 		r.scope.hold(shown.Planned)
 		r.Target.Show(withLosses(shown, changes))
 		r.show(changes)
 	}
 	p.Preface = strings.Join(r.cautions(ctx, v, m, addOns), ".\n")
 	p.Question = "Restore " + v.Estate.Name + "?"
-	deletes := !r.committed() && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0 || r.Point != "")
+
+	mayHaveData := v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0
+	deletes := !r.committed() && (mayHaveData || r.Point != "")
 	if deletes && !r.Confirmed {
-		p.Preface, p.Loss = "", p.Preface
+		p.Loss = p.Preface
+		p.Preface = ""
 	}
+
 	return p.After(func(ctx context.Context) error {
-		r.agreed, r.Confirmed = true, r.Confirmed || deletes
+		r.agreed = true
+		r.Confirmed = r.Confirmed || deletes
 		r.User.Resume(r.resume())
 		if r.rescues() {
 			return r.writeEntry(ctx)
@@ -66,26 +77,31 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	}), nil
 }
 
-// shown is the survey with the plan of the whole restore. What only etcd could tell comes back with its data.
-// next is the data of a member that takes the place of the snapshot, if any does.
+// shown returns the survey with the plan of the whole restore. It fills in the steps that cannot be read until etcd
+// runs with its data. next is the data of a member that is used instead of the etcd snapshot, or nil.
 func (r *restore) shown(v *operation.Survey, next *Data, addOns addOnChanges) *operation.Survey {
 	whole := *v
 	whole.Survey = withoutRemovedNodes(*v.Survey)
 	whole.Planned.Actions = slices.Clone(v.Planned.Actions)
-	for i, a := range whole.Planned.Actions {
-		if a.Step.Kind == blueprint.KindAddOn && (!r.committed() || operation.Begins(v.Planned)) {
-			whole.Planned.Actions[i] = addOnAfterRestore(v, a, addOns)
-		} else if r.point.stops(v, a) {
-			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
+
+	startsEtcd := !r.committed() || operation.Begins(v.Planned)
+	actions := whole.Planned.Actions
+	for i, a := range actions {
+		switch {
+		case a.Step.Kind == blueprint.KindAddOn && startsEtcd:
+			actions[i] = addOnAfterRestore(v, a, addOns)
+		case r.point.stops(v, a):
+			actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
 				Reason: "it is off while the data is replaced"}
-		} else if a.Op == plan.Unknown && slices.Contains(etcdKinds, a.Step.Kind) {
-			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
+		case a.Op == plan.Unknown && slices.Contains(etcdKinds, a.Step.Kind):
+			actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
 				Reason: "it follows when all control plane nodes run"}
-		} else if next != nil && a.Step.Kind == blueprint.KindEtcdBootstrap {
-			whole.Planned.Actions[i].Reason, whole.Planned.Actions[i].Changes = "it starts again with the data of "+next.Name,
-				nil
+		case next != nil && a.Step.Kind == blueprint.KindEtcdBootstrap:
+			actions[i].Reason = "it starts again with the data of " + next.Name
+			actions[i].Changes = nil
 		}
 	}
+
 	whole.Planned.Explained = r.routineSteps(v)
 	return &whole
 }
@@ -104,7 +120,8 @@ func (r *restore) routineSteps(v *operation.Survey) (ids []string) {
 	return ids
 }
 
-// withoutRemovedNodes keeps the price from promising a saving for the nodes that the file lacks.
+// withoutRemovedNodes returns the survey without the nodes that are not in the file, so that the price does not promise
+// a saving for them.
 func withoutRemovedNodes(v session.Survey) *session.Survey {
 	v.Live.Steps = maps.Clone(v.Live.Steps)
 	maps.DeleteFunc(v.Live.Steps, func(_ string, o plan.Observed) bool {
@@ -114,7 +131,8 @@ func withoutRemovedNodes(v session.Survey) *session.Survey {
 	return &v
 }
 
-// addOnAfterRestore returns the step of an add-on for the question. Only the restored cluster can tell its changes.
+// addOnAfterRestore returns the step of an add-on for the confirmation prompt. Its exact changes are unknown until the
+// cluster is restored.
 func addOnAfterRestore(v *operation.Survey, a plan.Action, addOns addOnChanges) plan.Action {
 	if _, inFile := v.Graph.Step(a.Step.ID); !inFile || v.LeftOut(a.Step) != nil {
 		return a
@@ -125,7 +143,7 @@ func addOnAfterRestore(v *operation.Survey, a plan.Action, addOns addOnChanges) 
 	return plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.None, Reason: "it is applied from the current file"}
 }
 
-// withLosses puts the claims and databases whose data is replaced into the summary above the question.
+// withLosses adds the claims and databases whose data is replaced to the summary above the confirmation prompt.
 func withLosses(v *operation.Survey, changes []Change) *operation.Survey {
 	loss := plan.Loss{What: "the present data of"}
 	for _, c := range changes {
@@ -133,6 +151,7 @@ func withLosses(v *operation.Survey, changes []Change) *operation.Survey {
 			loss.Nodes = append(loss.Nodes, c.What)
 		}
 	}
+
 	for i, a := range v.Planned.Actions {
 		if a.Step.Kind == blueprint.KindEtcdBootstrap && len(loss.Nodes) > 0 {
 			v.Planned.Actions[i].Losses = append(slices.Clip(a.Losses), loss)

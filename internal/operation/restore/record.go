@@ -27,16 +27,19 @@ type record struct {
 	oldMarks bool
 }
 
-// readRecord decides whether the run continues an earlier one. A named snapshot or file can do without the record.
+// readRecord reads the unfinished restores, and decides whether this run continues one. A restore of a named etcd
+// snapshot or file also works if the record cannot be read.
 func (r *restore) readRecord(ctx context.Context) (err error) {
 	if r.bucket, err = r.target.Bucket(); err != nil {
 		return err
 	}
+
+	needsRecord := !r.named() || r.Point != ""
 	r.found, err = restores.Read(ctx, r.bucket)
-	if err != nil && (!r.named() || r.Point != "") {
+	if err != nil && needsRecord {
 		return err
 	}
-	r.checked = err != nil
+	r.checked = err != nil // checkRecord would have nothing to compare with
 	r.written = r.found.Cluster
 
 	if !r.named() || r.names(r.found.Cluster) {
@@ -47,24 +50,28 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 	}
 
 	r.entry = r.earlier.Continued(r.target.Token())
-	r.oldMarks = r.found.Cluster.Token() == "" && (r.earlier.Exists() || !r.named())
+	mayContinue := r.earlier.Exists() || !r.named()
+	r.oldMarks = r.found.Cluster.Token() == "" && mayContinue
 	return nil
 }
 
-// names says that the flags may name the data of an entry. For a time, the mark in etcd settles that.
+// names reports whether the flags might name the data of an entry. With --at, the mark in etcd decides that later.
 func (o Options) names(e restores.Entry) bool {
 	switch {
 	case o.Point != "":
 		latest := o.Point == moment.Latest && o.At == ""
-		return e.Kind() == restores.Point && (latest || o.Point == e.Point) && o.fromReplica() == e.Replica
+		samePoint := latest || o.Point == e.Point
+		return e.Kind() == restores.Point && samePoint && o.fromReplica() == e.Replica
 	case o.File != "":
 		path, err := filepath.Abs(o.File)
 		return err == nil && path == e.File
 	}
-	return e.Snapshot != "" && (o.At != "" || o.ID == e.Snapshot)
+
+	mayMatch := o.At != "" || o.ID == e.Snapshot
+	return e.Snapshot != "" && mayMatch
 }
 
-// startOver lets go of an entry whose data the cluster has used since, and whose mark cannot be read.
+// startOver begins a new restore instead of one whose data the cluster has used since, and whose mark cannot be read.
 func (r *restore) startOver(ctx context.Context, s diagnosis.State) error {
 	if !r.named() && s.Works() && !s.Returned {
 		return outcome.Refuse("nothing was restored",
@@ -81,7 +88,7 @@ func (r *restore) startOver(ctx context.Context, s diagnosis.State) error {
 	return r.choose(ctx)
 }
 
-// checkRecord ends a run whose entry another one has changed while the user was asked.
+// checkRecord refuses to continue if another run has changed the entry during the confirmation prompt.
 func (r *restore) checkRecord(ctx context.Context, v *operation.Survey) error {
 	if r.checked || !v.Locked {
 		return nil
@@ -99,13 +106,14 @@ func (r *restore) checkRecord(ctx context.Context, v *operation.Survey) error {
 	return nil
 }
 
-// refuseBeside keeps a bare restore from taking a working cluster back, when the user may want to finish a part.
-func refuseBeside(part restores.Entry) error {
+// refuseUnfinishedPart keeps a restore without flags from rolling back a working cluster, because the user might only
+// want to finish the restore of a part.
+func refuseUnfinishedPart(part restores.Entry) error {
 	return outcome.Refuse("nothing was restored", "the restore of "+part.Name()+" is unfinished, and the cluster works",
 		advice.Sayf("continue that with `%s`; to take the cluster back, add --snapshot or --point", part.Command()))
 }
 
-// writeEntry records the chosen data and the progress, so that a run after an interruption goes on from there.
+// writeEntry records the chosen data and the progress, so that the next run can continue after an interruption.
 func (r *restore) writeEntry(ctx context.Context) error {
 	switch {
 	case r.Point != "": // the entry got its source when the point was opened
@@ -137,7 +145,7 @@ func (r *restore) advance(ctx context.Context, transition func() error) error {
 	return r.writeEntry(ctx)
 }
 
-// revertRecord takes the entry of a restore back that has changed nothing.
+// revertRecord undoes what a restore that has changed nothing else has written to the record.
 func (r *restore) revertRecord(ctx context.Context) error {
 	before := r.found.Cluster
 	onlyPrepared := before.Token() == r.entry.Token() && !before.Reached(restores.Replacing)
@@ -147,20 +155,32 @@ func (r *restore) revertRecord(ctx context.Context) error {
 	return restores.Write(ctx, r.bucket, before)
 }
 
-// closeRecord deletes the entry. The lock is free by now, so it leaves that of another run alone.
+// closeRecord removes the entry of a finished restore. A failure is only a warning.
 func (r *restore) closeRecord(ctx context.Context) {
 	r.User.Resume("bastide up " + r.Target.Path()) // another restore would begin again, and delete what was written since
-	now, err := restores.Read(ctx, r.bucket)
-	if err == nil && (now.Cluster.Token() == r.entry.Token() || now.Cluster.Equal(r.found.Cluster)) {
-		err = restores.Remove(ctx, r.bucket, r.entry)
-	}
-	if err != nil {
+
+	if err := r.removeOwnEntry(ctx); err != nil {
 		r.User.Notice(advice.Sayf("the restore may count as unfinished until you run `%s`: %s", advice.Up(),
 			err.Error()).Text)
 	}
 }
 
-// displaced tells the question of an unfinished restore of a point whose entry this run replaces.
+// removeOwnEntry removes the cluster's entry, unless another run has written its own since the lock was released.
+func (r *record) removeOwnEntry(ctx context.Context) error {
+	now, err := restores.Read(ctx, r.bucket)
+	if err != nil {
+		return err
+	}
+
+	own := now.Cluster.Token() == r.entry.Token() || now.Cluster.Equal(r.found.Cluster)
+	if !own {
+		return nil
+	}
+	return restores.Remove(ctx, r.bucket, r.entry)
+}
+
+// displaced returns the sentences of the confirmation prompt about an unfinished restore from a restore point, if this
+// run replaces its entry.
 func (r *restore) displaced() (lines []string) {
 	other := r.found.Cluster
 	if other.Kind() != restores.Point || r.earlier.Exists() {

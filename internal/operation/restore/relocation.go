@@ -21,8 +21,8 @@ import (
 // balancerAnnotation begins the annotations of Scaleway's cloud controller.
 const balancerAnnotation = "service.beta.kubernetes.io/scw-loadbalancer-"
 
-// relocation removes from a snapshot what ties it to servers and zones that are gone. Kubelets register those nodes
-// again, and their pods are rescheduled, so they follow their volumes.
+// relocation removes from an etcd snapshot what ties it to servers and zones that no longer exist. The kubelets
+// register those nodes again, and their pods are rescheduled, so they follow their volumes.
 type relocation struct {
 	staying  map[string]bool // nodes that still have their servers
 	fromCopy bool            // volumes that are not restored may be the only ones with their data
@@ -36,6 +36,7 @@ func (relocation) folders() []string {
 		"leases/kube-system/kube-controller-manager", "leases/kube-system/kube-scheduler"}
 }
 
+// edit applies the relocation to one object, and reports whether that object is kept.
 func (r relocation) edit(object runtime.Object) (keep bool) {
 	switch o := object.(type) {
 	case *coordination.Lease: // its holder ends with the reset, and the next leader would wait until it expires
@@ -48,6 +49,7 @@ func (r relocation) edit(object runtime.Object) (keep bool) {
 		if hasEnded(o) || r.staying[o.Spec.NodeName] {
 			return true
 		}
+
 		o.Spec.NodeName = ""
 		o.Status = core.PodStatus{Phase: core.PodPending, QOSClass: o.Status.QOSClass}
 		return metav1.GetControllerOf(o) == nil && o.DeletionTimestamp == nil
@@ -67,19 +69,23 @@ func (r relocation) edit(object runtime.Object) (keep bool) {
 // bring the old zone back, and a key may have rights in both projects.
 func (r relocation) forgetBalancer(s *core.Service) {
 	s.UID = types.UID(uuid.NewSHA1(uuid.Nil, []byte(r.newPlace+string(s.UID))).String())
+
 	for _, name := range []string{"id", "zone", "pn-ids", "private-ip-ids"} {
 		delete(s.Annotations, balancerAnnotation+name)
 	}
 	if s.Namespace != estate.EdgeNamespace {
 		delete(s.Annotations, balancerAnnotation+"ip-ids")
 	}
+
 	s.Spec.LoadBalancerIP = ""
 	s.Status = core.ServiceStatus{}
 }
 
-// stayingNodes are the nodes of a snapshot, without those whose provider ID names an Instance that is gone.
+// stayingNodes reports for each node in an etcd snapshot whether it is kept. It is not if its provider ID names an
+// Instance that no longer exists.
 func stayingNodes(etcd *Data, keys snapshot.Keys, inv *scaleway.Inventory) (map[string]bool, error) {
-	nodes, _, err := snapshot.Objects(etcd.file, keys, func(key string) bool { return strings.HasPrefix(key, "minions/") })
+	nodes, _, err := snapshot.Objects(etcd.file, keys, isNodeKey)
+	// After an error there are no nodes, so the result is empty.
 	staying := map[string]bool{}
 	for _, n := range nodes {
 		id, _, _ := unstructured.NestedString(n.Object, "spec", "providerID")

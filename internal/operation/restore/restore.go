@@ -1,11 +1,10 @@
-// Package restore brings a cluster back. If etcd works, or the user names a snapshot, it goes back to a
-// snapshot. Otherwise it goes on with the newest data that there is, and ends early if the cluster comes back.
+// Package restore brings a cluster back. If etcd works, or the user names an etcd snapshot, it rolls the cluster back
+// to a snapshot. Otherwise it uses the newest data that exists, and ends early if the cluster recovers by itself.
 //
-// It never deletes data of etcd before the newest has a copy that was read back, unless the user says so.
+// It never deletes etcd data before the newest data is saved and read back, unless the user allows that.
 package restore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -17,24 +16,24 @@ import (
 
 // Options are the flags of restore.
 type Options struct {
-	File, ID, At string   // each names a snapshot
-	Point        string   // names a snapshot whose volumes and databases come back too
+	File, ID, At string   // each names an etcd snapshot
+	Point        string   // names a restore point, so that volumes and databases are restored too
 	Rebuild      string   // the folder of a lost estate in the replica, from which this one is built
 	From         string   // the store of snapshots
 	NoDigest     bool     // the file is a copy from a member's disk
-	Lost         []string // control plane nodes to go on without
+	Lost         []string // control plane nodes to continue without
 	Confirmed    bool     // the user has given the estate's name
-	Unsaved      bool     // go on even if the present data cannot be saved
+	Unsaved      bool     // continue even if the current data cannot be saved
 	Namespace    string   // for Namespace and NamespaceYAML
 	Claims       []string // of that namespace, for Claims
 	As           string   // the new claim that gets the data of one of them
 	Volumes      []string // PersistentVolumes that they get, instead of a point's data
 	Database     string   // for Database
-	Partial      bool     // go on although some of it cannot come back
+	Partial      bool     // continue although some data cannot be restored
 	NoTrial      bool     // replace databases without trying their dumps first
 	HoldAddOns   *bool    // keep the applications as the backup has them; nil leaves that to the file
 
-	Changes  func([]Change) // shows the table above the question; optional
+	Changes  func([]Change) // shows the table above the confirmation prompt; optional
 	Restored func(Restored) // gets the result as soon as it is proven
 	CameBack func()         // instead, if nothing had to be restored
 }
@@ -67,19 +66,19 @@ type restore struct {
 	point *pointRestore
 	scope scope
 
-	source   *Data     // with which etcd starts; nil while there is none
-	unusable error     // why the newest snapshot is not the source
-	newest   time.Time // of the newest snapshot
+	source      *Data     // with which etcd starts; nil while there is none
+	snapshotErr error     // why the newest snapshot is not the source
+	newest      time.Time // of the newest snapshot
 
 	goal      goal
 	etcd      etcdState
-	aside     []string // nodes whose servers go, and whose disks are set aside
-	agreed    bool     // the one question was answered
-	etcdSaved bool     // the data that the members have now has its copy
+	aside     []string // nodes whose servers are deleted, and whose disks are set aside
+	agreed    bool     // the user has answered the confirmation prompt
+	etcdSaved bool     // the current data of the etcd members is saved
 	resets    int
-	undo      string // the snapshot in which this run first saved the present data
+	undo      string // the snapshot in which this run first saved the current data
 
-	mismatch, uncompared error // see Target.ReadBack
+	mismatchErr, readBackErr error // see Target.ReadBack
 }
 
 // goal says what a restore of the cluster is for. The first reading of the estate decides it.
@@ -92,7 +91,7 @@ const (
 	cameBack       // a rescue has found that etcd works again, and replaces nothing
 )
 
-// etcdState says what a run has seen or done to the data of etcd. The entry can be ahead of that, or behind it.
+// etcdState says what a run has seen or done to the etcd data. The entry can be ahead of that, or behind it.
 type etcdState int
 
 const (
@@ -103,7 +102,7 @@ const (
 
 func (r *restore) rescues() bool { return r.goal == rescue || r.goal == cameBack }
 
-// committed reports whether the earlier data of etcd is gone, or is being deleted.
+// committed reports whether the earlier etcd data is deleted, or is being deleted.
 func (r *restore) committed() bool { return r.etcd != notReplaced }
 
 func (r *restore) commit() { r.etcd = max(r.etcd, replacedByThisRun) }
@@ -116,69 +115,92 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	if err := ensureBundle(ctx, e, o); err != nil {
 		return operation.Result{}, err
 	}
+
 	e.AllowsNewBucket = o.Rebuild != ""
 	c, err := operation.NewConverger(e, "restore")
-	if err == nil {
-		err = runPhases(ctx, c, cluster{e}, o)
+	if err != nil {
+		return c.Finish(ctx, err) // c is valid even with an error
 	}
-	if err == nil {
-		e.Warn(bucketWarning(ctx, e.Session))
+	if err := runPhases(ctx, c, cluster{e}, o); err != nil {
+		return c.Finish(ctx, err)
 	}
-	return c.Finish(ctx, err)
+
+	e.Warn(bucketWarning(ctx, e.Session))
+	return c.Finish(ctx, nil)
 }
 
+// runPhases chooses the data, runs the phases until none has work left, and reports the result.
 func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options) (err error) {
 	r := &restore{Options: o, given: o, Converger: c, target: t}
 	r.point = newPointRestore(r)
 	began := time.Now()
 	defer func() { r.source.close() }()
 	c.Resume = r.resume
+
 	if err := r.readRecord(ctx); err != nil {
 		return err
 	}
 	if err := r.choose(ctx); err != nil {
 		return err
 	}
+
 	if err := operation.Run(ctx, c.Target, c.User, r.look, r.next); err != nil {
 		return err
 	}
 	return r.finish(ctx, began)
 }
 
-// finish reads back what the control plane nodes, volumes and databases have. The entry goes only when the user has
-// seen that, with the undo.
+// finish reads back what the control plane nodes, volumes and databases contain. It removes the entry only after the
+// user has seen that result, with the undo command.
 func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	if r.goal == cameBack {
 		r.closeRecord(ctx)
 		r.CameBack()
 		return nil
 	}
+
 	if err := r.target.Prove(ctx, r.Last); err != nil {
 		return err
 	}
+
 	d := r.source
 	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision, Continued: r.etcd == replacedEarlier,
 		AgeMS: max(0, began.Sub(d.Time)).Milliseconds(), Revived: r.revivedBy(ctx, r.Last, d),
 		GitOps: gitResult(ctx, r.Last, d), Spared: r.scope.spared, Held: r.target.ReadHolds(ctx, r.Last)}
 	result.GitOps.Warnings = append(result.GitOps.Warnings, d.old.warnings()...)
 	result.Unclaimed = r.unclaimedAfter(ctx, began)
+
 	if r.point.stores != nil {
 		result.Point, err = r.point.stores.Result(ctx, r.Last)
+		// The result is shown even with an error, because it names the undo point.
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
-	err = cmp.Or(err, r.uncompared)
+	if err == nil {
+		err = r.readBackErr
+	}
+
 	result.TookMS = time.Since(began).Milliseconds()
-	if r.undo != "" && r.given.Confirmed && !r.rescues() && !r.named() {
+	rolledBackUnasked := r.given.Confirmed && !r.rescues() && !r.named()
+	if r.undo != "" && rolledBackUnasked {
 		r.User.Notice(unaskedWarning(r.undo))
 	}
 	r.Restored(result)
+
 	if err == nil { // otherwise the same command tries the failed databases and readings again
 		r.closeRecord(ctx)
 	}
 	if err := r.target.TakeSnapshot(ctx); err != nil {
 		r.User.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
-	return errors.Join(err, result.Point.failure(), r.mismatch)
+	return errors.Join(err, result.Point.failure(), r.mismatchErr)
+}
+
+// interruptedOr returns the context's error if the run was interrupted, and otherwise err.
+func interruptedOr(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return err
 }

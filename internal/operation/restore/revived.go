@@ -22,7 +22,7 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// Revived says who has lost rights since a snapshot, and which tokens and passwords come back with it.
+// Revived says who has lost rights since an etcd snapshot was taken, and which tokens and passwords it brings back.
 type Revived struct {
 	Left  []string `json:"left,omitempty"`  // people and groups with rights in it that the file no longer gives
 	Doubt string   `json:"doubt,omitempty"` // why it may have kept such rights until the add-ons were applied
@@ -33,30 +33,35 @@ type Revived struct {
 	Uncompared bool `json:"uncompared,omitempty"`
 }
 
-// revivedBy reviews the data with which etcd starts. It keeps the answer for the result, because the cluster to
-// compare with is gone by then.
+// revivedBy reviews the data with which etcd starts. It caches the answer for the result, because the cluster to
+// compare with is replaced by then.
 func (r *restore) revivedBy(ctx context.Context, v *operation.Survey, d *Data) Revived {
 	if d == nil {
 		return Revived{}
 	}
-	if d.revived == nil {
-		if r.committed() || !v.Etcd.Works() {
-			v = nil
-		}
-		d.revived = new(r.target.Review(ctx, v, d))
+	if d.revived != nil {
+		return *d.revived
 	}
+
+	var running *operation.Survey
+	if !r.committed() && v.Etcd.Works() {
+		running = v
+	}
+	d.revived = new(r.target.Review(ctx, running, d))
 	return *d.revived
 }
 
 func (c cluster) Review(ctx context.Context, running *operation.Survey, d *Data) Revived {
 	defer activity.Begin(ctx, "looking for old rights, tokens and passwords in "+d.Name)()
+
 	keys, err := backup.KeysOf(c.Session)
 	if err != nil {
 		return Revived{Doubt: err.Error(), Uncompared: true}
 	}
-	if d.stale == nil { // a member's data is prepared only after the question
+	if d.stale == nil { // a member's data is prepared only after the confirmation prompt
 		d.stale = findStaleRights(c.Estate, d.file, keys)
 	}
+
 	var now *credentials
 	if running != nil {
 		if now, err = readCredentials(ctx, running); err != nil {
@@ -66,30 +71,33 @@ func (c cluster) Review(ctx context.Context, running *operation.Survey, d *Data)
 	return review(d, keys, now)
 }
 
-// review compares data with what the cluster has now, which is nil if that is not known.
+// review compares etcd data with the current credentials of the cluster. now is nil if those are unknown.
 func review(d *Data, keys snapshot.Keys, now *credentials) Revived {
 	r := Revived{Left: d.stale.holders}
-	if d.stale.doubt != nil {
-		r.Doubt = d.stale.doubt.Error()
+	if d.stale.err != nil {
+		r.Doubt = d.stale.err.Error()
 	}
 	if d.ofMember && len(r.Left) == 0 { // there is no newer data
 		return r
 	}
+
 	old, err := typedObjects(d.file, keys, func(key string) bool {
-		return strings.HasPrefix(key, "serviceaccounts/") ||
-			(strings.HasPrefix(key, "secrets/") && !strings.HasPrefix(path.Base(key), "sh.helm.release."))
+		isSecret := strings.HasPrefix(key, "secrets/") && !strings.HasPrefix(path.Base(key), "sh.helm.release.")
+		return isSecret || strings.HasPrefix(key, "serviceaccounts/")
 	})
+	// After an error, the objects that could be read are still compared.
 	r.Uncompared = now == nil || err != nil
+
 	for _, key := range slices.Sorted(maps.Keys(old)) {
 		_, name, _ := strings.Cut(key, "/")
-		known := slices.Contains(d.stale.namespaces, path.Dir(name))
+		exposed := slices.Contains(d.stale.namespaces, path.Dir(name))
 		switch o := old[key].(type) {
 		case *core.ServiceAccount:
-			if now.endedAccount(o, known) {
+			if now.revokedAccount(o, exposed) {
 				r.ServiceAccounts = append(r.ServiceAccounts, name)
 			}
 		case *core.Secret:
-			if now.endedSecret(o, known) {
+			if now.revokedSecret(o, exposed) {
 				r.Secrets = append(r.Secrets, name)
 			}
 		}
@@ -110,6 +118,7 @@ func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, er
 		return nil, err
 	}
 	defer api.Close()
+
 	accounts, err := kube.List[core.ServiceAccount](ctx, api, "/api/v1/serviceaccounts", nil)
 	if err != nil {
 		return nil, err
@@ -119,6 +128,7 @@ func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, er
 	if err != nil {
 		return nil, err
 	}
+
 	c := &credentials{accounts: map[string]types.UID{}, secrets: map[string]map[string][]byte{},
 		filled: addons.FilledSecrets(v.Estate)}
 	for _, a := range accounts {
@@ -127,6 +137,7 @@ func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, er
 	for _, s := range secrets {
 		c.secrets[s.Namespace+"/"+s.Name] = s.Data
 	}
+
 	facts, err := v.AddOns.Facts(ctx, v.Now())
 	if err != nil {
 		return nil, err
@@ -139,29 +150,40 @@ func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, er
 	return c, nil
 }
 
-// endedAccount says whether the tokens of an old ServiceAccount may have been ended on purpose. known says that a
-// leaver worked in its namespace. Elsewhere a deleted one does not count, because a restore is meant to bring it back.
-func (c *credentials) endedAccount(old *core.ServiceAccount, known bool) bool {
+// revokedAccount reports whether the tokens of an old ServiceAccount might have been revoked on purpose. exposed says
+// that a person who has left worked in its namespace. Elsewhere, a deleted ServiceAccount does not count, because a
+// restore is meant to bring it back.
+func (c *credentials) revokedAccount(old *core.ServiceAccount, exposed bool) bool {
 	if c == nil {
-		return known
+		return exposed
 	}
+
 	uid, exists := c.accounts[old.Namespace+"/"+old.Name]
-	return uid != old.UID && (known || (exists && !strings.HasPrefix(old.Namespace, "kube-")))
+	if uid == old.UID {
+		return false
+	}
+
+	recreated := exists && !strings.HasPrefix(old.Namespace, "kube-")
+	return exposed || recreated
 }
 
-// endedSecret is the same for a Secret. A token in a Secret is ended by deleting that, and an owner renews its Secret
-// by itself.
-func (c *credentials) endedSecret(old *core.Secret, known bool) bool {
+// revokedSecret is like revokedAccount for a Secret. A deleted token Secret counts, because that is how its token is
+// revoked. A changed Secret with an owner counts only if it is exposed, because the owner renews it by itself.
+func (c *credentials) revokedSecret(old *core.Secret, exposed bool) bool {
 	if c == nil {
-		return known
+		return exposed
 	}
-	data, exists := c.secrets[old.Namespace+"/"+old.Name]
+
+	name := old.Namespace + "/" + old.Name
+	data, exists := c.secrets[name]
 	if !exists {
-		return known || (len(old.Data[core.ServiceAccountTokenKey]) > 0 && old.Type == core.SecretTypeServiceAccountToken)
+		isToken := len(old.Data[core.ServiceAccountTokenKey]) > 0 && old.Type == core.SecretTypeServiceAccountToken
+		return exposed || isToken
 	}
+
 	for key, value := range old.Data {
-		if _, set := c.filled[old.Namespace+"/"+old.Name][key]; !set && !bytes.Equal(value, data[key]) {
-			return known || metav1.GetControllerOf(old) == nil
+		if _, set := c.filled[name][key]; !set && !bytes.Equal(value, data[key]) {
+			return exposed || metav1.GetControllerOf(old) == nil
 		}
 	}
 	return false

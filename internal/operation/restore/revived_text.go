@@ -9,7 +9,7 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// question returns the sentences for the question.
+// question returns the sentences for the confirmation prompt.
 func (r Revived) question() []string {
 	lines := r.Warnings()
 	if r.Doubt != "" {
@@ -20,13 +20,14 @@ func (r Revived) question() []string {
 	for _, duty := range r.Duties() {
 		lines = append(lines, "after the restore, "+duty)
 	}
+
 	for i, line := range lines {
 		lines[i] = strings.ToUpper(line[:1]) + line[1:]
 	}
 	return lines
 }
 
-// Warnings fit both the question and the result.
+// Warnings returns sentences that suit both the confirmation prompt and the result.
 func (r Revived) Warnings() (lines []string) {
 	if len(r.Left) > 0 {
 		lines = append(lines, "these have left or lost rights since the snapshot: "+strings.Join(r.Left, ", "))
@@ -38,6 +39,7 @@ func (r Revived) Warnings() (lines []string) {
 		lines = append(lines, "those who have left may have their old rights from the start of etcd to the end of the "+
 			"restore, because bastide could not edit all bindings in the snapshot: "+r.Doubt)
 	}
+
 	if r.Uncompared {
 		lines = append(lines, "any token or password that was replaced since the snapshot is back; "+
 			"bastide could not compare them with the cluster")
@@ -51,7 +53,7 @@ func (r Revived) Warnings() (lines []string) {
 	return lines
 }
 
-// Duties say how to end the old tokens and passwords again.
+// Duties says how to revoke the old tokens and passwords again.
 func (r Revived) Duties() (lines []string) {
 	accounts := byNamespace(r.ServiceAccounts)
 	for _, name := range slices.Sorted(maps.Keys(accounts)) {
@@ -59,6 +61,7 @@ func (r Revived) Duties() (lines []string) {
 			"revoke the old tokens with `%s`; then recreate the ServiceAccounts that you need, and restart their pods",
 			advice.Kubectl("-n", name, "delete", "serviceaccount").With(accounts[name]...)).Text)
 	}
+
 	secrets := byNamespace(r.Secrets)
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		lines = append(lines, advice.Sayf("replace the values that must not stay with `%s`, or delete those Secrets",
@@ -76,11 +79,11 @@ func byNamespace(objects []string) map[string][]string {
 	return names
 }
 
-// few names the first of some things, and counts the others.
+// few joins the first few names, and counts the others.
 func few(names []string) string {
-	const most = 8
-	if len(names) <= most {
+	const limit = 8
+	if len(names) <= limit {
 		return strings.Join(names, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
 }

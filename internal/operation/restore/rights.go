@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"errors"
 	"os"
 	"path"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	rbac "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes/scheme"
 
@@ -17,12 +17,12 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// staleRights are the rights in a snapshot that today's file no longer gives.
+// staleRights are the rights in an etcd snapshot that the current file no longer gives.
 type staleRights struct {
 	holders    []string // sorted
 	namespaces []string // of the tenants in which those worked, sorted
 	objects    []string // the keys of the objects that have the rights
-	doubt      error    // why the snapshot may keep some
+	err        error    // why the snapshot may keep some
 }
 
 func findStaleRights(e *estate.Estate, f *os.File, keys snapshot.Keys) *staleRights {
@@ -30,15 +30,18 @@ func findStaleRights(e *estate.Estate, f *os.File, keys snapshot.Keys) *staleRig
 		resource, _, _ := strings.Cut(key, "/")
 		return addons.HoldsRights(resource, path.Base(key))
 	})
-	s := &staleRights{doubt: err}
+	// After an error, the rights in the readable objects are still removed.
+	s := &staleRights{err: err}
+
 	tenantsOf := map[string][]string{} // by group
 	for _, o := range objects {
-		if b, is := o.(*rbac.RoleBinding); is {
+		if b, ok := o.(*rbac.RoleBinding); ok {
 			for _, subject := range b.Subjects {
 				tenantsOf[subject.Name] = append(tenantsOf[subject.Name], b.Namespace)
 			}
 		}
 	}
+
 	for key, o := range objects {
 		stale, _ := addons.TrimRights(e, o)
 		for _, right := range stale {
@@ -52,48 +55,64 @@ func findStaleRights(e *estate.Estate, f *os.File, keys snapshot.Keys) *staleRig
 			}
 		}
 	}
+
 	s.holders = slices.Compact(slices.Sorted(slices.Values(s.holders)))
 	s.namespaces = slices.Compact(slices.Sorted(slices.Values(s.namespaces)))
 	return s
 }
 
-// remove takes the rights out of a marked snapshot. If that fails and the snapshot is still whole, the restore goes on
-// with a doubt: the snapshot may be the only one, and the add-ons take the same rights away later.
+// remove deletes the rights from a marked etcd snapshot. If that fails and the snapshot is still intact, the restore
+// continues with a warning: the snapshot might be the only one, and the add-ons remove the same rights later.
 func (s *staleRights) remove(e *estate.Estate, f *os.File, keys snapshot.Keys) error {
 	if len(s.objects) == 0 {
 		return nil
 	}
-	failure := keys.Rewrite(f, s.objects, func(o runtime.Object) bool {
+
+	editErr := keys.Rewrite(f, s.objects, func(o runtime.Object) bool {
 		_, keep := addons.TrimRights(e, o)
 		return keep
 	})
-	if failure == nil {
+	if editErr == nil {
 		return nil
 	}
+
 	if _, err := snapshot.Inspect(f); err != nil {
-		return errors.Join(failure, err)
+		return errors.Join(editErr, err)
 	}
-	s.doubt = failure
+	s.err = editErr
 	return nil
 }
 
 // typedObjects reads objects of built-in kinds whose plural only adds an s, by their keys. With an error, it still
 // returns those that it could read.
 func typedObjects(f *os.File, keys snapshot.Keys, chosen func(key string) bool) (map[string]runtime.Object, error) {
-	objects, unreadable, failure := snapshot.Objects(f, keys, chosen)
+	objects, unreadable, firstErr := snapshot.Objects(f, keys, chosen)
+	// The error is returned at the end, together with the readable objects.
 	if len(unreadable) > 0 {
-		failure = errors.New(few(unreadable))
+		firstErr = errors.New(few(unreadable))
 	}
+
 	byKey := map[string]runtime.Object{}
 	for _, o := range objects {
-		typed, err := scheme.Scheme.New(o.GroupVersionKind())
-		if err == nil {
-			err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, typed)
+		typed, err := toTyped(o)
+		if err != nil {
+			if firstErr == nil {
+				firstErr = err
+			}
+			continue
 		}
-		if err == nil {
-			byKey[path.Join(strings.ToLower(o.GetKind())+"s", o.GetNamespace(), o.GetName())] = typed
-		}
-		failure = cmp.Or(failure, err)
+
+		key := path.Join(strings.ToLower(o.GetKind())+"s", o.GetNamespace(), o.GetName())
+		byKey[key] = typed
 	}
-	return byKey, failure
+	return byKey, firstErr
+}
+
+// toTyped converts an object of a built-in kind to its Go type.
+func toTyped(o *unstructured.Unstructured) (runtime.Object, error) {
+	typed, err := scheme.Scheme.New(o.GroupVersionKind())
+	if err != nil {
+		return nil, err
+	}
+	return typed, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, typed)
 }

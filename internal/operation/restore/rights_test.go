@@ -137,5 +137,5 @@ func TestAnUnreadableBindingStopsNoRestore(t *testing.T) {
 
 	failing := staleRights{objects: []string{locked}}
 	must(t, failing.remove(&estate.Estate{}, d.file, snapshot.Keys{}))
-	wantWords(t, fmt.Sprint(failing.doubt), locked)
+	wantWords(t, fmt.Sprint(failing.err), locked)
 }

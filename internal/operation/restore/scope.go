@@ -15,22 +15,27 @@ import (
 	"bastide/internal/session/podsetup"
 )
 
-// scope narrows the plan of up to what a restore may do. The checkout may be stale, so whatever the file lacks stays.
-// Rights are the exception, because those of a person who has left must not come back.
+// scope narrows the plan of up to what a restore is allowed to do. The checkout might be stale, so whatever is not in
+// the file is kept. Rights are the exception, because those of a person who has left must not come back.
 type scope struct {
 	// moved says that the snapshot is of an estate in another place, whose edge must not serve here.
 	moved bool
-	// listed are the deleting steps that the question has shown; nil before the question.
+	// listed are the deleting steps that the confirmation prompt has shown; nil before that.
 	listed sets.Set[string]
 
 	spared  []string // what the last plan would have deleted
 	workers []string // the nodes among that
 }
 
-// prunes reports whether the restore deletes the objects that have left an add-on.
+// prunes reports whether the restore deletes the objects that were removed from an add-on.
 func (s scope) prunes(addOn string) bool {
-	isEdge := addOn == estate.EdgeName || addOn == estate.EdgeCertificatesName
-	return addOn == estate.PeopleName || addOn == estate.TenantsName || (isEdge && s.moved)
+	switch addOn {
+	case estate.PeopleName, estate.TenantsName:
+		return true
+	case estate.EdgeName, estate.EdgeCertificatesName:
+		return s.moved
+	}
+	return false
 }
 
 // hold limits all later plans to the deletions of the plan that the user sees.
@@ -41,7 +46,7 @@ func (s *scope) hold(shown plan.Plan) {
 	}
 }
 
-// narrow takes the deletions out of a survey's plan, and out of the add-ons that it applies.
+// narrow removes the deletions from a survey's plan, and from the add-ons that it applies.
 func (s *scope) narrow(v *operation.Survey) {
 	s.spared = nil
 	s.workers = nil
@@ -53,7 +58,7 @@ func (s *scope) narrow(v *operation.Survey) {
 
 	if v.AddOns != nil {
 		v.AddOns.Prunes = s.prunes
-		v.AddOns.Dead = slices.Concat(v.AddOns.Dead, s.workers) // nobody has checked that they work
+		v.AddOns.Dead = slices.Concat(v.AddOns.Dead, s.workers) // the survey has not checked that they work
 	}
 	if len(s.spared) > 0 {
 		v.Live.Pending = append(slices.Clip(v.Live.Pending), advice.Sayf("the file does not list %s, which the restore has "+
@@ -63,7 +68,7 @@ func (s *scope) narrow(v *operation.Survey) {
 	}
 }
 
-// leaveOutUnread takes the products and add-ons that the restore does without out of the plan, and names them.
+// leaveOutUnread removes the products and add-ons that could not be read from the plan, and names them.
 func leaveOutUnread(v *operation.Survey) {
 	var steps []string
 	for i, a := range v.Planned.Actions {
@@ -72,7 +77,7 @@ func leaveOutUnread(v *operation.Survey) {
 			steps = append(steps, a.Step.ID)
 		}
 	}
-	lacksPod := slices.Contains(steps, podsetup.Step)
+	lacksMaintenancePod := slices.Contains(steps, podsetup.Step)
 
 	v.Held = append(v.Held, describeUnreadAddOns(v)...)
 	for name := range unreadAddOns(v) {
@@ -82,7 +87,7 @@ func leaveOutUnread(v *operation.Survey) {
 	if v.Inventory != nil && v.Inventory.LeftOut[scaleway.SSHKeys] != nil {
 		steps = append(steps, "the SSH keys")
 	}
-	if lacksPod {
+	if lacksMaintenancePod {
 		v.Held = append(v.Held, advice.Sayf("the cluster takes no restore points and sends no alerts until you run `%s`; "+
 			"meanwhile, run `%s` yourself", advice.Up(), advice.Bastide("maintain", advice.Env, "--every", "5m")).Text)
 	}
@@ -92,6 +97,7 @@ func leaveOutUnread(v *operation.Survey) {
 	}
 }
 
+// narrowAction returns an action without the deletions that a restore must not make, and notes what it has spared.
 func (s *scope) narrowAction(a plan.Action, live plan.Live) plan.Action {
 	node, isNode := a.Step.Spec.(blueprint.RemovedNode)
 	givesRights := a.Step.Kind == blueprint.KindSSHKey || a.Step.Kind == blueprint.KindCredentials
@@ -117,7 +123,7 @@ func (s *scope) narrowAction(a plan.Action, live plan.Live) plan.Action {
 	return leftAlone(a)
 }
 
-// spareObjects returns the action of an add-on without the objects that have left the file.
+// spareObjects returns the action of an add-on without the objects that were removed from the file.
 func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
 	if a.Op == plan.Delete {
 		s.spared = append(s.spared, "the add-on "+a.Step.Name)
@@ -159,7 +165,7 @@ func leftAlone(a plan.Action) plan.Action {
 	return plan.Action{Step: a.Step, Op: plan.Keep, Disruption: plan.None}
 }
 
-// describe returns the sentences of the question about what the file lacks.
+// describe returns the sentences of the confirmation prompt about what is not in the file.
 func (s scope) describe(lacksObjects bool) (lines []string) {
 	exceptions := "the rights of people, and the settings of tenants"
 	if s.moved {

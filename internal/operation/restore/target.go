@@ -27,16 +27,16 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// Target is what a restore reads and changes, besides the steps of up. Tests give a model.
+// Target is what a restore reads and changes, besides the steps of up. Tests use a model instead.
 type Target interface {
 	List(ctx context.Context, from string) ([]store.Snapshot, error)
 	Download(ctx context.Context, from, id string) (*Data, error)
 	ReadFile(path string, noDigest bool) (*Data, error)
 	// ReadMember returns nil if the node certainly has no data.
 	ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error)
-	// Save returns when the copy was read back from the estate's bucket.
+	// Save stores data as an etcd snapshot, and returns when that was read back from the estate's bucket.
 	Save(ctx context.Context, d *Data, taken time.Time, by string) (store.Snapshot, error)
-	// Prepare checks that data is of this cluster, and makes it what etcd can start with.
+	// Prepare checks that data belongs to this cluster, and edits it so that etcd can start with it.
 	Prepare(d *Data, token string) error
 	// Review says what comes back with data. running is nil if there is no cluster to compare it with.
 	Review(ctx context.Context, running *operation.Survey, d *Data) Revived
@@ -51,25 +51,25 @@ type Target interface {
 	ReadHolds(context.Context, *operation.Survey) []addons.Hold
 	// Token returns a text that no earlier call returned.
 	Token() string
-	// Refresh gives bastide's controllers in prepared data the present place, keys and servers.
+	// Refresh gives bastide's controllers in prepared data the current place, keys and servers.
 	Refresh(context.Context, *operation.Survey, *Data) error
-	// Reconcile gives data with which etcd is about to start the present attachments and addresses. Until stop is
+	// Reconcile gives data with which etcd is about to start the current attachments and addresses. Until stop is
 	// called, it moves volumes to their pods.
 	Reconcile(context.Context, *operation.Survey, *Data) (stop func(), err error)
-	// ReadBack finishes that. failure says that the cluster and Scaleway still differ, and err that it could not tell.
-	ReadBack(context.Context, *operation.Survey) (failure, err error)
-	// Restorable gets nil while there is no data.
+	// ReadBack ends that. mismatchErr says that the cluster and Scaleway still differ, and err that this is unknown.
+	ReadBack(context.Context, *operation.Survey) (mismatchErr, err error)
+	// Restorable refuses a cluster or data that cannot be restored. The data is nil while none is chosen.
 	Restorable(*operation.Survey, *Data) error
 	SetAside(ctx context.Context, v *operation.Survey, node string) error
 	// Bucket returns the place of the record of restores.
 	Bucket() (restores.Bucket, error)
 	Prove(context.Context, *operation.Survey) error
 	TakeSnapshot(context.Context) error
-	// OpenPoint also returns the point's etcd snapshot. The stores read the entry, and never change it.
+	// OpenPoint returns the stores and the etcd snapshot of a restore point. The stores only read the entry.
 	OpenPoint(context.Context, Options, *restores.Entry) (Stores, *Data, error)
 }
 
-// Data is a database of etcd that was read and checked.
+// Data is an etcd database that was read and checked.
 type Data struct {
 	diagnosis.Data
 	ID   string    // the restored cluster records it; it has an @ unless the data is a snapshot in a store
@@ -90,8 +90,8 @@ type Data struct {
 	deletions pendingDeletions // likewise
 	revived   *Revived
 	git       syncpause.Plan
-	point     store.Point // what comes back with it; empty for etcd alone
-	leftOut   []string    // databases of that point that do not
+	point     store.Point // the restore point that it belongs to; empty for etcd alone
+	leftOut   []string    // databases of that restore point that are not restored
 }
 
 // newData describes a database. Its time is that of the last write in it, or taken if the data does not show one.
@@ -110,13 +110,16 @@ func (d *Data) close() {
 // cluster is the real Target.
 type cluster struct{ operation.Env }
 
-// List marks the snapshots of undo points as taken before a restore, so that they count only by name.
+// List returns the etcd snapshots. It marks those of undo points as taken before a restore, so that they are used only
+// if the user names them.
 func (c cluster) List(ctx context.Context, from string) ([]store.Snapshot, error) {
 	bucket, err := backup.Open(c.Session, from)
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := bucket.List(ctx)
+	// After an error the list is empty, so nothing is marked.
 	undos := c.undos(ctx, all)
 	for i, snap := range all {
 		if snap.OfPoint() && slices.Contains(undos, snap.ID) {
@@ -140,6 +143,7 @@ func (c cluster) Download(ctx context.Context, from, id string) (*Data, error) {
 
 func (c cluster) download(ctx context.Context, from string, snap store.Snapshot) (*Data, error) {
 	defer activity.Begin(ctx, "downloading the snapshot "+snap.ID)()
+
 	bucket, err := backup.Open(c.Session, from)
 	if err != nil {
 		return nil, err
@@ -148,16 +152,18 @@ func (c cluster) download(ctx context.Context, from string, snap store.Snapshot)
 	if err != nil {
 		return nil, err
 	}
+
 	d := newData(snap.ID, f, facts, snap.Taken)
 	d.ID = snap.ID
+
+	// A snapshot that a restore took might be from a member that was cut off, so it keeps the time of its last write.
 	if snap.By != store.TakenToRestore && snap.By != store.TakenBeforeRestore {
-		// those may be of a member that was cut off
 		d.Time = snap.Taken
 	}
 	return d, nil
 }
 
-// ReadFile takes a file that destroy or talosctl wrote, or a copy from a member's disk.
+// ReadFile reads a file that destroy or talosctl wrote, or a database that was copied from a member's disk.
 func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
 	var modified time.Time
 	do := "choose another one; nothing was changed"
@@ -165,12 +171,16 @@ func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
 		if modified, err = c.copyFile(to, path); err != nil {
 			return false, err
 		}
+
 		signed, err := snapshot.Signed(to)
-		if err == nil && !signed && !noDigest {
-			do = "if it is a copy of member/snap/db from a node's disk, add --no-digest; otherwise " + do
-			err = errors.New("it has no etcd digest, so bastide cannot tell whether it is complete")
+		if err != nil {
+			return false, err
 		}
-		return !signed, err
+		if !signed && !noDigest {
+			do = "if it is a copy of member/snap/db from a node's disk, add --no-digest; otherwise " + do
+			return false, errors.New("it has no etcd digest, so bastide cannot tell whether it is complete")
+		}
+		return !signed, nil
 	})
 	if err == nil && facts.Cluster == "" {
 		err = errors.Join(errors.New("it contains no Kubernetes data"), f.Close())
@@ -178,6 +188,7 @@ func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
 	if err != nil {
 		return nil, outcome.Refuse("the snapshot "+path+" cannot be restored", "", do).Because(err)
 	}
+
 	d := newData(path, f, facts, modified)
 	d.path, err = filepath.Abs(path)
 	return d, err
@@ -189,6 +200,7 @@ func (c cluster) copyFile(to *os.File, path string) (modified time.Time, err err
 		return modified, err
 	}
 	defer func() { _ = from.Close() }()
+
 	info, err := from.Stat()
 	if err != nil {
 		return modified, err
@@ -196,29 +208,38 @@ func (c cluster) copyFile(to *os.File, path string) (modified time.Time, err err
 	return info.ModTime(), backup.Unpack(c.Session, to, from)
 }
 
-// fill writes a database into a file in memory, and checks it. sign says that it comes without a digest.
+// fill writes an etcd database into a file in memory, and checks it. write returns true if the database still needs a
+// digest. After an error, the file is closed.
 func fill(write func(*os.File) (sign bool, err error)) (_ *os.File, facts snapshot.Facts, err error) {
 	f, err := snapshot.Scratch()
 	if err != nil {
 		return nil, facts, err
 	}
+	defer func() {
+		if err != nil {
+			_ = f.Close()
+		}
+	}()
+
 	sign, err := write(f)
-	if err == nil && sign {
-		err = snapshot.Sign(f)
-	}
-	if err == nil {
-		facts, err = snapshot.Inspect(f)
-	}
 	if err != nil {
-		_ = f.Close()
+		return f, facts, err
 	}
+	if sign {
+		if err := snapshot.Sign(f); err != nil {
+			return f, facts, err
+		}
+	}
+
+	facts, err = snapshot.Inspect(f)
 	return f, facts, err
 }
 
-// ReadMember may copy the database from the disk. That lacks the writes which are only in the member's log, because the
-// member did not know yet that they were committed.
+// ReadMember reads the etcd data of a node, if necessary from its disk. The database there lacks the writes which are
+// only in the member's log, because the member did not know yet that they were committed.
 func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error) {
 	defer activity.Begin(ctx, "reading the etcd data from "+node)()
+
 	f, facts, err := fill(func(to *os.File) (bool, error) { return v.Cluster.Etcd().MemberData(ctx, node, to) })
 	switch {
 	case errors.Is(err, etcd.ErrNoData):
@@ -228,6 +249,7 @@ func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node strin
 	case facts.Cluster == "": // no API server has written to it
 		return nil, f.Close()
 	}
+
 	d := newData(node, f, facts, time.Now())
 	d.ofMember = true
 	return d, nil

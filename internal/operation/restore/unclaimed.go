@@ -16,7 +16,7 @@ import (
 	"bastide/internal/scaleway"
 )
 
-// UnclaimedVolume was in use after an etcd snapshot was taken, in which no claim has it.
+// UnclaimedVolume is a volume that was in use after an etcd snapshot was taken, but belongs to no claim in it.
 type UnclaimedVolume struct {
 	ID   string `json:"id"` // at Scaleway
 	Name string `json:"name"`
@@ -33,12 +33,13 @@ func (u UnclaimedVolume) Advice() string {
 		"in the restored cluster, `%s` gives it to a claim", facts, loss.ClaimUnclaimed(u.ID)).Text
 }
 
-// unclaimedIn compares a snapshot with Scaleway. began is the start of the restore, which detaches such volumes.
+// unclaimedIn finds the unclaimed volumes by comparing an etcd snapshot with Scaleway. began is the start of the
+// restore, which detaches such volumes.
 func (c cluster) unclaimedIn(
 	ctx context.Context, v *operation.Survey, d *Data, began time.Time,
 ) (all []UnclaimedVolume, _ error) {
-	present, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Volumes(ctx)
-	if err != nil || len(present) == 0 {
+	current, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Volumes(ctx)
+	if err != nil || len(current) == 0 {
 		return nil, err
 	}
 	stored, err := c.storedVolumes(d)
@@ -46,14 +47,15 @@ func (c cluster) unclaimedIn(
 		return nil, err
 	}
 
-	for _, id := range slices.Sorted(maps.Keys(present)) {
-		volume := present[id]
+	for _, id := range slices.Sorted(maps.Keys(current)) {
+		volume := current[id]
 		attached := volume.Node != "" || volume.Detached.After(began)
 		usedLater := attached || !volume.Created.Before(d.Time) || volume.Detached.After(d.Time)
 
 		unknown := stored[id] == nil && usedLater
 		rebound := stored[id] != nil && stored[id].Status.Phase != core.VolumeBound && attached
-		if volume.OfDriver && (unknown || rebound) {
+		unclaimed := unknown || rebound
+		if volume.OfDriver && unclaimed {
 			all = append(all, UnclaimedVolume{ID: id, Name: volume.Name, Zone: volume.Zone, size: volume.Size,
 				created: volume.Created})
 		}
@@ -61,16 +63,21 @@ func (c cluster) unclaimedIn(
 	return all, nil
 }
 
-// unclaimedRows returns a row for each such volume, if no cluster can say whose it is.
+// unclaimedRows returns a row for each unclaimed volume. It is used when no running cluster can name their claims.
 func (c cluster) unclaimedRows(ctx context.Context, v *operation.Survey, d *Data) (rows []Change, _ error) {
 	all, err := c.unclaimedIn(ctx, v, d, time.Now())
+	if err != nil {
+		return nil, err
+	}
+
 	for _, u := range all {
 		rows = append(rows, unusedVolumeRow(u.ID, u.Advice()))
 	}
-	return rows, err
+	return rows, nil
 }
 
-// unclaimedAfter returns them for the result of a restore of etcd alone. That of a point lists its old volumes itself.
+// unclaimedAfter returns the unclaimed volumes after a restore of etcd alone. The result for a restore point lists its
+// old volumes itself.
 func (r *restore) unclaimedAfter(ctx context.Context, began time.Time) []UnclaimedVolume {
 	if r.point.stores != nil {
 		return nil
@@ -82,7 +89,8 @@ func (r *restore) unclaimedAfter(ctx context.Context, began time.Time) []Unclaim
 			err.Error(), advice.Bastide("doctor", advice.Env)).Text)
 	}
 
-	if len(all) > 0 && (r.rescues() || r.etcd == replacedEarlier) { // otherwise the user has chosen to go back
+	choseRollback := !r.rescues() && r.etcd != replacedEarlier
+	if len(all) > 0 && !choseRollback {
 		if err := noteUnclaimed(ctx, r.Last, all); err != nil {
 			r.User.Notice("warning: status will not remind you of the volumes without a claim: " + err.Error())
 		}
@@ -105,18 +113,23 @@ func noteUnclaimed(ctx context.Context, v *operation.Survey, all []UnclaimedVolu
 	return loss.NoteUnclaimed(ctx, api, ids)
 }
 
-// Unclaimed leaves out the volumes that the restored cluster has given to a claim by now.
+// Unclaimed returns the unclaimed volumes, except those that the restored cluster has given to a claim by now. If it
+// cannot read the cluster, it returns all of them with the error.
 func (c cluster) Unclaimed(
 	ctx context.Context, v *operation.Survey, d *Data, began time.Time,
 ) ([]UnclaimedVolume, error) {
 	all, err := c.unclaimedIn(ctx, v, d, began)
-	if len(all) == 0 {
+	if err != nil || len(all) == 0 {
 		return nil, err
 	}
 
 	handles, err := boundVolumes(ctx, v)
+	if err != nil {
+		return all, err
+	}
+
 	for _, handle := range handles {
 		all = slices.DeleteFunc(all, func(u UnclaimedVolume) bool { return u.ID == path.Base(handle) })
 	}
-	return all, err
+	return all, nil
 }

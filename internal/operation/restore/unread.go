@@ -29,7 +29,7 @@ func (r *restore) refuseUnreadAddOns(v *operation.Survey) error {
 	}
 
 	if unread := unreadAddOns(v); len(unread) == 1 && unread[estate.MaintainName] != nil {
-		return nil // no application needs the pod
+		return nil // no application needs the maintenance pod
 	}
 
 	const what = "the restore cannot read the add-ons that it has to apply"

@@ -13,7 +13,7 @@ import (
 	"bastide/internal/store"
 )
 
-// blockStorage makes volumes from the snapshots of a point.
+// blockStorage creates volumes from the volume snapshots of a restore point.
 type blockStorage struct {
 	cloud *scaleway.Cloud
 	warn  func([]string)
@@ -23,7 +23,7 @@ type blockStorage struct {
 
 func plannedVolumes(p plan.Plan) (all []preflight.Storage) {
 	for _, a := range p.Having(plan.Create) {
-		if v, is := a.Step.Spec.(blueprint.Volume); is {
+		if v, ok := a.Step.Spec.(blueprint.Volume); ok {
 			all = append(all, preflight.Storage{Zone: v.Zone, Size: v.Size, Volumes: 1})
 		}
 	}
@@ -43,7 +43,7 @@ func (b blockStorage) Create(ctx context.Context, v namespace.NewVolume) (string
 	return b.volume(v).Ensure(ctx)
 }
 
-// missing leaves out the volumes that an earlier run has created.
+// missing returns the storage that the volumes need, without those that an earlier run has created.
 func (b blockStorage) missing(ctx context.Context, all []namespace.NewVolume) (wanted []preflight.Storage, _ error) {
 	for _, v := range all {
 		exists, err := b.volume(v).Exists(ctx)
@@ -57,11 +57,13 @@ func (b blockStorage) missing(ctx context.Context, all []namespace.NewVolume) (w
 	return wanted, nil
 }
 
+// Fit refuses volumes that would exceed a quota.
 func (b blockStorage) Fit(ctx context.Context, all []namespace.NewVolume) error {
 	wanted, err := b.missing(ctx, all)
 	if err != nil {
 		return err
 	}
+
 	found := preflight.StorageFits(ctx, b.cloud, "the restore creates", slices.Concat(b.planned, wanted)...)
 	b.warn(found.Warnings(false))
 	return found.Err()

@@ -9,7 +9,8 @@ import (
 	"bastide/internal/session"
 )
 
-// newFieldsWarning is for objects that pass through the Go types of the Kubernetes that bastide was built with.
+// newFieldsWarning warns if the cluster's Kubernetes version is unknown to bastide. Objects lose their new fields when
+// they pass through the Go types that bastide was built with.
 func newFieldsWarning(e *estate.Estate, objects string) []string {
 	if !e.Kubernetes.Unknown() {
 		return nil
@@ -18,12 +19,15 @@ func newFieldsWarning(e *estate.Estate, objects string) []string {
 		" lose the fields that are new in it; use a newer bastide, or apply your manifests again afterwards"}
 }
 
-// bucketWarning is for a bucket that the lock of a restore has created, because only up protects one.
+// bucketWarning warns if the estate's bucket is not protected. A restore can create that bucket for its lock, but only
+// up protects it.
 func bucketWarning(ctx context.Context, s *session.Session) []string {
 	if !s.Estate.IsProtected() && !s.Estate.Store.HasPolicy() {
 		return nil
 	}
-	switch changes, err := guard.Ask(ctx, s)(); {
+
+	changes, err := guard.Ask(ctx, s)()
+	switch {
 	case err != nil:
 		return []string{advice.Sayf("not checked: whether the estate's bucket is protected: %s; `%s` protects it",
 			err.Error(), advice.Up()).Text}
@@ -34,7 +38,8 @@ func bucketWarning(ctx context.Context, s *session.Session) []string {
 	return nil
 }
 
-// unaskedWarning is for a script that may have meant to rescue a cluster which had recovered by itself.
+// unaskedWarning returns the warning for a script that might have meant to rescue a cluster which had recovered by
+// itself.
 func unaskedWarning(undo string) string {
 	return advice.Sayf("warning: the cluster was working, and --confirm took it back to a snapshot; "+
 		"if you did not want that, run `%s`", advice.Bastide("restore", advice.Env, "--snapshot", undo)).Text
