@@ -30,40 +30,44 @@ func (s Env) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) e
 	if err := loss.RecordEmptied(ctx, s.Session, v.Survey, p); err != nil {
 		return err
 	}
-	if v.Undecided && slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
-		return a.Step.Kind == blueprint.KindMachine && a.Op != plan.Keep
-	}) {
+
+	configuresNode := func(a plan.Action) bool { return a.Step.Kind == blueprint.KindMachine && a.Op != plan.Keep }
+	if v.Undecided && slices.ContainsFunc(p.Actions, configuresNode) {
 		return outcome.CannotTell("no node was configured",
 			"no node answers, and the file does not say whether the cluster runs Cilium or flannel",
 			"set addons.defaults in the file: true for Cilium, false for flannel")
 	}
+
 	if err := v.Team.Record(ctx, p, team.OnlyKeys); err != nil {
 		return err
 	}
 	if team.ChangesFiles(p) {
 		gitignore.Protect(s.Estate.Dir, s.Notice)
 	}
+
 	if factoryQuestion(v.Survey, p) == images.WhetherRefused {
-		v.Images.Register(ctx) // not earlier: it changes something at the Factory, so it needs a yes and the lock
+		v.Images.Register(ctx) // this changes the Image Factory, so it has to wait for the confirmation and the lock
 	}
 	if !config.Upgrades(v.Estate.Talos.Version) { // then up prepares an upgrade with talosctl
 		if err := RegisterInstallers(ctx, v); err != nil {
 			return err
 		}
 	}
+
 	if v.Cluster != nil {
 		v.Cluster.Expect(p)
 		v.Cluster.Drainer.Expect(p, v.SkipChecks)
 	}
-	p, err := s.root(ctx, v.Survey, p)
+
+	p, err := s.createRootFirst(ctx, v.Survey, p)
 	if err != nil {
 		return err
 	}
 	return s.Walk(ctx, v, p, report)
 }
 
-// RegisterInstallers makes the Image Factory know the images to which an upgrade brings the nodes. They have what
-// the hardware needs, and on Elastic Metal the present admin.cidrs.
+// RegisterInstallers registers the images to which the nodes are upgraded with the Image Factory. They contain what the
+// hardware needs and, on Elastic Metal, the current admin.cidrs.
 func RegisterInstallers(ctx context.Context, v *Survey) error {
 	var all []estate.Talos
 	for _, n := range v.Estate.Nodes() {
@@ -73,22 +77,26 @@ func RegisterInstallers(ctx context.Context, v *Survey) error {
 		}
 		all = append(all, t)
 	}
+
 	v.Images.Register(ctx, all...)
 	return nil
 }
 
-// root creates the resource with the deadline before all others.
-func (s Env) root(ctx context.Context, v *session.Survey, p plan.Plan) (plan.Plan, error) {
+// createRootFirst creates the resource that carries the estate's deadline before all others. It returns the rest of the
+// plan.
+func (s Env) createRootFirst(ctx context.Context, v *session.Survey, p plan.Plan) (plan.Plan, error) {
 	i := slices.IndexFunc(p.Actions, func(a plan.Action) bool {
 		return a.Op == plan.Create && scaleway.IsRoot(v.Estate, a.Step.ID)
 	})
 	if v.Estate.Expires.IsZero() || i < 0 {
 		return p, nil
 	}
+
 	seen, err := s.Locked(v.Layers[blueprint.LayerCloud]).Apply(ctx, p.Actions[i], v.Live)
 	if err != nil {
 		return p, err
 	}
+
 	v.Live.Steps[seen.Step] = seen
 	p.Actions = slices.Clone(p.Actions)
 	p.Actions[i].Op = plan.Keep
@@ -99,15 +107,18 @@ func (s Env) root(ctx context.Context, v *session.Survey, p plan.Plan) (plan.Pla
 func (s Env) Walk(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
 	w := run.New(p, v.Live)
 	v.Known = w.Known()
-	// Before the bootstrap there may be no door, and the steps that start etcd ask it themselves.
-	_, runs := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)]
-	if runs && s.Config().Quorum != nil {
-		defer v.Cluster.Etcd().Watch(ctx)()
+
+	// Before the bootstrap there might be no door, and the steps that start etcd check it themselves.
+	_, bootstrapped := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)]
+	if bootstrapped && s.Config().Quorum != nil {
+		stopWatching := v.Cluster.Etcd().Watch(ctx)
+		defer stopWatching()
 	}
+
 	return w.Run(ctx, func(k blueprint.Kind) run.Executor { return s.Executor(v, k) }, report)
 }
 
-// Executor applies the steps of one kind, while the run holds the lock.
+// Executor returns the executor for the steps of one kind. It applies them only while the run holds the lock.
 func (s Env) Executor(v *Survey, k blueprint.Kind) run.Executor {
 	layer := v.Layers[k.Facts().Layer]
 	switch {
@@ -126,35 +137,43 @@ func (s Env) Executor(v *Survey, k blueprint.Kind) run.Executor {
 	case k == blueprint.KindKubernetesNodes:
 		layer = rejoining(v.Survey, layer)
 	}
+
 	if v.Cluster != nil {
 		layer = s.guardEdge(v.Survey, layer)
 	}
 	return s.Locked(layer)
 }
 
-// disks is the layer that writes Talos to the disks of Elastic Metal. Before that it lets the server in
-// at the other nodes, whose firewalls may be older than its address.
+// disks returns the layer that writes Talos to the disks of Elastic Metal. The layer first adds the server to the
+// firewalls of the other nodes, which might be older than its address.
 func (s Env) disks(v *Survey) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		if err := v.Cloud.LetIn(ctx, known); err != nil {
 			return plan.Observed{}, err
 		}
-		disks := rescue.Layer{Estate: v.Estate, Cloud: v.Cloud.Of(a.Step.Node).MetalBoot(),
-			LookupEnv: s.Config().LookupEnv, Step: s.Say,
-			Reading: v.Images.Reading,
-			Wish:    rescue.Wish{Erase: v.Disks.Erase},
-			Factory: func() (*factory.Factory, error) { return factory.New(v.Images.Factory) },
+
+		disks := rescue.Layer{
+			Estate:    v.Estate,
+			Cloud:     v.Cloud.Of(a.Step.Node).MetalBoot(),
+			LookupEnv: s.Config().LookupEnv,
+			Step:      s.Say,
+			Reading:   v.Images.Reading,
+			Wish:      rescue.Wish{Erase: v.Disks.Erase},
+			Factory:   func() (*factory.Factory, error) { return factory.New(v.Images.Factory) },
 			Signers: func() ([]ssh.Signer, error) {
 				signers, _, err := s.Signers()
 				return signers, err
 			},
 			Talos: func() (estate.Talos, error) {
 				nodes := v.Estate.Nodes()
-				return config.ImageFor(v.Estate,
-					nodes[slices.IndexFunc(nodes, func(n estate.Node) bool { return n.Name == a.Step.Node })])
-			}}
+				i := slices.IndexFunc(nodes, func(n estate.Node) bool { return n.Name == a.Step.Node })
+				return config.ImageFor(v.Estate, nodes[i])
+			},
+		}
+
 		if slices.Contains(v.Live.Renewed, a.Step.ID) {
-			disks.Wish.Again, disks.Wish.Position = true, v.Disks.Position
+			disks.Wish.Again = true
+			disks.Wish.Position = v.Disks.Position
 		}
 		return disks.Apply(ctx, a, known)
 	}
@@ -166,13 +185,16 @@ var announcing sync.Mutex
 // joining announces a new node's server before the node gets its first configuration.
 func (s Env) joining(v *session.Survey, cluster run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
-		if a.Op != plan.Update {
-			if err := forgetLostNode(ctx, v, a.Step.Node, func(text string) { s.Say(a.Step.ID, text) }); err != nil {
-				return plan.Observed{}, err
-			}
-			if err := s.Announce(ctx, v); err != nil {
-				return plan.Observed{}, err
-			}
+		if a.Op == plan.Update {
+			return cluster.Apply(ctx, a, known)
+		}
+
+		say := func(text string) { s.Say(a.Step.ID, text) }
+		if err := forgetLostNode(ctx, v, a.Step.Node, say); err != nil {
+			return plan.Observed{}, err
+		}
+		if err := s.Announce(ctx, v); err != nil {
+			return plan.Observed{}, err
 		}
 		return cluster.Apply(ctx, a, known)
 	}
@@ -180,11 +202,14 @@ func (s Env) joining(v *session.Survey, cluster run.Executor) run.Func {
 
 // Announce updates the lists of servers and of kubelets, if the cluster runs and bastide manages their add-ons.
 func (s Env) Announce(ctx context.Context, v *session.Survey) error {
-	if !v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)].Settled || v.Request.Recovery != nil {
+	nodes := v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)]
+	if !nodes.Settled || v.Request.Recovery != nil {
 		return nil
 	}
+
 	announcing.Lock()
 	defer announcing.Unlock()
+
 	if manages(v.Live, estate.KubeletCertificatesName) {
 		if err := v.AddOns.AnnounceKubelets(ctx, v.Now()); err != nil {
 			return err
@@ -196,7 +221,7 @@ func (s Env) Announce(ctx context.Context, v *session.Survey) error {
 	return nil
 }
 
-// manages says whether an add-on is installed, and not Argo CD's.
+// manages reports whether an add-on is installed, and Argo CD does not own it.
 func manages(known plan.Known, addOn string) bool {
 	o, installed := known.Get(blueprint.ID(blueprint.KindAddOn, addOn))
 	return installed && o.Owner == ""
@@ -215,12 +240,13 @@ func announceLate(ctx context.Context, v *session.Survey, p plan.Plan) error {
 	return v.AddOns.AnnounceKubelets(ctx, v.Now())
 }
 
-// stopping moves a node's pods away before its server stops to be changed, and waits until it is back.
+// stopping drains a node before its server is stopped for a change, and waits until the node is back.
 func (s Env) stopping(v *session.Survey, cloud run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (seen plan.Observed, err error) {
-		if a.Lane == (plan.Lane{}) { // it does not stop, or is off
+		if a.Lane == (plan.Lane{}) { // the server keeps running, or is already off
 			return cloud.Apply(ctx, a, known)
 		}
+
 		err = v.Cluster.Stop(ctx, a.Step.Node, func(text string) { s.Say(a.Step.ID, text) }, func() error {
 			seen, err = cloud.Apply(ctx, a, known)
 			return err
@@ -229,50 +255,56 @@ func (s Env) stopping(v *session.Survey, cloud run.Executor) run.Func {
 	}
 }
 
-// removeNode removes a node that is no longer in the file: first its pods, then the server, then its
-// entry in Kubernetes. A control plane node leaves the load balancer and etcd before its server goes.
-// All can be repeated after a kill at any point.
+// removeNode removes a node that is no longer in the file: first its pods, then the server, then its Node object. A
+// control plane node leaves the load balancer and etcd before its server is deleted. Every part can be repeated after
+// the run was killed.
 //
-// Firewalls name the address of a public node and of a member of etcd, so it is released only by the
-// next plan, after they have changed. Otherwise a stranger could get it.
+// Firewalls admit the addresses of public nodes and etcd members. Only the next plan releases such an address, after
+// the firewalls have changed, because a stranger could otherwise get it.
 func (s Env) removeNode(v *session.Survey) run.Func {
 	return func(ctx context.Context, a plan.Action, _ plan.Known) (plan.Observed, error) {
 		node := a.Step.Spec.(blueprint.RemovedNode)
-		machine := node.Runs()
+		hasServer := node.Runs()
 		say := func(text string) { s.Say(a.Step.ID, text) }
+
 		if node.Votes() {
 			if err := v.Cluster.Spare(ctx, node.Node, say); err != nil {
 				return plan.Observed{}, err
 			}
 		}
-		if machine {
+
+		if hasServer {
 			away, err := v.Cluster.Edge.Leave(ctx, node.Node, say)
 			if err != nil {
 				return plan.Observed{}, err
 			}
 			defer away.End()
+
 			if err := v.Cluster.DrainIfPossible(ctx, node.Node, say); err != nil {
 				return plan.Observed{}, errors.Join(err, away.Undo(ctx))
 			}
+
 			node.Parts = slices.DeleteFunc(slices.Clone(node.Parts), func(p blueprint.RemovedPart) bool {
-				return p.Kind == blueprint.KindPublicIP || (p.Kind == blueprint.KindAddress && node.Votes())
+				etcdAddress := p.Kind == blueprint.KindAddress && node.Votes()
+				return p.Kind == blueprint.KindPublicIP || etcdAddress
 			})
 		}
+
 		if node.Votes() {
 			if err := s.leaveControlPlane(ctx, v, node.Node, say); err != nil {
 				return plan.Observed{}, err
 			}
 		}
+
 		if err := v.Cloud.RemoveNode(ctx, v.Inventory, node); err != nil {
 			return plan.Observed{}, err
 		}
-		return plan.Observed{Step: a.Step.ID, Status: "removed", Settled: true},
-			v.Cluster.Drainer.Forget(ctx, node.Node, machine, say)
+		err := v.Cluster.Drainer.Forget(ctx, node.Node, hasServer, say)
+		return plan.Observed{Step: a.Step.ID, Status: "removed", Settled: true}, err
 	}
 }
 
-// leaveControlPlane makes a node useless for the others: the load balancer sends it no clients, and etcd
-// does not count it.
+// leaveControlPlane removes a node from the load balancer and from etcd, so that no client or member relies on it.
 func (s Env) leaveControlPlane(ctx context.Context, v *session.Survey, node string, say func(string)) error {
 	address := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes[node]
 	if address.IsValid() && !v.Estate.Public() {

@@ -8,17 +8,21 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// Approval returns a phase that refuses another plan than the one with this ID; an empty ID allows any. The last plan
-// whose ID it checks is the first one under the lock. Later ones are the rest of that, and must add no extra change
-// that an ID covers.
+// Approval returns a phase that refuses every plan except the one with this ID. An empty ID allows any plan.
+//
+// The ID is checked up to and including the first plan under the lock. Later plans are the remainder of that one, and
+// are not allowed to add an extra change that would be part of an ID.
 func (c *Converger) Approval(id string) Phase[*Survey] {
 	var begun bool
 	var approved []string
 	isNew := func(key string) bool { return !slices.Contains(approved, key) }
 
 	return func(_ context.Context, v *Survey) (*Proposal, error) {
+		if id == "" {
+			return nil, nil
+		}
+
 		switch {
-		case id == "":
 		case begun:
 			if slices.ContainsFunc(v.Planned.ExtraKeys(), isNew) {
 				return nil, c.refuseUnapproved(v, id, "a further change has appeared after its first part was applied")

@@ -24,16 +24,17 @@ import (
 	"bastide/internal/talos/config"
 )
 
-// Obstacles lists all that stands in the way of a plan. It only reads.
+// Obstacles lists everything that prevents a plan from being applied. It only reads.
 func (s Env) Obstacles(ctx context.Context, v *Survey, p plan.Plan) preflight.List {
 	return append(preflight.Run(ctx, s.preflightInput(v, p)), v.SecretProblems(p, true)...)
 }
 
-// Preflight refuses a plan with all that stands in its way, before anything is bought or deleted.
+// Preflight refuses a plan that has obstacles, and lists them all, before anything is bought or deleted.
 func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
 	in := s.preflightInput(v, p)
 	withoutImage := in
 	withoutImage.Image = nil // Images.Ask checks it below, and only if all else is right: it registers the image
+
 	found := append(preflight.Run(ctx, withoutImage), v.SecretProblems(p, false)...)
 	s.Warn(found.Warnings(false))
 	if found.Err() != nil {
@@ -47,12 +48,26 @@ func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
 }
 
 func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
-	in := preflight.Input{Estate: v.Estate, Plan: p, Live: v.Live, Inventory: v.Inventory, Cloud: v.Cloud, API: s.API(),
-		Ahead: s.Clock.Ahead(), Undecided: v.Undecided, Bundle: s.hasBundle, Key: s.Key, LookupEnv: s.Config().LookupEnv,
-		PodImage: v.Installer.Check, Restoring: v.Request.Recovery != nil, Reader: v.Reader != nil,
-		Replica: func() error { return secrets.CheckReplica(s.Session) },
-		Image:   func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v.Survey, p)) }}
+	in := preflight.Input{
+		Estate:    v.Estate,
+		Plan:      p,
+		Live:      v.Live,
+		Inventory: v.Inventory,
+		Cloud:     v.Cloud,
+		API:       s.API(),
+		Ahead:     s.Clock.Ahead(),
+		Undecided: v.Undecided,
+		Bundle:    s.requireBundle,
+		Key:       s.Key,
+		LookupEnv: s.Config().LookupEnv,
+		PodImage:  v.Installer.Check,
+		Restoring: v.Request.Recovery != nil,
+		Reader:    v.Reader != nil,
+		Replica:   func() error { return secrets.CheckReplica(s.Session) },
+		Image:     func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v.Survey, p)) },
+	}
 	in.Outage = v.Request.Purpose == session.ForRestore && !v.Etcd.Works()
+
 	if v.Cluster != nil && v.NoAccess == nil {
 		in.Drains = func(ctx context.Context) error { return v.Cluster.Upgradable(ctx, p, v.SkipChecks) }
 		in.Health = func(ctx context.Context) error { return v.Cluster.Healthy(ctx, v.Planned) }
@@ -67,7 +82,7 @@ func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 	return in
 }
 
-// PodRights returns a line for each right that the pod's API key lacks.
+// PodRights returns a line for each right that the maintenance pod's API key lacks.
 func (s Env) PodRights(ctx context.Context, v *Survey) []string {
 	if !s.Estate.Maintenance.InCluster {
 		return nil
@@ -75,9 +90,9 @@ func (s Env) PodRights(ctx context.Context, v *Survey) []string {
 	return preflight.PodRights(ctx, s.preflightInput(v, v.Planned))
 }
 
-func (s Env) hasBundle() error {
-	there, err := s.Vault().Exists()
-	if err != nil || there {
+func (s Env) requireBundle() error {
+	exists, err := s.Vault().Exists()
+	if err != nil || exists {
 		return err
 	}
 	return outcome.Refuse("there is no secrets bundle yet", s.Vault().Path+" is missing",
@@ -85,15 +100,17 @@ func (s Env) hasBundle() error {
 			advice.Bastide("secrets", "new", advice.Env), advice.Bastide("secrets", "restore", advice.Env)))
 }
 
+// offeredKeys returns the user's public SSH keys, and the reasons why other keys were skipped.
 func (s Env) offeredKeys() (keys, skipped []string, err error) {
 	signers, skipped, err := s.Signers()
+	// The results are passed on with the error, because the skipped keys can explain it.
 	for _, signer := range signers {
 		keys = append(keys, strings.TrimSpace(string(ssh.MarshalAuthorizedKey(signer.PublicKey()))))
 	}
 	return keys, skipped, err
 }
 
-// factoryQuestion is what bastide has to ask the Image Factory before it carries out a plan.
+// factoryQuestion returns what bastide has to ask the Image Factory before it carries out a plan.
 func factoryQuestion(v *session.Survey, p plan.Plan) images.Question {
 	var have talos.Installers
 	if v.Cluster != nil {
@@ -105,20 +122,24 @@ func factoryQuestion(v *session.Survey, p plan.Plan) images.Question {
 // Verify checks the running nodes against the file, and that the load balancer uses them.
 func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
 	defer activity.Begin(ctx, "checking the running nodes")()
+
 	now := v.Now()
 	gateway := v.Inventory.GatewayIP()
 	v.Cluster.Reach.Place(now)
 	if o, ok := now.Get(blueprint.ID(blueprint.KindGatewayIP, blueprint.GatewayName(v.Estate.Name))); ok {
-		// the run may have created it
+		// This run might have created the address.
 		gateway = o.Spec.(blueprint.GatewayIP).Address
 	}
+
 	var served []talos.Check
 	var wg sync.WaitGroup
 	wg.Go(func() { served = s.Served(ctx, v) })
+
 	verify := v.Cluster.Verify
 	if v.Known == nil && !s.Wrote() {
 		verify = v.Cluster.VerifyUnchanged
 	}
+
 	checks := verify(ctx, gateway)
 	wg.Wait()
 	return append(checks, served...)
@@ -128,7 +149,7 @@ func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
 // checks every five seconds.
 const servedWithin = time.Minute
 
-// PublicAPICheck is the name of the checks of Served that are about the public endpoint.
+// PublicAPICheck is the name that Served gives to its checks of the public endpoint.
 const PublicAPICheck = "public endpoint"
 
 // Served checks that the load balancer forwards connections to each control plane node. Even a
@@ -137,35 +158,51 @@ func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []tal
 	if v.Estate.Public() {
 		return nil
 	}
+
 	const want = "running, health check passed"
-	all, err := v.Cloud.Backends().StillServed(ctx, v.Inventory.Balancers(), min(s.Config().Patience, servedWithin))
+	patience := min(s.Config().Patience, servedWithin)
+	backends, err := v.Cloud.Backends().StillServed(ctx, v.Inventory.Balancers(), patience)
 	if err != nil {
-		return []talos.Check{{Node: v.Estate.Name + "-api", Name: "load balancer", Want: want,
+		return []talos.Check{{
+			Node:  v.Estate.Name + "-api",
+			Name:  "load balancer",
+			Want:  want,
 			Have:  "not known: " + err.Error(),
-			About: talos.Balancer, Fix: advice.Say("run the command again")}}
+			About: talos.Balancer,
+			Fix:   advice.Say("run the command again"),
+		}}
 	}
+
 	nodes := map[netip.Addr]string{}
 	for node, address := range config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes {
 		nodes[address] = node
 	}
+
 	var checks []talos.Check
-	for _, one := range all {
-		node := nodes[one.Server]
+	for _, backend := range backends {
+		node := nodes[backend.Server]
 		if node == "" {
-			node = one.Server.String()
+			node = backend.Server.String()
 		}
 		if slices.Contains(off, node) {
 			continue
 		}
-		name := fmt.Sprintf("load balancer to port %d", one.Port)
-		if one.Public {
+
+		name := fmt.Sprintf("load balancer to port %d", backend.Port)
+		if backend.Public {
 			name = PublicAPICheck
 		}
-		checks = append(checks,
-			talos.Check{Node: node, Name: name, OK: one.Passed,
-				Want: want, Have: one.State, About: talos.BalancerPort, Port: int(one.Port),
-				Fix: advice.Say("check the node's etcd and API server; if they are healthy, " +
-					"its firewall blocks the load balancer " + one.Balancer)})
+		checks = append(checks, talos.Check{
+			Node:  node,
+			Name:  name,
+			OK:    backend.Passed,
+			Want:  want,
+			Have:  backend.State,
+			About: talos.BalancerPort,
+			Port:  int(backend.Port),
+			Fix: advice.Say("check the node's etcd and API server; if they are healthy, " +
+				"its firewall blocks the load balancer " + backend.Balancer),
+		})
 	}
 	return checks
 }

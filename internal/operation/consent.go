@@ -8,7 +8,7 @@ import (
 
 // consent is what the user has agreed to during one run.
 type consent struct {
-	lasting bool     // an answer counts for later questions too
+	lasting bool     // an answer counts for later confirmation prompts too
 	grave   []string // the grave changes of the plans so far
 }
 
@@ -18,8 +18,8 @@ func (c *consent) add(p *Proposal) {
 	c.grave = append(c.grave, graveChanges(p.Plan)...)
 }
 
-// covers reports whether a proposal needs no question. One with a further grave change always does, because a
-// stale checkout may be its cause.
+// covers reports whether a proposal needs no confirmation prompt. A proposal with a new grave change always needs one,
+// because an outdated checkout might be its cause.
 func (c *consent) covers(p *Proposal) bool {
 	isNew := func(change string) bool { return !slices.Contains(c.grave, change) }
 	return c.lasting && !slices.ContainsFunc(graveChanges(p.Plan), isNew)

@@ -36,41 +36,49 @@ type Target interface {
 	Verify(context.Context, *session.Survey) []talos.Check
 }
 
-// Converger has the phases that make an estate match its file. One run of one command uses it.
+// Converger provides the phases that make an estate match its file. It is used for one run of one command.
 type Converger struct {
 	Target     Target
 	User       User
 	Title      string                // of the command
 	Resume     func() string         // the command that continues
 	Permit     func(plan.Plan) error // refuses what the command's options do not allow
-	NewCluster bool                  // etcd may begin although there are snapshots of an earlier cluster
+	NewCluster bool                  // a new cluster can begin although there are etcd snapshots of an earlier cluster
 	Skip       []string              // checks that the user does not want
 	Upgrades   bool                  // the command brings the nodes to the file's versions
 	Records    team.Scope            // what the estate remembers of the file; team.FirstFile by default
 
-	Last   *Survey
-	opened bool     // the access was repaired
-	left   bool     // nodes were removed, so the next plan only takes them out of the firewalls
-	kept   []string // objects of manifests that the run could not renew
+	Last           *Survey
+	accessRepaired bool     // it is repaired only once in a run
+	nodesRemoved   bool     // the next plan only takes them out of the firewalls
+	kept           []string // objects of manifests that the run could not renew
 
 	unchecked []string // checks that the run did without
 	converged bool     // a whole plan was applied
-	told      []string // what the user has to know about people
+	followUps []string // what the user has to know about people
 }
 
-// NewConverger checks what needs no call.
+// NewConverger returns a Converger, after the checks that need no API call. It returns the Converger even with an
+// error, so that the caller can pass the error to Finish.
 func NewConverger(e Env, title string) (*Converger, error) {
-	_, err := e.Bundle()
-	if err == nil {
-		err = secrets.CheckReplica(e.Session)
+	c := &Converger{
+		Target:  e,
+		User:    e.User,
+		Title:   title,
+		Resume:  e.Command,
+		Records: team.FirstFile,
+		Permit:  func(plan.Plan) error { return nil },
 	}
-	return &Converger{Target: e, User: e.User, Title: title, Resume: e.Command, Records: team.FirstFile,
-		Permit: func(plan.Plan) error { return nil }}, err
+
+	if _, err := e.Bundle(); err != nil {
+		return c, err
+	}
+	return c, secrets.CheckReplica(e.Session)
 }
 
 // Look reads the estate and the copies of its secrets bundle.
 func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error) {
-	if r.Recovery == nil { // what continues a restore depends on how far it came
+	if r.Recovery == nil { // the command that continues a restore depends on its progress
 		r.Command = c.Resume()
 	}
 	if c.Records != team.LowerRetention {
@@ -84,12 +92,14 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	if err := RefuseExpired(v); err != nil && r.Expires.IsZero() {
 		return nil, err
 	}
+
 	c.Last = v
 	v.SkipChecks = c.Skip
 	v.Copies, err = c.Target.Copies(ctx)
 	if err != nil {
 		return v, err
 	}
+
 	v.addCopies()
 	return v, nil
 }
@@ -105,24 +115,32 @@ func RefuseExpired(v *Survey) error {
 	return nil
 }
 
-// Propose is the usual proposal for a part of a survey's plan.
+// Propose returns the usual proposal for a part of a survey's plan.
 func (c *Converger) Propose(title string, v *Survey, part plan.Plan) *Proposal {
-	return &Proposal{Title: title, Plan: part, More: true, Resume: c.Resume(), Question: Question(v.Planned),
-		Show:  func() { c.Target.Show(v) },
-		Check: func(ctx context.Context) error { return c.Target.Preflight(ctx, v, v.Planned) },
-		Apply: func(ctx context.Context, report Report) error { return c.Target.Apply(ctx, v, part, report) }}
+	return &Proposal{
+		Title:    title,
+		Plan:     part,
+		More:     true,
+		Resume:   c.Resume(),
+		Question: Question(v.Planned),
+		Show:     func() { c.Target.Show(v) },
+		Check:    func(ctx context.Context) error { return c.Target.Preflight(ctx, v, v.Planned) },
+		Apply:    func(ctx context.Context, report Report) error { return c.Target.Apply(ctx, v, part, report) },
+	}
 }
 
-// RepairAccess comes first: while a node cannot be read, nothing else changes.
+// RepairAccess proposes the steps that let bastide reach the nodes. It comes first, because nothing else is changed
+// while a node cannot be read.
 func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error) {
 	p := c.Propose("repair the access to "+v.Estate.Name, v, AccessRepair(v.Planned))
 	p.Check = nil
 	p.Question = "Apply these changes first?"
+
 	switch {
-	case !p.Plan.Empty() && !c.opened:
+	case !p.Plan.Empty() && !c.accessRepaired:
 		p.Preface = "cannot reach the nodes yet; up repairs the access first"
 		p.Apply = func(ctx context.Context, report Report) error {
-			c.opened = true
+			c.accessRepaired = true
 			return c.Apply(ctx, v, p.Plan, report) // there may be no cluster yet whose add-ons could be waited for
 		}
 	case v.StaleKeys: // the survey under the lock makes the bastion read the keys again
@@ -136,39 +154,52 @@ func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error
 	return p, nil
 }
 
-// StartMachines only starts the servers, if the rest of the plan depends on what their disks have.
+// StartMachines proposes to start only the servers, if the rest of the plan depends on what their disks contain.
 func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, error) {
 	d := diagnosis.Of(v.Etcd)
 	p := v.Planned
-	switch blocked := ControlPlaneBlocks(v); {
-	case d.Cause == problem.NodesDown && v.Etcd.Has(diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Silent) &&
-		!p.Machines().Empty():
-	case blocked != nil:
+	blockedErr := ControlPlaneBlocks(v)
+	nodesDown := d.Cause == problem.NodesDown && v.Etcd.Has(diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Silent)
+
+	switch {
+	case nodesDown && !p.Machines().Empty():
+	// Starting the servers might unblock the control plane.
+	case blockedErr != nil:
 		c.Target.Show(v)
-		return nil, blocked
-	case p.EtcdAwaitsServers(),
-		v.Undecided && !p.Machines().Empty(): // the nodes will tell which add-ons the file means
-		if err := cmp.Or(run.Blocked(p), c.Permit(p)); err != nil { // the first part of the plan would hide that
+		return nil, blockedErr
+	case p.EtcdAwaitsServers() || addOnsAwaitServers(v):
+		// Check the whole plan now, because proposing only its first part would hide a refusal.
+		if err := cmp.Or(run.Blocked(p), c.Permit(p)); err != nil {
 			c.Target.Show(v)
 			return nil, err
 		}
-	case !p.Revives() || c.mayBegin(ctx, p) == nil: // otherwise the old disks may still have the cluster
+	case p.Revives() && c.checkBootstrap(ctx, p) != nil:
+	// An empty cluster is not allowed, but the old disks might still contain the earlier one.
+	default:
 		return nil, nil
 	}
+
 	return c.Propose("create the machines of "+v.Estate.Name, v, v.Planned.Machines()), nil
 }
 
-// ControlPlaneBlocks is the error of a plan that a control plane node holds up, with the advice of the diagnosis.
+// addOnsAwaitServers reports whether servers have to start before their nodes can tell which add-ons the file means.
+func addOnsAwaitServers(v *Survey) bool {
+	return v.Undecided && !v.Planned.Machines().Empty()
+}
+
+// ControlPlaneBlocks returns an error with the diagnosis and its advice if a control plane node blocks the plan.
 func ControlPlaneBlocks(v *Survey) error {
-	blocked, is := errors.AsType[*outcome.Error](run.Blocked(v.Planned))
-	if !is || v.NoAccess != nil || v.Shut != nil || !v.Etcd.Has(diagnosis.Silent, diagnosis.DiskLocked) {
+	blocked, ok := errors.AsType[*outcome.Error](run.Blocked(v.Planned))
+	unreachable := v.NoAccess != nil || v.Shut != nil
+	if !ok || unreachable || !v.Etcd.Has(diagnosis.Silent, diagnosis.DiskLocked) {
 		return nil
 	}
+
 	d := diagnosis.Of(v.Etcd)
-	told := *blocked
-	told.Why = told.Why + "\n" + d.What
-	told.Do = d.Advice
-	return &told
+	explained := *blocked
+	explained.Why += "\n" + d.What
+	explained.Do = d.Advice
+	return &explained
 }
 
 // Converge proposes the whole plan.
@@ -176,35 +207,47 @@ func (c *Converger) Converge(_ context.Context, v *Survey) (*Proposal, error) {
 	return c.ConvergeTo(v, v.Planned), nil
 }
 
-// ConvergeTo proposes a part of its steps, with all its extra changes.
+// ConvergeTo proposes a part of the plan's steps, with all of the plan's extra changes.
 func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	part.Extras = v.Planned.Extras
 	p := c.Propose(c.Title+" "+v.Estate.Name, v, part)
+
 	leaving := len(v.Estate.Leaving) > 0
 	p.OtherWork = len(part.Extras) > 0
 	p.Covers = leaving
 	// The firewalls still admit the address of a cancelled server for some seconds.
-	p.More = leaving && !c.left // the next plan takes the removed nodes out of the firewalls
+	p.More = leaving && !c.nodesRemoved // the next plan takes the removed nodes out of the firewalls
+
 	addOnsFollow := v.AddOns.NeedsSecondPlan() && !part.Empty() && !c.converged
-	if addOnsFollow || v.RenewsSecret(part) || (v.Copies != nil && team.Rekeys(part)) {
+	copiesFollow := v.Copies != nil && team.Rekeys(part)
+	if addOnsFollow || v.RenewsSecret(part) || copiesFollow {
 		p.More, p.Covers = true, true
 	}
+
 	p.Check = func(ctx context.Context) error {
-		if err := errors.Join(c.mayBegin(ctx, v.Planned), c.Permit(v.Planned)); err != nil {
+		if err := errors.Join(c.checkBootstrap(ctx, v.Planned), c.Permit(v.Planned)); err != nil {
 			return err
 		}
 		return c.Target.Preflight(ctx, v, v.Planned)
 	}
+
 	if v.Cluster != nil {
 		p.Obstacles = func(ctx context.Context) error { return v.Cluster.Upgradable(ctx, v.Planned, c.Skip) }
 	}
+
 	p.Apply = func(ctx context.Context, report Report) error {
-		c.left, c.converged = leaving, true
+		c.nodesRemoved = leaving
+		c.converged = true
+
 		if err := v.Team.Record(ctx, part, c.Records); err != nil {
 			return err
 		}
-		if err := v.Copies.Keep(ctx); err != nil || part.Empty() { // before anything that needs the bundle
+		if err := v.Copies.Keep(ctx); err != nil { // before anything that needs the bundle
 			return err
+		}
+
+		if part.Empty() {
+			return nil
 		}
 		return c.Settle(ctx, v, part, report)
 	}
@@ -215,13 +258,14 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	return p
 }
 
-// Apply applies a plan, and notes what the result has to tell. It does not wait for add-ons or workloads.
+// Apply applies a plan, and collects the notes for the result. It does not wait for add-ons or workloads.
 func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
 	err := c.Target.Apply(ctx, v, p, report)
 	if err != nil || v.Cluster == nil {
 		return err
 	}
-	c.told = slices.Concat(c.told, v.Team.Afterwards(p), p.Stale(), talos.UndoneBy(ctx, v.Cluster, p))
+
+	c.followUps = slices.Concat(c.followUps, v.Team.Afterwards(p), p.Stale(), talos.UndoneBy(ctx, v.Cluster, p))
 	c.kept = append(c.kept, v.Cluster.Kept()...)
 	c.unchecked = append(c.unchecked, talos.Skipped(p, c.Skip)...)
 	return nil
@@ -232,6 +276,7 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 	if err := c.Apply(ctx, v, p, report); err != nil || v.Cluster == nil {
 		return err
 	}
+
 	defer activity.Begin(ctx, "waiting for add-ons and workloads")()
 	if err := announceLate(ctx, v.Survey, p); err != nil {
 		return err
@@ -245,41 +290,44 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 // ErrEmptyCluster is the cause of the refusal to begin a new cluster in place of one that can be restored.
 var ErrEmptyCluster = errors.New("there are etcd snapshots of an earlier cluster")
 
-// RefuseEmptyCluster returns what up says to a plan that begins etcd, unless up would first start servers to see what
-// their disks contain.
+// RefuseEmptyCluster returns the error with which up would refuse a plan that bootstraps etcd. It returns nil if up
+// would first start servers to see what their disks contain.
 func (c *Converger) RefuseEmptyCluster(ctx context.Context, v *Survey) error {
 	p := v.Planned
-	if p.EtcdAwaitsServers() || p.Revives() || (v.Undecided && !p.Machines().Empty()) {
+	if p.EtcdAwaitsServers() || p.Revives() || addOnsAwaitServers(v) {
 		return nil
 	}
-	return c.mayBegin(ctx, p)
+	return c.checkBootstrap(ctx, p)
 }
 
-// mayBegin refuses an empty cluster in place of one that can be restored: all control plane nodes may be lost,
+// checkBootstrap refuses an empty cluster in place of one that can be restored: all control plane nodes might be lost,
 // or a restore was interrupted.
-func (c *Converger) mayBegin(ctx context.Context, p plan.Plan) error {
+func (c *Converger) checkBootstrap(ctx context.Context, p plan.Plan) error {
 	if c.NewCluster || !Begins(p) {
 		return nil
 	}
-	all, err := c.Target.Snapshots(ctx)
-	if err != nil || len(all) == 0 {
+
+	snapshots, err := c.Target.Snapshots(ctx)
+	if err != nil || len(snapshots) == 0 {
 		return err
 	}
+
+	newest := snapshots[len(snapshots)-1]
 	return outcome.Refuse("up would begin an empty cluster",
 		fmt.Sprintf("the estate's bucket has snapshots of an earlier one, the newest of %s",
-			all[len(all)-1].Taken.Local().Format(time.DateTime)),
+			newest.Taken.Local().Format(time.DateTime)),
 		advice.Sayf("bring it back with `%s`; if you want an empty one, add --new-cluster",
 			advice.Bastide("restore", advice.Env))).Because(ErrEmptyCluster)
 }
 
-// Begins says whether a plan starts etcd.
+// Begins reports whether a plan bootstraps etcd.
 func Begins(p plan.Plan) bool {
 	return slices.ContainsFunc(p.Having(plan.Create), func(a plan.Action) bool {
 		return a.Step.Kind == blueprint.KindEtcdBootstrap
 	})
 }
 
-// AccessRepair is the part of a plan that lets bastide reach the nodes, such as a changed admin range. It
+// AccessRepair returns the part of a plan that lets bastide reach the nodes, such as a changed admin range. It
 // is empty if all nodes could be read. While one cannot be read, up changes nothing else.
 func AccessRepair(p plan.Plan) plan.Plan {
 	if len(p.Having(plan.Unknown)) == 0 {

@@ -6,7 +6,8 @@ import (
 	"bastide/internal/outcome"
 )
 
-// ErrDryRun ends a dry run where it would ask. It is a refusal, so that commands clean up as they do after a "no".
+// ErrDryRun ends a dry run at the confirmation prompt. It is a refusal, so that commands clean up as they do after a
+// "no".
 var ErrDryRun error = outcome.Refuse("nothing was changed", "this is a dry run", "")
 
 type dryRunKey struct{}

@@ -10,18 +10,19 @@ import (
 	"bastide/internal/session"
 )
 
-// guardEdge keeps the edge's records to nodes that serve: a record waits for its new nodes, and a node leaves it
-// before it gets a new system.
+// guardEdge wraps a layer so that the edge's DNS records point only to nodes that serve. A record waits for its new
+// nodes, and a node is removed from the record before a new system is installed on it.
 func (s Env) guardEdge(v *session.Survey, layer run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (seen plan.Observed, err error) {
 		say := func(text string) { s.Say(a.Step.ID, text) }
+
 		switch {
 		case len(a.Step.EdgeNodes()) > 0:
-			at := blueprint.PublicAddresses(v.Estate, func(step string) netip.Addr {
+			addresses := blueprint.PublicAddresses(v.Estate, func(step string) netip.Addr {
 				o, _ := known.Get(step)
 				return blueprint.AddressIn(o.Spec)
 			})
-			err = v.Cluster.Edge.ChangeRecord(ctx, a.Step, at, say, func() error {
+			err = v.Cluster.Edge.ChangeRecord(ctx, a.Step, addresses, say, func() error {
 				seen, err = layer.Apply(ctx, a, known)
 				return err
 			})
@@ -33,6 +34,7 @@ func (s Env) guardEdge(v *session.Survey, layer run.Executor) run.Func {
 			}
 			defer away.End()
 		}
+
 		return layer.Apply(ctx, a, known)
 	}
 }

@@ -40,7 +40,7 @@ type Survey struct {
 // Hold takes the estate's lock.
 func (s Env) Hold(ctx context.Context) (context.Context, Lock, error) {
 	ctx, h, err := s.Lock(ctx)
-	return ctx, journaled{h, s.Session}, err
+	return ctx, journaled{Lock: h, session: s.Session}, err
 }
 
 // adviceToMove says how to change store.bucket anyway. A restore needs the backups, so it never advises their deletion.
@@ -52,15 +52,18 @@ func adviceToMove(r session.Request) advice.Advice {
 		advice.Up("--delete-data", "buckets"))
 }
 
-// Look reads the estate and compares it with the file. Meanwhile it asks for prices. It refuses a file that names
-// a key which has left the estate, or a bucket that lacks its backups.
+// Look reads the estate and compares it with the file. Meanwhile it asks for prices. It refuses a file that names an
+// age key which was removed from the estate, or a bucket that lacks the estate's backups.
 func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	if err := s.AskPrices(ctx); err != nil {
 		return nil, err
 	}
+
 	s.Memory.Refresh(ctx)
+
+	// These checks run before the nodes are asked, because an old secrets bundle might not fit them.
 	amend := r.Amend
-	r.Amend = func(v *session.Survey) error { // before the nodes are asked, which an old bundle may not fit
+	r.Amend = func(v *session.Survey) error {
 		if barred := team.Barred(s.Estate, s.Vault()); len(barred) > 0 {
 			return append(barred, s.Memory.Named()...).Refusal() // the advised flag has to name them all
 		}
@@ -72,11 +75,13 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 				return err
 			}
 		}
+
 		if amend == nil {
 			return nil
 		}
 		return amend(v)
 	}
+
 	v, err := s.Survey(ctx, r)
 	if err != nil {
 		return nil, err
@@ -84,6 +89,7 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	if err := s.ObserveTeam(v); err != nil {
 		return nil, err
 	}
+
 	p := v.Plan()
 	p.ProjectName = projectName(ctx, v)
 	if p.Empty() { // such a plan shows no notes
@@ -92,13 +98,15 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	return &Survey{Survey: v, Planned: p, Locked: s.Held() != nil}, nil
 }
 
-// Show prints a plan with its price. It hardly waits for the catalogue, because the price table is good enough.
+// Show prints a plan with its price. It waits only briefly for Scaleway's catalogue, because the built-in price table
+// is good enough.
 func (s Env) Show(v *Survey) {
 	bill := price.Make(v.Graph, v.Live.ForBill(v.Planned.Deletes), s.Prices(time.Second))
 	bill.PointsKnown = s.Memory.PointsUnchanged()
 	if v.AddOns != nil {
 		bill.Without = v.AddOns.Wanted.Unpriced()
 	}
+
 	s.User.ShowPlan(v.Estate, v.Planned, &bill)
 }
 
@@ -107,13 +115,13 @@ func (s Env) Copies(ctx context.Context) (*secrets.Copies, error) {
 	return secrets.ListCopies(ctx, s.Session)
 }
 
-// Snapshots lists the snapshots of etcd in the estate's bucket, the newest last.
+// Snapshots lists the etcd snapshots in the estate's bucket, the newest last.
 func (s Env) Snapshots(ctx context.Context) ([]store.Snapshot, error) {
-	kept, err := s.Store()
+	bucket, err := s.Store()
 	if err != nil {
 		return nil, err
 	}
-	return kept.Snapshots(ctx)
+	return bucket.Snapshots(ctx)
 }
 
 // RefuseFrozen refuses to disturb frozen nodes.

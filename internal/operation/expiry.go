@@ -9,19 +9,19 @@ import (
 )
 
 // holdingExpiry extends the Amend of a request, so that the plan lets nothing expire sooner at Scaleway: neither the
-// objects of a bucket nor the database's own backups. Scaleway has those settings, so they need no record.
+// objects of a bucket nor the database's own backups. Scaleway stores those settings, so they need no record.
 func holdingExpiry(amend func(*session.Survey) error) func(*session.Survey) error {
 	return func(v *session.Survey) error {
 		for i, step := range v.Graph.Steps {
-			spec, held := withPresentExpiry(step.Spec, v.Live.Steps[step.ID].Spec)
+			spec, held := withCurrentExpiry(step.Spec, v.Live.Steps[step.ID].Spec)
 			if held == "" {
 				continue
 			}
 
 			v.Graph.Steps[i].Spec = spec
-			told := advice.Sayf("%s keeps its %s, because the file may let data expire sooner; `%s` applies that",
+			note := advice.Sayf("%s keeps its %s, because the file may let data expire sooner; `%s` applies that",
 				step.ID, held, advice.Up())
-			v.Live.Pending = append(v.Live.Pending, told.Text)
+			v.Live.Pending = append(v.Live.Pending, note.Text)
 		}
 
 		if amend == nil {
@@ -31,19 +31,19 @@ func holdingExpiry(amend func(*session.Survey) error) func(*session.Survey) erro
 	}
 }
 
-// withPresentExpiry puts the present setting in place of one that may keep less, and names it. Otherwise the name is
-// empty.
-func withPresentExpiry(wanted, present blueprint.Spec) (_ blueprint.Spec, held string) {
+// withCurrentExpiry replaces a wanted setting with the current one if it might shorten the retention. held is the name
+// of that setting, or empty if nothing was replaced.
+func withCurrentExpiry(wanted, current blueprint.Spec) (_ blueprint.Spec, held string) {
 	switch want := wanted.(type) {
 	case blueprint.Bucket:
-		have, exists := present.(blueprint.Bucket)
+		have, exists := current.(blueprint.Bucket)
 		isNew := func(rule string) bool { return !slices.Contains(have.Lifecycle, rule) }
 		if exists && slices.ContainsFunc(want.Lifecycle, isNew) {
 			want.Lifecycle = have.Lifecycle
 			return want, "lifecycle rules"
 		}
 	case blueprint.Postgres:
-		have, exists := present.(blueprint.Postgres)
+		have, exists := current.(blueprint.Postgres)
 		if exists && want.Backup.KeepDays < have.Backup.KeepDays {
 			want.Backup = have.Backup
 			return want, "schedule of backups"

@@ -17,20 +17,26 @@ func (s Env) RefuseSecondHome(ctx context.Context, v *session.Survey) error {
 		return nil
 	}
 
-	// An older release has recorded no home. Then the sign of a move is an existing estate without its home's groups.
+	// Older releases did not record the home zone. A move then shows as an existing estate that has no security groups
+	// in the file's home zone.
 	leavesZone := len(v.Estate.Scaleway.LostZones) > 0 && v.Request.Recovery == nil // a rebuild names the old home too
 	exists := applied || leavesZone || v.Inventory.HasServers()
-	if former == "" && (!exists || !lacksHome(v)) {
-		return nil
+	if former == "" {
+		moved := exists && lacksHome(v)
+		if !moved {
+			return nil
+		}
 	}
+
 	return scaleway.RefuseSecondHome(ctx, v.Cloud, former)
 }
 
 // lacksHome reports whether the file asks for security groups in its home zone, and none of them exists.
 func lacksHome(v *session.Survey) bool {
 	wanted := slices.DeleteFunc(slices.Clone(v.Graph.Steps), func(step blueprint.Step) bool {
-		group, is := step.Spec.(blueprint.SecurityGroup)
-		return !is || (group.Zone != "" && group.Zone != v.Estate.Home())
+		group, ok := step.Spec.(blueprint.SecurityGroup)
+		inOtherZone := group.Zone != "" && group.Zone != v.Estate.Home()
+		return !ok || inOtherZone
 	})
 
 	return len(wanted) > 0 && !slices.ContainsFunc(wanted, func(step blueprint.Step) bool {

@@ -18,6 +18,7 @@ func ShowProject(ctx context.Context, e *estate.Estate, userAgent string, notice
 	if e.Scaleway.Project == estate.PlaceholderProject {
 		return
 	}
+
 	o := api.Options{Estate: e, UserAgent: userAgent, Decorators: []api.Decorator{api.ReadOnly()}}
 	cloud, _, err := scaleway.New(ctx, o)
 	if err != nil {
@@ -31,17 +32,19 @@ func ShowProject(ctx context.Context, e *estate.Estate, userAgent string, notice
 	} else {
 		notice(e.Name + " uses " + project.String())
 	}
+
 	for _, warning := range project.Problems().Warnings(false) {
 		notice(warning)
 	}
 }
 
-// projectName returns the name of the project for the plan of an estate without servers. A key for plans may not read
-// it, and the plan then shows only the ID.
+// projectName returns the project's name for the plan of an estate without servers. An API key for plans might not be
+// allowed to read it, and the plan then shows only the ID.
 func projectName(ctx context.Context, v *session.Survey) string {
 	if v.Inventory.HasServers() {
 		return ""
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 

@@ -11,15 +11,20 @@ import (
 	"bastide/internal/talos"
 )
 
-// rejoining lets the step that waits for the nodes also finish those with new servers. The add-ons after it may need
-// their volumes.
+// rejoining extends the step that waits for the nodes, so that it also finishes the rejoining of nodes with new
+// servers. The add-ons after that step might need their volumes.
 func rejoining(v *session.Survey, cluster run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		seen, err := cluster.Apply(ctx, a, known)
-		nodes, _ := seen.Spec.(blueprint.KubernetesNodes)
-		if err != nil || len(nodes.Rejoining) == 0 {
+		if err != nil {
 			return seen, err
 		}
+
+		nodes, _ := seen.Spec.(blueprint.KubernetesNodes)
+		if len(nodes.Rejoining) == 0 {
+			return seen, nil
+		}
+
 		announce := func(ctx context.Context) error {
 			if !manages(v.Live, estate.StorageName) {
 				return nil
@@ -29,6 +34,7 @@ func rejoining(v *session.Survey, cluster run.Executor) run.Func {
 		if err := talos.FinishRejoining(ctx, v.Cluster, nodes.Rejoining, announce); err != nil {
 			return plan.Observed{}, err
 		}
+
 		return cluster.Apply(ctx, a, known) // kubelets have restarted
 	}
 }

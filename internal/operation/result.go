@@ -17,12 +17,12 @@ type Result struct {
 	Estate   string
 	Checks   []talos.Check
 	Pending  []string // what the user still has to do
-	Skipped  []string // work of the command that was left out; Pending has these lines too
+	Skipped  []string // work of the command that was left out; Pending includes these lines too
 	Unplaced []string // workloads that drains have left without a node
 	Reached  string   // the versions that the nodes run after an upgrade
 }
 
-// Failed are the checks that did not pass.
+// Failed returns the checks that did not pass.
 func (r Result) Failed() []talos.Check { return talos.Failed(r.Checks) }
 
 // Sentence sums up a result without a failed check.
@@ -32,6 +32,7 @@ func (r Result) Sentence() string {
 	if len(r.Skipped) > 0 {
 		text = r.Estate + ` is up, but work was left out (see "action required")`
 	}
+
 	if r.Reached != "" {
 		text += "; it runs " + r.Reached
 	}
@@ -42,13 +43,14 @@ func (r Result) Sentence() string {
 }
 
 // Finish checks the running nodes, unless the run failed.
-func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
-	if failure != nil {
-		if len(c.told) > 0 { // those steps are done, so no later plan says it again
-			c.User.Notice("action required:\n  " + strings.Join(c.told, "\n  "))
+func (c *Converger) Finish(ctx context.Context, runErr error) (Result, error) {
+	if runErr != nil {
+		if len(c.followUps) > 0 { // those steps are done, so no later plan says it again
+			c.User.Notice("action required:\n  " + strings.Join(c.followUps, "\n  "))
 		}
-		return Result{}, failure
+		return Result{}, runErr
 	}
+
 	unserved := sync.OnceValue(func() []string {
 		lines := edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.HostCheck()))
 		if c.Last.Estate.Edge.Serves() {
@@ -56,25 +58,31 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 		}
 		return lines
 	})
+
 	unplaced := sync.OnceValues(func() ([]workload.Unplaced, error) { return c.Last.Cluster.Drainer.Unplaced(ctx) })
-	if c.Last.Cluster != nil && !c.Last.Locked { // nothing restarts, so it need not wait for the checks
+	if c.Last.Cluster != nil && !c.Last.Locked { // nothing has restarted, so these need not wait for the checks
 		go unserved()
 		go func() { _, _ = unplaced() }()
 	}
+
 	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
 	if cluster := c.Last.Cluster; cluster != nil {
 		r.Skipped = slices.Concat(c.kept, c.Last.Held, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades))
 		r.Pending = append(r.Pending, unserved()...)
 		r.addUnplaced(unplaced())
 	}
+
 	for _, name := range c.unchecked {
 		r.Skipped = append(r.Skipped, "the check "+name+" was skipped")
 	}
+
 	r.Skipped = slices.Compact(slices.Sorted(slices.Values(r.Skipped)))
+
 	if c.Upgrades {
 		r.Reached = talos.Reached(r.Checks)
 	}
-	for _, line := range slices.Concat(r.Skipped, c.told) {
+
+	for _, line := range slices.Concat(r.Skipped, c.followUps) {
 		if !slices.Contains(r.Pending, line) {
 			r.Pending = append(r.Pending, line)
 		}
@@ -82,10 +90,11 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	return r, ctx.Err() // if the run was stopped, the checks failed for that reason alone
 }
 
-// addUnplaced names the workloads without a node. Only those that a plan has announced leave the result complete.
-func (r *Result) addUnplaced(all []workload.Unplaced, unread error) {
-	if unread != nil {
-		r.Pending = append(r.Pending, "could not check whether the pods of drained nodes have a node: "+unread.Error())
+// addUnplaced adds the workloads without a node to the result. They count as skipped work, unless a plan has announced
+// them.
+func (r *Result) addUnplaced(all []workload.Unplaced, readErr error) {
+	if readErr != nil {
+		r.Pending = append(r.Pending, "could not check whether the pods of drained nodes have a node: "+readErr.Error())
 	}
 
 	for _, u := range all {

@@ -23,7 +23,7 @@ type BuildCheck struct {
 	err     error
 }
 
-// CheckBuild reads the record while the caller reads the estate. Without a session it checks nothing.
+// CheckBuild reads the estate's safeguards in the background. Without a session it checks nothing.
 func CheckBuild(ctx context.Context, s *session.Session) *BuildCheck {
 	c := &BuildCheck{session: s, done: make(chan struct{}), found: team.Safeguards{Level: team.SafeguardLevel}}
 	go func() {
@@ -35,7 +35,7 @@ func CheckBuild(ctx context.Context, s *session.Session) *BuildCheck {
 	return c
 }
 
-// Refuse returns an error if the build is outdated, or may be, unless the user allows that.
+// Refuse returns an error if the build is outdated, or might be, unless the user allows that.
 func (c *BuildCheck) Refuse(v *Survey, allowed bool) error {
 	const override = "add --" + OutdatedFlag + ", which may remove the safeguards of newer builds"
 	const unknown = "cannot tell whether this bastide is outdated"
@@ -79,6 +79,6 @@ func (c *BuildCheck) AddRaise(v *Survey) {
 		return
 	}
 
-	v.AddExtras(AfterSteps(c.session.Memory.RaiseSafeguards), plan.Extra{
-		Text: fmt.Sprintf("up records that the estate needs a bastide with the safeguards of level %d", team.SafeguardLevel)})
+	text := fmt.Sprintf("up records that the estate needs a bastide with the safeguards of level %d", team.SafeguardLevel)
+	v.AddExtras(AfterSteps(c.session.Memory.RaiseSafeguards), plan.Extra{Text: text})
 }
