@@ -14,8 +14,8 @@ import (
 // reattach proposes to recreate a gateway attachment that an earlier run has left dead. It does so once.
 func (u *up) reattach(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	blocked := v.Cluster != nil && len(v.Planned.Having(plan.Unknown)) > 0
-	unasked := v.Locked && !u.reattaches // an earlier answer must not cover this
-	if !blocked || unasked || !recentlyAttached(v) {
+	unconfirmed := v.Locked && !u.reattaches // an earlier confirmation must not cover this
+	if !blocked || unconfirmed || !recentlyAttached(v) {
 		return nil, nil
 	}
 	if !balancerListens(v.Planned) || !v.Cluster.Attachment.SeemsDead(ctx) {

@@ -12,7 +12,7 @@ import (
 	"bastide/internal/session"
 )
 
-// DataClasses are the classes of data that can leave the file.
+// DataClasses are the classes of data that up can delete after they were removed from the file.
 var DataClasses = []blueprint.Data{
 	blueprint.DataPostgres, blueprint.DataBuckets, blueprint.DataRegistry, blueprint.DataSecrets, blueprint.DataAddresses,
 }
@@ -28,7 +28,8 @@ func permitData(ctx context.Context, s *session.Session, classes []blueprint.Dat
 	if len(classes) == 0 {
 		return nil
 	}
-	why, err := protection(ctx, s)
+
+	why, err := whyProtected(ctx, s)
 	if err != nil || why == "" {
 		return err
 	}
@@ -36,14 +37,15 @@ func permitData(ctx context.Context, s *session.Session, classes []blueprint.Dat
 		"if you mean to delete this data, write protected: false in "+s.Estate.File+" and run the command again")
 }
 
-// protection says what protects the estate; it is empty if nothing does.
-func protection(ctx context.Context, s *session.Session) (string, error) {
+// whyProtected returns the reason why the estate is protected, or nothing if it is not.
+func whyProtected(ctx context.Context, s *session.Session) (string, error) {
 	if s.Estate.IsProtected() {
 		return s.Estate.File + ", or a file that it extends, says protected: true", nil
 	}
 	if s.Estate.Protected != nil {
 		return "", nil
 	}
+
 	bucket, err := s.Store()
 	if err != nil {
 		return "", err

@@ -24,15 +24,21 @@ func giveUpFormerBucket(ctx context.Context, s *session.Session, v *operation.Su
 		return nil
 	}
 
-	all, err := session.OtherBackupBuckets(ctx, s, v.Inventory)
-	for _, former := range all {
+	buckets, err := session.OtherBackupBuckets(ctx, s, v.Inventory)
+	if err != nil {
+		return err
+	}
+
+	for _, former := range buckets {
 		if err := giveUpBackups(ctx, s, v, former); err != nil {
 			return err
 		}
 	}
-	return err
+	return nil
 }
 
+// giveUpBackups adds the loss of the backups to the step that deletes a former bucket. It refuses if the bucket
+// protects the estate, or if the plan keeps the bucket.
 func giveUpBackups(ctx context.Context, s *session.Session, v *operation.Survey, former *store.Store) error {
 	protected, err := former.Protected(ctx)
 	if err != nil {

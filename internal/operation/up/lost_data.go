@@ -17,13 +17,13 @@ import (
 	"bastide/internal/session"
 )
 
-// lostData keeps a plan from covering a loss with an empty claim or database in silence.
+// lostData finds lost data, so that a plan does not silently replace it with an empty claim or database.
 type lostData struct {
-	session *session.Session
-	facts   lossreport.Facts
-	reading sync.WaitGroup
-	report  lossreport.Report
-	told    []string // what the user has to do about it
+	session   *session.Session
+	facts     lossreport.Facts
+	reading   sync.WaitGroup
+	report    lossreport.Report
+	followUps []string // what the user has to do about it
 
 	early atomic.Pointer[func() loss.Reading] // see readAhead
 }
@@ -37,14 +37,20 @@ func askLostData(ctx context.Context, s *session.Session, awaitRestores restores
 	return d
 }
 
-func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReading) (err error) {
+func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReading) error {
 	f := &d.facts
-	if f.Points, err = points.Read(ctx, d.session); err != nil || len(f.Points) == 0 {
+
+	var err error
+	f.Points, err = points.Read(ctx, d.session)
+	if err != nil || len(f.Points) == 0 {
 		return err
 	}
-	if f.Emptied, err = loss.ReadEmptied(ctx, d.session); err != nil {
+
+	f.Emptied, err = loss.ReadEmptied(ctx, d.session)
+	if err != nil {
 		return err
 	}
+
 	f.Restores, _ = awaitRestores() // without it, the loss is named although a restore has begun
 	return nil
 }
@@ -59,7 +65,7 @@ func (d *lostData) readAhead(ctx context.Context) func(*session.Survey) {
 	}
 }
 
-// readCluster uses that reading, unless it has failed or the cluster is down.
+// readCluster returns the reading that readAhead began, unless that has failed or the cluster is down.
 func (d *lostData) readCluster(ctx context.Context, v *session.Survey) loss.Reading {
 	if read := d.early.Load(); read != nil && loss.IsUp(v) {
 		if r := (*read)(); r.Unread == nil {
@@ -73,19 +79,21 @@ func (d *lostData) readCluster(ctx context.Context, v *session.Survey) loss.Read
 func (d *lostData) addTo(ctx context.Context, v *operation.Survey) {
 	d.find(ctx, v.Survey, !v.Planned.Empty())
 	p := &v.Planned
-	p.Pending = slices.Concat(d.told, p.Pending)
+	p.Pending = slices.Concat(d.followUps, p.Pending)
+
 	first := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return a.Op == plan.Create || a.Op == plan.Update })
 	if first < 0 {
 		return
 	}
+
 	for _, l := range d.report.Losses {
 		p.Actions[first].Losses = append(slices.Clip(p.Actions[first].Losses),
 			plan.Loss{What: "unless you restore it, the earlier data of", Nodes: []string{l.String()}})
 	}
 }
 
-// find looks for losses. Without points, only a retained volume can show one, so it asks the cluster only for a run
-// that changes something.
+// find looks for losses. Without restore points, only a retained volume can show a loss, so it then asks the cluster
+// only for a run that changes something.
 func (d *lostData) find(ctx context.Context, v *session.Survey, changes bool) {
 	d.reading.Wait()
 	hasPoints := len(d.facts.Points) > 0
@@ -95,27 +103,32 @@ func (d *lostData) find(ctx context.Context, v *session.Survey, changes bool) {
 	if hasPoints || len(d.facts.Cluster.Volumes) > 0 {
 		d.report = lossreport.Make(ctx, d.session, v, d.facts)
 	}
+
 	for _, p := range d.report.Problems() {
-		d.told = append(d.told, p.InOneLine().String())
+		d.followUps = append(d.followUps, p.InOneLine().String())
 	}
+
 	if err := cmp.Or(d.facts.Unread, d.report.Unread); err != nil && !errors.Is(err, loss.ErrNoCluster) {
 		why, _ := outcome.Explain(err)
-		d.told = append(d.told, "could not check whether data is lost: "+why)
+		d.followUps = append(d.followUps, "could not check whether data is lost: "+why)
 	}
 }
 
-// afterwards is what the result says. It reads again after a change, because a claim that exists has another command.
+// afterwards returns the lines about lost data for the run's result. It reads the estate again after a change, because
+// a claim that exists now is restored with a different command.
 func (d *lostData) afterwards(ctx context.Context, v *operation.Survey) []string {
-	unknown := d.report.Unread != nil || len(d.report.Problems()) > 0
-	if !unknown || !v.Locked {
-		return d.told
+	mightBeLost := d.report.Unread != nil || len(d.report.Problems()) > 0
+	if !mightBeLost || !v.Locked {
+		return d.followUps
 	}
+
 	fresh := askLostData(ctx, d.session, askRestores(ctx, d.session))
 	now, err := d.session.Survey(ctx, session.Request{Created: true, SkipDead: true})
 	if err != nil {
 		fresh.reading.Wait()
-		return d.told
+		return d.followUps
 	}
+
 	fresh.find(ctx, now, true)
-	return fresh.told
+	return fresh.followUps
 }

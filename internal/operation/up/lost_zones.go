@@ -13,19 +13,26 @@ import (
 	"bastide/internal/scaleway"
 )
 
-// clearLostZones deletes the old nodes of lost zones that answer again. It waits until their successors work. No plan
-// shows this before, so an approved run leaves it out.
+// clearLostZones proposes to delete the old nodes of lost zones that answer again, once their successors work. No plan
+// shows this beforehand, so a run with an approved plan leaves it out.
 func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	zones := strings.Join(v.Estate.Scaleway.LostZones, ", ")
-	if zones == "" || u.session == nil || u.Approved != "" || !v.Planned.Empty() || (v.Locked && !u.clearing) {
+	if zones == "" || u.session == nil || u.Approved != "" {
 		return nil, nil
 	}
+
+	unconfirmed := v.Locked && !u.clearing
+	if !v.Planned.Empty() || unconfirmed {
+		return nil, nil
+	}
+
 	lost := scaleway.LostZones{Cloud: v.Cloud, Inventory: v.Inventory}
 	remains, err := lost.Remains(ctx)
 	if err != nil {
 		u.User.Notice(zones + " still does not answer")
 		return nil, ctx.Err()
 	}
+
 	remains = u.spareAddresses(remains)
 	if len(remains) == 0 {
 		if len(v.Estate.Fenced) == 0 {
@@ -33,17 +40,28 @@ func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operatio
 		}
 		return nil, nil
 	}
+
 	u.clearing = true
 	p := plan.Plan{Estate: v.Estate.Name}
 	for _, it := range remains {
 		name := it.Name + "_" + cmp.Or(it.Zone, "old")
-		p.Actions = append(p.Actions, plan.Action{Op: plan.Delete, Disruption: plan.None, Reason: "its zone was lost",
-			Step: blueprint.Step{ID: blueprint.ID(it.Kind, name), Kind: it.Kind, Name: name, Spec: it.Spec}})
+		p.Actions = append(p.Actions, plan.Action{
+			Op:         plan.Delete,
+			Disruption: plan.None,
+			Reason:     "its zone was lost",
+			Step:       blueprint.Step{ID: blueprint.ID(it.Kind, name), Kind: it.Kind, Name: name, Spec: it.Spec},
+		})
 	}
-	return &operation.Proposal{Title: "delete the old nodes in " + zones, Plan: p, More: true, Covers: true,
+
+	return &operation.Proposal{
+		Title:    "delete the old nodes in " + zones,
+		Plan:     p,
+		More:     true,
+		Covers:   true,
 		Question: "Delete the old nodes in " + zones + "? All data on their own disks is lost for good.",
 		Show:     func() { u.User.ShowPlan(v.Estate, p, nil) },
-		Apply:    func(ctx context.Context, _ operation.Report) error { return lost.Remove(ctx, remains) }}, nil
+		Apply:    func(ctx context.Context, _ operation.Report) error { return lost.Remove(ctx, remains) },
+	}, nil
 }
 
 // spareAddresses leaves out the public addresses, unless the user has named their class.
@@ -52,6 +70,7 @@ func (u *up) spareAddresses(remains []scaleway.Item) []scaleway.Item {
 		if it.Kind != blueprint.KindPublicIP || slices.Contains(u.DeleteData, blueprint.DataAddresses) {
 			return false
 		}
+
 		u.session.Warn([]string{advice.Sayf("the public address %s stays in %s; while that zone is in lostZones, `%s` "+
 			"releases it", it.Name, it.Zone, advice.Up("--delete-data", blueprint.DataAddresses)).Text})
 		return true

@@ -15,10 +15,9 @@ import (
 	"bastide/internal/session/member"
 )
 
-// Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
-// version of the environment, for a reader; it is optional. Of the options, it uses those that decide what
-// up refuses or deletes.
-// Unlike up and doctor, it does not check the copies of the secrets bundle.
+// Plan shows what up would do, and returns the error with which up would exit. base is the optional path of an earlier
+// version of the environment, for a reader. Plan uses only the options that decide what up refuses or deletes. Unlike
+// up and doctor, it does not check the copies of the secrets bundle.
 func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Plan, error) {
 	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
 	planning := planner{Options: o, session: e.Session, look: e.Look, onlyPlans: true}
@@ -30,55 +29,74 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 	v.SkipChecks = o.SkipChecks
 	found := e.Obstacles(ctx, v, v.Planned)
 	v.Planned.Problems = found.Printed()
-	err = found.PlanErr()
+	refusal := found.PlanErr()
 	v.Planned.Upgrade = planUpgrade(ctx, e, v)
 	for _, w := range e.Estate.Warnings() {
 		v.Planned.Warnings = append(v.Planned.Warnings, "warning: "+w.Error())
 	}
+
 	e.Show(v)
-	e.Warn(found.Warnings(err == nil))
-	err = errors.Join(err, refuseToBegin(ctx, e, v, o))
+	e.Warn(found.Warnings(refusal == nil))
+
+	refusal = errors.Join(refusal, refuseToBegin(ctx, e, v, o))
+	return v.Planned, planError(v, refusal)
+}
+
+// planError chooses the error of a plan from the refusal of its checks, which can be nil, and what blocks its steps.
+func planError(v *operation.Survey, refusal error) error {
 	p := v.Planned
 	if v.UsesPublicAPI() && v.Inventory.HasServers() && v.Cluster.View().Err != nil {
-		return p, cmp.Or(err, v.WrongCluster, operation.ControlPlaneBlocks(v), member.NoAnswer(v.Cluster.View().Err))
+		return cmp.Or(refusal, v.WrongCluster, operation.ControlPlaneBlocks(v), member.NoAnswer(v.Cluster.View().Err))
 	}
 	if len(p.Having(plan.Unknown)) == 0 {
-		return p, errors.Join(err, cmp.Or(operation.ControlPlaneBlocks(v), run.Blocked(p)))
+		return errors.Join(refusal, cmp.Or(operation.ControlPlaneBlocks(v), run.Blocked(p)))
 	}
+
 	// If access needs a repair by hand, say that before what depends on it.
-	return p,
-		cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, operation.ControlPlaneBlocks(v), run.Blocked(p))
+	repairErr := run.Blocked(operation.AccessRepair(p))
+	return cmp.Or(refusal, repairErr, v.NoAccess, operation.ControlPlaneBlocks(v), run.Blocked(p))
 }
 
 // refuseToBegin returns the refusals that come before the checks of a plan.
 func refuseToBegin(ctx context.Context, e operation.Env, v *operation.Survey, o Options) error {
-	empty := (&operation.Converger{Target: e, NewCluster: o.NewCluster}).RefuseEmptyCluster(ctx, v)
-	if empty != nil && !errors.Is(empty, operation.ErrEmptyCluster) {
-		e.Warn(preflight.From(empty).Warnings(true))
-		empty = nil // the key of a plan needs no access to the bucket
+	c := &operation.Converger{Target: e, NewCluster: o.NewCluster}
+	err := c.RefuseEmptyCluster(ctx, v)
+	if err != nil && !errors.Is(err, operation.ErrEmptyCluster) {
+		e.Warn(preflight.From(err).Warnings(true))
+		err = nil // the API key for plans needs no access to the bucket
 	}
-	return cmp.Or(operation.RefuseExpired(v), empty)
+	return cmp.Or(operation.RefuseExpired(v), err)
 }
 
-// planUpgrade is what upgrade would do after up; nil if the file asks for no upgrade. A failure is only a warning,
-// because up does not depend on it.
+// planUpgrade returns what upgrade would do after up, or nil if the file asks for no upgrade. A failure is only a
+// warning, because up does not depend on it.
 func planUpgrade(ctx context.Context, e operation.Env, before *operation.Survey) *plan.Plan {
-	if before.Cluster == nil || before.NoAccess != nil || (!before.UpgradeWaits() && !before.Cluster.NeedsUpgrade()) {
+	if before.Cluster == nil || before.NoAccess != nil {
 		return nil
 	}
+	if !before.UpgradeWaits() && !before.Cluster.NeedsUpgrade() {
+		return nil
+	}
+
 	v, err := e.Look(ctx, session.Request{Upgrade: true, Amend: before.Request.Amend})
 	if err != nil {
 		e.Warn([]string{"warning: the upgrade is not shown: " + strings.Join(strings.Fields(err.Error()), " ")})
 		return nil
 	}
+
 	p := v.Planned.After(before.Planned)
 	if p.Empty() {
 		return nil
 	}
+
 	if v.Reader != nil {
 		p.Notes = []string{"only an admin's plan makes the checks before an upgrade"}
-	} else if found, is := errors.AsType[*outcome.Error](v.Cluster.Upgradable(ctx, p, before.SkipChecks)); is {
-		p.Notes = []string{"upgrade refuses until this is corrected, or its check is skipped: " + found.Why}
+		return &p
+	}
+
+	err = v.Cluster.Upgradable(ctx, p, before.SkipChecks)
+	if refusal, ok := errors.AsType[*outcome.Error](err); ok {
+		p.Notes = []string{"upgrade refuses until this is corrected, or its check is skipped: " + refusal.Why}
 	}
 	return &p
 }

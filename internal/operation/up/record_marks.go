@@ -9,12 +9,13 @@ import (
 	"bastide/internal/session"
 )
 
-// markRecords writes the estate's place into DNS records that lack it. That changes no answer, so it needs no question,
-// and a failure holds up nothing.
+// markRecords makes the plan write the estate's place into DNS records that lack it. That changes no DNS answer, so it
+// needs no confirmation prompt, and a failure does not stop the run.
 func markRecords(s *session.Session, v *operation.Survey) {
 	if s == nil {
 		return
 	}
+
 	marks := scaleway.RecordMarks{Cloud: v.Cloud}
 	lacking := marks.Lacking(v.Inventory)
 	if len(lacking) == 0 {
@@ -27,6 +28,7 @@ func markRecords(s *session.Session, v *operation.Survey) {
 		}
 		return ctx.Err()
 	}
+
 	v.AddExtras(operation.BeforeSteps(write),
 		plan.Extra{Text: "up marks the estate's DNS records as its own, which changes no DNS answer"})
 }

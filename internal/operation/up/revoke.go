@@ -23,61 +23,86 @@ type revocation struct {
 	converger *operation.Converger
 	session   *session.Session
 
-	tried    bool // the phase has run; the ordinary steps do what it could not
-	hurried  bool // the last survey did not wait for silent nodes
-	bindings addons.StaleBindings
-	unread   error     // why the bindings are not known
-	steps    plan.Plan // that take rights away
-	people   []string  // who lose rights, and may still have them
+	tried       bool // the phase has run; the ordinary steps do what it could not
+	hurried     bool // the last survey did not wait for silent nodes
+	bindings    addons.StaleBindings
+	bindingsErr error     // why the bindings are not known
+	steps       plan.Plan // that take rights away
+	people      []string  // who lose rights, and may still have them
 }
 
-// survey reads the estate. If somebody leaves, it asks each node only once.
+// survey reads the estate. If a person loses rights, it asks each node only once.
 func (r *revocation) survey(ctx context.Context, request session.Request) (*operation.Survey, error) {
 	if r.session == nil || r.tried {
 		return r.converger.Look(ctx, request)
 	}
+
 	quick := request
 	quick.Amend = func(v *session.Survey) error {
 		file := r.session.Vault()
 		r.people = slices.Concat(team.Leaving(v.Estate, file), r.session.Memory.RemovedSSHKeys(file, v.Graph, v.Live))
-		if r.hurried = len(r.people) > 0; r.hurried {
+		r.hurried = len(r.people) > 0
+		if r.hurried {
 			v.Request.Limits.Patience = time.Nanosecond
 		}
 		return request.Amend(v)
 	}
+
 	v, err := r.converger.Look(ctx, quick)
 	if err != nil {
 		return nil, err
 	}
+
 	r.find(ctx, v)
-	if r.hurried && !r.due() && !v.Planned.Empty() { // for example, the user's last SSH key stays
+	if r.hurried && !r.due() && !v.Planned.Empty() { // for example, the user's last SSH key is kept
 		return r.converger.Look(ctx, request)
 	}
 	return v, nil
 }
 
+// find collects the steps that revoke rights, and the RBAC bindings that the file no longer grants.
 func (r *revocation) find(ctx context.Context, v *operation.Survey) {
 	r.steps = v.Team.Revocations(v.Planned)
 	r.bindings = addons.StaleBindings{}
-	r.unread = nil
+	r.bindingsErr = nil
+
 	mayDiffer := r.hurried || slices.ContainsFunc(v.Planned.Actions, func(a plan.Action) bool {
 		binds := a.Step.Name == estate.PeopleName || a.Step.Name == estate.TenantsName
 		return binds && a.Step.Kind == blueprint.KindAddOn && a.Op != plan.Keep
 	})
-	if !mayDiffer || v.Cluster == nil || !v.Inventory.HasServers() || operation.Begins(v.Planned) {
+	if !mayDiffer {
 		return
 	}
-	api, err := v.Cluster.Reach.Kubernetes()
-	if r.unread = cmp.Or(v.NoAccess, v.Shut, err); r.unread == nil {
-		r.bindings, r.unread = addons.FindStaleBindings(ctx, api, v.Estate)
+
+	hasCluster := v.Cluster != nil && v.Inventory.HasServers() && !operation.Begins(v.Planned)
+	if !hasCluster {
+		return
 	}
-	if err == nil {
-		api.Close()
-	}
+
+	r.bindings, r.bindingsErr = readStaleBindings(ctx, v)
 	r.people = append(r.people, r.bindings.People...)
 }
 
-func (r *revocation) due() bool { return !r.tried && (!r.steps.Empty() || len(r.bindings.People) > 0) }
+// readStaleBindings asks Kubernetes for the bindings to revoke. A lack of access is reported before any other error.
+func readStaleBindings(ctx context.Context, v *operation.Survey) (addons.StaleBindings, error) {
+	accessErr := cmp.Or(v.NoAccess, v.Shut)
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return addons.StaleBindings{}, cmp.Or(accessErr, err)
+	}
+	defer api.Close()
+
+	if accessErr != nil {
+		return addons.StaleBindings{}, accessErr
+	}
+	return addons.FindStaleBindings(ctx, api, v.Estate)
+}
+
+// due reports whether there are rights to revoke, and the phase has not run yet.
+func (r *revocation) due() bool {
+	hasWork := !r.steps.Empty() || len(r.bindings.People) > 0
+	return !r.tried && hasWork
+}
 
 func (r *revocation) names() string {
 	return strings.Join(slices.Compact(slices.Sorted(slices.Values(r.people))), ", ")
@@ -92,6 +117,7 @@ func (r *revocation) propose(ctx context.Context, v *operation.Survey) (*operati
 			return p, err
 		}
 	}
+
 	p := r.converger.Propose("take rights away from "+r.names(), v, r.steps)
 	p.Check = nil
 	p.OtherWork = true
@@ -108,22 +134,26 @@ func (r *revocation) apply(ctx context.Context, v *operation.Survey, report oper
 	if err := v.Team.Record(ctx, r.steps, team.OnlyKeys); err != nil {
 		return err
 	}
+
 	steps := r.steps
-	failure := cmp.Or(r.revokeBindings(ctx, v), r.unread)
-	if failure != nil { // the rest of the plan may be what brings Kubernetes back
-		r.session.Notice("could not take away rights in Kubernetes yet: " + failure.Error())
-		// A person's file stays until their bindings are gone, so that the next run begins here again.
+	revokeErr := cmp.Or(r.revokeBindings(ctx, v), r.bindingsErr)
+	if revokeErr != nil { // the rest of the plan may be what brings Kubernetes back
+		r.session.Notice("could not take away rights in Kubernetes yet: " + revokeErr.Error())
+		// A person's file is kept until their bindings are deleted, so that the next run begins here again.
 		steps = steps.Only(func(a plan.Action) bool { return a.Step.Kind != blueprint.KindCredentials })
 	}
+
 	if err := r.converger.Apply(ctx, v, steps, report); err != nil {
 		return err
 	}
-	if failure == nil {
+	if revokeErr == nil {
 		r.people = v.Team.Unremoved()
 	}
+
 	if !team.Rekeys(steps) {
 		return nil
 	}
+
 	copies, err := r.converger.Target.Copies(ctx) // now, because a dead node may block the rest of the run
 	if err != nil {
 		return err
@@ -135,11 +165,13 @@ func (r *revocation) revokeBindings(ctx context.Context, v *operation.Survey) er
 	if len(r.bindings.People) == 0 {
 		return nil
 	}
+
 	api, err := v.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
+
 	return r.bindings.Revoke(ctx, api)
 }
 
@@ -148,6 +180,7 @@ func (r *revocation) warn() {
 	if r.session == nil {
 		return
 	}
+
 	if r.converger.Last == nil { // the run could not even read the estate
 		r.people = append(r.people, team.Leaving(r.session.Estate, r.session.Vault())...)
 	}

@@ -23,8 +23,8 @@ import (
 	"bastide/internal/talos"
 )
 
-// stoppedRestores ends the entries of interrupted restores that have replaced either nothing or everything. The others
-// stay, and the survey keeps their databases closed.
+// stoppedRestores removes the entries of interrupted restores that have replaced either nothing or everything. The
+// other entries are kept, and the survey keeps their databases closed.
 type stoppedRestores struct {
 	session   *session.Session
 	survey    *operation.Survey
@@ -49,15 +49,17 @@ func askRestores(ctx context.Context, s *session.Session) restoresReading {
 	return read
 }
 
-// endRestores adds that work to the plan.
+// endRestores adds the work that ends interrupted restores to the plan.
 func (p planner) endRestores(ctx context.Context, v *operation.Survey, awaitRestores restoresReading) {
 	if p.session == nil {
 		return
 	}
+
 	bucket, err := p.session.Store()
 	if err != nil { // plan needs no object storage, and up reports this when it takes the lock
 		return
 	}
+
 	record, err := awaitRestores()
 	if err != nil {
 		p.noteUnreadRestores(v, err)
@@ -71,6 +73,7 @@ func (p planner) endRestores(ctx context.Context, v *operation.Survey, awaitRest
 		r.extras = append(r.extras, plan.Extra{Text: "up deletes the scratch database " + name})
 		r.work = append(r.work, r.databases.RemoveScratch)
 	}
+
 	endsCluster := record.Cluster.Exists() && (v.Etcd.Works() || p.NewCluster)
 	for _, part := range record.Parts {
 		if part.Kind() != restores.Database {
@@ -79,9 +82,11 @@ func (p planner) endRestores(ctx context.Context, v *operation.Survey, awaitRest
 			r.endDatabase(ctx, part)
 		}
 	}
+
 	if endsCluster {
 		r.endCluster(record.Cluster)
 	}
+
 	v.AddExtras(r.addTo, r.extras...)
 }
 
@@ -107,13 +112,14 @@ func (r *stoppedRestores) add(line string, work func(context.Context) error) {
 	r.work = append(r.work, work)
 }
 
-// addTo puts the work after the plan, which may open the way to the nodes and databases. A failure of one piece leaves
-// its entry, and holds up nothing else.
+// addTo adds the work to a proposal after its steps, which might open the way to the nodes and databases. If one piece
+// fails, its entry is kept and the other pieces still run.
 func (r *stoppedRestores) addTo(p *operation.Proposal) {
 	if r.during != nil {
 		steps := p.Apply
 		p.Apply = func(ctx context.Context, report operation.Report) error {
-			defer r.during(ctx)()
+			stop := r.during(ctx)
+			defer stop()
 			return steps(ctx, report)
 		}
 	}
@@ -122,10 +128,12 @@ func (r *stoppedRestores) addTo(p *operation.Proposal) {
 	}
 
 	apply := p.Apply
-	p.Apply = func(ctx context.Context, report operation.Report) (err error) {
+	p.Apply = func(ctx context.Context, report operation.Report) error {
 		if err := apply(ctx, report); err != nil {
 			return err
 		}
+
+		var err error
 		for _, work := range r.work {
 			err = errors.Join(err, work(ctx))
 		}
@@ -133,8 +141,9 @@ func (r *stoppedRestores) addTo(p *operation.Proposal) {
 	}
 }
 
-// endCluster relies on etcd: while that works, the restore has replaced either nothing or everything. An entry that is
-// given up goes before the workers start, because its undo would lack what they write.
+// endCluster ends an interrupted restore of the cluster. While etcd works, the restore has replaced either nothing or
+// everything. An abandoned entry is removed before the workers start, because its undo point would lack what they
+// write.
 func (r *stoppedRestores) endCluster(entry restores.Entry) {
 	remove := func(ctx context.Context) error {
 		if old := entry.Rebuild; old != "" {
@@ -143,6 +152,7 @@ func (r *stoppedRestores) endCluster(entry restores.Entry) {
 		}
 		return restores.Remove(ctx, r.bucket, entry)
 	}
+
 	if entry.Reached(restores.Replacing) && r.survey.Etcd.Works() { // a kill can come before the entry says "replaced"
 		r.reconcile()
 	}
@@ -151,15 +161,18 @@ func (r *stoppedRestores) endCluster(entry restores.Entry) {
 		r.first = remove
 		return
 	}
+
 	r.add("up finishes the interrupted restore of "+entry.SourceName(), func(ctx context.Context) error {
 		err := talos.ProveRestoreOf(ctx, r.survey.Cluster, entry.Token(), time.Now())
-		if errors.Is(err, talos.ErrOtherData) {
+		switch {
+		case errors.Is(err, talos.ErrOtherData):
 			r.session.Notice("the cluster no longer has the mark of that restore, so nothing shows which data it has")
-		} else if err != nil {
+		case err != nil:
 			return err
-		} else {
+		default:
 			r.session.Notice("every control plane node has the data of " + entry.SourceName())
 		}
+
 		if undo := entry.Undo().Point; undo != "" {
 			r.session.Notice("the state before the restore is in the restore point " + undo)
 		}
@@ -174,72 +187,85 @@ func (r *stoppedRestores) reconcile() {
 	r.work = append(r.work, func(ctx context.Context) error { return errors.Join(reconciler.ReadBack(ctx)) })
 }
 
-// endDatabase also keeps the entry of a half-restored database that the file lacks, because the file may be old.
+// endDatabase finishes or abandons the restore of a database, if it can. It keeps the entry of a half-restored database
+// even if the file does not list that database, because the file might be outdated.
 func (r *stoppedRestores) endDatabase(ctx context.Context, part restores.Entry) {
-	s, err := r.databases.State(ctx)
-	p := r.survey.Estate.Services.Postgres
-	inFile := p != nil && slices.Contains(p.Databases, part.Database.Name)
-	exists := s.On.Databases[part.Database.Name] != nil
+	state, err := r.databases.State(ctx)
+	if err != nil {
+		r.keepEntry(part)
+		return
+	}
+
+	postgres := r.survey.Estate.Services.Postgres
+	inFile := postgres != nil && slices.Contains(postgres.Databases, part.Database.Name)
+	exists := state.On.Databases[part.Database.Name] != nil
 	loaded := part.Reached(restores.Replaced)
 	unwanted := !inFile && part.Reached(restores.Emptied)
+	deletedByHand := !exists && (unwanted || loaded)
 
 	switch {
-	case err != nil:
-		r.leave(part)
-	case !exists && (unwanted || loaded): // a person has deleted it
+	case deletedByHand:
 		r.giveUp(part)
-	case s.HalfRestored(part.Database.Name), loaded && !inFile:
-		r.leave(part)
+	case state.HalfRestored(part.Database.Name), loaded && !inFile:
+		r.keepEntry(part)
 	case !loaded:
 		r.giveUp(part)
 	default:
 		r.add("up finishes the interrupted restore of "+part.Name(), func(ctx context.Context) error {
 			reading, err := r.databases.Finish(ctx, part)
-			if err == nil {
-				r.session.Notice(strings.Join(reading.Lines(), "\n"))
+			if err != nil {
+				return err
 			}
-			return err
+
+			r.session.Notice(strings.Join(reading.Lines(), "\n"))
+			return nil
 		})
 	}
 }
 
-// endNamespace ends an entry whose namespace is gone, or says itself that no restore is under way.
+// endNamespace ends an entry if its namespace was deleted, or shows that no restore is in progress.
 func (r *stoppedRestores) endNamespace(ctx context.Context, part restores.Entry) {
 	if !r.survey.Etcd.Works() {
 		return
 	}
-	k, err := r.survey.Cluster.Reach.Kubernetes()
+
+	api, err := r.survey.Cluster.Reach.Kubernetes()
 	if err != nil {
 		return
 	}
-	defer k.Close()
-	from, err := namespace.Unfinished(ctx, k, part.Namespace)
-	begun := from.Snapshot != ""
+	defer api.Close()
+
+	progress, err := namespace.Unfinished(ctx, api, part.Namespace)
+	// For a restore of claims, the answer of Swapping replaces both this result and its error.
+	begun := progress.Snapshot != ""
 	if part.Kind() != restores.Namespace {
-		begun, err = namespace.Swapping(ctx, k, part.Namespace)
+		begun, err = namespace.Swapping(ctx, api, part.Namespace)
 	}
-	if begun || err != nil {
-		r.leave(part)
+	if err != nil || begun {
+		r.keepEntry(part)
 		return
 	}
 	if part.Kind() == restores.Namespace {
 		r.giveUp(part)
 		return
 	}
+
 	r.add("up ends the interrupted restore of "+part.Name()+", and keeps all volumes", func(ctx context.Context) error {
-		k, err := r.survey.Cluster.Reach.Kubernetes()
+		api, err := r.survey.Cluster.Reach.Kubernetes()
 		if err != nil {
 			return err
 		}
-		defer k.Close()
-		if err := namespace.AbandonSwap(ctx, k, part.Namespace, part.Claims); err != nil {
+		defer api.Close()
+
+		if err := namespace.AbandonSwap(ctx, api, part.Namespace, part.Claims); err != nil {
 			return err
 		}
 		return r.removeEntry(ctx, part)
 	})
 }
 
-// removeEntry first saves etcd if the restore may have given claims other volumes.
+// removeEntry removes the entry of a restore. It first takes an etcd snapshot if the restore might have given claims
+// other volumes.
 func (r *stoppedRestores) removeEntry(ctx context.Context, part restores.Entry) error {
 	if part.Kind() != restores.Database {
 		if err := backup.TakeForRescue(ctx, r.session); err != nil {
@@ -249,13 +275,14 @@ func (r *stoppedRestores) removeEntry(ctx context.Context, part restores.Entry) 
 	return restores.Remove(ctx, r.bucket, part)
 }
 
+// giveUp plans to remove the entry of a restore without finishing the restore.
 func (r *stoppedRestores) giveUp(part restores.Entry) {
 	r.add("up ends the interrupted restore of "+part.Name()+", which stays as it is",
 		func(ctx context.Context) error { return r.removeEntry(ctx, part) })
 }
 
-// leave names the command that continues, unless the survey has done so.
-func (r *stoppedRestores) leave(part restores.Entry) {
+// keepEntry leaves a restore unfinished, and names the command that continues it, unless the survey has done so.
+func (r *stoppedRestores) keepEntry(part restores.Entry) {
 	named := func(line string) bool { return strings.Contains(line, part.Command().String()) }
 	if live := &r.survey.Live; !slices.ContainsFunc(live.Pending, named) {
 		live.Pending = append(live.Pending,

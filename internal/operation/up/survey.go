@@ -1,7 +1,6 @@
 package up
 
 import (
-	"cmp"
 	"context"
 
 	"bastide/internal/operation"
@@ -40,10 +39,14 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	request.Renew = true
 	request.SkipDead = true
 	request.SetsPermissions = true
+
 	v, err := p.look(ctx, request)
-	guards, refused := awaitGuards()
-	if err != nil || refused != nil {
-		return nil, nil, cmp.Or(refused, err)
+	guards, guardsErr := awaitGuards() // wait for this reading even if the survey has failed
+	if guardsErr != nil {
+		return nil, nil, guardsErr
+	}
+	if err != nil {
+		return nil, nil, err
 	}
 	if err := build.Refuse(v, p.AllowOutdated); err != nil {
 		return nil, nil, err
@@ -54,6 +57,7 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	if v.Planned.Empty() && guards.Due() { // a plan without steps shows no notes
 		s.Warn(guards.Notes)
 	}
+
 	lost.addTo(ctx, v)
 
 	recordTeam(v)
@@ -67,15 +71,19 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 
 // recordTeam lists a change of the team's record that no step explains, for example after secrets rekey.
 func recordTeam(v *operation.Survey) {
-	if v.Planned.Empty() && v.Team.Unrecorded() {
+	if !v.Planned.Empty() {
+		return
+	}
+
+	if v.Team.Unrecorded() {
 		v.AddExtras(nil, plan.Extra{Question: "Update the team's record?",
 			Text: "up records in the estate's bucket whose age keys were removed, and which nodes are permanent"})
 	}
-	if v.Planned.Empty() && v.Team.ListsHomeKey() {
+	if v.Team.ListsHomeKey() {
 		v.AddExtras(nil, plan.Extra{Question: "Record the file's SSH keys?",
 			Text: "up records in the estate's bucket that an SSH key from a home directory is now listed in the file"})
 	}
-	if v.Planned.Empty() && v.Team.UnwatchedExpiries() {
+	if v.Team.UnwatchedExpiries() {
 		v.AddExtras(nil, plan.Extra{Question: "Record when credentials expire?",
 			Text: "up records in the estate's bucket when people's credentials expire, so that the maintenance pod can alert"})
 	}

@@ -7,7 +7,7 @@
 //
 //  1. Give it a folder like this one, with its options and a function Run. If it changes the estate,
 //     write phases: each gets a survey and returns a proposal, or passes. operation.Run does the rest:
-//     plan, question, lock, second look, journal. Copy gitops. A command that ends like up takes its
+//     plan, confirmation prompt, lock, second look, journal. Copy gitops. A command that ends like up takes its
 //     phases from a Converger; copy rotate.
 //  2. Add a file to internal/cli with its flags, its help and its printing. Its init puts it into a
 //     group. a.asks gives it --yes and --report. a.ui.Table and a.ui.Result print both text and JSON.
@@ -20,7 +20,6 @@ package up
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,8 +47,8 @@ type Options struct {
 	TTL          time.Duration // how long a throw-away estate exists; 0 for all others
 	Reinstall    []string      // nodes on Elastic Metal whose disks are written again
 	DiskPosition int           // the disk that these nodes get Talos on; 0 for the one that has it
-	EraseDisks   []string      // IDs of disks of Elastic Metal whose data may go
-	DeleteData   []string      // classes of data that is deleted if it has left the file
+	EraseDisks   []string      // IDs of Elastic Metal disks that up is allowed to erase
+	DeleteData   []string      // classes of data that is deleted if it was removed from the file
 	SkipChecks   []string
 
 	AllowOutdated bool // see operation.OutdatedFlag
@@ -73,17 +72,21 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 			"the file says protected: true, so `destroy --expired` would refuse, and it would cost money for ever",
 			"run the command without --ttl, or write protected: false")
 	}
+
 	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
 	c, err := operation.NewConverger(e, "up")
+	if err != nil {
+		return operation.Result{}, err
+	}
+
 	u := &up{Options: o, Converger: c, session: e.Session}
-	if err == nil {
-		err = u.run(ctx)
+	result, err := c.Finish(ctx, u.run(ctx))
+	if err != nil {
+		return result, err
 	}
-	result, err := c.Finish(ctx, err)
-	if err == nil {
-		result.Pending = slices.Concat(u.lost.afterwards(ctx, c.Last), result.Pending, e.PodRights(ctx, c.Last))
-	}
-	return result, err
+
+	result.Pending = slices.Concat(u.lost.afterwards(ctx, c.Last), result.Pending, e.PodRights(ctx, c.Last))
+	return result, nil
 }
 
 // Converge runs the phases of up.
@@ -101,6 +104,7 @@ func (u *up) run(ctx context.Context) error {
 	if o.TTL > 0 {
 		u.expires = time.Now().Add(o.TTL).Truncate(time.Second)
 	}
+
 	u.revocation = revocation{converger: c, session: u.session}
 	err := operation.Run(ctx, c.Target, c.User, u.look, c.Approval(o.Approved), u.revocation.propose,
 		c.RepairAccess, u.reattach, c.StartMachines, u.clearLostZones, u.converge)
@@ -110,41 +114,57 @@ func (u *up) run(ctx context.Context) error {
 	return err
 }
 
+// look reads the estate and makes the plan. Disks that this run has already written are not written again.
 func (u *up) look(ctx context.Context) (*operation.Survey, error) {
-	u.Reinstall = slices.DeleteFunc(u.Reinstall, func(node string) (written bool) {
-		if u.Last != nil {
-			_, written = u.Last.Now().Get(blueprint.ID(blueprint.KindMetalDisk, node))
+	u.Reinstall = slices.DeleteFunc(u.Reinstall, func(node string) bool {
+		if u.Last == nil {
+			return false
 		}
+		_, written := u.Last.Now().Get(blueprint.ID(blueprint.KindMetalDisk, node))
 		return written
 	})
 
 	planning := planner{Options: u.Options, session: u.session, look: u.revocation.survey}
-	v, lost, err := planning.survey(ctx, session.Request{Checks: true, Expires: u.expires,
-		Limits: reach.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
+	v, lost, err := planning.survey(ctx, session.Request{
+		Checks:  true,
+		Expires: u.expires,
+		Limits:  reach.Limits{Drain: u.Drain, Try: u.Try},
+		Amend:   u.forgetDisks,
+	})
 	if err != nil {
 		return nil, err
 	}
+
 	u.lost = lost
 
 	if err := v.MissingSecrets(); err != nil && !u.revocation.due() {
 		return nil, err
 	}
+
 	v.Disks = rescue.Wish{Position: u.DiskPosition, Erase: u.EraseDisks}
 	return v, u.setDeadline(v)
 }
 
-// begun says whether the estate exists, at least in part.
-func begun(v *operation.Survey) bool {
-	return v.Inventory.HasServers() ||
-		slices.ContainsFunc(slices.Collect(maps.Keys(v.Live.Steps)), func(step string) bool {
-			return scaleway.IsRoot(v.Estate, step)
-		})
+// estateExists reports whether the estate exists, at least in part.
+func estateExists(v *operation.Survey) bool {
+	if v.Inventory.HasServers() {
+		return true
+	}
+
+	for step := range v.Live.Steps {
+		if scaleway.IsRoot(v.Estate, step) {
+			return true
+		}
+	}
+	return false
 }
 
 // converge proposes the whole plan.
 func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
-	p.More = p.More || (u.clearing && !p.Plan.Empty()) // their addresses go after the firewalls have changed
+	if u.clearing && !p.Plan.Empty() {
+		p.More = true // the old nodes' addresses are released after the firewalls have changed
+	}
 	askForName(p)
 	return p, nil
 }
@@ -159,7 +179,7 @@ func (u *up) setDeadline(v *operation.Survey) error {
 	at := u.expires.Local().Format(time.DateTime)
 	extra := plan.Extra{Text: "new deadline: " + at + "; then bastide destroy --expired deletes the estate"}
 	switch {
-	case !begun(v): // the steps create the estate with its deadline
+	case !estateExists(v): // the steps create the estate with its deadline
 		v.AddExtras(nil, extra)
 	case have.IsZero():
 		return outcome.Refuse(v.Estate.Name+" gets no deadline", "it was created without --ttl, so it may be needed",
@@ -171,7 +191,8 @@ func (u *up) setDeadline(v *operation.Survey) error {
 	return nil
 }
 
-// forgetDisks makes the plan write disks again. Nobody then asks these nodes, which may belong to a stranger.
+// forgetDisks makes the plan write the disks of --reinstall again. The survey then does not contact these nodes, which
+// might belong to a stranger.
 func (u *up) forgetDisks(v *session.Survey) error {
 	var metal []string
 	for _, n := range v.Estate.Nodes() {
@@ -179,15 +200,18 @@ func (u *up) forgetDisks(v *session.Survey) error {
 			metal = append(metal, n.Name)
 		}
 	}
+
 	for _, node := range u.Reinstall {
 		if !slices.Contains(metal, node) {
 			return outcome.Refuse("cannot write the disk of "+node+" again", "the file has no such node on Elastic Metal",
 				"name one of "+strings.Join(metal, ", "))
 		}
+
 		disk := blueprint.ID(blueprint.KindMetalDisk, node)
 		delete(v.Live.Steps, disk)
 		v.Live.Renewed = append(v.Live.Renewed, disk)
 	}
+
 	return operation.RefuseFrozen(v.Estate, u.Reinstall...)
 }
 
@@ -203,11 +227,16 @@ func (u *up) permit(p plan.Plan) error {
 	return nil
 }
 
+// resume returns the command that continues this run.
 func (u *up) resume() string {
-	command := u.Target.Command() + operation.TimeFlag("--try", u.Try) + operation.TimeFlag("--ttl",
-		u.TTL) + operation.DrainFlag(u.Drain) +
-		shell.ListFlag("--skip-check", u.SkipChecks)
-	if u.Options.NewCluster && (u.Last == nil || operation.Begins(u.Last.Planned)) {
+	command := u.Target.Command()
+	command += operation.TimeFlag("--try", u.Try)
+	command += operation.TimeFlag("--ttl", u.TTL)
+	command += operation.DrainFlag(u.Drain)
+	command += shell.ListFlag("--skip-check", u.SkipChecks)
+
+	mightBootstrap := u.Last == nil || operation.Begins(u.Last.Planned)
+	if u.Options.NewCluster && mightBootstrap {
 		command += " --new-cluster"
 	}
 	if u.AllowOutdated {
@@ -216,6 +245,7 @@ func (u *up) resume() string {
 	if u.session != nil {
 		command += shell.ListFlag("--readmit", u.session.Config().Readmit)
 	}
+
 	command += shell.ListFlag("--reinstall", u.Reinstall)
 	if len(u.Reinstall) > 0 && u.DiskPosition > 0 {
 		command += " --disk-position " + shell.Word(strconv.Itoa(u.DiskPosition))
