@@ -12,7 +12,8 @@ import (
 
 // These notes of a plan say who has more access afterwards than its steps show.
 
-// lostZoneNotes say what the old nodes can still do, in a plan that may create their successors.
+// lostZoneNotes returns notes on what the old nodes of a lost zone can still do, if the plan might create their
+// successors.
 func lostZoneNotes(p plan.Plan, e *estate.Estate) []string {
 	creates := func(a plan.Action) bool {
 		return a.Op == plan.Create && slices.Contains(blueprint.Servers, a.Step.Kind)
@@ -20,12 +21,14 @@ func lostZoneNotes(p plan.Plan, e *estate.Estate) []string {
 	if len(e.Scaleway.LostZones) == 0 || !slices.ContainsFunc(p.Actions, creates) {
 		return nil
 	}
-	reach := "services on the internet"
+
+	targets := "services on the internet"
 	if e.Services.Postgres != nil {
-		reach = "the managed database and to " + reach
+		targets = "the managed database and to " + targets
 	}
+
 	notes := []string{advice.Sayf("pods that still run in %s can write to %s; run `%s` as soon as the zone answers, "+
-		"to delete this estate's old nodes", strings.Join(e.Scaleway.LostZones, ", "), reach, advice.Up()).Text}
+		"to delete this estate's old nodes", strings.Join(e.Scaleway.LostZones, ", "), targets, advice.Up()).Text}
 	if e.Public() {
 		notes = append(notes, "a file without scaleway.lostZones can let the old nodes in again, and bastide does not "+
 			"refuse it; commit this file now, and update every checkout")

@@ -8,9 +8,10 @@ import (
 	"bastide/internal/talos/reach"
 )
 
-// begin lets the add-ons be read while the nodes are asked. The caller calls stop when the survey ends.
+// begin starts to read the add-ons while the nodes are asked. The caller calls stop when the survey ends.
 func (s *Session) begin(ctx context.Context, v *Survey) (stop func()) {
-	if v.Cluster == nil || v.NoAccess != nil || !v.Inventory.HasServers() || s.Pod() != nil {
+	reachable := v.Cluster != nil && v.NoAccess == nil && v.Inventory.HasServers()
+	if !reachable || s.Pod() != nil {
 		return func() {}
 	}
 	return v.AddOns.Begin(ctx, v.Live, v.reached)
@@ -23,7 +24,7 @@ func (v *Survey) reach() {
 	}
 }
 
-// afterEachDial calls note after each connection.
+// afterEachDial wraps a dialer so that it calls note after each successful connection.
 func afterEachDial(dial reach.Dialer, note func()) reach.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
@@ -34,11 +35,12 @@ func afterEachDial(dial reach.Dialer, note func()) reach.Dialer {
 	}
 }
 
-// inTurn lets one prompt end before the next begins.
+// inTurn wraps ask so that one prompt ends before the next begins.
 func inTurn(ask func(string) ([]byte, error)) func(string) ([]byte, error) {
 	if ask == nil {
 		return nil
 	}
+
 	var mu sync.Mutex
 	return func(label string) ([]byte, error) {
 		mu.Lock()

@@ -22,11 +22,11 @@ import (
 
 // openCluster gives a survey its cluster layer, if there is a secrets bundle or the user has credentials.
 func (s *Session) openCluster(ctx context.Context, v *Survey) error {
-	there, err := s.Vault().Exists()
+	hasBundle, err := s.Vault().Exists()
 	if err != nil {
 		return err
 	}
-	if !there && v.Reader == nil && s.Pod() == nil {
+	if !hasBundle && v.Reader == nil && s.Pod() == nil {
 		if v.Inventory.HasServers() {
 			return outcome.Refuse("servers of "+s.Estate.Name+" exist, its secrets bundle does not",
 				fmt.Sprintf("%s is missing, and a new bundle would not fit the cluster", s.Vault().Path),
@@ -34,10 +34,12 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 		}
 		return nil
 	}
+
 	bundle, err := s.bundleOf(v)
 	if err != nil {
 		return err
 	}
+
 	if v.Inventory.HasServers() {
 		v.NoAccess = s.CheckAccess(v)
 		if s.Estate.Public() && s.Pod() == nil {
@@ -45,12 +47,14 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 		}
 		s.admitAhead(ctx, v)
 	}
+
 	v.Stage = bundle.Stage()
 	v.Continues = bundle.Continues()
-	if m := s.Pod(); m != nil {
-		v.Stage = m.Stage
-		v.Continues = m.Continues
+	if pod := s.Pod(); pod != nil {
+		v.Stage = pod.Stage
+		v.Continues = pod.Continues
 	}
+
 	v.reached = make(chan struct{})
 	v.arrive = sync.OnceFunc(func() {
 		close(v.reached)
@@ -58,17 +62,19 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 			v.Request.Reached(v)
 		}
 	})
-	v.Cluster, err = s.clusterBy(afterEachDial(s.Dialer(ctx, v), v.arrive), v, bundle)
+
+	v.Cluster, err = s.clusterWithDialer(afterEachDial(s.Dialer(ctx, v), v.arrive), v, bundle)
 	return err
 }
 
-// bundleOf is the secrets bundle, or a stand-in for a reader.
+// bundleOf returns the secrets bundle, or a stand-in for a reader.
 func (s *Session) bundleOf(v *Survey) (_ *vault.Bundle, err error) {
 	if s.Pod() != nil {
 		if v.Reader, err = s.Credentials(); err != nil {
 			return nil, err
 		}
 	}
+
 	if v.Reader != nil {
 		return member.StandIn(s.Estate, v.Reader, time.Now())
 	}
@@ -77,7 +83,7 @@ func (s *Session) bundleOf(v *Survey) (_ *vault.Bundle, err error) {
 
 // RequireAdmin refuses a user whose age key opens a person's credentials, and not the bundle.
 func (s *Session) RequireAdmin() error {
-	if c, _ := s.Credentials(); c != nil { // a command that needs a key says itself what is wrong with it
+	if c, _ := s.Credentials(); c != nil { // a command that needs the age key reports the error itself
 		return c.NeedsAdmin("nothing was done", "only an admin may change "+s.Estate.Name, s.Estate.People)
 	}
 	return nil
@@ -87,10 +93,14 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 	if v.Cluster == nil {
 		return nil
 	}
+
 	err := s.observe(ctx, v, blueprint.LayerCluster, v.Cluster)
 	if errors.Is(err, talos.ErrStranger) {
-		v.WrongCluster, err = err, nil
+		v.WrongCluster = err
+		err = nil
 	}
+
+	// What was observed is recorded even after an error.
 	v.Etcd = v.Cluster.Observed()
 	v.AddOns.Dead = v.Cluster.Dead
 	if v.Request.Purpose.restores() {
@@ -99,7 +109,7 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 	return err
 }
 
-// Connect gives a survey of the cloud its cluster. It asks no node. With v.Reader it needs no bundle.
+// Connect adds the cluster layer to a survey of the cloud. It contacts no node. With v.Reader it needs no bundle.
 func (s *Session) Connect(ctx context.Context, v *Survey) error {
 	if err := s.CheckAccess(v); err != nil {
 		return err
@@ -112,32 +122,51 @@ func (s *Session) Connect(ctx context.Context, v *Survey) error {
 	return nil
 }
 
-// Attach is Connect, also if there is no way to the nodes.
+// Attach is like Connect, but also works if there is no way to the nodes.
 func (s *Session) Attach(ctx context.Context, v *Survey) error {
 	bundle, err := s.bundleOf(v)
 	if err != nil {
 		return err
 	}
-	if v.Cluster, err = s.NewCluster(ctx, v, bundle); err == nil {
-		v.Cluster.Reach.Place(v.Live)
-		v.AddOns = s.addOns(v)
+
+	v.Cluster, err = s.NewCluster(ctx, v, bundle)
+	if err != nil {
+		return err
 	}
-	return err
+
+	v.Cluster.Reach.Place(v.Live)
+	v.AddOns = s.addOns(v)
+	return nil
 }
 
 // NewCluster returns a cluster layer that uses the given bundle, which need not be the session's.
 func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
-	return s.clusterBy(s.Dialer(ctx, v), v, bundle)
+	return s.clusterWithDialer(s.Dialer(ctx, v), v, bundle)
 }
 
-func (s *Session) clusterBy(dial reach.Dialer, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
-	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: dial, Note: s.config.Note,
-		Step:    s.config.Step,
-		Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
-		Checks: v.Request.Checks, Edge: v.Cloud, DiskKeys: scaleway.DiskKeys{Cloud: v.Cloud}, Warn: s.Warn,
-		SkipDead: v.Request.SkipDead, Silences: &s.silences, Changed: s.Wrote()}
+func (s *Session) clusterWithDialer(dial reach.Dialer, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
+	o := talos.Options{
+		Estate:   v.Estate,
+		Bundle:   bundle,
+		Graph:    v.Graph,
+		Dial:     dial,
+		Note:     s.config.Note,
+		Step:     s.config.Step,
+		Command:  v.Request.Command,
+		Recovery: v.Request.Recovery,
+		Quorum:   s.config.Quorum,
+		Limits:   v.Request.Limits,
+		Checks:   v.Request.Checks,
+		Edge:     v.Cloud,
+		DiskKeys: scaleway.DiskKeys{Cloud: v.Cloud},
+		Warn:     s.Warn,
+		SkipDead: v.Request.SkipDead,
+		Silences: &s.silences,
+		Changed:  s.Wrote(),
+	}
 	o.Limits = withPullTime(o.Limits, v.Estate)
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
+
 	if v.Reader != nil {
 		o.Reader = &reach.Reader{Identity: v.Reader, Token: v.Reader.Token, WithoutTalos: v.WithoutTalos(),
 			ClockAhead: s.Clock.Ahead()}
@@ -145,12 +174,14 @@ func (s *Session) clusterBy(dial reach.Dialer, v *Survey, bundle *vault.Bundle) 
 			o.Reader.Base, o.Reader.BaseGraph = v.Base.Estate, v.Base.Graph
 		}
 	}
+
 	if !s.Estate.Public() { // only a private estate has a load balancer
 		o.Rotation = func(ctx context.Context, node netip.Addr, in bool) error {
 			return v.Cloud.Backends().Rotate(ctx, node, in) // a survey that changes no node may have no Cloud
 		}
 		o.Reattach = v.Reattach
 	}
+
 	return talos.New(o)
 }
 
@@ -159,7 +190,7 @@ func (v *Survey) Reattach(ctx context.Context) error {
 	return scaleway.Reattach(ctx, v.Cloud, v.Graph, v.Now())
 }
 
-// Reachable refuses what needs nodes, if there are none or nobody can ask them.
+// Reachable returns an error if the estate has no nodes, or if they cannot be reached.
 func (s *Session) Reachable(v *Survey) error {
 	if v.NoAccess != nil {
 		return v.NoAccess
@@ -179,14 +210,17 @@ func (s *Session) Locate(ctx context.Context, needs ...scaleway.Product) (v *Sur
 	if v, err = s.Resources(ctx, Request{Purpose: ForAddresses, Needs: needs}); err != nil {
 		return nil, a, err
 	}
+
 	gateway := v.Inventory.GatewayIP()
 	if !gateway.IsValid() && !v.Inventory.HasServers() {
 		return nil, a, outcome.Refuse(s.Estate.Name+" cannot be reached", "it has no gateway or node at Scaleway",
 			advice.Sayf("create it with %s", advice.Up()))
 	}
+
 	a = config.AddressesOf(v.Graph, v.Estate, gateway)
-	if (!gateway.IsValid() && !s.Estate.Public()) || len(v.ControlPlaneAddresses(a)) == 0 {
-		err = cmp.Or(s.CheckAccess(v), s.Reachable(v))
+	lacksGateway := !gateway.IsValid() && !s.Estate.Public()
+	if lacksGateway || len(v.ControlPlaneAddresses(a)) == 0 {
+		return v, a, cmp.Or(s.CheckAccess(v), s.Reachable(v))
 	}
-	return v, a, err
+	return v, a, nil
 }

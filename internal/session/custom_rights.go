@@ -10,8 +10,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// keepCustomRights takes rights that SQL has changed out of the plan. A permission covers every table, so setting one
-// again could open a table that somebody has closed. Only up does that, and only if the file names a permission.
+// keepCustomRights takes rights that were changed with SQL out of the plan. A permission covers every table, so setting
+// it again could open a table that was closed with REVOKE. Only up does that, and only if the file names a permission.
 func (v *Survey) keepCustomRights() {
 	for _, step := range v.Graph.Steps {
 		want, isUser := step.Spec.(blueprint.PostgresUser)
@@ -27,6 +27,7 @@ func (v *Survey) keepCustomRights() {
 			if permission != "" {
 				want.Privileges[database] = permission
 			}
+
 			changedBySQL := permission == estate.CustomRights && inFile[database] != permission
 			if changedBySQL || permission == "" {
 				v.Live.Pending = append(v.Live.Pending, customRightsLine(step.Name, database, inFile[database]))
@@ -44,7 +45,9 @@ func (r Request) permission(inFile, reported string) string {
 	switch {
 	case leftToSQL && reported == "" && r.SetsPermissions:
 		return "readonly" // Scaleway has no other way to let a user connect
-	case leftToSQL, reported == estate.CustomRights && !r.SetsPermissions:
+	case leftToSQL:
+		return reported
+	case reported == estate.CustomRights && !r.SetsPermissions:
 		return reported
 	}
 	return inFile
@@ -74,8 +77,12 @@ func customRightsNotes(e *estate.Estate, p plan.Plan, live plan.Live) (notes []s
 		want, _ := a.Step.Spec.(blueprint.PostgresUser)
 		have, _ := live.Steps[a.Step.ID].Spec.(blueprint.PostgresUser)
 		for _, database := range slices.Sorted(maps.Keys(want.Privileges)) {
-			switch permission := want.Privileges[database]; {
-			case permission == have.Privileges[database]:
+			permission := want.Privileges[database]
+			if permission == have.Privileges[database] {
+				continue
+			}
+
+			switch {
 			case have.Privileges[database] == estate.CustomRights:
 				notes = append(notes, "the user "+a.Step.Name+" has custom rights in "+database+", and gets the permission "+
 					permission+" for every table"+howToKeep(permission))
@@ -88,6 +95,7 @@ func customRightsNotes(e *estate.Estate, p plan.Plan, live plan.Live) (notes []s
 	return notes
 }
 
+// leavesToSQL reports whether the file gives a user custom rights in a database.
 func leavesToSQL(e *estate.Estate, user, database string) bool {
 	return slices.ContainsFunc(e.Services.Postgres.Users, func(u estate.DatabaseUser) bool {
 		return u.Name == user && u.Privileges[database] == estate.CustomRights

@@ -1,10 +1,11 @@
 package session
 
-// Detail is a notice about routine work, which a command with many plans may leave out.
+// Detail prints a notice about routine work, which a command with many plans can leave out.
 func (s *Session) Detail(sentence string) {
 	if s.config.Detail == nil {
 		s.Notice(sentence)
 		return
 	}
+
 	s.config.Detail(sentence)
 }

@@ -31,15 +31,16 @@ type earlyDoor struct {
 // earlyDoorLife is how long an early door may be taken over. After that, too much of its time limit has passed.
 const earlyDoorLife = 2 * time.Second
 
-// forHeadStart limits the readings of secrets that begin together with the inventory.
-const forHeadStart = 1500 * time.Millisecond
+// headStartTimeout limits the readings of secrets that begin together with the inventory.
+const headStartTimeout = 1500 * time.Millisecond
 
-// headStart returns the context for a survey's inventory. When that sees the bastion, the door begins to open and the
-// keys of the add-ons are read. stop ends what was not used.
+// headStart returns the context for a survey's inventory. As soon as the inventory finds the bastion, the door begins
+// to open and the add-ons' API keys are read. stop ends the work that was not used.
 func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()) {
-	if there, err := s.Vault().Exists(); err != nil || !there {
+	if hasBundle, err := s.Vault().Exists(); err != nil || !hasBundle {
 		return ctx, func() {}
 	}
+
 	life, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	readKeys := func(ctx context.Context) {
@@ -51,7 +52,7 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 	}
 
 	// An outage is left to the later readings, which know how long each command waits for it.
-	brief, endBrief := context.WithTimeout(life, forHeadStart)
+	brief, endBrief := context.WithTimeout(life, headStartTimeout)
 	if s.expectsCluster(ctx) {
 		readKeys(brief)
 		running.Go(s.Values.ReadAhead(brief, func() []string { return secretref.UsesOf(s.Estate).Names() }))
@@ -59,18 +60,21 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 
 	var once sync.Once
 	var early *earlyDoor
-	seen := func(gateway string, at netip.AddrPort) {
+	onBastion := func(gateway string, at netip.AddrPort) {
 		once.Do(func() {
 			readKeys(life)
-			if early = s.newEarlyDoor(gateway, at); early != nil {
+			early = s.newEarlyDoor(gateway, at)
+			if early != nil {
 				running.Go(func() { early.open(life) })
 			}
 		})
 	}
-	return scaleway.OnBastion(ctx, seen), func() {
+
+	stop = func() {
 		endBrief()
 		cancel()
 		running.Wait()
+
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.early = nil
@@ -78,6 +82,7 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 			_ = early.opened.Close()
 		}
 	}
+	return scaleway.OnBastion(ctx, onBastion), stop
 }
 
 // expectsCluster reports whether this machine has reached the cluster before, so that its secrets are worth reading
@@ -93,30 +98,46 @@ func (s *Session) expectsCluster(ctx context.Context) bool {
 
 func (s *Session) knownHosts() string { return filepath.Join(s.Estate.Dir, ".bastide", "known_hosts") }
 
-// newEarlyDoor returns nil if the door is open already. It also does before the first contact with a bastion, which is
-// left to a survey that needs the nodes.
+// newEarlyDoor prepares an early door. It returns nil if the door is already open, and before the first contact with a
+// bastion, which is left to a survey that needs the nodes.
 func (s *Session) newEarlyDoor(gateway string, at netip.AddrPort) *earlyDoor {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if _, err := os.Stat(s.knownHosts()); err != nil || s.opened != nil || s.Estate.Public() {
 		return nil
 	}
-	if s.Estate.ShutsDoor() { // it has to be opened first
+	if s.Estate.ShutsDoor() { // the bastion has to be opened first
 		return nil
 	}
-	s.early = &earlyDoor{began: time.Now(), signers: make(chan func() ([]ssh.Signer, error), 1), done: make(chan struct{}),
-		config: door.Config{Gateway: at, GatewayID: gateway, Network: s.Estate.Network.CIDR.Prefix,
-			KnownHosts: s.knownHosts(), Notice: s.config.Notice, Knock: s.knock}}
+
+	s.early = &earlyDoor{
+		began:   time.Now(),
+		signers: make(chan func() ([]ssh.Signer, error), 1),
+		done:    make(chan struct{}),
+		config: door.Config{
+			Gateway:    at,
+			GatewayID:  gateway,
+			Network:    s.Estate.Network.CIDR.Prefix,
+			KnownHosts: s.knownHosts(),
+			Notice:     s.config.Notice,
+			Knock:      s.knock,
+		},
+	}
+
 	if s.Getenv(door.IdentityVariable) == "" || s.config.Ask == nil { // reading that key may ask for its passphrase
 		_ = s.findKeys() // Door gets the error itself
 	}
+
 	s.early.keys = s.sshKeys
 	return s.early
 }
 
+// open connects to the bastion. If the SSH keys need the user's help, it waits until enter provides them.
 func (early *earlyDoor) open(life context.Context) {
 	defer close(early.done)
-	given := sync.OnceValue(func() func() ([]ssh.Signer, error) {
+
+	awaitSigners := sync.OnceValue(func() func() ([]ssh.Signer, error) {
 		if early.keys != nil && early.keys.Silent() {
 			return early.keys.Signers
 		}
@@ -127,8 +148,12 @@ func (early *earlyDoor) open(life context.Context) {
 			return func() ([]ssh.Signer, error) { return nil, life.Err() }
 		}
 	})
+
 	config := early.config
-	config.Signers = func() ([]ssh.Signer, error) { return given()() }
+	config.Signers = func() ([]ssh.Signer, error) {
+		signers := awaitSigners()
+		return signers()
+	}
 	early.opened, early.err = openDoor(life, config)
 }
 
@@ -136,10 +161,15 @@ func (early *earlyDoor) open(life context.Context) {
 func (s *Session) enter(ctx context.Context, config door.Config) (*door.Door, error) {
 	early := s.early
 	s.early = nil
-	if early == nil || config.Fresh || early.config.Gateway != config.Gateway ||
-		early.config.GatewayID != config.GatewayID || time.Since(early.began) > earlyDoorLife {
+	if early == nil || config.Fresh {
 		return openDoor(ctx, config)
 	}
+
+	sameBastion := early.config.Gateway == config.Gateway && early.config.GatewayID == config.GatewayID
+	if !sameBastion || time.Since(early.began) > earlyDoorLife {
+		return openDoor(ctx, config)
+	}
+
 	early.used = true
 	early.signers <- config.Signers
 	<-early.done // it ends with the survey, as ctx does

@@ -7,7 +7,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// External checks the records of the external hosts. It does not read Live, so it works while the survey goes on.
+// External prepares the check of the external hosts' DNS records. It does not read Live, so it works while the survey
+// is still running.
 func (v *Survey) External() edge.External {
 	x := edge.External{Estate: v.Estate, Lookup: v.lookup}
 	for _, step := range v.Graph.EdgeTargets {
@@ -18,7 +19,7 @@ func (v *Survey) External() edge.External {
 	return x
 }
 
-// HostCheck prepares the check of all hosts. Like External, it works while the survey goes on.
+// HostCheck prepares the check of all hosts. Like External, it works while the survey is still running.
 func (v *Survey) HostCheck() edge.Check {
 	c := edge.Check{External: v.External(), Pace: edge.UsualPace, InPod: v.Reader.OfPod()}
 	for _, address := range c.Addresses {
@@ -31,7 +32,8 @@ func (v *Survey) HostCheck() edge.Check {
 	if v.hostMemory != nil {
 		memory, writable := v.hostMemory()
 		ofReader := v.Reader != nil && !c.InPod
-		c.Memory, c.ReadOnly = memory, !writable || ofReader
+		c.Memory = memory
+		c.ReadOnly = !writable || ofReader
 	}
 	return c
 }
@@ -52,12 +54,13 @@ func (s *Session) hostMemory() (_ edge.Memory, writable bool) {
 
 const httpsPort = 443
 
-// addressOfStep includes the addresses that this run has reserved.
+// addressOfStep returns the address of a step, even if this run has only just reserved it.
 func (v *Survey) addressOfStep(step string) netip.Addr {
 	if v.Known != nil {
 		o, _ := v.Known.Get(step)
 		return blueprint.AddressIn(o.Spec)
 	}
+
 	for _, it := range v.Inventory.Items {
 		if it.Step == step && !it.Second {
 			return blueprint.AddressIn(it.Spec)

@@ -36,33 +36,38 @@ func (s *Session) findsFlannel(ctx context.Context, v *Survey) bool {
 	if v.Estate.FlannelAddons == nil || v.Cluster == nil || v.Request.Assumed != nil { // import asks the user to choose
 		return false
 	}
-	flannel, told := v.Cluster.HasFlannel(ctx, v.Live)
-	if !told {
+
+	flannel, answered := v.Cluster.HasFlannel(ctx, v.Live)
+	if !answered {
 		v.Undecided = hidesNodes(plan.Make(v.Graph, v.Live))
 		flannel = !v.Undecided && v.Request.Flannel
 	}
-	s.plugIn = plugIn{told || flannel, flannel}
+
+	s.plugIn = plugIn{known: answered || flannel, flannel: flannel}
 	return flannel
 }
 
-// hidesNodes says whether a node may have a configuration that nobody can read now: it does not answer,
-// or it has a disk and does not run.
+// hidesNodes reports whether a node might have a configuration that cannot be read now: it does not answer, or it has a
+// disk and does not run.
 func hidesNodes(p plan.Plan) bool {
-	disks := map[string]bool{}
+	hasDisk := map[string]bool{}
 	for _, a := range p.Actions {
 		if a.Step.Kind == blueprint.KindVolume && a.Op != plan.Create {
-			disks[a.Step.Node] = true
+			hasDisk[a.Step.Node] = true
 		}
 	}
+
 	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
 		starts := a.Step.Kind == blueprint.KindPower || a.Step.Kind == blueprint.KindPrivateNIC
-		return (starts && a.Op != plan.Keep && disks[a.Step.Node]) ||
-			(a.Step.Kind == blueprint.KindMachine && a.Op == plan.Unknown)
+		stoppedWithDisk := starts && a.Op != plan.Keep && hasDisk[a.Step.Node]
+		silent := a.Step.Kind == blueprint.KindMachine && a.Op == plan.Unknown
+		return stoppedWithDisk || silent
 	})
 }
 
-// hasDefaults finds a cluster with flannel that has default add-ons: its file lost a line. With the
-// defaults, the plan refuses that and deletes none. Every survey asks, because Kubernetes may answer late.
+// hasDefaults reports whether a cluster with flannel runs default add-ons, which means that its file has lost a line. A
+// plan made with the defaults refuses that, and deletes no add-on. Every survey checks it, because Kubernetes might
+// answer late.
 func (s *Session) hasDefaults(v *Survey) bool {
 	return s.plugIn.flannel && slices.ContainsFunc(s.Estate.Profiles(), func(p estate.Profile) bool {
 		_, installed := v.Live.Steps[blueprint.ID(blueprint.KindAddOn, p.Name)]
@@ -70,7 +75,7 @@ func (s *Session) hasDefaults(v *Survey) bool {
 	})
 }
 
-// withoutAddOns is the plan of an undecided survey.
+// withoutAddOns removes the add-ons from the plan of an undecided survey.
 func withoutAddOns(p plan.Plan) plan.Plan {
 	p.Actions = slices.DeleteFunc(p.Actions, func(a plan.Action) bool { return a.Step.Kind == blueprint.KindAddOn })
 	p.Notes = append(p.Notes,

@@ -10,11 +10,11 @@ import (
 	"bastide/internal/store/restores"
 )
 
-// FormerBucket finds the bucket that has the estate's backups, if the file names another one as store.bucket. It
+// FormerBucket finds the bucket that stores the estate's backups, if the file names another one as store.bucket. It
 // returns nil otherwise, and makes no call unless the survey has seen a second bucket of that kind.
 func (s *Session) FormerBucket(ctx context.Context, v *Survey) (*store.Store, error) {
 	others := v.Inventory.OtherStores()
-	if len(others) == 0 || s.Pod() != nil { // the pod has its file from up
+	if len(others) == 0 || s.Pod() != nil { // the maintenance pod gets its file from up
 		return nil, nil
 	}
 
@@ -27,15 +27,15 @@ func (s *Session) FormerBucket(ctx context.Context, v *Survey) (*store.Store, er
 	}
 
 	all, err := OtherBackupBuckets(ctx, s, v.Inventory)
-	if len(all) == 0 {
+	if err != nil || len(all) == 0 {
 		return nil, err
 	}
 	return all[0], nil
 }
 
 // OtherBackupBuckets returns the buckets that contain backups of the estate, besides the one that the file names. After
-// a killed move or a run from an old checkout, any of them can be the live one. So whoever deletes one has to name its
-// backups, and to respect its protection.
+// a killed move or a run from an old checkout, any of them can be the live one. So a command that deletes one has to
+// name its backups, and to respect its protection.
 func OtherBackupBuckets(ctx context.Context, s *Session, inv *scaleway.Inventory) (all []*store.Store, err error) {
 	for _, name := range inv.OtherStores() {
 		named, err := s.Store()
@@ -44,10 +44,11 @@ func OtherBackupBuckets(ctx context.Context, s *Session, inv *scaleway.Inventory
 		}
 
 		other := named.Renamed(name)
-		switch has, err := other.HasBackups(ctx); {
-		case err != nil:
+		hasBackups, err := other.HasBackups(ctx)
+		if err != nil {
 			return nil, err
-		case has:
+		}
+		if hasBackups {
 			all = append(all, other)
 		}
 	}
@@ -68,8 +69,11 @@ func (s *Session) hasMovedTo(ctx context.Context, named *store.Store, v *Survey)
 	}
 
 	applied, err := s.Memory.LastApplied(ctx)
-	if err != nil || applied.File != "" {
-		return err == nil, err
+	if err != nil {
+		return false, err
+	}
+	if applied.File != "" {
+		return true, nil
 	}
 
 	record, err := restores.Read(ctx, named)
@@ -80,7 +84,7 @@ func (s *Session) hasMovedTo(ctx context.Context, named *store.Store, v *Survey)
 // broken, and their bucket like a leftover. move tells the user how to change the name anyway.
 func (s *Session) RefuseNewBucket(ctx context.Context, v *Survey, move advice.Advice) error {
 	former, err := s.FormerBucket(ctx, v)
-	if former == nil {
+	if err != nil || former == nil {
 		return err
 	}
 

@@ -14,29 +14,35 @@ import (
 	"bastide/internal/store"
 )
 
-// proveSnapshots finds out which snapshot belongs to a step, by the digest of the image file. It
-// reads the bucket only if a snapshot is needed or several claim the step, so a running estate can
-// be planned while its bucket cannot be read.
+// proveSnapshots finds out which image snapshot belongs to a step, by the digest of the image file. It reads the bucket
+// only if a snapshot is needed or several claim the step, so a running estate can be planned while its bucket cannot be
+// read.
 func (s *Session) proveSnapshots(ctx context.Context, g *blueprint.Graph, inv *scaleway.Inventory, always bool) error {
 	for _, step := range g.Steps {
 		want, ok := step.Spec.(blueprint.Snapshot)
 		if !ok {
 			continue
 		}
+
 		claims := inv.Claims(step.ID)
-		if claims == 0 || (claims == 1 && !always && !inv.Needed(g, step.ID)) {
+		if claims == 0 {
 			continue
 		}
+		if claims == 1 && !always && !inv.Needed(g, step.ID) {
+			continue
+		}
+
 		file, _ := g.Step(want.Object)
-		kept, err := s.Store()
+		bucket, err := s.Store()
 		if err != nil {
 			return err
 		}
+		found, _, err := bucket.Image(ctx, file.Spec.(blueprint.ImageObject).Key)
+		if err != nil {
+			return err
+		}
+
 		digest := ""
-		found, _, err := kept.Image(ctx, file.Spec.(blueprint.ImageObject).Key)
-		if err != nil {
-			return err
-		}
 		if found != nil {
 			digest = found.Digest
 		}
@@ -45,11 +51,13 @@ func (s *Session) proveSnapshots(ctx context.Context, g *blueprint.Graph, inv *s
 	return nil
 }
 
-// ImageLayer builds images. Its uploads outlast longer outages than other calls, because a new run has to
-// download the image again. They check the lock before each part.
+// ImageLayer returns the layer that builds images. Its uploads are retried for longer than other calls, because a new
+// run would have to download the image again. They check the lock before each part.
 func (s *Session) ImageLayer(e *estate.Estate) *images.Layer {
 	return &images.Layer{
-		Estate: e, Bucket: s.Store, Step: s.Say,
+		Estate:  e,
+		Bucket:  s.Store,
+		Step:    s.Say,
 		Factory: factory.Options{LookupEnv: s.config.LookupEnv, UserAgent: s.config.UserAgent, Notice: s.config.Notice},
 		Uploads: sync.OnceValues(func() (*store.Store, error) {
 			o := s.API()

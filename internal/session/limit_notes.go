@@ -28,6 +28,7 @@ func zoneNotes(p plan.Plan, e *estate.Estate) []string {
 	if e.Public() || !creates || exists {
 		return nil
 	}
+
 	return []string{"nodes in several zones do not protect against the loss of " + e.Home() + ", which has the gateway " +
 		"and the load balancers: all workers would lose the internet, their visitors and the Kubernetes API"}
 }
@@ -47,6 +48,7 @@ func unsavedDataNotes(p plan.Plan, e *estate.Estate) []string {
 	if len(names) == 0 {
 		return nil
 	}
+
 	return []string{"bastide's backups do not include " + strings.Join(names, " or ") +
 		"; docs/other-data.md shows how to back up such data"}
 }

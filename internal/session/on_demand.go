@@ -97,20 +97,30 @@ func (s *Session) newPorter(ctx context.Context, e *estate.Estate) (*porter, err
 	}
 
 	first := s.outermost()
-	p := &porter{name: "the bastion", way: scaleway.NewSwitch(cloud), notice: first.config.Notice,
-		right: "VPCGatewayFullAccess", shut: s.reportShut,
-		needed: first.lockedByAnother, locked: func() bool { return first.lock.Load() != nil }, knocks: s.knocks}
+	p := &porter{
+		name:   "the bastion",
+		way:    scaleway.NewSwitch(cloud),
+		notice: first.config.Notice,
+		right:  "VPCGatewayFullAccess",
+		shut:   s.reportShut,
+		needed: first.lockedByAnother,
+		locked: func() bool { return first.lock.Load() != nil },
+		knocks: s.knocks,
+	}
 	if s.Estate.Public() {
 		p.name = "Talos's API"
 		p.right = "InstancesFullAccess"
 	}
+
 	p.users, err = door.Share(s.wayName())
 	return p, err
 }
 
+// notAdmitted explains why the way to the nodes could not be opened.
 func (s *Session) notAdmitted(ctx context.Context, err error) error {
 	const what = "cannot open the bastion to admin.cidrs"
 	const why = "admin.talosApi is onDemand, so each command has to change the "
+
 	switch {
 	case ctx.Err() != nil:
 		return err
@@ -135,7 +145,8 @@ func (s *Session) admitAhead(ctx context.Context, v *Survey) {
 	v.Shut = s.Admit(ctx)
 }
 
-// admitToBastion returns an error at once if the door is shut and stays so. The caller holds mu.
+// admitToBastion opens the bastion. If the session is not allowed to, and the bastion is shut, it returns an error at
+// once. The caller holds mu.
 func (s *Session) admitToBastion(ctx context.Context, v *Survey) error {
 	if !s.keepsClosed || !s.shutsDoor() {
 		return s.admit(ctx)
@@ -162,11 +173,12 @@ func (s *Session) knock() {
 	}
 }
 
-// admitAgain is for a run that has just taken the lock. Until then, as while its user read the plan, a command on
-// another machine could shut the way that it had opened.
+// admitAgain reopens the way for a run that has just taken the lock. Until then, for example while the user read the
+// plan, a command on another machine could have shut it.
 func (s *Session) admitAgain(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.hadLock = true
 	if s.porter != nil {
 		s.porter.openForLock(ctx)
@@ -183,6 +195,7 @@ func (s *Session) dismiss() {
 	if s.porter != nil {
 		s.porter.leave()
 	}
+
 	s.porter = nil
 	s.hadLock = false
 }
@@ -213,11 +226,15 @@ func (s *Session) inheritWay() {
 // lockPatience leaves time to shut the way while the bucket is down.
 const lockPatience = 10 * time.Second
 
-// lockedByAnother is false if the lock cannot be read, so that the way does not stay open for nobody.
+// lockedByAnother reports whether another run holds the lock. It returns false if the lock cannot be read, so that the
+// way is not left open without need.
 func (s *Session) lockedByAnother(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, lockPatience)
 	defer cancel()
 
-	kept, err := s.Store()
-	return err == nil && s.lock.Load() == nil && kept.Busy(ctx, s.lockRequest()) != nil
+	bucket, err := s.Store()
+	if err != nil {
+		return false
+	}
+	return s.lock.Load() == nil && bucket.Busy(ctx, s.lockRequest()) != nil
 }

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,11 +13,11 @@ import (
 	"bastide/internal/scaleway"
 )
 
-// outageAfter is how long a reading may take before bastide asks which zones answer, and how long those then have.
+// outageAfter is how long a reading can take before bastide checks which zones answer. It also limits that check.
 const outageAfter = 10 * time.Second
 
-// inventory reads the estate. If a zone does not answer, it goes on without it where that is safe, and otherwise says
-// what a person can do. A run that holds the lock waits as long as for any other failure.
+// inventory reads the estate. If a zone does not answer, it continues without that zone where this is safe, and
+// otherwise says what the user can do. A run that holds the lock waits as long as for any other failure.
 func (s *Session) inventory(ctx context.Context, cloud *scaleway.Cloud, r Request) (*scaleway.Inventory, error) {
 	cloud = scaleway.Within(cloud, r.scope(s.Estate))
 	read := (*scaleway.Cloud).Inventory
@@ -28,31 +27,42 @@ func (s *Session) inventory(ctx context.Context, cloud *scaleway.Cloud, r Reques
 	if s.Held() != nil {
 		return read(cloud, ctx)
 	}
+
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
+
 	found := make(chan scaleway.Outage, 1)
-	defer time.AfterFunc(outageAfter, func() {
+	timer := time.AfterFunc(outageAfter, func() {
 		if o := scaleway.FindOutage(reading, cloud, outageAfter); len(o.Zones) > 0 {
 			found <- o
 			stop()
 		}
-	}).Stop()
+	})
+	defer timer.Stop()
+
 	inv, err := read(cloud, reading)
 	if err == nil || len(found) == 0 {
 		return inv, err
 	}
-	o := <-found
-	if !slices.Contains(o.Zones, s.Estate.Home()) {
-		if former, _ := s.Memory.Home(); slices.Contains(o.Zones, former) {
-			return nil, cmp.Or(scaleway.RefuseSecondHome(ctx, cloud, former), outageError(s.Estate, o))
-		}
-	}
 
-	used := slices.ContainsFunc(s.Estate.NodeZones(), func(zone string) bool { return slices.Contains(o.Zones, zone) })
-	status := r.Created && r.Checks
-	if slices.Contains(o.Zones, s.Estate.Home()) || (r.Purpose != ForAddresses && (used || !status)) {
+	o := <-found
+	if slices.Contains(o.Zones, s.Estate.Home()) {
 		return nil, outageError(s.Estate, o)
 	}
+	if former, _ := s.Memory.Home(); slices.Contains(o.Zones, former) {
+		if err := scaleway.RefuseSecondHome(ctx, cloud, former); err != nil {
+			return nil, err
+		}
+		return nil, outageError(s.Estate, o)
+	}
+
+	hasNodes := slices.ContainsFunc(s.Estate.NodeZones(), func(zone string) bool { return slices.Contains(o.Zones, zone) })
+	isStatus := r.Created && r.Checks
+	canSkip := r.Purpose == ForAddresses || (isStatus && !hasNodes)
+	if !canSkip {
+		return nil, outageError(s.Estate, o)
+	}
+
 	s.Warn([]string{"warning: " + strings.Join(o.Zones, ", ") + " does not answer, so what it has is left out"})
 	return read(cloud.Skipping(o.Zones), ctx)
 }
@@ -64,6 +74,7 @@ func outageError(e *estate.Estate, o scaleway.Outage) error {
 	if o.Region {
 		what = "the region " + e.Scaleway.Region + " does not answer"
 	}
+
 	var do advice.Advice
 	switch {
 	case !slices.Contains(o.Zones, e.Home()):
@@ -77,5 +88,6 @@ func outageError(e *estate.Estate, o scaleway.Outage) error {
 			"the file, create API keys there with the script of `%s`, and run `%s`", advice.Bastide("iam", advice.Env),
 			advice.Bastide("restore", advice.Env, "--rebuild", e.BucketName()))
 	}
+
 	return outcome.CannotTell(what, why, do)
 }

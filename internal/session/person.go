@@ -18,11 +18,11 @@ func (s *Session) newUser() *vault.User {
 	return u
 }
 
-// KnownHosts is the file of the bastion's host key.
+// KnownHosts returns the path of the file with the bastion's host key.
 func (s *Session) KnownHosts() string { return s.knownHosts() }
 
-// Credentials are those that the user's age key opens. They are nil for a user who can open the bundle, and in a file
-// that has only admins.
+// Credentials returns the credentials that the user's age key opens. They are nil for a user who can open the bundle,
+// and if the file lists only admins.
 func (s *Session) Credentials() (c *vault.Credentials, err error) {
 	switch {
 	case s.Pod() != nil:
@@ -30,6 +30,8 @@ func (s *Session) Credentials() (c *vault.Credentials, err error) {
 	case len(s.Estate.Members()) > 0 && s.bundle.Load() == nil:
 		_, c, err = s.user().Open(time.Now())
 	}
+
+	// Every secret that was read has to be masked, even after an error.
 	if c != nil {
 		for _, secret := range c.Secrets() {
 			s.learn(secret)
@@ -43,6 +45,7 @@ func (s *Session) JournalUnsealer() (vault.Unsealer, error) {
 	if member, _ := s.Credentials(); member != nil { // Bundle reports the error too
 		return s.user().JournalUnsealer(time.Now())
 	}
+
 	bundle, err := s.Bundle()
 	if err != nil {
 		return nil, err
@@ -50,17 +53,25 @@ func (s *Session) JournalUnsealer() (vault.Unsealer, error) {
 	return bundle.Unseal, nil
 }
 
-// Person is the user's name in the file. It is empty if people does not have their age key, or that cannot be read.
+// Person returns the user's name in the file. It is empty if people does not list their age key, or if that key cannot
+// be read.
 func (s *Session) Person() string {
 	if len(s.Estate.People) == 0 {
 		return ""
 	}
-	if c, err := s.Credentials(); c != nil {
+
+	c, err := s.Credentials()
+	// Credentials that were read give the name, even if they come with an error.
+	if c != nil {
 		return c.Name
-	} else if err == nil {
-		if b, err := s.Bundle(); err == nil {
-			return b.Person()
-		}
 	}
-	return ""
+	if err != nil {
+		return ""
+	}
+
+	bundle, err := s.Bundle()
+	if err != nil {
+		return ""
+	}
+	return bundle.Person()
 }

@@ -24,46 +24,55 @@ import (
 	"bastide/internal/vault"
 )
 
-// The pod of maintain reads the estate as a reader with a certificate for Talos does. Its files and keys come from its
+// The maintenance pod reads the estate like a reader who has a Talos certificate. Its files and keys come from its
 // volume, and it needs no door.
 
-// openPod takes Config.Path as the pod's volume.
+// openPod opens the maintenance pod's session. Config.Path is the pod's volume.
 func openPod(c Config) (*Session, error) {
-	m, err := incluster.Read(c.Path)
+	mount, err := incluster.Read(c.Path)
 	if err != nil {
 		return nil, outcome.Refuse(c.Path+" is not the volume of maintain's pod", err.Error(),
 			"only that pod uses --in-cluster; set maintenance.inCluster in the file, and run up")
 	}
-	e, err := m.Files.Load(filepath.Join(PodFolder(c), "files", m.Files.Digest()))
+
+	e, err := mount.Files.Load(filepath.Join(PodFolder(c), "files", mount.Files.Digest()))
 	if err != nil {
 		return nil, outcome.Refuse("the pod cannot use its file", "", "").Because(err)
 	}
-	own := map[string]string{"SCW_ACCESS_KEY": m.Text("SCW_ACCESS_KEY"), "SCW_SECRET_KEY": m.Text("SCW_SECRET_KEY"),
-		objects.ReplicaAccessKeyVariable: "", objects.ReplicaSecretKeyVariable: ""}
-	if k := e.Maintenance.Pod.ReplicaKey; k != nil {
-		own[objects.ReplicaAccessKeyVariable] = m.Value(estate.Address(k.Access))
-		own[objects.ReplicaSecretKeyVariable] = m.Value(estate.Address(k.Secret))
+
+	podEnv := map[string]string{
+		"SCW_ACCESS_KEY":                 mount.Text("SCW_ACCESS_KEY"),
+		"SCW_SECRET_KEY":                 mount.Text("SCW_SECRET_KEY"),
+		objects.ReplicaAccessKeyVariable: "",
+		objects.ReplicaSecretKeyVariable: "",
 	}
-	others := c.LookupEnv
+	if k := e.Maintenance.Pod.ReplicaKey; k != nil {
+		podEnv[objects.ReplicaAccessKeyVariable] = mount.Value(estate.Address(k.Access))
+		podEnv[objects.ReplicaSecretKeyVariable] = mount.Value(estate.Address(k.Secret))
+	}
+
+	lookupEnv := c.LookupEnv
 	c.LookupEnv = func(name string) (string, bool) {
-		if value, is := own[name]; is {
+		if value, ok := podEnv[name]; ok {
 			return value, value != ""
 		}
-		return others(name)
+		return lookupEnv(name)
 	}
-	c.pod = m
+
+	c.pod = mount
 	c.Path = e.Name // for advice; the pod does not know what people call the folder
 	c.Command = "bastide maintain " + shell.Word(e.Name) + " --in-cluster"
 	c.Line = c.Command
 	c.UserAgent += " " + estate.MaintainPod
+
 	s := New(e, c)
-	for _, key := range m.Keyring.Secrets() {
+	for _, key := range mount.Keyring.Secrets() {
 		s.learn(key)
 	}
 	return s, nil
 }
 
-// PodFolder is where the pod can write. It outlasts a restart of its container.
+// PodFolder returns the folder in which the maintenance pod can write. It survives a restart of the container.
 func PodFolder(c Config) string {
 	dir, set := c.LookupEnv("TMPDIR")
 	if !set {
@@ -72,14 +81,15 @@ func PodFolder(c Config) string {
 	return filepath.Join(dir, estate.MaintainPod)
 }
 
-// Pod is the volume of maintain's pod; nil for every other user.
+// Pod returns the maintenance pod's volume, or nil for every other user.
 func (s *Session) Pod() *incluster.Mount { return s.config.pod }
 
-// Keyring returns the keys that seal and open backups. Admins and the pod have them.
+// Keyring returns the keys that seal and open backups. Admins and the maintenance pod have them.
 func (s *Session) Keyring() (vault.Keyring, error) {
-	if m := s.Pod(); m != nil {
-		return m.Keyring, nil
+	if mount := s.Pod(); mount != nil {
+		return mount.Keyring, nil
 	}
+
 	bundle, err := s.Bundle()
 	if err != nil {
 		return vault.Keyring{}, err
@@ -90,20 +100,25 @@ func (s *Session) Keyring() (vault.Keyring, error) {
 var errPodIsNoAdmin = outcome.Refuse("this needs the secrets bundle", "the maintenance pod does not have it",
 	advice.Sayf("run `%s` with an admin's keys", advice.Bastide("maintain", advice.Env)))
 
-// ErrOutdated says that the pod's settings are not those of the last up.
+// ErrOutdated means that the maintenance pod's settings are not those of the last up.
 var ErrOutdated = errors.New("its settings are not those that were applied last")
 
-// CheckPod returns ErrOutdated to a pod that must change nothing, and how old the right settings are, if there are any.
+// CheckPod returns ErrOutdated if the maintenance pod is not allowed to change anything. The record is returned with
+// that error, and tells how old the right settings are, if there are any.
 func (s *Session) CheckPod(ctx context.Context) (store.PodRecord, error) {
 	bucket, err := s.Store()
 	if err != nil || s.Pod() == nil {
 		return store.PodRecord{}, err
 	}
+
 	record, err := bucket.PodRecord(ctx)
-	if err == nil && record.Settings != s.Pod().Digest {
-		err = ErrOutdated
+	if err != nil {
+		return record, err
 	}
-	return record, err
+	if record.Settings != s.Pod().Digest {
+		return record, ErrOutdated
+	}
+	return record, nil
 }
 
 // dialDirectly connects without a door.
@@ -111,12 +126,13 @@ func (s *Session) dialDirectly(ctx context.Context, network, address string) (ne
 	if s.Pod() == nil {
 		return (&net.Dialer{Timeout: DirectTimeout}).DialContext(ctx, network, address)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, DirectTimeout)
 	defer cancel()
 	return incluster.Dial(ctx, s.Getenv(incluster.ProxyVariable), network, address)
 }
 
-// PodDialer connects from the pod's node without a session.
+// PodDialer returns a dialer that connects from the maintenance pod's node without a session.
 func PodDialer(c Config) reach.Dialer {
 	if PrivateNetwork != nil {
 		return PrivateNetwork
@@ -131,13 +147,13 @@ func PodDialer(c Config) reach.Dialer {
 // EstateOfPod returns the estate's name in the pod's volume, or nothing if that cannot be read.
 func EstateOfPod(volume string) string {
 	var file struct{ Name string }
-	if m, err := incluster.Read(volume); err == nil {
-		_ = yaml.Unmarshal([]byte(m.Files.Estate), &file) // the round reports a broken file
+	if mount, err := incluster.Read(volume); err == nil {
+		_ = yaml.Unmarshal([]byte(mount.Files.Estate), &file) // the round reports a broken file
 	}
 	return file.Name
 }
 
-// ignoreSSHKeys is for the pod, which lacks their files.
+// ignoreSSHKeys removes the SSH keys that seem unwanted from the survey, because the maintenance pod lacks their files.
 func (v *Survey) ignoreSSHKeys() {
 	v.Live.Strays = slices.DeleteFunc(v.Live.Strays, func(s plan.Stray) bool { return s.Kind == blueprint.KindSSHKey })
 	maps.DeleteFunc(v.Live.Steps, func(id string, o plan.Observed) bool {

@@ -22,7 +22,7 @@ const (
 // shutLimit is how long a command that has ended tries to shut the way.
 const shutLimit = time.Minute
 
-// shutNotice is when it tells the user why it has not ended.
+// shutNotice is how long shutting the way can take before the user is told why the command has not exited.
 const shutNotice = 5 * time.Second
 
 // porter keeps the way to the nodes open for one command, and shuts it afterwards.
@@ -57,6 +57,7 @@ func (p *porter) open(ctx context.Context) error {
 	return nil
 }
 
+// watch reopens the way whenever another command has shut it, until ctx ends.
 func (p *porter) watch(ctx context.Context) {
 	failing := false
 	for {
@@ -69,12 +70,13 @@ func (p *porter) watch(ctx context.Context) {
 
 		reopened, err := p.reopen(ctx)
 		switch {
-		case ctx.Err() != nil:
+		case ctx.Err() != nil: // the command is ending, so there is nothing to report
 		case reopened:
 			p.notice("opened " + p.name + " again, because another command had shut it")
 		case err != nil && !failing:
 			p.notice("cannot keep " + p.name + " open: " + err.Error())
 		}
+
 		failing = err != nil
 		_ = api.Sleep(ctx, porterPause)
 	}
@@ -108,6 +110,7 @@ func (p *porter) leave() {
 	if err := p.way.Withdraw(ctx); err != nil {
 		p.notice(p.name + " might still admit ranges of this file that up has not applied: " + err.Error())
 	}
+
 	if !p.users.Last() {
 		return
 	}
@@ -119,7 +122,7 @@ func (p *porter) leave() {
 	slow := time.AfterFunc(shutNotice, func() { p.notice("still shutting " + p.name + "; Ctrl-C might leave it open") })
 	defer slow.Stop()
 	if err := p.way.Shut(ctx); err != nil {
-		p.notice(p.name + " might stay open to admin.cidrs") // maintain may not end for days
+		p.notice(p.name + " might stay open to admin.cidrs") // maintain might not exit for days
 		p.shut(p.notShut(err))
 		return
 	}

@@ -25,11 +25,14 @@ const (
 // scope returns the products that a survey of a file can do without.
 func (r Request) scope(e *estate.Estate) (s scaleway.Scope) {
 	for _, p := range scaleway.AllProducts() {
-		switch {
-		case r.Purpose.needs(e, p), slices.Contains(r.Needs, p) && p.UsedBy(e):
-		case r.Purpose == ForAddresses && p != scaleway.SSHKeys: // the keys explain a door that stays shut
+		requested := slices.Contains(r.Needs, p) && p.UsedBy(e)
+		if r.Purpose.needs(e, p) || requested {
+			continue
+		}
+
+		if r.Purpose == ForAddresses && p != scaleway.SSHKeys { // the SSH keys explain a door that does not open
 			s.Skipped = append(s.Skipped, p)
-		default:
+		} else {
 			s.Optional = append(s.Optional, p)
 		}
 	}
@@ -38,8 +41,12 @@ func (r Request) scope(e *estate.Estate) (s scaleway.Scope) {
 
 func (purpose Purpose) restores() bool { return purpose == ForRestore || purpose == ForRebuild }
 
+// needs reports whether a survey for this purpose cannot do without a product.
 func (purpose Purpose) needs(e *estate.Estate, p scaleway.Product) bool {
-	if purpose == ForChange || (purpose == ForRebuild && p.UsedBy(e)) {
+	if purpose == ForChange {
+		return true
+	}
+	if purpose == ForRebuild && p.UsedBy(e) {
 		return true
 	}
 
@@ -49,9 +56,9 @@ func (purpose Purpose) needs(e *estate.Estate, p scaleway.Product) bool {
 		return false
 	case scaleway.ObjectStorage:
 		return restores
-	case scaleway.SecretManager: // a restore in place can keep the API keys of its snapshot
+	case scaleway.SecretManager: // a restore in place can keep the API keys of its etcd snapshot
 		return purpose == ForRebuild && len(e.KeySecrets()) > 0
-	case scaleway.Databases: // the tenants' rules have its address, and must not keep the snapshot's rights
+	case scaleway.Databases: // the tenants' rules contain its address, and must not keep the etcd snapshot's rights
 		return restores && p.UsedBy(e) && e.Tenants != nil
 	case scaleway.BlockStorage, scaleway.LoadBalancers:
 		return purpose != ForAddresses && purpose != ForStatus && p.UsedBy(e)
@@ -80,7 +87,7 @@ func (v *Survey) LeftOut(step blueprint.Step) error {
 	}
 }
 
-// leaveOutAddOns makes those add-ons unknown that were rendered without the facts of a product.
+// leaveOutAddOns marks add-ons as unknown if they were rendered without the facts of a product.
 func (v *Survey) leaveOutAddOns() {
 	for _, step := range v.Graph.Steps {
 		if err := v.LeftOut(step); err != nil {
@@ -90,7 +97,8 @@ func (v *Survey) leaveOutAddOns() {
 	}
 }
 
-// warnOfUnreadProducts says once in a run what it goes on without. Checks say that in their result instead.
+// warnOfUnreadProducts warns once per run of each product that it continues without. Checks report that in their result
+// instead.
 func (s *Session) warnOfUnreadProducts(inv *scaleway.Inventory, purpose Purpose) {
 	checks := purpose == ForStatus || purpose == ForChecks
 	for _, p := range inv.LeftOut.Failed() {

@@ -5,11 +5,12 @@ import (
 	"bastide/internal/session/member"
 )
 
-// UsesPublicAPI says that the user reaches the cluster through its public endpoint alone.
+// UsesPublicAPI reports whether the user reaches the cluster through its public endpoint alone.
 func (v *Survey) UsesPublicAPI() bool { return member.UsesPublicAPI(v.Estate, v.Reader) }
 
-// OfPublicAPI says whether a step is a part of that endpoint. No node depends on such a step.
+// OfPublicAPI reports whether a step is a part of that endpoint. No node depends on such a step.
 func (v *Survey) OfPublicAPI(step blueprint.Step) bool {
 	name := v.Estate.PublicAPIBalancer()
-	return v.Estate.Kubernetes.PublicAPI != nil && (step.Name == name || step.Name == blueprint.ClosedName(name))
+	ofBalancer := step.Name == name || step.Name == blueprint.ClosedName(name)
+	return v.Estate.Kubernetes.PublicAPI != nil && ofBalancer
 }

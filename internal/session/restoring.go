@@ -14,49 +14,57 @@ import (
 )
 
 // Restores reads the record of unfinished restores.
-func (s *Session) Restores(ctx context.Context) (none restores.Record, err error) {
+func (s *Session) Restores(ctx context.Context) (restores.Record, error) {
 	bucket, err := s.Store()
 	if err != nil {
-		return none, err
+		return restores.Record{}, err
 	}
 	return restores.Read(ctx, bucket)
 }
 
 // holdRestoredDatabases keeps every plan from creating or opening a database that a restore is replacing, because
-// applications would take it for whole. It asks the bucket only if a database differs from the file.
+// applications would treat it as complete. It asks the bucket only if a database differs from the file.
 func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
-	p := v.Estate.Services.Postgres
-	if p == nil || v.Inventory.LeftOut.OfKind(blueprint.KindPostgresDatabase) != nil {
+	postgres := v.Estate.Services.Postgres
+	if postgres == nil || v.Inventory.LeftOut.OfKind(blueprint.KindPostgresDatabase) != nil {
 		return
 	}
-	differing := slices.DeleteFunc(slices.Clone(p.Databases), v.databaseMatches)
+
+	differing := slices.DeleteFunc(slices.Clone(postgres.Databases), v.databaseMatches)
 	if len(differing) == 0 {
 		return
 	}
+
 	record, err := s.Restores(ctx)
-	_, exists := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
-	if err == nil && exists {
+	// An error does not end the survey. If the instance exists, every database that differs is then held.
+	_, instanceExists := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
+	if err == nil && instanceExists {
 		bucket, _ := s.Store() // Restores has opened it
-		v.Unrecorded, err = record.Unrecorded(ctx, bucket, slices.DeleteFunc(slices.Clone(differing), v.databaseUsed))
+		unused := slices.DeleteFunc(slices.Clone(differing), v.databaseUsed)
+		v.Unrecorded, err = record.Unrecorded(ctx, bucket, unused)
+		// The entries that were found count even if some restore points could not be read.
 		record.Parts = append(record.Parts, v.Unrecorded...)
 	}
+
 	for _, name := range differing {
 		entry := record.Database(name)
 		why := advice.Sayf("its restore is unfinished; continue that with `%s`", entry.Command()).Text
-		if err != nil && exists {
+		if err != nil && instanceExists {
 			why = "a restore of it may be unfinished: " + err.Error()
 		} else if !record.ReplacesDatabase(name) {
 			continue
 		}
+
 		v.holdDatabase(name)
 		if !entry.Reached(restores.Replaced) { // up and restore finish that themselves
 			v.Held = append(v.Held, "the database "+name+" and its rights stay as they are, because "+why)
 		}
 	}
+
 	v.Live.Pending = append(v.Live.Pending, v.Held...)
 }
 
-// databaseMatches says that a database exists, and that the file's users have the file's permissions in it.
+// databaseMatches reports whether a database exists, and the file's users have the file's permissions in it.
 func (v *Survey) databaseMatches(name string) bool {
 	_, exists := v.Live.Get(blueprint.ID(blueprint.KindPostgresDatabase, name))
 	return exists && !slices.ContainsFunc(v.Graph.Steps, func(step blueprint.Step) bool {
@@ -66,7 +74,7 @@ func (v *Survey) databaseMatches(name string) bool {
 	})
 }
 
-// databaseUsed says that one of the users that bastide has created may use a database.
+// databaseUsed reports whether one of the users that bastide has created is allowed to use a database.
 func (v *Survey) databaseUsed(name string) bool {
 	return slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool {
 		user, _ := it.Spec.(blueprint.PostgresUser)
@@ -80,6 +88,7 @@ func (v *Survey) holdDatabase(name string) {
 		if _, exists := v.Live.Get(step.ID); !exists && step.ID == blueprint.ID(blueprint.KindPostgresDatabase, name) {
 			v.Live.Steps[step.ID] = plan.Observed{Step: step.ID, Settled: true, Spec: step.Spec}
 		}
+
 		want, isUser := step.Spec.(blueprint.PostgresUser)
 		if !isUser {
 			continue
@@ -90,30 +99,36 @@ func (v *Survey) holdDatabase(name string) {
 		if permission := have.Privileges[name]; permission != "" {
 			want.Privileges[name] = permission
 		}
+
 		step.Spec = want
 		v.Graph.Replace(step)
 	}
 }
 
-// readBesideNamesakes also finds out what the estate shares with others of its name. While a rebuild is unfinished, the
-// file's DNS records pass to this estate, whichever command goes on with it.
+// readBesideNamesakes reads the estate, and finds out what it shares with other estates of the same name. While a
+// rebuild is unfinished, the file's DNS records pass to this estate, whichever command continues the rebuild.
 func (s *Session) readBesideNamesakes(ctx context.Context, r Request) (*Survey, error) {
 	v, err := s.read(ctx, r)
 	if err != nil || r.Purpose == ForAddresses {
 		return v, err
 	}
+
 	v.Inventory.AskNamesakes(ctx, v.Cloud, v.Graph)
 	if !v.Inventory.ContestsRecords {
 		return v, nil
 	}
-	if record, _ := s.Restores(ctx); !record.Rebuilds() { // without the bucket, the records stay the other's
+	if record, _ := s.Restores(ctx); !record.Rebuilds() { // without the bucket, the other estate keeps the records
 		return v, nil
 	}
+
 	scaleway.RecordMarks{Cloud: v.Cloud}.TakeOver()
-	if v, err = s.read(ctx, r); err == nil {
-		v.Inventory.AskNamesakes(ctx, v.Cloud, v.Graph)
+	v, err = s.read(ctx, r)
+	if err != nil {
+		return v, err
 	}
-	return v, err
+
+	v.Inventory.AskNamesakes(ctx, v.Cloud, v.Graph)
+	return v, nil
 }
 
 // noteHeldAddOns counts the held add-ons as work that the plan leaves out. A restore names them in its result instead.

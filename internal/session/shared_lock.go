@@ -39,6 +39,7 @@ func (l *SharedLock) inUse() bool {
 	return len(l.users) > 0
 }
 
+// join adds a session to the users of the lock. The first user takes the lock.
 func (l *SharedLock) join(ctx context.Context, s *Session) (context.Context, *Lock, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -48,6 +49,7 @@ func (l *SharedLock) join(ctx context.Context, s *Session) (context.Context, *Lo
 		if err != nil {
 			return ctx, nil, err
 		}
+
 		l.alive = alive
 		l.lock = lock
 		l.users = map[*Lock]store.Changing{}
@@ -59,6 +61,7 @@ func (l *SharedLock) join(ctx context.Context, s *Session) (context.Context, *Lo
 	if alive.Err() != nil { // its users are still ending
 		return ctx, nil, store.ErrBusy
 	}
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	context.AfterFunc(alive, func() { cancel(context.Cause(alive)) })
 
@@ -67,6 +70,7 @@ func (l *SharedLock) join(ctx context.Context, s *Session) (context.Context, *Lo
 	return ctx, h, nil
 }
 
+// leave removes a user of the lock. The last user releases it, with the errors of all users.
 func (l *SharedLock) leave(ctx context.Context, h *Lock, result error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -98,5 +102,6 @@ func (l *SharedLock) publish() {
 		all.Kubernetes = cmp.Or(all.Kubernetes, c.Kubernetes)
 		all.Steps = append(all.Steps, c.Steps...)
 	}
+
 	l.lock.held.SetChanging(all)
 }
