@@ -14,8 +14,8 @@ import (
 	"bastide/internal/vault"
 )
 
-// UsesPublicAPI says that a person reaches the cluster through its public endpoint alone, because they have no SSH key
-// or cannot open the bastion.
+// UsesPublicAPI reports whether a person reaches the cluster only through its public endpoint, because they have no SSH
+// key or cannot open the bastion.
 func UsesPublicAPI(e *estate.Estate, c *vault.Credentials) bool {
 	if c == nil || !c.Access.PublicAPI.IsValid() {
 		return false
@@ -26,7 +26,7 @@ func UsesPublicAPI(e *estate.Estate, c *vault.Credentials) bool {
 // CheckAddress is what a person can do if that endpoint does not answer.
 const CheckAddress = "check that your public address is in kubernetes.publicApi.cidrs"
 
-// NeedsSSHKey refuses what only the bastion leads to.
+// NeedsSSHKey returns the refusal for anything that can be reached only through the bastion.
 func NeedsSSHKey(name string) error {
 	return outcome.Refuse(name+" reaches only Kubernetes's API",
 		"they have no sshKey for the bastion, or admin.talosApi keeps it shut", "ask an admin to run it")
@@ -43,7 +43,7 @@ func PublicDialer(c *vault.Credentials) func(ctx context.Context, network, addre
 	}
 }
 
-// NoAnswer is the error of a command that could not read the cluster through the public endpoint.
+// NoAnswer returns the error of a command that could not read the cluster through the public endpoint.
 func NoAnswer(cause error) error {
 	return outcome.CannotTell("could not read Kubernetes through its public endpoint", cause.Error(),
 		advice.Sayf("%s; if it is, ask an admin to run `%s`", CheckAddress, advice.Bastide("status", advice.Env)))
@@ -51,13 +51,14 @@ func NoAnswer(cause error) error {
 
 // LeadToPublicAPI changes the advice of a door that did not open, if the file gives the person no SSH key.
 func LeadToPublicAPI(e *estate.Estate, c *vault.Credentials, err error) error {
-	told, ok := errors.AsType[*outcome.Error](err)
+	original, ok := errors.AsType[*outcome.Error](err)
 	keyless := func(p estate.Person) bool { return p.Name == c.Name && p.SSHKey == "" }
 	if !ok || !slices.ContainsFunc(e.People, keyless) {
 		return err
 	}
-	led := *told
-	led.Do = advice.Sayf("%s has no sshKey, so ask an admin to list your address in kubernetes.publicApi.cidrs, "+
+
+	advised := *original
+	advised.Do = advice.Sayf("%s has no sshKey, so ask an admin to list your address in kubernetes.publicApi.cidrs, "+
 		"to run `%s`, and to commit people/%s.age; then pull", c.Name, advice.Up(), c.Name)
-	return &led
+	return &advised
 }
