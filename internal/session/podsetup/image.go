@@ -19,16 +19,17 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// choice is what the add-on's ConfigMap says, and the image that the pod should run. A digest comes from there or from
-// this machine's binary, and never from a tag: whoever may push images of the application could move that.
+// choice holds what the add-on's ConfigMap says, and the image that the maintenance pod should run. A digest comes from
+// that ConfigMap or from this machine's binary. It never comes from a tag, which anyone who is allowed to push the
+// application's images could move.
 type choice struct {
-	present, wanted profile.PodImage
-	keyLives        map[string]incluster.KeyLife
-	canDelete       string
+	installed, wanted profile.PodImage
+	keyLives          map[string]incluster.KeyLife
+	canDelete         string
 }
 
 func (c choice) whyPushed() string {
-	if c.present.Digest != "" && podimage.ParseBuild(c.wanted.Build).Newer(podimage.ParseBuild(c.present.Build)) {
+	if c.installed.Digest != "" && podimage.ParseBuild(c.wanted.Build).Newer(podimage.ParseBuild(c.installed.Build)) {
 		return "the pod gets the later build " + c.wanted.Build
 	}
 	return "the registry has no image for the pod's nodes, so one is pushed"
@@ -37,22 +38,28 @@ func (c choice) whyPushed() string {
 func (i *Installer) current() choice {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return *cmp.Or(i.chosen, &choice{})
+
+	if i.chosen == nil {
+		return choice{}
+	}
+	return *i.chosen
 }
 
 // Facts returns the pod's image, and what the cluster knows of the API keys, which this run may be unable to read.
 func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	e := i.AddOns.Estate
 	if i.chosen == nil && clusterAnswers(e, known) && i.AddOns.API != nil {
 		c, err := i.chooseUnchecked(ctx, known)
-		i.unread = err
-		if err == nil { // the other add-ons do not need it
+		i.chooseErr = err
+		if err == nil { // Observe reports an error for this add-on alone, because the others need no image
 			i.chosen = &c
 			i.beginCheck(ctx, c, known)
 		}
 	}
+
 	c := cmp.Or(i.chosen, &choice{})
 	pod := profile.Pod{Registry: i.endpoint(known), Image: c.wanted, KeyLives: map[string]incluster.KeyLife{}}
 	maps.Copy(pod.KeyLives, c.keyLives)
@@ -60,8 +67,8 @@ func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
 	return pod
 }
 
-// beginCheck asks the registry in the background, because that takes three round trips. Meanwhile the add-ons are
-// compared as if it had the image. The caller holds mu.
+// beginCheck asks the registry in the background whether it still stores the image, because that takes three round
+// trips. Meanwhile the add-ons are compared as if it did. The caller holds mu.
 func (i *Installer) beginCheck(ctx context.Context, c choice, known plan.Known) {
 	endpoint := i.endpoint(known)
 	lost := make(chan bool, 1)
@@ -75,6 +82,7 @@ func (i *Installer) beginCheck(ctx context.Context, c choice, known plan.Known) 
 func (i *Installer) endCheck(ctx context.Context) (changed bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if i.imageLost == nil {
 		return false
 	}
@@ -86,63 +94,72 @@ func (i *Installer) endCheck(ctx context.Context) (changed bool) {
 	}
 
 	if changed {
-		i.chosen.wanted = i.newImage(i.chosen.present)
+		i.chosen.wanted = i.newImage(i.chosen.installed)
 	}
 	return changed
 }
 
+// choose returns the image that the pod should run, which is a new one if the registry has lost the installed one.
 func (i *Installer) choose(ctx context.Context, known plan.Known) (choice, error) {
 	c, err := i.chooseUnchecked(ctx, known)
-	if err == nil && i.lacksImage(ctx, c.wanted, i.endpoint(known)) {
-		c.wanted = i.newImage(c.present)
+	if err != nil {
+		return c, err
 	}
-	return c, err
+
+	if i.lacksImage(ctx, c.wanted, i.endpoint(known)) {
+		c.wanted = i.newImage(c.installed)
+	}
+	return c, nil
 }
 
-func (i *Installer) newImage(present profile.PodImage) profile.PodImage {
-	arch := archFor(i.AddOns.Estate, present.Arch)
+// newImage describes the image that this machine would push. It has no digest yet.
+func (i *Installer) newImage(installed profile.PodImage) profile.PodImage {
+	arch := archFor(i.AddOns.Estate, installed.Arch)
 	_, build, _ := i.binary(arch) // Check reports the error
 	return profile.PodImage{Arch: arch, Build: build.String()}
 }
 
-// chooseUnchecked assumes that the registry still has the present image.
+// chooseUnchecked is like choose, but assumes that the registry still stores the installed image.
 func (i *Installer) chooseUnchecked(ctx context.Context, known plan.Known) (c choice, err error) {
 	cluster, err := i.AddOns.API()
 	if err != nil {
 		return c, err
 	}
 	defer cluster.Close()
+
 	var m core.ConfigMap
 	err = cluster.Get(ctx, "/api/v1/namespaces/kube-system/configmaps/"+estate.MaintainPod, &m)
 	if err != nil && !apierrors.IsNotFound(err) {
 		return c, err
 	}
+
 	_ = json.Unmarshal([]byte(m.Data[incluster.KeyLivesKey]), &c.keyLives) // up writes it again
 	c.canDelete = m.Data["canDelete"]
-	c.present = profile.PodImage{Digest: m.Data["digest"], Build: m.Data["build"], Arch: m.Data["arch"]}
-	c.wanted = c.present
-	if i.AddOns.Estate.PushesPodImage() && !i.keeps(c.present, known) {
-		c.wanted = i.newImage(c.present)
+	c.installed = profile.PodImage{Digest: m.Data["digest"], Build: m.Data["build"], Arch: m.Data["arch"]}
+
+	c.wanted = c.installed
+	if i.AddOns.Estate.PushesPodImage() && !i.keeps(c.installed, known) {
+		c.wanted = i.newImage(c.installed)
 	}
 	return c, nil
 }
 
-// keeps says whether the present image stays. Only a later build replaces one that works.
-func (i *Installer) keeps(present profile.PodImage, known plan.Known) bool {
+// keeps reports whether the installed image is kept. Only a later build replaces one that works.
+func (i *Installer) keeps(installed profile.PodImage, known plan.Known) bool {
 	e := i.AddOns.Estate
-	_, namespace := known.Get(blueprint.PodRegistryStep(e))
-	if present.Digest == "" || !namespace || archFor(e, present.Arch) != present.Arch {
+	_, hasNamespace := known.Get(blueprint.PodRegistryStep(e))
+	if installed.Digest == "" || !hasNamespace || archFor(e, installed.Arch) != installed.Arch {
 		return false
 	}
-	if i.AddOns.Reader {
+	if i.AddOns.Reader || !i.Renew {
 		return true
 	}
-	if i.Renew {
-		if _, build, err := i.binary(present.Arch); err == nil && build.Newer(podimage.ParseBuild(present.Build)) {
-			return false
-		}
+
+	_, build, err := i.binary(installed.Arch)
+	if err != nil {
+		return true // there is no binary to replace it with
 	}
-	return true
+	return !build.Newer(podimage.ParseBuild(installed.Build))
 }
 
 // lacksImage reports whether the registry certainly lacks an image that was pushed earlier.
@@ -164,15 +181,17 @@ func (i *Installer) lacksImage(ctx context.Context, image profile.PodImage, endp
 	return err == nil && !has
 }
 
-// archFor is the processor of a control plane node. While they differ, that of most of them counts.
-func archFor(e *estate.Estate, present string) string {
+// archFor returns the architecture of most control plane nodes. In a tie, the installed one is kept.
+func archFor(e *estate.Estate, installed string) string {
 	count := map[string]int{}
 	for _, n := range e.Nodes() {
 		if n.Role == estate.RoleControlPlane {
 			count[cmp.Or(n.Arch(), "amd64")]++
 		}
 	}
-	return slices.MaxFunc([]string{present, "amd64", estate.ARM}, func(a, b string) int { return count[a] - count[b] })
+
+	candidates := []string{installed, "amd64", estate.ARM}
+	return slices.MaxFunc(candidates, func(a, b string) int { return count[a] - count[b] })
 }
 
 // binary finds the pod's program. A simulated region runs its own if it cannot run that of the image.
@@ -182,6 +201,7 @@ func (i *Installer) binary(arch string) (path string, build podimage.Build, err 
 	if err == nil {
 		return path, podimage.BuildOf(path, own), nil
 	}
+
 	if podimage.Rehearsed(i.API.LookupEnv) {
 		path, err = os.Executable()
 	}
@@ -191,12 +211,16 @@ func (i *Installer) binary(arch string) (path string, build podimage.Build, err 
 // Check says why this machine cannot make the image that a plan needs, and whether that stops the plan. The installer
 // may be nil.
 func (i *Installer) Check(p plan.Plan) (blocks bool, err error) {
-	if i == nil || i.AddOns.Reader || !i.AddOns.Estate.PushesPodImage() || !applies(p) {
+	if i == nil || i.AddOns.Reader {
 		return false, nil
 	}
+	if !i.AddOns.Estate.PushesPodImage() || !applies(p) {
+		return false, nil
+	}
+
 	c := i.current()
 	if c.wanted.Digest == "" {
-		_, err = podimage.Find(archFor(i.AddOns.Estate, c.present.Arch), i.API.LookupEnv)
+		_, err = podimage.Find(archFor(i.AddOns.Estate, c.installed.Arch), i.API.LookupEnv)
 	}
 	return !i.Restoring && !podimage.Rehearsed(i.API.LookupEnv), err
 }

@@ -67,8 +67,8 @@ func TestWhoReplacesTheImage(t *testing.T) {
 		i.Facts(t.Context(), known)
 		i.endCheck(t.Context())
 		image := i.Facts(t.Context(), known).Image
-		if i.unread != nil || (image.Digest != digest) != c.replaces || image.Arch != arch {
-			t.Errorf("%s: the pod gets %+v: %v", name, image, i.unread)
+		if i.chooseErr != nil || (image.Digest != digest) != c.replaces || image.Arch != arch {
+			t.Errorf("%s: the pod gets %+v: %v", name, image, i.chooseErr)
 		}
 	}
 }

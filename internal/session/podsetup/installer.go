@@ -1,5 +1,5 @@
-// Package podsetup adds to the add-on maintain what lies outside the cluster: its image in the registry, and the record
-// in the bucket that says which settings are today's.
+// Package podsetup manages the parts of the maintenance pod that are outside the cluster: its image in the registry,
+// and the record in the bucket that says which settings are current.
 package podsetup
 
 import (
@@ -35,9 +35,9 @@ type Installer struct {
 
 	pushed profile.PodImage // by this run; the two steps that push never run at the same time
 
-	mu     sync.Mutex
-	chosen *choice // nil until the cluster was asked
-	unread error   // why that failed
+	mu        sync.Mutex
+	chosen    *choice // nil until the cluster was asked
+	chooseErr error   // why that failed
 
 	imageLost <-chan bool // see beginCheck
 }
@@ -45,11 +45,13 @@ type Installer struct {
 // Observe observes all add-ons.
 func (i *Installer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live) (plan.Live, error) {
 	out, err := i.observeWithRecord(ctx, g, live)
+	// What was observed is returned with the error, so it is corrected in either case.
+
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if _, exists := out.Steps[Step]; exists && i.unread != nil && clusterAnswers(i.AddOns.Estate, live) {
+	if _, exists := out.Steps[Step]; exists && i.chooseErr != nil && clusterAnswers(i.AddOns.Estate, live) {
 		delete(out.Steps, Step)
-		out.Unreachable[Step] = i.unread.Error()
+		out.Unreachable[Step] = i.chooseErr.Error()
 	}
 	return out, err
 }
@@ -59,31 +61,39 @@ func clusterAnswers(e *estate.Estate, known plan.Known) bool {
 	return nodes.Settled
 }
 
-// observeWithRecord also finds a record that would keep the pod from working.
+// observeWithRecord observes the add-ons, and reports drift if the record in the bucket would keep the pod from
+// working.
 func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, live plan.Live) (plan.Live, error) {
 	if !i.AddOns.Estate.Maintenance.InCluster || i.AddOns.Reader {
 		return i.AddOns.Observe(ctx, g, live)
 	}
+
 	var record store.PodRecord
 	var reading sync.WaitGroup
-	bucket, unread := i.Bucket()
-	if unread == nil {
-		reading.Go(func() { record, unread = readRecord(ctx, bucket) })
+	bucket, recordErr := i.Bucket()
+	if recordErr == nil {
+		reading.Go(func() { record, recordErr = readRecord(ctx, bucket) })
 	}
+
 	out, err := i.AddOns.Observe(ctx, g, live)
 	if err == nil && i.endCheck(ctx) {
 		out, err = i.AddOns.Observe(ctx, g, live)
 	}
+
 	reading.Wait()
 
+	// As in Observe, the result is completed even after an error.
 	o := out.Steps[Step]
 	spec, exists := o.Spec.(blueprint.AddOn)
 	if c := i.current(); exists && c.wanted.Digest == "" && i.AddOns.Estate.PushesPodImage() {
 		o.Detail = append([]string{c.whyPushed()}, o.Detail...)
 		out.Steps[Step] = o
 	}
+
 	want := i.AddOns.PodSettings()
-	if exists && o.Settled && spec.Differ == 0 && unread == nil && want != "" && record.Settings != want {
+	upToDate := exists && o.Settled && spec.Differ == 0
+	recordDiffers := recordErr == nil && want != "" && record.Settings != want
+	if upToDate && recordDiffers {
 		spec.Differ = 1
 		o.Spec = spec
 		o.Detail = append(o.Detail, "the bucket does not name these settings as today's, so the pod changes nothing")
@@ -92,7 +102,7 @@ func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, l
 	return out, err
 }
 
-// patience lets a plan go on while the bucket or the registry is down.
+// patience limits the wait for the bucket or the registry, so that a plan continues while they are down.
 const patience = 10 * time.Second
 
 func readRecord(ctx context.Context, bucket *store.Store) (store.PodRecord, error) {
@@ -103,28 +113,32 @@ func readRecord(ctx context.Context, bucket *store.Store) (store.PodRecord, erro
 
 // Apply applies any add-on.
 func (i *Installer) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
-	switch {
-	case a.Step.ID != Step:
-	case !i.AddOns.Estate.Maintenance.InCluster:
+	if a.Step.ID != Step {
+		return i.AddOns.Apply(ctx, a, known)
+	}
+
+	if !i.AddOns.Estate.Maintenance.InCluster {
 		if err := i.record(ctx, known); err != nil {
 			return plan.Observed{}, err
 		}
-	default:
-		o, err := i.install(ctx, a, known)
-		if err == nil || !i.Restoring || ctx.Err() != nil {
-			return o, err
-		}
+		return i.AddOns.Apply(ctx, a, known)
+	}
+
+	o, err := i.install(ctx, a, known)
+	if err != nil && i.Restoring && ctx.Err() == nil {
 		i.Notice(fmt.Sprintf("warning: the cluster takes no points and sends no alerts until you run `%s`: %v",
 			advice.Up(), err))
 		return plan.Observed{Step: Step, Status: "left out", Settled: true, Spec: a.Step.Spec}, nil
 	}
-	return i.AddOns.Apply(ctx, a, known)
+	return o, err
 }
 
+// install pushes the image, records the settings and applies the add-on. It waits for the first round of a new pod.
 func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known) (o plan.Observed, err error) {
 	if facts, _ := i.AddOns.Facts(ctx, known); i.Restoring && facts.Keys[estate.MaintainName].Secret.Empty() {
 		return o, errors.New("the API key of maintain is missing, or could not be read")
 	}
+
 	replaced, err := i.push(ctx, known)
 	if err != nil {
 		return o, err
@@ -132,10 +146,12 @@ func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known
 	if err := i.record(ctx, known); err != nil {
 		return o, err
 	}
+
 	before, _ := incluster.ReadRounds(ctx, i.AddOns.API) // without it, any round counts
 	if o, err = i.AddOns.Apply(ctx, a, known); err != nil {
 		return o, err
 	}
+
 	if replaced || before.Installed.IsZero() {
 		i.awaitRound(ctx, before.Last)
 	}
@@ -145,7 +161,8 @@ func (i *Installer) install(ctx context.Context, a plan.Action, known plan.Known
 	return o, ctx.Err()
 }
 
-// record comes before the Secret, so that a pod never acts on settings that a killed run was about to replace.
+// record writes the pod's settings to the bucket. That comes before the Secret is applied, so that a pod never acts on
+// settings that a killed run was about to replace.
 func (i *Installer) record(ctx context.Context, known plan.Known) error {
 	settings, err := i.AddOns.PodSettingsToApply(ctx, known)
 	if err != nil {
@@ -156,6 +173,7 @@ func (i *Installer) record(ctx context.Context, known plan.Known) error {
 	if err != nil {
 		return err
 	}
+
 	have, err := bucket.PodRecord(ctx)
 	if err != nil || have.Settings == settings {
 		return err
@@ -163,15 +181,17 @@ func (i *Installer) record(ctx context.Context, known plan.Known) error {
 	return bucket.KeepPodRecord(ctx, store.PodRecord{Settings: settings})
 }
 
-// forRound is how long a run waits for the first round of a new pod.
-const forRound = 2 * time.Minute
+// firstRoundTimeout is how long a run waits for the first round of a new pod.
+const firstRoundTimeout = 2 * time.Minute
 
-// awaitRound reads back that the pod works. Kubernetes calls it ready as soon as its program starts.
+// awaitRound waits for a round that shows that the pod works. Kubernetes calls it ready as soon as its program starts.
 func (i *Installer) awaitRound(ctx context.Context, after time.Time) {
 	i.AddOns.Step(Step, "waiting for its first round")
+
 	var r incluster.Rounds
-	for end := time.Now().Add(forRound); time.Now().Before(end); {
-		if r, _ = incluster.ReadRounds(ctx, i.AddOns.API); r.Last.After(after) {
+	for end := time.Now().Add(firstRoundTimeout); time.Now().Before(end); {
+		r, _ = incluster.ReadRounds(ctx, i.AddOns.API) // a failed reading is repeated
+		if r.Last.After(after) {
 			break
 		}
 		if api.Sleep(ctx, time.Second) != nil {
@@ -187,24 +207,28 @@ func (i *Installer) awaitRound(ctx context.Context, after time.Time) {
 	}
 }
 
+// applies reports whether a plan creates or updates the maintenance pod.
 func applies(p plan.Plan) bool {
 	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
-		return a.Step.ID == Step && (a.Op == plan.Create || a.Op == plan.Update)
+		writes := a.Op == plan.Create || a.Op == plan.Update
+		return a.Step.ID == Step && writes
 	})
 }
 
-// Notes say what a plan entrusts to the pod, if that is news. The installer may be nil.
+// Notes returns a note on what the maintenance pod's API key can delete, if the plan changes that. The installer may be
+// nil.
 func (i *Installer) Notes(p plan.Plan) []string {
 	if i == nil || !i.AddOns.Estate.Maintenance.InCluster || !applies(p) {
 		return nil
 	}
+
 	e := i.AddOns.Estate
-	reach := e.PodCanDelete()
-	if i.current().canDelete == reach {
+	canDelete := e.PodCanDelete()
+	if i.current().canDelete == canDelete {
 		return nil
 	}
 
-	note := "if an intruder becomes a cluster admin, the maintenance pod's API key lets them delete " + reach
+	note := "if an intruder becomes a cluster admin, the maintenance pod's API key lets them delete " + canDelete
 	if !e.CopiesPoints() {
 		note += "; docs/backup.md shows how to keep off-site copies out of their reach"
 	}
