@@ -35,6 +35,7 @@ func Ask(ctx context.Context, e *estate.Estate, cloud *scaleway.Cloud, bucket *s
 	if bucket != nil && e.Talos.MakesImage() {
 		q.askImageSize(ctx, e, bucket)
 	}
+
 	go func() {
 		ctx, cancel := context.WithTimeout(ctx, catalogueTimeout)
 		defer cancel()
@@ -52,25 +53,30 @@ func (q *Quote) askImageSize(ctx context.Context, e *estate.Estate, bucket *stor
 	go func() {
 		ctx, cancel := context.WithTimeout(ctx, catalogueTimeout)
 		defer cancel()
-		var all sync.WaitGroup
+
+		var wg sync.WaitGroup
 		var mu sync.Mutex
 		sizes := map[string]int64{}
 		for _, disk := range disks {
-			all.Go(func() {
+			wg.Go(func() {
 				key := blueprint.ImageKey(blueprint.ImageOf(disk))
-				if size, err := bucket.ImageSize(ctx, key); err == nil {
-					mu.Lock()
-					defer mu.Unlock()
-					sizes[key] = size
+				size, err := bucket.ImageSize(ctx, key)
+				if err != nil {
+					return
 				}
+
+				mu.Lock()
+				defer mu.Unlock()
+				sizes[key] = size
 			})
 		}
-		all.Wait()
+
+		wg.Wait()
 		q.files <- sizes
 	}()
 }
 
-// Book is the price table, updated from the catalogue if that answers in time. Otherwise it has a note.
+// Book returns the price table, updated from the catalogue if that answers in time. Otherwise the book includes a note.
 func (q *Quote) Book(patience time.Duration) price.Book {
 	if q.book == nil {
 		q.book = new(q.wait(patience))
@@ -80,8 +86,9 @@ func (q *Quote) Book(patience time.Duration) price.Book {
 
 func (q *Quote) wait(patience time.Duration) price.Book {
 	book := price.Table()
-	over, stop := context.WithTimeout(context.Background(), patience)
-	defer stop()
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+
 	select {
 	case a := <-q.answer:
 		if a.err == nil {
@@ -89,15 +96,17 @@ func (q *Quote) wait(patience time.Duration) price.Book {
 		} else {
 			book.Note = tableOnly + strings.ReplaceAll(strings.TrimSpace(a.err.Error()), "\n", "; ")
 		}
-	case <-over.Done():
+	case <-ctx.Done():
 		book.Note = tableOnly + "it has not answered yet"
 	}
+
 	if q.files == nil {
 		return book
 	}
+
 	select { // the same time limit
 	case book.Files = <-q.files:
-	case <-over.Done():
+	case <-ctx.Done():
 	}
 	return book
 }
