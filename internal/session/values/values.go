@@ -50,7 +50,7 @@ type Unread struct {
 	Missing bool // it was not set; otherwise it could not be read
 }
 
-// Value gives a secret that this run has read.
+// Value returns a secret that this run has read.
 func (r *Reader) Value(name string) (string, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -89,8 +89,11 @@ func (r *Reader) read(ctx context.Context, names []string) []Unread {
 	untried := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return !r.known[name].Empty() || r.unknown[name].Error != nil
 	})
+
 	r.mu.Unlock()
+
 	r.fetch(ctx, untried)
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var out []Unread
@@ -114,30 +117,35 @@ func (r *Reader) Need(ctx context.Context, names []string) error {
 // secretManagerTimeout is how long a command waits for Secret Manager. Most can do without it.
 const secretManagerTimeout = 30 * time.Second
 
+// fetch reads the named secrets in parallel, and each of their sources only once.
 func (r *Reader) fetch(ctx context.Context, names []string) {
 	file := sync.OnceValues(func() (map[string]vault.Secret, error) { return r.Vault().Values().Load(r.Bundle) })
 	places := map[string]func() (identity.SecretValue, error){}
 	certificate := sync.OnceValues(func() (string, error) { return r.askForCertificate(ctx) })
-	var all sync.WaitGroup
+
+	var wg sync.WaitGroup
 	for _, name := range names {
 		if r.Estate.LoginValues()[name].Key == estate.LoginCertificate {
-			all.Go(func() { r.keep(fromInstance(name, certificate)) })
+			wg.Go(func() { r.keep(fromInstance(name, certificate)) })
 			continue
 		}
+
 		from := r.Estate.SecretValues()[name]
 		if from.SecretManager == "" {
-			all.Go(func() { r.keep(r.fromFile(name, file)) })
+			wg.Go(func() { r.keep(r.fromFile(name, file)) })
 			continue
 		}
-		if places[from.SecretManager] == nil { // a user and a password are of one version
+
+		if places[from.SecretManager] == nil { // a user and a password must come from the same version
 			places[from.SecretManager] = sync.OnceValues(func() (identity.SecretValue, error) {
 				return r.askSecretManager(ctx, from.SecretManager)
 			})
 		}
 		read := places[from.SecretManager]
-		all.Go(func() { r.keep(fromSecretManager(name, from, read)) })
+		wg.Go(func() { r.keep(fromSecretManager(name, from, read)) })
 	}
-	all.Wait()
+
+	wg.Wait()
 }
 
 func (r *Reader) askSecretManager(ctx context.Context, place string) (identity.SecretValue, error) {
@@ -145,14 +153,17 @@ func (r *Reader) askSecretManager(ctx context.Context, place string) (identity.S
 	if err != nil {
 		return identity.SecretValue{}, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, secretManagerTimeout)
 	defer cancel()
 	return cloud.Identity().SecretValue(ctx, place)
 }
 
+// keep stores the value of a secret, or the reason why it has none.
 func (r *Reader) keep(value vault.Secret, u Unread) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.known == nil {
 		r.known, r.unknown = map[string]vault.Secret{}, map[string]Unread{}
 	}
@@ -160,29 +171,33 @@ func (r *Reader) keep(value vault.Secret, u Unread) {
 		r.unknown[u.Name] = u
 		return
 	}
+
 	if !r.isPublic(u.Name) {
 		r.Learn(value)
 	}
+
 	r.known[u.Name] = value
 }
 
-// isPublic says that a value is the host, port or certificate in a database user's Secret. Output shows those.
+// isPublic reports whether a value is the host, port or certificate in a database user's Secret. Output shows those.
 func (r *Reader) isPublic(name string) bool {
-	from, is := r.Estate.LoginValues()[name]
-	return is && from.Key != "password"
+	from, ok := r.Estate.LoginValues()[name]
+	return ok && from.Key != "password"
 }
 
 func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, error)) (vault.Secret, Unread) {
 	u := Unread{Name: name}
 	all, err := load()
-	switch told, is := errors.AsType[*outcome.Error](err); {
-	case is:
-		u.Error = &outcome.Error{Code: told.Code, What: "the secret " + name + " cannot be read",
-			Why: told.What + ": " + told.Why, Do: told.Do}
+	explained, isExplained := errors.AsType[*outcome.Error](err)
+
+	switch {
+	case isExplained:
+		u.Error = &outcome.Error{Code: explained.Code, What: "the secret " + name + " cannot be read",
+			Why: explained.What + ": " + explained.Why, Do: explained.Do}
 	case err != nil:
 		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", "", "run the command again").Because(err)
 	case all[name].Empty():
-		do := advice.Sayf("run `%s`", set(name))
+		do := advice.Sayf("run `%s`", setCommand(name))
 		if len(all) == 0 && r.Estate.KeepsCopies() {
 			do = do.And(advice.Sayf("if you lost the file, run `%s`", advice.Bastide("secrets", "restore", advice.Env)))
 		}
@@ -192,14 +207,17 @@ func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, err
 	return all[name], u
 }
 
-// set is the command that stores a secret in values.age.
-func set(name string) advice.Command { return advice.Bastide("secrets", "set", advice.Env, name) }
+// setCommand returns the command that stores a secret in values.age.
+func setCommand(name string) advice.Command {
+	return advice.Bastide("secrets", "set", advice.Env, name)
+}
 
 func fromSecretManager(
 	name string, from estate.SecretValue, read func() (identity.SecretValue, error),
 ) (vault.Secret, Unread) {
 	u := Unread{Name: name}
 	where := from.SecretManager + " in Secret Manager: "
+
 	found, err := read()
 	switch {
 	case errors.Is(err, identity.ErrSecretDenied):
@@ -216,9 +234,11 @@ func fromSecretManager(
 		return vault.Secret{}, u
 	case err != nil:
 		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", where+err.Error(), advice.Sayf(
-			"run the command again; if you cannot wait, write `%s: {}` in secrets.values, and run `%s`", name, set(name)))
+			"run the command again; if you cannot wait, write `%s: {}` in secrets.values, and run `%s`", name,
+			setCommand(name)))
 		return vault.Secret{}, u
 	}
+
 	value, err := secretref.Value([]byte(found.Data.Reveal()), from.Key)
 	if found.Missing == "" && err != nil {
 		found.Missing = err.Error()
@@ -235,17 +255,22 @@ func fromSecretManager(
 	return vault.NewSecret(value), u
 }
 
-// PasswordStep is the step that makes a secret, if that is the password of a user of the estate's database.
+// PasswordStep returns the step that creates a secret, if the secret is the password of one of the estate's database
+// users. Otherwise it returns nothing.
 func PasswordStep(e *estate.Estate, name string) string {
 	folder, user := path.Split(path.Join("/", e.SecretValues()[name].SecretManager))
-	if p := e.Services.Postgres; p == nil || strings.TrimSuffix(folder, "/") != blueprint.PasswordsPath(e.Name) ||
-		!slices.ContainsFunc(p.Users, func(u estate.DatabaseUser) bool { return u.Name == user }) {
+	postgres := e.Services.Postgres
+	if postgres == nil || strings.TrimSuffix(folder, "/") != blueprint.PasswordsPath(e.Name) {
+		return ""
+	}
+
+	if !slices.ContainsFunc(postgres.Users, func(u estate.DatabaseUser) bool { return u.Name == user }) {
 		return ""
 	}
 	return blueprint.ID(blueprint.KindPostgresUser, user)
 }
 
-// RenewPasswords reads the database's passwords again, after a run may have made them.
+// RenewPasswords reads the database's passwords again, after a run might have created them.
 func (r *Reader) RenewPasswords(ctx context.Context) {
 	var names []string
 	for name := range r.Estate.SecretValues() {
@@ -253,6 +278,7 @@ func (r *Reader) RenewPasswords(ctx context.Context) {
 			names = append(names, name)
 		}
 	}
+
 	r.fetch(ctx, names)
 }
 
