@@ -19,7 +19,7 @@ func (v *Survey) AddExtras(attach func(*Proposal), extras ...plan.Extra) {
 
 // BeforeSteps returns a function for AddExtras that does the work before the plan's first step.
 func BeforeSteps(work func(context.Context) error) func(*Proposal) {
-	return func(p *Proposal) { p.After(work) }
+	return func(p *Proposal) { p.Prepend(work) }
 }
 
 // AfterSteps returns a function for AddExtras that does the work when all steps have succeeded.

@@ -137,8 +137,8 @@ func Run[S any](
 	return nil
 }
 
-// After makes the proposal do something else first.
-func (p *Proposal) After(first func(context.Context) error) *Proposal {
+// Prepend makes the proposal call first before its own work.
+func (p *Proposal) Prepend(first func(context.Context) error) *Proposal {
 	then := p.Apply
 	p.Apply = func(ctx context.Context, report Report) error {
 		if err := first(ctx); err != nil {

@@ -28,7 +28,7 @@ func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.
 		p.Show = nil
 		p.Question = ""
 	}
-	return p.After(r.writeEntry), nil
+	return p.Prepend(r.writeEntry), nil
 }
 
 // refuse ends a restore that cannot succeed, before its next change.

@@ -95,7 +95,7 @@ func once(propose phase) phase {
 		if p == nil {
 			return nil, err
 		}
-		return p.After(func(context.Context) error {
+		return p.Prepend(func(context.Context) error {
 			done = true
 			return nil
 		}), err

@@ -66,7 +66,7 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 		p.Preface = ""
 	}
 
-	return p.After(func(ctx context.Context) error {
+	return p.Prepend(func(ctx context.Context) error {
 		r.agreed = true
 		r.Confirmed = r.Confirmed || deletes
 		r.User.Resume(r.resume())

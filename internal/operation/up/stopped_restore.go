@@ -124,7 +124,7 @@ func (r *stoppedRestores) addTo(p *operation.Proposal) {
 		}
 	}
 	if r.first != nil {
-		p.After(r.first)
+		p.Prepend(r.first)
 	}
 
 	apply := p.Apply

@@ -115,13 +115,13 @@ func (u *upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*o
 		return !slices.Contains(upgradeKinds, a.Step.Kind) && a.Step.Kind != blueprint.KindManifests
 	}))
 	p.More = true
-	return p.After(u.prepare(v)), nil
+	return p.Prepend(u.prepare(v)), nil
 }
 
 func (u *upgrade) upgrade(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
 	p.More = p.More || upgrades(p.Plan, blueprint.KindTalos) // a node with a new Talos may need other settings
-	return p.After(u.prepare(v)), nil
+	return p.Prepend(u.prepare(v)), nil
 }
 
 // prepare does what could stop the upgrade halfway, before anything changes.

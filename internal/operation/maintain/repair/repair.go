@@ -183,7 +183,7 @@ func (s *step) replace(ctx context.Context) error {
 			case err != nil:
 				return nil, err
 			case d.Step == Remove:
-				return renewal.Remove(v).After(func(ctx context.Context) error { return s.begin(ctx, v, w, d.Node) }), nil
+				return renewal.Remove(v).Prepend(func(ctx context.Context) error { return s.begin(ctx, v, w, d.Node) }), nil
 			}
 			return s.finish(v, d.Node, renewal.Create(v)), nil
 		})
