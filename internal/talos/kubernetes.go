@@ -112,7 +112,7 @@ func unlessReady(n *kube.Node, s sight) {
 	switch {
 	case s.contact.State != reach.Ours:
 		n.Ready = false
-		n.Why = fmt.Sprintf("its Talos API is %s %s", s.contact.State, s.contact.Why)
+		n.Why = s.contact.Describe()
 	case s.err != nil:
 		n.Ready, n.Why = false, s.err.Error()
 	case !s.stage.Ready:

@@ -3,7 +3,6 @@ package talos
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -73,7 +72,7 @@ func (r *resets) look(ctx context.Context) error {
 func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err error) {
 	seen, s, err := r.c.Reach.Visit(ctx, n)
 	if s == nil || err != nil {
-		return strings.TrimSpace(fmt.Sprintf("its Talos API is %s %s", seen.State, seen.Why)), nil
+		return seen.Describe(), nil
 	}
 	defer s.Close()
 	boot, err := s.BootID(ctx)

@@ -44,7 +44,7 @@ func (q Questions) Confirm(ctx context.Context, question string) (bool, error) {
 // Typed asks the user to type a word exactly, before something that cannot be undone.
 func (q Questions) Typed(ctx context.Context, question, word string) error {
 	if !q.Interactive() {
-		return outcome.Refuse("nothing was done", "there is no terminal to type "+word+" on",
+		return outcome.Refuse("nothing was done", "there is no terminal on which you could type \""+word+"\"",
 			"check what would be deleted, then run the command again with --confirm "+word)
 	}
 	ok, err := q.answer(ctx, func() (bool, error) { return typed(q.In, q.Err, question, word) })

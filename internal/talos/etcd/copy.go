@@ -41,7 +41,7 @@ func (c *Client) MemberData(ctx context.Context, node string, to *os.File) (from
 		return false, err
 	}
 	if s == nil {
-		return false, errors.New(strings.TrimSpace(fmt.Sprintf("its Talos API is %s %s", seen.State, seen.Why)))
+		return false, errors.New(seen.Describe())
 	}
 	defer s.Close()
 	etcd, err := s.Service(ctx, "etcd")

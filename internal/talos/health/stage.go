@@ -18,11 +18,14 @@ type Stage struct {
 	Holdup string // what its services and volumes say, if they were asked
 }
 
+// WaitingFor separates a stage's name from its unmet conditions. status splits the text there to reword it.
+const WaitingFor = ", waiting for "
+
 func (g Stage) String() string {
 	if len(g.unmet) == 0 {
 		return reach.And(g.Name, g.Holdup)
 	}
-	return reach.And(g.Name+", waiting for "+strings.Join(g.unmet, "; "), g.Holdup)
+	return reach.And(g.Name+WaitingFor+strings.Join(g.unmet, "; "), g.Holdup)
 }
 
 // Unless corrects ready. Talos calls a control plane node ready before its API server has

@@ -58,7 +58,7 @@ const crashes = 5
 func (c *Checker) Ails(ctx context.Context, n estate.Node) Ailment {
 	seen, s, err := c.Reach.Visit(ctx, n)
 	if seen.State != reach.Ours {
-		return Ailment{Why: strings.TrimSpace("its Talos API is " + string(seen.State) + " " + seen.Why)}
+		return Ailment{Why: seen.Describe()}
 	}
 	if err != nil {
 		return Ailment{Why: err.Error()}

@@ -49,6 +49,25 @@ type Contact struct {
 	Leaf        *x509.Certificate // the certificate that it showed, if any
 }
 
+// Describe says in a clause how the node's Talos API has answered.
+func (c Contact) Describe() string {
+	state := string(c.State)
+	switch c.State {
+	case Refusing:
+		state = "not listening"
+	case Maintenance:
+		state = "in maintenance mode"
+	case Foreign:
+		state = "that of another cluster"
+	default:
+	}
+
+	if c.Why != "" {
+		state += " (" + c.Why + ")"
+	}
+	return "its Talos API is " + state
+}
+
 // MaintenanceName is in the throwaway certificate of a node in maintenance.
 const MaintenanceName = "maintenance-service.talos.dev"
 

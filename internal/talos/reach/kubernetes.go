@@ -35,10 +35,14 @@ func (c *Client) KubernetesAt(server string) (*kube.Client, error) {
 	}
 	transport := &http.Transport{DialContext: c.Dial, TLSClientConfig: secure, ForceAttemptHTTP2: true}
 	api, err := kube.New(server, kube.WithToken(transport, token), c.Limits.Call)
+	if err != nil {
+		return nil, err
+	}
+
 	if c.Reader != nil {
 		api.AsReader()
 	}
-	return api, err
+	return api, nil
 }
 
 func (c *Client) KubernetesNodes(ctx context.Context) ([]kube.Node, error) {

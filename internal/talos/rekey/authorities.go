@@ -50,7 +50,7 @@ func (c *Client) opens(ctx context.Context, n estate.Node) error {
 	seen, s, err := c.Reach.Visit(ctx, n)
 	if s == nil {
 		if err == nil {
-			err = fmt.Errorf("its Talos API is %s %s", seen.State, seen.Why)
+			err = errors.New(seen.Describe())
 		}
 		return err
 	}
