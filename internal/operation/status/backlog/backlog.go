@@ -50,13 +50,14 @@ func Read(ctx context.Context, connect func() (*kube.Client, error), e *estate.E
 			return err
 		})
 	}
-	err = calls.Wait()
+
+	err = calls.Wait() // if one reader fails, the problems that the others found still count
 	return slices.Concat(found...), err
 }
 
 type reader func(context.Context, *kube.Client) ([]problem.Problem, error)
 
-// attempts are those of a controller at one object.
+// attempts records a controller's failures and its last success for one object.
 type attempts struct {
 	failures  []failure
 	succeeded time.Time
@@ -68,7 +69,7 @@ type failure struct {
 	reason      string
 }
 
-// lastingReason returns the newest error if the controller has only failed for some time, and otherwise nothing.
+// lastingReason returns the newest error if the controller has kept failing for some time, and otherwise "".
 func (a attempts) lastingReason(now time.Time) string {
 	var newest failure
 	since := now
@@ -81,7 +82,8 @@ func (a attempts) lastingReason(now time.Time) string {
 		}
 	}
 
-	if min(now.Sub(since), now.Sub(a.succeeded)) < grace || now.Sub(newest.last) > forgotten {
+	failingFor := min(now.Sub(since), now.Sub(a.succeeded))
+	if failingFor < grace || now.Sub(newest.last) > forgotten {
 		return ""
 	}
 	return fmt.Sprintf("%.400s", strings.Join(strings.Fields(newest.reason), " "))

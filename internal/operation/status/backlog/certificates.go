@@ -28,11 +28,15 @@ func readCertificateRequests(ctx context.Context, api *kube.Client) (all []probl
 	byNode := map[string]attempts{}
 	for _, r := range requests {
 		node, ofNode := strings.CutPrefix(r.Spec.Username, "system:node:")
+		if !ofNode {
+			continue
+		}
+
 		a := byNode[node]
-		switch at := r.CreationTimestamp.Time; {
-		case !ofNode:
+		at := r.CreationTimestamp.Time
+		switch {
 		case len(r.Status.Certificate) == 0:
-			a.failures = append(a.failures, failure{at, at, describeRequest(r)})
+			a.failures = append(a.failures, failure{first: at, last: at, reason: describeRequest(r)})
 		case at.After(a.succeeded):
 			a.succeeded = at
 		}
@@ -41,13 +45,16 @@ func readCertificateRequests(ctx context.Context, api *kube.Client) (all []probl
 
 	logs := advice.Kubectl("--namespace", "kube-system", "logs", "deployment/"+estate.KubeletCertificatesName)
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
-		if why := byNode[node].lastingReason(time.Now()); why != "" {
-			subject := "the kubelet of " + node
-			all = append(all, problem.Problem{Cause: problem.ControllerFailing, Subject: subject,
-				What: subject + " gets no certificate, which logs and metrics need", Why: why,
-				Advice: advice.Run(advice.Up(), "gives the approver the nodes' addresses").
-					And(advice.Sayf("`%s` shows its decisions", logs))})
+		why := byNode[node].lastingReason(time.Now())
+		if why == "" {
+			continue
 		}
+
+		subject := "the kubelet of " + node
+		all = append(all, problem.Problem{Cause: problem.ControllerFailing, Subject: subject,
+			What: subject + " gets no certificate, which logs and metrics need", Why: why,
+			Advice: advice.Run(advice.Up(), "gives the approver the nodes' addresses").
+				And(advice.Sayf("`%s` shows its decisions", logs))})
 	}
 	return all, nil
 }

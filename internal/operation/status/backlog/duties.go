@@ -23,7 +23,8 @@ import (
 
 // duty is one kind of work of a controller, on objects of the type T.
 type duty[T core.Service | core.PersistentVolumeClaim | core.PersistentVolume] struct {
-	addOn, source       string   // the latter is a part of the component that writes the events
+	addOn               string
+	source              string   // part of the name of the component that writes the events
 	failures, successes []string // reasons of events
 
 	kind, noun string
@@ -60,7 +61,8 @@ var (
 			awaitsPod := slices.ContainsFunc(c.Status.Conditions, func(at core.PersistentVolumeClaimCondition) bool {
 				return at.Type == core.PersistentVolumeClaimFileSystemResizePending
 			})
-			return c.ObjectMeta, !awaitsPod && c.Spec.Resources.Requests.Storage().Cmp(*c.Status.Capacity.Storage()) > 0
+			tooSmall := c.Spec.Resources.Requests.Storage().Cmp(*c.Status.Capacity.Storage()) > 0
+			return c.ObjectMeta, tooSmall && !awaitsPod
 		},
 	}
 
@@ -74,47 +76,58 @@ var (
 	}
 )
 
-// read lists the objects only if the events show a lasting failure.
+// read returns a problem for each object whose work keeps failing. It lists the objects only if the events show a
+// lasting failure.
 func (d duty[T]) read(ctx context.Context, api *kube.Client) (all []problem.Problem, err error) {
 	reasons, err := d.readFailures(ctx, api)
-	if len(reasons) == 0 {
+	if err != nil || len(reasons) == 0 {
 		return nil, err
 	}
 
 	objects, err := kube.List[T](ctx, api, "/api/v1/"+strings.ToLower(d.kind)+"s", nil)
-	for _, o := range objects {
-		if meta, undone := d.undone(o); undone && reasons[keyOf(meta.Namespace, meta.UID)] != "" {
-			subject := d.noun + path.Join(meta.Namespace, meta.Name)
-			why := reasons[keyOf(meta.Namespace, meta.UID)]
-			all = append(all, problem.Problem{Cause: problem.ControllerFailing, Subject: subject, What: d.what + subject,
-				Why: why, Advice: d.advise(meta, why)})
-		}
+	if err != nil {
+		return nil, err
 	}
-	return all, err
+
+	for _, o := range objects {
+		meta, undone := d.undone(o)
+		why := reasons[keyOf(meta.Namespace, meta.UID)]
+		if !undone || why == "" {
+			continue
+		}
+
+		subject := d.noun + path.Join(meta.Namespace, meta.Name)
+		all = append(all, problem.Problem{Cause: problem.ControllerFailing, Subject: subject, What: d.what + subject,
+			Why: why, Advice: d.advise(meta, why)})
+	}
+	return all, nil
 }
 
-// keyOf includes the namespace, so that a tenant's event counts only for the tenant's objects.
+// keyOf identifies an object. It includes the namespace, so that a tenant's event counts only for the tenant's objects.
 func keyOf(namespace string, uid types.UID) string {
 	return cmp.Or(namespace, metav1.NamespaceDefault) + "/" + string(uid)
 }
 
 // readFailures returns the reason of each lasting failure, by the key of its object.
 func (d duty[T]) readFailures(ctx context.Context, api *kube.Client) (map[string]string, error) {
-	chosen := fields.Set{"involvedObject.kind": d.kind}
+	selector := fields.Set{"involvedObject.kind": d.kind}
 	if len(d.failures)+len(d.successes) == 1 {
-		chosen["reason"] = d.failures[0]
+		selector["reason"] = d.failures[0]
 	}
-	events, err := kube.List[core.Event](ctx, api, "/api/v1/events", url.Values{"fieldSelector": {chosen.String()}})
+	events, err := kube.List[core.Event](ctx, api, "/api/v1/events", url.Values{"fieldSelector": {selector.String()}})
 	if err != nil {
 		return nil, err
 	}
 
 	byObject := map[string]attempts{}
 	for _, e := range events {
+		if !strings.Contains(e.Source.Component, d.source) {
+			continue
+		}
+
 		key := keyOf(e.Namespace, e.InvolvedObject.UID)
 		a := byObject[key]
 		switch {
-		case !strings.Contains(e.Source.Component, d.source):
 		case slices.Contains(d.failures, e.Reason):
 			a.failures = append(a.failures, failure{e.FirstTimestamp.Time, e.LastTimestamp.Time, e.Message})
 		case slices.Contains(d.successes, e.Reason) && e.LastTimestamp.After(a.succeeded):
@@ -132,7 +145,7 @@ func (d duty[T]) readFailures(ctx context.Context, api *kube.Client) (map[string
 	return reasons, nil
 }
 
-// advise knows the words in which Scaleway's SDK reports the usual refusals.
+// advise returns the advice for a failure. It recognizes the usual refusals by the wording of Scaleway's SDK.
 func (d duty[T]) advise(o metav1.ObjectMeta, reason string) advice.Advice {
 	iam := advice.Bastide("iam", advice.Env, d.addOn)
 
