@@ -48,6 +48,10 @@ func (f *found) findACLs(ctx context.Context, c *Cloud) (err error) {
 	return nil
 }
 
+// InvertedRule follows the action of a rule that matches all addresses outside its ranges. It is part of the format of
+// blueprint.LBFrontend.Rules, which status parses.
+const InvertedRule = "all but"
+
 // accessRules describes rules in the order in which they apply.
 func accessRules(all ...*lb.ACL) (rules []string) {
 	byIndex := func(a, b *lb.ACL) int { return cmp.Compare(a.Index, b.Index) }
@@ -55,7 +59,7 @@ func accessRules(all ...*lb.ACL) (rules []string) {
 		match := orZero(a.Match)
 		action := string(orZero(a.Action).Type)
 		if match.Invert {
-			action += " all but"
+			action += " " + InvertedRule
 		}
 		var ranges []string
 		for _, text := range match.IPSubnet {

@@ -23,11 +23,13 @@ type keyTrial struct {
 	err      error
 }
 
-// tryKeys tries the keys that the survey could read. An expired key has a problem of its own.
+// tryKeys asks Scaleway whether it accepts the API keys that the survey could read. It skips expired ones, which are
+// reported as a separate problem.
 func tryKeys(ctx context.Context, s *session.Session, cloud *scaleway.Cloud) (all []*keyTrial) {
 	var trying sync.WaitGroup
 	s.KeysRead(func(program string, key identity.Key) bool {
-		if program != estate.ArgoCDName && (key.Expires.IsZero() || time.Now().Before(key.Expires)) {
+		expired := !key.Expires.IsZero() && !time.Now().Before(key.Expires)
+		if program != estate.ArgoCDName && !expired {
 			trial := &keyTrial{program: program}
 			all = append(all, trial)
 			trying.Go(func() { trial.rejected, trial.err = key.Rejected(ctx, cloud.Identity()) })
@@ -35,6 +37,7 @@ func tryKeys(ctx context.Context, s *session.Session, cloud *scaleway.Cloud) (al
 		return true
 	})
 	trying.Wait()
+
 	slices.SortFunc(all, func(a, b *keyTrial) int { return strings.Compare(a.program, b.program) })
 	return all
 }
@@ -52,6 +55,7 @@ func (j *judge) rejectedKeys() {
 		if !trial.rejected {
 			continue
 		}
+
 		subject := "API key of " + trial.program
 		renew := advice.Bastide("iam", advice.Env, trial.program, "--new-key", advice.Pipe, "sh")
 		j.add(newFinding(rankRest, problem.APIKeyRejected, subject, "Scaleway no longer accepts the "+subject).

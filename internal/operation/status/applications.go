@@ -27,7 +27,7 @@ const (
 type Applications struct {
 	Problems []problem.Problem
 	Notes    []string
-	Unsure   []string // subjects that have no problem now, but are not known to be cured
+	Unsure   []string // subjects that have no problem now, but are not known to be fixed
 }
 
 // ReadApplications lists the Applications of a cluster.
@@ -35,8 +35,8 @@ func ReadApplications(ctx context.Context, connect func() (*kube.Client, error))
 	return withAPI(ctx, connect, argocd.ReadTree)
 }
 
-// JudgeApplications finds their problems. Without gitops in the file, Argo CD is no part of the estate, so
-// only the pause that bastide has made is a problem, and other trouble is a note.
+// JudgeApplications finds the problems of the Applications. Without gitops in the file, Argo CD is not part of the
+// estate, so only a pause by bastide is a problem, and any other trouble is a note.
 func JudgeApplications(e *estate.Estate, all []argocd.Application, now time.Time) (out Applications) {
 	var paused []string
 	for _, a := range all {
@@ -44,17 +44,21 @@ func JudgeApplications(e *estate.Estate, all []argocd.Application, now time.Time
 			paused = append(paused, a.Title())
 		}
 	}
+
 	if len(paused) > 0 {
 		out.Problems = append(out.Problems, problem.Problem{Cause: problem.ApplicationsPaused, Subject: subjectPaused,
 			What: "a restore has paused these Argo CD Applications: " + strings.Join(paused, ", "),
 			Advice: advice.Sayf("update git to match what was restored, and run `%s`",
 				advice.Bastide("gitops", "resume", advice.Env))})
 	}
+
 	for _, a := range all {
-		switch trouble := a.Trouble(now); {
-		case e.GitOps == nil && trouble.IsZero():
+		trouble := a.Trouble(now)
+		switch {
 		case e.GitOps == nil:
-			out.Notes = append(out.Notes, trouble.Sentence)
+			if !trouble.IsZero() {
+				out.Notes = append(out.Notes, trouble.Sentence)
+			}
 		case trouble.IsZero():
 			out.note(a, now)
 		case a.ID() == rootApplication:
@@ -74,6 +78,7 @@ func applicationProblem(a argocd.Application, trouble argocd.Trouble, paused []s
 	} else if a.ID() == rootApplication {
 		p.Cause = problem.GitOpsStopped
 	}
+
 	if trouble.Kind == argocd.GaveUp && len(paused) > 0 { // its sync may apply a paused Application as git has it
 		p.Advice = advice.Sayf("resume syncing with `%s`, then run status again",
 			advice.Bastide("gitops", "resume", advice.Env))
@@ -81,7 +86,7 @@ func applicationProblem(a argocd.Application, trouble argocd.Trouble, paused []s
 	return p
 }
 
-// note says what is worth knowing about an Application without trouble.
+// note records the notes and doubts about an Application that has no trouble.
 func (out *Applications) note(a argocd.Application, now time.Time) {
 	doubt := a.Doubt(now)
 	if doubt != "" {
@@ -90,13 +95,15 @@ func (out *Applications) note(a argocd.Application, now time.Time) {
 	if doubt != "" || a.Syncing() {
 		out.Unsure = append(out.Unsure, subjectApplication+a.ID())
 	}
+
 	skipped := a.Annotations["argocd.argoproj.io/skip-reconcile"] == "true"
-	if a.ID() == rootApplication && !a.PausedByRestore() && (skipped || !a.Automated()) {
+	pausedByUser := !a.PausedByRestore() && (skipped || !a.Automated())
+	if a.ID() == rootApplication && pausedByUser {
 		out.Notes = append(out.Notes, subjectApplication+a.ID()+" is paused, so it applies no commit until you resume it")
 	}
 }
 
-// takeApplications keeps the verdict on a reading. One that has failed ends no alert.
+// takeApplications records the verdict on a reading. A failed reading resolves no alert.
 func (st *Status) takeApplications(all []argocd.Application, err error, now time.Time) {
 	if err == nil {
 		st.Applications = JudgeApplications(st.Survey.Estate, all, now)
@@ -117,17 +124,19 @@ func (st *Status) takeApplications(all []argocd.Application, err error, now time
 	}
 }
 
-// applications adds the verdict on the Applications. While a restore is unfinished, no advice sets Argo CD to work.
+// applications adds the problems of the Applications. While a restore is unfinished, it gives no advice that would make
+// Argo CD sync.
 func (j *judge) applications() {
 	j.out.Pending = append(j.out.Pending, j.Applications.Notes...)
 	j.out.Gaps.DoubtSubjects(j.Applications.Unsure...)
+
 	restoring := len(j.Restores.Unfinished()) > 0
 	for _, p := range j.Applications.Problems {
 		f := ranked(rankRest, p)
 		if restoring {
 			f.advise(solveFirst)
 		}
-		if p.Cause == problem.ApplicationsPaused { // it ends with no other problem
+		if p.Cause == problem.ApplicationsPaused { // fixing another problem does not end the pause
 			j.add(f)
 		} else {
 			j.add(f, j.stopped, j.noWorker)

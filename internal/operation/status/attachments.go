@@ -25,35 +25,48 @@ func listAttachments(ctx context.Context, api *kube.Client) ([]storage.VolumeAtt
 	return kube.List[storage.VolumeAttachment](ctx, api, "/apis/storage.k8s.io/v1/volumeattachments", nil)
 }
 
-// stuckVolume is one that does not come to the node of its pod.
+// stuckVolume is a volume that cannot be attached to the node of its pod.
 type stuckVolume struct {
 	problem.Problem
 	node string // whose failure would explain it
 }
 
-// findStuck compares Kubernetes's attachments with Scaleway. A volume that is gone has another problem.
+// findStuck compares the VolumeAttachments with Scaleway. It skips deleted volumes, which are a separate problem.
 func findStuck(
 	all []storage.VolumeAttachment, uses []addons.Use, volumes map[string]scaleway.BlockVolume, now time.Time,
 ) (stuck []stuckVolume) {
 	for _, a := range all {
+		var volumeName string
+		if name := a.Spec.Source.PersistentVolumeName; name != nil {
+			volumeName = *name
+		}
 		at := slices.IndexFunc(uses, func(u addons.Use) bool {
-			return u.Kind == blueprint.KindClusterVolume && u.Name == *cmp.Or(a.Spec.Source.PersistentVolumeName, new(""))
+			return u.Kind == blueprint.KindClusterVolume && u.Name == volumeName
 		})
 		if at < 0 {
 			continue
 		}
 
 		v, exists := volumes[path.Base(uses[at].Handle)]
-		overdue := now.Sub(cmp.Or(a.DeletionTimestamp, &a.CreationTimestamp).Time) > forAttachment
+		if !exists {
+			continue
+		}
+
+		changed := cmp.Or(a.DeletionTimestamp, &a.CreationTimestamp)
+		overdue := now.Sub(changed.Time) > forAttachment
 		refused := a.Status.AttachError != nil && strings.Contains(a.Status.AttachError.Message, "attached to another node")
-		if p := attachmentProblem(a, uses[at], v); p.Why != "" && exists && (overdue || refused) {
-			stuck = append(stuck, stuckVolume{p, cmp.Or(v.Node, a.Spec.NodeName)})
+		if !overdue && !refused {
+			continue
+		}
+
+		if p := attachmentProblem(a, uses[at], v); p.Why != "" {
+			stuck = append(stuck, stuckVolume{Problem: p, node: cmp.Or(v.Node, a.Spec.NodeName)})
 		}
 	}
 	return stuck
 }
 
-// attachmentProblem returns a problem without a reason if all is well.
+// attachmentProblem describes what is wrong with an attachment. If nothing is, the problem's Why is empty.
 func attachmentProblem(a storage.VolumeAttachment, u addons.Use, v scaleway.BlockVolume) problem.Problem {
 	subject := "the volume of " + cmp.Or(path.Join(u.Namespace, u.Claim), u.Name)
 	p := problem.Problem{Cause: problem.VolumeStuck, Subject: subject,
@@ -64,7 +77,7 @@ func attachmentProblem(a storage.VolumeAttachment, u addons.Use, v scaleway.Bloc
 	case a.Status.DetachError != nil:
 		p.What = subject + " is not detached from " + a.Spec.NodeName
 		p.Why = oneLine(a.Status.DetachError.Message)
-	case a.DeletionTimestamp != nil, v.Node == a.Spec.NodeName:
+	case a.DeletionTimestamp != nil, v.Node == a.Spec.NodeName: // it is being detached, or is at the right node
 	case v.Server != "":
 		holder := cmp.Or(v.Node, "the server "+v.Server)
 		p.Why = "Scaleway reports it as attached to " + holder

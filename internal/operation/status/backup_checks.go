@@ -13,24 +13,27 @@ import (
 	"bastide/internal/ui"
 )
 
-// BackupChecks is what the bucket remembers of the checks of points, or of copies.
+// BackupChecks is the bucket's record of the checks of restore points, or of off-site copies.
 type BackupChecks struct {
 	store.Checks
 	Every  time.Duration // 0 without a schedule
 	Unread error
 }
 
-// readBackupChecks is empty if the file asks for no such backups.
-func readBackupChecks(ctx context.Context, s *session.Session, of check.Target) (c BackupChecks) {
-	if !s.Estate.TakesPoints() || (of == check.Copies && !s.Estate.CopiesPoints()) {
+// readBackupChecks reads that record. The result is empty if the file asks for no such backups.
+func readBackupChecks(ctx context.Context, s *session.Session, target check.Target) (c BackupChecks) {
+	if !s.Estate.TakesPoints() || (target == check.Copies && !s.Estate.CopiesPoints()) {
 		return c
 	}
-	c.Every = of.Period(s.Estate)
+
+	c.Every = target.Period(s.Estate)
 	bucket, err := s.Store()
-	c.Unread = err
-	if err == nil {
-		c.Checks, c.Unread = bucket.Checks(ctx, of.Record)
+	if err != nil {
+		c.Unread = err
+		return c
 	}
+
+	c.Checks, c.Unread = bucket.Checks(ctx, target.Record)
 	return c
 }
 
@@ -41,29 +44,34 @@ func (j *judge) backupChecks(now time.Time) {
 	}
 }
 
-// backupCheck reports a failed or late check, and returns the last that passed. One may be missed, two may not.
-func (j *judge) backupCheck(of check.Target, c BackupChecks, now time.Time) (passed *ui.PassedCheck) {
-	subject := "the checks of " + string(of.Record)
+// backupCheck reports a failed or late check, and returns the last one that passed. One missed check is tolerated.
+func (j *judge) backupCheck(target check.Target, c BackupChecks, now time.Time) (passed *ui.PassedCheck) {
+	subject := "the checks of " + string(target.Record)
 	last := "none has passed"
 	if c.Passed.Point != "" {
 		passed = &ui.PassedCheck{Point: c.Passed.Point, Passed: c.Passed.At}
 		last = "the last passed " + ui.Age(c.Passed.At) + " ago"
 	}
-	switch since := j.DataSince(); {
+
+	since := j.DataSince()
+	uncheckedFor := min(now.Sub(since), now.Sub(c.Passed.At))
+	late := c.Every > 0 && !since.IsZero() && uncheckedFor > 2*c.Every
+
+	switch {
 	case c.Unread != nil:
 		j.add(newFinding(rankRest, problem.BackupUnread, subject, subject+" are not known: "+c.Unread.Error()).readAgain())
 	case c.Failed.Point != "":
 		j.add(newFinding(rankRest, problem.BackupCheckFailed, subject,
-			of.Name(c.Failed.Point)+" has failed the check of "+c.Failed.Why).
+			target.Name(c.Failed.Point)+" has failed the check of "+c.Failed.Why).
 			advise(advice.Sayf("fix the cause, which `%s` shows unless that backup has been pruned",
-				of.Command().With(c.Failed.Point)).And(of.Renew())))
-	case c.Every > 0 && !since.IsZero() && min(now.Sub(since), now.Sub(c.Passed.At)) > 2*c.Every:
+				target.Command().With(c.Failed.Point)).And(target.Renew())))
+	case late:
 		what := fmt.Sprintf("%s are late: %s, and one is due every %.0fh", subject, last, c.Every.Hours())
 		if c.Last.Why != "" {
 			what += "; the last check could not verify " + c.Last.Why
 		}
 		j.add(newFinding(rankRest, problem.BackupCheckLate, subject, what).advise(
-			advice.Run(of.Command(), "runs a check now").
+			advice.Run(target.Command(), "runs a check now").
 				And(advice.Sayf("the schedule needs `%s`", advice.Bastide("maintain", advice.Env)))))
 	}
 	return passed

@@ -12,10 +12,10 @@ import (
 	"bastide/internal/talos"
 )
 
-// fullPercent is the use from which a claim is a problem.
+// fullPercent is the usage at which a claim becomes a problem.
 const fullPercent = 90
 
-// UnmeasuredClaims has a line for each node whose claims were not measured because it is not ready.
+// UnmeasuredClaims returns a line for each node whose claims were not measured because it is not ready.
 func (st *Status) UnmeasuredClaims() (lines []string) {
 	for _, n := range st.usage.nodes {
 		if n.skipped {
@@ -28,11 +28,11 @@ func (st *Status) UnmeasuredClaims() (lines []string) {
 // usageOn names the check of the claims on one node.
 func usageOn(node string) string { return "the usage of the claims on " + node }
 
-// claims adds those that are nearly full, and says what was not measured.
+// claims reports the claims that are nearly full, and notes what was not measured.
 func (j *judge) claims() {
 	j.out.Pending = append(j.out.Pending, j.UnmeasuredClaims()...)
 	for _, n := range j.usage.nodes {
-		if err := cmp.Or(n.bytesErr, n.inodesErr); err != nil { // each claim without a number adds what this hides
+		if err := cmp.Or(n.bytesErr, n.inodesErr); err != nil { // judge.claim records what this gap hides
 			j.out.Gaps = append(j.out.Gaps, problem.Gap{Name: usageOn(n.name), Err: err})
 		}
 		if n.skipped {
@@ -41,17 +41,19 @@ func (j *judge) claims() {
 	}
 
 	switch {
-	case len(j.usage.nodes) == 0:
+	case len(j.usage.nodes) == 0: // no node has volumes
 	case j.Survey.WithoutTalos():
 		j.out.NotCompared = append(j.out.NotCompared, "how full claims are")
 	case j.Survey.Reader != nil, slices.ContainsFunc(j.Kubernetes, onLoopback):
 		j.out.NotCompared = append(j.out.NotCompared, "the inodes of claims")
 	}
+
 	for _, c := range j.usage.claims {
 		j.claim(c)
 	}
 }
 
+// claim reports a claim that is running out of space or inodes.
 func (j *judge) claim(c core.PersistentVolumeClaim) {
 	id := c.Namespace + "/" + c.Name
 	var bytes, inodes *talos.Room
@@ -60,6 +62,7 @@ func (j *judge) claim(c core.PersistentVolumeClaim) {
 		if int64(space.Size/2) > c.Status.Capacity.Storage().Value() { // the claim is a folder of a larger file system
 			continue
 		}
+
 		if mounted {
 			bytes = &space
 		}
@@ -70,17 +73,21 @@ func (j *judge) claim(c core.PersistentVolumeClaim) {
 				": the kubelet does not report them")
 		}
 	}
-	add := func(cause problem.Cause, of string, room *talos.Room) {
-		subject := "the " + of + " of the claim " + id
+
+	check := func(cause problem.Cause, resource string, room *talos.Room) {
+		subject := "the " + resource + " of the claim " + id
 		if room == nil {
 			j.out.Gaps.DoubtSubjects(subject)
-		} else if used := percentUsed(*room); used >= fullPercent {
-			what := fmt.Sprintf("the claim %s has used %d %% of its %s", id, used, of)
+			return
+		}
+		if used := percentUsed(*room); used >= fullPercent {
+			what := fmt.Sprintf("the claim %s has used %d %% of its %s", id, used, resource)
 			j.add(newFinding(rankRest, cause, subject, what).advise(growClaim(c)))
 		}
 	}
-	add(problem.ClaimFull, "space", bytes)
-	add(problem.ClaimInodes, "inodes", inodes)
+
+	check(problem.ClaimFull, "space", bytes)
+	check(problem.ClaimInodes, "inodes", inodes)
 }
 
 func percentUsed(r talos.Room) uint64 {
@@ -90,15 +97,17 @@ func percentUsed(r talos.Room) uint64 {
 	return (r.Size - r.Free) * 100 / r.Size
 }
 
-// growClaim advises half as much again. ext4 and XFS gain inodes as they grow.
+// growClaim advises expanding a claim by half. That also helps with inodes, which ext4 and XFS gain as they grow.
 func growClaim(c core.PersistentVolumeClaim) advice.Advice {
 	const gibibyte = 1 << 30
-	has := c.Status.Capacity.Storage().Value()
-	if asked := c.Spec.Resources.Requests.Storage(); asked.Value() > has {
+	size := c.Status.Capacity.Storage().Value()
+	if asked := c.Spec.Resources.Requests.Storage(); asked.Value() > size {
 		return advice.Run(advice.Kubectl("describe", "pvc", c.Name, "--namespace", c.Namespace),
 			"shows why it has not grown to "+asked.String()+" yet")
 	}
-	patch := fmt.Sprintf(`{"spec":{"resources":{"requests":{"storage":"%dGi"}}}}`, (has+has/2+gibibyte-1)/gibibyte)
+
+	newGiB := (size + size/2 + gibibyte - 1) / gibibyte // rounded up
+	patch := fmt.Sprintf(`{"spec":{"resources":{"requests":{"storage":"%dGi"}}}}`, newGiB)
 	return advice.Sayf("delete files, or expand the claim with `%s`; if a manifest or a chart defines the claim, "+
 		"set the new size there too", advice.Kubectl("patch", "pvc", c.Name, "--namespace", c.Namespace, "--patch", patch))
 }

@@ -17,8 +17,9 @@ import (
 // forUsage keeps a file system that hangs from holding up the status.
 const forUsage = 15 * time.Second
 
-// claimUsage is how full the claims are. Talos tells the bytes. Only a kubelet tells the inodes, and only admins ask
-// it: the way through the API server also runs programs, and the direct one would give each worker the caller's token.
+// claimUsage is how full the claims are. Talos reports the bytes. Only the kubelet reports the inodes, and only admins
+// ask it: the right to proxy through the API server also allows running programs, and a direct request would give each
+// worker the caller's token.
 type claimUsage struct {
 	claims []core.PersistentVolumeClaim
 	unread error
@@ -35,7 +36,7 @@ type nodeUsage struct {
 	skipped             bool // the node is not ready
 }
 
-// readUsage needs the nodes of the status, so that it waits for none that is down.
+// readUsage measures the claims. The status must already list its nodes, so that it waits for none that is down.
 func readUsage(ctx context.Context, st *Status) (u claimUsage) {
 	v := st.Survey
 	api, err := v.Cluster.Reach.Kubernetes()
@@ -43,28 +44,34 @@ func readUsage(ctx context.Context, st *Status) (u claimUsage) {
 		return claimUsage{unread: err}
 	}
 	defer api.Close()
-	short, cancel := context.WithTimeout(ctx, forUsage)
+
+	nodeCtx, cancel := context.WithTimeout(ctx, forUsage)
 	defer cancel()
+
 	var calls sync.WaitGroup
 	for _, k := range st.Kubernetes {
 		if len(k.Object.Status.VolumesAttached) == 0 {
 			continue
 		}
+
 		n := &nodeUsage{name: k.Name}
 		u.nodes = append(u.nodes, n)
 		if v.WithoutTalos() {
 			continue
 		}
+
 		answers := func(s talos.NodeStatus) bool { return s.Name == k.Name && s.State == reach.Ours }
 		if !k.Ready || !slices.ContainsFunc(st.Nodes, answers) {
 			n.skipped = true
 			continue
 		}
-		calls.Go(func() { n.bytes, n.bytesErr = talos.MountedVolumes(short, v.Cluster, n.name) })
+
+		calls.Go(func() { n.bytes, n.bytesErr = talos.MountedVolumes(nodeCtx, v.Cluster, n.name) })
 		if v.Reader == nil && !onLoopback(k) {
-			calls.Go(func() { n.inodes, n.inodesErr = readInodes(short, api, n.name) })
+			calls.Go(func() { n.inodes, n.inodesErr = readInodes(nodeCtx, api, n.name) })
 		}
 	}
+
 	u.claims, u.unread = kube.List[core.PersistentVolumeClaim](ctx, api, "/api/v1/persistentvolumeclaims", nil)
 	calls.Wait()
 	return u
@@ -86,9 +93,11 @@ func readInodes(ctx context.Context, api *kube.Client, node string) (map[string]
 			} `json:"volume"`
 		} `json:"pods"`
 	}
+
 	if err := api.Get(ctx, "/api/v1/nodes/"+node+"/proxy/stats/summary", &summary); err != nil {
 		return nil, err
 	}
+
 	all := map[string]talos.Room{}
 	for _, p := range summary.Pods {
 		for _, v := range p.Volumes {

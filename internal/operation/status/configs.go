@@ -7,8 +7,8 @@ import (
 	entrance "bastide/internal/door"
 )
 
-// keptConfigs lists the user's files of a kind, kubeconfig or talosconfig. Those of a door last a day and go with it,
-// so there is nothing to renew.
+// keptConfigs lists the user's files of one kind, kubeconfig or talosconfig. It returns none inside a door, whose files
+// last a day and are deleted when it closes, so there is nothing to renew.
 func keptConfigs(getenv func(string) string, kind string) []string {
 	if getenv(entrance.EstateVariable) != "" {
 		return nil

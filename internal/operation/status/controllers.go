@@ -6,10 +6,11 @@ import (
 	"bastide/internal/outcome/problem"
 )
 
-// controllers adds their failures, except at objects whose resource is known to be deleted.
+// controllers reports the failures of built-in controllers, except for objects whose resource is known to be deleted.
 func (j *judge) controllers() {
 	for _, p := range j.backlog {
-		if !slices.ContainsFunc(j.Deleted, func(deleted problem.Problem) bool { return deleted.Subject == p.Subject }) {
+		deleted := slices.ContainsFunc(j.Deleted, func(d problem.Problem) bool { return d.Subject == p.Subject })
+		if !deleted {
 			j.add(ranked(rankRest, p), j.stopped)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"bastide/internal/talos"
 )
 
-// Uses asks Kubernetes what it counts on at Scaleway.
+// Uses lists the Scaleway resources that Kubernetes objects refer to.
 func Uses(ctx context.Context, c *talos.Cluster) ([]addons.Use, error) {
 	return withAPI(ctx, c.Reach.Kubernetes, addons.ListUses)
 }
@@ -26,7 +26,7 @@ func Uses(ctx context.Context, c *talos.Cluster) ([]addons.Use, error) {
 // Deleted finds Services, PersistentVolumes and snapshots whose resource at Scaleway is gone. No controller
 // notices that by itself. With an error, it also returns what it found until then.
 func Deleted(ctx context.Context, v *session.Survey, uses []addons.Use) ([]problem.Problem, error) {
-	found, denied, err := findDeleted(ctx, v, uses)
+	found, denied, err := findDeleted(ctx, v, uses) // what it found before an error still counts
 	if v.Estate.TakesPoints() {
 		doubtBackups(found)
 	}
@@ -39,7 +39,7 @@ func Deleted(ctx context.Context, v *session.Survey, uses []addons.Use) ([]probl
 // checkUses records what is deleted. A resource that the API key is not allowed to read is only a note, because a
 // cluster can use one of another project.
 func (st *Status) checkUses(ctx context.Context, uses []addons.Use) {
-	found, denied, err := findDeleted(ctx, st.Survey, uses)
+	found, denied, err := findDeleted(ctx, st.Survey, uses) // what it found before an error still counts
 	st.Deleted = found
 	st.Fail(deletedProbe, err)
 
@@ -50,8 +50,9 @@ func (st *Status) checkUses(ctx context.Context, uses []addons.Use) {
 	}
 }
 
-// findDeleted advises as if no backup had the data of a volume. It skips what the API key is not allowed to read, and
-// stops at any other error, because each further call might wait as long.
+// findDeleted returns a problem for each deleted resource. Its advice assumes that no backup contains a volume's data.
+// It skips what the API key is not allowed to read, and stops at any other error, because each further call might take
+// as long to fail.
 func findDeleted(
 	ctx context.Context, v *session.Survey, uses []addons.Use,
 ) (out []problem.Problem, denied problem.Gaps, _ error) {
@@ -69,7 +70,7 @@ func findDeleted(
 	return out, denied, nil
 }
 
-// checkUse returns nil if the resource exists.
+// checkUse returns a finding if the resource was deleted, and otherwise nil.
 func checkUse(ctx context.Context, v *session.Survey, u addons.Use) (*finding, error) {
 	gone, err := v.Cloud.Deleted(ctx, v.Inventory, u.Kind, u.Handle)
 	if err != nil || !gone {
@@ -109,7 +110,7 @@ func subjectOfUse(u addons.Use) string {
 	}
 }
 
-// stillReserved are those of a Service's reserved addresses that are not known to be deleted.
+// stillReserved returns those of a Service's reserved addresses that are not known to be deleted.
 func stillReserved(ctx context.Context, v *session.Survey, zone string, ids []string) (out []string, err error) {
 	for _, id := range ids {
 		gone, err := v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterAddress, zone+"/"+id)
@@ -127,44 +128,49 @@ func stillReserved(ctx context.Context, v *session.Survey, zone string, ids []st
 // controller looks at a Service again when an annotation changes.
 func deletedBalancer(u addons.Use, id string, reserved []string, idle []scaleway.Lookalike) *finding {
 	subject := "the Service " + u.Namespace + "/" + u.Name
-	p := newFinding(rankRest, problem.LoadBalancerDeleted, subject,
+	f := newFinding(rankRest, problem.LoadBalancerDeleted, subject,
 		subject+" gets no traffic: Scaleway has no load balancer "+id)
-	keep := slices.Clone(reserved)
+
+	reusable := slices.Clone(reserved)
 	for _, l := range idle {
-		if len(u.Reserved) == 0 && l.Kind == blueprint.KindClusterAddress &&
-			(slices.Contains(u.Addresses, l.Name) || l.Name == u.Fixed) {
-			keep = append(keep, l.ID)
+		wasItsAddress := slices.Contains(u.Addresses, l.Name) || l.Name == u.Fixed
+		if len(u.Reserved) == 0 && l.Kind == blueprint.KindClusterAddress && wasItsAddress {
+			reusable = append(reusable, l.ID)
 		}
 	}
+
 	if u.External {
-		return p.run(advice.Kubectl("edit", "service", "--namespace", u.Namespace, u.Name),
+		return f.run(advice.Kubectl("edit", "service", "--namespace", u.Namespace, u.Name),
 			"lets you write the ID of another one into its annotation")
 	}
+
 	annotate := advice.Kubectl("annotate", "service", "--namespace", u.Namespace, u.Name,
 		"--overwrite", "bastide/deleted-load-balancer="+id)
 	switch {
-	case len(keep) > 0:
-		return p.run(annotate.With(addons.ReservedAddresses+"="+strings.Join(keep, ",")),
+	case len(reusable) > 0:
+		return f.run(annotate.With(addons.ReservedAddresses+"="+strings.Join(reusable, ",")),
 			"creates a new one at the old address")
 	case len(u.Reserved) > 0:
 		annotate = annotate.With(addons.ReservedAddresses + "-")
 	}
-	p.run(annotate, "creates a new one; its address may change")
+
+	f.run(annotate, "creates a new one; its address may change")
 	if u.Fixed != "" {
-		p.Advice.Text += ", so remove spec.loadBalancerIP if that address is gone"
+		f.Advice.Text += ", so remove spec.loadBalancerIP if that address is gone"
 	}
-	return p
+	return f
 }
 
 func deletedVolume(u addons.Use, id string) *finding {
 	subject := lossreport.VolumeSubject(u.Name)
-	p := newFinding(rankRest, problem.VolumeDeleted, subject, subject+" has lost its data: Scaleway has no volume "+id)
+	f := newFinding(rankRest, problem.VolumeDeleted, subject, subject+" has lost its data: Scaleway has no volume "+id)
 	if u.Claim == "" {
-		return p.run(advice.Kubectl("delete", "persistentvolume", u.Name), "removes it from Kubernetes")
+		return f.run(advice.Kubectl("delete", "persistentvolume", u.Name), "removes it from Kubernetes")
 	}
-	p.What = fmt.Sprintf("the claim %s/%s has lost its data: Scaleway has no volume %s (PersistentVolume %s)", u.Namespace,
+
+	f.What = fmt.Sprintf("the claim %s/%s has lost its data: Scaleway has no volume %s (PersistentVolume %s)", u.Namespace,
 		u.Claim, id, u.Name)
-	return p.run(advice.Kubectl("delete", "persistentvolumeclaim", "--namespace", u.Namespace, u.Claim, "--wait=false"),
+	return f.run(advice.Kubectl("delete", "persistentvolumeclaim", "--namespace", u.Namespace, u.Claim, "--wait=false"),
 		"deletes the claim once its pods are deleted; then create it again, empty or from a backup")
 }
 

@@ -20,7 +20,7 @@ import (
 	"bastide/internal/outcome/problem"
 )
 
-// dnsGrace is how long the pods of DNS may take to get ready. up, restore and a reboot can end before they are.
+// dnsGrace is how long the DNS pods may take to become ready. up, restore and a reboot can end before they are.
 const dnsGrace = 2 * time.Minute
 
 // dnsOutage is what Kubernetes knows about a cluster's DNS that has no ready endpoint.
@@ -33,30 +33,39 @@ type dnsOutage struct {
 	changed      time.Time // the last event after which the pods need time
 }
 
-// readDNS returns nil if the Service kube-dns has a ready endpoint. That takes one call.
+// readDNS returns the DNS outage, or nil if the Service kube-dns has a ready endpoint. A healthy cluster costs one
+// call.
 func readDNS(ctx context.Context, connect func() (*kube.Client, error)) (*dnsOutage, error) {
 	api, err := connect()
 	if err != nil {
 		return nil, err
 	}
 	defer api.Close()
+
 	all, err := kube.List[discovery.EndpointSlice](ctx, api,
 		"/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices",
 		url.Values{"labelSelector": {discovery.LabelServiceName + "=kube-dns"}})
-	if err != nil || slices.ContainsFunc(all, edge.HasReadyEndpoint) {
+	if err != nil {
 		return nil, err
+	}
+
+	if slices.ContainsFunc(all, edge.HasReadyEndpoint) {
+		return nil, nil
 	}
 	return explainDNS(ctx, api)
 }
 
+// explainDNS reads the Deployment, the Service and the pods, to find out why DNS has no ready endpoint.
 func explainDNS(ctx context.Context, api *kube.Client) (*dnsOutage, error) {
 	var deployment apps.Deployment
 	err := api.Get(ctx, "/apis/apps/v1/namespaces/kube-system/deployments/coredns", &deployment)
-	if err != nil && !apierrors.IsNotFound(err) {
+	noDeployment := apierrors.IsNotFound(err)
+	if err != nil && !noDeployment {
 		return nil, err
 	}
+
 	replicas := deployment.Spec.Replicas
-	o := &dnsOutage{noDeployment: err != nil, scaledToZero: replicas != nil && *replicas == 0}
+	o := &dnsOutage{noDeployment: noDeployment, scaledToZero: replicas != nil && *replicas == 0}
 	o.noteChange(deployment.CreationTimestamp.Time)
 
 	var service core.Service
@@ -76,6 +85,7 @@ func explainDNS(ctx context.Context, api *kube.Client) (*dnsOutage, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range pods {
 		o.noteChange(p.CreationTimestamp.Time)
 		for _, c := range p.Status.Conditions {
@@ -92,16 +102,17 @@ func (o *dnsOutage) noteChange(at time.Time) {
 	}
 }
 
-// removed says that DNS does not come back by itself.
+// removed reports whether DNS was deleted or scaled to zero, and so will not recover by itself.
 func (o *dnsOutage) removed() bool { return o.noService || o.noDeployment || o.scaledToZero }
 
-// takeDNS keeps an outage, unless DNS may just be starting. ofTalos says that Talos installs CoreDNS; otherwise the
-// cluster has a DNS of its own, whose objects may have other names.
-func (st *Status) takeDNS(o *dnsOutage, ofTalos bool, now time.Time) {
-	if o.noService && !ofTalos {
+// takeDNS records an outage, unless DNS might just be starting. If Talos does not install CoreDNS, the cluster has its
+// own DNS, whose objects may have other names.
+func (st *Status) takeDNS(o *dnsOutage, installedByTalos bool, now time.Time) {
+	if o.noService && !installedByTalos {
 		return
 	}
-	o.noDeployment = o.noDeployment && ofTalos
+
+	o.noDeployment = o.noDeployment && installedByTalos
 	for _, k := range st.Kubernetes { // the pods may have waited for this node
 		for _, c := range k.Object.Status.Conditions {
 			if k.Ready && c.Type == core.NodeReady {
@@ -109,12 +120,14 @@ func (st *Status) takeDNS(o *dnsOutage, ofTalos bool, now time.Time) {
 			}
 		}
 	}
+
 	if !o.removed() && now.Sub(o.changed).Abs() < dnsGrace {
 		st.Gaps.DoubtCauses(problem.DNSDown)
 		st.Pending = append(st.Pending,
 			"the cluster's DNS has no ready pod yet; that is a problem if it lasts for two minutes")
 		return
 	}
+
 	st.dnsOutage = o
 }
 
@@ -124,6 +137,7 @@ func (j *judge) dns() {
 	if o == nil {
 		return
 	}
+
 	f := newFinding(rankRest, problem.DNSDown, subjectDNS, "the cluster has no DNS, so pods cannot resolve names")
 	kubectl := advice.Kubectl("--namespace", "kube-system")
 	switch {
@@ -140,5 +154,6 @@ func (j *judge) dns() {
 		f.Why = cmp.Or(o.why, "the Service kube-system/kube-dns has no ready pod")
 		f.run(kubectl.With("describe", "replicasets,pods", "--selector", o.selector), "shows why")
 	}
+
 	j.add(f, when(!o.removed(), cmp.Or(j.stopped, j.noWorker)))
 }

@@ -11,7 +11,8 @@ import (
 
 const subjectCertificate = "the certificate of " // and its host
 
-// edgeExpiries are due halfway between a renewal and the end. If cert-manager does not run, nothing else says so.
+// edgeExpiries returns the expiries of the edge's certificates. Each warns halfway between the planned renewal and the
+// expiry, because nothing else reports that cert-manager is not running.
 func edgeExpiries(all []edge.Certificate) (out []Expiry) {
 	for _, c := range all {
 		describe := advice.Kubectl("describe", "certificate", "--namespace", estate.EdgeNamespace, c.Host)
@@ -21,20 +22,22 @@ func edgeExpiries(all []edge.Certificate) (out []Expiry) {
 	return out
 }
 
-// AddExpiries keeps the order of the expiries.
+// AddExpiries adds expiries, and keeps the list sorted by date.
 func (st *Status) AddExpiries(more ...Expiry) {
 	st.Expiries = append(st.Expiries, more...)
 	slices.SortStableFunc(st.Expiries, func(a, b Expiry) int { return a.At.Compare(b.At) })
 }
 
-// edge makes a failed order a problem. One that may yet succeed leaves the estate healthy.
+// edge lists the hosts, and reports failed certificate orders. An order that might still succeed is only a note.
 func (j *judge) edge() {
 	for _, h := range j.Edge.Hosts {
 		j.out.Hosts = append(j.out.Hosts, ui.Host{Name: h.Name, State: string(h.State), Path: h.Path, Why: h.Why})
 	}
+
 	for _, p := range j.Edge.Failed {
 		j.add(ranked(rankRest, p), j.explainsOutage(p))
 	}
+
 	for _, p := range j.Edge.Pending {
 		j.out.Pending = append(j.out.Pending, p.String())
 	}

@@ -29,12 +29,13 @@ type Excuse struct {
 	Steps      []string // of the run's plans
 }
 
-// ExcuseOf takes what locks say, as far as it is not overdue. A nil lock is free.
+// ExcuseOf returns the changes that the locks announce, except overdue ones. A nil lock is not held.
 func ExcuseOf(locks ...*store.State) (e Excuse) {
 	for _, lock := range locks {
 		if lock == nil {
 			continue
 		}
+
 		changing := lock.Changing
 		progress := !changing.Kubernetes.IsZero() && lock.Since(changing.Kubernetes) < LongestChange
 		e.Kubernetes = e.Kubernetes || progress
@@ -44,16 +45,18 @@ func ExcuseOf(locks ...*store.State) (e Excuse) {
 				progress = true
 			}
 		}
+
 		if progress || lock.Since(lock.Acquired) < LongestRun {
 			e.Steps = append(e.Steps, changing.Steps...)
 		}
 	}
+
 	slices.Sort(e.Nodes)
 	e.Nodes = slices.Compact(e.Nodes)
 	return e
 }
 
-// Any says whether problems may have been left out.
+// Any reports whether the excuse can cover any problem.
 func (e Excuse) Any() bool { return len(e.Nodes) > 0 || e.Kubernetes || len(e.Steps) > 0 }
 
 func (e Excuse) String() string {
@@ -64,11 +67,12 @@ func (e Excuse) String() string {
 	return strings.Join(append(what, "the steps of its plan"), ", ")
 }
 
-// Upgrades says whether the run's plans change the versions of Talos or Kubernetes.
+// Upgrades reports whether the run's plans change the version of Talos or Kubernetes.
 func (e Excuse) Upgrades() bool {
 	return e.plans(blueprint.KindTalos, blueprint.KindKubernetes, blueprint.KindForm, blueprint.KindManifests)
 }
 
+// plans reports whether the run's plans include a step of one of the kinds.
 func (e Excuse) plans(kinds ...blueprint.Kind) bool {
 	return slices.ContainsFunc(e.Steps, func(id string) bool {
 		kind, _, _ := strings.Cut(id, "/")
@@ -76,16 +80,22 @@ func (e Excuse) plans(kinds ...blueprint.Kind) bool {
 	})
 }
 
-// changes says that there are nodes, and that the run is changing each of them.
+// changes reports whether the run is changing all of the nodes. It returns false for an empty list.
 func (e Excuse) changes(nodes ...string) bool {
-	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node string) bool { return !slices.Contains(e.Nodes, node) })
+	for _, node := range nodes {
+		if !slices.Contains(e.Nodes, node) {
+			return false
+		}
+	}
+	return len(nodes) > 0
 }
 
-// Covers says whether the run explains a problem of a status.
+// Covers reports whether the run explains a problem of a status.
 func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	// A single control plane node takes the cluster with it when it reboots.
 	controlPlane := st.nodesWith(estate.RoleControlPlane)
 	single := len(controlPlane) == 1
+
 	switch p.Cause {
 	case problem.NodeGone, problem.NodeOff, problem.NodeSilent, problem.NodeUnfinished:
 		return e.changes(p.Nodes...)
@@ -125,8 +135,8 @@ func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	return false
 }
 
-// changesStep says whether a step follows from a node that the run is changing: it is one of the node's own, or one
-// that lists nodes.
+// changesStep reports whether a step differs because the run is changing a node: the step belongs to that node, or
+// lists nodes.
 func (e Excuse) changesStep(st *Status, id string) bool {
 	step, _ := st.Survey.Graph.Step(id)
 	listsNodes := []blueprint.Kind{blueprint.KindKubernetesNodes, blueprint.KindEtcdMembers, blueprint.KindLBBackend,
@@ -134,16 +144,17 @@ func (e Excuse) changesStep(st *Status, id string) bool {
 	return e.changes(step.Node) || (len(e.Nodes) > 0 && slices.Contains(listsNodes, step.Kind))
 }
 
-// coversCheck also excuses a node that has not had its turn, because its versions and settings are still the old ones.
+// coversCheck reports whether the run explains a failed check. That includes a node that has not had its turn, because
+// its versions and settings are still the old ones.
 func (e Excuse) coversCheck(c talos.Check) bool {
-	return e.changes(c.Node) || e.plans(blueprint.KindKubernetes) ||
-		slices.Contains(e.Steps, blueprint.ID(blueprint.KindTalos, c.Node)) ||
+	planned := slices.Contains(e.Steps, blueprint.ID(blueprint.KindTalos, c.Node)) ||
 		slices.Contains(e.Steps, blueprint.ID(blueprint.KindMachine, c.Node))
+	return e.changes(c.Node) || e.plans(blueprint.KindKubernetes) || planned
 }
 
 func subjectOfCheck(c talos.Check) string { return c.Node + ": " + c.Name }
 
-// alive says that a node's Talos answers, or that Kubernetes calls it Ready.
+// alive reports whether a node answers on the Talos API, or is Ready in Kubernetes.
 func (st *Status) alive(node string) bool {
 	answers := slices.ContainsFunc(st.Nodes, func(n talos.NodeStatus) bool {
 		return n.Name == node && n.State == reach.Ours
@@ -169,7 +180,8 @@ func (st *Status) notVoting() (nodes []string) {
 	return nodes
 }
 
-// failedChecks are the subjects of all failed checks. The verdict leaves some out while it has other problems.
+// failedChecks returns the subjects of all failed checks, including those that the verdict omits while there are other
+// problems.
 func (st *Status) failedChecks() (subjects []string) {
 	for _, c := range talos.Failed(st.Checks) {
 		subjects = append(subjects, subjectOfCheck(c))

@@ -73,8 +73,8 @@ func oneLine(text string) string { return strings.ReplaceAll(strings.TrimSpace(t
 // findings are the problems of one reading.
 type findings []*finding
 
-// add lists a finding. If one of the explanations is not nil, the finding becomes a consequence of the first such one
-// instead. add returns the one that is listed.
+// add lists a finding, and returns it. If any explanation is not nil, the finding becomes a consequence of the first
+// such explanation, which add returns instead.
 func (all *findings) add(f *finding, explanations ...*finding) *finding {
 	for _, e := range explanations {
 		if e != nil {
@@ -93,11 +93,13 @@ func (all findings) writeTo(out *ui.Status) {
 		out.Causes = append(out.Causes, f.Problem)
 		out.Problems = append(out.Problems, f.String())
 	}
+
 	for _, f := range all {
 		for _, c := range f.Consequences {
 			out.Problems = append(out.Problems, c.Text)
 		}
 	}
+
 	out.Healthy = len(all) == 0
 }
 

@@ -50,7 +50,7 @@ func (st *Status) failReported(err error, hides ...problem.Cause) {
 }
 
 // gaps adds a problem for each failed reading. What a reader is not allowed to see is only a note. The maintenance pod
-// is granted all that it reads, and nobody would see its note.
+// is an exception: it is granted all that it reads, and nobody would see its note.
 func (j *judge) gaps() {
 	j.out.Gaps = append(j.out.Gaps, j.Gaps...)
 	j.out.Gaps.DoubtSubjects(j.failedChecks()...)

@@ -52,20 +52,26 @@ func Judge(name string, st *Status) ui.Status {
 		findings{j.gone(name)}.writeTo(&j.out)
 		return j.out
 	}
+
 	j.actions = slices.DeleteFunc(st.Survey.Plan().Actions, func(a plan.Action) bool { return a.Op == plan.Keep })
+
 	j.unreadProducts()
 	j.out.DeletedVolumes = st.Waiting
 	j.out.NotCompared = unseen(st.Survey)
+
 	j.out.Pending = slices.Concat(st.Survey.Live.Pending, st.Pending)
 	if len(j.actions) > 0 {
 		j.out.Pending = append(j.out.Pending, st.Survey.Team.Notes(true)...)
 	}
+
 	if st.Survey.Stage != vault.Settled {
 		j.out.Pending = append(j.out.Pending,
 			fmt.Sprintf("the certificate authorities are being replaced; to finish that, run `%s`", j.finishRotation()))
 	}
+
 	j.credentials()
 	j.podFile()
+
 	now := time.Now()
 	j.findAccess()
 	d := j.diagnose()
@@ -83,6 +89,7 @@ func Judge(name string, st *Status) ui.Status {
 	for _, p := range st.Deleted {
 		j.add(ranked(rankRest, p))
 	}
+
 	j.stuckVolumes()
 	j.unplacedWorkloads()
 	j.edge()
@@ -91,8 +98,10 @@ func Judge(name string, st *Status) ui.Status {
 	if late := backupOf(st.Backup, now, &j.out); late != nil {
 		j.add(late)
 	}
+
 	j.points(now)
 	j.backupChecks(now)
+
 	j.checks()
 	j.leavers()
 	j.pod(now)
@@ -101,25 +110,29 @@ func Judge(name string, st *Status) ui.Status {
 	j.claims()
 	j.controllers()
 	j.gaps()
+
 	if diagnosis.UpRefuses(d.Cause) || j.access != nil {
 		j.postpone()
 	}
+
 	j.writeTo(&j.out)
 	return j.out
 }
 
-// finishRotation is the command that continues the rotation of secrets that is under way.
+// finishRotation returns the command that continues an unfinished rotation of secrets.
 func (j *judge) finishRotation() advice.Command {
 	return advice.Bastide("secrets", cmp.Or(j.Survey.Continues, "rotate-ca"), advice.Env)
 }
 
-// gone is the problem of an estate of which nothing exists.
+// gone returns the problem of an estate that has no resources at all.
 func (j *judge) gone(name string) *finding {
 	f := newFinding(rankAccess, problem.EstateGone, subjectEstate, name+" has no resources at Scaleway")
 	const check = "check name and scaleway.project in the file"
-	switch d := diagnosis.Of(j.ControlPlane); {
-	case d.Cause == problem.DataLost ||
-		(d.Cause == problem.RestoreUnfinished && !j.ControlPlane.Snapshots.Newest.IsZero()):
+
+	d := diagnosis.Of(j.ControlPlane)
+	canResume := d.Cause == problem.RestoreUnfinished && !j.ControlPlane.Snapshots.Newest.IsZero()
+	switch {
+	case d.Cause == problem.DataLost || canResume:
 		f.What += ", but its bucket has etcd snapshots"
 		return f.advise(d.Advice)
 	case !j.ControlPlane.Snapshots.Listed:
@@ -137,19 +150,22 @@ func (j *judge) findAccess() {
 	if err == nil {
 		return
 	}
-	told, ok := errors.AsType[*outcome.Error](err)
+
+	failure, ok := errors.AsType[*outcome.Error](err)
 	if !ok {
-		told = &outcome.Error{What: err.Error()}
+		failure = &outcome.Error{What: err.Error()}
 	}
-	p := problem.Problem{Cause: problem.NoAccess, Subject: subjectAccess, Advice: told.Do,
-		What: "could not query the nodes, etcd and Kubernetes", Why: told.Summary()}
+
+	p := problem.Problem{Cause: problem.NoAccess, Subject: subjectAccess, Advice: failure.Do,
+		What: "could not query the nodes, etcd and Kubernetes", Why: failure.Summary()}
 	switch {
 	case v.WrongCluster != nil:
 		p.Cause = problem.WrongCluster
-		p.What, p.Why = told.What, told.Why
-	case told.What == session.CannotReach: // the problem says so already
-		p.Why = told.Why
+		p.What, p.Why = failure.What, failure.Why
+	case failure.What == session.CannotReach: // the problem says so already
+		p.Why = failure.Why
 	}
+
 	j.access = j.add(ranked(rankAccess, p))
 	j.stopped = j.access
 }
@@ -160,20 +176,24 @@ func (j *judge) diagnose() problem.Problem {
 	if len(s.Nodes) == 0 || (j.access != nil && s.Has(diagnosis.Silent)) {
 		return problem.Problem{}
 	}
+
 	d := diagnosis.Of(s)
 	if d.Cause == problem.None {
 		return d
 	}
+
 	j.control = j.add(ranked(rankControlPlane, d))
 	if d.Cause == problem.ReadingFailed {
 		j.out.Gaps.DoubtSubjects(diagnosis.Subject)
 		j.out.Gaps.DoubtCauses(problem.CheckFailed)
 		return d
 	}
+
 	if d.Cause == problem.MemberBroken && s.Full.What != "" {
 		// Kubernetes takes no writes, which is worse than that member
 		j.add(newFinding(rankControlPlane, problem.EtcdFull, diagnosis.Subject, s.Full.What).advise(solveFirst))
 	}
+
 	j.absent = when(d.Cause == problem.NoClusterYet || d.Cause == problem.DataLost, j.control)
 	if !s.Has(diagnosis.Voting) || d.Cause == problem.EtcdDivided {
 		j.out.Alert = j.control.String()
@@ -184,29 +204,33 @@ func (j *judge) diagnose() problem.Problem {
 	return d
 }
 
-// postpone takes away the advice to run up or plan, because the first problem would make those commands refuse.
+// postpone replaces any advice to run up or plan, because the first problem would make those commands refuse.
 func (j *judge) postpone() {
 	for _, f := range j.findings {
 		command := f.Advice.Command
-		if f.rank > rankControlPlane && (command.Is("bastide", "up") || command.Is("bastide", "plan")) {
+		wouldRefuse := command.Is("bastide", "up") || command.Is("bastide", "plan")
+		if f.rank > rankControlPlane && wouldRefuse {
 			f.Advice = solveFirst
 		}
 	}
 }
 
-// etcd adds what the members say. If the diagnosis found nothing, they changed between two readings.
+// etcd adds the problems that the etcd members report. If the diagnosis found none, etcd changed between two readings.
 func (j *judge) etcd() {
 	h := j.Etcd
 	if h == nil {
 		return
 	}
+
 	add := func(subject, text string) {
 		j.add(newFinding(rankControlPlane, problem.ReadingsDiffer, subject, text).readAgain(), j.control, j.access,
 			j.down[subject])
 	}
+
 	if h.Bootstrapped() && len(h.Members) == 0 {
 		add(diagnosis.Subject, "could not list etcd's members")
 	}
+
 	for _, n := range h.Nodes {
 		if !memberWorks(n) {
 			add(n.Node, "etcd on "+n.Node+": "+n.State())
@@ -215,7 +239,9 @@ func (j *judge) etcd() {
 			add(n.Node, "etcd alarm: "+alarm+" on "+n.Node)
 		}
 	}
-	if voters := len(h.Voters()); h.Bootstrapped() && len(h.Members) > 0 && voters < len(h.Nodes) {
+
+	voters := len(h.Voters())
+	if h.Bootstrapped() && len(h.Members) > 0 && voters < len(h.Nodes) {
 		add(diagnosis.Subject, fmt.Sprintf("etcd has %d of %d voters", voters, len(h.Nodes)))
 	}
 	if h.Split != "" && h.Divided == "" {
@@ -241,12 +267,15 @@ func (j *judge) expiries(now time.Time) {
 // checks adds the failed checks of up. It leaves out what is already reported, unless nothing else is wrong.
 func (j *judge) checks() {
 	failed := talos.Failed(j.Checks)
-	if slices.ContainsFunc(j.findings, func(f *finding) bool { return !OfApplication(f.Problem) }) {
+	clusterHasProblem := slices.ContainsFunc(j.findings, func(f *finding) bool { return !OfApplication(f.Problem) })
+	if clusterHasProblem {
 		failed = slices.DeleteFunc(failed, func(c talos.Check) bool { return !c.Own() })
 	}
+
 	for _, c := range failed {
 		f := newFinding(rankRest, problem.CheckFailed, subjectOfCheck(c),
 			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want)).advise(c.Fix)
+
 		switch c.About {
 		case talos.BalancerPort:
 			f.What = fmt.Sprintf("the load balancer cannot reach %s on port %d: %s", c.Node, c.Port, c.Have)
@@ -262,10 +291,12 @@ func (j *judge) checks() {
 	}
 }
 
-// diagnosed says whether the diagnosis is about a node.
+// diagnosed reports whether the diagnosis of the control plane is about a node.
 func (j *judge) diagnosed(node string) bool {
-	aboutNodes := j.control != nil && j.ControlPlane.Unread == ""
-	return aboutNodes && slices.ContainsFunc(j.ControlPlane.Nodes, func(n diagnosis.Node) bool {
+	if j.control == nil || j.ControlPlane.Unread != "" {
+		return false
+	}
+	return slices.ContainsFunc(j.ControlPlane.Nodes, func(n diagnosis.Node) bool {
 		return n.Name == node && n.Condition != diagnosis.Voting
 	})
 }

@@ -14,7 +14,7 @@ import (
 	"bastide/internal/session"
 )
 
-// findLost compares the restore points and retained volumes with the claims and databases, when all else is read.
+// findLost compares the restore points and retained volumes with the claims and databases. It needs all other readings.
 func (st *Status) findLost(ctx context.Context, s *session.Session) {
 	lacksPoints := st.Points == nil && s.Estate.TakesPoints()
 	if lacksPoints || disksUnread(st.Survey) != nil {
@@ -23,24 +23,26 @@ func (st *Status) findLost(ctx context.Context, s *session.Session) {
 		doubtBackups(st.Deleted)
 		return
 	}
+
 	points := cmp.Or(st.Points, &Points{})
-	f := st.lossFacts
-	f.Points = points.All
+	facts := st.lossFacts
+	facts.Points = points.All
 	if points.Copies != nil {
-		f.Copies = points.Copies.All
+		facts.Copies = points.Copies.All
 	}
-	f.Restores = st.Restores
-	f.Unread = cmp.Or(f.Unread, points.Unread)
+	facts.Restores = st.Restores
+	facts.Unread = cmp.Or(facts.Unread, points.Unread)
 	if st.APIErr != nil {
-		f.Cluster = loss.Reading{Unread: st.APIErr}
+		facts.Cluster = loss.Reading{Unread: st.APIErr}
 	}
 
-	report := lossreport.Make(ctx, s, st.Survey, f)
+	report := lossreport.Make(ctx, s, st.Survey, facts)
 	st.takeLost(report)
 	st.Expiry = st.expiryRule(&report)
 	st.Waiting = describeWaiting(st.Survey, report.Waiting(), st.Expiry)
 }
 
+// takeLost records the problems of a loss report, which replace those in Deleted with the same subject.
 func (st *Status) takeLost(r lossreport.Report) {
 	if r.Restoring {
 		st.Gaps.DoubtCauses(lossProbe.Hides...)
@@ -63,13 +65,15 @@ func (st *Status) takeLost(r lossreport.Report) {
 				name, advice.Kubectl("delete", "persistentvolume", name)).Text)
 		}
 	}
+
 	for _, p := range r.Problems() {
-		if told, found := st.takeDeleted(p.Subject); found {
-			p.What = told.What
+		if deleted, found := st.takeDeleted(p.Subject); found {
+			p.What = deleted.What
 			p.Why = ""
 		}
 		st.Lost = append(st.Lost, p)
 	}
+
 	if r.Unread != nil {
 		doubtBackups(st.Deleted)
 	}
@@ -81,14 +85,16 @@ func (st *Status) explainsUnread(r lossreport.Report) bool {
 	return pointsUnread || st.ProductErr != nil || errors.Is(r.Unread, r.CopiesUnread)
 }
 
-// takeDeleted removes the problem of a subject from Deleted.
+// takeDeleted removes the problem of a subject from Deleted, and returns it.
 func (st *Status) takeDeleted(subject string) (p problem.Problem, found bool) {
 	i := slices.IndexFunc(st.Deleted, func(p problem.Problem) bool { return p.Subject == subject })
-	if i >= 0 {
-		p = st.Deleted[i]
-		st.Deleted = slices.Delete(st.Deleted, i, i+1)
+	if i < 0 {
+		return problem.Problem{}, false
 	}
-	return p, i >= 0
+
+	p = st.Deleted[i]
+	st.Deleted = slices.Delete(st.Deleted, i, i+1)
+	return p, true
 }
 
 // doubtBackups changes the advice for lost volumes whose backups were not read.
@@ -101,7 +107,8 @@ func doubtBackups(all []problem.Problem) {
 	}
 }
 
-// lostData comes before the steps, whose advice would create what is missing without its data.
+// lostData reports lost claims and databases. It must run before the steps are judged, because their advice would
+// create what is missing without its data.
 func (j *judge) lostData() {
 	for _, p := range j.Lost {
 		f := j.add(ranked(rankRest, p))

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/health"
 	"bastide/internal/talos/reach"
 	"bastide/internal/ui"
 )
@@ -24,32 +25,47 @@ func (j *judge) downNodes() {
 			continue
 		}
 		node := server.Node
-		p := j.whyDown(server)
-		if p == nil {
+		f := j.whyDown(server)
+		if f == nil {
 			continue
 		}
-		j.offerToFreeVolumes(p, server)
-		unseen, unfinished := p.Cause == problem.NodeSilent, p.Cause == problem.NodeUnfinished
-		// If no control plane node answers either, the diagnosis names the way to the nodes.
-		nobody := j.ControlPlane.Has(diagnosis.Silent) &&
-			!slices.ContainsFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.State == reach.Ours })
+
+		j.offerToFreeVolumes(f, server)
+
 		if server.Turns.Role == estate.RoleControlPlane && !j.diagnosed(node) { // only the diagnosis advises on them
-			p.readAgain()
+			f.readAgain()
 			if j.Survey.WithoutTalos() {
-				p.advise(AskAdmin)
+				f.advise(AskAdmin)
 			}
 		}
-		if p.Cause == problem.StepRefused { // whatever the diagnosis says, up will not touch it
-			j.down[node] = j.add(p, when(slices.Contains(j.ControlPlane.In(diagnosis.DiskLocked), node), j.control))
-		} else {
-			j.down[node] = j.add(p, when(j.diagnosed(node), j.control), when(unseen, j.access),
-				when(unseen && nobody, j.control),
-				when(unfinished, j.stopped), when(!unseen, j.absent))
-		}
+
+		j.down[node] = j.add(f, j.explainDown(node, f.Cause)...)
 		j.anyDown = cmp.Or(j.anyDown, j.down[node])
-		j.anyGone = cmp.Or(j.anyGone, when(p.Cause == problem.NodeGone, j.down[node]))
+		j.anyGone = cmp.Or(j.anyGone, when(f.Cause == problem.NodeGone, j.down[node]))
 	}
+
 	j.anyNode = j.anyDown
+}
+
+// explainDown returns the findings that might explain why a node is down, for [findings.add].
+func (j *judge) explainDown(node string, cause problem.Cause) []*finding {
+	if cause == problem.StepRefused { // whatever the diagnosis says, up will not touch it
+		diskLocked := slices.Contains(j.ControlPlane.In(diagnosis.DiskLocked), node)
+		return []*finding{when(diskLocked, j.control)}
+	}
+
+	silent := cause == problem.NodeSilent
+	// If no control plane node answers either, the diagnosis blames the connection to the nodes.
+	noneAnswers := j.ControlPlane.Has(diagnosis.Silent) &&
+		!slices.ContainsFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.State == reach.Ours })
+
+	return []*finding{
+		when(j.diagnosed(node), j.control),
+		when(silent, j.access),
+		when(silent && noneAnswers, j.control),
+		when(cause == problem.NodeUnfinished, j.stopped),
+		when(!silent, j.absent),
+	}
 }
 
 // whyDown says why the node of a server does not answer. It returns nil if the node answers, or was not asked.
@@ -59,25 +75,27 @@ func (j *judge) whyDown(server blueprint.Step) *finding {
 	down := func(cause problem.Cause, text string) *finding {
 		return newFinding(rankNode, cause, node, node+text).about(node)
 	}
+
 	live, exists := j.Survey.Live.Steps[server.ID]
 	power, known := j.Survey.Live.Steps[blueprint.ID(blueprint.KindPower, node)]
 	off := slices.Contains(j.Off, node) || (known && !power.Settled)
-	state := reach.Ours
-	if i := slices.IndexFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.Name == node }); i >= 0 {
-		state = j.Nodes[i].State
-	}
-	if state == reach.Unasked { // it runs, and Kubernetes does not miss it
-		state = reach.Ours
-	}
+	state := j.talosState(node)
+	running := exists && live.CloudID != "" && !off
+
 	refused := j.firstOf(node, func(a plan.Action) bool {
 		return a.Op == plan.Refuse && inCloud(a) && (!exists || j.Survey.Live.Steps[a.Step.ID].Broken != "")
 	})
-	lacks := j.firstOf(node, func(a plan.Action) bool { return inCloud(a) && (a.Op == plan.Create || a.Op == plan.Wait) })
+	missing := j.firstOf(node, func(a plan.Action) bool {
+		return inCloud(a) && (a.Op == plan.Create || a.Op == plan.Wait)
+	})
+	unread := j.firstOf(node, func(a plan.Action) bool { return a.Op == plan.Unknown })
+
 	switch {
-	case refused != nil && (!exists || off || state != reach.Ours || live.CloudID == ""):
-		p := j.ofStep(*refused).about(node)
-		p.rank, j.steps[refused.Step.ID] = rankNode, p
-		return p
+	case refused != nil && (!running || state != reach.Ours):
+		f := j.ofStep(*refused).about(node)
+		f.rank = rankNode
+		j.steps[refused.Step.ID] = f
+		return f
 	case !exists:
 		return down(problem.NodeGone, " has no server").run(up, "creates what is missing")
 	case off && server.Turns.Frozen:
@@ -92,25 +110,37 @@ func (j *judge) whyDown(server blueprint.Step) *finding {
 		return down(problem.NodeSilent, " belongs to another cluster")
 	case state == reach.Maintenance:
 		return down(problem.NodeUnfinished, " has no configuration").run(up, "configures it")
-	case lacks != nil:
-		return down(problem.NodeUnfinished, " does not answer, and needs "+lacks.Step.ID).run(up, "completes it")
-	case state == reach.Refusing && j.firstOf(node, func(a plan.Action) bool { return a.Op == plan.Unknown }) == nil:
+	case missing != nil:
+		return down(problem.NodeUnfinished, " does not answer, and needs "+missing.Step.ID).run(up, "completes it")
+	case state == reach.Refusing && unread == nil:
 		return down(problem.NodeUnfinished, " has not joined the cluster").run(up, "waits for it")
 	}
+
 	silence := " does not answer"
 	if j.Survey.WithoutTalos() {
 		silence = " does not report to Kubernetes"
 	}
-	p := down(problem.NodeSilent, silence+", although its server runs").run(serverCommand(server, live, "reboot"),
+
+	f := down(problem.NodeSilent, silence+", although its server runs").run(serverCommand(server, live, "reboot"),
 		"restarts it")
 	if server.Kind == blueprint.KindServer && !server.Turns.Frozen {
 		replace := advice.Bastide("node", "replace", advice.Env, node)
-		p.Advice = p.Advice.And(advice.Sayf("if that does not help, run `%s`", replace))
+		f.Advice = f.Advice.And(advice.Sayf("if that does not help, run `%s`", replace))
 	}
-	return p
+	return f
 }
 
-// serverCommand starts or reboots a server with scw, which needs no cluster.
+// talosState returns how a node's Talos API has answered. A node that was not asked counts as answering, because its
+// server runs and Kubernetes does not miss it.
+func (j *judge) talosState(node string) reach.State {
+	i := slices.IndexFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.Name == node })
+	if i < 0 || j.Nodes[i].State == reach.Unasked {
+		return reach.Ours
+	}
+	return j.Nodes[i].State
+}
+
+// serverCommand returns the scw command that starts, stops or reboots a server. It works without a cluster.
 func serverCommand(server blueprint.Step, live plan.Observed, verb string) advice.Command {
 	product := "instance"
 	if server.Kind == blueprint.KindMetalServer {
@@ -119,9 +149,9 @@ func serverCommand(server blueprint.Step, live plan.Observed, verb string) advic
 	return advice.Command{"scw", product, "server", verb, live.CloudID, "zone=" + live.Zone}
 }
 
-// firstOf finds an action of a node.
-func (j *judge) firstOf(node string, is func(plan.Action) bool) *plan.Action {
-	if i := slices.IndexFunc(j.actions, func(a plan.Action) bool { return a.Step.Node == node && is(a) }); i >= 0 {
+// firstOf returns the first action of a node that matches, or nil.
+func (j *judge) firstOf(node string, matches func(plan.Action) bool) *plan.Action {
+	if i := slices.IndexFunc(j.actions, func(a plan.Action) bool { return a.Step.Node == node && matches(a) }); i >= 0 {
 		return &j.actions[i]
 	}
 	return nil
@@ -130,55 +160,71 @@ func (j *judge) firstOf(node string, is func(plan.Action) bool) *plan.Action {
 // runningNodes finds nodes that are not ready, and why the Kubernetes API does not answer. The control plane
 // comes first, because an API server that does not start explains the API, and the API the workers.
 func (j *judge) runningNodes() {
-	noWay := when(j.APIErr != nil && !j.Survey.UsesPublicAPI(), j.balancer)
-	j.notReady(estate.RoleControlPlane, noWay)
+	balancer := when(j.APIErr != nil && !j.Survey.UsesPublicAPI(), j.balancer)
+	j.notReady(estate.RoleControlPlane, balancer)
 	if j.APIErr != nil {
-		p := newFinding(rankRest, problem.APIDown, subjectAPI, APITrouble(j.APIErr))
-		var server *finding
-		for _, n := range j.Nodes {
-			if n.Role == estate.RoleControlPlane {
-				server = cmp.Or(server, j.down[n.Name], j.unready[n.Name])
-				if p.Advice.IsZero() {
-					p.run(advice.Talosctl("-n", n.Address.String(), "get", "staticpodstatus"), "shows an API server")
-				}
-			}
-		}
-		if j.Survey.WithoutTalos() { // a node that is down may not be the only reason
-			server = nil
-			p.advise(AdviceWithoutAPI(j.Survey))
-			p.rank = rankControlPlane
-		}
-		j.api = j.add(p, j.stopped, noWay, server, j.control)
+		j.apiDown(balancer)
 	}
 	j.notReady(estate.RoleWorker, j.api)
+}
+
+// apiDown reports that the Kubernetes API does not answer. balancer is the problem of its load balancer, or nil.
+func (j *judge) apiDown(balancer *finding) {
+	f := newFinding(rankRest, problem.APIDown, subjectAPI, APITrouble(j.APIErr))
+
+	var brokenNode *finding
+	for _, n := range j.Nodes {
+		if n.Role != estate.RoleControlPlane {
+			continue
+		}
+
+		brokenNode = cmp.Or(brokenNode, j.down[n.Name], j.unready[n.Name])
+		if f.Advice.IsZero() {
+			f.run(advice.Talosctl("-n", n.Address.String(), "get", "staticpodstatus"), "shows an API server")
+		}
+	}
+
+	if j.Survey.WithoutTalos() { // a node that is down might not be the only reason
+		brokenNode = nil
+		f.advise(AdviceWithoutAPI(j.Survey))
+		f.rank = rankControlPlane
+	}
+
+	j.api = j.add(f, j.stopped, balancer, brokenNode, j.control)
 }
 
 // notReady adds the nodes of a role that are not Ready. If cause is not nil, it explains them.
 func (j *judge) notReady(role estate.Role, cause *finding) {
 	for i, n := range j.out.Nodes {
-		if n.Role != string(role) || n.OK || (n.Kube == kubeUnknown && n.Note == "") {
+		nothingKnown := n.Kube == kubeUnknown && n.Note == ""
+		if n.Role != string(role) || n.OK || nothingKnown {
 			continue
 		}
-		p := newFinding(rankNode, problem.NodeNotReady, n.Name, describe(n)).about(n.Name)
+
+		f := newFinding(rankNode, problem.NodeNotReady, n.Name, describe(n)).about(n.Name)
 		switch node := j.Nodes[i]; {
 		case j.down[n.Name] != nil:
-			j.add(p, j.down[n.Name])
+			j.add(f, j.down[n.Name])
 			continue
 		case node.Staged:
-			p.run(advice.Up(), "reboots it")
+			f.run(advice.Up(), "reboots it")
 		case node.Failing != "":
-			j.runTalosctl(p, "shows its whole log", "-n", n.Address, "logs", node.Failing)
+			j.runTalosctl(f, "shows its whole log", "-n", n.Address, "logs", node.Failing)
 		case n.Kube == kubeAbsent:
-			j.runTalosctl(p, "shows why", "-n", n.Address, "logs", "kubelet")
+			j.runTalosctl(f, "shows why", "-n", n.Address, "logs", "kubelet")
 			reboot := advice.Bastide("node", "reboot", advice.Env, n.Name)
-			p.Advice = p.Advice.And(advice.Sayf("if its Node was deleted, `%s` registers it again", reboot))
+			f.Advice = f.Advice.And(advice.Sayf("if its Node was deleted, `%s` registers it again", reboot))
 		case n.Kube == kubeUnknown || n.Kube == kubeReady:
-			j.runTalosctl(p, "shows what Talos is waiting for", "-n", n.Address, "get", "machinestatus", "-o", "yaml")
+			j.runTalosctl(f, "shows what Talos is waiting for", "-n", n.Address, "get", "machinestatus", "-o", "yaml")
 		default:
-			p.run(advice.Kubectl("describe", "node", n.Name), "shows its events")
+			f.run(advice.Kubectl("describe", "node", n.Name), "shows its events")
 		}
-		own := j.Nodes[i].Staged || j.underPressure(n.Name) // no other problem causes these
-		j.unready[n.Name] = j.add(p, when(!own, cmp.Or(when(j.diagnosed(n.Name), j.control), j.stopped, cause)))
+
+		var explanation *finding
+		if !j.Nodes[i].Staged && !j.underPressure(n.Name) { // no other problem causes these two
+			explanation = cmp.Or(when(j.diagnosed(n.Name), j.control), j.stopped, cause)
+		}
+		j.unready[n.Name] = j.add(f, explanation)
 		j.anyNode = cmp.Or(j.anyNode, j.unready[n.Name])
 	}
 }
@@ -196,12 +242,14 @@ func describe(n ui.NodeItem) string {
 	if n.Stage == string(reach.Unasked) {
 		text = "the server of " + n.Name + " runs"
 	}
-	if n.Stage == "running" && n.Kube == "NotReady" {
+
+	if n.Stage == "running" && n.Kube == kubeNotReady {
 		text = n.Name + " is NotReady"
 	} else if n.Kube != kubeUnknown {
 		text += ", Kubernetes says " + n.Kube
 	}
-	if awaited, waits := strings.CutPrefix(n.Note, n.Stage+", waiting for "); waits {
+
+	if awaited, waits := strings.CutPrefix(n.Note, n.Stage+health.WaitingFor); waits {
 		text += ": Talos waits for " + awaited
 	} else if n.Note != "" {
 		text += ": " + n.Note

@@ -71,7 +71,7 @@ func readObjects(ctx context.Context, c cluster) objects {
 	return o
 }
 
-// takeObjects keeps what the probes have found, and a gap for each that failed.
+// takeObjects records what the probes have found, and a gap for each probe that failed.
 func (st *Status) takeObjects(ctx context.Context, o objects) {
 	v := st.Survey
 	st.Edge = o.edge
@@ -86,6 +86,7 @@ func (st *Status) takeObjects(ctx context.Context, o objects) {
 	if st.APIErr != nil { // see Reading.SeesAll
 		return
 	}
+
 	for _, p := range Probes {
 		if p != applicationsProbe { // the file decides what its failure means
 			st.Fail(p, o.failed[p])
@@ -127,9 +128,10 @@ func (a *objectsAhead) begin(ctx context.Context, c cluster) {
 	})
 }
 
-// get returns that reading. If any part failed, or if it found no DNS or never began, get reads now.
+// get returns the early reading. It reads again if that reading never began, partly failed, or found a DNS outage.
 func (a *objectsAhead) get(ctx context.Context, c cluster) objects {
 	a.once.Do(func() {}) // no reading may begin after this
+
 	if a.read != nil {
 		select {
 		case o := <-a.read:

@@ -12,9 +12,10 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// offerToFreeVolumes adds a way on that needs no new server to the problem of a node that is down. With the taint,
-// Kubernetes detaches volumes without asking the kubelet, so it is advised only for a server that is off.
-func (j *judge) offerToFreeVolumes(p *finding, server blueprint.Step) {
+// offerToFreeVolumes extends the advice for a node that is down with a way to free its volumes without a new server.
+// With the out-of-service taint, Kubernetes detaches volumes without asking the kubelet, so that taint is advised only
+// for a server that is off.
+func (j *judge) offerToFreeVolumes(f *finding, server blueprint.Step) {
 	i := slices.IndexFunc(j.Kubernetes, func(n kube.Node) bool {
 		return n.Name == server.Node && n.Silent && len(n.Object.Status.VolumesAttached) > 0
 	})
@@ -24,26 +25,30 @@ func (j *judge) offerToFreeVolumes(p *finding, server blueprint.Step) {
 
 	live := j.Survey.Live.Steps
 	switch {
-	case p.Cause == problem.NodeOff && kube.OutOfService(&j.Kubernetes[i].Object):
-		p.advise(advice.Sayf("leave it off while its volumes are detached, and run `%s` again",
+	case f.Cause == problem.NodeOff && kube.OutOfService(&j.Kubernetes[i].Object):
+		f.advise(advice.Sayf("leave it off while its volumes are detached, and run `%s` again",
 			advice.Bastide("status", advice.Env)))
-	case p.Cause == problem.NodeSilent && server.Turns.Role == estate.RoleWorker: // etcd may need a control plane node
-		p.Advice = p.Advice.And(advice.Sayf("to release its volumes without a new server, run `%s`, "+
+	case f.Cause == problem.NodeSilent && server.Turns.Role == estate.RoleWorker: // etcd may need a control plane node
+		f.Advice = f.Advice.And(advice.Sayf("to release its volumes without a new server, run `%s`, "+
 			"and then run status again",
 			serverCommand(server, live[server.ID], "stop").With("--wait")))
-	case p.Cause == problem.NodeOff && live[blueprint.ID(blueprint.KindPower, server.Node)].Settled:
-		p.Advice = p.Advice.And(advice.Sayf("or leave it off, and let its pods move with their volumes: `%s`",
+	case f.Cause == problem.NodeOff && live[blueprint.ID(blueprint.KindPower, server.Node)].Settled:
+		f.Advice = f.Advice.And(advice.Sayf("or leave it off, and let its pods move with their volumes: `%s`",
 			advice.Kubectl("taint", "node", server.Node, core.TaintNodeOutOfService+"=nodeshutdown:NoExecute")))
 	}
 }
 
-// outOfService adds the nodes that have come back with that taint.
+// outOfService reports the nodes that have recovered, but still have the out-of-service taint.
 func (j *judge) outOfService() {
 	for _, n := range j.Kubernetes {
-		if n.Ready && j.down[n.Name] == nil && kube.OutOfService(&n.Object) {
-			j.add(newFinding(rankNode, problem.NodeOutOfService, n.Name, n.Name+
-				" has recovered, but is still marked out of service").
-				about(n.Name).run(advice.Kubectl("taint", "node", n.Name, core.TaintNodeOutOfService+"-"), "makes it schedulable"))
+		recovered := n.Ready && j.down[n.Name] == nil
+		if !recovered || !kube.OutOfService(&n.Object) {
+			continue
 		}
+
+		what := n.Name + " has recovered, but is still marked out of service"
+		untaint := advice.Kubectl("taint", "node", n.Name, core.TaintNodeOutOfService+"-")
+		f := newFinding(rankNode, problem.NodeOutOfService, n.Name, what).about(n.Name)
+		j.add(f.run(untaint, "makes it schedulable"))
 	}
 }

@@ -16,14 +16,15 @@ type Overview struct {
 	Code outcome.Code // the worst
 }
 
-// Add says in a few words how an estate is.
+// Add adds a row that summarizes an estate's status, or the error of reading it.
 func (o *Overview) Add(path string, s ui.Status, err error) {
 	nodes := ""
-	state := "healthy"
-	code := Code(s.Causes)
-	if k := s.Kubernetes; k != nil && k.Reachable && err == nil {
+	if k := s.Kubernetes; err == nil && k != nil && k.Reachable {
 		nodes = fmt.Sprintf("%d of %d ready", k.Ready, k.Nodes)
 	}
+
+	state := "healthy"
+	code := Code(s.Causes)
 	switch {
 	case err != nil:
 		first, _, _ := strings.Cut(err.Error(), "\n")
@@ -36,6 +37,7 @@ func (o *Overview) Add(path string, s ui.Status, err error) {
 	case len(s.Causes) == 1:
 		state = "problem: " + s.Causes[0].Text()
 	}
+
 	o.Rows = append(o.Rows, []string{path, s.Estate, nodes, advice.Fill(state, shell.Path(path))})
 	o.Code = max(o.Code, code)
 }

@@ -15,19 +15,22 @@ import (
 	"bastide/internal/vault"
 )
 
-// issueAgain is the advice for a person whose credentials are missing or end soon.
+// issueAgain returns the advice for a person whose credentials are missing or expire soon.
 func issueAgain(name string) advice.Advice {
 	return advice.Sayf("an admin runs `%s`, and commits %s", advice.Up(), shell.Word(vault.PeopleFolder+"/"+name+".age"))
 }
 
-// peopleExpiries lists the ends of people's credentials, and of those that a renewal has replaced. The maintenance pod
-// has no team, and asks the memory instead.
-func peopleExpiries(t *team.Layer, memory *team.Memory) (current, replaced []Expiry, unread error) {
+// peopleExpiries lists when people's credentials expire, including those that a renewal has replaced. The maintenance
+// pod has no team layer, and reads the dates from the bucket instead.
+func peopleExpiries(t *team.Layer, memory *team.Memory) (current, replaced []Expiry, err error) {
 	var all map[string]vault.Term
 	if t != nil {
 		all = t.Expiries()
 	} else {
-		all, unread = memory.Expiries()
+		all, err = memory.Expiries()
+		if err != nil {
+			return nil, nil, err
+		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -40,11 +43,11 @@ func peopleExpiries(t *team.Layer, memory *team.Memory) (current, replaced []Exp
 				Expiry{What: "the earlier kubeconfigs of " + name, At: at, Early: 7 * day, Renew: team.ReplaceKubeconfig(name)})
 		}
 	}
-	return current, replaced, unread
+	return current, replaced, nil
 }
 
-// credentials takes out the steps that issue credentials. The estate is healthy without them, and this copy of the
-// folder may only lack a commit.
+// credentials turns the steps that issue credentials into notes. The estate is healthy without them, and this copy of
+// the folder might only lack a commit.
 func (j *judge) credentials() {
 	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
 		if a.Step.Kind != blueprint.KindCredentials || a.Op == plan.Delete {
@@ -56,12 +59,13 @@ func (j *judge) credentials() {
 	j.out.Pending = append(j.out.Pending, j.Survey.Team.Reminders()...)
 }
 
-// RotationDue is a problem from when a person loses access to secrets until these are replaced. Only an admin's
-// current bundle shows that.
+// RotationDue returns a problem for each secret that was not replaced after a person lost access to it. Only an admin's
+// current secrets bundle shows that.
 func RotationDue(v *session.Survey) (out []problem.Problem) {
 	if v.Reader != nil || v.WrongCluster != nil {
 		return nil
 	}
+
 	add := func(subject string, names []string, what string) {
 		if len(names) > 0 {
 			out = append(out, problem.Problem{Cause: problem.RotationDue, Subject: subject, What: "a rotation is due",
@@ -69,13 +73,14 @@ func RotationDue(v *session.Survey) (out []problem.Problem) {
 				Advice: advice.Sayf("run `%s`", advice.Bastide("secrets", "rotate", advice.Env))})
 		}
 	}
+
 	add("the secrets bundle", v.KnowSecrets, "the cluster's current secrets with a key that has left")
 	add("the join token", v.KnowToken, "the token with which nodes join")
 	return out
 }
 
-// leavers adds a rotation that is due, and a file that would give rights back. Each command that applies such a file
-// refuses, so the file comes before all differences from it.
+// leavers reports a rotation that is due, and a file that would give a removed person access again. Each command that
+// applies such a file refuses, so that problem ranks above all differences from the file.
 func (j *judge) leavers() {
 	for _, p := range RotationDue(j.Survey) {
 		j.add(ranked(rankRest, p))

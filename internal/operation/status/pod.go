@@ -27,18 +27,20 @@ func (st *Status) takeRounds(rounds incluster.Rounds) {
 	}
 }
 
-// pod shows the last round of maintain in the cluster. A missing add-on is the problem of its step.
+// pod reports the last round of the maintenance pod. If the add-on is missing, its step reports that.
 func (j *judge) pod(now time.Time) {
 	r := j.Rounds
 	if r.Installed.IsZero() {
 		return
 	}
+
 	m := j.Survey.Estate.Maintenance
 	shown := &ui.Maintain{Text: "no round yet", Late: r.Late(now, m.Pod.Period())}
 	if !r.Last.IsZero() {
 		shown.LastRound = new(r.Last.UTC())
 		shown.Text = "the last round ended " + ui.Age(r.Last) + " ago"
 	}
+
 	switch {
 	case shown.Late:
 		late := newFinding(rankRest, problem.PodLate, subjectPod, subjectPod+" is late: "+shown.Text)
@@ -48,28 +50,35 @@ func (j *judge) pod(now time.Time) {
 		j.add(newFinding(rankRest, problem.PodFailing, subjectPod, "in the last round of "+subjectPod+", "+r.Failure).
 			advise(r.Cure.Advice().And(advice.Say("this problem clears when the next attempt succeeds"))), j.stopped)
 	}
+
 	if r.Running != "" && !shown.Late {
 		shown.Text += "; running: " + oneLine(r.Running)
 	}
 	if !m.Alerts.Any() {
 		shown.Text += "; it has no receiver for alerts"
 	}
+
 	j.out.Maintain = shown
 }
 
-// podFile takes out the step that only gives the pod a newer file. Each change of the file has it, and the pod works
-// meanwhile.
+// podFile turns a step that only gives the maintenance pod a newer file into a note. Each change of the file causes
+// that step, and the pod keeps working until it is applied.
 func (j *judge) podFile() {
 	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
 		live := j.Survey.Live.Steps[a.Step.ID]
-		other := func(line string) bool { return !strings.Contains(line, " data.") }
-		newer := func(line string) bool { return strings.Contains(line, " data.files") }
-		if !blueprint.IsMaintainPod(a.Step) || !live.Settled || slices.ContainsFunc(a.Detail, other) ||
-			!slices.ContainsFunc(a.Detail, newer) {
+		if !blueprint.IsMaintainPod(a.Step) || !live.Settled || !changesOnlyFile(a) {
 			return false
 		}
+
 		j.out.Pending = append(j.out.Pending,
 			advice.Sayf("%s uses a different version of the file until you run `%s`", subjectPod, advice.Up()).Text)
 		return true
 	})
+}
+
+// changesOnlyFile reports whether an action changes the field data.files, and no field outside of data.
+func changesOnlyFile(a plan.Action) bool {
+	inFiles := func(line string) bool { return strings.Contains(line, " data.files") }
+	outsideData := func(line string) bool { return !strings.Contains(line, " data.") }
+	return slices.ContainsFunc(a.Detail, inFiles) && !slices.ContainsFunc(a.Detail, outsideData)
 }

@@ -19,10 +19,11 @@ import (
 
 const subjectCopies = "the copies of restore points"
 
-// replicaPatience is short, because a replica that is down must not delay the news about the cluster.
+// replicaPatience is the timeout for the replica. It is short, so that a replica that is down does not delay the
+// status.
 const replicaPatience = 15 * time.Second
 
-// Copies is what the replica has.
+// Copies is the state of the off-site copies in the replica.
 type Copies struct {
 	All       []offsite.Copy // the newest last
 	Every     time.Duration
@@ -30,19 +31,22 @@ type Copies struct {
 	Err       error  // nil if the user only lacks the replica's key, as most users do
 }
 
-// readCopies is nil if the file asks for none.
+// readCopies lists the off-site copies. It returns nil if the file asks for none.
 func readCopies(ctx context.Context, s *session.Session, patience time.Duration) *Copies {
 	if !s.Estate.CopiesPoints() {
 		return nil
 	}
+
 	c := &Copies{Every: s.Estate.Backup.CopyPeriod()}
 	replica, err := s.ReplicaStore()
 	if err != nil {
 		c.Unchecked = "the replica's access key or address is missing or unusable"
 		return c
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	c.All, err = store.PointCopies{Store: replica}.List(ctx)
 	if err != nil && ctx.Err() != nil {
 		c.Unchecked = "the replica did not answer within " + patience.String()
@@ -54,30 +58,37 @@ func readCopies(ctx context.Context, s *session.Session, patience time.Duration)
 	return c
 }
 
-// Problem reports a broken or late newest copy. One copy may be missed, two may not.
-func (c *Copies) Problem(local points.List, dataSince, now time.Time) (none problem.Problem, found bool) {
+// Problem reports whether the newest off-site copy is broken or late. One missed copy is tolerated.
+func (c *Copies) Problem(local points.List, dataSince, now time.Time) (problem.Problem, bool) {
 	if c == nil || c.Unchecked != "" {
-		return none, false
+		return problem.Problem{}, false
 	}
+
 	p := problem.Problem{Cause: problem.CopyLate, Subject: subjectCopies,
 		Advice: advice.Run(offsite.CopyOne, "copies a restore point now")}
+
 	finished := slices.DeleteFunc(slices.Clone(c.All), func(one offsite.Copy) bool { return one.Unfinished })
 	if n := len(finished); n > 0 && finished[n-1].Damaged != "" {
 		p.What = "the copy of the restore point " + finished[n-1].ID + " is broken: " + finished[n-1].Damaged
 		return p, true
 	}
+
 	newest := offsite.Newest(c.All)
-	if dataSince.IsZero() || min(now.Sub(dataSince), now.Sub(newest)) <= 2*c.Every {
-		return none, false
+	uncopiedFor := min(now.Sub(dataSince), now.Sub(newest))
+	if dataSince.IsZero() || uncopiedFor <= 2*c.Every {
+		return problem.Problem{}, false
 	}
+
 	next, _ := source.Catalog{Points: local}.ToCopy("")
 	if now.Sub(next.Taken) > 2*c.Every { // there is none, or its copy would be late too
 		p.Advice = advice.Sayf("take a new restore point with `%s`, and copy it with `%s`", points.TakeOne, offsite.CopyOne)
 	}
+
 	text := "the replica has none"
 	if !newest.IsZero() {
 		text = "the newest contains data that is " + ui.Age(newest) + " old"
 	}
+
 	p.What = fmt.Sprintf("%s are late: %s, and one is due every %.0fh", subjectCopies, text, c.Every.Hours())
 	return p, true
 }

@@ -14,7 +14,7 @@ import (
 	"bastide/internal/ui"
 )
 
-// presentData is the data that the estate has today.
+// presentData names the data that the estate currently stores.
 type presentData struct{ claims, databases, buckets []string }
 
 // boundClaims names the claims that have a volume at Scaleway.
@@ -27,24 +27,28 @@ func boundClaims(uses []addons.Use) (names []string) {
 	return names
 }
 
-// restorableOf is nil if there is nothing to say.
+// restorableOf describes what the backups could restore. It returns nil if there is nothing to show.
 func restorableOf(st *Status) *ui.Restorable {
-	if st.Points == nil && (st.Survey.Estate.TakesPoints() || st.Endpoint == "" || st.APIErr != nil) {
+	clusterUnread := st.Endpoint == "" || st.APIErr != nil
+	if st.Points == nil && (st.Survey.Estate.TakesPoints() || clusterUnread) {
 		return nil // a worse problem needs the screen
 	}
+
 	data := presentData{claims: st.boundClaims}
 	for _, it := range st.Survey.Inventory.Items {
 		if it.Kind == blueprint.KindPostgresDatabase {
 			data.databases = append(data.databases, it.Name)
 		}
 	}
+
 	for _, b := range st.Survey.Estate.Services.Buckets {
 		data.buckets = append(data.buckets, b.Name)
 	}
 	return data.restorable(st.Points)
 }
 
-// restorable takes nil if the file asks for no points. It is nil if there is neither data nor a backup.
+// restorable compares the data with the newest backups. p is nil if the file asks for no restore points. The result is
+// nil if there is neither data nor a backup.
 func (d presentData) restorable(p *Points) *ui.Restorable {
 	off := d.compare(ui.SavedOff, store.Point{})
 	r := &ui.Restorable{Point: off, Copy: off, BucketsLeftOut: d.buckets}
@@ -54,7 +58,9 @@ func (d presentData) restorable(p *Points) *ui.Restorable {
 	if p != nil && p.Copies != nil {
 		r.Copy = d.newestCopy(p.Copies)
 	}
-	if len(d.claims)+len(d.databases)+len(d.buckets) == 0 && r.Point.ID == "" && r.Copy.ID == "" {
+
+	noData := len(d.claims)+len(d.databases)+len(d.buckets) == 0
+	if noData && r.Point.ID == "" && r.Copy.ID == "" {
 		return nil
 	}
 	return r
@@ -64,6 +70,7 @@ func (d presentData) newestPoint(p *Points) ui.Saved {
 	if p.Unread != nil {
 		return ui.Saved{State: ui.SavedUnchecked, Why: "they could not be read"}
 	}
+
 	for _, one := range slices.Backward(p.All.In(points.Whole)) {
 		if check.Regular(one.Point) {
 			return d.compare(ui.SavedWhole, one.Point)
@@ -76,6 +83,7 @@ func (d presentData) newestCopy(c *Copies) ui.Saved {
 	if c.Unchecked != "" {
 		return ui.Saved{State: ui.SavedUnchecked, Why: c.Unchecked}
 	}
+
 	for _, one := range slices.Backward(c.All) {
 		if check.Regular(one.Point) && one.Damaged == "" && len(offsite.Lacks(one)) == 0 {
 			return d.compare(ui.SavedWhole, one.Point)
@@ -84,18 +92,21 @@ func (d presentData) newestCopy(c *Copies) ui.Saved {
 	return d.compare(ui.SavedNone, store.Point{})
 }
 
-// compare finds what a point left out when it was taken, and what has come since.
+// compare lists what a restore point left out when it was taken, and what was created since.
 func (d presentData) compare(state ui.SavedState, p store.Point) ui.Saved {
 	s := ui.Saved{State: state, ID: p.ID}
 	if state == ui.SavedWhole {
 		s.Taken = &p.Taken
 	}
+
 	claims := slices.DeleteFunc(slices.Clone(d.claims), func(name string) bool {
 		return slices.ContainsFunc(p.Volumes, func(v store.PointVolume) bool { return v.Namespace+"/"+v.Claim == name })
 	})
+
 	databases := slices.DeleteFunc(slices.Clone(d.databases), func(name string) bool {
 		return p.Database(name).Name != ""
 	})
+
 	for _, l := range p.LeftOut {
 		if l.Database != "" {
 			databases = append(databases, l.Database)
@@ -103,6 +114,7 @@ func (d presentData) compare(state ui.SavedState, p store.Point) ui.Saved {
 			claims = append(claims, l.Name())
 		}
 	}
+
 	slices.Sort(claims)
 	slices.Sort(databases)
 	s.ClaimsLeftOut = slices.Compact(claims)
@@ -110,7 +122,7 @@ func (d presentData) compare(state ui.SavedState, p store.Point) ui.Saved {
 	return s
 }
 
-// noteNeededLeftovers names the points that the deletion of a leftover would make unusable.
+// noteNeededLeftovers names the restore points that the deletion of a leftover would make unusable.
 func (st *Status) noteNeededLeftovers(ctx context.Context, s *session.Session) {
 	if st.Points == nil {
 		return

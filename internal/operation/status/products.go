@@ -25,7 +25,8 @@ func balancersUnread(v *session.Survey) bool {
 
 func disksUnread(v *session.Survey) error { return v.Inventory.LeftOut[scaleway.BlockStorage] }
 
-// needsDisks returns the error of Block Storage if a control plane node has no server. Only its disk tells what helps.
+// needsDisks returns the error of reading Block Storage if a control plane node has no server, because the advice then
+// depends on that node's disk.
 func needsDisks(v *session.Survey) error {
 	if !v.Inventory.HasServers() || v.Etcd.Has(diagnosis.Gone) {
 		return disksUnread(v)
@@ -74,15 +75,19 @@ func (st *Status) noteUnreadProducts(s *session.Session) {
 	}
 }
 
-// unreadProducts reports the products in place of their steps, whose earlier problems stay open.
+// unreadProducts reports the products that could not be read, instead of their steps. Earlier problems of those steps
+// remain open.
 func (j *judge) unreadProducts() {
 	for _, p := range j.products {
 		j.add(ranked(rankRest, p))
 	}
 
 	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
-		derived := j.Incomplete && a.Op != plan.Wait && a.Op != plan.Unknown && a.Step.Kind != blueprint.KindPrivateNIC
-		leftOut := derived || (a.Op == plan.Unknown && j.Survey.LeftOut(a.Step) != nil)
+		differs := a.Op != plan.Wait && a.Op != plan.Unknown
+		derived := j.Incomplete && differs && a.Step.Kind != blueprint.KindPrivateNIC
+		unread := a.Op == plan.Unknown && j.Survey.LeftOut(a.Step) != nil
+
+		leftOut := derived || unread
 		if leftOut {
 			j.out.Gaps.DoubtSubjects(a.Step.ID)
 		}

@@ -10,11 +10,12 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/session/member"
 )
 
-// AdviceWithoutAPI is for a reader who cannot ask Talos, and gets no answer from Kubernetes.
+// AdviceWithoutAPI returns the advice for a reader who cannot use the Talos API, and gets no answer from Kubernetes.
 func AdviceWithoutAPI(v *session.Survey) advice.Advice {
 	if v.UsesPublicAPI() {
 		return advice.Sayf("%s; if it is, %s", member.CheckAddress, AskAdmin)
@@ -32,6 +33,7 @@ func (j *judge) publicAPIStep(a plan.Action, causes ...*finding) {
 		j.addStep(a, j.ofStep(a), causes...)
 		return
 	}
+
 	j.add(newFinding(rankRest, problem.DiffersFromFile, a.Step.ID,
 		"the public endpoint's access list is wider than the file: it also admits "+strings.Join(extra, ", ")).
 		run(advice.Up(), "limits it to kubernetes.publicApi.cidrs"))
@@ -43,19 +45,32 @@ func alsoAdmitted(rules []string, listed []estate.Prefix) (extra []string) {
 	if end < 0 {
 		return []string{"every address that no rule denies"}
 	}
+
 	for _, rule := range rules[:end] {
 		ranges, allows := strings.CutPrefix(rule, "allow ")
 		if !allows {
 			continue
 		}
+
+		inverted := strings.HasPrefix(ranges, scaleway.InvertedRule)
 		unlisted := slices.DeleteFunc(strings.Fields(ranges), func(word string) bool {
-			r, err := netip.ParsePrefix(word)
-			covers := func(l estate.Prefix) bool { return l.Bits() <= r.Bits() && l.Contains(r.Addr()) }
-			return err == nil && !strings.HasPrefix(ranges, "all but") && slices.ContainsFunc(listed, covers)
+			return !inverted && withinRanges(word, listed)
 		})
 		if len(unlisted) > 0 {
 			extra = append(extra, strings.Join(unlisted, " "))
 		}
 	}
 	return extra
+}
+
+// withinRanges reports whether a word is a CIDR that lies within one of the ranges.
+func withinRanges(word string, ranges []estate.Prefix) bool {
+	cidr, err := netip.ParsePrefix(word)
+	if err != nil {
+		return false
+	}
+
+	return slices.ContainsFunc(ranges, func(r estate.Prefix) bool {
+		return r.Bits() <= cidr.Bits() && r.Contains(cidr.Addr())
+	})
 }

@@ -64,18 +64,18 @@ type Status struct {
 	stuck        []stuckVolume
 	backlog      []problem.Problem // of built-in controllers
 	unplaced     []problem.Problem
-	Lost         []problem.Problem // wanted data that only backups have
+	Lost         []problem.Problem // data that is needed, and exists only in backups
 	Waiting      []ui.DeletedVolume
 	Expiry       expiry.Rule       // by which those are deleted
 	Edge         edge.Report       // hosts that are not served, and the certificates
-	Tight        []problem.Problem // databases of etcd that near their quota
+	Tight        []problem.Problem // etcd databases that are close to their quota
 	Applications Applications
-	Rounds       incluster.Rounds // of maintain in the cluster
+	Rounds       incluster.Rounds // of the maintenance pod
 	Pending      []string
 	Expiries     []Expiry
 	OldConfigs   []Expiry           // kubeconfigs from before a renewal, which may still be in use
 	Gaps         problem.Gaps       // what was not checked
-	Barred       vault.LeaversError // keys of the file that have left the estate
+	Barred       vault.LeaversError // keys in the file that were removed from the estate earlier
 	Backup       *Backup            // nil if there is nothing to say
 	Points       *Points            // likewise
 	VolumesSince time.Time          // since when claims have volumes; zero if they have none, or were not read
@@ -102,35 +102,28 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if _, err := s.Cloud(ctx); err != nil {
 		return nil, err
 	}
-	var all []store.Snapshot
-	var unlisted, restoresUnread error
-	var record restores.Record
-	var bucket sync.WaitGroup // it needs no survey
-	early, cancel := context.WithCancel(ctx)
+
+	// The bucket needs no survey, so it is read in the background.
+	var bucket bucketReading
+	earlyCtx, cancel := context.WithCancel(ctx)
 	ahead := &objectsAhead{}
 	defer ahead.running.Wait()
-	defer bucket.Wait()
+	defer bucket.running.Wait()
 	defer cancel()
-	bucket.Go(func() {
-		all, unlisted = s.Snapshots(early)
-		if unlisted == nil {
-			record, restoresUnread = s.Restores(early)
-		}
-	})
-	var records pointRecords
-	bucket.Go(func() { records = readPointRecords(early, s.Session) })
-	var emptied map[string]string
-	var emptiedUnread error
-	bucket.Go(func() { emptied, emptiedUnread = loss.ReadEmptied(early, s.Session) })
+	bucket.begin(earlyCtx, s)
+
 	s.Memory.Refresh(ctx)
 	ctx = addons.WithoutRepositoryNotice(ctx)
 	var answers earlyAnswers
 	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForStatus,
 		Meanwhile: func(v *session.Survey) { answers = readEarly(ctx, s, v) },
-		Reached:   func(v *session.Survey) { ahead.begin(early, clusterOf(v)) }})
-	if err != nil && (v == nil || v.WrongCluster == nil) {
+		Reached:   func(v *session.Survey) { ahead.begin(earlyCtx, clusterOf(v)) }})
+	// A survey of the wrong cluster comes with an error, which the status reports as a problem.
+	wrongCluster := v != nil && v.WrongCluster != nil
+	if err != nil && !wrongCluster {
 		return nil, err
 	}
+
 	if err := s.RefuseSecondHome(ctx, v); err != nil {
 		return nil, err
 	}
@@ -143,57 +136,65 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if err := needsDisks(v); err != nil {
 		return nil, err
 	}
+
 	st := &Status{Survey: v, ControlPlane: v.Etcd, Barred: team.Barred(s.Estate, s.Vault()), Incomplete: incomplete(v)}
 	if v.Cluster != nil {
 		st.Off = v.Cluster.Off(v.Live)
 	}
+
 	var wg sync.WaitGroup
-	var keyUnread, peopleUnread error
+	var keyErr, peopleErr error
 	if v.Inventory.HasServers() {
 		wg.Go(func() {
 			keys := answers.allKeys(ctx, s, v)
 			st.keyTrials = keys.trials
 			st.Expiries = keys.expiries
-			keyUnread = keys.unread
+			keyErr = keys.expiryErr
 
 			var people []Expiry
-			people, st.OldConfigs, peopleUnread = peopleExpiries(v.Team, s.Memory)
+			people, st.OldConfigs, peopleErr = peopleExpiries(v.Team, s.Memory)
+			// After an error, people is empty. The error becomes a gap below.
 			st.AddExpiries(people...)
 			if at := v.Inventory.Expires; !at.IsZero() {
 				st.Expiries = append([]Expiry{estateExpiry(at)}, st.Expiries...)
 			}
 		})
 	}
-	asks := reachable(v)
-	if asks {
+
+	canAsk := reachable(v)
+	if canAsk {
 		st.Endpoint = config.AddressesOf(v.Graph, v.Estate, v.Inventory.GatewayIP()).Endpoint()
 		v.Cluster.Reach.Place(v.Live)
 	}
+
 	wg.Go(func() {
-		bucket.Wait()
-		st.ControlPlane.Snapshots = snapshotsOf(all, unlisted, record.Cluster)
-		st.Restores = record
+		bucket.running.Wait()
+		st.ControlPlane.Snapshots = snapshotsOf(bucket.snapshots, bucket.snapshotsErr, bucket.restores.Cluster)
+		st.Restores = bucket.restores
 		st.Restores.Parts = append(st.Restores.Parts, v.Unrecorded...)
-		st.RestoresUnread = restoresUnread
-		if asks {
-			st.Backup = backupState(ctx, v, all, unlisted)
-			st.Points = records.compare(ctx, s.Session, st)
+		st.RestoresUnread = bucket.restoresErr
+		if canAsk {
+			st.Backup = backupState(ctx, v, bucket.snapshots, bucket.snapshotsErr)
+			st.Points = bucket.points.compare(ctx, s.Session, st)
 		}
 	})
-	if asks {
+
+	if canAsk {
 		st.ask(ctx, s, ahead, answers)
 	}
 	wg.Wait()
-	st.lossFacts.Emptied = emptied
-	st.lossFacts.Unread = emptiedUnread
+
+	st.lossFacts.Emptied = bucket.emptied
+	st.lossFacts.Unread = bucket.emptiedErr
 	st.noteUnreadProducts(s.Session)
 	st.findLost(ctx, s.Session)
-	st.noteUnreadBackups(unlisted)
+	st.noteUnreadBackups(bucket.snapshotsErr)
 	st.noteNeededLeftovers(ctx, s.Session)
 	st.noteUntriedKeys()
-	st.Fail(ExpiryProbe, keyUnread)
-	st.Fail(peopleProbe, peopleUnread)
+	st.Fail(ExpiryProbe, keyErr)
+	st.Fail(peopleProbe, peopleErr)
 	st.AddExpiries(edgeExpiries(st.Edge.Certificates)...)
+
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
 			"the command timed out while querying the nodes", "give it more time").Because(ctx.Err())
@@ -201,9 +202,35 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	return st, ctx.Err()
 }
 
+// bucketReading is what status reads from the estate's bucket. Wait for running before using the other fields.
+type bucketReading struct {
+	running sync.WaitGroup
+
+	snapshots    []store.Snapshot
+	snapshotsErr error
+	restores     restores.Record
+	restoresErr  error
+	points       pointRecords
+	emptied      map[string]string
+	emptiedErr   error
+}
+
+// begin starts the reading, and returns at once.
+func (b *bucketReading) begin(ctx context.Context, s operation.Env) {
+	b.running.Go(func() {
+		b.snapshots, b.snapshotsErr = s.Snapshots(ctx)
+		if b.snapshotsErr != nil {
+			return
+		}
+		b.restores, b.restoresErr = s.Restores(ctx)
+	})
+	b.running.Go(func() { b.points = readPointRecords(ctx, s.Session) })
+	b.running.Go(func() { b.emptied, b.emptiedErr = loss.ReadEmptied(ctx, s.Session) })
+}
+
 // noteUnreadBackups lists the causes that a failed reading of the bucket may hide.
-func (st *Status) noteUnreadBackups(unlisted error) {
-	st.failReported(cmp.Or(unlisted, st.RestoresUnread), problem.RestoreUnfinished)
+func (st *Status) noteUnreadBackups(snapshotsErr error) {
+	st.failReported(cmp.Or(snapshotsErr, st.RestoresUnread), problem.RestoreUnfinished)
 	if b := st.Backup; b != nil {
 		st.failReported(b.Unread, problem.BackupLate)
 	}
@@ -215,7 +242,7 @@ func (st *Status) noteUnreadBackups(unlisted error) {
 	}
 }
 
-// ask asks the nodes, etcd, Kubernetes and the load balancer at the same time, as far as they have not answered yet.
+// ask queries the nodes, etcd, Kubernetes and the load balancer, unless they have already answered during the survey.
 func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead, early earlyAnswers) {
 	if early.belongTo(st.Survey) {
 		st.Nodes = early.nodes.Nodes
@@ -235,7 +262,8 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead,
 	}
 }
 
-// askAll is for a cluster with a problem, and for a user who cannot ask Talos.
+// askAll queries all of them at the same time. It is needed if the cluster has a problem, or the user cannot use the
+// Talos API.
 func (st *Status) askAll(ctx context.Context, s operation.Env, ahead *objectsAhead) {
 	v := st.Survey
 	if v.WithoutTalos() {
@@ -246,9 +274,9 @@ func (st *Status) askAll(ctx context.Context, s operation.Env, ahead *objectsAhe
 	nodes.Go(func() { st.askNodes(ctx, s, false) })
 
 	var o objects
-	ofObjects, cancel := context.WithCancel(ctx)
+	objectsCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	others.Go(func() { o = ahead.get(ofObjects, clusterOf(v)) })
+	others.Go(func() { o = ahead.get(objectsCtx, clusterOf(v)) })
 	if !v.WithoutTalos() {
 		st.Kubernetes, st.APIErr = v.Cluster.Reach.KubernetesNodes(ctx)
 	}
@@ -256,7 +284,7 @@ func (st *Status) askAll(ctx context.Context, s operation.Env, ahead *objectsAhe
 		cancel()
 	}
 	others.Wait()
-	st.takeObjects(ofObjects, o)
+	st.takeObjects(objectsCtx, o)
 
 	nodes.Wait()
 	if st.APIErr == nil {
@@ -279,21 +307,25 @@ func (st *Status) askNodes(ctx context.Context, s operation.Env, recalled bool) 
 	st.Checks = append(st.Checks, served...)
 }
 
-// askTalos asks the nodes and etcd at the same time. If all was well in the survey, it asks only for what that lacks.
+// askTalos queries the nodes and etcd at the same time. recalled means that the status already contains the survey's
+// answers, so only the rest is read.
 func (st *Status) askTalos(ctx context.Context, recalled bool) {
 	v := st.Survey
 	var wg sync.WaitGroup
 	defer wg.Wait()
+
 	wg.Go(func() { st.Checks = v.Cluster.VerifyUnchanged(ctx, v.Inventory.GatewayIP(), st.Off...) })
 	if !recalled {
 		wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
 		st.Etcd = new(v.Cluster.Etcd().Health(ctx, st.Off...))
 	}
+
 	st.Etcd = new(v.Cluster.Etcd().WithQuotas(ctx, *st.Etcd))
 	st.Tight = v.Cluster.Etcd().SpaceProblems(ctx, *st.Etcd)
 }
 
-// Snapshots is what a restore would find in the bucket, for the diagnosis.
+// Snapshots returns what a restore would find in the bucket, for the diagnosis. err is the error of listing the etcd
+// snapshots.
 func Snapshots(ctx context.Context, s *session.Session, all []store.Snapshot, err error) diagnosis.Snapshots {
 	var r restores.Record
 	if err == nil {
@@ -306,9 +338,10 @@ func snapshotsOf(all []store.Snapshot, err error, entry restores.Entry) diagnosi
 	out := diagnosis.Snapshots{Listed: err == nil, OfPoint: entry.KeepsWorkersOff()}
 	if snap, ok := store.ChooseForRescue(all, time.Time{}); ok {
 		out.Newest = snap.Taken
-	} else if len(all) > 0 { // up begins no empty cluster over these either
+	} else if len(all) > 0 { // these also keep up from creating an empty cluster
 		out.Newest = all[len(all)-1].Taken
 	}
+
 	if entry.ChoosesData() {
 		out.Restoring = entry.SourceName()
 	}

@@ -42,15 +42,15 @@ func reachable(v *session.Survey) bool {
 	return v.Cluster != nil && v.Inventory.HasServers() && hasWay && v.NoAccess == nil
 }
 
-// belongTo is false if the survey had to begin again.
+// belongTo reports whether the answers were read during this survey. They were not if the survey had to start again.
 func (e earlyAnswers) belongTo(v *session.Survey) bool { return e.nodes != nil && e.nodes.Survey == v }
 
 // keyAnswers say whether the API keys work, and when they and other credentials expire.
 type keyAnswers struct {
-	known    int // how many keys of add-ons had been read
-	trials   []*keyTrial
-	expiries []Expiry
-	unread   error
+	known     int // how many keys of add-ons had been read
+	trials    []*keyTrial
+	expiries  []Expiry
+	expiryErr error
 }
 
 func askAboutKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAnswers {
@@ -58,12 +58,12 @@ func askAboutKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAn
 
 	var trying sync.WaitGroup
 	trying.Go(func() { k.trials = tryKeys(ctx, s.Session, v.Cloud) })
-	k.expiries, k.unread = expiries(ctx, s, v)
+	k.expiries, k.expiryErr = expiries(ctx, s, v)
 	trying.Wait()
 	return k
 }
 
-// allKeys asks again if the early answers lack a key.
+// allKeys returns the answers for all API keys. It asks again if the early answers lack one.
 func (e earlyAnswers) allKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAnswers {
 	if e.belongTo(v) && e.keys.known == countKeys(s.Session) {
 		return e.keys

@@ -9,7 +9,7 @@ import (
 	"bastide/internal/ui"
 )
 
-// Watcher is the command watch: it reads the status again and again, and reports what changes.
+// Watcher implements the watch command: it reads the status repeatedly, and reports what changes.
 type Watcher struct {
 	Every  time.Duration // the pause between two readings
 	Listen string        // the address for Prometheus; optional
@@ -19,13 +19,14 @@ type Watcher struct {
 	Notice func(string)
 }
 
-// Run watches until the user stops it. Only a file or a credential that is wrong from the start ends it.
+// Run watches until the user stops it. It gives up only if the file or a credential is wrong from the start.
 func (w Watcher) Run(ctx context.Context) error {
 	metrics, err := daemon.ServeMetrics(w.Listen, w.Notice)
 	if err != nil {
 		return err
 	}
 	defer metrics.Close()
+
 	var known Watch
 	first := true
 	return daemon.Repeat(ctx, w.Every, func() error {
@@ -37,6 +38,8 @@ func (w Watcher) Run(ctx context.Context) error {
 			return err
 		}
 		first = false
+
+		// A failed reading is reported like any other.
 		changes := known.Next(reading)
 		metrics.Set(ui.Metrics(known.Last.Status, known.Last.At))
 		if len(changes) > 0 {

@@ -1,11 +1,12 @@
 package status
 
 import (
+	"slices"
+
 	"bastide/internal/addons"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store/restores"
-	"slices"
 )
 
 // UnfinishedRestores returns a problem for each restore that needs a command.
@@ -20,43 +21,46 @@ func UnfinishedRestores(r restores.Record) (all []problem.Problem) {
 }
 
 func describeRestore(e restores.Entry) (state string, do advice.Advice) {
-	const unproven = "; the data is in place, but has not been verified yet"
+	const unverified = "; the data is in place, but has not been verified yet"
 	keep := advice.Sayf("to keep the current data instead, run `%s`", advice.Up())
-	goOn := advice.Run(e.Command(), "continues it")
+	resume := advice.Run(e.Command(), "continues it")
 
 	switch {
 	case e.OfCluster() && e.Reached(restores.Replaced):
-		return unproven, advice.Run(e.Command(), "finishes the restore of "+e.SourceName())
+		return unverified, advice.Run(e.Command(), "finishes the restore of "+e.SourceName())
 	case e.OfCluster():
 		return "", advice.Run(e.Command(), "continues with "+e.SourceName()).And(keep)
 	case e.Kind() != restores.Database:
-		return "", goOn
+		return "", resume
 	case e.Step() == restores.Preparing:
-		return "; nothing has been replaced yet", goOn.And(keep)
+		return "; nothing has been replaced yet", resume.And(keep)
 	case e.Halfway():
-		return "; applications might be unable to connect to it", goOn
+		return "; applications might be unable to connect to it", resume
 	case e.Step() == restores.Replaced:
-		return unproven + "; until it is finished, users may have rights to tables that you had revoked", goOn
+		return unverified + "; until it is finished, users may have rights to tables that you had revoked", resume
 	}
-	return unproven, goOn
+	return unverified, resume
 }
 
-// RestoreHoldsCluster says that an unfinished restore has stopped the workers or etcd. Backups wait for it.
+// RestoreHoldsCluster reports whether an unfinished restore has stopped the workers or etcd. Backups wait for it.
 func (st *Status) RestoreHoldsCluster() bool {
 	return st.Restores.HoldsCluster(st.ControlPlane.Works())
 }
 
-// restores leaves the cluster's entry to the diagnosis, if that has named it or has found worse.
+// restores reports unfinished restores. It leaves that of the whole cluster to the diagnosis, if the diagnosis has
+// named it or has found something worse.
 func (j *judge) restores(diagnosed problem.Cause) {
 	if j.RestoresUnread != nil {
 		j.add(newFinding(rankRest, problem.BackupUnread, "the record of restores",
 			"a restore may be unfinished: "+j.RestoresUnread.Error()).readAgain())
 	}
+
 	for i, p := range UnfinishedRestores(j.Restores) {
 		ofCluster := i == 0 && j.Restores.Cluster.Exists()
-		if !ofCluster || diagnosed != problem.RestoreUnfinished {
-			j.add(ranked(rankControlPlane, p), when(ofCluster && !j.ControlPlane.Works(), j.control))
+		if ofCluster && diagnosed == problem.RestoreUnfinished {
+			continue
 		}
+		j.add(ranked(rankControlPlane, p), when(ofCluster && !j.ControlPlane.Works(), j.control))
 	}
 }
 

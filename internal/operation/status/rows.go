@@ -18,18 +18,20 @@ import (
 
 // What Kubernetes says of a node.
 const (
-	kubeReady   = "Ready"
-	kubeAbsent  = "absent"
-	kubeUnknown = "unknown" // the API does not answer
+	kubeReady    = "Ready"
+	kubeNotReady = "NotReady"
+	kubeAbsent   = "absent"
+	kubeUnknown  = "unknown" // the API does not answer
 )
 
-// rowsOf is all that was read, without a verdict.
+// rowsOf returns all that was read, without a verdict.
 func rowsOf(name string, st *Status) ui.Status {
 	out := ui.Status{Estate: name}
 	for _, it := range st.Survey.Inventory.Items {
 		out.Cloud = append(out.Cloud, ui.CloudItem{Kind: string(it.Kind), Name: it.Name, ID: it.CloudID, Zone: it.Zone,
 			State: it.Status, OK: it.Settled && it.Broken == "", Note: it.Broken})
 	}
+
 	if len(out.Cloud) > 0 {
 		out.AddOns = addOnsOf(st)
 		out.Nodes = nodesOf(st)
@@ -48,6 +50,7 @@ func addOnsOf(st *Status) []ui.AddOn {
 		if action.Step.Kind != blueprint.KindAddOn || !read {
 			continue
 		}
+
 		a := ui.AddOn{Name: action.Step.Name, State: live.Status, Owner: cmp.Or(live.Owner, "bastide"),
 			OK: action.Op == plan.Keep}
 		switch {
@@ -64,11 +67,12 @@ func addOnsOf(st *Status) []ui.AddOn {
 	return out
 }
 
-// unseen is what a reader could not compare.
+// unseen lists what a reader could not compare.
 func unseen(v *session.Survey) []string {
 	if v.Reader == nil {
 		return nil
 	}
+
 	out := v.Plan().Uncompared()
 	if v.WithoutTalos() {
 		out = withUnseenTalos(out)
@@ -79,10 +83,10 @@ func unseen(v *session.Survey) []string {
 	return out
 }
 
-// missedAPI says that the survey, which is the first of two readings, got no node from Kubernetes.
+// missedAPI reports whether the survey, which is the first of two readings, got no node from Kubernetes.
 func missedAPI(v *session.Survey) bool {
-	o, there := v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)]
-	return there && !o.Settled
+	o, exists := v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)]
+	return exists && !o.Settled
 }
 
 func nodesOf(st *Status) (out []ui.NodeItem) {
@@ -90,6 +94,7 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 	for _, n := range st.Kubernetes {
 		known[n.Name] = n
 	}
+
 	for _, n := range st.Nodes {
 		item := ui.NodeItem{Name: n.Name, Role: string(n.Role), Power: power(st, n.Name),
 			Stage: cmp.Or(n.Stage, string(n.State)), Talos: n.Version, Kube: kubeAbsent, Note: n.Problem}
@@ -99,11 +104,13 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 		if st.APIErr != nil {
 			item.Kube = kubeUnknown
 		}
+
 		if k, ok := known[n.Name]; ok {
-			item.Kube, item.Kubelet = kubeReady, k.KubeletVersion
+			item.Kube = kubeReady
+			item.Kubelet = k.KubeletVersion
 			switch {
 			case !k.Ready:
-				item.Kube = "NotReady"
+				item.Kube = kubeNotReady
 				if n.Failing == "" {
 					item.Note = strings.TrimSpace(item.Note + " " + k.Why)
 				}
@@ -112,9 +119,12 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 				item.Note = strings.TrimSpace(item.Note + " it takes no new pods")
 			}
 		}
-		item.OK = (n.State == reach.Ours || n.State == reach.Unasked) && n.Problem == "" && item.Kube == kubeReady
+
+		running := n.State == reach.Ours || n.State == reach.Unasked
+		item.OK = running && n.Problem == "" && item.Kube == kubeReady
 		if n.Staged {
-			item.OK, item.Note = false, "a change is waiting for a reboot"
+			item.OK = false
+			item.Note = "a change is waiting for a reboot"
 		}
 		out = append(out, item)
 	}
@@ -138,15 +148,18 @@ func etcdOf(h *etcd.Health) *ui.Etcd {
 	if h == nil {
 		return nil
 	}
+
 	e := &ui.Etcd{Picture: h.Members.Bar()}
 	if h.Divided != "" {
 		e.Picture = ""
 	}
+
 	missing := "no member"
 	if h.Bootstrapped() && len(h.Members) == 0 {
 		missing = "unknown"
 		e.Picture = "could not list the members; these are in the file:\n" + h.Assumed().Bar()
 	}
+
 	for _, n := range h.Nodes {
 		m := ui.EtcdMember{Name: n.Node, ID: fmt.Sprintf("%016x", n.MemberID), Role: "voter", Leader: n.Leader,
 			Healthy: memberWorks(n), Size: n.DBSize}
@@ -158,14 +171,18 @@ func etcdOf(h *etcd.Health) *ui.Etcd {
 		if !m.Healthy {
 			m.Note = n.State()
 		}
+
 		e.Alarms = append(e.Alarms, n.Alarms...)
 		e.Members = append(e.Members, m)
 	}
+
 	for _, m := range h.Members.Strangers() {
 		e.Members = append(e.Members,
 			ui.EtcdMember{Name: m.Name, ID: fmt.Sprintf("%016x", m.ID), Role: m.Kind(), Note: m.Note})
 	}
-	e.OK = h.Members.Has() && h.Split == "" && len(h.Voters()) >= len(h.Nodes) && len(e.Alarms) == 0
+
+	allVote := h.Members.Has() && len(h.Voters()) >= len(h.Nodes)
+	e.OK = allVote && h.Split == "" && len(e.Alarms) == 0
 	return e
 }
 
@@ -181,16 +198,19 @@ func kubernetesOf(st *Status) *ui.Kubernetes {
 	if st.Endpoint == "" {
 		return nil
 	}
+
 	k := &ui.Kubernetes{Endpoint: st.Endpoint, Version: st.Version, Reachable: st.APIErr == nil, Nodes: len(st.Nodes)}
 	var others []string
 	for _, n := range st.Kubernetes {
-		switch asked := slices.ContainsFunc(st.Nodes, func(of talos.NodeStatus) bool { return of.Name == n.Name }); {
-		case !asked:
+		inFile := slices.ContainsFunc(st.Nodes, func(node talos.NodeStatus) bool { return node.Name == n.Name })
+		switch {
+		case !inFile:
 			others = append(others, n.Name)
 		case n.Ready:
 			k.Ready++
 		}
 	}
+
 	if len(others) > 0 {
 		k.Note = "not in the file: " + strings.Join(others, ", ")
 	}

@@ -11,13 +11,16 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// OfApplication says that a problem is inside an application, which may be a tenant's. The cluster itself is well.
+// OfApplication reports whether a problem lies in an application, possibly a tenant's, and not in the cluster itself.
 func OfApplication(p problem.Problem) bool {
-	return edge.AboutSite(p) || p.Cause == problem.ClaimFull || p.Cause == problem.ClaimInodes ||
-		p.Cause == problem.VolumeStuck || p.Cause == problem.ControllerFailing || p.Cause == problem.WorkloadUnplaced
+	switch p.Cause {
+	case problem.ClaimFull, problem.ClaimInodes, problem.VolumeStuck, problem.ControllerFailing, problem.WorkloadUnplaced:
+		return true
+	}
+	return edge.AboutSite(p)
 }
 
-// explainsOutage is the problem of a node that keeps a host's pods from running, or nil.
+// explainsOutage returns the node problem that keeps a host's pods from running, or nil.
 func (j *judge) explainsOutage(p problem.Problem) (f *finding) {
 	if j.Edge.Outages[p.Subject].AnyNode {
 		return cmp.Or(j.stopped, j.noWorker, j.anyNode)
@@ -28,13 +31,13 @@ func (j *judge) explainsOutage(p problem.Problem) (f *finding) {
 	return f
 }
 
-// doubtSites keeps the alert of a host open until it is served. A new pod or a deleted route is no cure.
+// doubtSites keeps the alert of a host open until it is served. A new pod or a deleted route does not resolve it.
 func (j *judge) doubtSites() {
 	j.out.Gaps = append(j.out.Gaps, j.Edge.Gaps...)
 	j.out.Gaps.DoubtSubjects(slices.Collect(maps.Keys(j.Edge.Outages))...)
 }
 
-// coversOutage says that the run moves a host's pods, or is writing its route.
+// coversOutage reports whether the run is moving a host's pods, or writing its route.
 func (e Excuse) coversOutage(st *Status, p problem.Problem) bool {
 	outage := st.Edge.Outages[p.Subject]
 	movesPods := e.Kubernetes || len(e.Nodes) > 0

@@ -4,7 +4,7 @@ import (
 	"bastide/internal/workload"
 )
 
-// takeUnplaced keeps the workloads without a node as problems. One that a plan has announced is only a note.
+// takeUnplaced records the workloads without a node as problems. One that a plan has announced is only a note.
 func (st *Status) takeUnplaced(all []workload.Unplaced) {
 	for _, u := range all {
 		if u.Expected {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"time"
 
 	core "k8s.io/api/core/v1"
 
@@ -17,7 +18,7 @@ import (
 	"bastide/internal/ui"
 )
 
-// Volumes returns the PersistentVolumes as reclaim.List has read them; none if it could not.
+// Volumes returns the PersistentVolumes that reclaim.List has read, or none if it failed.
 func (st *Status) Volumes() []core.PersistentVolume { return st.lossFacts.Cluster.Volumes }
 
 // expiryRule returns the file's rule, with the volumes that are needed and those that Scaleway has lost.
@@ -43,9 +44,8 @@ func describeWaiting(v *session.Survey, waiting []reclaim.Waiting, rule expiry.R
 
 	deadlines := rule.Deadlines(waiting)
 	never := rule.Now.Add(math.MaxInt64)
-	slices.SortStableFunc(waiting, func(a, b reclaim.Waiting) int {
-		return cmp.Or(deadlines[a.Name].At, never).Compare(cmp.Or(deadlines[b.Name].At, never))
-	})
+	deletedAt := func(w reclaim.Waiting) time.Time { return cmp.Or(deadlines[w.Name].At, never) }
+	slices.SortStableFunc(waiting, func(a, b reclaim.Waiting) int { return deletedAt(a).Compare(deletedAt(b)) })
 
 	for _, w := range waiting {
 		deadline := deadlines[w.Name]
@@ -57,7 +57,7 @@ func describeWaiting(v *session.Survey, waiting []reclaim.Waiting, rule expiry.R
 			row.Due = string(deadline.Reason)
 		case deadline.Reason == expiry.ShortLived:
 			row.Limit = string(deadline.Reason)
-		case row.Needed && !row.Forever && rule.Period > 0: // at the least
+		case row.Needed && !row.Forever && rule.Period > 0: // it is kept at least this long
 			row.KeptUntil = rule.Now.Add(rule.Period).UTC()
 		}
 

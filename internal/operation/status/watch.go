@@ -17,14 +17,14 @@ type Reading struct {
 	Partial bool // some problems were left out
 }
 
-// Failed says that the status could not be read.
+// Failed reports whether the status could not be read.
 func (r Reading) Failed() bool { return r.At.IsZero() }
 
-// Unread is the reading of an estate that could not be read. It is not healthy.
+// Unread returns the reading of an estate that could not be read. It counts as unhealthy.
 func Unread(name string, err error) Reading {
 	out := ui.Status{Estate: name}
-	findings{newFinding(rankAccess, problem.StatusUnread, "reading the status",
-		"the status could not be read: "+err.Error())}.writeTo(&out)
+	f := newFinding(rankAccess, problem.StatusUnread, "reading the status", "the status could not be read: "+err.Error())
+	findings{f}.writeTo(&out)
 	return Reading{Status: out}
 }
 
@@ -42,6 +42,7 @@ func (w *Watch) Next(r Reading) []string {
 		r.Estate = cmp.Or(r.Estate, w.Last.Estate)
 		r.At = w.Last.At
 	}
+
 	s := r.Status
 	lines := w.closeSolved(r)
 	for _, p := range s.Causes {
@@ -52,13 +53,16 @@ func (w *Watch) Next(r Reading) []string {
 			w.open = append(w.open, p)
 		}
 	}
+
 	if s.Healthy && !w.Last.Healthy {
 		lines = append(lines, "healthy")
 	}
+
 	if len(s.NotCompared) > 0 && !w.noted {
 		lines = append(lines, "note: "+ui.NotComparedNote(s.NotCompared))
 		w.noted = true
 	}
+
 	w.Last = r
 	return lines
 }
@@ -80,17 +84,20 @@ func (w *Watch) closeSolved(r Reading) (lines []string) {
 	return lines
 }
 
-// same ignores the text, whose details change from one reading to the next.
+// same reports whether two problems are the same. It ignores the text, whose details change between readings.
 func same(a, b problem.Problem) bool {
-	return a.Cause == b.Cause && a.Subject == b.Subject && slices.Equal(a.Nodes, b.Nodes) &&
-		(a.Impact == "") == (b.Impact == "")
+	sameSubject := a.Subject == b.Subject && slices.Equal(a.Nodes, b.Nodes)
+	sameUrgency := (a.Impact == "") == (b.Impact == "")
+	return a.Cause == b.Cause && sameSubject && sameUrgency
 }
 
-// SeesAll says that a problem which the reading does not list is solved, unless one of its gaps hides it.
+// SeesAll reports whether a problem that the reading does not list is solved, unless one of its gaps hides it.
 func (r Reading) SeesAll() bool {
-	return !r.Partial && (r.Healthy || (r.Kubernetes != nil && r.Kubernetes.Reachable))
+	apiAnswers := r.Kubernetes != nil && r.Kubernetes.Reachable
+	return !r.Partial && (r.Healthy || apiAnswers)
 }
 
+// concerns reports whether a status lists a subject, as a problem or as a consequence.
 func concerns(s ui.Status, subject string) bool {
 	return slices.ContainsFunc(s.Causes, func(p problem.Problem) bool {
 		return p.Subject == subject ||

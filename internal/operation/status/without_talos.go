@@ -44,14 +44,14 @@ func APITrouble(err error) string {
 	return "the Kubernetes API does not answer: " + err.Error()
 }
 
-// AskAdmin is the advice for a problem of which only Talos tells more.
+// AskAdmin is the advice for a problem that can only be investigated through the Talos API.
 var AskAdmin = advice.Sayf("ask an admin to run `%s`, which also asks Talos and etcd",
 	advice.Bastide("status", advice.Env))
 
-// runTalosctl advises a command of talosctl. A user who cannot run it is sent to an admin.
-func (j *judge) runTalosctl(p *finding, effect string, args ...string) {
-	p.run(advice.Talosctl(args...), effect)
+// runTalosctl advises a talosctl command. A user who cannot run it is told to ask an admin.
+func (j *judge) runTalosctl(f *finding, effect string, args ...string) {
+	f.run(advice.Talosctl(args...), effect)
 	if j.Survey.WithoutTalos() {
-		p.Advice = advice.Sayf("ask an admin to %s", p.Advice)
+		f.Advice = advice.Sayf("ask an admin to %s", f.Advice)
 	}
 }

@@ -11,13 +11,14 @@ import (
 	"bastide/internal/outcome/problem"
 )
 
-// workers finds that no worker can take pods. That is a problem of its own, because those of single nodes are only
+// workers reports if no worker can take pods. That is a separate problem, because those of single nodes are only
 // warnings.
 func (j *judge) workers() {
 	takesPods := func(k kube.Node) bool { return k.Schedulable && j.fitForPods(k) }
 	if len(j.applicationNodes()) == 0 || j.APIErr != nil || slices.ContainsFunc(j.Kubernetes, takesPods) {
 		return
 	}
+
 	f := newFinding(rankNode, problem.NoWorker, subjectWorkers, "no node can take pods, so no application can start")
 	f.advise(advice.Sayf("fix the node problems that `%s` lists", advice.Bastide("status", advice.Env)))
 	if i := slices.IndexFunc(j.Kubernetes, j.fitForPods); i >= 0 {
@@ -25,6 +26,7 @@ func (j *judge) workers() {
 		f.Why = cordoned + " is cordoned"
 		f.run(advice.Bastide("node", "uncordon", advice.Env, cordoned), "makes it schedulable again")
 	}
+
 	j.noWorker = j.add(f, j.stopped)
 }
 
@@ -37,7 +39,7 @@ func (st *Status) applicationNodes() []string {
 	return names
 }
 
-// fitForPods says that nothing but a cordon can keep applications from a node. A worker's taints do not count, because
+// fitForPods reports whether a node can run applications once it is uncordoned. A worker's taints do not count, because
 // the applications of its pool tolerate them.
 func (j *judge) fitForPods(k kube.Node) bool {
 	// Kubernetes calls a node Ready for a while after its server has stopped.
@@ -46,7 +48,9 @@ func (j *judge) fitForPods(k kube.Node) bool {
 	reserved := slices.ContainsFunc(k.Object.Spec.Taints, func(t core.Taint) bool {
 		return t.Key == controlPlaneTaint && t.Effect != core.TaintEffectPreferNoSchedule
 	})
-	return k.Ready && k.Pressure == "" && !stopped && !reserved
+
+	healthy := k.Ready && k.Pressure == "" && !stopped
+	return healthy && !reserved
 }
 
 const controlPlaneTaint = "node-role.kubernetes.io/control-plane"
