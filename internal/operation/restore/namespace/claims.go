@@ -26,7 +26,7 @@ import (
 
 // Volumes is Block Storage.
 type Volumes interface {
-	// Unusable says why no volume can be created from a point's snapshot; empty if one can.
+	// Unusable returns why no volume can be created from a volume snapshot, or "" if one can.
 	Unusable(context.Context, store.PointVolume) (string, error)
 	// Fit refuses volumes for which the account has no room. Those that exist do not count.
 	Fit(context.Context, []NewVolume) error
@@ -34,10 +34,10 @@ type Volumes interface {
 	Create(context.Context, NewVolume) (id string, err error)
 }
 
-// NewVolume is a volume with the data of a point.
+// NewVolume is a volume with the data of a restore point.
 type NewVolume struct {
 	Name string // as the storage driver would name it, so that cost, doctor and destroy take it for one of those
-	Size int64  // bytes; more than the point has if the claim has grown since
+	Size int64  // bytes; more than in the restore point if the claim has grown since
 	From store.PointVolume
 }
 
@@ -47,77 +47,94 @@ const (
 	zoneLabel  = "topology.csi.scaleway.com/zone"
 )
 
-// claim is a missing PersistentVolumeClaim, and where its data is. If none is set, it never had a volume.
+// claim is a missing PersistentVolumeClaim, with the source of its data. If none of retained, from and lost is set, it
+// never had a volume.
 type claim struct {
 	*kube.Object
-	old core.PersistentVolume // as the snapshot has it
+	old core.PersistentVolume // from the etcd snapshot
 
-	retained bool               // that volume is still in the cluster, with newer data than any point
-	from     *store.PointVolume // otherwise
+	retained bool               // that volume is still in the cluster, with newer data than any restore point
+	from     *store.PointVolume // or the volume snapshot with its data
 	lost     string             // or why it has no data
-	damaged  bool               // the point should have had it
+	damaged  bool               // the restore point should have contained that data
 
-	sameName bool // its new PersistentVolume gets the name of the old one, which its manifest has
-	begun    bool // an earlier run has created the claim, and may not have seen it bound
+	sameName bool // its new PersistentVolume gets the name of the old one, which its manifest names
+	begun    bool // an earlier run has created the claim, and might not have seen it bound
 }
 
+// addClaim adds a claim to those that the restore creates. If an earlier run has created it with another volume, it
+// counts as existing instead.
 func (s *Survey) addClaim(ctx context.Context, o *kube.Object, begun bool) error {
 	c, err := s.lookAtClaim(ctx, o)
 	if err != nil {
 		return err
 	}
+
 	c.begun = begun
 	if begun {
 		have, err := s.API.Find(ctx, o)
 		if err != nil {
 			return unread(nameOf(o), err)
 		}
-		if have == nil || text(have, "spec", "volumeName") != s.volumeName(c) { // as when that run had another point
+		if have == nil || volumeOf(have) != s.volumeName(c) { // as when that run used another restore point
 			s.existing = append(s.existing, o)
 			return nil
 		}
 	}
+
 	s.claims = append(s.claims, c)
 	return nil
 }
 
+// lookAtClaim decides where a claim gets its data: from its retained volume, from a restore point, or nowhere.
 func (s *Survey) lookAtClaim(ctx context.Context, o *kube.Object) (claim, error) {
 	c := claim{Object: o}
-	old := s.Content.volumes[text(o, "spec", "volumeName")]
+	old := s.Content.volumes[volumeOf(o)]
 	if old == nil {
 		return c, nil
 	}
-	live, err := s.API.Find(ctx, old)
-	if err = errors.Join(err, runtime.DefaultUnstructuredConverter.FromUnstructured(old.Object, &c.old)); err != nil {
+
+	live, findErr := s.API.Find(ctx, old)
+	convertErr := runtime.DefaultUnstructuredConverter.FromUnstructured(old.Object, &c.old)
+	err := errors.Join(findErr, convertErr)
+	if err != nil {
 		return c, unread("the PersistentVolume "+old.GetName(), err)
 	}
-	d := s.Data[o.GetName()]
-	own := live != nil && live.GetAnnotations()[standsForAnnotation] == s.uniqueName(o, d.Volume)
-	if live != nil && !own {
+
+	data := s.Data[o.GetName()]
+	// A PersistentVolume with the old name might also be one that an earlier run of this restore has created.
+	oldExists := live != nil && live.GetAnnotations()[standsForAnnotation] != s.uniqueName(o, data.Volume)
+	if oldExists {
 		if err := s.considerRetained(ctx, &c, asVolume(live)); err != nil || c.retained {
 			return c, err
 		}
 	}
+
 	switch {
 	case c.old.Spec.CSI == nil || c.old.Spec.CSI.Driver != driver:
 		c.lost = "its volume is not in Scaleway's Block Storage"
-	case d.State.Usable():
-		c.lost, err = s.Volumes.Unusable(ctx, d.Volume)
+	case data.State.Usable():
+		c.lost, err = s.Volumes.Unusable(ctx, data.Volume)
+		if err != nil {
+			return c, err
+		}
 		c.damaged = c.lost != ""
 		if !c.damaged {
-			c.from = &d.Volume
+			c.from = &data.Volume
 		}
 	default:
-		c.lost = d.Why
-		c.damaged = d.State != source.Absent
+		c.lost = data.Why
+		c.damaged = data.State != source.Absent
 	}
-	if err == nil && (live == nil || own) {
-		c.sameName, err = s.needsOldName(ctx, c)
+
+	if oldExists {
+		return c, nil
 	}
+	c.sameName, err = s.needsOldName(ctx, c)
 	return c, err
 }
 
-// volumeName is that of the PersistentVolume which this restore gives a claim; empty if it gives none.
+// volumeName returns the name of the PersistentVolume that this restore gives a claim, or "" if it gives none.
 func (s *Survey) volumeName(c claim) string {
 	if c.retained || c.sameName {
 		return c.old.Name
@@ -128,7 +145,7 @@ func (s *Survey) volumeName(c claim) string {
 	return s.uniqueName(c.Object, *c.from)
 }
 
-// uniqueName is the same in each run of one restore.
+// uniqueName returns the name for a claim's new PersistentVolume. It is the same in each run of one restore.
 func (s *Survey) uniqueName(claim *kube.Object, from store.PointVolume) string {
 	return "pvc-" + uuid.NewSHA1(uuid.Nil, []byte(s.progress.Run+"/"+claim.GetName()+"/"+from.SnapshotID)).String()
 }
@@ -139,8 +156,8 @@ func (s *Survey) newVolume(c claim) NewVolume {
 	return NewVolume{Name: name, Size: max(c.from.Size, asked.Value()), From: *c.from}
 }
 
-// manifest keeps the whole spec, because no later apply could change that. Nothing fills a claim from its data source
-// if it names a volume. Only a claim that is to begin empty loses both.
+// manifest returns the claim to create. It keeps the whole spec, because no later apply could change it, and a claim
+// that names a volume is not filled from its data source. Only a claim that is to start empty loses both fields.
 func (c claim) manifest() *kube.Object {
 	o := manifestOf(c.Object)
 	if c.hasData() || volumeOf(c.Object) == "" {
@@ -149,14 +166,17 @@ func (c claim) manifest() *kube.Object {
 	return o
 }
 
-// createClaim reserves a volume for the claim's name before it creates the claim, so that the driver makes no other.
+// createClaim creates a claim with its data. It reserves a volume for the claim's name first, so that the storage
+// driver creates no other.
 func (s *Survey) createClaim(ctx context.Context, c claim) error {
 	owners, err := s.runningOwners(ctx, c.Object)
 	if err != nil {
 		return err
 	}
+
 	o := c.manifest()
 	o.SetOwnerReferences(owners)
+
 	volume := s.volumeName(c)
 	switch {
 	case c.begun && volume == "":
@@ -166,21 +186,26 @@ func (s *Survey) createClaim(ctx context.Context, c claim) error {
 	case volume == "":
 		return s.noteRefusal(o, s.create(ctx, o))
 	}
+
 	if err := unstructured.SetNestedField(o.Object, volume, "spec", "volumeName"); err != nil {
 		return err
 	}
+
 	// A dry run comes first, so that no volume is bought for a claim that the cluster refuses.
 	err = s.tryClaim(ctx, o)
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return s.noteRefusal(o, err)
 	}
-	reserve := s.createVolume
+
 	if c.retained {
-		reserve = s.reserveRetained
+		err = s.reserveRetained(ctx, c)
+	} else {
+		err = s.createVolume(ctx, c)
 	}
-	if err := reserve(ctx, c); err != nil {
+	if err != nil {
 		return err
 	}
+
 	if err := awaitNoticed(ctx, s.API, volume); err != nil {
 		return err
 	}
@@ -190,16 +215,19 @@ func (s *Survey) createClaim(ctx context.Context, c claim) error {
 	return s.finishClaim(ctx, c, o)
 }
 
+// tryClaim creates a claim as a dry run.
 func (s *Survey) tryClaim(ctx context.Context, o *kube.Object) error {
 	return s.API.Create(ctx, "/api/v1/namespaces/"+s.name()+"/persistentvolumeclaims", true, o.Object, nil)
 }
 
+// createVolume creates a volume from the restore point, and a PersistentVolume that is reserved for the claim.
 func (s *Survey) createVolume(ctx context.Context, c claim) error {
 	wanted := s.newVolume(c)
 	id, err := s.Volumes.Create(ctx, wanted)
 	if err != nil {
 		return err
 	}
+
 	v := volumeLike(c.old, s.volumeName(c), wanted, id)
 	v.Spec.ClaimRef = reservation(s.name(), c.GetName())
 	if c.sameName {
@@ -223,7 +251,7 @@ func copyOfVolume(old core.PersistentVolume, name string) core.PersistentVolume 
 	return v
 }
 
-// volumeLike is the PersistentVolume of a new volume with the data of an old one.
+// volumeLike returns the PersistentVolume for a new volume with the data of an old one.
 func volumeLike(old core.PersistentVolume, name string, from NewVolume, id string) core.PersistentVolume {
 	v := copyOfVolume(old, name)
 	v.Spec.Capacity = core.ResourceList{core.ResourceStorage: *resource.NewQuantity(from.Size, resource.BinarySI)}
@@ -235,7 +263,7 @@ func volumeLike(old core.PersistentVolume, name string, from NewVolume, id strin
 	return v
 }
 
-// reservation has no UID, so it is for any claim of that name.
+// reservation returns a claim reference without a UID, which matches any claim of that name.
 func reservation(namespace, claim string) *core.ObjectReference {
 	return &core.ObjectReference{APIVersion: "v1", Kind: "PersistentVolumeClaim", Namespace: namespace, Name: claim}
 }
@@ -245,18 +273,22 @@ var pauses = poll.Pauses{Min: 50 * time.Millisecond, Max: 2 * time.Second}
 // binderPeriod is how often Kubernetes looks again at a claim that it could not bind at once.
 const binderPeriod = 15 * time.Second
 
-// awaitNoticed gives Kubernetes time to see that a volume is reserved. That only spares its claim a binderPeriod.
+// awaitNoticed waits until Kubernetes has seen that a volume is reserved. A timeout is no error, because the wait only
+// saves the claim a binderPeriod.
 func awaitNoticed(ctx context.Context, api *kube.Client, volume string) error {
 	return pauses.Until(ctx, binderPeriod, func(ctx context.Context) error {
 		var v core.PersistentVolume
-		err := api.Get(ctx, volumesURI+"/"+volume, &v)
+		if err := api.Get(ctx, volumesURI+"/"+volume, &v); err != nil {
+			return err
+		}
 		if v.Status.Phase == core.VolumeAvailable || v.Status.Phase == core.VolumeBound {
 			return poll.ErrStop
 		}
-		return err
+		return nil
 	}, func(time.Duration) error { return nil })
 }
 
+// awaitBound waits until a claim is bound. It fails if the claim gets a different volume.
 func awaitBound(ctx context.Context, api *kube.Client, claim *kube.Object, volume string) error {
 	describe := advice.Kubectl("describe", "--namespace", claim.GetNamespace(), "pvc", claim.GetName())
 	return pauses.Until(ctx, 5*time.Minute, func(ctx context.Context) error {
@@ -264,7 +296,8 @@ func awaitBound(ctx context.Context, api *kube.Client, claim *kube.Object, volum
 		if err != nil || have == nil {
 			return err
 		}
-		if other := text(have, "spec", "volumeName"); other != "" && other != volume {
+
+		if other := volumeOf(have); other != "" && other != volume {
 			return outcome.Fail("the claim "+claim.GetName()+" does not have its old data",
 				"something else has created it meanwhile, with another volume",
 				"run the command again")

@@ -17,7 +17,7 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// Content is one namespace as a snapshot of etcd has it.
+// Content is what an etcd snapshot contains of one namespace.
 type Content struct {
 	Snapshot string // its ID
 	Taken    time.Time
@@ -32,21 +32,28 @@ type Content struct {
 	named      []string // PersistentVolumes that take the place of those in the snapshot
 }
 
-// Read returns nil if the snapshot lacks the namespace, or was taken while that was being deleted.
+// Read reads a namespace from an etcd snapshot. It returns nil if the etcd snapshot lacks the namespace, or was taken
+// while the namespace was being deleted.
 func Read(f *os.File, keys snapshot.Keys, id, name string) (*Content, error) {
 	all, unreadable, err := snapshot.Objects(f, keys, func(key string) bool {
 		folder := path.Dir(key)
-		return key == "namespaces/"+name || folder == "persistentvolumes" ||
-			(strings.HasSuffix(folder, "/"+name) && !strings.HasPrefix(key, "events/"))
+		namespaced := strings.HasSuffix(folder, "/"+name) && !strings.HasPrefix(key, "events/")
+		return key == "namespaces/"+name || folder == "persistentvolumes" || namespaced
 	})
-	c := contentOf(all, name)
-	if err != nil || c == nil {
+	if err != nil {
 		return nil, err
 	}
-	c.Snapshot, c.unreadable = id, unreadable
+
+	c := contentOf(all, name)
+	if c == nil {
+		return nil, nil
+	}
+	c.Snapshot = id
+	c.unreadable = unreadable
 	return c, nil
 }
 
+// contentOf chooses the objects to restore, and sorts them by stage. It returns nil in the same cases as Read.
 func contentOf(all []*kube.Object, name string) *Content {
 	c := &Content{volumes: map[string]*kube.Object{}, order: orderOf(all)}
 	leftOut := map[types.UID]bool{}
@@ -59,57 +66,62 @@ func contentOf(all []*kube.Object, name string) *Content {
 		case o.GetNamespace() != name: // a kind without namespaces can have this name
 		case servesPaused(o, all):
 			c.objects = append(c.objects, o)
-		case passesOnOwner(o): // its operator creates it again, and its claims come back
+		case passesOnOwner(o): // its operator creates it again, and its claims are restored
 		case takenBackup(o):
 			c.backups = append(c.backups, nameOf(o))
 		case derived(o) || (o.GetDeletionTimestamp() != nil && !isClaim(o)): // a deleted claim serves until its pod ends
 			leftOut[o.GetUID()] = true
-		case finishedJob(o): // what it owns comes back, because that can be its result
+		case finishedJob(o): // what it owns is restored, because that can be its result
 			c.finished = append(c.finished, o.GetName())
 		default:
 			c.objects = append(c.objects, o)
 		}
 	}
+
 	if c.namespace == nil || c.namespace.GetDeletionTimestamp() != nil {
 		return nil
 	}
+
 	c.objects = slices.DeleteFunc(c.objects, func(o *kube.Object) bool {
 		owners := o.GetOwnerReferences()
-		return len(owners) > 0 &&
-			!slices.ContainsFunc(owners, func(r metav1.OwnerReference) bool { return !leftOut[r.UID] })
+		keepsAnOwner := slices.ContainsFunc(owners, func(r metav1.OwnerReference) bool { return !leftOut[r.UID] })
+		return len(owners) > 0 && !keepsAnOwner
 	})
+
 	slices.SortStableFunc(c.objects, c.order.compare)
 	return c
 }
 
-// Unused says that the namespace has only what Kubernetes and bastide put there, as after up has created a tenant's
-// namespace again.
+// Unused reports whether the namespace contains only what Kubernetes and bastide put there, as it does after up has
+// recreated a tenant's namespace.
 func (c *Content) Unused() bool {
 	return len(c.unreadable) == 0 && !slices.ContainsFunc(c.objects, func(o *kube.Object) bool {
 		return !managedBy(o, kube.Manager) && !isDefaultAccount(o)
 	})
 }
 
-// HalfRestored says that the snapshot was taken during a restore of the namespace.
+// HalfRestored reports whether the etcd snapshot was taken during a restore of the namespace.
 func (c *Content) HalfRestored() bool { return progressOf(c.namespace).Run != "" }
 
-// Claims are the PersistentVolumeClaims, each with the volume that it had, if any.
+// Claims returns the PersistentVolumeClaims, each with the volume that it had, if any.
 func (c *Content) Claims() (all []store.PointVolume) {
 	for _, o := range c.objects {
 		if !isClaim(o) {
 			continue
 		}
-		of := store.PointVolume{Namespace: o.GetNamespace(), Claim: o.GetName(), Volume: text(o, "spec", "volumeName")}
-		if v := c.volumes[of.Volume]; v != nil {
-			of.VolumeID = path.Base(text(v, "spec", "csi", "volumeHandle"))
+
+		claim := store.PointVolume{Namespace: o.GetNamespace(), Claim: o.GetName(), Volume: volumeOf(o)}
+		if v := c.volumes[claim.Volume]; v != nil {
+			claim.VolumeID = path.Base(text(v, "spec", "csi", "volumeHandle"))
 		}
-		all = append(all, of)
+		all = append(all, claim)
 	}
 	return all
 }
 
-// derived says that a controller creates the object again from others, or that it has ended. So rollouts lose their
-// history, and all pods of a StatefulSet get its newest template, even if a partition had held some back.
+// derived reports whether a controller recreates the object from others, or the object has ended. Such objects are not
+// restored. So rollouts lose their history, and all pods of a StatefulSet get its newest template, even if a partition
+// had held some back.
 func derived(o *kube.Object) bool {
 	controlled := metav1.GetControllerOf(o) != nil
 	switch kindOf(o) {
@@ -135,7 +147,7 @@ func derived(o *kube.Object) bool {
 	return false
 }
 
-// servesPaused says that a ReplicaSet has pods of a paused Deployment, which would create no other.
+// servesPaused reports whether a ReplicaSet runs the pods of a paused Deployment, which would not recreate it.
 func servesPaused(o *kube.Object, all []*kube.Object) bool {
 	if kindOf(o) != "ReplicaSet.apps" || o.GetDeletionTimestamp() != nil {
 		return false
@@ -147,13 +159,14 @@ func servesPaused(o *kube.Object, all []*kube.Object) bool {
 	})
 }
 
-// passesOnOwner says that a StatefulSet has its owner's UID in a template for claims, as RabbitMQ's has. Nobody can
-// change that field, and the garbage collector would delete each new claim.
+// passesOnOwner reports whether a StatefulSet has its owner's UID in a claim template, as RabbitMQ's does. That field
+// is immutable, and the garbage collector would delete each new claim.
 func passesOnOwner(o *kube.Object) bool {
 	owner := metav1.GetControllerOf(o)
 	if owner == nil || kindOf(o) != "StatefulSet.apps" {
 		return false
 	}
+
 	templates, _, _ := unstructured.NestedSlice(o.Object, "spec", "volumeClaimTemplates")
 	return slices.ContainsFunc(templates, func(item any) bool {
 		fields, _ := item.(map[string]any)
@@ -163,8 +176,8 @@ func passesOnOwner(o *kube.Object) bool {
 	})
 }
 
-// takenBackup says that a request for a backup was answered. As a new object it would save today's data under the
-// old name.
+// takenBackup reports whether an object requests a backup that was already taken. If it were recreated, it would save
+// the current data under the old name.
 func takenBackup(o *kube.Object) bool {
 	switch kindOf(o) {
 	case "VolumeSnapshot.snapshot.storage.k8s.io":
@@ -177,8 +190,12 @@ func takenBackup(o *kube.Object) bool {
 }
 
 func finishedJob(o *kube.Object) bool {
+	if kindOf(o) != "Job.batch" {
+		return false
+	}
+
 	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
-	return kindOf(o) == "Job.batch" && slices.ContainsFunc(conditions, func(item any) bool {
+	return slices.ContainsFunc(conditions, func(item any) bool {
 		c, _ := item.(map[string]any)
 		kind, _ := c["type"].(string)
 		return c["status"] == "True" &&
@@ -188,7 +205,7 @@ func finishedJob(o *kube.Object) bool {
 
 const roleBinding = "RoleBinding.rbac.authorization.k8s.io"
 
-// kindOf is the kind with its group, such as Job.batch.
+// kindOf returns an object's kind with its group, such as Job.batch.
 func kindOf(o *kube.Object) string { return o.GroupVersionKind().GroupKind().String() }
 
 func nameOf(o *kube.Object) string { return o.GetKind() + " " + o.GetName() }
@@ -204,6 +221,7 @@ func managedBy(o *kube.Object, manager string) bool {
 		func(f metav1.ManagedFieldsEntry) bool { return f.Manager == manager })
 }
 
+// text returns a string field of an object, or "" if it has none.
 func text(o *kube.Object, field ...string) string {
 	value, _, _ := unstructured.NestedString(o.Object, field...)
 	return value

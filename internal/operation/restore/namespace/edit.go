@@ -20,18 +20,20 @@ type typedObject[T any] interface {
 	runtime.Object
 }
 
-// edit patches an object as it is now, and tries again if somebody else was faster. It sends no empty change.
+// edit reads an object, changes it and sends the difference, if there is any. It starts again after a conflict.
 func edit[T any, P typedObject[T]](ctx context.Context, api *kube.Client, uri string, change func(P)) error {
 	return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		have := P(new(T))
 		if err := api.Get(ctx, uri, have); err != nil {
 			return err
 		}
+
 		want, _ := have.DeepCopyObject().(P)
 		change(want)
 		if equality.Semantic.DeepEqual(have, want) {
 			return nil
 		}
+
 		have.SetResourceVersion("") // so that the patch has the version as its condition
 		before, err := json.Marshal(have)
 		if err != nil {
@@ -41,6 +43,7 @@ func edit[T any, P typedObject[T]](ctx context.Context, api *kube.Client, uri st
 		if err != nil {
 			return err
 		}
+
 		patch, err := jsonmergepatch.CreateThreeWayJSONMergePatch(before, after, before)
 		if err != nil {
 			return err

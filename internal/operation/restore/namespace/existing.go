@@ -11,14 +11,15 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// offer is data that a claim does not get from this restore, because it replaces nothing.
+// offer is data that a claim could get with another command. This restore does not use it, because it replaces nothing.
 type offer struct {
 	source.Candidate
-	claim string
-	anew  bool // the claim was created anew since, so it may be empty
+	claim     string
+	recreated bool // the claim was recreated since, so it might be empty
 }
 
-// findOffers looks at the claims that exist, and at those that may get an empty successor of their lost volume.
+// findOffers collects the offers for claims that exist, and for those that might get the empty successor of their lost
+// volume.
 func (s *Survey) findOffers() {
 	for _, o := range s.Content.objects {
 		if !isClaim(o) || slices.Contains(s.Content.named, volumeOf(o)) {
@@ -30,55 +31,65 @@ func (s *Survey) findOffers() {
 	}
 }
 
-func (s *Survey) offerFor(claim *kube.Object) (none offer) {
-	d := s.Data[claim.GetName()]
+// offerFor returns the offer for a claim, or the zero value if there is none.
+func (s *Survey) offerFor(claim *kube.Object) offer {
+	data := s.Data[claim.GetName()]
 	exists := slices.Contains(s.existing, claim)
 	newest := s.Locator.Newest(s.subject(claim))
-	inPoint := func(d source.Claim) source.Candidate {
-		return source.Candidate{Backup: source.Cure{Point: d.Backup.ID, State: d.State}}
+	inPoint := func(data source.Claim) source.Candidate {
+		return source.Candidate{Backup: source.Cure{Point: data.Backup.ID, State: data.State}}
 	}
 
 	lacksData := newest.Found() && !s.Locator.Now.Claims[s.subject(claim)].Dead
-	hasEarlier := d.Earlier != nil && newest.Found() && newest.Volume == "" && newest.Backup.Point < d.Backup.ID
-	pointFallsShort := newest.Volume != "" || d.Earlier != nil // it is older, or of the empty successor
+	pointFallsShort := newest.Volume != "" || data.Earlier != nil // it is older, or of the empty successor
+	needsNewest := exists && lacksData && pointFallsShort
+
+	newestInEarlierPoint := newest.Found() && newest.Volume == "" && newest.Backup.Point < data.Backup.ID
+	hasEarlier := data.Earlier != nil && newestInEarlierPoint
+	canUseNewest := (exists && newest.Found()) || hasEarlier
+
+	canUseEarlier := data.Earlier != nil && !s.FromPoint && newest.Volume == ""
+	getsNoData := exists || data.State == source.Absent
+
 	switch {
-	case exists && lacksData && pointFallsShort, !s.FromPoint && ((exists && newest.Found()) || hasEarlier):
-		return offer{newest, claim.GetName(), lacksData}
-	case exists && d.State.Usable():
-		return offer{inPoint(d), claim.GetName(), lacksData}
-	case d.Earlier != nil && !s.FromPoint && newest.Volume == "" && (exists || d.State == source.Absent):
-		return offer{inPoint(*d.Earlier), claim.GetName(), !exists}
+	case needsNewest, canUseNewest && !s.FromPoint:
+		return offer{Candidate: newest, claim: claim.GetName(), recreated: lacksData}
+	case exists && data.State.Usable():
+		return offer{Candidate: inPoint(data), claim: claim.GetName(), recreated: lacksData}
+	case canUseEarlier && getsNoData:
+		return offer{Candidate: inPoint(*data.Earlier), claim: claim.GetName(), recreated: !exists}
 	}
-	return none
+	return offer{}
 }
 
-// refuseGuess lets the user choose between two volumes of a claim, because a restore of either ends the alert, and so
-// lets the other's points go.
+// refuseGuess makes the user choose between two volumes of a claim. Restoring either one resolves the alert, after
+// which the restore points of the other can be pruned.
 func (s *Survey) refuseGuess() error {
 	for _, c := range s.claims {
-		d := s.Data[c.GetName()]
+		data := s.Data[c.GetName()]
 		claim := s.subject(c.Object)
 
 		var earlier advice.Command
 		switch volume := s.Locator.Newest(claim).Volume; {
 		case c.from == nil || s.Named || s.progress.Run != "":
 			continue
-		case volume != "" && (d.Earlier != nil || s.Locator.Ambiguous(claim)):
+		case volume != "" && (data.Earlier != nil || s.Locator.Ambiguous(claim)):
 			earlier = s.commandForKeptVolumes()
-		case d.Earlier != nil:
-			earlier = d.Earlier.Command()
+		case data.Earlier != nil:
+			earlier = data.Earlier.Command()
 		default:
 			continue
 		}
 
 		return outcome.Refuse(nothingChanged,
-			"the claim "+claim.Name+" was recreated, so "+d.Origin()+" may have an empty volume of it",
+			"the claim "+claim.Name+" was recreated, so "+data.Origin()+" may have an empty volume of it",
 			advice.Sayf("for its earlier volume, run `%s`; for the new one, add --snapshot latest", earlier))
 	}
 	return nil
 }
 
-// commandForKeptVolumes names the volumes of all claims, so that it is not refused because of the next one.
+// commandForKeptVolumes returns a restore command that names the retained volumes of all claims, so that it is not
+// refused because of the next claim.
 func (s *Survey) commandForKeptVolumes() advice.Command {
 	command := advice.Bastide("restore", advice.Env, "--namespace", s.name())
 	for _, c := range s.claims {
@@ -91,12 +102,12 @@ func (s *Survey) commandForKeptVolumes() advice.Command {
 
 func volumeOf(claim *kube.Object) string { return text(claim, "spec", "volumeName") }
 
-// describeOffers gives one command for the claims of each point, and one for those with retained volumes.
-func (s *Survey) describeOffers(anew bool) (lines []string) {
+// describeOffers returns one line for the claims of each restore point, and one for those with retained volumes.
+func (s *Survey) describeOffers(recreated bool) (lines []string) {
 	byPoint := map[string][]offer{}
 	for _, o := range s.offers {
 		switch {
-		case o.anew != anew:
+		case o.recreated != recreated:
 		case o.Volume != "":
 			byPoint[""] = append(byPoint[""], o)
 		default:
@@ -105,7 +116,7 @@ func (s *Survey) describeOffers(anew bool) (lines []string) {
 	}
 
 	what := "these claims keep their current volumes: "
-	if anew {
+	if recreated {
 		what = "these claims were recreated without their data: "
 	}
 	for _, point := range slices.Sorted(maps.Keys(byPoint)) {

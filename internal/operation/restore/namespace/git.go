@@ -8,7 +8,7 @@ import (
 	"bastide/internal/operation/restore/syncpause"
 )
 
-// Git says who applies git to the objects that come back.
+// Git finds the GitOps controllers that manage the objects to restore.
 func (s *Survey) Git(ctx context.Context) (syncpause.Plan, error) {
 	created := slices.Clone(s.missing)
 	var withData []*kube.Object
@@ -18,19 +18,21 @@ func (s *Survey) Git(ctx context.Context) (syncpause.Plan, error) {
 			withData = append(withData, c.Object)
 		}
 	}
+
 	if s.live == nil {
 		created = append(created, s.Content.namespace)
 	}
 	return syncpause.ForNamespace(ctx, s.API, s.name(), created, withData)
 }
 
-// Git says who would prune the claims.
+// Git finds the GitOps controllers that would prune the claims.
 func (s *SwapSurvey) Git(ctx context.Context) (syncpause.Plan, error) {
 	var existing, missing []*kube.Object
 	for _, x := range s.exchanges {
 		if x.Beside || x.note.Claim == nil {
 			continue
 		}
+
 		claim := reference("v1", "PersistentVolumeClaim", s.Namespace, x.Claim)
 		claim.SetLabels(x.note.Claim.Labels)
 		claim.SetAnnotations(x.note.Claim.Annotations)

@@ -12,7 +12,7 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// DatabaseOf returns the database of CloudNativePG that would give a claim this name, or nil.
+// DatabaseOf returns the CloudNativePG database that would give a claim this name, or nil.
 func (c *Content) DatabaseOf(claim string) *kube.Object {
 	name := cnpg.ClusterNamedBy(claim)
 	for _, o := range c.objects {
@@ -56,8 +56,12 @@ func (c *Content) UseLaterInstances(
 		}
 	}
 
-	if earlier, err := Unfinished(ctx, api, c.namespace.GetName()); err != nil || earlier.Snapshot == c.Snapshot {
-		return err // that run has noted its choice
+	earlier, err := Unfinished(ctx, api, c.namespace.GetName())
+	if err != nil {
+		return err
+	}
+	if earlier.Snapshot == c.Snapshot {
+		return nil // that run has recorded its choice
 	}
 
 	var later []string

@@ -16,8 +16,8 @@ import (
 	"bastide/internal/outcome/mask"
 )
 
-// manifestOf is a stored object without what the cluster had assigned to it. It has no owners, because their UIDs are
-// gone, and the garbage collector would delete it.
+// manifestOf returns a stored object without what the cluster had assigned to it. It removes the owners, because their
+// UIDs no longer exist, and the garbage collector would delete the object.
 func manifestOf(stored *kube.Object) *kube.Object {
 	o := stored.DeepCopy()
 	delete(o.Object, "metadata")
@@ -28,7 +28,9 @@ func manifestOf(stored *kube.Object) *kube.Object {
 	if scheme.Scheme.Recognizes(o.GroupVersionKind()) { // the status of a custom resource can be ordinary data
 		delete(o.Object, "status")
 	}
+
 	remove(o, "metadata.annotations", progressAnnotation, ownerlessAnnotation)
+
 	switch kindOf(o) {
 	case "Pod":
 		remove(o, "spec", "ephemeralContainers", "priority")
@@ -36,10 +38,10 @@ func manifestOf(stored *kube.Object) *kube.Object {
 			remove(o, "spec", "nodeName")
 		}
 	case "Service":
-		// The ID of its load balancer stays. Scaleway's cloud controller has spared one that it did not name, and
-		// replaces one that is gone.
-		if text(o, "spec", "clusterIP") != core.ClusterIPNone && !pinned(stored, "clusterIP") &&
-			!pinned(stored, "clusterIPs") {
+		// The ID of its load balancer is kept. Scaleway's cloud controller does not delete one that it did not name, and
+		// replaces one that was deleted.
+		headless := text(o, "spec", "clusterIP") == core.ClusterIPNone
+		if !headless && !pinned(stored, "clusterIP") && !pinned(stored, "clusterIPs") {
 			remove(o, "spec", "clusterIP", "clusterIPs")
 		}
 	case "Secret":
@@ -62,14 +64,15 @@ func manifestOf(stored *kube.Object) *kube.Object {
 	return o
 }
 
+// remove deletes keys from the map at a dotted path of an object.
 func remove(o *kube.Object, below string, keys ...string) {
 	for _, key := range keys {
 		unstructured.RemoveNestedField(o.Object, append(strings.Split(below, "."), key)...)
 	}
 }
 
-// pinned says that a manifest has set a field of the spec which the cluster assigns otherwise. No apply can change
-// such a field, so the next one fails if the object comes back with another value.
+// pinned reports whether a manifest has set a field of the spec that the cluster would otherwise assign. No apply can
+// change such a field, so the next one fails if the object is restored with another value.
 func pinned(o metav1.Object, field string) bool {
 	// kubectl does not become the manager of a field that had its value already.
 	if hasField([]byte(o.GetAnnotations()[core.LastAppliedConfigAnnotation]), "spec", field) {
@@ -97,8 +100,8 @@ func hasField(document []byte, field ...string) bool {
 	return document != nil
 }
 
-// YAML is the namespace and its objects, as kubectl takes them. A masked value is no base64, so Kubernetes refuses
-// such a Secret.
+// YAML returns the namespace and its objects as manifests for kubectl. A masked value is not valid base64, so
+// Kubernetes refuses such a Secret.
 func (c *Content) YAML(showSecrets bool) (string, error) {
 	var docs []string
 	for _, stored := range append([]*kube.Object{c.namespace}, c.objects...) {
@@ -107,6 +110,7 @@ func (c *Content) YAML(showSecrets bool) (string, error) {
 			maskValues(o, "data")
 			maskValues(o, "metadata", "annotations") // kubectl and others keep a copy of the data there
 		}
+
 		doc, err := yaml.Marshal(o.Object)
 		if err != nil {
 			return "", err
@@ -124,7 +128,7 @@ func maskValues(o *kube.Object, field ...string) {
 	}
 }
 
-// Notes say what the snapshot has and a restore leaves out.
+// Notes lists what the etcd snapshot contains and a restore leaves out.
 func (c *Content) Notes() (notes []string) {
 	if len(c.finished) > 0 {
 		notes = append(notes, "finished Jobs are left out, so that they do not run again: "+some(c.finished))
@@ -132,6 +136,7 @@ func (c *Content) Notes() (notes []string) {
 	if len(c.backups) > 0 {
 		notes = append(notes, "these are left out, so that they are not taken again: "+some(c.backups))
 	}
+
 	for _, why := range c.unreadable {
 		notes = append(notes, "left out: "+why)
 	}

@@ -16,20 +16,23 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// NoSnapshot takes the place of a snapshot's ID if none has the namespace.
+// NoSnapshot is used instead of an ID if no etcd snapshot contains the namespace.
 const NoSnapshot = "none"
 
-// Bare returns the content of a namespace that no snapshot has.
+// Bare returns the content of a namespace that no etcd snapshot contains.
 func Bare(name string) *Content {
 	c := contentOf([]*kube.Object{reference("v1", "Namespace", "", name)}, name)
 	c.Snapshot = NoSnapshot
 	return c
 }
 
-// NeededFor reports whether the namespace has to come back before its claims can get some PersistentVolumes.
+// NeededFor reports whether the namespace has to be restored before its claims can get named PersistentVolumes.
 func NeededFor(ctx context.Context, api *kube.Client, name string) (bool, error) {
 	live, err := findNamespace(ctx, api, name)
-	return err == nil && (live == nil || len(progressOf(live).Volumes) > 0), err
+	if err != nil {
+		return false, err
+	}
+	return live == nil || len(progressOf(live).Volumes) > 0, nil
 }
 
 // claimFor returns a claim that fits a PersistentVolume.
@@ -45,6 +48,7 @@ func claimFor(name string, v *core.PersistentVolume) *core.PersistentVolumeClaim
 func (c *Content) UseVolumes(ctx context.Context, api *kube.Client, volumes, claims []string) error {
 	c.named = slices.DeleteFunc(c.named, func(name string) bool { return slices.Contains(volumes, name) })
 	c.named = append(c.named, volumes...)
+
 	for _, name := range volumes {
 		live, err := api.Find(ctx, reference("v1", "PersistentVolume", "", name))
 		if err != nil {
@@ -52,7 +56,8 @@ func (c *Content) UseVolumes(ctx context.Context, api *kube.Client, volumes, cla
 		}
 
 		ofNamespace := live != nil && text(live, "spec", "claimRef", "namespace") == c.namespace.GetName()
-		if len(claims) > 0 && (!ofNamespace || !slices.Contains(claims, text(live, "spec", "claimRef", "name"))) {
+		ofNamedClaim := ofNamespace && slices.Contains(claims, text(live, "spec", "claimRef", "name"))
+		if len(claims) > 0 && !ofNamedClaim {
 			return outcome.Refuse(nothingChanged, "--volume "+name+" no longer exists, or never belonged to any of these claims",
 				advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
 		}
@@ -78,7 +83,10 @@ func (c *Content) UseNewest(ctx context.Context, api *kube.Client, l *source.Loc
 		claim := loss.Subject{Namespace: stored.Namespace, Name: stored.Claim}
 		newest := l.Kept.Find(claim, l.Newest(claim).Volume)
 		_, exists := l.Now.Claims[claim]
-		if newest == nil || exists || newest.Name == stored.Volume || slices.Contains(c.named, stored.Volume) {
+		if newest == nil || exists {
+			continue
+		}
+		if newest.Name == stored.Volume || slices.Contains(c.named, stored.Volume) {
 			continue
 		}
 
@@ -98,7 +106,7 @@ func (c *Content) hasClaim(name string) bool {
 	return slices.ContainsFunc(c.objects, func(o *kube.Object) bool { return isClaim(o) && o.GetName() == name })
 }
 
-// useVolume leaves the claim out if only a swap can give it the volume.
+// useVolume gives a PersistentVolume to the claim that it had. If only a swap can do that, it leaves the claim out.
 func (c *Content) useVolume(live *kube.Object) error {
 	v := asVolume(live)
 	claim := reference("v1", "PersistentVolumeClaim", c.namespace.GetName(), v.Spec.ClaimRef.Name)
@@ -109,6 +117,7 @@ func (c *Content) useVolume(live *kube.Object) error {
 	} else if c.DatabaseOf(claim.GetName()) != nil {
 		cnpg.Label(claim)
 	}
+
 	if !waitsFor(v, claim) || v.Annotations[replacedAnnotation] != "" {
 		return nil
 	}

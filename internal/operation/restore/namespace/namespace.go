@@ -1,4 +1,4 @@
-// Package namespace creates one namespace again from a snapshot of etcd, while the cluster goes on. It overwrites no
+// Package namespace recreates one namespace from an etcd snapshot, while the cluster keeps running. It overwrites no
 // object. Claims get their volumes first, and workloads come after all that they need.
 //
 // A restore notes its progress in the cluster itself: the namespace has an annotation until the last step, and each
@@ -26,11 +26,11 @@ import (
 
 const progressAnnotation = "bastide/restoring"
 
-// Progress is the value of that annotation. If the namespace is deleted or another point is named, no run finds the
-// volumes of the interrupted one, and they can stay at Scaleway.
+// Progress is the value of progressAnnotation. If the namespace is deleted or another restore point is named, no run
+// finds the volumes of the interrupted run, and they can be left behind at Scaleway.
 type Progress struct {
 	Snapshot string    `json:"snapshot"`
-	Taken    time.Time `json:"taken"` // points up to this time are not pruned
+	Taken    time.Time `json:"taken"` // restore points up to this time are not pruned
 	Run      string    `json:"run"`   // random; the names of new volumes follow from it, so a repeated run finds them
 
 	FromPoint bool     `json:"fromPoint,omitempty"`
@@ -47,14 +47,19 @@ func progressOf(namespace *kube.Object) (p Progress) {
 // Unfinished returns the progress of an earlier run that began to restore a namespace; empty if there is none.
 func Unfinished(ctx context.Context, api *kube.Client, name string) (Progress, error) {
 	live, err := findNamespace(ctx, api, name)
-	return progressOf(live), err
+	if err != nil {
+		return Progress{}, err
+	}
+	return progressOf(live), nil
 }
 
+// findNamespace returns a namespace, or nil if it does not exist. It refuses one that is being deleted.
 func findNamespace(ctx context.Context, api *kube.Client, name string) (*kube.Object, error) {
 	live, err := api.Find(ctx, reference("v1", "Namespace", "", name))
 	if err != nil {
 		return nil, unread("the namespace "+name, err)
 	}
+
 	if live != nil && live.GetDeletionTimestamp() != nil {
 		return nil, outcome.Refuse("the namespace "+name+" is still being deleted", "Kubernetes creates nothing in it",
 			advice.Sayf("wait with `%s`, then run the command again",
@@ -63,6 +68,7 @@ func findNamespace(ctx context.Context, api *kube.Client, name string) (*kube.Ob
 	return live, nil
 }
 
+// unread returns the error for something that could not be read from the cluster.
 func unread(what string, err error) error {
 	return outcome.CannotTell("could not read "+what, "",
 		advice.Sayf("this needs a working cluster, so run `%s`", advice.Bastide("status", advice.Env))).Because(err)
@@ -88,14 +94,14 @@ type Restore struct {
 	// Lost says whether the volume ZONE/ID is deleted at Scaleway, or in a lost zone; optional.
 	Lost    func(ctx context.Context, handle string) (bool, error)
 	Tenant  Tenant // nil if the file does not list the namespace as one
-	Partial bool   // go on although some objects or volumes cannot come back
+	Partial bool   // continue although some objects or volumes cannot be restored
 
 	Newest    bool // no run of this restore has named the data
 	Named     bool // the user has chosen the data
-	FromPoint bool // the user has named the point, so its data counts more than a retained volume
+	FromPoint bool // the user has named the restore point, so its data is preferred to a retained volume
 }
 
-// Point is the newest from which a claim can get its data; empty if there is none.
+// Point returns the newest restore point from which a claim can get its data, or "" if there is none.
 func (r Restore) Point() (id string) {
 	for _, d := range r.Data {
 		id = max(id, d.Backup.ID)
@@ -114,8 +120,8 @@ type Survey struct {
 	existing []*kube.Object
 	begun    []*kube.Object // an earlier run of this restore has created them
 	leaving  []*kube.Object // they are being deleted
-	unserved []*kube.Object
-	forUp    []*kube.Object // bastide's own, which only the present file may bring back
+	unserved []*kube.Object // the cluster no longer serves their kinds
+	forUp    []*kube.Object // bastide's own, which may only be recreated from the current file
 
 	offers []offer
 
@@ -125,7 +131,7 @@ type Survey struct {
 // callsAtOnce leaves most of a small API server to the running cluster.
 const callsAtOnce = 8
 
-// each works on some objects at a time, and returns the first error.
+// each calls do for all objects, callsAtOnce at a time, and returns the first error.
 func each(ctx context.Context, objects []*kube.Object, do func(context.Context, int, *kube.Object) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(callsAtOnce)
@@ -135,18 +141,23 @@ func each(ctx context.Context, objects []*kube.Object, do func(context.Context, 
 	return g.Wait()
 }
 
-// Look compares the snapshot with the cluster. It only reads.
+// Look compares the etcd snapshot with the cluster. It changes nothing.
 func (r Restore) Look(ctx context.Context) (*Survey, error) {
 	if r.Tenant != nil {
 		r.Content = r.Content.withoutTenantLimits()
 	}
+
 	s := &Survey{Restore: r, answers: answers{refused: map[string]string{}}}
 	var err error
 	if s.live, err = findNamespace(ctx, r.API, s.name()); err != nil {
 		return nil, err
 	}
+
 	s.progress = progressOf(s.live)
-	s.FromPoint = s.FromPoint || (s.progress.FromPoint && s.progress.Snapshot == r.Content.Snapshot)
+	if s.progress.FromPoint && s.progress.Snapshot == r.Content.Snapshot {
+		s.FromPoint = true
+	}
+
 	lists := make([]*[]*kube.Object, len(r.Content.objects))
 	err = each(ctx, r.Content.objects, func(ctx context.Context, i int, o *kube.Object) (err error) {
 		lists[i], err = s.listFor(ctx, o)
@@ -155,13 +166,21 @@ func (r Restore) Look(ctx context.Context) (*Survey, error) {
 	if err != nil {
 		return nil, unread("the objects of "+s.name(), err)
 	}
+
 	for i, o := range r.Content.objects {
-		if !isClaim(o) || (lists[i] != &s.missing && lists[i] != &s.begun) {
-			*lists[i] = append(*lists[i], o)
-		} else if err := s.addClaim(ctx, o, lists[i] == &s.begun); err != nil {
+		list := lists[i]
+		begun := list == &s.begun
+		toCreate := list == &s.missing || begun
+		if !isClaim(o) || !toCreate {
+			*list = append(*list, o)
+			continue
+		}
+
+		if err := s.addClaim(ctx, o, begun); err != nil {
 			return nil, err
 		}
 	}
+
 	s.findOffers()
 	return s, s.refuseGuess()
 }
@@ -172,13 +191,24 @@ func (s *Survey) listFor(ctx context.Context, o *kube.Object) (*[]*kube.Object, 
 	if _, none := errors.AsType[*kube.NoKindError](err); none {
 		return &s.unserved, nil
 	}
-	var have *kube.Object
-	if err == nil && s.live != nil {
-		have, err = s.API.Find(ctx, o)
+	if err != nil {
+		return nil, err
 	}
-	// An old RoleBinding could let in a person who has left. Where up has been, it has created all that the file wants.
+
+	var have *kube.Object
+	if s.live != nil {
+		have, err = s.API.Find(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	// An old RoleBinding could admit a person who was removed. If up manages the namespace, it has already created all
+	// that the file asks for.
 	hasData := isClaim(o) || kindOf(o) == cnpg.Kind
-	stale := kindOf(o) == roleBinding || (s.live != nil && managedBy(s.live, kube.Manager) && !hasData)
+	managedByUp := s.live != nil && managedBy(s.live, kube.Manager)
+	stale := kindOf(o) == roleBinding || (managedByUp && !hasData)
+
 	switch {
 	case have != nil && have.GetDeletionTimestamp() != nil:
 		return &s.leaving, nil
@@ -187,14 +217,14 @@ func (s *Survey) listFor(ctx context.Context, o *kube.Object) (*[]*kube.Object, 
 	case have != nil:
 		return &s.existing, nil
 	case stale && managedBy(o, kube.Manager):
-		return &s.forUp, err
+		return &s.forUp, nil
 	}
-	return &s.missing, err
+	return &s.missing, nil
 }
 
 func (s *Survey) name() string { return s.Content.namespace.GetName() }
 
-// some names a few things, and how many more there are.
+// some joins the first few names, and says how many more there are.
 func some(names []string) string {
 	const most = 8
 	if len(names) <= most+1 {

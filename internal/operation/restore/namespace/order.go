@@ -8,7 +8,7 @@ import (
 	"bastide/internal/kube"
 )
 
-// stage is when objects are created. Each waits for those before it.
+// stage is a position in the order in which objects are created. Each stage waits for those before it.
 type stage int
 
 const (
@@ -18,7 +18,7 @@ const (
 	electionStage       // its pods need the pull secrets, and must end before a database starts
 	otherStage          // kinds that own nothing, such as a mesh's policies; pods and operators may need them
 	workloadStage
-	ownerStage // the first of several; an operator creates anew what it does not find
+	ownerStage // the first of several; an operator recreates what it does not find
 
 	quotaStage = ownerStage + ownerLevels // a new quota admits nothing until Kubernetes has counted
 )
@@ -26,7 +26,7 @@ const (
 // ownerLevels ends the search if kinds own each other.
 const ownerLevels = 8
 
-// stageOf is the earliest stage of a kind.
+// stageOf returns the earliest stage for an object's kind.
 func stageOf(o *kube.Object) stage {
 	switch kindOf(o) {
 	case "PersistentVolumeClaim":
@@ -45,7 +45,7 @@ func stageOf(o *kube.Object) stage {
 	return otherStage
 }
 
-// order has a stage for each kind that owns objects, after the kinds of those.
+// order maps each kind that owns objects to a stage after those of the kinds that it owns.
 type order map[string]stage
 
 func orderOf(objects []*kube.Object) order {
@@ -59,6 +59,7 @@ func orderOf(objects []*kube.Object) order {
 			}
 		}
 	}
+
 	var stages order
 	for range ownerLevels {
 		next := order{}

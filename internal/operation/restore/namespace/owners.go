@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/scheme"
 
@@ -15,9 +14,13 @@ import (
 // the next server-side apply of Helm, Argo CD or bastide would end in conflicts.
 func (s *Survey) restoreOwners(ctx context.Context, _ int, stored *kube.Object) error {
 	have, err := s.API.Find(ctx, stored)
-	if err != nil || have == nil || !managedBy(have, creator) {
+	if err != nil {
 		return err
 	}
+	if have == nil || !managedBy(have, creator) {
+		return nil
+	}
+
 	change := metadataPatch{ManagedFields: stored.GetManagedFields()}
 	if len(change.ManagedFields) == 0 {
 		change.ManagedFields = []metav1.ManagedFieldsEntry{{}} // which clears them
@@ -25,18 +28,17 @@ func (s *Survey) restoreOwners(ctx context.Context, _ int, stored *kube.Object) 
 	if _, marked := have.GetAnnotations()[ownerlessAnnotation]; marked {
 		change.Annotations = map[string]*string{ownerlessAnnotation: nil}
 	}
+
 	if len(have.GetOwnerReferences()) == 0 && !s.Content.awaitsAdoption(stored) {
 		if change.OwnerReferences, _, err = s.findOwners(ctx, stored); err != nil {
 			return err
 		}
 	}
-	if err := s.patch(ctx, stored, change); !apierrors.IsNotFound(err) {
-		return err
-	}
-	return nil
+
+	return unlessGone(s.patch(ctx, stored, change))
 }
 
-// findOwners returns the owners that exist, with their present UIDs, and how many of them have a status.
+// findOwners returns the owners that exist, with their current UIDs, and how many of them have a status.
 func (s *Survey) findOwners(ctx context.Context, stored *kube.Object) ([]metav1.OwnerReference, int, error) {
 	var owners []metav1.OwnerReference
 	withStatus := 0
@@ -48,6 +50,7 @@ func (s *Survey) findOwners(ctx context.Context, stored *kube.Object) ([]metav1.
 		if owner == nil || owner.GetDeletionTimestamp() != nil {
 			continue
 		}
+
 		ref.UID = owner.GetUID()
 		owners = append(owners, ref)
 		if owner.Object["status"] != nil {
@@ -57,20 +60,21 @@ func (s *Survey) findOwners(ctx context.Context, stored *kube.Object) ([]metav1.
 	return owners, withStatus, nil
 }
 
-// runningOwners are those with which a claim is created, because their operator is at work and adopts no more.
+// runningOwners returns the owners with which a claim must be created, because their operator is already running and no
+// longer adopts claims.
 func (s *Survey) runningOwners(ctx context.Context, stored *kube.Object) ([]metav1.OwnerReference, error) {
 	if !s.Content.awaitsAdoption(stored) {
 		return nil, nil
 	}
 	owners, withStatus, err := s.findOwners(ctx, stored)
-	if withStatus == 0 {
+	if err != nil || withStatus == 0 {
 		return nil, err
 	}
 	return owners, nil
 }
 
-// awaitsAdoption says that an object is a claim whose owner cannot come back with its status. CloudNativePG works its
-// status out again only from claims without an owner. To write both status and owner takes two calls, and an operator
+// awaitsAdoption reports whether an object is a claim whose owner cannot be restored with its status. CloudNativePG
+// rebuilds its status only from claims without an owner. Writing both status and owner takes two calls, and an operator
 // that looked between them would find a state that never existed.
 func (c *Content) awaitsAdoption(o *kube.Object) bool {
 	return isClaim(o) && slices.ContainsFunc(o.GetOwnerReferences(), func(ref metav1.OwnerReference) bool {
@@ -79,11 +83,12 @@ func (c *Content) awaitsAdoption(o *kube.Object) bool {
 	})
 }
 
-// losesStatus says that a custom resource has a status which is not known to be an ordinary field.
+// losesStatus reports whether a custom resource has a status that is not known to be an ordinary field.
 func losesStatus(o *kube.Object) bool {
 	if o.Object["status"] == nil || scheme.Scheme.Recognizes(o.GroupVersionKind()) {
 		return false
 	}
+
 	ordinary := false
 	for _, m := range o.GetManagedFields() {
 		if m.Subresource == "status" {
@@ -94,7 +99,7 @@ func losesStatus(o *kube.Object) bool {
 	return !ordinary
 }
 
-// claimsToAdopt are those whose owner this run creates.
+// claimsToAdopt returns the claims that await adoption by an owner that this run creates.
 func (s *Survey) claimsToAdopt() (claims []*kube.Object) {
 	created := Content{objects: s.missing}
 	for _, c := range s.claims {

@@ -11,14 +11,16 @@ import (
 	"bastide/internal/outcome"
 )
 
-// standsForAnnotation has the uniqueName of a new PersistentVolume with an old name, so that the next run knows it.
+// standsForAnnotation stores the uniqueName of a new PersistentVolume with an old name, so that the next run recognizes
+// it.
 const standsForAnnotation = reclaim.StandsForAnnotation
 
-// needsOldName says that a claim's manifest names its PersistentVolume, and that no earlier run has reserved another.
+// needsOldName reports whether a claim's manifest names its PersistentVolume, and no earlier run has reserved another.
 func (s *Survey) needsOldName(ctx context.Context, c claim) (bool, error) {
 	if c.from == nil || !pinned(c.Object, "volumeName") {
 		return false, nil
 	}
+
 	name := s.uniqueName(c.Object, *c.from)
 	reserved, err := s.API.Find(ctx, reference("v1", "PersistentVolume", "", name))
 	if err != nil {
@@ -27,16 +29,22 @@ func (s *Survey) needsOldName(ctx context.Context, c claim) (bool, error) {
 	return reserved == nil, nil
 }
 
+// createUnderOldName creates a PersistentVolume with the name of the old one. If that name is taken, it accepts only
+// the object that an earlier run of this restore has created.
 func (s *Survey) createUnderOldName(ctx context.Context, c claim, v core.PersistentVolume) error {
 	metav1.SetMetaDataAnnotation(&v.ObjectMeta, standsForAnnotation, s.uniqueName(c.Object, *c.from))
 	if err := s.API.Post(ctx, volumesURI+"?fieldManager="+manager, v); !apierrors.IsAlreadyExists(err) {
 		return err
 	}
+
 	var have core.PersistentVolume
-	err := s.API.Get(ctx, volumesURI+"/"+v.Name, &have)
-	if err != nil || have.Annotations[standsForAnnotation] == v.Annotations[standsForAnnotation] {
+	if err := s.API.Get(ctx, volumesURI+"/"+v.Name, &have); err != nil {
 		return err
 	}
+	if have.Annotations[standsForAnnotation] == v.Annotations[standsForAnnotation] {
+		return nil
+	}
+
 	return outcome.Fail("the claim "+c.GetName()+" cannot get a new PersistentVolume with the name "+v.Name,
 		"something else has created one meanwhile", "run the command again for a new plan")
 }
@@ -47,6 +55,7 @@ func (s *Survey) describePinned() (lines []string) {
 		if c.from == nil && c.lost == "" {
 			continue
 		}
+
 		if c.sameName {
 			lines = append(lines, "the new volume of "+c.GetName()+" keeps the name "+c.old.Name+
 				"; if your manifests have that PersistentVolume too, replace it there with the new one")
@@ -54,6 +63,7 @@ func (s *Survey) describePinned() (lines []string) {
 			lines = append(lines, "the claim "+c.GetName()+" does not get the PersistentVolume "+c.old.Name+
 				"; change volumeName in its manifest afterwards, or the next apply fails")
 		}
+
 		if c.lost != "" && text(c.Object, "spec", "dataSourceRef", "name") != "" {
 			lines = append(lines, "the claim "+c.GetName()+" begins without its data source; "+
 				"remove that from its manifest, or the next apply fails")

@@ -26,12 +26,13 @@ const (
 	kindPrimary   blueprint.Kind = "primary"
 )
 
-// Plan is empty if the cluster lacks nothing.
+// Plan returns the steps of the restore. It has none if the cluster lacks nothing.
 func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 	p := plan.Plan{Estate: s.Estate, Place: place, Notes: s.notes()}
 	if s.whole() {
 		return p
 	}
+
 	var stages []stage // of the actions
 	add := func(at stage, op plan.Op, kind blueprint.Kind, name, reason string, losses ...plan.Loss) {
 		a := plan.Action{Step: blueprint.Step{ID: blueprint.ID(kind, name), Kind: kind, Name: name},
@@ -44,6 +45,7 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 		p.Actions = append(p.Actions, a)
 		stages = append(stages, at)
 	}
+
 	switch {
 	case s.Content.Snapshot == NoSnapshot:
 		add(claimStage-1, plan.Create, kindNamespace, s.name(), "without its other objects, because no snapshot has it")
@@ -53,29 +55,35 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 		add(claimStage-1, plan.Update, kindNamespace, s.name(),
 			"gets what it lacks from the snapshot "+s.Content.Snapshot)
 	}
+
 	for _, c := range s.claims {
 		reason, losses := s.describe(c)
 		add(claimStage, plan.Create, kindClaim, c.GetName(), reason, losses...)
 	}
-	elect := sync.OnceFunc(func() {
+
+	// The elections are added once, before the first objects of a later stage.
+	addElections := sync.OnceFunc(func() {
 		for _, e := range s.elections() {
 			add(electionStage, plan.Update, kindPrimary, e.Cluster.GetName(),
 				"a pod reads each volume, to find the instance that wrote last")
 		}
 	})
+
 	for _, kind := range slices.Compact(namesOf(s.missing, kindOf)) {
 		objects := s.missingOf(kind)
 		if s.Content.order.stage(objects[0]) > electionStage {
-			elect()
+			addElections()
 		}
 		names := namesOf(objects, (*kube.Object).GetName)
 		add(s.Content.order.stage(objects[0]), plan.Create, kindObjects, kind, some(names))
 	}
-	elect()
+
+	addElections()
 	add(quotaStage+1, plan.Update, kindOwners, s.name(), "the new objects get their owners and field managers back")
 	return p
 }
 
+// whole reports whether the namespace lacks nothing, and no restore of it is unfinished.
 func (s *Survey) whole() bool {
 	return s.live != nil && len(s.claims)+len(s.missing) == 0 && s.progress.Run == ""
 }
@@ -84,6 +92,7 @@ func (s *Survey) missingOf(kind string) []*kube.Object {
 	return slices.DeleteFunc(slices.Clone(s.missing), func(o *kube.Object) bool { return kindOf(o) != kind })
 }
 
+// describe returns the reason and the losses of a claim's step in the plan.
 func (s *Survey) describe(c claim) (string, []plan.Loss) {
 	switch {
 	case c.begun && s.volumeName(c) != "":
@@ -106,22 +115,26 @@ func (s *Survey) notes() []string {
 			notes = append(notes, what+": "+some(namesOf(objects, nameOf)))
 		}
 	}
-	only := func(keep func(*kube.Object) bool) []*kube.Object {
+
+	existing := func(keep func(*kube.Object) bool) []*kube.Object {
 		return slices.DeleteFunc(slices.Clone(s.existing), func(o *kube.Object) bool { return !keep(o) })
 	}
+
 	note("these had not finished, and will run again", s.missingOf("Job.batch"))
 	note("these lose their status, so pause their operator first if it must not repeat a finished task",
 		slices.DeleteFunc(slices.Clone(s.missing), func(o *kube.Object) bool { return !mayBeRepeated(o) }))
 	note("these get no owner, so that their operator can adopt them", s.claimsToAdopt())
+
 	notes = append(notes, s.describePinned()...)
 	notes = append(notes, s.describeOffers(false)...)
-	note("these already exist, and are not changed", only(func(o *kube.Object) bool {
+	note("these already exist, and are not changed", existing(func(o *kube.Object) bool {
 		offered := slices.ContainsFunc(s.offers, func(d offer) bool { return isClaim(o) && d.claim == o.GetName() })
 		return !offered && !isDefaultAccount(o) && !managedBy(o, kube.Manager)
 	}))
 	note("left out, because they are still being deleted", s.leaving)
 	note("left out, because the cluster no longer serves their kinds", s.unserved)
 	note(advice.Sayf("left to `%s`, which creates them from the current file", advice.Up()).Text, s.forUp)
+
 	if s.Tenant != nil && !s.whole() {
 		notes = append(notes, "the file lists "+s.name()+" as a tenant, so it is confined before its objects come back")
 	}
@@ -134,13 +147,14 @@ func (s *Survey) notes() []string {
 	return notes
 }
 
-// mayBeRepeated passes over the common groups whose resources are known not to be tasks.
+// mayBeRepeated reports whether an object might be a task that runs again once it has lost its status. It skips the
+// common API groups whose resources are known not to be tasks.
 func mayBeRepeated(o *kube.Object) bool {
 	harmless := []string{"gateway.networking.k8s.io", "gateway.envoyproxy.io", "cert-manager.io", "cilium.io"}
 	return losesStatus(o) && !slices.Contains(harmless, o.GroupVersionKind().Group) && kindOf(o) != cnpg.Kind
 }
 
-// otherData says where claims have data that the user may want more than what they get.
+// otherData describes data that the user might prefer to what the claims get.
 func (s *Survey) otherData() (lines []string) {
 	for _, c := range s.claims {
 		if c.retained && s.FromPoint {
@@ -150,10 +164,20 @@ func (s *Survey) otherData() (lines []string) {
 	return slices.Concat(s.Skipped().Lines(), lines, s.describeOffers(true), s.answers.warnings)
 }
 
-// lackedLabels matter because the labels of a namespace choose the policies for its pods.
+// lackedLabels lists the labels that an existing namespace does not get back. They matter because they select the
+// policies for its pods.
 func (s *Survey) lackedLabels() (lacks []string) {
+	if s.live == nil {
+		return nil
+	}
+
 	for key, value := range s.Content.namespace.GetLabels() {
-		if s.live != nil && s.live.GetLabels()[key] != value && (s.whole() || s.tenantLabels(s.live)[key] == "") {
+		if s.live.GetLabels()[key] == value {
+			continue
+		}
+
+		setForTenant := !s.whole() && s.tenantLabels(s.live)[key] != ""
+		if !setForTenant {
 			lacks = append(lacks, key+"="+value)
 		}
 	}
@@ -161,21 +185,25 @@ func (s *Survey) lackedLabels() (lacks []string) {
 	return lacks
 }
 
-// Check refuses a restore that would stop half way, or bring back less than the snapshot and the point promise.
+// Check refuses a restore that would stop halfway, or restore less than the etcd snapshot and the restore point
+// promise.
 func (s *Survey) Check(ctx context.Context) error {
 	if s.Tenant != nil && !s.whole() {
 		if err := s.Tenant.Check(ctx); err != nil {
 			return err
 		}
 	}
+
 	lacks := slices.Clone(s.Content.unreadable)
 	for _, o := range s.unserved {
 		lacks = append(lacks, "the cluster serves no "+o.GetKind()+" of "+o.GetAPIVersion()+
 			"; install its definition with that version, or convert the output of --print")
 	}
+
 	for _, o := range s.leaving {
 		lacks = append(lacks, nameOf(o)+" is still being deleted; stop what uses it, and wait until it is gone")
 	}
+
 	var volumes []NewVolume
 	for _, c := range s.claims {
 		if s.live != nil && !c.begun { // its quota may have no room
@@ -183,23 +211,26 @@ func (s *Survey) Check(ctx context.Context) error {
 				lacks = append(lacks, "the cluster refuses "+nameOf(c.Object)+": "+kube.Why(err))
 			}
 		}
+
 		if c.damaged {
 			lacks = append(lacks, s.Data[c.GetName()].Lack(c.lost))
 		} else if c.from != nil {
 			volumes = append(volumes, s.newVolume(c))
 		}
 	}
-	var partial, full error
+
+	var incompleteErr, quotaErr error
 	if len(lacks) > 0 && !s.Partial {
-		partial = outcome.Refuse("the namespace "+s.name()+" cannot be restored completely, and nothing was changed",
+		incompleteErr = outcome.Refuse("the namespace "+s.name()+" cannot be restored completely, and nothing was changed",
 			strings.Join(slices.Compact(lacks), "\n"),
 			advice.Sayf("fix that if you can, or give --snapshot an earlier restore point from `%s`; --partial restores the "+
 				"rest, and the affected claims get earlier data or start empty", advice.Bastide("backup", "list", advice.Env)))
 	}
+
 	if len(volumes) > 0 {
-		full = s.Volumes.Fit(ctx, volumes)
+		quotaErr = s.Volumes.Fit(ctx, volumes)
 	}
-	return errors.Join(partial, full)
+	return errors.Join(incompleteErr, quotaErr)
 }
 
 // Restored is what a run has created.
@@ -222,7 +253,7 @@ type Restored struct {
 	lost []string // those of Gone that were meant to stay
 }
 
-// Bare reports whether only the namespace and some claims came back.
+// Bare reports whether only the namespace and some claims were restored.
 func (r Restored) Bare() bool { return r.Snapshot == NoSnapshot }
 
 // Failure returns an error if a restored object is gone again, or could not be read back.
@@ -238,7 +269,7 @@ func (r Restored) Failure() error {
 	return nil
 }
 
-// Result is what the plan creates.
+// Result returns what the plan creates.
 func (s *Survey) Result() Restored {
 	r := Restored{Namespace: s.name(), Snapshot: s.Content.Snapshot, Point: s.Point(), OtherData: s.otherData(),
 		Objects: len(s.missing) + len(s.claims) - len(s.refused()), Refused: s.refused(), Unchanged: s.whole()}
@@ -256,35 +287,42 @@ func (s *Survey) Result() Restored {
 	return r
 }
 
-// ReadBack counts only what the cluster has after the plan was applied.
+// ReadBack returns the result after the plan was applied. It counts only the objects that still exist.
 func (s *Survey) ReadBack(ctx context.Context) Restored {
 	r := s.Result()
 	created := slices.Clone(s.missing)
 	for _, c := range s.claims {
 		created = append(created, c.Object)
 	}
+
 	gone := make([]bool, len(created))
 	err := each(ctx, created, func(ctx context.Context, i int, o *kube.Object) error {
 		if _, refused := s.answers.refused[nameOf(o)]; refused {
 			return nil
 		}
+
 		have, err := s.API.Find(ctx, o)
-		gone[i] = err == nil && (have == nil || have.GetDeletionTimestamp() != nil)
-		return err
+		if err != nil {
+			return err
+		}
+		gone[i] = have == nil || have.GetDeletionTimestamp() != nil
+		return nil
 	})
 	if err != nil {
 		r.Unchecked = err.Error()
 	}
+
 	for i, o := range created {
 		if !gone[i] {
 			continue
 		}
+
 		r.Gone = append(r.Gone, nameOf(o))
 		r.Objects--
 		if !mayEnd(o) {
 			r.lost = append(r.lost, nameOf(o))
 		}
-		if n := i - len(s.missing); n >= 0 && s.claims[n].hasData() {
+		if n := i - len(s.missing); n >= 0 && s.claims[n].hasData() { // created ends with the claims
 			r.Volumes--
 		}
 	}
@@ -293,12 +331,14 @@ func (s *Survey) ReadBack(ctx context.Context) Restored {
 
 func (c claim) hasData() bool { return c.lost == "" && (c.retained || c.from != nil) }
 
-// mayEnd reports whether an object can go without a fault, because it has done its work or its owner replaces it.
+// mayEnd reports whether it is normal for an object to be deleted, because it has done its work or its owner replaces
+// it.
 func mayEnd(o *kube.Object) bool {
-	return kindOf(o) == "Pod" || kindOf(o) == "Job.batch" || (len(o.GetOwnerReferences()) > 0 && !isClaim(o))
+	replaceable := len(o.GetOwnerReferences()) > 0 && !isClaim(o)
+	return kindOf(o) == "Pod" || kindOf(o) == "Job.batch" || replaceable
 }
 
-// ClaimsFromPoint names the claims that get a new volume with the data of a point.
+// ClaimsFromPoint names the claims that get a new volume with the data of a restore point.
 func (s *Survey) ClaimsFromPoint() (names []string) {
 	for _, c := range s.claims {
 		if c.from != nil {

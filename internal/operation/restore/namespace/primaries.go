@@ -66,7 +66,7 @@ func (s *Survey) prepareDatabase(manifest *kube.Object) error {
 	return unstructured.SetNestedField(manifest.Object, int64(e.Instances()), "spec", "instances")
 }
 
-// startDatabases resumes those that this restore has created.
+// startDatabases resumes the databases that this restore has created.
 func (s *Survey) startDatabases(ctx context.Context) error {
 	isDatabase := func(o *kube.Object) bool { return kindOf(o) == cnpg.Kind }
 	if !slices.ContainsFunc(s.Content.objects, isDatabase) {
@@ -95,11 +95,11 @@ func (s *Survey) warn(lines ...string) {
 	s.answers.warnings = append(s.answers.warnings, lines...)
 }
 
-// elect labels the primary of a database. If that fails, --partial keeps the labels of the snapshot.
+// elect labels the primary of a database. If that fails, --partial keeps the labels of the etcd snapshot.
 func (s *Survey) elect(ctx context.Context, database string) error {
 	all := s.elections()
 	i := slices.IndexFunc(all, func(e cnpg.Election) bool { return e.Cluster.GetName() == database })
-	result, err := all[i].Run(ctx)
+	result, err := all[i].Run(ctx) // an interrupted election still returns its warnings
 	if err == nil || ctx.Err() != nil {
 		s.warn(result.Warnings...)
 		return err

@@ -13,8 +13,8 @@ import (
 	"bastide/internal/outcome"
 )
 
-// boundPolicyAnnotation has the reclaim policy that a reserved volume gets when it is bound. The driver would delete it
-// if it got Delete while its phase is still Released.
+// boundPolicyAnnotation stores the reclaim policy that a reserved volume gets when it is bound. The storage driver
+// would delete the volume if it got the policy Delete while its phase is still Released.
 const boundPolicyAnnotation = "bastide/policy-when-bound"
 
 func asVolume(o *kube.Object) *core.PersistentVolume {
@@ -23,7 +23,7 @@ func asVolume(o *kube.Object) *core.PersistentVolume {
 	return v
 }
 
-// waitsFor says that a PersistentVolume can go to a missing claim, and that no other claim has it.
+// waitsFor reports whether a PersistentVolume can be given to a missing claim, and belongs to no other claim.
 func waitsFor(v *core.PersistentVolume, claim *kube.Object) bool {
 	ref := v.Spec.ClaimRef
 	free := ref == nil || (ref.Namespace == claim.GetNamespace() && ref.Name == claim.GetName())
@@ -34,8 +34,12 @@ func waitsFor(v *core.PersistentVolume, claim *kube.Object) bool {
 func (s *Survey) considerRetained(ctx context.Context, c *claim, v *core.PersistentVolume) error {
 	inPoint := s.Data[c.GetName()].State.Usable()
 	if inPoint && s.Lost != nil && !slices.Contains(s.Content.named, v.Name) {
-		if lost, err := s.Lost(ctx, HandleOf(v)); lost || err != nil {
+		lost, err := s.Lost(ctx, HandleOf(v))
+		if err != nil {
 			return err
+		}
+		if lost {
+			return nil
 		}
 	}
 
@@ -44,11 +48,13 @@ func (s *Survey) considerRetained(ctx context.Context, c *claim, v *core.Persist
 	return nil
 }
 
-// reserveRetained looks at the volume again, because another claim can have taken it since the plan.
+// reserveRetained reserves a retained volume for its claim. It checks the volume again, because another claim might
+// have taken it since the plan.
 func (s *Survey) reserveRetained(ctx context.Context, c claim) error {
-	waits := false
+	available := false
 	err := edit(ctx, s.API, volumesURI+"/"+c.old.Name, func(v *core.PersistentVolume) {
-		if waits = waitsFor(v, c.Object); !waits {
+		available = waitsFor(v, c.Object)
+		if !available {
 			return
 		}
 
@@ -61,17 +67,20 @@ func (s *Survey) reserveRetained(ctx context.Context, c claim) error {
 		v.Spec.ClaimRef = reservation(s.name(), c.GetName())
 	})
 
-	if unlessGone(err) == nil && !waits {
+	if unlessGone(err) == nil && !available {
 		return outcome.Fail("the claim "+c.GetName()+" cannot get its retained volume "+c.old.Name,
 			"that was deleted, changed or given to another claim meanwhile", "run the command again for a new plan")
 	}
 	return err
 }
 
-// finishClaim waits until a claim has its volume, and gives that its own reclaim policy again.
+// finishClaim waits until a claim is bound, and then gives a retained volume its own reclaim policy back.
 func (s *Survey) finishClaim(ctx context.Context, c claim, created *kube.Object) error {
-	if err := awaitBound(ctx, s.API, created, s.volumeName(c)); err != nil || !c.retained {
+	if err := awaitBound(ctx, s.API, created, s.volumeName(c)); err != nil {
 		return err
+	}
+	if !c.retained {
+		return nil
 	}
 
 	return edit(ctx, s.API, volumesURI+"/"+c.old.Name, func(v *core.PersistentVolume) {

@@ -10,11 +10,18 @@ import (
 	"bastide/internal/kube"
 )
 
-// createService gives up only the address and the node ports that are taken. The cluster names one at a time.
+// createService creates a Service. It drops only the address and the node ports that are taken, and has to retry
+// because the cluster names one at a time.
 func (s *Survey) createService(ctx context.Context, o *kube.Object) error {
 	newPorts := false
-	for err := s.create(ctx, o); err != nil; err = s.create(ctx, o) {
-		switch why := kube.Why(err); {
+	for {
+		err := s.create(ctx, o)
+		if err == nil {
+			break
+		}
+
+		why := kube.Why(err)
+		switch {
 		case strings.Contains(why, "failed to allocate IP") && text(o, "spec", "clusterIP") != "":
 			remove(o, "spec", "clusterIP", "clusterIPs")
 		case strings.Contains(why, "already allocated") && removeTakenPort(o, why):
@@ -23,6 +30,7 @@ func (s *Survey) createService(ctx context.Context, o *kube.Object) error {
 			return err
 		}
 	}
+
 	if newPorts {
 		s.answers.Lock()
 		defer s.answers.Unlock()
@@ -40,6 +48,7 @@ func removeTakenPort(service *kube.Object, refusal string) (removed bool) {
 			removed = true
 		}
 	}
+
 	removeFrom(service.Object["spec"], "healthCheckNodePort")
 	field, _, _ := unstructured.NestedFieldNoCopy(service.Object, "spec", "ports")
 	ports, _ := field.([]any)

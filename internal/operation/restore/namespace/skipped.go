@@ -17,7 +17,7 @@ import (
 // that has kept them from expiring, so it names them, and keeps them until a person deletes them.
 type Skipped loss.KeptVolumes
 
-// Lines returns a sentence for each, without a full stop.
+// Lines returns a sentence for each volume, without a full stop.
 func (all Skipped) Lines() (lines []string) {
 	for _, v := range all {
 		lines = append(lines, advice.Sayf("the retained volume %s of %s may contain newer data, which this restore does not "+
@@ -27,7 +27,7 @@ func (all Skipped) Lines() (lines []string) {
 	return lines
 }
 
-// Keep cancels their expiry. It reads them again, because maintain marks volumes without the lock.
+// Keep cancels the expiry of the volumes. It reads them again, because maintain marks volumes without the lock.
 func (all Skipped) Keep(ctx context.Context, api *kube.Client) error {
 	if len(all) == 0 {
 		return nil
@@ -54,8 +54,8 @@ func (all Skipped) has(name string) bool {
 	return slices.ContainsFunc(all, func(v core.PersistentVolume) bool { return v.Name == name })
 }
 
-// Skipped returns those of the claims that the restore creates. For a deleted namespace, it adds the volumes of claims
-// that are newer than the snapshot.
+// Skipped returns the skipped volumes of the claims that the restore creates. For a deleted namespace, it adds the
+// volumes of claims that are newer than the etcd snapshot.
 func (s *Survey) Skipped() (all Skipped) {
 	for _, c := range s.claims {
 		asOf := s.Data[c.GetName()].Backup.Taken

@@ -14,7 +14,7 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// swappedDatabase is a database of CloudNativePG whose claims all get other volumes. Its operator would keep its
+// swappedDatabase is a CloudNativePG database whose claims all get other volumes. Its operator would keep its
 // primary, and remove all rows that this one lacks from the others. So the swap pauses it, and holds an election.
 type swappedDatabase struct {
 	cnpg.Database
@@ -22,7 +22,7 @@ type swappedDatabase struct {
 	warnings []string // of its election
 }
 
-// findDatabases returns those for which the swap has work left.
+// findDatabases returns the databases for which the swap has work left.
 func (s *SwapSurvey) findDatabases(ctx context.Context) (all []swappedDatabase, err error) {
 	claims := map[string][]metav1.Object{}
 	unfinished := map[string]bool{}
@@ -43,7 +43,8 @@ func (s *SwapSurvey) findDatabases(ctx context.Context) (all []swappedDatabase, 
 	}
 
 	for _, d := range live {
-		hasWork := unfinished[d.GetName()] || (d.Paused() && len(claims[d.GetName()]) > 0)
+		awaitsResume := d.Paused() && len(claims[d.GetName()]) > 0
+		hasWork := unfinished[d.GetName()] || awaitsResume
 		if hasWork && !s.leavesAnInstanceOf(d.GetName()) {
 			all = append(all, swappedDatabase{Database: d, claims: claims[d.GetName()]})
 		}
@@ -118,10 +119,13 @@ func hasPausedDatabase(ctx context.Context, api *kube.Client, namespace string) 
 	if apierrors.IsForbidden(err) {
 		return false, nil
 	}
-	return slices.ContainsFunc(all, cnpg.Database.Paused), err
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(all, cnpg.Database.Paused), nil
 }
 
-// Claim returns a bound claim as the snapshot has it, or nil.
+// Claim returns a bound claim from the etcd snapshot, or nil.
 func (c *Content) Claim(name string) *core.PersistentVolumeClaim {
 	saved, _ := c.claimAndVolume(name)
 	return saved

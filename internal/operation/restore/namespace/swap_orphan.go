@@ -34,8 +34,8 @@ func (s *Storage) Named(nameOrID string) *core.PersistentVolume {
 
 // AnyVolumeOf returns a volume in Block Storage that a claim has or had; nil if there is none.
 func (s *Storage) AnyVolumeOf(claim string) *core.PersistentVolume {
-	if present := s.VolumeOf(claim); HandleOf(present) != "" {
-		return present
+	if current := s.VolumeOf(claim); HandleOf(current) != "" {
+		return current
 	}
 
 	for i, v := range s.volumes {
@@ -47,7 +47,7 @@ func (s *Storage) AnyVolumeOf(claim string) *core.PersistentVolume {
 }
 
 // existingVolume returns the PersistentVolume with the data that a claim gets, or the one that an orphan will have. It
-// is nil if that data is still in a point.
+// is nil if that data is still in a restore point.
 func (s *SwapSurvey) existingVolume(x *exchange) *core.PersistentVolume {
 	v := cmp.Or(s.have.volume(x.target), s.have.volume(x.Volume))
 	if v == nil && x.Orphan.ID != "" {

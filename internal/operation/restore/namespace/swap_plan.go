@@ -23,11 +23,12 @@ const (
 
 const nothingChanged = "nothing was changed"
 
-// Plan is empty if each claim has its volume. All volumes are ready before the first pod stops.
+// Plan returns the steps of the swap. It has none if each claim has its volume. All volumes are ready before the first
+// pod stops.
 func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 	p := plan.Plan{Estate: s.Estate, Place: place}
 	var earlier []string
-	stage := func(actions ...plan.Action) {
+	addStage := func(actions ...plan.Action) {
 		after := slices.Clone(earlier)
 		for _, a := range actions {
 			a.Step.ID = blueprint.ID(a.Step.Kind, a.Step.Name)
@@ -36,10 +37,12 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 			p.Actions = append(p.Actions, a)
 		}
 	}
+
 	var volumes, claims []plan.Action
 	for _, x := range slices.DeleteFunc(slices.Clone(s.exchanges), s.done) {
 		volumes = append(volumes, plan.Action{Step: blueprint.Step{Kind: kindVolume, Name: x.Claim}, Op: plan.Create,
 			Disruption: plan.None, Reason: s.describeVolume(x)})
+
 		claim := plan.Action{Step: blueprint.Step{Kind: kindClaim, Name: x.Claim}, Op: plan.Create, Disruption: plan.None,
 			Reason: "gets that volume"}
 		if x.before != "" && !x.lost {
@@ -49,18 +52,20 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 		}
 		claims = append(claims, claim)
 	}
-	stage(volumes...)
-	stage(s.forDatabases(kindPause, "is paused for this database")...)
+
+	addStage(volumes...)
+	addStage(s.forDatabases(kindPause, "is paused for this database")...)
 	if s.Replaces() {
 		pods := plan.Action{Step: blueprint.Step{Kind: kindPods, Name: s.Namespace}, Op: plan.Update,
 			Disruption: plan.None, Reason: "those that use these claims stop together, and start again"}
 		for _, b := range s.otherDeletedClaims() {
 			pods.Detail = append(pods.Detail, b.Warning())
 		}
-		stage(pods)
+		addStage(pods)
 	}
-	stage(claims...)
-	stage(s.forDatabases(kindPrimary, "the operator is resumed, with the instance that wrote last to these volumes")...)
+
+	addStage(claims...)
+	addStage(s.forDatabases(kindPrimary, "the operator is resumed, with the instance that wrote last to these volumes")...)
 	return p
 }
 
@@ -82,7 +87,7 @@ func (s *SwapSurvey) describeVolume(x *exchange) string {
 	return fmt.Sprintf("a new volume of %.0f GB from %s", float64(s.newVolume(x).Size)/1e9, x.Data.Origin())
 }
 
-// Replaces says that a claim which exists has to go.
+// Replaces reports whether the swap has to delete an existing claim.
 func (s *SwapSurvey) Replaces() bool {
 	return slices.ContainsFunc(s.exchanges, func(x *exchange) bool { return x.old != nil && !x.Beside })
 }
@@ -98,8 +103,8 @@ func (x *exchange) replacesData() bool { return x.old != nil && !x.Beside && !x.
 func (x *exchange) keepsVolume() bool { return x.old != nil && x.old.Spec.VolumeName == x.target }
 
 // returns reports whether a claim only gets back the volume that it has lost. That undoes no earlier restore.
-func (x *exchange) returns(present *core.PersistentVolume) bool {
-	restoredSince := present != nil && present.Name != x.Volume && !loss.Succeeds(present.Name, x.Volume)
+func (x *exchange) returns(current *core.PersistentVolume) bool {
+	restoredSince := current != nil && current.Name != x.Volume && !loss.Succeeds(current.Name, x.Volume)
 	return x.Volume != "" && x.like.Annotations[replacedAnnotation] == "" && !restoredSince
 }
 
@@ -113,7 +118,8 @@ func (s *SwapSurvey) RolledBack() (claims []string) {
 	return claims
 }
 
-// otherDeletedClaims returns the deleted claims outside the swap that go when it stops their pods.
+// otherDeletedClaims returns the terminating claims outside the swap, whose deletion completes when it stops their
+// pods.
 func (s *SwapSurvey) otherDeletedClaims() []reclaim.Binding {
 	return slices.DeleteFunc(reclaim.Bind(s.have.claims, s.have.volumes), func(b reclaim.Binding) bool {
 		stopped := slices.ContainsFunc(s.exchanges, func(x *exchange) bool {
@@ -146,18 +152,20 @@ type Swapped struct {
 	Kept   string `json:"kept,omitempty"` // the one that it had before
 }
 
-// ReadBack fails unless each claim is bound to its volume now.
+// ReadBack returns the result of the swap. It fails unless each claim is now bound to its volume.
 func (s *SwapSurvey) ReadBack(ctx context.Context) (all []Swapped, err error) {
 	have, err := ReadStorage(ctx, s.API, s.Namespace)
 	if err != nil {
 		return nil, outcome.Unproven(err)
 	}
+
 	for _, x := range s.exchanges {
 		v := have.VolumeOf(x.Claim)
 		if v == nil || v.Name != x.target || have.claim(x.Claim).DeletionTimestamp != nil {
 			return nil, outcome.Fail("the claim "+x.Claim+" does not have its restored volume",
 				"something has deleted it again, as Argo CD does if it is not in git", "correct that, and run the command again")
 		}
+
 		done := Swapped{Claim: x.Claim, Point: x.Data.Backup.ID, Volume: v.Name}
 		if kept := have.volume(x.before); kept != nil && kept.DeletionTimestamp == nil {
 			done.Kept = kept.Name

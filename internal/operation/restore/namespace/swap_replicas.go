@@ -13,11 +13,11 @@ import (
 // Peers are the claims that a swap leaves alone, although they belong to the same application as one that it replaces.
 type Peers struct {
 	Claims     []string
-	Volumes    []string // their kept volumes that go with those of the swap, as far as they have some
+	Volumes    []string // their kept volumes from the same time as those of the swap, if they have any
 	Replicated bool     // they are known to depend on each other's data
 }
 
-// Peers finds them by their operator's resource, or by their StatefulSet.
+// Peers finds the peers of the replaced claims by their operator's resource, or by their StatefulSet.
 func (s *SwapSurvey) Peers() (p Peers) {
 	for _, other := range s.have.claims {
 		i := slices.IndexFunc(s.exchanges, func(x *exchange) bool {
@@ -37,16 +37,16 @@ func (s *SwapSurvey) Peers() (p Peers) {
 }
 
 // contemporary returns the volume of a claim that was created closest to another volume, or "" if that is in use.
-func (s *Storage) contemporary(claim core.PersistentVolumeClaim, of *core.PersistentVolume) string {
+func (s *Storage) contemporary(claim core.PersistentVolumeClaim, other *core.PersistentVolume) string {
 	own := slices.DeleteFunc(slices.Clone(s.volumes), func(v core.PersistentVolume) bool {
 		return s.ClaimOf(v.Name) != claim.Name
 	})
-	if of == nil || len(own) == 0 {
+	if other == nil || len(own) == 0 {
 		return ""
 	}
 
 	gap := func(v core.PersistentVolume) time.Duration {
-		return v.CreationTimestamp.Sub(of.CreationTimestamp.Time).Abs()
+		return v.CreationTimestamp.Sub(other.CreationTimestamp.Time).Abs()
 	}
 	closest := slices.MinFunc(own, func(a, b core.PersistentVolume) int { return cmp.Compare(gap(a), gap(b)) })
 	if closest.Name == claim.Spec.VolumeName {

@@ -27,7 +27,7 @@ func (s *Storage) nameInUse(name string) string {
 
 func (x *exchange) needsSubstitute() bool { return x.Volume != "" && x.target != x.Volume }
 
-// dismissDeleted lets the deleted PersistentVolume go without its volume.
+// dismissDeleted lets the deletion of a substituted PersistentVolume complete, while its volume at Scaleway is kept.
 func (s *SwapSurvey) dismissDeleted(ctx context.Context, x *exchange) error {
 	if !x.needsSubstitute() {
 		return nil

@@ -12,7 +12,8 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
-// Warnings name the operators and budgets that watch over what the swap deletes. The sentences have no full stops.
+// Warnings names the operators and PodDisruptionBudgets that watch over what the swap deletes. The sentences have no
+// full stops.
 func (s *SwapSurvey) Warnings(ctx context.Context) []string {
 	if !s.Replaces() {
 		return nil
@@ -33,23 +34,23 @@ func (s *SwapSurvey) warnings(budgets []policy.PodDisruptionBudget) (lines []str
 			owners = append(owners, customOwners(x.old)...)
 		}
 	}
+
 	for _, p := range pods {
 		owners = append(owners, customOwners(&p)...)
 	}
+
 	for _, d := range s.databases { // the swap pauses these itself
 		owners = slices.DeleteFunc(owners, func(owner string) bool { return owner == "Cluster "+d.GetName() })
 	}
+
 	slices.Sort(owners)
 	for _, owner := range slices.Compact(owners) {
 		lines = append(lines, "Pause the operator of "+owner+" first, because it may replace an instance whose claim "+
 			"is deleted")
 	}
+
 	for _, b := range budgets {
-		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
-		covered := slices.DeleteFunc(slices.Clone(pods), func(p core.Pod) bool {
-			return err != nil || !selector.Matches(labels.Set(p.Labels))
-		})
-		if len(covered) > int(b.Status.DisruptionsAllowed) {
+		if countCovered(b, pods) > int(b.Status.DisruptionsAllowed) {
 			lines = append(lines, "The pods stop regardless of the PodDisruptionBudget "+b.Name+
 				"; to keep them running, put the data into a new claim with --as")
 		}
@@ -57,6 +58,22 @@ func (s *SwapSurvey) warnings(budgets []policy.PodDisruptionBudget) (lines []str
 	return lines
 }
 
+// countCovered returns how many of the pods a budget selects. An invalid selector selects none.
+func countCovered(budget policy.PodDisruptionBudget, pods []core.Pod) (count int) {
+	selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
+	if err != nil {
+		return 0
+	}
+
+	for _, p := range pods {
+		if selector.Matches(labels.Set(p.Labels)) {
+			count++
+		}
+	}
+	return count
+}
+
+// customOwners names the owners of an object that are custom resources.
 func customOwners(o metav1.Object) (names []string) {
 	for _, ref := range o.GetOwnerReferences() {
 		if !scheme.Scheme.Recognizes(schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)) {

@@ -11,7 +11,7 @@ import (
 	"bastide/internal/kube"
 )
 
-// Tenant confines a namespace as today's file says, whatever it was at the time of the snapshot.
+// Tenant confines a namespace as the current file says, however it was confined at the time of the etcd snapshot.
 type Tenant interface {
 	Labels() map[string]string
 	// Check refuses a cluster that lacks the policies which these labels choose.
@@ -29,7 +29,7 @@ func (c *Content) withoutTenantLimits() *Content {
 	return &rest
 }
 
-// tenantLabels are those that a restore sets on the namespace. A stricter level of Pod Security stays.
+// tenantLabels returns the labels that a restore sets on a tenant's namespace. A stricter Pod Security level is kept.
 func (s *Survey) tenantLabels(namespace *kube.Object) map[string]string {
 	if s.Tenant == nil {
 		return nil
