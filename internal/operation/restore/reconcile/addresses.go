@@ -18,15 +18,16 @@ const balancerAnnotation = "service.beta.kubernetes.io/scw-loadbalancer-"
 
 // staleAddress returns the index of a private address that a Node has in place of its server's, or -1.
 func (r *Reconciler) staleAddress(n *core.Node) int {
-	present := r.addresses[n.Name]
-	isPresent := func(a core.NodeAddress) bool { return a.Address == present.String() }
-	if !present.IsValid() || slices.ContainsFunc(n.Status.Addresses, isPresent) {
+	current := r.addresses[n.Name]
+	isCurrent := func(a core.NodeAddress) bool { return a.Address == current.String() }
+	if !current.IsValid() || slices.ContainsFunc(n.Status.Addresses, isCurrent) {
 		return -1
 	}
 
 	return slices.IndexFunc(n.Status.Addresses, func(a core.NodeAddress) bool {
 		address, _ := netip.ParseAddr(a.Address)
-		return a.Type == core.NodeInternalIP && address.Is4() && (address.IsPrivate() || r.network.Contains(address))
+		private := address.IsPrivate() || r.network.Contains(address)
+		return a.Type == core.NodeInternalIP && address.Is4() && private
 	})
 }
 
@@ -39,11 +40,11 @@ func (r *Reconciler) correctAddress(n *core.Node) {
 	}
 
 	old := n.Status.Addresses[at].Address
-	present := r.addresses[n.Name].String()
-	n.Status.Addresses[at].Address = present
+	current := r.addresses[n.Name].String()
+	n.Status.Addresses[at].Address = current
 	for name, value := range n.Annotations {
 		if value == old {
-			n.Annotations[name] = present
+			n.Annotations[name] = current
 		}
 	}
 }
@@ -53,6 +54,7 @@ func (r *Reconciler) checkAddresses(ctx context.Context) (left []mismatch, err e
 	if !r.hasController { // each kubelet then writes its own address
 		return nil, nil
 	}
+
 	api, err := r.connect()
 	if err != nil {
 		return nil, err
@@ -60,7 +62,11 @@ func (r *Reconciler) checkAddresses(ctx context.Context) (left []mismatch, err e
 	defer api.Close()
 
 	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
-	var ofNodes []string
+	if err != nil {
+		return nil, err
+	}
+
+	var nodeAddresses []string
 	for _, n := range nodes {
 		if at := r.staleAddress(&n); at >= 0 && isReady(n) && !r.dead.Has(n.Name) {
 			left = append(left, mismatch{advice: advice.Run(advice.Kubectl("describe", "node", n.Name), "shows its events"),
@@ -68,18 +74,20 @@ func (r *Reconciler) checkAddresses(ctx context.Context) (left []mismatch, err e
 					r.addresses[n.Name])})
 		}
 		for _, a := range n.Status.Addresses {
-			ofNodes = append(ofNodes, a.Address)
+			nodeAddresses = append(nodeAddresses, a.Address)
 		}
 	}
-	if err != nil || len(left) > 0 {
-		return left, err
+	if len(left) > 0 {
+		return left, nil
 	}
-	return r.checkBalancers(ctx, api, ofNodes)
+
+	return r.checkBalancers(ctx, api, nodeAddresses)
 }
 
-// checkBalancers finds those that lead to an address which no Node has, and lets the cloud controller set them again.
+// checkBalancers finds the load balancers that forward to an address which no Node has, and makes the cloud controller
+// update them.
 func (r *Reconciler) checkBalancers(
-	ctx context.Context, api *kube.Client, ofNodes []string,
+	ctx context.Context, api *kube.Client, nodeAddresses []string,
 ) (left []mismatch, _ error) {
 	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
 	if err != nil {
@@ -92,18 +100,19 @@ func (r *Reconciler) checkBalancers(
 		if handle == "" || !wasServed || s.Annotations[balancerAnnotation+"externally-managed"] != "" {
 			continue
 		}
+
 		servers, err := r.cloud.BackendServers(ctx, handle)
 		if err != nil {
 			return nil, err
 		}
 
 		describe := advice.Run(advice.Kubectl("describe", "service", "--namespace", s.Namespace, s.Name), "shows its events")
-		if len(servers) == 0 { // a restore cannot mend that if its address was released, or belongs to a newer one
+		if len(servers) == 0 { // a restore cannot fix that if its address was released, or belongs to a newer one
 			left = append(left, mismatch{warning: true, advice: describe,
 				text: fmt.Sprintf("the load balancer of %s/%s is gone, or has no servers", s.Namespace, s.Name)})
 		}
 
-		stale := slices.IndexFunc(servers, func(address string) bool { return !slices.Contains(ofNodes, address) })
+		stale := slices.IndexFunc(servers, func(address string) bool { return !slices.Contains(nodeAddresses, address) })
 		if stale < 0 {
 			continue
 		}
@@ -117,10 +126,15 @@ func (r *Reconciler) checkBalancers(
 // resync changes an annotation of a Service once, after which the cloud controller sets its servers again.
 func (r *Reconciler) resync(ctx context.Context, api *kube.Client, s core.Service) {
 	uri := "/api/v1/namespaces/" + s.Namespace + "/services/" + s.Name
+	if slices.Contains(r.resynced, uri) {
+		return
+	}
+
 	change := metav1.PartialObjectMetadata{}
 	change.Annotations = map[string]string{"bastide/resync": time.Now().UTC().Format(time.RFC3339)}
-
-	if !slices.Contains(r.resynced, uri) && api.Patch(ctx, uri, change) == nil { // otherwise the next look tries again
-		r.resynced = append(r.resynced, uri)
+	if err := api.Patch(ctx, uri, change); err != nil {
+		return // the next comparison tries again
 	}
+
+	r.resynced = append(r.resynced, uri)
 }

@@ -19,7 +19,7 @@ import (
 // driverIDs is the annotation in which a Node names its server to the storage drivers.
 const driverIDs = "csi.volume.kubernetes.io/nodeid"
 
-// clusterState is what Kubernetes believes of volumes.
+// clusterState is what Kubernetes records about volumes.
 type clusterState struct {
 	persistent  []core.PersistentVolume
 	attachments []storage.VolumeAttachment
@@ -45,13 +45,16 @@ func readCluster(ctx context.Context, api *kube.Client) (s clusterState, err err
 	}
 
 	pods, err := kube.List[core.Pod](ctx, api, "/api/v1/pods", nil)
+	if err != nil {
+		return s, err
+	}
 	s.podNodes = map[string][]string{}
 	for _, p := range pods {
 		for _, claim := range neededClaims(p) {
 			s.podNodes[claim] = append(s.podNodes[claim], p.Spec.NodeName)
 		}
 	}
-	return s, err
+	return s, nil
 }
 
 // neededClaims lists the claims of a pod that is to run on its node.
@@ -70,14 +73,15 @@ func neededClaims(p core.Pod) (all []string) {
 	return all
 }
 
-// volumes returns those that the cluster names, or that its driver has created.
-func (s clusterState) volumes(present map[string]scaleway.BlockVolume, dead talos.DeadWorkers) (all []volume) {
-	for _, id := range slices.Sorted(maps.Keys(present)) {
-		v := volume{BlockVolume: present[id], handle: present[id].Zone + "/" + id}
+// volumes returns the volumes at Scaleway that the cluster refers to, or that its storage driver has created.
+func (s clusterState) volumes(atScaleway map[string]scaleway.BlockVolume, dead talos.DeadWorkers) (all []volume) {
+	for _, id := range slices.Sorted(maps.Keys(atScaleway)) {
+		v := volume{BlockVolume: atScaleway[id], handle: atScaleway[id].Zone + "/" + id}
 		for _, o := range s.persistent {
 			if csi := o.Spec.CSI; csi == nil || csi.Driver != storageDriver || path.Base(csi.VolumeHandle) != id {
 				continue
 			}
+
 			v.handle = o.Spec.CSI.VolumeHandle
 			v.objects = append(v.objects, o.Name)
 			if o.Spec.ClaimRef != nil && o.Status.Phase == core.VolumeBound {

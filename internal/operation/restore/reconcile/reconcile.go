@@ -1,6 +1,6 @@
-// Package reconcile makes a restored cluster agree with Scaleway, which does not go back with etcd.
+// Package reconcile makes a restored cluster agree with Scaleway, which is not rolled back with etcd.
 //
-// CorrectSnapshot writes the present attachments, sizes and addresses into the data before etcd starts. A volume whose
+// CorrectSnapshot writes the current attachments, sizes and addresses into the data before etcd starts. A volume whose
 // pod has moved is then at a server for which Kubernetes has no attachment, and the storage driver never takes it from
 // there. So Start detaches it, once that node has unmounted it. ReadBack waits until volumes, addresses and load
 // balancers are right. Nothing is remembered between these steps, so any later run can continue.
@@ -46,7 +46,7 @@ type cloud interface {
 	BackendServers(ctx context.Context, handle string) ([]string, error)
 }
 
-// holder is what it asks of Talos on a node that has volumes.
+// holder is what a Reconciler asks of the Talos API on a node that has volumes.
 type holder interface {
 	MountPoints(context.Context) ([]string, error)
 	Reboot(context.Context) error
@@ -78,10 +78,12 @@ func New(v *session.Survey, notice func(string)) *Reconciler {
 		firstSeen: map[string]time.Time{}, dead: v.Cluster.Dead}
 
 	for _, it := range v.Inventory.Items {
-		if node, isAddress := strings.CutPrefix(it.Step, blueprint.ID(blueprint.KindAddress, "")); isAddress && !it.Second {
+		node, isAddress := strings.CutPrefix(it.Step, blueprint.ID(blueprint.KindAddress, ""))
+		if isAddress && !it.Second {
 			r.addresses[node] = blueprint.AddressIn(it.Spec)
 		}
 	}
+
 	r.node = func(name string) holder {
 		// A public estate books no addresses, but knows those of the nodes that its file lacks.
 		return talos.Holder{Cluster: v.Cluster, Name: name, Address: cmp.Or(r.addresses[name], v.Estate.Leaving[name])}
@@ -96,7 +98,7 @@ func (r *Reconciler) Start(ctx context.Context) (stop func()) {
 	var work sync.WaitGroup
 	work.Go(func() {
 		for ctx.Err() == nil {
-			left, err := r.moveVolumes(ctx)
+			left, err := r.moveVolumes(ctx) // after an error, left is empty and the loop tries again
 			if err == nil && len(left) == 0 {
 				return
 			}
@@ -143,22 +145,26 @@ func (r *Reconciler) noticeOnce(text string) {
 	}
 }
 
-// ReadBack waits until the cluster and Scaleway agree. failure says that they do not, and err that it could not tell.
+// ReadBack waits until the cluster and Scaleway agree. It returns failure if they still differ, and err if it could not
+// compare them.
 func (r *Reconciler) ReadBack(ctx context.Context) (failure, err error) {
 	defer activity.Begin(ctx, "checking the volumes, addresses and load balancers at Scaleway")()
 
 	var left []mismatch
-	var unread error
+	var compareErr error
 	answered := time.Now()
 	err = pauses.Until(ctx, forControllers, func(ctx context.Context) error {
-		left, unread = r.compare(ctx)
+		left, compareErr = r.compare(ctx) // if one comparison fails, the other's mismatches still count
 		r.explainWait(left, time.Now())
-		if unread == nil && slices.ContainsFunc(left, func(m mismatch) bool { return !m.lasting && !m.warning }) {
+
+		worthWaiting := slices.ContainsFunc(left, func(m mismatch) bool { return !m.lasting && !m.warning })
+		if compareErr == nil && worthWaiting {
 			answered = time.Now()
 		}
 
 		mayChange := slices.ContainsFunc(left, func(m mismatch) bool { return !m.final })
-		if (unread == nil && !mayChange) || time.Since(answered) > forAnswer {
+		settled := compareErr == nil && !mayChange
+		if settled || time.Since(answered) > forAnswer {
 			return poll.ErrStop
 		}
 		return nil
@@ -167,13 +173,15 @@ func (r *Reconciler) ReadBack(ctx context.Context) (failure, err error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case unread != nil:
-		return nil, outcome.CannotTell("the cluster is restored, but was not compared with Scaleway", unread.Error(),
+	case compareErr != nil:
+		return nil, outcome.CannotTell("the cluster is restored, but was not compared with Scaleway", compareErr.Error(),
 			advice.Run(advice.Bastide("status", advice.Env), "shows how to continue, and lists any volume that is stuck"))
 	}
 	return r.report(left), nil
 }
 
+// compare returns the mismatches of volumes and addresses. If one comparison fails, it still returns those of the
+// other.
 func (r *Reconciler) compare(ctx context.Context) ([]mismatch, error) {
 	volumes, volumesErr := r.moveVolumes(ctx)
 	addresses, addressesErr := r.checkAddresses(ctx)

@@ -178,9 +178,13 @@ func TestALongWaitNamesItsReasonOnce(t *testing.T) {
 
 	for minute, want := range []int{0, 1, 1} {
 		left, err := w.compare(t.Context())
+		if err != nil {
+			t.Fatal(minute, err)
+		}
+
 		w.explainWait(left, time.Unix(int64(minute)*60, 0))
-		if err != nil || strings.Count(said, "still attached to web-1: denied") != want {
-			t.Error(minute, said, err)
+		if strings.Count(said, "still attached to web-1: denied") != want {
+			t.Error(minute, said)
 		}
 	}
 }

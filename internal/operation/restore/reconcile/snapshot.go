@@ -22,9 +22,9 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// CorrectSnapshot writes what Scaleway has now into the data with which etcd starts.
+// CorrectSnapshot writes the current state at Scaleway into the etcd snapshot from which the cluster starts.
 func (r *Reconciler) CorrectSnapshot(
-	ctx context.Context, f *os.File, keys snapshot.Keys, present map[string]scaleway.BlockVolume,
+	ctx context.Context, f *os.File, keys snapshot.Keys, atScaleway map[string]scaleway.BlockVolume,
 ) error {
 	objects, _, err := snapshot.Objects(f, keys, func(key string) bool {
 		return strings.HasPrefix(key, "persistentvolumes/")
@@ -37,18 +37,20 @@ func (r *Reconciler) CorrectSnapshot(
 	for _, o := range objects {
 		driver, _, _ := unstructured.NestedString(o.Object, "spec", "csi", "driver")
 		handle, _, _ := unstructured.NestedString(o.Object, "spec", "csi", "volumeHandle")
-		if v, exists := present[path.Base(handle)]; exists && driver == storageDriver {
+		if v, exists := atScaleway[path.Base(handle)]; exists && driver == storageDriver {
 			volumes[o.GetName()] = volume{BlockVolume: v, handle: handle, objects: []string{o.GetName()}}
 		}
 	}
 
-	folders := []string{"minions", "volumeattachments", "persistentvolumes", "persistentvolumeclaims"}
+	// After the rewrite, unmarked contains only the nodes that the etcd snapshot lacks.
 	unmarked := map[string][]volume{}
 	for _, v := range volumes {
 		if v.Node != "" {
 			unmarked[v.Node] = append(unmarked[v.Node], v)
 		}
 	}
+
+	folders := []string{"minions", "volumeattachments", "persistentvolumes", "persistentvolumeclaims"}
 	err = keys.Rewrite(f, folders, func(o runtime.Object) bool {
 		if n, isNode := o.(*core.Node); isNode {
 			r.correctAddress(n)
@@ -68,9 +70,18 @@ func (r *Reconciler) CorrectSnapshot(
 	return nil
 }
 
-// unmount reboots a node that has mounted volumes of the snapshot, and is not in it. No Node says that those are in
-// use, so the driver could detach them at any time. The node's pods would end anyway.
+// unmount frees the volumes of a node that the etcd snapshot lacks. No Node marks them as in use, so the storage driver
+// could detach them at any time. A failure is only a warning, because the cluster is down meanwhile, and bastide itself
+// detaches nothing that is mounted.
 func (r *Reconciler) unmount(ctx context.Context, node string, held []volume) {
+	if err := r.rebootIfMounted(ctx, node, held); err != nil {
+		r.notice("warning: continuing, although " + err.Error())
+	}
+}
+
+// rebootIfMounted reboots a node that has mounted any of the volumes, and waits until they are unmounted. The node's
+// pods would end anyway.
+func (r *Reconciler) rebootIfMounted(ctx context.Context, node string, held []volume) error {
 	hasMounts := func() (bool, error) {
 		mounts, err := r.node(node).MountPoints(ctx)
 		if err != nil {
@@ -80,21 +91,21 @@ func (r *Reconciler) unmount(ctx context.Context, node string, held []volume) {
 	}
 
 	mounted, err := hasMounts()
-	if mounted {
-		r.notice("rebooting " + node + ", which is newer than the snapshot, so that its pods let go of their volumes")
-		err = r.node(node).Reboot(ctx)
+	if err != nil || !mounted {
+		return err
 	}
-	if mounted && err == nil {
-		err = pauses.Until(ctx, forControllers, func(context.Context) error {
-			if still, err := hasMounts(); err == nil && still { // a silent node has begun to boot
-				return nil
-			}
-			return poll.ErrStop
-		}, func(time.Duration) error { return errors.New(node + " has not unmounted them") })
+
+	r.notice("rebooting " + node + ", which is newer than the snapshot, so that its pods let go of their volumes")
+	if err := r.node(node).Reboot(ctx); err != nil {
+		return err
 	}
-	if err != nil { // the cluster is down meanwhile, and bastide itself detaches nothing that is mounted
-		r.notice("warning: continuing, although " + err.Error())
-	}
+
+	return pauses.Until(ctx, forControllers, func(context.Context) error {
+		if still, err := hasMounts(); err == nil && still { // a silent node has begun to boot
+			return nil
+		}
+		return poll.ErrStop
+	}, func(time.Duration) error { return errors.New(node + " has not unmounted them") })
 }
 
 // uniqueName returns the name of a volume in the status of a Node.
@@ -102,16 +113,17 @@ func uniqueName(handle string) core.UniqueVolumeName {
 	return core.UniqueVolumeName("kubernetes.io/csi/" + storageDriver + "^" + handle)
 }
 
-// presentVolumes are those of a snapshot that still exist, by the names of their PersistentVolumes.
+// presentVolumes are the volumes of an etcd snapshot that still exist, by the names of their PersistentVolumes.
 type presentVolumes map[string]volume
 
-// edit drops each attachment that is no longer true. If Kubernetes deleted one, the driver would take the volume from
-// whichever server has it now.
+// edit corrects an object of the etcd snapshot, and drops each attachment that is no longer true. If Kubernetes deleted
+// such an attachment, the storage driver would detach the volume from whichever server has it now.
 func (all presentVolumes) edit(object runtime.Object) (keep bool) {
 	switch o := object.(type) {
 	case *storage.VolumeAttachment:
 		v, exists := all[volumeOf(*o)]
-		return !exists || (v.Node == o.Spec.NodeName && o.DeletionTimestamp == nil)
+		stillAttached := v.Node == o.Spec.NodeName && o.DeletionTimestamp == nil
+		return !exists || stillAttached
 	case *core.Node:
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			all[name].editNode(o)
@@ -119,7 +131,7 @@ func (all presentVolumes) edit(object runtime.Object) (keep bool) {
 	case *core.PersistentVolume:
 		raise(o.Spec.Capacity, all[o.Name].Size)
 	case *core.PersistentVolumeClaim:
-		// Its request stays, because a manifest could not lower it again. A claim that was growing goes on with that.
+		// Its request is kept, because a manifest could not lower it again. A claim that was growing continues to grow.
 		if o.Status.Capacity.Storage().Cmp(*o.Spec.Resources.Requests.Storage()) >= 0 {
 			raise(o.Status.Capacity, all[o.Spec.VolumeName].Size)
 		}
@@ -141,6 +153,7 @@ func (v volume) editNode(n *core.Node) {
 	}
 }
 
+// raise increases a storage capacity to size, if it is set and smaller.
 func raise(capacity core.ResourceList, size int64) {
 	if old, known := capacity[core.ResourceStorage]; known && old.Value() < size {
 		capacity[core.ResourceStorage] = *resource.NewQuantity(size, resource.BinarySI)

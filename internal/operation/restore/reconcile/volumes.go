@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -20,7 +19,7 @@ import (
 
 const attachmentsURI = "/apis/storage.k8s.io/v1/volumeattachments"
 
-// volume is one at Scaleway, with what Kubernetes believes of it.
+// volume is a volume at Scaleway, with what Kubernetes records about it.
 type volume struct {
 	scaleway.BlockVolume
 	handle  string
@@ -40,35 +39,44 @@ func (v volume) String() string {
 	return "the volume of " + v.claim
 }
 
-// hasAttachment says that Kubernetes knows where the volume is.
+// hasAttachment reports whether Kubernetes has a VolumeAttachment for the node to which the volume is attached.
 func (v volume) hasAttachment(all []storage.VolumeAttachment) bool {
 	return slices.ContainsFunc(all, func(a storage.VolumeAttachment) bool {
 		return a.Spec.NodeName == v.Node && slices.Contains(v.objects, volumeOf(a))
 	})
 }
 
-// isAt says whether a mount is of the volume. The kubelet names a file system's folder after the digest of the handle,
-// and those of pods and raw devices after the PersistentVolume, with which the driver ends the volume's name.
+// isAt reports whether a mount point belongs to the volume. The kubelet names a file system's folder after the digest
+// of the handle. It names those of pods and raw devices after the PersistentVolume, whose name is also the end of the
+// volume's name.
 func (v volume) isAt(mountPoint string) bool {
+	inKubelet, ok := strings.CutPrefix(mountPoint, "/var/lib/kubelet/")
+	if !ok {
+		return false
+	}
+
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(v.handle)))
-	inKubelet, isOfKubelet := strings.CutPrefix(mountPoint, "/var/lib/kubelet/")
-	return isOfKubelet && slices.ContainsFunc(strings.Split(inKubelet, "/"), func(part string) bool {
+	return slices.ContainsFunc(strings.Split(inKubelet, "/"), func(part string) bool {
 		wasItsName := len(v.objects) == 0 && strings.HasPrefix(part, "pvc-") && strings.HasSuffix(v.Name, part)
 		return part == digest || slices.Contains(v.objects, part) || wasItsName
 	})
 }
 
 func volumeOf(a storage.VolumeAttachment) string {
-	return *cmp.Or(a.Spec.Source.PersistentVolumeName, new(""))
+	if name := a.Spec.Source.PersistentVolumeName; name != nil {
+		return *name
+	}
+	return ""
 }
 
-// moveVolumes detaches the strays, which are at a node where Kubernetes neither has nor wants them. It returns what is
-// not right yet.
+// moveVolumes detaches stray volumes: those at a node for which Kubernetes has neither an attachment nor a pod. It
+// returns the remaining mismatches.
 func (r *Reconciler) moveVolumes(ctx context.Context) (left []mismatch, err error) {
-	present, err := r.cloud.Volumes(ctx) // first, because Kubernetes has an attachment before Scaleway does
-	if err != nil || len(present) == 0 {
+	atScaleway, err := r.cloud.Volumes(ctx) // first, because Kubernetes has an attachment before Scaleway does
+	if err != nil || len(atScaleway) == 0 {
 		return nil, err
 	}
+
 	api, err := r.connect()
 	if err != nil {
 		return nil, err
@@ -81,11 +89,11 @@ func (r *Reconciler) moveVolumes(ctx context.Context) (left []mismatch, err erro
 	}
 
 	strays := map[string][]volume{}
-	for _, v := range state.volumes(present, r.dead) {
+	for _, v := range state.volumes(atScaleway, r.dead) {
 		switch {
 		case v.Node == "" && v.awaited && r.hasDriver:
 			left = append(left, notAttached(v))
-		case v.Node == "", v.hasAttachment(state.attachments):
+		case v.Node == "", v.hasAttachment(state.attachments): // nothing to correct
 		case slices.Contains(v.podNodes, v.Node):
 			left = append(left, notAttached(v))
 			if err := createAttachment(ctx, api, v); err != nil {
@@ -111,8 +119,8 @@ func notAttached(v volume) mismatch {
 		advice:  advice.Run(advice.Kubectl("describe", "volumeattachments"), "shows the driver's errors")}
 }
 
-// createAttachment serves a pod that has come to the node which has its volume. Kubernetes believes that Node's status
-// and creates no attachment, but the kubelet needs one, under this name.
+// createAttachment creates the VolumeAttachment for a pod on the node that already has its volume. Kubernetes trusts
+// that Node's status and creates none, but the kubelet needs one, under this name.
 func createAttachment(ctx context.Context, api *kube.Client, v volume) error {
 	a := storage.VolumeAttachment{Spec: storage.VolumeAttachmentSpec{Attacher: storageDriver, NodeName: v.Node,
 		Source: storage.VolumeAttachmentSource{PersistentVolumeName: &v.bound}}}
@@ -127,15 +135,16 @@ func createAttachment(ctx context.Context, api *kube.Client, v volume) error {
 // release detaches the stray volumes of one server, unless a pod may still write to them.
 func (r *Reconciler) release(ctx context.Context, api *kube.Client, strays []volume) (left []mismatch) {
 	node := strays[0].Node
-	mounts, silence := r.node(node).MountPoints(ctx)
-	isOff := silence != nil && r.cloud.ServerIsOff(ctx, strays[0].BlockVolume)
+	mounts, err := r.node(node).MountPoints(ctx) // an error means that the node does not answer
+	silent := err != nil
+	isOff := silent && r.cloud.ServerIsOff(ctx, strays[0].BlockVolume)
 
 	for _, v := range strays {
 		m := mismatch{text: fmt.Sprintf("%s is still attached to %s", v, node), warning: v.claim == "",
 			advice: advice.Sayf("when no pod there uses it, run `%s`", v.DetachCommand())}
 
 		switch {
-		case silence != nil && !isOff:
+		case silent && !isOff:
 			m.text += ", which does not answer, so a pod may still write to it"
 			m.advice = m.advice.And(advice.Sayf("if the node is lost, `%s` frees it",
 				advice.Bastide("node", "replace", advice.Env, node)))
@@ -154,11 +163,15 @@ func (r *Reconciler) release(ctx context.Context, api *kube.Client, strays []vol
 	return left
 }
 
-// detach asks Kubernetes once more, because a pod may have come to that node meanwhile.
+// detach detaches a volume at Scaleway. It checks the attachments once more, because a pod might have been scheduled to
+// that node meanwhile.
 func (r *Reconciler) detach(ctx context.Context, api *kube.Client, v volume) error {
 	attachments, err := kube.List[storage.VolumeAttachment](ctx, api, attachmentsURI, nil)
-	if err != nil || v.hasAttachment(attachments) {
+	if err != nil {
 		return err
+	}
+	if v.hasAttachment(attachments) {
+		return nil
 	}
 
 	r.noticeOnce(fmt.Sprintf("detaching %s from %s, where the restored cluster has no pod for it", v, v.Node))
