@@ -19,23 +19,38 @@ func merge[V string | []byte](o metav1.Object, have, want map[string]V, path ...
 			}
 			added.Insert(field)
 		}
+
 		if have == nil {
 			have = map[string]V{}
 		}
 		have[key] = value
 	}
-	fields := appliedFields(o)
-	var managed fieldpath.Set
-	if fields == nil || added.Empty() || managed.FromJSON(fields.GetRawReader()) != nil {
-		return have
-	}
-	if raw, err := managed.Union(added).ToJSON(); err == nil {
-		fields.SetRawBytes(raw)
-	}
+
+	addAppliedFields(o, added)
 	return have
 }
 
-// appliedFields is nil for an object that bastide has never applied.
+// addAppliedFields makes bastide the manager of more fields. It does nothing if bastide has never applied the object,
+// or if the managed fields cannot be converted.
+func addAppliedFields(o metav1.Object, added *fieldpath.Set) {
+	fields := appliedFields(o)
+	if fields == nil || added.Empty() {
+		return
+	}
+
+	var managed fieldpath.Set
+	if err := managed.FromJSON(fields.GetRawReader()); err != nil {
+		return
+	}
+
+	raw, err := managed.Union(added).ToJSON()
+	if err != nil {
+		return
+	}
+	fields.SetRawBytes(raw)
+}
+
+// appliedFields returns the fields that bastide manages, or nil if it has never applied the object.
 func appliedFields(o metav1.Object) *metav1.FieldsV1 {
 	for _, entry := range o.GetManagedFields() {
 		if entry.Manager == kube.Manager && entry.Operation == metav1.ManagedFieldsOperationApply {

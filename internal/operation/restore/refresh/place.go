@@ -13,20 +13,27 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// Moved says whether the controllers and jobs in a snapshot worked in another project or region than the estate's.
+// Moved reports whether the controllers and jobs in an etcd snapshot worked in another project or region than the
+// estate's.
 func Moved(e *estate.Estate, f *os.File, keys snapshot.Keys) (moved bool, err error) {
 	objects, _, err := snapshot.Objects(f, keys, func(key string) bool {
 		return key == "deployments/kube-system/scaleway-cloud-controller" ||
 			key == "deployments/kube-system/scaleway-storage-controller" || key == "cronjobs/kube-system/etcd-backup"
 	})
+	if err != nil {
+		return false, err
+	}
+
 	for _, o := range objects {
 		if appliedFields(o) == nil {
 			continue
 		}
+
 		typed, err := scheme.Scheme.ConvertToVersion(o, o.GroupVersionKind().GroupVersion())
 		if err != nil {
 			return false, err
 		}
+
 		switch t := typed.(type) {
 		case *apps.Deployment:
 			moved = moved || worksElsewhere(e, t.Spec.Template.Spec)
@@ -34,16 +41,18 @@ func Moved(e *estate.Estate, f *os.File, keys snapshot.Keys) (moved bool, err er
 			moved = moved || worksElsewhere(e, t.Spec.JobTemplate.Spec.Template.Spec)
 		}
 	}
-	return moved, err
+	return moved, nil
 }
 
+// worksElsewhere reports whether a pod's environment variables name another project or region.
 func worksElsewhere(e *estate.Estate, pod core.PodSpec) bool {
-	today := map[string]string{
+	current := map[string]string{
 		"SCW_DEFAULT_PROJECT_ID": e.Scaleway.Project, "AWS_ACCESS_KEY_ID": "$(SCW_ACCESS_KEY)@" + e.Scaleway.Project,
 		"SCW_DEFAULT_REGION": e.Scaleway.Region, "AWS_REGION": e.Scaleway.Region,
 	}
+
 	for v, value := range variables(pod) {
-		if want, ofPlace := today[v.name]; ofPlace && value != "" && !strings.EqualFold(value, want) {
+		if want, known := current[v.name]; known && value != "" && !strings.EqualFold(value, want) {
 			return true
 		}
 	}

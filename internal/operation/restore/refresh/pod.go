@@ -7,8 +7,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// The pod of maintain leaves the snapshot, whatever today's file says. It would prune by an old file, and in a drill or
-// after a rebuild it would have the keys and the receivers of another estate. Its add-on brings it back.
+// The maintenance pod is removed from the etcd snapshot, whatever the current file says. It would prune by an old file,
+// and in a drill or after a rebuild it would use the keys and the receivers of another estate. Its add-on recreates it.
 
 const (
 	podSecret  = "scaleway-" + estate.MaintainName
@@ -21,9 +21,15 @@ var podFolders = []string{
 	"secrets/kube-system/" + podSecret, "secrets/kube-system/" + pullSecret,
 }
 
-// ofMaintain says whether an object of those folders belongs to the pod.
+// ofMaintain reports whether an object in podFolders belongs to the maintenance pod.
 func ofMaintain(object runtime.Object) bool {
-	o, named := object.(metav1.Object)
-	return named && (o.GetName() == estate.MaintainPod || o.GetName() == pullSecret ||
-		(o.GetName() == podSecret && appliedFields(o) != nil) || o.GetLabels()["app"] == estate.MaintainPod)
+	o, ok := object.(metav1.Object)
+	if !ok {
+		return false
+	}
+
+	hasItsName := o.GetName() == estate.MaintainPod || o.GetName() == pullSecret
+	isItsAPIKey := o.GetName() == podSecret && appliedFields(o) != nil
+	hasItsLabel := o.GetLabels()["app"] == estate.MaintainPod
+	return hasItsName || isItsAPIKey || hasItsLabel
 }

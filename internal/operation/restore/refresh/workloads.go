@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// workloads are today's templates of pods in kube-system, by the name of their Deployment or CronJob. That name is also
-// their label app.
+// workloads are the current pod templates in kube-system, by the name of their Deployment or CronJob. That name is also
+// the value of their app label.
 type workloads map[string]core.PodTemplateSpec
 
 func (w workloads) folders() []string {
@@ -25,7 +25,7 @@ func (w workloads) folders() []string {
 }
 
 // edit corrects a Deployment or CronJob, and drops what was made from its outdated template and could still run. Each
-// scheduled snapshot has such a Job: the one that took it.
+// scheduled etcd snapshot has such a Job: the one that took it.
 func (w workloads) edit(object runtime.Object) (keep bool) {
 	switch o := object.(type) {
 	case *apps.Deployment:
@@ -42,8 +42,8 @@ func (w workloads) edit(object runtime.Object) (keep bool) {
 	case *batch.Job:
 		return finished(o) || !w.correct(&o.Spec.Template)
 	case *core.Pod:
-		return o.Status.Phase == core.PodSucceeded || o.Status.Phase == core.PodFailed ||
-			!w.correct(&core.PodTemplateSpec{ObjectMeta: o.ObjectMeta, Spec: o.Spec})
+		ended := o.Status.Phase == core.PodSucceeded || o.Status.Phase == core.PodFailed
+		return ended || !w.correct(&core.PodTemplateSpec{ObjectMeta: o.ObjectMeta, Spec: o.Spec})
 	}
 	return true
 }
@@ -54,8 +54,8 @@ func finished(job *batch.Job) bool {
 	})
 }
 
-// correct gives the variables and annotations of a template today's values. Images and arguments wait for the add-on,
-// which also brings the rights that a newer program needs.
+// correct gives the variables and annotations of a template their current values. It leaves images and arguments to the
+// add-on, which also grants the permissions that a newer program needs.
 func (w workloads) correct(have *core.PodTemplateSpec) (changed bool) {
 	want := w[have.Labels["app"]]
 	for name, old := range have.Annotations {
@@ -64,6 +64,7 @@ func (w workloads) correct(have *core.PodTemplateSpec) (changed bool) {
 			changed = true
 		}
 	}
+
 	values := variables(want.Spec)
 	for _, c := range have.Spec.Containers {
 		for i, old := range c.Env {
