@@ -12,41 +12,46 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// InSnapshot plans for a whole restore. It can pause the Applications in the marked snapshot, so that none runs for a
-// moment.
+// InSnapshot plans the pause for a restore of the whole cluster. If pause is set, it pauses the Applications in the
+// marked etcd snapshot, so that none runs even for a moment.
 func InSnapshot(f *os.File, keys snapshot.Keys, pause bool) (Plan, error) {
 	p := Plan{whole: true}
 	objects, unreadable, err := snapshot.Objects(f, keys, func(key string) bool {
 		group, _, _ := strings.Cut(key, "/")
 		return argocd.IsStoredAt(key) || fluxKinds[group] != ""
 	})
-	stored, undecoded := argocd.ReadStored(objects)
+
+	// The etcd snapshot might be the only one, so errors are only noted, and the plan uses what could be read.
 	if len(unreadable) > 0 {
 		err = errors.New(unreadable[0])
 	}
-	if err = errors.Join(err, undecoded); err != nil { // the snapshot may be the only one
+	stored, decodeErr := argocd.ReadStored(objects)
+	if err := errors.Join(err, decodeErr); err != nil {
 		p.unread = err.Error()
 	}
+
 	for _, o := range objects {
 		suspended, _, _ := unstructured.NestedBool(o.Object, "spec", "suspend")
 		if kind := fluxKinds[o.GroupVersionKind().Group]; kind != "" && !suspended {
 			p.flux = append(p.flux, fluxObject{kind, o.GetNamespace(), o.GetName()})
 		}
 	}
+
 	p.remote = len(stored.Tree) == 0 && hasTracked(f, keys)
 	p.applications = stored.Syncers(func(argocd.Application) bool { return true })
 	if !pause || len(p.applications) == 0 {
 		return p, nil
 	}
+
 	p.claims = []string{argocd.AllClaims}
-	var places []string
+	var etcdKeys []string
 	for _, a := range p.applications {
-		places = append(places, a.Key())
+		etcdKeys = append(etcdKeys, a.Key())
 	}
-	return p, keys.RewriteJSON(f, places, stored.Pause)
+	return p, keys.RewriteJSON(f, etcdKeys, stored.Pause)
 }
 
-// hasTracked looks at the claims and workloads that can be read.
+// hasTracked reports whether Argo CD tracks a claim or workload of the etcd snapshot. It ignores what it cannot read.
 func hasTracked(f *os.File, keys snapshot.Keys) bool {
 	objects, _, _ := snapshot.Objects(f, keys, func(key string) bool {
 		resource, _, _ := strings.Cut(key, "/")

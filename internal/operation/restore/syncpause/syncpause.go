@@ -1,5 +1,5 @@
-// Package syncpause keeps git from undoing a restore. If volumes or databases come back, it pauses the Applications of
-// Argo CD that could delete or change what comes back. Otherwise, and for Flux, it only warns.
+// Package syncpause keeps git from undoing a restore. If volumes or databases are restored, it pauses the Argo CD
+// Applications that could delete or change the restored objects. Otherwise, and for Flux, it only warns.
 package syncpause
 
 import (
@@ -12,22 +12,23 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// Plan says who applies git to what comes back. The zero value has nobody.
+// Plan lists the GitOps controllers that manage the restored objects. The zero value lists none.
 type Plan struct {
 	applications argocd.Tree // parents first
-	claims       []string    // NAMESPACE/NAME of those that come back; without any, nothing is paused
+	claims       []string    // NAMESPACE/NAME of the restored claims; without any, nothing is paused
 	flux         []fluxObject
 	whole        bool   // the restore replaces the Applications too
 	remote       bool   // objects are from Argo CD, but the cluster has no Application
 	unread       string // why the Applications are not known
 }
 
-// Pauses says that the restore pauses an Application.
+// Pauses reports whether the restore pauses an Application.
 func (p Plan) Pauses() bool { return len(p.claims) > 0 && len(p.applications) > 0 }
 
 func resume() advice.Command { return advice.Bastide("gitops", "resume", advice.Env) }
 
-// Question has sentences without their full stops. now has the Applications that a whole restore replaces, if known.
+// Question returns sentences for the confirmation prompt, without full stops. now contains the Applications that a
+// restore of the whole cluster replaces, if they are known.
 func (p Plan) Question(now argocd.Tree) []string {
 	var names []string
 	for _, a := range p.applications {
@@ -37,6 +38,7 @@ func (p Plan) Question(now argocd.Tree) []string {
 		}
 		names = append(names, name)
 	}
+
 	const danger = "These Argo CD Applications could delete or change the restored objects, "
 	lines := p.fluxWarnings()
 	switch {
@@ -51,6 +53,7 @@ func (p Plan) Question(now argocd.Tree) []string {
 	case len(names) > 0:
 		lines = append(lines, danger+"so correct git first: "+strings.Join(names, ", "))
 	}
+
 	if p.Pauses() && p.applications.HasSet() {
 		lines = append(lines, "An ApplicationSet ignores the pause if it has RollingSync, or its controller has a fixed "+
 			"policy; in that case, correct git first")
@@ -64,13 +67,14 @@ type Result struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// ReadBack also names the Applications that an earlier run has paused.
+// ReadBack reads which Applications are paused, including those that an earlier run has paused.
 func (p Plan) ReadBack(ctx context.Context, api *kube.Client) Result {
 	r := Result{Warnings: p.fluxWarnings()}
-	now, err := argocd.ReadTree(ctx, api)
+	now, err := argocd.ReadTree(ctx, api) // with an error, it still returns what it could read
 	if err != nil && p.Pauses() {
 		r.Warnings = append(r.Warnings, advice.Sayf("could not read whether Argo CD waits for `%s`: %s", resume(), err).Text)
 	}
+
 	r.Paused = now.Only(argocd.Application.PausedByRestore).Names()
 	if running := now.Only(p.applications.Has).Only(argocd.Application.Automated); len(running) > 0 {
 		r.Warnings = append(r.Warnings,
@@ -80,26 +84,29 @@ func (p Plan) ReadBack(ctx context.Context, api *kube.Client) Result {
 	return r
 }
 
-// Lines are for the end of the result.
+// Lines returns the lines to print at the end of a restore.
 func (r Result) Lines() (lines []string) {
 	for _, warning := range r.Warnings {
 		lines = append(lines, "warning: "+warning)
 	}
+
 	if len(r.Paused) == 0 {
 		return lines
 	}
+
 	lines = append(lines,
 		"note: the pause does not stop a manual sync or a commit with automated.enabled: true, so avoid both")
 	return append(lines, "read back: these Argo CD Applications are paused: "+strings.Join(r.Paused, ", "),
 		advice.Sayf("action required: update git to match the restored data, and run `%s`", resume()).Text)
 }
 
-// tracked does not count the default label of Argo CD 2, because Helm's charts set that too.
+// tracked reports whether Argo CD has marked an object as its own. The default label of Argo CD 2 does not count,
+// because Helm charts set it too.
 func tracked(o *kube.Object) bool {
 	return o.GetAnnotations()[argocd.TrackingID] != "" || o.GetLabels()["argocd.argoproj.io/instance"] != ""
 }
 
-// fluxKinds are the words of Flux's command, by their API groups.
+// fluxKinds maps API groups to the kinds as the flux command names them.
 var fluxKinds = map[string]string{
 	"kustomize.toolkit.fluxcd.io": "kustomization",
 	"helm.toolkit.fluxcd.io":      "helmrelease",
@@ -125,13 +132,17 @@ func (p Plan) fluxWarnings() []string {
 		suspend := advice.Bastide("door", advice.Env, "--", "flux", "suspend", o.kind, "--namespace", o.namespace, o.name)
 		commands = append(commands, "`"+suspend.String()+"`")
 	}
+
 	if len(commands) == 0 {
 		return nil
 	}
+
 	when := ""
 	if p.whole { // the restore undoes an earlier suspension
 		when = " as soon as the restored cluster answers,"
 	}
+
+	slices.Sort(commands)
 	return []string{"Flux can delete or change the restored objects, and bastide does not pause it; correct git, " +
-		"or suspend it" + when + " with " + strings.Join(slices.Compact(slices.Sorted(slices.Values(commands))), " and ")}
+		"or suspend it" + when + " with " + strings.Join(slices.Compact(commands), " and ")}
 }
