@@ -43,11 +43,11 @@ func (s *Survey) findOwners(ctx context.Context, stored *kube.Object) ([]metav1.
 	var owners []metav1.OwnerReference
 	withStatus := 0
 	for _, ref := range stored.GetOwnerReferences() {
-		owner, err := s.API.Find(ctx, reference(ref.APIVersion, ref.Kind, s.name(), ref.Name))
+		owner, err := kube.FindOwner(ctx, s.API, s.name(), ref)
 		if err != nil {
 			return nil, 0, err
 		}
-		if owner == nil || owner.GetDeletionTimestamp() != nil {
+		if kube.Deleted(owner) {
 			continue
 		}
 

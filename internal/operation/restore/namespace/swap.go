@@ -119,11 +119,11 @@ func (w Swap) dropDeletedOwners(ctx context.Context, x *exchange) {
 
 	claim := x.note.Claim.DeepCopy()
 	claim.OwnerReferences = slices.DeleteFunc(claim.OwnerReferences, func(r metav1.OwnerReference) bool {
-		owner, err := w.API.Find(ctx, reference(r.APIVersion, r.Kind, w.Namespace, r.Name))
+		owner, err := kube.FindOwner(ctx, w.API, w.Namespace, r)
 		if err != nil {
 			return false
 		}
-		return owner == nil || owner.GetUID() != r.UID || owner.GetDeletionTimestamp() != nil
+		return kube.Deleted(owner) || owner.GetUID() != r.UID
 	})
 	x.note.Claim = claim
 }
