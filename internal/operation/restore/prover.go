@@ -55,10 +55,10 @@ func trialFailed(dump dumps.Dump, point string, err error, without advice.Advice
 
 // notTried is the doubt about a complete undo point whose trial the user has waived. It is stored in the record of the
 // restore, and later runs compare it, so its wording must not change.
-const notTried = "its dumps were not tested"
+const notTried = "its dumps were not tried"
 
 // proofFailed is the doubt about a waived undo point that could not be taken or tested. Like notTried, it is stored.
-const proofFailed = "its verification failed"
+const proofFailed = "its proof failed"
 
 // secureUndo takes an undo point and tests it. A failure of either ends the restore, unless the user has waived the
 // undo point. take returns its ID, and prove returns what is doubtful about it.
