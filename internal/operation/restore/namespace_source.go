@@ -163,6 +163,10 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 	}
 
 	if unused != nil {
+		if unused.HalfRestored() {
+			s.cluster.Notice("no other snapshot contains the objects of " + s.Namespace +
+				", so bastide uses the newest one that was taken during a restore; it might lack some objects")
+		}
 		return unused, nil
 	}
 	if len(s.Volumes) > 0 {
