@@ -338,3 +338,20 @@ func TestTheUndoHasTheLastWritesOfPodsOnTheControlPlane(t *testing.T) {
 		}
 	}
 }
+
+func TestAWaivedSecondUndoLeavesTheFirst(t *testing.T) {
+	t.Parallel()
+	first := &model{world: newWorld([]string{"running"}, 0, 3)}
+	first.data.podsOnControlPlane = true
+	must(t, first.run(restorePoint))
+	early := first.kills[slices.IndexFunc(first.kills, func(w world) bool { return w.intent.Point.Early })]
+
+	m := &model{world: early, badUndo: true, unsaved: true}
+	must(t, m.run(restorePoint))
+
+	last := m.kills[slices.IndexFunc(m.kills, func(w world) bool { return w.data.database == "restored" })]
+	want := restores.Undo{Point: "1", Doubt: lacksLastWrites}
+	if got := last.record().Cluster.Undo(); got != want {
+		t.Errorf("the record has the undo %+v, want %+v", got, want)
+	}
+}
