@@ -20,6 +20,13 @@ const (
 
 // Advice returns the cure with its command.
 func (c Cure) Advice() advice.Advice {
+	do := c.describe()
+	do.ID = string(c)
+
+	return do
+}
+
+func (c Cure) describe() advice.Advice {
 	iam := advice.Bastide("iam", advice.Env, estate.MaintainName)
 
 	switch c {
@@ -39,11 +46,4 @@ func (c Cure) Advice() advice.Advice {
 }
 
 // CureWith returns the cure that gives an advice, or the empty one.
-func CureWith(do advice.Advice) Cure {
-	for _, c := range []Cure{GrantRights, RenewKey, Apply, Update, Restart} {
-		if c.Advice().Text == do.Text {
-			return c
-		}
-	}
-	return ""
-}
+func CureWith(do advice.Advice) Cure { return Cure(do.ID) }

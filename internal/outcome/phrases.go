@@ -6,6 +6,7 @@ const (
 	Prefix      = "bastide: " // comes before each message, and before ErrorLabel and DebugLabel
 	ErrorLabel  = "error: "
 	DebugLabel  = "debug: "
+	AdviceLabel = "  do: "
 	ResumeLabel = "  resume: "
 )
 

@@ -262,7 +262,7 @@ func decide(s blueprint.Step, live Live) Action {
 	if !ok {
 		a.Op, a.Reason = Create, Absent
 		if why := live.Unreachable[s.ID]; why != "" {
-			a.Op, a.Reason = Unknown, "it could not be read: "+why
+			a.Op, a.Reason = Unknown, Unreadable+": "+why
 			return a
 		}
 		if slices.Contains(live.Renewed, s.ID) {
@@ -392,3 +392,6 @@ func (p Plan) Steps() (steps []blueprint.Step) {
 	}
 	return steps
 }
+
+// Unreadable begins the reason of a step that could not be read.
+const Unreadable = "it could not be read"

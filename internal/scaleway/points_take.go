@@ -48,7 +48,9 @@ func (p PointSnapshots) Take(ctx context.Context, point string, all []VolumeSnap
 	return p.await(ctx, all)
 }
 
+// These phrases are part of a stored format: the records of restore points contain them, and VolumeIsLost reads them.
 const (
+	foreignZone  = " is not a zone of "
 	noSuchVolume = "Scaleway has no volume "
 	declaredLost = " was declared lost"
 )
@@ -57,7 +59,7 @@ const (
 // records of points keep.
 func VolumeIsLost(failed string) bool {
 	return strings.HasPrefix(failed, noSuchVolume) || strings.HasSuffix(failed, declaredLost) ||
-		strings.Contains(failed, " is not a zone of ") // a rebuild left it behind
+		strings.Contains(failed, foreignZone) // a rebuild left it behind
 }
 
 func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapshot) error {
@@ -65,7 +67,7 @@ func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapsh
 		return errors.New(s.Zone + declaredLost)
 	}
 	if !slices.Contains(p.Cloud.all(), scw.Zone(s.Zone)) {
-		return fmt.Errorf("%q is not a zone of %s", s.Zone, p.Cloud.Region)
+		return fmt.Errorf("%q%s%s", s.Zone, foreignZone, p.Cloud.Region)
 	}
 	c := p.Cloud.in(scw.Zone(s.Zone))
 	volume, err := c.resources().ReadVolume(s.VolumeID)(ctx)

@@ -58,6 +58,9 @@ func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
 		v.holdDatabase(name)
 		if !entry.Reached(restores.Replaced) { // up and restore finish that themselves
 			v.Held = append(v.Held, "the database "+name+" and its rights stay as they are, because "+why)
+			if err == nil || !instanceExists {
+				v.NamedRestores = append(v.NamedRestores, entry.Name())
+			}
 		}
 	}
 

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -45,7 +46,7 @@ func (s *Store) Protect(ctx context.Context, on bool) error {
 }
 
 // ErrPolicyUnread means that the API key may not read the bucket's policy.
-var ErrPolicyUnread = errors.New("the API key lacks the permission set ObjectStorageBucketPolicyFullAccess")
+var ErrPolicyUnread = fmt.Errorf("%w ObjectStorageBucketPolicyFullAccess", objects.ErrMissingRight)
 
 // Policy reads the bucket's policy; it is empty without one.
 func (s *Store) Policy(ctx context.Context) (string, error) {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"bastide/internal/door"
@@ -119,7 +118,7 @@ func (t *Layer) fromGroups(name string, have vault.Issued) []string {
 	had := name + " had the " + have.Role
 	if have.Role == "" {
 		had = name + " worked in a tenant's namespace"
-	} else if !strings.HasPrefix(have.Role, "groups ") {
+	} else if !have.HasGroups() {
 		return nil
 	}
 	return []string{had + "; first replace the service accounts that they could use, whose tokens stay valid; " +

@@ -34,7 +34,7 @@ func (t *Layer) grantRole(step, name string, have, want vault.Issued) {
 	rights := "the role " + want.Role
 	if want.Role == "" {
 		rights = "a tenant's rights"
-	} else if strings.HasPrefix(want.Role, "groups ") {
+	} else if want.HasGroups() {
 		rights = "the " + want.Role
 	}
 	if want.Talos {

@@ -82,7 +82,7 @@ func withoutRepeatedReasons(lines []line) []line {
 		case told != "" && strings.HasSuffix(l.what, told): // it may first name the node that it needs
 			lines[i].what = notDone + "  for the same reason"
 		default:
-			told = strings.TrimPrefix(l.what, notDone+"  it could not be read")
+			told = strings.TrimPrefix(l.what, notDone+"  "+plan.Unreadable)
 		}
 	}
 	return lines

@@ -48,8 +48,8 @@ func (t *text) Error(err error, resume string) {
 			}
 			b.WriteString(t.wrap(head+line, 2) + "\n")
 		}
-		for _, part := range []struct{ label, text string }{{"why:   ", f.Why}, {"do:    ", f.Do}} {
-			text := "  " + part.label + strings.ReplaceAll(part.text, "\n", "\n         ")
+		for _, part := range []struct{ label, text string }{{"  why:   ", f.Why}, {outcome.AdviceLabel + "   ", f.Do}} {
+			text := part.label + strings.ReplaceAll(part.text, "\n", "\n         ")
 			if part.text == f.Why || !strings.Contains(part.text, "\n") { // several lines of advice can be a text to paste
 				text = t.wrap(text, 9)
 			}

@@ -49,11 +49,17 @@ func (b *Bundle) TokenDigest() string { return ShortDigest(b.TokenID()) }
 // that a rotation is still due.
 func (c *Credentials) NoteKnownToken(b *Bundle) { c.issued.KnownToken = b.TokenDigest() }
 
+// groupsPrefix begins the Role of a person with groups. It is part of the stored format of credentials.
+const groupsPrefix = "groups "
+
+// HasGroups reports whether the person gets their rights from groups instead of a role.
+func (i Issued) HasGroups() bool { return strings.HasPrefix(i.Role, groupsPrefix) }
+
 // IssuedFor describes credentials, without their authorities and their date.
 func IssuedFor(p estate.Person, a Access) Issued {
 	i := Issued{Role: p.Role, Talos: p.ReadsTalos(), AgeKey: ShortDigest(p.AgeKey), SSHKey: ShortDigest(p.PublicKey)}
 	if len(p.Groups) > 0 {
-		i.Role = "groups " + strings.Join(p.Groups, ", ")
+		i.Role = groupsPrefix + strings.Join(p.Groups, ", ")
 	}
 	if a.HostKey != "" {
 		i.HostKey = ShortDigest(a.HostKey)

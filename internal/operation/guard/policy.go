@@ -16,6 +16,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/identity"
+	"bastide/internal/scaleway/objects"
 	"bastide/internal/store"
 )
 
@@ -247,7 +248,7 @@ func policyChange(have policy, exclude []string) plan.Extra {
 	return change
 }
 
-var errNoIAM = errors.New("the API key lacks the permission set IAMReadOnly")
+var errNoIAM = fmt.Errorf("%w IAMReadOnly", objects.ErrMissingRight)
 
 // allowed asks IAM who may use the bucket.
 func (c *Changes) allowed(ctx context.Context) ([]identity.Principal, error) {

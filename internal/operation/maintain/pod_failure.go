@@ -41,12 +41,12 @@ func unread(r *round.Round, err error) status.Reading {
 	return seen
 }
 
-func lacksRight(err error) bool { return api.Forbidden(err) || objects.NamesMissingRight(err.Error()) }
+func lacksRight(err error) bool { return api.Forbidden(err) || errors.Is(err, objects.ErrMissingRight) }
 
 // adviseOnBucket gives the pod its own advice if it may not read the backups, because they work for an admin.
 func adviseOnBucket(r *round.Round) {
 	for i, p := range r.Seen.Causes {
-		if r.Pod() != nil && p.Cause == problem.BackupUnread && objects.NamesMissingRight(p.Text()) {
+		if r.Pod() != nil && p.Cause == problem.BackupUnread && errors.Is(p.Err, objects.ErrMissingRight) {
 			r.Seen.Causes[i].Advice = incluster.GrantRights.Advice()
 		}
 	}

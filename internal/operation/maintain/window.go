@@ -197,7 +197,7 @@ func hidesObstacle(gap problem.Gap) bool {
 func withoutExternalHosts(r *round.Round) []problem.Problem {
 	return slices.DeleteFunc(slices.Clone(r.Seen.Causes), func(p problem.Problem) bool {
 		return slices.ContainsFunc(r.Estate.Edge.Hosts, func(h estate.EdgeHost) bool {
-			return h.External && (p.Subject == h.Name || p.Subject == "the certificate of "+h.Name)
+			return h.External && (p.Subject == h.Name || p.Subject == status.SubjectCertificate+h.Name)
 		})
 	})
 }

@@ -26,6 +26,8 @@ type rehearser struct {
 	played []report.Fault
 	failed bool
 
+	refused []string // the checks that failed because their command refused
+
 	reads    func(document []byte) // gets what the command that runs prints; optional
 	troubled bool                  // the command that runs may leave problems
 
@@ -135,6 +137,9 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 		case err != nil:
 			return false, err.Error()
 		case !passed:
+			if code == outcome.Refused {
+				r.refused = append(r.refused, name)
+			}
 			return false, fmt.Sprintf("exit code %d, want %d: %s", code, want, r.cause(words))
 		}
 		return true, fmt.Sprintf("exit code %d", code)

@@ -21,9 +21,15 @@ import (
 // oldSnapshot is the age from which a twin warns.
 const oldSnapshot = 24 * time.Hour
 
+// These begin the titles of plans in journals, so they are part of a stored format.
+const (
+	upTitle      = "up "
+	upgradeTitle = "upgrade "
+)
+
 // appliesFile says that a step belongs to a plan of up or upgrade.
 func appliesFile(step history.Step) bool {
-	return strings.HasPrefix(step.Plan, "up ") || strings.HasPrefix(step.Plan, "upgrade ")
+	return strings.HasPrefix(step.Plan, upTitle) || strings.HasPrefix(step.Plan, upgradeTitle)
 }
 
 func ranFile(r history.Run) bool { return slices.ContainsFunc(r.Steps, appliesFile) }

@@ -40,7 +40,7 @@ func (t *twinRun) conclude(ctx context.Context) ui.Verdict {
 	}
 	t.limits = slices.Concat(t.generalLimits(), t.limits, assumed)
 	for i, c := range t.checks {
-		t.checks[i].Detail = t.forOriginal(c.Detail)
+		t.checks[i].Detail = t.forOriginal(c.Detail, slices.Contains(t.refused, c.Name))
 	}
 	v := t.judge()
 	t.reportFaults(ctx, v.Sentence)
@@ -50,12 +50,12 @@ func (t *twinRun) conclude(ctx context.Context) ui.Verdict {
 
 // forOriginal rewrites the error of a command for a user whose twin is gone. The advice of a refusal holds for the real
 // estate too. Any other advice would repair what has only happened on the twin.
-func (t *twinRun) forOriginal(detail string) string {
+func (t *twinRun) forOriginal(detail string, refused bool) string {
 	if t.Keep {
 		return detail
 	}
-	if !strings.HasPrefix(detail, fmt.Sprintf("exit code %d,", outcome.Refused)) {
-		detail, _, _ = strings.Cut(detail, "\n  do: ")
+	if !refused {
+		detail, _, _ = strings.Cut(detail, "\n"+outcome.AdviceLabel)
 	}
 	return strings.NewReplacer(shell.Path(t.stage.After.Env), shell.Path(t.file.Dir),
 		"see its log "+t.stage.After.Log, "to get its log, add --keep").Replace(detail)

@@ -102,8 +102,8 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 	out.Backup = shown
 	if b.Unread != nil {
 		shown.Text = "unknown"
-		return newFinding(rankRest, problem.BackupUnread, subjectBackup,
-			"the etcd snapshots could not be read: "+b.Unread.Error())
+		return unreadBackup(subjectBackup,
+			"the etcd snapshots could not be read", b.Unread)
 	}
 	if n := len(b.All); n > 0 && b.All[n-1].Bad != "" {
 		shown.Text = "no usable snapshot"

@@ -59,7 +59,7 @@ func (j *judge) backupCheck(target check.Target, c BackupChecks, now time.Time) 
 
 	switch {
 	case c.Unread != nil:
-		j.add(newFinding(rankRest, problem.BackupUnread, subject, subject+" are not known: "+c.Unread.Error()).readAgain())
+		j.add(unreadBackup(subject, subject+" are not known", c.Unread).readAgain())
 	case c.Failed.Point != "":
 		j.add(newFinding(rankRest, problem.BackupCheckFailed, subject,
 			target.Name(c.Failed.Point)+" has failed the check of "+c.Failed.Why).

@@ -9,14 +9,15 @@ import (
 	"bastide/internal/ui"
 )
 
-const subjectCertificate = "the certificate of " // and its host
+// SubjectCertificate and a host are the subject of a problem. Alerts are stored under it, so it must not change.
+const SubjectCertificate = "the certificate of "
 
 // edgeExpiries returns the expiries of the edge's certificates. Each warns halfway between the planned renewal and the
 // expiry, because nothing else reports that cert-manager is not running.
 func edgeExpiries(all []edge.Certificate) (out []Expiry) {
 	for _, c := range all {
 		describe := advice.Kubectl("describe", "certificate", "--namespace", estate.EdgeNamespace, c.Host)
-		out = append(out, Expiry{What: subjectCertificate + c.Host, At: c.Expires, Early: c.Expires.Sub(c.Renews) / 2,
+		out = append(out, Expiry{What: SubjectCertificate + c.Host, At: c.Expires, Early: c.Expires.Sub(c.Renews) / 2,
 			Renew: advice.Sayf("cert-manager should have renewed it; run `%s`, and check that cert-manager runs", describe)})
 	}
 	return out

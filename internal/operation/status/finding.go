@@ -41,6 +41,14 @@ func newFinding(r rank, cause problem.Cause, subject, what string) *finding {
 	return ranked(r, problem.Problem{Cause: cause, Subject: subject, What: what})
 }
 
+// unreadBackup returns the finding for a part of the backups that could not be read.
+func unreadBackup(subject, what string, err error) *finding {
+	f := newFinding(rankRest, problem.BackupUnread, subject, what+": "+err.Error())
+	f.Err = err
+
+	return f
+}
+
 func ranked(r rank, p problem.Problem) *finding { return &finding{p.InOneLine(), r} }
 
 // run advises a command, and says what it does.

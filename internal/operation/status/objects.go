@@ -78,7 +78,7 @@ func (st *Status) takeObjects(ctx context.Context, o objects) {
 	st.lossFacts.Cluster = o.claims
 	if o.failed[hostsProbe] != nil {
 		for _, h := range v.Estate.Edge.Hosts {
-			st.Gaps.DoubtSubjects(subjectCertificate + h.Name)
+			st.Gaps.DoubtSubjects(SubjectCertificate + h.Name)
 		}
 	}
 

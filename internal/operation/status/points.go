@@ -127,8 +127,8 @@ func (j *judge) points(now time.Time) {
 	}
 
 	if p.Unread != nil {
-		j.add(newFinding(rankRest, problem.BackupUnread, subjectPoints, subjectPoints+" could not be read: "+
-			p.Unread.Error()).run(advice.Bastide("backup", "list", advice.Env), "tries again"))
+		j.add(unreadBackup(subjectPoints, subjectPoints+" could not be read",
+			p.Unread).run(advice.Bastide("backup", "list", advice.Env), "tries again"))
 		return
 	}
 

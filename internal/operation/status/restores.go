@@ -51,8 +51,8 @@ func (st *Status) RestoreHoldsCluster() bool {
 // named it or has found something worse.
 func (j *judge) restores(diagnosed problem.Cause) {
 	if j.RestoresUnread != nil {
-		j.add(newFinding(rankRest, problem.BackupUnread, "the record of restores",
-			"a restore may be unfinished: "+j.RestoresUnread.Error()).readAgain())
+		j.add(unreadBackup("the record of restores",
+			"a restore may be unfinished", j.RestoresUnread).readAgain())
 	}
 
 	for i, p := range UnfinishedRestores(j.Restores) {

@@ -283,8 +283,9 @@ func (r *stoppedRestores) giveUp(part restores.Entry) {
 
 // keepEntry leaves a restore unfinished, and names the command that continues it, unless the survey has done so.
 func (r *stoppedRestores) keepEntry(part restores.Entry) {
-	named := func(line string) bool { return strings.Contains(line, part.Command().String()) }
-	if live := &r.survey.Live; !slices.ContainsFunc(live.Pending, named) {
+	if !slices.Contains(r.survey.NamedRestores, part.Name()) {
+		r.survey.NamedRestores = append(r.survey.NamedRestores, part.Name())
+		live := &r.survey.Live
 		live.Pending = append(live.Pending,
 			advice.Sayf("the restore of %s is unfinished; continue it with `%s`", part.Name(), part.Command()).Text)
 	}

@@ -13,6 +13,7 @@ import "fmt"
 type Advice struct {
 	Text    string  // a sentence, with its commands written out
 	Command Command // the one to run first; nil if there is none
+	ID      string  // set on advice that code has to recognise, whatever its wording
 }
 
 // Say is advice without a command.

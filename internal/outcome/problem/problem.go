@@ -28,6 +28,7 @@ type Problem struct {
 	What    string   // what is wrong
 	Why     string   // the reason; may be empty
 	Advice  advice.Advice
+	Err     error // of the reading that failed; only for BackupUnread
 
 	InApplication bool // it is inside an application, and not of the edge or the cluster
 	ByTenant      bool // a tenant can cause it at will, and it harms only that tenant

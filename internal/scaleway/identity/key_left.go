@@ -49,7 +49,7 @@ func (c *Client) KeysLeft(ctx context.Context) ([]StoredKey, error) {
 
 // applicationOf says whose key a secret has. The description comes first, because the file can choose any name.
 func applicationOf(s *secret.Secret) string {
-	if name, described := strings.CutPrefix(orZero(s.Description), "API key of "); described {
+	if name, described := strings.CutPrefix(orZero(s.Description), keyDescription); described {
 		return name
 	}
 	return s.Name
@@ -68,3 +68,6 @@ func deleteKeysOf(versions []*secret.SecretVersion) string {
 	}
 	return strings.Join(slices.Compact(commands), " || true; ")
 }
+
+// keyDescription begins the description of a secret that the script of bastide iam has created. It is a stored format.
+const keyDescription = "API key of "

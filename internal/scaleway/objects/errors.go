@@ -84,7 +84,7 @@ func (o *Storage) explain(err error, again string) (why, do string) {
 	case errors.As(err, &lost):
 		return lost.Error(), again
 	case errors.As(err, &denied) && o.Project != "":
-		return fmt.Sprintf("object storage answered %d %s: %s, so %s "+lacksSet+" %s in the project %s, "+
+		return fmt.Sprintf("object storage answered %d %s: %s, so %s lacks the permission set %s in the project %s, "+
 				"or a bucket policy excludes it",
 				denied.answer.StatusCode, denied.answer.Code, strings.TrimSuffix(denied.answer.Message, "."), o.access, denied.right, o.Project),
 			denied.remedy()

@@ -4,6 +4,7 @@ import (
 	"bastide/internal/scaleway/api"
 	"bytes"
 	"encoding/xml"
+	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -16,6 +17,8 @@ import (
 type deniedError struct {
 	right  string // the smallest permission set that has it
 	answer minio.ErrorResponse
+
+	ownProject bool
 }
 
 func (e *deniedError) Error() string { return e.answer.Error() }
@@ -26,6 +29,8 @@ func (e *deniedError) Unwrap() error { return e.answer }
 type denying struct {
 	next     http.RoundTripper
 	protocol s3
+
+	ownProject bool
 }
 
 func (d denying) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -46,7 +51,7 @@ func (d denying) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 	}
 	said.StatusCode = res.StatusCode
-	return nil, &deniedError{right: d.protocol.right(req), answer: said}
+	return nil, &deniedError{right: d.protocol.right(req), answer: said, ownProject: d.ownProject}
 }
 
 // The permission sets of object storage that give one kind of right each.
@@ -123,8 +128,8 @@ func (e *deniedError) remedy() string {
 		"and check that no bucket policy excludes it"
 }
 
-const lacksSet = "lacks the permission set"
+// ErrMissingRight matches an error about a right that the API key lacks in the estate's own project. It does not match
+// a refusal by the replica. An error that wraps it adds the name of the permission set.
+var ErrMissingRight = errors.New("the API key lacks the permission set")
 
-// NamesMissingRight reports whether a message is about a right that the API key lacks in the estate's own project. A
-// replica's refusal has other words.
-func NamesMissingRight(message string) bool { return strings.Contains(message, lacksSet) }
+func (e *deniedError) Is(target error) bool { return target == ErrMissingRight && e.ownProject }
