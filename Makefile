@@ -65,6 +65,12 @@ built:
 
 release: ## binaries, packages, SBOMs and checksums in dist/; see docs/develop/releases.md
 	VERSION=$(VERSION) LDFLAGS="$(LDFLAGS)" release/build.sh
+	@$(RELEASE_CHECK) || echo 'dist/ is complete, but the release workflow would stop at this commit.' >&2
+
+RELEASE_CHECK := go run ./tools/soak -release packages scenes real races fuzz disks
+
+release-check: ## fail if soak.tsv lists a failure, or a scene that has not passed since the previous release
+	@$(RELEASE_CHECK)
 
 # The binary looks for Kubernetes in its own order; see docs/simulator.md. Where it would compile, it calls
 # tools/build.sh, so that make test-all finds the programs built.

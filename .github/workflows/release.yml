@@ -22,6 +22,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache: false # nothing that an earlier run left may get into a release
+      - run: make release-check
       - uses: goreleaser/goreleaser-action@v7
         with:
           version: "~> v2"

@@ -25,6 +25,7 @@ type options struct {
 	timeout  time.Duration
 	fuzzTime string
 	summary  bool
+	release  bool
 }
 
 func main() {
@@ -38,6 +39,7 @@ func main() {
 	flag.DurationVar(&o.timeout, "timeout", 0, "when a test counts as hanging; 0 goes by its last duration")
 	flag.StringVar(&o.fuzzTime, "fuzztime", "60s", "how long to fuzz each target")
 	flag.BoolVar(&o.summary, "summary", false, "only summarise the record")
+	flag.BoolVar(&o.release, "release", false, "summarise the record, and fail if it does not allow a release")
 	flag.Parse()
 	o.parts = flag.Args()
 
@@ -52,6 +54,9 @@ func soak(o options) error {
 		return err
 	}
 	out := log.New(os.Stdout, "", 0)
+	if o.release {
+		return record(o.record).checkRelease(out, tests)
+	}
 	if o.summary {
 		return record(o.record).summarise(out, tests)
 	}

@@ -78,7 +78,11 @@ func (p piece) playTest(ctx context.Context, t test, timeout time.Duration) (_ r
 
 	took := o.took.Round(time.Second)
 	if p.commit != "" && t.only == "" {
-		err = p.record.set(t.id, entry{result: o.result, commit: p.commit, at: time.Now(), took: took, source: t.source})
+		e := entry{result: o.result, commit: p.commit, at: time.Now(), took: took, source: t.source}
+		if o.result == skipped || o.result == partial {
+			e.reason = fmt.Sprintf("%.200s", o.output)
+		}
+		err = p.record.set(t.id, e)
 	}
 
 	p.out.Printf("%s\t%s\t%s\n%s", o.result, t, took, o.output)

@@ -27,7 +27,7 @@ const (
 type record string
 
 const header = "# Written by make soak; do not edit. make soak-summary summarises it.\n" +
-	"# part\tpackage\ttest\tresult\tcommit\tended\tduration\tdigest of its file\n"
+	"# part\tpackage\ttest\tresult\tcommit\tended\tduration\tdigest of its file\treason of a skip\n"
 
 // entry is the latest result of a test.
 type entry struct {
@@ -36,6 +36,7 @@ type entry struct {
 	at     time.Time
 	took   time.Duration
 	source string
+	reason string // why it skipped, or what it skipped
 }
 
 // timeout returns the time after which the test counts as hanging. It is generous, because the machine may be slower or
@@ -72,6 +73,9 @@ func parseLine(line string) (t id, e entry, err error) {
 		return t, e, err
 	}
 
+	const columnsBeforeReason = 8
+	e.reason = strings.Join(strings.Fields(line)[columnsBeforeReason:], " ")
+
 	if e.at, err = time.Parse(time.RFC3339, at); err == nil {
 		e.took, err = time.ParseDuration(took)
 	}
@@ -107,6 +111,9 @@ func (all results) String() string {
 	for t, e := range all {
 		fields := []string{t.Part, t.Dir, t.Name, string(e.result), e.commit, e.at.UTC().Format(time.RFC3339),
 			e.took.String(), e.source}
+		if e.reason != "" {
+			fields = append(fields, strings.Join(strings.Fields(e.reason), " "))
+		}
 		lines = append(lines, strings.Join(fields, "\t")+"\n")
 	}
 

@@ -70,7 +70,11 @@ func (r record) summarise(out *log.Logger, tests []test) error {
 		if i == oldestPass {
 			out.Printf("oldest pass: %s, at %s on %s", t, e.commit, e.at.Format(time.DateOnly))
 		} else if known && e.result != passed {
-			out.Printf("%s: %s, at %s on %s", e.result, t, e.commit, e.at.Format(time.DateOnly))
+			line := fmt.Sprintf("%s: %s, at %s on %s", e.result, t, e.commit, e.at.Format(time.DateOnly))
+			if e.reason != "" {
+				line += ": " + e.reason
+			}
+			out.Print(line)
 		}
 	}
 	return nil

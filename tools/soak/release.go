@@ -1,0 +1,101 @@
+package main
+
+import (
+	"fmt"
+	"log"
+	"slices"
+	"strings"
+)
+
+// candidate is the history of the commit that is to be released.
+type candidate struct {
+	previous string   // the tag of the previous release; empty before the first
+	commits  []string // those since that release
+}
+
+// readCandidate returns the history of HEAD. A pre-release such as v1.2.0-rc.1 does not count as a release.
+func readCandidate() (c candidate, _ error) {
+	tags, err := output("git", "tag", "--merged", "HEAD", "--no-contains", "HEAD",
+		"--sort=-version:refname", "--list", "v[0-9]*")
+	if err != nil {
+		return c, err
+	}
+
+	revisions := "HEAD"
+	for tag := range strings.FieldsSeq(tags) {
+		if version, _, _ := strings.Cut(tag, "+"); !strings.Contains(version, "-") {
+			c.previous = tag
+			revisions = "refs/tags/" + tag + "..HEAD"
+			break
+		}
+	}
+
+	commits, err := output("git", "rev-list", revisions, "--")
+	if err != nil {
+		return c, err
+	}
+	c.commits = strings.Fields(commits)
+
+	return c, nil
+}
+
+// obstacle says why a test stops the release, or returns nothing. No test may have failed, and each scene needs a pass.
+func (c candidate) obstacle(all results, t test) string {
+	now := all.standing(t)
+	tested := all[t.id].commit
+	isRecent := slices.ContainsFunc(c.commits, func(commit string) bool { return strings.HasPrefix(commit, tested) })
+
+	switch {
+	case now == standing(failed):
+		return string(now)
+	case !t.isScene():
+		return ""
+	case now != standing(passed):
+		return string(now)
+	case isRecent:
+		return ""
+	case c.previous == "":
+		return "passed only at " + tested + ", which is not in this history"
+	}
+
+	return "has not passed since " + c.previous
+}
+
+// isScene reports whether a test plays a script on simulated nodes.
+func (t test) isScene() bool {
+	player, _, _ := strings.Cut(t.Name, "/")
+
+	return t.Part == scenes && (player == "TestScenes" || player == "TestLongScenes")
+}
+
+// checkRelease prints the summary and the tests that stop a release of HEAD. It returns an error if there are any.
+func (r record) checkRelease(out *log.Logger, tests []test) error {
+	if err := r.summarise(out, tests); err != nil {
+		return err
+	}
+
+	all, err := r.read()
+	if err != nil {
+		return err
+	}
+	c, err := readCandidate()
+	if err != nil {
+		return err
+	}
+
+	obstacles := 0
+	for _, t := range tests {
+		if why := c.obstacle(all, t); why != "" {
+			out.Printf("stops the release: %s (%s)", t, why)
+			obstacles++
+		}
+	}
+	if obstacles > 0 {
+		return fmt.Errorf("this commit is not ready for a release, because of %d of the soak tier's tests. "+
+			"Fix any failure, play them with `make soak COMMIT=HEAD`, and commit soak.tsv", obstacles)
+	}
+
+	out.Print("no test has failed, and every scene has passed since the previous release")
+
+	return nil
+}
