@@ -45,7 +45,7 @@ func (c *BuildCheck) Refuse(v *Survey, allowed bool) error {
 	case allowed:
 		c.Warn()
 	case c.err != nil && v.Locked: // a plan needs no access to the bucket
-		return outcome.CannotTell(unknown, c.err.Error(), "run the command again; in an emergency, "+override)
+		return outcome.CannotTell(unknown, c.err.Error(), "run the command again; in an emergency, "+override).Because(c.err)
 	case c.err == nil && c.found.Damaged():
 		return outcome.Refuse(unknown, team.SafeguardsRecord+" in the estate's bucket is damaged",
 			"make sure that you have the team's newest build, and "+override)

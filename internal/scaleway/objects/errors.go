@@ -35,7 +35,7 @@ func (o *Storage) CannotTell(what string, err error) error {
 	}
 	why, do := o.explain(err, api.ReadAgain)
 	_, afterChange := o.explain(err, api.Again)
-	return api.AfterChange(outcome.CannotTell(what, why, do).Because(err), advice.Say(afterChange))
+	return api.AfterChange(outcome.CannotTell(what, why, do).Because(o.markMissingRight(err)), advice.Say(afterChange))
 }
 
 // Refused says that object storage refused a call for good, with a status
@@ -58,7 +58,7 @@ func (o *Storage) failed(what string, err error, again string) error {
 		return err
 	}
 	why, do := o.explain(err, again)
-	return outcome.Fail(what, why, do).Because(err)
+	return outcome.Fail(what, why, do).Because(o.markMissingRight(err))
 }
 
 func passes(err error) bool {

@@ -17,8 +17,6 @@ import (
 type deniedError struct {
 	right  string // the smallest permission set that has it
 	answer minio.ErrorResponse
-
-	ownProject bool
 }
 
 func (e *deniedError) Error() string { return e.answer.Error() }
@@ -29,8 +27,6 @@ func (e *deniedError) Unwrap() error { return e.answer }
 type denying struct {
 	next     http.RoundTripper
 	protocol s3
-
-	ownProject bool
 }
 
 func (d denying) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -51,7 +47,7 @@ func (d denying) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 	}
 	said.StatusCode = res.StatusCode
-	return nil, &deniedError{right: d.protocol.right(req), answer: said, ownProject: d.ownProject}
+	return nil, &deniedError{right: d.protocol.right(req), answer: said}
 }
 
 // The permission sets of object storage that give one kind of right each.
@@ -132,4 +128,17 @@ func (e *deniedError) remedy() string {
 // a refusal by the replica. An error that wraps it adds the name of the permission set.
 var ErrMissingRight = errors.New("the API key lacks the permission set")
 
-func (e *deniedError) Is(target error) bool { return target == ErrMissingRight && e.ownProject }
+// missingRightError makes an error match ErrMissingRight, and keeps its text.
+type missingRightError struct{ error }
+
+func (e missingRightError) Unwrap() error      { return e.error }
+func (missingRightError) Is(target error) bool { return target == ErrMissingRight }
+
+// markMissingRight returns the error, and marks it if explain blames a missing right for it.
+func (o *Storage) markMissingRight(err error) error {
+	if _, denied := errors.AsType[*deniedError](err); denied && o.Project != "" {
+		return missingRightError{err}
+	}
+
+	return err
+}

@@ -58,7 +58,7 @@ func New(o api.Options) (*Storage, []string, error) {
 		lookup = minio.BucketLookupPath
 	}
 	objects, err := connect(o, connection{
-		endpoint: endpoint, region: where.Region, lookup: lookup, insecure: p.Insecure, ownProject: true,
+		endpoint: endpoint, region: where.Region, lookup: lookup, insecure: p.Insecure,
 		accessKey: p.AccessKey + "@" + where.Project, secretKey: vault.NewSecret(p.SecretKey), protocol: s3{host: endpoint.Host},
 	})
 	if err != nil {
@@ -88,13 +88,11 @@ type connection struct {
 	accessKey string
 	secretKey vault.Secret
 	protocol  s3
-
-	ownProject bool // false for the replica
 }
 
 // connect makes the client of one store. It makes no call.
 func connect(o api.Options, c connection) (*Storage, error) {
-	network := denying{wording{o.Transport(c.protocol, c.insecure)}, c.protocol, c.ownProject}
+	network := denying{wording{o.Transport(c.protocol, c.insecure)}, c.protocol}
 	store := &Storage{Region: c.region, network: network, pathStyle: c.lookup == minio.BucketLookupPath}
 	client, err := minio.NewCore(c.endpoint.Host, &minio.Options{
 		Creds:  credentials.NewStaticV4(c.accessKey, c.secretKey.Reveal(), ""),
