@@ -73,7 +73,7 @@ func (v *Vacancy) uncordon(ctx context.Context, rebooted bool) error {
 
 	k, _, err := kube.ReadNode(ctx, v.api, v.node)
 	if err != nil {
-		return err
+		return outcome.Fail(v.node+" could not be uncordoned", "", "run the command again").Because(err)
 	}
 
 	return v.drainer.uncordon(ctx, v.api, k, rebooted)
