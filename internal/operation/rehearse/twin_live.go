@@ -25,6 +25,7 @@ const oldSnapshot = 24 * time.Hour
 const (
 	upTitle      = "up "
 	upgradeTitle = "upgrade "
+	restoreTitle = "restore "
 )
 
 // appliesFile says that a step belongs to a plan of up or upgrade.
@@ -48,7 +49,7 @@ func (t *twinRun) readHistory(ctx context.Context, s *session.Session) ([]histor
 func (t *twinRun) checkHistory(runs []history.Run) error {
 	taken := t.drill.snapshot.Taken.Add(time.Second) // its time is in whole seconds
 	last, _ := history.LastStarted(runs, func(_ history.Run, step history.Step) bool {
-		return appliesFile(step) || step.Plan == "restore "+t.file.Name
+		return appliesFile(step) || step.Plan == restoreTitle+t.file.Name
 	})
 	if last.After(taken) {
 		return outcome.Refuse("the snapshot "+t.drill.snapshot.ID+" is too old for a twin",
