@@ -92,8 +92,11 @@ func (s Env) PodRights(ctx context.Context, v *Survey) []string {
 
 func (s Env) requireBundle() error {
 	exists, err := s.Vault().Exists()
-	if err != nil || exists {
+	if err != nil {
 		return err
+	}
+	if exists {
+		return nil
 	}
 	return outcome.Refuse("there is no secrets bundle yet", s.Vault().Path+" is missing",
 		advice.Sayf("create it with `%s`; if the estate had one, get that back with `%s`",

@@ -40,7 +40,7 @@ type Target interface {
 type Converger struct {
 	Target     Target
 	User       User
-	Title      string                // of the command
+	Title      string                // names the command in proposals
 	Resume     func() string         // the command that continues
 	Permit     func(plan.Plan) error // refuses what the command's options do not allow
 	NewCluster bool                  // a new cluster can begin although there are etcd snapshots of an earlier cluster
@@ -133,7 +133,7 @@ func (c *Converger) Propose(title string, v *Survey, part plan.Plan) *Proposal {
 // while a node cannot be read.
 func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error) {
 	p := c.Propose("repair the access to "+v.Estate.Name, v, AccessRepair(v.Planned))
-	p.Check = nil
+	p.Check = nil // the preflight checks cover the whole plan, which is not applied yet
 	p.Question = "Apply these changes first?"
 
 	switch {
@@ -261,8 +261,11 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 // Apply applies a plan, and collects the notes for the result. It does not wait for add-ons or workloads.
 func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
 	err := c.Target.Apply(ctx, v, p, report)
-	if err != nil || v.Cluster == nil {
+	if err != nil {
 		return err
+	}
+	if v.Cluster == nil {
+		return nil
 	}
 
 	c.followUps = slices.Concat(c.followUps, v.Team.Afterwards(p), p.Stale(), talos.UndoneBy(ctx, v.Cluster, p))
@@ -273,8 +276,11 @@ func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Re
 
 // Settle applies a plan, and waits for the add-ons that came before the nodes, and for the workloads of replaced nodes.
 func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
-	if err := c.Apply(ctx, v, p, report); err != nil || v.Cluster == nil {
+	if err := c.Apply(ctx, v, p, report); err != nil {
 		return err
+	}
+	if v.Cluster == nil {
+		return nil
 	}
 
 	defer activity.Begin(ctx, "waiting for add-ons and workloads")()
@@ -308,8 +314,11 @@ func (c *Converger) checkBootstrap(ctx context.Context, p plan.Plan) error {
 	}
 
 	snapshots, err := c.Target.Snapshots(ctx)
-	if err != nil || len(snapshots) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(snapshots) == 0 {
+		return nil
 	}
 
 	newest := snapshots[len(snapshots)-1]

@@ -30,7 +30,7 @@ type Survey struct {
 	*session.Survey
 	Planned    plan.Plan
 	Locked     bool            // it was read under the lock
-	Copies     *secrets.Copies // of the secrets bundle; only a Converger lists them
+	Copies     *secrets.Copies // the copies of the secrets bundle; only a Converger lists them
 	Disks      rescue.Wish     // for the disks of Elastic Metal that are written
 	SkipChecks []string        // checks before an upgrade that the user does not want
 

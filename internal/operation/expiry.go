@@ -8,8 +8,9 @@ import (
 	"bastide/internal/session"
 )
 
-// holdingExpiry extends the Amend of a request, so that the plan lets nothing expire sooner at Scaleway: neither the
-// objects of a bucket nor the database's own backups. Scaleway stores those settings, so they need no record.
+// holdingExpiry wraps the Amend function of a request, which can be nil, so that the plan never shortens the retention
+// of a bucket's objects or of the database's own backups. It takes the current settings from Scaleway, so bastide does
+// not have to record them.
 func holdingExpiry(amend func(*session.Survey) error) func(*session.Survey) error {
 	return func(v *session.Survey) error {
 		for i, step := range v.Graph.Steps {

@@ -1,6 +1,7 @@
 package session
 
-// Detail prints a notice about routine work, which a command with many plans can leave out.
+// Detail prints a notice about routine work. A command that applies many plans
+// can set Config.Detail to hide these.
 func (s *Session) Detail(sentence string) {
 	if s.config.Detail == nil {
 		s.Notice(sentence)

@@ -27,8 +27,11 @@ func (s *Session) FormerBucket(ctx context.Context, v *Survey) (*store.Store, er
 	}
 
 	all, err := OtherBackupBuckets(ctx, s, v.Inventory)
-	if err != nil || len(all) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, nil
 	}
 	return all[0], nil
 }
@@ -64,8 +67,11 @@ func (s *Session) hasMovedTo(ctx context.Context, named *store.Store, v *Survey)
 	}
 
 	exists, err := named.Exists(ctx)
-	if err != nil || !exists || restoring {
+	if err != nil {
 		return exists, err
+	}
+	if !exists || restoring {
+		return exists, nil
 	}
 
 	applied, err := s.Memory.LastApplied(ctx)
@@ -84,8 +90,11 @@ func (s *Session) hasMovedTo(ctx context.Context, named *store.Store, v *Survey)
 // broken, and their bucket like a leftover. move tells the user how to change the name anyway.
 func (s *Session) RefuseNewBucket(ctx context.Context, v *Survey, move advice.Advice) error {
 	former, err := s.FormerBucket(ctx, v)
-	if err != nil || former == nil {
+	if err != nil {
 		return err
+	}
+	if former == nil {
+		return nil
 	}
 
 	return outcome.Refuse("the file changes store.bucket from "+former.Name+" to "+s.Estate.BucketName(),

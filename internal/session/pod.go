@@ -107,8 +107,11 @@ var ErrOutdated = errors.New("its settings are not those that were applied last"
 // that error, and tells how old the right settings are, if there are any.
 func (s *Session) CheckPod(ctx context.Context) (store.PodRecord, error) {
 	bucket, err := s.Store()
-	if err != nil || s.Pod() == nil {
+	if err != nil {
 		return store.PodRecord{}, err
+	}
+	if s.Pod() == nil {
+		return store.PodRecord{}, nil
 	}
 
 	record, err := bucket.PodRecord(ctx)

@@ -16,7 +16,7 @@ import (
 // silently, and talosctl connects to public nodes by itself.
 const (
 	porterInterval = 10 * time.Second
-	porterPause    = time.Second // at least, between two checks
+	porterPause    = time.Second // the shortest time between two checks
 )
 
 // shutLimit is how long a command that has ended tries to shut the way.
@@ -27,7 +27,7 @@ const shutNotice = 5 * time.Second
 
 // porter keeps the way to the nodes open for one command, and shuts it afterwards.
 type porter struct {
-	name   string       // of the way, for messages
+	name   string       // what messages call the way to the nodes
 	users  *door.Shared // the commands on this machine that need it
 	right  string       // the permission set that changes it
 	notice func(string)

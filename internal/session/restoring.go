@@ -112,8 +112,11 @@ func (v *Survey) holdDatabase(name string) {
 // rebuild is unfinished, the file's DNS records pass to this estate, whichever command continues the rebuild.
 func (s *Session) readBesideNamesakes(ctx context.Context, r Request) (*Survey, error) {
 	v, err := s.read(ctx, r)
-	if err != nil || r.Purpose == ForAddresses {
+	if err != nil {
 		return v, err
+	}
+	if r.Purpose == ForAddresses {
+		return v, nil
 	}
 
 	v.Inventory.AskNamesakes(ctx, v.Cloud, v.Graph)

@@ -15,13 +15,13 @@ import (
 // SharedLock lets the sessions of one process hold the estate's lock together, so that a round can reboot a node during
 // a long dump. The first one takes the lock and begins the journal, and the last one ends both.
 type SharedLock struct {
-	id atomic.Pointer[string] // of the lock that was taken last
+	id atomic.Pointer[string] // the ID of the lock that was taken last
 
 	mu       sync.Mutex
 	lock     *Lock
 	alive    context.Context // ends when the lock is lost
 	users    map[*Lock]store.Changing
-	failures []error // of the users that have left
+	failures []error // the errors of the users that have released the lock
 }
 
 // Owns reports whether a lock in the bucket is this one. The SharedLock may be nil.

@@ -68,7 +68,8 @@ func (c addOnChanges) describe() (held, applied []string) {
 	for _, diff := range c.Differing {
 		text := "The add-on " + diff.AddOn + " " + string(diff.How)
 
-		switch runs := few(diff.Runs); {
+		runs := joinFew(diff.Runs) // its Jobs and hooks
+		switch {
 		case c.holds(diff.AddOn) && runs != "":
 			held = append(held, text+", and is held back, so the restore does not run "+runs)
 		case c.holds(diff.AddOn):
@@ -90,11 +91,14 @@ func (c addOnChanges) describe() (held, applied []string) {
 
 // writeHolds puts the holds into the data with which etcd is about to start.
 func (r *restore) writeHolds(v *operation.Survey) error {
-	switch c := r.compareAddOns(v, r.source); {
+	c := r.compareAddOns(v, r.source)
+	switch {
 	case c.err != nil && r.holdsAddOns():
 		return cannotHold(c.err)
 	case c.edited:
-		return cannotHold(r.target.WriteHolds(r.source, c.Holds))
+		if err := r.target.WriteHolds(r.source, c.Holds); err != nil {
+			return cannotHold(err)
+		}
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ type comparison struct {
 	point     store.Point       // empty if only etcd is restored
 	then, now map[string]string // now is nil if the cluster cannot be read
 	deleted   map[string]bool   // by claim: the volume that it used then no longer exists
-	databases []string          // of the file
+	databases []string          // the databases that the file lists
 	created   []string          // those of them that do not exist yet
 	leftOut   []string          // databases in the restore point that are not restored
 	rest      advice.Command    // restores a point, if only etcd is restored and there is one

@@ -103,8 +103,11 @@ func (v *claimVolumes) Create(ctx context.Context, wanted namespace.NewVolume) (
 // nothing if an earlier run has created that volume.
 func (b blockStorage) importFor(ctx context.Context, from offsite.Source, wanted *namespace.NewVolume) error {
 	exists, err := b.volume(*wanted).Exists(ctx)
-	if err != nil || exists {
+	if err != nil {
 		return err
+	}
+	if exists {
+		return nil
 	}
 
 	wanted.From.SnapshotID, err = from.Import(ctx, wanted.From, wanted.From.Zone)

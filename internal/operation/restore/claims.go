@@ -29,7 +29,7 @@ type ClaimsRestored struct {
 	Undo       string              `json:"undo,omitempty"`       // the command that gives them their old volumes again
 	Unchanged  bool                `json:"unchanged,omitempty"`  // they had those volumes already
 	OtherData  []string            `json:"otherData,omitempty"`  // where claims have data that they did not get
-	NewerPoint string              `json:"newerPoint,omitempty"` // see catalog.newerThan
+	NewerPoint string              `json:"newerPoint,omitempty"` // the latest restore point, if it is newer
 	GitOps     syncpause.Result    `json:"gitops,omitzero"`
 
 	WithNamespace *NamespaceRestored `json:"-"` // the namespace was gone, and came back first
@@ -96,8 +96,11 @@ func (r *claimRestore) restoreNamespace(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.checkInstances(ctx, needed); err != nil || !needed {
+	if err := r.checkInstances(ctx, needed); err != nil {
 		return err
+	}
+	if !needed {
+		return nil
 	}
 
 	done, err := Namespace(ctx, r.cluster.Env, r.Options)

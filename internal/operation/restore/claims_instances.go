@@ -27,8 +27,11 @@ func (r *claimRestore) checkInstances(ctx context.Context, withNamespace bool) e
 	}
 
 	live, served, err := cnpg.List(ctx, r.swap.API, r.Namespace, "")
-	if err != nil || !served {
+	if err != nil {
 		return err
+	}
+	if !served {
+		return nil
 	}
 
 	volumes, err := r.volumesOfDeletedClaims(ctx)
@@ -50,8 +53,11 @@ func (r *claimRestore) volumesOfDeletedClaims(ctx context.Context) ([]core.Persi
 	if err != nil {
 		return nil, err
 	}
-	if err := r.findOpen(record); err != nil || r.open.Exists() {
+	if err := r.findOpen(record); err != nil {
 		return nil, err
+	}
+	if r.open.Exists() {
+		return nil, nil
 	}
 
 	volumes, claims, err := reclaim.List(ctx, r.swap.API)

@@ -96,8 +96,11 @@ func (r *claimRestore) findOrphan(ctx context.Context, id string) (v scaleway.Bl
 // driver encrypts any device without a LUKS header, and creates a file system on any without a known signature.
 func (r *claimRestore) requireSnapshot(ctx context.Context, v scaleway.BlockVolume) error {
 	saved, err := scaleway.Attachments{Cloud: r.survey.Cloud}.HasSnapshot(ctx, v)
-	if err != nil || saved {
+	if err != nil {
 		return err
+	}
+	if saved {
+		return nil
 	}
 
 	return outcome.Refuse("nothing was restored",

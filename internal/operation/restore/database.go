@@ -30,7 +30,7 @@ type DatabaseRestored struct {
 	Continued bool          `json:"continued,omitempty"` // an earlier run loaded the dump, and this one loaded nothing
 	Reading   dumps.Reading `json:"reading"`
 
-	NewerPoint string `json:"newerPoint,omitempty"` // see catalog.newerThan
+	NewerPoint string `json:"newerPoint,omitempty"` // the latest restore point, if it is newer
 }
 
 // databaseRestore rolls one managed database back to a restore point, while the cluster keeps running.
@@ -299,8 +299,11 @@ func (r *databaseRestore) prove(ctx context.Context, s dumps.State) error {
 	prove := func(ctx context.Context) (string, error) { return proof.undo(ctx, saved, replaced, r.Unsaved) }
 
 	undo, err := r.secureUndo(ctx, r.env.User, take, prove)
-	if err != nil || undo.Doubt == proofFailed {
+	if err != nil {
 		return err
+	}
+	if undo.Doubt == proofFailed {
+		return nil
 	}
 
 	r.result.UndoDoubt = undo.Doubt

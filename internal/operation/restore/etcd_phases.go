@@ -197,8 +197,11 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 		})
 		stop()
 
-		if err != nil || more {
+		if err != nil {
 			return err
+		}
+		if more {
+			return nil
 		}
 		return r.readBack(ctx, v)
 	})
@@ -246,8 +249,11 @@ func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 	}
 
 	rest := v.Planned.Only(func(a plan.Action) bool { return !slices.Contains(etcdKinds, a.Step.Kind) })
-	if err := run.Blocked(rest); err != nil || rest.Empty() {
+	if err := run.Blocked(rest); err != nil {
 		return err
+	}
+	if rest.Empty() {
+		return nil
 	}
 	return r.Target.Preflight(ctx, v, rest)
 }

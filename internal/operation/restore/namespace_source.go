@@ -218,8 +218,11 @@ func (s *namespaceSource) open(d *Data, err error) (*namespace.Content, error) {
 		return nil, err
 	}
 	c, err := namespace.Read(d.file, keys, d.ID, s.Namespace)
-	if err != nil || c == nil {
+	if err != nil {
 		return nil, err
+	}
+	if c == nil {
+		return nil, nil
 	}
 
 	c.Taken = d.Time

@@ -24,7 +24,7 @@ type claimFate int
 const (
 	claimKept      claimFate = iota
 	claimRevived             // its deletion is cancelled, and its volume retained
-	claimDeleted             // with its namespace or its owner; its volume is retained
+	claimDeleted             // it is deleted with its namespace or its owner; its volume is retained
 	claimEphemeral           // it is deleted with its pod, as intended
 )
 
@@ -32,7 +32,7 @@ const (
 // restored cluster would complete them, and so delete the restored data.
 type pendingDeletions struct {
 	fates map[string]claimFate // by NAMESPACE/CLAIM
-	keys  []string             // of the claims and PersistentVolumes to edit
+	keys  []string             // the etcd keys of the claims and PersistentVolumes to edit
 
 	hasPolicy bool     // the etcd snapshot contains the admission policy of addons.storage.keepDeleted
 	waiting   []string // the PersistentVolumes that it keeps

@@ -73,7 +73,7 @@ func (p *pointRestore) phases() []phase {
 
 		// The databases change only after the reset, because pods may run on the control plane too.
 		p.reset,        // Replacing
-		p.completeUndo, // with the last writes of those pods
+		p.completeUndo, // saves the last writes of those pods
 		p.load,         // Loaded
 
 		// These two wait until the cluster has its data, and come before the last round of converge.

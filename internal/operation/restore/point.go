@@ -75,7 +75,7 @@ type preparation int
 
 const (
 	checkedUnderLock preparation = iota + 1
-	volumesCreated               // and the dumps are tried
+	volumesCreated               // the new volumes exist, and the dumps are tried
 	snapshotReady                // it names those volumes, and the undo is settled
 )
 

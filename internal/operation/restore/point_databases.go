@@ -23,11 +23,11 @@ type pointDatabases struct {
 	bucket  *store.Store
 	point   points.Point
 	all     []dumps.Dump
-	entry   *restores.Entry // of the cluster
+	entry   *restores.Entry // the cluster's entry in the record of restores
 
-	state        dumps.State      // of the last check
+	state        dumps.State      // what the last check found
 	misfits      map[string]error // likewise, by database
-	failures     map[string]error // of this run, by database
+	failures     map[string]error // what failed in this run, by database
 	acceptsEmpty bool             // a database whose dump fails is opened
 }
 

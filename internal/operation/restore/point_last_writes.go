@@ -22,8 +22,9 @@ import (
 
 // completeUndo replaces an undo point that was taken while pods on the control plane could still write.
 //
-// Only the reset stops all those pods. A drain needs the Kubernetes API, spares DaemonSets, and deletes bare pods. The
-// reset must not come before a tested undo point, so there are two. No volume or database changes until the second.
+// Only the reset of the control plane stops all those pods: a drain needs the Kubernetes API, spares DaemonSets, and
+// deletes bare pods. But the reset requires a tested undo point. So the restore takes an early one before the reset,
+// and the last one here. It changes no volume or database in between.
 func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	early := p.entry.Undo()
 	if !p.pending(v) || p.loaded() || !early.Early {
@@ -44,16 +45,20 @@ func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*
 				"the last writes of its pods could not be saved: "+why,
 				advice.Sayf("run the command again; --no-last-snapshot continues although the undo %s lacks them",
 					early.Point))
-		case err != nil:
+		case err != nil: // with --no-last-snapshot, the early undo point is enough
 			return p.settleUndo(ctx, restores.Undo{Point: early.Point, Doubt: lacksLastWrites})
 		case hasAllParts(early) && !hasAllParts(last):
 			p.User.Notice("some last writes are in the restore point " + last.Point + ", but " + last.Doubt)
 			return p.settleUndo(ctx, restores.Undo{Point: early.Point, Doubt: lacksLastWrites})
 		}
 
-		if err := p.settleUndo(ctx, last); err != nil || last.Doubt != "" {
+		if err := p.settleUndo(ctx, last); err != nil {
 			return err
 		}
+		if last.Doubt != "" { // the early undo point is kept as a fallback
+			return nil
+		}
+
 		if err := p.stores.DeleteUndo(ctx, early.Point); err != nil {
 			p.User.Notice("the restore point " + early.Point + " is no longer needed, but was not deleted: " + err.Error())
 		}
@@ -61,6 +66,7 @@ func (p *pointRestore) completeUndo(ctx context.Context, v *operation.Survey) (*
 	})
 }
 
+// hasAllParts reports whether an undo point is complete, even if its dumps were not tried.
 func hasAllParts(u restores.Undo) bool { return u.Doubt == "" || u.Doubt == notTried }
 
 // lacksLastWrites is the doubt about an early undo point that could not be replaced. It is stored in the record of the
@@ -69,7 +75,7 @@ const lacksLastWrites = "it lacks the last writes of the pods on the control pla
 
 // takeLastUndo takes and tests an undo point with the etcd snapshot of the early one.
 func (p *pointRestore) takeLastUndo(ctx context.Context, early restores.Undo) (last restores.Undo, err error) {
-	if err := p.deleteUnproven(ctx, early.Point); err != nil { // of an interrupted run
+	if err := p.deleteUnproven(ctx, early.Point); err != nil { // an interrupted run might have left one
 		return last, err
 	}
 

@@ -43,13 +43,19 @@ func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) erro
 		}
 		return true
 	})
-	if err != nil || len(uids) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(uids) == 0 {
+		return nil
 	}
 
 	owned, err := uids.dependents(f, keys, podFolders)
-	if err != nil || len(owned) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(owned) == 0 {
+		return nil
 	}
 	return keys.Rewrite(f, owned, uids.followOwner)
 }

@@ -118,8 +118,11 @@ func (p *pointRestore) stopWorkers(ctx context.Context, v *operation.Survey) (*o
 	return p.propose(ctx, v, "stop the workers", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		p.done = min(p.done, volumesCreated)
 		err := p.advance(ctx, func() error { return p.entry.StopWorkers(p.stores.Token(), podsRan) })
-		if err != nil || len(running) == 0 {
+		if err != nil {
 			return err
+		}
+		if len(running) == 0 {
+			return nil
 		}
 
 		p.User.Notice("stopping " + strings.Join(running, ", "))

@@ -31,21 +31,21 @@ import (
 type PointRestored struct {
 	Volumes   int       `json:"volumes"` // claims that are bound to a volume from the point
 	Databases int       `json:"databases"`
-	WindowMS  int64     `json:"windowMs"`            // all data is of this time after the snapshot was taken
+	WindowMS  int64     `json:"windowMs"`            // the data is at most this much newer than the etcd snapshot
 	Undo      string    `json:"undo,omitempty"`      // the command that brings back the state before the restore
 	UndoDoubt string    `json:"undoDoubt,omitempty"` // why that may fail
 	UndoUntil time.Time `json:"undoUntil,omitzero"`  // no backup prunes its point before then
 	Kept      []Kept    `json:"kept"`
 	Duties    []string  `json:"duties,omitempty"` // what a person still has to do
 
-	NewerPoint string `json:"newerPoint,omitempty"` // see catalog.newerThan
+	NewerPoint string `json:"newerPoint,omitempty"` // the latest restore point, if it is newer
 
 	Readings  []dumps.Reading `json:"readings,omitempty"`
 	Warnings  []string        `json:"warnings,omitempty"`  // what did not come back
 	Unchecked []string        `json:"unchecked,omitempty"` // what could not be read
 
 	faults []string         // those of the warnings that fail the restore
-	repair []advice.Command // for each of them; empty after a rebuild, whose copy is in the old estate's folder
+	repair []advice.Command // one command per fault; none after a rebuild, whose copy is in the old estate's folder
 }
 
 // failure returns an error if a claim does not have the data of the restore point. r can be nil.
@@ -68,7 +68,7 @@ type Kept struct {
 	What    string       `json:"what"`
 	Monthly price.Amount `json:"month"`         // euros
 	Delete  string       `json:"delete"`        // the command; empty for a volume that the undo lacks
-	Why     string       `json:"why,omitempty"` // it should stay
+	Why     string       `json:"why,omitempty"` // why it should be kept
 }
 
 func (s *pointStores) Result(ctx context.Context, v *operation.Survey) (*PointRestored, error) {
@@ -100,6 +100,7 @@ func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *P
 		return err
 	}
 
+	// faults has one entry for each volume of the restore point, which is empty if the claim has its data.
 	faults, err := api.Each(ctx, s.newVolumes(), func(ctx context.Context, want namespace.NewVolume) (string, error) {
 		claim := want.From.Namespace + "/" + want.From.Claim
 		handle, bound := handles[claim]
@@ -108,8 +109,11 @@ func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *P
 		}
 
 		restored, err := s.volumes.volume(want).Is(ctx, path.Dir(handle), path.Base(handle))
-		if err != nil || restored {
+		if err != nil {
 			return "", err
+		}
+		if restored {
+			return "", nil
 		}
 		return fmt.Sprintf("the claim %s has the volume %s, and nothing shows that it is from the point", claim, handle), nil
 	})
@@ -124,7 +128,7 @@ func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *P
 		}
 
 		r.Warnings = append(r.Warnings, faults[i])
-		if s.etcd.deletions.mayGo(volume.Namespace + "/" + volume.Claim) {
+		if s.etcd.deletions.mayGo(volume.Namespace + "/" + volume.Claim) { // Kubernetes is expected to delete this claim
 			continue
 		}
 
@@ -156,14 +160,17 @@ func boundVolumes(ctx context.Context, v *operation.Survey) (map[string]string, 
 	}
 
 	volumes, err := kube.List[core.PersistentVolume](ctx, client, "/api/v1/persistentvolumes", nil)
-	// After an error the list is empty, and so is the result.
+	if err != nil {
+		return map[string]string{}, err
+	}
+
 	handles := map[string]string{}
 	for _, pv := range volumes {
 		if ref := pv.Spec.ClaimRef; ref != nil && pv.Spec.CSI != nil && alive[ref.UID] {
 			handles[ref.Namespace+"/"+ref.Name] = pv.Spec.CSI.VolumeHandle
 		}
 	}
-	return handles, err
+	return handles, nil
 }
 
 // addUndo adds the undo point and the old volumes to the result. It offers to delete an old volume only if the undo
@@ -176,12 +183,13 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 
 	undo := s.undo()
 	if last := s.points.NewestUndo(); !s.entry.HasStoppedWorkers() && last.Undoes.Point == s.point.ID {
-		undo = last // of an older release, which has left no entry
+		undo = last // an older release of bastide took it, and wrote no entry
 	}
 
 	if undo.ID != "" {
 		command := advice.Bastide("restore", advice.Env, "--point", undo.ID)
-		if undo.State == points.Partial || len(s.entry.Skipped()) > 0 { // the dump of that database was not tried
+		hasUntriedDump := len(s.entry.Skipped()) > 0 // the undo dump of a skipped database is not tried
+		if undo.State == points.Partial || hasUntriedDump {
 			command = command.With("--partial")
 		}
 		r.Undo = command.String()

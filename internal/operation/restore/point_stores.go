@@ -188,7 +188,7 @@ func (s *pointStores) Describe() (lines []string) {
 		}
 	}
 	if len(undos) > 0 {
-		lines = append(lines, "The state before each earlier restore from this point is in: "+few(undos))
+		lines = append(lines, "The state before each earlier restore from this point is in: "+joinFew(undos))
 	}
 
 	return append(lines, s.databases.describe()...)

@@ -15,12 +15,12 @@ import (
 // record is a run's view of the record of unfinished restores.
 type record struct {
 	bucket  restores.Bucket
-	found   restores.Record // before the run changed it
+	found   restores.Record // the record before the run changed it
 	checked bool            // it was read again under the lock
 
 	earlier restores.Entry // the cluster's entry as it was found, if this run continues that
-	entry   restores.Entry // of this run
-	written restores.Entry // as the bucket has it now
+	entry   restores.Entry // the entry of this run
+	written restores.Entry // that entry as the bucket stores it now
 
 	// oldMarks says that the run may finish the restore of an older release, which had no token, and deleted its entry
 	// when etcd started. Without an entry, named data is restored from the start.

@@ -24,11 +24,11 @@ type Options struct {
 	Lost         []string // control plane nodes to continue without
 	Confirmed    bool     // the user has given the estate's name
 	Unsaved      bool     // continue even if the current data cannot be saved
-	Namespace    string   // for Namespace and NamespaceYAML
-	Claims       []string // of that namespace, for Claims
+	Namespace    string   // the namespace that Namespace and NamespaceYAML restore
+	Claims       []string // the claims in that namespace that Claims restores
 	As           string   // the new claim that gets the data of one of them
 	Volumes      []string // PersistentVolumes that they get, instead of a point's data
-	Database     string   // for Database
+	Database     string   // the database that Database restores
 	Partial      bool     // continue although some data cannot be restored
 	NoTrial      bool     // replace databases without trying their dumps first
 	HoldAddOns   *bool    // keep the applications as the backup has them; nil leaves that to the file
@@ -43,7 +43,7 @@ type Restored struct {
 	Snapshot string    `json:"snapshot"`
 	Taken    time.Time `json:"taken"`
 	Revision int64     `json:"revision"`
-	AgeMS    int64     `json:"ageMs"`  // of the data when the restore began
+	AgeMS    int64     `json:"ageMs"`  // the age of the data when the restore began
 	TookMS   int64     `json:"tookMs"` // from the command's start to the proof
 	// Continued says that an earlier run replaced the data. What was written since is still there.
 	Continued bool `json:"continued,omitempty"`
@@ -61,14 +61,14 @@ type restore struct {
 	Options
 	*operation.Converger
 	target Target
-	given  Options // before an entry has added to them
+	given  Options // the user's options, before an entry has added to them
 	record
 	point *pointRestore
 	scope scope
 
-	source      *Data     // with which etcd starts; nil while there is none
+	source      *Data     // the data with which etcd starts; nil while there is none
 	snapshotErr error     // why the newest snapshot is not the source
-	newest      time.Time // of the newest snapshot
+	newest      time.Time // when the newest etcd snapshot was taken
 
 	goal      goal
 	etcd      etcdState

@@ -24,12 +24,13 @@ import (
 
 // Revived says who has lost rights since an etcd snapshot was taken, and which tokens and passwords it brings back.
 type Revived struct {
-	Left  []string `json:"left,omitempty"`  // people and groups with rights in it that the file no longer gives
-	Doubt string   `json:"doubt,omitempty"` // why it may have kept such rights until the add-ons were applied
+	Left  []string `json:"left,omitempty"`  // people and groups who have lost rights since the etcd snapshot
+	Doubt string   `json:"doubt,omitempty"` // why they might have had those rights until the add-ons were applied
 
 	ServiceAccounts []string `json:"serviceAccounts,omitempty"` // NAMESPACE/NAME of those that get their old UID
 	Secrets         []string `json:"secrets,omitempty"`         // NAMESPACE/NAME of those that get their old values
-	// Uncompared says that it is not known what was replaced since. The lists then have what Left could read.
+	// Uncompared says that the etcd snapshot could not be compared with the running cluster. The two lists then
+	// contain the credentials that the people in Left could read.
 	Uncompared bool `json:"uncompared,omitempty"`
 }
 
@@ -43,7 +44,7 @@ func (r *restore) revivedBy(ctx context.Context, v *operation.Survey, d *Data) R
 		return *d.revived
 	}
 
-	var running *operation.Survey
+	var running *operation.Survey // nil if there is no running cluster to compare with
 	if !r.committed() && v.Etcd.Works() {
 		running = v
 	}
@@ -77,7 +78,7 @@ func review(d *Data, keys snapshot.Keys, now *credentials) Revived {
 	if d.stale.err != nil {
 		r.Doubt = d.stale.err.Error()
 	}
-	if d.ofMember && len(r.Left) == 0 { // there is no newer data
+	if d.ofMember && len(r.Left) == 0 { // an etcd member has the newest data, so no old credential returns
 		return r
 	}
 
@@ -152,7 +153,7 @@ func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, er
 
 // revokedAccount reports whether the tokens of an old ServiceAccount might have been revoked on purpose. exposed says
 // that a person who has left worked in its namespace. Elsewhere, a deleted ServiceAccount does not count, because a
-// restore is meant to bring it back.
+// restore is meant to bring it back. c is nil if the current credentials are unknown.
 func (c *credentials) revokedAccount(old *core.ServiceAccount, exposed bool) bool {
 	if c == nil {
 		return exposed
@@ -182,7 +183,8 @@ func (c *credentials) revokedSecret(old *core.Secret, exposed bool) bool {
 	}
 
 	for key, value := range old.Data {
-		if _, set := c.filled[name][key]; !set && !bytes.Equal(value, data[key]) {
+		_, setByRestore := c.filled[name][key]
+		if !setByRestore && !bytes.Equal(value, data[key]) {
 			return exposed || metav1.GetControllerOf(old) == nil
 		}
 	}

@@ -45,10 +45,10 @@ func (r Revived) Warnings() (lines []string) {
 			"bastide could not compare them with the cluster")
 	}
 	if len(r.ServiceAccounts) > 0 {
-		lines = append(lines, "the old tokens of these ServiceAccounts are valid again: "+few(r.ServiceAccounts))
+		lines = append(lines, "the old tokens of these ServiceAccounts are valid again: "+joinFew(r.ServiceAccounts))
 	}
 	if len(r.Secrets) > 0 {
-		lines = append(lines, "these Secrets go back to their old values, unless the file sets them: "+few(r.Secrets))
+		lines = append(lines, "these Secrets go back to their old values, unless the file sets them: "+joinFew(r.Secrets))
 	}
 	return lines
 }
@@ -79,8 +79,8 @@ func byNamespace(objects []string) map[string][]string {
 	return names
 }
 
-// few joins the first few names, and counts the others.
-func few(names []string) string {
+// joinFew joins the first few names, and counts the others.
+func joinFew(names []string) string {
 	const limit = 8
 	if len(names) <= limit {
 		return strings.Join(names, ", ")

@@ -20,7 +20,7 @@ import (
 // staleRights are the rights in an etcd snapshot that the current file no longer gives.
 type staleRights struct {
 	holders    []string // sorted
-	namespaces []string // of the tenants in which those worked, sorted
+	namespaces []string // the tenant namespaces in which the holders worked, sorted
 	objects    []string // the keys of the objects that have the rights
 	err        error    // why the snapshot may keep some
 }
@@ -89,7 +89,7 @@ func typedObjects(f *os.File, keys snapshot.Keys, chosen func(key string) bool) 
 	objects, unreadable, firstErr := snapshot.Objects(f, keys, chosen)
 	// The error is returned at the end, together with the readable objects.
 	if len(unreadable) > 0 {
-		firstErr = errors.New(few(unreadable))
+		firstErr = errors.New(joinFew(unreadable))
 	}
 
 	byKey := map[string]runtime.Object{}

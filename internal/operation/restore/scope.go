@@ -93,7 +93,7 @@ func leaveOutUnread(v *operation.Survey) {
 	}
 	if len(steps) > 0 {
 		v.Held = append(v.Held, advice.Sayf("the restore could not read %s; run `%s` when Scaleway allows that again",
-			few(steps), advice.Up()).Text)
+			joinFew(steps), advice.Up()).Text)
 	}
 }
 
@@ -147,7 +147,7 @@ func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
 
 	what := "objects of the add-on " + a.Step.Name
 	if len(names) > 0 {
-		what += " (" + few(names) + ")"
+		what += " (" + joinFew(names) + ")"
 	}
 	s.spared = append(s.spared, what)
 

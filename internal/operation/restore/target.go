@@ -73,8 +73,8 @@ type Target interface {
 type Data struct {
 	diagnosis.Data
 	ID   string    // the restored cluster records it; it has an @ unless the data is a snapshot in a store
-	Name string    // of the snapshot, the file or the node
-	Time time.Time // of its last change
+	Name string    // the name of the etcd snapshot, the file or the node
+	Time time.Time // when the data last changed
 
 	corrupt  bool   // etcd had raised the alarm CORRUPT
 	path     string // of the user's file
@@ -265,8 +265,11 @@ func (c cluster) Save(ctx context.Context, d *Data, taken time.Time, by string) 
 }
 
 func (c cluster) Restorable(v *operation.Survey, d *Data) error {
-	if err := v.Cluster.Restorable(); err != nil || d == nil {
+	if err := v.Cluster.Restorable(); err != nil {
 		return err
+	}
+	if d == nil {
+		return nil
 	}
 	return d.old.checkAddOns(v.AddOns.Wanted.Objects)
 }

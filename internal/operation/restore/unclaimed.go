@@ -39,8 +39,11 @@ func (c cluster) unclaimedIn(
 	ctx context.Context, v *operation.Survey, d *Data, began time.Time,
 ) (all []UnclaimedVolume, _ error) {
 	current, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Volumes(ctx)
-	if err != nil || len(current) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(current) == 0 {
+		return nil, nil
 	}
 	stored, err := c.storedVolumes(d)
 	if err != nil {
@@ -119,8 +122,11 @@ func (c cluster) Unclaimed(
 	ctx context.Context, v *operation.Survey, d *Data, began time.Time,
 ) ([]UnclaimedVolume, error) {
 	all, err := c.unclaimedIn(ctx, v, d, began)
-	if err != nil || len(all) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, nil
 	}
 
 	handles, err := boundVolumes(ctx, v)

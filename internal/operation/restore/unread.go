@@ -51,7 +51,7 @@ func describeUnreadAddOns(v *operation.Survey) (lines []string) {
 	for _, why := range slices.Sorted(maps.Keys(byCause)) {
 		slices.Sort(byCause[why])
 		lines = append(lines, advice.Sayf("restore does not apply these add-ons: %s (%s); fix that, and then run `%s`",
-			few(byCause[why]), why, advice.Up()).Text)
+			joinFew(byCause[why]), why, advice.Up()).Text)
 	}
 	return lines
 }

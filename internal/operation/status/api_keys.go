@@ -24,7 +24,7 @@ type keyTrial struct {
 }
 
 // tryKeys asks Scaleway whether it accepts the API keys that the survey could read. It skips expired ones, which are
-// reported as a separate problem.
+// reported as a separate problem, and Argo CD's key, which is a Git credential.
 func tryKeys(ctx context.Context, s *session.Session, cloud *scaleway.Cloud) (all []*keyTrial) {
 	var trying sync.WaitGroup
 	s.KeysRead(func(program string, key identity.Key) bool {

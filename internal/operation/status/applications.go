@@ -20,7 +20,7 @@ const (
 
 	subjectApplications = "the Applications"
 	subjectPaused       = "the Applications that a restore has paused"
-	subjectApplication  = "the Application " // and its ID
+	subjectApplication  = "the Application " // the Application's ID follows
 )
 
 // Applications is the verdict on the Applications of Argo CD.

@@ -35,7 +35,7 @@ func (j *judge) claims() {
 		if err := cmp.Or(n.bytesErr, n.inodesErr); err != nil { // judge.claim records what this gap hides
 			j.out.Gaps = append(j.out.Gaps, problem.Gap{Name: usageOn(n.name), Err: err})
 		}
-		if n.skipped {
+		if n.skipped { // an earlier failure to measure this node might persist
 			j.out.Gaps.DoubtSubjects(subjectOfGap(usageOn(n.name)))
 		}
 	}
@@ -44,7 +44,7 @@ func (j *judge) claims() {
 	case len(j.usage.nodes) == 0: // no node has volumes
 	case j.Survey.WithoutTalos():
 		j.out.NotCompared = append(j.out.NotCompared, "how full claims are")
-	case j.Survey.Reader != nil, slices.ContainsFunc(j.Kubernetes, onLoopback):
+	case j.Survey.Reader != nil, slices.ContainsFunc(j.Kubernetes, onLoopback): // readUsage has not asked the kubelet
 		j.out.NotCompared = append(j.out.NotCompared, "the inodes of claims")
 	}
 
@@ -59,7 +59,9 @@ func (j *judge) claim(c core.PersistentVolumeClaim) {
 	var bytes, inodes *talos.Room
 	for _, n := range j.usage.nodes {
 		space, mounted := n.bytes[c.Spec.VolumeName]
-		if int64(space.Size/2) > c.Status.Capacity.Storage().Value() { // the claim is a folder of a larger file system
+		// If the file system is more than twice as large as the claim, the claim is only a folder in it.
+		sharesFileSystem := int64(space.Size/2) > c.Status.Capacity.Storage().Value()
+		if sharesFileSystem {
 			continue
 		}
 
@@ -76,7 +78,7 @@ func (j *judge) claim(c core.PersistentVolumeClaim) {
 
 	check := func(cause problem.Cause, resource string, room *talos.Room) {
 		subject := "the " + resource + " of the claim " + id
-		if room == nil {
+		if room == nil { // it was not measured, so it might be full
 			j.out.Gaps.DoubtSubjects(subject)
 			return
 		}

@@ -23,7 +23,7 @@ const forUsage = 15 * time.Second
 type claimUsage struct {
 	claims []core.PersistentVolumeClaim
 	unread error
-	nodes  []*nodeUsage // of the nodes that have volumes
+	nodes  []*nodeUsage // one for each node that has volumes
 }
 
 // nodeUsage is what one node says about its volumes.

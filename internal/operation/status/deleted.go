@@ -73,8 +73,11 @@ func findDeleted(
 // checkUse returns a finding if the resource was deleted, and otherwise nil.
 func checkUse(ctx context.Context, v *session.Survey, u addons.Use) (*finding, error) {
 	gone, err := v.Cloud.Deleted(ctx, v.Inventory, u.Kind, u.Handle)
-	if err != nil || !gone {
+	if err != nil {
 		return nil, err
+	}
+	if !gone {
+		return nil, nil
 	}
 
 	zone, id, _ := strings.Cut(u.Handle, "/")

@@ -28,7 +28,7 @@ type dnsOutage struct {
 	noService    bool
 	noDeployment bool
 	scaledToZero bool
-	selector     string    // of the Service
+	selector     string    // the Service's pod selector
 	why          string    // why a pod is not ready, if that is known
 	changed      time.Time // the last event after which the pods need time
 }

@@ -26,7 +26,7 @@ const (
 type Excuse struct {
 	Nodes      []string
 	Kubernetes bool     // its programs restart, on one node after another
-	Steps      []string // of the run's plans
+	Steps      []string // the steps in the run's plans
 }
 
 // ExcuseOf returns the changes that the locks announce, except overdue ones. A nil lock is not held.

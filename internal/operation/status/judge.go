@@ -34,9 +34,9 @@ type judge struct {
 	absent   *finding // the diagnosis, if there is no cluster at all
 	balancer *finding // why the API's load balancer does not work
 	api      *finding // why the Kubernetes API does not answer
-	anyGone  *finding // of the first node without a server
-	anyDown  *finding // of the first node that is down
-	anyNode  *finding // of the first node that is down or not ready
+	anyGone  *finding // the finding about the first node without a server
+	anyDown  *finding // the finding about the first node that is down
+	anyNode  *finding // the finding about the first node that is down or not ready
 	noWorker *finding // why no worker takes pods
 
 	down    map[string]*finding // by node

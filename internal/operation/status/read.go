@@ -57,12 +57,12 @@ type Status struct {
 	Etcd         *etcd.Health
 	Endpoint     string
 	Kubernetes   []kube.Node
-	Version      string            // of Kubernetes
+	Version      string            // the Kubernetes version
 	APIErr       error             // why the Kubernetes API did not answer
 	Checks       []talos.Check     // the same as at the end of up
 	Deleted      []problem.Problem // objects in Kubernetes whose resources are gone
 	stuck        []stuckVolume
-	backlog      []problem.Problem // of built-in controllers
+	backlog      []problem.Problem // work that the built-in controllers have not done
 	unplaced     []problem.Problem
 	Lost         []problem.Problem // data that is needed, and exists only in backups
 	Waiting      []ui.DeletedVolume

@@ -14,7 +14,9 @@ import (
 // reattach proposes to recreate a gateway attachment that an earlier run has left dead. It does so once.
 func (u *up) reattach(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	blocked := v.Cluster != nil && len(v.Planned.Having(plan.Unknown)) > 0
-	unconfirmed := v.Locked && !u.reattaches // an earlier confirmation must not cover this
+	// The user confirms before the lock is taken. If this is first proposed under the lock, the user has confirmed
+	// something else, and that answer must not count.
+	unconfirmed := v.Locked && !u.reattaches
 	if !blocked || unconfirmed || !recentlyAttached(v) {
 		return nil, nil
 	}
@@ -24,7 +26,7 @@ func (u *up) reattach(ctx context.Context, v *operation.Survey) (*operation.Prop
 
 	u.reattaches = true
 	p := u.Propose("attach the gateway of "+v.Estate.Name+" again", v, plan.Plan{})
-	p.Check = nil
+	p.Check = nil // the preflight checks cover the whole plan, which is not applied yet
 	p.OtherWork = true
 	p.Preface = "the bastion reaches neither a node nor the load balancer, so up first attaches the gateway to the " +
 		"private network again; meanwhile the nodes cannot reach the internet"

@@ -30,8 +30,11 @@ func permitData(ctx context.Context, s *session.Session, classes []blueprint.Dat
 	}
 
 	why, err := whyProtected(ctx, s)
-	if err != nil || why == "" {
+	if err != nil {
 		return err
+	}
+	if why == "" {
+		return nil
 	}
 	return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted", why,
 		"if you mean to delete this data, write protected: false in "+s.Estate.File+" and run the command again")

@@ -42,8 +42,11 @@ func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReadin
 
 	var err error
 	f.Points, err = points.Read(ctx, d.session)
-	if err != nil || len(f.Points) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(f.Points) == 0 {
+		return nil
 	}
 
 	f.Emptied, err = loss.ReadEmptied(ctx, d.session)

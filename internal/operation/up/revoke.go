@@ -119,7 +119,7 @@ func (r *revocation) propose(ctx context.Context, v *operation.Survey) (*operati
 	}
 
 	p := r.converger.Propose("take rights away from "+r.names(), v, r.steps)
-	p.Check = nil
+	p.Check = nil // the preflight checks cover the whole plan, which is not applied yet
 	p.OtherWork = true
 	p.Question = "Take rights away from " + r.names() + " first?"
 	p.Apply = func(ctx context.Context, report operation.Report) error { return r.apply(ctx, v, report) }

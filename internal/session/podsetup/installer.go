@@ -175,8 +175,11 @@ func (i *Installer) record(ctx context.Context, known plan.Known) error {
 	}
 
 	have, err := bucket.PodRecord(ctx)
-	if err != nil || have.Settings == settings {
+	if err != nil {
 		return err
+	}
+	if have.Settings == settings {
+		return nil
 	}
 	return bucket.KeepPodRecord(ctx, store.PodRecord{Settings: settings})
 }

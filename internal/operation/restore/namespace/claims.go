@@ -51,11 +51,11 @@ const (
 // never had a volume.
 type claim struct {
 	*kube.Object
-	old core.PersistentVolume // from the etcd snapshot
+	old core.PersistentVolume // its volume in the etcd snapshot
 
 	retained bool               // that volume is still in the cluster, with newer data than any restore point
-	from     *store.PointVolume // or the volume snapshot with its data
-	lost     string             // or why it has no data
+	from     *store.PointVolume // the volume snapshot with its data, unless the volume is retained
+	lost     string             // why it has no data, if neither exists
 	damaged  bool               // the restore point should have contained that data
 
 	sameName bool // its new PersistentVolume gets the name of the old one, which its manifest names
@@ -105,8 +105,11 @@ func (s *Survey) lookAtClaim(ctx context.Context, o *kube.Object) (claim, error)
 	// A PersistentVolume with the old name might also be one that an earlier run of this restore has created.
 	oldExists := live != nil && live.GetAnnotations()[standsForAnnotation] != s.uniqueName(o, data.Volume)
 	if oldExists {
-		if err := s.considerRetained(ctx, &c, asVolume(live)); err != nil || c.retained {
+		if err := s.considerRetained(ctx, &c, asVolume(live)); err != nil {
 			return c, err
+		}
+		if c.retained {
+			return c, nil
 		}
 	}
 
@@ -293,8 +296,11 @@ func awaitBound(ctx context.Context, api *kube.Client, claim *kube.Object, volum
 	describe := advice.Kubectl("describe", "--namespace", claim.GetNamespace(), "pvc", claim.GetName())
 	return pauses.Until(ctx, 5*time.Minute, func(ctx context.Context) error {
 		have, err := api.Find(ctx, claim)
-		if err != nil || have == nil {
+		if err != nil {
 			return err
+		}
+		if have == nil {
+			return nil
 		}
 
 		if other := volumeOf(have); other != "" && other != volume {

@@ -23,7 +23,7 @@ func (s *Survey) restoreOwners(ctx context.Context, _ int, stored *kube.Object) 
 
 	change := metadataPatch{ManagedFields: stored.GetManagedFields()}
 	if len(change.ManagedFields) == 0 {
-		change.ManagedFields = []metav1.ManagedFieldsEntry{{}} // which clears them
+		change.ManagedFields = []metav1.ManagedFieldsEntry{{}} // one empty entry clears the list
 	}
 	if _, marked := have.GetAnnotations()[ownerlessAnnotation]; marked {
 		change.Annotations = map[string]*string{ownerlessAnnotation: nil}
@@ -67,8 +67,11 @@ func (s *Survey) runningOwners(ctx context.Context, stored *kube.Object) ([]meta
 		return nil, nil
 	}
 	owners, withStatus, err := s.findOwners(ctx, stored)
-	if err != nil || withStatus == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if withStatus == 0 {
+		return nil, nil
 	}
 	return owners, nil
 }

@@ -33,7 +33,7 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 		return p
 	}
 
-	var stages []stage // of the actions
+	var stages []stage // the stage of each action
 	add := func(at stage, op plan.Op, kind blueprint.Kind, name, reason string, losses ...plan.Loss) {
 		a := plan.Action{Step: blueprint.Step{ID: blueprint.ID(kind, name), Kind: kind, Name: name},
 			Op: op, Disruption: plan.None, Reason: reason, Losses: losses}

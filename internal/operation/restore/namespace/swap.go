@@ -55,10 +55,10 @@ type Swap struct {
 type Wish struct {
 	Claim   string
 	Beside  bool         // the claim is a new one, and the data is of another
-	Data    source.Claim // from a restore point
-	Objects *Content     // of that restore point; nil if they cannot be read
-	Volume  string       // or else in this PersistentVolume
-	Orphan  Orphan       // or in this volume
+	Data    source.Claim // the data, if it is in a restore point
+	Objects *Content     // the objects of that restore point; nil if they cannot be read
+	Volume  string       // set instead of Data if the data is in a PersistentVolume
+	Orphan  Orphan       // set instead of Data if the data is in an orphaned volume
 }
 
 // exchange is the swap of one claim.

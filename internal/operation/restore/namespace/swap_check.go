@@ -95,8 +95,11 @@ func (s *SwapSurvey) missingVolumeObstacle(ctx context.Context, x *exchange) (st
 	}
 
 	why, err := s.Volumes.Unusable(ctx, x.Data.Volume)
-	if err != nil || why == "" {
+	if err != nil {
 		return "", err
+	}
+	if why == "" {
+		return "", nil
 	}
 	return x.Data.Lack(why), nil
 }

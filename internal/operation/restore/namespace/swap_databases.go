@@ -19,7 +19,7 @@ import (
 type swappedDatabase struct {
 	cnpg.Database
 	claims   []metav1.Object
-	warnings []string // of its election
+	warnings []string // the warnings from the election of its primary
 }
 
 // findDatabases returns the databases for which the swap has work left.

@@ -92,8 +92,10 @@ func (s clusterState) volumes(atScaleway map[string]scaleway.BlockVolume, dead t
 		}
 
 		for _, node := range v.podNodes {
-			if v.Server != "" && strings.Contains(s.nodes[node].Annotations[driverIDs], v.Server) {
-				v.Node = node // its server may be newer than the survey
+			// The survey might be older than the volume's server, so the annotation decides which node that is.
+			attachedHere := v.Server != "" && strings.Contains(s.nodes[node].Annotations[driverIDs], v.Server)
+			if attachedHere {
+				v.Node = node
 			}
 		}
 

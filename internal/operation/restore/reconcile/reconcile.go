@@ -66,7 +66,7 @@ type Reconciler struct {
 	hasDriver, hasController bool
 
 	announced sync.Map             // the texts of noticeOnce
-	firstSeen map[string]time.Time // of each mismatch
+	firstSeen map[string]time.Time // when each mismatch was first seen
 	resynced  []string             // the load balancers that the cloud controller was asked to set again
 }
 

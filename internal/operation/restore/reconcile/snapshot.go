@@ -91,8 +91,11 @@ func (r *Reconciler) rebootIfMounted(ctx context.Context, node string, held []vo
 	}
 
 	mounted, err := hasMounts()
-	if err != nil || !mounted {
+	if err != nil {
 		return err
+	}
+	if !mounted {
+		return nil
 	}
 
 	r.notice("rebooting " + node + ", which is newer than the snapshot, so that its pods let go of their volumes")

@@ -27,7 +27,7 @@ type volume struct {
 	bound   string   // the one with the claim
 	claim   string   // NAMESPACE/NAME
 
-	podNodes []string // of the pods that need it
+	podNodes []string // the nodes of the pods that need it
 	awaited  bool     // one of those nodes is ready
 	inUse    bool     // the kubelet of its server has not said that it is done with it
 }
@@ -73,8 +73,11 @@ func volumeOf(a storage.VolumeAttachment) string {
 // returns the remaining mismatches.
 func (r *Reconciler) moveVolumes(ctx context.Context) (left []mismatch, err error) {
 	atScaleway, err := r.cloud.Volumes(ctx) // first, because Kubernetes has an attachment before Scaleway does
-	if err != nil || len(atScaleway) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(atScaleway) == 0 {
+		return nil, nil
 	}
 
 	api, err := r.connect()
