@@ -1,0 +1,96 @@
+package reclaim
+
+import (
+	"net/http"
+	"testing"
+
+	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+)
+
+func TestListShowsWhichVolumesHaveLostTheirClaim(t *testing.T) {
+	choosing := func(name string) *core.PersistentVolumeClaim {
+		return claimWith(func(c *core.PersistentVolumeClaim) { c.Spec.VolumeName = name })
+	}
+	ofVerify := func(v *core.PersistentVolume) { v.Spec.ClaimRef.Namespace = "bastide-verify-1" }
+
+	for name, c := range map[string]struct {
+		volume   *core.PersistentVolume
+		claim    *core.PersistentVolumeClaim
+		noPolicy bool
+		want     core.PersistentVolumePhase
+	}{
+		"bound":                        {volume: volume(), claim: claim(), want: core.VolumeBound},
+		"the claim is about to bind":   {volume: volume(), claim: choosing(""), want: core.VolumeBound},
+		"the claim has another volume": {volume: volume(), claim: choosing("other"), want: held},
+		"the claim has another UID":    {volume: volume(reclaimed), claim: claim(), want: held},
+		"the claim is gone":            {volume: volume(), want: held},
+		"no admission policy":          {volume: volume(), noPolicy: true, want: core.VolumeReleased},
+		"a volume of verify":           {volume: volume(ofVerify), want: core.VolumeReleased},
+		"released":                     {volume: volume(released), want: core.VolumeReleased},
+		"failed":                       {volume: volume(failed), want: core.VolumeFailed},
+		"never claimed":                {volume: volume(unclaimed), want: core.VolumeBound},
+		"another driver":               {volume: volume(otherDriver), want: core.VolumeBound},
+		"no driver":                    {volume: volume(noDriver), want: core.VolumeBound},
+	} {
+		f := newAPI(t)
+		f.put(volumesURI, c.volume)
+		if c.claim != nil {
+			f.put(claimsURI, c.claim)
+		}
+		if !c.noPolicy {
+			f.applyPolicy(nil)
+		}
+
+		volumes, _, err := List(t.Context(), f.client)
+
+		noError(t, err)
+		expect(t, name, volumes[0].Status.Phase, c.want)
+	}
+}
+
+func TestListFindsAClaimThatIsNewerThanItsFirstListing(t *testing.T) {
+	f := newAPI(t)
+	f.put(volumesURI, volume())
+	f.before = func(string) {
+		if f.calls["GET "+claimsURI] == 2 {
+			f.put(claimsURI, claim())
+		}
+	}
+
+	volumes, claims, err := List(t.Context(), f.client)
+
+	noError(t, err)
+	expect(t, "phase", volumes[0].Status.Phase, core.VolumeBound)
+	expect(t, "claims", len(claims), 1)
+}
+
+func TestListReadsOnceIfEveryVolumeHasItsClaim(t *testing.T) {
+	f := newAPI(t)
+	f.bind(claim())
+
+	_, _, err := List(t.Context(), f.client)
+
+	noError(t, err)
+	expect(t, "calls", f.calls, map[string]int{"GET " + claimsURI: 1, "GET " + volumesURI: 1})
+}
+
+func TestListFailsIfAnyCallFails(t *testing.T) {
+	for _, c := range []struct {
+		uri string
+		nth int
+	}{{volumesURI, 1}, {claimsURI, 1}, {claimsURI, 2}, {bindingURI, 1}} {
+		f := newAPI(t)
+		f.put(volumesURI, volume())
+		f.before = func(call string) {
+			clear(f.failures)
+			if call == "GET "+c.uri && f.calls[call] == c.nth {
+				f.failures[call] = http.StatusForbidden
+			}
+		}
+
+		if _, _, err := List(t.Context(), f.client); !apierrors.IsForbidden(err) {
+			t.Errorf("call %d to %s is refused: got %v, want that refusal", c.nth, c.uri, err)
+		}
+	}
+}

@@ -1,0 +1,57 @@
+package reclaim
+
+import (
+	"testing"
+	"time"
+
+	core "k8s.io/api/core/v1"
+)
+
+type tenants = map[string]int64
+
+func TestReadSettings(t *testing.T) {
+	for name, c := range map[string]struct {
+		annotations map[string]string
+		want        Settings
+	}{
+		"no admission policy": {nil, Settings{}},
+		"a period":            {map[string]string{periodAnnotation: "24h"}, Settings{day, tenants{}}},
+		"a broken period":     {map[string]string{periodAnnotation: "long"}, Settings{time.Hour, tenants{}}},
+		"a tenant":            {map[string]string{"tenant-storage.bastide/shop": "50"}, Settings{time.Hour, tenants{"shop": 50}}},
+		"a broken quota":      {map[string]string{"tenant-storage.bastide/shop": "much"}, Settings{time.Hour, tenants{"shop": 0}}},
+	} {
+		f := newAPI(t)
+		if c.annotations != nil {
+			f.applyPolicy(c.annotations)
+		}
+
+		got, err := ReadSettings(t.Context(), f.client)
+
+		noError(t, err)
+		expect(t, name, got, c.want)
+	}
+}
+
+func TestOrKeepsWhatEitherKeeps(t *testing.T) {
+	a := Settings{time.Hour, tenants{"limited": 9, "unlimited": 0, "only-a": 5}}
+	b := Settings{day, tenants{"limited": 7, "unlimited": 3}}
+
+	expect(t, "a or b", a.Or(b), Settings{day, tenants{"limited": 9, "unlimited": 0, "only-a": 0}})
+	expect(t, "b or a", b.Or(a), Settings{day, tenants{"limited": 9, "unlimited": 0}})
+}
+
+func TestHolds(t *testing.T) {
+	for name, c := range map[string]struct {
+		settings Settings
+		volume   *core.PersistentVolume
+		want     bool
+	}{
+		"outside the tenants": {Settings{day, tenants{"other": 1}}, volume(), true},
+		"of a tenant":         {Settings{day, tenants{"shop": 0}}, volume(), false},
+		"no admission policy": {Settings{}, volume(), false},
+		"another driver":      {Settings{Period: day}, volume(otherDriver), false},
+		"retained":            {Settings{Period: day}, volume(retained), false},
+	} {
+		expect(t, name, c.settings.Holds(Binding{*claim(), *c.volume}), c.want)
+	}
+}
