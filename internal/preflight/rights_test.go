@@ -1,0 +1,58 @@
+package preflight
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
+)
+
+func TestAMissingRightBlocksOnlyAPurchaseThatCertainlyNeedsIt(t *testing.T) {
+	const locks = "IAMReadOnly ObjectStorageFullAccess "
+	const buys = locks + "InstancesFullAccess "
+	serverAnd := func(kind blueprint.Kind) []plan.Action {
+		return []plan.Action{newServer, action(plan.Create, kind, "other", nil)}
+	}
+
+	for name, c := range map[string]struct {
+		sets string
+		plan []plan.Action
+		want string
+	}{
+		"all rights":          {buys, serverAnd(blueprint.KindAddOn), ""},
+		"a purchase":          {locks, serverAnd(blueprint.KindServer), "blocks: may not change server/node"},
+		"a repair":            {locks, []plan.Action{server(plan.Update, nano)}, "warns: InstancesFullAccess"},
+		"no change":           {"IAMReadOnly", []plan.Action{keptServer}, ""},
+		"no lock":             {"IAMReadOnly InstancesFullAccess", []plan.Action{newServer}, "blocks: ObjectStorageFullAccess"},
+		"IAM is unreadable":   {"InstancesReadOnly", []plan.Action{newServer}, ""},
+		"DNS":                 {buys, serverAnd(blueprint.KindDNSRecord), "warns: DomainsDNSFullAccess"},
+		"a VPC":               {buys, serverAnd(blueprint.KindVPC), "blocks: VPCFullAccess"},
+		"a network":           {buys, serverAnd(blueprint.KindPrivateNetwork), "blocks: PrivateNetworksFullAccess"},
+		"a VPC, in doubt":     {buys + "PrivateNetworksFullAccess", serverAnd(blueprint.KindVPC), "warns: VPCFullAccess"},
+		"a network, in doubt": {buys + "VPCFullAccess", serverAnd(blueprint.KindPrivateNetwork), "warns: PrivateNetworksFullAccess"},
+	} {
+		r := newRegion(t)
+		r.permits(c.sets)
+		r.plans(c.plan...)
+		r.expect(name, checkRights, c.want)
+	}
+}
+
+func TestPoweringAnInstanceNeedsNoRightForMetal(t *testing.T) {
+	r := newRegion(t)
+	power := action(plan.Update, blueprint.KindPower, "node", nil)
+	power.Step.Node = r.Estate.Nodes()[0].Name
+	r.plans(power)
+
+	expect(t, "products", slices.Sorted(maps.Keys(r.changes())), []scaleway.Product{scaleway.Instances, scaleway.ObjectStorage})
+}
+
+func TestUnreadableListsEachDeniedProduct(t *testing.T) {
+	r := newRegion(t)
+	r.answers = map[string]answer{"/volumes": denied, "/servers": denied, "/lbs": broken}
+
+	expectProblems(t, "products", Unreadable(t.Context(), r.Estate, r.Cloud), "blocks: read BlockStorage\nblocks: read Instances")
+}
