@@ -1,0 +1,60 @@
+package up
+
+import (
+	"errors"
+	"testing"
+
+	"bastide/histories/estatetest"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup/points"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+)
+
+func TestAPlanShowsAnUpgradeApartFromItsOwnSteps(t *testing.T) {
+	withEstate(t, func(w world) {
+		for version, upgrades := range map[string]bool{"1.35.12": false, "1.36.3": true} {
+			w.Patch("kubernetes: {version: " + version + "}")
+			if p := w.plan(Options{}); !p.Empty() || (p.Upgrade != nil) != upgrades {
+				w.Errorf("%s: got %q and the upgrade %v, want no step, and an upgrade: %t", version, changesIn(p), p.Upgrade, upgrades)
+			}
+		}
+	})
+}
+
+func TestPlanAndUpRefuseAnEmptyClusterInPlaceOfASavedOne(t *testing.T) {
+	withEstate(t, func(w world) {
+		_, err := points.Create(w.Context(), w.Open())
+		w.Must(err)
+		w.Cluster.LoseEtcd()
+
+		w.WantError(w.planError(Options{}), outcome.Refused, "would begin an empty cluster")
+		w.WantError(w.upError(Options{}), outcome.Refused, "would begin an empty cluster")
+
+		w.plan(Options{NewCluster: true})
+		w.up(Options{NewCluster: true})
+		w.wantNothingToDo()
+	}, estatetest.Backups)
+}
+
+func TestAPlanBlamesTheAccessOnlyForUnknownSteps(t *testing.T) {
+	refusal := errors.New("a check refuses")
+	noAccess := errors.New("the bastion is off")
+	for _, c := range []struct {
+		op            plan.Op
+		refusal, want error
+	}{
+		{plan.Update, nil, nil},
+		{plan.Update, refusal, refusal},
+		{plan.Unknown, nil, noAccess},
+		{plan.Unknown, refusal, refusal},
+	} {
+		v := &operation.Survey{Survey: &session.Survey{Estate: &estate.Estate{}, NoAccess: noAccess}, Planned: planWith(c.op, blueprint.KindMachine)}
+		if err := planError(v, c.refusal); !errors.Is(err, c.want) {
+			t.Errorf("%s with the refusal %v: got %v, want %v", c.op, c.refusal, err, c.want)
+		}
+	}
+}
