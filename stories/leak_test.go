@@ -36,7 +36,7 @@ func TestNoSecretLeaks(t *testing.T) {
 	addDatabase(t, p)
 	said := map[string]string{
 		"plan before":      play(t, p, 0, "plan", env, "--verbose"),
-		"up":               play(t, p, 0, "up", env, "--yes", "--debug", "--report", filepath.Join(pages, "up.html")),
+		"up":               play(t, p, 0, "up", env, "--yes", "--verbose", "--debug", "--report", filepath.Join(pages, "up.html")),
 		"up, JSON":         play(t, p, 0, "up", env, "--yes", "--output", "json"),
 		"plan, JSON":       play(t, p, 0, "plan", env, "--output", "json"),
 		"status":           play(t, p, 0, "status", env, "--verbose", "--report", filepath.Join(p.Stage.Env, "status.html")),
@@ -136,7 +136,7 @@ func changeConfig(t *testing.T, p *rehearsal.Play, pages string) string {
 	if !strings.Contains(out, "vm.swappiness") || !strings.Contains(out, "TS_AUTHKEY=******") {
 		t.Errorf("the plan does not show what changes in the configuration:\n%s", out)
 	}
-	return out + play(t, p, 0, "up", p.Stage.Env, "--yes", "--debug", "--report", filepath.Join(pages, "change.html"))
+	return out + play(t, p, 0, "up", p.Stage.Env, "--yes", "--verbose", "--debug", "--report", filepath.Join(pages, "change.html"))
 }
 
 // files reads what is left on disk, but for the sealed bundle, the throwaway
