@@ -48,7 +48,7 @@ func (c *Cluster) drainToRemove(ctx context.Context, node string, say func(text 
 		return outcome.Refuse(node+" was not removed", why, "add it to the file again")
 	}
 	if isDead(ctx, c, k) { // no budget can protect its pods, and they can move only when it is gone
-		say("not drained, because neither its kubelet nor Talos answers")
+		c.Drainer.Warn(node + " is not drained, because neither its kubelet nor Talos answers")
 		return c.Drainer.RetainVolumes(ctx, api, node)
 	}
 	return c.Drainer.Drain(ctx, api, k, say)

@@ -265,7 +265,7 @@ func (c *Cluster) DrainIfPossible(ctx context.Context, node string, say func(tex
 	case err != nil:
 		return err
 	case repairs:
-		say("not drained, because etcd takes no writes")
+		c.Drainer.Warn(node + " is not drained, because etcd takes no writes")
 		return nil
 	}
 	return c.drainToRemove(ctx, node, say)

@@ -51,7 +51,7 @@ func (c *Cluster) noteDue(ctx context.Context, m *machineStep) {
 		return
 	}
 	if err := c.addDue(ctx, names); err != nil {
-		c.Reach.Note(m.node.Name, "could not note in the cluster that manifests change: "+err.Error())
+		c.Drainer.Warn("could not note in the cluster that manifests change: " + err.Error())
 	}
 }
 

@@ -184,7 +184,7 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 	if d.rounds == 0 && d.node.Ready {
 		returning := slices.DeleteFunc(slices.Clone(chosen), held.blocksSuccessor)
 		agents := slices.DeleteFunc(slices.Clone(pods), func(p pod) bool { return !p.isAgent() })
-		if d.apiErr = d.drainer.noteWorkloads(ctx, d.api, d.node, append(returning, agents...), d.say); d.apiErr != nil {
+		if d.apiErr = d.drainer.noteWorkloads(ctx, d.api, d.node, append(returning, agents...)); d.apiErr != nil {
 			return nil
 		}
 	}

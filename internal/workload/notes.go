@@ -177,9 +177,7 @@ func (m *noteStore) write(ctx context.Context, api *kube.Client, node string, no
 
 // noteWorkloads notes the workloads of the ready pods that are about to leave a node. It fails only if they cannot
 // be counted: a webhook that refuses the ConfigMap must not keep a node from being replaced.
-func (dr *Drainer) noteWorkloads(
-	ctx context.Context, api *kube.Client, k kube.Node, pods []pod, say func(text string),
-) error {
+func (dr *Drainer) noteWorkloads(ctx context.Context, api *kube.Client, k kube.Node, pods []pod) error {
 	pods = slices.DeleteFunc(slices.Clone(pods), func(p pod) bool {
 		_, has := workloadOf(p)
 		return !has || !reason.Ready(p.Pod)
@@ -226,7 +224,7 @@ func (dr *Drainer) noteWorkloads(
 		return strings.Compare(a.String(), b.String())
 	})
 	if err := dr.notes.write(ctx, api, k.Name, note); err != nil {
-		say("a later run will not know which workloads moved: " + err.Error())
+		dr.Warn("a later run will not know which workloads moved from " + k.Name + ": " + err.Error())
 	}
 	return nil
 }

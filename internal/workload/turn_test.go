@@ -126,7 +126,11 @@ func TestADrainGoesOnWithoutItsNote(t *testing.T) {
 	k := newKube(t, readyPod("db-0", "StatefulSet", "web-1"))
 	k.answers[configMapsURI] = failure(http.StatusInternalServerError, "", "failed calling webhook", "")
 	k.successor = func(next core.Pod) []core.Pod { return []core.Pod{crashing(next)} }
-	wantWords(t, fmt.Sprint(k.remove(instant, "web-1")), "web-1 is not deleted", "CrashLoopBackOff")
+	drainer, api := k.run(instant)
+	drainer.Warn = k.say
+
+	err := drainNamed(t, drainer, api, "web-1", func(string) {})
+	wantWords(t, fmt.Sprint(err), "web-1 is not deleted", "CrashLoopBackOff")
 	wantWords(t, strings.Join(k.said, "\n"), "a later run will not know", "failed calling webhook")
 }
 
