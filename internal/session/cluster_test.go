@@ -22,7 +22,8 @@ func TestNodesNeedServersAndTheirBundle(t *testing.T) {
 		w.up()
 		v, addresses, err := s.Locate(w.Context())
 		w.Must(err)
-		if got, want := v.ControlPlaneAddresses(addresses), addresses.Nodes["staging-cp-1"]; len(got) != 1 || got[0] != want {
+		want := addresses.Nodes["staging-cp-1"]
+		if got := v.ControlPlaneAddresses(addresses); len(got) != 1 || got[0] != want {
 			w.Errorf("the control plane is at %v, want only %s", got, want)
 		}
 

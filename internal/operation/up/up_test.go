@@ -140,7 +140,8 @@ func TestAResumedRunDropsTheFlagsWhoseWorkIsDone(t *testing.T) {
 		{Options{AllowOutdated: true}, nil, " --" + operation.OutdatedFlag},
 	} {
 		u := &up{Options: c.options, Converger: &operation.Converger{Target: named{}, Last: c.last}}
-		if got, want := u.resume(), "bastide up env"+c.flags; got != want {
+		want := "bastide up env" + c.flags
+		if got := u.resume(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -42,7 +42,7 @@ func (k *kubelet) mirrorStaticPods(ctx context.Context, c *kube.Client, owner *c
 				return fmt.Errorf("failed creating a mirror pod %s: %w", want.Name, err)
 			}
 		}
-		if pod.Status.Phase != core.PodRunning || isReady(pod) != s.ready || !s.ready && !shows(pod, s) {
+		if pod.Status.Phase != core.PodRunning || isReady(pod) != s.ready || (!s.ready && !shows(pod, s)) {
 			k.markRunning(pod)
 			if !s.ready {
 				markWaiting(pod, s)
@@ -60,14 +60,17 @@ func (n *node) mirror(name, hash string, owner *core.Node) *core.Pod {
 	n.mu.Lock()
 	notes := maps.Clone(n.marks[name])
 	n.mu.Unlock()
-	notes[core.MirrorPodAnnotationKey], notes["kubernetes.io/config.hash"], notes["kubernetes.io/config.source"] = hash, hash, "http"
+	notes[core.MirrorPodAnnotationKey] = hash
+	notes["kubernetes.io/config.hash"] = hash
+	notes["kubernetes.io/config.source"] = "http"
 	controller := true
 	return &core.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: name + "-" + n.hostname(), Namespace: "kube-system",
-			Labels:          map[string]string{"tier": "control-plane", "k8s-app": name, "component": name},
-			Annotations:     notes,
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: owner.Name, UID: owner.UID, Controller: &controller}},
+			Labels:      map[string]string{"tier": "control-plane", "k8s-app": name, "component": name},
+			Annotations: notes,
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: owner.Name,
+				UID: owner.UID, Controller: &controller}},
 		},
 		Spec: core.PodSpec{
 			NodeName: n.hostname(), HostNetwork: true, PriorityClassName: "system-cluster-critical",
@@ -107,7 +110,8 @@ func markWaiting(p *core.Pod, s podState) {
 	}
 	for i := range p.Status.ContainerStatuses {
 		c := &p.Status.ContainerStatuses[i]
-		c.Ready, c.RestartCount = false, int32(s.restarts)
+		c.Ready = false
+		c.RestartCount = int32(s.restarts)
 		if s.waiting != "" {
 			c.State = core.ContainerState{Waiting: &core.ContainerStateWaiting{Reason: s.waiting, Message: s.message}}
 		}
