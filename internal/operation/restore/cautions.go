@@ -57,7 +57,10 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 
 // describeSource says which data the cluster will have, and what is lost.
 func (r *restore) describeSource(s diagnosis.State, m members) string {
-	const lost = ". All later changes to Kubernetes objects will be lost"
+	lost := ". All later changes to Kubernetes objects will be lost"
+	if r.point.stores != nil {
+		lost = ". All later changes to Kubernetes objects, and to the restored volumes and databases, will be lost"
+	}
 
 	switch next := r.betterMember(m); {
 	case s.Works():

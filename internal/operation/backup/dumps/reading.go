@@ -68,7 +68,7 @@ func (d Databases) compare(ctx context.Context, db store.PointDatabase, in strin
 	r.Tables = new(have.Tables())
 	want, err := d.contentsOf(db)
 	if err != nil {
-		r.Unchecked = []string{"whether " + db.Name + " is unchanged, because " + err.Error()}
+		r.Unchecked = []string{"whether " + db.Name + " matches the restore point, because " + err.Error()}
 		return r, have
 	}
 	r.Compared = true

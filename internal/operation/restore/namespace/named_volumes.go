@@ -58,7 +58,7 @@ func (c *Content) UseVolumes(ctx context.Context, api *kube.Client, volumes, cla
 		ofNamespace := live != nil && text(live, "spec", "claimRef", "namespace") == c.namespace.GetName()
 		ofNamedClaim := ofNamespace && slices.Contains(claims, text(live, "spec", "claimRef", "name"))
 		if len(claims) > 0 && !ofNamedClaim {
-			return outcome.Refuse(nothingChanged, "--volume "+name+" no longer exists, or never belonged to any of these claims",
+			return outcome.Refuse(nothingChanged, "--volume "+name+" no longer exists, or belongs to none of these claims",
 				advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))
 		}
 		if !ofNamespace {

@@ -51,7 +51,7 @@ func (r *Report) problemOf(l loss.Loss) problem.Problem {
 	retained := r.Newest(l.Subject).Volume != ""
 	if l.Kind != loss.Dead && retained {
 		p.What = l.String() + " needs to be restored"
-		p.Why += "; its original volume is retained"
+		p.Why += "; an earlier volume is retained"
 	}
 
 	deleted := p.Cause == problem.ClaimLost && !r.unused[l.VolumeID()] // and not forgotten in a restore of etcd
