@@ -30,3 +30,19 @@ func TestARestoreCanDoWithoutSecretManager(t *testing.T) {
 		t.Errorf("the next reading of the key returns %v", err)
 	}
 }
+
+func TestDownloadsOfChartsAreNoticesUnlessRedirected(t *testing.T) {
+	var receivers []string
+	notice := func(string) { receivers = append(receivers, "Notice") }
+	charts := func(string) { receivers = append(receivers, "Charts") }
+
+	for want, config := range map[string]Config{"Notice": {Notice: notice}, "Charts": {Notice: notice, Charts: charts}} {
+		receivers = nil
+		if announce := New(nil, config).Charts().Notice; announce != nil {
+			announce("downloading a chart")
+		}
+		if !slices.Equal(receivers, []string{want}) {
+			t.Errorf("a download is announced to %q, want only %s", receivers, want)
+		}
+	}
+}
