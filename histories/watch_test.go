@@ -96,3 +96,21 @@ func TestStatusNamesTheCureOfAFailingPod(t *testing.T) {
 		c.run(1, "status", "Managed Databases could not be read", cure)
 	})
 }
+
+func TestRefusedReadsAboutThePodAndItsKeysAreNamed(t *testing.T) {
+	withPatchedEstate(t, "", true, func(t *testing.T, c checkout) {
+		if said := c.run(0, "status"); strings.Contains(said, "could not check") {
+			t.Errorf("without a fault, every check should run:\n%s", said)
+		}
+
+		for _, refused := range []struct{ path, command, note string }{
+			{"~pod.json", "plan", "the bucket records the maintenance pod's settings"},
+			{"~pod.json", "status", "the bucket records the maintenance pod's settings"},
+			{"~restore.json", "plan", "a restore is unfinished"},
+			{"~/secrets/.*/access", "status", "Scaleway accepts the API keys of "},
+		} {
+			c.fault(fmt.Sprintf("http: [{path: %q, status: 403}]", refused.path))
+			c.run(0, refused.command, "could not check whether "+refused.note)
+		}
+	})
+}

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/identity"
 	"bastide/internal/session"
 )
@@ -47,6 +48,28 @@ func (st *Status) noteUntriedKeys() {
 		if trial.err != nil {
 			st.Fail(keysProbe, fmt.Errorf("%s: %w", trial.program, trial.err))
 		}
+	}
+}
+
+// noteDeniedKeys names the API keys that were not tested, because the user's own key may not read them. That is normal
+// for a read-only key, so it is only a note.
+func noteDeniedKeys(ctx context.Context, s *session.Session, st *Status) {
+	v := st.Survey
+	if v.Reader != nil || !reachable(v) || v.Inventory.LeftOut[scaleway.SecretManager] != nil {
+		return
+	}
+
+	var denied []string
+	for program, secret := range v.Estate.KeySecrets() {
+		if _, err := s.Key(api.Optional(ctx), program, secret); api.Forbidden(err) {
+			denied = append(denied, program)
+		}
+	}
+
+	if len(denied) > 0 {
+		slices.Sort(denied)
+		st.Pending = append(st.Pending, "could not check whether Scaleway accepts the API keys of "+
+			strings.Join(denied, ", ")+", because your API key is not allowed to read them in Secret Manager")
 	}
 }
 

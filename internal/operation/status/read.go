@@ -191,6 +191,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	st.noteUnreadBackups(bucket.snapshotsErr)
 	st.noteNeededLeftovers(ctx, s.Session)
 	st.noteUntriedKeys()
+	noteDeniedKeys(ctx, s.Session, st)
 	st.Fail(ExpiryProbe, keyErr)
 	st.Fail(peopleProbe, peopleErr)
 	st.AddExpiries(edgeExpiries(st.Edge.Certificates)...)

@@ -92,7 +92,7 @@ func (p planner) endRestores(ctx context.Context, v *operation.Survey, awaitRest
 
 // noteUnreadRestores tells the plan and the result that the record was not read.
 func (p planner) noteUnreadRestores(v *operation.Survey, err error) {
-	if p.onlyPlans && objects.Is(err, "AccessDenied") {
+	if p.onlyPlans && v.Reader != nil && objects.Is(err, "AccessDenied") {
 		return
 	}
 

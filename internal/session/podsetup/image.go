@@ -71,11 +71,11 @@ func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
 // trips. Meanwhile the add-ons are compared as if it did. The caller holds mu.
 func (i *Installer) beginCheck(ctx context.Context, c choice, known plan.Known) {
 	endpoint := i.endpoint(known)
-	lost := make(chan bool, 1)
-	i.imageLost = lost
+	answer := make(chan imageCheck, 1)
+	i.imageAnswer = answer
 
 	// The reading that began it may be cancelled, and its choice is still used.
-	go func() { lost <- i.lacksImage(context.WithoutCancel(ctx), c.wanted, endpoint) }()
+	go func() { answer <- i.checkImage(context.WithoutCancel(ctx), c.wanted, endpoint) }()
 }
 
 // endCheck waits for that answer, and reports whether it has changed the choice.
@@ -83,13 +83,15 @@ func (i *Installer) endCheck(ctx context.Context) (changed bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 
-	if i.imageLost == nil {
+	if i.imageAnswer == nil {
 		return false
 	}
 
 	select {
-	case changed = <-i.imageLost:
-		i.imageLost = nil
+	case check := <-i.imageAnswer:
+		changed = check.lost
+		i.registryErr = check.err
+		i.imageAnswer = nil
 	case <-ctx.Done():
 	}
 
@@ -106,7 +108,7 @@ func (i *Installer) choose(ctx context.Context, known plan.Known) (choice, error
 		return c, err
 	}
 
-	if i.lacksImage(ctx, c.wanted, i.endpoint(known)) {
+	if i.checkImage(ctx, c.wanted, i.endpoint(known)).lost {
 		c.wanted = i.newImage(c.installed)
 	}
 	return c, nil
@@ -162,23 +164,29 @@ func (i *Installer) keeps(installed profile.PodImage, known plan.Known) bool {
 	return !build.Newer(podimage.ParseBuild(installed.Build))
 }
 
-// lacksImage reports whether the registry certainly lacks an image that was pushed earlier.
-func (i *Installer) lacksImage(ctx context.Context, image profile.PodImage, endpoint string) bool {
+// imageCheck is the registry's answer about an image that was pushed earlier.
+type imageCheck struct {
+	lost bool // the registry certainly lacks it
+	err  error
+}
+
+// checkImage asks the registry whether it still stores an image.
+func (i *Installer) checkImage(ctx context.Context, image profile.PodImage, endpoint string) imageCheck {
 	if image.Digest == "" || i.AddOns.Reader || !i.AddOns.Estate.PushesPodImage() {
-		return false
+		return imageCheck{}
 	}
 
 	quiet := i.API
 	quiet.Notice = func(string) {} // the check can outlive its survey
 	registry, err := podimage.NewRegistry(quiet, endpoint)
 	if err != nil {
-		return false
+		return imageCheck{err: err}
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	has, err := registry.Has(ctx, image.Digest)
-	return err == nil && !has
+	return imageCheck{lost: err == nil && !has, err: err}
 }
 
 // archFor returns the architecture of most control plane nodes. In a tie, the installed one is kept.

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/incluster"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -39,7 +40,8 @@ type Installer struct {
 	chosen    *choice // nil until the cluster was asked
 	chooseErr error   // why that failed
 
-	imageLost <-chan bool // see beginCheck
+	imageAnswer <-chan imageCheck // see beginCheck
+	registryErr error             // why the last such check has failed
 }
 
 // Observe observes all add-ons.
@@ -99,7 +101,26 @@ func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, l
 		o.Detail = append(o.Detail, "the bucket does not name these settings as today's, so the pod changes nothing")
 		out.Steps[Step] = o
 	}
+	if upToDate {
+		out.Pending = append(out.Pending, i.failedChecks(recordErr)...)
+	}
 	return out, err
+}
+
+// failedChecks returns a note for each check that could not run, so that the pod does not pass as fully compared.
+func (i *Installer) failedChecks(recordErr error) (notes []string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+
+	if recordErr != nil {
+		why, _ := outcome.Explain(recordErr)
+		notes = append(notes, "could not check whether the bucket records the maintenance pod's settings: "+why)
+	}
+	if i.registryErr != nil {
+		why, _ := outcome.Explain(i.registryErr)
+		notes = append(notes, "could not check whether the registry still stores the maintenance pod's image: "+why)
+	}
+	return notes
 }
 
 // patience limits the wait for the bucket or the registry, so that a plan continues while they are down.
