@@ -72,7 +72,7 @@ func explainInterrupt(err error) error {
 	if !errors.Is(err, context.Canceled) || errors.As(err, &told) {
 		return err
 	}
-	return &outcome.Error{Code: outcome.Interrupted, What: "the command was interrupted", Why: "it was still waiting for something",
+	return &outcome.Error{Code: outcome.Interrupted, What: "the command was interrupted", Why: "it had not finished yet",
 		Do: advice.Say("run it again"), Err: err}
 }
 

@@ -51,7 +51,8 @@ func (r *reader) unread() {
 	for _, what := range r.f.unread {
 		r.inv.Unread = append(r.inv.Unread, what)
 		r.inv.Warnings = append(r.inv.Warnings,
-			fmt.Sprintf("the API key may not read %s; the file has none, so bastide does not check whether an earlier one left any", what))
+			fmt.Sprintf("the API key may not read %s, so bastide cannot look there for resources "+
+				"that were removed from the file", what))
 	}
 }
 

@@ -157,7 +157,7 @@ func (m *Memory) CheckReadmit() error {
 }
 
 func (r reading) note() string {
-	const consequence = ", so only " + vault.FileName + " says whose keys have left"
+	const consequence = ", so only " + vault.FileName + " records whose keys were removed"
 	switch {
 	case r.unread != nil:
 		return store.TeamKey + " in the estate's bucket was not read (" + r.unread.Error() + ")" + consequence
