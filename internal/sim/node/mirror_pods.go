@@ -42,17 +42,26 @@ func (k *kubelet) mirrorStaticPods(ctx context.Context, c *kube.Client, owner *c
 				return fmt.Errorf("failed creating a mirror pod %s: %w", want.Name, err)
 			}
 		}
-		if pod.Status.Phase != core.PodRunning || isReady(pod) != s.ready || (!s.ready && !shows(pod, s)) {
-			k.markRunning(pod)
-			if !s.ready {
-				markWaiting(pod, s)
-			}
-			if _, err := c.Pods("kube-system").UpdateStatus(ctx, pod); err != nil {
-				return err
-			}
+		if err := k.reportMirror(ctx, c, pod, s); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// reportMirror updates the status of a mirror pod, unless it already shows the state.
+func (k *kubelet) reportMirror(ctx context.Context, c *kube.Client, pod *core.Pod, s podState) error {
+	sameReadiness := pod.Status.Phase == core.PodRunning && isReady(pod) == s.ready
+	if sameReadiness && (s.ready || shows(pod, s)) {
+		return nil
+	}
+
+	k.markRunning(pod)
+	if !s.ready {
+		markWaiting(pod, s)
+	}
+	_, err := c.Pods("kube-system").UpdateStatus(ctx, pod)
+	return err
 }
 
 // mirror is a static pod as the API shows it; hash identifies its version.
