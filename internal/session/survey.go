@@ -90,17 +90,18 @@ type Survey struct {
 	Reader *vault.Credentials // of a user who is no admin; Cluster and AddOns then only observe
 	Base   *Survey            // around an earlier file, with which a reader compares machine configurations; optional
 
-	NoAccess      error       // why the nodes could not be asked, if settings at Scaleway are the reason
-	Shut          error       // why the door did not open; a run tries again
-	WrongCluster  error       // a node belongs to another cluster
-	StaleKeys     bool        // the bastion knows none of the user's SSH keys; a survey under the lock repairs that
-	Undecided     bool        // the add-ons depend on the network plug-in of nodes that cannot be read now
-	Stage         vault.Stage // of replacing the certificate authorities
-	KnowToken     []string    // people who could read the join token that is valid now, although the file does not allow it
-	KnowSecrets   []string    // people and keys that have left, and could read the secrets that are still in use
-	Continues     string      // the command under secrets that goes on with that
-	Held          []string    // says which databases the plan leaves alone, because their restores are unfinished
-	NamedRestores []string    // the unfinished restores whose commands Held gives
+	NoAccess     error       // why the nodes could not be asked, if settings at Scaleway are the reason
+	Shut         error       // why the door did not open; a run tries again
+	WrongCluster error       // a node belongs to another cluster
+	StaleKeys    bool        // the bastion knows none of the user's SSH keys; a survey under the lock repairs that
+	Undecided    bool        // the add-ons depend on the network plug-in of nodes that cannot be read now
+	Stage        vault.Stage // of replacing the certificate authorities
+	KnowToken    []string    // people who could read the join token that is valid now, although the file does not allow it
+	KnowSecrets  []string    // people and keys that have left, and could read the secrets that are still in use
+	Continues    string      // the command under secrets that goes on with that
+	Held         []string    // says which databases the plan leaves alone, because their restores are unfinished
+
+	NamedRestores []string // the unfinished restores whose commands Held gives
 
 	Unrecorded []restores.Entry // those of them that an older release began
 
