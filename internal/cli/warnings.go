@@ -28,6 +28,7 @@ func (a *app) showWarnings(e *estate.Estate) {
 		return
 	}
 	warnings := e.Warnings()
+	total := len(warnings)
 	if a.command == "bastide rehearse" { // a simulated cluster needs no monitoring
 		warnings = slices.DeleteFunc(warnings, func(w estate.Problem) bool {
 			return w.Path == "maintenance.alerts.heartbeat" && e.Maintenance.Alerts.Heartbeat == ""
@@ -42,6 +43,7 @@ func (a *app) showWarnings(e *estate.Estate) {
 		a.ui.Notice(note)
 	}
 	switch {
+	case len(warnings) < total: // the line would also accept a warning that the user has not seen
 	case len(warnings) > 0:
 		a.ui.Notice("to accept that, write `" + e.Acknowledgement() + "` in the file")
 	case len(vague) > 0:

@@ -22,7 +22,7 @@ const (
 // shutLimit is how long a command that has ended tries to shut the way.
 const shutLimit = time.Minute
 
-// shutNotice is how long shutting the way can take before the user is told why the command has not exited.
+// shutNotice is how long closing the door can take before the user is told why the command has not exited.
 const shutNotice = 5 * time.Second
 
 // porter keeps the way to the nodes open for one command, and shuts it afterwards.
