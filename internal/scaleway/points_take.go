@@ -67,7 +67,7 @@ func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapsh
 		return errors.New(s.Zone + declaredLost)
 	}
 	if !slices.Contains(p.Cloud.all(), scw.Zone(s.Zone)) {
-		return fmt.Errorf("%q%s%s", s.Zone, foreignZone, p.Cloud.Region)
+		return fmt.Errorf("%q"+foreignZone+"%s", s.Zone, p.Cloud.Region)
 	}
 	c := p.Cloud.in(scw.Zone(s.Zone))
 	volume, err := c.resources().ReadVolume(s.VolumeID)(ctx)
