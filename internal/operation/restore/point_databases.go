@@ -68,8 +68,12 @@ func (d *pointDatabases) read(ctx context.Context) (err error) {
 // check refuses databases that cannot be restored. It does not stop a restore that has reset the control plane, which
 // continues without a database that fails.
 func (d *pointDatabases) check(ctx context.Context) error {
+	if len(d.all) == 0 {
+		return nil
+	}
+
 	allSkipped := d.entry.Tried() && len(d.wanted()) == 0
-	if len(d.all) == 0 || allSkipped || d.entry.Reached(restores.Loaded) {
+	if allSkipped || d.entry.Reached(restores.Loaded) {
 		return nil
 	}
 
