@@ -8,6 +8,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/plan"
 	"bastide/internal/session"
+	"bastide/internal/vault"
 )
 
 type unshown struct{ operation.Target }
@@ -30,11 +31,15 @@ func TestAnApprovalCoversNoExtraChangeThatAppearsLater(t *testing.T) {
 
 func TestAnUnreadRecordOfRestoresIsNoted(t *testing.T) {
 	for _, c := range []struct {
-		onlyPlans bool
-		code      string
-		notes     int
-	}{{true, "AccessDenied", 0}, {true, "InternalError", 1}, {false, "AccessDenied", 1}} {
+		onlyPlans, reader bool
+		code              string
+		notes             int
+	}{{true, true, "AccessDenied", 0}, {true, false, "AccessDenied", 1}, {true, true, "InternalError", 1}, {false, true, "AccessDenied", 1}} {
 		v := &operation.Survey{Survey: &session.Survey{}}
+		if c.reader {
+			v.Reader = &vault.Credentials{}
+		}
+
 		planner{onlyPlans: c.onlyPlans}.noteUnreadRestores(v, minio.ErrorResponse{Code: c.code})
 		if len(v.Planned.Pending) != c.notes || len(v.Live.Pending) != c.notes {
 			t.Errorf("%+v: the plan says %q, and the result %q", c, v.Planned.Pending, v.Live.Pending)
