@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"bastide/internal/operation"
@@ -40,13 +39,24 @@ type stoppedRestores struct {
 // restoresReading waits for the record of unfinished restores.
 type restoresReading func() (restores.Record, error)
 
-// askRestores reads the record in the background.
+// askRestores reads the record in the background. Its callers wait on a channel, because a wait for a mutex would stop
+// the clock of a test in fake time while the reading pauses between two attempts.
 func askRestores(ctx context.Context, s *session.Session) restoresReading {
-	read := sync.OnceValues(func() (restores.Record, error) { return s.Restores(ctx) })
-	if s != nil {
-		go func() { _, _ = read() }()
+	var record restores.Record
+	var err error
+	done := make(chan struct{})
+
+	go func() {
+		defer close(done)
+		if s != nil {
+			record, err = s.Restores(ctx)
+		}
+	}()
+
+	return func() (restores.Record, error) {
+		<-done
+		return record, err
 	}
-	return read
 }
 
 // endRestores adds the work that ends interrupted restores to the plan.
