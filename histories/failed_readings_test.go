@@ -18,7 +18,7 @@ func TestStatusChecksTheClusterWithoutDisksOrLoadBalancers(t *testing.T) {
 		for _, path := range []string{"/block/**", "/block/*/zones/*/snapshots", "/lb/**"} {
 			c.fault(`http: [{path: "` + path + `", status: 503, body: {message: unavailable}}]`)
 			said := c.run(4, "status --verbose", "could not be read", "Ready") + c.run(4, "maintain", "could not be read")
-			if wrong := regexp.MustCompile(`is broken|lost|does not exist|differs|done:|have not known`).FindString(said); wrong != "" {
+			if wrong := regexp.MustCompile(`is broken|lost|does not exist|differs|done:|have no answer`).FindString(said); wrong != "" {
 				t.Errorf("without %s, they say %q: %s", path, wrong, said)
 			}
 		}

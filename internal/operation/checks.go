@@ -170,7 +170,7 @@ func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []tal
 			Node:  v.Estate.Name + "-api",
 			Name:  "load balancer",
 			Want:  want,
-			Have:  "not known: " + err.Error(),
+			Have:  "no answer (" + err.Error() + ")",
 			About: talos.Balancer,
 			Fix:   advice.Say("run the command again"),
 		}}

@@ -98,11 +98,15 @@ func (s podStatus) ails(part string) Ailment {
 	return a
 }
 
+// unreported describes a pod without a status. Talos asks the kubelet, which cannot answer without its certificate. If
+// the approver is on a dead worker, that lasts until Kubernetes evicts its pod.
+const unreported = "it has not started yet, or the kubelet still waits for its certificate and cannot report it"
+
 // APIServer says what the node's own API server lacks, in one request.
 func APIServer(ctx context.Context, s *reach.Session, n estate.Node) Ailment {
 	is, err := readPodStatus(ctx, s, n, k8s.APIServerID)
 	if err != nil {
-		return Ailment{Part: k8s.APIServerID, Why: "it does not run yet"}
+		return Ailment{Part: k8s.APIServerID, Why: unreported}
 	}
 	return is.ails(k8s.APIServerID)
 }
@@ -138,7 +142,7 @@ func PodStates(ctx context.Context, s *reach.Session, n estate.Node) ([]podItem,
 			return nil, Ailment{Part: part, Why: why}
 		}
 		if item.Status, err = readPodStatus(ctx, s, n, part); err != nil {
-			return nil, unheard(ctx, s, n, Ailment{Part: part, Why: "it does not run yet"})
+			return nil, unheard(ctx, s, n, Ailment{Part: part, Why: unreported})
 		}
 		if a := item.ails(part, served); !a.Well() {
 			return []podItem{item}, a
