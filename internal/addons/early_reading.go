@@ -10,6 +10,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 )
 
 // Reading the add-ons needs only a Kubernetes API that answers. To save time, it begins while the cluster's layer is
@@ -45,8 +46,8 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 		answered: make(chan struct{}),
 		done:     make(chan *reading, 1),
 	}
-	facts := sync.OnceValues(func() (profile.Facts, error) { return l.Facts(ctx, cloud) })
-	prepared := sync.OnceValues(func() ([]addOn, bool) { return l.prepare(facts) })
+	facts := once.Values(func() (profile.Facts, error) { return l.Facts(ctx, cloud) })
+	prepared := once.Values(func() ([]addOn, bool) { return l.prepare(facts) })
 	running.Go(func() { l.askFacts(ctx, cloud, reached, facts) })
 	running.Go(func() { prepared() })
 	running.Go(func() { a.done <- l.readAhead(ctx, cloud, reached, a.answered, prepared) })

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
+	"bastide/internal/poll/once"
 )
 
 // argoObserver adds to a reading of the add-ons what Argo CD has of them.
@@ -27,7 +27,7 @@ type argoObserver struct {
 func (l *Layer) argoObserver(
 	ctx context.Context, api *kube.Client, all []addOn, known inventories, out *plan.Live,
 ) argoObserver {
-	apps := sync.OnceValues(func() (applications, error) { return readApplications(ctx, api) })
+	apps := once.Values(func() (applications, error) { return readApplications(ctx, api) })
 	return argoObserver{l, api, all, known, out, apps, map[string]*application{}}
 }
 

@@ -7,11 +7,12 @@ import (
 	"path"
 	"strconv"
 	"strings"
-	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"bastide/internal/poll/once"
 )
 
 // place is where an object is. An object of the whole cluster counts as one of the default namespace.
@@ -37,7 +38,7 @@ func (c *Client) Expect(ctx context.Context, wanted []*Object) {
 	c.definitions = nil
 	for _, o := range wanted {
 		if o.GetKind() == definition && c.definitions == nil {
-			c.definitions = sync.OnceValue(func() map[string]string { return c.definitionVersions(ctx) })
+			c.definitions = once.Value(func() map[string]string { return c.definitionVersions(ctx) })
 		}
 		// Two kinds are never listed: bastide must not read the Secrets of others, and definitions have megabytes.
 		if p := placeOf(o); p.kind != "Secret" && p.kind != definition {
@@ -47,7 +48,7 @@ func (c *Client) Expect(ctx context.Context, wanted []*Object) {
 	}
 	c.lists = map[place]func() listing{}
 	add := func(objects []*Object, everywhere bool) {
-		list := sync.OnceValue(func() listing { return c.listOf(ctx, objects, everywhere) })
+		list := once.Value(func() listing { return c.listOf(ctx, objects, everywhere) })
 		for _, o := range objects {
 			c.lists[placeOf(o)] = list
 		}

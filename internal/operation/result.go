@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"bastide/internal/edge"
+	"bastide/internal/poll/once"
 	"bastide/internal/talos"
 	"bastide/internal/workload"
 )
@@ -51,7 +51,7 @@ func (c *Converger) Finish(ctx context.Context, runErr error) (Result, error) {
 		return Result{}, runErr
 	}
 
-	unserved := sync.OnceValue(func() []string {
+	unserved := once.Value(func() []string {
 		lines := edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.HostCheck()))
 		if c.Last.Estate.Edge.Serves() {
 			lines = append(lines, edge.UnservedIngresses(ctx, c.Last.Cluster.Reach.Kubernetes, c.Last.Estate)...)
@@ -59,7 +59,7 @@ func (c *Converger) Finish(ctx context.Context, runErr error) (Result, error) {
 		return lines
 	})
 
-	unplaced := sync.OnceValues(func() ([]workload.Unplaced, error) { return c.Last.Cluster.Drainer.Unplaced(ctx) })
+	unplaced := once.Values(func() ([]workload.Unplaced, error) { return c.Last.Cluster.Drainer.Unplaced(ctx) })
 	if c.Last.Cluster != nil && !c.Last.Locked { // nothing has restarted, so these need not wait for the checks
 		go unserved()
 		go func() { _, _ = unplaced() }()

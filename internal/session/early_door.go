@@ -11,6 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"bastide/internal/door"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway"
 	"bastide/internal/secretref"
 )
@@ -58,10 +59,10 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 		running.Go(s.Values.ReadAhead(brief, func() []string { return secretref.UsesOf(s.Estate).Names() }))
 	}
 
-	var once sync.Once
+	var first sync.Once
 	var early *earlyDoor
 	onBastion := func(gateway string, at netip.AddrPort) {
-		once.Do(func() {
+		first.Do(func() {
 			readKeys(life)
 			early = s.newEarlyDoor(gateway, at)
 			if early != nil {
@@ -137,7 +138,7 @@ func (s *Session) newEarlyDoor(gateway string, at netip.AddrPort) *earlyDoor {
 func (early *earlyDoor) open(life context.Context) {
 	defer close(early.done)
 
-	awaitSigners := sync.OnceValue(func() func() ([]ssh.Signer, error) {
+	awaitSigners := once.Value(func() func() ([]ssh.Signer, error) {
 		if early.keys != nil && early.keys.Silent() {
 			return early.keys.Signers
 		}

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/identity"
@@ -58,9 +59,7 @@ func (s *Session) facts(ctx context.Context, v *Survey, known plan.Known) (profi
 	}
 	reads := map[string]func() (identity.Key, error){}
 	for program, name := range e.KeySecrets() { // all at the same time
-		read := sync.OnceValues(func() (identity.Key, error) { return s.Key(ctx, program, name) })
-		reads[program] = read
-		go func() { _, _ = read() }()
+		reads[program] = once.Start(func() (identity.Key, error) { return s.Key(ctx, program, name) })
 	}
 	for program, read := range reads {
 		key, err := read()

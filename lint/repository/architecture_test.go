@@ -193,7 +193,8 @@ func allowed(from string, r room, to string) bool {
 	if slices.Contains(parts, row) && !slices.Contains(r.may, row) {
 		row = path.Dir(row)
 	}
-	if to == from || row == from || (to == "input" || to == "outcome/shell" || to == "outcome/mask") && from != "sim" {
+	forEverybody := slices.Contains([]string{"input", "outcome/shell", "outcome/mask", "poll/once"}, to)
+	if to == from || row == from || forEverybody && from != "sim" {
 		return true
 	}
 	return slices.ContainsFunc(r.may, func(m string) bool {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"sync"
 
 	"bastide/internal/addons"
 	"bastide/internal/addons/ports"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 )
@@ -65,7 +65,7 @@ type examination struct {
 // cloud do not advise deleting that.
 func checkKubernetes(ctx context.Context, s *session.Session, v *session.Survey) ([]scaleway.Check, scaleway.Used) {
 	e := &examination{session: s, survey: v}
-	e.agents = sync.OnceValues(func() (ports.Agents, error) { return e.readAgents(ctx) })
+	e.agents = once.Values(func() (ports.Agents, error) { return e.readAgents(ctx) })
 	e.uses, e.usesErr = status.Uses(ctx, v.Cluster)
 	checks := e.run(ctx, clusterChecks)
 	if e.usesErr != nil {

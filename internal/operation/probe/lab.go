@@ -15,6 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 )
@@ -114,7 +115,7 @@ func (l *lab) Get(step string) (plan.Observed, bool) {
 func (l *lab) once(name string, task func() error) error {
 	l.mu.Lock()
 	if l.tasks[name] == nil {
-		l.tasks[name] = sync.OnceValue(task)
+		l.tasks[name] = once.Value(task)
 	}
 	do := l.tasks[name]
 	l.mu.Unlock()

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/poll/once"
 	"bastide/internal/session"
 )
 
@@ -61,7 +62,7 @@ func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReadin
 // readAhead returns a function that begins to read the claims, for the moment when a survey has reached the nodes.
 func (d *lostData) readAhead(ctx context.Context) func(*session.Survey) {
 	return func(v *session.Survey) {
-		read := sync.OnceValue(func() loss.Reading { return loss.Read(ctx, v).WithVolumesChecked(ctx, v) })
+		read := once.Value(func() loss.Reading { return loss.Read(ctx, v).WithVolumesChecked(ctx, v) })
 		if v.Estate.TakesPoints() && d.early.CompareAndSwap(nil, &read) {
 			go read()
 		}

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway/objects"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -39,24 +40,13 @@ type stoppedRestores struct {
 // restoresReading waits for the record of unfinished restores.
 type restoresReading func() (restores.Record, error)
 
-// askRestores reads the record in the background. Its callers wait on a channel, because a wait for a mutex would stop
-// the clock of a test in fake time while the reading pauses between two attempts.
+// askRestores reads the record in the background.
 func askRestores(ctx context.Context, s *session.Session) restoresReading {
-	var record restores.Record
-	var err error
-	done := make(chan struct{})
-
-	go func() {
-		defer close(done)
-		if s != nil {
-			record, err = s.Restores(ctx)
-		}
-	}()
-
-	return func() (restores.Record, error) {
-		<-done
-		return record, err
+	read := once.Values(func() (restores.Record, error) { return s.Restores(ctx) })
+	if s != nil {
+		go func() { _, _ = read() }()
 	}
+	return read
 }
 
 // endRestores adds the work that ends interrupted restores to the plan.

@@ -18,6 +18,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll/once"
 )
 
 // check is a group of results that --check can choose.
@@ -124,13 +125,13 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 
 // runChecks runs the chosen checks, and returns their results in the order of the table.
 func (r *run) runChecks(ctx context.Context, chosen []check) []result {
-	r.server = sync.OnceValues(func() (server, error) {
+	r.server = once.Values(func() (server, error) {
 		if r.noPods != nil {
 			return server{}, r.noPods
 		}
 		return r.serve(ctx, r.pod)
 	})
-	r.scratchTenant = sync.OnceValues(func() (string, error) { return r.createTenant(ctx, "a") })
+	r.scratchTenant = once.Values(func() (string, error) { return r.createTenant(ctx, "a") })
 	found := make([][]result, len(chosen))
 	var running sync.WaitGroup
 	silent := false

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/identity"
@@ -119,9 +120,9 @@ const secretManagerTimeout = 30 * time.Second
 
 // fetch reads the named secrets in parallel, and each of their sources only once.
 func (r *Reader) fetch(ctx context.Context, names []string) {
-	file := sync.OnceValues(func() (map[string]vault.Secret, error) { return r.Vault().Values().Load(r.Bundle) })
+	file := once.Values(func() (map[string]vault.Secret, error) { return r.Vault().Values().Load(r.Bundle) })
 	places := map[string]func() (identity.SecretValue, error){}
-	certificate := sync.OnceValues(func() (string, error) { return r.askForCertificate(ctx) })
+	certificate := once.Values(func() (string, error) { return r.askForCertificate(ctx) })
 
 	var wg sync.WaitGroup
 	for _, name := range names {
@@ -137,7 +138,7 @@ func (r *Reader) fetch(ctx context.Context, names []string) {
 		}
 
 		if places[from.SecretManager] == nil { // a user and a password must come from the same version
-			places[from.SecretManager] = sync.OnceValues(func() (identity.SecretValue, error) {
+			places[from.SecretManager] = once.Values(func() (identity.SecretValue, error) {
 				return r.askSecretManager(ctx, from.SecretManager)
 			})
 		}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
 
 	"bastide/internal/outcome/advice"
+	"bastide/internal/poll/once"
 	"bastide/internal/session"
 	"bastide/internal/store"
 )
@@ -50,8 +50,8 @@ type Guard struct {
 
 // NewGuard takes all points, or all copies, as Usable returns them. It makes no call yet.
 func NewGuard(ctx context.Context, e Estate, usable []store.Point) Guard {
-	emptied := sync.OnceValues(func() (map[string]string, error) { return e.Emptied(ctx) })
-	return Guard{usable, emptied, sync.OnceValues(func() ([]Loss, error) {
+	emptied := once.Values(func() (map[string]string, error) { return e.Emptied(ctx) })
+	return Guard{usable, emptied, once.Values(func() ([]Loss, error) {
 		marks, err := emptied()
 		if err != nil {
 			return nil, err

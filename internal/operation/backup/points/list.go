@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
@@ -99,7 +99,5 @@ func (l List) DumpsUnread() error {
 
 // begin starts a reading in the background.
 func begin[T any](ctx context.Context, read func(context.Context) (T, error)) (await func() (T, error)) {
-	await = sync.OnceValues(func() (T, error) { return read(ctx) })
-	go func() { _, _ = await() }()
-	return await
+	return once.Start(func() (T, error) { return read(ctx) })
 }

@@ -20,6 +20,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/outcome/trace"
+	"bastide/internal/poll/once"
 	"bastide/internal/preflight/kubelet"
 )
 
@@ -58,7 +59,7 @@ func (s *Source) Ask(ctx context.Context, e *estate.Estate, o factory.Options, n
 	if versions != s.versions || age > fresh ||
 		(age > retry && cmp.Or(s.answer().TalosErr, s.answer().KubernetesErr) != nil) {
 		s.versions, s.asked = versions, now
-		s.answer = sync.OnceValue(func() Releases { return ask(ctx, versions[0], versions[1], o) })
+		s.answer = once.Value(func() Releases { return ask(ctx, versions[0], versions[1], o) })
 		go s.answer()
 	}
 	return s.answer
