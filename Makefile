@@ -30,7 +30,7 @@ MAKEFLAGS += --no-print-directory
 
 build: ## the binary, as it is released
 	@tools/needs.sh build
-	@tools/go.sh build 'building bin/bastide. The first build takes about 7 minutes on two cores.' \
+	@tools/go.sh build 'building bin/bastide. The first build takes about 6 minutes on two cores.' \
 		"$(BASTIDE)" -ldflags "$(LDFLAGS)" ./cmd/bastide
 
 # The pod of maintain runs a Linux binary for the control plane's architecture, which is usually amd64.
@@ -252,6 +252,7 @@ soak-here:
 	@$(MAKE) $(SOAK_PROGRAMS) >/dev/null
 	@go build -o bin/soak ./tools/soak
 	@MAKEFLAGS= $(call for,disks,BASTIDE_TEST_CONSOLES="$(CONSOLES)") exec bin/soak -record "$(CHECKOUT)/soak.tsv" -run '$(RUN)' \
+		$(if $(JOBS),-parallel '$(JOBS)') \
 		-nodes '$(NODES)' -shard '$(SHARD)' -minutes '$(or $(MINUTES),0)' -timeout '$(or $(TIMEOUT),0)' -fuzztime '$(FUZZTIME)' $(PLAYED)
 
 soak-summary: ## which tests of the soak tier have passed, failed or never run, according to soak.tsv

@@ -21,6 +21,7 @@ import (
 type options struct {
 	selection
 	minutes  uint
+	parallel int64
 	record   string
 	timeout  time.Duration
 	fuzzTime string
@@ -32,6 +33,7 @@ func main() {
 	log.SetFlags(0)
 	var o options
 	flag.UintVar(&o.minutes, "minutes", 0, "how long to start tests; 0 plays all")
+	flag.Int64Var(&o.parallel, "parallel", 3, "how many tests run at a time")
 	flag.StringVar(&o.record, "record", "soak.tsv", "the file with the latest result of each test")
 	flag.StringVar(&o.run, "run", "", "play only the tests that go test -run would")
 	flag.StringVar(&o.shard, "shard", "", "play only this shard of each part, such as 2/6")
@@ -49,6 +51,10 @@ func main() {
 }
 
 func soak(o options) error {
+	if o.parallel < 1 {
+		return fmt.Errorf("JOBS is %d, so no test could run; use 1 or more", o.parallel)
+	}
+
 	tests, err := o.tests()
 	if err != nil {
 		return err
@@ -78,7 +84,7 @@ func soak(o options) error {
 	ctx, stop := untilInterrupted()
 	defer stop()
 
-	p := piece{length: time.Duration(o.minutes) * time.Minute, parallel: 3, timeout: o.timeout, commit: commit,
+	p := piece{length: time.Duration(o.minutes) * time.Minute, parallel: o.parallel, timeout: o.timeout, commit: commit,
 		record: record(o.record), run: newRunner(dir, tests, o.fuzzTime).run, out: out}
 	return p.play(ctx, tests)
 }
