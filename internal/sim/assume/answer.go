@@ -68,7 +68,8 @@ func AnswerURL(conn net.Conn, host string) error {
 	return answer(conn, func(string) (tls.Certificate, error) { return trusted(host) }, func(string) {})
 }
 
-// answer serves one review, and passes its kind to note first. Any other call gets an empty answer.
+// answer serves one review, and passes its kind to note first. It treats a GET as a call of an aggregated API. Any
+// other call gets an empty answer.
 func answer(conn net.Conn, certificate func(host string) (tls.Certificate, error), note func(kind string)) error {
 	secure := tls.Server(conn, &tls.Config{GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		own, err := certificate(hello.ServerName)
@@ -79,6 +80,10 @@ func answer(conn net.Conn, certificate func(host string) (tls.Certificate, error
 	if err != nil {
 		return err
 	}
+	if call.Method == http.MethodGet {
+		return answerAggregated(secure, call.URL.Path)
+	}
+
 	r := review{Request: &request{}}
 	if err := json.NewDecoder(call.Body).Decode(&r); err != nil || r.Request == nil {
 		return err
@@ -94,19 +99,23 @@ func answer(conn net.Conn, certificate func(host string) (tls.Certificate, error
 	case admissionReview:
 		r.Response.Allowed = true
 	default:
-		return reply(secure, nil)
+		return reply(secure, http.StatusOK, nil)
 	}
 	note(r.Kind)
 	r.Request = nil
-	body, err := json.Marshal(r)
+	return replyJSON(secure, http.StatusOK, r)
+}
+
+func replyJSON[T review | metav1.Status | metav1.APIResourceList](to io.Writer, code int, value T) error {
+	body, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return reply(secure, body)
+	return reply(to, code, body)
 }
 
-func reply(to io.Writer, body []byte) error {
-	r := http.Response{StatusCode: http.StatusOK, ProtoMajor: 1, ProtoMinor: 1, Close: true,
+func reply(to io.Writer, code int, body []byte) error {
+	r := http.Response{StatusCode: code, ProtoMajor: 1, ProtoMinor: 1, Close: true,
 		ContentLength: int64(len(body)),
 		Header:        http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(body))}
 	return r.Write(to)

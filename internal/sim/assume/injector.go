@@ -29,7 +29,7 @@ const (
 	injectorPause = 250 * time.Millisecond // real time, because it waits for a real API server
 )
 
-// webhookOwner is a configuration of admission webhooks, or a CustomResourceDefinition.
+// webhookOwner is a configuration of admission webhooks, an APIService, or a CustomResourceDefinition.
 type webhookOwner struct {
 	Metadata metav1.ObjectMeta
 	Webhooks []struct {
@@ -37,6 +37,8 @@ type webhookOwner struct {
 		ClientConfig clientConfig
 	}
 	Spec struct {
+		clientConfig // of an APIService
+
 		Conversion struct {
 			Webhook struct{ ClientConfig clientConfig }
 		}
@@ -50,6 +52,7 @@ func (in Injector) Run(ctx context.Context) {
 		"/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
 		"/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations",
 		"/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+		apiServices,
 	} {
 		seen := func(o webhookOwner) {
 			in.noteURLs(o)
@@ -90,15 +93,16 @@ func (in Injector) inject(ctx context.Context, list string, o webhookOwner) erro
 		return err
 	}
 	fields := map[string]string{}
-	add := func(webhook string, to clientConfig) {
+	add := func(path string, to clientConfig) {
 		if len(to.CABundle) > 0 && !bytes.Contains(to.CABundle, ours) {
 			both := slices.Concat(to.CABundle, []byte("\n"), ours)
-			fields[webhook+"/clientConfig/caBundle"] = base64.StdEncoding.EncodeToString(both)
+			fields[path+"/caBundle"] = base64.StdEncoding.EncodeToString(both)
 		}
 	}
-	add("/spec/conversion/webhook", o.Spec.Conversion.Webhook.ClientConfig)
+	add("/spec", o.Spec.clientConfig)
+	add("/spec/conversion/webhook/clientConfig", o.Spec.Conversion.Webhook.ClientConfig)
 	for i, w := range o.Webhooks {
-		add(fmt.Sprint("/webhooks/", i), w.ClientConfig)
+		add(fmt.Sprint("/webhooks/", i, "/clientConfig"), w.ClientConfig)
 	}
 	if len(fields) == 0 {
 		return nil

@@ -15,7 +15,7 @@ import (
 // ErrNoPod says that the Service of a webhook has no ready pod.
 var ErrNoPod = errors.New("connect: connection refused")
 
-// Webhook is a Service that the API server calls for admission or conversion.
+// Webhook is a Service that the API server calls for admission, for conversion, or as an aggregated API.
 type Webhook struct {
 	book    *Book
 	service service
@@ -104,7 +104,8 @@ func serviceAt(ctx context.Context, c *kube.Client, services []core.Service, add
 	return found, false, err
 }
 
-// callersOf finds the configurations of admission that name a Service, or else the definitions that it converts.
+// callersOf finds the configurations of admission that name a Service, or else its aggregated APIs, or else the
+// definitions that it converts.
 func callersOf(ctx context.Context, c *kube.Client, s service) ([]caller, error) {
 	var out []caller
 	for _, resource := range []string{"validatingwebhookconfigurations", "mutatingwebhookconfigurations"} {
@@ -125,10 +126,8 @@ func callersOf(ctx context.Context, c *kube.Client, s service) ([]caller, error)
 		return out, nil
 	}
 	// The API server calls aggregated APIs all the time, and the list of definitions is large.
-	type aggregated struct{ Spec struct{ Service service } }
-	apis, err := kube.Items[aggregated](ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices")
-	if err != nil || slices.ContainsFunc(apis, func(a aggregated) bool { return a.Spec.Service == s }) {
-		return nil, err
+	if apis, err := aggregatedAPIsOf(ctx, c, s); err != nil || len(apis) > 0 {
+		return apis, err
 	}
 	const group, resource = "apiextensions.k8s.io", "customresourcedefinitions"
 	definitions, err := kube.Items[webhookOwner](ctx, c, "/apis/"+group+"/v1/"+resource)

@@ -100,6 +100,7 @@ func (r *region) assumptions(k *kubernetes.Clientset) {
 	a.apply("/api/v1/namespaces/made", "{apiVersion: v1, kind: Namespace}", "")
 	a.missingSecrets()
 	a.webhooks()
+	a.aggregatedAPI()
 	var got []string
 	for _, n := range r.farm.Assumed.Notes() {
 		got = append(got, n.What)
@@ -174,6 +175,36 @@ func (a applier) webhooks() {
 	a.define("things", "Thing", "example.org",
 		"conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: {service: {namespace: made, name: convert}}}},")
 	a.apply("/apis/example.org/v2/namespaces/made/things/one", "{apiVersion: example.org/v2, kind: Thing, spec: {a: b}}", "")
+}
+
+// aggregatedAPI shows that an API like that of metrics-server does not block the deletion of a namespace.
+func (a applier) aggregatedAPI() {
+	const registration = "/apis/apiregistration.k8s.io/v1/apiservices/v1.metrics.example.org"
+	a.apply(made+"services/metrics", "{apiVersion: v1, kind: Service, spec: {selector: {app: hook}, ports: [{port: 443}]}}", "")
+	a.apply(registration, `{apiVersion: apiregistration.k8s.io/v1, kind: APIService, spec: {group: metrics.example.org, version: v1,
+		groupPriorityMinimum: 100, versionPriority: 100, insecureSkipTLSVerify: true, service: {namespace: made, name: metrics}}}`, "")
+	a.awaitRefusal("/apis/metrics.example.org/v1/pods", "this API has no objects")
+
+	const namespace = "/api/v1/namespaces/doomed"
+	a.apply(namespace, "{apiVersion: v1, kind: Namespace}", "")
+	for _, at := range []string{namespace, registration} {
+		if err := a.k.RESTClient().Delete().AbsPath(at).Do(a.t.Context()).Error(); err != nil {
+			a.t.Fatal(err)
+		}
+		a.awaitRefusal(at, "not found")
+	}
+}
+
+// awaitRefusal waits until reading a path fails with the words.
+func (a applier) awaitRefusal(at, words string) {
+	a.t.Helper()
+	a.until(at+" "+words, func(ctx context.Context) error {
+		body, err := a.k.RESTClient().Get().AbsPath(at).DoRaw(ctx)
+		if err == nil || !strings.Contains(string(body), words) {
+			return fmt.Errorf("the answer is: %s", body)
+		}
+		return nil
+	})
 }
 
 // selfSigned returns a certificate and its key, as a Secret holds them.
