@@ -22,7 +22,8 @@ func aggregatedAPIsOf(ctx context.Context, c *kube.Client, s service) (out []cal
 	all, err := kube.Items[webhookOwner](ctx, c, apiServices)
 	for _, api := range all {
 		if api.Spec.Service == s {
-			out = append(out, caller{registrationGroup, "apiservices", api.Metadata, api.Spec.CABundle})
+			out = append(out, caller{group: registrationGroup, resource: "apiservices", meta: api.Metadata,
+				caBundle: api.Spec.CABundle, trustsAll: api.Spec.InsecureSkipTLSVerify})
 		}
 	}
 	return out, err
@@ -30,7 +31,7 @@ func aggregatedAPIsOf(ctx context.Context, c *kube.Client, s service) (out []cal
 
 // answerAggregated plays an aggregated API that has no kinds. Its discovery has to succeed, because Kubernetes
 // otherwise never finishes deleting a namespace.
-func answerAggregated(to io.Writer, path string) error {
+func answerAggregated(to io.Writer, path string, note func(kind string)) error {
 	version, inGroup := strings.CutPrefix(path, "/apis/")
 	if !inGroup { // the API server can do without OpenAPI and aggregated discovery
 		return reply(to, http.StatusNotFound, nil)
@@ -42,8 +43,11 @@ func answerAggregated(to io.Writer, path string) error {
 		return replyJSON(to, http.StatusServiceUnavailable, refusal.ErrStatus)
 	}
 
+	if !strings.HasPrefix(version, "metrics.k8s.io/") { // nearly every estate has it, and nobody can apply its kinds
+		note(resourceList)
+	}
 	return replyJSON(to, http.StatusOK, metav1.APIResourceList{
-		TypeMeta:     metav1.TypeMeta{APIVersion: "v1", Kind: "APIResourceList"},
+		TypeMeta:     metav1.TypeMeta{APIVersion: "v1", Kind: resourceList},
 		GroupVersion: version,
 		APIResources: []metav1.APIResource{},
 	})

@@ -39,6 +39,7 @@ type response struct {
 const (
 	admissionReview  = "AdmissionReview"
 	conversionReview = "ConversionReview"
+	resourceList     = "APIResourceList"
 
 	allowedAll     = "the region allowed every call"
 	changedVersion = "the region changed only the version of each object"
@@ -55,9 +56,12 @@ func (w *Webhook) Answer(ctx context.Context, c *kube.Client, conn net.Conn) err
 	}
 	name := w.service.Namespace + "/" + w.service.Name
 	return answer(conn, certificate, func(kind string) {
-		if kind == conversionReview {
+		switch kind {
+		case resourceList:
+			w.book.note("the aggregated API "+name, "it counts as available, but has no kinds in the region")
+		case conversionReview:
 			w.book.note("the conversion webhook "+name, changedVersion)
-		} else {
+		default:
 			w.book.note("the admission webhook "+name, allowedAll)
 		}
 	})
@@ -68,8 +72,8 @@ func AnswerURL(conn net.Conn, host string) error {
 	return answer(conn, func(string) (tls.Certificate, error) { return trusted(host) }, func(string) {})
 }
 
-// answer serves one review, and passes its kind to note first. It treats a GET as a call of an aggregated API. Any
-// other call gets an empty answer.
+// answer serves one review, and passes its kind to note first. It also serves aggregated APIs. Any other
+// call gets an empty answer.
 func answer(conn net.Conn, certificate func(host string) (tls.Certificate, error), note func(kind string)) error {
 	secure := tls.Server(conn, &tls.Config{GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		own, err := certificate(hello.ServerName)
@@ -80,8 +84,8 @@ func answer(conn net.Conn, certificate func(host string) (tls.Certificate, error
 	if err != nil {
 		return err
 	}
-	if call.Method == http.MethodGet {
-		return answerAggregated(secure, call.URL.Path)
+	if proxied := call.Header.Get("X-Remote-User") != ""; proxied {
+		return answerAggregated(secure, call.URL.Path, note)
 	}
 
 	r := review{Request: &request{}}

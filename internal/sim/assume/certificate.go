@@ -82,6 +82,10 @@ func (w *Webhook) certificate(ctx context.Context, c *kube.Client) (tls.Certific
 		}
 	}
 	for _, by := range w.callers {
+		if by.trustsAll {
+			continue
+		}
+
 		injected, err := w.injected(ctx, c, by)
 		if err != nil {
 			return tls.Certificate{}, err

@@ -37,7 +37,9 @@ type webhookOwner struct {
 		ClientConfig clientConfig
 	}
 	Spec struct {
-		clientConfig // of an APIService
+		// of an APIService
+		clientConfig
+		InsecureSkipTLSVerify bool
 
 		Conversion struct {
 			Webhook struct{ ClientConfig clientConfig }

@@ -36,6 +36,7 @@ type caller struct {
 	group, resource string
 	meta            metav1.ObjectMeta
 	caBundle        []byte
+	trustsAll       bool // it does not verify the certificate
 }
 
 // Webhook finds the webhook at an address that the API server calls. It returns nil for any other address.
@@ -117,7 +118,7 @@ func callersOf(ctx context.Context, c *kube.Client, s service) ([]caller, error)
 		for _, o := range all {
 			for _, w := range o.Webhooks {
 				if w.ClientConfig.Service == s {
-					out = append(out, caller{group, resource, o.Metadata, w.ClientConfig.CABundle})
+					out = append(out, caller{group: group, resource: resource, meta: o.Metadata, caBundle: w.ClientConfig.CABundle})
 				}
 			}
 		}
@@ -133,7 +134,7 @@ func callersOf(ctx context.Context, c *kube.Client, s service) ([]caller, error)
 	definitions, err := kube.Items[webhookOwner](ctx, c, "/apis/"+group+"/v1/"+resource)
 	for _, d := range definitions {
 		if to := d.Spec.Conversion.Webhook.ClientConfig; to.Service == s {
-			out = append(out, caller{group, resource, d.Metadata, to.CABundle})
+			out = append(out, caller{group: group, resource: resource, meta: d.Metadata, caBundle: to.CABundle})
 		}
 	}
 	return out, err

@@ -106,7 +106,7 @@ func (r *region) assumptions(k *kubernetes.Clientset) {
 		got = append(got, n.What)
 	}
 	want := []string{"the Secret made/issued", "the Secret made/own", "the Secret made/plain", "the admission webhook made/hook",
-		"the conversion webhook made/convert"}
+		"the aggregated API made/metrics", "the conversion webhook made/convert"}
 	if !slices.Equal(got, want) {
 		r.t.Errorf("the region has assumed %q, want %q", got, want)
 	}
