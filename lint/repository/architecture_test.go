@@ -194,7 +194,7 @@ func allowed(from string, r room, to string) bool {
 		row = path.Dir(row)
 	}
 	forEverybody := slices.Contains([]string{"input", "outcome/shell", "outcome/mask", "poll/once"}, to)
-	if to == from || row == from || forEverybody && from != "sim" {
+	if to == from || row == from || (forEverybody && from != "sim") {
 		return true
 	}
 	return slices.ContainsFunc(r.may, func(m string) bool {

@@ -20,13 +20,17 @@ const (
 // aggregatedAPIsOf finds the APIServices that name a Service.
 func aggregatedAPIsOf(ctx context.Context, c *kube.Client, s service) (out []caller, _ error) {
 	all, err := kube.Items[webhookOwner](ctx, c, apiServices)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, api := range all {
 		if api.Spec.Service == s {
 			out = append(out, caller{group: registrationGroup, resource: "apiservices", meta: api.Metadata,
 				caBundle: api.Spec.CABundle, trustsAll: api.Spec.InsecureSkipTLSVerify})
 		}
 	}
-	return out, err
+	return out, nil
 }
 
 // answerAggregated plays an aggregated API that has no kinds. Its discovery has to succeed, because Kubernetes
