@@ -20,6 +20,8 @@ type test struct {
 	id
 	source string // the digest of its file
 	only   string // the pattern for some of its subtests, whose result says nothing of the whole test
+
+	needsRealNodes bool // it is a scene that skips on simulated nodes
 }
 
 // The parts of the soak tier.
@@ -74,8 +76,10 @@ func listTests() (all []test, _ error) {
 			}
 
 			name := folder.player + "/" + strings.TrimSuffix(filepath.Base(file), ".txtar")
-			all = append(all, test{id: id{scenes, stories, name}, source: digest(text)},
-				test{id: id{realNodes, stories, name}, source: digest(text)})
+			needsRealNodes := strings.Contains(string(text), "\n[!real] skip ")
+			for _, part := range []string{scenes, realNodes} {
+				all = append(all, test{id: id{part, stories, name}, source: digest(text), needsRealNodes: needsRealNodes})
+			}
 		}
 	}
 

@@ -61,8 +61,12 @@ func (c candidate) obstacle(all results, t test) string {
 	return "has not passed since " + c.previous
 }
 
-// isScene reports whether a test plays a script on simulated nodes.
+// isScene reports whether a test plays a script on simulated nodes, or on real ones if the script needs those.
 func (t test) isScene() bool {
+	if t.needsRealNodes {
+		return t.Part == realNodes
+	}
+
 	player, _, _ := strings.Cut(t.Name, "/")
 
 	return t.Part == scenes && (player == "TestScenes" || player == "TestLongScenes")

@@ -65,3 +65,23 @@ func TestReleaseNeedsARecentPassOfEachScene(t *testing.T) {
 		}
 	}
 }
+
+func TestASceneThatNeedsRealNodesHasToPassOnlyThere(t *testing.T) {
+	t.Chdir("../..")
+	tests, err := selection{parts: []string{scenes, realNodes}, run: "^TestScenes$/^(new-servers|rolling)$"}.tests()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var required []string
+	for _, next := range tests {
+		if (candidate{}).obstacle(results{}, next) != "" {
+			required = append(required, next.String())
+		}
+	}
+
+	const want = "stories TestScenes/rolling, real: stories TestScenes/new-servers"
+	if got := strings.Join(required, ", "); got != want {
+		t.Errorf("a release requires %q, want %q", got, want)
+	}
+}
