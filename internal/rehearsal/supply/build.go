@@ -50,7 +50,7 @@ func (k *Kubernetes) build(ctx context.Context, dir, version string) error {
 	}
 	stamps := fmt.Sprintf("-s -w -X %[1]s.gitVersion=%s -X %[1]s.gitMajor=1 -X %[1]s.gitMinor=%[3]s",
 		"k8s.io/component-base/version", version, strings.Split(version, ".")[1])
-	title := "building Kubernetes " + version + " for the simulated nodes, about 8 minutes on two cores"
+	title := "building Kubernetes " + version + " for the simulated nodes, about 6 minutes on two cores"
 	return k.Show(title, program.Kubernetes, func(name string, progress Progress) error {
 		if err := k.compile(ctx, work, name, stamps, progress); err != nil {
 			return err
