@@ -80,7 +80,7 @@ func (p piece) playTest(ctx context.Context, t test, timeout time.Duration) (_ r
 	if p.commit != "" && t.only == "" {
 		e := entry{result: o.result, commit: p.commit, at: time.Now(), took: took, source: t.source}
 		if o.result == skipped || o.result == partial {
-			e.reason = fmt.Sprintf("%.200s", o.output)
+			e.reason = fmt.Sprintf("%.600s", o.output)
 		}
 		err = p.record.set(t.id, e)
 	}

@@ -36,7 +36,7 @@ type entry struct {
 	at     time.Time
 	took   time.Duration
 	source string
-	reason string // why it skipped, or what it skipped
+	reason string // why it skipped, wholly or in part
 }
 
 // timeout returns the time after which the test counts as hanging. It is generous, because the machine may be slower or

@@ -22,7 +22,7 @@ type runner struct {
 	fuzzTime string
 }
 
-// outcome is what one test has done. Its output is complete after a failure, and otherwise only names the skips.
+// outcome is what one test has done. Its output is complete after a failure, and otherwise only explains skips.
 type outcome struct {
 	result result
 	took   time.Duration
@@ -163,18 +163,16 @@ func judge(t test, output string) outcome {
 
 	switch passes, skips := names["PASS"], names["SKIP"]; {
 	case len(passes) > 0 && len(skips) > 0:
-		return outcome{result: partial, output: "    it has skipped " + strings.Join(skips, ", ")}
+		return outcome{result: partial, output: explainSkips(t, skips, output)}
 	case len(passes) > 0:
 		return outcome{result: passed}
 	case len(skips) > 0:
-		return outcome{result: skipped, output: strings.Join(logLine.FindAllString(output, 2), "\n")}
+		return outcome{result: skipped, output: explainSkips(t, skips, output)}
 	case t.only != "" && len(verdicts) > 0:
 		return outcome{result: unmatched}
 	}
 	return outcome{result: failed, output: output + "the test did not run"}
 }
-
-var logLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: .+`)
 
 // command ends with its children when the context does.
 func command(ctx context.Context, dir, name string, args ...string) *exec.Cmd {

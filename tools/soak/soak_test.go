@@ -175,7 +175,7 @@ func TestTestsAreFoundAndJudged(t *testing.T) {
 		result result
 		says   string
 	}{{failed, "did not run"}, {passed, ""}, {passed, ""}, {failed, "wrong"}, {skipped, "no charts"},
-		{skipped, "no charts"}, {partial, "TestSkipsSome/a"}, {failed, "timed out"}}
+		{skipped, "no charts"}, {partial, "TestSkipsSome/a: no charts"}, {failed, "timed out"}}
 	if len(tests) != len(want) {
 		t.Fatalf("the tests are %v", tests)
 	}
