@@ -31,7 +31,7 @@ func TestFlannelOutlivesDisasters(t *testing.T) {
 
 	// Only the worker's firewall tells.
 	r.lose("old-cp-")
-	if out, _ := r.ends(outcome.Changes, "plan", r.env, "--exit-code"); strings.Contains(out, "cilium") {
+	if out, _ := r.ends(outcome.Changes, "plan", r.env, "--exit-code", "--new-cluster"); strings.Contains(out, "cilium") {
 		t.Errorf("the plan has Cilium:\n%s", out)
 	}
 	r.ends(outcome.Done, "restore", r.env, "--yes")
