@@ -11,6 +11,18 @@ copy_changes() {
 	git ls-files -z --others --exclude-standard -- . ':!soak.tsv*' | xargs -0r cp --archive --parents --target-directory "$clone" --
 }
 
+# end_regions ends the clone's binary wherever it still runs. A region of rehearse --keep has a session of its own, so
+# it outlives a test that is interrupted or times out. BASTIDE_TEST_DISKS asks to keep regions.
+end_regions() {
+	local process
+	[[ -z ${BASTIDE_TEST_DISKS:-} ]] || return 0
+	for process in /proc/[0-9]*; do
+		if [[ $process/exe -ef $clone/bin/bastide ]]; then
+			kill -TERM "${process#/proc/}" 2>/dev/null || true
+		fi
+	done
+}
+
 main() {
 	commit=$(git rev-parse --verify --quiet "${1:-HEAD}^{commit}") || {
 		echo "${1:-HEAD} is no commit of this checkout. The soak tier needs a git clone; name a commit such as COMMIT=HEAD." >&2
@@ -18,7 +30,7 @@ main() {
 	}
 
 	clone=$(mktemp -d -t bastide-soak-XXXXXX)
-	trap 'rm -rf "$clone"' EXIT
+	trap 'end_regions; rm -rf "$clone"' EXIT
 	chmod 755 "$clone" # tests run programs as other users
 	# Git compares this path with safe.directory letter by letter.
 	git clone --quiet --shared --no-checkout "$(git rev-parse --absolute-git-dir)" "$clone"
