@@ -163,8 +163,18 @@ func (c *combinations) compare(h edge.Host, routes []drawnRoute) string {
 	worksBelow := func(path string) bool { return works(path) || works(strings.TrimSuffix(path, "/")+"/x") }
 	fails := func(d drawnRoute) bool { return !d.protects() && !works(d.path) }
 
+	closed := func(path string) bool {
+		return strings.HasPrefix(c.get("https://"+h.Name+path, "127.0.0.1", ""), "403 Forbidden")
+	}
+	openOnlyBelow := func(d drawnRoute) bool {
+		return d.served() && !d.exact && closed(d.path) && !closed(strings.TrimSuffix(d.path, "/")+"/x")
+	}
+
 	found, wrong := "working in part", false
 	switch {
+	case h.State == edge.NotChecked && h.Path == "":
+		// bastide knows no path below that of a route, and does not guess one.
+		found, wrong = "without a known path", !slices.ContainsFunc(routes, openOnlyBelow)
 	case !slices.ContainsFunc(drawnPaths, worksBelow):
 		found, wrong = "dead", h.State != edge.Down
 	case works("/") || !slices.ContainsFunc(routes, fails):
