@@ -73,6 +73,10 @@ func TestKilledWhileAPointComesBack(t *testing.T) {
 // finished restore.
 var ofOtherTests = regexp.MustCompile(`/(lock|conditions)\.json$|/journal/|/requested-`)
 
+// startOfASeal is the first of a seal's two calls. The next run uses an unsealed undo point as it is, so it would never
+// reach the second. A kill before the second leaves the point unsealed too.
+const startOfASeal = "PUT /bucket/points/*.json.*"
+
 // killRule matches every call of an operation.
 func killRule(l logged, when string) fault.KillRule {
 	_, path, _ := strings.Cut(l.operation(), " ")
@@ -100,7 +104,9 @@ func TestARestoreOfAPointIsKilledAtEveryOperation(t *testing.T) {
 	inRecords(t, p, `bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh; bastide backup create $ENV`)
 	seen := len(changes(t, p))
 	play(t, p, 0, args...)
-	calls := slices.DeleteFunc(changes(t, p)[seen:], func(l logged) bool { return ofOtherTests.MatchString(l.Path) })
+	calls := slices.DeleteFunc(changes(t, p)[seen:], func(l logged) bool {
+		return ofOtherTests.MatchString(l.Path) || l.operation() == startOfASeal
+	})
 	inRecords(t, p, `bastide door $ENV -- sh -ex check.sh 1`)
 	restores := 1
 	for _, when := range []string{"before", "after"} {
