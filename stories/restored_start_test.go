@@ -79,7 +79,7 @@ func TestARestoredClusterStartsRight(t *testing.T) {
 		killAtBootstrap(t, rebuild)
 		programs := run(t, `until k get -n kube-system deployments,cronjobs,pods -o yaml; do sleep 1; done`)
 		if strings.Contains(programs, "fr-par") {
-			t.Fatal("a controller or job starts with the old region")
+			t.Fatalf("a controller or job starts with the old region:\n%s", programs)
 		}
 		id := run(t, awaitBalancer+`
 			k create -n kube-system job now --from cronjob/etcd-backup
