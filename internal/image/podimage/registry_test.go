@@ -192,3 +192,19 @@ func TestTheRegistryBelongsToTheAPI(t *testing.T) {
 		}
 	}
 }
+
+func TestARebuiltEstateNeedsNoTokenFromItsOldRegion(t *testing.T) {
+	_, env := newRegion(t)
+	createNamespace(t, env)
+	digest, err := connect(t, env).Push(t.Context(), someBinary(t, 0), "amd64", nil)
+	check(t, err)
+
+	rebuilt := connect(t, env, altering(func(req *http.Request) {
+		if strings.Contains(req.URL.Path, "fr-par") {
+			t.Errorf("the old region is asked for %s", req.URL.Path)
+		}
+	}))
+	_, err = rebuilt.namespace.api.CreateNamespace(&registry.CreateNamespaceRequest{Name: staging.PodNamespace(), Region: "nl-ams"})
+	check(t, err)
+	wantImage(t, rebuilt, digest, false)
+}

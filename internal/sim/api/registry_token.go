@@ -62,7 +62,7 @@ func (c *registryCall) authorize() error {
 	}
 	realm := "https://api.scaleway.com" + RegistryTokenPath + c.name.region
 	if c.name.region == "" { // clients refuse a realm at another port of loopback
-		realm = "http://" + c.req.Host + RegistryTokenPath + c.home
+		realm = "http://" + c.req.Host + RegistryTokenPath + c.servingRegion()
 	}
 	challenge := fmt.Sprintf(`Bearer realm="%s/tokens",service="registry"`, realm)
 	if c.kind != "" {
@@ -73,6 +73,15 @@ func (c *registryCall) authorize() error {
 	}
 	c.answer.header.Set("WWW-Authenticate", challenge)
 	return registryDenied()
+}
+
+// servingRegion returns the region for a call that names none. An estate that was rebuilt in another region must not
+// depend on the default one, which may be down.
+func (c *registryCall) servingRegion() string {
+	if c.namespace == nil {
+		return c.home
+	}
+	return c.namespace.Region
 }
 
 // allows says whether a key may pull or push an image. Nobody may in a namespace that does not exist.
