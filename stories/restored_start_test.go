@@ -77,7 +77,7 @@ func TestARestoredClusterStartsRight(t *testing.T) {
 		}
 		rebuild := []string{"restore", p.Stage.Env, "--rebuild", "in-paris", "--confirm", e.Name}
 		killAtBootstrap(t, rebuild)
-		programs := run(t, `until k get -n kube-system deployments,cronjobs,pods -o yaml; do sleep 1; done`)
+		programs := run(t, `until k get -n kube-system deployments,cronjobs,pods -o yaml 2>/dev/null; do sleep 1; done`)
 		if strings.Contains(programs, "fr-par") {
 			t.Fatalf("a controller or job starts with the old region:\n%s", programs)
 		}
