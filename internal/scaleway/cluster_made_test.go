@@ -211,7 +211,7 @@ func TestKilledTeardownRemembersVolumes(t *testing.T) {
 			if w.wantLookalikes(); t.Failed() {
 				t.Fatalf("killed at %d (after: %v)", n, after)
 			}
-			w.region.Close()
+			w.close()
 		}
 		t.Logf("destroy of an inhabited estate: %d kills survived (after the call: %v)", kills, after)
 	}

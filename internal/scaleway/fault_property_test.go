@@ -80,7 +80,7 @@ func TestAnyFaultsConverge(t *testing.T) {
 	tier.Check(t, func(rt *rapid.T) {
 		w := newWorldAt(t, allServices(), 200)
 		w.seed(exampleDomain)
-		defer w.region.Close()
+		defer w.close()
 		calm := *w
 		empty := w.census()
 		afflicted := func(what string, do func() error) {

@@ -223,7 +223,7 @@ func killed(t *testing.T, prepare func() *locked, do func(context.Context, *lock
 			if t.Failed() {
 				t.Fatalf("killed at %d (after: %v)", n, after)
 			}
-			w.region.Close()
+			w.close()
 		}
 	}
 }

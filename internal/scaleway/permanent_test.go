@@ -91,7 +91,7 @@ func TestPermanentRefusalOfEveryChange(t *testing.T) {
 				seen := &refused{status: rule.Status, calls: map[string]int{}}
 				err := w.up(t.Context(), w.cloud(seen.count))
 				w.served.drain()
-				w.region.Close()
+				w.close()
 				what := change.method + " " + change.path
 				if outcome.CodeOf(err) != outcome.Failed {
 					t.Fatalf("%s: want exit code 1, got %d: %v", what, outcome.CodeOf(err), err)

@@ -126,7 +126,7 @@ func TestAnyHistoryOfAPasswordEndsInOneThatLogsIn(t *testing.T) {
 	t.Parallel()
 	tier.Check(t, func(rt *rapid.T) {
 		w := newPostgresWorld(t, postgresEstate())
-		defer w.region.Close()
+		defer w.close()
 		if err := w.made(); err != nil {
 			rt.Fatal(err)
 		}

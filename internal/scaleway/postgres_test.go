@@ -256,7 +256,7 @@ func TestPostgresUpAfterKilledDeletion(t *testing.T) {
 		if w.wantHalvesEqual(); t.Failed() {
 			t.Fatalf("killed at %d", n)
 		}
-		w.region.Close()
+		w.close()
 	}
 	t.Logf("%d kills survived", kills)
 }

@@ -67,6 +67,9 @@ type world struct {
 	estate *estate.Estate
 	speed  float64
 	served *traffic
+
+	servers []*httptest.Server
+
 	// attempt and budget bound calls, for tests in which some hang or never work.
 	attempt, budget time.Duration
 	kept            *keptConnections
@@ -103,11 +106,22 @@ func serve(t testing.TB, e *estate.Estate, region *api.Region, h http.Handler, s
 		h.ServeHTTP(rw, r)
 	}))
 	t.Cleanup(server.Close)
-	return &world{TB: t, served: served, region: region, url: server.URL, s3: objects(t, region, served, speed), estate: e, speed: speed, attempt: 5 * time.Second, budget: 10 * time.Second, backoff: 20 * time.Millisecond, kept: &keptConnections{}}
+	storage := objects(t, region, served, speed)
+	return &world{TB: t, served: served, region: region, url: server.URL, s3: storage.URL, servers: []*httptest.Server{server, storage},
+		estate: e, speed: speed, attempt: 5 * time.Second, budget: 10 * time.Second, backoff: 20 * time.Millisecond, kept: &keptConnections{}}
+}
+
+// close ends a world before its test ends. A test with many worlds would otherwise run out of file descriptors.
+func (w *world) close() {
+	for _, server := range w.servers {
+		server.CloseClientConnections()
+		server.Close()
+	}
+	w.region.Close()
 }
 
 // objects serves the region's object storage.
-func objects(t testing.TB, region *api.Region, served *traffic, speed float64) string {
+func objects(t testing.TB, region *api.Region, served *traffic, speed float64) *httptest.Server {
 	t.Helper()
 	store, err := s3.New(s3.Options{Dir: t.TempDir(), Region: "fr-par", Clock: clock.New(speed), Watch: objectCalls{region},
 		Keys: func(string) (s3.Key, bool) {
@@ -129,7 +143,7 @@ func objects(t testing.TB, region *api.Region, served *traffic, speed float64) s
 		server.Close()
 		_ = store.Close()
 	})
-	return server.URL
+	return server
 }
 
 // objectCalls puts calls to object storage under the region's faults and log.

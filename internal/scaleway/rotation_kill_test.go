@@ -52,7 +52,7 @@ func TestRotationKilledAtEveryCall(t *testing.T) {
 			if t.Failed() {
 				t.FailNow()
 			}
-			w.region.Close()
+			w.close()
 		}
 		t.Logf("killed %d times (after: %v)", kills, after)
 		if kills < 4 {

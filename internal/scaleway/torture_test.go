@@ -134,7 +134,7 @@ func (s scene) killUps(t *testing.T) {
 			if t.Failed() {
 				t.Fatalf("killed at %d (after: %v)", n, after)
 			}
-			w.region.Close()
+			w.close()
 		}
 		t.Logf("up: %d kills survived (after the call: %v)", kills, after)
 	}
@@ -176,7 +176,7 @@ func (s scene) killDestroys(t *testing.T) {
 			if got := w.census(); got != empty {
 				t.Fatalf("killed at %d (after: %v), left:\n%s", n, after, got)
 			}
-			w.region.Close()
+			w.close()
 		}
 		t.Logf("destroy: %d kills survived (after the call: %v)", kills, after)
 	}
@@ -210,6 +210,6 @@ func TestUpAfterKilledDestroy(t *testing.T) {
 		if got := w.census(); got != want || t.Failed() {
 			t.Fatalf("killed at %d:\n%s\nwant\n%s", n, got, want)
 		}
-		w.region.Close()
+		w.close()
 	}
 }
