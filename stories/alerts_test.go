@@ -83,10 +83,12 @@ func TestAlertsReachAPerson(t *testing.T) {
 
 	// Scaleway refuses the key, so maintain cannot read the record of its alerts in the bucket either.
 	key := keys["SCW_SECRET_KEY"]
-	keys["SCW_SECRET_KEY"] = "11111111-2222-4333-8444-555555555555"
+	keys["SCW_SECRET_KEY"] = "11111111-2222-4333-8444-555555555555" // the simulated API itself accepts unknown keys
+	faults(t, r.play, `http: [{path: '~^/[a-z-]+/v\d', status: 401, body: {type: denied_authentication, method: api_key, reason: not_found}}]`)
 	round(true, false, "the status could not be read", "firing status-unread reading the status")
 	round(true, false, "the status could not be read")
 	keys["SCW_SECRET_KEY"] = key
+	faults(t, r.play, "{}")
 	round(true, false, "scene has 1 problem", "resolved status-unread reading the status")
 	if beats.Load() != 6 {
 		t.Errorf("%d heartbeats in 6 rounds", beats.Load())
