@@ -27,7 +27,6 @@ var creations = []struct {
 	{"/vpc-gw/**/ips", "POST", []string{"gateway-ip staging-gateway"}},
 	{"/vpc-gw/**/gateways", "POST", []string{"gateway staging-gateway (VPC-GW-S in fr-par-1)"}},
 	{"/vpc-gw/**/gateways/*/bastion-allowed-ips", "PUT", []string{"gateway staging-gateway"}},
-	{"/vpc-gw/**/gateways/*", "PATCH", []string{"gateway staging-gateway"}},
 	{"/vpc-gw/**/gateway-networks", "POST", []string{"gateway-network staging-gateway"}},
 	{"/ipam/**/ips", "POST", []string{"address staging-"}},
 	{"/instance/**/security_groups", "POST", []string{"security-group staging-nodes"}},
