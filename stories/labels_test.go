@@ -5,11 +5,15 @@ package stories
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"bastide/internal/sim/program"
 )
+
+// notReadyTaint is set by Kubernetes, which removes it only some seconds after a node has become ready.
+var notReadyTaint = regexp.MustCompile(` node\.kubernetes\.io/not-ready=:\w+`)
 
 // A pool's labels and taints reach its workers: new ones, running ones, and one whose up
 // was killed between its configuration and its Kubernetes node. Those of other programs
@@ -36,7 +40,8 @@ func TestLabelsAndTaintsOfAPool(t *testing.T) {
 	has := func(want string) {
 		t.Helper()
 		const form = `{.metadata.labels.tier} {.metadata.labels.theirs}{range .spec.taints[*]} {.key}={.value}:{.effect}{end}.`
-		if got := node("get", "node", "scene-pool-1", "-o", "jsonpath="+form); !strings.HasSuffix(got, want+".") {
+		got := notReadyTaint.ReplaceAllString(node("get", "node", "scene-pool-1", "-o", "jsonpath="+form), "")
+		if !strings.HasSuffix(got, want+".") {
 			t.Fatalf("the worker has %q, want %q", got, want)
 		}
 		play(t, p, 0, "plan", p.Stage.Env, "--exit-code")
