@@ -86,11 +86,13 @@ func TestReportOfAFailedRehearsal(t *testing.T) {
 	env := changed(t, plain(t), func(text []byte) []byte {
 		return []byte(strings.NewReplacer(
 			"\npools:", "\npools:\n  - {name: web, count: 100, type: PLAY2-MICRO, zones: [fr-par-1, fr-par-2]}\n  - {name: jobs, count: 95, type: PLAY2-MICRO}",
+			"    extensions:", "#", // a pool cannot have its own with talos.snapshot
 			"  diskEncryption:", "  snapshot: talos\n  diskEncryption:").Replace(string(text)))
 	})
 	faults, file := filepath.Join(env, "faults.yaml"), filepath.Join(env, "failed.html")
 	succeeds(t, os.WriteFile(faults, fmt.Appendf(nil, `http: [{method: POST, path: "/vpc/**", status: 400, body: {message: %q}}]`, hostile), 0o600))
-	cmd := exec.Command(bastide, "rehearse", env, "--faults", faults, "--report", file, "--speed", "100", "--dir", filepath.Join(t.TempDir(), "stage"))
+	cmd := exec.Command(bastide, "rehearse", env, "--offline", "--faults", faults, "--report", file, "--speed", "100",
+		"--dir", filepath.Join(t.TempDir(), "stage"))
 	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 1 {
 		t.Fatalf("the rehearsal did not fail:\n%s", out)
 	}
