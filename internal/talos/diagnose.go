@@ -25,6 +25,9 @@ func (c *Cluster) ControlPlane(cloud plan.Live, h etcd.Health) diagnosis.State {
 		server := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
 		node.Restart = advice.Command{"scw", "instance", "server", "reboot", server.CloudID, "zone=" + n.Zone}
 		s.Nodes = append(s.Nodes, node)
+		if member.Foreign {
+			s.Foreign = append(s.Foreign, n.Name)
+		}
 	}
 	if h.Divided != "" {
 		s.Divided = problem.Problem{What: "there are " + h.Divided, Advice: c.Etcd().KeepOne(h)}

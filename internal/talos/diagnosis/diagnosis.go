@@ -36,6 +36,10 @@ func Of(s State) problem.Problem {
 		return found(problem.RestoreUnfinished, nil, "a restore that stops your applications is running or was interrupted",
 			advice.Run(restore(), "continues with "+s.Snapshots.Restoring).
 				And(advice.Sayf("to keep the present data instead, run `%s`", advice.Up())))
+	case !s.Has(Voting) && len(s.Foreign) > 0: // they may well be healthy, so nobody should restart or give them up
+		return found(problem.NodesSilent, s.Foreign, "the secrets bundle does not match the certificate of "+and(s.Foreign),
+			advice.Say("run `git pull`, because an admin may have rotated the secrets, and check that you named the "+
+				"right environment"))
 	case !s.Has(Voting):
 		return s.withoutLeader()
 	case len(corrupt) > 0 && !s.Has(Silent):

@@ -20,6 +20,8 @@ type State struct {
 	// Divided is set if the nodes have several clusters, and Full during the alarm NOSPACE. What helps then
 	// depends on sizes and addresses, so the cluster layer says it.
 	Divided, Full problem.Problem
+	// Foreign lists the silent nodes that show a certificate from another authority than that in the secrets bundle.
+	Foreign []string
 }
 
 // Snapshots is what the bucket has. Only the words of a diagnosis depend on it, unless no node has data.

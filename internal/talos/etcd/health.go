@@ -42,6 +42,7 @@ type Node struct {
 	stranded bool    // a learner that Talos does not promote any more
 
 	Unconfigured bool // it is in maintenance mode
+	Foreign      bool // its certificate is not from the authority in the secrets bundle
 	CallFailed   bool // Talos answers, but a question about etcd has failed
 }
 
@@ -198,6 +199,7 @@ func (c *Client) askEtcd(ctx context.Context, n estate.Node) Node {
 		return out
 	case reach.Foreign:
 		out.Problem = "it belongs to another cluster, " + seen.Fingerprint
+		out.Foreign = true
 		return out
 	default:
 		out.Problem = "its Talos API does not answer: " + seen.Why
