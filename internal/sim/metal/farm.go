@@ -183,7 +183,9 @@ func (f *Farm) Close() error {
 	if f.guests != nil {
 		f.guests.close()
 	}
-	f.outside.acme.close()
+	if f.outside != nil {
+		f.outside.acme.close()
+	}
 	for _, l := range lans {
 		l.close()
 	}
