@@ -56,7 +56,7 @@ func leaversStayOut(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	if tier.Soak {
 		play(t, p, 0, "secrets", "rotate", l.env, "--yes")
 		play(t, p, 0, "status", l.env)
-		l.oldSecretsLeadToAPull(old)
+		l.says(3, `git pull`, "plan", old, "--readmit", "ines,otto")
 		l.playOldCheckouts(old)
 	}
 
@@ -146,20 +146,6 @@ func (l *leavers) playOldCheckouts(old string) {
 	}
 	// After the advised pull, a checkout has the files of the first one.
 	l.says(0, `nothing to do`, "up", l.copyOf(l.env), "--yes")
-}
-
-// oldSecretsLeadToAPull checks that no command takes the nodes for broken after their authorities were rotated.
-func (l *leavers) oldSecretsLeadToAPull(old string) {
-	checkout := l.copyOf(l.env)
-	l.copyFile(old, checkout, vault.FileName)
-
-	repairs := regexp.MustCompile(`server reboot|--lost|node replace`)
-	for _, command := range []string{"status", "doctor", "etcd snapshot"} {
-		out, _ := l.p.Command(l.Context(), append(strings.Fields(command), checkout)...).CombinedOutput() // the text tells
-		if !bytes.Contains(out, []byte("git pull")) || repairs.Match(out) {
-			l.Errorf("%s has to advise a pull, and no repair:\n%s", command, out)
-		}
-	}
 }
 
 func (l *leavers) runInOldCheckout(state, command, checkout string) {

@@ -195,7 +195,8 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 
 	exempt := []diagnosis.Condition{diagnosis.Voting, diagnosis.Empty, diagnosis.Gone, diagnosis.DiskLocked}
 	for _, n := range v.Etcd.Nodes {
-		if slices.Contains(r.Lost, n.Name) && !slices.Contains(exempt, n.Condition) {
+		canBeLost := !slices.Contains(exempt, n.Condition) && !slices.Contains(v.Etcd.Foreign, n.Name)
+		if slices.Contains(r.Lost, n.Name) && canBeLost {
 			aside = append(aside, n.Name)
 		}
 	}

@@ -36,10 +36,8 @@ func Of(s State) problem.Problem {
 		return found(problem.RestoreUnfinished, nil, "a restore that stops your applications is running or was interrupted",
 			advice.Run(restore(), "continues with "+s.Snapshots.Restoring).
 				And(advice.Sayf("to keep the present data instead, run `%s`", advice.Up())))
-	case !s.Has(Voting) && len(s.Foreign) > 0: // they may well be healthy, so nobody should restart or give them up
-		return found(problem.NodesSilent, s.Foreign, "the secrets bundle does not match the certificate of "+and(s.Foreign),
-			advice.Say("run `git pull`, because an admin may have rotated the secrets, and check that you named the "+
-				"right environment"))
+	case len(s.Foreign) > 0:
+		return s.foreign()
 	case !s.Has(Voting):
 		return s.withoutLeader()
 	case len(corrupt) > 0 && !s.Has(Silent):
@@ -56,6 +54,18 @@ func Of(s State) problem.Problem {
 		return found(problem.EtcdFull, nil, s.Full.What, s.Full.Advice)
 	}
 	return s.withQuorum()
+}
+
+// foreign diagnoses nodes that do not match the secrets bundle. They may well be healthy, so it advises no repair.
+func (s State) foreign() problem.Problem {
+	cause := problem.NodesSilent
+	if s.Has(Voting) {
+		cause = problem.MemberBroken
+	}
+
+	return found(cause, s.Foreign, "the secrets bundle does not match the certificate authority of "+and(s.Foreign),
+		advice.Say("run `git pull`, because an admin may have rotated the secrets, and check that you named the "+
+			"right environment"))
 }
 
 // withQuorum diagnoses single members. The others have all data, so no repair can lose any.

@@ -16,4 +16,9 @@ func TestOutdatedSecretsAreNoReasonToGiveUpANode(t *testing.T) {
 	if !strings.Contains(d.Advice.Text, "git pull") || strings.Contains(d.Advice.Text, "--lost") || !UpRefuses(d.Cause) {
 		t.Errorf("the diagnosis is %+v", d)
 	}
+
+	state.Nodes = append(state.Nodes, Node{Name: "cp-2", Condition: Voting})
+	if do := Of(state).Advice.Text; do != d.Advice.Text {
+		t.Errorf("while a rotation is under way, the advice is %q", do)
+	}
 }

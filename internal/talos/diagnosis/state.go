@@ -20,7 +20,7 @@ type State struct {
 	// Divided is set if the nodes have several clusters, and Full during the alarm NOSPACE. What helps then
 	// depends on sizes and addresses, so the cluster layer says it.
 	Divided, Full problem.Problem
-	// Foreign lists the silent nodes that show a certificate from another authority than that in the secrets bundle.
+	// Foreign lists the silent nodes whose certificate authority is not the one in the secrets bundle.
 	Foreign []string
 }
 

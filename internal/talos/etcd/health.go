@@ -42,7 +42,7 @@ type Node struct {
 	stranded bool    // a learner that Talos does not promote any more
 
 	Unconfigured bool // it is in maintenance mode
-	Foreign      bool // its certificate is not from the authority in the secrets bundle
+	Foreign      bool // its certificate authority is not the one in the secrets bundle
 	CallFailed   bool // Talos answers, but a question about etcd has failed
 }
 
@@ -217,11 +217,16 @@ func (c *Client) askEtcd(ctx context.Context, n estate.Node) Node {
 	return out
 }
 
+// rejectsOurAuthority is the alert of a node whose rotation has gone further than that of the secrets bundle. TLS 1.3
+// sends it after the handshake, and gRPC passes on only its text.
+const rejectsOurAuthority = "remote error: tls: unknown certificate authority"
+
 func readNode(ctx context.Context, s *reach.Session, out *Node) {
 	v, err := s.Service(ctx, "etcd")
 	if err != nil {
 		out.Problem = "its services could not be read: " + err.Error()
 		out.CallFailed = true
+		out.Foreign = strings.Contains(err.Error(), rejectsOurAuthority)
 		return
 	}
 	out.Service = v.String()
