@@ -174,7 +174,8 @@ func (c *combinations) compare(h edge.Host, routes []drawnRoute) string {
 	switch {
 	case h.State == edge.NotChecked && h.Path == "":
 		// bastide knows no path below that of a route, and does not guess one.
-		found, wrong = "without a known path", !slices.ContainsFunc(routes, openOnlyBelow)
+		found = "without a known path"
+		wrong = !slices.ContainsFunc(routes, openOnlyBelow)
 	case !slices.ContainsFunc(drawnPaths, worksBelow):
 		found, wrong = "dead", h.State != edge.Down
 	case works("/") || !slices.ContainsFunc(routes, fails):
