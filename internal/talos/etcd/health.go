@@ -211,22 +211,19 @@ func (c *Client) askEtcd(ctx context.Context, n estate.Node) Node {
 	}
 	defer s.Close()
 	readNode(ctx, s, &out)
+	firstCallFailed := out.CallFailed && out.Service == ""
+	out.Foreign = firstCallFailed && c.Reach.RejectsOurAuthority(ctx, n)
 	if slices.ContainsFunc(out.told, func(a alarm) bool { return a.name == quorum.NoSpace }) {
 		out.Quota = readQuota(ctx, s)
 	}
 	return out
 }
 
-// rejectsOurAuthority is the alert of a node whose rotation has gone further than that of the secrets bundle. TLS 1.3
-// sends it after the handshake, and gRPC passes on only its text.
-const rejectsOurAuthority = "remote error: tls: unknown certificate authority"
-
 func readNode(ctx context.Context, s *reach.Session, out *Node) {
 	v, err := s.Service(ctx, "etcd")
 	if err != nil {
 		out.Problem = "its services could not be read: " + err.Error()
 		out.CallFailed = true
-		out.Foreign = strings.Contains(err.Error(), rejectsOurAuthority)
 		return
 	}
 	out.Service = v.String()
