@@ -60,12 +60,13 @@ func TestTheSoakTierPlaysAFrozenClone(t *testing.T) {
 	}
 }
 
+// The stand-in for a region uses only builtins. A child of it would get the signal too, and bash would report that.
 func TestTheSoakTierLeavesNoRegionRunning(t *testing.T) {
 	t.Chdir(root)
 	const script = `export GIT_CONFIG_GLOBAL=/dev/null BASTIDE_TEST_DISKS=
 		git init -q; git -c user.name=test -c user.email=test@example.org commit -qm first --allow-empty
-		export REGION='trap "echo ended; exit" TERM; echo > ready; for i in {1..600}; do sleep 0.1; done'
-		bash -c "$0" soak.sh HEAD bash -c 'mkdir bin; cp "$BASH" bin/bastide; mkfifo ready; setsid bin/bastide -c "$REGION" & read < ready'
+		export REGION='trap "echo ended; exit" TERM; echo > ready; for i in {1..600}; do read -t 0.1 <> silent; done'
+		bash -c "$0" soak.sh HEAD bash -c 'mkdir bin; cp "$BASH" bin/bastide; mkfifo ready silent; setsid bin/bastide -c "$REGION" & read < ready'
 	`
 	cmd := exec.Command("bash", "-ec", script, read(t, "tools/soak.sh"))
 	cmd.Dir = t.TempDir()
