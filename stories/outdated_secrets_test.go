@@ -15,7 +15,7 @@ import (
 // The estate keeps no copies of its secrets bundle, so only the nodes can show that a checkout's bundle is outdated.
 func TestOutdatedSecretsCostNoNode(t *testing.T) {
 	t.Parallel()
-	p, _ := performOn(t, "testdata/estates/one")
+	p, _ := performOn(t, "testdata/estates/worker")
 	env := p.Stage.Env
 	checkout := func() string {
 		dir := filepath.Join(t.TempDir(), "env")
@@ -24,6 +24,7 @@ func TestOutdatedSecretsCostNoNode(t *testing.T) {
 	}
 
 	play(t, p, 0, "up", env, "--yes")
+	play(t, p, 0, "door", env, "--", "kubectl", "create", "namespace", "early")
 	play(t, p, 0, "etcd", "snapshot", env)
 	before := checkout()
 	if !strike(t, p, kill{1, "after", "~/ApplyConfiguration$"}, "secrets", "rotate-ca", env, "--yes").killed {
@@ -48,4 +49,10 @@ func TestOutdatedSecretsCostNoNode(t *testing.T) {
 
 	play(t, p, 0, "status", env)
 	play(t, p, 0, "door", env, "--", "kubectl", "get", "namespace", "precious")
+
+	// The manual's last resort, for a newer bundle that is lost.
+	inRecords(t, p, `scw instance server stop --wait $(scw instance server list -o template={{.ID}})
+		scw instance server delete with-volumes=all $(scw instance server list -o 'template={{.ID}} {{.Name}}' | awk '!/-cp-/ {print $1}')`)
+	play(t, p, 0, "restore", before, "--lost", "scene-cp-1", "--confirm", "scene")
+	play(t, p, 0, "door", before, "--", "kubectl", "get", "namespace", "early")
 }

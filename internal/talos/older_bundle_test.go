@@ -1,6 +1,9 @@
 package talos
 
 import (
+	"context"
+	"io"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -42,5 +45,30 @@ func TestAnOlderBundleDoesNotUndoTheKeyForSecrets(t *testing.T) {
 	}
 	if why := broken(next); why != "" {
 		t.Errorf("the newest bundle is refused: %s", why)
+	}
+}
+
+func TestOnlyAnAnswerShowsThatANodeAcceptsARetiringAuthority(t *testing.T) {
+	t.Parallel()
+	s := newScene(t).up()
+	node := s.estate.Nodes()[0]
+
+	for range 3 {
+		client := s.rerun().cluster.Reach
+		client.Place(cloud(s.estate))
+		if client.MayRejectOurAuthority(t.Context(), node) {
+			t.Errorf("at the stage %q, a node that answers is in doubt", s.bundle.Stage())
+		}
+
+		client.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, io.EOF }
+		if got, want := client.MayRejectOurAuthority(t.Context(), node), s.bundle.Stage() != vault.Settled; got != want {
+			t.Errorf("at the stage %q, a node without an answer is in doubt: %t", s.bundle.Stage(), got)
+		}
+
+		next, err := s.bundle.Advance("v1.13.5", time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.bundle = next
 	}
 }

@@ -131,6 +131,12 @@ func (b *Bundle) entry(signs, other *talosx509.PEMEncodedCertificateAndKey) *tal
 	return signs
 }
 
+// UsesRetiringAuthority reports whether the admin's certificates come from an authority that the nodes stop accepting
+// at a later stage.
+func (b *Bundle) UsesRetiringAuthority() bool {
+	return b.rotation.Stage == Accept || b.rotation.Stage == Issue
+}
+
 // Signed says whether a server of the Talos API has its certificate from this bundle.
 func (b *Bundle) Signed(leaf *x509.Certificate) bool {
 	return signed(leaf, b.machine.Certs.OS) || signed(leaf, b.rotation.OS)

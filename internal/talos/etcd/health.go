@@ -212,7 +212,7 @@ func (c *Client) askEtcd(ctx context.Context, n estate.Node) Node {
 	defer s.Close()
 	readNode(ctx, s, &out)
 	firstCallFailed := out.CallFailed && out.Service == ""
-	out.Foreign = firstCallFailed && c.Reach.RejectsOurAuthority(ctx, n)
+	out.Foreign = firstCallFailed && c.Reach.MayRejectOurAuthority(ctx, n)
 	if slices.ContainsFunc(out.told, func(a alarm) bool { return a.name == quorum.NoSpace }) {
 		out.Quota = readQuota(ctx, s)
 	}

@@ -7,22 +7,27 @@ import (
 	"bastide/internal/estate"
 )
 
-// RejectsOurAuthority reports whether a node does not accept the authority of this client's certificate. That happens
-// if its rotation has gone further than that of the secrets bundle.
+// MayRejectOurAuthority reports whether a node may have failed a call because it does not accept the authority of this
+// client's certificate. That happens if its rotation has gone further than that of the secrets bundle. If the bundle
+// itself is about to retire that authority, only an answer of the node rules this out.
 //
 // TLS 1.3 sends that alert after the handshake. This connection only reads, because a request could fail at its first
 // write and never see the alert. A node that accepts the certificate sends its HTTP/2 settings at once.
-func (c *Client) RejectsOurAuthority(ctx context.Context, n estate.Node) bool {
+func (c *Client) MayRejectOurAuthority(ctx context.Context, n estate.Node) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.Limits.Contact)
 	defer cancel()
 
+	retiring := c.Reader == nil && c.Bundle.UsesRetiringAuthority()
 	at := c.At()
 	_, conn := c.shakeAny(ctx, at.Nodes[n.Name], at.VLANs[n.Name].Public)
 	if conn == nil {
-		return false
+		return retiring
 	}
 	context.AfterFunc(ctx, func() { Drop(conn) }) // a tunnel has no deadlines
 
 	_, err := conn.Read(make([]byte, 1))
-	return err != nil && strings.Contains(err.Error(), "unknown certificate authority") // its type is not exported
+	if err == nil {
+		return false
+	}
+	return retiring || strings.Contains(err.Error(), "unknown certificate authority") // its type is not exported
 }
