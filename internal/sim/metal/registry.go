@@ -5,7 +5,6 @@ package metal
 import (
 	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -19,6 +18,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // registry serves the images that Talos itself runs, under the name of every registry.
@@ -56,6 +57,9 @@ func newRegistry(images map[string]image, authority []byte) *registry {
 }
 
 const manifestType = "application/vnd.oci.image.manifest.v1+json"
+
+// layerType is zstd, because packing and unpacking gzip is a large part of the start of a node.
+const layerType = "application/vnd.oci.image.layer.v1.tar+zstd"
 
 var (
 	askedManifest = regexp.MustCompile(`^/v2/(.+)/manifests/(.+)$`)
@@ -115,7 +119,7 @@ func (g *registry) image(name, tag string) string {
 		"rootfs": object{"type": "layers", "diff_ids": []string{layer.sum}}})
 	digest := g.put(encode(object{"schemaVersion": 2, "mediaType": manifestType,
 		"config": object{"mediaType": "application/vnd.oci.image.config.v1+json", "digest": g.put(config), "size": len(config)},
-		"layers": []object{{"mediaType": "application/vnd.oci.image.layer.v1.tar+gzip", "digest": g.put(layer.blob), "size": len(layer.blob)}}}))
+		"layers": []object{{"mediaType": layerType, "digest": g.put(layer.blob), "size": len(layer.blob)}}}))
 	g.tagged[name+":"+tag] = digest
 	return digest
 }
@@ -159,7 +163,7 @@ func digestOf(b []byte) string {
 func (i image) pack(tag string, authority []byte) (blob []byte, sum string, err error) {
 	var out bytes.Buffer
 	hash := sha256.New()
-	zip, err := gzip.NewWriterLevel(&out, gzip.BestSpeed)
+	zip, err := zstd.NewWriter(&out, zstd.WithEncoderLevel(zstd.SpeedFastest))
 	if err != nil {
 		return nil, "", err
 	}
