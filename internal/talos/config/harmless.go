@@ -122,12 +122,14 @@ func hide(rules mask.Rules, docs []*yaml.Node) []mask.Field {
 }
 
 // SecretsIn returns the values that are hidden in configurations or patches, as far as they are YAML.
-func SecretsIn(texts ...[]byte) mask.Secrets {
+func SecretsIn(texts ...[]byte) mask.Secrets { return hiddenBy(harmless, texts) }
+
+func hiddenBy(rules mask.Rules, texts [][]byte) mask.Secrets {
 	var found mask.Secrets
 	for _, text := range texts {
 		docs, _ := patchDocuments(text)
 		dropCopies(docs)
-		found.Learn(hide(harmless, docs))
+		found.Learn(hide(rules, docs))
 	}
 	return found
 }

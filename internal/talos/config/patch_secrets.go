@@ -114,3 +114,24 @@ func hiding(rules mask.Rules, secrets []string, docs []*yaml.Node) mask.Rules {
 	}
 	return rules
 }
+
+// SecretsOn returns the hidden values in the configurations that a node has. They include the fields in which a patch
+// refers to a secret, because the node may have an older value there, or one that this run could not read.
+func (r *Renderer) SecretsOn(node string, have ...[]byte) mask.Secrets {
+	if r == nil {
+		return SecretsIn(have...)
+	}
+
+	references := slices.Clone(r.files.filled.values)
+	for _, u := range r.files.filled.unread {
+		references = append(references, u.StandIn)
+	}
+
+	wanted, _ := r.Last(node) // it has the fields in the node's form; without it, the patches have to do
+	docs := documentsOf(wanted.bytes)
+	for _, patch := range r.files.patches {
+		docs = append(docs, documentsOf(patch)...)
+	}
+
+	return hiddenBy(hiding(harmless, references, docs), have)
+}

@@ -80,3 +80,28 @@ func TestTalosQuotesNoFilledValue(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestLogsHideTheValueThatANodeStillHas(t *testing.T) {
+	for _, version := range []string{"v1.13.5", "v1.14.1"} {
+		have, err := referring(t, version, timeAndLogin, map[string]string{"A": "canary.example.org", "B": "password"})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, now := range []string{"next.example.org", ""} {
+			e := talostest.Estate(t)
+			e.Talos.Version = version
+			e.Talos.Patches.ControlPlane = []string{talostest.Write(t, e, "p.yaml", timeAndLogin)}
+			e.Secrets.Values = map[string]estate.SecretValue{"A": {}, "B": {}}
+			r, err := NewRenderer(e.Reading(func(string) (string, bool) { return now, now != "" }), talostest.Bundle(t))
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			got := r.SecretsOn("staging-cp-1", have.Bytes()).From("staging-cp-1 asks canary.example.org")
+			if !strings.HasPrefix(got, "staging-cp-1 asks ") || strings.Contains(got, "canary") {
+				t.Errorf("%s, with the value %q: %s", version, now, got)
+			}
+		}
+	}
+}

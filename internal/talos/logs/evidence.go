@@ -19,7 +19,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/mask"
-	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 )
 
@@ -64,7 +63,8 @@ func (c *Collector) askNode(ctx context.Context, n estate.Node) (out []Evidence,
 	}
 	defer s.Close()
 	if have, err := s.Configurations(ctx); err == nil { // a node in maintenance has none
-		secrets = config.SecretsIn(have.Active, have.Persisted, have.Unknown.Text, have.UnknownPersisted.Text)
+		secrets = c.Reach.Renderer.SecretsOn(n.Name,
+			have.Active, have.Persisted, have.Unknown.Text, have.UnknownPersisted.Text)
 	}
 	add := func(name string, request func(context.Context) (reach.Parts, error)) {
 		text, err := reach.TextOf(ctx, s, request)
