@@ -50,7 +50,7 @@ func TestOutdatedSecretsCostNoNode(t *testing.T) {
 	play(t, p, 0, "status", env)
 	play(t, p, 0, "door", env, "--", "kubectl", "get", "namespace", "precious")
 
-	// The manual's last resort, for a newer bundle that is lost.
+	// The refusal ends when the servers stop, so it cannot block a recovery.
 	inRecords(t, p, `scw instance server stop --wait $(scw instance server list -o template={{.ID}})
 		scw instance server delete with-volumes=all $(scw instance server list -o 'template={{.ID}} {{.Name}}' | awk '!/-cp-/ {print $1}')`)
 	play(t, p, 0, "restore", before, "--lost", "scene-cp-1", "--confirm", "scene")

@@ -71,4 +71,14 @@ func TestOnlyAnAnswerShowsThatANodeAcceptsARetiringAuthority(t *testing.T) {
 		}
 		s.bundle = next
 	}
+
+	// The bundle now uses an authority that the nodes never got. Their rejection outlasts a broken connection.
+	cluster := s.rerun().cluster
+	cluster.Reach.Place(cloud(s.estate))
+	for _, line := range []string{"working", "broken"} {
+		if member := cluster.Etcd().Health(t.Context()).Of(node.Name); !member.Foreign {
+			t.Errorf("on a %s line, the rejection is not reported: %s", line, member.Problem)
+		}
+		cluster.Reach.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, io.EOF }
+	}
 }

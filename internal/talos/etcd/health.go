@@ -203,6 +203,7 @@ func (c *Client) askEtcd(ctx context.Context, n estate.Node) Node {
 		return out
 	default:
 		out.Problem = "its Talos API does not answer: " + seen.Why
+		out.Foreign = c.Reach.HasRejectedOurAuthority(n)
 		return out
 	}
 	if err != nil {

@@ -32,6 +32,7 @@ type Client struct {
 
 	upgradeSteps atomic.Int32 // how many steps of an upgrade are being applied; see UpOrUpgrade
 	detours      sync.Map     // nodes that other nodes reach, and this machine does not
+	rejections   sync.Map     // see HasRejectedOurAuthority
 
 	mu        sync.Mutex
 	Addresses config.Addresses // set before the first use; after that, use At and Place

@@ -19,9 +19,9 @@ func (c *Client) MayRejectOurAuthority(ctx context.Context, n estate.Node) bool 
 
 	retiring := c.Reader == nil && c.Bundle.UsesRetiringAuthority()
 	at := c.At()
-	_, conn := c.shakeAny(ctx, at.Nodes[n.Name], at.VLANs[n.Name].Public)
+	seen, conn := c.shakeAny(ctx, at.Nodes[n.Name], at.VLANs[n.Name].Public)
 	if conn == nil {
-		return retiring
+		return retiring && seen.State != Ours // otherwise the node's own certificate is invalid, which explains the call
 	}
 	context.AfterFunc(ctx, func() { Drop(conn) }) // a tunnel has no deadlines
 
@@ -29,5 +29,16 @@ func (c *Client) MayRejectOurAuthority(ctx context.Context, n estate.Node) bool 
 	if err == nil {
 		return false
 	}
-	return retiring || strings.Contains(err.Error(), "unknown certificate authority") // its type is not exported
+
+	if strings.Contains(err.Error(), "unknown certificate authority") { // its type is not exported
+		c.rejections.Store(n.Name, true)
+		return true
+	}
+	return retiring
+}
+
+// HasRejectedOurAuthority reports whether a node has sent that alert to this client.
+func (c *Client) HasRejectedOurAuthority(n estate.Node) bool {
+	_, has := c.rejections.Load(n.Name)
+	return has
 }
