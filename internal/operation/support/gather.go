@@ -216,7 +216,9 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 			troubled, err = troubled[:mostNodes],
 				fmt.Errorf("only %d nodes have logs here; these have none: %s", mostNodes, strings.Join(troubled[mostNodes:], ", "))
 		}
-		for _, e := range c.Logs().Evidence(ctx, troubled) {
+		evidence, hidden := c.Logs().Evidence(ctx, troubled)
+		g.archive.Secrets.Join(hidden) // the status quotes logs too
+		for _, e := range evidence {
 			if e.Err != nil && s.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand {
 				err = fmt.Errorf("admin.talosApi is onDemand, and support opens no port; for logs, run `%s`",
 					advice.Bastide("door", advice.Env, "--").With(advice.Bastide("support", advice.Env)...))

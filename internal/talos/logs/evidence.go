@@ -36,21 +36,27 @@ const (
 )
 
 // Evidence reads the logs and events of nodes. It changes nothing. The texts lack the hidden values of
-// the patches and of the configuration that each node runs.
-func (c *Collector) Evidence(ctx context.Context, names []string) []Evidence {
+// the patches and of the configuration that each node runs. It also returns the latter, for texts that quote logs.
+func (c *Collector) Evidence(ctx context.Context, names []string) (_ []Evidence, hidden mask.Secrets) {
 	nodes := slices.DeleteFunc(slices.Clone(c.Reach.Nodes), func(n estate.Node) bool {
 		return !slices.Contains(names, n.Name)
 	})
 	all := make([][]Evidence, len(nodes))
+	onNodes := make([]mask.Secrets, len(nodes))
 	reach.Each(len(nodes), reach.AtOnce, func(i int) {
 		found, secrets := c.askNode(ctx, nodes[i])
+		onNodes[i] = secrets
 		events, err := c.kubernetesEvents(ctx, nodes[i])
 		for _, e := range append(found, Evidence{"kubernetes-events.txt", events, err}) {
 			all[i] = append(all[i],
 				Evidence{nodes[i].Name + "/" + e.Name, secrets.From(c.Reach.Renderer.Discreet(e.Text)), c.Reach.Clean(e.Err)})
 		}
 	})
-	return slices.Concat(all...)
+
+	for _, secrets := range onNodes {
+		hidden.Join(secrets)
+	}
+	return slices.Concat(all...), hidden
 }
 
 func (c *Collector) askNode(ctx context.Context, n estate.Node) (out []Evidence, secrets mask.Secrets) {
