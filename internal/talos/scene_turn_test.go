@@ -88,6 +88,24 @@ func TestNoChangeWhileANodeIsBroken(t *testing.T) {
 	}
 }
 
+func TestAChangeWaitsForTheBackOffAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	s := newScene(t).up().change(immediate).must("machine/staging-cp-3")
+	s.farm.with("staging-cp-3", func(n *fakeNode) {
+		n.unwell = health.Ailment{Part: "kube-scheduler", Why: "CrashLoopBackOff", Recovering: true}
+	})
+
+	limits := &s.cluster.Reach.Limits
+	limits.Etcd = limits.Patience
+	s.refuses(s.apply(controlPlane[0]), outcome.Refused, "shows that staging-cp-3 is healthy")
+
+	limits.Etcd = time.Hour
+	time.AfterFunc(5*limits.Patience, func() {
+		s.farm.with("staging-cp-3", func(n *fakeNode) { n.unwell = health.Ailment{} })
+	})
+	s.must(controlPlane[0])
+}
+
 // Labels and the installer image restart nothing: no node waits for another.
 func TestQuietChanges(t *testing.T) {
 	t.Parallel()

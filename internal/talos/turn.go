@@ -136,6 +136,28 @@ type room struct {
 	wasWell bool
 	refusal error
 	settled bool // waiting longer would not change the refusal
+
+	sawBackOff time.Time // when a program of another node was last seen recovering
+}
+
+// recovering reports whether such a program still waits, or has had no time to become ready since.
+func (r *room) recovering() bool { return time.Since(r.sawBackOff) < r.c.Reach.Limits.Doubt }
+
+// wait is like Until with the usual patience, but begins another round while a program of another node recovers. After
+// an outage of etcd, the kubelet's back-off lasts up to five minutes.
+func (r *room) wait(ctx context.Context, look func(context.Context) error, expired func(time.Duration) error) error {
+	limits := r.c.Reach.Limits
+	began := time.Now()
+	for {
+		again := false
+		err := r.c.Reach.Until(ctx, limits.Patience, look, func(after time.Duration) error {
+			again = ctx.Err() == nil && r.recovering() && time.Since(began) < limits.Etcd
+			return expired(after)
+		})
+		if err == nil || !again {
+			return err
+		}
+	}
 }
 
 // look returns nil if the node may change. A broken node always may: that is how it is repaired.
@@ -159,17 +181,28 @@ func (r *room) look(ctx context.Context, h etcd.Health) error {
 		if due[other.Name] && a.Broken() {
 			return r.c.afterOthers()
 		}
+		if a.Recovering {
+			r.sawBackOff = time.Now()
+		}
 		// It has the file's configuration and fails at each start.
-		r.settled = r.wasWell && !due[other.Name] && (a.Final || a.Part == health.RuntimeLog)
+		r.settled = r.wasWell && !r.recovering() && !due[other.Name] && (a.Final || a.Part == health.RuntimeLog)
 		brief := a
 		brief.Log = ""
 		r.c.Reach.Note(r.node.Name, "waiting for "+other.Name+", which is not healthy yet: "+brief.String())
 		r.refusal = outcome.Refuse(r.node.Name+" is not changed: "+other.Name+" is not healthy", a.String(),
-			advice.Sayf("nothing was changed; correct the setting in the file and run `%s` again: it starts with %s",
-				r.c.Reach.UpOrUpgrade(), other.Name))
+			r.advise(other, a))
 		return r.refusal
 	}
 	return nil
+}
+
+func (r *room) advise(other estate.Node, a health.Ailment) advice.Advice {
+	if a.Recovering {
+		return advice.Sayf("nothing was changed; run the command again when `%s` shows that %s is healthy",
+			advice.Bastide("status", advice.Env), other.Name)
+	}
+	return advice.Sayf("nothing was changed; correct the setting in the file and run `%s` again: it starts with %s",
+		r.c.Reach.UpOrUpgrade(), other.Name)
 }
 
 // end answers when time is up. A node that never worked, as without a network plug-in, may

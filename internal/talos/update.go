@@ -175,7 +175,7 @@ func (c *Cluster) checkQuorum(
 	}
 	var refusal error
 	others := room{c: c, node: n, admits: admits}
-	err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	err := others.wait(ctx, func(ctx context.Context) error {
 		h := c.Etcd().Health(ctx)
 		if ctx.Err() != nil {
 			return nil

@@ -61,6 +61,7 @@ func (i podItem) ails(part string, server time.Time) Ailment {
 	if a.crashed && i.Status.crashedBefore(since) {
 		a.Final = false
 		a.crashed = false
+		a.Recovering = true
 		a.Why += "; it crashed before it had its present settings and an API server, and the kubelet starts it again"
 	}
 	return a
@@ -77,6 +78,13 @@ var (
 // renew its lease.
 var lostLease = regexp.MustCompile(`(?i)"leaderelection lost`)
 
+// noServer matches the line with which they end if their first request fails, as it does while etcd has no quorum. The
+// pod of the API server can stay ready meanwhile. If the line also matches rejected, a setting may be wrong.
+var (
+	noServer = regexp.MustCompile(`unable to load configmap based`)
+	rejected = regexp.MustCompile(`forbidden|Unauthorized|x509`)
+)
+
 // byItsLog corrects the verdict on a crashed program by the reason in its log. A lost lease is no
 // wrong setting, however often the program restarted before: the kubelet starts it again.
 func (a Ailment) byItsLog() Ailment {
@@ -86,6 +94,10 @@ func (a Ailment) byItsLog() Ailment {
 	case a.crashed && lostLease.MatchString(a.Log):
 		a.Final, a.likely = false, false
 		a.Why += "; it lost its lease, because the API server or etcd answered too slowly"
+		a.Recovering = true
+	case a.crashed && noServer.MatchString(a.Log) && !rejected.MatchString(a.Log):
+		return Ailment{Part: a.Part, Log: a.Log, Recovering: true,
+			Why: a.Why + "; the API server or etcd did not answer, and the kubelet starts it again"}
 	}
 	return a
 }

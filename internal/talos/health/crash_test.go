@@ -10,6 +10,7 @@ import (
 // A controller manager restarts often while a slow API server starts. One lost lease after that must not end the wait.
 func TestALostLeaseIsNoWrongSetting(t *testing.T) {
 	const timeout = `E0101 leaderelection.go:461] "Error retrieving lease lock" err="context deadline exceeded"` + "\n"
+	const firstRequest = `E0102 run.go:72] "command failed" err="unable to load configmap based request-header-client-ca-file: `
 	limits := reach.Limits{Doubt: time.Minute, Crashing: 5 * time.Minute}
 	for _, c := range []struct {
 		name, log string
@@ -19,6 +20,8 @@ func TestALostLeaseIsNoWrongSetting(t *testing.T) {
 		{"controller manager", timeout + `E0101 controllermanager.go:413] "leaderelection lost/stopped"`, 2 * time.Minute, false},
 		{"scheduler", timeout + `E0101 server.go:328] "Leaderelection lost"`, 2 * time.Minute, false},
 		{"it never keeps the lease", timeout + `E0101 server.go:328] "Leaderelection lost"`, 6 * time.Minute, true},
+		{"etcd had no quorum", firstRequest + `net/http: TLS handshake timeout"`, 6 * time.Minute, false},
+		{"it has no rights", firstRequest + `configmaps is forbidden"`, 0, true},
 		{"a wrong flag", timeout + "Error: unknown flag: --ttl", 0, true},
 		{"another reason", timeout, 0, true},
 	} {

@@ -29,6 +29,9 @@ type Ailment struct {
 	likely  bool   // final, unless what was seen is of the time before the last change
 	crashed bool   // the program ended; it may need others that still start
 	Log     string // the last lines that the program wrote
+
+	// Recovering says that the program ended for lack of an API server or etcd, and waits for the kubelet's back-off.
+	Recovering bool
 }
 
 // Well says that the node lacks nothing.
