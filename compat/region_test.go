@@ -70,6 +70,7 @@ func buildIn(t *testing.T, checkout string) string {
 	program := filepath.Join(t.TempDir(), "bastide")
 	build := exec.Command("go", "build", "-buildvcs=false", "-o", program, "./cmd/bastide")
 	build.Dir = checkout
+	build.Env = append(build.Environ(), "CGO_ENABLED=0") // the race detector sets it, and all would be compiled again
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("go build in %s: %v\n%s", checkout, err, out)
 	}
