@@ -61,7 +61,8 @@ func TestOnlyAnAnswerShowsThatANodeAcceptsARetiringAuthority(t *testing.T) {
 		}
 
 		client.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, io.EOF }
-		if got, want := client.MayRejectOurAuthority(t.Context(), node), s.bundle.Stage() != vault.Settled; got != want {
+		want := s.bundle.Stage() != vault.Settled
+		if got := client.MayRejectOurAuthority(t.Context(), node); got != want {
 			t.Errorf("at the stage %q, a node without an answer is in doubt: %t", s.bundle.Stage(), got)
 		}
 
