@@ -54,7 +54,7 @@ func TestOnlyAnAnswerShowsThatANodeAcceptsARetiringAuthority(t *testing.T) {
 	node := s.estate.Nodes()[0]
 
 	for range 3 {
-		client := s.rerun().cluster.Reach
+		client := &s.rerun().cluster.Reach
 		client.Place(cloud(s.estate))
 		if client.MayRejectOurAuthority(t.Context(), node) {
 			t.Errorf("at the stage %q, a node that answers is in doubt", s.bundle.Stage())
