@@ -173,3 +173,19 @@ func TestAFirewallOpensForANodeThatIsNotHealthy(t *testing.T) {
 		t.Errorf("changed: %q", got)
 	}
 }
+
+func TestANodeThatRecoversDoesNotGetTheSettingThatBrokeAnother(t *testing.T) {
+	t.Parallel()
+	s := newScene(t).up().change(immediate).must("machine/staging-cp-3")
+	s.farm.with("staging-cp-3", func(n *fakeNode) { n.unwell = broken })
+	s.farm.with("staging-cp-1", func(n *fakeNode) {
+		n.unwell = health.Ailment{Part: "kube-scheduler", Why: "CrashLoopBackOff", Recovering: true}
+	})
+
+	limits := &s.cluster.Reach.Limits
+	limits.Etcd = time.Hour
+	time.AfterFunc(5*limits.Patience, func() {
+		s.farm.with("staging-cp-1", func(n *fakeNode) { n.unwell = health.Ailment{} })
+	})
+	s.refuses(s.apply("machine/staging-cp-1"), outcome.Refused, "staging-cp-3 is not healthy")
+}

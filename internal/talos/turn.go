@@ -137,14 +137,26 @@ type room struct {
 	refusal error
 	settled bool // waiting longer would not change the refusal
 
-	sawBackOff time.Time // when a program of another node was last seen recovering
+	ownBackOff, otherBackOff time.Time // when a program of this node, or of another, was last seen recovering
+}
+
+func (r *room) noteBackOff(own, other health.Ailment) {
+	if own.Recovering {
+		r.ownBackOff = time.Now()
+	}
+	if other.Recovering {
+		r.otherBackOff = time.Now()
+	}
 }
 
 // recovering reports whether such a program still waits, or has had no time to become ready since.
-func (r *room) recovering() bool { return time.Since(r.sawBackOff) < r.c.Reach.Limits.Doubt }
+func (r *room) recovering() bool {
+	doubt := r.c.Reach.Limits.Doubt
+	return time.Since(r.otherBackOff) < doubt || !r.wasWell && time.Since(r.ownBackOff) < doubt
+}
 
-// wait is like Until with the usual patience, but begins another round while a program of another node recovers. After
-// an outage of etcd, the kubelet's back-off lasts up to five minutes.
+// wait is like Until with the usual patience, but begins another round while such a program recovers. After an
+// outage of etcd, the kubelet's back-off lasts up to five minutes.
 func (r *room) wait(ctx context.Context, look func(context.Context) error, expired func(time.Duration) error) error {
 	limits := r.c.Reach.Limits
 	began := time.Now()
@@ -154,7 +166,7 @@ func (r *room) wait(ctx context.Context, look func(context.Context) error, expir
 			again = ctx.Err() == nil && r.recovering() && time.Since(began) < limits.Etcd
 			return expired(after)
 		})
-		if err == nil || !again {
+		if !again {
 			return err
 		}
 	}
@@ -181,9 +193,7 @@ func (r *room) look(ctx context.Context, h etcd.Health) error {
 		if due[other.Name] && a.Broken() {
 			return r.c.afterOthers()
 		}
-		if a.Recovering {
-			r.sawBackOff = time.Now()
-		}
+		r.noteBackOff(own, a)
 		// It has the file's configuration and fails at each start.
 		r.settled = r.wasWell && !r.recovering() && !due[other.Name] && (a.Final || a.Part == health.RuntimeLog)
 		brief := a
@@ -198,8 +208,8 @@ func (r *room) look(ctx context.Context, h etcd.Health) error {
 
 func (r *room) advise(other estate.Node, a health.Ailment) advice.Advice {
 	if a.Recovering {
-		return advice.Sayf("nothing was changed; run the command again when `%s` shows that %s is healthy",
-			advice.Bastide("status", advice.Env), other.Name)
+		return advice.Sayf("nothing was changed; run the command again when `%s` shows that %s is healthy; if it does not "+
+			"recover, undo the last change to the settings of %s", advice.Bastide("status", advice.Env), other.Name, a.Part)
 	}
 	return advice.Sayf("nothing was changed; correct the setting in the file and run `%s` again: it starts with %s",
 		r.c.Reach.UpOrUpgrade(), other.Name)

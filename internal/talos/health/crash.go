@@ -78,10 +78,10 @@ var (
 // renew its lease.
 var lostLease = regexp.MustCompile(`(?i)"leaderelection lost`)
 
-// noServer matches the line with which they end if their first request fails, as it does while etcd has no quorum. The
-// pod of the API server can stay ready meanwhile. If the line also matches rejected, a setting may be wrong.
+// noServer matches the lines with which they end if their first requests fail, as they do while etcd has no quorum. The
+// pod of the API server can stay ready meanwhile. If a line also matches rejected, a setting may be wrong.
 var (
-	noServer = regexp.MustCompile(`unable to load configmap based`)
+	noServer = regexp.MustCompile(`unable to load configmap based|failed to wait for apiserver being healthy`)
 	rejected = regexp.MustCompile(`forbidden|Unauthorized|x509`)
 )
 

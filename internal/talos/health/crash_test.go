@@ -21,6 +21,8 @@ func TestALostLeaseIsNoWrongSetting(t *testing.T) {
 		{"scheduler", timeout + `E0101 server.go:328] "Leaderelection lost"`, 2 * time.Minute, false},
 		{"it never keeps the lease", timeout + `E0101 server.go:328] "Leaderelection lost"`, 6 * time.Minute, true},
 		{"etcd had no quorum", firstRequest + `net/http: TLS handshake timeout"`, 6 * time.Minute, false},
+		{"etcd failed after the election", `E0102 controllermanager.go:260] "Error building controller context" ` +
+			`err="failed to wait for apiserver being healthy: timed out waiting for the condition"`, 6 * time.Minute, false},
 		{"it has no rights", firstRequest + `configmaps is forbidden"`, 0, true},
 		{"a wrong flag", timeout + "Error: unknown flag: --ttl", 0, true},
 		{"another reason", timeout, 0, true},
