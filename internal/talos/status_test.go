@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"bastide/internal/estate"
+	"bastide/internal/talos/health"
 	"bastide/internal/talos/reach"
 )
 
@@ -49,5 +50,29 @@ func TestStatusFindsTheErrorOfAFailingService(t *testing.T) {
 		if got := failingService(t.Context(), s, estate.Node{}).String(); strings.HasSuffix(got, "--max-pods") != c.fails {
 			t.Errorf("%s: %q", c.state, got)
 		}
+	}
+}
+
+func TestAQuotedLogHidesTheOlderValueOfASecret(t *testing.T) {
+	t.Parallel()
+	s := newScene(t).up()
+	value := "--max-pods" // the node logs this
+	s.estate.Secrets.Values = map[string]estate.SecretValue{"A": {}}
+	s.estate = s.estate.Reading(func(string) (string, bool) { return value, true })
+	s.change("machine: {sysctls: {a: '${A}'}}\n").must("machine/staging-cp-1")
+
+	value = "the next value"
+	s.rerun()
+	node, _ := s.cluster.Reach.Node("staging-cp-1")
+	session, err := s.cluster.Reach.Open(node)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer session.Close()
+	session.Machine = complaining{}
+
+	got := health.LastWords(t.Context(), session, node, "kubelet")
+	if !strings.Contains(got, "invalid argument for ") || strings.Contains(got, "max-pods") {
+		t.Error(got)
 	}
 }

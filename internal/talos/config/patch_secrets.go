@@ -115,6 +115,11 @@ func hiding(rules mask.Rules, secrets []string, docs []*yaml.Node) mask.Rules {
 	return rules
 }
 
+// RefersToSecrets reports whether any patch refers to a secret. The renderer may be nil.
+func (r *Renderer) RefersToSecrets() bool {
+	return r != nil && len(r.files.filled.values)+len(r.files.filled.unread) > 0
+}
+
 // SecretsOn returns the hidden values in the configurations that a node has. They include the fields in which a patch
 // refers to a secret, because the node may have an older value there, or one that this run could not read.
 func (r *Renderer) SecretsOn(node string, have ...[]byte) mask.Secrets {

@@ -2,7 +2,6 @@ package health
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -183,7 +182,7 @@ func LastWords(ctx context.Context, s *reach.Session, n estate.Node, part string
 	if err != nil {
 		return ""
 	}
-	return s.Clean(errors.New(Telling(text))).Error()
+	return s.CleanLog(ctx, n.Name, Telling(text))
 }
 
 // complaints match lines that say why a program ends, the surest first. Some programs print their

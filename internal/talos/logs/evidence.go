@@ -68,10 +68,7 @@ func (c *Collector) askNode(ctx context.Context, n estate.Node) (out []Evidence,
 		return []Evidence{{Name: "logs", Err: err}}, secrets
 	}
 	defer s.Close()
-	if have, err := s.Configurations(ctx); err == nil { // a node in maintenance has none
-		secrets = c.Reach.Renderer.SecretsOn(n.Name,
-			have.Active, have.Persisted, have.Unknown.Text, have.UnknownPersisted.Text)
-	}
+	secrets = s.Secrets(ctx, n.Name)
 	add := func(name string, request func(context.Context) (reach.Parts, error)) {
 		text, err := reach.TextOf(ctx, s, request)
 		out = append(out, Evidence{name, text, err})

@@ -30,6 +30,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome/mask"
 	"bastide/internal/outcome/trace"
+	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 )
 
@@ -43,6 +44,8 @@ type Session struct {
 	Clean   func(error) error            // removes secrets from an error
 	first   *tls.Conn                    // what Visit opened, if it did
 	Reader  bool                         // Talos shows it neither configurations nor files
+
+	renderer *config.Renderer // knows the fields with secrets
 }
 
 // Visit finds out what a node is and, if it is ours, opens a session on the same connection: most
@@ -130,6 +133,8 @@ func (c *Client) connect(
 		COSI: state.WrapCore(cosiclient.NewAdapter(cosiv1alpha1.NewStateClient(conn))), Limits: c.Limits, Clean: c.Clean,
 		first:  first,
 		Reader: c.Reader != nil,
+
+		renderer: c.Renderer,
 	}, nil
 }
 
@@ -276,4 +281,21 @@ func (s *Session) CleanText(text string) string {
 		return ""
 	}
 	return s.Clean(errors.New(text)).Error()
+}
+
+// Secrets returns the hidden values in the node's configurations, as far as it shows them.
+func (s *Session) Secrets(ctx context.Context, node string) mask.Secrets {
+	have, err := s.Configurations(ctx)
+	if err != nil { // a node in maintenance has none
+		return mask.Secrets{}
+	}
+	return s.renderer.SecretsOn(node, have.Active, have.Persisted, have.Unknown.Text, have.UnknownPersisted.Text)
+}
+
+// CleanLog is like CleanText, and also removes the older value that the node may have of a secret in a patch.
+func (s *Session) CleanLog(ctx context.Context, node, text string) string {
+	if text != "" && s.renderer.RefersToSecrets() {
+		text = s.Secrets(ctx, node).From(text)
+	}
+	return s.CleanText(text)
 }
