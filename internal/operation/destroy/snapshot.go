@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
@@ -63,8 +64,8 @@ func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) er
 		return ctx.Err()
 	case err != nil && s.needsSnapshot():
 		return outcome.Refuse("no last etcd snapshot was taken, so nothing was deleted", reason(err),
-			"repair that and run the command again; to lose the cluster's data, or if an earlier run has saved it, "+
-				"add --no-last-snapshot")
+			advice.Sayf("repair that and run the command again; `%s` says how to repair a cluster; to lose its data, or if "+
+				"an earlier run has saved it, add --no-last-snapshot", advice.Bastide("status", advice.Env)))
 	case err != nil:
 		s.Notice("no last etcd snapshot was taken: " + reason(err))
 	case o.Saved != nil:
