@@ -98,7 +98,7 @@ func (o *Storage) refused(r minio.ErrorResponse, again string) (why, do string) 
 	if o.Project == "" {
 		return o.refusedElsewhere(r, again)
 	}
-	why = fmt.Sprintf("object storage answered %d %s: %s", r.StatusCode, r.Code, r.Message)
+	why = fmt.Sprintf("object storage answered %d %s: %s", r.StatusCode, r.Code, strings.TrimSuffix(r.Message, "."))
 	switch r.Code {
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch":
 		return why + ", so it does not accept " + o.access.String(), fmt.Sprintf("set %s to a valid key",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -108,7 +109,7 @@ func replicaKey(s *api.Settings, p api.Profile) (string, vault.Secret, error) {
 
 // refusedElsewhere is refused for a store that is not Scaleway's.
 func (o *Storage) refusedElsewhere(r minio.ErrorResponse, again string) (why, do string) {
-	why = fmt.Sprintf("the replica's store answered %d %s: %s", r.StatusCode, r.Code, r.Message)
+	why = fmt.Sprintf("the replica's store answered %d %s: %s", r.StatusCode, r.Code, strings.TrimSuffix(r.Message, "."))
 	switch {
 	case r.Code == "AccessDenied":
 		return fmt.Sprintf("%s, so %s may not do this", why,
