@@ -112,7 +112,8 @@ func (r runner) commandFor(ctx context.Context, t test) (cmd *exec.Cmd) {
 	case fuzz:
 		return command(ctx, t.Dir, "go", "test", "-fuzz", t.pattern(), "-fuzztime", r.fuzzTime, "-fuzzminimizetime", "50x")
 	case races:
-		cmd = command(ctx, t.Dir, "go", "test", "-tags", "cluster", "-race")
+		// Only the detector needs cgo. With it, a test that runs go would compile every package once more.
+		cmd = command(ctx, t.Dir, "go", "test", "-tags", "cluster", "-race", "-exec", "env CGO_ENABLED=0")
 		cmd.Env = append(cmd.Environ(), "CGO_ENABLED=1")
 		return cmd
 	}
