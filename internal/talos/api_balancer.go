@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/etcd"
@@ -31,8 +33,9 @@ func (c *Cluster) rotate(ctx context.Context, n estate.Node, before etcd.Health,
 }
 
 // leaveOut keeps an unhealthy node out of the load balancer. The change that repairs it adds it
-// again. One that has yet to join etcd is added after that.
+// again, or else putBack. One that has yet to join etcd is added after that.
 func (c *Cluster) leaveOut(live *plan.Live, g *blueprint.Graph, cloud plan.Live, seen Seen) {
+	c.leftOut = map[string]bool{}
 	for id, o := range cloud.Steps {
 		have, ok := o.Spec.(blueprint.LBBackend)
 		step, planned := g.Step(id)
@@ -45,9 +48,26 @@ func (c *Cluster) leaveOut(live *plan.Live, g *blueprint.Graph, cloud plan.Live,
 				!slices.Contains(have.Servers, at) &&
 				slices.Contains(step.Spec.(blueprint.LBBackend).Servers, at) {
 				have.Servers = append(slices.Clone(have.Servers), at)
+				c.leftOut[s.node.Name] = true
 			}
 		}
 		o.Spec = have
 		live.Steps[id] = o
 	}
+}
+
+// putBack adds those of the ready nodes to the load balancer that leaveOut has kept from the plan. Such a node may only
+// have been booting, after the run that took it out was interrupted.
+func (c *Cluster) putBack(ctx context.Context, ready []string) error {
+	for _, n := range c.Reach.ControlPlaneNodes() {
+		if c.rotation == nil || !c.leftOut[n.Name] || !slices.Contains(ready, n.Name) {
+			continue
+		}
+
+		if err := c.rotation(ctx, c.Reach.At().Nodes[n.Name], true); err != nil {
+			return outcome.Fail(n.Name+" is not back behind the load balancer", "",
+				advice.Sayf("run `%s`", c.Reach.UpOrUpgrade())).Because(err)
+		}
+	}
+	return nil
 }

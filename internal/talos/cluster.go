@@ -84,6 +84,8 @@ type Cluster struct {
 	due      []string      // manifests that the planned step renews, besides Talos's own
 	kept     []string      // see Kept
 
+	leftOut map[string]bool // nodes that the last Observe kept out of the load balancer
+
 	roll        roll
 	registrar   *registrar
 	running     running
