@@ -67,11 +67,16 @@ func (v *Vacancy) Uncordon(ctx context.Context) error { return v.uncordon(ctx, f
 func (v *Vacancy) UncordonRebooted(ctx context.Context) error { return v.uncordon(ctx, true) }
 
 func (v *Vacancy) uncordon(ctx context.Context, rebooted bool) error {
-	if !v.drained {
+	// A node that still boots after an interrupted run is not drained again, but has the cordon of that run.
+	mayHaveEarlierCordon := rebooted && v.api != nil && len(v.drainer.Nodes) > 1
+	if !v.drained && !mayHaveEarlierCordon {
 		return nil
 	}
 
 	k, _, err := kube.ReadNode(ctx, v.api, v.node)
+	if err != nil && !v.drained {
+		return ctx.Err() // the API may not have worked before the reboot either
+	}
 	if err != nil {
 		return outcome.Fail(v.node+" could not be uncordoned", "", "run the command again").Because(err)
 	}
