@@ -24,6 +24,7 @@ func (c *Cluster) rotate(ctx context.Context, n estate.Node, before etcd.Health,
 		!before.Bootstrapped() {
 		return nil
 	}
+	c.leftOut.Delete(n.Name) // its change puts it back
 	if in {
 		c.Reach.Note(n.Name, "back behind the load balancer")
 	} else {
@@ -35,7 +36,7 @@ func (c *Cluster) rotate(ctx context.Context, n estate.Node, before etcd.Health,
 // leaveOut keeps an unhealthy node out of the load balancer. The change that repairs it adds it
 // again, or else putBack. One that has yet to join etcd is added after that.
 func (c *Cluster) leaveOut(live *plan.Live, g *blueprint.Graph, cloud plan.Live, seen Seen) {
-	c.leftOut = map[string]bool{}
+	c.leftOut.Clear()
 	for id, o := range cloud.Steps {
 		have, ok := o.Spec.(blueprint.LBBackend)
 		step, planned := g.Step(id)
@@ -48,7 +49,7 @@ func (c *Cluster) leaveOut(live *plan.Live, g *blueprint.Graph, cloud plan.Live,
 				!slices.Contains(have.Servers, at) &&
 				slices.Contains(step.Spec.(blueprint.LBBackend).Servers, at) {
 				have.Servers = append(slices.Clone(have.Servers), at)
-				c.leftOut[s.node.Name] = true
+				c.leftOut.Store(s.node.Name, true)
 			}
 		}
 		o.Spec = have
@@ -60,7 +61,8 @@ func (c *Cluster) leaveOut(live *plan.Live, g *blueprint.Graph, cloud plan.Live,
 // have been booting, after the run that took it out was interrupted.
 func (c *Cluster) putBack(ctx context.Context, ready []string) error {
 	for _, n := range c.Reach.ControlPlaneNodes() {
-		if c.rotation == nil || !c.leftOut[n.Name] || !slices.Contains(ready, n.Name) {
+		_, leftOut := c.leftOut.Load(n.Name)
+		if c.rotation == nil || !leftOut || !slices.Contains(ready, n.Name) {
 			continue
 		}
 

@@ -84,7 +84,7 @@ type Cluster struct {
 	due      []string      // manifests that the planned step renews, besides Talos's own
 	kept     []string      // see Kept
 
-	leftOut map[string]bool // nodes that the last Observe kept out of the load balancer
+	leftOut sync.Map // names of the nodes that the last Observe kept out of the load balancer
 
 	roll        roll
 	registrar   *registrar
