@@ -15,7 +15,7 @@ func TestANodeThatWasBootingReturnsToTheLoadBalancer(t *testing.T) {
 	t.Parallel()
 	s := newScene(t).up()
 	var added []netip.Addr
-	s.cluster.rotation = func(_ context.Context, node netip.Addr, in bool) error {
+	s.cluster.balancer.rotation = func(_ context.Context, node netip.Addr, in bool) error {
 		if in {
 			added = append(added, node)
 		}
@@ -32,10 +32,10 @@ func TestANodeThatWasBootingReturnsToTheLoadBalancer(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := s.cluster.putBack(t.Context(), []string{"staging-cp-1"}); err != nil || len(added) > 0 {
+	if err := s.cluster.balancer.putBack(t.Context(), []string{"staging-cp-1"}); err != nil || len(added) > 0 {
 		t.Fatalf("while it is not ready, %v are added (%v)", added, err)
 	}
-	if err := s.cluster.putBack(t.Context(), []string{"staging-cp-1", "staging-cp-3"}); err != nil || !slices.Equal(added, missing) {
+	if err := s.cluster.balancer.putBack(t.Context(), []string{"staging-cp-1", "staging-cp-3"}); err != nil || !slices.Equal(added, missing) {
 		t.Errorf("%v are added, want %v (%v)", added, missing, err)
 	}
 }

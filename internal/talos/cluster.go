@@ -70,7 +70,7 @@ type Cluster struct {
 	renderer *config.Renderer
 	noteStep func(step, text string)
 	warn     func(texts []string)
-	rotation Rotation
+	balancer apiBalancer
 	diskKeys DiskKeys
 	quorum   func(quorum.Reading)
 	recovery *Recovery
@@ -83,8 +83,6 @@ type Cluster struct {
 	view     View          // also, of a reader without Talos
 	due      []string      // manifests that the planned step renews, besides Talos's own
 	kept     []string      // see Kept
-
-	leftOut sync.Map // names of the nodes that the last Observe kept out of the load balancer
 
 	roll        roll
 	registrar   *registrar
@@ -112,7 +110,7 @@ func New(o Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, reader: o.Reader, renderer: renderer,
-		noteStep: o.Step, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum, diskKeys: o.DiskKeys,
+		noteStep: o.Step, recovery: o.Recovery, quorum: o.Quorum, diskKeys: o.DiskKeys,
 		warn: o.Warn, checks: o.Checks, skipDead: o.SkipDead, changed: o.Changed, silences: o.Silences,
 	}
 	c.Reach = reach.Client{
@@ -121,6 +119,7 @@ func New(o Options) (*Cluster, error) {
 		Note: o.Note, Command: o.Command,
 	}
 	c.Attachment = Attachment{c: c, recreate: o.Reattach}
+	c.balancer = apiBalancer{reach: &c.Reach, rotation: o.Rotation}
 	c.Drainer = c.newDrainer()
 	c.registrar = &registrar{c: c, nodes: map[string]*registration{}}
 	c.Edge = c.newRouter(o.Edge, o.Graph)

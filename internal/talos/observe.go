@@ -92,7 +92,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 	}
 	c.explainChanges(&live, g, seen.sights, seen.health)
 	c.observeAtRest(&live, g, seen)
-	c.leaveOut(&live, g, cloud, seen)
+	c.balancer.leaveOut(&live, g, cloud, seen)
 	c.observeRejected(&live, g)
 	c.observeLocalVolumes(&live, g, seen)
 	c.observeOldEtcd(&live, seen)

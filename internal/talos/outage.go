@@ -121,5 +121,5 @@ func (o outage) rotate(ctx context.Context, before etcd.Health, in bool) error {
 	if o.serves {
 		return nil
 	}
-	return o.c.rotate(ctx, o.node, before, in)
+	return o.c.balancer.rotate(ctx, o.node, before, in)
 }

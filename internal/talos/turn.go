@@ -152,7 +152,7 @@ func (r *room) noteBackOff(own, other health.Ailment) {
 // recovering reports whether such a program still waits, or has had no time to become ready since.
 func (r *room) recovering() bool {
 	doubt := r.c.Reach.Limits.Doubt
-	return time.Since(r.otherBackOff) < doubt || !r.wasWell && time.Since(r.ownBackOff) < doubt
+	return time.Since(r.otherBackOff) < doubt || (!r.wasWell && time.Since(r.ownBackOff) < doubt)
 }
 
 // wait is like Until with the usual patience, but begins another round while such a program recovers. After an

@@ -270,7 +270,7 @@ var largeTypes = []struct {
 	methods      int
 }{
 	{"scaleway", "Cloud", 259},
-	{"talos", "Cluster", 232},
+	{"talos", "Cluster", 230},
 	{"sim/node", "node", 240},
 	{"sim/api", "call", 202},
 	{"estate", "source", 190},
