@@ -2,6 +2,7 @@ package talos
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"testing"
@@ -37,5 +38,11 @@ func TestANodeThatWasBootingReturnsToTheLoadBalancer(t *testing.T) {
 	}
 	if err := s.cluster.balancer.putBack(t.Context(), []string{"staging-cp-1", "staging-cp-3"}); err != nil || !slices.Equal(added, missing) {
 		t.Errorf("%v are added, want %v (%v)", added, missing, err)
+	}
+
+	refused := errors.New("the load balancer is locked")
+	s.cluster.balancer.rotation = func(context.Context, netip.Addr, bool) error { return refused }
+	if err := s.cluster.balancer.putBack(t.Context(), []string{"staging-cp-3"}); !errors.Is(err, refused) {
+		t.Errorf("after a refused call, the step ends with %v", err)
 	}
 }
