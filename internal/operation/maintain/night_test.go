@@ -207,6 +207,9 @@ func (n *night) round(w *watcher) {
 	if ctx.Err() == nil {
 		k.announce(ctx, s, n.estate, &result)
 	}
+
+	n.mu.Lock() // the receiver that has killed the round may still be answering
+	defer n.mu.Unlock()
 	reachable := !slices.ContainsFunc(n.inboxes, func(in *inbox) bool { return in.mood > busyOnce })
 	if reachable && !n.fileBroken && !n.beaten {
 		n.fail("the round sent no heartbeat: %s", result)
