@@ -105,6 +105,26 @@ func TestBastionRefusalsLeaveOnlyADeadWorkerOutOfARestore(t *testing.T) {
 	}
 }
 
+func TestChannelThatEndsBeforeTheHandshakeIsARefusal(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	d, network := s.simulatedDoor(fault.Bastion{Refusal: fault.RefusalAfterAccept})
+	node := s.cluster.Reach.At().Nodes["staging-system-1"]
+	network.HostUp("private", node)
+
+	s.cluster.Reach.Dial = func(ctx context.Context, kind, address string) (net.Conn, error) {
+		conn, err := d.DialContext(ctx, kind, address)
+		if err == nil {
+			_, _ = io.Copy(io.Discard, conn) // until the bastion has closed it
+		}
+		return conn, err
+	}
+
+	if seen, _ := s.cluster.Reach.Shake(t.Context(), node); seen.State != reach.Refusing {
+		t.Errorf("a node with a closed port is %s: %s", seen.State, seen.Why)
+	}
+}
+
 func TestBastionWithFewChannels(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

@@ -212,7 +212,7 @@ func (c *Client) missed(ctx context.Context, err error) Contact {
 }
 
 // missed tells a machine that refuses from one that does not answer. A tunnel reports a refusal
-// as text only.
+// as text only, or by closing the connection, which can happen before the first write.
 func missed(ctx context.Context, err error) Contact {
 	var told *outcome.Error
 	if errors.As(err, &told) {
@@ -221,7 +221,7 @@ func missed(ctx context.Context, err error) Contact {
 	var timed interface{ Timeout() bool }
 	text := err.Error()
 	refused := errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET) ||
-		errors.Is(err, net.ErrClosed) ||
+		errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.EPIPE) ||
 		strings.Contains(strings.ToLower(text), "refused") || strings.HasSuffix(text, "EOF")
 	switch {
 	case refused:
