@@ -41,6 +41,8 @@ func withRealCilium(t *testing.T, dir string, needs ...string) (*real, *estate.E
 	p, e := performWith(t, changed(t, dir, func(text []byte) []byte {
 		return bytes.ReplaceAll(text, []byte("1.20.0"), []byte(version))
 	}), "real")
+	e, err := p.Stage.RealVersions(*e, os.Getenv)
+	succeeds(t, err)
 	if lack, err := p.Stage.RealCilium(e, os.Getenv); lack != "" || err != nil {
 		t.Fatal(lack, err)
 	}
