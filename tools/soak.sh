@@ -11,13 +11,18 @@ copy_changes() {
 	git ls-files -z --others --exclude-standard -- . ':!soak.tsv*' | xargs -0r cp --archive --parents --target-directory "$clone" --
 }
 
+# plays_bastide says whether a process is a copy of the stories' test program, which serves the regions with guests.
+plays_bastide() {
+	[[ $1/cwd -ef $clone/stories && $(cat "$1/comm" 2>/dev/null) == bastide ]]
+}
+
 # end_regions ends the clone's binary wherever it still runs. A region of rehearse --keep has a session of its own, so
 # it outlives a test that is interrupted or times out. BASTIDE_TEST_DISKS asks to keep regions.
 end_regions() {
 	local process
 	[[ -z ${BASTIDE_TEST_DISKS:-} ]] || return 0
 	for process in /proc/[0-9]*; do
-		if [[ $process/exe -ef $clone/bin/bastide ]]; then
+		if [[ $process/exe -ef $clone/bin/bastide ]] || plays_bastide "$process"; then
 			kill -TERM "${process#/proc/}" 2>/dev/null || true
 		fi
 	done

@@ -67,11 +67,13 @@ func TestTheSoakTierLeavesNoRegionRunning(t *testing.T) {
 		git init -q; git -c user.name=test -c user.email=test@example.org commit -qm first --allow-empty
 		export REGION='trap "echo ended; exit" TERM; echo > ready; for i in {1..600}; do read -t 0.1 <> silent; done'
 		bash -c "$0" soak.sh HEAD bash -c 'mkdir bin; cp "$BASH" bin/bastide; mkfifo ready silent; setsid bin/bastide -c "$REGION" & read < ready'
+		bash -c "$0" soak.sh HEAD bash -c 'mkdir stories; cd stories; cp "$BASH" bastide; mkfifo ready silent
+			setsid ./bastide -c "$REGION" & read < ready'
 	`
 	cmd := exec.Command("bash", "-ec", script, read(t, "tools/soak.sh"))
 	cmd.Dir = t.TempDir()
 
-	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "ended\n" {
+	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "ended\nended\n" {
 		t.Errorf("the region printed %q; error: %v", out, err)
 	}
 }
