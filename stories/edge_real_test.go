@@ -3,6 +3,7 @@
 package stories
 
 import (
+	"bufio"
 	"context"
 	"regexp"
 	"sync"
@@ -38,7 +39,7 @@ func TestAnEdgeRollsOnRealNodes(t *testing.T) {
 		visitors.Go(func() { served.Add(r.keepVisiting(visiting, host, ttl*time.Duration(i+1)/count, ttl)) })
 	}
 	r.edit("PLAY2-MICRO", "PRO2-XXS")
-	r.bastide(0, "up", r.Stage.Env, "--yes")
+	r.upWithTimes()
 	stop()
 	visitors.Wait()
 
@@ -48,6 +49,20 @@ func TestAnEdgeRollsOnRealNodes(t *testing.T) {
 			t.Errorf("%s has booted: %t", node, booted)
 		}
 	}
+}
+
+// upWithTimes runs up and logs each line with its time, which shows the step during which a request has failed.
+func (r *real) upWithTimes() {
+	up := r.Command(r.t.Context(), "up", r.Stage.Env, "--yes")
+	out, err := up.StdoutPipe()
+	succeeds(r.t, err)
+	up.Stderr = up.Stdout
+	succeeds(r.t, up.Start())
+
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		r.t.Log(time.Now().Format(time.TimeOnly), lines.Text())
+	}
+	succeeds(r.t, up.Wait())
 }
 
 // keepVisiting sends a request each second and never retries. It keeps the first answer of DNS for less than the TTL,
