@@ -158,6 +158,9 @@ func (a *Absence) enterDNS(ctx context.Context, wait bool) error {
 		if err := r.awaitService(ctx, []string{a.node}, proxyIfInstalled, a.say); err != nil {
 			return err
 		}
+		if err := r.awaitAnswers(ctx, a.node, r.Estate.Edge.Hosts, a.say); err != nil {
+			return err
+		}
 	} else if states, err := r.readStates(ctx, proxyIfInstalled); err != nil || !states.of(a.node).serves() {
 		a.say(fmt.Sprintf("it does not serve the edge; `%s` puts it into DNS when it does", advice.Up()))
 		return nil //nolint:nilerr // it did not serve before either, or the caller has a failure to report
@@ -192,6 +195,11 @@ func (r *Router) ChangeRecord(ctx context.Context, step blueprint.Step, addresse
 	if len(entering) > 0 {
 		slices.Sort(entering)
 		if err := r.awaitService(ctx, entering, proxyRequired, say); err != nil {
+			return err
+		}
+	}
+	for _, node := range entering {
+		if err := r.awaitAnswers(ctx, node, r.hostsOf(step.Name), say); err != nil {
 			return err
 		}
 	}

@@ -25,6 +25,7 @@ type Router struct {
 	Limits  Limits
 	Pauses  poll.Pauses
 	Again   advice.Advice // how the user repeats the running command
+	Request Requester     // optional; without it, Kubernetes alone says whether a node serves
 
 	turn      sync.Mutex // held while a node leaves or returns, so that two never count on each other
 	away      sync.Map   // names of the nodes that this run disturbs now

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/edge"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
@@ -164,6 +165,7 @@ func (s *Session) clusterWithDialer(dial reach.Dialer, v *Survey, bundle *vault.
 		Silences: &s.silences,
 		Changed:  s.Wrote(),
 	}
+	o.EdgeRequest = edge.RequestAt
 	o.Limits = withPullTime(o.Limits, v.Estate)
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 

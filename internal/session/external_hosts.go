@@ -23,7 +23,7 @@ func (v *Survey) External() edge.External {
 func (v *Survey) HostCheck() edge.Check {
 	c := edge.Check{External: v.External(), Pace: edge.UsualPace, InPod: v.Reader.OfPod()}
 	for _, address := range c.Addresses {
-		c.Entrances = append(c.Entrances, netip.AddrPortFrom(address, httpsPort))
+		c.Entrances = append(c.Entrances, netip.AddrPortFrom(address, edge.HTTPSPort))
 	}
 
 	if v.Cloud != nil {
@@ -51,8 +51,6 @@ func (s *Session) hostMemory() (_ edge.Memory, writable bool) {
 	}
 	return bucket, s.config.Writes || s.config.RemembersHosts
 }
-
-const httpsPort = 443
 
 // addressOfStep returns the address of a step, even if this run has only just reserved it.
 func (v *Survey) addressOfStep(step string) netip.Addr {

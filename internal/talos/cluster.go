@@ -39,6 +39,8 @@ type Options struct {
 	Reattach func(context.Context) error
 	// Edge is used around each reboot. Without it, visitors keep coming to the node.
 	Edge edge.Cloud
+	// EdgeRequest asks a node for a page before it gets visitors; optional.
+	EdgeRequest edge.Requester
 	// Warn receives what the user must still see when a step is over, from several goroutines; optional.
 	Warn func(texts []string)
 	// Checks lets Observe read what VerifyUnchanged needs, which saves a second visit of each node.
@@ -122,7 +124,7 @@ func New(o Options) (*Cluster, error) {
 	c.balancer = apiBalancer{reach: &c.Reach, rotation: o.Rotation}
 	c.Drainer = c.newDrainer()
 	c.registrar = &registrar{c: c, nodes: map[string]*registration{}}
-	c.Edge = c.newRouter(o.Edge, o.Graph)
+	c.Edge = c.newRouter(o.Edge, o.EdgeRequest, o.Graph)
 	c.examined = c.health().Ails
 	c.marked = c.markOn
 	if c.Reach.Note == nil {

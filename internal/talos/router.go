@@ -10,11 +10,12 @@ import (
 )
 
 // newRouter gives the edge what only this layer knows: the way to the API, the addresses, and what was observed.
-func (c *Cluster) newRouter(cloud edge.Cloud, graph *blueprint.Graph) edge.Router {
+func (c *Cluster) newRouter(cloud edge.Cloud, request edge.Requester, graph *blueprint.Graph) edge.Router {
 	return edge.Router{
 		Estate:  c.estate,
 		Records: graph.EdgeRecords(),
 		Cloud:   cloud,
+		Request: request,
 		Cluster: edge.Cluster{
 			Connect:  c.Reach.Kubernetes,
 			Nodes:    c.Reach.KubernetesNodes,
