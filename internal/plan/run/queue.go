@@ -74,5 +74,14 @@ func (q *queue) resume() {
 	q.later, q.again = nil, nil
 }
 
+// retry resumes those postponed actions whose lane has room. The others go on waiting for the action that runs there,
+// because two slow ones would otherwise take turns for ever, ahead of the one that they wait for.
+func (q *queue) retry() {
+	blocked := slices.DeleteFunc(slices.Clone(q.later), q.ready)
+	q.later = slices.DeleteFunc(q.later, func(a plan.Action) bool { return !q.ready(a) })
+	q.resume()
+	q.later = blocked
+}
+
 // rest are the actions that were never done.
 func (q *queue) rest() []plan.Action { return append(q.later, q.pending...) }

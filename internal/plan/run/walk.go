@@ -192,7 +192,7 @@ func (w *Walk) result(ctx context.Context, q *queue) (result, bool) {
 	case r := <-w.results:
 		return r, true
 	case <-q.again:
-		q.resume()
+		q.retry()
 	case <-stopped:
 	}
 	return result{}, false
