@@ -6,11 +6,13 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
 )
 
@@ -40,11 +42,11 @@ func TestANodeReturnsToDNSWhenItAnswersLikeTheOthers(t *testing.T) {
 				r.Estate.Edge.Hosts[0].HealthPath = c.healthPath
 
 				begun := time.Now()
-				r.Request = func(_ context.Context, at []netip.AddrPort, _, _ string) Answer {
+				r.Request = func(_ context.Context, at netip.AddrPort, _, _ string) Answer {
 					switch {
 					case len(e.listed) != 1:
 						t.Errorf("in DNS during a request: %v", e.listed)
-					case at[0].Addr() != e.addresses["web-1"]:
+					case at.Addr() != e.addresses["web-1"]:
 						return c.others
 					case time.Since(begun) < c.lasts:
 						return c.own
@@ -61,32 +63,50 @@ func TestANodeReturnsToDNSWhenItAnswersLikeTheOthers(t *testing.T) {
 	}
 }
 
-func TestANewNodeEntersARecordWhenItAnswersForItsHost(t *testing.T) {
-	e := newPublicEdge(t, "web-1", "web-2")
-	r := e.router(endless)
-	r.Estate.Edge.Hosts = append(r.Estate.Edge.Hosts, estate.EdgeHost{Name: "api.example.org", HealthPath: "/health"})
-	r.Cluster.Fresh = func(node string) bool { return node == "web-2" }
-	record := r.Records[0]
-	record.Name = "api.example.org"
+func TestNewNodesEnterRecordsWhenTheyAnswerLikeTheNodeThatLeaves(t *testing.T) {
+	for lasts, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, endless: answersWithin} {
+		synctest.Test(t, func(t *testing.T) {
+			e := newPublicEdge(t, "web-1", "web-2", "old-1")
+			r := e.router(endless)
+			r.Pauses = poll.Pauses{Min: time.Second, Max: time.Second}
+			r.Records[0].Spec = blueprint.DNSRecord{Nodes: e.names[:2]}
+			r.Estate.Edge.Hosts = append(r.Estate.Edge.Hosts, estate.EdgeHost{Name: "api.example.org", HealthPath: "/health"})
+			r.Cluster.Fresh = func(node string) bool { return node != "old-1" }
 
-	failures := 3
-	r.Request = func(_ context.Context, at []netip.AddrPort, host, path string) Answer {
-		if host+path != "api.example.org/health" {
-			t.Errorf("it requests %s%s", host, path)
-		}
-		if at[0].Addr() == e.addresses["web-2"] && failures > 0 {
-			failures--
-			return Answer{Chain: []*x509.Certificate{{}}, Status: http.StatusGatewayTimeout}
-		}
-		return Answer{Status: http.StatusOK}
+			begun := time.Now()
+			r.Request = func(_ context.Context, at netip.AddrPort, host, path string) Answer {
+				chain, passed := []*x509.Certificate{{}}, time.Since(begun)
+				switch {
+				case passed > 10*time.Second && passed < 20*time.Second: // this machine's line is down
+					return Answer{Err: os.ErrDeadlineExceeded}
+				case host+path != "api.example.org/health":
+					return Answer{Chain: chain, Mark: estate.EdgeNoRoute}
+				case at.Addr() != e.addresses["old-1"] && passed < lasts:
+					return Answer{Chain: chain, Status: http.StatusGatewayTimeout}
+				}
+				return Answer{Chain: chain, Status: http.StatusOK}
+			}
+
+			for _, host := range r.Estate.Edge.Hosts {
+				var waited time.Duration
+				err := r.ChangeRecord(t.Context(), r.Records[0], e.addresses, e.say, func() error {
+					waited = time.Since(begun)
+					return nil
+				})
+				if err != nil || waited.Round(10*time.Second) != want {
+					t.Errorf("the record of %s was written after %s, want %s (%v)", host.Name, waited, want, err)
+				}
+			}
+		})
 	}
+}
 
-	writtenInTime := false
-	err := r.ChangeRecord(t.Context(), record, e.addresses, e.say, func() error {
-		writtenInTime = failures == 0
-		return nil
-	})
-	if err != nil || !writtenInTime {
-		t.Errorf("the record was not written after the last failure (%v)", err)
+func TestANodeIsAskedForAPathThatHasARoute(t *testing.T) {
+	s := newShop(t, 1)
+	s.edit("ingresses", `"/"`, `"/shop"`)
+	r := &Router{Estate: s.check.Estate, Cluster: Cluster{Connect: s.connect}}
+
+	if got, want := r.choosePages(t.Context()), []page{{s.host().Name, "/shop"}}; !slices.Equal(got, want) {
+		t.Errorf("it asks for %v, want %v", got, want)
 	}
 }

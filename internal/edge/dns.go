@@ -158,7 +158,7 @@ func (a *Absence) enterDNS(ctx context.Context, wait bool) error {
 		if err := r.awaitService(ctx, []string{a.node}, proxyIfInstalled, a.say); err != nil {
 			return err
 		}
-		if err := r.awaitAnswers(ctx, a.node, r.Estate.Edge.Hosts, a.say); err != nil {
+		if err := r.awaitAnswers(ctx, []string{a.node}, nil, a.say); err != nil {
 			return err
 		}
 	} else if states, err := r.readStates(ctx, proxyIfInstalled); err != nil || !states.of(a.node).serves() {
@@ -197,9 +197,7 @@ func (r *Router) ChangeRecord(ctx context.Context, step blueprint.Step, addresse
 		if err := r.awaitService(ctx, entering, proxyRequired, say); err != nil {
 			return err
 		}
-	}
-	for _, node := range entering {
-		if err := r.awaitAnswers(ctx, node, r.hostsOf(step.Name), say); err != nil {
+		if err := r.awaitFirstAnswers(ctx, entering, leaving, say); err != nil {
 			return err
 		}
 	}

@@ -161,6 +161,7 @@ func (e *publicEdge) router(patience time.Duration) *Router {
 			Nodes:    e.readNodes,
 			Surveyed: func() plan.Live { return plan.Live{Steps: map[string]plan.Observed{"record": {Spec: record}}} },
 			Dead:     func(node string) bool { return node == e.dead },
+			Fresh:    func(string) bool { return false },
 			Address:  func(node string) netip.Addr { return e.addresses[node] },
 		},
 		Limits: Limits{Turn: patience, Service: patience},

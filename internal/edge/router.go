@@ -30,6 +30,7 @@ type Router struct {
 	turn      sync.Mutex // held while a node leaves or returns, so that two never count on each other
 	away      sync.Map   // names of the nodes that this run disturbs now
 	forgotten sync.Map   // addresses that left DNS in this run, and that no client has any more
+	newcomers newcomers
 }
 
 // Cloud is what leads visitors to nodes: DNS records in a public estate, and a load balancer in a private one.
