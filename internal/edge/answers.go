@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/poll"
 )
 
@@ -140,6 +141,7 @@ func (r *Router) choosePages(ctx context.Context) (pages []page) {
 			}
 		}
 
+		backends = slices.DeleteFunc(backends, func(b backend) bool { return b.service.Name == "" }) // redirects
 		if path, _ := choosePath(h, backends, ""); path != "" || h.HealthPath == "" {
 			pages = append(pages, page{h.Name, cmp.Or(path, "/")})
 		}
@@ -173,7 +175,7 @@ func (c *comparison) update(ctx context.Context, request Requester) {
 	got := ask(c.own)
 	reachedProxy := got.Chain != nil
 	switch {
-	case got.Failure() == "", got.Mark != "":
+	case got.Failure() == "", got.Mark == estate.EdgeClosed:
 		c.difference = ""
 	case c.difference == "" && reachedProxy && anyAnswers(c.others, ask):
 		c.difference = "a request for " + c.host + c.path + " " + got.Failure()

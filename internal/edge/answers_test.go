@@ -27,6 +27,7 @@ func TestANodeReturnsToDNSWhenItAnswersLikeTheOthers(t *testing.T) {
 		lasts, want time.Duration // how long the node gives its answer, and stays out of DNS
 	}{
 		"Cilium starts late":        {own: hangs, others: served, lasts: 30 * time.Second, want: 30 * time.Second},
+		"the routes load late":      {own: Answer{Chain: chain, Mark: estate.EdgeNoRoute}, others: served, lasts: time.Minute, want: time.Minute},
 		"the difference lasts":      {own: hangs, others: served, lasts: endless, want: answersWithin},
 		"the application is down":   {own: hangs, others: hangs, lasts: endless},
 		"this machine is kept out":  {own: Answer{Err: os.ErrDeadlineExceeded}, others: served, lasts: endless},
