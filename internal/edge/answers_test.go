@@ -102,9 +102,11 @@ func TestNewNodesEnterRecordsWhenTheyAnswerLikeTheNodeThatLeaves(t *testing.T) {
 	}
 }
 
-func TestANodeIsAskedForAPathThatHasARoute(t *testing.T) {
+func TestANodeIsAskedForAPathThatLeadsToPods(t *testing.T) {
 	s := newShop(t, 1)
 	s.edit("ingresses", `"/"`, `"/shop"`)
+	s.objects["httproutes"] = `{"metadata": {"namespace": "web", "name": "redirect"}, "spec": {
+		"parentRefs": [{"namespace": "bastide-edge", "name": "edge"}], "rules": [{"filters": [{"type": "RequestRedirect"}]}]}}`
 	r := &Router{Estate: s.check.Estate, Cluster: Cluster{Connect: s.connect}}
 
 	if got, want := r.choosePages(t.Context()), []page{{s.host().Name, "/shop"}}; !slices.Equal(got, want) {
