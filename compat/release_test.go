@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,20 +29,20 @@ func TestEstateOfTheReleaseIsNotDisturbed(t *testing.T) {
 		t.Run(old.commit, func(t *testing.T) {
 			released := buildCommit(t, old.commit)
 			for name, network := range map[string]string{"private": privateNetwork, "public": "network: {mode: public}\n"} {
-				t.Run(name, func(t *testing.T) { takeOver(t, released, network) })
+				t.Run(name, func(t *testing.T) { takeOver(t, old, released, network) })
 			}
 		})
 	}
 }
 
-func takeOver(t *testing.T, released, network string) {
+func takeOver(t *testing.T, old release, released, network string) {
 	r := openRegion(t, smallEstate+network+oneWorker)
 	r.offerCilium()
 	check(t, r.Break(t.Context(), "account: {mail: allowed}")) // the first release asks for mail in public estates
 	r.with(released).ends(outcome.Done, "up", r.env, "--yes")
 	r.with(released).ends(outcome.Done, "etcd", "snapshot", r.env)
 
-	r.isNotDisturbed()
+	r.isNotDisturbed(old)
 	r.ends(outcome.Done, "etcd", "check", r.env)
 
 	// The file has no addons, and still means Cilium after all nodes were off.
@@ -72,13 +73,14 @@ func TestEstateFromBeforeTheDefaultsKeepsFlannel(t *testing.T) {
 }
 
 // isNotDisturbed fails if the plan disrupts or deletes anything. Then it carries the plan out.
-func (r region) isNotDisturbed() {
+func (r region) isNotDisturbed(old release) {
 	r.Helper()
 	steps, strays := r.changes()
 	for _, a := range steps {
 		deletes := a.Kind == string(blueprint.KindRemovedNode) || a.Kind == string(blueprint.KindCleanup) ||
 			strings.Contains(strings.Join(a.Detail, "\n"), "is deleted")
-		if deletes || a.Disruption != plan.None || (a.Op != plan.Create && a.Op != plan.Update) {
+		announced := old.at.Before(sixth.at) && changesOnlyProvisionerFlags(a)
+		if deletes || (a.Disruption != plan.None && !announced) || (a.Op != plan.Create && a.Op != plan.Update) {
 			r.Errorf("the plan disturbs the estate: %+v", a)
 		}
 	}
@@ -88,6 +90,13 @@ func (r region) isNotDisturbed() {
 	r.ends(outcome.Done, "up", r.env, "--yes")
 	r.ends(outcome.Done, "plan", r.env, "--exit-code")
 	r.ends(outcome.Done, "status", r.env)
+}
+
+// changesOnlyProvisionerFlags recognises the restart for --strict-topology, which docs/update.md announces.
+func changesOnlyProvisionerFlags(a ui.ActionDocument) bool {
+	const flags = "Deployment kube-system/scaleway-storage-controller spec.template.spec.containers[1].args["
+	isOther := func(line string) bool { return !strings.HasPrefix(line, flags) }
+	return len(a.Detail) > 0 && !slices.ContainsFunc(a.Detail, isOther)
 }
 
 // changes are the steps of the plan that do something.
