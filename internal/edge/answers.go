@@ -59,7 +59,8 @@ func (r *Router) awaitFirstAnswers(ctx context.Context, nodes []string, leaving 
 	compared := slices.Clone(r.newcomers.compared)
 	for _, name := range nodes {
 		if n := (newcomer{name, r.Cluster.Fresh(name)}); !slices.Contains(compared, n) {
-			names, compared = append(names, name), append(compared, n)
+			names = append(names, name)
+			compared = append(compared, n)
 		}
 	}
 

@@ -76,7 +76,8 @@ func TestNewNodesEnterRecordsWhenTheyAnswerLikeTheNodeThatLeaves(t *testing.T) {
 
 			begun := time.Now()
 			r.Request = func(_ context.Context, at netip.AddrPort, host, path string) Answer {
-				chain, passed := []*x509.Certificate{{}}, time.Since(begun)
+				chain := []*x509.Certificate{{}}
+				passed := time.Since(begun)
 				switch {
 				case passed > 10*time.Second && passed < 20*time.Second: // this machine's line is down
 					return Answer{Err: os.ErrDeadlineExceeded}
@@ -109,7 +110,8 @@ func TestANodeIsAskedForAPathThatLeadsToPods(t *testing.T) {
 		"parentRefs": [{"namespace": "bastide-edge", "name": "edge"}], "rules": [{"filters": [{"type": "RequestRedirect"}]}]}}`
 	r := &Router{Estate: s.check.Estate, Cluster: Cluster{Connect: s.connect}}
 
-	if got, want := r.choosePages(t.Context()), []page{{s.host().Name, "/shop"}}; !slices.Equal(got, want) {
+	want := []page{{s.host().Name, "/shop"}}
+	if got := r.choosePages(t.Context()); !slices.Equal(got, want) {
 		t.Errorf("it asks for %v, want %v", got, want)
 	}
 }
