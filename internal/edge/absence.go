@@ -53,7 +53,7 @@ func (a *Absence) End() {
 // Return waits until the node serves, and leads visitors to it again.
 func (a *Absence) Return(ctx context.Context) error { return a.enter(ctx, !a.brokenBefore) }
 
-// Undo is Return for a node that was not changed. It does not wait.
+// Undo is Return for a node that was not changed. It does not wait for the node to become ready.
 func (a *Absence) Undo(ctx context.Context) error { return a.enter(ctx, false) }
 
 func (a *Absence) enter(ctx context.Context, wait bool) error {

@@ -73,14 +73,14 @@ func (r *Router) awaitFirstAnswers(ctx context.Context, nodes []string, leaving 
 
 // awaitAnswers waits while one of the nodes fails a request that another node answers, which may be one whose address
 // is leaving DNS. Cilium's agent is ready before it has loaded the programs through which the proxy reaches pods. A
-// lasting difference is no error, because the application may be its cause.
+// lasting difference is only a warning, because the application may be its cause.
 func (r *Router) awaitAnswers(ctx context.Context, nodes []string, leaving []netip.Addr, say func(string)) error {
 	open := r.planComparisons(ctx, nodes, leaving)
 	if len(open) == 0 {
 		return nil
 	}
 
-	return r.Pauses.Until(ctx, answersWithin, func(ctx context.Context) error {
+	err := r.Pauses.Until(ctx, answersWithin, func(ctx context.Context) error {
 		var requests sync.WaitGroup
 		for i := range open {
 			requests.Go(func() { open[i].update(ctx, r.Request) })
@@ -96,10 +96,40 @@ func (r *Router) awaitAnswers(ctx context.Context, nodes []string, leaving []net
 		}
 		say("waiting until it serves the edge; " + open[0].node + ": " + open[0].difference)
 		return nil
-	}, func(time.Duration) error {
-		say("could not confirm that " + open[0].node + " answers as the other nodes of the edge do")
-		return nil
+	}, func(time.Duration) error { return nil })
+	if err != nil || len(open) == 0 {
+		return err
+	}
+
+	// A node may have stopped serving during the wait.
+	if err := r.awaitService(ctx, nodes, proxyIfInstalled, say); err != nil {
+		return err
+	}
+	for _, c := range open {
+		r.Warn(c.node + " enters DNS although it fails where another node answers: " + c.difference +
+			"; check the proxy and the Cilium agent on that node")
+	}
+	return nil
+}
+
+// awaitSuccessors compares the nodes that would enter DNS when this one leaves it, such as one that an interrupted run
+// was still waiting for.
+func (a *Absence) awaitSuccessors(ctx context.Context) error {
+	r := a.router
+	unlisted := slices.DeleteFunc(slices.Clone(r.nodes()), func(node string) bool {
+		return node == a.node || r.Listed(node) || r.isAway(node)
 	})
+	if len(unlisted) == 0 {
+		return nil
+	}
+
+	states, err := r.readStates(ctx, proxyIfInstalled)
+	if err != nil {
+		return nil //nolint:nilerr // without Kubernetes, no node enters DNS
+	}
+
+	serving := slices.DeleteFunc(unlisted, func(node string) bool { return !states.of(node).serves() })
+	return r.awaitFirstAnswers(ctx, serving, []netip.Addr{r.Cluster.Address(a.node)}, a.say)
 }
 
 // planComparisons returns a comparison for each of the nodes and each host, if there is another node to ask.
@@ -174,11 +204,10 @@ func (c *comparison) update(ctx context.Context, request Requester) {
 	ask := func(a netip.Addr) Answer { return request(ctx, netip.AddrPortFrom(a, HTTPSPort), c.host, c.path) }
 
 	got := ask(c.own)
-	reachedProxy := got.Chain != nil
 	switch {
 	case got.Failure() == "", got.Mark == estate.EdgeClosed:
 		c.difference = ""
-	case c.difference == "" && reachedProxy && anyAnswers(c.others, ask):
+	case c.difference == "" && anyAnswers(c.others, ask):
 		c.difference = "a request for " + c.host + c.path + " " + got.Failure()
 	}
 }

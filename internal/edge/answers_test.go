@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
 )
@@ -20,6 +21,7 @@ func TestANodeReturnsToDNSWhenItAnswersLikeTheOthers(t *testing.T) {
 	chain := []*x509.Certificate{{}}
 	served := Answer{Chain: chain, Status: http.StatusOK}
 	hangs := Answer{Chain: chain, Err: os.ErrDeadlineExceeded}
+	silent := Answer{Err: os.ErrDeadlineExceeded}
 
 	for name, c := range map[string]struct {
 		own, others Answer
@@ -30,7 +32,8 @@ func TestANodeReturnsToDNSWhenItAnswersLikeTheOthers(t *testing.T) {
 		"the routes load late":      {own: Answer{Chain: chain, Mark: estate.EdgeNoRoute}, others: served, lasts: time.Minute, want: time.Minute},
 		"the difference lasts":      {own: hangs, others: served, lasts: endless, want: answersWithin},
 		"the application is down":   {own: hangs, others: hangs, lasts: endless},
-		"this machine is kept out":  {own: Answer{Err: os.ErrDeadlineExceeded}, others: served, lasts: endless},
+		"this machine is kept out":  {own: silent, others: silent, lasts: endless},
+		"the proxy listens late":    {own: silent, others: served, lasts: time.Minute, want: time.Minute},
 		"the path is now closed":    {own: Answer{Chain: chain, Mark: estate.EdgeClosed}, others: served, lasts: endless},
 		"the host wants no request": {own: hangs, others: served, lasts: endless, healthPath: estate.NoHealthPath},
 	} {
@@ -59,9 +62,89 @@ func TestANodeReturnsToDNSWhenItAnswersLikeTheOthers(t *testing.T) {
 				if waited := time.Since(begun); err != nil || len(e.listed) != 2 || waited.Round(10*time.Second) != c.want {
 					t.Errorf("in DNS after %s: %v, want both after %s (%v)", waited, e.listed, c.want, err)
 				}
+				if warned := len(e.warnings) > 0; warned != (c.want == answersWithin) {
+					t.Errorf("the warnings are %q", e.warnings)
+				}
 			})
 		})
 	}
+}
+
+// failsFor returns a Requester for which one node cannot reach pods at first.
+func (e *publicEdge) failsFor(node string, lasts time.Duration) Requester {
+	begun := time.Now()
+	return func(_ context.Context, at netip.AddrPort, _, _ string) Answer {
+		answer := Answer{Chain: []*x509.Certificate{{}}, Status: http.StatusOK}
+		if at.Addr() == e.addresses[node] && time.Since(begun) < lasts {
+			answer.Status = http.StatusGatewayTimeout
+		}
+		return answer
+	}
+}
+
+func TestANodeWhoseProxyEndsDuringTheComparisonStaysOutOfDNS(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := newPublicEdge(t, "web-1", "web-2")
+		e.listed = e.listed[1:]
+		r := e.router(time.Minute)
+		r.Pauses = poll.Pauses{Min: time.Second, Max: time.Second}
+
+		request := e.failsFor("web-1", endless)
+		r.Request = func(ctx context.Context, at netip.AddrPort, host, path string) Answer {
+			e.pods[0].Status.Conditions = nil
+			return request(ctx, at, host, path)
+		}
+
+		err := r.Resume(t.Context(), "web-1", e.say)
+		if err == nil || len(e.listed) != 1 || len(e.warnings) > 0 {
+			t.Fatalf("in DNS: %v, with the warnings %q (%v)", e.listed, e.warnings, err)
+		}
+		wantWords(t, err.Error(), "stays out of DNS")
+	})
+}
+
+func TestANodeThatWasBrokenBeforeItsRebootIsComparedToo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := newPublicEdge(t, "web-1", "web-2")
+		e.pods[0].Status.Conditions = nil
+		r := e.router(endless)
+		r.Pauses = poll.Pauses{Min: time.Second, Max: time.Second}
+		away, err := r.Leave(t.Context(), "web-1", e.say)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		e.pods[0].Status = e.pods[1].Status
+		r.Request = e.failsFor("web-1", time.Minute)
+		begun := time.Now()
+		err = away.Return(t.Context())
+
+		if waited := time.Since(begun); err != nil || len(e.listed) != 2 || waited.Round(10*time.Second) != time.Minute {
+			t.Errorf("in DNS after %s: %v, want both after a minute (%v)", waited, e.listed, err)
+		}
+	})
+}
+
+func TestANodeStaysInDNSUntilItsUnlistedSuccessorAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := newPublicEdge(t, "web-1", "web-2")
+		e.listed = e.listed[1:] // a run was interrupted while it waited for web-1
+		r := e.router(endless)
+		r.Pauses = poll.Pauses{Min: time.Second, Max: time.Second}
+		r.Cluster.Surveyed = func() plan.Live {
+			record := blueprint.DNSRecord{Values: []string{e.addresses["web-2"].String()}}
+			return plan.Live{Steps: map[string]plan.Observed{"record": {Spec: record}}}
+		}
+		r.Request = e.failsFor("web-1", time.Minute)
+
+		begun := time.Now()
+		_, err := r.Leave(t.Context(), "web-2", e.say)
+
+		swapped := slices.Equal(e.listed, []netip.Addr{e.addresses["web-1"]})
+		if waited := time.Since(begun); err != nil || !swapped || waited.Round(10*time.Second) != time.Minute {
+			t.Errorf("in DNS after %s: %v, want only web-1 after a minute (%v)", waited, e.listed, err)
+		}
+	})
 }
 
 func TestNewNodesEnterRecordsWhenTheyAnswerLikeTheNodeThatLeaves(t *testing.T) {

@@ -56,6 +56,10 @@ func (a *Absence) leaveDNS(ctx context.Context) error {
 	if _, forgotten := r.forgotten.Load(r.Cluster.Address(a.node)); forgotten {
 		return nil
 	}
+	if err := a.awaitSuccessors(ctx); err != nil {
+		return err
+	}
+
 	var ttl time.Duration
 	var waiting string
 	err := r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) (err error) {
@@ -158,13 +162,14 @@ func (a *Absence) enterDNS(ctx context.Context, wait bool) error {
 		if err := r.awaitService(ctx, []string{a.node}, proxyIfInstalled, a.say); err != nil {
 			return err
 		}
-		if err := r.awaitAnswers(ctx, []string{a.node}, nil, a.say); err != nil {
-			return err
-		}
 	} else if states, err := r.readStates(ctx, proxyIfInstalled); err != nil || !states.of(a.node).serves() {
 		a.say(fmt.Sprintf("it does not serve the edge; `%s` puts it into DNS when it does", advice.Up()))
 		return nil //nolint:nilerr // it did not serve before either, or the caller has a failure to report
 	}
+	if err := r.awaitAnswers(ctx, []string{a.node}, nil, a.say); err != nil {
+		return err
+	}
+
 	r.turn.Lock()
 	defer r.turn.Unlock()
 	if _, err := r.Cloud.Point(ctx, r.Records, []netip.Addr{r.Cluster.Address(a.node)}, netip.Addr{}); err != nil {

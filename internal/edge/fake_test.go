@@ -40,6 +40,8 @@ type publicEdge struct {
 	listed []netip.Addr  // the addresses in DNS
 	ttl    time.Duration // how long clients keep them
 
+	warnings []string
+
 	pods      []core.Pod
 	deleted   []string                    // names of pods
 	successor func(old core.Pod) core.Pod // what replaces a deleted pod
@@ -166,6 +168,7 @@ func (e *publicEdge) router(patience time.Duration) *Router {
 		},
 		Limits: Limits{Turn: patience, Service: patience},
 		Pauses: poll.Pauses{Min: time.Millisecond, Max: time.Millisecond},
+		Warn:   func(text string) { e.warnings = append(e.warnings, text) },
 	}
 }
 

@@ -24,8 +24,9 @@ type Router struct {
 	Cluster Cluster
 	Limits  Limits
 	Pauses  poll.Pauses
-	Again   advice.Advice // how the user repeats the running command
-	Request Requester     // optional; without it, Kubernetes alone says whether a node serves
+	Again   advice.Advice     // how the user repeats the running command
+	Request Requester         // optional; without it, Kubernetes alone says whether a node serves
+	Warn    func(text string) // prints a line that stays; Request needs it
 
 	turn      sync.Mutex // held while a node leaves or returns, so that two never count on each other
 	away      sync.Map   // names of the nodes that this run disturbs now

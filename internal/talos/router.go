@@ -16,6 +16,7 @@ func (c *Cluster) newRouter(cloud edge.Cloud, request edge.Requester, graph *blu
 		Records: graph.EdgeRecords(),
 		Cloud:   cloud,
 		Request: request,
+		Warn:    c.tell,
 		Cluster: edge.Cluster{
 			Connect:  c.Reach.Kubernetes,
 			Nodes:    c.Reach.KubernetesNodes,
