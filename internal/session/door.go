@@ -219,7 +219,7 @@ func (s *Session) CheckAccess(v *Survey) error {
 	case !v.Inventory.HasServers():
 		return outcome.Refuse(CannotReach, why, advice.Sayf("repair it with %s", advice.Up()))
 	case broken == nil:
-		return outcome.CannotTell(CannotReach, why, advice.Sayf("run %s, which repairs that first", advice.Up()))
+		return outcome.CannotTell(CannotReach, why, advice.Run(advice.Up(), "repairs that first"))
 	}
 	repair := broken.Repair.Or(advice.Say("repair that"))
 	return outcome.CannotTell(CannotReach, cmp.Or(broken.Damage, why),
