@@ -142,7 +142,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 
 	// Both ways back for an admin who is newer than the policy.
 	s.as(s.application("new", own...))
-	s.want(outcome.Unknown, "let an admin with access run bastide up", "history", s.Env)
+	s.want(outcome.Unknown, "let an admin with access run `bastide up", "history", s.Env)
 	upAsApproved("deploy, new, ")
 	newer := s.application("newer", own...)
 	s.create("/iam/v1alpha1/policies", readIAM, newer)

@@ -126,7 +126,7 @@ func (a *app) stay(ctx context.Context, s operation.Env, port uint16) error {
 
 var errNoDashes = outcome.Refuse("-- is missing before the command",
 	"the environment and bastide's options come before --, and the command with its own after it",
-	advice.Sayf("write %s", advice.Bastide("door", advice.Env, "--", "COMMAND")))
+	advice.Sayf("write `%s`", advice.Bastide("door", advice.Env, "--", "COMMAND")))
 
 // addTools appends the folder of `make tools` to PATH, for the command and its children.
 func addTools() error {

@@ -88,7 +88,7 @@ func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
 	if !yes && c.Extends == "" {
 		if !a.questions().Interactive() {
 			return outcome.Refuse("nothing was done", "there is no terminal for the prompt",
-				advice.Sayf("run the command again with --yes; %s lists the defaults and their flags",
+				advice.Sayf("run the command again with --yes; `%s` lists the defaults and their flags",
 					advice.Bastide("init", "--help")))
 		}
 		c.Ask = a.questions().Choose

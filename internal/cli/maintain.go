@@ -75,7 +75,7 @@ func (m *maintainer) checkFlags(repeats bool, scaling []string) error {
 			"give one second or more, such as 5m")
 	case !repeats && m.listen != "":
 		return outcome.Refuse("--listen needs --every", "one round ends before Prometheus asks",
-			advice.Sayf("add --every 5m, or use %s", advice.Bastide("status", advice.Env, "--metrics", "FILE")))
+			advice.Sayf("add --every 5m, or use `%s`", advice.Bastide("status", advice.Env, "--metrics", "FILE")))
 	case len(scaling) > 0 && (!repeats || m.noAutoscaler):
 		return outcome.Refuse("the flags after -- have no use",
 			"they are for the autoscaler, which runs only with --every and without --no-autoscaler", "remove them")

@@ -176,7 +176,7 @@ func (f simFlags) options(getenv func(string) string) (sim.Options, error) {
 	o.Access = sim.Access{AccessKey: sim.AccessKey, SecretKey: uuid.NewString(), Project: defaultProject, Region: f.region, Zone: f.zone}
 	if old, err := sim.ReadAccess(f.dir); err == nil && old.Alive() {
 		return o, outcome.Refuse("a simulated region already runs in "+f.dir, fmt.Sprintf("process %d answers at %s", old.PID, old.URL),
-			advice.Sayf("stop it with %s, or name another folder with --dir", advice.Bastide("sim", "stop")))
+			advice.Sayf("stop it with `%s`, or name another folder with --dir", advice.Bastide("sim", "stop")))
 	}
 	if err := f.read(&o); err != nil {
 		return o, err
@@ -290,11 +290,11 @@ func (a *app) simEnvCommand() *cobra.Command {
 			access, err := sim.ReadAccess(dir)
 			if err != nil {
 				return outcome.Refuse("no simulated region was found in "+dir, err.Error(),
-					advice.Sayf("start one with %s, or name its folder with --dir", advice.Bastide("sim", "serve")))
+					advice.Sayf("start one with `%s`, or name its folder with --dir", advice.Bastide("sim", "serve")))
 			}
 			if !access.Alive() {
 				return outcome.Refuse("no simulated region runs in "+dir, fmt.Sprintf("its process %d has ended", access.PID),
-					advice.Sayf("start one with %s, or name the folder of another with --dir", advice.Bastide("sim", "serve")))
+					advice.Sayf("start one with `%s`, or name the folder of another with --dir", advice.Bastide("sim", "serve")))
 			}
 			return a.ui.Reveal("exports", access.URL, shell.Exports(access.Shell()))
 		},

@@ -109,7 +109,7 @@ func RefuseExpired(v *Survey) error {
 	if at := v.Inventory.Expires; !at.IsZero() && time.Now().After(at) {
 		return outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime),
 			"`bastide destroy --expired` can delete it at any time",
-			advice.Sayf("keep it with %s, or delete it with %s", advice.Up("--ttl", "4h"),
+			advice.Sayf("keep it with `%s`, or delete it with `%s`", advice.Up("--ttl", "4h"),
 				advice.Bastide("destroy", advice.Env)))
 	}
 	return nil

@@ -358,15 +358,15 @@ func sizeOf(spec blueprint.Spec) estate.Size {
 func replacing(s blueprint.Step, o Observed, c Change) string {
 	switch s.Kind {
 	case blueprint.KindMetalDisk:
-		return fmt.Sprintf(": write the old value again, or run %s", advice.Up("--reinstall", s.Node))
+		return fmt.Sprintf(": write the old value again, or run `%s`", advice.Up("--reinstall", s.Node))
 	case blueprint.KindLoadBalancer:
 		if c.Attribute == "type" {
-			return fmt.Sprintf(": change it with %s, which may cut connections",
+			return fmt.Sprintf(": change it with `%s`, which may cut connections",
 				advice.Command{"scw", "lb", "lb", "migrate", o.CloudID, "type=" + c.Want, "zone=" + o.Zone})
 		}
 	case blueprint.KindGateway, blueprint.KindGatewayNetwork, blueprint.KindGatewayIP:
 		if s.Kind == blueprint.KindGateway && c.Attribute == "type" {
-			return fmt.Sprintf(": change it with %s, which interrupts all traffic through it",
+			return fmt.Sprintf(": change it with `%s`, which interrupts all traffic through it",
 				advice.Command{"scw", "vpc-gw", "gateway", "upgrade", o.CloudID, "type=" + c.Want, "zone=" + o.Zone})
 		}
 		return ": with another one every node loses its way out until it renews its lease or reboots"

@@ -106,7 +106,7 @@ func clearFolder(dir string) error {
 	if a, err := sim.ReadAccess(region); err == nil && a.Alive() {
 		return outcome.Refuse("a rehearsal is still running in "+dir,
 			fmt.Sprintf("its region runs as process %d", a.PID),
-			advice.Sayf("stop it with %s", advice.Bastide("sim", "stop", "--dir", region)))
+			advice.Sayf("stop it with `%s`", advice.Bastide("sim", "stop", "--dir", region)))
 	}
 	return folder.Remove()
 }

@@ -104,7 +104,7 @@ func (c *Cloud) allowed(removals []Removal) error {
 			unprotect := advice.Command{"scw", "secret", "secret", "unprotect", r.Item.CloudID, "region=" + string(c.Region)}
 			return outcome.Refuse(fmt.Sprintf("cannot delete the estate %s with its data of the class %s", c.estate.Name, class),
 				fmt.Sprintf("the secret %s is protected", r.Item.Name),
-				advice.Sayf("remove the protection (%s, or %s), or remove %s from --delete-data", how, unprotect, class))
+				advice.Sayf("remove the protection (%s, or `%s`), or remove %s from --delete-data", how, unprotect, class))
 		}
 	}
 	return nil
@@ -117,9 +117,9 @@ func protected(it Item) (how advice.Advice, is bool) {
 	case blueprint.MetalServer:
 		return advice.Advice{}, s.Protected
 	case blueprint.Secret:
-		return advice.Sayf("protected: false for it in the file and %s", advice.Up()), s.Protected
+		return advice.Sayf("protected: false for it in the file and `%s`", advice.Up()), s.Protected
 	case blueprint.PostgresSecret:
-		return advice.Sayf("%s", advice.Up()), s.Protected
+		return advice.Sayf("`%s`", advice.Up()), s.Protected
 	}
 	return advice.Advice{}, false
 }

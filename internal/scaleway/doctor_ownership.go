@@ -131,7 +131,7 @@ func (p *Premises) surplus(g *blueprint.Graph) (out []problem.Problem, told map[
 			}
 			out = append(out, finding(what+name,
 				"it is not in the file any more, but still exists: "+strings.Join(parts, ", "),
-				advice.Sayf("%s deletes it, and asks first", advice.Up())))
+				advice.Sayf("`%s` deletes it, and asks first", advice.Up())))
 		} else if number, ok := strings.CutPrefix(name, g.Estate+"-cp-"); ok {
 			told[name] = true
 			out = append(out, finding("control plane node "+name,

@@ -242,7 +242,7 @@ func (c *Cloud) moved(there, here any) error {
 			"write another scaleway.region or scaleway.project into the file")
 	}
 	return outcome.Refuse(fmt.Sprintf("%s is in %s; an estate cannot move", c.estate.Name, there), fmt.Sprintf("the file says %s", here),
-		advice.Sayf("write %s in the file again; to move, run %s with that file first, or give the estate in %s another "+
+		advice.Sayf("write %s in the file again; to move, run `%s` with that file first, or give the estate in %s another "+
 			"name; if a rebuild has moved it, your file is only old, so destroy nothing",
 			there, advice.Bastide("destroy", advice.Env), here))
 }

@@ -95,7 +95,7 @@ func (inv *Inventory) Prove(step, object, digest string) {
 	case doubted >= 0 && digest == "":
 		it := &inv.Items[doubted]
 		it.Second = false
-		it.Broken = fmt.Sprintf("bastide does not use the snapshot %s: %s; %s deletes it "+
+		it.Broken = fmt.Sprintf("bastide does not use the snapshot %s: %s; `%s` deletes it "+
 			"if no volume uses it, and the next run builds the image again; if you know its content, give it the tag %sDIGEST",
 			it.CloudID, it.Doubt, advice.Bastide("image", "prune", advice.Env), blueprint.TagDigest)
 	}

@@ -141,10 +141,10 @@ func (r *reader) metalServers() {
 		v := metalVerdict(s.Server)
 		replace := replaceCommand(nodeOf(stepOf(s.Tags)))
 		if v.Failed != "" {
-			v.Failed += fmt.Sprintf("; to get another server, run %s; to go on without it, lower the pool's count", replace)
+			v.Failed += fmt.Sprintf("; to get another server, run `%s`; to go on without it, lower the pool's count", replace)
 		}
 		if slices.Contains(s.Tags, tagCancelling) {
-			v.Failed = fmt.Sprintf("a run may have cancelled it, and then Scaleway deletes it when its month ends; run %s",
+			v.Failed = fmt.Sprintf("a run may have cancelled it, and then Scaleway deletes it when its month ends; run `%s`",
 				replace)
 		}
 		private, enabled := joins(s.Server)

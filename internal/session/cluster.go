@@ -31,7 +31,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 		if v.Inventory.HasServers() {
 			return outcome.Refuse("servers of "+s.Estate.Name+" exist, its secrets bundle does not",
 				fmt.Sprintf("%s is missing, and a new bundle would not fit the cluster", s.Vault().Path),
-				advice.Sayf("restore it with %s, or copy your backup back", advice.Bastide("secrets", "restore", advice.Env)))
+				advice.Sayf("restore it with `%s`, or copy your backup back", advice.Bastide("secrets", "restore", advice.Env)))
 		}
 		return nil
 	}
@@ -198,7 +198,7 @@ func (s *Session) Reachable(v *Survey) error {
 		return v.NoAccess
 	}
 	if v.Cluster == nil || !v.Inventory.HasServers() {
-		return outcome.Refuse(s.Estate.Name+" has no nodes", "", advice.Sayf("create them with %s", advice.Up()))
+		return outcome.Refuse(s.Estate.Name+" has no nodes", "", advice.Sayf("create them with `%s`", advice.Up()))
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (s *Session) Locate(ctx context.Context, needs ...scaleway.Product) (v *Sur
 	gateway := v.Inventory.GatewayIP()
 	if !gateway.IsValid() && !v.Inventory.HasServers() {
 		return nil, a, outcome.Refuse(s.Estate.Name+" cannot be reached", "it has no gateway or node at Scaleway",
-			advice.Sayf("create it with %s", advice.Up()))
+			advice.Sayf("create it with `%s`", advice.Up()))
 	}
 
 	a = config.AddressesOf(v.Graph, v.Estate, gateway)

@@ -61,7 +61,7 @@ func (s *Session) shutOut(ctx context.Context, v *Survey) error {
 		return nil
 	}
 	return outcome.CannotTell(CannotReach, "their firewall differs from the file, and none of them answers",
-		advice.Sayf("run %s, which opens it to admin.cidrs first", advice.Up()))
+		advice.Sayf("run `%s`, which opens it to admin.cidrs first", advice.Up()))
 }
 
 // Answers reports whether a port of a node answers a new connection. A firewall may accept one and

@@ -106,13 +106,13 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 		// The plan registers the key, so the state of the nodes is only unknown for now.
 		err = outcome.CannotTell("cannot reach the nodes yet",
 			"the bastion accepted none of your SSH keys, and one of admin.sshKeys is not registered",
-			advice.Sayf("run %s, which registers it first", advice.Up())).Because(err)
+			advice.Sayf("run `%s`, which registers it first", advice.Up())).Because(err)
 	case s.lock.Load() == nil:
 		// If a run was killed after it registered a key, the gateway may not know the key. To make
 		// it read the keys again is a change, so that needs the lock.
 		v.StaleKeys = true
 		why := "the bastion accepted none of your SSH keys"
-		do := advice.Sayf("run %s, which makes the bastion read the project's SSH keys again; if it still accepts none, %s",
+		do := advice.Sayf("run `%s`, which makes the bastion read the project's SSH keys again; if it still accepts none, %s",
 			advice.Up(), OwnKey)
 		if !s.config.Writes {
 			err = outcome.Refuse(CannotReach, why, do).Because(err)
@@ -217,7 +217,7 @@ func (s *Session) CheckAccess(v *Survey) error {
 	case why == "", s.Pod() != nil, member.UsesPublicAPI(s.Estate, v.Reader):
 		return nil
 	case !v.Inventory.HasServers():
-		return outcome.Refuse(CannotReach, why, advice.Sayf("repair it with %s", advice.Up()))
+		return outcome.Refuse(CannotReach, why, advice.Sayf("repair it with `%s`", advice.Up()))
 	case broken == nil:
 		return outcome.CannotTell(CannotReach, why, advice.Run(advice.Up(), "repairs that first"))
 	}

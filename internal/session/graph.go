@@ -74,7 +74,7 @@ func (s *Session) checkImported(inv *scaleway.Inventory) error {
 	if inv.Importing {
 		return outcome.Refuse("the import of "+s.Estate.Name+" is not finished",
 			"some resources still lack their tags, and up would create them again",
-			advice.Sayf("run %s", advice.Bastide("import", advice.Env)))
+			advice.Sayf("run `%s`", advice.Bastide("import", advice.Env)))
 	}
 	return nil
 }

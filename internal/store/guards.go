@@ -91,7 +91,7 @@ func (s *Store) shutOut(what string, refused error) error {
 	err := s.objects.CannotTell(what, refused)
 	if told, is := errors.AsType[*outcome.Error](err); is {
 		told.Do = told.Do.And(advice.Sayf("the bucket policy lacks all who got their rights after the last up, "+
-			"so let an admin with access run %s, or %s and run up yourself", advice.Up(), ownerDeletes))
+			"so let an admin with access run `%s`, or %s and run up yourself", advice.Up(), ownerDeletes))
 	}
 	return err
 }

@@ -187,7 +187,7 @@ func (s *Store) taken(there *State, r Request) error {
 		busy = errPodBusy
 	}
 	return outcome.Refuse(s.o.Estate+" is locked", there.String(),
-		advice.Sayf("wait for it to end; if you are sure that it is dead, remove the lock with %s",
+		advice.Sayf("wait for it to end; if you are sure that it is dead, remove the lock with `%s`",
 			UnlockCommand(there.ID))).Because(busy)
 }
 

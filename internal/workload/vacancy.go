@@ -46,7 +46,7 @@ func (v *Vacancy) empty(ctx context.Context, role estate.Role, repairs bool) err
 	alone := len(v.drainer.Nodes) == 1
 	if role == estate.RoleControlPlane && !alone && !k.Schedulable && !k.CordonedHere() {
 		return outcome.Refuse(k.Name+" is not rebooted: "+Cordoner(k)+" cordoned it",
-			"bastide could not tell when it is healthy again", advice.Sayf("run %s first", uncordonCommand(k.Name)))
+			"bastide could not tell when it is healthy again", advice.Sayf("run `%s` first", uncordonCommand(k.Name)))
 	}
 	if !repairs {
 		if err := v.drainer.awaitTurn(ctx, v.api, k, v.say); err != nil {

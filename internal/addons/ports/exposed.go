@@ -44,7 +44,7 @@ func (m Metal) Exposed(a Agents, claims []Claim) []problem.Problem {
 	if len(nodes) > 0 {
 		fix := advice.Sayf("%s", advice.Up())
 		if key := cilium.Reopens(m.Estate); key != "" {
-			fix = advice.Sayf("remove %s from addons.cilium.values, and run %s", key, advice.Up())
+			fix = advice.Sayf("remove %s from addons.cilium.values, and run `%s`", key, advice.Up())
 		} else if a.Overridden != "" {
 			fix = advice.Sayf("remove %s from the CiliumNodeConfig %s, and restart Cilium's agents", cilium.AddressesKey,
 				a.Overridden)

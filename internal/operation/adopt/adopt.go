@@ -124,7 +124,7 @@ func mayImport(s *session.Session) error {
 	there, err := s.Vault().Exists()
 	if err == nil && !there {
 		return outcome.Refuse("there is no secrets bundle", "import needs the secrets of the existing cluster to read its nodes",
-			advice.Sayf("run %s", advice.Bastide("secrets", "import", advice.Env, "FILE")))
+			advice.Sayf("run `%s`", advice.Bastide("secrets", "import", advice.Env, "FILE")))
 	}
 	return err
 }

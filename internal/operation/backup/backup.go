@@ -223,7 +223,7 @@ func (s *Bucket) take(
 	if there, err := s.store.Exists(ctx); err != nil || !there {
 		return snap,
 			cmp.Or[error](err, outcome.Refuse("no snapshot was taken", "the estate's bucket "+s.store.Name+" does not exist",
-				advice.Sayf("run %s, which creates it", advice.Up())))
+				advice.Sayf("run `%s`, which creates it", advice.Up())))
 	}
 	f, err := snapshot.Scratch()
 	if err != nil {
@@ -262,7 +262,7 @@ func fetchSnapshot(ctx context.Context, s *session.Session, f *os.File) error {
 	}
 	if err != nil {
 		return outcome.Fail("the snapshot that "+from.Node+" sent is not good", err.Error(),
-			advice.Sayf("run the command again; if it fails again, run %s", advice.Bastide("status", advice.Env))).Because(err)
+			advice.Sayf("run the command again; if it fails again, run `%s`", advice.Bastide("status", advice.Env))).Because(err)
 	}
 	return nil
 }
@@ -302,7 +302,7 @@ func (s *Bucket) replicate(ctx context.Context, snap Snapshot, f *os.File) error
 	}
 	if err != nil {
 		return outcome.Fail("the snapshot "+snap.ID+" is good, but was not copied to the replica", "",
-			advice.Sayf("when the replica works again, run %s", advice.Bastide("etcd", "check", advice.Env))).Because(err)
+			advice.Sayf("when the replica works again, run `%s`", advice.Bastide("etcd", "check", advice.Env))).Because(err)
 	}
 	if err := s.pruneSnapshots(ctx, replica); err != nil {
 		s.Notice("old snapshots are kept in the replica: " + err.Error())

@@ -66,11 +66,11 @@ func (e *examination) shutNodePorts(ctx context.Context) ([]problem.Problem, err
 		p.Advice = advice.Say("give them the type ClusterIP; to serve the internet, name them in edge.hosts")
 	case agents.Serve:
 		p.Why = "Cilium serves node ports at no address of the private network"
-		p.Advice = advice.Sayf("remove nodePort.addresses from addons.cilium.values, and run %s", advice.Up())
+		p.Advice = advice.Sayf("remove nodePort.addresses from addons.cilium.values, and run `%s`", advice.Up())
 	default:
 		p.Why = "the nodes' firewall drops all traffic to these ports"
 		p.Advice = advice.Sayf("write this to nodeports.yaml next to estate.yaml, add it to talos.patches.all, "+
-			"and run %s:\n%s", advice.Up(), config.NodePortsPatch(e.survey.Estate))
+			"and run `%s`:\n%s", advice.Up(), config.NodePortsPatch(e.survey.Estate))
 	}
 	return []problem.Problem{p}, nil
 }

@@ -82,7 +82,7 @@ func (r *replace) addRemovals(v *session.Survey) error {
 		server, ok := v.Graph.ServerOf(node)
 		if !ok {
 			return outcome.Refuse("cannot replace "+node, "the file has no such node",
-				advice.Sayf("see the nodes with %s", advice.Bastide("status", advice.Env)))
+				advice.Sayf("see the nodes with `%s`", advice.Bastide("status", advice.Env)))
 		}
 		if n := v.Inventory.Whole(node); len(n.Parts) > 0 || server.Kind == blueprint.KindMetalServer {
 			// Kubernetes may still have its node

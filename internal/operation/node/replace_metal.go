@@ -50,7 +50,7 @@ func describeOrders(ctx context.Context, v *session.Survey, removal plan.Plan) e
 		have, _ := old.Spec.(blueprint.MetalServer)
 		if have.Protected {
 			return outcome.Refuse("nothing was deleted: "+want.Name+" is protected", "Scaleway does not cancel such a server",
-				advice.Sayf("lift that with %s",
+				advice.Sayf("lift that with `%s`",
 					advice.Command{"scw", "baremetal", "server", "update", old.CloudID, "protected=false", "zone=" + old.Zone}))
 		}
 		offer, err := v.Cloud.Offers().Offer(ctx, want)

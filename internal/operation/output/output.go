@@ -41,7 +41,7 @@ func Read(ctx context.Context, s *session.Session, name string) ([]Value, error)
 	if err != nil {
 		return nil, err
 	}
-	create := advice.Sayf("create it with %s", advice.Up())
+	create := advice.Sayf("create it with `%s`", advice.Up())
 	if !slices.ContainsFunc(v.Graph.Steps, func(step blueprint.Step) bool { return exists(v, step.ID) }) {
 		return nil, outcome.Refuse(s.Estate.Name+" has no outputs", "the project has no resource of it", create)
 	}
@@ -53,7 +53,7 @@ func Read(ctx context.Context, s *session.Session, name string) ([]Value, error)
 	switch {
 	case i < 0:
 		return nil, outcome.Refuse(fmt.Sprintf("%s has no output %q", s.Estate.Name, name), similar(all, name),
-			advice.Sayf("list them with %s", advice.Bastide("output", advice.Env)))
+			advice.Sayf("list them with `%s`", advice.Bastide("output", advice.Env)))
 	case all[i].Items == nil:
 		return nil, outcome.Refuse(name+" has no value yet", "its resource does not exist", create)
 	}

@@ -64,7 +64,7 @@ func verified(
 			lines = append(lines, c.Name+": "+c.Detail)
 		}
 	}
-	do := fmt.Sprintf("run %s on the real estate", advice.Bastide("verify", advice.Env))
+	do := fmt.Sprintf("run `%s` on the real estate", advice.Bastide("verify", advice.Env))
 	var names []string
 	for _, n := range v.NotChecked {
 		if simulated && slices.Contains(verify.Checks(), n.What) { // a whole check, and not one of its lines

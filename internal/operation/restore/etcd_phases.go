@@ -144,7 +144,7 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 			r.resets++
 			if r.resets > maxResets {
 				return outcome.Fail("etcd data keeps reappearing on the control plane nodes", "",
-					advice.Sayf("look at them with %s, then run the command again", advice.Bastide("status", advice.Env)))
+					advice.Sayf("look at them with `%s`, then run the command again", advice.Bastide("status", advice.Env)))
 			}
 
 			if !r.etcdSaved {

@@ -128,7 +128,7 @@ func planScale(ctx context.Context, s *session.Session, v *session.Survey, want 
 	}
 	if nodes := v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)]; !nodes.Settled {
 		return p, outcome.CannotTell("no node was added or removed", "the Kubernetes API does not answer",
-			advice.Sayf("see %s", advice.Bastide("status", advice.Env)))
+			advice.Sayf("see `%s`", advice.Bastide("status", advice.Env)))
 	}
 	if len(join) > 0 {
 		return p, requireApplied(whole)
@@ -142,7 +142,7 @@ func requireApplied(p plan.Plan) error {
 		if a.Step.Kind == blueprint.KindMachine || a.Step.Kind == blueprint.KindServer {
 			return outcome.Refuse("no node was added: "+a.Step.Node+" differs from the file",
 				"a new node would get settings that nobody has applied yet",
-				advice.Sayf("get the newest version of the file, or apply this one with %s", advice.Up()))
+				advice.Sayf("get the newest version of the file, or apply this one with `%s`", advice.Up()))
 		}
 	}
 	return nil

@@ -79,7 +79,7 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 			return nil, outcome.Refuse(fmt.Sprintf("%s is older than its newest copy", s.Vault().Path),
 				fmt.Sprintf("%s also has a newer one, number %d (digest %s...)", place.Title, number,
 					lists[i][len(lists[i])-1].Digest[:12]),
-				advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with %s; or, if yours is right, run %s",
+				advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with `%s`; or, if yours is right, run `%s`",
 					advice.Bastide("secrets", "restore", advice.Env, "--replace"), advice.Bastide("secrets", "rekey", advice.Env)))
 		}
 		c.states = append(c.states, copyState{place, standing, number, "the secrets bundle", sealed})
@@ -171,7 +171,7 @@ func CheckCopies(ctx context.Context, s *session.Session) scaleway.Check {
 	path := s.Vault().Path
 	there, err := s.Vault().Exists()
 	if err == nil && !there {
-		found(path, "is missing", advice.Sayf("restore it with %s, or create it with %s for a new cluster",
+		found(path, "is missing", advice.Sayf("restore it with `%s`, or create it with `%s` for a new cluster",
 			advice.Bastide("secrets", "restore", advice.Env), advice.Bastide("secrets", "new", advice.Env)))
 		return check
 	}
@@ -208,11 +208,11 @@ func checkStore(ctx context.Context, s *session.Session, open func(*session.Sess
 	}
 	switch standing, number := store.Stand(copies, sealed); standing {
 	case store.Lacking:
-		found(place.Title, "has no current copy of "+path, advice.Sayf("run %s, which creates one", advice.Up()))
+		found(place.Title, "has no current copy of "+path, advice.Sayf("run `%s`, which creates one", advice.Up()))
 		return nil
 	case store.Behind:
 		found(path, fmt.Sprintf("is older than the copy number %d in %s", number, place.Title),
-			advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with %s",
+			advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with `%s`",
 				advice.Bastide("secrets", "restore", advice.Env, "--replace")))
 		return nil
 	}
@@ -220,7 +220,7 @@ func checkStore(ctx context.Context, s *session.Session, open func(*session.Sess
 	var damaged *store.DamagedError
 	if errors.As(err, &damaged) {
 		found(place.Title, err.Error(),
-			advice.Sayf("delete that object with an S3 client, then run %s, which creates it again", advice.Up()))
+			advice.Sayf("delete that object with an S3 client, then run `%s`, which creates it again", advice.Up()))
 		return nil
 	}
 	return err

@@ -221,7 +221,7 @@ func (u *up) permit(p plan.Plan) error {
 		if u.Try > 0 && a.Step.Kind == blueprint.KindMachine && a.Disruption == plan.Reboot {
 			return outcome.Refuse("--try does not work for this plan",
 				"the change of "+a.Step.Node+" needs a reboot, and Talos cannot undo that",
-				advice.Sayf("run %s without --try; nothing was changed", advice.Up()))
+				advice.Sayf("run `%s` without --try; nothing was changed", advice.Up()))
 		}
 	}
 	return nil

@@ -118,7 +118,7 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 		return nil, context.Cause(ctx)
 	case left != nil || unswept != nil:
 		failure := fail(problem.VerifyCleanUp, "clean-up", "%s", errors.Join(left, unswept))
-		results = append(results, failure.withAdvice(advice.Sayf("run %s again", advice.Bastide("verify", advice.Env))))
+		results = append(results, failure.withAdvice(advice.Sayf("run `%s` again", advice.Bastide("verify", advice.Env))))
 	}
 	return results, err
 }

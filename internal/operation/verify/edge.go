@@ -33,7 +33,7 @@ type unreachedError struct{ error }
 // edge asks each address of the edge for each host. It never connects to what DNS answers.
 func (r *run) edge(ctx context.Context) []result {
 	if len(r.addresses.Edge) == 0 {
-		return one(fail(problem.VerifyEdge, "edge", "it has no address").withAdvice(advice.Sayf("run %s", advice.Up())))
+		return one(fail(problem.VerifyEdge, "edge", "it has no address").withAdvice(advice.Sayf("run `%s`", advice.Up())))
 	}
 	roots := edge.Roots(r.Estate)
 	var external []edge.Record
@@ -139,7 +139,7 @@ func (r *run) checkHost(ctx context.Context, name string, host edge.Host, roots 
 		if invalid := got.VerifyCertificate(host.Name, roots); invalid != nil {
 			describe := advice.Kubectl("--namespace", estate.EdgeNamespace, "describe", "certificate", host.Name)
 			return fail(problem.VerifyEdge, name, "%s has no valid certificate: %s", address, invalid).
-				withAdvice(advice.Sayf("see %s", describe))
+				withAdvice(advice.Sayf("see `%s`", describe))
 		}
 		if got.Failure() != "" && (host.State == edge.Served || host.State == edge.NotChecked) {
 			return fail(problem.VerifyEdge, name, "at %s, a request for %s %s", address, host.Path, got.Failure())

@@ -82,8 +82,8 @@ func (e *advisedError) Error() string { return e.why }
 
 // Advice that several checks give.
 var (
-	seeStatus       = advice.Sayf("see %s", advice.Bastide("status", advice.Env))
-	restorePolicies = advice.Sayf("%s restores the policies", advice.Up())
+	seeStatus       = advice.Sayf("see `%s`", advice.Bastide("status", advice.Env))
+	restorePolicies = advice.Sayf("`%s` restores the policies", advice.Up())
 )
 
 // verdictOf sums up the results of an estate. One failure fails the verdict, even if other checks could not run.

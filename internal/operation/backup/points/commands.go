@@ -34,7 +34,7 @@ func Create(ctx context.Context, e operation.Env) (p Point, err error) {
 	take := func(_ context.Context, there bool) (*operation.Proposal, error) {
 		if !there {
 			return nil, outcome.Refuse(what, "the estate's bucket "+k.bucket.Name+" does not exist",
-				advice.Sayf("run %s, which creates it", advice.Up()))
+				advice.Sayf("run `%s`, which creates it", advice.Up()))
 		}
 		return propose(e, plan.Create, e.Estate.Name, func(ctx context.Context) (err error) {
 			p, err = k.Take(ctx)
