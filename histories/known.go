@@ -50,7 +50,7 @@ var unplayableCommands = map[string]string{
 	`kubectl( (-n|--namespace) \S+)? (get|describe|logs)`: "it only reads",
 	`talosctl -n \S+ (dmesg|logs|service|get)`:            "it only reads",
 	`bastide iam`:                            "the estate has its API keys from the beginning",
-	`bastide secrets rotate`:                 "the model takes no new machine configuration",
+	`bastide secrets rotate`:                 "the model stores a new machine configuration, and does not run it",
 	`bastide upgrade ENV --(to|kubernetes)`:  "the model installs no other version",
 	`bastide unlock`:                         "the user waits until the lock expires",
 	`bastide destroy`:                        "the step destroy plays it, together with a restore",

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/json"
@@ -139,8 +140,24 @@ func listed(all []item, query url.Values) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, func(o item) bool { return !selector.Matches(labels.Set(o.GetLabels())) })
+	byField, err := fields.ParseSelector(query.Get("fieldSelector"))
+	if err != nil {
+		return nil, err
+	}
+
+	all = slices.DeleteFunc(all, func(o item) bool {
+		return !selector.Matches(labels.Set(o.GetLabels())) || !hasFields(o, byField)
+	})
 	return json.Marshal(map[string][]item{"items": all})
+}
+
+// hasFields reports whether an object matches a field selector.
+func hasFields(o item, selector fields.Selector) bool {
+	values := fields.Set{}
+	for _, wanted := range selector.Requirements() {
+		values[wanted.Field] = field(o, strings.Split(wanted.Field, ".")...)
+	}
+	return selector.Matches(values)
 }
 
 func merged(o item, change []byte) (item, error) {

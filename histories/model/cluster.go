@@ -134,9 +134,7 @@ func (c *Cluster) PowerOn(m hardware.Machine) {
 	}
 	n := c.nodes[m.ServerID]
 	n.Machine = m
-	n.on = true
-	n.boots++
-	n.since = time.Now()
+	n.boot()
 }
 
 // PowerOff keeps the node's configuration and data.

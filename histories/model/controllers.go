@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/siderolabs/talos/pkg/machinery/constants"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
@@ -28,6 +29,7 @@ func (c controllers) settle(ctx context.Context) {
 		c.settled = c.revision
 		c.settledAt = time.Now()
 		c.registerNodes()
+		c.mirrorAPIServer()
 		c.markLostNodes()
 		c.releaseVolumes()
 		c.runWorkloads()
@@ -70,6 +72,19 @@ func (c controllers) registerNodes() {
 				"addresses": [{"type": "InternalIP", "address": %q}],
 				"conditions": [{"type": "Ready", "status": %q, "lastTransitionTime": %q}]}}`, boot, c.running(true).kubernetes(),
 				m.address(), map[bool]string{false: "Unknown", true: "True"}[m.on], m.since.UTC().Format(time.RFC3339))
+		}
+	}
+}
+
+// mirrorAPIServer shows the static pod in Kubernetes, where bastide looks for it after a change of the node.
+func (c controllers) mirrorAPIServer() {
+	for _, m := range c.machines() {
+		pod := object(`{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "kube-apiserver-%s",
+			"namespace": "kube-system", "annotations": {%q: "1", "kubernetes.io/config.mirror": "1"}},
+			"spec": {"nodeName": %q}, "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}`,
+			m.Name, constants.AnnotationStaticPodConfigVersion, m.Name)
+		if m.on && m.apiCertificate != nil && c.objects[keyOf(pod)] == nil {
+			c.put(pod)
 		}
 	}
 }

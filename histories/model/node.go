@@ -44,12 +44,14 @@ type machineState struct {
 	boots  int
 	config config.Provider // nil in maintenance
 
+	kubeletSince time.Time // the boot, or the configuration if that came later
+
 	certificate, apiCertificate *tls.Certificate
 }
 
 func (m machineState) address() netip.Addr { return m.NICs[0].Address.Addr() }
 
-// node serves Talos's API. It takes one configuration, and no change of it.
+// node serves Talos's API. It stores a changed configuration at once, in every mode, and runs on as before.
 type node struct {
 	machine.UnimplementedMachineServiceServer
 	machineState
@@ -136,11 +138,41 @@ func (n *node) ApplyConfiguration(
 	}
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
+	first := n.config == nil
 	n.config = given
-	for _, r := range n.describe() {
-		err = errors.Join(err, n.resources.Create(ctx, r))
+	changed := []resource.Resource{configres.NewMachineConfigWithID(given, configres.PersistentID),
+		configres.NewMachineConfigWithID(given, configres.ActiveID)}
+	if first {
+		changed = append(changed, n.describe()...)
+	}
+	for _, r := range changed {
+		err = errors.Join(err, n.publish(ctx, r))
+	}
+
+	n.kubeletSince = time.Now()
+	if in.Mode == machine.ApplyConfigurationRequest_REBOOT {
+		n.boot()
 	}
 	return answer, errors.Join(err, n.cluster.issueCertificates())
+}
+
+// publish creates a resource, or replaces the one with its ID.
+func (n *node) publish(ctx context.Context, r resource.Resource) error {
+	old, err := n.resources.Get(ctx, r.Metadata())
+	if err != nil {
+		return n.resources.Create(ctx, r)
+	}
+
+	r.Metadata().SetVersion(old.Metadata().Version())
+	return n.resources.Update(ctx, r)
+}
+
+// boot starts the node, or restarts it. The caller holds the cluster's lock.
+func (n *node) boot() {
+	n.on = true
+	n.boots++
+	n.since = time.Now()
+	n.kubeletSince = n.since
 }
 
 // issueCertificates does so for all configured nodes, once the control plane node is one of them.
@@ -171,12 +203,14 @@ func (m machineState) describe() []resource.Resource {
 	ip := k8s.NewNodeIP(k8s.NamespaceName, k8s.KubeletID)
 	ip.TypedSpec().Addresses = []netip.Addr{m.address()}
 	pod := k8s.NewStaticPod(k8s.NamespaceName, k8s.APIServerID)
-	pod.TypedSpec().Pod = object(`{"metadata": {"annotations": {%q: "1"}}}`,
-		constants.AnnotationStaticPodConfigVersion).Object
+	pod.TypedSpec().Pod = object(`{"metadata": {"name": %q, "annotations": {%q: "1"}}}`,
+		k8s.APIServerID, constants.AnnotationStaticPodConfigVersion).Object
 	running := k8s.NewStaticPodStatus(k8s.NamespaceName, "kube-system/"+k8s.APIServerID+"-"+m.Name)
 	running.TypedSpec().PodStatus = object(`{"conditions": [{"type": "Ready", "status": "True"}]}`).Object
+	kubelet := k8s.NewKubeletSpec(k8s.NamespaceName, k8s.KubeletID)
+	kubelet.TypedSpec().Image = m.config.K8sKubeletConfig().Image()
 	return []resource.Resource{status, ephemeral, ip, pod, running, k8s.NewAPIServerConfig(k8s.APIServerConfigID),
-		configres.NewMachineConfigWithID(m.config, configres.ActiveID)}
+		kubelet, k8s.NewKubeletConfig(k8s.NamespaceName, k8s.KubeletID)}
 }
 
 func (n *node) Reboot(context.Context, *machine.RebootRequest) (*machine.RebootResponse, error) {
@@ -208,14 +242,14 @@ func (n *node) Read(in *machine.ReadRequest, stream machine.MachineService_ReadS
 func (n *node) ServiceList(context.Context, *emptypb.Empty) (*machine.ServiceListResponse, error) {
 	m := n.now()
 	list := &machine.ServiceList{}
-	add := func(id, state string) {
+	add := func(id, state string, since time.Time) {
 		list.Services = append(list.Services, &machine.ServiceInfo{Id: id, State: state,
 			Health: &machine.ServiceHealth{Healthy: state == "Running"}, Events: &machine.ServiceEvents{
-				Events: []*machine.ServiceEvent{{Msg: "Running pre state", State: state, Ts: timestamppb.New(m.since)}}}})
+				Events: []*machine.ServiceEvent{{Msg: "Running pre state", State: state, Ts: timestamppb.New(since)}}}})
 	}
-	add("kubelet", "Running")
+	add("kubelet", "Running", m.kubeletSince)
 	if m.apiCertificate != nil {
-		add("etcd", map[bool]string{false: "Preparing", true: "Running"}[n.cluster.hasData()])
+		add("etcd", map[bool]string{false: "Preparing", true: "Running"}[n.cluster.hasData()], m.since)
 	}
 	return &machine.ServiceListResponse{Messages: []*machine.ServiceList{list}}, nil
 }

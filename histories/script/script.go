@@ -63,6 +63,7 @@ var Calls = map[string]string{
 	"volume":    "^/block/.*/volumes",
 	"mark":      "/persistentvolumes/",
 	"server":    "^/instance/.*/servers/",
+	"gateway":   "^/vpc-gw/.*/gateways/",
 	"dump":      "^/rdb/.*/backups$",
 	"load":      "^/rdb/.*/restore$",
 	"database":  "^/rdb/.*/databases",
