@@ -12,6 +12,7 @@ type Absence struct {
 	say          func(text string)
 	begun        bool // the node belongs to the edge, and other nodes have to wait for it
 	brokenBefore bool // it was Ready and did not serve, so a reboot is no reason to expect that it will
+	successors   successors
 }
 
 // Leave leads visitors away from a node, and waits until none comes any more. The last node that serves

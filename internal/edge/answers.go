@@ -71,13 +71,33 @@ func (r *Router) awaitFirstAnswers(ctx context.Context, nodes []string, leaving 
 	return nil
 }
 
-// awaitAnswers waits while one of the nodes fails a request that another node answers, which may be one whose address
-// is leaving DNS. Cilium's agent is ready before it has loaded the programs through which the proxy reaches pods. A
-// lasting difference is only a warning, because the application may be its cause.
+// awaitAnswers compares nodes that are about to enter DNS. A lasting difference is only a warning, because the
+// application may be its cause.
 func (r *Router) awaitAnswers(ctx context.Context, nodes []string, leaving []netip.Addr, say func(string)) error {
+	lasting, err := r.compare(ctx, nodes, leaving, say)
+	if err != nil || len(lasting) == 0 {
+		return err
+	}
+
+	// A node may have stopped serving during the wait.
+	if err := r.awaitService(ctx, nodes, proxyIfInstalled, say); err != nil {
+		return err
+	}
+	for _, c := range lasting {
+		r.Warn(c.warning())
+	}
+	return nil
+}
+
+// compare waits while one of the nodes fails a request that another node answers, which may be one whose address is
+// leaving DNS. Cilium's agent is ready before it has loaded the programs through which the proxy reaches pods. It
+// returns the differences that outlast the wait.
+func (r *Router) compare(
+	ctx context.Context, nodes []string, leaving []netip.Addr, say func(string),
+) ([]comparison, error) {
 	open := r.planComparisons(ctx, nodes, leaving)
 	if len(open) == 0 {
-		return nil
+		return nil, nil
 	}
 
 	err := r.Pauses.Until(ctx, answersWithin, func(ctx context.Context) error {
@@ -97,39 +117,7 @@ func (r *Router) awaitAnswers(ctx context.Context, nodes []string, leaving []net
 		say("waiting until it serves the edge; " + open[0].node + ": " + open[0].difference)
 		return nil
 	}, func(time.Duration) error { return nil })
-	if err != nil || len(open) == 0 {
-		return err
-	}
-
-	// A node may have stopped serving during the wait.
-	if err := r.awaitService(ctx, nodes, proxyIfInstalled, say); err != nil {
-		return err
-	}
-	for _, c := range open {
-		r.Warn(c.node + " enters DNS although it fails where another node answers: " + c.difference +
-			"; check the proxy and the Cilium agent on that node")
-	}
-	return nil
-}
-
-// awaitSuccessors compares the nodes that would enter DNS when this one leaves it, such as one that an interrupted run
-// was still waiting for.
-func (a *Absence) awaitSuccessors(ctx context.Context) error {
-	r := a.router
-	unlisted := slices.DeleteFunc(slices.Clone(r.nodes()), func(node string) bool {
-		return node == a.node || r.Listed(node) || r.isAway(node)
-	})
-	if len(unlisted) == 0 {
-		return nil
-	}
-
-	states, err := r.readStates(ctx, proxyIfInstalled)
-	if err != nil {
-		return nil //nolint:nilerr // without Kubernetes, no node enters DNS
-	}
-
-	serving := slices.DeleteFunc(unlisted, func(node string) bool { return !states.of(node).serves() })
-	return r.awaitFirstAnswers(ctx, serving, []netip.Addr{r.Cluster.Address(a.node)}, a.say)
+	return open, err
 }
 
 // planComparisons returns a comparison for each of the nodes and each host, if there is another node to ask.
@@ -210,6 +198,11 @@ func (c *comparison) update(ctx context.Context, request Requester) {
 	case c.difference == "" && anyAnswers(c.others, ask):
 		c.difference = "a request for " + c.host + c.path + " " + got.Failure()
 	}
+}
+
+func (c *comparison) warning() string {
+	return c.node + " enters DNS although it fails where another node answers: " + c.difference +
+		"; check the proxy and the Cilium agent on that node"
 }
 
 // anyAnswers asks all addresses at once, and says whether the application answers at one.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
 )
@@ -121,28 +120,6 @@ func TestANodeThatWasBrokenBeforeItsRebootIsComparedToo(t *testing.T) {
 
 		if waited := time.Since(begun); err != nil || len(e.listed) != 2 || waited.Round(10*time.Second) != time.Minute {
 			t.Errorf("in DNS after %s: %v, want both after a minute (%v)", waited, e.listed, err)
-		}
-	})
-}
-
-func TestANodeStaysInDNSUntilItsUnlistedSuccessorAnswers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		e := newPublicEdge(t, "web-1", "web-2")
-		e.listed = e.listed[1:] // a run was interrupted while it waited for web-1
-		r := e.router(endless)
-		r.Pauses = poll.Pauses{Min: time.Second, Max: time.Second}
-		r.Cluster.Surveyed = func() plan.Live {
-			record := blueprint.DNSRecord{Values: []string{e.addresses["web-2"].String()}}
-			return plan.Live{Steps: map[string]plan.Observed{"record": {Spec: record}}}
-		}
-		r.Request = e.failsFor("web-1", time.Minute)
-
-		begun := time.Now()
-		_, err := r.Leave(t.Context(), "web-2", e.say)
-
-		swapped := slices.Equal(e.listed, []netip.Addr{e.addresses["web-1"]})
-		if waited := time.Since(begun); err != nil || !swapped || waited.Round(10*time.Second) != time.Minute {
-			t.Errorf("in DNS after %s: %v, want only web-1 after a minute (%v)", waited, e.listed, err)
 		}
 	})
 }

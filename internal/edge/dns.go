@@ -39,6 +39,28 @@ func (r *Router) Listed(node string) bool {
 	return listed
 }
 
+// listedNow is Listed with the changes of this run.
+func (r *Router) listedNow(node string) bool {
+	if added, known := r.written.Load(r.Cluster.Address(node)); known {
+		return added.(bool)
+	}
+	return r.Listed(node)
+}
+
+// point changes the records with Cloud.Point, and remembers the change.
+func (r *Router) point(ctx context.Context, in []netip.Addr, out netip.Addr) (time.Duration, error) {
+	ttl, err := r.Cloud.Point(ctx, r.Records, in, out)
+	if err != nil {
+		return ttl, err
+	}
+
+	r.written.Store(out, false)
+	for _, address := range in {
+		r.written.Store(address, true)
+	}
+	return ttl, nil
+}
+
 // inDNS says whether clients may know the address of a node. It may have left the file, and an interrupted run
 // may have taken it out of the records a moment ago.
 func (r *Router) inDNS(node string) bool {
@@ -56,16 +78,17 @@ func (a *Absence) leaveDNS(ctx context.Context) error {
 	if _, forgotten := r.forgotten.Load(r.Cluster.Address(a.node)); forgotten {
 		return nil
 	}
-	if err := a.awaitSuccessors(ctx); err != nil {
-		return err
-	}
 
 	var ttl time.Duration
 	var waiting string
 	err := r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) (err error) {
-		r.turn.Lock()
-		defer r.turn.Unlock()
 		ttl, waiting, err = a.tryLeaveDNS(ctx)
+		for err == nil && len(a.successors.due) > 0 { // outside the turn, because it can take minutes
+			if err = a.compareSuccessors(ctx); err == nil {
+				ttl, waiting, err = a.tryLeaveDNS(ctx)
+			}
+		}
+
 		switch {
 		case err != nil:
 			return err
@@ -79,6 +102,7 @@ func (a *Absence) leaveDNS(ctx context.Context) error {
 		return outcome.Fail(what, waiting,
 			advice.Sayf("repair that node, or take its pool out of edge.pools; then %s", r.Again))
 	})
+	a.warnOfSuccessors()
 	if err != nil || ttl == 0 {
 		return err
 	}
@@ -86,9 +110,13 @@ func (a *Absence) leaveDNS(ctx context.Context) error {
 	return awaitExpiry(ctx, max(ttl, surveyed), a.say)
 }
 
-// tryLeaveDNS returns how long to wait for clients, or else for which node to wait first.
+// tryLeaveDNS returns how long to wait for clients, or else for which node to wait first. It changes nothing while
+// successors are due for a comparison.
 func (a *Absence) tryLeaveDNS(ctx context.Context) (ttl time.Duration, waiting string, err error) {
 	r := a.router
+	r.turn.Lock()
+	defer r.turn.Unlock()
+
 	if r.isAway(a.node) {
 		return 0, a.node + " has another change first", nil
 	}
@@ -107,6 +135,8 @@ func (a *Absence) tryLeaveDNS(ctx context.Context) (ttl time.Duration, waiting s
 		a.brokenBefore = own.ready
 		_, err = a.removeAddress(ctx, others)
 		return 0, "", err
+	case a.findSuccessors(states):
+		return 0, "", nil
 	case len(others) > 0:
 		ttl, err = a.removeAddress(ctx, others)
 		return ttl, "", err
@@ -138,7 +168,7 @@ func (a *Absence) otherNodes(states nodeStates) (addresses []netip.Addr, expecte
 func (a *Absence) removeAddress(ctx context.Context, others []netip.Addr) (ttl time.Duration, err error) {
 	r := a.router
 	a.begin()
-	return r.Cloud.Point(ctx, r.Records, others, r.Cluster.Address(a.node))
+	return r.point(ctx, others, r.Cluster.Address(a.node))
 }
 
 // inFlight is the time for requests that a client began just before it forgot an address.
@@ -172,7 +202,7 @@ func (a *Absence) enterDNS(ctx context.Context, wait bool) error {
 
 	r.turn.Lock()
 	defer r.turn.Unlock()
-	if _, err := r.Cloud.Point(ctx, r.Records, []netip.Addr{r.Cluster.Address(a.node)}, netip.Addr{}); err != nil {
+	if _, err := r.point(ctx, []netip.Addr{r.Cluster.Address(a.node)}, netip.Addr{}); err != nil {
 		return err
 	}
 	a.say("back in DNS")
@@ -206,9 +236,16 @@ func (r *Router) ChangeRecord(ctx context.Context, step blueprint.Step, addresse
 			return err
 		}
 	}
-	if err := change(); err != nil || len(leaving) == 0 {
+	if err := change(); err != nil {
 		return err
 	}
+	for _, node := range entering {
+		r.written.Store(addresses[node], true)
+	}
+	if len(leaving) == 0 {
+		return nil
+	}
+
 	if err := awaitExpiry(ctx, time.Duration(max(have.TTL, want.TTL))*time.Second, say); err != nil {
 		return err
 	}

@@ -31,6 +31,7 @@ type Router struct {
 	turn      sync.Mutex // held while a node leaves or returns, so that two never count on each other
 	away      sync.Map   // names of the nodes that this run disturbs now
 	forgotten sync.Map   // addresses that left DNS in this run, and that no client has any more
+	written   sync.Map   // by address: whether this run has last added it to DNS (true) or removed it
 	newcomers newcomers
 }
 
