@@ -51,6 +51,7 @@ var unplayableCommands = map[string]string{
 	`talosctl -n \S+ (dmesg|logs|service|get)`:            "it only reads",
 	`bastide iam`:                            "the estate has its API keys from the beginning",
 	`bastide secrets rotate`:                 "the model stores a new machine configuration, and does not run it",
+	`bastide secrets (restore|rekey)`:        "the user leaves the old checkout, and the step rekey plays the latter",
 	`bastide upgrade ENV --(to|kubernetes)`:  "the model installs no other version",
 	`bastide unlock`:                         "the user waits until the lock expires",
 	`bastide destroy`:                        "the step destroy plays it, together with a restore",

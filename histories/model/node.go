@@ -83,7 +83,7 @@ func (n *node) intercept(
 	ctx context.Context, in any, call *grpc.UnaryServerInfo, next grpc.UnaryHandler,
 ) (out any, err error) {
 	method := path.Base(call.FullMethod)
-	if !slices.Contains([]string{"Reset", "Bootstrap"}, method) {
+	if !slices.Contains([]string{"Reset", "Bootstrap", "Reboot"}, method) {
 		return next(ctx, in)
 	}
 	if killed := n.cluster.Change("/talos/"+n.now().Name+"/"+method, func() { out, err = next(ctx, in) }); killed != nil {

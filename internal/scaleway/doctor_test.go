@@ -154,7 +154,7 @@ var ailments = map[string]struct {
 	"a mark that nothing explains": {func(w *world, c *scw.Client) {
 		must(block.NewAPI(c).CreateVolume(&block.CreateVolumeRequest{Zone: zone, Name: "old", FromEmpty: &block.CreateVolumeRequestFromEmpty{Size: 10e9}, PerfIops: scw.Uint32Ptr(5000),
 			Tags: []string{"bastide:estate=staging", "bastide:step=volume/staging-old-1"}}))(w)
-	}, "unexplained-marks", []string{"worker staging-old-1", "volume old", "bastide up ENV deletes it"}},
+	}, "unexplained-marks", []string{"worker staging-old-1", "volume old", "`bastide up ENV` deletes it"}},
 	"two control plane nodes on one machine": {func(w *world, c *scw.Client) {
 		group := w.find("placement-group/staging-control-plane").CloudID
 		policy := func(to instance.PlacementGroupPolicyType) {

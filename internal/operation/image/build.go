@@ -111,7 +111,7 @@ func planBuild(ctx context.Context, s *session.Session) (*Build, error) {
 	for _, i := range inv.Images() {
 		if i.Second && i.Doubt != "" {
 			s.Notice(
-				fmt.Sprintf("bastide does not use the snapshot %s (%s): %s; bastide image prune deletes it if no volume uses it",
+				fmt.Sprintf("bastide does not use the snapshot %s (%s): %s; `bastide image prune` deletes it if no volume uses it",
 					i.Name, i.CloudID, i.Doubt))
 		}
 	}

@@ -45,7 +45,7 @@ func Run(ctx context.Context, s *session.Session, id string) (text string, d Doc
 	switch {
 	case lock == nil:
 	case id == "":
-		text = fmt.Sprintf("%s\nif you are sure that this run is dead, remove the lock with %s",
+		text = fmt.Sprintf("%s\nif you are sure that this run is dead, remove the lock with `%s`",
 			lock, store.UnlockCommand(lock.ID))
 	default:
 		text = fmt.Sprintf("%s is unlocked: the lock belonged to %s, of %s on %s",
