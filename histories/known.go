@@ -64,6 +64,8 @@ var unplayableCommands = map[string]string{
 	`kubectl patch pv \S+ --type json`:       "it deletes a kept volume with a JSON patch, which the model lacks",
 	`kubectl delete persistentvolume \S`:     "it removes the object of a volume that is lost or unwanted",
 	`scw (rdb backup|block snapshot) delete`: "the restore after a destroy needs those backups",
+	`kubectl -n \S+ delete serviceaccount`:   "it revokes tokens, which no store depends on",
+	`kubectl -n \S+ edit secret`:             "it replaces a password, which no store depends on",
 	`scw block snapshot create`:              "takePrecaution plays it",
 	`scw rdb snapshot create`:                "it is a precaution that changes no data",
 	`scw instance server detach-volume`:      "the model has no pods that would wait for the volume",
