@@ -50,7 +50,9 @@ func (s stores) lose(ctx context.Context, what string, volume ledger.Store) erro
 	}
 	id, _ := s.volumeID(ctx, volume)
 	return until(ctx, func() bool {
-		s.Region(ctx, http.MethodPost, servers+"/"+s.worker(ctx).Servers[0].ID+"/detach-volume", `{"volume_id": "`+id+`"}`)
+		for _, server := range decode(s.Region(ctx, http.MethodGet, servers, "")).Servers { // an edit can add a pool
+			s.Region(ctx, http.MethodPost, servers+"/"+server.ID+"/detach-volume", `{"volume_id": "`+id+`"}`)
+		}
 		s.Region(ctx, http.MethodDelete, "/block/v1/zones/fr-par-1/volumes/"+id, "")
 		return s.readVolume(ctx, volume) == ledger.Gone
 	})
