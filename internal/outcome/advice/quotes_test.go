@@ -5,8 +5,6 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"io/fs"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -56,22 +54,11 @@ func unquotedCommands(file *ast.File) (found []string) {
 }
 
 func TestCommandsInSentencesAreQuoted(t *testing.T) {
-	err := filepath.WalkDir("../..", func(name string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
-			return err
-		}
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
-		if err != nil {
-			return err
-		}
+	eachSourceFile(t, func(name string, file *ast.File) {
 		for _, format := range unquotedCommands(file) {
 			t.Errorf("%s: put the command in backquotes, or at the end after a colon: %q", name, format)
 		}
-		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestUnquotedCommandsAreFound(t *testing.T) {

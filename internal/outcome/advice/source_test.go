@@ -36,7 +36,9 @@ func commandsAsText(file *ast.File) (found []string) {
 	return found
 }
 
-func TestMessagesBuildTheirCommandsAsValues(t *testing.T) {
+// eachSourceFile parses every Go file of the product, without its tests.
+func eachSourceFile(t *testing.T, check func(name string, file *ast.File)) {
+	t.Helper()
 	err := filepath.WalkDir("../..", func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 			return err
@@ -45,14 +47,20 @@ func TestMessagesBuildTheirCommandsAsValues(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		for _, text := range commandsAsText(file) {
-			t.Errorf("%s has a command as text; build it with this package: %q", name, text)
-		}
+		check(name, file)
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestMessagesBuildTheirCommandsAsValues(t *testing.T) {
+	eachSourceFile(t, func(name string, file *ast.File) {
+		for _, text := range commandsAsText(file) {
+			t.Errorf("%s has a command as text; build it with this package: %q", name, text)
+		}
+	})
 }
 
 func TestCommandsAsTextAreFound(t *testing.T) {
