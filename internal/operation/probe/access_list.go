@@ -6,9 +6,11 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/session"
 	"bastide/internal/talos/reach"
 )
@@ -68,7 +70,7 @@ func (t listTrial) judge(ctx context.Context) (answer, error) {
 			return answer{}, err
 		}
 		err := t.retry(ctx, t.Limits.Health, func() error {
-			if t.answers(ctx) != listed {
+			if staysSilent(ctx, t.Limits.Pause, t.answers) == listed {
 				return errors.New("the list is not in force")
 			}
 			return nil
@@ -100,6 +102,20 @@ func (t listTrial) list(ctx context.Context, admins bool) error {
 	}
 	_, err := t.endpoint.Apply(ctx, step, t.lab)
 	return err
+}
+
+// silentTries is how many connections in a row have to fail. A single one can fail while the load balancer takes its
+// new list, or for a reason that has nothing to do with the list.
+const silentTries = 3
+
+// staysSilent reports whether none of several tries gets an answer.
+func staysSilent(ctx context.Context, pause time.Duration, answers func(context.Context) bool) bool {
+	for try := 1; !answers(ctx); try++ {
+		if try == silentTries || api.Sleep(ctx, pause) != nil {
+			return true
+		}
+	}
+	return false
 }
 
 func (t listTrial) answers(ctx context.Context) bool {

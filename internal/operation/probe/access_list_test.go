@@ -16,6 +16,7 @@ func TestAnAccessListThatRefusesNobodyBlocks(t *testing.T) {
 	a.rewrite("kubernetes: {", "kubernetes: {publicApi: {cidrs: [203.0.113.20]}, ")
 	o := options(probe.Private)
 	o.Limits.Health = 10 * time.Second
+	o.Limits.Pause = time.Second // the old list refuses the client's new address until the load balancer has the new one
 	o.Note = func(_, text string) {
 		if address, is := strings.CutPrefix(text, "listing only "); is {
 			a.call("PUT", "/sim/client", address)
