@@ -107,7 +107,7 @@ func TestEachCheckCanFail(t *testing.T) {
 		"the node's kernel": {"sandbox", func(b *fixture) { b.sandbox = nodeKernel }, []string{"^failed sandbox: .*has the kernel of test-w-1"}},
 		"no admission": {"tenants", func(b *fixture) {
 			b.policies.admission.Off = []policies.Off{{Policy: "a", Evidence: "admits this"}, {Policy: "b", Evidence: "admits that"}}
-		}, []string{"^failed tenant acme: admission: open: a admits this; b admits that; bastide up env restores"}},
+		}, []string{"^failed tenant acme: admission: open: a admits this; b admits that; `bastide up env` restores"}},
 		"an open database": {"tenants", func(b *fixture) {
 			b.opens = []string{b.network + databaseAddress}
 		}, []string{`^failed tenant acme: .*reached [0-9.]+\.5:`, "!^unable"}},
