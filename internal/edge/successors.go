@@ -27,11 +27,14 @@ func (a *Absence) findSuccessors(states nodeStates) bool {
 func (a *Absence) compareSuccessors(ctx context.Context) error {
 	s := &a.successors
 	lasting, err := a.router.compare(ctx, s.due, []netip.Addr{a.router.Cluster.Address(a.node)}, a.say)
+	if err != nil {
+		return err
+	}
 
 	s.differences = append(s.differences, lasting...)
 	s.compared = append(s.compared, s.due...)
 	s.due = nil
-	return err
+	return nil
 }
 
 // warnOfSuccessors prints the lasting differences of the nodes that have entered DNS.

@@ -38,7 +38,8 @@ func unquotedCommands(file *ast.File) (found []string) {
 			return true
 		}
 
-		format, values := formatOf(call.Args[0]), call.Args[1:]
+		format := formatOf(call.Args[0])
+		values := call.Args[1:]
 		for i, verb := range formatVerb.FindAllStringIndex(format, len(values)) {
 			before, after := format[:verb[0]], format[verb[1]:]
 			followsRun := strings.HasSuffix(format[:verb[1]], "run %s")
