@@ -37,17 +37,24 @@ var (
 		"b3b977f193695549ae2e95a2d5b667696cd1c63c3cc504c3ea250164320198dd", "testdata/format5/", time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC)}
 	sixth = release{"e2f1e4fb", "testdata/released-e2f1e4fb.txt",
 		"67f7b6499dffd8c247db539450bb662bc12ee5c34ec40b1b64feaeac6e2c7a62", "testdata/format6/", time.Date(2027, 1, 2, 0, 0, 0, 0, time.UTC)}
+	seventh = release{"9800a18f", "testdata/released-9800a18f.txt",
+		"5584f76dac1934d9a5013412ac8109e612f73d40fb6ace4e2498ac4de1e7cda1", "testdata/format7/",
+		time.Date(2027, 1, 5, 0, 0, 0, 0, time.UTC)}
 
-	releases = []release{first, second, third, fourth, fifth, sixth}
-	withTeam = releases[1:] // the first release had no people, values or alerts
+	releases = []release{first, second, third, fourth, fifth, sixth, seventh}
 
-	withPoints = releases[3:]
-	withAlerts = releases[1:3] // the later folders do not repeat these records of alerts and repairs
-	withSeals  = releases[4:]
-	withPod    = releases[4:]
-
-	withKeptVolumes = releases[5:]
-	withRetention   = releases[5:]
+	// These lists say which folders contain a kind of file. A folder need not repeat a format that has not changed.
+	withEstate      = []release{first, second, third, fourth, fifth, sixth}
+	withTeam        = []release{second, third, fourth, fifth, sixth}
+	withOperators   = []release{third, fourth, fifth, sixth}
+	withAlerts      = []release{second, third}
+	withPoints      = []release{fourth, fifth, sixth}
+	withLedger      = []release{fourth, fifth, sixth}
+	withSeals       = []release{fifth, sixth}
+	withPod         = []release{fifth, sixth}
+	withKeptVolumes = []release{sixth}
+	withRetention   = []release{sixth}
+	withHolds       = []release{sixth}
 )
 
 const (

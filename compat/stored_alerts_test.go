@@ -99,5 +99,5 @@ func TestStoredAlertsAreRemembered(t *testing.T) {
 
 // A receiver matches the end of an alert by its labels, which include the region since the sixth release.
 func TestStoredAlertEndsInItsRegion(t *testing.T) {
-	forEach(t, releases[5:], func(t *testing.T, r release) { r.storedRound(t, "local/alerts").includes(t, r, "alerts") })
+	sixth.storedRound(t, "local/alerts").includes(t, sixth, "alerts")
 }

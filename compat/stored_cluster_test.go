@@ -24,7 +24,7 @@ func (r release) replayCluster(t *testing.T) *kube.Client {
 }
 
 func TestStoredHoldsAreRead(t *testing.T) {
-	forEach(t, releases[5:], func(t *testing.T, r release) {
+	forEach(t, withHolds, func(t *testing.T, r release) {
 		layer := addons.Layer{API: func() (*kube.Client, error) { return r.replayCluster(t), nil }}
 		holds, err := layer.Holds(t.Context())
 		check(t, err)

@@ -12,7 +12,7 @@ import (
 
 // The bucket and the header of the bundle each remember an admin who left, and bar him from an old checkout's file.
 func TestStoredTeamIsRemembered(t *testing.T) {
-	forEach(t, releases[3:], func(t *testing.T, r release) {
+	forEach(t, withLedger, func(t *testing.T, r release) {
 		e, file := r.team(t)
 		old, err := estate.Load(r.stored + "files/old-checkout.yaml")
 		check(t, err)

@@ -95,7 +95,7 @@ func bundleNamesItsRecipients(t *testing.T, r release) {
 
 // Since the third release, journals are encrypted to the operators too.
 func TestStoredJournalOpensForAnOperator(t *testing.T) {
-	forEach(t, releases[2:], journalOpensForAnOperator)
+	forEach(t, withOperators, journalOpensForAnOperator)
 }
 
 func journalOpensForAnOperator(t *testing.T, r release) {
