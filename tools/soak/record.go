@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -29,7 +30,7 @@ type record string
 const header = "# Written by make soak; do not edit. make soak-summary summarises it.\n" +
 	"# part\tpackage\ttest\tresult\tcommit\tended\tduration\tdigest of its file\treason of a skip\n"
 
-// entry is the latest result of a test.
+// entry is a result of a test.
 type entry struct {
 	result result
 	commit string
@@ -50,20 +51,40 @@ func (e entry) timeout() time.Duration {
 
 type results map[id]entry
 
-// read ignores all lines that are no entries, and takes the later of two for one test. So the next run also resolves
-// the conflicts of a merge.
+// add replaces the entry of a test, unless that would hide a failure. A test that skips, wholly or in part, has not
+// shown that the failure is fixed.
+func (all results) add(t id, e entry) {
+	if all[t].result != failed || e.result == passed || e.result == failed {
+		all[t] = e
+	}
+}
+
+// read ignores all lines that are no entries, and adds the others in the order of their times. So the next run also
+// resolves the conflicts of a merge.
 func (r record) read() (results, error) {
 	text, err := os.ReadFile(string(r))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 
-	all := results{}
+	entries := map[id][]entry{}
 	for line := range strings.Lines(string(text)) {
-		if t, e, err := parseLine(line); err == nil && e.at.After(all[t].at) {
-			all[t] = e
+		if t, e, err := parseLine(line); err == nil {
+			entries[t] = append(entries[t], e)
 		}
 	}
+
+	all := results{}
+	for t, history := range entries {
+		// Within one second, "failed" sorts last, so the order of a merge's sides cannot hide it.
+		slices.SortFunc(history, func(a, b entry) int {
+			return cmp.Or(a.at.Compare(b.at), cmp.Compare(b.result, a.result))
+		})
+		for _, e := range history {
+			all.add(t, e)
+		}
+	}
+
 	return all, nil
 }
 
@@ -82,7 +103,7 @@ func parseLine(line string) (t id, e entry, err error) {
 	return t, e, err
 }
 
-// set replaces the line of one test. Neither a kill nor another run at the same time can cost a line.
+// set adds a result to the file. Neither a kill nor another run at the same time can cost a line.
 func (r record) set(t id, e entry) error {
 	folder, err := os.Open(filepath.Dir(string(r)))
 	if err != nil {
@@ -97,7 +118,7 @@ func (r record) set(t id, e entry) error {
 	if err != nil {
 		return err
 	}
-	all[t] = e
+	all.add(t, e)
 
 	next := string(r) + ".new"
 	if err := os.WriteFile(next, []byte(all.String()), 0o644); err != nil {

@@ -3,31 +3,32 @@ package main
 import (
 	"fmt"
 	"log"
+	"math"
+	"path/filepath"
 	"slices"
 	"strings"
 )
 
 // candidate is the history of the commit that is to be released.
 type candidate struct {
-	previous string   // the tag of the previous release; empty before the first
+	previous string   // the tag or the commit of the previous release; empty before the first
 	commits  []string // those since that release
 }
 
-// readCandidate returns the history of HEAD. A pre-release such as v1.2.0-rc.1 does not count as a release.
-func readCandidate() (c candidate, _ error) {
-	tags, err := output("git", "tag", "--merged", "HEAD", "--no-contains", "HEAD",
-		"--sort=-version:refname", "--list", "v[0-9]*")
+// readCandidate returns the history of HEAD since the newest tagged release. Without one, it uses the releases that
+// compat lists.
+func readCandidate() (c candidate, err error) {
+	c.previous, err = newestTag()
+	if err == nil && c.previous == "" {
+		c.previous, err = newestListedRelease()
+	}
 	if err != nil {
 		return c, err
 	}
 
 	revisions := "HEAD"
-	for tag := range strings.FieldsSeq(tags) {
-		if version, _, _ := strings.Cut(tag, "+"); !strings.Contains(version, "-") {
-			c.previous = tag
-			revisions = "refs/tags/" + tag + "..HEAD"
-			break
-		}
+	if c.previous != "" {
+		revisions = c.previous + "..HEAD"
 	}
 
 	commits, err := output("git", "rev-list", revisions, "--")
@@ -37,6 +38,49 @@ func readCandidate() (c candidate, _ error) {
 	c.commits = strings.Fields(commits)
 
 	return c, nil
+}
+
+// newestTag returns the highest release tag before HEAD, or nothing. A pre-release such as v1.2.0-rc.1 does not count.
+func newestTag() (string, error) {
+	tags, err := output("git", "tag", "--merged", "HEAD", "--no-contains", "HEAD",
+		"--sort=-version:refname", "--list", "v[0-9]*")
+	if err != nil {
+		return "", err
+	}
+
+	for tag := range strings.FieldsSeq(tags) {
+		if version, _, _ := strings.Cut(tag, "+"); !strings.Contains(version, "-") {
+			return tag, nil
+		}
+	}
+
+	return "", nil
+}
+
+// newestListedRelease returns the released commit that is the fewest commits behind HEAD, or nothing. compat has a file
+// for each of them, with the commit in its name.
+func newestListedRelease() (newest string, _ error) {
+	const prefix, suffix = "compat/testdata/released-", ".txt"
+	files, err := filepath.Glob(prefix + "*" + suffix)
+	if err != nil {
+		return "", err
+	}
+
+	fewest := math.MaxInt
+	for _, file := range files {
+		commit := strings.TrimSuffix(strings.TrimPrefix(file, prefix), suffix)
+		since, err := output("git", "rev-list", commit+"..HEAD", "--")
+		if err != nil {
+			return "", fmt.Errorf("%s names a release that git cannot read. "+
+				"In a shallow clone, run `git fetch --unshallow`: %w", file, err)
+		}
+
+		if distance := len(strings.Fields(since)); distance < fewest {
+			newest, fewest = commit, distance
+		}
+	}
+
+	return newest, nil
 }
 
 // obstacle says why a test stops the release, or returns nothing. No test may have failed, and each scene needs a pass.

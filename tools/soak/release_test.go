@@ -2,6 +2,7 @@ package main
 
 import (
 	"log"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -63,6 +64,56 @@ func TestReleaseNeedsARecentPassOfEachScene(t *testing.T) {
 		if (err != nil) != (c.stopBy != "") || !strings.Contains(out.String(), c.stopBy) {
 			t.Errorf("%s with %+v: got the error %v, want the obstacle %q in:\n%s", c.name, c.entry, err, c.stopBy, &out)
 		}
+	}
+}
+
+func TestWithoutATagThePreviousReleaseIsTheNewestInCompat(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("git is not installed")
+	}
+
+	t.Chdir(t.TempDir())
+	t.Setenv("GIT_CONFIG_GLOBAL", "/dev/null")
+	older := commitAndTag(t, "older")
+	released := commitAndTag(t, "released")
+	recent := commitAndTag(t, "v0.1.0-rc.1")
+
+	scene := named("TestScenes/a")[0]
+	expect := func(passedAt, want string) {
+		t.Helper()
+
+		c, err := readCandidate()
+		got := c.obstacle(results{scene.id: {result: passed, commit: passedAt, source: scene.source}}, scene)
+		if err != nil || got != want {
+			t.Errorf("a pass at %s has the obstacle %q (%v), want %q", passedAt, got, err, want)
+		}
+	}
+	expect(older, "")
+
+	listRelease(t, older)
+	listRelease(t, released)
+	expect(released, "has not passed since "+released)
+	expect(recent, "")
+
+	listRelease(t, "0123abcd")
+	if _, err := readCandidate(); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
+		t.Errorf("a release that the clone lacks gives the error %v", err)
+	}
+
+	commitAndTag(t, "v0.1.0")
+	commitAndTag(t, "next")
+	expect(recent, "has not passed since v0.1.0")
+}
+
+// listRelease adds a commit to the releases of compat in the working directory.
+func listRelease(t *testing.T, commit string) {
+	t.Helper()
+
+	if err := os.MkdirAll("compat/testdata", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile("compat/testdata/released-"+commit+".txt", nil, 0o600); err != nil {
+		t.Fatal(err)
 	}
 }
 
