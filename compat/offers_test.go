@@ -44,7 +44,6 @@ var (
 	releases = []release{first, second, third, fourth, fifth, sixth, seventh}
 
 	// These lists say which folders contain a kind of file. A folder need not repeat a format that has not changed.
-	withEstate      = []release{first, second, third, fourth, fifth, sixth}
 	withTeam        = []release{second, third, fourth, fifth, sixth}
 	withOperators   = []release{third, fourth, fifth, sixth}
 	withAlerts      = []release{second, third}

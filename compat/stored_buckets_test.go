@@ -30,8 +30,12 @@ type storedEstate struct {
 
 func (r release) open(t *testing.T) storedEstate {
 	e, file := r.team(t)
-	simulated, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: t.TempDir(), Speed: 1,
-		Elsewhere: &sim.Elsewhere{Region: e.Store.Replica.Region, Buckets: []string{e.Store.Replica.Bucket}},
+	var replica *sim.Elsewhere
+	if e.Store.Replica != nil {
+		replica = &sim.Elsewhere{Region: e.Store.Replica.Region, Buckets: []string{e.Store.Replica.Bucket}}
+	}
+
+	simulated, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: t.TempDir(), Speed: 1, Elsewhere: replica,
 		Access: sim.Access{AccessKey: sim.AccessKey, SecretKey: "6a1b1b7e-0000-4000-8000-000000000001",
 			Project: e.Scaleway.Project, Region: "fr-par", Zone: "fr-par-1"}})
 	check(t, err)
@@ -64,9 +68,13 @@ func (r release) open(t *testing.T) storedEstate {
 			bucket.seal(t, key)
 		}
 	}
-	elsewhere, err := objects.NewReplica(s.API())
-	check(t, err)
-	rawBucket{elsewhere, e.Store.Replica.Bucket}.fill(t, "bastide-kept-fe596db9/", r.stored+"replica")
+
+	if replica != nil {
+		elsewhere, err := objects.NewReplica(s.API())
+		check(t, err)
+		rawBucket{elsewhere, e.Store.Replica.Bucket}.fill(t, "bastide-kept-fe596db9/", r.stored+"replica")
+	}
+
 	return storedEstate{s, bucket}
 }
 

@@ -2,6 +2,8 @@ package compat
 
 import (
 	"bytes"
+	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"testing"
@@ -15,6 +17,12 @@ import (
 
 // team is the stored estate of a release, and its bundle.
 func (r release) team(t *testing.T) (*estate.Estate, vault.File) {
+	if r == seventh { // its file names ~/kept.pub, which here is not the key that was applied
+		home := t.TempDir()
+		check(t, os.WriteFile(filepath.Join(home, "kept.pub"), read(t, r.stored+"env/ssh.key.pub"), 0o600))
+		t.Setenv("HOME", home)
+	}
+
 	e, err := estate.Load(r.stored + "env")
 	check(t, err)
 	return e, vault.File{Path: r.stored + "env/" + vault.FileName, Recipients: e.Recipients(), Team: e.People}

@@ -66,6 +66,17 @@ func TestStoredVolumesKeepTheirMarks(t *testing.T) {
 	})
 }
 
+func TestStoredNeedStopsTheTimeOfAVolume(t *testing.T) {
+	got := offers{}
+	for _, stage := range []string{"needed", "was-needed"} {
+		volume := stored[core.PersistentVolume](t, seventh, "volumes/"+stage+".json")
+		got.volume(stage, []core.PersistentVolume{volume}, reclaim.Settings{})
+		got.add("%s: need %q", stage, reclaim.Waiting{PersistentVolume: volume}.Need())
+	}
+
+	got.includes(t, seventh, "volumes")
+}
+
 // volume adds what the marks of the only volume mean.
 func (o offers) volume(stage string, volumes []core.PersistentVolume, settings reclaim.Settings) {
 	v := &volumes[0]
