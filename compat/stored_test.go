@@ -26,7 +26,7 @@ import (
 const identity = "throwaway-identity.txt"
 
 func TestStoredFilesKeepTheirMeaning(t *testing.T) {
-	for _, r := range withEstate {
+	for _, r := range releases {
 		for _, file := range append(r.glob(t, "files/*.yaml"), r.stored+"env/estate.yaml") {
 			if filepath.Base(file) == "site.yaml" { // a manifest that an estate file names
 				continue
@@ -49,7 +49,7 @@ func TestStoredFilesKeepTheirMeaning(t *testing.T) {
 }
 
 func TestStoredSecretsOpen(t *testing.T) {
-	for _, r := range withEstate {
+	for _, r := range releases {
 		for _, file := range r.glob(t, "*/secrets*.age") {
 			t.Run(r.commit+"/"+filepath.Base(file), func(t *testing.T) {
 				b, err := vault.File{Path: file}.Load(vault.Keys{IdentityFile: r.stored + identity}, r.at)
@@ -96,7 +96,7 @@ func (o offers) rotation(t *testing.T, b *vault.Bundle) {
 
 // People also read journals with age, so today's entries must have the same form.
 func TestStoredJournalOpens(t *testing.T) {
-	for _, r := range withEstate {
+	for _, r := range releases {
 		for _, file := range r.glob(t, "bucket/journal*.jsonl.age") {
 			t.Run(r.commit+"/"+filepath.Base(file), func(t *testing.T) {
 				text := r.decrypt(t, file)
