@@ -11,6 +11,7 @@ import (
 var releasedAddresses = []string{
 	"add-ons.md", "api-keys.md", "autoscale.md", "backup.md", "backup.md#what-a-restore-point-contains", "create.md",
 	"develop/simulator.md", "estate-file.md", "first-application.md", "https.md", "https.md#closed-paths", "install.md", "limits.md",
+	"monitoring.md", "simulator.md", "upkeep.md",
 	"node-changes.md#budgets", "node-changes.md#drains-and-health-checks", "node-changes.md#pods-that-fit-nowhere", "other-data.md",
 	"points.md#what-a-point-has", "problems.md", "pull-requests.md", "recover.md", "restore.md#status-reports-lost-data",
 	"simulator.md#real-talos-nodes", "team.md#an-admin-leaves", "team.md#an-old-checkout", "tenants.md",
