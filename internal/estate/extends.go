@@ -62,6 +62,7 @@ func (s *source) extend(root *yaml.Node) *yaml.Node {
 	}
 	if own {
 		s.requireOwnName(root, base)
+		s.inheritsProtection = !setsProtection(root) && setsProtection(base)
 	}
 	deleteKeys(base, func(key string) bool { return own && key == "name" })
 	return s.overlay(base, root, reflect.TypeFor[Estate](), "")

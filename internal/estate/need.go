@@ -49,6 +49,7 @@ func loadText(file string, data []byte, need Need) (*Estate, Problems, error) {
 	if e != nil {
 		e.Dir, e.File = filepath.Dir(file), file
 		e.Digest = s.digest
+		e.ProtectionInherited = s.inheritsProtection
 		if need != Place {
 			s.checkFiles(e)
 			e.FlannelAddons = e.flannelAddons(s.addons)
@@ -65,7 +66,7 @@ func loadText(file string, data []byte, need Need) (*Estate, Problems, error) {
 			Store: e.Store, Secrets: e.Secrets, People: e.People, DNS: e.DNS, Services: Services{Buckets: e.bucketNames()},
 			Network:   Network{Mode: e.Network.Mode},
 			Edge:      Edge{Hosts: e.Edge.ExternalHosts()}, // destroy names their records
-			Protected: e.Protected}
+			Protected: e.Protected, ProtectionInherited: e.ProtectionInherited}
 		e.ProtectionUnread, ignored = aboutProtection(ignored)
 		if len(s.problems) > 0 {
 			e.Network.Mode = "" // it may be misspelled: look for everything

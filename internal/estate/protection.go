@@ -3,10 +3,32 @@ package estate
 import (
 	"slices"
 	"strings"
+
+	"go.yaml.in/yaml/v4"
 )
 
 // IsProtected reports whether the file says protected: true.
 func (e *Estate) IsProtected() bool { return e.Protected != nil && *e.Protected }
+
+// LiftsProtection reports whether the environment's own file says protected: false. Only that overrides the tag on the
+// estate's bucket, because a base is edited with its own estate in mind.
+func (e *Estate) LiftsProtection() bool {
+	return e.Protected != nil && !*e.Protected && !e.ProtectionInherited
+}
+
+// WhyStillProtected explains why the tag on the estate's bucket counts, although the file does not say protected: true.
+func (e *Estate) WhyStillProtected() string {
+	if e.Protected != nil {
+		return "an earlier up had protected: true, and " + e.File + " only inherits protected: false from its base"
+	}
+	return "an earlier up had protected: true, and " + e.File + " lacks the field, so it may be out of date"
+}
+
+// setsProtection reports whether the mapping of one file gives the field protected a value.
+func setsProtection(root *yaml.Node) bool {
+	value := valueAt(root, "protected")
+	return value != nil && value.ShortTag() != "!!null"
+}
 
 // HasPolicy reports whether the file asks for a policy on the estate's bucket.
 func (s Store) HasPolicy() bool { return is(s.Policy) || len(s.Exclude) > 0 }

@@ -26,6 +26,8 @@ type source struct {
 	repeated map[string]*repeatedForm // the forms of YAML that were refused
 	addons   Addons                   // as written, without defaults
 	digest   string                   // see Estate.Digest
+
+	inheritsProtection bool // see Estate.ProtectionInherited
 }
 
 // bare is a value that needs quotes to be text.

@@ -54,6 +54,8 @@ type Estate struct {
 	Protected *bool `yaml:"protected"`
 	// ProtectionUnread are the mistakes that may have been meant as Protected; only a Place has them.
 	ProtectionUnread Problems `yaml:"-"`
+	// ProtectionInherited is true if Protected comes from a base, and not from the environment's own file.
+	ProtectionInherited bool `yaml:"-"`
 
 	// Dir is the directory of the file; relative paths in it start there.
 	Dir string `yaml:"-"`

@@ -23,15 +23,15 @@ func Permitted(e *estate.Estate) error {
 	return nil
 }
 
-// permittedByBucket refuses a file that says nothing, if up has protected the estate. Such a file is
-// probably an old checkout, which is the accident that the protection is for.
+// permittedByBucket refuses a file that says nothing itself, if up has protected the estate. Such a file is
+// probably an old checkout, or its base was edited for another estate. The protection is for those accidents.
 func (s *Destroyer) permittedByBucket(ctx context.Context, d *Teardown) error {
 	if s.old != nil {
 		return s.permitRetiring(ctx, d)
 	}
 
 	buckets, err := s.backupBuckets(ctx, d)
-	if err != nil || s.Estate.Protected != nil {
+	if err != nil || s.Estate.LiftsProtection() {
 		return err
 	}
 
@@ -41,8 +41,7 @@ func (s *Destroyer) permittedByBucket(ctx context.Context, d *Teardown) error {
 			return err
 		case protected:
 			return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted",
-				"an earlier up had protected: true, and "+s.Estate.File+" lacks the field, so it may be out of date",
-				unprotect(s.Estate))
+				s.Estate.WhyStillProtected(), unprotect(s.Estate))
 		}
 	}
 	return nil

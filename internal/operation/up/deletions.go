@@ -45,7 +45,7 @@ func whyProtected(ctx context.Context, s *session.Session) (string, error) {
 	if s.Estate.IsProtected() {
 		return s.Estate.File + ", or a file that it extends, says protected: true", nil
 	}
-	if s.Estate.Protected != nil {
+	if s.Estate.LiftsProtection() {
 		return "", nil
 	}
 
@@ -56,7 +56,7 @@ func whyProtected(ctx context.Context, s *session.Session) (string, error) {
 	if protected, err := bucket.Protected(ctx); err != nil || !protected {
 		return "", err
 	}
-	return "an earlier up had protected: true, and " + s.Estate.File + " lacks the field, so it may be out of date", nil
+	return s.Estate.WhyStillProtected(), nil
 }
 
 // askForName makes the user type the estate's name if the proposal deletes data.

@@ -44,7 +44,7 @@ func giveUpBackups(ctx context.Context, s *session.Session, v *operation.Survey,
 	if err != nil {
 		return err
 	}
-	if protected && s.Estate.Protected == nil {
+	if protected && !s.Estate.LiftsProtection() {
 		return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted", "its bucket "+former.Name+" says so",
 			"if you mean to delete its backups, write protected: false in "+s.Estate.File+" and run the command again")
 	}
