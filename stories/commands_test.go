@@ -27,6 +27,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"call":      call,
 	"code":      code,
 	"enter":     enter,
+	"kept":      kept,
 	"recipient": recipient,
 	"page":      playPage,
 	"picture":   picture,
@@ -140,6 +141,15 @@ func enter(ts *testscript.TestScript, neg bool, args []string) {
 	access, err := sim.ReadAccess(ts.MkAbs(filepath.Join(args[0], "region")))
 	ts.Check(err)
 	ts.Defer(func() { stop(access) })
+}
+
+// kept stops the region of a kept rehearsal when the script ends. It sets no variable.
+func kept(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: kept DIR")
+	}
+	region := ts.MkAbs(filepath.Join(args[0], "region"))
+	ts.Defer(func() { stopRegionIn(region) })
 }
 
 // call sends a file to the region's API or to its own pages, like curl: a manual change,

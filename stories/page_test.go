@@ -14,6 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"bastide/internal/outcome/shell"
+	"bastide/internal/ui"
 )
 
 // repository is where scripts look for pages and pictures.
@@ -61,10 +62,18 @@ func playPage(ts *testscript.TestScript, neg bool, args []string) {
 			last = printed[i]
 		}
 		if blocks[i].isSample() {
-			stale = append(stale, checkSample(ts, file, i, blocks[i], last))
+			stale = append(stale, checkSample(ts, file, i, blocks[i], asOnPage(file, last)))
 		}
 	}
 	ts.Check(errors.Join(stale...))
+}
+
+// asOnPage removes the mark of simulated results, except on the page whose reader is in a simulated region too.
+func asOnPage(file, output string) string {
+	if filepath.Base(file) == "getting-started.md" {
+		return output
+	}
+	return strings.ReplaceAll(strings.ReplaceAll(output, ui.SimulatedMark, ""), ".simulated.snap", ".snap")
 }
 
 // pages keeps two scenes from reading and updating one page at the same time.

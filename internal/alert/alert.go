@@ -75,6 +75,9 @@ type Round struct {
 	Alerts          []Alert
 	// Sees says whether the round would have found an open alert again. nil sees none.
 	Sees func(Alert) bool
+	// Simulated is true for an estate in a simulated region. It has the name and the project of a real one, so its
+	// alerts are marked and kept apart.
+	Simulated bool
 }
 
 // inRegion gives the round's region to its alerts.
@@ -141,7 +144,21 @@ type Item struct {
 }
 
 func (r Round) labels(source string) map[string]string {
-	return map[string]string{"source": source, "estate": r.Estate, "project": r.Project}
+	labels := map[string]string{"source": source, "estate": r.Estate, "project": r.Project}
+	if r.Simulated {
+		labels[labelSimulated] = "true"
+	}
+	return labels
+}
+
+const labelSimulated = "simulated"
+
+// account tells the estate from its namesakes, in fingerprints and in the names of records.
+func (r Round) account() string {
+	if r.Simulated {
+		return labelSimulated + "/" + r.Project
+	}
+	return r.Project
 }
 
 func (r Round) item(source string, a Alert, ends time.Time) Item {

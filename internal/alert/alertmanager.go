@@ -42,7 +42,7 @@ func (s *Sender) toAlertmanager(
 	ctx context.Context, to receiver, r Round, memories []Memory,
 ) (notes []string, err error) {
 	l := &s.alertmanager
-	l.load(ctx, to, digest(r.Project, r.Estate, Alertmanager, to.url.Host, to.api().url.RequestURI())+".json", memories)
+	l.load(ctx, to, digest(r.account(), r.Estate, Alertmanager, to.url.Host, to.api().url.RequestURI())+".json", memories)
 	l.record.expect(r.Alerts, r.At)
 	l.save(ctx, r.At)
 	err = s.tellAlertmanager(ctx, to, r, l)
@@ -127,7 +127,8 @@ func listed(ctx context.Context, to receiver, r Round) (open []Alert, now time.T
 	for _, it := range items {
 		l, a := it.Labels, it.Annotations
 		ofNamesake := l["region"] != "" && l["region"] != r.Region
-		if a[annotationEnded] != "" || ofNamesake {
+		ofOtherWorld := (l[labelSimulated] != "") != r.Simulated
+		if a[annotationEnded] != "" || ofNamesake || ofOtherWorld {
 			continue
 		}
 		open = append(open, Alert{Identity: Identity{l["alertname"], l["subject"], problem.Severity(l["severity"])},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"slices"
 	"sync"
@@ -57,20 +58,34 @@ func (s *Sender) Send(ctx context.Context, r Round, to []Receiver, memories ...M
 		}
 		return s.toWebhook(ctx, to, r, memories)
 	})
-	return s.beatAfter(ctx, to, deliveries)
+	return s.beatAfter(ctx, r, to, deliveries)
 }
 
 // beatAfter sends the heartbeat if all deliveries succeeded, and adds its own.
-func (s *Sender) beatAfter(ctx context.Context, to []Receiver, deliveries []Delivery) []Delivery {
+func (s *Sender) beatAfter(ctx context.Context, r Round, to []Receiver, deliveries []Delivery) []Delivery {
 	i := slices.IndexFunc(to, isHeartbeat)
 	if i < 0 {
 		return deliveries
+	}
+	if r.Simulated && !isLocal(to[i].URL) { // it would hide that the real estate's rounds have stopped
+		return append(deliveries, Delivery{Kind: Heartbeat,
+			Notes: []string{"no heartbeat was sent, because the estate is simulated and the URL is not on this machine"}})
 	}
 	if slices.ContainsFunc(deliveries, func(d Delivery) bool { return d.Err != nil }) {
 		return append(deliveries,
 			Delivery{Kind: Heartbeat, Notes: []string{"no heartbeat was sent, because a receiver of alerts failed"}})
 	}
 	return append(deliveries, s.each(to[i:i+1], func(to receiver) ([]string, error) { return nil, beat(ctx, to) })...)
+}
+
+// isLocal reports whether a URL leads to this machine.
+func isLocal(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	ip, err := netip.ParseAddr(u.Hostname())
+	return u.Hostname() == "localhost" || (err == nil && ip.IsLoopback())
 }
 
 func isHeartbeat(r Receiver) bool { return r.Kind == Heartbeat }
@@ -97,7 +112,7 @@ func (s *Sender) Test(ctx context.Context, r Round, severity problem.Severity, t
 		}
 		return nil, r.tell(ctx, to, sourceTest, resolved, r.Alerts)
 	})
-	return s.beatAfter(ctx, to, deliveries)
+	return s.beatAfter(ctx, r, to, deliveries)
 }
 
 func beat(ctx context.Context, to receiver) error {

@@ -39,7 +39,7 @@ func (s *Sender) toWebhook(ctx context.Context, to receiver, r Round, memories [
 	// Another webhook has been told nothing. A new password is not another webhook. Another chat is, because
 	// Teams accepts messages that it cannot show.
 	l := &s.webhook
-	l.load(ctx, to, digest(r.Project, r.Estate, to.url.Host, to.url.RequestURI()+string(to.chat))+".json", memories)
+	l.load(ctx, to, digest(r.account(), r.Estate, to.url.Host, to.url.RequestURI()+string(to.chat))+".json", memories)
 	l.record.expect(r.Alerts, r.At)
 	l.save(ctx, r.At)
 	err = tellWebhook(ctx, to, r, l)
@@ -74,12 +74,12 @@ func digest(parts ...string) string {
 const maxLines, maxLine = 8, 480
 
 func (r Round) message(source, status string, all []Alert) Message {
-	m := Message{Version: "4", Receiver: source, Status: status, GroupKey: r.Project + "/" + r.Estate,
+	m := Message{Version: "4", Receiver: source, Status: status, GroupKey: r.account() + "/" + r.Estate,
 		GroupLabels: r.labels(source)}
 	for i, a := range worstFirst(all) {
 		it := r.item(source, a, time.Time{})
 		it.Status = status
-		it.Fingerprint = digest(r.Project+a.region, r.Estate, a.Name, a.Subject, string(a.Severity))
+		it.Fingerprint = digest(r.account()+a.region, r.Estate, a.Name, a.Subject, string(a.Severity))
 		if status == resolved {
 			it.EndsAt = r.At.UTC()
 			it.Annotations["summary"] = a.title()
@@ -119,6 +119,9 @@ func (r Round) lines(status string, all []Alert) (lines []string) {
 		}
 		if status == resolved {
 			line = fmt.Sprintf("[resolved] %s: %s", r.Estate, a.title())
+		}
+		if r.Simulated {
+			line += " (simulated)"
 		}
 		lines = append(lines, line)
 	}

@@ -155,7 +155,7 @@ func pointTables(name string, all points.List) []ui.Table {
 }
 
 func (a *app) backupDeleteCommand() *cobra.Command {
-	return a.asks(&cobra.Command{
+	return a.asks(a.deletesOthers(&cobra.Command{
 		Use:   "delete ENV ID",
 		Args:  cobra.ExactArgs(2),
 		Short: "Delete a restore point",
@@ -170,5 +170,5 @@ works without a running cluster.`,
 			}
 			return err
 		}),
-	})
+	}))
 }

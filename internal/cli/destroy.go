@@ -40,7 +40,8 @@ Your data, and the resources that it depends on, are kept unless you pass its cl
 To delete data, you must type the estate's name or, without a terminal, pass it with
 --confirm. You can delete the remaining data later.
 
-If the file sets protected: true, destroy refuses to run.
+destroy refuses to run if the file sets protected: true, or if the estate was created
+with other secrets than those in ENV.
 
 Before it deletes anything, destroy writes a last, encrypted etcd snapshot to ENV. It
 also writes that snapshot to the replica, if the replica is kept, and to the estate's
@@ -66,7 +67,7 @@ last etcd snapshot.`,
 	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "list each resource with its ID, before and after")
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "confirm with the estate's name, instead of typing it at the prompt")
 	retireFlags(cmd, &o)
-	return a.asks(cmd)
+	return a.asks(a.deletesOthers(cmd))
 }
 
 // retireFlags adds the flags that name the estate which a rebuild has replaced. With any of them, even an empty one,
@@ -110,6 +111,7 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 		}
 	}
 	var last *destroy.LastSnapshot
+	o.OtherSecrets = a.otherSecrets
 	o.Unattended = a.yes || a.typed != ""
 	o.Saved = func(saved destroy.LastSnapshot) { last = &saved }
 	d, err := destroy.Run(ctx, s, o)

@@ -71,7 +71,7 @@ project's name, and warns if a new estate would share the project with other res
 			if err := e.Complete(); err != nil {
 				return err
 			}
-			needed := iam.Within(days, iam.Needed(e))
+			needed := iam.After(a.scriptPreamble(), iam.Within(days, iam.Needed(e)))
 			if err := ownSecrets(needed); err != nil {
 				return err
 			}

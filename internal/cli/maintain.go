@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
+	"bastide/internal/ui"
 )
 
 func init() { add("maintain", (*app).maintainCommand) }
@@ -113,5 +114,9 @@ func (m *maintainer) print(r round.Result, text string) {
 	r.Problems = append([]problem.Problem{}, r.Problems...)
 	r.News = append([]problem.Problem{}, r.News...)
 	r.Work = append([]round.Work{}, r.Work...)
+	r.Simulated = m.simulated.Load()
+	if text != "" {
+		text += ui.Mark(r.Simulated)
+	}
 	m.ui.Result("round", text, r)
 }

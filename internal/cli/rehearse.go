@@ -67,6 +67,7 @@ you add --keep.`,
 			if err := cmp.Or(checkSpeed(f.Speed), t.check(cmd, f.Fault)); err != nil {
 				return err
 			}
+			a.simulated.Store(true)
 			f.Version = Version
 			f.UI = a.ui
 			f.ToPage = a.toPage

@@ -16,8 +16,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
+	"bastide/internal/rehearsal"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -54,6 +56,12 @@ type app struct {
 	waiting     sync.Map    // nodes with a notice that bastide waits for them
 	environment atomic.Bool // the command has opened an environment
 	resume      string      // the command that continues after a failure; empty if nothing has begun
+
+	binding   *rehearsal.Binding // nil unless a rehearsal created the environment
+	simulated atomic.Bool        // the command's results come from a simulated region
+
+	use          ownership.Use
+	otherSecrets bool // the flag of that name
 
 	warnings pendingWarnings
 }
@@ -113,6 +121,7 @@ func (a *app) choosePrinter(stream bool, environment string) {
 	o.Out, o.Redactor = a.out, a.redactor
 	o.JSON, o.Stream, o.Environment = a.output == "json", stream, environment
 	o.Verbose = a.verbose
+	o.Simulated = a.simulated.Load
 	o.Quiet = a.command == "bastide up" || a.command == "bastide rehearse"
 	o.Heartbeat = &a.heartbeat
 	o.Partial = !slices.Contains([]string{"bastide plan", "bastide up", "bastide upgrade"}, a.command)
@@ -166,6 +175,7 @@ func (a *app) root() *cobra.Command {
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			a.command = cmd.CommandPath()
 			a.args = args
+			a.use = useOf(cmd)
 			if !slices.Contains(outputs(cmd), a.output) && cmd.Name() == "door" {
 				return errNoDashes
 			}
@@ -183,6 +193,9 @@ func (a *app) root() *cobra.Command {
 			}
 			a.env = environmentOf(cmd, args)
 			a.choosePrinter(cmd.Annotations[streams] != "", a.env)
+			if err := a.bind(cmd, args); err != nil {
+				return err
+			}
 			for _, name := range a.repeated {
 				a.ui.Warn("--" + name + " takes one value, so only the last one counts")
 			}

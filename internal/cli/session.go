@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -34,12 +35,19 @@ const (
 func (a *app) configure(path string, c session.Config) session.Config {
 	c.Path = path
 	c.Command = a.command + " " + shell.Path(path)
+	if a.otherSecrets { // the command that continues needs it too
+		c.Command += " --" + ownership.Flag
+	}
 	c.Readmit = a.readmit
 	c.Detail = a.ui.Detail
 	c.Opening = a.hangUp.catch
 	c.Shut = a.doors.note
 	c.UserAgent = "bastide/" + Version
 	c.LookupEnv = os.LookupEnv
+	c.Simulated = &a.simulated
+	if a.binding != nil {
+		c.BoundVariables = a.binding.Variables()
+	}
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()
 	c.Line, c.Redact = a.line, a.redactor.String
 	note := func(node, text string) {
@@ -116,6 +124,9 @@ func (a *app) in(
 		if err := s.RequireAdmin(); err != nil {
 			return err
 		}
+		if err := a.checkOwnership(ctx, s); err != nil {
+			return err
+		}
 	}
 	err = f(ctx, operation.Env{Session: s, User: a})
 	if s.Wrote() {
@@ -160,7 +171,7 @@ func (a *app) Confirm(ctx context.Context, question string) error {
 		return nil
 	}
 	a.recap()
-	ok, err := a.questions().Confirm(ctx, question)
+	ok, err := a.questions().Confirm(ctx, question+ui.Mark(a.simulated.Load()))
 	if err == nil && !ok {
 		err = outcome.Refuse("nothing was done", "you answered no", "")
 	}
@@ -171,6 +182,7 @@ func (a *app) ConfirmLoss(ctx context.Context, loss, name string) error {
 	if a.typed == name {
 		return nil
 	}
+	loss += ui.Mark(a.simulated.Load())
 	if !a.questions().Interactive() { // the refusal asks the user to check it
 		a.Notice(loss)
 	}

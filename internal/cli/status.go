@@ -115,6 +115,9 @@ func (a *app) overview(ctx context.Context, paths []string) error {
 		}
 		o.Add(path, shown.Status, err)
 	}
+	if a.simulated.Load() {
+		a.Notice("these estates are simulated")
+	}
 	a.ui.Table(ui.Table{Kind: "overview", Columns: []string{"ENV", "ESTATE", "NODES", "STATE"}, Rows: o.Rows})
 	if o.Code != outcome.Done {
 		return exit(o.Code)

@@ -40,6 +40,8 @@ type Child struct {
 	Talosconfig []byte
 	Proxy       ProxyConfig
 	Prepare     Prepare // optional
+	// Pinned names more variables that a shell sets again after the user's start files.
+	Pinned []string
 }
 
 // Prepare runs before the program starts. It gets the private folder of the run and the path of the kubeconfig.
@@ -128,7 +130,7 @@ func (c Child) command(program string, l *runDir, proxy *Proxy) (*exec.Cmd, erro
 		cmd.Env = throughProxy(cmd.Env, proxy.door.cfg.Network, proxy.URL())
 	}
 	if c.Shell {
-		if err := startShell(cmd, l, proxy != nil); err != nil {
+		if err := startShell(cmd, l, proxy != nil, c.Pinned); err != nil {
 			return nil, err
 		}
 	}

@@ -61,8 +61,8 @@ unset _bastide_user
 
 // startShell makes a shell read the user's start files, and then ours. Ours marks the prompt, and sets the door's
 // variables again: a start file that exports KUBECONFIG would send commands to another cluster than the prompt names.
-func startShell(cmd *exec.Cmd, l *runDir, proxied bool) error {
-	names := []string{EstateVariable, "KUBECONFIG", "TALOSCONFIG"}
+func startShell(cmd *exec.Cmd, l *runDir, proxied bool, pinned []string) error {
+	names := append([]string{EstateVariable, "KUBECONFIG", "TALOSCONFIG"}, pinned...)
 	if proxied {
 		names = append(names, "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy")
 	}

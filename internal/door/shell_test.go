@@ -15,7 +15,7 @@ import (
 
 // Each shell reads the user's start file, which sets the prompt and KUBECONFIG. The door's name and variables win.
 func TestShellNamesTheEstate(t *testing.T) {
-	const posix = "export KUBECONFIG=/other NO_PROXY='*' MINE=read\n"
+	const posix = "export KUBECONFIG=/other NO_PROXY='*' MINE=read SCW_API_URL=real SCW_PROFILE=real\n"
 	for _, c := range []struct {
 		name, shell string
 		files       map[string]string
@@ -29,7 +29,8 @@ func TestShellNamesTheEstate(t *testing.T) {
 		{"zsh with a theme and ZDOTDIR", "zsh", map[string]string{".zshenv": "skip_global_compinit=1; ZDOTDIR=~/z",
 			"z/.zshrc": posix + "theme() { PROMPT='own> ' }; precmd_functions=(theme)"}, nil},
 		{"fish", "fish", map[string]string{".local/share/fish/generated_completions/none": "", // or it reads all man pages
-			".config/fish/config.fish": "set -gx KUBECONFIG /other; set -gx NO_PROXY '*'; set -gx MINE read; function fish_prompt; echo -n 'own> '; end"},
+			".config/fish/config.fish": "set -gx SCW_API_URL real; set -gx SCW_PROFILE real; " +
+				"set -gx KUBECONFIG /other; set -gx NO_PROXY '*'; set -gx MINE read; function fish_prompt; echo -n 'own> '; end"},
 			nil},
 	} {
 		if !tier.Soak && (c.shell == "zsh" || c.shell == "fish") {
@@ -44,6 +45,8 @@ func TestShellNamesTheEstate(t *testing.T) {
 			}
 			_, proxy := proxied(t, ProxyConfig{})
 			child := Child{Estate: "prod", Shell: true, Argv: []string{program}, Env: append(c.env, "HOME="+home, "TERM=dumb", "PATH="+os.Getenv("PATH"))}
+			child.Env = append(child.Env, "SCW_API_URL=simulated")
+			child.Pinned = []string{"SCW_API_URL", "SCW_PROFILE"}
 			cmd, err := child.command(program, l, proxy)
 			if err != nil {
 				t.Fatal(err)
@@ -54,13 +57,13 @@ func TestShellNamesTheEstate(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer func() { _ = person.Close() }()
-			if _, err := person.WriteString("true\nsh -c 'echo \"<$MINE|$BASTIDE_ESTATE|$KUBECONFIG|$NO_PROXY>\"'\nexit 7\n"); err != nil {
+			if _, err := person.WriteString("true\nsh -c 'echo \"<$MINE|$BASTIDE_ESTATE|$KUBECONFIG|$NO_PROXY|$SCW_API_URL$SCW_PROFILE>\"'\nexit 7\n"); err != nil {
 				t.Fatal(err)
 			}
 			out, _ := io.ReadAll(person) // a terminal that everybody left gives an error
 			_ = cmd.Wait()
 			screen := string(out)
-			want := "<read|prod|" + filepath.Join(l.dir, kubeconfigFile) + "|>"
+			want := "<read|prod|" + filepath.Join(l.dir, kubeconfigFile) + "||simulated>"
 			checkPrompts(t, screen)
 			if !strings.Contains(screen, want) || cmd.ProcessState.ExitCode() != 7 {
 				t.Errorf("want %s and exit code 7, got %d after:\n%s", want, cmd.ProcessState.ExitCode(), screen)

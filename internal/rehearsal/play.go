@@ -96,7 +96,7 @@ func (p *Play) await(ctx context.Context) error {
 		case <-tick.C:
 			if a, err := sim.ReadAccess(p.Stage.Region); err == nil && a.PID == p.region.Process.Pid {
 				p.Access = a
-				if err := errors.Join(p.GiveKeys(ctx), p.giveValues(ctx)); err != nil {
+				if err := errors.Join(p.Stage.writeScript(a), p.GiveKeys(ctx), p.giveValues(ctx)); err != nil {
 					return errors.Join(err, p.Close())
 				}
 				return nil
@@ -246,6 +246,9 @@ func (p *Play) read(r io.Reader, report func(Event)) (problems []string) {
 	return problems
 }
 
+// replicaVariables begins the names of the variables with the replica's address and key.
+const replicaVariables = "BASTIDE_REPLICA_"
+
 // clean removes variables that would lead the command to the real Scaleway, the user's keys or
 // another cluster.
 func clean(environ []string) []string {
@@ -253,7 +256,7 @@ func clean(environ []string) []string {
 	for _, kv := range environ {
 		name, _, _ := strings.Cut(kv, "=")
 		switch {
-		case strings.HasPrefix(name, "SCW_"), strings.HasPrefix(name, "BASTIDE_REPLICA_"), name == "SSH_AUTH_SOCK",
+		case strings.HasPrefix(name, "SCW_"), strings.HasPrefix(name, replicaVariables), name == "SSH_AUTH_SOCK",
 			name == sim.NetworkVariable, name == "KUBECONFIG", name == "TALOSCONFIG":
 		default:
 			out = append(out, kv)

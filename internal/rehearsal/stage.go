@@ -1,6 +1,6 @@
 // Package rehearsal runs the life of an estate in a simulated region. It copies the environment,
 // creates throwaway secrets and runs this program as a user would. It never reads the user's
-// secrets bundle or keys, and the rehearsed program cannot tell the difference.
+// secrets bundle or keys. A Binding keeps every later command for the copy inside that region.
 package rehearsal
 
 import (
@@ -75,13 +75,19 @@ func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
 	return s, err
 }
 
+// stageIn returns the paths of a stage. Their names cannot change, because a Binding also opens those of older releases.
+func stageIn(dir string) *Stage {
+	in := func(name string) string { return filepath.Join(dir, name) }
+	return &Stage{Dir: dir, Region: in("region"), Seed: in("seed.json"), Script: in("env.sh"), Log: in("region.log"),
+		identity: in("age-identity.txt"), sshKey: in("ssh_ed25519"), ageKeys: map[string]ageKey{}}
+}
+
 // build copies the first of the estates into a folder of this name. The region gets what any of them needs.
 func (f *Folder) build(name string, all ...*estate.Estate) (*Stage, error) {
 	e := all[0]
-	in := func(name string) string { return filepath.Join(f.Dir, name) }
-	s := &Stage{Dir: f.Dir, Env: in(name), Region: in("region"), Seed: in("seed.json"), Script: in("env.sh"),
-		Log: in("region.log"), place: e.Scaleway, identity: in("age-identity.txt"), sshKey: in("ssh_ed25519"),
-		ageKeys: map[string]ageKey{}}
+	s := stageIn(f.Dir)
+	s.Env = filepath.Join(f.Dir, name)
+	s.place = e.Scaleway
 	if err := os.MkdirAll(s.Region, 0o700); err != nil {
 		return nil, noRoom(f.Dir, err)
 	}
@@ -114,6 +120,9 @@ func (s *Stage) copyEnvironment(e *estate.Estate) error {
 	names := e.RelativeFiles()
 	for depth := depthOf(names); depth > 0; depth-- {
 		s.Env = filepath.Join(s.Env, "env")
+	}
+	if err := s.mark(); err != nil {
+		return err
 	}
 	whole, err := estate.ReadWhole(e.File)
 	if err != nil {
@@ -238,9 +247,13 @@ func (s *Stage) HasImage(e *estate.Estate) error {
 
 // Environ returns the variables for commands in the region.
 func (s *Stage) Environ(access sim.Access) []string {
-	out := append(access.Environ(), vault.IdentityVariable+"="+s.identity, door.IdentityVariable+"="+s.sshKey)
+	out := append(access.Environ(), s.keyVariables()...)
 	if access.Network != "" { // the edge of real nodes has its certificates from the region
 		out = append(out, "SSL_CERT_FILE="+filepath.Join(s.Region, metal.ACMERoot))
 	}
 	return out
+}
+
+func (s *Stage) keyVariables() []string {
+	return []string{vault.IdentityVariable + "=" + s.identity, door.IdentityVariable + "=" + s.sshKey}
 }

@@ -243,6 +243,13 @@ func (inv *Inventory) HasServers() bool {
 	return slices.ContainsFunc(inv.Items, func(it Item) bool { return slices.Contains(blueprint.Servers, it.Kind) })
 }
 
+// Runs reports whether a node's server is on.
+func (inv *Inventory) Runs(node string) bool {
+	return slices.ContainsFunc(inv.Items, func(it Item) bool {
+		return it.Step == blueprint.ID(blueprint.KindServer, node) && it.Status == "running"
+	})
+}
+
 // orZero is what a field holds that may be missing.
 func orZero[T any](p *T) (v T) {
 	if p != nil {

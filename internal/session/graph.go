@@ -40,6 +40,7 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}
 	v.lookup = edge.LookupFor(s.Getenv("SCW_API_URL"))
 	v.hostMemory = s.hostMemory
+	v.Simulated = s.Simulated()
 	if f, err := factory.New(v.Images.Factory); err == nil { // commands that ask the Factory report a wrong address
 		e.Registry = f.Registry()
 	}

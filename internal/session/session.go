@@ -3,6 +3,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"sync"
@@ -45,6 +46,11 @@ type Config struct {
 
 	DryRun         bool // the checks are those of a run that writes, but no call may
 	RemembersHosts bool // even without Writes, it keeps the record of the hosts that were served
+
+	// Simulated becomes true when a simulated region answers. The sessions of one command share it; optional.
+	Simulated *atomic.Bool
+	// BoundVariables name the variables that bind a rehearsal's copy to its region. They are nil for other environments.
+	BoundVariables []string
 
 	SharedLock *SharedLock // optional
 	Outer      *Session    // the session that holds the lock, if the same command opens this one too
@@ -148,6 +154,7 @@ func (s *Session) Config() Config { return s.config }
 
 // New opens an estate that has no file.
 func New(e *estate.Estate, c Config) *Session {
+	c.Simulated = cmp.Or(c.Simulated, new(atomic.Bool))
 	s := &Session{Estate: e, config: c, knocks: make(chan struct{}, 1)}
 	s.Memory = &team.Memory{Estate: e, Bucket: s.Store, Readmit: c.Readmit, Notice: s.noticeOnce}
 	s.podFiles = sync.OnceValues(func() (incluster.Files, error) { return incluster.ReadFiles(e) })
@@ -244,11 +251,19 @@ func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.C
 func (s *Session) API() api.Options {
 	o := api.Options{Estate: s.Estate, UserAgent: s.config.UserAgent, LookupEnv: s.config.LookupEnv, Notice: s.config.Notice,
 		Learnt: s.config.Learnt, Opened: func(closeIdle func()) { s.pools.Store(&closeIdle, true) }}
+	o.Decorators = []api.Decorator{api.NoteSimulation(s.config.Simulated)}
 	if !s.config.Writes || s.config.DryRun {
 		o.Decorators = append(o.Decorators, api.ReadOnly())
 	}
 	return o
 }
+
+// Simulated reports whether the estate is known to be in a simulated region.
+func (s *Session) Simulated() bool { return s.config.Simulated != nil && s.config.Simulated.Load() }
+
+// SimulatesOwnFolder reports whether a simulated estate has one of the user's own environments, and not a rehearsal's
+// copy. That environment might also describe a real estate.
+func (s *Session) SimulatesOwnFolder() bool { return s.Simulated() && s.config.BoundVariables == nil }
 
 func (s *Session) Notices(texts []string) {
 	for _, text := range texts {

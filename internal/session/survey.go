@@ -77,6 +77,7 @@ type Survey struct {
 	Live      plan.Live
 	Etcd      diagnosis.State // of the control plane; without nodes if there is no secrets bundle
 	Known     plan.Known      // what exists now; nil unless a run is changing it
+	Simulated bool            // the cloud is a simulated region
 
 	Cloud   *scaleway.Cloud
 	Images  *images.Layer

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"time"
 
 	"bastide/internal/sim/api"
@@ -31,7 +32,9 @@ func StartInMemory(o Options, hardware api.Options, apiSpeed float64) (*Region, 
 	r.Access.URL = r.inMemory.add(handler)
 	err := errors.Join(r.serveObjects(o, handler), r.serveElsewhere(o, handler), r.serveFactory(o, handler),
 		r.serveRegistry(o, handler), handler.Seed(o.Seed))
-	return r, r.inMemory, err
+
+	r.Access.PID = os.Getpid()
+	return r, r.inMemory, errors.Join(err, r.Access.write(o.Dir))
 }
 
 // services are handlers by their addresses.

@@ -33,7 +33,7 @@ func (r *Region) serveObjects(o Options, region *api.Region) error {
 	r.store = store
 	r.parts = append(r.parts, store)
 	region.Mount(store)
-	r.Access.S3, err = r.serveBeside(o, store)
+	r.Access.S3, err = r.serveBeside(o, api.Marked(store))
 	return err
 }
 

@@ -18,7 +18,7 @@ func (r *Region) serviceFor(req *http.Request) http.Handler {
 		pulls && r.registry.Received(host+"/"+repository):
 		return r.registry
 	case strings.HasSuffix(host, ".scw.cloud") && strings.Contains("."+host, ".s3."):
-		return r.store
+		return api.Marked(r.store)
 	case host == "factory.talos.dev" && !pulls:
 		return r.factory
 	case host == "dl.k8s.io":

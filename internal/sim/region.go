@@ -104,7 +104,7 @@ func Start(o Options) (*Region, error) {
 		err = errors.Join(r.serveObjects(o, handler), r.serveElsewhere(o, handler), r.serveFactory(o, handler), r.serveCharts(o, handler))
 	}
 	if err == nil {
-		err = errors.Join(r.serveRegistry(o, handler), r.serveHTTPS(o, handler, r.store))
+		err = errors.Join(r.serveRegistry(o, handler), r.serveHTTPS(o, handler, api.Marked(r.store)))
 	}
 	if err == nil {
 		err = errors.Join(r.share(), handler.Seed(o.Seed), handler.LoadFaults(o.Faults))

@@ -114,6 +114,7 @@ func (t *Layer) Record(ctx context.Context, p plan.Plan, scope Scope) error {
 	}
 
 	run := applying{scope: scope, changes: !p.Empty(), terms: termsOf(t.Estate, t.issued), homeKeys: t.nextHomeKeys()}
+	run.secrets = t.secrets()
 	t.remember(ctx, t.ledger, run)
 	return ctx.Err()
 }

@@ -49,6 +49,7 @@ type record struct {
 
 	Terms    terms     `json:"terms,omitempty"`    // of people's credentials; likewise
 	HomeKeys *homeKeys `json:"homeKeys,omitempty"` // likewise
+	Secrets  *Secrets  `json:"secrets,omitempty"`  // likewise
 }
 
 const (
@@ -217,6 +218,7 @@ type applying struct {
 	changes  bool // its plan is not empty
 	terms    terms
 	homeKeys *homeKeys // nil if they do not change
+	secrets  *Secrets  // nil if the run does not record them
 }
 
 // withFile returns the record after a run has applied a file.
@@ -264,6 +266,7 @@ func (m *Memory) keep(ctx context.Context, keys vault.Ledger, run applying) erro
 	want.Keys = have.Keys.Merge(keys...)
 	want.Terms = have.Terms.merge(run.terms)
 	want.HomeKeys = cmp.Or(run.homeKeys, have.HomeKeys)
+	want.Secrets = cmp.Or(run.secrets, have.Secrets)
 	if reflect.DeepEqual(want, have.record) {
 		return nil
 	}

@@ -26,6 +26,7 @@ type PlanDocument struct {
 	Estate string `json:"estate"`
 	blueprint.Place
 	ProjectName string `json:"projectName,omitempty"`
+	Simulated   bool   `json:"simulated,omitempty"`
 
 	Summary PlanSummary      `json:"summary"`
 	Actions []ActionDocument `json:"actions"` // in the order of the run, with those that are up to date
@@ -157,6 +158,7 @@ func (j *jsonPrinter) document(v any) {
 
 func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
 	d := planDocument(p, bill)
+	d.Simulated = j.simulated()
 	if j.o.forPage {
 		d.Summary = total(p, false)
 	}
@@ -216,11 +218,13 @@ func (j *jsonPrinter) Status(s Status) {
 		e.Members, e.Alarms = append([]EtcdMember{}, e.Members...), append([]string{}, e.Alarms...)
 		s.Etcd = &e
 	}
+	s.Simulated = j.simulated()
 	j.document(ResultDocument{"status", s})
 }
 
 func (j *jsonPrinter) Verdict(v Verdict) {
 	v.Checks = append([]Check{}, v.Checks...)
+	v.Simulated = j.simulated()
 	j.document(ResultDocument{"verdict", v})
 }
 

@@ -63,7 +63,7 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 		d.ID, summary = "", "**cannot be applied** ("+summary+")"
 	}
 	fmt.Fprintf(&b, "<!-- bastide %s %s -->\n### %s for `%s`: %s\n\n", strings.ToLower(part.title), d.ID, part.title,
-		cut(notInNames.ReplaceAllString(p.Estate, "?"), 64), summary)
+		cut(notInNames.ReplaceAllString(p.Estate, "?"), 64), summary+m.simulatedMark())
 	b.WriteString(fenced(m.lines("-", obstacles...), roomForObstacles))
 	if p.Partial() {
 		b.WriteString("**`" + part.command + "` may do more, so this plan has no ID:**\n\n" +

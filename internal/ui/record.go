@@ -17,8 +17,8 @@ func Record(o Options, w io.Writer) (both, only Printer) {
 		o.Redactor = Redact(nil)
 	}
 	only = New(Options{Out: w, Err: io.Discard, JSON: true, Stream: true, Environment: o.Environment, Now: o.Now,
-		Redactor: o.Redactor,
-		forPage:  true})
+		Redactor: o.Redactor, Simulated: o.Simulated,
+		forPage: true})
 	return recorded{New(o), only}, only
 }
 

@@ -103,7 +103,7 @@ func (t *text) Verdict(v Verdict) {
 	} else if !v.Passed {
 		word = t.paint.red("failed")
 	}
-	b.WriteString(t.wrap(t.paint.bold("verdict: ")+word+", "+v.Sentence, 2) + "\n")
+	b.WriteString(t.wrap(t.paint.bold("verdict: ")+word+", "+v.Sentence+t.simulatedMark(), 2) + "\n")
 	t.result(b.String())
 }
 

@@ -52,7 +52,7 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 	t.lastPlan.Store(new(p))
 	if len(p.Explained) > 0 && !t.o.Verbose {
 		if p = withoutExplained(p); p.Empty() {
-			t.result(t.wrap(placeOf(p), 2) + "\n")
+			t.result(t.wrap(placeOf(p)+t.simulatedMark(), 2) + "\n")
 			return
 		}
 	}
@@ -73,7 +73,7 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	var b strings.Builder
 	say := func(line string) { b.WriteString(t.wrap(line, 2) + "\n") }
 	if p.Place.Project != "" {
-		say(placeOf(p) + "\n")
+		say(placeOf(p) + t.simulatedMark() + "\n")
 	}
 	actions, hidden := possible(p)
 	n := total(p, t.o.Verbose)

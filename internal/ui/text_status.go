@@ -25,7 +25,7 @@ func (t *text) Status(s Status) {
 	} else if !s.Healthy {
 		word = t.paint.red("not healthy")
 	}
-	head := t.paint.bold(s.Estate+": ") + word + "\n" + t.problems(s)
+	head := t.paint.bold(s.Estate+": ") + word + t.simulatedMark() + "\n" + t.problems(s)
 	if s.Verbose {
 		t.result(paragraphs(head, t.allRows(s), s.Restorable.Line()+upkeepLines(s), t.unseen(s), t.pending(s.Pending),
 			t.deletedVolumes(s)))

@@ -24,6 +24,8 @@
 //     A command with one result prints one document. A command that runs steps (up, destroy,
 //     rehearse) prints one event a line, and a failure is the last line. Standard error stays text.
 //     Fields are only ever added; see the types that end in Document.
+//   - Plans, questions and verdicts from a simulated region say "(simulated)", and their documents
+//     have the field "simulated".
 //   - Control characters are written out, because a terminal would obey them.
 //   - A Redactor masks secrets in all output. Only Reveal bypasses it, for output that is secret on
 //     purpose (kubeconfig, talosconfig, render).
@@ -130,7 +132,9 @@ type Options struct {
 	Partial bool
 	// Environment is the environment as the command line names it. It replaces ENV in messages.
 	Environment string
-	Now         func() time.Time
+	// Simulated reports whether the results come from a simulated region. It is optional.
+	Simulated func() bool
+	Now       func() time.Time
 	// Redactor is optional.
 	Redactor *Redactor
 	// Heartbeat is optional.

@@ -35,6 +35,8 @@ type Status struct {
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
 
 	Gaps problem.Gaps `json:"-"` // what was not checked; Causes reports the failures among them
+
+	Simulated bool `json:"simulated,omitempty"` // the printer sets it
 }
 
 // PassedCheck is the last check of a restore point, or of a copy, that passed.
@@ -170,6 +172,8 @@ type Verdict struct {
 	Hosts []HostEffect `json:"hosts,omitempty"`
 	// Planned is the harm that the plans on a twin have named.
 	Planned []string `json:"planned,omitempty"`
+
+	Simulated bool `json:"simulated,omitempty"` // the printer sets it
 }
 
 // HostEffect is a host, or one of its paths, that a twin no longer serves.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -18,10 +19,19 @@ import (
 //go:embed functions.sh
 var functions string
 
+// After returns the applications with lines that their scripts run before the first call of scw.
+func After(preamble string, all []Application) []Application {
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].preamble = preamble
+	}
+	return all
+}
+
 // Commands returns commands for a POSIX shell that create an application, its policy and its key.
 // Run again, they set its rights, and create a key only if it needs one or newKey is true.
 func (a Application) Commands(newKey bool) []string {
-	return []string{inSubshell(a.estate, a.Project, cmp.Or(a.Region, a.home), newKey, a.calls(" "))}
+	return []string{inSubshell(a.estate, a.Project, cmp.Or(a.Region, a.home), a.preamble, newKey, a.calls(" "))}
 }
 
 // calls returns the lines that call the shell functions for the application, its policy and its key. space is put
@@ -53,11 +63,11 @@ func (a Application) calls(space string) string {
 
 // inSubshell returns the shell functions and then the calls, inside a subshell. A shell reads all of a subshell
 // before it runs any of it, so a truncated script does nothing, and no command can read the script as its input.
-func inSubshell(name, project, region string, newKey bool, calls string) string {
+func inSubshell(name, project, region, preamble string, newKey bool, calls string) string {
 	return fmt.Sprintf(
-		"(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t ESTATE=%s\n\n%s%s\nprintf 'done: "+
+		"(\nset -eu +x # a trace would show keys\n%sPROJECT=%s REGION=%s NEW_KEY=%t ESTATE=%s\n\n%s%s\nprintf 'done: "+
 			"%%s%%s\\n' \"$MADE\" \"$WHERE$LIMITED\"\n) </dev/null\n",
-		shell.Word(project), shell.Word(region), newKey, shell.Word(name), functions, calls)
+		preamble, shell.Word(project), shell.Word(region), newKey, shell.Word(name), functions, calls)
 }
 
 // comment formats a shell comment. It replaces control characters, so that no text can end the comment's line.
@@ -73,7 +83,9 @@ func comment(format string, words ...any) string {
 // Script returns the commands for some applications of the estate, with the reasons as comments.
 func Script(e *estate.Estate, of []Application, newKey bool) string {
 	var b strings.Builder
+	preamble := ""
 	for _, a := range of {
+		preamble = a.preamble
 		b.WriteString("\n" + comment("%s: %s", a.Name, a.For))
 		for _, g := range a.Grants {
 			b.WriteString(comment("  %-35s %s", g.Set, g.Why))
@@ -97,7 +109,7 @@ func Script(e *estate.Estate, of []Application, newKey bool) string {
 # (SecretManagerFullAccess). They stop at the first error, and can be run again.
 # Each run sets the rights as listed at the end. A key is shown only once.
 # ? marks what we could not test on a real account.
-` + inSubshell(e.Name, e.Scaleway.Project, e.Scaleway.Region, newKey, b.String())
+` + inSubshell(e.Name, e.Scaleway.Project, e.Scaleway.Region, preamble, newKey, b.String())
 	if r := e.Store.Replica; r != nil && len(of) > 1 {
 		script += `
 # The replica: create a key at its provider and set BASTIDE_REPLICA_ACCESS_KEY and

@@ -34,6 +34,7 @@ type Application struct {
 	Also []string `json:"alsoAllows"`
 
 	estate, home string // the estate's name and region
+	preamble     string // see After
 }
 
 // Grant is a permission set and the reason for it.

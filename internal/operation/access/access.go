@@ -135,6 +135,7 @@ func enter(ctx, life context.Context, s *session.Session, db Database, child doo
 	}
 	child.Estate = s.Estate.Name
 	child.Env = os.Environ()
+	child.Pinned = s.Config().BoundVariables
 	if child.Kubeconfig, err = t.client.Kubeconfig(s.Estate.Name, server, time.Now(), doorLife); err != nil {
 		return 0, err
 	}

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -30,10 +31,15 @@ type Options struct {
 
 	Retire *Predecessor // this estate goes, and the file's stays; optional
 
+	OtherSecrets bool // delete the estate even if it was created with other secrets than the environment's
+
 	NoSnapshot bool               // take no last snapshot
 	Unattended bool               // flags have answered the question, so nobody may be there to type a key
 	Saved      func(LastSnapshot) // optional; gets the last snapshot as soon as it is safe
 }
+
+// anySecrets reports whether the user has chosen the estate by something else than the environment's secrets.
+func (o Options) anySecrets() bool { return o.OtherSecrets || o.Expired || o.Retire != nil }
 
 // Item and Kept are rows of a teardown.
 type (
@@ -57,6 +63,11 @@ func Run(ctx context.Context, e operation.Env, o Options) (d Teardown, err error
 	if o.Retire == nil {
 		if err := Permitted(e.Estate); err != nil {
 			return d, err
+		}
+		if !o.anySecrets() {
+			if err := ownership.Check(ctx, e.Session, ownership.Deletes); err != nil {
+				return d, err
+			}
 		}
 		return deleteEstate(ctx, e, o)
 	}

@@ -95,7 +95,7 @@ func (s *Destroyer) powerControlPlane(
 	live := inv.Live(v.Graph)
 	for _, n := range v.Estate.Nodes() {
 		step, _ := v.Graph.Step(blueprint.ID(blueprint.KindPower, n.Name))
-		if _, exists := live.Get(step.ID); !exists || n.Role != estate.RoleControlPlane || runs(inv, n.Name) {
+		if _, exists := live.Get(step.ID); !exists || n.Role != estate.RoleControlPlane || inv.Runs(n.Name) {
 			continue
 		}
 		power, _ := step.Spec.(blueprint.Power)

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos"
@@ -62,6 +62,8 @@ func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) er
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case err != nil && !o.anySecrets() && strings.Contains(err.Error(), outcome.OfAnotherCluster):
+		return ownership.Refusal(s.Session, ownership.Deletes, reason(err))
 	case err != nil && s.needsSnapshot():
 		return outcome.Refuse("no last etcd snapshot was taken, so nothing was deleted", reason(err),
 			advice.Sayf("repair that and run the command again; `%s` says how to repair a cluster; to lose its data, or if "+
@@ -123,7 +125,7 @@ func (s *Destroyer) reach(
 		return nil, nil, err
 	}
 	if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool {
-		return n.Role == estate.RoleControlPlane && runs(inv, n.Name)
+		return n.Role == estate.RoleControlPlane && inv.Runs(n.Name)
 	}) {
 		return nil, nil, errors.New("no control plane node runs")
 	}
@@ -153,13 +155,6 @@ func (s *Destroyer) reach(
 		_, _, _ = whole.Signers()
 	}
 	return whole, v.Cluster, err
-}
-
-// runs says that a node's server is on.
-func runs(inv *scaleway.Inventory, node string) bool {
-	return slices.ContainsFunc(inv.Items, func(it scaleway.Item) bool {
-		return it.Step == blueprint.ID(blueprint.KindServer, node) && it.Status == "running"
-	})
 }
 
 // fetch gets a snapshot and checks it.

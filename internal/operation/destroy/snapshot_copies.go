@@ -30,7 +30,7 @@ func (s *Destroyer) keep(ctx context.Context, d *Teardown, f fetched) (LastSnaps
 		return s.keepOfPredecessor(ctx, d, f)
 	}
 	last := LastSnapshot{Revision: f.facts.Revision}
-	path := backup.LastFile(s.Estate.Dir, f.taken)
+	path := backup.LastFile(s.Session, f.taken)
 	gitignore.Protect(s.Estate.Dir, s.Notice)
 	inFile := backup.WriteFile(f.keys, f.database, path)
 	if inFile == nil {

@@ -99,7 +99,7 @@ func (k *Keeper) send(
 	if len(to) == 0 {
 		return nil
 	}
-	r := k.about(s.Estate)
+	r := k.about(s)
 	r.Alerts, r.Sees = all, sees
 	return k.sender.Send(ctx, r, to, k.memories(s)...)
 }
@@ -120,9 +120,11 @@ func (k *Keeper) memories(s *session.Session) []alert.Memory {
 	return []alert.Memory{folder, bucket}
 }
 
-func (k *Keeper) about(e *estate.Estate) alert.Round {
+func (k *Keeper) about(s *session.Session) alert.Round {
+	e := s.Estate
 	k.sender.UserAgent, k.sender.Every = k.Config.UserAgent, k.Every
-	return alert.Round{Estate: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, At: time.Now()}
+	return alert.Round{Estate: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, At: time.Now(),
+		Simulated: s.Simulated()}
 }
 
 func field(kind string) string { return "maintenance.alerts." + kind }
@@ -147,7 +149,7 @@ func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []stri
 		err = errors.Join(err,
 			outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "set that variable to the receiver's URL"))
 	}
-	for _, d := range k.sender.Test(ctx, k.about(s.Estate), problem.Severity(severity), to) {
+	for _, d := range k.sender.Test(ctx, k.about(s), problem.Severity(severity), to) {
 		switch {
 		case d.Err != nil && d.Kind == alert.Webhook:
 			err = errors.Join(err, outcome.Fail(field(d.Kind)+" failed", d.Err.Error(),

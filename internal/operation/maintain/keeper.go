@@ -12,6 +12,7 @@ import (
 	"bastide/internal/incluster"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/operation/ownership"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -47,6 +48,10 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 	s, err := session.Open(c)
 	if err != nil {
 		result = k.broken(err)
+	} else if err := ownership.Check(ctx, s, ownership.Changes); err != nil {
+		_ = s.Close()
+		s = nil
+		result = k.foreign(err)
 	} else {
 		defer func() { _ = s.Close() }()
 		k.last = s.Estate
@@ -104,4 +109,11 @@ func (k *Keeper) broken(err error) round.Result {
 	return round.Result{Estate: name, At: time.Now(), Problems: []problem.Problem{p},
 		Status: status.Unread(name, err).Status, Err: err,
 		Origins: round.Origins{Role: k.role}}
+}
+
+// foreign is the result of a round whose environment has other secrets than the estate.
+func (k *Keeper) foreign(err error) round.Result {
+	result := k.broken(err)
+	result.Problems = []problem.Problem{problemOf(problem.FileBroken, "the file", "nothing was checked", err)}
+	return result
 }

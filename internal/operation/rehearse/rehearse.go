@@ -108,7 +108,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 // finish stops the region unless the user keeps it, and turns the verdict into an error.
 func (r *rehearser) finish(ctx context.Context, v ui.Verdict) (err error) {
 	if r.Keep && r.play.Access.Alive() {
-		err = r.showAccess(r.play.Stage, r.play.Access)
+		r.showAccess(r.play.Stage, r.play.Access)
 	} else {
 		err = r.play.Close()
 	}
@@ -185,18 +185,14 @@ func (r *rehearser) conclude(ctx context.Context, d *drill, standIns []ui.NotReh
 	return v
 }
 
-// showAccess writes the exports for the region and prints how to use it. The commands name this
-// program as it was called, because it may not be in PATH.
-func (a *Options) showAccess(s *rehearsal.Stage, access sim.Access) error {
-	if err := os.WriteFile(s.Script, []byte(shell.Exports(s.Environ(access))), 0o600); err != nil {
-		return err
-	}
-	a.UI.Result("kept", fmt.Sprintf(`use it:    . %[1]s
-           %[2]s door %[3]s -- kubectl get nodes -o wide
+// showAccess prints how to use the region. The commands name this program as it was called, because it may not be in
+// PATH.
+func (a *Options) showAccess(s *rehearsal.Stage, access sim.Access) {
+	a.UI.Result("kept", fmt.Sprintf(`use it:    %[2]s door %[3]s -- kubectl get nodes -o wide
 look:      %[4]s/sim/
+for scw:   . %[1]s
 delete it: %[2]s destroy %[3]s
 end:       %[2]s sim stop --dir %[5]s`, shell.Path(s.Script), shell.Path(os.Args[0]), shell.Path(s.Env), access.URL,
 		shell.Path(s.Region)),
 		map[string]string{"exports": s.Script, "env": s.Env, "url": access.URL, "region": s.Region})
-	return nil
 }

@@ -7,12 +7,13 @@ import (
 	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/session"
 	"bastide/internal/store"
 )
 
 // refuseOlderThanFile stops a restore that names no etcd snapshot, if destroy left newer data in the environment than
 // the bucket contains. The user has to choose, because the file might have been copied from another environment.
-func (r *restore) refuseOlderThanFile(dir string) error {
+func (r *restore) refuseOlderThanFile(v *session.Survey) error {
 	if r.named() || r.agreed || r.committed() {
 		return nil
 	}
@@ -21,7 +22,7 @@ func (r *restore) refuseOlderThanFile(dir string) error {
 	if r.source != nil {
 		chosen = r.source.Time
 	}
-	file := backup.LastFileAfter(dir, chosen)
+	file := backup.LastFileAfter(v.Estate.Dir, chosen, v.Simulated)
 	if file == "" {
 		return nil
 	}

@@ -50,7 +50,7 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 	case r.snapshotErr != nil && !r.rescues():
 		return nil, r.snapshotErr
 	case !mayHaveData:
-		if err := r.refuseOlderThanFile(v.Estate.Dir); err != nil {
+		if err := r.refuseOlderThanFile(v.Survey); err != nil {
 			return nil, err
 		}
 	}

@@ -172,7 +172,11 @@ func advance(ctx context.Context, s operation.Env, v *session.Survey, following 
 	if err != nil {
 		return have.Stage(), err
 	}
-	if aside != "" {
+	switch {
+	case aside != "" && s.SimulatesOwnFolder():
+		s.Notice("the old secrets bundle is " + aside + "; this rotation is simulated, so if the environment also has " +
+			"a real estate, move that file back to " + vault.FileName + " afterwards")
+	case aside != "":
 		s.Notice("the old secrets bundle is " + aside + "; delete it when all is done")
 	}
 	s.MarkChanged()

@@ -17,7 +17,17 @@ import (
 const largestBody = 10 << 20
 
 // ServeHTTP answers one request.
-func (r *Region) ServeHTTP(w http.ResponseWriter, req *http.Request) { r.mux.ServeHTTP(w, req) }
+func (r *Region) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	Marked(r.mux).ServeHTTP(w, req)
+}
+
+// Marked adds a header to each answer, by which bastide tells a simulated region from Scaleway.
+func Marked(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		w.Header().Set("Bastide-Region", "http://"+req.Host)
+		next.ServeHTTP(w, req)
+	})
+}
 
 // answer is a complete answer that is not sent yet.
 type answer struct {

@@ -85,8 +85,19 @@ func (p page) place(from, to time.Time) template.CSS {
 
 type headline struct{ Tone, Word, Sentence string }
 
-// Headline is the verdict. It follows the exit code, whatever the command printed before.
+// Headline is the verdict, with a mark if it is simulated.
 func (p page) Headline() headline {
+	c := p.Own
+	simulated := (c.Verdict != nil && c.Verdict.Simulated) || (p.Status != nil && p.Status.Simulated) ||
+		(len(c.Plans) > 0 && c.Plans[0].Simulated)
+
+	h := p.verdict()
+	h.Sentence += ui.Mark(simulated)
+	return h
+}
+
+// verdict follows the exit code, whatever the command printed before.
+func (p page) verdict() headline {
 	c := p.Own
 	h := headline{"good", "Passed", ""}
 	switch {

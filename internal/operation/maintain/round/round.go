@@ -95,6 +95,7 @@ type Result struct {
 	ProductErr error `json:"-"` // why a product that the file uses was left out
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
+	Simulated   bool     `json:"simulated,omitempty"`
 }
 
 // ErrNothing tells Act that a second look found nothing to do.

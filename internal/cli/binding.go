@@ -1,0 +1,154 @@
+package cli
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/rehearsal"
+	"bastide/internal/sim"
+)
+
+// offlineCommands work without an API key, and write nothing that they have read from a region into the environment.
+var offlineCommands = []string{
+	"cost", "gitops password", "init", "render addons", "render estate", "render machines", "validate",
+	"secrets fingerprint", "secrets import", "secrets list", "secrets new", "secrets rekey", "secrets remove",
+	"secrets set",
+}
+
+func isOffline(cmd *cobra.Command) bool {
+	name := strings.TrimPrefix(cmd.CommandPath(), "bastide ")
+	return slices.Contains(offlineCommands, name) || (name == "graph" && isSet(cmd, "offline"))
+}
+
+// isSet reports whether a command has a boolean flag, and it is true.
+func isSet(cmd *cobra.Command, name string) bool {
+	flag := cmd.Flags().Lookup(name)
+	return flag != nil && flag.Value.String() == "true"
+}
+
+// foldersOf returns the environments whose account a command uses.
+func foldersOf(cmd *cobra.Command, args []string) []string {
+	startsOwnRegion := cmd.Name() == "rehearse" && !isSet(cmd, "twin") && !isSet(cmd, "restore-drill")
+	comparesFiles := cmd.Name() == "diff"
+
+	switch {
+	case startsOwnRegion, comparesFiles, isSet(cmd, "in-cluster"): // the pod's volume is no environment
+		return nil
+	case strings.HasSuffix(cmd.Use, " ENV..."), cmd.Name() == "init":
+		return args
+	case environmentOf(cmd, args) != "":
+		return args[:1]
+	}
+	return nil
+}
+
+// bind chooses the account by the environment instead of by the shell, if a rehearsal created the environment. It
+// changes the variables of this process, so that the programs which it starts get them too.
+func (a *app) bind(cmd *cobra.Command, args []string) error {
+	a.simulated.Store(a.getenv("SCW_ACCESS_KEY") == sim.AccessKey) // this holds even if the region does not answer
+
+	folders := foldersOf(cmd, args)
+	if len(folders) == 0 {
+		return nil
+	}
+
+	b, err := commonBinding(folders)
+	switch {
+	case err != nil:
+		return err
+	case b == nil && isOffline(cmd):
+		return nil
+	case b == nil:
+		return refuseRealFolders(folders)
+	case !b.Running() && !isOffline(cmd):
+		return outcome.Refuse("the simulated region of "+folders[0]+" has ended",
+			b.Marker+" marks the environment as a rehearsal's copy, which never uses a real account",
+			advice.Sayf("for the real estate, name your original environment; for a new rehearsal, run `%s`",
+				advice.Bastide("rehearse", "ORIGINAL", "--keep")))
+	}
+
+	a.binding = b
+	a.simulated.Store(true)
+	if err := replaceVariables(b.Environ(os.Environ())); err != nil {
+		return err
+	}
+	if err := enterRegion(strings.Fields(cmd.CommandPath())[1:]); err != nil {
+		return outcome.Refuse("nothing was done", "", "").Because(err)
+	}
+	return nil
+}
+
+// commonBinding returns the binding of all environments. It refuses a mix, because one process uses one account.
+func commonBinding(folders []string) (*rehearsal.Binding, error) {
+	first, err := rehearsal.BindingOf(folders[0])
+	if err != nil {
+		return nil, err
+	}
+
+	for _, folder := range folders[1:] {
+		other, err := rehearsal.BindingOf(folder)
+		if err != nil {
+			return nil, err
+		}
+		if !first.Equal(other) {
+			return nil, outcome.Refuse(folders[0]+" and "+folder+" cannot be read together",
+				"one of them belongs to a rehearsal, and the other is not in its simulated region",
+				"run the command once for each")
+		}
+	}
+	return first, nil
+}
+
+// refuseRealFolders keeps the user's own environments out of a rehearsal's region. The simulated estate has their name,
+// so its secrets and snapshots would end up in them.
+func refuseRealFolders(folders []string) error {
+	shell := rehearsal.BindingOfShell(os.Getenv)
+	if shell == nil {
+		return nil
+	}
+
+	for _, folder := range folders {
+		e, _, err := estate.LoadFor(folder, estate.Place)
+		if err != nil || shell.HasKeysOf(e) { // the command itself reports a broken file
+			continue
+		}
+		return outcome.Refuse(folder+" is not part of the rehearsal in "+shell.Dir,
+			"this shell has sourced "+shell.Script()+", so it leads to the simulated region",
+			"for the real estate, open a new shell; for the simulated one, name the copy in "+shell.Dir)
+	}
+	return nil
+}
+
+// replaceVariables gives this process exactly these variables. The last value of a name counts.
+func replaceVariables(environ []string) error {
+	if slices.Equal(environ, os.Environ()) {
+		return nil
+	}
+
+	os.Clearenv()
+	for _, entry := range environ {
+		name, value, _ := strings.Cut(entry, "=")
+		if name == "" {
+			continue
+		}
+		if err := os.Setenv(name, value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scriptPreamble returns the lines that bind a printed script as this process is bound. A shell that reads the script
+// from a pipe does not inherit this process's variables.
+func (a *app) scriptPreamble() string {
+	if a.binding == nil {
+		return ""
+	}
+	return a.binding.Preamble()
+}
