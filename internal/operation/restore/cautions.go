@@ -31,7 +31,7 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 
 	var stores []string
 	if r.Point != "" {
-		stores = r.point.stores.Describe()
+		stores = append(r.point.stores.Describe(), r.source.fences...)
 	}
 	saved, unsaved := r.describeUndo(v.Etcd, m)
 	held, applied := addOns.describe()

@@ -261,7 +261,7 @@ func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
 // readBack fills in the result, with the command that undoes the restore.
 func (r *claimRestore) readBack(ctx context.Context, s *namespace.SwapSurvey) (err error) {
 	r.result.Namespace = r.Namespace
-	r.result.OtherData = append(r.result.OtherData, s.StandbyWarnings()...)
+	r.result.OtherData = append(r.result.OtherData, s.DatabaseWarnings()...)
 
 	r.result.Claims, err = s.ReadBack(ctx)
 	// The rest of the result does not depend on that error, which is returned at the end.

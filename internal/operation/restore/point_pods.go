@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/google/uuid"
 	core "k8s.io/api/core/v1"
@@ -132,19 +133,44 @@ func (n newUIDs) followOwner(object runtime.Object) (keep bool) {
 	return true
 }
 
-// suspendFailovers lets each CloudNativePG database start with the primary that it had in the restore point.
-func suspendFailovers(f *os.File, keys snapshot.Keys, swapped []store.PointVolume, warn func(string)) error {
-	claims := map[string]bool{}
+// databaseClaims returns those of the swapped claims that might belong to a CloudNativePG database.
+func databaseClaims(swapped []store.PointVolume) cnpg.Restored {
+	claims := cnpg.Restored{}
 	for _, v := range swapped {
 		if cnpg.ClusterNamedBy(v.Claim) != "" {
 			claims[v.Namespace+"/"+v.Claim] = true
 		}
 	}
+	return claims
+}
+
+// prepareDatabases lets each CloudNativePG database start with the primary that it had in the restore point, and fences
+// those that archive their log.
+func prepareDatabases(f *os.File, keys snapshot.Keys, swapped []store.PointVolume, warn func(string)) error {
+	claims := databaseClaims(swapped)
 	if len(claims) == 0 {
 		return nil
 	}
 
 	return keys.RewriteJSON(f, []string{cnpg.StoredAt}, func(stored []byte) ([]byte, error) {
-		return cnpg.SuspendStoredFailover(stored, claims, warn)
+		return claims.PrepareStored(stored, warn)
 	})
+}
+
+// describeFences returns a caution for each database that prepareDatabases will fence.
+func describeFences(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) (lines []string, _ error) {
+	claims := databaseClaims(swapped)
+	if len(claims) == 0 {
+		return nil, nil
+	}
+
+	databases, _, err := snapshot.Objects(f, keys, func(key string) bool {
+		return strings.HasPrefix(key, cnpg.StoredAt+"/")
+	})
+	for _, o := range databases {
+		if claims.Fences(o) {
+			lines = append(lines, cnpg.FenceCaution(o))
+		}
+	}
+	return lines, err
 }

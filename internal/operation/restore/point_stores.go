@@ -302,7 +302,7 @@ func (s *pointStores) swap(survey *operation.Survey, move relocation) error {
 	if err := renewPods(s.etcd.file, s.keys, s.point.Volumes); err != nil {
 		return err
 	}
-	if err := suspendFailovers(s.etcd.file, s.keys, s.point.Volumes, s.env.Notice); err != nil {
+	if err := prepareDatabases(s.etcd.file, s.keys, s.point.Volumes, s.env.Notice); err != nil {
 		return err
 	}
 

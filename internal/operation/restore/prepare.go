@@ -65,6 +65,10 @@ func (c cluster) Prepare(d *Data, token string) error {
 	if d.old, err = readOldEstate(e, d, keys); err != nil {
 		return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 	}
+	if d.fences, err = describeFences(d.file, keys, d.point.Volumes); err != nil {
+		return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
+	}
+
 	pause := len(d.point.Volumes)+len(d.point.Databases)+len(d.old.pinned) > 0
 	if d.git, err = syncpause.InSnapshot(d.file, keys, pause); err != nil {
 		return fmt.Errorf("pausing Argo CD in the snapshot %s: %w", d.ID, err)

@@ -92,6 +92,7 @@ type Data struct {
 	git       syncpause.Plan
 	point     store.Point // the restore point that it belongs to; empty for etcd alone
 	leftOut   []string    // databases of that restore point that are not restored
+	fences    []string    // a caution for each CloudNativePG database that comes back fenced
 }
 
 // newData describes a database. Its time is that of the last write in it, or taken if the data does not show one.

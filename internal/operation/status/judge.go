@@ -90,6 +90,7 @@ func Judge(name string, st *Status) ui.Status {
 		j.add(ranked(rankRest, p))
 	}
 
+	j.fencedDatabases()
 	j.stuckVolumes()
 	j.unplacedWorkloads()
 	j.edge()

@@ -18,6 +18,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/workload"
+	"bastide/internal/workload/cnpg"
 )
 
 // objects is what status reads from Kubernetes besides its nodes.
@@ -33,6 +34,7 @@ type objects struct {
 	applications []argocd.Application
 	backlog      []problem.Problem
 	unplaced     []workload.Unplaced
+	fenced       []cnpg.Fenced
 	unserved     []string // a line for each such Ingress
 
 	failed map[*Probe]error
@@ -95,6 +97,7 @@ func (st *Status) takeObjects(ctx context.Context, o objects) {
 
 	st.Version = o.version
 	st.backlog = o.backlog
+	st.fenced = o.fenced
 	if o.dns != nil {
 		st.takeDNS(o.dns, v.Cluster.InstallsCoreDNS(), time.Now())
 	}

@@ -78,6 +78,14 @@ var Probes = []*Probe{
 			return err
 		},
 	},
+	{
+		Name:  "the CloudNativePG databases",
+		Hides: []problem.Cause{problem.DatabaseFenced},
+		read: func(ctx context.Context, c cluster, o *objects) (err error) {
+			o.fenced, err = withAPI(ctx, c.connect, listFenced)
+			return err
+		},
+	},
 }
 
 // These are the probes that other code refers to.

@@ -46,6 +46,7 @@ import (
 	"bastide/internal/team"
 	"bastide/internal/ui"
 	"bastide/internal/vault"
+	"bastide/internal/workload/cnpg"
 )
 
 // Status is the current state of an estate.
@@ -64,6 +65,7 @@ type Status struct {
 	stuck        []stuckVolume
 	backlog      []problem.Problem // work that the built-in controllers have not done
 	unplaced     []problem.Problem
+	fenced       []cnpg.Fenced
 	Lost         []problem.Problem // data that is needed, and exists only in backups
 	Waiting      []ui.DeletedVolume
 	Expiry       expiry.Rule       // by which those are deleted
@@ -170,6 +172,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	wg.Go(func() {
 		bucket.running.Wait()
 		st.ControlPlane.Snapshots = snapshotsOf(bucket.snapshots, bucket.snapshotsErr, bucket.restores.Cluster)
+		st.ControlPlane.Snapshots.File = v.LeftByDestroy()
 		st.Restores = bucket.restores
 		st.Restores.Parts = append(st.Restores.Parts, v.Unrecorded...)
 		st.RestoresUnread = bucket.restoresErr

@@ -14,7 +14,8 @@ import (
 // OfApplication reports whether a problem lies in an application, possibly a tenant's, and not in the cluster itself.
 func OfApplication(p problem.Problem) bool {
 	switch p.Cause {
-	case problem.ClaimFull, problem.ClaimInodes, problem.VolumeStuck, problem.ControllerFailing, problem.WorkloadUnplaced:
+	case problem.ClaimFull, problem.ClaimInodes, problem.VolumeStuck, problem.ControllerFailing, problem.WorkloadUnplaced,
+		problem.DatabaseFenced:
 		return true
 	}
 	return edge.AboutSite(p)

@@ -134,6 +134,16 @@ var (
 			"loss](restore.md#status-reports-lost-data)."),
 	})
 
+	DatabaseFenced = define(Entry{
+		Name:     "database-fenced",
+		Topic:    OfWorkloads,
+		Severity: Critical,
+		Meaning: "A CloudNativePG database is down, because a restore has given it older data than its WAL archive " +
+			"contains. If it started, it would overwrite that archive.",
+		Do: advice.Say("Follow the advice in the message, to [give it a new archive and start " +
+			"it](restore.md#a-database-with-a-wal-archive)."),
+	})
+
 	SnapshotDeleted = define(Entry{
 		Name:     "snapshot-deleted",
 		Topic:    OfWorkloads,

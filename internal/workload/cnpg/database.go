@@ -27,6 +27,9 @@ type Database struct {
 }
 
 func databasesURI(namespace string) string {
+	if namespace == "" {
+		return "/apis/postgresql.cnpg.io/v1/clusters"
+	}
 	return "/apis/postgresql.cnpg.io/v1/namespaces/" + namespace + "/clusters"
 }
 
@@ -91,7 +94,7 @@ func (d Database) SetPrimary(ctx context.Context, instance string) error {
 	return d.api.PatchAs(ctx, d.manager, d.uri()+"/status", change)
 }
 
-// Resume undoes Pause, also that of an earlier run.
+// Resume undoes Pause, also that of an earlier run. The operator stays paused for a fenced database.
 func (d Database) Resume(ctx context.Context) error {
 	now, err := d.api.Find(ctx, d.Object)
 	if err != nil || now == nil {
@@ -101,6 +104,8 @@ func (d Database) Resume(ctx context.Context) error {
 	switch before, marked := now.GetAnnotations()[pausedAnnotation]; {
 	case !marked:
 		return nil
+	case isFenced(now):
+		return d.annotate(ctx, new("disabled"), nil)
 	case before == "":
 		return d.annotate(ctx, nil, nil)
 	default:

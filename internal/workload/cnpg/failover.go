@@ -3,6 +3,7 @@ package cnpg
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -26,19 +27,38 @@ func (d Database) ResumeWithoutFailover(ctx context.Context) error {
 	return d.Resume(ctx)
 }
 
-// SuspendStoredFailover does the same for a running database in an etcd snapshot, if its primary's claim is restored.
-// restored contains claims as NAMESPACE/NAME.
-func SuspendStoredFailover(stored []byte, restored map[string]bool, warn func(string)) ([]byte, error) {
+// Restored is the set of claims that a whole restore rolls back, as NAMESPACE/NAME.
+type Restored map[string]bool
+
+// Fences reports whether an object of the etcd snapshot is a database that comes back fenced.
+func (r Restored) Fences(o *kube.Object) bool {
+	for claim := range r {
+		namespace, name, _ := strings.Cut(claim, "/")
+		if namespace == o.GetNamespace() && ClusterNamedBy(name) == o.GetName() {
+			return Archives(o)
+		}
+	}
+	return false
+}
+
+// PrepareStored edits a database in an etcd snapshot. It fences the database if that is needed, and suspends its
+// failover if it was running and its primary's claim is restored.
+func (r Restored) PrepareStored(stored []byte, warn func(string)) ([]byte, error) {
 	var o kube.Object
 	if err := o.UnmarshalJSON(stored); err != nil {
 		return nil, err
 	}
 
+	if r.Fences(&o) {
+		MarkFenced(&o)
+		warn(FenceNotice(&o))
+	}
+
 	current, _, _ := unstructured.NestedString(o.Object, "status", "currentPrimary")
 	target, _, _ := unstructured.NestedString(o.Object, "status", "targetPrimary")
 	ready, _, _ := unstructured.NestedInt64(o.Object, "status", "readyInstances")
-	if current != target || ready == 0 || !restored[o.GetNamespace()+"/"+current] {
-		return stored, nil
+	if current != target || ready == 0 || !r[o.GetNamespace()+"/"+current] {
+		return o.MarshalJSON()
 	}
 
 	if err := unstructured.SetNestedField(o.Object, restartPhase, "status", "phase"); err != nil {

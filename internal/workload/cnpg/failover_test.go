@@ -13,7 +13,7 @@ func TestOnlyARestoredRunningPrimarySuspendsFailovers(t *testing.T) {
 		`{"currentPrimary": "pg-1", "targetPrimary": "pg-1"}`:                      false,
 	} {
 		stored := `{"kind": "Cluster", "metadata": {"namespace": "shop"}, "status": ` + status + `}`
-		got, err := SuspendStoredFailover([]byte(stored), map[string]bool{"shop/pg-1": true}, func(text string) { t.Error(text) })
+		got, err := Restored{"shop/pg-1": true}.PrepareStored([]byte(stored), func(text string) { t.Error(text) })
 		if err != nil || strings.Contains(string(got), restartPhase) != want {
 			t.Errorf("%s became %s (%v), want suspended: %t", status, got, err, want)
 		}
@@ -25,7 +25,7 @@ func TestADatabaseWithAPluginGetsADelay(t *testing.T) {
 		"status": {"currentPrimary": "pg-1", "targetPrimary": "pg-1", "readyInstances": 2, "pluginStatus": [{"name": "backups"}]}}`
 
 	warning := ""
-	got, err := SuspendStoredFailover([]byte(stored), map[string]bool{"shop/pg-1": true}, func(text string) { warning = text })
+	got, err := Restored{"shop/pg-1": true}.PrepareStored([]byte(stored), func(text string) { warning = text })
 	if err != nil || !strings.Contains(string(got), `"failoverDelay":3600`) || !strings.Contains(warning, `"failoverDelay":5`) {
 		t.Errorf("got %s (%v) and %q, want a long delay and the way back", got, err, warning)
 	}

@@ -35,6 +35,8 @@ func (s *Survey) Apply(ctx context.Context, a plan.Action) error {
 	switch a.Step.Kind {
 	case kindNamespace:
 		return s.begin(ctx)
+	case kindFence:
+		return s.fences.apply(ctx, a.Step.Name)
 	case kindClaim:
 		i := slices.IndexFunc(s.claims, func(c claim) bool { return c.GetName() == a.Step.Name })
 		return s.createClaim(ctx, s.claims[i])

@@ -124,6 +124,7 @@ type Survey struct {
 	forUp    []*kube.Object // bastide's own, which may only be recreated from the current file
 
 	offers []offer
+	fences fences
 
 	answers answers
 }
@@ -179,6 +180,10 @@ func (r Restore) Look(ctx context.Context) (*Survey, error) {
 		if err := s.addClaim(ctx, o, begun); err != nil {
 			return nil, err
 		}
+	}
+
+	if s.fences, err = findFences(ctx, r.API, s.name(), s.olderClaims()); err != nil {
+		return nil, err
 	}
 
 	s.findOffers()

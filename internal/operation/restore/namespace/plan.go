@@ -56,6 +56,10 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 			"gets what it lacks from the snapshot "+s.Content.Snapshot)
 	}
 
+	for _, d := range s.fences {
+		add(claimStage-1, plan.Update, kindFence, d.GetName(), fenceReason)
+	}
+
 	for _, c := range s.claims {
 		reason, losses := s.describe(c)
 		add(claimStage, plan.Create, kindClaim, c.GetName(), reason, losses...)
@@ -144,7 +148,7 @@ func (s *Survey) notes() []string {
 	if !s.whole() { // otherwise the result follows at once
 		notes = append(notes, s.otherData()...)
 	}
-	return notes
+	return append(notes, s.describeFenced(cnpg.FenceCaution)...)
 }
 
 // mayBeRepeated reports whether an object might be a task that runs again once it has lost its status. It skips the
@@ -273,6 +277,7 @@ func (r Restored) Failure() error {
 func (s *Survey) Result() Restored {
 	r := Restored{Namespace: s.name(), Snapshot: s.Content.Snapshot, Point: s.Point(), OtherData: s.otherData(),
 		Objects: len(s.missing) + len(s.claims) - len(s.refused()), Refused: s.refused(), Unchanged: s.whole()}
+	r.OtherData = append(r.OtherData, s.describeFenced(cnpg.FenceNotice)...)
 	r.NewPorts = slices.Sorted(slices.Values(s.answers.newPorts))
 	for _, c := range s.claims {
 		if _, refused := s.answers.refused[nameOf(c.Object)]; refused {

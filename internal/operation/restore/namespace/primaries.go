@@ -47,9 +47,14 @@ func (s *Survey) elections() (all []cnpg.Election) {
 	return all
 }
 
-// prepareDatabase pauses the manifest of a database with standbys, until startDatabases has suspended its failover.
-// It also keeps the operator from deleting the claim of an instance that has joined after the snapshot.
+// prepareDatabase fences the manifest of a database if that is needed. It pauses one with standbys, until
+// startDatabases has suspended its failover. It also keeps the operator from deleting the claim of an instance that has
+// joined after the snapshot.
 func (s *Survey) prepareDatabase(manifest *kube.Object) error {
+	if s.createsFenced(manifest) {
+		cnpg.MarkFenced(manifest)
+	}
+
 	e, _ := s.electionOf(manifest)
 	if !e.HasChoice() {
 		return nil

@@ -85,6 +85,7 @@ type SwapSurvey struct {
 	have      *Storage
 	exchanges []*exchange
 	databases []swappedDatabase
+	fences    fences
 }
 
 // Look finds out how far the swap has come. It changes nothing.
@@ -104,6 +105,10 @@ func (w Swap) Look(ctx context.Context) (*SwapSurvey, error) {
 		}
 		w.dropDeletedOwners(ctx, x)
 		s.exchanges = append(s.exchanges, x)
+	}
+
+	if s.fences, err = findFences(ctx, w.API, w.Namespace, s.olderClaims()); err != nil {
+		return nil, err
 	}
 
 	s.databases, err = s.findDatabases(ctx)

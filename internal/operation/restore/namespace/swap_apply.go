@@ -34,6 +34,8 @@ func (s *SwapSurvey) Apply(ctx context.Context, a plan.Action) error {
 	switch a.Step.Kind {
 	case kindVolume:
 		return s.reserve(ctx, s.exchange(a.Step.Name))
+	case kindFence:
+		return s.fences.apply(ctx, a.Step.Name)
 	case kindPause:
 		return s.database(a.Step.Name).Pause(ctx)
 	case kindPrimary:

@@ -99,8 +99,10 @@ func (s *SwapSurvey) resumeDatabase(ctx context.Context, d *swappedDatabase) err
 	return d.ResumeWithoutFailover(ctx)
 }
 
-// StandbyWarnings names the standbys that cannot follow their primary after the swap.
-func (s *SwapSurvey) StandbyWarnings() (lines []string) {
+// DatabaseWarnings names the databases that are fenced after the swap, and the standbys that cannot follow their
+// primary.
+func (s *SwapSurvey) DatabaseWarnings() []string {
+	lines := s.fences.describe(cnpg.FenceNotice)
 	for _, d := range s.databases {
 		lines = append(lines, d.warnings...)
 	}
@@ -108,6 +110,11 @@ func (s *SwapSurvey) StandbyWarnings() (lines []string) {
 }
 
 func (s *SwapSurvey) retryOrResume(d *swappedDatabase) advice.Advice {
+	if cnpg.Archives(d.Object) { // it might be fenced, and must then not be started before it has a new archive
+		return advice.Sayf("the database is down; look for the cause with `%s`, and run the command again",
+			advice.Kubectl("events", "--namespace", s.Namespace))
+	}
+
 	return advice.Sayf("the database is down; look for the cause with `%s`, and run the command again; "+
 		"`%s` starts it with its current primary, which discards the rows that only another instance has",
 		advice.Kubectl("events", "--namespace", s.Namespace), d.ResumeCommand())

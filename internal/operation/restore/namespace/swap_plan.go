@@ -54,6 +54,11 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 	}
 
 	addStage(volumes...)
+	for _, d := range s.fences {
+		addStage(plan.Action{Step: blueprint.Step{Kind: kindFence, Name: d.GetName()}, Op: plan.Update,
+			Disruption: plan.None, Reason: fenceReason})
+	}
+
 	addStage(s.forDatabases(kindPause, "is paused for this database")...)
 	if s.Replaces() {
 		pods := plan.Action{Step: blueprint.Step{Kind: kindPods, Name: s.Namespace}, Op: plan.Update,

@@ -10,11 +10,17 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
+
+	"bastide/internal/workload/cnpg"
 )
 
-// Warnings names the operators and PodDisruptionBudgets that watch over what the swap deletes. The sentences have no
-// full stops.
+// Warnings names the operators and PodDisruptionBudgets that watch over what the swap deletes, and the databases that
+// it fences. The sentences have no last full stops.
 func (s *SwapSurvey) Warnings(ctx context.Context) []string {
+	return append(s.deletionWarnings(ctx), s.fences.describe(cnpg.FenceCaution)...)
+}
+
+func (s *SwapSurvey) deletionWarnings(ctx context.Context) []string {
 	if !s.Replaces() {
 		return nil
 	}
@@ -39,7 +45,11 @@ func (s *SwapSurvey) warnings(budgets []policy.PodDisruptionBudget) (lines []str
 		owners = append(owners, customOwners(&p)...)
 	}
 
-	for _, d := range s.databases { // the swap pauses these itself
+	paused := slices.Clone(s.fences)
+	for _, d := range s.databases {
+		paused = append(paused, d.Database)
+	}
+	for _, d := range paused { // the swap pauses these itself
 		owners = slices.DeleteFunc(owners, func(owner string) bool { return owner == "Cluster "+d.GetName() })
 	}
 
