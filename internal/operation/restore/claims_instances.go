@@ -22,7 +22,7 @@ import (
 // not recognise a claim without its labels, and starts an empty database on it. withNamespace says that all objects of
 // the namespace are restored too.
 func (r *claimRestore) checkInstances(ctx context.Context, withNamespace bool) error {
-	if !slices.ContainsFunc(r.Claims, func(claim string) bool { return cnpg.ClusterNamedBy(claim) != "" }) {
+	if !slices.ContainsFunc(r.Claims, func(claim string) bool { return cnpg.GuessCluster(claim) != "" }) {
 		return nil
 	}
 
@@ -82,7 +82,7 @@ func (r *claimRestore) checkInstance(
 	ctx context.Context, v core.PersistentVolume, live []cnpg.Database, withNamespace bool,
 ) error {
 	claim := v.Spec.ClaimRef.Name
-	database := cnpg.ClusterNamedBy(claim)
+	database := cnpg.GuessCluster(claim)
 	if database == "" {
 		return nil
 	}
@@ -93,7 +93,12 @@ func (r *claimRestore) checkInstance(
 	}
 
 	stored := objects != nil && objects.Claim(claim) != nil
-	exists := slices.ContainsFunc(live, func(d cnpg.Database) bool { return d.GetName() == database })
+	i := slices.IndexFunc(live, func(d cnpg.Database) bool { return cnpg.Names(d.GetName(), claim) })
+	exists := i >= 0
+	if exists {
+		database = live[i].GetName()
+	}
+
 	why := claim + " belongs to the database " + database + ", whose operator would not recognise a new claim"
 	command := advice.Bastide("restore", advice.Env, "--namespace", r.Namespace)
 

@@ -137,7 +137,7 @@ func (n newUIDs) followOwner(object runtime.Object) (keep bool) {
 func databaseClaims(swapped []store.PointVolume) cnpg.Restored {
 	claims := cnpg.Restored{}
 	for _, v := range swapped {
-		if cnpg.ClusterNamedBy(v.Claim) != "" {
+		if cnpg.GuessCluster(v.Claim) != "" {
 			claims[v.Namespace+"/"+v.Claim] = true
 		}
 	}

@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/kube"
 )
 
 // The operator's API group, and the kind of a database.
@@ -75,29 +78,63 @@ func SnapshotTurn(claim metav1.Object) int {
 	return turn
 }
 
-var claimName = regexp.MustCompile(`^(.+)-([1-9][0-9]*)(-wal|-tbs-.+)?$`)
+// instanceSuffix is what follows the database's name in that of a claim: the instance's number, and the content.
+const instanceSuffix = `-([1-9][0-9]*)(-wal|-tbs-.+)?$`
 
-// ClusterNamedBy returns the database that would give a claim this name, or "".
-func ClusterNamedBy(claim string) string {
+var (
+	claimSuffix = regexp.MustCompile(`^` + instanceSuffix)
+	claimName   = regexp.MustCompile(`^(.+?)` + instanceSuffix)
+)
+
+// Names reports whether a database would give a claim this name.
+func Names(database, claim string) bool {
+	suffix, found := strings.CutPrefix(claim, database)
+	return found && claimSuffix.MatchString(suffix)
+}
+
+// GuessCluster returns the shortest name of a database that would give a claim this name, or "" if none would. A
+// tablespace makes the name ambiguous, so use Names if the database is known.
+func GuessCluster(claim string) string {
 	if parts := claimName.FindStringSubmatch(claim); parts != nil {
 		return parts[1]
 	}
 	return ""
 }
 
-// Label gives a new claim what the operator needs to adopt it. ClusterNamedBy has to accept its name.
-func Label(claim metav1.Object) {
-	parts := claimName.FindStringSubmatch(claim.GetName())
-	labels := map[string]string{clusterLabel: parts[1], instanceLabel: parts[1] + "-" + parts[2], contentLabel: data}
-	if name, is := strings.CutPrefix(parts[3], "-tbs-"); is {
+// tablespaceOf returns the tablespace of a database whose claims end with a name, or that name if it has none.
+func tablespaceOf(database *kube.Object, name string) string {
+	tablespaces, _, _ := unstructured.NestedSlice(database.Object, "spec", "tablespaces")
+	for _, item := range tablespaces {
+		fields, _ := item.(map[string]any)
+		tablespace, _ := fields["name"].(string)
+
+		inClaim := strings.ToLower(tablespace)
+		if rest, found := strings.CutPrefix(inClaim, "_"); found {
+			inClaim = "1" + rest
+		}
+		if strings.NewReplacer("_", "-", "$", "-").Replace(inClaim) == name {
+			return tablespace
+		}
+	}
+	return name
+}
+
+// Label gives a new claim what the operator needs to adopt it. Names has to accept the database and the claim.
+func Label(claim metav1.Object, database *kube.Object) {
+	cluster := database.GetName()
+	parts := claimSuffix.FindStringSubmatch(strings.TrimPrefix(claim.GetName(), cluster))
+	serial, content := parts[1], parts[2]
+
+	labels := map[string]string{clusterLabel: cluster, instanceLabel: cluster + "-" + serial, contentLabel: data}
+	if name, is := strings.CutPrefix(content, "-tbs-"); is {
 		labels[contentLabel] = "PG_TABLESPACE"
-		labels["cnpg.io/tablespaceName"] = name
-	} else if parts[3] != "" {
+		labels["cnpg.io/tablespaceName"] = tablespaceOf(database, name)
+	} else if content != "" {
 		labels[contentLabel] = wal
 	}
 
 	claim.SetLabels(labels)
-	claim.SetAnnotations(map[string]string{"cnpg.io/nodeSerial": parts[2], statusAnnotation: "ready"})
+	claim.SetAnnotations(map[string]string{"cnpg.io/nodeSerial": serial, statusAnnotation: "ready"})
 }
 
 // RunsInstanceOf reports whether a pod belongs to an instance of a database.

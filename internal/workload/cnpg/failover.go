@@ -34,7 +34,7 @@ type Restored map[string]bool
 func (r Restored) Fences(o *kube.Object) bool {
 	for claim := range r {
 		namespace, name, _ := strings.Cut(claim, "/")
-		if namespace == o.GetNamespace() && ClusterNamedBy(name) == o.GetName() {
+		if namespace == o.GetNamespace() && Names(o.GetName(), name) {
 			return Archives(o)
 		}
 	}

@@ -52,7 +52,7 @@ func (w Wishes) Wants(s Subject) (wanted bool) {
 // say which claims it wants.
 func (w Wishes) stoppedDatabaseHas(database *kube.Object, s Subject) bool {
 	name := database.GetName()
-	if database.GroupVersionKind().GroupKind().String() != cnpg.Kind || cnpg.ClusterNamedBy(s.Name) != name {
+	if database.GroupVersionKind().GroupKind().String() != cnpg.Kind || !cnpg.Names(name, s.Name) {
 		return false
 	}
 

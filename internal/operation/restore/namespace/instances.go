@@ -14,9 +14,8 @@ import (
 
 // DatabaseOf returns the CloudNativePG database that would give a claim this name, or nil.
 func (c *Content) DatabaseOf(claim string) *kube.Object {
-	name := cnpg.ClusterNamedBy(claim)
 	for _, o := range c.objects {
-		if o.GetName() == name && kindOf(o) == cnpg.Kind {
+		if kindOf(o) == cnpg.Kind && cnpg.Names(o.GetName(), claim) {
 			return o
 		}
 	}

@@ -114,8 +114,8 @@ func (c *Content) useVolume(live *kube.Object) error {
 	if stored >= 0 {
 		claim = c.objects[stored]
 		c.objects = slices.Delete(c.objects, stored, stored+1)
-	} else if c.DatabaseOf(claim.GetName()) != nil {
-		cnpg.Label(claim)
+	} else if database := c.DatabaseOf(claim.GetName()); database != nil {
+		cnpg.Label(claim, database)
 	}
 
 	if !waitsFor(v, claim) || v.Annotations[replacedAnnotation] != "" {
