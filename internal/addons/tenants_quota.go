@@ -23,15 +23,15 @@ import (
 func (r *rollout) awaitQuotas(ctx context.Context, quotas []*kube.Object) error {
 	return each(ctx, quotas, func(ctx context.Context, o *kube.Object) error {
 		return r.insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
-			return completeQuota(ctx, r.api, "/api/v1/namespaces/"+o.GetNamespace()+"/resourcequotas/"+o.GetName())
+			return CompleteQuota(ctx, r.api, "/api/v1/namespaces/"+o.GetNamespace()+"/resourcequotas/"+o.GetName())
 		})
 	})
 }
 
-// completeQuota sets the usage to 0 for each kind of a quota that the quota controller has not counted. The
+// CompleteQuota sets the usage to 0 for each kind of a quota that the quota controller has not counted. The
 // controller notices a new kind only after five minutes. Until then Kubernetes would refuse every object of that
-// kind, including the edge's routes.
-func completeQuota(ctx context.Context, api *kube.Client, uri string) error {
+// kind, including the edge's routes. It returns an error while the quota is not in force.
+func CompleteQuota(ctx context.Context, api *kube.Client, uri string) error {
 	var have core.ResourceQuota
 	if err := api.Get(ctx, uri, &have); err != nil {
 		return err

@@ -42,6 +42,8 @@ func (s *Survey) Apply(ctx context.Context, a plan.Action) error {
 		return s.createClaim(ctx, s.claims[i])
 	case kindPrimary:
 		return s.elect(ctx, a.Step.Name)
+	case kindQuotas:
+		return each(ctx, s.newQuotas(), s.awaitQuota)
 	case kindObjects:
 		return each(ctx, s.missingOf(a.Step.Name), s.createOrNote)
 	}
@@ -154,7 +156,7 @@ type answers struct {
 	refused  map[string]string // the reason, by nameOf
 	newPorts []string          // Services
 
-	warnings []string // about databases
+	warnings []string // about databases and quotas
 }
 
 // createOrNote creates an object of the etcd snapshot, or records why the cluster refuses it.
@@ -193,7 +195,7 @@ func (s *Survey) noteRefusal(o *kube.Object, err error) error {
 		return err
 	}
 
-	if stageOf(o) <= settingStage && !s.Partial { // pods would start without a setting, or unconfined
+	if stageOf(o) <= quotaStage && !s.Partial { // pods would start without a setting, or unconfined
 		return outcome.Fail("the cluster refuses "+nameOf(o)+", so no workload was created", kube.Why(err),
 			"correct that and run the command again, or restore the rest with --partial")
 	}

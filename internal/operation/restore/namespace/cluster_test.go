@@ -99,7 +99,7 @@ func startCluster(t *testing.T) *cluster {
 	c.start(t, dir, "kube-controller-manager", "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0",
 		"--service-account-private-key-file=key", "--kube-api-qps=1000", "--kube-api-burst=1000", "--controllers=namespace,garbagecollector,"+
 			"serviceaccount,serviceaccount-token,persistentvolume-binder,pvc-protection,pv-protection,"+
-			"statefulset,deployment,replicaset,job,endpoint,endpointslice")
+			"statefulset,deployment,replicaset,job,endpoint,endpointslice,resourcequota")
 	return c
 }
 

@@ -16,11 +16,13 @@ const (
 	accountStage        // Kubernetes deletes the token of a ServiceAccount that does not exist
 	settingStage        // what pods read, and what confines them; operators must find their Secrets, not generate others
 	electionStage       // its pods need the pull secrets, and must end before a database starts
+	quotaStage          // any earlier, a lowered quota could refuse the claims or the pods of an election
+	inForceStage        // a new quota admits everything until Kubernetes has counted
 	otherStage          // kinds that own nothing, such as a mesh's policies; pods and operators may need them
 	workloadStage
 	ownerStage // the first of several; an operator recreates what it does not find
 
-	quotaStage = ownerStage + ownerLevels // a new quota admits nothing until Kubernetes has counted
+	lastStage = ownerStage + ownerLevels
 )
 
 // ownerLevels ends the search if kinds own each other.

@@ -73,17 +73,28 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 		}
 	})
 
+	// So is the wait for the quotas.
+	addQuotaWait := sync.OnceFunc(func() {
+		if len(s.newQuotas()) > 0 {
+			add(inForceStage, plan.Update, kindQuotas, s.name(), "they are in force before any workload is created")
+		}
+	})
+
 	for _, kind := range slices.Compact(namesOf(s.missing, kindOf)) {
 		objects := s.missingOf(kind)
-		if s.Content.order.stage(objects[0]) > electionStage {
+		at := s.Content.order.stage(objects[0])
+		if at > electionStage {
 			addElections()
 		}
-		names := namesOf(objects, (*kube.Object).GetName)
-		add(s.Content.order.stage(objects[0]), plan.Create, kindObjects, kind, some(names))
+		if at > inForceStage {
+			addQuotaWait()
+		}
+		add(at, plan.Create, kindObjects, kind, some(namesOf(objects, (*kube.Object).GetName)))
 	}
 
 	addElections()
-	add(quotaStage+1, plan.Update, kindOwners, s.name(), "the new objects get their owners and field managers back")
+	addQuotaWait()
+	add(lastStage, plan.Update, kindOwners, s.name(), "the new objects get their owners and field managers back")
 	return p
 }
 

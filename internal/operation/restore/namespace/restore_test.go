@@ -137,7 +137,7 @@ func (b *bench) restoresShop(oldToken string) {
 	b.says(b.plan(), "do not run again: finished", "run again: Job running", "current file: RoleBinding members", "Pod: single (",
 		"data: a new volume of 2 GB from the copy of the point monday", "kept: gets its retained volume", "!ReplicaSet", "!Endpoint", "!Event", "!1 lost")
 	b.restore("Volumes:2", "Refused:[]", "NewPorts:[taken]")
-	b.createdInOrder("persistentvolumeclaims+", "secrets", "pods", "resourcequotas")
+	b.createdInOrder("persistentvolumeclaims+", "secrets", "resourcequotas", "pods")
 	b.createdInOrder("networkpolicies", "deployments")
 	b.isWhole()
 
