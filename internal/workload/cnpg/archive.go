@@ -2,6 +2,7 @@ package cnpg
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
-	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 )
 
@@ -66,7 +66,7 @@ func archiveOf(o *kube.Object) (archive, bool) {
 
 // Archives reports whether an object is a database that archives its log.
 func Archives(o *kube.Object) bool {
-	if o.GroupVersionKind().GroupKind().String() != Kind {
+	if !IsDatabase(o) {
 		return false
 	}
 
@@ -97,14 +97,15 @@ func MarkFenced(manifest *kube.Object) {
 	manifest.SetAnnotations(labels.Merge(manifest.GetAnnotations(), fenceFor(manifest.GetName())))
 }
 
+// ErrOperatorStopped is the reason why a database cannot be fenced after the user has scaled its operator down.
+var ErrOperatorStopped = errors.New("CloudNativePG's operator is not running, so its webhook refuses every change")
+
 // Fence stops PostgreSQL in all instances, and pauses the operator. Only the user ends that.
 func (d Database) Fence(ctx context.Context) error {
 	change := map[string]map[string]labels.Set{"metadata": {"annotations": fenceFor(d.GetName())}}
 	err := d.api.PatchAs(ctx, d.manager, d.uri(), change)
 	if err != nil && d.operatorIsStopped(ctx) {
-		return outcome.Fail("could not fence the database "+d.GetName()+", so its data was not replaced",
-			"CloudNativePG's operator is not running, so its webhook refuses every change",
-			"start the operator, and run the command again; bastide pauses it for this database")
+		return ErrOperatorStopped
 	}
 	return err
 }

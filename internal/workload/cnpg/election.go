@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -29,8 +30,31 @@ func (e Election) HasChoice() bool {
 	return slices.ContainsFunc(e.Claims, func(other metav1.Object) bool { return CanClone(e.Claims[0], other) })
 }
 
-// Instances counts those that have a claim.
-func (e Election) Instances() int { return len(e.dataClaims()) }
+// PrepareManifest pauses a database with standbys that is about to be created, so that its failover can be suspended
+// first. It also keeps the operator from deleting the claim of an instance that has joined after the snapshot.
+func (e Election) PrepareManifest(warn func(...string)) error {
+	if !e.HasChoice() {
+		return nil
+	}
+
+	MarkPaused(e.Cluster)
+	stored, _, _ := unstructured.NestedInt64(e.Cluster.Object, "spec", "instances")
+	instances := int64(len(e.dataClaims()))
+	if stored >= instances {
+		return nil
+	}
+
+	warn(fmt.Sprintf("the database %s has %d instances instead of %d, one for each volume; "+
+		"it does not fail over until all are ready, or you lower spec.instances", e.Cluster.GetName(), instances, stored))
+	return unstructured.SetNestedField(e.Cluster.Object, instances, "spec", "instances")
+}
+
+// IsNeeded reports whether the labels of the claims might name the wrong primary. They do not if all data is from
+// restore points, because they are then of the same time.
+func (e Election) IsNeeded() bool {
+	wholePoint := len(e.FromPoint) == len(e.Claims) && !slices.ContainsFunc(e.Claims, IsInitializing)
+	return !wholePoint && e.HasChoice()
+}
 
 func (e Election) dataClaims() []metav1.Object {
 	return slices.DeleteFunc(slices.Clone(e.Claims), func(claim metav1.Object) bool { return !isData(claim) })

@@ -3,6 +3,10 @@ package cnpg
 import (
 	"fmt"
 	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/kube"
 )
 
 func TestTheLatestPrimaryIsElected(t *testing.T) {
@@ -60,5 +64,25 @@ func TestAStandbyIsFarBehindBeyondTheKeptLog(t *testing.T) {
 		if got := (candidate{checkpoint: checkpoint}).lagsFarBehind(candidate{checkpoint: 1 << 30}); got != want {
 			t.Errorf("at %d: far behind is %t, want %t", checkpoint, got, want)
 		}
+	}
+}
+
+func TestAManifestGetsAnInstanceForEachVolume(t *testing.T) {
+	e := Election{Cluster: parse(t, databaseText(`{"instances": 1}`))}
+	for _, name := range []string{"pg-1", "pg-1-wal", "pg-2"} {
+		claim := &kube.Object{}
+		claim.SetName(name)
+		Label(claim, e.Cluster)
+		e.Claims = append(e.Claims, claim)
+	}
+
+	warned := false
+	if err := e.PrepareManifest(func(...string) { warned = true }); err != nil {
+		t.Fatal(err)
+	}
+
+	instances, _, _ := unstructured.NestedInt64(e.Cluster.Object, "spec", "instances")
+	if instances != 2 || !warned || !(Database{Object: e.Cluster}).Paused() {
+		t.Errorf("the manifest is %v, want two instances, a warning and a pause", e.Cluster)
 	}
 }

@@ -138,7 +138,7 @@ func derived(o *kube.Object) bool {
 	case "HorizontalPodAutoscaler.autoscaling": // KEDA refuses a ScaledObject if it finds one that has no owner
 		return controlled && metav1.GetControllerOf(o).Kind == "ScaledObject"
 	case "Service": // CloudNativePG deletes those without an owner
-		return controlled && strings.HasPrefix(metav1.GetControllerOf(o).APIVersion, cnpg.Group+"/")
+		return cnpg.Controls(o)
 	case "Endpoints":
 		return managedBy(o, "kube-controller-manager")
 	case "ConfigMap":
@@ -179,14 +179,11 @@ func passesOnOwner(o *kube.Object) bool {
 // takenBackup reports whether an object requests a backup that was already taken. If it were recreated, it would save
 // the current data under the old name.
 func takenBackup(o *kube.Object) bool {
-	switch kindOf(o) {
-	case "VolumeSnapshot.snapshot.storage.k8s.io":
+	if kindOf(o) == "VolumeSnapshot.snapshot.storage.k8s.io" {
 		return text(o, "spec", "source", "persistentVolumeClaimName") != "" &&
 			text(o, "status", "boundVolumeSnapshotContentName") != ""
-	case "Backup.postgresql.cnpg.io":
-		return slices.Contains([]string{"completed", "failed"}, text(o, "status", "phase"))
 	}
-	return false
+	return cnpg.IsEndedBackup(o)
 }
 
 func finishedJob(o *kube.Object) bool {

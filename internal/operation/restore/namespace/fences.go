@@ -2,11 +2,13 @@ package namespace
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube"
+	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/workload/cnpg"
 )
@@ -33,7 +35,13 @@ func findFences(ctx context.Context, api *kube.Client, namespace string, older [
 }
 
 func (f fences) apply(ctx context.Context, database string) error {
-	return f[slices.IndexFunc(f, func(d cnpg.Database) bool { return d.GetName() == database })].Fence(ctx)
+	i := slices.IndexFunc(f, func(d cnpg.Database) bool { return d.GetName() == database })
+	err := f[i].Fence(ctx)
+	if errors.Is(err, cnpg.ErrOperatorStopped) {
+		return outcome.Fail("could not fence the database "+database+", so its data was not replaced", err.Error(),
+			"start the operator, and run the command again; bastide pauses it for this database")
+	}
+	return err
 }
 
 // describe returns a line for each database.

@@ -15,7 +15,7 @@ import (
 // DatabaseOf returns the CloudNativePG database that would give a claim this name, or nil.
 func (c *Content) DatabaseOf(claim string) *kube.Object {
 	for _, o := range c.objects {
-		if kindOf(o) == cnpg.Kind && cnpg.Names(o.GetName(), claim) {
+		if cnpg.IsDatabase(o) && cnpg.Names(o.GetName(), claim) {
 			return o
 		}
 	}
@@ -81,8 +81,6 @@ func (c *Content) UseLaterInstances(
 // laterInstances returns the volumes that were in use together with the chosen ones, and until the end. Those of a
 // database that was created again under the same name never were.
 func laterInstances(kept []core.PersistentVolume, used LastUse, chosen, named []string) (later []string) {
-	const shutdown = time.Hour // twice the operator's default of stopDelay
-
 	byClaim := map[string]core.PersistentVolume{}
 	var end time.Time
 	use := func(v core.PersistentVolume) {
@@ -103,7 +101,7 @@ func laterInstances(kept []core.PersistentVolume, used LastUse, chosen, named []
 	})
 	for _, v := range kept {
 		rival := byClaim[v.Spec.ClaimRef.Name]
-		joined := v.CreationTimestamp.Time.Before(end) && used.of(v).After(end.Add(-shutdown))
+		joined := v.CreationTimestamp.Time.Before(end) && used.of(v).After(end.Add(-cnpg.LongestShutdown))
 		if joined && used.of(v).After(used.of(rival)) && !slices.Contains(named, rival.Name) {
 			use(v)
 		}

@@ -210,7 +210,7 @@ func (s *Survey) listFor(ctx context.Context, o *kube.Object) (*[]*kube.Object, 
 
 	// An old RoleBinding could admit a person who was removed. If up manages the namespace, it has already created all
 	// that the file asks for.
-	hasData := isClaim(o) || kindOf(o) == cnpg.Kind
+	hasData := isClaim(o) || cnpg.IsDatabase(o)
 	managedByUp := s.live != nil && managedBy(s.live, kube.Manager)
 	stale := kindOf(o) == roleBinding || (managedByUp && !hasData)
 

@@ -166,7 +166,7 @@ func (s *Survey) notes() []string {
 // common API groups whose resources are known not to be tasks.
 func mayBeRepeated(o *kube.Object) bool {
 	harmless := []string{"gateway.networking.k8s.io", "gateway.envoyproxy.io", "cert-manager.io", "cilium.io"}
-	return losesStatus(o) && !slices.Contains(harmless, o.GroupVersionKind().Group) && kindOf(o) != cnpg.Kind
+	return losesStatus(o) && !slices.Contains(harmless, o.GroupVersionKind().Group) && !cnpg.IsDatabase(o)
 }
 
 // otherData describes data that the user might prefer to what the claims get.

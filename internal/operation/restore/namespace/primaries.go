@@ -2,10 +2,7 @@ package namespace
 
 import (
 	"context"
-	"fmt"
 	"slices"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -13,10 +10,9 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// electionOf returns the election among the restored claims of an object, and whether it is needed. It is not if all
-// their data is from restore points, because their labels are then of the same time.
+// electionOf returns the election among the restored claims of an object, and whether it is needed.
 func (s *Survey) electionOf(o *kube.Object) (e cnpg.Election, needed bool) {
-	if kindOf(o) != cnpg.Kind {
+	if !cnpg.IsDatabase(o) {
 		return e, false
 	}
 
@@ -34,8 +30,7 @@ func (s *Survey) electionOf(o *kube.Object) (e cnpg.Election, needed bool) {
 		}
 	}
 
-	wholePoint := len(e.FromPoint) == len(e.Claims) && !slices.ContainsFunc(e.Claims, cnpg.IsInitializing)
-	return e, hasData && !wholePoint && e.HasChoice()
+	return e, hasData && e.IsNeeded()
 }
 
 func (s *Survey) elections() (all []cnpg.Election) {
@@ -47,34 +42,19 @@ func (s *Survey) elections() (all []cnpg.Election) {
 	return all
 }
 
-// prepareDatabase fences the manifest of a database if that is needed. It pauses one with standbys, until
-// startDatabases has suspended its failover. It also keeps the operator from deleting the claim of an instance that has
-// joined after the snapshot.
+// prepareDatabase edits a manifest before it is created, if it is that of a database.
 func (s *Survey) prepareDatabase(manifest *kube.Object) error {
 	if s.createsFenced(manifest) {
 		cnpg.MarkFenced(manifest)
 	}
 
 	e, _ := s.electionOf(manifest)
-	if !e.HasChoice() {
-		return nil
-	}
-
-	cnpg.MarkPaused(manifest)
-	stored, _, _ := unstructured.NestedInt64(manifest.Object, "spec", "instances")
-	if int(stored) >= e.Instances() {
-		return nil
-	}
-
-	s.warn(fmt.Sprintf("the database %s has %d instances instead of %d, one for each volume; "+
-		"it does not fail over until all are ready, or you lower spec.instances", manifest.GetName(), e.Instances(), stored))
-	return unstructured.SetNestedField(manifest.Object, int64(e.Instances()), "spec", "instances")
+	return e.PrepareManifest(s.warn)
 }
 
 // startDatabases resumes the databases that this restore has created.
 func (s *Survey) startDatabases(ctx context.Context) error {
-	isDatabase := func(o *kube.Object) bool { return kindOf(o) == cnpg.Kind }
-	if !slices.ContainsFunc(s.Content.objects, isDatabase) {
+	if !slices.ContainsFunc(s.Content.objects, cnpg.IsDatabase) {
 		return nil
 	}
 
