@@ -135,12 +135,14 @@ func TestDestroyNamesTheKeysThatStay(t *testing.T) {
 		made, err := secret.NewAPI(s.client()).CreateSecret(
 			&secret.CreateSecretRequest{Name: name, Tags: []string{"bastide"}, Description: new("API key of " + application)})
 		s.must(err)
+		_, err = secret.NewAPI(s.client()).CreateSecretVersion(&secret.CreateSecretVersionRequest{SecretID: made.ID, Data: []byte("{}")})
+		s.must(err)
 		ids[name] = made.ID
 	}
 	for range 2 {
 		text := s.want(outcome.Done, "small has no resources at Scaleway, except 2 API keys (see above)",
 			"destroy", s.Env, "--delete-data", "secrets,volumes,store", "--confirm", "small")
-		s.matches(text, `# delete the key that this secret has .*\n  scw secret secret delete `+ids["chosen"])
+		s.matches(text, `# delete the key that this secret has .*\n  scw secret version delete `+ids["chosen"]+" revision=1 ")
 	}
 	s.want(outcome.Done, `"small has no resources at Scaleway; the copies`, "destroy", s.Env, "--yes", "--output", "json")
 	s.want(outcome.Done, "no problems found", "doctor", s.Env)

@@ -42,8 +42,9 @@ func (s *stage) followDeletions(output string) {
 		switch strings.Join(words[1:4], " ") {
 		case "iam api-key delete":
 			s.api("DELETE", "/iam/v1alpha1/api-keys/"+words[4], "")
-		case "secret secret delete":
-			s.api("DELETE", "/secret-manager/v1beta1/regions/"+strings.TrimPrefix(words[5], "region=")+"/secrets/"+words[4], "")
+		case "secret version delete":
+			s.api("DELETE", "/secret-manager/v1beta1/regions/"+strings.TrimPrefix(words[6], "region=")+"/secrets/"+words[4]+
+				"/versions/"+strings.TrimPrefix(words[5], "revision="), "")
 		default:
 			s.Fatalf("the test cannot follow %s", command)
 		}

@@ -162,7 +162,8 @@ stored_key() {
   else
     # bastide destroy finds the secret by this description.
     SECRET=$(scw secret secret create name="$2" project-id="$PROJECT" region="$REGION" tags.0=bastide \
-      description="API key of $PLAIN" -o template='{{ .ID }}')
+      description="API key of $PLAIN" -o template='{{ .ID }}') ||
+      fail "the secret $2 could not be created; if you deleted one of that name in the last seven days, recover it in Scaleway's console"
   fi
   KEY=$(create_key -o json)
   ACCESS=$(printf '%s\n' "$KEY" | sed -n 's/.*"access_key": *"\([A-Z0-9]*\)".*/\1/p')

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
 	"github.com/scaleway/scaleway-sdk-go/validation"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 )
 
@@ -18,7 +18,7 @@ import (
 type StoredKey struct {
 	Secret       string // the name of its secret
 	DeleteKey    string // a command for a shell; empty if the secret does not say which key it has
-	DeleteSecret string // a command for a shell
+	DeleteSecret string // a command for a shell, which deletes the versions of the secret
 }
 
 // KeysLeft lists the stored keys of the estate. They outlive it, because bastide never changes IAM.
@@ -40,11 +40,28 @@ func (c *Client) KeysLeft(ctx context.Context) ([]StoredKey, error) {
 		if err != nil {
 			return nil, err
 		}
-		keys = append(keys, StoredKey{Secret: s.Name, DeleteKey: deleteKeysOf(versions),
-			DeleteSecret: advice.Command{"scw", "secret", "secret", "delete", s.ID, "region=" + string(c.Region)}.String()})
+		if versions = slices.DeleteFunc(versions, isDeleted); len(versions) > 0 {
+			keys = append(keys,
+				StoredKey{Secret: s.Name, DeleteKey: deleteKeysOf(versions), DeleteSecret: c.deleteVersions(s.ID, versions)})
+		}
 	}
 	slices.SortFunc(keys, func(a, b StoredKey) int { return strings.Compare(a.Secret, b.Secret) })
 	return keys, nil
+}
+
+func isDeleted(v *secret.SecretVersion) bool {
+	return v.Status == secret.SecretVersionStatusDeleted || v.Status == secret.SecretVersionStatusScheduledForDeletion
+}
+
+// deleteVersions returns the commands that empty a secret. The secret itself stays, because a deleted one might keep
+// its name for seven days, and scw cannot recover it. The script of bastide iam would fail for that long.
+func (c *Client) deleteVersions(id string, versions []*secret.SecretVersion) string {
+	var commands []string
+	for _, v := range versions {
+		commands = append(commands, shell.Command("scw", "secret", "version", "delete", id,
+			"revision="+strconv.Itoa(int(v.Revision)), "region="+string(c.Region)))
+	}
+	return strings.Join(commands, "; ")
 }
 
 // applicationOf says whose key a secret has. The description comes first, because the file can choose any name.
