@@ -101,12 +101,20 @@ address.`,
 	}
 	drain := drainFlag(cmd)
 	again := cmd.Flags().Bool("again", false, "replace an Elastic Metal server even if it has not joined the cluster yet")
+	keepDisks := cmd.Flags().Bool("keep-disks", false,
+		"delete only the server of a control plane node that does not answer, and start a new one from its disks")
 	var skip []string
 	cmd.RunE = a.with(session.Config{Writes: true, Patience: time.Minute},
 		func(ctx context.Context, s operation.Env) error {
+			if *keepDisks {
+				return a.verdict(node.ReplaceServers(ctx, s, a.args[1:]))
+			}
 			return a.verdict(node.Replace(ctx, s, a.args[1:], *drain, skip, *again))
 		})
 	skips(cmd, &skip, operation.DrainChecks())
+	for _, other := range []string{"again", "drain-timeout", "skip-check"} {
+		cmd.MarkFlagsMutuallyExclusive("keep-disks", other)
+	}
 	return a.converges(cmd)
 }
 

@@ -19,28 +19,11 @@ import (
 // SetAside deletes a node's Instance and keeps its volumes, but no longer as the node's: the next plan creates the
 // node with new disks. The volumes stay the estate's, with the ID of their key. It can be repeated after a kill.
 func (c *Cloud) SetAside(ctx context.Context, inv *Inventory, node string) error {
-	var servers, volumes []Item
-	for _, part := range inv.Whole(node).Parts {
-		it := inv.Items[slices.IndexFunc(inv.Items, func(it Item) bool {
-			return it.Kind == part.Kind && it.CloudID == part.CloudID
-		})]
-		switch it.Kind {
-		case blueprint.KindServer, blueprint.KindSecurityGroup:
-			servers = slices.Insert(servers, 0, it) // a group goes after its server
-		case blueprint.KindVolume:
-			volumes = append(volumes, it)
-		}
+	if err := DeleteServerOnly(ctx, c, inv, node); err != nil {
+		return err
 	}
-	for _, it := range servers {
-		if it.Kind == blueprint.KindServer {
-			err := c.in(scw.Zone(it.Zone)).noteKey(ctx, node, it.CloudID)
-			if err == nil {
-				err = c.release(ctx, it, volumes)
-			}
-			if err != nil && !api.NotFound(err) {
-				return c.Failed("could not take the volumes from the server "+it.Name, err)
-			}
-		}
+	volumes := inv.partsOf(node, blueprint.KindVolume)
+	for _, it := range inv.partsOf(node, blueprint.KindSecurityGroup) {
 		if err := c.Delete(ctx, Removal{Item: it}); err != nil {
 			return err
 		}

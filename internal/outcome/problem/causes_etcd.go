@@ -67,7 +67,8 @@ var (
 		Severity: Critical,
 		Meaning:  "Control plane nodes that might hold the newest data do not respond, although their servers are running.",
 		Do: advice.Sayf("If no node responds at all, first check `admin.cidrs`. Restart the servers with the command "+
-			"in the message. If that does not help, run `%s`.",
+			"in the message. If that does not help, run `%s`. If the disks are broken too, run `%s`.",
+			advice.Bastide("node", "replace", advice.Env, "NODE", "--keep-disks"),
 			advice.Bastide("restore", advice.Env, "--lost", "NODE")),
 	})
 
