@@ -40,7 +40,8 @@ For rarer cases:
 restore shows what will change, and asks for confirmation once. If data would be
 replaced, you must type the estate's name or pass it with --confirm, and restore saves
 the current data first. You can interrupt or kill restore at any time: run it again, and
-it continues. Once it has printed its result, running it again starts a new restore.`
+it continues. Once it has printed its result, running it again starts a new restore,
+unless you add --continue.`
 
 // restorer runs restore for the scope that its flags name.
 type restorer struct {

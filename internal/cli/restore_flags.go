@@ -17,7 +17,7 @@ var restoreFlagGroups = []flagGroup{
 	{"A namespace", []string{"namespace", "print", "show-secrets"}},
 	{"A claim", []string{"claim", "as", "volume"}},
 	{"A managed database", []string{"database", "no-trial"}},
-	{"etcd, or the whole cluster", []string{"file", "no-digest", "lost", "hold-add-ons", "rebuild"}},
+	{"etcd, or the whole cluster", []string{"continue", "file", "no-digest", "lost", "hold-add-ons", "rebuild"}},
 }
 
 func (r *restorer) addFlags(cmd *cobra.Command) {
@@ -43,6 +43,8 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 		"with --file: accept a file copied from a member's disk, which has no etcd digest")
 	fromFlag(cmd, &o.From)
 
+	flags.BoolVar(&o.Continue, "continue", false,
+		"continue the interrupted restore of the cluster, and refuse if there is none")
 	flags.StringSliceVar(&o.Lost, "lost", nil,
 		"continue without this control plane node: its server is deleted, and its disks are set aside")
 	flags.BoolVar(&o.Partial, "partial", false,
@@ -103,6 +105,7 @@ var scopesOf = map[string][]restoreScope{
 	"as":               {ofClaims},
 	"volume":           {ofClaims},
 	"rebuild":          {ofPoint},
+	"continue":         {ofEtcd, ofPoint},
 	"snapshot":         {ofEtcd, ofNamespace},
 	"file":             {ofEtcd, ofNamespace},
 	"no-digest":        {ofEtcd, ofNamespace},

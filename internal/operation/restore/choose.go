@@ -321,10 +321,13 @@ func (r *restore) request() session.Request {
 		}}
 }
 
-// resume returns the command with which a later run chooses the same data.
+// resume returns the command that continues this restore. Once the bucket has its entry, that command cannot begin
+// another restore. Until then, it names the same data.
 func (r *restore) resume() string {
 	command := r.Target.Command()
 	switch {
+	case r.continues():
+		command += " --continue"
 	case r.Point != "" && r.Partial:
 		command += " --partial --point " + shell.Word(r.Point)
 	case r.Point != "":
@@ -337,9 +340,11 @@ func (r *restore) resume() string {
 		command += " --snapshot " + shell.Word(r.source.ID)
 	}
 
-	if r.Rebuild != "" {
+	switch {
+	case r.continues() && !r.rescues(): // the entry says where the data is
+	case r.Rebuild != "":
 		command += " --rebuild " + shell.Word(r.Rebuild)
-	} else if r.fromReplica() {
+	case r.fromReplica():
 		command += " --from " + shell.Word(r.From)
 	}
 
@@ -355,3 +360,6 @@ func (r *restore) resume() string {
 	}
 	return command
 }
+
+// continues reports whether the bucket has an entry that describes this restore.
+func (r *restore) continues() bool { return r.stored || (r.committed() && r.earlier.Exists()) }

@@ -39,6 +39,11 @@ func (o Options) check(e *estate.Estate) error {
 			"choose one of them")
 	}
 
+	if o.Continue && o.named() {
+		return outcome.Refuse("nothing was restored", "--continue uses the data that the unfinished restore has chosen",
+			"leave out either --continue, or the flag that names other data")
+	}
+
 	namesSnapshot := o.ID != "" || o.File != ""
 	if o.Point != "" && namesSnapshot {
 		return outcome.Refuse("nothing was restored", "--point and --rebuild choose the etcd snapshot themselves",

@@ -21,6 +21,7 @@ type record struct {
 	earlier restores.Entry // the cluster's entry as it was found, if this run continues that
 	entry   restores.Entry // the entry of this run
 	written restores.Entry // that entry as the bucket stores it now
+	stored  bool           // the bucket has an entry of this restore, so --continue finds it
 
 	// oldMarks says that the run may finish the restore of an older release, which had no token, and deleted its entry
 	// when etcd started. Without an entry, named data is restored from the start.
@@ -45,6 +46,10 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 	if !r.named() || r.names(r.found.Cluster) {
 		r.earlier = r.found.Cluster
 	}
+	r.stored = r.earlier.Exists() && !r.named() // with flags, the mark in etcd may still show that it is another
+	if r.Continue && !r.stored {
+		return refuseToContinue(r.found)
+	}
 	if r.found.Warning != "" && r.earlier.Exists() {
 		r.User.Notice(r.found.Warning)
 	}
@@ -53,6 +58,19 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 	mayContinue := r.earlier.Exists() || !r.named()
 	r.oldMarks = r.found.Cluster.Token() == "" && mayContinue
 	return nil
+}
+
+// refuseToContinue keeps --continue from beginning a restore, which would roll a working cluster back.
+func refuseToContinue(found restores.Record) error {
+	const why = "no restore of the cluster is unfinished"
+	if len(found.Parts) > 0 {
+		part := found.Parts[0]
+		return outcome.Refuse("nothing was restored", why,
+			advice.Sayf("continue the restore of %s with `%s`", part.Name(), part.Command()))
+	}
+
+	return outcome.Refuse("nothing was restored", why,
+		advice.Run(advice.Bastide("status", advice.Env), "shows whether anything is left to do"))
 }
 
 // names reports whether the flags might name the data of an entry. With --at, the mark in etcd decides that later.
@@ -84,6 +102,7 @@ func (r *restore) startOver(ctx context.Context, s diagnosis.State) error {
 	}
 	r.earlier = restores.Entry{}
 	r.entry = restores.ForCluster(r.target.Token())
+	r.stored = false
 	r.oldMarks = false
 	return r.choose(ctx)
 }
@@ -130,11 +149,20 @@ func (r *restore) writeEntry(ctx context.Context) error {
 	}
 
 	needsBucket := !r.Unsaved || r.entry.Kind() == restores.Point
-	if err := restores.Write(ctx, r.bucket, r.entry); err != nil && needsBucket {
+	err := restores.Write(ctx, r.bucket, r.entry)
+	if err != nil && needsBucket {
 		return err
 	}
+
 	r.written = r.entry
+	r.noteStored(r.stored || err == nil)
 	return nil
+}
+
+// noteStored tells the user the command that continues, which depends on whether the bucket has the entry.
+func (r *restore) noteStored(stored bool) {
+	r.stored = stored
+	r.User.Resume(r.resume())
 }
 
 // advance makes a transition of the run's entry, and writes the result.
@@ -147,6 +175,8 @@ func (r *restore) advance(ctx context.Context, transition func() error) error {
 
 // revertRecord undoes what a restore that has changed nothing else has written to the record.
 func (r *restore) revertRecord(ctx context.Context) error {
+	r.noteStored(false)
+
 	before := r.found.Cluster
 	onlyPrepared := before.Token() == r.entry.Token() && !before.Reached(restores.Replacing)
 	if !before.Exists() || onlyPrepared {

@@ -26,6 +26,9 @@ func TestHowARestoreIsResumed(t *testing.T) {
 		" --snapshot A --confirm e":    {source: a, Options: Options{Confirmed: true}},
 		" --lost e-cp-2 --confirm e":   {source: a, goal: rescue, Options: Options{Confirmed: true, Lost: []string{"e-cp-2"}}},
 		" --snapshot A --from replica": {source: a, Options: Options{From: "replica"}},
+		" --continue":                  {source: a, record: record{stored: true}, Options: Options{From: "replica", Point: "P", Rebuild: "old"}},
+		" --continue --confirm e":      {source: a, record: record{stored: true}, Options: Options{Confirmed: true}},
+		" --continue --from replica":   {source: a, record: record{stored: true}, goal: rescue, Options: Options{From: "replica"}},
 		" --file etcd.db":              {source: a, Options: Options{File: "etcd.db"}},
 		" --no-digest --file db":       {source: a, Options: Options{File: "db", NoDigest: true}},
 	} {

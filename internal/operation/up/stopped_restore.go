@@ -150,7 +150,7 @@ func (r *stoppedRestores) endCluster(entry restores.Entry) {
 			r.session.Notice(advice.Sayf("that restore was a rebuild: stop the old estate's maintain and servers, "+
 				"check the data here, and then run `%s`", advice.Bastide("destroy", advice.Env, "--retire", old)).Text)
 		}
-		return restores.Remove(ctx, r.bucket, entry)
+		return r.removeEntry(ctx, entry)
 	}
 
 	if entry.Reached(restores.Replacing) && r.survey.Etcd.Works() { // a kill can come before the entry says "replaced"
@@ -266,13 +266,18 @@ func (r *stoppedRestores) endNamespace(ctx context.Context, part restores.Entry)
 
 // removeEntry removes the entry of a restore. It first takes an etcd snapshot if the restore might have given claims
 // other volumes.
-func (r *stoppedRestores) removeEntry(ctx context.Context, part restores.Entry) error {
-	if part.Kind() != restores.Database {
+func (r *stoppedRestores) removeEntry(ctx context.Context, entry restores.Entry) error {
+	mayHaveSwapped := entry.Kind() != restores.Database
+	if entry.OfCluster() {
+		mayHaveSwapped = entry.Reached(restores.Replacing) && r.survey.Etcd.Works()
+	}
+
+	if mayHaveSwapped {
 		if err := backup.TakeForRescue(ctx, r.session); err != nil {
 			return err
 		}
 	}
-	return restores.Remove(ctx, r.bucket, part)
+	return restores.Remove(ctx, r.bucket, entry)
 }
 
 // giveUp plans to remove the entry of a restore without finishing the restore.

@@ -102,6 +102,9 @@ func TestUpEndsTheRestoreOfTheClusterIfEtcdWorksOrIsGivenUp(t *testing.T) {
 		w.wantEnd(w.at(restores.Replaced, entry), "up finishes the interrupted restore")
 		w.Want("no longer has the mark of that restore", w.User.Heard())
 		w.WantNo("the state before the restore", w.User.Heard())
+		if snapshots, err := w.Bucket().Snapshots(w.Context()); err != nil || len(snapshots) != 1 {
+			w.Errorf("want one etcd snapshot, for the restore that has replaced the data, got %v, %v", snapshots, err)
+		}
 
 		w.Cluster.LoseEtcd()
 		w.Must(restores.Write(w.Context(), w.Bucket(), w.at(restores.Replaced, entry)))

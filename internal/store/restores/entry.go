@@ -201,7 +201,7 @@ func (e Entry) Command() advice.Command {
 	c := advice.Bastide("restore", advice.Env)
 	switch {
 	case e.OfCluster(): // it finds its source in the record
-		return c
+		return c.With("--continue")
 	case e.kind == Database:
 		c = c.With("--database", e.Database.Name, "--point", e.Point)
 	case e.File != "":
