@@ -297,7 +297,10 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 		return errors.New("it was deleted again")
 	}
 	text := lacks(have)
-	if text == "" {
+	if text == "" || r.awaitsFencedDatabase(ctx, have) {
+		return nil
+	}
+	if r.Lost.blocks(ctx, r.api, have) {
 		return nil
 	}
 	if done, err := r.readyWithoutDead(ctx, have); done || err != nil {

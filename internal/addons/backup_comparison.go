@@ -60,7 +60,7 @@ func (l *Layer) CompareWithBackup(read SnapshotReader) (c BackupComparison, err 
 	}
 	c.Holds = known.holds()
 	for _, name := range slices.Sorted(maps.Keys(known)) {
-		if known[name].given || len(known.left(name, l.Wanted.all)) == 0 {
+		if known[name].given || name == UnfinishedDestroy || len(known.left(name, l.Wanted.all)) == 0 {
 			continue
 		}
 

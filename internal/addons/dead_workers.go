@@ -15,17 +15,25 @@ import (
 
 // readyWithoutDead reports whether the rollout can stop waiting for a workload that has a pod on a dead worker.
 func (r *rollout) readyWithoutDead(ctx context.Context, have *kube.Object) (bool, error) {
-	replicated := have.GetAPIVersion() == "apps/v1" && have.GetKind() != "DaemonSet"
-	if !replicated || len(r.Abandoned) == 0 {
+	if !isReplicated(have) || len(r.Abandoned) == 0 {
 		return kube.RollOutWithout(ctx, r.api, have, r.Dead)
 	}
 
+	pods, err := podsOfWorkload(ctx, r.api, have)
+	return slices.ContainsFunc(pods, func(p core.Pod) bool { return slices.Contains(r.Abandoned, p.Spec.NodeName) }), err
+}
+
+func isReplicated(o *kube.Object) bool {
+	return o.GetAPIVersion() == "apps/v1" && o.GetKind() != "DaemonSet"
+}
+
+// podsOfWorkload lists the pods of a Deployment, a StatefulSet or a ReplicaSet.
+func podsOfWorkload(ctx context.Context, api *kube.Client, o *kube.Object) ([]core.Pod, error) {
 	var workload apps.ReplicaSet // the other kinds have the same selector
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(have.Object, &workload); err != nil {
-		return false, err
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &workload); err != nil {
+		return nil, err
 	}
 
-	pods, err := kube.List[core.Pod](ctx, r.api, "/api/v1/namespaces/"+workload.Namespace+"/pods",
+	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+workload.Namespace+"/pods",
 		url.Values{"labelSelector": {metav1.FormatLabelSelector(workload.Spec.Selector)}})
-	return slices.ContainsFunc(pods, func(p core.Pod) bool { return slices.Contains(r.Abandoned, p.Spec.NodeName) }), err
 }

@@ -16,5 +16,31 @@ func (r *rollout) awaitsFencedDatabase(ctx context.Context, have *kube.Object) b
 	}
 
 	fenced, _ := cnpg.ListFenced(ctx, r.api, have.GetNamespace())
+	if len(fenced) > 0 {
+		r.skippedFenced.Store(true)
+	}
 	return len(fenced) > 0
+}
+
+// FencedDatabases returns a line for each fenced database, with its next step. It looks for them only after a restore,
+// or if a rollout has not waited because of one.
+func (l *Layer) FencedDatabases(ctx context.Context) (lines []string) {
+	if l == nil || l.API == nil || (l.Lost == nil && !l.skippedFenced.Load()) {
+		return nil
+	}
+
+	api, err := l.API()
+	var fenced []cnpg.Fenced
+	if err == nil {
+		defer api.Close()
+		fenced, err = cnpg.ListFenced(ctx, api, "")
+	}
+	if err != nil {
+		return []string{"could not check whether a database is fenced: " + err.Error()}
+	}
+
+	for _, d := range fenced {
+		lines = append(lines, "the database "+d.Title+" is fenced, so its namespace might not be ready; "+d.Next.Text)
+	}
+	return lines
 }

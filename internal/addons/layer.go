@@ -42,6 +42,8 @@ type Layer struct {
 	Dead []string
 	// Abandoned are the dead workers whose Deployments and StatefulSets are not awaited either.
 	Abandoned []string
+	// Lost finds the workloads that a restore does not await, because their volumes are gone; optional.
+	Lost *LostVolumes
 	// Partial is nil if an unreadable add-on fails all of them. It needs Facts.
 	Partial *Partial
 	// ExtraPullTime lengthens each wait for a program that has to pull its images.
@@ -57,7 +59,8 @@ type Layer struct {
 	defined  sync.Map      // when each CustomResourceDefinition was changed, by its name
 	failed   sync.Map      // names of the add-ons whose last rollout failed
 
-	secondPlan atomic.Bool
+	secondPlan    atomic.Bool
+	skippedFenced atomic.Bool // a rollout has not waited, because a database is fenced
 }
 
 // NeedsSecondPlan says that a run may leave work for another plan. A path stays closed until its Ingress is gone, and

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/operation/gitignore"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
+	"bastide/internal/session/lastfile"
 	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
 )
@@ -30,17 +31,19 @@ func (s *Destroyer) keep(ctx context.Context, d *Teardown, f fetched) (LastSnaps
 		return s.keepOfPredecessor(ctx, d, f)
 	}
 	last := LastSnapshot{Revision: f.facts.Revision}
-	path := backup.LastFile(s.Session, f.taken)
+	path := lastfile.Path(s.Estate.Dir, f.taken, s.SimulatesOwnFolder())
 	gitignore.Protect(s.Estate.Dir, s.Notice)
 	inFile := backup.WriteFile(f.keys, f.database, path)
 	if inFile == nil {
 		last.File = path
+		s.source = []string{"--file", path}
 		last.Restore = advice.Bastide("restore", advice.Env, "--file", path).String()
 	}
 	if id, err := s.toBucket(ctx, d, f); err != nil {
 		s.noteMissingCopy(ctx, "the estate's bucket, where restore looks by default", err)
 	} else if id != "" {
 		last.Bucket = d.bucket
+		s.source = []string{"--snapshot", id} // this also works in another checkout
 		last.Restore = cmp.Or(last.Restore, advice.Bastide("restore", advice.Env, "--snapshot", id).String())
 	}
 	if id, err := s.toReplica(ctx, d, f); err != nil {

@@ -35,6 +35,7 @@ func checkCluster(
 	}
 	all, unlisted := operation.Env{Session: s}.Snapshots(ctx)
 	state.Snapshots = status.Snapshots(ctx, s, all, unlisted)
+	state.Snapshots.File = v.LeftByDestroy()
 	found := controlPlane(problem.Problem{})
 	why := "Kubernetes does not tell the state of the cluster"
 	if len(state.Nodes) > 0 {
@@ -95,6 +96,7 @@ func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []
 	}
 	all, err := operation.Env{Session: s}.Snapshots(ctx)
 	state.Snapshots = status.Snapshots(ctx, s, all, err)
+	state.Snapshots.File = v.LeftByDestroy()
 	d := diagnosis.Of(state)
 	if d.Cause != problem.NoClusterYet {
 		return []scaleway.Check{controlPlane(d)}

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
-	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
+	"bastide/internal/session/lastfile"
 	"bastide/internal/store"
 )
 
@@ -22,7 +22,7 @@ func (r *restore) refuseOlderThanFile(v *session.Survey) error {
 	if r.source != nil {
 		chosen = r.source.Time
 	}
-	file := backup.LastFileAfter(v.Estate.Dir, chosen, v.Simulated)
+	file := lastfile.After(v.Estate.Dir, chosen, v.Simulated)
 	if file == "" {
 		return nil
 	}

@@ -176,9 +176,7 @@ func (t comparison) restores(claim string) bool {
 // rows returns the table: first the Kubernetes objects, then the claims, the databases and all other data.
 func (t comparison) rows() []Change {
 	objects := Change{What: "Kubernetes objects", Afterwards: asOf(t.taken), Meanwhile: "the API is down"}
-	if t.rest != nil {
-		objects.Note = advice.Sayf("only these are restored; `%s` would also restore volumes and databases", t.rest).Text
-	}
+	objects.Note = t.otherData()
 	rows := []Change{objects}
 
 	notRestored := Change{Afterwards: unchanged, Meanwhile: inUse}
@@ -218,6 +216,22 @@ func (t comparison) rows() []Change {
 
 	notRestored.What = "buckets, disks of workers"
 	return append(rows, notRestored)
+}
+
+// otherData says what a restore of etcd alone does not bring back. If the cluster is down and its other data still
+// exists, it names no restore point, because that would only lose the newer writes.
+func (t comparison) otherData() string {
+	lacksVolumes := slices.Contains(slices.Collect(maps.Values(t.deleted)), true)
+
+	switch {
+	case t.rest == nil:
+		return ""
+	case t.now != nil || len(t.created) > 0 || t.err != nil:
+		return advice.Sayf("only these are restored; `%s` would also roll volumes and databases back", t.rest).Text
+	case lacksVolumes:
+		return "only these are restored; afterwards, restore names the command for each claim that has lost its volume"
+	}
+	return "only these are restored; volumes and databases keep their current data"
 }
 
 // claim returns the row of a claim, given the row for data that is not restored. An etcd snapshot names the volumes

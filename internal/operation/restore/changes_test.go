@@ -39,4 +39,12 @@ func TestTheTableSaysWhatBecomesOfEachClaimAndDatabase(t *testing.T) {
 
 	facts.now = nil // without a quorum, nothing says that a claim keeps its volume
 	want("shop/same|current contents of the volume it used then")
+
+	// A rescue names the older restore point only if that alone can bring a database back.
+	facts.point = store.Point{}
+	want("only these are restored; afterwards, restore names the command for each claim")
+	facts.deleted = nil
+	want("only these are restored; volumes and databases keep their current data\n")
+	facts.created = []string{"app"}
+	want("`bastide restore --point P` would also roll volumes and databases back")
 }

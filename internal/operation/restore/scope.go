@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"bastide/internal/addons"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome/advice"
@@ -30,7 +31,7 @@ type scope struct {
 // prunes reports whether the restore deletes the objects that were removed from an add-on.
 func (s scope) prunes(addOn string) bool {
 	switch addOn {
-	case estate.PeopleName, estate.TenantsName:
+	case estate.PeopleName, estate.TenantsName, addons.UnfinishedDestroy:
 		return true
 	case estate.EdgeName, estate.EdgeCertificatesName:
 		return s.moved

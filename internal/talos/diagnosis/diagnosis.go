@@ -31,10 +31,10 @@ func Of(s State) problem.Problem {
 	case !s.Has(Voting, Silent, DiskLocked) && s.Snapshots.Restoring != "":
 		return found(problem.RestoreUnfinished, s.In(Conditions...),
 			"etcd has no quorum, and a restore is running or was interrupted",
-			advice.Run(restore(), "continues with "+s.Snapshots.Restoring))
+			advice.Run(restore().With("--continue"), "continues with "+s.Snapshots.Restoring))
 	case !s.Has(Silent, DiskLocked) && s.Snapshots.OfPoint:
 		return found(problem.RestoreUnfinished, nil, "a restore that stops your applications is running or was interrupted",
-			advice.Run(restore(), "continues with "+s.Snapshots.Restoring).
+			advice.Run(restore().With("--continue"), "continues with "+s.Snapshots.Restoring).
 				And(advice.Sayf("to keep the present data instead, run `%s`", advice.Up())))
 	case len(s.Foreign) > 0:
 		return s.foreign()
@@ -134,6 +134,9 @@ func (s State) withoutData(nodes []string) problem.Problem {
 		taken := s.Snapshots.Newest.UTC().Format(time.DateTime)
 		return found(problem.DataLost, nodes, "no control plane node has the cluster's data",
 			advice.Run(restore(), "continues with the snapshot of "+taken+" UTC"))
+	case s.Snapshots.File != "":
+		return found(problem.DataLost, nodes, "the cluster was destroyed, and its volumes were kept",
+			advice.Run(restore().With("--file", s.Snapshots.File), "brings it back with them"))
 	case !s.Snapshots.Listed:
 		return found(problem.NoClusterYet, nodes, "no control plane node has data of etcd",
 			advice.Run(advice.Up(), "creates the cluster, unless there are snapshots to restore"))
@@ -151,7 +154,10 @@ func (s State) silent(because string) problem.Problem {
 		because = "a restore has not finished, and restarts nodes, so first wait some minutes and run it again: "
 	}
 	silent := s.In(Silent)
-	return found(problem.NodesSilent, silent, because+s.describe(Silent), s.restartOr(silent, restore(silent...)))
+	newServers := advice.Bastide("node", "replace", advice.Env).With(silent...).With("--keep-disks")
+	do := s.restartOr(silent, newServers).
+		And(advice.Sayf("if the disks are broken too, give up their data with `%s`", restore(silent...)))
+	return found(problem.NodesSilent, silent, because+s.describe(Silent), do)
 }
 
 func found(cause problem.Cause, nodes []string, what string, do advice.Advice) problem.Problem {

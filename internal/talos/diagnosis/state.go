@@ -29,6 +29,7 @@ type Snapshots struct {
 	Listed    bool
 	Newest    time.Time // of the one that restore would take; zero if there is none
 	Restoring string    // the data of a restore that has not finished; empty if there is none
+	File      string    // the last snapshot of destroy in the environment, if the volumes of that cluster were kept
 	OfPoint   bool      // that restore stops the workers, and replaces volumes and databases
 }
 

@@ -1,0 +1,111 @@
+package addons
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/kube"
+	"bastide/internal/kube/reclaim"
+	"bastide/internal/outcome/advice"
+)
+
+// LostVolumes finds the claims of a restored cluster whose volumes no longer exist. Their pods cannot start, so a
+// rollout does not wait for them. A nil value finds none. It is safe for concurrent use.
+type LostVolumes struct {
+	// IsDeleted asks Scaleway about the volume with this handle.
+	IsDeleted func(ctx context.Context, handle string) (bool, error)
+
+	mu     sync.Mutex
+	read   bool
+	claims []string // NAMESPACE/NAME
+}
+
+// find reads the claims once, because the snapshot has decided their volumes.
+func (l *LostVolumes) find(ctx context.Context, api *kube.Client) ([]string, error) {
+	if l == nil {
+		return nil, nil
+	}
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.read {
+		return l.claims, nil
+	}
+
+	volumes, _, err := reclaim.List(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+
+	var claims []string
+	for _, v := range volumes {
+		ofDriver := v.Spec.CSI != nil && v.Spec.CSI.Driver == storageDriver
+		inUse := v.Spec.ClaimRef != nil && v.Status.Phase == core.VolumeBound && !reclaim.IsWaiting(&v)
+		if !ofDriver || !inUse {
+			continue
+		}
+
+		deleted, err := l.IsDeleted(ctx, v.Spec.CSI.VolumeHandle)
+		if err != nil {
+			return nil, err
+		}
+		if deleted {
+			claims = append(claims, v.Spec.ClaimRef.Namespace+"/"+v.Spec.ClaimRef.Name)
+		}
+	}
+
+	slices.Sort(claims)
+	l.claims = claims
+	l.read = true
+	return claims, nil
+}
+
+// blocks reports whether a workload has a pod that needs one of these claims. After an error it reports false, so the
+// rollout keeps waiting, and asks again.
+func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *kube.Object) bool {
+	claims, err := l.find(ctx, api)
+	if err != nil || len(claims) == 0 || !isReplicated(workload) {
+		return false
+	}
+
+	pods, err := podsOfWorkload(ctx, api, workload)
+	if err != nil {
+		return false
+	}
+
+	return slices.ContainsFunc(pods, func(p core.Pod) bool {
+		return slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
+			return v.PersistentVolumeClaim != nil && slices.Contains(claims, p.Namespace+"/"+v.PersistentVolumeClaim.ClaimName)
+		})
+	})
+}
+
+// LostClaims returns a line for each claim of a restored cluster that has lost its volume, with the command that helps.
+func (l *Layer) LostClaims(ctx context.Context) (lines []string) {
+	if l == nil || l.Lost == nil || l.API == nil {
+		return nil
+	}
+
+	api, err := l.API()
+	var claims []string
+	if err == nil {
+		defer api.Close()
+		claims, err = l.Lost.find(ctx, api)
+	}
+	if err != nil {
+		return []string{advice.Sayf("could not check whether every claim has its volume: %s; run `%s`", err.Error(),
+			advice.Bastide("status", advice.Env)).Text}
+	}
+
+	for _, claim := range claims {
+		namespace, name, _ := strings.Cut(claim, "/")
+		lines = append(lines, advice.Sayf("the claim %s has lost its volume, so its pods cannot start; "+
+			"bring its data back from a restore point with `%s`", claim,
+			advice.Bastide("restore", advice.Env, "--namespace", namespace, "--claim", name)).Text)
+	}
+	return lines
+}
