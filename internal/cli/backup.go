@@ -64,7 +64,7 @@ and the command exits with 1.`,
 		RunE: a.with(changesPoints, func(ctx context.Context, s operation.Env) error {
 			p, err := points.Create(ctx, s)
 			if p.ID != "" {
-				a.ui.Result("point", describePoint(p), p)
+				a.ui.Result("point", describePoint(p)+ui.Mark(a.simulated.Load()), p)
 			}
 			return err
 		}),

@@ -14,16 +14,20 @@ import (
 	"bastide/internal/sim"
 )
 
-// offlineCommands work without an API key, and write nothing that they have read from a region into the environment.
-var offlineCommands = []string{
-	"cost", "gitops password", "init", "render addons", "render estate", "render machines", "validate",
-	"secrets fingerprint", "secrets import", "secrets list", "secrets new", "secrets rekey", "secrets remove",
-	"secrets set",
-}
+// The commands that work without an API key.
+var (
+	offlineCommands = []string{"cost", "gitops password", "init", "render addons", "render estate", "render machines",
+		"secrets fingerprint", "secrets list", "validate"}
+	// With an API key, these read the removed age keys from the bucket, and write them into the environment.
+	encryptingCommands = []string{"secrets import", "secrets new", "secrets rekey", "secrets remove", "secrets set"}
+)
 
 func isOffline(cmd *cobra.Command) bool {
-	name := strings.TrimPrefix(cmd.CommandPath(), "bastide ")
-	return slices.Contains(offlineCommands, name) || (name == "graph" && isSet(cmd, "offline"))
+	return isOneOf(cmd, offlineCommands) || (cmd.Name() == "graph" && isSet(cmd, "offline"))
+}
+
+func isOneOf(cmd *cobra.Command, names []string) bool {
+	return slices.Contains(names, strings.TrimPrefix(cmd.CommandPath(), "bastide "))
 }
 
 // isSet reports whether a command has a boolean flag, and it is true.
@@ -66,7 +70,7 @@ func (a *app) bind(cmd *cobra.Command, args []string) error {
 		return nil
 	case b == nil:
 		return refuseRealFolders(folders)
-	case !b.Running() && !isOffline(cmd):
+	case !b.Running() && !isOffline(cmd) && !isOneOf(cmd, encryptingCommands):
 		return outcome.Refuse("the simulated region of "+folders[0]+" has ended",
 			b.Marker+" marks the environment as a rehearsal's copy, which never uses a real account",
 			advice.Sayf("for the real estate, name your original environment; for a new rehearsal, run `%s`",
@@ -119,7 +123,7 @@ func refuseRealFolders(folders []string) error {
 			continue
 		}
 		return outcome.Refuse(folder+" is not part of the rehearsal in "+shell.Dir,
-			"this shell has sourced "+shell.Script()+", so it leads to the simulated region",
+			"this shell has the rehearsal's variables, from env.sh or door, so it leads to the simulated region",
 			"for the real estate, open a new shell; for the simulated one, name the copy in "+shell.Dir)
 	}
 	return nil
@@ -151,4 +155,14 @@ func (a *app) scriptPreamble() string {
 		return ""
 	}
 	return a.binding.Preamble()
+}
+
+// noteUnboundAdvice warns of advice that would reach the real account if it were pasted into the user's shell.
+func (a *app) noteUnboundAdvice(err error) {
+	summary, do := outcome.Explain(err)
+	if a.binding != nil && strings.Contains(summary+do.Text, "scw ") {
+		a.ui.Notice(advice.Sayf("this estate is simulated, so run scw as `%s`",
+			advice.Bastide("door", advice.Env, "--", "scw", "ARGUMENTS")).Text + ", or in a shell that has sourced " +
+			a.binding.Script())
+	}
 }

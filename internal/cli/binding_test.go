@@ -104,8 +104,10 @@ func (s *stage) end() { s.setAccess("pid", json.RawMessage("0")) }
 var worksWithoutRegion = map[string][]string{
 	"they read only files": {"cost", "diff", "gitops password", "graph --offline", "render addons", "render estate",
 		"render machines", "secrets fingerprint", "secrets list", "validate"},
-	"they write only what the user gives them": {"secrets import", "secrets new", "secrets rekey", "secrets remove", "secrets set"},
+	encrypts: {"secrets import", "secrets new", "secrets rekey", "secrets remove", "secrets set"},
 }
+
+const encrypts = "they encrypt, and ask the bucket for removed age keys only if they can"
 
 func isListed(name string, lists map[string][]string) bool {
 	for _, names := range lists {
@@ -229,7 +231,7 @@ func TestRehearsalShellRefusesTheUsersOwnEnvironment(t *testing.T) {
 
 	refusesAll := func() {
 		for _, line := range linesWithoutOwnRegion(t) {
-			if !isListed(line.name, worksWithoutRegion) {
+			if !isListed(line.name, worksWithoutRegion) || slices.Contains(worksWithoutRegion[encrypts], line.name) {
 				s.want(outcome.Refused, own+" is not part of the rehearsal in "+s.Dir, line.in(own)...)
 			}
 		}
@@ -253,7 +255,13 @@ func TestRehearsalShellRefusesTheUsersOwnEnvironment(t *testing.T) {
 
 func TestRehearsalDoesNotUseTheKeyOfARealReplica(t *testing.T) {
 	s := newStage(t)
-	t.Setenv("BASTIDE_REPLICA_ENDPOINT", "") // as after env.sh, if the replica was added to the copy later
+	genuine := inFrontOf(t, s.region.Access.Elsewhere, func() { t.Error("the real replica got a request") })
 
-	s.want(outcome.Refused, "BASTIDE_REPLICA_ACCESS_KEY", "secrets", "restore", s.Env, "--from", "replica")
+	// env.sh leaves these variables alone if the replica was added to the copy later.
+	for _, endpoint := range []string{genuine, ""} {
+		t.Setenv("BASTIDE_REPLICA_ENDPOINT", endpoint)
+		t.Setenv("BASTIDE_REPLICA_ACCESS_KEY", "real")
+		t.Setenv("BASTIDE_REPLICA_SECRET_KEY", "real")
+		s.want(outcome.Refused, "BASTIDE_REPLICA_ACCESS_KEY", "secrets", "restore", s.Env, "--from", "replica")
+	}
 }

@@ -22,8 +22,8 @@ func (a *app) showTeardown(d destroy.Teardown) {
 		return
 	}
 	if going := d.Going(); len(going) > 0 {
-		a.prose(fmt.Sprintf("destroy deletes %s of %s, and saves about %s euros a month\n\n",
-			ui.Plural(len(going), "resource", "resources"), name, monthly(going...).Euros(2)))
+		a.prose(fmt.Sprintf("destroy deletes %s of %s, and saves about %s euros a month%s\n\n",
+			ui.Plural(len(going), "resource", "resources"), name, monthly(going...).Euros(2), ui.Mark(a.simulated.Load())))
 	}
 	if kept := slices.Concat(d.Kept, d.PerhapsKept()); len(kept) > 0 {
 		a.ui.Table(pricedKeptTable(d, kept))
@@ -113,7 +113,7 @@ func (a *app) showKeysLeft(name string, d destroy.Teardown) (clause string) {
 		return ""
 	}
 	a.prose("\nbastide never changes IAM, so all API keys stay, also yours and that of CI.\n" +
-		"Unless you will bring " + name + " back, delete the cluster's keys and their secrets:")
+		"Unless you will bring " + name + " back, delete the cluster's keys, and empty their secrets:")
 	for _, k := range d.Keys {
 		a.ui.Verbatim("text", "\n"+k.Secret+"\n  "+cmp.Or(k.DeleteKey, "# "+unnamedKey)+"\n  "+k.DeleteSecret, struct{}{})
 	}

@@ -216,7 +216,7 @@ func (f credentialsFile) write(e *estate.Estate, text []byte) error {
 		return err
 	}
 
-	result := f.kind + " of " + e.Name + " written to " + path
+	result := f.kind + " of " + e.Name + ui.Mark(f.app.simulated.Load()) + " written to " + path
 	if merged.Others > 0 {
 		result += ", which keeps " + ui.Plural(merged.Others, "other context", "other contexts") +
 			"; the current one is " + merged.Context

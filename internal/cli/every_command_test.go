@@ -43,12 +43,14 @@ var otherLines = []string{
 }
 
 // arguments are values for the placeholders in a command's usage.
-var arguments = map[string]string{"ENV": "ENV", "ENV...": "ENV", "OTHER": "../../examples/small", "ID": "POINT",
+var arguments = map[string]string{"ENV": "ENV", "ENV...": "ENV", "OTHER": "other", "ID": "POINT",
 	"NODE": "staging-web-1", "NODE...": "staging-web-1", "NAME": "cilium", "FILE": "none.yaml"}
 
 // everyCommandLine returns a line for each command that takes an environment, so a new command needs no entry here.
 // Each answers its question with yes.
 func everyCommandLine(t *testing.T, point string) (lines []commandLine) {
+	t.Chdir(t.TempDir()) // support writes into the current folder
+
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {

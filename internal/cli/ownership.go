@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -22,11 +23,10 @@ func useOf(cmd *cobra.Command) ownership.Use {
 		return ownership.Deletes
 	}
 
-	switch cmd.CommandPath() {
-	case "bastide up", "bastide restore", "bastide image build":
-		if !cmd.Flags().Changed("delete-data") {
-			return ownership.Creates
-		}
+	creating := []string{"bastide up", "bastide restore", "bastide import", "bastide image build"}
+	changesKeptData := slices.ContainsFunc([]string{"delete-data", "database", "namespace"}, cmd.Flags().Changed)
+	if slices.Contains(creating, cmd.CommandPath()) && !changesKeptData {
+		return ownership.Creates
 	}
 	return ownership.Changes
 }

@@ -155,7 +155,8 @@ var exempt = map[string][]string{
 }
 
 func TestNoCommandChangesAnEstateWithOtherSecrets(t *testing.T) {
-	for name, c := range map[string]struct{ backups, older, newAgeKey bool }{
+	for name, c := range map[string]struct{ backups, older, newAgeKey, onDemand bool }{
+		"a door that is shut at rest":           {onDemand: true},
 		"another age key":                       {backups: true, newAgeKey: true},
 		"the same age key, without copies":      {},
 		"an older release, with copies":         {backups: true, older: true},
@@ -164,6 +165,8 @@ func TestNoCommandChangesAnEstateWithOtherSecrets(t *testing.T) {
 		patch := "{}"
 		if c.backups {
 			patch = estatetest.Backups
+		} else if c.onDemand {
+			patch = "admin: {talosApi: onDemand}"
 		}
 
 		t.Run(name, func(t *testing.T) {
@@ -228,7 +231,23 @@ func TestNodesTellOtherSecretsIfTheBucketCannot(t *testing.T) {
 
 		l.stopServers()
 		l.want(outcome.Done, "cannot check that staging was created from this environment", "destroy", other, "--dry-run")
+
+		// up has to start the nodes to find out. The bucket must not take the wrong environment for the owner.
+		l.want(outcome.Failed, "belongs to another cluster", "up", other, "--yes")
+		l.stopServers()
+		l.want(outcome.Done, "staging is up", "up", l.env, "--yes")
 	})
+}
+
+func TestAnotherBucketInTheFileHidesNothing(t *testing.T) {
+	estatetest.Run(t, func(w *estatetest.World) {
+		l := newLive(w)
+		other := l.namesake(true)
+		l.rewrite(other, "staging-own", "staging-other")
+		l.stopServers()
+
+		l.want(outcome.Refused, "staging has other secrets than", "destroy", other, "--yes")
+	}, estatetest.Backups)
 }
 
 func TestNodesOutvoteTheBucket(t *testing.T) {
@@ -237,7 +256,7 @@ func TestNodesOutvoteTheBucket(t *testing.T) {
 		other := l.namesake(false)
 		sealed, err := os.ReadFile(filepath.Join(other, vault.FileName))
 		w.Must(err)
-		record := fmt.Sprintf(`{"format": 1, "secrets": {"cluster": "other", "file": %q}}`, vault.Digest(sealed))
+		record := fmt.Sprintf(`{"format": 1, "secrets": {"cluster": "other", "files": [%q]}}`, vault.Digest(sealed))
 		w.Must(w.Bucket().KeepTeamRecord(w.Context(), []byte(record)))
 
 		l.want(outcome.Refused, "staging has other secrets than", "destroy", other, "--yes")
@@ -260,10 +279,13 @@ func TestOtherSecretsAreDeletedOnRequest(t *testing.T) {
 		// What destroy has kept is still the other cluster's, but a new one may begin next to it.
 		l.want(outcome.Refused, "add --other-secrets", "destroy", other, "--delete-data", "store", "--confirm", "staging")
 		l.want(outcome.Refused, "has other secrets", "up", other, "--new-cluster", "--delete-data", "buckets", "--confirm", "staging")
+		l.want(outcome.Refused, "has other secrets", "restore", other, "--database", "app", "--confirm", "staging")
 		l.want(outcome.Done, "staging is up", "up", other, "--new-cluster", "--yes")
 
 		l.stopServers()
 		l.want(outcome.Refused, "has other secrets", "destroy", l.env, "--yes")
+		l.Setenv(vault.IdentityVariable, "") // the earlier cluster's bundle is still among the copies
+		l.want(outcome.Refused, "other secrets", "destroy", l.env, "--yes")
 	}, estatetest.Backups)
 }
 
@@ -291,9 +313,16 @@ func TestOwnEstateIsNotTakenForAnother(t *testing.T) {
 	for name, change := range map[string]func(*live){
 		"the age key is lost":              loseAgeKey,
 		"it is lost, with an older bucket": func(l *live) { l.forgetSecrets(); loseAgeKey(l) },
-		"the bundle is lost":               func(l *live) { l.Must(os.Remove(filepath.Join(l.env, vault.FileName))) },
-		"the bundle was encrypted again":   encryptAgain,
-		"that, with an older bucket":       func(l *live) { l.forgetSecrets(); encryptAgain(l) },
+		"it is lost, in an old checkout": func(l *live) {
+			old := l.checkout(l.env)
+			encryptAgain(l)
+			l.want(outcome.Done, "", "up", l.env, "--yes")
+			l.env = old
+			loseAgeKey(l)
+		},
+		"the bundle is lost":             func(l *live) { l.Must(os.Remove(filepath.Join(l.env, vault.FileName))) },
+		"the bundle was encrypted again": encryptAgain,
+		"that, with an older bucket":     func(l *live) { l.forgetSecrets(); encryptAgain(l) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			estatetest.Run(t, func(w *estatetest.World) {
@@ -312,10 +341,11 @@ func TestUnreadBucketStopsADeletion(t *testing.T) {
 		l := newLive(w)
 		other := l.namesake(true)
 		l.stopServers()
-		w.Faults(`{method: GET, path: "/staging-own/**", status: 503}`, `{method: GET, path: "/staging-own", status: 503}`)
+		w.Faults(`{method: GET, path: "/staging-own/team.json", status: 403}`)
 
-		l.want(outcome.Unknown, "could not list the copies of the secrets bundle", "destroy", other, "--yes")
-	}, estatetest.Backups)
+		l.want(outcome.Unknown, "cannot check that staging was created from this environment", "destroy", other, "--yes")
+		l.want(outcome.Done, "staging has no resources", "destroy", l.env, "--yes", "--other-secrets")
+	})
 }
 
 func TestBaseDoesNotLiftTheProtection(t *testing.T) {

@@ -60,8 +60,9 @@ type app struct {
 	binding   *rehearsal.Binding // nil unless a rehearsal created the environment
 	simulated atomic.Bool        // the command's results come from a simulated region
 
-	use          ownership.Use
-	otherSecrets bool // the flag of that name
+	use           ownership.Use
+	otherSecrets  bool // the flag of that name
+	choosesEstate bool // by a deadline or by an old bucket, and not by the environment's secrets
 
 	warnings pendingWarnings
 }
@@ -111,6 +112,7 @@ func (a *app) explain(err error, args []string) outcome.Code {
 		return outcome.Code(quiet)
 	}
 	a.ui.Error(err, a.resume)
+	a.noteUnboundAdvice(err)
 	a.offerSupport(outcome.CodeOf(err))
 	return outcome.CodeOf(err)
 }
@@ -176,6 +178,7 @@ func (a *app) root() *cobra.Command {
 			a.command = cmd.CommandPath()
 			a.args = args
 			a.use = useOf(cmd)
+			a.choosesEstate = isSet(cmd, "expired") || cmd.Flags().Changed("retire")
 			if !slices.Contains(outputs(cmd), a.output) && cmd.Name() == "door" {
 				return errNoDashes
 			}

@@ -37,6 +37,8 @@ func (a *app) configure(path string, c session.Config) session.Config {
 	c.Command = a.command + " " + shell.Path(path)
 	if a.otherSecrets { // the command that continues needs it too
 		c.Command += " --" + ownership.Flag
+	} else if !a.choosesEstate {
+		c.MayOpen = ownership.CheckBucket
 	}
 	c.Readmit = a.readmit
 	c.Detail = a.ui.Detail

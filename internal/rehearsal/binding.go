@@ -48,6 +48,11 @@ func BindingOf(env string) (*Binding, error) {
 	}
 
 	b.access, _ = sim.ReadAccess(b.stage().Region) // a region without that file counts as ended
+	if b.Running() {
+		if err := os.WriteFile(b.scwConfig(), nil, 0o600); err != nil {
+			return nil, noRoom(b.Dir, err)
+		}
+	}
 	return b, nil
 }
 
@@ -118,13 +123,23 @@ func trusted(marker, env string) bool {
 // BindingOfShell returns the binding of the rehearsal whose env.sh the shell has sourced, or nil.
 func BindingOfShell(getenv func(string) string) *Binding {
 	identity := getenv(vault.IdentityVariable)
-	if !filepath.IsAbs(identity) || !isRehearsal(filepath.Dir(identity)) {
+	if _, err := os.Stat(identity); err != nil {
 		return nil
 	}
 
-	dir := filepath.Dir(identity)
+	dir, err := physical(filepath.Dir(identity))
+	if filepath.Base(dir) == peopleFolder {
+		dir = filepath.Dir(dir)
+	}
+	if err != nil || !isRehearsal(dir) {
+		return nil
+	}
 	return &Binding{Dir: dir, Marker: filepath.Join(dir, marker)}
 }
+
+// scwConfig returns the path of an empty configuration file. /dev/null cannot serve, because newer versions of scw
+// warn on standard output about a file that others may read.
+func (b *Binding) scwConfig() string { return filepath.Join(b.Dir, "scw.yaml") }
 
 func (b *Binding) stage() *Stage { return stageIn(b.Dir) }
 
@@ -151,19 +166,28 @@ func (b *Binding) HasKeysOf(e *estate.Estate) bool {
 // Environ returns the variables with which a command reaches the region and no account. current are those of the shell.
 func (b *Binding) Environ(current []string) []string {
 	if b.Running() && b.isUsedBy(current) {
-		return withoutRealReplica(current)
+		return b.withoutRealReplica(current)
 	}
 
 	own := b.stage().keyVariables()
 	if b.Running() {
-		own = b.stage().Environ(b.access)
+		own = b.regionVariables()
 	}
 
 	// The user may have chosen the throwaway key of another person.
 	if identity := valueIn(current, vault.IdentityVariable); b.contains(identity) {
 		own = append(own, vault.IdentityVariable+"="+identity)
 	}
-	return append(clean(current), own...)
+
+	isAWS := func(entry string) bool { return strings.HasPrefix(entry, "AWS_") }
+	return append(slices.DeleteFunc(clean(current), isAWS), own...)
+}
+
+// regionVariables returns the variables that lead bastide, scw and Amazon's S3 clients to the region.
+func (b *Binding) regionVariables() []string {
+	return append(b.stage().Environ(b.access), "SCW_CONFIG_PATH="+b.scwConfig(),
+		"AWS_ENDPOINT_URL="+b.access.S3, "AWS_ENDPOINT_URL_S3="+b.access.S3, "AWS_REGION="+b.access.Region,
+		"AWS_ACCESS_KEY_ID="+b.access.AccessKey, "AWS_SECRET_ACCESS_KEY="+b.access.SecretKey)
 }
 
 // isUsedBy reports whether a shell already leads to the region. It may do so with another API key, or through a proxy.
@@ -175,12 +199,15 @@ func (b *Binding) isUsedBy(environ []string) bool {
 	return hasAddresses || (hasKey && api != "" && objects != "")
 }
 
-// withoutRealReplica removes the key of a replica, unless a variable redirects the replica. env.sh does that only if
+// withoutRealReplica removes the variables of a replica, unless they lead to the region's. env.sh sets them only if
 // the file had a replica when the rehearsal began.
-func withoutRealReplica(environ []string) []string {
-	if valueIn(environ, replicaVariables+"ENDPOINT") != "" {
+func (b *Binding) withoutRealReplica(environ []string) []string {
+	endpoint := valueIn(environ, replicaVariables+"ENDPOINT")
+	hasKey := b.access.ElsewhereSecret != "" && valueIn(environ, replicaVariables+"SECRET_KEY") == b.access.ElsewhereSecret
+	if endpoint != "" && (endpoint == b.access.Elsewhere || hasKey) {
 		return environ
 	}
+
 	return slices.DeleteFunc(slices.Clone(environ), func(entry string) bool {
 		return strings.HasPrefix(entry, replicaVariables)
 	})
@@ -203,9 +230,9 @@ func (b *Binding) contains(file string) bool {
 
 // Variables returns the names of the variables that decide which account and which keys a command uses.
 func (b *Binding) Variables() []string {
-	names := []string{"SCW_PROFILE", "SCW_CONFIG_PATH",
+	names := []string{"SCW_PROFILE", "AWS_PROFILE",
 		replicaVariables + "ENDPOINT", replicaVariables + "ACCESS_KEY", replicaVariables + "SECRET_KEY"}
-	for _, entry := range b.stage().Environ(b.access) {
+	for _, entry := range b.regionVariables() {
 		name, _, _ := strings.Cut(entry, "=")
 		names = append(names, name)
 	}
@@ -215,8 +242,8 @@ func (b *Binding) Variables() []string {
 // Preamble returns the lines that send a shell script's scw commands to the region. They end a script that cannot.
 func (b *Binding) Preamble() string {
 	return "# This environment belongs to a rehearsal, so the commands go to its simulated region.\n" +
-		shell.Exports([]string{"SCW_PROFILE", "SCW_CONFIG_PATH=" + os.DevNull}) +
-		`[ "${SCW_API_URL-}" = ` + shell.Word(b.access.URL) + " ] || . " + shell.Word(b.Script()) + "\n"
+		shell.Exports([]string{"SCW_PROFILE", "SCW_CONFIG_PATH=" + b.scwConfig()}) +
+		`[ "${SCW_API_URL-}" = ` + shell.Word(b.access.URL) + " ] || . " + shell.Word(b.Script()) + " || exit 1\n"
 }
 
 // valueIn returns the last value of a variable.

@@ -13,6 +13,9 @@ import (
 	"bastide/internal/vault"
 )
 
+// peopleFolder contains the throwaway age keys of those who are not admins.
+const peopleFolder = "people"
+
 // ageKey is a throwaway key that takes the place of a user's in the copy.
 type ageKey struct{ identity, public string }
 
@@ -44,7 +47,7 @@ func (s *Stage) replaceKeys(e *estate.Estate) error {
 	for _, p := range e.Members() {
 		key, err := s.ageKeyFor(p.AgeKey, estate.PostQuantum(p.AgeKey))
 		if err == nil {
-			err = writeFile(filepath.Join(s.Dir, "people", p.Name+".key"), []byte(key.identity+"\n"))
+			err = writeFile(filepath.Join(s.Dir, peopleFolder, p.Name+".key"), []byte(key.identity+"\n"))
 		}
 		if err != nil {
 			return err

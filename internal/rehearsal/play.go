@@ -256,8 +256,8 @@ func clean(environ []string) []string {
 	for _, kv := range environ {
 		name, _, _ := strings.Cut(kv, "=")
 		switch {
-		case strings.HasPrefix(name, "SCW_"), strings.HasPrefix(name, replicaVariables), name == "SSH_AUTH_SOCK",
-			name == sim.NetworkVariable, name == "KUBECONFIG", name == "TALOSCONFIG":
+		case strings.HasPrefix(name, "SCW_"), strings.HasPrefix(name, "SCALEWAY_"), strings.HasPrefix(name, replicaVariables),
+			name == "SSH_AUTH_SOCK", name == sim.NetworkVariable, name == "KUBECONFIG", name == "TALOSCONFIG":
 		default:
 			out = append(out, kv)
 		}

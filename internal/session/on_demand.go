@@ -33,6 +33,11 @@ func (s *Session) admit(ctx context.Context) error {
 	if _, err := s.Bundle(); err != nil { // only an admin opens the way
 		return err
 	}
+	if s.config.MayOpen != nil && s.outermost().lock.Load() == nil { // a run with the lock has been checked
+		if err := s.config.MayOpen(ctx, s); err != nil {
+			return err
+		}
+	}
 	if s.Estate.Admin.TalosAPI != estate.TalosAPIOnDemand {
 		s.noticeOnce("the estate runs with admin.talosApi: onDemand, but this file does not set that; " +
 			"pull the file first, unless you want up to leave the bastion open")

@@ -68,6 +68,9 @@ type Config struct {
 	Redact  func(string) string                // masks all that Learnt got
 	Ask     func(label string) ([]byte, error) // prompts for a secret
 
+	// MayOpen can forbid opening the way to the nodes, which changes the estate even for a command that reads; optional.
+	MayOpen func(context.Context, *Session) error
+
 	Opening func()                      // is called before the session opens a way that Close has to shut; optional
 	Shut    func(way string, err error) // gets the result of that; optional
 

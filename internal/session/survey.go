@@ -236,6 +236,9 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 		NewPasswords: v.newPasswords, ExtraPullTime: extraPullTime(v.Estate)}
 	if v.Request.Purpose.restores() {
 		l.Partial = &s.partial
+		l.Lost = &addons.LostVolumes{IsDeleted: func(ctx context.Context, handle string) (bool, error) {
+			return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
+		}}
 	}
 
 	installer := s.podInstaller(v, l)
@@ -266,6 +269,8 @@ func (s *Session) ObserveTeam(v *Survey) error {
 	}
 	v.Team = &team.Layer{Estate: v.Estate, Inventory: v.Inventory, Cloud: v.Cloud, User: s, Memory: s.Memory,
 		Renew: v.Request.Renew, Rotating: v.Stage != vault.Settled, Restoring: v.Request.Recovery != nil}
+	hasMachines := v.Inventory.HasServers() || v.Etcd.Has(diagnosis.DiskLeft, diagnosis.DiskLocked)
+	v.Team.OwnsEstate = !hasMachines || v.Etcd.Has(diagnosis.Voting, diagnosis.Leaderless)
 	if err := v.Team.Observe(v.Graph, &v.Live); err != nil {
 		return err
 	}

@@ -266,7 +266,7 @@ func (m *Memory) keep(ctx context.Context, keys vault.Ledger, run applying) erro
 	want.Keys = have.Keys.Merge(keys...)
 	want.Terms = have.Terms.merge(run.terms)
 	want.HomeKeys = cmp.Or(run.homeKeys, have.HomeKeys)
-	want.Secrets = cmp.Or(run.secrets, have.Secrets)
+	want.Secrets = run.secrets.after(have.Secrets)
 	if reflect.DeepEqual(want, have.record) {
 		return nil
 	}

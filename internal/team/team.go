@@ -41,6 +41,8 @@ type Layer struct {
 	Renew     bool // credentials that expire soon are issued again
 	Rotating  bool // a rotation of the secrets has begun
 	Restoring bool // etcd is being restored, which the memory must not block
+	// OwnsEstate is true if a node has accepted the bundle, or if the estate has no machine that could have another.
+	OwnsEstate bool
 
 	graph  *blueprint.Graph
 	live   *plan.Live

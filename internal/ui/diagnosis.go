@@ -103,6 +103,6 @@ func (t *text) Diagnosis(d Diagnosis) {
 	if len(d.NotCompared) > 0 {
 		b.WriteString(t.wrap("note: "+NotComparedNote(d.NotCompared), 2) + "\n")
 	}
-	b.WriteString(t.paint.bold(d.Estate+": ") + d.Sentence + "\n")
+	b.WriteString(t.paint.bold(d.Estate+": ") + d.Sentence + t.simulatedMark() + "\n")
 	t.result(b.String())
 }

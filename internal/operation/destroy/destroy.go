@@ -55,6 +55,7 @@ type Destroyer struct {
 	cloud  *scaleway.Cloud
 	whole  *session.Session // has the whole file, while destroy needs only its first lines
 	addOns *addons.Layer    // of its cluster
+	source []string         // the flags with which restore chooses the last snapshot of this run
 	old    *Predecessor     // nil if the file is this estate's own
 }
 
@@ -64,10 +65,8 @@ func Run(ctx context.Context, e operation.Env, o Options) (d Teardown, err error
 		if err := Permitted(e.Estate); err != nil {
 			return d, err
 		}
-		if !o.anySecrets() {
-			if err := ownership.Check(ctx, e.Session, ownership.Deletes); err != nil {
-				return d, err
-			}
+		if err := checkOwnership(ctx, e.Session, o); err != nil {
+			return d, err
 		}
 		return deleteEstate(ctx, e, o)
 	}
@@ -81,6 +80,20 @@ func Run(ctx context.Context, e operation.Env, o Options) (d Teardown, err error
 		e.MarkChanged()
 	}
 	return d, err
+}
+
+// checkOwnership refuses an estate with other secrets. An unattended run prompts for no age key.
+func checkOwnership(ctx context.Context, s *session.Session, o Options) error {
+	if o.anySecrets() {
+		return nil
+	}
+
+	if c := s.Config(); o.Unattended && c.Ask != nil {
+		c.Ask = nil
+		s = session.New(s.Estate, c)
+		defer func() { _ = s.Close() }()
+	}
+	return ownership.Check(ctx, s, ownership.Deletes)
 }
 
 func deleteEstate(ctx context.Context, e operation.Env, o Options) (d Teardown, err error) {
@@ -275,7 +288,7 @@ func (d *Teardown) addCleanup(name string) {
 
 // cleanUp lets the cluster delete what it created. What it leaves, the next steps delete.
 func (s *Destroyer) cleanUp(ctx context.Context, d *Teardown, step string) error {
-	err := s.addOns.Vacate(ctx, step, slices.Contains(d.data, blueprint.DataVolumes))
+	err := s.addOns.Vacate(ctx, step, slices.Contains(d.data, blueprint.DataVolumes), s.source...)
 	s.leaveCluster() // the door would break with the gateway
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -63,7 +63,7 @@ func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) er
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil && !o.anySecrets() && strings.Contains(err.Error(), outcome.OfAnotherCluster):
-		return ownership.Refusal(s.Session, ownership.Deletes, reason(err))
+		return ownership.RefuseDeletion(s.Session, reason(err))
 	case err != nil && s.needsSnapshot():
 		return outcome.Refuse("no last etcd snapshot was taken, so nothing was deleted", reason(err),
 			advice.Sayf("repair that and run the command again; `%s` says how to repair a cluster; to lose its data, or if "+

@@ -1,11 +1,12 @@
 package ownership
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
-	"bastide/internal/outcome"
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/team"
@@ -25,13 +26,13 @@ type traces struct {
 
 // askBucket compares the environment's bundle with what the bucket knows. It decrypts the bundle only if the encrypted
 // file is not the one that was applied last.
-func askBucket(ctx context.Context, s *session.Session, use Use) evidence {
+func askBucket(ctx context.Context, s *session.Session, bucket *store.Store, use Use) evidence {
 	sealed, err := s.Vault().Sealed()
 	if err != nil {
 		return evidence{why: "there is no readable secrets bundle at " + s.Vault().Path}
 	}
 
-	t, unread := readTraces(ctx, s, vault.Digest(sealed))
+	t, unread := readTraces(ctx, s, bucket, vault.Digest(sealed))
 	if t.isCurrent(vault.Digest(sealed)) {
 		return evidence{answer: own, current: true}
 	}
@@ -47,21 +48,34 @@ func askBucket(ctx context.Context, s *session.Session, use Use) evidence {
 	return found
 }
 
+// askOtherBuckets asks the buckets with the estate's backups that the file does not name, until one has an answer.
+func askOtherBuckets(ctx context.Context, s *session.Session, inv *scaleway.Inventory, found evidence) evidence {
+	buckets, err := session.OtherBackupBuckets(ctx, s, inv)
+	found.unread = cmp.Or(found.unread, err)
+
+	for _, bucket := range buckets {
+		other := askBucket(ctx, s, bucket, Deletes)
+		if other.answer != unknown {
+			return other
+		}
+		found.unread = cmp.Or(found.unread, other.unread)
+	}
+	return found
+}
+
 // readTraces stops as soon as it finds that the file with this digest is the current one. It returns what it has read,
 // even with an error.
-func readTraces(ctx context.Context, s *session.Session, digest string) (t traces, err error) {
+func readTraces(ctx context.Context, s *session.Session, bucket *store.Store, digest string) (t traces, err error) {
 	ctx, cancel := context.WithTimeout(ctx, bucketPatience)
 	defer cancel()
 
-	t.applied, t.ageKeys = s.Memory.Owner(ctx)
+	memory := team.Memory{Estate: s.Estate, Bucket: func() (*store.Store, error) { return bucket, nil }}
+	var unread error
+	t.applied, t.ageKeys, unread = memory.Owner(ctx)
 	if t.isCurrent(digest) {
 		return t, nil
 	}
 
-	bucket, err := s.Store()
-	if err != nil {
-		return t, err
-	}
 	shelf := bucket.Copies()
 	t.copies, err = shelf.List(ctx)
 
@@ -70,7 +84,7 @@ func readTraces(ctx context.Context, s *session.Session, digest string) (t trace
 		shelf, t.copies = copiesInReplica(ctx, s)
 	}
 	if err != nil || len(t.copies) == 0 || t.isCurrent(digest) {
-		return t, err
+		return t, cmp.Or(err, unread)
 	}
 
 	t.newest, _ = shelf.Fetch(ctx, t.copies[len(t.copies)-1]) // without it, the digests decide
@@ -93,36 +107,49 @@ func copiesInReplica(ctx context.Context, s *session.Session) (*store.Shelf, []s
 
 // isCurrent reports whether the encrypted file with this digest was applied or copied last.
 func (t traces) isCurrent(digest string) bool {
-	return t.applied.File == digest || (len(t.copies) > 0 && t.copies[len(t.copies)-1].Digest == digest)
+	applied := t.applied.Files
+	return (len(applied) > 0 && applied[len(applied)-1] == digest) ||
+		(len(t.copies) > 0 && t.copies[len(t.copies)-1].Digest == digest)
 }
 
 // compare judges a file that is not the current one. It may be older, or encrypted again. bundle is its content, or nil.
 func (t traces) compare(sealed []byte, bundle *vault.Bundle, use Use) evidence {
 	if bundle != nil {
-		clusters := []string{t.applied.Cluster, bundle.ClusterOf(t.newest)}
-		if slices.Contains(clusters, bundle.Cluster()) {
+		ofCopy := bundle.ClusterOf(t.newest)
+		if t.applied.Cluster == bundle.Cluster() || ofCopy == bundle.Cluster() {
 			return evidence{answer: own}
 		}
-		if clusters[0] != "" || clusters[1] != "" {
-			return evidence{answer: foreign, why: "according to its bucket, it " + outcome.OfAnotherCluster}
+		if t.applied.Cluster != "" || ofCopy != "" {
+			return evidence{answer: foreign, opensCopy: ofCopy != "",
+				why: "the estate's bucket records another cluster than the one that this bundle was created for"}
 		}
 	}
 
 	digest := vault.Digest(sealed)
-	if slices.ContainsFunc(t.copies, func(c store.Copy) bool { return c.Digest == digest }) {
+	if slices.Contains(t.applied.Files, digest) {
 		return evidence{answer: own}
 	}
 
 	ours := vault.AdminsOf(sealed)
-	theirs := append(vault.AdminsOf(t.newest), t.ageKeys...)
+	theirs := vault.AdminsOf(t.newest)
+	if len(theirs) == 0 {
+		theirs = t.ageKeys
+	}
 	sharesKey := slices.ContainsFunc(ours, func(key string) bool { return slices.Contains(theirs, key) })
 	if len(ours) > 0 && len(theirs) > 0 && !sharesKey {
-		return evidence{answer: foreign, why: "none of the age keys that open this bundle has ever been one of the estate's"}
+		return evidence{answer: foreign, why: "this bundle and the estate's are encrypted to different age keys"}
+	}
+
+	// The copies outlast a cluster, so an older one counts only if no better record exists.
+	isCopy := slices.ContainsFunc(t.copies, func(c store.Copy) bool { return c.Digest == digest })
+	if isCopy && t.applied.Cluster == "" {
+		return evidence{answer: own}
 	}
 
 	// The bundle may only have been encrypted again. A deletion can wait for the flag, but a repair must not be refused.
 	if len(t.copies) > 0 && use == Deletes {
-		return evidence{answer: foreign, why: "the estate has copies of its secrets bundle, and this file is none of them"}
+		return evidence{answer: foreign, unsure: true,
+			why: "this file has not been applied to the estate, and your age key does not open both it and the estate's copy"}
 	}
 	return evidence{why: "neither its bucket nor a node confirms this secrets bundle"}
 }

@@ -45,10 +45,12 @@ const (
 
 // evidence says whose estate it is.
 type evidence struct {
-	answer  answer
-	current bool   // the environment has the very file that was applied last
-	why     string // for unknown and foreign
-	unread  error  // why the bucket gave no answer
+	answer    answer
+	current   bool   // the environment has the very file that was applied last
+	unsure    bool   // a foreign bundle might only have been encrypted again
+	opensCopy bool   // the user's age key opens the estate's copy of its bundle
+	why       string // for unknown and foreign
+	unread    error  // why the bucket gave no answer
 
 	bundle *vault.Bundle // the environment's, if it had to be decrypted
 }
@@ -59,7 +61,12 @@ func Check(ctx context.Context, s *session.Session, use Use) error {
 		return nil
 	}
 
-	found := askBucket(ctx, s, use)
+	bucket, err := s.Store()
+	if err != nil { // without a usable API key, the command cannot change anything, and says so itself
+		return nil //nolint:nilerr // see above
+	}
+
+	found := askBucket(ctx, s, bucket, use)
 	if found.current || (found.answer != foreign && use != Deletes) {
 		return nil
 	}
@@ -74,7 +81,11 @@ func Check(ctx context.Context, s *session.Session, use Use) error {
 		return nil
 	}
 
+	if found.answer == unknown {
+		found = askOtherBuckets(ctx, quiet, inv, found)
+	}
 	if ofNodes := askNodes(ctx, quiet, inv); ofNodes.answer != unknown {
+		ofNodes.opensCopy = found.opensCopy
 		found = ofNodes
 	}
 
@@ -82,29 +93,55 @@ func Check(ctx context.Context, s *session.Session, use Use) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case found.answer == foreign:
-		return Refusal(s, use, found.why)
+		return found.refusal(s, use)
 	case found.answer == own || len(inv.Items) == 0:
 		return nil
 	case found.unread != nil:
-		return found.unread
+		why, _ := outcome.Explain(found.unread)
+		return outcome.CannotTell("cannot check that "+s.Estate.Name+" was created from this environment", why,
+			"run the command again when its bucket can be read; to delete without this check, add --"+Flag)
 	}
 
-	s.Notice("bastide cannot check that " + s.Estate.Name + " was created from this environment: " + found.why)
+	s.Notice("cannot check that " + s.Estate.Name + " was created from this environment: " + found.why)
 	return nil
 }
 
-// Refusal returns the error for an estate with other secrets.
-func Refusal(s *session.Session, use Use, why string) error {
-	otherwise := advice.Say("if you mean to delete from that estate, add --" + Flag)
-	if use != Deletes {
-		otherwise = advice.Sayf("if its bundle is lost, get the copy with `%s`, or delete the estate with `%s`",
-			advice.Bastide("secrets", "restore", advice.Env, "--replace"),
-			advice.Bastide("destroy", advice.Env, "--"+Flag))
+// CheckBucket is like Check, but asks no node. It is for the moment before a command opens the way to the nodes.
+func CheckBucket(ctx context.Context, s *session.Session) error {
+	bucket, err := s.Store()
+	if err != nil {
+		return nil //nolint:nilerr // without a bucket there is no evidence, and a rescue must not depend on it
+	}
+
+	if found := askBucket(ctx, s, bucket, Changes); found.answer == foreign {
+		return found.refusal(s, Changes)
+	}
+	return nil
+}
+
+// RefuseDeletion returns the error for a deletion that has met a node of another cluster.
+func RefuseDeletion(s *session.Session, why string) error {
+	return evidence{why: why}.refusal(s, Deletes)
+}
+
+func (e evidence) refusal(s *session.Session, use Use) error {
+	otherwise := "if you mean to delete from that estate, add --" + Flag
+	if use != Deletes && e.opensCopy {
+		otherwise = advice.Sayf("if its bundle is lost, get the copy with `%s`",
+			advice.Bastide("secrets", "restore", advice.Env, "--replace")).Text
+	} else if use != Deletes {
+		otherwise = advice.Sayf("if its secrets are lost, you can only delete it, with `%s`",
+			advice.Bastide("destroy", advice.Env, "--"+Flag)).Text
+	}
+
+	has := " has"
+	if e.unsure {
+		has = " may have"
 	}
 
 	// The advice has no command to run first, because the usual cause is the wrong folder.
-	return outcome.Refuse(s.Estate.Name+" has other secrets than "+s.Vault().Path+", so nothing was changed", why,
-		"check that you named the right environment, and run `git pull` for its newest secrets bundle; "+otherwise.Text)
+	return outcome.Refuse(s.Estate.Name+has+" other secrets than "+s.Vault().Path+", so nothing was changed", e.why,
+		"check that you named the right environment, and run `git pull` for its newest secrets bundle; "+otherwise)
 }
 
 // quietSession opens the estate again, without prompts, notices or the right to write. It uses the whole file if that
