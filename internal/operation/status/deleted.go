@@ -18,6 +18,9 @@ import (
 	"bastide/internal/talos"
 )
 
+// balancerID is the annotation in which a Service names its load balancer.
+const balancerID = "service.beta.kubernetes.io/scw-loadbalancer-id"
+
 // Uses lists the Scaleway resources that Kubernetes objects refer to.
 func Uses(ctx context.Context, c *talos.Cluster) ([]addons.Use, error) {
 	return withAPI(ctx, c.Reach.Kubernetes, addons.ListUses)
@@ -57,7 +60,7 @@ func findDeleted(
 	ctx context.Context, v *session.Survey, uses []addons.Use,
 ) (out []problem.Problem, denied problem.Gaps, _ error) {
 	for _, u := range uses {
-		found, err := checkUse(ctx, v, u)
+		found, err := checkUse(ctx, v, u, uses)
 		switch {
 		case api.Forbidden(err):
 			denied = append(denied, problem.Gap{Name: subjectOfUse(u), Err: err})
@@ -71,7 +74,7 @@ func findDeleted(
 }
 
 // checkUse returns a finding if the resource was deleted, and otherwise nil.
-func checkUse(ctx context.Context, v *session.Survey, u addons.Use) (*finding, error) {
+func checkUse(ctx context.Context, v *session.Survey, u addons.Use, all []addons.Use) (*finding, error) {
 	gone, err := v.Cloud.Deleted(ctx, v.Inventory, u.Kind, u.Handle)
 	if err != nil {
 		return nil, err
@@ -83,11 +86,7 @@ func checkUse(ctx context.Context, v *session.Survey, u addons.Use) (*finding, e
 	zone, id, _ := strings.Cut(u.Handle, "/")
 	switch u.Kind {
 	case blueprint.KindClusterBalancer:
-		reserved, err := stillReserved(ctx, v, zone, u.Reserved)
-		if err != nil {
-			return nil, err
-		}
-		return deletedBalancer(u, id, reserved, v.Inventory.Lookalikes), nil
+		return checkBalancer(ctx, v, u, all)
 	case blueprint.KindClusterVolume:
 		found := deletedVolume(u, id)
 		if v.Estate.Lost(zone) {
@@ -111,6 +110,50 @@ func subjectOfUse(u addons.Use) string {
 	default:
 		return "the VolumeSnapshotContent " + u.Name
 	}
+}
+
+// checkBalancer returns the finding for a Service whose load balancer was deleted.
+func checkBalancer(ctx context.Context, v *session.Survey, u addons.Use, all []addons.Use) (*finding, error) {
+	zone, id, _ := strings.Cut(u.Handle, "/")
+
+	reservesAddress := len(u.Reserved) > 0 || u.Fixed != ""
+	if reservesAddress && !u.External {
+		balancers, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Balancers(ctx)
+		if err != nil && !api.Forbidden(err) {
+			return nil, err
+		}
+		if found := addressInUse(u, id, balancers, all); found != nil {
+			return found, nil
+		}
+	}
+
+	reserved, err := stillReserved(ctx, v, zone, u.Reserved)
+	if err != nil {
+		return nil, err
+	}
+	return deletedBalancer(u, id, reserved, v.Inventory.Lookalikes), nil
+}
+
+// addressInUse returns a finding if another load balancer has a reserved address of the Service, and otherwise nil.
+// The cloud controller cannot create a new one at that address.
+func addressInUse(u addons.Use, id string, balancers []scaleway.Balancer, all []addons.Use) *finding {
+	at := slices.IndexFunc(balancers, func(b scaleway.Balancer) bool { return b.HasAny(u.Reserved, u.Fixed) })
+	if at < 0 {
+		return nil
+	}
+
+	b := balancers[at]
+	subject := subjectOfUse(u)
+	f := newFinding(rankRest, problem.LoadBalancerDeleted, subject,
+		subject+" gets no traffic: Scaleway has no load balancer "+id+", and its address is in use by "+b.ID)
+
+	taken := slices.ContainsFunc(all, func(other addons.Use) bool { return other.Handle == b.Handle() })
+	if taken || !b.Own || !b.HasExactly(u.Reserved, u.Fixed) {
+		return f.run(advice.Command{"scw", "lb", "lb", "get", b.ID, "zone=" + b.Zone},
+			"shows that load balancer; free the address, or give the Service another one")
+	}
+	return f.run(advice.Kubectl("annotate", "service", "--namespace", u.Namespace, u.Name, "--overwrite",
+		balancerID+"="+b.Handle()), "gives it that load balancer")
 }
 
 // stillReserved returns those of a Service's reserved addresses that are not known to be deleted.

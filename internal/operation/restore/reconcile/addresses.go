@@ -95,7 +95,7 @@ func (r *Reconciler) checkBalancers(
 	}
 
 	for _, s := range services {
-		handle := s.Annotations[balancerAnnotation+"id"]
+		handle := s.Annotations[balancerID]
 		wasServed := s.Spec.Type == core.ServiceTypeLoadBalancer && len(s.Status.LoadBalancer.Ingress) > 0
 		if handle == "" || !wasServed || s.Annotations[balancerAnnotation+"externally-managed"] != "" {
 			continue
@@ -107,7 +107,7 @@ func (r *Reconciler) checkBalancers(
 		}
 
 		describe := advice.Run(advice.Kubectl("describe", "service", "--namespace", s.Namespace, s.Name), "shows its events")
-		if len(servers) == 0 { // a restore cannot fix that if its address was released, or belongs to a newer one
+		if len(servers) == 0 { // its address might be released, or in use elsewhere
 			left = append(left, mismatch{warning: true, advice: describe,
 				text: fmt.Sprintf("the load balancer of %s/%s is gone, or has no servers", s.Namespace, s.Name)})
 		}

@@ -2,8 +2,9 @@
 //
 // CorrectSnapshot writes the current attachments, sizes and addresses into the data before etcd starts. A volume whose
 // pod has moved is then at a server for which Kubernetes has no attachment, and the storage driver never takes it from
-// there. So Start detaches it, once that node has unmounted it. ReadBack waits until volumes, addresses and load
-// balancers are right. Nothing is remembered between these steps, so any later run can continue.
+// there. So Start detaches it, once that node has unmounted it. Start also gives each Service the load balancer that
+// has its reserved address. ReadBack waits until volumes, addresses and load balancers are right. Nothing is remembered
+// between these steps, so any later run can continue.
 package reconcile
 
 import (
@@ -44,6 +45,8 @@ type cloud interface {
 	ServerIsOff(context.Context, scaleway.BlockVolume) bool
 	Detach(context.Context, scaleway.BlockVolume) error
 	BackendServers(ctx context.Context, handle string) ([]string, error)
+	Balancers(context.Context) ([]scaleway.Balancer, error)
+	RenameBalancer(ctx context.Context, b scaleway.Balancer, name string) error
 }
 
 // holder is what a Reconciler asks of the Talos API on a node that has volumes.
@@ -62,12 +65,14 @@ type Reconciler struct {
 	addresses map[string]netip.Addr // in the private network, by node
 	network   netip.Prefix
 	dead      talos.DeadWorkers // the survey has already waited for them
+	prefix    string            // of the names that the cloud controller gives to load balancers
 	// Whether the estate has the add-ons that attach volumes, and that keep load balancers.
 	hasDriver, hasController bool
 
 	announced sync.Map             // the texts of noticeOnce
 	firstSeen map[string]time.Time // when each mismatch was first seen
 	resynced  []string             // the load balancers that the cloud controller was asked to set again
+	checked   []string             // the states of Services in which they have no load balancer to adopt
 }
 
 // New prepares the work for the servers that a survey has found.
@@ -75,7 +80,7 @@ func New(v *session.Survey, notice func(string)) *Reconciler {
 	r := &Reconciler{cloud: scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}, notice: notice,
 		connect: v.Cluster.Reach.Kubernetes, addresses: map[string]netip.Addr{}, network: v.Estate.Network.CIDR.Prefix,
 		hasDriver: v.Estate.Addons.Storage.On(), hasController: v.Estate.Addons.CloudController.On(),
-		firstSeen: map[string]time.Time{}, dead: v.Cluster.Dead}
+		firstSeen: map[string]time.Time{}, dead: v.Cluster.Dead, prefix: v.Estate.Addons.CloudController.Prefix}
 
 	for _, it := range v.Inventory.Items {
 		node, isAddress := strings.CutPrefix(it.Step, blueprint.ID(blueprint.KindAddress, ""))
@@ -91,8 +96,8 @@ func New(v *session.Survey, notice func(string)) *Reconciler {
 	return r
 }
 
-// Start moves volumes in the background while a plan is applied, because an add-on may wait for a pod that needs one.
-// It leaves all errors to ReadBack.
+// Start moves volumes and adopts load balancers in the background while a plan is applied, because an add-on may wait
+// for either. It leaves all errors to ReadBack.
 func (r *Reconciler) Start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -103,6 +108,17 @@ func (r *Reconciler) Start(ctx context.Context) (stop func()) {
 				return
 			}
 			r.explainWait(left, time.Now())
+
+			select {
+			case <-ctx.Done():
+			case <-time.After(pauses.Max):
+			}
+		}
+	})
+
+	work.Go(func() {
+		for r.hasController && ctx.Err() == nil { // until the end, because any add-on may bring a Service
+			_, _ = r.adoptBalancers(ctx)
 
 			select {
 			case <-ctx.Done():
@@ -180,12 +196,13 @@ func (r *Reconciler) ReadBack(ctx context.Context) (failure, err error) {
 	return r.report(left), nil
 }
 
-// compare returns the mismatches of volumes and addresses. If one comparison fails, it still returns those of the
-// other.
+// compare returns the mismatches of volumes, load balancers and addresses. If one comparison fails, it still returns
+// those of the others.
 func (r *Reconciler) compare(ctx context.Context) ([]mismatch, error) {
 	volumes, volumesErr := r.moveVolumes(ctx)
+	balancers, balancersErr := r.adoptBalancers(ctx)
 	addresses, addressesErr := r.checkAddresses(ctx)
-	return slices.Concat(volumes, addresses), errors.Join(volumesErr, addressesErr)
+	return slices.Concat(volumes, balancers, addresses), errors.Join(volumesErr, balancersErr, addressesErr)
 }
 
 // report prints the warnings, and returns the other mismatches as a failure.

@@ -37,6 +37,10 @@ type world struct {
 	refusal  error
 	detached bool
 	patches  int
+	patched  string // the last patch
+
+	balancer scaleway.Balancer
+	listings int
 }
 
 const (
@@ -59,6 +63,8 @@ func newWorld(t *testing.T) *world {
 
 	api := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPatch {
+			patch, _ := io.ReadAll(r.Body)
+			w.patched = string(patch)
 			w.patches++
 		}
 		if r.Method == http.MethodPost {

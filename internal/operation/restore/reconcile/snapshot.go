@@ -50,11 +50,23 @@ func (r *Reconciler) CorrectSnapshot(
 		}
 	}
 
-	folders := []string{"minions", "volumeattachments", "persistentvolumes", "persistentvolumeclaims"}
+	balancers := sync.OnceValue(func() []scaleway.Balancer {
+		all, err := r.cloud.Balancers(ctx)
+		if err != nil {
+			r.notice("warning: the Services start with the snapshot's load balancers: " + err.Error())
+			return nil
+		}
+		return all
+	})
+
+	folders := []string{"minions", "volumeattachments", "persistentvolumes", "persistentvolumeclaims", "services/specs"}
 	err = keys.Rewrite(f, folders, func(o runtime.Object) bool {
 		if n, isNode := o.(*core.Node); isNode {
 			r.correctAddress(n)
 			delete(unmarked, n.Name)
+		}
+		if s, isService := o.(*core.Service); isService && r.hasController {
+			correctBalancer(service{s}, balancers)
 		}
 		return volumes.edit(o)
 	})

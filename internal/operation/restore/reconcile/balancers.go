@@ -1,0 +1,208 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
+)
+
+const (
+	balancerID = balancerAnnotation + "id"
+
+	// adoptedBalancer is the annotation that names the load balancer which a restore has given to a Service.
+	adoptedBalancer = "bastide/adopted-load-balancer"
+	// adopter is the manager of both annotations. It differs from that of the add-ons, whose manifests lack them.
+	adopter = "bastide-restore"
+)
+
+// service is a Service as the cloud controller reads it.
+type service struct{ *core.Service }
+
+func (s service) name() string   { return s.Namespace + "/" + s.Name }
+func (s service) handle() string { return strings.ToLower(s.Annotations[balancerID]) }
+
+func (s service) list(annotation string) []string {
+	return strings.FieldsFunc(s.Annotations[balancerAnnotation+annotation], func(r rune) bool {
+		return r == ',' || r == ' '
+	})
+}
+
+func (s service) flag(annotation string) bool {
+	on, _ := strconv.ParseBool(s.Annotations[balancerAnnotation+annotation])
+	return on
+}
+
+// isManaged says whether the cloud controller creates a load balancer for the Service.
+func (s service) isManaged() bool {
+	wantsOne := s.Spec.Type == core.ServiceTypeLoadBalancer && s.Spec.LoadBalancerClass == nil
+	return wantsOne && s.DeletionTimestamp == nil && !s.flag("externally-managed")
+}
+
+func (s service) reservesPublic() bool {
+	return len(s.list("ip-ids")) > 0 || s.Spec.LoadBalancerIP != ""
+}
+func (s service) reserves() bool { return s.reservesPublic() || len(s.list("private-ip-ids")) > 0 }
+
+// fits says whether the load balancer is the estate's, and the cloud controller would not replace it for this Service.
+func (s service) fits(b scaleway.Balancer) bool {
+	if !b.Own || s.flag("private") != (len(b.Public) == 0) {
+		return false
+	}
+	return !s.reservesPublic() || b.HasExactly(s.list("ip-ids"), s.Spec.LoadBalancerIP)
+}
+
+// isAt says whether the load balancer fits, and has the address that the Service reserves.
+func (s service) isAt(b scaleway.Balancer) bool {
+	hasPrivate := slices.ContainsFunc(s.list("private-ip-ids"), func(id string) bool {
+		return slices.Contains(b.Private, id)
+	})
+	return s.fits(b) && (s.reservesPublic() || hasPrivate)
+}
+
+func (s service) names(b scaleway.Balancer) bool      { return path.Base(s.handle()) == b.ID }
+func (s service) isNamesake(b scaleway.Balancer) bool { return b.ServiceUID() == string(s.UID) }
+
+// state returns all that decides which load balancer the Service adopts.
+func (s service) state() string {
+	return fmt.Sprint(s.UID, s.handle(), s.list("ip-ids"), s.list("private-ip-ids"), s.Spec.LoadBalancerIP)
+}
+
+// correctBalancer gives a Service in the etcd snapshot the load balancer that is named after it, if the one in its
+// annotation is gone, as after destroy. That cannot wait until the cluster runs: for a Service that reserves no
+// address, the cloud controller would create a second load balancer at once.
+func correctBalancer(s service, balancers func() []scaleway.Balancer) {
+	if !s.isManaged() || s.handle() == "" || slices.ContainsFunc(balancers(), s.names) {
+		return
+	}
+
+	for _, b := range balancers() {
+		if s.isNamesake(b) && s.fits(b) {
+			s.Annotations[balancerID] = b.Handle()
+			return
+		}
+	}
+}
+
+// adoptBalancers gives each Service the load balancer that has its reserved address. The cloud controller would only
+// try to create another one, which fails while the address is in use. Scaleway is asked only when a Service is new or
+// has changed.
+func (r *Reconciler) adoptBalancers(ctx context.Context) (left []mismatch, _ error) {
+	if !r.hasController {
+		return nil, nil
+	}
+
+	api, err := r.connect()
+	if err != nil {
+		return nil, err
+	}
+	defer api.Close()
+
+	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	if err != nil {
+		return nil, err
+	}
+
+	var managed, unchecked []service
+	for i := range services {
+		s := service{&services[i]}
+		if !s.isManaged() {
+			continue
+		}
+
+		managed = append(managed, s)
+		if s.reserves() && !slices.Contains(r.checked, s.state()) {
+			unchecked = append(unchecked, s)
+		}
+
+		adopted := s.handle() != "" && s.Annotations[adoptedBalancer] == s.handle()
+		if adopted && len(s.Status.LoadBalancer.Ingress) == 0 {
+			left = append(left, s.notTakenOver())
+		}
+	}
+	if len(unchecked) == 0 {
+		return left, nil
+	}
+
+	balancers, err := r.cloud.Balancers(ctx)
+	if err != nil {
+		return left, err
+	}
+
+	for _, s := range unchecked {
+		var open []mismatch
+		if b, found := s.adoptable(balancers, managed); found {
+			open = r.adopt(ctx, api, s, b)
+		}
+		if len(open) == 0 {
+			r.checked = append(r.checked, s.state())
+		}
+		left = append(left, open...)
+	}
+	return left, nil
+}
+
+// adoptable returns the load balancer that has the Service's reserved address. There is none if it belongs to another
+// Service, or if this one has another load balancer.
+func (s service) adoptable(balancers []scaleway.Balancer, all []service) (_ scaleway.Balancer, found bool) {
+	at := slices.IndexFunc(balancers, s.isAt)
+	if at < 0 {
+		return scaleway.Balancer{}, false
+	}
+
+	b := balancers[at]
+	hasAnother := !s.names(b) && slices.ContainsFunc(balancers, s.names)
+	taken := slices.ContainsFunc(all, func(other service) bool {
+		return other.UID != s.UID && (other.names(b) || other.isNamesake(b))
+	})
+	return b, !hasAnother && !taken
+}
+
+// adopt writes the ID of a load balancer into a Service, and names the load balancer after that Service. The cloud
+// controller uses it under any name, but would not delete it with the Service, and the address would stay in use.
+func (r *Reconciler) adopt(ctx context.Context, api *kube.Client, s service, b scaleway.Balancer) (left []mismatch) {
+	name := r.prefix + string(s.UID)
+	foundByName := s.handle() == "" && b.Name == name
+
+	if !s.names(b) && !foundByName {
+		change := metav1.PartialObjectMetadata{}
+		change.ResourceVersion = s.ResourceVersion // a Service that has changed meanwhile is checked again
+		change.Annotations = map[string]string{balancerID: b.Handle(), adoptedBalancer: b.Handle()}
+
+		uri := "/api/v1/namespaces/" + s.Namespace + "/services/" + s.Name
+		if err := api.PatchAs(ctx, adopter, uri, change); err != nil {
+			annotate := advice.Kubectl("annotate", "service", "--namespace", s.Namespace, s.Name, "--overwrite",
+				balancerID+"="+b.Handle())
+			return []mismatch{{lasting: true, advice: advice.Run(annotate, "gives it that load balancer"),
+				text: fmt.Sprintf("the Service %s did not get the load balancer %s: %v", s.name(), b.ID, err)}}
+		}
+
+		r.noticeOnce(fmt.Sprintf("the Service %s gets the load balancer %s, which has its address", s.name(), b.ID))
+		left = append(left, s.notTakenOver())
+	}
+
+	if s.isNamesake(b) {
+		return left
+	}
+	if err := r.cloud.RenameBalancer(ctx, b, name); err != nil {
+		left = append(left, mismatch{warning: true,
+			text:   fmt.Sprintf("the load balancer %s will not be deleted with %s: %v", b.ID, s.name(), err),
+			advice: advice.Say("rename it to " + name + " in the Scaleway console")})
+	}
+	return left
+}
+
+func (s service) notTakenOver() mismatch {
+	describe := advice.Kubectl("describe", "service", "--namespace", s.Namespace, s.Name)
+	return mismatch{warning: true, advice: advice.Run(describe, "shows its events"),
+		text: "the cloud controller has not yet updated the load balancer of " + s.name()}
+}
