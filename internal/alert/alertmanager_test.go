@@ -162,3 +162,30 @@ func TestAlertmanagerPassesOnALateAlert(t *testing.T) {
 	delivered(t, hurried().Send(t.Context(), found(), manager(front.URL), folder))
 	am.Await("resolved node-down w-1")
 }
+
+func TestSimulatedRoundsLeaveRealAlertsAlone(t *testing.T) {
+	t.Parallel()
+	am := alerttest.Alertmanager(t)
+
+	for i, step := range []struct {
+		round alert.Round
+		open  []string // the values of the label simulated
+	}{
+		{found(node), []string{""}},
+		{simulated(), []string{""}},
+		{simulated(node), []string{"", "true"}},
+		{found(), []string{"true"}},
+		{simulated(), nil},
+	} {
+		delivered(t, new(alert.Sender).Send(t.Context(), step.round, manager(am.URL)))
+
+		var open []string
+		for _, a := range openAt(t, am.URL) {
+			open = append(open, a.Labels["simulated"])
+		}
+		slices.Sort(open)
+		if !slices.Equal(open, step.open) {
+			t.Fatalf("after round %d, the open alerts have the labels %q, want %q", i, open, step.open)
+		}
+	}
+}

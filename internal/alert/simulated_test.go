@@ -16,40 +16,15 @@ func simulated(alerts ...alert.Alert) alert.Round {
 	return r
 }
 
-func TestSimulatedRoundsLeaveRealAlertsAlone(t *testing.T) {
-	t.Parallel()
-	am := alerttest.Alertmanager(t)
-
-	for i, step := range []struct {
-		round alert.Round
-		open  []string // the values of the label simulated
-	}{
-		{found(node), []string{""}},
-		{simulated(), []string{""}},
-		{simulated(node), []string{"", "true"}},
-		{found(), []string{"true"}},
-		{simulated(), nil},
-	} {
-		delivered(t, new(alert.Sender).Send(t.Context(), step.round, manager(am.URL)))
-
-		var open []string
-		for _, a := range openAt(t, am.URL) {
-			open = append(open, a.Labels["simulated"])
-		}
-		slices.Sort(open)
-		if !slices.Equal(open, step.open) {
-			t.Fatalf("after round %d, the open alerts have the labels %q, want %q", i, open, step.open)
-		}
-	}
-}
-
 func TestWebhookCanTellSimulatedAlerts(t *testing.T) {
 	t.Parallel()
 	receiver := alerttest.Webhook(t)
 	memory := alert.Folder(t.TempDir())
 
 	for _, r := range []alert.Round{found(node), simulated(), simulated(node)} {
-		delivered(t, new(alert.Sender).Send(t.Context(), r, hook(receiver.URL), memory))
+		if d := new(alert.Sender).Send(t.Context(), r, hook(receiver.URL), memory); d[0].Err != nil {
+			t.Fatal(d[0].Err)
+		}
 	}
 
 	messages := receiver.Messages()

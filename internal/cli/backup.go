@@ -155,7 +155,7 @@ func pointTables(name string, all points.List) []ui.Table {
 }
 
 func (a *app) backupDeleteCommand() *cobra.Command {
-	return a.asks(a.deletesOthers(&cobra.Command{
+	return a.asks(a.owner.addFlag(&cobra.Command{
 		Use:   "delete ENV ID",
 		Args:  cobra.ExactArgs(2),
 		Short: "Delete a restore point",

@@ -4,6 +4,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -52,10 +53,16 @@ func foldersOf(cmd *cobra.Command, args []string) []string {
 	return nil
 }
 
+// binder decides which account a command uses, and knows whether that is simulated.
+type binder struct {
+	binding   *rehearsal.Binding // nil unless a rehearsal created the environment
+	simulated atomic.Bool        // the command's results come from a simulated region
+}
+
 // bind chooses the account by the environment instead of by the shell, if a rehearsal created the environment. It
 // changes the variables of this process, so that the programs which it starts get them too.
-func (a *app) bind(cmd *cobra.Command, args []string) error {
-	a.simulated.Store(a.getenv("SCW_ACCESS_KEY") == sim.AccessKey) // this holds even if the region does not answer
+func (r *binder) bind(cmd *cobra.Command, args []string) error {
+	r.simulated.Store(os.Getenv("SCW_ACCESS_KEY") == sim.AccessKey) // this holds even if the region does not answer
 
 	folders := foldersOf(cmd, args)
 	if len(folders) == 0 {
@@ -77,8 +84,8 @@ func (a *app) bind(cmd *cobra.Command, args []string) error {
 				advice.Bastide("rehearse", "ORIGINAL", "--keep")))
 	}
 
-	a.binding = b
-	a.simulated.Store(true)
+	r.binding = b
+	r.simulated.Store(true)
 	if err := replaceVariables(b.Environ(os.Environ())); err != nil {
 		return err
 	}
@@ -150,19 +157,19 @@ func replaceVariables(environ []string) error {
 
 // scriptPreamble returns the lines that bind a printed script as this process is bound. A shell that reads the script
 // from a pipe does not inherit this process's variables.
-func (a *app) scriptPreamble() string {
-	if a.binding == nil {
+func (r *binder) scriptPreamble() string {
+	if r.binding == nil {
 		return ""
 	}
-	return a.binding.Preamble()
+	return r.binding.Preamble()
 }
 
 // noteUnboundAdvice warns of advice that would reach the real account if it were pasted into the user's shell.
-func (a *app) noteUnboundAdvice(err error) {
+func (r *binder) noteUnboundAdvice(err error, notice func(string)) {
 	summary, do := outcome.Explain(err)
-	if a.binding != nil && strings.Contains(summary+do.Text, "scw ") {
-		a.ui.Notice(advice.Sayf("this estate is simulated, so run scw as `%s`",
+	if r.binding != nil && strings.Contains(summary+do.Text, "scw ") {
+		notice(advice.Sayf("this estate is simulated, so run scw as `%s`",
 			advice.Bastide("door", advice.Env, "--", "scw", "ARGUMENTS")).Text + ", or in a shell that has sourced " +
-			a.binding.Script())
+			r.binding.Script())
 	}
 }

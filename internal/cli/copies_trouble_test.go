@@ -160,7 +160,6 @@ func TestRestoreNeedsOnlyOneStore(t *testing.T) {
 	lose()
 	t.Setenv("SCW_ACCESS_KEY", "")
 	t.Setenv("SCW_SECRET_KEY", "")
-	t.Setenv("SCW_S3_ENDPOINT", "")
 	s.faults("  []")
 	s.want(outcome.Refused, "there is no API key", "secrets", "restore", s.Env)
 	s.want(outcome.Done, "is the newest copy in the replica small-copies", "secrets", "restore", s.Env, "--from", "replica")

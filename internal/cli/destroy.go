@@ -67,7 +67,7 @@ last etcd snapshot.`,
 	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "list each resource with its ID, before and after")
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "confirm with the estate's name, instead of typing it at the prompt")
 	retireFlags(cmd, &o)
-	return a.asks(a.deletesOthers(cmd))
+	return a.asks(a.owner.addFlag(cmd))
 }
 
 // retireFlags adds the flags that name the estate which a rebuild has replaced. With any of them, even an empty one,
@@ -111,7 +111,7 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 		}
 	}
 	var last *destroy.LastSnapshot
-	o.OtherSecrets = a.otherSecrets
+	o.OtherSecrets = a.owner.otherSecrets
 	o.Unattended = a.yes || a.typed != ""
 	o.Saved = func(saved destroy.LastSnapshot) { last = &saved }
 	d, err := destroy.Run(ctx, s, o)

@@ -120,7 +120,7 @@ might be running.`,
 			return image.Prune(ctx, s, func(u image.Unpinned) { a.ui.Table(unpinnedTable(s.Estate.Name, u)) })
 		}),
 	})
-	return a.asks(a.deletesOthers(cmd))
+	return a.asks(a.owner.addFlag(cmd))
 }
 
 func unpinnedTable(name string, u image.Unpinned) ui.Table {

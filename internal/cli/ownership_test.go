@@ -20,6 +20,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/api"
+	"bastide/internal/tier"
 	"bastide/internal/vault"
 )
 
@@ -162,6 +163,10 @@ func TestNoCommandChangesAnEstateWithOtherSecrets(t *testing.T) {
 		"an older release, with copies":         {backups: true, older: true},
 		"an older release, and another age key": {older: true, newAgeKey: true},
 	} {
+		if !tier.Soak && !c.onDemand && (c.older || !c.backups) { // each takes half a minute
+			continue
+		}
+
 		patch := "{}"
 		if c.backups {
 			patch = estatetest.Backups

@@ -16,10 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
-	"bastide/internal/rehearsal"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -33,6 +31,8 @@ type app struct {
 	Streams
 	reporting
 	debugging
+	binder
+	owner        ownerCheck
 	hangUp       hangUp
 	doors        openDoors
 	out          *sink // standard output, except for the command behind the door
@@ -56,13 +56,6 @@ type app struct {
 	waiting     sync.Map    // nodes with a notice that bastide waits for them
 	environment atomic.Bool // the command has opened an environment
 	resume      string      // the command that continues after a failure; empty if nothing has begun
-
-	binding   *rehearsal.Binding // nil unless a rehearsal created the environment
-	simulated atomic.Bool        // the command's results come from a simulated region
-
-	use           ownership.Use
-	otherSecrets  bool // the flag of that name
-	choosesEstate bool // by a deadline or by an old bucket, and not by the environment's secrets
 
 	warnings pendingWarnings
 }
@@ -112,7 +105,7 @@ func (a *app) explain(err error, args []string) outcome.Code {
 		return outcome.Code(quiet)
 	}
 	a.ui.Error(err, a.resume)
-	a.noteUnboundAdvice(err)
+	a.noteUnboundAdvice(err, a.ui.Notice)
 	a.offerSupport(outcome.CodeOf(err))
 	return outcome.CodeOf(err)
 }
@@ -177,8 +170,7 @@ func (a *app) root() *cobra.Command {
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			a.command = cmd.CommandPath()
 			a.args = args
-			a.use = useOf(cmd)
-			a.choosesEstate = isSet(cmd, "expired") || cmd.Flags().Changed("retire")
+			a.owner.begin(cmd)
 			if !slices.Contains(outputs(cmd), a.output) && cmd.Name() == "door" {
 				return errNoDashes
 			}

@@ -13,7 +13,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -35,11 +34,7 @@ const (
 func (a *app) configure(path string, c session.Config) session.Config {
 	c.Path = path
 	c.Command = a.command + " " + shell.Path(path)
-	if a.otherSecrets { // the command that continues needs it too
-		c.Command += " --" + ownership.Flag
-	} else if !a.choosesEstate {
-		c.MayOpen = ownership.CheckBucket
-	}
+	a.owner.configure(&c)
 	c.Readmit = a.readmit
 	c.Detail = a.ui.Detail
 	c.Opening = a.hangUp.catch
@@ -126,7 +121,7 @@ func (a *app) in(
 		if err := s.RequireAdmin(); err != nil {
 			return err
 		}
-		if err := a.checkOwnership(ctx, s); err != nil {
+		if err := a.owner.check(ctx, s); err != nil {
 			return err
 		}
 	}

@@ -70,6 +70,7 @@ func TestCopyHasOnlyNamedFiles(t *testing.T) {
 		}
 		return err
 	})
+	want = append(want, ".bastide-simulated")
 	slices.Sort(want)
 	slices.Sort(got)
 	if err != nil || !slices.Equal(got, want) {

@@ -29,6 +29,9 @@ func (b *Bundle) ClusterOf(sealed []byte) string {
 	return ShortDigest("cluster", other.Cluster.ID)
 }
 
+// IsEncrypted reports whether age has written a file.
+func IsEncrypted(file []byte) bool { return encrypted(file) }
+
 // AdminsOf returns the digests of the age keys that open an encrypted bundle, or did so earlier. It needs no key. The
 // header of format 1 lists none.
 func AdminsOf(sealed []byte) (digests []string) {

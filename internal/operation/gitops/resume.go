@@ -110,7 +110,7 @@ func (r *resumer) refuseUnfinished(ctx context.Context) error {
 	}
 	if entry := record.BlockingSync(); entry.Exists() {
 		return outcome.Refuse("Argo CD stays paused", "the restore of "+entry.Name()+" is unfinished",
-			advice.Sayf("first finish it with `%s`", entry.Command()))
+			advice.Sayf("first finish it with `%s`", entry.Resume()))
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package ownership
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -87,8 +88,11 @@ func readTraces(ctx context.Context, s *session.Session, bucket *store.Store, di
 		return t, cmp.Or(err, unread)
 	}
 
-	t.newest, _ = shelf.Fetch(ctx, t.copies[len(t.copies)-1]) // without it, the digests decide
-	return t, nil
+	t.newest, err = shelf.Fetch(ctx, t.copies[len(t.copies)-1])
+	if _, damaged := errors.AsType[*store.DamagedError](err); damaged { // it is no evidence, however often it is read
+		err = nil
+	}
+	return t, cmp.Or(err, unread)
 }
 
 // copiesInReplica returns nothing if the replica cannot be read. Then the command cannot change it either.
@@ -147,7 +151,7 @@ func (t traces) compare(sealed []byte, bundle *vault.Bundle, use Use) evidence {
 	}
 
 	// The bundle may only have been encrypted again. A deletion can wait for the flag, but a repair must not be refused.
-	if len(t.copies) > 0 && use == Deletes {
+	if vault.IsEncrypted(t.newest) && use == Deletes {
 		return evidence{answer: foreign, unsure: true,
 			why: "this file has not been applied to the estate, and your age key does not open both it and the estate's copy"}
 	}

@@ -23,13 +23,13 @@ func UnfinishedRestores(r restores.Record) (all []problem.Problem) {
 func describeRestore(e restores.Entry) (state string, do advice.Advice) {
 	const unverified = "; the data is in place, but has not been verified yet"
 	keep := advice.Sayf("to keep the current data instead, run `%s`", advice.Up())
-	resume := advice.Run(e.Command(), "continues it")
+	resume := advice.Run(e.Resume(), "continues it")
 
 	switch {
 	case e.OfCluster() && e.Reached(restores.Replaced):
-		return unverified, advice.Run(e.Command(), "finishes the restore of "+e.SourceName())
+		return unverified, advice.Run(e.Resume(), "finishes the restore of "+e.SourceName())
 	case e.OfCluster():
-		return "", advice.Run(e.Command(), "continues with "+e.SourceName()).And(keep)
+		return "", advice.Run(e.Resume(), "continues with "+e.SourceName()).And(keep)
 	case e.Kind() != restores.Database:
 		return "", resume
 	case e.Step() == restores.Preparing:

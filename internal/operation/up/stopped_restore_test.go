@@ -105,7 +105,11 @@ func TestUpEndsTheRestoreOfTheClusterIfEtcdWorksOrIsGivenUp(t *testing.T) {
 		if snapshots, err := w.Bucket().Snapshots(w.Context()); err != nil || len(snapshots) != 1 {
 			w.Errorf("want one etcd snapshot, for the restore that has replaced the data, got %v, %v", snapshots, err)
 		}
+	})
 
+	withEstate(t, func(w world) {
+		entry := restores.ForCluster("token")
+		entry.UseSnapshot(restores.Source{Snapshot: point})
 		w.Cluster.LoseEtcd()
 		w.Must(restores.Write(w.Context(), w.Bucket(), w.at(restores.Replaced, entry)))
 		w.WantNo("interrupted restore", changesIn(w.plan(Options{}))...)

@@ -196,12 +196,20 @@ func (e Entry) Name() string {
 // SourceName names the data that a restore of the cluster brings back.
 func (e Entry) SourceName() string { return e.storedCluster().String() }
 
-// Command returns the command that continues the restore.
+// Resume returns the command to print for an unfinished restore. For the cluster, it refuses once that has ended.
+func (e Entry) Resume() advice.Command {
+	if e.OfCluster() {
+		return e.Command().With("--continue")
+	}
+	return e.Command()
+}
+
+// Command returns the command that continues the restore, or begins it.
 func (e Entry) Command() advice.Command {
 	c := advice.Bastide("restore", advice.Env)
 	switch {
 	case e.OfCluster(): // it finds its source in the record
-		return c.With("--continue")
+		return c
 	case e.kind == Database:
 		c = c.With("--database", e.Database.Name, "--point", e.Point)
 	case e.File != "":
