@@ -146,7 +146,7 @@ func unfinishedDestroy(t *testing.T, w *world, transport http.RoundTripper) {
 	live := plan.Live{Steps: map[string]plan.Observed{nodes: {Step: nodes, Settled: true}}}
 	seen, err := layer.Observe(t.Context(), w.graph, live)
 	left := blueprint.ID(blueprint.KindAddOn, "unfinished-destroy")
-	if o := seen.Steps[left]; err != nil || len(o.Detail) != 2 {
+	if o := seen.Steps[left]; err != nil || len(o.Detail) != 3 { // the policy, its binding, and the record
 		t.Fatalf("%+v %v", seen, err)
 	}
 	step := blueprint.Step{ID: left, Kind: blueprint.KindAddOn, Name: "unfinished-destroy"}
