@@ -88,6 +88,7 @@ func TestNoSecretLeaks(t *testing.T) {
 		said["file "+name] = content
 	}
 	delete(said, "file "+filepath.Join(p.Stage.Region, "region.json")) // how clients reach the region, the keys among it
+	delete(said, "file "+p.Stage.Script)                               // the same, for a shell
 	delete(said, "file "+filepath.Join(env, "patches", "common.yaml"))
 	said["process arguments"] = arguments()
 	if len(secrets) < 10 {

@@ -26,8 +26,27 @@ const (
 
 // destroyRecord says what destroy deletes in the cluster, for a user who keeps the cluster after all.
 type destroyRecord struct {
-	Services []string `json:"services,omitempty"` // NAMESPACE/NAME
-	Source   []string `json:"source,omitempty"`   // the flags of restore that choose an etcd snapshot with those Services
+	Services []string     `json:"services,omitempty"` // NAMESPACE/NAME
+	Snapshot LastSnapshot `json:"snapshot"`           // contains those Services
+}
+
+// LastSnapshot says where destroy has saved etcd. Either place may be empty.
+type LastSnapshot struct {
+	ID   string `json:"id,omitempty"` // in the estate's bucket
+	File string `json:"file,omitempty"`
+}
+
+// restore returns the command that restores a namespace from the snapshot. It prefers the bucket, which another
+// checkout can read too.
+func (s LastSnapshot) restore(namespace string) advice.Command {
+	command := advice.Bastide("restore", advice.Env, "--namespace", namespace)
+	switch {
+	case s.ID != "":
+		return command.With("--snapshot", s.ID)
+	case s.File != "":
+		return command.With("--file", s.File)
+	}
+	return command
 }
 
 // readDestroyRecord returns an empty record if there is none, as after the destroy of an older release.
@@ -47,7 +66,7 @@ func readDestroyRecord(ctx context.Context, api *kube.Client) (r destroyRecord, 
 
 // nextDestroyRecord returns the ConfigMap for this run of destroy. It keeps the etcd snapshot of an earlier run,
 // because the later one lacks the Services that were deleted then.
-func nextDestroyRecord(ctx context.Context, api *kube.Client, source []string) (*kube.Object, error) {
+func nextDestroyRecord(ctx context.Context, api *kube.Client, last LastSnapshot) (*kube.Object, error) {
 	r, err := readDestroyRecord(ctx, api)
 	if err != nil {
 		return nil, err
@@ -58,7 +77,7 @@ func nextDestroyRecord(ctx context.Context, api *kube.Client, source []string) (
 	}
 
 	if len(r.Services) == 0 {
-		r.Source = source
+		r.Snapshot = last
 	}
 	for _, s := range services {
 		r.Services = append(r.Services, s.Namespace+"/"+s.Name)
@@ -102,9 +121,8 @@ func afterUnfinishedDestroy(ctx context.Context, api *kube.Client, all []addOn) 
 	}
 
 	for _, namespace := range slices.Sorted(maps.Keys(deleted)) {
-		restore := advice.Bastide("restore", advice.Env, "--namespace", namespace).With(r.Source...)
 		lines = append(lines, advice.Sayf("an interrupted destroy deleted the Service %s; after `%s`, bring it back with `%s`",
-			strings.Join(deleted[namespace], " and "), advice.Up(), restore).Text)
+			strings.Join(deleted[namespace], " and "), advice.Up(), r.Snapshot.restore(namespace)).Text)
 	}
 	return lines
 }

@@ -41,9 +41,8 @@ spec: {policyName: bastide-destroy, validationActions: [Deny]}
 `
 
 // Vacate lets Scaleway's programs in the cluster delete what they created: load balancers and, if
-// data is true, volumes. The error says what they did not delete. source are the flags with which
-// restore chooses the last etcd snapshot, if there is one.
-func (l *Layer) Vacate(ctx context.Context, step string, data bool, source ...string) error {
+// data is true, volumes. The error says what they did not delete.
+func (l *Layer) Vacate(ctx context.Context, step string, data bool, last LastSnapshot) error {
 	api, err := l.API()
 	if err != nil {
 		return err
@@ -53,7 +52,7 @@ func (l *Layer) Vacate(ctx context.Context, step string, data bool, source ...st
 	if err != nil {
 		return err
 	}
-	record, err := nextDestroyRecord(ctx, api, source)
+	record, err := nextDestroyRecord(ctx, api, last)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -45,7 +47,12 @@ func foldersOf(cmd *cobra.Command, args []string) []string {
 	switch {
 	case startsOwnRegion, comparesFiles, isSet(cmd, "in-cluster"): // the pod's volume is no environment
 		return nil
-	case strings.HasSuffix(cmd.Use, " ENV..."), cmd.Name() == "init":
+	case strings.HasSuffix(cmd.Use, " ENV...") && len(args) > 1: // the overview has a row for a folder without a file
+		return slices.DeleteFunc(slices.Clone(args), func(env string) bool {
+			_, err := os.Stat(estate.FileOf(env))
+			return errors.Is(err, fs.ErrNotExist)
+		})
+	case cmd.Name() == "init":
 		return args
 	case environmentOf(cmd, args) != "":
 		return args[:1]
@@ -168,8 +175,7 @@ func (r *binder) scriptPreamble() string {
 func (r *binder) noteUnboundAdvice(err error, notice func(string)) {
 	summary, do := outcome.Explain(err)
 	if r.binding != nil && strings.Contains(summary+do.Text, "scw ") {
-		notice(advice.Sayf("this estate is simulated, so run scw as `%s`",
-			advice.Bastide("door", advice.Env, "--", "scw", "ARGUMENTS")).Text + ", or in a shell that has sourced " +
-			r.binding.Script())
+		notice(advice.Sayf("this estate is simulated, so run scw only with `%s`, or in a shell that has sourced %s",
+			advice.Bastide("door", advice.Env, "--", "COMMAND"), r.binding.Script()).Text)
 	}
 }

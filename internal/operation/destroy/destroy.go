@@ -53,10 +53,10 @@ type Destroyer struct {
 	NoCluster bool // the cluster is not asked to delete what it created
 
 	cloud  *scaleway.Cloud
-	whole  *session.Session // has the whole file, while destroy needs only its first lines
-	addOns *addons.Layer    // of its cluster
-	source []string         // the flags with which restore chooses the last snapshot of this run
-	old    *Predecessor     // nil if the file is this estate's own
+	whole  *session.Session    // has the whole file, while destroy needs only its first lines
+	addOns *addons.Layer       // of its cluster
+	saved  addons.LastSnapshot // by this run
+	old    *Predecessor        // nil if the file is this estate's own
 }
 
 // Run deletes the estate. It returns the last teardown, also after a failure.
@@ -288,7 +288,7 @@ func (d *Teardown) addCleanup(name string) {
 
 // cleanUp lets the cluster delete what it created. What it leaves, the next steps delete.
 func (s *Destroyer) cleanUp(ctx context.Context, d *Teardown, step string) error {
-	err := s.addOns.Vacate(ctx, step, slices.Contains(d.data, blueprint.DataVolumes), s.source...)
+	err := s.addOns.Vacate(ctx, step, slices.Contains(d.data, blueprint.DataVolumes), s.saved)
 	s.leaveCluster() // the door would break with the gateway
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -36,14 +36,14 @@ func (s *Destroyer) keep(ctx context.Context, d *Teardown, f fetched) (LastSnaps
 	inFile := backup.WriteFile(f.keys, f.database, path)
 	if inFile == nil {
 		last.File = path
-		s.source = []string{"--file", path}
+		s.saved.File = path
 		last.Restore = advice.Bastide("restore", advice.Env, "--file", path).String()
 	}
 	if id, err := s.toBucket(ctx, d, f); err != nil {
 		s.noteMissingCopy(ctx, "the estate's bucket, where restore looks by default", err)
 	} else if id != "" {
 		last.Bucket = d.bucket
-		s.source = []string{"--snapshot", id} // this also works in another checkout
+		s.saved.ID = id
 		last.Restore = cmp.Or(last.Restore, advice.Bastide("restore", advice.Env, "--snapshot", id).String())
 	}
 	if id, err := s.toReplica(ctx, d, f); err != nil {

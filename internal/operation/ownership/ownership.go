@@ -131,7 +131,7 @@ func (e evidence) refusal(s *session.Session, use Use) error {
 			advice.Bastide("secrets", "restore", advice.Env, "--replace")).Text
 	} else if use != Deletes {
 		otherwise = advice.Sayf("if its secrets are lost, you can only delete it, with `%s`",
-			advice.Bastide("destroy", advice.Env, "--"+Flag)).Text
+			advice.Bastide("destroy", advice.Env, "--other-secrets")).Text
 	}
 
 	has := " has"

@@ -115,7 +115,7 @@ func unfinishedDestroy(t *testing.T, w *world, transport http.RoundTripper) {
 	endpoint := config.AddressesOf(w.graph, w.estate, w.gateway).Endpoint()
 	w.estate.Addons = estate.Addons{}
 	layer := &addons.Layer{Estate: w.estate, Step: func(string, string) {}, API: func() (*kube.Client, error) { return kube.New(endpoint, transport, time.Minute) }}
-	if err := layer.Vacate(t.Context(), "cleanup/"+w.estate.Name, true); err != nil {
+	if err := layer.Vacate(t.Context(), "cleanup/"+w.estate.Name, true, addons.LastSnapshot{}); err != nil {
 		t.Fatal(err)
 	}
 	create := func(as http.RoundTripper, kind string) error {
