@@ -170,9 +170,7 @@ func (l *Layer) observeWith(
 	l.observeClosedPaths(all, out)
 	observeIngresses(ingresses, cmp.Or(unlisted, unrouted), out)
 	l.observeLeaving(ctx, guard, known, all, out)
-	if _, interrupted := known[UnfinishedDestroy]; interrupted && !l.Reader {
-		out.Pending = append(out.Pending, afterUnfinishedDestroy(ctx, api, all)...)
-	}
+	out.Pending = append(out.Pending, l.afterUnfinishedDestroy(ctx, api, known, all)...)
 	l.review(ctx, api, all, known, out)
 	observeHolds(known, all, sights, out)
 	guard.planTerminating(ctx, out.Steps, known)

@@ -15,8 +15,8 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// UnfinishedDestroy is an add-on while destroy runs. If destroy did not end, up or a restore deletes it.
-const UnfinishedDestroy = "unfinished-destroy"
+// UnfinishedDestroy is the add-on that an interrupted destroy leaves. A restore deletes it too, and never holds it.
+const UnfinishedDestroy = unfinished
 
 // The ConfigMap of that add-on, and its key. Both are stored.
 const (
@@ -99,7 +99,13 @@ func nextDestroyRecord(ctx context.Context, api *kube.Client, last LastSnapshot)
 
 // afterUnfinishedDestroy returns a line for each namespace in which an interrupted destroy has deleted Services, with
 // the command that brings them back. It leaves out the Services of the file, which up creates again.
-func afterUnfinishedDestroy(ctx context.Context, api *kube.Client, all []addOn) (lines []string) {
+func (l *Layer) afterUnfinishedDestroy(
+	ctx context.Context, api *kube.Client, known inventories, all []addOn,
+) (lines []string) {
+	if _, interrupted := known[unfinished]; !interrupted || l.Reader {
+		return nil
+	}
+
 	r, err := readDestroyRecord(ctx, api)
 	var present []core.Service
 	if err == nil {
@@ -121,7 +127,8 @@ func afterUnfinishedDestroy(ctx context.Context, api *kube.Client, all []addOn) 
 	}
 
 	for _, namespace := range slices.Sorted(maps.Keys(deleted)) {
-		lines = append(lines, advice.Sayf("an interrupted destroy deleted the Service %s; after `%s`, bring it back with `%s`",
+		lines = append(lines, advice.Sayf("an interrupted destroy deleted the Service %s; after `%s`, "+
+			"bring it back with `%s`",
 			strings.Join(deleted[namespace], " and "), advice.Up(), r.Snapshot.restore(namespace)).Text)
 	}
 	return lines

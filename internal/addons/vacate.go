@@ -21,6 +21,10 @@ const (
 	forVacate = 5 * time.Minute // how long a program may take to delete what it created
 )
 
+// unfinished is an add-on while destroy runs. If destroy did not end, up deletes it, as every
+// add-on that is not in the file.
+const unfinished = "unfinished-destroy"
+
 // noMore keeps Argo CD and other controllers from creating again what destroy deletes.
 const noMore = `
 apiVersion: admissionregistration.k8s.io/v1
@@ -56,7 +60,7 @@ func (l *Layer) Vacate(ctx context.Context, step string, data bool, last LastSna
 	if err != nil {
 		return err
 	}
-	policy := addOn{name: UnfinishedDestroy, objects: append(objects, record)}
+	policy := addOn{name: unfinished, objects: append(objects, record)}
 	r := rollout{Layer: l, api: api, step: step, addOn: policy, all: []addOn{policy}}
 	accepting, cancel := context.WithTimeout(ctx, forPolicy)
 	defer cancel()
@@ -79,11 +83,11 @@ func (l *Layer) Vacate(ctx context.Context, step string, data bool, last LastSna
 // second, so it has to refuse for longer than that.
 func enforced(ctx context.Context, api *kube.Client) error {
 	type m = map[string]any
-	claim := m{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": m{"name": UnfinishedDestroy},
+	claim := m{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": m{"name": unfinished},
 		"spec": m{"accessModes": []string{"ReadWriteOnce"}, "resources": m{"requests": m{"storage": "1Gi"}}}}
 	refused := 0
 	return wait.PollUntilContextCancel(ctx, time.Second/2, true, func(ctx context.Context) (bool, error) {
-		if refused++; !kube.Refused(api.Could(ctx, "system:"+UnfinishedDestroy, "/api/v1/namespaces/default/persistentvolumeclaims", claim)) {
+		if refused++; !kube.Refused(api.Could(ctx, "system:"+unfinished, "/api/v1/namespaces/default/persistentvolumeclaims", claim)) {
 			refused = 0
 		}
 		return refused > 3, nil

@@ -57,7 +57,8 @@ func TestShellNamesTheEstate(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer func() { _ = person.Close() }()
-			if _, err := person.WriteString("true\nsh -c 'echo \"<$MINE|$BASTIDE_ESTATE|$KUBECONFIG|$NO_PROXY|$SCW_API_URL$SCW_PROFILE>\"'\nexit 7\n"); err != nil {
+			const variables = "$MINE|$BASTIDE_ESTATE|$KUBECONFIG|$NO_PROXY|$SCW_API_URL$SCW_PROFILE"
+			if _, err := person.WriteString("true\nsh -c 'echo \"<" + variables + ">\"'\nexit 7\n"); err != nil {
 				t.Fatal(err)
 			}
 			out, _ := io.ReadAll(person) // a terminal that everybody left gives an error

@@ -75,7 +75,8 @@ func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
 	return s, err
 }
 
-// stageIn returns the paths of a stage. Their names cannot change, because a Binding also opens those of older releases.
+// stageIn returns the paths of a stage. Their names cannot change, because a Binding also opens the stages of
+// older releases.
 func stageIn(dir string) *Stage {
 	in := func(name string) string { return filepath.Join(dir, name) }
 	return &Stage{Dir: dir, Region: in("region"), Seed: in("seed.json"), Script: in("env.sh"), Log: in("region.log"),

@@ -25,8 +25,8 @@ func (s *Secrets) after(earlier *Secrets) *Secrets {
 		return cmp.Or(s, earlier)
 	}
 
-	files := slices.DeleteFunc(slices.Clone(earlier.Files), func(file string) bool { return slices.Contains(s.Files, file) })
-	files = append(files, s.Files...)
+	isRepeated := func(file string) bool { return slices.Contains(s.Files, file) }
+	files := append(slices.DeleteFunc(slices.Clone(earlier.Files), isRepeated), s.Files...)
 	return &Secrets{Cluster: s.Cluster, Files: files[max(0, len(files)-mostBundles):]}
 }
 

@@ -116,7 +116,8 @@ func (t traces) isCurrent(digest string) bool {
 		(len(t.copies) > 0 && t.copies[len(t.copies)-1].Digest == digest)
 }
 
-// compare judges a file that is not the current one. It may be older, or encrypted again. bundle is its content, or nil.
+// compare judges a file that is not the current one. It may be older, or encrypted again.
+// bundle is its content, or nil.
 func (t traces) compare(sealed []byte, bundle *vault.Bundle, use Use) evidence {
 	if bundle != nil {
 		ofCopy := bundle.ClusterOf(t.newest)

@@ -19,7 +19,7 @@ func TestNoLoadBalancerIsAdvisedAtAnAddressThatIsInUse(t *testing.T) {
 	}{
 		"the address is free":     {[]string{"free"}, true, nil, ""},
 		"the estate has it":       {[]string{"ip"}, true, nil, adopt},
-		"somebody else has it":    {[]string{"ip"}, false, nil, show},
+		"another owner has it":    {[]string{"ip"}, false, nil, show},
 		"another Service has it":  {[]string{"ip"}, true, []addons.Use{{Handle: "fr-par-1/new"}}, show},
 		"only one of them is had": {[]string{"ip", "free"}, true, nil, show},
 	} {
