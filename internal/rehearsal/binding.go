@@ -128,10 +128,14 @@ func BindingOfShell(getenv func(string) string) *Binding {
 	}
 
 	dir, err := physical(filepath.Dir(identity))
+	if err != nil {
+		return nil
+	}
+
 	if filepath.Base(dir) == peopleFolder {
 		dir = filepath.Dir(dir)
 	}
-	if err != nil || !isRehearsal(dir) {
+	if !isRehearsal(dir) {
 		return nil
 	}
 	return &Binding{Dir: dir, Marker: filepath.Join(dir, marker)}
@@ -192,7 +196,8 @@ func (b *Binding) regionVariables() []string {
 
 // isUsedBy reports whether a shell already leads to the region. It may do so with another API key, or through a proxy.
 func (b *Binding) isUsedBy(environ []string) bool {
-	api, objects := valueIn(environ, "SCW_API_URL"), valueIn(environ, "SCW_S3_ENDPOINT")
+	api := valueIn(environ, "SCW_API_URL")
+	objects := valueIn(environ, "SCW_S3_ENDPOINT")
 	hasAddresses := api == b.access.URL && objects == b.access.S3
 	hasKey := valueIn(environ, "SCW_SECRET_KEY") == b.access.SecretKey
 

@@ -24,8 +24,12 @@ func TestStoredDrainNoteNamesItsAgent(t *testing.T) {
 	}
 
 	notes, err := storedNotes(t.Context(), api)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	got := notes["kept-web-1"].Workloads
-	if err != nil || len(got) != 1 || got[0].Name != "cilium" || !got[0].Agent {
-		t.Errorf("the note lists %#v (%v), want the agent cilium", got, err)
+	if len(got) != 1 || got[0].Name != "cilium" || !got[0].Agent {
+		t.Errorf("the note lists %#v, want the agent cilium", got)
 	}
 }

@@ -83,9 +83,13 @@ func TestWithoutATagThePreviousReleaseIsTheNewestInCompat(t *testing.T) {
 		t.Helper()
 
 		c, err := readCandidate()
+		if err != nil {
+			t.Fatal(err)
+		}
+
 		got := c.obstacle(results{scene.id: {result: passed, commit: passedAt, source: scene.source}}, scene)
-		if err != nil || got != want {
-			t.Errorf("a pass at %s has the obstacle %q (%v), want %q", passedAt, got, err, want)
+		if got != want {
+			t.Errorf("a pass at %s has the obstacle %q, want %q", passedAt, got, want)
 		}
 	}
 	expect(older, "")

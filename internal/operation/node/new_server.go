@@ -28,19 +28,21 @@ type newServer struct {
 // ReplaceServers deletes only the servers of control plane nodes that do not answer. It then does what up does, which
 // starts new servers from their disks.
 func ReplaceServers(ctx context.Context, e operation.Env, nodes []string) (operation.Result, error) {
+	if err := operation.RefuseFrozen(e.Estate, nodes...); err != nil {
+		return operation.Result{}, err
+	}
 	c, err := operation.NewConverger(e, "up")
-	c.Records = team.AppliedFile
+	if err != nil {
+		return operation.Result{}, err
+	}
+
 	n := &newServer{Converger: c, env: e, nodes: slices.Compact(slices.Sorted(slices.Values(nodes)))}
+	c.Records = team.AppliedFile
 	c.Resume = n.resume
 
-	if err == nil {
-		err = operation.RefuseFrozen(e.Estate, nodes...)
-	}
-	if err == nil {
-		build := operation.CheckBuild(ctx, e.Session)
-		look := func(ctx context.Context) (*operation.Survey, error) { return n.look(ctx, build.SpareAddOns) }
-		err = operation.Run(ctx, e, e.User, look, c.RepairAccess, n.deleteServers, c.StartMachines, c.Converge)
-	}
+	build := operation.CheckBuild(ctx, e.Session)
+	look := func(ctx context.Context) (*operation.Survey, error) { return n.look(ctx, build.SpareAddOns) }
+	err = operation.Run(ctx, e, e.User, look, c.RepairAccess, n.deleteServers, c.StartMachines, c.Converge)
 	return c.Finish(ctx, err)
 }
 

@@ -167,6 +167,7 @@ func describeFences(f *os.File, keys snapshot.Keys, swapped []store.PointVolume)
 	databases, _, err := snapshot.Objects(f, keys, func(key string) bool {
 		return strings.HasPrefix(key, cnpg.StoredAt+"/")
 	})
+	// The readable databases are named even after an error.
 	for _, o := range databases {
 		if claims.Fences(o) {
 			lines = append(lines, cnpg.FenceCaution(o))

@@ -110,14 +110,16 @@ func serve(t *testing.T, o *kube.Object) *kube.Client {
 			have[key] = value
 		}
 		for key, value := range change.Metadata.Annotations {
-			if delete(have, key); value != nil {
+			delete(have, key)
+			if value != nil {
 				have[key] = *value
 			}
 		}
 		o.SetAnnotations(have)
 
 		answer, _ := json.Marshal(o.Object)
-		switch text := string(answer); {
+		text := string(answer)
+		switch {
 		case strings.HasSuffix(r.URL.Path, "/v1"):
 			_, _ = io.WriteString(w, `{"resources": [{"name": "clusters", "kind": "Cluster", "namespaced": true}]}`)
 		case strings.HasSuffix(r.URL.Path, "/clusters"):

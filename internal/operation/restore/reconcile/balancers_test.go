@@ -91,9 +91,13 @@ func TestAnAdoptionIsAwaitedAndItsRenamingRepeated(t *testing.T) {
 	want := func(text string, mismatches, listings int) {
 		t.Helper()
 		left, err := w.adoptBalancers(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+
 		asExpected := len(left) == mismatches && strings.Contains(fmt.Sprint(left), text)
-		if err != nil || !asExpected || w.listings != listings {
-			t.Errorf("after %d listings: %v, %v", w.listings, left, err)
+		if !asExpected || w.listings != listings {
+			t.Errorf("after %d listings: %v", w.listings, left)
 		}
 	}
 
