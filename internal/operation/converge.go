@@ -173,7 +173,7 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 			c.Target.Show(v)
 			return nil, err
 		}
-	case p.Revives() && c.checkBootstrap(ctx, v) != nil:
+	case p.Revives() && c.checkBootstrap(ctx, p) != nil:
 	// An empty cluster is not allowed, but the old disks might still contain the earlier one.
 	default:
 		return nil, nil
@@ -225,7 +225,7 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	}
 
 	p.Check = func(ctx context.Context) error {
-		if err := errors.Join(c.checkBootstrap(ctx, v), c.Permit(v.Planned)); err != nil {
+		if err := errors.Join(c.checkBootstrap(ctx, v.Planned), c.Permit(v.Planned)); err != nil {
 			return err
 		}
 		return c.Target.Preflight(ctx, v, v.Planned)
@@ -303,13 +303,13 @@ func (c *Converger) RefuseEmptyCluster(ctx context.Context, v *Survey) error {
 	if p.EtcdAwaitsServers() || p.Revives() || addOnsAwaitServers(v) {
 		return nil
 	}
-	return c.checkBootstrap(ctx, v)
+	return c.checkBootstrap(ctx, p)
 }
 
 // checkBootstrap refuses an empty cluster in place of one that can be restored: all control plane nodes might be lost,
 // or a restore was interrupted.
-func (c *Converger) checkBootstrap(ctx context.Context, v *Survey) error {
-	if c.NewCluster || !Begins(v.Planned) {
+func (c *Converger) checkBootstrap(ctx context.Context, p plan.Plan) error {
+	if c.NewCluster || !Begins(p) {
 		return nil
 	}
 
@@ -318,7 +318,7 @@ func (c *Converger) checkBootstrap(ctx context.Context, v *Survey) error {
 		return err
 	}
 	if len(snapshots) == 0 {
-		return refuseKeptVolumes(v.LeftByDestroy())
+		return nil
 	}
 
 	newest := snapshots[len(snapshots)-1]
@@ -327,18 +327,6 @@ func (c *Converger) checkBootstrap(ctx context.Context, v *Survey) error {
 			newest.Taken.Local().Format(time.DateTime)),
 		advice.Sayf("bring it back with `%s`; if you want an empty one, add --new-cluster",
 			advice.Bastide("restore", advice.Env))).Because(ErrEmptyCluster)
-}
-
-// refuseKeptVolumes refuses an empty cluster next to the volumes that destroy has kept, if file is not empty.
-func refuseKeptVolumes(file string) error {
-	if file == "" {
-		return nil
-	}
-
-	return outcome.Refuse("up would begin an empty cluster",
-		"destroy kept the volumes of an earlier one, and left its etcd snapshot in "+file,
-		advice.Sayf("bring it back with `%s`; if you want an empty one, add --new-cluster",
-			advice.Bastide("restore", advice.Env, "--file", file))).Because(ErrEmptyCluster)
 }
 
 // Begins reports whether a plan bootstraps etcd.
