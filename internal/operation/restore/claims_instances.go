@@ -15,22 +15,17 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
-	"bastide/internal/workload/cnpg"
 )
 
 // checkInstances refuses to create a deleted CloudNativePG claim from its volume alone. The Kubernetes operator does
 // not recognise a claim without its labels, and starts an empty database on it. withNamespace says that all objects of
 // the namespace are restored too.
 func (r *claimRestore) checkInstances(ctx context.Context, withNamespace bool) error {
-	if !slices.ContainsFunc(r.Claims, func(claim string) bool { return cnpg.GuessCluster(claim) != "" }) {
-		return nil
-	}
-
-	live, served, err := cnpg.List(ctx, r.swap.API, r.Namespace, "")
+	live, unrelated, err := namespace.FindDatabases(ctx, r.swap.API, r.Namespace, r.Claims)
 	if err != nil {
 		return err
 	}
-	if !served {
+	if unrelated {
 		return nil
 	}
 
@@ -79,10 +74,10 @@ func (r *claimRestore) volumesOfDeletedClaims(ctx context.Context) ([]core.Persi
 
 // checkInstance makes the check of checkInstances for one volume.
 func (r *claimRestore) checkInstance(
-	ctx context.Context, v core.PersistentVolume, live []cnpg.Database, withNamespace bool,
+	ctx context.Context, v core.PersistentVolume, live namespace.Databases, withNamespace bool,
 ) error {
 	claim := v.Spec.ClaimRef.Name
-	database := cnpg.GuessCluster(claim)
+	database, exists := live.Of(claim)
 	if database == "" {
 		return nil
 	}
@@ -93,12 +88,6 @@ func (r *claimRestore) checkInstance(
 	}
 
 	stored := objects != nil && objects.Claim(claim) != nil
-	i := slices.IndexFunc(live, func(d cnpg.Database) bool { return cnpg.Names(d.GetName(), claim) })
-	exists := i >= 0
-	if exists {
-		database = live[i].GetName()
-	}
-
 	why := claim + " belongs to the database " + database + ", whose operator would not recognise a new claim"
 	command := advice.Bastide("restore", advice.Env, "--namespace", r.Namespace)
 
@@ -111,7 +100,7 @@ func (r *claimRestore) checkInstance(
 		r.cluster.Warn([]string{"warning: if " + claim + " belongs to CloudNativePG, create its Cluster first, and then " +
 			"restore all its claims together; the operator ignores the data of a claim that it has not created"})
 	case withNamespace: // the claim is restored with the other objects
-	case !stored || cnpg.ClusterOf(objects.Claim(claim)) != "":
+	case !stored || namespace.BelongsToDatabase(objects.Claim(claim)):
 		return outcome.Refuse("nothing was restored", why,
 			advice.Sayf("restore its objects together with their volumes: run `%s`",
 				command.With("--snapshot", objects.Snapshot)))

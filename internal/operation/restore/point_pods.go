@@ -169,7 +169,7 @@ func describeFences(f *os.File, keys snapshot.Keys, swapped []store.PointVolume)
 	})
 	// The readable databases are named even after an error.
 	for _, o := range databases {
-		if claims.Fences(o) {
+		if claims.SequenceOf(o).ComesBackFenced() {
 			lines = append(lines, cnpg.FenceCaution(o))
 		}
 	}

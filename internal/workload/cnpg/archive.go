@@ -64,8 +64,8 @@ func archiveOf(o *kube.Object) (archive, bool) {
 		exists
 }
 
-// Archives reports whether an object is a database that archives its log.
-func Archives(o *kube.Object) bool {
+// hasArchive reports whether an object is a database that archives its log.
+func hasArchive(o *kube.Object) bool {
 	if !IsDatabase(o) {
 		return false
 	}
@@ -80,10 +80,10 @@ func (d Database) NeedsFence(older []metav1.Object) bool {
 	current, _, _ := unstructured.NestedString(d.Object.Object, "status", "currentPrimary")
 	target, _, _ := unstructured.NestedString(d.Object.Object, "status", "targetPrimary")
 
-	return Archives(d.Object) && slices.ContainsFunc(older, func(claim metav1.Object) bool {
+	return hasArchive(d.Object) && slices.ContainsFunc(older, func(claim metav1.Object) bool {
 		instance := claim.GetLabels()[instanceLabel]
 		mightBePrimary := current == "" || instance == current || instance == target
-		return ClusterOf(claim) == d.GetName() && mightBePrimary
+		return d.Owns(claim) && mightBePrimary
 	})
 }
 
@@ -92,23 +92,13 @@ func fenceFor(database string) labels.Set {
 		archiveAnnotation: database + time.Now().UTC().Format("-20060102-150405")}
 }
 
-// MarkFenced fences a database that is about to be created.
-func MarkFenced(manifest *kube.Object) {
+// markFenced fences a database in its manifest, or in an etcd snapshot.
+func markFenced(manifest *kube.Object) {
 	manifest.SetAnnotations(labels.Merge(manifest.GetAnnotations(), fenceFor(manifest.GetName())))
 }
 
 // ErrOperatorStopped is the reason why a database cannot be fenced after the user has scaled its operator down.
 var ErrOperatorStopped = errors.New("CloudNativePG's operator is not running, so its webhook refuses every change")
-
-// Fence stops PostgreSQL in all instances, and pauses the operator. Only the user ends that.
-func (d Database) Fence(ctx context.Context) error {
-	change := map[string]map[string]labels.Set{"metadata": {"annotations": fenceFor(d.GetName())}}
-	err := d.api.PatchAs(ctx, d.manager, d.uri(), change)
-	if err != nil && d.operatorIsStopped(ctx) {
-		return ErrOperatorStopped
-	}
-	return err
-}
 
 // isFenced reports whether a restore has fenced a database, and the user has not undone all of that.
 func isFenced(o *kube.Object) bool {

@@ -76,7 +76,7 @@ func TestTheFenceIsLiftedOnlyAfterTheUnusedName(t *testing.T) {
 		withStore: "/spec/backup/barmanObjectStore/serverName", withPlugin: "/spec/plugins/1/parameters/serverName",
 	} {
 		o := parse(t, databaseText(spec))
-		MarkFenced(o)
+		markFenced(o)
 		marks := o.GetAnnotations()
 
 		// The second name is that of a manifest which is newer than the etcd snapshot.
@@ -90,7 +90,7 @@ func TestTheFenceIsLiftedOnlyAfterTheUnusedName(t *testing.T) {
 	}
 
 	unknown := parse(t, databaseText(withOther))
-	MarkFenced(unknown)
+	markFenced(unknown)
 	if next := nextStep(unknown); next.Command != nil || !strings.Contains(next.Text, "pgbackrest an empty archive") {
 		t.Errorf("the advice for an unknown plugin is %q", next)
 	}
@@ -139,7 +139,7 @@ func serve(t *testing.T, o *kube.Object) *kube.Client {
 
 func TestARestoreDoesNotResumeTheOperatorOfAFencedDatabase(t *testing.T) {
 	live := parse(t, databaseText(withStore))
-	d := Database{live.DeepCopy(), serve(t, live), "test"}
+	d := Sequence{Database: Database{live.DeepCopy(), serve(t, live), "test"}}
 	for _, err := range []error{d.Fence(t.Context()), d.Pause(t.Context()), d.ResumeWithoutFailover(t.Context())} {
 		if err != nil {
 			t.Fatal(err)

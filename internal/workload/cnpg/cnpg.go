@@ -1,4 +1,4 @@
-// Package cnpg contains what backups and restores have to know about the claims of CloudNativePG.
+// Package cnpg contains what backups and restores have to know about CloudNativePG.
 package cnpg
 
 import (

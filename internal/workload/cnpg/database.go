@@ -7,6 +7,7 @@ import (
 
 	discovery "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
@@ -19,7 +20,7 @@ const (
 	pausedAnnotation = "bastide/paused-for-restore" // has the earlier value of the other one
 )
 
-// Database is a Cluster that exists.
+// Database is a Cluster. A restore changes it only through a [Sequence].
 type Database struct {
 	*kube.Object
 	api     *kube.Client
@@ -49,6 +50,12 @@ func List(ctx context.Context, api *kube.Client, namespace, manager string) (all
 	return all, true, nil
 }
 
+// Owns reports whether a claim belongs to the database.
+func (d Database) Owns(claim metav1.Object) bool { return ClusterOf(claim) == d.GetName() }
+
+// RunsIn reports whether a pod belongs to one of its instances.
+func (d Database) RunsIn(pod metav1.Object) bool { return RunsInstanceOf(pod, d.GetName()) }
+
 func (d Database) uri() string { return databasesURI(d.GetNamespace()) + "/" + d.GetName() }
 
 // Paused reports whether a restore has paused the operator for the database, and nobody has resumed it.
@@ -57,22 +64,8 @@ func (d Database) Paused() bool {
 	return marked && d.GetAnnotations()[loopAnnotation] == "disabled"
 }
 
-// Pause keeps the operator from starting or replacing instances.
-func (d Database) Pause(ctx context.Context) error {
-	if d.Paused() {
-		return nil
-	}
-
-	before := d.GetAnnotations()[loopAnnotation]
-	err := d.annotate(ctx, new("disabled"), &before)
-	if err != nil && d.operatorIsStopped(ctx) { // its webhook then refuses every change
-		return nil
-	}
-	return err
-}
-
-// MarkPaused pauses a database that is about to be created.
-func MarkPaused(manifest *kube.Object) {
+// markPaused pauses a database that is about to be created.
+func markPaused(manifest *kube.Object) {
 	have := manifest.GetAnnotations()
 	if !(Database{Object: manifest}).Paused() {
 		marks := labels.Set{loopAnnotation: "disabled", pausedAnnotation: have[loopAnnotation]}
@@ -88,14 +81,14 @@ func (d Database) operatorIsStopped(ctx context.Context) bool {
 	return err == nil && len(all) > 0 && !hasPod
 }
 
-// SetPrimary tells the operator which instance it has to start first. No instance may be running.
-func (d Database) SetPrimary(ctx context.Context, instance string) error {
+// setPrimary tells the operator which instance it has to start first. No instance may be running.
+func (d Database) setPrimary(ctx context.Context, instance string) error {
 	change := map[string]map[string]string{"status": {"targetPrimary": instance, "currentPrimary": instance}}
 	return d.api.PatchAs(ctx, d.manager, d.uri()+"/status", change)
 }
 
-// Resume undoes Pause, also that of an earlier run. The operator stays paused for a fenced database.
-func (d Database) Resume(ctx context.Context) error {
+// resume undoes Pause, also that of an earlier run. The operator stays paused for a fenced database.
+func (d Database) resume(ctx context.Context) error {
 	now, err := d.api.Find(ctx, d.Object)
 	if err != nil || now == nil {
 		return err
@@ -113,8 +106,8 @@ func (d Database) Resume(ctx context.Context) error {
 	}
 }
 
-// ResumeCommand returns the command that resumes the operator by hand.
-func (d Database) ResumeCommand() advice.Command {
+// resumeCommand returns the command that resumes the operator by hand.
+func (d Database) resumeCommand() advice.Command {
 	return advice.Kubectl("annotate", "--namespace", d.GetNamespace(), "clusters.postgresql.cnpg.io/"+d.GetName(),
 		loopAnnotation+"-", pausedAnnotation+"-")
 }

@@ -68,11 +68,11 @@ func TestAStandbyIsFarBehindBeyondTheKeptLog(t *testing.T) {
 }
 
 func TestAManifestGetsAnInstanceForEachVolume(t *testing.T) {
-	e := Election{Cluster: parse(t, databaseText(`{"instances": 1}`))}
+	e := ForMissing(nil, "test", parse(t, databaseText(`{"instances": 1}`)))
 	for _, name := range []string{"pg-1", "pg-1-wal", "pg-2"} {
 		claim := &kube.Object{}
 		claim.SetName(name)
-		Label(claim, e.Cluster)
+		Label(claim, e.Object)
 		e.Claims = append(e.Claims, claim)
 	}
 
@@ -81,8 +81,8 @@ func TestAManifestGetsAnInstanceForEachVolume(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	instances, _, _ := unstructured.NestedInt64(e.Cluster.Object, "spec", "instances")
-	if instances != 2 || !warned || !(Database{Object: e.Cluster}).Paused() {
-		t.Errorf("the manifest is %v, want two instances, a warning and a pause", e.Cluster)
+	instances, _, _ := unstructured.NestedInt64(e.Object.Object, "spec", "instances")
+	if instances != 2 || !warned || !(Database{Object: e.Object}).Paused() {
+		t.Errorf("the manifest is %v, want two instances, a warning and a pause", e.Object)
 	}
 }

@@ -1,7 +1,6 @@
 package cnpg
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
@@ -17,54 +16,29 @@ const restartPhase = "Primary instance is being restarted without a switchover"
 // StoredAt is the folder of the databases in etcd.
 const StoredAt = Group + "/clusters"
 
-// ResumeWithoutFailover keeps the operator from promoting a standby while the restored primary replays its log. That
-// would discard the rows that only the primary has.
-func (d Database) ResumeWithoutFailover(ctx context.Context) error {
-	change := map[string]map[string]string{"status": {"phase": restartPhase}}
-	if err := d.api.PatchAs(ctx, d.manager, d.uri()+"/status", change); err != nil {
-		return err
-	}
-	return d.Resume(ctx)
-}
-
 // Restored is the set of claims that a whole restore rolls back, as NAMESPACE/NAME.
 type Restored map[string]bool
 
-// Fences reports whether an object of the etcd snapshot is a database that comes back fenced.
-func (r Restored) Fences(o *kube.Object) bool {
+// SequenceOf returns the sequence for a database in the etcd snapshot.
+func (r Restored) SequenceOf(o *kube.Object) Sequence {
+	s := Sequence{Database: Database{Object: o}}
 	for claim := range r {
 		namespace, name, _ := strings.Cut(claim, "/")
 		if namespace == o.GetNamespace() && Names(o.GetName(), name) {
-			return Archives(o)
+			s.FromPoint = append(s.FromPoint, name)
 		}
 	}
-	return false
+	return s
 }
 
-// PrepareStored edits a database in an etcd snapshot. It fences the database if that is needed, and suspends its
-// failover if it was running and its primary's claim is restored.
+// PrepareStored returns a database of the etcd snapshot with the steps of its sequence written into it.
 func (r Restored) PrepareStored(stored []byte, warn func(string)) ([]byte, error) {
 	var o kube.Object
 	if err := o.UnmarshalJSON(stored); err != nil {
 		return nil, err
 	}
 
-	if r.Fences(&o) {
-		MarkFenced(&o)
-		warn(FenceNotice(&o))
-	}
-
-	current, _, _ := unstructured.NestedString(o.Object, "status", "currentPrimary")
-	target, _, _ := unstructured.NestedString(o.Object, "status", "targetPrimary")
-	ready, _, _ := unstructured.NestedInt64(o.Object, "status", "readyInstances")
-	if current != target || ready == 0 || !r[o.GetNamespace()+"/"+current] {
-		return o.MarshalJSON()
-	}
-
-	if err := unstructured.SetNestedField(o.Object, restartPhase, "status", "phase"); err != nil {
-		return nil, err
-	}
-	if err := delayForPlugins(&o, warn); err != nil {
+	if err := r.SequenceOf(&o).prepareStored(r, warn); err != nil {
 		return nil, err
 	}
 	return o.MarshalJSON()

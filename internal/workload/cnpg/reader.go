@@ -29,28 +29,28 @@ echo "$said"`
 const forReader = 10 * time.Minute
 
 // readControlFile runs pg_controldata in a pod that mounts a claim, and deletes that pod.
-func (e Election) readControlFile(ctx context.Context, claim string) (string, error) {
-	wanted, err := readerPod(e.Cluster, claim)
+func (s Sequence) readControlFile(ctx context.Context, claim string) (string, error) {
+	wanted, err := readerPod(s.Object, claim)
 	if err != nil {
 		return "", err
 	}
 
 	// The pod of an interrupted run gives the same answer.
-	if err := e.API.Post(ctx, e.uri("pods"), wanted); err != nil && !apierrors.IsAlreadyExists(err) {
+	if err := s.api.Post(ctx, s.inNamespace("pods"), wanted); err != nil && !apierrors.IsAlreadyExists(err) {
 		return "", err
 	}
 
-	uri := e.uri("pods/" + wanted.Name)
-	text, err := e.awaitAnswer(ctx, uri)
-	return text, errors.Join(err, e.API.Delete(context.WithoutCancel(ctx), uri))
+	uri := s.inNamespace("pods/" + wanted.Name)
+	text, err := s.awaitAnswer(ctx, uri)
+	return text, errors.Join(err, s.api.Delete(context.WithoutCancel(ctx), uri))
 }
 
-func (e Election) awaitAnswer(ctx context.Context, uri string) (string, error) {
+func (s Sequence) awaitAnswer(ctx context.Context, uri string) (string, error) {
 	var pod core.Pod
 	pauses := poll.Pauses{Min: 200 * time.Millisecond, Max: 2 * time.Second}
 	err := pauses.Until(ctx, forReader, func(ctx context.Context) error {
 		pod = core.Pod{}
-		if err := e.API.Get(ctx, uri, &pod); err != nil || !kube.Finished(pod) {
+		if err := s.api.Get(ctx, uri, &pod); err != nil || !kube.Finished(pod) {
 			return err
 		}
 		return poll.ErrStop

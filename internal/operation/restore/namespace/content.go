@@ -14,7 +14,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
-	"bastide/internal/workload/cnpg"
 )
 
 // Content is what an etcd snapshot contains of one namespace.
@@ -138,7 +137,7 @@ func derived(o *kube.Object) bool {
 	case "HorizontalPodAutoscaler.autoscaling": // KEDA refuses a ScaledObject if it finds one that has no owner
 		return controlled && metav1.GetControllerOf(o).Kind == "ScaledObject"
 	case "Service": // CloudNativePG deletes those without an owner
-		return cnpg.Controls(o)
+		return controlledByDatabase(o)
 	case "Endpoints":
 		return managedBy(o, "kube-controller-manager")
 	case "ConfigMap":
@@ -183,7 +182,7 @@ func takenBackup(o *kube.Object) bool {
 		return text(o, "spec", "source", "persistentVolumeClaimName") != "" &&
 			text(o, "status", "boundVolumeSnapshotContentName") != ""
 	}
-	return cnpg.IsEndedBackup(o)
+	return isEndedDatabaseBackup(o)
 }
 
 func finishedJob(o *kube.Object) bool {

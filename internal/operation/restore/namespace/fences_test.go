@@ -39,7 +39,7 @@ func TestASingleInstanceIsCreatedFencedUnlessItsVolumeWasKept(t *testing.T) {
 		}
 
 		fenced := manifest.GetAnnotations()["cnpg.io/fencedInstances"] != ""
-		announced := len(s.describeFenced(cnpg.FenceCaution)) > 0
+		announced := len(s.fenced().cautions()) > 0
 		if fenced == c.retained || announced != fenced {
 			t.Errorf("retained: %t, fenced: %t, announced: %t", c.retained, fenced, announced)
 		}
@@ -50,7 +50,7 @@ func TestASwapFencesBeforeItReplacesAClaim(t *testing.T) {
 	old := fromYAML[core.PersistentVolumeClaim](t, instanceClaim)
 	x := &exchange{Wish: Wish{Claim: "pg-1", Volume: "replaced"}, old: old, note: swapNote{Claim: old}}
 	d := cnpg.Database{Object: fromYAML[kube.Object](t, archivingDatabase)}
-	s := &SwapSurvey{have: &Storage{}, exchanges: []*exchange{x}, fences: fences{d}}
+	s := &SwapSurvey{have: &Storage{}, exchanges: []*exchange{x}, fences: fences{{Database: d}}}
 	if !d.NeedsFence(s.olderClaims()) {
 		t.Error("an undo needs a fence")
 	}

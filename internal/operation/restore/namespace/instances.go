@@ -9,18 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/kube"
-	"bastide/internal/workload/cnpg"
 )
-
-// DatabaseOf returns the CloudNativePG database that would give a claim this name, or nil.
-func (c *Content) DatabaseOf(claim string) *kube.Object {
-	for _, o := range c.objects {
-		if cnpg.IsDatabase(o) && cnpg.Names(o.GetName(), claim) {
-			return o
-		}
-	}
-	return nil
-}
 
 // LastUse says when each volume was last attached to a server, by its ID. Kubernetes does not know that, because a
 // held volume stays Bound.
@@ -101,7 +90,7 @@ func laterInstances(kept []core.PersistentVolume, used LastUse, chosen, named []
 	})
 	for _, v := range kept {
 		rival := byClaim[v.Spec.ClaimRef.Name]
-		joined := v.CreationTimestamp.Time.Before(end) && used.of(v).After(end.Add(-cnpg.LongestShutdown))
+		joined := v.CreationTimestamp.Time.Before(end) && used.of(v).After(end.Add(-longestShutdown))
 		if joined && used.of(v).After(used.of(rival)) && !slices.Contains(named, rival.Name) {
 			use(v)
 		}

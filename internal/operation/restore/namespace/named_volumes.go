@@ -13,7 +13,6 @@ import (
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/workload/cnpg"
 )
 
 // NoSnapshot is used instead of an ID if no etcd snapshot contains the namespace.
@@ -114,8 +113,8 @@ func (c *Content) useVolume(live *kube.Object) error {
 	if stored >= 0 {
 		claim = c.objects[stored]
 		c.objects = slices.Delete(c.objects, stored, stored+1)
-	} else if database := c.DatabaseOf(claim.GetName()); database != nil {
-		cnpg.Label(claim, database)
+	} else {
+		c.labelForDatabase(claim)
 	}
 
 	if !waitsFor(v, claim) || v.Annotations[replacedAnnotation] != "" {

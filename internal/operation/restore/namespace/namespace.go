@@ -21,7 +21,6 @@ import (
 	"bastide/internal/operation/backup/source"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/workload/cnpg"
 )
 
 const progressAnnotation = "bastide/restoring"
@@ -210,7 +209,7 @@ func (s *Survey) listFor(ctx context.Context, o *kube.Object) (*[]*kube.Object, 
 
 	// An old RoleBinding could admit a person who was removed. If up manages the namespace, it has already created all
 	// that the file asks for.
-	hasData := isClaim(o) || cnpg.IsDatabase(o)
+	hasData := isClaim(o) || isDatabase(o)
 	managedByUp := s.live != nil && managedBy(s.live, kube.Manager)
 	stale := kindOf(o) == roleBinding || (managedByUp && !hasData)
 

@@ -14,7 +14,6 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/workload/cnpg"
 )
 
 // The steps of a restore. No graph has them.
@@ -67,8 +66,8 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 
 	// The elections are added once, before the first objects of a later stage.
 	addElections := sync.OnceFunc(func() {
-		for _, e := range s.elections() {
-			add(electionStage, plan.Update, kindPrimary, e.Cluster.GetName(),
+		for _, d := range s.elections() {
+			add(electionStage, plan.Update, kindPrimary, d.GetName(),
 				"a pod reads each volume, to find the instance that wrote last")
 		}
 	})
@@ -159,14 +158,14 @@ func (s *Survey) notes() []string {
 	if !s.whole() { // otherwise the result follows at once
 		notes = append(notes, s.otherData()...)
 	}
-	return append(notes, s.describeFenced(cnpg.FenceCaution)...)
+	return append(notes, s.fenced().cautions()...)
 }
 
 // mayBeRepeated reports whether an object might be a task that runs again once it has lost its status. It skips the
 // common API groups whose resources are known not to be tasks.
 func mayBeRepeated(o *kube.Object) bool {
 	harmless := []string{"gateway.networking.k8s.io", "gateway.envoyproxy.io", "cert-manager.io", "cilium.io"}
-	return losesStatus(o) && !slices.Contains(harmless, o.GroupVersionKind().Group) && !cnpg.IsDatabase(o)
+	return losesStatus(o) && !slices.Contains(harmless, o.GroupVersionKind().Group) && !isDatabase(o)
 }
 
 // otherData describes data that the user might prefer to what the claims get.
@@ -288,7 +287,7 @@ func (r Restored) Failure() error {
 func (s *Survey) Result() Restored {
 	r := Restored{Namespace: s.name(), Snapshot: s.Content.Snapshot, Point: s.Point(), OtherData: s.otherData(),
 		Objects: len(s.missing) + len(s.claims) - len(s.refused()), Refused: s.refused(), Unchanged: s.whole()}
-	r.OtherData = append(r.OtherData, s.describeFenced(cnpg.FenceNotice)...)
+	r.OtherData = append(r.OtherData, s.fenced().notices()...)
 	r.NewPorts = slices.Sorted(slices.Values(s.answers.newPorts))
 	for _, c := range s.claims {
 		if _, refused := s.answers.refused[nameOf(c.Object)]; refused {

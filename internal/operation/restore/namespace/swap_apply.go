@@ -39,7 +39,7 @@ func (s *SwapSurvey) Apply(ctx context.Context, a plan.Action) error {
 	case kindPause:
 		return s.database(a.Step.Name).Pause(ctx)
 	case kindPrimary:
-		return s.resumeDatabase(ctx, s.database(a.Step.Name))
+		return s.database(a.Step.Name).start(ctx)
 	case kindPods:
 		return s.removeOldClaims(ctx)
 	}

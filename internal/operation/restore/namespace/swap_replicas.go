@@ -6,8 +6,6 @@ import (
 	"time"
 
 	core "k8s.io/api/core/v1"
-
-	"bastide/internal/workload/cnpg"
 )
 
 // Peers are the claims that a swap leaves alone, although they belong to the same application as one that it replaces.
@@ -28,7 +26,7 @@ func (s *SwapSurvey) Peers() (p Peers) {
 		}
 
 		p.Claims = append(p.Claims, other.Name)
-		p.Replicated = p.Replicated || cnpg.ClusterOf(&other) != ""
+		p.Replicated = p.Replicated || BelongsToDatabase(&other)
 		if kept := s.have.contemporary(other, s.have.volume(s.exchanges[i].Volume)); kept != "" {
 			p.Volumes = append(p.Volumes, kept)
 		}

@@ -10,14 +10,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
-
-	"bastide/internal/workload/cnpg"
 )
 
 // Warnings names the operators and PodDisruptionBudgets that watch over what the swap deletes, and the databases that
 // it fences. The sentences have no last full stops.
 func (s *SwapSurvey) Warnings(ctx context.Context) []string {
-	return append(s.deletionWarnings(ctx), s.fences.describe(cnpg.FenceCaution)...)
+	return append(s.deletionWarnings(ctx), s.fences.cautions()...)
 }
 
 func (s *SwapSurvey) deletionWarnings(ctx context.Context) []string {
@@ -47,10 +45,10 @@ func (s *SwapSurvey) warnings(budgets []policy.PodDisruptionBudget) (lines []str
 
 	paused := slices.Clone(s.fences)
 	for _, d := range s.databases {
-		paused = append(paused, d.Database)
+		paused = append(paused, d.Sequence)
 	}
 	for _, d := range paused { // the swap pauses these itself
-		owners = slices.DeleteFunc(owners, func(owner string) bool { return owner == "Cluster "+d.GetName() })
+		owners = slices.DeleteFunc(owners, func(owner string) bool { return owner == d.GetKind()+" "+d.GetName() })
 	}
 
 	slices.Sort(owners)
