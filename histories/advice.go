@@ -60,8 +60,14 @@ func (p *Player) withoutIncurable(o output) output {
 func (p *Player) followAdvice(ctx context.Context) error {
 	for range mostAdvice {
 		status, err := p.command(ctx, []string{"status", p.Env}, script.Fault{}, ledger.Restore{})
-		if err != nil || status.exit == 0 {
+		if err != nil {
 			return err
+		}
+		if status.exit == 0 && p.RealClock {
+			return p.stores.awaitServing(ctx)
+		}
+		if status.exit == 0 { // the model has no pods or load balancers that could be missing
+			return nil
 		}
 		if len(status.causes) == 0 {
 			return ledger.AdviceRule.Broken("status fails, and names no problem")

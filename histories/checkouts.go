@@ -17,7 +17,18 @@ import (
 	"bastide/histories/ledger"
 )
 
-const fileName = "estate.yaml"
+const (
+	fileName = "estate.yaml"
+	baseName = "base.yaml"
+)
+
+// baseFile has the sections that the edit "base" takes out of the file. The ledger reads none of them.
+const baseFile = `apiVersion: bastide/v1
+kind: Estate
+kubernetes: {version: 1.35.12}
+controlPlane: {count: 1, type: PLAY2-NANO}
+pools: [{name: web, count: 1, type: PLAY2-MICRO}]
+`
 
 // workingCopy is a checkout of the environment, with the age keys of the person who uses it.
 type workingCopy struct {
@@ -97,6 +108,7 @@ func (c *checkouts) branch(patch string) (*workingCopy, error) {
 	}
 	noReplicas := strings.Replace(queueManifest, `"replicas": 1`, `"replicas": 0`, 1)
 	return w, errors.Join(os.WriteFile(filepath.Join(w.dir, "queue.yaml"), []byte(queueManifest), 0o600),
+		os.WriteFile(filepath.Join(w.dir, baseName), []byte(baseFile), 0o600),
 		os.WriteFile(filepath.Join(w.dir, "no-replicas.yaml"), []byte(noReplicas), 0o600), patchFile(w.dir, patch))
 }
 

@@ -38,11 +38,13 @@ type onCluster struct {
 	api     *http.Transport
 	apiHost string
 	proxy   rehearsal.DoorProxy
+
+	noDatabase bool // the file has none
 }
 
 // One estate lives through all histories, with one ledger. So a failure is saved with all that came before it.
 func TestSearchOnACluster(t *testing.T) {
-	p := startCluster(t)
+	p := startCluster(t, noCalendar)
 	var before script.History
 	search(t, "on a cluster", 1, p.Counts, func(seed uint64) verdict {
 		h := slices.DeleteFunc(script.Generate(seed), func(s script.Step) bool { return s == "without database" })
@@ -58,7 +60,7 @@ func TestScriptOnACluster(t *testing.T) {
 	if strings.Contains(file, "*") {
 		file = "testdata/scripts/claims-and-namespace.txt"
 	}
-	v := play(t.Context(), startCluster(t), readScript(t, file))
+	v := play(t.Context(), startCluster(t, noCalendar), readScript(t, file))
 	t.Log("\n" + v.log)
 	must(t, v.err)
 }
@@ -78,10 +80,15 @@ func openRegion(t *testing.T, patch string) (*onCluster, *Player) {
 	return w, p
 }
 
-func startCluster(t *testing.T) *Player {
-	w, p := openRegion(t, "backup: {points: {daily: null, weekly: null}}") // they count the days of the calendar
+// noCalendar is a patch without the restore points that count the days of the calendar.
+const noCalendar = "backup: {points: {daily: null, weekly: null}}"
+
+func startCluster(t *testing.T, patch string) *Player {
+	w, p := openRegion(t, patch)
 	p.LoadsCopies = true
 	p.RealClock = true
+	p.OneNode = patch == oneNode
+	w.noDatabase = p.OneNode
 	p.Counts = map[string]int{}
 	if out, err := w.play.Command(t.Context(), "up", p.Env, "--yes").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -160,6 +167,10 @@ func (w *onCluster) sql(ctx context.Context, statements string) ([]string, error
 }
 
 func (w *onCluster) ReadDatabase(ctx context.Context) ledger.Value {
+	if w.noDatabase {
+		return ledger.Removed
+	}
+
 	const noDatabase, noTable = "3D000", "42P01"
 	switch rows, err := w.sql(ctx, "SELECT value FROM records"); {
 	case len(rows) > 0:

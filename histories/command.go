@@ -20,6 +20,7 @@ import (
 type output struct {
 	exit   int
 	stderr string
+	resume string // of its error
 	causes []cause
 	result result
 
@@ -65,7 +66,7 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 	o = output{exit: exit, stderr: stderr, question: ledger.Question{Text: stderr}}
 	for line := range bytes.Lines(stdout) {
 		var document struct {
-			Type           string
+			Type, Resume   string
 			Causes         []cause
 			DeletedVolumes []deletedVolume
 			Problems       json.RawMessage // those of a round are causes
@@ -82,6 +83,7 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 		if document.Type == "round" {
 			err = errors.Join(err, json.Unmarshal(document.Problems, &document.Causes))
 		}
+		o.resume = cmp.Or(document.Resume, o.resume)
 		o.causes = append(o.causes, document.Causes...)
 		o.deleted = append(o.deleted, document.DeletedVolumes...)
 		if strings.HasSuffix(document.Type, "restored") || document.Type == "points" || document.Type == "point-copies" {
@@ -130,6 +132,7 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 	}
 
 	p.offers = o.offers()
+	p.noteResume(args, o, why)
 	if args[0] == "status" {
 		o = p.withoutIncurable(o)
 	}
@@ -137,7 +140,7 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 		p.checkLacksSQL = onlySQLIsMissing.MatchString(o.stderr)
 	}
 	name, _, _ := strings.Cut(strings.Join(args, " "), " /") // up to its folder
-	c := ledger.Command{Name: name, Exit: o.exit, Disturbed: o.exit < 0 || fault.How == "refuse",
+	c := ledger.Command{Name: name, Exit: o.exit, Disturbed: o.exit < 0 || fault.Interrupts() || fault.How == "refuse",
 		NamesRestore: o.names("restore-unfinished"), Outdated: o.names("maintain-outdated"),
 		File: file, Question: o.question}
 	switch c.Name {
@@ -227,14 +230,20 @@ func (p *Player) logCommand(args []string, o output, now ledger.Reading) {
 	}
 }
 
-// kills is a key of Counts.
-const kills = "(kills that struck)"
+// These are keys of Counts.
+const (
+	kills      = "(kills that struck)"
+	interrupts = "(interrupts that have printed a resume command)"
+)
 
 func (p *Player) disturbed(ctx context.Context, args []string, fault script.Fault) (output, error) {
 	if fault.How != "refuse" {
 		o, err := p.run(ctx, args, fault)
 		if o.exit < 0 {
 			p.Counts[kills]++
+		}
+		if fault.Interrupts() && o.resume != "" {
+			p.Counts[interrupts]++
 		}
 		return o, err
 	}

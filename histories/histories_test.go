@@ -58,6 +58,25 @@ func TestSavedScripts(t *testing.T) {
 	}
 }
 
+// Each script in testdata/open shows a fault that bastide still has, and names the broken rule in its first line.
+func TestOpenFaults(t *testing.T) {
+	files, err := filepath.Glob("testdata/open/*.txt")
+	must(t, err)
+
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			text, err := os.ReadFile(file)
+			must(t, err)
+
+			v := playInProcess(t, readScript(t, file), map[string]int{})
+			t.Logf("%v\n%s", v.err, v.log)
+			if !strings.HasPrefix(string(text), "# "+string(v.rule())+"\n") {
+				t.Error("the script no longer breaks its rule; if the fault is fixed, move it to testdata/scripts")
+			}
+		})
+	}
+}
+
 func readScript(t *testing.T, file string) script.History {
 	text, err := os.ReadFile(file)
 	must(t, err)

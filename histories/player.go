@@ -18,7 +18,7 @@ import (
 
 // World is an estate in a simulated region.
 type World interface {
-	// Run returns the output of a command, and its exit code, which is -1 after a kill. The fault is a kill or none.
+	// Run returns the output of a command, and its exit code, which is -1 after a kill. The fault is no refusal.
 	Run(ctx context.Context, args []string, kill script.Fault) (stdout []byte, stderr string, exit int, err error)
 	// Kubernetes and Region call those APIs.
 	Kubernetes(ctx context.Context, method, path, body string) (status int, answer []byte)
@@ -37,6 +37,7 @@ type Player struct {
 	Env         string // the current checkout
 	Identity    string // the file with the age key
 	RealClock   bool   // a wait only makes objects older, and no day of the calendar passes
+	OneNode     bool   // the applications run on the control plane node
 	LoadsCopies bool   // the world can load the dump of a copy
 	Pod         Pod    // nil if the file has none
 	LoseEtcd    func() // deletes the data of etcd; nil if the world cannot
@@ -49,6 +50,7 @@ type Player struct {
 	writes      int
 	lastRestore []string
 	lastResult  result           // of the last restore that succeeded
+	resumeLine  printedCommand   // of the last restore, even if that has ended
 	podLog      output           // of the last round
 	offers      []printedCommand // of the last command, until something else happens
 
@@ -63,7 +65,7 @@ func (p *Player) Begin(ctx context.Context) (err error) {
 	if _, stderr, exit, err := p.Run(ctx, []string{"up", p.Env, "--yes"}, script.Fault{}); err != nil || exit != 0 {
 		return errors.Join(err, errors.New("the first up has failed: "+stderr))
 	}
-	p.stores = stores{p.World, p.Pod != nil}
+	p.stores = stores{World: p.World, inFile: p.Pod != nil, oneNode: p.OneNode}
 	if err := p.stores.create(ctx); err != nil {
 		return err
 	}
@@ -106,6 +108,10 @@ func (p *Player) Play(ctx context.Context, h script.History) (script.History, er
 func (p *Player) logf(format string, args ...any) { _, _ = fmt.Fprintf(p.Log, format+"\n", args...) }
 
 func (p *Player) step(ctx context.Context, step script.Step) error {
+	if p.RealClock && step.Fault().Interrupts() { // that region can only kill
+		return errImpossible
+	}
+
 	var args []string
 	switch words := step.Words(); words[0] {
 	case "write":
@@ -129,6 +135,8 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 		return p.scale(ctx, ledger.Store(words[1]), 1)
 	case "rescue":
 		return p.rescue(ctx, step)
+	case "resume":
+		return p.resume(ctx, step.Fault())
 	case "round":
 		return p.round(ctx, len(words) > 1, step.Fault())
 	case "edit":

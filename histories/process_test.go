@@ -163,12 +163,16 @@ func (w *inProcess) change(path string, effect func()) error {
 		w.kill.Nth--
 		strikes = w.kill.Nth == 0
 	}
-	w.killed = w.killed || strikes
+	interrupts := strikes && w.kill.Interrupts()
+	w.killed = w.killed || (strikes && !interrupts)
 	killed, cancel := w.killed, w.cancel
 	passes := !killed || (strikes && w.kill.Kills() == "after")
 	w.mu.Unlock()
 	if passes {
 		effect()
+	}
+	if interrupts {
+		cancel()
 	}
 	if !killed {
 		return nil

@@ -19,7 +19,8 @@ func (p *Player) rescue(ctx context.Context, step script.Step) error {
 
 	p.LoseEtcd()
 	why := ledger.Restore{Rescue: true, Typo: step.HasTypo()}
-	_, err := p.command(ctx, []string{"restore", p.Env}, step.Fault(), why)
+	p.lastRestore = []string{"restore", p.Env}
+	_, err := p.command(ctx, p.lastRestore, step.Fault(), why)
 	return err
 }
 
@@ -28,7 +29,7 @@ func (p *Player) withTypo(ctx context.Context, args []string, fault script.Fault
 	manifests, err := filepath.Glob(filepath.Join(p.checkouts.of(args).dir, "*.yaml"))
 	intact := map[string][]byte{}
 	for _, file := range manifests {
-		if filepath.Base(file) == fileName {
+		if filepath.Base(file) == fileName || filepath.Base(file) == baseName {
 			continue
 		}
 

@@ -67,7 +67,8 @@ func claimOf(s ledger.Store) string { return "data-" + string(s) + "-0" }
 // stores plays the applications and the accidents. It never asks bastide.
 type stores struct {
 	World
-	inFile bool // the applications are an add-on, so up creates them
+	inFile  bool // the applications are an add-on, so up creates them
+	oneNode bool // they run on the control plane node
 }
 
 func expect(status int, answer []byte) error {
@@ -178,7 +179,11 @@ func (s stores) readOnce(ctx context.Context, last ledger.Reading) ledger.Readin
 }
 
 func (s stores) worker(ctx context.Context) object {
-	return decode(s.Region(ctx, http.MethodGet, servers+"?name="+estateName+"-web", ""))
+	pool := "-web"
+	if s.oneNode {
+		pool = "-cp"
+	}
+	return decode(s.Region(ctx, http.MethodGet, servers+"?name="+estateName+pool, ""))
 }
 
 // volumeID says instead why a claim has none.

@@ -67,7 +67,7 @@ func TestRulesForKeptVolumes(t *testing.T) {
 		"skipped silently":              {withLostClaim().restoresOlder(chosen, ""), SkippedRule},
 		"skipped and then deleted":      {restored().without("a1").maintainsAfter(2 * week), KeptRule},
 		"a rescue after a restore":      {restored().rescues("third", "a0"), ""},
-		"a rescue that undoes it":       {restored().rescues("second", Empty), RescueRule},
+		"a rescue that undoes it":       {restored().rescues("second", Empty), EndingRule},
 	} {
 		broken, _ := errors.AsType[*Violation](c.err)
 		if (c.want == "" && c.err != nil) || (c.want != "" && (broken == nil || broken.Rule != c.want)) {

@@ -91,6 +91,8 @@ const (
 	AbandonedRule Rule = "no advice brings back data that a restore has abandoned"
 	SkippedRule   Rule = "a restore names the newer kept volume that it skips"
 	RescueRule    Rule = "a rescue starts etcd, and leaves each claim its data"
+	ResumeRule    Rule = "a resume command continues its restore, and starts no other"
+	EndingRule    Rule = "every ending of a restore survives a rescue"
 	OutputRule    Rule = "the search understands each table row and printed command"
 	RestoreRule   Rule = "a restore gives its stores the source's values"
 	ChangeRule    Rule = "nothing else changes data"
@@ -98,6 +100,7 @@ const (
 	PointRule     Rule = "each promised point exists and restores"
 	HealthRule    Rule = "healthy means that nothing is unfinished or missing"
 	AdviceRule    Rule = "the advice leads to health"
+	ServingRule   Rule = "after the advice, workloads are ready and Services have their load balancers"
 	PodRule       Rule = "a pod makes changes with today's settings, and with no others"
 )
 
@@ -122,6 +125,7 @@ type Ledger struct {
 	lost    map[Store]string   // after an accident, the last point with the store's data
 	open    map[Store]*attempt // unfinished restores
 	undo    undo               // of the last restore
+	course  course
 	lineage lineage
 	past    []Reading
 	deleted map[string]*deletion // by the ID of the volume
@@ -135,7 +139,8 @@ type Ledger struct {
 func New(applied File, first Reading) *Ledger {
 	return &Ledger{archive: archive{files: []File{applied}}, last: first, held: maps.Clone(first.Values),
 		lost: map[Store]string{}, open: map[Store]*attempt{}, past: []Reading{first}, deleted: map[string]*deletion{},
-		lineage: lineage{parents: map[Value]Value{}, losses: map[Store]loss{}}, restoredVolumes: map[Store]string{}}
+		lineage: lineage{parents: map[Value]Value{}, losses: map[Store]loss{}}, restoredVolumes: map[Store]string{},
+		course: course{replaced: map[Store]bool{}}}
 }
 
 // Restoring says that a restore may be unfinished.
@@ -180,9 +185,9 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 	}
 	l.giveUp(c)
 	skipped := l.judgeSkipped(c, now) // before judgeNewest forgets the losses
-	faults := []error{l.judgeKept(now, c.Question.Deletes), l.judgeTable(c, now), l.judgeNewest(c, now),
-		skipped, l.judgeRescue(c, now), l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c)}
-	l.noteRestoredVolumes(c, now)
+	faults := []error{l.judgeResume(c, now), l.judgeKept(now, c.Question.Deletes), l.judgeTable(c, now),
+		l.judgeNewest(c, now), skipped, l.judgeRescue(c, now), l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c)}
+	l.noteCourse(c, now)
 	l.noteSeenNeeds(c)
 	l.destroyed = l.destroyed || (c.Name == "destroy" && !c.refused())
 	restoring := c.Restore.Stores

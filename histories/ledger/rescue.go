@@ -11,6 +11,9 @@ func (l *Ledger) judgeRescue(c Command, now Reading) error {
 	if now.Values[Etcd] == Closed {
 		return RescueRule.Broken("it exits with %d, and etcd is down", c.Exit)
 	}
+	if l.course.rolledBack.IsData() && now.Values[Etcd] == l.course.rolledBack {
+		return EndingRule.Broken("etcd has %s again, which the restore has rolled back", now.Values[Etcd])
+	}
 
 	for _, s := range c.Restore.Stores {
 		was := l.last.Values[s]
@@ -18,19 +21,10 @@ func (l *Ledger) judgeRescue(c Command, now Reading) error {
 		switch {
 		case s == Etcd || !was.IsData() || now.Values[s] == was:
 		case l.restoredVolumes[s] == volume:
-			return RescueRule.Broken("it has undone a restore: %s had %s, and has %s", s, was, now.Values[s])
+			return EndingRule.Broken("%s had %s, and has %s", s, was, now.Values[s])
 		case !strings.Contains(c.Question.Text, volume):
 			return RescueRule.Broken("%s has lost %s, and the prompt does not name the volume %s", s, was, volume)
 		}
 	}
 	return nil
-}
-
-// noteRestoredVolumes records the volumes that an undisturbed restore has given to claims.
-func (l *Ledger) noteRestoredVolumes(c Command, now Reading) {
-	for _, s := range c.Restore.Stores {
-		if c.Exit == 0 && !c.Disturbed && now.Volumes[s] != l.last.Volumes[s] {
-			l.restoredVolumes[s] = now.Volumes[s]
-		}
-	}
 }

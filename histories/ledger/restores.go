@@ -18,6 +18,7 @@ type Restore struct {
 	Waived      bool // a flag does without the undo or the trial
 	Advised     bool // bastide has printed the command as a remedy
 	IsUndo      bool // or as the undo of the last restore
+	IsResume    bool // or to continue the last restore, which may have ended since
 	Impossible  bool // this machine lacks a program for it
 	Chosen      bool // the script itself has named the source
 	Rescue      bool // etcd has lost its data just before
@@ -82,6 +83,7 @@ func (l *Ledger) judgeFailure(c Command) error {
 	case c.Exit == 0 || c.Disturbed || r.Impossible || len(l.open) > 0 || poisoned || homeless:
 	case c.Exit == 3 && c.File.Stale, c.Exit == 3 && p.announced && !p.fits(c.File):
 	case r.Typo && (c.refused() || r.Rescue): // ChangeRule and RescueRule judge these
+	case r.IsResume && c.refused(): // its restore has ended
 	case r.IsUndo:
 		return UndoRule.Broken("it ends with %d", c.Exit)
 	case r.OnlyEtcd && l.archive.lastWith(Etcd) != "":

@@ -90,6 +90,9 @@ func (g *generator) episode() {
 	}
 	g.add(g.disturbed(70, g.restore(scope)))
 	g.follow(30)
+	if g.chance(20) {
+		g.add("status", "resume interrupt=journal")
+	}
 	for range g.IntN(4) {
 		g.other()
 	}
@@ -99,6 +102,7 @@ func (g *generator) episode() {
 		g.add(g.disturbed(15, "undo"))
 	}
 	g.add("write", "recover")
+	g.resumeLate()
 }
 
 // accident returns what a user would restore.

@@ -9,6 +9,13 @@ func (g *generator) follow(percent int) {
 	}
 }
 
+// resumeLate sometimes adds a write, and the resume command of a restore that has ended since.
+func (g *generator) resumeLate() {
+	if g.chance(50) {
+		g.add("write", "resume")
+	}
+}
+
 // react adds what a user might do about a claim before restoring it.
 func (g *generator) react(volume string) {
 	switch n := g.IntN(10); {

@@ -24,6 +24,7 @@
 //	restore deleted a        the command that status prints for the newest deleted volume of that claim; likewise b
 //	destroy point=1 to=2     destroy with that one of [surface.DeletedData], and then the restore of that point
 //	again                    the command line of the last restore
+//	resume                   the command that an error or status has printed to continue it, even if it has ended
 //	undo                     the deletions that the last restore has printed, and then its undo
 //	rescue                   etcd loses its data, and restore runs without flags
 //	follow to=1              the second playable command that the last step has printed, and so on in a circle
@@ -33,6 +34,7 @@
 // point=0 is the newest listed point, point=1 the one before, and so on in a circle. copy=0 is the same for the
 // replica. Without both, bastide chooses. A command also takes kill-before=CALL, kill-after=CALL or refuse=CALL, with a
 // name of [Calls]. The fault begins at the first such call, or as nth=2 says. Talos refuses none.
+// interrupt=CALL is Ctrl-C after the call, so the command can still print how to continue.
 //
 // typo=1 breaks the manifests of the checkout during a restore or a rescue.
 //
@@ -55,6 +57,7 @@ import (
 var Calls = map[string]string{
 	"any":       "/",
 	"record":    "/restore.json",
+	"journal":   "/journal/",
 	"settings":  "/pod.json",
 	"point":     "/points/",
 	"etcd":      "/etcd/",
@@ -80,10 +83,10 @@ type History []Step
 
 var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|(retain|stop|start) [ab]|` +
 	`lose (volume [ab]|claim [ab]|application b|database|namespace)|wait \d+h|recover|` +
-	`(rescue|follow|follow restore|follow accept|` +
+	`(rescue|resume|follow|follow restore|follow accept|` +
 	`round|round old|again|undo|destroy|edit ` + anyKey(surface.Edits) + `|` + anyKey(surface.Commands) + `|` +
 	`restore (cluster|etcd|database|namespace|claim [ab]|deleted [ab]|claims))( (point|copy|to|checkout|typo)=\d+)*` +
-	`( (kill-before|kill-after|refuse)=` + anyKey(Calls) + `( nth=[1-9]\d*)?)?)$`)
+	`( (kill-before|kill-after|refuse|interrupt)=` + anyKey(Calls) + `( nth=[1-9]\d*)?)?)$`)
 
 func anyKey[V any](of map[string]V) string {
 	return "(" + strings.Join(slices.Collect(maps.Keys(of)), "|") + ")"
@@ -141,22 +144,25 @@ func (s Step) HasTypo() bool { return s.Number("typo") > 0 }
 
 // Fault disturbs one command. The zero value is none.
 type Fault struct {
-	How  string // kill-before, kill-after or refuse
+	How  string // kill-before, kill-after, refuse or interrupt
 	Path string // of Calls
 	Nth  int
 }
 
-// Kills says when: before or after. It is empty for a refusal.
+// Kills says when: before or after. It is empty for other faults.
 func (f Fault) Kills() string {
 	_, when, _ := strings.Cut(f.How, "-")
 	return when
 }
 
+// Interrupts reports whether the fault is Ctrl-C.
+func (f Fault) Interrupts() bool { return f.How == "interrupt" }
+
 var faults = []string{"kill-before", "kill-after", "refuse"}
 
 // Fault is that of the step.
 func (s Step) Fault() Fault {
-	for _, how := range faults {
+	for _, how := range append([]string{"interrupt"}, faults...) {
 		if call := s.Option(how); call != "" {
 			return Fault{how, Calls[call], max(1, s.Number("nth"))}
 		}

@@ -29,3 +29,7 @@ var ClusterChanges = []Change{
 	{Name: "destroy",
 		Commands: []string{"backup create ENV", "destroy ENV --yes", "restore ENV --point latest --confirm staging"}},
 }
+
+// Host is the patch with which TestAHostIsServedAfterTheAdvice adds the first host. The model has no load balancers for
+// Services.
+const Host = "edge: {traefik: {version: v3.7.23}, ingress: true, hosts: [{name: app.example.org, external: true}]}"

@@ -37,6 +37,7 @@ var Edits = map[string][]string{
 		"addons: {storage: {keepDeleted: null}}",
 		"addons: {storage: {keepDeleted: 48h}}",
 	},
+	"base":      {"{extends: base.yaml, kubernetes: null, controlPlane: null, pools: null}"},
 	"pod":       {"maintenance: {pod: {every: $SECONDSs}}"},
 	"recipient": {"secrets: {recipients: [$KEY]}"},
 	"protected": {"protected: true", "protected: false"},

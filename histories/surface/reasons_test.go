@@ -10,14 +10,16 @@ type excuse struct {
 }
 
 var otherFields = []excuse{
-	{names: "apiVersion kind acknowledged extends", why: "they say how to read the file"},
+	{names: "apiVersion kind acknowledged", why: "they say how to read the file"},
 	{names: "name scaleway.project", why: "another value describes another estate, which finds none of this one's resources"},
 	{names: "scaleway.region scaleway.zones scaleway.lostZones", scene: "soak/lost-zone"},
 	{names: "backup.holdAddOns", scene: "soak/bad-release"},
 	{names: "backup.volumes", why: "the ledger's rules need points, so TestPointsOutlastTheirSections plays it"},
 
-	{names: "admin.* api.* dns.* edge.* kubernetes.publicApi.* network.allowMail network.edgeAddress network.gateway.type network.preferPrivateRoute",
-		why: "they change only addresses, firewalls and proxies without claims"},
+	{names: "edge.* network.edgeAddress",
+		why: "they configure the proxy and its load balancer, which TestAHostIsServedAfterTheAdvice follows through a restore"},
+	{names: "admin.* api.* dns.* kubernetes.publicApi.* network.allowMail network.gateway.type network.preferPrivateRoute",
+		why: "they change only addresses and firewalls"},
 	{names: "people.* store.policy store.exclude addons.storage.key " +
 		"addons.secretsKey.* backup.etcd.key maintenance.pod.key maintenance.pod.replicaKey.*",
 		why: "they say who has access; the key of backups is in the secrets bundle, which the edit recipient encrypts again"},

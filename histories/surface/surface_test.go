@@ -24,6 +24,7 @@ func TestEachFieldHasAnEditOrAReason(t *testing.T) {
 	must(t, json.Unmarshal(text, &root))
 
 	patches := slices.Concat(slices.Collect(maps.Values(Edits))...)
+	patches = append(patches, Host)
 	for _, change := range ClusterChanges {
 		patches = append(patches, change.Patch)
 	}
