@@ -157,7 +157,8 @@ func (w *shop) swap(ctx context.Context) error {
 func (w *shop) recreate(ctx context.Context) error {
 	if w.objects["pg"] == nil {
 		s := ForMissing(w.api, "test", parse(w.t, w.manifest))
-		s.Claims, s.FromPoint = w.claims(), []string{"pg-1"}
+		s.Claims = w.claims()
+		s.FromPoint = []string{"pg-1"}
 		unstructured.RemoveNestedField(s.Object.Object, "status")
 
 		if _, err := s.Elect(ctx); err != nil {
@@ -220,7 +221,9 @@ func TestAnInterruptedSequenceEndsLikeAWholeOne(t *testing.T) {
 		for i := range 2 * whole.calls {
 			w := newShop(t, c.spec, c.exists)
 			ctx, cancel := context.WithCancel(t.Context())
-			w.stopAt, w.arrives, w.interrupt = i/2+1, i%2 == 1, cancel
+			w.stopAt = i/2 + 1
+			w.arrives = i%2 == 1
+			w.interrupt = cancel
 			at := fmt.Sprintf("%s, interrupted at call %d (it arrives: %t)", name, w.stopAt, w.arrives)
 
 			if err := c.run(w, ctx); err == nil {
