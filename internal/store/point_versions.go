@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/minio/minio-go/v7"
+
+	"bastide/internal/scaleway/objects"
 )
 
 // Version names one version of an object.
@@ -17,6 +19,9 @@ func (s *Store) HiddenOriginals(ctx context.Context, p Point) (hidden []Version,
 	var etcd []minio.ObjectInfo
 	if err == nil {
 		etcd, err = s.originalEtcd(ctx, p)
+	}
+	if objects.Is(err, "NoSuchBucket") { // its versions are gone with it
+		return nil, nil
 	}
 	if err != nil {
 		return nil, s.objects.CannotTell("could not read the earlier versions of the restore point "+p.ID, err)

@@ -99,6 +99,18 @@ func TestAPointOutlivesTheLossOfAZone(t *testing.T) {
 	}
 }
 
+func TestAMissingBucketHasNoEarlierVersions(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1000, 1)
+	p := w.take()
+	k := w.keeper()
+	w.must(k.bucket.Remove(t.Context()))
+
+	if hidden, err := k.bucket.HiddenOriginals(t.Context(), p.Point); len(hidden) > 0 || err != nil {
+		t.Errorf("the earlier versions are %v, %v", hidden, err)
+	}
+}
+
 func TestWhatAPointLeavesOut(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1000, 0)
