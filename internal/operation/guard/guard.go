@@ -80,7 +80,8 @@ func (c *Changes) add(extra plan.Extra, step func(context.Context) error) {
 func (c *Changes) compareTag(ctx context.Context, bucket *store.Store) error {
 	have, err := bucket.Protected(ctx)
 	want := c.session.Estate.IsProtected()
-	if err != nil || have == want {
+	onlyInheritsFalse := !want && !c.session.Estate.LiftsProtection()
+	if err != nil || have == want || onlyInheritsFalse {
 		return err
 	}
 
