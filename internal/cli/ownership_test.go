@@ -244,6 +244,18 @@ func TestNodesTellOtherSecretsIfTheBucketCannot(t *testing.T) {
 	})
 }
 
+func TestLaterSecretsAreNotThoseOfAStoppedEstate(t *testing.T) {
+	estatetest.Run(t, func(w *estatetest.World) {
+		l := newLive(w)
+		l.forgetSecrets()
+		l.stopServers()
+		time.Sleep(2 * time.Hour)
+
+		l.want(outcome.Refused, "created later than all of the estate's servers", "destroy", l.namesake(false), "--yes")
+		l.want(outcome.Done, "staging has no resources", "destroy", l.env, "--yes")
+	})
+}
+
 func TestAnotherBucketInTheFileHidesNothing(t *testing.T) {
 	estatetest.Run(t, func(w *estatetest.World) {
 		l := newLive(w)
@@ -367,6 +379,8 @@ func TestBaseDoesNotLiftTheProtection(t *testing.T) {
 
 		l.rewrite(base, "protected: true", "protected: false")
 		const why = "only inherits protected: false from its base"
+		l.want(outcome.Refused, why, "destroy", prod, "--yes")
+		l.want(outcome.Done, "staging is up", "up", prod, "--yes")
 		l.want(outcome.Refused, why, "destroy", prod, "--yes")
 		l.want(outcome.Refused, why, "up", prod, "--delete-data", "buckets", "--confirm", "staging")
 

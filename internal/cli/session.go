@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -20,6 +21,7 @@ import (
 	"bastide/internal/plan/price"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
+	"bastide/internal/sim/program"
 	"bastide/internal/ui"
 )
 
@@ -41,6 +43,9 @@ func (a *app) configure(path string, c session.Config) session.Config {
 	c.Shut = a.doors.note
 	c.UserAgent = "bastide/" + Version
 	c.LookupEnv = os.LookupEnv
+	if cache, err := program.Cache(os.Getenv); err == nil {
+		c.Cache = cache
+	}
 	c.Simulated = &a.simulated
 	if a.binding != nil {
 		c.BoundVariables = a.binding.Variables()
@@ -126,6 +131,9 @@ func (a *app) in(
 		}
 	}
 	err = f(ctx, operation.Env{Session: s, User: a})
+	if s.Wrote() || (c.Writes && !c.DryRun && err == nil) {
+		ownership.RememberReal(s)
+	}
 	if s.Wrote() {
 		err = outcome.Begun(err)
 	}

@@ -95,3 +95,25 @@ func TestSimulatedLastSnapshotIsNotOfferedAtScaleway(t *testing.T) {
 		l.want(outcome.Refused, "destroy left", "restore", l.env, "--yes")
 	})
 }
+
+func TestSimulatedEstateDoesNotReplaceRealSecrets(t *testing.T) {
+	estatetest.Run(t, func(w *estatetest.World) {
+		l := newLive(w)
+		l.useOwnKey()
+		l.Setenv("BASTIDE_CACHE", l.TempDir())
+		other := l.namesake(false)
+		l.want(outcome.Done, "", "secrets", "restore", other, "--replace")
+		l.want(outcome.Done, "", "secrets", "rotate-ca", other, "--dry-run")
+
+		simulated := http.DefaultTransport
+		http.DefaultTransport = asScaleway{simulated}
+		l.want(outcome.Done, "", "backup", "create", l.env)
+		l.want(outcome.Done, "", "secrets", "rotate-ca", l.env, "--dry-run")
+
+		http.DefaultTransport = simulated
+		const why = "has the secrets of a real estate"
+		l.want(outcome.Refused, why, "secrets", "rotate-ca", l.env, "--yes")
+		l.want(outcome.Refused, why, "secrets", "rotate", other, "--yes")
+		l.want(outcome.Refused, why, "secrets", "restore", l.env, "--replace")
+	}, estatetest.Backups)
+}

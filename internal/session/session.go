@@ -64,6 +64,7 @@ type Config struct {
 	Step    func(step, text string)            // gets the progress of a step
 	Reading func(step, text string, r Reading) // gets the progress of a step that reads
 	Quorum  func(quorum.Reading)               // gets each answer of etcd, which is then also asked while steps run
+	Cache   string                             // the user's cache folder; empty if there is none
 	Learnt  func(secrets ...string)            // gets secrets, to mask them in all output
 	Redact  func(string) string                // masks all that Learnt got
 	Ask     func(label string) ([]byte, error) // prompts for a secret
@@ -96,6 +97,7 @@ type Session struct {
 	bundle  atomic.Pointer[vault.Bundle]
 	lock    atomic.Pointer[Lock] // nil while this run does not hold it
 	wrote   atomic.Bool          // something was changed, or may have been
+	genuine atomic.Bool          // an answer came from Scaleway itself
 	keys    sync.Map             // API keys of programs in the cluster, by the add-on's name
 	noticed sync.Map             // the texts of noticeOnce
 	pools   sync.Map             // of connections to Scaleway, as the *func() that closes each
@@ -107,6 +109,8 @@ type Session struct {
 	silences talos.Silences
 	partial  addons.Partial                  // what a restore could not read
 	podFiles func() (incluster.Files, error) // read once, so that a run applies what it has shown
+
+	endsRestore atomic.Bool // see Session.EndsRestore
 
 	opening sync.Mutex
 	cloud   *scaleway.Cloud
@@ -254,7 +258,7 @@ func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.C
 func (s *Session) API() api.Options {
 	o := api.Options{Estate: s.Estate, UserAgent: s.config.UserAgent, LookupEnv: s.config.LookupEnv, Notice: s.config.Notice,
 		Learnt: s.config.Learnt, Opened: func(closeIdle func()) { s.pools.Store(&closeIdle, true) }}
-	o.Decorators = []api.Decorator{api.NoteSimulation(s.config.Simulated)}
+	o.Decorators = []api.Decorator{api.NoteSimulation(s.config.Simulated, &s.genuine)}
 	if !s.config.Writes || s.config.DryRun {
 		o.Decorators = append(o.Decorators, api.ReadOnly())
 	}
@@ -263,6 +267,9 @@ func (s *Session) API() api.Options {
 
 // Simulated reports whether the estate is known to be in a simulated region.
 func (s *Session) Simulated() bool { return s.config.Simulated != nil && s.config.Simulated.Load() }
+
+// AtScaleway reports whether the estate is known to be a real one.
+func (s *Session) AtScaleway() bool { return s.genuine.Load() && !s.Simulated() }
 
 // SimulatesOwnFolder reports whether a simulated estate has one of the user's own environments, and not a rehearsal's
 // copy. That environment might also describe a real estate.

@@ -1,6 +1,8 @@
 package vault
 
 import (
+	"time"
+
 	"slices"
 	"strings"
 
@@ -70,4 +72,14 @@ func (f File) IsFor(keys Keys) bool {
 		_, err = unseal(sealed, identities)
 	}
 	return err == nil
+}
+
+// Created returns when the bundle was created, by the authority of etcd. It returns false if a rotation of all secrets
+// may have replaced that authority.
+func (b *Bundle) Created() (time.Time, bool) {
+	authority, err := b.machine.Certs.Etcd.GetCert()
+	if err != nil || b.Whole() || len(b.RetiredKeys()) > 0 {
+		return time.Time{}, false
+	}
+	return authority.NotBefore, true
 }

@@ -9,6 +9,7 @@ package ownership
 import (
 	"context"
 	"slices"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -83,6 +84,9 @@ func Check(ctx context.Context, s *session.Session, use Use) error {
 
 	if found.answer == unknown {
 		found = askOtherBuckets(ctx, quiet, inv, found)
+	}
+	if found.answer == unknown && isNewerThanServers(quiet, inv) {
+		found = evidence{answer: foreign, unsure: true, why: "this bundle was created later than all of the estate's servers"}
 	}
 	if ofNodes := askNodes(ctx, quiet, inv); ofNodes.answer != unknown {
 		ofNodes.opensCopy = found.opensCopy
@@ -177,6 +181,24 @@ func inventory(ctx context.Context, s *session.Session) (*scaleway.Inventory, er
 		return nil, err
 	}
 	return cloud.Inventory(ctx)
+}
+
+// clockTolerance is how far the clock that dated a bundle may have been ahead of Scaleway's.
+const clockTolerance = time.Hour
+
+// isNewerThanServers reports whether the bundle was created after all of the estate's servers, as by a second init. For
+// a stopped estate whose bucket an older release wrote, there may be no other evidence.
+func isNewerThanServers(s *session.Session, inv *scaleway.Inventory) bool {
+	bundle, err := s.Bundle()
+	if err != nil {
+		return false
+	}
+
+	created, known := bundle.Created()
+	mayHaveBundle := func(it scaleway.Item) bool {
+		return slices.Contains(blueprint.Servers, it.Kind) && (it.Created.IsZero() || created.Sub(it.Created) < clockTolerance)
+	}
+	return known && inv.HasServers() && !slices.ContainsFunc(inv.Items, mayHaveBundle)
 }
 
 // hasMachines reports whether a cluster could run: up starts new servers from the disks that are left.

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/kube"
 	"bastide/internal/operation"
+	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
@@ -54,6 +55,9 @@ func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
 	}
 	v, err := r.Look(ctx, session.Request{})
 	if err != nil {
+		return nil, err
+	}
+	if err := ownership.MayReplaceSecrets(r.env.Session); err != nil {
 		return nil, err
 	}
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/operation/gitignore"
+	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
@@ -54,6 +55,9 @@ func Restore(ctx context.Context, s *session.Session, from string, replace bool)
 	}
 	if err != nil {
 		return Restored{}, otherSource(s, err, from, at)
+	}
+	if err := ownership.MayReplaceSecrets(s); err != nil {
+		return Restored{}, err
 	}
 	aside, err := s.Vault().Restore(sealed, replace)
 	if err == nil {
