@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -79,11 +80,16 @@ func (o offers) restores(name string, record store.Restores) {
 	o.add("%s keeps the workers off: %t", name, read.Cluster.KeepsWorkersOff())
 
 	if record.OfPoint() {
-		o.add("%s continues with: %q", name, []string(read.Needing(store.Point{ID: record.Snapshot})))
+		o.add("%s continues with: %q", name, withoutContinue(read.Needing(store.Point{ID: record.Snapshot})))
 	}
 	for i, part := range read.Parts {
-		o.add("%s.Parts[%d] continues with: %q", name, i, []string(part.Command()))
+		o.add("%s.Parts[%d] continues with: %q", name, i, withoutContinue(part.Resume()))
 	}
+}
+
+// withoutContinue returns a command without the flag that earlier releases did not print.
+func withoutContinue(command []string) []string {
+	return slices.DeleteFunc(command, func(word string) bool { return word == "--continue" })
 }
 
 // replayRestores returns a bucket that has only a stored restore.json. Its seal names the ID of its version, which an

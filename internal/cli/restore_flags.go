@@ -13,11 +13,11 @@ import (
 )
 
 var restoreFlagGroups = []flagGroup{
-	{"Which backup", []string{"point", "snapshot", "at", "from"}},
+	{"Which backup", []string{"point", "snapshot", "at", "from", "continue"}},
 	{"A namespace", []string{"namespace", "print", "show-secrets"}},
 	{"A claim", []string{"claim", "as", "volume"}},
 	{"A managed database", []string{"database", "no-trial"}},
-	{"etcd, or the whole cluster", []string{"continue", "file", "no-digest", "lost", "hold-add-ons", "rebuild"}},
+	{"etcd, or the whole cluster", []string{"file", "no-digest", "lost", "hold-add-ons", "rebuild"}},
 }
 
 func (r *restorer) addFlags(cmd *cobra.Command) {
@@ -44,7 +44,7 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 	fromFlag(cmd, &o.From)
 
 	flags.BoolVar(&o.Continue, "continue", false,
-		"continue the interrupted restore of the cluster, and refuse if there is none")
+		"only continue an interrupted restore, and refuse if there is none")
 	flags.StringSliceVar(&o.Lost, "lost", nil,
 		"continue without this control plane node: its server is deleted, and its disks are set aside")
 	flags.BoolVar(&o.Partial, "partial", false,
@@ -105,7 +105,6 @@ var scopesOf = map[string][]restoreScope{
 	"as":               {ofClaims},
 	"volume":           {ofClaims},
 	"rebuild":          {ofPoint},
-	"continue":         {ofEtcd, ofPoint},
 	"snapshot":         {ofEtcd, ofNamespace},
 	"file":             {ofEtcd, ofNamespace},
 	"no-digest":        {ofEtcd, ofNamespace},

@@ -60,6 +60,11 @@ func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestore
 		return none, err
 	}
 
+	given := r.Options // before the search for the data changes them
+	if err := given.readAndCheckContinue(ctx, e); err != nil {
+		return none, err
+	}
+
 	if r.survey, _, err = e.Locate(ctx); err != nil {
 		return none, err
 	}
@@ -81,7 +86,7 @@ func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestore
 		return none, err
 	}
 
-	err = operation.Run(ctx, e, e.User, r.swap.Look, r.propose)
+	err = operation.Run(ctx, e, e.User, whileUnfinished(e, given, r.swap.Look), r.propose)
 	return r.result, err
 }
 
@@ -197,7 +202,7 @@ func (r *claimRestore) findOpen(record restores.Record) error {
 	same, other := record.Overlapping(r.entry())
 	if other.Exists() {
 		return outcome.Refuse("nothing was restored", "the restore of "+other.Name()+" is unfinished",
-			advice.Sayf("first finish it with `%s`; `%s` ends it if it has no volume yet", other.Command(), advice.Up()))
+			advice.Sayf("first finish it with `%s`; `%s` ends it if it has no volume yet", other.Resume(), advice.Up()))
 	}
 
 	r.open = same
@@ -212,6 +217,7 @@ func (r *claimRestore) entry() restores.Entry {
 func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ *operation.Proposal, err error) {
 	e := r.cluster.Env
 	part := partRestore{env: e, api: r.swap.API, entry: r.entry(), apply: s.Apply, skipped: r.skipped}
+	part.recorded = isRecorded(r.open, part.entry)
 	p := s.Plan(r.survey.Graph.Place)
 	if p.Empty() {
 		r.result.Unchanged = r.result.WithNamespace == nil
@@ -227,6 +233,10 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 	r.result.OtherData = append(r.skipped.Lines(), r.orphans...)
 	p.Notes = r.result.OtherData
 
+	if s.ReplacesData() {
+		part.confirm = " --confirm " + shell.Word(e.Estate.Name)
+	}
+
 	proposal := part.propose(p)
 	proposal.Show = func() {
 		e.User.ShowPlan(e.Estate, p, nil)
@@ -237,7 +247,6 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 	proposal.Question = "Create " + cmp.Or(r.As, strings.Join(r.Claims, ", ")) + " with that data?"
 	if s.ReplacesData() {
 		proposal.Loss = "This replaces the data of " + strings.Join(r.Claims, ", ") + ". The old volumes are kept"
-		proposal.Resume += " --confirm " + shell.Word(e.Estate.Name)
 	}
 	return proposal, s.Check(ctx)
 }

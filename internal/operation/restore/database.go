@@ -44,6 +44,8 @@ type databaseRestore struct {
 	dump   dumps.Dump
 	entry  restores.Entry
 	result DatabaseRestored
+
+	recorded bool // the bucket has the entry, so --continue finds it
 }
 
 // Database restores the database that the options name.
@@ -86,6 +88,9 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if s, err = r.databases.State(ctx); err != nil {
 		return s, err
 	}
+	if err := r.checkContinue(s.Record); err != nil {
+		return s, err
+	}
 	if err := r.chooseDump(ctx, newCatalog(r.env, all), s); err != nil {
 		return s, err
 	}
@@ -93,6 +98,7 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if !r.entry.Reached(restores.Replaced) {
 		r.entry = s.Entry(r.entry)
 	}
+	r.recorded = isRecorded(s.Record.Database(r.Database), r.entry)
 	r.entry.Partial = r.Partial
 	r.Point = r.entry.Point
 	if r.entry.Replica {
@@ -202,7 +208,7 @@ func (o Options) safeguards() dumps.Safeguards {
 }
 
 func (r *databaseRestore) resume() string {
-	command := resumePart(r.env, r.entry)
+	command := resumePart(r.env, r.entry, r.recorded)
 	if r.NoTrial {
 		command += " --no-trial"
 	}
@@ -249,10 +255,24 @@ func (r *databaseRestore) replace(ctx context.Context, s dumps.State) (err error
 		r.env.Notice("the state before the restore is in the restore point " + undo)
 	}
 
-	if r.result.Reading, err = r.databases.Replace(ctx, &r.entry, r.dump); err != nil {
+	r.result.Reading, err = r.databases.Replace(ctx, &r.entry, r.dump)
+	if r.entry.Reached(restores.Replacing) {
+		r.noteRecorded()
+	}
+
+	switch {
+	case err == nil:
+		return restores.Remove(ctx, r.bucket, r.entry)
+	case r.recorded, errors.Is(err, dumps.ErrRejected):
 		return interruptedOr(ctx, dumps.Unfinished(r.entry, err))
 	}
-	return restores.Remove(ctx, r.bucket, r.entry)
+	return interruptedOr(ctx, err) // nothing has begun that could be continued
+}
+
+// noteRecorded tells the user the command that only continues, now that the bucket has the entry.
+func (r *databaseRestore) noteRecorded() {
+	r.recorded = true
+	r.env.User.Resume(r.resume())
 }
 
 // finish completes a restore whose dump is already loaded. It loads nothing, because applications might have written
@@ -273,6 +293,7 @@ func (r *databaseRestore) prepare(ctx context.Context, s dumps.State) error {
 	if err := restores.Write(ctx, r.bucket, r.entry); err != nil {
 		return err
 	}
+	r.noteRecorded()
 
 	err := r.prove(ctx, s)
 	if errors.Is(err, dumps.ErrRejected) {

@@ -111,9 +111,11 @@ func TestEveryCommandObeysAnUnfinishedRestoreOfADatabase(t *testing.T) {
 	if found := status.UnfinishedRestores(record); len(found) != 1 || optionsOf(found[0].Advice.Text).Point != first.ID {
 		t.Errorf("status has %+v", found)
 	}
-	r := w.restore("")
+	resume := record.Needing(first.Point).String()
+	r := w.restore(resume)
 	w.wantOnly("1")
 	w.restore(r.Undo)
+	w.fails(resume, "no restore of the database app is unfinished")
 	w.wantOnly("1 2 3")
 }
 

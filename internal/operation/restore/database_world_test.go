@@ -240,7 +240,8 @@ func (w *databaseWorld) faults(script string) { w.call("POST", "/sim/faults", sc
 // optionsOf reads the flags in a command or in advice.
 func optionsOf(text string) Options {
 	o := Options{Database: "app", From: secrets.FromStore, Confirmed: true, Partial: strings.Contains(text, "--partial"),
-		NoTrial: strings.Contains(text, "--no-trial"), Unsaved: strings.Contains(text, "--no-last-snapshot")}
+		NoTrial: strings.Contains(text, "--no-trial"), Unsaved: strings.Contains(text, "--no-last-snapshot"),
+		Continue: strings.Contains(text, "--continue")}
 	if id := regexp.MustCompile(`--point (\S+Z)`).FindStringSubmatch(text); id != nil {
 		o.Point = id[1]
 	}

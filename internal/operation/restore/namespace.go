@@ -8,8 +8,6 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/operation"
 	"bastide/internal/operation/restore/namespace"
-	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -22,6 +20,12 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	if err := source.check(); err != nil {
 		return none, err
 	}
+	given := source.Options // before the search for the data changes them
+
+	record, err := source.openRecord(ctx)
+	if err != nil {
+		return none, err
+	}
 
 	v, _, err := e.Locate(ctx)
 	if err != nil {
@@ -32,8 +36,8 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	}
 
 	volumes := newClaimVolumes(blockStorage{cloud: v.Cloud, warn: e.Warn})
-	r := namespace.Restore{Estate: e.Estate.Name, Volumes: volumes, Partial: o.Partial, FromPoint: o.Point != "",
-		Named: o.named()}
+	r := namespace.Restore{Estate: e.Estate.Name, Volumes: volumes, Partial: source.Partial, FromPoint: source.Point != "",
+		Named: source.named()}
 	r.Lost = func(ctx context.Context, handle string) (bool, error) {
 		return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
 	}
@@ -50,16 +54,6 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 		r.Tenant = tenant
 	}
 
-	record, err := source.readRecord(ctx)
-	if err != nil {
-		return none, err
-	}
-	if record.ClaimsIn(o.Namespace).Exists() { // a claim that is missing may be reserved
-		return none, outcome.Refuse("nothing was restored", "the restore of some claims of "+o.Namespace+" is unfinished",
-			advice.Sayf("first finish it with `%s`; if the namespace was deleted, `%s` ends it",
-				record.ClaimsIn(o.Namespace).Command(), advice.Up()))
-	}
-
 	if r.Content, err = source.contentFor(ctx, r.API, record.Namespace(o.Namespace)); err != nil {
 		return none, err
 	}
@@ -69,7 +63,8 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	}
 
 	run := &namespaceRun{partRestore: partRestore{env: e, api: r.API, entry: source.entry(r)}, place: v.Graph.Place}
-	if err := operation.Run(ctx, e, e.User, r.Look, run.ask); err != nil {
+	run.recorded = isRecorded(record.Namespace(o.Namespace), run.entry)
+	if err := operation.Run(ctx, e, e.User, whileUnfinished(e, given, r.Look), run.ask); err != nil {
 		return run.done, err
 	}
 

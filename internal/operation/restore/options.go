@@ -39,7 +39,8 @@ func (o Options) check(e *estate.Estate) error {
 			"choose one of them")
 	}
 
-	if o.Continue && o.named() {
+	ofCluster := o.Namespace == "" && o.Database == ""
+	if o.Continue && o.named() && ofCluster {
 		return outcome.Refuse("nothing was restored", "--continue uses the data that the unfinished restore has chosen",
 			"leave out either --continue, or the flag that names other data")
 	}

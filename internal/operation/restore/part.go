@@ -3,7 +3,6 @@ package restore
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"bastide/internal/kube"
@@ -13,7 +12,6 @@ import (
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/store/restores"
 )
@@ -25,7 +23,9 @@ type partRestore struct {
 	entry restores.Entry
 	git   syncpause.Plan
 
-	skipped namespace.Skipped
+	skipped  namespace.Skipped
+	recorded bool   // the bucket has the entry, so --continue finds it
+	confirm  string // the flag with which the next run needs no confirmation prompt; optional
 
 	// outdated reports whether a last sync of Argo CD has changed what the plan has to do; optional.
 	outdated func(context.Context) (bool, error)
@@ -35,8 +35,8 @@ type partRestore struct {
 }
 
 // propose returns the proposal, without its confirmation prompt.
-func (r partRestore) propose(p plan.Plan) *operation.Proposal {
-	proposal := &operation.Proposal{Title: "restore " + r.entry.Name(), Plan: p, Resume: resumePart(r.env, r.entry)}
+func (r *partRestore) propose(p plan.Plan) *operation.Proposal {
+	proposal := &operation.Proposal{Title: "restore " + r.entry.Name(), Plan: p, Resume: r.resume()}
 	proposal.Apply = func(ctx context.Context, report operation.Report) (err error) {
 		proposal.More, err = r.run(ctx, p, report)
 		return err
@@ -44,8 +44,11 @@ func (r partRestore) propose(p plan.Plan) *operation.Proposal {
 	return proposal
 }
 
+// resume returns the command that continues this restore.
+func (r *partRestore) resume() string { return resumePart(r.env, r.entry, r.recorded) + r.confirm }
+
 // run carries the restore out. It ends early if that needs a new plan.
-func (r partRestore) run(ctx context.Context, p plan.Plan, report operation.Report) (planAgain bool, err error) {
+func (r *partRestore) run(ctx context.Context, p plan.Plan, report operation.Report) (planAgain bool, err error) {
 	if err := r.skipped.Keep(ctx, r.api); err != nil {
 		return false, err
 	}
@@ -77,7 +80,7 @@ func (r partRestore) run(ctx context.Context, p plan.Plan, report operation.Repo
 }
 
 // close takes an etcd snapshot, because only etcd records the new volumes of the claims. It then removes the entry.
-func (r partRestore) close(ctx context.Context) error {
+func (r *partRestore) close(ctx context.Context) error {
 	if err := backup.TakeForRescue(ctx, r.env.Session); err != nil {
 		return err
 	}
@@ -88,10 +91,14 @@ func (r partRestore) close(ctx context.Context) error {
 
 // writeEntry records the restore as unfinished. Claims need the entry, or the next run would buy their volumes again.
 // For a namespace, a failure is only a warning, because that restore replaces nothing and records its own progress.
-func (r partRestore) writeEntry(ctx context.Context) error {
+func (r *partRestore) writeEntry(ctx context.Context) error {
 	bucket, err := r.env.Store()
 	if err == nil {
 		err = restores.Write(ctx, bucket, r.entry)
+	}
+	if err == nil {
+		r.recorded = true
+		r.env.User.Resume(r.resume())
 	}
 
 	if r.entry.Kind() != restores.Namespace {
@@ -101,7 +108,7 @@ func (r partRestore) writeEntry(ctx context.Context) error {
 	return nil
 }
 
-func (r partRestore) removeEntry(ctx context.Context) {
+func (r *partRestore) removeEntry(ctx context.Context) {
 	bucket, err := r.env.Store()
 	if err != nil {
 		r.warnOfRecord(err)
@@ -112,14 +119,14 @@ func (r partRestore) removeEntry(ctx context.Context) {
 	r.warnOfRecord(err)
 }
 
-func (r partRestore) warnOfRecord(err error) {
+func (r *partRestore) warnOfRecord(err error) {
 	if err != nil {
 		r.env.Notice("status may be wrong about this restore: " + err.Error())
 	}
 }
 
 // applyStep applies one step, and adds advice to an error that has none.
-func (r partRestore) applyStep(ctx context.Context, a plan.Action) error {
+func (r *partRestore) applyStep(ctx context.Context, a plan.Action) error {
 	err := r.apply(ctx, a)
 	if err == nil {
 		return nil
@@ -133,7 +140,7 @@ func (r partRestore) applyStep(ctx context.Context, a plan.Action) error {
 
 // noteSource records where the data of some claims comes from, so that status never advises a restore point that the
 // user has rolled back.
-func (r partRestore) noteSource(ctx context.Context, claims []string) {
+func (r *partRestore) noteSource(ctx context.Context, claims []string) {
 	if len(claims) == 0 {
 		return
 	}
@@ -145,7 +152,7 @@ func (r partRestore) noteSource(ctx context.Context, claims []string) {
 }
 
 // proposeClosing finishes a run that was stopped after its last step. It returns nil if there is none.
-func (r partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
+func (r *partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
 	record, err := r.env.Restores(ctx)
 	r.warnOfRecord(err)
 	if !record.Has(r.entry) {
@@ -153,17 +160,6 @@ func (r partRestore) proposeClosing(ctx context.Context) *operation.Proposal {
 	}
 
 	return &operation.Proposal{Title: "finish the restore of " + r.entry.Name(), OtherWork: true,
-		Apply: func(ctx context.Context, _ operation.Report) error { return r.close(ctx) }}
-}
-
-// resumePart returns the running command with the flags that continue an entry.
-func resumePart(e operation.Env, entry restores.Entry) string {
-	command := entry.Command()
-	flags := command[slices.Index(command, advice.Env)+1:]
-
-	// The user did not name this etcd snapshot. Without the entry, the flag would count as their choice.
-	if i := slices.Index(flags, "--snapshot"); entry.Newest && i >= 0 {
-		flags = slices.Delete(flags, i, i+2)
-	}
-	return e.Command() + " " + flags.String()
+		Resume: r.resume(),
+		Apply:  func(ctx context.Context, _ operation.Report) error { return r.close(ctx) }}
 }

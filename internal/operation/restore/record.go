@@ -48,7 +48,7 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 	}
 	r.stored = r.earlier.Exists() && !r.named() // with flags, the mark in etcd may still show that it is another
 	if r.Continue && !r.stored {
-		return refuseToContinue(r.found)
+		return refuseToContinue(r.found, "the cluster")
 	}
 	if r.found.Warning != "" && r.earlier.Exists() {
 		r.User.Notice(r.found.Warning)
@@ -58,19 +58,6 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 	mayContinue := r.earlier.Exists() || !r.named()
 	r.oldMarks = r.found.Cluster.Token() == "" && mayContinue
 	return nil
-}
-
-// refuseToContinue keeps --continue from beginning a restore, which would roll a working cluster back.
-func refuseToContinue(found restores.Record) error {
-	const why = "no restore of the cluster is unfinished"
-	if len(found.Parts) > 0 {
-		part := found.Parts[0]
-		return outcome.Refuse("nothing was restored", why,
-			advice.Sayf("continue the restore of %s with `%s`", part.Name(), part.Command()))
-	}
-
-	return outcome.Refuse("nothing was restored", why,
-		advice.Run(advice.Bastide("status", advice.Env), "shows whether anything is left to do"))
 }
 
 // names reports whether the flags might name the data of an entry. With --at, the mark in etcd decides that later.
@@ -129,7 +116,7 @@ func (r *restore) checkRecord(ctx context.Context, v *operation.Survey) error {
 // want to finish the restore of a part.
 func refuseUnfinishedPart(part restores.Entry) error {
 	return outcome.Refuse("nothing was restored", "the restore of "+part.Name()+" is unfinished, and the cluster works",
-		advice.Sayf("continue that with `%s`; to take the cluster back, add --snapshot or --point", part.Command()))
+		advice.Sayf("continue that with `%s`; to take the cluster back, add --snapshot or --point", part.Resume()))
 }
 
 // writeEntry records the chosen data and the progress, so that the next run can continue after an interruption.

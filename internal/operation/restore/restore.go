@@ -23,7 +23,7 @@ type Options struct {
 	NoDigest     bool     // the file is a copy from a member's disk
 	Lost         []string // control plane nodes to continue without
 	Confirmed    bool     // the user has given the estate's name
-	Continue     bool     // only continue the unfinished restore of the cluster
+	Continue     bool     // only continue an unfinished restore, and never begin one
 	Unsaved      bool     // continue even if the current data cannot be saved
 	Namespace    string   // the namespace that Namespace and NamespaceYAML restore
 	Claims       []string // the claims in that namespace that Claims restores

@@ -196,15 +196,10 @@ func (e Entry) Name() string {
 // SourceName names the data that a restore of the cluster brings back.
 func (e Entry) SourceName() string { return e.storedCluster().String() }
 
-// Resume returns the command to print for an unfinished restore. For the cluster, it refuses once that has ended.
-func (e Entry) Resume() advice.Command {
-	if e.OfCluster() {
-		return e.Command().With("--continue")
-	}
-	return e.Command()
-}
+// Resume returns the command to print for an unfinished restore. That command refuses once the restore has ended.
+func (e Entry) Resume() advice.Command { return e.Command().With("--continue") }
 
-// Command returns the command that continues the restore, or begins it.
+// Command returns the command that begins the restore. It also continues an unfinished one, but see Resume.
 func (e Entry) Command() advice.Command {
 	c := advice.Bastide("restore", advice.Env)
 	switch {

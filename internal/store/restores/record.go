@@ -110,7 +110,7 @@ func (r Record) Needing(p store.Point) advice.Command {
 	for _, e := range append([]Entry{r.Cluster}, r.Parts...) {
 		isSource := e.kind == Rescue || p.ID == e.Point || p.ID == e.Snapshot // a rescue may need any
 		if e.Exists() && (isSource || e.IsUndo(p)) {
-			return e.Command()
+			return e.Resume()
 		}
 	}
 	return nil

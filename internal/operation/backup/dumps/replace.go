@@ -149,14 +149,14 @@ func (d Databases) Finish(ctx context.Context, entry restores.Entry) (Reading, e
 // Unfinished explains a failure of Replace or Open, with every way to go on.
 func Unfinished(entry restores.Entry, failure error) error {
 	why, cure := outcome.Explain(failure)
-	do := advice.Run(entry.Command(), "continues the restore").And(cure)
+	do := advice.Run(entry.Resume(), "continues the restore").And(cure)
 	if errors.Is(failure, ErrRejected) {
 		other := entry
 		other.Point = "ID"
 		do = advice.Sayf("choose another restore point with `%s`", other.Command())
 		if entry.Reached(restores.Emptied) {
 			do = do.And(advice.Sayf("to open the database with the data that was loaded, run `%s`",
-				entry.Command().With("--partial")))
+				entry.Resume().With("--partial")))
 		}
 	}
 	what := "the restore of " + entry.Name() + " is not finished"
