@@ -8,6 +8,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome/advice"
@@ -81,6 +82,21 @@ func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *ku
 		return slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
 			return v.PersistentVolumeClaim != nil && slices.Contains(claims, p.Namespace+"/"+v.PersistentVolumeClaim.ClaimName)
 		})
+	})
+}
+
+// awaitsLeftOutStorage reports whether a workload has a pod that waits with a claim, while a restore leaves the storage
+// add-on out. Nothing in this run can repair the driver, and the result says so. After an error it reports false.
+func (r *rollout) awaitsLeftOutStorage(ctx context.Context, workload *kube.Object) bool {
+	leftOut := r.Partial != nil && findAddOn(r.all, estate.StorageName).missing != nil
+	if !leftOut || !isReplicated(workload) {
+		return false
+	}
+
+	pods, _ := podsOfWorkload(ctx, r.api, workload)
+	isClaim := func(v core.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }
+	return slices.ContainsFunc(pods, func(p core.Pod) bool {
+		return p.Status.Phase == core.PodPending && slices.ContainsFunc(p.Spec.Volumes, isClaim)
 	})
 }
 

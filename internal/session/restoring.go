@@ -22,6 +22,19 @@ func (s *Session) Restores(ctx context.Context) (restores.Record, error) {
 	return restores.Read(ctx, bucket)
 }
 
+// EndsRestore notes that the run ends an interrupted restore of the cluster. Like that restore, it then waits for no
+// workload whose volume is gone. That holds for this survey, and for those after the entry is removed.
+func (s *Session) EndsRestore(v *Survey) {
+	s.endsRestore.Store(true)
+	v.AddOns.Lost = v.lostVolumes()
+}
+
+func (v *Survey) lostVolumes() *addons.LostVolumes {
+	return &addons.LostVolumes{IsDeleted: func(ctx context.Context, handle string) (bool, error) {
+		return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
+	}}
+}
+
 // holdRestoredDatabases keeps every plan from creating or opening a database that a restore is replacing, because
 // applications would treat it as complete. It asks the bucket only if a database differs from the file.
 func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
@@ -48,7 +61,7 @@ func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
 
 	for _, name := range differing {
 		entry := record.Database(name)
-		why := advice.Sayf("its restore is unfinished; continue that with `%s`", entry.Command()).Text
+		why := advice.Sayf("its restore is unfinished; continue that with `%s`", entry.Resume()).Text
 		if err != nil && instanceExists {
 			why = "a restore of it may be unfinished: " + err.Error()
 		} else if !record.ReplacesDatabase(name) {

@@ -236,9 +236,9 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 		NewPasswords: v.newPasswords, ExtraPullTime: extraPullTime(v.Estate)}
 	if v.Request.Purpose.restores() {
 		l.Partial = &s.partial
-		l.Lost = &addons.LostVolumes{IsDeleted: func(ctx context.Context, handle string) (bool, error) {
-			return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
-		}}
+	}
+	if v.Request.Purpose.restores() || s.endsRestore.Load() {
+		l.Lost = v.lostVolumes()
 	}
 
 	installer := s.podInstaller(v, l)

@@ -53,5 +53,10 @@ func describeUnreadAddOns(v *operation.Survey) (lines []string) {
 		lines = append(lines, advice.Sayf("restore does not apply these add-ons: %s (%s); fix that, and then run `%s`",
 			joinFew(byCause[why]), why, advice.Up()).Text)
 	}
+
+	if unreadAddOns(v)[estate.StorageName] != nil {
+		lines = append(lines, advice.Sayf("pods with volumes might not start until `%s` has applied the add-on %s, "+
+			"so restore does not wait for them", advice.Up(), estate.StorageName).Text)
+	}
 	return lines
 }

@@ -153,6 +153,7 @@ func (r *stoppedRestores) endCluster(entry restores.Entry) {
 		return r.removeEntry(ctx, entry)
 	}
 
+	r.session.EndsRestore(r.survey.Survey)
 	if entry.Reached(restores.Replacing) && r.survey.Etcd.Works() { // a kill can come before the entry says "replaced"
 		r.reconcile()
 	}
@@ -292,6 +293,6 @@ func (r *stoppedRestores) keepEntry(part restores.Entry) {
 		r.survey.NamedRestores = append(r.survey.NamedRestores, part.Name())
 		live := &r.survey.Live
 		live.Pending = append(live.Pending,
-			advice.Sayf("the restore of %s is unfinished; continue it with `%s`", part.Name(), part.Command()).Text)
+			advice.Sayf("the restore of %s is unfinished; continue it with `%s`", part.Name(), part.Resume()).Text)
 	}
 }

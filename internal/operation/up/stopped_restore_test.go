@@ -3,6 +3,7 @@ package up
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"strings"
@@ -42,8 +43,8 @@ func (w world) wantEnd(e restores.Entry, line string) {
 
 	pending := strings.Join(w.up(Options{}).Pending, "\n")
 	w.WantIf(ends, "End the interrupted restore?", w.User.Heard())
-	if !ends && strings.Count(pending, e.Command().String()) != 1 {
-		w.Errorf("want %q once in:\n%s", e.Command(), pending)
+	if !ends && strings.Count(pending, e.Resume().String()) != 1 {
+		w.Errorf("want %q once in:\n%s", e.Resume(), pending)
 	}
 
 	record, err := restores.Read(w.Context(), bucket)
@@ -115,6 +116,30 @@ func TestUpEndsTheRestoreOfTheClusterIfEtcdWorksOrIsGivenUp(t *testing.T) {
 		w.WantNo("interrupted restore", changesIn(w.plan(Options{}))...)
 		w.Want(abandoned, changesIn(w.plan(Options{NewCluster: true}))...)
 	})
+}
+
+func TestUpNamesTheLostVolumesOfARestoreThatItEnds(t *testing.T) {
+	const lost = "the claim shop/data has lost its volume"
+	withEstate(t, func(w world) {
+		w.Kubernetes(http.MethodPost, "/api/v1/namespaces", `{"metadata": {"name": "shop"}}`)
+
+		var claim struct{ Metadata struct{ UID string } }
+		w.Must(json.Unmarshal([]byte(w.Kubernetes(http.MethodPost, "/api/v1/namespaces/shop/persistentvolumeclaims",
+			`{"metadata": {"name": "data"}, "spec": {"volumeName": "gone"}, "status": {"phase": "Bound"}}`)), &claim))
+		w.Kubernetes(http.MethodPost, "/api/v1/persistentvolumes", `{"metadata": {"name": "gone"}, "status": {"phase": "Bound"},
+			"spec": {"claimRef": {"namespace": "shop", "name": "data", "uid": "`+claim.Metadata.UID+`"},
+			"csi": {"driver": "csi.scaleway.com", "volumeHandle": "fr-par-1/22222222-2222-4222-8222-222222222222"}}}`)
+
+		for _, step := range []restores.Step{restores.Replacing, restores.Replaced} {
+			entry := restores.ForCluster("token")
+			entry.UseSnapshot(restores.Source{Snapshot: point})
+			w.Must(restores.Write(w.Context(), w.Bucket(), w.at(step, entry)))
+
+			skipped := w.up(Options{}).Skipped
+			w.Want(lost, skipped...)
+			w.Want("--namespace shop --claim data`", skipped...)
+		}
+	}, estatetest.Backups)
 }
 
 func TestOnlyFailedStepsStopTheWorkOnRestores(t *testing.T) {
