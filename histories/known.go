@@ -38,7 +38,8 @@ const (
 		` --(confirm \S+|continue|partial|no-last-snapshot|no-trial|yes))*`
 	playableUpkeep = `bastide (up|upgrade|maintain|etcd snapshot|backup (create|copy|check|delete)) ENV` +
 		`( \d\S+| --(point|from) \S+| --yes)*`
-	acceptsLoss = `kubectl annotate --overwrite namespace kube-system '?(\S*bastide/[^=]+)=([^' ]+)'?`
+	replacesWorker = `bastide node replace ENV ` + estateName + `-web-\d`
+	acceptsLoss    = `kubectl annotate --overwrite namespace kube-system '?(\S*bastide/[^=]+)=([^' ]+)'?`
 )
 
 // unplayableCommands are patterns for the beginnings of all other printed commands, each with the reason why the step
@@ -69,7 +70,8 @@ var unplayableCommands = map[string]string{
 	`scw block snapshot create`:               "takePrecaution plays it",
 	`scw rdb snapshot create`:                 "it is a precaution that changes no data",
 	`scw instance server detach-volume`:       "the model has no pods that would wait for the volume",
-	`bastide node replace`:                    "no history loses a node",
+	`bastide node replace`:                    "the model has no second control plane node, and keeps no disks",
+	`scw instance server reboot`:              "it would bring back the worker that the history has lost for good",
 	`bastide node reboot`:                     "the step reboot plays it",
 	`bastide node uncordon`:                   "the model has no pods that a cordon would keep away",
 	`scw block volume delete`:                 "the step undo plays it",

@@ -34,13 +34,14 @@ type World interface {
 // Player plays histories on one estate, as a user who has only the commands and what they print.
 type Player struct {
 	World
-	Env         string // the current checkout
-	Identity    string // the file with the age key
-	RealClock   bool   // a wait only makes objects older, and no day of the calendar passes
-	OneNode     bool   // the applications run on the control plane node
-	LoadsCopies bool   // the world can load the dump of a copy
-	Pod         Pod    // nil if the file has none
-	LoseEtcd    func() // deletes the data of etcd; nil if the world cannot
+	Env         string              // the current checkout
+	Identity    string              // the file with the age key
+	RealClock   bool                // a wait only makes objects older, and no day of the calendar passes
+	OneNode     bool                // the applications run on the control plane node
+	LoadsCopies bool                // the world can load the dump of a copy
+	Pod         Pod                 // nil if the file has none
+	LoseEtcd    func()              // deletes the data of etcd; nil if the world cannot
+	FailHost    func(server string) // stops a server without the knowledge of Scaleway; nil if the world cannot
 	Log         io.Writer
 	Counts      map[string]int // of the steps that were played, by kind
 
@@ -119,6 +120,9 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 	case "poison":
 		return p.write(ctx, ledger.Poison, ledger.Database)
 	case "lose":
+		if words[1] == "worker" {
+			return p.loseWorker(ctx)
+		}
 		return p.lose(ctx, words[1], ledger.Store(words[len(words)-1]))
 	case "redeploy":
 		return p.redeploy(ctx)
@@ -205,6 +209,16 @@ func (p *Player) lose(ctx context.Context, what string, volume ledger.Store) err
 		return err
 	}
 	return p.happened(ctx, hit...)
+}
+
+// loseWorker lets the host of the applications' worker fail, and waits until Kubernetes has given the node up.
+func (p *Player) loseWorker(ctx context.Context) error {
+	if p.FailHost == nil || !p.ledger.Last().Serving {
+		return errImpossible
+	}
+
+	p.FailHost(p.stores.worker(ctx).Servers[0].ID)
+	return errors.Join(p.Wait(ctx, time.Hour), p.happened(ctx))
 }
 
 func (p *Player) redeploy(ctx context.Context) error {

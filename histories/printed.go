@@ -34,7 +34,7 @@ func (c printedCommand) general() string {
 func (c printedCommand) is(pattern string) bool { return matches(pattern, c.general()) }
 
 func (c printedCommand) playable() bool {
-	return slices.ContainsFunc([]string{playableRestore, playableUpkeep, acceptsLoss}, c.is)
+	return slices.ContainsFunc([]string{playableRestore, playableUpkeep, replacesWorker, acceptsLoss}, c.is)
 }
 
 func (c printedCommand) known() bool {
@@ -96,7 +96,8 @@ func (o output) offers() []printedCommand {
 // followPrinted runs one of the commands that the last command has printed. It does not run all, because they can be
 // alternatives, such as restoring data and accepting its loss.
 func (p *Player) followPrinted(ctx context.Context, step script.Step) error {
-	wanted := map[string]string{"follow": ".*", "follow restore": playableRestore, "follow accept": acceptsLoss}
+	wanted := map[string]string{"follow": ".*", "follow restore": playableRestore, "follow accept": acceptsLoss,
+		"follow replace": replacesWorker}
 	offers := slices.DeleteFunc(slices.Clone(p.offers), func(c printedCommand) bool { return !c.is(wanted[step.Kind()]) })
 	if len(offers) == 0 {
 		return errImpossible

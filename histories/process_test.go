@@ -65,6 +65,7 @@ func playInProcess(t *testing.T, h script.History, counts map[string]int) (v ver
 		}
 		p.World = w
 		p.LoseEtcd = w.cluster.LoseEtcd
+		p.FailHost = w.cluster.PowerOff
 		p.Counts = counts
 		must(t, p.Begin(t.Context()))
 		v = play(t.Context(), p, h)

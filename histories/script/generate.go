@@ -60,6 +60,9 @@ func Generate(seed uint64) History {
 		}
 	}
 	g.add("write", g.withTypo(10, fmt.Sprint("restore cluster point=", g.IntN(8))))
+	if g.chance(15) {
+		g.add("write", "lose worker", "status", "follow replace", "recover")
+	}
 	return g.history
 }
 

@@ -11,6 +11,7 @@
 //	lose claim a             the claim is deleted, and its StatefulSet creates an empty one
 //	lose application b       with the pod: the StatefulSet is deleted with its claim, and only the file wants them
 //	lose database
+//	lose worker              its host fails, and its server still counts as running
 //	lose namespace           that of both claims
 //	retain a                 its volume gets the reclaim policy Retain; likewise b
 //	redeploy                 it is created again, with empty claims
@@ -29,6 +30,7 @@
 //	rescue                   etcd loses its data, and restore runs without flags
 //	follow to=1              the second playable command that the last step has printed, and so on in a circle
 //	follow restore to=1      likewise among its restores; follow accept, among the commands that accept a loss
+//	follow replace           the replacement of a worker that the last step has printed
 //	recover                  the advice of status, until the estate is healthy
 //
 // point=0 is the newest listed point, point=1 the one before, and so on in a circle. copy=0 is the same for the
@@ -82,8 +84,8 @@ type Step string
 type History []Step
 
 var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|(retain|stop|start) [ab]|` +
-	`lose (volume [ab]|claim [ab]|application b|database|namespace)|wait \d+h|recover|` +
-	`(rescue|resume|follow|follow restore|follow accept|` +
+	`lose (volume [ab]|claim [ab]|application b|database|namespace|worker)|wait \d+h|recover|` +
+	`(rescue|resume|follow|follow restore|follow accept|follow replace|` +
 	`round|round old|again|undo|destroy|edit ` + anyKey(surface.Edits) + `|` + anyKey(surface.Commands) + `|` +
 	`restore (cluster|etcd|database|namespace|claim [ab]|deleted [ab]|claims))( (point|copy|to|checkout|typo)=\d+)*` +
 	`( (kill-before|kill-after|refuse|interrupt)=` + anyKey(Calls) + `( nth=[1-9]\d*)?)?)$`)
