@@ -70,13 +70,17 @@ func (s stores) notServing(ctx context.Context) (waiting []application, err erro
 // warnings counts those about an object and its pods, and returns the text of one.
 func (s stores) warnings(ctx context.Context, about application) (count int, text string, err error) {
 	events, err := s.applications(ctx, "/api/v1/namespaces/"+about.Metadata.Namespace+"/events?fieldSelector=type=Warning")
+	if err != nil {
+		return 0, "", err
+	}
+
 	for _, e := range events {
 		if strings.HasPrefix(e.InvolvedObject.Name+"-", about.Metadata.Name+"-") {
 			count += max(1, e.Count)
 			text = e.Reason + ": " + e.Message
 		}
 	}
-	return count, text, err
+	return count, text, nil
 }
 
 // awaitServing waits until every workload is ready and every Service has its load balancer. It fails once Kubernetes
@@ -87,6 +91,10 @@ func (s stores) awaitServing(ctx context.Context) error {
 
 	err := until(ctx, func() bool {
 		waiting, err := s.notServing(ctx)
+		if err != nil { // the next reading tries again
+			return false
+		}
+
 		for _, a := range waiting {
 			count, text, unread := s.warnings(ctx, a)
 			before, seen := earlier[a.name()]
@@ -98,7 +106,7 @@ func (s stores) awaitServing(ctx context.Context) error {
 				stuck = ledger.ServingRule.Broken("%s is stuck: %s", a.name(), text)
 			}
 		}
-		return stuck != nil || (err == nil && len(waiting) == 0)
+		return stuck != nil || len(waiting) == 0
 	})
 	if err != nil {
 		return err

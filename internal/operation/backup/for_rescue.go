@@ -24,11 +24,16 @@ func TakeForRescue(ctx context.Context, s *session.Session) error {
 	defer cancel()
 
 	if err := takeForRescue(soon, s); err != nil && ctx.Err() == nil {
-		why, _ := outcome.Explain(err)
-		s.Notice(advice.Sayf("warning: no etcd snapshot contains this restore, so the loss of etcd would undo it: %s; %s",
-			why, TakeOne).Text)
+		WarnOfNoSnapshot(s.Notice, err)
 	}
 	return ctx.Err()
+}
+
+// WarnOfNoSnapshot tells the user that the snapshot with which a restore ends has failed.
+func WarnOfNoSnapshot(notice func(string), err error) {
+	why, _ := outcome.Explain(err)
+	notice(advice.Sayf("warning: no etcd snapshot contains this restore, so the loss of etcd would undo it: %s; %s",
+		why, TakeOne).Text)
 }
 
 func takeForRescue(ctx context.Context, s *session.Session) error {

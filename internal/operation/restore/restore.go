@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
 	"bastide/internal/operation/restore/syncpause"
 )
 
@@ -189,11 +190,15 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	}
 	r.Restored(result)
 
+	// The entry outlasts the snapshot, so that the next command takes one if this run is interrupted.
+	if err := r.target.TakeSnapshot(ctx); ctx.Err() != nil {
+		return ctx.Err()
+	} else if err != nil {
+		backup.WarnOfNoSnapshot(r.User.Notice, err)
+	}
+
 	if err == nil { // otherwise the same command tries the failed databases and readings again
 		r.closeRecord(ctx)
-	}
-	if err := r.target.TakeSnapshot(ctx); err != nil {
-		r.User.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
 	return errors.Join(err, result.Point.failure(), r.mismatchErr)
 }
