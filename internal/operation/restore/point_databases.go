@@ -79,7 +79,7 @@ func (d *pointDatabases) check(ctx context.Context) error {
 
 	if err := d.read(ctx); err != nil {
 		replacing := d.entry.Tried() && d.state.Record.Cluster.Halfway()
-		if d.options.skipsUnread() || replacing {
+		if d.options.skipsUnread() || replacing || ctx.Err() != nil {
 			return ctx.Err()
 		}
 
