@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"time"
 
 	release "helm.sh/helm/v4/pkg/release/v1"
 	batch "k8s.io/api/batch/v1"
@@ -185,6 +186,7 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 	logs := advice.Sayf("read its logs with `%s`",
 		advice.Kubectl("logs", "--namespace", o.Namespace, o.resource()+"/"+o.Name, "--all-containers"))
 	var failure error
+	began := time.Now()
 	unfinished := "(" + string(event) + " hook) has not finished"
 	err := r.insist(ctx, h.Object, unfinished, r.forStart(), func(ctx context.Context) error {
 		have, err := r.api.Find(ctx, h.Object)
@@ -199,6 +201,9 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 		}
 		done, failed := ended(have)
 		if done && !failed {
+			return nil
+		}
+		if failure = r.obstacleOfHook(ctx, have, hookName(event, h), failed || time.Since(began) > besideFence); failure != nil {
 			return nil
 		}
 		cause := r.hidden(r.everything()...).From(hookTrouble(ctx, r.api, have))

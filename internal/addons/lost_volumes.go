@@ -65,11 +65,16 @@ func (l *LostVolumes) find(ctx context.Context, api *kube.Client) ([]string, err
 	return claims, nil
 }
 
+// selectsPods reports whether podsOfWorkload can list the pods of an object.
+func selectsPods(o *kube.Object) bool {
+	return o.GetAPIVersion() == "apps/v1" || (o.GetAPIVersion() == "batch/v1" && o.GetKind() == "Job")
+}
+
 // blocks reports whether a workload has a pod that needs one of these claims. After an error it reports false, so the
 // rollout keeps waiting, and asks again.
 func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *kube.Object) bool {
 	claims, err := l.find(ctx, api)
-	if err != nil || len(claims) == 0 || !isReplicated(workload) {
+	if err != nil || len(claims) == 0 || !selectsPods(workload) {
 		return false
 	}
 
@@ -89,7 +94,7 @@ func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *ku
 // add-on out. Nothing in this run can repair the driver, and the result says so. After an error it reports false.
 func (r *rollout) awaitsLeftOutStorage(ctx context.Context, workload *kube.Object) bool {
 	leftOut := r.Partial != nil && findAddOn(r.all, estate.StorageName).missing != nil
-	if !leftOut || !isReplicated(workload) {
+	if !leftOut || !selectsPods(workload) {
 		return false
 	}
 
