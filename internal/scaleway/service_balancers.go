@@ -93,6 +93,11 @@ func (b Balancer) HasExactly(ids []string, fixed string) bool {
 	return len(ids) == len(b.Public) && !slices.ContainsFunc(ids, lacks)
 }
 
+// HasPrivate says whether the load balancer has one of the private addresses that a Service reserves.
+func (b Balancer) HasPrivate(ids []string) bool {
+	return slices.ContainsFunc(ids, func(id string) bool { return slices.Contains(b.Private, id) })
+}
+
 // HasAny says whether the load balancer has one of the public addresses that a Service reserves.
 func (b Balancer) HasAny(ids []string, fixed string) bool {
 	for id, address := range b.Public {

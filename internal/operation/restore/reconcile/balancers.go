@@ -63,10 +63,14 @@ func (s service) fits(b scaleway.Balancer) bool {
 
 // isAt says whether the load balancer fits, and has the address that the Service reserves.
 func (s service) isAt(b scaleway.Balancer) bool {
-	hasPrivate := slices.ContainsFunc(s.list("private-ip-ids"), func(id string) bool {
-		return slices.Contains(b.Private, id)
+	return s.fits(b) && (s.reservesPublic() || b.HasPrivate(s.list("private-ip-ids")))
+}
+
+// isTaken says whether the load balancer belongs to another Service.
+func (s service) isTaken(b scaleway.Balancer, all []service) bool {
+	return slices.ContainsFunc(all, func(other service) bool {
+		return other.UID != s.UID && (other.names(b) || other.isNamesake(b))
 	})
-	return s.fits(b) && (s.reservesPublic() || hasPrivate)
 }
 
 func (s service) names(b scaleway.Balancer) bool      { return path.Base(s.handle()) == b.ID }
@@ -77,11 +81,13 @@ func (s service) state() string {
 	return fmt.Sprint(s.UID, s.handle(), s.list("ip-ids"), s.list("private-ip-ids"), s.Spec.LoadBalancerIP)
 }
 
-// correctBalancer gives a Service in the etcd snapshot the load balancer that is named after it, if the one in its
-// annotation is gone, as after destroy. That cannot wait until the cluster runs: for a Service that reserves no
-// address, the cloud controller would create a second load balancer at once.
-func correctBalancer(s service, balancers func() []scaleway.Balancer) {
-	if !s.isManaged() || s.handle() == "" || slices.ContainsFunc(balancers(), s.names) {
+// correctBalancer gives a load balancer to a Service in the etcd snapshot that names none, or one that is gone. That is
+// the one which is named after it, as after destroy, or else the one with its private address. That cannot wait until
+// the cluster runs: unless the Service reserves a public address, the cloud controller would create a second load
+// balancer at once.
+func correctBalancer(s service, all []service, balancers func() []scaleway.Balancer) {
+	onlyPrivate := s.reserves() && !s.reservesPublic()
+	if !s.isManaged() || (s.handle() == "" && !onlyPrivate) || slices.ContainsFunc(balancers(), s.names) {
 		return
 	}
 
@@ -91,11 +97,16 @@ func correctBalancer(s service, balancers func() []scaleway.Balancer) {
 			return
 		}
 	}
+
+	if b, found := s.adoptable(balancers(), all); found && onlyPrivate {
+		s.Annotations[balancerID] = b.Handle()
+		s.Annotations[adoptedBalancer] = b.Handle()
+	}
 }
 
 // adoptBalancers gives each Service the load balancer that has its reserved address. The cloud controller would only
-// try to create another one, which fails while the address is in use. Scaleway is asked only when a Service is new or
-// has changed.
+// try to create another one. That fails while a public address is in use; for a private one, see addressElsewhere.
+// Scaleway is asked only when a Service is new or has changed.
 func (r *Reconciler) adoptBalancers(ctx context.Context) (left []mismatch, _ error) {
 	if !r.hasController {
 		return nil, nil
@@ -142,6 +153,8 @@ func (r *Reconciler) adoptBalancers(ctx context.Context) (left []mismatch, _ err
 		var open []mismatch
 		if b, found := s.adoptable(balancers, managed); found {
 			open = r.adopt(ctx, api, s, b)
+		} else {
+			open = s.addressElsewhere(balancers, managed)
 		}
 		if len(open) == 0 {
 			r.checked = append(r.checked, s.state())
@@ -161,10 +174,38 @@ func (s service) adoptable(balancers []scaleway.Balancer, all []service) (_ scal
 
 	b := balancers[at]
 	hasAnother := !s.names(b) && slices.ContainsFunc(balancers, s.names)
-	taken := slices.ContainsFunc(all, func(other service) bool {
-		return other.UID != s.UID && (other.names(b) || other.isNamesake(b))
+	return b, !hasAnother && !s.isTaken(b, all)
+}
+
+// addressElsewhere returns a mismatch if the Service has one load balancer, and its private address is at another. The
+// cloud controller creates a load balancer before it finds that address in use, and then never attaches it. Only the
+// user deletes one of the two.
+func (s service) addressElsewhere(balancers []scaleway.Balancer, all []service) []mismatch {
+	named := slices.IndexFunc(balancers, s.names)
+	at := slices.IndexFunc(balancers, func(b scaleway.Balancer) bool {
+		return !s.names(b) && b.HasPrivate(s.list("private-ip-ids"))
 	})
-	return b, !hasAnother && !taken
+	if named < 0 || at < 0 {
+		return nil
+	}
+
+	second, b := balancers[named], balancers[at]
+	text := fmt.Sprintf("the Service %s gets no traffic: it has the load balancer %s, but %s has its private address",
+		s.name(), second.ID, b.ID)
+	if !s.isAt(b) || s.isTaken(b, all) {
+		return []mismatch{{warning: true, text: text,
+			advice: advice.Run(advice.Command{"scw", "lb", "lb", "get", b.ID, "zone=" + b.Zone},
+				"shows that load balancer; free the address, or give the Service another one")}}
+	}
+
+	return []mismatch{{lasting: true, text: text, advice: advice.Run(s.annotate(b),
+		"gives it that load balancer; then delete "+second.ID+", which is still billed")}}
+}
+
+// annotate returns the command that gives the Service a load balancer.
+func (s service) annotate(b scaleway.Balancer) advice.Command {
+	return advice.Kubectl("annotate", "service", "--namespace", s.Namespace, s.Name, "--overwrite",
+		balancerID+"="+b.Handle())
 }
 
 // adopt writes the ID of a load balancer into a Service, and names the load balancer after that Service. The cloud
@@ -180,9 +221,7 @@ func (r *Reconciler) adopt(ctx context.Context, api *kube.Client, s service, b s
 
 		uri := "/api/v1/namespaces/" + s.Namespace + "/services/" + s.Name
 		if err := api.PatchAs(ctx, adopter, uri, change); err != nil {
-			annotate := advice.Kubectl("annotate", "service", "--namespace", s.Namespace, s.Name, "--overwrite",
-				balancerID+"="+b.Handle())
-			return []mismatch{{lasting: true, advice: advice.Run(annotate, "gives it that load balancer"),
+			return []mismatch{{lasting: true, advice: advice.Run(s.annotate(b), "gives it that load balancer"),
 				text: fmt.Sprintf("the Service %s did not get the load balancer %s: %v", s.name(), b.ID, err)}}
 		}
 

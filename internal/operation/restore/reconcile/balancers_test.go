@@ -122,10 +122,72 @@ func TestAServiceInTheSnapshotGetsTheLoadBalancerWithItsName(t *testing.T) {
 		s.Annotations = map[string]string{balancerID: c.handle, balancerAnnotation + "ip-ids": c.reserved}
 		balancers, _ := newEdgeWorld(t).Balancers(t.Context())
 
-		correctBalancer(service{s}, func() []scaleway.Balancer { return balancers })
+		correctBalancer(service{s}, nil, func() []scaleway.Balancer { return balancers })
 
 		if got := s.Annotations[balancerID]; got != c.want {
 			t.Errorf("%s: %s", name, got)
 		}
+	}
+}
+
+func TestAServiceInTheSnapshotGetsTheLoadBalancerWithItsPrivateAddress(t *testing.T) {
+	rival := service{&core.Service{}}
+	rival.UID = newerUID
+
+	for name, c := range map[string]struct {
+		handle string
+		own    bool
+		others []service
+		want   string
+	}{
+		"its load balancer is gone": {"zone/gone", true, nil, "zone/new"},
+		"it had none yet":           {"", true, nil, "zone/new"},
+		"it has another one":        {"zone/other", true, nil, "zone/other"},
+		"it is not the estate's":    {"zone/gone", false, nil, "zone/gone"},
+		"another Service has it":    {"zone/gone", true, []service{rival}, "zone/gone"},
+	} {
+		s := &core.Service{Spec: core.ServiceSpec{Type: core.ServiceTypeLoadBalancer}}
+		s.UID = restoredUID
+		s.Annotations = map[string]string{balancerID: c.handle, balancerAnnotation + "private-ip-ids": "inner"}
+		balancers, _ := newEdgeWorld(t).Balancers(t.Context())
+		balancers[0].Own = c.own
+
+		correctBalancer(service{s}, c.others, func() []scaleway.Balancer { return balancers })
+
+		if got := s.Annotations[balancerID]; got != c.want {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestASecondLoadBalancerThatLacksThePrivateAddressIsReported(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*world)
+		fails  bool
+		says   string
+	}{
+		"the estate has the address": {func(*world) {}, true, balancerID + "=zone/new"},
+		"another owner has it":       {func(w *world) { w.balancer.Own = false }, false, "scw lb lb get new"},
+		"the address is free":        {func(w *world) { w.balancer.Private = nil }, false, ""},
+		"the advice was followed":    {func(w *world) { w.edit("services", "zone/other", "zone/new") }, false, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newEdgeWorld(t)
+			w.edit("services", `ip-ids": "ip"`, `private-ip-ids": "inner"`)
+			w.edit("services", "zone/gone", "zone/other")
+			c.change(w)
+
+			for range 2 { // the Service must not count as checked
+				left, err := w.adoptBalancers(t.Context())
+				if err != nil {
+					t.Fatal(err)
+				}
+
+				says := strings.Contains(fmt.Sprint(left), c.says) && (len(left) == 0) == (c.says == "")
+				if fails := w.report(left) != nil; fails != c.fails || !says || w.patches > 0 {
+					t.Errorf("after %d patches: %v", w.patches, left)
+				}
+			}
+		})
 	}
 }

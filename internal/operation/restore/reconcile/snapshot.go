@@ -14,6 +14,7 @@ import (
 	core "k8s.io/api/core/v1"
 	storage "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -27,7 +28,7 @@ func (r *Reconciler) CorrectSnapshot(
 	ctx context.Context, f *os.File, keys snapshot.Keys, atScaleway map[string]scaleway.BlockVolume,
 ) error {
 	objects, _, err := snapshot.Objects(f, keys, func(key string) bool {
-		return strings.HasPrefix(key, "persistentvolumes/")
+		return strings.HasPrefix(key, "persistentvolumes/") || strings.HasPrefix(key, "services/specs/")
 	})
 	if err != nil {
 		return err
@@ -59,6 +60,7 @@ func (r *Reconciler) CorrectSnapshot(
 		return all
 	})
 
+	services := servicesAmong(objects)
 	folders := []string{"minions", "volumeattachments", "persistentvolumes", "persistentvolumeclaims", "services/specs"}
 	err = keys.Rewrite(f, folders, func(o runtime.Object) bool {
 		if n, isNode := o.(*core.Node); isNode {
@@ -66,7 +68,8 @@ func (r *Reconciler) CorrectSnapshot(
 			delete(unmarked, n.Name)
 		}
 		if s, isService := o.(*core.Service); isService && r.hasController {
-			correctBalancer(service{s}, balancers)
+			correctBalancer(service{s}, services, balancers)
+			services = append(services, service{s}) // no later Service gets the same load balancer
 		}
 		return volumes.edit(o)
 	})
@@ -80,6 +83,17 @@ func (r *Reconciler) CorrectSnapshot(
 	}
 	reboots.Wait()
 	return nil
+}
+
+// servicesAmong returns the Services among the objects, with only what shows which load balancer each one has.
+func servicesAmong(objects []*unstructured.Unstructured) (all []service) {
+	for _, o := range objects {
+		if o.GetKind() == "Service" {
+			meta := metav1.ObjectMeta{UID: o.GetUID(), Annotations: o.GetAnnotations()}
+			all = append(all, service{&core.Service{ObjectMeta: meta}})
+		}
+	}
+	return all
 }
 
 // unmount frees the volumes of a node that the etcd snapshot lacks. No Node marks them as in use, so the storage driver
