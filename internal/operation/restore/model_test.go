@@ -65,6 +65,7 @@ func (m *model) run(command string) error {
 	case verb == "bastide restore ENV":
 		o := Options{Unsaved: m.unsaved, Restored: func(r Restored) { m.result = r }, CameBack: func() {}}
 		o.Confirmed = slices.Contains(words, "--confirm")
+		o.Continue = slices.Contains(words, "--continue")
 		if i := slices.Index(words, "--snapshot"); i > 0 {
 			o.ID = words[i+1]
 		}

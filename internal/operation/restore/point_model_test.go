@@ -224,6 +224,22 @@ func TestASecondRestoreOfEtcdRestores(t *testing.T) {
 	}
 }
 
+func TestContinueDoesNotStartOverIfTheMarkIsGone(t *testing.T) {
+	t.Parallel()
+	kills := killsOf(t, restorePoint)
+	w := kills[len(kills)-1]
+	w.committed = 9
+	w.mark, w.token = "", ""
+	w.settle()
+	m := &model{world: w}
+
+	err := m.run("bastide restore ENV --continue --confirm")
+
+	if err == nil || !strings.Contains(err.Error(), "does not show its mark") || m.committed != 9 {
+		t.Errorf("got %v, want a refusal that keeps the later writes: %+v", err, m.world)
+	}
+}
+
 func TestAFailedProofLeavesTheClusterRunning(t *testing.T) {
 	t.Parallel()
 	for _, m := range []*model{{badDump: true}, {badUndo: true}} {

@@ -78,10 +78,14 @@ func (o Options) names(e restores.Entry) bool {
 
 // startOver begins a new restore instead of one whose data the cluster has used since, and whose mark cannot be read.
 func (r *restore) startOver(ctx context.Context, s diagnosis.State) error {
-	if !r.named() && s.Works() && !s.Returned {
-		return outcome.Refuse("nothing was restored",
-			"the restore of "+r.earlier.SourceName()+" is unfinished, but Kubernetes does not show its mark",
+	why := "the restore of " + r.earlier.SourceName() + " is unfinished, but Kubernetes does not show its mark"
+	switch works := s.Works() && !s.Returned; {
+	case works && (r.given.Continue || !r.named()):
+		return outcome.Refuse("nothing was restored", why,
 			advice.Sayf("end it with `%s`; to take the cluster back, add --snapshot or --point", advice.Up()))
+	case r.given.Continue:
+		return outcome.Refuse("nothing was restored", why,
+			advice.Sayf("if etcd does not come back, begin a new restore with `%s`", advice.Bastide("restore", advice.Env)))
 	}
 
 	if r.given.named() {
