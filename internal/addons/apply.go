@@ -300,7 +300,7 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 	if text == "" || r.awaitsFencedDatabase(ctx, have) {
 		return nil
 	}
-	if r.Lost.blocks(ctx, r.api, have) || r.awaitsLeftOutStorage(ctx, have) {
+	if r.Lost.inNamespaceOf(ctx, r.api, have) || r.Lost.blocks(ctx, r.api, have) || r.awaitsLeftOutStorage(ctx, have) {
 		return nil
 	}
 	if done, err := r.readyWithoutDead(ctx, have); done || err != nil {

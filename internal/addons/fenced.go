@@ -22,10 +22,10 @@ func (r *rollout) awaitsFencedDatabase(ctx context.Context, have *kube.Object) b
 	return len(fenced) > 0
 }
 
-// FencedDatabases returns a line for each fenced database, with its next step. It looks for them only after a restore,
-// or if a rollout has not waited because of one.
+// FencedDatabases returns a line for each fenced database, with its next step. It reports a failure to read only
+// after a restore, or if a rollout has not waited because of one.
 func (l *Layer) FencedDatabases(ctx context.Context) (lines []string) {
-	if l == nil || l.API == nil || (l.Lost == nil && !l.skippedFenced.Load()) {
+	if l == nil || l.API == nil {
 		return nil
 	}
 
@@ -35,7 +35,7 @@ func (l *Layer) FencedDatabases(ctx context.Context) (lines []string) {
 		defer api.Close()
 		fenced, err = cnpg.ListFenced(ctx, api, "")
 	}
-	if err != nil {
+	if expectsOne := l.Lost != nil || l.skippedFenced.Load(); err != nil && expectsOne {
 		return []string{"could not check whether a database is fenced: " + err.Error()}
 	}
 

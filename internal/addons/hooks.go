@@ -203,7 +203,8 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 		if done && !failed {
 			return nil
 		}
-		if failure = r.obstacleOfHook(ctx, have, hookName(event, h), failed || time.Since(began) > besideFence); failure != nil {
+		hadItsChance := failed || time.Since(began) > besideObstacle
+		if failure = r.obstacleOfHook(ctx, have, hookName(event, h), hadItsChance); failure != nil {
 			return nil
 		}
 		cause := r.hidden(r.everything()...).From(hookTrouble(ctx, r.api, have))

@@ -10,18 +10,19 @@ import (
 	"bastide/internal/workload/cnpg"
 )
 
-// besideFence is how long a hook may run in the namespace of a fenced database, because it might not need that database.
-const besideFence = time.Minute
+// besideObstacle is how long a hook may run next to a fenced database or a lost volume, because it might need neither.
+const besideObstacle = time.Minute
 
 // obstacleOfHook returns an error if a restore has left something that keeps a hook from finishing. Unlike a workload, a
 // hook cannot be skipped, because the rest of its chart depends on it. hadItsChance says that it has failed, or has run
-// for besideFence.
+// for besideObstacle.
 func (r *rollout) obstacleOfHook(ctx context.Context, hook *kube.Object, name string, hadItsChance bool) error {
 	what := "the add-on " + r.name + " is not applied, because its " + name + " cannot finish"
 	thenUp := advice.Sayf("when that is solved, run `%s`", advice.Up())
 
-	if r.Lost.blocks(ctx, r.api, hook) || r.awaitsLeftOutStorage(ctx, hook) {
-		return outcome.Fail(what, "its pod cannot get a volume",
+	besideLoss := hadItsChance && r.Lost.inNamespaceOf(ctx, r.api, hook)
+	if besideLoss || r.Lost.blocks(ctx, r.api, hook) || r.awaitsLeftOutStorage(ctx, hook) {
+		return outcome.Fail(what, "a pod in its namespace cannot get its volume",
 			advice.Sayf("follow the advice of `%s`", advice.Bastide("status", advice.Env)).And(thenUp))
 	}
 	if !hadItsChance {

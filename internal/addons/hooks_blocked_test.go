@@ -22,9 +22,10 @@ func TestARolloutDoesNotAwaitAHookThatARestoreHasBlocked(t *testing.T) {
 	)
 
 	for name, c := range map[string]struct{ database, lostClaim, want string }{
-		"a fenced database": {database: fenced, want: "the database web/pg is fenced"},
-		"a lost volume":     {lostClaim: "web/files", want: "its pod cannot get a volume"},
-		"another's volume":  {lostClaim: "web/other", want: "it still runs"},
+		"a fenced database":    {database: fenced, want: "the database web/pg is fenced"},
+		"a lost volume":        {lostClaim: "web/files", want: "cannot get its volume"},
+		"a neighbour's volume": {lostClaim: "web/other", want: "cannot get its volume"},
+		"another namespace":    {lostClaim: "blog/files", want: "it still runs"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			api, err := kube.New("http://cluster", answers{

@@ -65,6 +65,16 @@ func (l *LostVolumes) find(ctx context.Context, api *kube.Client) ([]string, err
 	return claims, nil
 }
 
+// inNamespaceOf reports whether one of these claims is in the namespace of an object. The object might be its owner or
+// its client, so it might never become ready. After an error it reports false.
+func (l *LostVolumes) inNamespaceOf(ctx context.Context, api *kube.Client, o *kube.Object) bool {
+	claims, err := l.find(ctx, api)
+	if err != nil || o.GetNamespace() == "kube-system" {
+		return false
+	}
+	return slices.ContainsFunc(claims, func(claim string) bool { return strings.HasPrefix(claim, o.GetNamespace()+"/") })
+}
+
 // selectsPods reports whether podsOfWorkload can list the pods of an object.
 func selectsPods(o *kube.Object) bool {
 	return o.GetAPIVersion() == "apps/v1" || (o.GetAPIVersion() == "batch/v1" && o.GetKind() == "Job")
@@ -123,10 +133,16 @@ func (l *Layer) LostClaims(ctx context.Context) (lines []string) {
 	}
 
 	for _, claim := range claims {
-		namespace, name, _ := strings.Cut(claim, "/")
+		namespace, _, _ := strings.Cut(claim, "/")
+		restore := advice.Bastide("restore", advice.Env, "--namespace", namespace)
+		for _, other := range claims { // those of a replicated database have to come back together
+			if name, isBeside := strings.CutPrefix(other, namespace+"/"); isBeside {
+				restore = restore.With("--claim", name)
+			}
+		}
+
 		lines = append(lines, advice.Sayf("the claim %s has lost its volume, so its pods cannot start; "+
-			"bring its data back from a restore point with `%s`", claim,
-			advice.Bastide("restore", advice.Env, "--namespace", namespace, "--claim", name)).Text)
+			"bring its data back from a restore point with `%s`", claim, restore).Text)
 	}
 	return lines
 }
