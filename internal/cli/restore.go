@@ -122,6 +122,7 @@ func (r *restorer) claims(ctx context.Context, s operation.Env) error {
 	}
 	if err == nil {
 		r.ui.Result("claims-restored", describeClaimsRestored(done), done)
+		r.showFenced(done.Fenced)
 	}
 	return err
 }

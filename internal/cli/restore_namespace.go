@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bastide/internal/operation/restore"
+	"bastide/internal/ui"
 	"bastide/internal/outcome/advice"
 )
 
@@ -46,7 +47,15 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 		a.ui.Notice("left out: " + line)
 	}
 	a.ui.Result("namespace-restored", text+lines("", r.GitOps.Lines()), r)
+	a.showFenced(r.Fenced)
 	return r.Failure()
+}
+
+// showFenced ends the restore of a part as incomplete if it leaves a database down.
+func (a *app) showFenced(fenced []string) {
+	if len(fenced) > 0 {
+		a.ui.Verdict(ui.Verdict{Skipped: fenced, Sentence: "the data is restored, but a database is down until it has a new archive"})
+	}
 }
 
 func describeClaimsRestored(r restore.ClaimsRestored) string {

@@ -31,7 +31,10 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 
 	var stores []string
 	if r.Point != "" {
-		stores = append(r.point.stores.Describe(), r.source.fences...)
+		stores = r.point.stores.Describe()
+	}
+	if d != nil {
+		stores = append(stores, d.fences...)
 	}
 	saved, unsaved := r.describeUndo(v.Etcd, m)
 	held, applied := addOns.describe()

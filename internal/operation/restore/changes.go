@@ -77,7 +77,7 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 		}
 	}
 
-	t.err = t.readVolumes(ctx, c, v, d)
+	t.err = cmp.Or(t.readVolumes(ctx, c, v, d), c.announceEarlierVolumes(ctx, v, d))
 
 	for claim, volume := range t.then {
 		if t.now[claim] != volume && !t.restores(claim) && !t.rebuild {

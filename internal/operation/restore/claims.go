@@ -33,6 +33,7 @@ type ClaimsRestored struct {
 	GitOps     syncpause.Result    `json:"gitops,omitzero"`
 
 	WithNamespace *NamespaceRestored `json:"-"` // the namespace was gone, and came back first
+	Fenced        []string           `json:"-"` // the lines of OtherData about databases that are down
 }
 
 // claimRestore gives some claims of a namespace the data of one restore point, or the volumes that they used before.
@@ -270,6 +271,7 @@ func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
 // readBack fills in the result, with the command that undoes the restore.
 func (r *claimRestore) readBack(ctx context.Context, s *namespace.SwapSurvey) (err error) {
 	r.result.Namespace = r.Namespace
+	r.result.Fenced = s.Fenced()
 	r.result.OtherData = append(r.result.OtherData, s.DatabaseWarnings()...)
 
 	r.result.Claims, err = s.ReadBack(ctx)

@@ -29,6 +29,10 @@ func (c cluster) Refresh(ctx context.Context, v *operation.Survey, d *Data) erro
 		return fmt.Errorf("separating the snapshot %s from its old estate: %w", d.ID, err)
 	}
 
+	if err := c.fenceEarlierVolumes(ctx, v, d, keys); err != nil {
+		return fmt.Errorf("looking for databases with earlier volumes in the snapshot %s: %w", d.ID, err)
+	}
+
 	editErr := refresh.Snapshot(d.file, keys, v.Estate, facts, d.old.separated)
 	if editErr == nil {
 		editErr = nameNewServers(d, keys, v.Now())

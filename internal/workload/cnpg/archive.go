@@ -107,6 +107,9 @@ func isFenced(o *kube.Object) bool {
 	return have[archiveAnnotation] != "" && stopped
 }
 
+// IsFenced reports whether a restore had fenced the database when it was read.
+func (d Database) IsFenced() bool { return isFenced(d.Object) }
+
 // FenceCaution returns what the user has to know before a restore that fences a database. It has no last full stop.
 func FenceCaution(database metav1.Object) string {
 	return "The database " + titleOf(database) + " archives its WAL, so CloudNativePG's own recovery can reach newer " +
@@ -152,6 +155,10 @@ func nextStep(o *kube.Object) advice.Advice {
 	unused := o.GetAnnotations()[archiveAnnotation]
 
 	switch a, archives := archiveOf(o); {
+	case (Database{Object: o}).Paused(): // the operator would start a standby as the primary, and rewind the real one
+		return advice.Sayf("its restore has not chosen the primary yet, so continue that first, as `%s` says; to give it "+
+			"up, and lose the rows that only another instance has, remove the annotation %s",
+			advice.Bastide("status", advice.Env), pausedAnnotation)
 	case !archives:
 		return advice.Sayf("it no longer archives its WAL, so start it with `%s`", lift)
 	case a.pointer == "": // the command is only text, because it is not the first thing to do

@@ -154,3 +154,13 @@ func TestARestoreDoesNotResumeTheOperatorOfAFencedDatabase(t *testing.T) {
 		t.Errorf("the annotations are %v, want a paused operator and no work for a later run", have)
 	}
 }
+
+func TestTheFenceIsNotLiftedBeforeTheElection(t *testing.T) {
+	o := parse(t, databaseText(withStore))
+	markFenced(o)
+	markPaused(o)
+
+	if next := nextStep(o); strings.Contains(next.Text, "kubectl") || !strings.Contains(next.Text, "continue that first") {
+		t.Errorf("the advice is %q, want to continue the restore", next.Text)
+	}
+}

@@ -66,4 +66,9 @@ func TestASwapFencesBeforeItReplacesAClaim(t *testing.T) {
 	if d.NeedsFence(s.olderClaims()) {
 		t.Error("a claim that gets its newest volume back needs no fence")
 	}
+
+	old.Spec.VolumeName = "of-a-recreated-database"
+	if !d.NeedsFence(s.olderClaims()) {
+		t.Error("the recreated database has written to its archive, so the earlier volume needs a fence")
+	}
 }

@@ -264,6 +264,8 @@ type Restored struct {
 
 	GitOps syncpause.Result `json:"gitops,omitzero"`
 
+	Fenced []string `json:"-"` // the lines of OtherData about databases that are down
+
 	lost []string // those of Gone that were meant to stay
 }
 
@@ -287,7 +289,8 @@ func (r Restored) Failure() error {
 func (s *Survey) Result() Restored {
 	r := Restored{Namespace: s.name(), Snapshot: s.Content.Snapshot, Point: s.Point(), OtherData: s.otherData(),
 		Objects: len(s.missing) + len(s.claims) - len(s.refused()), Refused: s.refused(), Unchanged: s.whole()}
-	r.OtherData = append(r.OtherData, s.fenced().notices()...)
+	r.Fenced = s.fenced().notices()
+	r.OtherData = append(r.OtherData, r.Fenced...)
 	r.NewPorts = slices.Sorted(slices.Values(s.answers.newPorts))
 	for _, c := range s.claims {
 		if _, refused := s.answers.refused[nameOf(c.Object)]; refused {

@@ -8,10 +8,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// olderClaims returns the claims that still have to get other data than their newest.
+// olderClaims returns the claims that still have to get other data than their newest. That includes a lost volume which
+// comes back, because the claim's current volume has had a history of its own.
 func (s *SwapSurvey) olderClaims() (older []metav1.Object) {
 	for _, x := range s.exchanges {
-		rollsBack := !x.Beside && !x.note.Returns
+		leavesAVolume := x.replacesData() && x.old.Spec.VolumeName != ""
+		rollsBack := (!x.Beside && !x.note.Returns) || leavesAVolume
 		if rollsBack && x.note.Claim != nil && !s.done(x) {
 			older = append(older, x.note.Claim)
 		}
@@ -71,10 +73,21 @@ func (s *SwapSurvey) database(name string) *swappedDatabase {
 	return nil
 }
 
+// Fenced returns a line for each database that is fenced after the swap, by this run or by an interrupted one.
+func (s *SwapSurvey) Fenced() []string {
+	all := slices.Clone(s.fences)
+	for _, d := range s.databases {
+		if d.IsFenced() {
+			all = append(all, d.Sequence)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(all.notices())))
+}
+
 // DatabaseWarnings names the databases that are fenced after the swap, and the standbys that cannot follow their
 // primary.
 func (s *SwapSurvey) DatabaseWarnings() []string {
-	lines := s.fences.notices()
+	lines := s.Fenced()
 	for _, d := range s.databases {
 		lines = append(lines, d.warnings...)
 	}
