@@ -73,14 +73,14 @@ func findDeleted(
 	return out, denied, nil
 }
 
-// checkUse returns a finding if the resource was deleted, and otherwise nil.
+// checkUse returns a finding if the resource was deleted or a Service cannot get its address, and otherwise nil.
 func checkUse(ctx context.Context, v *session.Survey, u addons.Use, all []addons.Use) (*finding, error) {
 	gone, err := v.Cloud.Deleted(ctx, v.Inventory, u.Kind, u.Handle)
 	if err != nil {
 		return nil, err
 	}
 	if !gone {
-		return nil, nil
+		return checkWaiting(ctx, v, u, all)
 	}
 
 	zone, id, _ := strings.Cut(u.Handle, "/")
@@ -116,13 +116,12 @@ func subjectOfUse(u addons.Use) string {
 func checkBalancer(ctx context.Context, v *session.Survey, u addons.Use, all []addons.Use) (*finding, error) {
 	zone, id, _ := strings.Cut(u.Handle, "/")
 
-	reservesAddress := len(u.Reserved) > 0 || u.Fixed != ""
-	if reservesAddress && !u.External {
+	if reservesAddress(u) {
 		balancers, err := scaleway.Attachments{Cloud: v.Cloud, Inventory: v.Inventory}.Balancers(ctx)
 		if err != nil && !api.Forbidden(err) {
 			return nil, err
 		}
-		if found := addressInUse(u, id, balancers, all); found != nil {
+		if found := addressInUse(u, "Scaleway has no load balancer "+id, balancers, all); found != nil {
 			return found, nil
 		}
 	}
@@ -135,9 +134,11 @@ func checkBalancer(ctx context.Context, v *session.Survey, u addons.Use, all []a
 }
 
 // addressInUse returns a finding if another load balancer has a reserved address of the Service, and otherwise nil.
-// The cloud controller cannot create a new one at that address.
-func addressInUse(u addons.Use, id string, balancers []scaleway.Balancer, all []addons.Use) *finding {
-	at := slices.IndexFunc(balancers, func(b scaleway.Balancer) bool { return b.HasAny(u.Reserved, u.Fixed) })
+// The cloud controller cannot create a new one at that address. state says which load balancer the Service has.
+func addressInUse(u addons.Use, state string, balancers []scaleway.Balancer, all []addons.Use) *finding {
+	at := slices.IndexFunc(balancers, func(b scaleway.Balancer) bool {
+		return b.HasAny(u.Reserved, u.Fixed) || b.HasPrivate(u.Private)
+	})
 	if at < 0 {
 		return nil
 	}
@@ -145,10 +146,10 @@ func addressInUse(u addons.Use, id string, balancers []scaleway.Balancer, all []
 	b := balancers[at]
 	subject := subjectOfUse(u)
 	f := newFinding(rankRest, problem.LoadBalancerDeleted, subject,
-		subject+" gets no traffic: Scaleway has no load balancer "+id+", and its address is in use by "+b.ID)
+		subject+" gets no traffic: "+state+", and its address is in use by "+b.ID)
 
 	taken := slices.ContainsFunc(all, func(other addons.Use) bool { return other.Handle == b.Handle() })
-	if taken || !b.Own || !b.HasExactly(u.Reserved, u.Fixed) {
+	if taken || !b.Own || (reservesPublic(u) && !b.HasExactly(u.Reserved, u.Fixed)) {
 		return f.run(advice.Command{"scw", "lb", "lb", "get", b.ID, "zone=" + b.Zone},
 			"shows that load balancer; free the address, or give the Service another one")
 	}

@@ -165,6 +165,7 @@ func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Propos
 	if u.clearing && !p.Plan.Empty() {
 		p.More = true // the old nodes' addresses are released after the firewalls have changed
 	}
+	u.adoptBalancers(p, v)
 	askForName(p)
 	return p, nil
 }

@@ -46,8 +46,9 @@ var (
 		Name:     "load-balancer-deleted",
 		Topic:    OfWorkloads,
 		Severity: Critical,
-		Meaning:  "A Service gets no traffic, because its load balancer was deleted at Scaleway.",
-		Do: advice.Say("Run the command in the message. It makes the cloud controller create a new load balancer, " +
+		Meaning: "A Service gets no traffic, because its load balancer was deleted at Scaleway, or another one has " +
+			"its address.",
+		Do: advice.Say("Run the command in the message. It gives the Service a load balancer, " +
 			"with the old address if possible."),
 	})
 

@@ -19,7 +19,7 @@ import (
 const (
 	balancerID = balancerAnnotation + "id"
 
-	// adoptedBalancer is the annotation that names the load balancer which a restore has given to a Service.
+	// adoptedBalancer is the annotation that names the load balancer which bastide has given to a Service.
 	adoptedBalancer = "bastide/adopted-load-balancer"
 	// adopter is the manager of both annotations. It differs from that of the add-ons, whose manifests lack them.
 	adopter = "bastide-restore"
@@ -75,6 +75,12 @@ func (s service) isTaken(b scaleway.Balancer, all []service) bool {
 
 func (s service) names(b scaleway.Balancer) bool      { return path.Base(s.handle()) == b.ID }
 func (s service) isNamesake(b scaleway.Balancer) bool { return b.ServiceUID() == string(s.UID) }
+
+func (s service) waits() bool { return len(s.Status.LoadBalancer.Ingress) == 0 }
+
+func (s service) wasAdopted() bool {
+	return s.handle() != "" && s.Annotations[adoptedBalancer] == s.handle()
+}
 
 // state returns all that decides which load balancer the Service adopts.
 func (s service) state() string {
@@ -135,10 +141,13 @@ func (r *Reconciler) adoptBalancers(ctx context.Context) (left []mismatch, _ err
 			unchecked = append(unchecked, s)
 		}
 
-		adopted := s.handle() != "" && s.Annotations[adoptedBalancer] == s.handle()
-		if adopted && len(s.Status.LoadBalancer.Ingress) == 0 {
+		if s.wasAdopted() && s.waits() {
 			left = append(left, s.notTakenOver())
 		}
+	}
+
+	if r.mayAdopt != nil {
+		unchecked = slices.DeleteFunc(unchecked, func(s service) bool { return !r.mayAdopt(s, managed) })
 	}
 	if len(unchecked) == 0 {
 		return left, nil
@@ -242,6 +251,6 @@ func (r *Reconciler) adopt(ctx context.Context, api *kube.Client, s service, b s
 
 func (s service) notTakenOver() mismatch {
 	describe := advice.Kubectl("describe", "service", "--namespace", s.Namespace, s.Name)
-	return mismatch{warning: true, advice: advice.Run(describe, "shows its events"),
+	return mismatch{warning: true, passing: true, advice: advice.Run(describe, "shows its events"),
 		text: "the cloud controller has not yet updated the load balancer of " + s.name()}
 }

@@ -4,7 +4,7 @@
 // pod has moved is then at a server for which Kubernetes has no attachment, and the storage driver never takes it from
 // there. So Start detaches it, once that node has unmounted it. Start also gives each Service the load balancer that
 // has its reserved address. ReadBack waits until volumes, addresses and load balancers are right. Nothing is remembered
-// between these steps, so any later run can continue.
+// between these steps, so any later run can continue. AdoptDuring adopts for a Service that comes after the restore.
 package reconcile
 
 import (
@@ -69,6 +69,9 @@ type Reconciler struct {
 	// Whether the estate has the add-ons that attach volumes, and that keep load balancers.
 	hasDriver, hasController bool
 
+	// mayAdopt chooses the Services for which Scaleway is asked. It is nil in a restore, which asks for all.
+	mayAdopt func(s service, all []service) bool
+
 	announced sync.Map             // the texts of noticeOnce
 	firstSeen map[string]time.Time // when each mismatch was first seen
 	resynced  []string             // the load balancers that the cloud controller was asked to set again
@@ -99,37 +102,48 @@ func New(v *session.Survey, notice func(string)) *Reconciler {
 // Start moves volumes and adopts load balancers in the background while a plan is applied, because an add-on may wait
 // for either. It leaves all errors to ReadBack.
 func (r *Reconciler) Start(ctx context.Context) (stop func()) {
+	return inBackground(ctx, r.keepMoving, r.keepAdopting)
+}
+
+// inBackground starts each loop. stop cancels them, and waits for their end.
+func inBackground(ctx context.Context, loops ...func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
-	work.Go(func() {
-		for ctx.Err() == nil {
-			left, err := r.moveVolumes(ctx) // after an error, left is empty and the loop tries again
-			if err == nil && len(left) == 0 {
-				return
-			}
-			r.explainWait(left, time.Now())
-
-			select {
-			case <-ctx.Done():
-			case <-time.After(pauses.Max):
-			}
-		}
-	})
-
-	work.Go(func() {
-		for r.hasController && ctx.Err() == nil { // until the end, because any add-on may bring a Service
-			_, _ = r.adoptBalancers(ctx)
-
-			select {
-			case <-ctx.Done():
-			case <-time.After(pauses.Max):
-			}
-		}
-	})
+	for _, loop := range loops {
+		work.Go(func() { loop(ctx) })
+	}
 
 	return func() {
 		cancel()
 		work.Wait()
+	}
+}
+
+// keepMoving moves volumes until none is left.
+func (r *Reconciler) keepMoving(ctx context.Context) {
+	for ctx.Err() == nil {
+		left, err := r.moveVolumes(ctx) // after an error, left is empty and the loop tries again
+		if err == nil && len(left) == 0 {
+			return
+		}
+		r.explainWait(left, time.Now())
+
+		select {
+		case <-ctx.Done():
+		case <-time.After(pauses.Max):
+		}
+	}
+}
+
+// keepAdopting adopts load balancers until it is cancelled, because any add-on may bring a Service.
+func (r *Reconciler) keepAdopting(ctx context.Context) {
+	for r.hasController && ctx.Err() == nil {
+		_, _ = r.adoptBalancers(ctx)
+
+		select {
+		case <-ctx.Done():
+		case <-time.After(pauses.Max):
+		}
 	}
 }
 
@@ -140,6 +154,7 @@ type mismatch struct {
 	lasting bool // waiting is unlikely to help
 	final   bool // it is caused by a dead worker, which gets no second wait
 	warning bool // it neither fails the restore nor prolongs the wait
+	passing bool // it is usual after an adoption, so an ordinary up does not mention it
 }
 
 // explainWait prints a mismatch once, after it has lasted for a while. Otherwise the user would see only a pod that
