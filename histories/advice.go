@@ -23,6 +23,7 @@ const lockExpiry = 2 * time.Minute
 var (
 	remedy = regexp.MustCompile(
 		"`bastide ((?:restore|up|maintain|etcd snapshot|backup (?:create|copy|check|delete)) [^`]+)`")
+	keyScript       = regexp.MustCompile("`(bastide iam [^`]+)`")
 	furtherFlag     = regexp.MustCompile(`add (--partial|--no-last-snapshot)`)
 	fromUndoPoint   = regexp.MustCompile(`if you want that state, restore with ([^;]+)`)
 	strayDatabase   = regexp.MustCompile(`scw rdb database delete instance-id=(\S+) name=(\w+)`)
@@ -63,11 +64,8 @@ func (p *Player) followAdvice(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if status.exit == 0 && p.RealClock {
-			return p.stores.awaitServing(ctx)
-		}
-		if status.exit == 0 { // the model has no pods or load balancers that could be missing
-			return nil
+		if status.exit == 0 {
+			return p.judgeRecovery(ctx)
 		}
 		if len(status.causes) == 0 {
 			return ledger.AdviceRule.Broken("status fails, and names no problem")
@@ -77,6 +75,17 @@ func (p *Player) followAdvice(ctx context.Context) error {
 		}
 	}
 	return ledger.AdviceRule.Broken("%d commands have not", mostAdvice)
+}
+
+// judgeRecovery checks that the cluster's programs can work, once status has passed.
+func (p *Player) judgeRecovery(ctx context.Context) error {
+	if err := p.judgeKeys(ctx); err != nil {
+		return err
+	}
+	if !p.RealClock { // the model has no pods or load balancers that could be missing
+		return nil
+	}
+	return p.stores.awaitServing(ctx)
 }
 
 func (p *Player) solve(ctx context.Context, c cause) error {
@@ -99,6 +108,11 @@ func (p *Player) solve(ctx context.Context, c cause) error {
 	case unclaimedVolume.MatchString(c.Advice): // the user cannot tell whose it is, and RescueRule has judged the claims
 		patch := `{"metadata": {"annotations": {"` + unclaimedVolume.FindStringSubmatch(c.Advice)[1] + `": "let-go"}}}`
 		return expect(p.Kubernetes(ctx, http.MethodPatch, "/api/v1/namespaces/kube-system", patch))
+	case keyScript.MatchString(c.Advice): // the advice goes on with up
+		if err := p.createKeys(ctx, printedCommand(keyScript.FindStringSubmatch(c.Advice)[1])); err != nil {
+			return err
+		}
+		return p.follow(ctx, c.Advice)
 	case remedy.MatchString(c.Advice):
 		return p.follow(ctx, c.Advice)
 	case c.Cause == "differs-from-file": // the user agrees to the plan
@@ -133,7 +147,7 @@ func (p *Player) follow(ctx context.Context, advice string) error {
 			break
 		}
 		p.Counts["(advised commands)"]++
-		o, err := p.command(ctx, args, script.Fault{}, ledger.Restore{Advised: true})
+		o, err := p.commandWithKeys(ctx, args, ledger.Restore{Advised: true})
 		if err != nil {
 			return err
 		}

@@ -51,29 +51,6 @@ func (p *Player) edit(ctx context.Context, step script.Step) error {
 // editsApplied is a key of Counts.
 const editsApplied = "(edits applied)"
 
-// destroy deletes the estate, and brings it back from a point.
-func (p *Player) destroy(ctx context.Context, step script.Step) error {
-	point := chosen(p.ledger.Last().Points, step)
-	if !p.ledger.Restorable(point) || p.RealClock { // the door of that level would not outlive the gateway
-		return errImpossible
-	}
-
-	args := []string{"destroy", p.checkouts.back(step.Number("checkout")).dir}
-	if classes := surface.DeletedData[step.Number("to")%len(surface.DeletedData)]; classes != "" {
-		args = append(args, "--delete-data", classes)
-	}
-	o, err := p.command(ctx, args, step.Fault(), ledger.Restore{})
-	if err == nil && o.exit != 0 {
-		o, err = p.command(ctx, args, script.Fault{}, ledger.Restore{})
-	}
-	if err != nil || o.exit == 3 {
-		return err
-	}
-
-	_, err = p.command(ctx, []string{"restore", p.Env, "--point", point}, script.Fault{}, ledger.Restore{})
-	return err
-}
-
 // commandArgs returns the command line of one of [surface.Commands]; nil if it needs a point and there is none.
 func (p *Player) commandArgs(step script.Step) []string {
 	args := strings.Fields(surface.Commands[step.Words()[0]])

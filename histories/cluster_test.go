@@ -40,6 +40,8 @@ type onCluster struct {
 	proxy   rehearsal.DoorProxy
 
 	noDatabase bool // the file has none
+	destroyed  bool // and no restore has brought the gateway back
+	reopenDoor func()
 }
 
 // One estate lives through all histories, with one ledger. So a failure is saved with all that came before it.
@@ -77,6 +79,7 @@ func openRegion(t *testing.T, patch string) (*onCluster, *Player) {
 	t.Cleanup(func() { must(t, region.Close()) })
 	w := &onCluster{regionClient: regionClient{region.Access, http.DefaultTransport}, play: region}
 	p.World = w
+	p.Account = accountWithScw{t, region}
 	return w, p
 }
 
@@ -94,6 +97,7 @@ func startCluster(t *testing.T, patch string) *Player {
 		t.Fatalf("%v: %s", err, out)
 	}
 	w.openDoor(t)
+	w.reopenDoor = func() { w.openDoor(t) }
 	must(t, p.Begin(t.Context()))
 	return p
 }
@@ -138,7 +142,20 @@ func (w *onCluster) Run(ctx context.Context, args []string, kill script.Fault) (
 	if cmd.ProcessState.ExitCode() < 0 {
 		time.Sleep(20 * time.Second) // what it has begun goes on, as before a person notices the kill
 	}
+	w.followGateway(args[0], cmd.ProcessState.ExitCode())
 	return stdout.Bytes(), stderr.String(), cmd.ProcessState.ExitCode(), err
+}
+
+// followGateway opens a new door once a restore has replaced the gateway that a destroy has deleted.
+func (w *onCluster) followGateway(command string, exit int) {
+	switch {
+	case w.reopenDoor == nil, exit == 3:
+	case command == "destroy":
+		w.destroyed = true
+	case command == "restore" && w.destroyed:
+		w.destroyed = false
+		w.reopenDoor()
+	}
 }
 
 func (w *onCluster) Kubernetes(ctx context.Context, method, path, body string) (int, []byte) {

@@ -145,7 +145,7 @@ func (p *Player) command(ctx context.Context, args []string, fault script.Fault,
 		File: file, Question: o.question}
 	switch c.Name {
 	case "restore":
-		c.Restore = p.describeRestore(args, o.result, why)
+		c.Restore = p.describeRestore(args, o, why)
 		if slices.Contains(args, "--no-last-snapshot") {
 			c.Question.Deletes = c.Restore.Stores
 		}
@@ -258,7 +258,8 @@ func (p *Player) disturbed(ctx context.Context, args []string, fault script.Faul
 	return o, errors.Join(err, expect(p.Region(ctx, http.MethodPost, "/sim/faults", "{}")))
 }
 
-func (p *Player) describeRestore(args []string, done result, r ledger.Restore) ledger.Restore {
+func (p *Player) describeRestore(args []string, o output, r ledger.Restore) ledger.Restore {
+	done := o.result
 	has := func(word string) bool { return slices.Contains(args, word) }
 	switch {
 	case has("--database") && !has(database): // no application uses that one
@@ -275,8 +276,9 @@ func (p *Player) describeRestore(args []string, done result, r ledger.Restore) l
 	default:
 		r.Stores = ledger.Stores
 	}
+	r.LacksKeys = len(p.deletedKeys) > 0 && len(o.missingKeys()) > 0
 	r.Asked = pointIn(args)
-	r.Chosen = !r.Advised && (has("--point") || has("--volume") || r.OnlyEtcd)
+	r.Chosen = !r.Advised && !r.LastSnapshot && (has("--point") || has("--volume") || r.OnlyEtcd)
 	r.UndoPoint = pointIn(strings.Fields(done.Undo))
 	_, second, _ := strings.Cut(strings.Join(done.Warnings, " "), "an undo of its own")
 	r.DatabaseUndo = pointIn(strings.Fields(second))

@@ -51,6 +51,12 @@ func TestSavedScripts(t *testing.T) {
 			if counts[kills] < strings.Count(v.played.String(), "kill-") {
 				t.Error("a kill has not struck, because the command makes fewer such calls")
 			}
+			if strings.Contains(v.played.String(), "keys=") && (counts[keysDeleted] == 0 || counts[iamFollowed] == 0) {
+				t.Error("no API key was deleted, or no script of iam has run")
+			}
+			if counts[filesRestored] < strings.Count(v.played.String(), "file=") {
+				t.Error("a last snapshot was not restored, because destroy has printed no file or the restore has refused")
+			}
 			if counts["round"]+counts["round old"] < strings.Count(v.played.String(), "round") {
 				t.Error("a round was not played, because there is no such pod")
 			}

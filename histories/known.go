@@ -34,12 +34,20 @@ var otherSubjects = map[string]string{
 // These patterns match whole printed commands that the step "follow" plays. ENV stands for the environment, and kubectl
 // for "bastide door ENV -- kubectl".
 const (
-	playableRestore = `bastide restore ENV( --namespace [a-z]\S*| --(claim|volume|database|point|snapshot|from) \S+|` +
+	playableRestore = `bastide restore ENV( --namespace [a-z]\S*| --(claim|volume|database|point|snapshot|file|from) \S+|` +
 		` --(confirm \S+|continue|partial|no-last-snapshot|no-trial|yes))*`
 	playableUpkeep = `bastide (up|upgrade|maintain|etcd snapshot|backup (create|copy|check|delete)) ENV` +
 		`( \d\S+| --(point|from) \S+| --yes)*`
 	replacesWorker = `bastide node replace ENV ` + estateName + `-web-\d`
+	createsKeys    = `bastide iam ENV( [a-z][a-z-]*)?( --new-key)?( \| sh)?`
 	acceptsLoss    = `kubectl annotate --overwrite namespace kube-system '?(\S*bastide/[^=]+)=([^' ]+)'?`
+)
+
+// These patterns match the printed commands that the step "destroy" plays with keys=1. A line can have several.
+const (
+	keyDeletion     = `scw iam api-key delete (\w+)`
+	versionDeletion = `scw secret version delete (\S+) revision=(\d+) region=([a-z-]+)`
+	deletesKeys     = `((` + keyDeletion + `( \|\| true)?|` + versionDeletion + `)(; |$))+`
 )
 
 // unplayableCommands are patterns for the beginnings of all other printed commands, each with the reason why the step
@@ -50,30 +58,28 @@ var unplayableCommands = map[string]string{
 	`bastide (backup list|etcd (list|check))`:             "it only reads",
 	`kubectl( (-n|--namespace) \S+)? (get|describe|logs)`: "it only reads",
 	`talosctl -n \S+ (dmesg|logs|service|get)`:            "it only reads",
-	`bastide iam`:                             "the estate has its API keys from the beginning",
-	`bastide secrets rotate`:                  "the model stores a new machine configuration, and does not run it",
-	`bastide secrets (restore|rekey)`:         "the user leaves the old checkout, and the step rekey plays the latter",
-	`bastide upgrade ENV --(to|kubernetes)`:   "the model installs no other version",
-	`bastide unlock`:                          "the user waits until the lock expires",
-	`bastide destroy`:                         "the step destroy plays it, together with a restore",
-	`bastide up ENV .*--delete-data`:          "the user keeps the data, and gives up the edit",
-	`bastide up ENV .*--new-cluster`:          "the user wants the old cluster back",
-	`bastide restore ENV --namespace NAME`:    "TestARescueNamesTheVolumeThatItsSnapshotLacks fills in the claim",
-	`bastide restore ENV --file`:              "the step destroy restores a restore point instead",
-	`scw (iam api-key|secret version) delete`: "the restore after a destroy needs those API keys",
-	`bastide up ENV .*--readmit`:              "the user does not want a removed age key back",
-	`kubectl patch pv \S+ --type json`:        "it deletes a kept volume with a JSON patch, which the model lacks",
-	`kubectl delete persistentvolume \S`:      "it removes the object of a volume that is lost or unwanted",
-	`scw (rdb backup|block snapshot) delete`:  "the restore after a destroy needs those backups",
-	`kubectl -n \S+ delete serviceaccount`:    "it revokes tokens, which no store depends on",
-	`kubectl -n \S+ edit secret`:              "it replaces a password, which no store depends on",
-	`scw block snapshot create`:               "takePrecaution plays it",
-	`scw rdb snapshot create`:                 "it is a precaution that changes no data",
-	`scw instance server detach-volume`:       "the model has no pods that would wait for the volume",
-	`bastide node replace`:                    "the model has no second control plane node, and keeps no disks",
-	`scw instance server reboot`:              "it would bring back the worker that the history has lost for good",
-	`bastide node reboot`:                     "the step reboot plays it",
-	`bastide node uncordon`:                   "the model has no pods that a cordon would keep away",
-	`scw block volume delete`:                 "the step undo plays it",
-	`scw rdb database delete`:                 "the step recover plays it",
+	`bastide secrets rotate`:                              "the model stores a new machine configuration, and does not run it",
+	`bastide secrets (restore|rekey)`:                     "the user leaves the old checkout, and the step rekey plays the latter",
+	`bastide upgrade ENV --(to|kubernetes)`:               "the model installs no other version",
+	`bastide maintain ENV --every`:                        "it never ends, and the step maintain plays one of its rounds",
+	`bastide unlock`:                                      "the user waits until the lock expires",
+	`bastide destroy`:                                     "the step destroy plays it, together with a restore",
+	`bastide up ENV .*--delete-data`:                      "the user keeps the data, and gives up the edit",
+	`bastide up ENV .*--new-cluster`:                      "the user wants the old cluster back",
+	`bastide restore ENV --namespace NAME`:                "TestARescueNamesTheVolumeThatItsSnapshotLacks fills in the claim",
+	`bastide up ENV .*--readmit`:                          "the user does not want a removed age key back",
+	`kubectl patch pv \S+ --type json`:                    "it deletes a kept volume with a JSON patch, which the model lacks",
+	`kubectl delete persistentvolume \S`:                  "it removes the object of a volume that is lost or unwanted",
+	`scw (rdb backup|block snapshot) delete`:              "the restore after a destroy needs those backups",
+	`kubectl -n \S+ delete serviceaccount`:                "it revokes tokens, which no store depends on",
+	`kubectl -n \S+ edit secret`:                          "it replaces a password, which no store depends on",
+	`scw block snapshot create`:                           "takePrecaution plays it",
+	`scw rdb snapshot create`:                             "it is a precaution that changes no data",
+	`scw instance server detach-volume`:                   "the model has no pods that would wait for the volume",
+	`bastide node replace`:                                "the model has no second control plane node, and keeps no disks",
+	`scw instance server reboot`:                          "it would bring back the worker that the history has lost for good",
+	`bastide node reboot`:                                 "the step reboot plays it",
+	`bastide node uncordon`:                               "the model has no pods that a cordon would keep away",
+	`scw block volume delete`:                             "the step undo plays it",
+	`scw rdb database delete`:                             "the step recover plays it",
 }

@@ -31,9 +31,18 @@ type World interface {
 	MayHaveChanged(*regexp.Regexp) bool
 }
 
+// Account runs what bastide prints about API keys, as a user does who has scw and may manage IAM.
+type Account interface {
+	// Delete runs a line of commands that delete API keys or versions of secrets.
+	Delete(ctx context.Context, line string) error
+	// Create runs a script of bastide iam.
+	Create(ctx context.Context, script string) error
+}
+
 // Player plays histories on one estate, as a user who has only the commands and what they print.
 type Player struct {
 	World
+	Account     Account
 	Env         string              // the current checkout
 	Identity    string              // the file with the age key
 	RealClock   bool                // a wait only makes objects older, and no day of the calendar passes
@@ -54,6 +63,7 @@ type Player struct {
 	resumeLine  printedCommand   // of the last restore, even if that has ended
 	podLog      output           // of the last round
 	offers      []printedCommand // of the last command, until something else happens
+	deletedKeys []string         // the access keys that the user has deleted
 
 	checkLacksSQL bool // the last backup check would have passed with a PostgreSQL
 }
@@ -147,6 +157,8 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 		return p.edit(ctx, step)
 	case "destroy":
 		return p.destroy(ctx, step)
+	case "iam":
+		return p.createKeys(ctx, "bastide iam ENV cluster")
 	case "retain":
 		return p.stores.setReclaimPolicy(ctx, ledger.Store(words[1]), "Retain")
 	case "undo":

@@ -34,7 +34,7 @@ func (c printedCommand) general() string {
 func (c printedCommand) is(pattern string) bool { return matches(pattern, c.general()) }
 
 func (c printedCommand) playable() bool {
-	return slices.ContainsFunc([]string{playableRestore, playableUpkeep, replacesWorker, acceptsLoss}, c.is)
+	return slices.ContainsFunc([]string{playableRestore, playableUpkeep, replacesWorker, createsKeys, acceptsLoss}, c.is)
 }
 
 func (c printedCommand) known() bool {
@@ -43,7 +43,7 @@ func (c printedCommand) known() bool {
 			return true
 		}
 	}
-	return c.playable()
+	return c.playable() || c.is(deletesKeys)
 }
 
 // matches reports whether a pattern matches a whole text.
@@ -106,6 +106,9 @@ func (p *Player) followPrinted(ctx context.Context, step script.Step) error {
 	c := offers[step.Number("to")%len(offers)]
 	if c.is(acceptsLoss) {
 		return p.acceptLoss(ctx, c)
+	}
+	if c.is(createsKeys) {
+		return p.createKeys(ctx, c)
 	}
 
 	args := p.argsOf(c)

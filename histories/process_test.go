@@ -64,6 +64,7 @@ func playInProcess(t *testing.T, h script.History, counts map[string]int) (v ver
 			p.Pod = w.pod
 		}
 		p.World = w
+		p.Account = accountInProcess{w.regionClient}
 		p.LoseEtcd = w.cluster.LoseEtcd
 		p.FailHost = w.cluster.PowerOff
 		p.Counts = counts

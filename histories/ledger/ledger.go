@@ -101,6 +101,8 @@ const (
 	HealthRule    Rule = "healthy means that nothing is unfinished or missing"
 	AdviceRule    Rule = "the advice leads to health"
 	ServingRule   Rule = "after the advice, workloads are ready and Services have their load balancers"
+	KeyRule       Rule = "after the advice, the cluster has no deleted API key"
+	ComebackRule  Rule = "the last snapshot of a destroy brings back the last writes"
 	PodRule       Rule = "a pod makes changes with today's settings, and with no others"
 )
 
@@ -194,7 +196,7 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 	if len(restoring) > 0 {
 		faults = append(faults, l.judgeFailure(c))
 	}
-	if c.refused() {
+	if c.refused() && !c.Restore.Rescue { // a refused rescue leaves etcd down, and RescueRule judges that
 		restoring = nil
 	} else if c.Restore.Continued && l.open[Etcd] != nil { // a restore of its own may have finished a store since
 		restoring = slices.DeleteFunc(slices.Clone(restoring), func(s Store) bool { return l.open[s] == nil })
@@ -255,8 +257,14 @@ func (l *Ledger) judgeHealth(c Command) error {
 	if c.Name != "status" || c.Disturbed {
 		return nil
 	}
-	if !c.NamesRestore {
-		if err := l.closeRestores(func(Store, *attempt) bool { return true }); err != nil {
+	if c.NamesRestore {
+		for _, a := range l.open {
+			a.unrecorded = false
+		}
+	} else {
+		// A rescue without an entry has changed nothing. It stays open, and status has to fail while etcd is down.
+		ended := func(_ Store, a *attempt) bool { return !a.unrecorded || l.last.Values[Etcd] != Closed }
+		if err := l.closeRestores(ended); err != nil {
 			return err
 		}
 	}

@@ -23,6 +23,9 @@ type Restore struct {
 	Chosen      bool // the script itself has named the source
 	Rescue      bool // etcd has lost its data just before
 	Typo        bool // the manifests cannot be parsed
+	LacksKeys   bool // the user has deleted API keys, and the refusal says how to create them
+
+	LastSnapshot bool // its source is the file that destroy has just printed
 
 	Alternatives string // the commands that were printed together with it, if the user has picked any one of them
 
@@ -43,6 +46,8 @@ type attempt struct {
 	written Value   // by an application since the last run; empty if nothing
 	arrived bool    // the store had the source's value before that
 	waived  bool
+
+	unrecorded bool // it is a rescue that was stopped while etcd was down, and no status has named it
 }
 
 // mayGoOn allows what Scaleway and Kubernetes finish after a kill, and what up gives back.
@@ -83,6 +88,7 @@ func (l *Ledger) judgeFailure(c Command) error {
 	case c.Exit == 0 || c.Disturbed || r.Impossible || len(l.open) > 0 || poisoned || homeless:
 	case c.Exit == 3 && c.File.Stale, c.Exit == 3 && p.announced && !p.fits(c.File):
 	case r.Typo && (c.refused() || r.Rescue): // ChangeRule and RescueRule judge these
+	case r.LacksKeys: // the player follows that advice, and the next run has to pass
 	case r.IsResume && c.refused(): // its restore has ended
 	case r.IsUndo:
 		return UndoRule.Broken("it ends with %d", c.Exit)
@@ -105,6 +111,7 @@ func (l *Ledger) judgeRestore(c Command, now Reading) (err error) {
 		a := l.begin(s, r)
 		a.noteReplacement(value, c.Exit == 0 && !r.Continued)
 		if c.Exit != 0 {
+			a.unrecorded = (r.Rescue || a.unrecorded) && c.Disturbed && now.Values[Etcd] == Closed
 			err = errors.Join(err, l.judgeInterrupted(s, value, c))
 			continue
 		}
@@ -221,6 +228,9 @@ func (l *Ledger) judgeRestored(s Store, now Value, a *attempt, r Restore) error 
 	}
 	if want := l.undo.values[s]; r.IsUndo && len(want) > 0 && !slices.Contains(want, now) {
 		return UndoRule.Broken("%s has %s instead of %s", s, now, want)
+	}
+	if last := l.held[s]; r.LastSnapshot && last.IsData() && now != last {
+		return ComebackRule.Broken("%s has %s instead of %s", s, now, last)
 	}
 	want := l.archive.find(r.Source).values[s]
 	if r.Partial && want.poisoned() {

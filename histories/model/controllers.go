@@ -106,7 +106,7 @@ func (c controllers) runWorkloads() {
 			replicas = 1
 		}
 		running, _, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
-		settled := o.GetGeneration() > 0 && (running == replicas || o.GetKind() != "StatefulSet")
+		settled := o.GetGeneration() > 0 && running == replicas
 		if o.GetAPIVersion() != "apps/v1" || settled {
 			continue
 		}

@@ -42,9 +42,14 @@ func (g *generator) changeOfTheFile() {
 	}
 
 	point := fmt.Sprint(" point=", g.IntN(4))
-	destroy := fmt.Sprint("destroy", point, " to=", g.IntN(len(surface.DeletedData)))
-	last := g.pick("restore cluster"+point, "restore cluster"+point, "restore etcd", "restore etcd", destroy)
-	g.add("write", g.disturbed(20, g.inSomeCheckout(last)), "recover")
+	destroy := fmt.Sprint("destroy", point, " to=", g.IntN(len(surface.DeletedData)),
+		g.pick("", " keys=1"), g.pick("", " file=1"))
+	last := g.pick("restore cluster"+point, "restore cluster"+point, "restore etcd", "restore etcd", destroy, destroy)
+	g.add("write", g.disturbed(20, g.inSomeCheckout(last)))
+	if Step(last).Number("keys") > 0 && g.chance(70) { // the others wait for the advice
+		g.add("iam")
+	}
+	g.add("recover")
 }
 
 // edit mostly takes the versions of an edit in their order, so that the second removes what the first has added.

@@ -19,6 +19,7 @@ var callsOf = map[string][]struct {
 	"restore etcd":    {{"any", 20}, {"reset", 1}, {"bootstrap", 1}},
 	"restore deleted": {{"any", 12}, {"record", 2}, {"mark", 3}},
 	"restore":         {{"any", 12}, {"record", 2}, {"volume", 2}},
+	"rescue":          {{"any", 12}, {"record", 3}, {"bootstrap", 1}},
 	"destroy":         {{"any", 25}, {"gateway", 1}, {"server", 4}},
 	"delete":          {{"any", 10}},
 	"check":           {{"any", 10}},

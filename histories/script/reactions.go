@@ -55,7 +55,7 @@ func (g *generator) twoRecoveries() {
 
 	switch n := g.IntN(10); {
 	case n < 3:
-		g.add(g.withTypo(30, "rescue"))
+		g.add(g.disturbed(30, g.withTypo(30, "rescue")))
 	case n < 5:
 		g.accident()
 	case scope == "database":

@@ -24,6 +24,9 @@
 //	restore cluster point=1  also etcd, database, namespace, claim a, claim b and claims
 //	restore deleted a        the command that status prints for the newest deleted volume of that claim; likewise b
 //	destroy point=1 to=2     destroy with that one of [surface.DeletedData], and then the restore of that point
+//	destroy keys=1           in between, the printed deletions of API keys, and the script of iam that a refusal advises
+//	destroy file=1           the printed restore of the last snapshot's file instead, if destroy prints one
+//	iam                      the script that creates all missing API keys of the cluster
 //	again                    the command line of the last restore
 //	resume                   the command that an error or status has printed to continue it, even if it has ended
 //	undo                     the deletions that the last restore has printed, and then its undo
@@ -83,11 +86,11 @@ type Step string
 // History is a list of steps.
 type History []Step
 
-var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|(retain|stop|start) [ab]|` +
+var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|iam|(retain|stop|start) [ab]|` +
 	`lose (volume [ab]|claim [ab]|application b|database|namespace|worker)|wait \d+h|recover|` +
 	`(rescue|resume|follow|follow restore|follow accept|follow replace|` +
 	`round|round old|again|undo|destroy|edit ` + anyKey(surface.Edits) + `|` + anyKey(surface.Commands) + `|` +
-	`restore (cluster|etcd|database|namespace|claim [ab]|deleted [ab]|claims))( (point|copy|to|checkout|typo)=\d+)*` +
+	`restore (cluster|etcd|database|namespace|claim [ab]|deleted [ab]|claims))( (point|copy|to|checkout|typo|keys|file)=\d+)*` +
 	`( (kill-before|kill-after|refuse|interrupt)=` + anyKey(Calls) + `( nth=[1-9]\d*)?)?)$`)
 
 func anyKey[V any](of map[string]V) string {

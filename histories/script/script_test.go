@@ -21,7 +21,7 @@ func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 	}
 	wanted := append(strings.Split("without,poison,lose volume,lose claim,lose database,lose namespace,wait,status,maintain,up,again,undo,"+
 		"round old,round kill,round refuse,lose application,retain,destroy,restore etcd,checkout=,"+
-		"follow to=,follow restore,follow accept,stop a,start a,rescue,typo=,"+
+		"follow to=,follow restore,follow accept,stop a,start a,rescue,typo=,iam,keys=1,file=1,keys=1 file=1,"+
 		"recover,restore cluster copy=,restore database,restore namespace,restore claim b,restore claims", ","), faults...)
 	for name, versions := range surface.Edits {
 		wanted = append(wanted, fmt.Sprint("edit ", name, " to=", len(versions)-1))

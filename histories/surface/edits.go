@@ -42,6 +42,7 @@ var Edits = map[string][]string{
 	"recipient": {"secrets: {recipients: [$KEY]}"},
 	"protected": {"protected: true", "protected: false"},
 	"network":   {"network: {cidr: 172.16.8.0/22}", "network: {mode: public}"},
+	"address":   {"network: {edgeAddress: reserved}", "network: {edgeAddress: none}"},
 	"pool": {
 		"pools: [{name: web, count: 1, type: PLAY2-MICRO}, {name: more, count: 1, type: PLAY2-NANO}]",
 		"pools: [{name: web, count: 1, type: PLAY2-MICRO}]",

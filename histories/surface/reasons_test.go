@@ -16,8 +16,9 @@ var otherFields = []excuse{
 	{names: "backup.holdAddOns", scene: "soak/bad-release"},
 	{names: "backup.volumes", why: "the ledger's rules need points, so TestPointsOutlastTheirSections plays it"},
 
-	{names: "edge.* network.edgeAddress",
-		why: "they configure the proxy and its load balancer, which TestAHostIsServedAfterTheAdvice follows through a restore"},
+	{names: "edge.acme.* edge.hosts.* edge.traefik.args", why: "they change only routes, certificates and DNS records"},
+	{names: "edge.pools edge.onControlPlane edge.proxy",
+		why: "they choose the proxy and its nodes, which the model lacks; TestAHostIsServedAfterTheAdvice plays the default"},
 	{names: "admin.* api.* dns.* kubernetes.publicApi.* network.allowMail network.gateway.type network.preferPrivateRoute",
 		why: "they change only addresses and firewalls"},
 	{names: "people.* store.policy store.exclude addons.storage.key " +
@@ -46,7 +47,7 @@ var otherFields = []excuse{
 }
 
 var otherCommands = []excuse{
-	{names: "backup.list cost diff doctor etcd.list export.tofu gitops.password graph history iam image.check image.list output plan " +
+	{names: "backup.list cost diff doctor etcd.list export.tofu gitops.password graph history image.check image.list output plan " +
 		"render.* schema secrets.fingerprint secrets.list secrets.show support validate version watch help",
 		why: "they only read"},
 	{names: "door kubeconfig talosconfig", why: "they give access, and change nothing themselves"},

@@ -39,7 +39,7 @@ func TestEachFieldHasAnEditOrAReason(t *testing.T) {
 }
 
 func TestEachCommandHasAStepOrAReason(t *testing.T) {
-	lines := append(slices.Collect(maps.Values(Commands)), "restore ENV", "destroy ENV") // the player builds those two
+	lines := append(slices.Collect(maps.Values(Commands)), "restore ENV", "destroy ENV", "iam ENV") // the player builds those
 	for _, change := range ClusterChanges {
 		lines = append(lines, change.Commands...)
 	}
