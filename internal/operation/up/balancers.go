@@ -15,7 +15,7 @@ func (u *up) adoptBalancers(p *operation.Proposal, v *operation.Survey) {
 	appliesAddOn := slices.ContainsFunc(p.Plan.Actions, func(a plan.Action) bool {
 		return a.Step.Kind == blueprint.KindAddOn && a.Op != plan.Keep
 	})
-	if !appliesAddOn || u.session == nil {
+	if !appliesAddOn || u.session == nil || operation.Begins(p.Plan) {
 		return
 	}
 

@@ -147,7 +147,7 @@ func (r *Reconciler) adoptBalancers(ctx context.Context) (left []mismatch, _ err
 	}
 
 	if r.mayAdopt != nil {
-		unchecked = slices.DeleteFunc(unchecked, func(s service) bool { return !r.mayAdopt(s, managed) })
+		unchecked = slices.DeleteFunc(unchecked, func(s service) bool { return !r.mayAdopt(s) })
 	}
 	if len(unchecked) == 0 {
 		return left, nil

@@ -70,7 +70,7 @@ type Reconciler struct {
 	hasDriver, hasController bool
 
 	// mayAdopt chooses the Services for which Scaleway is asked. It is nil in a restore, which asks for all.
-	mayAdopt func(s service, all []service) bool
+	mayAdopt func(service) bool
 
 	announced sync.Map             // the texts of noticeOnce
 	firstSeen map[string]time.Time // when each mismatch was first seen

@@ -4,13 +4,10 @@ import (
 	"errors"
 	"strings"
 	"testing"
-
-	"bastide/internal/scaleway"
 )
 
-func TestAnOrdinaryUpAsksScalewayOnlyIfAServiceWaitsBesideAnOrphan(t *testing.T) {
+func TestAnOrdinaryUpAsksScalewayOnlyIfAServiceWaitsWithoutALoadBalancer(t *testing.T) {
 	served := func(w *world) { w.edit("services", `"spec"`, `"status": {"loadBalancer": {"ingress": [{}]}}, "spec"`) }
-	rival := `, {"metadata": {"uid": "` + newerUID + `"}, "spec": {"type": "LoadBalancer"}}`
 
 	for name, c := range map[string]struct {
 		change             func(*world)
@@ -18,13 +15,11 @@ func TestAnOrdinaryUpAsksScalewayOnlyIfAServiceWaitsBesideAnOrphan(t *testing.T)
 	}{
 		"it waits": {func(*world) {}, true, true},
 		"the renaming was interrupted": {func(w *world) {
-			served(w)
 			w.edit("services", `id": ""`, `id": "zone/new", "`+adoptedBalancer+`": "zone/new"`)
 		}, false, true},
 
 		"it is served":             {served, false, false},
-		"its load balancer starts": {func(w *world) { w.edit("services", restoredUID, newerUID) }, false, false},
-		"another Service has it":   {func(w *world) { w.objects["services"] += rival }, false, false},
+		"its load balancer starts": {func(w *world) { w.edit("services", `id": ""`, `id": "zone/other"`) }, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newEdgeWorld(t)
@@ -33,7 +28,7 @@ func TestAnOrdinaryUpAsksScalewayOnlyIfAServiceWaitsBesideAnOrphan(t *testing.T)
 			var heard string
 			w.notice = func(text string) { heard += text }
 
-			err := w.adoptDuring(t.Context(), []scaleway.Balancer{w.balancer}, func() error { return nil })
+			err := w.adoptDuring(t.Context(), func() error { return nil })
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -52,11 +47,12 @@ func TestAnOrdinaryUpAsksScalewayOnlyIfAServiceWaitsBesideAnOrphan(t *testing.T)
 
 func TestAnOrdinaryUpAdoptsWhileAStepWaits(t *testing.T) {
 	w := newEdgeWorld(t)
+	w.edit("services", "zone/gone", "")
 	adopted := make(chan string, 1)
 	w.notice = func(text string) { adopted <- text }
 	failure := errors.New("the step fails")
 
-	err := w.adoptDuring(t.Context(), []scaleway.Balancer{w.balancer}, func() error {
+	err := w.adoptDuring(t.Context(), func() error {
 		<-adopted
 		return failure
 	})
