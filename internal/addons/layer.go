@@ -89,7 +89,7 @@ func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 	_, cluster := known.Get(blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name))
 	for name := range l.Estate.KeySecrets() {
 		if _, has := f.Keys[name]; !has && cluster { // this run may not read it, so compare with the present one
-			if f.Keys[name], err = l.presentKey(ctx, name); err != nil {
+			if f.Keys[name], err = l.PresentKey(ctx, name); err != nil {
 				return nil, err
 			}
 		}
@@ -114,7 +114,8 @@ func (l *Layer) patient() (*kube.Client, error) {
 	return api, err
 }
 
-func (l *Layer) presentKey(ctx context.Context, name string) (profile.Key, error) {
+// PresentKey reads the API key that an add-on has in the cluster. It is empty if there is none.
+func (l *Layer) PresentKey(ctx context.Context, name string) (profile.Key, error) {
 	api, err := l.patient()
 	if err != nil {
 		return profile.Key{}, err

@@ -1,13 +1,17 @@
 package restore
 
 import (
+	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/iam"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway/identity"
 )
 
 // unreadAddOns returns why a survey has left out each add-on whose chart, manifest or API key it could not read.
@@ -22,6 +26,10 @@ func unreadAddOns(v *operation.Survey) map[string]error {
 // down, ending the outage matters more. A backup from another place always needs the add-ons of the file, because its
 // own ones lead to the old estate.
 func (r *restore) refuseUnreadAddOns(v *operation.Survey) error {
+	if err := refuseMissingKeys(v); err != nil {
+		return err
+	}
+
 	intact := v.Etcd.Works() && !r.committed() && !r.entry.HasStoppedWorkers()
 	needsAll := intact || r.scope.moved
 	if !needsAll || v.AddOns == nil || v.AddOns.Wanted.Unread == nil {
@@ -38,6 +46,25 @@ func (r *restore) refuseUnreadAddOns(v *operation.Survey) error {
 		return outcome.Refuse(what, why, do)
 	}
 	return outcome.CannotTell(what, why, do)
+}
+
+// refuseMissingKeys keeps a restore from buying servers for a destroyed estate whose API keys were deleted too. The
+// backup contains the deleted keys, so no node would become ready, and no pod would get its volume.
+func refuseMissingKeys(v *operation.Survey) error {
+	var programs []string
+	for name, err := range unreadAddOns(v) {
+		if missing, is := errors.AsType[identity.NoKeyError](err); is && missing.Program == name {
+			programs = append(programs, name)
+		}
+	}
+	if len(programs) == 0 || v.Inventory.HasServers() {
+		return nil
+	}
+
+	slices.Sort(programs)
+	create := advice.Bastide("iam", advice.Env, iam.Cluster, advice.Pipe, "sh")
+	return outcome.Refuse("nothing was restored", "Secret Manager has no API key for "+strings.Join(programs, ", "),
+		advice.Sayf("create the keys with `%s`, and run the command again", create))
 }
 
 // describeUnreadAddOns returns a sentence for each reason why add-ons are left out.

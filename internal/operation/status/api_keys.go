@@ -2,7 +2,9 @@ package status
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +22,7 @@ import (
 // keyTrial is Scaleway's answer to the API key of a program in the cluster.
 type keyTrial struct {
 	program  string
+	unstored bool // only the cluster has the key, and Secret Manager has none
 	rejected bool
 	err      error
 }
@@ -51,23 +54,41 @@ func (st *Status) noteUntriedKeys() {
 	}
 }
 
-// noteDeniedKeys names the API keys that were not tested, because the user's own key may not read them. That is normal
-// for a read-only key, so it is only a note.
-func noteDeniedKeys(ctx context.Context, s *session.Session, st *Status) {
+// tryUnstoredKey tests the API key that a program has in the cluster, because Secret Manager has none for it. A restore
+// brings back such keys, which the user may have deleted after destroy.
+func tryUnstoredKey(ctx context.Context, v *session.Survey, program string) *keyTrial {
+	trial := &keyTrial{program: program, unstored: true}
+	present, err := v.AddOns.PresentKey(ctx, program)
+	if err != nil || present.Secret.Empty() {
+		trial.err = err
+		return trial
+	}
+
+	key := identity.Key{Access: present.Access, Secret: present.Secret}
+	trial.rejected, trial.err = key.Rejected(ctx, v.Cloud.Identity())
+	return trial
+}
+
+// noteUnreadKeys deals with the API keys that the survey could not read. If the user's own key may not read them, that is
+// normal for a read-only key, so it is only a note.
+func noteUnreadKeys(ctx context.Context, s *session.Session, st *Status) {
 	v := st.Survey
 	if v.Reader != nil || !reachable(v) || v.Inventory.LeftOut[scaleway.SecretManager] != nil {
 		return
 	}
 
 	var denied []string
-	for program, secret := range v.Estate.KeySecrets() {
-		if _, err := s.Key(api.Optional(ctx), program, secret); api.Forbidden(err) {
+	secrets := v.Estate.KeySecrets()
+	for _, program := range slices.Sorted(maps.Keys(secrets)) {
+		_, err := s.Key(api.Optional(ctx), program, secrets[program])
+		if _, unstored := errors.AsType[identity.NoKeyError](err); unstored && v.AddOns != nil {
+			st.keyTrials = append(st.keyTrials, tryUnstoredKey(ctx, v, program))
+		} else if api.Forbidden(err) {
 			denied = append(denied, program)
 		}
 	}
 
 	if len(denied) > 0 {
-		slices.Sort(denied)
 		st.Pending = append(st.Pending, "could not check whether Scaleway accepts the API keys of "+
 			strings.Join(denied, ", ")+", because your API key is not allowed to read them in Secret Manager")
 	}
@@ -81,6 +102,9 @@ func (j *judge) rejectedKeys() {
 
 		subject := "API key of " + trial.program
 		renew := advice.Bastide("iam", advice.Env, trial.program, "--new-key", advice.Pipe, "sh")
+		if trial.unstored {
+			renew = advice.Bastide("iam", advice.Env, trial.program, advice.Pipe, "sh")
+		}
 		j.add(newFinding(rankRest, problem.APIKeyRejected, subject, "Scaleway no longer accepts the "+subject).
 			advise(advice.Sayf("run `%s`, then `%s`", renew, advice.Up())))
 	}
