@@ -62,6 +62,7 @@ var unplayableCommands = map[string]string{
 	`bastide secrets (restore|rekey)`:                     "the user leaves the old checkout, and the step rekey plays the latter",
 	`bastide upgrade ENV --(to|kubernetes)`:               "the model installs no other version",
 	`bastide maintain ENV --every`:                        "it never ends, and the step maintain plays one of its rounds",
+	`COMMAND`:                                             "it is the placeholder in the notice that scw has to run behind the door",
 	`bastide unlock`:                                      "the user waits until the lock expires",
 	`bastide destroy`:                                     "the step destroy plays it, together with a restore",
 	`bastide up ENV .*--delete-data`:                      "the user keeps the data, and gives up the edit",
