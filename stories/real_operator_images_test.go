@@ -4,7 +4,9 @@ package stories
 
 import (
 	"io/fs"
+	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 
@@ -59,5 +61,38 @@ func (o operated) postgresImage() metal.Image {
 		}
 		return err
 	}))
+	return img
+}
+
+// barmanArchiver is a program of Debian's package barman-cli-cloud.
+const barmanArchiver = "barman-cloud-wal-archive"
+
+// barmanModules are the beginnings of the names of the Python packages that Barman imports.
+const barmanModules = "barman boto3 botocore certifi chardet charset_normalizer dateutil idna jmespath psycopg2 requests " +
+	"s3transfer six.py urllib3"
+
+// withBarman adds Debian's Barman and its Python to an image.
+func (o operated) withBarman(img metal.Image) metal.Image {
+	const packages = "/usr/lib/python3/dist-packages/"
+	patterns := []string{"/usr/bin/barman-cloud-*", "/usr/bin/python3", "/usr/lib/python3.*"}
+	for name := range strings.FieldsSeq(barmanModules) {
+		patterns = append(patterns, packages+name+"*")
+	}
+
+	unused := regexp.MustCompile(`^/usr/lib/python3[^/]*/(config-|test/)|/botocore/data/[^/]+/`)
+	add := func(file string, _ fs.DirEntry, err error) error {
+		info, unread := os.Stat(file) // some are links
+		if unread == nil && info.Mode().IsRegular() && (!unused.MatchString(file) || strings.Contains(file, "/data/s3/")) {
+			img.Files[file] = file
+		}
+		return err
+	}
+
+	for _, pattern := range patterns {
+		found, _ := filepath.Glob(pattern) // the patterns are valid
+		for _, top := range found {
+			succeeds(o.t, filepath.WalkDir(top, add))
+		}
+	}
 	return img
 }

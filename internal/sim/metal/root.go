@@ -115,9 +115,12 @@ func buildRoot(root, machined string, opt Options, authority []byte) error {
 
 // linked are a program's shared libraries and its loader. ldd names no loader for a program without libraries.
 func linked(program string) []string {
-	if ext := filepath.Ext(program); ext == ".c" || ext == ".h" {
+	file, err := elf.Open(program)
+	if err != nil { // it is no program
 		return nil
 	}
+	_ = file.Close() // it was only read
+
 	out, _ := exec.Command("ldd", program).Output() // it fails for a static program
 	return slices.DeleteFunc(append(strings.Fields(string(out)), loader(program)), func(word string) bool {
 		return !strings.HasPrefix(word, "/")
