@@ -95,3 +95,16 @@ func TestResumeCommandOfANamespaceWorksOnce(t *testing.T) {
 		w.WantNo("settings", w.Kubernetes(http.MethodGet, settings, ""))
 	}, estatetest.Backups)
 }
+
+func TestARestoreThatIsNotRecordedPrintsNoResumeCommand(t *testing.T) {
+	estatetest.Run(t, func(w *estatetest.World) {
+		l := newLive(w)
+		w.Faults(`{method: PUT, path: "~restore[.]json", hang: true}`)
+
+		text := l.interruptWhenStuck("restore", l.env, "--point", l.point, "--confirm", "staging")
+		w.WantNo("resume: ", text)
+
+		text = l.interruptWhenStuck("restore", l.env, "--point", l.point, "--confirm", "staging", "--output", "json")
+		w.Want(`"resume":"bastide restore `, text)
+	}, estatetest.Backups)
+}
