@@ -164,6 +164,19 @@ func TestAPodThatComesToItsVolumeGetsAnAttachment(t *testing.T) {
 	}
 }
 
+func TestAVolumeThatWaitsForADeletedServerIsLeftToUp(t *testing.T) {
+	w := newWorld(t)
+	w.volume.Server, w.volume.Node = "", ""
+	w.objects["volumeattachments"] = `{"spec": {"nodeName": "web-2", "source": {"persistentVolumeName": "data"}},
+		"status": {"attachError": {"message": "resource instance_server with ID old is not found"}}}`
+
+	left, err := w.moveVolumes(t.Context())
+
+	if err != nil || len(left) != 1 || !left[0].lasting || !strings.Contains(left[0].advice.Text, "bastide up") {
+		t.Errorf("got %+v (%v), want no long wait, and up as the advice", left, err)
+	}
+}
+
 func TestASilentNodeFailsARestoreOnlyIfAPodNeedsItsVolume(t *testing.T) {
 	w := newWorld(t)
 	w.silence = errors.New("no answer")

@@ -46,6 +46,16 @@ func (v volume) hasAttachment(all []storage.VolumeAttachment) bool {
 	})
 }
 
+// awaitsDeletedServer reports whether the driver tries to attach the volume to a server that no longer exists. That
+// happens if a node gets a new server after etcd was replaced, because a restore corrects only the Nodes of its snapshot.
+func (v volume) awaitsDeletedServer(all []storage.VolumeAttachment) bool {
+	return slices.ContainsFunc(all, func(a storage.VolumeAttachment) bool {
+		failure := a.Status.AttachError
+		return slices.Contains(v.objects, volumeOf(a)) && failure != nil &&
+			strings.Contains(failure.Message, "instance_server") && strings.Contains(failure.Message, "not found")
+	})
+}
+
 // isAt reports whether a mount point belongs to the volume. The kubelet names a file system's folder after the digest
 // of the handle. It names those of pods and raw devices after the PersistentVolume, whose name is also the end of the
 // volume's name.
@@ -94,6 +104,10 @@ func (r *Reconciler) moveVolumes(ctx context.Context) (left []mismatch, err erro
 	strays := map[string][]volume{}
 	for _, v := range state.volumes(atScaleway, r.dead) {
 		switch {
+		case v.Node == "" && v.awaited && v.awaitsDeletedServer(state.attachments):
+			left = append(left, mismatch{lasting: true,
+				text:   fmt.Sprintf("%s is not attached, because the storage driver knows an earlier server of %s", v, v.podNodes[0]),
+				advice: advice.Run(advice.Up(), "registers the new one")})
 		case v.Node == "" && v.awaited && r.hasDriver:
 			left = append(left, notAttached(v))
 		case v.Node == "", v.hasAttachment(state.attachments): // nothing to correct
