@@ -34,7 +34,7 @@ func (p *Player) noteResume(args []string, o output, why ledger.Restore) {
 	}
 }
 
-// resume runs the newest resume command, as somebody does who finds it in their terminal.
+// resume runs the newest resume command, like a user who finds it in their terminal.
 func (p *Player) resume(ctx context.Context, fault script.Fault) error {
 	if p.resumeLine == "" {
 		return errImpossible

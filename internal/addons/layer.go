@@ -60,12 +60,16 @@ type Layer struct {
 	failed   sync.Map      // names of the add-ons whose last rollout failed
 
 	secondPlan    atomic.Bool
+	unobserved    atomic.Bool // the Kubernetes API did not answer
 	skippedFenced atomic.Bool // a rollout has not waited, because a database is fenced
 }
 
 // NeedsSecondPlan says that a run may leave work for another plan. A path stays closed until its Ingress is gone, and
 // a mutating policy waits for the upgrade of Kubernetes.
 func (l *Layer) NeedsSecondPlan() bool { return l != nil && l.secondPlan.Load() }
+
+// Unobserved reports whether the Kubernetes API did not answer, so that the plan lacks the add-ons that have to go.
+func (l *Layer) Unobserved() bool { return l != nil && l.unobserved.Load() }
 
 // read gives the add-ons with all that they need. It also downloads charts that are not there yet.
 func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {

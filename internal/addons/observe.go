@@ -33,6 +33,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 	if exists && !cluster.Settled { // the Kubernetes API did not answer
 		unread = cluster.Status
 	}
+	l.unobserved.Store(exists && !cluster.Settled)
 	r := l.reading(ctx, live, exists && unread == "")
 	l.Wanted = wantedOf(r.all, r.out, r.mistake)
 	if r.mistake != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"bastide/internal/operation/restore"
-	"bastide/internal/ui"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/ui"
 )
 
 func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) error {

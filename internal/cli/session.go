@@ -161,8 +161,8 @@ func (a *app) Notice(sentence string) { a.ui.Notice(sentence) }
 func (a *app) Resume(command string) { a.resume = command }
 
 // printedResume returns the command that continues, unless it is that of a restore which was not recorded. Such a
-// restore has changed nothing, and its command would begin another one whenever somebody pastes it. Scripts, which run
-// it at once, still get it in JSON.
+// restore has changed nothing, and its command would begin another one each time it is pasted. Scripts run it at once,
+// so JSON still contains it.
 func (a *app) printedResume() string {
 	beginsRestore := strings.HasPrefix(a.resume, "bastide restore ") && !strings.Contains(a.resume, " --continue")
 	if beginsRestore && a.output != "json" {

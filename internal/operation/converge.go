@@ -218,6 +218,10 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	// The firewalls still admit the address of a cancelled server for some seconds.
 	p.More = leaving && !c.nodesRemoved // the next plan takes the removed nodes out of the firewalls
 
+	if v.AddOns.Unobserved() && !part.Empty() && !c.converged {
+		p.More = true // that plan may delete, so this consent does not cover it
+	}
+
 	addOnsFollow := v.AddOns.NeedsSecondPlan() && !part.Empty() && !c.converged
 	copiesFollow := v.Copies != nil && team.Rekeys(part)
 	if addOnsFollow || v.RenewsSecret(part) || copiesFollow {

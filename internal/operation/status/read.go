@@ -193,6 +193,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	st.findLost(ctx, s.Session)
 	st.noteUnreadBackups(bucket.snapshotsErr)
 	st.noteNeededLeftovers(ctx, s.Session)
+	st.noteStoppedDestroy(ctx, s.Session)
 	noteUnreadKeys(ctx, s.Session, st)
 	st.noteUntriedKeys()
 	st.Fail(ExpiryProbe, keyErr)
