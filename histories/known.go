@@ -63,6 +63,8 @@ var unplayableCommands = map[string]string{
 	`bastide upgrade ENV --(to|kubernetes)`:               "the model installs no other version",
 	`bastide maintain ENV --every`:                        "it never ends, and the step maintain plays one of its rounds",
 	`COMMAND`:                                             "it is the placeholder in the notice that scw has to run behind the door",
+	`kubectl taint node`:                                  "the model has no pods that would move",
+	`scw instance server (stop|start)`:                    "it only frees volumes for pods, and up starts servers",
 	`bastide unlock`:                                      "the user waits until the lock expires",
 	`bastide destroy`:                                     "the step destroy plays it, together with a restore",
 	`bastide up ENV .*--delete-data`:                      "the user keeps the data, and gives up the edit",
