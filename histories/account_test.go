@@ -51,7 +51,9 @@ func (a accountInProcess) Create(ctx context.Context, script string) error {
 	if settings == nil {
 		return errors.New("the script of iam names no project and region")
 	}
-	project, secrets, newKey := settings[1], secretManager+settings[2]+"/secrets", settings[3] == "true"
+	project := settings[1]
+	secrets := secretManager + settings[2] + "/secrets"
+	newKey := settings[3] == "true"
 
 	for _, call := range storedKey.FindAllStringSubmatch(script, -1) {
 		application, err := a.find(ctx, "/iam/v1alpha1/applications?organization_id="+project, call[1])

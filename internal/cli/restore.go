@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -122,7 +123,7 @@ func (r *restorer) claims(ctx context.Context, s operation.Env) error {
 	}
 	if err == nil {
 		r.ui.Result("claims-restored", describeClaimsRestored(done), done)
-		r.showFenced(done.Fenced)
+		showFenced(r.ui, done.Fenced)
 	}
 	return err
 }
@@ -151,4 +152,15 @@ func (r *restorer) showChanges(changes []restore.Change) {
 	for _, note := range notes {
 		r.ui.Notice(note)
 	}
+}
+
+// printedResume returns the command that continues, unless it is that of a restore which was not recorded. Such a
+// restore has changed nothing, and its command would begin another one each time it is pasted. Scripts run it at once,
+// so JSON still contains it.
+func printedResume(command, format string) string {
+	beginsRestore := strings.HasPrefix(command, "bastide restore ") && !strings.Contains(command, " --continue")
+	if beginsRestore && format != "json" {
+		return ""
+	}
+	return command
 }

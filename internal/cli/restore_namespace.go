@@ -47,14 +47,15 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 		a.ui.Notice("left out: " + line)
 	}
 	a.ui.Result("namespace-restored", text+lines("", r.GitOps.Lines()), r)
-	a.showFenced(r.Fenced)
+	showFenced(a.ui, r.Fenced)
 	return r.Failure()
 }
 
 // showFenced ends the restore of a part as incomplete if it leaves a database down.
-func (a *app) showFenced(fenced []string) {
+func showFenced(out ui.Printer, fenced []string) {
 	if len(fenced) > 0 {
-		a.ui.Verdict(ui.Verdict{Skipped: fenced, Sentence: "the data is restored, but a database is down until it has a new archive"})
+		out.Verdict(ui.Verdict{Skipped: fenced,
+			Sentence: "the data is restored, but a database is down until it has a new archive"})
 	}
 }
 

@@ -104,7 +104,7 @@ func (a *app) explain(err error, args []string) outcome.Code {
 	if errors.As(err, &quiet) {
 		return outcome.Code(quiet)
 	}
-	a.ui.Error(err, a.printedResume())
+	a.ui.Error(err, printedResume(a.resume, a.output))
 	a.noteUnboundAdvice(err, a.ui.Notice)
 	a.offerSupport(outcome.CodeOf(err))
 	return outcome.CodeOf(err)

@@ -160,17 +160,6 @@ func (a *app) Notice(sentence string) { a.ui.Notice(sentence) }
 
 func (a *app) Resume(command string) { a.resume = command }
 
-// printedResume returns the command that continues, unless it is that of a restore which was not recorded. Such a
-// restore has changed nothing, and its command would begin another one each time it is pasted. Scripts run it at once,
-// so JSON still contains it.
-func (a *app) printedResume() string {
-	beginsRestore := strings.HasPrefix(a.resume, "bastide restore ") && !strings.Contains(a.resume, " --continue")
-	if beginsRestore && a.output != "json" {
-		return ""
-	}
-	return a.resume
-}
-
 func (a *app) ShowPlan(e *estate.Estate, p plan.Plan, bill *price.Bill) {
 	if bill != nil {
 		a.reportMap(e, p)

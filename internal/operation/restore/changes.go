@@ -77,7 +77,10 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 		}
 	}
 
-	t.err = cmp.Or(t.readVolumes(ctx, c, v, d), c.announceEarlierVolumes(ctx, v, d))
+	t.err = t.readVolumes(ctx, c, v, d)
+	if err := c.announceEarlierVolumes(ctx, v, d); err != nil {
+		t.err = cmp.Or(t.err, err)
+	}
 
 	for claim, volume := range t.then {
 		if t.now[claim] != volume && !t.restores(claim) && !t.rebuild {

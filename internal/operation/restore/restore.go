@@ -191,10 +191,12 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	r.Restored(result)
 
 	// The entry outlasts the snapshot, so that the next command takes one if this run is interrupted.
-	if err := r.target.TakeSnapshot(ctx); ctx.Err() != nil {
+	snapshotErr := r.target.TakeSnapshot(ctx)
+	if ctx.Err() != nil {
 		return ctx.Err()
-	} else if err != nil {
-		backup.WarnOfNoSnapshot(r.User.Notice, err)
+	}
+	if snapshotErr != nil {
+		backup.WarnOfNoSnapshot(r.User.Notice, snapshotErr)
 	}
 
 	if err == nil { // otherwise the same command tries the failed databases and readings again

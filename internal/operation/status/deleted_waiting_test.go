@@ -21,7 +21,9 @@ func TestAServiceThatWaitsIsToldOfTheLoadBalancerWithItsAddress(t *testing.T) {
 		gone   = "33333333-3333-4333-8333-333333333333"
 		adopt  = "scw-loadbalancer-id=fr-par-1/" + orphan + "`, which gives it that load balancer"
 	)
-	public, private, shown := []string{"ip"}, []string{"inner"}, []string{"203.0.113.9"}
+	public := []string{"ip"}
+	private := []string{"inner"}
+	shown := []string{"203.0.113.9"}
 
 	for name, c := range map[string]struct {
 		use   addons.Use
