@@ -13,9 +13,9 @@ import (
 // besideObstacle is how long a hook may run next to a fenced database or a lost volume, because it might need neither.
 const besideObstacle = time.Minute
 
-// obstacleOfHook returns an error if a restore has left something that keeps a hook from finishing. Unlike a workload, a
-// hook cannot be skipped, because the rest of its chart depends on it. hadItsChance says that it has failed, or has run
-// for besideObstacle.
+// obstacleOfHook returns an error if a restore has left something that keeps a hook from finishing. Unlike a workload,
+// a hook cannot be skipped, because the rest of its chart depends on it. hadItsChance says that it has failed, or has
+// run for besideObstacle.
 func (r *rollout) obstacleOfHook(ctx context.Context, hook *kube.Object, name string, hadItsChance bool) error {
 	what := "the add-on " + r.name + " is not applied, because its " + name + " cannot finish"
 	thenUp := advice.Sayf("when that is solved, run `%s`", advice.Up())

@@ -196,7 +196,8 @@ func isNewerThanServers(s *session.Session, inv *scaleway.Inventory) bool {
 
 	created, known := bundle.Created()
 	mayHaveBundle := func(it scaleway.Item) bool {
-		return slices.Contains(blueprint.Servers, it.Kind) && (it.Created.IsZero() || created.Sub(it.Created) < clockTolerance)
+		isNewEnough := it.Created.IsZero() || created.Sub(it.Created) < clockTolerance
+		return slices.Contains(blueprint.Servers, it.Kind) && isNewEnough
 	}
 	return known && inv.HasServers() && !slices.ContainsFunc(inv.Items, mayHaveBundle)
 }

@@ -37,7 +37,8 @@ func MayReplaceSecrets(s *session.Session) error {
 
 	return outcome.Refuse(s.Vault().Path+" was not replaced",
 		"this shell uses a simulated region, and that file has the secrets of a real estate",
-		advice.Sayf("use a new shell; to practise, run `%s`, and name its copy", advice.Bastide("rehearse", advice.Env, "--keep")))
+		advice.Sayf("use a new shell; to practise, run `%s`, and name its copy",
+			advice.Bastide("rehearse", advice.Env, "--keep")))
 }
 
 func noteOfReal(s *session.Session) (path string, ok bool) {

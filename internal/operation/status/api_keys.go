@@ -69,8 +69,8 @@ func tryUnstoredKey(ctx context.Context, v *session.Survey, program string) *key
 	return trial
 }
 
-// noteUnreadKeys deals with the API keys that the survey could not read. If the user's own key may not read them, that is
-// normal for a read-only key, so it is only a note.
+// noteUnreadKeys deals with the API keys that the survey could not read. If the user's own key may not read them, that
+// is normal for a read-only key, so it is only a note.
 func noteUnreadKeys(ctx context.Context, s *session.Session, st *Status) {
 	v := st.Survey
 	if v.Reader != nil || !reachable(v) || v.Inventory.LeftOut[scaleway.SecretManager] != nil {

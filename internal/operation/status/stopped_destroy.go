@@ -14,7 +14,8 @@ import (
 // recentRuns is how many journals are searched for the last command that built or deleted the estate.
 const recentRuns = 5
 
-// noteStoppedDestroy names an interrupted destroy that has cut the cluster off. A cluster that answers has its own record.
+// noteStoppedDestroy names an interrupted destroy that has cut the cluster off. A cluster that answers has its own
+// record.
 func (st *Status) noteStoppedDestroy(ctx context.Context, s *session.Session) {
 	v := st.Survey
 	if s.Pod() != nil || !v.Inventory.HasServers() || (reachable(v) && v.Etcd.Works()) {

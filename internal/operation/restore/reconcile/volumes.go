@@ -47,7 +47,8 @@ func (v volume) hasAttachment(all []storage.VolumeAttachment) bool {
 }
 
 // awaitsDeletedServer reports whether the driver tries to attach the volume to a server that no longer exists. That
-// happens if a node gets a new server after etcd was replaced, because a restore corrects only the Nodes of its snapshot.
+// happens if a node gets a new server after etcd was replaced, because a restore corrects only the Nodes of its
+// snapshot.
 func (v volume) awaitsDeletedServer(all []storage.VolumeAttachment) bool {
 	return slices.ContainsFunc(all, func(a storage.VolumeAttachment) bool {
 		failure := a.Status.AttachError
@@ -106,7 +107,8 @@ func (r *Reconciler) moveVolumes(ctx context.Context) (left []mismatch, err erro
 		switch {
 		case v.Node == "" && v.awaited && v.awaitsDeletedServer(state.attachments):
 			left = append(left, mismatch{lasting: true,
-				text:   fmt.Sprintf("%s is not attached, because the storage driver knows an earlier server of %s", v, v.podNodes[0]),
+				text: fmt.Sprintf("%s is not attached, because the storage driver knows an earlier server of %s",
+					v, v.podNodes[0]),
 				advice: advice.Run(advice.Up(), "registers the new one")})
 		case v.Node == "" && v.awaited && r.hasDriver:
 			left = append(left, notAttached(v))
