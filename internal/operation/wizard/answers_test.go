@@ -46,6 +46,26 @@ func TestWorkersOnElasticMetalGetADisk(t *testing.T) {
 	}
 }
 
+// Images, logs and the scratch space of pods share the disk with Talos.
+func TestNodesThatRunApplicationsGetALargerDisk(t *testing.T) {
+	for workers, want := range map[string]string{"2": "20GB 40GB 40GB", "0": "40GB 40GB"} {
+		a := defaults("demo", "age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8")
+		a.Workers, a.Tenant = workers, "acme"
+		_, e, err := a.file()
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		sizes := []string{e.ControlPlane.Disk.Size.String()}
+		for _, pool := range e.Pools {
+			sizes = append(sizes, pool.Disk.Size.String())
+		}
+		if got := strings.Join(sizes, " "); got != want {
+			t.Errorf("with %s workers, the control plane and the pools have %s, want %s", workers, got, want)
+		}
+	}
+}
+
 func TestAnEdgeAndATenant(t *testing.T) {
 	for _, mode := range []string{"private", "public"} {
 		for host, zone := range map[string]string{"a.b.example.org": "example.org", "example.org": "example.org", "app.example.co.uk": "example.co.uk"} {
