@@ -246,7 +246,7 @@ func TestWrittenOutRightsOfEachApplication(t *testing.T) {
 			needs: "servers, server, addresses, balancers, balancer+, join+"},
 		{name: "staging-storage", may: "servers, server, volumes, server+, volume+, snapshot+, attach+, volume-", needs: "server, volumes, volume+, snapshot+, attach+, volume-"},
 		{name: "staging-backup", may: "S3 object+"},
-		{name: "staging-objects", may: "S3 objects, S3 object, S3 object+, S3 object-"},
+		{name: "staging-objects", may: "S3 buckets, S3 objects, S3 object, S3 object+, S3 object-"},
 		{name: "staging-registry-pull", may: "images"},
 		{name: "staging-ci", may: everyReading + ", S3 buckets, S3 objects, S3 object"},
 		{name: "staging-bastide", may: strings.Replace(everyReading, "secrets,", "secrets, password,",
@@ -278,6 +278,23 @@ func TestWrittenOutRightsOfEachApplication(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Programs such as Barman ask whether their bucket exists before they upload anything.
+func TestKeyOfObjectsChecksItsBucket(t *testing.T) {
+	s := newHouse(t)
+	status, answer := s.callStore(s.access.AccessKey, s.access.SecretKey, "PUT /checked", nil)
+	if status != 200 {
+		t.Fatal(status, answer)
+	}
+
+	keys := s.allKeys()
+	key := keys[slices.IndexFunc(keys, func(k namedKey) bool { return k.name == "objects" })]
+	for call, want := range map[string]int{"HEAD /checked": 200, "PUT /checked?versioning": 403, "DELETE /checked": 403} {
+		if status, _ := s.callStore(key.AccessKey, *key.SecretKey, call, nil); status != want {
+			t.Errorf("%s: %d, want %d", call, status, want)
+		}
 	}
 }
 

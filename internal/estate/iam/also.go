@@ -80,7 +80,8 @@ func alsoOfBackup(e *estate.Estate) []string {
 }
 
 func alsoOfObjects(e *estate.Estate) []string {
-	also := []string{"read, overwrite, delete and publish the objects of every bucket in the project that has no policy"}
+	also := []string{"read, overwrite, delete and publish the objects of every bucket in the project that has no policy",
+		"list the project's buckets, and read the settings of those without a policy"}
 	if !e.ExcludesObjectsKey() {
 		also = append(also,
 			"delete the estate's etcd snapshots for good; add store.policy: true to the file")

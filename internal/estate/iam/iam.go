@@ -270,7 +270,7 @@ func objectsUser(e *estate.Estate) Application {
 	const whole = "IAM cannot limit it to one bucket, so it covers the estate's bucket too; store.policy keeps it out"
 	a.Grants = []Grant{{"ObjectStorageObjectsRead", "to read objects", whole},
 		{"ObjectStorageObjectsWrite", "to write them", whole}, {"ObjectStorageObjectsDelete", "to delete them", whole}}
-	return a
+	return withGrant(a, "ObjectStorageBucketsRead", "to check that a bucket exists, as many programs do first")
 }
 
 // puller returns the application with which nodes pull images from the estate's private registry.
