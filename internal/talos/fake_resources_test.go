@@ -48,7 +48,7 @@ func (r *fakeResources) made(ctx context.Context) (*cosiserver.State, error) {
 	}
 	st := runtime.NewMachineStatus()
 	st.TypedSpec().Stage = n.stage
-	all := []resource.Resource{st}
+	all := append(n.timeResources(), st)
 	if n.disks != nil {
 		all = append(all, n.disks()...)
 	}

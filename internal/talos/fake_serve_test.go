@@ -20,6 +20,7 @@ import (
 	cosiv1alpha1 "github.com/cosi-project/runtime/api/v1alpha1"
 	talosx509 "github.com/siderolabs/crypto/x509"
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	timeapi "github.com/siderolabs/talos/pkg/machinery/api/time"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
@@ -95,6 +96,7 @@ func (n *fakeNode) serve(t *testing.T) {
 			return out, err
 		}))
 	machine.RegisterMachineServiceServer(server, n)
+	timeapi.RegisterTimeServiceServer(server, &fakeTime{node: n})
 	cosiv1alpha1.RegisterStateServer(server, &fakeResources{node: n})
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(func() { close(listener.done); server.Stop() })

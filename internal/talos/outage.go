@@ -29,6 +29,8 @@ type outage struct {
 	lost    func(health.Ailment) error   // it does not come back
 	within  time.Duration                // optional: how long it may take to come back, before it undoes the change itself
 	confirm func() error                 // optional: keeps the change
+
+	test func(context.Context) health.Ailment // optional: what it has to pass when it is back
 }
 
 func (o outage) run(ctx context.Context) error {
@@ -114,7 +116,18 @@ func (o outage) wait(ctx context.Context, back comeback) error {
 		ctx, cancel = context.WithTimeout(ctx, o.within)
 		defer cancel()
 	}
-	return o.c.waitRecovered(ctx, back)
+	if err := o.c.waitRecovered(ctx, back); err != nil || o.test == nil {
+		return err
+	}
+
+	a := o.test(ctx)
+	switch {
+	case a.Well():
+		return nil
+	case errors.Is(ctx.Err(), context.Canceled):
+		return ctx.Err()
+	}
+	return back.failed(a)
 }
 
 func (o outage) rotate(ctx context.Context, before etcd.Health, in bool) error {

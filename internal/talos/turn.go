@@ -25,6 +25,8 @@ type roll struct {
 	due    map[string]bool // control plane nodes that this run has yet to bring to their configuration
 	failed string          // the first node on which that did not work
 	all    map[string]bool // nodes whose configuration this run changes
+
+	servers serverVerdicts // has its own lock
 }
 
 // Expect says, before a run begins, which nodes it configures.

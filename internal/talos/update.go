@@ -95,7 +95,10 @@ func (c *Cluster) updateInLane(
 		unmark = markChanging(ctx, c, m.node)
 		return change()
 	}
-	if err := c.Edge.MoveProxyBefore(ctx, m.node, o.say, func() error { return o.run(ctx) }); err != nil {
+	err := withServersTested(ctx, m, o, func(o outage) error {
+		return c.Edge.MoveProxyBefore(ctx, m.node, o.say, func() error { return o.run(ctx) })
+	})
+	if err != nil {
 		return err
 	}
 	unmark()

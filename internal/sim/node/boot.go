@@ -203,17 +203,19 @@ func (n *node) awaitServices(booted func() bool) error {
 	return nil
 }
 
-// syncTime is the first step that needs a default route.
+// syncTime waits until a time server answers. It is the first step that needs a default route. The node then counts as
+// synchronised until its next boot, whatever becomes of its servers.
 func (n *node) syncTime() {
-	cfg := n.config().NetworkTimeSyncConfig()
-	if cfg == nil || !cfg.Disabled() {
-		for !n.defaultRoute() {
-			n.console.printf("time query error with server time.cloudflare.com: network is unreachable")
-			if n.spend(n.ctx, metadataRetry) != nil {
+	for n.syncsTime() {
+		err := n.firstSync()
+		if err == nil {
+			if n.spend(n.ctx, timeSyncTime) != nil {
 				return
 			}
+			break
 		}
-		if n.spend(n.ctx, timeSyncTime) != nil {
+		n.console.printf("time query error: %v", err)
+		if n.spend(n.ctx, metadataRetry) != nil {
 			return
 		}
 	}

@@ -11,13 +11,11 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/cluster"
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/api/storage"
-	timeapi "github.com/siderolabs/talos/pkg/machinery/api/time"
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
-	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
 type storageAPI struct {
@@ -34,23 +32,6 @@ func (a *storageAPI) Disks(context.Context, *emptypb.Empty) (*storage.DisksRespo
 		})
 	}
 	return &storage.DisksResponse{Messages: []*storage.Disks{out}}, nil
-}
-
-type timeAPI struct {
-	timeapi.UnimplementedTimeServiceServer
-	node *node
-}
-
-func (a *timeAPI) Time(context.Context, *emptypb.Empty) (*timeapi.TimeResponse, error) {
-	return a.TimeCheck(context.Background(), &timeapi.TimeRequest{Server: "time.cloudflare.com"})
-}
-
-func (a *timeAPI) TimeCheck(_ context.Context, in *timeapi.TimeRequest) (*timeapi.TimeResponse, error) {
-	if !a.node.defaultRoute() {
-		return nil, fmt.Errorf("error querying NTP server %q: network is unreachable", in.Server)
-	}
-	now := timestamppb.Now()
-	return &timeapi.TimeResponse{Messages: []*timeapi.Time{{Server: in.Server, Localtime: now, Remotetime: now}}}, nil
 }
 
 type clusterAPI struct {

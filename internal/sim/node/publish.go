@@ -76,6 +76,7 @@ func (n *node) publishTime() {
 	n.mu.Unlock()
 	t := timeres.NewStatus()
 	t.TypedSpec().Synced = synced
+	t.TypedSpec().SyncDisabled = !n.syncsTime()
 	n.put(t)
 }
 
@@ -84,6 +85,7 @@ func (n *node) publishConfigured() {
 	cfg := n.config()
 	n.publishHostname()
 	n.publishServers()
+	n.publishTime()
 	if dns := cfg.NetworkHostDNSConfig(); dns != nil && dns.HostDNSEnabled() && dns.ForwardKubeDNSToHost() {
 		n.publishAddress("lo", 1, netip.PrefixFrom(netip.MustParseAddr(constants.HostDNSAddress), 32))
 	}

@@ -175,20 +175,9 @@ func (n *node) publishHostname() {
 	n.put(s)
 }
 
-// publishServers publishes the default servers for names and time.
+// publishServers publishes the servers for names and time.
 func (n *node) publishServers() {
-	names, clocks := []netip.Addr{netip.MustParseAddr("1.1.1.1"), netip.MustParseAddr("8.8.8.8")}, []string{"time.cloudflare.com"}
-	if cfg := n.config(); cfg != nil && cfg.Machine() != nil {
-		if own := cfg.NetworkResolverConfig(); own != nil && len(own.Resolvers()) > 0 {
-			names = nil
-			for _, r := range own.Resolvers() {
-				names = append(names, r.Addr)
-			}
-		}
-		if own := cfg.NetworkTimeSyncConfig(); own != nil && len(own.Servers()) > 0 {
-			clocks = own.Servers()
-		}
-	}
+	names, clocks := n.servers()
 	ns := network.NewResolverSpec(network.NamespaceName, network.ResolverID)
 	ns.TypedSpec().DNSServers = names
 	n.put(ns)
