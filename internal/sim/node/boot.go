@@ -206,8 +206,9 @@ func (n *node) awaitServices(booted func() bool) error {
 // syncTime waits until a time server answers. It is the first step that needs a default route. The node then counts as
 // synchronised until its next boot, whatever becomes of its servers.
 func (n *node) syncTime() {
-	for n.syncsTime() {
-		err := n.firstSync()
+	client := netClient{n}
+	for client.syncsTime() {
+		err := client.firstSync()
 		if err == nil {
 			if n.spend(n.ctx, timeSyncTime) != nil {
 				return

@@ -76,7 +76,7 @@ func (n *node) publishTime() {
 	n.mu.Unlock()
 	t := timeres.NewStatus()
 	t.TypedSpec().Synced = synced
-	t.TypedSpec().SyncDisabled = !n.syncsTime()
+	t.TypedSpec().SyncDisabled = !netClient{n}.syncsTime()
 	n.put(t)
 }
 

@@ -177,7 +177,7 @@ func (n *node) publishHostname() {
 
 // publishServers publishes the servers for names and time.
 func (n *node) publishServers() {
-	names, clocks := n.servers()
+	names, clocks := netClient{n}.servers()
 	ns := network.NewResolverSpec(network.NamespaceName, network.ResolverID)
 	ns.TypedSpec().DNSServers = names
 	n.put(ns)

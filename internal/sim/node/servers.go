@@ -18,11 +18,14 @@ import (
 // assumes that all others work.
 var nowhere = netip.MustParsePrefix("240.0.0.0/4")
 
+// netClient is a node as the client of name servers and time servers.
+type netClient struct{ node *node }
+
 // servers returns the node's name servers and time servers: those of its configuration, or else Talos's defaults.
-func (n *node) servers() (names []netip.Addr, clocks []string) {
+func (c netClient) servers() (names []netip.Addr, clocks []string) {
 	names = []netip.Addr{netip.MustParseAddr("1.1.1.1"), netip.MustParseAddr("8.8.8.8")}
 	clocks = []string{"time.cloudflare.com"}
-	cfg := n.config()
+	cfg := c.node.config()
 	if cfg == nil || cfg.Machine() == nil {
 		return names, clocks
 	}
@@ -40,15 +43,15 @@ func (n *node) servers() (names []netip.Addr, clocks []string) {
 }
 
 // syncsTime says whether the configuration leaves time synchronisation on.
-func (n *node) syncsTime() bool {
-	cfg := n.config()
+func (c netClient) syncsTime() bool {
+	cfg := c.node.config()
 	return cfg == nil || cfg.NetworkTimeSyncConfig() == nil || !cfg.NetworkTimeSyncConfig().Disabled()
 }
 
 // lookUp resolves a name through Talos's own cache, which reports a failure if no name server answers it. Names below
 // .invalid do not exist.
-func (n *node) lookUp(name string) error {
-	if cfg := n.config(); cfg != nil {
+func (c netClient) lookUp(name string) error {
+	if cfg := c.node.config(); cfg != nil {
 		for _, host := range cfg.NetworkStaticHostConfig() {
 			if slices.Contains(host.Aliases(), name) {
 				return nil
@@ -56,7 +59,7 @@ func (n *node) lookUp(name string) error {
 		}
 	}
 
-	names, _ := n.servers()
+	names, _ := c.servers()
 	switch {
 	case !slices.ContainsFunc(names, func(a netip.Addr) bool { return !nowhere.Contains(a) }):
 		return fmt.Errorf("lookup %s on 127.0.0.53:53: server misbehaving", name)
@@ -67,7 +70,7 @@ func (n *node) lookUp(name string) error {
 }
 
 // askTime sends one query to a time server, or reads a PTP device.
-func (n *node) askTime(server string) error {
+func (c netClient) askTime(server string) error {
 	if strings.HasPrefix(server, "/dev/") {
 		if strings.HasPrefix(server, "/dev/ptp") {
 			return nil
@@ -77,10 +80,10 @@ func (n *node) askTime(server string) error {
 
 	var why error
 	switch address, err := netip.ParseAddr(server); {
-	case !n.defaultRoute():
+	case !c.node.defaultRoute():
 		return fmt.Errorf("error querying NTP server %q: network is unreachable", server)
 	case err != nil:
-		why = n.lookUp(server)
+		why = c.lookUp(server)
 	case nowhere.Contains(address):
 		why = fmt.Errorf("read udp %s:123: i/o timeout", address)
 	}
@@ -91,10 +94,10 @@ func (n *node) askTime(server string) error {
 }
 
 // firstSync asks the time servers in turn, and returns the last error if none answers.
-func (n *node) firstSync() (err error) {
-	_, clocks := n.servers()
+func (c netClient) firstSync() (err error) {
+	_, clocks := c.servers()
 	for _, server := range clocks {
-		if err = n.askTime(server); err == nil {
+		if err = c.askTime(server); err == nil {
 			return nil
 		}
 	}
@@ -108,7 +111,7 @@ type timeAPI struct {
 
 // Time asks only the first time server.
 func (a *timeAPI) Time(ctx context.Context, _ *emptypb.Empty) (*timeapi.TimeResponse, error) {
-	_, clocks := a.node.servers()
+	_, clocks := netClient{a.node}.servers()
 	return a.TimeCheck(ctx, &timeapi.TimeRequest{Server: clocks[0]})
 }
 
@@ -117,7 +120,7 @@ func (a *timeAPI) TimeCheck(_ context.Context, in *timeapi.TimeRequest) (*timeap
 	if in.Server == "" {
 		return nil, status.Error(codes.InvalidArgument, "ntp server is required")
 	}
-	if err := a.node.askTime(in.Server); err != nil {
+	if err := (netClient{a.node}).askTime(in.Server); err != nil {
 		return nil, err
 	}
 
