@@ -13,7 +13,8 @@ type Diagnosis struct {
 	Sentence string
 	Checks   []Examined
 
-	NotCompared []string // what a reader's checks leave out
+	Warnings    []Examined // checks that do not count for the exit code
+	NotCompared []string   // what a reader's checks leave out
 	Quotas      []RecoveryQuota
 }
 
@@ -30,6 +31,7 @@ type diagnosisDocument struct {
 	Estate      string                  `json:"estate"`
 	Sentence    string                  `json:"sentence"`
 	Checks      []examinedDocument      `json:"checks"`
+	Warnings    []examinedDocument      `json:"warnings,omitempty"`
 	NotCompared []string                `json:"notCompared,omitempty"`
 	Quotas      []recoveryQuotaDocument `json:"quotas,omitempty"`
 }
@@ -50,13 +52,17 @@ type findingDocument struct {
 }
 
 func diagnosisDocumentOf(d Diagnosis) diagnosisDocument {
+	return diagnosisDocument{Estate: d.Estate, Sentence: d.Sentence, Checks: examinedDocuments(d.Checks),
+		Warnings: examinedDocuments(d.Warnings), NotCompared: d.NotCompared, Quotas: recoveryQuotaDocuments(d.Quotas)}
+}
+
+func examinedDocuments(all []Examined) []examinedDocument {
 	checks := []examinedDocument{}
-	for _, c := range d.Checks {
+	for _, c := range all {
 		findings := findingDocuments(c.Findings)
 		checks = append(checks, examinedDocument{Name: c.Name, State: c.State, Findings: findings, Unread: c.Unread})
 	}
-	return diagnosisDocument{Estate: d.Estate, Sentence: d.Sentence, Checks: checks, NotCompared: d.NotCompared,
-		Quotas: recoveryQuotaDocuments(d.Quotas)}
+	return checks
 }
 
 func findingDocuments(all []problem.Problem) []findingDocument {
@@ -80,21 +86,29 @@ func writeFindings(b *strings.Builder, all []problem.Problem) {
 	}
 }
 
+// writeCheck writes a check, with its findings below it. heading is its line if it has found something.
+func (t *text) writeCheck(b *strings.Builder, c Examined, heading string) {
+	switch c.State {
+	case "well":
+		if t.o.Verbose {
+			fmt.Fprintf(b, "%s %s\n", t.tick(true), c.Name)
+		}
+	case "unread":
+		fmt.Fprintf(b, "%s\n", t.paint.yellow("? "+c.Name+": not known, "+c.Unread))
+	default:
+		fmt.Fprintf(b, "%s\n", heading)
+	}
+	writeFindings(b, c.Findings)
+}
+
 // Diagnosis prints each check that did not pass, with its findings below it. --verbose adds the others.
 func (t *text) Diagnosis(d Diagnosis) {
 	var b strings.Builder
 	for _, c := range d.Checks {
-		switch c.State {
-		case "well":
-			if t.o.Verbose {
-				fmt.Fprintf(&b, "%s %s\n", t.tick(true), c.Name)
-			}
-		case "unread":
-			fmt.Fprintf(&b, "%s\n", t.paint.yellow("? "+c.Name+": not known, "+c.Unread))
-		default:
-			fmt.Fprintf(&b, "%s\n", t.paint.red(t.tick(false)+" "+c.Name))
-		}
-		writeFindings(&b, c.Findings)
+		t.writeCheck(&b, c, t.paint.red(t.tick(false)+" "+c.Name))
+	}
+	for _, c := range d.Warnings {
+		t.writeCheck(&b, c, t.paint.yellow("warning: "+c.Name))
 	}
 	for _, q := range d.Quotas {
 		b.WriteString(t.recoveryQuota(q) + "\n")

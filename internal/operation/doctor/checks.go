@@ -88,13 +88,18 @@ func (e *examination) run(ctx context.Context, checks []clusterCheck) []scaleway
 		for i := range found { // only the checks of a group give their findings a cause themselves
 			found[i].Cause = cmp.Or(found[i].Cause, c.cause)
 		}
-		result := scaleway.Check{Name: c.name(), Findings: found}
-		if err != nil {
-			result.Unread = err.Error()
-		}
-		results = append(results, result)
+		results = append(results, checkOf(c.name(), found, err))
 	}
 	return results
+}
+
+// checkOf is the result of a check. err says why it could not read everything.
+func checkOf(name string, found []problem.Problem, err error) scaleway.Check {
+	c := scaleway.Check{Name: name, Findings: found}
+	if err != nil {
+		c.Unread = err.Error()
+	}
+	return c
 }
 
 // notRun lists the checks of clusterChecks that apply to an estate as not known.

@@ -13,18 +13,25 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/talos/etcd"
+	"bastide/internal/ui"
 )
 
 const theControlPlane = "the control plane"
 
-// checkCluster returns the check of the control plane, the other checks of the cluster, and what it uses at Scaleway.
-// Without the secrets bundle or a way to the nodes, it returns them as not known.
-func checkCluster(
-	ctx context.Context, s *session.Session, v *session.Survey,
-) (first, last []scaleway.Check, used scaleway.Used) {
+// clusterReport is what doctor has learnt of the cluster.
+type clusterReport struct {
+	first    []scaleway.Check // that of the control plane
+	last     []scaleway.Check // the others
+	warnings []ui.Examined
+	used     scaleway.Used // what the cluster uses at Scaleway
+}
+
+// checkCluster runs the checks of the cluster. Without the secrets bundle or a way to the nodes, it returns them as not
+// known.
+func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) clusterReport {
 	v.Reader, _ = s.Credentials() // Connect and Attach report this error
 	if !v.Inventory.HasServers() {
-		return checkRemains(ctx, s, v), nil, used
+		return clusterReport{first: checkRemains(ctx, s, v)}
 	}
 	if err := s.Connect(ctx, v); err != nil {
 		return unreached(v, err)
@@ -43,18 +50,24 @@ func checkCluster(
 		why = "etcd has no leader"
 	}
 	found.Findings = append(found.Findings, others...)
-	first = []scaleway.Check{found}
 	if !state.Has(diagnosis.Voting) && state.Unread == "" { // each question would only time out
-		return first, notRun(v, why), scaleway.Used{Unasked: true}
+		return unasked(v, found, why)
 	}
-	last, used = checkKubernetes(ctx, s, v)
-	return first, last, used
+
+	last, used := checkKubernetes(ctx, s, v)
+	return clusterReport{first: []scaleway.Check{found}, last: last, used: used,
+		warnings: nodeLoss(ctx, v.Cluster.Reach.Kubernetes, v.Estate)}
 }
 
 // unreached is the result of checkCluster for a cluster that could not be asked. Only the first check has the error.
-func unreached(v *session.Survey, err error) (first, last []scaleway.Check, used scaleway.Used) {
-	return []scaleway.Check{{Name: controlPlaneName, Unread: err.Error()}},
-		notRun(v, "the cluster could not be asked; see "+controlPlaneName), scaleway.Used{Unasked: true}
+func unreached(v *session.Survey, err error) clusterReport {
+	return unasked(v, checkOf(controlPlaneName, nil, err), "the cluster could not be asked; see "+controlPlaneName)
+}
+
+// unasked is the result of checkCluster if only the check of the control plane has run.
+func unasked(v *session.Survey, first scaleway.Check, why string) clusterReport {
+	return clusterReport{first: []scaleway.Check{first}, last: notRun(v, why), used: scaleway.Used{Unasked: true},
+		warnings: nodeLossNotRun(v.Estate, why)}
 }
 
 // readControlPlane asks etcd for its state. For a reader without access to Talos it asks Kubernetes instead, and also

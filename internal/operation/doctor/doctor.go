@@ -4,6 +4,7 @@
 // cause is also the name of the check. There are two kinds of check. Those of the cluster ask Kubernetes or Talos, and
 // are in the table clusterChecks in checks.go. Those of the cloud look at listings of the Scaleway project, and are in
 // the package scaleway. A few checks find causes that status has too, and have their name in the field group instead.
+// The checks in node_loss.go only warn, and do not count for the exit code.
 //
 // # Add a check
 //
@@ -98,7 +99,8 @@ func Names() []string {
 	for _, c := range clusterChecks {
 		names = append(names, c.name())
 	}
-	return append(names, pointsName, problem.BundleCopies.String())
+	return append(names, pointsName, problem.BundleCopies.String(),
+		problem.SingleNodeHosts.String(), problem.NoSpareRoom.String())
 }
 
 // Run returns the findings, and the exit code that they deserve.
@@ -110,6 +112,7 @@ func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.
 	d, code = conclude(r.checks)
 	d.Estate = s.Estate.Name
 	d.NotCompared = r.leftOut
+	d.Warnings = r.warnings
 	d.Quotas = r.quotas
 	return d, code, nil
 }
@@ -118,16 +121,12 @@ func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.
 func conclude(checks []scaleway.Check) (d ui.Diagnosis, code outcome.Code) {
 	var found, unread int
 	for _, c := range checks {
-		e := ui.Examined{Name: c.Name, State: "well", Findings: c.Findings, Unread: c.Unread}
-		switch {
-		case c.Unread != "":
-			e.State = "unread"
+		if c.Unread != "" {
 			unread++
-		case len(c.Findings) > 0:
-			e.State = "found"
+		} else {
 			found += len(c.Findings)
 		}
-		d.Checks = append(d.Checks, e)
+		d.Checks = append(d.Checks, examined(c))
 	}
 	problems := ui.Plural(found, "problem", "problems")
 	switch {
@@ -143,11 +142,24 @@ func conclude(checks []scaleway.Check) (d ui.Diagnosis, code outcome.Code) {
 	return d, code
 }
 
+// examined gives a check its state.
+func examined(c scaleway.Check) ui.Examined {
+	e := ui.Examined{Name: c.Name, State: "well", Findings: c.Findings, Unread: c.Unread}
+	switch {
+	case c.Unread != "":
+		e.State = "unread"
+	case len(c.Findings) > 0:
+		e.State = "found"
+	}
+	return e
+}
+
 // report is all that doctor has learnt. Only its checks count for the exit code.
 type report struct {
-	checks  []scaleway.Check
-	leftOut []string // what a reader without access to Talos cannot check
-	quotas  []ui.RecoveryQuota
+	checks   []scaleway.Check
+	leftOut  []string // what a reader without access to Talos cannot check
+	warnings []ui.Examined
+	quotas   []ui.RecoveryQuota
 }
 
 // runChecks checks the Scaleway project, and the copies of the secrets bundle if the file asks for any. If it can reach
@@ -169,19 +181,20 @@ func runChecks(ctx context.Context, s *session.Session) (r report, _ error) {
 	if err := s.RefuseNewBucket(ctx, v, session.AskPlanToMove); err != nil {
 		return r, err
 	}
-	var first, last []scaleway.Check
+	var cluster clusterReport
 	if v.Inventory != nil {
 		v.Live = v.Inventory.Live(v.Graph)
-		first, last, p.Used = checkCluster(ctx, s, v)
+		cluster = checkCluster(ctx, s, v)
+		p.Used, r.warnings = cluster.used, cluster.warnings
 	}
 	var taken points.List
 	var unlisted error
 	if s.Estate.TakesPoints() || (p.Inventory != nil && len(p.Inventory.PointSnapshots()) > 0) {
 		taken, unlisted = points.Read(ctx, s)
-		last = append(last, checkPoints(taken, unlisted, p.Inventory))
+		cluster.last = append(cluster.last, checkPoints(taken, unlisted, p.Inventory))
 		p.UserCautions = taken.Needs(ctx, s, v.Live.Strays).Cautions()
 	}
-	r.checks = slices.Concat(first, p.Checks(v.Graph), last)
+	r.checks = slices.Concat(cluster.first, p.Checks(v.Graph), cluster.last)
 	if p.Inventory != nil && p.Inventory.HasServers() {
 		r.quotas = recoveryQuotas(ctx, cloud, v, taken, unlisted)
 	}

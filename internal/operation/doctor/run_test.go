@@ -40,12 +40,12 @@ func TestACheckThatFailsIsNoPass(t *testing.T) {
 }
 
 func TestAClusterThatWasNotAskedIsNoPass(t *testing.T) {
-	first, last, _ := unreached(&session.Survey{Estate: &estate.Estate{}}, errors.New("no key fits"))
-	d, code := conclude(slices.Concat(first, last))
-	if code != outcome.Unknown || d.Checks[0].Unread != "no key fits" || len(last) == 0 {
+	r := unreached(&session.Survey{Estate: &estate.Estate{}}, errors.New("no key fits"))
+	d, code := conclude(slices.Concat(r.first, r.last))
+	if code != outcome.Unknown || d.Checks[0].Unread != "no key fits" || len(r.last) == 0 || len(r.warnings) == 0 {
 		t.Errorf("%d: %+v", code, d)
 	}
-	for _, c := range d.Checks {
+	for _, c := range slices.Concat(d.Checks, r.warnings) {
 		if c.State != "unread" {
 			t.Errorf("%s is %s", c.Name, c.State)
 		}

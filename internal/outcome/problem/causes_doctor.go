@@ -164,6 +164,25 @@ var (
 		Do: advice.Say("Follow the advice in the message, which names the object and says how to correct it."),
 	})
 
+	SingleNodeHosts = define(Entry{
+		Name:     "single-node-hosts",
+		Topic:    OfDoctor,
+		Severity: Warning,
+		Meaning: "All ready pods of a Service behind a host run on one node, although another node would take them. " +
+			"This is [only a warning](checks.md#what-a-lost-node-would-cost).",
+		Do: advice.Say("Run at least two replicas, with the topology spread constraint in the message."),
+	})
+
+	NoSpareRoom = define(Entry{
+		Name:     "no-spare-room",
+		Topic:    OfDoctor,
+		Severity: Warning,
+		Meaning: "After the loss of one node, the others would lack the CPU or memory that its pods request. " +
+			"This is [only a warning](checks.md#what-a-lost-node-would-cost).",
+		Do: advice.Say("Add a node, or lower the requests. If the message names cordoned or unhealthy nodes, bring " +
+			"those back first."),
+	})
+
 	BundleCopies = define(Entry{
 		Name:     "bundle-copies",
 		Topic:    OfDoctor,
