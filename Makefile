@@ -315,6 +315,9 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	$(SOAK) -run '^$$' -bench 'MemoryOfThePod|Twin' -benchtime 1x ./stories
 	go run ./bench -binary "$(BASTIDE)" $(ARGS)
 
+bench-nodes: build cilium ## what a dead or replaced node costs visitors and kubelets, on real nodes; it needs root and BASTIDE_TEST_CHARTS
+	$(SOAK) -run '^$$' -bench '$(or $(RUN),DeadNode|Heartbeats)' -benchtime 1x ./stories
+
 bench-plan: cluster-tools ## plan, status and up on the production checklist's estate, next to OpenTofu if it is installed
 	go run ./bench -binary "$(BASTIDE)" -nodes= -up=false -roll 0 -runs 3 $(ARGS)
 

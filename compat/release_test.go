@@ -79,7 +79,7 @@ func (r region) isNotDisturbed(old release) {
 	for _, a := range steps {
 		deletes := a.Kind == string(blueprint.KindRemovedNode) || a.Kind == string(blueprint.KindCleanup) ||
 			strings.Contains(strings.Join(a.Detail, "\n"), "is deleted")
-		announced := old.at.Before(sixth.at) && changesOnlyProvisionerFlags(a)
+		announced := changesOnlyAnnouncedFields(a, old)
 		if deletes || (a.Disruption != plan.None && !announced) || (a.Op != plan.Create && a.Op != plan.Update) {
 			r.Errorf("the plan disturbs the estate: %+v", a)
 		}
@@ -92,10 +92,16 @@ func (r region) isNotDisturbed(old release) {
 	r.ends(outcome.Done, "status", r.env)
 }
 
-// changesOnlyProvisionerFlags recognises the restart for --strict-topology, which docs/update.md announces.
-func changesOnlyProvisionerFlags(a ui.ActionDocument) bool {
+// changesOnlyAnnouncedFields recognises the restarts that docs/update.md announces: for the placement of bastide's pods,
+// and for the storage driver's --strict-topology.
+func changesOnlyAnnouncedFields(a ui.ActionDocument, old release) bool {
 	const flags = "Deployment kube-system/scaleway-storage-controller spec.template.spec.containers[1].args["
-	isOther := func(line string) bool { return !strings.HasPrefix(line, flags) }
+	placement := regexp.MustCompile(
+		`^Deployment (coredns restarts|\S+ spec\.(strategy|template\.spec\.(tolerations|topologySpreadConstraints)))`)
+
+	isOther := func(line string) bool {
+		return !placement.MatchString(line) && (!old.at.Before(sixth.at) || !strings.HasPrefix(line, flags))
+	}
 	return len(a.Detail) > 0 && !slices.ContainsFunc(a.Detail, isOther)
 }
 

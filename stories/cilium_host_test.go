@@ -25,7 +25,7 @@ import (
 type kernelState map[string]string
 
 // readKernel only reads.
-func readKernel(t *testing.T) kernelState {
+func readKernel(t testing.TB) kernelState {
 	t.Helper()
 	s := kernelState{}
 	s.parameters()
@@ -37,7 +37,7 @@ func readKernel(t *testing.T) kernelState {
 }
 
 // unchanged fails if this machine differs from an earlier reading.
-func (s kernelState) unchanged(t *testing.T) {
+func (s kernelState) unchanged(t testing.TB) {
 	t.Helper()
 	now := readKernel(t)
 	all := maps.Clone(s)
@@ -71,7 +71,7 @@ func groupsV2() string {
 }
 
 // groups adds the programs of the control groups in a folder, except those whose names have a prefix.
-func (s kernelState) groups(t *testing.T, root, except string) {
+func (s kernelState) groups(t testing.TB, root, except string) {
 	t.Helper()
 	succeeds(t, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {

@@ -28,6 +28,12 @@ import (
 // the test if that changes this machine.
 func withRealCilium(t *testing.T, dir string, needs ...string) (*real, *estate.Estate) {
 	t.Helper()
+	return withRealCiliumAt(t, dir, usualSpeed, needs...)
+}
+
+// withRealCiliumAt is withRealCilium at another speed of the region.
+func withRealCiliumAt(t testing.TB, dir string, speed float64, needs ...string) (*real, *estate.Estate) {
+	t.Helper()
 	needRealNodes(t)
 	_, version := tier.Chart(t, "cilium")
 	programs, _ := metal.Find(func(name string) (string, error) { return program.Find(os.Getenv, name) }) // checked above
@@ -38,9 +44,9 @@ func withRealCilium(t *testing.T, dir string, needs ...string) (*real, *estate.E
 		program.Need(t, name)
 	}
 	before := readKernel(t)
-	p, e := performWith(t, changed(t, dir, func(text []byte) []byte {
+	p, e := performAt(t, changed(t, dir, func(text []byte) []byte {
 		return bytes.ReplaceAll(text, []byte("1.20.0"), []byte(version))
-	}), "real")
+	}), "real", speed)
 	e, err := p.Stage.RealVersions(*e, os.Getenv)
 	succeeds(t, err)
 	if lack, err := p.Stage.RealCilium(e, os.Getenv); lack != "" || err != nil {
@@ -71,7 +77,7 @@ func TestTheRealCiliumInAPublicEstate(t *testing.T) {
 }
 
 func (r *real) part(name string, play func(*real)) {
-	r.t.Run(name, func(t *testing.T) { play(&real{r.Play, t, r.nodes}) })
+	r.t.(*testing.T).Run(name, func(t *testing.T) { play(&real{r.Play, t, r.nodes}) })
 }
 
 func (r *real) privateTable(e *estate.Estate) {

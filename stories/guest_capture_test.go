@@ -15,12 +15,12 @@ import (
 
 // capture is the part of a growing pcap file that is written after it was opened.
 type capture struct {
-	t    *testing.T
+	t    testing.TB
 	file string
 	from int64
 }
 
-func openCapture(t *testing.T, file string) capture {
+func openCapture(t testing.TB, file string) capture {
 	info, err := os.Stat(file)
 	succeeds(t, err)
 	return capture{t, file, info.Size()}

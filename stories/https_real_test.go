@@ -47,7 +47,7 @@ func TestHTTPSOnRealNodes(t *testing.T) {
 
 // forRealNodes is an example with one control plane node, with the charts at hand, and without the programs that
 // real nodes lack.
-func forRealNodes(t *testing.T, example string) string {
+func forRealNodes(t testing.TB, example string) string {
 	t.Helper()
 	_, cilium := tier.Chart(t, "cilium")
 	_, certManager := tier.Chart(t, "cert-manager")

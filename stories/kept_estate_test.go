@@ -44,7 +44,7 @@ func keep(t *testing.T, nodes int, create func(keptEstate)) keptEstate {
 
 // step plays a subtest that later ones build on.
 func (k keptEstate) step(name string, play func(keptEstate)) {
-	passed := k.t.Run(name, func(t *testing.T) { play(keptEstate{&real{k.Play, t, k.nodes}, k.dir}) })
+	passed := k.t.(*testing.T).Run(name, func(t *testing.T) { play(keptEstate{&real{k.Play, t, k.nodes}, k.dir}) })
 	if !passed {
 		k.t.FailNow()
 	}

@@ -22,7 +22,7 @@ import (
 )
 
 // needRealNodes skips a test if this machine cannot run real Talos nodes.
-func needRealNodes(t *testing.T) {
+func needRealNodes(t testing.TB) {
 	t.Helper()
 	if err := metal.Able(); err != nil {
 		t.Skipf("this machine cannot run real Talos nodes: %v", err)
@@ -35,7 +35,7 @@ func needRealNodes(t *testing.T) {
 // real is an estate of real nodes.
 type real struct {
 	*rehearsal.Play
-	t     *testing.T
+	t     testing.TB
 	nodes int
 }
 

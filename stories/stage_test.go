@@ -52,6 +52,15 @@ func performOn(t *testing.T, dir string) (*rehearsal.Play, *estate.Estate) {
 // performWith does it with nodes that are simulated or real.
 func performWith(t testing.TB, dir, nodes string) (*rehearsal.Play, *estate.Estate) {
 	t.Helper()
+	return performAt(t, dir, nodes, usualSpeed)
+}
+
+// usualSpeed is how much faster than Scaleway the regions of tests are.
+const usualSpeed = 20
+
+// performAt is performWith at another speed.
+func performAt(t testing.TB, dir, nodes string, speed float64) (*rehearsal.Play, *estate.Estate) {
+	t.Helper()
 	nodetest.Kubernetes(t)
 	e, err := estate.Load(dir)
 	if err != nil {
@@ -61,7 +70,7 @@ func performWith(t testing.TB, dir, nodes string) (*rehearsal.Play, *estate.Esta
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := rehearsal.Open(t.Context(), s, bastide, 20, "--nodes", nodes)
+	p, err := rehearsal.Open(t.Context(), s, bastide, speed, "--nodes", nodes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +189,7 @@ func wipe(p *rehearsal.Play, e *estate.Estate) []string {
 }
 
 // play runs a command to its end and fails the test unless it ends with code.
-func play(t *testing.T, p *rehearsal.Play, code int, args ...string) string {
+func play(t testing.TB, p *rehearsal.Play, code int, args ...string) string {
 	t.Helper()
 	out, err := p.Command(context.Background(), args...).CombinedOutput()
 	got := 0

@@ -86,7 +86,7 @@ dns: # a zone that you have at Scaleway
   zone: example.org
 
 edge: # docs/https.md; each host gets a DNS record and a certificate, behind one load balancer
-  traefik: {version: v3.7.23}
+  traefik: {version: v3.7.23, retry: true}
   hosts:
     - {name: app.staging.example.org, service: web/site:80}
 

@@ -39,7 +39,7 @@ dns: # in a zone that you have at Scaleway
 
 edge: # ports 80 and 443 are open to everybody there, and nowhere else
   pools: [edge]
-  traefik: {version: v3.7.23}
+  traefik: {version: v3.7.23, retry: true}
   hosts: # docs/https.md; each gets a DNS record and a certificate
     - {name: app.example.org, service: web/site:80}
 

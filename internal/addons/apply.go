@@ -296,7 +296,7 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 	if have == nil {
 		return errors.New("it was deleted again")
 	}
-	text := lacks(have)
+	text := lacksBesidesANode(ctx, r.api, have)
 	if text == "" || r.awaitsFencedDatabase(ctx, have) {
 		return nil
 	}

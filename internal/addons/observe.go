@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/fluxcd/cli-utils/pkg/kstatus/status"
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -277,7 +276,7 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 		return seen{}, err
 	}
 	s := seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo],
-		waits: cmp.Or(lacks(have), unrolled(have)), left: left, byArgoCD: touchedByArgoCD(have)}
+		waits: waitsFor(ctx, api, have), left: left, byArgoCD: touchedByArgoCD(have)}
 	if applied.Already(have, offered) && !guardDiffers(offered, have) {
 		return s, nil
 	}
@@ -306,7 +305,7 @@ func watch(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) 
 	if err != nil || have == nil {
 		return seen{exists: true, listed: true, waits: "it does not exist"}, err
 	}
-	return seen{exists: true, listed: true, waits: cmp.Or(lacks(have), unrolled(have)), watched: have}, nil
+	return seen{exists: true, listed: true, waits: waitsFor(ctx, api, have), watched: have}, nil
 }
 
 func imageOf(o *kube.Object) string {
@@ -317,24 +316,6 @@ func imageOf(o *kube.Object) string {
 	first, _ := containers[0].(map[string]any)
 	image, _ := first["image"].(string)
 	return image
-}
-
-// lacks says why an object is not ready; it is empty for one that is. Services and claims
-// may have nobody yet who provides for them.
-func lacks(o *kube.Object) string {
-	if text, own := edgeLacks(o); own {
-		return text
-	}
-	if o.GetKind() == "Service" || o.GetKind() == "PersistentVolumeClaim" {
-		return ""
-	}
-	switch r, err := status.Compute(o); {
-	case err != nil:
-		return err.Error()
-	case r.Status != status.CurrentStatus:
-		return r.Message
-	}
-	return ""
 }
 
 // describe is what exists of an add-on.

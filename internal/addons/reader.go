@@ -1,7 +1,6 @@
 package addons
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"path"
@@ -75,7 +74,7 @@ func (a addOn) lookAsReader(
 	case a.isRandom(o):
 		var have *kube.Object
 		if have, err = api.Find(ctx, o); have != nil {
-			s = seen{exists: true, waits: cmp.Or(lacks(have), unrolled(have)), uncompared: true}
+			s = seen{exists: true, waits: waitsFor(ctx, api, have), uncompared: true}
 		}
 	default:
 		s, err = look(ctx, api, o) // the errors of all cases are handled below

@@ -3,10 +3,14 @@ package addons
 import (
 	"context"
 	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/workload/spread"
 )
 
 // Settle waits for the add-ons that came before the nodes, because they were ready while some
@@ -35,4 +39,24 @@ func (l *Layer) Settle(ctx context.Context, known plan.Known) error {
 		}
 	}
 	return nil
+}
+
+// forSecondPods is how long AwaitSpread waits.
+const forSecondPods = time.Minute
+
+// AwaitSpread gives the pods that have waited for a node the time to start on it. It never fails for their sake,
+// because a broken component must not block the repair of a node. The next plan shows such a component.
+func (l *Layer) AwaitSpread(ctx context.Context) error {
+	api, err := l.API()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+
+	// The only errors are the end of the time and that of ctx.
+	_ = wait.PollUntilContextTimeout(ctx, time.Second, forSecondPods, true, func(ctx context.Context) (bool, error) {
+		starting, err := spread.Starting(ctx, api, l.Estate)
+		return err == nil && !starting, nil
+	})
+	return ctx.Err()
 }

@@ -142,7 +142,7 @@ func (a *Absence) enterBalancer(ctx context.Context) error {
 		return outcome.Fail(what, "", advice.Sayf("run `%s`", advice.Up())).Because(err)
 	}
 	a.say("returning to the edge's load balancer")
-	hasProxy, err := a.spreadProxy(ctx, api, node)
+	hasProxy, err := a.awaitProxy(ctx, api, node)
 	if err != nil {
 		return err
 	}

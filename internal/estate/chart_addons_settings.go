@@ -8,11 +8,24 @@ import (
 // This file has the functions that the rows of ChartAddons name.
 
 func metricsServerSettings(e *Estate) []Setting {
+	settings := []Setting{leavingDeadNode("tolerations")}
 	if e.Addons.KubeletCertificates.On() {
-		return nil
+		return settings
 	}
-	return []Setting{Set("args", []any{"--kubelet-insecure-tls"},
-		"kubelets sign their own certificates; with addons.kubeletCertificates it checks them")}
+	return append(settings, Set("args", []any{"--kubelet-insecure-tls"},
+		"kubelets sign their own certificates; with addons.kubeletCertificates it checks them"))
+}
+
+// LeavesDeadNode returns the toleration with which a pod is replaced 30 seconds after its node has become unreachable.
+// It leaves the five minutes of a node that reports NotReady alone, because a booting node does that too.
+func LeavesDeadNode() map[string]any {
+	return map[string]any{
+		"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 30,
+	}
+}
+
+func leavingDeadNode(key string) Setting {
+	return Set(key, []any{LeavesDeadNode()}, "the pod leaves a dead node after 30 seconds instead of five minutes")
 }
 
 // CertManagerSettings returns the values that bastide gives to the chart of cert-manager.
@@ -20,6 +33,7 @@ func CertManagerSettings(e *Estate) []Setting {
 	settings := []Setting{
 		Set("crds.enabled", true, "the chart leaves its CustomResourceDefinitions out by default"),
 		Set("startupapicheck.enabled", false, "it is a Job that only checks the installation, as up does"),
+		leavingDeadNode("tolerations"), leavingDeadNode("webhook.tolerations"), leavingDeadNode("cainjector.tolerations"),
 	}
 	if !e.Edge.Serves() {
 		return settings

@@ -17,6 +17,12 @@ func (g Edge) HasOwnRouters() bool {
 	return g.Proxy != ProxyCilium && g.Traefik.providerArg("file") < 0
 }
 
+// firstToRetry is the first version of Traefik whose retry middleware is safe for all requests.
+const firstToRetry = "v3.7.8"
+
+// CanRetry reports whether the version of Traefik is recent enough for edge.traefik.retry.
+func (t Traefik) CanRetry() bool { return !precedes(t.Version, firstToRetry) }
+
 // providerArg returns the index of the user's first argument for a provider, or -1.
 func (t Traefik) providerArg(provider string) int {
 	return slices.IndexFunc(t.Args, func(arg string) bool {
@@ -24,7 +30,7 @@ func (t Traefik) providerArg(provider string) int {
 	})
 }
 
-// validateProxy checks edge.ingress and the address lists of hosts, which only Traefik has.
+// validateProxy checks edge.ingress, the retries and the address lists of hosts, which only Traefik has.
 func (s *source) validateProxy(g Edge) {
 	needsTraefik := func(path, provider string) {
 		if g.Proxy == ProxyCilium {
@@ -36,6 +42,13 @@ func (s *source) validateProxy(g Edge) {
 	}
 	if g.Ingress {
 		needsTraefik("edge.ingress", "kubernetesingress")
+	}
+	if g.Traefik.Retry {
+		needsTraefik("edge.traefik.retry", "file")
+	}
+	if g.Traefik.Retry && !g.Traefik.CanRetry() {
+		s.refuse("edge.traefik.retry", "needs Traefik "+firstToRetry+" or later",
+			"earlier versions can fail on WebSockets with it", "write `version: "+Recommended(traefikField)+"` next to it")
 	}
 	for i, h := range g.Hosts {
 		if h.CIDRs != nil {

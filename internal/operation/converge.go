@@ -294,7 +294,17 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 	if err := v.AddOns.Settle(ctx, v.Known); err != nil {
 		return err
 	}
-	return v.Cluster.AwaitReplaced(ctx)
+	if err := v.Cluster.AwaitReplaced(ctx); err != nil || !awaitsNodes(p) {
+		return err
+	}
+	return v.AddOns.AwaitSpread(ctx)
+}
+
+// awaitsNodes reports whether a plan brings a node into service.
+func awaitsNodes(p plan.Plan) bool {
+	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Step.Kind == blueprint.KindKubernetesNodes && a.Op != plan.Keep
+	})
 }
 
 // ErrEmptyCluster is the cause of the refusal to begin a new cluster in place of one that can be restored.

@@ -67,6 +67,9 @@ type EdgeLoss struct {
 	FailingMS int64   `json:"failingMs"` // from the loss to the begin of the last request that failed
 	TTL       int     `json:"ttl"`       // of the host's record, in seconds
 	Speed     float64 `json:"speed"`     // how much faster than real the region's health checks were
+
+	// MeasuredTo is where a request counts as served. The proxy's stand-in answers by itself, so no pod is asked.
+	MeasuredTo string `json:"measuredTo"`
 }
 
 const (

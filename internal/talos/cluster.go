@@ -16,6 +16,7 @@ import (
 	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 	"bastide/internal/workload"
+	"bastide/internal/workload/spread"
 )
 
 type Options struct {
@@ -85,6 +86,9 @@ type Cluster struct {
 	view     View          // also, of a reader without Talos
 	due      []string      // manifests that the planned step renews, besides Talos's own
 	kept     []string      // see Kept
+
+	renews    bool             // that step renews Talos's own manifests
+	dnsChange spread.DNSChange // what it does to the placement of CoreDNS
 
 	roll        roll
 	registrar   *registrar

@@ -68,6 +68,7 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 	if err != nil {
 		return plan.Observed{}, err
 	}
+	dnsSpread{c}.catchUp(ctx)
 	return plan.Observed{Step: a.Step.ID, Status: "ready", Settled: true,
 		Spec: blueprint.KubernetesNodes{Ready: c.readyNames(last), Rejoining: c.registrar.unfinished(last)}}, nil
 }

@@ -24,6 +24,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
+	"bastide/internal/workload/spread"
 )
 
 // Talos creates the objects of its manifests once, and never changes them. bastide does that as
@@ -280,7 +281,7 @@ func (c *Cluster) rolledOut(ctx context.Context, api *kube.Client, o manifested)
 		if err != nil {
 			return err
 		}
-		if state.Status == status.CurrentStatus {
+		if state.Status == status.CurrentStatus || spread.LacksOnlyANode(ctx, api, have) {
 			return errStop
 		}
 		if done, _ := kube.RollOutWithout(ctx, api, have, c.Dead); done { // after an error, the next look tries again

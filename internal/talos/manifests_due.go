@@ -20,6 +20,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
+	"bastide/internal/workload/spread"
 )
 
 // up renews the manifests that its own change of the control plane alters. upgrade also renews Talos's own
@@ -84,6 +85,8 @@ type manifestState struct {
 	behind []string // a line for each object that differs from its manifest
 	kept   []string // a line for each object that differs, and that an upgrade would leave as it is
 	unread error    // why some of this could not be read
+
+	dns spread.DNSChange
 }
 
 // readManifests reads which manifests are noted as due. With compare, it also finds objects that are behind.
@@ -93,8 +96,9 @@ func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m man
 		return manifestState{unread: err}
 	}
 	defer api.Close()
-	var uncompared error
+	var uncompared, dnsErr error
 	var comparing sync.WaitGroup
+	comparing.Go(func() { m.dns, dnsErr = dnsSpread{c}.plan(ctx, api) })
 	first := ctx
 	if compare && c.reader == nil { // it needs the configuration, and dry runs
 		var stop func()
@@ -105,7 +109,7 @@ func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m man
 	}
 	m.noted, err = readDue(first, api)
 	comparing.Wait()
-	m.unread = cmp.Or(err, uncompared)
+	m.unread = cmp.Or(err, uncompared, dnsErr)
 	return m
 }
 
@@ -129,6 +133,7 @@ func (c *Cluster) manifestsAhead(
 func (c *Cluster) observeManifests(
 	ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen, ahead func() (manifestState, bool),
 ) {
+	c.dnsChange = spread.DNSUnknown
 	if len(seen.known) == 0 || c.recovery != nil {
 		return
 	}
@@ -141,8 +146,10 @@ func (c *Cluster) observeManifests(
 	if !readAhead {
 		m = c.readManifests(ctx, len(coming) == 0, upgrading(g))
 	}
-	behind := m.behind
 	c.due = union(m.noted, coming)
+	c.dnsChange = m.dns
+
+	behind := m.behind
 	switch {
 	case len(c.due) > 0:
 		behind = []string{"manifests: " + strings.Join(c.due, ", ")}
@@ -152,18 +159,35 @@ func (c *Cluster) observeManifests(
 				fmt.Sprintf("%s; to change that, run: %s", line, advice.Bastide("upgrade", advice.Env)))
 		}
 		live.Pending = append(live.Pending, m.kept...)
-		return
+		behind = nil
 	case m.unread != nil: // the step compares them again
 		behind = []string{"they could not be compared: " + c.Reach.Clean(m.unread).Error()}
 	case len(behind) == 0:
 		live.Pending = append(live.Pending, m.kept...)
 		c.kept = m.kept
-		return
 	}
-	id := g.Finish(blueprint.Manifests{State: "current"})
-	live.Steps[id] = plan.Observed{Step: id, Status: "running", Settled: true,
+
+	c.renews = len(behind) > 0
+	if c.renews || m.dns.Due() {
+		id := g.Finish(blueprint.Manifests{State: "current"})
+		live.Steps[id] = outdatedManifests(id, behind, m.dns)
+	}
+}
+
+// outdatedManifests describes the step for the objects that are behind, and for the placement of CoreDNS.
+func outdatedManifests(id string, behind []string, dns spread.DNSChange) plan.Observed {
+	o := plan.Observed{Step: id, Status: "running", Settled: true,
 		Spec: blueprint.Manifests{State: "outdated"}, Detail: behind,
 		Why: "Talos never changes the objects of its manifests; fields that you changed stay"}
+
+	if dns.Due() {
+		o.Cost = plan.Restart
+		o.Detail = append(o.Detail, dns.String())
+	}
+	if len(behind) == 0 {
+		o.Why = "the cluster's DNS has to survive the loss of a node, if there is another"
+	}
+	return o
 }
 
 // willBeDue names the manifests that other steps of the plan alter.
@@ -247,8 +271,10 @@ func otherImage(ctx context.Context, api *kube.Client, o manifested) (string, er
 
 func (c *Cluster) applyManifests(ctx context.Context, a plan.Action) (plan.Observed, error) {
 	defer c.notesTo(a.Step.ID)()
-	if err := c.renew(ctx, c.due); err != nil {
-		return plan.Observed{}, err
+	if c.renews {
+		if err := c.renew(ctx, c.due); err != nil {
+			return plan.Observed{}, err
+		}
 	}
 	api, err := c.Reach.Kubernetes()
 	if err != nil {
@@ -258,6 +284,11 @@ func (c *Cluster) applyManifests(ctx context.Context, a plan.Action) (plan.Obser
 	if err := api.Delete(ctx, markURI+dueName); err != nil {
 		return plan.Observed{}, outcome.Fail("the manifests are renewed, and the cluster still says that they are due", "",
 			"run the command again").Because(err)
+	}
+	if c.dnsChange.Due() {
+		if err := (dnsSpread{c}).apply(ctx, api); err != nil {
+			return plan.Observed{}, err
+		}
 	}
 	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, nil
 }

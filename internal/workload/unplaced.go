@@ -7,11 +7,14 @@ import (
 	"slices"
 	"time"
 
+	core "k8s.io/api/core/v1"
+
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/poll"
+	"bastide/internal/workload/spread"
 )
 
 // Unplaced is a workload that has had pods without a node since a drain.
@@ -89,12 +92,15 @@ type placement struct {
 // placement does not count the pods on the node that is leaving, if one is named.
 func (s *census) placement(ctx context.Context, m notedWorkload, leaving string) (state placement, _ error) {
 	pods, err := s.podsOf(ctx, m.workload)
+	runsElsewhere := func(p core.Pod) bool { return reason.Ready(p) && p.Spec.NodeName != leaving }
 	placed := 0
 	for _, p := range pods {
 		node := p.Spec.NodeName
 		_, exists := s.nodes[node]
 		switch {
 		case (pod{p}).awaitsDeletion(leaving, s.known):
+		case node == "" && spread.HasOwnRule(p.Namespace, p.Spec) && slices.ContainsFunc(pods, runsElsewhere):
+			// It waits for a second node, or for the plan that shrinks the estate to remove its rule.
 		case (pod{p}).unschedulable():
 			state.unplaced++
 			state.why = reason.NoNode(p)

@@ -40,6 +40,9 @@ kind: Deployment
 metadata: {name: scaleway-cloud-controller, namespace: kube-system}
 spec:
   replicas: {{.Replicas}}
+{{- if gt .Replicas 1}}
+  strategy: {rollingUpdate: {maxUnavailable: 1}} # the second pod can wait for a second node
+{{- end}}
   selector: {matchLabels: {app: scaleway-cloud-controller}}
   template:
     metadata:
@@ -56,11 +59,10 @@ spec:
         - {key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}
         - {key: node.cloudprovider.kubernetes.io/uninitialized, operator: Exists, effect: NoSchedule}
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoSchedule}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector: {matchLabels: {app: scaleway-cloud-controller}}
+{{- if gt .Replicas 1}}
+        - {{leavesDeadNode}}
+      topologySpreadConstraints: [{{spread "app" "scaleway-cloud-controller"}}]
+{{- end}}
       containers:
         - name: cloud-controller
           image: scaleway/scaleway-cloud-controller-manager:v0.36.2

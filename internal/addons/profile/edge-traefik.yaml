@@ -64,7 +64,7 @@ spec:
 {{- else}}
   replicas: 2
   minReadySeconds: 10 # the load balancer has to notice a new node
-  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: {{if .Budget}}1{{else}}0{{end}}}} # see minDomains
 {{- end}}
   selector: {matchLabels: {app.kubernetes.io/name: traefik}}
   template:
@@ -92,10 +92,13 @@ spec:
         nodeAffinity:
           preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, preference: {matchExpressions: [{key: bastide/tenants, operator: DoesNotExist}]}}]
 {{- end}}
-{{- with .Taints}}
+{{- if or .Taints (not .Public)}}
       tolerations:
-{{- range .}}
+{{- range .Taints}}
         - {key: {{json .Key}}, operator: Exists, effect: {{.Effect}}}
+{{- end}}
+{{- if not .Public}}
+        - {{leavesDeadNode}}
 {{- end}}
 {{- end}}
 {{- if .Public}}
@@ -112,6 +115,9 @@ spec:
         sysctls: [{name: net.ipv4.ip_unprivileged_port_start, value: "0"}] # Traefik needs the ports of the Gateway's listeners
       topologySpreadConstraints:
         - maxSkew: 1
+{{- if .Budget}}
+          minDomains: 2 # the second pod waits for a second node, so a rollout has to be able to end with one pod
+{{- end}}
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor

@@ -117,17 +117,25 @@ func traefikArgs(e *estate.Estate) []string {
 	if e.Edge.HasOwnRouters() {
 		args = append(args, "--providers.file.directory="+routerFolder)
 	}
-	name := func(arg string) string {
-		before, _, _ := strings.Cut(arg, "=")
-		return strings.ToLower(before)
+	if e.Edge.Traefik.Retry {
+		args = append(args, retryTimeouts...)
 	}
 	for _, own := range e.Edge.Traefik.Args {
-		args = slices.DeleteFunc(args, func(arg string) bool { return name(arg) == name(own) })
+		args = slices.DeleteFunc(args, func(arg string) bool { return argName(arg) == argName(own) })
 	}
 	for _, own := range e.Edge.Traefik.Args {
 		args = append(args, strings.ReplaceAll(own, "$", "$$")) // Kubernetes would expand $(NAME)
 	}
+	if e.Edge.Traefik.Retry {
+		return withRetry(args)
+	}
 	return args
+}
+
+// argName returns the name of an argument in lower case, because Traefik ignores the case.
+func argName(arg string) string {
+	name, _, _ := strings.Cut(arg, "=")
+	return strings.ToLower(name)
 }
 
 // balancerAnnotations ask Scaleway's cloud controller for the edge's load balancer.

@@ -34,6 +34,9 @@ func ownRouters(g estate.Edge, closed []edgeingress.ClosedPath) string {
 	for _, mark := range []string{estate.EdgeNoRoute, estate.EdgeClosed} {
 		fmt.Fprintf(&f.Builder, "    %s: {headers: {customResponseHeaders: {%s: %[1]s}}}\n", mark, estate.EdgeHeader)
 	}
+	if g.Traefik.Retry {
+		fmt.Fprintf(&f.Builder, "    %s: %s\n", retryMiddleware, retryDefinition)
+	}
 	f.WriteString("  routers:\n")
 
 	// Traefik's 404 is that of many applications, so bastide's own requests get another answer.

@@ -23,15 +23,22 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
+	"bastide/internal/workload/spread"
 )
 
 //go:embed *.yaml
 var files embed.FS
 
-var manifests = template.Must(template.New("").Funcs(template.FuncMap{"json": func(v string) (string, error) {
+var manifests = template.Must(template.New("").Funcs(template.FuncMap{
+	"json":           toJSON[string],
+	"spread":         func(key, value string) (string, error) { return toJSON(spread.Rule(map[string]string{key: value})) },
+	"leavesDeadNode": func() (string, error) { return toJSON(estate.LeavesDeadNode()) },
+}).ParseFS(files, "*.yaml"))
+
+func toJSON[T any](v T) (string, error) {
 	text, err := json.Marshal(v)
 	return string(text), err
-}}).ParseFS(files, "*.yaml"))
+}
 
 // Facts are what the objects need and the file does not have. Without them, their places are
 // marked.

@@ -81,6 +81,9 @@ kind: Deployment
 metadata: {name: scaleway-storage-controller, namespace: kube-system}
 spec:
   replicas: {{.Replicas}}
+{{- if gt .Replicas 1}}
+  strategy: {rollingUpdate: {maxUnavailable: 1}} # the second pod can wait for a second node
+{{- end}}
   selector: {matchLabels: {app: scaleway-storage-controller}}
   template:
     metadata:
@@ -92,7 +95,12 @@ spec:
 {{- if .PublicNodes}}
       nodeSelector: {node-role.kubernetes.io/control-plane: ""} # its API key stays off the workers, which face the internet
 {{- end}}
-      tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}]
+      tolerations:
+        - {key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}
+        - {{leavesDeadNode}}
+{{- if gt .Replicas 1}}
+      topologySpreadConstraints: [{{spread "app" "scaleway-storage-controller"}}]
+{{- end}}
       containers:
         - name: scaleway-csi
           image: scaleway/scaleway-csi:v0.3.6

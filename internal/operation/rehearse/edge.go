@@ -14,6 +14,7 @@ func (r *rehearser) reportEdge(v *ui.Verdict) {
 		return
 	}
 	loss.Speed = r.Speed
+	loss.MeasuredTo = "proxy"
 	failing := (time.Duration(loss.FailingMS) * time.Millisecond).Round(time.Second)
 	note := "at real speed"
 	if r.Speed != 1 {
@@ -23,9 +24,12 @@ func (r *rehearser) reportEdge(v *ui.Verdict) {
 		fmt.Sprintf(
 			"loss of %s, which served %s\nclients:   %d, with one request a second each; "+
 				"they keep an address for its TTL of %d s\n"+
-				"failed:    %d of %d requests\nfor:       %s, %s", loss.Node, loss.Host, loss.Clients, loss.TTL, loss.Failed,
+				"failed:    %d of %d requests\nfor:       %s, %s\n"+
+				"left out:  the way from the proxy to your pods, on which requests fail too; "+
+				"see docs/https.md#when-a-node-dies", loss.Node, loss.Host, loss.Clients, loss.TTL, loss.Failed,
 			loss.Requests, failing, note), loss)
 	if v.Passed {
-		v.Sentence += fmt.Sprintf(": %d requests failed, for %s", loss.Failed, failing)
+		v.Sentence += fmt.Sprintf(": %d requests failed to reach the proxy, for %s; "+
+			"the way from there to your pods is not measured", loss.Failed, failing)
 	}
 }

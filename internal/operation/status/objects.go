@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -36,6 +37,7 @@ type objects struct {
 	unplaced     []workload.Unplaced
 	fenced       []cnpg.Fenced
 	unserved     []string // a line for each such Ingress
+	stacked      []string // a line for each component whose pods share a node
 
 	failed map[*Probe]error
 }
@@ -101,7 +103,7 @@ func (st *Status) takeObjects(ctx context.Context, o objects) {
 	if o.dns != nil {
 		st.takeDNS(o.dns, v.Cluster.InstallsCoreDNS(), time.Now())
 	}
-	st.Pending = append(st.Pending, o.unserved...)
+	st.Pending = slices.Concat(st.Pending, o.unserved, o.stacked)
 	st.takeUnplaced(o.unplaced)
 	if o.failed[roundsProbe] == nil {
 		st.takeRounds(o.rounds)

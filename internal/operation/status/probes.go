@@ -10,6 +10,7 @@ import (
 	"bastide/internal/operation/status/backlog"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/talos/reach"
+	"bastide/internal/workload/spread"
 )
 
 // Probe is one of the readings that make up a status. It can fail while the others work.
@@ -59,6 +60,15 @@ var Probes = []*Probe{
 		Name: "the Ingresses",
 		read: func(ctx context.Context, c cluster, o *objects) (err error) {
 			o.unserved, err = edge.ReadUnservedIngresses(ctx, c.connect, c.Estate)
+			return err
+		},
+	},
+	{
+		Name: "the nodes of replicated pods",
+		read: func(ctx context.Context, c cluster, o *objects) (err error) {
+			o.stacked, err = withAPI(ctx, c.connect, func(ctx context.Context, api *kube.Client) ([]string, error) {
+				return spread.Warnings(ctx, api, c.Estate)
+			})
 			return err
 		},
 	},

@@ -219,11 +219,13 @@ func (f *Farm) Event(_ context.Context, e hardware.NodeEvent) error {
 	if found == nil {
 		return fmt.Errorf("no machine is called %s", e.Node)
 	}
-	if e.Event != "power-on" {
+	switch e.Event {
+	case "power-loss":
+		found.losePower()
+		return nil
+	case "reboot":
 		found.off()
 	}
-	if e.Event != "power-loss" {
-		found.on(found.hardware())
-	}
+	found.on(found.hardware())
 	return nil
 }

@@ -29,6 +29,8 @@ type machine struct {
 	hw   hardware.Machine
 	stop chan struct{} // closed to cut the power; nil when it is off
 	done chan struct{} // closed when nothing of it runs any more
+
+	unplug func() // disconnects the current boot from its networks; it can be called again
 }
 
 func (m *machine) hardware() hardware.Machine {
@@ -59,6 +61,19 @@ func (m *machine) off() {
 		close(stop)
 		<-done
 	}
+}
+
+// losePower switches the machine off so that its peers get no last packets. The machine shares this kernel, which would
+// otherwise close its connections.
+func (m *machine) losePower() {
+	m.mu.Lock()
+	unplug := m.unplug
+	m.mu.Unlock()
+
+	if unplug != nil {
+		unplug()
+	}
+	m.off()
 }
 
 // cycle boots the machine until its power is cut or Talos switches it off.
@@ -137,10 +152,14 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 	}
 	defer ns.close()
 	unplug, err := m.plug(ns, hw)
+	unplug = sync.OnceFunc(unplug)
 	defer unplug()
 	if err != nil {
 		return false, err
 	}
+	m.mu.Lock()
+	m.unplug = unplug
+	m.mu.Unlock()
 	image := f.installed(hw.Volumes[0])
 	b := boot{Hostname: hw.Hostname, Root: f.root(image.Version), Layers: image.Layers(), Memory: filepath.Join(f.opt.Dir, "run", hw.ServerID), Disk: f.disk(hw.Volumes[0].ID)}
 	b.Devices = f.devices(hw.ServerID)

@@ -131,9 +131,11 @@ func (n *node) coreDNS() []object {
 		}},
 		{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": deployment, "spec": object{
 			"replicas": 2, "selector": object{"matchLabels": object{"k8s-app": "kube-dns"}},
+			"strategy": object{"type": "RollingUpdate", "rollingUpdate": object{"maxUnavailable": 1}},
 			"template": object{"metadata": object{"labels": object{"k8s-app": "kube-dns"}}, "spec": object{
 				"serviceAccountName": "coredns", "priorityClassName": "system-cluster-critical", "dnsPolicy": "Default",
 				"nodeSelector": object{"kubernetes.io/os": "linux"},
+				"affinity":     avoiding("k8s-app", "kube-dns"),
 				"tolerations": []any{
 					object{"key": controlPlaneLabel, "operator": "Exists", "effect": "NoSchedule"},
 					object{"key": uninitialized, "operator": "Exists", "effect": "NoSchedule"},
@@ -159,6 +161,15 @@ func (n *node) flannel() []object {
 			hostVolume("run", "/run/flannel"), hostVolume("cni", "/etc/cni/net.d"), configVolume("flannel-cfg", "kube-flannel-cfg"),
 		}),
 	}
+}
+
+// avoiding is the affinity of a pod that prefers a node without another pod that has some label.
+func avoiding(key, value string) object {
+	siblings := object{"matchExpressions": []any{object{"key": key, "operator": "In", "values": []any{value}}}}
+	term := object{"labelSelector": siblings, "topologyKey": "kubernetes.io/hostname"}
+	return object{"podAntiAffinity": object{
+		"preferredDuringSchedulingIgnoredDuringExecution": []any{object{"weight": 100, "podAffinityTerm": term}},
+	}}
 }
 
 func system(name string) object { return object{"name": name, "namespace": "kube-system"} }

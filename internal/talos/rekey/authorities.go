@@ -19,6 +19,7 @@ import (
 	"bastide/internal/poll"
 	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
+	"bastide/internal/workload/spread"
 )
 
 // Opens proves that the secrets of this cluster layer open the Talos API of every node and every API server. It waits
@@ -148,7 +149,8 @@ func (c *Client) restart(
 	return c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
 		last = name + " could not be read"
 		if have, err := api.Find(ctx, o); err == nil && have != nil {
-			if r, err := status.Compute(have); err == nil && r.Status == status.CurrentStatus {
+			r, err := status.Compute(have)
+			if err == nil && (r.Status == status.CurrentStatus || spread.LacksOnlyANode(ctx, api, have)) {
 				return poll.ErrStop
 			} else if err == nil {
 				last = name + ": " + reach.And(r.Message, reason.Of(ctx, api, have))

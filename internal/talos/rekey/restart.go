@@ -16,6 +16,7 @@ import (
 	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 	"bastide/internal/workload"
+	"bastide/internal/workload/spread"
 )
 
 // Restartable refuses a rotation that TrustNext could not finish: all programs in kube-system have to restart then.
@@ -62,7 +63,9 @@ func stuckPrograms(ctx context.Context, api *kube.Client) (lines []string, forGo
 			o.SetAPIVersion("apps/v1") // a list leaves both out
 			o.SetKind(kind)
 			forGood = forGood || rolloutModeOf(o) != automatic
-			if why := unrestartable(o); why != "" {
+			why := unrestartable(o)
+			restartsOnOneNode := why != "" && rolloutModeOf(o) == automatic && spread.LacksOnlyANode(ctx, api, o)
+			if why != "" && !restartsOnOneNode {
 				lines = append(lines, kind+" "+o.GetName()+": "+why)
 			}
 		}

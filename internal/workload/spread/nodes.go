@@ -1,0 +1,72 @@
+package spread
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	scheduling "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"k8s.io/klog/v2"
+
+	"bastide/internal/kube"
+)
+
+// Temporary reports whether Kubernetes, its cloud controller or Cilium removes a taint once the node works.
+func Temporary(t core.Taint) bool {
+	return strings.HasPrefix(t.Key, "node.kubernetes.io/") ||
+		strings.HasPrefix(t.Key, "node.cloudprovider.kubernetes.io/") ||
+		strings.HasPrefix(t.Key, "node.cilium.io/")
+}
+
+// suits reports whether a node's labels and lasting taints admit a pod.
+func suits(n core.Node, pod core.PodSpec) bool {
+	selected, err := nodeaffinity.GetRequiredNodeAffinity(&core.Pod{Spec: pod}).Match(&n)
+	return err == nil && selected && tolerates(pod, slices.DeleteFunc(slices.Clone(n.Spec.Taints), Temporary))
+}
+
+// inService reports whether a node suits a pod, is ready and is not cordoned. It may still have a temporary taint.
+func inService(n core.Node, pod core.PodSpec) bool {
+	isReady := func(c core.NodeCondition) bool { return c.Type == core.NodeReady && c.Status == core.ConditionTrue }
+	return suits(n, pod) && !n.Spec.Unschedulable && slices.ContainsFunc(n.Status.Conditions, isReady)
+}
+
+// takesNow reports whether the scheduler can choose a node for a pod, if the node has room.
+func takesNow(n core.Node, pod core.PodSpec) bool {
+	return inService(n, pod) && tolerates(pod, n.Spec.Taints)
+}
+
+func tolerates(pod core.PodSpec, taints []core.Taint) bool {
+	binds := func(t *core.Taint) bool { return t.Effect != core.TaintEffectPreferNoSchedule }
+	_, refused := scheduling.FindMatchingUntoleratedTaint(klog.Logger{}, taints, pod.Tolerations, binds, false)
+	return !refused
+}
+
+// countNodes counts the nodes that pass a test for a pod.
+func countNodes(nodes []core.Node, pod core.PodSpec, passes func(core.Node, core.PodSpec) bool) (count int) {
+	for _, n := range nodes {
+		if passes(n, pod) {
+			count++
+		}
+	}
+	return count
+}
+
+func listNodes(ctx context.Context, api *kube.Client) ([]core.Node, error) {
+	return kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+}
+
+// listPods lists the selected pods that have neither ended nor been told to.
+func listPods(
+	ctx context.Context, api *kube.Client, namespace string, selector *metav1.LabelSelector,
+) ([]core.Pod, error) {
+	pods, err := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+namespace+"/pods",
+		url.Values{"labelSelector": {metav1.FormatLabelSelector(selector)}})
+	return slices.DeleteFunc(pods, func(p core.Pod) bool { return p.DeletionTimestamp != nil || kube.Finished(p) }), err
+}
+
+func revision(p core.Pod) string { return p.Labels[apps.DefaultDeploymentUniqueLabelKey] }
