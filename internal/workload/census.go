@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/workload/spread"
 )
 
 // workload is the controller of pods that run until they are deleted. It can be of any kind, so bastide
@@ -125,7 +126,7 @@ func (s *census) lacks(ctx context.Context, w workload, want int, leaving string
 	if replicas, given, _ := unstructured.NestedInt64(o.Object, "spec", "replicas"); given {
 		want = min(want, int(replicas))
 	}
-	if ready >= want {
+	if ready >= want || (leaving == "" && spread.LacksOnlyANode(ctx, s.api, o)) {
 		return shortage{}, nil
 	}
 	cause := reason.OfPods(ctx, s.api, pods)

@@ -135,7 +135,7 @@ func (n *node) coreDNS() []object {
 			"template": object{"metadata": object{"labels": object{"k8s-app": "kube-dns"}}, "spec": object{
 				"serviceAccountName": "coredns", "priorityClassName": "system-cluster-critical", "dnsPolicy": "Default",
 				"nodeSelector": object{"kubernetes.io/os": "linux"},
-				"affinity":     avoiding("k8s-app", "kube-dns"),
+				"affinity":     n.dnsAffinity(),
 				"tolerations": []any{
 					object{"key": controlPlaneLabel, "operator": "Exists", "effect": "NoSchedule"},
 					object{"key": uninitialized, "operator": "Exists", "effect": "NoSchedule"},
@@ -163,13 +163,21 @@ func (n *node) flannel() []object {
 	}
 }
 
-// avoiding is the affinity of a pod that prefers a node without another pod that has some label.
-func avoiding(key, value string) object {
-	siblings := object{"matchExpressions": []any{object{"key": key, "operator": "In", "values": []any{value}}}}
+// dnsAffinity lets CoreDNS prefer a node without its sibling. From Talos 1.14 on, it also requires a platform.
+func (n *node) dnsAffinity() object {
+	in := func(key string, values ...any) object { return object{"key": key, "operator": "In", "values": values} }
+	siblings := object{"matchExpressions": []any{in("k8s-app", "kube-dns")}}
 	term := object{"labelSelector": siblings, "topologyKey": "kubernetes.io/hostname"}
-	return object{"podAntiAffinity": object{
+	affinity := object{"podAntiAffinity": object{
 		"preferredDuringSchedulingIgnoredDuringExecution": []any{object{"weight": 100, "podAffinityTerm": term}},
 	}}
+
+	if n.documents() {
+		platforms := []any{in("kubernetes.io/os", "linux"), in("kubernetes.io/arch", "amd64", "arm64")}
+		required := object{"nodeSelectorTerms": []any{object{"matchExpressions": platforms}}}
+		affinity["nodeAffinity"] = object{"requiredDuringSchedulingIgnoredDuringExecution": required}
+	}
+	return affinity
 }
 
 func system(name string) object { return object{"name": name, "namespace": "kube-system"} }

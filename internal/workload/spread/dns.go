@@ -2,6 +2,7 @@ package spread
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -80,14 +81,28 @@ func dnsChange(d apps.Deployment, possible bool) DNSChange {
 
 // placedByUser reports whether somebody else has chosen nodes or a spread for the pods. The rule yields to that.
 func placedByUser(d apps.Deployment) bool {
-	pod := d.Spec.Template.Spec
-	selector := maps.Clone(pod.NodeSelector)
-	delete(selector, core.LabelOSStable)
+	isOfTalos := func(label string) bool { return label == core.LabelOSStable || label == core.LabelArchStable }
+	choosesNodes := len(slices.DeleteFunc(requiredLabels(d.Spec.Template.Spec), isOfTalos)) > 0
 
-	choosesNodes := len(selector) > 0 || (pod.Affinity != nil && pod.Affinity.NodeAffinity != nil)
 	return choosesNodes || slices.ContainsFunc(d.ManagedFields, func(m metav1.ManagedFieldsEntry) bool {
 		return m.Manager != dnsManager && setsConstraints(m)
 	})
+}
+
+// requiredLabels returns the labels and fields of nodes on which a pod's selector and required affinity depend.
+func requiredLabels(pod core.PodSpec) []string {
+	keys := slices.Collect(maps.Keys(pod.NodeSelector))
+	if pod.Affinity == nil || pod.Affinity.NodeAffinity == nil {
+		return keys
+	}
+
+	required := cmp.Or(pod.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution, &core.NodeSelector{})
+	for _, term := range required.NodeSelectorTerms {
+		for _, r := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+			keys = append(keys, r.Key)
+		}
+	}
+	return keys
 }
 
 func setsConstraints(m metav1.ManagedFieldsEntry) bool {

@@ -29,10 +29,14 @@ func suits(n core.Node, pod core.PodSpec) bool {
 	return err == nil && selected && tolerates(pod, slices.DeleteFunc(slices.Clone(n.Spec.Taints), Temporary))
 }
 
-// inService reports whether a node suits a pod, is ready and is not cordoned. It may still have a temporary taint.
+// inService reports whether a node suits a pod, is ready, and is neither cordoned nor under pressure. It may still have
+// one of the taints that follow a boot.
 func inService(n core.Node, pod core.PodSpec) bool {
 	isReady := func(c core.NodeCondition) bool { return c.Type == core.NodeReady && c.Status == core.ConditionTrue }
-	return suits(n, pod) && !n.Spec.Unschedulable && slices.ContainsFunc(n.Status.Conditions, isReady)
+	isPressure := func(t core.Taint) bool { return Temporary(t) && strings.HasSuffix(t.Key, "-pressure") }
+	closed := n.Spec.Unschedulable || slices.ContainsFunc(n.Spec.Taints, isPressure)
+
+	return suits(n, pod) && !closed && slices.ContainsFunc(n.Status.Conditions, isReady)
 }
 
 // takesNow reports whether the scheduler can choose a node for a pod, if the node has room.

@@ -43,6 +43,7 @@ func TestOnePodIsEnoughOnlyWhileOneNodeIsLeft(t *testing.T) {
 	dead := node(core.ConditionUnknown, core.TaintNodeUnreachable)
 	cordoned := node(core.ConditionTrue, core.TaintNodeUnschedulable)
 	booted := node(core.ConditionTrue, "node.cilium.io/agent-not-ready")
+	full := node(core.ConditionTrue, core.TaintNodeDiskPressure)
 	dedicated := node(core.ConditionTrue, "dedicated")
 
 	for name, c := range map[string]struct {
@@ -53,6 +54,7 @@ func TestOnePodIsEnoughOnlyWhileOneNodeIsLeft(t *testing.T) {
 	}{
 		"the second node is dead":                  {own, dead, podsOn("a", ""), true},
 		"it is cordoned":                           {own, cordoned, podsOn("a", ""), true},
+		"its disk is full":                         {own, full, podsOn("a", ""), true},
 		"it has not joined yet":                    {own, dedicated, podsOn("a", ""), true},
 		"it works, so the pod lacks something":     {own, working, podsOn("a", ""), false},
 		"it has just booted":                       {own, booted, podsOn("a", ""), false},
@@ -109,6 +111,14 @@ func TestTheRuleOfDNSFollowsTheNodesAndYieldsToTheUser(t *testing.T) {
 	}
 	pinned := constrainedBy(dnsManager)
 	pinned.Spec.Template.Spec.NodeSelector["role"] = "dns"
+	requiring := func(label string) apps.Deployment {
+		d := constrainedBy(dnsManager)
+		terms := []core.NodeSelectorTerm{{MatchExpressions: []core.NodeSelectorRequirement{{Key: label}}}}
+		d.Spec.Template.Spec.Affinity = &core.Affinity{NodeAffinity: &core.NodeAffinity{
+			RequiredDuringSchedulingIgnoredDuringExecution: &core.NodeSelector{NodeSelectorTerms: terms},
+		}}
+		return d
+	}
 
 	for name, c := range map[string]struct {
 		have     apps.Deployment
@@ -121,6 +131,8 @@ func TestTheRuleOfDNSFollowsTheNodesAndYieldsToTheUser(t *testing.T) {
 		"shrunk to one node":         {constrainedBy(dnsManager), false, DNSRemove},
 		"with the user's constraint": {constrainedBy("kubectl"), true, DNSKeep},
 		"with both":                  {constrainedBy(dnsManager, "kubectl"), true, DNSRemove},
+		"with Talos 1.14's affinity": {requiring(core.LabelArchStable), true, DNSKeep},
+		"with the user's affinity":   {requiring("role"), true, DNSRemove},
 		"on nodes of the user's":     {pinned, true, DNSRemove},
 	} {
 		if got := dnsChange(c.have, c.twoNodes); got != c.want {
