@@ -2,6 +2,7 @@ package addons
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,11 +16,62 @@ import (
 	"bastide/internal/input"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/secretref"
 )
+
+// manifest has the objects of one file or one kustomization.
+type manifest struct {
+	name    string // for messages
+	path    string
+	objects []*kube.Object
+}
+
+// builtInClusterWide are the kinds of Kubernetes that have no namespace.
+var builtInClusterWide = strings.Fields(`APIService CertificateSigningRequest ClusterRole ClusterRoleBinding
+	ClusterTrustBundle CSIDriver CSINode CustomResourceDefinition DeviceClass FlowSchema IngressClass IPAddress
+	MutatingAdmissionPolicy MutatingAdmissionPolicyBinding MutatingWebhookConfiguration Namespace Node PersistentVolume
+	PriorityClass PriorityLevelConfiguration ResourceSlice RuntimeClass ServiceCIDR StorageClass
+	ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration VolumeAttachment
+	VolumeAttributesClass`)
+
+// scopesDefinedBy returns the scopes of the CustomResourceDefinitions in some manifests.
+func scopesDefinedBy(all []manifest) scopes {
+	var together addOn
+	for _, m := range all {
+		together.objects = append(together.objects, m.objects...)
+	}
+	return definedScopes([]addOn{together})
+}
+
+// place gives the objects a namespace as kubectl apply --namespace does, and refuses one that names another. A custom
+// kind that is not in defined gets it too, and loses it again once that kind is known to be cluster-wide.
+func (m manifest) place(namespace string, defined scopes) error {
+	if namespace == "" {
+		return nil
+	}
+
+	for _, o := range m.objects {
+		r := refOf(o)
+		if defined[r.groupKind()] || (!r.custom() && slices.Contains(builtInClusterWide, r.Kind)) {
+			continue
+		}
+		if r.Namespace != "" && r.Namespace != namespace {
+			return outcome.Refuse(fmt.Sprintf("%s has %s, but the add-on's namespace is %s", m.name, r, namespace),
+				"it is not clear which of the two you want",
+				"remove the namespace from the object or from addons.manifests, or move the object to another add-on")
+		}
+		o.SetNamespace(namespace)
+	}
+	return nil
+}
 
 // decodeManifest gives the objects of a manifest. Its errors name the line of the file.
 func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object, error) {
 	m, err := kube.Read(text)
+	if err != nil && strings.Contains(err.Error(), "this is a kustomization") && !estate.IsAddress(file) {
+		return nil, outcome.Refuse(file+" is a kustomization", "files takes only Kubernetes objects",
+			"remove it from files, and write kustomization: "+filepath.Dir(file)+" next to that field")
+	}
 	if err != nil {
 		do := input.Hint(err)
 		if estate.IsAddress(file) {
@@ -30,6 +82,9 @@ func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object,
 	lines := map[ref]int{}
 	for i, o := range m.Objects {
 		place := fmt.Sprintf("%s:%d", file, m.Lines[i])
+		if strings.HasPrefix(file, secretref.KustomizationName("")) { // no file has these lines
+			place = file
+		}
 		if first, twice := lines[refOf(o).key()]; twice {
 			return nil, outcome.Refuse(fmt.Sprintf("%s: %s is there twice", place, refOf(o)),
 				fmt.Sprintf("the first begins on line %d, and only one can count", first),

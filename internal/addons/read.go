@@ -138,8 +138,7 @@ func readManifests(e *estate.Estate, f profile.Facts, m estate.Manifests, first 
 		return a, a.missing
 	}
 
-	for _, file := range m.Files {
-		err := a.read(e, f, file, first)
+	fail := func(err error) {
 		if errors.Is(err, source.ErrMissing) {
 			a.missing = err
 		} else if err != nil {
@@ -147,11 +146,32 @@ func readManifests(e *estate.Estate, f profile.Facts, m estate.Manifests, first 
 			failed = cmp.Or(failed, a.missing)
 		}
 	}
+
+	var all []manifest
+	for _, file := range m.Files {
+		read, err := readManifest(e, f, file)
+		fail(err)
+		all = append(all, read)
+	}
+	if m.Kustomization != "" {
+		built, err := readKustomization(e, f, m.Kustomization)
+		fail(err)
+		all = append(all, built)
+	}
+
+	defined := scopesDefinedBy(all)
+	for _, one := range all {
+		err := one.place(m.Namespace, defined)
+		if err == nil {
+			err = a.addManifest(one, first)
+		}
+		fail(err)
+	}
 	return a, failed
 }
 
-// read adds the objects of a manifest.
-func (a *addOn) read(e *estate.Estate, f profile.Facts, file string, first owners) error {
+// readManifest reads a local or a downloaded manifest.
+func readManifest(e *estate.Estate, f profile.Facts, file string) (manifest, error) {
 	path := file
 	var text []byte
 	var err error
@@ -166,19 +186,35 @@ func (a *addOn) read(e *estate.Estate, f profile.Facts, file string, first owner
 		}
 	}
 	if err != nil {
-		return err
+		return manifest{}, err
 	}
+
 	objects, err := manifestObjects(e, f, file, text)
-	if err == nil {
-		err = first.add(file, objects)
-	}
+	return manifest{file, path, objects}, err
+}
+
+// readKustomization builds the kustomization in a folder.
+func readKustomization(e *estate.Estate, f profile.Facts, folder string) (manifest, error) {
+	text, err := secretref.FillKustomization(e, folder)
 	if err != nil {
+		return manifest{}, err
+	}
+
+	name := secretref.KustomizationName(folder)
+	objects, err := manifestObjects(e, f, name, text)
+	return manifest{name, e.Path(folder), objects}, err
+}
+
+// addManifest adds the objects of a manifest, unless another file has one of them.
+func (a *addOn) addManifest(m manifest, first owners) error {
+	if err := first.add(m.name, m.objects); err != nil {
 		return err
 	}
-	for _, o := range objects {
-		a.files[refOf(o)] = path
+
+	for _, o := range m.objects {
+		a.files[refOf(o)] = m.path
 	}
-	a.objects = append(a.objects, objects...)
+	a.objects = append(a.objects, m.objects...)
 	return nil
 }
 

@@ -146,7 +146,7 @@ func (s *source) requireOwnName(root, base *yaml.Node) {
 // pathFields are the fields that name files, without the indexes of lists.
 var pathFields = regexp.MustCompile(
 	`^(talos\.patches\..*|kubernetes\.(apiServer\.(auditPolicy|auditWebhook\.caBundle)|admission\.configuration)|admin\.sshKeys|people\.sshKey|edge\.acme\.caBundle|` +
-		`addons\.(manifests\.files|charts\.path)|(addons\.\w+|gitops)\.valuesFiles)$`)
+		`addons\.(manifests\.(files|kustomization)|charts\.path)|(addons\.\w+|gitops)\.valuesFiles)$`)
 
 // movePaths puts dir before the relative paths below a field.
 func movePaths(n *yaml.Node, field, dir string) {

@@ -42,6 +42,7 @@ func (e *Estate) RelativeFiles() []string {
 			out = append(out, f.file)
 		}
 	}
+	out = append(out, e.kustomizationFiles()...)
 	for _, entry := range e.SSHKeys() {
 		if !IsInlineSSHKey(entry) && !filepath.IsAbs(entry) && !strings.HasPrefix(entry, "~/") {
 			out = append(out, entry)
@@ -79,6 +80,7 @@ func (s *source) checkFiles(e *Estate) {
 			e.addFileValues(f.builtIn, s.readValues(f, data))
 		}
 	}
+	checkKustomizations(s, e)
 	s.checkAuditAuthority(e)
 	e.Admin.PublicKeys = nil
 	for i, entry := range e.Admin.SSHKeys {

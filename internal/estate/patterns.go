@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"bastide/internal/input"
-	"bastide/internal/outcome/shell"
 )
 
 // mostEntries bounds the files and folders that one pattern looks at.
@@ -64,6 +63,9 @@ func (s *source) expandFiles(e *Estate) []namedFile {
 	}
 	for _, f := range e.singleFiles() {
 		taken[filepath.Clean(f.file)] = true
+	}
+	for _, file := range e.kustomizationFiles() {
+		taken[file] = true
 	}
 	for _, x := range expansions {
 		s.checkLeftOut(e, x, taken)
@@ -198,9 +200,7 @@ func (s *source) checkLeftOut(e *Estate, x expansion, taken map[string]bool) {
 		switch {
 		case e.isKustomization(file):
 			s.refuse(at, written+" has "+brief(file),
-				"bastide does not run kustomize, so it would use the files without their changes",
-				"run `kubectl kustomize "+shell.Path(e.Path(dir))+
-					"`, save its output in a file outside that folder, and name that file here")
+				"bastide would use the files without the changes of that kustomization", kustomizationHint(at, dir))
 		case filepath.Base(file) == "Chart.yaml":
 			s.refuse(at, written+" has "+brief(file), "that folder is a Helm chart", "name it as path in addons.charts")
 		}

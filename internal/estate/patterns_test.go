@@ -57,8 +57,8 @@ func TestFoldersAndPatterns(t *testing.T) {
 		{patches: "{all: p}", files: "p/a.txt", refused: "p matches no file; up would remove what its files made; name each file, such as p/a.txt"},
 		{patches: "{all: 'q/*.yaml'}", files: "p/a.yaml", refused: "matches no file"},
 		{patches: "{all: 'p/[.yaml'}", files: "p/a.yaml", refused: "syntax error in pattern"},
-		{patches: "{all: p}", files: "p/a.yaml p/kustomization.yaml", refused: "run `kubectl kustomize "},
-		{patches: "{all: 'p/**'}", files: "p/a.yaml p/k/Kustomization", refused: "run `kubectl kustomize "},
+		{patches: "{all: p}", files: "p/a.yaml p/kustomization.yaml", refused: "addons.manifests[].kustomization"},
+		{patches: "{all: 'p/**'}", files: "p/a.yaml p/k/Kustomization", refused: "addons.manifests[].kustomization"},
 		{patches: "{all: p}", files: "p/Chart.yaml p/templates/a.yaml", refused: "name it as path in addons.charts"},
 	} {
 		e, err := Load(environment(t, "talos.patches", c.patches, filled(c.files)))

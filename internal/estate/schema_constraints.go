@@ -53,7 +53,7 @@ var constraints = map[string]map[string]any{
 	"Storage.Key":            {"pattern": secretPart.String()},
 	"EtcdBackup.Key":         {"pattern": secretPart.String()},
 	"Manifests.Name":         {"pattern": dnsLabel.String(), "maxLength": maxAddOnName},
-	"Manifests.Files":        {"minItems": 1},
+	"Manifests.Namespace":    {"pattern": dnsLabel.String(), "maxLength": 63},
 	"Chart.Name":             {"pattern": dnsLabel.String(), "maxLength": maxAddOnName},
 	"Chart.Namespace":        {"pattern": dnsLabel.String(), "maxLength": 63},
 	"Chart.PodSecurity":      {"enum": PodSecurityLevels},
@@ -64,6 +64,9 @@ var constraints = map[string]map[string]any{
 	"GitOps.Repository":      {"pattern": gitRepository.String()},
 	"GitOps.PasswordVersion": {"minimum": 1, "maximum": maxPasswordVersion},
 	"GitOps.Version":         {"pattern": chartVersion.String()},
+	"Manifests": {"if": map[string]any{"required": []string{"kustomization"}},
+		"else": map[string]any{"required": []string{"files"},
+			"properties": map[string]any{"files": map[string]any{"minItems": 1}}}},
 	"Network": {"if": map[string]any{"properties": map[string]any{
 		"mode": map[string]any{"pattern": caseless("^" + ModePublic + "$")},
 	}, "required": []string{"mode"}},

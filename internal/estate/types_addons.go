@@ -85,8 +85,11 @@ type CertManager struct {
 
 // Manifests are files of Kubernetes objects that belong together.
 type Manifests struct {
-	Name  string   `yaml:"name" estate:"required,example=monitoring"`                   // such as monitoring
-	Files []string `yaml:"files" estate:"required,example=[manifests/monitoring.yaml]"` // with the objects in YAML or JSON: beside this file, or at an address with https://
+	Name string `yaml:"name" estate:"required,example=monitoring"` // such as monitoring
+
+	Files         []string `yaml:"files"`         // with the objects in YAML or JSON: local, or at an address with https://
+	Kustomization string   `yaml:"kustomization"` // folder with a kustomization.yaml, which bastide builds
+	Namespace     string   `yaml:"namespace"`     // for the objects that name none, as with kubectl apply --namespace
 }
 
 // Chart is a Helm chart and the values that it gets. It has a path or a repository.

@@ -57,20 +57,12 @@ func (s *source) validateAddons(e *Estate) {
 	for i, m := range a.Manifests {
 		path := indexed("addons.manifests", i)
 		name(path, m.Name)
-		for j, file := range m.Files {
-			if IsAddress(file) && !manifestAddress.MatchString(file) {
-				s.refuse(indexed(path+".files", j), quoted(file)+" is not the address of a manifest", "it has to begin with https://, and can have no password",
-					"correct it, or download the file and name it here")
-			}
-		}
+		m.validate(s, path)
 	}
 	for i, c := range a.Charts {
 		path := indexed("addons.charts", i)
 		name(path, c.Name)
-		if c.Namespace != "" && (!dnsLabel.MatchString(c.Namespace) || len(c.Namespace) > 63) {
-			s.refuse(path+".namespace", quoted(c.Namespace)+" cannot be a namespace", "Kubernetes refuses the name",
-				"write at most 63 lower-case letters, digits and dashes")
-		}
+		validateNamespace(s, path+".namespace", c.Namespace)
 		if c.PodSecurity != "" && !slices.Contains(PodSecurityLevels, c.PodSecurity) {
 			s.refuse(path+".podSecurity", quoted(c.PodSecurity)+" is not a level of Pod Security", "Kubernetes has three",
 				"write privileged, baseline or restricted")

@@ -23,6 +23,7 @@ func Check(e *estate.Estate) (warnings estate.Problems, err error) {
 	for _, name := range e.Maintenance.Variables() {
 		used[name] = true
 	}
+	err = refuseKustomizations(e)
 	for _, s := range sources(e) {
 		if seen[s.from.name] {
 			continue
@@ -88,6 +89,9 @@ func suspicions(secrets estate.Secrets, s source) estate.Problems {
 	var look func(Kind, []*yaml.Node)
 	look = func(kind Kind, documents []*yaml.Node) {
 		walk(documents, func(v scalar) {
+			if s.from.isGoTemplate() && strings.Contains(v.Value, "{{") {
+				note(template, v.Node, v.place())
+			}
 			if kind != Patch || !v.isManifest() {
 				suspect(secrets, kind, v, note)
 			} else if inner, err := v.documents(); err == nil {
@@ -179,6 +183,8 @@ func (s scalar) isProgram() bool {
 // Prometheus, Argo CD and many charts have {{ }} in their values on purpose.
 func isTemplate(kind Kind, s scalar) bool {
 	switch {
+	case s.hasTemplateAsPassword():
+		return true
 	case !strings.Contains(s.Value, "{") || s.isProgram():
 		return false
 	case terraform.MatchString(s.Value):
@@ -186,15 +192,13 @@ func isTemplate(kind Kind, s scalar) bool {
 	case kind == Patch:
 		return strings.Contains(s.Value, "{{") || statement.MatchString(s.Value)
 	case kind == Values:
-		return jinja.MatchString(s.Value) && secretKey(s.key())
+		return helmfileCall.MatchString(s.Value) || (jinja.MatchString(s.Value) && secretKey(s.key()))
 	}
 	if s.nested { // as in a policy that generates objects
 		return false
 	}
 	// Only kinds of Kubernetes itself are known to have no templates.
-	group, _, grouped := strings.Cut(s.field("apiVersion"), "/")
-	if (grouped && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !s.names(kind)) ||
-		s.under("annotations") {
+	if (s.isCustomResource() && !s.names(kind)) || s.under("annotations") {
 		return false
 	}
 	return (s.kind() != "ConfigMap" && (helm.MatchString(s.Value) || jinja.MatchString(s.Value))) ||

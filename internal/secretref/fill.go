@@ -62,11 +62,14 @@ type filler struct {
 func (f *filler) text(kind Kind, data []byte) ([]byte, error) {
 	text := textOf(kind, data)
 	refers := f.refers(string(text))
-	if !refers && !bytes.Contains(text, []byte(sopsValue)) && templateLine(text) == 0 {
+	foreign := bytes.Contains(text, []byte(sopsValue)) || templateLine(text) > 0 || mayBeUnrendered(f.from, text)
+	if !refers && !foreign {
 		return data, nil
 	}
 	documents, err := parse(kind, text)
-	if refusal := cmp.Or(refuseSOPS(f.from, documents), refuseTemplate(f.from, text, documents, err)); refusal != nil {
+	refusal := cmp.Or(refuseSOPS(f.from, documents), refuseTemplate(f.from, text, documents, err),
+		refuseUnrendered(f.from, documents))
+	if refusal != nil {
 		return nil, refusal
 	}
 	if !refers {
@@ -176,7 +179,7 @@ func (f *filler) at(s scalar) string { return f.from.at(s.Line) }
 // origin says where a text is written: in a file of its own, or as the values of an add-on in the estate file.
 type origin struct {
 	name   string // for messages; the path, if the text is a file
-	inline bool   // the text is in the estate file, so its own line numbers mean nothing to the user
+	inline bool   // the text is in the estate file or was built, so its own line numbers mean nothing to the user
 }
 
 func inlineValues(addOn string) origin { return origin{name: "the values of " + addOn, inline: true} }

@@ -2,70 +2,13 @@ package secretref
 
 import (
 	"bytes"
-	"fmt"
 	"regexp"
-	"strconv"
-	"strings"
 
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/input"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
 )
-
-// sopsValue begins each value that SOPS has encrypted.
-const sopsValue = "ENC[AES256_GCM,"
-
-// refuseSOPS refuses a file with values that SOPS has encrypted, because their ciphertext would be used as the
-// value.
-func refuseSOPS(from origin, documents []*yaml.Node) error {
-	var first *scalar
-	walk(documents, func(s scalar) {
-		// The operator of SopsSecret decrypts it in the cluster.
-		if s.isKey || !strings.HasPrefix(s.Value, sopsValue) || s.kind() == "SopsSecret" {
-			return
-		}
-		if first == nil || (!secretKey(first.key()) && secretKey(s.key())) {
-			first = &s
-		}
-	})
-	if first == nil {
-		return nil
-	}
-	word := shell.Path(from.name)
-	path := `["KEY"]`
-	if from.inline {
-		word = "FILE"
-	}
-	if found, is := sopsPath(documents[0], first.Node); is {
-		path = found
-	}
-	return outcome.Refuse(from.at(first.Line)+" is encrypted with SOPS",
-		"bastide does not decrypt it, and would use the encrypted text as the value",
-		fmt.Sprintf(
-			"in the environment's folder, store each secret with `sops decrypt --extract %s %s | bastide secrets set . NAME`, "+
-				"and declare it as `NAME: {}` in secrets.values; then run `sops decrypt --in-place %[2]s`, "+
-				"and write ${NAME} in its place before you commit",
-			shell.Word(path), word))
-}
-
-// sopsPath returns the path from one node down to another, as sops --extract takes it, and whether there is one.
-func sopsPath(from, to *yaml.Node) (string, bool) {
-	for i, n := range from.Content {
-		path, found := sopsPath(n, to)
-		switch {
-		case !found:
-		case from.Kind == yaml.MappingNode && i > 0:
-			return "[" + strconv.Quote(from.Content[i-1].Value) + "]" + path, true
-		case from.Kind == yaml.SequenceNode:
-			return fmt.Sprintf("[%d]%s", i, path), true
-		default:
-			return path, true
-		}
-	}
-	return "", from == to
-}
 
 var (
 	// expression and statement match the template syntax of Go, Jinja and Terraform.

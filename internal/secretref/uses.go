@@ -173,6 +173,7 @@ func sources(e *estate.Estate) []source {
 	a := e.Addons
 	for _, m := range a.Manifests {
 		out = append(out, read(e, Manifest, m.Name, m.Files)...)
+		out = append(out, kustomizationSource(e, m)...)
 	}
 	for _, name := range e.PodSecrets() {
 		out = append(out, source{Values, origin{name: "maintenance"}, estate.MaintainName,
