@@ -46,6 +46,8 @@ type Layer struct {
 	Lost *LostVolumes
 	// Partial is nil if an unreadable add-on fails all of them. It needs Facts.
 	Partial *Partial
+	// ForNodes is Partial for the user's own add-ons alone, which must not block work on nodes. It needs Facts.
+	ForNodes *Partial
 	// ExtraPullTime lengthens each wait for a program that has to pull its images.
 	ExtraPullTime time.Duration
 	// Prunes chooses the add-ons whose objects are deleted when they have left the file; nil means all. The others keep
@@ -77,7 +79,10 @@ func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 		return l.readPartially(ctx, known)
 	}
 
-	if err := Download(ctx, l.Charts, l.Estate); err != nil {
+	var failedDownload error
+	if l.ForNodes != nil && !l.Reader {
+		failedDownload = l.ForNodes.download(ctx, l.Charts, l.Estate)
+	} else if err := Download(ctx, l.Charts, l.Estate); err != nil {
 		return nil, err
 	}
 	if l.Facts == nil {
@@ -98,7 +103,13 @@ func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 			}
 		}
 	}
-	all, err := read(l.Estate, f)
+
+	var all []addOn
+	if l.ForNodes != nil {
+		all, err = l.readBesideApplications(ctx, f, known, failedDownload)
+	} else {
+		all, err = read(l.Estate, f)
+	}
 	l.keepPresent(ctx, all, known)
 	for i, a := range all {
 		if why := f.NoKeys[a.name]; why != "" && cluster {

@@ -71,7 +71,8 @@ rejoins etcd as a new member, and receives the data from the other members.`,
 func (a *app) actionCommand(cmd *cobra.Command, action node.Action) *cobra.Command {
 	drain := drainFlag(cmd)
 	cmd.Args, cmd.Annotations = oneNode, map[string]string{streams: "yes"}
-	cmd.RunE = a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
+	config := session.Config{Need: estate.Restoring, Writes: true, Patience: shortWait}
+	cmd.RunE = a.with(config, func(ctx context.Context, s operation.Env) error {
 		return a.passed(fmt.Sprintf(action.Verdict, a.args[1]), action.Run(ctx, s, a.args[1], *drain))
 	})
 	return a.asks(a.plans(cmd))
@@ -104,7 +105,7 @@ address.`,
 	keepDisks := cmd.Flags().Bool("keep-disks", false,
 		"delete only the server of a control plane node that does not answer, and start a new one from its disks")
 	var skip []string
-	cmd.RunE = a.with(session.Config{Writes: true, Patience: time.Minute},
+	cmd.RunE = a.with(session.Config{Need: estate.Restoring, Writes: true, Patience: time.Minute},
 		func(ctx context.Context, s operation.Env) error {
 			if *keepDisks {
 				return a.verdict(node.ReplaceServers(ctx, s, a.args[1:]))

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/node"
 	"bastide/internal/session"
@@ -27,7 +28,8 @@ twice does not return the node to the newer version.`,
 	drain := drainFlag(cmd)
 	to := cmd.Flags().String("to", "", "the node's previous Talos version, if another tool upgraded the node")
 	completes(cmd, "to") // no names of files
-	cmd.RunE = a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
+	config := session.Config{Need: estate.Restoring, Writes: true, Patience: shortWait}
+	cmd.RunE = a.with(config, func(ctx context.Context, s operation.Env) error {
 		return a.passed(node.Rollback(ctx, s, a.args[1], node.RollbackOptions{To: *to, Drain: *drain}))
 	})
 	return a.asks(a.plans(cmd))

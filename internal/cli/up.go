@@ -176,7 +176,7 @@ You can interrupt or kill upgrade at any time: run it again, and it continues.`,
 				return err
 			}
 
-			config := session.Config{Writes: true, Patience: longWait}
+			config := session.Config{Need: estate.Restoring, Writes: true, Patience: longWait}
 			if dry && o.To != "" {
 				config.Draft = &edit
 			}

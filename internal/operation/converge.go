@@ -48,6 +48,8 @@ type Converger struct {
 	Upgrades   bool                  // the command brings the nodes to the file's versions
 	Records    team.Scope            // what the estate remembers of the file; team.FirstFile by default
 
+	Broken *session.BrokenApplications // nil unless the command is about nodes, so that no application may block it
+
 	Last           *Survey
 	accessRepaired bool     // it is repaired only once in a run
 	nodesRemoved   bool     // the next plan only takes them out of the firewalls
@@ -81,6 +83,7 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	if r.Recovery == nil { // the command that continues a restore depends on its progress
 		r.Command = c.Resume()
 	}
+	r.Broken = c.Broken
 	if c.Records != team.LowerRetention {
 		r.Amend = holdingExpiry(r.Amend)
 	}

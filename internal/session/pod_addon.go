@@ -54,5 +54,9 @@ func (s *Session) observeAddOns(ctx context.Context, v *Survey) error {
 	v.Layers[blueprint.LayerAddOns] = s.skipUnreadable(v, v.Installer)
 	v.leaveOutAddOns()
 	v.noteHeldAddOns()
+	if broken := v.Request.Broken; broken != nil {
+		broken.leaveOut(v)
+		v.Layers[blueprint.LayerAddOns] = broken.tolerate(v, v.Layers[blueprint.LayerAddOns])
+	}
 	return err
 }

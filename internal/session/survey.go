@@ -62,6 +62,8 @@ type Request struct {
 	SetsPermissions bool
 	// Spares says that the run leaves the nodes and add-ons alone that have left the file.
 	Spares bool
+	// Broken leaves out the user's add-ons that would block the repair or upgrade of nodes.
+	Broken *BrokenApplications
 	// Extra says whether the estate has a node of the autoscaler. By default it has those with a server.
 	Extra func(*scaleway.Inventory, estate.Node) bool
 	// Amend may change the graph and what was read of the cloud, before the nodes are asked.
@@ -236,6 +238,9 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 		NewPasswords: v.newPasswords, ExtraPullTime: extraPullTime(v.Estate)}
 	if v.Request.Purpose.restores() {
 		l.Partial = &s.partial
+	}
+	if v.Request.Broken != nil {
+		l.ForNodes = &v.Request.Broken.download
 	}
 	if v.Request.Purpose.restores() || s.endsRestore.Load() {
 		l.Lost = v.lostVolumes()

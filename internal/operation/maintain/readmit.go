@@ -61,7 +61,7 @@ func readmissionOf(v *session.Survey) []string {
 			stranded = append(stranded, n.Name)
 		}
 	}
-	return readmission(v.Plan(), stranded)
+	return readmission(v.PlanBesideBrokenApplications(), stranded)
 }
 
 // readmission returns the steps that put nodes back into service. It returns none if the plan has more than those and

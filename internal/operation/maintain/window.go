@@ -171,12 +171,23 @@ func holdsUp(r *round.Round, besides []string) string {
 		return "waits for the backup that is running"
 	case r.Status != nil && len(r.Status.UnusedProducts) > 0: // it would fail, and use up the window's one attempt
 		return "waits until all of Scaleway's products answer"
-	case slices.ContainsFunc(withoutTenants(r, withoutExternalHosts(r)), holdsUpUpgrades) || len(r.Problems) > 0:
+	case slices.ContainsFunc(ofCluster(r), holdsUpUpgrades) || len(r.Problems) > 0:
 		return "waits until the estate is healthy"
 	case slices.ContainsFunc(r.Seen.Gaps.Failures(), hidesObstacle):
 		return "waits until the estate can be checked"
 	}
 	return ""
+}
+
+// ofCluster returns the problems of a round without those of external hosts, tenants and broken applications.
+func ofCluster(r *round.Round) []problem.Problem {
+	all := withoutTenants(r, withoutExternalHosts(r))
+	if len(all) == 0 || r.Status == nil || r.Status.Survey == nil || r.Status.Survey.Graph == nil {
+		return all
+	}
+
+	broken := r.Status.Survey.StepsOfBrokenApplications()
+	return slices.DeleteFunc(all, func(p problem.Problem) bool { return slices.Contains(broken, p.Subject) })
 }
 
 // holdsUpUpgrades is false for the problems of Argo CD, so that a bad commit does not keep the nodes from their fixes.

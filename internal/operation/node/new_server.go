@@ -39,6 +39,7 @@ func ReplaceServers(ctx context.Context, e operation.Env, nodes []string) (opera
 	n := &newServer{Converger: c, env: e, nodes: slices.Compact(slices.Sorted(slices.Values(nodes)))}
 	c.Records = team.AppliedFile
 	c.Resume = n.resume
+	c.Broken = &session.BrokenApplications{}
 
 	build := operation.CheckBuild(ctx, e.Session)
 	look := func(ctx context.Context) (*operation.Survey, error) { return n.look(ctx, build.SpareAddOns) }

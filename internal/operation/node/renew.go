@@ -24,12 +24,13 @@ type Renewal struct {
 // Renew makes no call.
 func Renew(e operation.Env, node string) (Renewal, error) {
 	c, err := operation.NewConverger(e, "replace")
+	c.Broken = &session.BrokenApplications{}
 	return Renewal{e, node, &replace{Converger: c, nodes: []string{node}}}, err
 }
 
 // Look reads the estate. A node of the autoscaler stays in it as long as it has its address.
 func (r Renewal) Look(ctx context.Context) (*operation.Survey, error) {
-	v, err := r.env.Survey(ctx, session.Request{Amend: r.all.addRemovals, Limits: reach.Defaults(),
+	v, err := r.env.Survey(ctx, session.Request{Amend: r.all.addRemovals, Limits: reach.Defaults(), Broken: r.all.Broken,
 		Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
 			server, parts := inv.Node(n.Name)
 			return server != "" || (parts && n.Name == r.node)

@@ -39,10 +39,15 @@ func Replace(
 	c.Records = team.AppliedFile
 	r := &replace{c, slices.Compact(slices.Sorted(slices.Values(nodes))), again}
 	c.Skip = skip
+	c.Broken = &session.BrokenApplications{}
 	c.Resume = func() string {
 		command := "bastide up " + e.Path()
-		if len(r.nodes) > 0 {
-			command = e.Command() + " " + shell.Command(r.nodes...)
+		left := r.nodes
+		if len(left) == 0 && len(c.Broken.Lines()) > 0 { // those add-ons would block up
+			left = nodes
+		}
+		if len(left) > 0 {
+			command = e.Command() + " " + shell.Command(left...)
 			if again {
 				command += " --again"
 			}

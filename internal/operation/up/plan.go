@@ -78,7 +78,8 @@ func planUpgrade(ctx context.Context, e operation.Env, before *operation.Survey)
 		return nil
 	}
 
-	v, err := e.Look(ctx, session.Request{Upgrade: true, Amend: before.Request.Amend})
+	v, err := e.Look(ctx, session.Request{Upgrade: true, Amend: before.Request.Amend,
+		Broken: &session.BrokenApplications{}})
 	if err != nil {
 		e.Warn([]string{"warning: the upgrade is not shown: " + strings.Join(strings.Fields(err.Error()), " ")})
 		return nil

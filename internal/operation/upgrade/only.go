@@ -23,7 +23,7 @@ func OfVersions(a plan.Action) bool {
 // Besides names what an upgrade would change besides the versions.
 func Besides(v *session.Survey) []string {
 	others := v.Cluster.Lag().Others
-	for _, a := range v.Plan().Actions {
+	for _, a := range v.PlanBesideBrokenApplications().Actions {
 		// it only waits
 		unready := a.Step.Kind == blueprint.KindKubernetesNodes && len(a.Changes) == 1 && a.Changes[0].Attribute == "ready"
 		if a.Op != plan.Keep && a.Op != plan.Wait && !unready && !OfVersions(a) {

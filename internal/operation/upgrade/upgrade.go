@@ -54,6 +54,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 		c.Permit = u.permit
 		c.Skip = o.SkipChecks
 		c.Upgrades = true
+		c.Broken = &session.BrokenApplications{}
 		c.Records = team.LowerRetention
 		if o.OnlyVersions { // nobody reads the plan
 			c.Records = team.AppliedFile
