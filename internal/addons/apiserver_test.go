@@ -190,7 +190,7 @@ func (b *bench) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if verb != "delete" && name != b.stalls && (kind == "deployments" || (kind == "jobs" && verb == "create")) {
+	if verb != "delete" && name != b.stalls && (kind == "deployments" || kind == "statefulsets" || (kind == "jobs" && verb == "create")) {
 		b.finish(r.URL.Path)
 	}
 	b.changes = append(b.changes, verb+" "+kind+"/"+name)
@@ -198,7 +198,7 @@ func (b *bench) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// finish ends a Job, or makes a Deployment ready.
+// finish ends a Job, or makes a Deployment or a StatefulSet ready.
 func (b *bench) finish(uri string) {
 	const at = `"2026-01-01T00:00:00Z"`
 	var o kube.Object
@@ -210,6 +210,9 @@ func (b *bench) finish(uri string) {
 		status = fmt.Sprintf(
 			`{"observedGeneration":%d,"replicas":%d,"updatedReplicas":%[2]d,"readyReplicas":%[2]d,"availableReplicas":%[2]d,"conditions":[`+
 				`{"type":"Available","status":"True"},{"type":"Progressing","status":"True","reason":"NewReplicaSetAvailable"}]}`, o.GetGeneration(), n)
+	} else if o.GetKind() == "StatefulSet" {
+		status = fmt.Sprintf(`{"observedGeneration":%d,"replicas":%d,"currentReplicas":%[2]d,"updatedReplicas":%[2]d,`+
+			`"readyReplicas":%[2]d,"currentRevision":"new","updateRevision":"new"}`, o.GetGeneration(), n)
 	} else if o.GetName() == b.fails {
 		status = `{"startTime":` + at + `,"conditions":[{"type":"FailureTarget","status":"True"},` +
 			`{"type":"Failed","status":"True","reason":"BackoffLimitExceeded","message":"Job has reached the specified backoff limit"}]}`

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -68,6 +69,7 @@ type rollout struct {
 	known        inventories
 	has          inventory // as save writes it
 	dependencies dependencies
+	replaced     sync.Map // the stuck pods that it has deleted
 }
 
 // run can be stopped anywhere: the inventory names an object before it is created, and
@@ -119,7 +121,9 @@ func (r *rollout) run(ctx context.Context) error {
 		}
 	}
 	r.has.objects = slices.Concat(now, old)
+	r.recordGenerated()
 	for _, step := range []func() error{
+		func() error { return r.adopt(ctx) },
 		func() error { return r.retainTerminating(ctx) },
 		func() error { return r.secureWaiting(ctx, now, reclaim.Waiting.Mark) },
 		func() error { return r.prepareFor(ctx) },
@@ -151,6 +155,8 @@ func (r *rollout) run(ctx context.Context) error {
 		}
 	}
 	r.has.objects = now
+	r.has.footprints = r.footprints()
+	r.recordGenerated()
 	return r.save(ctx)
 }
 
@@ -257,10 +263,10 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 	if err != nil {
 		return err
 	}
-	now, err := applyWhole(ctx, r.api, offered, kube.Applying{Force: overrides(have) || isHook(o) && isHook(have)})
-	if err == nil && ofRelease(now, r.name) {
-		err = r.api.Disown(ctx, now, helmManager) // or a field that leaves the chart would stay
+	if err := r.takeFromHandTools(ctx, o, have); err != nil {
+		return withoutSecrets(err, o, have)
 	}
+	now, err := applyWhole(ctx, r.api, offered, kube.Applying{Force: overrides(have) || isHook(o) && isHook(have)})
 	if _, is := defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
 		r.defined.Store(o.GetName(), time.Now())
 	}
@@ -304,6 +310,9 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 		return nil
 	}
 	if done, err := r.readyWithoutDead(ctx, have); done || err != nil {
+		return err
+	}
+	if err := r.replaceStuckPod(ctx, have); err != nil {
 		return err
 	}
 	if cause := causeOfWait(ctx, r.api, have); cause != "" {

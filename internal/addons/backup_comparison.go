@@ -145,7 +145,7 @@ func (s storedObjects) compare(a addOn, has inventory, leaving []ref, defined de
 	var changed []*kube.Object
 	for _, o := range a.objects {
 		have := s[refOf(o).key()]
-		offered := marked(a.withPasswordsOf(have, o), have)
+		offered := marked(withLiveClass(a.withPasswordsOf(have, o), have), have)
 		if have != nil && applied.Already(have, offered) {
 			continue
 		}

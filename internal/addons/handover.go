@@ -134,7 +134,7 @@ func (g *Gift) HandOver(ctx context.Context) error {
 		return err
 	}
 	defer api.Close()
-	has := inventory{objects: g.known[g.Name].objects, given: true}
+	has := inventory{objects: g.known[g.Name].objects, generated: g.known[g.Name].generated, given: true}
 	if g.overlap.app != nil {
 		has.application = g.overlap.app.ID()
 	}

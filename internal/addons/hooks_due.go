@@ -233,12 +233,12 @@ func (a addOn) moved(has inventory) bool {
 	return len(had) > 0 && !slices.ContainsFunc(a.everything(), func(o *kube.Object) bool { return had[o.GetNamespace()] })
 }
 
-// helmManager is the name under which Helm sets fields.
-const helmManager = "helm"
+// helmRelease is the annotation with the name of an object's release.
+const helmRelease = "meta.helm.sh/release-name"
 
 // ofRelease says that Helm has installed an object with the release of that name.
 func ofRelease(have *kube.Object, name string) bool {
-	return name != "" && have.GetAnnotations()["meta.helm.sh/release-name"] == name
+	return name != "" && have.GetAnnotations()[helmRelease] == name
 }
 
 // firstOccasion decides which hooks run for a chart that has no inventory. It is an upgrade if Helm or another program

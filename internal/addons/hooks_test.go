@@ -45,6 +45,10 @@ func TestRollouts(t *testing.T) {
 		{"holds: a renamed add-on", holdOfARenamedAddOn}, {"holds: subtle releases", subtleReleasesDiffer},
 		{"upgrade: a new strategy", newStrategy}, {"upgrade: a dropped version", droppedVersion},
 		{"upgrade: a port of two managers", portOfTwoManagers}, {"upgrade: stale workloads", staleWorkloads},
+		{"takeover: whole objects", onlyWholeObjectsBecomeDeletable}, {"takeover: consent", earlierTakeoversNeedConsent},
+		{"a withdrawn token", withdrawnTokenLeavesNoCopy}, {"stale ConfigMaps", staleConfigMaps},
+		{"a stuck pod", stuckPodIsReplaced}, {"an empty class", claimWithEmptyClass},
+		{"the default class", defaultClassYields}, {"kept data", keptDataKeepsItsPassword},
 		{"git: a new cluster", gitOnNewCluster}, {"git: two owners", gitAndFileAgree}, {"git: one object", gitHasOneObject},
 		{"git: a needed add-on", gitHasNeededAddOn}, {"git: takeback", takeBackFromGit}, {"git: health", healthByApplication},
 	} {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"reflect"
 	"slices"
@@ -29,6 +30,9 @@ type inventory struct {
 	objects []ref
 	given   bool // Argo CD keeps the objects, except Secrets
 	hooks   hookProgress
+
+	footprints footprints // of the last rollout that has succeeded
+	generated  []ref      // Secrets with values that the chart has made; nil if that was not recorded
 
 	application string  // NAMESPACE/NAME of the one that it was given to; empty if that is not known
 	overlap     overlap // is not stored, but read from the objects
@@ -58,6 +62,8 @@ func inventoriesIn(all []core.ConfigMap) (inventories, error) {
 		}
 		has := inventory{given: m.Data["owner"] == ownerArgoCD, application: m.Data["application"]}
 		if err := cmp.Or(json.Unmarshal([]byte(m.Data["objects"]), &has.objects),
+			json.Unmarshal([]byte(cmp.Or(m.Data["fields"], "{}")), &has.footprints),
+			json.Unmarshal([]byte(cmp.Or(m.Data["generated"], "null")), &has.generated),
 			json.Unmarshal([]byte(cmp.Or(m.Data["hooks"], "{}")), &has.hooks)); err != nil {
 			return nil, fmt.Errorf("the inventory %s/%s is damaged: %w", m.Namespace, m.Name, err)
 		}
@@ -75,6 +81,8 @@ func inventoryOf(name string) *kube.Object {
 // write stores the inventory of an add-on, and deletes an empty one.
 func (i inventories) write(ctx context.Context, api *kube.Client, name string, has inventory) error {
 	if slices.Equal(i[name].objects, has.objects) && i[name].given == has.given &&
+		maps.EqualFunc(i[name].footprints, has.footprints, slices.Equal) &&
+		reflect.DeepEqual(i[name].generated, has.generated) &&
 		i[name].application == has.application && reflect.DeepEqual(i[name].hooks, has.hooks) {
 		return nil
 	}
@@ -96,6 +104,14 @@ func (i inventories) write(ctx context.Context, api *kube.Client, name string, h
 	}
 	if has.application != "" {
 		data["application"] = has.application
+	}
+	if len(has.footprints) > 0 {
+		text, _ = json.Marshal(has.footprints) // it has only texts and bytes
+		data["fields"] = string(text)
+	}
+	if has.generated != nil {
+		text, _ = json.Marshal(has.generated) // it has only texts
+		data["generated"] = string(text)
 	}
 	if !reflect.ValueOf(has.hooks).IsZero() {
 		if text, err = json.Marshal(has.hooks); err != nil {

@@ -162,6 +162,12 @@ func (l *Layer) observeWith(
 			o.Detail = append(o.Detail, closing...)
 		}
 		guard.planChanges(ctx, &o, a, seen)
+		if !known[a.name].withArgoCD() {
+			planStuckPods(ctx, api, &o, a, seen)
+		}
+		if err := planSeparatedByChanges(ctx, api, &o, a, seen, all); err != nil {
+			out.Unreachable[o.Step] = err.Error()
+		}
 		o.Unmask = l.unmasker(a, seen)
 		out.Steps[o.Step] = o
 	}
@@ -215,14 +221,14 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 	for i, o := range a.objects {
 		group.Go(func() (err error) {
 			if api.Reader() {
-				all[i], err = a.lookAsReader(ctx, api, o, listed.Has(refOf(o)), has.withArgoCD())
+				all[i], err = a.lookAsReader(ctx, api, o, listed.Has(refOf(o)), has)
 				return err
 			}
 			if has.withArgoCD() && !a.private(o) {
 				all[i], err = watch(ctx, api, o)
 				return err
 			}
-			all[i], err = lookCached(ctx, api, a.cache, o)
+			all[i], err = a.look(ctx, api, o, has)
 			all[i].listed = listed.Has(refOf(o))
 			if err == nil && has.heldAt != "" && len(all[i].changes) > 0 {
 				all[i].passesHold, err = a.changesOnlyPasswords(ctx, api, o)
@@ -231,6 +237,17 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 		})
 	}
 	return all, group.Wait()
+}
+
+// look compares an object of an add-on with the cluster.
+func (a addOn) look(ctx context.Context, api *kube.Client, o *kube.Object, has inventory) (seen, error) {
+	if _, isDefinition := defines(o); a.application && !isDefinition {
+		return a.lookAtOwn(ctx, api, o, has)
+	}
+	if api.Reader() {
+		return look(ctx, api, o)
+	}
+	return lookCached(ctx, api, a.cache, o)
 }
 
 // seen is an object of an add-on in the cluster.
@@ -245,6 +262,9 @@ type seen struct {
 	waits   string   // what it lacks to be ready
 
 	fields []fieldChange // the values behind changes
+
+	adopted   bool        // it joins the add-on, and becomes deletable
+	unclaimed []kube.Kept // fields that a person has given the file's values
 
 	uncompared bool // a reader cannot tell whether applying it would change it
 	passesHold bool // it is applied although its add-on is held
@@ -339,6 +359,13 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 			}
 		case !s.exists:
 			o.AddObject(name+": does not exist", r.planned(plan.ObjectMissing))
+		case s.adopted:
+			adopted := r.planned(plan.ObjectTakenOver)
+			adopted.Why = plan.Deletable
+			o.AddObject(name+": exists, and becomes part of the add-on, which deletes it when it leaves the file", adopted)
+			for _, change := range s.changes {
+				addChange(&o, r, change)
+			}
 		case len(s.changes) > 0:
 			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
 			for _, change := range s.changes {
@@ -346,6 +373,9 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 			}
 		case !s.listed:
 			o.AddObject(name+": exists, and becomes part of the add-on", r.planned(plan.ObjectTakenOver))
+		case len(s.unclaimed) > 0:
+			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
+			o.Detail = append(o.Detail, unclaimedLine(r, s.unclaimed))
 		default:
 			spec.Objects++
 		}

@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"cmp"
 	"slices"
 
 	core "k8s.io/api/core/v1"
@@ -16,6 +17,25 @@ func inputsOf(pod core.PodSpec) (out []podInput) {
 	}
 	for _, v := range pod.Volumes {
 		out = append(out, volumeInputs(v)...)
+	}
+	return out
+}
+
+// fixedInputsOf lists the inputs that Kubernetes does not update in a running pod: variables, and mounts with a subPath.
+func fixedInputsOf(pod core.PodSpec) (out []podInput) {
+	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+		out = append(out, variableInputs(c)...)
+		for _, m := range c.VolumeMounts {
+			i := slices.IndexFunc(pod.Volumes, func(v core.Volume) bool { return v.Name == m.Name })
+			if i < 0 || m.SubPath+m.SubPathExpr == "" {
+				continue
+			}
+
+			for _, in := range volumeInputs(pod.Volumes[i]) {
+				in.key = cmp.Or(in.key, m.SubPath)
+				out = append(out, in)
+			}
+		}
 	}
 	return out
 }

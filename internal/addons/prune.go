@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -38,7 +39,7 @@ func stays(o *kube.Object) string {
 // findLeftover reads an object that has left an add-on. If the object must not be deleted, spared says why. have is
 // nil if there is nothing to delete or to report.
 func (l *Layer) findLeftover(
-	ctx context.Context, api *kube.Client, name string, all []addOn, r ref,
+	ctx context.Context, api *kube.Client, name string, all []addOn, has inventory, r ref,
 ) (have *kube.Object, spared string, err error) {
 	if have, err = api.Find(ctx, r.object()); err != nil || have == nil {
 		return nil, "", err
@@ -55,13 +56,16 @@ func (l *Layer) findLeftover(
 		return nil, "", err
 	}
 	if spared = stays(have); spared == "" && !isManaged(have) {
-		spared = "bastide did not create it"
+		spared = notCreated
 	} else if spared == "" && outlasts(have) {
 		spared = "it is a hook that can hold data, which Helm leaves too"
 	} else if spared == "" && outlivesTenant(all, r) {
 		spared = "the tenant's namespace stays, and its pods keep running"
 	} else if spared == "" {
 		spared, err = l.keptByGit(ctx, api, name, have)
+	}
+	if spared == "" && err == nil && IsApplication(l.Estate, name) {
+		spared, err = unlocksData(ctx, api, has, have)
 	}
 	return have, spared, err
 }
@@ -95,8 +99,9 @@ func (l *Layer) leaving(
 	if err := planEndOfWaiting(ctx, api, &o, old); err != nil {
 		return err
 	}
+	var foreign []ref
 	for _, r := range old {
-		have, spared, err := l.findLeftover(ctx, api, name, all, r)
+		have, spared, err := l.findLeftover(ctx, api, name, all, known[name], r)
 		switch {
 		case api.Hidden(err) && !kept(r): // only its annotations could save it
 			addDeletion(&o, r)
@@ -108,14 +113,18 @@ func (l *Layer) leaving(
 			stays := r.planned(plan.ObjectStays)
 			stays.Why = spared
 			o.AddObject(r.String()+": stays, because "+spared, stays)
+			if spared == notCreated {
+				foreign = append(foreign, r)
+			}
 		default:
 			addDeletion(&o, r)
 			noteExternalRecord(&o, have)
-			if err := guard.planOwned(ctx, &o, have); err != nil {
+			if err := cmp.Or(guard.planOwned(ctx, &o, have), planSeparated(ctx, api, &o, have, all)); err != nil {
 				return err
 			}
 		}
 	}
+	o.Detail = append(o.Detail, consentAdvice(foreign)...)
 	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {
 		for _, hook := range known[name].hooks.AtRemoval {
 			o.Detail = append(o.Detail,
@@ -181,7 +190,7 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object, gone bool) error {
 	var held *kube.Object
 	err := r.insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
-		have, spared, err := r.findLeftover(ctx, r.api, r.name, r.all, refOf(o))
+		have, spared, err := r.findLeftover(ctx, r.api, r.name, r.all, r.has, refOf(o))
 		switch {
 		case err != nil || have == nil || spared != "":
 			return err

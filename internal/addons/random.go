@@ -106,6 +106,7 @@ func (a addOn) withRandomValuesFrom(live map[chart.Name]*kube.Object) (addOn, er
 		filled.SetLabels(merged(o.GetLabels(), filled.GetLabels()))
 		filled.SetAnnotations(merged(o.GetAnnotations(), filled.GetAnnotations()))
 		encode(filled)
+		_ = dropRepeated("", filled) // the first rendering has made the same check
 		return filled
 	}
 	a.objects = slices.Clone(a.objects)

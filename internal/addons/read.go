@@ -38,6 +38,8 @@ type addOn struct {
 	missing error          // why there are no objects: they are not downloaded, or have a mistake
 	filled  secretFill
 	paths   pathCloser // of the edge
+
+	application bool // it is the user's own
 }
 
 // Check refuses an estate whose add-ons are not Kubernetes objects. It returns warnings. It
@@ -115,6 +117,10 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	addRouteNamespaces(e, out)
 	addLoginNamespaces(e, out)
 	out = definedScopes(out).apply(out)
+	for i, a := range out {
+		out[i].application = IsApplication(e, a.name)
+	}
+	yieldToDefaultOfFile(out)
 	reviewIngresses(e, out)
 	err = cmp.Or(err, closePathsOfFile(e, f, out))
 	out, unfit := withMaintain(e, f, out, first)
@@ -226,7 +232,7 @@ type mistake struct {
 
 func (m *mistake) Unwrap() error { return m.error }
 
-// check refuses objects that every API server would refuse.
+// check refuses objects that every API server would refuse. It removes repeated entries, which only an apply refuses.
 func check(file string, objects []*kube.Object) error {
 	for _, o := range objects {
 		r := refOf(o)
@@ -236,6 +242,9 @@ func check(file string, objects []*kube.Object) error {
 				why = "a value is not text, one in data is not base64, or it has an unknown field"
 			}
 			return outcome.Refuse(fmt.Sprintf("%s: Kubernetes would refuse %s", file, r), why, "correct it there")
+		}
+		if err := dropRepeated(file, o); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -63,12 +63,12 @@ func standIns(e *estate.Estate, f profile.Facts, text string) profile.Facts {
 }
 
 // lookAsReader compares an object with the cluster as far as a reader may. listed says that the inventory has the
-// object, and given that Argo CD manages the add-on.
+// object.
 func (a addOn) lookAsReader(
-	ctx context.Context, api *kube.Client, o *kube.Object, listed, given bool,
+	ctx context.Context, api *kube.Client, o *kube.Object, listed bool, has inventory,
 ) (s seen, err error) {
 	switch {
-	case given && !a.private(o):
+	case has.withArgoCD() && !a.private(o):
 		s, err = watch(ctx, api, o)
 		listed = true
 	case a.isRandom(o):
@@ -77,7 +77,7 @@ func (a addOn) lookAsReader(
 			s = seen{exists: true, waits: waitsFor(ctx, api, have), uncompared: true}
 		}
 	default:
-		s, err = look(ctx, api, o) // the errors of all cases are handled below
+		s, err = a.look(ctx, api, o, has) // the errors of all cases are handled below
 		s.uncompared = s.uncompared || (s.exists && a.filled.hasStandIn(o))
 	}
 	if api.Hidden(err) {

@@ -79,14 +79,7 @@ func definedVersions(definition *kube.Object) (all map[string]bool, stored strin
 // withClashRemedy adds advice to the refusal of an object that is valid by itself. A Service's port with a new number
 // is an example: if another manager owns the old port too, it stays, and two ports have one name.
 func withClashRemedy(ctx context.Context, api *kube.Client, o *kube.Object, refusal error) error {
-	if !apierrors.IsInvalid(refusal) {
-		return refusal
-	}
-	uri, err := api.URI(ctx, o)
-	if err == nil { // the API server validates an object before it looks for the name
-		err = api.Create(ctx, path.Dir(uri), true, o.Object, nil)
-	}
-	if !apierrors.IsAlreadyExists(err) {
+	if !isValidByItself(ctx, api, o, refusal) {
 		return refusal
 	}
 
@@ -99,4 +92,17 @@ func withClashRemedy(ctx context.Context, api *kube.Client, o *kube.Object, refu
 	return &advisedRefusal{refusal, advice.Sayf("the new object is valid, but not as a change of the present one: "+
 		"write the old value or version back into the file; or, if a field from another tool is in the way, "+
 		"change it with `%s`", advice.Kubectl("edit").With(address(r)...).With(r.Name))}
+}
+
+// isValidByItself reports whether the API server refuses an object only as a change of the present one.
+func isValidByItself(ctx context.Context, api *kube.Client, o *kube.Object, refusal error) bool {
+	if !apierrors.IsInvalid(refusal) {
+		return false
+	}
+
+	uri, err := api.URI(ctx, o)
+	if err == nil { // the API server validates an object before it looks for the name
+		err = api.Create(ctx, path.Dir(uri), true, o.Object, nil)
+	}
+	return apierrors.IsAlreadyExists(err)
 }

@@ -22,10 +22,10 @@ import (
 	"bastide/internal/secretref"
 )
 
-// Kubernetes restarts no pod when a Secret changes. So a plan that changes one names the workloads that read it, also
-// those of no add-on. Any other plan lists no workloads.
+// Kubernetes restarts no pod when a Secret or a ConfigMap changes. So a plan that changes one names the workloads that
+// read it, also those of no add-on. Any other plan lists no workloads.
 
-// observeStale finds, for each step, the workloads that have read a secret which the step changes.
+// observeStale finds, for each step, the workloads that have read data which the step changes.
 func (l *Layer) observeStale(
 	ctx context.Context, api *kube.Client, all []addOn, sights [][]seen, live plan.Live,
 ) map[string]plan.Stake {
@@ -33,7 +33,9 @@ func (l *Layer) observeStale(
 	for i, a := range all {
 		changes := objectChanges{}
 		for j, s := range sights[i] {
-			changes.add(a.objects[j], s.changes)
+			if a.application || !isPlainConfigMap(a.objects[j]) { // the built-in add-ons restart their pods themselves
+				changes.add(a.objects[j], s.changes)
+			}
 		}
 		out[blueprint.ID(blueprint.KindAddOn, a.name)] = plan.Stake{Stale: changes.stale(ctx, api)}
 	}
@@ -80,20 +82,46 @@ func (l *Layer) changesBy(names []string) objectChanges {
 	return changes
 }
 
-// objectChanges has the lines of compare, by the keys of objects.
-type objectChanges map[ref][]string
+// objectChanges has the changes of objects by their keys.
+type objectChanges map[ref]objectChange
 
-// add notes the changes of an object. A ConfigMap counts only if it has a secret.
+type objectChange struct {
+	lines []string // of compare
+	plain bool     // it is a ConfigMap without a secret
+}
+
+func isPlainConfigMap(o *kube.Object) bool {
+	return o.GetKind() == "ConfigMap" && o.GetAnnotations()[secretFields] == ""
+}
+
+// add notes the changes of an object.
 func (c objectChanges) add(o *kube.Object, lines []string) {
-	if len(lines) > 0 && (o.GetKind() != "ConfigMap" || o.GetAnnotations()[secretFields] != "") {
-		c[refOf(o).key()] = lines
+	if len(lines) > 0 {
+		c[refOf(o).key()] = objectChange{lines, isPlainConfigMap(o)}
 	}
+}
+
+// keptBy names the old data that a pod would keep, or returns "". A mounted ConfigMap does not count, because
+// Kubernetes updates its files.
+func (c objectChanges) keptBy(namespace string, pod core.PodSpec) string {
+	isPlain := func(in podInput) bool { return c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}].plain }
+	for _, in := range inputsOf(pod) {
+		if c.touch(namespace, in) && !isPlain(in) {
+			return "secret"
+		}
+	}
+	for _, in := range fixedInputsOf(pod) {
+		if c.touch(namespace, in) {
+			return "ConfigMap " + in.name
+		}
+	}
+	return ""
 }
 
 // touch reports whether the data that a pod reads changes.
 func (c objectChanges) touch(namespace string, in podInput) bool {
-	return slices.ContainsFunc(c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}], func(line string) bool {
-		field, _, _ := strings.Cut(line, ":")
+	return slices.ContainsFunc(c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}].lines, func(line string) bool {
+		field, _, _ := strings.Cut(strings.Replace(line, "binaryData", "data", 1), ":")
 		key, isData := strings.CutPrefix(field, "data.")
 		return field == "data" || (isData && (in.key == "" || in.key == key))
 	})
@@ -127,18 +155,18 @@ func (c objectChanges) stale(ctx context.Context, api *kube.Client) (lines []str
 func (c objectChanges) staleOf(ctx context.Context, api *kube.Client, namespace, kind string) (lines []string) {
 	all, err := kube.List[podOwner](ctx, api, "/apis/apps/v1/namespaces/"+namespace+"/"+strings.ToLower(kind)+"s", nil)
 	if err != nil {
-		return []string{fmt.Sprintf("a %s in %s may keep an old secret; they could not be listed: %s",
+		return []string{fmt.Sprintf("a %s in %s may keep old data; they could not be listed: %s",
 			kind, namespace, kube.Why(err))}
 	}
 	for _, w := range all {
 		r := ref{"apps/v1", kind, namespace, w.Name}
-		switch {
+		switch old := c.keptBy(namespace, w.Spec.Template.Spec); {
 		case w.Name == estate.MaintainPod: // it reads its Secret again in each round
-		case !slices.ContainsFunc(inputsOf(w.Spec.Template.Spec), func(in podInput) bool { return c.touch(namespace, in) }):
+		case old == "":
 		case w.Spec.UpdateStrategy.Type == apps.OnDeleteDaemonSetStrategyType:
-			lines = append(lines, r.String()+" has read the old secret; after up, delete its pods one at a time")
-		case !slices.ContainsFunc(c[r.key()], restarts):
-			lines = append(lines, advice.Sayf("%s has read the old secret; after up, run `%s`", r,
+			lines = append(lines, r.String()+" has read the old "+old+"; after up, delete its pods one at a time")
+		case !slices.ContainsFunc(c[r.key()].lines, restarts):
+			lines = append(lines, advice.Sayf("%s has read the old %s; after up, run `%s`", r, old,
 				advice.Kubectl("rollout", "restart").With(address(r)...).With(r.Name)).Text)
 		}
 	}

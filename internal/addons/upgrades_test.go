@@ -58,7 +58,7 @@ func portOfTwoManagers(b *bench) {
 	const service = "{apiVersion: v1, kind: Service, metadata: {name: web, namespace: ports}, spec: {ports: [{name: http, port: 80}]}}"
 	b.chart("web", "ports", service)
 	b.up()
-	b.applyAs("kubectl", "ports", service)
+	b.applyAs("terraform", "ports", service)
 	b.chart("web", "ports", strings.Replace(service, "80", "8080", 1))
 	b.says(b.plan(), "Duplicate value", "kubectl edit --namespace ports service web", "!correct the values")
 	b.edit("kubectl-edit", "/api/v1/namespaces/ports/services/web", `{"spec":{"ports":[{"name":"http","port":8080}]}}`)

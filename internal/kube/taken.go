@@ -72,6 +72,11 @@ func (c *Client) Disown(ctx context.Context, have *Object, manager string) error
 	if len(rest) == len(all) {
 		return nil
 	}
+	return c.setManagers(ctx, have, rest)
+}
+
+// setManagers replaces the managedFields of an object, unless it has changed.
+func (c *Client) setManagers(ctx context.Context, have *Object, rest []metav1.ManagedFieldsEntry) error {
 	uri, err := c.URI(ctx, have)
 	if err != nil {
 		return err

@@ -37,9 +37,10 @@ func (p Plan) ID() string {
 }
 
 // approvedLines returns the sorted lines of an add-on that an approval covers. It leaves out retained volumes, because
-// a reader cannot follow every owner of a claim, and has to get the same ID.
+// a reader cannot follow every owner of a claim, and has to get the same ID. It also leaves out
+// what changes by itself between two plans: whether a claim has a volume, and whether a pod is stuck.
 func (a Action) approvedLines() []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(a.Detail)), func(line string) bool {
-		return a.Objects[line].Op == ObjectRetained
+		return slices.Contains([]ObjectOp{ObjectRetained, ObjectSeparated, ObjectStuck}, a.Objects[line].Op)
 	})
 }

@@ -11,6 +11,8 @@ const (
 	ObjectStays              // it leaves the add-on, and is not deleted
 	ObjectRestarts           // a change of its fields replaces its pods
 	ObjectRetained           // it is a claim that Kubernetes deletes in consequence, and its volume is retained
+	ObjectSeparated          // it is a claim with data that no workload of the file uses any more
+	ObjectStuck              // it is a pod that is deleted, because it cannot start with its earlier version
 )
 
 // Object is what a line of an add-on's Detail is about.
@@ -18,11 +20,14 @@ type Object struct {
 	Op   ObjectOp
 	Kind string
 	Name string // with its kind, such as "Service web/old"
-	Why  string // why it stays, or why its volume is retained
+	Why  string // why it stays, why its volume is retained, or Deletable
 }
 
 // GoesWithReplica is the Why of a claim whose StatefulSet is scaled down.
 const GoesWithReplica = "goes with its replica"
+
+// Deletable is the Why of an object that is taken over, and that up deletes when it leaves the file.
+const Deletable = "deletable"
 
 // Objects has the meaning of the lines of an add-on's Detail, by line. A screen that counts or sums up objects looks
 // each line up here, and does not read its words.

@@ -38,7 +38,9 @@ func foldKey(o plan.Object) plan.Object {
 	switch {
 	case o.Op == plan.ObjectStays:
 		return plan.Object{Op: o.Op, Kind: o.Kind, Why: o.Why}
-	case o.Op == plan.ObjectTakenOver, o.Op != plan.ObjectRestarts && slices.Contains(ordinaryKinds, o.Kind):
+	case o.Op == plan.ObjectTakenOver:
+		return plan.Object{Op: o.Op, Why: o.Why}
+	case o.Op != plan.ObjectRestarts && o.Op != plan.ObjectStuck && slices.Contains(ordinaryKinds, o.Kind):
 		return plan.Object{Op: o.Op}
 	}
 	return plan.Object{}
@@ -75,6 +77,10 @@ func folded(a plan.Action) (out []foldedLine) {
 func foldedText(first plan.Object, kinds []string) string {
 	if first.Op == plan.ObjectStays {
 		return tally(kinds) + " stay, each because " + first.Why
+	}
+	if first.Why == plan.Deletable {
+		return fmt.Sprint(len(kinds), " objects exist, and become part of the add-on, which deletes them when they leave ",
+			"the file: ", tally(kinds))
 	}
 	many := map[plan.ObjectOp]string{
 		plan.ObjectDeleted:   " objects are deleted: ",

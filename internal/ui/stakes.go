@@ -20,6 +20,7 @@ const (
 	stops     = "stops:"
 	grants    = "grants:"
 	retains   = "retains:"
+	separates = "separates:"
 	deletes   = "deletes:"
 	loses     = "loses:"
 )
@@ -162,6 +163,8 @@ func (s *stakes) lost(a plan.Action) {
 	for _, line := range a.Detail {
 		if claim := a.Objects[line]; claim.Op == plan.ObjectRetained {
 			s.add(retains, "the volume of", claim.Name)
+		} else if claim.Op == plan.ObjectSeparated && a.Op != plan.Delete {
+			s.add(separates, "its application from the data in", claim.Name)
 		}
 	}
 	if a.Op == plan.Delete {
@@ -198,7 +201,7 @@ func (t *text) stakes(p plan.Plan) string {
 	for _, grant := range p.Grants() {
 		all.add(grants, grant, "")
 	}
-	for _, heading := range []string{briefly, restarts, moves, reboots, stops, grants, retains, deletes, loses} {
+	for _, heading := range []string{briefly, restarts, moves, reboots, stops, grants, retains, separates, deletes, loses} {
 		parts := all.under(heading)
 		shade := t.paint.yellow
 		if heading == deletes || heading == loses {

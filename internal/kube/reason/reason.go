@@ -27,6 +27,8 @@ func Of(ctx context.Context, api *kube.Client, o *kube.Object) string {
 	text := OfPods(ctx, api, selected(ctx, api, o))
 	if text == "" {
 		text = OfController(ctx, api, o)
+	} else {
+		text += outdatedPodAdvice(ctx, api, o)
 	}
 	if o.GetDeletionTimestamp() != nil && len(o.GetFinalizers()) > 0 {
 		if text == "" {

@@ -1,0 +1,107 @@
+package addons
+
+import (
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/estate"
+	edgeingress "bastide/internal/estate/ingress"
+	"bastide/internal/kube"
+)
+
+// classKind is a kind of which one object can be the default.
+type classKind struct {
+	builtIn    string // the name of bastide's default
+	annotation string
+	uri        string
+}
+
+var classKinds = map[string]classKind{
+	"StorageClass": {"scw-bssd", "storageclass.kubernetes.io/is-default-class", "/apis/storage.k8s.io/v1/storageclasses"},
+	"IngressClass": {edgeingress.Class, "ingressclass.kubernetes.io/is-default-class",
+		"/apis/networking.k8s.io/v1/ingressclasses"},
+}
+
+func (k classKind) isDefault(o *kube.Object) bool { return o.GetAnnotations()[k.annotation] == "true" }
+
+// list returns the classes of the cluster.
+func (k classKind) list(ctx context.Context, api *kube.Client) (all []*kube.Object, err error) {
+	var list unstructured.UnstructuredList
+	err = api.Get(ctx, k.uri, &list)
+	for i := range list.Items {
+		all = append(all, &list.Items[i])
+	}
+	return all, err
+}
+
+// yieldToDefaultOfFile keeps the built-in StorageClass from being a second default.
+func yieldToDefaultOfFile(all []addOn) {
+	kind := classKinds["StorageClass"]
+	chosen := slices.ContainsFunc(all, func(a addOn) bool {
+		return a.application && slices.ContainsFunc(a.objects, kind.isDefault)
+	})
+
+	for _, o := range findAddOn(all, estate.StorageName).objects {
+		if chosen && o.GetKind() == "StorageClass" && o.GetName() == kind.builtIn {
+			o.SetAnnotations(nil)
+		}
+	}
+}
+
+// yieldToDefaultOfCluster returns a built-in class without its claim to be the default, if the user has switched that
+// off in the cluster, or has made another class the default there.
+func yieldToDefaultOfCluster(ctx context.Context, api *kube.Client, o *kube.Object) (*kube.Object, error) {
+	kind, isClass := classKinds[o.GetKind()]
+	if !isClass || o.GetName() != kind.builtIn || !kind.isDefault(o) {
+		return o, nil
+	}
+
+	classes, err := kind.list(ctx, api)
+	chosen := slices.ContainsFunc(classes, func(c *kube.Object) bool {
+		value, set := c.GetAnnotations()[kind.annotation]
+		return set && !kube.AppliedAnnotation(c, kind.annotation) && (value == "true") != (c.GetName() == kind.builtIn)
+	})
+	if chosen {
+		o = o.DeepCopy()
+		unstructured.RemoveNestedField(o.Object, "metadata", "annotations", kind.annotation)
+	}
+	return o, err
+}
+
+// withLiveClass returns a claim whose class the file leaves open with the class that it has. Kubernetes fills in the
+// default, and then refuses an apply that would remove it again.
+func withLiveClass(o, have *kube.Object) *kube.Object {
+	if have == nil || refOf(o).groupKind().String() != "PersistentVolumeClaim" {
+		return o
+	}
+
+	wanted, named, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "storageClassName")
+	live, hasClass, _ := unstructured.NestedString(have.Object, "spec", "storageClassName")
+	if wanted != nil || !hasClass || (!named && !kube.AppliedSpec(have, "storageClassName")) {
+		return o
+	}
+
+	o = o.DeepCopy()
+	_ = unstructured.SetNestedField(o.Object, live, "spec", "storageClassName") // the API server names a wrong spec
+	return o
+}
+
+// withAcceptedClass is withLiveClass, except for a claim that waits for a volume of another class than the default. The
+// refusal of that claim says how to replace it.
+func withAcceptedClass(ctx context.Context, api *kube.Client, o, have *kube.Object) (*kube.Object, error) {
+	filled := withLiveClass(o, have)
+	if filled == o || textAt(have, "spec", "volumeName") != "" {
+		return filled, nil
+	}
+
+	kind := classKinds["StorageClass"]
+	classes, err := kind.list(ctx, api)
+	if slices.ContainsFunc(classes, func(c *kube.Object) bool {
+		return kind.isDefault(c) && c.GetName() == textAt(have, "spec", "storageClassName")
+	}) {
+		return filled, nil
+	}
+	return o, err
+}
