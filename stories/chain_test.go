@@ -83,7 +83,7 @@ func chainUntil(t *testing.T, p *rehearsal.Play, enough func(kills int, at strin
 }
 
 // lastKilled is the call at which the last kill happened.
-func lastKilled(t *testing.T, p *rehearsal.Play) string {
+func lastKilled(t testing.TB, p *rehearsal.Play) string {
 	t.Helper()
 	log := changes(t, p)
 	for _, l := range slices.Backward(log) {

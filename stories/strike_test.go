@@ -41,7 +41,7 @@ type struck struct {
 }
 
 // strike runs a command and kills it.
-func strike(t *testing.T, p *rehearsal.Play, k kill, args ...string) struck {
+func strike(t testing.TB, p *rehearsal.Play, k kill, args ...string) struck {
 	t.Helper()
 	var rules []fault.KillRule
 	if k.nth > 0 {
@@ -53,7 +53,7 @@ func strike(t *testing.T, p *rehearsal.Play, k kill, args ...string) struck {
 // strikeAtAny kills a command by the first rule that applies. A fault rule needs the process's number: a shell
 // waits at its first line, the rule gets the shell's number, and the shell becomes the
 // command. A command that is not killed has to succeed.
-func strikeAtAny(t *testing.T, p *rehearsal.Play, when string, rules []fault.KillRule, args ...string) struck {
+func strikeAtAny(t testing.TB, p *rehearsal.Play, when string, rules []fault.KillRule, args ...string) struck {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), longest)
 	defer cancel()
@@ -110,7 +110,7 @@ func strikeAtAny(t *testing.T, p *rehearsal.Play, when string, rules []fault.Kil
 }
 
 // faults loads a fault script into the region, in place of the last one. "{}" ends all faults.
-func faults(t *testing.T, p *rehearsal.Play, script string) {
+func faults(t testing.TB, p *rehearsal.Play, script string) {
 	t.Helper()
 	if err := p.Break(t.Context(), script); err != nil {
 		t.Fatal(err)
@@ -149,7 +149,7 @@ func (l logged) operation() string {
 }
 
 // changes are the calls that change something, in the order of their arrival.
-func changes(t *testing.T, p *rehearsal.Play) []logged {
+func changes(t testing.TB, p *rehearsal.Play) []logged {
 	t.Helper()
 	var log []logged
 	if err := p.Page(t.Context(), "/sim/requests", &log); err != nil {

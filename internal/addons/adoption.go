@@ -15,6 +15,9 @@ import (
 // notCreated is why an object stays that bastide has neither created nor adopted.
 const notCreated = "bastide did not create it"
 
+// helmNamespace is the annotation with the namespace of an object's release.
+const helmNamespace = "meta.helm.sh/release-namespace"
+
 // adopts reports whether an existing object becomes bastide's to delete when it joins an add-on. That needs the whole
 // object in the file, and no other program that relies on it. An object that has joined earlier is never adopted,
 // because no plan has announced that.
@@ -30,7 +33,8 @@ func (a addOn) adopts(o, have *kube.Object, has inventory) bool {
 			applies := e.Operation == metav1.ManagedFieldsOperationApply && e.Subresource == ""
 			return !kube.ByHand(e) && (applies || e.Manager == "talos" || e.Manager == "machined")
 		})
-	return !ofProgram && !isPartOf(o, have) && (ofRelease(have, a.name) || createdByKubectl(have))
+	ofThisRelease := ofRelease(have, a.name) && have.GetAnnotations()[helmNamespace] == a.namespace
+	return !ofProgram && !isPartOf(o, have) && (ofThisRelease || createdByKubectl(have))
 }
 
 // createdByKubectl reports whether kubectl has applied or created an object that is in no Helm release. kube-system

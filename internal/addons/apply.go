@@ -121,6 +121,7 @@ func (r *rollout) run(ctx context.Context) error {
 		}
 	}
 	r.has.objects = slices.Concat(now, old)
+	r.has.footprints = r.footprints().union(r.has.footprints)
 	r.recordGenerated()
 	for _, step := range []func() error{
 		func() error { return r.adopt(ctx) },

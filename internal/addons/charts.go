@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 
 	helm "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/addons/chart"
 	"bastide/internal/addons/profile"
@@ -57,7 +59,7 @@ func renderCharts(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 }
 
 func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []string) (addOn, error) {
-	a := addOn{name: c.Name}
+	a := addOn{name: c.Name, namespace: cmp.Or(c.Namespace, metav1.NamespaceDefault)}
 	if err := e.FileError(c.Name); err != nil {
 		return a, err
 	}

@@ -39,6 +39,14 @@ func (a addOn) footprints() footprints {
 	return all
 }
 
+// union adds the fields that the same objects had earlier.
+func (f footprints) union(earlier footprints) footprints {
+	for key, footprint := range f {
+		f[key] = footprint.Union(earlier[key])
+	}
+	return f
+}
+
 // lookAtOwn is look for an object of the user's own add-on, which people may have created or changed by hand.
 func (a addOn) lookAtOwn(ctx context.Context, api *kube.Client, o *kube.Object, has inventory) (seen, error) {
 	have, err := api.Find(ctx, o)
@@ -77,7 +85,7 @@ func (a addOn) lookAtOwn(ctx context.Context, api *kube.Client, o *kube.Object, 
 func (s seen) withHandFields(
 	ctx context.Context, api *kube.Client, o, have *kube.Object, hand *kube.HandFields,
 ) (seen, error) {
-	if !hand.Withdraws() && len(hand.Unclaimed(nil)) == 0 {
+	if !hand.Withdraws() && len(hand.Unclaimed(o, nil)) == 0 {
 		return s, nil
 	}
 
@@ -97,6 +105,9 @@ func (s seen) withHandFields(
 		if tried, err = applyWhole(ctx, api, offered, kube.Applying{Try: true, Force: overrides(have)}); err != nil {
 			return s, nil //nolint:nilerr // judge has made the same dry run, and has dealt with its error
 		}
+		if refusal := refusedWithdrawal(ctx, api, tried, hand); refusal != nil {
+			return afterFailedDryRun(o, have, refusal)
+		}
 		next = tried
 	}
 
@@ -104,8 +115,21 @@ func (s seen) withHandFields(
 		s = s.withChanges(have, hand.WithoutWithdrawn(next))
 		s.uncompared = s.uncompared && len(s.changes) == 0
 	}
-	s.unclaimed = hand.Unclaimed(tried)
+	s.unclaimed = hand.Unclaimed(offered, tried)
 	return s, nil
+}
+
+// refusedWithdrawal returns the API server's refusal if a withdrawn field is immutable. tried is the result of a dry
+// run, which still has such fields.
+func refusedWithdrawal(ctx context.Context, api *kube.Client, tried *kube.Object, hand *kube.HandFields) error {
+	if !hand.Withdraws() {
+		return nil
+	}
+
+	if _, err := api.ReplaceContent(ctx, tried, hand.WithoutWithdrawn(tried), true); immutable(err) {
+		return err
+	}
+	return nil
 }
 
 // extraFieldWarnings names what an object that is taken over has beyond the file.
@@ -125,12 +149,16 @@ func (r *rollout) takeFromHandTools(ctx context.Context, o, have *kube.Object) e
 	}
 
 	hand, err := kube.ReadHandFields(have, o, r.has.footprints[footprintKey(o)])
-	if err == nil && hand.Withdraws() {
+	if err != nil {
+		return err
+	}
+	if hand.Withdraws() {
 		err = r.api.Release(ctx, hand)
 	}
 
 	inFile := o.GetAnnotations()[core.LastAppliedConfigAnnotation] != ""
-	if err != nil || inFile || !kube.HasLastApplied(have) || (!isManaged(have) && have.GetKind() != "Secret") {
+	outdated := hand.Withdraws() || isManaged(have) || have.GetKind() == "Secret"
+	if err != nil || inFile || !outdated || !kube.HasLastApplied(have) {
 		return err
 	}
 	return r.annotate(ctx, have, core.LastAppliedConfigAnnotation, "null")

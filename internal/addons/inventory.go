@@ -31,7 +31,7 @@ type inventory struct {
 	given   bool // Argo CD keeps the objects, except Secrets
 	hooks   hookProgress
 
-	footprints footprints // of the last rollout that has succeeded
+	footprints footprints // of the last rollout that has succeeded, and of those since
 	generated  []ref      // Secrets with values that the chart has made; nil if that was not recorded
 
 	application string  // NAMESPACE/NAME of the one that it was given to; empty if that is not known

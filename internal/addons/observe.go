@@ -161,7 +161,7 @@ func (l *Layer) observeWith(
 			}
 			o.Detail = append(o.Detail, closing...)
 		}
-		guard.planChanges(ctx, &o, a, seen)
+		guard.planChanges(ctx, &o, a, seen, known[a.name].footprints)
 		if !known[a.name].withArgoCD() {
 			planStuckPods(ctx, api, &o, a, seen)
 		}

@@ -39,7 +39,8 @@ type addOn struct {
 	filled  secretFill
 	paths   pathCloser // of the edge
 
-	application bool // it is the user's own
+	application bool   // it is the user's own
+	namespace   string // of a chart's release
 }
 
 // Check refuses an estate whose add-ons are not Kubernetes objects. It returns warnings. It

@@ -31,16 +31,45 @@ func dropRepeated(place string, o *kube.Object) error {
 		dropEntries(c, "ports", isRepeatedPort)
 		dropEntries(c, "env", isOverridden)
 
-		for variables := entriesOf(c, "env"); len(variables) > 0; variables = variables[1:] {
-			if hasSame(variables[1:], variables[0], "name") {
-				name := fmt.Sprint(variables[0]["name"])
-				return outcome.Refuse(fmt.Sprintf("%s: %s sets the variable %s twice", place, refOf(o), name),
-					"server-side apply allows each name once, and $("+name+") refers to the earlier value",
-					"write the earlier value in place of $("+name+")")
-			}
+		if err := refuseRepeated(fmt.Sprintf("%s: %s", place, refOf(o)), c); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// refuseRepeated refuses a container with repeated entries that all have an effect.
+func refuseRepeated(place string, container entry) error {
+	for variables := entriesOf(container, "env"); len(variables) > 0; variables = variables[1:] {
+		if hasSame(variables[1:], variables[0], "name") {
+			name := fmt.Sprint(variables[0]["name"])
+			return outcome.Refuse(place+" sets the variable "+name+" twice",
+				"server-side apply allows each name once, and $("+name+") or an optional reference needs the earlier value",
+				"give the variable its whole value in one entry")
+		}
+	}
+
+	for ports := entriesOf(container, "ports"); len(ports) > 0; ports = ports[1:] {
+		if slices.ContainsFunc(ports[1:], func(other entry) bool {
+			return other["containerPort"] == ports[0]["containerPort"] && protocolOf(other) == protocolOf(ports[0])
+		}) {
+			return outcome.Refuse(fmt.Sprint(place, " has two entries for the port ", ports[0]["containerPort"]),
+				"server-side apply allows each port once, and a Service or a probe may need either name",
+				"remove one entry, and refer to the port by its number")
+		}
+	}
+	return nil
+}
+
+// isOptional reports whether the kubelet skips a variable if its Secret or ConfigMap lacks the key.
+func isOptional(variable entry) bool {
+	from, _ := variable["valueFrom"].(entry)
+	for _, source := range from {
+		if reference, _ := source.(entry); reference["optional"] == true {
+			return true
+		}
+	}
+	return false
 }
 
 // isOverridden reports whether no variable reads a variable before a later entry replaces it, or whether it only
@@ -58,7 +87,7 @@ func isOverridden(e entry, earlier, later []entry) bool {
 		if refersToVariable(next, fmt.Sprint(e["name"], ")")) {
 			return false
 		}
-		if next["name"] == e["name"] {
+		if next["name"] == e["name"] && !isOptional(next) {
 			return true
 		}
 	}

@@ -37,13 +37,15 @@ func TestRepeatedEntriesOfAPod(t *testing.T) {
 		in("ports: [{containerPort: 80}, {containerPort: 80}]"):          in("ports: [{containerPort: 80}]"),
 		in("ports: [{containerPort: 53}, {containerPort: 53, protocol: UDP}]"): in(
 			"ports: [{containerPort: 53}, {containerPort: 53, protocol: UDP}]"),
-		"imagePullSecrets: [{name: a}, {name: a}]":                        "imagePullSecrets: [{name: a}]",
-		"hostAliases: [{ip: a, hostnames: [b]}, {ip: a, hostnames: [c]}]": "hostAliases: [{ip: a, hostnames: [b, c]}]",
+		in("env: [" + a + ", {name: A, valueFrom: {secretKeyRef: {name: a, key: a, optional: true}}}]"): "sets the variable A twice",
+		in("ports: [{containerPort: 80, name: a}, {containerPort: 80, name: b}]"):                       "has two entries for the port 80",
+		"imagePullSecrets: [{name: a}, {name: a}]":                                                      "imagePullSecrets: [{name: a}]",
+		"hostAliases: [{ip: a, hostnames: [b]}, {ip: a, hostnames: [c]}]":                               "hostAliases: [{ip: a, hostnames: [b, c]}]",
 	} {
 		o := pod(given)
 		if err := dropRepeated("m.yaml", o); err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", given, err, want)
-		} else if err == nil && (strings.HasPrefix(want, "sets") || text(o.Object) != text(pod(want).Object)) {
+		} else if err == nil && (!strings.Contains(want, ":") || text(o.Object) != text(pod(want).Object)) {
 			t.Errorf("%s became %s, want %s", given, text(o.Object["spec"]), want)
 		}
 	}

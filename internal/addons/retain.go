@@ -54,7 +54,9 @@ func (g *volumeGuard) terminating(ctx context.Context, objects []ref) ([]reclaim
 
 // scaledAway returns the claims that go if an object of the file is a StatefulSet with fewer replicas. A dry run gives
 // their number, because an autoscaler may own that field.
-func (g *volumeGuard) scaledAway(ctx context.Context, o, have *kube.Object) ([]reclaim.Binding, error) {
+func (g *volumeGuard) scaledAway(
+	ctx context.Context, o, have *kube.Object, last footprints,
+) ([]reclaim.Binding, error) {
 	deletesClaims := reclaim.DeletesOnScaleDown(asStatefulSet(o)) || reclaim.DeletesOnScaleDown(asStatefulSet(have))
 	if have == nil || !deletesClaims {
 		return nil, nil
@@ -74,7 +76,15 @@ func (g *volumeGuard) scaledAway(ctx context.Context, o, have *kube.Object) ([]r
 		return nil, err
 	}
 
+	hand, err := kube.ReadHandFields(have, o, last[footprintKey(o)])
+	if err != nil {
+		return nil, err
+	}
+
 	set := asStatefulSet(next)
+	if asStatefulSet(hand.WithoutWithdrawn(have)).Spec.Replicas == nil { // a dry run would keep them
+		set.Spec.Replicas = new(int32(1))
+	}
 	set.Namespace = have.GetNamespace()
 	set.Spec.Replicas = cmp.Or(set.Spec.Replicas, asStatefulSet(have).Spec.Replicas)
 	return g.storage.ScaledAway(set), nil
@@ -101,7 +111,7 @@ func (g *volumeGuard) retainOwned(ctx context.Context, have *kube.Object) error 
 // prepareScaleDown retains the volumes of the replicas that an object removes, before that is applied. A run that
 // prunes nothing leaves such an object as it is.
 func (r *rollout) prepareScaleDown(ctx context.Context, o, have *kube.Object) (apply bool, err error) {
-	claims, err := r.guard().scaledAway(ctx, o, have)
+	claims, err := r.guard().scaledAway(ctx, o, have, r.has.footprints)
 	if err != nil || (len(claims) > 0 && !r.prunes(r.name)) {
 		return false, err
 	}
@@ -131,14 +141,14 @@ func (g *volumeGuard) planOwned(ctx context.Context, step *plan.Observed, have *
 
 // planChanges names the claims that go when the changed objects of an add-on are applied. A failed reading costs only
 // these lines, because the rollout reads again.
-func (g *volumeGuard) planChanges(ctx context.Context, step *plan.Observed, a addOn, sights []seen) {
+func (g *volumeGuard) planChanges(ctx context.Context, step *plan.Observed, a addOn, sights []seen, last footprints) {
 	for i, o := range a.objects {
 		if len(sights[i].changes) == 0 || (o.GetKind() != "StatefulSet" && o.GetKind() != "Job") {
 			continue
 		}
 
 		have, _ := g.api.Find(ctx, o)
-		claims, _ := g.scaledAway(ctx, o, have)
+		claims, _ := g.scaledAway(ctx, o, have, last)
 		addRetained(step, claims, plan.GoesWithReplica)
 		if have != nil && slices.Contains(sights[i].changes, jobIsReplaced) {
 			_ = g.planOwned(ctx, step, have)

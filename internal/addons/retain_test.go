@@ -5,6 +5,7 @@ package addons
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -84,6 +85,20 @@ func retainsBeforeScalingDown(b *bench) {
 	b.applyAsRestore("shards") // which leaves the replicas alone
 	b.says(b.plan(), "default/data-shard-1: goes with its replica", "!data-shard-0")
 	b.did(b.up(), ".", "apply persistentvolumes/data-shard-1", "apply statefulsets/shard")
+
+	// A person has set the replicas too, and then they leave the file.
+	b.claim("data-shard-2", "")
+	defer b.removeClaims("data-shard-2")
+	b.manifest("shards", fmt.Sprintf(set, 3))
+	b.up()
+	b.applyAs("kubectl", "default", fmt.Sprintf(set, 3))
+	b.manifest("shards", strings.Replace(set, "replicas: %d, ", "", 1))
+	b.says(b.plan(), "default/data-shard-2: goes with its replica")
+	b.did(slices.Compact(b.up()), "shard-2|statefulsets", "apply persistentvolumes/data-shard-2", "apply statefulsets/shard")
+
+	withoutClaims, _, _ := strings.Cut(fmt.Sprintf(set, 1), ", volumeClaimTemplates")
+	b.manifest("shards", withoutClaims+"}}")
+	b.says(b.plan(), "refuse shards", "--cascade=orphan")
 }
 
 func sparedObjectsGoWithTheNextUp(b *bench) {

@@ -22,23 +22,40 @@ import (
 // forCreation is how long a pod may wait for its volumes and images before it counts as stuck.
 const forCreation = 2 * time.Minute
 
-// isStuck reports whether a pod cannot start. A running container that is not ready may be a database that replays its
-// log, so its pod is never stuck.
+// isStuck reports whether a pod cannot start. While its first container or one with a claim runs, it is never stuck:
+// that may be a database that serves, or that replays its log.
 func isStuck(p core.Pod) bool {
 	containers := slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses)
-	starting := func(c core.ContainerStatus) bool { return c.State.Running != nil && !c.Ready }
+	running := func(c core.ContainerStatus) bool { return c.State.Running != nil }
+	works := func(c core.ContainerStatus) bool { return running(c) && mayHoldData(p.Spec, c.Name) }
 	failing := func(c core.ContainerStatus) bool {
 		if w := c.State.Waiting; w != nil && w.Reason != "ContainerCreating" && w.Reason != "PodInitializing" {
 			return true
 		}
 		return c.State.Terminated != nil && !c.Ready && c.RestartCount > 0
 	}
-	if reason.Ready(p) || p.DeletionTimestamp != nil || slices.ContainsFunc(containers, starting) {
+	if reason.Ready(p) || p.DeletionTimestamp != nil || slices.ContainsFunc(containers, works) {
 		return false
 	}
 
-	neverCreated := p.Status.Phase == core.PodPending && time.Since(p.CreationTimestamp.Time) > forCreation
+	neverCreated := p.Status.Phase == core.PodPending && time.Since(p.CreationTimestamp.Time) > forCreation &&
+		!slices.ContainsFunc(containers, running)
 	return reason.Unschedulable(p) != "" || neverCreated || slices.ContainsFunc(containers, failing)
+}
+
+// mayHoldData reports whether a container is the first of its pod, or mounts a claim.
+func mayHoldData(pod core.PodSpec, name string) bool {
+	isClaim := func(volume string) bool {
+		return slices.ContainsFunc(pod.Volumes, func(v core.Volume) bool {
+			return v.Name == volume && v.PersistentVolumeClaim != nil
+		})
+	}
+	usesClaim := func(c core.Container) bool {
+		return c.Name == name && (len(c.VolumeDevices) > 0 ||
+			slices.ContainsFunc(c.VolumeMounts, func(m core.VolumeMount) bool { return isClaim(m.Name) }))
+	}
+
+	return pod.Containers[0].Name == name || slices.ContainsFunc(slices.Concat(pod.InitContainers, pod.Containers), usesClaim)
 }
 
 // stuckPods returns the pods of an unready StatefulSet that are stuck with an earlier version. With changing, the
@@ -49,6 +66,8 @@ func stuckPods(ctx context.Context, api *kube.Client, have *kube.Object, changin
 		return nil
 	}
 
+	// The highest ordinal comes first, or the controller might create the others with the earlier version again.
+	slices.SortFunc(pods, func(a, b core.Pod) int { return cmp.Or(len(b.Name)-len(a.Name), cmp.Compare(b.Name, a.Name)) })
 	return slices.DeleteFunc(pods, func(p core.Pod) bool {
 		outdated := changing || reason.Outdated(p, revision)
 		return !outdated || !isStuck(p) || (p.Spec.NodeName != "" && !nodeIsReady(ctx, api, p.Spec.NodeName))

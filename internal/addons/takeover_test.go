@@ -22,7 +22,7 @@ func onlyWholeObjectsBecomeDeletable(b *bench) {
 		configMap("of-release", "1"), configMap("owned", "1")}
 	b.applyAs("kubectl", "adopt", namespace("adopt"), objects[0],
 		strings.Replace(objects[1], "{value:", "{other: kept, value:", 1),
-		annotated(objects[3], helmRelease+": other"),
+		annotated(objects[3], helmRelease+": app, "+helmNamespace+": other"),
 		strings.Replace(objects[4], "metadata: {", "metadata: {ownerReferences: [{apiVersion: v1, kind: Pod, name: a, uid: a}], ", 1))
 	b.applyAs("talos", "adopt", objects[2])
 
@@ -84,6 +84,17 @@ func withdrawnTokenLeavesNoCopy(b *bench) {
 	b.says(b.plan(), "data.guest", "!data.own")
 	b.up()
 	b.says(text(b.find(uri).Object), `"data":{"own":"b3du"}`, "!Z3Vlc3Q=")
+
+	// The release that has brought the token has failed.
+	b.fails = "migrate"
+	b.chart("app", "tokens", secret(", data: {guest: Z3Vlc3Q=}"), hook(job("migrate"), "post-upgrade", 0, ""))
+	if _, err := b.try(b.t.Context()); err == nil {
+		b.t.Fatal("the release has succeeded")
+	}
+	b.edit("kubectl-edit", uri, `{"data":{"guest":"bmV3"}}`)
+	b.chart("app", "tokens", secret(""))
+	b.up()
+	b.says(text(b.find(uri).Object), `"data":{"own":"b3du"}`)
 }
 
 func staleConfigMaps(b *bench) {

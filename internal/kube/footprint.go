@@ -34,8 +34,23 @@ func FootprintOf(o *Object) Footprint {
 	}
 	walk("", o.Object)
 
+	return footprintWith(hashes)
+}
+
+// Union returns the footprint with the fields of both.
+func (f Footprint) Union(other Footprint) Footprint {
+	return footprintWith(slices.Concat(f.hashes(), other.hashes()))
+}
+
+func (f Footprint) hashes() (all []uint32) {
+	for ; len(f) >= 4; f = f[4:] {
+		all = append(all, binary.BigEndian.Uint32(f))
+	}
+	return all
+}
+
+func footprintWith(hashes []uint32) (f Footprint) {
 	slices.Sort(hashes)
-	var f Footprint
 	for _, h := range slices.Compact(hashes) {
 		f = binary.BigEndian.AppendUint32(f, h)
 	}
@@ -56,13 +71,7 @@ func (f Footprint) has(p fieldpath.Path) bool {
 		}
 	}
 
-	wanted := hashOfPath(path)
-	for h := range slices.Chunk(f, 4) {
-		if len(h) == 4 && binary.BigEndian.Uint32(h) == wanted {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(f.hashes(), hashOfPath(path))
 }
 
 func hashOfPath(path string) uint32 {

@@ -114,11 +114,11 @@ func (h *HandFields) WithoutWithdrawn(o *Object) *Object {
 	return out
 }
 
-// Unclaimed lists the fields of the file that a person has set, and that bastide does not manage yet. applied is the
+// Unclaimed lists the fields of offered that a person has set, and that bastide does not manage yet. applied is the
 // result of a dry run, or nil.
-func (h *HandFields) Unclaimed(applied *Object) (all []Kept) {
+func (h *HandFields) Unclaimed(offered, applied *Object) (all []Kept) {
 	h.eachLeaf(func(p fieldpath.Path, manager string) {
-		wanted, named := valueAt(h.want.Object, p)
+		wanted, named := valueAt(offered.Object, p)
 		if named && !blank(wanted) && !h.ours.Has(p) && !hasBelow(h.ours, p) && (applied == nil || appliedAt(applied, p)) {
 			all = append(all, Kept{p.String(), manager})
 		}

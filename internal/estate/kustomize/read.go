@@ -205,7 +205,10 @@ func (t *Tree) readFile(name string, as role) ([]byte, error) {
 	}
 
 	if _, read := t.files[name]; !read {
-		t.files[name] = input.Whole(data)
+		t.files[name] = data
+		if text, err := input.Text(data); err == nil { // otherwise Kustomize names the mistake
+			t.files[name] = text
+		}
 	}
 	return t.files[name], nil
 }
