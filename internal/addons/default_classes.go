@@ -50,6 +50,14 @@ func yieldToDefaultOfFile(all []addOn) {
 	}
 }
 
+// withClassesOfCluster adapts a class or a claim to the default class that the cluster has.
+func withClassesOfCluster(ctx context.Context, api *kube.Client, o, have *kube.Object) (*kube.Object, error) {
+	if o.GetKind() == "PersistentVolumeClaim" {
+		return withAcceptedClass(ctx, api, o, have)
+	}
+	return yieldToDefaultOfCluster(ctx, api, o)
+}
+
 // yieldToDefaultOfCluster returns a built-in class without its claim to be the default, if the user has switched that
 // off in the cluster, or has made another class the default there.
 func yieldToDefaultOfCluster(ctx context.Context, api *kube.Client, o *kube.Object) (*kube.Object, error) {

@@ -36,10 +36,7 @@ const putBack = "bastide/put-back"
 // controllers have taken over are left out. left has a warning for each such field whose value in the file would
 // matter.
 func toApply(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube.Object, left []string, _ error) {
-	o, err := yieldToDefaultOfCluster(ctx, api, o)
-	if err == nil {
-		o, err = withAcceptedClass(ctx, api, o, have)
-	}
+	o, err := withClassesOfCluster(ctx, api, o, have)
 	if err != nil {
 		return nil, nil, err
 	}

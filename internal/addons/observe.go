@@ -161,13 +161,7 @@ func (l *Layer) observeWith(
 			}
 			o.Detail = append(o.Detail, closing...)
 		}
-		guard.planChanges(ctx, &o, a, seen, known[a.name].footprints)
-		if !known[a.name].withArgoCD() {
-			planStuckPods(ctx, api, &o, a, seen)
-		}
-		if err := planSeparatedByChanges(ctx, api, &o, a, seen, all); err != nil {
-			out.Unreachable[o.Step] = err.Error()
-		}
+		guard.planConsequences(ctx, &o, a, seen, all, known[a.name], out)
 		o.Unmask = l.unmasker(a, seen)
 		out.Steps[o.Step] = o
 	}
@@ -187,6 +181,19 @@ func (l *Layer) observeWith(
 	troubles = append(troubles, unknownKindWarnings(ctx, api, l.Estate, all)...)
 	troubles = append(troubles, waitingVolumeWarnings(ctx, api, l.Estate)...)
 	out.Warnings = slices.Concat(out.Warnings, orphans, troubles, freeVolumeWarnings(ctx, api, l.Estate))
+}
+
+// planConsequences adds to the step of an add-on what its changes do to claims and to pods.
+func (g *volumeGuard) planConsequences(
+	ctx context.Context, step *plan.Observed, a addOn, sights []seen, all []addOn, has inventory, out *plan.Live,
+) {
+	g.planChanges(ctx, step, a, sights, has.footprints)
+	if !has.withArgoCD() {
+		planStuckPods(ctx, g.api, step, a, sights)
+	}
+	if err := planSeparatedByChanges(ctx, g.api, step, a, sights, all); err != nil {
+		out.Unreachable[step.Step] = err.Error()
+	}
 }
 
 // dropUnread removes the steps of unread add-ons, so that a part of a comparison does not pass for the whole.

@@ -21,7 +21,7 @@ func inputsOf(pod core.PodSpec) (out []podInput) {
 	return out
 }
 
-// fixedInputsOf lists the inputs that Kubernetes does not update in a running pod: variables, and mounts with a subPath.
+// fixedInputsOf lists what Kubernetes does not update in a running pod: variables, and mounts with a subPath.
 func fixedInputsOf(pod core.PodSpec) (out []podInput) {
 	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
 		out = append(out, variableInputs(c)...)

@@ -55,7 +55,8 @@ func mayHoldData(pod core.PodSpec, name string) bool {
 			slices.ContainsFunc(c.VolumeMounts, func(m core.VolumeMount) bool { return isClaim(m.Name) }))
 	}
 
-	return pod.Containers[0].Name == name || slices.ContainsFunc(slices.Concat(pod.InitContainers, pod.Containers), usesClaim)
+	return pod.Containers[0].Name == name ||
+		slices.ContainsFunc(slices.Concat(pod.InitContainers, pod.Containers), usesClaim)
 }
 
 // stuckPods returns the pods of an unready StatefulSet that are stuck with an earlier version. With changing, the

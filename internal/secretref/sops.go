@@ -41,7 +41,8 @@ func refuseSOPS(from origin, documents []*yaml.Node) error {
 		edit = "move its key from data to stringData, with the value ${NAME},"
 	}
 
-	do := fmt.Sprintf("%s; then run `sops decrypt --in-place %s`, and %s before you commit", storeEach(decrypt), file, edit)
+	do := fmt.Sprintf("%s; then run `sops decrypt --in-place %s`, and %s before you commit",
+		storeEach(decrypt), file, edit)
 	if len(documents) > 1 {
 		do = "if this file is the output of Kustomize, name its folder as kustomization instead; otherwise, " + do
 	}

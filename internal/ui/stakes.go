@@ -201,7 +201,8 @@ func (t *text) stakes(p plan.Plan) string {
 	for _, grant := range p.Grants() {
 		all.add(grants, grant, "")
 	}
-	for _, heading := range []string{briefly, restarts, moves, reboots, stops, grants, retains, separates, deletes, loses} {
+	headings := []string{briefly, restarts, moves, reboots, stops, grants, retains, separates, deletes, loses}
+	for _, heading := range headings {
 		parts := all.under(heading)
 		shade := t.paint.yellow
 		if heading == deletes || heading == loses {

@@ -30,8 +30,10 @@ import (
 var files embed.FS
 
 var manifests = template.Must(template.New("").Funcs(template.FuncMap{
-	"json":           toJSON[string],
-	"spread":         func(key, value string) (string, error) { return toJSON(spread.Rule(map[string]string{key: value})) },
+	"json": toJSON[string],
+	"spread": func(key, value string) (string, error) {
+		return toJSON(spread.Rule(map[string]string{key: value}))
+	},
 	"leavesDeadNode": func() (string, error) { return toJSON(estate.LeavesDeadNode()) },
 }).ParseFS(files, "*.yaml"))
 

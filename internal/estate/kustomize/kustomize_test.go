@@ -37,6 +37,15 @@ func build(dir, name string) (string, error) {
 	return string(text), err
 }
 
+func TestTheLastLineOfAFileGainsNoLineBreak(t *testing.T) {
+	dir := folderWith(t, map[string]string{"kustomization.yaml": "resources: [a.yaml]",
+		"a.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  text: |\n    one\n    two"})
+
+	if got, err := build(dir, "."); err != nil || !strings.Contains(got, "text: |-\n") {
+		t.Errorf("%v\n%s", err, got)
+	}
+}
+
 func TestAnOverlayIsBuiltFromTheFilesThatItNames(t *testing.T) {
 	dir := folderWith(t, map[string]string{
 		"base/Kustomization":     "\ufeffresources:\r\n- réglages 1.yaml\r\n",

@@ -138,7 +138,9 @@ func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
 			names = append(names, o.Name)
 		case o.Why == plan.GoesWithReplica:
 			names = append(names, "the replica with "+o.Name+", whose StatefulSet was not applied")
-		case (o.Op != plan.ObjectRetained && o.Op != plan.ObjectSeparated) || a.Existing.Old == 0: // otherwise its owner may be among those
+		case (o.Op == plan.ObjectRetained || o.Op == plan.ObjectSeparated) && a.Existing.Old > 0:
+			// its owner may be among those
+		default:
 			lines = append(lines, line)
 		}
 	}
