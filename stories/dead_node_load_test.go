@@ -84,7 +84,8 @@ func (c *crowd) visitor(ctx context.Context, number int) {
 				c.t.Error(err)
 				return
 			}
-			expires, keep = time.Now().Add(keep), c.ttl
+			expires = time.Now().Add(keep)
+			keep = c.ttl
 		}
 
 		address := addresses[(n+number)%len(addresses)]

@@ -267,7 +267,9 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 	if err := r.takeFromHandTools(ctx, o, have); err != nil {
 		return withoutSecrets(err, o, have)
 	}
-	now, err := applyWhole(ctx, r.api, offered, kube.Applying{Force: overrides(have) || isHook(o) && isHook(have)})
+
+	force := overrides(have) || (isHook(o) && isHook(have))
+	now, err := applyWhole(ctx, r.api, offered, kube.Applying{Force: force})
 	if _, is := defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
 		r.defined.Store(o.GetName(), time.Now())
 	}

@@ -67,6 +67,10 @@ func yieldToDefaultOfCluster(ctx context.Context, api *kube.Client, o *kube.Obje
 	}
 
 	classes, err := kind.list(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+
 	chosen := slices.ContainsFunc(classes, func(c *kube.Object) bool {
 		value, set := c.GetAnnotations()[kind.annotation]
 		return set && !kube.AppliedAnnotation(c, kind.annotation) && (value == "true") != (c.GetName() == kind.builtIn)
@@ -75,7 +79,7 @@ func yieldToDefaultOfCluster(ctx context.Context, api *kube.Client, o *kube.Obje
 		o = o.DeepCopy()
 		unstructured.RemoveNestedField(o.Object, "metadata", "annotations", kind.annotation)
 	}
-	return o, err
+	return o, nil
 }
 
 // withLiveClass returns a claim whose class the file leaves open with the class that it has. Kubernetes fills in the
@@ -106,10 +110,14 @@ func withAcceptedClass(ctx context.Context, api *kube.Client, o, have *kube.Obje
 
 	kind := classKinds["StorageClass"]
 	classes, err := kind.list(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+
 	if slices.ContainsFunc(classes, func(c *kube.Object) bool {
 		return kind.isDefault(c) && c.GetName() == textAt(have, "spec", "storageClassName")
 	}) {
 		return filled, nil
 	}
-	return o, err
+	return o, nil
 }

@@ -31,7 +31,8 @@ func (a addOn) footprints() footprints {
 			continue
 		}
 
-		key, footprint := footprintKey(o), kube.FootprintOf(o)
+		key := footprintKey(o)
+		footprint := kube.FootprintOf(o)
 		if size += len(key) + len(footprint); size < mostFootprintBytes {
 			all[key] = footprint
 		}
@@ -62,10 +63,10 @@ func (a addOn) lookAtOwn(ctx context.Context, api *kube.Client, o *kube.Object, 
 		have = marked(have, nil)
 	}
 	s, err := judge(ctx, api, o, have)
-	s.adopted = adopted
 	if err != nil {
 		return s, err
 	}
+	s.adopted = adopted
 
 	hand, err := kube.ReadHandFields(have, o, has.footprints[footprintKey(o)])
 	if err != nil {
@@ -74,11 +75,13 @@ func (a addOn) lookAtOwn(ctx context.Context, api *kube.Client, o *kube.Object, 
 	if !appliedBefore(have) {
 		s.left = append(s.left, extraFieldWarnings(o, hand)...)
 	}
-	s, err = s.withHandFields(ctx, api, o, have, hand)
+	if s, err = s.withHandFields(ctx, api, o, have, hand); err != nil {
+		return s, err
+	}
 	if has.heldAt != "" || has.withArgoCD() { // up does not apply the object for that
 		s.unclaimed = nil
 	}
-	return s, err
+	return s, nil
 }
 
 // withHandFields adds the fields that leave although a person has set them too, and those that bastide takes over.

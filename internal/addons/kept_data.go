@@ -22,7 +22,8 @@ func (r *rollout) recordGenerated() {
 		inFile[refOf(o).key()] = o
 	}
 
-	earlier, all := keysOf(r.has.generated), []ref{}
+	earlier := keysOf(r.has.generated)
+	all := []ref{}
 	for _, secret := range r.has.objects {
 		switch o := inFile[secret.key()]; {
 		case secret.Kind != "Secret":
@@ -53,12 +54,16 @@ func unlocksData(ctx context.Context, api *kube.Client, has inventory, have *kub
 	}
 
 	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	if err != nil {
+		return "", err
+	}
+
 	if slices.ContainsFunc(volumes, func(v core.PersistentVolume) bool {
 		return v.Spec.ClaimRef != nil && v.Spec.ClaimRef.Namespace == have.GetNamespace()
 	}) {
 		return "a volume of its namespace may need the password that its chart has generated", nil
 	}
-	return "", err
+	return "", nil
 }
 
 // mounts reports whether the pods of a workload use a claim.
@@ -74,6 +79,14 @@ func mounts(workload *kube.Object, claim core.PersistentVolumeClaim) bool {
 		})
 }
 
+// planDeletion names the claims that go with an object, and those that stay without it.
+func (g *volumeGuard) planDeletion(ctx context.Context, step *plan.Observed, have *kube.Object, all []addOn) error {
+	if err := g.planOwned(ctx, step, have); err != nil {
+		return err
+	}
+	return planSeparated(ctx, g.api, step, have, all)
+}
+
 // planSeparated names the claims with data that a workload uses now, and that no workload of the file uses.
 func planSeparated(ctx context.Context, api *kube.Client, step *plan.Observed, have *kube.Object, all []addOn) error {
 	pod, _ := podOf(have)
@@ -84,6 +97,10 @@ func planSeparated(ctx context.Context, api *kube.Client, step *plan.Observed, h
 
 	claims, err := kube.List[core.PersistentVolumeClaim](ctx, api,
 		"/api/v1/namespaces/"+have.GetNamespace()+"/persistentvolumeclaims", nil)
+	if err != nil {
+		return err
+	}
+
 	for _, c := range claims {
 		stillUsed := slices.ContainsFunc(all, func(a addOn) bool {
 			return slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return mounts(o, c) })
@@ -94,7 +111,7 @@ func planSeparated(ctx context.Context, api *kube.Client, step *plan.Observed, h
 				claim)
 		}
 	}
-	return err
+	return nil
 }
 
 // namesFate reports whether a step already says what happens to the data of a claim.

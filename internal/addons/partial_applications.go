@@ -87,13 +87,17 @@ func (l *Layer) respectUnreadControllers(ctx context.Context, all []addOn, known
 	}
 
 	listed, err := l.inventories(ctx)
+	if err != nil {
+		return err
+	}
+
 	isClass := func(r ref) bool { return r.Kind == "IngressClass" }
 	for _, a := range all {
 		if a.missing != nil && slices.ContainsFunc(listed[a.name].objects, isClass) {
 			dropDefaultClass(all)
 		}
 	}
-	return err
+	return nil
 }
 
 func (l *Layer) inventories(ctx context.Context) (inventories, error) {

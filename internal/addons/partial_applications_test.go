@@ -19,7 +19,8 @@ func TestAReadingForNodesLeavesOutOnlyTheUnreadableApplication(t *testing.T) {
 
 func TestAMistakeOfABuiltInAddOnIsNotOneOfApplications(t *testing.T) {
 	e := partialLayer(t, "").Estate
-	site, storage := &mistake{"site", errors.New("a typo")}, &mistake{estate.StorageName, errors.New("a typo")}
+	site := &mistake{"site", errors.New("a typo")}
+	storage := &mistake{estate.StorageName, errors.New("a typo")}
 
 	for err, want := range map[error]bool{
 		errors.Join(errors.Join(site)): true,

@@ -1,7 +1,6 @@
 package addons
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -119,7 +118,7 @@ func (l *Layer) leaving(
 		default:
 			addDeletion(&o, r)
 			noteExternalRecord(&o, have)
-			if err := cmp.Or(guard.planOwned(ctx, &o, have), planSeparated(ctx, api, &o, have, all)); err != nil {
+			if err := guard.planDeletion(ctx, &o, have, all); err != nil {
 				return err
 			}
 		}

@@ -94,7 +94,8 @@ func (r *releases) play(takenOver bool) {
 
 // afterHotfix changes both applications by hand. The next release has the same value, the old one, or none.
 func (r *releases) afterHotfix(now edition) {
-	option, value := hotfixOptions[r.random.IntN(len(hotfixOptions))], 1+r.random.IntN(3)
+	option := hotfixOptions[r.random.IntN(len(hotfixOptions))]
+	value := 1 + r.random.IntN(3)
 	r.t.Logf("hotfix %s=%d", option, value)
 	for _, namespace := range []string{r.reference, r.ours} {
 		r.run("kubectl", namespace, now.hotfix(option, value)...)
@@ -121,7 +122,8 @@ func (r *releases) release(step string, v edition) {
 		r.estate.Addons.Manifests[0].Namespace = r.ours
 	}
 
-	before, planned := r.objectsIn(r.ours), r.plan()
+	before := r.objectsIn(r.ours)
+	planned := r.plan()
 	r.up()
 	after := r.objectsIn(r.ours)
 	if diff := cmp.Diff(r.objectsIn(r.reference), after); diff != "" {
@@ -196,7 +198,8 @@ func (r *releases) objectsIn(namespace string) map[string]*kube.Object {
 
 // comparableContent returns an object with the variables that its containers get, and without generated values.
 func comparableContent(o *kube.Object) *kube.Object {
-	name, labels := o.GetName(), o.GetLabels()
+	name := o.GetName()
+	labels := o.GetLabels()
 	delete(labels, managedBy)
 	for _, path := range [][]string{{"metadata"}, {"status"}, {"spec", "clusterIP"}, {"spec", "clusterIPs"}} {
 		unstructured.RemoveNestedField(o.Object, path...)

@@ -154,7 +154,8 @@ func dropEntries(parent entry, list string, drop func(e entry, earlier, later []
 	var items []any
 	for i, e := range all {
 		if !drop(e, kept, all[i+1:]) {
-			kept, items = append(kept, e), append(items, e)
+			kept = append(kept, e)
+			items = append(items, e)
 		}
 	}
 

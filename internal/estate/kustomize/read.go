@@ -162,6 +162,10 @@ func (t *Tree) follow(from string, r reference, above []fs.FileInfo) error {
 	}
 
 	data, err := t.readFile(name, r.role)
+	if err != nil {
+		return err
+	}
+
 	switch r.role {
 	case resource, patch:
 		t.Manifests = append(t.Manifests, Text{name, data})
@@ -169,12 +173,12 @@ func (t *Tree) follow(from string, r reference, above []fs.FileInfo) error {
 		t.SecretInputs = append(t.SecretInputs, Text{name, data})
 	case setting, configInput:
 	}
-	return err
+	return nil
 }
 
 // locate returns the path of a reference from the environment's folder. It refuses one that is not local.
 func (t *Tree) locate(from string, r reference) (string, error) {
-	if address.MatchString(r.path) || r.role == resource && repository.MatchString(r.path) {
+	if address.MatchString(r.path) || (r.role == resource && repository.MatchString(r.path)) {
 		return "", outcome.Refuse(from+" names the remote "+withoutLogin(r.path),
 			"bastide builds kustomizations without network access",
 			"copy it into your repository, and write its relative path, beginning with ./ or ../")

@@ -24,8 +24,12 @@ type Renewal struct {
 // Renew makes no call.
 func Renew(e operation.Env, node string) (Renewal, error) {
 	c, err := operation.NewConverger(e, "replace")
+	if err != nil {
+		return Renewal{}, err
+	}
+
 	c.Broken = &session.BrokenApplications{}
-	return Renewal{e, node, &replace{Converger: c, nodes: []string{node}}}, err
+	return Renewal{e, node, &replace{Converger: c, nodes: []string{node}}}, nil
 }
 
 // Look reads the estate. A node of the autoscaler stays in it as long as it has its address.

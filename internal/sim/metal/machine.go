@@ -152,6 +152,7 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 	}
 	defer ns.close()
 	unplug, err := m.plug(ns, hw)
+	// A plug that has failed may have to be undone too.
 	unplug = sync.OnceFunc(unplug)
 	defer unplug()
 	if err != nil {

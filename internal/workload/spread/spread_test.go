@@ -80,7 +80,8 @@ func TestARolloutHasToBeOverForOnePodToCount(t *testing.T) {
 		"it has no rule":             func(d *apps.Deployment) { d.Spec.Template.Spec.TopologySpreadConstraints[0].MinDomains = nil },
 	} {
 		d := halfAvailable("web")
-		if change(&d); runsOnePod(d) {
+		change(&d)
+		if runsOnePod(d) {
 			t.Errorf("it counts although %s", name)
 		}
 	}
