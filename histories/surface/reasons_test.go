@@ -16,7 +16,8 @@ var otherFields = []excuse{
 	{names: "backup.holdAddOns", scene: "soak/bad-release"},
 	{names: "backup.volumes", why: "the ledger's rules need points, so TestPointsOutlastTheirSections plays it"},
 
-	{names: "edge.acme.* edge.hosts.* edge.traefik.args", why: "they change only routes, certificates and DNS records"},
+	{names: "edge.acme.* edge.hosts.* edge.traefik.args edge.traefik.retry",
+		why: "they change only routes, certificates and DNS records"},
 	{names: "edge.pools edge.onControlPlane edge.proxy",
 		why: "they choose the proxy and its nodes, which the model lacks; TestAHostIsServedAfterTheAdvice plays the default"},
 	{names: "admin.* api.* dns.* kubernetes.publicApi.* network.allowMail network.gateway.type network.preferPrivateRoute",
@@ -31,6 +32,7 @@ var otherFields = []excuse{
 	{names: "controlPlane.*", why: "etcd is replicated to new members, and pods leave these nodes through a drain", row: "reboot"},
 
 	{names: "addons.charts.* addons.defaults addons.certManager.* addons.cilium.* addons.cloudController.* addons.gateway.* " +
+		"addons.manifests.kustomization addons.manifests.namespace " +
 		"addons.kubeletCertificates.* addons.metricsServer.* addons.sandbox.* tenants.* gitops.* secrets.values",
 		why: "they add, change or remove objects of add-ons", row: "add-on-leaves"},
 	{names: "kubernetes.admission.* kubernetes.apiServer.* kubernetes.etcd.* kubernetes.kubelet.* " +

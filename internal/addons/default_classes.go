@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/estate"
@@ -26,14 +27,22 @@ var classKinds = map[string]classKind{
 
 func (k classKind) isDefault(o *kube.Object) bool { return o.GetAnnotations()[k.annotation] == "true" }
 
-// list returns the classes of the cluster.
-func (k classKind) list(ctx context.Context, api *kube.Client) (all []*kube.Object, err error) {
-	var list unstructured.UnstructuredList
-	err = api.Get(ctx, k.uri, &list)
-	for i := range list.Items {
-		all = append(all, &list.Items[i])
+// list returns the metadata of the cluster's classes.
+func (k classKind) list(ctx context.Context, api *kube.Client) ([]*kube.Object, error) {
+	items, err := kube.List[metav1.PartialObjectMetadata](ctx, api, k.uri, nil)
+	if err != nil {
+		return nil, err
 	}
-	return all, err
+
+	var all []*kube.Object
+	for _, item := range items {
+		class := &kube.Object{}
+		class.SetName(item.Name)
+		class.SetAnnotations(item.Annotations)
+		class.SetManagedFields(item.ManagedFields)
+		all = append(all, class)
+	}
+	return all, nil
 }
 
 // yieldToDefaultOfFile keeps the built-in StorageClass from being a second default.

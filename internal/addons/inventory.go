@@ -62,7 +62,7 @@ func inventoriesIn(all []core.ConfigMap) (inventories, error) {
 		}
 		has := inventory{given: m.Data["owner"] == ownerArgoCD, application: m.Data["application"]}
 		if err := cmp.Or(json.Unmarshal([]byte(m.Data["objects"]), &has.objects),
-			json.Unmarshal([]byte(cmp.Or(m.Data["fields"], "{}")), &has.footprints),
+			json.Unmarshal([]byte(cmp.Or(m.Data["fields"], "null")), &has.footprints),
 			json.Unmarshal([]byte(cmp.Or(m.Data["generated"], "null")), &has.generated),
 			json.Unmarshal([]byte(cmp.Or(m.Data["hooks"], "{}")), &has.hooks)); err != nil {
 			return nil, fmt.Errorf("the inventory %s/%s is damaged: %w", m.Namespace, m.Name, err)

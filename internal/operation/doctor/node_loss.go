@@ -103,10 +103,10 @@ func singleNodeHost(s edge.Serving, stack workload.Stack) problem.Problem {
 		fix = "a block volume serves one node, so keep the data in a database or a bucket, or replicate it between " +
 			"the pods; then " + fix
 	}
-	fix += ", and add this to the spec of its pod template:\n" + fmt.Sprintf(spreadRule, labelsOf(s))
 	if !strings.HasPrefix(stack.Workload, "StatefulSet") { // or a rollout would wait for a dead node
-		fix += "\nand this to the Deployment's spec: strategy: {rollingUpdate: {maxUnavailable: 1}}"
+		fix += " and strategy.rollingUpdate.maxUnavailable: 1"
 	}
+	fix += ", and add this to the spec of its pod template:\n" + fmt.Sprintf(spreadRule, labelsOf(s))
 
 	return problem.Problem{Cause: problem.SingleNodeHosts, Subject: s.Host, What: "host " + s.Host,
 		Why:    pods + " on " + stack.Node + ", so its requests fail for minutes if that node is lost",
