@@ -65,11 +65,12 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 65534, seccompProfile: {type: RuntimeDefault}}
       topologySpreadConstraints:
         - {maxSkew: 1, minDomains: 2, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule,
-           nodeTaintsPolicy: Honor, labelSelector: {matchLabels: {app: site}}}
+           nodeTaintsPolicy: Honor, matchLabelKeys: [pod-template-hash], labelSelector: {matchLabels: {app: site}}}
       containers:
         - name: server
           image: docker.io/library/traefik:v3.7.23
-          args: [--ping=true, --accesslog=true, --accesslog.addinternals=true, --global.checknewversion=false]
+          args: [--ping=true, --accesslog=true, --accesslog.addinternals=true, --global.checknewversion=false,
+                 "--entrypoints.traefik.address=:8080"]
           readinessProbe: {httpGet: {path: /ping, port: 8080}, periodSeconds: 2, timeoutSeconds: 5}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 ---
@@ -128,6 +129,9 @@ func (s lossScene) lose(role estate.Role) nodeLoss {
 	s.kubectl("rollout", "status", "daemonset/names", "--timeout=20m")
 	s.kubectl("rollout", "status", "--namespace=web", "deployment/site", "--timeout=20m")
 	s.visit("https://" + s.estate.Edge.Hosts[0].Name + "/ping")
+	if nodes := s.servingNodes(spread.Component{Namespace: "web", Labels: map[string]string{"app": "site"}}); len(nodes) < 2 {
+		s.t.Fatalf("the application runs only on %v", nodes)
+	}
 	node := s.victim(role)
 
 	crowd := s.startCrowd(s.estate)
