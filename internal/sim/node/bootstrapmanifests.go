@@ -135,7 +135,7 @@ func (n *node) coreDNS() []object {
 			"template": object{"metadata": object{"labels": object{"k8s-app": "kube-dns"}}, "spec": object{
 				"serviceAccountName": "coredns", "priorityClassName": "system-cluster-critical", "dnsPolicy": "Default",
 				"nodeSelector": object{"kubernetes.io/os": "linux"},
-				"affinity":     n.dnsAffinity(),
+				"affinity":     dnsAffinity(n.documents()),
 				"tolerations": []any{
 					object{"key": controlPlaneLabel, "operator": "Exists", "effect": "NoSchedule"},
 					object{"key": uninitialized, "operator": "Exists", "effect": "NoSchedule"},
@@ -164,7 +164,7 @@ func (n *node) flannel() []object {
 }
 
 // dnsAffinity lets CoreDNS prefer a node without its sibling. From Talos 1.14 on, it also requires a platform.
-func (n *node) dnsAffinity() object {
+func dnsAffinity(since114 bool) object {
 	in := func(key string, values ...any) object { return object{"key": key, "operator": "In", "values": values} }
 	siblings := object{"matchExpressions": []any{in("k8s-app", "kube-dns")}}
 	term := object{"labelSelector": siblings, "topologyKey": "kubernetes.io/hostname"}
@@ -172,7 +172,7 @@ func (n *node) dnsAffinity() object {
 		"preferredDuringSchedulingIgnoredDuringExecution": []any{object{"weight": 100, "podAffinityTerm": term}},
 	}}
 
-	if n.documents() {
+	if since114 {
 		platforms := []any{in("kubernetes.io/os", "linux"), in("kubernetes.io/arch", "amd64", "arm64")}
 		required := object{"nodeSelectorTerms": []any{object{"matchExpressions": platforms}}}
 		affinity["nodeAffinity"] = object{"requiredDuringSchedulingIgnoredDuringExecution": required}
