@@ -233,6 +233,16 @@ func (all attempts) lastFailure() (last time.Duration) {
 	return last
 }
 
+// failedSeconds lists the seconds in which an attempt began that has failed.
+func (all attempts) failedSeconds() (seconds []int) {
+	for _, a := range all {
+		if a.failed {
+			seconds = append(seconds, int(a.began.Seconds()))
+		}
+	}
+	return slices.Compact(seconds)
+}
+
 // longestFailing returns the longest time during which every attempt that began has failed.
 func (all attempts) longestFailing() (longest time.Duration) {
 	first := 0 // of the current run of failures

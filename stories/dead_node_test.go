@@ -140,6 +140,10 @@ func (s lossScene) lose(role estate.Role) nodeLoss {
 	s.power(node, "power-loss")
 	<-time.After(afterLoss)
 	loss := nodeLoss{requests: crowd.stop().since(lost), queries: s.queries(node).since(lost)}
+	s.t.Logf("requests failed in the seconds %v, and DNS queries in %v", loss.requests.failedSeconds(),
+		loss.queries.failedSeconds())
+	s.t.Logf("the power was lost at %s, and Kubernetes noticed it at %s", lost.UTC().Format(time.RFC3339),
+		s.field("node/"+node, `{.status.conditions[?(@.type=="Ready")].lastTransitionTime}`))
 
 	s.power(node, "power-on")
 	s.awaitReady(node)
