@@ -49,7 +49,9 @@ func (l *Layer) readBesideApplications(
 	}
 
 	var unknownClaims error
-	if f.Pod.Claimants, unknownClaims = l.claimantsOfUnread(ctx, all, known); len(f.Pod.Claimants) > 0 {
+	// An error leaves out only the maintenance pod, below.
+	f.Pod.Claimants, unknownClaims = l.claimantsOfUnread(ctx, all, known)
+	if len(f.Pod.Claimants) > 0 {
 		all, mistakes = readFilled(e, f)
 	}
 	if mistakes != nil && !OnlyOfApplications(e, mistakes) {

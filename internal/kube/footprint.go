@@ -9,7 +9,7 @@ import (
 )
 
 // Footprint records which fields an object sets, without their values: it has four bytes of a hash for each path.
-// Kubernetes forgets that bastide has set a field as soon as somebody else changes it.
+// Kubernetes forgets that bastide has set a field when another manager changes it.
 type Footprint []byte
 
 // FootprintOf returns the footprint of an object. It covers the items of a list only if they have names.

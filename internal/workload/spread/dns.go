@@ -79,7 +79,7 @@ func dnsChange(d apps.Deployment, possible bool) DNSChange {
 	return DNSKeep
 }
 
-// placedByUser reports whether somebody else has chosen nodes or a spread for the pods. The rule yields to that.
+// placedByUser reports whether the user has chosen nodes or a spread for the pods. The rule yields to that.
 func placedByUser(d apps.Deployment) bool {
 	isOfTalos := func(label string) bool { return label == core.LabelOSStable || label == core.LabelArchStable }
 	choosesNodes := len(slices.DeleteFunc(requiredLabels(d.Spec.Template.Spec), isOfTalos)) > 0
