@@ -76,6 +76,8 @@ func changedFields(have, want *kube.Object) (fields []fieldChange) {
 		b := text(rules.Value(keys, want, nil))
 		field := fieldChange{path: path, have: have, want: want}
 		switch {
+		case secret && want == nil:
+			field.masked = path + ": (secret) -> none"
 		case secret:
 			field.masked = path + ": (secret) -> (another secret)"
 		case a == b:

@@ -85,4 +85,6 @@ func (r ref) planned(op plan.ObjectOp) plan.Object {
 }
 
 // restarts says whether a change makes a workload replace its pods.
-func restarts(change string) bool { return strings.HasPrefix(change, "spec.template.") }
+func restarts(change string) bool {
+	return strings.HasPrefix(change, "spec.template.") || strings.HasPrefix(change, "spec.ordinals")
+}

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 
+	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -56,6 +57,10 @@ func replaceByHand(o, have *kube.Object) advice.Advice {
 		keep := advice.Kubectl("annotate").With(address(r)...).With(r.Name, resourcePolicy+"=keep")
 		return advice.Sayf("%s, or keep it with `%s` and give the new one another name: "+
 			"its operator may delete data with it", back, keep)
+	case lostTemplate(o, have) != "":
+		return advice.Sayf("%s: without its claim template %s, the pods would start without their data; if you want "+
+			"that, delete the object with `%s`, run the command again, and delete its old pods; their volumes stay",
+			back, lostTemplate(o, have), remove.With("--cascade=orphan"))
 	case r.Kind == "StatefulSet" && reselected: // the new one would not adopt the pods, and needs their names
 		remove = remove.With("--cascade=orphan")
 		cost = "its pods stop until then, and its volumes stay"
@@ -74,6 +79,17 @@ func replaceByHand(o, have *kube.Object) advice.Advice {
 	}
 	return advice.Sayf("Kubernetes cannot change that field: %s, or delete the object with `%s`%s, "+
 		"and run the command again, which creates it; %s", back, remove, then, cost).And(growClaims(o, have))
+}
+
+// lostTemplate names a claim template of a StatefulSet that the file lacks, or returns "".
+func lostTemplate(o, have *kube.Object) string {
+	next := asStatefulSet(o).Spec.VolumeClaimTemplates
+	for _, old := range asStatefulSet(have).Spec.VolumeClaimTemplates {
+		if !slices.ContainsFunc(next, func(c core.PersistentVolumeClaim) bool { return c.Name == old.Name }) {
+			return old.Name
+		}
+	}
+	return ""
 }
 
 // oldSelector is the selector of a workload's present pods, and says whether the file has another.

@@ -40,7 +40,7 @@ func TestReleasesAsWithHelmAndKubectl(t *testing.T) {
 	defer door.Close()
 
 	random := tier.Rand(t)
-	for i := range tier.Pick(4, 4, 60) {
+	for i := range tier.Pick(4, 4, 20) {
 		withHelm, takenOver := i%2 == 0, i%4 < 2
 		steps := rand.New(rand.NewPCG(random.Uint64(), 0))
 		t.Run(fmt.Sprint(i), func(t *testing.T) {

@@ -98,7 +98,7 @@ func retainsBeforeScalingDown(b *bench) {
 
 	withoutClaims, _, _ := strings.Cut(fmt.Sprintf(set, 1), ", volumeClaimTemplates")
 	b.manifest("shards", withoutClaims+"}}")
-	b.says(b.plan(), "refuse shards", "--cascade=orphan")
+	b.says(b.plan(), "refuse shards", "without its claim template data, the pods would start without their data")
 }
 
 func sparedObjectsGoWithTheNextUp(b *bench) {

@@ -81,7 +81,7 @@ func withdrawnTokenLeavesNoCopy(b *bench) {
 		`{"metadata":{"annotations":{"`+core.LastAppliedConfigAnnotation+`":"Z3Vlc3Q="}},"data":{"guest":"bmV3","own":"b3du"}}`)
 
 	b.chart("app", "tokens", secret(""))
-	b.says(b.plan(), "data.guest", "!data.own")
+	b.says(b.plan(), "data.guest: (secret) -> none", "!data.own")
 	b.up()
 	b.says(text(b.find(uri).Object), `"data":{"own":"b3du"}`, "!Z3Vlc3Q=")
 
@@ -230,7 +230,8 @@ func keptDataKeepsItsPassword(b *bench) {
 	const generated = "{apiVersion: v1, kind: Secret, metadata: {name: login}, data: {password: {{ randAlphaNum 24 | b64enc | quote }} }}"
 	const given = "{apiVersion: v1, kind: Secret, metadata: {name: token}, stringData: {token: a}}"
 	using := func(name, volume string) string {
-		return strings.Replace(deployment(name), "containers:", "volumes: [{name: v, "+volume+"}], containers:", 1)
+		return strings.Replace(deployment(name), "containers: [{",
+			"volumes: [{name: v, "+volume+"}], containers: [{volumeMounts: [{name: v, mountPath: /a}], ", 1)
 	}
 	const claim = "persistentVolumeClaim: {claimName: uploads}"
 	b.facts = func(context.Context, plan.Known) (profile.Facts, error) {
@@ -254,4 +255,26 @@ func keptDataKeepsItsPassword(b *bench) {
 	b.up()
 	b.drop("app")
 	b.did(b.up(), "delete", "delete secrets/login")
+}
+
+func claimsOfAStatefulSetAreSeparated(b *bench) {
+	set := func(template, fields string) string {
+		return strings.NewReplacer("Deployment", "StatefulSet", "image: c", "image: c, volumeMounts: [{name: "+template+", mountPath: /a}]",
+			"replicas: 1", fields+"volumeClaimTemplates: [{metadata: {name: "+template+"}, spec: {"+claimSize+"}}]").Replace(deployment("db"))
+	}
+	b.chart("db", "separated", set("data", ""))
+	b.up()
+	b.applyAs("controller", "separated", strings.Replace(uploads, "uploads", "data-db-0", 1))
+	b.bind("separated", "data-db-0")
+
+	const separated = "separated/data-db-0: keeps the data of StatefulSet separated/db"
+	b.chart("db", "separated", set("data", "ordinals: {start: 5}, "))
+	b.says(b.plan(), separated)
+	b.chart("db", "separated", set("data", "replicas: 2, "))
+	b.says(b.plan(), "!"+separated)
+
+	b.chart("db", "separated", set("store", ""))
+	b.says(b.plan(), "would start without their data")
+	succeed(b.t, b.api.Delete(b.t.Context(), "/apis/apps/v1/namespaces/separated/statefulsets/db"))
+	b.says(b.plan(), separated)
 }
