@@ -49,7 +49,7 @@ func TestRollouts(t *testing.T) {
 		{"a withdrawn token", withdrawnTokenLeavesNoCopy}, {"stale ConfigMaps", staleConfigMaps},
 		{"a stuck pod", stuckPodIsReplaced}, {"an empty class", claimWithEmptyClass},
 		{"the default class", defaultClassYields}, {"kept data", keptDataKeepsItsPassword},
-		{"separated claims", claimsOfAStatefulSetAreSeparated},
+		{"separated claims", claimsOfAStatefulSetAreSeparated}, {"empty shells", blocksOfAnotherToolLeave},
 		{"git: a new cluster", gitOnNewCluster}, {"git: two owners", gitAndFileAgree}, {"git: one object", gitHasOneObject},
 		{"git: a needed add-on", gitHasNeededAddOn}, {"git: takeback", takeBackFromGit}, {"git: health", healthByApplication},
 	} {

@@ -278,3 +278,26 @@ func claimsOfAStatefulSetAreSeparated(b *bench) {
 	succeed(b.t, b.api.Delete(b.t.Context(), "/apis/apps/v1/namespaces/separated/statefulsets/db"))
 	b.says(b.plan(), separated)
 }
+
+// blocksOfAnotherToolLeave withdraws blocks of which the other tool still manages only the empty shell.
+func blocksOfAnotherToolLeave(b *bench) {
+	const secret = "{apiVersion: v1, kind: Secret, metadata: {name: tokens}%s}"
+	withHook := func(seconds string) string {
+		return strings.Replace(deployment("web"), "image: c", "image: c, lifecycle: {preStop: {exec: {command: ['"+seconds+"']}}}", 1)
+	}
+	b.applyAs("user", "", namespace("shells"))
+	for kind, object := range map[string]string{
+		"/apis/apps/v1/namespaces/shells/deployments": withHook("1"),
+		"/api/v1/namespaces/shells/secrets":           fmt.Sprintf(secret, ", data: {guest: YQ==}"),
+	} {
+		succeed(b.t, b.api.Post(b.t.Context(), kind+"?fieldManager=kubectl-create", must(kube.Decode([]byte(object)))(b.t)[0].Object))
+	}
+	b.chart("app", "shells", withHook("2"), fmt.Sprintf(secret, ", data: {guest: Yg==}"))
+	b.up()
+	b.edit("kubectl-edit", "/api/v1/namespaces/shells/secrets/tokens", `{"data":{"guest":"Yw==","own":"ZA=="}}`)
+
+	b.chart("app", "shells", deployment("web"), fmt.Sprintf(secret, ""))
+	b.up()
+	b.says(text(b.find("/apis/apps/v1/namespaces/shells/deployments/web").Object["spec"]), "!lifecycle")
+	b.says(text(b.find("/api/v1/namespaces/shells/secrets/tokens").Object), `"data":{"own":"ZA=="}`)
+}

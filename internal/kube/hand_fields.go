@@ -82,26 +82,38 @@ func (h *HandFields) wasInFile(p fieldpath.Path, last Footprint) bool {
 	}
 
 	live, _ := valueAt(h.have.Object, p)
-	return h.ours.Has(p) || (last.has(p) && !blank(live) && !hasBelow(h.ours, p))
+	return h.ours.Has(p) || hasBelow(h.ours, p) || (last.has(p) && !blank(live))
 }
 
 // withdraw records a field, and the largest block around it that has left the file. A list or a map of independent
 // entries is no such block, so the other entries of a person stay.
 func (h *HandFields) withdraw(p fieldpath.Path) {
-	h.withdrawn.Insert(p)
 	for n := 1; n <= len(p); n++ {
-		if _, named := valueAt(h.want.Object, p[:n]); named {
-			continue
-		}
-
-		live, _ := valueAt(h.have.Object, p[:n])
-		_, isList := live.([]any)
-		if hasEntries := isList || n == 1 || isLabelMap(p[n-1]) || nameOf(p[n-1]) == "metadata"; n == len(p) || !hasEntries {
+		switch _, named := valueAt(h.want.Object, p[:n]); {
+		case named:
+		case h.hasEntries(p[:n]):
+			h.parents.Insert(p[:n])
+		default:
+			h.withdrawn.Insert(p)
 			h.blocks.Insert(p[:n])
 			return
 		}
-		h.parents.Insert(p[:n])
 	}
+}
+
+// hasEntries reports whether a field is a list or a map whose entries are independent of each other.
+func (h *HandFields) hasEntries(p fieldpath.Path) bool {
+	last := p[len(p)-1]
+	switch live, _ := valueAt(h.have.Object, p); live.(type) {
+	case map[string]any:
+		return len(p) == 1 || isLabelMap(last) || nameOf(last) == "metadata"
+	case []any:
+		return slices.ContainsFunc(h.have.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool {
+			fields, err := fieldSet(e)
+			return err == nil && hasBelow(fields, p)
+		})
+	}
+	return false
 }
 
 // Withdraws reports whether a field that has left the file would outlast an apply.
