@@ -154,7 +154,7 @@ func (s *scene) restoreReceivers(ctx context.Context, receiver string) error {
 	return nil
 }
 
-var wantedRecord = regexp.MustCompile(`needs the record "(\S+)\. A ([\d.]+)"`)
+var wantedRecord = regexp.MustCompile(`create the record "(\S+)\. A ([\d.]+)"`)
 
 // publishHost creates the DNS record that up asks for, in the simulated region's DNS.
 func (s *scene) publishHost(ctx context.Context, upOutput string) error {

@@ -28,6 +28,7 @@ var (
 	scripts   = flag.String("scripts", "testdata/scripts/*.txt", "the saved histories")
 	found     = flag.String("found", "", "the folder for failing histories; with it, they are shrunk first")
 	allPods   = flag.Bool("pod", false, "give each history in process the pod of maintain, instead of every third")
+	allSpares = flag.Bool("spare", false, "let a host die next to a spare worker in each history, instead of every fifth")
 	mostSteps = flag.Int("steps", 0, "in process, skip the seeds whose histories have more steps than this")
 	goOn      = flag.Bool("go-on", false, "search on after a failure")
 )
@@ -56,6 +57,9 @@ func TestSavedScripts(t *testing.T) {
 			}
 			if counts[filesRestored] < strings.Count(v.played.String(), "file=") {
 				t.Error("a last snapshot was not restored, because destroy has printed no file or the restore has refused")
+			}
+			if strings.Contains(v.played.String(), "lose host") && counts[volumesMoved] == 0 {
+				t.Error("no volume has left the dead worker")
 			}
 			if counts["round"]+counts["round old"] < strings.Count(v.played.String(), "round") {
 				t.Error("a round was not played, because there is no such pod")
@@ -97,6 +101,9 @@ func TestSearchInProcess(t *testing.T) {
 		h := script.Generate(seed)
 		if seed%3 == 0 || *allPods {
 			h = script.WithPod(seed)
+		}
+		if seed%5 == 0 || *allSpares {
+			h = script.WithSpareWorker(seed)
 		}
 		if *mostSteps > 0 && len(h) > *mostSteps {
 			return verdict{}

@@ -3,6 +3,7 @@
 package histories
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,7 @@ type Player struct {
 	Pod         Pod                 // nil if the file has none
 	LoseEtcd    func()              // deletes the data of etcd; nil if the world cannot
 	FailHost    func(server string) // stops a server without the knowledge of Scaleway; nil if the world cannot
+	Hosts       Hosts               // nil if the file has no spare worker
 	Log         io.Writer
 	Counts      map[string]int // of the steps that were played, by kind
 
@@ -101,7 +103,8 @@ var errImpossible = errors.New("impossible")
 func (p *Player) Play(ctx context.Context, h script.History) (script.History, error) {
 	for i, step := range h {
 		p.logf("%s", step)
-		switch err := p.step(ctx, step); {
+		err := p.step(ctx, step)
+		switch err = cmp.Or(p.judgeMoves(), err); {
 		case errors.Is(err, errImpossible):
 			p.logf("    does nothing at this moment")
 			p.Counts["(impossible at their moment)"]++
@@ -133,7 +136,12 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 		if words[1] == "worker" {
 			return p.loseWorker(ctx)
 		}
+		if words[1] == "host" {
+			return p.loseHost(ctx)
+		}
 		return p.lose(ctx, words[1], ledger.Store(words[len(words)-1]))
+	case "repair":
+		return p.repairHosts()
 	case "redeploy":
 		return p.redeploy(ctx)
 	case "wait":

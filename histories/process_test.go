@@ -48,17 +48,29 @@ type inProcess struct {
 	changes []string // the paths of the command's calls
 }
 
+// spareWorker is the patch of the file for the line "with spare worker".
+const spareWorker = `pools: [{name: web, count: 2, type: PLAY2-MICRO}]
+maintenance: {repair: {rebootAfter: 5m, releaseAfter: 10m}}`
+
 // playInProcess gives the history an estate of its own.
 func playInProcess(t *testing.T, h script.History, counts map[string]int) (v verdict) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2027, 1, 7, 9, 0, 0, 0, time.UTC)))
 		patch := ""
 		if slices.Contains(h, "without database") {
-			patch = "{backup: {postgres: null}, services: null}"
+			patch = "backup: {postgres: null}\nservices: null\n"
+		}
+		hasSpare := slices.Contains(h, "with spare worker")
+		if hasSpare {
+			patch += spareWorker
 		}
 		hasPod := slices.Contains(h, "with pod")
 		stage, p := newStage(t, patch, hasPod)
 		w := startInProcess(t, stage)
+		if hasSpare {
+			w.cluster.FailsOver = true
+			p.Hosts = w.cluster
+		}
 		if hasPod {
 			w.pod = newPod(t, w.cluster, stage.Env)
 			p.Pod = w.pod

@@ -97,7 +97,13 @@ type object struct {
 	Status struct{ Phase string }
 	Items  []object
 
-	Servers, Instances []struct{ ID, State string }
+	Servers, Instances []server
+}
+
+// server is an Instance, or that of a database.
+type server struct {
+	ID, State string
+	Volumes   map[string]struct{ ID string }
 }
 
 func (o object) runsNothing() bool {
@@ -172,8 +178,7 @@ func (s stores) readOnce(ctx context.Context, last ledger.Reading) ledger.Readin
 			last.VolumeNames[path.Base(v.Spec.CSI.VolumeHandle)] = v.Metadata.Name
 		}
 		last.Stopped = s.stopped(ctx)
-		workers := s.worker(ctx).Servers
-		last.Serving = len(workers) > 0 && workers[0].State == "running"
+		last.Serving = slices.ContainsFunc(s.worker(ctx).Servers, func(w server) bool { return w.State == "running" })
 	}
 	return last
 }

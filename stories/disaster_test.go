@@ -35,7 +35,7 @@ func TestDisasters(t *testing.T) {
 				env = "testdata/estates/failover"
 			case rehearsal.LoseZone:
 				env = "testdata/estates/data-zones"
-			case rehearsal.LoseData, rehearsal.LoseRegion:
+			case rehearsal.LoseData, rehearsal.LoseRegion, rehearsal.LoseWorker:
 				env = newEstateWithDatabase(t)
 			}
 			cmd := exec.Command(bastide, "rehearse", env, "--offline", "--speed", "20", "--fault", name, "--report", report, "--dir",

@@ -150,5 +150,5 @@ func TestMaintainOnRealNodes(t *testing.T) {
 	r.bastide(0, "up", p.Stage.Env, "--yes")
 	r.apply(ledgerObjects)
 	t.Log(inRecords(t, p, podShell+`until k logs deployment/bastide-maintain | grep 'take a restore point' | grep 'done:\|failed:'; do sleep 5; done
-		k logs deployment/bastide-maintain; bastide backup check $ENV; bastide status $ENV | grep 'its last run ended'`))
+		k logs deployment/bastide-maintain; bastide backup check $ENV; bastide status $ENV | grep 'it last ran'`))
 }

@@ -22,6 +22,7 @@ import (
 
 	"bastide/internal/estate/iam"
 	"bastide/internal/rehearsal"
+	"bastide/internal/sim"
 	"bastide/internal/sim/program"
 )
 
@@ -37,6 +38,7 @@ type runner struct {
 	comments chan string          // that were posted
 	secrets  map[string]variables // by environment
 	outputs  string               // of GitHub's last plan
+	address  string               // from which the next job connects; optional
 }
 
 func newRunner(t *testing.T) *runner {
@@ -110,7 +112,7 @@ func (r *runner) shell(script string, given ...variables) (string, bool) {
 	cmd, temporary := exec.Command("bash", "-ec", script), r.t.TempDir()
 	cmd.Dir = r.checkout
 	cmd.Env = append(r.play.Access.Environ(), "SCW_ACCESS_KEY=", "SCW_SECRET_KEY=", "PATH="+os.Getenv("PATH"), "HOME="+r.t.TempDir(),
-		"TMPDIR="+temporary, "BASTIDE_TOOLS="+program.Dir(os.Getenv))
+		"TMPDIR="+temporary, "BASTIDE_TOOLS="+program.Dir(os.Getenv), sim.ClientVariable+"="+r.address)
 	for _, some := range given {
 		for name, value := range some {
 			cmd.Env = append(cmd.Env, name+"="+value)
@@ -143,7 +145,8 @@ func (r *runner) github(name string) (log string, passed bool) {
 	}
 	passed = true
 	for _, step := range job.Steps {
-		if step.Run == "" || !passed && step.If != "always()" {
+		runs := map[string]bool{"": passed, "always()": true, "cancelled() || failure()": !passed}
+		if step.Run == "" || !runs[step.If] {
 			continue
 		}
 		env := variables{"GITHUB_API_URL": r.forge, "GITHUB_REPOSITORY": "team/estates", "GITHUB_OUTPUT": dir + "/output", "GITHUB_STEP_SUMMARY": dir + "/summary"}

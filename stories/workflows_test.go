@@ -3,6 +3,7 @@
 package stories
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -71,6 +72,63 @@ func TestWorkflows(t *testing.T) {
 	r.plans(r.gitlab, false, "The plan failed with exit code 3")
 }
 
+// With admin.admitCaller, each job can run on another machine.
+func TestWorkflowsOnHostedRunners(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	r.edit("cidrs: [198.51.100.7/32]", "talosApi: onDemand\n  admitCaller: true")
+	r.edit("cidrs: [203.0.113.20]", "cidrs: [0.0.0.0/0], openToTheWorld: true")
+	readOnly := r.secrets["staging-review"]
+	r.secrets["staging-review"] = r.secrets["staging"]
+	r.secrets["staging-upkeep"] = r.secrets["staging"]
+
+	jobs := 0
+	hosted := func(run func(string) (string, bool)) func(string) (string, bool) {
+		return func(job string) (string, bool) {
+			jobs++
+			r.address = fmt.Sprintf("203.0.113.%d", 100+jobs)
+			return run(job)
+		}
+	}
+	github := hosted(r.github)
+	gitlab := hosted(r.gitlab)
+
+	r.reviews(github, "+ create server/scene-cp-1")
+	r.ends(true, "scene is up")(github("apply"))
+
+	r.commit()
+	r.edit("controlPlane: {", "controlPlane: {labels: {changed: hosted}, ")
+	r.plans(github, true, "machine/scene-cp-1")
+	r.reviews(gitlab, "machine/scene-cp-1")
+	r.ends(true, "scene is up")(gitlab("apply"))
+
+	r.withdrawsAfterAKill(github, "review")
+	r.withdrawsAfterAKill(github, "apply")
+
+	r.secrets["staging-review"] = readOnly
+	r.ends(false, "VPCGatewayFullAccess")(github("review"))
+
+	r.ends(true, "")(r.shell("cp ci/github-maintain.yml ci/github.yml"))
+	r.ends(true, "scene is healthy")(github("maintain"))
+	r.withdrawsAfterAKill(github, "maintain")
+}
+
+// withdrawsAfterAKill runs a job whose bastide is killed with the door open, and checks that no address stays admitted.
+func (r *runner) withdrawsAfterAKill(run func(string) (string, bool), job string) {
+	r.t.Helper()
+	file := filepath.Join(r.checkout, "ci/bastide.sh")
+	script := r.read(file)
+	const killed = `[ "$1" = door ] || set -- door "$2" -- sh -c 'echo killing bastide >&2; kill -KILL $PPID'` + "\n"
+	succeeds(r.t, os.WriteFile(file, []byte(killed+script), 0o600))
+	r.ends(false, "killing bastide")(run(job))
+	succeeds(r.t, os.WriteFile(file, []byte(script), 0o600))
+
+	log, passed := r.shell(bastide+" door envs/staging --sweep", r.secrets["staging"])
+	if !passed || strings.Contains(log, r.address) {
+		r.t.Errorf("the job %s left %s admitted:\n%s", job, r.address, log)
+	}
+}
+
 // ends checks the result of a job.
 func (r *runner) ends(well bool, says string) func(string, bool) {
 	return func(log string, passed bool) {
@@ -126,7 +184,11 @@ func (r *runner) beforeTheLock(f func()) {
 		proxy.ServeHTTP(w, req)
 	}))
 	r.t.Cleanup(server.Close)
+
+	// The environment is bound to its region, so bastide follows a proxy only with the region's own key.
 	r.secrets["staging"]["SCW_S3_ENDPOINT"] = server.URL
+	r.secrets["staging"]["SCW_ACCESS_KEY"] = r.play.Access.AccessKey
+	r.secrets["staging"]["SCW_SECRET_KEY"] = r.play.Access.SecretKey
 }
 
 // admin has the keys of a person.

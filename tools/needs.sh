@@ -60,6 +60,8 @@ need_programs() {
 	for package in "${packages[@]}"; do
 		if [[ $package == prometheus* ]] && command -v systemctl >/dev/null; then
 			services+=("$package.service")
+		elif [[ $package == bind9 ]] && command -v systemctl >/dev/null; then
+			services+=(named.service)
 		fi
 	done
 	if [[ $(id -u) != 0 ]] || ! command -v apt-get >/dev/null; then
@@ -75,7 +77,7 @@ need_programs() {
 base=(flock=util-linux sha256sum=coreutils)
 cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3 age-keygen=age)
 soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq barman-cloud-wal-archive=barman-cli-cloud chromium=chromium prometheus-alertmanager=prometheus-alertmanager promtool=prometheus
-	restic=restic rclone=rclone)
+	restic=restic rclone=rclone named=bind9)
 disks=(qemu-img=qemu-utils OVMF=ovmf ip=iproute2 nft=nftables busybox=busybox-static cpio=cpio depmod=kmod
 	mkfs.vfat=dosfstools mcopy=mtools zstd=zstd xz=xz-utils debian-archive-keyring=debian-archive-keyring)
 

@@ -1,10 +1,11 @@
 # Copy this file to .github/workflows/bastide-maintain.yml, and bastide.sh to ci/bastide.sh.
-# Set up the runner and the keys as in docs/pull-requests.md. A run fails while the estate has a problem.
-# GitHub can delay or drop scheduled runs, so give the file a heartbeat.
+# Set up admin.admitCaller and the keys as in docs/pull-requests.md. A run fails while the estate has a problem.
+# GitHub can delay or drop scheduled runs, so give the file a heartbeat that waits at least 130 minutes,
+# and a maintenance window of at least two hours.
 name: bastide-maintain
 on:
   schedule:
-    - cron: "7,22,37,52 * * * *"
+    - cron: "37 * * * *"
   workflow_dispatch:
 permissions:
   contents: read
@@ -14,9 +15,9 @@ env:
 
 jobs:
   maintain:
-    runs-on: [self-hosted, linux] # its address is in kubernetes.publicApi.cidrs for a reader, or in admin.cidrs for an admin
+    runs-on: ubuntu-latest
     timeout-minutes: 360 # a round can upgrade
-    environment: staging-upkeep # only for main, without reviewers; a reader's keys, or an admin's to watch etcd and to repair
+    environment: staging-upkeep # only for main, without reviewers; an admin's keys, and the API key that writes
     concurrency: {group: bastide-maintain-staging, cancel-in-progress: false}
     steps:
       - uses: actions/checkout@v5
@@ -32,7 +33,7 @@ jobs:
           SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
           SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
           BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
-          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }} # a reader needs none
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
           # Only with store.replica.
           BASTIDE_REPLICA_ACCESS_KEY: ${{ secrets.BASTIDE_REPLICA_ACCESS_KEY }}
           BASTIDE_REPLICA_SECRET_KEY: ${{ secrets.BASTIDE_REPLICA_SECRET_KEY }}
@@ -46,3 +47,11 @@ jobs:
         with:
           path: ${{ env.ESTATE }}/.bastide/alerts
           key: alerts-${{ env.ESTATE }}-${{ hashFiles(format('{0}/.bastide/alerts/*', env.ESTATE)) }}
+      - name: Withdraw the runner's address, in case bastide was killed
+        if: cancelled() || failure()
+        env:
+          SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
+          SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
+          BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+        run: exec sh ci/bastide.sh door "$ESTATE" -- true # --sweep refuses while a killed run's lock lasts

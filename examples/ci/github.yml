@@ -1,5 +1,6 @@
 # Copy this file to .github/workflows/bastide.yml, and bastide.sh to ci/bastide.sh.
 # Read docs/pull-requests.md first: apply waits for approval only if its environment has required reviewers.
+# Hosted runners need admin.admitCaller and admin.addressUrl in the estate's file.
 name: bastide
 on:
   pull_request:
@@ -26,7 +27,7 @@ jobs:
 
   plan: # it runs the code of any branch, so its keys are those of a reader without `talos: true`
     if: github.event.pull_request.head.repo.full_name == github.repository
-    runs-on: [self-hosted, linux] # its address is in kubernetes.publicApi.cidrs
+    runs-on: ubuntu-latest # a reader cannot admit its address, so the Kubernetes API has to be open to it
     timeout-minutes: 20
     environment: staging-plan # with a reader's age key, and the API key that only reads
     permissions:
@@ -60,33 +61,41 @@ jobs:
 
   review: # the whole plan, with the ID to approve
     if: github.event_name == 'push'
-    runs-on: [self-hosted, linux] # its address is in admin.cidrs
+    runs-on: ubuntu-latest
     timeout-minutes: 20
-    environment: staging-review # only for main, with an admin's keys, and the API key that only reads
+    environment: staging-review # only for main, with an admin's keys, and the key that writes, to open the door
     outputs:
       id: ${{ steps.plan.outputs.id }}
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
-      - id: plan
-        env:
+      - env:
           SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
           SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
           BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
           BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+        run: exec sh ci/bastide.sh plan "$ESTATE" --output markdown --report plan.html > plan.md
+      - id: plan
         run: |
-          sh ci/bastide.sh plan "$ESTATE" --output markdown --report plan.html > plan.md
           sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/id=\1/p' plan.md >> "$GITHUB_OUTPUT"
       - if: always()
         run: cat plan.md >> "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v5
         if: always()
         with: {name: plan, path: plan.html, overwrite: true}
+      - name: Withdraw the runner's address, in case bastide was killed
+        if: cancelled() || failure()
+        env:
+          SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
+          SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
+          BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+        run: exec sh ci/bastide.sh door "$ESTATE" -- true # --sweep refuses while a killed run's lock lasts
 
   apply:
     if: github.event_name == 'push'
     needs: [rehearse, review]
-    runs-on: [self-hosted, linux]
+    runs-on: ubuntu-latest
     environment: staging # with required reviewers, only for main, and with the key that writes
     concurrency: {group: bastide-staging, cancel-in-progress: false}
     steps:
@@ -99,3 +108,11 @@ jobs:
           BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
           PLAN_ID: ${{ needs.review.outputs.id }}
         run: exec sh ci/bastide.sh up "$ESTATE" --approved "$PLAN_ID"
+      - name: Withdraw the runner's address, in case bastide was killed
+        if: cancelled() || failure()
+        env:
+          SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
+          SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
+          BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+        run: exec sh ci/bastide.sh door "$ESTATE" -- true # --sweep refuses while a killed run's lock lasts

@@ -1,5 +1,6 @@
 # Copy this file to .gitlab-ci.yml, and bastide.sh to ci/bastide.sh.
 # Read docs/pull-requests.md first: it says which variables to set, and how to protect them.
+# Hosted runners need admin.admitCaller and admin.addressUrl in the estate's file.
 workflow:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
@@ -20,7 +21,7 @@ rehearse: # it needs no secret, so it also runs for forks
 plan: # it runs the code of any branch, so its keys are those of a reader without `talos: true`
   stage: test
   timeout: 20m
-  tags: [bastide] # a runner whose address is in admin.cidrs and kubernetes.publicApi.cidrs
+  # A reader cannot admit its address, so the Kubernetes API has to be open to the runner.
   environment: {name: staging-plan, action: prepare} # with a reader's age key, and the API key that only reads
   variables: {GIT_DEPTH: 0}
   rules:
@@ -40,8 +41,7 @@ plan: # it runs the code of any branch, so its keys are those of a reader withou
 review: # the whole plan, with the ID to approve
   stage: test
   timeout: 20m
-  tags: [bastide]
-  environment: {name: staging-review, action: prepare} # with an admin's keys, and the API key that only reads, in protected variables
+  environment: {name: staging-review, action: prepare} # with an admin's keys, and the key that writes, in protected variables
   rules:
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   script:
@@ -53,7 +53,6 @@ review: # the whole plan, with the ID to approve
 apply:
   stage: deploy
   timeout: 6h
-  tags: [bastide]
   needs: [rehearse, review]
   environment: {name: staging} # with the key that writes, in protected variables
   resource_group: bastide-staging

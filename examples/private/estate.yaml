@@ -99,7 +99,7 @@ store:
 
 maintenance: # docs/upkeep.md; what bastide maintain may do; try it with bastide rehearse examples/private --fault a-bad-night
   defragment: true
-  repair: {rebootAfter: 15m, replaceAfter: 30m}
+  repair: {rebootAfter: 5m, releaseAfter: 10m, replaceAfter: 30m}
 
 tenants: # docs/tenants.md; their pods run in gVisor, and reach only each other, DNS and the internet
   pools: [sandbox]

@@ -103,6 +103,7 @@ const (
 	ServingRule   Rule = "after the advice, workloads are ready and Services have their load balancers"
 	KeyRule       Rule = "after the advice, the cluster has no deleted API key"
 	ComebackRule  Rule = "the last snapshot of a destroy brings back the last writes"
+	WriterRule    Rule = "a volume moves to a second node only when the server of the first one has stopped"
 	PodRule       Rule = "a pod makes changes with today's settings, and with no others"
 )
 

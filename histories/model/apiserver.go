@@ -67,7 +67,9 @@ func (c *Cluster) withEtcd(ctx context.Context, use func(*etcd) error) error {
 
 // serveCommand lets a kill strike at the changes of PersistentVolumes, which decide whether data stays.
 func (c *Cluster) serveCommand(w http.ResponseWriter, r *http.Request) {
-	if r.Method != http.MethodPatch || !strings.HasPrefix(r.URL.Path, "/api/v1/persistentvolumes/") {
+	marksVolume := r.Method == http.MethodPatch && strings.HasPrefix(r.URL.Path, "/api/v1/persistentvolumes/")
+	mayBeRepair := c.FailsOver && r.Method != http.MethodGet
+	if !marksVolume && !mayBeRepair {
 		c.ServeHTTP(w, r)
 		return
 	}
@@ -171,6 +173,12 @@ func merged(o item, change []byte) (item, error) {
 	return decode(text)
 }
 
+// Of the policy that limits the maintenance pod's right to patch Nodes, the model plays only the refusal of its probe.
+const (
+	releasePolicy  = "bastide-maintain-nodes"
+	policyBindings = "validatingadmissionpolicybindings/"
+)
+
 func (e *etcd) write(have item, change []byte, query url.Values) ([]byte, error) {
 	o, err := merged(have, change)
 	switch {
@@ -180,6 +188,9 @@ func (e *etcd) write(have item, change []byte, query url.Values) ([]byte, error)
 		return nil, apierrors.NewAlreadyExists(schema.GroupResource{}, keyOf(o))
 	case o.GetResourceVersion() != have.GetResourceVersion():
 		return nil, apierrors.NewConflict(schema.GroupResource{}, keyOf(o), errors.New("it has changed"))
+	case keyOf(o) == "configmaps"+system+releasePolicy && e.objects[policyBindings+releasePolicy] != nil:
+		return nil, apierrors.NewForbidden(schema.GroupResource{}, keyOf(o),
+			errors.New("ValidatingAdmissionPolicy '"+releasePolicy+"' denied request"))
 	case have.GetUID() == "":
 		o.SetManagedFields([]metav1.ManagedFieldsEntry{{Manager: query.Get("fieldManager")}})
 	}

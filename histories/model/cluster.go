@@ -19,6 +19,7 @@ import (
 
 	"google.golang.org/grpc/test/bufconn"
 
+	"bastide/histories/ledger"
 	"bastide/internal/sim/hardware"
 )
 
@@ -28,6 +29,8 @@ type Cluster struct {
 	Region func(ctx context.Context, method, path, body string) (status int, answer []byte)
 	// Change runs a call of Talos's API that changes something, unless its caller is killed before.
 	Change func(path string, effect func()) error
+	// FailsOver keeps each volume on its node until that is out of service, and lets Change see all calls to Kubernetes.
+	FailsOver bool
 
 	dir      string
 	api      *http.Server
@@ -39,13 +42,17 @@ type Cluster struct {
 
 	etcdMu sync.Mutex
 	etcd   *etcd // nil without data
+
+	taken map[string]ledger.Move // the moves that have begun, by PersistentVolume; etcdMu guards both
+	moves []ledger.Move
 }
 
 const bufferSize = 16 << 10
 
 // New keeps its files in a folder.
 func New(dir string) *Cluster {
-	c := &Cluster{dir: dir, nodes: map[string]*node{}, listener: bufconn.Listen(bufferSize)}
+	c := &Cluster{dir: dir, nodes: map[string]*node{}, listener: bufconn.Listen(bufferSize),
+		taken: map[string]ledger.Move{}}
 	c.api = &http.Server{Handler: http.HandlerFunc(c.serveCommand), ErrorLog: log.New(io.Discard, "", 0),
 		ReadHeaderTimeout: time.Minute,
 		TLSConfig: &tls.Config{SessionTicketsDisabled: true,
@@ -134,7 +141,10 @@ func (c *Cluster) PowerOn(m hardware.Machine) {
 	}
 	n := c.nodes[m.ServerID]
 	n.Machine = m
-	n.boot()
+	n.wanted = true
+	if !n.broken {
+		n.boot()
+	}
 }
 
 // PowerOff keeps the node's configuration and data.
@@ -142,10 +152,13 @@ func (c *Cluster) PowerOff(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n := c.nodes[id]; n != nil {
-		n.on = false
-		n.since = time.Now()
+		n.wanted = false
+		n.halt()
 	}
 }
+
+// Shutdown is the same as a loss of power, because no process has anything to finish.
+func (c *Cluster) Shutdown(id string) { c.PowerOff(id) }
 
 // Reboot takes no time.
 func (c *Cluster) Reboot(m hardware.Machine) { c.PowerOn(m) }

@@ -32,6 +32,9 @@ func (c controllers) settle(ctx context.Context) {
 		c.mirrorAPIServer()
 		c.markLostNodes()
 		c.releaseVolumes()
+		if c.FailsOver {
+			c.failOver(ctx)
+		}
 		c.runWorkloads()
 		c.noteFirstRound()
 		for _, claim := range c.list("persistentvolumeclaims") {
@@ -162,7 +165,7 @@ func (c controllers) bind(ctx context.Context, claim item) {
 			return
 		}
 	}
-	if worker := c.running(false); named == "" && worker.on {
+	if worker := c.workerFor(nil); named == "" && worker.on {
 		c.provision(ctx, claim, worker)
 	}
 }
@@ -211,14 +214,14 @@ func (c controllers) tend(ctx context.Context, volume item) {
 		phase = "Released"
 	}
 	held := phase == "Released" && c.refusesRelease(volume)
-	worker := c.running(false)
+	attachment := c.objects["volumeattachments/"+volume.GetName()]
+	worker := c.workerFor(attachment)
 	id := path.Base(field(volume, "spec", "csi", "volumeHandle"))
 	call := func(method, uri string) int {
 		status, _ := c.Region(ctx, method, uri, `{"volume_id": "`+id+`", "volume_type": "sbs_volume"}`)
 		return status
 	}
-	server := "/instance/v1/zones/" + worker.Zone + "/servers/" + worker.ServerID
-	attachment := c.objects["volumeattachments/"+volume.GetName()]
+	server := worker.serverPath()
 	switch {
 	case field(volume, "status", "phase") != phase && !held:
 		c.patch(volume, `{"status": {"phase": %q}}`, phase)
@@ -227,6 +230,7 @@ func (c controllers) tend(ctx context.Context, volume item) {
 		c.put(object(`{"apiVersion": "storage.k8s.io/v1", "kind": "VolumeAttachment", "metadata": {"name": %[1]q},
 			"spec": {"source": {"persistentVolumeName": %[1]q}, "attacher": %q, "nodeName": %q}, "status": {"attached": true}}`,
 			volume.GetName(), driver, worker.Name))
+		c.noteAttached(volume.GetName(), worker.Name)
 	case phase != "Bound" && attachment != nil && call(http.MethodPost, server+"/detach-volume") != http.StatusForbidden:
 		c.remove(attachment)
 	case phase == "Released" && !held && field(volume, "spec", "persistentVolumeReclaimPolicy") == "Delete":

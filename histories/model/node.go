@@ -40,6 +40,8 @@ import (
 type machineState struct {
 	hardware.Machine
 	on     bool
+	broken bool // its host has failed
+	wanted bool // Scaleway has started it, and has not stopped it since
 	since  time.Time
 	boots  int
 	config config.Provider // nil in maintenance
@@ -173,6 +175,14 @@ func (n *node) boot() {
 	n.boots++
 	n.since = time.Now()
 	n.kubeletSince = n.since
+}
+
+// halt stops the node, if it runs. The caller holds the cluster's lock.
+func (n *node) halt() {
+	if n.on {
+		n.on = false
+		n.since = time.Now()
+	}
 }
 
 // issueCertificates does so for all configured nodes, once the control plane node is one of them.

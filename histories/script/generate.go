@@ -6,11 +6,14 @@ import (
 	"strings"
 )
 
-// callsOf are the kinds of calls that a command makes, each with about how many. So most faults strike.
-var callsOf = map[string][]struct {
+// call is a name of Calls, with about how many of them a command makes.
+type call struct {
 	name string
 	most int
-}{
+}
+
+// callsOf are the kinds of calls that a command makes, each with about how many. So most faults strike.
+var callsOf = map[string][]call{
 	"restore cluster": {{"any", 90}, {"record", 14}, {"point", 3}, {"snapshot", 1}, {"snapshot", 2}, {"volume", 2},
 		{"server", 4}, {"dump", 1}, {"load", 3}, {"database", 6}, {"rights", 3}, {"reset", 1}, {"bootstrap", 1},
 		{"bootstrap", 1}},
@@ -29,6 +32,7 @@ var callsOf = map[string][]struct {
 	"copy":            {{"any", 25}, {"replica", 20}, {"snapshot", 2}},
 	"maintain":        {{"any", 50}, {"point", 6}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
 	"round":           {{"any", 50}, {"point", 6}, {"etcd", 2}, {"snapshot", 5}, {"dump", 2}, {"replica", 20}},
+	"release":         {{"any", 20}, {"power", 2}, {"power", 2}, {"taint", 1}},
 	"edit":            {{"any", 8}, {"settings", 1}},
 	"up":              {{"any", 10}, {"record", 2}, {"server", 1}},
 }
@@ -166,12 +170,16 @@ func (g *generator) disturbed(percent int, step string) string {
 	if calls == nil {
 		calls = callsOf[Step(step).Words()[0]]
 	}
+	return g.disturbedAt(percent, step, calls)
+}
+
+func (g *generator) disturbedAt(percent int, step string, calls []call) string {
 	if calls == nil || !g.chance(percent) {
 		return step
 	}
 	call := calls[g.IntN(len(calls))]
 	how := g.pick(faults...)
-	ofScaleway := !strings.HasPrefix(Calls[call.name], "^/talos/") && call.name != "mark"
+	ofScaleway := !strings.HasPrefix(Calls[call.name], "^/talos/") && call.name != "mark" && call.name != "taint"
 	if how == "refuse" && !ofScaleway {
 		how = "kill-after"
 	}

@@ -5,6 +5,7 @@
 //
 //	without database         at the top: the file has none
 //	with pod                 at the top: the file has maintenance.inCluster, and the applications as an add-on
+//	with spare worker        at the top: the file has two workers and maintenance.repair.releaseAfter
 //	write                    the applications write a new value into each store that they use
 //	poison                   the database gets a table with which its dumps do not load, until the next write
 //	lose volume a            the volume is deleted at Scaleway; likewise b
@@ -12,6 +13,8 @@
 //	lose application b       with the pod: the StatefulSet is deleted with its claim, and only the file wants them
 //	lose database
 //	lose worker              its host fails, and its server still counts as running
+//	lose host                with a spare worker: likewise for the worker of volume a, and no reboot helps
+//	repair hosts             their servers can boot again, and do so if they count as running
 //	lose namespace           that of both claims
 //	retain a                 its volume gets the reclaim policy Retain; likewise b
 //	redeploy                 it is created again, with empty claims
@@ -71,6 +74,8 @@ var Calls = map[string]string{
 	"volume":    "^/block/.*/volumes",
 	"mark":      "/persistentvolumes/",
 	"server":    "^/instance/.*/servers/",
+	"power":     "^/instance/.*/action$",
+	"taint":     "^/api/v1/nodes/",
 	"gateway":   "^/vpc-gw/.*/gateways/",
 	"dump":      "^/rdb/.*/backups$",
 	"load":      "^/rdb/.*/restore$",
@@ -86,8 +91,9 @@ type Step string
 // History is a list of steps.
 type History []Step
 
-var validStep = regexp.MustCompile(`^(without database|with pod|write|poison|redeploy|iam|(retain|stop|start) [ab]|` +
-	`lose (volume [ab]|claim [ab]|application b|database|namespace|worker)|wait \d+h|recover|` +
+var validStep = regexp.MustCompile(`^(without database|with pod|with spare worker|repair hosts|` +
+	`write|poison|redeploy|iam|(retain|stop|start) [ab]|` +
+	`lose (volume [ab]|claim [ab]|application b|database|namespace|worker|host)|wait \d+h|recover|` +
 	`(rescue|resume|follow|follow restore|follow accept|follow replace|` +
 	`round|round old|again|undo|destroy|edit ` + anyKey(surface.Edits) + `|` + anyKey(surface.Commands) + `|` +
 	`restore (cluster|etcd|database|namespace|claim [ab]|deleted [ab]|claims))( (point|copy|to|checkout|typo|keys|file)=\d+)*` +

@@ -11,8 +11,8 @@ import (
 
 func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 	var all strings.Builder
-	for seed := range uint64(600) {
-		generate := []func(uint64) History{Generate, WithPod}[seed%2]
+	for seed := range uint64(900) {
+		generate := []func(uint64) History{Generate, WithPod, WithSpareWorker}[seed%3]
 		h := generate(seed)
 		if read, err := Parse("# why\n\n" + h.String()); err != nil || !slices.Equal(read, generate(seed)) {
 			t.Fatalf("seed %d: %v\n%s", seed, err, h)
@@ -21,6 +21,7 @@ func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 	}
 	wanted := append(strings.Split("without,poison,lose volume,lose claim,lose database,lose namespace,wait,status,maintain,up,again,undo,"+
 		"round old,round kill,round refuse,lose application,retain,destroy,restore etcd,checkout=,"+
+		"lose host,repair hosts,"+
 		"follow to=,follow restore,follow accept,stop a,start a,rescue,typo=,iam,keys=1,file=1,keys=1 file=1,"+
 		"recover,restore cluster copy=,restore database,restore namespace,restore claim b,restore claims", ","), faults...)
 	for name, versions := range surface.Edits {

@@ -12,6 +12,7 @@ type excuse struct {
 var otherFields = []excuse{
 	{names: "apiVersion kind acknowledged", why: "they say how to read the file"},
 	{names: "name scaleway.project", why: "another value describes another estate, which finds none of this one's resources"},
+	{names: "network.vpc", why: "up refuses to change it, and no data is stored in a VPC"},
 	{names: "scaleway.region scaleway.zones scaleway.lostZones", scene: "soak/lost-zone"},
 	{names: "backup.holdAddOns", scene: "soak/bad-release"},
 	{names: "backup.volumes", why: "the ledger's rules need points, so TestPointsOutlastTheirSections plays it"},
@@ -37,7 +38,7 @@ var otherFields = []excuse{
 		why: "they add, change or remove objects of add-ons", row: "add-on-leaves"},
 	{names: "kubernetes.admission.* kubernetes.apiServer.* kubernetes.etcd.* kubernetes.kubelet.* " +
 		"kubernetes.oidc.* kubernetes.version network.pods network.services pools.taints.startup " +
-		"talos.workloadIsolation maintenance.repair.rebootAfter",
+		"talos.workloadIsolation maintenance.repair.rebootAfter maintenance.repair.releaseAfter",
 		why: "they restart programs or nodes", row: "reboot"},
 	{names: "kubernetes.encryption.* talos.patches.*", row: "reboot",
 		why: "they restart programs or nodes, and talos/atrest.go refuses a change that would make etcd's data unreadable"},

@@ -180,15 +180,26 @@ func (r *edgeRig) await(address, want string) {
 }
 
 // issue does what cert-manager does at the end of an order, and returns the certificate.
-func (r *edgeRig) issue(host string) string {
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(r.t)
+func (r *edgeRig) issue(host string) string { return r.issueInto(host, host) }
+
+// issueInto is issue for a Secret that has another name than its host.
+func (r *edgeRig) issueInto(secret, host string) string {
+	certificate, key := r.selfSigned(host)
+	succeed(r.t, r.apply(fmt.Sprintf(`{apiVersion: v1, kind: Secret, metadata: {name: %s, namespace: bastide-edge},
+ stringData: {tls.crt: %q, tls.key: %q}}`, secret, certificate, key)))
+	return certificate
+}
+
+// selfSigned returns a certificate that the rig's clients trust, and its key.
+func (r *edgeRig) selfSigned(host string) (certificate, key string) {
+	private := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(r.t)
 	c := &x509.Certificate{DNSNames: []string{host}, NotAfter: time.Now().Add(24 * time.Hour)}
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, c, c, key.Public(), key))(r.t)})
+	signed := must(x509.CreateCertificate(rand.Reader, c, c, private.Public(), private))(r.t)
+	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})
 	r.roots.AppendCertsFromPEM(text)
-	succeed(r.t,
-		r.apply(fmt.Sprintf(`{apiVersion: v1, kind: Secret, metadata: {name: %s, namespace: bastide-edge}, stringData: {tls.crt: %q, tls.key: %q}}`,
-			host, text, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: must(x509.MarshalECPrivateKey(key))(r.t)}))))
-	return string(text)
+
+	encoded := must(x509.MarshalECPrivateKey(private))(r.t)
+	return string(text), string(pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: encoded}))
 }
 
 func backendOf(namespace string) string {

@@ -15,27 +15,36 @@ import (
 // server loads new policies once a second, and the probe reaches only one of them.
 const refusalsInARow = 3
 
-// limitOperatorsFirst applies the policies that limit operators, and waits until they are in force. Only then may the
-// add-on people give them the right to patch workloads and nodes.
-func (r *rollout) limitOperatorsFirst(ctx context.Context) error {
-	if r.name != estate.PeopleName {
+// limitingPolicies are the admission policies that limit a right which their add-on grants. The last one of each add-on
+// has a probe.
+var limitingPolicies = map[string][]string{
+	estate.PeopleName:   {rbac.LimitsPolicy, rbac.RestartPolicy},
+	estate.MaintainName: {rbac.ReleasePolicy},
+}
+
+// limitRightsFirst applies those policies, and waits until they are in force. Only then may the add-on give operators
+// or the maintenance pod the right to patch workloads and nodes.
+func (r *rollout) limitRightsFirst(ctx context.Context) error {
+	names := limitingPolicies[r.name]
+	if len(names) == 0 {
 		return nil
 	}
 	var policy []*kube.Object
-	for _, name := range []string{rbac.LimitsPolicy, rbac.RestartPolicy} { // the probe shows that the last one is loaded
+	for _, name := range names {
 		policy = slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool { return o.GetName() != name })
 		if err := each(ctx, policy, r.put); err != nil || len(policy) == 0 {
 			return err
 		}
 	}
-	probe := ref{APIVersion: "v1", Kind: "ConfigMap", Namespace: "kube-system", Name: rbac.RestartPolicy}.object()
+	last := names[len(names)-1]
+	probe := ref{APIVersion: "v1", Kind: "ConfigMap", Namespace: "kube-system", Name: last}.object()
 	refusals := 0
 	return r.insist(ctx, policy[0], "is not in force", forAnswer, func(ctx context.Context) error {
 		_, err := r.api.Apply(ctx, probe, kube.Applying{Try: true})
 		switch {
 		case err == nil:
 			refusals = 0
-		case strings.Contains(kube.Why(err), "ValidatingAdmissionPolicy '"+rbac.RestartPolicy+"'"):
+		case strings.Contains(kube.Why(err), "ValidatingAdmissionPolicy '"+last+"'"):
 			refusals++
 		default:
 			return err

@@ -26,7 +26,7 @@ func init() { add("access", (*app).doorCommand, (*app).kubeconfigCommand, (*app)
 var doorConfig = session.Config{Need: estate.Door, Quiet: true}
 
 func (a *app) doorCommand() *cobra.Command {
-	var stay bool
+	var stay, sweep bool
 	var port uint16
 	var database access.Database
 	cmd := &cobra.Command{
@@ -51,6 +51,9 @@ With --stay, it prints the address and the name of a password file instead, for 
 graphical client. The port is the same each time. If it is taken, a command gets a free
 one, unless you have set --database-port.
 
+With --sweep, door opens nothing. It removes the addresses that commands have admitted
+with admin.admitCaller, because a command that is killed leaves its address behind.
+
 You can pass a node name to talosctl -n in door's shell, on door's command line, and
 with --stay.
 
@@ -71,6 +74,12 @@ door looks for the command in PATH, and then in the folder set in BASTIDE_TOOLS,
 				return errNoDashes
 			case wrong != nil:
 				return wrong
+			case sweep && len(args) > 1:
+				return outcome.Refuse("--sweep runs no command", "it only shuts the door", "omit --sweep, or the command")
+			case sweep:
+				return a.in(cmd.Context(), args[0], doorConfig, func(ctx context.Context, s operation.Env) error {
+					return sweepCallers(ctx, a, s)
+				})
 			case chosen && port == 0:
 				return outcome.Refuse("--port 0 is not possible", "the door's files need a fixed port",
 					"give one from 1024 to 65535, or omit --port")
@@ -92,6 +101,10 @@ door looks for the command in PATH, and then in the folder set in BASTIDE_TOOLS,
 	cmd.Flags().StringVar(&database.User, "user", "", "log in as this database user (default: the most privileged one)")
 	cmd.Flags().Uint16Var(&database.Port, "database-port", 0,
 		"local port of the database (default: between 10000 and 19999, derived from the estate's project and name)")
+	cmd.Flags().BoolVar(&sweep, "sweep", false, "remove the addresses that killed commands have left admitted")
+	for _, other := range []string{"stay", "port", "database"} {
+		cmd.MarkFlagsMutuallyExclusive("sweep", other)
+	}
 	return cmd
 }
 

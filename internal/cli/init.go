@@ -122,7 +122,7 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 		fmt.Fprintf(out, "  %s\t%s\t%s\n", done, f.Path, f.What)
 	}
 	if e.TakesPoints() && e.Maintenance.InCluster {
-		_, _ = fmt.Fprintln(out, "\nthe cluster will back up etcd and its volumes by itself")
+		_, _ = fmt.Fprintln(out, "\nthe cluster will back up etcd and your volumes automatically")
 	} else if e.TakesPoints() {
 		_, _ = fmt.Fprintln(out, "\nvolumes are backed up only while bastide maintain runs")
 	}

@@ -85,6 +85,10 @@ func (m *maintainer) checkFlags(repeats bool, scaling []string) error {
 }
 
 func (m *maintainer) run(ctx context.Context, path string, scaling []string) error {
+	if err := takeSimulatedAddress(ctx); err != nil {
+		return err
+	}
+
 	c := session.Config{Need: estate.Running, Patience: noWait, Note: func(string, string) {}, Charts: func(string) {}}
 	c.InCluster = m.inCluster
 	c.Openings = new(session.Openings)

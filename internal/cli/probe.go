@@ -27,11 +27,11 @@ func (a *app) probeCommand() *cobra.Command {
 	cmd := env(&cobra.Command{
 		Use:   "probe ENV",
 		Short: "Test bastide's assumptions about Scaleway on your account",
-		Long: `Test on your account the assumptions about Scaleway, called beliefs, that a rehearsal
-cannot check. probe prints the wrong or open beliefs on which your file relies, and what
-to change. --verbose and --output json report every belief.
+		Long: `Test on your account the assumptions about Scaleway that a rehearsal cannot check.
+probe prints the wrong or untested ones on which your file relies, and what to change.
+--verbose reports every assumption, and so does --output json, which calls them beliefs.
 The output contains no secrets and no IDs from your account, so you can paste it into a
-bug report. Report a wrong belief ` + bugs.Where() + `.
+bug report. Report a wrong assumption ` + bugs.Where() + `.
 
 The free experiments always run. --paid adds sets of experiments that rent servers of
 the file's types for a few minutes; "needed" chooses those that your file relies on.
@@ -44,7 +44,7 @@ probe does not change the estate's resources. Its own resources carry separate t
 a deadline, and it deletes them before it exits, even after a failure or Ctrl-C. If
 probe is killed, the next probe or destroy deletes them.
 
-Exit codes: 1 if the file relies on a wrong belief or a resource might be left behind,
+Exit codes: 1 if the file relies on a wrong assumption or a resource might be left behind,
 and 0 otherwise. An unknown result does not affect the exit code.`,
 		Example: "  bastide probe envs/staging\n  bastide probe envs/staging --paid needed",
 		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
@@ -65,7 +65,8 @@ and 0 otherwise. An unknown result does not affect the exit code.`,
 	cmd.Flags().StringSliceVar(&paid, "paid", nil, "sets of experiments that cost money: "+strings.Join(names, ", "))
 	completes(cmd, "paid", names...)
 	cmd.Flags().BoolVarP(&a.yes, "yes", "y", false, "do not ask for confirmation")
-	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "show every belief, and the price of each set that did not run")
+	cmd.Flags().BoolVar(&a.verbose, "verbose", false,
+		"show every assumption, and the price of each set that did not run")
 	addDryRun(cmd, a.Notice)
 	return cmd
 }
@@ -84,15 +85,16 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 			return a.Progress(title, steps)
 		},
 		Consent: func(ctx context.Context, offers []probe.Offer, most time.Duration) error {
-			a.ui.Notice("the probe runs these sets of paid tests, and rents what is in brackets:")
+			a.ui.Notice("these sets of tests cost money, because they rent resources at Scaleway:")
 			var hour price.Amount
 			for _, o := range offers {
 				a.ui.Notice(offerText(o))
 				hour += o.Hour
 			}
 			total := fmt.Sprintf("about %s euros for each started hour, for at most %.0f minutes", cents(hour), most.Minutes())
-			a.ui.Notice("together " + total)
-			a.ui.Notice(fmt.Sprintf("if this run is killed, run `%s` to delete what it has left",
+			a.ui.Notice("in total you pay " + total)
+			a.ui.Notice(fmt.Sprintf("the probe deletes all of this when it ends; "+
+				"if it is killed, run `%s` to delete the leftovers; without --paid, that run is free",
 				advice.Bastide("probe", advice.Env)))
 			return a.Confirm(ctx, "Buy this for "+total+"?")
 		}})
@@ -126,10 +128,10 @@ func cents(a price.Amount) string {
 }
 
 func offerText(o probe.Offer) string {
-	text := fmt.Sprintf("%s: about %d minutes, %s euros for each started hour (%s)", o.Set, o.Minutes, cents(o.Hour),
-		strings.Join(o.Buys, ", "))
+	text := fmt.Sprintf("the set %q takes about %d minutes and costs %s euros for each started hour. It rents %s",
+		o.Set, o.Minutes, cents(o.Hour), o.Rents)
 	if len(o.NotPriced) > 0 {
-		text += ", and an unknown price for " + strings.Join(o.NotPriced, ", ")
+		text += ". The price does not include " + strings.Join(o.NotPriced, ", ")
 	}
 	return text
 }

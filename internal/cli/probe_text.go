@@ -12,8 +12,12 @@ import (
 // probeText returns Markdown that also reads well on a terminal. It ends with the verdict.
 func probeText(r *probe.Report, verbose bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Probe in %s with bastide version %s, for a %s estate with Talos %s\n\n",
-		r.Zone, r.Version, r.Network, r.Talos)
+	fmt.Fprintf(&b, "Results of the probe in %s, for a %s estate with Talos %s", r.Zone, r.Network, r.Talos)
+	if r.Version != unknownVersion {
+		fmt.Fprintf(&b, " (bastide %s)", r.Version)
+	}
+	b.WriteString("\n\n")
+
 	if verbose {
 		b.WriteString(beliefRows(r.Results) + offerRows(r.NotRun) + "\n")
 	}
@@ -22,15 +26,16 @@ func probeText(r *probe.Report, verbose bool) string {
 	for _, x := range r.Results {
 		count[x.Answer]++
 	}
-	left := "Scaleway lists no resource of the probe any more."
+	left := "The probe has deleted everything that it created."
 	if !r.Clean {
-		left = "Resources of the probe may be left."
+		left = "Some resources that the probe created may still exist."
 	}
-	fmt.Fprintf(&b, "%s, %d wrong, %d unknown. %s\n", ui.Plural(count[probe.Holds], "belief holds", "beliefs hold"),
-		count[probe.Wrong], count[probe.Unknown], left)
+	b.WriteString(left + "\n")
 	if !verbose {
-		b.WriteString("--verbose lists each belief, and the prices of paid runs.\n")
+		b.WriteString("Next time, add --verbose to see the result of each test.\n")
 	}
+	fmt.Fprintf(&b, "The probe confirmed %s about Scaleway, found %d wrong, and could not test %d.\n",
+		ui.Plural(count[probe.Holds], "assumption", "assumptions"), count[probe.Wrong], count[probe.Unknown])
 
 	return b.String() + probeVerdict(r.Verdict())
 }
@@ -38,8 +43,8 @@ func probeText(r *probe.Report, verbose bool) string {
 func beliefRows(results []probe.Result) string {
 	var b strings.Builder
 	for _, x := range results {
-		fmt.Fprintf(&b, "- %s: %s\n  - belief: %s\n  - seen: %s\n  - for this file: %s\n", x.Name, x.Answer, x.Belief,
-			x.Seen, x.Meaning)
+		fmt.Fprintf(&b, "- %s: %s\n  - assumption: %s\n  - seen: %s\n  - for this file: %s\n", x.Name, x.Answer,
+			x.Belief, x.Seen, x.Meaning)
 		if source := probe.DocumentedIn(x.Name); source != "" {
 			fmt.Fprintf(&b, "  - Scaleway documents it in %s\n", source)
 		}
@@ -62,20 +67,20 @@ func offerRows(offers []probe.Offer) string {
 func probeVerdict(v probe.Verdict) string {
 	var b strings.Builder
 	if len(v.Unpaid) > 0 {
-		fmt.Fprintf(&b, "\nThis file relies on %s that only a paid run settles: %s.\n",
-			ui.Plural(len(v.Unpaid), "belief", "beliefs"), strings.Join(v.Unpaid, ", "))
+		fmt.Fprintf(&b, "\nThis file relies on %s that only a paid run can test: %s.\n",
+			ui.Plural(len(v.Unpaid), "assumption", "assumptions"), strings.Join(v.Unpaid, ", "))
 	}
 	if len(v.Unknown) > 0 {
-		fmt.Fprintf(&b, "\nThis file relies on %s that stayed unknown:\n\n%s",
-			ui.Plural(len(v.Unknown), "belief", "beliefs"), unknownRows(v.Unknown))
+		fmt.Fprintf(&b, "\nThis file relies on %s that could not be tested:\n\n%s",
+			ui.Plural(len(v.Unknown), "assumption", "assumptions"), unknownRows(v.Unknown))
 	}
 	if len(v.Wrong) > 0 {
 		fmt.Fprintf(&b, "\nThis file relies on %s:\n\n%s",
-			ui.Plural(len(v.Wrong), "wrong belief", "wrong beliefs"), beliefRows(v.Wrong))
+			ui.Plural(len(v.Wrong), "wrong assumption", "wrong assumptions"), beliefRows(v.Wrong))
 	}
 
 	if b.Len() == 0 {
-		return "\nThe probe found no problem for this file.\n"
+		return "\nNone of these results is a problem for your estate, so you do not have to change anything.\n"
 	}
 	return b.String()
 }

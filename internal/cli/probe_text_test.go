@@ -13,7 +13,8 @@ func TestProbeEndsWithWhatTheFileReliesOn(t *testing.T) {
 		{Name: "dns-comments", Answer: probe.Holds, Needed: true},
 		{Name: "backup-acl", Answer: probe.Unknown},
 	}, NotRun: []probe.Offer{{Set: probe.Instance, Needed: []string{"snapshot-alone"}}}}
-	if text := probeText(r, false); !strings.HasSuffix(text, "no problem for this file.\n") || strings.Contains(text, "\n- ") {
+	text := probeText(r, false)
+	if !strings.HasSuffix(text, "you do not have to change anything.\n") || strings.Contains(text, "\n- ") {
 		t.Errorf("with nothing to do:\n%s", text)
 	}
 
@@ -23,16 +24,16 @@ func TestProbeEndsWithWhatTheFileReliesOn(t *testing.T) {
 		probe.Result{Name: "backup-upload", Answer: probe.Unknown, Needed: true, Seen: "no key"},
 		probe.Result{Name: "pod-key", Answer: probe.Unknown, Needed: true, Seen: "no key"})
 	const want = `
-This file relies on 1 belief that only a paid run settles: image-import.
+This file relies on 1 assumption that only a paid run can test: image-import.
 
-This file relies on 2 beliefs that stayed unknown:
+This file relies on 2 assumptions that could not be tested:
 
 - backup-upload, pod-key: no key
 
-This file relies on 1 wrong belief:
+This file relies on 1 wrong assumption:
 
 - bastion-ranges: wrong
-  - belief: b
+  - assumption: b
   - seen: s
   - for this file: m
   - Scaleway documents it in the guide to the SSH bastion

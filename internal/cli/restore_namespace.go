@@ -14,7 +14,8 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("restored %s from the snapshot %s; objects: %d, claims with their data: %d",
+	text := fmt.Sprintf("restored the namespace %s from the snapshot %s\n"+
+		"  Kubernetes objects: %d\n  volume claims with their data: %d",
 		r.Namespace, r.Snapshot, r.Objects, r.Volumes)
 	if r.Unchanged && len(r.OtherData) > 0 {
 		text = "nothing was restored, because " + r.Namespace + " already contains every object in the snapshot " + r.Snapshot
@@ -27,7 +28,7 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 		text = "created the namespace " + r.Namespace + " without its other objects, because no etcd snapshot contains it"
 	}
 	if len(r.Empty) > 0 {
-		text += "; empty claims: " + strings.Join(r.Empty, ", ")
+		text += "\n  volume claims that are empty: " + strings.Join(r.Empty, ", ")
 	}
 	text += lines("warning: ", r.OtherData)
 	if len(r.Gone) > 0 {

@@ -19,10 +19,14 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/session"
+	"bastide/internal/session/caller"
 	"bastide/internal/ui"
 )
 
-var Version = "unknown"
+// unknownVersion is the version of a build that was not given one.
+const unknownVersion = "unknown"
+
+var Version = unknownVersion
 
 type Streams struct{ In, Out, Err *os.File }
 
@@ -48,6 +52,7 @@ type app struct {
 	readmit      []string // of --readmit
 	output       string
 	noColor      bool
+	ownAddress   string // of --caller-address
 	timeout      time.Duration
 	over         *outcome.Error // the error if --timeout passes
 	cancel       context.CancelFunc
@@ -208,6 +213,8 @@ func (a *app) root() *cobra.Command {
 	root.Flags().BoolVar(&version, "version", false, "print the version of this build")
 	flags.BoolVar(&a.debug, "debug", false,
 		"log each call with its status, time and request ID to stderr, without secrets")
+	flags.StringVar(&a.ownAddress, caller.Flag, "",
+		"this machine's public IPv4 `address`, for admin.admitCaller; "+caller.Variable+" does the same")
 	flags.BoolVar(&a.noColor, "no-color", false, "turn off colours; NO_COLOR does the same")
 	flags.DurationVar(&a.timeout, "timeout", 0, "stop after this time, such as 30m (default: each step has its own limit)")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {

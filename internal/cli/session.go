@@ -38,6 +38,7 @@ func (a *app) configure(ctx context.Context, path string, c session.Config) sess
 	c.Command = a.command + " " + shell.Path(path)
 	a.owner.configure(&c)
 	c.Readmit = a.readmit
+	c.CallerAddress = a.ownAddress
 	c.Detail = a.ui.Detail
 	c.Opening = a.hangUp.catch
 	c.Shut = a.doors.note
@@ -129,6 +130,9 @@ func (a *app) in(
 		if err := a.owner.check(ctx, s); err != nil {
 			return err
 		}
+	}
+	if err := checkCaller(ctx, a, s); err != nil {
+		return err
 	}
 	err = f(ctx, operation.Env{Session: s, User: a})
 	if s.Wrote() || (c.Writes && !c.DryRun && err == nil) {

@@ -23,7 +23,7 @@ func (n *arrivals) notePlan(e *estate.Estate, p plan.Plan) {
 	for _, a := range p.Having(plan.Create) {
 		n.cluster = n.cluster || a.Step.Kind == blueprint.KindEtcdBootstrap
 		if a.Step.Kind == blueprint.KindAddOn && a.Step.Name == estate.EdgeName && e != nil {
-			n.noteHosts(e.Edge.Hosts)
+			n.noteHosts(e.Edge.NamedHosts())
 		}
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // User is the account for forwarding on every Scaleway gateway.
@@ -30,6 +31,9 @@ const User = "bastion"
 
 // Config describes the gateway.
 type Config struct {
+	// AddressAdvice replaces the advice to check admin.cidrs if the bastion does not answer; optional.
+	AddressAdvice advice.Advice
+
 	Gateway   netip.AddrPort // the bastion's public address and port
 	GatewayID string         // Scaleway's ID of the gateway; its host key is remembered under it
 	Network   netip.Prefix   // the estate's private network; nothing outside it is dialled
@@ -128,6 +132,8 @@ func openError(cfg Config, err error) error {
 			"set BASTIDE_SSH_IDENTITY to the private half of a key in admin.sshKeys, or add it to the SSH agent").Because(err)
 	case errors.Is(err, context.Canceled):
 		return err
+	case cfg.AddressAdvice.Text != "":
+		return outcome.CannotTell(what, err.Error(), cfg.AddressAdvice).Because(err)
 	}
 	return outcome.CannotTell(what, err.Error(),
 		"check that the gateway runs with its bastion on and that your public address is in admin.cidrs, then run the command again").Because(err)

@@ -127,13 +127,14 @@ func (h *hostKeys) tell(gateway netip.AddrPort, key ssh.PublicKey, notKept error
 	if h.notice == nil {
 		return
 	}
-	seen := fmt.Sprintf("first contact with the bastion at %s: its host key is %s (%s)", gateway, ssh.FingerprintSHA256(key), key.Type())
+	seen := fmt.Sprintf("first contact with the gateway's SSH bastion at %s: its host key is %s (%s)",
+		gateway, ssh.FingerprintSHA256(key), key.Type())
 	if notKept != nil {
 		h.notice(fmt.Sprintf("%s, and it cannot be recorded in %s: %v; until then each command trusts the first key that it gets", seen,
 			h.file, notKept))
 		return
 	}
-	h.notice(seen + ", recorded in " + h.file)
+	h.notice(seen + ", which bastide has saved in " + h.file)
 }
 
 func (h *hostKeys) refuse(gateway netip.AddrPort, k knownKey, key ssh.PublicKey, why string) error {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 
@@ -16,8 +17,16 @@ type Issued struct {
 	HostKey string        // as in authorized_keys; if it is empty, Config.KnownHosts decides
 	Renew   advice.Advice // how to get newer credentials
 
-	ShutAtRest bool // the bastion is open only while an admin's command runs
+	ShutAtRest  bool // the bastion is open only while an admin's command runs
+	OnlyCallers bool // even then, it admits only that admin's address
 }
+
+// shutPatience is how long a person who cannot open a shut bastion waits for it to accept a connection. TCP sends three
+// requests in that time.
+const shutPatience = 4 * time.Second
+
+// mayBeShut reports whether a bastion that does not answer is probably shut, and stays so. i may be nil.
+func (i *Issued) mayBeShut() bool { return i != nil && i.ShutAtRest }
 
 // trust returns the types of host keys to ask the bastion for, and a function that checks the key which it presents.
 func trust(cfg Config, hosts *hostKeys) (algorithms []string, check func(ssh.PublicKey) error, err error) {
@@ -47,6 +56,10 @@ func (i *Issued) explain(what string, err error) error {
 		return outcome.Refuse(what, "it accepted none of your SSH keys",
 			advice.Sayf("set %s to the private half of your sshKey in people, or add it to the SSH agent; "+
 				"if the key is new, ask an admin to run `%s`", IdentityVariable, advice.Up())).Because(err)
+	}
+	if i.OnlyCallers {
+		return outcome.CannotTell(what, "admin.admitCaller is set without admin.cidrs, so it admits only admins' commands",
+			"ask an admin to list your address in kubernetes.publicApi.cidrs").Because(err)
 	}
 	if i.ShutAtRest {
 		return outcome.CannotTell(what, "admin.talosApi is onDemand, so it is shut unless an admin's command is running",

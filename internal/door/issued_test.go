@@ -3,6 +3,7 @@ package door
 import (
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,4 +49,16 @@ func TestDoorFromCredentials(t *testing.T) {
 	cfg.Patience = 50 * time.Millisecond
 	b.stop()
 	refused(cfg, "another gateway", "admin.cidrs; if it is, pull")
+
+	// Nobody opens a shut door for a person who waits, so one attempt is enough.
+	var attempts atomic.Int64
+	cfg.Patience = 10 * time.Second
+	cfg.Knock = func() { attempts.Add(1) } // once for a failure, and once more if that was slow
+	cfg.Issued.ShutAtRest = true
+	refused(cfg, "it is shut unless an admin's command is running")
+	if n := attempts.Load(); n > 2 {
+		t.Errorf("it knocked %d times at a shut door", n)
+	}
+	cfg.Issued.OnlyCallers = true
+	refused(cfg, "admits only admins' commands", "kubernetes.publicApi.cidrs")
 }

@@ -48,6 +48,9 @@ func (w *wire) Read(p []byte) (int, error) {
 // connect connects, checks the host key and logs in, before ctx ends.
 func connect(ctx context.Context, cfg Config, hosts *hostKeys) (*link, error) {
 	var dialer net.Dialer
+	if cfg.Issued.mayBeShut() {
+		dialer.Timeout = shutPatience
+	}
 	raw, err := dialer.DialContext(ctx, "tcp", cfg.Gateway.String())
 	if err != nil {
 		return nil, err

@@ -49,7 +49,9 @@ func (d *Door) link(ctx context.Context, patient bool, full ...*link) (*link, er
 		if a.err == nil {
 			return a.link, nil
 		}
-		if permanent(a.err) && !(patient && errors.Is(a.err, ErrNotAccepted)) {
+		isFinal := permanent(a.err) || d.cfg.Issued.mayBeShut()
+		mayYetBeAccepted := patient && errors.Is(a.err, ErrNotAccepted)
+		if isFinal && !mayYetBeAccepted {
 			return nil, a.err
 		}
 		pause := time.NewTimer(backoff/2 + rand.N(backoff/2))

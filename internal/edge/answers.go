@@ -152,7 +152,7 @@ func (r *Router) choosePages(ctx context.Context) (pages []page) {
 	}
 
 	read, err := r.readRoutes(ctx)
-	for _, h := range r.Estate.Edge.Hosts {
+	for _, h := range r.Estate.Edge.NamedHosts() {
 		var backends []backend
 		if err == nil {
 			for _, t := range read.routing.targets(h) {

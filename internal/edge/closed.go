@@ -17,7 +17,7 @@ import (
 // ToClose lists the paths that the proxy has to refuse, in a fixed order. Otherwise a route with a shorter path would
 // take the requests for an unserved Ingress, without its login.
 func (r *Routing) ToClose() (all []ingress.ClosedPath) {
-	for _, h := range r.edge.Hosts {
+	for _, h := range r.edge.NamedHosts() {
 		for _, o := range r.unservedAt(h) {
 			all = append(all, r.pathsToClose(h, o)...)
 		}
@@ -125,7 +125,7 @@ type OpenPath struct {
 
 // OpenPaths lists the first such path of each Ingress and host.
 func (r *Routing) OpenPaths() (all []OpenPath) {
-	for _, h := range r.edge.Hosts {
+	for _, h := range r.edge.NamedHosts() {
 		for _, o := range r.unservedAt(h) {
 			if open, found := r.firstOpenPath(h, o); found {
 				all = append(all, open)

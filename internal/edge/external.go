@@ -46,6 +46,9 @@ type Record struct {
 	Advice  advice.Advice // what the user has to set
 }
 
+// leadsHere reports whether the record is known to be right.
+func (r Record) leadsHere() bool { return r.Unknown == nil && r.Wrong == "" }
+
 // Check looks up all external hosts at once.
 func (x External) Check(ctx context.Context) []Record {
 	ctx, end := context.WithTimeout(ctx, forLookup)
@@ -65,7 +68,7 @@ func (x External) check(ctx context.Context, h estate.EdgeHost) Record {
 		return Record{Host: h, Unknown: errors.New("the edge has no address"), Advice: advice.Sayf("run `%s`", advice.Up())}
 	}
 	r := Record{Host: h, Advice: x.advise(h)}
-	r.Found, r.Unknown = x.Lookup(ctx, h.Name)
+	r.Found, r.Unknown = x.Lookup(ctx, h.PlainName())
 	foreign := slices.DeleteFunc(slices.Clone(r.Found), x.owns)
 	switch {
 	case r.Unknown != nil:
@@ -86,11 +89,14 @@ func (x External) owns(address netip.Addr) bool {
 
 func (x External) advise(h estate.EdgeHost) advice.Advice {
 	wanted := `"` + strings.Join(x.Wanted(h.Name), `" and "`) + `"`
+	if h.CDN && h.Issuer != "" {
+		return advice.Sayf("its CDN needs the origin %s, and has to fetch pages over HTTPS", wanted)
+	}
 	if h.CDN {
 		return advice.Sayf("its CDN needs the origin %s, and has to fetch pages over HTTPS and "+
 			"/.well-known/acme-challenge/ over HTTP", wanted)
 	}
-	return advice.Sayf("its DNS provider needs the record %s", wanted)
+	return advice.Sayf("at your DNS provider, create the record %s", wanted)
 }
 
 func joinAddresses(all []netip.Addr) string {
@@ -103,13 +109,19 @@ func joinAddresses(all []netip.Addr) string {
 }
 
 // checkRecords reports the external hosts that do not lead to the edge, and returns the hosts whose certificates are
-// worth a look. Only a name that led here can have got a certificate, so that tells a broken record from a new one.
+// worth a look. Only a name that led here can have got a certificate from edge.acme, so that tells a broken record from
+// a new one. A host with its own Issuer needs no record for its certificate.
 func (r *Report) checkRecords(hosts []estate.EdgeHost, records []Record, o orders) []estate.EdgeHost {
 	hosts = slices.Clone(hosts)
 	for _, record := range records {
 		name := record.Host.Name
 		certificate, _ := named(o.certificates, name)
 		served := certificate.Status.NotAfter != nil
+		ownIssuer := record.Host.Issuer != ""
+		if ownIssuer {
+			served = o.pointed[name] || record.leadsHere()
+		}
+
 		p := problem.Problem{Subject: name, Why: record.Wrong, Advice: record.Advice}
 		switch {
 		case record.Unknown != nil && served:
@@ -129,7 +141,7 @@ func (r *Report) checkRecords(hosts []estate.EdgeHost, records []Record, o order
 			continue
 		}
 		r.add(p, served && record.Wrong != "")
-		if record.Wrong != "" {
+		if record.Wrong != "" && !ownIssuer {
 			hosts = slices.DeleteFunc(hosts, func(h estate.EdgeHost) bool { return h.Name == name })
 		}
 	}
@@ -139,6 +151,10 @@ func (r *Report) checkRecords(hosts []estate.EdgeHost, records []Record, o order
 // explainFor is explain for a host that may be external. The first order of such a host has waited for the user, so its
 // age says nothing: cert-manager repeats its self check without an end, and replaces an order that has expired.
 func (o orders) explainFor(h estate.EdgeHost, certificate object) (problem.Problem, bool) {
+	if h.Issuer != "" {
+		return o.explainOwnIssuer(h, certificate)
+	}
+
 	p, failed := o.explain(certificate)
 	if !h.External {
 		return p, failed

@@ -61,7 +61,7 @@ func (f *Forecast) Without(node string, stopping []types.NamespacedName, gone ..
 	noEntrance := len(stake.Harm) > 0 || f.router.isOnlyEntrance(node)
 
 	var down, paused []string
-	for _, h := range f.router.Estate.Edge.Hosts {
+	for _, h := range f.router.Estate.Edge.NamedHosts() {
 		switch {
 		case f.routing == nil || len(f.routing.targets(h)) == 0:
 		case noEntrance || f.dependsOn(h, stops):

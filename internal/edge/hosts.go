@@ -25,7 +25,7 @@ type Report struct {
 	Pending []problem.Problem // these may yet succeed
 	All     []problem.Problem // both kinds: first the load balancer, then certificates, then Services
 
-	Hosts        []Host        // in the order of the file
+	Hosts        []Host        // in the order of the file, with the wildcards last
 	Certificates []Certificate // those that are valid
 
 	Outages map[string]Outage // by the subject of their problem
@@ -111,6 +111,7 @@ func CheckHosts(ctx context.Context, connect func() (*kube.Client, error), c Che
 	}
 	report := Report{Certificates: read.orders.valid(e.Edge.Hosts), Outages: map[string]Outage{}}
 	report.checkBalancers(ctx, api, read.backends.services)
+	read.orders.pointed = read.served.current(read.routing).Pointed
 	report.checkCertificates(report.checkRecords(e.Edge.Hosts, read.records, read.orders), read.orders)
 	report.checkProtectedPaths(read.routing)
 
@@ -128,6 +129,9 @@ func CheckHosts(ctx context.Context, connect func() (*kube.Client, error), c Che
 		if mayBeFailing && h.visit.blocked() {
 			report.Gaps.DoubtSubjects(sitePrefix + h.Name)
 		}
+	}
+	for _, h := range e.Edge.Wildcards() {
+		report.Hosts = append(report.Hosts, Host{Name: h.Name, State: NotChecked, Why: "a wildcard has no page to request"})
 	}
 	c.checkEntrance(ctx, s, all, &report)
 
@@ -185,6 +189,9 @@ func (c Check) readObjects(ctx context.Context, api *kube.Client) (*reading, err
 	// These only explain why a certificate is missing, so the hosts are checked without them.
 	var details errgroup.Group
 	details.Go(listInto(ctx, api, &r.orders.issuers, "/apis/cert-manager.io/v1/clusterissuers"))
+	if slices.ContainsFunc(c.Estate.Edge.Hosts, func(h estate.EdgeHost) bool { return h.Issuer != "" }) {
+		details.Go(listInto(ctx, api, &r.orders.ownIssuers, "/apis/cert-manager.io"+in+"/issuers"))
+	}
 	details.Go(listInto(ctx, api, &r.orders.orders, "/apis/acme.cert-manager.io"+in+"/orders"))
 	details.Go(listInto(ctx, api, &r.orders.challenges, "/apis/acme.cert-manager.io"+in+"/challenges"))
 
@@ -215,6 +222,12 @@ func (c Check) remember(ctx context.Context, read *reading, all []site) error {
 	}
 
 	served := read.served.current(read.routing)
+	for _, record := range read.records {
+		if record.Host.Issuer != "" && record.leadsHere() {
+			served.Pointed[record.Host.Name] = true
+		}
+	}
+
 	for _, h := range all {
 		if h.unread != nil {
 			continue

@@ -30,6 +30,10 @@ type servedRecord struct {
 
 	// Failing has the hosts of which only a request shows that they are down. A run that cannot ask ends no such alert.
 	Failing map[string]bool `json:"failing,omitempty"`
+
+	// Pointed has the external hosts with their own Issuer whose DNS has led to the edge. For other hosts, the
+	// certificate shows that.
+	Pointed map[string]bool `json:"pointed,omitempty"`
 }
 
 // readServed reads the record. A damaged one counts as none.
@@ -50,7 +54,8 @@ func readServed(ctx context.Context, memory Memory) (record servedRecord, err er
 // current returns a copy without the hosts that the edge no longer has. It goes by the Gateway and not by the file,
 // so that an old checkout forgets nothing.
 func (s servedRecord) current(routing *Routing) servedRecord {
-	now := servedRecord{Gateway: routing.gateway().UID, Hosts: map[string]string{}, Failing: map[string]bool{}}
+	now := servedRecord{Gateway: routing.gateway().UID, Hosts: map[string]string{}, Failing: map[string]bool{},
+		Pointed: map[string]bool{}}
 	if routing.lostGateway() {
 		maps.Copy(now.Hosts, s.Hosts)
 	}
@@ -59,6 +64,7 @@ func (s servedRecord) current(routing *Routing) servedRecord {
 	}
 
 	now.FromPod = s.FromPod
+	maps.Copy(now.Pointed, s.Pointed)
 	for host, path := range s.Hosts {
 		if _, exists := routing.listener(host); exists {
 			now.Hosts[host] = path
@@ -74,8 +80,9 @@ func (s servedRecord) current(routing *Routing) servedRecord {
 
 // write stores the record if it differs from the stored one.
 func (s servedRecord) write(ctx context.Context, memory Memory, stored servedRecord) error {
-	sameEdge := s.Gateway == stored.Gateway || len(s.Hosts) == 0
-	sameHosts := maps.Equal(s.Hosts, stored.Hosts) && maps.Equal(s.Failing, stored.Failing)
+	sameEdge := s.Gateway == stored.Gateway || len(s.Hosts)+len(s.Pointed) == 0
+	sameHosts := maps.Equal(s.Hosts, stored.Hosts) && maps.Equal(s.Failing, stored.Failing) &&
+		maps.Equal(s.Pointed, stored.Pointed)
 	unchanged := sameEdge && sameHosts && s.FromPod == stored.FromPod
 	if memory == nil || s.Gateway == "" || unchanged {
 		return nil

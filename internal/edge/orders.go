@@ -19,7 +19,8 @@ type object struct {
 	Metadata metav1.ObjectMeta `json:"metadata"`
 	Spec     struct {
 		DNSName  string   `json:"dnsName"`  // of a Challenge
-		DNSNames []string `json:"dnsNames"` // of an Order
+		Wildcard bool     `json:"wildcard"` // that Challenge is for the names below DNSName
+		DNSNames []string `json:"dnsNames"` // of an Order or a Certificate
 		Issuer   struct {
 			Name string `json:"name"`
 		} `json:"issuerRef"`
@@ -49,6 +50,9 @@ func (o object) failed() bool {
 type orders struct {
 	issuers, certificates, orders, challenges []object
 
+	ownIssuers []object        // those in the edge's namespace, if a host names one
+	pointed    map[string]bool // see servedRecord
+
 	now time.Time
 
 	unread error // why issuers, orders or challenges are missing
@@ -68,9 +72,14 @@ func named(all []object, name string) (object, bool) {
 // the Certificate, because those of a deleted one stay a while.
 func newest(all []object, certificate object) (found object) {
 	host := certificate.Metadata.Name
+	if names := certificate.Spec.DNSNames; len(names) > 0 { // that of a wildcard has another name
+		host = names[0]
+	}
+
+	domain, wildcard := strings.CutPrefix(host, "*.")
 	since := certificate.Metadata.CreationTimestamp
 	for _, o := range all {
-		forHost := o.Spec.DNSName == host || slices.Contains(o.Spec.DNSNames, host)
+		forHost := (o.Spec.DNSName == domain && o.Spec.Wildcard == wildcard) || slices.Contains(o.Spec.DNSNames, host)
 		if forHost && !o.Metadata.CreationTimestamp.Before(&since) {
 			found = o
 			since = o.Metadata.CreationTimestamp
@@ -87,12 +96,21 @@ func newest(all []object, certificate object) (found object) {
 func (r *Report) checkCertificates(hosts []estate.EdgeHost, o orders) {
 	var ordering []string
 	for _, h := range hosts {
-		c, exists := named(o.certificates, h.Name)
+		c, exists := named(o.certificates, h.PlainName())
 		issuing := c.condition("Issuing")
 		ready := c.condition("Ready").Status == metav1.ConditionTrue
 		end := c.Status.NotAfter
 		expired := end != nil && end.Time.Before(o.now)
-		if !exists || (ready && !expired && issuing.Status == "") {
+		if !exists {
+			continue
+		}
+
+		if ready && !expired && issuing.Status == "" {
+			if p, failed := o.issuerFault(h, c); p.Why != "" {
+				p.Subject = h.Name
+				p.What = "the certificate of " + h.Name + " cannot be renewed"
+				r.add(p, failed)
+			}
 			continue
 		}
 
@@ -130,7 +148,7 @@ const usualRenewal = 30 * 24 * time.Hour
 // valid are the certificates that have not expired. The others are problems.
 func (o orders) valid(hosts []estate.EdgeHost) (out []Certificate) {
 	for _, h := range hosts {
-		c, _ := named(o.certificates, h.Name)
+		c, _ := named(o.certificates, h.PlainName())
 		if end := c.Status.NotAfter; end != nil && end.After(o.now) {
 			renews := cmp.Or(c.Status.Renewal, &metav1.Time{Time: end.Add(-usualRenewal)})
 			out = append(out, Certificate{h.Name, renews.Time, end.Time})
@@ -156,6 +174,13 @@ func (o orders) explain(certificate object) (p problem.Problem, failed bool) {
 			Advice: advice.Sayf("%s; after a change, run `%s`", accountAdvice(account.Message), advice.Up()),
 		}, true
 	}
+	return o.explainOrder(certificate, func(why string) advice.Advice {
+		return orderAdvice(why, certificate.Metadata.Name)
+	})
+}
+
+// explainOrder is explain for an issuer that works. advise returns the advice for cert-manager's message.
+func (o orders) explainOrder(certificate object, advise func(string) advice.Advice) (p problem.Problem, failed bool) {
 	host := certificate.Metadata.Name
 	issuing := certificate.condition("Issuing")
 	challenge := newest(o.challenges, certificate)
@@ -167,7 +192,7 @@ func (o orders) explain(certificate object) (p problem.Problem, failed bool) {
 	if p.Why == "" && ended {
 		p.Why = oneLine(issuing.Message)
 	}
-	p.Advice = orderAdvice(p.Why, host)
+	p.Advice = advise(p.Why)
 	switch {
 	case p.Why != "":
 	case ended:

@@ -59,8 +59,8 @@ func TestCausesOfOrders(t *testing.T) {
 			}
 			return all
 		}
-		o := orders{parse("bastide-edge", c.issuer), parse("a.example.org", c.certificate), parse("x", c.order), parse("x", c.challenge),
-			time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC), nil}
+		o := orders{issuers: parse("bastide-edge", c.issuer), certificates: parse("a.example.org", c.certificate),
+			orders: parse("x", c.order), challenges: parse("x", c.challenge), now: time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)}
 		var report Report
 		report.checkCertificates([]estate.EdgeHost{{Name: "a.example.org"}}, o)
 		got := report.All

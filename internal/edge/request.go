@@ -88,8 +88,14 @@ func Roots(e *estate.Estate) *x509.CertPool {
 	return roots
 }
 
-// VerifyCertificate checks the certificate as a visitor's browser does.
+// VerifyCertificate checks the certificate as a visitor's browser does. Without roots, it checks only the name and the
+// dates.
 func (a Answer) VerifyCertificate(host string, roots *x509.CertPool) error {
+	if roots == nil {
+		roots = x509.NewCertPool()
+		roots.AddCert(a.Chain[0])
+	}
+
 	options := x509.VerifyOptions{DNSName: host, Roots: roots, Intermediates: x509.NewCertPool()}
 	for _, c := range a.Chain[1:] {
 		options.Intermediates.AddCert(c)

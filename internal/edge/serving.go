@@ -40,7 +40,7 @@ func ReadServing(ctx context.Context, api *kube.Client, e *estate.Estate) ([]Ser
 	backends.closed = routing.Closed()
 
 	var all []Serving
-	for _, h := range e.Edge.Hosts {
+	for _, h := range e.Edge.NamedHosts() {
 		for _, t := range routing.targets(h) {
 			listed := slices.ContainsFunc(all, func(s Serving) bool { return s.Host == h.Name && s.Service == t.service })
 			if listed || !backends.judge(h, t).works() {

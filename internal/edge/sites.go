@@ -92,9 +92,9 @@ type sites struct {
 
 // check asks all hosts at once. It makes further calls to Kubernetes only for those that fail.
 func (s sites) check(ctx context.Context) ([]site, error) {
-	all := make([]site, len(s.edge.Hosts))
+	all := make([]site, len(s.edge.NamedHosts()))
 	var visits sync.WaitGroup
-	for i, h := range s.edge.Hosts {
+	for i, h := range s.edge.NamedHosts() {
 		visits.Go(func() { all[i] = s.visit(ctx, h) })
 	}
 	visits.Wait()

@@ -9,6 +9,7 @@ import (
 // doubtfulFields work in two estates at once, but tie them together.
 var doubtfulFields = []struct{ path, why, hint string }{
 	{"scaleway.project", "the API keys of each estate reach the other", "write a project of its own"},
+	{"network.vpc", "two estates in one VPC cannot have the same range", "write a network.cidr of its own"},
 	{"admin.cidrs", "the same addresses may come in", "list those of this estate"},
 	{kubernetesRanges, "the same addresses may call Kubernetes", "list those of this estate"},
 	{"admin.sshKeys", "the same SSH keys may come in", "list those of this estate"},

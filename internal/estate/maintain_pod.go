@@ -29,6 +29,12 @@ func (e *Estate) PushesPodImage() bool {
 	return e.Maintenance.InCluster && e.Maintenance.Pod.Image == ""
 }
 
+// PodFreesVolumes reports whether the pod powers dead workers off, and marks them as out of service.
+func (e *Estate) PodFreesVolumes() bool {
+	m := e.Maintenance
+	return m.InCluster && m.Repair != nil && m.Repair.Release() > 0
+}
+
 // PodNamespace is the name of that namespace. All customers of a region share these names.
 func (e *Estate) PodNamespace() string {
 	sum := sha256.Sum256([]byte(strings.ToLower(e.Scaleway.Project) + " " + e.Name))

@@ -11,6 +11,9 @@ var networkMutations = []mutation{
 	{"network.allowMail", "false", "-"},
 	{"network.preferPrivateRoute", "true", "-"},
 	{"network.preferPrivateRoute", "sometimes", ""},
+	{"network.vpc", "33333333-3333-4333-8333-333333333333", ""}, // with talos.snapshot
+	{"network.vpc", "fr-par/33333333-3333-4333-8333-333333333333", ""},
+	{"network.vpc", "company", ""},
 	{"network.mode", `""`, ""},
 	{"network.cidr", "172.16.0.0", ""},
 	{"network.cidr", "172.16.0.1/22", ""},
@@ -73,6 +76,10 @@ var networkMutations = []mutation{
 	{"admin.kubernetesCidrs", "[51.15.0.1]", ""}, // the estate is private
 	{"admin.openToTheWorld", "yes", "-"},
 	{"admin.talosApi", "onDemand", "-"},
+	{"admin.admitCaller", "true", ""}, // talosApi is always
+	{"admin.admitCaller", "no", "-"},
+	{"admin.admitCaller", "sometimes", ""},
+	{"admin.addressUrl", "https://address.example.org", ""}, // without admitCaller
 	{"edge", "{onControlPlane: true}", ""},
 	{"admin.door", "pat", ""},
 	{"admin.door", "open", ""},

@@ -116,10 +116,32 @@ func (e *Estate) untestedVersionWarnings(warn func(path, what, why, hint string)
 			"write "+Recommended(traefikField)+", or try this version in another environment first")
 	}
 
-	cilium := e.Addons.Cilium
-	if cilium.On() && minorOf(cilium.Version) >= 20 && precedes(e.Kubernetes.Version, "1.33.0") {
-		warn(about("kubernetes.version", e.Kubernetes.Version+"/cilium"),
-			e.Kubernetes.Version+" is older than Cilium "+cilium.Version+" supports",
+	if e.Addons.Cilium.On() {
+		e.ciliumVersionWarnings(warn)
+	}
+}
+
+// firstCiliumForNewKernels is the first release whose agent starts on Linux 7.2 and later, which Talos has from 1.15.
+const firstCiliumForNewKernels = "1.20.2"
+
+// ciliumVersionWarnings warns of a Kubernetes or a Talos that does not fit the file's Cilium.
+func (e *Estate) ciliumVersionWarnings(warn func(path, what, why, hint string)) {
+	cilium := e.Addons.Cilium.Version
+	kubernetes := e.Kubernetes.Version
+
+	path := about("kubernetes.version", kubernetes+"/cilium")
+	switch {
+	case minorOf(cilium) >= 20 && precedes(kubernetes, "1.33.0"):
+		warn(path, kubernetes+" is older than Cilium "+cilium+" supports",
 			"the pod network is not tested with it", "upgrade Kubernetes to 1.33 or later")
+	case precedes(cilium, "1.21.0-0") && minorOf(kubernetes) > 36:
+		warn(path, kubernetes+" is newer than Cilium "+cilium+" supports", "Cilium 1.20 is tested only up to Kubernetes 1.36",
+			"try this version in another environment first, or wait for Cilium 1.21")
+	}
+
+	if talos, _ := MinorOf(e.Talos.Version); talos.Minor >= 15 && precedes(cilium, firstCiliumForNewKernels) {
+		warn(about("addons.cilium.version", cilium+"/talos"), "is "+cilium+", which may not start on Talos "+e.Talos.Version,
+			"Cilium 1.20.1 and several earlier releases exit on its kernel, and then no pod has a network",
+			"write "+Recommended("addons.cilium.version")+", and apply that before you upgrade Talos")
 	}
 }

@@ -39,6 +39,27 @@ func TestVersionsThatGetAWarning(t *testing.T) {
 	}
 }
 
+func TestTheUpperLimitsOfCilium(t *testing.T) {
+	for _, c := range []struct{ talos, kubernetes, cilium, want string }{
+		{"v1.14.9", "1.36.3", "1.20.1", ""},
+		{"v1.14.9", "1.37.2", "1.20.5", "newer than Cilium"},
+		{"v1.14.9", "1.37.2", "1.21.0", ""},
+		{"v1.15.0", "1.36.3", "1.20.1", "write 1.20.5"},
+		{"v1.15.0", "1.36.3", "1.20.2", ""},
+	} {
+		var e Estate
+		e.Talos.Version = c.talos
+		e.Kubernetes.Version = c.kubernetes
+		e.Addons.Cilium.Version = c.cilium
+
+		got := ""
+		e.ciliumVersionWarnings(func(_, what, _, hint string) { got += what + "; " + hint })
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
 func TestEveryDefaultVersionHasAProgram(t *testing.T) {
 	eachLeaf(reflect.TypeFor[Estate](), "", func(path string, f field) {
 		pinned := f.key == "version" && f.fallback != ""

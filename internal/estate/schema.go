@@ -108,6 +108,9 @@ func (g *generator) object(t reflect.Type) map[string]any {
 
 // needed says whether a struct has a required field, at any depth.
 func (g *generator) needed(t reflect.Type) bool {
+	if t == reflect.TypeFor[Admin]() { // it needs one of two fields; see rangesOrCaller
+		return true
+	}
 	if _, scalar := scalars[t]; scalar || t.Kind() != reflect.Struct {
 		return false
 	}

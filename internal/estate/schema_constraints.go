@@ -13,6 +13,7 @@ var constraints = map[string]map[string]any{
 	"Estate.Kind":       {"const": Kind},
 	"Estate.Name":       {"pattern": dnsLabel.String(), "maxLength": MaxNameLength},
 	"Scaleway.Project":  {"pattern": canonicalUUID.String()},
+	"Network.VPC":       {"pattern": canonicalUUID.String()},
 	"Scaleway.Region":   offer(regions, regionForm),
 	"Scaleway.Zones": {"minItems": 1, "maxItems": 1,
 		"items": zoneOffer(homeZones(regions...), onlyForNodes)},
@@ -74,7 +75,9 @@ var constraints = map[string]map[string]any{
 		"else": map[string]any{"required": []string{"cidr"}}},
 	"Network.Mode":                  {"enum": networkModes},
 	"Gateway.Type":                  offer(gatewayTypes, gatewayType),
-	"Admin.CIDRs":                   {"minItems": 1, "uniqueItems": true},
+	"Admin":                         rangesOrCaller,
+	"Admin.CIDRs":                   {"uniqueItems": true},
+	"Admin.AddressURL":              {"pattern": "^https://"},
 	"PublicAPI.CIDRs":               {"uniqueItems": true, "minItems": 1, "maxItems": mostPublicRanges},
 	"Admin.KubernetesCIDRs":         {"uniqueItems": true},
 	"Admin.Door":                    {"enum": doors},
@@ -206,6 +209,12 @@ const (
 	labelKey   = `^([a-z0-9]([a-z0-9.-]*[a-z0-9])?/)?` + labelWord + `$`
 	labelValue = `^(` + labelWord + `)?$`
 )
+
+// rangesOrCaller requires admin.cidrs in a file without admin.admitCaller.
+var rangesOrCaller = map[string]any{
+	"if":   map[string]any{"type": "object", "required": []string{"admitCaller"}},
+	"else": needs("cidrs"),
+}
 
 // needs is the schema of a section that must have a list with at least one item.
 func needs(key string) map[string]any {

@@ -61,6 +61,7 @@ var forms = withChartAddonForms(map[string]form{
 	"Scaleway.LostZones": lower,
 	"Scaleway.Zones":     lower,
 	"Replica.Region":     fitting(replicaRegion, strings.ToLower),
+	"Network.VPC":        fitting(canonicalUUID, strings.ToLower),
 	"Talos.Snapshot":     fitting(canonicalUUID, strings.ToLower),
 	"Talos.Extensions":   fitting(extensionName, strings.ToLower),
 	"Chart.Digest":       fitting(ChartDigest, strings.ToLower),
@@ -113,6 +114,7 @@ var forms = withChartAddonForms(map[string]form{
 
 	"Pod.Every":           period,
 	"Repair.RebootAfter":  duration,
+	"Repair.ReleaseAfter": durationOrNever,
 	"Repair.ReplaceAfter": durationOrNever,
 	"Window.Start":        windowStart,
 	"Window.Hours":        windowHours,

@@ -22,6 +22,8 @@ func TestSpellingsOfOneValue(t *testing.T) {
 		{"kubernetes.kubelet.extraConfig", "{failSwapOn: no}", "{failSwapOn: false}"},
 		{"kubernetes.oidc", "{issuer: 'https://a.example', clientID: 0123456789012345678901}",
 			"{issuer: 'https://a.example', clientID: '0123456789012345678901'}"},
+		{"network.vpc", "AAAAAAAA-3333-4333-8333-333333333333", "aaaaaaaa-3333-4333-8333-333333333333"},
+		{"admin.admitCaller", "no", "false"},
 		{"admin.sshKeys", "|\n  " + key + "\n", "['" + key + "']"},
 		{"api.names", "K8s.Example.org.", "[k8s.example.org]"},
 		{"pools[0]", "{name: system, count: '2', type: em-a116x-ssd, disk: null, metal: {billing: Monthly}}",
@@ -46,6 +48,10 @@ func TestSpellingsOfOneValue(t *testing.T) {
 		{"services.buckets[0].versioning", "false", "disabled"},
 		{"services.postgres.settings", "{jit: off}", `{jit: "off"}`},
 	} {
+		full := full
+		if c.at == "network.vpc" {
+			full = withFirstBootFirewall(t)
+		}
 		text := mutate(t, full, c.at, c.written)
 		got, err := Parse("x", text)
 		want, wrong := Parse("x", mutate(t, full, c.at, c.plain))

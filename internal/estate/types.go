@@ -241,6 +241,9 @@ type Network struct {
 	AllowMail   bool   `yaml:"allowMail"`                         // Instances of a public estate may send mail; the account needs a verified identity
 	// PreferPrivateRoute makes the gateway's default route win on private Instances, if another interface gets one too.
 	PreferPrivateRoute bool `yaml:"preferPrivateRoute"`
+	// VPC is the ID of an existing VPC of the project, in which bastide creates the estate's private network. It cannot
+	// be changed later. Without it, the estate gets its own VPC.
+	VPC string `yaml:"vpc"`
 }
 
 // Gateway is the public gateway: NAT for the nodes and the SSH bastion.
@@ -250,9 +253,9 @@ type Gateway struct {
 
 // Admin says who may come in, and how.
 type Admin struct {
-	CIDRs   []Prefix `yaml:"cidrs" estate:"required,example=[198.51.100.7/32]"` // public IPv4 ranges that may reach the bastion, or the nodes of a public estate
-	Door    string   `yaml:"door" estate:"default=bastion"`                     // bastion
-	SSHKeys []string `yaml:"sshKeys" estate:"example=[~/.ssh/id_ed25519.pub]"`  // public keys: a file (~ allowed) or the key itself; needed unless an admin of people has one
+	CIDRs   []Prefix `yaml:"cidrs" estate:"example=[198.51.100.7/32]"`         // public IPv4 ranges that may reach the bastion, or the nodes of a public estate; needed without admitCaller
+	Door    string   `yaml:"door" estate:"default=bastion"`                    // bastion
+	SSHKeys []string `yaml:"sshKeys" estate:"example=[~/.ssh/id_ed25519.pub]"` // public keys: a file (~ allowed) or the key itself; needed unless an admin of people has one
 
 	// KubernetesCIDRs are public IPv4 ranges that reach only the Kubernetes API of a public estate, for people
 	// who are no admins.
@@ -262,6 +265,11 @@ type Admin struct {
 	// TalosAPI says when cidrs reach the bastion, or the Talos API of a public estate: always, or
 	// onDemand while bastide works on the nodes.
 	TalosAPI string `yaml:"talosApi" estate:"default=always"`
+	// AdmitCaller lets each command of an admin admit its own public address while it runs. It needs talosApi: onDemand.
+	AdmitCaller bool `yaml:"admitCaller"`
+	// AddressURL is an HTTPS URL that answers with the caller's IPv4 address as plain text, for admitCaller. It is not
+	// asked if --caller-address or BASTIDE_CALLER_ADDRESS gives the address.
+	AddressURL string `yaml:"addressUrl"`
 
 	// PublicKeys are the admins' SSH keys as one line each, type and key without
 	// comment, gathered by Load from SSHKeys and from people.

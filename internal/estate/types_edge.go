@@ -14,13 +14,16 @@ type Edge struct {
 
 // EdgeHost is a name that the edge serves with HTTPS.
 type EdgeHost struct {
-	Name      string `yaml:"name" estate:"required,example=app.example.org"` // a full name; in dns.zone, unless the host is external
+	Name      string `yaml:"name" estate:"required,example=app.example.org"` // a full name, or a wildcard if it has an issuer; in dns.zone, unless the host is external
 	Service   string `yaml:"service"`                                        // NAMESPACE/NAME:PORT that gets its requests; without it, write an HTTPRoute
 	Namespace string `yaml:"namespace"`                                      // without service: the namespace of its HTTPRoutes; by default any that is not a tenant's
 
 	External bool     `yaml:"external"` // its DNS is elsewhere, so you create the record that up prints
 	CDN      bool     `yaml:"cdn"`      // with external: its record leads to a CDN or proxy in front of the edge
 	CIDRs    []Prefix `yaml:"cidrs"`    // only these addresses get an answer; by default all
+
+	Issuer  string `yaml:"issuer"`  // your own cert-manager Issuer in bastide-edge; by default edge.acme orders the certificate
+	Tenants bool   `yaml:"tenants"` // for a wildcard: each tenant may route the name that begins with its namespace
 
 	HealthPath string `yaml:"healthPath"` // the path that status requests, or none; by default the shortest of its routes
 }

@@ -35,16 +35,23 @@ type ReplicaKey struct {
 	Secret string `yaml:"secret" estate:"required,example=${REPLICA_SECRET}"` // secret key, likewise
 }
 
-// Repair says when a dead worker is rebooted, and when it is replaced.
+// Repair says when a dead worker is rebooted, when its volumes are freed, and when it is replaced.
 type Repair struct {
 	RebootAfter     string `yaml:"rebootAfter" estate:"default=15m"` // how long a worker is dead before it is rebooted
-	ReplaceAfter    string `yaml:"replaceAfter"`                     // how long it is dead before it is replaced; without it, it is only rebooted
+	ReleaseAfter    string `yaml:"releaseAfter"`                     // how long it is dead before it is powered off, so that its volumes can move; by default never
+	ReplaceAfter    string `yaml:"replaceAfter"`                     // how long it is dead before it is replaced; by default never
 	DeleteLocalData bool   `yaml:"deleteLocalData"`                  // also replace a worker that has local volumes, whose data is lost
 }
 
 // Reboot returns RebootAfter as a duration.
 func (r Repair) Reboot() time.Duration {
 	d, _ := time.ParseDuration(r.RebootAfter) // validation has checked it
+	return d
+}
+
+// Release returns ReleaseAfter as a duration, or 0 if workers are never powered off.
+func (r Repair) Release() time.Duration {
+	d, _ := time.ParseDuration(r.ReleaseAfter) // validation has checked it
 	return d
 }
 

@@ -38,11 +38,13 @@ func (s *source) validateHosts(e *Estate) {
 	if len(g.Hosts) > mostHosts {
 		s.refuse("edge.hosts", fmt.Sprintf("has %d hosts", len(g.Hosts)),
 			fmt.Sprintf("one Gateway has listeners for %d", mostHosts),
-			"serve the others with a Gateway of your own")
+			"let a wildcard stand for several of them")
 		return
 	}
 	for i, h := range g.Hosts {
-		s.validateHostName(e, indexed("edge.hosts", i)+".name", h.Name)
+		s.validateHostName(e, indexed("edge.hosts", i)+".name", h)
+		issuerRules{s}.validateHostIssuer(indexed("edge.hosts", i), h)
+		issuerRules{s}.validateWildcard(e, indexed("edge.hosts", i), h)
 		s.validateHostZone(e, indexed("edge.hosts", i), h)
 		s.validateHostRoute(indexed("edge.hosts", i), h)
 	}
@@ -54,17 +56,17 @@ func (s *source) validateHosts(e *Estate) {
 	s.validateEdgeNeeds(e)
 }
 
-func (s *source) validateHostName(e *Estate, path, name string) {
+func (s *source) validateHostName(e *Estate, path string, h EdgeHost) {
+	name := h.Name
 	longLabel := slices.ContainsFunc(strings.Split(name, "."), func(label string) bool {
 		return len(label) > validation.DNS1123LabelMaxLength
 	})
 	switch {
 	case name == "":
-	case strings.Contains(name, "*"):
-		s.refuse(path, quoted(name)+" is a wildcard",
-			"its certificate needs the challenge DNS-01, and the edge answers only HTTP-01",
-			"list each name, or see docs/https.md for wildcards")
-	case len(validation.IsDNS1123Subdomain(name)) > 0 || longLabel:
+	case strings.Contains(h.PlainName(), "*") || (h.IsWildcard() && strings.Count(name, ".") < 2):
+		s.refuse(path, quoted(name)+" is not a wildcard that a certificate can have",
+			"only the whole first label of a name in a domain can be *", `write one such as "*.apps.example.org"`)
+	case len(validation.IsDNS1123Subdomain(h.PlainName())) > 0 || longLabel:
 		s.refuse(path, quoted(name)+" is not a DNS name", "no client could ask for it",
 			"write only the name, such as app.example.org")
 	case name == e.APIName():

@@ -60,6 +60,13 @@ func (s *source) validateRepair(r Repair) {
 		return true
 	}
 	reboots := valid("rebootAfter", r.RebootAfter, r.Reboot())
+	releases := r.ReleaseAfter != "" && valid("releaseAfter", r.ReleaseAfter, r.Release())
+	if releases && reboots && r.Release() <= r.Reboot() {
+		s.refuse(path+"releaseAfter", "is not longer than rebootAfter, "+r.RebootAfter,
+			"both count from the worker's death, and the reboot needs time to help",
+			"write a longer time, or a shorter rebootAfter, as in {rebootAfter: 5m, releaseAfter: 10m}")
+	}
+
 	switch {
 	case r.ReplaceAfter == "" && r.DeleteLocalData:
 		s.refuse(path+"deleteLocalData", "needs replaceAfter", "a reboot deletes no data",
@@ -69,6 +76,10 @@ func (s *source) validateRepair(r Repair) {
 		s.refuse(path+"replaceAfter", "is not longer than rebootAfter, "+r.RebootAfter,
 			"both count from the worker's death, and the reboot needs time to help",
 			"write a longer time, such as "+SpellDuration(min(2*r.Reboot(), longestRepairWait).String()))
+	case releases && r.Replace() > 0 && r.Replace() < r.Release():
+		s.refuse(path+"replaceAfter", "is shorter than releaseAfter, "+r.ReleaseAfter,
+			"both count from the worker's death, and a worker's volumes are freed before it is replaced",
+			"write a longer time, or remove releaseAfter")
 	}
 }
 

@@ -43,6 +43,10 @@ func (s *source) validateProxy(g Edge) {
 	if g.Ingress {
 		needsTraefik("edge.ingress", "kubernetesingress")
 	}
+	if g.Ingress && g.Serves() && len(g.NamedHosts()) == 0 {
+		s.refuse("edge.ingress", "has no host that an Ingress could take", "only HTTPRoutes can route a wildcard",
+			"list the hosts of your Ingresses by name, or remove the line")
+	}
 	if g.Traefik.Retry {
 		needsTraefik("edge.traefik.retry", "file")
 	}

@@ -28,6 +28,12 @@ type Node struct {
 // CordonedHere says that bastide cordoned the node, to remove it.
 func (n Node) CordonedHere() bool { return n.CordonedBy == Manager }
 
+// CordonedByTalos says that Talos cordoned the node when it shut down. Talos undoes that at the next boot.
+func (n Node) CordonedByTalos() bool {
+	_, marked := n.Object.Annotations["talos.dev/cordoned"]
+	return marked && !n.Schedulable
+}
+
 // NodeOf reads a Node object.
 func NodeOf(item core.Node) Node {
 	n := Node{

@@ -128,6 +128,8 @@ func (s Env) Executor(v *Survey, k blueprint.Kind) run.Executor {
 		layer = s.removeNode(v.Survey)
 	case k == blueprint.KindServer && v.Cluster != nil:
 		layer = s.stopping(v.Survey, layer)
+	case k == blueprint.KindPower && v.Cluster != nil:
+		layer = s.starting(v.Survey, layer)
 	case k == blueprint.KindPodRegistry:
 		layer = v.Installer.PushFirst(layer)
 	case k == blueprint.KindBucket:

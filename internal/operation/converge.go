@@ -170,7 +170,7 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 	case blockedErr != nil:
 		c.Target.Show(v)
 		return nil, blockedErr
-	case p.EtcdAwaitsServers() || addOnsAwaitServers(v):
+	case p.EtcdAwaitsServers() || addOnsAwaitServers(v) || startsReleased(v):
 		// Check the whole plan now, because proposing only its first part would hide a refusal.
 		if err := cmp.Or(run.Blocked(p), c.Permit(p)); err != nil {
 			c.Target.Show(v)
@@ -182,7 +182,12 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 		return nil, nil
 	}
 
-	return c.Propose("create the machines of "+v.Estate.Name, v, v.Planned.Machines()), nil
+	proposal := c.Propose("create the machines of "+v.Estate.Name, v, v.Planned.Machines())
+	if startsReleased(v) {
+		proposal.Title = "start the servers of " + v.Estate.Name
+		proposal.Covers = true
+	}
+	return proposal, nil
 }
 
 // addOnsAwaitServers reports whether servers have to start before their nodes can tell which add-ons the file means.

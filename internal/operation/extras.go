@@ -38,7 +38,7 @@ func AfterSteps(work func(context.Context) error) func(*Proposal) {
 // addCopies lists the missing copies of the secrets bundle. They are not in the ID, because plan does not read them.
 func (v *Survey) addCopies() {
 	for _, lack := range v.Copies.Lacking() {
-		extra := plan.Extra{Text: lack + "; up creates one first"}
+		extra := plan.Extra{Text: "up will first save an encrypted copy of " + lack}
 		if v.Planned.Empty() {
 			extra.Question = "Back up the secrets bundle now?"
 		}

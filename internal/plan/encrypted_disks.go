@@ -23,5 +23,5 @@ func unlockNotes(live Live, actions []Action) []string {
 		return nil
 	}
 	return []string{"the encrypted disks of " + strings.Join(nodes, ", ") + " open with the ID of their old server: " +
-		"a temporary Instance, with SSH open to admin.cidrs, writes it to the system disk in clear"}
+		"a temporary Instance, with SSH open to the admins, writes it to the system disk in clear"}
 }

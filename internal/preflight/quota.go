@@ -145,7 +145,11 @@ func (in Input) rules() (sizes []int) {
 	})
 	for _, a := range in.Plan.Actions {
 		if group, ok := a.Step.Spec.(blueprint.SecurityRules); ok {
-			sizes = append(sizes, len(blueprint.RulesOf(in.Estate, group.Pool, at))+len(blueprint.OnDemand(in.Estate)))
+			size := len(blueprint.RulesOf(in.Estate, group.Pool, at)) + len(blueprint.OnDemand(in.Estate))
+			if in.Estate.Admin.AdmitCaller {
+				size += 2 // for the two APIs
+			}
+			sizes = append(sizes, size)
 		}
 	}
 	return sizes

@@ -87,7 +87,7 @@ http:
 			{Title: "status says that the quorum is lost", Write: true, Delete: []int{2, 3}, Args: status, Want: outcome.Failed},
 			{Title: "up starts new servers from the disks", Args: up},
 			{Title: "what was written after the snapshot is still there", Find: true, Args: status}}},
-	restartedSurvivor, bucketDownInRestore, loseData, loseZone, loseRegion, loseEdge,
+	restartedSurvivor, bucketDownInRestore, loseData, loseZone, loseRegion, loseEdge, loseWorker,
 	{Name: "volume-swap", Story: "a node restarts, and its disks have other names", Acts: []Act{create,
 		{Title: "up finds the node as it was", Args: up, Faults: `
 events: [{node: $1, event: disk-order}, {node: $1, event: reboot}]`}, well}},

@@ -80,7 +80,7 @@ const (
 
 // loseEdge cuts the power of a node that serves, and counts until no request fails any more.
 func (p *Play) loseEdge(ctx context.Context, e *estate.Estate) error {
-	loss := EdgeLoss{Host: e.Edge.ZoneHosts()[0].Name, Node: edgeNodes(e)[0], Clients: visitors.Clients}
+	loss := EdgeLoss{Host: e.Edge.ZoneHosts()[0].PlainName(), Node: edgeNodes(e)[0], Clients: visitors.Clients}
 	if _, err := p.visitors(ctx, http.MethodPost, loss.Host); err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ func (n *night) prepare(ctx context.Context, p *Play) (err error) {
 	if p.Inbox, err = openInbox(); err != nil {
 		return err
 	}
-	receivers := map[string]string{"webhook": p.Inbox.url + "/alerts", "heartbeat": p.Inbox.url + "/heartbeat"}
+	receivers := p.Inbox.receivers()
 	if p.Alertmanager != "" {
 		receivers["alertmanager"] = p.Alertmanager
 	}
@@ -135,9 +135,11 @@ func (n *night) shortenRepairTimes(_ context.Context, p *Play) error {
 	return n.setRepairTimes(p, "1s", "2s")
 }
 
-// setRepairTimes sets rebootAfter and replaceAfter, as far as the file allows these repairs.
+// setRepairTimes sets rebootAfter and replaceAfter, as far as the file allows these repairs. It removes releaseAfter,
+// which lose-worker rehearses: that would have to lie between the two, and it delays the reboot of Elastic Metal.
 func (n *night) setRepairTimes(p *Play, reboot, replace string) error {
 	return editMaintenance(p, func(section *yaml.Node) {
+		removeField(section, "repair", "releaseAfter")
 		if n.file.Maintenance.Repair != nil {
 			value(value(section, "repair", yaml.MappingNode), "rebootAfter", yaml.ScalarNode).SetString(reboot)
 		}

@@ -38,6 +38,14 @@ func editYAML(path string, change func(root *yaml.Node)) error {
 	return os.WriteFile(path, text, 0o600)
 }
 
+// dropVPC removes network.vpc from the copy, because the region does not have the account's VPCs.
+func (s *Stage) dropVPC(e *estate.Estate) error {
+	if e.Network.VPC == "" {
+		return nil
+	}
+	return s.edit(func(root *yaml.Node) { removeField(root, "network", "vpc") })
+}
+
 // dropExclude empties store.exclude in the copy: the region does not have the account's applications.
 func (s *Stage) dropExclude(e *estate.Estate) error {
 	if len(e.Store.Exclude) == 0 {

@@ -32,7 +32,10 @@ type Alert struct {
 	Command  string `json:"command,omitempty"`
 }
 
-const firing = "firing"
+const (
+	firing   = "firing"
+	resolved = "resolved"
+)
 
 func openInbox() (*Inbox, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -50,6 +53,11 @@ func openInbox() (*Inbox, error) {
 	in.server = &http.Server{Handler: routes, ReadHeaderTimeout: time.Minute}
 	go func() { _ = in.server.Serve(l) }() // until close
 	return in, nil
+}
+
+// receivers are the fields of maintenance.alerts that lead to the inbox.
+func (in *Inbox) receivers() map[string]string {
+	return map[string]string{"webhook": in.url + "/alerts", "heartbeat": in.url + "/heartbeat"}
 }
 
 func (in *Inbox) close() {

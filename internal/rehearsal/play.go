@@ -40,7 +40,7 @@ type Play struct {
 	DataLoss *DataLoss // what a disaster that loses data has measured
 
 	Alertmanager string // optional: also gets the alerts of a-bad-night
-	Inbox        *Inbox // receives the alerts of a-bad-night; nil in other rehearsals
+	Inbox        *Inbox // receives the alerts of a-bad-night and lose-worker; nil in other rehearsals
 }
 
 // Event is a line that a command prints with --output json while it runs.
@@ -257,7 +257,8 @@ func clean(environ []string) []string {
 		name, _, _ := strings.Cut(kv, "=")
 		switch {
 		case strings.HasPrefix(name, "SCW_"), strings.HasPrefix(name, "SCALEWAY_"), strings.HasPrefix(name, replicaVariables),
-			name == "SSH_AUTH_SOCK", name == sim.NetworkVariable, name == "KUBECONFIG", name == "TALOSCONFIG":
+			name == "SSH_AUTH_SOCK", name == sim.NetworkVariable, name == "KUBECONFIG", name == "TALOSCONFIG",
+			name == estate.CallerVariable:
 		default:
 			out = append(out, kv)
 		}
@@ -273,6 +274,7 @@ func (p *Play) Writes(ctx context.Context) (int, error) {
 		Mutating bool `json:"mutating"`
 		Effects  []struct{ ID, Text string }
 		Caller   string
+		Method   string
 		Path     string
 	}
 	if err := p.Page(ctx, "/sim/requests", &log); err != nil {
@@ -284,15 +286,21 @@ func (p *Play) Writes(ctx context.Context) (int, error) {
 			continue
 		}
 		n++
+		if strings.Contains(r.Path, "/bastion-allowed-ips/") { // it deletes an entry that another call has added
+			n -= 2
+			continue
+		}
+		oneEntry := r.Method != "PUT"
 		for _, e := range r.Effects {
+			forKubernetes := oneEntry && strings.HasPrefix(e.Text, "inbound accept TCP 6443 ")
 			switch {
-			case strings.HasSuffix(r.Path, "/bastion-allowed-ips"):
+			case strings.HasSuffix(r.Path, "/bastion-allowed-ips") && !oneEntry:
 				shuts := strings.Contains(e.Text, estate.Nobody.String())
 				if shuts && opened[e.ID] {
 					n -= 2
 				}
 				opened[e.ID] = !shuts
-			case !strings.HasPrefix(e.Text, "inbound accept TCP 50000 "):
+			case !strings.HasPrefix(e.Text, "inbound accept TCP 50000 ") && !forKubernetes:
 			case opened[e.ID]:
 				n -= 2
 			default:

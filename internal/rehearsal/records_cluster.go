@@ -27,10 +27,14 @@ type configMapRecords struct{}
 func (configMapRecords) String() string { return "a ConfigMap" }
 
 func (configMapRecords) create(ctx context.Context, d openDoor) error {
-	if err := d.send(ctx, http.MethodPost, namespaces, `{"metadata": {"name": "`+recordsNamespace+`"}}`); err != nil {
+	if err := createRecordsNamespace(ctx, d); err != nil {
 		return err
 	}
 	return d.send(ctx, http.MethodPost, path.Dir(recordsConfigMap), `{"metadata": {"name": "records"}}`)
+}
+
+func createRecordsNamespace(ctx context.Context, d openDoor) error {
+	return d.send(ctx, http.MethodPost, namespaces, `{"metadata": {"name": "`+recordsNamespace+`"}}`)
 }
 
 func (configMapRecords) write(ctx context.Context, d openDoor, records []string) error {
@@ -69,7 +73,7 @@ const recordsWorkload = `{"metadata": {"name": %[1]q}, "spec": {
 	"selector": {"matchLabels": {"app": %[1]q}},
 	"template": {"metadata": {"labels": {"app": %[1]q}}, "spec": {
 		"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [
-			{"matchExpressions": [{"key": "topology.csi.scaleway.com/zone", "operator": "Exists"}]}]}}},
+			{"matchExpressions": [%[2]s]}]}}},
 		"securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}},
 		"containers": [{"name": "records", "image": "registry.k8s.io/pause:3.10.1",
 			"securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},
@@ -80,7 +84,28 @@ const recordsWorkload = `{"metadata": {"name": %[1]q}, "spec": {
 func (v volumeRecords) String() string { return "the " + string(v) + " volume" }
 
 func (v volumeRecords) create(ctx context.Context, d openDoor) error {
-	return d.send(ctx, http.MethodPost, recordsWorkloads, fmt.Sprintf(recordsWorkload, string(v)))
+	return v.createOn(ctx, d, `{"key": "topology.csi.scaleway.com/zone", "operator": "Exists"}`)
+}
+
+// createOn creates the StatefulSet for the nodes that an expression of a node affinity selects.
+func (v volumeRecords) createOn(ctx context.Context, d openDoor, nodes string) error {
+	return d.send(ctx, http.MethodPost, recordsWorkloads, fmt.Sprintf(recordsWorkload, string(v), nodes))
+}
+
+// readyOn names the node of the pod. It is empty while the pod is not ready.
+func (v volumeRecords) readyOn(ctx context.Context, d openDoor) (node string, _ error) {
+	var pod struct {
+		Spec   struct{ NodeName string }
+		Status struct{ Conditions []condition }
+	}
+	if err := d.get(ctx, recordsPath+"/pods/"+string(v)+"-0", &pod); err != nil {
+		return "", err
+	}
+
+	if !slices.Contains(pod.Status.Conditions, condition{"Ready", "True"}) {
+		return "", nil
+	}
+	return pod.Spec.NodeName, nil
 }
 
 func (v volumeRecords) write(ctx context.Context, d openDoor, records []string) error {

@@ -102,7 +102,7 @@ func (f *Folder) build(name string, all ...*estate.Estate) (*Stage, error) {
 	if err := s.makeKeys(e); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(s.dropExclude(e), s.makeValues(all)); err != nil {
+	if err := errors.Join(s.dropExclude(e), s.dropVPC(e), s.makeValues(all)); err != nil {
 		return nil, err
 	}
 	s.prepared = sim.Prepared{Project: e.Scaleway.Project, Snapshot: e.Talos.Snapshot, TalosVersion: e.Talos.Version,

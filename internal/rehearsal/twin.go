@@ -39,7 +39,7 @@ func (f *Folder) BuildTwin(before, after *estate.Estate) (*Twin, error) {
 		return nil, err
 	}
 	return t, errors.Join(writeFile(filepath.Join(f.Dir, twinMarker), nil), second.replaceKeys(after),
-		second.dropExclude(after), first.writeState(before), second.writeState(after),
+		second.dropExclude(after), second.dropVPC(after), first.writeState(before), second.writeState(after),
 		source.Copy(after, first.Env), source.Copy(before, first.Env)) // git seldom has the archives of charts
 }
 

@@ -32,8 +32,11 @@ type Switch interface {
 
 // NewSwitch returns the switch for the estate's form.
 func NewSwitch(c *Cloud) Switch {
-	if c.estate.Public() {
+	switch {
+	case c.estate.Public():
 		return groupSwitch{c}
+	case c.estate.Admin.AdmitCaller:
+		return &sharedBastion{cloud: c}
 	}
 	return &bastionSwitch{cloud: c}
 }
@@ -98,10 +101,14 @@ func (c *Cloud) LetIn(ctx context.Context, known plan.Known) error {
 // allow adds the rules that a pool's group lacks.
 func (c *Cloud) allow(ctx context.Context, rules func(pool string) []blueprint.Rule) error {
 	return c.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
-		pool := strings.TrimPrefix(stepOf(g.Tags), blueprint.ID(blueprint.KindSecurityGroup, c.estate.Name+"-"))
-		pool, _, _ = strings.Cut(pool, "_") // the zone follows
-		return addRules(ctx, c, g, without(rules(pool), rulesOf(live)))
+		return addRules(ctx, c, g, without(rules(poolOfGroup(c, g)), rulesOf(live)))
 	})
+}
+
+func poolOfGroup(c *Cloud, g *instance.SecurityGroup) string {
+	pool := strings.TrimPrefix(stepOf(g.Tags), blueprint.ID(blueprint.KindSecurityGroup, c.estate.Name+"-"))
+	pool, _, _ = strings.Cut(pool, "_") // the zone follows
+	return pool
 }
 
 // addRules adds rules to a group, and waits until they apply.
@@ -150,20 +157,28 @@ func (c *Cloud) Admitted() { c.admits.Store(true) }
 
 func (s groupSwitch) Shut(ctx context.Context) error {
 	return s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
-		for _, r := range live {
-			if len(without(rulesOf([]*instance.SecurityGroupRule{r}), blueprint.OnDemand(c.estate))) > 0 || !r.Editable {
-				continue
-			}
-			err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
-				return c.instances.DeleteSecurityGroupRule(&instance.DeleteSecurityGroupRuleRequest{Zone: c.Zone, SecurityGroupID: g.ID,
-					SecurityGroupRuleID: r.ID}, scw.WithContext(ctx))
-			})
-			if err != nil && !api.NotFound(err) {
-				return err
-			}
-		}
-		return nil
+		return deleteRules(ctx, c, g, live, blueprint.OnDemand(c.estate))
 	})
+}
+
+// deleteRules deletes those of a group's live rules that are unwanted.
+func deleteRules(
+	ctx context.Context, c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule,
+	unwanted []blueprint.Rule,
+) error {
+	for _, r := range live {
+		if len(without(rulesOf([]*instance.SecurityGroupRule{r}), unwanted)) > 0 || !r.Editable {
+			continue
+		}
+		err := c.Steady(ctx, resources.ForGroup, func(ctx context.Context) error {
+			return c.instances.DeleteSecurityGroupRule(&instance.DeleteSecurityGroupRuleRequest{Zone: c.Zone,
+				SecurityGroupID: g.ID, SecurityGroupRuleID: r.ID}, scw.WithContext(ctx))
+		})
+		if err != nil && !api.NotFound(err) {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *Cloud) eachGroup(ctx context.Context, do func(*Cloud, *instance.SecurityGroup, []*instance.SecurityGroupRule) error) error {

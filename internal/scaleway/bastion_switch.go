@@ -35,7 +35,7 @@ type bastionSwitch struct {
 const openLimit = time.Minute
 
 func (s *bastionSwitch) Open(ctx context.Context) error {
-	g, err := s.find(ctx)
+	g, err := findShutBastion(ctx, s.cloud)
 	if g == nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (s *bastionSwitch) Withdraw(ctx context.Context) error {
 		return nil
 	}
 
-	g, err := s.find(ctx)
+	g, err := findShutBastion(ctx, s.cloud)
 	if g == nil || appliedRanges(g.Tags) != rangeDigest(s.joined) {
 		return err
 	}
@@ -80,7 +80,7 @@ func (s *bastionSwitch) Withdraw(ctx context.Context) error {
 
 // Reopen replaces other ranges only with the lock, so that two commands with different files do not take turns.
 func (s *bastionSwitch) Reopen(ctx context.Context, locked bool) (bool, error) {
-	g, err := s.find(ctx)
+	g, err := findShutBastion(ctx, s.cloud)
 	switch {
 	case g == nil:
 		return false, err
@@ -128,7 +128,7 @@ func (s *bastionSwitch) open(ctx context.Context, g *vpcgw.Gateway, want []netip
 }
 
 func (s *bastionSwitch) Shut(ctx context.Context) error {
-	g, err := s.find(ctx)
+	g, err := findShutBastion(ctx, s.cloud)
 	if g == nil || (!s.opened && IsShut(bastionRanges(g))) {
 		return err
 	}
@@ -139,16 +139,16 @@ func (s *bastionSwitch) Shut(ctx context.Context) error {
 	return nil
 }
 
-// find returns the estate's gateway, or nil if it has none with a bastion that is shut at rest.
-func (s *bastionSwitch) find(ctx context.Context) (*vpcgw.Gateway, error) {
-	all, err := s.cloud.resources().ListGateways(ctx, s.cloud.markTags())
+// findShutBastion returns the estate's gateway, or nil if it has none with a bastion that is shut at rest.
+func findShutBastion(ctx context.Context, c *Cloud) (*vpcgw.Gateway, error) {
+	all, err := c.resources().ListGateways(ctx, c.markTags())
 	if err != nil {
 		return nil, err
 	}
 
 	for _, g := range all {
 		onDemand := g.BastionEnabled && appliedRanges(g.Tags) != ""
-		if s.cloud.marked(g.Tags) && onDemand && g.Status != vpcgw.GatewayStatusDeleting {
+		if c.marked(g.Tags) && onDemand && g.Status != vpcgw.GatewayStatusDeleting {
 			return g, nil
 		}
 	}

@@ -53,6 +53,15 @@ func gatewayAtRest(have, want blueprint.Gateway, applied string) (_ blueprint.Ga
 	return have, why
 }
 
+// gatewayWithoutCallers returns a gateway as if it were open to the file's ranges, and no caller were admitted. Wider
+// ranges remain as drift, and so does an empty list.
+func gatewayWithoutCallers(have, want blueprint.Gateway) blueprint.Gateway {
+	if have.ShutAtRest && len(have.BastionAllowed) > 0 {
+		have.BastionAllowed = slices.Concat(want.BastionAllowed, strangeEntries(have.BastionAllowed, want.BastionAllowed))
+	}
+	return have
+}
+
 // ShutAtRest reports whether admin.talosApi: onDemand was applied to the estate's gateway.
 func (inv *Inventory) ShutAtRest() bool {
 	return slices.ContainsFunc(inv.Items, func(it Item) bool { return it.applied != "" })

@@ -38,6 +38,8 @@ type Cloud struct {
 
 	// Answers reports whether a port of a node answers a new connection; optional. See tryRules.
 	Answers func(context.Context, netip.AddrPort) bool
+	// CallerAddress returns the address that the command admits besides admin.cidrs, or the zero value; optional.
+	CallerAddress func() netip.Addr
 	// WriteKey is needed to start a new server from encrypted disks. See unlock.
 	WriteKey KeyWriter
 	// Rebuilds allows an estate with the same name in another region, which this one replaces.

@@ -23,6 +23,9 @@ func (all zoneList) forbidCertificates(edge estate.Edge) (lines []string) {
 		return nil
 	}
 	for _, h := range edge.ZoneHosts() {
+		if h.Issuer != "" {
+			continue
+		}
 		if owner, records := all.nearestCAA(resources.CanonicalName(h.Name)); !allowLetsEncrypt(records) {
 			lines = append(lines, fmt.Sprintf("%s cannot get or renew a certificate: the CAA records of %s do not allow "+
 				"Let's Encrypt with HTTP-01; add the CAA record 0 issue %q to %[1]s", h.Name, owner, letsEncrypt))

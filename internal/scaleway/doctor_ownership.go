@@ -234,7 +234,7 @@ func (p *Premises) sharesVPC() bool {
 			return true
 		}
 	}
-	return false
+	return p.cloud.estate.Network.VPC != ""
 }
 
 // ofSomeEstate says that tags carry the mark of an estate, this one or another:

@@ -67,7 +67,8 @@ func (b bastion) configure(ctx context.Context, g *vpcgw.Gateway) error {
 		}
 	}
 
-	if !g.BastionEnabled || !b.hasRanges(g) {
+	mayHaveRevoked := b.cloud.estate.Admin.AdmitCaller && !b.hasTag(g) // a revoked address looks like a caller's
+	if !g.BastionEnabled || !b.hasRanges(g) || mayHaveRevoked {
 		if err := b.setRanges(ctx, b.ranges()); err != nil {
 			return err
 		}
@@ -183,6 +184,9 @@ func (b bastion) ranges() []netip.Prefix {
 	if b.cloud.estate.ShutsDoor() && !b.cloud.admits.Load() {
 		return shutRanges
 	}
+	if b.cloud.estate.Admin.AdmitCaller {
+		return slices.Concat(shutRanges, missingFrom(shutRanges, b.want.BastionAllowed), callerRanges(b.cloud))
+	}
 	return b.want.BastionAllowed
 }
 
@@ -221,6 +225,10 @@ func (b bastion) asWanted(g *vpcgw.Gateway) bool {
 func (b bastion) hasTag(g *vpcgw.Gateway) bool { return appliedRanges(g.Tags) == doorTagValue(b.want) }
 
 func (b bastion) hasRanges(g *vpcgw.Gateway) bool {
+	if b.cloud.estate.Admin.AdmitCaller {
+		have := bastionRanges(g)
+		return len(have) > 0 && len(strangeEntries(have, b.want.BastionAllowed)) == 0
+	}
 	if b.cloud.estate.ShutsDoor() && IsShut(bastionRanges(g)) {
 		return true
 	}

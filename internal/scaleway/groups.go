@@ -140,7 +140,7 @@ func (c *Cloud) applyPlacementGroup(ctx context.Context, j job, want blueprint.P
 func (r *reader) securityGroups() {
 	for _, g := range r.f.groups {
 		v := resources.GroupVerdict(g)
-		rules := rulesOf(r.f.rules[g.ID])
+		rules := r.withoutCallers(rulesOf(r.f.rules[g.ID]))
 		spec := blueprint.SecurityGroup{Name: g.Name, Description: g.Description, Zone: string(g.Zone), Stateful: g.Stateful,
 			InboundDefault: string(g.InboundDefaultPolicy), OutboundDefault: string(g.OutboundDefaultPolicy), BlocksMail: g.EnableDefaultSecurity}
 		it := Item{Step: stepOf(g.Tags), Name: g.Name, CloudID: g.ID, Zone: string(g.Zone), Status: v.Status, Settled: v.Done, Broken: v.Failed,

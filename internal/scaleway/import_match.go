@@ -29,9 +29,15 @@ type matcher struct {
 
 func (m *matcher) matchNetwork(context.Context) (err error) {
 	cidr := m.estate.Network.CIDR.Prefix
+	named := m.estate.Network.VPC
 	m.network, err = choose(m, blueprint.ID(blueprint.KindPrivateNetwork, m.estate.Name), "it has the range of network.cidr",
-		func(n *vpc.PrivateNetwork) bool { return refs{}.networkSpec(n).CIDR == cidr })
+		func(n *vpc.PrivateNetwork) bool {
+			return refs{}.networkSpec(n).CIDR == cidr && (named == "" || n.VpcID == named)
+		})
 	if err != nil {
+		return err
+	}
+	if err := m.checkNamedVPC(); err != nil {
 		return err
 	}
 	if m.network == nil {
@@ -46,11 +52,36 @@ func (m *matcher) matchNetwork(context.Context) (err error) {
 	v := entryOf[vpc.VPC](m, m.network.VpcID)
 	shared := v == nil || v.IsDefault || slices.Contains(network.tags, tagSharedVPC) || slices.ContainsFunc(entries[vpc.PrivateNetwork](m),
 		func(n *vpc.PrivateNetwork) bool { return n.VpcID == v.ID && n != m.network })
-	if !shared || v != nil && m.marked(v.Tags) {
+	if named == "" && (!shared || (v != nil && m.marked(v.Tags))) {
 		return m.take(blueprint.ID(blueprint.KindVPC, m.estate.Name), v, "it holds only the private network")
 	}
+	if named != "" {
+		network.tags = withTags(network.tags, tagJoinedVPC)
+	}
 	if network.tags = withTags(network.tags, tagSharedVPC); v != nil {
-		m.leave(v, "it is the project's default, or holds other networks too")
+		why := "it is the project's default, or holds other networks too"
+		if named != "" {
+			why = "network.vpc names it"
+		}
+		m.leave(v, why)
+	}
+	return nil
+}
+
+// checkNamedVPC refuses a network.vpc that is unsuitable, or does not hold the cluster's private network.
+func (m *matcher) checkNamedVPC() error {
+	named := m.estate.Network.VPC
+	if named == "" {
+		return nil
+	}
+
+	host := hostVPC{file: m.estate, vpc: entryOf[vpc.VPC](m, named)}
+	if err := host.check(); err != nil {
+		return err
+	}
+	if m.network == nil || m.network.VpcID != named {
+		return host.refuse("it does not hold the cluster's private network, with the range "+m.estate.Network.CIDR.String(),
+			"correct network.cidr or network.vpc, or remove network.vpc")
 	}
 	return nil
 }

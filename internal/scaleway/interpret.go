@@ -80,7 +80,11 @@ func (r *reader) add(it Item) {
 func stepOf(tags []string) string { return tagged(tags, blueprint.TagStep) }
 
 func (r *reader) vpcs() {
+	r.inv.sharedVPC = r.estate.Network.VPC
 	for _, v := range r.f.vpcs {
+		if v.ID == r.estate.Network.VPC { // whatever tags it has
+			continue
+		}
 		r.claim(v.Tags, v.CreatedAt, Item{Name: v.Name, CloudID: v.ID, Settled: true, Spec: blueprint.VPC{Name: v.Name}})
 	}
 }
@@ -115,6 +119,9 @@ func (r *reader) gateways() {
 			Settled: g.Status == vpcgw.GatewayStatusRunning, Created: orZero(g.CreatedAt), Spec: r.refs.gatewaySpec(g)}
 		it.Changed = orZero(g.UpdatedAt)
 		it.applied = appliedRanges(g.Tags)
+		if r.estate.Admin.AdmitCaller && it.applied != "" {
+			r.inv.noteAdmitted(missingFrom(shutRanges, bastionRanges(g)))
+		}
 		switch g.Status {
 		case vpcgw.GatewayStatusLocked, vpcgw.GatewayStatusStopped: // a gateway looks failed for a moment while it gets another type
 			it.Broken = fmt.Sprintf("Scaleway says that it is %s", g.Status)

@@ -89,6 +89,8 @@ type Inventory struct {
 	Others []string // estates of the same project
 	// Expires is the deadline of a throw-away estate; zero for all others.
 	Expires time.Time
+	// Admitted are the ranges that running or killed commands have opened. It is empty without admin.admitCaller.
+	Admitted []netip.Prefix
 	// Importing says that an import has begun and not ended.
 	Importing bool
 	// Unlisted are the Instance types that the built-in table lacks. It is empty until LearnTypes.
@@ -99,7 +101,7 @@ type Inventory struct {
 	keys           []*iam.SSHKey
 	KeysUnreadable bool
 	listings       *found
-	sharedVPC      string            // the VPC of an imported network, if it is not the estate's
+	sharedVPC      string            // the VPC of the private network, if it is not the estate's
 	snapshots      []*block.Snapshot // those that the file's snapshot name means
 	parents        map[string]string // volume -> snapshot that it was made from
 	taken          []netip.Addr      // every address in the estate's private network that is in use

@@ -119,6 +119,9 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 	case blueprint.Gateway:
 		want := step.Spec.(blueprint.Gateway)
 		o.Detail = detachmentNotice(spec, want, inv.Items)
+		if inv.file != nil && inv.file.Admin.AdmitCaller {
+			spec = gatewayWithoutCallers(spec, want)
+		}
 		o.Spec, o.Why = gatewayAtRest(spec, want, it.applied)
 	case blueprint.Registry:
 		if spec.ForPod && o.Settled && !inv.HasServers() { // its step also pushes the image, and that may have failed

@@ -2,6 +2,7 @@ package scaleway
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -16,6 +17,10 @@ import (
 )
 
 func (c *Cloud) applyVPC(ctx context.Context, j job, want blueprint.VPC) (plan.Observed, error) {
+	if id := c.estate.Network.VPC; id != "" {
+		return plan.Observed{}, fmt.Errorf("the file names the VPC %s, so bastide creates and changes none", id)
+	}
+
 	v, err := api.Ensure(ctx, c.Caller, resources.ForFree,
 		claimed(c, j.step, stepTag(j.step), c.resources().ListVPCs, func(v *vpc.VPC) []string { return v.Tags }),
 		func(ctx context.Context) (*vpc.VPC, error) {
@@ -38,13 +43,19 @@ func (c *Cloud) applyNetwork(ctx context.Context, j job, want blueprint.PrivateN
 	if err != nil {
 		return plan.Observed{}, err
 	}
+
+	tags := c.tags(j.step)
+	if c.estate.Network.VPC != "" {
+		tags = append(tags, tagSharedVPC, tagJoinedVPC)
+	}
+
 	pn, err := api.Ensure(ctx, c.Caller, resources.ForFree,
 		claimed(c, j.step, stepTag(j.step), c.resources().ListNetworks,
 			func(v *vpc.PrivateNetwork) []string { return v.Tags }),
 		func(ctx context.Context) (*vpc.PrivateNetwork, error) {
 			return c.vpc.CreatePrivateNetwork(&vpc.CreatePrivateNetworkRequest{Region: c.Region, ProjectID: c.Project,
 				Name: want.Name,
-				Tags: c.tags(j.step), VpcID: &vpcID, Subnets: []scw.IPNet{ipNet(want.CIDR)}}, scw.WithContext(ctx))
+				Tags: tags, VpcID: &vpcID, Subnets: []scw.IPNet{ipNet(want.CIDR)}}, scw.WithContext(ctx))
 		})
 	if err != nil {
 		return plan.Observed{}, err

@@ -19,6 +19,16 @@ var errOutdatedRanges = errors.New("another run has changed admin.cidrs; pull th
 type Openings struct {
 	digests sync.Map // the appliedRanges of each gateway, by its ID
 	applied sync.Map // each netip.Prefix that the security groups have shown as applied
+	callers sync.Map // each netip.Addr that the command has had
+}
+
+// IsNewCaller reports whether the command has this address for the first time.
+func (o *Openings) IsNewCaller(address netip.Addr) bool {
+	if o == nil {
+		return true
+	}
+	_, had := o.callers.LoadOrStore(address, true)
+	return !had
 }
 
 // Switch returns a switch that shares this memory. Without one, it is NewSwitch.
@@ -28,6 +38,8 @@ func (o *Openings) Switch(c *Cloud) Switch {
 		return NewSwitch(c)
 	case c.estate.Public():
 		return rememberingGroups{groupSwitch{c}, o}
+	case c.estate.Admin.AdmitCaller:
+		return &sharedBastion{cloud: c, openings: o}
 	}
 	return &bastionSwitch{cloud: c, openings: o}
 }

@@ -75,6 +75,9 @@ func (c *Cloud) applySecurityRules(ctx context.Context, j job, want blueprint.Se
 	rules := want.Rules
 	if c.admits.Load() {
 		rules = append(slices.Clone(rules), blueprint.OnDemand(c.estate)...)
+		for _, from := range callerRanges(c) {
+			rules = append(rules, without(callerRules(want.Pool, from), rules)...)
+		}
 	}
 	if err := c.tryRules(ctx, j, group, c.trialPorts(want.Pool, at), rules); err != nil {
 		return plan.Observed{}, err

@@ -20,6 +20,7 @@ type Handling struct {
 	Changed   time.Time // of its state or its settings
 	Rescue    bool      // it boots a rescue system
 	Protected bool
+	Scratch   bool // it has a scratch disk
 }
 
 // Handling finds a server of any kind by its ID.
@@ -29,13 +30,28 @@ func (inv *Inventory) Handling(id string) Handling {
 	}
 	if i := slices.IndexFunc(inv.listings.servers, func(s *instance.Server) bool { return s.ID == id }); i >= 0 {
 		s := inv.listings.servers[i]
-		return Handling{orZero(s.ModificationDate), s.BootType == instance.BootTypeRescue, s.Protected}
+		return Handling{orZero(s.ModificationDate), s.BootType == instance.BootTypeRescue, s.Protected, hasScratch(s)}
 	}
 	if i := slices.IndexFunc(inv.listings.metal, func(s *metalFound) bool { return s.ID == id }); i >= 0 {
 		s := inv.listings.metal[i]
-		return Handling{orZero(s.UpdatedAt), s.BootType == baremetal.ServerBootTypeRescue, s.Protected}
+		return Handling{orZero(s.UpdatedAt), s.BootType == baremetal.ServerBootTypeRescue, s.Protected, false}
 	}
 	return Handling{}
+}
+
+func hasScratch(s *instance.Server) bool {
+	for _, v := range s.Volumes {
+		if v.VolumeType == instance.VolumeServerVolumeTypeScratch {
+			return true
+		}
+	}
+	return false
+}
+
+// PowerOff stops an Instance, and returns only after it has read the state stopped. The server then has no host, so it
+// cannot write to any volume.
+func PowerOff(ctx context.Context, c *Cloud, name string, server plan.Observed) error {
+	return errOf(c.in(scw.Zone(server.Zone)).power(ctx, name, server.CloudID, stopped))
 }
 
 // Reboot restarts a server that runs, and waits until Scaleway says so again. It is one action, so a kill cannot

@@ -183,7 +183,7 @@ func publicIPv4(s *instance.Server) netip.Addr {
 	return netip.Addr{}
 }
 
-// rescueGroup creates a security group that admits only SSH from admin.cidrs, and returns its ID.
+// rescueGroup creates a security group that admits only SSH from admin.cidrs and the caller, and returns its ID.
 func (c *Cloud) rescueGroup(ctx context.Context, node string) (string, error) {
 	step := rescueStep(blueprint.KindSecurityGroup, node)
 	want := blueprint.SecurityGroup{Name: step.Name, Description: "temporary", Zone: string(c.Zone), Stateful: true,
@@ -192,6 +192,9 @@ func (c *Cloud) rescueGroup(ctx context.Context, node string) (string, error) {
 	for _, from := range c.estate.Admin.CIDRs {
 		want.Rules = append(want.Rules, blueprint.Rule{Action: "accept", Protocol: "TCP", Direction: "inbound",
 			Range: from.Prefix, PortFrom: 22, PortTo: 22})
+	}
+	for _, from := range callerRanges(c) {
+		want.Rules = append(want.Rules, acceptTCP(from, 22))
 	}
 	group, err := c.applySecurityGroup(ctx, job{step: step}, want)
 	if err == nil {

@@ -35,3 +35,16 @@ func lostZoneNotes(p plan.Plan, e *estate.Estate) []string {
 	}
 	return notes
 }
+
+// callerNotes warns of those who share the caller's address, if the plan creates a node that they can reach. It does
+// not name the address, so that all callers get the same plan.
+func callerNotes(p plan.Plan, e *estate.Estate) []string {
+	creates := func(a plan.Action) bool {
+		return a.Op == plan.Create && slices.Contains(blueprint.Servers, a.Step.Kind)
+	}
+	if !e.Admin.AdmitCaller || !e.Public() || !slices.ContainsFunc(p.Actions, creates) {
+		return nil
+	}
+	return []string{"a new node requires no login until it is configured, so anybody who shares the address of a " +
+		"running command could configure it first; avoid networks that you share with strangers"}
+}

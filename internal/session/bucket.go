@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
@@ -43,11 +44,16 @@ type Lock struct {
 	held    *store.Held
 	Journal *store.Journal
 	shared  *SharedLock // nil if the session has it alone
+	unswept atomic.Bool // see checkSwept
 }
 
 // Lock takes the estate's lock. The context that it returns ends if the lock is lost. Read the
 // estate again afterwards: another run may just have ended.
 func (s *Session) Lock(ctx context.Context) (_ context.Context, h *Lock, err error) {
+	if _, err := s.CallerAddress(ctx); err != nil { // before anything changes
+		return ctx, nil, err
+	}
+
 	defer activity.Begin(ctx, "taking the estate's lock")()
 	if shared := s.config.SharedLock; shared != nil {
 		ctx, h, err = shared.join(ctx, s)
@@ -172,6 +178,9 @@ func (s *Session) Wrote() bool { return s.wrote.Load() }
 func (s *Session) Locked(e run.Executor) run.Executor {
 	return run.Func(func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		if err := s.CheckLock(ctx); err != nil {
+			return plan.Observed{}, err
+		}
+		if err := s.checkSwept(ctx, a); err != nil {
 			return plan.Observed{}, err
 		}
 		tell := func(text string) { s.Say(a.Step.ID, text) }

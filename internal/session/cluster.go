@@ -43,10 +43,10 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 
 	if v.Inventory.HasServers() {
 		v.NoAccess = s.CheckAccess(v)
+		s.admitAhead(ctx, v)
 		if s.Estate.Public() && s.Pod() == nil {
 			v.NoAccess = s.shutOut(ctx, v)
 		}
-		s.admitAhead(ctx, v)
 	}
 
 	v.Stage = bundle.Stage()

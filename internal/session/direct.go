@@ -29,7 +29,8 @@ func (s *Session) direct(v *Survey) reach.Dialer {
 			return nil, v.NoAccess
 		}
 		host, port, err := net.SplitHostPort(address)
-		if port == strconv.Itoa(blueprint.TalosPort) {
+		asCaller := s.Estate.Admin.AdmitCaller && v.Reader == nil
+		if port == strconv.Itoa(blueprint.TalosPort) || asCaller {
 			if err := s.Admit(ctx); err != nil {
 				return nil, err
 			}
@@ -57,6 +58,9 @@ func (s *Session) direct(v *Survey) reach.Dialer {
 // shutOut returns an error if the firewall differs from the file and no control plane node answers, so
 // that bastide does not wait for them.
 func (s *Session) shutOut(ctx context.Context, v *Survey) error {
+	if v.Shut != nil { // the caller could not be admitted
+		return v.Shut
+	}
 	if v.Plan().OpensDoor().Empty() || v.Cloud.Reaches(ctx, v.Live) {
 		return nil
 	}

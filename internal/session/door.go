@@ -97,8 +97,8 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	config := door.Config{
 		Gateway: netip.AddrPortFrom(address, port), GatewayID: gateway.CloudID, Network: s.Estate.Network.CIDR.Prefix,
 		KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice, Knock: s.knock,
-		Losses: &s.Interruptions,
-		Fresh:  !reflect.DeepEqual(gateway, v.Live.Steps[gateway.Step]), // the run created or changed it
+		Losses: &s.Interruptions, AddressAdvice: addressAdvice(s.knownAddress(), gateway.Spec.(blueprint.Gateway)),
+		Fresh: !reflect.DeepEqual(gateway, v.Live.Steps[gateway.Step]), // the run created or changed it
 	}
 	opened, err := s.enter(ctx, config)
 	switch {
@@ -145,7 +145,8 @@ func (s *Session) issuedDoor(ctx context.Context, c *vault.Credentials) (*door.D
 	return openDoor(ctx,
 		door.Config{Gateway: c.Access.Bastion, GatewayID: c.Access.GatewayID, Network: s.Estate.Network.CIDR.Prefix,
 			KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice, Losses: &s.Interruptions,
-			Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew(), ShutAtRest: s.Estate.ShutsDoor()}})
+			Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew(), ShutAtRest: s.Estate.ShutsDoor(),
+				OnlyCallers: s.Estate.Admin.AdmitCaller && len(s.Estate.Admin.CIDRs) == 0}})
 }
 
 // findKeys finds the user's SSH keys, once. The caller holds mu.

@@ -1,3 +1,6 @@
 package session
 
-var OpenDoor = openDoor
+var (
+	OpenDoor      = openDoor
+	AddressAdvice = addressAdvice
+)

@@ -30,13 +30,11 @@ func (s *Session) admit(ctx context.Context) error {
 		return nil
 	}
 
-	if _, err := s.Bundle(); err != nil { // only an admin opens the way
+	if err := s.checkMayOpen(ctx); err != nil {
 		return err
 	}
-	if s.config.MayOpen != nil && s.outermost().lock.Load() == nil { // a run with the lock has been checked
-		if err := s.config.MayOpen(ctx, s); err != nil {
-			return err
-		}
+	if _, err := s.CallerAddress(ctx); err != nil {
+		return err
 	}
 	if s.Estate.Admin.TalosAPI != estate.TalosAPIOnDemand {
 		s.noticeOnce("the estate runs with admin.talosApi: onDemand, but this file does not set that; " +
@@ -60,6 +58,17 @@ func (s *Session) admit(ctx context.Context) error {
 		s.cloud.Admitted()
 	}
 	return nil
+}
+
+// checkMayOpen returns an error unless the user can change the way to the nodes.
+func (s *Session) checkMayOpen(ctx context.Context) error {
+	if _, err := s.Bundle(); err != nil { // only an admin opens the way
+		return err
+	}
+	if s.config.MayOpen == nil || s.outermost().lock.Load() != nil { // a run with the lock has been checked
+		return nil
+	}
+	return s.config.MayOpen(ctx, s)
 }
 
 // NoteDoor makes the session open and shut a bastion that is shut at rest, even if its own file does not say so.
@@ -92,11 +101,17 @@ func (s *Session) wayName() string {
 	return fmt.Sprintf("way-%x", sha256.Sum256([]byte(strings.Join(place, " "))))
 }
 
-func (s *Session) newPorter(ctx context.Context, e *estate.Estate) (*porter, error) {
+// wayCloud connects to Scaleway for changes to the way to the nodes, which need no lock.
+func (s *Session) wayCloud(ctx context.Context, e *estate.Estate) (*scaleway.Cloud, error) {
 	o := s.API()
 	o.Estate = e
 	o.Decorators = nil
 	cloud, _, err := scaleway.New(ctx, o)
+	return cloud, err
+}
+
+func (s *Session) newPorter(ctx context.Context, e *estate.Estate) (*porter, error) {
+	cloud, err := s.wayCloud(ctx, e)
 	if err != nil {
 		return nil, err
 	}
@@ -112,6 +127,7 @@ func (s *Session) newPorter(ctx context.Context, e *estate.Estate) (*porter, err
 		locked: func() bool { return first.lock.Load() != nil },
 		knocks: s.knocks,
 
+		onlyCallers:   e.Admin.AdmitCaller && len(e.Admin.CIDRs) == 0,
 		interruptions: &s.Interruptions,
 	}
 	if s.Estate.Public() {
@@ -119,20 +135,30 @@ func (s *Session) newPorter(ctx context.Context, e *estate.Estate) (*porter, err
 		p.right = "InstancesFullAccess"
 	}
 
-	p.users, err = door.Share(s.wayName())
-	return p, err
+	if p.users, err = door.Share(s.wayName()); err != nil {
+		return nil, err
+	}
+	if p.caller, err = s.newCallerEntry(cloud); err != nil {
+		p.users.Close()
+		return nil, err
+	}
+	return p, nil
 }
 
 // notAdmitted explains why the way to the nodes could not be opened.
 func (s *Session) notAdmitted(ctx context.Context, err error) error {
-	const what = "cannot open the bastion to admin.cidrs"
 	const why = "admin.talosApi is onDemand, so each command has to change the "
+	whom := "admin.cidrs"
+	if address := s.knownAddress(); address.IsValid() {
+		whom = address.String()
+	}
+	what := "cannot open the bastion to " + whom
 
 	switch {
 	case ctx.Err() != nil:
 		return err
 	case s.Estate.Public():
-		return outcome.CannotTell("cannot open Talos's API to admin.cidrs", why+"security groups",
+		return outcome.CannotTell("cannot open Talos's API to "+whom, why+"security groups",
 			"use an API key with InstancesFullAccess").Because(err)
 	case api.Forbidden(err):
 		return outcome.CannotTell(what, why+"gateway",
@@ -143,12 +169,18 @@ func (s *Session) notAdmitted(ctx context.Context, err error) error {
 }
 
 // admitAhead opens a shut bastion before any node is asked, because that can take longer than a node gets to answer.
+// It also admits the caller of a public estate, who reaches neither API otherwise.
 func (s *Session) admitAhead(ctx context.Context, v *Survey) {
-	if !s.shutsDoor() || v.Reader != nil || v.NoAccess != nil {
+	isShut := s.shutsDoor() || s.Estate.Admin.AdmitCaller
+	if !isShut || v.Reader != nil || v.NoAccess != nil {
 		return
 	}
 
-	defer activity.Begin(ctx, "opening the bastion")()
+	doing := "opening the bastion"
+	if s.Estate.Public() {
+		doing = "opening the security groups"
+	}
+	defer activity.Begin(ctx, doing)()
 	v.Shut = s.Admit(ctx)
 }
 
@@ -187,6 +219,7 @@ func (s *Session) admitAgain(ctx context.Context) {
 	defer s.mu.Unlock()
 
 	s.hadLock = true
+	s.sweepOthers(ctx)
 	if s.porter != nil {
 		s.porter.openForLock(ctx)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/door"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
@@ -23,8 +24,9 @@ const (
 // shutLimit is how long a command that has ended tries to shut the way.
 const shutLimit = time.Minute
 
-// shutNotice is how long closing the door can take before the user is told why the command has not exited.
-const shutNotice = 5 * time.Second
+// shutNotice is how long shutting the way can take before the user gets a warning. An ordinary shutting changes the
+// gateway once or twice, for about five seconds each.
+const shutNotice = 20 * time.Second
 
 // porter keeps the way to the nodes open for one command, and shuts it afterwards.
 type porter struct {
@@ -38,17 +40,22 @@ type porter struct {
 	knocks chan struct{}
 	stop   func() // ends the checks; nil before open
 
+	showShutting func() (end func()) // begins the activity; nil before open
+
+	onlyCallers   bool          // the file has no admin.cidrs
 	interruptions *atomic.Int64 // see Session.Interruptions
 
-	mu  sync.Mutex
-	way scaleway.Switch
+	mu     sync.Mutex
+	way    scaleway.Switch
+	caller *callerEntry // nil if the command has no address of its own
 }
 
 // open opens the way, and keeps it open until leave.
 func (p *porter) open(ctx context.Context) error {
-	if err := p.way.Open(ctx); err != nil {
+	if err := p.admit(ctx); err != nil {
 		return err
 	}
+	p.showShutting = func() func() { return activity.Begin(ctx, "shutting "+p.name) }
 
 	life, cancel := context.WithCancel(context.Background()) // a command still cleans up after Ctrl-C
 	var watching sync.WaitGroup
@@ -58,6 +65,14 @@ func (p *porter) open(ctx context.Context) error {
 		watching.Wait()
 	}
 	return nil
+}
+
+// admit opens the way to the caller and to admin.cidrs.
+func (p *porter) admit(ctx context.Context) error {
+	if _, err := p.caller.add(ctx); err != nil {
+		return err
+	}
+	return p.way.Open(ctx)
 }
 
 // watch reopens the way whenever another command has shut it, until ctx ends.
@@ -89,14 +104,20 @@ func (p *porter) watch(ctx context.Context) {
 func (p *porter) reopen(ctx context.Context) (bool, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.way.Reopen(ctx, p.locked())
+
+	added, err := p.caller.add(ctx)
+	if err != nil {
+		return false, err
+	}
+	reopened, err := p.way.Reopen(ctx, p.locked())
+	return added || reopened, err
 }
 
 // openForLock opens the way for a run that has just taken the lock, and must not wait for the next check.
 func (p *porter) openForLock(ctx context.Context) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := p.way.Open(ctx); err != nil {
+	if err := p.admit(ctx); err != nil {
 		p.notice(p.name + " may be closed for the run that holds the lock: " + err.Error())
 	}
 }
@@ -106,11 +127,18 @@ func (p *porter) openForLock(ctx context.Context) {
 func (p *porter) leave() {
 	if p.stop != nil {
 		p.stop()
+		defer p.showShutting()()
 	}
 	defer p.users.Close()
 
+	slow := time.AfterFunc(shutNotice, func() { p.notice("still shutting " + p.name + "; Ctrl-C might leave it open") })
+	defer slow.Stop()
+
 	ctx, cancel := context.WithTimeout(context.Background(), shutLimit)
 	defer cancel()
+	if !p.withdrawCaller(ctx) {
+		return
+	}
 	if err := p.way.Withdraw(ctx); err != nil {
 		p.notice(p.name + " might still admit ranges of this file that up has not applied: " + err.Error())
 	}
@@ -118,13 +146,11 @@ func (p *porter) leave() {
 	if !p.users.Last() {
 		return
 	}
-	if p.needed(ctx) {
+	if !p.onlyCallers && p.needed(ctx) {
 		p.notice(p.name + " stays open to admin.cidrs, because another run holds the lock")
 		return
 	}
 
-	slow := time.AfterFunc(shutNotice, func() { p.notice("still shutting " + p.name + "; Ctrl-C might leave it open") })
-	defer slow.Stop()
 	if err := p.way.Shut(ctx); err != nil {
 		p.notice(p.name + " might stay open to admin.cidrs") // maintain might not exit for days
 		p.shut(p.notShut(err))
@@ -135,6 +161,20 @@ func (p *porter) leave() {
 	if p.needed(ctx) { // it took the lock just now, and may have found the way still open
 		p.openForLock(ctx)
 	}
+}
+
+// withdrawCaller removes the command's own address, even while another run holds the lock. It reports success.
+func (p *porter) withdrawCaller(ctx context.Context) bool {
+	entry := p.caller
+	p.caller = nil // so that openForLock does not add it again
+
+	err := entry.withdraw(ctx)
+	if err != nil {
+		p.notice(p.name + " might stay open to " + entry.address.String())
+		p.shut(outcome.Fail("could not shut "+p.name+" after the command", err.Error(),
+			advice.Sayf("shut it with `%s`, using an API key with %s", SweepCommand(), p.right)))
+	}
+	return err == nil
 }
 
 func (p *porter) notShut(err error) error {

@@ -44,6 +44,8 @@ type Config struct {
 	Readmit   []string      // people and keys of the file that have left the estate, and may come back
 	InCluster bool          // Path is the volume of maintain's pod
 
+	CallerAddress string // of --caller-address
+
 	DryRun         bool // the checks are those of a run that writes, but no call may
 	RemembersHosts bool // even without Writes, it keeps the record of the hosts that were served
 
@@ -129,6 +131,7 @@ type Session struct {
 
 	knocks     chan struct{} // for the porter
 	shutAtRest atomic.Bool   // see NoteDoor
+	address    ownAddress    // see CallerAddress
 
 	mu          sync.Mutex
 	porter      *porter // nil unless this run has opened the way; see Admit
@@ -258,6 +261,7 @@ func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.C
 			return nil, err
 		}
 		c.Answers = Answers
+		c.CallerAddress = s.knownAddress
 		c.WriteKey = rescue.Keys{LookupEnv: s.config.LookupEnv}.Write
 		s.cloud = c
 	}

@@ -142,7 +142,7 @@ func (v *Survey) Plan() plan.Plan {
 	}
 	p.Notes = slices.Concat(p.Notes, talos.Risks(v.Estate, p), v.Installer.Notes(p), v.Team.Notes(!p.Empty()),
 		customRightsNotes(v.Estate, p, v.Live), lostZoneNotes(p, v.Estate), zoneNotes(p, v.Estate),
-		unsavedDataNotes(p, v.Estate))
+		unsavedDataNotes(p, v.Estate), callerNotes(p, v.Estate), neighbourNotes(p, v.Estate))
 	return p
 }
 
@@ -181,7 +181,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 		return nil, err
 	}
 	v.Reader, _ = s.Credentials() // to open the bundle gives the same error
-	err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory))
+	err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory), s.checkVPC(ctx, v))
 	if r.Upgrade && v.Inventory.HasServers() {
 		v.Graph.Upgrade(v.Estate)
 	}

@@ -90,13 +90,16 @@ func (s *terminal) pipe(script string, more ...string) (string, error) {
 	return string(out), err
 }
 
-// gives runs the script of some applications, and checks its last line.
-func (s *terminal) gives(last string, newKey bool, of ...iam.Application) {
+// gives runs the script of some applications, and checks its summary.
+func (s *terminal) gives(want string, newKey bool, of ...iam.Application) {
 	s.Helper()
 	out, err := s.pipe(iam.Script(s.estate, of, newKey))
-	lines := strings.Split(strings.TrimSpace(out), "\n")
-	if err != nil || !strings.HasPrefix(lines[len(lines)-1], "done: ") || !strings.Contains(lines[len(lines)-1], last) {
-		s.Fatalf("%v; want a last line with %q:\n%s", err, last, out)
+	if err != nil {
+		s.Fatalf("%v:\n%s", err, out)
+	}
+
+	if _, summary, _ := strings.Cut("\n"+out, "\ndone: "); !strings.Contains(summary, want) {
+		s.Fatalf("want a summary with %q:\n%s", want, out)
 	}
 }
 
@@ -133,9 +136,9 @@ func (s *terminal) has(a iam.Application, keys int, kept ...iam.Rule) {
 func TestScriptFollowsTheSecretsOfTheFile(t *testing.T) {
 	s := newTerminal(t)
 	s.estate.Addons.SecretsKey = &file.SecretsKey{Namespace: "apps", Name: "scaleway"}
-	s.gives("new key in the secret staging-secrets); stored keys are in Secret Manager", false, s.needs("secrets"))
+	s.gives("new API key in the secret staging-secrets\nThe secrets are in", false, s.needs("secrets"))
 	s.estate.Services.Secrets = append(s.estate.Services.Secrets, file.SecretContainer{Name: "app/mail"})
-	s.gives("permissions set, key unchanged", false, s.needs("secrets"))
+	s.gives("set its permissions, and kept its API key", false, s.needs("secrets"))
 	s.has(s.needs("secrets"), 1)
 }
 
@@ -149,8 +152,8 @@ func TestScriptCreatesWhatIsMissingAndSetsRights(t *testing.T) {
 	for i := range before {
 		before[i].Grants = []iam.Grant{{Set: "VPCReadOnly"}}
 	}
-	s.gives("staging-storage (new application, new policy, new key in the secret staging-storage)", false, before...)
-	s.gives("staging-ci (permissions set, key unchanged", false, all...)
+	s.gives("staging-storage: created it, gave it a new policy, and stored a new API key", false, before...)
+	s.gives("staging-ci: set its permissions, and kept its API key", false, all...)
 	for _, a := range all {
 		s.has(a, 1)
 	}
@@ -163,8 +166,8 @@ func TestScriptFitsTheLimitOfTheOrganization(t *testing.T) {
 		t.Fatal(err)
 	}
 	apps := []iam.Application{s.needs("storage")}
-	s.gives("your organization limits new keys to 30 days", false, apps...)
-	s.gives("key unchanged", false, apps...)
+	s.gives("Your organization limits new keys to 30 days", false, apps...)
+	s.gives("kept its API key", false, apps...)
 	s.has(apps[0], 1)
 
 	s.hideLimit.Store(true)
@@ -172,7 +175,7 @@ func TestScriptFitsTheLimitOfTheOrganization(t *testing.T) {
 	if err == nil || !strings.Contains(out, "could not be read") || !strings.Contains(out, "add --days") {
 		t.Fatalf("%v: %s", err, out)
 	}
-	s.gives("new key", true, iam.Within(29, apps)...)
+	s.gives("new API key", true, iam.Within(29, apps)...)
 	s.has(apps[0], 2)
 }
 
@@ -190,7 +193,7 @@ func TestScriptKeepsAConditionOfAPolicy(t *testing.T) {
 	if _, err := s.people.SetRules(&iamapi.SetRulesRequest{PolicyID: id, Rules: []*iamapi.RuleSpecs{&rule}}); err != nil {
 		t.Fatal(err)
 	}
-	s.gives("rights NOT set", false, a)
+	s.gives("did NOT set its permissions", false, a)
 	if rules, err := s.people.ListRules(&iamapi.ListRulesRequest{PolicyID: id}); err != nil || rules.Rules[0].Condition != rule.Condition {
 		t.Errorf("the condition is gone: %v, %+v", err, rules)
 	}
@@ -207,10 +210,10 @@ func TestScriptRenewsKeysAndLeavesOtherEstatesAlone(t *testing.T) {
 	longer.Name = "pre" + a.Name
 	longer.Secret = "pre" + a.Secret
 	soon.Days = 20
-	s.gives("new key", false, longer)
-	s.gives("new application", false, soon)
-	s.gives("new key", false, a)
-	s.gives("new key", true, a)
+	s.gives("new API key", false, longer)
+	s.gives("created it", false, soon)
+	s.gives("new API key", false, a)
+	s.gives("new API key", true, a)
 	s.has(a, 3)
 	s.has(longer, 1)
 }
@@ -230,10 +233,10 @@ func TestScriptBesideANamesakeInAnotherProject(t *testing.T) {
 	}
 	own := a
 	own.Name = iam.SuffixedName(a.Name, a.Project)
-	s.gives(own.Name+" (new application, new policy, new key", false, a)
+	s.gives(own.Name+": created it, gave it a new policy, and created a new API key", false, a)
 	s.has(namesake, 1)
 	out, err := s.pipe(namesake.Commands(false)[0], org)
-	if err != nil || !strings.Contains(out, a.Name+" (permissions set, key unchanged") {
+	if err != nil || !strings.Contains(out, a.Name+": set its permissions, and kept its API key") {
 		t.Fatalf("%v: %s", err, out)
 	}
 	s.has(own, 1)
@@ -241,7 +244,7 @@ func TestScriptBesideANamesakeInAnotherProject(t *testing.T) {
 	if err := s.people.DeleteApplication(&iamapi.DeleteApplicationRequest{ApplicationID: first.Applications[0].ID}); err != nil {
 		t.Fatal(err)
 	}
-	s.gives(own.Name+" (permissions set, key unchanged", false, a)
+	s.gives(own.Name+": set its permissions, and kept its API key", false, a)
 }
 
 func TestScriptBesideANamesakeInAnotherRegion(t *testing.T) {
@@ -249,9 +252,9 @@ func TestScriptBesideANamesakeInAnotherRegion(t *testing.T) {
 	paris := s.needs("secrets")
 	s.gives("new policy", false, paris)
 	s.estate.Scaleway.Region = "nl-ams"
-	s.gives("rule for fr-par kept", false, s.needs("secrets"))
+	s.gives("kept its rule for fr-par", false, s.needs("secrets"))
 	s.estate.Services.Secrets = append(s.estate.Services.Secrets, file.SecretContainer{Name: "app/mail"})
-	s.gives("(permissions set, rule for fr-par kept, key unchanged", false, s.needs("secrets"))
+	s.gives(": set its permissions, kept its rule for fr-par, and kept its API key", false, s.needs("secrets"))
 	s.has(s.needs("secrets"), 1, paris.Rules()[1])
 }
 
@@ -263,13 +266,13 @@ func TestAPracticeRebuildTakesNoRight(t *testing.T) {
 
 	// Alone, the estate loses the rights that have left its file, and also the script's own condition.
 	s.estate.Backup.Postgres = false
-	s.gives("(permissions set, key unchanged", false, s.needs("maintain"))
+	s.gives(": set its permissions, and kept its API key", false, s.needs("maintain"))
 	s.has(s.needs("maintain"), 1)
 
 	s.estate.Scaleway.Region = "nl-ams"
 	s.estate.DNS = nil
 	for range 2 {
-		s.gives("DomainsDNSReadOnly kept for the estate in fr-par", false, s.needs("maintain"))
+		s.gives("kept DomainsDNSReadOnly for the estate in fr-par", false, s.needs("maintain"))
 		s.has(s.needs("maintain"), 2, iam.Rule{Sets: []string{"DomainsDNSReadOnly"}})
 	}
 }
@@ -292,7 +295,7 @@ func TestScriptStopsAtEachRefusedCall(t *testing.T) {
 			s := newTerminal(t)
 			a := s.needs("storage")
 			if r.second {
-				s.gives("new key", false, a)
+				s.gives("new API key", false, a)
 			}
 			s.refuse.Store(r.call)
 			out, err := s.pipe(iam.Script(s.estate, []iam.Application{a}, false))

@@ -154,7 +154,9 @@ func (r *Region) build(o Options) (*api.Region, error) {
 		unchecked = &simulated.Assumed
 	}
 	pages := r.namePages()
-	pages["PUT /sim/client"] = balancers
+	client := clientPage{clients: &packets.Clients, admin: o.Seed.Admin, balancers: balancers.SetClient}
+	pages["PUT /sim/client"] = client
+	pages["GET /sim/client"] = client
 	handler := api.New(api.Options{
 		PublicBlock: block, Clock: c, Machines: farm, Metals: metals, Trouble: farm, Balancers: balancers, Gateways: gateways, Databases: databases, Log: o.Log, Host: r.host,
 		Rights: api.Credential{Deny: o.Deny}, Default: o.Access.Project, Unchecked: unchecked, PublicRange: routed,

@@ -65,6 +65,9 @@ func (c *Cluster) relabelling(k kube.Node) relabelling {
 	})
 	maps.Copy(r.labels, r.compare(kindLabel, constants.AnnotationOwnedLabels, k.Object.Labels, want.Labels))
 	r.taints = r.compare(kindTaint, constants.AnnotationOwnedTaints, taints, want.Taints)
+	if !k.Silent && kube.Released(&k.Object) { // its server was started again, or a restore has brought the taint back
+		r.taints[kube.ReleaseTaint.Key] = nil
+	}
 	return r
 }
 

@@ -41,7 +41,7 @@ func (v DeletedVolume) fate() string {
 	case v.Forever:
 		return "kept until you delete it"
 	case v.Needed:
-		return "kept until you restore it or give it up"
+		return "kept until you restore it or accept the loss"
 	case v.KeptUntil.IsZero():
 		return "kept"
 	case v.Limit != "":

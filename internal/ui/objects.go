@@ -93,6 +93,9 @@ func foldedText(first plan.Object, kinds []string) string {
 // foldedDetail is the Detail of an action, with one line for many objects that have the same change.
 func foldedDetail(a plan.Action) (lines []string) {
 	for _, l := range folded(a) {
+		if name, isMissing := strings.CutSuffix(l.text, ": does not exist"); isMissing { // that would read as an error
+			l.text = name + ": is created"
+		}
 		lines = append(lines, l.text)
 	}
 	return lines

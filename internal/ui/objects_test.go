@@ -95,7 +95,7 @@ func TestARenamedAddOnNeitherCreatesNorDeletes(t *testing.T) {
 	p := plan.Plan{Estate: "shop", Actions: []plan.Action{renamed, removal("apps", plan.None)}}
 	planSays(t, Options{}, p, "takes over 4 objects", "no object is deleted", "nothing is lost", "!new", "!deletes:")
 	p.Actions[0].Changes[0].Want = "5"
-	planSays(t, Options{}, p, "1 object is new")
+	planSays(t, Options{}, p, "adds 1 object")
 }
 
 func TestAPlanThatUpWouldRefuseIsNotUpToDate(t *testing.T) {

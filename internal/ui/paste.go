@@ -6,7 +6,7 @@ import (
 )
 
 var (
-	adviceLabel   = regexp.MustCompile(`^ +do: +`)
+	adviceLabel   = regexp.MustCompile(`^ +(?:do|or): +`)
 	quotedCommand = regexp.MustCompile(" ?`((?:bastide|kubectl|scw|talosctl) [^`]+)`(?:[,;.] ?|$)")
 )
 

@@ -30,6 +30,12 @@ func withoutPodSettings(lines []line) []line {
 	})
 }
 
+// leftOutOfPlan reports whether withoutPodSettings removes the line of an action from the short plan.
+func leftOutOfPlan(a plan.Action, actions []plan.Action) bool {
+	isItsLine := func(l line) bool { return l.kind == string(a.Step.Kind) && slices.Contains(l.names, a.Step.Name) }
+	return onlyUpdatesPodSettings(a) && !slices.ContainsFunc(shorten(actions), isItsLine)
+}
+
 // nameSettings keeps the pod's settings from looking like a credential among other details.
 func nameSettings(details []string) (out []string) {
 	for _, line := range details {

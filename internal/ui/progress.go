@@ -69,7 +69,7 @@ func (t *text) newProgress(title string, total int) *textProgress {
 	}
 
 	if title != "" && !t.brief.Load() {
-		t.Notice(title)
+		t.Notice("starting: " + title)
 	}
 	return a
 }
@@ -193,7 +193,7 @@ func (a *textProgress) Start(step string) {
 	defer a.mu.Unlock()
 	now := a.t.o.Now()
 	a.running = append(a.running, running{step: step, since: now, silent: now})
-	if isFirst := a.groups.start(step, now); !isFirst || a.t.o.Live {
+	if isFirst := a.groups.start(step, now); !isFirst || a.t.o.Live || a.groups.of(step).hidden {
 		a.draw()
 		return
 	}
@@ -225,7 +225,7 @@ func (a *textProgress) Done(step string, took time.Duration) {
 	defer a.mu.Unlock()
 	a.forget(step)
 	group := a.groups.of(step)
-	if !group.finish(step) {
+	if !group.finish(step) || group.hidden {
 		a.draw()
 		return
 	}
@@ -246,7 +246,7 @@ func (a *textProgress) Failed(step string, took time.Duration, err error) {
 		}
 	}
 
-	if group := a.groups.of(step); !group.broken {
+	if group := a.groups.of(step); !group.broken && !group.hidden {
 		group.broken = true
 		a.failed++
 	}
@@ -263,7 +263,7 @@ func (a *textProgress) Skipped(step, why string) {
 	defer a.mu.Unlock()
 	a.forget(step)
 	group := a.groups.of(step)
-	if group.broken {
+	if group.broken || group.hidden {
 		return
 	}
 

@@ -16,11 +16,12 @@ type stepGroup struct {
 	started bool
 	since   time.Time
 	broken  bool // a step failed or was skipped
+	hidden  bool // the short plan leaves it out, so it is shown only if it is slow or fails
 }
 
 // stepGroups divides the steps of a run into groups. The zero value puts each step into its own group.
 type stepGroups struct {
-	all    []*stepGroup
+	all    []*stepGroup // without the hidden ones
 	byStep map[string]*stepGroup
 	needs  map[string][]string
 }
@@ -39,7 +40,7 @@ func groupSteps(actions []plan.Action) stepGroups {
 				name = itemName(wholeOf(a, actions))
 			}
 			if byName[name] == nil {
-				byName[name] = &stepGroup{name: name}
+				byName[name] = &stepGroup{name: name, hidden: leftOutOfPlan(a, actions)}
 				groups.all = append(groups.all, byName[name])
 			}
 
@@ -48,6 +49,8 @@ func groupSteps(actions []plan.Action) stepGroups {
 			groups.needs[a.Step.ID] = a.Step.Needs
 		}
 	}
+
+	groups.all = slices.DeleteFunc(groups.all, func(g *stepGroup) bool { return g.hidden })
 	return groups
 }
 

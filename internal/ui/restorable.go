@@ -60,6 +60,10 @@ func (r *Restorable) backups() string {
 	if r.Point.State == SavedOff {
 		return line
 	}
+	if r.Copy.State == SavedOff {
+		return line + "; off-site copies are " + r.Copy.text()
+	}
+
 	line += "; off-site copies: " + r.Copy.text()
 	if r.Copy.State == SavedWhole && r.Copy.leftOut() != "" {
 		line += ", without " + r.Copy.leftOut()

@@ -71,7 +71,7 @@ func newValues(a plan.Action) string {
 		} else if c.Unknown == "" && c.Want != "" && c.Want != a.Step.Name && !reference(c.Want) &&
 			!isHash(hash.FindString(c.Want)) &&
 			(!chosen || slices.Contains(only, c.Attribute)) {
-			values = append(values, c.Attribute+" "+c.Want)
+			values = append(values, plainValue(a.Step.Kind, c))
 		}
 	}
 	return strings.Join(values, ", ")
@@ -101,9 +101,12 @@ func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) 
 		return "its configuration changes", true
 	case attributeOf(blueprint.KindAddOn, blueprint.ObjectsAttribute):
 		want, _ := strconv.Atoi(c.Want)
-		of := " of " + Plural(have.Objects, "object", "objects")
-		text = join(some(have.Differ, of[1:]+" changes", of[1:]+" change"),
-			some(want-have.Objects-taken, "object is new", "objects are new"))
+		if have.Differ > 0 {
+			text = "changes " + strconv.Itoa(have.Differ) + " of " + Plural(have.Objects, "object", "objects")
+		}
+		if added := want - have.Objects - taken; added > 0 {
+			text = join(text, "adds "+Plural(added, "object", "objects"))
+		}
 		if taken > 0 {
 			text = join(text, "takes over "+Plural(taken, "object", "objects"))
 		}

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -100,22 +101,21 @@ func newNode(steps []plan.Action) (line, bool) {
 		l.details = append(l.details, a.Detail...)
 	}
 	var words []string
-	add := func(kind blueprint.Kind, label, attribute string) {
+	add := func(kind blueprint.Kind, format, attribute string) {
 		for _, a := range of[kind] {
 			if v := wanted(a, attribute); v != "" {
-				words = append(words, label+v)
+				words = append(words, fmt.Sprintf(format, v))
 			}
 		}
 	}
-	add(blueprint.KindServer, "", "type")
-	add(blueprint.KindMetalServer, "", "type")
-	add(blueprint.KindMetalServer, "billed ", "billing")
-	add(blueprint.KindMetalServer, "", "bandwidth option")
-	add(blueprint.KindVolume, "", "size")
-	add(blueprint.KindMetalDisk, "disk ", "disk")
-	add(blueprint.KindServer, "", "zone")
-	add(blueprint.KindMetalServer, "", "zone")
-	add(blueprint.KindAddress, "", "address")
+	add(blueprint.KindServer, "%s", "type")
+	add(blueprint.KindMetalServer, "%s", "type")
+	add(blueprint.KindMetalServer, "billed %s", "billing")
+	add(blueprint.KindMetalServer, "%s", "bandwidth option")
+	add(blueprint.KindVolume, "%s disk", "size")
+	add(blueprint.KindMetalDisk, "disk %s", "disk")
+	add(blueprint.KindServer, "%s", "zone")
+	add(blueprint.KindMetalServer, "%s", "zone")
 	if len(of[blueprint.KindPublicIP]) > 0 {
 		words = append(words, "public address")
 	}
@@ -180,7 +180,7 @@ var shownAttributes = map[blueprint.Kind][]string{
 	blueprint.KindCredentials: {"role", "talos"}, blueprint.KindEtcdBootstrap: {"snapshot"},
 	blueprint.KindGateway:       {"type", "bastion ranges"},
 	blueprint.KindSecurityGroup: {"inbound default"}, blueprint.KindLoadBalancer: {"type", "private"},
-	blueprint.KindPostgresUser: {"admin", "privileges"},
+	blueprint.KindPostgresUser: {"admin", "privileges"}, blueprint.KindPostgresSecret: {"path"},
 }
 
 func lineOf(a plan.Action) line {
@@ -201,6 +201,8 @@ func lineOf(a plan.Action) line {
 		}
 	case onlyCreates(a) && a.Step.Kind == blueprint.KindEtcdBootstrap && l.what == "":
 		l.what = "starts the cluster"
+	case onlyCreates(a) && a.Step.Kind == blueprint.KindPodRegistry:
+		l.what = "stores bastide's container image"
 	case a.Op == plan.Update && a.Disruption == plan.Brief:
 		l.what = strings.TrimSpace("brief interruption  " + l.what)
 	case a.Op == plan.Refuse, a.Op == plan.Unknown, a.Disruption != plan.None && a.Disruption != "":

@@ -72,6 +72,15 @@ func (t *text) lines(text string) (n int) {
 	return n
 }
 
+// adviceLines gives an alternative its own line, so that nobody takes it for a second step.
+func adviceLines(a advice.Advice) string {
+	first, alternative := a.Choices()
+	if alternative == "" {
+		return "  do: " + first + "\n"
+	}
+	return "  do: " + first + "\n  or: " + alternative + "\n"
+}
+
 // problems prints each with its advice. Advice that the next one shares is printed after that.
 func (t *text) problems(s Status) string {
 	var shown []problem.Problem
@@ -87,7 +96,7 @@ func (t *text) problems(s Status) string {
 		b.WriteString(t.paint.red("problem: ") + p.Text() + "\n")
 		shared := i+1 < len(shown) && shown[i+1].Advice.Text == p.Advice.Text
 		if !p.Advice.IsZero() && (s.Verbose || !shared) {
-			b.WriteString("  do: " + p.Advice.Text + "\n")
+			b.WriteString(adviceLines(p.Advice))
 		}
 		for _, c := range p.Consequences {
 			if s.Verbose {

@@ -88,7 +88,8 @@ func (dr *Drainer) UncordonLeft(ctx context.Context, nodes []kube.Node) error {
 func (dr *Drainer) CordonedByOthers(nodes []kube.Node) []string {
 	var out []string
 	for _, k := range nodes {
-		if _, asked := dr.node(k.Name); asked && !k.Schedulable && !k.CordonedHere() {
+		lasts := !k.Schedulable && !k.CordonedHere() && !k.CordonedByTalos()
+		if _, asked := dr.node(k.Name); asked && lasts {
 			out = append(out, fmt.Sprintf("%s takes no new pods: %s cordoned it. To undo that: %s",
 				shell.Word(k.Name), Cordoner(k), uncordonCommand(k.Name)))
 		}
@@ -101,6 +102,8 @@ func Cordoner(n kube.Node) string {
 	switch {
 	case n.CordonedHere():
 		return "an interrupted run of bastide"
+	case n.CordonedByTalos():
+		return "Talos"
 	case n.CordonedBy == byUser:
 		return "`bastide node cordon`"
 	case n.CordonedBy == "":

@@ -62,7 +62,7 @@ func (dr *Drainer) forget(ctx context.Context, api *kube.Client, node string, go
 func collect(ctx context.Context, api *kube.Client, node string) {
 	pods, _ := podsOn(ctx, api, node)
 	for _, p := range pods {
-		if !p.stays() {
+		if !p.stays() || p.controller() == "DaemonSet" { // a DaemonSet counts the node until that pod is gone
 			_ = api.DeletePodNow(ctx, p.Namespace, p.Name, p.UID)
 		}
 	}

@@ -232,7 +232,7 @@ func (c Contents) setByHand() (out []string) {
 			}
 		}
 	}
-	if n.Spec.Unschedulable && !c.Node.CordonedHere() {
+	if n.Spec.Unschedulable && !c.Node.CordonedHere() && !c.Node.CordonedByTalos() {
 		out = append(out, "its cordon")
 	}
 	return out

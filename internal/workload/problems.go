@@ -66,7 +66,7 @@ func (dr *Drainer) CordonedNodes(ctx context.Context) ([]problem.Problem, error)
 	var out []problem.Problem
 	for _, item := range items {
 		n := kube.NodeOf(item)
-		if _, inFile := dr.node(n.Name); inFile && !n.Schedulable {
+		if _, inFile := dr.node(n.Name); inFile && !n.Schedulable && !n.CordonedByTalos() {
 			out = append(out, problem.Problem{
 				What:   "node " + n.Name + " takes no new pods",
 				Why:    Cordoner(n) + " cordoned it",

@@ -23,7 +23,7 @@ var shortcuts = map[string]string{
 	"values":          ` TestAWrongValueCostsOneNode$`,
 	"tofu":            `^stories TestTofu$`,
 	"judge":           `^internal/sim/judge TestRealNodes$`,
-	"life":            `^stories Test(Life|Try|Rotation|WholeRotation|NewForm|Public|Restores|Maintain|Monitoring|Operator|WALArchive)OnRealNodes$`,
+	"life":            `^stories Test(Life|Try|Rotation|WholeRotation|NewForm|Public|Restores|Release|Maintain|Monitoring|Operator|WALArchive)OnRealNodes$`,
 	"getting-started": `^stories TestScenes/(road|init-rehearses|download-upgrade)$`,
 }
 

@@ -1,4 +1,5 @@
 {{- with .Edge -}}
+{{- if .OrdersCertificates -}}
 apiVersion: cert-manager.io/v1
 kind: ClusterIssuer
 metadata: {name: {{.ACME.Issuer}}}
@@ -17,16 +18,21 @@ spec:
           gatewayHTTPRoute:
             serviceType: ClusterIP # the default opens a node port
             parentRefs: [{group: gateway.networking.k8s.io, kind: Gateway, namespace: bastide-edge, name: edge, sectionName: http}]
+{{- end}}
 {{- $issuer := .ACME.Issuer}}
 {{- range .Hosts}}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata: {name: {{json .Name}}, namespace: bastide-edge{{if .External}}, annotations: {bastide/dns: external}{{end}}}
+metadata: {name: {{json .PlainName}}, namespace: bastide-edge{{if .External}}, annotations: {bastide/dns: external}{{end}}}
 spec:
-  secretName: {{json .Name}}
+  secretName: {{json .PlainName}}
   dnsNames: [{{json .Name}}]
   privateKey: {algorithm: ECDSA, rotationPolicy: Always}
+{{- with .Issuer}}
+  issuerRef: {group: cert-manager.io, kind: Issuer, name: {{json .}}}
+{{- else}}
   issuerRef: {group: cert-manager.io, kind: ClusterIssuer, name: {{$issuer}}}
+{{- end}}
 {{- end}}
 {{- end}}

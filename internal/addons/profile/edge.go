@@ -32,6 +32,8 @@ type edgeValues struct {
 	Balancer       map[string]string
 	Authorities    string // in base64
 
+	WildcardGateways map[string][]estate.EdgeHost // their hosts by their names
+
 	Rules, Warnings        []edgeingress.Validation
 	Visible, LosesClass    string // see edgeingress
 	Mutates                bool   // Kubernetes has MutatingAdmissionPolicy
@@ -41,7 +43,7 @@ type edgeValues struct {
 
 // edgeRoute leads a host to its Service.
 type edgeRoute struct {
-	Host string
+	Host estate.EdgeHost
 	estate.Backend
 }
 
@@ -75,9 +77,13 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	if v.Cilium {
 		v.Class = "cilium"
 	}
+	v.WildcardGateways = map[string][]estate.EdgeHost{}
 	for _, h := range g.Hosts {
 		if b, ok := h.Backend(); ok {
-			v.Routes = append(v.Routes, edgeRoute{h.Name, b})
+			v.Routes = append(v.Routes, edgeRoute{h, b})
+		}
+		if h.IsWildcard() {
+			v.WildcardGateways[h.Gateway()] = append(v.WildcardGateways[h.Gateway()], h)
 		}
 	}
 	if g.OnControlPlane {

@@ -35,20 +35,16 @@ spec:
 {{- end}}
   listeners:
     - {name: http, protocol: HTTP, port: 80, allowedRoutes: {namespaces: {from: Same}}}
-{{- range .Hosts}}
-    - name: {{json .Name}}
-      hostname: {{json .Name}}
-      protocol: HTTPS
-      port: 443
-      tls: {mode: Terminate, certificateRefs: [{group: "", kind: Secret, name: {{json .Name}}}]}
-      allowedRoutes:
-{{- with .RouteNamespace}}
-        # It can be a tenant's. Before Traefik 3.7.3, the method of a GRPCRoute could match other hosts.
-        kinds: [{group: gateway.networking.k8s.io, kind: HTTPRoute}]
-        namespaces: {from: Selector, selector: {matchLabels: {kubernetes.io/metadata.name: {{json .}}}}}
-{{- else}}
-        namespaces: {from: Selector, selector: {matchExpressions: [{key: bastide/tenant, operator: DoesNotExist}]}}
-{{- end}}
+{{- range .NamedHosts}}{{template "listener" .}}{{end}}
+{{- range $name, $hosts := .WildcardGateways}}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: {{$name}}, namespace: bastide-edge}
+spec:
+  gatewayClassName: bastide-edge
+  listeners:
+{{- range $hosts}}{{template "listener" .}}{{end}}
 {{- end}}
 ---
 # The routes of cert-manager's challenges have exact paths, so they win.
@@ -64,10 +60,10 @@ spec:
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
-metadata: {name: {{json .Host}}, namespace: {{json .Namespace}}}
+metadata: {name: {{json .Host.PlainName}}, namespace: {{json .Namespace}}}
 spec:
-  parentRefs: [{group: gateway.networking.k8s.io, kind: Gateway, namespace: bastide-edge, name: edge, sectionName: {{json .Host}}}]
-  hostnames: [{{json .Host}}]
+  parentRefs: [{group: gateway.networking.k8s.io, kind: Gateway, namespace: bastide-edge, name: {{.Host.Gateway}}, sectionName: {{json .Host.PlainName}}}]
+  hostnames: [{{json .Host.Name}}]
   rules:
     - matches: [{path: {type: PathPrefix, value: /}}]
       backendRefs: [{group: "", kind: Service, name: {{json .Name}}, port: {{.Port}}, weight: 1}]
@@ -97,4 +93,23 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: bastide-edge}
 spec: {policyName: bastide-edge, validationActions: [Deny]}
+{{- end}}
+{{- define "listener"}}
+    - name: {{json .PlainName}}
+      hostname: {{json .Name}}
+      protocol: HTTPS
+      port: 443
+      tls: {mode: Terminate, certificateRefs: [{group: "", kind: Secret, name: {{json .PlainName}}}]}
+      allowedRoutes:
+{{- if or .Tenants .RouteNamespace}}
+        # It can be a tenant's. Before Traefik 3.7.3, the method of a GRPCRoute could match other hosts.
+        kinds: [{group: gateway.networking.k8s.io, kind: HTTPRoute}]
+{{- end}}
+{{- if .Tenants}}
+        namespaces: {from: Selector, selector: {matchExpressions: [{key: bastide/tenant, operator: Exists}]}}
+{{- else if .RouteNamespace}}
+        namespaces: {from: Selector, selector: {matchLabels: {kubernetes.io/metadata.name: {{json .RouteNamespace}}}}}
+{{- else}}
+        namespaces: {from: Selector, selector: {matchExpressions: [{key: bastide/tenant, operator: DoesNotExist}]}}
+{{- end}}
 {{- end}}

@@ -1,6 +1,8 @@
 package profile
 
 import (
+	"slices"
+
 	"bastide/internal/estate"
 	edgeingress "bastide/internal/estate/ingress"
 )
@@ -13,7 +15,7 @@ func ingressArgs(e *estate.Estate) []string {
 	const provider = "--providers.kubernetesingress."
 	status := "publishedservice=" + estate.EdgeNamespace + "/" + estate.EdgeName
 	if e.Public() { // Argo CD waits for any address in an Ingress's status
-		status = "hostname=" + e.Edge.Hosts[0].Name
+		status = "hostname=" + slices.Concat(e.Edge.NamedHosts(), e.Edge.Wildcards())[0].PlainName()
 	}
 	return []string{
 		provider + "ingressclass=" + edgeingress.Class,

@@ -73,7 +73,14 @@ func MaintainObjects(e *estate.Estate, f Facts) ([]*kube.Object, error) {
 		v.Image.Arch = cmp.Or(v.Image.Arch, e.Nodes()[0].Arch(), "amd64")
 		v.PullSecret = fmt.Sprintf(`{"auths":{%q:{"username":"nologin","password":%q}}}`, host, key.Secret.Reveal())
 	}
-	return v.render()
+
+	objects, err := v.render()
+	if err != nil || !e.PodFreesVolumes() {
+		return objects, err
+	}
+
+	rights, err := rbac.ReleaseRights(kube.ReleaseTaint)
+	return append(objects, rights...), err
 }
 
 func (v podValues) render() ([]*kube.Object, error) {

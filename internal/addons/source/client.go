@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -174,6 +175,18 @@ func words(h http.Header, text []byte) string {
 	return line[:min(len(line), 300)]
 }
 
+// causeOf says why a download failed. It rewords a failed lookup, because Go's error repeats the host three times.
+func causeOf(c Chart, err error) string {
+	lookup, isLookup := errors.AsType[*net.DNSError](err)
+	switch {
+	case !isLookup:
+		return c.Repository + ": " + withoutLogins(err.Error())
+	case lookup.IsNotFound:
+		return "this machine's DNS has no address for " + lookup.Name
+	}
+	return "this machine could not look up " + lookup.Name + ": " + lookup.Err
+}
+
 func (d *client) explain(c Chart, err error) error {
 	var explained *outcome.Error
 	switch {
@@ -186,7 +199,7 @@ func (d *client) explain(c Chart, err error) error {
 	if c.Name == "" {
 		do, other = "check its address", "or download it yourself, and write its path instead"
 	}
-	why := c.Repository + ": " + withoutLogins(err.Error())
+	why := causeOf(c, err)
 	var closed *deniedError
 	switch {
 	case errors.As(err, &closed):

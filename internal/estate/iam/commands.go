@@ -65,8 +65,8 @@ func (a Application) calls(space string) string {
 // before it runs any of it, so a truncated script does nothing, and no command can read the script as its input.
 func inSubshell(name, project, region, preamble string, newKey bool, calls string) string {
 	return fmt.Sprintf(
-		"(\nset -eu +x # a trace would show keys\n%sPROJECT=%s REGION=%s NEW_KEY=%t ESTATE=%s\n\n%s%s\nprintf 'done: "+
-			"%%s%%s\\n' \"$MADE\" \"$WHERE$LIMITED\"\n) </dev/null\n",
+		"(\nset -eu +x # a trace would show keys\n%sPROJECT=%s REGION=%s NEW_KEY=%t ESTATE=%s\n\n%s%s\n"+
+			"summarize\n) </dev/null\n",
 		preamble, shell.Word(project), shell.Word(region), newKey, shell.Word(name), functions, calls)
 }
 

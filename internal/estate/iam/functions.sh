@@ -13,7 +13,7 @@ application() {
     "move those rules to a policy with another name"
   [ -z "$APP" ] || return 0
   APP=$(scw iam application create name="$NAME" description="$2" tags.0=bastide -o template='{{ .ID }}')
-  NEW='new application, '
+  NEW='created it, '
 }
 
 # look_up NAME sets APP and POLICY. HERE and ELSEWHERE say in which projects that policy gives rights.
@@ -44,10 +44,10 @@ policy() {
   if [ "$ID" ]; then
     scw iam rule update "$ID" "$@" >/dev/null
     scw iam policy update "$ID" application-id="$APP" >/dev/null
-    NEW="${NEW}permissions set"
+    NEW="${NEW}set its permissions"
   else
     scw iam policy create name="$NAME" application-id="$APP" description="rights of $NAME" tags.0=bastide "$@" >/dev/null
-    NEW="${NEW}new policy"
+    NEW="${NEW}gave it a new policy"
   fi
 }
 
@@ -68,7 +68,7 @@ set_rules() {
       sed -E '/^resource\.locality\.startsWith\("[a-z-]+"\) && \((resource\.name( == "[^"]*"|\.startsWith\("[^"]*"\))( \|\| )?)+\)$/d')
   fi
   case $BY_HAND in *[![:space:]]*)
-    NEW="${NEW}rights NOT set, because its rules have a condition: compare them with this script"
+    NEW="${NEW}did NOT set its permissions (its rules have a condition, so compare them with this script)"
     return
     ;;
   esac
@@ -80,7 +80,7 @@ set_rules() {
     LAST=$((LAST + 1))
     set -- "$@" "rules.$LAST.project-ids.0=$PROJECT" "rules.$LAST.condition=$CONDITION" \
       "rules.$LAST.permission-set-names.0=SecretManagerSecretAccess"
-    KEPT="$KEPT, rule for $PLACE kept"
+    KEPT="$KEPT, kept its rule for $PLACE"
   done <<END
 $CONDITIONS
 END
@@ -99,13 +99,13 @@ END
       fi
       set -- "$@" "rules.$LAST.permission-set-names.$COUNT=$SET"
       COUNT=$((COUNT + 1))
-      KEPT="$KEPT, $SET kept for $NAMESAKE"
+      KEPT="$KEPT, kept $SET for $NAMESAKE"
     done
   done <<END
 $ALL
 END
   scw iam rule update "$POLICY" "$@" >/dev/null
-  NEW="${NEW}permissions set$KEPT"
+  NEW="${NEW}set its permissions$KEPT"
 }
 
 # find_namesake sets NAMESAKE if another region has a stored key of an estate of this name, or does not answer.
@@ -134,18 +134,18 @@ shown_key() {
   life "$1"
   lasting
   if [ "$LASTING" ]; then
-    made "key unchanged, --new-key creates another"
+    made "kept its API key (--new-key creates another)"
     return
   fi
   create_key
-  made "new key, shown above"
+  made "created a new API key, shown above"
 }
 
 # stored_key DAYS SECRET puts a new key into Secret Manager, unless the one there lasts.
 # The description of a version is its access key.
 stored_key() {
   life "$1"
-  WHERE='; stored keys are in Secret Manager, where bastide up reads them'
+  WHERE='The secrets are in Scaleway Secret Manager, and bastide up reads the keys from there.'
   ALL=$(scw secret secret list name="$2" project-id="$PROJECT" region="$REGION" -o template='{{ .ID }} {{ .Name }}')
   pick "$2"
   SECRET=$ID
@@ -155,7 +155,7 @@ stored_key() {
     lasting
     for ACCESS in $LASTING; do
       if [ "$ACCESS" = "${STORED#* }" ]; then
-        made "key unchanged in the secret $2"
+        made "kept its API key, which is in the secret $2"
         return
       fi
     done
@@ -171,7 +171,7 @@ stored_key() {
     scw iam api-key delete "$ACCESS" >/dev/null
     fail "the new key of $NAME could not be stored, so it was deleted"
   fi
-  made "new key in the secret $2"
+  made "stored a new API key in the secret $2"
 }
 
 # life DAYS sets LIFE to the seconds that a new key lives. It stays a little below the
@@ -183,7 +183,7 @@ life() {
     LIFE=$MOST
     SPAN="$((LIMIT / 86400)) days"
     [ "$LIMIT" -ge 172800 ] || SPAN="$((LIMIT / 60)) minutes"
-    LIMITED="; your organization limits new keys to $SPAN"
+    LIMITED="Your organization limits new keys to $SPAN."
   fi
 }
 
@@ -224,11 +224,19 @@ $ALL
 END
 }
 
-made() { MADE="$MADE${MADE:+; }$NAME ($NEW, $1)"; }
+made() { MADE=$(printf '%s\n  %s: %s, and %s' "$MADE" "$NAME" "$NEW" "$1"); }
+
+# summarize prints what the script has done.
+summarize() {
+  printf 'done: the script has set up these IAM applications:%s\n' "$MADE"
+  [ -z "$WHERE" ] || printf '%s\n' "$WHERE"
+  [ -z "$LIMITED" ] || printf '%s\n' "$LIMITED"
+}
+
 fail() { printf 'error: %s\n' "$*" >&2; exit 1; }
 
 NAME= MADE= WHERE= LIMITED= NAMESAKE= SEARCHED=
-trap '[ $? = 0 ] || printf "stopped%s; correct the error above and run this again%s\n" "${NAME:+ at $NAME}" "${MADE:+; done: $MADE}" >&2' EXIT
+trap '[ $? = 0 ] || printf "stopped%s; correct the error above and run this again%s\n" "${NAME:+ at $NAME}" "${MADE:+. These are done:$MADE}" >&2' EXIT
 
 # scw calls nothing without an organization. If none is set, any ID will do to ask for the project's.
 ORGANIZATION=${SCW_DEFAULT_ORGANIZATION_ID:-$(scw config get default-organization-id 2>/dev/null || true)}

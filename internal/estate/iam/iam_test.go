@@ -180,9 +180,9 @@ func TestWhichKeysAreRenewed(t *testing.T) {
 		limit, age, left int // in days
 		want             string
 	}{
-		{0, 332, 32, "key unchanged"}, {0, 334, 30, "new key"}, {0, 0, 20, "new key"},
-		{30, 10, 20, "key unchanged"}, {30, 20, 10, "new key"}, {30, 340, 25, "new key"},
-		{1, 0, 1, "key unchanged"}, {1, 2, -1, "new key"},
+		{0, 332, 32, "kept its API key"}, {0, 334, 30, "new API key"}, {0, 0, 20, "new API key"},
+		{30, 10, 20, "kept its API key"}, {30, 20, 10, "new API key"}, {30, 340, 25, "new API key"},
+		{1, 0, 1, "kept its API key"}, {1, 2, -1, "new API key"},
 	} {
 		script := fmt.Sprintf(scw, c.limit*86400, -c.age*86400, c.left*86400) + Application{Name: "a", Days: KeyDays}.Commands(false)[0]
 		if out, err := exec.CommandContext(t.Context(), "sh", "-c", script).CombinedOutput(); err != nil || !strings.Contains(string(out), c.want) {

@@ -48,7 +48,7 @@ func Protects(annotations map[string]string) bool {
 
 func rules(e *estate.Estate) []rule {
 	var owners []string
-	for _, h := range e.Edge.Hosts {
+	for _, h := range e.Edge.NamedHosts() {
 		owners = append(owners, fmt.Sprintf("%q: %q", h.Name, h.RouteNamespace()))
 	}
 	hosts := "{" + strings.Join(owners, ", ") + "}"
@@ -80,7 +80,7 @@ func collisions(e *estate.Estate) []rule {
 		return nil
 	}
 	var named, conditions []string
-	for _, h := range e.Edge.Hosts {
+	for _, h := range e.Edge.NamedHosts() {
 		if namespace := h.RouteNamespace(); namespace != "" && !slices.Contains(named, namespace) {
 			named = append(named, namespace)
 			conditions = append(conditions,

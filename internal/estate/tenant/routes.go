@@ -45,41 +45,105 @@ const noRegularExpression = `object.spec.?rules.orValue([]).all(rule, rule.?matc
 // routeGuard keeps a tenant's routes on the tenant's own hosts. The edge's listeners do that too, but they ignore a
 // route without an error, and another Gateway of the cluster's owner may accept routes from any namespace.
 func routeGuard(g estate.Edge) guard {
-	hosts := map[string][]string{}
-	for _, h := range g.Hosts {
-		if namespace := h.RouteNamespace(); namespace != "" {
-			hosts[namespace] = append(hosts[namespace], h.Name)
-		}
-	}
-	var entries []string
-	for _, namespace := range slices.Sorted(maps.Keys(hosts)) {
-		entries = append(entries, fmt.Sprintf("%q: %s", namespace, list(hosts[namespace]...)))
-	}
-	edge := fmt.Sprintf(`p.?group.orValue(%q) == %[1]q && p.?kind.orValue('Gateway') == 'Gateway' &&
-		p.?namespace.orValue('') == %q && p.name == %q`, gatewayGroup, estate.EdgeNamespace, estate.EdgeName)
-	return guard{
+	routes := guard{
 		name:      RoutesPolicy,
 		resources: []admission.NamedRuleWithOperations{writes(gatewayGroup, "httproutes")},
-		only:      "(oldObject == null || object.spec != oldObject.spec) && !" + mayEverywhere("create"),
+		only:      changesRoute + " && !" + mayEverywhere("create"),
 		variables: []admission.Variable{
-			variable("hosts", "dyn({"+strings.Join(entries, ", ")+"})[?request.namespace].orValue([])"),
+			variable("hosts", ofNamespace(g.NamedHosts())),
 			variable("parents", "object.spec.?parentRefs.orValue([])"),
 		},
 		checks: []check{
-			{"size(variables.hosts) > 0",
-				"this tenant has no host; ask the owner of the cluster to name its namespace in edge.hosts"},
-			{"size(variables.parents) > 0 && variables.parents.all(p, " + edge + ")",
-				fmt.Sprintf("a tenant's route belongs to the edge; write parentRefs: [{name: %s, namespace: %s}]", estate.EdgeName,
-					estate.EdgeNamespace)},
-			{"variables.parents.all(p, !has(p.sectionName) || p.sectionName in variables.hosts)",
-				"each listener of the edge has the name of its host, and this one is not the tenant's; remove sectionName"},
-			{"object.spec.?hostnames.orValue([]).all(host, host in variables.hosts)",
-				"a tenant's route takes only the hosts that edge.hosts gives its namespace; write those, " +
-					"or remove hostnames for all of them"},
+			{"size(variables.hosts) > 0", noHost},
+			{"size(variables.parents) > 0 && variables.parents.all(p, " + isGateway(estate.EdgeName) + ")", toEdge},
+			{"variables.parents.all(p, !has(p.sectionName) || p.sectionName in variables.hosts)", foreignListener},
+			{"object.spec.?hostnames.orValue([]).all(host, host in variables.hosts)", foreignHost},
 			{noRegularExpression, "the edge's proxy serves all hosts, and regular expressions can fill its memory; " +
 				"match with type: Exact, or a path with type: PathPrefix"},
 		},
 	}
+
+	if len(g.Wildcards()) > 0 {
+		return withWildcards(routes, g)
+	}
+	return routes
+}
+
+const (
+	changesRoute = "(oldObject == null || object.spec != oldObject.spec)"
+
+	noHost = "this tenant has no host; ask the owner of the cluster to name its namespace in edge.hosts"
+	toEdge = "a tenant's route belongs to the edge; write parentRefs: [{name: " + estate.EdgeName + ", namespace: " +
+		estate.EdgeNamespace + "}]"
+	foreignListener = "each listener of the edge has the name of its host, and this one is not the tenant's; " +
+		"remove sectionName"
+	foreignHost = "a tenant's route takes only the hosts that edge.hosts gives its namespace; write those, " +
+		"or remove hostnames for all of them"
+)
+
+// withWildcards lets a tenant's routes also use the Gateways for wildcards. A listener for tenants accepts the routes
+// of all of them, so only this policy keeps each on its own name. For that Gateway, it therefore also binds those who
+// write routes on a tenant's behalf, such as Argo CD.
+func withWildcards(routes guard, g estate.Edge) guard {
+	const hostnames = "object.spec.?hostnames.orValue([])"
+	uses := func(gateway string) string {
+		return "object.spec.?parentRefs.orValue([]).exists(p, " + isGateway(gateway) + ")"
+	}
+	only := func(gateway, eachHost string) string {
+		return fmt.Sprintf("!%s || variables.parents.all(p, %s) && size(%s) > 0 && %[3]s.all(host, %s)",
+			uses(gateway), isGateway(gateway), hostnames, eachHost)
+	}
+
+	routes.only = fmt.Sprintf("%s && (%s || !%s)", changesRoute, uses(estate.TenantGateway), mayEverywhere("create"))
+	routes.variables = append(routes.variables,
+		variable("onWildcard", uses(estate.TenantGateway)+" || "+uses(estate.WildcardGateway)),
+		variable("wildcards", ofNamespace(g.OnGateway(estate.WildcardGateway))))
+	for i := range routes.checks[:len(routes.checks)-1] { // all but the one for regular expressions
+		routes.checks[i].holds = "variables.onWildcard || " + routes.checks[i].holds
+	}
+
+	var suffixes []string
+	isSubdomain := "false"
+	subdomains := "no name, because no wildcard of edge.hosts has tenants: true"
+	for _, h := range g.OnGateway(estate.TenantGateway) {
+		suffixes = append(suffixes, h.Suffix())
+		isSubdomain += fmt.Sprintf(" || host == request.namespace + %q", h.Suffix())
+	}
+	if len(suffixes) > 0 {
+		subdomains = "only NAMESPACE" + strings.Join(suffixes, " or NAMESPACE") + ", with the tenant's own namespace"
+		routes.checks[0].message = "this tenant has only its name below a wildcard; write parentRefs: [{name: " +
+			estate.TenantGateway + ", namespace: " + estate.EdgeNamespace + "}]"
+	}
+
+	const alone = " needs hostnames, can have no other Gateway, and takes "
+	routes.checks = append(routes.checks,
+		check{only(estate.TenantGateway, isSubdomain), "a route of the Gateway " + estate.TenantGateway + alone + subdomains},
+		check{only(estate.WildcardGateway, "variables.wildcards.exists(w, host.endsWith(w.substring(1)))"),
+			"a tenant's route of the Gateway " + estate.WildcardGateway + alone +
+				"only names of a wildcard that edge.hosts gives its namespace"})
+	return routes
+}
+
+// ofNamespace is an expression for the names of those hosts that the file gives to the request's namespace.
+func ofNamespace(all []estate.EdgeHost) string {
+	hosts := map[string][]string{}
+	for _, h := range all {
+		if namespace := h.RouteNamespace(); namespace != "" {
+			hosts[namespace] = append(hosts[namespace], h.Name)
+		}
+	}
+
+	var entries []string
+	for _, namespace := range slices.Sorted(maps.Keys(hosts)) {
+		entries = append(entries, fmt.Sprintf("%q: %s", namespace, list(hosts[namespace]...)))
+	}
+	return "dyn({" + strings.Join(entries, ", ") + "})[?request.namespace].orValue([])"
+}
+
+// isGateway is an expression that says that the parent p is one of the edge's Gateways.
+func isGateway(name string) string {
+	return fmt.Sprintf(`p.?group.orValue(%q) == %[1]q && p.?kind.orValue('Gateway') == 'Gateway' &&
+		p.?namespace.orValue('') == %q && p.name == %q`, gatewayGroup, estate.EdgeNamespace, name)
 }
 
 // olderClass is the annotation with which some controllers take an Ingress, whatever its spec says.

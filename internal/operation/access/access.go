@@ -38,6 +38,7 @@ func Kubeconfig(ctx context.Context, s *session.Session, life time.Duration) ([]
 		return nil, err
 	}
 	t.tellExpiry(life)
+	t.tellShutAPI()
 	return t.client.Kubeconfig(s.Estate.Name, t.apiServer(ctx), time.Now(), life)
 }
 
@@ -64,6 +65,19 @@ func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([
 			advice.Talosctl().String())
 	}
 	return t.client.Talosconfig(s.Estate.Name, t.hosts(), t.hosts(), time.Now(), life)
+}
+
+// tellShutAPI warns that a kubeconfig does not work from every address from which bastide does.
+func (t *target) tellShutAPI() {
+	if !t.Estate.Public() || !t.Estate.Admin.AdmitCaller {
+		return
+	}
+
+	text := "between commands, port 6443 is shut to all addresses outside admin.cidrs and admin.kubernetesCidrs"
+	if t.member == nil {
+		text += "; from other addresses, use " + advice.Kubectl().String()
+	}
+	t.Notice(text)
 }
 
 // tellExpiry warns a person who is no admin that --valid has no effect, because their certificate is already issued.
@@ -130,6 +144,9 @@ func enter(ctx, life context.Context, s *session.Session, db Database, child doo
 	server := t.endpoint
 	endpoints := []string{t.balancer.String()}
 	if s.Estate.Public() || t.onlyPublicAPI() { // a DNS record may not be known here yet
+		if err := t.admit(ctx); err != nil { // with admin.admitCaller, no server answers before that
+			return 0, err
+		}
 		server = t.anyServer(ctx)
 		endpoints = t.hosts()
 	}

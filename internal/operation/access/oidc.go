@@ -24,6 +24,7 @@ func OIDCKubeconfig(ctx context.Context, s *session.Session) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	t.tellShutAPI()
 	name := s.Estate.Name
 	text, err := t.client.Kubeconfig(name, t.apiServer(ctx), time.Now(), time.Minute)
 	if err != nil {

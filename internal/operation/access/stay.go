@@ -67,6 +67,8 @@ func Stay(ctx context.Context, s *session.Session, port uint16, db Database, rea
 	case !t.hasTalos(): // the relay says so to each call of talosctl
 	case t.onDemand() && t.member != nil:
 		s.Notice(closedToMembers)
+	case s.Estate.Admin.AdmitCaller:
+		s.Notice("admin.admitCaller is set: this machine is admitted until this door closes")
 	case s.Estate.ShutsDoor():
 		s.Notice("admin.talosApi is onDemand: the bastion is open to admin.cidrs until this door closes")
 	case t.onDemand():

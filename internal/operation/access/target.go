@@ -95,6 +95,9 @@ func (t *target) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if t.member == nil && t.Estate.Admin.AdmitCaller { // the Kubernetes API of a public estate is shut too
+		return t.Admit(ctx)
+	}
 	if t.member == nil {
 		return nil
 	}

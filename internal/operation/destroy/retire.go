@@ -62,6 +62,7 @@ func (p Predecessor) file(successor *estate.Estate) *estate.Estate {
 	e := *successor
 	e.Scaleway = estate.Scaleway{Project: p.Project, Region: p.region(), Zones: []string{p.Zone}}
 	e.Store.Bucket = p.Bucket
+	e.Network.VPC = "" // the tags of its network say whether it has its own
 	e.Services.Buckets = nil
 	if e.DNS != nil {
 		e.DNS = &estate.DNS{Zone: e.DNS.Zone, TTL: e.DNS.TTL}

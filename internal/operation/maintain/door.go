@@ -17,6 +17,10 @@ const longestOpenDoor = 3 * time.Hour
 // openDoor reports a bastion that should be shut at rest, and has been open for hours. It needs only the reading: the
 // maintenance pod is not allowed to change the gateway.
 func openDoor(ctx context.Context, r *round.Round) error {
+	if r.Estate.Admin.AdmitCaller {
+		reportLeftCallers(ctx, r)
+		return nil
+	}
 	if !r.Estate.ShutsDoor() {
 		return nil
 	}

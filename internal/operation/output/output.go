@@ -186,7 +186,8 @@ func (s *collector) network() {
 	e := s.Estate
 	outgoing := []netip.Addr{s.at.Gateway}
 	if !e.Public() {
-		s.id("network.vpcId", blueprint.KindVPC, e.Name)
+		vpc := s.Live.Steps[blueprint.ID(blueprint.KindVPC, e.Name)].CloudID // a shared one is no resource of the estate
+		s.text("network.vpcId", vpc, vpc != "")
 		s.id("network.id", blueprint.KindPrivateNetwork, e.Name)
 		s.text("network.cidr", e.Network.CIDR.String(), s.exists(blueprint.KindPrivateNetwork, e.Name))
 	}

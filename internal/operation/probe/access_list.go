@@ -94,7 +94,7 @@ func (t listTrial) judge(ctx context.Context) (answer, error) {
 func (t listTrial) list(ctx context.Context, admins bool) error {
 	step := t.endpointStep(blueprint.KindLBFrontend)
 	if !admins {
-		showProgress(ctx, "listing only "+t.address.String())
+		showProgress(ctx, "limiting the load balancer's access list to "+t.address.String())
 		spec := step.Spec.(blueprint.LBFrontend)
 		spec.Allowed = []string{t.address.String() + "/32"}
 		spec.Rules = []string{blueprint.AccessRule("allow", spec.Allowed...), spec.Rules[1]}

@@ -18,8 +18,8 @@ func TestAnAccessListThatRefusesNobodyBlocks(t *testing.T) {
 	o.Limits.Health = 10 * time.Second
 	o.Limits.Pause = time.Second // the old list refuses the client's new address until the load balancer has the new one
 	o.Note = func(_, text string) {
-		if address, is := strings.CutPrefix(text, "listing only "); is {
-			a.call("PUT", "/sim/client", address)
+		if address, is := strings.CutPrefix(text, "limiting the load balancer's access list to "); is {
+			a.call("PUT", "/sim/client?at=balancers", address)
 		}
 	}
 	if x := resultOf(a.probe(o), "access-list"); !x.Blocks || !strings.Contains(x.Seen, "not on its list") {

@@ -14,7 +14,7 @@ import (
 )
 
 func publicConfig(ctx context.Context, l *lab) (answer, error) {
-	return l.judgeConfiguration(ctx, Instance, "instance-uuid")
+	return l.judgeConfiguration(ctx, Instance, "group-rule")
 }
 
 func privateConfig(ctx context.Context, l *lab) (answer, error) {
@@ -33,11 +33,13 @@ func (l *lab) judgeConfiguration(ctx context.Context, set Set, last string) (ans
 		return answer{}, inconclusiveError("the Instance no longer answered after " + last)
 	}
 	b := l.variantFor(set)
-	node, err := b.loneNode(ctx, m)
+	node, err := b.loneNode(m)
 	if err != nil {
 		return answer{}, err
 	}
+	showProgress(ctx, "configuring the node, and waiting for its kubelet")
 	if err = node.Configure(ctx, l); err == nil {
+		showProgress(ctx, "rebooting the node, and waiting for its kubelet")
 		err = node.Reboot(ctx)
 	}
 	var failure *outcome.Error
@@ -51,7 +53,7 @@ func (l *lab) judgeConfiguration(ctx context.Context, set Set, last string) (ans
 }
 
 // loneNode makes a machine the node of a cluster whose secrets are new, and exist only in memory.
-func (b *variant) loneNode(ctx context.Context, m *machine) (*talos.LoneNode, error) {
+func (b *variant) loneNode(m *machine) (*talos.LoneNode, error) {
 	bundle, err := vault.Generate(b.estate.Talos.Version, time.Now())
 	if err != nil {
 		return nil, err
@@ -61,7 +63,7 @@ func (b *variant) loneNode(ctx context.Context, m *machine) (*talos.LoneNode, er
 	}
 	return talos.NewLoneNode(talos.Options{Estate: b.estate, Bundle: bundle, Graph: b.graph, Dial: m.Dial,
 		Limits: reach.Limits{Node: b.Limits.Boot, Reboot: b.Limits.Reboot}, DiskKeys: scaleway.DiskKeys{Cloud: b.Cloud},
-		Note: func(_, text string) { showProgress(ctx, text) }})
+		Note: func(_, _ string) {}}) // the states of a boot look like errors, and a failure names the last one
 }
 
 // protections names the settings of the file that the node had, as the end of a sentence.

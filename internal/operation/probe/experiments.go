@@ -68,6 +68,9 @@ var Experiments = []Experiment{
 		"up stops before it configures a node; write talos.diskEncryption: false"},
 	{"console", Instance, "the kernel of an Instance starts with the serial console", console, nil,
 		"the console shows nothing of a node that does not answer"},
+	{"group-rule", Instance, "adding or deleting one rule of a security group takes effect on a running Instance",
+		groupRule, func(e *estate.Estate) bool { return e.Public() && e.Admin.AdmitCaller },
+		"a command is not admitted, or its address stays admitted; " + withFixedRanges},
 	{"public-config", Instance, "an Instance with a public address runs a whole configuration, also after a reboot",
 		publicConfig, public, withoutProtections},
 	{"snapshot-alone", Instance, "a snapshot outlives its volume", snapshotAlone,
@@ -111,6 +114,11 @@ var Experiments = []Experiment{
 		"no new node answers; write talos.firstBootFirewall: false"},
 	{"private-config", Private, "an Instance behind the gateway runs a whole configuration, also after a reboot",
 		privateConfig, private, withoutProtections + "; also try it without network.preferPrivateRoute"},
+	{"bastion-add", Private, "one entry can be added to a bastion's list, and the others stay", bastionAdd,
+		func(e *estate.Estate) bool { return !e.Public() && e.Admin.AdmitCaller },
+		"no command can open the bastion; " + withFixedRanges},
+	{"bastion-delete", Private, "one entry can be deleted from a bastion's list, and the others stay", bastionDelete, nil,
+		"bastide replaces the whole list instead, which can shut another caller out for ten seconds"},
 
 	{"metal-rescue", Metal, "a new server boots a rescue system in which bastide can write a disk", metalRescue,
 		(*estate.Estate).HasMetal,
@@ -165,6 +173,8 @@ var (
 		advice.Bastide("iam", advice.Env, estate.MaintainName, advice.Pipe, "sh"))
 	podFails = "the pod takes no restore points; " + withoutPod
 )
+
+const withFixedRanges = "remove admin.admitCaller and admin.talosApi, and list your addresses in admin.cidrs"
 
 const withoutProtections = "nodes fail in up or at their first reboot; " +
 	"probe again without talos.diskEncryption or talos.workloadIsolation, or with another type"

@@ -94,7 +94,7 @@ func (l *lab) readHardware(ctx context.Context, m *machine, limit time.Duration)
 
 // retry repeats a call of Talos until it works or the time is over.
 func (l *lab) retry(ctx context.Context, limit time.Duration, call func() error) error {
-	showProgress(ctx, fmt.Sprintf("waiting for Talos, at most %s", limit))
+	showProgress(ctx, fmt.Sprintf("waiting up to %.0f min for Talos to answer", limit.Minutes()))
 	for begun := time.Now(); ; {
 		err := call()
 		switch {

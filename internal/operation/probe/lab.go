@@ -37,6 +37,7 @@ type lab struct {
 	running              []Experiment             // the experiments of this run
 	ended                map[string]chan struct{} // by the name of an experiment
 	loadedElsewhere      *sampleDatabase          // set by restore-elsewhere, if that holds
+	addedEntry           bool                     // set by bastion-add
 
 	mu    sync.Mutex
 	known map[string]plan.Observed
@@ -133,9 +134,21 @@ func (l *lab) forget(step string) {
 // waitFor waits until other experiments of this run have ended.
 func (l *lab) waitFor(ctx context.Context, names ...string) {
 	for _, name := range names {
-		showProgress(ctx, "waiting for "+name)
+		showProgress(ctx, "waiting until the test "+name+" has ended")
 		<-l.ended[name]
 	}
+}
+
+// creationNotes say what a test waits for while a resource of some kind is created.
+var creationNotes = map[blueprint.Kind]string{
+	blueprint.KindImageObject:  "uploading the Talos image",
+	blueprint.KindSnapshot:     "importing the Talos image",
+	blueprint.KindAddress:      "reserving a private address",
+	blueprint.KindGateway:      "creating a gateway",
+	blueprint.KindLoadBalancer: "creating a load balancer",
+	blueprint.KindPower:        "starting an Instance",
+	blueprint.KindMetalServer:  "waiting for an Elastic Metal server",
+	blueprint.KindPostgres:     "creating a database server",
 }
 
 // ensure creates a step's resource, and what that needs, unless this run has done so.
@@ -143,7 +156,9 @@ func (b *variant) ensure(ctx context.Context, step blueprint.Step) (plan.Observe
 	if err := b.ensureDependencies(ctx, step); err != nil {
 		return plan.Observed{}, err
 	}
-	showProgress(ctx, "waiting for "+step.ID)
+	if _, exists := b.Get(step.ID); !exists {
+		showProgress(ctx, cmp.Or(creationNotes[step.Kind], "creating what the test needs"))
+	}
 	err := b.once(step.ID, func() error {
 		seen, err := b.Apply(ctx, step, b.lab) // with the calls of up, so that only what stops up stops a set
 		if err == nil {

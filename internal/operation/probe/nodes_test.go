@@ -78,7 +78,7 @@ func TestNodeThatStaysAwayAfterItsRebootBlocks(t *testing.T) {
 	o := options(probe.Private)
 	o.Limits.Reboot = 2 * time.Second
 	o.Note = func(_, text string) {
-		if text == "rebooting" {
+		if strings.HasPrefix(text, "rebooting the node") {
 			imported.Store(strings.Contains(strings.Join(a.resources(), "\n"), image))
 			a.call("POST", "/sim/faults", `disprove: [private-boot]`)
 		}

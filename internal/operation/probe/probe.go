@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -66,6 +67,9 @@ func Run(ctx context.Context, s *session.Session, o Options) (*Report, error) {
 	o.Limits = o.Limits.orDefaults(o.Paid)
 	file, err := withTypes(ctx, s)
 	if err != nil {
+		return nil, err
+	}
+	if file, err = withCaller(ctx, s, file); err != nil {
 		return nil, err
 	}
 	l, err := newLab(ctx, s, file, o, nil)
@@ -161,7 +165,8 @@ func (l *lab) runExperiments(user, held context.Context, deadline time.Time) []R
 	chosen := slices.DeleteFunc(slices.Clone(Experiments), func(x Experiment) bool {
 		return x.Set != Free && !slices.Contains(l.Paid, x.Set)
 	})
-	tell, end := l.Progress("probe "+l.file.Name, len(chosen))
+	tell, end := l.Progress(fmt.Sprintf("probe %s with %d tests, each of which has a short name", l.file.Name,
+		len(chosen)), len(chosen))
 	defer end()
 	results := make([]Result, len(chosen))
 	l.running = chosen

@@ -247,7 +247,7 @@ func TestInterruptionLeavesNothing(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	var once sync.Once
 	o.Note = func(_, text string) {
-		if strings.Contains(text, "address/") {
+		if strings.Contains(text, "private address") {
 			once.Do(interrupt)
 		}
 	}

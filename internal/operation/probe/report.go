@@ -53,7 +53,7 @@ func (r Result) event(begun time.Time) run.Event {
 	switch {
 	case r.Answer == Unknown:
 		e.Phase = run.Skipped
-		e.Err = inconclusiveError("no answer")
+		e.Err = inconclusiveError("could not be tested; the summary says whether that matters")
 	case r.Blocks:
 		e.Phase = run.Broke
 		e.Err = errors.New(r.Seen)

@@ -87,6 +87,7 @@ type Offer struct {
 	Hour        price.Amount `json:"hour"` // euros for each started hour
 	NotPriced   []string     `json:"notPriced,omitempty"`
 	Minutes     int          `json:"minutes"`
+	Rents       string       `json:"-"` // Buys in words, such as "1 PLAY2-NANO Instance and 2 volumes"
 }
 
 // offer prices a set. With ask, the prices are those of Scaleway's catalogue if that can be read.
@@ -99,7 +100,7 @@ func (l *lab) offer(ctx context.Context, set Set, ask bool) Offer {
 		}
 	}
 	bill := price.Make(&blueprint.Graph{Steps: b.paidSteps(set)}, nil, book)
-	o := Offer{Set: set, Hour: bill.Want.Hour, Minutes: minutes[set]}
+	o := Offer{Set: set, Hour: bill.Want.Hour, Minutes: minutes[set], Rents: rentsText(bill.Lines)}
 	for _, x := range Experiments {
 		if x.Set == set {
 			o.Experiments = append(o.Experiments, x.Name)

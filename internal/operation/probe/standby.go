@@ -30,7 +30,7 @@ func standbyDetach(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	showProgress(ctx, "stopping the Instance in place, and detaching a volume")
+	showProgress(ctx, "putting the Instance into standby, and detaching a volume")
 	server := scaleway.Item{Kind: blueprint.KindServer, Name: node.Name, CloudID: m.server, Zone: node.Zone}
 	switch kept, err := scaleway.ProbeDetach(ctx, b.Cloud, server, volume.CloudID); {
 	case err != nil:

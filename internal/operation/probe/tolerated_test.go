@@ -28,6 +28,8 @@ var notInScene = map[string]string{
 	"public-boot public-config":     "the file of init is private",
 	"mail dns-comments access-list": "the file of init does not use it",
 
+	"group-rule bastion-add bastion-delete": "the file of init does not admit its caller unless it is asked to",
+
 	"arm64-boot metal-rescue metal-boot metal-uuid metal-iommu metal-mac": "the file of init has no such machine",
 
 	"database-user database-restore database-in-use database-catalog " +

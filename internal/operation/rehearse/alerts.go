@@ -14,7 +14,7 @@ func (a *Options) checkAlertmanager() error {
 		return nil
 	}
 	if a.Fault != rehearsal.BadNight {
-		return outcome.Refuse("--alertmanager would get no alert", "only one disaster sends alerts",
+		return outcome.Refuse("--alertmanager would get no alert", "only one disaster sends its alerts there",
 			"add --fault "+rehearsal.BadNight)
 	}
 	if err := estate.CheckAddress(a.Alertmanager); err != nil {

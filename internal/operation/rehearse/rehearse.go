@@ -82,7 +82,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 			return err
 		}
 	}
-	a.UI.Notice(fmt.Sprintf("rehearsing %s in %s, %g times real speed", e.Name, dir, a.Speed))
+	a.UI.Notice(fmt.Sprintf("rehearsing %s in the folder %s, at %g times real speed", e.Name, dir, a.Speed))
 	a.reportStage(e, a.Speed, disaster.Story)
 	p, err := rehearsal.Open(ctx, stage, program, a.Speed, a.regionFlags(d != nil)...)
 	if err != nil {
@@ -172,6 +172,7 @@ func (r *rehearser) conclude(ctx context.Context, d *drill, standIns []ui.NotReh
 		v.Sentence += ", with " + standInsFor(standIns)
 	}
 	v.NotRehearsed = append(v.NotRehearsed, r.unverified...)
+	v.NotRehearsed = append(v.NotRehearsed, unrehearsedVPC(r.file)...)
 	if err := r.play.Page(ctx, "/sim/unchecked", &v.NotChecked); err == nil && len(v.NotChecked) > 0 {
 		v.Sentence += "; checks that need a real kubelet or container were skipped"
 	}
@@ -188,10 +189,10 @@ func (r *rehearser) conclude(ctx context.Context, d *drill, standIns []ui.NotReh
 // showAccess prints how to use the region. The commands name this program as it was called, because it may not be in
 // PATH.
 func (a *Options) showAccess(s *rehearsal.Stage, access sim.Access) {
-	a.UI.Result("kept", fmt.Sprintf(`use it:    %[2]s kubectl %[3]s get nodes -o wide
-look:      %[4]s/sim/
-delete it: %[2]s destroy %[3]s
-end:       %[2]s sim stop --dir %[5]s
+	a.UI.Result("kept", fmt.Sprintf(`use the cluster:    %[2]s kubectl %[3]s get nodes -o wide
+watch in a browser: %[4]s/sim/
+delete the cluster: %[2]s destroy %[3]s
+stop the region:    %[2]s sim stop --dir %[5]s
 to use Scaleway's own CLI in this region, first run: source %[1]s`,
 		shell.Path(s.Script), shell.Path(os.Args[0]), shell.Path(s.Env), access.URL, shell.Path(s.Region)),
 		map[string]string{"exports": s.Script, "env": s.Env, "url": access.URL, "region": s.Region})

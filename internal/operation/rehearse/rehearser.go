@@ -91,7 +91,10 @@ const emptyPlan = "plan is empty"
 // announce names the next stage. Without --verbose, its steps appear only if they are slow or fail.
 func (r *rehearser) announce(stage string) {
 	r.UI.Brief()
-	if stage == emptyPlan {
+	switch stage {
+	case "up again":
+		stage += ", which should change nothing"
+	case emptyPlan:
 		stage = "plan, which should find nothing left to do"
 	}
 	r.UI.Notice("rehearsing: " + stage)
@@ -179,7 +182,10 @@ func (r *rehearser) countWrites(ctx context.Context, name string, command func()
 		if err != nil || err2 != nil {
 			return false, fmt.Sprint(err, err2)
 		}
-		return after == before, fmt.Sprintf("%d calls that change something", after-before)
+		if after == before {
+			return true, "no API call changed anything"
+		}
+		return false, fmt.Sprintf("%d API calls changed something", after-before)
 	})
 }
 

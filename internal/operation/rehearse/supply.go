@@ -114,9 +114,9 @@ func (a *Options) offerCharts(
 		hosts = append(hosts, publisher(s.Chart))
 	}
 	slices.Sort(hosts)
-	do := fmt.Sprintf("run `%s` on a machine that can reach %s, and copy the environment's folder back; "+
-		"or name a mirror in %s",
-		advice.Bastide("render", "addons", advice.Env), strings.Join(slices.Compact(hosts), ", "), source.Variable)
+	do := fmt.Sprintf("to download the charts, run `%s` on a machine that can reach %s. "+
+		"Then copy the environment's folder back here. If you have a mirror, set %s instead",
+		advice.Bastide("render", "addons", advice.Env), strings.Join(slices.Compact(hosts), " and "), source.Variable)
 
 	var out []ui.NotRehearsed
 	for _, s := range standIns {
@@ -127,8 +127,8 @@ func (a *Options) offerCharts(
 
 func (a *Options) noteStandIns(all []ui.NotRehearsed) {
 	if len(all) > 0 {
-		a.UI.Notice("going on with " + standInsFor(all) +
-			"; a stand-in does not check the chart's version or your values")
+		a.UI.Notice("this rehearsal uses " + standInsFor(all) +
+			", so it does not check the real charts' versions or your Helm values")
 	}
 }
 

@@ -207,7 +207,7 @@ func (t *twinRun) start(ctx context.Context, folder *rehearsal.Folder) error {
 	if err := t.drill.prepare(t.stage.Before, t.before); err != nil {
 		return err
 	}
-	t.UI.Notice(fmt.Sprintf("rehearsing %s in %s, %g times real speed", t.file.Name, folder.Dir, t.Speed))
+	t.UI.Notice(fmt.Sprintf("rehearsing %s in the folder %s, at %g times real speed", t.file.Name, folder.Dir, t.Speed))
 	t.reportStage(t.after, t.Speed, "")
 	play, err := rehearsal.Open(ctx, t.stage.Before, program, t.Speed, t.regionFlags(true)...)
 	if err == nil {

@@ -68,8 +68,9 @@ func (t *twinRun) forOriginal(detail string, refused bool) string {
 func (t *twinRun) judge() ui.Verdict {
 	harmed := slices.DeleteFunc(slices.Clone(t.findings), func(w ui.Workload) bool { return !w.Fails })
 	others := slices.DeleteFunc(slices.Clone(t.findings), func(w ui.Workload) bool { return w.Fails })
-	v := ui.Verdict{Checks: slices.Concat(t.live, t.checks), NotRehearsed: t.unverified,
-		NotChecked: slices.Concat(t.limits, t.unjudged), Workloads: slices.Concat(others, harmed),
+	v := ui.Verdict{Checks: slices.Concat(t.live, t.checks),
+		NotRehearsed: slices.Concat(t.unverified, unrehearsedVPC(t.file)),
+		NotChecked:   slices.Concat(t.limits, t.unjudged), Workloads: slices.Concat(others, harmed),
 		Hosts: t.hosts, Planned: t.planned, Warnings: t.warnings}
 	failed := slices.IndexFunc(v.Checks, func(c ui.Check) bool { return !c.Passed })
 	events := slices.Clone(t.result.Played)

@@ -40,13 +40,13 @@ type copyState struct {
 	sealed   []byte
 }
 
-// Lacking says which store has no current copy of which file.
+// Lacking says which file has to be copied to which store.
 func (c *Copies) Lacking() []string {
 	var out []string
 	if c != nil {
 		for _, s := range c.states {
 			if s.standing == store.Lacking {
-				out = append(out, s.Title+" has no current copy of "+s.what)
+				out = append(out, s.what+" to "+s.Title)
 			}
 		}
 	}

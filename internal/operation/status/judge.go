@@ -69,6 +69,7 @@ func Judge(name string, st *Status) ui.Status {
 			fmt.Sprintf("the certificate authorities are being replaced; to finish that, run `%s`", j.finishRotation()))
 	}
 
+	j.admitted()
 	j.credentials()
 	j.podFile()
 

@@ -31,6 +31,7 @@ func (j *judge) downNodes() {
 			continue
 		}
 
+		j.explainRelease(f, server)
 		j.offerToFreeVolumes(f, server)
 
 		if server.Turns.Role == estate.RoleControlPlane && !j.diagnosed(node) { // only the diagnosis advises on them

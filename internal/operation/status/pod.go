@@ -38,7 +38,7 @@ func (j *judge) pod(now time.Time) {
 	shown := &ui.Maintain{Text: "it has not run yet", Late: r.Late(now, m.Pod.Period())}
 	if !r.Last.IsZero() {
 		shown.LastRound = new(r.Last.UTC())
-		shown.Text = "its last run ended " + ui.Age(r.Last) + " ago"
+		shown.Text = "it last ran " + ui.Age(r.Last) + " ago"
 	}
 
 	switch {
@@ -51,11 +51,11 @@ func (j *judge) pod(now time.Time) {
 			advise(r.Cure.Advice().And(advice.Say("this problem clears when the next attempt succeeds"))), j.stopped)
 	}
 
+	if !m.Alerts.Any() {
+		shown.Text += ", and cannot alert you until you set maintenance.alerts in the file"
+	}
 	if r.Running != "" && !shown.Late {
 		shown.Text += "; running: " + oneLine(r.Running)
-	}
-	if !m.Alerts.Any() {
-		shown.Text += "; it has no receiver for alerts"
 	}
 
 	j.out.Maintain = shown

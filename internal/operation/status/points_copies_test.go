@@ -103,9 +103,10 @@ func TestWhatWouldComeBack(t *testing.T) {
 		"not enabled in the file" + unsaved:                                              nil,
 		"no complete one exists" + unsaved + "; off-site copies: no complete one exists": {All: all[1:], Copies: copiesOf(partial)},
 
-		saved + "; off-site copies: not enabled in the file": {All: all},
-		saved + "; off-site copies: not checked, because x":  {All: all, Copies: &Copies{Unchecked: "x"}},
-		saved + "; off-site copies: " + saved:                {All: all, Copies: copiesOf(whole, partial, undo, store.Point{Damaged: "x"})},
+		saved + "; off-site copies are not enabled in the file": {All: all},
+
+		saved + "; off-site copies: not checked, because x": {All: all, Copies: &Copies{Unchecked: "x"}},
+		saved + "; off-site copies: " + saved:               {All: all, Copies: copiesOf(whole, partial, undo, store.Point{Damaged: "x"})},
 	} {
 		if have := data.restorable(p).Line(); have != "restore points: "+want+"\n" {
 			t.Errorf("have %q, want %q", have, want)

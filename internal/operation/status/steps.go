@@ -53,7 +53,7 @@ func (j *judge) describeStep(a plan.Action) string {
 		return "the file's admins differ from those of secrets.age"
 	}
 	if a.Step.Kind == blueprint.KindAddOn && a.Reason == plan.Differs+blueprint.ObjectsAttribute {
-		return a.Step.ID + ": its objects in the cluster differ from the file"
+		return a.Step.ID + ": its objects in the cluster are missing, or differ from the file"
 	}
 
 	key, isKey := a.Step.Spec.(blueprint.SSHKey)

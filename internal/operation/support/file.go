@@ -27,9 +27,9 @@ var harmless = mask.Allow(map[string]string{
 	"file.talos.patches.**": "*",
 	"file.kubernetes":       "version",
 	"file.kubernetes.*":     "auditPolicy resources name configuration quota issuer username groups prefix",
-	"file.admin":            "cidrs door talosApi",
+	"file.admin":            "cidrs door talosApi admitCaller",
 	"file.people":           "name role groups",
-	"file.network|edge|api.**": "mode cidr pods services edgeAddress type pools loadBalancer names name service " +
+	"file.network|edge|api.**": "mode cidr pods services edgeAddress type pools loadBalancer names name service vpc " +
 		"namespace proxy version server caBundle",
 
 	"file.kubernetes.*." + mask.ProgramPlaces + ".**": "*",
@@ -50,7 +50,7 @@ var harmless = mask.Allow(map[string]string{
 	"file.secrets.values.*": "secretManager key",
 
 	"file.tenants.**":                "# name pools runtime drainTimeout cpu memory ephemeralStorage to namespace cidr protocol",
-	"file.maintenance.repair|window": "# rebootAfter replaceAfter days start timeZone",
+	"file.maintenance.repair|window": "# rebootAfter releaseAfter replaceAfter days start timeZone",
 })
 
 // maxFile limits the file and each patch.

@@ -74,6 +74,12 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 			"run the command without --ttl, or write protected: false")
 	}
 
+	if o.TTL > 0 && e.Estate.Network.VPC != "" {
+		return operation.Result{}, outcome.Refuse(e.Estate.Name+" gets no deadline",
+			"a deadline is a tag of the estate's own VPC, and with network.vpc it has none",
+			"run the command without --ttl, or remove network.vpc")
+	}
+
 	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
 	warnings := holdWarnings(&e)
 	defer warnings.release()
@@ -90,6 +96,9 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	}
 
 	result.Pending = slices.Concat(u.lost.afterwards(ctx, c.Last), result.Pending, e.PodRights(ctx, c.Last))
+	if !e.Wrote() { // a run that changes something has removed them
+		result.Pending = append(result.Pending, e.OtherCallers(c.Last.Inventory)...)
+	}
 	return result, nil
 }
 

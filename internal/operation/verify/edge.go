@@ -67,6 +67,12 @@ func (r *run) edge(ctx context.Context) []result {
 	for i, h := range hosts {
 		asking.Go(func() error {
 			seen := report.Hosts[slices.IndexFunc(report.Hosts, func(s edge.Host) bool { return s.Name == h.Name })]
+			seen.Name = h.PlainName()
+			roots := roots
+			if h.Issuer != "" { // its authority may be a company's own
+				roots = nil
+			}
+
 			out[3*i] = r.checkHost(ctx, "edge: "+h.Name+" from here", seen, roots, r.requestHere)
 			out[3*i+1] = r.checkHost(ctx, "edge: "+h.Name+" from a pod", seen, roots, r.requestInPod)
 			return nil
@@ -113,7 +119,7 @@ type exchange func(net.Conn) error
 // route opens a connection to the edge, from here or from a pod.
 type route func(context.Context, netip.AddrPort, exchange) error
 
-// checkHost requests a host from each address of the edge.
+// checkHost requests a host from each address of the edge. Without roots, it accepts any authority.
 func (r *run) checkHost(ctx context.Context, name string, host edge.Host, roots *x509.CertPool, through route) result {
 	unserved := fail(problem.VerifyEdge, name, "%s", host.Why).
 		withAdvice(advice.Run(advice.Bastide("status", advice.Env), "says more"))
@@ -211,7 +217,7 @@ func (r *run) requestInPod(ctx context.Context, at netip.AddrPort, send exchange
 func (r *run) checkRecords(ctx context.Context, first int, hosts []estate.EdgeHost) (out []result) {
 	var names []string
 	for _, h := range hosts {
-		names = append(names, h.Name+".")
+		names = append(names, h.PlainName()+".")
 	}
 	var got report
 	err := r.noPods

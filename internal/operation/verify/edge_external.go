@@ -22,7 +22,7 @@ func externalRecord(r edge.Record) result {
 // misdirected names the hosts that can get no certificate until their records change.
 func misdirected(records []edge.Record) (names []string) {
 	for _, r := range records {
-		if r.Wrong != "" {
+		if r.Wrong != "" && r.Host.Issuer == "" {
 			names = append(names, r.Host.Name)
 		}
 	}

@@ -40,7 +40,7 @@ type answers struct {
 	Preset, Postgres                string
 	ControlPlanes, ControlPlaneType string
 	Workers, WorkerType             string
-	Admin, SSHKey                   string
+	Admin, AddressURL, SSHKey       string
 	Host, DNSZone, Tenant           string
 	Recipient, Talos, Kubernetes    string
 	Alerts, Heartbeat               string // secret URLs
@@ -50,7 +50,7 @@ type answers struct {
 func defaults(dir, recipient string) answers {
 	return answers{Name: nameOf(dir), Mode: estate.ModePrivate, Project: later, Zone: "fr-par-1",
 		ControlPlanes: "3", ControlPlaneType: "PLAY2-NANO", Workers: "2", WorkerType: "PLAY2-MICRO",
-		Preset: custom, Postgres: none, Admin: later, SSHKey: newKey,
+		Preset: custom, Postgres: none, Admin: later, AddressURL: none, SSHKey: newKey,
 		Host: none, Tenant: none, Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest,
 		Kubernetes: kubernetes, Alerts: none, Heartbeat: none}
 }
@@ -78,6 +78,7 @@ func (a *answers) respell() {
 	}
 	a.ControlPlanes = strings.TrimSpace(a.ControlPlanes)
 	a.Workers = strings.TrimSpace(a.Workers)
+	a.AddressURL = cmp.Or(strings.TrimSpace(a.AddressURL), none)
 	a.SSHKey = strings.TrimSpace(a.SSHKey)
 	a.Tenant = strings.TrimSpace(a.Tenant)
 	a.Postgres = strings.TrimSpace(a.Postgres)
@@ -92,6 +93,9 @@ func (a answers) MetalWorkers() bool { return estate.IsMetal(a.WorkerType) }
 
 // HasWorkers reports whether applications get a pool. Otherwise they run on the control plane.
 func (a answers) HasWorkers() bool { return number(a.Workers) != "0" }
+
+// HasSpareWorker reports whether another worker can take the pods of a dead one.
+func (a answers) HasSpareWorker() bool { return a.HasWorkers() && number(a.Workers) != "1" }
 
 // EdgeNodes returns the field that says which nodes of a public estate serve its hosts.
 func (a answers) EdgeNodes() string {
@@ -139,7 +143,7 @@ func (a answers) Ranges() []string {
 	if a.Admin == later {
 		return []string{estate.PlaceholderAdmin}
 	}
-	ranges := strings.Fields(strings.ReplaceAll(a.Admin, ",", " "))
+	ranges := slices.DeleteFunc(a.adminWords(), isCaller)
 	for i, r := range ranges {
 		if addr, err := netip.ParseAddr(r); err == nil {
 			ranges[i] = netip.PrefixFrom(addr, addr.BitLen()).String()
@@ -202,6 +206,9 @@ func number(s string) string {
 func (a answers) check(home string) error {
 	if err := a.checkReceivers(); err != nil {
 		return err
+	}
+	if a.HasAddressURL() && !a.AdmitsCaller() {
+		return errors.New("only a command that admits its caller asks this URL; add --admin " + caller)
 	}
 	_, _, err := a.file()
 	problems, _ := errors.AsType[estate.Problems](err)

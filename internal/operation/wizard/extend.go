@@ -30,6 +30,10 @@ func (w *wizard) extend(f *folder) (*Result, error) {
 				"leave the flag out, and then write what differs into "+f.path(estate.FileName))
 		}
 	}
+	if w.AdmitsCaller() {
+		return nil, outcome.Refuse("--admin "+caller+" cannot be used with --extends", "the base decides that",
+			"leave it out, and then set admin.admitCaller in "+f.path(estate.FileName))
+	}
 	d, err := w.draft(f)
 	if err != nil {
 		return nil, w.refuseBase(err)

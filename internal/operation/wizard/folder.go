@@ -114,9 +114,9 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 	})
 	if withSSHKey {
 		create(sshKeyFile, "your private SSH key", writeSSHKey)
-		create(sshKeyFile+".pub", "its public half", writePublicKey)
+		create(sshKeyFile+".pub", "your public SSH key", writePublicKey)
 	}
-	create(vault.FileName, "the cluster's secrets bundle, encrypted; commit it", func(path string) error {
+	create(vault.FileName, "the cluster's keys (the secrets bundle), encrypted; commit it", func(path string) error {
 		_, err := vault.File{Path: path, Recipients: e.Recipients()}.New(e.Talos.Version, time.Now())
 		return err
 	})
@@ -125,7 +125,7 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 			return vault.File{Path: path, Recipients: e.Recipients()}.Values().Create(f.values)
 		})
 	}
-	create(schemaFile, "for your editor", f.writeSchema)
+	create(schemaFile, "lets your editor check estate.yaml", f.writeSchema)
 	create(estate.FileName, "the estate file; review and edit it",
 		func(path string) error { return vault.Create(path, text, 0o644) })
 	if err != nil {

@@ -46,7 +46,7 @@ func TestReceiversAreStoredAsSecrets(t *testing.T) {
 	r := initialized(t, c)
 	m := r.Estate.Maintenance
 	want := estate.Alerts{Webhook: "${ALERTS_URL}", Heartbeat: "${HEARTBEAT_URL}", Chat: "slack"}
-	if !m.InCluster || *m.Repair != (estate.Repair{RebootAfter: "15m"}) || m.Alerts != want || len(r.Unset()) > 0 {
+	if !m.InCluster || *m.Repair != (estate.Repair{RebootAfter: "5m", ReleaseAfter: "10m"}) || m.Alerts != want || len(r.Unset()) > 0 {
 		t.Errorf("%+v, without %v", m, r.Unset())
 	}
 	bundle := vault.File{Path: filepath.Join(c.Dir, vault.FileName)}

@@ -163,6 +163,9 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 	if !w.HasWorkers() {
 		w.Notice(withoutWorkers(e))
 	}
+	if w.AdmitsCaller() {
+		w.Notice(callerTradeOff(e))
+	}
 
 	bill := price.Make(g, nil, w.prices(ctx))
 	if err := ctx.Err(); err != nil {

@@ -7,13 +7,18 @@
 //	advice.Say("correct the file")
 package advice
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Advice is what to do. The zero value says nothing.
 type Advice struct {
 	Text    string  // a sentence, with its commands written out
 	Command Command // the one to run first; nil if there is none
 	ID      string  // set on advice that code has to recognise, whatever its wording
+
+	Alternative string // the end of Text, if that offers another choice
 }
 
 // Say is advice without a command.
@@ -57,6 +62,21 @@ func (a Advice) And(next Advice) Advice {
 		return a
 	}
 	return Sayf("%s; %s", a, next)
+}
+
+// OrElse adds a choice that excludes the first. The text is that of And, but a printer can show the two apart.
+func (a Advice) OrElse(other Advice) Advice {
+	both := a.And(other)
+	both.Alternative = other.Text
+	return both
+}
+
+// Choices returns the text without its alternative, and the alternative, which may be empty.
+func (a Advice) Choices() (first, alternative string) {
+	if first, found := strings.CutSuffix(a.Text, "; "+a.Alternative); found {
+		return first, a.Alternative
+	}
+	return a.Text, ""
 }
 
 // Or returns the fallback if the advice is empty.

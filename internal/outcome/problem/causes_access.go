@@ -31,9 +31,11 @@ var (
 		Topic:    OfAccess,
 		Severity: Warning,
 		Meaning: "The file sets `admin.talosApi: onDemand`, but the bastion has been open to `admin.cidrs` for more " +
-			"than three hours. A command was killed, or is still running.",
+			"than three hours. With `admin.admitCaller`, the bastion or the security groups have admitted a caller's " +
+			"address for that long. A command was killed, or is still running.",
 		Do: advice.Sayf("End any door that is no longer needed. Then run `%s` as an admin, which shuts the bastion "+
-			"when it ends.", advice.Bastide("status", advice.Env)),
+			"when it ends. With `admin.admitCaller`, run `%s` instead.", advice.Bastide("status", advice.Env),
+			advice.Bastide("door", advice.Env, "--sweep")),
 	})
 
 	WrongCluster = define(Entry{

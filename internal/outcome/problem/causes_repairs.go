@@ -62,6 +62,26 @@ var (
 			advice.Bastide("node", "replace", advice.Env, "NODE")),
 	})
 
+	RepairReleased = define(Entry{
+		Name:     "repair-released",
+		Topic:    OfRepairs,
+		Severity: Warning,
+		Meaning: "The worker was still down after a reboot. `maintain` powered it off, so that its pods could start on " +
+			"other workers with their volumes. It deleted nothing.",
+		Do: advice.Sayf("Run `%s`. To try the old server again, run `%s`.",
+			advice.Bastide("node", "replace", advice.Env, "NODE"), advice.Up()),
+	})
+
+	RepairVolumesHeld = define(Entry{
+		Name:     "repair-volumes-held",
+		Topic:    OfRepairs,
+		Severity: Warning,
+		Meaning: "Pods are waiting for the volumes of a dead worker. `maintain` has not freed them, for the reason in " +
+			"the message.",
+		Do: advice.Sayf("Run `%s`, which shows how to free the volumes yourself, or to replace the worker.",
+			advice.Bastide("status", advice.Env)),
+	})
+
 	RepairMetal = define(Entry{
 		Name:     "repair-metal",
 		Topic:    OfRepairs,

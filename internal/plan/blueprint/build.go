@@ -117,7 +117,7 @@ func (b *builder) gateway() {
 	// The bastion reads the project's keys when the gateway is created, so they come first.
 	gw := b.g.add(Step{Kind: KindGateway, Name: GatewayName(b.e.Name), Needs: append([]string{ip}, b.keyIDs...), Spec: Gateway{
 		Name: GatewayName(b.e.Name), Zone: b.zone, Type: b.e.Network.Gateway.Type, IP: ip, BastionPort: BastionPort,
-		BastionAllowed: prefixes(b.e.Admin.CIDRs), ShutAtRest: b.e.ShutsDoor(),
+		BastionAllowed: BastionRanges(b.e), ShutAtRest: b.e.ShutsDoor(),
 	}})
 	address := b.address(GatewayName(b.e.Name), "")
 	b.gatewayNetwork = b.g.add(Step{Kind: KindGatewayNetwork, Name: GatewayName(b.e.Name), Needs: []string{gw, b.network_, address},

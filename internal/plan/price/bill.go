@@ -282,17 +282,29 @@ func (b Bill) Summary() string {
 	if b.Delta != nil && b.Delta.Once > 0 {
 		text += fmt.Sprintf(", and a fee of %s once", b.Delta.Once.Euros(2))
 	}
+	if excluded := b.excluded(); len(excluded) > 0 {
+		text += "; this does not include " + strings.Join(excluded, ", or ")
+	}
+	return text
+}
+
+// excluded names what the totals leave out.
+func (b Bill) excluded() []string {
+	var all []string
+	if b.Without != "" {
+		all = append(all, b.Without)
+	}
+
 	switch open := b.NotPriced(); {
 	case len(open) == 0:
 	case !slices.ContainsFunc(open, func(l Line) bool { return l.Kind != blueprint.KindImageObject }):
-		text += "; excludes image storage (a few cents)"
+		all = append(all, "image storage (a few cents)")
+	case len(open) == 1:
+		all = append(all, "1 item of unknown price (see `bastide cost`)")
 	default:
-		text += fmt.Sprintf("; %d not priced, see `bastide cost`", len(open))
+		all = append(all, fmt.Sprintf("%d items of unknown price (see `bastide cost`)", len(open)))
 	}
-	if b.Without != "" {
-		text += "; without " + b.Without
-	}
-	return text
+	return all
 }
 
 // Signed formats a difference with its sign.

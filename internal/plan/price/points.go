@@ -20,8 +20,14 @@ func (b *Bill) points(g *blueprint.Graph, live *plan.Live, book Book) {
 	if g.Points == 0 {
 		return
 	}
+
+	kept := fmt.Sprintf("%d restore points", g.Points)
+	if g.Points == 1 {
+		kept = "1 restore point"
+	}
+
 	each, _, _ := book.cost(Part{Item: "snapshot", Bytes: int64(g.Points) * 100 * gigabyte})
-	note := fmt.Sprintf("restore points (%d kept) cost %s euros a month for each 100 GB of claims", g.Points,
+	note := fmt.Sprintf("keeping %s will cost %s euros a month for each 100 GB of volumes", kept,
 		each.Month.Euros(2))
 	if now := b.Left.minus(before).Month; now > 0 {
 		note += "; the price includes " + now.Euros(2) + " for those that exist"

@@ -32,6 +32,27 @@ func (c *Client) ListNetworks(ctx context.Context, tags []string) ([]*vpc.Privat
 	})
 }
 
+// ListRoutes lists the routes of a VPC, including those that Scaleway manages.
+func (c *Client) ListRoutes(ctx context.Context, vpcID string) ([]*vpc.RouteWithNexthop, error) {
+	routes := vpc.NewRoutesWithNexthopAPI(c.client)
+	return api.ListBy(ctx, c.Caller, "routes of the VPC", routeKey,
+		func(p api.Page) (*vpc.ListRoutesWithNexthopResponse, error) {
+			return routes.ListRoutesWithNexthop(&vpc.RoutesWithNexthopAPIListRoutesWithNexthopRequest{
+				Region: c.Region, VpcID: &vpcID, Page: p.Number, PageSize: p.Size}, p.With)
+		}, func(r *vpc.ListRoutesWithNexthopResponse) ([]*vpc.RouteWithNexthop, uint64) {
+			return r.Routes, r.TotalCount
+		})
+}
+
+// routeKey tells routes apart. Those that Scaleway manages have no ID.
+func routeKey(entry *vpc.RouteWithNexthop) string {
+	r := entry.Route
+	if r == nil {
+		return ""
+	}
+	return r.ID + " " + r.Destination.String() + " " + orZero(r.NexthopPrivateNetworkID) + orZero(r.NexthopResourceID)
+}
+
 // ListAddresses lists IPv4 addresses that IPAM knows: of one private network, or
 // of the project in the region when none is named.
 func (c *Client) ListAddresses(ctx context.Context, network *string, tags []string) ([]*ipam.IP, error) {

@@ -97,6 +97,7 @@ func (e *effects) powerOn(m hardware.Machine) {
 	e.do(m.ServerID, func() { e.boot(m, e.machines.PowerOn) })
 }
 func (e *effects) powerOff(id string) { e.do(id, func() { e.endRescue(id); e.machines.PowerOff(id) }) }
+func (e *effects) shutdown(id string) { e.do(id, func() { e.endRescue(id); e.machines.Shutdown(id) }) }
 func (e *effects) reboot(m hardware.Machine) {
 	e.do(m.ServerID, func() { e.boot(m, e.machines.Reboot) })
 }
@@ -140,6 +141,7 @@ type (
 
 func (noMachines) PowerOn(hardware.Machine) {}
 func (noMachines) PowerOff(string)          {}
+func (noMachines) Shutdown(string)          {}
 func (noMachines) Reboot(hardware.Machine)  {}
 func (noMachines) Remove(string)            {}
 func (noMachines) DeleteVolume(string)      {}

@@ -42,6 +42,7 @@ type hall struct {
 	databases map[string]hardware.Database
 	metals    []hardware.Metal // powered on, in this order
 	events    []hardware.NodeEvent
+	shutDown  []string      // servers whose power button was pressed
 	slow      chan struct{} // PowerOff waits for it, if not nil
 }
 
@@ -72,6 +73,10 @@ func (m machines) PowerOff(id string) {
 		}
 		m.off = append(m.off, id)
 	})
+}
+func (m machines) Shutdown(id string) {
+	m.with(func() { m.shutDown = append(m.shutDown, id) })
+	m.PowerOff(id)
 }
 func (m machines) Remove(id string) { m.with(func() { m.removed = append(m.removed, id) }) }
 func (m machines) Filter(id string, g *hardware.SecurityGroup) {

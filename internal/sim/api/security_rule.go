@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -203,7 +204,17 @@ func setRules(c *call) (any, error) {
 	}
 	g.Rules = fresh
 	c.syncGroup(g)
+	c.logRules(g)
 	return doc{"rules": g.viewRules()}, nil
+}
+
+// logRules adds to the request log which rules a group has after they were replaced.
+func (w *world) logRules(g *securityGroup) {
+	for i, e := range w.touched {
+		if e.ID == g.ID {
+			w.touched[i].Text = fmt.Sprint("group has ", g.Rules)
+		}
+	}
 }
 
 func (c *call) rule() (*securityGroup, int, error) {

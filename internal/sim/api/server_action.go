@@ -129,7 +129,7 @@ func (w *world) powerOff(s *server) error {
 	}
 	s.Turn++
 	s.becomes(stateStopping, "stopping")
-	w.region.effects.powerOff(s.ID)
+	w.region.effects.shutdown(s.ID)
 	w.stages(s.step(serverStops, func(w *world, s *server) {
 		s.becomes(stateStopped, "")
 		w.dropDynamicIP(s)
@@ -143,7 +143,7 @@ func (w *world) stopInPlace(s *server) error {
 	}
 	s.Turn++
 	s.becomes(stateStopping, "stopping")
-	w.region.effects.powerOff(s.ID)
+	w.region.effects.shutdown(s.ID)
 	w.stages(s.step(serverHalts, func(_ *world, s *server) { s.becomes(stateInPlace, "") }, s.ID))
 	return nil
 }

@@ -179,6 +179,25 @@ func TestStoppedMeansOff(t *testing.T) {
 	}
 }
 
+// Both kinds of stop press the power button.
+func TestAStopShutsTheMachineDown(t *testing.T) {
+	for action, state := range map[string]string{"poweroff": "stopped", "stop_in_place": "stopped in place"} {
+		r := newRegion(t)
+		wish := body{"name": "one", "project": project, "commercial_type": "DEV1-S", "image": r.image("instance_sbs")}
+		server := str(r.do("POST", servers, wish), "server", "id")
+		r.do("POST", servers+"/"+server+"/action", body{"action": "poweron"})
+		r.untilStatus(servers+"/"+server, "running")
+
+		r.do("POST", servers+"/"+server+"/action", body{"action": action})
+		r.untilStatus(servers+"/"+server, state)
+		r.hall.with(func() {
+			if got := r.hall.shutDown; len(got) != 1 || got[0] != server {
+				t.Errorf("%s shut down %v, want %s", action, got, server)
+			}
+		})
+	}
+}
+
 // Recorded: an interface can be deleted while it is attached. The official
 // OpenTofu provider does so.
 func TestAnAttachedInterfaceIsDeleted(t *testing.T) {

@@ -28,7 +28,7 @@ type Set struct {
 	// list's first range; an empty list still admits nobody. Clients at a private address
 	// seem to have that address, whose network they share. Set it before the first Apply.
 	Client netip.Addr
-	client atomic.Pointer[netip.Addr] // takes its place; see ServeHTTP
+	client atomic.Pointer[netip.Addr] // takes its place; see SetClient
 	// OtherChecker says whether health checks come from a range that nobody expects; may be nil.
 	OtherChecker func() bool
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -120,13 +121,13 @@ func (r *rescue) cryptsetup(hc interp.HandlerContext, args []string) error {
 	return interp.ExitStatus(2)
 }
 
-// admitsSSH says whether a security group lets this machine's programs reach port 22.
-func admitsSSH(g *hardware.SecurityGroup) bool {
+// admitsSSH says whether a security group lets a client reach port 22.
+func admitsSSH(g *hardware.SecurityGroup, from netip.Addr) bool {
 	if g == nil {
 		return true
 	}
 	for _, r := range g.Rules {
-		if r.First <= 22 && 22 <= r.Last && fabric.Covers(r.From, fabric.Operator) {
+		if r.First <= 22 && 22 <= r.Last && fabric.Covers(r.From, from) {
 			return !r.Drop
 		}
 	}

@@ -1,6 +1,7 @@
 package baremetal
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -32,6 +33,7 @@ var SSHPort = sync.OnceValue(func() int {
 
 // rescue is a rescue system while it runs.
 type rescue struct {
+	clients  *fabric.Clients
 	machine  hardware.Metal
 	folder   string
 	volumes  hardware.Volumes
@@ -65,6 +67,7 @@ func boot(
 	if r.listener, err = listen(network, m.PublicIPs); err != nil {
 		return nil, err
 	}
+	r.clients = &network.Clients
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.running.Go(r.accept)
 	return r, nil
@@ -162,7 +165,7 @@ func (r *rescue) serve(c net.Conn, server *ssh.ServerConfig) {
 		delete(r.open, c)
 		r.mu.Unlock()
 	}()
-	if r.ctx.Err() != nil || !admitsSSH(r.machine.Group) {
+	if r.ctx.Err() != nil || !admitsSSH(r.machine.Group, cmp.Or(r.clients.Of(c), fabric.Operator)) {
 		return
 	}
 	_, channels, requests, err := ssh.NewServerConn(c, server)

@@ -17,6 +17,8 @@ import (
 
 // Fabric holds all private networks of a region.
 type Fabric struct {
+	Clients Clients
+
 	mu        sync.Mutex
 	services  map[endpoint]string         // -> loopback "ip:port"
 	open      map[endpoint]net.Listener   // ports of public addresses
@@ -30,6 +32,8 @@ type Fabric struct {
 	router    Router   // nil without real nodes
 	moved     sync.Map // see listenHere
 	bound     sync.Map // see bind
+
+	silent map[netip.Addr][]net.Listener // see Silence
 }
 
 // Real connects to a host that exists on the machine, in a network namespace, from
@@ -55,7 +59,7 @@ func New() *Fabric {
 	return &Fabric{
 		services: map[endpoint]string{}, open: map[endpoint]net.Listener{}, hosts: map[host]bool{}, processes: map[int]netip.Addr{},
 		cut: map[[2]host]bool{}, conns: map[host]map[*conn]struct{}{}, filters: map[host]Filter{},
-		real: map[host]Real{}, changed: func(string) {},
+		real: map[host]Real{}, changed: func(string) {}, silent: map[netip.Addr][]net.Listener{},
 	}
 }
 
@@ -91,6 +95,10 @@ func (f *Fabric) Simulated(network string) map[netip.Addr][]int {
 // HostUp makes an address answer: ports without a listener refuse connections instead of
 // timing out.
 func (f *Fabric) HostUp(network string, addr netip.Addr) {
+	if network == Public {
+		f.EndSilence(addr)
+	}
+
 	defer f.changed(network)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -146,7 +154,7 @@ func (f *Fabric) Serve(network string, addr netip.Addr, port int, target string)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	e := endpoint{host{network, addr}, port}
-	if network == Public && f.open[e] == nil {
+	if network == Public && f.open[e] == nil && f.silent[addr] == nil {
 		if err := f.publish(e); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package fabric
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -66,6 +67,9 @@ func (f *Fabric) publish(e endpoint) error {
 func (f *Fabric) admit(c *net.TCPConn, to endpoint) {
 	defer c.Close()
 	from := f.caller(c)
+	if from == Operator {
+		from = cmp.Or(f.Clients.Of(c), Operator)
+	}
 	for end := time.Now().Add(synPatience); time.Now().Before(end) && !gone(c); {
 		up, err := f.Dial(context.Background(), Public, from, to.addr, to.port)
 		switch {
@@ -111,7 +115,7 @@ func (f *Fabric) DialPublic(ctx context.Context, from, to netip.Addr, port int) 
 func (f *Fabric) listenHere(at netip.AddrPort) (net.Listener, error) {
 	l, err := f.bind(at)
 	if errors.Is(err, syscall.EACCES) {
-		if l, err = net.Listen("tcp", netip.AddrPortFrom(at.Addr(), 0).String()); err == nil {
+		if l, err = listenPlain(netip.AddrPortFrom(at.Addr(), 0)); err == nil {
 			f.moved.Store(at, l.Addr().String())
 		}
 	}
@@ -123,7 +127,7 @@ func (f *Fabric) listenHere(at netip.AddrPort) (net.Listener, error) {
 func (f *Fabric) bind(at netip.AddrPort) (net.Listener, error) {
 	_, had := f.bound.Load(at.String())
 	for tries := 1; ; tries++ {
-		l, err := net.Listen("tcp", at.String())
+		l, err := listenPlain(at)
 		if err == nil {
 			f.bound.Store(l.Addr().String(), true)
 		}
@@ -132,6 +136,13 @@ func (f *Fabric) bind(at netip.AddrPort) (net.Listener, error) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
+}
+
+// listenPlain listens without Multipath TCP, which is Go's default and takes no socket filter. Silence needs one.
+func listenPlain(at netip.AddrPort) (net.Listener, error) {
+	var plain net.ListenConfig
+	plain.SetMultipathTCP(false)
+	return plain.Listen(context.Background(), "tcp", at.String())
 }
 
 // caller is the source of a connection: the address that it is bound to, or that of the

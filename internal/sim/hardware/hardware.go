@@ -97,6 +97,9 @@ type Machines interface {
 	// PowerOff stops a machine; its disks stay. It returns when the machine's listeners
 	// and processes are gone.
 	PowerOff(serverID string)
+	// Shutdown presses the power button of a machine, and returns when it is off. A machine that
+	// cannot shut down loses its power.
+	Shutdown(serverID string)
 	// Reboot restarts a machine with the given hardware.
 	Reboot(m Machine)
 	// Remove stops and forgets a deleted machine: another one may get its name. Its disks

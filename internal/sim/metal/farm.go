@@ -149,6 +149,9 @@ func (f *Farm) PowerOff(id string) {
 	}
 }
 
+// Shutdown implements hardware.Machines. Real nodes have no power button, so they lose their power.
+func (f *Farm) Shutdown(id string) { f.PowerOff(id) }
+
 // Remove implements hardware.Machines.
 func (f *Farm) Remove(id string) {
 	f.PowerOff(id)

@@ -164,7 +164,7 @@ func (f *Farm) PowerOff(serverID string) {
 	m := f.machines[serverID]
 	f.mu.Unlock()
 	if m != nil {
-		m.powerOff(errPoweredOff)
+		m.release()
 	}
 }
 
@@ -181,7 +181,7 @@ func (f *Farm) Remove(serverID string) {
 	m.mu.Lock()
 	m.gone = true
 	m.mu.Unlock()
-	m.powerOff(errPoweredOff)
+	m.release()
 	if len(f.named(m.hardware().Name)) == 0 {
 		f.healAll(m)
 	}
@@ -205,7 +205,7 @@ func (f *Farm) Close() error {
 	f.mu.Unlock()
 	var wg sync.WaitGroup
 	for _, m := range all {
-		wg.Go(func() { m.powerOff(errPoweredOff) })
+		wg.Go(m.release)
 	}
 	wg.Wait()
 	f.stop()

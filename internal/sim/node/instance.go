@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -28,6 +29,8 @@ type instance struct {
 	node   *node                   // the operating system that runs now, if any
 	quirks quirks
 	gone   bool // its server was deleted: it never runs again
+
+	silent []netip.Addr // public addresses whose ports the fabric may still keep
 }
 
 func (m *instance) powerOn(hw hardware.Machine) {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cosi-project/runtime/pkg/state"
@@ -42,6 +43,8 @@ type node struct {
 	console   *console
 	services  *serviceTable
 	mapped    sync.Map // pods whose host ports portmap forwards, by UID
+
+	halting atomic.Bool // a shutdown has begun, and not a reboot
 
 	mu         sync.Mutex
 	active     config.Provider // what runs, nil before the first
@@ -149,6 +152,9 @@ func (n *node) takeDown(why error) {
 	n.mu.Unlock()
 
 	clean := errors.Is(why, errRebooting) || errors.Is(why, errHalting)
+	if errors.Is(why, errHalting) || errors.Is(why, errPoweredOff) {
+		fallSilent(n)
+	}
 	n.linkDown()
 	n.closeAPI()
 	var wg sync.WaitGroup

@@ -12,6 +12,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/labels"
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/sim/kube"
 )
@@ -65,7 +66,21 @@ func (n *node) fit(o *core.Node) bool {
 	own(o, constants.AnnotationOwnedLabels, func(owned map[string]bool) { fitKeys(o.Labels, owned, tags) })
 	own(o, constants.AnnotationOwnedAnnotations, func(owned map[string]bool) { fitKeys(o.Annotations, owned, notes) })
 	own(o, constants.AnnotationOwnedTaints, func(owned map[string]bool) { fitTaints(o, owned, cfg.Taints()) })
+	fitCordon(n, o)
 	return !equality.Semantic.DeepEqual(before, o)
+}
+
+// fitCordon cordons a node that shuts down, and undoes that at its next boot. Anybody else's cordon stays.
+func fitCordon(n *node, o *core.Node) {
+	_, byTalos := o.Annotations[constants.AnnotationCordonedKey]
+	switch halting := n.halting.Load(); {
+	case halting && !o.Spec.Unschedulable:
+		o.Spec.Unschedulable = true
+		metav1.SetMetaDataAnnotation(&o.ObjectMeta, constants.AnnotationCordonedKey, constants.AnnotationCordonedValue)
+	case !halting && o.Spec.Unschedulable && byTalos:
+		o.Spec.Unschedulable = false
+		delete(o.Annotations, constants.AnnotationCordonedKey)
+	}
 }
 
 // own runs change on the keys that an annotation lists.

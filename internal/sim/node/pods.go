@@ -109,6 +109,9 @@ func (k *kubelet) hasCNI() bool {
 func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error {
 	pull, pulling := k.pulls[p.UID]
 	delete(k.pulls, p.UID)
+	if k.node.halting.Load() && p.Status.Phase == core.PodPending && p.DeletionTimestamp == nil {
+		return nil
+	}
 	if rejected, err := k.rejects(ctx, c, p); rejected {
 		return err
 	}

@@ -27,11 +27,16 @@ func (n *node) claim(name, actor string) bool {
 		}, actor)
 		return false
 	}
+	beginSequence(n, name, actor)
+	return true
+}
+
+// beginSequence starts a sequence, even if another one runs.
+func beginSequence(n *node, name, actor string) {
 	n.mu.Lock()
 	n.sequence = name
 	n.mu.Unlock()
 	n.events.publish(&machine.SequenceEvent{Sequence: name, Action: machine.SequenceEvent_START}, actor)
-	return true
 }
 
 // task publishes one step of a sequence as an event.
@@ -54,10 +59,18 @@ func (n *node) shutdownSequence(actor string) {
 	if !n.claim("shutdown", actor) {
 		return
 	}
-	n.setStage(runtime.MachineStageShuttingDown)
-	n.kubelet.announceShutdown()
-	n.stopServices(actor)
+	shutDown(n, actor)
 	n.end(errHalting)
+}
+
+// shutDown takes the node out of its cluster and stops its services.
+func shutDown(n *node, actor string) {
+	n.halting.Store(true)
+	n.setStage(runtime.MachineStageShuttingDown)
+	if n.kubelet.announceShutdown() {
+		n.kubelet.leave()
+	}
+	n.stopServices(actor)
 }
 
 // stopServices stops the node's services in Talos's order, except the API, which stops

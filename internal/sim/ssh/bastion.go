@@ -1,6 +1,7 @@
 package ssh
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,7 +132,8 @@ func (b *bastion) serve(c net.Conn) {
 	if !b.track(c) {
 		return
 	}
-	if !b.gateway.rules.Load().admits(c.RemoteAddr(), b.gateway.client) {
+	client := cmp.Or(b.gateway.fabric.Clients.Of(c), b.gateway.client)
+	if !b.gateway.rules.Load().admits(c.RemoteAddr(), client) {
 		b.gateway.log.Info("bastion turns a client away: its address is outside the allowed ranges", "from", c.RemoteAddr())
 		return
 	}

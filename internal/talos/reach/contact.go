@@ -206,7 +206,11 @@ func (c *Client) signed(leaf *x509.Certificate) bool { return c.User().Signed(le
 func (c *Client) missed(ctx context.Context, err error) Contact {
 	seen := missed(ctx, err)
 	if seen.State == Unreachable && seen.Hopeless == nil && c.Estate.Public() {
-		seen.Why += "; if this stays, check that admin.cidrs has your public address"
+		hint := "check that admin.cidrs has your public address"
+		if c.Estate.Admin.AdmitCaller {
+			hint = "your network may use another address than the admitted one; give that with --caller-address"
+		}
+		seen.Why += "; if this stays, " + hint
 	}
 	return seen
 }

@@ -52,6 +52,9 @@ func MapOf(e *estate.Estate, steps []blueprint.Step) Map {
 	for _, r := range e.Admin.CIDRs {
 		m.Admins = append(m.Admins, strings.Replace(r.String(), estate.PlaceholderAdmin, "a placeholder", 1))
 	}
+	if e.Admin.AdmitCaller {
+		m.Admins = append(m.Admins, "each command's own address")
+	}
 	for _, r := range e.Admin.KubernetesCIDRs {
 		m.Users = append(m.Users, r.String())
 	}

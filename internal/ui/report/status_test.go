@@ -34,7 +34,7 @@ func TestThePageHasTheFactsOfTheTerminal(t *testing.T) {
 	s.Backup = &ui.Backup{Text: "none has been taken yet"}
 	s.Restorable = &ui.Restorable{Point: saved, Copy: saved}
 	s.Hosts = []ui.Host{{Name: "shop.example.org", State: "not-checked", Why: "it has no certificate"}}
-	s.Maintain = &ui.Maintain{Text: "its last run ended 5m ago"}
+	s.Maintain = &ui.Maintain{Text: "it last ran 5m ago"}
 	s.PointCheck = &ui.PassedCheck{Passed: earlier}
 	s.CopyCheck = s.PointCheck
 	s.NotCompared = []string{ui.SimulatedInodes}

@@ -190,7 +190,7 @@ healthChecks:
 maintenance:
   snapshots: true
   defragment: true
-  repair: {rebootAfter: 15m, replaceAfter: 30m, deleteLocalData: false}
+  repair: {rebootAfter: 15m, releaseAfter: 25m, replaceAfter: 30m, deleteLocalData: false}
   window: {days: [sat], start: "03:00", hours: 3, timeZone: Europe/Paris}
   alerts:
     alertmanager: https://alerts.example.org

@@ -20,6 +20,8 @@ const (
 	Remove
 	Create
 	NoteMissing
+	Release // power it off, and free its volumes
+	Readmit // remove the taint of a release
 )
 
 // Decision has at most one step.
@@ -45,10 +47,17 @@ func Decide(w World) Decision {
 	d := &decider{World: w}
 	for _, n := range w.Nodes {
 		n = n.withRecordedOutage()
+		if n.wasReleased() {
+			d.Problems = append(d.Problems, releasedProblem(n.Name))
+		}
+
 		switch {
 		case w.unfinished(n):
 			d.resume(n)
 		case n.works():
+			if n.Released && !n.Frozen && w.releases() && d.Step == Nothing {
+				d.Step, d.Node = Readmit, n
+			}
 		case n.ControlPlane:
 			d.note(n, "is not repaired: maintain only reports control plane nodes")
 		case w.lostToKubernetes(n):
@@ -60,9 +69,13 @@ func Decide(w World) Decision {
 			}
 		case n.Kubelet == Absent || n.Kubelet == Ready:
 			// It is still being created, or Kubernetes has not noticed. status says which.
-		case w.Now.Sub(n.down()) < w.May.Reboot():
+		case n.offByRelease():
+			d.afterRelease(n)
+		case w.releases() && n.releasing() && (n.Power == Off || n.Power == Changing) && n.Kubelet == Silent:
+			d.finishRelease(n)
+		case w.Now.Sub(n.down()) < w.rebootAfter(n):
 			d.note(n, fmt.Sprintf("is not Ready for %s; a dead worker is rebooted after %s", span(w.Now.Sub(n.down())),
-				span(w.May.Reboot())))
+				span(w.rebootAfter(n))))
 		case d.mayRepair(n) && d.dead(n):
 			d.repair(n)
 		}
@@ -85,7 +98,7 @@ func (n Node) down() time.Time {
 
 // lostToKubernetes says that a server has run for long enough to have joined, and that nothing is heard of it.
 func (w World) lostToKubernetes(n Node) bool {
-	return n.Kubelet == Absent && n.Power == Running && !n.Answers && w.Now.Sub(n.Changed) >= w.May.Reboot()
+	return n.Kubelet == Absent && n.Power == Running && !n.Answers && w.Now.Sub(n.Changed) >= w.rebootAfter(n)
 }
 
 // unfinished says that a replacement was interrupted, and that nothing has happened to the node since.
@@ -135,7 +148,7 @@ func (d *decider) mayRepair(n Node) bool {
 	case n.Frozen:
 		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: it is frozen",
 			advice.Sayf("remove it from frozen in the file, or run `%s`", byHand(n)))
-	case n.givenUp(): // status reports it
+	case n.givenUp() && !n.Released: // status reports it
 		d.note(n, "is not repaired: it is off and out of service")
 		return false
 	case n.Handled != "":
@@ -173,8 +186,8 @@ func (d *decider) dead(n Node) bool {
 	case n.Emptied && n.Record.Reboot.Done && n.Record.Reboot.in(n): // a new server could die of the same change
 		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: an interrupted run of bastide was changing it",
 			advice.Sayf("run that command again, or `%s`", byHand(n)))
-	case n.Power == Changing || d.Now.Sub(n.Changed) < min(forBoot, d.grace()):
-		d.note(n, "is not repaired yet: its server has just changed at Scaleway")
+	case n.Power == Changing || d.Now.Sub(n.Changed) < d.settling(n):
+		d.note(n, justChanged)
 		return false
 	case n.Unplugged != "":
 		return d.refuse(n, problem.RepairCannotSee,
@@ -194,14 +207,38 @@ func (d *decider) dead(n Node) bool {
 	return true
 }
 
-// repair chooses the reboot of a dead node or, if that has not helped in time, its replacement.
+const justChanged = "is not repaired yet: its server has just changed at Scaleway"
+
+// settling is how long a server is left alone after a change. A release deletes nothing, so it can come sooner than the
+// other steps.
+func (w World) settling(n Node) time.Duration {
+	if w.releases() && !n.Metal {
+		return min(w.forRelease(), w.grace(n))
+	}
+	return min(forBoot, w.grace(n))
+}
+
+// repair chooses the reboot of a dead node or, if that has not helped in time, its release and then its replacement.
 func (d *decider) repair(n Node) {
-	rebooted, before := n.Record.Reboot, n.Record.Replacement
+	rebooted := n.Record.Reboot
+	grace := d.grace(n)
 	switch {
+	case d.release(n):
+	case rebooted.Done && rebooted.in(n) && (d.Now.Sub(rebooted.At) < grace || d.Now.Sub(n.down()) < d.May.Replace()):
+		d.note(n, fmt.Sprintf("was rebooted %s ago, and has %s to come back", span(d.Now.Sub(rebooted.At)), span(grace)))
+	case d.Now.Sub(n.Changed) < min(forBoot, grace):
+		d.note(n, justChanged)
 	case !rebooted.Done || !rebooted.in(n):
 		d.Step, d.Node = Reboot, n
-	case d.Now.Sub(rebooted.At) < d.grace() || d.Now.Sub(n.down()) < d.May.Replace():
-		d.note(n, fmt.Sprintf("was rebooted %s ago, and has %s to come back", span(d.Now.Sub(rebooted.At)), span(d.grace())))
+	default:
+		d.replace(n)
+	}
+}
+
+// replace chooses the replacement of a node, unless it was replaced recently or the file does not allow it.
+func (d *decider) replace(n Node) {
+	before := n.Record.Replacement
+	switch {
 	case !before.At.IsZero() && d.Now.Sub(before.At) < betweenReplacements && (before.Server != n.Server || before.in(n)):
 		d.refuse(n, problem.RepairRepeated,
 			"is not replaced again: the last replacement began only "+span(d.Now.Sub(before.At))+" ago",
@@ -240,9 +277,9 @@ func (d *decider) replaceable(n Node) bool {
 }
 
 // grace is how long a reboot may take to help. It is as long after a late reboot as after one on time.
-func (w World) grace() time.Duration {
+func (w World) grace(n Node) time.Duration {
 	if w.May.Replace() == 0 {
-		return w.May.Reboot()
+		return w.rebootAfter(n)
 	}
 	return w.May.Replace() - w.May.Reboot()
 }

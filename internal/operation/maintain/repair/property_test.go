@@ -78,7 +78,7 @@ func (m *model) changes(step Step) []func() {
 			},
 			func() { record := n.Record; *n = working(n.Name, m.generation); n.Record = record },
 			func() { n.Record.Replacement.Done = true }}
-	case Nothing, NoteMissing:
+	case Nothing, NoteMissing, Release, Readmit:
 	}
 	return nil
 }

@@ -22,6 +22,7 @@ import (
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/vault"
+	"bastide/internal/workload"
 )
 
 // read adds the Leases and the records to a survey. It fails if Kubernetes cannot tell which nodes are Ready.
@@ -74,17 +75,35 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 			}
 		}
 	}
-	err = w.addData(ctx, v.Cluster.LocalData)
+	err = errors.Join(w.addData(ctx, v.Cluster.LocalData), w.addHeld(ctx, api))
 	return w, err
 }
 
-// addData reads the local data of the first worker that does not work. With a second one, none is replaced.
-func (w *World) addData(ctx context.Context, localData func(context.Context, string) ([]string, error)) (err error) {
-	i := slices.IndexFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() && !n.givenUp() })
-	if i >= 0 && w.May.Replace() > 0 && len(w.Nodes[i].Parts) > 0 {
-		w.Nodes[i].Data, err = localData(ctx, w.Nodes[i].Name)
+// addHeld reads the volumes of the worker that could be released.
+func (w *World) addHeld(ctx context.Context, api *kube.Client) (err error) {
+	if i := w.firstSick(); i >= 0 && w.releases() {
+		w.Nodes[i].Held, err = workload.ReadHeld(ctx, api, w.Nodes[i].Name)
 	}
 	return err
+}
+
+// firstSick is the index of the first worker that does not work, and was not given up. With a second one, none is
+// repaired.
+func (w *World) firstSick() int {
+	return slices.IndexFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() && !n.givenUp() })
+}
+
+// addData reads the local data of the workers that could be replaced.
+func (w *World) addData(ctx context.Context, localData func(context.Context, string) ([]string, error)) (err error) {
+	sick := w.firstSick()
+	for i, n := range w.Nodes {
+		if (i == sick || n.offByRelease()) && w.May.Replace() > 0 && len(n.Parts) > 0 {
+			if w.Nodes[i].Data, err = localData(ctx, n.Name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // leases says when each kubelet was last heard.
@@ -146,6 +165,7 @@ func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 	n.Server = server.CloudID
 	n.Power = powerOf(v, n, server)
 	n.Changed = handling.Changed
+	n.Scratch = handling.Scratch
 	n.Restart = advice.Command{"scw", product, "server", "reboot", server.CloudID, "zone=" + server.Zone}
 	n.Group = v.Inventory.NICGroup(n.Name)
 	n.Unplugged = firstDifference(p, func(a plan.Action) bool {
@@ -156,13 +176,14 @@ func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 		n.UID = string(seen.Node.UID)
 		n.Kubelet, n.Since = kubeletOf(seen.Node)
 		n.OutOfService = kube.OutOfService(seen.Node)
+		n.Released = kube.Released(seen.Node)
 	}
 	switch {
 	case seen.Unwanted:
 		n.Handled = "the cluster autoscaler removes it"
 	case seen.Cordoner != "" && !seen.Emptied:
 		n.Handled = seen.Cordoner + " cordoned it"
-	case n.OutOfService:
+	case n.OutOfService && !n.Released:
 		n.Handled = "it has the taint " + core.TaintNodeOutOfService
 	case handling.Rescue:
 		n.Handled = "its server boots a rescue system"

@@ -13,13 +13,11 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/plan"
-	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/store"
 )
 
-// Run takes at most one step of one repair. It makes no call for a healthy estate. While another run holds the lock, a
+// Run takes the next step of one repair. It makes no call for a healthy estate. While another run holds the lock, a
 // node may be down because of that run.
 func Run(ctx context.Context, r *round.Round) error {
 	if r.May.Repair == nil || r.Seen.Healthy || !r.Status.Survey.Inventory.HasServers() {
@@ -51,13 +49,23 @@ func Run(ctx context.Context, r *round.Round) error {
 		_, err = r.Act(ctx, round.Reboot, "note that "+s.node+" is missing", s.noteMissing)
 	case Reboot:
 		_, err = r.Act(ctx, round.Reboot, "reboot "+s.node, s.reboot)
+		if s.staysDead && w.releases() { // the next round would cost the node's applications five more minutes
+			err = errors.Join(err, s.release(ctx))
+		}
+	case Release:
+		err = s.release(ctx)
+	case Readmit:
+		_, err = r.Act(ctx, round.Reboot, "put "+s.node+" back into service", s.readmit)
 	case Remove, Create:
 		if r.Pod() != nil {
 			r.Report(problemOf(s.node, problem.RepairRebootFailed,
 				"is due for a replacement, and maintain in the cluster replaces no node",
 				advice.Sayf("run `%s` with an admin's keys", advice.Bastide("maintain", advice.Env))))
 		}
-		_, err = r.Act(ctx, round.ChangeNodes, "replace "+s.node, s.replace)
+		var replaced bool
+		if replaced, err = r.Act(ctx, round.ChangeNodes, "replace "+s.node, s.replace); replaced {
+			r.Problems = slices.DeleteFunc(r.Problems, s.isReleaseAlert)
+		}
 	}
 	return err
 }
@@ -76,8 +84,9 @@ func unread(ctx context.Context, r *round.Round, err error) error {
 // step is one operation on one node.
 type step struct {
 	*round.Round
-	node  string
-	begun bool
+	node      string
+	begun     bool
+	staysDead bool // a node with volumes has not come back from its reboot
 }
 
 // decideAgain decides from a newer survey. A node that has come back, or anything else that has changed, ends the
@@ -92,7 +101,10 @@ func (s *step) decideAgain(ctx context.Context, v *session.Survey, steps ...Step
 		return w, d, nil
 	}
 	for _, p := range d.Problems {
-		s.Report(p)
+		known := func(other problem.Problem) bool { return other.Cause == p.Cause && other.Subject == p.Subject }
+		if !slices.ContainsFunc(s.Problems, known) {
+			s.Report(p)
+		}
 	}
 	if s.begun {
 		return w, d, outcome.Fail(s.node+" was removed, and is not created again yet", "the estate has changed meanwhile",
@@ -108,22 +120,18 @@ func (s *step) reboot(ctx context.Context) error {
 			if err != nil {
 				return nil, err
 			}
-			power := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, s.node), Kind: blueprint.KindPower, Name: s.node,
-				Node: s.node}
-			p := plan.Plan{Estate: v.Estate.Name, Place: v.Graph.Place,
-				Actions: []plan.Action{{Step: power, Op: plan.Update, Disruption: plan.Reboot,
-					Reason: "it is dead since " + d.Node.Since.UTC().Format(time.RFC3339)}}}
-			return &operation.Proposal{Title: "reboot " + s.node, Plan: p,
-				Apply: func(ctx context.Context, report operation.Report) error {
-					return s.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error {
-						return s.restart(ctx, v, w, d.Node, power.ID)
-					})
-				}}, nil
+			reason := "it is dead since " + d.Node.Since.UTC().Format(time.RFC3339)
+			return s.proposePower(v, "reboot "+s.node, reason, func(ctx context.Context, id string) error {
+				return s.restart(ctx, v, w, d.Node, id)
+			}), nil
 		})
 }
 
 // forReturn is how long a round waits for a node after its reboot. Otherwise it would report each stage of the boot.
 const forReturn = 3 * time.Minute
+
+// leaseLag is more than the time by which World.Now can be behind, because a kubelet renews its Lease every 10 seconds.
+const leaseLag = 15 * time.Second
 
 func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, id string) error {
 	begun := time.Now()
@@ -137,8 +145,10 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 		return err
 	}
 	s.Say(id, "rebooting its server")
+	s.staysDead = len(n.Held.Movable) > 0
 	if err := v.Cloud.Reboot(ctx, n.Name, serverOf(v, n.Name)); err != nil {
-		return err
+		record.Reboot.Failed = true
+		return errors.Join(err, record.write(ctx, v.Cluster, n.Name))
 	}
 	record.Reboot.At = w.Now.Add(time.Since(begun))
 	record.Reboot.Done = true
@@ -147,9 +157,14 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 		return err
 	}
 	s.Say(id, "waiting until it is Ready")
-	for end := time.Now().Add(min(forReturn, w.grace())); time.Now().Before(end); {
+	patience := min(forReturn, w.settling(n))
+	if s.staysDead { // wait until the Leases show that much time too, because they decide the release
+		patience += leaseLag
+	}
+	for end := time.Now().Add(patience); time.Now().Before(end); {
 		nodes, _ := v.Cluster.Reach.KubernetesNodes(ctx) // the next reading reports a failure
 		if slices.ContainsFunc(nodes, func(k kube.Node) bool { return k.Name == n.Name && k.Ready }) {
+			s.staysDead = false
 			break
 		}
 		select {

@@ -1,4 +1,4 @@
-// Package repair reboots a dead worker, and replaces it if that does not help.
+// Package repair reboots a dead worker. If that does not help, it frees the worker's volumes, and replaces it.
 //
 // A worker is dead if three witnesses agree: Kubernetes hears nothing of its kubelet, its Talos API does not answer,
 // and Scaleway says that its server runs. All other nodes have to work, one of them in its zone. That shows that the
@@ -19,6 +19,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
+	"bastide/internal/workload"
 )
 
 // World is all that a decision depends on.
@@ -50,7 +51,10 @@ type Node struct {
 	Heard   time.Time // when its Lease was renewed, by the node's own clock
 	Emptied bool      // a run of bastide cordoned it
 
-	OutOfService bool // it has that taint
+	OutOfService bool          // it has that taint
+	Released     bool          // maintain has set that taint
+	Scratch      bool          // its server has a disk that a power-off erases
+	Held         workload.Held // read only if the file has releaseAfter
 
 	Handled string   // the sign that a person or another program works on it
 	Data    []string // that only its disks have
@@ -84,17 +88,19 @@ const (
 // Record is what was last tried for a node.
 type Record struct {
 	Reboot      Attempt `json:"reboot,omitzero"`
+	Release     Attempt `json:"release,omitzero"`
 	Replacement Attempt `json:"replacement,omitzero"`
 	Reboots     Reboots `json:"reboots,omitzero"`
 	Missing     Missing `json:"missing,omitzero"`
 }
 
-// Attempt is a reboot or a replacement in one outage of one server.
+// Attempt is a reboot, a release or a replacement in one outage of one server.
 type Attempt struct {
 	Server string    `json:"server"`
 	Outage time.Time `json:"outage"`
 	At     time.Time `json:"at"`
 	Done   bool      `json:"done"`
+	Failed bool      `json:"failed,omitempty"` // Scaleway has refused a reboot, or has not finished it
 
 	// What a replacement deletes. It never deletes anything newer.
 	UID   string   `json:"uid,omitempty"`
@@ -103,7 +109,7 @@ type Attempt struct {
 
 func (n Node) works() bool { return n.Power == Running && n.Answers && n.Kubelet == Ready }
 
-// givenUp says that a person has switched the node off to free its volumes, so its silence is explained.
+// givenUp says that a person or maintain has switched the node off to free its volumes, so its silence is explained.
 func (n Node) givenUp() bool { return n.OutOfService && n.Power == Off && !n.ControlPlane }
 
 // in says whether an attempt was made in the node's present outage.

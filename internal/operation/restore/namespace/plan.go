@@ -93,7 +93,7 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 
 	addElections()
 	addQuotaWait()
-	add(lastStage, plan.Update, kindOwners, s.name(), "the new objects get their owners and field managers back")
+	add(lastStage, plan.Update, kindOwners, s.name(), "restores the ownerReferences and managedFields of these objects")
 	return p
 }
 

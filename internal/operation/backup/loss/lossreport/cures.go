@@ -10,7 +10,12 @@ import (
 )
 
 func (r *Report) advise(l loss.Loss) advice.Advice {
-	letGo := advice.Sayf("if you do not need that data, run `%s`", l.LetGo())
+	letGo := advice.Sayf("if you do not need that data, accept the loss with `%s`", l.LetGo())
+	if r.Newest(l.Subject).Volume != "" {
+		letGo = advice.Sayf("if you do not need that data, let bastide delete the volume after its retention period: `%s`",
+			l.LetGo())
+	}
+
 	cures, undo := r.Candidates(l.Subject)
 	switch {
 	case len(cures) > 0:
@@ -22,11 +27,11 @@ func (r *Report) advise(l loss.Loss) advice.Advice {
 	case undo.Point != "":
 		return advice.Sayf("only an undo point in `%s` contains it, in the state that a restore replaced; "+
 			"if you want that state, restore with %s --point %s", advice.Bastide("backup", "list", advice.Env),
-			strings.Join(flagsOf(l), " "), undo.Point).And(letGo)
+			strings.Join(flagsOf(l), " "), undo.Point).OrElse(letGo)
 	default:
 		return advice.Sayf("it cannot be restored from any restore point; `%s` says why",
 			advice.Bastide("backup", "list", advice.Env)).
-			And(letGo)
+			OrElse(letGo)
 	}
 
 	do := advice.Run(r.command(l, cures[0]), "brings it back from "+cures[0].Origin())
@@ -40,7 +45,7 @@ func (r *Report) advise(l loss.Loss) advice.Advice {
 		return do.And(advice.Sayf("or wait for the zone, or roll all data back to the newest off-site copy with `%s`",
 			advice.Bastide("restore", advice.Env, "--point", "latest", "--from", "replica")))
 	}
-	return do.And(letGo)
+	return do.OrElse(letGo)
 }
 
 // flagsOf returns the flags of restore that name one claim or database.

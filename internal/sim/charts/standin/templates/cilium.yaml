@@ -88,7 +88,9 @@ spec:
       labels: {io.cilium/app: operator, name: cilium-operator}
       annotations: { {{- include "restart" . -}} }
     spec:
-      {{- include "network" . }}
+      hostNetwork: true
+      # As in the real chart, it leaves a node that is unreachable or out of service.
+      tolerations: [{operator: Exists, effect: NoSchedule}, {key: node.kubernetes.io/not-ready, operator: Exists}]
       serviceAccountName: cilium-operator
       priorityClassName: system-cluster-critical
       containers:

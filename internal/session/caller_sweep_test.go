@@ -1,0 +1,60 @@
+package session_test
+
+import (
+	"context"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/run"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+)
+
+func TestNoPublicServerIsCreatedUntilOtherCallersAreRemoved(t *testing.T) {
+	withFile(t, func(w world) {
+		s := w.Open(func(c *session.Config) { c.CallerAddress = "203.0.113.10" })
+		w.Faults(denied("/security_groups"))
+		ctx, lock := w.lock(s)
+		defer lock.Release(ctx, nil)
+		w.Want("cannot remove the addresses", w.User.Heard())
+
+		applied := false
+		apply := func(op plan.Op, kind blueprint.Kind) error {
+			executor := s.Locked(run.Func(func(context.Context, plan.Action, plan.Known) (plan.Observed, error) {
+				applied = true
+				return plan.Observed{}, nil
+			}))
+			_, err := executor.Apply(ctx, plan.Action{Op: op, Step: blueprint.Step{Kind: kind, Name: "cp-1"}}, nil)
+			return err
+		}
+
+		w.WantError(apply(plan.Create, blueprint.KindServer), outcome.Failed, "the server cp-1 was not created")
+		w.wantBool("the step was applied", applied, false)
+		w.Must(apply(plan.Delete, blueprint.KindServer))
+		w.Must(apply(plan.Create, blueprint.KindSecurityGroup))
+
+		w.Faults()
+		w.Must(apply(plan.Create, blueprint.KindServer))
+	}, "network: {mode: public, cidr: null}", "admin: {talosApi: onDemand, admitCaller: true}")
+}
+
+func TestOnlyTheAddressesOfOtherCallersAreNamed(t *testing.T) {
+	withFile(t, func(w world) {
+		s := w.Open(func(c *session.Config) { c.CallerAddress = "203.0.113.8" })
+		_, err := s.CallerAddress(w.Context())
+		w.Must(err)
+
+		inv := &scaleway.Inventory{Admitted: []netip.Prefix{
+			netip.MustParsePrefix("198.51.100.7/32"), netip.MustParsePrefix("203.0.113.8/32")}}
+		w.wantBool("there is a note", len(s.OtherCallers(inv)) > 0, false)
+
+		inv.Admitted = append(inv.Admitted, netip.MustParsePrefix("203.0.113.7/32"))
+		note := strings.Join(s.OtherCallers(inv), "")
+		w.Want("open to 203.0.113.7/32;", note)
+		w.Want("--sweep", note)
+	}, "admin: {talosApi: onDemand, admitCaller: true, cidrs: [198.51.100.7/32]}")
+}

@@ -1,0 +1,41 @@
+package ui
+
+import (
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// valuePhrases replace an attribute and its value where the two would read like a line of code.
+var valuePhrases = map[string]string{
+	attributeOf(blueprint.KindLoadBalancer, "private true"):          "private",
+	attributeOf(blueprint.KindLoadBalancer, "private false"):         "public",
+	attributeOf(blueprint.KindSecurityGroup, "inbound default drop"): "drops inbound traffic by default",
+	attributeOf(blueprint.KindPostgres, "high availability true"):    "high availability",
+	attributeOf(blueprint.KindPostgres, "high availability false"):   "no high availability",
+	attributeOf(blueprint.KindPostgres, "public endpoints 0"):        "no public endpoint",
+	attributeOf(blueprint.KindPostgresUser, "admin true"):            "an admin",
+	attributeOf(blueprint.KindPostgresUser, "admin false"):           "not an admin",
+}
+
+// valueLabels replace the name of an attribute before its value.
+var valueLabels = map[string]string{
+	attributeOf(blueprint.KindGateway, "type"):           "",
+	attributeOf(blueprint.KindGateway, "bastion ranges"): "admits ",
+	attributeOf(blueprint.KindLoadBalancer, "type"):      "",
+	attributeOf(blueprint.KindEdgeIP, "zone"):            "a public address in ",
+	attributeOf(blueprint.KindPostgres, "engine"):        "",
+	attributeOf(blueprint.KindPostgres, "type"):          "",
+	attributeOf(blueprint.KindPostgresSecret, "path"):    "in Secret Manager, under ",
+}
+
+// plainValue words an attribute of a new resource for the short plan.
+func plainValue(kind blueprint.Kind, c plan.Change) string {
+	literal := c.Attribute + " " + c.Want
+	if phrase, known := valuePhrases[attributeOf(kind, literal)]; known {
+		return phrase
+	}
+	if label, known := valueLabels[attributeOf(kind, c.Attribute)]; known {
+		return label + c.Want
+	}
+	return literal
+}
