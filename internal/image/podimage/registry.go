@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"bastide/internal/estate"
@@ -78,13 +79,20 @@ func (r *Registry) Has(ctx context.Context, digest string) (bool, error) {
 	if err == nil || errors.Is(err, errdef.ErrNotFound) {
 		return err == nil, nil
 	}
-	if denied(err) { // a registry does not tell a missing namespace from another customer's
-		if _, exists, unread := r.namespace.find(ctx); unread == nil && !exists {
+
+	what := "cannot read the image " + r.name
+	if denied(err) { // a registry answers alike for a missing namespace, an unknown key and a missing right
+		_, exists, unread := r.namespace.find(ctx)
+		if api.KeyRejected(unread) {
+			return false, r.namespace.caller.CannotTell(what, unread)
+		}
+		if unread == nil && !exists {
 			return false, nil
 		}
 	}
+
 	why, do := explain(err, "ContainerRegistryReadOnly")
-	return false, outcome.CannotTell("cannot read the image "+r.name, why, do).Because(err)
+	return false, outcome.CannotTell(what, why, do).Because(err)
 }
 
 // Push packs a binary, uploads what the registry lacks, and returns the digest that it has computed itself.
@@ -210,7 +218,7 @@ func explain(err error, permissionSet string) (why, do string) {
 	if answer, ok := errors.AsType[*errcode.ErrorResponse](err); ok {
 		why = fmt.Sprintf("the registry answered %d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
 		if len(answer.Errors) > 0 {
-			why += ": " + answer.Errors.Error()
+			why += ": " + readable(answer.Errors).Error()
 		}
 	}
 	if denied(err) {
@@ -220,4 +228,15 @@ func explain(err error, permissionSet string) (why, do string) {
 		return why, "run the command again, and report this if it lasts"
 	}
 	return why, "check your connection, and run the command again"
+}
+
+// readable leaves out the details that are not text, because they would be printed as Go's maps.
+func readable(all errcode.Errors) errcode.Errors {
+	all = slices.Clone(all)
+	for i := range all {
+		if _, text := all[i].Detail.(string); !text {
+			all[i].Detail = nil
+		}
+	}
+	return all
 }

@@ -25,7 +25,13 @@ var staging = &estate.Estate{Name: "staging",
 
 func newRegion(t *testing.T) (*sim.Region, environment) {
 	t.Helper()
-	region := sim.New(sim.Options{Clock: clock.New(1000)})
+	return newRegionWith(t, sim.Options{})
+}
+
+func newRegionWith(t *testing.T, o sim.Options) (*sim.Region, environment) {
+	t.Helper()
+	o.Clock = clock.New(1000)
+	region := sim.New(o)
 	t.Cleanup(region.Close)
 	check(t, region.Seed(sim.Seed{Projects: []sim.SeedProject{{ID: staging.Scaleway.Project}}}))
 	images, err := sim.NewRegistry(region, t.TempDir(), "fr-par")
@@ -167,11 +173,11 @@ func TestDryRunsAndMissingRights(t *testing.T) {
 
 	check(t, region.Seed(sim.Seed{Permissions: &sim.Credential{Deny: []string{"registry:write"}}}))
 	_, err = connect(t, env).Push(t.Context(), someBinary(t, 1), "amd64", nil)
-	wantError(t, err, outcome.Failed, "ContainerRegistryFullAccess")
+	wantDenied(t, err, outcome.Failed, "ContainerRegistryFullAccess")
 	wantImage(t, dry, digest, true)
 	check(t, region.Seed(sim.Seed{Permissions: &sim.Credential{Deny: []string{"registry"}}}))
 	_, err = dry.Has(t.Context(), digest)
-	wantError(t, err, outcome.Unknown, "ContainerRegistryReadOnly")
+	wantDenied(t, err, outcome.Unknown, "ContainerRegistryReadOnly")
 }
 
 func TestTheRegistryBelongsToTheAPI(t *testing.T) {

@@ -51,6 +51,7 @@ type registryCall struct {
 	namespace       *registryNamespace
 	answer          answer
 	download        *os.File // replaces the answer's body
+	detail          []doc    // of a refusal
 }
 
 var registryPath = regexp.MustCompile(`^/v2/([a-z0-9-]+/[a-z0-9._/-]+)/(blobs/uploads|blobs|manifests|tags)/([^/]*)$`)
@@ -108,7 +109,8 @@ func (c *registryCall) suffer(f *fault.HTTP) (killed string) {
 		if !ok {
 			no = &registryError{http.StatusInternalServerError, "UNKNOWN", err.Error()}
 		}
-		_ = c.reply(no.status, doc{"errors": []doc{{"code": no.code, "message": no.message}}}) // only strings
+		refusal := doc{"code": no.code, "message": no.message, "detail": c.detail}
+		_ = c.reply(no.status, doc{"errors": []doc{refusal}}) // only strings
 	}
 	r.happen(due.After)
 	if after() {

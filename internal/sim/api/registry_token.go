@@ -67,12 +67,22 @@ func (c *registryCall) authorize() error {
 	challenge := fmt.Sprintf(`Bearer realm="%s/tokens",service="registry"`, realm)
 	if c.kind != "" {
 		challenge += fmt.Sprintf(`,scope="repository:%s"`, scope)
+		c.detail = accessIn(scope)
 	}
 	if known {
 		challenge += `,error="insufficient_scope"`
 	}
 	c.answer.header.Set("WWW-Authenticate", challenge)
 	return registryDenied()
+}
+
+// accessIn lists the actions of NAMESPACE/IMAGE:ACTIONS, as Distribution does in the detail of a refusal.
+func accessIn(scope string) (access []doc) {
+	name, actions, _ := strings.Cut(scope, ":")
+	for action := range strings.SplitSeq(actions, ",") {
+		access = append(access, doc{"Type": "repository", "Class": "", "Name": name, "Action": action})
+	}
+	return access
 }
 
 // servingRegion returns the region for a call that names none. An estate that was rebuilt in another region must not
