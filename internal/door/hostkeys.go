@@ -52,7 +52,7 @@ func (h *hostKeys) name(gateway netip.AddrPort) string {
 	return "gateway-" + h.id
 }
 
-// algorithms limits the handshake to the type of the known key. A server with keys of
+// algorithms makes the handshake prefer the type of the known key. A server with keys of
 // several types could otherwise present another one.
 func (h *hostKeys) algorithms(gateway netip.AddrPort) ([]string, error) {
 	h.mu.Lock()
@@ -72,11 +72,16 @@ func (h *hostKeys) algorithms(gateway netip.AddrPort) ([]string, error) {
 	return nil, nil
 }
 
+// algorithmsOf lists the algorithms of a known key, and then all others. A server that no longer has a key of that
+// type then shows its new one, which is refused as changed. Without the others, the handshake would only fail.
 func algorithmsOf(key ssh.PublicKey) []string {
+	own := []string{key.Type()}
 	if key.Type() == ssh.KeyAlgoRSA {
-		return []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
+		own = []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
 	}
-	return []string{key.Type()}
+
+	isOwn := func(name string) bool { return slices.Contains(own, name) }
+	return slices.Concat(own, slices.DeleteFunc(ssh.SupportedAlgorithms().HostKeys, isOwn))
 }
 
 // check accepts the known key, records a first one, and refuses any other. If the

@@ -163,7 +163,7 @@ func TestFirstContactThatCannotBeRecorded(t *testing.T) {
 	if err := d.hosts.check(b.addr(), other); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), ssh.FingerprintSHA256(other)) {
 		t.Errorf("another key: %v, want a refusal that shows it", err)
 	}
-	if a, err := d.hosts.algorithms(b.addr()); err != nil || len(a) != 1 || a[0] != b.signer.PublicKey().Type() {
+	if a, err := d.hosts.algorithms(b.addr()); err != nil || len(a) == 0 || a[0] != b.signer.PublicKey().Type() {
 		t.Errorf("the next handshake asks for %v, %v", a, err)
 	}
 }
