@@ -87,7 +87,7 @@ edge:
 	e.Tenants = &estate.Tenants{Pools: []string{"web"}}
 	estate.Default(e)
 	policy := slices.DeleteFunc(must(tenant.Objects(e, netip.AddrPort{}))(t), func(o *kube.Object) bool {
-		return o.GetName() != tenant.RoutesPolicy
+		return o.GetName() != tenant.RoutesPolicy && o.GetName() != tenant.SubdomainsPolicy
 	})
 	r.install(addOn{objects: policy}, false)
 	for _, name := range []string{"acme", "beta"} {
@@ -103,13 +103,14 @@ edge:
 		time.Sleep(100 * time.Millisecond)
 	}
 
-	// A route takes only the tenant's own name, even if an admin writes it.
+	// A route takes only the tenant's own name, even if an admin writes it, or its namespace has no label yet.
 	for _, hosts := range []string{"", "beta.apps.example.org", "'*.apps.example.org'", "'*.example.org'",
 		"www.acme.apps.example.org", "acme.apps.example.org, beta.apps.example.org", "apps.example.org"} {
 		route := routeAt("tenants", "acme", "/stolen", hosts)
 		r.says(fmt.Sprint(r.applyAs("acme", route)), "takes only NAMESPACE.apps.example.org")
 		r.says(fmt.Sprint(r.apply(route)), "takes only NAMESPACE.apps.example.org")
 	}
+	r.says(fmt.Sprint(r.apply(routeAt("tenants", "web", "/stolen", ""))), "takes only NAMESPACE.apps.example.org")
 	r.says(fmt.Sprint(r.applyAs("acme", routeAt("wildcards", "acme", "/stolen", "a.beta.example.org"))), "denied")
 	r.says(fmt.Sprint(r.applyAs("acme", routeAt("edge", "acme", "/stolen", "beta.apps.example.org"))), "denied")
 

@@ -42,52 +42,28 @@ func (r tenantRoute) overreaches(wildcards []estate.EdgeHost) bool {
 	return len(r.Spec.Hostnames) == 0 || slices.ContainsFunc(r.Spec.Hostnames, isForeign)
 }
 
-const overreach = "it can take the requests of other tenants"
-
-// overreachingRoutes lists those routes in all namespaces. Admission refuses them, so they are older than the label of
-// their namespace, or than the wildcard.
-func overreachingRoutes(ctx context.Context, api *kube.Client, e *estate.Estate) (found []ref, _ error) {
-	wildcards := e.Edge.OnGateway(estate.TenantGateway)
-	if len(wildcards) == 0 {
-		return nil, nil
-	}
-
-	routes, err := kube.List[tenantRoute](ctx, api, "/apis/gateway.networking.k8s.io/v1/httproutes", nil)
-	if apierrors.IsNotFound(err) { // the kind is not installed yet
-		return nil, nil
-	}
-
-	for _, r := range routes {
-		if r.overreaches(wildcards) {
-			found = append(found, ref{"gateway.networking.k8s.io/v1", "HTTPRoute", r.Metadata.Namespace, r.Metadata.Name})
-		}
-	}
-	return found, err
-}
-
-// refuseOverreachingRoutes keeps the edge from serving a wildcard for tenants while one of them has such a route.
+// refuseOverreachingRoutes keeps the edge from serving a wildcard for tenants while any namespace has such a route.
+// Admission refuses new ones by now, so only a route that is older than the wildcard can be found.
 func (r *rollout) refuseOverreachingRoutes(ctx context.Context) error {
-	if r.name != estate.EdgeName {
+	wildcards := r.Estate.Edge.OnGateway(estate.TenantGateway)
+	if r.name != estate.EdgeName || len(wildcards) == 0 {
 		return nil
 	}
 
-	routes, err := overreachingRoutes(ctx, r.api, r.Estate)
-	if err != nil || len(routes) == 0 {
-		return err
-	}
-
-	tenants, err := ListTenants(ctx, r.api)
-	if err != nil {
-		return err
+	routes, err := kube.List[tenantRoute](ctx, r.api, "/apis/gateway.networking.k8s.io/v1/httproutes", nil)
+	if apierrors.IsNotFound(err) { // the kind is not installed yet
+		return nil
 	}
 
 	for _, route := range routes {
-		if slices.Contains(tenants, route.Namespace) || slices.Contains(r.Estate.Tenants.Names(), route.Namespace) {
-			remove := advice.Kubectl("delete", "httproute", "--namespace", route.Namespace, route.Name)
-			return outcome.Fail("the edge is not changed, because of "+route.String(), overreach,
-				advice.Sayf("write only the tenant's own name into its hostnames, or run `%s`; then run `%s`", remove,
-					advice.Up()))
+		if route.overreaches(wildcards) {
+			namespace, name := route.Metadata.Namespace, route.Metadata.Name
+			remove := advice.Kubectl("delete", "httproute", "--namespace", namespace, name)
+			return outcome.Fail("the edge is not changed, because of HTTPRoute "+namespace+"/"+name,
+				"it could take the requests of tenants",
+				advice.Sayf("write only the name of its own namespace into its hostnames, or run `%s`; then run `%s`",
+					remove, advice.Up()))
 		}
 	}
-	return nil
+	return err
 }

@@ -45,15 +45,6 @@ func FindUnconfined(ctx context.Context, api *kube.Client, e *estate.Estate) ([]
 	if err := findUnconfinedPods(ctx, api, e, namespaces, add); err != nil {
 		return nil, err
 	}
-
-	routes, err := overreachingRoutes(ctx, api, e)
-	if err != nil {
-		return nil, err
-	}
-	for _, route := range routes {
-		add(route, overreach, "write only the tenant's own name into its hostnames, or delete it")
-	}
-
 	err = findUnconfinedTraffic(ctx, api, e, add)
 	return out, err
 }

@@ -16,6 +16,7 @@ type guard struct {
 	name          string
 	resources     []admission.NamedRuleWithOperations
 	labelOnObject bool   // the objects have the label, and not their namespaces
+	everywhere    bool   // it also judges namespaces without the label
 	only          string // a condition for the requests that it judges
 	warns         bool   // it refuses nothing
 	computed      bool   // the messages of its checks are expressions in CEL
@@ -51,6 +52,9 @@ func (g guard) policy() admission.ValidatingAdmissionPolicy {
 	if g.labelOnObject { // it matches if the old or the new object has the label
 		match.NamespaceSelector = nil
 		match.ObjectSelector = hasTenantLabel()
+	}
+	if g.everywhere {
+		match.NamespaceSelector = nil
 	}
 	spec := admission.ValidatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail), MatchConstraints: match,
 		Variables: g.variables}

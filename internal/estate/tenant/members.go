@@ -63,6 +63,9 @@ func memberGuards(e *estate.Estate) []guard {
 	if e.Edge.Serves() {
 		out = append(out, routeGuard(e.Edge))
 	}
+	if len(e.Edge.Wildcards()) > 0 {
+		out = append(out, subdomainGuard(e.Edge))
+	}
 	return out
 }
 

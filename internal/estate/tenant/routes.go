@@ -16,6 +16,9 @@ import (
 // RoutesPolicy is the name of the policy for HTTPRoutes. An estate has it if it has edge.hosts.
 const RoutesPolicy = prefix + "-routes"
 
+// SubdomainsPolicy is the name of the policy for the Gateway of tenants. An estate has it if it has a wildcard.
+const SubdomainsPolicy = prefix + "-subdomains"
+
 const gatewayGroup = "gateway.networking.k8s.io"
 
 // routeRoles add HTTPRoutes to Kubernetes's roles. The role edit includes view, and admin includes edit.
@@ -81,47 +84,66 @@ const (
 		"or remove hostnames for all of them"
 )
 
-// withWildcards lets a tenant's routes also use the Gateways for wildcards. A listener for tenants accepts the routes
-// of all of them, so only this policy keeps each on its own name. For that Gateway, it therefore also binds those who
-// write routes on a tenant's behalf, such as Argo CD.
+// withWildcards lets a tenant's routes also use the Gateways for wildcards. subdomainGuard judges those on the
+// Gateway for tenants.
 func withWildcards(routes guard, g estate.Edge) guard {
-	const hostnames = "object.spec.?hostnames.orValue([])"
-	uses := func(gateway string) string {
-		return "object.spec.?parentRefs.orValue([]).exists(p, " + isGateway(gateway) + ")"
-	}
-	only := func(gateway, eachHost string) string {
-		return fmt.Sprintf("!%s || variables.parents.all(p, %s) && size(%s) > 0 && %[3]s.all(host, %s)",
-			uses(gateway), isGateway(gateway), hostnames, eachHost)
-	}
-
-	routes.only = fmt.Sprintf("%s && (%s || !%s)", changesRoute, uses(estate.TenantGateway), mayEverywhere("create"))
 	routes.variables = append(routes.variables,
-		variable("onWildcard", uses(estate.TenantGateway)+" || "+uses(estate.WildcardGateway)),
+		variable("onWildcard", usesGateway(estate.TenantGateway)+" || "+usesGateway(estate.WildcardGateway)),
 		variable("wildcards", ofNamespace(g.OnGateway(estate.WildcardGateway))))
 	for i := range routes.checks[:len(routes.checks)-1] { // all but the one for regular expressions
 		routes.checks[i].holds = "variables.onWildcard || " + routes.checks[i].holds
 	}
 
-	var suffixes []string
-	isSubdomain := "false"
-	subdomains := "no name, because no wildcard of edge.hosts has tenants: true"
-	for _, h := range g.OnGateway(estate.TenantGateway) {
-		suffixes = append(suffixes, h.Suffix())
-		isSubdomain += fmt.Sprintf(" || host == request.namespace + %q", h.Suffix())
-	}
-	if len(suffixes) > 0 {
-		subdomains = "only NAMESPACE" + strings.Join(suffixes, " or NAMESPACE") + ", with the tenant's own namespace"
+	if len(g.OnGateway(estate.TenantGateway)) > 0 {
 		routes.checks[0].message = "this tenant has only its name below a wildcard; write parentRefs: [{name: " +
 			estate.TenantGateway + ", namespace: " + estate.EdgeNamespace + "}]"
 	}
 
-	const alone = " needs hostnames, can have no other Gateway, and takes "
-	routes.checks = append(routes.checks,
-		check{only(estate.TenantGateway, isSubdomain), "a route of the Gateway " + estate.TenantGateway + alone + subdomains},
-		check{only(estate.WildcardGateway, "variables.wildcards.exists(w, host.endsWith(w.substring(1)))"),
-			"a tenant's route of the Gateway " + estate.WildcardGateway + alone +
-				"only names of a wildcard that edge.hosts gives its namespace"})
+	routes.checks = append(routes.checks, check{
+		onlyOn(estate.WildcardGateway, "variables.wildcards.exists(w, host.endsWith(w.substring(1)))"),
+		"a tenant's route of the Gateway " + estate.WildcardGateway + needsHostnames +
+			"only names of a wildcard that edge.hosts gives its namespace"})
 	return routes
+}
+
+// subdomainGuard keeps each route of the Gateway for tenants on the name of its namespace, because that Gateway's
+// listeners accept the routes of all tenants. It binds those who write on a tenant's behalf, such as Argo CD, and it
+// judges all namespaces, because any of them can become a tenant's later.
+func subdomainGuard(g estate.Edge) guard {
+	var suffixes []string
+	isSubdomain := "false"
+	for _, h := range g.OnGateway(estate.TenantGateway) {
+		suffixes = append(suffixes, h.Suffix())
+		isSubdomain += fmt.Sprintf(" || host == request.namespace + %q", h.Suffix())
+	}
+
+	subdomains := "no name, because no wildcard of edge.hosts has tenants: true"
+	if len(suffixes) > 0 {
+		subdomains = "only NAMESPACE" + strings.Join(suffixes, " or NAMESPACE") + ", with the route's own namespace"
+	}
+
+	return guard{
+		name:       SubdomainsPolicy,
+		resources:  []admission.NamedRuleWithOperations{writes(gatewayGroup, "httproutes")},
+		everywhere: true,
+		only:       changesRoute,
+		checks: []check{{onlyOn(estate.TenantGateway, isSubdomain),
+			"a route of the Gateway " + estate.TenantGateway + needsHostnames + subdomains}},
+	}
+}
+
+const needsHostnames = " needs hostnames, can have no other Gateway, and takes "
+
+// usesGateway is an expression that says that one of the edge's Gateways is a parent of the route.
+func usesGateway(gateway string) string {
+	return "object.spec.?parentRefs.orValue([]).exists(p, " + isGateway(gateway) + ")"
+}
+
+// onlyOn is an expression that says that a route of a Gateway has no other parent, and only hostnames that fit.
+func onlyOn(gateway, hostFits string) string {
+	const hostnames = "object.spec.?hostnames.orValue([])"
+	return fmt.Sprintf("!%s || object.spec.parentRefs.all(p, %s) && size(%s) > 0 && %[3]s.all(host, %s)",
+		usesGateway(gateway), isGateway(gateway), hostnames, hostFits)
 }
 
 // ofNamespace is an expression for the names of those hosts that the file gives to the request's namespace.

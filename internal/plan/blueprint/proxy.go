@@ -18,7 +18,9 @@ func (b *builder) edgeNeeds(addOn string) (needs []string) {
 		if !b.e.Public() {
 			needs = append(needs, EdgeAddressStep(b.e))
 		}
-		if b.e.Edge.Ingress && b.e.Tenants != nil { // their policy keeps the proxy's annotations off Services
+		// The tenants' policies keep the proxy's annotations off Services, and each tenant on its own subdomain.
+		needsPolicies := b.e.Edge.Ingress || len(b.e.Edge.Wildcards()) > 0
+		if needsPolicies && b.e.Tenants != nil {
 			needs = append(needs, ID(KindAddOn, estate.TenantsName))
 		}
 		return append(needs, b.machines...) // their configurations have the edge's label
