@@ -221,7 +221,7 @@ func (r *Router) ChangeRecord(ctx context.Context, step blueprint.Step, addresse
 		listed := slices.Contains(have.Values, address.String())
 		wanted := slices.Contains(want.Nodes, node)
 		switch {
-		case wanted && (!listed || r.Cluster.Fresh(node) || have.Check != want.Check):
+		case wanted && (!listed || r.Cluster.Fresh(node) || !want.KeepsCheck(have)):
 			entering = append(entering, node)
 		case listed && !wanted:
 			leaving = append(leaving, address)

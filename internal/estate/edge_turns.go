@@ -1,5 +1,7 @@
 package estate
 
+import "slices"
+
 // EdgeCheckPath is where the proxy tells Scaleway's name servers that its node serves, on port 80 and for any
 // host. It answers with EdgeCheckText.
 const (
@@ -23,4 +25,18 @@ func (e *Estate) atOnce(p Pool) int {
 		return min(p.MaxUnavailable, max(1, p.Count-1))
 	}
 	return p.MaxUnavailable
+}
+
+// EdgeHasOneNode reports whether the edge of a public estate can never have a second address. A health check of its
+// DNS records would then have no other address to answer with.
+func (e *Estate) EdgeHasOneNode() bool {
+	nodes := 0
+	for _, n := range e.Nodes() {
+		if e.Edge.On(n.Pool) {
+			nodes++
+		}
+	}
+
+	canGrow := slices.ContainsFunc(e.Pools, func(p Pool) bool { return p.Autoscaled() && e.Edge.On(p.Name) })
+	return e.Public() && nodes == 1 && !canGrow
 }

@@ -66,7 +66,7 @@ func (p *Plan) planRecord(a *Action, live Live, have blueprint.DNSRecord) (early
 			fmt.Sprintf("if the address of a node leaves, bastide then waits %s for clients to forget it",
 				time.Duration(have.TTL)*time.Second))
 	}
-	early = losesAddress && within(want.Values, have.Values) && len(reinstalled) == 0 && have.Check == want.Check
+	early = losesAddress && within(want.Values, have.Values) && len(reinstalled) == 0 && want.KeepsCheck(have)
 	if early {
 		a.Step.Needs = want.Targets
 	}

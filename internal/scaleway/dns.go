@@ -192,7 +192,12 @@ func (r *reader) record(z *zone, name string) {
 	if len(set.own) == 0 {
 		return
 	}
-	it := Item{Step: step, Name: name, CloudID: set.own[0].ID, Settled: true, on: z.name, Spec: set.spec(z.name)}
+	spec := set.spec(z.name)
+	if len(spec.Values) == 1 && r.estate.EdgeHasOneNode() {
+		spec.Check = "" // a check that such a record still has changes no answer, so it is no drift
+	}
+
+	it := Item{Step: step, Name: name, CloudID: set.own[0].ID, Settled: true, on: z.name, Spec: spec}
 	if z.status == domain.DNSZoneStatusError || z.status == domain.DNSZoneStatusLocked {
 		it.Broken = fmt.Sprintf("the zone %s is in the state %s %s", z.name, z.status, z.message)
 	}

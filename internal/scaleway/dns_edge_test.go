@@ -105,3 +105,32 @@ func TestAnAddressLeavesAndReturns(t *testing.T) {
 		withHosts(e, "app.example.org")
 	}
 }
+
+// One address gets a plain record, and a second one brings the health check. A check that is left over is no drift.
+func TestASingleAddressHasNoHealthCheck(t *testing.T) {
+	t.Parallel()
+	e := must(estate.Load("../../stories/testdata/estates/public"))(t)
+	e.Scaleway.Project = project
+	e.Talos.Snapshot = ""
+	e.Talos.Image.Source = "raw.zst"
+	e.Pools[0].Count, e.Edge.Pools = 1, []string{"web"}
+	w := scene{nil, func() *estate.Estate { return withHosts(e, "app.example.org") }}.fresh(t)
+	isChecked := func() bool {
+		request := &domain.ListDNSZoneRecordsRequest{DNSZone: "example.org", Name: "app"}
+		return must(domain.NewAPI(w.console()).ListDNSZoneRecords(request))(t).Records[0].HTTPServiceConfig != nil
+	}
+
+	w.mustUp()
+	if isChecked() {
+		t.Fatal("the record of one address has a health check")
+	}
+
+	e.Pools[0].MaxCount = 2
+	w.mustUp()
+	if !isChecked() {
+		t.Fatal("the record of a pool that can grow has no health check")
+	}
+
+	e.Pools[0].MaxCount = 0
+	w.wantConverged()
+}

@@ -41,7 +41,7 @@ func (b *builder) edgeRecords() {
 				spec.Nodes = append(spec.Nodes, n.Name)
 			}
 		}
-		if b.e.Edge.Serves() && b.e.Edge.Proxy != estate.ProxyCilium {
+		if b.e.Edge.Serves() && b.e.Edge.Proxy != estate.ProxyCilium && !b.e.EdgeHasOneNode() {
 			spec.Check = "http://" + strings.Replace(name, "*", "any", 1) + estate.EdgeCheckPath
 		}
 		needs := []string{ID(KindKubernetesNodes, b.e.Name)}

@@ -131,6 +131,11 @@ type DNSRecord struct {
 	Host    bool     // it is one of edge.hosts
 }
 
+// KeepsCheck reports whether a record keeps the health check that it has, or only drops that of a single address.
+func (r DNSRecord) KeepsCheck(have DNSRecord) bool {
+	return r.Check == have.Check || (r.Check == "" && len(r.Nodes) == 1)
+}
+
 func (Postgres) Kind() Kind         { return KindPostgres }
 func (PostgresDatabase) Kind() Kind { return KindPostgresDatabase }
 func (PostgresSecret) Kind() Kind   { return KindPostgresSecret }
