@@ -72,6 +72,9 @@ func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 		in.Drains = func(ctx context.Context) error { return v.Cluster.Upgradable(ctx, p, v.SkipChecks) }
 		in.Health = func(ctx context.Context) error { return v.Cluster.Healthy(ctx, v.Planned) }
 	}
+	if v.AddOns != nil {
+		in.AddOnImages = v.AddOns.Wanted.BuiltInImages
+	}
 	if v.Reader != nil { // up runs elsewhere, with other keys
 		in.Bundle, in.Replica = nil, nil
 	}

@@ -12,7 +12,7 @@ import (
 	"bastide/internal/outcome/trace"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/preflight/kubelet"
+	"bastide/internal/preflight/registry"
 )
 
 // checkKubernetes checks the release and its kubelet image. It asks for the image only if no node runs that version
@@ -28,8 +28,8 @@ func checkKubernetes(ctx context.Context, in Input) List {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	image := "kubelet image of Kubernetes " + in.Estate.Kubernetes.Version
-	switch err := kubelet.Find(ctx, in.LookupEnv, in.Estate.Kubernetes.Version); {
-	case errors.Is(err, kubelet.ErrMissing):
+	switch err := registry.FindKubelet(ctx, in.LookupEnv, in.Estate.Kubernetes.Version); {
+	case errors.Is(err, registry.ErrMissing):
 		return refuse("Talos has no "+image, err.Error()+", so no node would start",
 			"set kubernetes.version to an earlier release; the image of a new one can take some days")
 	case err != nil:
@@ -47,7 +47,7 @@ func checkKubernetesRelease(ctx context.Context, in Input) List {
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	base, _ := in.LookupEnv(kubelet.MirrorVariable)
+	base, _ := in.LookupEnv(registry.MirrorVariable)
 	base = strings.TrimRight(cmp.Or(base, "https://dl.k8s.io/release"), "/")
 	version := in.Estate.Kubernetes.Version
 	released := estate.TalosMinors[0].Latest + ".0" // a mirror may have no programs at all

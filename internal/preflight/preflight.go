@@ -44,6 +44,8 @@ type Input struct {
 	Image   func(context.Context) error
 	Drains  func(context.Context) error // what would stop a drain or an upgrade
 	Health  func(context.Context) error // the health checks of the file
+	// AddOnImages returns the images of the built-in add-ons, each with the name of its add-on.
+	AddOnImages func() map[string]string
 	// PodImage says why this machine cannot make the image for maintain, and whether that stops the plan.
 	PodImage func(plan.Plan) (blocks bool, err error)
 	// Key reads the stored key of a program in the cluster.
@@ -68,6 +70,7 @@ var checks = []check{
 	{problem.DiskSnapshotMissing, checkSnapshot},
 	{problem.ImageUnavailable, checkImage},
 	{problem.ImageUnavailable, checkKubernetes},
+	{problem.ImageUnavailable, checkAddOnImages},
 	{problem.ImageUnavailable, checkPodImage},
 	{problem.RightsMissing, checkRights},
 	{problem.SecretsMissing, checkSecrets},

@@ -77,7 +77,7 @@ var (
 		Name:     "image",
 		Topic:    OfPreflight,
 		Severity: Warning,
-		Meaning:  "The Talos Image Factory does not offer the version, or one of the extensions, in the file.",
+		Meaning:  "A version or an extension in the file has no image: of Talos, the kubelet or a built-in add-on.",
 		Do:       advice.Say("Correct the version or the extension in the file."),
 	})
 

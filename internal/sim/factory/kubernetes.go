@@ -57,3 +57,10 @@ func getKubelet(w http.ResponseWriter, r *http.Request) {
 func getKubeletToken(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, `{"token": "anonymous"}`)
 }
+
+// getAddOnImage stands for the registries of the add-ons. Each repository has each tag that does not end in .999.
+func getAddOnImage(w http.ResponseWriter, r *http.Request) {
+	if path := r.PathValue("path"); !strings.HasPrefix(path, "v2/") || strings.HasSuffix(path, ".999") {
+		http.NotFound(w, r)
+	}
+}

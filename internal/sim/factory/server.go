@@ -84,6 +84,7 @@ func New(o Options) (*Server, error) {
 	s.routes.HandleFunc("GET "+KubernetesPath+"/{version}/bin/linux/amd64/kubectl.sha256", getChecksum)
 	s.routes.HandleFunc("HEAD "+kubeletPath+"/manifests/{version}", getKubelet)
 	s.routes.HandleFunc("GET "+kubeletPath+"/token", getKubeletToken)
+	s.routes.HandleFunc("GET "+KubernetesPath+"/{path...}", getAddOnImage)
 	s.routes.HandleFunc("GET /version/{version}/extensions/official", s.getExtensions)
 	s.routes.HandleFunc("GET /version/{version}/overlays/official", s.getOverlays)
 	s.routes.HandleFunc("GET /image/{schematic}/{version}/{path}", s.getImage)

@@ -21,11 +21,11 @@ import (
 	"bastide/internal/image/factory"
 	"bastide/internal/outcome/trace"
 	"bastide/internal/poll/once"
-	"bastide/internal/preflight/kubelet"
+	"bastide/internal/preflight/registry"
 )
 
 // Variable is the environment variable for a mirror of Kubernetes's files.
-const Variable = kubelet.MirrorVariable
+const Variable = registry.MirrorVariable
 
 const public = "https://dl.k8s.io/release"
 
@@ -104,7 +104,7 @@ func ask(ctx context.Context, talos, kubernetes string, o factory.Options) (r Re
 // none, it returns the version in use.
 func withKubelet(ctx context.Context, release, used string, o factory.Options) string {
 	v := parse(release)
-	for v.follows(parse(used)) && errors.Is(kubelet.Find(ctx, o.LookupEnv, release), kubelet.ErrMissing) {
+	for v.follows(parse(used)) && errors.Is(registry.FindKubelet(ctx, o.LookupEnv, release), registry.ErrMissing) {
 		if v.patch == 0 {
 			return used
 		}
