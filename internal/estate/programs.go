@@ -32,7 +32,7 @@ var Programs = []Program{
 		version: func(e *Estate) (string, bool) { return e.Addons.Gateway.Version, e.Addons.Gateway.On() },
 	},
 	{
-		Name: "metrics-server", Field: "addons.metricsServer.version", Recommended: "3.13.0",
+		Name: "metrics-server", Field: "addons.metricsServer.version", Recommended: "3.13.1",
 		version: func(e *Estate) (string, bool) {
 			return e.Addons.MetricsServer.Version, is(e.Addons.MetricsServer.Enabled)
 		},

@@ -17,8 +17,9 @@ type TalosMinor struct {
 	Ended     string // the day on which its community support ended; empty while it lasts
 	Until     string // the release that ends it
 
-	// Assumed marks a version after the table's last. Its etcd is empty, and the rest is a guess.
+	// Assumed marks a version after the table's last. Its etcd is empty, and the rest is a guess unless it was read.
 	Assumed bool
+	Read    bool // it is one of ReadTalosMinors
 }
 
 // TalosMinors are all of them, the oldest first. The newest is the machinery library's,
@@ -28,12 +29,18 @@ type TalosMinor struct {
 // Dates are from Talos's support matrix: support of a minor version ends with the release
 // of the next one. That of 1.14.0 is the planned date.
 var TalosMinors = []TalosMinor{
-	{Minor: 12, Newest: "v1.12.9", Etcd: "3.6", EtcdHTTP: 2379, Oldest: "1.30", Latest: "1.35",
+	{Minor: 12, Newest: "v1.12.12", Etcd: "3.6", EtcdHTTP: 2379, Oldest: "1.30", Latest: "1.35",
 		Ended: "2026-04-27", Until: "1.13.0"},
 	{Minor: 13, Newest: "v1.13.14", Etcd: "3.6", EtcdHTTP: 2379, Oldest: "1.31", Latest: "1.36",
 		Ended: "2026-08-30", Until: "1.14.0"},
 	{Minor: 14, Newest: "v1.14.9", Documents: true, Etcd: "3.7", EtcdHTTP: 2383, Oldest: "1.32", Latest: "1.37",
 		Until: "1.15.0"},
+}
+
+// ReadTalosMinors are later versions whose release notes and source were read, but which no test has run. They get the
+// configuration of the table's last version, and all precautions for a version that bastide does not know.
+var ReadTalosMinors = []TalosMinor{
+	{Minor: 15, Oldest: "1.33", Latest: "1.38"},
 }
 
 // TablesDate is the date of the oldest source of the version tables, so they might lack anything newer.
@@ -52,8 +59,14 @@ func MinorOf(version string) (TalosMinor, bool) {
 	if last := newestTalos(); minor > last.Minor {
 		// Each minor version of Talos has added one of Kubernetes, and dropped one.
 		shifted := func(kubernetes string) string { return "1." + strconv.Itoa(minorOf(kubernetes)+minor-last.Minor) }
-		return TalosMinor{Minor: minor, Newest: version, Documents: last.Documents, Assumed: true,
-			Oldest: shifted(last.Oldest), Latest: shifted(last.Latest)}, false
+		later := TalosMinor{Minor: minor, Oldest: shifted(last.Oldest), Latest: shifted(last.Latest)}
+		if i := slices.IndexFunc(ReadTalosMinors, func(t TalosMinor) bool { return t.Minor == minor }); i >= 0 {
+			later = ReadTalosMinors[i]
+			later.Read = true
+		}
+
+		later.Newest, later.Documents, later.Assumed = version, last.Documents, true
+		return later, false
 	}
 	i := slices.IndexFunc(TalosMinors, func(t TalosMinor) bool { return t.Minor == minor })
 	if i < 0 {

@@ -30,6 +30,14 @@ func TestManualHasTheVersionsOfTalos(t *testing.T) {
 			t.Errorf("docs/estate-file.md lacks %s", row)
 		}
 	}
+
+	for _, m := range ReadTalosMinors {
+		row := fmt.Sprintf("| 1.%d | [read but not tested](#a-version-that-bastide-does-not-know) | %s to %s |",
+			m.Minor, m.Oldest, m.Latest)
+		if !strings.Contains(string(text), row) {
+			t.Errorf("docs/estate-file.md lacks %s", row)
+		}
+	}
 }
 
 // Talos's own library agrees with the table on Kubernetes.

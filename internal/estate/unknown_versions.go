@@ -23,12 +23,19 @@ func (t Talos) Form() string {
 func (k Kubernetes) Unknown() bool { return minorOf(k.Version) > minorOf(newestTalos().Latest) }
 
 func (e *Estate) unknownVersionWarnings(warn func(path, what, why, hint string)) {
-	const hint = "install a newer bastide when there is one"
-	if e.Talos.Unknown() {
-		warn(about("talos.version", e.Talos.Version), e.Talos.Version+" is newer than this bastide knows",
-			fmt.Sprintf("nodes get the configuration of Talos 1.%d and check it themselves; bastide cannot check "+
-				"which Kubernetes they run, or whether their etcd reads a snapshot", newestTalos().Minor), hint)
+	const hint = "read its release notes, and try it in another environment first"
+	form := fmt.Sprintf("nodes get the configuration of Talos 1.%d and check it themselves", newestTalos().Minor)
+	path := about("talos.version", e.Talos.Version)
+
+	switch m, _ := MinorOf(e.Talos.Version); {
+	case m.Read:
+		warn(path, e.Talos.Version+" has not been tested with this bastide",
+			form+"; by its source and a draft of its release notes, that works", hint)
+	case m.Assumed:
+		warn(path, e.Talos.Version+" is newer than this bastide knows",
+			form+"; bastide cannot check which Kubernetes they run, or whether their etcd reads a snapshot", hint)
 	}
+
 	if e.Kubernetes.Unknown() {
 		warn(about("kubernetes.version", e.Kubernetes.Version),
 			e.Kubernetes.Version+" is newer than this bastide knows",

@@ -98,6 +98,13 @@ func (s *source) validateVersions(e *Estate) {
 		return // nothing to compare with
 	}
 	m, _ := MinorOf(e.Talos.Version)
+	if m.Read { // the library does not know it
+		if minor := minorOf(e.Kubernetes.Version); minor < minorOf(m.Oldest) || minor > minorOf(m.Latest) {
+			s.unsupported("kubernetes.version", e.Kubernetes.Version+" does not run on Talos "+e.Talos.Version,
+				"that runs Kubernetes "+m.Oldest+" to "+m.Latest, "change one of the two versions so that they match")
+		}
+		return
+	}
 	if e.Kubernetes.Unknown() {
 		if !m.Assumed { // otherwise the node decides
 			s.unsupported("kubernetes.version", e.Kubernetes.Version+" does not run on Talos "+e.Talos.Version,

@@ -96,6 +96,7 @@ func (n *fakeNode) serve(t *testing.T) {
 			return out, err
 		}))
 	machine.RegisterMachineServiceServer(server, n)
+	machine.RegisterImageServiceServer(server, &fakeImages{node: n})
 	timeapi.RegisterTimeServiceServer(server, &fakeTime{node: n})
 	cosiv1alpha1.RegisterStateServer(server, &fakeResources{node: n})
 	go func() { _ = server.Serve(listener) }()

@@ -20,6 +20,19 @@ type image struct {
 	space common.ContainerdNamespace
 }
 
+// pull makes a node pull the image. Talos 1.12 has only the old call, and a Talos after 1.14 may have only the new one.
+func (i image) pull(ctx context.Context, s *reach.Session) error {
+	call, cancel := context.WithTimeout(ctx, s.Limits.Pull)
+	defer cancel()
+
+	_, err := s.Machine.ImagePull(call, &machine.ImagePullRequest{Namespace: i.space, Reference: i.ref})
+	if reach.Code(err) != codes.Unimplemented {
+		return s.Clean(err)
+	}
+
+	return pullInto(ctx, s, &common.ContainerdInstance{Driver: common.ContainerDriver_CRI, Namespace: i.space}, i.ref)
+}
+
 func imagesOf(p config.Provider) []image {
 	out := []image{{p.K8sKubeletConfig().Image(), common.ContainerdNamespace_NS_SYSTEM}}
 	if p.Machine().Type().IsControlPlane() {
@@ -62,11 +75,7 @@ func (c *Cluster) fetch(ctx context.Context, s *reach.Session, m *machineStep) e
 			continue
 		}
 		c.Reach.Note(m.node.Name, "pulling "+i.ref)
-		call, cancel := context.WithTimeout(ctx, c.Reach.Limits.Pull)
-		// Talos 1.12 has no other
-		_, err := s.Machine.ImagePull(call, &machine.ImagePullRequest{Namespace: i.space, Reference: i.ref})
-		cancel()
-		if err = c.Reach.Clean(err); err != nil && reach.Code(err) != codes.Unimplemented {
+		if err := i.pull(ctx, s); err != nil {
 			return &unpulled{i.ref, outcome.Refuse(m.node.Name+" is not changed: it cannot pull "+i.ref, err.Error(),
 				advice.Sayf("nothing was changed on it; check %s, then run `%s` again", imageSources, c.Reach.UpOrUpgrade()))}
 		}

@@ -73,10 +73,15 @@ func (u *upgrade) pull(ctx context.Context, s *reach.Session) error {
 }
 
 func pullInstaller(ctx context.Context, s *reach.Session, image string) error {
+	return pullInto(ctx, s, inSystem, image)
+}
+
+// pullInto makes one of a node's two instances of containerd pull an image.
+func pullInto(ctx context.Context, s *reach.Session, containerd *common.ContainerdInstance, image string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.Limits.Pull)
 	defer cancel()
 	stream, err := machine.NewImageServiceClient(s.Conn).Pull(ctx,
-		&machine.ImageServicePullRequest{Containerd: inSystem, ImageRef: image})
+		&machine.ImageServicePullRequest{Containerd: containerd, ImageRef: image})
 	if err == nil {
 		err = receive(stream, func(*machine.ImageServicePullResponse) {})
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cosi-project/runtime/pkg/resource"
+	"github.com/siderolabs/talos/pkg/machinery/api/common"
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 	"google.golang.org/grpc/codes"
@@ -24,6 +25,49 @@ func (n *fakeNode) ImagePull(_ context.Context, in *machine.ImagePullRequest) (*
 		return nil, status.Error(codes.NotFound, "not found")
 	}
 	return &machine.ImagePullResponse{}, nil
+}
+
+// fakeImages is the service that follows ImagePull. It has the same images, and takes them only into Kubernetes's
+// containerd.
+type fakeImages struct {
+	machine.UnimplementedImageServiceServer
+	node *fakeNode
+}
+
+func (f *fakeImages) Pull(in *machine.ImageServicePullRequest, s machine.ImageService_PullServer) error {
+	if in.GetContainerd().GetDriver() != common.ContainerDriver_CRI {
+		return status.Error(codes.Unimplemented, "the fake node has no containerd for the system")
+	}
+
+	_, err := f.node.ImagePull(s.Context(), &machine.ImagePullRequest{Reference: in.GetImageRef()})
+	return err
+}
+
+func TestImagesAreTriedOnATalosWithoutTheOldCall(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	s.estate.Kubernetes.Version, s.estate.Talos.Extensions = "1.35.5", nil
+	s.rerun().up()
+	for _, n := range s.estate.Nodes() {
+		s.farm.with(n.Name, func(n *fakeNode) {
+			n.before = func(_ *fakeNode, method string) error {
+				if method == "ImagePull" {
+					return status.Error(codes.Unimplemented, "unknown method")
+				}
+				return nil
+			}
+		})
+	}
+
+	try := func(version string) error {
+		s.estate.Kubernetes.Version = version
+		p := s.upgrade()
+		return s.cluster.TryImages(t.Context(), p, nil, func(string) {})
+	}
+	s.refuses(try("1.36.1"), outcome.Refused, "no node was changed", "kube-apiserver:v1.36.1")
+	if err := try("1.36.3"); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestImagesOfTheLastVersionAreTriedFirst(t *testing.T) {

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/common"
-	"github.com/siderolabs/talos/pkg/machinery/api/machine"
-	"google.golang.org/grpc/codes"
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
@@ -129,11 +127,5 @@ func (c *Cluster) pullNeeded(ctx context.Context, n neededImage) error {
 	if n.installer {
 		return pullInstaller(ctx, s, n.ref)
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.Reach.Limits.Pull)
-	defer cancel()
-	_, err = s.Machine.ImagePull(ctx, &machine.ImagePullRequest{Namespace: n.space, Reference: n.ref})
-	if reach.Code(err) == codes.Unimplemented {
-		return nil
-	}
-	return c.Reach.Clean(err)
+	return n.pull(ctx, s)
 }

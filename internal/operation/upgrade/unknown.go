@@ -21,5 +21,5 @@ func (o Options) refuseUnknown(e *estate.Estate, p plan.Plan) error {
 	}
 	return outcome.Refuse(e.Name+" is not upgraded: this bastide does not know Talos "+e.Talos.Version,
 		"it cannot check what that version changes, and a finished upgrade has no way back",
-		advice.Sayf("install a newer bastide, or read the release notes and run `%s`; nothing was changed", again))
+		advice.Sayf("read its release notes, and then run `%s`; nothing was changed", again))
 }

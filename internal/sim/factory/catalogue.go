@@ -13,7 +13,7 @@ import (
 )
 
 // newest is the last patch of each minor version at the Factory, from 1.10 on.
-var newest = []struct{ minor, patch int }{{10, 9}, {11, 6}, {12, 9}, {13, 14}, {14, 9}}
+var newest = []struct{ minor, patch int }{{10, 9}, {11, 6}, {12, 12}, {13, 14}, {14, 9}}
 
 // broken are the versions that the Factory marks as broken. None is known, and the Factory sends the empty list as
 // null.

@@ -138,6 +138,9 @@ func pullError(err error) error {
 
 // ImagePull is the old form of Pull, which talosctl upgrade-k8s uses.
 func (a *talosAPI) ImagePull(ctx context.Context, in *machine.ImagePullRequest) (*machine.ImagePullResponse, error) {
+	if laterThanLibrary(a.node.version()) { // talosctl 1.15 has dropped the call, and nodes may follow
+		return nil, status.Error(codes.Unimplemented, "method ImagePull not implemented")
+	}
 	if err := a.node.fetch(ctx, in.Reference); err != nil {
 		return nil, pullError(err)
 	}

@@ -148,12 +148,10 @@ func (a adviser) afterTalos() upgradeStep {
 		return first(a.set(a.talos, v))
 	}
 	v, is := a.talos.next()
-	minor, known := estate.MinorOf(a.talos.spell(v))
+	minor, _ := estate.MinorOf(a.talos.spell(v))
 	switch {
 	case !is:
 		return upgradeStep{do: advice.Say("the Image Factory has no release to which it can be upgraded")}
-	case !known:
-		return upgradeStep{do: advice.Sayf("install a newer bastide, because this one does not know Talos 1.%d", v.minor)}
 	case a.kubernetes.used.minor >= parse(minor.Oldest).minor:
 		return a.set(a.talos, v)
 	}
@@ -189,5 +187,14 @@ func (a adviser) set(p product, v version) upgradeStep {
 		return upgradeStep{do: advice.Sayf("%s, and upgrade each node yourself, as `%s` then says", edit, plan)}
 	}
 	upgrade := advice.Bastide("upgrade", advice.Env, "--to", p.spell(v))
+
+	talos := a.e.Talos
+	if p.section == a.talos.section {
+		talos.Version = p.spell(v)
+	}
+	if talos.Unknown() { // an edit of the file is not enough, because no maintenance window starts such an upgrade
+		return upgradeStep{do: advice.Sayf("read the release notes of Talos %s, which has not been tested with this "+
+			"bastide; then run `%s`, in another environment first", talos.Version, upgrade.With("--allow-unknown-version"))}
+	}
 	return upgradeStep{do: advice.Sayf("%s, or upgrade now with `%s`", edit, upgrade)}
 }
