@@ -8,15 +8,6 @@ import (
 	"bastide/internal/talos/reach"
 )
 
-// begin starts to read the add-ons while the nodes are asked. The caller calls stop when the survey ends.
-func (s *Session) begin(ctx context.Context, v *Survey) (stop func()) {
-	reachable := v.Cluster != nil && v.NoAccess == nil && v.Inventory.HasServers()
-	if !reachable || s.Pod() != nil {
-		return func() {}
-	}
-	return v.AddOns.Begin(ctx, v.Live, v.reached)
-}
-
 // reach signals that the way to the nodes is open. The reading of the add-ons waits for that, and never opens the door.
 func (v *Survey) reach() {
 	if v.arrive != nil {

@@ -57,12 +57,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 	}
 
 	v.reached = make(chan struct{})
-	v.arrive = sync.OnceFunc(func() {
-		close(v.reached)
-		if v.Request.Reached != nil {
-			v.Request.Reached(v)
-		}
-	})
+	v.arrive = sync.OnceFunc(func() { close(v.reached) })
 
 	v.Cluster, err = s.clusterWithDialer(afterEachDial(s.Dialer(ctx, v), v.arrive), v, bundle)
 	return err

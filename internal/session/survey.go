@@ -36,21 +36,20 @@ import (
 
 // Request is what an operation adds to a survey. All of it is optional.
 type Request struct {
-	Created   bool            // also read what the cluster created at Scaleway, for which bastide has no step
-	Checks    bool            // also read what the checks of the nodes need
-	Reached   func(*Survey)   // is called when the way to the nodes is open, and must not wait; optional
-	Meanwhile func(*Survey)   // is called when the nodes have answered, while the add-ons are still read; optional
-	Strict    bool            // the caller refuses secrets that are not set, so they need no warning
-	Renew     bool            // people's credentials that expire soon are issued again; a person has to commit them
-	SkipDead  bool            // dead workers are left out of the plan
-	Image     bool            // read the image even if nothing needs it
-	Replace   []string        // nodes that are created again, so they get the file's zone and type
-	Expires   time.Time       // a new deadline
-	Limits    reach.Limits    // of waits
-	Command   string          // that continues after a failed wait, for advice
-	Recovery  *talos.Recovery // the data with which etcd starts
-	Flannel   bool            // that data is of a cluster with flannel
-	Assumed   *scaleway.Cloud // reads the estate as it will be
+	Created  bool            // also read what the cluster created at Scaleway, for which bastide has no step
+	Checks   bool            // also read what the checks of the nodes need
+	Early    []EarlyReading  // what the caller reads while the survey runs
+	Strict   bool            // the caller refuses secrets that are not set, so they need no warning
+	Renew    bool            // people's credentials that expire soon are issued again; a person has to commit them
+	SkipDead bool            // dead workers are left out of the plan
+	Image    bool            // read the image even if nothing needs it
+	Replace  []string        // nodes that are created again, so they get the file's zone and type
+	Expires  time.Time       // a new deadline
+	Limits   reach.Limits    // of waits
+	Command  string          // that continues after a failed wait, for advice
+	Recovery *talos.Recovery // the data with which etcd starts
+	Flannel  bool            // that data is of a cluster with flannel
+	Assumed  *scaleway.Cloud // reads the estate as it will be
 
 	Upgrade    bool   // the graph also brings running nodes to the file's versions
 	Kubernetes string // the running version, in place of the file's; Survey sets it while an upgrade waits
@@ -168,70 +167,6 @@ func (v *Survey) Now() plan.Known {
 		return v.Known
 	}
 	return v.Live
-}
-
-// Survey reads the cloud and, if there are nodes, the cluster. It changes nothing, except that under the
-// lock it may make the bastion read its keys again. It fails if there are servers and no secrets bundle.
-// If a node belongs to another cluster, it returns the survey and its WrongCluster.
-func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
-	first, unused := s.headStart(ctx)
-	defer unused()
-	v, err := s.SurveyCloud(first, r)
-	if err != nil {
-		return nil, err
-	}
-	v.Reader, _ = s.Credentials() // to open the bundle gives the same error
-	err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory), s.checkVPC(ctx, v))
-	if r.Upgrade && v.Inventory.HasServers() {
-		v.Graph.Upgrade(v.Estate)
-	}
-	if r.Amend != nil {
-		err = errors.Join(err, r.Amend(v))
-	}
-	if err != nil {
-		return nil, err
-	}
-	s.holdRestoredDatabases(ctx, v)
-	defer activity.Begin(ctx, "reading the nodes")()
-	if s.Pod() == nil {
-		s.surveyValues(ctx, v)
-	} else {
-		v.ignoreSSHKeys()
-	}
-	if err = s.openCluster(ctx, v); err != nil {
-		return v, err
-	}
-	v.AddOns = s.addOns(v)
-	stop := s.begin(ctx, v)
-	defer stop()
-	err = s.surveyCluster(ctx, v)
-	if s.findsFlannel(ctx, v) {
-		stop()
-		if v, err = s.Survey(ctx, r); v != nil && s.plugIn.flannel && !s.config.Quiet {
-			s.config.Notice(
-				"the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
-		}
-		return v, err
-	}
-	if running := runningKubernetes(v); err == nil && running != "" {
-		stop()
-		r.Kubernetes = running
-		return s.Survey(ctx, r)
-	}
-	s.noteWaitingUpgrade(v)
-	if err == nil && r.Meanwhile != nil {
-		r.Meanwhile(v)
-	}
-	if err == nil {
-		end := activity.Begin(ctx, "comparing the add-ons")
-		err = s.observeAddOns(ctx, v)
-		end()
-	}
-	if err == nil && s.hasDefaults(v) {
-		s.plugIn.flannel = false
-		return s.Survey(ctx, r)
-	}
-	return v, cmp.Or(v.WrongCluster, err)
 }
 
 // addOns is the layer of add-ons. Without a cluster it only reads the file.

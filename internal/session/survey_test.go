@@ -1,6 +1,7 @@
 package session_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -18,12 +19,15 @@ func TestASurveyComparesTheFileWithTheEstate(t *testing.T) {
 				w.up()
 			}
 
-			var reached, meanwhile bool
-			v := w.survey(session.Request{Reached: func(*session.Survey) { reached = true }, Meanwhile: func(*session.Survey) { meanwhile = true }})
+			same := func(_ context.Context, v *session.Survey) *session.Survey { return v }
+			withNodes := &session.Early[*session.Survey]{Stage: session.WithNodes, Read: same}
+			withAddOns := &session.Early[*session.Survey]{Stage: session.WithAddOns, Read: same}
+			v := w.survey(session.Request{Early: []session.EarlyReading{withNodes, withAddOns}})
+			defer withNodes.Stop()
 			w.wantBool("the plan is empty", v.Plan().Empty(), exists)
 			w.wantBool("etcd works", v.Etcd.Works(), exists)
-			w.wantBool("Reached is called", reached, exists)
-			w.wantBool("Meanwhile is called", meanwhile, true)
+			w.wantBool("a reading begins with the nodes", withNodes.Result(context.Background()) != nil, exists)
+			w.wantBool("a reading begins with the add-ons", *withAddOns.Result(context.Background()) == v, true)
 			w.WantNo("throw-away", v.Plan().Notes...)
 			w.WantNo("autoscale", v.Plan().Notes...)
 			w.WantNo("staging-web-1", v.Plan().Pending...)

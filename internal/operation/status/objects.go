@@ -120,34 +120,13 @@ func (st *Status) takeObjects(ctx context.Context, o objects) {
 	st.checkUses(ctx, o.uses)
 }
 
-// objectsAhead reads the objects while the survey still asks the nodes.
-type objectsAhead struct {
-	running sync.WaitGroup
-	once    sync.Once
-	read    chan objects // gets the first reading; nil if none began
-}
+// earlyObjects are read while the survey still asks the nodes.
+type earlyObjects = session.Early[objects]
 
-// begin starts the reading, and returns at once.
-func (a *objectsAhead) begin(ctx context.Context, c cluster) {
-	a.once.Do(func() {
-		a.read = make(chan objects, 1)
-		a.running.Go(func() { a.read <- readObjects(ctx, c) })
-	})
-}
-
-// get returns the early reading. It reads again if that reading never began, partly failed, or found a DNS outage.
-func (a *objectsAhead) get(ctx context.Context, c cluster) objects {
-	a.once.Do(func() {}) // no reading may begin after this
-
-	if a.read != nil {
-		select {
-		case o := <-a.read:
-			complete := len(o.failed) == 0 && len(o.edge.Gaps.Failures()) == 0
-			if complete && o.dns == nil {
-				return o
-			}
-		case <-ctx.Done():
-		}
+// earlyOrNew returns an early reading. It reads again if there is none, or if it partly failed or found a DNS outage.
+func earlyOrNew(ctx context.Context, early *objects, c cluster) objects {
+	if early != nil && len(early.failed) == 0 && len(early.edge.Gaps.Failures()) == 0 && early.dns == nil {
+		return *early
 	}
 	return readObjects(ctx, c)
 }

@@ -46,10 +46,9 @@ func TestEachProbeOfKubernetesReportsItsErrorAndIsRepeated(t *testing.T) {
 		}
 		t.Run(p.Name, func(t *testing.T) {
 			w := newWorld(t)
-			ahead := &objectsAhead{read: make(chan objects, 1)}
-			ahead.read <- objects{failed: map[*Probe]error{p: errors.New("the first try")}}
+			early := &objects{failed: map[*Probe]error{p: errors.New("the first try")}}
 
-			o := ahead.get(t.Context(), w.clusterAt(func() (*kube.Client, error) { return nil, lost }))
+			o := earlyOrNew(t.Context(), early, w.clusterAt(func() (*kube.Client, error) { return nil, lost }))
 			if !errors.Is(o.failed[p], lost) {
 				t.Fatalf("its error is %v, want that of the second try", o.failed[p])
 			}

@@ -110,18 +110,22 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	// The bucket needs no survey, so it is read in the background.
 	var bucket bucketReading
 	earlyCtx, cancel := context.WithCancel(ctx)
-	ahead := &objectsAhead{}
-	defer ahead.running.Wait()
 	defer bucket.running.Wait()
 	defer cancel()
 	bucket.begin(earlyCtx, s)
 
 	s.Memory.Refresh(ctx)
 	ctx = addons.WithoutRepositoryNotice(ctx)
-	var answers earlyAnswers
+
+	ahead := &earlyObjects{Stage: session.WithNodes,
+		Read: func(ctx context.Context, v *session.Survey) objects { return readObjects(ctx, clusterOf(v)) }}
+	defer ahead.Stop()
+	early := &session.Early[earlyAnswers]{Stage: session.WithAddOns,
+		Read: func(ctx context.Context, v *session.Survey) earlyAnswers { return readEarly(ctx, s, v) }}
+
 	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForStatus,
-		Meanwhile: func(v *session.Survey) { answers = readEarly(ctx, s, v) },
-		Reached:   func(v *session.Survey) { ahead.begin(earlyCtx, clusterOf(v)) }})
+		Early: []session.EarlyReading{ahead, early}})
+	answers := *cmp.Or(early.Result(ctx), &earlyAnswers{})
 	// A survey of the wrong cluster comes with an error, which the status reports as a problem.
 	wrongCluster := v != nil && v.WrongCluster != nil
 	if err != nil && !wrongCluster {
@@ -261,15 +265,15 @@ func (st *Status) noteUnreadBackups(snapshotsErr error) {
 }
 
 // ask queries the nodes, etcd, Kubernetes and the load balancer, unless they have already answered during the survey.
-func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead, early earlyAnswers) {
-	if early.belongTo(st.Survey) {
+func (st *Status) ask(ctx context.Context, s operation.Env, ahead *earlyObjects, early earlyAnswers) {
+	if early.nodes != nil {
 		st.Nodes = early.nodes.Nodes
 		st.Etcd = early.nodes.Etcd
 		st.Kubernetes = early.nodes.Kubernetes
 		st.Checks = early.nodes.Checks
 		st.Tight = early.nodes.Tight
 		st.usage = early.nodes.usage
-		st.takeObjects(ctx, ahead.get(ctx, clusterOf(st.Survey)))
+		st.takeObjects(ctx, earlyOrNew(ctx, ahead.Result(ctx), clusterOf(st.Survey)))
 	} else {
 		st.askAll(ctx, s, ahead)
 	}
@@ -282,7 +286,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead,
 
 // askAll queries all of them at the same time. It is needed if the cluster has a problem, or the user cannot use the
 // Talos API.
-func (st *Status) askAll(ctx context.Context, s operation.Env, ahead *objectsAhead) {
+func (st *Status) askAll(ctx context.Context, s operation.Env, ahead *earlyObjects) {
 	v := st.Survey
 	if v.WithoutTalos() {
 		st.takeView()
@@ -294,7 +298,7 @@ func (st *Status) askAll(ctx context.Context, s operation.Env, ahead *objectsAhe
 	var o objects
 	objectsCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	others.Go(func() { o = ahead.get(objectsCtx, clusterOf(v)) })
+	others.Go(func() { o = earlyOrNew(objectsCtx, ahead.Result(objectsCtx), clusterOf(v)) })
 	if !v.WithoutTalos() {
 		st.Kubernetes, st.APIErr = v.Cluster.Reach.KubernetesNodes(ctx)
 	}

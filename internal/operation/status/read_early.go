@@ -42,9 +42,6 @@ func reachable(v *session.Survey) bool {
 	return v.Cluster != nil && v.Inventory.HasServers() && hasWay && v.NoAccess == nil
 }
 
-// belongTo reports whether the answers were read during this survey. They were not if the survey had to start again.
-func (e earlyAnswers) belongTo(v *session.Survey) bool { return e.nodes != nil && e.nodes.Survey == v }
-
 // keyAnswers say whether the API keys work, and when they and other credentials expire.
 type keyAnswers struct {
 	known     int // how many keys of add-ons had been read
@@ -65,7 +62,7 @@ func askAboutKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAn
 
 // allKeys returns the answers for all API keys. It asks again if the early answers lack one.
 func (e earlyAnswers) allKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAnswers {
-	if e.belongTo(v) && e.keys.known == countKeys(s.Session) {
+	if e.nodes != nil && e.keys.known == countKeys(s.Session) {
 		return e.keys
 	}
 	return askAboutKeys(ctx, s, v)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/loss"
@@ -14,7 +13,6 @@ import (
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/poll/once"
 	"bastide/internal/session"
 )
 
@@ -26,12 +24,12 @@ type lostData struct {
 	report    lossreport.Report
 	followUps []string // what the user has to do about it
 
-	early atomic.Pointer[func() loss.Reading] // see readAhead
+	early session.Early[loss.Reading]
 }
 
 // askLostData reads the backups in the background. The session may be nil.
 func askLostData(ctx context.Context, s *session.Session, awaitRestores restoresReading) *lostData {
-	d := &lostData{session: s}
+	d := &lostData{session: s, early: session.Early[loss.Reading]{Stage: session.WithNodes, Read: readClaims}}
 	if s != nil && s.Estate.TakesPoints() {
 		d.reading.Go(func() { d.facts.Unread = d.readBackups(ctx, awaitRestores) })
 	}
@@ -59,21 +57,15 @@ func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReadin
 	return nil
 }
 
-// readAhead returns a function that begins to read the claims, for the moment when a survey has reached the nodes.
-func (d *lostData) readAhead(ctx context.Context) func(*session.Survey) {
-	return func(v *session.Survey) {
-		read := once.Value(func() loss.Reading { return loss.Read(ctx, v).WithVolumesChecked(ctx, v) })
-		if v.Estate.TakesPoints() && d.early.CompareAndSwap(nil, &read) {
-			go read()
-		}
-	}
+func readClaims(ctx context.Context, v *session.Survey) loss.Reading {
+	return loss.Read(ctx, v).WithVolumesChecked(ctx, v)
 }
 
-// readCluster returns the reading that readAhead began, unless that has failed or the cluster is down.
+// readCluster returns the early reading, unless that has failed or the cluster is down.
 func (d *lostData) readCluster(ctx context.Context, v *session.Survey) loss.Reading {
-	if read := d.early.Load(); read != nil && loss.IsUp(v) {
-		if r := (*read)(); r.Unread == nil {
-			return r
+	if loss.IsUp(v) {
+		if r := d.early.Result(ctx); r != nil && r.Unread == nil {
+			return *r
 		}
 	}
 	return loss.ReadIfUp(ctx, v)

@@ -31,10 +31,10 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	awaitRestores := askRestores(ctx, s)
 	lost := askLostData(ctx, s, awaitRestores)
 
-	early, cancel := context.WithCancel(ctx)
-	defer cancel()
-
-	request.Reached = lost.readAhead(early)
+	if s != nil && s.Estate.TakesPoints() {
+		request.Early = []session.EarlyReading{&lost.early}
+		defer lost.early.Stop()
+	}
 	request.Strict = true
 	request.Renew = true
 	request.SkipDead = true

@@ -1,0 +1,142 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"bastide/internal/outcome/activity"
+)
+
+// errRestart ends an attempt whose reading of the file does not fit the cluster. The next one knows better.
+var errRestart = errors.New("the survey had to start again too often")
+
+// mostAttempts allows one restart each for flannel, for the running Kubernetes, and for default add-ons beside flannel.
+const mostAttempts = 4
+
+// Survey reads the cloud and, if there are nodes, the cluster. It changes nothing, except that under the
+// lock it may make the bastion read its keys again. It fails if there are servers and no secrets bundle.
+// If a node belongs to another cluster, it returns the survey and its WrongCluster.
+func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
+	knewFlannel := s.plugIn.flannel
+	for range mostAttempts {
+		a := surveyAttempt{session: s, request: &r}
+		err := a.run(ctx)
+		if errors.Is(err, errRestart) {
+			continue
+		}
+
+		if a.survey != nil && s.plugIn.flannel && !knewFlannel && !s.config.Quiet {
+			s.config.Notice(
+				"the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
+		}
+		return a.survey, err
+	}
+	return nil, errRestart
+}
+
+// surveyAttempt reads the cloud, the nodes and the add-ons in turn. It owns the readings that begin early.
+type surveyAttempt struct {
+	session *Session
+	request *Request // an attempt may change it for the next
+	survey  *Survey  // nil until the cloud has been read
+}
+
+func (a *surveyAttempt) run(ctx context.Context) error {
+	s := a.session
+	for _, early := range a.request.Early {
+		early.Stop() // it is of an earlier attempt
+	}
+
+	first, unused := s.headStart(ctx)
+	defer unused()
+	if err := a.readCloud(ctx, first); err != nil {
+		return err
+	}
+
+	v := a.survey
+	defer activity.Begin(ctx, "reading the nodes")()
+	if s.Pod() == nil {
+		s.surveyValues(ctx, v)
+	} else {
+		v.ignoreSSHKeys()
+	}
+	if err := s.openCluster(ctx, v); err != nil {
+		return err
+	}
+
+	v.AddOns = s.addOns(v)
+	if v.Cluster != nil && v.NoAccess == nil && v.Inventory.HasServers() && s.Pod() == nil {
+		defer v.AddOns.Begin(ctx, v.Live, v.reached)()
+	}
+
+	err := a.readNodes(ctx)
+	if err == nil {
+		err = a.readAddOns(ctx)
+	}
+	if errors.Is(err, errRestart) {
+		return err
+	}
+	return cmp.Or(v.WrongCluster, err)
+}
+
+// readCloud reads Scaleway with the context first, and refuses an estate that does not fit the file.
+func (a *surveyAttempt) readCloud(ctx, first context.Context) error {
+	s, r := a.session, a.request
+	v, err := s.SurveyCloud(first, *r)
+	if err != nil {
+		return err
+	}
+
+	v.Reader, _ = s.Credentials() // to open the bundle gives the same error
+	err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory), s.checkVPC(ctx, v))
+	if r.Upgrade && v.Inventory.HasServers() {
+		v.Graph.Upgrade(v.Estate)
+	}
+	if r.Amend != nil {
+		err = errors.Join(err, r.Amend(v))
+	}
+	if err != nil {
+		return err
+	}
+
+	s.holdRestoredDatabases(ctx, v)
+	a.survey = v
+	return nil
+}
+
+func (a *surveyAttempt) readNodes(ctx context.Context) error {
+	s, v := a.session, a.survey
+	a.beginEarly(ctx, WithNodes)
+
+	err := s.surveyCluster(ctx, v)
+	if s.findsFlannel(ctx, v) {
+		return errRestart
+	}
+	if running := runningKubernetes(v); err == nil && running != "" {
+		a.request.Kubernetes = running
+		return errRestart
+	}
+
+	s.noteWaitingUpgrade(v)
+	return err
+}
+
+func (a *surveyAttempt) readAddOns(ctx context.Context) error {
+	s := a.session
+	a.beginEarly(ctx, WithAddOns)
+
+	defer activity.Begin(ctx, "comparing the add-ons")()
+	err := s.observeAddOns(ctx, a.survey)
+	if err == nil && s.hasDefaults(a.survey) {
+		s.plugIn.flannel = false
+		return errRestart
+	}
+	return err
+}
+
+func (a *surveyAttempt) beginEarly(ctx context.Context, stage Stage) {
+	for _, early := range a.request.Early {
+		early.begin(ctx, a.survey, stage)
+	}
+}
