@@ -41,6 +41,7 @@ has() {
 	gcc) echo '#include <stdlib.h>' | gcc -E - >/dev/null 2>&1 ;;
 	OVMF) [[ -f /usr/share/OVMF/OVMF_CODE_4M.fd ]] ;;
 	debian-archive-keyring) [[ -f /usr/share/keyrings/$1.gpg ]] ;;
+	nss_wrapper) compgen -G '/usr/lib/*/libnss_wrapper.so' >/dev/null ;;
 	initdb) command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
 	*) PATH=$PATH:/usr/sbin:/sbin command -v "$1" >/dev/null ;;
 	esac
@@ -58,11 +59,12 @@ need_programs() {
 	[[ ${#programs[@]} -gt 0 ]] || return 0
 	# Debian would start these on all addresses, and tests need only their programs.
 	for package in "${packages[@]}"; do
-		if [[ $package == prometheus* ]] && command -v systemctl >/dev/null; then
-			services+=("$package.service")
-		elif [[ $package == bind9 ]] && command -v systemctl >/dev/null; then
-			services+=(named.service)
-		fi
+		command -v systemctl >/dev/null || break
+		case $package in
+		prometheus* | docker-registry) services+=("$package.service") ;;
+		bind9) services+=(named.service) ;;
+		openssh-server) services+=(ssh.service ssh.socket) ;;
+		esac
 	done
 	if [[ $(id -u) != 0 ]] || ! command -v apt-get >/dev/null; then
 		fail "This machine lacks ${programs[*]}, and nothing was started. On Debian or Ubuntu, run:
@@ -77,7 +79,7 @@ need_programs() {
 base=(flock=util-linux sha256sum=coreutils)
 cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3 age-keygen=age)
 soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq barman-cloud-wal-archive=barman-cli-cloud chromium=chromium prometheus-alertmanager=prometheus-alertmanager promtool=prometheus
-	restic=restic rclone=rclone named=bind9)
+	restic=restic rclone=rclone named=bind9 docker-registry=docker-registry skopeo=skopeo sshd=openssh-server nss_wrapper=libnss-wrapper)
 disks=(qemu-img=qemu-utils OVMF=ovmf ip=iproute2 nft=nftables busybox=busybox-static cpio=cpio depmod=kmod
 	mkfs.vfat=dosfstools mcopy=mtools zstd=zstd xz=xz-utils debian-archive-keyring=debian-archive-keyring)
 
