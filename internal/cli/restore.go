@@ -11,6 +11,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/restore"
+	"bastide/internal/operation/restore/live"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -34,13 +35,14 @@ data. If you interrupt it, run it again, and it continues.`
 type restorer struct {
 	*app
 	options                restore.Options
+	live                   live.Options
 	onlyPrint, showSecrets bool
 	holdAddOns             bool
 }
 
 func (a *app) restoreCommand() *cobra.Command {
 	r := &restorer{app: a}
-	r.options.Changes = r.showChanges
+	r.options.Changes, r.live.Changes = r.showChanges, r.showChanges
 	r.options.Restored = func(done restore.Restored) { a.ui.Result("restored", describeRestored(done), done) }
 	r.options.CameBack = func() {
 		a.ui.Result("came-back",
@@ -65,6 +67,7 @@ func (r *restorer) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	r.live.Choice = r.options.Choice
 	r.options.Confirmed = r.typed != ""
 	if cmd.Flags().Changed("hold-add-ons") {
 		r.options.HoldAddOns = &r.holdAddOns
@@ -91,17 +94,17 @@ func (r *restorer) cluster(ctx context.Context, s operation.Env) error {
 
 func (r *restorer) namespace(ctx context.Context, s operation.Env) error {
 	if !r.onlyPrint {
-		return r.showNamespaceRestored(restore.Namespace(ctx, s, r.options))
+		return r.showNamespaceRestored(live.Namespace(ctx, s, r.live))
 	}
-	text, err := restore.NamespaceYAML(ctx, s, r.options, r.showSecrets)
+	text, err := live.NamespaceYAML(ctx, s, r.live, r.showSecrets)
 	if err != nil {
 		return err
 	}
-	return r.ui.Reveal("namespace", r.options.Namespace, text)
+	return r.ui.Reveal("namespace", r.live.Namespace, text)
 }
 
 func (r *restorer) claims(ctx context.Context, s operation.Env) error {
-	done, err := restore.Claims(ctx, s, r.options)
+	done, err := live.Claims(ctx, s, r.live)
 	if done.WithNamespace != nil {
 		err = cmp.Or(r.showNamespaceRestored(*done.WithNamespace, nil), err)
 	}

@@ -23,11 +23,13 @@ var restoreFlagGroups = []flagGroup{
 func (r *restorer) addFlags(cmd *cobra.Command) {
 	o := &r.options
 	flags := cmd.Flags()
-	flags.StringVarP(&o.Namespace, "namespace", "n", "",
+	flags.StringVarP(&r.live.Namespace, "namespace", "n", "",
 		"restore only what is missing from this namespace, while the cluster keeps running")
-	flags.StringSliceVar(&o.Claims, "claim", nil, "with --namespace: replace the data of this claim, and restart its pods")
-	flags.StringVar(&o.As, "as", "", "with --claim: put the data into a new claim of this name, and replace nothing")
-	flags.StringSliceVar(&o.Volumes, "volume", nil,
+	flags.StringSliceVar(&r.live.Claims, "claim", nil,
+		"with --namespace: replace the data of this claim, and restart its pods")
+	flags.StringVar(&r.live.As, "as", "",
+		"with --claim: put the data into a new claim of this name, and replace nothing")
+	flags.StringSliceVar(&r.live.Volumes, "volume", nil,
 		"with --claim: bind the claim to a PersistentVolume that it used before, even if its namespace was deleted, "+
 			"or to the volume with this ID at Scaleway")
 	flags.StringVar(&o.Database, "database", "",

@@ -5,12 +5,13 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/operation/restore"
+	"bastide/internal/operation/restore/live"
+	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/ui"
 )
 
-func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) error {
+func (a *app) showNamespaceRestored(r namespace.Restored, err error) error {
 	if err != nil {
 		return err
 	}
@@ -60,7 +61,7 @@ func showFenced(out ui.Printer, fenced []string) {
 	}
 }
 
-func describeClaimsRestored(r restore.ClaimsRestored) string {
+func describeClaimsRestored(r live.ClaimsRestored) string {
 	var text []string
 	for _, c := range r.Claims {
 		what := "the PersistentVolume " + c.Volume

@@ -134,8 +134,10 @@ var house = map[string]room{
 		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/quorum", "talos/snapshot",
 		"image/podimage", "rehearsal", "sim", "rehearsal/supply", "ui", "ui/picture", "ui/report"},
 		"each command has its folder here; it gets its flags as options, and knows no command line"},
-	"cli": {[]string{"operation", "session", "estate", "outcome", "outcome/trace", "vault/keyvar", "ui", "ui/picture", "ui/report",
-		"plan/blueprint", "plan", "plan/price", "plan/run", "estate/iam", "talos/quorum", "rehearsal", "sim", "sim/"},
+	"operation/restore/live": {[]string{"operation", "session", "addons", "scaleway", "store", "kube", "plan", "plan/blueprint", "outcome"},
+		"it restores inside a running cluster, so it knows neither Talos nor the door"},
+	"cli": {[]string{"operation", "operation/restore/live", "session", "estate", "outcome", "outcome/trace", "vault/keyvar", "ui",
+		"ui/picture", "ui/report", "plan/blueprint", "plan", "plan/price", "plan/run", "estate/iam", "talos/quorum", "rehearsal", "sim", "sim/"},
 		"commands have flags and printing only: they import operations and plain values, and no layer, store, door or secret"},
 	"sim": {[]string{"estate", "sim/", "tier"}, "the simulator shares no logic with the product, or one mistake would hide in both"},
 }

@@ -31,19 +31,23 @@ type Change struct {
 	replaced                    bool
 }
 
-const (
-	unchanged = "stays as it is now"
-	inUse     = "in use"
-	closed    = "closed to its users"
-)
+const closed = "closed to its users"
+
+// AllOtherData is the row for what a restore leaves alone.
+var AllOtherData = Change{What: "all other data", Afterwards: "stays as it is now", Meanwhile: "in use"}
 
 var createdEmpty = Change{Afterwards: "empty", Meanwhile: "not there yet"}
 
-func asOf(at time.Time) string { return "as of " + at.UTC().Format(time.DateTime) + " UTC" }
+// AsOf describes data by its time.
+func AsOf(at time.Time) string { return "as of " + at.UTC().Format(time.DateTime) + " UTC" }
 
-func (o Options) show(changes []Change) {
-	if o.Changes != nil && len(changes) > 0 {
-		o.Changes(changes)
+// Table shows the changes to the user.
+type Table func([]Change)
+
+// Show calls the function, unless it is nil or there are no changes.
+func (t Table) Show(changes []Change) {
+	if t != nil && len(changes) > 0 {
+		t(changes)
 	}
 }
 
@@ -66,7 +70,7 @@ type comparison struct {
 
 func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r source.Request) []Change {
 	defer activity.Begin(ctx, "comparing the claims with those of "+d.Name)()
-	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout) // the table must not delay a rescue
+	ctx, cancel := context.WithTimeout(ctx, OptionalReadTimeout) // the table must not delay a rescue
 	defer cancel()
 
 	t := comparison{taken: d.Time, point: d.point, deleted: map[string]bool{}, rebuild: r.Rebuild != "",
@@ -99,7 +103,7 @@ func (c cluster) Compare(ctx context.Context, v *operation.Survey, d *Data, r so
 	}
 
 	if d.point.ID == "" && len(t.then)+len(t.databases) > 0 {
-		backups, _ := readCatalog(ctx, c.Env, r) // without them, no point is named
+		backups, _ := ReadCatalog(ctx, c.Env, r) // without them, no point is named
 		t.rest = backups.Beside(d.Time)
 	}
 
@@ -184,11 +188,11 @@ func (t comparison) restores(claim string) bool {
 
 // rows returns the table: first the Kubernetes objects, then the claims, the databases and all other data.
 func (t comparison) rows() []Change {
-	objects := Change{What: "Kubernetes objects", Afterwards: asOf(t.taken), Meanwhile: "the API is down"}
+	objects := Change{What: "Kubernetes objects", Afterwards: AsOf(t.taken), Meanwhile: "the API is down"}
 	objects.Note = t.otherData()
 	rows := []Change{objects}
 
-	notRestored := Change{Afterwards: unchanged, Meanwhile: inUse}
+	notRestored := AllOtherData
 	if t.point.ID != "" || t.noServers {
 		notRestored.Meanwhile = "applications are down"
 	}
@@ -217,7 +221,7 @@ func (t comparison) rows() []Change {
 			row = createdEmpty
 		}
 		if t.point.Database(name).Name != "" && !slices.Contains(t.leftOut, name) {
-			row = Change{Afterwards: asOf(t.point.Taken), Meanwhile: closed, replaced: !t.rebuild}
+			row = Change{Afterwards: AsOf(t.point.Taken), Meanwhile: closed, replaced: !t.rebuild}
 		}
 		row.What = "database " + name
 		rows = append(rows, row)
@@ -254,7 +258,7 @@ func (t comparison) claim(name string, row Change) Change {
 	case t.fates[name] == claimDeleted:
 		row.Afterwards = "deleted again; its volume is retained"
 	case t.restores(name):
-		row.Afterwards = asOf(t.point.Taken)
+		row.Afterwards = AsOf(t.point.Taken)
 		row.replaced = !t.rebuild
 		return row
 	case t.rebuild, then == now:

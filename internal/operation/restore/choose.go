@@ -61,21 +61,21 @@ func (r *restore) choose(ctx context.Context) error {
 
 // chooseNewest uses the newest suitable etcd snapshot. It skips damaged ones, unless the user has named a time.
 func (r *restore) chooseNewest(ctx context.Context, all []store.Snapshot) error {
-	before := r.wish().Before
+	before := r.Wish().Before
 	all = slices.DeleteFunc(all, func(s store.Snapshot) bool { return s.ForRescue() && s.ID != r.earlier.Snapshot })
 	r.announceBad(all, before)
 
 	for {
 		snap, ok := store.ChooseForRescue(all, before)
 		if !ok {
-			if r.named() {
+			if r.Named() {
 				return r.noData()
 			}
 			return nil
 		}
 
 		err := r.useSnapshot(ctx, snap.ID)
-		if r.named() || !backup.Damaged(err) {
+		if r.Named() || !backup.Damaged(err) {
 			return err
 		}
 
@@ -116,7 +116,7 @@ func (r *restore) useSnapshot(ctx context.Context, id string) error {
 
 // use makes d the data with which etcd starts, so that later surveys plan with it.
 func (r *restore) use(d *Data) error {
-	r.source.close()
+	r.source.Close()
 	r.source = d
 
 	err := r.target.Prepare(d, r.entry.Token())
@@ -214,7 +214,7 @@ func (r *restore) followMark(ctx context.Context, v *operation.Survey) (again bo
 	case r.source != nil && mark == r.source.ID:
 		r.etcd = replacedEarlier
 		r.snapshotErr = nil
-	case mark == "" || r.named():
+	case mark == "" || r.Named():
 		return false, nil
 	case r.earlier.File != "":
 		return true, r.continueEarlier(ctx)
@@ -256,7 +256,7 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 	}
 
 	r.goal = goBack
-	if !r.named() {
+	if !r.Named() {
 		switch {
 		case r.earlier.Kind() == restores.Rescue:
 			r.goal = rescue
@@ -345,7 +345,7 @@ func (r *restore) resume() string {
 	case r.continues() && !r.rescues(): // the entry says where the data is
 	case r.Rebuild != "":
 		command += " --rebuild " + shell.Word(r.Rebuild)
-	case r.fromReplica():
+	case r.FromReplica():
 		command += " --from " + shell.Word(r.From)
 	}
 

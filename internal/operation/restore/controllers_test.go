@@ -115,7 +115,7 @@ func fromParis(t *testing.T, region string, old profile.Facts, more map[string][
 	maps.Copy(values, more)
 	d := databaseWith(t, values)
 	moveTo(region)
-	c := cluster{operation.Env{Session: s}}
+	c := cluster{Snapshots{operation.Env{Session: s}}}
 	must(t, c.Prepare(d, "token"))
 	return c, d
 }

@@ -72,20 +72,20 @@ func openCopy(ctx context.Context, s *pointStores, copied offsite.Source, o Opti
 		scaleway.RecordMarks{Cloud: s.volumes.cloud}.TakeOver()
 	}
 
-	s.etcd, err = cluster{from}.Download(ctx, secrets.FromReplica, s.point.ID)
+	s.etcd, err = Snapshots{from}.Download(ctx, secrets.FromReplica, s.point.ID)
 	return c, err
 }
 
 // lacksCopy reports whether the replica was listed, and contains no off-site copy with this ID. Any copy matches
 // "latest".
-func (c *catalog) lacksCopy(id string) bool {
+func (c *Catalog) lacksCopy(id string) bool {
 	return c.listed && !slices.ContainsFunc(c.Copies, func(other offsite.Copy) bool {
 		return id == moment.Latest || id == other.ID
 	})
 }
 
 // etcdAlone chooses an etcd snapshot for a rebuild that has no off-site copy. If there is none, it returns noCopyErr.
-func (c *catalog) etcdAlone(ctx context.Context, o Options, noCopyErr error) (b source.Backup, err error) {
+func (c *Catalog) etcdAlone(ctx context.Context, o Options, noCopyErr error) (b source.Backup, err error) {
 	snapshots, err := c.replica.Snapshots(ctx)
 	if err != nil {
 		return b, err
@@ -94,7 +94,7 @@ func (c *catalog) etcdAlone(ctx context.Context, o Options, noCopyErr error) (b 
 	snapshots = slices.DeleteFunc(snapshots, func(s store.Snapshot) bool {
 		return o.Point != moment.Latest && o.Point != s.ID
 	})
-	snap, found := store.Choose(snapshots, o.wish().Before)
+	snap, found := store.Choose(snapshots, o.Wish().Before)
 	if !found {
 		return b, noCopyErr
 	}

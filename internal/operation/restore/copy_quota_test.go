@@ -30,9 +30,9 @@ func TestARebuildWarnsOfTheLostEstatesQuota(t *testing.T) {
 	stores.writers.Cloud = v.Cloud
 	stores.keys, err = backup.KeysOf(s)
 	must(t, err)
-	stores.etcd, err = cluster{env}.ReadFile(format1+"bucket/snapshot.snap.zst.age", false)
+	stores.etcd, err = Snapshots{env}.ReadFile(format1+"bucket/snapshot.snap.zst.age", false)
 	must(t, err)
-	defer stores.etcd.close()
+	defer stores.etcd.Close()
 
 	must(t, (&copyStores{pointStores: stores, etcdOnly: true}).Check(t.Context(), v))
 	if said != "" {

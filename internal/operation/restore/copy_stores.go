@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	core "k8s.io/api/core/v1"
+
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/dumps"
@@ -19,6 +21,7 @@ import (
 	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
 	"bastide/internal/store/restores"
+	"bastide/internal/talos/snapshot"
 )
 
 // copyStores are Stores that are restored from an off-site copy, so their volumes can be in other zones.
@@ -35,13 +38,13 @@ type copyStores struct {
 func (c *copyStores) newVolumes(e *estate.Estate) []namespace.NewVolume {
 	all := c.pointStores.newVolumes()
 	for i, v := range all {
-		all[i].From.Zone = zoneOfCopy(v.From.Zone, c.point.Point, volumeZones(e))
+		all[i].From.Zone = zoneOfCopy(v.From.Zone, c.point.Point, VolumeZones(e))
 	}
 	return all
 }
 
-// volumeZones returns the zones in which a pod can use a volume.
-func volumeZones(e *estate.Estate) (zones []string) {
+// VolumeZones returns the zones in which a pod can use a volume.
+func VolumeZones(e *estate.Estate) (zones []string) {
 	for _, n := range e.ApplicationNodes() {
 		if n.Metal == nil {
 			zones = append(zones, n.Zone)
@@ -160,7 +163,7 @@ func (c *copyStores) SwapVolumes(_ context.Context, v *operation.Survey) error {
 
 func (c *copyStores) CreateVolumes(ctx context.Context, v *operation.Survey) error {
 	defer activity.Begin(ctx, "importing the volumes")()
-	volumes := newClaimVolumes(c.volumes)
+	volumes := NewClaimVolumes(c.volumes.cloud, c.volumes.warn)
 	for _, volume := range c.point.Volumes {
 		volumes.copied[volume.SnapshotID] = c.source
 	}
@@ -207,4 +210,64 @@ func (c *copyStores) retirement() string {
 		old.Project = ""
 	}
 	return advice.Bastide("destroy", advice.Env).String() + old.Flags()
+}
+
+// checkQuotas refuses a restore that would exceed a quota. In a rebuild, it also counts the lost estate, because most
+// quotas apply to the whole organization.
+func (c *copyStores) checkQuotas(ctx context.Context, v *operation.Survey) error {
+	volumes := c.volumes
+	if c.lost == "" {
+		volumes.planned = plannedVolumes(v.Planned)
+		return volumes.Fit(ctx, c.newVolumes(v.Estate))
+	}
+
+	defer activity.Begin(ctx, "checking the quotas")()
+	claims, err := volumes.missing(ctx, c.newVolumes(v.Estate))
+	if err != nil {
+		return err
+	}
+
+	in := preflight.Input{Estate: v.Estate, Plan: v.Planned, Live: v.Live, Cloud: v.Cloud}
+	if c.elsewhere == nil {
+		lost, err := c.lostEstate()
+		if err != nil {
+			return err
+		}
+		c.elsewhere = new(lost.Usage(ctx, in))
+	}
+
+	found := preflight.RebuildFits(ctx, in, claims, *c.elsewhere)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	if c.elsewhere.Doubt != "" {
+		volumes.warn([]string{"quotas: " + c.elsewhere.Doubt})
+	}
+	volumes.warn(found.Warnings(false))
+	return found.Err()
+}
+
+// lostEstate reads the location, the volumes and the server types of the lost estate from its off-site copy.
+func (c *copyStores) lostEstate() (preflight.LostEstate, error) {
+	lost := preflight.LostEstate{Types: map[string]string{}}
+	lost.Project, lost.Home, _ = strings.Cut(c.source.Copy.Origin, "/")
+	for _, v := range c.source.Copy.Volumes {
+		lost.Claims = append(lost.Claims, preflight.Storage{Zone: v.Zone, Size: estate.Size(v.Size), Volumes: 1})
+	}
+
+	nodes, _, err := snapshot.Objects(c.etcd.file, c.keys, isNodeKey)
+	if err != nil {
+		return lost, err
+	}
+
+	for _, n := range nodes {
+		serverType := n.GetLabels()[core.LabelInstanceTypeStable]
+		if serverType == "" { // only the cloud controller gives Instances that label
+			lost.Types = nil
+			break
+		}
+		lost.Types[n.GetName()] = serverType
+	}
+	return lost, nil
 }

@@ -88,7 +88,7 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if s, err = r.databases.State(ctx); err != nil {
 		return s, err
 	}
-	if err := r.checkContinue(s.Record); err != nil {
+	if err := r.CheckContinue(s.Record, "the database "+r.Database, s.Record.Database(r.Database)); err != nil {
 		return s, err
 	}
 	if err := r.chooseDump(ctx, newCatalog(r.env, all), s); err != nil {
@@ -98,7 +98,7 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if !r.entry.Reached(restores.Replaced) {
 		r.entry = s.Entry(r.entry)
 	}
-	r.recorded = isRecorded(s.Record.Database(r.Database), r.entry)
+	r.recorded = IsRecorded(s.Record.Database(r.Database), r.entry)
 	r.entry.Partial = r.Partial
 	r.Point = r.entry.Point
 	if r.entry.Replica {
@@ -109,7 +109,7 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 
 // chooseDump finds the dump to load. It continues an unfinished restore of the database, unless the user names other
 // data.
-func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s dumps.State) error {
+func (r *databaseRestore) chooseDump(ctx context.Context, backups *Catalog, s dumps.State) error {
 	open := s.Record.Database(r.Database)
 	wish, err := r.wishFor(ctx, s)
 	if err != nil {
@@ -117,7 +117,7 @@ func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s du
 	}
 
 	switchesToReplica := wish.Replica && !open.Replica
-	if !r.named() && open.Exists() && !switchesToReplica {
+	if !r.Named() && open.Exists() && !switchesToReplica {
 		wish.Point = open.Point
 		wish.Replica = open.Replica
 	}
@@ -135,7 +135,7 @@ func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s du
 	hasDump := !wish.Replica && open.Database.BackupID != ""
 	known := continues(wish.Point) && (hasDump || open.Reached(restores.Replaced))
 	if !known {
-		b, err := backups.choose(ctx, wish, func() (source.Backup, error) { return backups.Database(wish, r.Database) })
+		b, err := backups.Choose(ctx, wish, func() (source.Backup, error) { return backups.Database(wish, r.Database) })
 		if err != nil {
 			return err
 		}
@@ -150,9 +150,9 @@ func (r *databaseRestore) chooseDump(ctx context.Context, backups *catalog, s du
 		r.entry = open
 	}
 	r.dump.PointDatabase = r.entry.Database
-	r.result.NewerPoint = backups.newerThan(r.entry.Point)
+	r.result.NewerPoint = backups.NewerThan(r.entry.Point)
 
-	if r.named() || continues(r.entry.Point) {
+	if r.Named() || continues(r.entry.Point) {
 		return nil
 	}
 	return r.refuseEmptySuccessor(ctx, backups, wish)
@@ -188,8 +188,8 @@ func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operatio
 
 	proposal.Show = func() {
 		taken, _ := moment.Parse(r.Point) // an ID is a time
-		r.show([]Change{{What: "database " + r.Database, Afterwards: asOf(taken), Meanwhile: closed},
-			{What: "all other data", Afterwards: unchanged, Meanwhile: inUse}})
+		r.Changes.Show([]Change{{What: "database " + r.Database, Afterwards: AsOf(taken), Meanwhile: closed},
+			AllOtherData})
 	}
 	proposal.Loss = r.question(s)
 	if r.Confirmed { // there is no confirmation prompt that would show it
@@ -208,7 +208,7 @@ func (o Options) safeguards() dumps.Safeguards {
 }
 
 func (r *databaseRestore) resume() string {
-	command := resumePart(r.env, r.entry, r.recorded)
+	command := ResumePart(r.env, r.entry, r.recorded)
 	if r.NoTrial {
 		command += " --no-trial"
 	}
@@ -348,7 +348,7 @@ func (r *databaseRestore) save(ctx context.Context, replaced points.Replaced) (n
 	etcd, err := bucket.Fetch(ctx)
 	if err != nil {
 		r.env.Notice("the new restore point gets the newest etcd snapshot: " + err.Error())
-		d, err := newestSnapshot(ctx, cluster{r.env})
+		d, err := newestSnapshot(ctx, cluster{Snapshots{r.env}})
 		if err != nil {
 			return none, err
 		}

@@ -14,8 +14,8 @@ import (
 // wishFor returns the data to look for. For a lost database, it skips the restore points that its last restore has
 // rolled back, unless the user names one.
 func (r *databaseRestore) wishFor(ctx context.Context, s dumps.State) (source.Request, error) {
-	wish := r.wish()
-	if r.named() {
+	wish := r.Wish()
+	if r.Named() {
 		return wish, nil
 	}
 
@@ -34,7 +34,7 @@ func (r *databaseRestore) wishFor(ctx context.Context, s dumps.State) (source.Re
 }
 
 // refuseEmptySuccessor lets the user choose if the newest restore point was taken after a loss that is not accepted.
-func (r *databaseRestore) refuseEmptySuccessor(ctx context.Context, backups *catalog, wish source.Request) error {
+func (r *databaseRestore) refuseEmptySuccessor(ctx context.Context, backups *Catalog, wish source.Request) error {
 	last := wish.After.Databases[r.Database]
 	if last == "" || last >= r.entry.Point || r.lossIsAccepted(ctx, last) { // IDs sort by time
 		return nil
@@ -63,7 +63,7 @@ func (r *databaseRestore) lossIsAccepted(ctx context.Context, point string) bool
 		return false
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout)
+	ctx, cancel := context.WithTimeout(ctx, OptionalReadTimeout)
 	defer cancel()
 	return loss.Read(ctx, v).HasLetGo(loss.Subject{Name: r.Database}, point)
 }

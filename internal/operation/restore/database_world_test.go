@@ -167,9 +167,9 @@ func (w *databaseWorld) bucket() *store.Store {
 func (w *databaseWorld) point() (p points.Point) {
 	w.Helper()
 	w.locked(func(ctx context.Context) error {
-		etcd, err := cluster{w.env}.ReadFile(format1+"bucket/snapshot.snap.zst.age", false)
+		etcd, err := Snapshots{w.env}.ReadFile(format1+"bucket/snapshot.snap.zst.age", false)
 		must(w.T, err)
-		defer etcd.close()
+		defer etcd.Close()
 		bucket, err := backup.Open(w.env.Session, secrets.FromStore)
 		must(w.T, err)
 		p, err = w.keeper().TakeUndo(ctx, bucket.Database(etcd.file), store.Point{}, "")
@@ -239,9 +239,10 @@ func (w *databaseWorld) faults(script string) { w.call("POST", "/sim/faults", sc
 
 // optionsOf reads the flags in a command or in advice.
 func optionsOf(text string) Options {
-	o := Options{Database: "app", From: secrets.FromStore, Confirmed: true, Partial: strings.Contains(text, "--partial"),
-		NoTrial: strings.Contains(text, "--no-trial"), Unsaved: strings.Contains(text, "--no-last-snapshot"),
-		Continue: strings.Contains(text, "--continue")}
+	o := Options{Database: "app", Confirmed: true,
+		Choice: Choice{From: secrets.FromStore, Partial: strings.Contains(text, "--partial"),
+			Continue: strings.Contains(text, "--continue")},
+		NoTrial: strings.Contains(text, "--no-trial"), Unsaved: strings.Contains(text, "--no-last-snapshot")}
 	if id := regexp.MustCompile(`--point (\S+Z)`).FindStringSubmatch(text); id != nil {
 		o.Point = id[1]
 	}

@@ -118,10 +118,10 @@ func TestStoredBucketOpens(t *testing.T) {
 	})
 
 	t.Run("snapshot", func(t *testing.T) {
-		r := &restore{target: cluster{operation.Env{Session: s}}}
+		r := &restore{target: cluster{Snapshots{operation.Env{Session: s}}}}
 		r.point = &pointRestore{restore: r}
 		must(t, r.choose(ctx))
-		r.source.close()
+		r.source.Close()
 		bucket, err := backup.Open(s, secrets.FromStore)
 		must(t, err)
 		all, err := bucket.List(ctx)

@@ -13,34 +13,52 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
+// Choice contains the flags that choose the data. Every kind of restore has them.
+type Choice struct {
+	File, ID, At string // each names an etcd snapshot
+	Point        string // names a restore point, so that volumes and databases are restored too
+	From         string // the store of snapshots
+	NoDigest     bool   // the file is a copy from a member's disk
+	Continue     bool   // only continue an unfinished restore, and never begin one
+	Partial      bool   // continue although some data cannot be restored
+}
+
+// ReadForPart is Options.read for a restore inside the running cluster.
+func (o *Choice) ReadForPart(e *estate.Estate) error {
+	o.normalise()
+	return Options{Choice: *o}.check(e, false)
+}
+
 // read normalises the flags, and refuses those that contradict each other.
 func (o *Options) read(e *estate.Estate) error {
-	o.ID = moment.ID(o.ID)
-	o.Point = moment.ID(o.Point)
-
 	if o.Rebuild != "" {
 		o.Rebuild = strings.TrimSuffix(o.Rebuild, "/")
 		o.Point = cmp.Or(o.Point, moment.Latest)
 		o.From = secrets.FromReplica
 	}
+
+	o.normalise()
+	return o.check(e, o.Database == "")
+}
+
+func (o *Choice) normalise() {
+	o.ID = moment.ID(o.ID)
+	o.Point = moment.ID(o.Point)
 	if o.ID == moment.Latest && o.At == "" && o.Point == "" {
 		o.ID = ""
 		o.At = moment.Latest
 	}
-
-	return o.check(e)
 }
 
 // check refuses flags that are invalid, or that contradict each other.
-func (o Options) check(e *estate.Estate) error {
+func (o Options) check(e *estate.Estate, ofCluster bool) error {
 	named := slices.DeleteFunc([]string{o.ID, o.At, o.File}, func(text string) bool { return text == "" })
 	if len(named) > 1 {
 		return outcome.Refuse("nothing was restored", "--snapshot, --at and --file each name a snapshot",
 			"choose one of them")
 	}
 
-	ofCluster := o.Namespace == "" && o.Database == ""
-	if o.Continue && o.named() && ofCluster {
+	if o.Continue && o.Named() && ofCluster {
 		return outcome.Refuse("nothing was restored", "--continue uses the data that the unfinished restore has chosen",
 			"leave out either --continue, or the flag that names other data")
 	}
@@ -82,7 +100,8 @@ func (o Options) check(e *estate.Estate) error {
 	return operation.RefuseFrozen(e, o.Lost...)
 }
 
-// named reports whether the user has chosen the data with a flag.
-func (o Options) named() bool { return o.File != "" || o.ID != "" || o.At != "" || o.Point != "" }
+// Named reports whether the user has chosen the data with a flag.
+func (o Choice) Named() bool { return o.File != "" || o.ID != "" || o.At != "" || o.Point != "" }
 
-func (o Options) fromReplica() bool { return o.From == secrets.FromReplica }
+// FromReplica reports whether the data comes from the replica.
+func (o Choice) FromReplica() bool { return o.From == secrets.FromReplica }

@@ -55,7 +55,7 @@ func TestNoDeletionInASnapshotReachesAVolume(t *testing.T) {
 
 	s, _ := openStored(t, format1)
 	d := databaseWith(t, values)
-	must(t, cluster{operation.Env{Session: s}}.Prepare(d, "token"))
+	must(t, cluster{Snapshots{operation.Env{Session: s}}}.Prepare(d, "token"))
 
 	keys, err := backup.KeysOf(s)
 	must(t, err)
@@ -82,7 +82,7 @@ func TestARestoreOfEtcdRemembersTheRestoredPoint(t *testing.T) {
 
 	for _, id := range []string{"good" + pointMark, "later", "still later"} {
 		d.ID = id
-		must(t, cluster{operation.Env{Session: s}}.Prepare(d, "token"))
+		must(t, cluster{Snapshots{operation.Env{Session: s}}}.Prepare(d, "token"))
 		if have := earlierRestore(d, keys); have.Point != "good" {
 			t.Errorf("after the restore of %s, the mark has %v", id, have)
 		}

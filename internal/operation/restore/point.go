@@ -90,7 +90,7 @@ func (p *pointRestore) loaded() bool { return p.entry.Reached(restores.Loaded) }
 
 // choose opens the restore point that the user has named, or that of an interrupted restore.
 func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
-	if p.Point == "" && p.named() {
+	if p.Point == "" && p.Named() {
 		return false, nil
 	}
 
@@ -114,13 +114,13 @@ func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 		return false, err
 	}
 
-	from := restores.Source{Point: d.ID, Replica: p.fromReplica(), Rebuild: p.Rebuild, Partial: p.Partial}
+	from := restores.Source{Point: d.ID, Replica: p.FromReplica(), Rebuild: p.Rebuild, Partial: p.Partial}
 	p.entry.UsePoint(from, p.stores.Token())
 	p.snapshotErr = nil
 	p.Point = d.ID
 
 	d.ID += pointMark
-	if p.fromReplica() {
+	if p.FromReplica() {
 		d.ID += copyMark + p.Rebuild
 	}
 	return true, p.use(d)
@@ -191,7 +191,7 @@ func (p *pointRestore) retry(ctx context.Context, v *operation.Survey) (*operati
 	}
 
 	return p.propose(ctx, v, "restore the databases", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
-		return p.stores.Retry(ctx, p.given.Partial && p.fromReplica())
+		return p.stores.Retry(ctx, p.given.Partial && p.FromReplica())
 	})
 }
 

@@ -83,7 +83,7 @@ func (p *pointRestore) takeLastUndo(ctx context.Context, early restores.Undo) (l
 	if err != nil {
 		return last, err
 	}
-	defer etcd.close()
+	defer etcd.Close()
 
 	if last.Point, err = p.stores.TakeUndo(ctx, etcd); err != nil {
 		return last, err

@@ -257,7 +257,7 @@ func (p *pointRestore) takeUndo(ctx context.Context, v *operation.Survey) (id st
 		if current, err = newestSnapshot(ctx, p.target); err != nil {
 			return "", err
 		}
-		defer current.close()
+		defer current.Close()
 	}
 
 	if id, err = p.stores.TakeUndo(ctx, current); err != nil {

@@ -83,7 +83,7 @@ func (s *pointStores) Result(ctx context.Context, v *operation.Survey) (*PointRe
 	}
 
 	s.addUndo(ctx, r)
-	r.NewerPoint = newCatalog(s.env, s.points).newerThan(s.point.ID)
+	r.NewerPoint = newCatalog(s.env, s.points).NewerThan(s.point.ID)
 
 	databasesErr := s.databases.readBack(ctx, s.undo(), r)
 	return r, errors.Join(databasesErr, volumesErr, ctx.Err())

@@ -70,8 +70,8 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry
 	s.databases = d
 
 	backups := newCatalog(c.Env, s.points)
-	chosen, err := backups.choose(ctx, o.wish(), func() (source.Backup, error) {
-		return backups.Cluster(o.wish(), entry.HasStoppedWorkers())
+	chosen, err := backups.Choose(ctx, o.Wish(), func() (source.Backup, error) {
+		return backups.Cluster(o.Wish(), entry.HasStoppedWorkers())
 	})
 	if o.Rebuild != "" && backups.lacksCopy(o.Point) {
 		chosen, err = backups.etcdAlone(ctx, o, err)
@@ -98,11 +98,11 @@ func (c cluster) OpenPoint(ctx context.Context, o Options, entry *restores.Entry
 	}
 
 	if s.staying, err = otherVolumes(s.etcd, s.keys, s.point.Point); err != nil {
-		s.etcd.close()
+		s.etcd.Close()
 		return nil, nil, err
 	}
 
-	c.Warn(newFieldsWarning(c.Estate, "the pods, volumes and Services that it changes"))
+	c.Warn(NewFieldsWarning(c.Estate, "the pods, volumes and Services that it changes"))
 	s.etcd.point = s.point.Point
 	return stores, s.etcd, nil
 }
@@ -273,10 +273,10 @@ func (s *pointStores) ProveUndo(ctx context.Context) (string, error) {
 
 func (s *pointStores) CreateVolumes(ctx context.Context, _ *operation.Survey) error {
 	defer activity.Begin(ctx, "creating the volumes")()
-	return s.create(ctx, s.newVolumes(), newClaimVolumes(s.volumes))
+	return s.create(ctx, s.newVolumes(), NewClaimVolumes(s.volumes.cloud, s.volumes.warn))
 }
 
-func (s *pointStores) create(ctx context.Context, wanted []namespace.NewVolume, volumes *claimVolumes) error {
+func (s *pointStores) create(ctx context.Context, wanted []namespace.NewVolume, volumes *ClaimVolumes) error {
 	ids, err := api.Each(ctx, wanted, volumes.Create)
 	if err != nil {
 		return err

@@ -33,7 +33,7 @@ func (c cluster) Prepare(d *Data, token string) error {
 	if err != nil {
 		return err
 	}
-	origin, err := c.checkKeys(d, keys)
+	origin, err := c.CheckKeys(d, keys)
 	if err != nil {
 		return err
 	}
@@ -111,8 +111,8 @@ func earlierRestore(d *Data, keys snapshot.Keys) (none loss.LastRestore) {
 	return none
 }
 
-// checkKeys refuses an etcd snapshot whose Secrets the cluster could not decrypt, and returns its origin.
-func (c cluster) checkKeys(d *Data, keys snapshot.Keys) (origin snapshot.Origin, err error) {
+// CheckKeys refuses an etcd snapshot whose Secrets the cluster could not decrypt, and returns its origin.
+func (c Snapshots) CheckKeys(d *Data, keys snapshot.Keys) (origin snapshot.Origin, err error) {
 	origin, err = snapshot.OriginOf(d.file, keys)
 	if err != nil {
 		return origin, fmt.Errorf("reading the snapshot %s: %w", d.ID, err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/kube/argocd"
 	"bastide/internal/operation"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -43,7 +44,7 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	var addOns addOnChanges
 	d := cmp.Or(r.betterMember(m), r.source)
 	if d != nil && !r.committed() {
-		changes = r.target.Compare(ctx, v, d, r.wish())
+		changes = r.target.Compare(ctx, v, d, r.Wish())
 		addOns = r.compareAddOns(v, d)
 	}
 	if addOns.err != nil && r.holdsAddOns() {
@@ -54,7 +55,7 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 		shown := r.shown(v, r.betterMember(m), addOns)
 		r.scope.hold(shown.Planned)
 		r.Target.Show(withLosses(shown, changes))
-		r.show(changes)
+		r.Changes.Show(changes)
 	}
 	p.Preface = strings.Join(r.cautions(ctx, v, m, addOns), ".\n")
 	p.Question = "Restore " + v.Estate.Name + "?"
@@ -163,3 +164,22 @@ func withLosses(v *operation.Survey, changes []Change) *operation.Survey {
 // etcdKinds are the steps that cannot be read before etcd runs with its new data.
 var etcdKinds = []blueprint.Kind{blueprint.KindEtcdBootstrap, blueprint.KindEtcdMembers, blueprint.KindKubernetesNodes,
 	blueprint.KindAddOn}
+
+// gitQuestion returns the sentences of the confirmation prompt about Argo CD and Flux.
+func (r *restore) gitQuestion(ctx context.Context, v *operation.Survey, d *Data) []string {
+	if d == nil || len(d.git.Question(nil)) == 0 {
+		return nil
+	}
+
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return d.git.Question(nil)
+	}
+	defer api.Close()
+
+	var now argocd.Tree
+	if v.Etcd.Works() {
+		now, _ = argocd.List(ctx, api) // it only adds the current commits
+	}
+	return d.git.Question(now)
+}

@@ -35,7 +35,7 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 		return err
 	}
 
-	needsRecord := !r.named() || r.Point != ""
+	needsRecord := !r.Named() || r.Point != ""
 	r.found, err = restores.Read(ctx, r.bucket)
 	if err != nil && needsRecord {
 		return err
@@ -43,10 +43,10 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 	r.checked = err != nil // checkRecord would have nothing to compare with
 	r.written = r.found.Cluster
 
-	if !r.named() || r.names(r.found.Cluster) {
+	if !r.Named() || r.names(r.found.Cluster) {
 		r.earlier = r.found.Cluster
 	}
-	r.stored = r.earlier.Exists() && !r.named() // with flags, the mark in etcd may still show that it is another
+	r.stored = r.earlier.Exists() && !r.Named() // with flags, the mark in etcd may still show that it is another
 	if r.Continue && !r.stored {
 		return refuseToContinue(r.found, "the cluster")
 	}
@@ -55,7 +55,7 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 	}
 
 	r.entry = r.earlier.Continued(r.target.Token())
-	mayContinue := r.earlier.Exists() || !r.named()
+	mayContinue := r.earlier.Exists() || !r.Named()
 	r.oldMarks = r.found.Cluster.Token() == "" && mayContinue
 	return nil
 }
@@ -66,7 +66,7 @@ func (o Options) names(e restores.Entry) bool {
 	case o.Point != "":
 		latest := o.Point == moment.Latest && o.At == ""
 		samePoint := latest || o.Point == e.Point
-		return e.Kind() == restores.Point && samePoint && o.fromReplica() == e.Replica
+		return e.Kind() == restores.Point && samePoint && o.FromReplica() == e.Replica
 	case o.File != "":
 		path, err := filepath.Abs(o.File)
 		return err == nil && path == e.File
@@ -80,7 +80,7 @@ func (o Options) names(e restores.Entry) bool {
 func (r *restore) startOver(ctx context.Context, s diagnosis.State) error {
 	why := "the restore of " + r.earlier.SourceName() + " is unfinished, but Kubernetes does not show its mark"
 	switch works := s.Works() && !s.Returned; {
-	case works && (r.given.Continue || !r.named()):
+	case works && (r.given.Continue || !r.Named()):
 		return outcome.Refuse("nothing was restored", why,
 			advice.Sayf("end it with `%s`; to take the cluster back, add --snapshot or --point", advice.Up()))
 	case r.given.Continue:
@@ -88,7 +88,7 @@ func (r *restore) startOver(ctx context.Context, s diagnosis.State) error {
 			advice.Sayf("if etcd does not come back, begin a new restore with `%s`", advice.Bastide("restore", advice.Env)))
 	}
 
-	if r.given.named() {
+	if r.given.Named() {
 		r.Options = r.given
 	}
 	r.earlier = restores.Entry{}
@@ -132,7 +132,7 @@ func (r *restore) writeEntry(ctx context.Context) error {
 	case r.File != "":
 		r.entry.UseSnapshot(restores.Source{File: r.source.path})
 	default:
-		r.entry.UseSnapshot(restores.Source{Snapshot: r.source.ID, Replica: r.fromReplica()})
+		r.entry.UseSnapshot(restores.Source{Snapshot: r.source.ID, Replica: r.FromReplica()})
 	}
 	r.entry.HoldAddOns = r.holdsAddOns()
 	if r.entry.Equal(r.written) {

@@ -2,6 +2,8 @@
 // to a snapshot. Otherwise it uses the newest data that exists, and ends early if the cluster recovers by itself.
 //
 // It never deletes etcd data before the newest data is saved and read back, unless the user allows that.
+//
+// It also restores single databases, and exports what package live needs for namespaces and claims.
 package restore
 
 import (
@@ -15,27 +17,18 @@ import (
 	"bastide/internal/operation/restore/syncpause"
 )
 
-// Options are the flags of restore.
+// Options are the flags for a restore of the cluster, or of a database.
 type Options struct {
-	File, ID, At string   // each names an etcd snapshot
-	Point        string   // names a restore point, so that volumes and databases are restored too
-	Rebuild      string   // the folder of a lost estate in the replica, from which this one is built
-	From         string   // the store of snapshots
-	NoDigest     bool     // the file is a copy from a member's disk
-	Lost         []string // control plane nodes to continue without
-	Confirmed    bool     // the user has given the estate's name
-	Continue     bool     // only continue an unfinished restore, and never begin one
-	Unsaved      bool     // continue even if the current data cannot be saved
-	Namespace    string   // the namespace that Namespace and NamespaceYAML restore
-	Claims       []string // the claims in that namespace that Claims restores
-	As           string   // the new claim that gets the data of one of them
-	Volumes      []string // PersistentVolumes that they get, instead of a point's data
-	Database     string   // the database that Database restores
-	Partial      bool     // continue although some data cannot be restored
-	NoTrial      bool     // replace databases without trying their dumps first
-	HoldAddOns   *bool    // keep the applications as the backup has them; nil leaves that to the file
+	Choice
+	Rebuild    string   // the folder of a lost estate in the replica, from which this one is built
+	Lost       []string // control plane nodes to continue without
+	Confirmed  bool     // the user has given the estate's name
+	Unsaved    bool     // continue even if the current data cannot be saved
+	Database   string   // the database that Database restores
+	NoTrial    bool     // replace databases without trying their dumps first
+	HoldAddOns *bool    // keep the applications as the backup has them; nil leaves that to the file
 
-	Changes  func([]Change) // shows the table above the confirmation prompt; optional
+	Changes  Table          // shows the table above the confirmation prompt; optional
 	Restored func(Restored) // gets the result as soon as it is proven
 	CameBack func()         // instead, if nothing had to be restored
 }
@@ -123,7 +116,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	if err != nil {
 		return c.Finish(ctx, err) // c is valid even with an error
 	}
-	if err := runPhases(ctx, c, cluster{e}, o); err != nil {
+	if err := runPhases(ctx, c, cluster{Snapshots{e}}, o); err != nil {
 		return c.Finish(ctx, err)
 	}
 
@@ -136,7 +129,7 @@ func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options)
 	r := &restore{Options: o, given: o, Converger: c, target: t}
 	r.point = newPointRestore(r)
 	began := time.Now()
-	defer func() { r.source.close() }()
+	defer func() { r.source.Close() }()
 	c.Resume = r.resume
 
 	if err := r.readRecord(ctx); err != nil {
@@ -184,7 +177,7 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	}
 
 	result.TookMS = time.Since(began).Milliseconds()
-	rolledBackUnasked := r.given.Confirmed && !r.rescues() && !r.named()
+	rolledBackUnasked := r.given.Confirmed && !r.rescues() && !r.Named()
 	if r.undo != "" && rolledBackUnasked {
 		r.User.Notice(unaskedWarning(r.undo))
 	}
@@ -203,6 +196,21 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 		r.closeRecord(ctx)
 	}
 	return errors.Join(err, result.Point.failure(), r.mismatchErr)
+}
+
+// gitResult reads back what the restored cluster has paused.
+func gitResult(ctx context.Context, v *operation.Survey, d *Data) (r syncpause.Result) {
+	if len(d.git.Question(nil)) == 0 {
+		return r
+	}
+
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return syncpause.Result{Warnings: []string{"could not read whether Argo CD is paused: " + err.Error()}}
+	}
+	defer api.Close()
+
+	return d.git.ReadBack(ctx, api)
 }
 
 // interruptedOr returns the context's error if the run was interrupted, and otherwise err.

@@ -25,12 +25,13 @@ func TestHowARestoreIsResumed(t *testing.T) {
 	for want, r := range map[string]restore{
 		" --snapshot A --confirm e":    {source: a, Options: Options{Confirmed: true}},
 		" --lost e-cp-2 --confirm e":   {source: a, goal: rescue, Options: Options{Confirmed: true, Lost: []string{"e-cp-2"}}},
-		" --snapshot A --from replica": {source: a, Options: Options{From: "replica"}},
-		" --continue":                  {source: a, record: record{stored: true}, Options: Options{From: "replica", Point: "P", Rebuild: "old"}},
-		" --continue --confirm e":      {source: a, record: record{stored: true}, Options: Options{Confirmed: true}},
-		" --continue --from replica":   {source: a, record: record{stored: true}, goal: rescue, Options: Options{From: "replica"}},
-		" --file etcd.db":              {source: a, Options: Options{File: "etcd.db"}},
-		" --no-digest --file db":       {source: a, Options: Options{File: "db", NoDigest: true}},
+		" --snapshot A --from replica": {source: a, Options: Options{Choice: Choice{From: "replica"}}},
+		" --continue": {source: a, record: record{stored: true},
+			Options: Options{Choice: Choice{From: "replica", Point: "P"}, Rebuild: "old"}},
+		" --continue --confirm e":    {source: a, record: record{stored: true}, Options: Options{Confirmed: true}},
+		" --continue --from replica": {source: a, record: record{stored: true}, goal: rescue, Options: Options{Choice: Choice{From: "replica"}}},
+		" --file etcd.db":            {source: a, Options: Options{Choice: Choice{File: "etcd.db"}}},
+		" --no-digest --file db":     {source: a, Options: Options{Choice: Choice{File: "db", NoDigest: true}}},
 	} {
 		e := &estate.Estate{Name: "e"}
 		r.Converger = &operation.Converger{
@@ -85,8 +86,8 @@ func TestAFileWithoutADigestNeedsAFlag(t *testing.T) {
 	read := func(content []byte, noDigest bool) error {
 		path := filepath.Join(t.TempDir(), "etcd.db")
 		must(t, os.WriteFile(path, content, 0o600))
-		d, err := cluster{}.ReadFile(path, noDigest)
-		d.close()
+		d, err := Snapshots{}.ReadFile(path, noDigest)
+		d.Close()
 		return err
 	}
 	must(t, read(whole, false))

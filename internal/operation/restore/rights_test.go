@@ -58,7 +58,7 @@ func yesterday(t *testing.T, values map[string][]byte) *Data {
 		{Name: "dan", Groups: []string{"other"}}, {Name: "uma"}}
 	e.Tenants.Namespaces = []estate.Tenant{{Name: "acme", People: []string{"uma"}, Groups: []string{"stays"}}, e.Tenants.Namespaces[1]}
 	d := databaseWith(t, values)
-	must(t, cluster{operation.Env{Session: s}}.Prepare(d, "token"))
+	must(t, cluster{Snapshots{operation.Env{Session: s}}}.Prepare(d, "token"))
 	return d
 }
 
@@ -84,7 +84,7 @@ func databaseWith(t *testing.T, values map[string][]byte) *Data {
 	must(t, err)
 	must(t, db.Close())
 	d := newData("yesterday", f, facts, time.Now())
-	t.Cleanup(d.close)
+	t.Cleanup(d.Close)
 	return d
 }
 

@@ -37,7 +37,7 @@ func (m *members) add(d *Data, suspect bool) {
 
 	for _, other := range []*Data{before.newest, before.good, d} {
 		if other != m.newest && other != m.good {
-			other.close()
+			other.Close()
 		}
 	}
 }
@@ -46,7 +46,7 @@ func (m *members) add(d *Data, suspect bool) {
 func (m *members) close(inUse *Data) {
 	for _, d := range []*Data{m.newest, m.good} {
 		if d != inUse {
-			d.close()
+			d.Close()
 		}
 	}
 }
@@ -99,7 +99,7 @@ func (r *restore) adviceForUnread(etcd diagnosis.State, unread []string) advice.
 	switch {
 	case etcd.Works():
 		return loseUnsavedData
-	case r.named():
+	case r.Named():
 		return advice.Say(prefix + "add" + shell.ListFlag("--lost", lost))
 	}
 	return advice.Sayf(prefix+"run `%s`", advice.Bastide("restore", advice.Env).WithList("--lost", lost))

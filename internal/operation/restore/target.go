@@ -102,18 +102,25 @@ func newData(name string, f *os.File, facts snapshot.Facts, taken time.Time) *Da
 		corrupt: slices.Contains(facts.Alarms, quorum.Corrupt), file: f, facts: facts}
 }
 
-func (d *Data) close() {
+// File returns the database.
+func (d *Data) File() *os.File { return d.file }
+
+// Close releases the database. The data may be nil.
+func (d *Data) Close() {
 	if d != nil && d.file != nil {
 		_ = d.file.Close()
 	}
 }
 
 // cluster is the real Target.
-type cluster struct{ operation.Env }
+type cluster struct{ Snapshots }
+
+// Snapshots lists and opens etcd snapshots.
+type Snapshots struct{ operation.Env }
 
 // List returns the etcd snapshots. It marks those of undo points as taken before a restore, so that they are used only
 // if the user names them.
-func (c cluster) List(ctx context.Context, from string) ([]store.Snapshot, error) {
+func (c Snapshots) List(ctx context.Context, from string) ([]store.Snapshot, error) {
 	bucket, err := backup.Open(c.Session, from)
 	if err != nil {
 		return nil, err
@@ -130,7 +137,7 @@ func (c cluster) List(ctx context.Context, from string) ([]store.Snapshot, error
 	return all, err
 }
 
-func (c cluster) Download(ctx context.Context, from, id string) (*Data, error) {
+func (c Snapshots) Download(ctx context.Context, from, id string) (*Data, error) {
 	bucket, err := backup.Open(c.Session, from)
 	if err != nil {
 		return nil, err
@@ -139,10 +146,11 @@ func (c cluster) Download(ctx context.Context, from, id string) (*Data, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.download(ctx, from, snap)
+	return c.Fetch(ctx, from, snap)
 }
 
-func (c cluster) download(ctx context.Context, from string, snap store.Snapshot) (*Data, error) {
+// Fetch downloads an etcd snapshot that List has returned.
+func (c Snapshots) Fetch(ctx context.Context, from string, snap store.Snapshot) (*Data, error) {
 	defer activity.Begin(ctx, "downloading the snapshot "+snap.ID)()
 
 	bucket, err := backup.Open(c.Session, from)
@@ -165,7 +173,7 @@ func (c cluster) download(ctx context.Context, from string, snap store.Snapshot)
 }
 
 // ReadFile reads a file that destroy or talosctl wrote, or a database that was copied from a member's disk.
-func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
+func (c Snapshots) ReadFile(path string, noDigest bool) (*Data, error) {
 	var modified time.Time
 	do := "choose another one; nothing was changed"
 	f, facts, err := fill(func(to *os.File) (sign bool, err error) {
@@ -195,7 +203,7 @@ func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
 	return d, err
 }
 
-func (c cluster) copyFile(to *os.File, path string) (modified time.Time, err error) {
+func (c Snapshots) copyFile(to *os.File, path string) (modified time.Time, err error) {
 	from, err := os.Open(path)
 	if err != nil {
 		return modified, err

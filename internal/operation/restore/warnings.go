@@ -11,9 +11,9 @@ import (
 	"bastide/internal/session"
 )
 
-// newFieldsWarning warns if the cluster's Kubernetes version is unknown to bastide. Objects lose their new fields when
+// NewFieldsWarning warns if the cluster's Kubernetes version is unknown to bastide. Objects lose their new fields when
 // they pass through the Go types that bastide was built with.
-func newFieldsWarning(e *estate.Estate, objects string) []string {
+func NewFieldsWarning(e *estate.Estate, objects string) []string {
 	if !e.Kubernetes.Unknown() {
 		return nil
 	}

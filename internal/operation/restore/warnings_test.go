@@ -26,7 +26,7 @@ func TestStatusSaysThatAKilledRestoreLeavesWideRights(t *testing.T) {
 
 func TestANewerKubernetesIsWarnedOf(t *testing.T) {
 	for version, words := range map[string]string{"1.35.0": "[]", "1.99.0": "lose the fields"} {
-		wantWords(t, fmt.Sprint(newFieldsWarning(&estate.Estate{Kubernetes: estate.Kubernetes{Version: version}}, "objects")), words)
+		wantWords(t, fmt.Sprint(NewFieldsWarning(&estate.Estate{Kubernetes: estate.Kubernetes{Version: version}}, "objects")), words)
 	}
 }
 

@@ -1,4 +1,4 @@
-package restore
+package live
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/loss"
+	"bastide/internal/operation/restore"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/outcome"
@@ -45,7 +46,9 @@ func (r *partRestore) propose(p plan.Plan) *operation.Proposal {
 }
 
 // resume returns the command that continues this restore.
-func (r *partRestore) resume() string { return resumePart(r.env, r.entry, r.recorded) + r.confirm }
+func (r *partRestore) resume() string {
+	return restore.ResumePart(r.env, r.entry, r.recorded) + r.confirm
+}
 
 // run carries the restore out. It ends early if that needs a new plan.
 func (r *partRestore) run(ctx context.Context, p plan.Plan, report operation.Report) (planAgain bool, err error) {

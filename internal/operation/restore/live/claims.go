@@ -1,8 +1,9 @@
-package restore
+package live
 
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/moment"
+	"bastide/internal/operation/restore"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/operation/secrets"
@@ -33,15 +35,15 @@ type ClaimsRestored struct {
 	NewerPoint string              `json:"newerPoint,omitempty"` // the latest restore point, if it is newer
 	GitOps     syncpause.Result    `json:"gitops,omitzero"`
 
-	WithNamespace *NamespaceRestored `json:"-"` // the namespace was gone, and came back first
-	Fenced        []string           `json:"-"` // the lines of OtherData about databases that are down
+	WithNamespace *namespace.Restored `json:"-"` // the namespace was gone, and came back first
+	Fenced        []string            `json:"-"` // the lines of OtherData about databases that are down
 }
 
 // claimRestore gives some claims of a namespace the data of one restore point, or the volumes that they used before.
 type claimRestore struct {
 	namespaceSource
 	survey  *session.Survey
-	volumes *claimVolumes
+	volumes *restore.ClaimVolumes
 	locator *locator
 	skipped namespace.Skipped
 	orphans []string // see describeOrphans
@@ -54,7 +56,7 @@ type claimRestore struct {
 // Claims restores the claims that the options name. It contacts no node, so a dead worker does not delay it.
 func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestored, err error) {
 	o.Claims = slices.Compact(slices.Sorted(slices.Values(o.Claims)))
-	r := &claimRestore{namespaceSource: namespaceSource{o, cluster{e}}}
+	r := &claimRestore{namespaceSource: namespaceSource{o, restore.Snapshots{Env: e}}}
 	if err := r.check(); err != nil {
 		return none, err
 	}
@@ -74,7 +76,7 @@ func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestore
 		return none, err
 	}
 
-	r.volumes = newClaimVolumes(blockStorage{cloud: r.survey.Cloud, warn: e.Warn})
+	r.volumes = restore.NewClaimVolumes(r.survey.Cloud, e.Warn)
 	r.swap = namespace.Swap{Estate: e.Estate.Name, Namespace: o.Namespace, Volumes: r.volumes, Deleted: r.deleted}
 	if r.swap.API, err = r.survey.Cluster.Reach.Kubernetes(); err != nil {
 		return none, err
@@ -132,7 +134,7 @@ func (o Options) checkClaims() error {
 	}
 
 	renamesOne := len(o.Claims) == 1 && o.Claims[0] != o.As
-	namesBackup := o.named() || o.fromReplica()
+	namesBackup := o.Named() || o.FromReplica()
 	volumesAreValid := len(o.Volumes) == len(o.Claims) && !namesBackup
 	switch {
 	case o.As != "" && !renamesOne:
@@ -155,11 +157,7 @@ func (r *claimRestore) deleted(ctx context.Context, handle string) (bool, error)
 // choose finds the data for the claims. It continues an unfinished restore of the same claims, unless the user names
 // other data.
 func (r *claimRestore) choose(ctx context.Context) error {
-	record, err := r.cluster.Restores(ctx)
-	if err != nil {
-		return err
-	}
-	if err := r.findOpen(record); err != nil {
+	if err := r.findOpen(ctx); err != nil {
 		return err
 	}
 
@@ -172,7 +170,7 @@ func (r *claimRestore) choose(ctx context.Context) error {
 			r.From = secrets.FromReplica
 		}
 	}
-	r.swap.Run = cmp.Or(r.open.VolumeSeed(), r.cluster.Token())
+	r.swap.Run = cmp.Or(r.open.VolumeSeed(), rand.Text())
 
 	have, err := namespace.ReadStorage(ctx, r.swap.API, r.Namespace)
 	if r.open.Exists() && outcome.CodeOf(err) == outcome.Refused {
@@ -200,7 +198,12 @@ func (r *claimRestore) choose(ctx context.Context) error {
 }
 
 // findOpen looks for an unfinished restore of the same claims. It refuses if a different one replaces any of them.
-func (r *claimRestore) findOpen(record restores.Record) error {
+func (r *claimRestore) findOpen(ctx context.Context) error {
+	record, err := r.cluster.Restores(ctx)
+	if err != nil {
+		return err
+	}
+
 	same, other := record.Overlapping(r.entry())
 	if other.Exists() {
 		return outcome.Refuse("nothing was restored", "the restore of "+other.Name()+" is unfinished",
@@ -212,14 +215,14 @@ func (r *claimRestore) findOpen(record restores.Record) error {
 }
 
 func (r *claimRestore) entry() restores.Entry {
-	from := restores.Source{Volumes: r.Volumes, Point: r.Point, Replica: r.fromReplica()}
+	from := restores.Source{Volumes: r.Volumes, Point: r.Point, Replica: r.FromReplica()}
 	return restores.ForClaims(r.Namespace, r.Claims, from).Into(r.swap.Run, r.As)
 }
 
 func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ *operation.Proposal, err error) {
 	e := r.cluster.Env
 	part := partRestore{env: e, api: r.swap.API, entry: r.entry(), apply: s.Apply, skipped: r.skipped}
-	part.recorded = isRecorded(r.open, part.entry)
+	part.recorded = restore.IsRecorded(r.open, part.entry)
 	p := s.Plan(r.survey.Graph.Place)
 	if p.Empty() {
 		r.result.Unchanged = r.result.WithNamespace == nil
@@ -242,7 +245,7 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 	proposal := part.propose(p)
 	proposal.Show = func() {
 		e.User.ShowPlan(e.Estate, p, nil)
-		r.show(r.changes(s))
+		r.Changes.Show(r.changes(s))
 	}
 
 	proposal.Preface = strings.Join(slices.Concat(r.peerWarnings(s.Peers()), s.Warnings(ctx), r.git.Question(nil)), ".\n")
@@ -254,9 +257,9 @@ func (r *claimRestore) propose(ctx context.Context, s *namespace.SwapSurvey) (_ 
 }
 
 // changes returns the table above the confirmation prompt.
-func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
+func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []restore.Change) {
 	for _, w := range r.swap.Wishes {
-		row := Change{What: "claim " + r.Namespace + "/" + w.Claim, Afterwards: asOf(w.Data.Backup.Taken),
+		row := restore.Change{What: "claim " + r.Namespace + "/" + w.Claim, Afterwards: restore.AsOf(w.Data.Backup.Taken),
 			Meanwhile: "no pod stops"}
 		if len(r.Volumes) > 0 {
 			row.Afterwards = "contents of its retained volume"
@@ -266,7 +269,7 @@ func (r *claimRestore) changes(s *namespace.SwapSurvey) (rows []Change) {
 		}
 		rows = append(rows, row)
 	}
-	return append(rows, Change{What: "all other data", Afterwards: unchanged, Meanwhile: inUse})
+	return append(rows, restore.AllOtherData)
 }
 
 // readBack fills in the result, with the command that undoes the restore.
@@ -290,4 +293,29 @@ func (r *claimRestore) readBack(ctx context.Context, s *namespace.SwapSurvey) (e
 		r.result.Undo = undo.Command().String()
 	}
 	return err
+}
+
+// peerWarnings explains the risk of restoring only some claims of an application, and names the command for all of
+// them.
+func (r *claimRestore) peerWarnings(peers namespace.Peers) []string {
+	if len(peers.Claims) == 0 {
+		return nil
+	}
+
+	names := strings.Join(peers.Claims, ", ")
+	risk := "The same application also uses " + names + ". If its instances replicate their data, " +
+		"the others might overwrite the restored data, or stop replicating"
+	if peers.Replicated {
+		risk = "This is unsafe, because the same database also uses " + names + ". " +
+			"Its instances would overwrite the restored data, or stop replicating"
+	}
+
+	if len(r.Volumes) > 0 && len(peers.Volumes) < len(peers.Claims) {
+		return []string{risk, "To read that data without replacing any, put it into a new claim with --as"}
+	}
+
+	from := restores.Source{Volumes: slices.Concat(r.Volumes, peers.Volumes), Point: r.Point, Replica: r.FromReplica()}
+	all := slices.Sorted(slices.Values(slices.Concat(r.Claims, peers.Claims)))
+	together := restores.ForClaims(r.Namespace, all, from)
+	return []string{risk, advice.Sayf("To restore them together, run `%s`", together.Command()).Text}
 }

@@ -1,9 +1,12 @@
 package restore
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
@@ -14,7 +17,7 @@ import (
 // refuseOlderThanFile stops a restore that names no etcd snapshot, if destroy left newer data in the environment than
 // the bucket contains. The user has to choose, because the file might have been copied from another environment.
 func (r *restore) refuseOlderThanFile(v *session.Survey) error {
-	if r.named() || r.agreed || r.committed() {
+	if r.Named() || r.agreed || r.committed() {
 		return nil
 	}
 
@@ -34,7 +37,7 @@ func (r *restore) refuseOlderThanFile(v *session.Survey) error {
 	}
 
 	older := advice.Bastide("restore", advice.Env, "--snapshot", r.source.ID)
-	if r.fromReplica() {
+	if r.FromReplica() {
 		older = older.With("--from", r.From)
 	}
 	return outcome.Refuse("nothing was restored",
@@ -45,8 +48,32 @@ func (r *restore) refuseOlderThanFile(v *session.Survey) error {
 // noteRepeatedDestroy names the etcd snapshot from the first run of destroy, if the newest one is from a later run.
 func (r *restore) noteRepeatedDestroy(all []store.Snapshot) {
 	first, found := store.FirstOfDestroy(all)
-	if found && !r.named() && first.Taken.Before(r.newest) {
+	if found && !r.Named() && first.Taken.Before(r.newest) {
 		r.User.Notice(fmt.Sprintf("destroy ran more than once, so the newest snapshot may lack Services and claims; "+
 			"for the data from before its first run, add --snapshot %s", first.ID))
 	}
+}
+
+// keepEarlierRestores switches to the etcd snapshot that a restore of a namespace or of claims took at its end, if that
+// is newer than the source. choose leaves those out, because it runs before it is known that etcd is lost.
+func (r *restore) keepEarlierRestores(ctx context.Context) (changed bool, _ error) {
+	all, err := r.target.List(ctx, r.From)
+	if err != nil {
+		return false, err
+	}
+
+	before := r.Wish().Before
+	chosen := slices.IndexFunc(all, func(s store.Snapshot) bool { return r.source != nil && s.ID == r.source.ID })
+	for _, snap := range slices.Backward(all[chosen+1:]) {
+		tooNew := !before.IsZero() && snap.Taken.After(before)
+		if !snap.ForRescue() || tooNew || snap.Bad != "" {
+			continue
+		}
+
+		if err := r.useSnapshot(ctx, snap.ID); !backup.Damaged(err) {
+			return true, err
+		}
+		r.User.Notice("skipping the damaged snapshot " + snap.ID)
+	}
+	return false, nil
 }

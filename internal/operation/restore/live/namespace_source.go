@@ -1,4 +1,4 @@
-package restore
+package live
 
 import (
 	"cmp"
@@ -7,11 +7,15 @@ import (
 	"slices"
 	"strings"
 
+	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"bastide/internal/kube"
+	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/source"
+	"bastide/internal/operation/restore"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
@@ -24,7 +28,7 @@ import (
 // namespaceSource finds the etcd snapshot that contains the objects of a namespace.
 type namespaceSource struct {
 	Options
-	cluster cluster
+	cluster restore.Snapshots
 }
 
 func (s *namespaceSource) check() error {
@@ -32,7 +36,7 @@ func (s *namespaceSource) check() error {
 		return outcome.Refuse("nothing was restored", fmt.Sprintf("%q is not the name of a namespace", s.Namespace),
 			"give --namespace one name, of lower-case letters, digits and dashes")
 	}
-	return s.read(s.cluster.Estate)
+	return s.ReadForPart(s.cluster.Estate)
 }
 
 // contentFor returns the objects to restore. It continues with the choices of an unfinished restore.
@@ -45,7 +49,7 @@ func (s *namespaceSource) contentFor(
 	}
 
 	// A newer etcd snapshot might contain only half of the namespace.
-	if id := unfinished.Snapshot; id != "" && !s.named() {
+	if id := unfinished.Snapshot; id != "" && !s.Named() {
 		if file, _, isFile := strings.Cut(id, "@"); isFile {
 			return nil, outcome.Refuse("the restore of "+s.Namespace+" from the file "+file+" is not finished", "",
 				"name that file with --file again")
@@ -89,7 +93,7 @@ func (s *namespaceSource) useSourceOf(open restores.Entry) {
 
 // content reads the namespace from the etcd snapshot that the flags name, or else from the newest that contains it.
 func (s *namespaceSource) content(ctx context.Context) (c *namespace.Content, err error) {
-	s.cluster.Warn(newFieldsWarning(s.cluster.Estate, "built-in objects"))
+	s.cluster.Warn(restore.NewFieldsWarning(s.cluster.Estate, "built-in objects"))
 
 	switch {
 	case s.ID == namespace.NoSnapshot:
@@ -116,7 +120,7 @@ func (s *namespaceSource) content(ctx context.Context) (c *namespace.Content, er
 }
 
 func (s *namespaceSource) ofPoint(ctx context.Context) (*namespace.Content, error) {
-	backups, err := readCatalog(ctx, s.cluster.Env, s.wish())
+	backups, err := restore.ReadCatalog(ctx, s.cluster.Env, s.Wish())
 	if err != nil {
 		return nil, err
 	}
@@ -124,11 +128,11 @@ func (s *namespaceSource) ofPoint(ctx context.Context) (*namespace.Content, erro
 }
 
 // objectsIn reads the namespace from the etcd snapshot of a restore point, and sets the options to that restore point.
-func (s *namespaceSource) objectsIn(ctx context.Context, backups *catalog) (*namespace.Content, error) {
-	id, place, err := backups.Objects(s.wish(), s.Namespace)
+func (s *namespaceSource) objectsIn(ctx context.Context, backups *restore.Catalog) (*namespace.Content, error) {
+	id, place, err := backups.Objects(s.Wish(), s.Namespace)
 	// Even after an error, an off-site copy might contain the objects.
-	if local, _ := backups.Points.Find(id); !local.HasEtcd() && backups.addCopies(ctx) {
-		id, place, err = backups.Objects(s.wish(), s.Namespace)
+	if local, _ := backups.Points.Find(id); !local.HasEtcd() && backups.AddCopies(ctx) {
+		id, place, err = backups.Objects(s.Wish(), s.Namespace)
 	}
 	if err != nil {
 		return nil, err
@@ -150,7 +154,7 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 		return nil, err
 	}
 
-	if before := s.wish().Before; !before.IsZero() {
+	if before := s.Wish().Before; !before.IsZero() {
 		all = slices.DeleteFunc(all, func(snap store.Snapshot) bool { return snap.Taken.After(before) })
 	}
 	if len(all) == 0 && len(s.Volumes) == 0 {
@@ -161,7 +165,7 @@ func (s *namespaceSource) newest(ctx context.Context) (*namespace.Content, error
 	var unused *namespace.Content
 	undo := ""
 	for _, snap := range store.SearchOrder(all) {
-		c, err := s.open(s.cluster.download(ctx, s.From, snap))
+		c, err := s.open(s.cluster.Fetch(ctx, s.From, snap))
 		found := err == nil && c != nil
 		switch {
 		case backup.Damaged(err):
@@ -223,8 +227,8 @@ func (s *namespaceSource) notFound(tried int, undo string) error {
 
 // open reads the namespace from the result of a download or of ReadFile, and closes the data. It returns nil if the
 // data does not contain the namespace.
-func (s *namespaceSource) open(d *Data, err error) (*namespace.Content, error) {
-	defer d.close()
+func (s *namespaceSource) open(d *restore.Data, err error) (*namespace.Content, error) {
+	defer d.Close()
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +237,7 @@ func (s *namespaceSource) open(d *Data, err error) (*namespace.Content, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := namespace.Read(d.file, keys, d.ID, s.Namespace)
+	c, err := namespace.Read(d.File(), keys, d.ID, s.Namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -242,14 +246,14 @@ func (s *namespaceSource) open(d *Data, err error) (*namespace.Content, error) {
 	}
 
 	c.Taken = d.Time
-	_, err = s.cluster.checkKeys(d, keys)
+	_, err = s.cluster.CheckKeys(d, keys)
 	return c, err
 }
 
 // claims finds the data of each claim, up to the time of the objects. Naming the etcd snapshot of an undo point also
 // chooses that undo point.
 func (s *namespaceSource) claims(
-	ctx context.Context, v *session.Survey, r *namespace.Restore, volumes *claimVolumes,
+	ctx context.Context, v *session.Survey, r *namespace.Restore, volumes *restore.ClaimVolumes,
 ) error {
 	c := r.Content
 	l, err := readLocator(ctx, s.cluster.Env, v, s.Namespace)
@@ -261,9 +265,9 @@ func (s *namespaceSource) claims(
 		return nil
 	}
 
-	wish := s.wish()
+	wish := s.Wish()
 	wish.Before = c.Taken
-	backups, err := readCatalog(ctx, s.cluster.Env, wish)
+	backups, err := restore.ReadCatalog(ctx, s.cluster.Env, wish)
 	if err != nil {
 		return err
 	}
@@ -274,7 +278,7 @@ func (s *namespaceSource) claims(
 	if r.Newest {
 		wish.After = l.Now.Restored
 	}
-	r.Data = volumes.choose(ctx, backups, wish, c.Claims(), volumeZones(v.Estate))
+	r.Data = volumes.Choose(ctx, backups, wish, c.Claims(), restore.VolumeZones(v.Estate))
 
 	var inSnapshot []string
 	for _, claim := range c.Claims() {
@@ -296,13 +300,13 @@ func (s *namespaceSource) claims(
 // continues. open is the entry of that run, if any.
 func (s *namespaceSource) wantsNewest(open restores.Entry) bool {
 	continuesNewest := open.Newest && s.Point == "" && s.ID == open.Snapshot
-	return !s.named() || continuesNewest
+	return !s.Named() || continuesNewest
 }
 
 // entry returns the entry with which a later run continues from the same etcd snapshot.
 func (s *namespaceSource) entry(r namespace.Restore) restores.Entry {
 	from := restores.Source{Snapshot: r.Content.Snapshot, Point: r.Point(), File: s.File, NoDigest: s.NoDigest,
-		Replica: s.fromReplica(), Partial: s.Partial, Newest: r.Newest}
+		Replica: s.FromReplica(), Partial: s.Partial, Newest: r.Newest}
 	if r.FromPoint {
 		from.Point = s.Point
 		from.Snapshot = ""
@@ -325,7 +329,7 @@ func (s *namespaceSource) openRecord(ctx context.Context) (restores.Record, erro
 		return record, err
 	}
 
-	if s.Continue && !s.named() {
+	if s.Continue && !s.Named() {
 		s.useSourceOf(record.Namespace(s.Namespace))
 	}
 	return record, nil
@@ -334,7 +338,7 @@ func (s *namespaceSource) openRecord(ctx context.Context) (restores.Record, erro
 // readRecord reads the unfinished restores. A restore from a file or from the replica continues without them, because
 // the estate's bucket might be lost.
 func (s *namespaceSource) readRecord(ctx context.Context) (restores.Record, error) {
-	optional := (s.File != "" || s.fromReplica()) && !s.Continue
+	optional := (s.File != "" || s.FromReplica()) && !s.Continue
 
 	record, err := s.cluster.Restores(ctx)
 	if err != nil && optional {
@@ -342,4 +346,43 @@ func (s *namespaceSource) readRecord(ctx context.Context) (restores.Record, erro
 		return restores.Record{}, nil
 	}
 	return record, err
+}
+
+// locator reads what a source.Locator needs for the claims of one namespace. A restore asks for them, so unlike in
+// status they count as wanted.
+type locator struct {
+	source.Locator
+	claims []core.PersistentVolumeClaim
+}
+
+// readLocator reads the claims and kept volumes of a namespace. The result lists no losses until compare is called.
+func readLocator(ctx context.Context, e operation.Env, v *session.Survey, namespace string) (l *locator, err error) {
+	reading := loss.Read(ctx, v)
+	if reading.Unread != nil {
+		return nil, outcome.CannotTell("could not read the claims and retained volumes of "+namespace, "",
+			advice.Sayf("this needs a working cluster, so run `%s`", advice.Bastide("status", advice.Env))).
+			Because(reading.Unread)
+	}
+
+	reading.Claims = slices.DeleteFunc(reading.Claims, func(c core.PersistentVolumeClaim) bool {
+		return c.Namespace != namespace
+	})
+
+	ctx, cancel := context.WithTimeout(ctx, restore.OptionalReadTimeout) // a zone might not answer
+	defer cancel()
+
+	l = &locator{claims: reading.Claims}
+	l.Kept = reading.Kept(ctx, v, namespace)
+	if l.Now, err = reading.AllWanted(ctx, v); err != nil {
+		e.Warn([]string{"not checked: whether Scaleway still has the volumes of " + namespace + ": " + err.Error()})
+	}
+	l.Now.Wants = func(s loss.Subject) bool { return s.Namespace == namespace }
+	return l, nil
+}
+
+// compare finds the claims that lack data. The kept volumes in vouched count even if no restore point includes their
+// claims.
+func (l *locator) compare(backups *restore.Catalog, vouched []string) {
+	l.Catalog = backups.Catalog
+	l.Losses = loss.Find(l.Lineage(l.claims, vouched...), l.Now)
 }

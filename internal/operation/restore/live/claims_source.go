@@ -1,4 +1,4 @@
-package restore
+package live
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/source"
+	"bastide/internal/operation/restore"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -63,13 +64,13 @@ func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage)
 		claims = append(claims, claim)
 	}
 
-	backups, err := readCatalog(ctx, r.cluster.Env, r.wish())
+	backups, err := restore.ReadCatalog(ctx, r.cluster.Env, r.Wish())
 	if err != nil {
 		return err
 	}
 
 	continued := r.Point != "" && r.Point == r.open.Point
-	b, err := backups.choose(ctx, r.wish(), func() (source.Backup, error) { return r.pick(backups, claims) })
+	b, err := backups.Choose(ctx, r.Wish(), func() (source.Backup, error) { return r.pick(backups, claims) })
 	if err != nil && !continued { // an earlier run might have created the volumes
 		return err
 	}
@@ -79,10 +80,10 @@ func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage)
 		r.orphans = r.describeOrphans(ctx, have, b.Taken)
 	}
 	if r.As == "" {
-		r.result.NewerPoint = backups.newerThan(r.Point)
+		r.result.NewerPoint = backups.NewerThan(r.Point)
 	}
 
-	data := r.volumes.choose(ctx, backups, r.wish(), claims, volumeZones(r.survey.Estate))
+	data := r.volumes.Choose(ctx, backups, r.Wish(), claims, restore.VolumeZones(r.survey.Estate))
 	finder := r.namespaceSource // a copy, because objectsIn changes the options
 	objects, err := finder.objectsIn(ctx, backups)
 	if err != nil {
@@ -101,18 +102,18 @@ func (r *claimRestore) choosePoint(ctx context.Context, have *namespace.Storage)
 
 // pick chooses the restore point. If the user has named none, a claim that has lost its data gets nothing older or
 // worse than status would advise.
-func (r *claimRestore) pick(backups *catalog, claims []store.PointVolume) (source.Backup, error) {
+func (r *claimRestore) pick(backups *restore.Catalog, claims []store.PointVolume) (source.Backup, error) {
 	r.locator.compare(backups, r.keptWithoutPoint(backups, claims))
 
-	wish := r.wish()
+	wish := r.Wish()
 	lost := slices.ContainsFunc(r.Claims, func(name string) bool { return r.locator.Newest(r.subject(name)).Found() })
-	if r.named() || !lost {
+	if r.Named() || !lost {
 		return backups.Claims(wish, claims)
 	}
 
 	wish.After = r.locator.Now.Restored
 	b, err := backups.Claims(wish, claims)
-	if r.As != "" || r.fromReplica() {
+	if r.As != "" || r.FromReplica() {
 		return b, err
 	}
 
@@ -134,7 +135,7 @@ func (r *claimRestore) refuseToSkipVolumes(point string) error {
 			claims = append(claims, name)
 			fromVolumes = fromVolumes.With("--claim", name, "--volume", newest.Volume)
 			point = cmp.Or(point, newest.Backup.Point)
-			latest = r.locator.Claim(r.wish(), store.PointVolume{Namespace: r.Namespace, Claim: name})
+			latest = r.locator.Claim(r.Wish(), store.PointVolume{Namespace: r.Namespace, Claim: name})
 		}
 	}
 	if len(claims) == 0 {
@@ -154,9 +155,9 @@ func (r *claimRestore) refuseToSkipVolumes(point string) error {
 
 // keptWithoutPoint returns the kept volumes of the claims that no restore point includes. Those claims have no other
 // data.
-func (r *claimRestore) keptWithoutPoint(backups *catalog, claims []store.PointVolume) (kept []string) {
+func (r *claimRestore) keptWithoutPoint(backups *restore.Catalog, claims []store.PointVolume) (kept []string) {
 	for _, claim := range claims {
-		if backups.Claim(r.wish(), claim).State.Usable() {
+		if backups.Claim(r.Wish(), claim).State.Usable() {
 			continue
 		}
 		for _, v := range r.locator.Skipped(r.subject(claim.Claim), time.Time{}, "") {

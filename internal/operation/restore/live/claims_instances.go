@@ -1,4 +1,4 @@
-package restore
+package live
 
 import (
 	"context"
@@ -43,11 +43,7 @@ func (r *claimRestore) checkInstances(ctx context.Context, withNamespace bool) e
 // volumesOfDeletedClaims returns the named volumes whose claims no longer exist. It returns none during an unfinished
 // restore, which has recorded the labels of its claims.
 func (r *claimRestore) volumesOfDeletedClaims(ctx context.Context) ([]core.PersistentVolume, error) {
-	record, err := r.cluster.Restores(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if err := r.findOpen(record); err != nil {
+	if err := r.findOpen(ctx); err != nil {
 		return nil, err
 	}
 	if r.open.Exists() {
@@ -125,7 +121,7 @@ func (s *namespaceSource) newestContaining(
 		}
 		triedOlder = triedOlder || older
 
-		c, err := s.open(s.cluster.download(ctx, s.From, snap))
+		c, err := s.open(s.cluster.Fetch(ctx, s.From, snap))
 		if err != nil {
 			return nil, err
 		}

@@ -1,4 +1,4 @@
-package restore
+package live
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"bastide/internal/kube/reclaim"
+	"bastide/internal/operation/restore"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -85,7 +86,7 @@ func (r *claimRestore) findOrphan(ctx context.Context, id string) (v scaleway.Bl
 	case v.Server != "":
 		return v, outcome.Refuse(what, "the volume "+id+" is still attached to a server",
 			advice.Sayf("when no pod there uses it, run `%s`, and then this command again", v.DetachCommand()))
-	case !slices.Contains(volumeZones(r.survey.Estate), v.Zone):
+	case !slices.Contains(restore.VolumeZones(r.survey.Estate), v.Zone):
 		return v, outcome.Refuse(what, "the volume "+id+" is in "+v.Zone+", where no node can run its pod",
 			"add a worker in that zone, and run the command again")
 	}
@@ -112,7 +113,7 @@ func (r *claimRestore) requireSnapshot(ctx context.Context, v scaleway.BlockVolu
 // describeOrphans names the volumes that earlier restores created for these claims, that were used after the chosen
 // restore point, and that have no PersistentVolume. Their parent volume snapshots say which claim they belong to.
 func (r *claimRestore) describeOrphans(ctx context.Context, have *namespace.Storage, taken time.Time) (lines []string) {
-	ctx, cancel := context.WithTimeout(ctx, optionalReadTimeout) // a zone might not answer
+	ctx, cancel := context.WithTimeout(ctx, restore.OptionalReadTimeout) // a zone might not answer
 	defer cancel()
 
 	all, err := scaleway.Attachments{Cloud: r.survey.Cloud, Inventory: r.survey.Inventory}.Volumes(ctx)

@@ -1,4 +1,4 @@
-package restore
+package live
 
 import (
 	"context"
@@ -7,16 +7,14 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/operation"
+	"bastide/internal/operation/restore"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/plan/blueprint"
 )
 
-// NamespaceRestored is the result of Namespace.
-type NamespaceRestored = namespace.Restored
-
 // Namespace creates the missing objects of one namespace. It contacts no node, so a dead worker does not delay it.
-func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceRestored, err error) {
-	source := namespaceSource{o, cluster{e}}
+func Namespace(ctx context.Context, e operation.Env, o Options) (none namespace.Restored, err error) {
+	source := namespaceSource{o, restore.Snapshots{Env: e}}
 	if err := source.check(); err != nil {
 		return none, err
 	}
@@ -35,9 +33,9 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 		return none, err
 	}
 
-	volumes := newClaimVolumes(blockStorage{cloud: v.Cloud, warn: e.Warn})
+	volumes := restore.NewClaimVolumes(v.Cloud, e.Warn)
 	r := namespace.Restore{Estate: e.Estate.Name, Volumes: volumes, Partial: source.Partial, FromPoint: source.Point != "",
-		Named: source.named()}
+		Named: source.Named()}
 	r.Lost = func(ctx context.Context, handle string) (bool, error) {
 		return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
 	}
@@ -63,7 +61,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	}
 
 	run := &namespaceRun{partRestore: partRestore{env: e, api: r.API, entry: source.entry(r)}, place: v.Graph.Place}
-	run.recorded = isRecorded(record.Namespace(o.Namespace), run.entry)
+	run.recorded = restore.IsRecorded(record.Namespace(o.Namespace), run.entry)
 	if err := operation.Run(ctx, e, e.User, whileUnfinished(e, given, r.Look), run.ask); err != nil {
 		return run.done, err
 	}
@@ -76,7 +74,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 type namespaceRun struct {
 	partRestore
 	place blueprint.Place
-	done  NamespaceRestored
+	done  namespace.Restored
 }
 
 // ask returns the proposal for the restore, with its confirmation prompt.
@@ -119,7 +117,7 @@ func (r *namespaceRun) ask(ctx context.Context, s *namespace.Survey) (_ *operati
 
 // NamespaceYAML reads the objects of one namespace from an etcd snapshot. It needs no cluster.
 func NamespaceYAML(ctx context.Context, e operation.Env, o Options, showSecrets bool) (string, error) {
-	source := namespaceSource{o, cluster{e}}
+	source := namespaceSource{o, restore.Snapshots{Env: e}}
 	if err := source.check(); err != nil {
 		return "", err
 	}
