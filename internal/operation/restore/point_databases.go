@@ -31,6 +31,28 @@ type pointDatabases struct {
 	acceptsEmpty bool             // a database whose dump fails is opened
 }
 
+// dumpStage says how far a restore has come with its databases.
+type dumpStage int
+
+const (
+	dumpsUntried   dumpStage = iota
+	dumpsTried               // each has passed its trial, or is skipped
+	dumpsReplacing           // the last reading also found the cluster's data half replaced
+	dumpsLoaded
+)
+
+func (d *pointDatabases) stage() dumpStage {
+	switch {
+	case d.entry.Reached(restores.Loaded):
+		return dumpsLoaded
+	case !d.entry.Tried():
+		return dumpsUntried
+	case d.state.Record.Cluster.Halfway():
+		return dumpsReplacing
+	}
+	return dumpsTried
+}
+
 // use selects the databases of a restore point. Each dump is read in the same way as the given one.
 func (d *pointDatabases) use(p points.Point, like dumps.Dump) {
 	d.point = p
@@ -72,14 +94,13 @@ func (d *pointDatabases) check(ctx context.Context) error {
 		return nil
 	}
 
-	allSkipped := d.entry.Tried() && len(d.wanted()) == 0
-	if allSkipped || d.entry.Reached(restores.Loaded) {
+	allSkipped := d.stage() != dumpsUntried && len(d.wanted()) == 0
+	if allSkipped || d.stage() == dumpsLoaded {
 		return nil
 	}
 
 	if err := d.read(ctx); err != nil {
-		replacing := d.entry.Tried() && d.state.Record.Cluster.Halfway()
-		if d.options.skipsUnread() || replacing || ctx.Err() != nil {
+		if d.options.skipsUnread() || d.stage() == dumpsReplacing || ctx.Err() != nil {
 			return ctx.Err()
 		}
 
@@ -89,7 +110,7 @@ func (d *pointDatabases) check(ctx context.Context) error {
 	}
 
 	safeguards := d.options.safeguards()
-	safeguards.Trial = safeguards.Trial && !d.entry.Tried() && d.options.Rebuild == ""
+	safeguards.Trial = safeguards.Trial && d.stage() == dumpsUntried && d.options.Rebuild == ""
 	saved := d.entry.UndoSettled() && d.state.Record.Cluster.Halfway()
 	safeguards.Undo = safeguards.Undo && !saved && d.options.Rebuild == ""
 
@@ -103,19 +124,19 @@ func (d *pointDatabases) check(ctx context.Context) error {
 // fitting returns the dumps that fit the estate. With --partial the others are left out, until the trial has ended.
 func (d *pointDatabases) fitting(ctx context.Context) (all []dumps.Dump, _ error) {
 	d.misfits = map[string]error{}
-	if d.entry.Tried() && d.state.Record.Cluster.Halfway() { // the load asks again, and fails for that database alone
+	if d.stage() == dumpsReplacing { // the load asks again, and fails for that database alone
 		return d.wanted(), nil
 	}
 
 	for _, db := range d.all {
-		if d.entry.Tried() && d.skipped(db) {
+		if d.stage() == dumpsTried && d.skipped(db) {
 			continue
 		}
 
 		switch err := d.keeper.Databases().CheckFit(ctx, d.state.On, db); {
 		case err == nil:
 			all = append(all, db)
-		case !errors.Is(err, dumps.ErrMisfit), d.entry.Tried():
+		case !errors.Is(err, dumps.ErrMisfit), d.stage() == dumpsTried:
 			return nil, err
 		case d.options.Partial:
 			d.misfits[db.Name] = err
@@ -136,7 +157,7 @@ var withoutDatabase = advice.Say("to restore the rest, and leave that database a
 func (d *pointDatabases) describe() (lines []string) {
 	for _, db := range d.wanted() {
 		switch {
-		case d.entry.Reached(restores.Loaded):
+		case d.stage() == dumpsLoaded:
 			continue
 		case d.misfits[db.Name] != nil:
 			why, do := outcome.Explain(d.misfits[db.Name])
@@ -144,7 +165,7 @@ func (d *pointDatabases) describe() (lines []string) {
 			continue
 		case d.options.NoTrial:
 			lines = append(lines, "The dump of "+db.Name+" is not tested first")
-		case d.options.Partial && !d.entry.Tried():
+		case d.options.Partial && d.stage() == dumpsUntried:
 			lines = append(lines, "The database "+db.Name+" is left unchanged if its dump fails the test")
 		}
 		lines = append(lines, d.keeper.Databases().Describe(d.state, db)...)
