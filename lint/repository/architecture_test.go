@@ -270,38 +270,71 @@ func internalImports(t *testing.T, folder string) map[string][]string {
 	return imports
 }
 
+// mostMethods is how many methods a type may have without a limit in largeTypes.
+const mostMethods = 100
+
 // largeTypes limits the methods of the largest types. A limit may only fall: a new job gets a type of its own.
-var largeTypes = []struct {
-	folder, name string
-	methods      int
-}{
-	{"scaleway", "Cloud", 259},
-	{"talos", "Cluster", 230},
-	{"sim/node", "node", 240},
-	{"sim/api", "call", 202},
-	{"estate", "source", 190},
-	{"cli", "app", 156},
+var largeTypes = map[string]int{
+	"internal/scaleway.Cloud":  259,
+	"internal/sim/node.node":   240,
+	"internal/talos.Cluster":   230,
+	"internal/sim/api.call":    202,
+	"internal/estate.source":   190,
+	"internal/estate.Estate":   159,
+	"internal/cli.app":         156,
+	"internal/session.Session": 148,
+	"internal/sim/api.world":   135,
+	"internal/store.Store":     104,
 }
 
 func TestLargeTypesDoNotGrow(t *testing.T) {
 	t.Chdir(root)
-	for _, large := range largeTypes {
-		files, err := filepath.Glob(filepath.Join("internal", large.folder, "*.go"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		method := regexp.MustCompile(`(?m)^func \((\w+ )?\*?` + large.name + `\) `)
-		count := 0
-		for _, file := range files {
-			if !strings.HasSuffix(file, "_test.go") {
-				count += len(method.FindAllString(read(t, file), -1))
-			}
-		}
-		switch {
-		case count > large.methods:
-			t.Errorf("%s.%s has %d methods, and may have %d; give the new job its own type", large.folder, large.name, count, large.methods)
-		case count < large.methods:
-			t.Errorf("%s.%s has only %d methods; lower its limit in largeTypes", large.folder, large.name, count)
+	counts := countMethods(t)
+
+	for name, count := range counts {
+		if _, limited := largeTypes[name]; count > mostMethods && !limited {
+			t.Errorf("%s has %d methods, and no limit in largeTypes; give the new job its own type", name, count)
 		}
 	}
+
+	for name, limit := range largeTypes {
+		switch count := counts[name]; {
+		case count > limit:
+			t.Errorf("%s has %d methods, and may have %d; give the new job its own type", name, count, limit)
+		case count < limit:
+			t.Errorf("%s has only %d methods; lower its limit in largeTypes", name, count)
+		}
+	}
+}
+
+// countMethods returns the number of methods of each type, by FOLDER.TYPE. It leaves out tests and generated files.
+func countMethods(t *testing.T) map[string]int {
+	t.Helper()
+	method := regexp.MustCompile(`(?m)^func \((?:\w+ )?\*?(\w+)[[)]`)
+	generated := regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$`)
+	counts := map[string]int{}
+
+	err := filepath.WalkDir(".", func(file string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		ignoredByGo := d.Name() == "testdata" || (file != "." && strings.HasPrefix(d.Name(), "."))
+		if d.IsDir() && ignoredByGo {
+			return fs.SkipDir
+		}
+		if d.IsDir() || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
+			return nil
+		}
+
+		if text := read(t, file); !generated.MatchString(text) {
+			for _, match := range method.FindAllStringSubmatch(text, -1) {
+				counts[filepath.ToSlash(filepath.Dir(file))+"."+match[1]]++
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return counts
 }
