@@ -39,7 +39,7 @@ func guestEstate(t *testing.T, version string) *estate.Estate {
 
 // firstBoot configures a new server through the firewall of its image.
 func firstBoot(t *testing.T, e *estate.Estate) configuredGuest {
-	l := newGuestLab(t, e)
+	l := newGuestLab(t, e, metal.NoFirstInterface)
 	return l.once(t, "first-boot", func(dir string) keptServer {
 		g := l.powerOn(t, l.newServer(t, dir))
 		g.admitsOnlyTheGateway()

@@ -5,32 +5,66 @@ package talos
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	timeapi "github.com/siderolabs/talos/pkg/machinery/api/time"
 	"github.com/siderolabs/talos/pkg/machinery/constants"
+	etcdresource "github.com/siderolabs/talos/pkg/machinery/resources/etcd"
+	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 
 	"bastide/internal/estate"
+	"bastide/internal/sim/metal"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 )
 
+// The guest is on a private network as Scaleway's is believed to be: its first interface is silent.
 func TestRealDisksWithTheFileOfInit(t *testing.T) {
+	bootsPrivately(t, metal.SilentInterface, 1)
+}
+
+// If the belief one-lease is wrong, network.preferPrivateRoute has to keep the node on its gateway.
+func TestRealDisksWithASecondDefaultRoute(t *testing.T) {
+	bootsPrivately(t, metal.LeasedInterface, 2)
+}
+
+// bootsPrivately configures and reboots a guest with two interfaces, which gets that many default routes.
+func bootsPrivately(t *testing.T, first metal.FirstInterface, defaultRoutes int) {
 	needGuests(t)
-	l := newGuestLab(t, estateOfInit(t))
+	l := newGuestLab(t, estateOfInit(t), first)
 	g := l.powerOn(t, l.newServer(t, t.TempDir()))
 	g.admitsOnlyTheGateway()
+	g.showsTheProbe(defaultRoutes)
+
 	g.configure()
-	g.prefersThePrivateRoute()
+	g.prefersThePrivateRoute(defaultRoutes)
 	data := g.data()
 	g.isolatesContainerd()
+
 	g.restart("it takes the reboot", func(s *reach.Session) error { return reboot(g.ctx, s, g.node.Name, g.say) })
 	g.hasData(data)
-	g.prefersThePrivateRoute()
+	g.prefersThePrivateRoute(defaultRoutes)
 	g.isolatesContainerd()
+}
+
+// showsTheProbe fails unless the reading of bastide probe has two interfaces, and that many default routes.
+func (g *guest) showsTheProbe(defaultRoutes int) {
+	g.t.Helper()
+	unconfigured := reach.Unconfigured{Dial: g.network.Dialer(g.estate.DoorAddress()), Address: g.addresses.Guest}
+
+	g.await("probe counts its default routes", func() error {
+		h, err := unconfigured.Hardware(g.ctx)
+		if err == nil && (len(h.MACs) != 2 || h.DefaultRoutes != defaultRoutes) {
+			return fmt.Errorf("it reads %+v", h)
+		}
+		return err
+	})
 }
 
 // estateOfInit runs the command, whose package imports this one. Without an API key and with the built-in versions, it
@@ -55,14 +89,37 @@ func estateOfInit(t *testing.T) *estate.Estate {
 	return e
 }
 
-// prefersThePrivateRoute fails unless the kernel's default route has the metric of network.preferPrivateRoute.
-func (g *guest) prefersThePrivateRoute() {
+// prefersThePrivateRoute fails unless the node has that many default routes, and uses the private one and its address.
+func (g *guest) prefersThePrivateRoute(defaultRoutes int) {
 	g.t.Helper()
+	defaults := regexp.MustCompile(`(?m)^\S+\t00000000\t`)
 	preferred := regexp.MustCompile(`(?m)^\S+\t00000000(\t\S+){4}\t512\t`)
 	g.call("its default route has the metric 512", func(s *reach.Session) error {
 		routes, err := s.File(g.ctx, "/proc/net/route")
-		if err == nil && !preferred.MatchString(routes) {
+		if err == nil && (!preferred.MatchString(routes) || len(defaults.FindAllString(routes, -1)) != defaultRoutes) {
 			return fmt.Errorf("its routes are:\n%s", routes)
+		}
+		return err
+	})
+
+	g.call("it reaches a time server beyond the gateway", func(s *reach.Session) error {
+		_, err := timeapi.NewTimeServiceClient(s.Conn).TimeCheck(g.ctx,
+			&timeapi.TimeRequest{Server: metal.DistantClock.String()})
+		return err
+	})
+
+	private := []netip.Addr{g.addresses.Guest}
+	g.call("the kubelet has the private address", func(s *reach.Session) error {
+		node, err := reach.ResourceOf[*k8s.NodeIP](g.ctx, s, k8s.KubeletID)
+		if err == nil && !slices.Equal(node.TypedSpec().Addresses, private) {
+			return fmt.Errorf("it has %v", node.TypedSpec().Addresses)
+		}
+		return err
+	})
+	g.call("etcd advertises the private address", func(s *reach.Session) error {
+		member, err := reach.ResourceOf[*etcdresource.Spec](g.ctx, s, etcdresource.SpecID)
+		if err == nil && !slices.Equal(member.TypedSpec().AdvertisedAddresses, private) {
+			return fmt.Errorf("it advertises %v", member.TypedSpec().AdvertisedAddresses)
 		}
 		return err
 	})

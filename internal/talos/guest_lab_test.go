@@ -43,7 +43,7 @@ func needGuests(t *testing.T) {
 	}
 }
 
-func newGuestLab(t *testing.T, e *estate.Estate) *guestLab {
+func newGuestLab(t *testing.T, e *estate.Estate, first metal.FirstInterface) *guestLab {
 	t.Helper()
 	needGuests(t)
 	l := &guestLab{dir: labFolder(t), estate: e, node: e.Nodes()[0]}
@@ -52,7 +52,8 @@ func newGuestLab(t *testing.T, e *estate.Estate) *guestLab {
 	l.graph, err = blueprint.Build(e, nil, nil)
 	fatalIf(t, err)
 	l.addresses = metal.GuestAddresses{Gateway: netip.PrefixFrom(e.DoorAddress(), e.Network.CIDR.Bits()),
-		Guest: config.AddressesOf(l.graph, e, netip.Addr{}).Nodes[l.node.Name], Neighbour: e.DoorAddress().Prev()}
+		Guest: config.AddressesOf(l.graph, e, netip.Addr{}).Nodes[l.node.Name], Neighbour: e.DoorAddress().Prev(),
+		First: first}
 	l.network, err = metal.NewGuestNetwork(t.TempDir(), l.addresses)
 	fatalIf(t, err)
 	t.Cleanup(l.network.Close)

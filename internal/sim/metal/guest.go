@@ -34,17 +34,21 @@ type RunningGuest struct{ qemu *child }
 
 // PowerOn starts a guest with the qemu in a result of tools/guest/build.sh. The console also gets its errors.
 func (n *GuestNetwork) PowerOn(system string, g Guest, console io.Writer) (*RunningGuest, error) {
-	return n.powerOn(g.command(system, port{tap: guestTap, mac: guestMAC}), console)
+	return n.powerOn(g.command(system, n.ports...), console)
 }
 
 // command returns qemu's command. With csum=off, the guest sends packets of the size that they have on a wire.
-func (g Guest) command(system string, at port) *exec.Cmd {
+func (g Guest) command(system string, ports ...port) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(system, "qemu"), "-nodefaults", "-display", "none", "-serial", "stdio",
 		"-machine", "q35", "-accel", Accelerator(), "-cpu", guestProcessor, "-m", "3072", "-uuid", g.UUID,
 		"-drive", "if=pflash,format=raw,readonly=on,file="+guestFirmware,
-		"-drive", "if=pflash,format=raw,file="+g.Variables,
-		"-netdev", "tap,id=net,script=no,downscript=no,ifname="+at.tap,
-		"-device", "virtio-net-pci,netdev=net,romfile=,csum=off,mac="+at.mac, "-device", "virtio-rng-pci")
+		"-drive", "if=pflash,format=raw,file="+g.Variables)
+	for _, at := range ports {
+		cmd.Args = append(cmd.Args, "-netdev", "tap,script=no,downscript=no,ifname="+at.tap+",id="+at.tap,
+			"-device", "virtio-net-pci,romfile=,csum=off,netdev="+at.tap+",mac="+at.mac)
+	}
+
+	cmd.Args = append(cmd.Args, "-device", "virtio-rng-pci")
 	for i, disk := range g.Disks {
 		cmd.Args = append(cmd.Args,
 			"-drive", fmt.Sprintf("if=none,id=disk%d,format=qcow2,discard=unmap,detect-zeroes=unmap,file=%s", i, disk),

@@ -126,9 +126,10 @@ func (g *guestFarm) command(hw hardware.Machine) (*exec.Cmd, error) {
 	}
 
 	nic := hw.NICs[0]
-	cmd := guest.command(system, port{tap: portOf(nic.Address.Addr()), mac: nic.MAC})
+	tap := portOf(nic.Address.Addr())
+	cmd := guest.command(system, port{tap: tap, mac: nic.MAC})
 	cmd.Args = append(cmd.Args, "-fw_cfg", "name=opt/bastide/authority,file="+authority,
-		"-object", "filter-dump,id=capture,netdev=net,file="+g.folder.Capture(hw.Name))
+		"-object", "filter-dump,id=capture,netdev="+tap+",file="+g.folder.Capture(hw.Name))
 	return cmd, nil
 }
 

@@ -26,13 +26,17 @@ type GuestAddresses struct {
 	Gateway   netip.Prefix // with the length of the network; it serves DHCP and the time
 	Guest     netip.Addr
 	Neighbour netip.Addr // another machine from which a test can connect
+
+	First FirstInterface // with one, the private lease also has classless routes
 }
 
 // GuestNetwork is a network namespace for guests. It has no way out.
 type GuestNetwork struct {
-	space *namespace
-	clock net.PacketConn
-	dhcp  *child
+	space     *namespace
+	ports     []port // of the one guest of NewGuestNetwork
+	clock     net.PacketConn
+	dhcp      *child
+	firstDHCP *child
 }
 
 // NewGuestNetwork creates a network for one guest at a time, and keeps its files in dir.
@@ -41,13 +45,18 @@ func NewGuestNetwork(dir string, a GuestAddresses) (*GuestNetwork, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &GuestNetwork{space: space}
+	n := &GuestNetwork{space: space, ports: []port{{tap: guestTap, mac: guestMAC}}}
 	err = space.ip("tuntap add "+guestTap+" mode tap", "link set "+guestTap+" up",
 		fmt.Sprintf("address add %s dev %s", a.Gateway, guestTap),
 		fmt.Sprintf("address add %s/32 dev %s", a.Neighbour, guestTap))
+
+	offer := leases{device: guestTap, gateway: a.Gateway, services: a.Gateway.Addr(),
+		addresses: map[string]netip.Addr{guestMAC: a.Guest}}
+	if err == nil && a.First != NoFirstInterface {
+		offer.services, offer.classless = DistantClock, true
+		err = n.addFirstInterface(dir, a.First)
+	}
 	if err == nil {
-		offer := leases{device: guestTap, gateway: a.Gateway, services: a.Gateway.Addr(),
-			addresses: map[string]netip.Addr{guestMAC: a.Guest}}
 		err = errors.Join(n.serveTime(offer.services), n.serveDHCP(dir, offer))
 	}
 	if err != nil {
@@ -64,8 +73,10 @@ func (n *GuestNetwork) Close() {
 }
 
 func (n *GuestNetwork) stopServers() {
-	if n.dhcp != nil {
-		n.dhcp.kill()
+	for _, server := range []*child{n.dhcp, n.firstDHCP} {
+		if server != nil {
+			server.kill()
+		}
 	}
 	if n.clock != nil {
 		_ = n.clock.Close()
@@ -87,7 +98,8 @@ func (n *GuestNetwork) Dialer(from netip.Addr) func(ctx context.Context, network
 type leases struct {
 	device    string
 	gateway   netip.Prefix          // with the length of the network
-	services  netip.Addr            // DNS and the time
+	services  netip.Addr            // DNS and the time; optional
+	classless bool                  // the default route is in option 121, and not in the option for routers
 	addresses map[string]netip.Addr // by MAC
 }
 
@@ -97,6 +109,12 @@ func (n *GuestNetwork) serveDHCP(dir string, l leases) (err error) {
 		n.dhcp.kill()
 	}
 
+	n.dhcp, err = n.startDHCP(dir, l)
+	return err
+}
+
+// startDHCP starts a DHCP server for one device.
+func (n *GuestNetwork) startDHCP(dir string, l leases) (*child, error) {
 	file := filepath.Join(dir, "udhcpd.conf")
 	text := fmt.Sprintf(`interface %[1]s
 start %[2]s
@@ -104,19 +122,24 @@ end %[2]s
 lease_file %[3]s.leases
 pidfile %[3]s.pid
 option subnet %[4]s
-option router %[2]s
-option dns %[5]s
-option ntpsrv %[5]s
-`, l.device, l.gateway.Addr(), file, net.IP(net.CIDRMask(l.gateway.Bits(), 32)), l.services)
+`, l.device, l.gateway.Addr(), file, net.IP(net.CIDRMask(l.gateway.Bits(), 32)))
+
+	if l.classless {
+		text += fmt.Sprintf("option staticroutes 0.0.0.0/0 %s\n", l.gateway.Addr())
+	} else {
+		text += fmt.Sprintf("option router %s\n", l.gateway.Addr())
+	}
+	if l.services.IsValid() {
+		text += fmt.Sprintf("option dns %[1]s\noption ntpsrv %[1]s\n", l.services)
+	}
 	for mac, address := range l.addresses {
 		text += fmt.Sprintf("static_lease %s %s\n", mac, address)
 	}
 
 	if err := errors.Join(os.WriteFile(file, []byte(text), 0o600), os.WriteFile(file+".leases", nil, 0o600)); err != nil {
-		return err
+		return nil, err
 	}
-	n.dhcp, err = n.start(exec.Command("busybox", "udhcpd", "-f", file))
-	return err
+	return n.start(exec.Command("busybox", "udhcpd", "-f", file))
 }
 
 func (n *GuestNetwork) serveTime(at netip.Addr) error {
