@@ -53,14 +53,15 @@ func bootsPrivately(t *testing.T, first metal.FirstInterface, defaultRoutes int)
 	g.isolatesContainerd()
 }
 
-// showsTheProbe fails unless the reading of bastide probe has two interfaces, and that many default routes.
+// showsTheProbe fails unless the reading of bastide probe has two interfaces, which ask for that many default
+// routes. They have the same metric, so the kernel takes only one.
 func (g *guest) showsTheProbe(defaultRoutes int) {
 	g.t.Helper()
 	unconfigured := reach.Unconfigured{Dial: g.network.Dialer(g.estate.DoorAddress()), Address: g.addresses.Guest}
 
 	g.await("probe counts its default routes", func() error {
 		h, err := unconfigured.Hardware(g.ctx)
-		if err == nil && (len(h.MACs) != 2 || h.DefaultRoutes != defaultRoutes) {
+		if err == nil && (len(h.MACs) != 2 || h.DefaultRoutes != 1 || h.LeasedRoutes != defaultRoutes) {
 			return fmt.Errorf("it reads %+v", h)
 		}
 		return err

@@ -35,11 +35,11 @@ func privateBoot(ctx context.Context, l *lab) (answer, error) {
 	case err != nil:
 		return answer{}, err
 	}
-	routes, err := l.defaultRoutes(ctx, m)
+	h, err := l.afterLeases(ctx, m)
 	switch {
 	case err != nil:
 		return answer{}, err
-	case routes == 0:
+	case h.DefaultRoutes == 0:
 		return wrong("Talos answered, and has no default route")
 	}
 	return holds("Talos answered through the bastion, and has a default route")
@@ -50,23 +50,22 @@ func oneLease(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	routes, err := l.defaultRoutes(ctx, m)
+	h, err := l.afterLeases(ctx, m)
 	switch {
 	case err != nil:
 		return answer{}, err
-	case routes > 1:
-		return wrong("Talos has %d default routes", routes)
+	case h.LeasedRoutes > 1:
+		return wrong("Talos was given %d default routes", h.LeasedRoutes)
 	}
 	return holds("Talos has no second default route")
 }
 
-// defaultRoutes counts a machine's default routes, after all its interfaces have had time to get a DHCP lease.
-func (l *lab) defaultRoutes(ctx context.Context, m *machine) (int, error) {
+// afterLeases reads a machine, after all its interfaces have had time to get a DHCP lease.
+func (l *lab) afterLeases(ctx context.Context, m *machine) (reach.Hardware, error) {
 	if err := api.Sleep(ctx, l.Limits.Late); err != nil {
-		return 0, err
+		return reach.Hardware{}, err
 	}
-	h, err := l.readHardware(ctx, m, l.Limits.Boot)
-	return h.DefaultRoutes, err
+	return l.readHardware(ctx, m, l.Limits.Boot)
 }
 
 // controllersBalancer is the load balancer that the key of the cloud controller creates.

@@ -46,8 +46,8 @@ func (n *node) publishBeliefs() {
 		n.put(r)
 	}
 	if n.disproves(fault.OneLease) {
-		n.publishRoute(nethelpers.TableMain, "eth0", netip.Prefix{}, netip.MustParseAddr("62.210.0.1"),
-			network.DefaultRouteMetric)
+		// The kernel takes only one default route of a metric, so Talos shows no status for the other.
+		n.publishLeasedRoute("eth0", netip.MustParseAddr("62.210.0.1"), network.DefaultRouteMetric)
 	}
 }
 

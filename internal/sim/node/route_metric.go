@@ -2,10 +2,12 @@ package node
 
 import (
 	"cmp"
+	"net/netip"
 	"path"
 	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
+	"github.com/siderolabs/talos/pkg/machinery/nethelpers"
 	"github.com/siderolabs/talos/pkg/machinery/resources/network"
 
 	"bastide/internal/sim/fault"
@@ -28,6 +30,16 @@ func routeMetric(cfg config.Provider, nic hardware.NIC) uint32 {
 		}
 	}
 	return metric
+}
+
+// publishLeasedRoute publishes the default route that an interface's DHCP lease asks for.
+func (n *node) publishLeasedRoute(link string, gateway netip.Addr, metric uint32) {
+	id := network.RouteID(nethelpers.TableMain, nethelpers.FamilyInet4, netip.Prefix{}, gateway, metric, link)
+	route := network.NewRouteSpec(network.ConfigNamespaceName, "dhcp4/"+link+"/"+id)
+	*route.TypedSpec() = network.RouteSpecSpec{Family: nethelpers.FamilyInet4, Gateway: gateway, OutLinkName: link,
+		Table: nethelpers.TableMain, Priority: metric, Type: nethelpers.TypeUnicast, Protocol: nethelpers.ProtocolBoot,
+		ConfigLayer: network.ConfigOperator}
+	n.put(route)
 }
 
 // losesToSecondRoute reports whether an Instance sends its traffic to a default route that leads nowhere.

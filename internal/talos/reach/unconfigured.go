@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/cosi-project/runtime/pkg/resource"
+	"github.com/cosi-project/runtime/pkg/safe"
 	"github.com/google/uuid"
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/nethelpers"
@@ -30,7 +32,8 @@ type Hardware struct {
 	UUID          string
 	Cmdline       string   // of the kernel; empty if this Talos does not tell it
 	MACs          []string // of its physical interfaces
-	DefaultRoutes int      // of IPv4
+	DefaultRoutes int      // of IPv4, in the kernel
+	LeasedRoutes  int      // default routes of IPv4 that interfaces ask for; the kernel takes only one of each metric
 }
 
 // Is reports whether the machine's UUID is a server's ID.
@@ -93,9 +96,26 @@ func (u Unconfigured) Hardware(ctx context.Context) (h Hardware, err error) {
 				h.DefaultRoutes++
 			}
 		}
-		return nil
+
+		h.LeasedRoutes, err = countLeasedRoutes(ctx, s)
+		return err
 	})
 	return h, err
+}
+
+// countLeasedRoutes counts the default routes of IPv4 that Talos was given, before it merges and installs them.
+func countLeasedRoutes(ctx context.Context, s *Session) (count int, _ error) {
+	unmerged := resource.NewMetadata(network.ConfigNamespaceName, network.RouteSpecType, "", resource.VersionUndefined)
+	routes, err := Read(ctx, s, func(ctx context.Context) (safe.List[*network.RouteSpec], error) {
+		return safe.StateList[*network.RouteSpec](ctx, s.COSI, unmerged)
+	})
+
+	for route := range routes.All() {
+		if r := route.TypedSpec(); r.Table == nethelpers.TableMain && r.Gateway.Is4() && r.Destination.Bits() <= 0 {
+			count++
+		}
+	}
+	return count, err
 }
 
 // KernelLog reads what the kernel has logged so far.
