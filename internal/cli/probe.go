@@ -91,10 +91,10 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 				a.ui.Notice(offerText(o))
 				hour += o.Hour
 			}
-			total := fmt.Sprintf("about %s euros for each started hour, for at most %.0f minutes", cents(hour), most.Minutes())
-			a.ui.Notice("in total you pay " + total)
-			a.ui.Notice(fmt.Sprintf("the probe deletes all of this when it ends; "+
-				"if it is killed, run `%s` to delete the leftovers; without --paid, that run is free",
+			total := "about " + cents(hour) + " euros an hour"
+			a.ui.Notice(fmt.Sprintf("the total is %s; Scaleway bills whole hours", total))
+			a.ui.Notice(fmt.Sprintf("the probe takes at most %.0f minutes, and then deletes all of this", most.Minutes()))
+			a.ui.Notice(fmt.Sprintf("if the probe is killed, run `%s` to delete its leftovers",
 				advice.Bastide("probe", advice.Env)))
 			return a.Confirm(ctx, "Buy this for "+total+"?")
 		}})
@@ -128,7 +128,7 @@ func cents(a price.Amount) string {
 }
 
 func offerText(o probe.Offer) string {
-	text := fmt.Sprintf("the set %q takes about %d minutes and costs %s euros for each started hour. It rents %s",
+	text := fmt.Sprintf("the set %q takes about %d minutes and costs %s euros an hour. It rents %s",
 		o.Set, o.Minutes, cents(o.Hour), o.Rents)
 	if len(o.NotPriced) > 0 {
 		text += ". The price does not include " + strings.Join(o.NotPriced, ", ")

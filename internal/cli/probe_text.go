@@ -34,8 +34,8 @@ func probeText(r *probe.Report, verbose bool) string {
 	if !verbose {
 		b.WriteString("Next time, add --verbose to see the result of each test.\n")
 	}
-	fmt.Fprintf(&b, "The probe confirmed %s about Scaleway, found %d wrong, and could not test %d.\n",
-		ui.Plural(count[probe.Holds], "assumption", "assumptions"), count[probe.Wrong], count[probe.Unknown])
+	fmt.Fprintf(&b, "The probe ran %s: %d passed, %d failed, and %d gave no result.\n",
+		ui.Plural(len(r.Results), "test", "tests"), count[probe.Holds], count[probe.Wrong], count[probe.Unknown])
 
 	return b.String() + probeVerdict(r.Verdict())
 }
@@ -80,7 +80,7 @@ func probeVerdict(v probe.Verdict) string {
 	}
 
 	if b.Len() == 0 {
-		return "\nNone of these results is a problem for your estate, so you do not have to change anything.\n"
+		return "\nYour estate needs only the tests that passed, so you do not have to change anything.\n"
 	}
 	return b.String()
 }

@@ -77,7 +77,7 @@ func (e *Estate) podWarnings(warn func(path, what, why, hint string)) {
 		return
 	}
 	if m.Alerts.Heartbeat == "" {
-		warn(heartbeatField, "is missing", "without it, nothing tells you if the cluster or its backups stop",
+		warn(heartbeatField, "is not set", "without it, nothing tells you if the cluster or its backups stop",
 			"set up alerts and a heartbeat, as docs/upkeep.md shows")
 	}
 	if e.Store.Replica != nil && m.Pod.ReplicaKey == nil && (e.CopiesPoints() || m.Snapshots) {

@@ -41,7 +41,7 @@ func (v DeletedVolume) fate() string {
 	case v.Forever:
 		return "kept until you delete it"
 	case v.Needed:
-		return "kept until you restore it or accept the loss"
+		return "kept, because the claim needs to be restored"
 	case v.KeptUntil.IsZero():
 		return "kept"
 	case v.Limit != "":

@@ -1,6 +1,8 @@
 package ui
 
 import (
+	"regexp"
+
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -28,11 +30,17 @@ var valueLabels = map[string]string{
 	attributeOf(blueprint.KindPostgresSecret, "path"):    "in Secret Manager, under ",
 }
 
+// privileges matches the permission of a user on one database.
+var privileges = regexp.MustCompile(`([^\s,=]+)=(\w+)`)
+
 // plainValue words an attribute of a new resource for the short plan.
 func plainValue(kind blueprint.Kind, c plan.Change) string {
 	literal := c.Attribute + " " + c.Want
 	if phrase, known := valuePhrases[attributeOf(kind, literal)]; known {
 		return phrase
+	}
+	if kind == blueprint.KindPostgresUser && c.Attribute == "privileges" {
+		return privileges.ReplaceAllString(c.Want, "$2 privileges on $1")
 	}
 	if label, known := valueLabels[attributeOf(kind, c.Attribute)]; known {
 		return label + c.Want

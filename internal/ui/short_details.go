@@ -67,7 +67,7 @@ func newValues(a plan.Action) string {
 	var values []string
 	for _, c := range a.Changes {
 		if c.Attribute == blueprint.PasswordInDatabase {
-			values = append(values, "password version "+c.Want)
+			values = append(values, "a generated password")
 		} else if c.Unknown == "" && c.Want != "" && c.Want != a.Step.Name && !reference(c.Want) &&
 			!isHash(hash.FindString(c.Want)) &&
 			(!chosen || slices.Contains(only, c.Attribute)) {

@@ -93,7 +93,7 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 
 	addElections()
 	addQuotaWait()
-	add(lastStage, plan.Update, kindOwners, s.name(), "restores the ownerReferences and managedFields of these objects")
+	add(lastStage, plan.Update, kindOwners, s.name(), "restores who owns and manages each of these objects")
 	return p
 }
 
