@@ -9,6 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 )
 
@@ -24,6 +25,13 @@ const StorageAgent = "scaleway-storage-node"
 func (p pod) isAgent() bool {
 	w, _ := workloadOf(p)
 	return w.Kind == "DaemonSet" && w.Namespace == "kube-system" && slices.Contains(Agents, w.Name)
+}
+
+// DaemonsRun reports whether all pods of DaemonSets on a node are ready.
+func DaemonsRun(ctx context.Context, api *kube.Client, node string) (bool, error) {
+	pods, err := podsOn(ctx, api, node)
+	isStarting := func(p pod) bool { return p.controller() == "DaemonSet" && !reason.Ready(p.Pod) }
+	return err == nil && !slices.ContainsFunc(pods, isStarting), err
 }
 
 // checkAgent is check for an agent. A node that is down does not hold up the others with it.

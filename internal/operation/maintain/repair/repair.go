@@ -13,8 +13,10 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/workload"
 )
 
 // Run takes the next step of one repair. It makes no call for a healthy estate. While another run holds the lock, a
@@ -234,7 +236,30 @@ func (s *step) finish(v *operation.Survey, n Node, p *operation.Proposal) *opera
 			return err
 		}
 		n.Record.Replacement.Done = true
-		return n.Record.write(ctx, v.Cluster, n.Name)
+		if err := n.Record.write(ctx, v.Cluster, n.Name); err != nil {
+			return err
+		}
+		return awaitDaemons(ctx, v.Survey, n.Name)
 	}
 	return p
+}
+
+// forDaemons is how long the pods of DaemonSets get to start on a new node.
+const forDaemons = 3 * time.Minute
+
+// awaitDaemons keeps the round's next reading from reporting pods that are only starting. That reading reports those
+// that take longer.
+func awaitDaemons(ctx context.Context, v *session.Survey, node string) error {
+	api, err := v.Cluster.Reach.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+
+	return v.Cluster.Reach.Until(ctx, forDaemons, func(ctx context.Context) error {
+		if run, err := workload.DaemonsRun(ctx, api, node); run && err == nil {
+			return poll.ErrStop
+		}
+		return nil
+	}, func(time.Duration) error { return nil })
 }
