@@ -47,7 +47,7 @@ func (n *node) publishBeliefs() {
 	}
 	if n.disproves(fault.OneLease) {
 		// The kernel takes only one default route of a metric, so Talos shows no status for the other.
-		n.publishLeasedRoute("eth0", netip.MustParseAddr("62.210.0.1"), network.DefaultRouteMetric)
+		publishLeasedRoute(n, "eth0", netip.MustParseAddr("62.210.0.1"), network.DefaultRouteMetric)
 	}
 }
 

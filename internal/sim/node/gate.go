@@ -185,7 +185,8 @@ func (n *node) accessPolicy(ctx context.Context, access state.Access) error {
 	if err != nil {
 		return err
 	}
-	if rd.TypedSpec().Sensitivity == meta.Sensitive && !rolesOf(ctx).Includes(role.Admin) {
+	isSensitive := rd.TypedSpec().Sensitivity == meta.Sensitive || becameSensitive(n.version(), access.ResourceType)
+	if isSensitive && !rolesOf(ctx).Includes(role.Admin) {
 		return errNotAuthorized
 	}
 	_, err = safe.StateGet[*meta.Namespace](ctx, n.resources, resource.NewMetadata(

@@ -8,6 +8,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/config/container"
+	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
+	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 )
 
 // libraryMinor is the minor version of Talos's library. A node of a later version behaves like that one, runs any
@@ -18,6 +20,13 @@ func laterThanLibrary(version string) bool {
 	minor := 0
 	_, _ = fmt.Sscanf(version, "v1.%d.", &minor)
 	return minor > libraryMinor
+}
+
+// becameSensitive reports whether a version after the library's shows a type of resource only to admins. The draft of
+// the release notes of Talos 1.15 says so.
+func becameSensitive(version, resourceType string) bool {
+	return laterThanLibrary(version) &&
+		slices.Contains([]string{runtime.MetaKeyType, k8s.StaticPodType, k8s.ManifestType}, resourceType)
 }
 
 // decodeConfig reads a configuration as a version of Talos does.

@@ -29,7 +29,7 @@ func (n *node) publishNetwork() {
 		n.publishAddress(link, index, nic.Address)
 		if nic.Gateway.IsValid() {
 			n.publishRoute(nethelpers.TableMain, link, netip.Prefix{}, nic.Gateway, routeMetric(n.config(), nic))
-			n.publishLeasedRoute(link, nic.Gateway, routeMetric(n.config(), nic))
+			publishLeasedRoute(n, link, nic.Gateway, routeMetric(n.config(), nic))
 		}
 	}
 	for _, r := range []struct {

@@ -33,7 +33,7 @@ func routeMetric(cfg config.Provider, nic hardware.NIC) uint32 {
 }
 
 // publishLeasedRoute publishes the default route that an interface's DHCP lease asks for.
-func (n *node) publishLeasedRoute(link string, gateway netip.Addr, metric uint32) {
+func publishLeasedRoute(n *node, link string, gateway netip.Addr, metric uint32) {
 	id := network.RouteID(nethelpers.TableMain, nethelpers.FamilyInet4, netip.Prefix{}, gateway, metric, link)
 	route := network.NewRouteSpec(network.ConfigNamespaceName, "dhcp4/"+link+"/"+id)
 	*route.TypedSpec() = network.RouteSpecSpec{Family: nethelpers.FamilyInet4, Gateway: gateway, OutLinkName: link,
