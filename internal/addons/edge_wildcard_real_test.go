@@ -111,6 +111,8 @@ edge:
 		r.says(fmt.Sprint(r.apply(route)), "takes only NAMESPACE.apps.example.org")
 	}
 	r.says(fmt.Sprint(r.apply(routeAt("tenants", "web", "/stolen", ""))), "takes only NAMESPACE.apps.example.org")
+	expression := strings.Replace(routeAt("tenants", "acme", "/a", "acme.apps.example.org"), "Exact", "RegularExpression", 1)
+	r.says(fmt.Sprint(r.apply(expression)), "regular expressions can fill its memory")
 	r.says(fmt.Sprint(r.applyAs("acme", routeAt("wildcards", "acme", "/stolen", "a.beta.example.org"))), "denied")
 	r.says(fmt.Sprint(r.applyAs("acme", routeAt("edge", "acme", "/stolen", "beta.apps.example.org"))), "denied")
 

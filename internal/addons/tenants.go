@@ -147,8 +147,13 @@ func (r *rollout) awaitAdmissionIn(ctx context.Context, namespace string) error 
 		return err
 	}
 	probe[0].SetNamespace(namespace)
-	return r.insist(ctx, podPolicy.object(), "is not in force", forAnswer, func(ctx context.Context) error {
-		_, err := r.api.Apply(ctx, probe[0], kube.Applying{Try: true})
+	return r.awaitRefusal(ctx, podPolicy, probe[0])
+}
+
+// awaitRefusal waits until a policy is in force, which shows when a dry run of an object is refused.
+func (r *rollout) awaitRefusal(ctx context.Context, policy ref, probe *kube.Object) error {
+	return r.insist(ctx, policy.object(), "is not in force", forAnswer, func(ctx context.Context) error {
+		_, err := r.api.Apply(ctx, probe, kube.Applying{Try: true})
 		switch {
 		case err == nil:
 			return errors.New("the API server still admits what it forbids")

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -42,28 +43,60 @@ func (r tenantRoute) overreaches(wildcards []estate.EdgeHost) bool {
 	return len(r.Spec.Hostnames) == 0 || slices.ContainsFunc(r.Spec.Hostnames, isForeign)
 }
 
-// refuseOverreachingRoutes keeps the edge from serving a wildcard for tenants while any namespace has such a route.
-// Admission refuses new ones by now, so only a route that is older than the wildcard can be found.
-func (r *rollout) refuseOverreachingRoutes(ctx context.Context) error {
-	wildcards := r.Estate.Edge.OnGateway(estate.TenantGateway)
-	if r.name != estate.EdgeName || len(wildcards) == 0 {
-		return nil
+const (
+	overreach    = "it could take the requests of tenants"
+	fixOverreach = "write only the name of its own namespace into its hostnames"
+)
+
+// overreachingRoutes lists those routes in all namespaces. Admission refuses them, so they are older than the wildcard.
+func overreachingRoutes(ctx context.Context, api *kube.Client, e *estate.Estate) (found []ref, _ error) {
+	wildcards := e.Edge.OnGateway(estate.TenantGateway)
+	if len(wildcards) == 0 {
+		return nil, nil
 	}
 
-	routes, err := kube.List[tenantRoute](ctx, r.api, "/apis/gateway.networking.k8s.io/v1/httproutes", nil)
+	routes, err := kube.List[tenantRoute](ctx, api, "/apis/gateway.networking.k8s.io/v1/httproutes", nil)
 	if apierrors.IsNotFound(err) { // the kind is not installed yet
-		return nil
+		return nil, nil
 	}
 
-	for _, route := range routes {
-		if route.overreaches(wildcards) {
-			namespace, name := route.Metadata.Namespace, route.Metadata.Name
-			remove := advice.Kubectl("delete", "httproute", "--namespace", namespace, name)
-			return outcome.Fail("the edge is not changed, because of HTTPRoute "+namespace+"/"+name,
-				"it could take the requests of tenants",
-				advice.Sayf("write only the name of its own namespace into its hostnames, or run `%s`; then run `%s`",
-					remove, advice.Up()))
+	for _, r := range routes {
+		if r.overreaches(wildcards) {
+			found = append(found, ref{"gateway.networking.k8s.io/v1", "HTTPRoute", r.Metadata.Namespace, r.Metadata.Name})
 		}
 	}
-	return err
+	return found, err
+}
+
+// refuseOverreachingRoutes keeps the edge from serving a wildcard for tenants while any namespace has such a route.
+func (r *rollout) refuseOverreachingRoutes(ctx context.Context) error {
+	if r.name != estate.EdgeName || len(r.Estate.Edge.OnGateway(estate.TenantGateway)) == 0 {
+		return nil
+	}
+	if err := r.awaitSubdomainsPolicy(ctx); err != nil {
+		return err
+	}
+
+	routes, err := overreachingRoutes(ctx, r.api, r.Estate)
+	if err != nil || len(routes) == 0 {
+		return err
+	}
+
+	remove := advice.Kubectl("delete", "httproute", "--namespace", routes[0].Namespace, routes[0].Name)
+	return outcome.Fail("the edge is not changed, because of "+routes[0].String(), overreach,
+		advice.Sayf("%s, or run `%s`; then run `%s`", fixOverreach, remove, advice.Up()))
+}
+
+// awaitSubdomainsPolicy waits until admission refuses such a route, so that none can appear after the listing.
+func (r *rollout) awaitSubdomainsPolicy(ctx context.Context) error {
+	probe, err := kube.Decode([]byte(`{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute,
+  metadata: {name: bastide-probe, namespace: default},
+  spec: {parentRefs: [{name: ` + estate.TenantGateway + `, namespace: ` + estate.EdgeNamespace + `}]}}`))
+	if err != nil {
+		return err
+	}
+
+	policy := podPolicy
+	policy.Name = tenant.SubdomainsPolicy
+	return r.awaitRefusal(ctx, policy, probe[0])
 }

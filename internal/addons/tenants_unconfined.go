@@ -45,6 +45,15 @@ func FindUnconfined(ctx context.Context, api *kube.Client, e *estate.Estate) ([]
 	if err := findUnconfinedPods(ctx, api, e, namespaces, add); err != nil {
 		return nil, err
 	}
+
+	routes, err := overreachingRoutes(ctx, api, e)
+	if err != nil {
+		return nil, err
+	}
+	for _, route := range routes {
+		add(route, overreach, fixOverreach+", or delete it")
+	}
+
 	err = findUnconfinedTraffic(ctx, api, e, add)
 	return out, err
 }

@@ -118,7 +118,8 @@ func (a Action) Installs() bool {
 func (p *Plan) noteProxy(live Live) {
 	record := slices.IndexFunc(p.Actions, func(a Action) bool {
 		have, _ := live.Steps[a.Step.ID].Spec.(blueprint.DNSRecord)
-		return len(a.Step.EdgeNodes()) > 0 && have.Check != ""
+		servedByOne := len(a.Step.EdgeNodes()) == 1 && have.Host
+		return servedByOne || (len(a.Step.EdgeNodes()) > 0 && have.Check != "")
 	})
 	proxy := slices.IndexFunc(p.Actions, func(a Action) bool {
 		return a.Step.ID == blueprint.ID(blueprint.KindAddOn, estate.EdgeName) && (a.Op == Update || a.Op == Wait)

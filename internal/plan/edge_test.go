@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"bastide/internal/estate"
@@ -42,6 +43,19 @@ func edgeWith(t *testing.T, change func(*estate.Estate)) (*blueprint.Graph, Live
 
 func actionOf(p Plan, step string) Action {
 	return p.Actions[slices.IndexFunc(p.Actions, func(a Action) bool { return a.Step.ID == step })]
+}
+
+func TestAPlanSaysWhatARestartOfTheProxyCosts(t *testing.T) {
+	for count, want := range map[int]string{1: "the edge is down for that time", 2: "one node at a time leaves DNS"} {
+		g, live := edgeOf(t, count)
+		proxy := live.Steps["add-on/edge"]
+		proxy.Settled = false
+		live.Steps[proxy.Step] = proxy
+
+		if notes := strings.Join(Make(g, live).Notes, "\n"); !strings.Contains(notes, want) {
+			t.Errorf("with %d nodes, the notes are %q", count, notes)
+		}
+	}
 }
 
 func TestAnAddressEntersLastAndLeavesFirst(t *testing.T) {

@@ -61,8 +61,7 @@ func routeGuard(g estate.Edge) guard {
 			{"size(variables.parents) > 0 && variables.parents.all(p, " + isGateway(estate.EdgeName) + ")", toEdge},
 			{"variables.parents.all(p, !has(p.sectionName) || p.sectionName in variables.hosts)", foreignListener},
 			{"object.spec.?hostnames.orValue([]).all(host, host in variables.hosts)", foreignHost},
-			{noRegularExpression, "the edge's proxy serves all hosts, and regular expressions can fill its memory; " +
-				"match with type: Exact, or a path with type: PathPrefix"},
+			{noRegularExpression, fillsMemory},
 		},
 	}
 
@@ -82,6 +81,8 @@ const (
 		"remove sectionName"
 	foreignHost = "a tenant's route takes only the hosts that edge.hosts gives its namespace; write those, " +
 		"or remove hostnames for all of them"
+	fillsMemory = "the edge's proxy serves all hosts, and regular expressions can fill its memory; " +
+		"match with type: Exact, or a path with type: PathPrefix"
 )
 
 // withWildcards lets a tenant's routes also use the Gateways for wildcards. subdomainGuard judges those on the
@@ -127,8 +128,11 @@ func subdomainGuard(g estate.Edge) guard {
 		resources:  []admission.NamedRuleWithOperations{writes(gatewayGroup, "httproutes")},
 		everywhere: true,
 		only:       changesRoute,
-		checks: []check{{onlyOn(estate.TenantGateway, isSubdomain),
-			"a route of the Gateway " + estate.TenantGateway + needsHostnames + subdomains}},
+		checks: []check{
+			{onlyOn(estate.TenantGateway, isSubdomain),
+				"a route of the Gateway " + estate.TenantGateway + needsHostnames + subdomains},
+			{"!" + usesGateway(estate.TenantGateway) + " || " + noRegularExpression, fillsMemory},
+		},
 	}
 }
 
