@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
@@ -68,7 +70,15 @@ func (r *Router) inDNS(node string) bool {
 		return false
 	}
 	pool, _, _ := r.Estate.ParseName(node)
-	return r.Listed(node) || r.Estate.Edge.On(pool)
+	return r.Listed(node) || r.Estate.Edge.On(pool) || r.leftWithItsPool(node)
+}
+
+// leftWithItsPool reports whether a node still has the label of the edge, although the file has no such node any more.
+func (r *Router) leftWithItsPool(node string) bool {
+	stays := slices.ContainsFunc(r.Estate.Nodes(), func(n estate.Node) bool { return n.Name == node })
+	return !stays && slices.ContainsFunc(r.Cluster.Observed(), func(n kube.Node) bool {
+		return n.Name == node && n.Object.Labels[estate.EdgeLabel] != ""
+	})
 }
 
 // leaveDNS waits until another node serves, takes the node's address out of the records, and waits until clients have

@@ -8,6 +8,11 @@ import (
 	"time"
 
 	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 func TestWrongSettingOfTheProxyStaysOnOneNode(t *testing.T) {
@@ -101,6 +106,30 @@ func TestANodeIsDisturbedOnlyAfterClientsHaveForgottenItsAddress(t *testing.T) {
 		}
 		if err := <-done; err != nil || len(e.deleted) != 2 || len(e.listed) != 2 {
 			t.Errorf("error %v, deleted %v, in DNS %v", err, e.deleted, e.listed)
+		}
+	})
+}
+
+// A killed run has taken the address out of DNS, and the node's pool has left the file.
+func TestANodeThatLeftWithItsPoolStillWaitsForClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := newPublicEdge(t, "cp-1", "web-1")
+		e.ttl = time.Minute
+
+		r := e.router(endless)
+		record := blueprint.DNSRecord{Nodes: []string{"cp-1"}, Values: []string{e.addresses["cp-1"].String()}}
+		r.Records[0].Spec = record
+		r.Cluster.Surveyed = func() plan.Live {
+			return plan.Live{Steps: map[string]plan.Observed{"record": {Spec: record}}}
+		}
+		leaving := kube.Node{Name: "web-1", Ready: true}
+		leaving.Object.Labels = map[string]string{estate.EdgeLabel: "true"}
+		r.Cluster.Observed = func() []kube.Node { return []kube.Node{leaving} }
+
+		began := time.Now()
+		_, err := r.Leave(t.Context(), "web-1", e.say)
+		if waited := time.Since(began); err != nil || waited < e.ttl {
+			t.Errorf("it waited %s: %v", waited, err)
 		}
 	})
 }

@@ -30,7 +30,7 @@ func (e *Estate) unknownVersionWarnings(warn func(path, what, why, hint string))
 	switch m, _ := MinorOf(e.Talos.Version); {
 	case m.Read:
 		warn(path, e.Talos.Version+" has not been tested with this bastide",
-			form+"; by its source and a draft of its release notes, that works", hint)
+			form, hint)
 	case m.Assumed:
 		warn(path, e.Talos.Version+" is newer than this bastide knows",
 			form+"; bastide cannot check which Kubernetes they run, or whether their etcd reads a snapshot", hint)

@@ -9,6 +9,7 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 )
 
@@ -25,7 +26,7 @@ func (u *dueUpgrade) report(why string) {
 		return
 	}
 	p := problem.Problem{
-		Subject: "the upgrade", Advice: advice.Sayf("to upgrade now, run `%s`", advice.Bastide("upgrade", advice.Env)),
+		Subject: "the upgrade", Advice: advice.Sayf("to upgrade now, run `%s`", talos.UpgradeCommand(u.Estate)),
 	}
 	switch mixed := mixedVersions(u.Round); {
 	case !tried.IsZero(): // the alert of the round that tried it stays open

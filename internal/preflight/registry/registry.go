@@ -41,6 +41,12 @@ func Find(ctx context.Context, lookupEnv func(string) (string, bool), image stri
 		find(ctx, ref.ReferenceOrDefault(), http.MethodGet, "/tags/list?n=1")
 }
 
+// Of returns the registry of an image, such as docker.io.
+func Of(image string) string {
+	host, _, _ := strings.Cut(withRegistry(image), "/")
+	return host
+}
+
 // withRegistry completes the short name of an image at Docker Hub, as a container runtime does.
 func withRegistry(image string) string {
 	const hub = "docker.io/"

@@ -192,7 +192,10 @@ func (a adviser) set(p product, v version) upgradeStep {
 	if p.section == a.talos.section {
 		talos.Version = p.spell(v)
 	}
-	if talos.Unknown() { // an edit of the file is not enough, because no maintenance window starts such an upgrade
+
+	// An edit of the file is not enough then, because no maintenance window starts such an upgrade.
+	isKubernetesPatch := p.section != a.talos.section && v.minor == p.used.minor
+	if talos.Unknown() && !isKubernetesPatch {
 		return upgradeStep{do: advice.Sayf("read the release notes of Talos %s, which has not been tested with this "+
 			"bastide; then run `%s`, in another environment first", talos.Version, upgrade.With("--allow-unknown-version"))}
 	}
