@@ -94,7 +94,7 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 			total := "about " + cents(hour) + " euros an hour"
 			a.ui.Notice(fmt.Sprintf("the total is %s; Scaleway bills whole hours", total))
 			a.ui.Notice(fmt.Sprintf("the probe takes at most %.0f minutes, and then deletes all of this", most.Minutes()))
-			a.ui.Notice(fmt.Sprintf("if the probe is killed, run `%s` to delete its leftovers",
+			a.ui.Notice(fmt.Sprintf("if it is killed, the next `%s` deletes the leftovers, also without --paid",
 				advice.Bastide("probe", advice.Env)))
 			return a.Confirm(ctx, "Buy this for "+total+"?")
 		}})

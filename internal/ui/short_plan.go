@@ -202,7 +202,7 @@ func lineOf(a plan.Action) line {
 	case onlyCreates(a) && a.Step.Kind == blueprint.KindEtcdBootstrap && l.what == "":
 		l.what = "starts the cluster"
 	case onlyCreates(a) && a.Step.Kind == blueprint.KindPodRegistry:
-		l.what = "for the maintenance pod's image"
+		l.what = "a container registry for maintain"
 	case a.Op == plan.Update && a.Disruption == plan.Brief:
 		l.what = strings.TrimSpace("brief interruption  " + l.what)
 	case a.Op == plan.Refuse, a.Op == plan.Unknown, a.Disruption != plan.None && a.Disruption != "":

@@ -47,16 +47,22 @@ type Result struct {
 	Needed  bool   `json:"needed"`  // the file relies on the belief
 }
 
-// event is how the progress shows the end of an experiment. One without an answer does not count as finished.
+// event is how the progress shows the end of an experiment. Only one whose belief holds counts as finished.
 func (r Result) event(begun time.Time) run.Event {
 	e := run.Event{Step: blueprint.Step{ID: r.Name}, Phase: run.Finished, At: time.Now(), Took: time.Since(begun)}
 	switch {
-	case r.Answer == Unknown:
-		e.Phase = run.Skipped
-		e.Err = inconclusiveError("could not be tested; the summary says whether that matters")
 	case r.Blocks:
 		e.Phase = run.Broke
 		e.Err = errors.New(r.Seen)
+	case r.Answer == Wrong:
+		e.Phase = run.Skipped
+		e.Err = inconclusiveError("this test failed, but your estate works without it")
+	case r.Answer == Unknown && r.Needed:
+		e.Phase = run.Skipped
+		e.Err = inconclusiveError("this test gave no result; the summary says why")
+	case r.Answer == Unknown:
+		e.Phase = run.Skipped
+		e.Err = inconclusiveError("this test gave no result, but your estate does not need it")
 	}
 	return e
 }
