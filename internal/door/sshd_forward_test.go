@@ -91,11 +91,11 @@ func sshdPassesHalfCloses(t *testing.T) {
 
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	must(t, err)
-	defer l.Close()
+	defer func() { _ = l.Close() }()
 	near := mustDial(t, d, l.Addr().String())
 	far, err := l.AcceptTCP()
 	must(t, err)
-	defer far.Close()
+	defer func() { _ = far.Close() }()
 
 	_, err = io.WriteString(far, "first")
 	must(t, errors.Join(err, far.CloseWrite()))
@@ -122,7 +122,7 @@ func sshdRefusesOrProhibits(t *testing.T) {
 	permitted, other := parrot(t), parrot(t)
 	holder, err := net.Dial("tcp", permitted) // its own port is taken, and nothing listens there
 	must(t, err)
-	defer holder.Close()
+	defer func() { _ = holder.Close() }()
 	closed := holder.LocalAddr().String()
 
 	d := open(t, startSSHD(t, "PermitOpen "+permitted+" "+closed).config())
@@ -141,7 +141,7 @@ func sshdDropsLogins(t *testing.T) {
 	s := startSSHD(t, "MaxStartups 1")
 	idle, err := net.Dial("tcp", s.address.String())
 	must(t, err)
-	defer idle.Close()
+	defer func() { _ = idle.Close() }()
 	s.log.await("Connection from", 1)
 
 	cfg := s.config()

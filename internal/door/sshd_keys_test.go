@@ -40,7 +40,7 @@ func (s *sshd) login(t *testing.T, src KeySource, admitted ssh.PublicKey) error 
 	t.Helper()
 	keys, err := FindKeys(src)
 	must(t, err)
-	defer keys.Close()
+	defer func() { _ = keys.Close() }()
 
 	cfg := s.config()
 	cfg.Signers = keys.Signers

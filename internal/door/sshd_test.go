@@ -220,7 +220,7 @@ func startLogged(t *testing.T, cmd *exec.Cmd) *serverLog {
 
 	l := &serverLog{t: t, changed: sync.NewCond(new(sync.Mutex))}
 	go func() {
-		defer r.Close()
+		defer func() { _ = r.Close() }()
 		for lines := bufio.NewScanner(r); lines.Scan(); {
 			l.change(func() { l.lines = append(l.lines, lines.Text()) })
 		}
