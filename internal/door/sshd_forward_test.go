@@ -119,7 +119,8 @@ func wantFailure(t *testing.T, d *Door, address string, want Failure) {
 }
 
 func sshdRefusesOrProhibits(t *testing.T) {
-	permitted, other := parrot(t), parrot(t)
+	permitted := parrot(t)
+	other := parrot(t)
 	holder, err := net.Dial("tcp", permitted) // its own port is taken, and nothing listens there
 	must(t, err)
 	defer func() { _ = holder.Close() }()
@@ -170,14 +171,17 @@ func wantLost(t *testing.T, c net.Conn) {
 
 // sshdRestarts restarts the service, which keeps connections, and then ends them too, as a reboot does.
 func sshdRestarts(t *testing.T) {
-	s, target := startSSHD(t), parrot(t)
+	s := startSSHD(t)
+	target := parrot(t)
 	var told notices
 	knocks := make(chan struct{}, 100)
 	cfg := s.config()
 	cfg.Notice = told.add
 	cfg.Knock = func() { knocks <- struct{}{} }
 	d := open(t, cfg)
-	kept, lost, session := mustDial(t, d, target), mustDial(t, d, target), s.session()
+	kept := mustDial(t, d, target)
+	lost := mustDial(t, d, target)
+	session := s.session()
 
 	s.restart()
 	must(t, roundTrip(kept, "after a restart"))
@@ -209,11 +213,14 @@ func sshdRestarts(t *testing.T) {
 
 // sshdAnswersKeepalives keeps an idle connection, and loses it when its process is frozen.
 func sshdAnswersKeepalives(t *testing.T) {
-	s, target := startSSHD(t), parrot(t)
+	s := startSSHD(t)
+	target := parrot(t)
 	cfg := s.config()
 	cfg.KeepAlive = 2 * time.Second
 	d := open(t, cfg)
-	kept, lost, session := mustDial(t, d, target), mustDial(t, d, target), s.session()
+	kept := mustDial(t, d, target)
+	lost := mustDial(t, d, target)
+	session := s.session()
 
 	s.log.await("rtype keepalive@openssh.com", 3)
 	must(t, roundTrip(kept, "after three keepalives"))

@@ -81,7 +81,8 @@ func keyFolder(t *testing.T) (home string, files []string, last ssh.PublicKey) {
 	must(t, os.Mkdir(filepath.Join(home, ".ssh"), 0o700))
 
 	for i := range manyKeys {
-		name, kind := fmt.Sprint("key", i), "ed25519"
+		name := fmt.Sprint("key", i)
+		kind := "ed25519"
 		if usual := []string{"rsa", "ecdsa", "ed25519"}; i < len(usual) {
 			name, kind = "id_"+usual[i], usual[i]
 		}

@@ -251,7 +251,8 @@ func (l *serverLog) await(text string, nth int) string {
 		}
 
 		if _, rest, found := strings.Cut(l.lines[i], text); found {
-			if nth--; nth == 0 {
+			nth--
+			if nth == 0 {
 				return rest
 			}
 		}

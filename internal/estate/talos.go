@@ -65,7 +65,9 @@ func MinorOf(version string) (TalosMinor, bool) {
 			later.Read = true
 		}
 
-		later.Newest, later.Documents, later.Assumed = version, last.Documents, true
+		later.Newest = version
+		later.Documents = last.Documents
+		later.Assumed = true
 		return later, false
 	}
 	i := slices.IndexFunc(TalosMinors, func(t TalosMinor) bool { return t.Minor == minor })

@@ -36,7 +36,8 @@ func (e *Early[T]) begin(ctx context.Context, v *Survey, stage Stage) {
 		e.result = new(e.Read(ctx, v))
 	default:
 		ctx, e.cancel = context.WithCancel(ctx)
-		e.reached, e.done = v.reached, make(chan struct{})
+		e.reached = v.reached
+		e.done = make(chan struct{})
 		go func() {
 			defer close(e.done)
 			select {

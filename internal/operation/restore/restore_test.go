@@ -87,7 +87,9 @@ func TestAFileWithoutADigestNeedsAFlag(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "etcd.db")
 		must(t, os.WriteFile(path, content, 0o600))
 		d, err := Snapshots{}.ReadFile(path, noDigest)
-		d.Close()
+		if err == nil {
+			d.Close()
+		}
 		return err
 	}
 	must(t, read(whole, false))

@@ -80,7 +80,7 @@ func (k *kubelet) cordon(ctx context.Context, c *kube.Client) error {
 	return err
 }
 
-// endPods reports the node's pods as terminated. They stay in the API until somebody deletes them.
+// endPods reports the node's pods as terminated. They stay in the API until they are deleted.
 func (k *kubelet) endPods(ctx context.Context, c *kube.Client) error {
 	pods, err := c.Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=" + k.node.hostname()})
 	if err != nil {

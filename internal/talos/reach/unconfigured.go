@@ -109,13 +109,16 @@ func countLeasedRoutes(ctx context.Context, s *Session) (count int, _ error) {
 	routes, err := Read(ctx, s, func(ctx context.Context) (safe.List[*network.RouteSpec], error) {
 		return safe.StateList[*network.RouteSpec](ctx, s.COSI, unmerged)
 	})
+	if err != nil {
+		return 0, err
+	}
 
 	for route := range routes.All() {
 		if r := route.TypedSpec(); r.Table == nethelpers.TableMain && r.Gateway.Is4() && r.Destination.Bits() <= 0 {
 			count++
 		}
 	}
-	return count, err
+	return count, nil
 }
 
 // KernelLog reads what the kernel has logged so far.
