@@ -81,7 +81,7 @@ func describePoint(p points.Point) string {
 		text += fmt.Sprintf("left out %s: %s\n", l.Name(), l.Why)
 	}
 	if len(p.Databases) == 0 {
-		return text + "it does not include managed databases, " + outsidePoints
+		return text + "the restore point does not back up managed databases, " + outsidePoints
 	}
 	return text + "it includes " + ui.Plural(len(p.Databases), "database", "databases") + " (" + databaseNames(p) +
 		"), but not " + outsidePoints

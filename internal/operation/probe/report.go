@@ -56,7 +56,7 @@ func (r Result) event(begun time.Time) run.Event {
 		e.Err = errors.New(r.Seen)
 	case r.Answer == Wrong:
 		e.Phase = run.Skipped
-		e.Err = inconclusiveError("this test failed, but your estate works without it")
+		e.Err = inconclusiveError("this test failed, but your estate does not depend on what it tests")
 	case r.Answer == Unknown && r.Needed:
 		e.Phase = run.Skipped
 		e.Err = inconclusiveError("this test gave no result; the summary says why")
