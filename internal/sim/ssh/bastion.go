@@ -174,7 +174,7 @@ const keyFingerprint = "key-fingerprint"
 func (b *bastion) config() *xssh.ServerConfig {
 	cfg := &xssh.ServerConfig{
 		ServerVersion: "SSH-2.0-OpenSSH_9.2p1",
-		MaxAuthTries:  maxAuthTries,
+		MaxAuthTries:  maxAuthTries / 2, // the library allows twice as many offers of a key
 		PublicKeyCallback: func(who xssh.ConnMetadata, key xssh.PublicKey) (*xssh.Permissions, error) {
 			// The bastion reads the keys at each login, so that a new one works at once.
 			if who.User() != userName || !b.gateway.rules.Load().keys[string(key.Marshal())] {
