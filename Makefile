@@ -69,7 +69,7 @@ release: ## binaries, packages, SBOMs and checksums in dist/; see docs/develop/r
 
 RELEASE_CHECK := go run ./tools/soak -release packages scenes real races fuzz disks
 
-release-check: ## fail if soak.tsv lists a failure, or a scene that has not passed since the previous release
+release-check: ## fail if tools/soak/soak.tsv lists a failure, or a scene that has not passed since the previous release
 	@$(RELEASE_CHECK)
 
 # The binary looks for Kubernetes in its own order; see docs/simulator.md. Where it would compile, it calls
@@ -254,11 +254,11 @@ soak-here:
 	@$(call for,disks,tools/needs.sh disks && rm -rf "$(CONSOLES)" && mkdir -p "$(CONSOLES)")
 	@$(MAKE) $(SOAK_PROGRAMS) >/dev/null
 	@go build -o bin/soak ./tools/soak
-	@MAKEFLAGS= $(call for,disks,BASTIDE_TEST_CONSOLES="$(CONSOLES)") exec bin/soak -record "$(CHECKOUT)/soak.tsv" -run '$(RUN)' \
+	@MAKEFLAGS= $(call for,disks,BASTIDE_TEST_CONSOLES="$(CONSOLES)") exec bin/soak -record "$(CHECKOUT)/tools/soak/soak.tsv" -run '$(RUN)' \
 		$(if $(JOBS),-parallel '$(JOBS)') \
 		-nodes '$(NODES)' -shard '$(SHARD)' -minutes '$(or $(MINUTES),0)' -timeout '$(or $(TIMEOUT),0)' -fuzztime '$(FUZZTIME)' $(PLAYED)
 
-soak-summary: ## which tests of the soak tier have passed, failed or never run, according to soak.tsv
+soak-summary: ## which tests of the soak tier have passed, failed or never run, according to tools/soak/soak.tsv
 	@go run ./tools/soak -summary -nodes '$(NODES)' -run '$(RUN)' $(PLAYED) $(if $(filter file,$(origin PARTS)),disks)
 
 tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw, Helm, talosctl and the installers of Talos

@@ -3,12 +3,12 @@
 #
 #   tools/soak.sh COMMIT COMMAND…
 #
-# If COMMIT is empty, the clone has HEAD with the uncommitted changes, apart from those of soak.tsv.
+# If COMMIT is empty, the clone has HEAD with the uncommitted changes, apart from those of tools/soak/soak.tsv.
 set -euo pipefail
 
 copy_changes() {
-	git diff --binary --no-ext-diff --no-color --src-prefix=a/ --dst-prefix=b/ HEAD -- . ':!soak.tsv' | git -C "$clone" apply --allow-empty --whitespace=nowarn
-	git ls-files -z --others --exclude-standard -- . ':!soak.tsv*' | xargs -0r cp --archive --parents --target-directory "$clone" --
+	git diff --binary --no-ext-diff --no-color --src-prefix=a/ --dst-prefix=b/ HEAD -- . ':!tools/soak/soak.tsv' | git -C "$clone" apply --allow-empty --whitespace=nowarn
+	git ls-files -z --others --exclude-standard -- . ':!tools/soak/soak.tsv*' | xargs -0r cp --archive --parents --target-directory "$clone" --
 }
 
 # plays_bastide says whether a process is a copy of the stories' test program, which serves the regions with guests.

@@ -42,11 +42,12 @@ func TestQuickFindsTheChangedPackages(t *testing.T) {
 func TestTheSoakTierPlaysAFrozenClone(t *testing.T) {
 	t.Chdir(root)
 	const checkout = `export GIT_CONFIG_GLOBAL=/dev/null OUTSIDE=$PWD
-		git init -q; echo first | tee a soak.tsv > b; git add -A; git -c user.name=test -c user.email=test@example.org commit -qm first
+		git init -q; mkdir -p tools/soak; echo first | tee a tools/soak/soak.tsv > b
+		git add -A; git -c user.name=test -c user.email=test@example.org commit -qm first
 		soak() { bash -c "$0" soak.sh "$1" sh -c 'echo later > "$OUTSIDE/a"; cat a; git status --porcelain; exit 7' || echo $?; }
 	`
 	for change, want := range map[string]string{
-		"echo >> soak.tsv; soak ''":                 "first 7",
+		"echo >> tools/soak/soak.tsv; soak ''":      "first 7",
 		"echo edited > a; rm b; touch c; soak ''":   "edited M a D b ?? c 7",
 		"echo edited > a; rm b; touch c; soak HEAD": "first 7",
 		"soak nothing 2>/dev/null":                  "2",

@@ -18,6 +18,9 @@ import (
 	"time"
 )
 
+// recordFile is the path of the record in a checkout.
+const recordFile = "tools/soak/soak.tsv"
+
 type options struct {
 	selection
 	minutes  uint
@@ -34,7 +37,7 @@ func main() {
 	var o options
 	flag.UintVar(&o.minutes, "minutes", 0, "how long to start tests; 0 plays all")
 	flag.Int64Var(&o.parallel, "parallel", 3, "how many tests run at a time")
-	flag.StringVar(&o.record, "record", "soak.tsv", "the file with the latest result of each test")
+	flag.StringVar(&o.record, "record", recordFile, "the file with the latest result of each test")
 	flag.StringVar(&o.run, "run", "", "play only the tests that go test -run would")
 	flag.StringVar(&o.shard, "shard", "", "play only this shard of each part, such as 2/6")
 	flag.StringVar(&o.nodes, "nodes", "", "real plays all stories on real nodes")
@@ -97,7 +100,7 @@ func untilInterrupted() (context.Context, context.CancelFunc) {
 
 // cleanCommit returns the commit of the working directory, or nothing if any file but the record differs from it.
 func cleanCommit() (string, error) {
-	changes, err := output("git", "status", "--porcelain", "--untracked-files=normal", "--", ".", ":!soak.tsv")
+	changes, err := output("git", "status", "--porcelain", "--untracked-files=normal", "--", ".", ":!"+recordFile)
 	if changes != "" || err != nil {
 		return "", err
 	}

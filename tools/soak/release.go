@@ -140,7 +140,7 @@ func (r record) checkRelease(out *log.Logger, tests []test) error {
 	}
 	if obstacles > 0 {
 		return fmt.Errorf("this commit is not ready for a release, because of %d of the soak tier's tests. "+
-			"Fix any failure, play them with `make soak COMMIT=HEAD`, and commit soak.tsv", obstacles)
+			"Fix any failure, play them with `make soak COMMIT=HEAD`, and commit %s", obstacles, recordFile)
 	}
 
 	out.Print("no test has failed, and every scene has passed since the previous release")
