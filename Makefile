@@ -92,8 +92,20 @@ docs: ## the documentation as a site in bin/docs; a dead link fails it
 clean: ## delete bin/
 	rm -rf bin
 
+# make help shows these first, in this order.
+EVERYDAY := build install rehearse test quick generate samples docs test-all clean
+
 help: ## this list
-	@sed -n 's/^\([a-z-]*\):.* ## /\1|/p' Makefile | awk -F'|' '{printf "  %-16s %s\n", $$1, $$2}'
+	@sed -n 's/^\([a-z-]*\):.* ## /\1|/p' Makefile | awk -F'|' -v everyday='$(EVERYDAY)' ' \
+		function show(name) { printf "  %-16s %s\n", name, text[name]; shown[name] = 1 } \
+		{ names[NR] = $$1; text[$$1] = $$2 } \
+		END { \
+			print "Everyday targets:"; \
+			count = split(everyday, first, " "); \
+			for (i = 1; i <= count; i++) show(first[i]); \
+			print "\nOther targets, for single checks, releases, the soak tier and benchmarks:"; \
+			for (i = 1; i <= NR; i++) if (!shown[names[i]]) show(names[i]); \
+		}'
 
 # The quick tier.
 
@@ -105,7 +117,7 @@ test: ## the tests that need only Go and Linux; it installs nothing
 
 # The cluster tier.
 
-test-all: needs test test-rest ## everything that CI runs: test and test-rest
+test-all: needs test test-rest ## everything that CI runs: test, the linters, whole clusters and the race detector
 
 # The linters use the processor while the tests wait. The pipe only runs both at once, and fails if either does.
 test-rest: needs size cluster-tools ## what CI runs after test: check, size, the cluster tier and race
