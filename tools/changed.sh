@@ -53,6 +53,7 @@ with_importers() {
 			case $file in
 			go.mod | go.sum) echo "$packages" ;;
 			docs/*) echo ./site ;; # it finds dead links
+			internal/estate/* | internal/cli/*) package_of "$file"; echo ./histories/surface ;; # it lists each field and command
 			*) package_of "$file" ;;
 			esac
 		done

@@ -28,6 +28,8 @@ func TestQuickFindsTheChangedPackages(t *testing.T) {
 		"echo >> b/p.go; commit; changed base":            "./b ./lint/repository",
 		"git branch -qu base; touch b/x; commit; changed": "./b ./lint/repository",
 		"chain; echo >> b/p.go; changed":                  "./b ./c ./d ./lint/repository",
+		"imports internal/estate a p; changed":            "./histories/surface ./internal/estate ./lint/repository",
+		"imports internal/cli a p; changed":               "./histories/surface ./internal/cli ./lint/repository",
 		"changed nothing 2>/dev/null || echo refused":     "refused",
 	} {
 		cmd := exec.Command("bash", "-ec", checkout+`changed() { bash -c "$0" changed.sh "$@"; }; `+change, read(t, "tools/changed.sh"))
