@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// block is a fenced block of a page. "Samples" in CONTRIBUTING.md says what its first line can ask for.
+// block is a fenced block of a page. "Samples" in docs/develop/writing.md says what its first line can ask for.
 type block struct {
 	heading  string // the last one before it
 	language string
