@@ -68,7 +68,7 @@ func changedBundleIsCopied(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 		t.Fatal(err)
 	}
 	before := len(requests(t, p))
-	if out := play(t, p, 3, "up", p.Stage.Env); !strings.Contains(out, "save an encrypted copy of the secrets bundle") {
+	if out := play(t, p, 3, "up", p.Stage.Env); !strings.Contains(out, "save an encrypted copy of secrets.age") {
 		t.Errorf("up does not say what it would do:\n%s", out)
 	}
 	for _, r := range requests(t, p)[before:] {

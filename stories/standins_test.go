@@ -19,7 +19,7 @@ func TestOnlyTheDrillOfASimulatedEstateUsesStandIns(t *testing.T) {
 	play(t, p, 0, "up", p.Stage.Env, "--yes")
 	play(t, p, 0, "etcd", "snapshot", p.Stage.Env)
 	drill := []string{"rehearse", p.Stage.Env, "--restore-drill", "--offline", "--speed", "20", "--dir", filepath.Join(t.TempDir(), "drill")}
-	if out := play(t, p, 0, drill...); !strings.Contains(out, "old, with a stand-in for cilium") {
+	if out := play(t, p, 0, drill...); !strings.Contains(out, "old, with a simplified stand-in for cilium") {
 		t.Errorf("the drill names no stand-in:\n%s", out)
 	}
 

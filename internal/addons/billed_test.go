@@ -15,10 +15,10 @@ func TestThePriceSaysWhatItLacks(t *testing.T) {
 	const balancer = "{apiVersion: v1, kind: Service, spec: {type: LoadBalancer}}"
 
 	for _, c := range []struct{ addOn, object, ending string }{
-		{"app", balancer, "; this does not include the add-ons' load balancers"},
-		{"app", "{apiVersion: v1, kind: PersistentVolumeClaim}", "; this does not include the add-ons' volumes"},
+		{"app", balancer, ", not counting the add-ons' load balancers"},
+		{"app", "{apiVersion: v1, kind: PersistentVolumeClaim}", ", not counting the add-ons' volumes"},
 		{"app", "{apiVersion: apps/v1, kind: StatefulSet, spec: {volumeClaimTemplates: [{}]}}",
-			"; this does not include the add-ons' volumes"},
+			", not counting the add-ons' volumes"},
 		{"app", "{apiVersion: v1, kind: Service}", "an hour"},
 		{estate.EdgeName, balancer, "an hour"},
 	} {

@@ -75,8 +75,8 @@ and the command exits with 1.`,
 func pointSize(p points.Point) string { return fmt.Sprintf("%.0f GB", float64(p.Size())/1e9) }
 
 func describePoint(p points.Point) string {
-	text := fmt.Sprintf("took the restore point %s: etcd and %s (%s); keeping it costs %s euros a month\n", p.ID,
-		ui.Plural(len(p.Volumes), "volume", "volumes"), pointSize(p), p.Monthly.Euros(2))
+	text := fmt.Sprintf("took the restore point %s: snapshots of etcd and %s (%s)\nkeeping it costs %s euros a month\n",
+		p.ID, ui.Plural(len(p.Volumes), "volume", "volumes"), pointSize(p), p.Monthly.Euros(2))
 	for _, l := range p.LeftOut {
 		text += fmt.Sprintf("left out %s: %s\n", l.Name(), l.Why)
 	}

@@ -129,7 +129,7 @@ func TestBundleIsCopiedFirst(t *testing.T) {
 		t.Errorf("an up that was not confirmed wrote %v", writes)
 	}
 	s.faults(stop)
-	s.want(outcome.Failed, "copied the secrets bundle to the replica small-copies at 127.0.0.1", "up", s.Env, "--yes")
+	s.want(outcome.Failed, "copied secrets.age to the replica small-copies at 127.0.0.1", "up", s.Env, "--yes")
 	s.holds(s.bundle())
 	writes := s.writes()
 	first := slices.IndexFunc(writes, func(w string) bool { return strings.Contains(w, " /") })

@@ -120,7 +120,7 @@ func TestDoctorComparesCopies(t *testing.T) {
 	}
 	s.want(outcome.Failed, "has no current copy of", "doctor", s.Env)
 	s.faults(stop)
-	s.want(outcome.Failed, "copied the secrets bundle to the replica", "up", s.Env, "--yes")
+	s.want(outcome.Failed, "copied secrets.age to the replica", "up", s.Env, "--yes")
 	s.holds(s.bundle())
 	s.faults(`  - {method: GET, path: "~^/small-copies", status: 403}`)
 	s.want(outcome.Unknown, "? bundle-copies", "doctor", s.Env)

@@ -85,16 +85,17 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 			return a.Progress(title, steps)
 		},
 		Consent: func(ctx context.Context, offers []probe.Offer, most time.Duration) error {
-			a.ui.Notice("these sets of tests cost money, because they rent resources at Scaleway:")
+			a.ui.Notice("the following tests cost money, because they rent resources at Scaleway:")
 			var hour price.Amount
 			for _, o := range offers {
 				a.ui.Notice(offerText(o))
 				hour += o.Hour
 			}
 			total := "about " + cents(hour) + " euros an hour"
-			a.ui.Notice(fmt.Sprintf("the total is %s; Scaleway bills whole hours", total))
-			a.ui.Notice(fmt.Sprintf("the probe takes at most %.0f minutes, and then deletes all of this", most.Minutes()))
-			a.ui.Notice(fmt.Sprintf("if it is killed, the next `%s` deletes the leftovers, also without --paid",
+			a.ui.Notice(fmt.Sprintf("the total is %s, billed in whole hours", total))
+			a.ui.Notice(fmt.Sprintf("the probe takes at most %.0f minutes, and then deletes these resources",
+				most.Minutes()))
+			a.ui.Notice(fmt.Sprintf("if the probe is killed, run `%s` to delete what it left behind",
 				advice.Bastide("probe", advice.Env)))
 			return a.Confirm(ctx, "Buy this for "+total+"?")
 		}})
@@ -128,7 +129,7 @@ func cents(a price.Amount) string {
 }
 
 func offerText(o probe.Offer) string {
-	text := fmt.Sprintf("the set %q takes about %d minutes and costs %s euros an hour. It rents %s",
+	text := fmt.Sprintf("the test set %q takes about %d minutes and costs %s euros an hour. It rents %s",
 		o.Set, o.Minutes, cents(o.Hour), o.Rents)
 	if len(o.NotPriced) > 0 {
 		text += ". The price does not include " + strings.Join(o.NotPriced, ", ")

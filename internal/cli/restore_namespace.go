@@ -15,7 +15,7 @@ func (a *app) showNamespaceRestored(r namespace.Restored, err error) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("restored the namespace %s from the snapshot %s\n"+
+	text := fmt.Sprintf("restored the namespace %s from the etcd snapshot %s\n"+
 		"  Kubernetes objects: %d\n  volume claims with their data: %d",
 		r.Namespace, r.Snapshot, r.Objects, r.Volumes)
 	if r.Unchanged && len(r.OtherData) > 0 {

@@ -318,7 +318,7 @@ func (a *app) simStopCommand() *cobra.Command {
 			if err := stopRegion(cmd.Context(), access); err != nil {
 				return err
 			}
-			text := "stopped the region in " + dir + "; the folder and the disks in it stay until you remove them"
+			text := "stopped the simulated region. Its files stay in " + dir + " until you delete them"
 			if rehearsal.Drilled(dir) {
 				text += ". They hold your cluster's Secrets from the restore drill or the twin"
 			}

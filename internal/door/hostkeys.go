@@ -132,14 +132,14 @@ func (h *hostKeys) tell(gateway netip.AddrPort, key ssh.PublicKey, notKept error
 	if h.notice == nil {
 		return
 	}
-	seen := fmt.Sprintf("first contact with the gateway's SSH bastion at %s: its host key is %s (%s)",
-		gateway, ssh.FingerprintSHA256(key), key.Type())
+	contact := fmt.Sprintf("first contact with the gateway's SSH bastion at %s", gateway)
+	shown := fmt.Sprintf("%s (%s)", ssh.FingerprintSHA256(key), key.Type())
 	if notKept != nil {
-		h.notice(fmt.Sprintf("%s, and it cannot be recorded in %s: %v; until then each command trusts the first key that it gets", seen,
-			h.file, notKept))
+		h.notice(fmt.Sprintf("%s: its host key is %s, and it cannot be recorded in %s: %v; "+
+			"until then each command trusts the first key that it gets", contact, shown, h.file, notKept))
 		return
 	}
-	h.notice(seen + ", which bastide has saved in " + h.file)
+	h.notice(contact + ": saved its host key " + shown + " in " + h.file)
 }
 
 func (h *hostKeys) refuse(gateway netip.AddrPort, k knownKey, key ssh.PublicKey, why string) error {

@@ -17,8 +17,8 @@ func (e *Estate) BackupFacts() (facts []BackupFact) {
 
 	if e.Services.Postgres.Encrypted {
 		facts = append(facts, BackupFact{about("services.postgres.encrypted", "dumps"),
-			"Scaleway stores database dumps unencrypted, and may keep them in another region; " +
-				"restore points use such dumps, even for an encrypted database"})
+			"restore points save your encrypted database as a dump, " +
+				"but Scaleway stores database dumps unencrypted, possibly in another region"})
 	}
 	if e.CopiesPoints() {
 		facts = append(facts, BackupFact{about("backup.copies", "dumps"),

@@ -41,7 +41,10 @@ func (p Problem) Error() string {
 	}
 	b.WriteString(p.What)
 	for _, part := range []string{p.Why, p.Hint} {
-		if part != "" {
+		switch {
+		case strings.HasPrefix(part, "so "): // it continues the sentence
+			b.WriteString(", " + part)
+		case part != "":
 			b.WriteString("; " + part)
 		}
 	}

@@ -77,8 +77,8 @@ func (e *Estate) podWarnings(warn func(path, what, why, hint string)) {
 		return
 	}
 	if m.Alerts.Heartbeat == "" {
-		warn(heartbeatField, "is not set", "without it, nothing tells you if the cluster or its backups stop",
-			"set up alerts and a heartbeat, as docs/upkeep.md shows")
+		warn(heartbeatField, "is not set", "so nothing tells you if the cluster or its backups stop",
+			"docs/upkeep.md shows how to set it")
 	}
 	if e.Store.Replica != nil && m.Pod.ReplicaKey == nil && (e.CopiesPoints() || m.Snapshots) {
 		warn("maintenance.pod.replicaKey", "is missing",

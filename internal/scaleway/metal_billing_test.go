@@ -72,7 +72,7 @@ func TestMetalThatNeverBootsCostsNoFee(t *testing.T) {
 		t.Errorf("%+v", p.Having(plan.Update))
 	}
 
-	w.wantPrice("a fee of 27.99 once")
+	w.wantPrice("a one-time fee of 27.99 euros")
 	w.did(w.upUntil("", everyStep))
 	w.wantBilling(blueprint.Monthly)
 	w.wantConverged()

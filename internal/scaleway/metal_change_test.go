@@ -50,7 +50,7 @@ func TestMetalChangesToMonthlyBilling(t *testing.T) {
 	w.estate.Pools[0].Metal.Billing = "monthly"
 	w.wantAction(metalServer, plan.Keep)
 	w.wantAction(metalBilling, plan.Update, "27.99 euros a month and a fee of 27.99 euros", "instead of 56.21 euros", "no way back")
-	w.wantPrice("-28.22 a month compared to now, and a fee of 27.99 once")
+	w.wantPrice("28.22 euros less than now, and a one-time fee of 27.99 euros")
 	w.mustUp()
 	w.wantConverged()
 	w.wantPrice("the same as now")

@@ -18,3 +18,11 @@ func Age(at time.Time) string {
 	}
 	return fmt.Sprintf("%dm", max(0, int(d.Minutes())))
 }
+
+// AgeInSentence is Age for a sentence, in which "0m old" would be hard to read.
+func AgeInSentence(at time.Time) string {
+	if d := time.Since(at); d < time.Hour {
+		return fmt.Sprintf("less than %d min", max(0, int(d.Minutes()))+1)
+	}
+	return Age(at)
+}

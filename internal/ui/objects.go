@@ -94,7 +94,7 @@ func foldedText(first plan.Object, kinds []string) string {
 func foldedDetail(a plan.Action) (lines []string) {
 	for _, l := range folded(a) {
 		if name, isMissing := strings.CutSuffix(l.text, ": does not exist"); isMissing { // that would read as an error
-			l.text = name + ": is created"
+			l.text = name + " is created"
 		}
 		lines = append(lines, l.text)
 	}

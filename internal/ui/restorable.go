@@ -37,7 +37,7 @@ type Saved struct {
 	DatabasesLeftOut []string `json:"databasesLeftOut,omitempty"`
 }
 
-// Line is the line of status; empty for nil.
+// Line is the text of status, with a line for each topic; empty for nil.
 func (r *Restorable) Line() string {
 	if r == nil {
 		return ""
@@ -45,7 +45,7 @@ func (r *Restorable) Line() string {
 	if len(r.BucketsLeftOut) == 0 {
 		return r.backups() + "\n"
 	}
-	return r.backups() + "; buckets are not included: " + strings.Join(r.BucketsLeftOut, ", ") + "\n"
+	return r.backups() + "\nbuckets are not included: " + strings.Join(r.BucketsLeftOut, ", ") + "\n"
 }
 
 func (r *Restorable) backups() string {
@@ -60,11 +60,8 @@ func (r *Restorable) backups() string {
 	if r.Point.State == SavedOff {
 		return line
 	}
-	if r.Copy.State == SavedOff {
-		return line + "; off-site copies are " + r.Copy.text()
-	}
 
-	line += "; off-site copies: " + r.Copy.text()
+	line += "\noff-site copies: " + r.Copy.text()
 	if r.Copy.State == SavedWhole && r.Copy.leftOut() != "" {
 		line += ", without " + r.Copy.leftOut()
 	}
@@ -74,7 +71,7 @@ func (r *Restorable) backups() string {
 func (s Saved) text() string {
 	switch s.State {
 	case SavedWhole:
-		return "the newest complete one is " + Age(*s.Taken) + " old"
+		return "the newest complete one is " + AgeInSentence(*s.Taken) + " old"
 	case SavedOff:
 		return "not enabled in the file"
 	case SavedUnchecked:

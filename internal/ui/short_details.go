@@ -67,7 +67,7 @@ func newValues(a plan.Action) string {
 	var values []string
 	for _, c := range a.Changes {
 		if c.Attribute == blueprint.PasswordInDatabase {
-			values = append(values, "a generated password")
+			values = append(values, "gets a generated password")
 		} else if c.Unknown == "" && c.Want != "" && c.Want != a.Step.Name && !reference(c.Want) &&
 			!isHash(hash.FindString(c.Want)) &&
 			(!chosen || slices.Contains(only, c.Attribute)) {
@@ -149,7 +149,14 @@ var (
 
 // hiddenValues words a change of which neither value would tell a reader anything.
 var hiddenValues = strings.NewReplacer(`: (hash) -> (new hash)`, " changes", `: "(hash)" -> "(new hash)"`, " changes",
-	`: "******" -> none`, " is removed", `: none -> "******"`, " is added")
+	`: "******" -> none`, " is removed", `: none -> "******"`, " is added",
+	`: "******" (changed)`, " changes (its value is hidden)")
+
+// A long object or list has been cut, and its beginning tells a reader little.
+var (
+	cutAdded   = regexp.MustCompile(`: none -> [{\[].*\.\.\.$`)
+	cutRemoved = regexp.MustCompile(`: [{\[].*\.\.\. -> none$`)
+)
 
 func isHash(word string) bool { return strings.ContainsAny(word, "abcdef") }
 
@@ -183,6 +190,8 @@ func readable(details []string) (out []string) {
 				return "(new hash)"
 			})
 			l = hiddenValues.Replace(l)
+			l = cutAdded.ReplaceAllString(l, " is added")
+			l = cutRemoved.ReplaceAllString(l, " is removed")
 			if !diff {
 				l = withEscape.ReplaceAllStringFunc(l, unescape)
 			}

@@ -202,9 +202,11 @@ func lineOf(a plan.Action) line {
 	case onlyCreates(a) && a.Step.Kind == blueprint.KindEtcdBootstrap && l.what == "":
 		l.what = "starts the cluster"
 	case onlyCreates(a) && a.Step.Kind == blueprint.KindPodRegistry:
-		l.what = "a container registry for maintain"
+		l.what = "holds the maintenance pod's image"
 	case a.Op == plan.Update && a.Disruption == plan.Brief:
 		l.what = strings.TrimSpace("brief interruption  " + l.what)
+	case a.Op == plan.Update && a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && !onlyRemoves(a):
+		l.what = join("restarts pods", l.what)
 	case a.Op == plan.Refuse, a.Op == plan.Unknown, a.Disruption != plan.None && a.Disruption != "":
 		l.what = strings.TrimSpace(disruption(a) + "  " + l.what)
 	}

@@ -50,10 +50,12 @@ func upkeepFacts(s Status) []Fact {
 		all = append(all, Fact{Text: "maintenance pod: " + s.Maintain.Text})
 	}
 	if s.PointCheck != nil {
-		all = append(all, Fact{Text: "a restore point last passed its check " + Age(s.PointCheck.Passed) + " ago"})
+		age := AgeInSentence(s.PointCheck.Passed)
+		all = append(all, Fact{Text: "a restore point last passed its check " + age + " ago"})
 	}
 	if s.CopyCheck != nil {
-		all = append(all, Fact{Text: "an off-site copy last passed its check " + Age(s.CopyCheck.Passed) + " ago"})
+		age := AgeInSentence(s.CopyCheck.Passed)
+		all = append(all, Fact{Text: "an off-site copy last passed its check " + age + " ago"})
 	}
 	return all
 }
@@ -63,8 +65,12 @@ func (r *Restorable) facts() []Fact {
 		return nil
 	}
 
+	var all []Fact
 	unchecked := r.Point.State == SavedUnchecked || r.Copy.State == SavedUnchecked
-	return []Fact{{Text: strings.TrimSuffix(r.Line(), "\n"), Unchecked: unchecked}}
+	for line := range strings.Lines(r.Line()) {
+		all = append(all, Fact{Text: strings.TrimSuffix(line, "\n"), Unchecked: unchecked})
+	}
+	return all
 }
 
 func uncomparedFacts(s Status) []Fact {

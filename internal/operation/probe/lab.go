@@ -134,8 +134,12 @@ func (l *lab) forget(step string) {
 // waitFor waits until other experiments of this run have ended.
 func (l *lab) waitFor(ctx context.Context, names ...string) {
 	for _, name := range names {
-		showProgress(ctx, "waiting until the test "+name+" has ended")
-		<-l.ended[name]
+		select {
+		case <-l.ended[name]:
+		default:
+			showProgress(ctx, `waiting for the test "`+name+`" to finish first`)
+			<-l.ended[name]
+		}
 	}
 }
 
@@ -157,7 +161,7 @@ func (b *variant) ensure(ctx context.Context, step blueprint.Step) (plan.Observe
 		return plan.Observed{}, err
 	}
 	if _, exists := b.Get(step.ID); !exists {
-		showProgress(ctx, cmp.Or(creationNotes[step.Kind], "creating what the test needs"))
+		showProgress(ctx, cmp.Or(creationNotes[step.Kind], "creating resources for this test"))
 	}
 	err := b.once(step.ID, func() error {
 		seen, err := b.Apply(ctx, step, b.lab) // with the calls of up, so that only what stops up stops a set

@@ -165,7 +165,7 @@ func (l *lab) runExperiments(user, held context.Context, deadline time.Time) []R
 	chosen := slices.DeleteFunc(slices.Clone(Experiments), func(x Experiment) bool {
 		return x.Set != Free && !slices.Contains(l.Paid, x.Set)
 	})
-	tell, end := l.Progress(fmt.Sprintf("run %d tests of Scaleway for %s", len(chosen), l.file.Name), len(chosen))
+	tell, end := l.Progress(fmt.Sprintf("run %d tests against Scaleway for %s", len(chosen), l.file.Name), len(chosen))
 	defer end()
 	results := make([]Result, len(chosen))
 	l.running = chosen

@@ -114,9 +114,9 @@ func (a *Options) offerCharts(
 		hosts = append(hosts, publisher(s.Chart))
 	}
 	slices.Sort(hosts)
-	do := fmt.Sprintf("to download the charts, run `%s` on a machine that can reach %s. "+
-		"Then copy the environment's folder back here. If you have a mirror, set %s instead",
-		advice.Bastide("render", "addons", advice.Env), strings.Join(slices.Compact(hosts), " and "), source.Variable)
+	do := fmt.Sprintf("to download the charts, run `%s` on a machine that can reach %s, "+
+		"and copy the updated folder to this machine",
+		advice.Bastide("render", "addons", advice.Env), strings.Join(slices.Compact(hosts), " and "))
 
 	var out []ui.NotRehearsed
 	for _, s := range standIns {
@@ -128,7 +128,7 @@ func (a *Options) offerCharts(
 func (a *Options) noteStandIns(all []ui.NotRehearsed) {
 	if len(all) > 0 {
 		a.UI.Notice("this rehearsal uses " + standInsFor(all) +
-			", so it does not check the real charts' versions or your Helm values")
+			", so it does not test the real charts or your Helm values")
 	}
 }
 
@@ -144,8 +144,10 @@ func standInsFor(all []ui.NotRehearsed) string {
 	for _, n := range all {
 		names = append(names, n.AddOn)
 	}
-	if len(names) == 1 {
-		return "a stand-in for " + names[0]
+
+	last := len(names) - 1
+	if last == 0 {
+		return "a simplified stand-in for " + names[0]
 	}
-	return "stand-ins for " + strings.Join(names, ", ")
+	return "simplified stand-ins for " + strings.Join(names[:last], ", ") + " and " + names[last]
 }

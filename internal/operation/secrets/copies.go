@@ -82,7 +82,7 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 				advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with `%s`; or, if yours is right, run `%s`",
 					advice.Bastide("secrets", "restore", advice.Env, "--replace"), advice.Bastide("secrets", "rekey", advice.Env)))
 		}
-		c.states = append(c.states, copyState{place, standing, number, "the secrets bundle", sealed})
+		c.states = append(c.states, copyState{place, standing, number, "secrets.age", sealed})
 	}
 	values, err := listValues(ctx, s, stores)
 	c.states = append(c.states, values...)

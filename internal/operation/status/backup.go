@@ -90,9 +90,17 @@ func backupState(ctx context.Context, v *session.Survey, all []store.Snapshot, e
 // ageOf is at least the age by the store's clock, which decides whether a snapshot is late.
 func ageOf(s *store.Snapshot) string {
 	if !s.Written.IsZero() && s.Written.Before(s.Taken) {
-		return ui.Age(s.Written)
+		return ui.AgeInSentence(s.Written)
 	}
-	return ui.Age(s.Taken)
+	return ui.AgeInSentence(s.Taken)
+}
+
+// verifiedText continues the sentence about the newest snapshot, for a backup that has a verified one.
+func verifiedText(b *Backup) string {
+	if b.Newest != nil && b.Newest.Taken.Equal(b.Good.Taken) {
+		return ", and has been verified"
+	}
+	return ", and the newest verified one is " + ageOf(b.Good) + " old"
 }
 
 // backupOf shows the snapshots of etcd, and returns their problem if they have one.
@@ -119,7 +127,7 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 	}
 	if b.Good != nil {
 		shown.Good = &b.Good.Taken
-		shown.Text += ", and the newest verified one is " + ageOf(b.Good) + " old"
+		shown.Text += verifiedText(b)
 	}
 	if len(b.All) == 0 && b.Newest == nil && !shown.Late {
 		shown.Text = fmt.Sprintf("none has been taken yet, so the cluster has no backup; `%s` takes one now",

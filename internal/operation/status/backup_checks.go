@@ -50,7 +50,7 @@ func (j *judge) backupCheck(target check.Target, c BackupChecks, now time.Time) 
 	last := "none has passed"
 	if c.Passed.Point != "" {
 		passed = &ui.PassedCheck{Point: c.Passed.Point, Passed: c.Passed.At}
-		last = "the last passed " + ui.Age(c.Passed.At) + " ago"
+		last = "the last passed " + ui.AgeInSentence(c.Passed.At) + " ago"
 	}
 
 	since := j.DataSince()

@@ -38,7 +38,7 @@ func (j *judge) pod(now time.Time) {
 	shown := &ui.Maintain{Text: "it has not run yet", Late: r.Late(now, m.Pod.Period())}
 	if !r.Last.IsZero() {
 		shown.LastRound = new(r.Last.UTC())
-		shown.Text = "it last ran " + ui.Age(r.Last) + " ago"
+		shown.Text = "it last ran " + ui.AgeInSentence(r.Last) + " ago"
 	}
 
 	switch {
@@ -52,7 +52,7 @@ func (j *judge) pod(now time.Time) {
 	}
 
 	if !m.Alerts.Any() {
-		shown.Text += ", and cannot alert you until you set maintenance.alerts in the file"
+		shown.Text += ". To get alerts from it, set maintenance.alerts in the file"
 	}
 	if r.Running != "" && !shown.Late {
 		shown.Text += "; running: " + oneLine(r.Running)

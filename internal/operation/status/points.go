@@ -135,7 +135,7 @@ func (j *judge) points(now time.Time) {
 	newest, exists := p.All.Newest()
 	text := "there is none"
 	if exists {
-		text = "the newest is " + ui.Age(newest.Written) + " old"
+		text = "the newest is " + ui.AgeInSentence(newest.Written) + " old"
 		j.out.NewestPoint = &newest.Taken
 	}
 

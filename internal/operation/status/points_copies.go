@@ -86,7 +86,7 @@ func (c *Copies) Problem(local points.List, dataSince, now time.Time) (problem.P
 
 	text := "the replica has none"
 	if !newest.IsZero() {
-		text = "the newest contains data that is " + ui.Age(newest) + " old"
+		text = "the newest contains data that is " + ui.AgeInSentence(newest) + " old"
 	}
 
 	p.What = fmt.Sprintf("%s are late: %s, and one is due every %.0fh", subjectCopies, text, c.Every.Hours())

@@ -101,12 +101,12 @@ func TestWhatWouldComeBack(t *testing.T) {
 	const unsaved = ", although there is data in the database app, shop/data, shop/new"
 	for want, p := range map[string]*Points{
 		"not enabled in the file" + unsaved:                                              nil,
-		"no complete one exists" + unsaved + "; off-site copies: no complete one exists": {All: all[1:], Copies: copiesOf(partial)},
+		"no complete one exists" + unsaved + "\noff-site copies: no complete one exists": {All: all[1:], Copies: copiesOf(partial)},
 
-		saved + "; off-site copies are not enabled in the file": {All: all},
+		saved + "\noff-site copies: not enabled in the file": {All: all},
 
-		saved + "; off-site copies: not checked, because x": {All: all, Copies: &Copies{Unchecked: "x"}},
-		saved + "; off-site copies: " + saved:               {All: all, Copies: copiesOf(whole, partial, undo, store.Point{Damaged: "x"})},
+		saved + "\noff-site copies: not checked, because x": {All: all, Copies: &Copies{Unchecked: "x"}},
+		saved + "\noff-site copies: " + saved:               {All: all, Copies: copiesOf(whole, partial, undo, store.Point{Damaged: "x"})},
 	} {
 		if have := data.restorable(p).Line(); have != "restore points: "+want+"\n" {
 			t.Errorf("have %q, want %q", have, want)

@@ -109,14 +109,14 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		_, err = gitignore.Add(f.dir)
 	}
 	files = append(files, File{Path: f.path(gitignore.FileName), What: "keeps private keys out of git"})
-	create(vault.IdentityName, "decrypts secrets.age; keep a copy in a safe place", func(path string) error {
+	create(vault.IdentityName, "decrypts secrets.age, so keep a copy in a safe place", func(path string) error {
 		return vault.Create(path, fmt.Appendf(nil, "# public key: %s\n%s\n", f.recipient, f.identity.Reveal()), 0o600)
 	})
 	if withSSHKey {
 		create(sshKeyFile, "your private SSH key", writeSSHKey)
 		create(sshKeyFile+".pub", "your public SSH key", writePublicKey)
 	}
-	create(vault.FileName, "the cluster's keys (the secrets bundle), encrypted; commit it", func(path string) error {
+	create(vault.FileName, "the secrets bundle (encrypted cluster keys), safe to commit", func(path string) error {
 		_, err := vault.File{Path: path, Recipients: e.Recipients()}.New(e.Talos.Version, time.Now())
 		return err
 	})
@@ -126,7 +126,7 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		})
 	}
 	create(schemaFile, "lets your editor check estate.yaml", f.writeSchema)
-	create(estate.FileName, "the estate file; review and edit it",
+	create(estate.FileName, "describes the estate, for you to edit",
 		func(path string) error { return vault.Create(path, text, 0o644) })
 	if err != nil {
 		return nil, outcome.Fail("could not write the environment "+f.dir, "",

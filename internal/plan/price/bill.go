@@ -254,8 +254,8 @@ func (b Book) Monthly(spec blueprint.Spec) (month Amount) {
 	return month
 }
 
-// Sentence returns the bill in one line, such as "price: 190.12 euros a month, 0.26044 an hour,
-// +20.10 a month compared to now".
+// Sentence returns the bill in one line, such as "price: 190.12 euros a month (0.26 an hour),
+// which is 20.10 euros more than now".
 func (b Bill) Sentence() string { return "price: " + b.Summary() }
 
 // Summary is the Sentence without its label.
@@ -265,27 +265,34 @@ func (b Bill) Summary() string {
 	if strings.HasPrefix(hour, "0.0") {
 		hour = total.Hour.Euros(3)
 	}
-	text := fmt.Sprintf("%s euros a month, %s an hour", total.Month.Euros(2), hour)
+	text := fmt.Sprintf("%s euros a month (%s an hour)", total.Month.Euros(2), hour)
 	switch {
 	case b.Delta == nil:
 	case b.BeforeReplacement != nil && b.BeforeReplacement.Month == total.Month:
 		text += ", the same as before the replacement"
 	case b.BeforeReplacement != nil:
-		text += fmt.Sprintf(", %s a month compared to before the replacement",
-			Signed(total.Month-b.BeforeReplacement.Month, 2))
+		text += difference(total.Month-b.BeforeReplacement.Month) + " than before the replacement"
 	case *b.Delta == Cost{}:
 		text += ", the same as now"
 	case b.Delta.Month == total.Month: // nothing exists yet
 	default:
-		text += fmt.Sprintf(", %s a month compared to now", Signed(b.Delta.Month, 2))
+		text += difference(b.Delta.Month) + " than now"
 	}
 	if b.Delta != nil && b.Delta.Once > 0 {
-		text += fmt.Sprintf(", and a fee of %s once", b.Delta.Once.Euros(2))
+		text += fmt.Sprintf(", and a one-time fee of %s euros", b.Delta.Once.Euros(2))
 	}
 	if excluded := b.excluded(); len(excluded) > 0 {
-		text += "; this does not include " + strings.Join(excluded, ", or ")
+		text += ", not counting " + strings.Join(excluded, " or ")
 	}
 	return text
+}
+
+// difference words a change of the monthly price.
+func difference(month Amount) string {
+	if month < 0 {
+		return ", which is " + (-month).Euros(2) + " euros less"
+	}
+	return ", which is " + month.Euros(2) + " euros more"
 }
 
 // excluded names what the totals leave out.
@@ -300,9 +307,9 @@ func (b Bill) excluded() []string {
 	case !slices.ContainsFunc(open, func(l Line) bool { return l.Kind != blueprint.KindImageObject }):
 		all = append(all, "image storage (a few cents)")
 	case len(open) == 1:
-		all = append(all, "1 item of unknown price (see `bastide cost`)")
+		all = append(all, fmt.Sprintf("%s for %s (price unknown)", open[0].What, open[0].Name))
 	default:
-		all = append(all, fmt.Sprintf("%d items of unknown price (see `bastide cost`)", len(open)))
+		all = append(all, fmt.Sprintf("%d items of unknown price, which `bastide cost` lists", len(open)))
 	}
 	return all
 }

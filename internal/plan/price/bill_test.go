@@ -181,7 +181,7 @@ func TestMissingPriceIsReported(t *testing.T) {
 	if open := b.NotPriced(); len(open) != 1 || !strings.Contains(open[0].NotPriced, "instance/NEW1-S") {
 		t.Errorf("lines %+v", b.Lines)
 	}
-	if !strings.Contains(b.Sentence(), "1 item of unknown price") {
+	if !strings.Contains(b.Sentence(), "NEW1-S for x (price unknown)") {
 		t.Errorf("the sentence does not mention it: %s", b.Sentence())
 	}
 }

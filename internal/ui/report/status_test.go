@@ -49,7 +49,7 @@ func TestThePageHasTheFactsOfTheTerminal(t *testing.T) {
 	for _, item := range regexp.MustCompile(`<li[^>]*>(.*?)</li>`).FindAllStringSubmatch(page, -1) {
 		have = append(have, html.UnescapeString(item[1]))
 	}
-	if len(want) != 8 || !slices.Equal(have, want) {
+	if len(want) != 9 || !slices.Equal(have, want) {
 		t.Errorf("the page has\n%q\nand the terminal\n%q", have, want)
 	}
 

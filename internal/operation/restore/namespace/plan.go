@@ -49,10 +49,10 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 	case s.Content.Snapshot == NoSnapshot:
 		add(claimStage-1, plan.Create, kindNamespace, s.name(), "without its other objects, because no snapshot has it")
 	case s.live == nil:
-		add(claimStage-1, plan.Create, kindNamespace, s.name(), "from the snapshot "+s.Content.Snapshot)
+		add(claimStage-1, plan.Create, kindNamespace, s.name(), "from the etcd snapshot "+s.Content.Snapshot)
 	default:
 		add(claimStage-1, plan.Update, kindNamespace, s.name(),
-			"gets what it lacks from the snapshot "+s.Content.Snapshot)
+			"gets what it lacks from the etcd snapshot "+s.Content.Snapshot)
 	}
 
 	for _, d := range s.fences {
@@ -93,7 +93,7 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 
 	addElections()
 	addQuotaWait()
-	add(lastStage, plan.Update, kindOwners, s.name(), "restores who owns and manages each of these objects")
+	add(lastStage, plan.Update, kindOwners, s.name(), "gives these objects their owner references back")
 	return p
 }
 

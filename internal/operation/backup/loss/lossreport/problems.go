@@ -50,7 +50,6 @@ func (r *Report) problemOf(l loss.Loss) problem.Problem {
 	retained := r.Newest(l.Subject).Volume != ""
 	if l.Kind != loss.Dead && retained {
 		p.What = l.String() + " needs to be restored"
-		p.Why += "; its old volume was kept"
 	}
 
 	deleted := p.Cause == problem.ClaimLost && !r.unused[l.VolumeID()] // and not forgotten in a restore of etcd
