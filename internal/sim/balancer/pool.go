@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/hardware"
 )
@@ -187,9 +188,7 @@ func (p *pool) limit(d time.Duration) time.Duration {
 func (p *pool) watch(a netip.Addr) {
 	failures := 0
 	for {
-		ctx, cancel := context.WithTimeout(p.ctx, p.limit(p.conf.CheckTimeout))
-		err := p.check(ctx, a)
-		cancel()
+		err := p.check(a)
 		if p.ctx.Err() != nil {
 			return
 		}
@@ -208,7 +207,7 @@ func (p *pool) watch(a netip.Addr) {
 		if was != now {
 			p.set.log.Info("load balancer health", "server", a, "healthy", now, "err", err)
 		}
-		t := time.NewTimer(max(p.set.clock.Scale(p.conf.CheckDelay), shortestDelay))
+		t := time.NewTimer(p.delay(now == (err == nil)))
 		select {
 		case <-p.ctx.Done():
 			t.Stop()
@@ -218,8 +217,17 @@ func (p *pool) watch(a netip.Addr) {
 	}
 }
 
-// check connects, and for HTTP or HTTPS asks for the URI without judging the certificate.
-func (p *pool) check(ctx context.Context, a netip.Addr) error {
+// delay is the time until the next check. A server that is about to go down gets the whole delay.
+func (p *pool) delay(settled bool) time.Duration {
+	d := max(p.set.clock.Scale(p.conf.CheckDelay), shortestDelay)
+	if settled {
+		return clock.UntilBeat(d)
+	}
+	return d
+}
+
+// check checks a server once. It connects only if the network does not know the answer.
+func (p *pool) check(a netip.Addr) error {
 	port := p.conf.CheckPort
 	if port == 0 {
 		port = p.conf.Port
@@ -228,6 +236,23 @@ func (p *pool) check(ctx context.Context, a netip.Addr) error {
 	if other := p.set.OtherChecker; other != nil && other() {
 		from = netip.MustParseAddr("198.18.0.1")
 	}
+
+	leg, _ := closest(p.legs, a) // without one, no port is open
+	switch status, open := p.set.fabric.Check(leg.NetworkID, from, a, port); {
+	case !open || p.conf.CheckHTTPS:
+	case !p.conf.CheckHTTP:
+		return nil
+	case status != nil:
+		return p.judge(status())
+	}
+	return p.ask(from, a, port)
+}
+
+// ask connects, and for HTTP or HTTPS asks for the URI without judging the certificate.
+func (p *pool) ask(from, a netip.Addr, port int) error {
+	ctx, cancel := context.WithTimeout(p.ctx, p.limit(p.conf.CheckTimeout))
+	defer cancel()
+
 	c, err := p.reach(ctx, from, a, port)
 	if err != nil {
 		return err
@@ -258,12 +283,17 @@ func (p *pool) check(ctx context.Context, a netip.Addr) error {
 	}
 	defer resp.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 1<<20))
+	return p.judge(resp.StatusCode)
+}
+
+// judge returns an error unless an HTTP status is the expected one.
+func (p *pool) judge(status int) error {
 	want := p.conf.CheckCode
 	if want == 0 {
 		want = http.StatusOK
 	}
-	if resp.StatusCode != want {
-		return fmt.Errorf("status %d, not %d", resp.StatusCode, want)
+	if status != want {
+		return fmt.Errorf("status %d, not %d", status, want)
 	}
 	return nil
 }

@@ -57,3 +57,9 @@ func (c Clock) Wait(ctx context.Context, d time.Duration) error {
 		return nil
 	}
 }
+
+// UntilBeat returns the real time until the next multiple of a period. Periodic work that waits for it wakes the
+// process once for all nodes, and not once for each.
+func UntilBeat(period time.Duration) time.Duration {
+	return period - time.Duration(time.Now().UnixNano())%period
+}

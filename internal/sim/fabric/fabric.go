@@ -32,6 +32,7 @@ type Fabric struct {
 	router    Router   // nil without real nodes
 	moved     sync.Map // see listenHere
 	bound     sync.Map // see bind
+	listening sync.Map // the Status of each listener of this process, or a nil one, by loopback "ip:port"
 
 	silent map[netip.Addr][]net.Listener // see Silence
 }
@@ -144,7 +145,12 @@ func (f *Fabric) Listen(network string, addr netip.Addr, port int) (net.Listener
 		_ = l.Close()
 		return nil, err
 	}
-	return &listener{Listener: l, withdraw: func() { f.Withdraw(network, addr, port, l.Addr().String()) }}, nil
+
+	f.listening.Store(l.Addr().String(), Status(nil))
+	return &listener{Listener: l, withdraw: sync.OnceFunc(func() {
+		f.listening.Delete(l.Addr().String())
+		f.Withdraw(network, addr, port, l.Addr().String())
+	})}, nil
 }
 
 // Serve forwards an address and port to a loopback socket, such as a child process's. It
