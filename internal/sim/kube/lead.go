@@ -27,21 +27,22 @@ func (c *Client) Lead(ctx context.Context, e Election, work func(context.Context
 	for ctx.Err() == nil {
 		// Do not trust the holders' clocks: what counts is how long the lease has not
 		// changed here.
-		held, now := c.take(ctx, e, func(s coordination.LeaseSpec) bool {
+		held := c.take(ctx, e, nil, func(s coordination.LeaseSpec) bool {
 			if !s.RenewTime.Equal(seen.RenewTime) || holder(s) != holder(seen) {
 				seen, seenAt = s, time.Now()
 			}
 			return holder(s) == "" || holder(s) == e.Identity || time.Since(seenAt) > e.Duration
-		}), time.Now()
-		if held {
-			c.hold(ctx, e, now, work)
+		})
+		if held != nil {
+			c.hold(ctx, e, held, work)
 		}
 		pause(ctx, e.Retry)
 	}
 }
 
 // hold runs the work while it can renew the lease.
-func (c *Client) hold(ctx context.Context, e Election, renewed time.Time, work func(context.Context)) {
+func (c *Client) hold(ctx context.Context, e Election, held *coordination.Lease, work func(context.Context)) {
+	renewed := time.Now()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	done := make(chan struct{})
@@ -51,7 +52,8 @@ func (c *Client) hold(ctx context.Context, e Election, renewed time.Time, work f
 	}()
 	for ctx.Err() == nil && time.Since(renewed) < e.Renew {
 		pause(ctx, e.Retry)
-		if c.take(ctx, e, func(s coordination.LeaseSpec) bool { return holder(s) == e.Identity }) {
+		held = c.take(ctx, e, held, func(s coordination.LeaseSpec) bool { return holder(s) == e.Identity })
+		if held != nil {
 			renewed = time.Now()
 		}
 	}
@@ -59,19 +61,27 @@ func (c *Client) hold(ctx context.Context, e Election, renewed time.Time, work f
 	<-done
 }
 
-// take writes this process into the lease, if allowed.
-func (c *Client) take(ctx context.Context, e Election, may func(coordination.LeaseSpec) bool) bool {
+// take writes this process into the lease, if allowed, and returns the lease or nil. Like a real holder, it reads the
+// lease only if the one that it holds is out of date.
+func (c *Client) take(ctx context.Context, e Election, held *coordination.Lease,
+	may func(coordination.LeaseSpec) bool) *coordination.Lease {
 	ctx, cancel := context.WithTimeout(ctx, e.Renew)
 	defer cancel()
 	leases, now, seconds := c.Leases(e.Lease.Namespace), metav1.NowMicro(), int32(e.Duration/time.Second)
+	if held != nil {
+		held.Spec.RenewTime = &now
+		if renewed := written(leases.Update(ctx, held)); renewed != nil {
+			return renewed
+		}
+	}
+
 	lease, err := leases.Get(ctx, e.Lease.Name)
 	if apierrors.IsNotFound(err) {
-		_, err = leases.Create(ctx, &coordination.Lease{ObjectMeta: e.Lease, Spec: coordination.LeaseSpec{
-			HolderIdentity: &e.Identity, LeaseDurationSeconds: &seconds, AcquireTime: &now, RenewTime: &now}})
-		return err == nil
+		return written(leases.Create(ctx, &coordination.Lease{ObjectMeta: e.Lease, Spec: coordination.LeaseSpec{
+			HolderIdentity: &e.Identity, LeaseDurationSeconds: &seconds, AcquireTime: &now, RenewTime: &now}}))
 	}
 	if err != nil || !may(lease.Spec) {
-		return false
+		return nil
 	}
 	if s := &lease.Spec; holder(*s) != e.Identity {
 		transitions := int32(1)
@@ -81,8 +91,15 @@ func (c *Client) take(ctx context.Context, e Election, may func(coordination.Lea
 		s.HolderIdentity, s.AcquireTime, s.LeaseTransitions = &e.Identity, &now, &transitions
 	}
 	lease.Spec.LeaseDurationSeconds, lease.Spec.RenewTime = &seconds, &now
-	_, err = leases.Update(ctx, lease) // refused if another one was faster
-	return err == nil
+	return written(leases.Update(ctx, lease)) // refused if another one was faster
+}
+
+// written returns the stored lease, or nil after an error.
+func written(lease *coordination.Lease, err error) *coordination.Lease {
+	if err != nil {
+		return nil
+	}
+	return lease
 }
 
 func holder(s coordination.LeaseSpec) string {

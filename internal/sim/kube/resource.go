@@ -31,7 +31,7 @@ func resource[T Object, L runtime.Object](c rest.Interface, name, namespace stri
 
 func (r Resource[T, L]) at(q *rest.Request, name string) *rest.Request {
 	q = q.NamespaceIfScoped(r.namespace, r.namespace != "").Resource(r.name)
-	q = q.UseProtobufAsDefaultIfPreferred(r.name == "pods") // as a kubelet does; it makes large drains cheaper
+	q = q.UseProtobufAsDefaultIfPreferred(r.name == "pods" || r.name == "nodes") // as a kubelet does: cheaper
 	if name != "" {
 		q = q.Name(name)
 	}

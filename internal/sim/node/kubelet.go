@@ -191,20 +191,7 @@ func (k *kubelet) work(ctx context.Context) {
 	if k.signed() {
 		pods.Go(func() { n.untilDone(ctx, serviceRestart, "kubelet", k.serve) })
 	}
-	for ctx.Err() == nil {
-		try, cancel := context.WithTimeout(ctx, 10*time.Second)
-		if err := k.report(try); err != nil && ctx.Err() == nil {
-			n.logOf("kubelet").add("error updating node status, will retry: " + err.Error())
-		}
-		cancel()
-		t := time.NewTimer(max(n.farm.opt.Clock.Scale(kubeletPeriod), 2*time.Second))
-		select {
-		case <-ctx.Done():
-		case <-k.wake:
-		case <-t.C:
-		}
-		t.Stop()
-	}
+	keepReporting(ctx, k)
 }
 
 // client returns a client with the node's identity, or an error before it has one.

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/kube"
 )
@@ -22,7 +23,8 @@ import (
 type nodePorts struct {
 	farm    *Farm
 	cluster string // its bootstrap token's ID
-	ready   atomic.Pointer[[]core.Pod]
+	service *core.Service
+	ready   atomic.Pointer[[]*core.Pod]
 	open    map[nodePort]context.CancelFunc
 }
 
@@ -33,8 +35,12 @@ type nodePort struct {
 	health        bool // it is the healthCheckNodePort
 }
 
-// portsPeriod is how often the ports follow the cluster.
-const portsPeriod = 500 * time.Millisecond
+const (
+	// portsPeriod is how often the ports follow the nodes and the news of the cluster.
+	portsPeriod = 500 * time.Millisecond
+	// portsLimit is how long a reading may take, and how long a silent watch is trusted: its API server may be cut off.
+	portsLimit = 5 * time.Second
+)
 
 // keepNodePorts serves the node ports of the edge in the cluster of a node, as long as that cluster has nodes.
 func (f *Farm) keepNodePorts(n *node) {
@@ -44,17 +50,34 @@ func (f *Farm) keepNodePorts(n *node) {
 	}
 	go func() {
 		defer f.portKeepers.Delete(p.cluster)
-		var c *kube.Client
 		for nodes := p.nodes(); len(nodes) > 0 && f.ctx.Err() == nil; nodes = p.nodes() {
-			if c == nil {
-				c, _ = nodes[0].clusterClient() // without an API server, the ports stay as they are
-			}
-			if c != nil && p.reconcile(c, nodes) != nil {
-				c = nil
+			if c, err := nodes[0].clusterClient(); err == nil { // without an API server, the ports stay as they are
+				p.follow(c)
 			}
 			time.Sleep(portsPeriod)
 		}
 	}()
+}
+
+// follow keeps the ports up to date while an API server answers.
+func (p *nodePorts) follow(c *kube.Client) {
+	ctx, cancel := context.WithCancel(p.farm.ctx)
+	defer cancel()
+
+	const edge = "/api/v1/namespaces/" + estate.EdgeNamespace
+	news := c.News(ctx, kube.Selection{Path: edge + "/services"}, kube.Selection{Path: edge + "/pods"})
+	var readAt time.Time
+	for nodes := p.nodes(); len(nodes) > 0 && ctx.Err() == nil; nodes = p.nodes() {
+		if kube.Arrived(news) || time.Since(readAt) > portsLimit {
+			if p.read(ctx, c) != nil {
+				return
+			}
+			readAt = time.Now()
+		}
+
+		p.reconcile(nodes)
+		time.Sleep(clock.UntilBeat(portsPeriod))
+	}
 }
 
 func (p *nodePorts) nodes() []*node {
@@ -63,9 +86,9 @@ func (p *nodePorts) nodes() []*node {
 	})
 }
 
-// reconcile reads the edge's Service and pods, opens the ports that lead to a ready pod, and closes the others.
-func (p *nodePorts) reconcile(c *kube.Client, nodes []*node) error {
-	ctx, cancel := context.WithTimeout(p.farm.ctx, 5*time.Second)
+// read reads the edge's Service and its ready pods.
+func (p *nodePorts) read(ctx context.Context, c *kube.Client) error {
+	ctx, cancel := context.WithTimeout(ctx, portsLimit)
 	defer cancel()
 	service, err := c.Services(estate.EdgeNamespace).Get(ctx, estate.EdgeName)
 	if ignore(err, isNotFound) != nil {
@@ -75,10 +98,21 @@ func (p *nodePorts) reconcile(c *kube.Client, nodes []*node) error {
 	if err != nil {
 		return err
 	}
-	ready := slices.DeleteFunc(pods.Items, func(pod core.Pod) bool {
-		return !isProxy(&pod) || !isReady(&pod) || pod.DeletionTimestamp != nil
-	})
+
+	var ready []*core.Pod
+	for i := range pods.Items {
+		if pod := &pods.Items[i]; isProxy(pod) && isReady(pod) && pod.DeletionTimestamp == nil {
+			ready = append(ready, pod)
+		}
+	}
+	p.service = service
 	p.ready.Store(&ready)
+	return nil
+}
+
+// reconcile opens the ports that lead to a ready pod, and closes the others.
+func (p *nodePorts) reconcile(nodes []*node) {
+	service := p.service
 	wanted := map[nodePort]bool{}
 	for _, n := range nodes {
 		for _, port := range service.Spec.Ports {
@@ -100,11 +134,10 @@ func (p *nodePorts) reconcile(c *kube.Client, nodes []*node) error {
 			delete(p.open, at)
 		}
 	}
-	return nil
 }
 
-func (p *nodePorts) endpoints(at nodePort) []core.Pod {
-	return slices.DeleteFunc(slices.Clone(*p.ready.Load()), func(pod core.Pod) bool {
+func (p *nodePorts) endpoints(at nodePort) []*core.Pod {
+	return slices.DeleteFunc(slices.Clone(*p.ready.Load()), func(pod *core.Pod) bool {
 		return at.local && pod.Spec.NodeName != at.node.hostname()
 	})
 }
@@ -112,17 +145,22 @@ func (p *nodePorts) endpoints(at nodePort) []core.Pod {
 // serve opens a port at the private addresses of a node.
 func (p *nodePorts) serve(at nodePort) context.CancelFunc {
 	ctx, end := context.WithCancel(at.node.ctx)
+	var status fabric.Status
+	if at.health {
+		status = func() int { return p.health(at) }
+	}
+
 	for _, place := range at.node.places() {
 		if place.network == fabric.Public {
 			continue
 		}
-		l, err := p.farm.opt.Fabric.Listen(place.network, place.addr, at.port)
+		l, err := p.farm.opt.Fabric.ListenWithStatus(place.network, place.addr, at.port, status)
 		if err != nil {
 			at.node.log.Error("a node port is closed", "err", err)
 			continue
 		}
 		if at.health {
-			p.serveHealth(ctx, l, at)
+			serveStatus(ctx, l, status)
 		} else {
 			servePages(ctx, l, at.secure, func() (string, bool) { return p.choose(at) })
 		}
@@ -130,14 +168,18 @@ func (p *nodePorts) serve(at nodePort) context.CancelFunc {
 	return end
 }
 
-// serveHealth answers as kube-proxy does: with an error unless the node has a ready pod.
-func (p *nodePorts) serveHealth(ctx context.Context, l net.Listener, at nodePort) {
+// health answers as kube-proxy does: with an error unless the node has a ready pod.
+func (p *nodePorts) health(at nodePort) int {
+	if len(p.endpoints(at)) == 0 {
+		return http.StatusServiceUnavailable
+	}
+	return http.StatusOK
+}
+
+// serveStatus answers every request with only a status.
+func serveStatus(ctx context.Context, l net.Listener, status fabric.Status) {
 	s := &http.Server{ReadHeaderTimeout: 10 * time.Second,
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if len(p.endpoints(at)) == 0 {
-				w.WriteHeader(http.StatusServiceUnavailable)
-			}
-		})}
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status()) })}
 
 	go func() { _ = s.Serve(l) }()
 	context.AfterFunc(ctx, func() { _ = s.Close() })
@@ -146,12 +188,12 @@ func (p *nodePorts) serveHealth(ctx context.Context, l net.Listener, at nodePort
 // choose picks the pod for a request. It leaves out a pod that has ended on a running node, because the real proxy
 // serves until all nodes know that it ends. A pod on a dead node is still chosen, and then lives is false.
 func (p *nodePorts) choose(at nodePort) (node string, lives bool) {
-	runs := func(pod core.Pod) bool {
+	runs := func(pod *core.Pod) bool {
 		_, runs := p.farm.proxies.Load(pod.UID)
 		return runs
 	}
 	nodes := p.nodes()
-	pods := slices.DeleteFunc(p.endpoints(at), func(pod core.Pod) bool {
+	pods := slices.DeleteFunc(p.endpoints(at), func(pod *core.Pod) bool {
 		return !runs(pod) && isUp(nodes, pod.Spec.NodeName)
 	})
 	if len(pods) == 0 {

@@ -31,26 +31,62 @@ const (
 	podRenewal     = time.Hour
 )
 
-// grantAccess gives pods the certificates for Talos's API that they ask for, as Talos does. The real
-// one watches; this one looks again and again.
+// grantPeriod is the shortest time between two looks at what pods ask for.
+const grantPeriod = 20 * time.Second
+
+// grantAccess gives pods the certificates for Talos's API that they ask for, as Talos does.
 func (n *node) grantAccess() {
-	for n.pause(n.ctx, 20*time.Second) == nil {
+	for n.pause(n.ctx, grantPeriod) == nil {
 		if n.config().K8sTalosAPIAccessConfig() == nil || !n.apiserver.ready() {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(n.ctx, 30*time.Second)
-		if err := n.grantAll(ctx); err != nil && n.ctx.Err() == nil {
+		if err := keepGranting(n); err != nil && n.ctx.Err() == nil {
 			n.logOf("controller-runtime").add("kubeaccess: " + err.Error())
 		}
-		cancel()
 	}
 }
 
-func (n *node) grantAll(ctx context.Context) error {
+// keepGranting follows the cluster until an error, a change of the configuration, or the time to look for
+// certificates that end soon.
+func keepGranting(n *node) error {
+	ctx, cancel := context.WithTimeout(n.ctx, podRenewal/4)
+	defer cancel()
+
+	n.mu.Lock()
+	changed := n.changed
+	n.mu.Unlock()
 	c, err := n.adminClient(n.ownDial)
 	if err != nil {
 		return err
 	}
+
+	var news <-chan struct{}
+	for n.config().K8sTalosAPIAccessConfig() != nil && n.apiserver.ready() {
+		if err := n.grantAll(c); err != nil {
+			return err
+		}
+		if news == nil {
+			news = c.News(ctx, kube.Selection{Path: "/apis/talos.dev/v1alpha1/serviceaccounts"},
+				kube.Selection{Path: "/api/v1/namespaces/default/services", Fields: "metadata.name=" + talosService},
+				kube.Selection{Path: "/api/v1/secrets", Fields: "type=" + string(core.SecretTypeOpaque)})
+		}
+
+		_ = n.pause(ctx, grantPeriod) // the context's end is seen below
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changed:
+			return nil
+		case <-news:
+		}
+	}
+	return nil
+}
+
+func (n *node) grantAll(c *kube.Client) error {
+	ctx, cancel := context.WithTimeout(n.ctx, 30*time.Second)
+	defer cancel()
+
 	service := &core.Service{ObjectMeta: metav1.ObjectMeta{Name: talosService, Labels: map[string]string{"provider": "talos.dev", "component": "apid"}},
 		Spec: core.ServiceSpec{Ports: []core.ServicePort{{Name: "apid", Port: apiPort, TargetPort: intstr.FromInt32(apiPort)}}}}
 	if _, err := c.Services("default").Get(ctx, talosService); isNotFound(err) {

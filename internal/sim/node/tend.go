@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"net/netip"
 	"time"
+
+	"bastide/internal/sim/clock"
 )
 
 // run is one start of a static pod's program.
@@ -48,11 +50,14 @@ func (n *node) tend(ctx context.Context, c *child, is run, port int, health stri
 			return errStale
 		}
 		// Each question costs processor time, so a ready program gets few.
-		least := 2 * shortestPoll
+		wait = max(n.farm.opt.Clock.Scale(wait), 2*shortestPoll)
 		if n.pod(is.name).ready {
-			least = time.Second
+			wait = max(wait, time.Second)
+			if failures == 0 {
+				wait = clock.UntilBeat(wait)
+			}
 		}
-		t := time.NewTimer(max(n.farm.opt.Clock.Scale(wait), least))
+		t := time.NewTimer(wait)
 		select {
 		case <-c.done:
 			t.Stop()

@@ -21,6 +21,9 @@ import (
 // Approver is the image that Approve plays.
 const Approver = "ghcr.io/alex1989hu/kubelet-serving-cert-approver"
 
+// forServing selects the requests for serving certificates.
+const forServing = "spec.signerName=" + certs.KubeletServingSignerName
+
 // approve also answers the probes of a real kubelet.
 func approve(ctx context.Context, p container.Process) error {
 	ctx, stop := context.WithCancelCause(ctx)
@@ -38,28 +41,33 @@ func Approve(ctx context.Context, p container.Process) error {
 	if err != nil {
 		return err
 	}
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+
+	news := api.News(ctx, kube.Selection{Path: "/apis/certificates.k8s.io/v1/certificatesigningrequests",
+		Fields: forServing})
 	for {
+		var retry <-chan time.Time
 		if err := approveAll(ctx, api); err != nil && ctx.Err() == nil {
 			p.Log(err.Error())
+			retry = time.After(time.Second)
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-tick.C:
+		case <-news:
+		case <-retry:
 		}
 	}
 }
 
 func approveAll(ctx context.Context, api *kube.Client) error {
-	all, err := api.SigningRequests().List(ctx, metav1.ListOptions{})
+	all, err := api.SigningRequests().List(ctx, metav1.ListOptions{FieldSelector: forServing})
 	if err != nil {
 		return err
 	}
 	var failed error
 	for _, r := range all.Items {
-		if len(r.Status.Conditions) > 0 || r.Spec.SignerName != certs.KubeletServingSignerName || !conforms(r.Spec) {
+		if len(r.Status.Conditions) > 0 || !conforms(r.Spec) {
 			continue
 		}
 		r.Status.Conditions = append(r.Status.Conditions, certs.CertificateSigningRequestCondition{
