@@ -19,8 +19,8 @@ func TestThePriceSaysWhatItLacks(t *testing.T) {
 		{"app", "{apiVersion: v1, kind: PersistentVolumeClaim}", ", not counting the add-ons' volumes"},
 		{"app", "{apiVersion: apps/v1, kind: StatefulSet, spec: {volumeClaimTemplates: [{}]}}",
 			", not counting the add-ons' volumes"},
-		{"app", "{apiVersion: v1, kind: Service}", "an hour"},
-		{estate.EdgeName, balancer, "an hour"},
+		{"app", "{apiVersion: v1, kind: Service}", "an hour)"},
+		{estate.EdgeName, balancer, "an hour)"},
 	} {
 		o := &kube.Object{}
 		if err := yaml.Unmarshal([]byte(c.object), o); err != nil {

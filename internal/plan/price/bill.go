@@ -281,7 +281,9 @@ func (b Bill) Summary() string {
 	if b.Delta != nil && b.Delta.Once > 0 {
 		text += fmt.Sprintf(", and a one-time fee of %s euros", b.Delta.Once.Euros(2))
 	}
-	if excluded := b.excluded(); len(excluded) > 0 {
+	if excluded := b.excluded(); slices.Equal(excluded, []string{imageStorage}) {
+		text += ", plus a few cents for image storage"
+	} else if len(excluded) > 0 {
 		text += ", not counting " + strings.Join(excluded, " or ")
 	}
 	return text
@@ -295,6 +297,8 @@ func difference(month Amount) string {
 	return ", which is " + month.Euros(2) + " euros more"
 }
 
+const imageStorage = "image storage (a few cents)"
+
 // excluded names what the totals leave out.
 func (b Bill) excluded() []string {
 	var all []string
@@ -305,9 +309,10 @@ func (b Bill) excluded() []string {
 	switch open := b.NotPriced(); {
 	case len(open) == 0:
 	case !slices.ContainsFunc(open, func(l Line) bool { return l.Kind != blueprint.KindImageObject }):
-		all = append(all, "image storage (a few cents)")
+		all = append(all, imageStorage)
 	case len(open) == 1:
-		all = append(all, fmt.Sprintf("%s for %s (price unknown)", open[0].What, open[0].Name))
+		what, _, _ := strings.Cut(open[0].What, ",") // details follow the comma
+		all = append(all, fmt.Sprintf("%s for %s (price unknown)", what, open[0].Name))
 	default:
 		all = append(all, fmt.Sprintf("%d items of unknown price, which `bastide cost` lists", len(open)))
 	}
