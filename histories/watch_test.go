@@ -70,7 +70,7 @@ func TestStatusNamesTheCureOfAFailingPod(t *testing.T) {
 	withPatchedEstate(t, "{backup: {postgres: null, copies: null}, services: null}", true, func(t *testing.T, c checkout) {
 		const round = "maintain " + inCluster
 		cure := "run `bastide iam " + c.dir + " maintain | sh`"
-		c.run(0, "validate", "maintenance.alerts.heartbeat: is not set")
+		c.run(0, "validate", "maintenance.alerts.heartbeat: no heartbeat URL is set")
 
 		c.failProduct("instance", outages[0].rule)
 		c.pod().run(4, round, "bastide iam staging maintain | sh")

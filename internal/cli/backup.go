@@ -65,7 +65,7 @@ and the command exits with 1.`,
 		RunE: a.with(changesPoints, func(ctx context.Context, s operation.Env) error {
 			p, err := points.Create(ctx, s)
 			if p.ID != "" {
-				a.ui.Result("point", describePoint(p)+ui.Mark(a.simulated.Load()), p)
+				a.ui.Result("point", describePoint(p, a.simulated.Load()), p)
 			}
 			return err
 		}),
@@ -74,9 +74,10 @@ and the command exits with 1.`,
 
 func pointSize(p points.Point) string { return fmt.Sprintf("%.0f GB", float64(p.Size())/1e9) }
 
-func describePoint(p points.Point) string {
-	text := fmt.Sprintf("took the restore point %s: snapshots of etcd and %s (%s)\nkeeping it costs %s euros a month\n",
-		p.ID, ui.Plural(len(p.Volumes), "volume", "volumes"), pointSize(p), p.Monthly.Euros(2))
+func describePoint(p points.Point, simulated bool) string {
+	text := fmt.Sprintf("took the restore point %s: snapshots of etcd and %s (%s)\n",
+		p.ID, ui.Plural(len(p.Volumes), "volume", "volumes"), pointSize(p))
+	text += fmt.Sprintf("keeping it costs %s euros a month%s\n", p.Monthly.Euros(2), ui.Mark(simulated))
 	for _, l := range p.LeftOut {
 		text += fmt.Sprintf("left out %s: %s\n", l.Name(), l.Why)
 	}

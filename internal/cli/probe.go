@@ -95,7 +95,7 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 			a.ui.Notice(fmt.Sprintf("the total is %s, billed in whole hours", total))
 			a.ui.Notice(fmt.Sprintf("the probe takes at most %.0f minutes, and then deletes these resources",
 				most.Minutes()))
-			a.ui.Notice(fmt.Sprintf("if the probe is killed, run `%s` to delete what it left behind",
+			a.ui.Notice(fmt.Sprintf("if the probe is killed, run `%s` without --paid to delete what it left behind",
 				advice.Bastide("probe", advice.Env)))
 			return a.Confirm(ctx, "Buy this for "+total+"?")
 		}})

@@ -34,7 +34,7 @@ func probeText(r *probe.Report, verbose bool) string {
 	if !verbose {
 		b.WriteString("Next time, add --verbose to see the result of each test.\n")
 	}
-	fmt.Fprintf(&b, "The probe ran %s: %d passed, %d failed, and %d gave no result.\n",
+	fmt.Fprintf(&b, "The probe ran %s: %d passed, %d failed, and %d were inconclusive.\n",
 		ui.Plural(len(r.Results), "test", "tests"), count[probe.Holds], count[probe.Wrong], count[probe.Unknown])
 
 	return b.String() + probeVerdict(r.Verdict())
@@ -80,7 +80,7 @@ func probeVerdict(v probe.Verdict) string {
 	}
 
 	if b.Len() == 0 {
-		return "\nYour estate needs only the tests that passed, so you do not have to change anything.\n"
+		return "\nEvery test that matters for your estate has passed.\n"
 	}
 	return b.String()
 }

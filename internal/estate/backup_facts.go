@@ -17,8 +17,8 @@ func (e *Estate) BackupFacts() (facts []BackupFact) {
 
 	if e.Services.Postgres.Encrypted {
 		facts = append(facts, BackupFact{about("services.postgres.encrypted", "dumps"),
-			"restore points save your encrypted database as a dump, " +
-				"but Scaleway stores database dumps unencrypted, possibly in another region"})
+			"your database is encrypted, but its backups in restore points are not. " +
+				"Scaleway stores database dumps unencrypted, possibly in another region"})
 	}
 	if e.CopiesPoints() {
 		facts = append(facts, BackupFact{about("backup.copies", "dumps"),

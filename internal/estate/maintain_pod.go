@@ -107,7 +107,7 @@ func (e *Estate) PodCanDelete() string {
 	if e.Maintenance.Repair != nil {
 		text += ", servers"
 	}
-	text += " and objects in buckets"
+	text += " and bucket contents"
 	if e.Maintenance.Pod.ReplicaKey != nil {
 		text += ", and also the copies in the replica, unless that has object lock"
 	}

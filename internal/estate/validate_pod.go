@@ -77,7 +77,7 @@ func (e *Estate) podWarnings(warn func(path, what, why, hint string)) {
 		return
 	}
 	if m.Alerts.Heartbeat == "" {
-		warn(heartbeatField, "is not set", "so nothing tells you if the cluster or its backups stop",
+		warn(heartbeatField, "no heartbeat URL is set", "so nothing tells you if the cluster or its backups stop",
 			"docs/upkeep.md shows how to set it")
 	}
 	if e.Store.Replica != nil && m.Pod.ReplicaKey == nil && (e.CopiesPoints() || m.Snapshots) {

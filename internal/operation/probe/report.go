@@ -56,13 +56,13 @@ func (r Result) event(begun time.Time) run.Event {
 		e.Err = errors.New(r.Seen)
 	case r.Answer == Wrong:
 		e.Phase = run.Skipped
-		e.Err = inconclusiveError("this test failed, but your estate does not depend on what it tests")
+		e.Err = inconclusiveError("this test failed, which does not affect your estate")
 	case r.Answer == Unknown && r.Needed:
 		e.Phase = run.Skipped
-		e.Err = inconclusiveError("this test gave no result; the summary says why")
+		e.Err = inconclusiveError("this test was inconclusive; the summary says why")
 	case r.Answer == Unknown:
 		e.Phase = run.Skipped
-		e.Err = inconclusiveError("this test gave no result, but your estate does not need it")
+		e.Err = inconclusiveError("this test was inconclusive, which does not affect your estate")
 	}
 	return e
 }

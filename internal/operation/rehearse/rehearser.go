@@ -208,7 +208,7 @@ func (r *rehearser) verdict(name string) ui.Verdict {
 	case r.disaster != "":
 		v.Sentence = fmt.Sprintf("%s survives %s", name, r.disaster)
 	case r.Keep:
-		v.Sentence = name + " is up and keeps running"
+		v.Sentence = name + " is up and was left running"
 	}
 	return v
 }

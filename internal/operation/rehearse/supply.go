@@ -115,7 +115,7 @@ func (a *Options) offerCharts(
 	}
 	slices.Sort(hosts)
 	do := fmt.Sprintf("to download the charts, run `%s` on a machine that can reach %s, "+
-		"and copy the updated folder to this machine",
+		"and then copy the estate's folder back here",
 		advice.Bastide("render", "addons", advice.Env), strings.Join(slices.Compact(hosts), " and "))
 
 	var out []ui.NotRehearsed
@@ -127,8 +127,8 @@ func (a *Options) offerCharts(
 
 func (a *Options) noteStandIns(all []ui.NotRehearsed) {
 	if len(all) > 0 {
-		a.UI.Notice("this rehearsal uses " + standInsFor(all) +
-			", so it does not test the real charts or your Helm values")
+		a.UI.Notice("some charts are not available, so this rehearsal uses " + standInsFor(all) +
+			". It does not test the real charts or your Helm values")
 	}
 }
 

@@ -52,7 +52,7 @@ func (j *judge) pod(now time.Time) {
 	}
 
 	if !m.Alerts.Any() {
-		shown.Text += ". To get alerts from it, set maintenance.alerts in the file"
+		shown.Text += ". It sends no alerts until you set maintenance.alerts in the file"
 	}
 	if r.Running != "" && !shown.Late {
 		shown.Text += "; running: " + oneLine(r.Running)

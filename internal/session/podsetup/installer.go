@@ -271,7 +271,7 @@ func (i *Installer) Notes(p plan.Plan) []string {
 
 	note := "if an intruder becomes a cluster admin, they can delete " + canDelete
 	if !e.CopiesPoints() {
-		note += ". Off-site copies let you recover (docs/backup.md)"
+		note += ". To be safe from that, enable off-site copies (docs/backup.md)"
 	}
 	return []string{note}
 }

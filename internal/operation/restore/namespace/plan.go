@@ -93,7 +93,7 @@ func (s *Survey) Plan(place blueprint.Place) plan.Plan {
 
 	addElections()
 	addQuotaWait()
-	add(lastStage, plan.Update, kindOwners, s.name(), "gives these objects their owner references back")
+	add(lastStage, plan.Update, kindOwners, s.name(), "sets ownerReferences on the restored objects")
 	return p
 }
 

@@ -12,7 +12,7 @@ import (
 func (r *Report) advise(l loss.Loss) advice.Advice {
 	letGo := advice.Sayf("if you do not need that data, accept the loss with `%s`", l.LetGo())
 	if r.Newest(l.Subject).Volume != "" {
-		letGo = advice.Sayf("if you do not need that data, let its volume expire by running `%s`", l.LetGo())
+		letGo = advice.Sayf("if you do not need that data, mark the claim as unwanted with `%s`", l.LetGo())
 	}
 
 	cures, undo := r.Candidates(l.Subject)

@@ -32,7 +32,7 @@ func (r *Report) Problems() (all []problem.Problem) {
 // problemOf describes a loss. Data on a retained volume is not called lost.
 func (r *Report) problemOf(l loss.Loss) problem.Problem {
 	p := problem.Problem{Cause: problem.ClaimLost, Subject: l.String(), What: l.String() + " has lost its data",
-		Why: "it was deleted, but a workload or the estate file still uses it", Advice: r.advise(l)}
+		Why: "it was deleted, but an application still needs it", Advice: r.advise(l)}
 	if l.IsDatabase() {
 		p.Cause = problem.DatabaseLost
 		p.Why = "it was deleted, but the estate file still lists it"
