@@ -35,7 +35,7 @@ func (j *judge) pod(now time.Time) {
 	}
 
 	m := j.Survey.Estate.Maintenance
-	shown := &ui.Maintain{Text: "it has not run yet", Late: r.Late(now, m.Pod.Period())}
+	shown := &ui.Maintain{Text: "it has not completed a run yet", Late: r.Late(now, m.Pod.Period())}
 	if !r.Last.IsZero() {
 		shown.LastRound = new(r.Last.UTC())
 		shown.Text = "it last ran " + ui.AgeInSentence(r.Last) + " ago"
