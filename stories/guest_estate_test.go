@@ -42,29 +42,35 @@ type guestEstate struct{ keptEstate }
 // withGuests creates such an estate, or returns to the one that an earlier attempt has kept running. prepare may change
 // it before the first up.
 func withGuests(t *testing.T, workers int, prepare func(guestEstate)) guestEstate {
-	if os.Getenv(consolesVariable) == "" {
-		t.Skip("it needs qemu and the whole machine: run `make disks`")
-	}
-
-	g := guestEstate{keep(t, 1+workers, func(k keptEstate) {
-		g := guestEstate{k}
+	g := keepGuests(t, 1+workers, func(g guestEstate) {
 		g.open(g.initEstate(g.copyProgram(), workers))
 		for _, name := range g.workers() {
 			succeeds(t, g.folder().AddNode(name))
 		}
 		prepare(g)
-	})}
-	if metal.Accelerator() == "tcg" {
-		g.Further = append(g.Further, emulatedVariable+"=1")
-	}
+	})
 
-	t.Cleanup(g.saveConsoles)
 	g.step("up", func(g guestEstate) {
 		g.buildSystem()
 		g.up()
 		g.apply(guestPods)
 		g.settles()
 	})
+	return g
+}
+
+// keepGuests is keep for an estate with virtual machines. It skips the test outside make disks.
+func keepGuests(t *testing.T, nodes int, create func(guestEstate)) guestEstate {
+	if os.Getenv(consolesVariable) == "" {
+		t.Skip("it needs qemu and the whole machine: run `make disks`")
+	}
+
+	g := guestEstate{keep(t, nodes, func(k keptEstate) { create(guestEstate{k}) })}
+	if metal.Accelerator() == "tcg" {
+		g.Further = append(g.Further, emulatedVariable+"=1")
+	}
+
+	t.Cleanup(g.saveConsoles)
 	return g
 }
 
@@ -88,9 +94,7 @@ func (g guestEstate) step(name string, play func(guestEstate)) {
 // initEstate runs init. It then switches off volumes, which are folders that guests cannot see, and the maintenance
 // pod, which would reboot a slow guest.
 func (g guestEstate) initEstate(binary string, workers int) *estate.Estate {
-	dir := filepath.Join(g.dir, "demo")
-	g.output("env", "-i", "HOME="+g.dir, "BASTIDE_BUILT_IN_VERSIONS=1", binary, "init", dir, "--yes", "--admin", "198.51.100.7",
-		"--project", "11111111-1111-4111-8111-111111111111", "--control-planes", "1", "--workers", strconv.Itoa(workers))
+	dir := g.runInit(binary, "--control-planes", "1", "--workers", strconv.Itoa(workers))
 
 	e, err := estate.Load(changed(g.t, dir, func(text []byte) []byte {
 		before, _, _ := strings.Cut(string(text), "\nbackup:")
@@ -98,6 +102,14 @@ func (g guestEstate) initEstate(binary string, workers int) *estate.Estate {
 	}))
 	succeeds(g.t, err)
 	return e
+}
+
+// runInit creates the environment demo, and returns its folder.
+func (g guestEstate) runInit(binary string, flags ...string) string {
+	dir := filepath.Join(g.dir, "demo")
+	g.output("env", append([]string{"-i", "HOME=" + g.dir, "BASTIDE_BUILT_IN_VERSIONS=1", binary, "init", dir, "--yes",
+		"--admin", "198.51.100.7", "--project", "11111111-1111-4111-8111-111111111111"}, flags...)...)
+	return dir
 }
 
 func (g guestEstate) folder() metal.GuestFolder { return metal.GuestFolder(g.Stage.Region) }
@@ -115,10 +127,10 @@ func (g guestEstate) workers() (names []string) {
 	return names
 }
 
-// buildSystem builds the Talos that the file now gives the workers, and returns its schematic.
+// buildSystem builds the Talos that the file now gives the last node, and returns its schematic.
 func (g guestEstate) buildSystem() string {
 	e := g.file()
-	image, err := config.ImageFor(e, e.Nodes()[1])
+	image, err := config.ImageFor(e, e.Nodes()[g.nodes-1])
 	succeeds(g.t, err)
 
 	minor := image.Version[1:strings.LastIndex(image.Version, ".")]
@@ -128,7 +140,8 @@ func (g guestEstate) buildSystem() string {
 }
 
 func (g guestEstate) saveConsoles() {
-	for _, name := range g.workers() {
+	for _, n := range g.file().Nodes() {
+		name := n.Name
 		if text, err := os.ReadFile(filepath.Join(g.Stage.Region, name+".console")); err == nil {
 			succeeds(g.t, os.WriteFile(filepath.Join(os.Getenv(consolesVariable), g.t.Name()+"-"+name+".log"), text, 0o600))
 		}
@@ -148,14 +161,14 @@ func (g guestEstate) settles() {
 	g.eventually("plan", g.Stage.Env, "--exit-code")
 }
 
-// eventually fails unless one of several runs of a command succeeds.
-func (g guestEstate) eventually(args ...string) {
+// eventually fails unless one of several runs of a command succeeds, and returns what that printed.
+func (g guestEstate) eventually(args ...string) string {
 	g.t.Helper()
-	for range 10 {
-		if g.Command(g.t.Context(), args...).Run() == nil {
-			return
+	for range 30 {
+		if out, err := g.Command(g.t.Context(), args...).Output(); err == nil {
+			return string(out)
 		}
 		<-time.After(10 * time.Second)
 	}
-	g.bastide(0, args...)
+	return g.bastide(0, args...)
 }

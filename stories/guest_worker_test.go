@@ -51,8 +51,8 @@ func (g guestEstate) talosctl(node, line string) string {
 	return play(g.t, g.Play, 0, "door", g.Stage.Env, "--", "bash", "-o", "pipefail", "-c", script, program.Need(g.t, "talosctl"), node)
 }
 
-// protectsItself fails unless pods see the effects of disk encryption, workload isolation and the firewall.
-func (g guestEstate) protectsItself(node string) {
+// isEncryptedAndIsolated fails unless a pod sees the effects of disk encryption and workload isolation.
+func (g guestEstate) isEncryptedAndIsolated(node string) {
 	g.t.Log(g.field("node/"+node, "{.status.nodeInfo['osImage','kernelVersion','containerRuntimeVersion','kubeletVersion']}"))
 	inspector := g.podOn(node, "app=inspector")
 
@@ -63,7 +63,13 @@ func (g guestEstate) protectsItself(node string) {
 	if regexp.MustCompile(`apid|udevd|kthreadd`).MatchString(processes) {
 		g.t.Errorf("a pod with hostPID sees the processes of Talos:\n%s", processes)
 	}
+}
 
+// protectsItself also fails unless pods see the effects of the firewall.
+func (g guestEstate) protectsItself(node string) {
+	g.isEncryptedAndIsolated(node)
+
+	inspector := g.podOn(node, "app=inspector")
 	visit := "wget -qO- http://" + g.addressOf(node).String() + ":8080/; echo ended with $?"
 	g.says(g.shell(inspector, visit), "page of the node")
 	web := g.podOn(node, "app=web")

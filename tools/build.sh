@@ -13,7 +13,7 @@ set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw helm talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble
-	talos-init talos-init-1.14 kube{let,-apiserver,-controller-manager,-scheduler,-proxy}-1.37 cloudnative-pg
+	talos-init talos-init-1.14 kube{let,-apiserver,-controller-manager,-scheduler,-proxy}-1.37 cloudnative-pg metrics-server
 	cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
 	runsc containerd-shim-runsc-v1 golangci-lint actionlint cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
@@ -60,6 +60,11 @@ recipe() {
 	cloudnative-pg)
 		module=$1 package=github.com/cloudnative-pg/cloudnative-pg/cmd/manager
 		without_inlining k8s.io sigs.k8s.io github.com/cloudnative-pg
+		cost='about 3 minutes'
+		;;
+	metrics-server)
+		module=$1 package=sigs.k8s.io/metrics-server/cmd/metrics-server
+		without_inlining k8s.io sigs.k8s.io
 		cost='about 3 minutes'
 		;;
 	scw)
@@ -161,13 +166,14 @@ purpose() {
 	esac
 }
 
-# tame SCRATCH has go build a copy of Talos with three changes. An overlay would do, but go refuses
+# tame SCRATCH has go build a copy of Talos with four changes. An overlay would do, but go refuses
 # one on its own module cache.
 # - No service gets a negative oom_score_adj: that takes CAP_SYS_RESOURCE, which containers and
 #   CI machines do not have, and without it no service starts.
 # - The certificate authorities that Talos trusts come from a file, and not from the program: the
 #   simulated region has an internet of its own.
 # - An encrypted volume gets 30 times as long to open: an emulated processor can miss Talos's 20 seconds.
+# - The scheduler's probes wait 15 seconds, as they do from Talos 1.14: such a processor can miss the one second of 1.13.
 tame() {
 	local talos=github.com/siderolabs/talos machined=internal/app/machined/pkg file
 	local runner=$machined/system/runner/runner.go roots=$machined/controllers/secrets/trusted_roots.go
@@ -182,6 +188,8 @@ tame() {
 		sed -i -E 's/^const (keyHandler|encryption)Timeout = /&30 * /' "$1/talos/$file"
 		grep -q 'Timeout = 30 ' "$1/talos/$file"
 	done
+	sed -i -E 's/^\t(liveness|readiness|startup)Probe := &v1.Probe\{$/& TimeoutSeconds: 15, FailureThreshold: 12,/' \
+		"$1/talos/$machined/controllers/k8s/control_plane_static_pod.go"
 	cp go.mod go.sum "$1"
 	go mod edit -replace "$talos=$1/talos" "$1/go.mod"
 	flags+=("-modfile=$1/go.mod")

@@ -3,6 +3,7 @@
 package metal
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -24,6 +25,9 @@ type Guest struct {
 	UUID      string
 	Disks     []string // qcow2 files; it boots the first
 	Variables string   // a copy of NewVariables, to which the firmware writes
+
+	MemoryMiB  int64 // by default 3 GiB
+	Processors int   // by default one
 }
 
 // port is a guest's place in a network.
@@ -40,7 +44,8 @@ func (n *GuestNetwork) PowerOn(system string, g Guest, console io.Writer) (*Runn
 // command returns qemu's command. With csum=off, the guest sends packets of the size that they have on a wire.
 func (g Guest) command(system string, ports ...port) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(system, "qemu"), "-nodefaults", "-display", "none", "-serial", "stdio",
-		"-machine", "q35", "-accel", Accelerator(), "-cpu", guestProcessor, "-m", "3072", "-uuid", g.UUID,
+		"-machine", "q35", "-accel", Accelerator(), "-cpu", guestProcessor, "-uuid", g.UUID,
+		"-m", fmt.Sprint(cmp.Or(g.MemoryMiB, 3072)), "-smp", fmt.Sprint(cmp.Or(g.Processors, 1)),
 		"-drive", "if=pflash,format=raw,readonly=on,file="+guestFirmware,
 		"-drive", "if=pflash,format=raw,file="+g.Variables)
 	for _, at := range ports {

@@ -22,7 +22,8 @@ import (
 
 func init() { newHypervisor = newGuestFarm }
 
-// guestFarm runs the servers that a GuestFolder names under qemu, on the bridge of the other real nodes.
+// guestFarm runs the servers that a GuestFolder names under qemu, in the networks of the other real nodes. Its guests
+// are either all in one private network, or there is one guest with a public address.
 type guestFarm struct {
 	farm     *Farm
 	folder   GuestFolder
@@ -36,6 +37,7 @@ type guestFarm struct {
 func newGuestFarm(f *Farm) hypervisor {
 	g := &guestFarm{farm: f, folder: GuestFolder(f.opt.Dir), addresses: map[string]netip.Addr{},
 		registry: newRegistry(f.opt.guestImages(), f.outside.authority())}
+	g.registry.offers = offersIn(f.opt.Dir)
 
 	native := f.outside.registry
 	f.outside.registry = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -72,29 +74,28 @@ func (g *guestFarm) serveImage(w http.ResponseWriter, r *http.Request) {
 
 func (g *guestFarm) has(hw hardware.Machine) bool {
 	_, err := os.Stat(g.folder.Capture(hw.Name))
-	return err == nil
+	return err == nil || g.folder.isFull(hw.Name)
 }
 
 func (g *guestFarm) run(hw hardware.Machine, console io.Writer, stop <-chan struct{}) error {
-	if len(hw.NICs) != 1 || len(hw.Volumes) != 1 {
-		return errors.New("a guest needs exactly one private network and one volume")
+	if len(hw.NICs)+len(routed(hw)) != 1 || len(hw.Volumes) != 1 {
+		return errors.New("a guest needs exactly one volume, and one private network or public address")
 	}
 
-	nic := hw.NICs[0]
-	address := nic.Address.Addr()
-	cmd, err := g.command(hw)
+	plug := g.plugPublic
+	if len(hw.NICs) == 1 {
+		plug = g.plugPrivate
+	}
+	at, unplug, err := plug(hw)
 	if err != nil {
 		return err
 	}
+	defer unplug()
 
-	l, err := g.plug(nic)
+	cmd, err := g.command(hw, at)
 	if err != nil {
 		return err
 	}
-	defer l.unplug(address)
-	l.fabric.Attach(nic.NetworkID, address, l.dialer(address))
-	defer l.fabric.HostDown(nic.NetworkID, address)
-
 	guest, err := g.network.powerOn(cmd, console)
 	if err != nil {
 		return err
@@ -109,7 +110,7 @@ func (g *guestFarm) run(hw hardware.Machine, console io.Writer, stop <-chan stru
 }
 
 // command returns qemu's command for a server. At its first start, that gets a disk and EFI variables.
-func (g *guestFarm) command(hw hardware.Machine) (*exec.Cmd, error) {
+func (g *guestFarm) command(hw hardware.Machine, at port) (*exec.Cmd, error) {
 	volume := hw.Volumes[0]
 	system := g.folder.system(volume.Image.Schematic, volume.Image.Version)
 	dir := g.farm.disk(volume.ID)
@@ -125,11 +126,16 @@ func (g *guestFarm) command(hw hardware.Machine) (*exec.Cmd, error) {
 		}
 	}
 
-	nic := hw.NICs[0]
-	tap := portOf(nic.Address.Addr())
-	cmd := guest.command(system, port{tap: tap, mac: nic.MAC})
-	cmd.Args = append(cmd.Args, "-fw_cfg", "name=opt/bastide/authority,file="+authority,
-		"-object", "filter-dump,id=capture,netdev="+tap+",file="+g.folder.Capture(hw.Name))
+	more := []string{"-fw_cfg", "name=opt/bastide/authority,file=" + authority}
+	if g.folder.isFull(hw.Name) {
+		guest.MemoryMiB = hw.RAMBytes >> 20
+		guest.Processors = hw.CPUs
+	} else {
+		more = append(more, "-object", "filter-dump,id=capture,netdev="+at.tap+",file="+g.folder.Capture(hw.Name))
+	}
+
+	cmd := guest.command(system, at)
+	cmd.Args = append(cmd.Args, more...)
 	return cmd, nil
 }
 
@@ -145,33 +151,6 @@ func (g Guest) install(raw string, size int64) error {
 		}
 	}
 	return nil
-}
-
-// plug gives a guest a lease, and a port on the bridge of its private network.
-func (g *guestFarm) plug(nic hardware.NIC) (*lan, error) {
-	l, err := g.farm.lan(nic.NetworkID)
-	if err != nil {
-		return nil, err
-	}
-	l.sync() // the DHCP server needs an address on the bridge
-
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.addresses[nic.MAC] = nic.Address.Addr()
-	offer := leases{device: "br0", gateway: netip.PrefixFrom(nic.Gateway, nic.Address.Bits()),
-		services: netip.MustParseAddr(internet[0]), addresses: g.addresses}
-
-	if g.network == nil {
-		g.network = &GuestNetwork{space: l.ns}
-		err = errors.Join(g.network.serveTime(offer.services), g.serveCompiler(l))
-	}
-	if err := errors.Join(err, g.network.serveDHCP(g.folder.file(""), offer)); err != nil {
-		return nil, err
-	}
-
-	tap := portOf(nic.Address.Addr())
-	return l, l.ns.ip("route replace "+nic.Address.Masked().String()+" dev br0", "tuntap add "+tap+" mode tap",
-		"link set "+tap+" master br0 up")
 }
 
 func (g *guestFarm) serveCompiler(l *lan) error {

@@ -107,12 +107,25 @@ func routed(hw hardware.Machine) (out []netip.Addr) {
 
 // plugIn gives a machine the device eth0, with its addresses and the default route, as Scaleway's DHCP does.
 func (p *public) plugIn(machine *namespace, addresses []netip.Addr) error {
+	port := portOf(addresses[0])
+	if err := p.addPort("link add "+port+" type veth peer name eth0 netns "+machine.path(), addresses); err != nil {
+		return err
+	}
+
+	there := []string{"link set eth0 up"}
+	for _, a := range addresses {
+		there = append(there, "addr add "+a.String()+"/32 dev eth0")
+	}
+	return machine.ip(append(there, "route add "+router+" dev eth0", "route add default via "+router)...)
+}
+
+// addPort creates the router's port for a machine with a command of ip, and routes the machine's addresses to it.
+func (p *public) addPort(create string, addresses []netip.Addr) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
+
 	port := portOf(addresses[0])
-	here := []string{"link add " + port + " type veth peer name eth0 netns " + machine.path(),
-		"addr add " + router + "/32 dev " + port, "link set " + port + " up"}
-	there := []string{"link set eth0 up"}
+	here := []string{create, "addr add " + router + "/32 dev " + port, "link set " + port + " up"}
 	for _, a := range addresses {
 		if p.local[a] { // its rescue system had it
 			here = append(here, "route del local "+a.String()+" dev lo")
@@ -120,12 +133,8 @@ func (p *public) plugIn(machine *namespace, addresses []netip.Addr) error {
 		p.local[a] = false
 		p.nodes[a] = true
 		here = append(here, fmt.Sprintf("route add %s dev %s src %s", a, port, p.admin))
-		there = append(there, "addr add "+a.String()+"/32 dev eth0")
 	}
-	if err := p.ns.ip(here...); err != nil {
-		return err
-	}
-	return machine.ip(append(there, "route add "+router+" dev eth0", "route add default via "+router)...)
+	return p.ns.ip(here...)
 }
 
 // pullOut reverses plugIn.
