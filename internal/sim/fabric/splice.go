@@ -11,7 +11,7 @@ import (
 func Splice(client, server net.Conn) {
 	var both sync.WaitGroup
 	pass := func(dst, src net.Conn) {
-		if _, err := io.Copy(dst, src); err != nil {
+		if _, err := io.Copy(quiet(dst), quiet(src)); err != nil {
 			Reset(client)
 			_ = server.Close()
 			return

@@ -10,7 +10,8 @@ import (
 )
 
 func TestNewsRingsWhenAWatchBeginsHasAnEventOrBreaks(t *testing.T) {
-	asked, lines := make(chan string), make(chan string)
+	asked := make(chan string)
+	lines := make(chan string)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case asked <- r.URL.RequestURI():
