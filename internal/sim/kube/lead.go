@@ -7,6 +7,8 @@ import (
 	coordination "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/sim/clock"
 )
 
 // Election chooses one process by a lease that its holder renews, as Kubernetes's own
@@ -51,7 +53,7 @@ func (c *Client) hold(ctx context.Context, e Election, held *coordination.Lease,
 		work(ctx)
 	}()
 	for ctx.Err() == nil && time.Since(renewed) < e.Renew {
-		pause(ctx, e.Retry)
+		pause(ctx, clock.UntilBeat(e.Retry))
 		held = c.take(ctx, e, held, func(s coordination.LeaseSpec) bool { return holder(s) == e.Identity })
 		if held != nil {
 			renewed = time.Now()

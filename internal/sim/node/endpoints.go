@@ -49,7 +49,7 @@ func (n *node) trackEndpoints() {
 			if addrs, err := n.lookup(n.config().K8sClusterConfig().ClusterEndpoint().Hostname()); err == nil {
 				n.setEndpoints(k8s.ControlPlaneKubernetesEndpointsID, addrs)
 			}
-			if n.pause(n.ctx, 30*time.Second) != nil {
+			if untilBeat(n.ctx, n.farm.opt.Clock, 30*time.Second) != nil {
 				return
 			}
 		}

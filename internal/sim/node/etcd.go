@@ -239,7 +239,7 @@ func (e *etcdService) watchHealth(ctx context.Context) {
 				n.publishComponents() // what was changed meanwhile
 			}
 		}
-		if n.pause(ctx, wait) != nil {
+		if untilBeat(ctx, n.farm.opt.Clock, wait) != nil {
 			return
 		}
 	}

@@ -71,7 +71,7 @@ func (n *node) showPods() {
 // askForPods lets Talos read the static pods from the kubelet from time to time. In
 // between it shows their last state.
 func (n *node) askForPods() {
-	for n.pause(n.ctx, staticPodPeriod) == nil {
+	for untilBeat(n.ctx, n.farm.opt.Clock, staticPodPeriod) == nil {
 		n.kubelet.recordFirstReport()
 		n.publishStaticPods()
 		n.refreshStatus()
