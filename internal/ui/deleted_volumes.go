@@ -41,7 +41,7 @@ func (v DeletedVolume) fate() string {
 	case v.Forever:
 		return "kept until you delete it"
 	case v.Needed:
-		return "kept, because the claim needs to be restored"
+		return "its volume is kept, so that you can restore the claim"
 	case v.KeptUntil.IsZero():
 		return "kept"
 	case v.Limit != "":

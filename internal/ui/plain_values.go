@@ -16,7 +16,7 @@ var valuePhrases = map[string]string{
 	attributeOf(blueprint.KindPostgres, "high availability false"):   "no high availability",
 	attributeOf(blueprint.KindPostgres, "public endpoints 0"):        "no public endpoint",
 	attributeOf(blueprint.KindPostgresUser, "admin true"):            "is an admin",
-	attributeOf(blueprint.KindPostgresUser, "admin false"):           "is not an admin",
+	attributeOf(blueprint.KindPostgresUser, "admin false"):           "is not a server admin",
 }
 
 // valueLabels replace the name of an attribute before its value.
@@ -46,7 +46,7 @@ func plainValue(kind blueprint.Kind, c plan.Change) string {
 		return phrase
 	}
 	if kind == blueprint.KindPostgresUser && c.Attribute == "privileges" {
-		return privileges.ReplaceAllString(c.Want, "has $2 privileges on $1")
+		return privileges.ReplaceAllString(c.Want, "has $2 privileges on the database $1")
 	}
 	if label, known := valueLabels[attributeOf(kind, c.Attribute)]; known {
 		return label + c.Want

@@ -127,7 +127,7 @@ func TestPasswordsAndKeysReadAtOnce(t *testing.T) {
 		"it changes, new password":                  changed(blueprint.KindPostgresUser, inDatabase, inSecret),
 		"it changes|password in the secret: 1 -> 2": changed(blueprint.KindPostgresUser, inSecret),
 		"it changes": changed(blueprint.KindRecipients, plan.Change{Attribute: "keys", Want: "ab12ab12ab12ab12"}),
-		"is not an admin, gets a generated password, has all privileges on app": created(blueprint.KindPostgresUser,
+		"is not a server admin, gets a generated password, has all privileges on the database app": created(blueprint.KindPostgresUser,
 			"app", "", blueprint.PostgresUser{Database: 1, Secret: 1, Privileges: map[string]string{"app": "all"}}),
 	} {
 		why, lines := brief(a)
