@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"time"
 
@@ -19,6 +20,9 @@ const (
 	youngLease  = 3 * time.Second
 	reportLimit = 10 * time.Second
 )
+
+// errLogged is a failure that another program of the node has logged. The next beat tries again.
+var errLogged = errors.New("see the log of controller-runtime")
 
 // heartbeat keeps a kubelet's Node up to date. While nothing changes, it only renews the lease.
 type heartbeat struct {
@@ -67,7 +71,7 @@ func (h heartbeat) try(ctx context.Context, do func(context.Context) error) bool
 	defer cancel()
 
 	err := do(limited)
-	if err != nil && ctx.Err() == nil {
+	if err != nil && !errors.Is(err, errLogged) && ctx.Err() == nil {
 		h.kubelet.node.logOf("kubelet").add("error updating node status, will retry: " + err.Error())
 	}
 	return err == nil

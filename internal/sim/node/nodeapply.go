@@ -39,6 +39,7 @@ func (k *kubelet) applyNodeConfig(ctx context.Context, c *kube.Client, obj *core
 	}
 	if _, err = c.Nodes().Update(ctx, fresh); err != nil {
 		n.logOf("controller-runtime").add(fmt.Sprintf(`controller failed {"controller": "k8s.NodeApplyController", "error": %q}`, err))
+		return errLogged
 	}
 	return nil
 }

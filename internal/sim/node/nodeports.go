@@ -38,8 +38,10 @@ type nodePort struct {
 const (
 	// portsPeriod is how often the ports follow the nodes and the news of the cluster.
 	portsPeriod = 500 * time.Millisecond
-	// portsLimit is how long a reading may take, and how long a silent watch is trusted: its API server may be cut off.
+	// portsLimit is how long a reading may take.
 	portsLimit = 5 * time.Second
+	// portsTrust is how long a silent watch is trusted, in the region's time: its API server may be cut off.
+	portsTrust = 30 * time.Second
 )
 
 // keepNodePorts serves the node ports of the edge in the cluster of a node, as long as that cluster has nodes.
@@ -66,9 +68,11 @@ func (p *nodePorts) follow(c *kube.Client) {
 
 	const edge = "/api/v1/namespaces/" + estate.EdgeNamespace
 	news := c.News(ctx, kube.Selection{Path: edge + "/services"}, kube.Selection{Path: edge + "/pods"})
+	trusted := min(max(p.farm.opt.Clock.Scale(portsTrust), time.Second), portsLimit)
+
 	var readAt time.Time
 	for nodes := p.nodes(); len(nodes) > 0 && ctx.Err() == nil; nodes = p.nodes() {
-		if kube.Arrived(news) || time.Since(readAt) > portsLimit {
+		if kube.Arrived(news) || time.Since(readAt) > trusted {
 			if p.read(ctx, c) != nil {
 				return
 			}

@@ -37,13 +37,18 @@ const grantPeriod = 20 * time.Second
 // grantAccess gives pods the certificates for Talos's API that they ask for, as Talos does.
 func (n *node) grantAccess() {
 	for n.pause(n.ctx, grantPeriod) == nil {
-		if n.config().K8sTalosAPIAccessConfig() == nil || !n.apiserver.ready() {
-			continue
+		var err error
+		for err == nil && mayGrant(n) {
+			err = keepGranting(n)
 		}
-		if err := keepGranting(n); err != nil && n.ctx.Err() == nil {
+		if err != nil && n.ctx.Err() == nil {
 			n.logOf("controller-runtime").add("kubeaccess: " + err.Error())
 		}
 	}
+}
+
+func mayGrant(n *node) bool {
+	return n.ctx.Err() == nil && n.config().K8sTalosAPIAccessConfig() != nil && n.apiserver.ready()
 }
 
 // keepGranting follows the cluster until an error, a change of the configuration, or the time to look for
@@ -61,7 +66,7 @@ func keepGranting(n *node) error {
 	}
 
 	var news <-chan struct{}
-	for n.config().K8sTalosAPIAccessConfig() != nil && n.apiserver.ready() {
+	for mayGrant(n) {
 		if err := n.grantAll(c); err != nil {
 			return err
 		}
