@@ -9,8 +9,10 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/sim/metal"
@@ -23,8 +25,9 @@ const (
 	isolated    = "workloadIsolation: true"
 	notIsolated = "workloadIsolation: false"
 
-	// realCiliumMemory is a generous estimate for the agent, its maps, Envoy and the operator, which do not run here.
-	realCiliumMemory = 512 << 20
+	promisedMemory    = 1 << 30
+	evictionThreshold = 100 << 20
+	missingPrograms   = 768 << 20 // an estimate for the real Cilium and the edge, which do not run here
 
 	// slowMetrics are the values that metrics-server needs on an emulated processor.
 	slowMetrics = "values: {livenessProbe: {failureThreshold: 100, timeoutSeconds: 20}, readinessProbe: {timeoutSeconds: 20}}"
@@ -107,35 +110,66 @@ func (s singleNode) offerMetricsServer(chart string) {
 	s.edit("metricsServer: {enabled: false", "metricsServer: {"+slowMetrics+", enabled: true")
 }
 
-// runsAsShipped fails unless each part of the preset does its job.
+// runsAsShipped fails unless the preset's protections, metrics-server and the maintenance pod work.
 func (s singleNode) runsAsShipped() {
 	s.isEncryptedAndIsolated(onlyNode)
 
 	s.eventually("kubectl", s.Stage.Env, "top", "node", onlyNode)
 	s.t.Log(s.kubectl("top", "pods", "--all-namespaces", "--containers"))
 
-	s.says(s.eventually("status", s.Stage.Env), "maintenance pod: it last ran")
-	s.t.Log(s.eventually("backup", "list", s.Stage.Env))
+	s.awaitRound()
 	s.leavesMemory()
 }
 
-// leavesMemory fails unless the node has the memory for applications that docs/change.md promises.
-func (s singleNode) leavesMemory() {
-	var summary struct {
-		Node struct {
-			Memory struct{ AvailableBytes, WorkingSetBytes int64 }
+// awaitRound waits for a round that the maintenance pod has ended since the node's boot, and without a failure.
+func (s singleNode) awaitRound() {
+	uptime, _, _ := strings.Cut(s.eventually("kubectl", s.Stage.Env, "exec", "deployment/web", "--", "cat", "/proc/uptime"), " ")
+	running, err := time.ParseDuration(uptime + "s")
+	succeeds(s.t, err)
+	booted := time.Now().Add(-running)
+
+	lastRound := regexp.MustCompile(`"lastRound": ?"([^"]+)"`)
+	for ; ; <-time.After(10 * time.Second) {
+		found := lastRound.FindStringSubmatch(s.eventually("status", s.Stage.Env, "--output", "json"))
+		if found == nil {
+			s.t.Fatal("status names no round of the maintenance pod")
+		}
+
+		ended, err := time.Parse(time.RFC3339, found[1])
+		succeeds(s.t, err)
+		if ended.After(booted) {
+			return
 		}
 	}
-	stats := s.kubectl("get", "--raw", "/api/v1/nodes/"+onlyNode+"/proxy/stats/summary")
-	succeeds(s.t, json.NewDecoder(strings.NewReader(stats[strings.Index(stats, "{"):])).Decode(&summary))
+}
 
-	memory := summary.Node.Memory
-	s.t.Logf("in use: %d MiB; available: %d MiB", memory.WorkingSetBytes>>20, memory.AvailableBytes>>20)
-	s.t.Log(s.kubectl("describe", "node", onlyNode))
+// leavesMemory fails unless the node has the memory for applications that docs/change.md promises. The kubelet evicts
+// pods if either the node or the control group of all pods runs short.
+func (s singleNode) leavesMemory() {
+	type memory struct{ AvailableBytes int64 }
+	var summary struct {
+		Node struct {
+			Memory           memory
+			SystemContainers []struct {
+				Name   string
+				Memory memory
+			}
+		}
+	}
+	stats := s.eventually("kubectl", s.Stage.Env, "get", "--raw", "/api/v1/nodes/"+onlyNode+"/proxy/stats/summary")
+	succeeds(s.t, json.Unmarshal([]byte(stats), &summary))
 
-	const promised = 1 << 30
-	if memory.AvailableBytes < promised+realCiliumMemory {
-		s.t.Error("less than 1 GiB is left for applications")
+	var forPods int64
+	for _, group := range summary.Node.SystemContainers {
+		if group.Name == "pods" {
+			forPods = group.Memory.AvailableBytes
+		}
+	}
+	left := min(summary.Node.Memory.AvailableBytes, forPods) - evictionThreshold
+
+	s.t.Logf("before an eviction, applications can use %d MiB", left>>20)
+	if left < promisedMemory+missingPrograms {
+		s.t.Errorf("that is less than %d MiB", (promisedMemory+missingPrograms)>>20)
 	}
 }
 
@@ -147,7 +181,8 @@ func (s singleNode) upgrades() {
 	s.buildSystem()
 
 	s.keepsItsObjects(func() { s.t.Log(s.bastide(0, "upgrade", s.Stage.Env, "--yes")) })
-	s.says(s.talosctl(onlyNode, "version --short"), version)
+	_, server, _ := strings.Cut(s.talosctl(onlyNode, "version --short"), "Server:")
+	s.says(server, version)
 }
 
 // keepsItsObjects fails unless a change reboots the node, and both an object and a file on the node survive that.
@@ -172,11 +207,13 @@ func (s singleNode) restores() {
 	note := s.writeNote()
 	s.t.Log(s.bastide(0, "backup", "create", s.Stage.Env))
 	s.writeNote()
+	s.shell(s.podOn(onlyNode, "app=inspector"), "touch /data/before-reset; sync")
 
 	s.t.Log(s.bastide(0, "restore", s.Stage.Env, "--point", "latest", "--confirm", "demo"))
 	s.settles()
 
 	s.says(s.readNote(), note)
+	s.says(s.shell(s.podOn(onlyNode, "app=inspector"), "test -e /data/before-reset || echo wiped"), "wiped")
 	s.serves()
 }
 

@@ -173,7 +173,7 @@ purpose() {
 # - The certificate authorities that Talos trusts come from a file, and not from the program: the
 #   simulated region has an internet of its own.
 # - An encrypted volume gets 30 times as long to open: an emulated processor can miss Talos's 20 seconds.
-# - The scheduler's probes wait 15 seconds, as they do from Talos 1.14: such a processor can miss the one second of 1.13.
+# - In Talos 1.13, the scheduler's probes get longer limits, like those of 1.14: such a processor misses one second.
 tame() {
 	local talos=github.com/siderolabs/talos machined=internal/app/machined/pkg file
 	local runner=$machined/system/runner/runner.go roots=$machined/controllers/secrets/trusted_roots.go
@@ -188,8 +188,12 @@ tame() {
 		sed -i -E 's/^const (keyHandler|encryption)Timeout = /&30 * /' "$1/talos/$file"
 		grep -q 'Timeout = 30 ' "$1/talos/$file"
 	done
-	sed -i -E 's/^\t(liveness|readiness|startup)Probe := &v1.Probe\{$/& TimeoutSeconds: 15, FailureThreshold: 12,/' \
-		"$1/talos/$machined/controllers/k8s/control_plane_static_pod.go"
+	if [[ $module == machined ]]; then
+		file=$1/talos/$machined/controllers/k8s/control_plane_static_pod.go
+		sed -i -E -e 's/^\t(liveness|readiness)Probe := &v1.Probe\{$/& TimeoutSeconds: 15,/' \
+			-e 's/^\tstartupProbe := &v1.Probe\{$/& TimeoutSeconds: 15, FailureThreshold: 12,/' "$file"
+		[[ $(grep -c 'Probe{ TimeoutSeconds: 15,' "$file") == 3 ]]
+	fi
 	cp go.mod go.sum "$1"
 	go mod edit -replace "$talos=$1/talos" "$1/go.mod"
 	flags+=("-modfile=$1/go.mod")
