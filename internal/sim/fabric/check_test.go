@@ -23,7 +23,7 @@ func TestCheckAnswersOnlyWhileAConnectionWouldArrive(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer l.Close()
+			defer func() { _ = l.Close() }() // it is only listening
 
 			if status, open := f.Check(network, from, to, port); !open || status() != http.StatusTeapot {
 				t.Fatal("the listener does not answer")

@@ -67,7 +67,7 @@ func (g *guestFarm) plugPublic(hw hardware.Machine) (at port, unplug func(), err
 	}, nil
 }
 
-// lease restarts the DHCP server with one more address. For the first guest, it also starts the network's other servers.
+// lease restarts the DHCP server with one more address. For the first guest, it also starts the other servers.
 func (g *guestFarm) lease(l *lan, offer leases, mac string, address netip.Addr) (err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
