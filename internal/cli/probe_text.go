@@ -34,7 +34,7 @@ func probeText(r *probe.Report, verbose bool) string {
 	if !verbose {
 		b.WriteString("Next time, add --verbose to see the result of each test.\n")
 	}
-	fmt.Fprintf(&b, "The probe ran %s: %d passed, %d failed, and %d were inconclusive.\n",
+	fmt.Fprintf(&b, "The probe ran %s: %d passed, %d failed, %d inconclusive.\n",
 		ui.Plural(len(r.Results), "test", "tests"), count[probe.Holds], count[probe.Wrong], count[probe.Unknown])
 
 	return b.String() + probeVerdict(r.Verdict())

@@ -14,7 +14,7 @@ func TestProbeEndsWithWhatTheFileReliesOn(t *testing.T) {
 		{Name: "backup-acl", Answer: probe.Unknown},
 	}, NotRun: []probe.Offer{{Set: probe.Instance, Needed: []string{"snapshot-alone"}}}}
 	text := probeText(r, false)
-	if !strings.HasSuffix(text, "you do not have to change anything.\n") || strings.Contains(text, "\n- ") {
+	if !strings.HasSuffix(text, "for your estate has passed.\n") || strings.Contains(text, "\n- ") {
 		t.Errorf("with nothing to do:\n%s", text)
 	}
 
