@@ -75,8 +75,8 @@ and the command exits with 1.`,
 func pointSize(p points.Point) string { return fmt.Sprintf("%.0f GB", float64(p.Size())/1e9) }
 
 func describePoint(p points.Point, simulated bool) string {
-	text := fmt.Sprintf("took the restore point %s: snapshots of etcd and %s (%s)\n",
-		p.ID, ui.Plural(len(p.Volumes), "volume", "volumes"), pointSize(p))
+	text := fmt.Sprintf("took the restore point %s: an etcd snapshot and %s (%s)\n",
+		p.ID, ui.Plural(len(p.Volumes), "volume snapshot", "volume snapshots"), pointSize(p))
 	text += fmt.Sprintf("keeping it costs %s euros a month%s\n", p.Monthly.Euros(2), ui.Mark(simulated))
 	for _, l := range p.LeftOut {
 		text += fmt.Sprintf("left out %s: %s\n", l.Name(), l.Why)

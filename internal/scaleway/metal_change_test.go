@@ -111,7 +111,7 @@ func TestMetalBandwidth(t *testing.T) {
 	w.wantAction(metalServer, plan.Refuse, offered)
 	pool.Metal.Bandwidth = "3Gbps"
 	w.wantAction(metalServer, plan.Update, "bandwidth option")
-	w.wantPrice("+100.01 a month")
+	w.wantPrice("100.01 euros more than now")
 	converges("3Gbps", "3Gbps")
 	converges("")
 
