@@ -45,7 +45,7 @@ func (a *app) showWarnings(e *estate.Estate) {
 	switch {
 	case len(warnings) < total: // the line would also accept a warning that the user has not seen
 	case len(warnings) > 0:
-		a.ui.Notice("to accept the risk and hide this warning, write `" + e.Acknowledgement() + "` in the file")
+		a.ui.Notice("to accept the risk and hide this message, write `" + e.Acknowledgement() + "` in the file")
 	case len(vague) > 0:
 		a.ui.Notice("to accept only that, write `" + e.Acknowledgement() + "` in the file")
 	}
