@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -34,7 +35,22 @@ func (a addOn) adopts(o, have *kube.Object, has inventory) bool {
 			return !kube.ByHand(e) && (applies || e.Manager == "talos" || e.Manager == "machined")
 		})
 	ofThisRelease := ofRelease(have, a.name) && have.GetAnnotations()[helmNamespace] == a.namespace
-	return !ofProgram && !isPartOf(o, have) && (ofThisRelease || createdByKubectl(have))
+	ofKubectl := createdByKubectl(have) && !replacesData(o, have) // the cluster may have the only copy of a password
+	return !ofProgram && !isPartOf(o, have) && (ofThisRelease || ofKubectl)
+}
+
+// replacesData reports whether the file has another value for a key of an object's data.
+func replacesData(o, have *kube.Object) bool {
+	for _, field := range []string{"data", "binaryData"} {
+		live, _, _ := unstructured.NestedStringMap(have.Object, field) // other kinds have no such map
+		inFile, _, _ := unstructured.NestedStringMap(o.Object, field)
+		for key, value := range inFile {
+			if old, has := live[key]; has && old != value {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // createdByKubectl reports whether kubectl has applied or created an object that is in no Helm release. kube-system

@@ -68,7 +68,7 @@ func (a addOn) lookAtOwn(ctx context.Context, api *kube.Client, o *kube.Object, 
 	}
 	s.adopted = adopted
 
-	hand, err := kube.ReadHandFields(have, o, has.footprints[footprintKey(o)])
+	hand, err := kube.ReadHandFields(have, marked(o, have), has.footprints[footprintKey(o)])
 	if err != nil {
 		return s, err
 	}
@@ -151,7 +151,7 @@ func (r *rollout) takeFromHandTools(ctx context.Context, o, have *kube.Object) e
 		return nil
 	}
 
-	hand, err := kube.ReadHandFields(have, o, r.has.footprints[footprintKey(o)])
+	hand, err := kube.ReadHandFields(have, marked(o, have), r.has.footprints[footprintKey(o)])
 	if err != nil {
 		return err
 	}

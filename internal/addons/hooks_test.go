@@ -46,6 +46,7 @@ func TestRollouts(t *testing.T) {
 		{"upgrade: a new strategy", newStrategy}, {"upgrade: a dropped version", droppedVersion},
 		{"upgrade: a port of two managers", portOfTwoManagers}, {"upgrade: stale workloads", staleWorkloads},
 		{"takeover: whole objects", onlyWholeObjectsBecomeDeletable}, {"takeover: consent", earlierTakeoversNeedConsent},
+		{"takeover: a password", passwordOfKubectlNeedsConsent},
 		{"a withdrawn token", withdrawnTokenLeavesNoCopy}, {"stale ConfigMaps", staleConfigMaps},
 		{"a stuck pod", stuckPodIsReplaced}, {"an empty class", claimWithEmptyClass},
 		{"the default class", defaultClassYields}, {"kept data", keptDataKeepsItsPassword},

@@ -54,6 +54,22 @@ func onlyWholeObjectsBecomeDeletable(b *bench) {
 	b.says(text(b.find("/api/v1/namespaces/adopt/configmaps/part").Object["data"]), "kept")
 }
 
+func passwordOfKubectlNeedsConsent(b *bench) {
+	const login = "{apiVersion: v1, kind: Secret, metadata: {name: login}, data: {password: %s}}"
+	const live, inFile = "bGl2ZQ==", "ZmlsZQ=="
+	password := func() string { return text(b.find("/api/v1/namespaces/logins/secrets/login").Object["data"]) }
+	b.applyAs("kubectl", "logins", namespace("logins"), fmt.Sprintf(login, live))
+
+	b.chart("app", "logins", fmt.Sprintf(login, inFile))
+	planned := b.plan()
+	b.says(planned, "the cluster refuses Secret logins/login")
+	b.says(password(), live)
+
+	b.follow(planned)
+	b.up()
+	b.says(password(), inFile)
+}
+
 func earlierTakeoversNeedConsent(b *bench) {
 	objects := []string{configMap("first", "1"), configMap("second", "1")}
 	b.applyAs("kubectl", "earlier", namespace("earlier"), objects[0], objects[1])
