@@ -309,6 +309,7 @@ func blocksOfAnotherToolLeave(b *bench) {
 		succeed(b.t, b.api.Post(b.t.Context(), kind+"?fieldManager=kubectl-create", must(kube.Decode([]byte(object)))(b.t)[0].Object))
 	}
 	b.chart("app", "shells", withHook("2"), fmt.Sprintf(secret, ", data: {guest: Yg==}"))
+	b.follow(b.plan()) // the file replaces the Secret's value
 	b.up()
 	b.edit("kubectl-edit", "/api/v1/namespaces/shells/secrets/tokens", `{"data":{"guest":"Yw==","own":"ZA=="}}`)
 
