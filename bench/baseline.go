@@ -26,3 +26,30 @@ func (s *scene) baselinePlan(ctx context.Context, binary string) (func() (sample
 	}
 	return older.sampler(ctx, "plan", env), nil
 }
+
+// olderRegion is what the baseline measures in its own region, on an estate that it has created itself.
+type olderRegion struct {
+	idle idleLoad
+	plan sample
+}
+
+// measureOlderRegion lets the baseline serve a region, create the estate in it, and plan it.
+func measureOlderRegion(ctx context.Context, c config, r sideBySide) (olderRegion, error) {
+	var older olderRegion
+	c.binary = c.baseline
+	s, err := open(ctx, c, r.size(), c.tableSpeed)
+	if err != nil {
+		return older, err
+	}
+	defer func() { _ = s.Close() }()
+
+	if err := s.create(ctx, c, r); err != nil {
+		return older, err
+	}
+	if older.idle, err = s.measureIdle(ctx); err != nil {
+		return older, err
+	}
+
+	err = s.inTurns(ctx, c, turn{&older.plan, s.sampler(ctx, "plan", s.Stage.Env, "--exit-code")})
+	return older, err
+}

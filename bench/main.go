@@ -86,7 +86,8 @@ func parse() (config, error) {
 	flag.BoolVar(&c.restore, "restore", false, "measure only the restore of a point")
 	flag.IntVar(&c.scale, "scale", 10,
 		"without -env: also measure the table's first size with this many times the restore points and claims; 1 skips it")
-	flag.StringVar(&c.baseline, "baseline", "", "an older binary, whose plan runs in the table's turns")
+	flag.StringVar(&c.baseline, "baseline", "",
+		"an older binary, whose plan runs in the table's turns; with -env, it is also measured in its own region")
 	flag.BoolVar(&c.hold, "hold", false,
 		"end with the table, and keep its last region running with the delays on until interrupted")
 	flag.Parse()

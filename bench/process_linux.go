@@ -18,34 +18,53 @@ func peak(s *os.ProcessState) int64 {
 	return 0
 }
 
-// treeCPU returns the CPU time so far of a process and its descendants, including those that have ended.
-func treeCPU(root int) time.Duration {
-	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
-	children := map[string][]string{}
-	used := map[string]int64{}
-	for _, file := range stats {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			continue // it has ended
-		}
-		// The name, in parentheses, can contain anything. The state and the parent follow. Fields 11 to 14 are the ticks
-		// in user and system mode, of the process and of its ended children.
-		fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-		if len(fields) < 15 {
-			continue
-		}
-		pid := filepath.Base(filepath.Dir(file))
-		children[fields[1]] = append(children[fields[1]], pid)
-		for _, f := range fields[11:15] {
-			n, _ := strconv.ParseInt(f, 10, 64)
-			used[pid] += n
-		}
+// tick is the unit of processor time in /proc. It is the same on every Linux that Go runs on.
+const tick = time.Second / 100
+
+// process is what /proc says of a process.
+type process struct {
+	parent string
+	own    time.Duration // processor time so far
+	ended  time.Duration // that of its children that have ended
+}
+
+// readProcess returns the zero value for a process that has ended.
+func readProcess(pid string) process {
+	text, _ := os.ReadFile(filepath.Join("/proc", pid, "stat"))
+
+	// The name, in parentheses, can contain anything. The state and the parent follow. Fields 11 to 14 are the ticks
+	// in user and system mode, of the process and of its ended children.
+	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+	if len(fields) < 15 {
+		return process{}
 	}
 
-	var ticks int64
+	spent := func(field int) time.Duration {
+		ticks, _ := strconv.ParseInt(fields[field], 10, 64)
+		return time.Duration(ticks) * tick
+	}
+	return process{parent: fields[1], own: spent(11) + spent(12), ended: spent(13) + spent(14)}
+}
+
+// ownCPU returns the CPU time so far of a process, without its children.
+func ownCPU(pid int) time.Duration { return readProcess(strconv.Itoa(pid)).own }
+
+// treeCPU returns the CPU time so far of a process and its descendants, including those that have ended.
+func treeCPU(root int) time.Duration {
+	folders, _ := filepath.Glob("/proc/[0-9]*")
+	children := map[string][]string{}
+	used := map[string]time.Duration{}
+	for _, folder := range folders {
+		pid := filepath.Base(folder)
+		p := readProcess(pid)
+		children[p.parent] = append(children[p.parent], pid)
+		used[pid] = p.own + p.ended
+	}
+
+	var total time.Duration
 	for queue := []string{strconv.Itoa(root)}; len(queue) > 0; queue = queue[1:] {
-		ticks += used[queue[0]]
+		total += used[queue[0]]
 		queue = append(queue, children[queue[0]]...)
 	}
-	return time.Duration(ticks) * (time.Second / 100) // USER_HZ, the same on every Linux that Go runs on
+	return total
 }

@@ -33,7 +33,12 @@ type sideBySide struct {
 	plan, cold, status, up, tofu sample
 	maintain                     sample // a round with nothing to do
 	few, many                    sample // plan with more objects
+
+	idle  idleLoad // shortly after up
+	older olderRegion
 }
+
+func (r sideBySide) size() size { return size{3, r.nodes - 3} }
 
 // Objects of all add-ons, when their number is measured.
 const (
@@ -56,6 +61,12 @@ func (s *scene) measureSpeed(ctx context.Context, c config, r *sideBySide, objec
 	if err := s.create(ctx, c, *r); err != nil {
 		return err
 	}
+
+	idle, err := s.measureIdle(ctx)
+	if err != nil {
+		return err
+	}
+	r.idle = idle
 
 	plan := s.sampler(ctx, "plan", s.Stage.Env, "--exit-code") // 0 means that it is empty
 	turns := []turn{
@@ -254,7 +265,15 @@ func measureEstates(ctx context.Context, c config, results []sideBySide) (last *
 			_ = last.Close()
 		}
 		r := &results[i]
-		if last, err = open(ctx, c, size{3, r.nodes - 3}, c.tableSpeed); err != nil {
+
+		// The regions run one after the other, so that neither slows the other down.
+		if baselineReadsFile := c.baseline != "" && !c.production; baselineReadsFile {
+			if r.older, err = measureOlderRegion(ctx, c, *r); err != nil {
+				return nil, fmt.Errorf("%s, with the baseline: %w", r.label(), err)
+			}
+		}
+
+		if last, err = open(ctx, c, r.size(), c.tableSpeed); err != nil {
 			return nil, err
 		}
 		if err := last.measureSpeed(ctx, c, r, c.objects && i == 0); err != nil {

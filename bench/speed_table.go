@@ -19,6 +19,12 @@ func printSpeed(w io.Writer, results []sideBySide) {
 		r.printRuns(t)
 	}
 
+	_, _ = fmt.Fprintln(t, "\nestate\tidle\tits own process\twith etcd and Kubernetes")
+	for _, r := range results {
+		r.printIdle(t, "region", r.idle)
+		r.printIdle(t, "baseline's region", r.older.idle)
+	}
+
 	_, _ = fmt.Fprintln(t, "\nestate\tside by side\tmeasured\tgoal")
 	for _, r := range results {
 		if r.scale > 1 {
@@ -50,12 +56,19 @@ func (r sideBySide) printRuns(w io.Writer) {
 	row("plan", r.plan)
 	row("plan, cold cache", r.cold)
 	row("plan, baseline", r.baseline)
+	row("plan, baseline in its own region", r.older.plan)
 	row("status", r.status)
 	row("maintain, nothing to do", r.maintain)
 	row("up, nothing to do", r.up)
 	row(fmt.Sprintf("plan, %d objects", fewObjects), r.few)
 	row(fmt.Sprintf("plan, %d objects", manyObjects), r.many)
 	row("tofu plan", r.tofu)
+}
+
+func (r sideBySide) printIdle(w io.Writer, what string, load idleLoad) {
+	if load.all > 0 {
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%.3f cores\t%.3f cores\n", r.label(), what, load.own, load.all)
+	}
 }
 
 func (r sideBySide) printGoals(w io.Writer) {
@@ -66,6 +79,8 @@ func (r sideBySide) printGoals(w io.Writer) {
 	ratio("plan with a cold cache / tofu plan", r.cold.wall(), r.tofu.wall(), 0)
 	ratio("baseline's plan / tofu plan", r.baseline.wall(), r.tofu.wall(), 0)
 	ratio("plan / baseline's plan", r.plan.wall(), r.baseline.wall(), 0)
+	ratio("plan / baseline's plan in its own region", r.plan.wall(), r.older.plan.wall(), 0)
+	r.printRatio(w, "idle region's own process / baseline's", r.idle.own, r.older.idle.own, 0)
 	ratio("plan / its slowest chain of calls", r.plan.wall(), r.plan.chain, 1.5)
 	ratio("status / plan", r.status.wall(), r.plan.wall(), 1.3)
 	ratio("maintain with nothing to do / status", r.maintain.wall(), r.status.wall(), 1.3)
