@@ -35,7 +35,15 @@ func (e *Estate) ExtraNodes() []Node {
 }
 
 // FixedCount is the number of nodes without those of the autoscaler.
-func (e *Estate) FixedCount() int { return len(e.PossibleNodes()) - len(e.ExtraNodes()) }
+func (e *Estate) FixedCount() int {
+	allowed := func(count int) int { return max(0, min(count, maxNodes)) }
+
+	total := allowed(e.ControlPlane.Count)
+	for _, p := range e.Pools {
+		total += allowed(p.Count)
+	}
+	return total
+}
 
 // validateMaxCount allows the autoscaler only where a new node changes no other node.
 func (s *source) validateMaxCount(path string, e *Estate, p *Pool) {

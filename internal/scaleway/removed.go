@@ -90,10 +90,11 @@ func (inv *Inventory) Autoscaled(node string) bool {
 // name.
 func (inv *Inventory) Leaving(e *estate.Estate) map[string]netip.Addr {
 	out, at := map[string]netip.Addr{}, inv.Booked()
+	nodes := e.Nodes()
 	for _, it := range inv.Items {
 		name := nodeOf(it.Step)
 		pool, _, ours := e.ParseName(name)
-		stays := slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool { return n.Name == name })
+		stays := slices.ContainsFunc(nodes, func(n estate.Node) bool { return n.Name == name })
 		if !ours || stays || !e.Public() && pool != estate.ControlPlanePool || it.Second || api.Leaving(it.Status) || !slices.Contains(blueprint.Servers, it.Kind) {
 			continue
 		}

@@ -92,8 +92,8 @@ func Rules(e *estate.Estate, pool string, at map[string]netip.Addr) []Rule {
 // the private network: admins through the bastion, clients of the API through the load balancer.
 func ranges(e *estate.Estate, at map[string]netip.Addr) map[party][]netip.Prefix {
 	members := map[string]bool{}
-	for _, n := range e.Nodes() {
-		members[n.Name] = n.Role == estate.RoleControlPlane
+	for i := range e.ControlPlane.Count {
+		members[e.NodeName(estate.ControlPlanePool, i+1)] = true
 	}
 	for _, n := range e.LeavingVoters() {
 		members[n.Name] = true
