@@ -44,12 +44,15 @@ type knownKey struct {
 	revoked bool
 }
 
+// gatewayPrefix comes before a gateway's ID in a line.
+const gatewayPrefix = "gateway-"
+
 // name is the gateway's name in a line.
 func (h *hostKeys) name(gateway netip.AddrPort) string {
 	if h.id == "" {
 		return knownhosts.Normalize(gateway.String())
 	}
-	return "gateway-" + h.id
+	return gatewayPrefix + h.id
 }
 
 // algorithms makes the handshake prefer the type of the known key. A server with keys of

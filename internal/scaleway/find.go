@@ -109,7 +109,6 @@ func (c *Cloud) findGateways(ctx context.Context, f *found) error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	reportBastion(ctx, f.gateways)
 	f.attached, err = c.resources().ListGatewayNetworks(ctx, ids)
 	return err
 }

@@ -2,7 +2,6 @@ package session
 
 import (
 	"context"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"sync"
@@ -12,12 +11,13 @@ import (
 
 	"bastide/internal/door"
 	"bastide/internal/poll/once"
-	"bastide/internal/scaleway"
 	"bastide/internal/secretref"
 )
 
 // earlyDoor is a door that begins to open while Scaleway is still read, because SSH needs five round trips before it
-// asks for a key. Keys that need a passphrase or a touch wait until Door has made its checks.
+// asks for a key. It leads to the last known bastion, and is used only if Scaleway still reports that one. A stranger
+// at the old address lacks the host key, so it is offered no key. Keys that need a passphrase or a touch wait until
+// Door has made its checks.
 type earlyDoor struct {
 	config  door.Config
 	began   time.Time
@@ -35,43 +35,32 @@ const earlyDoorLife = 2 * time.Second
 // headStartTimeout limits the readings of secrets that begin together with the inventory.
 const headStartTimeout = 1500 * time.Millisecond
 
-// headStart returns the context for a survey's inventory. As soon as the inventory finds the bastion, the door begins
-// to open and the add-ons' API keys are read. stop ends the work that was not used.
-func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()) {
+// headStart begins the work that needs no inventory, if this machine has reached the cluster before: the door begins to
+// open, and secrets are read. stop ends the work that was not used.
+func (s *Session) headStart(ctx context.Context) (stop func()) {
 	if hasBundle, err := s.Vault().Exists(); err != nil || !hasBundle {
-		return ctx, func() {}
+		return func() {}
 	}
 
 	life, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	readKeys := func(ctx context.Context) {
-		if e := s.meant(); e.FlannelAddons == nil {
-			for program, name := range e.KeySecrets() {
-				running.Go(func() { _, _ = s.Key(ctx, program, name) }) // the add-ons ask again, and get the error
-			}
-		}
+	early := s.newEarlyDoor()
+	if early != nil {
+		running.Go(func() { early.open(life) })
 	}
 
 	// An outage is left to the later readings, which know how long each command waits for it.
 	brief, endBrief := context.WithTimeout(life, headStartTimeout)
 	if s.expectsCluster(ctx) {
-		readKeys(brief)
+		if e := s.meant(); e.FlannelAddons == nil {
+			for program, name := range e.KeySecrets() {
+				running.Go(func() { _, _ = s.Key(brief, program, name) }) // the add-ons ask again, and get the error
+			}
+		}
 		running.Go(s.Values.ReadAhead(brief, func() []string { return secretref.UsesOf(s.Estate).Names() }))
 	}
 
-	var first sync.Once
-	var early *earlyDoor
-	onBastion := func(gateway string, at netip.AddrPort) {
-		first.Do(func() {
-			readKeys(life)
-			early = s.newEarlyDoor(gateway, at)
-			if early != nil {
-				running.Go(func() { early.open(life) })
-			}
-		})
-	}
-
-	stop = func() {
+	return func() {
 		endBrief()
 		cancel()
 		running.Wait()
@@ -83,7 +72,6 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 			_ = early.opened.Close()
 		}
 	}
-	return scaleway.OnBastion(ctx, onBastion), stop
 }
 
 // expectsCluster reports whether this machine has reached the cluster before, so that its secrets are worth reading
@@ -101,12 +89,16 @@ func (s *Session) knownHosts() string { return filepath.Join(s.Estate.Dir, ".bas
 
 // newEarlyDoor prepares an early door. It returns nil if the door is already open, and before the first contact with a
 // bastion, which is left to a survey that needs the nodes.
-func (s *Session) newEarlyDoor(gateway string, at netip.AddrPort) *earlyDoor {
+func (s *Session) newEarlyDoor() *earlyDoor {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if _, err := os.Stat(s.knownHosts()); err != nil || s.opened != nil || s.Estate.Public() {
+	last, known := door.LastBastion(s.knownHosts())
+	if !known || s.opened != nil || s.Estate.Public() {
 		return nil
+	}
+	if mayBeSimulated := s.Getenv("SCW_API_URL") != ""; mayBeSimulated && !last.Address.Addr().IsLoopback() {
+		return nil // a command in a simulated region must not contact a real bastion
 	}
 	if s.Estate.ShutsDoor() { // the bastion has to be opened first
 		return nil
@@ -117,8 +109,8 @@ func (s *Session) newEarlyDoor(gateway string, at netip.AddrPort) *earlyDoor {
 		signers: make(chan func() ([]ssh.Signer, error), 1),
 		done:    make(chan struct{}),
 		config: door.Config{
-			Gateway:    at,
-			GatewayID:  gateway,
+			Gateway:    last.Address,
+			GatewayID:  last.GatewayID,
 			Network:    s.Estate.Network.CIDR.Prefix,
 			KnownHosts: s.knownHosts(),
 			Notice:     s.config.Notice,

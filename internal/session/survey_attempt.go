@@ -48,9 +48,9 @@ func (a *surveyAttempt) run(ctx context.Context) error {
 		early.Stop() // it is of an earlier attempt
 	}
 
-	first, unused := s.headStart(ctx)
-	defer unused()
-	if err := a.readCloud(ctx, first); err != nil {
+	stopUnused := s.headStart(ctx)
+	defer stopUnused()
+	if err := a.readCloud(ctx); err != nil {
 		return err
 	}
 
@@ -80,10 +80,10 @@ func (a *surveyAttempt) run(ctx context.Context) error {
 	return cmp.Or(v.WrongCluster, err)
 }
 
-// readCloud reads Scaleway with the context first, and refuses an estate that does not fit the file.
-func (a *surveyAttempt) readCloud(ctx, first context.Context) error {
+// readCloud reads Scaleway, and refuses an estate that does not fit the file.
+func (a *surveyAttempt) readCloud(ctx context.Context) error {
 	s, r := a.session, a.request
-	v, err := s.SurveyCloud(first, *r)
+	v, err := s.SurveyCloud(ctx, *r)
 	if err != nil {
 		return err
 	}
