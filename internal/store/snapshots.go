@@ -17,6 +17,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/transfer"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway/objects"
 
 	"github.com/minio/minio-go/v7"
@@ -113,12 +114,17 @@ type snapshotProof struct {
 // Snapshots lists the snapshots, the newest last.
 func (s *Store) Snapshots(ctx context.Context) ([]Snapshot, error) {
 	what := "could not list the snapshots in the bucket " + s.Name
-	if s.o.Prefix == "" {
+	listing, cancel := context.WithCancel(ctx)
+	defer cancel()
+	awaitList := once.Start(func() ([]minio.ObjectInfo, error) {
+		return s.list(listing, minio.ListObjectsOptions{Prefix: s.o.Prefix + SnapshotPrefix, Recursive: true})
+	})
+	if s.o.Prefix == "" { // the list counts only if the bucket is the estate's
 		if there, err := s.Exists(ctx); err != nil || !there {
 			return nil, err
 		}
 	}
-	all, err := s.list(ctx, minio.ListObjectsOptions{Prefix: s.o.Prefix + SnapshotPrefix, Recursive: true})
+	all, err := awaitList()
 	if err != nil {
 		return nil, s.objects.CannotTell(what, err)
 	}

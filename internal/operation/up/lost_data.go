@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/poll/once"
 	"bastide/internal/session"
 )
 
@@ -39,6 +40,10 @@ func askLostData(ctx context.Context, s *session.Session, awaitRestores restores
 func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReading) error {
 	f := &d.facts
 
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	awaitEmptied := once.Start(func() (map[string]string, error) { return loss.ReadEmptied(ctx, d.session) })
+
 	var err error
 	f.Points, err = points.Read(ctx, d.session)
 	if err != nil {
@@ -48,7 +53,7 @@ func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReadin
 		return nil
 	}
 
-	f.Emptied, err = loss.ReadEmptied(ctx, d.session)
+	f.Emptied, err = awaitEmptied()
 	if err != nil {
 		return err
 	}
