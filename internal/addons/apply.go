@@ -168,9 +168,11 @@ func (r *rollout) begin(ctx context.Context) error {
 		if r.known, err = readInventories(ctx, r.api); err != nil { // the API server of a new cluster may still be starting
 			return err
 		}
-		if r.all, err = r.inCluster(ctx, r.api, r.all, r.known); err != nil {
+		tenants, err := readTenants(ctx, r.api, r.Estate)
+		if err != nil {
 			return err
 		}
+		r.all = r.inCluster(ctx, r.api, r.all, r.known, tenants)
 		if r.name == estate.EdgeName {
 			if r.all, err = closePathsOfCluster(ctx, r.api, r.all, r.known); err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	edgeingress "bastide/internal/estate/ingress"
 	"bastide/internal/kube"
+	"bastide/internal/poll/once"
 )
 
 // classKind is a kind of which one object can be the default.
@@ -27,8 +28,31 @@ var classKinds = map[string]classKind{
 
 func (k classKind) isDefault(o *kube.Object) bool { return o.GetAnnotations()[k.annotation] == "true" }
 
+// builtInDefault returns the kind of an object that is bastide's own class, and claims to be the default.
+func builtInDefault(o *kube.Object) (classKind, bool) {
+	kind, isClass := classKinds[o.GetKind()]
+	return kind, isClass && o.GetName() == kind.builtIn && kind.isDefault(o)
+}
+
+// expectClasses returns a context for comparing some objects. The lists of classes that this needs begin now, so that
+// they do not wait for the objects.
+func expectClasses(ctx context.Context, api *kube.Client, objects []*kube.Object) context.Context {
+	comparing := ctx
+	for _, o := range objects {
+		if kind, needsList := builtInDefault(o); needsList {
+			await := once.Start(func() ([]*kube.Object, error) { return kind.list(ctx, api) })
+			comparing = context.WithValue(comparing, kind, await)
+		}
+	}
+	return comparing
+}
+
 // list returns the metadata of the cluster's classes.
 func (k classKind) list(ctx context.Context, api *kube.Client) ([]*kube.Object, error) {
+	if await, expected := ctx.Value(k).(func() ([]*kube.Object, error)); expected {
+		return await()
+	}
+
 	items, err := kube.List[metav1.PartialObjectMetadata](ctx, api, k.uri, nil)
 	if err != nil {
 		return nil, err
@@ -70,8 +94,8 @@ func withClassesOfCluster(ctx context.Context, api *kube.Client, o, have *kube.O
 // yieldToDefaultOfCluster returns a built-in class without its claim to be the default, if the user has switched that
 // off in the cluster, or has made another class the default there.
 func yieldToDefaultOfCluster(ctx context.Context, api *kube.Client, o *kube.Object) (*kube.Object, error) {
-	kind, isClass := classKinds[o.GetKind()]
-	if !isClass || o.GetName() != kind.builtIn || !kind.isDefault(o) {
+	kind, claimsDefault := builtInDefault(o)
+	if !claimsDefault {
 		return o, nil
 	}
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"bastide/internal/addons/profile"
+	"bastide/internal/addons/source"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -36,7 +37,9 @@ type earlyReading struct {
 // after Observe, or instead of it.
 func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struct{}) (stop func()) {
 	cloud = plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: maps.Clone(cloud.Unreachable)}
-	ctx, cancel := context.WithCancel(ctx)
+	life, end := context.WithCancel(ctx)
+	l.downloaded = once.Value(func() error { return Download(life, l.Charts, l.Estate) })
+	ctx, cancel := context.WithCancel(life)
 	var running sync.WaitGroup
 	a := &earlyReading{
 		stop: func() {
@@ -47,12 +50,35 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 		done:     make(chan *reading, 1),
 	}
 	facts := once.Values(func() (profile.Facts, error) { return l.Facts(ctx, cloud) })
-	prepared := once.Values(func() ([]addOn, bool) { return l.prepare(facts) })
+	prepared := once.Values(func() ([]addOn, bool) {
+		l.downloadAhead(ctx, reached)
+		return l.prepare(facts)
+	})
 	running.Go(func() { l.askFacts(ctx, cloud, reached, facts) })
 	running.Go(func() { prepared() })
 	running.Go(func() { a.done <- l.readAhead(ctx, cloud, reached, a.answered, prepared) })
 	l.ahead = a
-	return a.stop
+	return func() {
+		end()
+		a.stop()
+		l.downloaded = nil
+	}
+}
+
+// downloadAhead gets the missing charts as soon as the nodes can be reached, unless the nodes have to tell first
+// whether the file means them. The later reading gets the error.
+func (l *Layer) downloadAhead(ctx context.Context, reached <-chan struct{}) {
+	missing := func(c source.Chart) bool { return !c.In(l.Estate.Dir) }
+	needsAll := l.Partial == nil && l.ForNodes == nil && l.Estate.FlannelAddons == nil
+	if !needsAll || !slices.ContainsFunc(Remote(l.Estate), missing) {
+		return
+	}
+
+	select {
+	case <-reached:
+		_ = l.downloaded()
+	case <-ctx.Done():
+	}
 }
 
 // prepare reads the keys and renders the charts, so that the process has them cached. It downloads nothing. whole is
@@ -113,9 +139,9 @@ func (l *Layer) readAhead(
 	defer stop()
 	running := l.asRunning(cloud)
 	var known inventories
-	var routing routingReading
+	var around surroundings
 	var asking sync.WaitGroup
-	asking.Go(func() { routing = readRouting(ctx, api, l.Estate) })
+	asking.Go(func() { around = readSurroundings(ctx, api, l.Estate) })
 	asking.Go(func() {
 		if known, err = readInventories(first, api); err == nil {
 			close(answered)
@@ -133,7 +159,7 @@ func (l *Layer) readAhead(
 		return nil
 	}
 	if r.mistake == nil {
-		l.observeWith(ctx, api, known, routing, r.all, running, &r.out)
+		l.observeWith(ctx, api, known, around, r.all, running, &r.out)
 	}
 	return &r
 }

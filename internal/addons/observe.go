@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"golang.org/x/sync/errgroup"
+	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -80,24 +81,40 @@ func (l *Layer) observe(ctx context.Context, all []addOn, live plan.Live, out *p
 	defer api.Close()
 	known, err := readInventories(ctx, api)
 	if err == nil {
-		l.observeWith(ctx, api, known, readRouting(ctx, api, l.Estate), all, live, out)
+		l.observeWith(ctx, api, known, readSurroundings(ctx, api, l.Estate), all, live, out)
 	}
 	return err
 }
 
+// surroundings are the objects of others on which the add-ons' own objects depend.
+type surroundings struct {
+	routing routingReading
+	tenants []core.Namespace
+}
+
+// readSurroundings asks for all of them at the same time.
+func readSurroundings(ctx context.Context, api *kube.Client, e *estate.Estate) (s surroundings) {
+	var asking sync.WaitGroup
+	asking.Go(func() { s.routing = readRouting(ctx, api, e) })
+	s.tenants, _ = readTenants(ctx, api, e) // the plan may then drop a tenant's label, but up asks again
+	asking.Wait()
+	return s
+}
+
 // observeWith reads all add-ons at the same time.
 func (l *Layer) observeWith(
-	ctx context.Context, api *kube.Client, known inventories, routing routingReading,
+	ctx context.Context, api *kube.Client, known inventories, around surroundings,
 	all []addOn, live plan.Live, out *plan.Live,
 ) {
-	all, _ = l.inCluster(ctx, api, all, known) // the plan may then drop a tenant's label, but up asks again
-	all, unrouted := routing.closePaths(all, known)
+	all = l.inCluster(ctx, api, all, known, around.tenants)
+	all, unrouted := around.routing.closePaths(all, known)
 	var objects []*kube.Object
 	for _, a := range all {
 		objects = append(objects, a.objects...)
 	}
 	api.Expect(ctx, objects)
-	var orphans, troubles []string
+	ctx = expectClasses(ctx, api, objects)
+	var orphans, troubles, waiting, free []string
 	sights := make([][]seen, len(all))
 	errs := make([]error, len(all))
 	var group sync.WaitGroup
@@ -115,6 +132,8 @@ func (l *Layer) observeWith(
 		}
 	})
 	group.Go(func() { troubles = l.repositoryTrouble(ctx) })
+	group.Go(func() { waiting = waitingVolumeWarnings(ctx, api, l.Estate) })
+	group.Go(func() { free = freeVolumeWarnings(ctx, api, l.Estate) })
 	var ingresses []edge.Ingress
 	var unlisted error
 	group.Go(func() { ingresses, unlisted = mislabelled(ctx, api, l.Estate) })
@@ -176,8 +195,7 @@ func (l *Layer) observeWith(
 		troubles = append(troubles, unserved...)
 	}
 	troubles = append(troubles, unknownKindWarnings(ctx, api, l.Estate, all)...)
-	troubles = append(troubles, waitingVolumeWarnings(ctx, api, l.Estate)...)
-	out.Warnings = slices.Concat(out.Warnings, orphans, troubles, freeVolumeWarnings(ctx, api, l.Estate))
+	out.Warnings = slices.Concat(out.Warnings, orphans, troubles, waiting, free)
 }
 
 // planConsequences adds to the step of an add-on what its changes do to claims and to pods.

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 
 	core "k8s.io/api/core/v1"
 	security "k8s.io/pod-security-admission/api"
@@ -56,18 +55,20 @@ func keepTenants(all []addOn, tenants []core.Namespace) []addOn {
 }
 
 // inCluster adapts the add-ons to the cluster: it corrects the scopes of their objects, and keeps the labels of
-// tenants' namespaces. It asks for both at the same time. If it returns an error, the result lacks only those labels.
+// tenants' namespaces.
 func (l *Layer) inCluster(
-	ctx context.Context, api *kube.Client, all []addOn, known inventories,
-) (_ []addOn, err error) {
-	var tenants []core.Namespace
-	var asked sync.WaitGroup
-	if l.Estate.Tenants != nil {
-		asked.Go(func() { tenants, err = tenantNamespaces(ctx, api) })
-	}
+	ctx context.Context, api *kube.Client, all []addOn, known inventories, tenants []core.Namespace,
+) []addOn {
 	all = l.withClusterScopes(ctx, api, all, known)
-	asked.Wait()
-	return keepTenants(withoutNamespacesOfLeftOut(all, known), tenants), err
+	return keepTenants(withoutNamespacesOfLeftOut(all, known), tenants)
+}
+
+// readTenants lists the namespaces of tenants, if the file has that section.
+func readTenants(ctx context.Context, api *kube.Client, e *estate.Estate) ([]core.Namespace, error) {
+	if e.Tenants == nil {
+		return nil, nil
+	}
+	return tenantNamespaces(ctx, api)
 }
 
 // TenantPods lists the pods of some namespaces that have not ended.

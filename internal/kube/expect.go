@@ -28,8 +28,14 @@ type listing struct {
 	whole bool // the list is complete, so an object that it lacks does not exist
 }
 
-// worthListing is how many objects make a list cheaper than a call for each.
-const worthListing = 32
+// worthListing reports whether a list is cheaper than a call for each of some objects of one kind. A cluster has few
+// admission policies of others, so fewer are enough for that.
+func worthListing(objects []*Object) bool {
+	if strings.HasPrefix(objects[0].GetKind(), "ValidatingAdmissionPolicy") {
+		return len(objects) >= 8
+	}
+	return len(objects) >= 32
+}
 
 // Expect says which objects Find will be asked for, so that it can list a kind of which it needs many. Find
 // then gives these as they were at that time. The lists end with ctx. No other call may run meanwhile.
@@ -55,7 +61,7 @@ func (c *Client) Expect(ctx context.Context, wanted []*Object) {
 	}
 	byKind := map[place][]*Object{}
 	for p, objects := range byNamespace {
-		if len(objects) >= worthListing {
+		if worthListing(objects) {
 			add(objects, false)
 			continue
 		}
@@ -63,7 +69,7 @@ func (c *Client) Expect(ctx context.Context, wanted []*Object) {
 		byKind[p] = append(byKind[p], objects...)
 	}
 	for _, objects := range byKind {
-		if len(objects) >= worthListing {
+		if worthListing(objects) {
 			add(objects, true)
 		}
 	}

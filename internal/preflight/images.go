@@ -20,7 +20,7 @@ const registryPatience = 10 * time.Second
 // checkAddOnImages asks the registries for the images of the built-in add-ons that the plan creates or changes. No
 // restore waits for a registry, and only the plan of a new cluster warns of one that does not answer.
 func checkAddOnImages(ctx context.Context, in Input) List {
-	if in.LookupEnv == nil || in.AddOnImages == nil || in.Restoring {
+	if in.LookupEnv == nil || in.AddOnImages == nil || in.Restoring || in.Plan.Empty() {
 		return nil
 	}
 
