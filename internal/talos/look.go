@@ -232,7 +232,7 @@ func (c *Cluster) look(ctx context.Context, s *sight) {
 		all.Go(func() { s.texts, s.err = session.Configurations(ctx) })
 	}
 	all.Go(func() { s.stage, stageErr = health.ReadStage(ctx, session) })
-	all.Go(func() { s.runs, runsErr = readRuns(ctx, session) })
+	all.Go(func() { s.runs, runsErr = surveyRuns(ctx, c, s.node, session) })
 	if s.node.Role == estate.RoleControlPlane {
 		all.Go(func() { server = health.APIServer(ctx, session, s.node) })
 	}

@@ -18,6 +18,7 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 )
@@ -36,16 +37,39 @@ type runs struct {
 	entries bootEntries // empty without an upgrade
 }
 
+// readRuns reads all of it.
 func readRuns(ctx context.Context, s *reach.Session) (runs, error) {
+	if s.Reader {
+		return readSystem(ctx, s)
+	}
+
+	awaitBoot := once.Start(func() (string, error) { return s.BootID(ctx) })
+	out, err := readSystem(ctx, s)
+	boot, bootErr := awaitBoot()
+	out.boot = boot
+	return out, cmp.Or(err, bootErr)
+}
+
+// surveyRuns is readRuns for a plan, which needs the boot only to judge an upgrade or a rollback.
+func surveyRuns(ctx context.Context, c *Cluster, n estate.Node, s *reach.Session) (runs, error) {
+	out, err := readSystem(ctx, s)
+	needsBoot := out.entries.Rollback != "" || c.outdated(n, out)
+	if err == nil && needsBoot && !s.Reader {
+		out.boot, err = s.BootID(ctx)
+	}
+	return out, err
+}
+
+// readSystem reads all but the boot.
+func readSystem(ctx context.Context, s *reach.Session) (runs, error) {
 	var out runs
-	var first, second, third, fourth error
+	var first, second, third error
 	var all sync.WaitGroup
 	all.Go(func() { out.talos, first = s.Version(ctx) })
 	var image runs
 	all.Go(func() { second = contents(ctx, s, &image) })
 	if !s.Reader {
-		all.Go(func() { out.boot, third = s.BootID(ctx) })
-		all.Go(func() { out.entries, _, fourth = readBootEntries(ctx, s) })
+		all.Go(func() { out.entries, _, third = readBootEntries(ctx, s) })
 	}
 	all.Go(func() {
 		volume, err := reach.ResourceOf[*block.VolumeStatus](ctx, s, constants.EphemeralPartitionLabel)
@@ -58,7 +82,7 @@ func readRuns(ctx context.Context, s *reach.Session) (runs, error) {
 	out.schematic = image.schematic
 	out.extensions = image.extensions
 	out.kernelArgs = image.kernelArgs
-	return out, cmp.Or(first, second, third, fourth)
+	return out, cmp.Or(first, second, third)
 }
 
 // pending lists, for plan, up and status, what the user has to complete. env is the path of the
