@@ -8,7 +8,6 @@ import (
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
-	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll/once"
@@ -132,18 +131,23 @@ func (l *Layer) readAhead(
 		return nil
 	}
 	defer api.Close()
-	first, stop := kube.OnConnection(ctx, func(ctx context.Context) {
+
+	ctx, cancel := context.WithCancel(ctx)
+	var discovering sync.WaitGroup
+	defer discovering.Wait()
+	defer cancel()
+	discovering.Go(func() {
 		all, _ := prepared()
 		askScopes(ctx, api, kindsOf(all, nil)) // the client keeps the answers
 	})
-	defer stop()
+
 	running := l.asRunning(cloud)
 	var known inventories
 	var around surroundings
 	var asking sync.WaitGroup
 	asking.Go(func() { around = readSurroundings(ctx, api, l.Estate) })
 	asking.Go(func() {
-		if known, err = readInventories(first, api); err == nil {
+		if known, err = readInventories(ctx, api); err == nil {
 			close(answered)
 		}
 	})

@@ -54,7 +54,7 @@ func New(server string, transport http.RoundTripper, limit time.Duration) (*Clie
 	config := rest.Config{Host: server, QPS: -1, WarningHandler: rest.NoWarnings{}}
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	c, err := rest.UnversionedRESTClientForConfigAndClient(&config,
-		&http.Client{Transport: trace.HTTP("kubernetes", transport)})
+		&http.Client{Transport: trace.HTTP("kubernetes", shareConnection(transport))})
 	return &Client{rest: c, limit: limit, transport: transport, calls: make(chan struct{}, AtOnce),
 		tries: make(chan struct{}, triesAtOnce)}, err
 }

@@ -7,6 +7,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/poll/once"
 	"bastide/internal/workload/spread"
 )
 
@@ -68,4 +69,26 @@ func (s dnsSpread) set(ctx context.Context, api *kube.Client) (changed *kube.Obj
 		return nil
 	}, func(time.Duration) error { return last })
 	return changed, err
+}
+
+// finder is Find of a client.
+type finder func(*kube.Object) (*kube.Object, error)
+
+// findingDNS returns a finder that begins to read CoreDNS now. In most clusters, no other object of Talos has images.
+func findingDNS(ctx context.Context, api *kube.Client) (_ finder, stop func()) {
+	dns := &kube.Object{}
+	dns.SetAPIVersion("apps/v1")
+	dns.SetKind("Deployment")
+	dns.SetNamespace(spread.DNS.Namespace)
+	dns.SetName(spread.DNS.Name)
+
+	ctx, stop = context.WithCancel(ctx)
+	await := once.Start(func() (*kube.Object, error) { return api.Find(ctx, dns) })
+
+	return func(o *kube.Object) (*kube.Object, error) {
+		if o.GetKind() == dns.GetKind() && o.GetNamespace() == dns.GetNamespace() && o.GetName() == dns.GetName() {
+			return await()
+		}
+		return api.Find(ctx, o)
+	}, stop
 }

@@ -77,9 +77,6 @@ func union(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
-// anyDeployment stands for the objects of Talos's manifests that have images.
-var anyDeployment = &kube.Object{Object: map[string]any{"apiVersion": "apps/v1", "kind": "Deployment"}}
-
 // manifestState is what the cluster says of its manifests.
 type manifestState struct {
 	noted  []string // the manifests that an earlier run noted as due
@@ -100,15 +97,10 @@ func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m man
 	var uncompared, dnsErr error
 	var comparing sync.WaitGroup
 	comparing.Go(func() { m.dns, dnsErr = dnsSpread{c}.plan(ctx, api) })
-	first := ctx
 	if compare && c.reader == nil { // it needs the configuration, and dry runs
-		var stop func()
 		comparing.Go(func() { m.behind, m.kept, uncompared = c.behindManifests(ctx, api, whole) })
-		// The comparison needs this group, and gets the error itself if it is not there by then.
-		first, stop = kube.OnConnection(ctx, func(ctx context.Context) { _, _ = api.URI(ctx, anyDeployment) })
-		defer stop()
 	}
-	m.noted, err = readDue(first, api)
+	m.noted, err = readDue(ctx, api)
 	comparing.Wait()
 	m.unread = cmp.Or(err, uncompared, dnsErr)
 	return m
@@ -229,6 +221,8 @@ func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (name
 func (c *Cluster) behindManifests(
 	ctx context.Context, api *kube.Client, whole bool,
 ) (behind, kept []string, err error) {
+	find, stop := findingDNS(ctx, api)
+	defer stop()
 	objects, err := c.manifests(ctx, c.source(), nil)
 	if !whole {
 		objects = slices.DeleteFunc(objects, func(o manifested) bool { return len(imagesIn(o.Object)) == 0 })
@@ -238,7 +232,7 @@ func (c *Cluster) behindManifests(
 	unread := make([]error, len(objects))
 	reach.Each(len(objects), reach.AtOnce, func(i int) {
 		if !whole {
-			lines[i], unread[i] = otherImage(ctx, api, objects[i])
+			lines[i], unread[i] = otherImage(find, objects[i])
 			if lines[i] == "" {
 				return
 			}
@@ -259,8 +253,8 @@ func (c *Cluster) behindManifests(
 
 // otherImage describes the first container of an object whose image is not that of its manifest; empty if there is
 // none.
-func otherImage(ctx context.Context, api *kube.Client, o manifested) (string, error) {
-	have, err := api.Find(ctx, o.Object)
+func otherImage(find finder, o manifested) (string, error) {
+	have, err := find(o.Object)
 	if err != nil || have == nil || !talosOwner.Owns(have) {
 		return "", err
 	}
