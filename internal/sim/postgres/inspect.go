@@ -4,7 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"bastide/internal/sim/hardware"
 )
@@ -31,14 +32,45 @@ func (s *Servers) inspect(id, what string, read func(context.Context, *engine) e
 	}
 }
 
+// ask returns the first value of each query's answer. It starts no psql, which would take longer than all queries.
+func (e *engine) ask(ctx context.Context, database, queries string) ([]string, error) {
+	config, err := pgconn.ParseConfig("sslmode=disable target_session_attrs=any")
+	if err != nil {
+		return nil, err
+	}
+	config.Host = e.dir
+	config.Port = uint16(e.port)
+	config.User = superuser
+	config.Database = database
+	config.Fallbacks = nil
+	config.RuntimeParams = nil
+
+	conn, err := pgconn.ConnectConfig(ctx, config)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = conn.Close(ctx) }()
+
+	results, err := conn.Exec(ctx, queries).ReadAll()
+	if err != nil {
+		return nil, err
+	}
+
+	var values []string
+	for _, result := range results {
+		values = append(values, string(result.Rows[0][0]))
+	}
+	return values, nil
+}
+
 // Sizes returns the bytes of each logical database.
 func (s *Servers) Sizes(id string) (sizes map[string]int64) {
 	s.inspect(id, "the sizes of databases", func(ctx context.Context, e *engine) error {
-		out, err := e.sql(ctx, "postgres", "SELECT json_object_agg(datname, pg_database_size(oid)) FROM pg_database;")
+		out, err := e.ask(ctx, "postgres", "SELECT json_object_agg(datname, pg_database_size(oid)) FROM pg_database;")
 		if err != nil {
 			return err
 		}
-		return json.Unmarshal([]byte(out), &sizes)
+		return json.Unmarshal([]byte(out[0]), &sizes)
 	})
 	return sizes
 }
@@ -66,11 +98,11 @@ func (s *Servers) CustomGrants(id string) (custom []hardware.DatabaseGrant) {
 		}
 
 		for database, query := range queries {
-			out, err := e.sql(ctx, database, query)
+			out, err := e.ask(ctx, database, query)
 			if err != nil {
 				return err
 			}
-			for i, differs := range strings.Fields(out) {
+			for i, differs := range out {
 				if differs == "t" {
 					custom = append(custom, grants[database][i])
 				}
