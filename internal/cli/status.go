@@ -161,7 +161,7 @@ func (a *app) printChanges(changes []string, r status.Reading) {
 	if !r.Failed() {
 		document = &r.Status
 	}
-	a.ui.Result("watch", withTime(time.Now(), changes), struct {
+	a.ui.Result("watch", withTime(time.Now(), changes)+ui.Mark(a.simulated.Load()), struct {
 		Problems []string          `json:"problems"`
 		Causes   []problem.Problem `json:"causes"`
 		Status   *ui.Status        `json:"status,omitempty"`
