@@ -39,6 +39,8 @@ type Config struct {
 	Network   netip.Prefix   // the estate's private network; nothing outside it is dialled
 	// KnownHosts is the file with host keys, ENV/.bastide/known_hosts.
 	KnownHosts string
+	// OnlyKnown makes Open refuse a gateway that has no host key in that file, instead of recording one.
+	OnlyKnown bool
 	// Issued is set if the address comes from a person's credentials, and not from Scaleway.
 	Issued *Issued
 	// Signers returns the keys to offer, in order. Each connection calls it, because an
@@ -90,6 +92,8 @@ func Open(ctx context.Context, cfg Config) (*Door, error) {
 	}
 	cfg = withDefaults(cfg)
 	d := &Door{cfg: cfg, hosts: &hostKeys{file: cfg.KnownHosts, id: cfg.GatewayID, notice: cfg.Notice}}
+	d.hosts.onlyKnown.Store(cfg.OnlyKnown)
+	defer d.hosts.onlyKnown.Store(false)
 	d.ctx, d.shut = context.WithCancelCause(ctx)
 	patience, cancel := context.WithTimeout(d.ctx, cfg.Patience)
 	defer cancel()

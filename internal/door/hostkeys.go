@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -35,6 +36,8 @@ type hostKeys struct {
 	// unkept is the first key if it could not be recorded. It counts until this process
 	// ends.
 	unkept ssh.PublicKey
+
+	onlyKnown atomic.Bool // see Config.OnlyKnown
 }
 
 type knownKey struct {
@@ -110,6 +113,10 @@ func (h *hostKeys) check(gateway netip.AddrPort, key ssh.PublicKey) error {
 			return h.refuse(gateway, k, key, fmt.Sprintf("it is %s, and %s was recorded",
 				ssh.FingerprintSHA256(key), ssh.FingerprintSHA256(k.key)))
 		}
+	}
+	if h.onlyKnown.Load() {
+		return outcome.CannotTell(fmt.Sprintf("the host key of the bastion at %s is no longer in %s", gateway, h.file),
+			"the file changed while this command ran", "run the command again")
 	}
 	if h.unkept != nil && bytes.Equal(h.unkept.Marshal(), key.Marshal()) {
 		return nil

@@ -1,9 +1,11 @@
 package door
 
 import (
+	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"golang.org/x/crypto/ssh"
@@ -45,5 +47,24 @@ func TestLastBastionNeedsAnAddressAndAGateway(t *testing.T) {
 		if got, found := LastBastion(file); got != want || found != want.Address.IsValid() {
 			t.Errorf("got %v and %t, want %v in\n%s", got, found, want, text)
 		}
+	}
+}
+
+// A rebuilt gateway takes the line of the one whose address it has. A door to the old one must not take it back.
+func TestADoorToTheLastBastionRecordsNoHostKey(t *testing.T) {
+	key := newKey(t)
+	cfg := config(t, startBastion(t, key), key)
+	_ = open(t, cfg).Close()
+	rebuilt, _ := LastBastion(cfg.KnownHosts)
+
+	cfg.OnlyKnown = true
+	_ = open(t, cfg).Close()
+
+	cfg.GatewayID = "former"
+	if d, err := Open(t.Context(), cfg); d != nil || !strings.Contains(fmt.Sprint(err), "is no longer in") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	if last, _ := LastBastion(cfg.KnownHosts); last != rebuilt {
+		t.Errorf("the file names %v, want %v", last, rebuilt)
 	}
 }

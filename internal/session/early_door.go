@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/door"
 	"bastide/internal/poll/once"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/secretref"
 )
 
@@ -24,6 +25,7 @@ type earlyDoor struct {
 	keys    *door.Keys // nil if there are none
 	signers chan func() ([]ssh.Signer, error)
 	used    bool          // by enter
+	giveUp  func()        // ends the opening
 	done    chan struct{} // closed when the following are set
 	opened  *door.Door
 	err     error
@@ -46,7 +48,9 @@ func (s *Session) headStart(ctx context.Context) (stop func()) {
 	var running sync.WaitGroup
 	early := s.newEarlyDoor()
 	if early != nil {
-		running.Go(func() { early.open(life) })
+		var opening context.Context
+		opening, early.giveUp = context.WithCancel(life)
+		running.Go(func() { early.open(opening) })
 	}
 
 	// An outage is left to the later readings, which know how long each command waits for it.
@@ -97,7 +101,7 @@ func (s *Session) newEarlyDoor() *earlyDoor {
 	if !known || s.opened != nil || s.Estate.Public() {
 		return nil
 	}
-	if mayBeSimulated := s.Getenv("SCW_API_URL") != ""; mayBeSimulated && !last.Address.Addr().IsLoopback() {
+	if !last.Address.Addr().IsLoopback() && api.NamesAnAPI(s.config.LookupEnv) {
 		return nil // a command in a simulated region must not contact a real bastion
 	}
 	if s.Estate.ShutsDoor() { // the bastion has to be opened first
@@ -113,6 +117,7 @@ func (s *Session) newEarlyDoor() *earlyDoor {
 			GatewayID:  last.GatewayID,
 			Network:    s.Estate.Network.CIDR.Prefix,
 			KnownHosts: s.knownHosts(),
+			OnlyKnown:  true,
 			Notice:     s.config.Notice,
 			Knock:      s.knock,
 			Losses:     &s.Interruptions,
@@ -155,12 +160,13 @@ func (early *earlyDoor) open(life context.Context) {
 func (s *Session) enter(ctx context.Context, config door.Config) (*door.Door, error) {
 	early := s.early
 	s.early = nil
-	if early == nil || config.Fresh {
+	if early == nil {
 		return openDoor(ctx, config)
 	}
 
 	sameBastion := early.config.Gateway == config.Gateway && early.config.GatewayID == config.GatewayID
-	if !sameBastion || time.Since(early.began) > earlyDoorLife {
+	if !sameBastion || config.Fresh || time.Since(early.began) > earlyDoorLife {
+		early.giveUp()
 		return openDoor(ctx, config)
 	}
 

@@ -84,6 +84,12 @@ func HasCredentials(lookup func(string) (string, bool)) (bool, error) {
 	return p.AccessKey != "" || p.SecretKey != "", err
 }
 
+// NamesAnAPI reports whether the settings name an API in place of Scaleway's, or cannot be read.
+func NamesAnAPI(lookup func(string) (string, bool)) bool {
+	p, err := (&Settings{lookup: lookup}).profile()
+	return p.APIURL != "" || err != nil
+}
+
 func (s *Settings) profile() (Profile, error) {
 	file, err := s.file()
 	if err != nil {
