@@ -3,6 +3,7 @@ package addons
 import (
 	"context"
 	"slices"
+	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -35,16 +36,18 @@ func builtInDefault(o *kube.Object) (classKind, bool) {
 }
 
 // expectClasses returns a context for comparing some objects. The lists of classes that this needs begin now, so that
-// they do not wait for the objects.
-func expectClasses(ctx context.Context, api *kube.Client, objects []*kube.Object) context.Context {
+// they do not wait for the objects. wait returns when they have ended.
+func expectClasses(ctx context.Context, api *kube.Client, objects []*kube.Object) (_ context.Context, wait func()) {
 	comparing := ctx
+	var listing sync.WaitGroup
 	for _, o := range objects {
 		if kind, needsList := builtInDefault(o); needsList {
-			await := once.Start(func() ([]*kube.Object, error) { return kind.list(ctx, api) })
+			await := once.Values(func() ([]*kube.Object, error) { return kind.list(ctx, api) })
+			listing.Go(func() { _, _ = await() })
 			comparing = context.WithValue(comparing, kind, await)
 		}
 	}
-	return comparing
+	return comparing, listing.Wait
 }
 
 // list returns the metadata of the cluster's classes.

@@ -113,7 +113,8 @@ func (l *Layer) observeWith(
 		objects = append(objects, a.objects...)
 	}
 	api.Expect(ctx, objects)
-	ctx = expectClasses(ctx, api, objects)
+	ctx, awaitClasses := expectClasses(ctx, api, objects)
+	defer awaitClasses()
 	var orphans, troubles, waiting, free []string
 	sights := make([][]seen, len(all))
 	errs := make([]error, len(all))

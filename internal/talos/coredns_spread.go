@@ -82,8 +82,12 @@ func findingDNS(ctx context.Context, api *kube.Client) (_ finder, stop func()) {
 	dns.SetNamespace(spread.DNS.Namespace)
 	dns.SetName(spread.DNS.Name)
 
-	ctx, stop = context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(ctx)
 	await := once.Start(func() (*kube.Object, error) { return api.Find(ctx, dns) })
+	stop = func() {
+		cancel()
+		_, _ = await()
+	}
 
 	return func(o *kube.Object) (*kube.Object, error) {
 		if o.GetKind() == dns.GetKind() && o.GetNamespace() == dns.GetNamespace() && o.GetName() == dns.GetName() {

@@ -53,11 +53,14 @@ func readRuns(ctx context.Context, s *reach.Session) (runs, error) {
 // surveyRuns is readRuns for a plan, which needs the boot only to judge an upgrade or a rollback.
 func surveyRuns(ctx context.Context, c *Cluster, n estate.Node, s *reach.Session) (runs, error) {
 	out, err := readSystem(ctx, s)
-	needsBoot := out.entries.Rollback != "" || c.outdated(n, out)
-	if err == nil && needsBoot && !s.Reader {
-		out.boot, err = s.BootID(ctx)
+	needsBoot := out.entries.Rollback != "" || (err == nil && c.outdated(n, out))
+	if !needsBoot || s.Reader {
+		return out, err
 	}
-	return out, err
+
+	boot, bootErr := s.BootID(ctx)
+	out.boot = boot
+	return out, cmp.Or(err, bootErr)
 }
 
 // readSystem reads all but the boot.

@@ -32,9 +32,12 @@ func (s *Servers) inspect(id, what string, read func(context.Context, *engine) e
 	}
 }
 
+// ownSettings override the user's variables for psql, which are meant for other databases.
+const ownSettings = "host=/ port=5432 target_session_attrs=any channel_binding=disable require_auth=''"
+
 // ask returns the first value of each query's answer. It starts no psql, which would take longer than all queries.
 func (e *engine) ask(ctx context.Context, database, queries string) ([]string, error) {
-	config, err := pgconn.ParseConfig("sslmode=disable target_session_attrs=any")
+	config, err := pgconn.ParseConfig(ownSettings)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +45,6 @@ func (e *engine) ask(ctx context.Context, database, queries string) ([]string, e
 	config.Port = uint16(e.port)
 	config.User = superuser
 	config.Database = database
-	config.Fallbacks = nil
 	config.RuntimeParams = nil
 
 	conn, err := pgconn.ConnectConfig(ctx, config)
