@@ -19,8 +19,8 @@ func (s *Servers) inspect(id, what string, read func(context.Context, *engine) e
 		return
 	}
 
-	one.work.Lock()
-	defer one.work.Unlock()
+	one.work.RLock()
+	defer one.work.RUnlock()
 	if one.engine == nil || !one.engine.runs() {
 		return
 	}

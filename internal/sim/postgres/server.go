@@ -29,7 +29,7 @@ type server struct {
 	open   map[place]net.Listener
 	conns  map[net.Conn]struct{}
 
-	work   sync.Mutex // held while the engine is started or changed
+	work   sync.RWMutex // held while the engine is started or changed
 	engine *engine
 }
 
