@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"bastide/internal/addons/profile"
-	"bastide/internal/addons/source"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll/once"
@@ -36,9 +35,7 @@ type earlyReading struct {
 // after Observe, or instead of it.
 func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struct{}) (stop func()) {
 	cloud = plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: maps.Clone(cloud.Unreachable)}
-	life, end := context.WithCancel(ctx)
-	l.downloaded = once.Value(func() error { return Download(life, l.Charts, l.Estate) })
-	ctx, cancel := context.WithCancel(life)
+	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	a := &earlyReading{
 		stop: func() {
@@ -49,35 +46,12 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 		done:     make(chan *reading, 1),
 	}
 	facts := once.Values(func() (profile.Facts, error) { return l.Facts(ctx, cloud) })
-	prepared := once.Values(func() ([]addOn, bool) {
-		l.downloadAhead(ctx, reached)
-		return l.prepare(facts)
-	})
+	prepared := once.Values(func() ([]addOn, bool) { return l.prepare(facts) })
 	running.Go(func() { l.askFacts(ctx, cloud, reached, facts) })
 	running.Go(func() { prepared() })
 	running.Go(func() { a.done <- l.readAhead(ctx, cloud, reached, a.answered, prepared) })
 	l.ahead = a
-	return func() {
-		end()
-		a.stop()
-		l.downloaded = nil
-	}
-}
-
-// downloadAhead gets the missing charts as soon as the nodes can be reached, unless the nodes have to tell first
-// whether the file means them. The later reading gets the error.
-func (l *Layer) downloadAhead(ctx context.Context, reached <-chan struct{}) {
-	missing := func(c source.Chart) bool { return !c.In(l.Estate.Dir) }
-	needsAll := l.Partial == nil && l.ForNodes == nil && l.Estate.FlannelAddons == nil
-	if !needsAll || !slices.ContainsFunc(Remote(l.Estate), missing) {
-		return
-	}
-
-	select {
-	case <-reached:
-		_ = l.downloaded()
-	case <-ctx.Done():
-	}
+	return a.stop
 }
 
 // prepare reads the keys and renders the charts, so that the process has them cached. It downloads nothing. whole is

@@ -56,11 +56,10 @@ type Layer struct {
 	// Wanted is set by Observe.
 	Wanted Wanted
 
-	ahead      *earlyReading // see Begin
-	downloaded func() error  // downloads the charts once, from Begin until its stop
-	starting   atomic.Int32  // how many rollouts wait for their programs
-	defined    sync.Map      // when each CustomResourceDefinition was changed, by its name
-	failed     sync.Map      // names of the add-ons whose last rollout failed
+	ahead    *earlyReading // see Begin
+	starting atomic.Int32  // how many rollouts wait for their programs
+	defined  sync.Map      // when each CustomResourceDefinition was changed, by its name
+	failed   sync.Map      // names of the add-ons whose last rollout failed
 
 	secondPlan    atomic.Bool
 	unobserved    atomic.Bool // the Kubernetes API did not answer
@@ -74,14 +73,6 @@ func (l *Layer) NeedsSecondPlan() bool { return l != nil && l.secondPlan.Load() 
 // Unobserved reports whether the Kubernetes API did not answer, so that the plan lacks the add-ons that have to go.
 func (l *Layer) Unobserved() bool { return l != nil && l.unobserved.Load() }
 
-// download gets the charts that are not there yet.
-func (l *Layer) download(ctx context.Context) error {
-	if l.downloaded != nil {
-		return l.downloaded()
-	}
-	return Download(ctx, l.Charts, l.Estate)
-}
-
 // read gives the add-ons with all that they need. It also downloads charts that are not there yet.
 func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 	if l.Partial != nil {
@@ -91,7 +82,7 @@ func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 	var failedDownload error
 	if l.ForNodes != nil && !l.Reader {
 		failedDownload = l.ForNodes.download(ctx, l.Charts, l.Estate)
-	} else if err := l.download(ctx); err != nil {
+	} else if err := Download(ctx, l.Charts, l.Estate); err != nil {
 		return nil, err
 	}
 	if l.Facts == nil {
