@@ -46,6 +46,7 @@ func readRuns(ctx context.Context, s *reach.Session) (runs, error) {
 	awaitBoot := once.Start(func() (string, error) { return s.BootID(ctx) })
 	out, err := readSystem(ctx, s)
 	boot, bootErr := awaitBoot()
+	// Callers use what was read, also after an error.
 	out.boot = boot
 	return out, cmp.Or(err, bootErr)
 }
@@ -59,6 +60,7 @@ func surveyRuns(ctx context.Context, c *Cluster, n estate.Node, s *reach.Session
 	}
 
 	boot, bootErr := s.BootID(ctx)
+	// Callers use what was read, also after an error.
 	out.boot = boot
 	return out, cmp.Or(err, bootErr)
 }
