@@ -42,14 +42,14 @@ func (h *Heartbeat) attach(t *text) {
 	h.live = t.o.Live
 }
 
-// Start lets the heartbeat run until stop is called.
+// Start lets the heartbeat run until stop is called, or until it has ended.
 func (h *Heartbeat) Start() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var ticking sync.WaitGroup
 	ticking.Go(func() {
 		ticker := time.NewTicker(redraw)
 		defer ticker.Stop()
-		for {
+		for !h.hasEnded() {
 			select {
 			case <-ctx.Done():
 				return
@@ -118,6 +118,18 @@ func (h *Heartbeat) EndAtFirstResult() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.daemon = true
+}
+
+// hasEnded reports whether the heartbeat stays silent for good, so that it need not wake the process any more.
+func (h *Heartbeat) hasEnded() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.daemon || h.printer == nil {
+		return false
+	}
+
+	_, hasResult := h.printer.lastOutput()
+	return hasResult
 }
 
 func (h *Heartbeat) tick() {

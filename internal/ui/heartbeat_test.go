@@ -85,6 +85,20 @@ func TestTheHeartbeatLeavesTheTerminalToOthers(t *testing.T) {
 	c.expect(t, time.Hour, "")
 }
 
+func TestADaemonsHeartbeatEndsOnlyWithItsFirstResult(t *testing.T) {
+	c := withStoppedClock(Options{})
+	c.heartbeat.EndAtFirstResult()
+	c.Notice("starting")
+	if c.heartbeat.hasEnded() {
+		t.Error("it has ended before the first result")
+	}
+
+	c.Result("round", "all is well", nil)
+	if !c.heartbeat.hasEnded() {
+		t.Error("it has not ended")
+	}
+}
+
 func TestALogGetsOneLineAMinute(t *testing.T) {
 	c := withStoppedClock(Options{})
 	defer c.heartbeat.Begin("reading the nodes")()
