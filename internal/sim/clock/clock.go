@@ -58,8 +58,19 @@ func (c Clock) Wait(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// UntilBeat returns the real time until the next multiple of a period. Periodic work that waits for it wakes the
-// process once for all nodes, and not once for each.
+// commonBeat is the grid on which all periods end that are at least as long.
+const commonBeat = 500 * time.Millisecond
+
+// UntilBeat returns the real time until the next multiple of a period, rounded up to the common beat. Periodic work
+// that waits for it wakes the process once for all nodes and kinds of work, and keeps its period on average.
 func UntilBeat(period time.Duration) time.Duration {
-	return period - time.Duration(time.Now().UnixNano())%period
+	return untilBeat(time.Duration(time.Now().UnixNano()), period)
+}
+
+func untilBeat(now, period time.Duration) time.Duration {
+	next := now - now%period + period
+	if late := next % commonBeat; late > 0 && period >= commonBeat {
+		next += commonBeat - late
+	}
+	return next - now
 }

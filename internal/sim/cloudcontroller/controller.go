@@ -20,6 +20,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/sim/clock"
 	"bastide/internal/sim/container"
 	"bastide/internal/sim/kube"
 )
@@ -119,8 +120,6 @@ func (c *controller) run(ctx context.Context) {
 		return
 	}
 	period := max(c.Clock.Scale(monitorPeriod), shortestPeriod)
-	tick := time.NewTicker(period)
-	defer tick.Stop()
 	for ctx.Err() == nil {
 		// The real program does both at once. In this order, a Service always sees the old address of a node.
 		for _, s := range c.services.All() {
@@ -133,7 +132,7 @@ func (c *controller) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-changed:
-		case <-tick.C:
+		case <-time.After(clock.UntilBeat(period)):
 		}
 	}
 }

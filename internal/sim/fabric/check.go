@@ -17,8 +17,17 @@ func (f *Fabric) ListenWithStatus(network string, addr netip.Addr, port int, sta
 	return l, err
 }
 
-// Check tells a health check what Dial would find, without the cost of a connection. If open is true, a listener of
-// this process takes the connection now, and status is its Status, if it has one. Otherwise only Dial can tell.
+// SetListening tells Check whether a child process is known to listen at a target of Serve.
+func (f *Fabric) SetListening(target string, listens bool) {
+	if listens {
+		f.listening.Store(target, Status(nil))
+	} else {
+		f.listening.Delete(target)
+	}
+}
+
+// Check tells a health check what Dial would find, without the cost of a connection. If open is true, a known
+// listener takes the connection now, and status is its Status, if it has one. Otherwise only Dial can tell.
 func (f *Fabric) Check(network string, from, to netip.Addr, port int) (status Status, open bool) {
 	a, b := host{network, from}, host{network, to}
 	f.mu.Lock()

@@ -36,3 +36,21 @@ func TestCheckAnswersOnlyWhileAConnectionWouldArrive(t *testing.T) {
 		})
 	}
 }
+
+func TestCheckAnswersForAProgramOnlyWhileItIsKnownToListen(t *testing.T) {
+	const network, port, target = "pn-1", 6443, "127.0.0.1:1"
+	from := netip.MustParseAddr("100.64.0.1")
+	to := netip.MustParseAddr("172.16.0.11")
+	f := New()
+	f.HostUp(network, to)
+	if err := f.Serve(network, to, port, target); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, listens := range []bool{false, true, false} {
+		f.SetListening(target, listens)
+		if status, open := f.Check(network, from, to, port); open != listens || status != nil {
+			t.Errorf("open is %v for a program of which listening is %v", open, listens)
+		}
+	}
+}

@@ -32,7 +32,7 @@ type Fabric struct {
 	router    Router   // nil without real nodes
 	moved     sync.Map // see listenHere
 	bound     sync.Map // see bind
-	listening sync.Map // the Status of each listener of this process, or a nil one, by loopback "ip:port"
+	listening sync.Map // the Status of each known listener, or a nil one, by loopback "ip:port"
 
 	silent map[netip.Addr][]net.Listener // see Silence
 }

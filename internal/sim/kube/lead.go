@@ -38,7 +38,7 @@ func (c *Client) Lead(ctx context.Context, e Election, work func(context.Context
 		if held != nil {
 			c.hold(ctx, e, held, work)
 		}
-		pause(ctx, e.Retry)
+		pause(ctx, clock.UntilBeat(e.Retry))
 	}
 }
 

@@ -79,11 +79,20 @@ func (n *node) etcdArgs() (*argSet, error) {
 	set.values["unsafe-no-fsync"] = []string{"true"}
 	// Peers come from this host's loopback address, which is in no certificate.
 	set.values["peer-skip-client-san-verification"] = []string{"true"}
-	// Several members share this host's few processors, so a late heartbeat means little.
-	set.def("heartbeat-interval", "200")
-	set.def("election-timeout", "2000")
+	calmElections(set)
 	set.def("logger", "zap")
 	return set, nil
+}
+
+// calmElections slows etcd's heartbeats and elections. Several members share this host's few processors, so a late
+// heartbeat means little, and the region relays each one. etcd checks the two flags against each other, so a user who
+// sets one gets the real default of the other.
+func calmElections(set *argSet) {
+	const heartbeat, election = "heartbeat-interval", "election-timeout"
+	if !set.user[heartbeat] && !set.user[election] {
+		set.def(heartbeat, "400")
+		set.def(election, "2000")
+	}
 }
 
 // etcdProxy is how the etcd process of one node reaches its peers' simulated

@@ -28,9 +28,17 @@ func (n *node) tend(ctx context.Context, c *child, is run, port int, health stri
 		c.stop(false)
 		return err
 	}
+
+	// While the probe passes, the load balancers' checks need no connection.
+	network := n.farm.opt.Fabric
+	target := netip.AddrPortFrom(n.loopback, uint16(port)).String()
+	defer network.SetListening(target, false)
+
 	for failures := 0; ; {
 		wait := 10 * time.Second
-		if err := probe(ctx); err == nil {
+		err := probe(ctx)
+		network.SetListening(target, err == nil)
+		if err == nil {
 			failures = 0
 			if !launched.IsZero() {
 				n.farm.opt.Clock.Held(is.name+" starts", launched)
@@ -46,6 +54,7 @@ func (n *node) tend(ctx context.Context, c *child, is run, port int, health stri
 		n.mu.Unlock()
 		if n.kubelet.runs() && n.podVersion(is.name) != is.version {
 			n.setPod(is.name, podState{})
+			network.SetListening(target, false)
 			c.stop(true)
 			return errStale
 		}
@@ -54,7 +63,7 @@ func (n *node) tend(ctx context.Context, c *child, is run, port int, health stri
 		if n.pod(is.name).ready {
 			wait = max(wait, time.Second)
 			if failures == 0 {
-				wait = clock.UntilBeat(wait)
+				wait = clock.UntilBeat(max(wait, shortestBeat))
 			}
 		}
 		t := time.NewTimer(wait)
