@@ -324,6 +324,9 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 	if cause := causeOfWait(ctx, r.api, have); cause != "" {
 		text += "; " + r.hidden(o, have).From(cause) + r.podSecurityAdvice(o, cause)
 	}
+	if silent := silentNodeOf(ctx, r.api, have); silent != "" {
+		text += "; " + silent
+	}
 	return r.waiting(ctx, text)
 }
 

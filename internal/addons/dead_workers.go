@@ -11,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
+	"bastide/internal/outcome/advice"
 )
 
 // readyWithoutDead reports whether the rollout can stop waiting for a workload that has a pod on a dead worker.
@@ -23,11 +25,33 @@ func (r *rollout) readyWithoutDead(ctx context.Context, have *kube.Object) (bool
 	return slices.ContainsFunc(pods, func(p core.Pod) bool { return slices.Contains(r.Abandoned, p.Spec.NodeName) }), err
 }
 
+// silentNodeOf names a node that has stopped reporting while a workload waits for a pod on it. It returns "" if there
+// is none, or if that cannot be read.
+func silentNodeOf(ctx context.Context, api *kube.Client, o *kube.Object) string {
+	if o.GetAPIVersion() != "apps/v1" {
+		return ""
+	}
+
+	pods, _ := podsOfWorkload(ctx, api, o)
+	for _, p := range pods {
+		if reason.Ready(p) || p.Spec.NodeName == "" {
+			continue
+		}
+
+		var node core.Node
+		if err := api.Get(ctx, "/api/v1/nodes/"+p.Spec.NodeName, &node); err == nil && kube.NodeOf(node).Silent {
+			return advice.Sayf("the node %s does not report to Kubernetes, and `%s` says what to do about that", node.Name,
+				advice.Bastide("status", advice.Env)).Text
+		}
+	}
+	return ""
+}
+
 func isReplicated(o *kube.Object) bool {
 	return o.GetAPIVersion() == "apps/v1" && o.GetKind() != "DaemonSet"
 }
 
-// podsOfWorkload lists the pods of a Deployment, a StatefulSet or a ReplicaSet.
+// podsOfWorkload lists the pods of a Deployment, a StatefulSet, a DaemonSet or a ReplicaSet.
 func podsOfWorkload(ctx context.Context, api *kube.Client, o *kube.Object) ([]core.Pod, error) {
 	var workload apps.ReplicaSet // the other kinds have the same selector
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &workload); err != nil {

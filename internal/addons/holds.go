@@ -2,6 +2,7 @@ package addons
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/kube"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -46,10 +48,14 @@ func (h Hold) State() string {
 
 // Advice says how to end the hold.
 func (h Hold) Advice() advice.Advice {
-	release := advice.Kubectl("-n", metav1.NamespaceSystem, "annotate", "configmap", holdsName, holdPrefix+h.AddOn+"-")
 	return advice.Sayf("first revert that add-on in the file, and then run `%s`; "+
 		"if the file's version is good, or the plan shows that only manual changes such as scaling still differ, "+
-		"end the hold with `%s`, and then run `%s`", advice.Up(), release, advice.Up())
+		"end the hold with `%s`, and then run `%s`", advice.Up(), releaseCommand(h.AddOn), advice.Up())
+}
+
+// releaseCommand returns the command that ends the hold of an add-on.
+func releaseCommand(addOn string) advice.Command {
+	return advice.Kubectl("-n", metav1.NamespaceSystem, "annotate", "configmap", holdsName, holdPrefix+addOn+"-")
 }
 
 func (h Hold) String() string { return h.State() + "; " + h.Advice().Text }
@@ -258,7 +264,34 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 			secrets = append(secrets, o)
 		}
 	}
-	return true, each(ctx, secrets, r.put)
+	if err := each(ctx, secrets, r.put); err != nil {
+		return true, err
+	}
+	return true, r.awaitHeld(ctx, sights)
+}
+
+// awaitHeld waits for the workloads of a held add-on, because a restore has stopped their pods.
+func (r *rollout) awaitHeld(ctx context.Context, sights []seen) error {
+	if restores := r.Partial != nil; !restores {
+		return nil
+	}
+
+	var workloads []*kube.Object
+	for n, o := range r.objects {
+		if sights[n].exists && o.GetAPIVersion() == "apps/v1" {
+			workloads = append(workloads, o)
+		}
+	}
+
+	err := r.await(ctx, workloads)
+	if err == nil || errors.Is(ctx.Err(), context.Canceled) {
+		return err
+	}
+
+	why, _ := outcome.Explain(err)
+	return outcome.Fail("the add-on "+r.name+" is held as it is in the backup, and has not become ready", why,
+		advice.Sayf("if that cause is temporary, run the command again; if the backup's version cannot run, "+
+			"correct the file, end the hold with `%s`, and then run the command again", releaseCommand(r.name))).Because(err)
 }
 
 func (r *rollout) endHold(ctx context.Context) error {

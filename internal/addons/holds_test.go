@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -16,6 +17,7 @@ import (
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/vault"
 )
@@ -122,6 +124,62 @@ func holdOfANewAddOn(b *bench) {
 	b.edit("kubectl-annotate", "/api/v1/namespaces/kube-system/configmaps/"+holdsName, `{"metadata":{"annotations":{"held.bastide/site":null}}}`)
 	b.did(b.up(), "jobs", "create jobs/newer-job")
 	b.says(fmt.Sprint(must(readInventories(b.t.Context(), b.api))(b.t).holds()), "[]")
+}
+
+func restoreAwaitsAHeldAddOn(b *bench) {
+	const web = "/apis/apps/v1/namespaces/awaited/deployments/web"
+	b.chart("shop", "awaited", deployment("web"), configMap("release", "1"))
+	b.up()
+	b.chart("shop", "awaited", deployment("web"), configMap("release", "2"), deployment("newer"))
+	b.hold("shop")
+	b.edit(horizontalScaler, web+"/status", `{"status":{"readyReplicas":0,"availableReplicas":0}}`)
+	b.did(b.applyUnplanned(), "") // up does not wait
+
+	b.facts = func(context.Context, plan.Known) (profile.Facts, error) { return profile.Facts{}, nil }
+	apply := func(ctx context.Context) error {
+		l, p, live := b.survey(b.t.Context())
+		l.Partial = &Partial{}
+		_, err := l.Apply(ctx, addOnsIn(p)["shop"], live)
+		return err
+	}
+
+	// The time of the step runs out.
+	late := &expiring{Context: b.t.Context(), done: make(chan struct{})}
+	b.said = func(string) { late.expire() }
+	why, do := outcome.Explain(apply(late))
+	b.says(why+do.Text, "is held as it is in the backup", "Deployment awaited/web is not ready", "held.bastide/shop-")
+
+	var waited string
+	b.said = func(text string) {
+		waited += text
+		b.finish(web)
+	}
+	succeed(b.t, apply(b.t.Context()))
+	b.says(waited, "Deployment awaited/web is not ready yet", "!newer")
+	b.says(b.heldInPlan(), "shop is held")
+
+	b.chart("shop", "awaited", deployment("web"), configMap("release", "1"))
+	b.up()
+	b.says(b.heldInPlan(), "!is held")
+}
+
+// expiring is a context whose deadline passes when the test says so.
+type expiring struct {
+	context.Context
+	done chan struct{}
+	once sync.Once
+}
+
+func (e *expiring) expire()               { e.once.Do(func() { close(e.done) }) }
+func (e *expiring) Done() <-chan struct{} { return e.done }
+
+func (e *expiring) Err() error {
+	select {
+	case <-e.done:
+		return context.DeadlineExceeded
+	default:
+		return nil
+	}
 }
 
 func holdOfARenamedAddOn(b *bench) {

@@ -40,6 +40,7 @@ func TestRollouts(t *testing.T) {
 		{"volumes: owners", retainsThroughOwners}, {"volumes: a restart", retainsBeforeARestart},
 		{"volumes: fewer replicas", retainsBeforeScalingDown}, {"spared objects", sparedObjectsGoWithTheNextUp},
 		{"holds: a revert", holdEndsWithARevert}, {"holds: a new add-on", holdOfANewAddOn}, {"admission starts", admissionIsStarting},
+		{"holds: a restore waits", restoreAwaitsAHeldAddOn}, {"a node dies", nodeDiesDuringARollout},
 		{"partial: nothing is pruned", unreadAddOnIsLeftAlone}, {"partial: claims", claimsOfAnUnreadAddOn},
 		{"a pod on an abandoned worker", abandonedPodIsNotAwaited},
 		{"holds: a renamed add-on", holdOfARenamedAddOn}, {"holds: subtle releases", subtleReleasesDiffer},
