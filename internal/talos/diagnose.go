@@ -16,7 +16,7 @@ import (
 
 // ControlPlane is what the cloud and etcd show of the control plane nodes, for their diagnosis.
 func (c *Cluster) ControlPlane(cloud plan.Live, h etcd.Health) diagnosis.State {
-	s := diagnosis.State{Unread: h.Unread}
+	s := diagnosis.State{Unread: h.Unread, AdmitsCaller: c.estate.Admin.AdmitCaller}
 	for _, n := range c.Reach.ControlPlaneNodes() {
 		member := h.Of(n.Name)
 		node := diagnosis.Node{Name: n.Name, Leader: member.Leader, Corrupt: slices.Contains(member.Alarms, quorum.Corrupt),

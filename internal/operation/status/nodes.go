@@ -123,8 +123,8 @@ func (j *judge) whyDown(server blueprint.Step) *finding {
 		silence = " does not report to Kubernetes"
 	}
 
-	f := down(problem.NodeSilent, silence+", although its server runs").run(serverCommand(server, live, "reboot"),
-		"restarts it")
+	f := down(problem.NodeSilent, silence+", although its server runs").
+		advise(diagnosis.RestartUnlessBooting(serverCommand(server, live, "reboot"), "it"))
 	if server.Kind == blueprint.KindServer && !server.Turns.Frozen {
 		replace := advice.Bastide("node", "replace", advice.Env, node)
 		f.Advice = f.Advice.And(advice.Sayf("if that does not help, run `%s`", replace))

@@ -148,7 +148,7 @@ func (s State) withoutData(nodes []string) problem.Problem {
 // silent is the problem of nodes that may have the newest data, and do not answer. Its sentence begins with because.
 func (s State) silent(because string) problem.Problem {
 	if !s.Has(Voting, Leaderless, Stopped, Starting, Empty) {
-		because = "no control plane node answers, so the cause may be on the way there, such as admin.cidrs: "
+		because = "no control plane node answers, so the cause may be on the way there, such as " + s.gate() + ": "
 	}
 	if s.Snapshots.Restoring != "" {
 		because = "a restore has not finished, and restarts nodes, so first wait some minutes and run it again: "
@@ -158,6 +158,14 @@ func (s State) silent(because string) problem.Problem {
 	do := s.restartOr(silent, newServers).
 		And(advice.Sayf("if the disks are broken too, give up their data with `%s`", restore(silent...)))
 	return found(problem.NodesSilent, silent, because+s.describe(Silent), do)
+}
+
+// gate names the setting that decides whether the caller reaches the nodes.
+func (s State) gate() string {
+	if s.AdmitsCaller {
+		return "a wrong --caller-address or admin.addressUrl"
+	}
+	return "admin.cidrs"
 }
 
 func found(cause problem.Cause, nodes []string, what string, do advice.Advice) problem.Problem {
@@ -175,8 +183,15 @@ func (s State) restartOr(nodes []string, otherwise advice.Command) advice.Advice
 	for _, name := range nodes {
 		restarts = append(restarts, s.node(name).Restart)
 	}
-	return advice.Run(advice.Sequence(restarts...), "restarts "+and(nodes)).
+	return RestartUnlessBooting(advice.Sequence(restarts...), and(nodes)).
 		And(advice.Sayf("if that does not help, run `%s`", otherwise))
+}
+
+// RestartUnlessBooting advises restarting silent servers. One that boots is silent too, and a restart could interrupt
+// its upgrade.
+func RestartUnlessBooting(restart advice.Command, whom string) advice.Advice {
+	return advice.Sayf("if a reboot or an upgrade has just begun, wait five minutes; otherwise %s",
+		advice.Run(restart, "restarts "+whom))
 }
 
 // readLogOr advises reading the log of a node's etcd, and a cure after that.

@@ -3,6 +3,8 @@ package diagnosis
 import (
 	"strings"
 	"testing"
+
+	"bastide/internal/outcome/advice"
 )
 
 func TestOutdatedSecretsAreNoReasonToGiveUpANode(t *testing.T) {
@@ -20,5 +22,20 @@ func TestOutdatedSecretsAreNoReasonToGiveUpANode(t *testing.T) {
 	state.Nodes = append(state.Nodes, Node{Name: "cp-2", Condition: Voting})
 	if do := Of(state).Advice.Text; do != d.Advice.Text {
 		t.Errorf("while a rotation is under way, the advice is %q", do)
+	}
+}
+
+func TestASilentNodeMayBeBootingOrShutOut(t *testing.T) {
+	state := State{Nodes: []Node{{Name: "cp-1", Condition: Silent, Restart: advice.Command{"scw", "reboot"}}}}
+	d := Of(state)
+	wait := strings.Index(d.Advice.Text, "wait")
+	restart := strings.Index(d.Advice.Text, "scw reboot")
+	if wait < 0 || restart < wait || d.Advice.Command.String() != "scw reboot" || !strings.Contains(d.What, "admin.cidrs") {
+		t.Errorf("the diagnosis is %+v", d)
+	}
+
+	state.AdmitsCaller = true
+	if what := Of(state).What; !strings.Contains(what, "--caller-address") {
+		t.Errorf("with admin.admitCaller, the problem is %q", what)
 	}
 }

@@ -22,6 +22,8 @@ type State struct {
 	Divided, Full problem.Problem
 	// Foreign lists the silent nodes whose certificate authority is not the one in the secrets bundle.
 	Foreign []string
+	// AdmitsCaller is admin.admitCaller. Only the words of a diagnosis depend on it.
+	AdmitsCaller bool
 }
 
 // Snapshots is what the bucket has. Only the words of a diagnosis depend on it, unless no node has data.
