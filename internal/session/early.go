@@ -21,7 +21,7 @@ type EarlyReading interface {
 // drops the reading, so a result always belongs to the survey that the caller gets.
 type Early[T any] struct {
 	Stage Stage
-	Read  func(context.Context, *Survey) T
+	Read  func(context.Context, *Survey) *T
 
 	cancel  func()
 	reached <-chan struct{} // closed when the reading may begin
@@ -33,7 +33,7 @@ func (e *Early[T]) begin(ctx context.Context, v *Survey, stage Stage) {
 	switch {
 	case stage != e.Stage:
 	case stage == WithAddOns:
-		e.result = new(e.Read(ctx, v))
+		e.result = e.Read(ctx, v)
 	default:
 		ctx, e.cancel = context.WithCancel(ctx)
 		e.reached = v.reached
@@ -42,7 +42,7 @@ func (e *Early[T]) begin(ctx context.Context, v *Survey, stage Stage) {
 			defer close(e.done)
 			select {
 			case <-v.reached:
-				e.result = new(e.Read(ctx, v))
+				e.result = e.Read(ctx, v)
 			case <-ctx.Done():
 			}
 		}()

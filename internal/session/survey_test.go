@@ -20,14 +20,14 @@ func TestASurveyComparesTheFileWithTheEstate(t *testing.T) {
 			}
 
 			same := func(_ context.Context, v *session.Survey) *session.Survey { return v }
-			withNodes := &session.Early[*session.Survey]{Stage: session.WithNodes, Read: same}
-			withAddOns := &session.Early[*session.Survey]{Stage: session.WithAddOns, Read: same}
+			withNodes := &session.Early[session.Survey]{Stage: session.WithNodes, Read: same}
+			withAddOns := &session.Early[session.Survey]{Stage: session.WithAddOns, Read: same}
 			v := w.survey(session.Request{Early: []session.EarlyReading{withNodes, withAddOns}})
 			defer withNodes.Stop()
 			w.wantBool("the plan is empty", v.Plan().Empty(), exists)
 			w.wantBool("etcd works", v.Etcd.Works(), exists)
 			w.wantBool("a reading begins with the nodes", withNodes.Result(context.Background()) != nil, exists)
-			w.wantBool("a reading begins with the add-ons", *withAddOns.Result(context.Background()) == v, true)
+			w.wantBool("a reading begins with the add-ons", withAddOns.Result(context.Background()) == v, true)
 			w.WantNo("throw-away", v.Plan().Notes...)
 			w.WantNo("autoscale", v.Plan().Notes...)
 			w.WantNo("staging-web-1", v.Plan().Pending...)

@@ -95,6 +95,8 @@ type Status struct {
 	dnsOutage *dnsOutage // nil if there is none
 	lossFacts lossreport.Facts
 	keyTrials []*keyTrial
+	keysAsked *int // how many API keys were known when they were tried
+	expiryErr error
 	usage     claimUsage
 	products  []problem.Problem // those that the file uses, and that could not be read
 
@@ -118,14 +120,13 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	ctx = addons.WithoutRepositoryNotice(ctx)
 
 	ahead := &earlyObjects{Stage: session.WithNodes,
-		Read: func(ctx context.Context, v *session.Survey) objects { return readObjects(ctx, clusterOf(v)) }}
+		Read: func(ctx context.Context, v *session.Survey) *objects { return new(readObjects(ctx, clusterOf(v))) }}
 	defer ahead.Stop()
-	early := &session.Early[earlyAnswers]{Stage: session.WithAddOns,
-		Read: func(ctx context.Context, v *session.Survey) earlyAnswers { return readEarly(ctx, s, v) }}
+	early := &session.Early[Status]{Stage: session.WithAddOns,
+		Read: func(ctx context.Context, v *session.Survey) *Status { return readEarly(ctx, s, v) }}
 
 	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForStatus,
 		Early: []session.EarlyReading{ahead, early}})
-	answers := *cmp.Or(early.Result(ctx), &earlyAnswers{})
 	// A survey of the wrong cluster comes with an error, which the status reports as a problem.
 	wrongCluster := v != nil && v.WrongCluster != nil
 	if err != nil && !wrongCluster {
@@ -145,19 +146,20 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 		return nil, err
 	}
 
-	st := &Status{Survey: v, ControlPlane: v.Etcd, Barred: team.Barred(s.Estate, s.Vault()), Incomplete: incomplete(v)}
+	begun := early.Result(ctx)
+	st := cmp.Or(begun, &Status{Survey: v})
+	st.ControlPlane = v.Etcd
+	st.Barred = team.Barred(s.Estate, s.Vault())
+	st.Incomplete = incomplete(v)
 	if v.Cluster != nil {
 		st.Off = v.Cluster.Off(v.Live)
 	}
 
 	var wg sync.WaitGroup
-	var keyErr, peopleErr error
+	var peopleErr error
 	if v.Inventory.HasServers() {
 		wg.Go(func() {
-			keys := answers.allKeys(ctx, s, v)
-			st.keyTrials = keys.trials
-			st.Expiries = keys.expiries
-			keyErr = keys.expiryErr
+			st.askAboutKeys(ctx, s)
 
 			var people []Expiry
 			people, st.OldConfigs, peopleErr = peopleExpiries(v.Team, s.Memory)
@@ -189,7 +191,7 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	})
 
 	if canAsk {
-		st.ask(ctx, s, ahead, answers)
+		st.ask(ctx, s, ahead, begun != nil)
 	}
 	wg.Wait()
 
@@ -206,7 +208,7 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	st.noteStoppedDestroy(ctx, s.Session)
 	noteUnreadKeys(ctx, s.Session, st)
 	st.noteUntriedKeys()
-	st.Fail(ExpiryProbe, keyErr)
+	st.Fail(ExpiryProbe, st.expiryErr)
 	st.Fail(peopleProbe, peopleErr)
 	if err := s.Memory.Unread(); err != nil && peopleErr == nil && s.Pod() == nil { // the pod has nobody's keys
 		st.Gaps = append(st.Gaps, st.BucketGap(teamProbe, err))
@@ -265,14 +267,8 @@ func (st *Status) noteUnreadBackups(snapshotsErr error) {
 }
 
 // ask queries the nodes, etcd, Kubernetes and the load balancer, unless they have already answered during the survey.
-func (st *Status) ask(ctx context.Context, s operation.Env, ahead *earlyObjects, early earlyAnswers) {
-	if early.nodes != nil {
-		st.Nodes = early.nodes.Nodes
-		st.Etcd = early.nodes.Etcd
-		st.Kubernetes = early.nodes.Kubernetes
-		st.Checks = early.nodes.Checks
-		st.Tight = early.nodes.Tight
-		st.usage = early.nodes.usage
+func (st *Status) ask(ctx context.Context, s operation.Env, ahead *earlyObjects, answered bool) {
+	if answered {
 		st.takeObjects(ctx, earlyOrNew(ctx, ahead.Result(ctx), clusterOf(st.Survey)))
 	} else {
 		st.askAll(ctx, s, ahead)

@@ -8,32 +8,25 @@ import (
 	"bastide/internal/session"
 )
 
-// earlyAnswers are read while a survey still compares the add-ons. That is done only if all nodes work.
-type earlyAnswers struct {
-	nodes *Status // what askNodes fills in; nil if nothing was read
-	keys  keyAnswers
-}
-
-func readEarly(ctx context.Context, s operation.Env, v *session.Survey) (early earlyAnswers) {
+// readEarly begins the status while a survey still compares the add-ons. It returns nil unless all nodes work.
+func readEarly(ctx context.Context, s operation.Env, v *session.Survey) *Status {
 	if !reachable(v) || v.WithoutTalos() {
-		return early
+		return nil
 	}
 
 	st := &Status{Survey: v, Off: v.Cluster.Off(v.Live)}
 	var allWell bool
 	st.Nodes, st.Etcd, st.Kubernetes, allWell = v.Cluster.Recall()
 	if !allWell {
-		return early
+		return nil
 	}
 
 	var asking sync.WaitGroup
-	asking.Go(func() { early.keys = askAboutKeys(ctx, s, v) })
+	asking.Go(func() { st.askAboutKeys(ctx, s) })
 	asking.Go(func() { st.usage = readUsage(ctx, st) })
 	st.askNodes(ctx, s, true)
 	asking.Wait()
-
-	early.nodes = st
-	return early
+	return st
 }
 
 // reachable reports whether there are nodes, and a way to them.
@@ -42,35 +35,20 @@ func reachable(v *session.Survey) bool {
 	return v.Cluster != nil && v.Inventory.HasServers() && hasWay && v.NoAccess == nil
 }
 
-// keyAnswers say whether the API keys work, and when they and other credentials expire.
-type keyAnswers struct {
-	known     int // how many keys of add-ons had been read
-	trials    []*keyTrial
-	expiries  []Expiry
-	expiryErr error
-}
-
-func askAboutKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAnswers {
-	k := keyAnswers{known: countKeys(s.Session)}
-
-	var trying sync.WaitGroup
-	trying.Go(func() { k.trials = tryKeys(ctx, s.Session, v.Cloud) })
-	k.expiries, k.expiryErr = expiries(ctx, s, v)
-	trying.Wait()
-	return k
-}
-
-// allKeys returns the answers for all API keys. It asks again if the early answers lack one.
-func (e earlyAnswers) allKeys(ctx context.Context, s operation.Env, v *session.Survey) keyAnswers {
-	if e.nodes != nil && e.keys.known == countKeys(s.Session) {
-		return e.keys
-	}
-	return askAboutKeys(ctx, s, v)
-}
-
-func countKeys(s *session.Session) (n int) {
+// askAboutKeys finds out whether the API keys work, and when they and other credentials expire. It asks again only if
+// the survey has read more keys since.
+func (st *Status) askAboutKeys(ctx context.Context, s operation.Env) {
+	known := 0
 	for range s.KeysRead {
-		n++
+		known++
 	}
-	return n
+	if st.keysAsked != nil && *st.keysAsked == known {
+		return
+	}
+
+	st.keysAsked = &known
+	var trying sync.WaitGroup
+	trying.Go(func() { st.keyTrials = tryKeys(ctx, s.Session, st.Survey.Cloud) })
+	st.Expiries, st.expiryErr = expiries(ctx, s, st.Survey)
+	trying.Wait()
 }

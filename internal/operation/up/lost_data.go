@@ -62,8 +62,8 @@ func (d *lostData) readBackups(ctx context.Context, awaitRestores restoresReadin
 	return nil
 }
 
-func readClaims(ctx context.Context, v *session.Survey) loss.Reading {
-	return loss.Read(ctx, v).WithVolumesChecked(ctx, v)
+func readClaims(ctx context.Context, v *session.Survey) *loss.Reading {
+	return new(loss.Read(ctx, v).WithVolumesChecked(ctx, v))
 }
 
 // readCluster returns the early reading, unless that has failed or the cluster is down.
