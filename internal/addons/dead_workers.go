@@ -33,13 +33,15 @@ func silentNodeOf(ctx context.Context, api *kube.Client, o *kube.Object) string 
 	}
 
 	pods, _ := podsOfWorkload(ctx, api, o)
-	for _, p := range pods {
-		if reason.Ready(p) || p.Spec.NodeName == "" {
-			continue
-		}
+	pods = slices.DeleteFunc(pods, func(p core.Pod) bool { return reason.Ready(p) || p.Spec.NodeName == "" })
+	if len(pods) == 0 {
+		return ""
+	}
 
-		var node core.Node
-		if err := api.Get(ctx, "/api/v1/nodes/"+p.Spec.NodeName, &node); err == nil && kube.NodeOf(node).Silent {
+	nodes, _ := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	for _, node := range nodes {
+		hasPod := slices.ContainsFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName == node.Name })
+		if hasPod && kube.NodeOf(node).Silent {
 			return advice.Sayf("the node %s does not report to Kubernetes, and `%s` says what to do about that", node.Name,
 				advice.Bastide("status", advice.Env)).Text
 		}

@@ -2,7 +2,6 @@ package addons
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/kube"
-	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -267,31 +265,7 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 	if err := each(ctx, secrets, r.put); err != nil {
 		return true, err
 	}
-	return true, r.awaitHeld(ctx, sights)
-}
-
-// awaitHeld waits for the workloads of a held add-on, because a restore has stopped their pods.
-func (r *rollout) awaitHeld(ctx context.Context, sights []seen) error {
-	if restores := r.Partial != nil; !restores {
-		return nil
-	}
-
-	var workloads []*kube.Object
-	for n, o := range r.objects {
-		if sights[n].exists && o.GetAPIVersion() == "apps/v1" {
-			workloads = append(workloads, o)
-		}
-	}
-
-	err := r.await(ctx, workloads)
-	if err == nil || errors.Is(ctx.Err(), context.Canceled) {
-		return err
-	}
-
-	why, _ := outcome.Explain(err)
-	return outcome.Fail("the add-on "+r.name+" is held as it is in the backup, and has not become ready", why,
-		advice.Sayf("if that cause is temporary, run the command again; if the backup's version cannot run, "+
-			"correct the file, end the hold with `%s`, and then run the command again", releaseCommand(r.name))).Because(err)
+	return true, r.awaitHeld(ctx)
 }
 
 func (r *rollout) endHold(ctx context.Context) error {

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
 )
 
@@ -130,17 +131,24 @@ func restoreAwaitsAHeldAddOn(b *bench) {
 	const web = "/apis/apps/v1/namespaces/awaited/deployments/web"
 	b.chart("shop", "awaited", deployment("web"), configMap("release", "1"))
 	b.up()
-	b.chart("shop", "awaited", deployment("web"), configMap("release", "2"), deployment("newer"))
+	b.chart("shop", "awaited", deployment("newer"), configMap("release", "2")) // the release renames it
 	b.hold("shop")
 	b.edit(horizontalScaler, web+"/status", `{"status":{"readyReplicas":0,"availableReplicas":0}}`)
 	b.did(b.applyUnplanned(), "") // up does not wait
 
 	b.facts = func(context.Context, plan.Known) (profile.Facts, error) { return profile.Facts{}, nil }
 	apply := func(ctx context.Context) error {
-		l, p, live := b.survey(b.t.Context())
+		l, _, live := b.survey(b.t.Context())
 		l.Partial = &Partial{}
-		_, err := l.Apply(ctx, addOnsIn(p)["shop"], live)
+		_, err := l.Apply(ctx, plan.Action{Step: blueprint.Step{Name: "shop"}}, live)
 		return err
+	}
+
+	statusInRestore := func() string {
+		l, _, live := b.survey(b.t.Context())
+		l.Partial = &Partial{}
+		l.observeHeldWorkloads(b.t.Context(), b.api, must(readInventories(b.t.Context(), b.api))(b.t), &live)
+		return live.Steps[blueprint.ID(blueprint.KindAddOn, "shop")].Status
 	}
 
 	// The time of the step runs out.
@@ -148,6 +156,8 @@ func restoreAwaitsAHeldAddOn(b *bench) {
 	b.said = func(string) { late.expire() }
 	why, do := outcome.Explain(apply(late))
 	b.says(why+do.Text, "is held as it is in the backup", "Deployment awaited/web is not ready", "held.bastide/shop-")
+	b.says(do.Command.String(), "restore", "--continue")
+	b.says(statusInRestore(), "not ready: Deployment awaited/web")
 
 	var waited string
 	b.said = func(text string) {
@@ -156,6 +166,7 @@ func restoreAwaitsAHeldAddOn(b *bench) {
 	}
 	succeed(b.t, apply(b.t.Context()))
 	b.says(waited, "Deployment awaited/web is not ready yet", "!newer")
+	b.says(statusInRestore(), "applied")
 	b.says(b.heldInPlan(), "shop is held")
 
 	b.chart("shop", "awaited", deployment("web"), configMap("release", "1"))

@@ -102,7 +102,7 @@ func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *ku
 // awaitsLeftOutStorage reports whether a workload has a pod that waits with a claim, while a restore leaves the storage
 // add-on out. Nothing in this run can repair the driver, and the result says so. After an error it reports false.
 func (r *rollout) awaitsLeftOutStorage(ctx context.Context, workload *kube.Object) bool {
-	leftOut := r.Partial != nil && findAddOn(r.all, estate.StorageName).missing != nil
+	leftOut := r.restores() && findAddOn(r.all, estate.StorageName).missing != nil
 	if !leftOut || !selectsPods(workload) {
 		return false
 	}

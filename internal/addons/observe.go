@@ -69,7 +69,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 // an API must not block the run.
 func (l *Layer) mayRevive(cluster plan.Observed) bool {
 	nodes, _ := cluster.Spec.(blueprint.KubernetesNodes)
-	return l.Partial != nil || len(nodes.Ready) < len(l.Estate.Nodes())
+	return l.restores() || len(nodes.Ready) < len(l.Estate.Nodes())
 }
 
 // observe adds what is in the cluster. An error is about all add-ons; what concerns one is in out.
@@ -189,6 +189,7 @@ func (l *Layer) observeWith(
 	out.Pending = append(out.Pending, l.afterUnfinishedDestroy(ctx, api, known, all)...)
 	l.review(ctx, api, all, known, out)
 	observeHolds(known, all, sights, out)
+	l.observeHeldWorkloads(ctx, api, known, out)
 	unread := guard.planTerminating(ctx, out.Steps, known)
 	troubles = append(troubles, unreadClaimWarnings("the pods that this plan ends", unread)...)
 	dropUnread(out)

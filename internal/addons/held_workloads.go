@@ -1,0 +1,85 @@
+package addons
+
+import (
+	"context"
+	"errors"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// A restore has stopped all pods, so it waits for those of held add-ons too. The file describes another release of
+// them, so only their inventories say which workloads to wait for.
+
+// restores reports whether the layer belongs to a restore.
+func (l *Layer) restores() bool { return l.Partial != nil }
+
+// workloads returns the existing workloads that an inventory lists.
+func (i inventory) workloads(ctx context.Context, api *kube.Client) (all []*kube.Object, _ error) {
+	for _, r := range i.objects {
+		if r.APIVersion != "apps/v1" {
+			continue
+		}
+
+		have, err := api.Find(ctx, r.object())
+		if err != nil {
+			return nil, err
+		}
+		if have != nil {
+			all = append(all, have)
+		}
+	}
+	return all, nil
+}
+
+// observeHeldWorkloads makes a continued restore wait for the held add-ons that are not ready yet.
+func (l *Layer) observeHeldWorkloads(ctx context.Context, api *kube.Client, known inventories, out *plan.Live) {
+	for name := range out.Held {
+		step, inFile := out.Steps[blueprint.ID(blueprint.KindAddOn, name)]
+		if !l.restores() || !inFile {
+			continue
+		}
+
+		workloads, err := known[name].workloads(ctx, api)
+		if err != nil {
+			out.Unreachable[step.Step] = err.Error()
+		}
+		for _, o := range workloads {
+			if waits := waitsFor(ctx, api, o); waits != "" && step.Settled {
+				step.Settled = false
+				step.Status = "not ready: " + refOf(o).String() + ": " + waits
+			}
+		}
+		out.Steps[step.Step] = step
+	}
+}
+
+// awaitHeld waits for the workloads of a held add-on, if this is a restore.
+func (r *rollout) awaitHeld(ctx context.Context) error {
+	if !r.restores() {
+		return nil
+	}
+
+	var workloads []*kube.Object
+	err := r.insist(ctx, inventoryOf(r.name), "was not compared", forReady, func(ctx context.Context) (err error) {
+		workloads, err = r.has.workloads(ctx, r.api)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	err = r.await(ctx, workloads)
+	if err == nil || errors.Is(ctx.Err(), context.Canceled) {
+		return err
+	}
+
+	why, _ := outcome.Explain(err)
+	resume := advice.Bastide("restore", advice.Env, "--continue")
+	return outcome.Fail("the add-on "+r.name+" is held as it is in the backup, and has not become ready", why,
+		advice.Sayf("if that cause is temporary, run `%s`; if the backup's version cannot run, first correct the file, "+
+			"and end the hold with `%s`", resume, releaseCommand(r.name))).Because(err)
+}
