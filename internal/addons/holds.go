@@ -46,7 +46,7 @@ func (h Hold) State() string {
 
 // Advice says how to end the hold.
 func (h Hold) Advice() advice.Advice {
-	return advice.Sayf("first revert that add-on in the file, and then run `%s`; "+
+	return advice.Sayf("first revert that add-on in the file to the backup's version, and then run `%s`; "+
 		"if the file's version is good, or the plan shows that only manual changes such as scaling still differ, "+
 		"end the hold with `%s`, and then run `%s`", advice.Up(), releaseCommand(h.AddOn), advice.Up())
 }
