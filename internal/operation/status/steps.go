@@ -179,11 +179,24 @@ func (j *judge) clusterSteps() {
 			f.What = a.Step.ID + ": it could not be read"
 			j.add(f, noKubernetes)
 		default: // pods wait for a node that is down, and some add-ons list the servers
+			j.unreadyAddOn(a)
 			j.addStep(a, f, when(unread, noKubernetes), when(a.Op == plan.Wait, j.anyNode),
 				when(a.Op == plan.Unknown && kind.Cluster(), j.anyDown),
 				when(a.Op == plan.Update && kind == blueprint.KindAddOn, j.anyGone))
 		}
 	}
+}
+
+// unreadyAddOn reports an add-on that differs from the file and is also down, as after a failed release. Its step
+// names only the difference.
+func (j *judge) unreadyAddOn(a plan.Action) {
+	live := j.Survey.Live.Steps[a.Step.ID]
+	if a.Step.Kind != blueprint.KindAddOn || a.Op != plan.Update || live.Settled {
+		return
+	}
+
+	waiting := plan.Action{Step: a.Step, Op: plan.Wait, Reason: "it is " + live.Status}
+	j.add(j.ofStep(waiting), j.api, j.stopped, j.anyNode)
 }
 
 // kubernetesNodes adds the finding for the step that lists the Nodes. If the survey could not reach the API, it returns

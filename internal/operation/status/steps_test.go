@@ -1,6 +1,7 @@
 package status
 
 import (
+	"strings"
 	"testing"
 
 	"bastide/internal/estate"
@@ -36,5 +37,18 @@ func TestAnAddOnThatUpCannotCureHasItsOwnAdvice(t *testing.T) {
 	j := &judge{Status: w.Status}
 	if got := j.ofStep(plan.Action{Step: step, Op: plan.Wait}).Advice.Text; got != "take it back" {
 		t.Errorf("the advice is %q", got)
+	}
+}
+
+func TestADifferenceDoesNotHideThatAnAddOnIsDown(t *testing.T) {
+	w := newWorld(t)
+	cilium := func(s blueprint.Step) bool { return s.Kind == blueprint.KindAddOn && s.Name == estate.CiliumName }
+	w.change(cilium, edited)
+	w.wantCauses("differs-from-file")
+
+	w.change(cilium, waits("not ready: Deployment web: Available: 0/1"))
+	s := w.wantCauses("step-waiting", "differs-from-file")
+	if text := printed(s, false); !strings.Contains(text, "it is not ready: Deployment web") {
+		t.Errorf("status prints:\n%s", text)
 	}
 }
