@@ -121,6 +121,11 @@ func addRules(ctx context.Context, c *Cloud, g *instance.SecurityGroup, missing 
 	if len(missing) == 0 {
 		return nil
 	}
+	return awaitRules(ctx, c, g)
+}
+
+// awaitRules waits until the changed rules of a group apply.
+func awaitRules(ctx context.Context, c *Cloud, g *instance.SecurityGroup) error {
 	return errOf(c.resources().WaitGroup(ctx, "security-group "+g.Name, g.ID, false))
 }
 
@@ -157,7 +162,15 @@ func (c *Cloud) Admitted() { c.admits.Store(true) }
 
 func (s groupSwitch) Shut(ctx context.Context) error {
 	return s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
-		return deleteRules(ctx, c, g, live, blueprint.OnDemand(c.estate))
+		opening := blueprint.OnDemand(c.estate)
+		if isShut := len(without(opening, rulesOf(live))) == len(opening); isShut {
+			return nil
+		}
+
+		if err := deleteRules(ctx, c, g, live, opening); err != nil {
+			return err
+		}
+		return awaitRules(ctx, c, g)
 	})
 }
 

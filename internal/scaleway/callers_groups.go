@@ -43,10 +43,14 @@ func (s *groupCallers) Remove(ctx context.Context, chosen func(netip.Addr) bool)
 	var mu sync.Mutex
 	var removed []netip.Addr
 	err := s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
-		for _, r := range slices.Backward(s.removable(g, rulesOf(live))) {
-			if !chosen(r.Range.Addr()) {
-				continue
-			}
+		rules := slices.DeleteFunc(s.removable(g, rulesOf(live)), func(r blueprint.Rule) bool {
+			return !chosen(r.Range.Addr())
+		})
+		if len(rules) == 0 {
+			return nil
+		}
+
+		for _, r := range slices.Backward(rules) {
 			if err := deleteRules(ctx, c, g, live, []blueprint.Rule{r}); err != nil {
 				return err
 			}
@@ -55,7 +59,7 @@ func (s *groupCallers) Remove(ctx context.Context, chosen func(netip.Addr) bool)
 			removed = append(removed, r.Range.Addr())
 			mu.Unlock()
 		}
-		return nil
+		return awaitRules(ctx, c, g)
 	})
 
 	slices.SortFunc(removed, netip.Addr.Compare)

@@ -1,6 +1,7 @@
 package scaleway_test
 
 import (
+	"net/netip"
 	"slices"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	"bastide/internal/estate"
+	"bastide/internal/scaleway"
 )
 
 // The new file drops the admin's address. Their rule for Talos's API stays only if it was there before.
@@ -27,6 +29,40 @@ func TestPreviewOfAdmitCallerLeavesTheGroupsAsTheyWere(t *testing.T) {
 
 			if after := w.ruleIDs(); !slices.Equal(after, before) {
 				t.Errorf("the groups had the rules %v, and now have %v", before, after)
+			}
+		})
+	}
+}
+
+// The next command would otherwise find the groups syncing, and its plan would not be empty.
+func TestACommandEndsOnlyWhenTheGroupsAreShut(t *testing.T) {
+	t.Parallel()
+	for name, admin := range map[string]func(*estate.Admin){
+		"ranges":  func(a *estate.Admin) { a.TalosAPI = estate.TalosAPIOnDemand },
+		"callers": func(a *estate.Admin) { *a = onlyCallers() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := publicEstate(0)
+			admin(&e.Admin)
+			w := newWorld(t, e)
+			w.mustUp()
+
+			if e.Admin.AdmitCaller {
+				callers := scaleway.NewCallers(w.cloud())
+				must(callers.Admit(w.Context(), netip.MustParseAddr("198.51.100.9")))(w)
+				must(callers.Remove(w.Context(), everyCaller))(w)
+			} else {
+				way := scaleway.NewSwitch(w.cloud())
+				w.did(way.Open(w.Context()))
+				w.did(way.Shut(w.Context()))
+			}
+
+			groups := must(instance.NewAPI(w.console()).ListSecurityGroups(&instance.ListSecurityGroupsRequest{}))(w)
+			for _, g := range groups.SecurityGroups {
+				if g.State != instance.SecurityGroupStateAvailable {
+					t.Errorf("the group %s is %s", g.Name, g.State)
+				}
 			}
 		})
 	}
