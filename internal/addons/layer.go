@@ -21,6 +21,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 )
 
 // Layer observes and applies add-ons.
@@ -56,10 +57,11 @@ type Layer struct {
 	// Wanted is set by Observe.
 	Wanted Wanted
 
-	ahead    *earlyReading // see Begin
-	starting atomic.Int32  // how many rollouts wait for their programs
-	defined  sync.Map      // when each CustomResourceDefinition was changed, by its name
-	failed   sync.Map      // names of the add-ons whose last rollout failed
+	ahead    *once.Task[*reading] // see Begin
+	answered atomic.Bool          // Kubernetes has answered that reading
+	starting atomic.Int32         // how many rollouts wait for their programs
+	defined  sync.Map             // when each CustomResourceDefinition was changed, by its name
+	failed   sync.Map             // names of the add-ons whose last rollout failed
 
 	secondPlan    atomic.Bool
 	unobserved    atomic.Bool // the Kubernetes API did not answer

@@ -3,7 +3,6 @@ package addons
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 
@@ -74,9 +73,8 @@ func kindsOf(all []addOn, known inventories) map[ref]bool {
 	return kinds
 }
 
-// askScopes asks the cluster which kinds are cluster-wide. A kind for which it gets no answer is left out.
-func askScopes(ctx context.Context, api *kube.Client, kinds map[ref]bool) scopes {
-	s := scopes{}
+// ask takes the scopes of these kinds from the cluster. A kind for which it gets no answer stays as it is.
+func (s scopes) ask(ctx context.Context, api *kube.Client, kinds map[ref]bool) {
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for kind := range kinds {
@@ -89,14 +87,13 @@ func askScopes(ctx context.Context, api *kube.Client, kinds map[ref]bool) scopes
 		})
 	}
 	asked.Wait()
-	return s
 }
 
 // withClusterScopes removes the namespace from the objects and inventory entries whose kind is cluster-wide in the
 // cluster. A kind whose scope cannot be read stays as it is, because its objects cannot be read or deleted either.
 func (l *Layer) withClusterScopes(ctx context.Context, api *kube.Client, all []addOn, known inventories) []addOn {
 	s := definedScopes(all)
-	maps.Copy(s, askScopes(ctx, api, kindsOf(all, known)))
+	s.ask(ctx, api, kindsOf(all, known))
 	for _, has := range known {
 		for i, r := range has.objects {
 			has.objects[i] = s.ref(r)

@@ -7,6 +7,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/session"
 	"bastide/internal/team"
 )
@@ -18,21 +19,17 @@ const OutdatedFlag = "allow-outdated"
 // so they never call Refuse.
 type BuildCheck struct {
 	session *session.Session
-	done    chan struct{}
-	found   team.Safeguards
-	err     error
+	await   func() (team.Safeguards, error)
 }
 
 // CheckBuild reads the estate's safeguards in the background. Without a session it checks nothing.
 func CheckBuild(ctx context.Context, s *session.Session) *BuildCheck {
-	c := &BuildCheck{session: s, done: make(chan struct{}), found: team.Safeguards{Level: team.SafeguardLevel}}
-	go func() {
-		defer close(c.done)
-		if s != nil && s.Estate.Complete() == nil {
-			c.found, c.err = s.Memory.Safeguards(ctx)
+	return &BuildCheck{session: s, await: once.Start(func() (team.Safeguards, error) {
+		if s == nil || s.Estate.Complete() != nil {
+			return team.Safeguards{Level: team.SafeguardLevel}, nil
 		}
-	}()
-	return c
+		return s.Memory.Safeguards(ctx)
+	})}
 }
 
 // Refuse returns an error if the build is outdated, or might be, unless the user allows that.
@@ -40,17 +37,17 @@ func (c *BuildCheck) Refuse(v *Survey, allowed bool) error {
 	const override = "add --" + OutdatedFlag + ", which may remove the safeguards of newer builds"
 	const unknown = "cannot tell whether this bastide is outdated"
 
-	<-c.done
+	found, err := c.await()
 	switch {
 	case allowed:
 		c.Warn()
-	case c.err != nil && v.Locked: // a plan needs no access to the bucket
-		return outcome.CannotTell(unknown, c.err.Error(), "run the command again; in an emergency, "+override).Because(c.err)
-	case c.err == nil && c.found.Damaged():
+	case err != nil && v.Locked: // a plan needs no access to the bucket
+		return outcome.CannotTell(unknown, err.Error(), "run the command again; in an emergency, "+override).Because(err)
+	case err == nil && found.Damaged():
 		return outcome.Refuse(unknown, team.SafeguardsRecord+" in the estate's bucket is damaged",
 			"make sure that you have the team's newest build, and "+override)
-	case c.found.NeedNewerBuild():
-		return outcome.Refuse("this bastide is too old to change "+v.Estate.Name, c.found.Outdated(),
+	case found.NeedNewerBuild():
+		return outcome.Refuse("this bastide is too old to change "+v.Estate.Name, found.Outdated(),
 			"update bastide; in an emergency, "+override)
 	}
 	return nil
@@ -58,11 +55,11 @@ func (c *BuildCheck) Refuse(v *Survey, allowed bool) error {
 
 // Warn tells the user if the build is known to be outdated, and reports whether it is.
 func (c *BuildCheck) Warn() bool {
-	<-c.done
-	if c.found.NeedNewerBuild() {
-		c.session.Warn([]string{"warning: " + c.found.Outdated()})
+	found, _ := c.await() // an unknown level is no reason to warn
+	if found.NeedNewerBuild() {
+		c.session.Warn([]string{"warning: " + found.Outdated()})
 	}
-	return c.found.NeedNewerBuild()
+	return found.NeedNewerBuild()
 }
 
 // SpareAddOns takes the add-ons out of an outdated build's plan, because newer safeguards may be among their objects.
@@ -74,8 +71,8 @@ func (c *BuildCheck) SpareAddOns(v *Survey) {
 
 // AddRaise lets a plan record this build's level after its steps, which give the maintenance pod this build.
 func (c *BuildCheck) AddRaise(v *Survey) {
-	<-c.done
-	if c.err != nil || c.found.Level >= team.SafeguardLevel {
+	found, err := c.await()
+	if err != nil || found.Level >= team.SafeguardLevel {
 		return
 	}
 

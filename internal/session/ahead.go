@@ -8,19 +8,20 @@ import (
 	"bastide/internal/talos/reach"
 )
 
-// reach signals that the way to the nodes is open. The reading of the add-ons waits for that, and never opens the door.
-func (v *Survey) reach() {
-	if v.arrive != nil {
-		v.arrive()
+// reach tells the early readings whether the way to the nodes is open. Only its first call counts.
+func (v *Survey) reach(open bool) {
+	select {
+	case v.way <- open:
+	default:
 	}
 }
 
-// afterEachDial wraps a dialer so that it calls note after each successful connection.
-func afterEachDial(dial reach.Dialer, note func()) reach.Dialer {
+// reaching wraps a dialer so that a connection to a node starts the early readings.
+func (v *Survey) reaching(dial reach.Dialer) reach.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if err == nil {
-			note()
+			v.reach(true)
 		}
 		return conn, err
 	}

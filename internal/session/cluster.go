@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"sync"
 	"time"
 
 	"bastide/internal/edge"
@@ -56,10 +55,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 		v.Continues = pod.Continues
 	}
 
-	v.reached = make(chan struct{})
-	v.arrive = sync.OnceFunc(func() { close(v.reached) })
-
-	v.Cluster, err = s.clusterWithDialer(afterEachDial(s.Dialer(ctx, v), v.arrive), v, bundle)
+	v.Cluster, err = s.NewCluster(ctx, v, bundle)
 	return err
 }
 
@@ -118,6 +114,15 @@ func (s *Session) Connect(ctx context.Context, v *Survey) error {
 	return nil
 }
 
+// LocateAndConnect returns a survey with the estate's addresses and the cluster layer. It contacts no node.
+func (s *Session) LocateAndConnect(ctx context.Context) (*Survey, error) {
+	v, _, err := s.Locate(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return v, s.Connect(ctx, v)
+}
+
 // Attach is like Connect, but also works if there is no way to the nodes.
 func (s *Session) Attach(ctx context.Context, v *Survey) error {
 	bundle, err := s.bundleOf(v)
@@ -137,15 +142,11 @@ func (s *Session) Attach(ctx context.Context, v *Survey) error {
 
 // NewCluster returns a cluster layer that uses the given bundle, which need not be the session's.
 func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
-	return s.clusterWithDialer(s.Dialer(ctx, v), v, bundle)
-}
-
-func (s *Session) clusterWithDialer(dial reach.Dialer, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
 	o := talos.Options{
 		Estate:   v.Estate,
 		Bundle:   bundle,
 		Graph:    v.Graph,
-		Dial:     dial,
+		Dial:     v.reaching(s.Dialer(ctx, v)),
 		Note:     s.config.Note,
 		Step:     s.config.Step,
 		Command:  v.Request.Command,

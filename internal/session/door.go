@@ -55,7 +55,7 @@ func (s *Session) Dialer(life context.Context, v *Survey) reach.Dialer {
 		if err != nil {
 			return nil, err
 		}
-		v.reach()
+		v.reach(true)
 		return d.DialContext(ctx, network, address)
 	}
 }

@@ -1,6 +1,10 @@
 package session
 
-import "context"
+import (
+	"context"
+
+	"bastide/internal/poll/once"
+)
 
 // Stage is a stage of a survey, during which its caller can read more.
 type Stage int
@@ -23,57 +27,37 @@ type Early[T any] struct {
 	Stage Stage
 	Read  func(context.Context, *Survey) *T
 
-	cancel  func()
-	reached <-chan struct{} // closed when the reading may begin
-	done    chan struct{}
-	result  *T
+	task *once.Task[*T] // nil until its stage begins
 }
 
 func (e *Early[T]) begin(ctx context.Context, v *Survey, stage Stage) {
-	switch {
-	case stage != e.Stage:
-	case stage == WithAddOns:
-		e.result = e.Read(ctx, v)
-	default:
-		ctx, e.cancel = context.WithCancel(ctx)
-		e.reached = v.reached
-		e.done = make(chan struct{})
-		go func() {
-			defer close(e.done)
-			select {
-			case <-v.reached:
-				e.result = e.Read(ctx, v)
-			case <-ctx.Done():
-			}
-		}()
+	if stage != e.Stage {
+		return
+	}
+
+	e.task = once.Go(ctx, func(ctx context.Context) *T {
+		if stage == WithNodes && !v.reached() {
+			return nil
+		}
+		return e.Read(ctx, v)
+	})
+	if stage == WithAddOns {
+		e.task.Wait()
 	}
 }
 
-// Result waits for the reading. It returns nil if that has not begun, or ctx ends first.
+// Result waits for the reading, and cancels it if ctx ends first. It returns nil if the reading has not begun.
 func (e *Early[T]) Result(ctx context.Context) *T {
-	if e.done == nil {
-		return e.result
-	}
-
-	select {
-	case <-e.reached:
-	default:
+	if e.task == nil {
 		return nil
 	}
 
-	select {
-	case <-e.done:
-		return e.result
-	case <-ctx.Done():
-		return nil
-	}
+	defer context.AfterFunc(ctx, e.task.Cancel)()
+	return e.task.Wait()
 }
 
 // Stop cancels the reading, waits for it, and drops its result.
 func (e *Early[T]) Stop() {
-	if e.done != nil {
-		e.cancel()
-		<-e.done
-	}
-	e.done, e.result = nil, nil
+	e.task.Stop()
+	e.task = nil
 }

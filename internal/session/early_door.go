@@ -24,11 +24,9 @@ type earlyDoor struct {
 	began   time.Time
 	keys    *door.Keys // nil if there are none
 	signers chan func() ([]ssh.Signer, error)
-	used    bool          // by enter
-	giveUp  func()        // ends the opening
-	done    chan struct{} // closed when the following are set
-	opened  *door.Door
-	err     error
+	used    bool // by enter
+	opening *once.Task[error]
+	opened  *door.Door // set when the opening has ended
 }
 
 // earlyDoorLife is how long an early door may be taken over. After that, too much of its time limit has passed.
@@ -44,17 +42,11 @@ func (s *Session) headStart(ctx context.Context) (stop func()) {
 		return func() {}
 	}
 
-	life, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	early := s.newEarlyDoor()
-	if early != nil {
-		var opening context.Context
-		opening, early.giveUp = context.WithCancel(life)
-		running.Go(func() { early.open(opening) })
-	}
+	early := s.beginEarlyDoor(ctx)
 
 	// An outage is left to the later readings, which know how long each command waits for it.
-	brief, endBrief := context.WithTimeout(life, headStartTimeout)
+	var running sync.WaitGroup
+	brief, cancel := context.WithTimeout(ctx, headStartTimeout)
 	if s.expectsCluster(ctx) {
 		if e := s.meant(); e.FlannelAddons == nil {
 			for program, name := range e.KeySecrets() {
@@ -65,14 +57,17 @@ func (s *Session) headStart(ctx context.Context) (stop func()) {
 	}
 
 	return func() {
-		endBrief()
 		cancel()
 		running.Wait()
+		if early == nil {
+			return
+		}
 
+		early.opening.Stop()
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.early = nil
-		if early != nil && !early.used && early.opened != nil {
+		if !early.used && early.opened != nil {
 			_ = early.opened.Close()
 		}
 	}
@@ -91,9 +86,9 @@ func (s *Session) expectsCluster(ctx context.Context) bool {
 
 func (s *Session) knownHosts() string { return filepath.Join(s.Estate.Dir, ".bastide", "known_hosts") }
 
-// newEarlyDoor prepares an early door. It returns nil if the door is already open, and before the first contact with a
+// beginEarlyDoor opens an early door. It returns nil if the door is already open, and before the first contact with a
 // bastion, which is left to a survey that needs the nodes.
-func (s *Session) newEarlyDoor() *earlyDoor {
+func (s *Session) beginEarlyDoor(ctx context.Context) *earlyDoor {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -111,7 +106,6 @@ func (s *Session) newEarlyDoor() *earlyDoor {
 	s.early = &earlyDoor{
 		began:   time.Now(),
 		signers: make(chan func() ([]ssh.Signer, error), 1),
-		done:    make(chan struct{}),
 		config: door.Config{
 			Gateway:    last.Address,
 			GatewayID:  last.GatewayID,
@@ -129,13 +123,12 @@ func (s *Session) newEarlyDoor() *earlyDoor {
 	}
 
 	s.early.keys = s.sshKeys
+	s.early.opening = once.Go(ctx, s.early.open)
 	return s.early
 }
 
 // open connects to the bastion. If the SSH keys need the user's help, it waits until enter provides them.
-func (early *earlyDoor) open(life context.Context) {
-	defer close(early.done)
-
+func (early *earlyDoor) open(life context.Context) (err error) {
 	awaitSigners := once.Value(func() func() ([]ssh.Signer, error) {
 		if early.keys != nil && early.keys.Silent() {
 			return early.keys.Signers
@@ -153,7 +146,8 @@ func (early *earlyDoor) open(life context.Context) {
 		signers := awaitSigners()
 		return signers()
 	}
-	early.opened, early.err = openDoor(life, config)
+	early.opened, err = openDoor(life, config)
+	return err
 }
 
 // enter takes over the early door if that leads to the same bastion, and otherwise opens one. The caller holds mu.
@@ -166,12 +160,12 @@ func (s *Session) enter(ctx context.Context, config door.Config) (*door.Door, er
 
 	sameBastion := early.config.Gateway == config.Gateway && early.config.GatewayID == config.GatewayID
 	if !sameBastion || config.Fresh || time.Since(early.began) > earlyDoorLife {
-		early.giveUp()
+		early.opening.Cancel()
 		return openDoor(ctx, config)
 	}
 
 	early.used = true
 	early.signers <- config.Signers
-	<-early.done // it ends with the survey, as ctx does
-	return early.opened, early.err
+	err := early.opening.Wait() // it ends with the survey, as ctx does
+	return early.opened, err
 }

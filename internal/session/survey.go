@@ -115,8 +115,8 @@ type Survey struct {
 	lookup     edge.Lookup // of external hosts
 	hostMemory func() (_ edge.Memory, writable bool)
 
-	reached chan struct{} // closed when the door is open, or after the first connection to a node
-	arrive  func()        // closes it
+	way     chan bool   // see reach
+	reached func() bool // waits for the door or a first connection; false if the nodes were read without either
 }
 
 // Plan compares the two.

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"bastide/internal/outcome/activity"
+	"bastide/internal/poll/once"
 )
 
 // errRestart ends an attempt whose reading of the file does not fit the cluster. The next one knows better.
@@ -65,6 +66,8 @@ func (a *surveyAttempt) run(ctx context.Context) error {
 		return err
 	}
 
+	v.way = make(chan bool, 1)
+	v.reached = once.Value(func() bool { return <-v.way })
 	v.AddOns = s.addOns(v)
 	if v.Cluster != nil && v.NoAccess == nil && v.Inventory.HasServers() && s.Pod() == nil {
 		defer v.AddOns.Begin(ctx, v.Live, v.reached)()
@@ -107,6 +110,7 @@ func (a *surveyAttempt) readCloud(ctx context.Context) error {
 
 func (a *surveyAttempt) readNodes(ctx context.Context) error {
 	s, v := a.session, a.survey
+	defer v.reach(false)
 	a.beginEarly(ctx, WithNodes)
 
 	err := s.surveyCluster(ctx, v)

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 	"bastide/internal/workload/spread"
@@ -114,12 +115,10 @@ func (c *Cluster) manifestsAhead(
 	if c.recovery != nil || upgrading(g) || !c.powered(cloud, c.source()) {
 		return func() (manifestState, bool) { return manifestState{}, false }
 	}
-	read := make(chan manifestState, 1)
-	go func() { read <- c.readManifests(ctx, true, false) }()
-	return func() (manifestState, bool) {
-		m := <-read
+	return once.Start(func() (manifestState, bool) {
+		m := c.readManifests(ctx, true, false)
 		return m, m.unread == nil
-	}
+	})
 }
 
 // observeManifests adds the step that renews manifests, if any are due.

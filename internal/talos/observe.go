@@ -14,6 +14,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
+	"bastide/internal/poll/once"
 	"bastide/internal/talos/reach"
 )
 
@@ -31,14 +32,13 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	looked := make(chan Seen, 1)
-	go func() { looked <- c.Look(ctx, cloud) }()
+	looking := once.Go(ctx, func(ctx context.Context) Seen { return c.Look(ctx, cloud) })
 	manifests := c.manifestsAhead(ctx, g, cloud)
 	warnings, err := c.complete(g, cloud)
 	if err != nil {
 		return plan.Live{Warnings: warnings}, err
 	}
-	seen := <-looked
+	seen := looking.Wait()
 	c.observed = seen
 	dead := deadWorkers(seen, c.recovery != nil)
 	c.silences.note(seen.sights, dead, c.Reach.Limits.Patience, c.recovery != nil)

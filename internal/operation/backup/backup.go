@@ -242,10 +242,7 @@ func (s *Bucket) take(
 
 // fetchSnapshot gets a snapshot from a member and checks it.
 func fetchSnapshot(ctx context.Context, s *session.Session, f *os.File) error {
-	v, _, err := s.Locate(ctx)
-	if err == nil {
-		err = s.Connect(ctx, v)
-	}
+	v, err := s.LocateAndConnect(ctx)
 	if err != nil {
 		return err
 	}

@@ -26,10 +26,7 @@ type resumer struct {
 
 // Resume returns the Applications that sync again. It waits for each answer of Argo CD until limit.
 func Resume(ctx context.Context, e operation.Env, limit time.Duration) ([]string, error) {
-	v, _, err := e.Locate(ctx)
-	if err == nil {
-		err = e.Connect(ctx, v)
-	}
+	v, err := e.LocateAndConnect(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -11,9 +11,9 @@ package guard
 
 import (
 	"context"
-	"sync"
 
 	"bastide/internal/plan"
+	"bastide/internal/poll/once"
 	"bastide/internal/session"
 	"bastide/internal/store"
 )
@@ -55,16 +55,13 @@ func (c Changes) Apply(ctx context.Context) error {
 
 // Ask compares the bucket with the file while the caller reads the estate. The function waits for the answer.
 func Ask(ctx context.Context, s *session.Session) func() (Changes, error) {
-	c := Changes{session: s}
-	var err error
-	var reading sync.WaitGroup
-	if s != nil && (s.Estate.Protected != nil || s.Estate.Store.DecidesPolicy()) {
-		reading.Go(func() { err = c.read(ctx) })
-	}
-	return func() (Changes, error) {
-		reading.Wait()
+	return once.Start(func() (c Changes, err error) {
+		c.session = s
+		if s != nil && (s.Estate.Protected != nil || s.Estate.Store.DecidesPolicy()) {
+			err = c.read(ctx)
+		}
 		return c, err
-	}
+	})
 }
 
 func (c *Changes) read(ctx context.Context) error {

@@ -55,11 +55,8 @@ func (r *databaseRestore) refuseEmptySuccessor(ctx context.Context, backups *Cat
 // lossIsAccepted reports whether the user has given up the data of a restore point. It is false if the cluster does not
 // answer.
 func (r *databaseRestore) lossIsAccepted(ctx context.Context, point string) bool {
-	v, _, err := r.env.Locate(ctx)
+	v, err := r.env.LocateAndConnect(ctx)
 	if err != nil {
-		return false
-	}
-	if err := r.env.Connect(ctx, v); err != nil {
 		return false
 	}
 

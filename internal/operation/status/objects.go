@@ -120,9 +120,6 @@ func (st *Status) takeObjects(ctx context.Context, o objects) {
 	st.checkUses(ctx, o.uses)
 }
 
-// earlyObjects are read while the survey still asks the nodes.
-type earlyObjects = session.Early[objects]
-
 // earlyOrNew returns an early reading. It reads again if there is none, or if it partly failed or found a DNS outage.
 func earlyOrNew(ctx context.Context, early *objects, c cluster) objects {
 	if early != nil && len(early.failed) == 0 && len(early.edge.Gaps.Failures()) == 0 && early.dns == nil {

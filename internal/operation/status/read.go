@@ -37,6 +37,7 @@ import (
 	"bastide/internal/operation/guard"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll/once"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
@@ -110,16 +111,13 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	}
 
 	// The bucket needs no survey, so it is read in the background.
-	var bucket bucketReading
-	earlyCtx, cancel := context.WithCancel(ctx)
-	defer bucket.running.Wait()
-	defer cancel()
-	bucket.begin(earlyCtx, s)
+	readingBucket := once.Go(ctx, func(ctx context.Context) bucketReading { return readBucket(ctx, s) })
+	defer readingBucket.Stop()
 
 	s.Memory.Refresh(ctx)
 	ctx = addons.WithoutRepositoryNotice(ctx)
 
-	ahead := &earlyObjects{Stage: session.WithNodes,
+	ahead := &session.Early[objects]{Stage: session.WithNodes,
 		Read: func(ctx context.Context, v *session.Survey) *objects { return new(readObjects(ctx, clusterOf(v))) }}
 	defer ahead.Stop()
 	early := &session.Early[Status]{Stage: session.WithAddOns,
@@ -146,8 +144,7 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 		return nil, err
 	}
 
-	begun := early.Result(ctx)
-	st := cmp.Or(begun, &Status{Survey: v})
+	st := cmp.Or(early.Result(ctx), &Status{Survey: v})
 	st.ControlPlane = v.Etcd
 	st.Barred = team.Barred(s.Estate, s.Vault())
 	st.Incomplete = incomplete(v)
@@ -178,7 +175,7 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	}
 
 	wg.Go(func() {
-		bucket.running.Wait()
+		bucket := readingBucket.Wait()
 		st.ControlPlane.Snapshots = snapshotsOf(bucket.snapshots, bucket.snapshotsErr, bucket.restores.Cluster)
 		st.ControlPlane.Snapshots.File = v.LeftByDestroy()
 		st.Restores = bucket.restores
@@ -191,10 +188,11 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	})
 
 	if canAsk {
-		st.ask(ctx, s, ahead, begun != nil)
+		st.ask(ctx, s, ahead)
 	}
 	wg.Wait()
 
+	bucket := readingBucket.Wait()
 	st.lossFacts.Emptied = bucket.emptied
 	st.lossFacts.Unread = bucket.emptiedErr
 	st.noteUnreadProducts(s.Session)
@@ -222,10 +220,8 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	return st, ctx.Err()
 }
 
-// bucketReading is what status reads from the estate's bucket. Wait for running before using the other fields.
+// bucketReading is what status reads from the estate's bucket.
 type bucketReading struct {
-	running sync.WaitGroup
-
 	snapshots    []store.Snapshot
 	snapshotsErr error
 	restores     restores.Record
@@ -237,18 +233,18 @@ type bucketReading struct {
 	guardsErr    error
 }
 
-// begin starts the reading, and returns at once.
-func (b *bucketReading) begin(ctx context.Context, s operation.Env) {
-	b.running.Go(func() {
-		b.snapshots, b.snapshotsErr = s.Snapshots(ctx)
-		if b.snapshotsErr != nil {
-			return
-		}
+// readBucket asks for all of it at the same time.
+func readBucket(ctx context.Context, s operation.Env) (b bucketReading) {
+	var reading sync.WaitGroup
+	reading.Go(func() { b.points = readPointRecords(ctx, s.Session) })
+	reading.Go(func() { b.emptied, b.emptiedErr = loss.ReadEmptied(ctx, s.Session) })
+	reading.Go(func() { b.guards, b.guardsErr = guard.Ask(ctx, s.Session)() })
+	if b.snapshots, b.snapshotsErr = s.Snapshots(ctx); b.snapshotsErr == nil {
 		b.restores, b.restoresErr = s.Restores(ctx)
-	})
-	b.running.Go(func() { b.points = readPointRecords(ctx, s.Session) })
-	b.running.Go(func() { b.emptied, b.emptiedErr = loss.ReadEmptied(ctx, s.Session) })
-	b.running.Go(func() { b.guards, b.guardsErr = guard.Ask(ctx, s.Session)() })
+	}
+
+	reading.Wait()
+	return b
 }
 
 // noteUnreadBackups lists the causes that a failed reading of the bucket may hide.
@@ -266,12 +262,31 @@ func (st *Status) noteUnreadBackups(snapshotsErr error) {
 	}
 }
 
-// ask queries the nodes, etcd, Kubernetes and the load balancer, unless they have already answered during the survey.
-func (st *Status) ask(ctx context.Context, s operation.Env, ahead *earlyObjects, answered bool) {
-	if answered {
-		st.takeObjects(ctx, earlyOrNew(ctx, ahead.Result(ctx), clusterOf(st.Survey)))
-	} else {
-		st.askAll(ctx, s, ahead)
+// ask queries the nodes, etcd, Kubernetes and the load balancer at the same time. If all of them work, readEarly has
+// asked them already, and only the objects of Kubernetes are left.
+func (st *Status) ask(ctx context.Context, s operation.Env, ahead *session.Early[objects]) {
+	v := st.Survey
+	answered := st.Etcd != nil
+	reading := once.Go(ctx, func(ctx context.Context) objects { return earlyOrNew(ctx, ahead.Result(ctx), clusterOf(v)) })
+	defer reading.Stop()
+
+	var nodes sync.WaitGroup
+	if !answered {
+		nodes.Go(func() { st.askNodes(ctx, s) })
+	}
+	if v.WithoutTalos() {
+		st.takeView()
+	} else if !answered {
+		st.Kubernetes, st.APIErr = v.Cluster.Reach.KubernetesNodes(ctx)
+	}
+	if st.APIErr != nil {
+		reading.Cancel()
+	}
+
+	st.takeObjects(ctx, reading.Wait())
+	nodes.Wait()
+	if !answered && st.APIErr == nil {
+		st.usage = readUsage(ctx, st)
 	}
 
 	st.Fail(usageProbe, st.usage.unread)
@@ -280,60 +295,29 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *earlyObjects,
 	}
 }
 
-// askAll queries all of them at the same time. It is needed if the cluster has a problem, or the user cannot use the
-// Talos API.
-func (st *Status) askAll(ctx context.Context, s operation.Env, ahead *earlyObjects) {
-	v := st.Survey
-	if v.WithoutTalos() {
-		st.takeView()
-	}
-
-	var nodes, others sync.WaitGroup
-	nodes.Go(func() { st.askNodes(ctx, s, false) })
-
-	var o objects
-	objectsCtx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	others.Go(func() { o = earlyOrNew(objectsCtx, ahead.Result(objectsCtx), clusterOf(v)) })
-	if !v.WithoutTalos() {
-		st.Kubernetes, st.APIErr = v.Cluster.Reach.KubernetesNodes(ctx)
-	}
-	if st.APIErr != nil {
-		cancel()
-	}
-	others.Wait()
-	st.takeObjects(objectsCtx, o)
-
-	nodes.Wait()
-	if st.APIErr == nil {
-		st.usage = readUsage(ctx, st)
-	}
-}
-
 // askNodes asks Talos and the load balancer.
-func (st *Status) askNodes(ctx context.Context, s operation.Env, recalled bool) {
+func (st *Status) askNodes(ctx context.Context, s operation.Env) {
 	var served []talos.Check
 	var balancer sync.WaitGroup
 	if !balancersUnread(st.Survey) {
 		balancer.Go(func() { served = s.Served(ctx, st.Survey, st.Off...) })
 	}
 	if !st.Survey.WithoutTalos() {
-		st.askTalos(ctx, recalled)
+		st.askTalos(ctx)
 	}
 
 	balancer.Wait()
 	st.Checks = append(st.Checks, served...)
 }
 
-// askTalos queries the nodes and etcd at the same time. recalled means that the status already contains the survey's
-// answers, so only the rest is read.
-func (st *Status) askTalos(ctx context.Context, recalled bool) {
+// askTalos queries the nodes and etcd at the same time, for what the status does not have from the survey.
+func (st *Status) askTalos(ctx context.Context) {
 	v := st.Survey
 	var wg sync.WaitGroup
 	defer wg.Wait()
 
 	wg.Go(func() { st.Checks = v.Cluster.VerifyUnchanged(ctx, v.Inventory.GatewayIP(), st.Off...) })
-	if !recalled {
+	if st.Etcd == nil {
 		wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
 		st.Etcd = new(v.Cluster.Etcd().Health(ctx, st.Off...))
 	}

@@ -24,7 +24,7 @@ func readEarly(ctx context.Context, s operation.Env, v *session.Survey) *Status 
 	var asking sync.WaitGroup
 	asking.Go(func() { st.askAboutKeys(ctx, s) })
 	asking.Go(func() { st.usage = readUsage(ctx, st) })
-	st.askNodes(ctx, s, true)
+	st.askNodes(ctx, s)
 	asking.Wait()
 	return st
 }

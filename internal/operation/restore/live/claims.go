@@ -69,10 +69,7 @@ func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestore
 		return none, err
 	}
 
-	if r.survey, _, err = e.Locate(ctx); err != nil {
-		return none, err
-	}
-	if err := e.Connect(ctx, r.survey); err != nil {
+	if r.survey, err = e.LocateAndConnect(ctx); err != nil {
 		return none, err
 	}
 

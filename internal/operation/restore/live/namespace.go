@@ -25,11 +25,8 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none namespace.
 		return none, err
 	}
 
-	v, _, err := e.Locate(ctx)
+	v, err := e.LocateAndConnect(ctx)
 	if err != nil {
-		return none, err
-	}
-	if err := e.Connect(ctx, v); err != nil {
 		return none, err
 	}
 
