@@ -38,6 +38,9 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 		v.Planned.Warnings = append(v.Planned.Warnings, "warning: "+w.Error())
 	}
 
+	if errors.Is(ctx.Err(), context.Canceled) { // the interrupted checks would look like obstacles
+		return plan.Plan{}, ctx.Err()
+	}
 	e.Show(v)
 	e.Warn(found.Warnings(refusal == nil))
 

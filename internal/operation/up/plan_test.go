@@ -1,6 +1,7 @@
 package up
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -21,6 +23,33 @@ func TestAPlanShowsAnUpgradeApartFromItsOwnSteps(t *testing.T) {
 			if p := w.plan(Options{}); !p.Empty() || (p.Upgrade != nil) != upgrades {
 				w.Errorf("%s: got %q and the upgrade %v, want no step, and an upgrade: %t", version, changesIn(p), p.Upgrade, upgrades)
 			}
+		}
+	})
+}
+
+// interruptAfter is a display that interrupts the command when an activity ends.
+type interruptAfter struct {
+	activity.Display
+	what   string
+	cancel func()
+}
+
+func (d interruptAfter) Begin(what string) (end func()) {
+	if what == d.what {
+		return d.cancel
+	}
+	return func() {}
+}
+
+func TestAPlanThatIsInterruptedInItsChecksShowsNothing(t *testing.T) {
+	withEstate(t, func(w world) {
+		ctx, cancel := context.WithCancel(w.Context())
+		defer cancel()
+		ctx = activity.With(ctx, interruptAfter{what: "reading the nodes", cancel: cancel})
+
+		p, err := Plan(ctx, w.Open(), "", Options{})
+		if !errors.Is(err, context.Canceled) || p.Estate != "" {
+			w.Errorf("got a plan for %q with the error %v, want only the interruption", p.Estate, err)
 		}
 	})
 }
