@@ -57,6 +57,35 @@ func (l *Layer) observeHeldWorkloads(ctx context.Context, api *kube.Client, know
 	}
 }
 
+// AwaitRemoved waits for the held add-ons that have left the file, because a restore has no step for them.
+func (l *Layer) AwaitRemoved(ctx context.Context, live plan.Live) error {
+	for _, h := range HoldsIn(live) {
+		step := blueprint.ID(blueprint.KindAddOn, h.AddOn)
+		if _, inFile := live.Steps[step]; inFile {
+			continue
+		}
+
+		if err := l.awaitRemoved(ctx, step, h.AddOn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *Layer) awaitRemoved(ctx context.Context, step, name string) error {
+	api, err := l.patient()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+
+	r := rollout{Layer: l, api: api, step: step, addOn: addOn{name: name}}
+	if err := r.begin(ctx); err != nil {
+		return err
+	}
+	return r.awaitHeld(ctx)
+}
+
 // awaitHeld waits for the workloads of a held add-on, if this is a restore.
 func (r *rollout) awaitHeld(ctx context.Context) error {
 	if !r.restores() {

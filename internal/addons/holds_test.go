@@ -174,6 +174,33 @@ func restoreAwaitsAHeldAddOn(b *bench) {
 	b.says(b.heldInPlan(), "!is held")
 }
 
+func restoreAwaitsARemovedAddOn(b *bench) {
+	const web = "/apis/apps/v1/namespaces/removed/deployments/web"
+	b.chart("shop", "removed", deployment("web"))
+	b.up()
+	b.drop("shop")
+	b.hold("shop")
+	b.edit(horizontalScaler, web+"/status", `{"status":{"readyReplicas":0,"availableReplicas":0}}`)
+
+	await := func(ctx context.Context) error {
+		l, _, live := b.survey(b.t.Context())
+		l.Partial = &Partial{}
+		return l.AwaitRemoved(ctx, live)
+	}
+
+	late := &expiring{Context: b.t.Context(), done: make(chan struct{})}
+	b.said = func(string) { late.expire() }
+	why, do := outcome.Explain(await(late))
+	b.says(why+do.Text, "Deployment removed/web is not ready", "held.bastide/shop-")
+
+	b.said = func(string) { b.finish(web) }
+	succeed(b.t, await(b.t.Context()))
+
+	b.chart("shop", "removed", deployment("web"))
+	b.up()
+	b.says(b.heldInPlan(), "!is held")
+}
+
 // expiring is a context whose deadline passes when the test says so.
 type expiring struct {
 	context.Context

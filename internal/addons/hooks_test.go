@@ -41,6 +41,7 @@ func TestRollouts(t *testing.T) {
 		{"volumes: fewer replicas", retainsBeforeScalingDown}, {"spared objects", sparedObjectsGoWithTheNextUp},
 		{"holds: a revert", holdEndsWithARevert}, {"holds: a new add-on", holdOfANewAddOn}, {"admission starts", admissionIsStarting},
 		{"holds: a restore waits", restoreAwaitsAHeldAddOn}, {"a node dies", nodeDiesDuringARollout},
+		{"holds: a restore waits for a removed add-on", restoreAwaitsARemovedAddOn},
 		{"partial: nothing is pruned", unreadAddOnIsLeftAlone}, {"partial: claims", claimsOfAnUnreadAddOn},
 		{"a pod on an abandoned worker", abandonedPodIsNotAwaited},
 		{"holds: a renamed add-on", holdOfARenamedAddOn}, {"holds: subtle releases", subtleReleasesDiffer},

@@ -63,6 +63,7 @@ type Target interface {
 	SetAside(ctx context.Context, v *operation.Survey, node string) error
 	// Bucket returns the place of the record of restores.
 	Bucket() (restores.Bucket, error)
+	// Prove waits for the held add-ons that have no step, and checks that each control plane node has the data.
 	Prove(context.Context, *operation.Survey) error
 	TakeSnapshot(context.Context) error
 	// OpenPoint returns the stores and the etcd snapshot of a restore point. The stores only read the entry.
@@ -293,6 +294,10 @@ func (cluster) Token() string { return rand.Text() }
 func (c cluster) Bucket() (restores.Bucket, error) { return c.Store() }
 
 func (c cluster) Prove(ctx context.Context, v *operation.Survey) error {
+	if err := v.AddOns.AwaitRemoved(ctx, v.Live); err != nil {
+		return err
+	}
+
 	defer activity.Begin(ctx, "checking that each control plane node has the data")()
 	return v.Cluster.ProveRestore(ctx, time.Now())
 }
