@@ -161,17 +161,20 @@ func (c *Cloud) addRule(ctx context.Context, group string, r blueprint.Rule) err
 func (c *Cloud) Admitted() { c.admits.Store(true) }
 
 func (s groupSwitch) Shut(ctx context.Context) error {
-	return s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
+	var changed changedGroups
+	err := s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
 		opening := blueprint.OnDemand(c.estate)
 		if isShut := len(without(opening, rulesOf(live))) == len(opening); isShut {
 			return nil
 		}
 
-		if err := deleteRules(ctx, c, g, live, opening); err != nil {
-			return err
-		}
-		return awaitRules(ctx, c, g)
+		changed.add(c, g)
+		return deleteRules(ctx, c, g, live, opening)
 	})
+	if err != nil {
+		return err
+	}
+	return changed.await(ctx)
 }
 
 // deleteRules deletes those of a group's live rules that are unwanted.

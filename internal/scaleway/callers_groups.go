@@ -42,6 +42,7 @@ func (s *groupCallers) Admit(ctx context.Context, address netip.Addr) (bool, err
 func (s *groupCallers) Remove(ctx context.Context, chosen func(netip.Addr) bool) ([]netip.Addr, error) {
 	var mu sync.Mutex
 	var removed []netip.Addr
+	var changed changedGroups
 	err := s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
 		rules := slices.DeleteFunc(s.removable(g, rulesOf(live)), func(r blueprint.Rule) bool {
 			return !chosen(r.Range.Addr())
@@ -59,8 +60,10 @@ func (s *groupCallers) Remove(ctx context.Context, chosen func(netip.Addr) bool)
 			removed = append(removed, r.Range.Addr())
 			mu.Unlock()
 		}
-		return awaitRules(ctx, c, g)
+		changed.add(c, g)
+		return nil
 	})
+	_ = changed.await(ctx) // an error would keep the ranges of admins open, and the next plan shows a group that has failed
 
 	slices.SortFunc(removed, netip.Addr.Compare)
 	return slices.Compact(removed), err

@@ -1,8 +1,13 @@
 package scaleway_test
 
 import (
+	"io"
+	"net/http"
 	"net/netip"
+	"path"
 	"slices"
+	"strings"
+	"sync"
 	"testing"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -65,6 +70,42 @@ func TestACommandEndsOnlyWhenTheGroupsAreShut(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestAGroupThatDoesNotSyncKeepsNoOtherZoneOpen(t *testing.T) {
+	t.Parallel()
+	e := publicEstate(0)
+	e.Admin.TalosAPI = estate.TalosAPIOnDemand
+	w := newSpreadWorld(t, e)
+	w.mustUp()
+	before := w.ruleIDs()
+	w.did(scaleway.NewSwitch(w.cloud()).Open(w.Context()))
+
+	var mu sync.Mutex
+	shutZones := map[string]bool{}
+	failSync := func(next http.RoundTripper) http.RoundTripper {
+		return transport(func(req *http.Request) (*http.Response, error) {
+			if req.Method == http.MethodDelete {
+				mu.Lock()
+				defer mu.Unlock()
+				shutZones[strings.Split(req.URL.Path, "/")[4]] = true
+			}
+			if req.Method != http.MethodGet || path.Base(path.Dir(req.URL.Path)) != "security_groups" {
+				return next.RoundTrip(req)
+			}
+
+			return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}},
+				Body: io.NopCloser(strings.NewReader(`{"security_group": {"id": "` + path.Base(req.URL.Path) + `", "state": "syncing_error"}}`))}, nil
+		})
+	}
+
+	err := scaleway.NewSwitch(w.cloud(failSync)).Shut(w.Context())
+	if err == nil || !strings.Contains(err.Error(), "could not apply it") {
+		t.Errorf("got %v, want an error about the group", err)
+	}
+	if len(shutZones) != 3 || !slices.Equal(w.ruleIDs(), before) {
+		t.Errorf("rules were deleted in %v, want all three zones to be shut", shutZones)
 	}
 }
 
