@@ -3,6 +3,7 @@ package addons
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -57,30 +58,21 @@ func (l *Layer) observeHeldWorkloads(ctx context.Context, api *kube.Client, know
 	}
 }
 
-// AwaitRemoved waits for the held add-ons that have left the file, because a restore has no step for them.
-func (l *Layer) AwaitRemoved(ctx context.Context, live plan.Live) error {
-	for _, h := range HoldsIn(live) {
-		step := blueprint.ID(blueprint.KindAddOn, h.AddOn)
-		if _, inFile := live.Steps[step]; inFile {
-			continue
-		}
-
-		if err := l.awaitRemoved(ctx, step, h.AddOn); err != nil {
-			return err
-		}
-	}
-	return nil
+// InFile reports whether the file had an add-on when the layer last observed.
+func (l *Layer) InFile(name string) bool {
+	return slices.ContainsFunc(l.Wanted.all, func(a addOn) bool { return a.name == name })
 }
 
-func (l *Layer) awaitRemoved(ctx context.Context, step, name string) error {
+// AwaitRemoved waits for a held add-on that has left the file, because a restore has no step for it.
+func (l *Layer) AwaitRemoved(ctx context.Context, name string) error {
 	api, err := l.patient()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
 
-	r := rollout{Layer: l, api: api, step: step, addOn: addOn{name: name}}
-	if err := r.begin(ctx); err != nil {
+	r := rollout{Layer: l, api: api, step: blueprint.ID(blueprint.KindAddOn, name), addOn: addOn{name: name}, all: l.Wanted.all}
+	if err := r.begin(ctx); err != nil || r.has.withArgoCD() {
 		return err
 	}
 	return r.awaitHeld(ctx)

@@ -183,9 +183,10 @@ func restoreAwaitsARemovedAddOn(b *bench) {
 	b.edit(horizontalScaler, web+"/status", `{"status":{"readyReplicas":0,"availableReplicas":0}}`)
 
 	await := func(ctx context.Context) error {
-		l, _, live := b.survey(b.t.Context())
+		l, _, _ := b.survey(b.t.Context())
 		l.Partial = &Partial{}
-		return l.AwaitRemoved(ctx, live)
+		b.says(fmt.Sprint(l.InFile("shop")), "false")
+		return l.AwaitRemoved(ctx, "shop")
 	}
 
 	late := &expiring{Context: b.t.Context(), done: make(chan struct{})}

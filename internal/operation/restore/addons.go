@@ -9,7 +9,9 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/restore/reconcile"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/snapshot"
 )
@@ -152,4 +154,22 @@ func (c cluster) ReadHolds(ctx context.Context, v *operation.Survey) []addons.Ho
 		c.Notice("not checked: which add-ons are held (status also shows this): " + err.Error())
 	}
 	return holds
+}
+
+func (c cluster) AwaitRemoved(ctx context.Context, v *operation.Survey) error {
+	removed := slices.DeleteFunc(c.ReadHolds(ctx, v), func(h addons.Hold) bool { return v.AddOns.InFile(h.AddOn) })
+	if len(removed) == 0 {
+		return nil
+	}
+
+	defer activity.Begin(ctx, "waiting for the held add-ons that have left the file")()
+	stop := reconcile.New(v.Survey, c.Notice).Start(ctx) // their volumes may have to move
+	defer stop()
+
+	for _, h := range removed {
+		if err := v.AddOns.AwaitRemoved(ctx, h.AddOn); err != nil {
+			return err
+		}
+	}
+	return nil
 }

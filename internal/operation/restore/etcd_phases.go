@@ -233,6 +233,10 @@ func (r *restore) beforeEtcdStarts(ctx context.Context, v *operation.Survey) err
 // readBack compares the cluster with Scaleway. It is the last work under the lock, which it needs to detach a volume.
 // finish reports what it finds, so that the user also gets the result with the undo command.
 func (r *restore) readBack(ctx context.Context, v *operation.Survey) error {
+	if err := r.target.AwaitRemoved(ctx, v); err != nil {
+		return err
+	}
+
 	r.mismatchErr, r.readBackErr = r.target.ReadBack(ctx, v)
 	return ctx.Err()
 }

@@ -386,6 +386,10 @@ func (m *model) WriteHolds(_ *Data, holds []addons.Hold) error {
 	return nil
 }
 
+func (m *model) AwaitRemoved(ctx context.Context, _ *operation.Survey) error {
+	return ctx.Err()
+}
+
 func (m *model) ReadHolds(context.Context, *operation.Survey) []addons.Hold { return m.holds }
 
 func (*model) Unclaimed(context.Context, *operation.Survey, *Data, time.Time) ([]UnclaimedVolume, error) {

@@ -49,6 +49,8 @@ type Target interface {
 	// WriteHolds replaces the holds in prepared data, and ReadHolds returns those of the running cluster.
 	WriteHolds(*Data, []addons.Hold) error
 	ReadHolds(context.Context, *operation.Survey) []addons.Hold
+	// AwaitRemoved waits for the held add-ons that have left the file, and so have no step.
+	AwaitRemoved(context.Context, *operation.Survey) error
 	// Token returns a text that no earlier call returned.
 	Token() string
 	// Refresh gives bastide's controllers in prepared data the current place, keys and servers.
@@ -63,7 +65,6 @@ type Target interface {
 	SetAside(ctx context.Context, v *operation.Survey, node string) error
 	// Bucket returns the place of the record of restores.
 	Bucket() (restores.Bucket, error)
-	// Prove waits for the held add-ons that have no step, and checks that each control plane node has the data.
 	Prove(context.Context, *operation.Survey) error
 	TakeSnapshot(context.Context) error
 	// OpenPoint returns the stores and the etcd snapshot of a restore point. The stores only read the entry.
@@ -294,10 +295,6 @@ func (cluster) Token() string { return rand.Text() }
 func (c cluster) Bucket() (restores.Bucket, error) { return c.Store() }
 
 func (c cluster) Prove(ctx context.Context, v *operation.Survey) error {
-	if err := v.AddOns.AwaitRemoved(ctx, v.Live); err != nil {
-		return err
-	}
-
 	defer activity.Begin(ctx, "checking that each control plane node has the data")()
 	return v.Cluster.ProveRestore(ctx, time.Now())
 }
