@@ -38,7 +38,7 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 		v.Planned.Warnings = append(v.Planned.Warnings, "warning: "+w.Error())
 	}
 
-	if errors.Is(ctx.Err(), context.Canceled) { // the interrupted checks would look like obstacles
+	if isInterrupted(ctx) { // the interrupted checks would look like obstacles
 		return plan.Plan{}, ctx.Err()
 	}
 	e.Show(v)
@@ -47,6 +47,8 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 	refusal = errors.Join(refusal, refuseToBegin(ctx, e, v, o))
 	return v.Planned, planError(v, refusal)
 }
+
+func isInterrupted(ctx context.Context) bool { return errors.Is(ctx.Err(), context.Canceled) }
 
 // planError chooses the error of a plan from the refusal of its checks, which can be nil, and what blocks its steps.
 func planError(v *operation.Survey, refusal error) error {
@@ -67,7 +69,7 @@ func planError(v *operation.Survey, refusal error) error {
 func refuseToBegin(ctx context.Context, e operation.Env, v *operation.Survey, o Options) error {
 	c := &operation.Converger{Target: e, NewCluster: o.NewCluster}
 	err := c.RefuseEmptyCluster(ctx, v)
-	if err != nil && !errors.Is(err, operation.ErrEmptyCluster) {
+	if err != nil && !errors.Is(err, operation.ErrEmptyCluster) && !isInterrupted(ctx) {
 		e.Warn(preflight.From(err).Warnings(true))
 		err = nil // the API key for plans needs no access to the bucket
 	}
