@@ -122,6 +122,7 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	defer ahead.Stop()
 	early := &session.Early[Status]{Stage: session.WithAddOns,
 		Read: func(ctx context.Context, v *session.Survey) *Status { return readEarly(ctx, s, v) }}
+	defer early.Stop()
 
 	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Purpose: session.ForStatus,
 		Early: []session.EarlyReading{ahead, early}})
