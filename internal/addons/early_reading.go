@@ -77,13 +77,16 @@ func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached func() b
 			_, _ = l.Facts(ctx, running) // readFile finds those of the pod cached, or gets the error itself
 		}
 	})
-	if !prepared.Wait() { // it would download and pin charts
+
+	// Only the nodes tell whether flannel's estate needs these charts, and a rescue would remember a cancelled download.
+	downloadsLater := l.Estate.FlannelAddons != nil || l.Partial != nil || l.ForNodes != nil
+	if !prepared.Wait() && downloadsLater {
 		asking.Wait()
-		if err != nil || l.Estate.FlannelAddons != nil {
-			return nil // the nodes have to tell first whether the file means these add-ons
-		}
+		return nil
 	}
+
 	r := l.readFile(ctx, running)
+	scopes{}.ask(ctx, api, kindsOf(r.all, nil)) // the client keeps the answers
 	asking.Wait()
 	if err != nil {
 		return nil
