@@ -7,6 +7,7 @@ import (
 
 	"bastide/docs"
 	"bastide/internal/cli"
+	_ "bastide/internal/cli/garbage" // paces the garbage collector before other packages start
 )
 
 func main() {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -70,11 +69,6 @@ type app struct {
 func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 	if code, ours := child(ctx, s, args); ours {
 		return code
-	}
-	// Most commands take a few seconds, so they collect garbage less often than Go's default. With this value, a plan
-	// of 50 nodes stays under 200 MB. A region and its nodes run for long, and keep the default.
-	if os.Getenv("GOGC") == "" && !slices.Contains(args, "sim") {
-		debug.SetGCPercent(250)
 	}
 	a := &app{Streams: s, out: &sink{to: s.Out}, getenv: os.Getenv, cancel: func() {}}
 	ctx, stop := a.hangUp.begin(ctx)

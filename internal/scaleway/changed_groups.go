@@ -1,0 +1,40 @@
+package scaleway
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
+
+	"bastide/internal/scaleway/api"
+)
+
+// forShutGroups limits the wait for deleted rules, so that a slow group leaves time for the rest of a command's cleanup.
+const forShutGroups = 20 * time.Second
+
+// changedGroups are security groups that have lost rules. They are awaited only after the deletions in all zones, so
+// that a group that does not sync keeps no other one open.
+type changedGroups struct {
+	mu    sync.Mutex
+	waits []func(context.Context) error
+}
+
+func (c *changedGroups) add(zone *Cloud, g *instance.SecurityGroup) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.waits = append(c.waits, func(ctx context.Context) error { return awaitRules(ctx, zone, g) })
+}
+
+// await waits until the rules of each group apply, or the group is gone.
+func (c *changedGroups) await(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, forShutGroups)
+	defer cancel()
+
+	return api.Together(ctx, len(c.waits), func(ctx context.Context, i int) error {
+		if err := c.waits[i](ctx); !api.NotFound(err) {
+			return err
+		}
+		return nil
+	})
+}
