@@ -49,8 +49,7 @@ func (a *surveyAttempt) run(ctx context.Context) error {
 		early.Stop() // it is of an earlier attempt
 	}
 
-	stopUnused := s.headStart(ctx)
-	defer stopUnused()
+	defer s.headStart(ctx)()
 	if err := a.readCloud(ctx); err != nil {
 		return err
 	}

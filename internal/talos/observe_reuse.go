@@ -25,15 +25,15 @@ func (c *Cluster) allWasWell() bool {
 		})
 }
 
-// Recall gives what Nodes, Etcd().Health and KubernetesNodes would have given during Observe, if all was well then.
-func (c *Cluster) Recall() (nodes []NodeStatus, etcd *etcd.Health, known []kube.Node, well bool) {
+// Recall gives what Nodes, Etcd().Health and KubernetesNodes would have given during Observe, or nil unless all was well then.
+func (c *Cluster) Recall() (nodes []NodeStatus, etcd *etcd.Health, known []kube.Node) {
 	if !c.allWasWell() {
-		return nil, nil, nil, false
+		return nil, nil, nil
 	}
 	for _, s := range c.observed.sights {
 		nodes = append(nodes, c.statusOf(s))
 	}
-	return nodes, new(c.observed.health), slices.Clone(c.observed.known), true
+	return nodes, new(c.observed.health), slices.Clone(c.observed.known)
 }
 
 // VerifyUnchanged is Verify for a cluster that nothing has changed since Observe.

@@ -15,9 +15,8 @@ func readEarly(ctx context.Context, s operation.Env, v *session.Survey) *Status 
 	}
 
 	st := &Status{Survey: v, Off: v.Cluster.Off(v.Live)}
-	var allWell bool
-	st.Nodes, st.Etcd, st.Kubernetes, allWell = v.Cluster.Recall()
-	if !allWell {
+	st.Nodes, st.Etcd, st.Kubernetes = v.Cluster.Recall()
+	if st.Etcd == nil {
 		return nil
 	}
 
