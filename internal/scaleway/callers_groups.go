@@ -63,7 +63,9 @@ func (s *groupCallers) Remove(ctx context.Context, chosen func(netip.Addr) bool)
 		changed.add(c, g)
 		return nil
 	})
-	_ = changed.await(ctx) // an error would keep the ranges of admins open, and the next plan shows a group that has failed
+	if err == nil {
+		err = changed.await(ctx)
+	}
 
 	slices.SortFunc(removed, netip.Addr.Compare)
 	return slices.Compact(removed), err

@@ -2,6 +2,8 @@ package scaleway
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -10,8 +12,11 @@ import (
 	"bastide/internal/scaleway/api"
 )
 
-// forShutGroups limits the wait for deleted rules, so that a slow group leaves time for the rest of a command's cleanup.
+// forShutGroups limits the wait for deleted rules, so that a slow group leaves time for the rest of the cleanup.
 const forShutGroups = 20 * time.Second
+
+// ErrUnsynced says that Scaleway has accepted the deletion of rules, but has not applied it.
+var ErrUnsynced = errors.New("the deleted rules might still apply")
 
 // changedGroups are security groups that have lost rules. They are awaited only after the deletions in all zones, so
 // that a group that does not sync keeps no other one open.
@@ -32,8 +37,8 @@ func (c *changedGroups) await(ctx context.Context) error {
 	defer cancel()
 
 	return api.Together(ctx, len(c.waits), func(ctx context.Context, i int) error {
-		if err := c.waits[i](ctx); !api.NotFound(err) {
-			return err
+		if err := c.waits[i](ctx); err != nil && !api.NotFound(err) {
+			return fmt.Errorf("%w: %w", ErrUnsynced, err)
 		}
 		return nil
 	})

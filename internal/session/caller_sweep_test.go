@@ -2,7 +2,9 @@ package session_test
 
 import (
 	"context"
+	"net/http"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,6 +41,29 @@ func TestNoPublicServerIsCreatedUntilOtherCallersAreRemoved(t *testing.T) {
 
 		w.Faults()
 		w.Must(apply(plan.Create, blueprint.KindServer))
+	}, "network: {mode: public, cidr: null}", "admin: {talosApi: onDemand, admitCaller: true}")
+}
+
+func TestAdminsAreShutOutEvenIfTheRemovalOfACallerDoesNotSync(t *testing.T) {
+	withFile(t, func(w world) {
+		fromCaller := func(c *session.Config) { c.CallerAddress = "203.0.113.10" }
+		w.createParts("security-group", fromCaller)
+		rules := func() string {
+			groups := w.Scaleway(http.MethodGet, "/instance/v1/zones/fr-par-1/security_groups?name=staging", "")
+			id := regexp.MustCompile(`"id": ?"([^"]+)"`).FindStringSubmatch(groups)[1]
+			return w.Scaleway(http.MethodGet, "/instance/v1/zones/fr-par-1/security_groups/"+id+"/rules", "")
+		}
+		shut := rules()
+
+		var shutErr error
+		s := w.admitted(fromCaller, func(c *session.Config) { c.Shut = func(_ string, err error) { shutErr = err } })
+		w.Want("50000", rules())
+
+		w.Faults(`{method: GET, path: "~/security_groups/[^/]+$", status: 400}`)
+		w.Must(s.Close())
+		w.Faults()
+		w.WantError(shutErr, outcome.Failed, "might still apply")
+		w.wantBool("the rules are as before", rules() == shut, true)
 	}, "network: {mode: public, cidr: null}", "admin: {talosApi: onDemand, admitCaller: true}")
 }
 

@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -136,7 +137,8 @@ func (p *porter) leave() {
 
 	ctx, cancel := context.WithTimeout(context.Background(), shutLimit)
 	defer cancel()
-	if !p.withdrawCaller(ctx) {
+	callerErr := p.withdrawCaller(ctx)
+	if callerErr != nil && !errors.Is(callerErr, scaleway.ErrUnsynced) {
 		return
 	}
 	if err := p.way.Withdraw(ctx); err != nil {
@@ -157,14 +159,16 @@ func (p *porter) leave() {
 		return
 	}
 
-	p.shut(nil)
+	if callerErr == nil {
+		p.shut(nil)
+	}
 	if p.needed(ctx) { // it took the lock just now, and may have found the way still open
 		p.openForLock(ctx)
 	}
 }
 
-// withdrawCaller removes the command's own address, even while another run holds the lock. It reports success.
-func (p *porter) withdrawCaller(ctx context.Context) bool {
+// withdrawCaller removes the command's own address, even while another run holds the lock.
+func (p *porter) withdrawCaller(ctx context.Context) error {
 	entry := p.caller
 	p.caller = nil // so that openForLock does not add it again
 
@@ -174,7 +178,7 @@ func (p *porter) withdrawCaller(ctx context.Context) bool {
 		p.shut(outcome.Fail("could not shut "+p.name+" after the command", err.Error(),
 			advice.Sayf("shut it with `%s`, using an API key with %s", SweepCommand(), p.right)))
 	}
-	return err == nil
+	return err
 }
 
 func (p *porter) notShut(err error) error {

@@ -40,15 +40,18 @@ func (w world) up() {
 }
 
 // createWayIn creates only the gateway, its network and the SSH keys.
-func (w world) createWayIn() {
+func (w world) createWayIn() { w.createParts(`gateway|ssh|vpc|private-network`) }
+
+// createParts creates only the steps of the cloud whose IDs match a pattern.
+func (w world) createParts(pattern string, changes ...func(*session.Config)) {
 	w.Helper()
-	s := w.Open()
+	s := w.Open(changes...)
 	ctx, lock := w.lock(s)
 	v := w.cloud(s)
 	v.Cloud.Pace.First = 5 * time.Millisecond
 	v.Cloud.Pace.Settle = 20 * time.Millisecond
 
-	needed := regexp.MustCompile(`gateway|ssh|vpc|private-network`)
+	needed := regexp.MustCompile(pattern)
 	part := v.Plan().Only(func(a plan.Action) bool { return needed.MatchString(a.Step.ID) })
 	layer := func(blueprint.Kind) run.Executor { return v.Layers[blueprint.LayerCloud] }
 	w.Must(run.New(part, v.Live).Run(ctx, layer, func(run.Event) {}))
