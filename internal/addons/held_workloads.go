@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -58,9 +61,16 @@ func (l *Layer) observeHeldWorkloads(ctx context.Context, api *kube.Client, know
 	}
 }
 
-// InFile reports whether the file had an add-on when the layer last observed.
-func (l *Layer) InFile(name string) bool {
-	return slices.ContainsFunc(l.Wanted.all, func(a addOn) bool { return a.name == name })
+// RemovedHolds returns the holds of add-ons that have left the file. It repeats a failed reading.
+func (l *Layer) RemovedHolds(ctx context.Context) (holds []Hold, err error) {
+	_ = wait.PollUntilContextTimeout(ctx, time.Second, forAnswer, true, func(ctx context.Context) (bool, error) {
+		holds, err = l.Holds(ctx)
+		return err == nil, nil
+	})
+
+	return slices.DeleteFunc(holds, func(h Hold) bool {
+		return slices.ContainsFunc(l.Wanted.all, func(a addOn) bool { return a.name == h.AddOn })
+	}), err
 }
 
 // AwaitRemoved waits for a held add-on that has left the file, because a restore has no step for it.
@@ -71,7 +81,8 @@ func (l *Layer) AwaitRemoved(ctx context.Context, name string) error {
 	}
 	defer api.Close()
 
-	r := rollout{Layer: l, api: api, step: blueprint.ID(blueprint.KindAddOn, name), addOn: addOn{name: name}, all: l.Wanted.all}
+	step := blueprint.ID(blueprint.KindAddOn, name)
+	r := rollout{Layer: l, api: api, step: step, addOn: addOn{name: name}, all: l.Wanted.all}
 	if err := r.begin(ctx); err != nil || r.has.withArgoCD() {
 		return err
 	}

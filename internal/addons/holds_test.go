@@ -185,7 +185,7 @@ func restoreAwaitsARemovedAddOn(b *bench) {
 	await := func(ctx context.Context) error {
 		l, _, _ := b.survey(b.t.Context())
 		l.Partial = &Partial{}
-		b.says(fmt.Sprint(l.InFile("shop")), "false")
+		b.says(fmt.Sprint(must(l.RemovedHolds(b.t.Context()))(b.t)), "shop is held")
 		return l.AwaitRemoved(ctx, "shop")
 	}
 

@@ -157,7 +157,11 @@ func (c cluster) ReadHolds(ctx context.Context, v *operation.Survey) []addons.Ho
 }
 
 func (c cluster) AwaitRemoved(ctx context.Context, v *operation.Survey) error {
-	removed := slices.DeleteFunc(c.ReadHolds(ctx, v), func(h addons.Hold) bool { return v.AddOns.InFile(h.AddOn) })
+	removed, err := v.AddOns.RemovedHolds(ctx)
+	if err != nil {
+		return outcome.Fail("could not read which add-ons are held", err.Error(),
+			advice.Sayf("run `%s`", advice.Bastide("restore", advice.Env, "--continue"))).Because(err)
+	}
 	if len(removed) == 0 {
 		return nil
 	}
