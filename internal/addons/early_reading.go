@@ -28,8 +28,24 @@ type reading struct {
 // calls stop after Observe, or instead of it.
 func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached func() bool) (stop func()) {
 	cloud = plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: maps.Clone(cloud.Unreachable)}
-	l.ahead = once.Go(ctx, func(ctx context.Context) *reading { return l.readAhead(ctx, cloud, reached) })
-	return l.ahead.Stop
+	ctx, cancel := context.WithCancel(ctx)
+	l.sharedDownload = once.Value(func() error { return Download(ctx, l.Charts, l.Estate) })
+	ahead := once.Go(ctx, func(ctx context.Context) *reading { return l.readAhead(ctx, cloud, reached) })
+	l.ahead = ahead
+
+	return func() {
+		cancel()
+		ahead.Stop()
+		l.sharedDownload = nil
+	}
+}
+
+// download gets the missing charts. During a survey it does so once, even if Observe drops the early reading.
+func (l *Layer) download(ctx context.Context) error {
+	if l.sharedDownload != nil {
+		return l.sharedDownload()
+	}
+	return Download(ctx, l.Charts, l.Estate)
 }
 
 // prepare reads the keys and renders the charts, so that the process has them cached. It downloads nothing, and reports
@@ -86,7 +102,10 @@ func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached func() b
 	}
 
 	r := l.readFile(ctx, running)
-	scopes{}.ask(ctx, api, kindsOf(r.all, nil)) // the client keeps the answers
+	kinds := kindsOf(r.all, nil)
+	discovery := once.Go(ctx, func(ctx context.Context) scopes { return scopes{}.ask(ctx, api, kinds) })
+	defer discovery.Stop() // observeWith gets its answers from the client
+
 	asking.Wait()
 	if err != nil {
 		return nil

@@ -59,9 +59,12 @@ type Layer struct {
 
 	ahead    *once.Task[*reading] // see Begin
 	answered atomic.Bool          // Kubernetes has answered that reading
-	starting atomic.Int32         // how many rollouts wait for their programs
-	defined  sync.Map             // when each CustomResourceDefinition was changed, by its name
-	failed   sync.Map             // names of the add-ons whose last rollout failed
+
+	sharedDownload func() error // nil outside a survey
+
+	starting atomic.Int32 // how many rollouts wait for their programs
+	defined  sync.Map     // when each CustomResourceDefinition was changed, by its name
+	failed   sync.Map     // names of the add-ons whose last rollout failed
 
 	secondPlan    atomic.Bool
 	unobserved    atomic.Bool // the Kubernetes API did not answer
@@ -84,7 +87,7 @@ func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 	var failedDownload error
 	if l.ForNodes != nil && !l.Reader {
 		failedDownload = l.ForNodes.download(ctx, l.Charts, l.Estate)
-	} else if err := Download(ctx, l.Charts, l.Estate); err != nil {
+	} else if err := l.download(ctx); err != nil {
 		return nil, err
 	}
 	if l.Facts == nil {

@@ -74,7 +74,7 @@ func kindsOf(all []addOn, known inventories) map[ref]bool {
 }
 
 // ask takes the scopes of these kinds from the cluster. A kind for which it gets no answer stays as it is.
-func (s scopes) ask(ctx context.Context, api *kube.Client, kinds map[ref]bool) {
+func (s scopes) ask(ctx context.Context, api *kube.Client, kinds map[ref]bool) scopes {
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for kind := range kinds {
@@ -87,6 +87,7 @@ func (s scopes) ask(ctx context.Context, api *kube.Client, kinds map[ref]bool) {
 		})
 	}
 	asked.Wait()
+	return s
 }
 
 // withClusterScopes removes the namespace from the objects and inventory entries whose kind is cluster-wide in the

@@ -25,7 +25,7 @@ func (c *Cluster) allWasWell() bool {
 		})
 }
 
-// Recall gives what Nodes, Etcd().Health and KubernetesNodes would have given during Observe, or nil unless all was well then.
+// Recall gives what Nodes, Etcd().Health and KubernetesNodes would have given during Observe, or nil after any trouble.
 func (c *Cluster) Recall() (nodes []NodeStatus, etcd *etcd.Health, known []kube.Node) {
 	if !c.allWasWell() {
 		return nil, nil, nil

@@ -12,7 +12,7 @@ import (
 const percent = 250
 
 func init() {
-	// A region and its programs run for long, and keep the default. The region gives them a GOGC, even an empty one.
+	// A region runs for long, and keeps the default. So do its etcd members, which get a GOGC even if that is empty.
 	_, isSet := os.LookupEnv("GOGC")
 	if !isSet && !slices.Contains(os.Args, "sim") {
 		debug.SetGCPercent(percent)
