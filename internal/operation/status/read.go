@@ -110,7 +110,6 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 		return nil, err
 	}
 
-	// The bucket needs no survey, so it is read in the background.
 	readingBucket := once.Go(ctx, func(ctx context.Context) bucketReading { return readBucket(ctx, s) })
 	defer readingBucket.Stop()
 
@@ -234,13 +233,14 @@ type bucketReading struct {
 	guardsErr    error
 }
 
-// readBucket asks for all of it at the same time.
+// readBucket asks for all of it at the same time. It needs no survey.
 func readBucket(ctx context.Context, s operation.Env) (b bucketReading) {
 	var reading sync.WaitGroup
 	reading.Go(func() { b.points = readPointRecords(ctx, s.Session) })
 	reading.Go(func() { b.emptied, b.emptiedErr = loss.ReadEmptied(ctx, s.Session) })
 	reading.Go(func() { b.guards, b.guardsErr = guard.Ask(ctx, s.Session)() })
-	if b.snapshots, b.snapshotsErr = s.Snapshots(ctx); b.snapshotsErr == nil {
+	b.snapshots, b.snapshotsErr = s.Snapshots(ctx)
+	if b.snapshotsErr == nil {
 		b.restores, b.restoresErr = s.Restores(ctx)
 	}
 
