@@ -138,7 +138,7 @@ func (f *Fabric) bind(at netip.AddrPort) (net.Listener, error) {
 	}
 }
 
-// listenPlain listens without Multipath TCP, which is Go's default and takes no socket filter. Silence needs one.
+// listenPlain listens without Multipath TCP, which is Go's default and lacks the socket option that Silence needs.
 func listenPlain(at netip.AddrPort) (net.Listener, error) {
 	var plain net.ListenConfig
 	plain.SetMultipathTCP(false)

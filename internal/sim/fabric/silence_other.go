@@ -4,6 +4,6 @@ package fabric
 
 import "net"
 
-// dropPackets does nothing, because only Linux has socket filters. Clients connect, and admit leaves them without an
+// dropPackets does nothing, because it is written only for Linux. Clients connect, and admit leaves them without an
 // answer.
 func dropPackets(net.Listener) {}
