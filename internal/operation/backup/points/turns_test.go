@@ -33,10 +33,13 @@ func TestAStandbyIsSavedBeforeItsPrimaryAndDataBeforeItsLog(t *testing.T) {
 			if claim, found := claims[path.Base(r.URL.Path)]; found { // each snapshot begins with this call
 				read = claim
 			}
-			if r.Method == http.MethodPost && r.URL.Path == blocks+"/snapshots" {
+
+			answer, err := next.RoundTrip(r)
+			accepted := err == nil && answer.StatusCode == http.StatusOK // the newest volume may still be busy
+			if accepted && r.Method == http.MethodPost && r.URL.Path == blocks+"/snapshots" {
 				saved = append(saved, read)
 			}
-			return next.RoundTrip(r)
+			return answer, err
 		})
 	}).Take(t.Context())
 	w.must(err)
