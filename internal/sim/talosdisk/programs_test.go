@@ -94,6 +94,7 @@ func sameAsRaw(t *testing.T, i *Image, args ...string) {
 
 // blkid knows partition tables and the beginnings of file systems.
 func TestBlkidSeesTalos(t *testing.T) {
+	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin:/sbin") // Debian gives these folders only to root
 	raw := sparse(t, image(t))
 	if said := tool(t, "blkid", "-p", raw); !strings.Contains(said, `PTTYPE="gpt"`) {
 		t.Error(said)
