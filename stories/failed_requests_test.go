@@ -65,6 +65,7 @@ maintenance: {inCluster: true, pod: {every: 1h}}`
 // severalFaults breaks something in the registry, at Scaleway, in the bucket and in Kubernetes.
 const severalFaults = `
 	scw registry image list -o template={{.ID}} | xargs -n 1 scw registry image delete
+	while scw registry image list -o json | grep -q '"id"'; do sleep 0.1; done
 	scw iam ssh-key list name=staging-bastide-ee25871a -o template={{.ID}} | xargs scw iam ssh-key delete
 	bucket=$(curl -fsS $SCW_API_URL/sim/requests | grep -o '"/[^/"]*/lock.json' | head -n 1 | cut -d/ -f2)
 	curl -fsS -X DELETE --aws-sigv4 aws:amz:fr-par:s3 --user "$SCW_ACCESS_KEY:$SCW_SECRET_KEY" \
