@@ -29,27 +29,45 @@ func (s *scene) baselinePlan(ctx context.Context, binary string) (func() (sample
 
 // olderRegion is what the baseline measures in its own region, on an estate that it has created itself.
 type olderRegion struct {
-	idle idleLoad
-	plan sample
+	scene *scene // nil unless the region runs
+	idle  idleLoad
+	plan  sample
+	newer sample // plan of the measured binary in its region, from the same turns
 }
 
-// measureOlderRegion lets the baseline serve a region, create the estate in it, and plan it.
-func measureOlderRegion(ctx context.Context, c config, r sideBySide) (olderRegion, error) {
-	var older olderRegion
+// start lets the baseline serve a region and create the estate in it, and measures the idle load.
+func (o *olderRegion) start(ctx context.Context, c config, r sideBySide) (err error) {
 	c.binary = c.baseline
-	s, err := open(ctx, c, r.size(), c.tableSpeed)
-	if err != nil {
-		return older, err
-	}
-	defer func() { _ = s.Close() }()
-
-	if err := s.create(ctx, c, r); err != nil {
-		return older, err
-	}
-	if older.idle, err = s.measureIdle(ctx); err != nil {
-		return older, err
+	c.dir = filepath.Join(c.dir, "baseline")
+	if o.scene, err = open(ctx, c, r.size(), c.tableSpeed); err != nil {
+		return err
 	}
 
-	err = s.inTurns(ctx, c, turn{&older.plan, s.sampler(ctx, "plan", s.Stage.Env, "--exit-code")})
-	return older, err
+	if err := o.scene.create(ctx, c, r); err != nil {
+		return err
+	}
+	o.idle, err = o.scene.measureIdle(ctx)
+	return err
+}
+
+// compare runs the plans of both binaries in turns, each in its own region, because a machine's speed can change from
+// one minute to the next. Then it stops the baseline's region, which would slow down the other measurements.
+func (o *olderRegion) compare(ctx context.Context, c config, newer *scene) error {
+	if o.scene == nil {
+		return nil
+	}
+	defer o.stop()
+
+	if err := o.scene.slow(ctx, c.tableSpeed, added, 0, c.bastion); err != nil {
+		return err
+	}
+	return newer.inTurns(ctx, c, turn{&o.newer, newer.emptyPlan(ctx)}, turn{&o.plan, o.scene.emptyPlan(ctx)})
+}
+
+// stop ends the baseline's region if it runs.
+func (o *olderRegion) stop() {
+	if o.scene != nil {
+		_ = o.scene.Close()
+		o.scene = nil
+	}
 }

@@ -68,7 +68,11 @@ func (s *scene) measureSpeed(ctx context.Context, c config, r *sideBySide, objec
 	}
 	r.idle = idle
 
-	plan := s.sampler(ctx, "plan", s.Stage.Env, "--exit-code") // 0 means that it is empty
+	if err := r.older.compare(ctx, c, s); err != nil {
+		return err
+	}
+
+	plan := s.emptyPlan(ctx)
 	turns := []turn{
 		{&r.cold, func() (sample, error) {
 			if err := os.RemoveAll(filepath.Join(s.Stage.Env, ".bastide", "cache")); err != nil {
@@ -131,12 +135,10 @@ func (s *scene) inTurns(ctx context.Context, c config, turns ...turn) error {
 	samples := make([][]sample, len(turns))
 	for range c.runs {
 		for i, t := range turns {
-			before := treeCPU(s.Access.PID)
 			one, err := t.run()
 			if err != nil {
 				return err
 			}
-			one.regionCPU = treeCPU(s.Access.PID) - before
 			samples[i] = append(samples[i], one)
 		}
 	}
@@ -156,16 +158,27 @@ var traced = regexp.MustCompile(`(?m)debug: (\d{4}-\S+Z) (\w+) (.*) -> .* \(([\d
 // sampler runs a command. The region does not see the calls of Kubernetes, so they are counted from --debug.
 func (s *scene) sampler(ctx context.Context, args ...string) func() (sample, error) {
 	return func() (sample, error) {
+		before := treeCPU(s.Access.PID)
 		o, err := s.bastide(ctx, append(args, "--debug")...)
 		if err != nil {
 			return sample{}, err
 		}
+		regionCPU := treeCPU(s.Access.PID) - before
+
 		if os.Getenv("BENCH_CHAIN") != "" {
 			fmt.Fprintf(os.Stderr, "%s began %s\n%s%s ended\n", o.begin.UTC().Format(time.RFC3339Nano), args[0], o.output,
 				o.end.UTC().Format(time.RFC3339Nano))
 		}
-		return sampleOf(o)
+
+		out, err := sampleOf(o)
+		out.regionCPU = regionCPU
+		return out, err
 	}
+}
+
+// emptyPlan returns a function that runs plan, and fails unless the plan is empty.
+func (s *scene) emptyPlan(ctx context.Context) func() (sample, error) {
+	return s.sampler(ctx, "plan", s.Stage.Env, "--exit-code")
 }
 
 func sampleOf(o outcomeOf) (sample, error) {
@@ -266,9 +279,9 @@ func measureEstates(ctx context.Context, c config, results []sideBySide) (last *
 		}
 		r := &results[i]
 
-		// The regions run one after the other, so that neither slows the other down.
+		defer r.older.stop() // after a failure
 		if baselineReadsFile := c.baseline != "" && !c.production; baselineReadsFile {
-			if r.older, err = measureOlderRegion(ctx, c, *r); err != nil {
+			if err := r.older.start(ctx, c, *r); err != nil {
 				return nil, fmt.Errorf("%s, with the baseline: %w", r.label(), err)
 			}
 		}
