@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // baselinePlan returns a function that runs another binary's plan, or nil if that binary cannot plan the estate.
@@ -29,45 +30,50 @@ func (s *scene) baselinePlan(ctx context.Context, binary string) (func() (sample
 
 // olderRegion is what the baseline measures in its own region, on an estate that it has created itself.
 type olderRegion struct {
-	scene *scene // nil unless the region runs
 	idle  idleLoad
 	plan  sample
 	newer sample // plan of the measured binary in its region, from the same turns
 }
 
-// start lets the baseline serve a region and create the estate in it, and measures the idle load.
-func (o *olderRegion) start(ctx context.Context, c config, r sideBySide) (err error) {
+// measureOlderRegion lets the baseline serve a region and create the estate in it. Then it runs the plans of both
+// binaries in turns, because a machine's speed can change by a third from one minute to the next.
+func measureOlderRegion(ctx context.Context, c config, r sideBySide, newer *scene) (olderRegion, error) {
+	var older olderRegion
 	c.binary = c.baseline
 	c.dir = filepath.Join(c.dir, "baseline")
-	if o.scene, err = open(ctx, c, r.size(), c.tableSpeed); err != nil {
-		return err
+	s, err := open(ctx, c, r.size(), c.tableSpeed)
+	if err != nil {
+		return older, err
+	}
+	defer func() { _ = s.Close() }()
+
+	if err := s.create(ctx, c, r); err != nil {
+		return older, err
+	}
+	if older.idle, err = s.measureIdle(ctx); err != nil {
+		return older, err
 	}
 
-	if err := o.scene.create(ctx, c, r); err != nil {
-		return err
+	if err := s.slow(ctx, c.tableSpeed, added, 0, c.bastion); err != nil {
+		return older, err
 	}
-	o.idle, err = o.scene.measureIdle(ctx)
-	return err
+	err = newer.inTurns(ctx, c,
+		turn{&older.newer, whileSuspended(s, newer.emptyPlan(ctx))},
+		turn{&older.plan, whileSuspended(newer, s.emptyPlan(ctx))})
+	return older, err
 }
 
-// compare runs the plans of both binaries in turns, each in its own region, because a machine's speed can change from
-// one minute to the next. Then it stops the baseline's region, which would slow down the other measurements.
-func (o *olderRegion) compare(ctx context.Context, c config, newer *scene) error {
-	if o.scene == nil {
-		return nil
-	}
-	defer o.stop()
+// catchUp is the time in which a region that was suspended does its overdue work. Together with a plan, it is well
+// below the 10 seconds after which the other region's programs would give up their leases.
+const catchUp = 3 * time.Second
 
-	if err := o.scene.slow(ctx, c.tableSpeed, added, 0, c.bastion); err != nil {
-		return err
-	}
-	return newer.inTurns(ctx, c, turn{&o.newer, newer.emptyPlan(ctx)}, turn{&o.plan, o.scene.emptyPlan(ctx)})
-}
+// whileSuspended returns a function that takes a sample while another region uses no processor time.
+func whileSuspended(other *scene, run func() (sample, error)) func() (sample, error) {
+	return func() (sample, error) {
+		resume := suspend(other.Access.PID)
+		defer resume()
 
-// stop ends the baseline's region if it runs.
-func (o *olderRegion) stop() {
-	if o.scene != nil {
-		_ = o.scene.Close()
-		o.scene = nil
+		time.Sleep(catchUp)
+		return run()
 	}
 }

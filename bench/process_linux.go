@@ -49,22 +49,44 @@ func readProcess(pid string) process {
 // ownCPU returns the CPU time so far of a process, without its children.
 func ownCPU(pid int) time.Duration { return readProcess(strconv.Itoa(pid)).own }
 
-// treeCPU returns the CPU time so far of a process and its descendants, including those that have ended.
-func treeCPU(root int) time.Duration {
+// tree returns a process and its descendants, by their IDs.
+func tree(root int) map[int]process {
 	folders, _ := filepath.Glob("/proc/[0-9]*")
 	children := map[string][]string{}
-	used := map[string]time.Duration{}
+	all := map[string]process{}
 	for _, folder := range folders {
 		pid := filepath.Base(folder)
 		p := readProcess(pid)
 		children[p.parent] = append(children[p.parent], pid)
-		used[pid] = p.own + p.ended
+		all[pid] = p
 	}
 
-	var total time.Duration
+	found := map[int]process{}
 	for queue := []string{strconv.Itoa(root)}; len(queue) > 0; queue = queue[1:] {
-		total += used[queue[0]]
+		pid, _ := strconv.Atoi(queue[0]) // the pattern and Itoa give only numbers
+		found[pid] = all[queue[0]]
 		queue = append(queue, children[queue[0]]...)
 	}
+	return found
+}
+
+// treeCPU returns the CPU time so far of a process and its descendants, including those that have ended.
+func treeCPU(root int) (total time.Duration) {
+	for _, p := range tree(root) {
+		total += p.own + p.ended
+	}
 	return total
+}
+
+// suspend stops a process and its descendants until resume is called.
+func suspend(root int) (resume func()) {
+	processes := tree(root)
+	send := func(signal syscall.Signal) {
+		for pid := range processes {
+			_ = syscall.Kill(pid, signal) // it may have ended
+		}
+	}
+
+	send(syscall.SIGSTOP)
+	return func() { send(syscall.SIGCONT) }
 }

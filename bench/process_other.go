@@ -15,3 +15,6 @@ func ownCPU(int) time.Duration { return 0 }
 
 // treeCPU is unknown on other systems.
 func treeCPU(int) time.Duration { return 0 }
+
+// suspend does nothing on other systems, where the descendants of a process are unknown.
+func suspend(int) (resume func()) { return func() {} }

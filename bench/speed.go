@@ -68,10 +68,6 @@ func (s *scene) measureSpeed(ctx context.Context, c config, r *sideBySide, objec
 	}
 	r.idle = idle
 
-	if err := r.older.compare(ctx, c, s); err != nil {
-		return err
-	}
-
 	plan := s.emptyPlan(ctx)
 	turns := []turn{
 		{&r.cold, func() (sample, error) {
@@ -89,8 +85,17 @@ func (s *scene) measureSpeed(ctx context.Context, c config, r *sideBySide, objec
 	if err != nil {
 		return err
 	}
-	if err := s.inTurns(ctx, c, append(turns, others...)...); err != nil || !objects {
+	if err := s.inTurns(ctx, c, append(turns, others...)...); err != nil {
 		return err
+	}
+
+	if baselineReadsFile := c.baseline != "" && !c.production; baselineReadsFile {
+		if r.older, err = measureOlderRegion(ctx, c, *r, s); err != nil {
+			return fmt.Errorf("with the baseline: %w", err)
+		}
+	}
+	if !objects {
+		return nil
 	}
 
 	if r.few, err = s.withObjects(ctx, c, fewObjects, plan); err != nil {
@@ -278,13 +283,6 @@ func measureEstates(ctx context.Context, c config, results []sideBySide) (last *
 			_ = last.Close()
 		}
 		r := &results[i]
-
-		defer r.older.stop() // after a failure
-		if baselineReadsFile := c.baseline != "" && !c.production; baselineReadsFile {
-			if err := r.older.start(ctx, c, *r); err != nil {
-				return nil, fmt.Errorf("%s, with the baseline: %w", r.label(), err)
-			}
-		}
 
 		if last, err = open(ctx, c, r.size(), c.tableSpeed); err != nil {
 			return nil, err

@@ -56,7 +56,7 @@ func (r sideBySide) printRuns(w io.Writer) {
 	row("plan", r.plan)
 	row("plan, cold cache", r.cold)
 	row("plan, baseline", r.baseline)
-	row("plan, while both regions run", r.older.newer)
+	row("plan, in turns with the next", r.older.newer)
 	row("plan, baseline in its own region", r.older.plan)
 	row("status", r.status)
 	row("maintain, nothing to do", r.maintain)
