@@ -33,6 +33,8 @@ type engine struct {
 	cmd  *exec.Cmd
 	done chan struct{} // closed when the process has ended
 	have state
+
+	monitor monitor
 }
 
 // access admits the provider's role only through the socket, whose folder is private, and
@@ -236,6 +238,7 @@ func (e *engine) certify(d hardware.Database) error {
 
 // stop kills the process: nobody needs its memory.
 func (e *engine) stop() error {
+	e.monitor.close()
 	if !e.runs() {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -35,8 +36,8 @@ func (s *Servers) inspect(id, what string, read func(context.Context, *engine) e
 // ownSettings override the user's variables for psql, which are meant for other databases.
 const ownSettings = "host=/ port=5432 target_session_attrs=any channel_binding=disable require_auth=''"
 
-// ask returns the first value of each query's answer. It starts no psql, which would take longer than all queries.
-func (e *engine) ask(ctx context.Context, database, queries string) ([]string, error) {
+// connect opens a connection as the provider's role. It starts no psql, which would take longer than all queries.
+func (e *engine) connect(ctx context.Context, database string) (*pgconn.PgConn, error) {
 	config, err := pgconn.ParseConfig(ownSettings)
 	if err != nil {
 		return nil, err
@@ -46,13 +47,58 @@ func (e *engine) ask(ctx context.Context, database, queries string) ([]string, e
 	config.User = superuser
 	config.Database = database
 	config.RuntimeParams = nil
+	return pgconn.ConnectConfig(ctx, config)
+}
 
-	conn, err := pgconn.ConnectConfig(ctx, config)
+// ask answers queries on a connection of their own, because an open one would keep the database from being dropped.
+func (e *engine) ask(ctx context.Context, database, queries string) ([]string, error) {
+	conn, err := e.connect(ctx, database)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = conn.Close(ctx) }()
 
+	return firstValues(ctx, conn, queries)
+}
+
+// monitor is a lasting connection to an engine's own database. Each list of instances needs it, and a new one would
+// take longer than the rest of that call.
+type monitor struct {
+	mu   sync.Mutex
+	conn *pgconn.PgConn // nil before the first query
+}
+
+// ask answers queries. It connects again if the connection has ended.
+func (m *monitor) ask(ctx context.Context, e *engine, queries string) ([]string, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	if m.conn != nil {
+		if values, err := firstValues(ctx, m.conn, queries); err == nil || !m.conn.IsClosed() {
+			return values, err
+		}
+	}
+
+	conn, err := e.connect(ctx, "postgres")
+	if err != nil {
+		return nil, err
+	}
+	m.conn = conn
+	return firstValues(ctx, conn, queries)
+}
+
+func (m *monitor) close() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	if m.conn != nil {
+		_ = m.conn.Close(context.Background()) // the engine may have ended
+		m.conn = nil
+	}
+}
+
+// firstValues returns the first value of each query's answer.
+func firstValues(ctx context.Context, conn *pgconn.PgConn, queries string) ([]string, error) {
 	results, err := conn.Exec(ctx, queries).ReadAll()
 	if err != nil {
 		return nil, err
@@ -68,7 +114,7 @@ func (e *engine) ask(ctx context.Context, database, queries string) ([]string, e
 // Sizes returns the bytes of each logical database.
 func (s *Servers) Sizes(id string) (sizes map[string]int64) {
 	s.inspect(id, "the sizes of databases", func(ctx context.Context, e *engine) error {
-		out, err := e.ask(ctx, "postgres", "SELECT json_object_agg(datname, pg_database_size(oid)) FROM pg_database;")
+		out, err := e.monitor.ask(ctx, e, "SELECT json_object_agg(datname, pg_database_size(oid)) FROM pg_database;")
 		if err != nil {
 			return err
 		}
