@@ -3,6 +3,8 @@ package estate
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
+	"sync"
 
 	"go.yaml.in/yaml/v4"
 )
@@ -33,11 +35,20 @@ func (t Talos) Schematic() []byte {
 	return s.text()
 }
 
+// schematicTexts remembers the text of each schematic, because a survey needs it several times for each node.
+var schematicTexts sync.Map
+
 func (s schematic) text() []byte {
+	key := fmt.Sprintf("%q", s)
+	if text, known := schematicTexts.Load(key); known {
+		return []byte(text.(string))
+	}
+
 	out, err := yaml.Dump(s, yaml.WithV3Defaults())
 	if err != nil { // lists of text always encode
 		panic(err)
 	}
+	schematicTexts.Store(key, string(out))
 	return out
 }
 

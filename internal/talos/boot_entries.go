@@ -12,7 +12,6 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/meta"
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
-	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
 	"bastide/internal/talos/reach"
@@ -70,29 +69,21 @@ func contents(ctx context.Context, s *reach.Session, into *runs) error {
 	if err != nil {
 		return err
 	}
-	var text string
+	var described schematicContents
 	for e := range list.All() {
 		switch m := e.TypedSpec().Metadata; m.Name {
 		case "schematic":
-			into.schematic = estate.WithoutFirstConfig(m.Version, m.ExtraInfo)
+			described = parseSchematic(imageSchematic{id: m.Version, text: m.ExtraInfo})
+			into.schematic = described.withoutFirstConfig
 			into.whole = m.Version
-			text = m.ExtraInfo
 		case "modules.dep", "embedded-config": // Talos's imager adds them
 		default:
 			into.extensions = append(into.extensions, m.Name)
 		}
 	}
-	var schematic struct {
-		Customization struct {
-			KernelArgs []string `yaml:"extraKernelArgs"`
-			Extensions struct {
-				Official []string `yaml:"officialExtensions"`
-			} `yaml:"systemExtensions"`
-		} `yaml:"customization"`
-	}
-	if text != "" && yaml.Unmarshal([]byte(text), &schematic) == nil {
-		into.extensions = schematic.Customization.Extensions.Official
-		into.kernelArgs = schematic.Customization.KernelArgs
+	if described.readable {
+		into.extensions = slices.Clone(described.extensions)
+		into.kernelArgs = slices.Clone(described.kernelArgs)
 		return nil
 	}
 	official := into.system()

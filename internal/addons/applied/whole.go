@@ -13,7 +13,11 @@ import (
 // Exactly says whether have has the content of want and nothing else, apart from the API server's defaults. False can
 // also mean a default that this package does not know.
 func Exactly(have, want *kube.Object) bool {
-	return comparison{builtIn: isBuiltIn(want)}.equal("", storedContent(want), kube.Content(have))
+	c := comparison{builtIn: isBuiltIn(want)}
+	live := kube.Content(have)
+
+	// Most objects are stored as they are written, which spares the conversion.
+	return c.equal("", kube.Content(want), live) || c.equal("", storedContent(want), live)
 }
 
 // Replaced predicts have after its content is replaced with that of want.

@@ -10,6 +10,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/poll/once"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -29,9 +30,21 @@ func (metalMode) RequiresInstall() bool { return true }
 // installDisk names the disk for Talos by its size. Talos 1.14 has a document for it, but takes no
 // machine.install beside it, and upgrades need the image there.
 func installDisk(c *v1alpha1.MachineConfig, least estate.Size) error {
-	c.MachineInstall.InstallDisk, c.MachineInstall.InstallDiskSelector = "", &v1alpha1.InstallDiskSelector{}
-	return yaml.Unmarshal(fmt.Appendf(nil, "size: '>= %s'", least), c.MachineInstall.InstallDiskSelector)
+	parsed := parseDiskSelector(least)
+	c.MachineInstall.InstallDisk, c.MachineInstall.InstallDiskSelector = "", parsed.selector.DeepCopy()
+	return parsed.err
 }
+
+type parsedDiskSelector struct {
+	selector v1alpha1.InstallDiskSelector
+	err      error
+}
+
+// parseDiskSelector returns the selector for disks of at least one size. Talos's library can only make one from YAML.
+var parseDiskSelector = once.PerKey(func(least estate.Size) (parsed parsedDiskSelector) {
+	parsed.err = yaml.Unmarshal(fmt.Appendf(nil, "size: '>= %s'", least), &parsed.selector)
+	return parsed
+})
 
 // VLAN is how a server of Elastic Metal is in the private network. Scaleway assigns all of it.
 type VLAN struct {

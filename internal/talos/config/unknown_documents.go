@@ -6,10 +6,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/poll/once"
 )
 
 // Unknown are the documents of a node whose kinds are newer than Talos's library. bastide cannot compare them, and a
@@ -23,7 +24,7 @@ type Unknown struct {
 func SplitUnknown(text []byte) (known []byte, u Unknown) {
 	for _, doc := range documentTexts(text) {
 		h := headerOf(doc)
-		if h.registered() {
+		if isRegistered(h) {
 			known = append(known, doc...)
 			continue
 		}
@@ -78,18 +79,11 @@ func headerOf(doc []byte) (h header) {
 	return h
 }
 
-// registeredHeaders remembers the answers of Talos's loader, whose list of kinds is not exported.
-var registeredHeaders sync.Map
-
-func (h header) registered() bool {
+// isRegistered asks Talos's loader, whose list of kinds is not exported.
+var isRegistered = once.PerKey(func(h header) bool {
 	if h.Kind == "" {
 		return true
 	}
-	if is, asked := registeredHeaders.Load(h); asked {
-		return is.(bool)
-	}
 	_, err := configloader.NewFromBytes(fmt.Appendf(nil, "{apiVersion: %q, kind: %q}", h.APIVersion, h.Kind))
-	is := err == nil || !strings.Contains(err.Error(), "not registered")
-	registeredHeaders.Store(h, is)
-	return is
-}
+	return err == nil || !strings.Contains(err.Error(), "not registered")
+})

@@ -87,8 +87,13 @@ func (s *Session) Configurations(ctx context.Context) (Texts, error) {
 	if !t.Told {
 		t.Persisted = t.Active
 	}
+	same := bytes.Equal(t.Active, t.Persisted)
 	t.Active, t.Unknown = config.SplitUnknown(t.Active)
-	t.Persisted, t.UnknownPersisted = config.SplitUnknown(t.Persisted)
+	if same {
+		t.Persisted, t.UnknownPersisted = t.Active, t.Unknown
+	} else {
+		t.Persisted, t.UnknownPersisted = config.SplitUnknown(t.Persisted)
+	}
 	return t, nil
 }
 

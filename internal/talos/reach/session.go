@@ -108,6 +108,10 @@ func onlyThis(context.Context, string, string) (net.Conn, error) {
 	return nil, errors.New("the connection to the node has ended")
 }
 
+// window is how many bytes a node may send ahead, twice what a tunnel through the bastion allows. With a fixed size,
+// gRPC does not follow each answer with a ping that measures the connection.
+const window = 4 << 20
+
 // connect opens a session. It uses the connection first, if there is one, and dials when it needs
 // another.
 func (c *Client) connect(
@@ -118,6 +122,7 @@ func (c *Client) connect(
 		grpc.WithTransportCredentials(shaken{credentials.NewTLS(config)}),
 		grpc.WithContextDialer(dialAfter(first, dial)),
 		grpc.WithNoProxy(),
+		grpc.WithStaticStreamWindowSize(window), grpc.WithStaticConnWindowSize(window), grpc.WithSharedWriteBuffer(true),
 		grpc.WithStatsHandler(callLogger{target}),
 		grpc.WithChainUnaryInterceptor(chosenFailures{target}.unary),
 		grpc.WithChainStreamInterceptor(chosenFailures{target}.stream),
