@@ -165,6 +165,7 @@ func (s groupSwitch) Shut(ctx context.Context) error {
 	err := s.cloud.eachGroup(ctx, func(c *Cloud, g *instance.SecurityGroup, live []*instance.SecurityGroupRule) error {
 		opening := blueprint.OnDemand(c.estate)
 		if isShut := len(without(opening, rulesOf(live))) == len(opening); isShut {
+			changed.addUnsynced(c, g)
 			return nil
 		}
 

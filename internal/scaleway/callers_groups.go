@@ -48,6 +48,7 @@ func (s *groupCallers) Remove(ctx context.Context, chosen func(netip.Addr) bool)
 			return !chosen(r.Range.Addr())
 		})
 		if len(rules) == 0 {
+			changed.addUnsynced(c, g)
 			return nil
 		}
 

@@ -1,10 +1,13 @@
 package scaleway_test
 
 import (
+	"bytes"
+	"errors"
 	"io"
 	"net/http"
 	"net/netip"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -107,6 +110,44 @@ func TestAGroupThatDoesNotSyncKeepsNoOtherZoneOpen(t *testing.T) {
 	if len(shutZones) != 3 || !slices.Equal(w.ruleIDs(), before) {
 		t.Errorf("rules were deleted in %v, want all three zones to be shut", shutZones)
 	}
+}
+
+func TestARepeatedRemovalFailsWhileAGroupDoesNotSync(t *testing.T) {
+	t.Parallel()
+	e := publicEstate(0)
+	e.Admin = onlyCallers()
+	w := newWorld(t, e)
+	w.mustUp()
+	must(scaleway.NewCallers(w.cloud()).Admit(w.Context(), netip.MustParseAddr("198.51.100.9")))(w)
+
+	for attempt := range 2 {
+		cloud := w.cloud(groupsFailToSync)
+		if _, err := scaleway.NewCallers(cloud).Remove(w.Context(), everyCaller); !errors.Is(err, scaleway.ErrUnsynced) {
+			t.Errorf("removal %d: got %v, want an error about the group", attempt+1, err)
+		}
+		if err := scaleway.NewSwitch(cloud).Shut(w.Context()); !errors.Is(err, scaleway.ErrUnsynced) {
+			t.Errorf("shutting %d: got %v, want an error about the group", attempt+1, err)
+		}
+	}
+
+	must(scaleway.NewCallers(w.cloud()).Remove(w.Context(), everyCaller))(w)
+}
+
+// groupsFailToSync makes Scaleway report that it could not apply any security group.
+func groupsFailToSync(next http.RoundTripper) http.RoundTripper {
+	state := regexp.MustCompile(`"state": ?"(available|syncing)"`)
+
+	return transport(func(req *http.Request) (*http.Response, error) {
+		answer, err := next.RoundTrip(req)
+		if err != nil || !strings.Contains(req.URL.Path, "/security_groups") {
+			return answer, err
+		}
+
+		text, err := io.ReadAll(answer.Body)
+		err = errors.Join(err, answer.Body.Close())
+		answer.Body = io.NopCloser(bytes.NewReader(state.ReplaceAll(text, []byte(`"state": "syncing_error"`))))
+		return answer, err
+	})
 }
 
 // ruleIDs returns the editable rules of all security groups.

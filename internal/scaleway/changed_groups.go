@@ -10,6 +10,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/resources"
 )
 
 // forShutGroups limits the wait for deleted rules, so that a slow group leaves time for the rest of the cleanup.
@@ -29,6 +30,13 @@ func (c *changedGroups) add(zone *Cloud, g *instance.SecurityGroup) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.waits = append(c.waits, func(ctx context.Context) error { return awaitRules(ctx, zone, g) })
+}
+
+// addUnsynced adds a group whose rules do not apply yet, because an earlier command may have deleted some.
+func (c *changedGroups) addUnsynced(zone *Cloud, g *instance.SecurityGroup) {
+	if !resources.GroupVerdict(g).Done {
+		c.add(zone, g)
+	}
 }
 
 // await waits until the rules of each group apply, or the group is gone.

@@ -1,7 +1,9 @@
 package session
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -37,8 +39,8 @@ func (s *Session) Sweep(ctx context.Context) ([]netip.Addr, error) {
 		return nil, err
 	}
 	removed, err := scaleway.NewCallers(cloud).Remove(ctx, func(netip.Addr) bool { return true })
-	if err == nil {
-		err = scaleway.NewSwitch(cloud).Shut(ctx)
+	if err == nil || errors.Is(err, scaleway.ErrUnsynced) {
+		err = cmp.Or(scaleway.NewSwitch(cloud).Shut(ctx), err)
 	}
 	if err != nil {
 		return nil, cloud.Failed("cannot remove the callers' addresses", err)

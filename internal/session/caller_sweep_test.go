@@ -48,23 +48,44 @@ func TestAdminsAreShutOutEvenIfTheRemovalOfACallerDoesNotSync(t *testing.T) {
 	withFile(t, func(w world) {
 		fromCaller := func(c *session.Config) { c.CallerAddress = "203.0.113.10" }
 		w.createParts("security-group", fromCaller)
-		rules := func() string {
-			groups := w.Scaleway(http.MethodGet, "/instance/v1/zones/fr-par-1/security_groups?name=staging", "")
-			id := regexp.MustCompile(`"id": ?"([^"]+)"`).FindStringSubmatch(groups)[1]
-			return w.Scaleway(http.MethodGet, "/instance/v1/zones/fr-par-1/security_groups/"+id+"/rules", "")
-		}
-		shut := rules()
+		shut := w.groupRules()
 
 		var shutErr error
 		s := w.admitted(fromCaller, func(c *session.Config) { c.Shut = func(_ string, err error) { shutErr = err } })
-		w.Want("50000", rules())
+		w.Want("50000", w.groupRules())
 
 		w.Faults(`{method: GET, path: "~/security_groups/[^/]+$", status: 400}`)
 		w.Must(s.Close())
 		w.Faults()
 		w.WantError(shutErr, outcome.Failed, "might still apply")
-		w.wantBool("the rules are as before", rules() == shut, true)
+		w.wantBool("the rules are as before", w.groupRules() == shut, true)
 	}, "network: {mode: public, cidr: null}", "admin: {talosApi: onDemand, admitCaller: true}")
+}
+
+func TestASweepShutsOutAdminsEvenIfTheRemovalOfACallerDoesNotSync(t *testing.T) {
+	withFile(t, func(w world) {
+		fromCaller := func(c *session.Config) { c.CallerAddress = "203.0.113.10" }
+		w.createParts("security-group", fromCaller)
+		shut := w.groupRules()
+
+		killed := w.admitted(fromCaller)
+		w.Faults(denied("/security_groups"))
+		w.Must(killed.Close())
+		w.Faults(`{method: GET, path: "~/security_groups/[^/]+$", status: 400}`)
+		w.Want("203.0.113.10", w.groupRules())
+
+		_, err := w.Open().Sweep(context.Background())
+		w.Faults()
+		w.WantError(err, outcome.Failed, "did not take effect")
+		w.wantBool("the rules are as before", w.groupRules() == shut, true)
+	}, "network: {mode: public, cidr: null}", "admin: {talosApi: onDemand, admitCaller: true}")
+}
+
+// groupRules returns the rules of the estate's first security group, as JSON.
+func (w world) groupRules() string {
+	groups := w.Scaleway(http.MethodGet, "/instance/v1/zones/fr-par-1/security_groups?name=staging", "")
+	id := regexp.MustCompile(`"id": ?"([^"]+)"`).FindStringSubmatch(groups)[1]
+	return w.Scaleway(http.MethodGet, "/instance/v1/zones/fr-par-1/security_groups/"+id+"/rules", "")
 }
 
 func TestOnlyTheAddressesOfOtherCallersAreNamed(t *testing.T) {
