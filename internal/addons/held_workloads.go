@@ -64,6 +64,9 @@ func (l *Layer) observeHeldWorkloads(ctx context.Context, api *kube.Client, know
 // RemovedHolds returns the holds of add-ons that have left the file. It repeats a failed reading.
 func (l *Layer) RemovedHolds(ctx context.Context) (holds []Hold, err error) {
 	_ = wait.PollUntilContextTimeout(ctx, time.Second, forAnswer, true, func(ctx context.Context) (bool, error) {
+		ctx, cancel := context.WithTimeout(ctx, forAnswer/4) // a silent connection leaves time for others
+		defer cancel()
+
 		holds, err = l.Holds(ctx)
 		return err == nil, nil
 	})
