@@ -60,12 +60,14 @@ func measureOlderRegion(ctx context.Context, c config, r sideBySide, newer *scen
 	err = newer.inTurns(ctx, c,
 		turn{&older.newer, whileSuspended(s, newer.emptyPlan(ctx))},
 		turn{&older.plan, whileSuspended(newer, s.emptyPlan(ctx))})
+	time.Sleep(catchUp) // for the measurements that follow
 	return older, err
 }
 
-// catchUp is the time in which a region that was suspended does its overdue work. Together with a plan, it is well
-// below the 10 seconds after which the other region's programs would give up their leases.
-const catchUp = 3 * time.Second
+const (
+	catchUp      = 3 * time.Second // in which a region that was suspended does its overdue work
+	longestPause = 8 * time.Second // after that, the programs of a suspended region might give up their leases
+)
 
 // whileSuspended returns a function that takes a sample while another region uses no processor time.
 func whileSuspended(other *scene, run func() (sample, error)) func() (sample, error) {
@@ -74,6 +76,10 @@ func whileSuspended(other *scene, run func() (sample, error)) func() (sample, er
 		defer resume()
 
 		time.Sleep(catchUp)
-		return run()
+		one, err := run()
+		if err == nil && catchUp+one.wall() > longestPause {
+			err = fmt.Errorf("a plan took %s, too long to suspend the other region; use fewer nodes", one.wall())
+		}
+		return one, err
 	}
 }
