@@ -10,9 +10,9 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
-	"bastide/internal/poll/once"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 )
 
 // cloudMode is how Talos validates on a platform with ready-made disks.

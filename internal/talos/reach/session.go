@@ -122,7 +122,7 @@ func (c *Client) connect(
 		grpc.WithTransportCredentials(shaken{credentials.NewTLS(config)}),
 		grpc.WithContextDialer(dialAfter(first, dial)),
 		grpc.WithNoProxy(),
-		grpc.WithStaticStreamWindowSize(window), grpc.WithStaticConnWindowSize(window), grpc.WithSharedWriteBuffer(true),
+		grpc.WithStaticStreamWindowSize(window), grpc.WithStaticConnWindowSize(window),
 		grpc.WithStatsHandler(callLogger{target}),
 		grpc.WithChainUnaryInterceptor(chosenFailures{target}.unary),
 		grpc.WithChainStreamInterceptor(chosenFailures{target}.stream),
