@@ -225,7 +225,10 @@ func TestRealCertManagerUsesAHostsOwnIssuer(t *testing.T) {
 	if _, err := os.Stat(nameServer); err != nil {
 		t.Skip("it needs named, of the package bind9")
 	}
-	manager := program.Need(t, "cert-manager-controller")
+	manager, err := program.Find(os.Getenv, "cert-manager-controller") // make tools does not build it
+	if err != nil {
+		t.Skip(err)
+	}
 
 	r := newEdgeRig(t)
 	e := edgeEstate(t, `network: {cidr: 172.16.0.0/22}
