@@ -176,8 +176,11 @@ func (s *scene) sampler(ctx context.Context, args ...string) func() (sample, err
 		}
 
 		out, err := sampleOf(o)
+		if err != nil {
+			return sample{}, err
+		}
 		out.regionCPU = regionCPU
-		return out, err
+		return out, nil
 	}
 }
 

@@ -31,7 +31,8 @@ func (metalMode) RequiresInstall() bool { return true }
 // machine.install beside it, and upgrades need the image there.
 func installDisk(c *v1alpha1.MachineConfig, least estate.Size) error {
 	parsed := parseDiskSelector(least)
-	c.MachineInstall.InstallDisk, c.MachineInstall.InstallDiskSelector = "", parsed.selector.DeepCopy()
+	c.MachineInstall.InstallDisk = ""
+	c.MachineInstall.InstallDiskSelector = parsed.selector.DeepCopy()
 	return parsed.err
 }
 
