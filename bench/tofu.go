@@ -59,16 +59,21 @@ func (s *scene) openTofu(ctx context.Context) (func() (sample, error), error) {
 		if _, err := s.calls(ctx); err != nil { // those before
 			return sample{}, err
 		}
+
+		before := treeCPU(s.Access.PID)
 		o, err := tofu("plan", "-detailed-exitcode") // 0 means that it is empty
 		if err != nil {
 			return sample{}, err
 		}
+		regionCPU := treeCPU(s.Access.PID) - before
+
 		calls, err := s.calls(ctx)
 		var spans []span
 		for _, call := range calls {
 			spans = append(spans, call.span())
 		}
 		_, slowest := chain(spans)
-		return sample{outcomeOf: o, calls: map[string]int{"scaleway": len(calls)}, chain: slowest}, err
+		counts := map[string]int{"scaleway": len(calls)}
+		return sample{outcomeOf: o, calls: counts, chain: slowest, regionCPU: regionCPU}, err
 	}, nil
 }
