@@ -42,6 +42,10 @@ func (s *Session) Sweep(ctx context.Context) ([]netip.Addr, error) {
 	if err == nil || errors.Is(err, scaleway.ErrUnsynced) {
 		err = cmp.Or(scaleway.NewSwitch(cloud).Shut(ctx), err)
 	}
+	if errors.Is(err, scaleway.ErrUnsynced) {
+		why, do := outcome.Explain(err)
+		return nil, outcome.Fail(scaleway.ErrUnsynced.Error(), why, do).Because(err)
+	}
 	if err != nil {
 		return nil, cloud.Failed("cannot remove the callers' addresses", err)
 	}

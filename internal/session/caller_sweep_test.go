@@ -77,6 +77,7 @@ func TestASweepShutsOutAdminsEvenIfTheRemovalOfACallerDoesNotSync(t *testing.T) 
 		_, err := w.Open().Sweep(context.Background())
 		w.Faults()
 		w.WantError(err, outcome.Failed, "did not take effect")
+		w.WantError(err, outcome.Failed, "might still apply")
 		w.wantBool("the rules are as before", w.groupRules() == shut, true)
 	}, "network: {mode: public, cidr: null}", "admin: {talosApi: onDemand, admitCaller: true}")
 }
