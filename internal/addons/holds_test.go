@@ -4,6 +4,7 @@ package addons
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -185,6 +187,7 @@ func restoreAwaitsARemovedAddOn(b *bench) {
 	await := func(ctx context.Context) error {
 		l, _, _ := b.survey(b.t.Context())
 		l.Partial = &Partial{}
+		b.failFirstReading(l)
 		b.says(fmt.Sprint(must(l.RemovedHolds(b.t.Context()))(b.t)), "shop is held")
 		return l.AwaitRemoved(ctx, "shop")
 	}
@@ -200,6 +203,16 @@ func restoreAwaitsARemovedAddOn(b *bench) {
 	b.chart("shop", "removed", deployment("web"))
 	b.up()
 	b.says(b.heldInPlan(), "!is held")
+}
+
+// failFirstReading gives a layer one client that gets no answer, and working ones after that.
+func (b *bench) failFirstReading(l *Layer) {
+	working := l.API
+	broken := calls(func(*http.Request) (*http.Response, error) { return nil, errors.New("no answer") })
+	l.API = func() (*kube.Client, error) {
+		l.API = working
+		return kube.New(b.address, broken, time.Hour)
+	}
 }
 
 // expiring is a context whose deadline passes when the test says so.
