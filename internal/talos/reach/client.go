@@ -34,6 +34,9 @@ type Client struct {
 	detours      sync.Map     // nodes that other nodes reach, and this machine does not
 	rejections   sync.Map     // see HasRejectedOurAuthority
 
+	listSecrets sync.Once
+	secrets     []vault.Secret // see bundleSecrets
+
 	mu        sync.Mutex
 	Addresses config.Addresses // set before the first use; after that, use At and Place
 	cloud     plan.Live        // as it was last read; see Place

@@ -108,9 +108,9 @@ func onlyThis(context.Context, string, string) (net.Conn, error) {
 	return nil, errors.New("the connection to the node has ended")
 }
 
-// window is how many bytes a node may send ahead, twice what a tunnel through the bastion allows. With a fixed size,
-// gRPC does not follow each answer with a ping that measures the connection.
-const window = 4 << 20
+// window is how many bytes a node may send ahead. It is the largest size that gRPC would choose by itself. With a fixed
+// size, gRPC does not follow each answer with a ping that measures the connection.
+const window = 16 << 20
 
 // connect opens a session. It uses the connection first, if there is one, and dials when it needs
 // another.
@@ -240,6 +240,12 @@ type cleanError struct {
 func (e *cleanError) Error() string { return e.text }
 func (e *cleanError) Unwrap() error { return e.err }
 
+// bundleSecrets lists the secrets of the bundle once, because each node answers that some resource is missing.
+func (c *Client) bundleSecrets() []vault.Secret {
+	c.listSecrets.Do(func() { c.secrets = c.Bundle.Secrets() })
+	return c.secrets
+}
+
 // Clean removes secrets from a node's error: Talos quotes both configurations in some of them.
 func (c *Client) Clean(err error) error {
 	if err == nil {
@@ -254,7 +260,7 @@ func (c *Client) Clean(err error) error {
 	}
 	text, _, _ = strings.Cut(text, "\ndiff:")
 	text = c.Renderer.Discreet(mask.Decoding(text))
-	for _, secret := range c.Bundle.Secrets() {
+	for _, secret := range c.bundleSecrets() {
 		text = strings.ReplaceAll(text, secret.Reveal(), vault.Mask)
 	}
 	return &cleanError{text: text, err: err}
