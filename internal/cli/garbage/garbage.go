@@ -5,16 +5,14 @@ package garbage
 import (
 	"os"
 	"runtime/debug"
-	"slices"
 )
 
 // percent is the value of GOGC, with which a plan of 50 nodes stays under 200 MB.
 const percent = 250
 
 func init() {
-	// A region runs for long, and keeps the default. So do its etcd members, which get a GOGC even if that is empty.
-	_, isSet := os.LookupEnv("GOGC")
-	if !isSet && !slices.Contains(os.Args, "sim") {
+	// The etcd members of a region keep the default, because they get a GOGC even if that is empty.
+	if _, isSet := os.LookupEnv("GOGC"); !isSet {
 		debug.SetGCPercent(percent)
 	}
 }

@@ -90,7 +90,8 @@ func (n *node) openAPI(a *apid, conf *tls.Config) error {
 	inspect.RegisterInspectServiceServer(a.server, inspect.UnimplementedInspectServiceServer{})
 	storage.RegisterStorageServiceServer(a.server, &storageAPI{node: n})
 	timeapi.RegisterTimeServiceServer(a.server, &timeAPI{node: n})
-	cosi.RegisterStateServer(a.server, server.NewState(state.Filter(n.resources, n.accessPolicy)))
+	resources := &encodedState{CoreState: state.Filter(n.resources, n.accessPolicy)}
+	cosi.RegisterStateServer(a.server, server.NewState(resources))
 
 	r := runtime.NewAPIServiceConfig()
 	s := r.TypedSpec()
