@@ -42,7 +42,7 @@ func (s *Session) Sweep(ctx context.Context) ([]netip.Addr, error) {
 	if err == nil || errors.Is(err, scaleway.ErrUnsynced) {
 		err = cmp.Or(scaleway.NewSwitch(cloud).Shut(ctx), err)
 	}
-	if errors.Is(err, scaleway.ErrUnsynced) {
+	if errors.Is(err, scaleway.ErrUnsynced) && !errors.Is(err, context.Canceled) {
 		why, do := outcome.Explain(err)
 		return nil, outcome.Fail(scaleway.ErrUnsynced.Error(), why, do).Because(err)
 	}

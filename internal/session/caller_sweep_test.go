@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
@@ -79,6 +80,23 @@ func TestASweepShutsOutAdminsEvenIfTheRemovalOfACallerDoesNotSync(t *testing.T) 
 		w.WantError(err, outcome.Failed, "did not take effect")
 		w.WantError(err, outcome.Failed, "might still apply")
 		w.wantBool("the rules are as before", w.groupRules() == shut, true)
+	}, "network: {mode: public, cidr: null}", "admin: {talosApi: onDemand, admitCaller: true}")
+}
+
+func TestASweepThatWaitsForAGroupCanBeInterrupted(t *testing.T) {
+	withFile(t, func(w world) {
+		w.createParts("security-group", func(c *session.Config) { c.CallerAddress = "203.0.113.10" })
+		killed := w.admitted(func(c *session.Config) { c.CallerAddress = "203.0.113.10" })
+		w.Faults(denied("/security_groups"))
+		w.Must(killed.Close())
+		w.Faults(`{method: GET, path: "~/security_groups/[^/]+$", status: 503}`)
+
+		ctx, interrupt := context.WithCancel(context.Background())
+		time.AfterFunc(30*time.Second, interrupt) // during the second of its two waits
+		_, err := w.Open().Sweep(ctx)
+		w.Faults()
+
+		w.WantError(err, outcome.Interrupted, "might still apply")
 	}, "network: {mode: public, cidr: null}", "admin: {talosApi: onDemand, admitCaller: true}")
 }
 
