@@ -1,5 +1,6 @@
-// Package garbage makes commands collect garbage less often than Go's default, because most take a few seconds. It
-// imports almost nothing, so that it starts before the packages that fill the heap.
+// Package garbage makes every command, including a simulated region, collect garbage less often than Go's default.
+// That saves processor time and costs memory. It imports almost nothing, so that it starts before the packages that
+// fill the heap.
 package garbage
 
 import (
