@@ -158,16 +158,19 @@ func (c *Client) handshake(ctx context.Context, address netip.Addr) (Contact, *t
 		_ = raw.Close()
 		return c.missed(ctx, err), nil
 	}
-	seen := c.judge(conn.ConnectionState().PeerCertificates[0], asked)
-	if seen.State == Maintenance || seen.State == Ours && c.vouched(conn.ConnectionState(), address) {
+	leaf := conn.ConnectionState().PeerCertificates[0]
+	valid := asked && c.vouched(leaf, address)
+	seen := c.judge(leaf, asked, valid)
+	if seen.State == Maintenance || valid {
 		return seen, conn
 	}
 	_ = raw.Close()
 	return seen, nil
 }
 
-// judge recognises a node by its certificate, and by whether it asked for one.
-func (c *Client) judge(leaf *x509.Certificate, asked bool) Contact {
+// judge recognises a node by its certificate, and by whether it asked for one. The signature of a valid certificate has
+// already been checked.
+func (c *Client) judge(leaf *x509.Certificate, asked, valid bool) Contact {
 	switch {
 	case !asked && leaf.Subject.CommonName == MaintenanceName:
 		return Contact{State: Maintenance, Leaf: leaf}
@@ -177,24 +180,19 @@ func (c *Client) judge(leaf *x509.Certificate, asked bool) Contact {
 		return Contact{State: Refusing, Why: "it is applying its configuration", Leaf: leaf}
 	case !asked:
 		return Contact{State: Foreign, Fingerprint: "a service that is not Talos", Leaf: leaf}
-	case c.signed(leaf):
+	case valid || c.signed(leaf):
 		return Contact{State: Ours, Fingerprint: c.User().Fingerprint(), Leaf: leaf}
 	}
 	return Contact{State: Foreign, Fingerprint: vault.FingerprintOfKey(leaf.AuthorityKeyId), Leaf: leaf}
 }
 
-// vouched checks a server's certificate as TLS itself does.
-func (c *Client) vouched(s tls.ConnectionState, address netip.Addr) bool {
+// vouched checks a server's certificate as TLS itself does, but it accepts no intermediate authority.
+func (c *Client) vouched(leaf *x509.Certificate, address netip.Addr) bool {
 	_, pool, err := c.credentials()
 	if err != nil {
 		return false
 	}
-	between := x509.NewCertPool()
-	for _, cert := range s.PeerCertificates[1:] {
-		between.AddCert(cert)
-	}
-	_, err = s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: pool, Intermediates: between,
-		DNSName: address.String()})
+	_, err = leaf.Verify(x509.VerifyOptions{Roots: pool, DNSName: address.String()})
 	return err == nil
 }
 
