@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strconv"
 	"sync/atomic"
 
@@ -215,6 +216,9 @@ func (t *headers) RoundTrip(req *http.Request) (*http.Response, error) {
 	return res, nil
 }
 
+// beginsWithList matches the usual answer to a listing, which then need not be parsed once more.
+var beginsWithList = regexp.MustCompile(`^\s*\{\s*"\w+"\s*:\s*\[`)
+
 // holdsList fails an answer to a listing that holds no list. The SDK would take
 // it for an empty one, and an empty listing is what lets a destroy end well.
 func holdsList(res *http.Response) error {
@@ -224,6 +228,10 @@ func holdsList(res *http.Response) error {
 		return err
 	}
 	res.Body = io.NopCloser(bytes.NewReader(body))
+	if beginsWithList.Match(body) {
+		return nil
+	}
+
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(body, &fields); err != nil {
 		return fmt.Errorf("the answer to a listing is no JSON object: %w", err)
