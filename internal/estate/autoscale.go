@@ -14,7 +14,7 @@ func (p Pool) most() int { return max(p.Count, p.MaxCount) }
 // PossibleNodes are the nodes of the file and all that the autoscaler may add. What nodes share, such as
 // images, follows from these, so it does not change when the autoscaler works.
 func (e *Estate) PossibleNodes() []Node {
-	var nodes []Node
+	nodes := slices.Grow([]Node(nil), e.FixedCount())
 	for i := 1; i <= min(e.ControlPlane.Count, maxNodes); i++ {
 		nodes = append(nodes, e.controlPlaneNode(i))
 	}

@@ -20,7 +20,7 @@ func (c *Cluster) readImages(g *blueprint.Graph, sights []sight) {
 		if s.contact.State != reach.Ours || s.err != nil {
 			continue
 		}
-		images, err := config.ImagesOf(s.texts.Active)
+		images, err := c.imagesOn(s)
 		if err != nil {
 			continue // readTexts says so
 		}

@@ -1,6 +1,7 @@
 package talos
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -55,7 +56,7 @@ func (c *Cluster) kubernetesOn(s sight) (versions []string) {
 	if s.contact.State != reach.Ours || s.err != nil || (c.reader != nil && !node.Ready) {
 		return nil
 	}
-	images, err := config.ImagesOf(s.texts.Active)
+	images, err := c.imagesOn(s)
 	if err != nil {
 		return nil
 	}
@@ -77,4 +78,12 @@ func (c *Cluster) NeedsUpgrade() bool {
 		return (c.outdated(s.node, s.runs) && !c.takesBack(s.runs)) ||
 			config.EarlierMinor(node.KubeletVersion, "v"+c.estate.Kubernetes.Version)
 	})
+}
+
+// imagesOn returns the images in a node's configuration. It parses only one that differs from the file's.
+func (c *Cluster) imagesOn(s sight) (config.Images, error) {
+	if wanted, rendered := c.renderer.Last(s.node.Name); rendered && bytes.Equal(wanted.Bytes(), s.texts.Active) {
+		return wanted.Images(), nil
+	}
+	return config.ImagesOf(s.texts.Active)
 }

@@ -68,13 +68,25 @@ func values(e *estate.Estate) map[string]any {
 	return estate.Values(Settings(e), e.OwnValues(estate.CiliumName))
 }
 
-// Value is a value of the chart, or nil if neither bastide nor the file sets it.
-func Value(e *estate.Estate, key string) any { return at(values(e), key) }
+// Values are the values of the chart, for a caller that needs several.
+type Values map[string]any
+
+// ValuesOf merges bastide's values with those of the file.
+func ValuesOf(e *estate.Estate) Values { return values(e) }
+
+// At returns one value, or nil if neither bastide nor the file sets it.
+func (v Values) At(key string) any { return at(v, key) }
+
+// On says whether a value is true. Charts read the text "true" like that too.
+func (v Values) On(key string) bool { return on(v, key) }
+
+// Value returns one value of an estate's chart.
+func Value(e *estate.Estate, key string) any { return ValuesOf(e).At(key) }
 
 var at = estate.ValueAt
 
-// On says whether a value of the chart is true. Charts read the text "true" like that too.
-func On(e *estate.Estate, key string) bool { return on(values(e), key) }
+// On says whether a value of an estate's chart is true.
+func On(e *estate.Estate, key string) bool { return ValuesOf(e).On(key) }
 
 func on(v map[string]any, key string) bool { return fmt.Sprint(at(v, key)) == "true" }
 

@@ -9,6 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	security "k8s.io/pod-security-admission/api"
 
 	"bastide/internal/estate"
@@ -64,7 +65,7 @@ func Objects(e *estate.Estate, database netip.AddrPort) ([]*unstructured.Unstruc
 		o := &unstructured.Unstructured{}
 		text, err := json.Marshal(typed)
 		if err == nil {
-			err = o.UnmarshalJSON(text)
+			err = utiljson.Unmarshal(text, &o.Object)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("write the policies for tenants: %w", err)

@@ -19,12 +19,13 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 	if !e.Addons.Cilium.On() {
 		return nil
 	}
-	value := func(key string) any { return cilium.Value(e, key) }
+	values := cilium.ValuesOf(e)
+	value := values.At
 	if r.node.Role == estate.RoleControlPlane {
 		if name := plugIn(p); name != constants.NoneCNI {
 			return twoPlugIns(name)
 		}
-		if replaced := cilium.On(e, "kubeProxyReplacement"); replaced == p.K8sProxyConfig().Enabled() {
+		if replaced := values.On("kubeProxyReplacement"); replaced == p.K8sProxyConfig().Enabled() {
 			return newBreach("cluster.proxy.disabled", fmt.Sprint("is ", !replaced),
 				fmt.Sprintf("addons.cilium has kubeProxyReplacement: %t", replaced),
 				"remove it, or change the value in addons.cilium.values")
@@ -40,7 +41,7 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 				"use the same port in both")
 		}
 	}
-	if dns := p.NetworkHostDNSConfig(); cilium.On(e, "bpf.masquerade") && !cilium.On(e, "bpf.hostLegacyRouting") &&
+	if dns := p.NetworkHostDNSConfig(); values.On("bpf.masquerade") && !values.On("bpf.hostLegacyRouting") &&
 		dns != nil && dns.ForwardKubeDNSToHost() {
 		return masquerading(e)
 	}
