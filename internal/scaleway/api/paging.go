@@ -216,7 +216,8 @@ func (t *headers) RoundTrip(req *http.Request) (*http.Response, error) {
 	return res, nil
 }
 
-// beginsWithList matches the usual answer to a listing, which then need not be parsed once more.
+// beginsWithList matches the usual answer to a listing. That need not be parsed here, because Readable has already
+// checked that it is valid JSON.
 var beginsWithList = regexp.MustCompile(`^\s*\{\s*"\w+"\s*:\s*\[`)
 
 // holdsList fails an answer to a listing that holds no list. The SDK would take

@@ -22,10 +22,10 @@ type Unknown struct {
 
 // SplitUnknown takes them out of a node's configuration. A configuration without any keeps its bytes.
 func SplitUnknown(text []byte) (known []byte, u Unknown) {
-	known = slices.Grow(known, len(text))
 	for _, doc := range documentTexts(text) {
 		h := headerOf(doc)
 		if isRegistered(h) {
+			known = slices.Grow(known, len(text)-len(known))
 			known = append(known, doc...)
 			continue
 		}
