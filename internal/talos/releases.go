@@ -20,7 +20,7 @@ func (c *Cluster) readImages(g *blueprint.Graph, sights []sight) {
 		if s.contact.State != reach.Ours || s.err != nil {
 			continue
 		}
-		images, err := c.imagesOn(s)
+		images, err := imagesOn(s, c.renderer)
 		if err != nil {
 			continue // readTexts says so
 		}

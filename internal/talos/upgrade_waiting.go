@@ -56,7 +56,7 @@ func (c *Cluster) kubernetesOn(s sight) (versions []string) {
 	if s.contact.State != reach.Ours || s.err != nil || (c.reader != nil && !node.Ready) {
 		return nil
 	}
-	images, err := c.imagesOn(s)
+	images, err := imagesOn(s, c.renderer)
 	if err != nil {
 		return nil
 	}
@@ -81,8 +81,8 @@ func (c *Cluster) NeedsUpgrade() bool {
 }
 
 // imagesOn returns the images in a node's configuration. It parses only one that differs from the file's.
-func (c *Cluster) imagesOn(s sight) (config.Images, error) {
-	if wanted, rendered := c.renderer.Last(s.node.Name); rendered && bytes.Equal(wanted.Bytes(), s.texts.Active) {
+func imagesOn(s sight, r *config.Renderer) (config.Images, error) {
+	if wanted, rendered := r.Last(s.node.Name); rendered && bytes.Equal(wanted.Bytes(), s.texts.Active) {
 		return wanted.Images(), nil
 	}
 	return config.ImagesOf(s.texts.Active)
