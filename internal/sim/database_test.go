@@ -164,6 +164,7 @@ func TestDatabaseInPublic(t *testing.T) {
 	}
 	e.do("PUT", e.database+"/acls", body{"rules": []body{}})
 	e.untilReady()
+	e.do("POST", e.database+"/databases", body{"name": "later"}) // its answer waits until the engine has all changes
 	if err := direct(); err == nil {
 		t.Error("an empty access list admits a client")
 	}
@@ -216,7 +217,25 @@ func newEstate(t *testing.T) *estate {
 	e.untilReady()
 	e.roots = e.certificate()
 	e.bastion = e.login(fmt.Sprint(gw["ipv4"].(body)["address"], ":61000"), signer)
+	e.untilListening()
 	return e
+}
+
+// untilListening waits for the database's private endpoint, because the API can be a moment ahead of it.
+func (e *estate) untilListening() {
+	e.Helper()
+	for {
+		c, err := e.bastion.DialContext(e.Context(), "tcp", e.address)
+		if err == nil {
+			_ = c.Close()
+			return
+		}
+		select {
+		case <-e.Context().Done():
+			e.Fatal(err)
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
 }
 
 // login tries again while the bastion takes up its configuration.
