@@ -18,7 +18,7 @@ jobs:
   programs:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     outputs:
       key: ${{ steps.key.outputs.key }}
     steps:
@@ -43,7 +43,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 355
     container: # real Talos nodes need root, namespaces, and a /tmp that is not an overlay
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init --privileged --volume /tmp
     strategy:
       fail-fast: false

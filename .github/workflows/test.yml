@@ -15,7 +15,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 150 # with empty caches, it first compiles Kubernetes
     container: # the tests need Debian's packages, which root installs
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init
     env:
       BASTIDE_CACHE: /cache/bastide

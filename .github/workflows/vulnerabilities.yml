@@ -19,6 +19,6 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6
         with: # the same Go as for a release
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/bastide

@@ -60,7 +60,7 @@ func commandsPage(root *cobra.Command) string {
 			}
 		}
 	}
-	everywhere := "\n## Flags of every command\n\n```\n" + root.PersistentFlags().FlagUsagesWrapped(helpWidth) + "```\n"
+	everywhere := "\n## Flags of every command\n\n```\n" + flagList(root.PersistentFlags()) + "```\n"
 	return commandsIntroduction + table.String() + everywhere + sections.String()
 }
 

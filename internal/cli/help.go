@@ -76,7 +76,7 @@ func allCommands(root *cobra.Command) string {
 		sections = append(sections, group.Title+"\n"+commandList(members))
 	}
 
-	flags := "Flags:\n" + root.LocalFlags().FlagUsagesWrapped(helpWidth)
+	flags := "Flags:\n" + flagList(root.LocalFlags())
 	return strings.Join(append(sections, flags, exitCodes+"\n"), "\n")
 }
 

@@ -30,7 +30,7 @@ func commandHelp(c *cobra.Command) string {
 	}
 
 	sections = append(sections, flagSections(c)...)
-	sections = append(sections, "Global Flags:\n"+c.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	sections = append(sections, "Global Flags:\n"+flagList(c.InheritedFlags()))
 	return strings.Join(sections, "\n")
 }
 
@@ -76,6 +76,22 @@ func commandList(all []*cobra.Command) string {
 	return text.String()
 }
 
+// flagList describes flags within helpWidth.
+func flagList(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.VisitAll(func(f *pflag.Flag) {
+		flag := *f
+		if flag.Value.Type() == "bool" {
+			flag.Value = plainSwitch{flag.Value}
+		}
+		shown.AddFlag(&flag)
+	})
+	return shown.FlagUsagesWrapped(helpWidth)
+}
+
+// plainSwitch hides the method IsBoolFlag, for which pflag would print [=true|false] after the flag's name.
+type plainSwitch struct{ pflag.Value }
+
 // flagGroup is a section of a command's help.
 type flagGroup struct {
 	title string
@@ -95,7 +111,7 @@ func flagSections(c *cobra.Command) (sections []string) {
 			}
 		})
 		if set.HasAvailableFlags() {
-			sections = append(sections, title+":\n"+set.FlagUsagesWrapped(helpWidth))
+			sections = append(sections, title+":\n"+flagList(set))
 		}
 	}
 

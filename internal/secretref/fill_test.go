@@ -98,16 +98,16 @@ const aSecret = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n"
 
 func TestFillRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		aSecret + "data: {a: '${X}'}\n":                                            "f.yaml:4: the secret X is not base64",
-		"apiVersion: v1\nkind: Secret\nmetadata: {name: ${X}}\n":                   "f.yaml:3 has the secret X in a key or a name",
-		"a:\n  ${X}: b\n":                                                          "f.yaml:2 has the secret X in a key or a name",
-		"a: ${X:0:3}\n":                                                            "f.yaml:1 changes the secret X",
-		"a: ${X}\na: CANARY\n":                                                     "f.yaml cannot be read",
-		"a: b\nc: {{ CANARY }}\n":                                                  "f.yaml:2 is a template",
-		"a: {{ .Values.a }}-CANARY\n":                                              "f.yaml:1 is a template",
-		"a:\n{% if b %}\n  c: d\n{% endif %}\n":                                    "f.yaml:2 is a template",
-		"a:\n%{ for b in c ~}\n  - ${b}\n%{ endfor ~}\n":                           "f.yaml:2 is a template",
-		"{{- if .Values.on }}\na: b\n{{- else }}\na: c\n{{- end }}\n":              "f.yaml:1 is a template",
+		aSecret + "data: {a: '${X}'}\n":                          "f.yaml:4: the secret X is not base64",
+		"apiVersion: v1\nkind: Secret\nmetadata: {name: ${X}}\n": "f.yaml:3 has the secret X in a key or a name",
+		"a:\n  ${X}: b\n":                                             "f.yaml:2 has the secret X in a key or a name",
+		"a: ${X:0:3}\n":                                               "f.yaml:1 changes the secret X",
+		"a: ${X}\na: CANARY\n":                                        "f.yaml cannot be read",
+		"a: b\nc: {{ CANARY }}\n":                                     "f.yaml:2 is a template",
+		"a: {{ .Values.a }}-CANARY\n":                                 "f.yaml:1 is a template",
+		"a:\n{% if b %}\n  c: d\n{% endif %}\n":                       "f.yaml:2 is a template",
+		"a:\n%{ for b in c ~}\n  - ${b}\n%{ endfor ~}\n":              "f.yaml:2 is a template",
+		"{{- if .Values.on }}\na: b\n{{- else }}\na: c\n{{- end }}\n": "f.yaml:1 is a template",
 		"user: ENC[AES256_GCM,data:A]\nl:\n- token: ENC[AES256_GCM,data:CANARY]\n": `--extract '["l"][0]["token"]' f.yaml`,
 	} {
 		_, err := Fill(declaring("CANARY!"), Manifest, "f.yaml", []byte(text))

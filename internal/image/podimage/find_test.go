@@ -35,16 +35,26 @@ func (p program) bytes(t *testing.T) []byte {
 		data = append(binary.AppendUvarint(data, uint64(len(text))), text...)
 	}
 	data = append(data, padding...)
+
+	// Go finds the build information by the name of its section.
+	const names = "\x00.go.buildinfo\x00"
+	const sectionsAt, namesAt = 64 + 2*56, 64 + 2*56 + 3*64
+	dataAt, size := uint64(namesAt+len(names)), uint64(len(data))
 	header := elf.Header64{Ident: [16]byte{0x7f, 'E', 'L', 'F', 2, 1, 1}, Machine: uint16(machines[cmp.Or(p.arch, "arm64")]),
-		Version: 1, Phoff: 64, Phentsize: 56, Phnum: 2}
-	size := uint64(len(data))
-	segments := [2]elf.Prog64{{Type: uint32(elf.PT_LOAD), Flags: uint32(elf.PF_W), Off: 64 + 2*56, Vaddr: 4096, Filesz: size, Memsz: size}}
+		Version: 1, Phoff: 64, Phentsize: 56, Phnum: 2, Shoff: sectionsAt, Shentsize: 64, Shnum: 3, Shstrndx: 1}
+	sections := [3]elf.Section64{
+		1: {Type: uint32(elf.SHT_STRTAB), Off: namesAt, Size: uint64(len(names))},
+		2: {Name: 1, Type: uint32(elf.SHT_PROGBITS), Addr: 4096, Off: dataAt, Size: size},
+	}
+	segments := [2]elf.Prog64{{Type: uint32(elf.PT_LOAD), Flags: uint32(elf.PF_W), Off: dataAt, Vaddr: 4096, Filesz: size, Memsz: size}}
 	if p.dynamic {
 		segments[1].Type = uint32(elf.PT_INTERP)
 	}
 	var file bytes.Buffer
 	check(t, binary.Write(&file, binary.LittleEndian, header))
 	check(t, binary.Write(&file, binary.LittleEndian, segments))
+	check(t, binary.Write(&file, binary.LittleEndian, sections))
+	file.WriteString(names)
 	return append(file.Bytes(), data...)
 }
 
