@@ -1,3 +1,6 @@
+// On a Mac, the Keychain's authorities are trusted even if SSL_CERT_FILE is set for other programs.
+//go:debug x509sslcertoverrideplatform=0
+
 // Command bastide creates, runs and destroys Kubernetes clusters on Talos Linux at
 // Scaleway, and rehearses all of it offline.
 package main

@@ -164,3 +164,18 @@ func TestALinkNeverChoosesAnotherBase(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// Kubernetes refuses any change of a StatefulSet's claim templates, so a newer kustomize has to build the same ones.
+func TestLabelsForTemplatesReachTheClaimsOfAStatefulSet(t *testing.T) {
+	dir := folderWith(t, map[string]string{
+		"kustomization.yaml": "resources: [db.yaml]\nlabels: [{pairs: {team: shop}, includeTemplates: true}]\n",
+		"db.yaml": "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: db}\n" +
+			"spec: {volumeClaimTemplates: [{metadata: {name: data}}]}\n",
+	})
+
+	got, err := build(dir, ".")
+
+	if _, claims, _ := strings.Cut(got, "volumeClaimTemplates:"); err != nil || !strings.Contains(claims, "team: shop") {
+		t.Errorf("the claim template lacks the label: %v\n%s", err, got)
+	}
+}
