@@ -39,7 +39,8 @@ func (p program) bytes(t *testing.T) []byte {
 	// Go finds the build information by the name of its section.
 	const names = "\x00.go.buildinfo\x00"
 	const sectionsAt, namesAt = 64 + 2*56, 64 + 2*56 + 3*64
-	dataAt, size := uint64(namesAt+len(names)), uint64(len(data))
+	dataAt := uint64(namesAt + len(names))
+	size := uint64(len(data))
 	header := elf.Header64{Ident: [16]byte{0x7f, 'E', 'L', 'F', 2, 1, 1}, Machine: uint16(machines[cmp.Or(p.arch, "arm64")]),
 		Version: 1, Phoff: 64, Phentsize: 56, Phnum: 2, Shoff: sectionsAt, Shentsize: 64, Shnum: 3, Shstrndx: 1}
 	sections := [3]elf.Section64{
