@@ -104,7 +104,7 @@ require (
 	github.com/siderolabs/discovery-api v0.1.8 // indirect
 	github.com/siderolabs/discovery-client v0.1.15 // indirect
 	github.com/siderolabs/go-copy v0.1.0 // indirect
-	github.com/siderolabs/go-debug v0.6.2 // indirect
+	github.com/siderolabs/go-debug v0.6.3 // indirect
 	github.com/siderolabs/go-kmsg v0.1.6 // indirect
 	github.com/siderolabs/go-pcidb v0.3.3 // indirect
 	github.com/siderolabs/go-smbios v0.3.4 // indirect
