@@ -79,18 +79,9 @@ func commandList(all []*cobra.Command) string {
 // flagList describes flags within helpWidth.
 func flagList(flags *pflag.FlagSet) string {
 	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
-	flags.VisitAll(func(f *pflag.Flag) {
-		flag := *f
-		if flag.Value.Type() == "bool" {
-			flag.Value = plainSwitch{flag.Value}
-		}
-		shown.AddFlag(&flag)
-	})
+	flags.VisitAll(func(f *pflag.Flag) { shown.AddFlag(plainFlag(*f)) })
 	return shown.FlagUsagesWrapped(helpWidth)
 }
-
-// plainSwitch hides the method IsBoolFlag, for which pflag would print [=true|false] after the flag's name.
-type plainSwitch struct{ pflag.Value }
 
 // flagGroup is a section of a command's help.
 type flagGroup struct {
@@ -107,7 +98,7 @@ func flagSections(c *cobra.Command) (sections []string) {
 		set := pflag.NewFlagSet(title, pflag.ContinueOnError)
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if includes(f.Name) {
-				set.AddFlag(withoutEmptyDefault(*f))
+				set.AddFlag(f)
 			}
 		})
 		if set.HasAvailableFlags() {
@@ -124,11 +115,14 @@ func flagSections(c *cobra.Command) (sections []string) {
 	return sections
 }
 
-// withoutEmptyDefault hides "(default [])", which pflag leaves out only for its own types of lists.
-func withoutEmptyDefault(f pflag.Flag) *pflag.Flag {
+// plainFlag hides the type of a flag's value where pflag would print "[=true|false]" or "(default [])".
+func plainFlag(f pflag.Flag) *pflag.Flag {
 	if f.DefValue == "[]" {
 		f.Value = struct{ pflag.Value }{f.Value}
 		f.DefValue = ""
+	}
+	if f.Value.Type() == "bool" {
+		f.Value = struct{ pflag.Value }{f.Value}
 	}
 	return &f
 }
