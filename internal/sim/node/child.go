@@ -39,7 +39,7 @@ func (n *node) launch(argv, env []string, log *console) (*child, error) {
 	if n.closed {
 		return nil, context.Canceled
 	}
-	if err := bound.Start(cmd); err != nil {
+	if err := bound.StartServer(cmd); err != nil {
 		return nil, fmt.Errorf("starting %s: %w", argv[0], err)
 	}
 	n.children[c] = struct{}{}

@@ -83,7 +83,8 @@ func (n *node) etcdClient(ctx context.Context, endpoints []string) (*clientv3.Cl
 	pool.AppendCertsFromPEM(n.config().Cluster().Etcd().CA().Crt)
 	return clientv3.New(clientv3.Config{
 		Endpoints: endpoints, DialTimeout: 5 * time.Second, Context: ctx, Logger: zap.NewNop(),
-		TLS: &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: pool, MinVersion: tls.VersionTLS12},
+		TLS: &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: pool, MinVersion: tls.VersionTLS12,
+			CurvePreferences: []tls.CurveID{tls.X25519}}, // the cheapest, because each call connects again
 		DialOptions: []grpc.DialOption{grpc.WithContextDialer(func(ctx context.Context, addr string) (stdnet.Conn, error) {
 			if host, _, err := stdnet.SplitHostPort(addr); err == nil && host == n.loopback.String() {
 				var d stdnet.Dialer
