@@ -27,7 +27,8 @@ func (c *Client) KubernetesAt(server string) (*kube.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure := &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12}
+	secure := &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12,
+		CurvePreferences: keyExchanges}
 	token := ""
 	if c.Reader != nil && !c.Reader.Token.Empty() {
 		token = c.Reader.Token.Reveal()
