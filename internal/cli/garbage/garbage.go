@@ -1,6 +1,6 @@
-// Package garbage makes every command, including a simulated region, collect garbage less often than Go's default.
-// That saves processor time and costs memory. It imports almost nothing, so that it starts before the packages that
-// fill the heap.
+// Package garbage makes every command, including a simulated region, collect garbage less often than Go's default, and
+// puts its heap on huge pages. That saves processor time and costs memory. It imports almost nothing, so that it starts
+// before the packages that fill the heap.
 package garbage
 
 import (
@@ -13,7 +13,12 @@ const percent = 250
 
 func init() {
 	// The etcd members of a region keep the default, because they get a GOGC even if that is empty.
-	if _, isSet := os.LookupEnv("GOGC"); !isSet {
-		debug.SetGCPercent(percent)
+	if _, isSet := os.LookupEnv("GOGC"); isSet {
+		return
+	}
+
+	debug.SetGCPercent(percent)
+	if os.Getenv("GOMEMLIMIT") == "" { // the maintenance pod has a limit, and a huge page is resident as a whole
+		preferHugePages()
 	}
 }
