@@ -63,8 +63,13 @@ func (l *Layer) prepare(facts func() (profile.Facts, error)) (whole bool) {
 // readAhead prepares the file's add-ons, and reads the cluster as soon as the nodes can be reached. It returns nil if
 // Observe has to read by itself.
 func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached func() bool) *reading {
+	// Only the nodes tell whether flannel's estate needs these charts, and a rescue would remember a cancelled download.
+	downloadsLater := l.Estate.FlannelAddons != nil || l.Partial != nil || l.ForNodes != nil
+	// Otherwise, preparing saves time only while readFile would wait for the facts of the pod.
+	prepares := downloadsLater || l.Estate.Maintenance.InCluster
+
 	facts := once.Values(func() (profile.Facts, error) { return l.Facts(ctx, cloud) })
-	prepared := once.Go(ctx, func(context.Context) bool { return l.prepare(facts) })
+	prepared := once.Go(ctx, func(context.Context) bool { return prepares && l.prepare(facts) })
 	defer prepared.Stop()
 	if !reached() {
 		return nil
@@ -88,14 +93,14 @@ func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached func() b
 		known, err = readInventories(ctx, api)
 		l.answered.Store(err == nil)
 	})
-	asking.Go(func() {
-		if _, err := facts(); err == nil && l.Estate.Maintenance.InCluster {
-			_, _ = l.Facts(ctx, running) // readFile finds those of the pod cached, or gets the error itself
-		}
-	})
+	if l.Estate.Maintenance.InCluster {
+		asking.Go(func() {
+			if _, err := facts(); err == nil {
+				_, _ = l.Facts(ctx, running) // readFile finds those of the pod cached, or gets the error itself
+			}
+		})
+	}
 
-	// Only the nodes tell whether flannel's estate needs these charts, and a rescue would remember a cancelled download.
-	downloadsLater := l.Estate.FlannelAddons != nil || l.Partial != nil || l.ForNodes != nil
 	if !prepared.Wait() && downloadsLater {
 		asking.Wait()
 		return nil

@@ -27,13 +27,14 @@ const shortest = 8
 type Redactor struct {
 	mu       sync.RWMutex
 	secrets  map[string]bool
-	replacer *strings.Replacer
+	replacer func() *strings.Replacer // built at its first use, because secrets come one by one
 }
 
 // Redact creates a redactor. It finds secrets as they are, line by line, in base64 and escaped as
 // in JSON, Go and addresses.
 func Redact(secrets []string) *Redactor {
-	r := &Redactor{secrets: map[string]bool{}, replacer: strings.NewReplacer()}
+	r := &Redactor{secrets: map[string]bool{}}
+	r.replacer = sync.OnceValue(r.newReplacer)
 	r.Add(secrets...)
 	return r
 }
@@ -47,16 +48,20 @@ func (r *Redactor) Add(secrets ...string) {
 			r.secrets[form] = true
 		}
 	}
-	if len(r.secrets) == known { // each round of a long run adds the same ones
-		return
+	if len(r.secrets) > known { // each round of a long run adds the same ones
+		r.replacer = sync.OnceValue(r.newReplacer)
 	}
+}
+
+// newReplacer returns a replacer for the known secrets. The caller holds mu.
+func (r *Redactor) newReplacer() *strings.Replacer {
 	// If two begin at the same place, the longer one must win, or its end would show.
 	longest := func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) }
 	var pairs []string
 	for _, s := range slices.SortedFunc(maps.Keys(r.secrets), longest) {
 		pairs = append(pairs, s, mask)
 	}
-	r.replacer = strings.NewReplacer(pairs...)
+	return strings.NewReplacer(pairs...)
 }
 
 func forms(secret string) []string {
@@ -102,7 +107,7 @@ func withinBase64(secret string) []string {
 func (r *Redactor) String(s string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return hiding.Logins(r.replacer.Replace(s))
+	return hiding.Logins(r.replacer().Replace(s))
 }
 
 // Writer masks what is written to w. Each Write must contain whole lines.

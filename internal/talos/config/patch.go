@@ -31,7 +31,8 @@ type draft struct {
 
 	blamed map[string]func() culprit // by line of invalid
 
-	texts map[string][]byte // the documents that all nodes of a pool share, encoded
+	texts    map[string][]byte    // the documents that all nodes of a pool share, encoded
+	openings []documents.Document // bastide's own part of their firewall
 }
 
 // draft reads a configuration back, which finds mistakes that only the whole shows, and checks

@@ -20,6 +20,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/validation"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/mask"
@@ -62,8 +63,9 @@ type Renderer struct {
 	bundle  *vault.Bundle
 	files   files
 	secrets func() mask.Secrets
-	last    sync.Map // Rendered, by node
-	pools   sync.Map // what each pool shares, by its name and the addresses in it
+	cilium  func() cilium.Values // of its chart, which the rules of each node need
+	last    sync.Map             // Rendered, by node
+	pools   sync.Map             // what each pool shares, by its name and the addresses in it
 }
 
 func NewRenderer(e *estate.Estate, bundle *vault.Bundle) (*Renderer, error) {
@@ -71,7 +73,8 @@ func NewRenderer(e *estate.Estate, bundle *vault.Bundle) (*Renderer, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Renderer{estate: e, nodes: e.Nodes(), bundle: bundle, files: f, secrets: secretsOf(f)}
+	r := &Renderer{estate: e, nodes: e.Nodes(), bundle: bundle, files: f, secrets: secretsOf(f),
+		cilium: sync.OnceValue(func() cilium.Values { return cilium.ValuesOf(e) })}
 	for _, path := range patchPaths(e.Talos.Patches) {
 		if err := r.oversize(path, r.parsed(path)); err != nil {
 			return nil, err
@@ -123,7 +126,7 @@ func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 		}
 		return Rendered{}, err
 	}
-	rules := r.rules(n, a)
+	rules := r.rulesWith(d.openings, n, a)
 	d = d.of(n.Name, rules.sans, a.Instances[n.Name], r.wiring(n, a), n.Metal == nil && r.estate.PrefersPrivateRoute())
 	if breach := rules.first(d.older); breach != nil {
 		_, err := r.shared(n, a) // names the patch that does not fit this node of the pool
@@ -215,6 +218,7 @@ func (r *Renderer) shared(n estate.Node, a Addresses) (draft, error) {
 		}
 		d = whole
 	}
+	d.openings = rules.openings
 	d.texts = map[string][]byte{}
 	for _, doc := range d.Documents() {
 		if d.texts[documentName(doc)], err = encodeDocument(doc); err != nil {

@@ -80,8 +80,14 @@ func (b *breach) refusal(where, node string) error {
 }
 
 func (r *Renderer) rules(n estate.Node, a Addresses) rules {
+	return r.rulesWith(r.firewall(n, a), n, a)
+}
+
+// rulesWith returns the rules of a node, with the firewall that its pool has.
+func (r *Renderer) rulesWith(openings []documents.Document, n estate.Node, a Addresses) rules {
 	address := a.Nodes[n.Name]
-	return rules{renderer: r, node: n, address: address, sans: r.sans(n.Role, a, address), endpoint: a.Endpoint(), openings: r.firewall(n, a)}
+	return rules{renderer: r, node: n, address: address, sans: r.sans(n.Role, a, address), endpoint: a.Endpoint(),
+		openings: openings}
 }
 
 // check finds the first rule that a configuration breaks. Rules know the older form.

@@ -9,7 +9,6 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 
 	"bastide/internal/estate"
-	"bastide/internal/estate/cilium"
 	"bastide/internal/input"
 )
 
@@ -19,7 +18,7 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 	if !e.Addons.Cilium.On() {
 		return nil
 	}
-	values := cilium.ValuesOf(e)
+	values := r.renderer.cilium()
 	value := values.At
 	if r.node.Role == estate.RoleControlPlane {
 		if name := plugIn(p); name != constants.NoneCNI {
