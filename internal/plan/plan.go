@@ -101,6 +101,7 @@ const PrivateTraffic = "traffic inside the private network is filtered by the no
 func Make(g *blueprint.Graph, live Live) Plan {
 	p := Plan{Estate: g.Estate, Place: g.Place, Strays: live.Strays, Pending: live.Pending, Held: len(live.Held) > 0}
 	p.LiveWarnings = live.Warnings
+	p.Actions = slices.Grow(p.Actions, len(g.Steps))
 	for _, s := range g.Steps {
 		p.Actions = append(p.Actions, leave(decide(s, live)))
 		if s.Kind == blueprint.KindPrivateNetwork {

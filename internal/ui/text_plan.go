@@ -347,12 +347,13 @@ type PlanSummary struct {
 }
 
 func count(p plan.Plan) PlanSummary {
-	n := func(op plan.Op) int {
-		return len(slices.DeleteFunc(slices.Clone(p.Actions), func(a plan.Action) bool { return a.Shown() != op }))
+	n := map[plan.Op]int{}
+	for _, a := range p.Actions {
+		n[a.Shown()]++
 	}
-	return PlanSummary{Create: n(plan.Create), Update: n(plan.Update), Wait: n(plan.Wait), Delete: n(plan.Delete),
-		Refuse: n(plan.Refuse), Unknown: n(plan.Unknown), Keep: n(plan.Keep), Strays: len(p.Strays),
-		NotCompared: n(plan.NotCompared)}
+	return PlanSummary{Create: n[plan.Create], Update: n[plan.Update], Wait: n[plan.Wait], Delete: n[plan.Delete],
+		Refuse: n[plan.Refuse], Unknown: n[plan.Unknown], Keep: n[plan.Keep], Strays: len(p.Strays),
+		NotCompared: n[plan.NotCompared]}
 }
 
 // String is the last line of a plan. It leaves out rare operations that do not occur.
