@@ -65,7 +65,7 @@ func (l *Layer) prepare(facts func() (profile.Facts, error)) (whole bool) {
 func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached func() bool) *reading {
 	// Only the nodes tell whether flannel's estate needs these charts, and a rescue would remember a cancelled download.
 	downloadsLater := l.Estate.FlannelAddons != nil || l.Partial != nil || l.ForNodes != nil
-	// Otherwise, preparing saves time only while readFile would wait for the facts of the pod.
+	// Preparing repeats some of readFile's work. That pays while the pod's facts are read, but the door is usually open.
 	prepares := downloadsLater || l.Estate.Maintenance.InCluster
 
 	facts := once.Values(func() (profile.Facts, error) { return l.Facts(ctx, cloud) })

@@ -6,6 +6,7 @@ package garbage
 import (
 	"os"
 	"runtime/debug"
+	"strings"
 )
 
 // percent is the value of GOGC, with which a plan of 50 nodes stays under 200 MB.
@@ -18,7 +19,10 @@ func init() {
 	}
 
 	debug.SetGCPercent(percent)
-	if os.Getenv("GOMEMLIMIT") == "" { // the maintenance pod has a limit, and a huge page is resident as a whole
+
+	// A huge page is resident as a whole. The maintenance pod has a limit.
+	savesMemory := os.Getenv("GOMEMLIMIT") != "" || strings.Contains(os.Getenv("GODEBUG"), "disablethp=1")
+	if !savesMemory {
 		preferHugePages()
 	}
 }

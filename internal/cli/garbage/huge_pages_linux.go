@@ -15,8 +15,9 @@ const hugeHeap = 64 << 20
 // The advice has to follow the runtime's own mmap. So this allocates the range without touching it, and frees it again.
 // The runtime fills free ranges before it maps more.
 func preferHugePages() {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1))
-
+	before := debug.SetGCPercent(-1)
 	_ = syscall.Madvise(make([]byte, hugeHeap), syscall.MADV_HUGEPAGE) // a kernel without huge pages is only slower
-	runtime.GC()
+	debug.SetGCPercent(before)
+
+	runtime.GC() // after the percent is restored, or the runtime would prepare for an endless heap
 }

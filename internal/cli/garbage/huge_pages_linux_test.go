@@ -25,7 +25,8 @@ func TestTheHeapIsOnHugePagesUnlessTheUserTunesIt(t *testing.T) {
 		t.Skip("this kernel has no transparent huge pages")
 	}
 
-	for setting, want := range map[string]bool{"LANG=C": true, "GOGC=": false, "GOMEMLIMIT=90MiB": false} {
+	cases := map[string]bool{"LANG=C": true, "GOGC=": false, "GOMEMLIMIT=90MiB": false, "GODEBUG=disablethp=1": false}
+	for setting, want := range cases {
 		program := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		program.Env = []string{reportVariable + "=1", setting}
 

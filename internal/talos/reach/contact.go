@@ -148,7 +148,7 @@ func (c *Client) handshake(ctx context.Context, address netip.Addr) (Contact, *t
 	conn := tls.Client(raw, &tls.Config{
 		InsecureSkipVerify: true, // judged below, by hand
 		NextProtos:         []string{"h2"},
-		CurvePreferences:   keyExchanges,
+		CurvePreferences:   keyExchanges(),
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			asked = true
 			cert, _, err := c.credentials()

@@ -1,11 +1,19 @@
 package reach
 
-import "crypto/tls"
+import (
+	"crypto/tls"
+	"os"
+)
 
-// keyExchanges are those that Go offers by default. If a client names none, Go also generates a P-384 key for each
-// handshake, which costs a quarter of it. Talos and Kubernetes choose X25519MLKEM768 or X25519, and any other server can
-// still ask for another key.
-var keyExchanges = []tls.CurveID{
-	tls.X25519MLKEM768, tls.SecP256r1MLKEM768, tls.SecP384r1MLKEM1024,
-	tls.X25519, tls.CurveP256, tls.CurveP384, tls.CurveP521,
+// keyExchanges returns those that Go offers by default. If a client names none, Go generates a P-384 key for each
+// handshake, for servers without ML-KEM. That costs a quarter of the handshake. With the list, such a server gets the
+// X25519 half of the hybrid key, or asks for another key.
+func keyExchanges() []tls.CurveID {
+	if os.Getenv("GODEBUG") != "" { // a list would override settings such as tlsmlkem=0
+		return nil
+	}
+	return []tls.CurveID{
+		tls.X25519MLKEM768, tls.SecP256r1MLKEM768, tls.SecP384r1MLKEM1024,
+		tls.X25519, tls.CurveP256, tls.CurveP384, tls.CurveP521,
+	}
 }

@@ -10,9 +10,14 @@ import (
 
 // A new release of Go may add a key exchange, which the list then has to get too.
 func TestTheKeyExchangesAreGosDefaults(t *testing.T) {
-	got, want := offeredKeyExchanges(t, keyExchanges), offeredKeyExchanges(t, nil)
-	if len(want) == 0 || !slices.Equal(got, want) {
-		t.Errorf("bastide offers %v, and Go by default %v", got, want)
+	for _, settings := range []string{"", "tlsmlkem=0"} {
+		t.Setenv("GODEBUG", settings)
+
+		got := offeredKeyExchanges(t, keyExchanges())
+		want := offeredKeyExchanges(t, nil)
+		if len(want) == 0 || !slices.Equal(got, want) {
+			t.Errorf("with GODEBUG=%s, bastide offers %v, and Go by default %v", settings, got, want)
+		}
 	}
 }
 

@@ -28,7 +28,7 @@ func (c *Client) KubernetesAt(server string) (*kube.Client, error) {
 		return nil, err
 	}
 	secure := &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12,
-		CurvePreferences: keyExchanges}
+		CurvePreferences: keyExchanges()}
 	token := ""
 	if c.Reader != nil && !c.Reader.Token.Empty() {
 		token = c.Reader.Token.Reveal()

@@ -99,7 +99,7 @@ func (c *Client) Admit(address netip.Addr, first *tls.Conn, more ...grpc.DialOpt
 		return nil, err
 	}
 	config := &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, ServerName: address.String(),
-		NextProtos: []string{"h2"}, CurvePreferences: keyExchanges}
+		NextProtos: []string{"h2"}, CurvePreferences: keyExchanges()}
 	return c.connect(address, config, first, c.Dial, more...)
 }
 
