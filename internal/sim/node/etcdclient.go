@@ -84,7 +84,8 @@ func (n *node) etcdClient(ctx context.Context, endpoints []string) (*clientv3.Cl
 	return clientv3.New(clientv3.Config{
 		Endpoints: endpoints, DialTimeout: 5 * time.Second, Context: ctx, Logger: zap.NewNop(),
 		TLS: &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: pool, MinVersion: tls.VersionTLS12,
-			CurvePreferences: []tls.CurveID{tls.X25519MLKEM768}}, // each call connects again, so it makes only one key
+			// Each call connects again, and one key serves both of these.
+			CurvePreferences: []tls.CurveID{tls.X25519MLKEM768, tls.X25519}},
 		DialOptions: []grpc.DialOption{grpc.WithContextDialer(func(ctx context.Context, addr string) (stdnet.Conn, error) {
 			if host, _, err := stdnet.SplitHostPort(addr); err == nil && host == n.loopback.String() {
 				var d stdnet.Dialer
