@@ -20,8 +20,7 @@ import (
 	"bastide/internal/ui"
 )
 
-// beforeDefaults is the last commit that gave flannel to a file without addons.
-const beforeDefaults = "5c5abd3a"
+const oneWorker = "pools: [{name: web, count: 1, type: PLAY2-MICRO}]\n"
 
 // A release creates an estate, and today's binary takes it over without disturbing it.
 func TestEstateOfTheReleaseIsNotDisturbed(t *testing.T) {
@@ -53,23 +52,6 @@ func takeOver(t *testing.T, old release, released, network string) {
 	if !strings.Contains(out, "/cilium\n") || strings.Contains(out, "flannel") {
 		t.Errorf("the cluster runs\n%s", out)
 	}
-}
-
-// That commit is no release, so other settings of a node may change. Its network does not.
-func TestEstateFromBeforeTheDefaultsKeepsFlannel(t *testing.T) {
-	old := buildCommit(t, beforeDefaults)
-	r := openRegion(t, smallEstate+privateNetwork+oneWorker)
-	r.with(old).ends(outcome.Done, "up", r.env, "--yes")
-	steps, _ := r.changes()
-	network := regexp.MustCompile(`(?mi)^[+-].*(cni|cilium|vxlan|proxy|ports|protocol|subnet|cloudProvider|rotate-server)`)
-	for _, a := range steps {
-		r.Logf("%s, %s:\n%s", a.Step, a.Disruption, strings.Join(a.Detail, "\n"))
-		if a.Kind == string(blueprint.KindAddOn) || network.MatchString(strings.Join(a.Detail, "\n")) {
-			t.Errorf("%s changes the network or the add-ons", a.Step)
-		}
-	}
-	r.ends(outcome.Done, "up", r.env, "--yes")
-	r.hasFlannelAlone()
 }
 
 // isNotDisturbed fails if the plan disrupts or deletes anything. Then it carries the plan out.

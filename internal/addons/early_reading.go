@@ -63,8 +63,8 @@ func (l *Layer) prepare(facts func() (profile.Facts, error)) (whole bool) {
 // readAhead prepares the file's add-ons, and reads the cluster as soon as the nodes can be reached. It returns nil if
 // Observe has to read by itself.
 func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached func() bool) *reading {
-	// Only the nodes tell whether flannel's estate needs these charts, and a rescue would remember a cancelled download.
-	downloadsLater := l.Estate.FlannelAddons != nil || l.Partial != nil || l.ForNodes != nil
+	// A rescue would remember a cancelled download.
+	downloadsLater := l.Partial != nil || l.ForNodes != nil
 	// Preparing repeats some of readFile's work. That pays while the pod's facts are read, but the door is usually open.
 	prepares := downloadsLater || l.Estate.Maintenance.InCluster
 

@@ -11,9 +11,6 @@ import (
 // DiskOf is what the disk image of a new Instance contains.
 func (e *Estate) DiskOf(n Node) Talos {
 	t := e.ImageOf(n)
-	if e.PlainDisk && t.FirstConfig == "" && !e.Talos.Lacks(n) {
-		t = e.Talos
-	}
 	t.Arch = n.Arch()
 	return t
 }

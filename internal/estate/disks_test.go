@@ -30,9 +30,6 @@ func TestEachListOfExtensionsHasOneDisk(t *testing.T) {
 	if labels := e.ExtraNodes()[0].Labels; labels["extensions.bastide/gvisor"] != "true" { // the autoscaler's template has these
 		t.Errorf("a node of the autoscaler has the labels %v", labels)
 	}
-	if old := e.With(Roster{PlainDisk: true}).Disks(); old[0].SchematicID() != e.Talos.SchematicID() || old[1].SchematicID() != disks[1].SchematicID() {
-		t.Errorf("with an image of an earlier release: %+v", old)
-	}
 }
 
 func TestFirstBootFirewallFollowsTheGateway(t *testing.T) {

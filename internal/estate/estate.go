@@ -88,7 +88,6 @@ func parse(name string, data []byte) (*Estate, *source) {
 	s.digest = digestOf(root)
 	e := &Estate{}
 	s.decodeInto(root, reflect.ValueOf(e).Elem(), "")
-	s.addons = e.Addons
 	Default(e)
 	s.validate(e)
 	return e, s

@@ -52,7 +52,6 @@ func loadText(file string, data []byte, need Need) (*Estate, Problems, error) {
 		e.ProtectionInherited = s.inheritsProtection
 		if need != Place {
 			s.checkFiles(e)
-			e.FlannelAddons = e.flannelAddons(s.addons)
 		}
 	}
 	if need == Restoring && e != nil {

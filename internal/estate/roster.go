@@ -9,15 +9,14 @@ import (
 type Roster struct {
 	// Leaving are nodes that left the file and still run, with their addresses: control plane nodes,
 	// and workers of a public estate. Firewalls let them in until they are gone.
-	Leaving   map[string]netip.Addr
-	Placed    map[string]string // the zones of the nodes that exist
-	Types     map[string]string // their Instance types
-	Extras    []string          // the names of the nodes that the autoscaler added
-	Fenced    []netip.Addr      // of servers in lost zones, which the cluster shuts out
-	PlainDisk bool              // new nodes go on using a disk image that has only the file's kernel arguments
-	Door      netip.Addr        // the address that the gateway has or gets in the private network; see DoorAddress
-	Registry  string            // the host from which nodes pull installers; empty for the public Image Factory
-	Expires   time.Time         // the new deadline of a throw-away estate; zero for all others
+	Leaving  map[string]netip.Addr
+	Placed   map[string]string // the zones of the nodes that exist
+	Types    map[string]string // their Instance types
+	Extras   []string          // the names of the nodes that the autoscaler added
+	Fenced   []netip.Addr      // of servers in lost zones, which the cluster shuts out
+	Door     netip.Addr        // the address that the gateway has or gets in the private network; see DoorAddress
+	Registry string            // the host from which nodes pull installers; empty for the public Image Factory
+	Expires  time.Time         // the new deadline of a throw-away estate; zero for all others
 
 	// Unlisted is what Scaleway says of Instance types that the built-in table lacks, by their names.
 	Unlisted map[string]InstanceType

@@ -24,7 +24,6 @@ type source struct {
 	bare     []bare                   // what was taken as text, though quotes lack
 	unfilled []unfilled               // variables in fields that take no secret
 	repeated map[string]*repeatedForm // the forms of YAML that were refused
-	addons   Addons                   // as written, without defaults
 	digest   string                   // see Estate.Digest
 
 	inheritsProtection bool // see Estate.ProtectionInherited

@@ -65,8 +65,6 @@ type Estate struct {
 	Digest string `yaml:"-"`
 	// Roster is empty in the parsed file; see With.
 	Roster `yaml:"-"`
-	// FlannelAddons is what Addons means for a cluster that runs flannel; nil if the file decides that itself.
-	FlannelAddons *Addons `yaml:"-"`
 	// FileValues are the merged valuesFiles of built-in add-ons, by the add-on's name; see OwnValues.
 	FileValues map[string]map[string]any `yaml:"-"`
 

@@ -15,7 +15,6 @@ import (
 	"bastide/internal/image/rescue"
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/gitignore"
-	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
@@ -29,13 +28,6 @@ import (
 func (s Env) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
 	if err := loss.RecordEmptied(ctx, s.Session, v.Survey, p); err != nil {
 		return err
-	}
-
-	configuresNode := func(a plan.Action) bool { return a.Step.Kind == blueprint.KindMachine && a.Op != plan.Keep }
-	if v.Undecided && slices.ContainsFunc(p.Actions, configuresNode) {
-		return outcome.CannotTell("no node was configured",
-			"no node answers, and the file does not say whether the cluster runs Cilium or flannel",
-			"set addons.defaults in the file: true for Cilium, false for flannel")
 	}
 
 	if err := v.Team.Record(ctx, p, team.OnlyKeys); err != nil {

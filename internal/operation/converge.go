@@ -107,6 +107,12 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	return v, nil
 }
 
+// KeepLocalData is for commands other than up that apply the whole file. They have no --delete-data.
+func (v *Survey) KeepLocalData() {
+	v.Planned = v.Planned.KeepingLocalData(
+		advice.Sayf("to lose that data, first run `%s`", advice.Up("--delete-data", blueprint.DataLocal)))
+}
+
 // RefuseExpired refuses to change an estate after its deadline.
 func RefuseExpired(v *Survey) error {
 	if at := v.Inventory.Expires; !at.IsZero() && time.Now().After(at) {
@@ -170,7 +176,7 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 	case blockedErr != nil:
 		c.Target.Show(v)
 		return nil, blockedErr
-	case p.EtcdAwaitsServers() || addOnsAwaitServers(v) || startsReleased(v):
+	case p.EtcdAwaitsServers() || plugInAwaitsServers(v) || startsReleased(v):
 		// Check the whole plan now, because proposing only its first part would hide a refusal.
 		if err := cmp.Or(run.Blocked(p), c.Permit(p)); err != nil {
 			c.Target.Show(v)
@@ -190,9 +196,11 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 	return proposal, nil
 }
 
-// addOnsAwaitServers reports whether servers have to start before their nodes can tell which add-ons the file means.
-func addOnsAwaitServers(v *Survey) bool {
-	return v.Undecided && !v.Planned.Machines().Empty()
+// plugInAwaitsServers reports whether the control plane has to start before a plan can refuse to install Cilium in a
+// cluster that runs flannel. A restore asks its etcd snapshot instead.
+func plugInAwaitsServers(v *Survey) bool {
+	return v.Estate.Addons.Cilium.On() && v.Request.Recovery == nil && v.Planned.Revives() &&
+		!v.Etcd.Has(diagnosis.Voting, diagnosis.Leaderless)
 }
 
 // ControlPlaneBlocks returns an error with the diagnosis and its advice if a control plane node blocks the plan.
@@ -322,7 +330,7 @@ var ErrEmptyCluster = errors.New("there are etcd snapshots of an earlier cluster
 // would first start servers to see what their disks contain.
 func (c *Converger) RefuseEmptyCluster(ctx context.Context, v *Survey) error {
 	p := v.Planned
-	if p.EtcdAwaitsServers() || p.Revives() || addOnsAwaitServers(v) {
+	if p.EtcdAwaitsServers() || p.Revives() {
 		return nil
 	}
 	return c.checkBootstrap(ctx, p)

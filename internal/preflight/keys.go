@@ -20,7 +20,7 @@ import (
 // checkStoredKeys looks at the keys of programs in the cluster. One that does not work would show only at the end
 // of a run, when everything is bought. In an outage it only warns, because etcd starts without these keys.
 func checkStoredKeys(ctx context.Context, in Input) List {
-	if in.Key == nil || in.Undecided {
+	if in.Key == nil {
 		return nil
 	}
 	secrets := in.Estate.KeySecrets()

@@ -66,13 +66,12 @@ func TestAStoredKeyBlocksOnlyAPlanThatNeedsIt(t *testing.T) {
 	missing := outcome.Refuse("no key", "", "")
 
 	for name, c := range map[string]struct {
-		plan                        steps
-		err                         error // of reading the key; otherwise Scaleway rejects it
-		first, restoring, undecided bool
-		want                        string
+		plan             steps
+		err              error // of reading the key; otherwise Scaleway rejects it
+		first, restoring bool
+		want             string
 	}{
 		"not needed":             {plan: steps{addOn(plan.Keep, estate.CloudControllerName)}, err: missing},
-		"undecided":              {plan: steps{controller}, err: missing, undecided: true},
 		"missing":                {plan: steps{controller}, err: missing, want: "blocks: no key"},
 		"missing in a restore":   {plan: steps{controller}, err: missing, restoring: true, want: "blocks: no key"},
 		"missing for a server":   {plan: steps{newServer}, err: missing, want: "warns: no key"},
@@ -94,7 +93,6 @@ func TestAStoredKeyBlocksOnlyAPlanThatNeedsIt(t *testing.T) {
 		r.plans(c.plan...)
 		r.Key = readsKey(c.err)
 		r.First, r.Restoring = c.first, c.restoring
-		r.Undecided = c.undecided
 		r.expect(name, checkStoredKeys, c.want)
 	}
 }

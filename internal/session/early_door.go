@@ -48,10 +48,8 @@ func (s *Session) headStart(ctx context.Context) (stop func()) {
 	var running sync.WaitGroup
 	brief, cancel := context.WithTimeout(ctx, headStartTimeout)
 	if s.expectsCluster(ctx) {
-		if e := s.meant(); e.FlannelAddons == nil {
-			for program, name := range e.KeySecrets() {
-				running.Go(func() { _, _ = s.Key(brief, program, name) }) // the add-ons ask again, and get the error
-			}
+		for program, name := range s.Estate.KeySecrets() {
+			running.Go(func() { _, _ = s.Key(brief, program, name) }) // the add-ons ask again, and get the error
 		}
 		running.Go(s.Values.ReadAhead(brief, func() []string { return secretref.UsesOf(s.Estate).Names() }))
 	}

@@ -33,8 +33,8 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 	}
 	s.NoteDoor(inv)
 
-	e := s.meant().With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), Unlisted: inv.Unlisted,
-		PlainDisk: inv.PlainDisk(s.Estate.Talos), Expires: r.Expires, Fenced: inv.Fenced()})
+	e := s.Estate.With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), Unlisted: inv.Unlisted,
+		Expires: r.Expires, Fenced: inv.Fenced()})
 	e = e.Reading(s.Values.Value)
 	e.Kubernetes.Version = cmp.Or(r.Kubernetes, e.Kubernetes.Version)
 	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}

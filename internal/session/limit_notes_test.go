@@ -8,6 +8,11 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
+// action returns an action whose step and node have the same name.
+func action(op plan.Op, kind blueprint.Kind, name string) plan.Action {
+	return plan.Action{Op: op, Step: blueprint.Step{ID: blueprint.ID(kind, name), Kind: kind, Name: name, Node: name}}
+}
+
 func TestOnlyTheFirstServerOutsideTheHomeZoneGetsANote(t *testing.T) {
 	for name, c := range map[string]struct {
 		mode, zone    string

@@ -105,7 +105,6 @@ type Session struct {
 
 	config  Config
 	user    func() *vault.User
-	plugIn  plugIn
 	bundle  atomic.Pointer[vault.Bundle]
 	lock    atomic.Pointer[Lock] // nil while this run does not hold it
 	wrote   atomic.Bool          // something was changed, or may have been

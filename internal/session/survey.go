@@ -48,7 +48,6 @@ type Request struct {
 	Limits   reach.Limits    // of waits
 	Command  string          // that continues after a failed wait, for advice
 	Recovery *talos.Recovery // the data with which etcd starts
-	Flannel  bool            // that data is of a cluster with flannel
 	Assumed  *scaleway.Cloud // reads the estate as it will be
 
 	Upgrade    bool   // the graph also brings running nodes to the file's versions
@@ -98,7 +97,6 @@ type Survey struct {
 	Shut         error       // why the door did not open; a run tries again
 	WrongCluster error       // a node belongs to another cluster
 	StaleKeys    bool        // the bastion knows none of the user's SSH keys; a survey under the lock repairs that
-	Undecided    bool        // the add-ons depend on the network plug-in of nodes that cannot be read now
 	Stage        vault.Stage // of replacing the certificate authorities
 	KnowToken    []string    // people who could read the join token that is valid now, although the file does not allow it
 	KnowSecrets  []string    // people and keys that have left, and could read the secrets that are still in use
@@ -131,9 +129,6 @@ func (v *Survey) Plan() plan.Plan {
 				fmt.Sprintf("bastide autoscale may grow the pool %s to %d nodes; the price is for the present number", pool.Name,
 					pool.MaxCount))
 		}
-	}
-	if v.Undecided {
-		p = withoutAddOns(p)
 	}
 	if v.Inventory != nil && !v.Inventory.Expires.IsZero() {
 		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+

@@ -12,26 +12,18 @@ import (
 // errRestart ends an attempt whose reading of the file does not fit the cluster. The next one knows better.
 var errRestart = errors.New("the survey had to start again too often")
 
-// mostAttempts allows one restart each for flannel, for the running Kubernetes, and for default add-ons beside flannel.
-const mostAttempts = 4
+// mostAttempts allows one restart, for the running version of Kubernetes.
+const mostAttempts = 2
 
 // Survey reads the cloud and, if there are nodes, the cluster. It changes nothing, except that under the
 // lock it may make the bastion read its keys again. It fails if there are servers and no secrets bundle.
 // If a node belongs to another cluster, it returns the survey and its WrongCluster.
 func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
-	knewFlannel := s.plugIn.flannel
 	for range mostAttempts {
 		a := surveyAttempt{session: s, request: &r}
-		err := a.run(ctx)
-		if errors.Is(err, errRestart) {
-			continue
+		if err := a.run(ctx); !errors.Is(err, errRestart) {
+			return a.survey, err
 		}
-
-		if a.survey != nil && s.plugIn.flannel && !knewFlannel && !s.config.Quiet {
-			s.config.Notice(
-				"the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
-		}
-		return a.survey, err
 	}
 	return nil, errRestart
 }
@@ -113,9 +105,6 @@ func (a *surveyAttempt) readNodes(ctx context.Context) error {
 	a.beginEarly(ctx, WithNodes)
 
 	err := s.surveyCluster(ctx, v)
-	if s.findsFlannel(ctx, v) {
-		return errRestart
-	}
 	if running := runningKubernetes(v); err == nil && running != "" {
 		a.request.Kubernetes = running
 		return errRestart
@@ -130,12 +119,7 @@ func (a *surveyAttempt) readAddOns(ctx context.Context) error {
 	a.beginEarly(ctx, WithAddOns)
 
 	defer activity.Begin(ctx, "comparing the add-ons")()
-	err := s.observeAddOns(ctx, a.survey)
-	if err == nil && s.hasDefaults(a.survey) {
-		s.plugIn.flannel = false
-		return errRestart
-	}
-	return err
+	return s.observeAddOns(ctx, a.survey)
 }
 
 func (a *surveyAttempt) beginEarly(ctx context.Context, stage Stage) {

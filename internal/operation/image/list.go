@@ -49,7 +49,7 @@ func ListAll(ctx context.Context, s *session.Session) (*images.List, error) {
 		return nil, err
 	}
 	cloud.LearnTypes(ctx, inv)
-	out := images.Pin(s.Estate.With(estate.Roster{Unlisted: inv.Unlisted, PlainDisk: inv.PlainDisk(s.Estate.Talos),
+	out := images.Pin(s.Estate.With(estate.Roster{Unlisted: inv.Unlisted,
 		Door: blueprint.DoorOf(s.Estate, inv.Booked())}), inv, objects)
 	var nodes []talos.Running
 	notAsked := ""

@@ -313,7 +313,7 @@ func (r *restore) request() session.Request {
 		needs = []scaleway.Product{scaleway.Databases, scaleway.SecretManager}
 	}
 
-	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, SkipDead: true,
+	return session.Request{Limits: limits, Recovery: &d.recovery, Replace: r.aside, SkipDead: true,
 		Spares: true, Purpose: purpose, Needs: needs,
 		Amend: func(v *session.Survey) error {
 			v.Graph.Restore(d.recovery.Snapshot)

@@ -22,6 +22,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
@@ -150,6 +151,21 @@ func TestStoredBucketOpens(t *testing.T) {
 		}
 	})
 
+	t.Run("a file that means Cilium", func(t *testing.T) {
+		before := s.Estate.Addons.Cilium.Enabled
+		defer func() { s.Estate.Addons.Cilium.Enabled = before }()
+		s.Estate.Addons.Cilium.Enabled = new(true)
+		r := &restore{target: cluster{Snapshots{operation.Env{Session: s}}}}
+		r.point = &pointRestore{restore: r}
+
+		err := r.choose(ctx)
+
+		r.source.Close()
+		if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "addons: {defaults: false}") {
+			t.Errorf("got %v, want a refusal that says how to keep flannel", err)
+		}
+	})
+
 	t.Run("copy of the secrets", func(t *testing.T) {
 		must(t, os.Remove(s.Vault().Path))
 		must(t, secrets.EnsureBundle(ctx, s))
@@ -184,13 +200,15 @@ func findStoredTags(t *testing.T, format string) {
 	must(t, bucket.Protect(ctx, s.Estate.IsProtected()))
 	v, err := s.SurveyCloud(ctx, session.Request{})
 	must(t, err)
-	v.Estate.PlainDisk = format == format1 // the image of the first release has no serial console
 	v.Graph, err = blueprint.Build(v.Estate, nil, s.Estate.ProjectKeys())
 	must(t, err)
 	must(t, operation.Env{Session: s}.Apply(ctx, &operation.Survey{Survey: v}, cloudOnly(v), func(run.Event) {}))
 
 	// The digest is that of the simulated region's image, which may change.
 	digest := regexp.MustCompile(`digest=sha256:[0-9a-f]{64}`)
+	if format == format1 { // its image had no serial console, so today's has another schematic and name
+		digest = regexp.MustCompile(`digest=sha256:.* bastide:step=snapshot/\S+`)
+	}
 	tags, err := os.ReadFile(format + "tags.txt")
 	must(t, err)
 	want := digest.ReplaceAllString(string(tags), "digest=")

@@ -9,11 +9,13 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/restore/syncpause"
 	"bastide/internal/outcome"
 	"bastide/internal/talos"
+	"bastide/internal/talos/config"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -42,12 +44,8 @@ func (c cluster) Prepare(d *Data, token string) error {
 		c.Notice("new nodes get Talos " + e.Talos.Version + ", which this bastide does not know; " +
 			"if the cluster has not run it yet, first write the version that it ran into the file")
 	}
-	if e.FlannelAddons != nil {
-		daemonSets, err := snapshot.DaemonSets(d.file)
-		if err != nil {
-			return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
-		}
-		d.flannel = daemonSets["kube-system/kube-flannel"] && !daemonSets["kube-system/cilium"]
+	if err := checkPlugIn(e, d); err != nil {
+		return err
 	}
 
 	if err := writeMark(d, keys, token); err != nil {
@@ -77,6 +75,24 @@ func (c cluster) Prepare(d *Data, token string) error {
 	d.recovery = talos.Recovery{Snapshot: d.ID, Token: token, Etcd: origin.Etcd, Encrypted: origin.Encrypted,
 		Database: func() io.Reader { return io.NewSectionReader(d.file, 0, 1<<62) }}
 	c.Notice(fmt.Sprintf("the snapshot %s is good: %.1f MB, revision %d", d.ID, float64(d.facts.Size)/1e6, d.Revision))
+	return nil
+}
+
+// checkPlugIn refuses to restore a cluster that ran flannel with a file that means Cilium. No node may be left whose
+// configuration would show that conflict.
+func checkPlugIn(e *estate.Estate, d *Data) error {
+	if !e.Addons.Cilium.On() {
+		return nil
+	}
+
+	daemonSets, err := snapshot.DaemonSets(d.file)
+	if err != nil {
+		return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
+	}
+	if daemonSets["kube-system/kube-flannel"] && !daemonSets["kube-system/cilium"] {
+		return outcome.Refuse("the cluster in the snapshot "+d.ID+" runs flannel, and the file says Cilium",
+			"a cluster cannot change its network plug-in", "write "+config.FlannelFields)
+	}
 	return nil
 }
 

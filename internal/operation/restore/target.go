@@ -84,7 +84,6 @@ type Data struct {
 	file     *os.File
 	facts    snapshot.Facts
 	recovery talos.Recovery
-	flannel  bool // it is of a cluster with flannel
 	old      oldEstate
 
 	ofMember  bool             // it was read from a node in this run

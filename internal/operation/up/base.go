@@ -38,11 +38,6 @@ func loadBase(s *session.Session, v *session.Survey, path string) error {
 		return nil
 	}
 
-	// A base that chooses no network plug-in means the same one as the file.
-	if e := base.Estate; e.FlannelAddons != nil && !v.Estate.Addons.Cilium.On() {
-		e.Addons = *e.FlannelAddons
-	}
-
 	base.Values = s.Values
 	v.Base, err = base.Around(v.Inventory, session.Request{Kubernetes: v.Request.Kubernetes})
 	return err

@@ -73,7 +73,7 @@ func conflicts(have, want config.Provider) []Conflict {
 			"another domain needs a new cluster"},
 		{"the network plug-in", plugIns[0], plugIns[1],
 			"Talos would not remove the old one, and pods would lose their network",
-			fmt.Sprintf(" (addons.cilium.enabled: %t)", plugIn(have) == constants.NoneCNI),
+			" (" + plugInFields(have) + ")",
 			"another plug-in needs a new cluster"},
 	} {
 		if c.have != c.want {
@@ -81,6 +81,17 @@ func conflicts(have, want config.Provider) []Conflict {
 		}
 	}
 	return out
+}
+
+// FlannelFields says what the file of a cluster with flannel has to contain.
+const FlannelFields = "`addons: {defaults: false}`, or `addons.cilium.enabled: false` to keep the other default add-ons"
+
+// plugInFields says what the file has to contain for the network plug-in of a node.
+func plugInFields(p config.Provider) string {
+	if plugIn(p) == constants.FlannelCNI {
+		return FlannelFields
+	}
+	return fmt.Sprintf("addons.cilium.enabled: %t", plugIn(p) == constants.NoneCNI)
 }
 
 // plugInText is the network plug-in for users. Talos knows only its own.
