@@ -35,18 +35,10 @@ func (a *app) showWarnings(e *estate.Estate) {
 		warnings = slices.DeleteFunc(warnings, e.ConcernsOnlyReal)
 	}
 
-	vague := e.VagueEntries()
 	for _, w := range warnings {
 		a.ui.Warn(w.Error())
 	}
-	for _, note := range vague {
-		a.ui.Notice(note)
-	}
-	switch {
-	case len(warnings) < total: // the line would also accept a warning that the user has not seen
-	case len(warnings) > 0:
+	if total > 0 && len(warnings) == total { // otherwise the line would accept a warning that the user has not seen
 		a.ui.Notice("to accept the risk and hide this message, write `" + e.Acknowledgement() + "` in the file")
-	case len(vague) > 0:
-		a.ui.Notice("to accept only that, write `" + e.Acknowledgement() + "` in the file")
 	}
 }

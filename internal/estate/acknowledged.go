@@ -10,7 +10,7 @@ import (
 )
 
 // An entry of acknowledged is FIELD=SUBJECT, such as people.talos=ada. The field has no index, so the entry follows
-// its subject through a list. An entry that is only a warning's path accepts every warning there.
+// its subject through a list. A warning without a subject is accepted by its path alone.
 
 // about adds to the path of a warning whom or what the warning is about. Users write subjects into their files, so
 // these must not change. Two warnings of one field must not have the same subject.
@@ -90,53 +90,19 @@ func isField(path string) bool {
 	return true
 }
 
-// accepts says whether the file acknowledges a warning's path, or each of its subjects.
+// accepts says whether the file has every entry of a warning.
 func (e *Estate) accepts(w Problem) bool {
-	lacks := func(entry string) bool { return !slices.Contains(e.Acknowledged, entry) }
-	return !lacks(w.Path) || !slices.ContainsFunc(w.entries(), lacks)
-}
-
-// VagueEntries has a sentence for each entry of acknowledged that lacks the subject of its field's warnings.
-func (e *Estate) VagueEntries() (out []string) {
-	warnings := e.allWarnings()
-	for _, entry := range e.Acknowledged {
-		if effect := vagueEffect(entry, warnings); effect != "" {
-			out = append(out, "the entry "+entry+" of acknowledged "+effect)
-		}
-	}
-	return out
-}
-
-// vagueEffect says what an entry does that should name a subject. It is empty for all other entries.
-func vagueEffect(entry string, warnings Problems) string {
-	var silenced []string
-	vague := false
-	for _, w := range warnings {
-		vague = vague || (w.subjects != "" && withoutIndexes(w.Path) == withoutIndexes(entry))
-		if w.Path == entry {
-			silenced = append(silenced, w.What+"; "+w.Why)
-		}
-	}
-	switch {
-	case !vague:
-		return ""
-	case len(silenced) == 0:
-		return "accepts nothing, because it does not name what a warning is about"
-	}
-	return "silences every warning of that field, now: " + strings.Join(silenced, "; and: ")
+	return !slices.ContainsFunc(w.entries(), func(entry string) bool { return !slices.Contains(e.Acknowledged, entry) })
 }
 
 // plainEntry needs no quotes in a list of YAML.
 var plainEntry = regexp.MustCompile(`^[\w.=/-]+$`)
 
 // Acknowledgement returns the line for the estate's file that accepts its present warnings. It keeps the entries that
-// the file has, except the vague ones.
+// the file has.
 func (e *Estate) Acknowledgement() string {
-	warnings := e.allWarnings()
-	entries := slices.DeleteFunc(slices.Clone(e.Acknowledged), func(entry string) bool {
-		return vagueEffect(entry, warnings) != ""
-	})
-	for _, w := range warnings {
+	entries := slices.Clone(e.Acknowledged)
+	for _, w := range e.allWarnings() {
 		for _, entry := range w.entries() {
 			if !slices.Contains(entries, entry) {
 				entries = append(entries, entry)

@@ -60,8 +60,8 @@ func TestTheOfferedLineCoversOnlyItsSubjects(t *testing.T) {
 			return exampleWith(t, "minimal", "admin.openToTheWorld", "true", c.at, value, "acknowledged", entries)
 		}
 		entries := offeredEntries(with(c.accepted, "[]"))
-		if e := with(c.accepted, entries); len(e.Warnings())+len(e.VagueEntries()) > 0 {
-			t.Errorf("%s leaves %v %v", entries, e.Warnings(), e.VagueEntries())
+		if e := with(c.accepted, entries); len(e.Warnings()) > 0 {
+			t.Errorf("%s leaves %v", entries, e.Warnings())
 		}
 		if got := with(c.later, entries).Warnings(); len(got) != 1 || !strings.Contains(got.Error(), c.want) {
 			t.Errorf("with %s, want one warning of %s, got: %v", entries, c.want, got)
@@ -69,25 +69,16 @@ func TestTheOfferedLineCoversOnlyItsSubjects(t *testing.T) {
 	}
 }
 
-func TestAnEntryWithoutASubjectIsExplained(t *testing.T) {
-	for _, c := range []struct {
-		entry, note string
-		warned      bool
-	}{
-		{`"admin.cidrs[0]"`, "now: 51.15.0.0/23 admits 512 addresses", false},
-		{"admin.cidrs", "accepts nothing", true},
-		{`"admin.cidrs[1]"`, "accepts nothing", true},
-	} {
-		e := exampleWith(t, "minimal", "admin.cidrs", "[51.15.0.0/23]", "acknowledged", "[edge.pools, "+c.entry+"]")
-		if notes := e.VagueEntries(); len(notes) != 1 || !strings.Contains(notes[0], c.note) {
-			t.Errorf("%s: got %q, want %q", c.entry, notes, c.note)
+func TestAnEntryWithoutASubjectAcceptsNoSubject(t *testing.T) {
+	for _, entry := range []string{`"admin.cidrs[0]"`, "admin.cidrs"} {
+		e := exampleWith(t, "minimal", "admin.cidrs", "[51.15.0.0/23]", "acknowledged", "[edge.pools, "+entry+"]")
+		if !strings.Contains(e.Warnings().Error(), "admits") {
+			t.Errorf("%s leaves only %v", entry, e.Warnings())
 		}
-		if strings.Contains(e.Warnings().Error(), "admits") != c.warned {
-			t.Errorf("%s: %v", c.entry, e.Warnings())
-		}
+
 		e = exampleWith(t, "minimal", "admin.cidrs", "[51.15.0.0/23]", "acknowledged", offeredEntries(e))
-		if len(e.Warnings())+len(e.VagueEntries()) > 0 || e.Acknowledged[0] != "edge.pools" {
-			t.Errorf("%v leaves %v %v", e.Acknowledged, e.Warnings(), e.VagueEntries())
+		if len(e.Warnings()) > 0 || e.Acknowledged[0] != "edge.pools" {
+			t.Errorf("%v leaves %v", e.Acknowledged, e.Warnings())
 		}
 	}
 }

@@ -81,7 +81,7 @@ func TestReleasedNamesAcknowledgeTheFactsAboutDumps(t *testing.T) {
 	}
 
 	e.Acknowledged = []string{"services.postgres.encrypted=dumps", "backup.copies=dumps"}
-	if facts := e.BackupFacts(); len(facts)+len(e.VagueEntries()) > 0 {
-		t.Errorf("the facts are %v, and the vague entries %v", facts, e.VagueEntries())
+	if facts := e.BackupFacts(); len(facts) > 0 {
+		t.Errorf("the facts are %v", facts)
 	}
 }

@@ -81,7 +81,7 @@ func TestCopyDoesNotWarnOfItsRemovedHeartbeat(t *testing.T) {
 	if e, err = estate.Load(s.Env); err != nil {
 		t.Fatal(err)
 	}
-	if said := fmt.Sprint(e.Warnings(), e.VagueEntries()); strings.Contains(said, "heartbeat") {
+	if said := fmt.Sprint(e.Warnings()); strings.Contains(said, "heartbeat") {
 		t.Error(said)
 	}
 }
