@@ -52,12 +52,9 @@ func urlOf(name string) string {
 	return strings.TrimSuffix(name, ".md") + ".html"
 }
 
-// movedTitle is the title of a page that only keeps an old address working.
-const movedTitle = "This page has moved"
-
 // isDoc says whether the page belongs in the navigation and the search.
 func (p *page) isDoc() bool {
-	return path.Ext(p.source) == ".md" && p.source != contents && p.Title != movedTitle
+	return path.Ext(p.source) == ".md" && p.source != contents
 }
 
 // root leads from the page to the top of the site.

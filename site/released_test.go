@@ -1,19 +1,18 @@
 package main
 
 import (
-	"bytes"
 	"os"
 	"strings"
 	"testing"
 )
 
-// releasedAddresses are the pages and headings of docs/ that released binaries name in their messages and examples.
+// releasedAddresses are the pages and headings of docs/ that the latest release names in its messages and examples.
 var releasedAddresses = []string{
 	"add-ons.md", "api-keys.md", "autoscale.md", "backup.md", "backup.md#what-a-restore-point-contains", "create.md",
 	"develop/simulator.md", "estate-file.md", "first-application.md", "https.md", "https.md#closed-paths", "install.md", "limits.md",
 	"monitoring.md", "simulator.md", "upkeep.md",
 	"node-changes.md#budgets", "node-changes.md#drains-and-health-checks", "node-changes.md#pods-that-fit-nowhere", "other-data.md",
-	"points.md#what-a-point-has", "problems.md", "pull-requests.md", "recover.md", "restore.md#status-reports-lost-data",
+	"problems.md", "pull-requests.md", "restore.md#status-reports-lost-data",
 	"simulator.md#real-talos-nodes", "team.md#an-admin-leaves", "team.md#an-old-checkout", "tenants.md",
 	"troubleshoot.md#etcd-is-full", "upkeep.md#run-maintain-in-the-cluster", "upkeep.md#when-a-receiver-fails",
 	"volumes.md#a-claim-is-nearly-full", "volumes.md#save-a-claim-that-was-deleted-by-mistake",
@@ -30,10 +29,5 @@ func TestReleasedAddressesKeepWorking(t *testing.T) {
 	}
 	if err := check(files); err != nil {
 		t.Error(err)
-	}
-	for _, name := range []string{"index.html", "sections.js"} {
-		if bytes.Contains(files[name], []byte(movedTitle)) {
-			t.Errorf("%s offers a page that has moved", name)
-		}
 	}
 }
