@@ -4,8 +4,9 @@ BIN    := $(CURDIR)/bin
 CACHE  := $(if $(BASTIDE_CACHE),$(BASTIDE_CACHE),$(HOME)/.cache/bastide)
 TOOLS  := $(if $(filter /%,$(firstword $(CACHE))),,$(CURDIR)/)$(CACHE)/bin
 PREFIX ?= /usr/local
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-LDFLAGS := -s -w -X bastide/internal/cli.Version=$(VERSION)
+# A commit without a tag has the development version of internal/cli/version.go.
+VERSION ?= $(shell git describe --tags --exact-match --match 'v[0-9]*' --dirty 2>/dev/null)
+LDFLAGS := -s -w$(if $(VERSION), -X bastide/internal/cli.Version=$(VERSION))
 YOUR_TOOLS := $(BASTIDE_TOOLS)
 export BASTIDE_TOOLS := $(TOOLS)
 export BASTIDE := $(BIN)/bastide

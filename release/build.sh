@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds a release into dist/. `make release` calls it, and sets VERSION, LDFLAGS and BASTIDE_TOOLS.
+# Builds a release into dist/. `make release` calls it, and sets LDFLAGS, BASTIDE_TOOLS and, at a tag, VERSION.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
@@ -15,8 +15,16 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 DATE=$(git log -1 --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)
 # The project's public address is empty until a publisher sets it.
 ADDRESS=$(tr -d '[:space:]' <internal/outcome/bugs/address.txt)
-# Debian wants a number first, and a higher one for a later commit.
-[[ $VERSION == v[0-9]* ]] || PACKAGE_VERSION=0.0.0-$SOURCE_DATE_EPOCH.g$VERSION
+if [[ -z $VERSION ]]; then
+	next=$(sed -n 's/^const nextVersion = "\(.*\)"$/\1/p' internal/cli/version.go)
+	commit=$(git rev-parse HEAD | cut -c1-8)$(git diff --quiet HEAD || echo -dirty)
+	VERSION=$next-dev+$commit
+	# Debian wants a higher number for a later commit.
+	PACKAGE_VERSION=$next-dev.$SOURCE_DATE_EPOCH.g$commit
+elif [[ $PACKAGE_VERSION != [0-9]* ]]; then
+	echo "VERSION is $VERSION, but Debian needs a number. Use one such as v1.2.3, or leave VERSION out." >&2
+	exit 1
+fi
 
 goreleaser release --config release/goreleaser.yaml --snapshot --clean --parallelism 1 --timeout 2h
 

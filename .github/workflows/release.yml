@@ -15,7 +15,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # the version comes from git describe
+          fetch-depth: 0 # make release-check reads the history since the previous release
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:

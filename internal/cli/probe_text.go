@@ -12,11 +12,8 @@ import (
 // probeText returns Markdown that also reads well on a terminal. It ends with the verdict.
 func probeText(r *probe.Report, verbose bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Results of the probe in %s, for a %s estate with Talos %s", r.Zone, r.Network, r.Talos)
-	if r.Version != unknownVersion {
-		fmt.Fprintf(&b, " (bastide %s)", r.Version)
-	}
-	b.WriteString("\n\n")
+	fmt.Fprintf(&b, "Results of the probe in %s, for a %s estate with Talos %s (bastide %s)\n\n",
+		r.Zone, r.Network, r.Talos, r.Version)
 
 	if verbose {
 		b.WriteString(beliefRows(r.Results) + offerRows(r.NotRun) + "\n")

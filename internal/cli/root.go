@@ -22,11 +22,6 @@ import (
 	"bastide/internal/ui"
 )
 
-// unknownVersion is the version of a build that was not given one.
-const unknownVersion = "unknown"
-
-var Version = unknownVersion
-
 type Streams struct{ In, Out, Err *os.File }
 
 // app is shared by all commands.

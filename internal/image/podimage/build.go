@@ -106,10 +106,11 @@ func (b Build) Newer(than Build) bool {
 // afterTag is what git describe appends to a tag.
 var afterTag = regexp.MustCompile(`(-\d+-g[0-9a-f]+)?(-dirty)?$`)
 
-// release is the last release that the build contains, or nil.
+// release is the last release that the build contains, or nil. Many builds share a development version, so that
+// does not count.
 func (b Build) release() *version.Version {
 	v, err := version.ParseSemantic(afterTag.ReplaceAllString(b.version, ""))
-	if err != nil {
+	if err != nil || v.PreRelease() == "dev" {
 		return nil
 	}
 	return v

@@ -8,6 +8,8 @@ func TestOrderOfBuilds(t *testing.T) {
 	for _, rows := range [][][]string{
 		{{"unknown", "my (own) build"}, {"v1.9.0-rc.1"}, {"v1.9.0", "v1.9.0" + may, "v1.9.0-dirty" + may}, {"v1.10.0" + june}, {"v2.0.0"}},
 		{{"unknown"}, {"v1.9.0" + may, "aaaaaaa" + may}, {"unknown" + june, "v1.9.0-3-gbbbbbbb" + june}},
+		{{"unknown", "0.9.0-dev"}, {"aaaaaaa" + may, "0.9.0-dev+aaaaaaaa" + may}, {"0.9.0-dev+bbbbbbbb-dirty" + june}},
+		{{"0.9.0-dev"}, {"v0.9.0"}},
 		{{"v1.9.0", "v1.9.0-3-gbbbbbbb-dirty" + june, "unknown" + june}},
 	} {
 		rank := map[Build]int{}
