@@ -1,3 +1,3 @@
-// Package compat has only tests. They hold bastide to two promises: what a release offers keeps
-// working, and what it stored opens whole.
+// Package compat has only tests. They hold bastide to two promises: what a release offers changes only with an upgrade
+// step in the changelog, and what it stored opens whole.
 package compat

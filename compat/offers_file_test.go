@@ -70,9 +70,6 @@ func (o offers) fileField(t *testing.T, path string, s schema, defs map[string]s
 		if !slices.Contains(s.Required, key) {
 			o.add("file %s: optional", (path + "." + key)[1:])
 		}
-		if field.Default == nil { // a new default would change files that leave the field out
-			o.add("file %s: no fixed default", (path + "." + key)[1:])
-		}
 	}
 	if s.Items != nil {
 		o.fileField(t, path+"[]", *s.Items, defs)

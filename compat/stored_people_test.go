@@ -2,10 +2,12 @@ package compat
 
 import (
 	"bytes"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -55,7 +57,12 @@ func credentialsOpen(t *testing.T, r release) {
 			got.leaves("header", reflect.ValueOf(headers[name]))
 			got.add("fingerprint: %s", credentials.Fingerprint())
 			got.add("authorities expire: %s, %s", replaceable, others)
-			got.includes(t, r, name)
+
+			want := r.opened(t, name)
+			if r == second && name == "bob" { // he has talos: false, so Talos refused the talosconfig that he got
+				maps.DeleteFunc(want, func(line string, _ bool) bool { return strings.HasPrefix(line, "talosconfig: ") })
+			}
+			got.includesAll(t, r, want)
 		})
 	}
 }

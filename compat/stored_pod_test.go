@@ -25,7 +25,7 @@ func TestStoredPodSettingsLoad(t *testing.T) {
 		got.leaves("volume", reflect.ValueOf(pod.Pod()))
 		got.leaves("file", reflect.ValueOf(pod.Estate))
 		got.add("digest of the files: %s", pod.Pod().Files.Digest())
-		got.includes(t, r, "pod")
+		got.includesAll(t, r, r.opened(t, "pod").writtenIn(t, []byte(pod.Pod().Files.Estate)))
 
 		keyring, err := pod.Keyring()
 		check(t, err)

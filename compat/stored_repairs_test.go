@@ -9,8 +9,9 @@ import (
 )
 
 // Since the third release, the record of a node has the times of its last reboots, which show that it is flapping.
+// Since the eighth, it has failed reboots and releases.
 func TestStoredRebootsAreRemembered(t *testing.T) {
-	forEach(t, withAlerts[1:], func(t *testing.T, r release) {
+	forEach(t, withRepairs, func(t *testing.T, r release) {
 		var configMap struct{ Data map[string]string }
 		check(t, json.Unmarshal(read(t, r.stored+"repairs.json"), &configMap))
 		got := offers{}

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/sim"
+	"bastide/internal/sim/api"
 )
 
 // serveCloud returns a client of a mock Scaleway API.
@@ -77,4 +78,20 @@ func TestStoredMachineUUIDIsRead(t *testing.T) {
 	got := offers{}
 	got.leaves("machine UUID", reflect.ValueOf(recorded))
 	got.includes(t, seventh, "machine-uuids")
+}
+
+func TestStoredNetworkHasJoinedAVPC(t *testing.T) {
+	region := api.New(api.Options{})
+	t.Cleanup(func() { region.Close() })
+	routes := http.NewServeMux()
+	routes.Handle("/", region)
+	routes.Handle("GET /vpc/v2/regions/fr-par/private-networks", answerJSON(read(t, eighth.stored+"cloud/networks.json")))
+
+	e, _ := eighth.team(t)
+	inventory, err := eighth.serveCloud(t, e, routes).Inventory(t.Context())
+	check(t, err)
+
+	if inventory.RefuseDroppedVPC() == nil {
+		t.Error("today's code would accept a file that has lost its network.vpc")
+	}
 }

@@ -7,14 +7,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
+	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
 	"bastide/internal/operation/history"
@@ -42,7 +43,8 @@ func TestStoredFilesKeepTheirMeaning(t *testing.T) {
 				}
 				got.add("bucket: %s", e.BucketName())
 				got.add("schematic: %s", e.Talos.SchematicID())
-				got.includes(t, r, strings.TrimSuffix(filepath.Base(file), ".yaml"))
+				want := r.opened(t, strings.TrimSuffix(filepath.Base(file), ".yaml"))
+				got.includesAll(t, r, want.writtenIn(t, read(t, file)))
 			})
 		}
 	}
@@ -169,17 +171,48 @@ func (r release) decrypt(t *testing.T, file string) []byte {
 	return text
 }
 
+// opened returns what a release's own code read from a stored file.
+func (r release) opened(t *testing.T, name string) offers {
+	t.Helper()
+	return linesOf(t, r.stored+"opened/"+name+".txt")
+}
+
 // includes fails unless all is there that a release's own code read from the same file.
 func (o offers) includes(t *testing.T, r release, name string) {
 	t.Helper()
-	want := linesOf(t, r.stored+"opened/"+name+".txt")
-	gone := want.without(o)
-	if slices.Contains(releases[:3], r) { // later ones have no wrong result, and the same line can be right for their files
-		gone = want.lostIn(t, o)
-	}
-	if len(gone) > 0 || len(want) == 0 {
+	o.includesAll(t, r, r.opened(t, name))
+}
+
+func (o offers) includesAll(t *testing.T, r release, want offers) {
+	t.Helper()
+	if gone := want.without(o); len(gone) > 0 || len(want) == 0 {
 		t.Errorf("%s read this, and today's code does not:\n  %s", r.commit, strings.Join(gone, "\n  "))
 	}
+}
+
+// writtenIn drops the lines about the fields that an estate file leaves out, because a release may give those a safer
+// default.
+func (o offers) writtenIn(t *testing.T, file []byte) offers {
+	var document any
+	check(t, yaml.Unmarshal(file, &document))
+	values := offers{}
+	values.leaves("file", reflect.ValueOf(document))
+
+	written := map[string]bool{}
+	for line := range values {
+		path, value, _ := strings.Cut(line, ": ")
+		written[path] = value != "none"
+	}
+
+	kept := maps.Clone(o)
+	maps.DeleteFunc(kept, func(line string, _ bool) bool {
+		path, _, _ := strings.Cut(line, ": ")
+		return strings.HasPrefix(path, "file.") && !written[path]
+	})
+	if !kept[`file.kind: "Estate"`] {
+		t.Fatalf("not even the kind counts as written in:\n%s", file)
+	}
+	return kept
 }
 
 // leaves adds a line for each value, with its path. Bytes are shown as their digest.

@@ -3,8 +3,8 @@ package main
 import (
 	"fmt"
 	"log"
-	"math"
-	"path/filepath"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -15,8 +15,8 @@ type candidate struct {
 	commits  []string // those since that release
 }
 
-// readCandidate returns the history of HEAD since the newest tagged release. Without one, it uses the releases that
-// compat lists.
+// readCandidate returns the history of HEAD since the newest tagged release. Without one, it uses the newest
+// release in the changelog.
 func readCandidate() (c candidate, err error) {
 	c.previous, err = newestTag()
 	if err == nil && c.previous == "" {
@@ -57,30 +57,29 @@ func newestTag() (string, error) {
 	return "", nil
 }
 
-// newestListedRelease returns the released commit that is the fewest commits behind HEAD, or nothing. compat has a file
-// for each of them, with the commit in its name.
-func newestListedRelease() (newest string, _ error) {
-	const prefix, suffix = "compat/testdata/released-", ".txt"
-	files, err := filepath.Glob(prefix + "*" + suffix)
+const changelogFile = "CHANGELOG.md"
+
+// releaseHeading matches the changelog's heading of a release. The newest one comes first.
+var releaseHeading = regexp.MustCompile(`(?m)^## \S+ \(commit ([0-9a-f]+)\)$`)
+
+// newestListedRelease returns the commit of the changelog's newest release, or nothing.
+func newestListedRelease() (string, error) {
+	text, err := os.ReadFile(changelogFile)
 	if err != nil {
 		return "", err
 	}
-
-	fewest := math.MaxInt
-	for _, file := range files {
-		commit := strings.TrimSuffix(strings.TrimPrefix(file, prefix), suffix)
-		since, err := output("git", "rev-list", commit+"..HEAD", "--")
-		if err != nil {
-			return "", fmt.Errorf("%s names a release that git cannot read. "+
-				"In a shallow clone, run `git fetch --unshallow`: %w", file, err)
-		}
-
-		if distance := len(strings.Fields(since)); distance < fewest {
-			newest, fewest = commit, distance
-		}
+	heading := releaseHeading.FindSubmatch(text)
+	if heading == nil {
+		return "", nil
 	}
 
-	return newest, nil
+	commit := string(heading[1])
+	if _, err := output("git", "rev-parse", "--verify", commit+"^{commit}"); err != nil {
+		return "", fmt.Errorf("%s names the release %s, which git cannot read. "+
+			"In a shallow clone, run `git fetch --unshallow`: %w", changelogFile, commit, err)
+	}
+
+	return commit, nil
 }
 
 // obstacle says why a test stops the release, or returns nothing. No test may have failed, and each scene needs a pass.

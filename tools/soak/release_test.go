@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"log"
 	"os"
 	"os/exec"
@@ -67,7 +68,7 @@ func TestReleaseNeedsARecentPassOfEachScene(t *testing.T) {
 	}
 }
 
-func TestWithoutATagThePreviousReleaseIsTheNewestInCompat(t *testing.T) {
+func TestWithoutATagThePreviousReleaseIsTheNewestInTheChangelog(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("git is not installed")
 	}
@@ -92,14 +93,14 @@ func TestWithoutATagThePreviousReleaseIsTheNewestInCompat(t *testing.T) {
 			t.Errorf("a pass at %s has the obstacle %q, want %q", passedAt, got, want)
 		}
 	}
+	listReleases(t)
 	expect(older, "")
 
-	listRelease(t, older)
-	listRelease(t, released)
+	listReleases(t, released, older)
 	expect(released, "has not passed since "+released)
 	expect(recent, "")
 
-	listRelease(t, "0123abcd")
+	listReleases(t, "0123abcd", released)
 	if _, err := readCandidate(); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
 		t.Errorf("a release that the clone lacks gives the error %v", err)
 	}
@@ -109,14 +110,15 @@ func TestWithoutATagThePreviousReleaseIsTheNewestInCompat(t *testing.T) {
 	expect(recent, "has not passed since v0.1.0")
 }
 
-// listRelease adds a commit to the releases of compat in the working directory.
-func listRelease(t *testing.T, commit string) {
+// listReleases writes a changelog with these releases, the newest first, into the working directory.
+func listReleases(t *testing.T, commits ...string) {
 	t.Helper()
 
-	if err := os.MkdirAll("compat/testdata", 0o700); err != nil {
-		t.Fatal(err)
+	lines := []string{"# Changelog", "## 1.0.0 (unreleased)"}
+	for i, commit := range commits {
+		lines = append(lines, fmt.Sprintf("## 0.%d.0 (commit %s)", len(commits)-i, commit))
 	}
-	if err := os.WriteFile("compat/testdata/released-"+commit+".txt", nil, 0o600); err != nil {
+	if err := os.WriteFile(changelogFile, []byte(strings.Join(lines, "\n\n")+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
