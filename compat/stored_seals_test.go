@@ -59,7 +59,7 @@ func TestStoredSealedRestoresAreUnfinished(t *testing.T) {
 			record, err := r.replayRestores(t, name).StoredRestores(t.Context())
 			check(t, err)
 
-			if record.Unsealed || (record.Stage == "" && len(record.Parts) == 0) {
+			if record.Stage == "" && len(record.Parts) == 0 {
 				t.Errorf("today's code does not believe the record %s: %#v", name, record)
 			}
 			got.restores(name, record)

@@ -119,7 +119,7 @@ func TestARebuildTakesTheRecordsAndRetiresTheOldEstate(t *testing.T) {
 				}
 				return next.want(code, says, append(args, more...)...)
 			}
-			next.must(next.store().SetIntent(t.Context(), store.Intent{Snapshot: "x", Point: store.PointRestore{Run: "a", Rebuild: old.bucket}}))
+			next.must(next.store().SetIntent(t.Context(), store.Intent{Snapshot: "x", Token: "t", Point: store.PointRestore{Run: "a", Rebuild: old.bucket}}))
 			next.up()
 			retire(outcome.Refused, "no finished rebuild", "--unprotect", "--confirm", "small")
 			next.must(next.store().SetIntent(t.Context(), store.Intent{}))

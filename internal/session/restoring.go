@@ -51,13 +51,6 @@ func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
 	record, err := s.Restores(ctx)
 	// An error does not end the survey. If the instance exists, every database that differs is then held.
 	_, instanceExists := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
-	if err == nil && instanceExists {
-		bucket, _ := s.Store() // Restores has opened it
-		unused := slices.DeleteFunc(slices.Clone(differing), v.databaseUsed)
-		v.Unrecorded, err = record.Unrecorded(ctx, bucket, unused)
-		// The entries that were found count even if some restore points could not be read.
-		record.Parts = append(record.Parts, v.Unrecorded...)
-	}
 
 	for _, name := range differing {
 		entry := record.Database(name)
@@ -87,14 +80,6 @@ func (v *Survey) databaseMatches(name string) bool {
 		want, _ := step.Spec.(blueprint.PostgresUser)
 		have, _ := v.Live.Steps[step.ID].Spec.(blueprint.PostgresUser)
 		return want.Privileges[name] != have.Privileges[name]
-	})
-}
-
-// databaseUsed reports whether one of the users that bastide has created is allowed to use a database.
-func (v *Survey) databaseUsed(name string) bool {
-	return slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool {
-		user, _ := it.Spec.(blueprint.PostgresUser)
-		return user.Privileges[name] != ""
 	})
 }
 

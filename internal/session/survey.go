@@ -26,7 +26,6 @@ import (
 	"bastide/internal/session/member"
 	"bastide/internal/session/podsetup"
 	"bastide/internal/session/values"
-	"bastide/internal/store/restores"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/talos/reach"
@@ -104,8 +103,6 @@ type Survey struct {
 	Held         []string    // says which databases the plan leaves alone, because their restores are unfinished
 
 	NamedRestores []string // the unfinished restores whose commands Held gives
-
-	Unrecorded []restores.Entry // those of them that an older release began
 
 	uses   secretref.Uses  // of secrets, by the files
 	unread []values.Unread // those of them without a value

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -12,7 +13,7 @@ type Intent struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	From     string `json:"from,omitempty"`
 	File     string `json:"file,omitempty"`
-	Token    string `json:"token,omitempty"` // the restored etcd has it too; empty if an older release wrote the entry
+	Token    string `json:"token,omitempty"` // the restored etcd has it too
 	Stage    Stage  `json:"stage,omitempty"`
 
 	HoldAddOns bool `json:"holdAddOns,omitempty"`
@@ -48,6 +49,17 @@ func (i Intent) after(age time.Duration) Intent {
 	return i
 }
 
+// errOlderRestore counts as damage, so a restore of a named etcd snapshot can still replace the entry.
+var errOlderRestore = fmt.Errorf("an older bastide began the restore: %w", errDamaged)
+
+// checkRelease fails for an entry of release 5f6e5cd4 or earlier, which does not say how far its restore has come.
+func (i Intent) checkRelease() error {
+	if i.String() != "" && i.Token == "" && i.Stage == "" {
+		return errOlderRestore
+	}
+	return nil
+}
+
 // String names the data; empty without an intent.
 func (i Intent) String() string {
 	switch {
@@ -70,6 +82,5 @@ func (s *Store) SetIntent(ctx context.Context, i Intent) error {
 			r.Parts = slices.DeleteFunc(r.Parts, func(p PartRestore) bool { return p.Opened && p.Run == r.Point.Run })
 		}
 		r.Intent = i
-		r.Unsealed = false
 	})
 }

@@ -20,23 +20,18 @@ const intentLife = 24 * time.Hour
 // Stage says how far a restore has come.
 type Stage string
 
-// The stages of a restore. An entry that an older release wrote has none.
+// The stages of a restore.
 const (
 	Preparing Stage = "preparing" // nothing is replaced yet
 	Replacing Stage = "replacing"
 	Replaced  Stage = "replaced" // the data is in place, and not proven yet
 )
 
-// Restores is the stored format of the record of unfinished restores. Only package restores interprets it. The
-// cluster's entry is at the top level, where older releases look for it.
+// Restores is the stored format of the record of unfinished restores. Only package restores interprets it.
 type Restores struct {
 	Intent
 	Parts   []PartRestore   `json:"parts,omitempty"`
 	Scratch ScratchDatabase `json:"scratch,omitzero"`
-	// Unsealed says that the cluster's entry comes from a version without a seal.
-	Unsealed bool `json:"unsealed,omitempty"`
-
-	ignored string // the data of such an entry, if a sealed one counts instead
 }
 
 // ScratchDatabase is where a run tries a dump.
@@ -79,6 +74,11 @@ func (s *Store) StoredRestores(ctx context.Context) (r Restores, err error) {
 	switch {
 	case objects.Is(err, "NoSuchKey") || objects.Is(err, "NoSuchBucket"):
 		return r, nil
+	case errors.Is(err, errOlderRestore):
+		r.Intent = Intent{}
+		return r, outcome.CannotTell("cannot continue the restore in "+restoresKey+" in the bucket "+s.Name,
+			"an older bastide began it, and did not record its progress",
+			"finish it with the binary that began it, or delete that object if nobody began a restore").Because(err)
 	case errors.Is(err, errDamaged):
 		return Restores{}, outcome.CannotTell("could not read "+restoresKey+" in the bucket "+s.Name,
 			"it is not as bastide wrote it",

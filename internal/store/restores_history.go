@@ -12,12 +12,10 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"bastide/internal/scaleway/api"
-	"bastide/internal/scaleway/objects"
 )
 
 // A version of the record of restores counts from the moment that it has a seal, as points have. So a run that is
-// killed between the two has changed nothing. Older releases write no seal, and nothing tells their versions from
-// forged ones. Those only have the cluster's entry, which counts if the sealed version has none.
+// killed between the two has changed nothing.
 
 // restoresSeal names the version and not only the content, so that an earlier state cannot be written again.
 func restoresSeal(version, etag string) string {
@@ -94,9 +92,9 @@ func (h *restoresHistory) prune(ctx context.Context) error {
 	})
 }
 
-// believed is what can be believed of the record. It is damaged only if no other version counts.
+// believed is the newest sealed version of the record. The record is damaged only if there is none.
 func (h *restoresHistory) believed(ctx context.Context) (none Restores, err error) {
-	_, current, damage := h.read(ctx, "")
+	unsealed, current, damage := h.read(ctx, "")
 	if damage != nil && !errors.Is(damage, errDamaged) {
 		return none, damage
 	}
@@ -106,26 +104,14 @@ func (h *restoresHistory) believed(ctx context.Context) (none Restores, err erro
 	if !slices.ContainsFunc(h.versions, func(v minio.ObjectInfo) bool { return v.VersionID == current.version }) {
 		h.versions = slices.Insert(h.versions, 0, minio.ObjectInfo{VersionID: current.version, ETag: current.etag})
 	}
-	var older *Intent // the newest entry that an older release may have written
 	for _, v := range h.versions {
-		sealed := slices.Contains(h.seals, restoresSeal(v.VersionID, v.ETag))
-		if older != nil && !sealed {
-			continue
-		}
-		r, o, err := h.read(ctx, v.VersionID)
-		switch {
-		case sealed:
+		if slices.Contains(h.seals, restoresSeal(v.VersionID, v.ETag)) {
+			r, o, err := h.read(ctx, v.VersionID)
 			r.Intent = r.after(o.age)
-			return r.withUnsealed(older), err
-		case errors.Is(err, errDamaged), objects.Is(err, "NoSuchKey", "NoSuchVersion"):
-		case err != nil:
-			return none, err
-		case r.ofOlderRelease():
-			older = new(r.after(o.age))
-			damage = nil
+			return r, cmp.Or(err, r.checkRelease())
 		}
 	}
-	return none.withUnsealed(older), damage
+	return none, cmp.Or(damage, unsealed.after(current.age).checkRelease())
 }
 
 // read reads a version of the record, or the current one.
@@ -135,40 +121,4 @@ func (h *restoresHistory) read(ctx context.Context, version string) (r Restores,
 		err = errDamaged
 	}
 	return r, o, err
-}
-
-// ofOlderRelease says that the record names data, and has no field that release 5f6e5cd4 did not write.
-func (r Restores) ofOlderRelease() bool {
-	p := r.Point
-	known := Intent{Newest: r.Newest, Snapshot: r.Snapshot, From: r.From, File: r.File,
-		Point: PointRestore{Run: p.Run, Stop: p.Stop, Loaded: p.Loaded, Partial: p.Partial, Rebuild: p.Rebuild}}
-	return r.Intent == known && known.String() != "" && len(r.Parts) == 0 && r.Scratch == ScratchDatabase{}
-}
-
-// withUnsealed adds a later entry without a seal, if there is one.
-func (r Restores) withUnsealed(i *Intent) Restores {
-	switch {
-	case i == nil:
-	case r.Intent == Intent{} || r.Unsealed:
-		r.Intent = *i
-		r.Unsealed = true
-	default:
-		r.ignored = i.String()
-	}
-	r.Unsealed = r.Unsealed && r.Intent != Intent{}
-	return r
-}
-
-// Warning tells a person who continues a restore of an entry without a seal; empty if there is none.
-func (r Restores) Warning() string {
-	const unsealed = " has no seal, so an older release of bastide or the cluster's key backup wrote it; "
-	switch {
-	case r.ignored != "":
-		return "a later entry for the restore of " + r.ignored + unsealed +
-			"this run ignores it, so if an older release began that restore, stop and finish it with that release"
-	case r.Unsealed:
-		return "the entry for the restore of " + r.String() + unsealed +
-			"if nobody began that restore, stop and name the data with --snapshot or --point"
-	}
-	return ""
 }

@@ -2,7 +2,6 @@ package store
 
 import (
 	"reflect"
-	"strings"
 	"testing"
 	"time"
 
@@ -50,13 +49,12 @@ func (r restoring) overwrite(text string) {
 	r.must(err)
 }
 
-func (r restoring) want(cluster Intent, parts ...PartRestore) Restores {
+func (r restoring) want(cluster Intent, parts ...PartRestore) {
 	r.Helper()
 	have, err := r.bucket.StoredRestores(r.Context())
 	if err != nil || have.Intent != cluster || !reflect.DeepEqual(have.Parts, parts) {
 		r.Fatalf("the record is %#v: %v", have, err)
 	}
-	return have
 }
 
 func TestAForgedVersionNeitherHidesNorRevivesARestore(t *testing.T) {
@@ -68,10 +66,7 @@ func TestAForgedVersionNeitherHidesNorRevivesARestore(t *testing.T) {
 	forged := []string{"{}", grantingEntry, string(earlier.body), `{"snapshot":"sunday","stage":"replaced"}`}
 	for _, text := range append(forged, "no JSON", olderEntry) {
 		r.overwrite(text)
-		warning := r.want(clusterEntry, databaseEntry).Warning()
-		if strings.Contains(warning, "sunday") != (text == olderEntry) {
-			t.Errorf("after %s, the warning is %q", text, warning)
-		}
+		r.want(clusterEntry, databaseEntry)
 	}
 	r.must(r.bucket.SetIntent(t.Context(), Intent{}))
 	r.want(Intent{}, databaseEntry)
@@ -88,22 +83,26 @@ func TestAForgedVersionNeitherHidesNorRevivesARestore(t *testing.T) {
 	}
 }
 
-func TestTheEntryOfAnOlderReleaseCountsAndGetsNoSeal(t *testing.T) {
+func TestTheEntryOfAnOlderReleaseIsNotContinued(t *testing.T) {
 	r := newRestoring(t)
-	older := Intent{Snapshot: "sunday", Point: PointRestore{Run: "old"}}
-	r.overwrite(olderEntry)
-	r.overwrite("{}")
-	r.want(older)
-	r.must(r.bucket.SetPart(t.Context(), databaseEntry))
-	if r.want(older, databaseEntry).Warning() == "" {
-		t.Error("another entry's change has ended the warning")
+	wantAdvice := func() {
+		t.Helper()
+		have, err := r.bucket.StoredRestores(t.Context())
+		wantError(t, err, outcome.Unknown, "finish it with the binary that began it")
+		if have.Intent != (Intent{}) {
+			t.Errorf("the entry is believed: %#v", have.Intent)
+		}
 	}
-	r.overwrite(`{"snapshot":"sunday","point":{"run":"old","loaded":true}}`)
-	older.Point.Loaded = true
-	r.want(older, databaseEntry)
-	r.must(r.bucket.SetIntent(t.Context(), clusterEntry))
 	r.overwrite(olderEntry)
-	r.want(clusterEntry, databaseEntry)
+	wantAdvice()
+
+	// Later releases sealed such an entry when they wrote another one.
+	history := restoresHistory{store: r.bucket}
+	r.must(history.write(t.Context(), []byte(`{"snapshot":"sunday","point":{"run":"old"},"unsealed":true}`)))
+	wantAdvice()
+
+	r.must(r.bucket.SetIntent(t.Context(), clusterEntry))
+	r.want(clusterEntry)
 }
 
 func TestAChangeOfRestoresThatStopsHalfwayLosesNothing(t *testing.T) {

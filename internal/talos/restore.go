@@ -33,19 +33,11 @@ type Recovery struct {
 	Encrypted []string         // the resources in it that are encrypted, besides Secrets
 	Database  func() io.Reader // the file with the mark, each time from its start
 	Token     string           // of the restore; only a mark with it shows that this restore has replaced the data
-	OldMarks  bool             // so does a recent, unfinished mark without a token, which an older release wrote
 }
-
-// oldMarkLife is how long the mark of an older release counts. Its up never finished one.
-const oldMarkLife = 24 * time.Hour
 
 // wrote says that a mark is of this restore.
 func (r *Recovery) wrote(mark map[string]string) bool {
-	if mark[MarkToken] != "" {
-		return mark[MarkToken] == r.Token
-	}
-	restored, _ := time.Parse(time.RFC3339, mark[MarkRestored]) // without one, the mark counts as old
-	return r.OldMarks && mark[MarkFinished] == "" && time.Since(restored) < oldMarkLife
+	return r.Token != "" && mark[MarkToken] == r.Token
 }
 
 // The mark is a ConfigMap in the data itself. So a restored cluster says from its first moment

@@ -217,18 +217,15 @@ func TestADeadWorkerDoesNotBlockARestore(t *testing.T) {
 func TestOnlyItsOwnMarkLetsARestoreContinue(t *testing.T) {
 	now := time.Now().Format(time.RFC3339)
 	for name, c := range map[string]struct {
-		mark           map[string]string
-		oldMarks, want bool
+		mark map[string]string
+		want bool
 	}{
-		"its own":          {map[string]string{MarkToken: "a", MarkFinished: now}, false, true},
-		"another restore":  {map[string]string{MarkToken: "b", MarkRestored: now}, true, false},
-		"an older release": {map[string]string{MarkRestored: now}, true, true},
-		"with named data":  {map[string]string{MarkRestored: now}, false, false},
-		"finished by it":   {map[string]string{MarkRestored: now, MarkFinished: now}, true, false},
-		"forgotten by it":  {map[string]string{MarkRestored: "2020-01-01T00:00:00Z"}, true, false},
-		"no mark":          {nil, true, false},
+		"its own":         {map[string]string{MarkToken: "a", MarkFinished: now}, true},
+		"another restore": {map[string]string{MarkToken: "b", MarkRestored: now}, false},
+		"no token":        {map[string]string{MarkRestored: now}, false},
+		"no mark":         {nil, false},
 	} {
-		if have := (&Recovery{Token: "a", OldMarks: c.oldMarks}).wrote(c.mark); have != c.want {
+		if have := (&Recovery{Token: "a"}).wrote(c.mark); have != c.want {
 			t.Errorf("%s: %v", name, have)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -22,12 +21,11 @@ import (
 
 // leftovers finds the volumes and load balancers that the cluster no longer uses.
 type leftovers struct {
-	services   []core.Service
-	volumes    []core.PersistentVolume
-	claims     []core.PersistentVolumeClaim
-	namespaces []core.Namespace
-	restores   restores.Record
-	points     points.List
+	services []core.Service
+	volumes  []core.PersistentVolume
+	claims   []core.PersistentVolumeClaim
+	restores restores.Record
+	points   points.List
 }
 
 // clusterLeftovers reads the record of restores after Scaleway, and before Kubernetes. So the new volume of a restore
@@ -60,10 +58,9 @@ func (e *examination) clusterLeftovers(ctx context.Context) (_ []problem.Problem
 }
 
 func (l *leftovers) readObjects(ctx context.Context, api *kube.Client) error {
-	var errs [3]error
-	l.namespaces, errs[0] = kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", nil)
-	l.volumes, l.claims, errs[1] = reclaim.List(ctx, api)
-	l.services, errs[2] = kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	var errs [2]error
+	l.volumes, l.claims, errs[0] = reclaim.List(ctx, api)
+	l.services, errs[1] = kube.List[core.Service](ctx, api, "/api/v1/services", nil)
 	return cmp.Or(errs[:]...)
 }
 
@@ -77,7 +74,7 @@ func (l *leftovers) find(suspects []scaleway.ClusterResource) (found []problem.P
 		if why == "" {
 			continue
 		}
-		if l.restoring() {
+		if l.restores.MayNeedVolumes() {
 			fix = advice.Sayf("keep it for now, because an unfinished restore may need it; see `%s`",
 				advice.Bastide("status", advice.Env))
 		}
@@ -85,12 +82,6 @@ func (l *leftovers) find(suspects []scaleway.ClusterResource) (found []problem.P
 			Why: "it costs " + r.Monthly.Euros(2) + " euros a month, and " + why})
 	}
 	return found
-}
-
-// restoring says that a restore of more than a database is unfinished. Older releases mark only the namespace.
-func (l *leftovers) restoring() bool {
-	return l.restores.MayNeedVolumes() ||
-		slices.ContainsFunc(l.namespaces, func(n core.Namespace) bool { return n.Annotations[loss.RestoringMark] != "" })
 }
 
 // balancer has no reason for one whose Service exists. The name of a load balancer ends with that Service's UID.

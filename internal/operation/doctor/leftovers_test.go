@@ -8,7 +8,6 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
@@ -32,7 +31,6 @@ func TestWhatRestoresLeaveBehind(t *testing.T) {
 	balancer.Kind = blueprint.KindClusterBalancer
 	saved := store.Point{ID: "P", Volumes: []store.PointVolume{{Namespace: "a", Claim: "b", VolumeID: "id"}}}
 	owner := meta.ObjectMeta{UID: "uid"}
-	marked := []core.Namespace{{ObjectMeta: meta.ObjectMeta{Annotations: map[string]string{loss.RestoringMark: "{}"}}}}
 	served := []core.Service{{ObjectMeta: owner, Spec: core.ServiceSpec{Type: core.ServiceTypeLoadBalancer}}}
 	for name, c := range map[string]struct {
 		resource scaleway.ClusterResource
@@ -51,9 +49,8 @@ func TestWhatRestoresLeaveBehind(t *testing.T) {
 		"cluster":     {volume, leftovers{restores: restores.Record{Cluster: restores.ForCluster("t")}}, "keep it", false},
 		"namespace": {volume, leftovers{restores: restores.Record{Parts: []restores.Entry{restores.ForNamespace("a", restores.Source{})}}},
 			"keep it", false},
-		"older release": {volume, leftovers{namespaces: marked}, "keep it", false},
-		"no Service":    {balancer, leftovers{}, "euros a month, and its Service is gone", true},
-		"new Service":   {balancer, leftovers{services: served}, "", false},
+		"no Service":  {balancer, leftovers{}, "euros a month, and its Service is gone", true},
+		"new Service": {balancer, leftovers{services: served}, "", false},
 	} {
 		have := ""
 		for _, p := range c.cluster.find([]scaleway.ClusterResource{c.resource}) {

@@ -119,9 +119,7 @@ func (r *restore) use(d *Data) error {
 	r.source.Close()
 	r.source = d
 
-	err := r.target.Prepare(d, r.entry.Token())
-	d.recovery.OldMarks = r.oldMarks // Prepare overwrites d.recovery
-	return err
+	return r.target.Prepare(d, r.entry.Token())
 }
 
 // look reads the estate. It reads again if a reading changes the chosen data, or the nodes to set aside.

@@ -3,21 +3,17 @@
 package restore
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"bastide/internal/door/postgres"
 	"bastide/internal/operation/backup/offsite"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
-	"bastide/internal/scaleway"
 	"bastide/internal/store"
-	"bastide/internal/store/restores"
 	"bastide/internal/tier"
 )
 
@@ -211,29 +207,15 @@ func TestOnlyARecordedScratchDatabaseIsDeleted(t *testing.T) {
 	}
 }
 
-// Release 5f6e5cd4 stored no catalog, and wrote no entry for the restore of a database.
-func TestTheRestoreOfAnOlderReleaseIsFinished(t *testing.T) {
+// Release 5f6e5cd4 stored no catalog.
+func TestADumpWithoutACatalogIsRestored(t *testing.T) {
 	w := newDatabaseWorld(t)
 	source := w.point()
+	source.Databases[0].Catalog = ""
+	source.Databases[0].DiskSize = 0
+	must(t, w.bucket().KeepPoint(t.Context(), source.Point))
 	w.sql("app", "INSERT INTO records VALUES (2)")
-	w.point() // a newer one, which a restore without an entry would choose
-	undo := w.point()
-	undo.Undoes = store.Undo{Point: source.ID, Stop: time.Now().UTC().Format(time.RFC3339Nano)}
-	for _, p := range []points.Point{source, undo} {
-		p.Databases[0].Catalog = ""
-		p.Databases[0].DiskSize = 0
-		must(t, w.bucket().KeepPoint(t.Context(), p.Point))
-	}
-	w.locked(func(ctx context.Context) error {
-		return scaleway.DatabaseRestore{Cloud: w.survey.Cloud, On: w.state().On, Name: "app"}.Empty(ctx)
-	})
-	w.up()
-	w.want("app", allRecords, postgres.InsufficientPrivilege)
-	p := w.point()
-	if record, err := restores.Read(t.Context(), w.bucket()); err != nil || len(p.Databases) > 0 || record.Needing(source.Point) == nil {
-		t.Errorf("a new point has %+v, and the record is %+v: %v", p.Databases, record, err)
-	}
-	r := w.restore("")
+	r := w.restore(" --point " + source.ID)
 	if !strings.Contains(w.said, "Users may gain rights") || r.Reading.Whole() || r.Reading.Rights || len(r.Reading.Unchecked) != 1 {
 		t.Errorf("%+v\n%s", r, w.said)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,7 +29,7 @@ func TestStoredBucketOfAKilledRunOpens(t *testing.T) {
 			Acquired: storedTime(t, "2026-12-27T01:18:31.315696247Z"), Expires: storedTime(t, "2026-12-27T01:20:31.315697569Z"),
 			Holder: store.Holder{User: "root", Host: "vm", PID: 31363, Boot: "00000000-0000-4000-8000-000000000000",
 				Namespace: "pid:[4026531836]", Started: "312300"}}
-		openKilledRun(t, format2, want, store.Intent{Snapshot: "2026-12-27T01:14:12Z", From: "store"})
+		openKilledRun(t, format2, want, true)
 	})
 	t.Run("format3", func(t *testing.T) {
 		want := store.Lock{ID: "89b07d019b68cd73", Command: "bastide node reboot env", Version: "bastide/59ee5246", Life: "2m0s", Renewed: 2,
@@ -37,11 +38,11 @@ func TestStoredBucketOfAKilledRunOpens(t *testing.T) {
 				Namespace: "pid:[4026531836]", Started: "288000"},
 			Changing: store.Changing{Steps: []string{"power/kept-web-1"},
 				Nodes: map[string]time.Time{"kept-web-1": storedTime(t, "2026-12-28T06:35:19.606920056Z")}}}
-		openKilledRun(t, format3, want, store.Intent{})
+		openKilledRun(t, format3, want, false)
 	})
 }
 
-func openKilledRun(t *testing.T, format string, want store.Lock, unfinished store.Intent) {
+func openKilledRun(t *testing.T, format string, want store.Lock, restoring bool) {
 	const alerts = "e7b1ea7b90d14498.json"
 	ctx := t.Context()
 	s, _ := openStored(t, format)
@@ -52,7 +53,7 @@ func openKilledRun(t *testing.T, format string, want store.Lock, unfinished stor
 	must(t, err)
 	files := map[string][]byte{}
 	keys := []string{"lock.json", "alerts/" + alerts}
-	if unfinished != (store.Intent{}) {
+	if restoring {
 		keys = append(keys, "restore.json")
 	}
 	for _, key := range keys {
@@ -71,10 +72,9 @@ func openKilledRun(t *testing.T, format string, want store.Lock, unfinished stor
 		t.Errorf("the lock is %#v, want %#v", lock, want)
 	}
 
-	stored, err := kept.StoredRestores(ctx)
-	must(t, err)
-	if intent := stored.Intent; intent != unfinished {
-		t.Errorf("the unfinished restore is %#v, want %#v", intent, unfinished)
+	_, err = kept.StoredRestores(ctx)
+	if strings.Contains(fmt.Sprint(err), "finish it with the binary that began it") != restoring {
+		t.Errorf("the record of restores gives %v", err)
 	}
 
 	record, err := kept.AlertRecord(ctx, alerts)

@@ -154,7 +154,7 @@ func (m *model) Look(_ context.Context, r session.Request) (*operation.Survey, e
 		add(blueprint.KindAddOn, "", plan.Unknown).Step.Name = m.unreadAddOn
 	}
 	bootstrap, marked := plan.Keep, ""
-	if r.Recovery != nil && w.quorum() && (w.token == r.Recovery.Token || (w.token == "" && r.Recovery.OldMarks)) {
+	if r.Recovery != nil && w.quorum() && w.token == r.Recovery.Token {
 		marked = w.mark
 		v.Live.Steps = map[string]plan.Observed{bootstrapID: {Spec: blueprint.EtcdBootstrap{Snapshot: marked}}}
 	}

@@ -190,7 +190,7 @@ func TestAWorkerThatWasStartedMeanwhileIsStoppedAgain(t *testing.T) {
 	t.Parallel()
 	m := &model{world: newWorld([]string{"running"}, 0, 3)}
 	m.data = dataWorld{undos: 1, stop: "+", volumes: 1, run: "+"}
-	m.intent = store.Intent{Snapshot: "0", Point: store.PointRestore{Run: "+", Stop: "+"}}
+	m.intent = store.Intent{Snapshot: "0", Token: "t", Stage: store.Preparing, Point: store.PointRestore{Run: "+", Stop: "+"}}
 	if err := m.run("bastide restore ENV"); err != nil || m.data.undos != 2 || m.data.volumes != 1 || m.data.fault != "" {
 		t.Errorf("%v: %+v", err, m.data)
 	}
@@ -272,25 +272,6 @@ func TestAnotherPointInheritsTheUndo(t *testing.T) {
 		m = &model{world: m.kills[0]}
 		if err := m.run(restorePoint); err != nil || m.data.undos != 1 || m.data.fault != "" {
 			t.Errorf("after a second kill: %v, %+v", err, m.world)
-		}
-	}
-}
-
-// Release 5f6e5cd4 wrote fewer fields and no token, and deleted its entry when etcd started.
-func TestAPointOfAnOlderReleaseIsFinished(t *testing.T) {
-	t.Parallel()
-	for _, w := range killsOf(t, restorePoint) {
-		old := w.intent.Point
-		replaced := w.intent.Stage == store.Replaced
-		w.token = ""
-		w.intent = store.Intent{Snapshot: "0", Point: store.PointRestore{Run: old.Run, Stop: old.Stop, Loaded: old.Loaded}}
-		if replaced {
-			w.intent = store.Intent{}
-		}
-		m := &model{world: w}
-		err := m.run("bastide restore ENV")
-		if err != nil || m.committed != 3 || !m.data.swapped || m.data.undos != 1 || m.data.volumes != 1 || m.data.fault != "" || m.intent.OfPoint() {
-			t.Errorf("%v\nfrom %+v\nto   %+v", err, w, m.world)
 		}
 	}
 }

@@ -182,10 +182,6 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 	}
 
 	undo := s.undo()
-	if last := s.points.NewestUndo(); !s.entry.HasStoppedWorkers() && last.Undoes.Point == s.point.ID {
-		undo = last // an older release of bastide took it, and wrote no entry
-	}
-
 	if undo.ID != "" {
 		command := advice.Bastide("restore", advice.Env, "--point", undo.ID)
 		hasUntriedDump := len(s.entry.Skipped()) > 0 // the undo dump of a skipped database is not tried

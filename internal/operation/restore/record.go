@@ -22,10 +22,6 @@ type record struct {
 	entry   restores.Entry // the entry of this run
 	written restores.Entry // that entry as the bucket stores it now
 	stored  bool           // the bucket has an entry of this restore, so --continue finds it
-
-	// oldMarks says that the run may finish the restore of an older release, which had no token, and deleted its entry
-	// when etcd started. Without an entry, named data is restored from the start.
-	oldMarks bool
 }
 
 // readRecord reads the unfinished restores, and decides whether this run continues one. A restore of a named etcd
@@ -50,13 +46,11 @@ func (r *restore) readRecord(ctx context.Context) (err error) {
 	if r.Continue && !r.stored {
 		return refuseToContinue(r.found, "the cluster")
 	}
-	if r.found.Warning != "" && r.earlier.Exists() {
-		r.User.Notice(r.found.Warning)
-	}
 
-	r.entry = r.earlier.Continued(r.target.Token())
-	mayContinue := r.earlier.Exists() || !r.Named()
-	r.oldMarks = r.found.Cluster.Token() == "" && mayContinue
+	r.entry = r.earlier
+	if !r.entry.Exists() {
+		r.entry = restores.ForCluster(r.target.Token())
+	}
 	return nil
 }
 
@@ -94,7 +88,6 @@ func (r *restore) startOver(ctx context.Context, s diagnosis.State) error {
 	r.earlier = restores.Entry{}
 	r.entry = restores.ForCluster(r.target.Token())
 	r.stored = false
-	r.oldMarks = false
 	return r.choose(ctx)
 }
 

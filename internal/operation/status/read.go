@@ -179,7 +179,6 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 		st.ControlPlane.Snapshots = snapshotsOf(bucket.snapshots, bucket.snapshotsErr, bucket.restores.Cluster)
 		st.ControlPlane.Snapshots.File = v.LeftByDestroy()
 		st.Restores = bucket.restores
-		st.Restores.Parts = append(st.Restores.Parts, v.Unrecorded...)
 		st.RestoresUnread = bucket.restoresErr
 		if canAsk {
 			st.Backup = backupState(ctx, v, bucket.snapshots, bucket.snapshotsErr)

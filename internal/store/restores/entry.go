@@ -10,7 +10,7 @@
 //	Namespace, Claims,  Replacing; the objects in the cluster show the rest of the progress
 //	NewClaim
 //
-// Only the methods in transitions.go change the step. stored.go has the rules for the entries of older releases.
+// Only the methods in transitions.go change the step.
 package restores
 
 import (
@@ -130,7 +130,7 @@ func (e Entry) OfCluster() bool { return e.kind == Rescue || e.kind == Etcd || e
 // PartOf reports whether the restore of a point has written this entry for one of its databases.
 func (e Entry) PartOf(cluster Entry) bool { return cluster.kind == Point && e.run == cluster.run }
 
-// Token returns the text with which the restore marks etcd. It is empty if an older release wrote the entry.
+// Token returns the text with which the restore marks etcd.
 func (e Entry) Token() string { return e.token }
 
 // VolumeSeed returns the text from which the new volumes get their names, so that a later run finds them.

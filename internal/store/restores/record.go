@@ -12,8 +12,6 @@ type Record struct {
 	Cluster Entry
 	Parts   []Entry
 	Scratch store.ScratchDatabase
-	// Warning is for a person who continues the cluster's entry, if that may be forged; otherwise it is empty.
-	Warning string
 }
 
 // Unfinished returns the restores that each need a command of their own, with that of the cluster first.

@@ -58,7 +58,7 @@ func TestWhatEachEntryMeansToOtherCommands(t *testing.T) {
 	}{
 		{`{"newest":true,"token":"t","stage":"preparing"}`, Rescue, Preparing, "any-point holds-if-down volumes"},
 		{`{"newest":true,"token":"t","stage":"replaced"}`, Rescue, Replaced, "any-point holds-if-down volumes"},
-		{`{"snapshot":"P"}`, Etcd, Replacing, "holds-if-down volumes"},
+		{`{"snapshot":"P","token":"t","stage":"replacing"}`, Etcd, Replacing, "holds-if-down volumes"},
 		{`{"snapshot":"P","token":"t","stage":"replaced"}`, Etcd, Replaced, "volumes"},
 		{point + `},"stage":"preparing"}`, Point, Preparing, "holds-if-down volumes"},
 		{point + `,"stop":"s"},"stage":"preparing"}`, Point, Stopped, "holds volumes"},
@@ -91,8 +91,7 @@ func TestWhatEachEntryMeansToOtherCommands(t *testing.T) {
 }
 
 func TestTheRecordsOfReleasesAreWrittenBackAsTheyWere(t *testing.T) {
-	for _, name := range []string{"4/restores/restore-stopped", "4/restores/restore-loaded", "5/restores/cluster", "5/restores/database",
-		"5/restores/claim"} {
+	for _, name := range []string{"5/restores/cluster", "5/restores/database", "5/restores/claim"} {
 		text, err := os.ReadFile(filepath.Join("../../../compat/testdata", "format"+name+".json"))
 		if err != nil {
 			t.Fatal(err)

@@ -52,7 +52,7 @@ func Remove(ctx context.Context, b Bucket, e Entry) error {
 
 // FromStored interprets the stored format.
 func FromStored(stored store.Restores) Record {
-	r := Record{Cluster: clusterFrom(stored.Intent), Scratch: stored.Scratch, Warning: stored.Warning()}
+	r := Record{Cluster: clusterFrom(stored.Intent), Scratch: stored.Scratch}
 	for _, part := range stored.Parts {
 		r.Parts = append(r.Parts, partFrom(part))
 	}
@@ -86,33 +86,12 @@ func clusterFrom(i store.Intent) Entry {
 		e.step = Replaced
 	case p.Loaded:
 		e.step = Loaded
-	case i.Stage == store.Preparing:
-		e.step = e.stepBeforeReplacing()
-	default: // also without a stage: an older release may have replaced data
+	case i.Stage != store.Preparing:
 		e.step = Replacing
-	}
-	return e
-}
-
-func (e Entry) stepBeforeReplacing() Step {
-	if e.HasStoppedWorkers() {
-		return Stopped
-	}
-	return Preparing
-}
-
-// Continued returns the entry with which a new run goes on. One of an older release gets the token, and has to pass
-// the steps that it has not recorded.
-func (e Entry) Continued(token string) Entry {
-	if !e.Exists() {
-		return ForCluster(token)
-	}
-
-	if e.token == "" {
-		e.token = token
-		if e.step == Replacing {
-			e.step = e.stepBeforeReplacing()
-		}
+	case e.HasStoppedWorkers():
+		e.step = Stopped
+	default:
+		e.step = Preparing
 	}
 	return e
 }
@@ -120,7 +99,7 @@ func (e Entry) Continued(token string) Entry {
 func (e Entry) storedCluster() store.Intent {
 	i := store.Intent{Newest: e.kind == Rescue, Snapshot: e.Snapshot, File: e.File, Token: e.token,
 		HoldAddOns: e.HoldAddOns}
-	if e.token != "" { // the entry of an older release goes back as it was
+	if e.Exists() {
 		i.Stage = e.storedStage()
 	}
 

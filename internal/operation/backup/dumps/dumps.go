@@ -105,8 +105,6 @@ func (d Databases) inFile() (none estate.Postgres) {
 type State struct {
 	On     scaleway.DatabaseInstance
 	Record restores.Record
-
-	unrecorded []restores.Entry // of an older release; Record has them too
 }
 
 // State reads both.
@@ -114,12 +112,6 @@ func (d Databases) State(ctx context.Context) (s State, err error) {
 	if s.Record, err = restores.Read(ctx, d.bucket); err == nil {
 		s.On, err = d.backups().Instance(ctx)
 	}
-	if err != nil || s.On.ID == "" {
-		return s, err
-	}
-	used := func(name string) bool { return len(s.On.Databases[name]) > 0 }
-	s.unrecorded, err = s.Record.Unrecorded(ctx, d.bucket, slices.DeleteFunc(slices.Clone(d.inFile().Databases), used))
-	s.Record.Parts = append(s.Record.Parts, s.unrecorded...)
 	return s, err
 }
 
@@ -142,9 +134,6 @@ func (d Databases) Take(
 	ctx context.Context, point time.Time, forUndo bool,
 ) (taken []store.PointDatabase, left []store.LeftOut) {
 	s, unread := d.State(api.Needed(ctx))
-	for _, entry := range s.unrecorded { // so that the new point prunes nothing that they need
-		unread = errors.Join(unread, restores.Write(ctx, d.bucket, entry))
-	}
 	for _, name := range d.inFile().Databases {
 		var why string
 		switch {

@@ -138,7 +138,7 @@ func TestPruningSparesWhatARestoreNeeds(t *testing.T) {
 	w := newWorld(t, 1000, 1)
 	first := w.take()
 	bucket := w.keeper().bucket
-	w.must(bucket.SetIntent(t.Context(), store.Intent{Newest: true}))
+	w.must(bucket.SetIntent(t.Context(), store.Intent{Newest: true, Token: "t"}))
 	w.take()
 	w.want(2, Whole, Whole)
 	etcd, err := bucket.Snapshots(t.Context())

@@ -19,16 +19,6 @@ func (p Point) lostOnlyDatabases() bool {
 		!slices.ContainsFunc(p.Volumes, func(v store.PointVolume) bool { return !p.Has(v.SnapshotID) })
 }
 
-// NewestUndo is the last usable point that a restore took; empty if there is none.
-func (l List) NewestUndo() (none Point) {
-	for _, p := range slices.Backward(l.In(Whole, Partial)) {
-		if p.Undoes.Point != "" {
-			return p
-		}
-	}
-	return none
-}
-
 // Replaced is what a restore replaces.
 type Replaced struct {
 	store.Point      // with only those parts that come back
