@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 )
 
 // The names of the edge in the cluster.
@@ -127,26 +126,5 @@ func (e *Estate) switchOnForHosts() {
 	}
 	if e.Network.EdgeAddress == "" {
 		e.Network.EdgeAddress = "reserved"
-	}
-}
-
-// warnings warns if the namespace of one host begins the name of another's, and Traefik is older than 3.7.6. Those
-// versions name a backend NAMESPACE-SERVICE, so routes of two namespaces can get the same backend.
-func (g Edge) warnings(warn func(path, what, why, hint string)) {
-	patch, old := strings.CutPrefix(g.Traefik.Version, "v3.7.")
-	if n, err := strconv.Atoi(patch); g.Proxy != ProxyTraefik || !old || err != nil || n >= 6 {
-		return
-	}
-	for i, h := range g.Hosts {
-		own := h.RouteNamespace()
-		for _, other := range append([]EdgeHost{{Namespace: EdgeNamespace}}, g.Hosts...) {
-			if theirs := other.RouteNamespace(); own != "" && strings.HasPrefix(theirs, own+"-") {
-				warn(about(indexed("edge.hosts", i), own+"/"+theirs),
-					"has the namespace "+own+", which begins the name "+theirs,
-					"Traefik "+g.Traefik.Version+" can send the requests for one to a Service of the other",
-					"set edge.traefik.version to v3.7.6 or later")
-				break
-			}
-		}
 	}
 }

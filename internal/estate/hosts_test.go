@@ -146,12 +146,6 @@ func TestHostsSwitchOnWhatTheyNeed(t *testing.T) {
 	if !slices.Equal(with, []string{"web"}) || without != nil {
 		t.Errorf("labelled with hosts: %v, without: %v", with, without)
 	}
-	for version, want := range map[string]bool{"{version: v3.7.5}": true, "{version: v3.7.6}": false, "{version: v3.8.0}": false, "{}": false} {
-		e := parsed(ModePublic, "edge.hosts[1]", "{name: b.example.org, namespace: web-prod}", "edge.traefik", version)
-		if got := strings.Contains(fmt.Sprint(e.Warnings()), "begins the name web-prod"); got != want {
-			t.Errorf("Traefik %s: warns about names of backends: %t", version, got)
-		}
-	}
 }
 
 func TestBundleOfAuthoritiesIsChecked(t *testing.T) {
