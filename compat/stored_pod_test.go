@@ -71,7 +71,6 @@ func TestStoredPodRoundsAreRead(t *testing.T) {
 		got := offers{}
 		got.add("installed: %s", rounds.Installed.UTC())
 		got.add("last round: %s", rounds.Last.UTC())
-		got.add("last work: %s", rounds.Working.UTC())
 		got.add("failure: %q", rounds.Failure)
 		got.add("cure: %q", string(rounds.Cure))
 		got.add("running: %q", rounds.Running)

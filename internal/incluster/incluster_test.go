@@ -89,10 +89,7 @@ func TestWhenThePodIsLate(t *testing.T) {
 		"just installed":       {Rounds{Installed: ago(3)}, false},
 		"never ran":            {Rounds{Installed: ago(21)}, true},
 		"one round is missing": {Rounds{Last: ago(12)}, false},
-		"stopped":              {Rounds{Last: ago(21), Working: ago(22)}, true},
-		"copying":              {Rounds{Last: ago(120), Working: ago(115)}, false},
-		"hanging":              {Rounds{Last: ago(400), Working: ago(395)}, true},
-		"killed in each round": {Rounds{Last: ago(30), Working: ago(2)}, true},
+		"stopped":              {Rounds{Last: ago(21)}, true},
 	} {
 		if c.Late(now, 5*time.Minute) != c.late {
 			t.Errorf("%s: late should be %t", name, c.late)

@@ -22,8 +22,6 @@ const (
 
 	// slack is what a round may take, together with the move of its pod from a dead node.
 	slack = 10 * time.Minute
-	// longestWork is what a round of an older pod may take, which waits for its points and copies.
-	longestWork = 6 * time.Hour
 )
 
 // Logs is the command that shows what the pod did.
@@ -33,7 +31,6 @@ var Logs = advice.Kubectl("--namespace", "kube-system", "logs", "deployment/"+es
 type Rounds struct {
 	Installed time.Time // zero if the add-on is missing
 	Last      time.Time // the end of the last round that read the estate; zero before the first
-	Working   time.Time // when a round of an older pod last began to change something
 	Summary
 }
 
@@ -57,30 +54,19 @@ func ReadRounds(ctx context.Context, connect func() (*kube.Client, error)) (r Ro
 	}
 	r = Rounds{Installed: l.CreationTimestamp.Time,
 		Summary: Summary{l.Annotations[failureKey], Cure(l.Annotations[cureKey]), l.Annotations[runningKey]}}
-	if r.Failure == "" { // an older pod leaves the cure as it was
-		r.Cure = ""
-	}
 	if at := l.Spec.RenewTime; at != nil {
 		r.Last = at.Time
-	}
-	if at := l.Spec.AcquireTime; at != nil {
-		r.Working = at.Time
 	}
 	return r, nil
 }
 
-// Late says that two rounds are missing. A round that began its work in time may take long. A pod that is killed in
-// each round gains nothing by that, because its next beginning is not in time.
+// Late says that two rounds are missing.
 func (r Rounds) Late(now time.Time, every time.Duration) bool {
 	since := r.Last
 	if since.IsZero() {
 		since = r.Installed
 	}
-	due := since.Add(2*every + slack)
-	if r.Working.After(since) && r.Working.Before(due) {
-		due = r.Working.Add(longestWork)
-	}
-	return !since.IsZero() && now.After(due)
+	return !since.IsZero() && now.After(since.Add(2*every+slack))
 }
 
 // NoteRound says how a round has ended. One that could not read the estate does not count as Last.

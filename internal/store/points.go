@@ -144,12 +144,7 @@ func (s *Store) KeepPoint(ctx context.Context, p Point) error {
 
 // AbandonPoint makes a point unfinished, before its parts are deleted.
 func (s *Store) AbandonPoint(ctx context.Context, p Point) error {
-	err := s.seal(ctx, deletionSeal(p.ID))
-	if err == nil {
-		p.Unfinished = true // for older releases
-		_, err = s.putPoint(ctx, p)
-	}
-	return s.pointFailed(p.ID, err)
+	return s.pointFailed(p.ID, s.seal(ctx, deletionSeal(p.ID)))
 }
 
 func (s *Store) putPoint(ctx context.Context, p Point, when ...condition) (object, error) {
