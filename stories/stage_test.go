@@ -185,7 +185,7 @@ func wholeOnce(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 
 // wipe is the command that deletes everything, including data.
 func wipe(p *rehearsal.Play, e *estate.Estate) []string {
-	return []string{"destroy", p.Stage.Env, "--delete-data", "postgres,buckets,registry,secrets,store,volumes", "--confirm", e.Name}
+	return []string{"destroy", p.Stage.Env, "--delete-data", "postgres,buckets,registry,secrets,store,volumes,local", "--confirm", e.Name}
 }
 
 // play runs a command to its end and fails the test unless it ends with code.

@@ -32,26 +32,24 @@ what it will keep, and asks for confirmation. After deleting, it reads the proje
 again, and exits with 4 if that check is incomplete. It never deletes resources that
 lack the estate's tags.
 
-destroy works even if the cluster is down, the secrets bundle is lost, or only the name
-and the scaleway section of the file are valid.
-
 Your data, and the resources that it depends on, are kept unless you pass its class to
 --delete-data. The classes are: ` + strings.Join(blueprint.DataClasses, ", ") + `.
 To delete data, you must type the estate's name or, without a terminal, pass it with
---confirm. You can delete the remaining data later.
+--confirm. You can delete the remaining data later. Local volumes cannot be kept without
+their Elastic Metal server, so destroy refuses until you pass their class.
 
 destroy refuses to run if the file sets protected: true, or if the estate was created
 with other secrets than those in ENV.
 
 Before it deletes anything, destroy writes a last, encrypted etcd snapshot to ENV. It
 also writes that snapshot to the replica, if the replica is kept, and to the estate's
-bucket, if the bucket is kept and contains etcd snapshots. If the cluster cannot provide
-a snapshot, destroy says so and continues. However, it stops if the file explicitly sets
-protected: false.
+bucket, if the bucket is kept and contains etcd snapshots. If it cannot save that
+snapshot, destroy stops, unless etcd never started or you pass --expired. With
+--no-last-snapshot, destroy works even if the cluster is down, the secrets bundle is
+lost, or only the name and the scaleway section of the file are valid.
 
 After a rebuild, --retire deletes the old estate and keeps the estate in ENV. The
-rebuild prints the exact command. --retire asks for the estate's name, and requires a
-last etcd snapshot.`,
+rebuild prints the exact command. --retire asks for the estate's name.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: "  bastide destroy envs/staging\n" +
 			"  bastide destroy envs/demo --expired --yes\n" +

@@ -124,7 +124,7 @@ func TestDestroyWithABrokenCluster(t *testing.T) {
 		DynamicIPRequired: scw.BoolPtr(false), Volumes: volumes, Tags: []string{"bastide:estate=" + s.estate.Name, "bastide:step=server/" + s.estate.Name + "-cp-1"}}); err != nil {
 		t.Fatal(err)
 	}
-	code, text := s.run("destroy", s.Env, "--delete-data", "volumes", "--confirm", s.estate.Name)
+	code, text := s.run("destroy", s.Env, "--delete-data", "volumes", "--confirm", s.estate.Name, "--no-last-snapshot")
 	for _, part := range []string{"the cluster cannot delete what it created at Scaleway, so bastide does it: " +
 		"cannot reach the nodes: the estate has no gateway\n", "kept: secret app/session-key, store "} {
 		if code != outcome.Done || strings.Count(text, part) != 1 {

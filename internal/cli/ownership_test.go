@@ -252,7 +252,7 @@ func TestLaterSecretsAreNotThoseOfAStoppedEstate(t *testing.T) {
 		time.Sleep(2 * time.Hour)
 
 		l.want(outcome.Refused, "created later than all of the estate's servers", "destroy", l.namesake(false), "--yes")
-		l.want(outcome.Done, "staging has no resources", "destroy", l.env, "--yes")
+		l.want(outcome.Done, "staging has no resources", "destroy", l.env, "--yes", "--no-last-snapshot")
 	})
 }
 
@@ -288,7 +288,8 @@ func TestOtherSecretsAreDeletedOnRequest(t *testing.T) {
 
 		l.want(outcome.Refused, "add --other-secrets", "backup", "delete", other, l.point, "--yes")
 		l.want(outcome.Done, "deleted the restore point", "backup", "delete", other, l.point, "--yes", "--other-secrets")
-		l.want(outcome.Done, "no last etcd snapshot was taken", "destroy", other, "--yes", "--other-secrets")
+		l.want(outcome.Refused, "add --no-last-snapshot", "destroy", other, "--yes", "--other-secrets")
+		l.want(outcome.Done, "", "destroy", other, "--yes", "--other-secrets", "--no-last-snapshot")
 		if left := l.servers(); len(left) > 0 {
 			t.Errorf("these servers are left: %v", left)
 		}
@@ -347,7 +348,7 @@ func TestOwnEstateIsNotTakenForAnother(t *testing.T) {
 				l.stopServers()
 				change(l)
 
-				l.want(outcome.Done, "staging is deleted", "destroy", l.env, "--yes")
+				l.want(outcome.Done, "staging is deleted", "destroy", l.env, "--yes", "--no-last-snapshot")
 			}, estatetest.Backups)
 		})
 	}
@@ -361,7 +362,7 @@ func TestUnreadBucketStopsADeletion(t *testing.T) {
 		w.Faults(`{method: GET, path: "/staging-own/team.json", status: 403}`)
 
 		l.want(outcome.Unknown, "cannot check that staging was created from this environment", "destroy", other, "--yes")
-		l.want(outcome.Done, "staging has no resources", "destroy", l.env, "--yes", "--other-secrets")
+		l.want(outcome.Done, "staging has no resources", "destroy", l.env, "--yes", "--other-secrets", "--no-last-snapshot")
 	})
 }
 

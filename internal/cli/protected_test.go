@@ -47,21 +47,13 @@ func TestOldCheckoutCannotDestroy(t *testing.T) {
 	s.want(outcome.Done, "has no resources at Scaleway", "destroy", s.Env, "--delete-data", "store,buckets", "--confirm", s.estate.Name)
 }
 
-// A cluster that gives no snapshot stops only the destroy of an estate that was protected.
+// The journals do not know this server, so it may have data.
 func TestDestroyWithoutLastSnapshot(t *testing.T) {
 	s := newStage(t)
-	server := func() {
-		s.create("/instance/v1/zones/fr-par-1/servers",
-			`{"name": "%[1]s-cp-1", "project": "$P", "commercial_type": "PLAY2-NANO", "dynamic_ip_required": false,
-			"volumes": {"0": {"volume_type": "sbs_volume", "size": 10000000000}}, "tags": ["bastide:estate=%[1]s", "bastide:step=server/%[1]s-cp-1"]}`,
-			s.estate.Name)
-	}
-	server()
-	s.want(outcome.Done, "no last etcd snapshot was taken: no control plane node runs", "destroy", s.Env, "--yes")
-	server()
-	if err := s.Unprotect(); err != nil {
-		t.Fatal(err)
-	}
+	s.create("/instance/v1/zones/fr-par-1/servers",
+		`{"name": "%[1]s-cp-1", "project": "$P", "commercial_type": "PLAY2-NANO", "dynamic_ip_required": false,
+		"volumes": {"0": {"volume_type": "sbs_volume", "size": 10000000000}}, "tags": ["bastide:estate=%[1]s", "bastide:step=server/%[1]s-cp-1"]}`,
+		s.estate.Name)
 	s.want(outcome.Refused, "add --no-last-snapshot", "destroy", s.Env, "--yes")
 	s.want(outcome.Done, "-cp-1", "destroy", s.Env, "--yes", "--no-last-snapshot")
 }

@@ -73,7 +73,7 @@ bundle to the estate's bucket and to the replica.`,
 	cmd.Flags().StringSliceVar(&o.EraseDisks, "erase-disk", nil,
 		"serial number of an Elastic Metal disk that bastide is allowed to erase when it installs Talos")
 	cmd.Flags().StringSliceVar(&o.DeleteData, "delete-data", nil,
-		"delete data of these classes that was removed from the file, such as postgres,buckets")
+		"classes of data that up is allowed to delete, such as postgres,buckets,local")
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "confirm with the estate's name, instead of typing it at the prompt")
 	completes(cmd, "delete-data", up.DataClasses...)
 	completesFrom(cmd, "reinstall", nodeNames)

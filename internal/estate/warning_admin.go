@@ -16,7 +16,7 @@ func (e *Estate) openWarning(warn func(path, what, why, hint string)) {
 	if !a.OpenToTheWorld {
 		return
 	}
-	admins := widestRanges(a.CIDRs)
+	admins := a.WorldRanges()
 	users := widestRanges(a.KubernetesCIDRs)
 	if len(admins)+len(users) == 0 {
 		warn(about(path, "unused"), "is true", "no range in admin.cidrs needs it", "remove it")
@@ -24,7 +24,7 @@ func (e *Estate) openWarning(warn func(path, what, why, hint string)) {
 	if len(admins) > 0 {
 		risk := " can try to log in"
 		if e.Public() || e.HasMetal() {
-			risk = " reach new nodes, which require no login, and " + configuresFirst
+			risk = " could configure a new node, so up creates none"
 		}
 		warn(about(path, admins...), "is true", "strangers from "+strings.Join(admins, " and ")+risk,
 			"list only the addresses that you use in admin.cidrs, and remove it")
@@ -34,6 +34,9 @@ func (e *Estate) openWarning(warn func(path, what, why, hint string)) {
 			"each of them can try to log in", "list only the addresses that you use")
 	}
 }
+
+// WorldRanges returns the ranges of admin.cidrs that admit strangers.
+func (a Admin) WorldRanges() []string { return widestRanges(a.CIDRs) }
 
 // widestRanges are those that need admin.openToTheWorld.
 func widestRanges(ranges []Prefix) (wide []string) {

@@ -56,7 +56,6 @@ func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 		Cloud:     v.Cloud,
 		API:       s.API(),
 		Ahead:     s.Clock.Ahead(),
-		Undecided: v.Undecided,
 		Bundle:    s.requireBundle,
 		Key:       s.Key,
 		LookupEnv: s.Config().LookupEnv,
@@ -66,6 +65,7 @@ func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 		Replica:   func() error { return secrets.CheckReplica(s.Session) },
 		Image:     func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v.Survey, p)) },
 	}
+	in.RefusesOpenNodes = v.RefusesOpenNodes
 	in.Outage = v.Request.Purpose == session.ForRestore && !v.Etcd.Works()
 
 	if v.Cluster != nil && v.NoAccess == nil {

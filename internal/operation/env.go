@@ -34,6 +34,8 @@ type Survey struct {
 	Disks      rescue.Wish     // for the disks of Elastic Metal that are written
 	SkipChecks []string        // checks before an upgrade that the user does not want
 
+	RefusesOpenNodes bool // the preflight refuses new nodes that strangers could reach
+
 	BeforeReplacement *plan.Live // what existed before node replace deleted its nodes; nil for other commands
 
 	extraWork []func(*Proposal) // see AddExtras

@@ -100,8 +100,30 @@ func (p Plan) DeletedData() (classes []blueprint.Data) {
 			classes = append(classes, class)
 		}
 	}
+	if slices.ContainsFunc(p.Actions, Action.losesLocalData) {
+		classes = append(classes, blueprint.DataLocal)
+	}
 	slices.Sort(classes)
 	return classes
+}
+
+func (a Action) losesLocalData() bool {
+	return a.Op != Refuse && a.Op != Unknown && slices.ContainsFunc(a.Losses, func(l Loss) bool { return l.Local })
+}
+
+// KeepingLocalData refuses the steps that delete data of the class local. howToDelete ends the advice.
+func (p Plan) KeepingLocalData(howToDelete advice.Advice) Plan {
+	p.Actions = slices.Clone(p.Actions)
+	for i, a := range p.Actions {
+		if a.losesLocalData() {
+			a.Op = Refuse
+			a.Disruption = None
+			a.Reason = a.Step.Node + " may have the only copy of data in local PersistentVolumes or user volumes"
+			a.Remedy = advice.Say("copy the data that you need, or keep the node as it is").And(howToDelete)
+			p.Actions[i] = a
+		}
+	}
+	return p
 }
 
 // ForBill is the reading for a bill, and for nothing else. The leftovers that go are billed like the parts of a

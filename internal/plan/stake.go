@@ -27,6 +27,7 @@ type Loss struct {
 
 	Outage   bool // it only stops working for a while
 	Replaced bool // a restore puts other data in its place, and says itself what it keeps
+	Local    bool // it is data of the class local
 }
 
 // Outage returns a stake that tells the summary what stops working. Without names nothing stops.

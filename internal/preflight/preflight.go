@@ -35,7 +35,8 @@ type Input struct {
 	Restoring bool          // etcd begins with the data of a snapshot
 	Outage    bool          // the plan restores a cluster in place whose etcd is down
 	Reader    bool          // the credentials are those of a reader
-	Undecided bool          // the add-ons are not known yet
+
+	RefusesOpenNodes bool // see checkOpenNodes
 
 	LookupEnv func(name string) (string, bool)
 
@@ -76,6 +77,7 @@ var checks = []check{
 	{problem.SecretsMissing, checkSecrets},
 	{problem.SecretWithoutValue, checkPodReceivers},
 	{problem.NoFittingSSHKey, checkSSHKey},
+	{problem.OpenNodes, checkOpenNodes},
 	{problem.ClockWrong, checkClock},
 	{problem.DrainBlocked, checkDrains},
 }

@@ -118,6 +118,7 @@ func (c *Cluster) stakesOf(
 		}
 		h.Disks = disksOf(disks)
 		h.DisksErr = err
+		h.ExpectsUserVolumes = err != nil && c.expectsUserVolumes(name, f)
 		if reach.Code(err) == codes.Unavailable { // the details of the connection would only bury the question
 			h.DisksErr = errors.New("the node does not answer")
 		}
@@ -132,6 +133,17 @@ func (c *Cluster) stakesOf(
 		Prefixes: []string{constants.K8sExtensionPrefix, constants.LabelNodeRoleControlPlane},
 	}
 	return h
+}
+
+// expectsUserVolumes asks the file what a node that does not answer has to lose.
+func (c *Cluster) expectsUserVolumes(name string, f workload.Impact) bool {
+	if rendered, inFile := c.renderer.Last(name); inFile && f == workload.Rewritten {
+		disks, err := config.StorageOf(rendered.Bytes())
+		disks = disks.OnSystemDisk()
+		return err != nil || len(disks.Directories)+len(disks.Partitions) > 0
+	}
+	pool, _, _ := c.estate.ParseName(name)
+	return c.renderer.GivesUserVolumes(pool)
 }
 
 func disksOf(s config.Storage) workload.Disks {

@@ -51,6 +51,8 @@ type Contents struct {
 	Scope     Scope // of the whole plan, if it deletes nodes
 
 	PodsErr, VolumesErr, DisksErr error
+	// ExpectsUserVolumes says that the file gives such a node user volumes that the impact takes. It counts with DisksErr.
+	ExpectsUserVolumes bool
 
 	pods    []pod
 	evicted []pod // see evictedFrom

@@ -26,7 +26,11 @@ func (c Contents) Losses() plan.Stake {
 	all = append(all, unknownLoss("its pods could not be listed", c.PodsErr),
 		unknownLoss("the deleted claims that its pods hold", c.heldErr))
 	if c.Impact > Drained {
-		all = append(all, unknownLoss("its PersistentVolumes", c.VolumesErr), unknownLoss("its user volumes", c.DisksErr))
+		disks := unknownLoss("its user volumes", c.DisksErr)
+		if c.ExpectsUserVolumes { // otherwise every dead node, and every interrupted removal, would need the class
+			disks = local(disks)
+		}
+		all = append(all, local(unknownLoss("its PersistentVolumes", c.VolumesErr)), disks)
 	}
 
 	stake := plan.Join(all...)
@@ -51,8 +55,8 @@ func (c Contents) diskLosses() plan.Stake {
 	})
 	return plan.Join(
 		loss("lost: all data in the partitions", partitions, "all data in the partitions of"),
-		loss("lost: the data in the user volumes", c.userVolumes(), "user volumes of"),
-		loss("lost: the data in the local PersistentVolumes", c.lostVolumes(), "local PersistentVolumes on"),
+		local(loss("lost: the data in the user volumes", c.userVolumes(), "user volumes of")),
+		local(loss("lost: the data in the local PersistentVolumes", c.lostVolumes(), "local PersistentVolumes on")),
 		loss("lost: the data in hostPath volumes of", hostPaths, "hostPath volumes on"),
 	)
 }
@@ -107,6 +111,14 @@ func loss(text string, names []string, summary string) plan.Stake {
 		return plan.Stake{}
 	}
 	return plan.Stake{Detail: listLine(text, names), Losses: []plan.Loss{{What: summary}}}
+}
+
+// local puts losses into the class of data that the user has to name.
+func local(s plan.Stake) plan.Stake {
+	for i := range s.Losses {
+		s.Losses[i].Local = true
+	}
+	return s
 }
 
 // unknownLoss says what could not be read, and so may be lost. Without an error it is empty.

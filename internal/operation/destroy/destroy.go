@@ -58,6 +58,8 @@ type Destroyer struct {
 	saved  addons.LastSnapshot // by this run
 	old    *Predecessor        // nil if the file is this estate's own
 
+	expired bool // the estate is past its deadline, so the last snapshot is optional
+
 	claims map[string]string // see readClaims
 	silent bool              // connect asks, prints and opens nothing
 }
@@ -102,7 +104,7 @@ func checkOwnership(ctx context.Context, s *session.Session, o Options) error {
 func deleteEstate(ctx context.Context, e operation.Env, o Options) (d Teardown, err error) {
 	name := e.Estate.Name
 	// A predecessor's cluster keeps its Services, because its controllers may share their DNS names with the successor.
-	s := &Destroyer{Session: e.Session, old: o.Retire, NoCluster: o.Retire != nil}
+	s := &Destroyer{Session: e.Session, old: o.Retire, NoCluster: o.Retire != nil, expired: o.Expired}
 	defer s.leaveCluster()
 	look := func(ctx context.Context) (_ *Teardown, err error) {
 		if d, err = s.Teardown(ctx, o.Data); err == nil && o.Expired && stays(name, d.Before.Expires) != "" {
@@ -110,7 +112,7 @@ func deleteEstate(ctx context.Context, e operation.Env, o Options) (d Teardown, 
 		}
 		if err == nil {
 			s.NoteDoor(d.Before)
-			err = s.permittedByBucket(ctx, &d)
+			err = cmp.Or(s.permittedByBucket(ctx, &d), d.permitLocalVolumes())
 		}
 		return &d, err
 	}
@@ -131,7 +133,7 @@ func deleteEstate(ctx context.Context, e operation.Env, o Options) (d Teardown, 
 			if err := s.lastSnapshot(ctx, d, o); err != nil {
 				return err
 			}
-			if s.needsSnapshot() { // what is left after a failure cannot give one
+			if !s.expired { // what is left after a failure cannot give one
 				e.User.Resume(without)
 			}
 			return s.Destroy(ctx, d, report)

@@ -13,7 +13,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/ownership"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos"
@@ -38,18 +38,14 @@ const (
 	storeTimeout    = 15 * time.Second
 )
 
-// needsSnapshot reports whether destroy stops if it gets no last snapshot. It does if the file says protected: false,
-// because that estate was once protected. A file without the field may belong to a script that relies on destroy
-// to finish. A predecessor has data that its successor lacks.
-func (s *Destroyer) needsSnapshot() bool { return s.Estate.Protected != nil || s.old != nil }
-
-// lastSnapshot saves the cluster's data, before the cluster deletes its Services and claims.
+// lastSnapshot saves the cluster's data, before the cluster deletes its Services and claims. Only an expired estate is
+// deleted although that fails: its deadline is the user's consent, and nobody watches the job that enforces it.
 func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) error {
-	if o.NoSnapshot || !d.Before.HasServers() {
+	if o.NoSnapshot || !s.mayHaveEtcd(d.Before) {
 		return nil
 	}
 	if file := s.savedEarlier(d.Before); file != "" {
-		s.Notice("an earlier run has saved the last etcd snapshot in " + file)
+		s.noteSavedEarlier(file)
 		return nil
 	}
 	var last LastSnapshot
@@ -57,23 +53,25 @@ func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) er
 	if s.old != nil {
 		last, err = s.saveOldData(ctx, d)
 	} else {
-		last, err = s.saveData(ctx, d, o.Unattended && !s.needsSnapshot())
+		last, err = s.saveData(ctx, d, o.Unattended && s.expired)
 	}
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil && !o.anySecrets() && strings.Contains(err.Error(), outcome.OfAnotherCluster):
 		return ownership.RefuseDeletion(s.Session, reason(err))
-	case err != nil && s.needsSnapshot():
-		return outcome.Refuse("no last etcd snapshot was taken, so nothing was deleted", reason(err),
-			advice.Sayf("repair that and run the command again; `%s` says how to repair a cluster; to lose its data, or if "+
-				"an earlier run has saved it, add --no-last-snapshot", advice.Bastide("status", advice.Env)))
 	case err != nil:
-		s.Notice("no last etcd snapshot was taken: " + reason(err))
+		return s.permitWithoutSnapshot(ctx, err)
 	case o.Saved != nil:
 		o.Saved(last)
 	}
 	return nil
+}
+
+// mayHaveEtcd also counts disks without a server, because up can start a new server from one.
+func (s *Destroyer) mayHaveEtcd(inv *scaleway.Inventory) bool {
+	isDisk := func(it Item) bool { return it.Kind == blueprint.KindVolume }
+	return inv.HasServers() || (s.old == nil && slices.ContainsFunc(inv.Items, isDisk))
 }
 
 // reason is an error in one line and without its advice, which is for an estate that stays.
@@ -127,7 +125,7 @@ func (s *Destroyer) reach(
 	if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool {
 		return n.Role == estate.RoleControlPlane && inv.Runs(n.Name)
 	}) {
-		return nil, nil, errors.New("no control plane node runs")
+		return nil, nil, errControlPlaneOff
 	}
 	// No node is configured, so a missing patch must not be in the way.
 	e.Talos.Patches = estate.Patches{}
@@ -141,7 +139,7 @@ func (s *Destroyer) reach(
 		return whole, nil, err
 	}
 	limits := reach.Limits{Patience: nodeTimeout}
-	if !s.needsSnapshot() {
+	if s.expired {
 		limits.Contact = nodeTimeout
 	}
 	v, err := whole.Around(inv, session.Request{Limits: limits})
@@ -162,7 +160,7 @@ func (s *Destroyer) fetch(
 	ctx context.Context, cancel context.CancelCauseFunc, cluster *talos.Cluster, database *os.File,
 ) (snapshot.Facts, error) {
 	limit := snapshotTimeout
-	if s.needsSnapshot() {
+	if !s.expired {
 		limit *= 4
 	}
 	silent := fmt.Errorf("the cluster sent none within %s", limit)
@@ -172,6 +170,8 @@ func (s *Destroyer) fetch(
 	if err != nil {
 		if errors.Is(context.Cause(ctx), silent) {
 			err = silent
+		} else if isUnused(cluster.Etcd().Health(ctx)) {
+			err = errNeverStarted
 		}
 		return snapshot.Facts{}, err
 	}
@@ -181,7 +181,7 @@ func (s *Destroyer) fetch(
 	case facts.Index < from.Index:
 		err = errors.New("the snapshot that " + from.Node + " sent lacks its last changes")
 	case facts.Cluster == "":
-		err = errors.New("etcd has no data of Kubernetes")
+		err = errNeverStarted
 	}
 	return facts, err
 }

@@ -31,6 +31,7 @@ type Teardown struct {
 	bucket   string                      // the name of the estate's bucket
 	replica  *store.Shelf                // has these copies
 	data     []string                    // the classes that the user named
+	local    []string                    // the servers that may have local volumes
 	removals map[string]scaleway.Removal // by step ID
 	claims   map[string]string           // of the kept volumes, by their ID
 
@@ -121,6 +122,9 @@ func (d Teardown) Data() []string {
 	if (d.Stored || d.Copies > 0) && d.takesStore() {
 		out = append(out, blueprint.DataStore)
 	}
+	if len(d.local) > 0 {
+		out = append(out, blueprint.DataLocal)
+	}
 	slices.Sort(out)
 	return out
 }
@@ -149,7 +153,7 @@ func (s *Destroyer) Teardown(ctx context.Context, data []string) (Teardown, erro
 		return Teardown{}, err
 	}
 	d := Teardown{Before: inv, Kept: t.Kept, Stored: stored, bucket: s.Estate.BucketName(), data: data,
-		removals: map[string]scaleway.Removal{}, old: s.old, command: s.Command()}
+		removals: map[string]scaleway.Removal{}, old: s.old, command: s.Command(), local: s.withLocalVolumes(inv)}
 	names := stepNames(t.Removals)
 	for _, r := range t.Removals {
 		d.removals[names[r.ID]] = r

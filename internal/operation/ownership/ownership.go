@@ -135,7 +135,7 @@ func (e evidence) refusal(s *session.Session, use Use) error {
 			advice.Bastide("secrets", "restore", advice.Env, "--replace")).Text
 	} else if use != Deletes {
 		otherwise = advice.Sayf("if its secrets are lost, you can only delete it, with `%s`",
-			advice.Bastide("destroy", advice.Env, "--other-secrets")).Text
+			advice.Bastide("destroy", advice.Env, "--other-secrets", "--no-last-snapshot")).Text
 	}
 
 	has := " has"

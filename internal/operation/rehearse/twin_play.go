@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/rehearse/twin"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/rehearsal"
 	"bastide/internal/ui"
 	"bastide/internal/ui/report"
@@ -148,6 +149,9 @@ func (t *twinRun) applyFile(ctx context.Context) {
 	for _, command := range t.commands(ctx) {
 		args := []string{command, t.play.Stage.Env, "--yes", "--drain-timeout", drain.String(),
 			"--skip-check", workload.PlacementCheck} // the comparison names all pods that fit nowhere
+		if data := t.localData(); command == "up" && data != nil {
+			args = slices.Concat(args, data, []string{"--confirm", t.after.Name})
+		}
 		for _, name := range t.SkipChecks {
 			if command == "upgrade" || slices.Contains(operation.DrainChecks(), name) {
 				args = append(args, "--skip-check", name)
@@ -164,6 +168,15 @@ func (t *twinRun) applyFile(ctx context.Context) {
 			t.applied = time.Now()
 		}
 	}
+}
+
+// localData returns the flags that let the twin delete a node with local volumes, to show what follows from that. A
+// protected estate refuses them.
+func (t *twinRun) localData() []string {
+	if t.after.IsProtected() || (t.before.IsProtected() && !t.after.LiftsProtection()) {
+		return nil
+	}
+	return []string{"--delete-data", blueprint.DataLocal}
 }
 
 // noteWarnings keeps the warnings of a plan for the verdict. It ignores other documents.
@@ -186,8 +199,8 @@ func (t *twinRun) commands(ctx context.Context) (commands []string) {
 		upgrades = upgrades || (json.Unmarshal(document, &plan) == nil && plan.Upgrade != nil)
 		t.noteWarnings(document)
 	}
-	code, _, err := t.play.Run(ctx, func(rehearsal.Event) {}, "plan", t.play.Stage.Env, "--exit-code",
-		"--skip-check", strings.Join(operation.DrainChecks(), ","))
+	args := []string{"plan", t.play.Stage.Env, "--exit-code", "--skip-check", strings.Join(operation.DrainChecks(), ",")}
+	code, _, err := t.play.Run(ctx, func(rehearsal.Event) {}, append(args, t.localData()...)...)
 	t.play.Record = nil
 	if code == outcome.Changes || (!upgrades && (err != nil || code != outcome.Done)) {
 		commands = append(commands, "up")

@@ -65,6 +65,7 @@ func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
 		return nil, outcome.Refuse("nothing was replaced", "a rotation applies the whole file, and this bastide is too old",
 			"update bastide")
 	}
+	v.KeepLocalData()
 	return v, r.env.Reachable(v.Survey)
 }
 

@@ -7,7 +7,9 @@ import (
 
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 )
@@ -15,6 +17,7 @@ import (
 // DataClasses are the classes of data that up can delete after they were removed from the file.
 var DataClasses = []blueprint.Data{
 	blueprint.DataPostgres, blueprint.DataBuckets, blueprint.DataRegistry, blueprint.DataSecrets, blueprint.DataAddresses,
+	blueprint.DataLocal,
 }
 
 // permitData refuses --delete-data for other classes, and for a protected estate.
@@ -59,11 +62,18 @@ func whyProtected(ctx context.Context, s *session.Session) (string, error) {
 	return s.Estate.WhyStillProtected(), nil
 }
 
+// keepLocalData refuses the steps that delete local data, unless the user has named its class.
+func keepLocalData(p plan.Plan, named []blueprint.Data) plan.Plan {
+	if slices.Contains(named, blueprint.DataLocal) {
+		return p
+	}
+	return p.KeepingLocalData(advice.Say("to lose that data, add --delete-data " + blueprint.DataLocal))
+}
+
 // askForName makes the user type the estate's name if the proposal deletes data.
 func askForName(p *operation.Proposal) {
 	if classes := p.Plan.DeletedData(); len(classes) > 0 {
-		p.Loss = "This applies the plan, and permanently deletes the data that was removed from the file (" +
-			strings.Join(classes, ", ") + ")"
+		p.Loss = "This applies the plan, and permanently deletes data (" + strings.Join(classes, ", ") + ")"
 		p.Resume += " --confirm " + shell.Word(p.Plan.Estate)
 	}
 }

@@ -1,8 +1,10 @@
 package up
 
 import (
+	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
@@ -56,4 +58,24 @@ func TestDataIsDeletedOnlyWithItsClassAndTheEstatesName(t *testing.T) {
 		w.Want("--delete-data buckets --confirm staging", w.User.Heard())
 		w.WantNo("shop-uploads", changesIn(w.plan(deleteBuckets))...)
 	}, "services: {buckets: [{name: shop-uploads}]}")
+}
+
+// A node that does not answer cannot name its user volumes, so the file decides.
+func TestDeadWorkerNeedsTheClassOnlyIfTheFileGivesItVolumes(t *testing.T) {
+	withEstate(t, func(w world) {
+		id := w.look().Live.Steps[blueprint.ID(blueprint.KindServer, "staging-web-2")].CloudID
+		w.Scaleway(http.MethodPost, "/instance/v1/zones/fr-par-1/servers/"+id+"/action", `{"action": "poweroff"}`)
+		time.Sleep(10 * time.Minute)
+		w.Patch("pools: [{name: web, count: 1, type: PLAY2-MICRO}]")
+		w.Want("delete removed-node/staging-web-2", changesIn(w.plan(Options{}))...)
+
+		w.Write("data.yaml", "{apiVersion: v1alpha1, kind: UserVolumeConfig, name: data, volumeType: directory}")
+		w.Patch("talos: {patches: {workers: [data.yaml]}}")
+		w.WantError(w.planError(Options{}), outcome.Refused, "add --delete-data local")
+
+		local := Options{DeleteData: []string{blueprint.DataLocal}}
+		local.Approved = w.plan(local).ID()
+		w.up(local)
+		w.Want("type staging: This applies the plan, and permanently deletes data (local)", w.User.Heard())
+	}, "pools: [{name: web, count: 2, type: PLAY2-MICRO}]")
 }

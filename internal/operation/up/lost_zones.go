@@ -41,6 +41,15 @@ func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operatio
 		return nil, nil
 	}
 
+	mayHaveData := v.Estate.HasLocalVolumes() && slices.ContainsFunc(remains, func(it scaleway.Item) bool {
+		return it.Kind == blueprint.KindMetalServer
+	})
+	if mayHaveData && !slices.Contains(u.DeleteData, blueprint.DataLocal) {
+		u.User.Notice(advice.Sayf("the old nodes in %s are kept, because they may have local volumes; `%s` deletes them",
+			zones, advice.Up("--delete-data", blueprint.DataLocal)).Text)
+		return nil, nil
+	}
+
 	u.clearing = true
 	p := plan.Plan{Estate: v.Estate.Name}
 	for _, it := range remains {
@@ -53,7 +62,7 @@ func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operatio
 		})
 	}
 
-	return &operation.Proposal{
+	proposal := &operation.Proposal{
 		Title:    "delete the old nodes in " + zones,
 		Plan:     p,
 		More:     true,
@@ -61,7 +70,11 @@ func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operatio
 		Question: "Delete the old nodes in " + zones + "? All data on their own disks is lost for good.",
 		Show:     func() { u.User.ShowPlan(v.Estate, p, nil) },
 		Apply:    func(ctx context.Context, _ operation.Report) error { return lost.Remove(ctx, remains) },
-	}, nil
+	}
+	if mayHaveData {
+		proposal.Loss = "This deletes the old nodes in " + zones + ", with their local volumes"
+	}
+	return proposal, nil
 }
 
 // spareAddresses leaves out the public addresses, unless the user has named their class.

@@ -87,3 +87,14 @@ func TestAPlanBlamesTheAccessOnlyForUnknownSteps(t *testing.T) {
 		}
 	}
 }
+
+func TestUpCreatesNoNodeThatStrangersCanReach(t *testing.T) {
+	withFile(t, func(w world) {
+		w.Patch("admin: {cidrs: [0.0.0.0/0], openToTheWorld: true}")
+		w.WantError(w.planError(Options{}), outcome.Refused, "admin.admitCaller")
+		w.WantError(w.upError(Options{}), outcome.Refused, "could configure staging-cp-1, staging-web-1")
+
+		w.Patch("admin: {cidrs: [198.51.100.7/32], openToTheWorld: null}")
+		w.plan(Options{})
+	}, "network: {mode: public, cidr: null}")
+}

@@ -48,7 +48,7 @@ type Options struct {
 	Reinstall    []string      // nodes on Elastic Metal whose disks are written again
 	DiskPosition int           // the disk that these nodes get Talos on; 0 for the one that has it
 	EraseDisks   []string      // IDs of Elastic Metal disks that up is allowed to erase
-	DeleteData   []string      // classes of data that is deleted if it was removed from the file
+	DeleteData   []string      // classes of data that up is allowed to delete
 	SkipChecks   []string
 
 	AllowOutdated bool // see operation.OutdatedFlag
@@ -120,7 +120,7 @@ func (u *up) run(ctx context.Context) error {
 
 	u.revocation = revocation{converger: c, session: u.session}
 	err := operation.Run(ctx, c.Target, c.User, u.look, c.Approval(o.Approved), u.revocation.propose,
-		c.RepairAccess, u.reattach, c.StartMachines, u.clearLostZones, u.converge)
+		c.RepairAccess, u.reattach, u.startMachines, u.clearLostZones, u.converge)
 	if err != nil && !errors.Is(err, operation.ErrDryRun) {
 		u.revocation.warn()
 	}
@@ -171,6 +171,28 @@ func estateExists(v *operation.Survey) bool {
 		}
 	}
 	return false
+}
+
+// startMachines also starts a stopped control plane before a node loses its disks, because only Kubernetes knows the
+// local volumes on them.
+func (u *up) startMachines(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	p, err := u.StartMachines(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	etcdIsOff := slices.ContainsFunc(v.Planned.Having(plan.Wait), func(a plan.Action) bool {
+		return a.Step.Kind == blueprint.KindEtcdBootstrap
+	})
+	harmless := v.Planned.Machines().Only(func(a plan.Action) bool { return a.Step.Kind != blueprint.KindMetalDisk })
+	if etcdIsOff && len(v.Planned.Losing()) > 0 && !harmless.Empty() {
+		return u.Propose("start the servers of "+v.Estate.Name, v, harmless), nil
+	}
+
+	if p != nil {
+		askForName(p) // it writes the disks of --reinstall
+	}
+	return p, nil
 }
 
 // converge proposes the whole plan.

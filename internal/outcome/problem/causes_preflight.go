@@ -111,6 +111,15 @@ var (
 		Do: advice.Say("Add your public SSH key to `admin.sshKeys`, or add a matching private key to your SSH agent."),
 	})
 
+	OpenNodes = define(Entry{
+		Name:     "open-nodes",
+		Topic:    OfPreflight,
+		Severity: Warning,
+		Meaning: "`up` would create a node with a public address while `admin.cidrs` has a range wider than a /16. A " +
+			"stranger could configure that node first, and receive the cluster's keys.",
+		Do: advice.Say("Narrow `admin.cidrs`. Without Elastic Metal, you can also replace it with `admin.admitCaller`."),
+	})
+
 	ClockWrong = define(Entry{
 		Name:     "clock",
 		Topic:    OfPreflight,

@@ -1,7 +1,7 @@
 package blueprint
 
 // Data is a class of data that destroy keeps unless the user names it, because nothing can bring it
-// back. The nodes' own volumes have no class: they are the cluster that is to be destroyed.
+// back. The rest of the nodes' own disks has no class: it is the cluster that is to be destroyed.
 type Data = string
 
 // The classes, as in --delete-data.
@@ -12,13 +12,14 @@ const (
 	DataSecrets  Data = "secrets"  // secrets in Secret Manager
 	DataStore    Data = "store"    // the estate's own bucket with journals and backups
 	DataVolumes  Data = "volumes"  // volumes and snapshots that the cluster created for its pods
+	DataLocal    Data = "local"    // local PersistentVolumes and Talos's user volumes, which go with their node
 )
 
 // DataAddresses are reserved public addresses, which Scaleway never gives back, and DNS records that a person has
 // pointed elsewhere. Only up needs this class: destroy deletes both without it.
 const DataAddresses Data = "addresses"
 
-var DataClasses = []Data{DataPostgres, DataBuckets, DataRegistry, DataSecrets, DataStore, DataVolumes}
+var DataClasses = []Data{DataPostgres, DataBuckets, DataRegistry, DataSecrets, DataStore, DataVolumes, DataLocal}
 
 // StandsOn lists the steps that a resource needs to exist. destroy keeps them with it.
 func StandsOn(spec Spec) []string {
