@@ -19,8 +19,6 @@ secrets:
 
 talos:
   version: v1.14.9
-  diskEncryption: true
-  workloadIsolation: true # pods cannot reach Talos's own processes
   patches:
     all: [patches/common.yaml]
 
@@ -78,7 +76,6 @@ addons: # docs/add-ons.md; Cilium, load balancers, volumes, gVisor and kubelets'
   cilium:
     values: {hubble: {enabled: true, relay: {enabled: true}}} # see which pods talk to each other
   metricsServer: {enabled: true} # for kubectl top
-  certManager: {version: v1.21.3} # for the certificates of edge.hosts
   manifests:
     - {name: site, files: [manifests/site.yaml]}
 
@@ -86,25 +83,15 @@ dns: # a zone that you have at Scaleway
   zone: example.org
 
 edge: # docs/https.md; each host gets a DNS record and a certificate, behind one load balancer
-  traefik: {version: v3.7.23, retry: true}
   hosts:
     - {name: app.staging.example.org, service: web/site:80}
 
-backup: # docs/backup.md; the cluster takes an etcd snapshot every six hours
-  volumes: true # bastide maintain adds a daily restore point, so run it from a timer or a pipeline
-  postgres: true
-
-store:
-  exclude: [staging-objects] # your application's API key for buckets cannot touch the backups
-
 maintenance: # docs/upkeep.md; what bastide maintain may do; try it with bastide rehearse examples/private --fault a-bad-night
-  defragment: true
   repair: {rebootAfter: 5m, releaseAfter: 10m, replaceAfter: 30m}
 
 tenants: # docs/tenants.md; their pods run in gVisor, and reach only each other, DNS and the internet
   pools: [sandbox]
-  drainTimeout: 5m # how long their pods may delay an upgrade of a node
-  quota: {cpu: 2, memory: 3Gi, ephemeralStorage: 6Gi, pods: 20, objectSize: 128Ki, storage: {scw-bssd: 20Gi}} # for each tenant
+  quota: {cpu: 2, memory: 3Gi, ephemeralStorage: 6Gi, pods: 20, storage: {scw-bssd: 20Gi}} # for each tenant
   defaultLimits: {cpu: 250m, memory: 256Mi, ephemeralStorage: 512Mi} # for a container that names none
   namespaces:
     - name: acme

@@ -19,7 +19,6 @@ secrets:
 
 talos:
   version: v1.14.9
-  diskEncryption: true
 
 kubernetes:
   version: 1.36.8
@@ -39,7 +38,6 @@ dns: # in a zone that you have at Scaleway
 
 edge: # ports 80 and 443 are open to everybody there, and nowhere else
   pools: [edge]
-  traefik: {version: v3.7.23, retry: true}
   hosts: # docs/https.md; each gets a DNS record and a certificate
     - {name: app.example.org, service: web/site:80}
 
@@ -56,8 +54,5 @@ pools:
       disk: {position: 1} # this type has two equal disks; this is the one at the first port
 
 addons:
-  certManager: {version: v1.21.3} # for the certificates of edge.hosts
   manifests:
     - {name: site, files: [manifests/site.yaml]}
-
-backup: {} # docs/backup.md; the cluster takes an etcd snapshot every six hours

@@ -186,7 +186,7 @@ func (a *app) validateCommand() *cobra.Command {
 			for _, w := range append(warnings, render.PatchNotes(e)...) {
 				others = append(others, estate.Problem{What: w})
 			}
-			others = append(others, e.Placeholders()...)
+			others = slices.Concat(others, e.Placeholders(), e.Unmet())
 			for _, p := range others {
 				a.ui.Warn(p.Error())
 			}

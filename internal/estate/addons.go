@@ -30,6 +30,10 @@ const (
 	ArgoCDName              = "argocd" // made by gitops
 )
 
+// IsSafeguard reports whether an add-on only protects the estate. No application needs one, so repairs and restores go
+// on without those that cannot be applied.
+func IsSafeguard(addOn string) bool { return addOn == BackupName || addOn == MaintainName }
+
 // GVisorExtension brings gVisor to the nodes.
 const GVisorExtension = "siderolabs/gvisor"
 

@@ -293,6 +293,10 @@ func (s *source) decodeString(n *yaml.Node, v reflect.Value, path string, f form
 	if n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 || IsInlineSSHKey(text) {
 		text = strings.TrimSpace(text) // a block ends with a line break, and so does a key that was copied from its file
 	}
+	if f.empty != "" && strings.TrimSpace(text) == "" {
+		s.refuse(path, "is empty", "it could mean the default, or never", f.empty)
+		return
+	}
 	if f.spell != nil {
 		text = f.spell(strings.TrimSpace(text))
 	}

@@ -153,7 +153,7 @@ func sizeHint(path string) string {
 		return "write a whole number and a unit, such as 2GiB"
 	}
 	if strings.HasSuffix(path, ".quota.objectSize") {
-		return "write a number and a unit, such as " + ModestObjectSize.String()
+		return "write a number and a unit, such as " + ModestQuota().ObjectSize.String()
 	}
 	if strings.HasPrefix(path, "tenants.") {
 		return "write a number and a unit, such as 512Mi, 4Gi or 4GB"

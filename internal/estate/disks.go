@@ -48,14 +48,7 @@ func (e *Estate) ImageOf(n Node) Talos {
 // GuardsFirstBoot says whether the images of Instances have a firewall. In a public estate, security groups do that
 // work.
 func (e *Estate) GuardsFirstBoot() bool {
-	return e.wantsFirstBootFirewall() && !e.Public() && e.Talos.Snapshot == ""
-}
-
-// PrefersPrivateRoute reports whether Instances rank the routes of the private network first.
-func (e *Estate) PrefersPrivateRoute() bool { return e.Network.PreferPrivateRoute && !e.Public() }
-
-func (e *Estate) wantsFirstBootFirewall() bool {
-	return is(e.Talos.FirstBootFirewall) || (e.Talos.FirstBootFirewall == nil && e.Tenants != nil)
+	return !isOff(e.Talos.FirstBootFirewall) && !e.Public() && e.Talos.Snapshot == ""
 }
 
 // DoorAddress returns the gateway's address in the private network, from which the bastion connects. bastide
@@ -87,7 +80,7 @@ ingress: [{subnet: %s/32}]
 // firstBootWarning warns if an estate with tenants would get the firewall for the first boot by default, but boots
 // from talos.snapshot, which cannot have it.
 func (e *Estate) firstBootWarning(warn func(path, what, why, hint string)) {
-	if e.wantsFirstBootFirewall() && !e.Public() && !e.GuardsFirstBoot() {
+	if e.Tenants != nil && e.Talos.FirstBootFirewall == nil && !e.Public() && !e.GuardsFirstBoot() {
 		warn("talos.snapshot", "has no firewall for the first boot",
 			"only Cilium's policies keep tenants from configuring a new node",
 			"remove it, and bastide builds an image with one; or write `firstBootFirewall: false` under talos")

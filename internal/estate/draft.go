@@ -45,8 +45,9 @@ func (d *Draft) SetList(path string, values []string) {
 	}
 }
 
-// OwnVersions copies the versions of Talos, Kubernetes and the built-in add-ons into the file, so that an upgrade of
-// the base does not change the new estate. The rest of the draft has to be complete.
+// OwnVersions copies the versions of Talos, Kubernetes and Cilium into the file, and those that the base names for
+// other built-in add-ons, so that an upgrade of the base does not change the new estate. The rest of the draft has to be
+// complete.
 func (d *Draft) OwnVersions() error {
 	_, e, err := d.Finish()
 	if err != nil {
@@ -56,7 +57,8 @@ func (d *Draft) OwnVersions() error {
 	d.Set("talos.version", e.Talos.Version)
 	d.Set("kubernetes.version", e.Kubernetes.Version)
 	for _, p := range Programs {
-		if version, runs := p.version(e); runs {
+		pinned := p.Field == ciliumField || valueAtPath(d.base, p.Field) != nil
+		if version, runs := p.version(e); runs && pinned {
 			d.Set(p.Field, version)
 		}
 	}

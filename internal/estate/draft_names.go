@@ -69,24 +69,15 @@ func (d *Draft) sharesProject() bool {
 	return own == nil || strings.EqualFold(own.Value, d.Base.Scaleway.Project)
 }
 
-// ownExclusions adapts store.exclude if the base has a bucket policy. In a shared project, the base's application key
-// reaches the new bucket too. In another project, the base's keys have no access, and their names might not resolve.
+// ownExclusions takes the base's own applications out of store.exclude, because their names might not resolve. The
+// policy keeps out the application key of each estate anyway.
 func (d *Draft) ownExclusions() {
-	if !d.Base.Store.HasPolicy() || d.Base.Name == "" {
-		return
-	}
-
+	listed := d.Base.Store.Exclude
 	own := d.name + "-objects"
-	theirs := d.Base.ObjectsApplication()
-	others := slices.DeleteFunc(slices.Clone(d.Base.Store.Exclude), func(name string) bool {
-		return name == own || name == theirs || name == d.Base.Name+"-storage"
+	others := slices.DeleteFunc(slices.Clone(listed), func(name string) bool {
+		return name == own || name == d.Base.ObjectsApplication() || name == d.Base.Name+"-storage"
 	})
-	theirsExists := len(d.Base.Services.Buckets) > 0 || slices.Contains(d.Base.Store.Exclude, theirs)
-	if d.sharesProject() && theirsExists {
-		others = append(others, theirs)
-	}
-
-	if len(others)+len(d.Base.Store.Exclude) > 0 {
+	if len(others) < len(listed) {
 		d.SetList("store.exclude", append([]string{own}, others...))
 	}
 }

@@ -88,8 +88,11 @@ func parse(name string, data []byte) (*Estate, *source) {
 	s.digest = digestOf(root)
 	e := &Estate{}
 	s.decodeInto(root, reflect.ValueOf(e).Elem(), "")
+	s.defaultBackup(e)
 	Default(e)
+	s.defaultSafeguards(e)
 	s.validate(e)
+	s.validateTakenNames(e)
 	return e, s
 }
 

@@ -72,6 +72,8 @@ func (s *source) checkFiles(e *Estate) {
 		}
 		switch data, ok := s.readNamed(e, f); {
 		case !ok:
+		case f.patch:
+			e.notePatch(f.file, data)
 		case f.judge != nil:
 			s.checkObject(f, data)
 		case f.authorities:

@@ -19,12 +19,11 @@ func validateKeepDeleted(s *source, storage Storage) {
 	const path = "addons.storage.keepDeleted"
 	const longest = 365 * 24 * time.Hour
 
-	_, written := s.at[path]
 	d, _ := time.ParseDuration(storage.KeepDeleted)
-	if written && (d < time.Hour || d > longest) {
+	if storage.KeepDeleted != "" && (d < time.Hour || d > longest) {
 		s.refuse(path, quoted(storage.KeepDeleted)+" is not a time from 1h to 365d",
 			"the volume of a deleted claim can be recovered for that long",
-			"write a time such as 7d, or remove the field to let volumes go with their claims")
+			"write a time such as 7d, or never to let volumes go with their claims")
 	}
 }
 

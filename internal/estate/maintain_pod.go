@@ -62,7 +62,7 @@ func (m Maintenance) secretFields() []secretField {
 
 // PodSecrets names the secrets of secrets.values that the pod gets.
 func (e *Estate) PodSecrets() []string {
-	if !e.Maintenance.InCluster {
+	if !e.Maintenance.InCluster || e.UnmetFor(MaintainName) != nil {
 		return nil
 	}
 	return e.Maintenance.Variables()

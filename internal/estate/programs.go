@@ -11,7 +11,7 @@ import (
 type Program struct {
 	Name        string
 	Field       string
-	Recommended string // what init, the examples and the manual use; the field's default never changes
+	Recommended string // the field's default; raise team.SafeguardLevel with it, so that no older build downgrades
 	Safe        string // the first version without a known vulnerability; empty if none is known
 	Risk        string // what the vulnerabilities of older versions allow
 
@@ -19,12 +19,15 @@ type Program struct {
 	version func(*Estate) (string, bool)
 }
 
-const traefikField = "edge.traefik.version"
+const (
+	traefikField = "edge.traefik.version"
+	ciliumField  = "addons.cilium.version"
+)
 
 // Programs is the table of safe versions. docs/develop/releases.md lists the advisories.
 var Programs = []Program{
 	{
-		Name: "Cilium", Field: "addons.cilium.version", Recommended: "1.20.5",
+		Name: "Cilium", Field: ciliumField, Recommended: "1.20.5",
 		version: func(e *Estate) (string, bool) { return e.Addons.Cilium.Version, e.Addons.Cilium.On() },
 	},
 	{

@@ -31,26 +31,17 @@ func setsProtection(root *yaml.Node) bool {
 }
 
 // HasPolicy reports whether the file asks for a policy on the estate's bucket.
-func (s Store) HasPolicy() bool { return is(s.Policy) || len(s.Exclude) > 0 }
-
-// DecidesPolicy reports whether the file asks for that policy or for its removal. Otherwise up leaves it alone.
-func (s Store) DecidesPolicy() bool { return s.Policy != nil || s.Exclude != nil }
+func (s Store) HasPolicy() bool { return is(s.Policy) }
 
 // ObjectsApplication returns the name of the IAM application with which the user's programs reach their buckets.
 func (e *Estate) ObjectsApplication() string { return e.Name + "-objects" }
 
 // Excluded returns the IAM applications that the bucket policy keeps out. It is empty only without a policy.
-// The policy's ID is derived from it, so a file without store.policy gets exactly its own list.
 func (e *Estate) Excluded() []string {
-	if !is(e.Store.Policy) || slices.Contains(e.Store.Exclude, e.ObjectsApplication()) {
+	if !e.Store.HasPolicy() || slices.Contains(e.Store.Exclude, e.ObjectsApplication()) {
 		return e.Store.Exclude
 	}
 	return append([]string{e.ObjectsApplication()}, e.Store.Exclude...)
-}
-
-// ExcludesObjectsKey reports whether the bucket policy keeps out the API key of the user's programs.
-func (e *Estate) ExcludesObjectsKey() bool {
-	return slices.Contains(e.Excluded(), e.ObjectsApplication())
 }
 
 // aboutProtection separates from the other problems those that may mean that the user wanted to protect the estate:
@@ -73,7 +64,7 @@ func aboutProtection(all Problems) (about, others Problems) {
 // estate's bucket.
 func (s *source) validateExclude(e *Estate) {
 	const path = "store.exclude"
-	if policy := e.Store.Policy; policy != nil && !*policy && len(e.Store.Exclude) > 0 {
+	if isOff(e.Store.Policy) && len(e.Store.Exclude) > 0 {
 		s.refuse("store.policy", "is false, but store.exclude lists applications", "only the policy keeps them out",
 			"write true, or write `exclude: []` under store")
 	}
@@ -85,8 +76,7 @@ func (s *source) validateExclude(e *Estate) {
 		case name == "":
 			s.refuse(indexed(path, i), "is empty", "it names an application of IAM",
 				"write a name or an ID, such as "+e.Name+"-objects")
-		case ofEstate && slices.Contains([]string{"bastide", "ci", BackupName}, own),
-			ofEstate && own == MaintainName && e.Maintenance.InCluster:
+		case ofEstate && slices.Contains([]string{"bastide", "ci", BackupName}, own):
 			s.refuse(indexed(path, i), quoted(name)+" needs the estate's bucket",
 				"bastide iam creates it for the lock or for the snapshots",
 				"remove it; the application's key is that of "+e.Name+"-objects")

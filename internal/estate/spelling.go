@@ -25,6 +25,8 @@ type form struct {
 	// blank says why a key without a value is refused, and what to write. Without it, such a list
 	// or section counts as left out.
 	blank, fill string
+	// empty says what to write instead of an empty text, if that is refused.
+	empty string
 }
 
 // truths says which of YAML's booleans a text field accepts as plain text.
@@ -108,8 +110,8 @@ var forms = withChartAddonForms(map[string]form{
 		return caseless(p) + "|" + writtenTruth
 	}, truths: anyTruth},
 
-	"Storage.KeepDeleted":  duration,
-	"Tenants.DrainTimeout": duration,
+	"Storage.KeepDeleted":  safeDuration,
+	"Tenants.DrainTimeout": safeDuration,
 	"Allow.Ports":          noPorts,
 
 	"Pod.Every":           period,
@@ -141,7 +143,7 @@ var forms = withChartAddonForms(map[string]form{
 	"Estate.Pools": {blank: "it could be a mistake, and up would delete every worker",
 		fill: "write pools: [] if you want none"},
 	"Estate.Backup": {blank: "it could mean snapshots with the defaults, or none",
-		fill: "write backup: {} for snapshots, or remove the line"},
+		fill: "remove the line for backups, or write backup: {enabled: false}"},
 	"ControlPlane.Ephemeral": secondDisk,
 	"Pool.Ephemeral":         secondDisk,
 	"DatabaseUser.Privileges": {spell: choice(permissions), written: caseless,

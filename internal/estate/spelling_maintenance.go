@@ -29,6 +29,12 @@ var (
 		spell:   spellDurationOrNever,
 		written: func(string) string { return writtenDuration + "|" + caseless("^never$") },
 	}
+	// safeDuration is durationOrNever for a field whose default is a time.
+	safeDuration = form{
+		spell:   durationOrNever.spell,
+		written: durationOrNever.written,
+		empty:   "write a time or never, or remove the line",
+	}
 )
 
 // spellWeekday returns the three-letter name of a day, from that name or the whole one in any letter case.

@@ -28,7 +28,7 @@ const endedPods = 30
 
 // ModestQuota has the defaults of a quota. It is less than half of a node with four processors and 8 GiB.
 func ModestQuota() Quota {
-	return Quota{CPU: 2 * Core, Memory: 3 * GiB, EphemeralStorage: 6 * GiB, Pods: new(20)}
+	return Quota{CPU: 2 * Core, Memory: 3 * GiB, EphemeralStorage: 6 * GiB, Pods: new(20), ObjectSize: 128 * KiB}
 }
 
 // ModestLimits has the defaults of defaultLimits.

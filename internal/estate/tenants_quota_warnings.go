@@ -4,19 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 )
-
-// objectSizeWarning warns of tenants whose quota limits the number of their objects, but not the size.
-func (t *Tenants) objectSizeWarning(warn func(path, what, why, hint string)) {
-	without := slices.DeleteFunc(t.Names(), func(name string) bool {
-		return t.Of(name).Quota == nil || t.ObjectSize(name) > 0
-	})
-	if len(without) > 0 {
-		warn(about("tenants.quota.objectSize", without...), "is missing for "+strings.Join(without, ", "),
-			"a tenant can fill etcd with large objects", "write `objectSize: "+ModestObjectSize.String()+"` under quota")
-	}
-}
 
 // kindWarnings warns of a key in quota.objects that looks like a misspelt kind. It could also be a custom kind.
 func kindWarnings(path string, q *Quota, warn func(path, what, why, hint string)) {

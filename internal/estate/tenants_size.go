@@ -8,9 +8,8 @@ import (
 
 // The values of quota.objectSize. The least has room for what up writes into a tenant's namespace.
 const (
-	ModestObjectSize = 128 * KiB
-	leastObjectSize  = 32 * KiB
-	mostObjectSize   = MiB
+	leastObjectSize = 32 * KiB
+	mostObjectSize  = MiB
 )
 
 // writtenTenantSize has the forms of writtenSize, and also kB and KiB.

@@ -18,10 +18,6 @@ func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
 		return
 	}
 	e.noQuotaWarning(warn)
-	if t.DrainTimeout == "" {
-		warn("tenants.drainTimeout", "is missing", "any tenant can stop the drain of a node, and so every upgrade of Talos",
-			"write `drainTimeout: 5m` under tenants")
-	}
 	if !slices.ContainsFunc(e.Pools, func(p Pool) bool {
 		return slices.Contains(t.Pools, p.Name) && max(p.Count, p.MaxCount) > 0
 	}) {
@@ -33,7 +29,6 @@ func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
 			"a private image stays in the cache of its node, and starts there without credentials",
 			"upgrade to Kubernetes 1.35 or later before a private image runs in tenants.pools")
 	}
-	t.objectSizeWarning(warn)
 	classWarnings("tenants.quota", t.Quota, func(path, what, why, hint string) {
 		warn(about(path, t.Names()...), what, why, hint) // each new tenant gets these classes too
 	})
@@ -61,8 +56,8 @@ func (e *Estate) noQuotaWarning(warn func(path, what, why, hint string)) {
 		return
 	}
 	q := ModestQuota()
-	fields := fmt.Sprintf("cpu: %s, memory: %s, ephemeralStorage: %s, pods: %d, objectSize: %s", q.CPU, q.Memory,
-		q.EphemeralStorage, *q.Pods, ModestObjectSize)
+	fields := fmt.Sprintf("cpu: %s, memory: %s, ephemeralStorage: %s, pods: %d", q.CPU, q.Memory, q.EphemeralStorage,
+		*q.Pods)
 	why := "a tenant can fill the nodes and etcd"
 	if e.Addons.Storage.On() {
 		fields += ", storage: {" + BlockClass + ": 20GiB}"

@@ -30,7 +30,7 @@ type Estate struct {
 	GitOps       *GitOps      `yaml:"gitops"` // Argo CD, which applies what is in a git repository
 	Services     Services     `yaml:"services"`
 	DNS          *DNS         `yaml:"dns"`    // records in a zone that exists at Scaleway
-	Backup       *Backup      `yaml:"backup"` // regular etcd snapshots, restore points and off-site copies
+	Backup       *Backup      `yaml:"backup"` // regular etcd snapshots and restore points, which are on by default, and off-site copies
 
 	// People are the members of the team, each with their own keys and rights.
 	People []Person `yaml:"people"`
@@ -41,7 +41,7 @@ type Estate struct {
 	// HealthChecks have to hold before a node is drained, and before an upgrade.
 	HealthChecks []HealthCheck `yaml:"healthChecks"`
 
-	// Maintenance says what bastide maintain may do; without it, that command only reports.
+	// Maintenance says what bastide maintain may do, and where it runs.
 	Maintenance Maintenance `yaml:"maintenance"`
 
 	// Frozen are names of nodes that bastide leaves alone: it does not configure, reboot, upgrade or remove them.
@@ -70,6 +70,10 @@ type Estate struct {
 
 	passedOver  Problems // warnings about files that a folder or pattern leaves out, and about doubtful forms
 	unreadFiles Problems // see FileError
+
+	unmet map[string]Problems // see Unmet
+
+	encryptingPatches, isolatingPatches []string // see notePatch
 }
 
 // Scaleway says where the estate is built. These values always win over the
@@ -107,11 +111,10 @@ type Store struct {
 	Replica *Replica `yaml:"replica"` // a second, off-site store for copies of the secrets bundle and of snapshots
 
 	// Policy gives the bucket a policy that keeps your application's API key out, and restricts the API keys for
-	// backups and for readers. False removes that policy.
+	// backups and for readers. It is on by default with services.buckets, backup.copies or exclude. False removes it.
 	Policy *bool `yaml:"policy"`
 
-	// Exclude are more IAM applications, by name or ID, that the policy keeps out. If policy is not set, an entry
-	// switches the policy on, and an empty list removes it.
+	// Exclude are more IAM applications, by name or ID, that the policy keeps out.
 	Exclude []string `yaml:"exclude"`
 }
 
@@ -131,15 +134,15 @@ type Talos struct {
 	Snapshot   string   `yaml:"snapshot"`                                  // name or UUID of a block snapshot that holds the Talos disk; left out, bastide makes the image
 	Image      Image    `yaml:"image"`
 	Patches    Patches  `yaml:"patches"`
-	// DiskEncryption encrypts the disks of new nodes. A node keeps what it has, because Talos encrypts
-	// a disk only when it first uses it.
-	DiskEncryption bool `yaml:"diskEncryption"`
-	// FirstBootFirewall lets only the bastion configure a new Instance of a private estate. It is on by default if the
-	// file has tenants.
+	// DiskEncryption encrypts the disks of new nodes; by default all but those with metal.volumes. A node keeps what it
+	// has, because Talos encrypts a disk only when it first uses it.
+	DiskEncryption *bool `yaml:"diskEncryption"`
+	// FirstBootFirewall lets only the bastion configure a new Instance of a private estate. It is on by default,
+	// except with talos.snapshot.
 	FirstBootFirewall *bool `yaml:"firstBootFirewall"`
-	// WorkloadIsolation runs the kubelet and the pods in namespaces of their own, apart from Talos's services. It needs
-	// Talos 1.14.
-	WorkloadIsolation bool `yaml:"workloadIsolation"`
+	// WorkloadIsolation runs the kubelet and the pods in namespaces of their own, apart from Talos's services. By
+	// default, new nodes do so from Talos 1.14.2, and running ones stay as they are.
+	WorkloadIsolation *bool `yaml:"workloadIsolation"`
 
 	// FirstConfig is what an image does until the node is configured: a firewall, or nothing.
 	FirstConfig string `yaml:"-"`
@@ -238,7 +241,8 @@ type Network struct {
 	EdgeAddress string `yaml:"edgeAddress" estate:"default=none"` // none or reserved
 	AllowMail   bool   `yaml:"allowMail"`                         // Instances of a public estate may send mail; the account needs a verified identity
 	// PreferPrivateRoute makes the gateway's default route win on private Instances, if another interface gets one too.
-	PreferPrivateRoute bool `yaml:"preferPrivateRoute"`
+	// By default it does on new nodes, and running ones stay as they are.
+	PreferPrivateRoute *bool `yaml:"preferPrivateRoute"`
 	// VPC is the ID of an existing VPC of the project, in which bastide creates the estate's private network. It cannot
 	// be changed later. Without it, the estate gets its own VPC.
 	VPC string `yaml:"vpc"`

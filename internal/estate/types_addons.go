@@ -55,7 +55,7 @@ type Storage struct {
 	Enabled *bool  `yaml:"enabled"` // needs an API key; bastide iam has the commands
 	Key     string `yaml:"key"`     // secret in Secret Manager with that key; by default NAME-storage
 
-	// KeepDeleted is how long a volume stays after its claim is deleted, such as 7d. Without it, the volume goes at once.
+	// KeepDeleted is how long a volume stays after its claim is deleted; by default 7d. With never, it goes at once.
 	KeepDeleted string `yaml:"keepDeleted"`
 }
 
@@ -72,7 +72,7 @@ type Sandbox struct {
 // MetricsServer measures what pods use, for kubectl top and autoscalers.
 type MetricsServer struct {
 	Enabled *bool          `yaml:"enabled" estate:"default=false"`  // whether the estate has it
-	Version string         `yaml:"version" estate:"default=3.13.0"` // of the chart at https://kubernetes-sigs.github.io/metrics-server
+	Version string         `yaml:"version" estate:"default=3.13.1"` // of the chart at https://kubernetes-sigs.github.io/metrics-server
 	Values  map[string]any `yaml:"values"`                          // of the chart; they win over those that bastide sets
 
 	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
@@ -81,7 +81,7 @@ type MetricsServer struct {
 // CertManager makes certificates for workloads, such as from Let's Encrypt.
 type CertManager struct {
 	Enabled *bool          `yaml:"enabled" estate:"default=false"`   // whether the estate has it
-	Version string         `yaml:"version" estate:"default=v1.21.1"` // of the chart at oci://quay.io/jetstack/charts/cert-manager
+	Version string         `yaml:"version" estate:"default=v1.21.3"` // of the chart at oci://quay.io/jetstack/charts/cert-manager
 	Values  map[string]any `yaml:"values"`                           // of the chart; they win over those that bastide sets
 
 	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
@@ -117,7 +117,7 @@ type GitOps struct {
 	Revision        string         `yaml:"revision" estate:"default=HEAD"`                                           // branch, tag or commit
 	Credentials     string         `yaml:"credentials"`                                                              // secret in Secret Manager with an SSH key, or a user and password; none for a public repository
 	PasswordVersion int            `yaml:"passwordVersion" estate:"default=1"`                                       // raise it to make a new admin password
-	Version         string         `yaml:"version" estate:"default=10.8.0"`                                          // of the chart argo-cd at https://argoproj.github.io/argo-helm
+	Version         string         `yaml:"version" estate:"default=10.20.0"`                                         // of the chart argo-cd at https://argoproj.github.io/argo-helm
 	Values          map[string]any `yaml:"values"`                                                                   // of the chart; they win over those that bastide sets
 
 	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all

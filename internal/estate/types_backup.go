@@ -10,13 +10,15 @@ import (
 
 // Backup is what the cluster saves regularly.
 type Backup struct {
+	Enabled *bool `yaml:"enabled" estate:"default=true"` // false switches off all that this section asks for
+
 	Etcd     EtcdBackup `yaml:"etcd"`     // etcd holds everything that Kubernetes knows
-	Volumes  bool       `yaml:"volumes"`  // let maintain take restore points: etcd with the volumes of claims
-	Postgres bool       `yaml:"postgres"` // restore points also get a backup of each managed database
+	Volumes  bool       `yaml:"volumes"`  // let maintain take restore points: etcd with the volumes of claims; on by default with addons.storage
+	Postgres bool       `yaml:"postgres"` // restore points also get a backup of each managed database; on by default up to 585GB
 	Points   Points     `yaml:"points"`   // how often, and how many stay
 	Copies   *Copies    `yaml:"copies"`   // let maintain copy restore points to store.replica
 
-	HoldAddOns bool `yaml:"holdAddOns"` // a restore keeps your charts and manifests as its backup has them
+	HoldAddOns bool `yaml:"holdAddOns"` // a restore keeps your charts and manifests as its backup has them; on by default
 }
 
 // Copies says how often bastide maintain copies a restore point to the replica, and how many copies stay.
@@ -46,8 +48,8 @@ func (b Backup) CopyPeriod() time.Duration { return max(b.Copies.Period(), b.Poi
 type Points struct {
 	Every  string `yaml:"every" estate:"default=24h"` // 1h, 2h, 3h, 4h, 6h, 8h, 12h or 24h
 	Keep   int    `yaml:"keep" estate:"default=3"`    // how many whole points stay; each costs a third of its volumes
-	Daily  int    `yaml:"daily"`                      // the first point of a day also stays, for this many days
-	Weekly int    `yaml:"weekly"`                     // the first point of a week also stays, for this many weeks
+	Daily  int    `yaml:"daily"`                      // the first point of a day also stays, for this many days; by default 4
+	Weekly int    `yaml:"weekly"`                     // the first point of a week also stays, for this many weeks; by default 3
 	Check  string `yaml:"check"`                      // let maintain check the newest point this often, such as 168h
 }
 
@@ -67,6 +69,14 @@ func (e *Estate) DumpsDatabases() bool {
 
 // LargestDumped is the largest volume of a database instance of which Scaleway takes logical backups.
 const LargestDumped = 585 * GB
+
+// canBeDumped reports whether restore points can have the databases of an instance, which may be nil.
+func (p *Postgres) canBeDumped() bool {
+	return p != nil && len(p.Databases) > 0 && p.Volume.Size <= LargestDumped
+}
+
+// HoldsAddOns reports whether a rollback keeps the applications as its backup has them, unless a flag says otherwise.
+func (e *Estate) HoldsAddOns() bool { return e.Backup == nil || e.Backup.HoldAddOns }
 
 // UndumpedDatabases says why restore points cannot have the databases that the file wants in them.
 func (e *Estate) UndumpedDatabases() []string {

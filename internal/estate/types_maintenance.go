@@ -8,15 +8,15 @@ import (
 	_ "time/tzdata" // a container often has no zone files
 )
 
-// Maintenance says what bastide maintain may do. It only reports what the section does not allow.
+// Maintenance says what bastide maintain may do. It only reports what it may not repair.
 type Maintenance struct {
-	Snapshots  bool    `yaml:"snapshots"`  // check the newest etcd snapshot, copy it to the replica, prune, and take one if they are late
-	Defragment bool    `yaml:"defragment"` // defragment etcd when that pays, and clear the alarm NOSPACE
+	Snapshots  bool    `yaml:"snapshots"`  // check the newest etcd snapshot, copy it to the replica, prune, and take one if they are late; on by default with backups
+	Defragment bool    `yaml:"defragment"` // defragment etcd when that pays, and clear the alarm NOSPACE; on by default
 	Repair     *Repair `yaml:"repair"`     // reboot and replace dead workers
 	Window     *Window `yaml:"window"`     // when an upgrade may begin that the file already asks for
 	Alerts     Alerts  `yaml:"alerts"`     // who hears of problems
 
-	InCluster bool `yaml:"inCluster"` // up installs a pod that runs bastide maintain
+	InCluster bool `yaml:"inCluster"` // up installs a pod that runs bastide maintain; on by default
 	Pod       Pod  `yaml:"pod"`       // settings of that pod
 }
 

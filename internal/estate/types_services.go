@@ -13,7 +13,7 @@ type Postgres struct {
 	Engine           string            `yaml:"engine" estate:"default=PostgreSQL-16"`   // such as PostgreSQL-16; it cannot be changed later
 	Type             string            `yaml:"type" estate:"required,example=DB-DEV-S"` // node type, such as DB-DEV-S
 	HighAvailability bool              `yaml:"highAvailability"`                        // a second node stands by
-	Encrypted        bool              `yaml:"encrypted"`                               // a new instance gets an encrypted volume; one that exists stays as it is
+	Encrypted        bool              `yaml:"encrypted"`                               // a new instance gets an encrypted volume, which is the default; one that exists stays as it is
 	Volume           DatabaseVolume    `yaml:"volume"`
 	Backup           DatabaseBackup    `yaml:"backup"`
 	Settings         map[string]string `yaml:"settings"`  // of the engine, such as max_connections

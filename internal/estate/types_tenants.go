@@ -14,7 +14,7 @@ type Tenants struct {
 	Quota         *Quota  `yaml:"quota"`         // the most that each of tenants.namespaces may use; without it, there is no limit
 	DefaultLimits *Limits `yaml:"defaultLimits"` // for containers that set no limits of their own
 
-	// DrainTimeout is how long the pods of tenants may delay the drain of a node, such as 5m. Without it, they can
+	// DrainTimeout is how long the pods of tenants may delay the drain of a node; by default 5m. With never, they can
 	// stop a drain, as your own pods can.
 	DrainTimeout string `yaml:"drainTimeout"`
 	// PriorityClasses are those that the pods of tenants may name; by default none.
@@ -57,8 +57,7 @@ type Quota struct {
 	// Kinds are the custom kinds that it may manage, each with its number of objects, such as {widgets.example.org: 5}.
 	Kinds map[string]int `yaml:"kinds"`
 
-	// ObjectSize is the size of its largest object, such as 128Ki; a Secret or a ConfigMap may have eight times that.
-	// Without it, there is no limit.
+	// ObjectSize is the size of its largest object; by default 128Ki. A Secret or a ConfigMap may have eight times that.
 	ObjectSize Size `yaml:"objectSize"`
 }
 

@@ -45,8 +45,12 @@ func (e *Estate) FileError(addOn string) error {
 	return e.firstUnreadFile(func(p Problem) bool { return e.addOnOfFile(p.Path) == addOn })
 }
 
-// PodFileError is FileError for the files without which the maintenance pod does not start.
+// PodFileError is FileError for the files without which the maintenance pod does not start, and for what the estate
+// file lacks for it.
 func (e *Estate) PodFileError() error {
+	if err := e.UnmetFor(MaintainName); err != nil {
+		return err
+	}
 	return e.firstUnreadFile(func(p Problem) bool { return e.Maintenance.InCluster && podReads(p.Path) })
 }
 
@@ -56,6 +60,7 @@ func (e *Estate) firstUnreadFile(matches func(Problem) bool) error {
 		return nil
 	}
 
-	p := e.unreadFiles[i]
-	return outcome.Refuse(p.Path+": "+p.What, p.Why, p.Hint)
+	return e.unreadFiles[i].refusal()
 }
+
+func (p Problem) refusal() error { return outcome.Refuse(p.Path+": "+p.What, p.Why, p.Hint) }

@@ -34,11 +34,6 @@ var (
 // IsMetal reports whether a type is one of Elastic Metal.
 func IsMetal(name string) bool { return strings.HasPrefix(name, metalPrefix) }
 
-// Encrypts reports whether a node encrypts its disks if it is new.
-func (e *Estate) Encrypts(n Node) bool {
-	return e.Talos.DiskEncryption && (n.Metal == nil || !n.Metal.Unencrypted)
-}
-
 func (s *source) validateMetal(path string, p *Pool) {
 	switch {
 	case !metalType.MatchString(p.Type):

@@ -31,10 +31,23 @@ func (s *source) validatePod(e *Estate) {
 		s.refuse("services.registry.name", "is the name of the namespace for maintenance.inCluster",
 			"bastide deletes that one without a question", "choose another name")
 	}
-	if !e.Maintenance.InCluster {
-		return
+	switch {
+	case !e.Maintenance.InCluster:
+	case s.writes(podField):
+		s.validatePodNeeds(e)
+	default:
+		s.deferProblems(e, MaintainName, func() { s.validatePodNeeds(e) })
 	}
-	if p.ReplicaKey != nil && e.Store.Replica == nil {
+}
+
+// validatePodNeeds checks what only a file with the maintenance pod has to have.
+func (s *source) validatePodNeeds(e *Estate) {
+	const path = "maintenance.pod."
+	if i := slices.Index(e.Store.Exclude, e.Name+"-"+MaintainName); i >= 0 {
+		s.refuse(indexed("store.exclude", i), quoted(e.Store.Exclude[i])+" needs the estate's bucket",
+			"bastide iam creates it for the maintenance pod", "remove it")
+	}
+	if e.Maintenance.Pod.ReplicaKey != nil && e.Store.Replica == nil {
 		s.refuse(path+"replicaKey", "needs store.replica", "there is no store that it would open",
 			"add the replica, or remove the key")
 	}

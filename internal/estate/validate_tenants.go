@@ -99,11 +99,10 @@ const longestDrainTimeout = time.Hour
 
 func (s *source) validateDrainTimeout(t *Tenants) {
 	const path = "tenants.drainTimeout"
-	_, written := s.at[path]
-	if written && (t.Drain() < time.Second || t.Drain() > longestDrainTimeout) {
+	if t.DrainTimeout != "" && (t.Drain() < time.Second || t.Drain() > longestDrainTimeout) {
 		s.refuse(path, quoted(t.DrainTimeout)+" is not a time from 1s to 1h",
 			"the drain of each node waits that long for the pods of tenants",
-			"write a number and s, m or h, such as 5m")
+			"write a number and s, m or h, such as 5m, or never")
 	}
 }
 

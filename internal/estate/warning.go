@@ -29,8 +29,6 @@ func (e *Estate) allWarnings() Problems {
 		r.warnings(warn)
 	}
 	e.backupWarnings(warn)
-	e.copyWarnings(warn)
-	e.pointWarnings(warn)
 	if e.ControlPlane.Count == 1 {
 		warn("controlPlane.count", "is 1", "if you lose that node, you lose the cluster", "write 3 for anything that matters")
 	}
@@ -57,7 +55,6 @@ func (e *Estate) allWarnings() Problems {
 	e.Maintenance.Alerts.heartbeatWarning(warn)
 	e.podWarnings(warn)
 	e.offerWarnings(warn)
-	e.Edge.warnings(warn)
 	ws = append(ws, e.vulnerableVersions()...)
 	e.untestedVersionWarnings(warn)
 	e.externalHostWarning(warn)

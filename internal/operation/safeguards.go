@@ -69,10 +69,15 @@ func (c *BuildCheck) SpareAddOns(v *Survey) {
 	}
 }
 
+// RaiseIsDue reports whether the estate is known to record a lower level than that of this build.
+func (c *BuildCheck) RaiseIsDue() bool {
+	found, err := c.await()
+	return err == nil && found.Level < team.SafeguardLevel
+}
+
 // AddRaise lets a plan record this build's level after its steps, which give the maintenance pod this build.
 func (c *BuildCheck) AddRaise(v *Survey) {
-	found, err := c.await()
-	if err != nil || found.Level >= team.SafeguardLevel {
+	if !c.RaiseIsDue() {
 		return
 	}
 

@@ -34,7 +34,7 @@ func checkStoredKeys(ctx context.Context, in Input) List {
 		if !applied && !releases {
 			return nil
 		}
-		applied = applied && (program != estate.MaintainName || !in.Restoring) // a restore can do without that pod
+		applied = applied && (!in.Restoring || !estate.IsSafeguard(program))
 		key, err := in.Key(ctx, program, secrets[program])
 		switch {
 		case api.Forbidden(err):

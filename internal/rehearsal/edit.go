@@ -46,12 +46,15 @@ func (s *Stage) dropVPC(e *estate.Estate) error {
 	return s.edit(func(root *yaml.Node) { removeField(root, "network", "vpc") })
 }
 
-// dropExclude empties store.exclude in the copy: the region does not have the account's applications.
+// dropExclude empties store.exclude in the copy: the region does not have the account's applications. The
+// policy stays on.
 func (s *Stage) dropExclude(e *estate.Estate) error {
 	if len(e.Store.Exclude) == 0 {
 		return nil
 	}
 	return s.edit(func(root *yaml.Node) {
-		*value(value(root, "store", yaml.MappingNode), "exclude", yaml.SequenceNode) = yaml.Node{Kind: yaml.SequenceNode}
+		store := value(root, "store", yaml.MappingNode)
+		*value(store, "exclude", yaml.SequenceNode) = yaml.Node{Kind: yaml.SequenceNode}
+		*value(store, "policy", yaml.ScalarNode) = yaml.Node{Kind: yaml.ScalarNode, Value: "true"}
 	})
 }

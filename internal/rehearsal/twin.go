@@ -51,6 +51,12 @@ func (s *Stage) writeState(e *estate.Estate) error {
 	return s.edit(func(root *yaml.Node) {
 		set(value(root, "talos", yaml.MappingNode), "version", e.Talos.Version)
 		set(value(root, "kubernetes", yaml.MappingNode), "version", e.Kubernetes.Version)
+		if on := e.Talos.WorkloadIsolation; on != nil {
+			set(value(root, "talos", yaml.MappingNode), "workloadIsolation", strconv.FormatBool(*on))
+		}
+		if on := e.Network.PreferPrivateRoute; on != nil {
+			set(value(root, "network", yaml.MappingNode), "preferPrivateRoute", strconv.FormatBool(*on))
+		}
 		if len(e.Frozen) == 0 {
 			removeField(root, "frozen")
 		}

@@ -43,6 +43,15 @@ type Import struct {
 	LeftAlone []Resource `json:"leftAlone"`
 }
 
+// MarkEncrypted gives the volumes of some nodes the tag of encrypted ones; up then adds the ID of their key.
+func (i Import) MarkEncrypted(nodes []string) {
+	for at, m := range i.Matches {
+		if m.Kind == blueprint.KindVolume && slices.Contains(nodes, nodeOf(m.Step)) {
+			i.Matches[at].tags = withTags(m.tags, blueprint.TagEncrypted)
+		}
+	}
+}
+
 // Match finds the resources that the steps of a graph describe, and changes nothing. It starts at the private
 // network and follows what is attached to it. chosen has the IDs that the user gave for steps.
 func (c *Cloud) Match(ctx context.Context, g *blueprint.Graph, chosen map[string]string) (Import, error) {
@@ -89,9 +98,6 @@ func (m *matcher) take(step string, entry any, why string) error {
 		return nil
 	}
 	r.Why, r.tags = why, withTags(r.tags, blueprint.Tags(m.estate.Name, blueprint.Step{ID: step})...)
-	if r.Kind == blueprint.KindVolume && m.estate.Talos.DiskEncryption { // up then adds the ID of its key
-		r.tags = withTags(r.tags, blueprint.TagEncrypted)
-	}
 	match := Match{Step: step, Resource: r}
 	if b, ok := entry.(*bucket); ok {
 		match.marks = map[string]string{bucketEstate: m.estate.Name, bucketStep: step}

@@ -32,7 +32,7 @@ func encryptedEstate() *estate.Estate {
 	e := publicEstate(0)
 	e.ControlPlane.Count = 1
 	e.Pools = nil
-	e.Talos.DiskEncryption = true
+	e.Talos.DiskEncryption = new(true)
 	return e
 }
 

@@ -176,7 +176,7 @@ func (r *reader) instance(i *postgresFound) {
 		Encrypted: orZero(i.Encryption).Enabled}
 	if p := r.estate.Services.Postgres; p != nil && p.Encrypted && !orZero(i.Encryption).Enabled {
 		it.todo = fmt.Sprintf(
-			"the database %s is not encrypted, because it is older than services.postgres.encrypted. "+
+			"the database %s is not encrypted, because only a new one gets services.postgres.encrypted. "+
 				"Scaleway can copy it to an "+
 				"encrypted volume; that takes about an hour for 100 GB, ends with some seconds of downtime, "+
 				"and cannot be undone: %s", i.Name, encryptCommand(i.Instance))

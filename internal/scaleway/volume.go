@@ -119,7 +119,7 @@ func (c *Cloud) createVolume(ctx context.Context, j job, want blueprint.Volume) 
 	size := scw.Size(want.Size)
 	req := &block.CreateVolumeRequest{Zone: c.Zone, ProjectID: c.Project, Name: j.step.Name, Tags: c.tags(j.step),
 		PerfIops: scw.Uint32Ptr(uint32(want.IOPS))}
-	if c.estate.Talos.DiskEncryption {
+	if pool, _, _ := c.estate.ParseName(j.step.Node); c.estate.Encrypts(estate.Node{Pool: pool}) {
 		req.Tags = append(req.Tags, blueprint.TagEncrypted, blueprint.TagKeyServer+blueprint.NoKeyYet)
 	}
 	switch {

@@ -286,7 +286,7 @@ func TestUUIDThatIsUnfitEncryptsNothing(t *testing.T) {
 			t.Errorf("with %s, the node was configured", c.script)
 		}
 
-		w.estate.Talos.DiskEncryption = false
+		w.estate.Talos.DiskEncryption = new(false)
 		w.mustRun()
 	}
 }

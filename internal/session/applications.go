@@ -92,8 +92,9 @@ func (v *Survey) waitsFor(a plan.Action, leftOut string) bool {
 }
 
 // keepAddOn makes an add-on count as up to date, or as gone if it has left the file.
-func (v *Survey) keepAddOn(name string) {
-	id := blueprint.ID(blueprint.KindAddOn, name)
+func (v *Survey) keepAddOn(name string) { v.keepStep(blueprint.ID(blueprint.KindAddOn, name)) }
+
+func (v *Survey) keepStep(id string) {
 	delete(v.Live.Unreachable, id)
 
 	step, inFile := v.Graph.Step(id)

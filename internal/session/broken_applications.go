@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -51,11 +52,16 @@ func (b *BrokenApplications) Lines() (lines []string) {
 	return lines
 }
 
-// leaveOut makes the broken applications of a survey count as up to date, so that no plan applies or prunes them.
-func (b *BrokenApplications) leaveOut(v *Survey) {
-	leftOut := b.choose(v)
+// leaveOut makes the broken applications of a survey count as up to date, so that no plan applies or prunes them. It
+// does the same for the blocked safeguards, which say why.
+func (b *BrokenApplications) leaveOut(v *Survey, blocked map[string]string) {
+	leftOut := b.choose(v, blocked)
 	for name := range leftOut {
 		v.keepAddOn(name)
+	}
+
+	if blocked[estate.MaintainName] != "" {
+		v.keepStep(blueprint.PodRegistryStep(v.Estate))
 	}
 
 	v.AddOns.Prunes = func(name string) bool { return leftOut[name] == "" }
@@ -64,7 +70,7 @@ func (b *BrokenApplications) leaveOut(v *Survey) {
 }
 
 // choose returns why each add-on is left out.
-func (b *BrokenApplications) choose(v *Survey) map[string]string {
+func (b *BrokenApplications) choose(v *Survey, blocked map[string]string) map[string]string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -96,6 +102,7 @@ func (b *BrokenApplications) choose(v *Survey) map[string]string {
 	}
 
 	v.addDependents(broken, applications)
+	maps.Copy(broken, blocked)
 	b.leftOut = broken
 	return broken
 }

@@ -81,7 +81,7 @@ func TestOnlyBrokenApplicationsAreLeftOut(t *testing.T) {
 			v := surveyOfAddOns(t, c.nodesDown, c.observed)
 			var broken BrokenApplications
 
-			broken.leaveOut(v)
+			broken.leaveOut(v, nil)
 
 			if have := strings.Join(plannedAddOns(v), " "); have != c.planned || len(broken.Lines()) != c.lines {
 				t.Errorf("the plan has %q, and the result says %q", have, broken.Lines())
@@ -92,10 +92,10 @@ func TestOnlyBrokenApplicationsAreLeftOut(t *testing.T) {
 
 func TestAnApplicationThatBecomesUnreadyDuringTheRunIsAwaited(t *testing.T) {
 	var broken BrokenApplications
-	broken.leaveOut(surveyOfAddOns(t, false, nil))
+	broken.leaveOut(surveyOfAddOns(t, false, nil), nil)
 	later := surveyOfAddOns(t, false, map[string]plan.Observed{"shop": unreadyAddOn})
 
-	broken.leaveOut(later)
+	broken.leaveOut(later, nil)
 
 	if !slices.Contains(plannedAddOns(later), "shop") {
 		t.Errorf("it is left out: %q", broken.Lines())
@@ -105,7 +105,7 @@ func TestAnApplicationThatBecomesUnreadyDuringTheRunIsAwaited(t *testing.T) {
 func TestAnApplicationThatDoesNotRecoverWithItsNodeIsNamed(t *testing.T) {
 	v := surveyOfAddOns(t, true, map[string]plan.Observed{"shop": unreadyAddOn, "storage": unreadyAddOn})
 	var broken BrokenApplications
-	broken.leaveOut(v)
+	broken.leaveOut(v, nil)
 	layer := broken.tolerate(v, run.Func(func(context.Context, plan.Action, plan.Known) (plan.Observed, error) {
 		return plan.Observed{}, errors.New("its image does not exist")
 	}))

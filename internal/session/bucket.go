@@ -17,6 +17,7 @@ import (
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"
 	"bastide/internal/store"
+	"bastide/internal/team"
 	"bastide/internal/vault"
 )
 
@@ -221,7 +222,7 @@ func (s *Session) bucket(o api.Options) (*store.Store, error) {
 	}
 	return store.New(store.Options{Objects: objects, Bucket: s.Estate.BucketName(), Estate: s.Estate.Name,
 		Seal:   s.Vault().SealJournalForTeam,
-		Notice: o.Notice}), nil
+		Notice: o.Notice, Created: team.RecordSafeguards}), nil
 }
 
 // Replica has the copies of the secrets bundle outside the estate's region. It makes no call.

@@ -55,7 +55,7 @@ func (s *Session) observeAddOns(ctx context.Context, v *Survey) error {
 	v.leaveOutAddOns()
 	v.noteHeldAddOns()
 	if broken := v.Request.Broken; broken != nil {
-		broken.leaveOut(v)
+		broken.leaveOut(v, s.blockedSafeguards(ctx, v))
 		v.Layers[blueprint.LayerAddOns] = broken.tolerate(v, v.Layers[blueprint.LayerAddOns])
 	}
 	return err

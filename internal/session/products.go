@@ -26,7 +26,9 @@ const (
 func (r Request) scope(e *estate.Estate) (s scaleway.Scope) {
 	for _, p := range scaleway.AllProducts() {
 		requested := slices.Contains(r.Needs, p) && p.UsedBy(e)
-		if r.Purpose.needs(e, p) || requested {
+		// A repair can do without the maintenance pod, whose registry an older API key may not read.
+		onlyForPod := p == scaleway.Registries && r.Broken != nil && e.Services.Registry == nil && e.PushesPodImage()
+		if (r.Purpose.needs(e, p) && !onlyForPod) || requested {
 			continue
 		}
 

@@ -128,7 +128,10 @@ func (s *Store) Ensure(ctx context.Context) error {
 		return err
 	}
 	if have == begun {
-		return s.complete(ctx)
+		if err := s.complete(ctx); err != nil || s.o.Created == nil {
+			return err
+		}
+		return s.o.Created(ctx, s)
 	}
 	v, err := s.objects.Client.GetBucketVersioning(ctx, s.Name)
 	if err != nil {

@@ -14,6 +14,7 @@ package store
 
 import (
 	"cmp"
+	"context"
 	"strings"
 	"time"
 
@@ -42,6 +43,8 @@ type Options struct {
 	Seal func(plain []byte) ([]byte, error)
 	// Notice tells a person what is worth knowing and no error.
 	Notice func(string)
+	// Created writes the first records into a bucket that this run has created. It may be nil.
+	Created func(context.Context, *Store) error
 	// Terms of the lock; zero fields take their defaults.
 	Terms Terms
 	// Prefix is what the names of snapshots begin with, in the replica, which several estates can share.

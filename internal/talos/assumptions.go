@@ -38,7 +38,7 @@ func (m *machineStep) doubts() advice.Advice {
 	case !configured:
 		doubt = "its image boots in a private network (private-boot); if not, write `mode: public` under network"
 	case !e.Public() && !e.PrefersPrivateRoute():
-		doubt = "it gets one default route (one-lease); if not, write `preferPrivateRoute: true` under network"
+		doubt = "it gets one default route (one-lease); if not, remove network.preferPrivateRoute"
 	case e.PrefersPrivateRoute():
 		doubt = "it keeps its address when it asks for a second DHCP lease, and runs with encrypted disks and isolated " +
 			"workloads (private-config); if not, switch off preferPrivateRoute, diskEncryption or workloadIsolation"

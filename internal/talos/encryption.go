@@ -13,10 +13,11 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 )
 
-// plainDisks names the nodes that are older than diskEncryption in the file: it is for new disks only.
+// plainDisks names the nodes that were created without diskEncryption: it is for new disks only.
 func (c *Cluster) plainDisks(seen Seen) []string {
 	var out []string
 	for _, kind := range []struct {
@@ -32,11 +33,21 @@ func (c *Cluster) plainDisks(seen Seen) []string {
 			}
 		}
 		if len(names) > 0 {
-			out = append(out, fmt.Sprintf("the disks of %s are not encrypted, because they are older than talos.diskEncryption in the file; "+
+			out = append(out, fmt.Sprintf("the disks of %s are not encrypted, because only new nodes get talos.diskEncryption; "+
 				"to encrypt them, do this for one node after the other: %s", strings.Join(names, ", "), kind.again))
 		}
 	}
 	return out
+}
+
+// EncryptedByUUID names the nodes whose configuration made the key of their disks from the machine's UUID.
+func (c *Cluster) EncryptedByUUID() (names []string) {
+	for _, s := range c.observed.sights {
+		if config.EncryptsByUUID(s.holding.Active) {
+			names = append(names, s.node.Name)
+		}
+	}
+	return names
 }
 
 // keyStays refuses to encrypt disks with a key that may change. Talos makes it from the machine's UUID.

@@ -25,7 +25,7 @@ func TestPlainDisksAreListedWithTheirCommand(t *testing.T) {
 	if got := c.plainDisks(seen); got != nil {
 		t.Errorf("a file without diskEncryption says %q", got)
 	}
-	c.estate.Talos.DiskEncryption = true
+	c.estate.Talos.DiskEncryption = new(true)
 	if got := c.plainDisks(seen); len(got) != 1 || !strings.Contains(got[0], "disks of web-1 are not") ||
 		!strings.HasSuffix(got[0], "bastide node replace ENV NODE") {
 		t.Errorf("it says %q", got)

@@ -33,7 +33,7 @@ func TestRealDisks(t *testing.T) {
 
 func guestEstate(t *testing.T, version string) *estate.Estate {
 	e := talostest.Estate(t)
-	e.Talos = estate.Talos{Version: version, DiskEncryption: true, FirstBootFirewall: new(true)}
+	e.Talos = estate.Talos{Version: version, DiskEncryption: new(true), FirstBootFirewall: new(true)}
 	return e
 }
 

@@ -93,8 +93,8 @@ func readSystem(ctx context.Context, s *reach.Session) (runs, error) {
 // pending lists, for plan, up and status, what the user has to complete. env is the path of the
 // environment.
 func (c *Cluster) pending(g *blueprint.Graph, seen Seen) []string {
-	return slices.Concat(c.upgrades(g, seen), undoneChoices(c, seen), c.growth(seen), c.plainDisks(seen), c.frozen(),
-		c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known))
+	return slices.Concat(c.upgrades(g, seen), undoneChoices(c, seen), c.growth(seen), c.plainDisks(seen),
+		c.lackedDefaults(seen), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known))
 }
 
 // growth names the nodes that do not use all of their disk: Talos grows the volume for /var only

@@ -7,12 +7,14 @@ import (
 	"fmt"
 
 	"bastide/internal/outcome/advice"
+	"bastide/internal/store"
 )
 
 const (
 	// SafeguardLevel is that of this build. Raise it by one with each safeguard that earlier builds would undo, such as
-	// a new reason to keep a backup. It is not a date or a version, so that backports and local builds compare correctly.
-	SafeguardLevel = 1
+	// a new default or a new reason to keep a backup. It is not a date or a version, so that backports and local builds
+	// compare correctly.
+	SafeguardLevel = 2
 
 	// firstLevel is that of an estate without a record.
 	firstLevel = 1
@@ -52,12 +54,20 @@ func (m *Memory) Safeguards(ctx context.Context) (s Safeguards, _ error) {
 		return s, err
 	}
 
-	if text == nil {
-		s.Level = firstLevel
-	} else if json.Unmarshal(text, &s) != nil {
-		s.Level = 0
+	if text != nil {
+		if json.Unmarshal(text, &s) != nil {
+			s.Level = 0
+		}
+		return s, nil
 	}
-	return s, nil
+
+	switch exists, err := bucket.Exists(ctx); {
+	case err != nil:
+		return s, err
+	case exists:
+		return Safeguards{Level: firstLevel}, nil
+	}
+	return Safeguards{Level: SafeguardLevel}, nil // this build records that when it creates the bucket
 }
 
 // RaiseSafeguards records this build's level. The caller holds the lock, and has read a lower one.
@@ -66,13 +76,21 @@ func (m *Memory) RaiseSafeguards(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return RecordSafeguards(ctx, bucket)
+}
 
+// RecordSafeguards writes this build's level into a bucket.
+func RecordSafeguards(ctx context.Context, bucket *store.Store) error {
 	text, err := json.Marshal(Safeguards{Level: SafeguardLevel})
 	if err != nil {
 		return err
 	}
 	return bucket.KeepAlertRecord(ctx, SafeguardsRecord, append(text, '\n'))
 }
+
+// ErrNotShown keeps a newer build from deleting what an earlier one has kept, before a plan has listed it.
+var ErrNotShown = errors.New(advice.Sayf("this bastide deletes nothing until `%s` has shown its defaults for the estate",
+	advice.Up()).Text)
 
 // CheckPruning returns why this build must not delete backups or kept volumes now.
 func (m *Memory) CheckPruning(ctx context.Context) error {
@@ -86,6 +104,8 @@ func (m *Memory) CheckPruning(ctx context.Context) error {
 		return errors.New(what + advice.Sayf("is damaged; `%s` writes it again", advice.Up()).Text)
 	case s.NeedNewerBuild():
 		return errors.New(s.Outdated() + "; update bastide")
+	case s.Level < SafeguardLevel:
+		return ErrNotShown
 	}
 	return nil
 }

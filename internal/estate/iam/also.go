@@ -82,9 +82,9 @@ func alsoOfBackup(e *estate.Estate) []string {
 func alsoOfObjects(e *estate.Estate) []string {
 	also := []string{"read, overwrite, delete and publish the objects of every bucket in the project that has no policy",
 		"list the project's buckets, and read the settings of those without a policy"}
-	if !e.ExcludesObjectsKey() {
+	if !e.Store.HasPolicy() {
 		also = append(also,
-			"delete the estate's etcd snapshots for good; add store.policy: true to the file")
+			"delete the estate's etcd snapshots for good; store.policy prevents that")
 	}
 	return also
 }

@@ -20,12 +20,12 @@ import (
 	"bastide/internal/session"
 )
 
-// CredentialLife is how long exported credentials are valid.
-const CredentialLife = 365 * 24 * time.Hour
+// CredentialLife is how long an admin's credentials are valid by default, because they cannot be revoked. A day is
+// longer than anybody works in one shell.
+const CredentialLife = 24 * time.Hour
 
-// doorLife is how long the credentials of a command behind the door are valid. A day is longer than
-// anybody works in one shell.
-const doorLife = 24 * time.Hour
+// relayLife is how long the credentials of a relay are valid. They never leave its process.
+const relayLife = 365 * 24 * time.Hour
 
 // Kubeconfig returns the user's kubeconfig, which is secret.
 func Kubeconfig(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
@@ -111,7 +111,7 @@ func Enter(
 // Supervise runs a service behind the door. It stops the service and returns nil when ctx ends, or when the
 // service needs new credentials.
 func Supervise(ctx context.Context, s *session.Session, program string, log *os.File, prepare door.Prepare) error {
-	life, cancel := context.WithTimeout(ctx, doorLife-time.Hour)
+	life, cancel := context.WithTimeout(ctx, CredentialLife-time.Hour)
 	defer cancel()
 	child := door.Child{Argv: []string{program}, Prepare: prepare, Stdout: log, Stderr: log}
 	code, err := enter(ctx, life, s, Database{}, child)
@@ -153,7 +153,7 @@ func enter(ctx, life context.Context, s *session.Session, db Database, child doo
 	child.Estate = s.Estate.Name
 	child.Env = os.Environ()
 	child.Pinned = s.Config().BoundVariables
-	if child.Kubeconfig, err = t.client.Kubeconfig(s.Estate.Name, server, time.Now(), doorLife); err != nil {
+	if child.Kubeconfig, err = t.client.Kubeconfig(s.Estate.Name, server, time.Now(), CredentialLife); err != nil {
 		return 0, err
 	}
 	if child.Talosconfig, err = t.talosconfig(endpoints); err != nil {

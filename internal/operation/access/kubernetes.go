@@ -23,7 +23,7 @@ func Kubernetes(ctx context.Context, s *session.Session) (*kube.Client, error) {
 	if err := t.open(ctx); err != nil {
 		return nil, err
 	}
-	certificate, authorities, err := t.client.KubernetesClient(time.Now(), doorLife)
+	certificate, authorities, err := t.client.KubernetesClient(time.Now(), CredentialLife)
 	if err != nil {
 		return nil, err
 	}

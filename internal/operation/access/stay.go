@@ -94,7 +94,7 @@ func (t *target) writeFiles(dir, address string) (*relay.Keys, Open, error) {
 	if err != nil {
 		return nil, open, err
 	}
-	text, err := t.client.Kubeconfig(name, t.endpoint, now, doorLife)
+	text, err := t.client.Kubeconfig(name, t.endpoint, now, CredentialLife)
 	if err == nil {
 		text, err = keys.Kubeconfig(text, address)
 	}

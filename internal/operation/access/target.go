@@ -83,7 +83,7 @@ func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
 		return nil,
 			outcome.Refuse("the credentials of "+c.Name+" cannot be used", "their addresses do not fit the file", c.Renew())
 	}
-	_, _, err := c.KubernetesClient(time.Now(), doorLife) // fails if they have expired
+	_, _, err := c.KubernetesClient(time.Now(), CredentialLife) // fails if they have expired
 	return t, err
 }
 
@@ -155,7 +155,7 @@ func (t *target) talosconfig(endpoints []string) ([]byte, error) {
 	if !t.hasTalos() {
 		return relay.BareTalosconfig(t.Estate.Name, t.hosts())
 	}
-	return t.client.Talosconfig(t.Estate.Name, endpoints, t.hosts(), time.Now(), doorLife)
+	return t.client.Talosconfig(t.Estate.Name, endpoints, t.hosts(), time.Now(), CredentialLife)
 }
 
 func (t *target) onDemand() bool { return t.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand }
@@ -189,7 +189,7 @@ func (t *target) relay(failed func(string)) *relay.Relay {
 		Kubernetes: &relay.API{Name: "Kubernetes", Servers: servers, Dial: dial, Failed: failed,
 			Renew: renew, Env: t.Path(),
 			Login: func(context.Context) (tls.Certificate, *x509.CertPool, error) {
-				return t.client.KubernetesClient(time.Now(), CredentialLife)
+				return t.client.KubernetesClient(time.Now(), relayLife)
 			}},
 		Talos: &relay.API{Name: "Talos", GRPC: true, Servers: t.ports(blueprint.TalosPort), Dial: dial, Failed: failed,
 			Renew: renew, Env: t.Path(),
@@ -197,7 +197,7 @@ func (t *target) relay(failed func(string)) *relay.Relay {
 				if err := t.admit(ctx); err != nil {
 					return tls.Certificate{}, nil, err
 				}
-				return t.client.TalosClient(time.Now(), CredentialLife)
+				return t.client.TalosClient(time.Now(), relayLife)
 			}}}
 }
 

@@ -98,6 +98,10 @@ func look(ctx context.Context, s *session.Session, chosen map[string]string) (i 
 		return i, err
 	}
 	v, err := s.Survey(ctx, session.Request{Assumed: cloud.Assuming(i.Import)})
+	if err == nil && v.Cluster != nil && len(v.Cluster.EncryptedByUUID()) > 0 { // only the nodes know that
+		i.MarkEncrypted(v.Cluster.EncryptedByUUID())
+		v, err = s.Survey(ctx, session.Request{Assumed: cloud.Assuming(i.Import)})
+	}
 	if v != nil && errors.Is(v.Shut, door.ErrNotAccepted) { // the usual advice is up, which would create a second estate
 		gateway, zone, _ := v.Inventory.Gateway()
 		refresh := advice.Command{"scw", "vpc-gw", "gateway", "refresh-ssh-keys", gateway, "zone=" + zone}

@@ -56,7 +56,7 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) cl
 
 	last, used := checkKubernetes(ctx, s, v)
 	return clusterReport{first: []scaleway.Check{found}, last: last, used: used,
-		warnings: append(nodeLoss(ctx, v.Cluster.Reach.Kubernetes, v.Estate), proxyRetries(v.Estate)...)}
+		warnings: nodeLoss(ctx, v.Cluster.Reach.Kubernetes, v.Estate)}
 }
 
 // unreached is the result of checkCluster for a cluster that could not be asked. Only the first check has the error.
@@ -67,7 +67,7 @@ func unreached(v *session.Survey, err error) clusterReport {
 // unasked is the result of checkCluster if only the check of the control plane has run.
 func unasked(v *session.Survey, first scaleway.Check, why string) clusterReport {
 	return clusterReport{first: []scaleway.Check{first}, last: notRun(v, why), used: scaleway.Used{Unasked: true},
-		warnings: append(nodeLossNotRun(v.Estate, why), proxyRetries(v.Estate)...)}
+		warnings: nodeLossNotRun(v.Estate, why)}
 }
 
 // readControlPlane asks etcd for its state. For a reader without access to Talos it asks Kubernetes instead, and also

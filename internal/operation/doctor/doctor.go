@@ -100,7 +100,7 @@ func Names() []string {
 		names = append(names, c.name())
 	}
 	return append(names, pointsName, problem.BundleCopies.String(),
-		problem.SingleNodeHosts.String(), problem.NoSpareRoom.String(), problem.NoRetries.String())
+		problem.SingleNodeHosts.String(), problem.NoSpareRoom.String())
 }
 
 // Run returns the findings, and the exit code that they deserve.

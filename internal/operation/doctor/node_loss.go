@@ -44,26 +44,6 @@ func nodeLoss(ctx context.Context, connect func() (*kube.Client, error), e *esta
 	return append(all, examined(checkOf(problem.NoSpareRoom.String(), noSpareRoom(layout.Shortages()), nil)))
 }
 
-// proxyRetries suggests edge.traefik.retry. It reads only the file, and is left out where that setting has no use.
-func proxyRetries(e *estate.Estate) []ui.Examined {
-	if !e.Edge.Serves() || !e.Edge.HasOwnRouters() || len(e.ApplicationNodes()) < 2 {
-		return nil
-	}
-
-	setting := "`retry: true`"
-	if !e.Edge.Traefik.CanRetry() {
-		setting += " and `version: " + estate.Recommended("edge.traefik.version") + "`"
-	}
-
-	var found []problem.Problem
-	if !e.Edge.Traefik.Retry {
-		found = append(found, problem.Problem{Cause: problem.NoRetries, Subject: estate.EdgeName, What: "the edge's proxy",
-			Why:    "it does not try another pod, so a dead node's pods fail their share of requests for about a minute",
-			Advice: advice.Sayf("write %s under edge.traefik, and run `%s`", setting, advice.Up())})
-	}
-	return []ui.Examined{examined(checkOf(problem.NoRetries.String(), found, nil))}
-}
-
 // nodeLossNotRun lists the checks of nodeLoss that apply to an estate as not known.
 func nodeLossNotRun(e *estate.Estate, why string) (all []ui.Examined) {
 	if e.Edge.Serves() {

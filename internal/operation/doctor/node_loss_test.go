@@ -87,34 +87,3 @@ func TestALossThatCouldNotBeJudgedIsNoPass(t *testing.T) {
 		}
 	}
 }
-
-func TestRetriesAreSuggestedWhereTheyHelp(t *testing.T) {
-	for name, c := range map[string]struct {
-		change func(*estate.Estate)
-		want   string
-	}{
-		"they are on":    {func(e *estate.Estate) { e.Edge.Traefik.Retry = true }, "well"},
-		"they are off":   {func(*estate.Estate) {}, "found: write `retry: true` under"},
-		"an old Traefik": {func(e *estate.Estate) { e.Edge.Traefik.Version = "v3.7.1" }, "found: write `retry: true` and `version: "},
-		"another proxy":  {func(e *estate.Estate) { e.Edge.Proxy = estate.ProxyCilium }, "left out"},
-		"one worker":     {func(e *estate.Estate) { e.Pools = []estate.Pool{{Name: "web", Count: 1}} }, "left out"},
-	} {
-		e, err := estate.Load("../../../examples/private")
-		if err != nil {
-			t.Fatal(err)
-		}
-		e.Edge.Traefik.Retry = false
-		c.change(e)
-
-		got := "left out"
-		for _, check := range proxyRetries(e) {
-			got = check.State
-			for _, p := range check.Findings {
-				got += ": " + p.Advice.Text
-			}
-		}
-		if !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
-	}
-}

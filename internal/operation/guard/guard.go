@@ -1,6 +1,6 @@
 // Package guard writes what guards the estate into its bucket: the tag for protected, and the bucket policy.
 //
-// A file without the field changes neither, and costs no call. So an old checkout cannot end a protection.
+// A file that does not decide them changes neither, and costs no call. So an old checkout cannot end a protection.
 //
 // A policy at Scaleway cannot deny: it shuts out all whom it does not name. So the policy names each user and
 // application that IAM lets use object storage in the project, except the excluded ones. It names nobody else,
@@ -57,7 +57,7 @@ func (c Changes) Apply(ctx context.Context) error {
 func Ask(ctx context.Context, s *session.Session) func() (Changes, error) {
 	return once.Start(func() (c Changes, err error) {
 		c.session = s
-		if s != nil && (s.Estate.Protected != nil || s.Estate.Store.DecidesPolicy()) {
+		if s != nil && (s.Estate.Protected != nil || s.Estate.Store.Policy != nil) {
 			err = c.read(ctx)
 		}
 		return c, err
@@ -73,7 +73,7 @@ func (c *Changes) read(ctx context.Context) error {
 	if err == nil && c.session.Estate.Protected != nil {
 		err = c.compareTag(ctx, bucket)
 	}
-	if err == nil && c.session.Estate.Store.DecidesPolicy() {
+	if err == nil && c.session.Estate.Store.Policy != nil {
 		err = c.comparePolicy(ctx, bucket, there)
 	}
 	return err

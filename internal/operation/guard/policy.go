@@ -169,17 +169,8 @@ func (p policy) risks(e *estate.Estate) string {
 	return lack
 }
 
-// policyField returns the field with which the file asks for the policy, or for its removal.
-func policyField(e *estate.Estate) string {
-	if e.Store.Policy != nil {
-		return "store.policy"
-	}
-	return "store.exclude"
-}
-
 func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there bool) (err error) {
-	field := policyField(c.session.Estate)
-	notCompared := field + " was not compared with "
+	const notCompared = "store.policy was not compared with "
 
 	var text string
 	if there {
@@ -205,8 +196,8 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 	case text != "" && !own:
 		c.policyLapses("the estate's bucket has a policy that bastide did not write, so it may not keep out", exclude)
 		return outcome.Refuse("the bucket "+bucket.Name+" has a policy that bastide did not write",
-			"a bucket has only one, so "+field+" would replace it",
-			"remove "+field+" and keep the applications out with your policy, or delete that policy")
+			"a bucket has only one, so store.policy would replace it",
+			"write `policy: false` under store and keep the applications out with your policy, or delete that policy")
 	}
 	if have.ID != policyID(exclude) {
 		c.policyLapses("the estate's bucket lacks the policy that keeps out", exclude)
@@ -223,7 +214,7 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 		c.Extras = append(c.Extras, policyChange(have, exclude))
 		return nil
 	default:
-		return outcome.Refuse("cannot write the policy for "+field,
+		return outcome.Refuse("cannot write the policy for store.policy",
 			"it has to name all others who use the bucket, and "+err.Error(),
 			advice.Sayf("give the key's application that permission set; `%s` prints the commands",
 				advice.Bastide("iam", advice.Env)))
@@ -293,7 +284,7 @@ func withoutExcluded(e *estate.Estate, all []identity.Principal) ([]identity.Pri
 		case slices.ContainsFunc(all, func(p identity.Principal) bool { return named(p) && p.Caller }):
 			return nil,
 				outcome.Refuse("the bucket policy excludes "+name+", whose API key this run uses", "it would be shut out",
-					"run the command with another application's key, or change "+policyField(e))
+					"run the command with another application's key, or change store.exclude")
 		}
 	}
 	return slices.DeleteFunc(all, func(p identity.Principal) bool {
@@ -303,11 +294,10 @@ func withoutExcluded(e *estate.Estate, all []identity.Principal) ([]identity.Pri
 	}), nil
 }
 
-// isOtherEstates reports whether an application may be the objects key of another estate in the project. Only
-// store.policy keeps those out by their names, so that a file with store.exclude keeps its meaning.
+// isOtherEstates reports whether an application may be the objects key of another estate in the project.
 func isOtherEstates(e *estate.Estate, p identity.Principal) bool {
 	name := strings.TrimSuffix(p.Name, iam.SuffixedName("", e.Scaleway.Project))
-	return e.Store.Policy != nil && p.Application && strings.HasSuffix(name, "-objects")
+	return p.Application && strings.HasSuffix(name, "-objects")
 }
 
 func isApplication(e *estate.Estate, p identity.Principal, name string) bool {

@@ -72,10 +72,10 @@ func (b *variant) protections() string {
 	if b.estate.GuardsFirstBoot() {
 		on = append(on, "firstBootFirewall")
 	}
-	if b.estate.Talos.DiskEncryption {
+	if encrypts(b.estate) {
 		on = append(on, "diskEncryption")
 	}
-	if b.estate.Talos.WorkloadIsolation && b.estate.Talos.Documents() {
+	if b.estate.Isolates(b.estate.Nodes()[0]) && b.estate.Talos.Documents() {
 		on = append(on, "workloadIsolation")
 	}
 	if len(on) == 0 {

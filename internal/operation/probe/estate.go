@@ -75,6 +75,8 @@ func probeEstate(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 		e.Pools = append(e.Pools, pool)
 	}
 	estate.Default(e)
+	e.Talos.DiskEncryption = new(false) // only a configurable estate gets the safeguards of nodes
+	e.Talos.FirstBootFirewall = new(false)
 	e.ControlPlane.Count = 0
 	e.Network.Mode = mode
 	return e
@@ -105,7 +107,7 @@ func configurable(e, file *estate.Estate) *estate.Estate {
 	e.Pools = e.Pools[1:]
 	e.Talos.Snapshot = file.Talos.Snapshot
 	e.Talos.FirstBootFirewall = new(file.GuardsFirstBoot())
-	e.Talos.DiskEncryption = file.Talos.DiskEncryption
+	e.Talos.DiskEncryption = new(encrypts(file))
 	e.Talos.WorkloadIsolation = file.Talos.WorkloadIsolation
 	if !file.Public() { // the image's firewall has an address of this range
 		e.Network.CIDR = file.Network.CIDR
@@ -115,6 +117,9 @@ func configurable(e, file *estate.Estate) *estate.Estate {
 	}
 	return e
 }
+
+// encrypts reports whether a file has a node that encrypts its disks.
+func encrypts(e *estate.Estate) bool { return nodeOf(e, e.Encrypts).Name != "" }
 
 // nodeName is the name of the node of a set, whatever its role is.
 func nodeName(e *estate.Estate, set Set) string { return e.NodeName(string(set), 1) }

@@ -64,7 +64,7 @@ var Experiments = []Experiment{
 		publicBoot, public,
 		"no node ever answers; use network.mode: private"},
 	{"instance-uuid", Instance, "the UUID of an Instance is hard to guess, and the same after a stop", instanceUUID,
-		func(e *estate.Estate) bool { return e.Talos.DiskEncryption },
+		encrypts,
 		"up stops before it configures a node; write talos.diskEncryption: false"},
 	{"console", Instance, "the kernel of an Instance starts with the serial console", console, nil,
 		"the console shows nothing of a node that does not answer"},
@@ -97,7 +97,7 @@ var Experiments = []Experiment{
 		privateBoot, private, "no node can start; use network.mode: public"},
 	{"one-lease", Private, "such an Instance gets no second default route from its public interface", oneLease,
 		func(e *estate.Estate) bool { return !e.Public() && !e.PrefersPrivateRoute() },
-		"nodes might not reach the internet; write network.preferPrivateRoute: true"},
+		"nodes might not reach the internet; remove network.preferPrivateRoute"},
 	{"controller-rights", Private,
 		"the key of the cloud controller may create a load balancer and attach it to the private network", controllerRights,
 		func(e *estate.Estate) bool { return e.Addons.CloudController.On() },
@@ -126,7 +126,9 @@ var Experiments = []Experiment{
 	{"metal-boot", Metal, "the firmware boots the disk that bastide wrote", metalBoot, (*estate.Estate).HasMetal,
 		"the node never answers; name the other disk in metal.disk"},
 	{"metal-uuid", Metal, "the mainboard has a UUID that Talos accepts as a key", metalUUID,
-		func(e *estate.Estate) bool { return e.HasMetal() && e.Talos.DiskEncryption },
+		func(e *estate.Estate) bool {
+			return nodeOf(e, func(n estate.Node) bool { return n.Metal != nil && e.Encrypts(n) }).Name != ""
+		},
 		"the node cannot encrypt its disk; write talos.diskEncryption: false"},
 	{"metal-iommu", Metal, "the IOMMU does not block the server's disks", metalIOMMU, (*estate.Estate).HasMetal,
 		"the node can lose writes; add iommu=pt to talos.kernelArgs, or choose another type"},
@@ -177,7 +179,7 @@ var (
 const withFixedRanges = "remove admin.admitCaller and admin.talosApi, and list your addresses in admin.cidrs"
 
 const withoutProtections = "nodes fail in up or at their first reboot; " +
-	"probe again without talos.diskEncryption or talos.workloadIsolation, or with another type"
+	"probe again with talos.diskEncryption or talos.workloadIsolation set to false, or with another type"
 
 // neededBy says whether a file relies on the belief.
 func (x Experiment) neededBy(file *estate.Estate) bool { return x.relies != nil && x.relies(file) }

@@ -164,6 +164,7 @@ func (t *twinRun) readSnapshot() (err error) {
 	}
 	t.before = t.original.AsRunning(t.base.Estate)
 	t.after = t.original.WithAutoscaled(t.file)
+	twin.AssumeUnconverted(t.before, t.after)
 	for _, node := range t.original.NodesDown(t.base.Estate) {
 		t.unjudged = append(t.unjudged, ui.NotChecked{What: "the change while " + node + " is down",
 			Why: "that node is not Ready in the snapshot, and works on the twin"})

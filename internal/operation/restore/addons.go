@@ -26,9 +26,7 @@ func (r *restore) holdsAddOns() bool {
 		return r.earlier.HoldAddOns
 	}
 
-	settings := r.Last.Estate.Backup
-	holdsByDefault := settings != nil && settings.HoldAddOns
-	return holdsByDefault && !r.rescues() && !r.scope.moved
+	return r.Last.Estate.HoldsAddOns() && !r.rescues() && !r.scope.moved
 }
 
 // addOnChanges says what a restore does to the add-ons that differ from its source.

@@ -36,8 +36,8 @@ func (r *restore) refuseUnreadAddOns(v *operation.Survey) error {
 		return nil
 	}
 
-	if unread := unreadAddOns(v); len(unread) == 1 && unread[estate.MaintainName] != nil {
-		return nil // no application needs the maintenance pod
+	if unread := slices.Collect(maps.Keys(unreadAddOns(v))); len(unread) > 0 && onlySafeguards(unread) {
+		return nil
 	}
 
 	const what = "the restore cannot read the add-ons that it has to apply"
@@ -57,7 +57,7 @@ func refuseMissingKeys(v *operation.Survey) error {
 			programs = append(programs, name)
 		}
 	}
-	if len(programs) == 0 || v.Inventory.HasServers() {
+	if onlySafeguards(programs) || v.Inventory.HasServers() {
 		return nil
 	}
 
@@ -65,6 +65,10 @@ func refuseMissingKeys(v *operation.Survey) error {
 	create := advice.Bastide("iam", advice.Env, iam.Cluster, advice.Pipe, "sh")
 	return outcome.Refuse("nothing was restored", "Secret Manager has no API key for "+strings.Join(programs, ", "),
 		advice.Sayf("create the keys with `%s`, and run the command again", create))
+}
+
+func onlySafeguards(addOns []string) bool {
+	return !slices.ContainsFunc(addOns, func(name string) bool { return !estate.IsSafeguard(name) })
 }
 
 // describeUnreadAddOns returns a sentence for each reason why add-ons are left out.

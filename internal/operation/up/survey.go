@@ -6,6 +6,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/retentionplan"
 	"bastide/internal/operation/guard"
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/session"
 )
@@ -24,6 +25,10 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	s := p.session
 	if err := permitData(ctx, s, p.DeleteData); err != nil {
 		return nil, nil, err
+	}
+
+	if s != nil && len(s.Estate.Unmet()) > 0 {
+		return nil, nil, outcome.Refuse(s.Estate.File+" cannot be applied", "", "").Because(s.Estate.Unmet())
 	}
 
 	build := operation.CheckBuild(ctx, s)
@@ -52,7 +57,8 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 		return nil, nil, err
 	}
 
-	v.Planned = v.WithDeletions(v.Planned, p.DeleteData...)
+	v.RefusesOpenNodes = true
+	v.Planned = keepLocalData(v.WithDeletions(v.Planned, p.DeleteData...), p.DeleteData)
 	v.Planned.Notes = append(v.Planned.Notes, guards.Notes...)
 	if v.Planned.Empty() && guards.Due() { // a plan without steps shows no notes
 		s.Warn(guards.Notes)
@@ -64,7 +70,7 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	p.endRestores(ctx, v, awaitRestores)
 	v.AddExtras(operation.BeforeSteps(guards.Apply), guards.Extras...)
 	markRecords(s, v)
-	retentionplan.Add(ctx, s, v)
+	retentionplan.Add(ctx, s, v, build.RaiseIsDue())
 	build.AddRaise(v)
 	return v, lost, giveUpFormerBucket(ctx, s, v, p.DeleteData)
 }

@@ -89,8 +89,11 @@ func (u *upgrade) look(ctx context.Context) (*operation.Survey, error) {
 	if err == nil && u.OnlyVersions {
 		err = u.onlyVersions(v)
 	}
+	if err == nil {
+		v.KeepLocalData()
+	}
 	if err == nil && u.Records == team.LowerRetention {
-		retentionplan.Add(ctx, u.env.Session, v)
+		retentionplan.Add(ctx, u.env.Session, v, false)
 	}
 	if err == nil && upgrades(v.Planned, upgradeKinds...) {
 		note := "upgrade first takes an etcd snapshot, and keeps it in the estate's bucket"

@@ -121,16 +121,12 @@ func (a answers) HasPostgres() bool { return a.Postgres != none }
 // node's own programs, and for a second tenant.
 func (a answers) Quota() estate.Quota {
 	q := estate.ModestQuota()
-	q.ObjectSize = estate.ModestObjectSize
 	if t, known := estate.LookupInstanceType(a.WorkerType); known {
 		q.CPU = min(q.CPU, estate.CPU(t.Cores)*estate.Core/2)
 		q.Memory = min(q.Memory, t.Memory/estate.MiB*3/8*estate.MiB)
 	}
 	return q
 }
-
-// DefaultLimits are those of a tenant's containers.
-func (answers) DefaultLimits() estate.Limits { return estate.ModestLimits() }
 
 // ZoneOfHost is by default the domain that its owner has registered.
 func (a answers) ZoneOfHost() string {

@@ -173,15 +173,6 @@ var (
 		Do: advice.Say("Run at least two replicas, with the topology spread constraint in the message."),
 	})
 
-	NoRetries = define(Entry{
-		Name:     "no-retries",
-		Topic:    OfDoctor,
-		Severity: Warning,
-		Meaning: "The edge's proxy does not try another pod when one does not answer. " +
-			"This is [only a warning](#findings-of-doctor).",
-		Do: advice.Say("[Switch the retries on](https.md#when-a-node-dies)."),
-	})
-
 	NoSpareRoom = define(Entry{
 		Name:     "no-spare-room",
 		Topic:    OfDoctor,

@@ -39,7 +39,7 @@ func isDedicated(p config.Provider, name string) bool {
 // It comes after all patches, because they would add their keys to this one.
 func (r rules) encryptDedicated(d draft) (draft, error) {
 	plain := func(v *block.VolumeConfigV1Alpha1) bool { return v.Encryption() == nil }
-	if !r.renderer.estate.Talos.DiskEncryption || d.invalid != nil || !slices.ContainsFunc(dedicated(d), plain) {
+	if !r.renderer.estate.Encrypts(r.node) || d.invalid != nil || !slices.ContainsFunc(dedicated(d), plain) {
 		return d, nil
 	}
 	p := d.Clone()

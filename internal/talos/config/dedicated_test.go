@@ -36,7 +36,7 @@ func withVolumes(t *testing.T, version string, change func(*estate.Estate), patc
 }
 
 func encrypts(on bool) func(*estate.Estate) {
-	return func(e *estate.Estate) { e.Talos.DiskEncryption = on }
+	return func(e *estate.Estate) { e.Talos.DiskEncryption = new(on) }
 }
 
 func TestTheSecondVolumeIsNoLargerOne(t *testing.T) {

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
@@ -38,25 +39,25 @@ func encrypted(p config.Provider, volume string) bool {
 	return v.Encryption() != nil || p.Machine() != nil && p.Machine().SystemDiskEncryption().Get(volume) != nil
 }
 
-// keepDisks is a configuration for a node that has another one, with what only a new disk can change.
-func keepDisks(want, have config.Provider) (kept config.Provider, changed bool, err error) {
-	for _, keep := range []func(want, have config.Provider) (config.Provider, bool, error){keepDedicated, keepSelector,
-		keepEncryption, keepNoDisk, keepLocalEncryption} {
-		var differs bool
-		if want, differs, err = keep(want, have); err != nil {
-			return nil, false, err
-		}
-		changed = changed || differs
-	}
-	return want, changed, nil
-}
-
 // keepEncryption leaves a node its encryption. Talos encrypts a volume only when it creates it. A node
 // whose configuration says something else does not boot again.
 func keepEncryption(want, have config.Provider) (kept config.Provider, changed bool, err error) {
 	if !slices.ContainsFunc(encryptable, func(v string) bool { return encrypted(want, v) != encrypted(have, v) }) {
 		return want, false, nil
 	}
+	return copyEncryption(want, have)
+}
+
+// keepKeys leaves a node its own keys too, such as those of an imported cluster.
+func keepKeys(want, have config.Provider) (kept config.Provider, changed bool, err error) {
+	differs := func(v string) bool { return !reflect.DeepEqual(encryptionOf(want, v), encryptionOf(have, v)) }
+	if !slices.ContainsFunc(encryptable, differs) {
+		return want, false, nil
+	}
+	return copyEncryption(want, have)
+}
+
+func copyEncryption(want, have config.Provider) (kept config.Provider, changed bool, err error) {
 	var out []documents.Document
 	volumes := map[string]*block.VolumeConfigV1Alpha1{}
 	for _, d := range want.Clone().Documents() {
@@ -89,6 +90,15 @@ func keepEncryption(want, have config.Provider) (kept config.Provider, changed b
 	}
 	kept, err = container.New(out...)
 	return kept, true, err
+}
+
+// EncryptsByUUID reports whether a node's configuration makes the key of its disks from the machine's UUID.
+func EncryptsByUUID(text []byte) bool {
+	p, err := configloader.NewFromBytes(text)
+	return err == nil && slices.ContainsFunc(encryptable, func(volume string) bool {
+		e := encryptionOf(p, volume)
+		return e != nil && slices.ContainsFunc(e.Keys(), func(k documents.EncryptionKey) bool { return k.NodeID() != nil })
+	})
 }
 
 // keepIn is keep for texts.

@@ -22,7 +22,7 @@ func TestANodeKeepsTheEncryptionOfItsDisks(t *testing.T) {
 		for _, form := range []string{"plain", "field", "patch", "plain and a label", "field and a label"} {
 			e := talostest.Estate(t)
 			e.Talos.Version = version
-			e.Talos.DiskEncryption = form[:5] == "field"
+			e.Talos.DiskEncryption = new(form[:5] == "field")
 			if form == "patch" {
 				e.Talos.Patches.All = append(e.Talos.Patches.All, talostest.Write(t, e, "disks.yaml", patch))
 			}
@@ -64,7 +64,7 @@ func TestANodeKeepsTheEncryptionOfItsDisks(t *testing.T) {
 
 func TestNewNodesHaveEncryptedDisks(t *testing.T) {
 	e := talostest.Estate(t)
-	e.Talos.DiskEncryption = true
+	e.Talos.DiskEncryption = new(true)
 	c, err := render(t, e, "staging-cp-1")
 	if err != nil {
 		t.Fatal(err)

@@ -116,14 +116,23 @@ func (c Rendered) formFor(version string) ([]byte, error) {
 	if !c.older.newer {
 		return c.bytes, nil
 	}
-	if what := cmp.Or(c.older.tooNew(), namedVolume(c.older)); what != "" {
+
+	form := c.older
+	if c.omitted.Isolation { // the node goes on without it
+		plain, err := container.New(withoutProfile(form)...)
+		if err != nil {
+			return nil, err
+		}
+		form.Provider = plain
+	}
+	if what := cmp.Or(form.tooNew(), namedVolume(form)); what != "" {
 		if what == runtime.SecurityProfileConfigKind {
 			what += " (talos.workloadIsolation)"
 		}
 		return nil, outcome.Refuse(c.Node+" cannot use its configuration yet", "it runs Talos "+version+", which has no "+what,
 			"upgrade the node first, or remove it from the file until then")
 	}
-	_, text, err := reread(c.older.Provider)
+	_, text, err := reread(form.Provider)
 	return text, err
 }
 

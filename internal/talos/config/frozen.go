@@ -29,5 +29,5 @@ func (c Rendered) keep(want, have config.Provider) (kept config.Provider, change
 	if c.frozen {
 		return freeze(want, have)
 	}
-	return keepDisks(want, have)
+	return c.keepCreated(want, have)
 }

@@ -35,7 +35,7 @@ func (r *Renderer) Importable(n estate.Node, text []byte) error {
 		return fmt.Errorf("read the configuration of %s: %w", n.Name, err)
 	}
 	rendered, _ := r.Last(n.Name)
-	want, _, err := keepDisks(rendered.provider, have) // also for a frozen node: it gets this one later
+	want, _, err := rendered.keepCreated(rendered.provider, have) // also for a frozen node: it gets this one later
 	if err != nil {
 		return err
 	}

@@ -29,11 +29,11 @@ func TestImportable(t *testing.T) {
 	}
 	earlier := func(e *estate.Estate) { e.Kubernetes.Version = "1.36.1" }
 	plain := func(*estate.Estate) {}
-	newer := func(e *estate.Estate) { e.Talos.Version, e.Talos.DiskEncryption = "v1.14.1", true }
+	newer := func(e *estate.Estate) { e.Talos.Version, e.Talos.DiskEncryption = "v1.14.1", new(true) }
 
 	file := func(change func(*estate.Estate)) (*Renderer, string) {
 		e := talostest.Estate(t)
-		e.Talos.Version, e.Talos.DiskEncryption, e.ControlPlane.Ephemeral = "v1.13.5", false, nil
+		e.Talos.Version, e.Talos.DiskEncryption, e.ControlPlane.Ephemeral = "v1.13.5", new(false), nil
 		change(e)
 		r, err := NewRenderer(e, talostest.Bundle(t))
 		if err != nil {
@@ -53,7 +53,7 @@ func TestImportable(t *testing.T) {
 		}
 	}
 	for says, c := range map[string][3]func(*estate.Estate){ // the node, a wrong file, and a right one
-		"diskEncryption: false":  {key, func(e *estate.Estate) { e.Talos.DiskEncryption = true }, plain},
+		"diskEncryption: false":  {key, func(e *estate.Estate) { e.Talos.DiskEncryption = new(true) }, plain},
 		"not on its second":      {plain, func(e *estate.Estate) { e.ControlPlane.Ephemeral = &estate.Disk{Size: 20e9} }, plain},
 		"UserVolumeConfig/data":  {volume, plain, volume},
 		"externalCloudProvider":  {external, plain, external},

@@ -29,7 +29,7 @@ func TestInstallerAcceptsEveryNodeOfTheExamples(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e.Talos.WorkloadIsolation = false // the form of Talos 1.13 has none
+		e.Talos.WorkloadIsolation = new(false) // the form of Talos 1.13 has none
 		r, err := NewRenderer(e, talostest.Bundle(t))
 		if err != nil {
 			t.Fatal(err)

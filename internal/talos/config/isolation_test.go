@@ -15,7 +15,7 @@ func TestWorkloadIsolationFollowsTheFileAndNeedsAReboot(t *testing.T) {
 		rendered := func(field bool, patches ...string) Rendered {
 			e := talostest.Estate(t)
 			e.Talos.Version = "v1.14.1"
-			e.Talos.WorkloadIsolation = field
+			e.Talos.WorkloadIsolation = new(field)
 			for _, text := range patches {
 				e.Talos.Patches.All = append(e.Talos.Patches.All, talostest.Write(t, e, "p.yaml", text))
 			}
@@ -55,7 +55,7 @@ func TestWorkloadIsolationFollowsTheFileAndNeedsAReboot(t *testing.T) {
 func TestANodeOfTalos113IsRefusedWorkloadIsolationByItsField(t *testing.T) {
 	e := talostest.Estate(t)
 	e.Talos.Version = "v1.14.1"
-	e.Talos.WorkloadIsolation = true
+	e.Talos.WorkloadIsolation = new(true)
 	c, err := render(t, e, "staging-cp-1")
 	if err != nil {
 		t.Fatal(err)

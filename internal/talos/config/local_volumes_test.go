@@ -14,7 +14,7 @@ func TestLocalVolumes(t *testing.T) {
 			e, a := publicEstate(t)
 			e.Talos.Version = version
 			e.Kubernetes.Version = kubernetes
-			e.Talos.DiskEncryption = encrypted
+			e.Talos.DiskEncryption = new(encrypted)
 			e.Pools[len(e.Pools)-1].Metal.Volumes = []estate.LocalVolume{{Name: "data", Size: size}}
 			r, err := NewRenderer(e, talostest.Bundle(t))
 			if err != nil {
@@ -38,7 +38,7 @@ func TestLocalVolumes(t *testing.T) {
 		if s, err := StorageOf(encrypted.bytes); err != nil || fmt.Sprint(s.Partitions, s.OnSystemDisk().External) != "[bastide-data] [bastide-data]" {
 			t.Errorf("%s: a new installation would not keep it: %+v, %v", version, s, err)
 		}
-		if kept, _, err := keepDisks(encrypted.provider, plain.provider); err != nil || kept.UserVolumeConfigs()[0].Encryption() != nil {
+		if kept, _, err := encrypted.keepCreated(encrypted.provider, plain.provider); err != nil || kept.UserVolumeConfigs()[0].Encryption() != nil {
 			t.Errorf("%s: a plain volume would not be mounted any more: %v", version, err)
 		}
 		if other := fmt.Sprint(render(300*estate.GB, true).OtherLocalVolumes(plain.bytes)); other != "[data has 200GB] [data]" {

@@ -1,6 +1,9 @@
 package config
 
-import "github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
+import (
+	"github.com/siderolabs/talos/pkg/machinery/config"
+	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
+)
 
 // Mode is how a running node gets a change. bastide stages one only right before a reboot: otherwise
 // the running configuration is not the stored one.
@@ -39,7 +42,7 @@ func modeOf(have, want view) (Mode, error) {
 
 // isolatesWorkloads says whether the kubelet and the pods run in the namespaces of Talos's sandboxd. Talos accepts a
 // change of this at once, but starts sandboxd only when it boots. Until then, containerd could not start again.
-func isolatesWorkloads(v view) bool {
-	profile := v.SecurityProfileConfig()
+func isolatesWorkloads(p config.Provider) bool {
+	profile := p.SecurityProfileConfig()
 	return profile != nil && profile.WorkloadIsolation()
 }

@@ -1,8 +1,10 @@
 package config
 
 import (
+	"reflect"
 	"slices"
 
+	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
 )
 
@@ -26,4 +28,35 @@ func preferPrivateRoute(m *v1alpha1.MachineConfig) {
 	private := &v1alpha1.Device{DeviceSelector: selector, DeviceDHCP: new(true),
 		DeviceDHCPOptions: &v1alpha1.DHCPOptions{DHCPRouteMetric: privateMetric}}
 	m.MachineNetwork.NetworkInterfaces = slices.Insert(m.MachineNetwork.NetworkInterfaces, 0, private)
+}
+
+// privateRoutes counts the entries of preferPrivateRoute. A patch can have the same one.
+func privateRoutes(p config.Provider) (n int) {
+	raw := p.RawV1Alpha1()
+	if raw == nil || raw.MachineConfig == nil || raw.MachineConfig.MachineNetwork == nil {
+		return 0
+	}
+
+	for _, d := range raw.MachineConfig.MachineNetwork.NetworkInterfaces {
+		private := d.DeviceSelector != nil && d.DeviceSelector.NetworkDeviceHardwareAddress == privateMACs
+		if private && d.DeviceDHCPOptions != nil && d.DeviceDHCPOptions.DHCPRouteMetric == privateMetric {
+			n++
+		}
+	}
+	return n
+}
+
+// keepRoute removes the entry of preferPrivateRoute for a node that lacks it, because it would ask for a new lease.
+func keepRoute(want, have config.Provider) (kept config.Provider, changed bool, err error) {
+	if privateRoutes(want) <= privateRoutes(have) {
+		return want, false, nil
+	}
+
+	kept = want.Clone()
+	m := kept.RawV1Alpha1().MachineConfig
+	m.MachineNetwork.NetworkInterfaces = append(v1alpha1.NetworkDeviceList(nil), m.MachineNetwork.NetworkInterfaces[1:]...)
+	if reflect.ValueOf(*m.MachineNetwork).IsZero() {
+		m.MachineNetwork = nil
+	}
+	return kept, true, nil
 }

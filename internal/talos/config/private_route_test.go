@@ -16,7 +16,7 @@ func TestThePrivateRouteComesFirstOnlyIfTheFileSaysSo(t *testing.T) {
 			e := talostest.Estate(t)
 			e.Talos.Version = version
 			e.Kubernetes.Version = kubernetes
-			e.Network.PreferPrivateRoute = field
+			e.Network.PreferPrivateRoute = new(field)
 			e.Talos.Patches.All = append(e.Talos.Patches.All, talostest.Write(t, e, "own.yaml", own))
 
 			c, err := render(t, e, "staging-system-1")

@@ -40,6 +40,7 @@ type Rendered struct {
 	Digest   string
 	Warnings []string // what is allowed but probably not meant
 	frozen   bool     // a node that has another one keeps that
+	omitted  estate.Omitted
 	filled   filled
 	provider config.Provider
 	older    view
@@ -147,6 +148,7 @@ func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 	d.Provider = withoutOlderHostname(d.Provider)
 	d.older.Provider = withoutOlderHostname(d.older.Provider)
 	out := Rendered{Node: n.Name, Role: n.Role, Warnings: append(rules.warn(d.older), d.warnings...), provider: d.Provider, older: d.older, frozen: n.Frozen}
+	out.omitted = r.estate.OmittedFor(n)
 	if out.bytes, err = d.text(); err != nil {
 		return Rendered{}, err
 	}

@@ -52,7 +52,7 @@ func (r *Renderer) shapeDocuments(docs []documents.Document, n estate.Node) []do
 			doc.Config = meta.Unstructured{Object: r.encryption()}
 		}
 	}
-	if r.estate.Talos.WorkloadIsolation {
+	if r.estate.Isolates(n) {
 		profile := runtime.NewSecurityProfileConfigV1Alpha1()
 		profile.WorkloadIsolationEnabled = new(true)
 		docs = append(docs, profile)

@@ -24,13 +24,17 @@ type change struct {
 }
 
 // Add compares the file with the record that the survey has read, and puts the difference into its plan. It lists
-// backups only for a lower rule, and only such a rule needs consent. The session may be nil.
-func Add(ctx context.Context, s *session.Session, v *operation.Survey) {
+// backups only for a lower rule, and only such a rule needs consent. The session may be nil. beginsPruning says that
+// the run lets this build prune for the first time, so that no plan has shown yet which etcd snapshots go.
+func Add(ctx context.Context, s *session.Session, v *operation.Survey, beginsPruning bool) {
 	if s == nil {
 		return
 	}
 
 	rules := s.Memory.RetentionChange()
+	if beginsPruning {
+		rules.From.Etcd = team.Rule{}
+	}
 	c := change{notes: leftCopies(rules)}
 	c.compare(ctx, s, pointsKind, rules.From.Points, rules.To.Points)
 	c.compare(ctx, s, copiesKind, rules.From.Copies, rules.To.Copies)

@@ -4,6 +4,7 @@ package deleted
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/team"
 	"bastide/internal/ui"
 )
 
@@ -46,7 +48,10 @@ func Expire(ctx context.Context, r *round.Round) error {
 			r.Note("not going to " + what + " now, because " + why)
 			return unread
 		}
-		if err := r.Memory.CheckPruning(ctx); err != nil {
+		if err := r.Memory.CheckPruning(ctx); errors.Is(err, team.ErrNotShown) {
+			r.Note("not going to " + what + " now, because " + err.Error())
+			return unread
+		} else if err != nil {
 			return fmt.Errorf("did not %s: %w", what, err)
 		}
 

@@ -60,6 +60,20 @@ func (s *State) AsRunning(e *estate.Estate) *estate.Estate {
 	return e
 }
 
+// AssumeUnconverted gives the twin's nodes the opposite of a node setting that the change writes for the first time.
+// The snapshot does not say what the running nodes have, and the twin must not miss their reboots.
+func AssumeUnconverted(before, after *estate.Estate) {
+	opposite := func(was **bool, written *bool) {
+		if *was == nil && written != nil {
+			*was = new(!*written)
+		}
+	}
+	if before.Talos.Documents() {
+		opposite(&before.Talos.WorkloadIsolation, after.Talos.WorkloadIsolation)
+	}
+	opposite(&before.Network.PreferPrivateRoute, after.Network.PreferPrivateRoute)
+}
+
 // WithAutoscaled returns an estate whose counts include the nodes that the autoscaler has added to this cluster.
 func (s *State) WithAutoscaled(e *estate.Estate) *estate.Estate {
 	grown := new(*e)

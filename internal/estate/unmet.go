@@ -1,0 +1,67 @@
+package estate
+
+import (
+	"slices"
+	"strconv"
+)
+
+const podField = "maintenance.inCluster"
+
+// Unmet returns what a file lacks for a safeguard that it gets by default. Only plan and up refuse such a file, so that
+// a default never keeps anybody from looking at an estate, or from repairing it.
+func (e *Estate) Unmet() Problems {
+	return slices.Concat(e.unmet[BackupName], e.unmet[MaintainName]).inFileOrder()
+}
+
+// UnmetFor is Unmet for the add-on backup or maintain. It returns the first problem, or nil.
+func (e *Estate) UnmetFor(addOn string) error {
+	if len(e.unmet[addOn]) == 0 {
+		return nil
+	}
+	return e.unmet[addOn][0].refusal()
+}
+
+// optOuts say how a file does without each of the two add-ons.
+var optOuts = map[string]string{
+	BackupName:   "write `backup: {enabled: false}` for no backups",
+	MaintainName: "write `inCluster: false` under maintenance, and run `bastide maintain` elsewhere",
+}
+
+// deferProblems runs the checks of an add-on that the file gets by default, and moves their problems to Unmet.
+func (s *source) deferProblems(e *Estate, addOn string, check func()) {
+	before := len(s.problems)
+	check()
+	for _, p := range s.problems[before:] {
+		if e.unmet == nil {
+			e.unmet = map[string]Problems{}
+		}
+		p.Hint += "; or " + optOuts[addOn]
+		e.unmet[addOn] = append(e.unmet[addOn], p)
+	}
+	s.problems = s.problems[:before]
+}
+
+// validateTakenNames finds the user's add-ons that have the name of a default one, which is then left out.
+func (s *source) validateTakenNames(e *Estate) {
+	for name, field := range map[string]string{BackupName: "backup", MaintainName: podField} {
+		if path := e.ownAddOnField(name); path != "" && !s.writes(field) {
+			s.deferProblems(e, name, func() {
+				s.refuse(path+".name", strconv.Quote(name)+" is also the name of an add-on that is on by default",
+					"an add-on is found by its name", "choose another name")
+			})
+		}
+	}
+}
+
+func (e *Estate) hasOwnAddOn(name string) bool { return e.ownAddOnField(name) != "" }
+
+// ownAddOnField returns the path of the user's manifests or chart with a name, or "".
+func (e *Estate) ownAddOnField(name string) string {
+	if i := slices.IndexFunc(e.Addons.Manifests, func(m Manifests) bool { return m.Name == name }); i >= 0 {
+		return indexed("addons.manifests", i)
+	}
+	if i := slices.IndexFunc(e.Addons.Charts, func(c Chart) bool { return c.Name == name }); i >= 0 {
+		return indexed("addons.charts", i)
+	}
+	return ""
+}
