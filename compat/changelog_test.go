@@ -22,6 +22,7 @@ type changelog struct {
 var (
 	// A release's heading names its commit. The first section is that of the next version.
 	nextSection = regexp.MustCompile(`(?ms)^## (\S+)(.*?)^## \S+ \(commit ([0-9a-f]+)\)$`)
+	codeBlock   = regexp.MustCompile("(?s)```.*?```")
 	backquoted  = regexp.MustCompile("`([^`]+)`")
 )
 
@@ -34,7 +35,7 @@ func parseChangelog(t *testing.T, text string) changelog {
 	}
 
 	log := changelog{version: section[1], previous: section[3]}
-	for _, quote := range backquoted.FindAllStringSubmatch(section[2], -1) {
+	for _, quote := range backquoted.FindAllStringSubmatch(codeBlock.ReplaceAllString(section[2], ""), -1) {
 		log.names = append(log.names, bareName(strings.Join(strings.Fields(quote[1]), " ")))
 	}
 	return log
@@ -97,6 +98,7 @@ func TestALineLeavesOnlyIfTheNextVersionNamesIt(t *testing.T) {
 	for _, c := range []struct{ line, enough, tooLittle string }{
 		{"file backup.volumes: default false", "`backup.volumes`", "backup.volumes"},
 		{"file backup.volumes: default false", "`backup.volumes: false`", "`backup`"},
+		{"file backup.volumes: default false", "```\nup\n```\n`backup.volumes`", "```\nup\n```backup.volumes`up`"},
 		{"file edge.hosts[].name: optional", "`edge`", "`edg`"},
 		{"file without addons, public, extensions []: add-ons [cilium], keys map[]", "`addons`", "`cilium`"},
 		{`flag bastide restore --hold: bool, default "false"`, "`restore\n  --hold=false`", "`bastide restore`"},

@@ -35,6 +35,7 @@ func TestStoredTeamIsRemembered(t *testing.T) {
 func TestStoredRetentionOutlastsAnotherFile(t *testing.T) {
 	forEach(t, withRetention, func(t *testing.T, r release) {
 		memory := r.open(t).Memory
+		memory.Estate.Services.Postgres.Encrypted = false // the release's default, for which it has shown the facts
 		home, _ := memory.Home()
 
 		got := offers{}

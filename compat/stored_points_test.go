@@ -2,7 +2,6 @@ package compat
 
 import (
 	"bytes"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -77,21 +76,18 @@ func (o offers) snapshots(t *testing.T, s storedEstate, from string) {
 	}
 }
 
-// These records have no seal. TestStoredSealedRestoresAreUnfinished opens those of later releases.
-func TestStoredRestoresAreUnfinished(t *testing.T) {
-	forEach(t, []release{fourth}, func(t *testing.T, r release) {
-		s := r.open(t)
-		kept, err := s.Store()
-		check(t, err)
-		got := offers{}
-		for _, file := range r.glob(t, "restores/restore-*.json") {
-			s.bucket.put(t, "restore.json", read(t, file))
-			intent, err := kept.StoredRestores(t.Context())
-			check(t, err)
-			name := strings.TrimSuffix(filepath.Base(file), ".json")
-			got.add("%s: snapshot %q, from %q, of a point: %t", name, intent.Snapshot, intent.From, intent.OfPoint())
-			got.leaves(name+".Point", reflect.ValueOf(intent.Point))
+// These records have no seal, so only the binary that wrote them may continue. TestStoredSealedRestoresAreUnfinished
+// opens those of later releases.
+func TestStoredUnsealedRestoresAreRecognised(t *testing.T) {
+	s := fourth.open(t)
+	kept, err := s.Store()
+	check(t, err)
+
+	for _, file := range fourth.glob(t, "restores/restore-*.json") {
+		s.bucket.put(t, "restore.json", read(t, file))
+		_, err := kept.StoredRestores(t.Context())
+		if err == nil || !strings.Contains(err.Error(), "finish it with the binary that began it") {
+			t.Errorf("%s gives the error %v, want the advice to use the old binary", file, err)
 		}
-		got.includes(t, r, "restores")
-	})
+	}
 }

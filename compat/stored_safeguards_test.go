@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -21,7 +22,9 @@ func TestStoredSafeguardLevelIsRead(t *testing.T) {
 	if found.Level != 1 {
 		t.Errorf("the level is %d, want 1", found.Level)
 	}
-	check(t, s.Memory.CheckPruning(t.Context()))
+	if err := s.Memory.CheckPruning(t.Context()); !errors.Is(err, team.ErrNotShown) {
+		t.Errorf("pruning gives the error %v, want it to wait for an up", err)
+	}
 
 	// A missing record also means level 1, so the result above does not show that the record was found.
 	kept, err := s.Store()
