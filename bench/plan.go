@@ -41,6 +41,10 @@ func measurePlan(ctx context.Context, c config, nodes int) (planResult, error) {
 		return result, err
 	}
 	defer s.Close()
+	// The calls of the maintenance pod would count as those of the plan.
+	if err := addToFile(s.Stage.Env, "maintenance: {inCluster: false}"); err != nil {
+		return result, err
+	}
 	fmt.Fprintf(os.Stderr, "bench: raising %d nodes\n", nodes)
 	o, err := s.bastide(ctx, "up", s.Stage.Env, "--yes", "--timeout", "30m")
 	if err != nil {

@@ -73,8 +73,9 @@ func newEstateWithDatabase(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	add := strings.NewReplacer("#services:\n#", "services:\n", "#  postgres: true", "  postgres: true", "\nbackup:\n",
-		"\nstore: {replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}\nbackup:\n  copies: {}\n")
+	add := strings.NewReplacer("#services:\n#", "services:\n", "\naddons:\n",
+		"\nstore: {replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}\n"+
+			"backup: {copies: {}}\naddons:\n")
 	if err := os.WriteFile(file, []byte(add.Replace(string(text))), 0o600); err != nil {
 		t.Fatal(err)
 	}

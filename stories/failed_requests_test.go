@@ -32,7 +32,7 @@ import (
 func TestStatusWithEachRequestFailed(t *testing.T) {
 	t.Parallel()
 	p, _ := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
-		return bytes.Replace(text, []byte("postgres: true}"), []byte("postgres: true}\n"+everyReading), 1)
+		return append(bytes.Replace(text, []byte("inCluster: false"), []byte("pod: {every: 1h}"), 1), everyReading...)
 	}))
 	inRecords(t, p, `bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh; bastide backup create $ENV
 		until bastide status $ENV; do sleep 1; done`)
@@ -57,10 +57,10 @@ func TestStatusWithEachRequestFailed(t *testing.T) {
 	})
 }
 
-// everyReading gives the estate the features that status reads something for.
+// everyReading and the maintenance pod are the features that status reads something for.
 const everyReading = `protected: true
 store: {policy: true}
-maintenance: {inCluster: true, pod: {every: 1h}}`
+`
 
 // severalFaults breaks something in the registry, at Scaleway, in the bucket and in Kubernetes.
 const severalFaults = `

@@ -263,7 +263,7 @@ func TestOnePlanNamesAllThatIsMissing(t *testing.T) {
 	n.follow(local, &sets)
 
 	// Keys that are stored and do not work, an image that does not exist, and a guess.
-	n.must(`sed -i.old 's/^  diskEncryption: true/&\
+	n.must(`sed -i.old 's/^talos:/&\
   extensions: [siderolabs\/no-such-extension]/; s/^    count: 2/&\
     maxCount: 6/' demo/estate.yaml`)
 	useless := func(a *iam.Application) { a.Grants = []iam.Grant{{Set: "ContainerRegistryReadOnly"}} }

@@ -82,12 +82,12 @@ func performAt(t testing.TB, dir, nodes string, speed float64) (*rehearsal.Play,
 	return p, e
 }
 
-// withReplica is a copy of an environment whose file names a replica.
+// withReplica is a copy of an environment with a replica in its section store.
 func withReplica(t *testing.T, env string) string {
 	t.Helper()
 	return changed(t, env, func(text []byte) []byte {
-		return bytes.Replace(text, []byte("\ntalos:"),
-			[]byte("\nstore: {replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}\n\ntalos:"), 1)
+		return bytes.Replace(text, []byte("\nstore: {"),
+			[]byte("\nstore: {replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}, "), 1)
 	})
 }
 

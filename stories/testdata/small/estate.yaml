@@ -13,10 +13,11 @@ secrets:
   recipients:
     - age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8
 
-store: {replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: small-copies}}
+store: {policy: false, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: small-copies}}
 
 talos:
   version: v1.13.5
+  diskEncryption: false
   snapshot: talos-v1.13.5
 
 kubernetes:
@@ -24,6 +25,9 @@ kubernetes:
 
 network:
   cidr: 172.16.0.0/22
+
+backup: {enabled: false}
+maintenance: {inCluster: false, snapshots: false, defragment: false}
 
 admin:
   cidrs: [198.51.100.7/32]

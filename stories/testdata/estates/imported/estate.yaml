@@ -6,10 +6,14 @@ scaleway: {project: 11111111-1111-4111-8111-111111111111, region: fr-par, zones:
 secrets: {recipients: [age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8]}
 talos:
   version: v1.13.5
+  diskEncryption: false
   extensions: [siderolabs/gvisor, siderolabs/kata-containers]
   snapshot: talos-sandboxes
 kubernetes: {version: 1.36.3}
 network: {cidr: 10.20.0.0/22, edgeAddress: reserved}
+backup: {enabled: false}
+maintenance: {inCluster: false, snapshots: false, defragment: false}
+store: {policy: false}
 admin:
   cidrs: [198.51.100.7/32]
   sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIU4iuVzrmvsScxT00jocBpiiEcqjE+8doGxCaJd4rbI admin@example.org]
@@ -28,6 +32,7 @@ services:
   postgres:
     engine: PostgreSQL-16
     type: DB-DEV-S
+    encrypted: false
     volume: {size: 10GB}
     databases: [platform]
     users: [{name: bastide, privileges: {}}]

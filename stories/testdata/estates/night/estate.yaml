@@ -3,7 +3,7 @@ kind: Estate
 name: scene
 scaleway: {project: 00000000-0000-4000-8000-000000000000, region: fr-par, zones: [fr-par-1]} # init's placeholder
 secrets: {recipients: [age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8]}
-talos: {version: v1.13.5, extensions: [siderolabs/gvisor], snapshot: talos-v1.13.5-scene}
+talos: {diskEncryption: false, version: v1.13.5, extensions: [siderolabs/gvisor], snapshot: talos-v1.13.5-scene}
 kubernetes: {version: 1.36.3}
 network: {cidr: 172.16.0.0/22}
 admin:
@@ -14,8 +14,9 @@ addons:
   defaults: false
 pools:
   - {name: web, count: 1, type: PLAY2-NANO, disk: {size: 20GB}}
-backup: {}
+backup: {holdAddOns: false}
 maintenance:
+  inCluster: false
   snapshots: true
   defragment: true
   repair: {rebootAfter: 15m, replaceAfter: 30m}

@@ -14,6 +14,7 @@ secrets:
 
 talos:
   version: v1.14.1
+  firstBootFirewall: false
   diskEncryption: true
   patches:
     all: [patches/common.yaml]
@@ -25,6 +26,10 @@ kubernetes:
 
 network:
   cidr: 172.16.0.0/22
+
+backup: {enabled: false}
+maintenance: {inCluster: false, repair: {rebootAfter: 15m, replaceAfter: 30m}}
+store: {policy: false}
 
 admin:
   cidrs: [198.51.100.7/32]
@@ -66,6 +71,7 @@ services:
 addons:
   cilium:
     values: {hubble: {enabled: true, relay: {enabled: true}}}
+  storage: {keepDeleted: never}
   metricsServer: {enabled: true}
   manifests:
     - {name: site, files: [manifests/site.yaml]}
@@ -76,10 +82,6 @@ dns:
 edge:
   hosts:
     - {name: app.staging.example.org, service: web/site:80}
-
-maintenance:
-  defragment: true
-  repair: {rebootAfter: 15m, replaceAfter: 30m}
 
 tenants:
   pools: [system]

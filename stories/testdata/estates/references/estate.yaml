@@ -10,9 +10,10 @@ secrets:
     TIME_SERVER: {secretManager: nodes/time}
     SMTP_PASSWORD: {secretManager: app/smtp, key: password}
     DB_PASSWORD: {secretManager: bastide/scene/postgres/app, key: password}
-talos: {patches: {all: [patch.yaml]}, version: v1.13.5, extensions: [siderolabs/gvisor], snapshot: talos-v1.13.5-scene}
+talos: {diskEncryption: false, patches: {all: [patch.yaml]}, version: v1.13.5, extensions: [siderolabs/gvisor], snapshot: talos-v1.13.5-scene}
 kubernetes: {version: 1.36.3}
 network: {cidr: 172.16.0.0/22}
+maintenance: {inCluster: false, snapshots: false, defragment: false}
 admin:
   cidrs: [198.51.100.7/32]
   sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIU4iuVzrmvsScxT00jocBpiiEcqjE+8doGxCaJd4rbI admin@example.org]
@@ -24,4 +25,4 @@ addons:
 services:
   postgres: {type: DB-DEV-S, databases: [app], users: [{name: app}]}
   secrets: [{name: app/smtp, type: basic_credentials}]
-backup: {etcd: {every: 24h}}
+backup: {holdAddOns: false, postgres: false, etcd: {every: 24h}}

@@ -4,9 +4,12 @@ kind: Estate
 name: wide
 scaleway: {project: 11111111-1111-4111-8111-111111111111, region: fr-par, zones: [fr-par-1]}
 secrets: {recipients: [age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8]}
-talos: {version: v1.14.1, snapshot: my-talos}
+talos: {diskEncryption: false, version: v1.14.1, snapshot: my-talos}
 kubernetes: {version: 1.36.3}
 network: {cidr: 172.16.0.0/22, edgeAddress: reserved}
+backup: {enabled: false}
+maintenance: {inCluster: false, snapshots: false, defragment: false}
+store: {policy: false}
 admin:
   cidrs: [198.51.100.7/32, 203.0.113.0/24]
   sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIU4iuVzrmvsScxT00jocBpiiEcqjE+8doGxCaJd4rbI admin@example.org]
