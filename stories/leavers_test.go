@@ -40,6 +40,7 @@ type leavers struct {
 
 func leaversStayOut(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	l := &leavers{T: t, p: p, estate: e, env: p.Stage.Env}
+	l.edit(l.env, `\z`, "\nacknowledged: [people.sshKey=otto, people.sshKey=sam]")
 	l.edit(l.env, `\z`, "\npeople:\n"+l.person("ines", "admin")+l.person("otto", "operator")+l.person("sam", "operator"))
 	l.says(0, `(?s)grants: .*admin rights to ines.*the role operator to otto`, "up", l.env, "--yes")
 	old := l.copyOf(l.env)
@@ -133,7 +134,7 @@ func (l *leavers) playOldCheckouts(old string) {
 				l.copyFile(old, checkout, name)
 			}
 			if state == "edited" {
-				l.edit(checkout, `\z`, "acknowledged: [controlPlane.count]\n")
+				l.edit(checkout, `acknowledged: \[`, "acknowledged: [controlPlane.count, ")
 			}
 			if command == "secrets new ENV" {
 				succeeds(l.T, os.Remove(filepath.Join(checkout, vault.FileName)))

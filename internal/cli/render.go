@@ -167,6 +167,9 @@ func (a *app) validateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if err := operation.RefuseOpenLogins(e); err != nil {
+				return err
+			}
 			suspect, err := render.CheckSecrets(e)
 			suspect = append(suspect, gitignore.Exposed(cmd.Context(), e.Dir)...)
 			for _, p := range suspect {

@@ -101,12 +101,19 @@ var plainEntry = regexp.MustCompile(`^[\w.=/-]+$`)
 // Acknowledgement returns the line for the estate's file that accepts its present warnings. It keeps the entries that
 // the file has.
 func (e *Estate) Acknowledgement() string {
-	entries := slices.Clone(e.Acknowledged)
+	var entries []string
 	for _, w := range e.allWarnings() {
-		for _, entry := range w.entries() {
-			if !slices.Contains(entries, entry) {
-				entries = append(entries, entry)
-			}
+		entries = append(entries, w.entries()...)
+	}
+	return e.AcknowledgementWith(entries...)
+}
+
+// AcknowledgementWith returns the file's line acknowledged with more entries.
+func (e *Estate) AcknowledgementWith(more ...string) string {
+	entries := slices.Clone(e.Acknowledged)
+	for _, entry := range more {
+		if !slices.Contains(entries, entry) {
+			entries = append(entries, entry)
 		}
 	}
 	for i, entry := range entries {

@@ -73,6 +73,20 @@ func (e *Estate) ProjectKeys() []string {
 	return out
 }
 
+// SSHKeyEntry is the entry of acknowledged without which a non-admin's SSH key is not registered.
+func (p Person) SSHKeyEntry() string { return about("people.sshKey", p.Name) }
+
+// UnacknowledgedOwners returns the non-admins who have a public SSH key, and whose SSHKeyEntry the file lacks. An
+// admin's key has none, even if a non-admin shares it.
+func (e *Estate) UnacknowledgedOwners(key string) []Person {
+	if slices.Contains(e.Admin.PublicKeys, key) {
+		return nil
+	}
+	return slices.DeleteFunc(e.Members(), func(p Person) bool {
+		return p.PublicKey != key || slices.Contains(e.Acknowledged, p.SSHKeyEntry())
+	})
+}
+
 // SSHKeyOf returns the sshKey of one person as a list, which is empty if they have none.
 func (e *Estate) SSHKeyOf(name string) []string {
 	for _, p := range e.People {

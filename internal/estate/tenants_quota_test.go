@@ -34,16 +34,6 @@ func hintOfWarning(e *Estate, path string) string {
 	return ""
 }
 
-func TestATenantsWayThroughTheBastionGetsAWarning(t *testing.T) {
-	const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJm"
-	for fields, want := range map[string]bool{"sshKey: " + key: true, "talos: false": false, "role: reader, sshKey: " + key: false} {
-		e := validTenants(t, "namespaces: [{name: acme, people: [ada]}]", "people", ada(fields))
-		if got := hintOfWarning(e, "people[0].sshKey") != ""; got != want {
-			t.Errorf("with %s, the warning is there: %v", fields, got)
-		}
-	}
-}
-
 func TestCPUAsPeopleWriteIt(t *testing.T) {
 	for text, want := range map[string]CPU{"2": 2000, "2.0": 2000, "0.5": 500, ".25": 250, "500m": 500, "500 m": 500, "0.001": 1} {
 		got, ok := ParseCPU(text)
@@ -96,7 +86,7 @@ func TestAQuotaHasRoomForKata(t *testing.T) {
 // Each warning has a line that ends it.
 func TestWarningsAboutTenants(t *testing.T) {
 	const listed = "namespaces: [{name: acme}]"
-	for path, before := range map[string]string{"tenants.quota": listed, "tenants.drainTimeout": listed, "tenants.namespaces": "quota: {}"} {
+	for path, before := range map[string]string{"tenants.quota": listed, "tenants.namespaces": "quota: {}"} {
 		parts := strings.Split(hintOfWarning(validTenants(t, before), path), "`")
 		if len(parts) != 3 {
 			t.Fatalf("%s: the hint is %q", path, parts)
@@ -112,8 +102,6 @@ func TestWarningsAboutTenants(t *testing.T) {
 	}{
 		{listed, "tenants.pools", "`count: 1` in the pool box", []string{"pools[1].count", "0"}},
 		{listed, "tenants.pools", "", []string{"pools[1].count", "0", "pools[1].maxCount", "2"}},
-		{listed + ", quota: {}", "tenants.quota.objectSize", "`objectSize: 128KiB`", nil},
-		{listed + ", quota: {objectSize: 128KiB}", "tenants.quota.objectSize", "", nil},
 		{"quota: {storage: {a: 1GB}}, namespaces: [{name: a, quota: {storage: null}}]", "tenants.namespaces[0].quota.storage", "{a: 0GB}", nil},
 		{"quota: {storage: {a: 1GB}}, namespaces: [{name: a, quota: {}}]", "tenants.namespaces[0].quota.storage", "", nil},
 		{"quota: {cpu: 2000}, defaultLimits: {cpu: 250}", "tenants.defaultLimits.cpu", "250m", nil},

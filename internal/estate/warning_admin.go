@@ -2,7 +2,6 @@ package estate
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -70,7 +69,9 @@ func (e *Estate) peopleWarnings(warn func(path, what, why, hint string)) {
 		}
 		path := indexed("people", i)
 		if p.SSHKey != "" && !e.Public() {
-			e.bastionWarning(about(path+".sshKey", p.Name), p, warn)
+			warn(about(path+".sshKey", p.Name), "lets "+p.Name+" reach nodes that have no configuration yet",
+				configuresFirst,
+				"remove the line unless you trust "+p.Name+" like an admin; with "+publicAPIPath+", kubectl works without it")
 		}
 		if !p.ReadsTalos() {
 			withoutTalos = append(withoutTalos, p.Name)
@@ -86,31 +87,6 @@ func (e *Estate) peopleWarnings(warn func(path, what, why, hint string)) {
 			"an address in admin.cidrs also reaches new nodes, and "+configuresFirst,
 			"move the addresses of people who are no admins from admin.cidrs to "+kubernetesRanges)
 	}
-}
-
-// bastionWarning warns of a person's way through the bastion, if they work for a tenant, or if no admin chooses the
-// moment at which a node is created.
-func (e *Estate) bastionWarning(path string, p Person, warn func(path, what, why, hint string)) {
-	const why = "the bastion also leads to new nodes, and " + configuresFirst
-	hint := "remove the line unless you trust " + p.Name + " that far; with " + publicAPIPath +
-		", kubectl works without it"
-	if p.Role == "" && e.worksForTenant(p.Name) {
-		warn(path, "lets "+p.Name+", who works for a tenant, into the whole private network", why, hint)
-	} else if fields := e.unattendedCreators(); len(fields) > 0 {
-		warn(path, "lets "+p.Name+" reach nodes that are created unattended", why,
-			hint+"; or remove "+strings.Join(fields, " and "))
-	}
-}
-
-// unattendedCreators are the fields that let bastide create a node while nobody watches.
-func (e *Estate) unattendedCreators() (fields []string) {
-	if slices.ContainsFunc(e.Pools, Pool.Autoscaled) {
-		fields = append(fields, "pools[].maxCount")
-	}
-	if r := e.Maintenance.Repair; r != nil && r.Replace() > 0 {
-		fields = append(fields, "maintenance.repair.replaceAfter")
-	}
-	return fields
 }
 
 // adminAccessWarnings warns of admins of a private estate who have no key for the bastion. It cannot tell whose the

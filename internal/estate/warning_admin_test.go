@@ -6,19 +6,16 @@ import (
 	"testing"
 )
 
-func TestWhoReachesUnattendedNodesGetsAWarning(t *testing.T) {
+func TestEachNonAdminsSSHKeyGetsAWarning(t *testing.T) {
 	people := listOfPeople(t, "name: ci, role: reader, sshKey: ci.pub", "name: ada, role: admin, sshKey: ada.pub", "name: bob, role: reader")
-	for _, c := range []struct{ at, value, remove string }{
-		{"pools", "[{name: web, count: 1, maxCount: 2, type: PLAY2-NANO}]", "maxCount"},
-		{"pools", "[{name: web, count: 1, type: PLAY2-NANO}]", ""},
-		{"maintenance.repair", "{replaceAfter: 1h}", "replaceAfter"},
-		{"maintenance.repair", "{rebootAfter: 1h}", ""},
-	} {
-		e := exampleWith(t, "minimal", "people", people, c.at, c.value)
-		hint := hintOfWarning(e, "people[0].sshKey")
-		if (hint == "") != (c.remove == "") || !strings.HasSuffix(hint, c.remove) || strings.Count(e.Warnings().Error(), ".sshKey") > 1 {
-			t.Errorf("%s: %v", c.value, e.Warnings())
-		}
+	e := exampleWith(t, "minimal", "people", people)
+	if got := e.Warnings().Error(); strings.Count(got, ".sshKey") != 1 || !strings.Contains(e.Acknowledgement(), "people.sshKey=ci") {
+		t.Errorf("want one warning, about ci: %s", got)
+	}
+
+	e.Acknowledged = []string{e.People[0].SSHKeyEntry()}
+	if hint := hintOfWarning(e, "people[0].sshKey"); hint != "" {
+		t.Errorf("the entry that up demands leaves the warning: %s", hint)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"go.yaml.in/yaml/v4"
@@ -40,7 +41,21 @@ func (f *Folder) BuildTwin(before, after *estate.Estate) (*Twin, error) {
 	}
 	return t, errors.Join(writeFile(filepath.Join(f.Dir, twinMarker), nil), second.replaceKeys(after),
 		second.dropExclude(after), second.dropVPC(after), first.writeState(before), second.writeState(after),
+		first.acknowledgeGrantedKeys(before, before), second.acknowledgeGrantedKeys(after, before),
 		source.Copy(after, first.Env), source.Copy(before, first.Env)) // git seldom has the archives of charts
+}
+
+// acknowledgeGrantedKeys lets the twin register the SSH keys of the applied file, which are new only in its own region.
+func (s *Stage) acknowledgeGrantedKeys(e, applied *estate.Estate) error {
+	return s.edit(func(root *yaml.Node) {
+		for _, p := range e.Members() {
+			granted := slices.Contains(applied.SSHKeyOf(p.Name), p.SSHKey)
+			if granted && !slices.Contains(e.Acknowledged, p.SSHKeyEntry()) {
+				list := value(root, "acknowledged", yaml.SequenceNode)
+				list.Content = append(list.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: p.SSHKeyEntry()})
+			}
+		}
+	})
 }
 
 // writeState writes the fields that a twin may have changed in an estate.

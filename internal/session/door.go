@@ -193,8 +193,9 @@ const OwnKey = "set " + door.IdentityVariable +
 // registersKey reports whether an SSH key of the file is still to be registered.
 func (s *Survey) registersKey() bool {
 	return slices.ContainsFunc(s.Graph.Steps, func(step blueprint.Step) bool {
+		key, isKey := step.Spec.(blueprint.SSHKey)
 		_, there := s.Now().Get(step.ID)
-		return step.Kind == blueprint.KindSSHKey && !there
+		return isKey && !there && len(s.Estate.UnacknowledgedOwners(key.PublicKey)) == 0
 	})
 }
 

@@ -18,6 +18,7 @@
 package up
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -151,7 +152,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 
 	u.lost = lost
 
-	if err := v.MissingSecrets(); err != nil && !u.revocation.due() {
+	if err := cmp.Or(v.RefuseGrants(), v.MissingSecrets()); err != nil && !u.revocation.due() {
 		return nil, err
 	}
 

@@ -1,0 +1,93 @@
+package operation
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+)
+
+// Two grants need more than a valid file: a non-admin's new SSH key, and database logins in a file with tenants. plan
+// and up refuse them. Other commands leave them out and continue, so that no repair depends on a change of the file.
+
+// RefuseOpenLogins refuses a file with which a tenant's database login could open more than the file names.
+func RefuseOpenLogins(e *estate.Estate) error {
+	if len(e.OpenLogins()) == 0 {
+		return nil
+	}
+	return outcome.Refuse(e.File+" cannot be applied", "", "").Because(e.OpenLogins())
+}
+
+// RefuseGrants is the refusal of plan and up.
+func (v *Survey) RefuseGrants() error {
+	var names, entries []string
+	for _, a := range v.Planned.Actions {
+		for _, p := range v.ownersOfNewKey(a.Step) {
+			names = append(names, p.Name)
+			entries = append(entries, p.SSHKeyEntry())
+		}
+	}
+	if len(names) == 0 {
+		return RefuseOpenLogins(v.Estate)
+	}
+
+	slices.Sort(names)
+	slices.Sort(entries)
+	return errors.Join(RefuseOpenLogins(v.Estate), outcome.Refuse(
+		"an sshKey would let "+strings.Join(names, ", ")+" reach nodes that have no configuration yet",
+		"whoever configures one first can be sent the cluster's keys",
+		"remove the sshKey, and give access to kubectl with kubernetes.publicApi; if you trust them like an admin, "+
+			"write `"+v.Estate.AcknowledgementWith(entries...)+"` in the file"))
+}
+
+// ownersOfNewKey returns whose acknowledgement is missing, if the step is an SSH key that is not granted yet.
+func (v *Survey) ownersOfNewKey(step blueprint.Step) []estate.Person {
+	want, isKey := step.Spec.(blueprint.SSHKey)
+	if !isKey {
+		return nil
+	}
+
+	seen, registered := v.Live.Steps[step.ID]
+	if have, _ := seen.Spec.(blueprint.SSHKey); registered && !have.Disabled {
+		return nil
+	}
+	return v.Estate.UnacknowledgedOwners(want.PublicKey)
+}
+
+// withholdGrants takes what RefuseGrants refuses out of the plan, and says so.
+func (v *Survey) withholdGrants() {
+	// A restore may have to create the database's users again, or the applications would not work.
+	restores := v.Request.Recovery != nil || v.Request.Purpose == session.ForRestore
+
+	for i, a := range v.Planned.Actions {
+		var what string
+		switch owners := v.ownersOfNewKey(a.Step); {
+		case a.Op != plan.Create && a.Op != plan.Update:
+			continue
+		case len(owners) > 0:
+			what = "the SSH key of " + owners[0].Name + " is not registered"
+		case isLogin(a.Step) && !restores && len(v.Estate.OpenLogins()) > 0:
+			what = "the database's users and their Secrets are left as they are"
+		default:
+			continue
+		}
+
+		v.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Keep, Disruption: plan.None}
+		line := advice.Sayf("%s; `%s` says what the file lacks", what, advice.Bastide("plan", advice.Env)).Text
+		if !slices.Contains(v.Live.Pending, line) {
+			v.Live.Pending = append(slices.Clip(v.Live.Pending), line)
+			v.Planned.Pending = append(slices.Clip(v.Planned.Pending), line)
+		}
+	}
+}
+
+// isLogin is true for all users and their Secrets, because a new password must reach both or neither.
+func isLogin(step blueprint.Step) bool {
+	return step.Kind == blueprint.KindPostgresUser || (step.Kind == blueprint.KindAddOn && step.Name == estate.LoginsName)
+}
