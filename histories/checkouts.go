@@ -162,7 +162,7 @@ func (c *checkouts) file(w *workingCopy) (ledger.File, error) {
 	if err == nil {
 		err = yaml.Unmarshal(text, &f)
 	}
-	keep, _ := time.ParseDuration(f.Addons.Storage.KeepDeleted) // 0 without the field
+	keep, _ := time.ParseDuration(f.Addons.Storage.KeepDeleted) // 0 for never
 	return ledger.File{Points: f.Backup.Points.parse(), Copies: f.Backup.Copies.parse(), WithoutDumps: !f.Backup.Postgres,
 		Databases: f.Services.Postgres.Databases, Replica: f.Store.Replica.Bucket, Stale: w != c.current(),
 		KeepDeleted: keep}, err

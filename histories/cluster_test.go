@@ -84,7 +84,7 @@ func openRegion(t *testing.T, patch string) (*onCluster, *Player) {
 }
 
 // noCalendar is a patch without the restore points that count the days of the calendar.
-const noCalendar = "backup: {points: {daily: null, weekly: null}}"
+const noCalendar = "backup: {points: {daily: 0, weekly: 0}}"
 
 func startCluster(t *testing.T, patch string) *Player {
 	w, p := openRegion(t, patch)

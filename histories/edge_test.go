@@ -11,7 +11,7 @@ import (
 
 // oneNode is a patch for the smallest estate that can serve a host.
 const oneNode = `{controlPlane: {workloads: true, type: PLAY2-MICRO}, pools: null, services: null,
-  addons: {cloudController: {enabled: true}}, backup: {postgres: null, points: {daily: null, weekly: null}}}`
+  addons: {cloudController: {enabled: true}}, backup: {postgres: null, points: {daily: 0, weekly: 0}}}`
 
 // Scaleway is not rolled back with etcd, so a point from before the first host meets a newer load balancer.
 func TestAHostIsServedAfterTheAdvice(t *testing.T) {

@@ -19,7 +19,7 @@ const smallestFile = `apiVersion: bastide/v1
 kind: Estate
 name: staging
 scaleway: {project: 11111111-1111-4111-8111-111111111111, region: fr-par, zones: [fr-par-1]}
-talos: {version: v1.13.5, snapshot: talos}
+talos: {version: v1.13.5, snapshot: talos, diskEncryption: false}
 kubernetes: {version: 1.35.12}
 network: {cidr: 172.16.0.0/22}
 admin:
@@ -27,7 +27,9 @@ admin:
   sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIU4iuVzrmvsScxT00jocBpiiEcqjE+8doGxCaJd4rbI]
 controlPlane: {count: 1, type: PLAY2-NANO}
 pools: [{name: web, count: 1, type: PLAY2-MICRO}]
-addons: {defaults: false}
+addons: {defaults: false, storage: {keepDeleted: never}}
+backup: {enabled: false, postgres: false, holdAddOns: false, points: {daily: 0, weekly: 0}}
+maintenance: {inCluster: false, snapshots: false, defragment: false}
 store: {bucket: staging-own}
 secrets: {recipients: [age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8]}
 `
@@ -35,7 +37,7 @@ secrets: {recipients: [age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q7
 // These are patches of the file.
 const (
 	Database = "services: {postgres: {type: DB-DEV-S, databases: [app], users: [{name: app}]}}"
-	Backups  = "{addons: {storage: {enabled: true}}, backup: {volumes: true}}"
+	Backups  = "{addons: {storage: {enabled: true}}, backup: {enabled: true, volumes: true}}"
 )
 
 // Write writes a file into the environment, and returns its path.
@@ -76,6 +78,7 @@ func (w *World) OnlyPerson(name, role string) string {
 
 	line := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))
 	w.Patch(fmt.Sprintf("people: [{name: %s, role: %s, ageKey: %s, sshKey: %s}]", name, role, identity.Recipient(), line))
+	w.Patch("acknowledged: [people.sshKey=" + name + "]")
 	return w.Write(name+".identity", identity.String())
 }
 

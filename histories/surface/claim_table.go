@@ -15,7 +15,7 @@ var ClusterChanges = []Change{
 	{Name: "replace", Commands: []string{"node replace ENV staging-web-2 --yes"}},
 	{Name: "rollout", Patch: "addons: {manifests: [{name: claims, files: [claims-2.yaml]}]}"},
 	{Name: "add-on-leaves", Patch: "addons: {manifests: null}", Revert: true},
-	{Name: "driver-leaves", Patch: "{addons: {storage: {enabled: false}}, backup: null}", Revert: true},
+	{Name: "driver-leaves", Patch: "{addons: {storage: {enabled: false}}, backup: {enabled: false}}", Revert: true},
 	{Name: "fewer-workers", Patch: "pools: [{name: web, count: 1, type: PLAY2-MICRO}]", Revert: true},
 	{Name: "pool-leaves", Patch: "pools: [{name: other, count: 1, type: PLAY2-MICRO}]", Revert: true},
 	{Name: "taint", Revert: true, Patch: "pools: [{name: other, count: 1, type: PLAY2-MICRO}, " +

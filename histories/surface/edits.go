@@ -8,7 +8,7 @@ package surface
 var Edits = map[string][]string{
 	"points": {
 		"backup: {points: {every: 24h, keep: 4, daily: 6, weekly: 4, check: 48h}}",
-		"backup: {points: {every: 24h, keep: 1, daily: null, weekly: null}}",
+		"backup: {points: {every: 24h, keep: 1, daily: 0, weekly: 0}}",
 		"backup: {points: {every: 12h, keep: 5, daily: 1, weekly: 3}}",
 	},
 	"copies": {
@@ -34,7 +34,7 @@ var Edits = map[string][]string{
 	},
 	"keep-deleted": {
 		"addons: {storage: {keepDeleted: 168h}}",
-		"addons: {storage: {keepDeleted: null}}",
+		"addons: {storage: {keepDeleted: never}}",
 		"addons: {storage: {keepDeleted: 48h}}",
 	},
 	"base":      {"{extends: base.yaml, kubernetes: null, controlPlane: null, pools: null}"},

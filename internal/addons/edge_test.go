@@ -43,8 +43,9 @@ func TestObjectsOfTheEdge(t *testing.T) {
 		privateEdge: {"kind: Deployment", "!PodDisruptionBudget", "ip-ids: the-address", "loadbalancer-zone: fr-par-2", "proxy-protocol-v2",
 			"trustedips=172.16.0.0/22", "enforce: restricted", "kind: Namespace\nmetadata:\n  name: web\n",
 			"!hostNetwork", "!nodeSelector", "!effect: NoSchedule",
-			"tolerationSeconds: 30", "!minDomains", "maxUnavailable: 0", "!retry", "!dialtimeout"},
-		privateEdge + "  traefik: {retry: true}\n": {"https.http.middlewares=bastide-retry@file\n", "attempts: 12", "dialtimeout=500ms"},
+			"tolerationSeconds: 30", "!minDomains", "maxUnavailable: 0", "bastide-retry"},
+		privateEdge + "  traefik: {retry: false}\n": {"!retry", "!dialtimeout"},
+		privateEdge + "  traefik: {retry: true}\n":  {"https.http.middlewares=bastide-retry@file\n", "attempts: 12", "dialtimeout=500ms"},
 		privateEdge + "  traefik: {retry: true, args: ['--entryPoints.https.http.middlewares=a@b', " +
 			"'--serversTransport.forwardingTimeouts.dialTimeout=3s']}\n": {"middlewares=a@b,bastide-retry@file", "!middlewares=a@b\n",
 			"dialTimeout=3s", "!500ms"},

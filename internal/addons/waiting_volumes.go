@@ -56,7 +56,7 @@ func planEndOfWaiting(ctx context.Context, api *kube.Client, step *plan.Observed
 		return nil
 	}
 
-	step.Detail = append(step.Detail, "without addons.storage.keepDeleted, a deleted claim loses its volume at once")
+	step.Detail = append(step.Detail, "with addons.storage.keepDeleted: never, a deleted claim loses its volume at once")
 	volumes, _, err := reclaim.List(ctx, api)
 	for _, w := range reclaim.WaitingIn(volumes) {
 		fate := " stays until you delete it"

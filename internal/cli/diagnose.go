@@ -32,7 +32,7 @@ are not in the file, have lost their tags, or cost money while unused, and setti
 can cause trouble later. It prints a fix for each finding, but repairs nothing itself.
 
 doctor reads the estate's region at Scaleway and, if it can reach Kubernetes, the
-Services and nodes. If the file has a backup section or a replica, doctor also reads the
+Services and nodes. With backups or a replica, doctor also reads the
 copies of the secrets bundle.
 
 Exit codes: 0 if everything is fine, 1 if doctor found something, 4 if it could not read

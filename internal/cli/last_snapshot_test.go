@@ -18,7 +18,7 @@ func TestDestroyKeepsAStoppedClusterUntilItIsSaved(t *testing.T) {
 	estatetest.Run(t, func(w *estatetest.World) {
 		l := newLive(w)
 		l.stopServers()
-		l.want(outcome.Refused, "start the control plane with `bastide up", "destroy", l.env, "--yes")
+		l.want(outcome.Refused, "or with `bastide up", "destroy", l.env, "--yes")
 		if left := l.servers(); len(left) != 2 {
 			t.Fatalf("these servers are left: %v", left)
 		}

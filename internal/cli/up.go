@@ -29,8 +29,8 @@ func (a *app) upCommand() *cobra.Command {
 confirmation before it changes anything. Afterwards, it checks the running nodes. You
 can interrupt or kill up at any time: run it again, and it continues.
 
-If the file has a backup section or a replica, up first copies the encrypted secrets
-bundle to the estate's bucket and to the replica.`,
+With backups or a replica, up first copies the encrypted secrets bundle to the
+estate's bucket and to the replica.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide up envs/staging
   bastide up envs/staging --yes

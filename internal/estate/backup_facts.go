@@ -17,7 +17,7 @@ func (e *Estate) BackupFacts() (facts []BackupFact) {
 
 	if e.Services.Postgres.Encrypted {
 		facts = append(facts, BackupFact{about("services.postgres.encrypted", "dumps"),
-			"your database is encrypted, but its backups in restore points are not. " +
+			"your database's backups in restore points are not encrypted, even if its volume is. " +
 				"Scaleway stores database dumps unencrypted, possibly in another region"})
 	}
 	if e.CopiesPoints() {

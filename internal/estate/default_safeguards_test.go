@@ -179,18 +179,7 @@ func TestAPatchWithTheSameSubjectDecidesForItsPool(t *testing.T) {
 		"{apiVersion: v1alpha1, kind: VolumeConfig, name: STATE, encryption: " + keys + "}": {false, true, true},
 		"{apiVersion: v1alpha1, kind: SecurityProfileConfig, workloadIsolation: false}":     {true, false, true},
 	} {
-		dir := t.TempDir()
-		text := mutate(t, []byte(shortest+"pools: [{name: web, count: 1, type: PLAY2-MICRO}]\n"), "talos.patches.workers", "[p.yaml]")
-		for name, content := range map[string][]byte{FileName: text, "p.yaml": []byte(patch)} {
-			if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		e, err := Load(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-
+		e := loadedWithPatch(t, "pools: [{name: web, count: 1, type: PLAY2-MICRO}]\n", "workers", patch)
 		worker := e.Nodes()[3]
 		if got := e.OmittedFor(worker); got != want || e.Encrypts(worker) != want.Encryption || e.Isolates(worker) != want.Isolation {
 			t.Errorf("%s leaves %+v to the worker, want %+v", patch, got, want)
@@ -199,4 +188,40 @@ func TestAPatchWithTheSameSubjectDecidesForItsPool(t *testing.T) {
 			t.Errorf("%s leaves only %+v to the control plane", patch, got)
 		}
 	}
+}
+
+func TestADefaultAddOnDoesNotWidenAPatchsAccessToTheTalosAPI(t *testing.T) {
+	t.Parallel()
+	for _, patch := range []string{
+		"machine: {features: {kubernetesTalosAPIAccess: {allowedRoles: [os:reader], allowedKubernetesNamespaces: [mon]}}}",
+		"{apiVersion: v1alpha1, kind: KubeTalosAPIAccessConfig, allowedRoles: [os:reader], allowedKubernetesNamespaces: [mon]}",
+	} {
+		e := loadedWithPatch(t, "", "controlPlane", patch)
+		if e.Backup != nil || e.Maintenance.InCluster || len(e.Unmet()) != 2 {
+			t.Errorf("%s has the add-ons %v, and leaves unmet: %v", patch, e.Profiles(), e.Unmet())
+		}
+
+		e = loadedWithPatch(t, "backup: {enabled: true}\nmaintenance: {inCluster: true}\n", "controlPlane", patch)
+		if e.Backup == nil || !e.Maintenance.InCluster || len(e.Unmet()) > 0 {
+			t.Errorf("%s, accepted, has the add-ons %v, and leaves unmet: %v", patch, e.Profiles(), e.Unmet())
+		}
+	}
+}
+
+// loadedWithPatch loads the shortest file with more sections, and with one patch for some of its nodes.
+func loadedWithPatch(t *testing.T, sections, nodes, patch string) *Estate {
+	t.Helper()
+	dir := t.TempDir()
+	text := mutate(t, []byte(shortest+sections), "talos.patches."+nodes, "[p.yaml]")
+	for name, content := range map[string][]byte{FileName: text, "p.yaml": []byte(patch)} {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	e, err := Load(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return e
 }

@@ -34,8 +34,9 @@ func TestEachListOfExtensionsHasOneDisk(t *testing.T) {
 
 func TestFirstBootFirewallFollowsTheGateway(t *testing.T) {
 	e := withPools()
+	e.Talos.FirstBootFirewall = new(false)
 	open := e.Disks()[0]
-	e.Talos.FirstBootFirewall = new(true)
+	e.Talos.FirstBootFirewall = nil
 	for want, door := range map[string]netip.Addr{"172.16.0.2/32": {}, "172.16.1.9/32": netip.MustParseAddr("172.16.1.9")} {
 		disk := e.With(Roster{Door: door}).Disks()[0]
 		if !strings.Contains(disk.FirstConfig, want) || disk.SchematicID() == open.SchematicID() {

@@ -12,15 +12,15 @@ func TestWhatIsOpenToEverybody(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ at, value, refused, warned string }{
-		{"edge", "{onControlPlane: true}", "", "talos.version backup pools"},
+		{"edge", "{onControlPlane: true}", "", "talos.version pools maintenance.alerts.heartbeat"},
 		{"edge", "{pools: [web]}", "edge.pools[0]", ""},
 		{"edge", "{pools: [web, web]}", "edge.pools[0] edge.pools[1]", ""},
-		{"admin.talosApi", "onDemand", "", "talos.version backup pools"},
+		{"admin.talosApi", "onDemand", "", "talos.version pools maintenance.alerts.heartbeat"},
 		{"admin.talosApi", "never", "admin.talosApi", ""},
-		{"pools", "[{name: edge, count: 1, type: EM-A116X-SSD}]", "", "talos.version backup"},
-		{"pools", "[{name: edge, count: 1, type: EM-FOO}]", "", "talos.version backup pools[0].type"}, // Scaleway may have it
+		{"pools", "[{name: edge, count: 1, type: EM-A116X-SSD}]", "", "talos.version maintenance.alerts.heartbeat"},
+		{"pools", "[{name: edge, count: 1, type: EM-FOO}]", "", "talos.version maintenance.alerts.heartbeat pools[0].type"}, // Scaleway may have it
 		{"admin.cidrs", "[0.0.0.0/0]", "admin.cidrs[0]", ""},
-		{"admin.openToTheWorld", "true", "", "talos.version backup pools admin.openToTheWorld"}, // no range needs it
+		{"admin.openToTheWorld", "true", "", "talos.version pools admin.openToTheWorld maintenance.alerts.heartbeat"}, // no range needs it
 	} {
 		changed := mutate(t, text, c.at, c.value)
 		if got := strings.Join(refusedPaths(t, changed), " "); got != c.refused {
@@ -34,7 +34,7 @@ func TestWhatIsOpenToEverybody(t *testing.T) {
 	if refused := refusedPaths(t, open); len(refused) > 0 {
 		t.Errorf("openToTheWorld: refused %v", refused)
 	}
-	if all := warns(t, open, "talos.version backup pools admin.openToTheWorld"); !strings.Contains(all, "0.0.0.0/1 and 128.0.0.0/1") {
+	if all := warns(t, open, "talos.version pools admin.openToTheWorld maintenance.alerts.heartbeat"); !strings.Contains(all, "0.0.0.0/1 and 128.0.0.0/1") {
 		t.Errorf("the warning does not name the ranges: %s", all)
 	}
 }

@@ -82,6 +82,7 @@ func (s *source) checkFiles(e *Estate) {
 			e.addFileValues(f.builtIn, s.readValues(f, data))
 		}
 	}
+	s.keepAPIAccessNarrow(e)
 	checkKustomizations(s, e)
 	s.checkAuditAuthority(e)
 	e.Admin.PublicKeys = nil

@@ -71,6 +71,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			t.Fatalf("refused when written again: %v\n%s", err, rewritten)
 		}
+		e.unmet, again.unmet = nil, nil // they have line numbers
 		if !reflect.DeepEqual(e, again) {
 			t.Fatalf("another estate when written again:\n%+v\n%+v", e, again)
 		}

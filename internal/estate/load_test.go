@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -209,14 +210,14 @@ func TestWarnings(t *testing.T) {
 	for _, w := range e.Warnings() {
 		paths = append(paths, w.Path)
 	}
-	const want = "talos.version backup controlPlane.count controlPlane.type pools"
+	const want = "talos.version controlPlane.count controlPlane.type pools maintenance.alerts.heartbeat"
 	if got := strings.Join(paths, " "); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if e, err = Load(example); err != nil {
 		t.Fatal(err)
 	}
-	if ws := e.Warnings(); len(ws) > 0 {
+	if ws := slices.DeleteFunc(e.Warnings(), e.ConcernsOnlyReal); len(ws) > 0 {
 		t.Errorf("the shipped example warns: %v", ws)
 	}
 }

@@ -18,8 +18,8 @@ type Omitted struct{ Encryption, Isolation, PrivateRoute bool }
 // OmittedFor returns the settings that the file leaves to a node.
 func (e *Estate) OmittedFor(n Node) Omitted {
 	return Omitted{
-		Encryption:   e.Talos.DiskEncryption == nil && !e.patchesPool(n.Pool, e.encryptingPatches),
-		Isolation:    e.Talos.WorkloadIsolation == nil && !e.patchesPool(n.Pool, e.isolatingPatches),
+		Encryption:   e.Talos.DiskEncryption == nil && !e.patchesPool(n.Pool, e.patched.encryption),
+		Isolation:    e.Talos.WorkloadIsolation == nil && !e.patchesPool(n.Pool, e.patched.isolation),
 		PrivateRoute: e.Network.PreferPrivateRoute == nil && n.Metal == nil && !e.Public(),
 	}
 }
@@ -45,24 +45,38 @@ func (e *Estate) PrefersPrivateRoute() bool {
 
 func isOff(setting *bool) bool { return setting != nil && !*setting }
 
-// notePatch records whether a patch has its own disk encryption or isolation. The renderer reports its mistakes.
+// patchSubjects lists the patches that have the subject of a default, or data.
+type patchSubjects struct{ encryption, isolation, apiAccess, userVolumes []string }
+
+// notePatch records whether a patch has one of these subjects. The renderer reports its mistakes.
 func (e *Estate) notePatch(file string, data []byte) {
 	docs, _ := input.Documents(data)
 	for _, doc := range docs {
-		var kind string
-		if n := valueAt(doc, "kind"); n != nil {
-			kind = n.Value
-		}
+		root := doc.Content[0]
+		has := func(keys ...string) bool { return valueAt(root, keys...) != nil }
+		isKind := func(kind string) bool { return has("kind") && valueAt(root, "kind").Value == kind }
 
-		if kind == "SecurityProfileConfig" {
-			e.isolatingPatches = append(e.isolatingPatches, file)
+		ofSystem := isKind("VolumeConfig") && (nameOf(root) == "STATE" || nameOf(root) == "EPHEMERAL")
+		if (ofSystem && has("encryption")) || has("machine", "systemDiskEncryption") {
+			e.patched.encryption = append(e.patched.encryption, file)
 		}
-		name := nameOf(doc)
-		ofSystem := kind == "VolumeConfig" && (name == "STATE" || name == "EPHEMERAL")
-		if (ofSystem && valueAt(doc, "encryption") != nil) || valueAt(doc, "machine", "systemDiskEncryption") != nil {
-			e.encryptingPatches = append(e.encryptingPatches, file)
+		if isKind("UserVolumeConfig") {
+			e.patched.userVolumes = append(e.patched.userVolumes, file)
+		}
+		if isKind("SecurityProfileConfig") {
+			e.patched.isolation = append(e.patched.isolation, file)
+		}
+		if isKind("KubeTalosAPIAccessConfig") || has("machine", "features", "kubernetesTalosAPIAccess") {
+			e.patched.apiAccess = append(e.patched.apiAccess, file)
 		}
 	}
+}
+
+// GivesUserVolumes reports whether the nodes of a pool get local volumes, or user volumes from a patch.
+func (e *Estate) GivesUserVolumes(pool string) bool {
+	return e.patchesPool(pool, e.patched.userVolumes) || slices.ContainsFunc(e.Pools, func(p Pool) bool {
+		return p.Name == pool && p.Metal != nil && len(p.Metal.Volumes) > 0
+	})
 }
 
 // patchesPool reports whether one of some patches applies to a node of a pool.

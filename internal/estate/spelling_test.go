@@ -87,7 +87,7 @@ func TestAmbiguousValuesNameTheCause(t *testing.T) {
 		{"maintenance.window.start", "'03:00:30'", "it has hours and minutes"},
 		{"maintenance.window.days", "mon-mon", "mon-mon"},
 		{"tenants", "{pools: [system], quota: {storage: 5Gi}}", "{scw-bssd: 5Gi}"},
-		{"backup", "null", "write backup: {} for snapshots"},
+		{"backup", "null", "write backup: {enabled: false}"},
 		{"pools", "null", "write pools: [] if you want none"},
 		{"pools", "{web: {count: 1}}", "it has to be a list"},
 		{"pools[0].ephemeral", "null", "write ephemeral: {}"},

@@ -73,7 +73,7 @@ type Estate struct {
 
 	unmet map[string]Problems // see Unmet
 
-	encryptingPatches, isolatingPatches []string // see notePatch
+	patched patchSubjects
 }
 
 // Scaleway says where the estate is built. These values always win over the

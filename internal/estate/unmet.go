@@ -27,7 +27,7 @@ var optOuts = map[string]string{
 	MaintainName: "write `inCluster: false` under maintenance, and run `bastide maintain` elsewhere",
 }
 
-// deferProblems runs the checks of an add-on that the file gets by default, and moves their problems to Unmet.
+// deferProblems runs checks for one of the built-in add-ons, and sets their problems aside, so that the file loads.
 func (s *source) deferProblems(e *Estate, addOn string, check func()) {
 	before := len(s.problems)
 	check()
@@ -35,7 +35,9 @@ func (s *source) deferProblems(e *Estate, addOn string, check func()) {
 		if e.unmet == nil {
 			e.unmet = map[string]Problems{}
 		}
-		p.Hint += "; or " + optOuts[addOn]
+		if optOut := optOuts[addOn]; optOut != "" {
+			p.Hint += "; or " + optOut
+		}
 		e.unmet[addOn] = append(e.unmet[addOn], p)
 	}
 	s.problems = s.problems[:before]
@@ -50,6 +52,31 @@ func (s *source) validateTakenNames(e *Estate) {
 					"an add-on is found by its name", "choose another name")
 			})
 		}
+	}
+}
+
+// keepAPIAccessNarrow leaves a default add-on out if a patch gives pods access to the Talos API. Talos grants each
+// listed role to each listed namespace, so the patch's namespaces would get the add-on's role.
+func (s *source) keepAPIAccessNarrow(e *Estate) {
+	if !e.patchesPool(ControlPlanePool, e.patched.apiAccess) {
+		return
+	}
+
+	leaveOut := func(addOn, role, accept string) {
+		s.deferProblems(e, addOn, func() {
+			const path = "talos.patches"
+			s.refuseAt(s.placeOf(path), path, e.patched.apiAccess[0]+" sets the access of pods to the Talos API",
+				"with the add-on "+addOn+", its namespaces also get the role "+role+", and kube-system gets its roles",
+				"to accept that, write "+accept)
+		})
+	}
+	if e.Backup != nil && !s.writes("backup") {
+		e.Backup = nil
+		leaveOut(BackupName, "os:etcd:backup", "`backup: {enabled: true}`")
+	}
+	if e.Maintenance.InCluster && !s.writes(podField) {
+		e.Maintenance.InCluster = false
+		leaveOut(MaintainName, "os:operator", "`inCluster: true` under maintenance")
 	}
 }
 

@@ -23,10 +23,10 @@ func (s vpcRules) validateVPC(e *Estate) {
 			"remove the line, or use Instances in all pools")
 	case e.Talos.Snapshot != "":
 		s.refuse(path, "does not work with talos.snapshot", "that disk has no firewall for the first boot, so "+unguarded,
-			"remove talos.snapshot, and write firstBootFirewall: true under talos")
+			"remove talos.snapshot")
 	case !e.GuardsFirstBoot():
 		s.refuse(path, "needs talos.firstBootFirewall", "without it, "+unguarded,
-			"write firstBootFirewall: true under talos")
+			"remove talos.firstBootFirewall")
 	case e.Admin.OpenToTheWorld:
 		s.refuse(path, "does not work with admin.openToTheWorld",
 			"every SSH key of the project would lead into the VPC from anywhere",

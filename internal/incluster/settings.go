@@ -97,7 +97,8 @@ func (s Settings) Encode() ([]byte, error) {
 	_, err = w.Write(text)
 	if err = errors.Join(err, w.Close()); err == nil && packed.Len() > largest {
 		err = outcome.Refuse("the patches are too large for maintenance.inCluster",
-			"the pod gets them in a Secret, which holds 1 MiB", "move their inline manifests to files in addons.manifests")
+			"the pod gets them in a Secret, which holds 1 MiB",
+			"move their inline manifests to files in addons.manifests, or write `inCluster: false` under maintenance")
 	}
 	return packed.Bytes(), err
 }

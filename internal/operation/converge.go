@@ -97,6 +97,7 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	}
 
 	c.Last = v
+	v.withholdGrants()
 	v.SkipChecks = c.Skip
 	v.Copies, err = c.Target.Copies(ctx)
 	if err != nil {
@@ -107,10 +108,11 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	return v, nil
 }
 
-// KeepLocalData is for commands other than up that apply the whole file. They have no --delete-data.
-func (v *Survey) KeepLocalData() {
-	v.Planned = v.Planned.KeepingLocalData(
-		advice.Sayf("to lose that data, first run `%s`", advice.Up("--delete-data", blueprint.DataLocal)))
+// KeepingLocalData is for commands other than up that apply the whole file. They have no --delete-data, so they delete
+// local data only on the nodes that the user has named.
+func KeepingLocalData(p plan.Plan, named ...string) plan.Plan {
+	howToDelete := advice.Sayf("to lose that data, first run `%s`", advice.Up("--delete-data", blueprint.DataLocal))
+	return p.KeepingLocalData(howToDelete, named...)
 }
 
 // RefuseExpired refuses to change an estate after its deadline.

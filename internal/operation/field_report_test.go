@@ -66,6 +66,8 @@ network: {cidr: 172.16.0.0/22}
 admin:
   cidrs: [198.51.100.7/32]
   sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIU4iuVzrmvsScxT00jocBpiiEcqjE+8doGxCaJd4rbI]
+backup: {enabled: false}
+maintenance: {inCluster: false}
 controlPlane: {type: PLAY2-NANO}
 `)
 	p.vars = map[string]string{"SCW_ACCESS_KEY": "SCWXXXXXXXXXXXXXXXXX", "SCW_SECRET_KEY": secret, "SCW_API_URL": p.url, "HOME": p.dir,

@@ -24,8 +24,15 @@ func RefuseOpenLogins(e *estate.Estate) error {
 	return outcome.Refuse(e.File+" cannot be applied", "", "").Because(e.OpenLogins())
 }
 
-// RefuseGrants is the refusal of plan and up.
-func (v *Survey) RefuseGrants() error {
+// RefuseToApply is the refusal of plan and up. It also covers what the file lacks for a default.
+func (v *Survey) RefuseToApply() error {
+	if unmet := v.Estate.Unmet(); len(unmet) > 0 {
+		return errors.Join(outcome.Refuse(v.Estate.File+" cannot be applied", "", "").Because(unmet), v.refuseGrants())
+	}
+	return v.refuseGrants()
+}
+
+func (v *Survey) refuseGrants() error {
 	var names, entries []string
 	for _, a := range v.Planned.Actions {
 		for _, p := range v.ownersOfNewKey(a.Step) {
@@ -60,7 +67,7 @@ func (v *Survey) ownersOfNewKey(step blueprint.Step) []estate.Person {
 	return v.Estate.UnacknowledgedOwners(want.PublicKey)
 }
 
-// withholdGrants takes what RefuseGrants refuses out of the plan, and says so.
+// withholdGrants takes what refuseGrants refuses out of the plan, and says so.
 func (v *Survey) withholdGrants() {
 	// A restore may have to create the database's users again, or the applications would not work.
 	restores := v.Request.Recovery != nil || v.Request.Purpose == session.ForRestore

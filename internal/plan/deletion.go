@@ -111,11 +111,12 @@ func (a Action) losesLocalData() bool {
 	return a.Op != Refuse && a.Op != Unknown && slices.ContainsFunc(a.Losses, func(l Loss) bool { return l.Local })
 }
 
-// KeepingLocalData refuses the steps that delete data of the class local. howToDelete ends the advice.
-func (p Plan) KeepingLocalData(howToDelete advice.Advice) Plan {
+// KeepingLocalData refuses the steps that delete data of the class local, except on some nodes. howToDelete ends the
+// advice.
+func (p Plan) KeepingLocalData(howToDelete advice.Advice, except ...string) Plan {
 	p.Actions = slices.Clone(p.Actions)
 	for i, a := range p.Actions {
-		if a.losesLocalData() {
+		if a.losesLocalData() && !slices.Contains(except, a.Step.Node) {
 			a.Op = Refuse
 			a.Disruption = None
 			a.Reason = a.Step.Node + " may have the only copy of data in local PersistentVolumes or user volumes"

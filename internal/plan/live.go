@@ -39,6 +39,9 @@ type Observed struct {
 	Damage string
 	Repair advice.Advice
 
+	// SparesWorkers says that a control plane node differs only in what no new worker would get.
+	SparesWorkers bool
+
 	// Harm has the lines of Detail that say what stops working.
 	Harm []string
 

@@ -26,6 +26,9 @@ func checkLoseData(e *estate.Estate) error {
 	}
 	what := e.Name + " cannot rehearse " + LoseData
 	lines := []string{"backup.volumes: true"}
+	if e.Backup == nil {
+		lines = append(lines, "backup.enabled: true")
+	}
 	if !e.Addons.Storage.On() {
 		lines = append(lines, "addons.storage.enabled: true")
 	}

@@ -124,9 +124,8 @@ func (n *night) prepare(ctx context.Context, p *Play) (err error) {
 // withoutPod switches maintenance.inCluster off, for a disaster that the pod would mend before its acts have seen it.
 func withoutPod(_ context.Context, p *Play) error {
 	return p.Stage.edit(func(root *yaml.Node) {
-		if i := keyIn(root, "maintenance"); i >= 0 && keyIn(root.Content[i+1], "inCluster") >= 0 {
-			*value(root.Content[i+1], "inCluster", yaml.ScalarNode) = yaml.Node{Kind: yaml.ScalarNode, Value: "false"}
-		}
+		maintenance := value(root, "maintenance", yaml.MappingNode)
+		*value(maintenance, "inCluster", yaml.ScalarNode) = yaml.Node{Kind: yaml.ScalarNode, Value: "false"}
 	})
 }
 

@@ -59,6 +59,9 @@ func (o outage) check(name string) error {
 	if e.Store.Replica == nil && (volumes || o.needsRebuild()) {
 		lines = append(lines, "store.replica")
 	}
+	if (volumes || databases) && e.Backup == nil {
+		lines = append(lines, "backup.enabled: true")
+	}
 	if volumes && (e.Backup == nil || !e.Backup.Volumes) {
 		lines = append(lines, "backup.volumes: true")
 	}

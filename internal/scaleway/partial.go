@@ -46,7 +46,7 @@ func (r *partialReading) read(ctx context.Context, p Product, list func(context.
 	switch {
 	case r.result()[p] != nil:
 		return nil
-	case r == nil || !slices.Contains(r.optional, p):
+	case !r.mayFail(p):
 		return list(ctx)
 	}
 
@@ -60,6 +60,8 @@ func (r *partialReading) read(ctx context.Context, p Product, list func(context.
 	r.unread[p] = cmp.Or(r.unread[p], err)
 	return nil
 }
+
+func (r *partialReading) mayFail(p Product) bool { return r != nil && slices.Contains(r.optional, p) }
 
 func (r *partialReading) result() UnreadProducts {
 	if r == nil {

@@ -150,7 +150,10 @@ func (c *Cloud) removeNamespace(ctx context.Context, it Item) error {
 var registryHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
 		f.namespaces, err = c.resources().ListNamespaces(ctx) // those of others can have the name
-		return f.optional("the project's registry namespaces", Registries.UsedBy(c.estate), err)
+		// The maintenance pod is a default, so an API key that is older must still do all else. A reading that can do
+		// without the product gets the error, so that the pod is unknown and not missing.
+		used := c.estate.Services.Registry != nil || (c.estate.PushesPodImage() && c.partial.mayFail(Registries))
+		return f.optional("the project's registry namespaces", used, err)
 	},
 	claim:   func(r *reader) { r.namespaces(blueprint.KindRegistry) },
 	apply:   applying((*Cloud).applyNamespace),

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"bastide/internal/addons"
-	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -46,10 +45,14 @@ func (b *BrokenApplications) Lines() (lines []string) {
 	maps.Copy(all, b.failed)
 
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		lines = append(lines, advice.Sayf("the add-on %s is left out, because %s; fix that, and then run `%s`",
-			name, strings.Join(strings.Fields(all[name]), " "), advice.Up()).Text)
+		lines = append(lines, leftOutLine(name, all[name]))
 	}
 	return lines
+}
+
+func leftOutLine(addOn, why string) string {
+	return advice.Sayf("the add-on %s is left out, because %s; fix that, and then run `%s`",
+		addOn, strings.Join(strings.Fields(why), " "), advice.Up()).Text
 }
 
 // leaveOut makes the broken applications of a survey count as up to date, so that no plan applies or prunes them. It
@@ -60,8 +63,8 @@ func (b *BrokenApplications) leaveOut(v *Survey, blocked map[string]string) {
 		v.keepAddOn(name)
 	}
 
-	if blocked[estate.MaintainName] != "" {
-		v.keepStep(blueprint.PodRegistryStep(v.Estate))
+	for name := range blocked {
+		v.keepSafeguard(name)
 	}
 
 	v.AddOns.Prunes = func(name string) bool { return leftOut[name] == "" }

@@ -5,6 +5,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/addons/profile"
+	"bastide/internal/estate"
 	"bastide/internal/incluster"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -41,6 +42,10 @@ func (s *Session) podFacts(ctx context.Context, i *podsetup.Installer, known pla
 	if s.Estate.PodFileError() == nil { // otherwise the restore leaves the pod out
 		pod.Files, err = s.podFiles()
 	}
+	if repairs := i.AddOns.Partial != nil || i.AddOns.ForNodes != nil; repairs && err != nil {
+		s.partial.LoseKey(estate.MaintainName, err) // that leaves the pod out too
+		return pod, nil
+	}
 	return pod, err
 }
 
@@ -54,6 +59,9 @@ func (s *Session) observeAddOns(ctx context.Context, v *Survey) error {
 	v.Layers[blueprint.LayerAddOns] = s.skipUnreadable(v, v.Installer)
 	v.leaveOutAddOns()
 	v.noteHeldAddOns()
+	if v.Request.PostponesSafeguards {
+		s.postponeNewSafeguards(ctx, v)
+	}
 	if broken := v.Request.Broken; broken != nil {
 		broken.leaveOut(v, s.blockedSafeguards(ctx, v))
 		v.Layers[blueprint.LayerAddOns] = broken.tolerate(v, v.Layers[blueprint.LayerAddOns])

@@ -26,9 +26,7 @@ const (
 func (r Request) scope(e *estate.Estate) (s scaleway.Scope) {
 	for _, p := range scaleway.AllProducts() {
 		requested := slices.Contains(r.Needs, p) && p.UsedBy(e)
-		// A repair can do without the maintenance pod, whose registry an older API key may not read.
-		onlyForPod := p == scaleway.Registries && r.Broken != nil && e.Services.Registry == nil && e.PushesPodImage()
-		if (r.Purpose.needs(e, p) && !onlyForPod) || requested {
+		if r.Purpose.needs(e, p) || requested {
 			continue
 		}
 
@@ -59,7 +57,7 @@ func (purpose Purpose) needs(e *estate.Estate, p scaleway.Product) bool {
 	case scaleway.ObjectStorage:
 		return restores
 	case scaleway.SecretManager: // a restore in place can keep the API keys of its etcd snapshot
-		return purpose == ForRebuild && len(e.KeySecrets()) > 0
+		return purpose == ForRebuild && needsKeys(e)
 	case scaleway.Databases: // the tenants' rules contain its address, and must not keep the etcd snapshot's rights
 		return restores && p.UsedBy(e) && e.Tenants != nil
 	case scaleway.BlockStorage, scaleway.LoadBalancers:
@@ -67,6 +65,16 @@ func (purpose Purpose) needs(e *estate.Estate, p scaleway.Product) bool {
 	default:
 		return p.UsedBy(e)
 	}
+}
+
+// needsKeys reports whether an add-on that applications may need has a key in Secret Manager.
+func needsKeys(e *estate.Estate) bool {
+	for addOn := range e.KeySecrets() {
+		if !estate.IsSafeguard(addOn) {
+			return true
+		}
+	}
+	return false
 }
 
 // LeftOut returns why a step is unknown, if the reason is a product or an add-on that the survey did without.

@@ -59,6 +59,8 @@ type Request struct {
 	SetsPermissions bool
 	// Spares says that the run leaves the nodes and add-ons alone that have left the file.
 	Spares bool
+	// PostponesSafeguards leaves out the add-ons backup and maintain if they are new, and cannot be applied.
+	PostponesSafeguards bool
 	// Broken leaves out the user's add-ons that would block the repair or upgrade of nodes.
 	Broken *BrokenApplications
 	// Extra says whether the estate has a node of the autoscaler. By default it has those with a server.

@@ -76,10 +76,10 @@ func (s *Store) SetPolicy(ctx context.Context, before, text string) error {
 	const why = "it shut out this API key, although it names its bearer"
 	if err := s.objects.Client.SetBucketPolicy(ctx, s.Name, before); err != nil {
 		return outcome.Fail(what, why+", and could not be undone",
-			ownerDeletes+"; then remove store.policy and store.exclude, and "+bugs.Report()).Because(err)
+			ownerDeletes+"; then write `store: {policy: false, exclude: []}`, and "+bugs.Report()).Because(err)
 	}
 	return outcome.Fail(what, why+", so the earlier one is back",
-		"remove store.policy and store.exclude, and "+bugs.Report())
+		"write `store: {policy: false, exclude: []}`, and "+bugs.Report())
 }
 
 // ownerDeletes is advice that always works: no policy can take the right to delete it from the organization's owner.

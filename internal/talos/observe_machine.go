@@ -126,6 +126,7 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 			o.Broken = k.Reason()
 			o.Remedy = k.Remedy()
 		}
+		o.SparesWorkers = change.APIAccess
 		o.Cost = cmp.Or(costs[change.Mode], plan.Restart)
 		if change.Idle {
 			o.Detail = append(o.Detail, "no restart: it takes effect at the node's next upgrade")

@@ -143,7 +143,7 @@ func (c *Cluster) expectsUserVolumes(name string, f workload.Impact) bool {
 		return err != nil || len(disks.Directories)+len(disks.Partitions) > 0
 	}
 	pool, _, _ := c.estate.ParseName(name)
-	return c.renderer.GivesUserVolumes(pool)
+	return c.estate.GivesUserVolumes(pool)
 }
 
 func disksOf(s config.Storage) workload.Disks {

@@ -31,7 +31,9 @@ const (
 
 func TestOnlyNeededApplications(t *testing.T) {
 	all := Script(load(t, full), Needed(load(t, full)), false)
-	_, few, _ := strings.Cut(Script(load(t, minimal), Needed(load(t, minimal)), false), functions)
+	bare := load(t, minimal)
+	bare.Backup, bare.Maintenance.InCluster = nil, false
+	_, few, _ := strings.Cut(Script(bare, Needed(bare), false), functions)
 	if few == "" {
 		t.Fatal("the script has no calls after its functions")
 	}
@@ -120,10 +122,10 @@ func TestScriptSaysWhatElseEachKeyAllows(t *testing.T) {
 		}
 	}
 	for _, warning := range []string{"delete the estate's etcd snapshots", "lock, journals and image file"} {
-		for _, exclude := range [][]string{nil, {"staging-objects"}} {
-			e.Store.Exclude = exclude
-			if warns := strings.Contains(Script(e, Needed(e), false), warning); warns != (exclude == nil) {
-				t.Errorf("with store.exclude %v, the script has %q: %t", exclude, warning, warns)
+		for _, policy := range []bool{false, true} {
+			e.Store.Policy = &policy
+			if warns := strings.Contains(Script(e, Needed(e), false), warning); warns == policy {
+				t.Errorf("with store.policy: %t, the script has %q: %t", policy, warning, warns)
 			}
 		}
 	}

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	keepOne = "backup: {etcd: {keep: {last: 1, daily: 1, weekly: 1}}}"
-	keepTwo = "backup: {etcd: {keep: {last: 2, daily: 1, weekly: 1}}}"
+	keepOne = "backup: {enabled: true, etcd: {keep: {last: 1, daily: 1, weekly: 1}}}"
+	keepTwo = "backup: {enabled: true, etcd: {keep: {last: 2, daily: 1, weekly: 1}}}"
 	offsite = "store: {replica: {endpoint: 'https://s3.example.net', region: eu-west-1, bucket: copies}}"
 )
 
@@ -99,10 +99,10 @@ func TestPruningKeepsWhatTheFileOrTheRecordedRetentionKeeps(t *testing.T) {
 			ids = append(ids, w.addGood(w.Bucket(), store.TakenBySchedule))
 		}
 
-		w.Patch("backup: null")
+		w.Patch("backup: {enabled: false}")
 		w.wantAfterPruning(secrets.FromStore, ids...)
 
-		w.Patch("backup: {etcd: {keep: {last: 3, daily: 1, weekly: 1}}}")
+		w.Patch("backup: {enabled: true, etcd: {keep: {last: 3, daily: 1, weekly: 1}}}")
 		w.wantAfterPruning(secrets.FromStore, ids[1:]...)
 		w.WantNo("recorded retention", w.User.Heard())
 

@@ -10,26 +10,27 @@ import (
 	"bastide/internal/scaleway"
 )
 
-// withLocalVolumes names the Elastic Metal servers that have metal.volumes. Only the file knows that, so a server that
-// the file does not describe counts too.
+// withLocalVolumes names the servers that have metal.volumes or user volumes. Only the file knows that, so an Elastic
+// Metal server that the file does not describe counts too.
 func (s *Destroyer) withLocalVolumes(inv *scaleway.Inventory) (servers []string) {
+	e, err := s.wholeFile()
 	for _, it := range inv.Items {
-		if it.Kind == blueprint.KindMetalServer {
+		onMetal := it.Kind == blueprint.KindMetalServer
+		if !onMetal && it.Kind != blueprint.KindServer {
+			continue
+		}
+
+		hasData := onMetal
+		if err == nil {
+			if i := slices.IndexFunc(e.Nodes(), func(n estate.Node) bool { return n.Name == it.Name }); i >= 0 {
+				hasData = e.GivesUserVolumes(e.Nodes()[i].Pool)
+			}
+		}
+		if hasData {
 			servers = append(servers, it.Name)
 		}
 	}
-	if len(servers) == 0 {
-		return nil
-	}
-	e, err := s.wholeFile()
-	if err != nil {
-		return servers
-	}
-	return slices.DeleteFunc(servers, func(name string) bool {
-		return slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool {
-			return n.Name == name && len(n.LocalVolumes()) == 0
-		})
-	})
+	return servers
 }
 
 // permitLocalVolumes refuses to delete local volumes unless the user has named their class. Unlike other data, they
@@ -39,6 +40,6 @@ func (d Teardown) permitLocalVolumes() error {
 		return nil
 	}
 	return outcome.Refuse(outcome.NothingDeleted,
-		"the Elastic Metal servers "+strings.Join(d.local, ", ")+" may have local volumes, which no backup includes",
+		"the servers "+strings.Join(d.local, ", ")+" may have local volumes, which no backup includes",
 		"copy the data that you need, and run `"+d.DeleteCommand(append(slices.Clone(d.data), blueprint.DataLocal)...)+"`")
 }

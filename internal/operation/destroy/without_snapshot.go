@@ -50,7 +50,8 @@ func (s *Destroyer) permitWithoutSnapshot(ctx context.Context, failure error) er
 	repair := advice.Sayf("repair that and run the command again; `%s` says how to repair a cluster",
 		advice.Bastide("status", advice.Env))
 	if s.old == nil && errors.Is(failure, errControlPlaneOff) {
-		repair = advice.Sayf("start the control plane with `%s`, and run the command again", advice.Up())
+		repair = advice.Sayf("start the control plane in Scaleway's console or with `%s`, and run the command again",
+			advice.Up())
 	}
 	return outcome.Refuse("no last etcd snapshot was taken, so nothing was deleted", reason(failure),
 		repair.And(advice.Say("to lose the data in etcd, or if an earlier run has saved it, add --no-last-snapshot")))

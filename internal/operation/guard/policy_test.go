@@ -69,25 +69,6 @@ func TestThePlainNameExcludesTheApplicationWithTheProjectsSuffix(t *testing.T) {
 	}
 }
 
-func TestOnlyTheSwitchAddsTheApplicationKeyToAList(t *testing.T) {
-	all := []identity.Principal{
-		{Name: "staging-objects", Application: true},
-		{Name: "prod-objects", Application: true, Grants: identity.Grants{"ObjectStorageObjectsDelete"}},
-	}
-	e := &estate.Estate{Name: "prod", Store: estate.Store{Exclude: []string{"staging-objects"}},
-		Services: estate.Services{Buckets: []estate.Bucket{{}}}}
-
-	left, err := withoutExcluded(e, slices.Clone(all))
-	if err != nil || len(left) != 1 || policyID(e.Excluded()) != policyID(e.Store.Exclude) {
-		t.Errorf("the list alone excludes %v, and lets in %+v: %v", e.Excluded(), left, err)
-	}
-
-	e.Store.Policy = new(true)
-	if left, err := withoutExcluded(e, all); err != nil || len(left) > 0 {
-		t.Errorf("the switch lets in %+v: %v", left, err)
-	}
-}
-
 func TestThePolicyKeepsOtherEstatesApplicationKeysOut(t *testing.T) {
 	e := &estate.Estate{Name: "prod", Store: estate.Store{Policy: new(true)}}
 	e.Scaleway.Project = "12345678-1111-4111-8111-111111111111"

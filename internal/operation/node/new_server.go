@@ -63,6 +63,7 @@ func (n *newServer) look(ctx context.Context, amend func(*operation.Survey)) (*o
 	v, err := n.Look(ctx, r)
 	if err == nil {
 		amend(v)
+		v.Planned = operation.KeepingLocalData(v.Planned)
 	}
 	return v, err
 }

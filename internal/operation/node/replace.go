@@ -72,6 +72,7 @@ func Replace(
 		}
 		if err == nil {
 			build.SpareAddOns(v)
+			v.Planned = operation.KeepingLocalData(v.Planned, nodes...)
 			v.BeforeReplacement = r.before
 		}
 		return v, err
@@ -165,7 +166,7 @@ func (r *replace) replaceable(ctx context.Context, v *operation.Survey) error {
 	if err := cmp.Or(r.refuseSeveralMembers(v.Survey), r.requireOthersServed(v.Survey)); err != nil {
 		return err
 	}
-	p := r.replaced(v.Survey)
+	p := operation.KeepingLocalData(r.replaced(v.Survey), r.nodes...)
 	var silent []string
 	for _, a := range p.Having(plan.Unknown) {
 		if a.Step.Kind == blueprint.KindMachine {

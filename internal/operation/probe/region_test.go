@@ -34,15 +34,16 @@ kind: Estate
 name: staging
 scaleway: {project: ` + project + `, region: fr-par, zones: [fr-par-1]}
 secrets: {recipients: [age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8]}
-talos: {version: v1.13.5, diskEncryption: true, image: {source: qcow2}}
+talos: {version: v1.13.5, diskEncryption: true, firstBootFirewall: false, image: {source: qcow2}}
 kubernetes: {version: 1.36.3}
-network: {cidr: 172.16.0.0/22}
+network: {cidr: 172.16.0.0/22, preferPrivateRoute: false}
 admin:
   cidrs: [198.51.100.7/32]
   sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIU4iuVzrmvsScxT00jocBpiiEcqjE+8doGxCaJd4rbI]
 controlPlane: {type: PLAY2-NANO, count: 1}
 dns: {zone: example.org, api: k8s}
-backup: {etcd: {every: 6h}}
+backup: {etcd: {every: 6h}, volumes: false}
+maintenance: {inCluster: false}
 services: {secrets: [{name: app/session}]}
 addons: {secretsKey: {namespace: external-secrets, name: scaleway}}
 `

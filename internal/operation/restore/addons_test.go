@@ -14,12 +14,12 @@ import (
 func TestAJobThatWouldRunStandsNextToThePrompt(t *testing.T) {
 	m := &model{world: newWorld([]string{"running"}, 0, 3)}
 
-	must(t, m.run(restorePoint))
+	must(t, m.run(restorePoint+" --hold-add-ons=false"))
 
 	lines := strings.Split(m.asked[0], "\n")
 	wantWords(t, strings.Join(lines[len(lines)-2:], " "), "shop differs", "which runs the Job migrate", "--hold-add-ons")
 	if len(m.holds) > 0 {
-		t.Errorf("without the flag or the field, the restore holds %v", m.holds)
+		t.Errorf("with --hold-add-ons=false, the restore holds %v", m.holds)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestTheFileHoldsAddOnsOnlyWhenGoingBack(t *testing.T) {
 }
 
 func TestAHoldIsRefusedAfterEtcdHasStarted(t *testing.T) {
-	kills := killsOf(t, restorePoint)
+	kills := killsOf(t, restorePoint+" --hold-add-ons=false")
 	m := &model{world: kills[len(kills)-1]}
 
 	wantWords(t, fmt.Sprint(m.run(restorePoint+" --hold-add-ons")), "too late")

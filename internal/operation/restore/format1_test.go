@@ -2,6 +2,7 @@ package restore
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -186,6 +187,10 @@ func TestStoredTagsAreFound(t *testing.T) {
 
 func findStoredTags(t *testing.T, format string) {
 	s, region := openStored(t, format)
+	// The stored resources were created when these settings were off by default.
+	s.Estate.Talos.DiskEncryption = cmp.Or(s.Estate.Talos.DiskEncryption, new(false))
+	s.Estate.Talos.FirstBootFirewall = cmp.Or(s.Estate.Talos.FirstBootFirewall, new(s.Estate.Tenants != nil))
+	s.Estate.Maintenance.InCluster = false
 	cloudOnly := func(v *session.Survey) plan.Plan {
 		return v.Plan().Only(func(a plan.Action) bool {
 			layer := a.Step.Kind.Facts().Layer

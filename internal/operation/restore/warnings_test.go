@@ -32,6 +32,7 @@ func TestANewerKubernetesIsWarnedOf(t *testing.T) {
 
 func TestARestoreNamesABucketWithoutItsProtection(t *testing.T) {
 	s, _ := openStored(t, format1)
+	s.Estate.Store.Policy = nil
 	ctx, lock, err := s.Lock(t.Context())
 	must(t, err)
 	defer lock.Release(ctx, nil)

@@ -53,7 +53,7 @@ func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
 		// a frozen node would not get the new authorities
 		return nil, err
 	}
-	v, err := r.Look(ctx, session.Request{})
+	v, err := r.Look(ctx, session.Request{PostponesSafeguards: true})
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
 		return nil, outcome.Refuse("nothing was replaced", "a rotation applies the whole file, and this bastide is too old",
 			"update bastide")
 	}
-	v.KeepLocalData()
+	v.Planned = operation.KeepingLocalData(v.Planned)
 	return v, r.env.Reachable(v.Survey)
 }
 

@@ -131,15 +131,16 @@ func planScale(ctx context.Context, s *session.Session, v *session.Survey, want 
 			advice.Sayf("see `%s`", advice.Bastide("status", advice.Env)))
 	}
 	if len(join) > 0 {
-		return p, requireApplied(whole)
+		return p, requireApplied(whole, v.Live)
 	}
 	return p, nil
 }
 
 // requireApplied refuses a file that the running nodes do not have: it may be outdated, or nobody has approved it yet.
-func requireApplied(p plan.Plan) error {
+func requireApplied(p plan.Plan, live plan.Live) error {
 	for _, a := range slices.Concat(p.Having(plan.Update), p.Having(plan.Refuse)) {
-		if a.Step.Kind == blueprint.KindMachine || a.Step.Kind == blueprint.KindServer {
+		ofNode := a.Step.Kind == blueprint.KindMachine || a.Step.Kind == blueprint.KindServer
+		if ofNode && !live.Steps[a.Step.ID].SparesWorkers {
 			return outcome.Refuse("no node was added: "+a.Step.Node+" differs from the file",
 				"a new node would get settings that nobody has applied yet",
 				advice.Sayf("get the newest version of the file, or apply this one with `%s`", advice.Up()))

@@ -138,7 +138,7 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 	case b.Missing(now):
 		shown.Text = "no backup"
 		out.Pending = append(out.Pending, fmt.Sprintf(
-			"etcd has not been backed up in the last 7 days; take a snapshot with `%s`, or add `backup: {}` to the file",
+			"etcd has not been backed up in the last 7 days; take a snapshot with `%s`, or remove backup.enabled from the file",
 			takeSnapshot))
 	case shown.Late:
 		p := newFinding(rankRest, problem.BackupLate, subjectBackup,

@@ -27,7 +27,7 @@ func TestStatusOfSnapshots(t *testing.T) {
 		"the first one is still to come":        {Backup{Since: ago(5)}, "", ""},
 		"the first one never came":              {Backup{Since: ago(13)}, "no snapshot yet", ""},
 		"no backup is wanted and there is none": {Backup{}, "", "`bastide etcd snapshot ENV`"},
-		"no backup is wanted, the last is old":  {Backup{Newest: snap(200, 200), Good: snap(200, 200)}, "", "add `backup: {}`"},
+		"no backup is wanted, the last is old":  {Backup{Newest: snap(200, 200), Good: snap(200, 200)}, "", "remove backup.enabled"},
 		"no backup is wanted, one was taken":    {Backup{Newest: snap(100, 100), Good: snap(100, 100)}, "", ""},
 		"nobody knows since when":               {Backup{}, "", ""},
 		"one failed":                            {Backup{Newest: snap(11, 1), Good: snap(11, 1)}, "", ""},

@@ -44,7 +44,7 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 	e.Show(v)
 	e.Warn(found.Warnings(refusal == nil))
 
-	refusal = errors.Join(refusal, v.RefuseGrants(), refuseToBegin(ctx, e, v, o))
+	refusal = errors.Join(refusal, v.RefuseToApply(), refuseToBegin(ctx, e, v, o))
 	return v.Planned, planError(v, refusal)
 }
 

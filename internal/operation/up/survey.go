@@ -6,7 +6,6 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/retentionplan"
 	"bastide/internal/operation/guard"
-	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/session"
 )
@@ -25,10 +24,6 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	s := p.session
 	if err := permitData(ctx, s, p.DeleteData); err != nil {
 		return nil, nil, err
-	}
-
-	if s != nil && len(s.Estate.Unmet()) > 0 {
-		return nil, nil, outcome.Refuse(s.Estate.File+" cannot be applied", "", "").Because(s.Estate.Unmet())
 	}
 
 	build := operation.CheckBuild(ctx, s)

@@ -152,7 +152,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 
 	u.lost = lost
 
-	if err := cmp.Or(v.RefuseGrants(), v.MissingSecrets()); err != nil && !u.revocation.due() {
+	if err := cmp.Or(v.RefuseToApply(), v.MissingSecrets()); err != nil && !u.revocation.due() {
 		return nil, err
 	}
 

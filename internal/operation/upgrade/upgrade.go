@@ -90,7 +90,7 @@ func (u *upgrade) look(ctx context.Context) (*operation.Survey, error) {
 		err = u.onlyVersions(v)
 	}
 	if err == nil {
-		v.KeepLocalData()
+		v.Planned = operation.KeepingLocalData(v.Planned)
 	}
 	if err == nil && u.Records == team.LowerRetention {
 		retentionplan.Add(ctx, u.env.Session, v, false)

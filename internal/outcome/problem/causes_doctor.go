@@ -150,8 +150,8 @@ var (
 		Topic:    OfDoctor,
 		Severity: Warning,
 		Meaning: "A PodDisruptionBudget would block every drain. Budgets that [a Kubernetes operator " +
-			"manages](node-changes.md#budgets) are not reported. Nor are tenants' budgets, if the file sets " +
-			"`tenants.drainTimeout`.",
+			"manages](node-changes.md#budgets) are not reported. Nor are tenants' budgets, unless " +
+			"`tenants.drainTimeout` is `never`.",
 		Do: advice.Say("Change the budget or run more pods, so that one pod can be evicted."),
 	})
 

@@ -104,7 +104,7 @@ var (
 		Topic:    OfWorkloads,
 		Severity: Critical,
 		Meaning: "A claim was deleted while a pod still uses it, and will disappear when that pod ends. Its volume is " +
-			"then deleted too, unless the volume is retained or the file sets `addons.storage.keepDeleted`.",
+			"then deleted too if `addons.storage.keepDeleted` is `never`, unless it is retained.",
 		Do: advice.Say("Run the commands in the message, which [save the volume and the " +
 			"claim](volumes.md#save-a-claim-that-was-deleted-by-mistake). If you meant to delete the data, stop the pod."),
 	})

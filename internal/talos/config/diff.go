@@ -101,6 +101,7 @@ type Change struct {
 	Mode      Mode
 	Idle      bool       // only the next upgrade reads it
 	Firewall  bool       // only the node's firewall changes, so no program restarts
+	APIAccess bool       // only the access of pods to the Talos API changes
 	Logins    bool       // a login for a registry changes
 	Conflicts []Conflict // what a running control plane must not change
 
@@ -150,6 +151,9 @@ func changeOf(old, wanted view, text string) (c Change, err error) {
 		return Change{}, err
 	}
 	if c.Idle, err = onlyIn(old, wanted, func(from, to *v1alpha1.MachineConfig) { to.MachineInstall = from.MachineInstall }); err != nil {
+		return Change{}, err
+	}
+	if c.APIAccess, err = onlyIn(old, wanted, levelAPIAccess); err != nil {
 		return Change{}, err
 	}
 	if c.Mode == WithoutReboot {
@@ -216,6 +220,12 @@ func onlyIn(have, want view, level func(from, to *v1alpha1.MachineConfig)) (bool
 		return false, err
 	}
 	return sameDigest(have, view{as, want.rest, want.newer})
+}
+
+func levelAPIAccess(from, to *v1alpha1.MachineConfig) {
+	if from.MachineFeatures != nil && to.MachineFeatures != nil {
+		to.MachineFeatures.KubernetesTalosAPIAccessConfig = from.MachineFeatures.KubernetesTalosAPIAccessConfig
+	}
 }
 
 // onlyFirewall says whether two configurations are equal except for rules of the node's firewall.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"bastide/internal/estate"
 	"bastide/internal/talos/talostest"
 )
 
@@ -103,6 +104,28 @@ func TestOnlyKeysFromTheUUIDCountForTheTagsOfAnImport(t *testing.T) {
 		text := withNodeSettings(t, "staging-cp-1", "v1.13.5", &c.field, c.patch).Bytes()
 		if EncryptsByUUID(text) != c.field {
 			t.Errorf("diskEncryption: %t with the patch %q counts as %t", c.field, c.patch, !c.field)
+		}
+	}
+}
+
+func TestDefaultAddOnsChangeOnlyTheAPIAccessOfTheControlPlane(t *testing.T) {
+	for version, kubernetes := range versions {
+		rendered := func(pod bool, etcdQuota estate.Size) []byte {
+			e := talostest.Estate(t)
+			e.Talos.Version, e.Kubernetes.Version = version, kubernetes
+			e.Maintenance.InCluster, e.Kubernetes.Etcd.Quota = pod, etcdQuota
+			c, err := render(t, e, "staging-cp-1")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return c.Bytes()
+		}
+
+		if change, err := Compare(rendered(false, 0), rendered(true, 0)); err != nil || !change.APIAccess || change.Mode == WithReboot {
+			t.Errorf("%s: the pod alone changes more, %s (%v)", version, change.Mode, err)
+		}
+		if change, err := Compare(rendered(false, 0), rendered(true, 4*estate.GiB)); err != nil || change.APIAccess {
+			t.Errorf("%s: the pod hides a new quota (%v)", version, err)
 		}
 	}
 }

@@ -52,11 +52,12 @@ func Estate(t testing.TB) *estate.Estate {
 	t.Helper()
 	return &estate.Estate{
 		APIVersion: estate.APIVersion, Kind: estate.Kind, Name: "staging", Dir: t.TempDir(),
-		Scaleway:   estate.Scaleway{Project: "11111111-1111-4111-8111-111111111111", Region: "fr-par", Zones: []string{"fr-par-1"}},
-		Talos:      estate.Talos{Version: "v1.13.5", Extensions: []string{"siderolabs/gvisor", "siderolabs/kata-containers"}},
+		Scaleway: estate.Scaleway{Project: "11111111-1111-4111-8111-111111111111", Region: "fr-par", Zones: []string{"fr-par-1"}},
+		Talos: estate.Talos{Version: "v1.13.5", Extensions: []string{"siderolabs/gvisor", "siderolabs/kata-containers"},
+			DiskEncryption: new(false), WorkloadIsolation: new(false), FirstBootFirewall: new(false)},
 		Kubernetes: estate.Kubernetes{Version: "1.36.3"},
 		Network: estate.Network{Mode: "private", CIDR: Prefix("172.16.0.0/22"), Pods: Prefix("10.244.0.0/16"),
-			Services: Prefix("10.96.0.0/12")},
+			Services: Prefix("10.96.0.0/12"), PreferPrivateRoute: new(false)},
 		API:          estate.API{LoadBalancer: "LB-S", Names: []string{"k8s.staging.example.org"}},
 		ControlPlane: estate.ControlPlane{Count: 3, Type: "PLAY2-NANO", Disk: estate.Disk{Size: 20e9, IOPS: 5000}},
 		Pools: []estate.Pool{{Name: "system", Count: 2, Type: "PLAY2-MICRO", Disk: estate.Disk{Size: 40e9, IOPS: 5000},

@@ -176,6 +176,8 @@ dns:
   edge: edge
   ttl: 300
 backup:
+  volumes: false
+  postgres: false
   etcd:
     every: 4h
     keep: {last: 12, daily: 14, weekly: 8}
@@ -188,6 +190,7 @@ healthChecks:
     expr: status.ceph.health == "HEALTH_OK"
     timeout: 30m
 maintenance:
+  inCluster: false
   snapshots: true
   defragment: true
   repair: {rebootAfter: 15m, releaseAfter: 25m, replaceAfter: 30m, deleteLocalData: false}

@@ -22,7 +22,7 @@ func Create(ctx context.Context, e operation.Env) (p Point, err error) {
 	const what = "no restore point was taken"
 	if !e.Estate.TakesPoints() {
 		return p, outcome.Refuse(what, "the file does not ask for points, so nothing would delete old ones",
-			"set backup.volumes to true in the file")
+			"set backup.enabled and backup.volumes to true in the file")
 	}
 	k, err := Open(ctx, e.Session)
 	if err == nil {

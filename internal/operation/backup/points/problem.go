@@ -38,7 +38,7 @@ func (p Point) Problem() problem.Problem {
 		found.Advice = advice.Sayf("correct that, or give the claim the annotation %s=false; then run `%s`",
 			backupAnnotation, TakeOne)
 		if !slices.ContainsFunc(p.LeftOut, func(l store.LeftOut) bool { return l.Failed && l.Claim != "" }) {
-			found.Advice = advice.Sayf("correct that, or remove backup.postgres; then run `%s`", TakeOne)
+			found.Advice = advice.Sayf("correct that, or set backup.postgres to false; then run `%s`", TakeOne)
 		}
 		if slices.ContainsFunc(p.LeftOut, func(l store.LeftOut) bool { return l.Why == dumps.HalfRestored }) {
 			found.Advice = advice.Sayf("when that restore is finished, run `%s`", TakeOne)

@@ -89,8 +89,8 @@ func TestAVolumeExpiresOnlyIfTheFileAndTheClusterAgree(t *testing.T) {
 		c.wantKept(c.read(), "within its week")
 		time.Sleep(8 * day)
 
-		c.Patch("addons: {storage: {keepDeleted: null}}")
-		c.wantKept(c.read(), "by a file without keepDeleted")
+		c.Patch("addons: {storage: {keepDeleted: never}}")
+		c.wantKept(c.read(), "by a file with keepDeleted: never")
 		c.Patch("addons: {storage: {keepDeleted: 9d}}")
 		c.wantKept(c.read(), "by a file with a longer period")
 

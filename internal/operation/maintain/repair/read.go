@@ -254,6 +254,9 @@ func differs(v *session.Survey, p plan.Plan, of estate.Node, works bool) string 
 		if slices.Contains(a.Step.EdgeNodes(), of.Name) && !works && v.Cluster.Edge.Listed(of.Name) {
 			return a.Op == plan.Update
 		}
+		if v.Live.Steps[a.Step.ID].SparesWorkers {
+			return false
+		}
 		return (a.Op == plan.Update || a.Op == plan.Refuse) && alike[a.Step.Node] && slices.Contains(settings, a.Step.Kind)
 	})
 }
