@@ -57,7 +57,8 @@ func TestAlertsReachAPerson(t *testing.T) {
 	keys["WEBHOOK_URL"] = hook.URL
 	keys["HEARTBEAT_URL"] = heart.URL
 	r.secrets["staging-upkeep"] = keys
-	r.edit("addons:", "maintenance: {alerts: {alertmanager: $ALERTMANAGER_URL, webhook: $WEBHOOK_URL, heartbeat: $HEARTBEAT_URL}}\naddons:")
+	r.edit("maintenance: {",
+		"maintenance: {alerts: {alertmanager: $ALERTMANAGER_URL, webhook: $WEBHOOK_URL, heartbeat: $HEARTBEAT_URL}, ")
 	r.ends(true, "scene is up")(r.shell(bastide+" up envs/staging --yes; cp ci/github-maintain.yml ci/github.yml", r.admin()))
 
 	var told []string

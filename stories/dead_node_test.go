@@ -26,7 +26,7 @@ func BenchmarkDeadNode(b *testing.B) {
 	b.Run("private", func(b *testing.B) {
 		s := newLossScene(b, "../examples/private", func(text []byte) []byte {
 			text = bytes.Replace(text, []byte("majority when one is lost\n  count: 1"), []byte("\n  count: 3"), 1)
-			return regexp.MustCompile(`(?m)^(  - name: sandbox.*\n(    .*\n)*|(tenants|services|maintenance):.*\n(  .*\n)*)`).
+			return regexp.MustCompile(`(?m)^(  - name: sandbox.*\n(    .*\n)*|(tenants|services):.*\n(  .*\n)*)`).
 				ReplaceAll(text, nil)
 		})
 
@@ -93,10 +93,11 @@ type lossScene struct {
 	estate *estate.Estate
 }
 
-// newLossScene creates an example without retries, and with the socketLB that init writes.
+// newLossScene creates an example without retries, and with socketLB.
 func newLossScene(b *testing.B, example string, change func([]byte) []byte) lossScene {
 	dir := changed(b, forRealNodes(b, example), func(text []byte) []byte {
-		return change([]byte(strings.NewReplacer("retry: true", "retry: false", "cilium: {", "cilium: {socketLB: true, ",
+		return change([]byte(strings.NewReplacer("\n  hosts:", "\n  traefik: {retry: false}\n  hosts:",
+			"cilium: {", "cilium: {socketLB: true, ",
 			"web/site:80", "web/site:80, healthPath: /ping").Replace(string(text))))
 	})
 	succeeds(b, os.WriteFile(filepath.Join(dir, "manifests", "site.yaml"), []byte(keepAliveSite), 0o600))

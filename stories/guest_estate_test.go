@@ -91,14 +91,16 @@ func (g guestEstate) step(name string, play func(guestEstate)) {
 	g.keptEstate.step(name, func(k keptEstate) { play(guestEstate{k}) })
 }
 
-// initEstate runs init. It then switches off volumes, which are folders that guests cannot see, and the maintenance
-// pod, which would reboot a slow guest.
+// initEstate runs init. It then switches off volumes, which are folders that guests cannot see, backups, and the
+// maintenance pod, which would reboot a slow guest. It asks for isolation, which not every Talos gets by default.
 func (g guestEstate) initEstate(binary string, workers int) *estate.Estate {
 	dir := g.runInit(binary, "--control-planes", "1", "--workers", strconv.Itoa(workers))
 
 	e, err := estate.Load(changed(g.t, dir, func(text []byte) []byte {
-		before, _, _ := strings.Cut(string(text), "\nbackup:")
-		return []byte(strings.Replace(before, "\n  storage:", "\n#  storage:", 1) + "\n")
+		before, _, _ := strings.Cut(string(text), "\nmaintenance:")
+		return []byte(strings.NewReplacer("\naddons:\n", "\naddons:\n  storage: {enabled: false}\n",
+			"\ntalos:\n", "\ntalos:\n  "+isolated+"\n").Replace(before) +
+			"\nbackup: {enabled: false}\nmaintenance: {inCluster: false}\n")
 	}))
 	succeeds(g.t, err)
 	return e

@@ -45,7 +45,7 @@ func TestRealDisksOfTheSmallestEstate(t *testing.T) {
 	s.step("as shipped", singleNode.runsAsShipped)
 }
 
-// The estate begins with the previous Talos, and ends with the file of init.
+// The estate begins with the previous Talos, and ends with the safeguards of init's file.
 func TestRealDisksOfAControlPlane(t *testing.T) {
 	s := withSingleNode(t, "v1.13.5")
 
@@ -76,6 +76,7 @@ func withSingleNode(t *testing.T, olderTalos string) singleNode {
 		g.open(e)
 		succeeds(t, g.folder().AddFullNode(onlyNode))
 
+		g.edit("\ntalos:\n", "\ntalos:\n  "+isolated+"\n") // the Talos at hand may be too old to get it by default
 		if olderTalos != "" {
 			g.edit(isolated, notIsolated)
 		}

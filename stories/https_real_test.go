@@ -53,8 +53,9 @@ func forRealNodes(t testing.TB, example string) string {
 	_, certManager := tier.Chart(t, "cert-manager")
 	return changed(t, example, func(text []byte) []byte {
 		text = regexp.MustCompile(`(?m)^(controlPlane:.*\n  count:) 3`).ReplaceAll(text, []byte("$1 1"))
-		text = regexp.MustCompile(`(?m)^  (cilium:\n.*|gateway: .*|metricsServer: .*|certManager: .*)\n`).ReplaceAll(text, nil)
-		text = regexp.MustCompile(`(?m)^backup:.*\n(  .*\n)*`).ReplaceAll(text, nil)
+		text = regexp.MustCompile(`(?m)^  (cilium:\n.*|gateway: .*|metricsServer: .*)\n`).ReplaceAll(text, nil)
+		text = regexp.MustCompile(`(?m)^maintenance:.*\n(  .*\n)*`).ReplaceAll(text, nil)
+		text = append(text, "backup: {enabled: false}\nmaintenance: {inCluster: false}\n"...)
 		addOns := regexp.MustCompile(`(?m)^addons:.*\n`)
 		return addOns.ReplaceAll(text,
 			[]byte("addons:\n  cilium: {version: "+cilium+"}\n  gateway: {version: "+tier.GatewayAPI(t)+"}\n  certManager: {version: "+certManager+"}\n"))

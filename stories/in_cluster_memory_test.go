@@ -27,13 +27,14 @@ func BenchmarkMemoryOfThePod(b *testing.B) {
 func measurePod(b *testing.B, fill string) {
 	p, _ := performWith(b, changed(b, "testdata/estates/data", func(text []byte) []byte {
 		return []byte(strings.NewReplacer("postgres: true}", "postgres: true, copies: {}}\n"+
-			"store: {bucket: in-paris, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
+			"store: {policy: false, bucket: in-paris, "+
+			"replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
 			"  values:\n", "  values:\n    ACCESS: {}\n    SECRET: {}\n").Replace(string(text)))
 	}), "simulated")
 	run := func(lines string) string { return inRecords(b, p, "REGION="+p.Stage.Region+"\n"+podShell+lines) }
 	run(`bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh`)
 	run(fill)
-	run(`echo 'maintenance: {inCluster: true, pod: {every: 2s, replicaKey: {access: "${ACCESS}", secret: "${SECRET}"}}}' >> $ENV/estate.yaml
+	run(`sed -i 's/inCluster: false/pod: {every: 2s, replicaKey: {access: "${ACCESS}", secret: "${SECRET}"}}/' $ENV/estate.yaml
 		printf %s "$BASTIDE_REPLICA_ACCESS_KEY" | bastide secrets set $ENV ACCESS
 		printf %s "$BASTIDE_REPLICA_SECRET_KEY" | bastide secrets set $ENV SECRET
 		bastide iam $ENV maintain | sh`)

@@ -35,8 +35,10 @@ func TestMaintainInTheClusterGoesOn(t *testing.T) {
 	}))
 	defer receiver.Close()
 	p, _ := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
-		return []byte(strings.NewReplacer("postgres: true}", "postgres: true, copies: {}, points: {check: 168h}}\n"+
-			"store: {bucket: in-paris, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
+		return []byte(strings.NewReplacer("points: {", "points: {check: 168h, ",
+			"postgres: true}", "postgres: true, copies: {}}\n"+
+				"store: {policy: false, bucket: in-paris, "+
+				"replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
 			"  values:\n", "  values:\n    ACCESS: {}\n    SECRET: {}\n").Replace(string(text)))
 	}))
 	step := func(name, lines string) (alerts string) {
@@ -55,6 +57,7 @@ func TestMaintainInTheClusterGoesOn(t *testing.T) {
 		}
 	}
 	quiet("an existing estate gets it", `bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh
+		sed -i '/^maintenance:/d' $ENV/estate.yaml
 		echo 'maintenance: {inCluster: true, snapshots: true, defragment: true, alerts: {webhook: "`+receiver.URL+`"},
   pod: {every: 4s, replicaKey: {access: "${ACCESS}", secret: "${SECRET}"}}}' >> $ENV/estate.yaml
 		printf %s "$BASTIDE_REPLICA_ACCESS_KEY" | bastide secrets set $ENV ACCESS
@@ -91,8 +94,9 @@ func TestMaintainInTheClusterGoesOn(t *testing.T) {
 func TestAPodThatIsCutOffDoesNoHarm(t *testing.T) {
 	t.Parallel()
 	p, _ := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
-		return []byte(strings.Replace(string(text), "controlPlane: {count: 1", "controlPlane: {count: 3", 1) +
-			"store: {bucket: in-paris}\nmaintenance: {inCluster: true, repair: {rebootAfter: 1s}, pod: {every: 4s}}\n")
+		return []byte(strings.NewReplacer("controlPlane: {count: 1", "controlPlane: {count: 3",
+			"inCluster: false", "repair: {rebootAfter: 1s}, pod: {every: 4s}").Replace(string(text)) +
+			"store: {bucket: in-paris}\n")
 	}))
 
 	t.Log(inRecords(t, p, "REGION="+p.Stage.Region+"\n"+podShell+`set -x
@@ -126,7 +130,8 @@ func TestAPodThatIsCutOffDoesNoHarm(t *testing.T) {
 func TestThePodMendsAFullEtcd(t *testing.T) {
 	t.Parallel()
 	p, _ := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
-		return append(text, "maintenance: {inCluster: true, defragment: true, pod: {every: 4s}}\n"...)
+		return []byte(strings.NewReplacer("inCluster: false", "pod: {every: 4s}",
+			"defragment: false", "defragment: true").Replace(string(text)))
 	}))
 	inRecords(t, p, "REGION="+p.Stage.Region+"\n"+podShell+`fault '{node: staging-cp-1, event: etcd-scale, params: {factor: 64}}'
 		bastide up $ENV --yes
@@ -142,8 +147,8 @@ func TestMaintainOnRealNodes(t *testing.T) {
 	needRealNodes(t)
 	program.Need(t, "coredns")
 	p, _ := performWith(t, changed(t, "testdata/life", func(text []byte) []byte {
-		return []byte(strings.NewReplacer("count: 3", "count: 1", "defaults: false", "defaults: false\n  storage: {enabled: true}\n"+
-			"backup: {volumes: true}\nmaintenance: {inCluster: true, pod: {every: 20s}}").Replace(string(text)))
+		return []byte(strings.NewReplacer("count: 3", "count: 1", "inCluster: false", "pod: {every: 20s}").
+			Replace(withRestorePoints(text)))
 	}), "real")
 	t.Logf("the estate is in %s, and the consoles and disks are in %s", p.Stage.Env, p.Stage.Region)
 	r := &real{p, t, 2}

@@ -26,7 +26,7 @@ func TestKilledWhileAPointComesBack(t *testing.T) {
 	t.Parallel()
 	p, e := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
 		return bytes.Replace(text, []byte("postgres: true}"), []byte("postgres: true, copies: {}}\n"+
-			"store: {replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}"), 1)
+			"store: {policy: false, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}"), 1)
 	}))
 	env := p.Stage.Env
 	inRecords(t, p, `bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh; bastide backup create $ENV

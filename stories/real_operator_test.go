@@ -41,10 +41,10 @@ func TestOperatorOnRealNodes(t *testing.T) {
 
 func (o operated) create(chart string) {
 	dir := changed(o.t, "testdata/life", func(text []byte) []byte {
-		return []byte(strings.NewReplacer("count: 3", "count: 1", "count: 1", "count: 2", "v1.13.5", "v1.14.1").Replace(string(text)) +
+		return []byte(strings.NewReplacer("count: 3", "count: 1", "count: 1", "count: 2", "v1.13.5", "v1.14.1",
+			"backup: {enabled: false}", "backup: {holdAddOns: false}").Replace(string(text)) +
 			"  storage: {enabled: true, keepDeleted: 7d}\n" +
-			"  charts: [{name: cnpg, path: operator.tgz, namespace: cnpg-system}]\n" +
-			"backup: {volumes: true}\n")
+			"  charts: [{name: cnpg, path: operator.tgz, namespace: cnpg-system}]\n")
 	})
 	o.output("cp", chart, filepath.Join(dir, "operator.tgz"))
 

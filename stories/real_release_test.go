@@ -15,11 +15,10 @@ func TestReleaseOnRealNodes(t *testing.T) {
 	program.Need(t, "coredns")
 	program.Need(t, "busybox")
 
-	const sections = "defaults: false\n  storage: {enabled: true}\n" +
-		"maintenance: {inCluster: true, pod: {every: 20s}, repair: {rebootAfter: 1s, releaseAfter: 2s}}"
 	p, _ := performWith(t, changed(t, "testdata/life", func(text []byte) []byte {
 		return []byte(strings.NewReplacer("count: 3", "count: 1", "count: 1", "count: 2",
-			"defaults: false", sections).Replace(string(text)))
+			"defaults: false", "defaults: false\n  storage: {enabled: true, keepDeleted: never}",
+			"inCluster: false", "pod: {every: 20s}, repair: {rebootAfter: 1s, releaseAfter: 2s}").Replace(string(text)))
 	}), "real")
 
 	l := ledger{&real{p, t, 3}}

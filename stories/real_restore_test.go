@@ -47,8 +47,7 @@ func TestRestoresOnRealNodes(t *testing.T) {
 	program.Need(t, "coredns")
 	program.Need(t, "busybox")
 	p, _ := performWith(t, changed(t, "testdata/life", func(text []byte) []byte {
-		return []byte(strings.NewReplacer("count: 3", "count: 1",
-			"defaults: false", "defaults: false\n  storage: {enabled: true}\nbackup: {volumes: true}").Replace(string(text)))
+		return []byte(strings.Replace(withRestorePoints(text), "count: 3", "count: 1", 1))
 	}), "real")
 	t.Logf("the estate is in %s, and the consoles and disks are in %s", p.Stage.Env, p.Stage.Region)
 	r := &real{p, t, 2}
@@ -74,8 +73,8 @@ func TestRestoreOnARealControlPlane(t *testing.T) {
 	program.Need(t, "coredns")
 	program.Need(t, "busybox")
 	p, _ := performWith(t, changed(t, "testdata/life", func(text []byte) []byte {
-		return []byte(strings.NewReplacer("count: 3", "count: 1, workloads: true", "count: 1", "count: 0",
-			"defaults: false", "defaults: false\n  storage: {enabled: true}\nbackup: {volumes: true}").Replace(string(text)))
+		return []byte(strings.NewReplacer("count: 3", "count: 1, workloads: true", "count: 1", "count: 0").
+			Replace(withRestorePoints(text)))
 	}), "real")
 
 	l := ledger{&real{p, t, 1}}
@@ -243,4 +242,10 @@ func (r *real) loseServer(name string) {
 		succeeds(r.t, err)
 		succeeds(r.t, disks.DeleteVolume(&blockapi.DeleteVolumeRequest{VolumeID: v.ID}))
 	}
+}
+
+// withRestorePoints gives the file of testdata/life volumes that go with their claims, and restore points of them.
+func withRestorePoints(text []byte) string {
+	return strings.Replace(string(text), "backup: {enabled: false}", "backup: {holdAddOns: false}", 1) +
+		"  storage: {enabled: true, keepDeleted: never}\n"
 }

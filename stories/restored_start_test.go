@@ -14,7 +14,8 @@ func TestARestoredClusterStartsRight(t *testing.T) {
 		return []byte(strings.NewReplacer("count: 2", "count: 1",
 			"  storage:", "  cloudController: {enabled: true}\n  storage:",
 			"postgres: true}", "postgres: true, copies: {}}\n"+
-				"store: {bucket: in-paris, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
+				"store: {policy: false, bucket: in-paris, "+
+				"replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
 		).Replace(string(text)))
 	}))
 	run := func(t *testing.T, lines string) string {
