@@ -8,7 +8,7 @@ const (
 
 // defaultSafeguards switches on each safeguard that the text leaves out. Default cannot do that, because only the text
 // tells a written false or 0 from an omitted field. The settings of nodes are in node_defaults.go.
-func (s *source) defaultSafeguards(e *Estate) {
+func defaultSafeguards(s *source, e *Estate) {
 	if b := e.Backup; b != nil {
 		setOmitted(s, "backup.volumes", &b.Volumes, e.Addons.Storage.On())
 		setOmitted(s, "backup.postgres", &b.Postgres, e.Services.Postgres.canBeDumped())
@@ -40,7 +40,7 @@ func (s *source) defaultSafeguards(e *Estate) {
 
 // defaultBackup gives an estate the section backup, unless the text switches it off. It precedes Default, which fills
 // the section in.
-func (s *source) defaultBackup(e *Estate) {
+func defaultBackup(s *source, e *Estate) {
 	switch b := e.Backup; {
 	case b == nil && !e.hasOwnAddOn(BackupName):
 		e.Backup = &Backup{}

@@ -88,11 +88,11 @@ func parse(name string, data []byte) (*Estate, *source) {
 	s.digest = digestOf(root)
 	e := &Estate{}
 	s.decodeInto(root, reflect.ValueOf(e).Elem(), "")
-	s.defaultBackup(e)
+	defaultBackup(s, e)
 	Default(e)
-	s.defaultSafeguards(e)
+	defaultSafeguards(s, e)
 	s.validate(e)
-	s.validateTakenNames(e)
+	validateTakenNames(s, e)
 	return e, s
 }
 

@@ -73,7 +73,7 @@ func (s *source) checkFiles(e *Estate) {
 		switch data, ok := s.readNamed(e, f); {
 		case !ok:
 		case f.patch:
-			e.notePatch(f.file, data)
+			e.patched.note(f.file, data)
 		case f.judge != nil:
 			s.checkObject(f, data)
 		case f.authorities:
@@ -82,7 +82,7 @@ func (s *source) checkFiles(e *Estate) {
 			e.addFileValues(f.builtIn, s.readValues(f, data))
 		}
 	}
-	s.keepAPIAccessNarrow(e)
+	keepAPIAccessNarrow(s, e)
 	checkKustomizations(s, e)
 	s.checkAuditAuthority(e)
 	e.Admin.PublicKeys = nil

@@ -48,8 +48,8 @@ func isOff(setting *bool) bool { return setting != nil && !*setting }
 // patchSubjects lists the patches that have the subject of a default, or data.
 type patchSubjects struct{ encryption, isolation, apiAccess, userVolumes []string }
 
-// notePatch records whether a patch has one of these subjects. The renderer reports its mistakes.
-func (e *Estate) notePatch(file string, data []byte) {
+// note records whether a patch has one of these subjects. The renderer reports its mistakes.
+func (p *patchSubjects) note(file string, data []byte) {
 	docs, _ := input.Documents(data)
 	for _, doc := range docs {
 		root := doc.Content[0]
@@ -58,16 +58,16 @@ func (e *Estate) notePatch(file string, data []byte) {
 
 		ofSystem := isKind("VolumeConfig") && (nameOf(root) == "STATE" || nameOf(root) == "EPHEMERAL")
 		if (ofSystem && has("encryption")) || has("machine", "systemDiskEncryption") {
-			e.patched.encryption = append(e.patched.encryption, file)
+			p.encryption = append(p.encryption, file)
 		}
 		if isKind("UserVolumeConfig") {
-			e.patched.userVolumes = append(e.patched.userVolumes, file)
+			p.userVolumes = append(p.userVolumes, file)
 		}
 		if isKind("SecurityProfileConfig") {
-			e.patched.isolation = append(e.patched.isolation, file)
+			p.isolation = append(p.isolation, file)
 		}
 		if isKind("KubeTalosAPIAccessConfig") || has("machine", "features", "kubernetesTalosAPIAccess") {
-			e.patched.apiAccess = append(e.patched.apiAccess, file)
+			p.apiAccess = append(p.apiAccess, file)
 		}
 	}
 }

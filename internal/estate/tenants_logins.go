@@ -18,7 +18,7 @@ func (s *source) validateTenantLogins(e *Estate) {
 	}
 	shared := len(p.Databases) > 1 || (len(p.Databases) == 1 && len(p.Users) > 1)
 
-	s.deferProblems(e, LoginsName, func() {
+	deferProblems(s, e, LoginsName, func() {
 		for i, u := range p.Users {
 			at := indexed("services.postgres.users", i)
 			if shared && u.Privileges == nil {

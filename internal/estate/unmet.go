@@ -28,7 +28,7 @@ var optOuts = map[string]string{
 }
 
 // deferProblems runs checks for one of the built-in add-ons, and sets their problems aside, so that the file loads.
-func (s *source) deferProblems(e *Estate, addOn string, check func()) {
+func deferProblems(s *source, e *Estate, addOn string, check func()) {
 	before := len(s.problems)
 	check()
 	for _, p := range s.problems[before:] {
@@ -44,10 +44,10 @@ func (s *source) deferProblems(e *Estate, addOn string, check func()) {
 }
 
 // validateTakenNames finds the user's add-ons that have the name of a default one, which is then left out.
-func (s *source) validateTakenNames(e *Estate) {
+func validateTakenNames(s *source, e *Estate) {
 	for name, field := range map[string]string{BackupName: "backup", MaintainName: podField} {
 		if path := e.ownAddOnField(name); path != "" && !s.writes(field) {
-			s.deferProblems(e, name, func() {
+			deferProblems(s, e, name, func() {
 				s.refuse(path+".name", strconv.Quote(name)+" is also the name of an add-on that is on by default",
 					"an add-on is found by its name", "choose another name")
 			})
@@ -57,13 +57,13 @@ func (s *source) validateTakenNames(e *Estate) {
 
 // keepAPIAccessNarrow leaves a default add-on out if a patch gives pods access to the Talos API. Talos grants each
 // listed role to each listed namespace, so the patch's namespaces would get the add-on's role.
-func (s *source) keepAPIAccessNarrow(e *Estate) {
+func keepAPIAccessNarrow(s *source, e *Estate) {
 	if !e.patchesPool(ControlPlanePool, e.patched.apiAccess) {
 		return
 	}
 
 	leaveOut := func(addOn, role, accept string) {
-		s.deferProblems(e, addOn, func() {
+		deferProblems(s, e, addOn, func() {
 			const path = "talos.patches"
 			s.refuseAt(s.placeOf(path), path, e.patched.apiAccess[0]+" sets the access of pods to the Talos API",
 				"with the add-on "+addOn+", its namespaces also get the role "+role+", and kube-system gets its roles",

@@ -34,14 +34,14 @@ func (s *source) validatePod(e *Estate) {
 	switch {
 	case !e.Maintenance.InCluster:
 	case s.writes(podField):
-		s.validatePodNeeds(e)
+		validatePodNeeds(s, e)
 	default:
-		s.deferProblems(e, MaintainName, func() { s.validatePodNeeds(e) })
+		deferProblems(s, e, MaintainName, func() { validatePodNeeds(s, e) })
 	}
 }
 
 // validatePodNeeds checks what only a file with the maintenance pod has to have.
-func (s *source) validatePodNeeds(e *Estate) {
+func validatePodNeeds(s *source, e *Estate) {
 	const path = "maintenance.pod."
 	if i := slices.Index(e.Store.Exclude, e.Name+"-"+MaintainName); i >= 0 {
 		s.refuse(indexed("store.exclude", i), quoted(e.Store.Exclude[i])+" needs the estate's bucket",

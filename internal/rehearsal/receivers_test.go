@@ -21,8 +21,8 @@ func TestCopyHasNoReceivers(t *testing.T) {
 	}
 	const alerts = "alerts: {webhook: 'https://chat.example.org/x', heartbeat: $BEAT}"
 	for text, snapshots := range map[string]bool{
-		string(base) + "maintenance: {" + alerts + "}\n":                                                         false,
-		"apiVersion: bastide/v1\nkind: Estate\nextends: base.yaml\nname: mine\nmaintenance: {snapshots: true}\n": true,
+		string(base) + "maintenance: {" + alerts + "}\n":                                                          true,
+		"apiVersion: bastide/v1\nkind: Estate\nextends: base.yaml\nname: mine\nmaintenance: {snapshots: false}\n": false,
 	} {
 		dir := t.TempDir()
 		for name, text := range map[string]string{"base.yaml": string(base) + "maintenance: {" + alerts + "}\n", estate.FileName: text} {
@@ -41,7 +41,7 @@ func TestCopyHasNoReceivers(t *testing.T) {
 		if e, err = estate.Load(s.Env); err != nil {
 			t.Fatal(err)
 		}
-		if e.Maintenance != (estate.Maintenance{Snapshots: snapshots}) {
+		if e.Maintenance != (estate.Maintenance{Snapshots: snapshots, Defragment: true, InCluster: true}) {
 			t.Errorf("%+v", e.Maintenance)
 		}
 	}

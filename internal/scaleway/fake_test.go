@@ -22,7 +22,7 @@ const (
 func testEstate() *estate.Estate {
 	return &estate.Estate{Name: "staging",
 		Scaleway: estate.Scaleway{Project: testProject, Region: "fr-par", Zones: []string{"fr-par-1"}},
-		Talos:    estate.Talos{Version: "v1.13.5", Snapshot: "talos"},
+		Talos:    estate.Talos{Version: "v1.13.5", Snapshot: "talos", DiskEncryption: new(false), FirstBootFirewall: new(false)},
 	}
 }
 

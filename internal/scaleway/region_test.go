@@ -39,7 +39,7 @@ func privateEstate(workers int) *estate.Estate {
 	return &estate.Estate{
 		APIVersion: estate.APIVersion, Kind: estate.Kind, Name: "staging",
 		Scaleway: estate.Scaleway{Project: project, Region: "fr-par", Zones: []string{zone}},
-		Talos:    estate.Talos{Version: "v1.13.5", Snapshot: "talos-v1.13.5"},
+		Talos:    estate.Talos{Version: "v1.13.5", Snapshot: "talos-v1.13.5", DiskEncryption: new(false), FirstBootFirewall: new(false)},
 		Network: estate.Network{Mode: "private", CIDR: prefix("172.16.0.0/22"), Pods: prefix("10.244.0.0/16"), Services: prefix("10.96.0.0/12"),
 			Gateway: estate.Gateway{Type: "VPC-GW-S"}},
 		Admin:        estate.Admin{CIDRs: []estate.Prefix{prefix("198.51.100.7/32"), prefix("203.0.113.0/24")}, Door: "bastion"},

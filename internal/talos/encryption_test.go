@@ -19,13 +19,13 @@ func TestWeakUUID(t *testing.T) {
 }
 
 func TestPlainDisksAreListedWithTheirCommand(t *testing.T) {
-	c := &Cluster{estate: &estate.Estate{}}
+	c := &Cluster{estate: &estate.Estate{Talos: estate.Talos{DiskEncryption: new(false)}}}
 	seen := Seen{sights: []sight{{node: estate.Node{Name: "web-1"}, runs: runs{plain: true}}, {node: estate.Node{Name: "web-2"}},
 		{node: estate.Node{Name: "edge-1", Metal: &estate.Metal{Unencrypted: true}}, runs: runs{plain: true}}}}
 	if got := c.plainDisks(seen); got != nil {
-		t.Errorf("a file without diskEncryption says %q", got)
+		t.Errorf("a file with diskEncryption: false says %q", got)
 	}
-	c.estate.Talos.DiskEncryption = new(true)
+	c.estate.Talos.DiskEncryption = nil
 	if got := c.plainDisks(seen); len(got) != 1 || !strings.Contains(got[0], "disks of web-1 are not") ||
 		!strings.HasSuffix(got[0], "bastide node replace ENV NODE") {
 		t.Errorf("it says %q", got)

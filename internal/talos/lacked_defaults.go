@@ -9,7 +9,7 @@ import (
 )
 
 // lackedDefaults names the nodes that were created without a setting which new nodes get by default.
-func (c *Cluster) lackedDefaults(seen Seen) (lines []string) {
+func lackedDefaults(c *Cluster, seen Seen) (lines []string) {
 	nodes := map[string][]string{}
 	for _, s := range seen.sights {
 		if len(s.holding.Active) == 0 {

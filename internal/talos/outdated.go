@@ -94,7 +94,7 @@ func readSystem(ctx context.Context, s *reach.Session) (runs, error) {
 // environment.
 func (c *Cluster) pending(g *blueprint.Graph, seen Seen) []string {
 	return slices.Concat(c.upgrades(g, seen), undoneChoices(c, seen), c.growth(seen), c.plainDisks(seen),
-		c.lackedDefaults(seen), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known))
+		lackedDefaults(c, seen), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known))
 }
 
 // growth names the nodes that do not use all of their disk: Talos grows the volume for /var only

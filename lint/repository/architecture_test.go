@@ -282,7 +282,7 @@ var largeTypes = map[string]int{
 	"internal/estate.source":   190,
 	"internal/estate.Estate":   159,
 	"internal/cli.app":         156,
-	"internal/session.Session": 148,
+	"internal/session.Session": 146,
 	"internal/sim/api.world":   135,
 	"internal/store.Store":     104,
 }

@@ -14,7 +14,7 @@ import (
 // addPod gives the file a pod that backs up a database, and returns the policy of its key.
 func (a *account) addPod() string {
 	a.t.Helper()
-	text := strings.NewReplacer("backup: {", "maintenance: {inCluster: true, repair: {}}\nbackup: {volumes: true, postgres: true, ",
+	text := strings.NewReplacer("inCluster: false", "repair: {}", ", volumes: false", "",
 		"services: {", "services: {postgres: {type: DB-DEV-S, encrypted: true, databases: [app], users: [{name: app}]}, ").Replace(file)
 	if err := os.WriteFile(filepath.Join(a.dir, "estate.yaml"), []byte(text), 0o600); err != nil {
 		a.t.Fatal(err)

@@ -79,6 +79,9 @@ func (m *model) run(command string) error {
 		if slices.Contains(words, "--hold-add-ons") {
 			o.HoldAddOns = new(true)
 		}
+		if slices.Contains(words, "--hold-add-ons=false") {
+			o.HoldAddOns = new(false)
+		}
 		return runPhases(context.Background(), c, m, o)
 	case verb == "logs" || verb == "tag":
 	case verb == "bastide etcd defrag":

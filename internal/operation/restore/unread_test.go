@@ -30,6 +30,7 @@ func TestAnUnreadAddOnIsNamedAndEtcdStarts(t *testing.T) {
 		{"gone", "bastide restore ENV", "shop"},
 		{"gone", restorePoint + " --hold-add-ons", "shop"},
 		{"running", restorePoint, estate.MaintainName},
+		{"running", restorePoint, estate.BackupName},
 	} {
 		m := &model{world: newWorld([]string{c.node}, 0, 3), unreadAddOn: c.addOn}
 

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"cmp"
 	"context"
 
 	"bastide/internal/operation"
@@ -42,10 +43,7 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 
 	v, err := p.look(ctx, request)
 	guards, guardsErr := awaitGuards() // wait for this reading even if the survey has failed
-	if guardsErr != nil {
-		return nil, nil, guardsErr
-	}
-	if err != nil {
+	if err := cmp.Or(err, guardsErr); err != nil {
 		return nil, nil, err
 	}
 	if err := build.Refuse(v, p.AllowOutdated); err != nil {

@@ -1,7 +1,6 @@
 package wizard
 
 import (
-	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -108,7 +107,7 @@ func TestATenantGetsAQuotaThatFitsItsNode(t *testing.T) {
 			if (q.Storage[estate.BlockClass] > 0) != e.Addons.Storage.On() {
 				t.Errorf("%s: the storage is %v", mode, q.Storage)
 			}
-			q.Storage, q.ObjectSize = nil, 0
+			q.Storage, q.ObjectSize = nil, e.Tenants.ObjectSize(e.Tenants.Namespaces[0].Name)
 			if worker == "PLAY2-MICRO" && !reflect.DeepEqual(q, estate.ModestQuota()) {
 				t.Errorf("the default worker gets %+v, and not the defaults of the manual", q)
 			}
@@ -124,10 +123,6 @@ func TestPointsHaveTheOfferedDatabase(t *testing.T) {
 	}
 	offered := strings.Replace(string(text), "#services:\n#", "services:\n", 1)
 	e, err := estate.Parse("x", []byte(offered))
-	if err != nil || !strings.Contains(fmt.Sprint(e.Warnings()), "backup.postgres") {
-		t.Fatalf("nothing says that points lack the database: %v", err)
-	}
-	e, err = estate.Parse("x", []byte(strings.Replace(offered, "#  postgres: true", "  postgres: true", 1)))
 	if err != nil || !e.DumpsDatabases() {
 		t.Fatalf("points lack the database: %v", err)
 	}
