@@ -28,12 +28,14 @@ func earliest(pairs ...*talosx509.PEMEncodedCertificateAndKey) (at time.Time) {
 }
 
 // Expiry returns when the first client certificate of this cluster in a kubeconfig or talosconfig
-// expires. It is zero if the file has none, or only those for a day's work, which are meant to expire.
+// expires. It is zero if the file has none, or only those with the default life of one day, which are meant to
+// expire.
 func (b *Bundle) Expiry(file []byte) time.Time {
+	const day = 24 * time.Hour
 	authorities := b.authorities()
 	var first time.Time
 	for _, cert := range ClientCertificates(file) {
-		if cert.NotAfter.Sub(cert.NotBefore) < 48*time.Hour {
+		if cert.NotAfter.Sub(cert.NotBefore).Truncate(day) == day {
 			continue
 		}
 		for _, ca := range authorities {
