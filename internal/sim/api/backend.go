@@ -84,8 +84,8 @@ func (s *backendSettings) check() error {
 		return invalid("forward_protocol", "constraint", "protocol must be tcp or http")
 	}
 	defaults := []struct{ field, value *string }{
-		{&s.Algorithm, ptr("roundrobin")}, {&s.Sticky, ptr("none")},
-		{&s.OnMarkedDown, ptr("on_marked_down_action_none")}, {&s.ProxyProtocol, ptr("proxy_protocol_none")},
+		{&s.Algorithm, new("roundrobin")}, {&s.Sticky, new("none")},
+		{&s.OnMarkedDown, new("on_marked_down_action_none")}, {&s.ProxyProtocol, new("proxy_protocol_none")},
 	}
 	for _, d := range defaults {
 		// The SDK sends proxy_protocol_unknown for a field left empty; this one
@@ -96,8 +96,6 @@ func (s *backendSettings) check() error {
 	}
 	return nil
 }
-
-func ptr[T any](v T) *T { return &v }
 
 func createBackend(c *call) (any, error) {
 	l, err := c.readyLB(c.path("id"))
@@ -117,7 +115,7 @@ func createBackend(c *call) (any, error) {
 		return nil, err
 	}
 	if in.Check == nil {
-		in.Check = &healthCheck{Port: in.ForwardPort, MaxRetries: 5, Transient: ptr(defaultTransient), Kind: "tcp_config", Config: doc{}}
+		in.Check = &healthCheck{Port: in.ForwardPort, MaxRetries: 5, Transient: new(defaultTransient), Kind: "tcp_config", Config: doc{}}
 	}
 	if in.Name == "" {
 		in.Name = "lb-bkd-" + newID()[:8]

@@ -191,15 +191,7 @@ func (c *call) number(name string, otherwise int) int {
 
 // tags are the tags that a query asks for: repeated or joined by commas.
 func (c *call) tags() []string {
-	var out []string
-	for _, v := range c.fields()["tags"] {
-		for _, t := range strings.Split(v, ",") {
-			if t != "" {
-				out = append(out, t)
-			}
-		}
-	}
-	return out
+	return c.values("tags")
 }
 
 // flag reads a boolean filter: given or not, and its value.
@@ -237,15 +229,7 @@ func (c *call) agrees(name string, fact bool) bool {
 
 // oneOf says whether a value is among those asked for, if any are.
 func oneOf(value string, wanted []string) bool {
-	if len(wanted) == 0 {
-		return true
-	}
-	for _, w := range wanted {
-		if w == value {
-			return true
-		}
-	}
-	return false
+	return len(wanted) == 0 || slices.Contains(wanted, value)
 }
 
 // matches applies the filters that nearly all listings share: project,

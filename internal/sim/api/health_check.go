@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"maps"
 	"strconv"
 	"time"
 )
@@ -41,7 +42,7 @@ func (h *healthCheck) UnmarshalJSON(b []byte) error {
 		return err
 	}
 	if in.Transient == nil {
-		in.Transient = ptr(defaultTransient)
+		in.Transient = new(defaultTransient)
 	}
 	*h = healthCheck{Port: in.Port, Delay: in.Delay, Timeout: in.Timeout, MaxRetries: in.MaxRetries, SendProxy: in.SendProxy,
 		Transient: in.Transient, Kind: "tcp_config", Config: doc{}}
@@ -63,9 +64,7 @@ func viewCheck(h healthCheck) doc {
 	d := doc{"port": h.Port, "check_delay": h.Delay, "check_timeout": h.Timeout, "check_max_retries": h.MaxRetries,
 		"check_send_proxy": h.SendProxy, "transient_check_delay": seconds(h.Transient)}
 	config := doc{}
-	for k, v := range h.Config {
-		config[k] = v
-	}
+	maps.Copy(config, h.Config)
 	d[h.Kind] = config
 	return d
 }

@@ -2,8 +2,9 @@ package api
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
-	"sort"
+	"slices"
 	"strings"
 )
 
@@ -23,7 +24,7 @@ func (c *call) checkIdentifiers() error {
 		return notUUID(argument)
 	}
 	query := c.fields()
-	for _, name := range sortedKeys(query) {
+	for _, name := range slices.Sorted(maps.Keys(query)) {
 		if isIdentifier(name) && !allUUIDs(c.values(name)) {
 			return notUUID(name)
 		}
@@ -32,7 +33,7 @@ func (c *call) checkIdentifiers() error {
 	if json.Unmarshal(c.body, &body) != nil {
 		return nil // the handler says what is wrong with it
 	}
-	for _, name := range sortedKeys(body) {
+	for _, name := range slices.Sorted(maps.Keys(body)) {
 		if isIdentifier(name) && !allUUIDs(texts(body[name])) {
 			return notUUID(name)
 		}
@@ -106,13 +107,4 @@ func texts(v any) []string {
 		return out
 	}
 	return nil
-}
-
-func sortedKeys[T any](m map[string]T) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	sort.Strings(keys)
-	return keys
 }

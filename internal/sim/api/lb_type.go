@@ -5,19 +5,11 @@ import (
 	"strings"
 )
 
-// lbTypes are the offers, with their bandwidth in Mbit/s.
-var lbTypes = []struct {
-	name      string
-	bandwidth int
-}{{"LB-S", 200}, {"LB-GP-M", 500}, {"LB-GP-L", 1000}, {"LB-GP-XL", 4000}}
+// lbTypes are the offers.
+var lbTypes = []string{"LB-S", "LB-GP-M", "LB-GP-L", "LB-GP-XL"}
 
 func knownLBType(t string) bool {
-	return slices.ContainsFunc(lbTypes, func(k struct {
-		name      string
-		bandwidth int
-	}) bool {
-		return strings.EqualFold(k.name, t)
-	})
+	return slices.ContainsFunc(lbTypes, func(name string) bool { return strings.EqualFold(name, t) })
 }
 
 func migrateLB(c *call) (any, error) {
@@ -43,7 +35,7 @@ func migrateLB(c *call) (any, error) {
 func listLBTypes(c *call) (any, error) {
 	out := []doc{}
 	for _, t := range lbTypes {
-		out = append(out, doc{"name": t.name, "stock_status": "available", "description": "", "region": regionOf(c.zone()), "zone": c.zone()})
+		out = append(out, doc{"name": t, "stock_status": "available", "description": "", "region": regionOf(c.zone()), "zone": c.zone()})
 	}
 	return doc{"lb_types": out, "total_count": len(out)}, nil
 }

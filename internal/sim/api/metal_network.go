@@ -1,6 +1,7 @@
 package api
 
 import (
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -86,7 +87,7 @@ func setMetalNetworks(c *call) (any, error) {
 		}
 		delete(in.Networks, n.PrivateNetwork)
 	}
-	for _, pn := range sortedKeys(in.Networks) {
+	for _, pn := range slices.Sorted(maps.Keys(in.Networks)) {
 		if _, err := c.attachMetal(s, pn, in.Networks[pn]); err != nil {
 			return nil, err
 		}

@@ -123,9 +123,7 @@ func updateRDBSnapshot(c *call) (any, error) {
 	if err := c.rename(&s.record); err != nil {
 		return nil, err
 	}
-	if in.Expires.given && !in.Expires.null {
-		s.Expires = in.Expires.value
-	}
+	s.Expires = in.Expires.or(s.Expires)
 	change(c.world, c.RDBSnapshots, s)
 	return viewRDBSnapshot(s), nil
 }
@@ -157,19 +155,11 @@ func createRDBFromSnapshot(c *call) (any, error) {
 	if err := c.decode(&in); err != nil {
 		return nil, err
 	}
-	if in.NodeType != "" {
-		if _, ok := findNodeType(in.NodeType); !ok {
-			return nil, invalid("node_type", "constraint", "node type "+in.NodeType+" does not exist")
-		}
+	i, err := namedCopy(c, &s.Of, in.Name, in.NodeType)
+	if err != nil {
+		return nil, err
 	}
-	if in.Name == "" {
-		in.Name = "rdb-" + newID()[:8]
-	}
-	i := c.copyRDB(&s.Of, in.Name)
 	i.HA, i.From = in.HA, "" // what is in it now is not what was in it then
-	if in.NodeType != "" {
-		i.NodeType = in.NodeType
-	}
 	c.raiseRDB(i, (*world).exposeRDB)
 	return c.viewRDB(i), nil
 }

@@ -156,20 +156,27 @@ func cloneRDB(c *call) (any, error) {
 	if err := c.decode(&in); err != nil {
 		return nil, err
 	}
-	if in.NodeType != "" {
-		if _, ok := findNodeType(in.NodeType); !ok {
-			return nil, invalid("node_type", "constraint", "node type "+in.NodeType+" does not exist")
-		}
-	}
-	if in.Name == "" {
-		in.Name = "rdb-" + newID()[:8]
-	}
-	second := c.copyRDB(i, in.Name)
-	if in.NodeType != "" {
-		second.NodeType = in.NodeType
+	second, err := namedCopy(c, i, in.Name, in.NodeType)
+	if err != nil {
+		return nil, err
 	}
 	c.raiseRDB(second, (*world).exposeRDB)
 	return c.viewRDB(second), nil
+}
+
+// namedCopy is copyRDB with the name and the node type of a request, both of which are optional.
+func namedCopy(c *call, from *rdbInstance, name, nodeType string) (*rdbInstance, error) {
+	if _, known := findNodeType(nodeType); nodeType != "" && !known {
+		return nil, invalid("node_type", "constraint", "node type "+nodeType+" does not exist")
+	}
+	if name == "" {
+		name = "rdb-" + newID()[:8]
+	}
+	i := c.copyRDB(from, name)
+	if nodeType != "" {
+		i.NodeType = nodeType
+	}
+	return i, nil
 }
 
 // lastsYear is the default expiry.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -194,9 +195,7 @@ func send(w http.ResponseWriter, a answer, f *fault.HTTP) {
 		panic(http.ErrAbortHandler) // closes the connection without a reply
 	}
 	h := w.Header()
-	for k, v := range a.header {
-		h[k] = v
-	}
+	maps.Copy(h, a.header)
 	h.Set("X-Request-Id", newID())
 	h.Set("Server", "Scaleway API Gateway (fr-par-1;edge01)")
 	h.Set("Strict-Transport-Security", "max-age=63072000")

@@ -2,8 +2,10 @@ package api
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -193,9 +195,7 @@ func (w *world) machine(s *server) hardware.Machine {
 			m.Arch = t.Arch
 		}
 	}
-	for k, v := range s.UserData {
-		m.UserData[k] = v
-	}
+	maps.Copy(m.UserData, s.UserData)
 	for _, ip := range w.FlexibleIPs.all() {
 		if ip.Server == s.ID {
 			m.PublicIPs = append(m.PublicIPs, ip.Address.Addr())
@@ -229,10 +229,7 @@ func (w *world) defaultRoute(pn string) (gateway, public netip.Addr) {
 // slots are the keys of a server's volumes in the firmware's order: the one marked as boot
 // volume, then the others by number.
 func (s *server) slots() []string {
-	keys := make([]string, 0, len(s.Volumes))
-	for k := range s.Volumes {
-		keys = append(keys, k)
-	}
+	keys := slices.Collect(maps.Keys(s.Volumes))
 	sort.Slice(keys, func(i, j int) bool {
 		a, b := s.Volumes[keys[i]].Boot, s.Volumes[keys[j]].Boot
 		if a != b {
@@ -265,12 +262,7 @@ func listUserData(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := []string{}
-	for k := range s.UserData {
-		keys = append(keys, k)
-	}
-	sort.Strings(keys)
-	return doc{"user_data": keys}, nil
+	return doc{"user_data": list(slices.Sorted(maps.Keys(s.UserData)))}, nil
 }
 
 // noUserData is 404 with an empty text body, without a type.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 )
 
@@ -108,10 +109,8 @@ func change[T resource](w *world, t *table[T], v T) {
 // anyTag says whether a resource has one of the tags.
 func anyTag(have, want []string) bool {
 	for _, t := range want {
-		for _, h := range have {
-			if h == t {
-				return true
-			}
+		if slices.Contains(have, t) {
+			return true
 		}
 	}
 	return len(want) == 0
@@ -120,7 +119,7 @@ func anyTag(have, want []string) bool {
 // allTags says whether a resource has every one of the tags.
 func allTags(have, want []string) bool {
 	for _, t := range want {
-		if !anyTag(have, []string{t}) {
+		if !slices.Contains(have, t) {
 			return false
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -98,10 +99,5 @@ func knownZone(zone string) bool {
 }
 
 func knownRegion(region string) bool {
-	for _, r := range regions {
-		if r == region {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(regions, region)
 }

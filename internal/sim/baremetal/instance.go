@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,6 @@ import (
 
 	"mvdan.cc/sh/v3/interp"
 
-	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/hardware"
 )
 
@@ -119,17 +117,4 @@ func (r *rescue) cryptsetup(hc interp.HandlerContext, args []string) error {
 	}
 	_ = failure(hc, "No key available with this passphrase.")
 	return interp.ExitStatus(2)
-}
-
-// admitsSSH says whether a security group lets a client reach port 22.
-func admitsSSH(g *hardware.SecurityGroup, from netip.Addr) bool {
-	if g == nil {
-		return true
-	}
-	for _, r := range g.Rules {
-		if r.First <= 22 && 22 <= r.Last && fabric.Covers(r.From, from) {
-			return !r.Drop
-		}
-	}
-	return !g.Drop
 }

@@ -165,7 +165,7 @@ func (r *rescue) serve(c net.Conn, server *ssh.ServerConfig) {
 		delete(r.open, c)
 		r.mu.Unlock()
 	}()
-	if r.ctx.Err() != nil || !admitsSSH(r.machine.Group, cmp.Or(r.clients.Of(c), fabric.Operator)) {
+	if r.ctx.Err() != nil || !fabric.Admits(r.machine.Group, cmp.Or(r.clients.Of(c), fabric.Operator), 22) {
 		return
 	}
 	_, channels, requests, err := ssh.NewServerConn(c, server)

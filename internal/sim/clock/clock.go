@@ -47,13 +47,21 @@ func (c Clock) After(d time.Duration, f func()) *time.Timer {
 // Wait sleeps for the scaled delay or until the context ends.
 func (c Clock) Wait(ctx context.Context, d time.Duration) error {
 	begin := time.Now()
-	t := time.NewTimer(c.Scale(d))
+	if err := Sleep(ctx, c.Scale(d)); err != nil {
+		return err
+	}
+	c.Passed(d, begin)
+	return nil
+}
+
+// Sleep waits for a real time, or until the context ends.
+func Sleep(ctx context.Context, d time.Duration) error {
+	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-t.C:
-		c.Passed(d, begin)
 		return nil
 	}
 }

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/netip"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"bastide/internal/sim/hardware"
 )
 
 // Public is the network of the region's public addresses. They are loopback addresses of
@@ -24,6 +27,19 @@ var shared = netip.MustParsePrefix("100.64.0.0/10")
 
 // elsewhere is a range without the operator, for tests of firewalls that shut the operator out.
 var elsewhere = netip.MustParsePrefix("192.0.2.0/24")
+
+// Admits says whether a security group lets a new connection in.
+func Admits(g *hardware.SecurityGroup, from netip.Addr, port int) bool {
+	if g == nil {
+		return true
+	}
+	for _, r := range g.Rules {
+		if r.First <= port && port <= r.Last && Covers(r.From, from) {
+			return !r.Drop
+		}
+	}
+	return !g.Drop
+}
 
 // Covers says whether a range has a caller. Nobody knows the operator's address, so every
 // range of the internet but elsewhere has it, but no private one and none of the region's own
@@ -156,10 +172,7 @@ func (f *Fabric) caller(c *net.TCPConn) netip.Addr {
 		return from
 	}
 	f.mu.Lock()
-	processes := make(map[int]netip.Addr, len(f.processes))
-	for pid, addr := range f.processes {
-		processes[pid] = addr
-	}
+	processes := maps.Clone(f.processes)
 	f.mu.Unlock()
 	if len(processes) == 0 {
 		return Operator

@@ -38,7 +38,7 @@ func (c *Client) Lead(ctx context.Context, e Election, work func(context.Context
 		if held != nil {
 			c.hold(ctx, e, held, work)
 		}
-		pause(ctx, clock.UntilBeat(e.Retry))
+		_ = clock.Sleep(ctx, clock.UntilBeat(e.Retry))
 	}
 }
 
@@ -53,7 +53,7 @@ func (c *Client) hold(ctx context.Context, e Election, held *coordination.Lease,
 		work(ctx)
 	}()
 	for ctx.Err() == nil && time.Since(renewed) < e.Renew {
-		pause(ctx, clock.UntilBeat(e.Retry))
+		_ = clock.Sleep(ctx, clock.UntilBeat(e.Retry))
 		held = c.take(ctx, e, held, func(s coordination.LeaseSpec) bool { return holder(s) == e.Identity })
 		if held != nil {
 			renewed = time.Now()
@@ -109,13 +109,4 @@ func holder(s coordination.LeaseSpec) string {
 		return ""
 	}
 	return *s.HolderIdentity
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
-	}
 }

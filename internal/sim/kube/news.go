@@ -3,6 +3,8 @@ package kube
 import (
 	"context"
 	"time"
+
+	"bastide/internal/sim/clock"
 )
 
 // Selection is the objects at a path that match a field selector, which may be empty.
@@ -20,7 +22,7 @@ func (c *Client) News(ctx context.Context, all ...Selection) <-chan struct{} {
 			for ctx.Err() == nil {
 				_ = c.ringOnEvents(ctx, s, bell(news)) // the receiver meets the error when it reads
 				bell(news).ring()
-				pause(ctx, watchRetry)
+				_ = clock.Sleep(ctx, watchRetry)
 			}
 		}()
 	}

@@ -2,10 +2,10 @@ package node
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
-	"sort"
 	"strings"
 )
 
@@ -89,13 +89,8 @@ func (a *argSet) def(key, value string) {
 
 // flags returns the flags in alphabetical order.
 func (a *argSet) flags() []string {
-	keys := make([]string, 0, len(a.values))
-	for k := range a.values {
-		keys = append(keys, k)
-	}
-	sort.Strings(keys)
 	var out []string
-	for _, k := range keys {
+	for _, k := range slices.Sorted(maps.Keys(a.values)) {
 		for _, v := range a.values[k] {
 			out = append(out, "--"+k+"="+v)
 		}

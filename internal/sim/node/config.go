@@ -29,7 +29,7 @@ func (n *node) setConfig(cfg config.Provider, persist bool) {
 	}
 	close(n.changed)
 	n.changed = make(chan struct{})
-	first, started := cfg.CompleteForBoot() && !n.configuredLocked(), n.criUp
+	first, started := cfg.CompleteForBoot() && !n.configured(), n.criUp
 	n.mu.Unlock()
 	if started {
 		n.provisionUserVolumes(cfg)
@@ -53,7 +53,7 @@ func (n *node) setConfig(cfg config.Provider, persist bool) {
 	}
 	if first {
 		n.mu.Lock()
-		if !n.configuredLocked() {
+		if !n.configured() {
 			close(n.complete)
 		}
 		n.mu.Unlock()
@@ -76,15 +76,6 @@ func (n *node) persisted() config.Provider {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.persistent
-}
-
-func (n *node) configuredLocked() bool {
-	select {
-	case <-n.complete:
-		return true
-	default:
-		return false
-	}
 }
 
 // watchConfig republishes what depends on the configuration whenever it changes.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -198,10 +200,7 @@ func (f *Farm) DeleteVolume(volumeID string) {
 func (f *Farm) Close() error {
 	f.mu.Lock()
 	f.closed = true
-	var all []*instance
-	for _, m := range f.machines {
-		all = append(all, m)
-	}
+	all := slices.Collect(maps.Values(f.machines))
 	f.mu.Unlock()
 	var wg sync.WaitGroup
 	for _, m := range all {

@@ -47,19 +47,6 @@ func covers(rule config.NetworkRule, from netip.Addr) bool {
 	return slices.ContainsFunc(rule.Subnets(), holds) && !slices.ContainsFunc(rule.ExceptSubnets(), holds)
 }
 
-// admits says whether a security group lets a new connection in.
-func admits(g *hardware.SecurityGroup, from netip.Addr, port int) bool {
-	if g == nil {
-		return true
-	}
-	for _, r := range g.Rules {
-		if r.First <= port && port <= r.Last && fabric.Covers(r.From, from) {
-			return !r.Drop
-		}
-	}
-	return !g.Drop
-}
-
 // Filter implements hardware.Machines.
 func (f *Farm) Filter(serverID string, g *hardware.SecurityGroup) {
 	f.mu.Lock()

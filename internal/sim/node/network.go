@@ -126,7 +126,8 @@ func (n *node) linkUp() {
 			if from == p.addr { // a node calls its own address through loopback
 				return true
 			}
-			return (p.network != fabric.Public || admits(n.machine.hardware().Group, from, port)) && n.lets(from, port)
+			admitted := p.network != fabric.Public || fabric.Admits(n.machine.hardware().Group, from, port)
+			return admitted && n.lets(from, port)
 		}
 		n.farm.opt.Fabric.Guard(p.network, p.addr, let)
 		n.farm.opt.Fabric.HostUp(p.network, p.addr)

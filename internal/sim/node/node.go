@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -140,10 +142,7 @@ func (n *node) live() quirks {
 func (n *node) takeDown(why error) {
 	n.mu.Lock()
 	n.closed = true
-	children := make([]*child, 0, len(n.children))
-	for c := range n.children {
-		children = append(children, c)
-	}
+	children := slices.Collect(maps.Keys(n.children))
 	peers := n.peers
 	n.peers = map[string]*grpc.ClientConn{}
 	if n.rollback != nil {

@@ -13,6 +13,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/kube"
 )
 
@@ -33,7 +34,7 @@ func (f *Farm) Reachable(ctx context.Context) (map[string][]string, error) {
 			return nil, err
 		}
 		d := datapath{mapped: &n.mapped, groupAdmits: func(port int) bool {
-			return admits(n.machine.hardware().Group, stranger, port)
+			return fabric.Admits(n.machine.hardware().Group, stranger, port)
 		},
 			firewallAdmits: func(port int) bool { return n.lets(stranger, port) }}
 		if d.cilium, err = ciliumConfig(ctx, c); err != nil {

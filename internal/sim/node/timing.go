@@ -54,24 +54,12 @@ func (n *node) pause(ctx context.Context, d time.Duration) error {
 }
 
 func pause(ctx context.Context, c clock.Clock, d time.Duration) error {
-	return sleep(ctx, max(c.Scale(d), shortestPoll))
+	return clock.Sleep(ctx, max(c.Scale(d), shortestPoll))
 }
 
 // untilBeat is the pause of work that a node repeats for ever. It ends at the same moment on all nodes.
 func untilBeat(ctx context.Context, c clock.Clock, period time.Duration) error {
-	return sleep(ctx, clock.UntilBeat(max(c.Scale(period), shortestPoll)))
-}
-
-// sleep waits for a real time, or until the context ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
+	return clock.Sleep(ctx, clock.UntilBeat(max(c.Scale(period), shortestPoll)))
 }
 
 // delay is a pause that the real system has too, not one between two polls.

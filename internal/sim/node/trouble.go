@@ -3,8 +3,9 @@ package node
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
-	"sort"
+	"slices"
 	"strings"
 	"time"
 
@@ -132,12 +133,7 @@ var immediateTroubles = map[string]bool{"power-loss": true, "power-on": true, "r
 
 // Events lists the names of the node events.
 func Events() []string {
-	var all []string
-	for name := range troubles() {
-		all = append(all, name)
-	}
-	sort.Strings(all)
-	return all
+	return slices.Sorted(maps.Keys(troubles()))
 }
 
 // Check implements hardware.Trouble. It tries an event that only sets a quirk on a machine

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,9 +28,7 @@ func Plugin(in io.Reader, out io.Writer) error {
 		return fmt.Errorf("flannel does not run on this node yet: %w", err)
 	}
 	bridge := map[string]any{"type": "bridge", "bridge": "cni0", "isGateway": true}
-	for key, value := range config.Delegate {
-		bridge[key] = value
-	}
+	maps.Copy(bridge, config.Delegate)
 	bridge["name"], bridge["cniVersion"] = config.Name, config.CNIVersion
 	bridge["ipam"] = map[string]any{"type": "host-local", "ranges": [][]map[string]string{{{"subnet": strings.TrimSpace(string(subnet))}}}}
 	text, err := json.Marshal(bridge)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -77,9 +78,7 @@ func (all files) add(
 		return err
 	}
 	if len(items) == 0 {
-		for key, value := range values {
-			all[key] = value
-		}
+		maps.Copy(all, values)
 	}
 	for _, item := range items {
 		if value, ok := values[item.Key]; ok {

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/xml"
 	"fmt"
+	"maps"
 	"net/http"
 	"time"
 )
@@ -114,9 +115,7 @@ func randomHex(n int) string {
 // simulator, and the answer says so.
 func (r *refusal) reply(resource, requestID string) *reply {
 	out := newReply(r.status)
-	for k, v := range r.header {
-		out.header[k] = v
-	}
+	maps.Copy(out.header, r.header)
 	body, err := xml.Marshal(errorBody{Code: r.code, Message: r.message, RequestID: requestID, HostID: requestID, Resource: resource, Detail: r.detail})
 	if err != nil {
 		body = nil // cannot be: all are strings

@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -210,9 +211,7 @@ func send(w http.ResponseWriter, r *http.Request, a *reply, id string, f *fault.
 		panic(http.ErrAbortHandler) // closes the connection without a reply
 	}
 	h := w.Header()
-	for k, v := range a.header {
-		h[k] = v
-	}
+	maps.Copy(h, a.header)
 	h.Set("X-Amz-Id-2", id)
 	h.Set("X-Amz-Request-Id", id)
 	if h.Get("Content-Type") == "" {
