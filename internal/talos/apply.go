@@ -279,7 +279,7 @@ func (m *machineStep) waitEtcd(ctx context.Context, s *reach.Session) error {
 		m.status = "configured, etcd " + v.State
 		return errStop
 	}
-	m.saw(reach.And("configured, etcd "+v.String(), health.FailedVolumes(ctx, s)))
+	m.saw(outcome.And("configured, etcd "+v.String(), health.FailedVolumes(ctx, s)))
 	return nil
 }
 

@@ -10,7 +10,6 @@ import (
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/health"
-	"bastide/internal/talos/reach"
 	"bastide/internal/workload"
 )
 
@@ -98,7 +97,7 @@ func (c *Cluster) arrived(ctx context.Context, m *machineStep, mode config.Mode,
 	}
 	if mode == config.WithReboot {
 		if now, err := s.BootID(ctx); err != nil || now == boot {
-			return reach.And("has not rebooted yet", health.Delays(ctx, s))
+			return outcome.And("has not rebooted yet", health.Delays(ctx, s))
 		}
 	}
 	return ""

@@ -25,7 +25,7 @@ func (c *Cluster) spare(ctx context.Context, node, what string, say func(text st
 		if refusal = c.spares(ctx, node, what); refusal == nil {
 			return errStop
 		}
-		say("waiting until the cluster can do without it: " + reach.CauseOf(refusal))
+		say("waiting until the cluster can do without it: " + outcome.CauseOf(refusal))
 		return nil
 	}, func(time.Duration) error { return refusal })
 }

@@ -102,7 +102,7 @@ func (l *LoneNode) lacks(ctx context.Context) string {
 	case err != nil:
 		return "does not answer yet: " + err.Error()
 	case kubelet.State != "Running":
-		return reach.And("kubelet "+s.CleanText(kubelet.String()), health.FailedVolumes(ctx, s))
+		return outcome.And("kubelet "+s.CleanText(kubelet.String()), health.FailedVolumes(ctx, s))
 	case !l.c.estate.Encrypts(l.node):
 		return ""
 	}

@@ -289,7 +289,7 @@ func (c *Cluster) rolledOut(ctx context.Context, api *kube.Client, o manifested)
 		if done, _ := kube.RollOutWithout(ctx, api, have, c.Dead); done { // after an error, the next look tries again
 			return errStop
 		}
-		last = reach.And(state.Message, reason.Of(ctx, api, have))
+		last = outcome.And(state.Message, reason.Of(ctx, api, have))
 		c.Reach.Note(o.GetName(), last)
 		return nil
 	}, func(after time.Duration) error { return fmt.Errorf("after %s: %s", after, last) })

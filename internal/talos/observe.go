@@ -96,7 +96,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 	c.observeRejected(&live, g)
 	c.observeLocalVolumes(&live, g, seen)
 	c.observeOldEtcd(&live, seen)
-	c.observeImages(ctx, &live, g, seen)
+	c.observeImages(&live, g, seen)
 	c.observeReleases(&live, g)
 	defer c.observeRestore(ctx, &live, seen)
 	if seen.health.Bootstrapped() {

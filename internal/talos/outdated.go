@@ -142,7 +142,7 @@ func (c *Cluster) wantedSchematic(n estate.Node, mark string) string {
 }
 
 // observeImages reads the steps of an upgrade. A node that does not run yet boots the file's image.
-func (c *Cluster) observeImages(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen) {
+func (c *Cluster) observeImages(live *plan.Live, g *blueprint.Graph, seen Seen) {
 	for _, s := range seen.sights {
 		step, asked := g.Step(blueprint.ID(blueprint.KindTalos, s.node.Name))
 		if !asked {
@@ -155,7 +155,7 @@ func (c *Cluster) observeImages(ctx context.Context, live *plan.Live, g *bluepri
 			o.Broken = fmt.Sprintf("it runs Talos %s and the file says %s, an earlier release", s.runs.talos, c.estate.Talos.Version)
 			o.Remedy = advice.Say("write " + s.runs.talos + " back into the file")
 		default:
-			c.observeOutdated(ctx, &o, s, seen.known)
+			c.observeOutdated(&o, s, seen.known)
 		}
 		live.Steps[step.ID] = o
 	}
@@ -167,7 +167,7 @@ func (s Seen) anyRuns(version string) bool {
 }
 
 // observeOutdated says what an upgrade of a node costs, or why it is not possible.
-func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight, known []kube.Node) {
+func (c *Cluster) observeOutdated(o *plan.Observed, s sight, known []kube.Node) {
 	want := o.Spec.(blueprint.TalosImage)
 	have := s.runs.system()
 	if have.matchesSchematic() { // then the lists show the difference, and no IDs

@@ -127,7 +127,7 @@ func (c *Cluster) rebooted(n estate.Node, boot string) func(context.Context) str
 		case err != nil:
 			return "does not answer yet: " + err.Error()
 		case now == boot:
-			return reach.And("has not rebooted yet", health.Delays(ctx, s))
+			return outcome.And("has not rebooted yet", health.Delays(ctx, s))
 		}
 		return ""
 	}

@@ -96,9 +96,9 @@ func (b *rollingBack) arrived(ctx context.Context) string {
 	case err != nil:
 		return "not readable: " + err.Error()
 	case have.boot == b.boot:
-		return reach.And("has not rebooted yet", health.Delays(ctx, s))
+		return outcome.And("has not rebooted yet", health.Delays(ctx, s))
 	case !have.system().is(b.old) && g.Name != "running":
-		return reach.And("it is "+g.String(), health.Delays(ctx, s)) // its extensions may not be listed yet
+		return outcome.And("it is "+g.String(), health.Delays(ctx, s)) // its extensions may not be listed yet
 	}
 	b.runs = have.system()
 	api, err := b.c.Reach.Kubernetes()

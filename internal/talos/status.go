@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -70,7 +71,7 @@ func (c *Cluster) nodeStatus(ctx context.Context, n estate.Node) NodeStatus {
 	defer open.Close()
 	if a := failingService(ctx, open, n); !a.Well() {
 		out.Failing = a.Part
-		out.Problem = reach.And(a.String(), health.FailedVolumes(ctx, open))
+		out.Problem = outcome.And(a.String(), health.FailedVolumes(ctx, open))
 	}
 	return out
 }

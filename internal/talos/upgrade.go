@@ -120,12 +120,12 @@ func (u *upgrade) booted(ctx context.Context) (why string) {
 	case err != nil:
 		return "not readable: " + err.Error()
 	case have.boot == u.boot:
-		return reach.And("has not rebooted yet", health.Delays(ctx, s))
+		return outcome.And("has not rebooted yet", health.Delays(ctx, s))
 	case !u.c.outdated(u.node, have):
 		u.isNew = true
 		return ""
 	case g.Name != "running":
-		return reach.And("it is "+g.String(), health.Delays(ctx, s)) // its extensions may not be listed yet
+		return outcome.And("it is "+g.String(), health.Delays(ctx, s)) // its extensions may not be listed yet
 	}
 	u.isNew = false
 	u.old = fmt.Sprintf("it runs Talos %s, schematic %.8s", have.talos, schematicOf(have.schematic, ""))

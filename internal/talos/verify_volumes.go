@@ -8,6 +8,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/reach"
 )
@@ -28,7 +29,7 @@ func (v *verifier) userVolumes(ctx context.Context, s *reach.Session) {
 			continue
 		}
 		spec := volume.TypedSpec()
-		have := reach.And(spec.Phase.String(), s.CleanText(spec.ErrorMessage))
+		have := outcome.And(spec.Phase.String(), s.CleanText(spec.ErrorMessage))
 		if spec.Phase == block.VolumePhaseReady {
 			have = fmt.Sprintf("%d MiB on %s, %s", spec.Size>>20, spec.ParentLocation, spec.Phase)
 		}

@@ -47,7 +47,7 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 		c.observeMachineInView(&live, g, s)
 	}
 	c.explainChanges(&live, g, seen.sights, seen.health)
-	c.observeImages(ctx, &live, g, seen)
+	c.observeImages(&live, g, seen)
 	c.observeReleases(&live, g)
 	c.observeAtRest(&live, g, seen)
 	c.observeRejected(&live, g)

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/outcome"
 )
 
 // Agents are the DaemonSets in kube-system that give a node's pods their network and their volumes. A node can be Ready
@@ -52,6 +53,6 @@ func (c noteCheck) checkAgent(ctx context.Context, w workload) (keep bool, _ err
 	}
 
 	lack := fmt.Sprintf("%s has no ready pod on %s", w, c.node)
-	c.missing.own = append(c.missing.own, and(lack, reason.OfPods(ctx, c.api, pods)))
+	c.missing.own = append(c.missing.own, outcome.And(lack, reason.OfPods(ctx, c.api, pods)))
 	return true, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/outcome"
 	"bastide/internal/workload/spread"
 )
 
@@ -138,7 +139,7 @@ func (s *census) lacks(ctx context.Context, w workload, want int, leaving string
 		cause = reason.OfController(ctx, s.api, o)
 	}
 	return shortage{
-		why: and(fmt.Sprintf("%s has %d of %s ready", w, ready, count(want, "pod")), cause),
+		why: outcome.And(fmt.Sprintf("%s has %d of %s ready", w, ready, count(want, "pod")), cause),
 		unplaceable: slices.ContainsFunc(pods, func(p core.Pod) bool {
 			return pod{p}.unschedulable() || (p.Spec.NodeName == leaving && leaving != "")
 		}),

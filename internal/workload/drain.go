@@ -75,7 +75,7 @@ func (dr *Drainer) giveBack(
 	say(state)
 	var told *outcome.Error
 	if errors.As(err, &told) {
-		told.Why = and(told.Why, state)
+		told.Why = outcome.And(told.Why, state)
 	}
 	return err
 }
@@ -139,7 +139,7 @@ func (d *draining) look(ctx context.Context) error {
 	why := d.waiting(ctx)
 	if ctx.Err() == nil {
 		if p := d.first(); d.tenants.Limited(p.Namespace) && !d.overdue(p) {
-			why = and(why, fmt.Sprintf("a tenant's pod is deleted after %s", d.tenants.timeout))
+			why = outcome.And(why, fmt.Sprintf("a tenant's pod is deleted after %s", d.tenants.timeout))
 		}
 		d.why = why
 		d.say(why)
@@ -204,13 +204,13 @@ func (d *draining) waiting(ctx context.Context) string {
 	p := d.first()
 	refusal := d.refused[p.UID]
 	if refusal == nil {
-		return and(fmt.Sprintf("waiting for %s to end, such as %s", count(len(d.left), "pod"), p),
+		return outcome.And(fmt.Sprintf("waiting for %s to end, such as %s", count(len(d.left), "pod"), p),
 			reason.Ending(ctx, d.api, p.Pod))
 	}
 	text := fmt.Sprintf("waiting for %s; cannot evict %s: %s", count(len(d.left), "pod"), p, kube.Why(refusal))
 	if w, has := workloadOf(p); has { // a budget may wait for another pod of it
 		if pods, err := newCensus(d.api).podsOf(ctx, w); err == nil {
-			text = and(text, reason.OfPods(ctx, d.api, pods))
+			text = outcome.And(text, reason.OfPods(ctx, d.api, pods))
 		}
 	}
 	return text

@@ -92,9 +92,9 @@ func (dr *Drainer) whyCheckFails(ctx context.Context, api *kube.Client, h estate
 		}
 		name := strings.TrimPrefix(o.GetNamespace()+"/"+o.GetName(), "/")
 		if ok, err := holds(o.Object); err != nil {
-			return and(name+": "+err.Error(), lasting.Text), nil
+			return outcome.And(name+": "+err.Error(), lasting.Text), nil
 		} else if !ok {
-			return and(and("it is false for "+name, statusOf(o, string(h.Expr))), lasting.Text), nil
+			return outcome.And(outcome.And("it is false for "+name, statusOf(o, string(h.Expr))), lasting.Text), nil
 		}
 	}
 	if len(items) == 0 {
@@ -111,7 +111,7 @@ func statusOf(o kube.Object, expr string) (text string) {
 	for _, field := range slices.Compact(slices.Sorted(slices.Values(statusField.FindAllString(expr, -1)))) {
 		switch value, _, _ := unstructured.NestedFieldNoCopy(o.Object, strings.Split(field, ".")...); value.(type) {
 		case string, bool, int64, float64:
-			text = and(text, fmt.Sprintf("%s is %v", field, value))
+			text = outcome.And(text, fmt.Sprintf("%s is %v", field, value))
 		}
 	}
 	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
@@ -122,7 +122,7 @@ func statusOf(o kube.Object, expr string) (text string) {
 			if message, _ := c["message"].(string); message != "" {
 				condition += ": " + message
 			}
-			text = and(text, condition)
+			text = outcome.And(text, condition)
 		}
 	}
 	return text

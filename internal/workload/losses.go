@@ -10,6 +10,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
 )
 
@@ -126,7 +127,7 @@ func unknownLoss(what string, err error) plan.Stake {
 	if err == nil {
 		return plan.Stake{}
 	}
-	return loss("not known, so this list is not complete:", []string{fmt.Sprintf("%s: %s", what, causeOf(err))},
+	return loss("not known, so this list is not complete:", []string{fmt.Sprintf("%s: %s", what, outcome.CauseOf(err))},
 		"perhaps more, which could not be read, on")
 }
 

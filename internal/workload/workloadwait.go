@@ -195,13 +195,14 @@ func (c noteCheck) check(ctx context.Context, m notedWorkload) (keep bool, _ err
 		}
 		return false, nil
 	case unplaced && c.removal != nil && !limited:
-		c.missing.unconfirmed = append(c.missing.unconfirmed, and(state.sentence(m.workload)+": "+state.why, remedy))
+		c.missing.unconfirmed = append(c.missing.unconfirmed,
+			outcome.And(state.sentence(m.workload)+": "+state.why, remedy))
 	case lack.unplaceable && c.leaving != "":
 		c.missing.unplaceable = append(c.missing.unplaceable, lack.why)
 	case lack.why != "" && limited:
 		c.missing.delaying = append(c.missing.delaying, lack.why)
 	case lack.why != "":
-		c.missing.own = append(c.missing.own, and(and(lack.why, remedy), c.unfinished))
+		c.missing.own = append(c.missing.own, outcome.And(outcome.And(lack.why, remedy), c.unfinished))
 	case !unplaced && c.removal.awaitsScheduler(m, state):
 		c.missing.delaying = append(c.missing.delaying, m.String()+" waits for the scheduler")
 	default:

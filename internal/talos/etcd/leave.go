@@ -67,7 +67,7 @@ func (c *Client) Leave(ctx context.Context, node string, say func(text string)) 
 		last = err
 		switch {
 		case err != nil:
-			say("waiting for etcd: " + reach.CauseOf(err))
+			say("waiting for etcd: " + outcome.CauseOf(err))
 			return nil
 		case m.ID == 0:
 			return poll.ErrStop

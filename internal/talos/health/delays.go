@@ -6,6 +6,7 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 
+	"bastide/internal/outcome"
 	"bastide/internal/talos/reach"
 )
 
@@ -19,9 +20,9 @@ func Delays(ctx context.Context, s *reach.Session) string {
 			events := v.GetEvents().GetEvents()
 			switch health := v.GetHealth(); {
 			case slices.Contains([]string{"Waiting", "Preparing", "Stopping", "Failed"}, v.GetState()) && len(events) > 0:
-				text = reach.And(text, v.GetId()+": "+events[len(events)-1].GetMsg())
+				text = outcome.And(text, v.GetId()+": "+events[len(events)-1].GetMsg())
 			case v.GetState() == "Running" && !health.GetHealthy() && !health.GetUnknown() && health.GetLastMessage() != "":
-				text = reach.And(text, v.GetId()+": "+health.GetLastMessage())
+				text = outcome.And(text, v.GetId()+": "+health.GetLastMessage())
 			}
 		}
 	}
@@ -36,7 +37,7 @@ func FailedVolumes(ctx context.Context, s *reach.Session) (text string) {
 	}
 	for v := range volumes.All() {
 		if spec := v.TypedSpec(); spec.ErrorMessage != "" && spec.Phase != block.VolumePhaseReady {
-			text = reach.And(text, "volume "+v.Metadata().ID()+": "+spec.ErrorMessage)
+			text = outcome.And(text, "volume "+v.Metadata().ID()+": "+spec.ErrorMessage)
 		}
 	}
 	return s.CleanText(text)

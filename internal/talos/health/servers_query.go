@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome"
 	"bastide/internal/talos/reach"
 )
 
@@ -95,7 +96,7 @@ func (q *serverQuery) testTime(ctx context.Context) Ailment {
 	for _, server := range used.TypedSpec().NTPServers {
 		if _, _, err := net.SplitHostPort(server); err == nil && !secure { // the query alone would accept it
 			part = timeServers
-			why = reach.And(why, q.session.CleanText(server)+" has a port, so Talos cannot use it")
+			why = outcome.And(why, q.session.CleanText(server)+" has a port, so Talos cannot use it")
 			continue
 		}
 
@@ -108,7 +109,7 @@ func (q *serverQuery) testTime(ctx context.Context) Ailment {
 		case !failure.ofNameServer():
 			part = timeServers
 		}
-		why = reach.And(why, string(failure))
+		why = outcome.And(why, string(failure))
 	}
 	if why == "" {
 		return untested(errors.New("it lists no time server"))
@@ -132,7 +133,7 @@ func (q *serverQuery) testNames(ctx context.Context) Ailment {
 		if q.resolved {
 			return Ailment{}
 		}
-		why = reach.And(why, failure.lookup())
+		why = outcome.And(why, failure.lookup())
 	}
 	if why == "" {
 		return Ailment{}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 
+	"bastide/internal/outcome"
 	"bastide/internal/talos/reach"
 )
 
@@ -23,9 +24,9 @@ const WaitingFor = ", waiting for "
 
 func (g Stage) String() string {
 	if len(g.unmet) == 0 {
-		return reach.And(g.Name, g.Holdup)
+		return outcome.And(g.Name, g.Holdup)
 	}
-	return reach.And(g.Name+WaitingFor+strings.Join(g.unmet, "; "), g.Holdup)
+	return outcome.And(g.Name+WaitingFor+strings.Join(g.unmet, "; "), g.Holdup)
 }
 
 // Unless corrects ready. Talos calls a control plane node ready before its API server has

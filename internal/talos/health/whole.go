@@ -16,6 +16,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/reach"
 )
@@ -73,7 +74,7 @@ func (c *Checker) Ails(ctx context.Context, n estate.Node) Ailment {
 		a.Log = LastWords(ctx, s, n, a.Part)
 	}
 	if !a.Well() && !a.Broken() && !a.crashed {
-		a.Why = reach.And(a.Why, Delays(ctx, s))
+		a.Why = outcome.And(a.Why, Delays(ctx, s))
 	}
 	return a.byItsLog()
 }

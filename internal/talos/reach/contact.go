@@ -15,6 +15,9 @@ import (
 	"bastide/internal/vault"
 )
 
+// MachineOff is the reason why a node that is off was not asked.
+const MachineOff = "its machine is off"
+
 // Dialer opens a connection to an address in the private network.
 type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 

@@ -68,16 +68,6 @@ func (c *Client) KubernetesNodes(ctx context.Context) ([]kube.Node, error) {
 	return out, nil
 }
 
-// KubernetesVersion is the version of the API server, such as v1.36.3.
-func (c *Client) KubernetesVersion(ctx context.Context) (string, error) {
-	k, err := c.Kubernetes()
-	if err != nil {
-		return "", err
-	}
-	defer k.Close()
-	return ServerVersion(ctx, k)
-}
-
 // ServerVersion asks an API server for its version.
 func ServerVersion(ctx context.Context, k *kube.Client) (string, error) {
 	var v struct {

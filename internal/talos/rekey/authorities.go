@@ -153,7 +153,7 @@ func (c *Client) restart(
 			if err == nil && (r.Status == status.CurrentStatus || spread.LacksOnlyANode(ctx, api, have)) {
 				return poll.ErrStop
 			} else if err == nil {
-				last = name + ": " + reach.And(r.Message, reason.Of(ctx, api, have))
+				last = name + ": " + outcome.And(r.Message, reason.Of(ctx, api, have))
 			}
 		}
 		say(last)

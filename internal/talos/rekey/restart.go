@@ -13,7 +13,6 @@ import (
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/poll"
-	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 	"bastide/internal/workload"
 	"bastide/internal/workload/spread"
@@ -196,7 +195,7 @@ func (c *Client) restartAddOn(ctx context.Context, api *kube.Client, o *kube.Obj
 		leaveToUser(unrestartable(o))
 	case tenants.Limited(o.GetNamespace()): // a tenant can keep it from ever being ready, so nobody waits for it
 		if err := annotatePods(ctx, api, o, annotation, value); err != nil {
-			leaveToUser(reach.CauseOf(err))
+			leaveToUser(outcome.CauseOf(err))
 		}
 	default:
 		return c.restart(ctx, api, o, annotation, value, say)

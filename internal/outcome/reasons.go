@@ -1,10 +1,8 @@
-package reach
+package outcome
 
 import (
 	"errors"
 	"strings"
-
-	"bastide/internal/outcome"
 )
 
 // And joins two reasons, each of which can be empty.
@@ -18,12 +16,9 @@ func And(first, second string) string {
 // CauseOf is the reason of an error in one line, without its advice.
 func CauseOf(err error) string {
 	text := err.Error()
-	if told := (*outcome.Error)(nil); errors.As(err, &told) {
+	if told := (*Error)(nil); errors.As(err, &told) {
 		text = And(told.What, told.Why)
 	}
 	line, _, _ := strings.Cut(text, "\n")
 	return line
 }
-
-// MachineOff is the reason why a node that is off was not asked.
-const MachineOff = "its machine is off"
