@@ -68,9 +68,7 @@ func onlyHarmless(o *kube.Object, found *mask.Secrets) *kube.Object {
 
 // hasUserValues reports whether the objects of an add-on can contain values that the user wrote.
 func hasUserValues(e *estate.Estate, name string) bool {
-	return len(e.OwnValues(name)) > 0 ||
-		slices.ContainsFunc(e.Addons.Charts, func(c estate.Chart) bool { return c.Name == name }) ||
-		slices.ContainsFunc(e.Addons.Manifests, func(m estate.Manifests) bool { return m.Name == name })
+	return len(e.OwnValues(name)) > 0 || isUsersAddOn(e, name)
 }
 
 // secretsOf returns the hidden values of objects, some of which may be nil.

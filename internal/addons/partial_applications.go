@@ -16,9 +16,7 @@ import (
 
 // IsApplication reports whether an add-on is the user's own, or was before it left the file.
 func IsApplication(e *estate.Estate, name string) bool {
-	return !e.IsBuiltInAddOn(name) ||
-		slices.ContainsFunc(e.Addons.Manifests, func(m estate.Manifests) bool { return m.Name == name }) ||
-		slices.ContainsFunc(e.Addons.Charts, func(c estate.Chart) bool { return c.Name == name })
+	return !e.IsBuiltInAddOn(name) || isUsersAddOn(e, name)
 }
 
 // OnlyOfApplications reports whether an error of reading consists of mistakes in the user's own add-ons.

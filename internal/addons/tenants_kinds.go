@@ -90,15 +90,20 @@ func tenantKindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate,
 	return warnings
 }
 
-// settledKindWarnings names the entries of quota.kinds that give no right.
-func settledKindWarnings(e *estate.Estate) (warnings []string) {
+// kindsInQuotas returns the entries of quota.kinds of all tenants, sorted.
+func kindsInQuotas(e *estate.Estate) []string {
 	named := map[string]int{}
 	for _, name := range e.Tenants.Names() {
 		if q := e.Tenants.Of(name).Quota; q != nil {
 			maps.Copy(named, q.Kinds)
 		}
 	}
-	for _, kind := range slices.Sorted(maps.Keys(named)) {
+	return slices.Sorted(maps.Keys(named))
+}
+
+// settledKindWarnings names the entries of quota.kinds that give no right.
+func settledKindWarnings(e *estate.Estate) (warnings []string) {
+	for _, kind := range kindsInQuotas(e) {
 		if !tenant.CanAdd(e, kind) {
 			warnings = append(warnings, "quota.kinds cannot add "+kind+
 				", because all tenants have that kind or none may; remove the entry, or move it to quota.objects")

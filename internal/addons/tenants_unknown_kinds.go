@@ -2,7 +2,6 @@ package addons
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -31,13 +30,7 @@ func (d definedKinds) lacking(e *estate.Estate) []string {
 	if e.Tenants == nil {
 		return nil
 	}
-	named := map[string]int{}
-	for _, name := range e.Tenants.Names() {
-		if q := e.Tenants.Of(name).Quota; q != nil {
-			maps.Copy(named, q.Kinds)
-		}
-	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(named)), func(kind string) bool {
+	return slices.DeleteFunc(kindsInQuotas(e), func(kind string) bool {
 		_, defined := d[kind]
 		return defined || !tenant.CanAdd(e, kind)
 	})

@@ -93,8 +93,7 @@ func (d *Door) pick(full []*link) (*link, *attempt, error) {
 	if (best == nil || busy) && d.connecting == nil {
 		a := &attempt{done: make(chan struct{})}
 		d.connecting = a
-		d.wg.Add(1)
-		go d.connect(a)
+		d.wg.Go(func() { d.connect(a) })
 	}
 	if best != nil {
 		return best, nil, nil // busy is better than waiting for the second one
@@ -105,7 +104,6 @@ func (d *Door) pick(full []*link) (*link, *attempt, error) {
 // connect makes one attempt. It uses the door's own context, because other callers may
 // wait for it too.
 func (d *Door) connect(a *attempt) {
-	defer d.wg.Done()
 	ctx, cancel := context.WithTimeout(d.ctx, d.cfg.DialTimeout)
 	defer cancel()
 
@@ -131,13 +129,11 @@ func (d *Door) connect(a *attempt) {
 		d.lost = false
 		d.notify("connected to the bastion again")
 	}
-	d.wg.Add(1)
-	go d.watch(a.link)
+	d.wg.Go(func() { d.watch(a.link) })
 }
 
 // watch keeps a connection alive and reports its end.
 func (d *Door) watch(l *link) {
-	defer d.wg.Done()
 	l.keepAlive(d.cfg.KeepAlive)
 	if d.ctx.Err() != nil {
 		return
@@ -155,9 +151,5 @@ func (d *Door) watch(l *link) {
 // notify runs on its own goroutine, because Notice may call the door while it holds its
 // lock.
 func (d *Door) notify(text string) {
-	d.wg.Add(1)
-	go func() {
-		defer d.wg.Done()
-		d.cfg.Notice(text)
-	}()
+	d.wg.Go(func() { d.cfg.Notice(text) })
 }

@@ -71,11 +71,7 @@ func (d *Door) Proxy(ctx context.Context, cfg ProxyConfig) (*Proxy, error) {
 	p.ctx, p.shut = context.WithCancel(ctx)
 	p.server = &http.Server{Handler: p, ReadHeaderTimeout: 10 * time.Second,
 		BaseContext: func(net.Listener) context.Context { return p.ctx }}
-	p.wg.Add(1)
-	go func() {
-		defer p.wg.Done()
-		_ = p.server.Serve(l)
-	}()
+	p.wg.Go(func() { _ = p.server.Serve(l) })
 	context.AfterFunc(p.ctx, func() { _ = p.server.Close() })
 	stop := context.AfterFunc(d.ctx, p.shut)
 	context.AfterFunc(p.ctx, func() { stop() })

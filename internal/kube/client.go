@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -113,9 +114,7 @@ const maxPages = 20
 // List reads all pages of a listing. The query may be nil.
 func List[T any](ctx context.Context, c *Client, path string, query url.Values) ([]T, error) {
 	asked := url.Values{"limit": {"500"}}
-	for key, values := range query {
-		asked[key] = values
-	}
+	maps.Copy(asked, query)
 	var out []T
 	for range maxPages {
 		var page struct {

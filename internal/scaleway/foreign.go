@@ -3,6 +3,7 @@ package scaleway
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"bastide/internal/plan/blueprint"
@@ -79,10 +80,7 @@ func (c *Cloud) findGuests(ctx context.Context, f *found) error {
 			}
 		}
 	}
-	var ids []string
-	for id := range unknown {
-		ids = append(ids, id)
-	}
+	ids := slices.Collect(maps.Keys(unknown))
 	exists, gone := make([]bool, len(ids)), make([]bool, len(ids))
 	err := api.Together(ctx, len(ids), func(ctx context.Context, i int) error {
 		s, err := c.in(unknown[ids[i]]).resources().ReadServer(ids[i])(ctx)

@@ -38,12 +38,14 @@ func (c *Client) Grants(ctx context.Context, accessKey string) (Grants, error) {
 	if err != nil {
 		return nil, err
 	}
-	rules, err := api.Each(ctx, policies, func(ctx context.Context, policy *iam.Policy) ([]*iam.Rule, error) {
-		return api.List(ctx, c.Caller, "rules of the policy "+policy.Name, func(p api.Page) (*iam.ListRulesResponse, error) {
-			return c.iam.ListRules(&iam.ListRulesRequest{PolicyID: policy.ID, Page: p.Number, PageSize: p.Size}, p.With)
-		}, func(r *iam.ListRulesResponse) ([]*iam.Rule, uint64) { return r.Rules, uint64(r.TotalCount) })
-	})
+	rules, err := api.Each(ctx, policies, c.rulesOf)
 	return grantsIn(c.Project, slices.Concat(rules...)), err
+}
+
+func (c *Client) rulesOf(ctx context.Context, policy *iam.Policy) ([]*iam.Rule, error) {
+	return api.List(ctx, c.Caller, "rules of the policy "+policy.Name, func(p api.Page) (*iam.ListRulesResponse, error) {
+		return c.iam.ListRules(&iam.ListRulesRequest{PolicyID: policy.ID, Page: p.Number, PageSize: p.Size}, p.With)
+	}, func(r *iam.ListRulesResponse) ([]*iam.Rule, uint64) { return r.Rules, uint64(r.TotalCount) })
 }
 
 func grantsIn(project string, rules []*iam.Rule) (out Grants) {

@@ -52,11 +52,7 @@ func (c *Client) Principals(ctx context.Context) ([]Principal, error) {
 	if err != nil {
 		return nil, err
 	}
-	rules, err := api.Each(ctx, d.policies, func(ctx context.Context, policy *iam.Policy) ([]*iam.Rule, error) {
-		return api.List(ctx, c.Caller, "rules of the policy "+policy.Name, func(p api.Page) (*iam.ListRulesResponse, error) {
-			return c.iam.ListRules(&iam.ListRulesRequest{PolicyID: policy.ID, Page: p.Number, PageSize: p.Size}, p.With)
-		}, func(r *iam.ListRulesResponse) ([]*iam.Rule, uint64) { return r.Rules, uint64(r.TotalCount) })
-	})
+	rules, err := api.Each(ctx, d.policies, c.rulesOf)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"bastide/internal/outcome"
@@ -125,11 +126,5 @@ func (o *Storage) where() string {
 
 // Is says whether an error of object storage has one of the codes.
 func Is(err error, codes ...string) bool {
-	have := Code(err)
-	for _, c := range codes {
-		if err != nil && have == c {
-			return true
-		}
-	}
-	return false
+	return err != nil && slices.Contains(codes, Code(err))
 }
