@@ -40,11 +40,11 @@ func defaultSafeguards(s *source, e *Estate) {
 
 // defaultBackup gives an estate the section backup, unless the text switches it off. It precedes Default, which fills
 // the section in.
-func defaultBackup(s *source, e *Estate) {
+func defaultBackup(e *Estate) {
 	switch b := e.Backup; {
 	case b == nil && !e.hasOwnAddOn(BackupName):
 		e.Backup = &Backup{}
-	case b != nil && b.Enabled != nil && !*b.Enabled:
+	case b != nil && isOff(b.Enabled):
 		e.Backup = nil
 	}
 }

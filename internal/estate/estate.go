@@ -88,7 +88,7 @@ func parse(name string, data []byte) (*Estate, *source) {
 	s.digest = digestOf(root)
 	e := &Estate{}
 	s.decodeInto(root, reflect.ValueOf(e).Elem(), "")
-	defaultBackup(s, e)
+	defaultBackup(e)
 	Default(e)
 	defaultSafeguards(s, e)
 	s.validate(e)
@@ -99,21 +99,13 @@ func parse(name string, data []byte) (*Estate, *source) {
 // sniff checks apiVersion and kind before anything else.
 func (s *source) sniff(root *yaml.Node) bool {
 	for _, want := range []struct{ key, value string }{{"apiVersion", APIVersion}, {"kind", Kind}} {
-		found := false
-		for i := 0; i+1 < len(root.Content); i += 2 {
-			key, value := root.Content[i], root.Content[i+1]
-			if key.Value != want.key || found {
-				continue
-			}
-			found = true
-			if value.Kind != yaml.ScalarNode || !strings.EqualFold(value.Value, want.value) {
-				s.refuseAt(mark{value.Line, value.Column}, want.key, "is "+describe(value),
-					"this bastide reads only "+want.value, "write "+want.key+": "+want.value+", or use the bastide that this file was written for")
-			}
-		}
-		if !found {
+		switch value := valueAt(root, want.key); {
+		case value == nil:
 			s.refuseAt(mark{root.Line, root.Column}, want.key, "is missing",
 				"without it the version of the file is unknown", "add "+want.key+": "+want.value+lookalike(root, want.key))
+		case value.Kind != yaml.ScalarNode || !strings.EqualFold(value.Value, want.value):
+			s.refuseAt(mark{value.Line, value.Column}, want.key, "is "+describe(value), "this bastide reads only "+want.value,
+				"write "+want.key+": "+want.value+", or use the bastide that this file was written for")
 		}
 	}
 	return len(s.problems) == 0

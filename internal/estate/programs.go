@@ -9,7 +9,6 @@ import (
 
 // Program is an add-on whose version a field of the file pins.
 type Program struct {
-	Name        string
 	Field       string
 	Recommended string // the field's default; raise team.SafeguardLevel with it, so that no older build downgrades
 	Safe        string // the first version without a known vulnerability; empty if none is known
@@ -27,31 +26,31 @@ const (
 // Programs is the table of safe versions. docs/develop/releases.md lists the advisories.
 var Programs = []Program{
 	{
-		Name: "Cilium", Field: ciliumField, Recommended: "1.20.5",
+		Field: ciliumField, Recommended: "1.20.5",
 		version: func(e *Estate) (string, bool) { return e.Addons.Cilium.Version, e.Addons.Cilium.On() },
 	},
 	{
-		Name: "Gateway API", Field: "addons.gateway.version", Recommended: "v1.6.3",
+		Field: "addons.gateway.version", Recommended: "v1.6.3",
 		version: func(e *Estate) (string, bool) { return e.Addons.Gateway.Version, e.Addons.Gateway.On() },
 	},
 	{
-		Name: "metrics-server", Field: "addons.metricsServer.version", Recommended: "3.13.1",
+		Field: "addons.metricsServer.version", Recommended: "3.13.1",
 		version: func(e *Estate) (string, bool) {
 			return e.Addons.MetricsServer.Version, is(e.Addons.MetricsServer.Enabled)
 		},
 	},
 	{
-		Name: "cert-manager", Field: "addons.certManager.version", Recommended: "v1.21.3", Safe: "v1.21.3",
+		Field: "addons.certManager.version", Recommended: "v1.21.3", Safe: "v1.21.3",
 		Risk:    "an attacker on the network path can pose as a server that cert-manager calls",
 		version: func(e *Estate) (string, bool) { return e.Addons.CertManager.Version, e.Addons.CertManager.On() },
 	},
 	{
-		Name: "Traefik", Field: traefikField, Recommended: "v3.7.23", Safe: "v3.7.18",
+		Field: traefikField, Recommended: "v3.7.23", Safe: "v3.7.18",
 		Risk:    "a visitor can get past routes and address lists",
 		version: func(e *Estate) (string, bool) { return e.Edge.Traefik.Version, e.Edge.runsTraefik() },
 	},
 	{
-		Name: "Argo CD", Field: "gitops.version", Recommended: "10.20.0", Safe: "10.20.0",
+		Field: "gitops.version", Recommended: "10.20.0", Safe: "10.20.0",
 		Risk: "a user or a repository can attack Argo CD, which controls the whole cluster",
 		version: func(e *Estate) (string, bool) {
 			if e.GitOps == nil {

@@ -32,7 +32,7 @@ func (s *Session) OrBusy(ctx context.Context, err error) error {
 		return err
 	}
 	if kept, _ := s.Store(); kept != nil && !s.config.SharedLock.inUse() {
-		if busy := kept.Busy(ctx, s.lockRequest()); busy != nil {
+		if busy := kept.Busy(ctx); busy != nil {
 			return busy
 		}
 	}

@@ -276,5 +276,5 @@ func (s *Session) lockedByAnother(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
-	return s.lock.Load() == nil && bucket.Busy(ctx, s.lockRequest()) != nil
+	return s.lock.Load() == nil && bucket.Busy(ctx) != nil
 }

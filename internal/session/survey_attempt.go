@@ -9,23 +9,20 @@ import (
 	"bastide/internal/poll/once"
 )
 
-// errRestart ends an attempt whose reading of the file does not fit the cluster. The next one knows better.
-var errRestart = errors.New("the survey had to start again too often")
-
-// mostAttempts allows one restart, for the running version of Kubernetes.
-const mostAttempts = 2
+// errRestart ends an attempt that has found an earlier Kubernetes than that of the file. The next one's request names
+// that version, so there is no third.
+var errRestart = errors.New("the survey has to start again")
 
 // Survey reads the cloud and, if there are nodes, the cluster. It changes nothing, except that under the
 // lock it may make the bastion read its keys again. It fails if there are servers and no secrets bundle.
 // If a node belongs to another cluster, it returns the survey and its WrongCluster.
 func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
-	for range mostAttempts {
-		a := surveyAttempt{session: s, request: &r}
-		if err := a.run(ctx); !errors.Is(err, errRestart) {
-			return a.survey, err
-		}
+	a := surveyAttempt{session: s, request: &r}
+	err := a.run(ctx)
+	if errors.Is(err, errRestart) {
+		return s.Survey(ctx, r)
 	}
-	return nil, errRestart
+	return a.survey, err
 }
 
 // surveyAttempt reads the cloud, the nodes and the add-ons in turn. It owns the readings that begin early.

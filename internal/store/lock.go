@@ -129,7 +129,7 @@ func (s *Store) Acquire(ctx context.Context, r Request) (*Held, error) {
 		case there.Expired || there.Ended:
 			when, over = unchanged(there.object.etag), there
 		default:
-			return nil, s.taken(there, r)
+			return nil, s.taken(there)
 		}
 	}
 	return nil, outcome.Refuse(s.o.Estate+" was not locked", "other runs keep taking the lock first",
@@ -141,12 +141,12 @@ var ErrBusy = errors.New("another run holds the lock")
 
 // Busy is the refusal that Acquire would give now, because another run holds the
 // lock; nil when there is none, or that cannot be told. The pod of maintain does not count: commands wait for it.
-func (s *Store) Busy(ctx context.Context, r Request) error {
+func (s *Store) Busy(ctx context.Context) error {
 	there, err := s.Current(ctx)
 	if err != nil || there == nil || there.Expired || there.Ended || there.InCluster {
 		return nil
 	}
-	return s.taken(there, r)
+	return s.taken(there)
 }
 
 // ready makes the bucket and proves the store. A bucket that was made for a store
@@ -177,7 +177,7 @@ func (s *Store) write(ctx context.Context, l Lock, when condition) (object, erro
 	return s.put(ctx, s.lockKey, append(text, '\n'), "application/json", when)
 }
 
-func (s *Store) taken(there *State, r Request) error {
+func (s *Store) taken(there *State) error {
 	if s.lockKey == copyLockKey {
 		return outcome.Refuse("another run is copying a restore point of "+s.o.Estate, there.String(),
 			"wait for it to end").Because(ErrBusy)

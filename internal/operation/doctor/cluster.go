@@ -36,7 +36,7 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) cl
 	if err := s.Connect(ctx, v); err != nil {
 		return unreached(v, err)
 	}
-	state, others := readControlPlane(ctx, s, v)
+	state, others := readControlPlane(ctx, v)
 	if v.Shut != nil { // the door is closed, so a silent node may well be healthy
 		return unreached(v, v.Shut)
 	}
@@ -72,7 +72,7 @@ func unasked(v *session.Survey, first scaleway.Check, why string) clusterReport 
 
 // readControlPlane asks etcd for its state. For a reader without access to Talos it asks Kubernetes instead, and also
 // returns the problems that the state cannot express.
-func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey) (diagnosis.State, []problem.Problem) {
+func readControlPlane(ctx context.Context, v *session.Survey) (diagnosis.State, []problem.Problem) {
 	if !v.WithoutTalos() {
 		health := v.Cluster.Etcd().Health(ctx, v.Cluster.Off(v.Live)...)
 		return v.Cluster.ControlPlane(v.Live, v.Cluster.Etcd().CrossCheck(ctx, health)), nil

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -51,17 +50,13 @@ func (e *examination) clusterLeftovers(ctx context.Context) (_ []problem.Problem
 		return nil, err
 	}
 	defer api.Close()
-	if err := l.readObjects(ctx, api); err != nil {
+	if l.volumes, l.claims, err = reclaim.List(ctx, api); err != nil {
+		return nil, err
+	}
+	if l.services, err = kube.List[core.Service](ctx, api, "/api/v1/services", nil); err != nil {
 		return nil, err
 	}
 	return l.find(suspects), nil
-}
-
-func (l *leftovers) readObjects(ctx context.Context, api *kube.Client) error {
-	var errs [2]error
-	l.volumes, l.claims, errs[0] = reclaim.List(ctx, api)
-	l.services, errs[1] = kube.List[core.Service](ctx, api, "/api/v1/services", nil)
-	return cmp.Or(errs[:]...)
 }
 
 func (l *leftovers) find(suspects []scaleway.ClusterResource) (found []problem.Problem) {
