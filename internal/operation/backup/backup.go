@@ -113,7 +113,23 @@ func Damaged(err error) bool { return errors.As(err, new(damaged)) }
 // readSnapshot decrypts and checks a snapshot.
 func readSnapshot(
 	sealed io.Reader, decrypt func(io.Reader) (io.Reader, error), packed bool,
-) (_ *os.File, facts snapshot.Facts, err error) {
+) (*os.File, snapshot.Facts, error) {
+	return Fill(func(to *os.File) (sign bool, _ error) {
+		content, err := decrypt(sealed)
+		if err != nil {
+			return false, err
+		}
+		if packed {
+			return false, decompress(snapshot.Writer(to), content)
+		}
+		_, err = io.Copy(snapshot.Writer(to), content)
+		return false, err
+	})
+}
+
+// Fill writes an etcd database into a snapshot.Scratch, checks it, and rewinds it. write returns true if the database
+// still needs a digest.
+func Fill(write func(*os.File) (sign bool, err error)) (_ *os.File, facts snapshot.Facts, err error) {
 	f, err := snapshot.Scratch()
 	if err != nil {
 		return nil, facts, err
@@ -123,21 +139,17 @@ func readSnapshot(
 			_ = f.Close()
 		}
 	}()
-	content, err := decrypt(sealed)
+
+	sign, err := write(f)
 	if err != nil {
 		return nil, facts, err
 	}
-	if packed {
-		unpacked, err := zstd.NewReader(content)
-		if err != nil {
+	if sign {
+		if err := snapshot.Sign(f); err != nil {
 			return nil, facts, err
 		}
-		defer unpacked.Close()
-		content = unpacked
 	}
-	if _, err = io.Copy(snapshot.Writer(f), content); err != nil {
-		return nil, facts, err
-	}
+
 	if facts, err = snapshot.Inspect(f); err != nil {
 		return nil, facts, err
 	}

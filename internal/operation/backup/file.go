@@ -81,6 +81,10 @@ func Unpack(s *session.Session, to io.Writer, file io.Reader) error {
 		_, err := from.WriteTo(to)
 		return err
 	}
+	return decompress(to, from)
+}
+
+func decompress(to io.Writer, from io.Reader) error {
 	unpacked, err := zstd.NewReader(from)
 	if err != nil {
 		return err

@@ -24,6 +24,7 @@ import (
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -78,7 +79,7 @@ func databaseWith(t *testing.T, values map[string][]byte) *Data {
 		_, err = tx.CreateBucket([]byte("meta"))
 		return err
 	}))
-	f, facts, err := fill(func(to *os.File) (bool, error) {
+	f, facts, err := backup.Fill(func(to *os.File) (bool, error) {
 		return true, db.View(func(tx *bolt.Tx) error { _, err := tx.WriteTo(to); return err })
 	})
 	must(t, err)

@@ -177,7 +177,7 @@ func (c Snapshots) Fetch(ctx context.Context, from string, snap store.Snapshot) 
 func (c Snapshots) ReadFile(path string, noDigest bool) (*Data, error) {
 	var modified time.Time
 	do := "choose another one; nothing was changed"
-	f, facts, err := fill(func(to *os.File) (sign bool, err error) {
+	f, facts, err := backup.Fill(func(to *os.File) (sign bool, err error) {
 		if modified, err = c.copyFile(to, path); err != nil {
 			return false, err
 		}
@@ -218,39 +218,12 @@ func (c Snapshots) copyFile(to *os.File, path string) (modified time.Time, err e
 	return info.ModTime(), backup.Unpack(c.Session, to, from)
 }
 
-// fill writes an etcd database into a file in memory, and checks it. write returns true if the database still needs a
-// digest. After an error, the file is closed.
-func fill(write func(*os.File) (sign bool, err error)) (_ *os.File, facts snapshot.Facts, err error) {
-	f, err := snapshot.Scratch()
-	if err != nil {
-		return nil, facts, err
-	}
-	defer func() {
-		if err != nil {
-			_ = f.Close()
-		}
-	}()
-
-	sign, err := write(f)
-	if err != nil {
-		return f, facts, err
-	}
-	if sign {
-		if err := snapshot.Sign(f); err != nil {
-			return f, facts, err
-		}
-	}
-
-	facts, err = snapshot.Inspect(f)
-	return f, facts, err
-}
-
 // ReadMember reads the etcd data of a node, if necessary from its disk. The database there lacks the writes which are
 // only in the member's log, because the member did not know yet that they were committed.
 func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error) {
 	defer activity.Begin(ctx, "reading the etcd data from "+node)()
 
-	f, facts, err := fill(func(to *os.File) (bool, error) { return v.Cluster.Etcd().MemberData(ctx, node, to) })
+	f, facts, err := backup.Fill(func(to *os.File) (bool, error) { return v.Cluster.Etcd().MemberData(ctx, node, to) })
 	switch {
 	case errors.Is(err, etcd.ErrNoData):
 		return nil, nil
