@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/scaleway"
@@ -46,12 +47,8 @@ func (p Project) Problems() List {
 	if p.Default {
 		reasons = append(reasons, "is your organization's default project")
 	}
-	if shown := min(len(p.Foreign), 3); shown > 0 {
-		text := "already contains " + strings.Join(p.Foreign[:shown], ", ")
-		if more := len(p.Foreign) - shown; more > 0 {
-			text += fmt.Sprintf(" and %d more", more)
-		}
-		reasons = append(reasons, text)
+	if len(p.Foreign) > 0 {
+		reasons = append(reasons, "already contains "+outcome.FirstFew(p.Foreign, 3))
 	}
 	if len(reasons) == 0 || p.HasEstate {
 		return nil

@@ -168,10 +168,7 @@ func addExtension(path string) error {
 
 // value is the value of a key in a mapping. It is added if there is none.
 func value(in *yaml.Node, key string, kind yaml.Kind) *yaml.Node {
-	for i := 0; i+1 < len(in.Content); i += 2 {
-		if in.Content[i].Value != key {
-			continue
-		}
+	if i := keyIn(in, key); i >= 0 {
 		switch v := in.Content[i+1]; {
 		case v.ShortTag() == "!!null":
 			in.Content[i+1] = &yaml.Node{Kind: kind}

@@ -1,10 +1,11 @@
 package ui
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"bastide/internal/outcome"
 )
 
 // Restorable says what a restore would bring back.
@@ -88,9 +89,5 @@ func (s Saved) leftOut() string {
 	for _, name := range s.DatabasesLeftOut {
 		names = append(names, "the database "+name)
 	}
-	names = slices.Concat(names, s.ClaimsLeftOut)
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return outcome.FirstFew(slices.Concat(names, s.ClaimsLeftOut), most)
 }

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/scaleway"
@@ -131,10 +132,4 @@ func noSpareRoom(all []workload.Shortage) []problem.Problem {
 }
 
 // firstFew joins the first names, and counts the rest.
-func firstFew(names []string) string {
-	const most = 5
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-}
+func firstFew(names []string) string { return outcome.FirstFew(names, 5) }

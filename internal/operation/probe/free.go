@@ -67,11 +67,8 @@ func backupUpload(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	storage, err := theirs.Objects()
+	storage, err := l.firstWrite(ctx, theirs, "upload")
 	if err != nil {
-		return answer{}, err
-	}
-	if err := l.firstWrite(ctx, storage, "upload"); err != nil {
 		return answer{}, err
 	}
 	const part = 5 << 20 // the smallest that S3 allows

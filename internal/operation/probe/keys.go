@@ -21,12 +21,9 @@ func backupACL(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	storage, err := theirs.Objects()
-	if err != nil {
-		return answer{}, err
-	}
 	const object = "acl"
-	if err := l.firstWrite(ctx, storage, object); err != nil {
+	storage, err := l.firstWrite(ctx, theirs, object)
+	if err != nil {
 		return answer{}, err
 	}
 	switch err := storage.MakePrivate(ctx, bucket(l.file), object); {
@@ -38,21 +35,25 @@ func backupACL(ctx context.Context, l *lab) (answer, error) {
 	return holds("the key set the ACL of an object")
 }
 
-// firstWrite puts a small object into the probe's bucket. The rights of a new key can take minutes to work, so it
-// tries again after a denial.
-func (l *lab) firstWrite(ctx context.Context, storage *objects.Storage, object string) error {
+// firstWrite puts a small object into the probe's bucket, and returns the key's storage. The rights of a new key can
+// take minutes to work, so it tries again after a denial.
+func (l *lab) firstWrite(ctx context.Context, theirs *probeSession, object string) (*objects.Storage, error) {
+	storage, err := theirs.Objects()
+	if err != nil {
+		return nil, err
+	}
 	for begun := time.Now(); ; {
 		_, err := storage.Client.Client.PutObject(ctx, bucket(l.file), object, strings.NewReader("x"), 1,
 			minio.PutObjectOptions{DisableContentSha256: true, SendContentMd5: true})
 		if err == nil {
-			return nil
+			return storage, nil
 		}
 		if !objects.Is(err, "AccessDenied") || time.Since(begun) > l.Limits.Rights {
-			return storage.Failed("the key cannot write at all", err)
+			return nil, storage.Failed("the key cannot write at all", err)
 		}
 		showProgress(ctx, "waiting for the rights of the key, at most "+l.Limits.Rights.String())
 		if err := api.Sleep(ctx, l.Limits.Pause); err != nil {
-			return err
+			return nil, err
 		}
 	}
 }

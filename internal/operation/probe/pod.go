@@ -98,11 +98,8 @@ func podKey(ctx context.Context, l *lab) (answer, error) {
 // useBucket does with one object what the lock, the journals and pruning do.
 func (l *lab) useBucket(ctx context.Context, pod *probeSession) error {
 	const object = "pod"
-	storage, err := pod.Objects()
+	storage, err := l.firstWrite(ctx, pod, object)
 	if err != nil {
-		return err
-	}
-	if err := l.firstWrite(ctx, storage, object); err != nil {
 		return err
 	}
 	if _, _, err := pod.BucketTags(ctx); err != nil {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
+	"bastide/internal/kube"
 	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
 	"bastide/internal/workload/cnpg"
@@ -39,7 +40,7 @@ func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) erro
 
 	uids := newUIDs{}
 	err := keys.Rewrite(f, podFolders, func(o runtime.Object) bool {
-		if pod, ok := o.(*core.Pod); ok && !hasEnded(pod) && mountsAny(pod, claims) {
+		if pod, ok := o.(*core.Pod); ok && !kube.Finished(*pod) && mountsAny(pod, claims) {
 			uids.renew(pod)
 		}
 		return true
@@ -59,10 +60,6 @@ func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) erro
 		return nil
 	}
 	return keys.Rewrite(f, owned, uids.followOwner)
-}
-
-func hasEnded(pod *core.Pod) bool {
-	return pod.Status.Phase == core.PodSucceeded || pod.Status.Phase == core.PodFailed
 }
 
 func mountsAny(pod *core.Pod, claims map[string]bool) bool {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/scaleway"
 	"bastide/internal/talos/snapshot"
 )
@@ -46,7 +47,7 @@ func (r relocation) edit(object runtime.Object) (keep bool) {
 	case *storage.CSINode:
 		return r.staying[o.Name]
 	case *core.Pod:
-		if hasEnded(o) || r.staying[o.Spec.NodeName] {
+		if kube.Finished(*o) || r.staying[o.Spec.NodeName] {
 			return true
 		}
 

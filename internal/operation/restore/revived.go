@@ -3,7 +3,6 @@ package restore
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"maps"
 	"net/url"
 	"path"
@@ -19,6 +18,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/snapshot"
@@ -264,10 +264,4 @@ func byNamespace(objects []string) map[string][]string {
 }
 
 // joinFew joins the first few names, and counts the others.
-func joinFew(names []string) string {
-	const limit = 8
-	if len(names) <= limit {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
-}
+func joinFew(names []string) string { return outcome.FirstFew(names, 8) }

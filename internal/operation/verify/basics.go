@@ -12,6 +12,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -111,8 +112,4 @@ func (r *run) stillServes(ctx context.Context, s server) error {
 	return nil
 }
 
-func takesPods(n core.Node) bool {
-	return !n.Spec.Unschedulable && slices.ContainsFunc(n.Status.Conditions, func(c core.NodeCondition) bool {
-		return c.Type == core.NodeReady && c.Status == core.ConditionTrue
-	})
-}
+func takesPods(n core.Node) bool { return !n.Spec.Unschedulable && kube.NodeOf(n).Ready }

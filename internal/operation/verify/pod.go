@@ -111,9 +111,7 @@ func resourcePath(namespace, kind string) string {
 	return "/api/v1/namespaces/" + namespace + "/" + kind
 }
 
-func ended(p *core.Pod) bool {
-	return p.Status.Phase == core.PodSucceeded || p.Status.Phase == core.PodFailed
-}
+func ended(p *core.Pod) bool { return kube.Finished(*p) }
 
 // start creates a pod, and waits until it has ended or is as wanted.
 func (r *run) start(ctx context.Context, p *core.Pod, wanted func(*core.Pod) bool) (*core.Pod, error) {

@@ -1,6 +1,7 @@
 package blueprint
 
 import (
+	"fmt"
 	"net/netip"
 	"sort"
 	"strings"
@@ -27,11 +28,11 @@ func assigned(name string, a netip.Addr) Attribute {
 	return fixed(name, a.String())
 }
 
-func joinPrefixes(ps []netip.Prefix) string {
-	out := make([]string, 0, len(ps))
-	for _, p := range ps {
-		out = append(out, p.String())
+func joinSorted[T fmt.Stringer](values []T, separator string) string {
+	out := make([]string, 0, len(values))
+	for _, v := range values {
+		out = append(out, v.String())
 	}
 	sort.Strings(out)
-	return strings.Join(out, " ")
+	return strings.Join(out, separator)
 }

@@ -105,9 +105,7 @@ func (b *builder) address(name, node string) string {
 }
 
 func (b *builder) keys(keys []string) {
-	sorted := append([]string(nil), keys...)
-	sort.Strings(sorted)
-	for _, k := range sorted {
+	for _, k := range slices.Sorted(slices.Values(keys)) {
 		b.keyIDs = append(b.keyIDs, b.g.add(Step{Kind: KindSSHKey, Name: keyName(b.e.Name, k), Spec: SSHKey{PublicKey: k}}))
 	}
 }

@@ -2,7 +2,6 @@ package blueprint
 
 import (
 	"fmt"
-	"sort"
 	"strings"
 )
 
@@ -23,7 +22,7 @@ func (s GatewayIP) Attributes() []Attribute {
 func (s Gateway) Attributes() []Attribute {
 	return []Attribute{
 		routine("name", s.Name), fixed("zone", s.Zone), fixed("type", strings.ToUpper(s.Type)), fixed("ip", s.IP),
-		inPlace("bastion", s.bastion()), inPlace("bastion ranges", joinPrefixes(s.BastionAllowed)),
+		inPlace("bastion", s.bastion()), inPlace("bastion ranges", joinSorted(s.BastionAllowed, " ")),
 	}
 }
 
@@ -49,14 +48,7 @@ func (s GatewayNetwork) Attributes() []Attribute {
 }
 
 // RulesText is the canonical form of rules, whose order changes between reads.
-func RulesText(rules []Rule) string {
-	lines := make([]string, 0, len(rules))
-	for _, r := range rules {
-		lines = append(lines, r.String())
-	}
-	sort.Strings(lines)
-	return strings.Join(lines, "; ")
-}
+func RulesText(rules []Rule) string { return joinSorted(rules, "; ") }
 
 func (s SecurityGroup) Attributes() []Attribute {
 	return []Attribute{
@@ -132,14 +124,9 @@ func (s LBAttachment) Attributes() []Attribute {
 }
 
 func (s LBBackend) Attributes() []Attribute {
-	servers := make([]string, 0, len(s.Servers))
-	for _, a := range s.Servers {
-		servers = append(servers, a.String())
-	}
-	sort.Strings(servers)
 	return []Attribute{
 		fixed("load balancer", s.LoadBalancer), routine("name", s.Name), inPlace("port", fmt.Sprint(s.Port)),
-		inPlace("servers", strings.Join(servers, " ")), routine("forwarding", s.Forwarding), routine("retries", s.Retries),
+		inPlace("servers", joinSorted(s.Servers, " ")), routine("forwarding", s.Forwarding), routine("retries", s.Retries),
 		routine("timeouts", s.Timeouts), routine("health check", s.Check),
 	}
 }

@@ -68,7 +68,7 @@ func (r *Reconciler) checkAddresses(ctx context.Context) (left []mismatch, err e
 
 	var nodeAddresses []string
 	for _, n := range nodes {
-		if at := r.staleAddress(&n); at >= 0 && isReady(n) && !r.dead.Has(n.Name) {
+		if at := r.staleAddress(&n); at >= 0 && kube.NodeOf(n).Ready && !r.dead.Has(n.Name) {
 			left = append(left, mismatch{advice: advice.Run(advice.Kubectl("describe", "node", n.Name), "shows its events"),
 				text: fmt.Sprintf("the Node %s has the address %s, and its server %s", n.Name, n.Status.Addresses[at].Address,
 					r.addresses[n.Name])})

@@ -99,7 +99,7 @@ func (s clusterState) volumes(atScaleway map[string]scaleway.BlockVolume, dead t
 		}
 
 		v.awaited = slices.ContainsFunc(v.podNodes, func(node string) bool {
-			return isReady(s.nodes[node]) && !dead.Has(node) // the snapshot may still call a dead worker ready
+			return kube.NodeOf(s.nodes[node]).Ready && !dead.Has(node) // the snapshot may still call a dead worker ready
 		})
 		v.inUse = slices.Contains(s.nodes[v.Node].Status.VolumesInUse, uniqueName(v.handle))
 		if v.OfDriver || len(v.objects) > 0 {
@@ -107,10 +107,4 @@ func (s clusterState) volumes(atScaleway map[string]scaleway.BlockVolume, dead t
 		}
 	}
 	return all
-}
-
-func isReady(n core.Node) bool {
-	return slices.ContainsFunc(n.Status.Conditions, func(c core.NodeCondition) bool {
-		return c.Type == core.NodeReady && c.Status == core.ConditionTrue
-	})
 }
