@@ -276,7 +276,7 @@ const mostMethods = 100
 // largeTypes limits the methods of the largest types. A limit may only fall: a new job gets a type of its own.
 var largeTypes = map[string]int{
 	"internal/scaleway.Cloud":  259,
-	"internal/sim/node.node":   240,
+	"internal/sim/node.node":   239,
 	"internal/talos.Cluster":   230,
 	"internal/sim/api.call":    202,
 	"internal/estate.source":   190,
