@@ -100,10 +100,12 @@ func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 	if l.Reader {
 		return l.readAsReader(ctx, f, known)
 	}
-	_, cluster := known.Get(blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name))
+	nodes, cluster := known.Get(blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name))
 	for name := range l.Estate.KeySecrets() {
 		if _, has := f.Keys[name]; !has && cluster { // this run may not read it, so compare with the present one
-			if f.Keys[name], err = l.PresentKey(ctx, name); err != nil {
+			f.Keys[name], err = l.PresentKey(ctx, name)
+			// While the cluster is down, a key that is known to be missing must not hide the steps that start it.
+			if err != nil && (nodes.Settled || f.NoKeys[name] == "") {
 				return nil, err
 			}
 		}

@@ -9,7 +9,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -44,9 +43,7 @@ func startQuotaCluster(t *testing.T, controllers ...string) quotaCluster {
 	c := quotaCluster{tenancy: tenancy{startServer(t, "--authorization-mode=RBAC").bench(t)}}
 	c.front = c.serve(c.transport)
 	c.startControllers(append(controllers, "resourcequota", "clusterrole-aggregation"))
-	base := strings.NewReplacer("v1.12.0, snapshot: talos", "v1.14.1", "1.35.0", "1.36.3", "/28", "/24").
-		Replace(string(must(os.ReadFile("../estate/testdata/valid/minimal.yaml"))(t)))
-	e := must(estate.Parse("estate.yaml", []byte(base+quotaFile)))(t)
+	e := must(estate.Parse("estate.yaml", []byte(tenantsBase(t)+quotaFile)))(t)
 	e.Dir = c.estate.Dir
 	e.Addons = estate.Addons{Sandbox: e.Addons.Sandbox} // the others need charts
 	c.estate = e

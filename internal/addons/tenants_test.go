@@ -41,7 +41,7 @@ type tenancy struct{ *bench }
 // tenantsBase is the file without its pools and tenants.
 func tenantsBase(t *testing.T) string {
 	return strings.NewReplacer("v1.12.0, snapshot: talos", "v1.14.1", "1.35.0", "1.36.3", "/28", "/24").
-		Replace(string(must(os.ReadFile("../estate/testdata/valid/minimal.yaml"))(t)))
+		Replace(string(must(os.ReadFile("../estate/testdata/valid/minimal.yaml"))(t))) + "backup: {enabled: false}\nmaintenance: {inCluster: false}\n"
 }
 
 func TestTenants(t *testing.T) {

@@ -45,7 +45,7 @@ func TestBucketPolicyLimitsTheBackupKeyToSnapshots(t *testing.T) {
 	s.failAfterBucket()
 	backup := s.application("backup", "ObjectStorageObjectsWrite")
 	s.application("storage", "BlockStorageFullAccess")
-	s.edit("store: {", "store: {exclude: [storage], ")
+	s.edit("policy: false", "exclude: [storage]")
 	limited, everything := []string{"snapshot", "snapshot in parts"}, []string{"snapshot", "snapshot in parts", "ACL", "elsewhere"}
 
 	s.want(outcome.Failed, "backup (only to write snapshots)", "up", s.Env, "--yes")

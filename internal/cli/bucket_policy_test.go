@@ -116,7 +116,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	}
 	withoutPolicy := s.planID("")
 
-	s.edit("store: {", "store: {exclude: [shopp], ")
+	s.edit("policy: false", "exclude: [shopp]")
 	up(outcome.Refused, "shopp, which is no application of IAM")
 	s.edit("shopp", "shop, deploy")
 	s.as(deploy)
@@ -127,7 +127,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	up(outcome.Refused, "deploy, whose API key this run uses")
 	s.edit("shop, deploy", "shop")
 	s.want(outcome.Refused, "this is not the approved plan", "up", s.Env, "--approved", withoutPolicy)
-	upAsApproved("keeps out shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
+	upAsApproved("keeps out small-objects, shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
 	for who, want := range map[bearer]string{app: "", stranger: "", backup: "w", ci: "r", deploy: "wrd", colleague: "wrd", "": "wrd"} {
 		if have := s.may(who); have != want {
 			t.Errorf("a later key of %s may %q, want %q", who, have, want)
@@ -138,7 +138,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 		t.Errorf("the policy is written, and the plan says:\n%s", text)
 	}
 	s.as(ci)
-	s.want(outcome.Done, "store.exclude was not compared with IAM", "plan", s.Env)
+	s.want(outcome.Done, "store.policy was not compared with IAM", "plan", s.Env)
 
 	// Both ways back for an admin who is newer than the policy.
 	s.as(s.application("new", own...))
@@ -150,7 +150,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	up(outcome.Unknown, "let the organization's owner delete the policy")
 	s.setPolicy("")
 	s.as(newer)
-	up(outcome.Failed, "keeps out shop")
+	up(outcome.Failed, "keeps out small-objects, shop")
 	if s.may(newer) != "wrd" || s.may(app) != "" {
 		t.Errorf("the policy is %s", s.policy())
 	}
@@ -161,7 +161,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 		`"Statement":[{"Effect":"Allow","Principal":{"SCW":"user_id:x"},"Action":"s3:ListBucket","Resource":"`+s.estate.BucketName()+`"},`, 1))
 	theirs := s.policy()
 	up(outcome.Refused, "has a policy that bastide did not write")
-	s.edit("[shop]", "[]")
+	s.edit("exclude: [shop]", "policy: false")
 	up(outcome.Failed, "")
 	if s.policy() != theirs {
 		t.Errorf("the user's policy is now %s", s.policy())
@@ -169,7 +169,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	s.setPolicy(ours)
 	up(outcome.Failed, "up removes its policy")
 	if s.may(app) != "wrd" {
-		t.Errorf("an empty list leaves the policy %s", s.policy())
+		t.Errorf("false leaves the policy %s", s.policy())
 	}
 
 	s.setPolicy(ours)
@@ -180,7 +180,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 func TestBucketPolicyNeedsNoName(t *testing.T) {
 	s := newStage(t)
 	s.failAfterBucket()
-	s.edit("store: {", "store: {policy: true, ")
+	s.edit("policy: false, ", "") // the file has a bucket
 	s.want(outcome.Failed, "keeps out "+s.estate.ObjectsApplication(), "up", s.Env, "--yes")
 
 	app := s.application(s.estate.ObjectsApplication(), "ObjectStorageFullAccess")
@@ -191,7 +191,7 @@ func TestBucketPolicyNeedsNoName(t *testing.T) {
 	}
 
 	s.as("")
-	s.edit("policy: true", "policy: false")
+	s.edit("store: {", "store: {policy: false, ")
 	s.want(outcome.Failed, "up removes its policy", "up", s.Env, "--yes")
 	if s.may(app) != "wrd" {
 		t.Errorf("false leaves the policy %s", s.policy())

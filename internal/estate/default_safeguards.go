@@ -18,7 +18,7 @@ func defaultSafeguards(s *source, e *Estate) {
 	}
 
 	m := &e.Maintenance
-	setOmitted(s, podField, &m.InCluster, !e.hasOwnAddOn(MaintainName))
+	setOmitted(s, podField, &m.InCluster, !hasOwnAddOn(e, MaintainName))
 	setOmitted(s, "maintenance.snapshots", &m.Snapshots, e.Backup != nil)
 	setOmitted(s, "maintenance.defragment", &m.Defragment, true)
 
@@ -42,7 +42,7 @@ func defaultSafeguards(s *source, e *Estate) {
 // the section in.
 func defaultBackup(e *Estate) {
 	switch b := e.Backup; {
-	case b == nil && !e.hasOwnAddOn(BackupName):
+	case b == nil && !hasOwnAddOn(e, BackupName):
 		e.Backup = &Backup{}
 	case b != nil && isOff(b.Enabled):
 		e.Backup = nil
@@ -50,13 +50,13 @@ func defaultBackup(e *Estate) {
 }
 
 func setOmitted[T comparable](s *source, path string, field *T, value T) {
-	if !s.writes(path) {
+	if !writes(s, path) {
 		*field = value
 	}
 }
 
 // writes reports whether the file or one of its bases has a field.
-func (s *source) writes(path string) bool {
+func writes(s *source, path string) bool {
 	_, written := s.at[path]
 	return written
 }

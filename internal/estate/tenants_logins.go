@@ -11,7 +11,7 @@ func (e *Estate) OpenLogins() Problems { return e.unmet[LoginsName] }
 
 // validateTenantLogins finds the OpenLogins. It demands privileges of every user, because a password can also reach a
 // tenant through secrets.values or by hand, and because the file need not list every tenant.
-func (s *source) validateTenantLogins(e *Estate) {
+func validateTenantLogins(s *source, e *Estate) {
 	p := e.Services.Postgres
 	if e.Tenants == nil || p == nil {
 		return

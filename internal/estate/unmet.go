@@ -46,7 +46,7 @@ func deferProblems(s *source, e *Estate, addOn string, check func()) {
 // validateTakenNames finds the user's add-ons that have the name of a default one, which is then left out.
 func validateTakenNames(s *source, e *Estate) {
 	for name, field := range map[string]string{BackupName: "backup", MaintainName: podField} {
-		if path := e.ownAddOnField(name); path != "" && !s.writes(field) {
+		if path := ownAddOnField(e, name); path != "" && !writes(s, field) {
 			deferProblems(s, e, name, func() {
 				s.refuse(path+".name", strconv.Quote(name)+" is also the name of an add-on that is on by default",
 					"an add-on is found by its name", "choose another name")
@@ -70,20 +70,20 @@ func keepAPIAccessNarrow(s *source, e *Estate) {
 				"to accept that, write "+accept)
 		})
 	}
-	if e.Backup != nil && !s.writes("backup") {
+	if e.Backup != nil && !writes(s, "backup") {
 		e.Backup = nil
 		leaveOut(BackupName, "os:etcd:backup", "`backup: {enabled: true}`")
 	}
-	if e.Maintenance.InCluster && !s.writes(podField) {
+	if e.Maintenance.InCluster && !writes(s, podField) {
 		e.Maintenance.InCluster = false
 		leaveOut(MaintainName, "os:operator", "`inCluster: true` under maintenance")
 	}
 }
 
-func (e *Estate) hasOwnAddOn(name string) bool { return e.ownAddOnField(name) != "" }
+func hasOwnAddOn(e *Estate, name string) bool { return ownAddOnField(e, name) != "" }
 
 // ownAddOnField returns the path of the user's manifests or chart with a name, or "".
-func (e *Estate) ownAddOnField(name string) string {
+func ownAddOnField(e *Estate, name string) string {
 	if i := slices.IndexFunc(e.Addons.Manifests, func(m Manifests) bool { return m.Name == name }); i >= 0 {
 		return indexed("addons.manifests", i)
 	}

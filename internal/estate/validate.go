@@ -52,7 +52,7 @@ func (s *source) validate(e *Estate) {
 	s.refuseBare()
 	s.validateRoom(e)
 	s.validatePatches(e)
-	s.validateTenantLogins(e)
+	validateTenantLogins(s, e)
 }
 
 // oneOf refuses a value that is not in the list.

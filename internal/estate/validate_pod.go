@@ -33,7 +33,7 @@ func (s *source) validatePod(e *Estate) {
 	}
 	switch {
 	case !e.Maintenance.InCluster:
-	case s.writes(podField):
+	case writes(s, podField):
 		validatePodNeeds(s, e)
 	default:
 		deferProblems(s, e, MaintainName, func() { validatePodNeeds(s, e) })

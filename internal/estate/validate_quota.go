@@ -65,7 +65,7 @@ func (s *source) validateQuota(path string, q *Quota) {
 	}
 	s.refuseZeros(path, Limits{q.CPU, q.Memory, q.EphemeralStorage},
 		"write more; to stop the tenant's new pods, write pods: 0")
-	if s.writes(path+".objectSize") && (q.ObjectSize < leastObjectSize || q.ObjectSize > mostObjectSize) {
+	if writes(s, path+".objectSize") && (q.ObjectSize < leastObjectSize || q.ObjectSize > mostObjectSize) {
 		s.refuse(path+".objectSize", "is "+q.ObjectSize.String(),
 			"ordinary objects have to fit, and etcd itself takes little more than "+mostObjectSize.String(),
 			fmt.Sprintf("write %s to %s", leastObjectSize, mostObjectSize))

@@ -58,7 +58,7 @@ func rangeWarnings(path string, ranges []Prefix, warn func(path, what, why, hint
 }
 
 // configuresFirst is why only admins should reach Talos's port. A node without a configuration asks for no credentials.
-const configuresFirst = "whoever configures one first can be sent the cluster's keys"
+const configuresFirst = "anyone who configures one first can be sent the cluster's keys"
 
 // peopleWarnings warns of people who are no admins, but have a way to all Secrets or to a new node.
 func (e *Estate) peopleWarnings(warn func(path, what, why, hint string)) {

@@ -10,12 +10,12 @@ func (s *source) doubtBackup(e *Estate) {
 		return
 	}
 
-	if p := e.Services.Postgres; p != nil && p.Volume.Size > LargestDumped && !s.writes("backup.postgres") {
+	if p := e.Services.Postgres; p != nil && p.Volume.Size > LargestDumped && !writes(s, "backup.postgres") {
 		e.passedOver = append(e.passedOver, newWarning(about("backup.postgres", "off"), "is off",
 			"Scaleway takes no logical backup of a volume above "+LargestDumped.String(),
 			"rely on services.postgres.backup, and write `postgres: false` under backup"))
 	}
-	if (s.writes(points) || slices.Contains(s.blank, points)) && !e.TakesPoints() {
+	if (writes(s, points) || slices.Contains(s.blank, points)) && !e.TakesPoints() {
 		e.passedOver = append(e.passedOver, newWarning(points, "takes no restore point",
 			"it is only their schedule, and the file names no data for them",
 			"write `volumes: true` under backup, or remove backup.points"))

@@ -48,7 +48,7 @@ func (v *Survey) refuseGrants() error {
 	slices.Sort(entries)
 	return errors.Join(RefuseOpenLogins(v.Estate), outcome.Refuse(
 		"an sshKey would let "+strings.Join(names, ", ")+" reach nodes that have no configuration yet",
-		"whoever configures one first can be sent the cluster's keys",
+		"anyone who configures one first can be sent the cluster's keys",
 		"remove the sshKey, and give access to kubectl with kubernetes.publicApi; if you trust them like an admin, "+
 			"write `"+v.Estate.AcknowledgementWith(entries...)+"` in the file"))
 }

@@ -53,7 +53,7 @@ func TestThePodsNamespaceCannotBeCreated(t *testing.T) {
 	w.seed(api.Seed{RegistryTaken: []api.SeedTaken{{Region: "fr-par", Name: e.PodNamespace()}}})
 	wantError(t, w.up(t.Context(), w.cloud()), outcome.Failed, "the name is taken", "maintenance.pod.image")
 	w.seed(api.Seed{Permissions: &api.Credential{Deny: []string{"registry"}}})
-	wantError(t, w.up(t.Context(), w.cloud()), outcome.Unknown, "ContainerRegistryFullAccess")
+	wantError(t, w.up(t.Context(), w.cloud()), outcome.Failed, "ContainerRegistryFullAccess")
 	e.Maintenance.Pod.Image = "registry.example.org/bastide:1"
 	w.mustUp()
 }

@@ -46,7 +46,7 @@ func (v *Survey) keepSafeguard(name string) {
 }
 
 // postponeNewSafeguards leaves out the blocked add-ons that the cluster does not have yet.
-func (s *Session) postponeNewSafeguards(ctx context.Context, v *Survey) {
+func postponeNewSafeguards(ctx context.Context, s *Session, v *Survey) {
 	for name, why := range s.blockedSafeguards(ctx, v) {
 		if _, installed := v.Live.Get(blueprint.ID(blueprint.KindAddOn, name)); !installed {
 			v.keepSafeguard(name)

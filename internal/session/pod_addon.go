@@ -60,7 +60,7 @@ func (s *Session) observeAddOns(ctx context.Context, v *Survey) error {
 	v.leaveOutAddOns()
 	v.noteHeldAddOns()
 	if v.Request.PostponesSafeguards {
-		s.postponeNewSafeguards(ctx, v)
+		postponeNewSafeguards(ctx, s, v)
 	}
 	if broken := v.Request.Broken; broken != nil {
 		broken.leaveOut(v, s.blockedSafeguards(ctx, v))

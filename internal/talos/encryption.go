@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/cosi-project/runtime/pkg/state"
@@ -11,6 +12,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/hardware"
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
@@ -34,10 +36,19 @@ func (c *Cluster) plainDisks(seen Seen) []string {
 		}
 		if len(names) > 0 {
 			out = append(out, fmt.Sprintf("the disks of %s are not encrypted, because only new nodes get talos.diskEncryption; "+
-				"to encrypt them, do this for one node after the other: %s", strings.Join(names, ", "), kind.again))
+				"%s do this for one node after the other, which deletes its local data: %s",
+				strings.Join(names, ", "), toEncrypt(c.estate, names), kind.again))
 		}
 	}
 	return out
+}
+
+// toEncrypt begins that advice. The only control plane node cannot be replaced.
+func toEncrypt(e *estate.Estate, nodes []string) string {
+	if e.ControlPlane.Count == 1 && slices.Contains(nodes, e.Nodes()[0].Name) {
+		return "to encrypt them, first grow the control plane to three nodes, and then"
+	}
+	return "to encrypt them,"
 }
 
 // EncryptedByUUID names the nodes whose configuration made the key of their disks from the machine's UUID.

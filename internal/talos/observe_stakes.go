@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/netip"
 	"slices"
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
@@ -118,7 +117,7 @@ func (c *Cluster) stakesOf(
 		}
 		h.Disks = disksOf(disks)
 		h.DisksErr = err
-		h.ExpectsUserVolumes = err != nil && c.expectsUserVolumes(name, f)
+		h.ExpectsUserVolumes = err != nil && c.expectsUserVolumes(seen, name, f)
 		if reach.Code(err) == codes.Unavailable { // the details of the connection would only bury the question
 			h.DisksErr = errors.New("the node does not answer")
 		}
@@ -135,15 +134,17 @@ func (c *Cluster) stakesOf(
 	return h
 }
 
-// expectsUserVolumes asks the file what a node that does not answer has to lose.
-func (c *Cluster) expectsUserVolumes(name string, f workload.Impact) bool {
+// expectsUserVolumes asks the file, and the running nodes of its pool, what a node that does not answer has to lose.
+func (c *Cluster) expectsUserVolumes(seen Seen, name string, f workload.Impact) bool {
 	if rendered, inFile := c.renderer.Last(name); inFile && f == workload.Rewritten {
 		disks, err := config.StorageOf(rendered.Bytes())
 		disks = disks.OnSystemDisk()
 		return err != nil || len(disks.Directories)+len(disks.Partitions) > 0
 	}
 	pool, _, _ := c.estate.ParseName(name)
-	return c.estate.GivesUserVolumes(pool)
+	return c.estate.GivesUserVolumes(pool) || slices.ContainsFunc(seen.sights, func(s sight) bool {
+		return s.node.Pool == pool && hasUserVolumes(s.texts.Active)
+	})
 }
 
 func disksOf(s config.Storage) workload.Disks {
@@ -160,15 +161,5 @@ func (c *Cluster) activeOn(ctx context.Context, seen Seen, k kube.Node, name str
 	if !k.Ready || len(k.InternalIPs) == 0 {
 		return nil, errors.New("the node does not answer")
 	}
-	address, err := netip.ParseAddr(k.InternalIPs[0])
-	if err != nil {
-		return nil, err
-	}
-	s, err := c.Reach.Admit(address, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer s.Close()
-	have, err := s.Configurations(ctx)
-	return have.Active, err
+	return configurationAt(ctx, c, k.InternalIPs[0])
 }

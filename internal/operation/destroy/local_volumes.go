@@ -1,13 +1,16 @@
 package destroy
 
 import (
+	"context"
 	"slices"
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/talos"
 )
 
 // withLocalVolumes names the servers that have metal.volumes or user volumes. Only the file knows that, so an Elastic
@@ -31,6 +34,20 @@ func (s *Destroyer) withLocalVolumes(inv *scaleway.Inventory) (servers []string)
 		}
 	}
 	return servers
+}
+
+// findLocalData adds the nodes whose local data only the cluster knows of. It runs with the last snapshot, because a
+// plan of destroy does not reach the cluster.
+func (d *Teardown) findLocalData(ctx context.Context, cluster *talos.Cluster, f fetched) error {
+	if slices.Contains(d.data, blueprint.DataLocal) {
+		return nil
+	}
+
+	keys, err := backup.KeysOf(f.keys)
+	if err == nil {
+		d.local, err = talos.NodesWithLocalData(ctx, cluster, f.database, keys)
+	}
+	return err
 }
 
 // permitLocalVolumes refuses to delete local volumes unless the user has named their class. Unlike other data, they

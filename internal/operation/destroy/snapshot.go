@@ -1,6 +1,7 @@
 package destroy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,6 +59,8 @@ func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) er
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case d.permitLocalVolumes() != nil:
+		return err
 	case err != nil && !o.anySecrets() && strings.Contains(err.Error(), outcome.OfAnotherCluster):
 		return ownership.RefuseDeletion(s.Session, reason(err))
 	case err != nil:
@@ -106,7 +109,12 @@ func (s *Destroyer) saveData(ctx context.Context, d *Teardown, silent bool) (las
 	if err != nil {
 		return last, err
 	}
-	return s.keep(ctx, d, fetched{whole, database, facts, now})
+
+	f := fetched{whole, database, facts, now}
+	if err := cmp.Or(d.findLocalData(ctx, cluster, f), d.permitLocalVolumes()); err != nil {
+		return last, err
+	}
+	return s.keep(ctx, d, f)
 }
 
 // reach opens the whole file and the keys. It asks no node. silent forbids it to prompt for a key.

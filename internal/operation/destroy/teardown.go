@@ -122,7 +122,7 @@ func (d Teardown) Data() []string {
 	if (d.Stored || d.Copies > 0) && d.takesStore() {
 		out = append(out, blueprint.DataStore)
 	}
-	if len(d.local) > 0 {
+	if len(d.local) > 0 || (slices.Contains(d.data, blueprint.DataLocal) && d.Before.HasServers()) {
 		out = append(out, blueprint.DataLocal)
 	}
 	slices.Sort(out)

@@ -214,7 +214,7 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 		c.Extras = append(c.Extras, policyChange(have, exclude))
 		return nil
 	default:
-		return outcome.Refuse("cannot write the policy for store.policy",
+		return outcome.Refuse("cannot write the policy of the estate's bucket",
 			"it has to name all others who use the bucket, and "+err.Error(),
 			advice.Sayf("give the key's application that permission set; `%s` prints the commands",
 				advice.Bastide("iam", advice.Env)))

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	core "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/estate"
 	"bastide/internal/talos/config"
@@ -18,21 +17,9 @@ import (
 
 // ReadOriginal reads the nodes and pods of the real cluster from its snapshot.
 func ReadOriginal(f *os.File, keys snapshot.Keys) (*State, error) {
-	nodes, nodesErr := objectsIn[core.Node](f, keys, "minions/")
-	pods, podsErr := objectsIn[core.Pod](f, keys, "pods/")
+	nodes, nodesErr := snapshot.Typed[core.Node](f, keys, "minions/")
+	pods, podsErr := snapshot.Typed[core.Pod](f, keys, "pods/")
 	return newState(nodes, pods), errors.Join(nodesErr, podsErr)
-}
-
-func objectsIn[T core.Node | core.Pod](f *os.File, keys snapshot.Keys, folder string) ([]T, error) {
-	objects, unreadable, err := snapshot.Objects(f, keys, func(key string) bool { return strings.HasPrefix(key, folder) })
-	if len(unreadable) > 0 {
-		return nil, errors.New(unreadable[0])
-	}
-	typed := make([]T, len(objects))
-	for i, o := range objects {
-		err = errors.Join(err, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &typed[i]))
-	}
-	return typed, err
 }
 
 var versionPattern = regexp.MustCompile(`v\d+\.\d+\.\d+(-(alpha|beta|rc)\.\d+)?`)
