@@ -11,7 +11,9 @@ import (
 
 // A file without addons means Cilium. A cluster that runs flannel is never converted.
 func TestClusterWithFlannelRefusesCilium(t *testing.T) {
-	r := openRegion(t, smallEstate+privateNetwork+noDefaults)
+	const withoutPods = "backup: {enabled: false}\nmaintenance: {inCluster: false}\n"
+	r := openRegion(t, smallEstate+privateNetwork+withoutPods+"# no addons\n") // the region gets the default add-ons' keys
+	r.edit("# no addons\n", noDefaults)
 	r.ends(outcome.Done, "up", r.env, "--yes")
 	r.edit(noDefaults, "# no addons\n")
 	refusesUp := func() {

@@ -61,7 +61,7 @@ func (r region) isNotDisturbed(old release) {
 	for _, a := range steps {
 		deletes := a.Kind == string(blueprint.KindRemovedNode) || a.Kind == string(blueprint.KindCleanup) ||
 			strings.Contains(strings.Join(a.Detail, "\n"), "is deleted")
-		announced := changesOnlyAnnouncedFields(a, old)
+		announced := changesOnlyAnnouncedFields(a, old) || opensTalosAPIToPods(a)
 		if deletes || (a.Disruption != plan.None && !announced) || (a.Op != plan.Create && a.Op != plan.Update) {
 			r.Errorf("the plan disturbs the estate: %+v", a)
 		}
@@ -85,6 +85,15 @@ func changesOnlyAnnouncedFields(a ui.ActionDocument, old release) bool {
 		return !placement.MatchString(line) && (!old.at.Before(sixth.at) || !strings.HasPrefix(line, flags))
 	}
 	return len(a.Detail) > 0 && !slices.ContainsFunc(a.Detail, isOther)
+}
+
+// opensTalosAPIToPods recognises the restart of services with which the default backups and their pod get their access.
+func opensTalosAPIToPods(a ui.ActionDocument) bool {
+	access := regexp.MustCompile(`^\+ *(kubernetesTalosAPIAccess:|enabled: true|allowed\w+:|- os:|- kube-system)`)
+	isOther := func(line string) bool {
+		return (strings.HasPrefix(line, "+ ") || strings.HasPrefix(line, "- ")) && !access.MatchString(line)
+	}
+	return a.Kind == string(blueprint.KindMachine) && a.Disruption == plan.Restart && !slices.ContainsFunc(a.Detail, isOther)
 }
 
 // changes are the steps of the plan that do something.

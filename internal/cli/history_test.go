@@ -86,7 +86,7 @@ func TestHistorySaysWhoRanWhat(t *testing.T) {
 	s.matches(s.want(outcome.Done, "", "history", s.Env), `^[0-9a-f]{16} +\S+ \S+ +ada +\d+s +failed +bastide up \S+ --yes --drain-timeout 3m --report `)
 
 	id := s.runs()[0].ID
-	s.matches(s.want(outcome.Done, "", "history", s.Env, id[:6]), `^who: +ada \(.+@.+\)$`, `^bastide: +unknown$`, `^error: +\S`,
+	s.matches(s.want(outcome.Done, "", "history", s.Env, id[:6]), `^who: +ada \(.+@.+\)$`, `^bastide: +0\.\d+\.\d+\S*$`, `^error: +\S`,
 		`^  failed +create +vpc/small  it does not exist.*\n +name: small\n +error: `, `^  skipped +create +server/\S+-cp-1 `)
 	s.want(outcome.Done, `"node":"`+e.Name+`-cp-1"`, "history", s.Env, id, "-o", "json")
 	s.want(outcome.Refused, "0 IDs begin with it", "history", s.Env, "nothing")

@@ -12,6 +12,11 @@ import (
 
 func TestARestoreCanDoWithoutSecretManager(t *testing.T) {
 	e := &estate.Estate{Name: "staging", Backup: &estate.Backup{}}
+	if !slices.Contains(Request{Purpose: ForRebuild}.scope(e).Optional, scaleway.SecretManager) {
+		t.Error("a rebuild needs the API key for backups")
+	}
+
+	e.Addons.Storage.Enabled = new(true)
 	for purpose, optional := range map[Purpose]bool{ForRestore: true, ForRebuild: false} {
 		if slices.Contains(Request{Purpose: purpose}.scope(e).Optional, scaleway.SecretManager) != optional {
 			t.Errorf("purpose %d: want optional to be %t", purpose, optional)
