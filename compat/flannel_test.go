@@ -16,17 +16,17 @@ func TestClusterWithFlannelRefusesCilium(t *testing.T) {
 	r.edit("# no addons\n", noDefaults)
 	r.ends(outcome.Done, "up", r.env, "--yes")
 	r.edit(noDefaults, "# no addons\n")
-	refusesUp := func() {
+	stopsUp := func(code outcome.Code) {
 		t.Helper()
-		if _, said := r.ends(outcome.Refused, "up", r.env, "--yes"); !strings.Contains(said, "addons: {defaults: false}") {
+		if _, said := r.ends(code, "up", r.env, "--yes"); !strings.Contains(said, "addons: {defaults: false}") {
 			t.Errorf("up does not say how to keep flannel:\n%s", said)
 		}
 	}
-	refusesUp()
+	stopsUp(outcome.Refused)
 
 	// While the node is off, nobody knows its plug-in. up starts it, and asks it.
 	r.stop("old-")
-	refusesUp()
+	stopsUp(outcome.Failed) // not Refused, because the server has started
 
 	r.edit("# no addons\n", noDefaults)
 	r.ends(outcome.Done, "up", r.env, "--yes")

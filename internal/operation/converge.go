@@ -178,7 +178,7 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 	case blockedErr != nil:
 		c.Target.Show(v)
 		return nil, blockedErr
-	case p.EtcdAwaitsServers() || plugInAwaitsServers(v) || startsReleased(v):
+	case p.EtcdAwaitsServers() || startsReleased(v):
 		// Check the whole plan now, because proposing only its first part would hide a refusal.
 		if err := cmp.Or(run.Blocked(p), c.Permit(p)); err != nil {
 			c.Target.Show(v)
@@ -196,13 +196,6 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 		proposal.Covers = true
 	}
 	return proposal, nil
-}
-
-// plugInAwaitsServers reports whether the control plane has to start before a plan can refuse to install Cilium in a
-// cluster that runs flannel. A restore asks its etcd snapshot instead.
-func plugInAwaitsServers(v *Survey) bool {
-	return v.Estate.Addons.Cilium.On() && v.Request.Recovery == nil && v.Planned.Revives() &&
-		!v.Etcd.Has(diagnosis.Voting, diagnosis.Leaderless)
 }
 
 // ControlPlaneBlocks returns an error with the diagnosis and its advice if a control plane node blocks the plan.

@@ -64,7 +64,7 @@ func (c *Cluster) applyMachine(ctx context.Context, a plan.Action, known plan.Kn
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	m := &machineStep{c: c, node: n, config: config, lane: a.Lane}
+	m := &machineStep{c: c, node: n, config: config, lane: a.Lane, unread: a.Op == plan.Wait}
 	m.server, _ = known.Get(blueprint.ID(blueprint.KindServer, n.Name))
 	limit := c.Reach.Limits.Node
 	if n.Metal != nil {
@@ -94,6 +94,7 @@ type machineStep struct {
 	lane   plan.Lane          // in which it is
 	disk   blueprint.DiskNote // on Elastic Metal
 	left   bool               // it was configured, and outside the private network since then
+	unread bool               // the plan could not read its configuration
 
 	server    plan.Observed // of an Instance
 	firstUUID string        // the machine's before its power cycle; empty without one

@@ -143,6 +143,9 @@ func (c *Cluster) chooseMode(
 		if err != nil {
 			return c.Reach.Clean(err)
 		}
+		if err := m.refuseConflicts(change.Conflicts); err != nil {
+			return err
+		}
 		m.filters = change.Firewall
 		if boot, err = s.BootID(ctx); err != nil {
 			return again(err)
@@ -153,6 +156,16 @@ func (c *Cluster) chooseMode(
 		return errStop
 	}, func(time.Duration) error { return m.unreadable(last) })
 	return mode, boot, err
+}
+
+// refuseConflicts does for a control plane node that was off what the plan has done for those that it could read.
+func (m *machineStep) refuseConflicts(all []config.Conflict) error {
+	for _, k := range all {
+		if m.unread && m.node.Role == estate.RoleControlPlane && k.Lasting() {
+			return outcome.Refuse(m.node.Name+" keeps its configuration", k.Reason(), k.Remedy())
+		}
+	}
+	return nil
 }
 
 func (m *machineStep) unreadable(err error) error {

@@ -26,6 +26,9 @@ func (c Conflict) Upgrade() bool {
 	return c.what == kubernetesVersion && EarlierMinor("v"+c.have, "v"+c.want)
 }
 
+// Lasting reports whether only a new cluster can have the file's value.
+func (c Conflict) Lasting() bool { return c.what != kubernetesVersion }
+
 func (c Conflict) Reason() string {
 	if c.Upgrade() {
 		return fmt.Sprintf("%s is %s and the file says %s, another minor version, which takes an upgrade", c.what, c.have, c.want)
