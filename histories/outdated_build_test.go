@@ -37,7 +37,7 @@ func TestAnOutdatedBuildPrunesNoBackup(t *testing.T) {
 		c.hasOfEachKind(4)
 
 		c.run(3, "up", "is damaged")
-		c.run(0, "up --allow-outdated", "safeguards of level")
+		c.run(0, "up --allow-outdated --yes", "safeguards of level")
 		c.backUp()
 		c.hasOfEachKind(1)
 	})

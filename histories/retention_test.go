@@ -64,7 +64,7 @@ func (c checkout) record() []byte {
 // keepingOne returns a checkout whose file keeps one backup of each kind.
 func (c checkout) keepingOne() checkout {
 	other := c.clone()
-	other.edit("keep: 2, daily: 2, weekly: 2}", "keep: 1}\n  etcd: {keep: {last: 1, daily: 1, weekly: 1}}")
+	other.edit("keep: 2, daily: 2, weekly: 2}", "keep: 1, daily: 0, weekly: 0}\n  etcd: {keep: {last: 1, daily: 1, weekly: 1}}")
 	other.edit("keep: 2}", "keep: 1}")
 	return other
 }

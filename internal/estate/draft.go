@@ -46,8 +46,8 @@ func (d *Draft) SetList(path string, values []string) {
 }
 
 // OwnVersions copies the versions of Talos, Kubernetes and Cilium into the file, and those that the base names for
-// other built-in add-ons, so that an upgrade of the base does not change the new estate. The rest of the draft has to be
-// complete.
+// other built-in add-ons, so that an upgrade of the base does not change the new estate. The rest of the draft has to
+// be complete.
 func (d *Draft) OwnVersions() error {
 	_, e, err := d.Finish()
 	if err != nil {

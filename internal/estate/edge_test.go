@@ -34,7 +34,8 @@ func TestWhatIsOpenToEverybody(t *testing.T) {
 	if refused := refusedPaths(t, open); len(refused) > 0 {
 		t.Errorf("openToTheWorld: refused %v", refused)
 	}
-	if all := warns(t, open, "talos.version pools admin.openToTheWorld maintenance.alerts.heartbeat"); !strings.Contains(all, "0.0.0.0/1 and 128.0.0.0/1") {
+	all := warns(t, open, "talos.version pools admin.openToTheWorld maintenance.alerts.heartbeat")
+	if !strings.Contains(all, "0.0.0.0/1 and 128.0.0.0/1") {
 		t.Errorf("the warning does not name the ranges: %s", all)
 	}
 }

@@ -69,11 +69,12 @@ func differences(a, b *Estate) string {
 }
 
 var overlays = map[string]string{
-	"":                                    "",
-	"pools:\n  # - name: web":             "",
-	"controlPlane: {count: 5}":            "controlPlane.count: 3 -> 5",
-	"admin: {cidrs: [203.0.113.9/32]}":    "admin.cidrs: [198.51.100.7/32] -> [203.0.113.9/32]",
-	"backup: {enabled: false}":            "backup: {volumes: true, points: {daily: 4, weekly: 3}, holdAddOns: true} -> \nmaintenance.snapshots: true -> false",
+	"":                                 "",
+	"pools:\n  # - name: web":          "",
+	"controlPlane: {count: 5}":         "controlPlane.count: 3 -> 5",
+	"admin: {cidrs: [203.0.113.9/32]}": "admin.cidrs: [198.51.100.7/32] -> [203.0.113.9/32]",
+	"backup: {enabled: false}": "backup: {volumes: true, points: {daily: 4, weekly: 3}, holdAddOns: true} -> \n" +
+		"maintenance.snapshots: true -> false",
 	"talos: {patches: {all: [own.yaml]}}": "talos.patches.all: [../shared/all.yaml] -> [own.yaml]",
 	"pools: [{name: batch, count: 4, labels: {tier: large, team: {$patch: delete}}}]": "pools[batch].count: 1 -> 4\n" +
 		"pools[batch].labels.team: a -> \npools[batch].labels.tier: small -> large",

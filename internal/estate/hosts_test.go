@@ -126,7 +126,8 @@ func TestHostsSwitchOnWhatTheyNeed(t *testing.T) {
 	for _, p := range e.Profiles() {
 		names = append(names, p.Name)
 	}
-	if got := strings.Join(names, " "); got != "gateway cloud-controller cert-manager edge edge-certificates backup maintain" || e.Network.EdgeAddress != "reserved" {
+	if got := strings.Join(names, " "); got != "gateway cloud-controller cert-manager edge edge-certificates backup maintain" ||
+		e.Network.EdgeAddress != "reserved" {
 		t.Errorf("the add-ons are %s, the address is %s", got, e.Network.EdgeAddress)
 	}
 	if parsed(ModePublic).CiliumGateways() || !parsed(ModePublic, "edge.proxy", "cilium").CiliumGateways() ||

@@ -33,7 +33,8 @@ func newGallery(t *testing.T) *gallery {
 	p := newPlace(t)
 	r := p.inRegion(api.Seed{})
 	g := &gallery{p, r.Access}
-	g.file("talos: {version: v1.13.5, snapshot: talos}", "talos: {version: v1.13.5, extensions: [siderolabs/gvisor], image: {source: qcow2}, firstBootFirewall: false}")
+	g.file("talos: {version: v1.13.5, snapshot: talos}",
+		"talos: {version: v1.13.5, extensions: [siderolabs/gvisor], image: {source: qcow2}, firstBootFirewall: false}")
 	return g
 }
 

@@ -10,8 +10,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// blockedSafeguards says why the add-ons backup and maintain cannot be applied, if they differ from the file. A file gets
-// them by default, so an estate may need a repair before it has their API keys.
+// blockedSafeguards says why the add-ons backup and maintain cannot be applied, if they differ from the file. A file
+// gets them by default, so an estate may need a repair before it has their API keys.
 func (s *Session) blockedSafeguards(ctx context.Context, v *Survey) map[string]string {
 	blocked := map[string]string{}
 	p := plan.Make(v.Graph, v.Live)

@@ -250,8 +250,8 @@ func TestWrittenOutRightsOfEachApplication(t *testing.T) {
 		{name: "staging-registry-pull", may: "images"},
 		{name: "staging-ci", may: everyReading + ", S3 buckets, S3 objects, S3 object"},
 		{name: "staging-bastide", may: strings.Replace(everyReading, "secrets,", "secrets, password,",
-			1) + ", policies, projects, server+, volume+, snapshot+, attach+, volume-, network+, address+, balancer+, join+, namespace+, secret+, password+, record+" +
-			", S3 buckets, S3 objects, S3 object, S3 object+, S3 object-"},
+			1) + ", policies, projects, server+, volume+, snapshot+, attach+, volume-, network+, address+, balancer+, join+" +
+			", namespace+, secret+, password+, record+, S3 buckets, S3 objects, S3 object, S3 object+, S3 object-"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s.t = t

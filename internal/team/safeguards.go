@@ -89,8 +89,8 @@ func RecordSafeguards(ctx context.Context, bucket *store.Store) error {
 }
 
 // ErrNotShown keeps a newer build from deleting what an earlier one has kept, before a plan has listed it.
-var ErrNotShown = errors.New(advice.Sayf("this bastide deletes nothing until `%s` has shown its defaults for the estate",
-	advice.Up()).Text)
+var ErrNotShown = errors.New(advice.Sayf(
+	"this bastide deletes nothing until `%s` has shown its defaults for the estate", advice.Up()).Text)
 
 // CheckPruning returns why this build must not delete backups or kept volumes now.
 func (m *Memory) CheckPruning(ctx context.Context) error {

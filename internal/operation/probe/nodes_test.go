@@ -72,7 +72,7 @@ func TestNodeThatStaysAwayAfterItsRebootBlocks(t *testing.T) {
 	t.Parallel()
 	bootsServers(t)
 	a := newAccount(t)
-	a.rewrite("diskEncryption: true", "diskEncryption: true, firstBootFirewall: true", "172.16.0.0", "172.20.4.0")
+	a.rewrite("firstBootFirewall: false, ", "", "172.16.0.0", "172.20.4.0")
 	image := blueprint.ImageOf(a.open(false).Estate.Disks()[0])
 	var imported atomic.Bool
 	o := options(probe.Private)
@@ -94,7 +94,7 @@ func TestSilenceBehindTheImagesFirewallNamesIt(t *testing.T) {
 	t.Parallel()
 	bootsServers(t)
 	a := newAccount(t)
-	a.rewrite("diskEncryption", "firstBootFirewall")
+	a.rewrite("diskEncryption: true, firstBootFirewall: false", "diskEncryption: false")
 	a.call("POST", "/sim/faults", `disprove: [bastion-source]`)
 	o := options(probe.Private)
 	o.Limits.Boot = time.Second

@@ -47,7 +47,7 @@ func TestEachRightOfThePodIsTried(t *testing.T) {
 	answers(t, a.probe(options()), probe.Holds, []string{"pod-image", "pod-key", "pod-secrets"}, "")
 
 	for set, wrong := range map[string][]string{
-		"ContainerRegistryReadOnly":  {"pod-image", "pod-key"},
+		"ContainerRegistryReadOnly":  {"pod-image"},
 		"ObjectStorageObjectsDelete": {"pod-key"},
 		"InstancesFullAccess":        {"pod-key"},
 		"SecretManagerSecretAccess":  {"pod-secrets"},

@@ -12,7 +12,7 @@ func TestWhatUpToleratesIsNotInTheVerdict(t *testing.T) {
 	t.Parallel()
 	bootsServers(t)
 	a := newAccount(t)
-	a.rewrite("network: {", "network: {preferPrivateRoute: true, ", "diskEncryption: true", "diskEncryption: true, firstBootFirewall: true")
+	a.rewrite(", preferPrivateRoute: false", "", "firstBootFirewall: false, ", "")
 	a.call("POST", "/sim/faults", `
 disprove: [bastion-ranges, one-lease, standby-detach]
 bastion: {resetsRanges: true, refusal: bare}

@@ -115,7 +115,8 @@ func createBackend(c *call) (any, error) {
 		return nil, err
 	}
 	if in.Check == nil {
-		in.Check = &healthCheck{Port: in.ForwardPort, MaxRetries: 5, Transient: new(defaultTransient), Kind: "tcp_config", Config: doc{}}
+		in.Check = &healthCheck{Port: in.ForwardPort, MaxRetries: 5, Transient: new(defaultTransient),
+			Kind: "tcp_config", Config: doc{}}
 	}
 	if in.Name == "" {
 		in.Name = "lb-bkd-" + newID()[:8]

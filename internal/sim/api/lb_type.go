@@ -35,7 +35,8 @@ func migrateLB(c *call) (any, error) {
 func listLBTypes(c *call) (any, error) {
 	out := []doc{}
 	for _, t := range lbTypes {
-		out = append(out, doc{"name": t, "stock_status": "available", "description": "", "region": regionOf(c.zone()), "zone": c.zone()})
+		out = append(out, doc{"name": t, "stock_status": "available", "description": "",
+			"region": regionOf(c.zone()), "zone": c.zone()})
 	}
 	return doc{"lb_types": out, "total_count": len(out)}, nil
 }

@@ -59,7 +59,7 @@ func keepIsolation(want, have config.Provider) (kept config.Provider, changed bo
 	return kept, true, err
 }
 
-// LackedDefaults returns the fields whose default a node with another configuration lacks, and would get if it were new.
+// LackedDefaults returns the fields whose default a node with another configuration lacks, but would get if new.
 func (c Rendered) LackedDefaults(text []byte) (fields []string) {
 	if c.frozen || c.provider == nil || slices.Equal(text, c.bytes) {
 		return nil

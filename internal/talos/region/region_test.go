@@ -78,8 +78,9 @@ func newWorldWith(t *testing.T, kubernetes node.Kubernetes, change func(*estate.
 	prefix := func(s string) estate.Prefix { return estate.Prefix{Prefix: netip.MustParsePrefix(s)} }
 	w := &world{t: t, limits: limits, fabric: fabric.New(), gateway: netip.MustParseAddr("203.0.113.7"), estate: &estate.Estate{
 		APIVersion: estate.APIVersion, Kind: estate.Kind, Name: "staging", Dir: t.TempDir(),
-		Scaleway:     estate.Scaleway{Region: "fr-par", Zones: []string{"fr-par-1"}},
-		Talos:        estate.Talos{Version: "v1.13.5", Extensions: []string{"siderolabs/gvisor"}, DiskEncryption: new(false), FirstBootFirewall: new(false)},
+		Scaleway: estate.Scaleway{Region: "fr-par", Zones: []string{"fr-par-1"}},
+		Talos: estate.Talos{Version: "v1.13.5", Extensions: []string{"siderolabs/gvisor"},
+			DiskEncryption: new(false), FirstBootFirewall: new(false)},
 		Kubernetes:   estate.Kubernetes{Version: "1.36.3"},
 		Network:      estate.Network{Mode: "private", CIDR: prefix("172.16.0.0/22"), Pods: prefix("10.244.0.0/16"), Services: prefix("10.96.0.0/12")},
 		API:          estate.API{Names: []string{"k8s.staging.example.org"}},

@@ -52,7 +52,8 @@ func Estate(t testing.TB) *estate.Estate {
 	t.Helper()
 	return &estate.Estate{
 		APIVersion: estate.APIVersion, Kind: estate.Kind, Name: "staging", Dir: t.TempDir(),
-		Scaleway: estate.Scaleway{Project: "11111111-1111-4111-8111-111111111111", Region: "fr-par", Zones: []string{"fr-par-1"}},
+		Scaleway: estate.Scaleway{Project: "11111111-1111-4111-8111-111111111111", Region: "fr-par",
+			Zones: []string{"fr-par-1"}},
 		Talos: estate.Talos{Version: "v1.13.5", Extensions: []string{"siderolabs/gvisor", "siderolabs/kata-containers"},
 			DiskEncryption: new(false), WorkloadIsolation: new(false), FirstBootFirewall: new(false)},
 		Kubernetes: estate.Kubernetes{Version: "1.36.3"},

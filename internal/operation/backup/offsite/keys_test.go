@@ -206,6 +206,7 @@ func callsByRow(w databaseWorld, keys map[string]apiKey) map[string]func(apiKey)
 
 func writePolicy(w databaseWorld) {
 	s := w.locked("fr-par")
+	s.Estate.Store.Policy = new(true)
 	s.Estate.Store.Exclude = []string{"objects"}
 	for _, due := range []bool{true, false} {
 		changes, err := guard.Ask(w.Context(), s)()
@@ -219,7 +220,7 @@ func writePolicy(w databaseWorld) {
 func TestKeysCanDoWhatTheManualSays(t *testing.T) {
 	t.Parallel()
 	t.Run("without a policy", func(t *testing.T) { compareKeys(newDatabaseWorld(t), false) })
-	t.Run("with store.exclude", func(t *testing.T) { compareKeys(newDatabaseWorld(t), true) })
+	t.Run("with a policy", func(t *testing.T) { compareKeys(newDatabaseWorld(t), true) })
 }
 
 func compareKeys(w databaseWorld, policy bool) {
