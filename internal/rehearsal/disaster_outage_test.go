@@ -31,7 +31,7 @@ func TestAnOutageNamesTheLinesThatAFileLacks(t *testing.T) {
 		if _, err := DisasterNamed(name, e); err != nil {
 			t.Error(err)
 		}
-		e.Backup = nil
+		e.Backup.Volumes, e.Backup.Postgres, e.Backup.Copies = false, false, nil
 		e.Store.Replica = nil
 		if _, err := DisasterNamed(name, e); !strings.Contains(fmt.Sprint(err), lines) {
 			t.Errorf("%s: %v", name, err)

@@ -25,7 +25,7 @@ func TestLoseDataNamesTheLinesThatAFileLacks(t *testing.T) {
 	if _, err := DisasterNamed(LoseData, e); err != nil {
 		t.Error(err)
 	}
-	e.Backup = nil
+	e.Backup.Volumes, e.Backup.Postgres = false, false
 	if _, err := DisasterNamed(LoseData, e); !strings.Contains(fmt.Sprint(err), "write backup.volumes: true and backup.postgres: true") {
 		t.Error(err)
 	}

@@ -118,7 +118,7 @@ func TestUnknownCostHasNoTotal(t *testing.T) {
 	delete(live.Steps, "postgres/staging-postgres")
 	live.Unreachable = map[string]string{"postgres/staging-postgres": "the key may not read databases", "machine/staging-cp-1": "it does not answer"}
 	b := Make(g, &live, Table())
-	if b.Have != nil || b.Delta != nil || len(b.Notes) != 2 || !strings.Contains(b.Notes[1], "postgres/staging-postgres could not be read") {
+	if b.Have != nil || b.Delta != nil || len(b.Notes) != 1 || !strings.Contains(b.Notes[0], "postgres/staging-postgres could not be read") {
 		t.Errorf("have %v, delta %v, notes %q", b.Have, b.Delta, b.Notes)
 	}
 }
