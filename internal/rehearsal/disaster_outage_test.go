@@ -31,7 +31,9 @@ func TestAnOutageNamesTheLinesThatAFileLacks(t *testing.T) {
 		if _, err := DisasterNamed(name, e); err != nil {
 			t.Error(err)
 		}
-		e.Backup.Volumes, e.Backup.Postgres, e.Backup.Copies = false, false, nil
+		e.Backup.Volumes = false
+		e.Backup.Postgres = false
+		e.Backup.Copies = nil
 		e.Store.Replica = nil
 		if _, err := DisasterNamed(name, e); !strings.Contains(fmt.Sprint(err), lines) {
 			t.Errorf("%s: %v", name, err)

@@ -82,7 +82,8 @@ func everyKindOfNode(t *testing.T, version, mode string) (*estate.Estate, []conf
 		estate.Pool{Name: "arm", Count: 1, Type: "BASIC2-A2C-4G", Disk: disk},
 		estate.Pool{Name: "edge", Count: 1, Type: "EM-A116X-SSD", Metal: &estate.Metal{Disk: estate.MetalDisk{MinSize: 100 * estate.GB}}})
 	if e.Public() {
-		e.Network.CIDR, e.Talos.DiskEncryption = estate.Prefix{}, new(true)
+		e.Network.CIDR = estate.Prefix{}
+		e.Talos.DiskEncryption = new(true)
 	}
 	g, err := blueprint.Build(e, nil, nil)
 	if err != nil {

@@ -22,7 +22,9 @@ func NodesWithLocalData(ctx context.Context, c *Cluster, database *os.File, keys
 	nodes, nodesErr := snapshot.Typed[core.Node](database, keys, "minions/")
 	volumes, volumesErr := snapshot.Typed[core.PersistentVolume](database, keys, "persistentvolumes/")
 
+	// What could be read counts even after an error, because it can only name more nodes.
 	names := make([]string, len(nodes))
+	// Each node has its own place, so no lock is needed.
 	reach.Each(len(nodes), reach.AtOnce, func(i int) {
 		if workload.MayHoldClaims(nodes[i], volumes) || runsUserVolumes(ctx, c, nodes[i]) {
 			names[i] = nodes[i].Name

@@ -138,8 +138,11 @@ func (c *Cluster) stakesOf(
 func (c *Cluster) expectsUserVolumes(seen Seen, name string, f workload.Impact) bool {
 	if rendered, inFile := c.renderer.Last(name); inFile && f == workload.Rewritten {
 		disks, err := config.StorageOf(rendered.Bytes())
+		if err != nil {
+			return true
+		}
 		disks = disks.OnSystemDisk()
-		return err != nil || len(disks.Directories)+len(disks.Partitions) > 0
+		return len(disks.Directories)+len(disks.Partitions) > 0
 	}
 	pool, _, _ := c.estate.ParseName(name)
 	return c.estate.GivesUserVolumes(pool) || slices.ContainsFunc(seen.sights, func(s sight) bool {

@@ -32,7 +32,9 @@ func (w world) openWithTenant() operation.Env {
 	env := w.Open()
 	w.Patch("{addons: {cilium: null}, talos: {extensions: null}, tenants: null}")
 
-	env.Estate.Tenants, env.Estate.Addons, env.Estate.Talos = nil, plain.Addons, plain.Talos
+	env.Estate.Tenants = nil
+	env.Estate.Addons = plain.Addons
+	env.Estate.Talos = plain.Talos
 	return env
 }
 

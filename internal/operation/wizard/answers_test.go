@@ -107,7 +107,8 @@ func TestATenantGetsAQuotaThatFitsItsNode(t *testing.T) {
 			if (q.Storage[estate.BlockClass] > 0) != e.Addons.Storage.On() {
 				t.Errorf("%s: the storage is %v", mode, q.Storage)
 			}
-			q.Storage, q.ObjectSize = nil, e.Tenants.ObjectSize(e.Tenants.Namespaces[0].Name)
+			q.Storage = nil
+			q.ObjectSize = e.Tenants.ObjectSize(e.Tenants.Namespaces[0].Name)
 			if worker == "PLAY2-MICRO" && !reflect.DeepEqual(q, estate.ModestQuota()) {
 				t.Errorf("the default worker gets %+v, and not the defaults of the manual", q)
 			}

@@ -29,7 +29,8 @@ func (n *node) setConfig(cfg config.Provider, persist bool) {
 	}
 	close(n.changed)
 	n.changed = make(chan struct{})
-	first, started := cfg.CompleteForBoot() && !n.configured(), n.criUp
+	first := cfg.CompleteForBoot() && !n.configured()
+	started := n.criUp
 	n.mu.Unlock()
 	if started {
 		n.provisionUserVolumes(cfg)

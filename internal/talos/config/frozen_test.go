@@ -16,7 +16,9 @@ func TestAFrozenNodeGetsOnlyTheFirewall(t *testing.T) {
 			t.Fatal(err)
 		}
 		e.Frozen = []string{"staging-cp-1"}
-		e.Kubernetes.Version, e.Kubernetes.Etcd.Quota, e.Talos.DiskEncryption = "1.36.1", 4<<30, new(true)
+		e.Kubernetes.Version = "1.36.1"
+		e.Kubernetes.Etcd.Quota = 4 << 30
+		e.Talos.DiskEncryption = new(true)
 		same, err := render(t, e, "staging-cp-1")
 		if err != nil {
 			t.Fatal(err)

@@ -29,11 +29,16 @@ func TestImportable(t *testing.T) {
 	}
 	earlier := func(e *estate.Estate) { e.Kubernetes.Version = "1.36.1" }
 	plain := func(*estate.Estate) {}
-	newer := func(e *estate.Estate) { e.Talos.Version, e.Talos.DiskEncryption = "v1.14.1", new(true) }
+	newer := func(e *estate.Estate) {
+		e.Talos.Version = "v1.14.1"
+		e.Talos.DiskEncryption = new(true)
+	}
 
 	file := func(change func(*estate.Estate)) (*Renderer, string) {
 		e := talostest.Estate(t)
-		e.Talos.Version, e.Talos.DiskEncryption, e.ControlPlane.Ephemeral = "v1.13.5", new(false), nil
+		e.Talos.Version = "v1.13.5"
+		e.Talos.DiskEncryption = new(false)
+		e.ControlPlane.Ephemeral = nil
 		change(e)
 		r, err := NewRenderer(e, talostest.Bundle(t))
 		if err != nil {

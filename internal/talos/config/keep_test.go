@@ -13,7 +13,9 @@ func withNodeSettings(t *testing.T, node, version string, value *bool, patch str
 	t.Helper()
 	e := talostest.Estate(t)
 	e.Talos.Version = version
-	e.Talos.DiskEncryption, e.Talos.WorkloadIsolation, e.Network.PreferPrivateRoute = value, value, value
+	e.Talos.DiskEncryption = value
+	e.Talos.WorkloadIsolation = value
+	e.Network.PreferPrivateRoute = value
 	if patch != "" {
 		e.Talos.Patches.All = append(e.Talos.Patches.All, talostest.Write(t, e, "own.yaml", patch))
 	}

@@ -12,6 +12,9 @@ import (
 // Typed returns the objects in a folder of the snapshot, such as pods/. It fails if one of them is unreadable.
 func Typed[T core.Node | core.Pod | core.PersistentVolume](f *os.File, keys Keys, folder string) ([]T, error) {
 	objects, unreadable, err := Objects(f, keys, func(key string) bool { return strings.HasPrefix(key, folder) })
+	if err != nil {
+		return nil, err
+	}
 	if len(unreadable) > 0 {
 		return nil, errors.New(unreadable[0])
 	}
