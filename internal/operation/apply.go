@@ -290,6 +290,9 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 			}
 		}
 
+		if err := s.NameOtherVolumes(ctx, v, node.Node); err != nil {
+			return plan.Observed{}, err
+		}
 		if err := v.Cloud.RemoveNode(ctx, v.Inventory, node); err != nil {
 			return plan.Observed{}, err
 		}

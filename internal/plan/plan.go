@@ -109,6 +109,7 @@ func Make(g *blueprint.Graph, live Live) Plan {
 		}
 	}
 	deferBilling(g, p.Actions)
+	refuseProtected(live, p.Actions)
 	p.Notes = slices.Concat(p.Notes, mailNotes(p.Actions), unlockNotes(live, p.Actions), rollbackNotes(live, p.Actions),
 		resize(live, p.Actions))
 	for _, kind := range rolled {

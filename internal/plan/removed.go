@@ -54,6 +54,7 @@ func removals(g *blueprint.Graph, live Live, others []string) []Action {
 		}
 		out = append(out, a)
 	}
+	refuseProtected(live, out)
 	return out
 }
 

@@ -31,7 +31,7 @@ type Teardown struct {
 // tags, whether or not the file still asks for it, each after what needs
 // it. What holds data is kept unless its class is named, and so is what it
 // stands on. It is refused while something foreign is in the way, because that
-// would be noticed only half way through.
+// would be noticed only half way through. It corrects the inventory by its OfClaims.
 func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, error) {
 	if len(inv.Foreign) > 0 {
 		f := inv.Foreign[0]
@@ -42,6 +42,7 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 		return Teardown{}, outcome.Refuse(fmt.Sprintf("cannot delete the whole estate %s", c.estate.Name), why,
 			"it lacks the estate's tags, so remove or detach it yourself, then run the command again")
 	}
+	others := c.settleVolumes(inv)
 	out := Teardown{Kept: append(keep(inv.Items, named), inv.keptForNamesakes()...)}
 	stays := map[string]bool{}
 	for _, k := range out.Kept {
@@ -86,6 +87,7 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 			out.Kept = append(out.Kept, r.Item.leaves...)
 		}
 	}
+	out.Kept = append(out.Kept, others...)
 	out.Removals = inOrder(all)
 	return out, c.allowed(out.Removals)
 }
@@ -93,29 +95,24 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 // allowed refuses a teardown that would be stopped half way by a protection that
 // the provider keeps and a person set on purpose.
 func (c *Cloud) allowed(removals []Removal) error {
+	var going []Item
 	for _, r := range removals {
+		going = append(going, r.Item)
 		if how, ok := protected(r.Item); ok {
 			class := r.Item.Kind.Data()
-			if r.Item.Kind == blueprint.KindMetalServer {
-				return outcome.Refuse("cannot delete the whole estate "+c.estate.Name, fmt.Sprintf("the server %s is protected", r.Item.Name),
-					advice.Sayf("if it may go: %s",
-						advice.Command{"scw", "baremetal", "server", "update", r.Item.CloudID, "protected=false", "zone=" + r.Item.Zone}))
-			}
 			unprotect := advice.Command{"scw", "secret", "secret", "unprotect", r.Item.CloudID, "region=" + string(c.Region)}
 			return outcome.Refuse(fmt.Sprintf("cannot delete the estate %s with its data of the class %s", c.estate.Name, class),
 				fmt.Sprintf("the secret %s is protected", r.Item.Name),
 				advice.Sayf("remove the protection (%s, or `%s`), or remove %s from --delete-data", how, unprotect, class))
 		}
 	}
-	return nil
+	return RefuseDeleting("cannot delete the whole estate "+c.estate.Name, going)
 }
 
-// protected says that Scaleway refuses to delete a thing, and with what bastide
+// protected says that Scaleway refuses to delete a secret, and with what bastide
 // takes that away: a secret with a password is never wanted protected.
 func protected(it Item) (how advice.Advice, is bool) {
 	switch s := it.Spec.(type) {
-	case blueprint.MetalServer:
-		return advice.Advice{}, s.Protected
 	case blueprint.Secret:
 		return advice.Sayf("protected: false for it in the file and `%s`", advice.Up()), s.Protected
 	case blueprint.PostgresSecret:

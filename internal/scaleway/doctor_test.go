@@ -283,7 +283,8 @@ func TestDoctorSaysWhatItDidNotRead(t *testing.T) {
 		"/vpc-gw/**/pat-rules":      {"open-ports"},
 		"/lb/**/ips":                append([]string{"unused-load-balancer-addresses"}, estate...),
 		"/lb/v1/zones/fr-par-2/lbs": append([]string{"idle-load-balancers", "names-without-mark"}, estate...),
-		"/instance/**/servers":      append([]string{"interfaces-without-server", "public-nodes", "accepting-groups", "names-without-mark", "shared-machines"}, estate...),
+		"/instance/**/servers": append([]string{"interfaces-without-server", "public-nodes", "accepting-groups", "names-without-mark", "shared-machines",
+			"protected-instances"}, estate...),
 	} {
 		for _, rule := range []fault.HTTPRule{{Status: 403, Body: map[string]any{"type": "permissions_denied", "message": "m"}}, {Status: 500}, {Status: 200, Body: map[string]any{}}} {
 			rule.Method, rule.Path = "GET", path

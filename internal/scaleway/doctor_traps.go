@@ -25,6 +25,7 @@ var traps = []question{
 	{problem.TalosSnapshot, []reading{readSnapshots}, missingSnapshot},
 	{problem.IdleMetal, []reading{readEstate}, idleMetal},
 	{problem.SharedMachines, []reading{readServers}, sharedMachines},
+	{problem.ProtectedInstances, []reading{readServers}, protectedInstances},
 }
 
 // openBastions are SSH doors that everybody may knock at; that is how Scaleway

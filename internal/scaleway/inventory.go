@@ -116,6 +116,8 @@ type Inventory struct {
 
 	DNSPending []string // what the user has to change in the DNS zone
 
+	OfClaims ClaimVolumes // the caller asks the cluster, before a teardown
+
 	Namesakes       Namesakes // empty until AskNamesakes
 	ContestsRecords bool      // a record that the file names may be a namesake's
 	Replaced        bool      // the caller knows that a namesake has taken this estate's place

@@ -62,9 +62,12 @@ func (c *Cloud) power(ctx context.Context, name, id string, goal instance.Server
 				return s, err
 			}
 			if goal == running {
-				if err := c.checkUserData(ctx, name, id); err != nil {
-					return s, err
-				}
+				err = c.checkUserData(ctx, name, id)
+			} else {
+				err = requireUnprotected(verb, s)
+			}
+			if err != nil {
+				return s, err
 			}
 			_, err = c.instances.ServerAction(&instance.ServerActionRequest{Zone: c.Zone, ServerID: id, Action: action}, scw.WithContext(ctx))
 			if err != nil && !api.Passing(err) {

@@ -29,6 +29,9 @@ func (c *Cloud) Delete(ctx context.Context, r Removal) error {
 		}
 		return nil
 	}
+	if err := c.untagCopies(ctx, r.Item); err != nil {
+		return err
+	}
 	err := c.remove(ctx, r.Item)
 	if err == nil || api.NotFound(err) {
 		return nil
@@ -41,6 +44,9 @@ func (c *Cloud) Delete(ctx context.Context, r Removal) error {
 // booked addresses stay; each is removed by its own step.
 func (c *Cloud) removeServer(ctx context.Context, it Item) error {
 	s, err := c.power(ctx, it.Name, it.CloudID, stopped)
+	if err == nil { // one that was off already would lose its interfaces first
+		err = requireUnprotected("delete", s)
+	}
 	if err != nil {
 		return err
 	}

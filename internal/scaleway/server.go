@@ -136,7 +136,7 @@ func publicIPs(s *instance.Server) []string {
 // booting one first.
 func (r refs) serverSpec(s *instance.Server) blueprint.Server {
 	spec := blueprint.Server{Name: s.Name, Zone: string(s.Zone), Type: s.CommercialType, DynamicIP: s.DynamicIPRequired,
-		Autoscaled: slices.Contains(s.Tags, blueprint.TagAutoscaled)}
+		Autoscaled: slices.Contains(s.Tags, blueprint.TagAutoscaled), Protected: s.Protected}
 	for _, id := range publicIPs(s) {
 		spec.PublicIPs = append(spec.PublicIPs, r.step(id))
 	}

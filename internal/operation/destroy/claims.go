@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"bastide/internal/addons"
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/kube/reclaim"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
@@ -16,22 +18,34 @@ const forClaims = 5 * time.Second
 // ClaimOf returns the claim of a kept volume as NAMESPACE/NAME. It is empty if none is known.
 func (d Teardown) ClaimOf(it Item) string { return d.claims[it.CloudID] }
 
-// readClaims returns the claims of the kept volumes, by the ID of the volume. The restore points still know them when
-// the cluster is gone. A source that cannot be read only leaves a volume with its name at Scaleway.
-func (s *Destroyer) readClaims(ctx context.Context, d *Teardown) map[string]string {
-	isVolume := func(k Kept) bool { return k.Item.Kind == blueprint.KindClusterVolume }
-	if s.claims != nil || !slices.ContainsFunc(d.Kept, isVolume) {
-		return s.claims
+// claims are the volumes of the cluster's claims.
+type claims struct {
+	scaleway.ClaimVolumes
+	names map[string]string // NAMESPACE/NAME, by the ID of the volume
+}
+
+// readClaims asks the cluster, and the restore points, which still know the claims when the cluster is gone. If a
+// source cannot be read, a volume keeps its name at Scaleway, and stays unless that name proves whose it is.
+func (s *Destroyer) readClaims(ctx context.Context, inv *scaleway.Inventory, stored bool) claims {
+	if s.claims != nil {
+		return *s.claims
+	}
+	doubtful := s.cloud.HasDoubtfulVolumes(inv)
+	isVolume := func(it Item) bool { return it.Kind == blueprint.KindClusterVolume }
+	if !doubtful && !slices.ContainsFunc(inv.Items, isVolume) {
+		return claims{}
 	}
 
-	s.claims = map[string]string{}
-	if d.Stored {
+	s.claims = &claims{names: map[string]string{}}
+	if stored {
 		s.addRecordedClaims(ctx)
 	}
-	if d.Before.HasServers() && !s.NoCluster {
-		s.addBoundClaims(ctx, d.Before)
+	if inv.HasServers() && !s.NoCluster {
+		if err := s.addBoundClaims(ctx, inv, doubtful); err != nil && doubtful && ctx.Err() == nil {
+			s.Notice("the cluster does not say which volumes its claims have, so a volume that was renamed stays")
+		}
 	}
-	return s.claims
+	return *s.claims
 }
 
 func (s *Destroyer) addRecordedClaims(ctx context.Context) {
@@ -49,38 +63,50 @@ func (s *Destroyer) addRecordedClaims(ctx context.Context) {
 
 	for _, p := range points {
 		for _, v := range p.Volumes {
-			s.claims[v.VolumeID] = v.Namespace + "/" + v.Claim
+			s.claims.names[v.VolumeID] = v.Namespace + "/" + v.Claim
+			s.claims.Recorded = append(s.claims.Recorded, v.VolumeID)
 		}
 	}
 }
 
-func (s *Destroyer) addBoundClaims(ctx context.Context, inv *scaleway.Inventory) {
-	ctx, cancel := context.WithTimeout(ctx, forClaims)
+// addBoundClaims reads the PersistentVolumes. Unless the answer decides about a volume, it only gives names, which are
+// not worth a long wait, a prompt for the age key, or opening a door that is shut.
+func (s *Destroyer) addBoundClaims(ctx context.Context, inv *scaleway.Inventory, decides bool) error {
+	limit := forClaims
+	if decides {
+		limit = forCluster
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
 	cluster := s
-	if s.addOns == nil { // a name is not worth a prompt for the age key, or opening a door that is shut
-		cluster = &Destroyer{Session: s.Session, silent: true}
+	if s.addOns == nil {
+		cluster = &Destroyer{Session: s.Session, silent: !decides}
 		defer cluster.leaveCluster()
 		if err := cluster.connect(ctx, inv); err != nil {
-			return
+			return err
 		}
 	}
 
 	api, err := cluster.addOns.API()
 	if err != nil {
-		return
+		return err
 	}
 	defer api.Close()
 
-	uses, err := addons.ListUses(ctx, api)
+	volumes, _, err := reclaim.List(ctx, api)
 	if err != nil {
-		return
+		return err
 	}
-	for _, u := range uses {
-		if u.Claim != "" {
-			_, id, _ := u.Handle.Cut()
-			s.claims[id] = u.Namespace + "/" + u.Claim
+	for _, v := range volumes {
+		if !reclaim.OfDriver(&v) {
+			continue
+		}
+		id := reclaim.HandleOf(&v).ID()
+		s.claims.InUse = append(s.claims.InUse, id)
+		if claim := v.Spec.ClaimRef; claim != nil && v.Status.Phase == core.VolumeBound {
+			s.claims.names[id] = claim.Namespace + "/" + claim.Name
 		}
 	}
+	return nil
 }

@@ -60,8 +60,8 @@ type Destroyer struct {
 
 	expired bool // the estate is past its deadline, so the last snapshot is optional
 
-	claims map[string]string // see readClaims
-	silent bool              // connect asks, prints and opens nothing
+	claims *claims // see readClaims
+	silent bool    // connect asks, prints and opens nothing
 }
 
 // Run deletes the estate. It returns the last teardown, also after a failure.

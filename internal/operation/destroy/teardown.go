@@ -148,6 +148,8 @@ func (s *Destroyer) Teardown(ctx context.Context, data []string) (Teardown, erro
 		return Teardown{}, err
 	}
 	answers := s.askCluster(ctx, inv, data)
+	claims := s.readClaims(ctx, inv, stored)
+	inv.OfClaims = claims.ClaimVolumes
 	t, err := cloud.Teardown(inv, data)
 	if err != nil {
 		return Teardown{}, err
@@ -162,7 +164,7 @@ func (s *Destroyer) Teardown(ctx context.Context, data []string) (Teardown, erro
 	if answers {
 		d.addCleanup(s.Estate.Name)
 	}
-	d.claims = s.readClaims(ctx, &d)
+	d.claims = claims.names
 	err = s.addReplica(ctx, &d)
 	return d, err
 }

@@ -78,6 +78,9 @@ func (n *newServer) deleteServers(_ context.Context, v *operation.Survey) (*oper
 	if err := n.requireSilent(v); err != nil {
 		return nil, err
 	}
+	if err := scaleway.RefuseDeleting("nothing was deleted", v.Inventory.Instances(n.nodes...)); err != nil {
+		return nil, err
+	}
 
 	names := strings.Join(n.nodes, ", ")
 	return &operation.Proposal{Title: "delete the server of " + names, Plan: plan.Plan{Estate: v.Estate.Name},
@@ -88,6 +91,9 @@ func (n *newServer) deleteServers(_ context.Context, v *operation.Survey) (*oper
 		Apply: func(ctx context.Context, _ operation.Report) error {
 			defer activity.Begin(ctx, "deleting the server of "+names)()
 			for _, node := range n.nodes {
+				if err := n.env.NameOtherVolumes(ctx, v.Survey, node); err != nil {
+					return err
+				}
 				if err := scaleway.DeleteServerOnly(ctx, v.Cloud, v.Inventory, node); err != nil {
 					return err
 				}

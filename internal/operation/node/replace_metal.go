@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -38,7 +36,7 @@ func (r *replace) skipDone(v *session.Survey, notice func(string)) bool {
 }
 
 // describeOrders adds to the removals of Elastic Metal what comes in their place. It refuses a server that cannot
-// be cancelled, and one that cannot be ordered.
+// be ordered.
 func describeOrders(ctx context.Context, v *session.Survey, removal plan.Plan) error {
 	for i, a := range removal.Actions {
 		step, _ := v.Graph.ServerOf(a.Step.Node)
@@ -48,11 +46,6 @@ func describeOrders(ctx context.Context, v *session.Survey, removal plan.Plan) e
 		}
 		old := v.Live.Steps[step.ID]
 		have, _ := old.Spec.(blueprint.MetalServer)
-		if have.Protected {
-			return outcome.Refuse("nothing was deleted: "+want.Name+" is protected", "Scaleway does not cancel such a server",
-				advice.Sayf("lift that with `%s`",
-					advice.Command{"scw", "baremetal", "server", "update", old.CloudID, "protected=false", "zone=" + old.Zone}))
-		}
 		offer, err := v.Cloud.Offers().Offer(ctx, want)
 		if err != nil {
 			return err

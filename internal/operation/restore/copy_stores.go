@@ -75,7 +75,7 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
 	if err := c.databases.check(ctx); err != nil {
 		return err
 	}
-	if err := c.checkStock(ctx, v); err != nil {
+	if err := c.checkWorkers(ctx, v); err != nil {
 		return err
 	}
 	if err := c.checkQuotas(ctx, v); err != nil {

@@ -140,13 +140,21 @@ func (s *pointStores) Check(ctx context.Context, survey *operation.Survey) error
 	if err := s.databases.check(ctx); err != nil {
 		return err
 	}
-	if err := s.checkStock(ctx, survey); err != nil {
+	if err := s.checkWorkers(ctx, survey); err != nil {
 		return err
 	}
 
 	volumes := s.volumes
 	volumes.planned = plannedVolumes(survey.Planned)
 	return volumes.Fit(ctx, s.newVolumes())
+}
+
+// checkWorkers refuses workers that the restore could not stop, or could not start again.
+func (s *pointStores) checkWorkers(ctx context.Context, v *operation.Survey) error {
+	if err := scaleway.RefuseStopping("the restore cannot stop the workers", s.writers.Running(v.Inventory)); err != nil {
+		return err
+	}
+	return s.checkStock(ctx, v)
 }
 
 // checkStock refuses workers that could not start afterwards. Those that run keep their hardware during the restore.

@@ -18,6 +18,7 @@ import (
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
+	"bastide/internal/scaleway"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
 	"bastide/internal/talos"
@@ -251,6 +252,10 @@ func (c cluster) Restorable(v *operation.Survey, d *Data) error {
 	if err := v.Cluster.Restorable(); err != nil {
 		return err
 	}
+	setAside := v.Inventory.Instances(v.Request.Replace...)
+	if err := scaleway.RefuseDeleting("the restore cannot replace a lost node", setAside); err != nil {
+		return err
+	}
 	if d == nil {
 		return nil
 	}
@@ -259,6 +264,9 @@ func (c cluster) Restorable(v *operation.Survey, d *Data) error {
 
 func (c cluster) SetAside(ctx context.Context, v *operation.Survey, node string) error {
 	defer activity.Begin(ctx, "setting the disks of "+node+" aside")()
+	if err := c.NameOtherVolumes(ctx, v.Survey, node); err != nil {
+		return err
+	}
 	return v.Cloud.SetAside(ctx, v.Inventory, node)
 }
 

@@ -74,7 +74,11 @@ func readGroups(ctx context.Context, s *session.Session) ([]autoscaler.Group, er
 	}
 	permanent, _ := permanentNodes(ctx, s) // a pool can grow without that, and planScale guards each deletion
 	ids := config.InstancesOf(v.Estate, v.Live)
-	maps.DeleteFunc(ids, func(node, _ string) bool { return !v.Inventory.Autoscaled(node) || permanent[node] })
+	maps.DeleteFunc(ids, func(node, _ string) bool {
+		server, _ := v.Inventory.Node(node)
+		protected := v.Inventory.Handling(server).Protected // the autoscaler drains a node before it asks to delete it
+		return !v.Inventory.Autoscaled(node) || permanent[node] || protected
+	})
 	// New nodes get the zones and types of the file, whatever the nodes have that exist.
 	file := s.Estate.With(estate.Roster{Unlisted: v.Estate.Unlisted})
 	return autoscaler.GroupsOf(file, ids), nil

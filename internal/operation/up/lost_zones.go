@@ -69,6 +69,7 @@ func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operatio
 		Covers:   true,
 		Question: "Delete the old nodes in " + zones + "? All data on their own disks is lost for good.",
 		Show:     func() { u.User.ShowPlan(v.Estate, p, nil) },
+		Check:    func(context.Context) error { return scaleway.RefuseDeleting("the old nodes stay", remains) },
 		Apply:    func(ctx context.Context, _ operation.Report) error { return lost.Remove(ctx, remains) },
 	}
 	if mayHaveData {

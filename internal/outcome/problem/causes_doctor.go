@@ -91,6 +91,17 @@ var (
 			advice.Up()),
 	})
 
+	ProtectedInstances = define(Entry{
+		Name:     "protected-instances",
+		Topic:    OfDoctor,
+		Severity: Info,
+		Meaning: "An Instance is protected at Scaleway, so it cannot be rebooted, stopped or deleted there. That " +
+			"also blocks automatic repairs, and the autoscaler does not remove it. Commands that would stop or " +
+			"delete it refuse before they change anything.",
+		Do: advice.Say("If you need any of that, lift the protection with the command in the message. To guard " +
+			"only against `destroy`, write `protected: true` in the file instead."),
+	})
+
 	SharedMachines = define(Entry{
 		Name:     "shared-machines",
 		Topic:    OfDoctor,

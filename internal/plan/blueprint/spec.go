@@ -113,6 +113,7 @@ type Server struct {
 	PublicIPs      []string // steps; none in private estates
 	DynamicIP      bool     // it gets a public address at each start; never wanted
 	Autoscaled     bool     // the autoscaler may delete it
+	Protected      bool     // Scaleway does not reboot, stop or delete it; not compared, because only a person sets it
 }
 
 // PrivateNIC is the only network interface of an Instance. On Elastic Metal, it is a VLAN on the public one.

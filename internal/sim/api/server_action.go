@@ -50,7 +50,8 @@ func serverAction(c *call) (any, error) {
 	if !ok {
 		return nil, invalid("action", "constraint", "action "+in.Action+" does not exist")
 	}
-	if s.Protected && (in.Action == "poweroff" || in.Action == "terminate" || in.Action == "stop_in_place") {
+	// Scaleway's manual, "How to use the Protected Instance feature". No recording shows the answer.
+	if s.Protected && slices.Contains([]string{"poweroff", "terminate", "stop_in_place", "reboot"}, in.Action) {
 		return nil, precondition("protected_resource", "cannot "+in.Action+" a protected server")
 	}
 	if err := act(c.world, s); err != nil {
