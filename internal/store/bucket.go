@@ -7,12 +7,11 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
-	"bastide/internal/plan/blueprint"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/lifecycle"
 	"github.com/minio/minio-go/v7/pkg/tags"
 )
 
@@ -133,15 +132,34 @@ func (s *Store) Ensure(ctx context.Context) error {
 		}
 		return s.o.Created(ctx, s)
 	}
+	if on, err := s.KeepsVersions(ctx); on || err != nil {
+		return err
+	}
+	return s.KeepVersions(ctx)
+}
+
+// KeepsVersions reports whether versioning is on.
+func (s *Store) KeepsVersions(ctx context.Context) (bool, error) {
 	v, err := s.objects.Client.GetBucketVersioning(ctx, s.Name)
 	if err != nil {
-		return s.objects.CannotTell(fmt.Sprintf("could not read whether the estate's bucket %s keeps versions", s.Name), err)
+		return false,
+			s.objects.CannotTell(fmt.Sprintf("could not read whether the estate's bucket %s keeps versions", s.Name), err)
 	}
-	if v.Enabled() {
-		return nil
+	return v.Enabled(), nil
+}
+
+// KeepVersions turns versioning on again. It leaves the bucket's tags and rules as they are.
+func (s *Store) KeepVersions(ctx context.Context) error {
+	what := fmt.Sprintf("could not turn on versions for the estate's bucket %s again", s.Name)
+	switch err := s.objects.Client.EnableVersioning(ctx, s.Name); {
+	case objects.Is(err, "AccessDenied"): // as for the maintenance pod, which should not get that right
+		return outcome.Fail(what, "versioning is suspended, and this API key may not change the bucket",
+			advice.Sayf("run `%s` with an admin's API key", advice.Up()))
+	case err != nil:
+		return s.objects.Failed(what, err)
 	}
 	s.o.Notice(fmt.Sprintf("turned on versions for the estate's bucket %s again", s.Name))
-	return s.complete(ctx)
+	return nil
 }
 
 // shut makes the bucket private again where it was opened to everybody. One that
@@ -207,25 +225,4 @@ func (s *Store) complete(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// tidy removes what a killed run leaves behind: half uploads, which are billed,
-// and old versions of what is written over and over.
-func tidy() *lifecycle.Configuration {
-	rule := func(id, prefix string) lifecycle.Rule {
-		return lifecycle.Rule{ID: id, Status: "Enabled", RuleFilter: lifecycle.Filter{Prefix: prefix}}
-	}
-	uploads := rule("abort half uploads", "")
-	uploads.AbortIncompleteMultipartUpload.DaysAfterInitiation = 1
-	rules := []lifecycle.Rule{uploads, rule("old locks", lockKey), rule("old states of journals", journalPrefix),
-		rule("old images", blueprint.ImagePrefix)}
-	for i := range rules[1:] {
-		rules[1+i].NoncurrentVersionExpiration.NoncurrentDays = 1
-	}
-	snapshots := rule("deleted snapshots of etcd", SnapshotPrefix)
-	snapshots.NoncurrentVersionExpiration.NoncurrentDays = 7 // time to notice a mistake
-	staged := rule("staged volumes", StagingPrefix)          // they are not encrypted, and no later run may come
-	staged.Expiration.Days = 3
-	staged.NoncurrentVersionExpiration.NoncurrentDays = 1
-	return &lifecycle.Configuration{Rules: append(rules, snapshots, staged)}
 }

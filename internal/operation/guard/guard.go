@@ -1,6 +1,7 @@
-// Package guard writes what guards the estate into its bucket: the tag for protected, and the bucket policy.
+// Package guard writes what guards the estate into its bucket: the lifecycle rules, versioning, the tag for
+// protected, and the bucket policy.
 //
-// A file that does not decide them changes neither, and costs no call. So an old checkout cannot end a protection.
+// A file that does not decide the tag or the policy changes neither. So an old checkout cannot end a protection.
 //
 // A policy at Scaleway cannot deny: it shuts out all whom it does not name. So the policy names each user and
 // application that IAM lets use object storage in the project, except the excluded ones. It names nobody else,
@@ -24,17 +25,23 @@ type Changes struct {
 	Notes  []string // what could not be compared
 	Lapses []Lapse  // the protections that the bucket lacks until then
 
+	// RulesUnread is why the lifecycle rules or the versioning are unknown. It stops nothing, because a plan needs no
+	// access to the bucket.
+	RulesUnread error
+
 	session *session.Session
 	steps   []func(context.Context) error
 }
 
-// Lapse is a protection that the file asks for, and that the bucket lacks.
+// Lapse is a protection that the bucket should have, and lacks.
 type Lapse struct{ Subject, What string }
 
 // The subjects of lapses.
 const (
-	OfTag    = "the protection of the estate"
-	OfPolicy = "the policy of the estate's bucket"
+	OfTag      = "the protection of the estate"
+	OfPolicy   = "the policy of the estate's bucket"
+	OfRules    = "the lifecycle rules of the estate's bucket"
+	OfVersions = "the versioning of the estate's bucket"
 )
 
 // Due says that there is something to apply.
@@ -57,7 +64,13 @@ func (c Changes) Apply(ctx context.Context) error {
 func Ask(ctx context.Context, s *session.Session) func() (Changes, error) {
 	return once.Start(func() (c Changes, err error) {
 		c.session = s
-		if s != nil && (s.Estate.Protected != nil || s.Estate.Store.Policy != nil) {
+		if s == nil {
+			return c, nil
+		}
+		if s.Estate.Complete() == nil {
+			c.RulesUnread = c.compareRules(ctx)
+		}
+		if s.Estate.Protected != nil || s.Estate.Store.Policy != nil {
 			err = c.read(ctx)
 		}
 		return c, err

@@ -68,6 +68,8 @@ type Status struct {
 	backlog      []problem.Problem // work that the built-in controllers have not done
 	unplaced     []problem.Problem
 	lapses       []guard.Lapse
+	rulesDenied  bool // the API key may not read the rules of the estate's bucket
+	replica      replicaRules
 	policyNotes  []string // why the bucket's policy was not compared in full
 	fenced       []cnpg.Fenced
 	Lost         []problem.Problem // data that is needed, and exists only in backups
@@ -198,6 +200,7 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	st.findLost(ctx, s.Session)
 	st.noteUnreadBackups(bucket.snapshotsErr)
 	st.takeSafeguards(bucket.guards, bucket.guardsErr)
+	st.replica = bucket.replica
 	st.noteUncheckedPod()
 	st.noteUncheckedManifests()
 	st.Gaps = append(st.Gaps, v.ValueGaps()...)
@@ -230,6 +233,7 @@ type bucketReading struct {
 	emptiedErr   error
 	guards       guard.Changes
 	guardsErr    error
+	replica      replicaRules
 }
 
 // readBucket asks for all of it at the same time. It needs no survey.
@@ -238,6 +242,7 @@ func readBucket(ctx context.Context, s operation.Env) (b bucketReading) {
 	reading.Go(func() { b.points = readPointRecords(ctx, s.Session) })
 	reading.Go(func() { b.emptied, b.emptiedErr = loss.ReadEmptied(ctx, s.Session) })
 	reading.Go(func() { b.guards, b.guardsErr = guard.Ask(ctx, s.Session)() })
+	reading.Go(func() { b.replica = readReplicaRules(ctx, s.Session) })
 	b.snapshots, b.snapshotsErr = s.Snapshots(ctx)
 	if b.snapshotsErr == nil {
 		b.restores, b.restoresErr = s.Restores(ctx)

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,8 @@ import (
 	"bastide/internal/operation/guard"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
+	s3 "bastide/internal/scaleway/objects"
+	"bastide/internal/store"
 	"bastide/internal/vault"
 )
 
@@ -32,6 +35,33 @@ func TestAPolicyThatUpWouldRefuseIsNoFailedReading(t *testing.T) {
 	w := newWorld(t)
 	w.takeSafeguards(guard.Changes{}, outcome.Refuse("store.exclude names shop", "it was deleted", "remove that name"))
 	if got := printed(w.wantCauses(), false); !strings.Contains(got, "remove that name") {
+		t.Errorf("the advice is missing:\n%s", got)
+	}
+}
+
+func TestRulesThatAKeyMayNotReadAreNoProblem(t *testing.T) {
+	w := newWorld(t)
+	w.takeSafeguards(guard.Changes{RulesUnread: s3.ErrMissingRight}, nil)
+	w.replica.unread = true
+
+	got := w.wantCauses()
+	for _, subject := range []string{guard.OfRules, subjectReplicaRules} {
+		if !strings.Contains(strings.Join(got.Pending, "\n"), subject) || !got.Gaps.Hide(problem.SafeguardMissing, subject) {
+			t.Errorf("%s should be noted, and their alert kept:\n%s", subject, printed(got, false))
+		}
+	}
+}
+
+func TestRulesThatCouldNotBeReadAreNotCalledSound(t *testing.T) {
+	w := newWorld(t)
+	w.takeSafeguards(guard.Changes{RulesUnread: errors.New("it answered 500")}, nil)
+	w.wantCauses("reading-failed")
+}
+
+func TestARuleThatEndsOffSiteCopiesIsAProblem(t *testing.T) {
+	w := newWorld(t)
+	w.replica.harms = []store.Harm{{ID: "tidy", Does: "deletes objects after 1 day"}}
+	if got := printed(w.wantCauses("safeguard-missing"), false); !strings.Contains(got, "provider") {
 		t.Errorf("the advice is missing:\n%s", got)
 	}
 }

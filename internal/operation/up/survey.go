@@ -3,11 +3,14 @@ package up
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/retentionplan"
 	"bastide/internal/operation/guard"
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/scaleway/objects"
 	"bastide/internal/session"
 )
 
@@ -57,6 +60,7 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 		s.Warn(guards.Notes)
 	}
 
+	p.noteUnreadRules(v, guards.RulesUnread)
 	lost.addTo(ctx, v)
 
 	recordTeam(v)
@@ -66,6 +70,18 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	retentionplan.Add(ctx, s, v, build.RaiseIsDue())
 	build.AddRaise(v)
 	return v, lost, giveUpFormerBucket(ctx, s, v, p.DeleteData)
+}
+
+// noteUnreadRules says that a harmful rule may stay. The API key for plans need not be allowed to read the rules.
+func (p planner) noteUnreadRules(v *operation.Survey, err error) {
+	if err == nil || (p.onlyPlans && v.Reader != nil && errors.Is(err, objects.ErrMissingRight)) {
+		return
+	}
+
+	why, _ := outcome.Explain(err)
+	note := "could not check whether the rules of the estate's bucket keep the backups: " + why
+	v.Planned.Pending = append(v.Planned.Pending, note)
+	v.Live.Pending = append(v.Live.Pending, note)
 }
 
 // recordTeam lists a change of the team's record that no step explains, for example after secrets rekey.

@@ -21,10 +21,13 @@ var (
 		Name:     "safeguard-missing",
 		Topic:    OfFile,
 		Severity: Warning,
-		Meaning: "The estate's bucket lacks a protection that the file asks for: the tag of `protected`, or a bucket " +
-			"policy that keeps applications away from the backups. Only an admin's API key can read that policy, so the " +
-			"maintenance pod sees only the tag.",
-		Do: advice.Sayf("Run `%s`, which restores it. If nobody changed the file, find out who removed it.", advice.Up()),
+		Meaning: "The estate's bucket lacks a protection: versioning, one of bastide's lifecycle rules, the tag of " +
+			"`protected`, or a bucket policy that keeps applications away from the backups. Only an admin's API key can " +
+			"read that policy, so the maintenance pod does not see it. Or somebody has given that bucket or the replica " +
+			"a lifecycle rule that deletes or archives backups.",
+		Do: advice.Sayf("Run `%s` soon, because Scaleway applies lifecycle rules daily. It repairs the estate's bucket, "+
+			"and keeps the rules that are disabled or only cover other folders. Remove a rule of the replica at its "+
+			"provider. If nobody changed the file, find out who changed the bucket.", advice.Up()),
 	})
 
 	ResourceMissing = define(Entry{
