@@ -40,6 +40,9 @@ func (c *Cloud) SetAside(ctx context.Context, inv *Inventory, node string) error
 
 // volumeAside returns when no listing has the volume under its step any more.
 func (c *Cloud) volumeAside(ctx context.Context, it Item) error {
+	if err := c.untagCopies(ctx, it); err != nil {
+		return err
+	}
 	v, err := c.resources().ReadVolume(it.CloudID)(ctx)
 	if err != nil {
 		return err

@@ -50,6 +50,19 @@ func (b DatabaseBackups) List(ctx context.Context) (items []Item, err error) {
 	return items, err
 }
 
+// LastInstance returns the ID of the instance that the newest dump of a restore point was taken from, if there is one.
+func (b DatabaseBackups) LastInstance(ctx context.Context) (id string, err error) {
+	all, err := b.inProject(ctx)
+	var newest time.Time
+	for _, backup := range all {
+		if _, ours := b.item(backup); ours && orZero(backup.CreatedAt).After(newest) {
+			id = backup.InstanceID
+			newest = *backup.CreatedAt
+		}
+	}
+	return id, err
+}
+
 func (b DatabaseBackups) item(backup *rdb.DatabaseBackup) (_ Item, ours bool) {
 	if twin, ours := DatabaseTwins(b).parse(backup); ours {
 		return twin.item, true

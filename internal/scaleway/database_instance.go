@@ -4,28 +4,88 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
+	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
+	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/resources"
 )
 
-// findInstance returns the estate's database instance, or nil.
+// findInstance returns the estate's database instance, or nil if it has none. It refuses if that is unclear.
 func findInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
-	all, err := c.resources().ListPostgres(ctx, c.markTags())
-	step := blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(c.estate.Name))
-	all = slices.DeleteFunc(all, func(i *rdb.Instance) bool {
-		return !c.marked(i.Tags) || stepOf(i.Tags) != step || api.Leaving(string(i.Status))
-	})
-	if err != nil || len(all) == 0 {
+	f := &found{}
+	err := api.All(ctx,
+		into(&f.instances, func(ctx context.Context) ([]*rdb.Instance, error) { return c.resources().ListPostgres(ctx, nil) }),
+		func(ctx context.Context) error { return networkHandler.list(c, ctx, f) },
+		func(ctx context.Context) error {
+			// Without Secret Manager, the choice refuses more often. That is no reason to take no dump.
+			ctx = api.Optional(ctx)
+			f.secrets, _ = c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Tags: c.markTags()})
+			_ = c.findPasswords(ctx, f)
+			return nil
+		})
+	if err != nil {
 		return nil, err
 	}
 
-	older := func(x, y *rdb.Instance) int { return orZero(x.CreatedAt).Compare(orZero(y.CreatedAt)) }
-	return slices.MinFunc(all, older), nil
+	i, unclear, err := c.chooseDatabase(ctx, f)
+	if unclear != nil {
+		return nil, outcome.Refuse("cannot tell which instance is the database of "+c.estate.Name, unclear.why, unclear.fix)
+	}
+	return i, err
+}
+
+// setDatabaseCopiesAside leaves only the estate's database among the instances with its tags, and those that are empty
+// or on their way out.
+func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
+	chosen, unclear, err := c.chooseDatabase(ctx, f)
+	if err != nil {
+		return err
+	}
+	if unclear != nil {
+		f.copies.doubts[c.databaseStep().ID] = *unclear
+	}
+
+	f.databases = slices.DeleteFunc(f.databases, func(i *postgresFound) bool {
+		switch {
+		case i.Instance == chosen:
+			err = i.unread
+			return false
+		case api.Leaving(string(i.Status)):
+			return chosen != nil || unclear != nil
+		case chosen != nil && i.isBlank() && !orZero(i.CreatedAt).Before(orZero(chosen.CreatedAt)):
+			return false
+		}
+		f.copies.items = append(f.copies.items, c.databaseCopy(i.Instance, chosen))
+		return true
+	})
+	return err
+}
+
+// isBlank reports whether nobody has got a password or a database on an instance, as after a lost answer to its creation.
+func (i *postgresFound) isBlank() bool {
+	hasDatabase := slices.ContainsFunc(i.databases, func(d *rdb.Database) bool { return d.Name != ofInstance })
+	return i.Status == rdb.InstanceStatusReady && i.unread == nil && !i.closed && !hasDatabase &&
+		len(passwordTags(i.Tags)) == 0
+}
+
+func (c *Cloud) databaseCopy(i, chosen *rdb.Instance) Item {
+	it := Item{Kind: blueprint.KindPostgres, Step: c.databaseStep().ID, Name: i.Name, CloudID: i.ID, tags: i.Tags,
+		Spec: postgresSpec(i)}
+	more := ""
+	if public := endpointsOf(i, func(e *rdb.Endpoint) bool { return e.PrivateNetwork == nil }); len(public) > 0 {
+		more += "; it has a public endpoint, " + strings.Join(public, " and ") + ", and may accept the estate's passwords"
+	}
+	if chosen != nil && orZero(i.CreatedAt).Before(orZero(chosen.CreatedAt)) {
+		more += "; it may have writes that the database lacks, such as those during an upgrade"
+	}
+	it.todo = it.copyLine(c, more)
+	return it
 }
 
 // DatabaseCertificate returns the certificate of the estate's database instance as PEM. It is empty until the instance

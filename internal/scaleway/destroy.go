@@ -2,6 +2,7 @@ package scaleway
 
 import (
 	"fmt"
+	"slices"
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -43,7 +44,7 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 			"it lacks the estate's tags, so remove or detach it yourself, then run the command again")
 	}
 	others := c.settleVolumes(inv)
-	out := Teardown{Kept: append(keep(inv.Items, named), inv.keptForNamesakes()...)}
+	out := Teardown{Kept: slices.Concat(keep(inv.Items, named), inv.keptForNamesakes(), inv.keptCopies())}
 	stays := map[string]bool{}
 	for _, k := range out.Kept {
 		stays[removalID(k.Item)] = true

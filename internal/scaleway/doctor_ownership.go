@@ -19,7 +19,8 @@ var ownership = []question{
 	{problem.InTheWay, []reading{readEstate}, inTheWay},
 	{problem.TakenNames, []reading{readEstate}, takenNames},
 	{problem.NamesWithoutMark,
-		[]reading{readServers, readVolumes, readVPCs, readNetworks, readGateways, readGatewayIPs, readBalancers, readGroups}, namesakes},
+		[]reading{readEstate, readServers, readVolumes, readVPCs, readNetworks, readGateways, readGatewayIPs,
+			readBalancers, readGroups}, namesakes},
 	{problem.ClusterLoadBalancers, []reading{readEstate},
 		func(p *Premises, _ *blueprint.Graph) []problem.Problem {
 			return p.ofCluster(blueprint.KindClusterBalancer)
@@ -148,7 +149,7 @@ func inTheWay(p *Premises, _ *blueprint.Graph) []problem.Problem {
 	for _, f := range p.Inventory.Foreign {
 		out = append(out, finding(f.What,
 			f.Why+" without the estate's tags, and would stop destroy",
-			advice.Say("remove or detach it; if it is the estate's, add the tags that names-without-mark shows")))
+			advice.Say("detach it; if it is the estate's, plan says which tags it needs")))
 	}
 	return out
 }
@@ -184,7 +185,8 @@ func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 	var out []problem.Problem
 	look := func(kind blueprint.Kind, name, id, zone string, tags []string) {
 		step, wanted := names[kind][name]
-		if !wanted || ofSomeEstate(tags) || slices.Contains(tags, tagCloudController) {
+		has := slices.ContainsFunc(p.Inventory.Items, func(it Item) bool { return it.Step == step })
+		if !wanted || has || ofSomeEstate(tags) || slices.Contains(tags, tagCloudController) || slices.Contains(tags, tagCopy) {
 			return
 		}
 		out = append(out, finding(called(string(kind), name, id, zone),

@@ -40,6 +40,11 @@ func (c *Cloud) findAll(ctx context.Context, zones []scw.Zone) (*found, error) {
 	if err := c.findElsewhere(ctx, f); err != nil {
 		return nil, err
 	}
+	f.copies.doubts = map[string]doubt{}
+	f.setCopiesAside(c)
+	if err := f.setDatabaseCopiesAside(ctx, c); err != nil {
+		return nil, err
+	}
 	if err := api.All(ctx,
 		func(ctx context.Context) error { return c.findOrphans(ctx, f) },
 		func(ctx context.Context) error { return c.findGuests(ctx, f) },

@@ -51,6 +51,7 @@ func (c *Cloud) interpret(f *found) *Inventory {
 	r.leftovers()
 	inv.Items = slices.DeleteFunc(inv.Items, func(it Item) bool { return f.leftOut.OfKind(it.Kind) != nil })
 	r.resolve()
+	r.attachCopies()
 	r.volumeKeys()
 	r.strangers()
 	return inv

@@ -50,7 +50,7 @@ type Item struct {
 	kept     []int         // of a database user: versions of its password that can be read back
 	at       netip.Addr    // a database instance's in the private network
 	on       string        // the server of a volume or interface, the load balancer of a backend
-	tags     []string      // of what the cluster made
+	tags     []string      // of what the cluster made, and of a copy
 	remedy   advice.Advice // what a person can do about Broken
 	todo     string        // what a person should know about it, although nothing is wrong
 	aside    string        // of a volume that was set aside: the node that had it
@@ -61,6 +61,7 @@ type Item struct {
 	left     leftover      // of what is on a database instance and the file does not name
 	group    NICGroup      // of an interface in the estate's private network
 	applied  string        // of a gateway: see appliedRanges
+	copies   []Item        // see untagCopies
 	offers   metalOffers   // of a server of Elastic Metal
 
 	evidence recordEvidence // of a DNS record
@@ -101,6 +102,7 @@ type Inventory struct {
 	keys           []*iam.SSHKey
 	KeysUnreadable bool
 	listings       *found
+	copies         copies
 	sharedVPC      string            // the VPC of the private network, if it is not the estate's
 	snapshots      []*block.Snapshot // those that the file's snapshot name means
 	parents        map[string]string // volume -> snapshot that it was made from
@@ -184,7 +186,9 @@ type found struct {
 	lostAddresses []*ipam.IP           // see setLostAside
 	frontends     map[string][]*lb.Frontend
 	databases     []*postgresFound
-	namesakes     []*rdb.Instance              // databases without the mark, with the name of the estate's instance
+	instances     []*rdb.Instance // also those without the mark, if the file has a database
+	given         givenAddress
+	copies        copies
 	passwords     map[string][]passwordVersion // secret -> versions
 	foundServices
 	remains *remains // only for a WholeInventory

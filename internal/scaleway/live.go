@@ -78,6 +78,12 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 			}
 		}
 	}
+	for _, it := range inv.copies.items {
+		live.Aside = append(live.Aside, it.stray("a copy, left alone"))
+		if _, unclear := inv.copies.doubts[it.Step]; !unclear {
+			live.Pending = append(live.Pending, it.todo)
+		}
+	}
 	live.Pending = slices.Concat(live.Pending, inv.asideLine(), nicGroupLines(inv.Items))
 	for _, s := range g.Steps {
 		inv.missing(s, &live)
@@ -197,6 +203,9 @@ const takenRemedy = "correct the estate's name or this resource's name in the fi
 // missing explains steps for which nothing carries the mark although something
 // stands in their place.
 func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
+	if d, unclear := inv.copies.doubts[s.ID]; unclear {
+		live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "in doubt", Settled: true, Spec: s.Spec, Broken: d.why, Remedy: d.fix}
+	}
 	if _, ok := live.Steps[s.ID]; ok {
 		return
 	}

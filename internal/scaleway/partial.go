@@ -91,8 +91,10 @@ func (f *found) discard(unread UnreadProducts) {
 		switch p {
 		case Databases:
 			f.databases = nil
+			f.instances = nil
 		case SecretManager:
 			f.secrets = nil
+			f.given = givenAddress{}
 		case DNS:
 			f.zones = nil
 		case ObjectStorage:

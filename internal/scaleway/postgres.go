@@ -44,7 +44,11 @@ func (c *Cloud) applyPostgres(ctx context.Context, j job, want blueprint.Postgre
 	i, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForPostgres,
 		claimed(c, j.step, stepTag(j.step), func(ctx context.Context, tags []string) ([]*rdb.Instance, error) {
 			all, err := c.resources().ListPostgres(ctx, tags)
-			return slices.DeleteFunc(all, func(i *rdb.Instance) bool { return i.Status == rdb.InstanceStatusDeleting }), err
+			seen, _ := j.known.Get(j.step.ID)
+			return slices.DeleteFunc(all, func(i *rdb.Instance) bool { // all but the plan's, or one that this step has created
+				other := i.ID != seen.CloudID && (seen.CloudID != "" || len(passwordTags(i.Tags)) > 0)
+				return other || i.Status == rdb.InstanceStatusDeleting
+			}), err
 		}, func(v *rdb.Instance) []string { return v.Tags }),
 		func(ctx context.Context) (*rdb.Instance, error) {
 			return c.createPostgres(ctx, j, want, network, thrownAway)

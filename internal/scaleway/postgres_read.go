@@ -27,6 +27,7 @@ type postgresFound struct {
 	// closed says that the instance did not show what is on it, as it does not
 	// while it is busy with some changes.
 	closed     bool
+	unread     error
 	databases  []*rdb.Database
 	users      []*rdb.User
 	privileges []*rdb.Privilege
@@ -37,19 +38,22 @@ func (c *Cloud) findPostgres(ctx context.Context, f *found) error {
 	if c.estate.Services.Postgres != nil {
 		mark = nil // one that lost its mark matters
 	}
-	all, err := c.resources().ListPostgres(ctx, mark)
-	if err != nil {
+	var err error
+	if f.instances, err = c.resources().ListPostgres(ctx, mark); err != nil {
 		return err
 	}
-	for _, i := range all {
-		switch {
-		case c.marked(i.Tags):
+	for _, i := range f.instances {
+		if c.marked(i.Tags) {
 			f.databases = append(f.databases, &postgresFound{Instance: i})
-		case i.Name == blueprint.PostgresName(c.estate.Name) && i.Status != rdb.InstanceStatusDeleting:
-			f.namesakes = append(f.namesakes, i)
 		}
 	}
-	return api.Together(ctx, len(f.databases), func(ctx context.Context, i int) error { return c.lookInside(ctx, f.databases[i]) })
+	return api.Together(ctx, len(f.databases), func(ctx context.Context, i int) error {
+		f.databases[i].unread = c.lookInside(ctx, f.databases[i])
+		if len(f.databases) == 1 {
+			return f.databases[i].unread
+		}
+		return nil // it may be a copy
+	})
 }
 
 // lookInside reads what is on an instance, unless it has nothing yet or shows
@@ -91,7 +95,23 @@ func (c *Cloud) findPasswords(ctx context.Context, f *found) error {
 	for i, id := range ids {
 		f.passwords[id] = passwordVersions(versions[i])
 	}
+	if err == nil {
+		f.given = givenAddressIn(slices.Concat(versions...))
+	}
 	return err
+}
+
+func givenAddressIn(versions []*secret.SecretVersion) (given givenAddress) {
+	slices.SortStableFunc(versions, func(a, b *secret.SecretVersion) int {
+		return orZero(a.CreatedAt).Compare(orZero(b.CreatedAt))
+	})
+	for _, v := range versions {
+		var p passwordVersion
+		if p.read(orZero(v.Description)); p.ours && p.address != given.hostPort {
+			given = givenAddress{p.address, orZero(v.CreatedAt)}
+		}
+	}
+	return given
 }
 
 // isPassword says whether a secret of the estate is for a user's password: by the
@@ -110,18 +130,15 @@ func (r *reader) postgres() {
 	for _, i := range r.f.databases {
 		r.instance(i)
 	}
-	// Scaleway would create a second one with this name, but nobody wants an empty
-	// database next to the one with the data.
-	for _, i := range r.f.namesakes {
-		step := blueprint.ID(blueprint.KindPostgres, i.Name)
-		if other := tagged(i.Tags, blueprint.TagEstate); other != "" {
-			r.inTheWay(step, r.elses(fmt.Sprintf("the database instance %s (%s)", i.Name, i.ID), other))
-			continue
+	step := r.databaseStep()
+	if _, unclear := r.f.copies.doubts[step.ID]; unclear {
+		r.inv.closed = "in doubt"
+	}
+	for _, i := range r.f.instances {
+		other := tagged(i.Tags, blueprint.TagEstate)
+		if i.Name == step.Name && other != "" && !r.marked(i.Tags) && i.Status != rdb.InstanceStatusDeleting {
+			r.inTheWay(step.ID, r.elses(fmt.Sprintf("the database instance %s (%s)", i.Name, i.ID), other))
 		}
-		r.inTheWay(step,
-			fmt.Sprintf("the project has a database instance with that name (%s) without the estate's tags; "+
-				"if it is the estate's, give it the tags %s%s and %s%s, otherwise rename it",
-				i.ID, blueprint.TagEstate, r.estate.Name, blueprint.TagStep, step))
 	}
 }
 
@@ -153,7 +170,7 @@ func (r *reader) instance(i *postgresFound) {
 	v := resources.PostgresVerdict(i.Instance)
 	it := Item{Step: step, Name: i.Name, CloudID: i.ID, Status: string(i.Status), Settled: v.Done, Broken: v.Failed,
 		Created: orZero(i.CreatedAt)}
-	network, outside := "", 0
+	network := ""
 	for _, n := range r.f.networks {
 		if _, ours := r.refs[n.ID]; !ours {
 			continue
@@ -167,13 +184,11 @@ func (r *reader) instance(i *postgresFound) {
 		}
 	}
 	_, others := within(i.Instance, network)
-	outside = len(others)
-	it.Spec = blueprint.Postgres{Name: i.Name, Network: r.refs.step(network), Engine: i.Engine, Type: i.NodeType,
-		HighAvailability: highlyAvailable(i.Instance),
-		Size:             estate.Size(resources.SizeOf(i.Instance)), IOPS: iopsOfPostgres(i.Instance),
-		Backup:   backupOf(i.Instance),
-		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside,
-		Encrypted: orZero(i.Encryption).Enabled}
+	spec := postgresSpec(i.Instance)
+	spec.Network = r.refs.step(network)
+	spec.Address = addressOfPostgres(i.Instance, network)
+	spec.PublicEndpoints = len(others)
+	it.Spec = spec
 	if p := r.estate.Services.Postgres; p != nil && p.Encrypted && !orZero(i.Encryption).Enabled {
 		it.todo = fmt.Sprintf(
 			"the database %s is not encrypted, because only a new one gets services.postgres.encrypted. "+
@@ -192,6 +207,13 @@ func (r *reader) instance(i *postgresFound) {
 		}
 	}
 	r.leftDatabases(i, step)
+}
+
+// postgresSpec is an instance in the blueprint's terms, without its endpoints.
+func postgresSpec(i *rdb.Instance) blueprint.Postgres {
+	return blueprint.Postgres{Name: i.Name, Engine: i.Engine, Type: i.NodeType, HighAvailability: highlyAvailable(i),
+		Size: estate.Size(resources.SizeOf(i)), IOPS: iopsOfPostgres(i), Backup: backupOf(i), Settings: settingsOf(i),
+		Encrypted: orZero(i.Encryption).Enabled}
 }
 
 // databaseUsers brings the users that the file names or that bastide gave a
@@ -276,6 +298,9 @@ func (inv *Inventory) postgresBeside(o *plan.Observed, it Item, have, want bluep
 	switch {
 	case it.Status == string(rdb.InstanceStatusDiskFull) && have.Size < want.Size:
 		o.Broken = ""
+	case o.Broken == "" && have.Engine > want.Engine:
+		o.Broken = fmt.Sprintf("the instance that applications use has %s, and the file says %s", have.Engine, want.Engine)
+		o.Remedy = advice.Sayf("update your checkout, or write engine: %s in services.postgres", have.Engine)
 	case o.Broken == "" && have.HighAvailability && !want.HighAvailability:
 		o.Broken = "it has a standby, the file says none, and Scaleway cannot remove it"
 		o.Remedy = advice.Say("update your checkout, or write highAvailability: true in services.postgres")

@@ -19,7 +19,7 @@ import (
 // applyPostgresSecret makes the place for a user's password.
 func (c *Cloud) applyPostgresSecret(ctx context.Context, j job, want blueprint.PostgresSecret) (plan.Observed, error) {
 	s, err := api.Ensure(ctx, c.Caller, api.ForVisible,
-		c.findSecret(j.step),
+		c.findSecret(j),
 		func(ctx context.Context) (*secret.Secret, error) {
 			return c.secrets.CreateSecret(&secret.CreateSecretRequest{Region: c.Region, ProjectID: c.Project, Name: want.Name, Path: &want.Path,
 				Tags: c.tags(j.step), Type: secret.SecretType(want.Type), Description: &want.Description}, scw.WithContext(ctx))

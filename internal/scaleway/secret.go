@@ -21,11 +21,13 @@ import (
 
 // findSecret finds a step's secret. One that is scheduled for deletion keeps its
 // name for a week, so it is brought back, with its content.
-func (c *Cloud) findSecret(step blueprint.Step) func(context.Context) (*secret.Secret, bool, error) {
+func (c *Cloud) findSecret(j job) func(context.Context) (*secret.Secret, bool, error) {
 	among := func(deleted bool) func(context.Context) (*secret.Secret, bool, error) {
-		return claimed(c, step, stepTag(step), func(ctx context.Context, tags []string) ([]*secret.Secret, error) {
+		list := func(ctx context.Context, tags []string) ([]*secret.Secret, error) {
 			return c.resources().SecretsOf(ctx, &secret.ListSecretsRequest{Tags: tags, ScheduledForDeletion: deleted})
-		}, func(v *secret.Secret) []string { return v.Tags })
+		}
+		return claimed(c, j.step, stepTag(j.step), planned(j, list, func(v *secret.Secret) string { return v.ID }),
+			func(v *secret.Secret) []string { return v.Tags })
 	}
 	return func(ctx context.Context) (*secret.Secret, bool, error) {
 		if s, found, err := among(false)(ctx); err != nil || found {
@@ -45,7 +47,7 @@ func (c *Cloud) findSecret(step blueprint.Step) func(context.Context) (*secret.S
 // is never touched.
 func (c *Cloud) applySecret(ctx context.Context, j job, want blueprint.Secret) (plan.Observed, error) {
 	s, err := api.Ensure(ctx, c.Caller, resources.ForFree,
-		c.findSecret(j.step),
+		c.findSecret(j),
 		func(ctx context.Context) (*secret.Secret, error) {
 			return c.secrets.CreateSecret(&secret.CreateSecretRequest{Region: c.Region, ProjectID: c.Project, Name: want.Name, Path: &want.Path,
 				Type: secret.SecretType(want.Type), Tags: append(c.tags(j.step), want.Tags...), Protected: want.Protected}, scw.WithContext(ctx))

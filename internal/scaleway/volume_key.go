@@ -94,13 +94,9 @@ func withKey(tags []string, id string) []string {
 	return append(others, blueprint.TagKeyServer+id)
 }
 
-// tagCommand is how a person gives a volume the ID of its key. Scaleway replaces all tags at once.
-func tagCommand(v *block.Volume) advice.Command {
-	command := advice.Command{"scw", "block", "volume", "update", v.ID, "zone=" + string(v.Zone)}
-	for i, tag := range withKey(v.Tags, "OLD_ID") {
-		command = command.With(fmt.Sprintf("tags.%d=%s", i, tag))
-	}
-	return command
+// tagCommand is how a person gives a volume the ID of its key.
+func (c *Cloud) tagCommand(v *block.Volume) advice.Command {
+	return c.retagCommand(Item{Kind: blueprint.KindVolume, CloudID: v.ID, Zone: string(v.Zone)}, withKey(v.Tags, "OLD_ID"))
 }
 
 // whereOldID says how a person finds the ID of a deleted server.
@@ -138,7 +134,7 @@ func (r *reader) volumeKeys() {
 			case disks.unknownKey(v) && it.Broken == "" && (r.f.gone[it.on] || (it.on == "" && v.LastDetachedAt != nil)):
 				it.Broken = "it is encrypted with the ID of its deleted server, and has no tag with that ID"
 				it.remedy = advice.Sayf("find the ID (%s), put it for OLD_ID in `%s`, then run `%s`",
-					whereOldID, tagCommand(v), advice.Up())
+					whereOldID, r.tagCommand(v), advice.Up())
 				if pool, _, _ := r.estate.ParseName(node); pool != estate.ControlPlanePool {
 					// for the others, the diagnosis knows what helps
 					it.remedy = it.remedy.And(advice.Sayf("if you do not need the node's data: %s", replaceCommand(node)))

@@ -58,12 +58,16 @@ func (e EmptyDatabases) Remove(ctx context.Context, database string) error {
 		return err
 	}
 	delete(last, database)
+	delete(last, InstanceNoteKey(database))
 	return e.write(ctx, last)
 }
 
 // RestoreNoteKey returns the key of the note on a database's last restore. No database has such a name, so older
 // releases ignore the note, and keep it.
 func RestoreNoteKey(database string) string { return "restored/" + database }
+
+// InstanceNoteKey returns the key of the note on the instance with which a database was lost, if it was.
+func InstanceNoteKey(database string) string { return "instance/" + database }
 
 // NoteRestore records where a database has got its data. A damaged record does not hold up a restore.
 func (e EmptyDatabases) NoteRestore(ctx context.Context, database, note string) error {

@@ -116,7 +116,7 @@ func (r Reading) Present(
 	}
 	now, unasked := r.allWanted(ctx, v)
 	now.Databases = databases
-	now.Emptied = emptied
+	now.Emptied = withoutReturned(emptied, v)
 	now.Restored = r.Restores(emptied)
 	doubtful := map[string]bool{}
 	for _, l := range findInBothViews(records, now) {

@@ -1,0 +1,179 @@
+package scaleway
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
+	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"
+
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
+)
+
+// givenAddress is the database's address in the newest password that bastide has stored, which applications read.
+type givenAddress struct {
+	hostPort string    // empty if there is no password yet, or Secret Manager was not read
+	since    time.Time // of the oldest stored password with that address
+}
+
+// databaseChoice decides which instance is the estate's database: the one that serves the applications. Tags cannot
+// tell, because clones and upgrades inherit them, and one update replaces them all.
+type databaseChoice struct {
+	*Cloud
+	instances  []*rdb.Instance // the oldest first
+	network    string
+	given      givenAddress
+	lastDumped string // the instance of the newest restore point; only read if none has the given address
+}
+
+// chooseDatabase returns the estate's database, or why that is unclear. Both are nil if it has none.
+func (c *Cloud) chooseDatabase(ctx context.Context, f *found) (*rdb.Instance, *doubt, error) {
+	d := databaseChoice{Cloud: c, given: f.given}
+	d.instances = slices.DeleteFunc(slices.Clone(f.instances), func(i *rdb.Instance) bool {
+		return api.Leaving(string(i.Status)) || (ofSomeEstate(i.Tags) && !c.marked(i.Tags))
+	})
+	ours := func(n *vpc.PrivateNetwork) bool { return c.marked(n.Tags) }
+	if i := slices.IndexFunc(f.networks, ours); i >= 0 {
+		d.network = f.networks[i].ID
+	}
+
+	if len(d.instances) > 0 && d.given.hostPort != "" && !slices.ContainsFunc(d.instances, d.serves) {
+		var err error
+		if d.lastDumped, err = (DatabaseBackups{c}).LastInstance(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+	chosen, unclear := d.choose()
+	return chosen, unclear, nil
+}
+
+func (d databaseChoice) choose() (*rdb.Instance, *doubt) {
+	if serving := d.those(d.serves); len(serving) == 1 && d.isTagged(serving[0]) {
+		return serving[0], nil
+	} else if len(serving) == 1 {
+		return nil, d.untagged(serving[0])
+	}
+
+	candidates := d.those(func(i *rdb.Instance) bool { return d.isTagged(i) || d.mayHaveLostTags(i) })
+	used := d.those(func(i *rdb.Instance) bool { return d.isTagged(i) && !d.isNew(i) && d.isInside(i) })
+	fresh := d.those(d.isNew)
+	switch known := d.given.hostPort != ""; {
+	case len(candidates) == 0:
+		return nil, nil
+	case !known && len(used) == 1 && d.hasName(used[0]):
+		return used[0], nil
+	case !known && len(used) > 0:
+	case len(fresh) == 1, !known && len(fresh) > 0: // a lost answer to its creation can make two
+		return fresh[0], nil
+	case len(candidates) == 1 && d.onlyLostEndpoint(candidates[0]):
+		return candidates[0], nil
+	}
+	return nil, d.unclear(candidates)
+}
+
+func (d databaseChoice) those(holds func(*rdb.Instance) bool) []*rdb.Instance {
+	return slices.DeleteFunc(slices.Clone(d.instances), func(i *rdb.Instance) bool { return !holds(i) })
+}
+
+func (d databaseChoice) serves(i *rdb.Instance) bool {
+	at := addressOfPostgres(i, d.network)
+	return at.IsValid() && at.String() == d.given.hostPort
+}
+
+func (d databaseChoice) isInside(i *rdb.Instance) bool {
+	inside, _ := within(i, d.network)
+	return inside != nil
+}
+
+func (d databaseChoice) isTagged(i *rdb.Instance) bool { return d.ours(i.Tags, d.databaseStep()) }
+
+func (d databaseChoice) hasName(i *rdb.Instance) bool { return i.Name == d.databaseStep().Name }
+
+// isNew reports whether up has just created or imported an instance, or a person has handed it over. A copy would have
+// inherited the tags about the passwords. An imported instance may still have its old name.
+func (d databaseChoice) isNew(i *rdb.Instance) bool {
+	imported := d.given.hostPort == "" && d.isInside(i)
+	return d.isTagged(i) && len(passwordTags(i.Tags)) == 0 && (d.hasName(i) || imported)
+}
+
+func (d databaseChoice) mayHaveLostTags(i *rdb.Instance) bool {
+	return !slices.Contains(i.Tags, tagCopy) && (d.hasName(i) || i.ID == d.lastDumped)
+}
+
+// onlyLostEndpoint reports whether all that is known says that applications have used this instance last.
+func (d databaseChoice) onlyLostEndpoint(i *rdb.Instance) bool {
+	p := d.estate.Services.Postgres
+	return d.isTagged(i) && d.hasName(i) && (p == nil || p.Engine == i.Engine) &&
+		orZero(i.CreatedAt).Before(d.given.since) && (d.lastDumped == "" || d.lastDumped == i.ID)
+}
+
+func (d databaseChoice) untagged(i *rdb.Instance) *doubt {
+	return &doubt{why: "the instance that applications use has lost the estate's tags: " + describeInstance(i),
+		fix: advice.Sayf("give them back with `%s`, then run `%s`", d.handOverCommand(i), advice.Up())}
+}
+
+func (d databaseChoice) unclear(candidates []*rdb.Instance) *doubt {
+	why := "nothing tells which instance applications use"
+	if d.given.hostPort != "" {
+		why = "no instance has the address that applications use, " + d.given.hostPort
+	}
+
+	var described []string
+	var choices []advice.Advice
+	var untag []advice.Command
+	for _, i := range candidates {
+		described = append(described, describeInstance(i))
+		choices = append(choices, advice.Sayf("`%s`", d.handOverCommand(i)))
+		untag = append(untag, d.untagCommand(Item{Kind: blueprint.KindPostgres, CloudID: i.ID, tags: i.Tags}))
+	}
+	choice := choices[0]
+	for _, other := range choices[1:] {
+		choice = advice.Sayf("%s or %s", choice, other)
+	}
+	return &doubt{why: why + ", and a copy may lack newer data; the candidates are " + strings.Join(described, "; "),
+		fix: advice.Sayf("to go on with the data of one, run %s; to go on with a new instance, into which you can "+
+			"restore a point, run `%s`; then run `%s`", choice, advice.Sequence(untag...), advice.Up())}
+}
+
+// handOverCommand makes an instance count as new, so up gives it the endpoint and the stored passwords.
+func (d databaseChoice) handOverCommand(i *rdb.Instance) advice.Command {
+	step := d.databaseStep()
+	tags := append(userTags(i.Tags), blueprint.TagEstate+d.estate.Name, blueprint.TagStep+step.ID)
+	return d.retagCommand(Item{Kind: blueprint.KindPostgres, CloudID: i.ID}, tags).With("name=" + step.Name)
+}
+
+func (c *Cloud) databaseStep() blueprint.Step {
+	name := blueprint.PostgresName(c.estate.Name)
+	return blueprint.Step{ID: blueprint.ID(blueprint.KindPostgres, name), Kind: blueprint.KindPostgres, Name: name}
+}
+
+func describeInstance(i *rdb.Instance) string {
+	reach := "no endpoint"
+	if all := endpointsOf(i, func(*rdb.Endpoint) bool { return true }); len(all) > 0 {
+		reach = "at " + strings.Join(all, " and ")
+	}
+	return fmt.Sprintf("%s (%s, %s, created %s, %s)", i.Name, i.ID, i.Engine,
+		orZero(i.CreatedAt).UTC().Format("2006-01-02 15:04 MST"), reach)
+}
+
+// endpointsOf returns the host and port of the chosen endpoints.
+func endpointsOf(i *rdb.Instance, chosen func(*rdb.Endpoint) bool) (all []string) {
+	for _, e := range i.Endpoints {
+		if e == nil || !chosen(e) {
+			continue
+		}
+		host := orZero(e.Hostname)
+		if e.IP != nil {
+			host = e.IP.String()
+		}
+		all = append(all, net.JoinHostPort(host, strconv.Itoa(int(e.Port))))
+	}
+	return all
+}

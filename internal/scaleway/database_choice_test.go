@@ -1,0 +1,257 @@
+package scaleway_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
+)
+
+const databaseStep = "postgres/staging-postgres"
+
+// runningDatabase is an estate with a database, and the ID of that.
+func runningDatabase(t *testing.T) (*postgresWorld, string) {
+	t.Helper()
+	e := postgresEstate()
+	e.Services.Postgres.Engine = "PostgreSQL-15"
+	w := newPostgresWorld(t, e)
+	w.mustUp()
+	return w, w.instanceID()
+}
+
+func (w *postgresWorld) rested(id string) *rdb.Instance {
+	w.Helper()
+	return must(w.databases().WaitForInstance(&rdb.WaitForInstanceRequest{InstanceID: id, RetryInterval: new(time.Millisecond)}))(w)
+}
+
+func (w *postgresWorld) clone(id, name string) string {
+	w.Helper()
+	w.rested(id)
+	return w.rested(must(w.databases().CloneInstance(&rdb.CloneInstanceRequest{InstanceID: id, Name: name}))(w).ID).ID
+}
+
+// upgradeEngine does a major upgrade that moves the endpoints.
+func (w *postgresWorld) upgradeEngine(id string) string {
+	w.Helper()
+	workflow := &rdb.UpgradeInstanceRequestMajorUpgradeWorkflow{UpgradableVersionID: w.rested(id).UpgradableVersion[0].ID, WithEndpoints: true}
+	return w.rested(must(w.databases().UpgradeInstance(&rdb.UpgradeInstanceRequest{InstanceID: id, MajorUpgradeWorkflow: workflow}))(w).ID).ID
+}
+
+func (w *postgresWorld) attach(id string) {
+	w.Helper()
+	private := &rdb.EndpointSpecPrivateNetwork{PrivateNetworkID: w.find("private-network/staging").CloudID,
+		IpamConfig: &rdb.EndpointSpecPrivateNetworkIpamConfig{}}
+	must(w.databases().CreateEndpoint(&rdb.CreateEndpointRequest{InstanceID: id, EndpointSpec: &rdb.EndpointSpec{PrivateNetwork: private}}))(w)
+	w.rested(id)
+}
+
+func (w *postgresWorld) detach(id string) {
+	w.Helper()
+	w.did(w.databases().DeleteEndpoint(&rdb.DeleteEndpointRequest{EndpointID: w.rested(id).Endpoints[0].ID}))
+	w.rested(id)
+}
+
+func (w *postgresWorld) relabel(id, name string, tags ...string) {
+	w.Helper()
+	w.rested(id)
+	must(w.databases().UpdateInstance(&rdb.UpdateInstanceRequest{InstanceID: id, Name: &name, Tags: &tags}))(w)
+	w.rested(id)
+}
+
+func (w *postgresWorld) deleteInstance(id string) {
+	w.Helper()
+	w.rested(id)
+	must(w.databases().DeleteInstance(&rdb.DeleteInstanceRequest{InstanceID: id}))(w)
+	_, err := w.databases().WaitForInstance(&rdb.WaitForInstanceRequest{InstanceID: id, RetryInterval: new(time.Millisecond)})
+	if _, gone := errors.AsType[*scw.ResourceNotFoundError](err); !gone {
+		w.Fatalf("the instance is not gone: %v", err)
+	}
+}
+
+func (w *postgresWorld) dump(database string) {
+	w.Helper()
+	backups := scaleway.DatabaseBackups{Cloud: w.cloud()}
+	_, _, err := backups.Take(w.Context(), must(backups.Instance(w.Context()))(w), database, time.Now())
+	w.did(err)
+}
+
+// follow does what an advised scw rdb instance update does.
+func (w *postgresWorld) follow(command advice.Command) {
+	w.Helper()
+	if !slices.Equal(command[:4], advice.Command{"scw", "rdb", "instance", "update"}) {
+		w.Fatalf("advised: %s", command)
+	}
+	name := w.rested(command[4]).Name
+	var tags []string
+	for _, argument := range command[5:] {
+		if key, value, _ := strings.Cut(argument, "="); key == "name" {
+			name = value
+		} else if strings.HasPrefix(key, "tags.") {
+			tags = append(tags, value)
+		}
+	}
+	w.relabel(command[4], name, tags...)
+}
+
+// wantDatabase checks that plans and dumps use this instance.
+func (w *postgresWorld) wantDatabase(id string) {
+	w.Helper()
+	_, _, live, err := w.plan(w.Context(), w.cloud())
+	w.did(err)
+	dumped := must(scaleway.DatabaseBackups{Cloud: w.cloud()}.Instance(w.Context()))(w)
+	if planned := live.Steps[databaseStep].CloudID; planned != id || dumped.ID != id {
+		w.Fatalf("plans use %q and dumps %q, want %s", planned, dumped.ID, id)
+	}
+	if len(live.Strays) > 0 {
+		w.Errorf("strays: %+v", live.Strays)
+	}
+}
+
+// wantDoubt checks that plans and dumps refuse, that they name the candidates, and that no database counts as missing.
+func (w *postgresWorld) wantDoubt(candidates ...string) advice.Advice {
+	w.Helper()
+	a := w.action(databaseStep)
+	_, err := scaleway.DatabaseBackups{Cloud: w.cloud()}.Instance(w.Context())
+	refusal, ok := errors.AsType[*outcome.Error](err)
+	if a.Op != plan.Refuse || !ok || refusal.Code != outcome.Refused {
+		w.Fatalf("the plan says %s (%s), and a dump %v", a.Op, a.Reason, err)
+	}
+	for _, id := range candidates {
+		if !strings.Contains(a.Reason, id) || !strings.Contains(refusal.Why, id) || !strings.Contains(a.Remedy.Text, id) {
+			w.Errorf("%s is missing in %q or %q", id, a.Reason, a.Remedy)
+		}
+	}
+	if database := w.action("postgres-database/app"); database.Op == plan.Create {
+		w.Error("the database app counts as missing")
+	}
+	return a.Remedy
+}
+
+func TestTheDatabaseIsTheInstanceThatServes(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(w *postgresWorld, id string){
+		"a clone":                   func(w *postgresWorld, id string) { w.clone(id, "analytics") },
+		"an attached namesake":      func(w *postgresWorld, id string) { w.attach(w.clone(id, "staging-postgres")) },
+		"a clone with its own tags": func(w *postgresWorld, id string) { w.relabel(w.clone(id, "x"), "x", "bastide:estate=staging") },
+		"its endpoint deleted":      func(w *postgresWorld, id string) { w.dump("app"); w.detach(id) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w, id := runningDatabase(t)
+			change(w, id)
+			w.wantDatabase(id)
+			w.rotate("app", 2)
+			w.mustUp()
+			w.wantDatabase(id)
+			w.wantHalvesEqual()
+		})
+	}
+}
+
+func TestAfterAMajorUpgradeAllFollowTheEndpoint(t *testing.T) {
+	t.Parallel()
+	w, old := runningDatabase(t)
+	upgraded := w.upgradeEngine(old)
+	w.wantDatabase(upgraded)
+	if a := w.action(databaseStep); a.Op != plan.Refuse || !strings.Contains(a.Remedy.Text, "write engine: PostgreSQL-16") {
+		t.Fatalf("%s: %s", a.Op, a.Remedy)
+	}
+
+	w.estate.Services.Postgres.Engine = "PostgreSQL-16"
+	w.attach(old) // to look at it
+	w.rotate("app", 2)
+	w.mustUp()
+	w.wantDatabase(upgraded)
+	w.wantHalvesEqual()
+	_, p, _, _ := w.plan(t.Context(), w.cloud())
+	if notes := strings.Join(p.Pending, "\n"); !p.Empty() || !strings.Contains(notes, old) || !strings.Contains(notes, "may have writes") {
+		t.Errorf("empty: %t; %s", p.Empty(), notes)
+	}
+}
+
+func TestACopyNeverTakesOverByItself(t *testing.T) {
+	t.Parallel()
+	for name, leaveCopy := range map[string]func(w *postgresWorld, id string) string{
+		"a clone": func(w *postgresWorld, id string) string {
+			defer w.deleteInstance(id)
+			return w.clone(id, "analytics")
+		},
+		"an attached namesake": func(w *postgresWorld, id string) string {
+			defer w.deleteInstance(id)
+			clone := w.clone(id, "staging-postgres")
+			w.attach(clone)
+			return clone
+		},
+		"the instance from before an upgrade": func(w *postgresWorld, id string) string {
+			upgraded := w.upgradeEngine(id)
+			w.dump("app")
+			w.deleteInstance(upgraded)
+			return id
+		},
+		"the original, without tags, name and endpoint": func(w *postgresWorld, id string) string {
+			w.dump("app")
+			w.detach(id)
+			w.relabel(id, "production", "team=data")
+			return id
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w, id := runningDatabase(t)
+			left := leaveCopy(w, id)
+			w.follow(w.wantDoubt(left).Command)
+			w.mustUp()
+			w.wantDatabase(left)
+			w.wantHalvesEqual()
+		})
+	}
+}
+
+func TestAnUntaggedDatabaseIsNotReplaced(t *testing.T) {
+	t.Parallel()
+	w, id := runningDatabase(t)
+	w.clone(id, "staging-postgres")
+	w.relabel(id, "production", "team=data")
+	w.follow(w.wantDoubt(id).Command)
+	w.mustUp()
+	w.wantDatabase(id)
+	w.wantHalvesEqual()
+	if tags := w.rested(id).Tags; !slices.Contains(tags, "team=data") || !slices.Contains(tags, "bastide:password:app=1") {
+		t.Errorf("tags: %v", tags)
+	}
+}
+
+func TestDestroyLeavesCopiesOfTheDatabase(t *testing.T) {
+	t.Parallel()
+	w, old := runningDatabase(t)
+	upgraded := w.upgradeEngine(old)
+	clone := w.clone(upgraded, "analytics")
+
+	teardown := must(w.cloud().Teardown(must(w.cloud().WholeInventory(t.Context()))(w), blueprint.DataClasses))(w)
+	for _, id := range []string{old, clone} {
+		if !slices.ContainsFunc(teardown.Kept, func(k scaleway.Kept) bool { return k.Item.CloudID == id && k.With == "" }) {
+			t.Errorf("%s is not named as kept", id)
+		}
+	}
+
+	for range 2 {
+		w.did(w.raze(t.Context(), w.cloud()))
+	}
+	var left []string
+	for _, i := range must(w.databases().ListInstances(&rdb.ListInstancesRequest{}))(w).Instances {
+		left = append(left, i.ID)
+	}
+	if len(left) != 2 || slices.Contains(left, upgraded) {
+		t.Errorf("left: %v", left)
+	}
+}
