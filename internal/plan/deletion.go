@@ -119,7 +119,7 @@ func (p Plan) KeepingLocalData(howToDelete advice.Advice, except ...string) Plan
 		if a.losesLocalData() && !slices.Contains(except, a.Step.Node) {
 			a.Op = Refuse
 			a.Disruption = None
-			a.Reason = a.Step.Node + " may have the only copy of data in local PersistentVolumes or user volumes"
+			a.Reason = a.Step.Node + " may have the only copy of data in local volumes, user volumes or a hostPath"
 			a.Remedy = advice.Say("copy the data that you need, or keep the node as it is").And(howToDelete)
 			p.Actions[i] = a
 		}

@@ -68,9 +68,11 @@ func (s sight) dead(known []kube.Node) bool {
 // changing is an annotation of a worker's Node, from before it gets a configuration until it works with it.
 const changing = "bastide/changing"
 
-// diedOfChange ignores an annotation that a killed run has left, if the kubelet still reported an hour later.
-func diedOfChange(k kube.Node) bool {
-	text := k.Object.Annotations[changing]
+func diedOfChange(k kube.Node) bool { return markedAtLast(k, changing) }
+
+// markedAtLast ignores an annotation that a killed run has left, if the kubelet still reported an hour later.
+func markedAtLast(k kube.Node, annotation string) bool {
+	text := k.Object.Annotations[annotation]
 	at, err := time.Parse(time.RFC3339, text)
 	return text != "" && !slices.ContainsFunc(k.Object.Status.Conditions, func(c core.NodeCondition) bool {
 		return err == nil && c.Type == core.NodeReady && c.LastHeartbeatTime.Sub(at) > time.Hour

@@ -51,7 +51,11 @@ func (c *Cluster) drainToRemove(ctx context.Context, node string, say func(text 
 		c.Drainer.Warn(node + " is not drained, because neither its kubelet nor Talos answers")
 		return c.Drainer.RetainVolumes(ctx, api, node)
 	}
-	return c.Drainer.Drain(ctx, api, k, say)
+	if err := c.Drainer.Drain(ctx, api, k, say); err != nil {
+		return err
+	}
+	c.noteNoUserVolumes(ctx, api, k)
+	return nil
 }
 
 // AwaitReplaced waits for workloads if this run has created nodes in a cluster that ran before.

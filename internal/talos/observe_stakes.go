@@ -117,7 +117,7 @@ func (c *Cluster) stakesOf(
 		}
 		h.Disks = disksOf(disks)
 		h.DisksErr = err
-		h.ExpectsUserVolumes = err != nil && c.expectsUserVolumes(seen, name, f)
+		h.MayHaveUserVolumes = err != nil && c.mayHaveUserVolumes(seen, h.Node, name, f)
 		if reach.Code(err) == codes.Unavailable { // the details of the connection would only bury the question
 			h.DisksErr = errors.New("the node does not answer")
 		}
@@ -132,22 +132,6 @@ func (c *Cluster) stakesOf(
 		Prefixes: []string{constants.K8sExtensionPrefix, constants.LabelNodeRoleControlPlane},
 	}
 	return h
-}
-
-// expectsUserVolumes asks the file, and the running nodes of its pool, what a node that does not answer has to lose.
-func (c *Cluster) expectsUserVolumes(seen Seen, name string, f workload.Impact) bool {
-	if rendered, inFile := c.renderer.Last(name); inFile && f == workload.Rewritten {
-		disks, err := config.StorageOf(rendered.Bytes())
-		if err != nil {
-			return true
-		}
-		disks = disks.OnSystemDisk()
-		return len(disks.Directories)+len(disks.Partitions) > 0
-	}
-	pool, _, _ := c.estate.ParseName(name)
-	return c.estate.GivesUserVolumes(pool) || slices.ContainsFunc(seen.sights, func(s sight) bool {
-		return s.node.Pool == pool && hasUserVolumes(s.texts.Active)
-	})
 }
 
 func disksOf(s config.Storage) workload.Disks {

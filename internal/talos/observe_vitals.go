@@ -1,6 +1,7 @@
 package talos
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -51,13 +52,9 @@ func (c *Cluster) LocalData(ctx context.Context, name string) ([]string, error) 
 		return nil, err
 	}
 	defer api.Close()
-	h := c.stakesOf(ctx, api, c.observed, name, workload.Drained)
-	h.Impact = workload.Deleted
-	if h.PodsErr != nil {
-		return nil, h.PodsErr
-	}
-	if h.VolumesErr != nil {
-		return nil, h.VolumesErr
+	h := c.Drainer.ReadContents(ctx, api, c.observed.known, name, workload.Deleted)
+	if err := cmp.Or(h.PodsErr, h.VolumesErr, h.FoldersErr); err != nil {
+		return nil, err
 	}
 	if wanted, rendered := c.renderer.Last(name); rendered {
 		disks, err := config.StorageOf(wanted.Bytes())
@@ -66,6 +63,5 @@ func (c *Cluster) LocalData(ctx context.Context, name string) ([]string, error) 
 		}
 		h.Disks = disksOf(disks)
 	}
-	ofJobs, err := h.DataOfJobs(ctx, api)
-	return append(h.LocalData(), ofJobs...), err
+	return h.LocalData(), nil
 }

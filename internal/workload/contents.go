@@ -50,9 +50,9 @@ type Contents struct {
 	Labelling Labelling
 	Scope     Scope // of the whole plan, if it deletes nodes
 
-	PodsErr, VolumesErr, DisksErr error
-	// ExpectsUserVolumes says that the file gives such a node user volumes that the impact takes. It counts with DisksErr.
-	ExpectsUserVolumes bool
+	PodsErr, VolumesErr, FoldersErr, DisksErr error
+	// MayHaveUserVolumes says that nothing rules out user volumes that the impact takes. It counts with DisksErr.
+	MayHaveUserVolumes bool
 
 	pods    []pod
 	evicted []pod // see evictedFrom
@@ -61,6 +61,7 @@ type Contents struct {
 	others  []kube.Node
 	tenants Tenants
 	volumes []core.PersistentVolume
+	folders []Folder // see Traces; only if the impact takes them
 	nodeErr error
 	heldErr error
 }
@@ -83,7 +84,7 @@ type Labelling struct {
 
 var errNoAPI = errors.New("the Kubernetes API does not answer")
 
-// ReadContents reads the pods and the local volumes of a node. known are all nodes of Kubernetes, and are empty if its
+// ReadContents reads the pods and the local data of a node. known are all nodes of Kubernetes, and are empty if its
 // API does not answer.
 func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []kube.Node, name string,
 	impact Impact) Contents {
@@ -115,6 +116,9 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 	}
 	contents.held, contents.heldErr = claimsHeldBy(ctx, api, contents.pods)
 	contents.volumes, contents.VolumesErr = localVolumes(ctx, api, contents.Node.Object, contents.pods)
+	if impact > Drained {
+		contents.folders, contents.FoldersErr = contents.readFolders(ctx, api)
+	}
 	return contents
 }
 

@@ -15,9 +15,9 @@ func localVolumes(ctx context.Context, api *kube.Client, node core.Node, pods []
 	return slices.DeleteFunc(all, func(v core.PersistentVolume) bool { return !isLocal(v, node, pods) }), err
 }
 
-// MayHoldClaims reports whether a node can have the data of a claimed volume. Without the pods, a hostPath that names
+// mayHoldClaims reports whether a node can have the data of a claimed volume. Without the pods, a hostPath that names
 // no node may be on any.
-func MayHoldClaims(node core.Node, volumes []core.PersistentVolume) bool {
+func mayHoldClaims(node core.Node, volumes []core.PersistentVolume) bool {
 	return slices.ContainsFunc(volumes, func(v core.PersistentVolume) bool {
 		anywhere := v.Spec.NodeAffinity == nil && v.Spec.HostPath != nil
 		return v.Spec.ClaimRef != nil && (anywhere || isLocal(v, node, nil))

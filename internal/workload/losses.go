@@ -24,14 +24,18 @@ func (c Contents) Losses() plan.Stake {
 		all = append(all, loss("lost, because the file does not set it:", c.setByHand(), "what was set by hand on"),
 			unknownLoss("its labels and taints", c.nodeErr))
 	}
-	all = append(all, unknownLoss("its pods could not be listed", c.PodsErr),
-		unknownLoss("the deleted claims that its pods hold", c.heldErr))
+	pods := unknownLoss("its pods could not be listed", c.PodsErr)
+	if c.Impact > Drained {
+		pods = local(pods)
+	}
+	all = append(all, pods, unknownLoss("the deleted claims that its pods hold", c.heldErr))
 	if c.Impact > Drained {
 		disks := unknownLoss("its user volumes", c.DisksErr)
-		if c.ExpectsUserVolumes { // otherwise every dead node, and every interrupted removal, would need the class
+		if c.MayHaveUserVolumes { // otherwise every dead node, and every interrupted removal, would need the class
 			disks = local(disks)
 		}
-		all = append(all, local(unknownLoss("its PersistentVolumes", c.VolumesErr)), disks)
+		all = append(all, local(unknownLoss("its PersistentVolumes", c.VolumesErr)),
+			local(unknownLoss("the hostPath volumes of its earlier pods", c.FoldersErr)), disks)
 	}
 
 	stake := plan.Join(all...)
@@ -54,11 +58,16 @@ func (c Contents) diskLosses() plan.Stake {
 		}
 		return v.HostPath.Path
 	})
+	inUse := loss("lost: the data in hostPath volumes of", hostPaths, "hostPath volumes on")
+	if len(c.volumesOf(c.writtenFolder)) > 0 {
+		inUse = local(inUse)
+	}
 	return plan.Join(
 		loss("lost: all data in the partitions", partitions, "all data in the partitions of"),
 		local(loss("lost: the data in the user volumes", c.userVolumes(), "user volumes of")),
 		local(loss("lost: the data in the local PersistentVolumes", c.lostVolumes(), "local PersistentVolumes on")),
-		loss("lost: the data in hostPath volumes of", hostPaths, "hostPath volumes on"),
+		inUse,
+		local(loss("lost:", c.leftBehind(), "what earlier pods may have left on")),
 	)
 }
 

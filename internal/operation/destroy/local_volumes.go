@@ -2,6 +2,7 @@ package destroy
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -44,10 +45,59 @@ func (d *Teardown) findLocalData(ctx context.Context, cluster *talos.Cluster, f 
 	}
 
 	keys, err := backup.KeysOf(f.keys)
-	if err == nil {
-		d.local, err = talos.NodesWithLocalData(ctx, cluster, f.database, keys)
+	if err != nil {
+		return err
 	}
+	nodes, err := talos.NodesWithLocalData(ctx, cluster, f.database, keys)
+	// The nodes count even after an error.
+	d.addLocal(nodes)
 	return err
+}
+
+// addLocal leaves out the nodes that only Kubernetes still has.
+func (d *Teardown) addLocal(nodes []string) {
+	for _, name := range nodes {
+		if _, exists := d.Before.Node(name); exists {
+			d.local = append(d.local, name)
+		}
+	}
+}
+
+// askForLocalData takes the place of findLocalData if there is no last snapshot. A cluster that does not answer is no
+// reason to stop, because --no-last-snapshot is the way to delete such a cluster.
+func (s *Destroyer) askForLocalData(ctx context.Context, d *Teardown, silent bool) error {
+	if slices.Contains(d.data, blueprint.DataLocal) {
+		return nil
+	}
+
+	asking, cancel := context.WithCancel(ctx) // it also ends the wait for the door
+	defer cancel()
+	whole, cluster, err := s.reach(asking, d.Before, silent)
+	if whole != nil {
+		defer func() { _ = whole.Close() }()
+	}
+	if err != nil {
+		return ctx.Err()
+	}
+
+	again := *d
+	again.command += " --no-last-snapshot"
+	nodes, err := talos.AskForLocalData(asking, cluster, forCluster)
+	// The user has asked to delete even a cluster that is down.
+	if ctx.Err() != nil || errors.Is(err, talos.ErrNoKubernetes) {
+		return ctx.Err()
+	}
+	if err != nil {
+		return outcome.Refuse(outcome.NothingDeleted,
+			"the cluster answers, but has not said which nodes have local data: "+reason(err),
+			"run the command again, or, to lose any such data, run `"+again.deleteLocalCommand()+"`")
+	}
+	again.addLocal(nodes)
+	return again.permitLocalVolumes()
+}
+
+func (d Teardown) deleteLocalCommand() string {
+	return d.DeleteCommand(append(slices.Clone(d.data), blueprint.DataLocal)...)
 }
 
 // permitLocalVolumes refuses to delete local volumes unless the user has named their class. Unlike other data, they
@@ -57,6 +107,6 @@ func (d Teardown) permitLocalVolumes() error {
 		return nil
 	}
 	return outcome.Refuse(outcome.NothingDeleted,
-		"the servers "+strings.Join(d.local, ", ")+" may have local volumes, which no backup includes",
-		"copy the data that you need, and run `"+d.DeleteCommand(append(slices.Clone(d.data), blueprint.DataLocal)...)+"`")
+		"the servers "+strings.Join(d.local, ", ")+" may have local volumes or hostPath data, which no backup includes",
+		"copy the data that you need, and run `"+d.deleteLocalCommand()+"`")
 }

@@ -42,8 +42,11 @@ const (
 // lastSnapshot saves the cluster's data, before the cluster deletes its Services and claims. Only an expired estate is
 // deleted although that fails: its deadline is the user's consent, and nobody watches the job that enforces it.
 func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) error {
-	if o.NoSnapshot || !s.mayHaveEtcd(d.Before) {
+	if !s.mayHaveEtcd(d.Before) {
 		return nil
+	}
+	if o.NoSnapshot {
+		return s.askForLocalData(ctx, d, o.Unattended)
 	}
 	if file := s.savedEarlier(d.Before); file != "" {
 		s.noteSavedEarlier(file)

@@ -12,7 +12,7 @@ const (
 	DataSecrets  Data = "secrets"  // secrets in Secret Manager
 	DataStore    Data = "store"    // the estate's own bucket with journals and backups
 	DataVolumes  Data = "volumes"  // volumes and snapshots that the cluster created for its pods
-	DataLocal    Data = "local"    // local PersistentVolumes and Talos's user volumes, which go with their node
+	DataLocal    Data = "local"    // local PersistentVolumes, user volumes and hostPath data, which go with their node
 )
 
 // DataAddresses are reserved public addresses, which Scaleway never gives back, and DNS records that a person has

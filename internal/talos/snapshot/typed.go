@@ -5,12 +5,11 @@ import (
 	"os"
 	"strings"
 
-	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // Typed returns the objects in a folder of the snapshot, such as pods/. It fails if one of them is unreadable.
-func Typed[T core.Node | core.Pod | core.PersistentVolume](f *os.File, keys Keys, folder string) ([]T, error) {
+func Typed[T any](f *os.File, keys Keys, folder string) ([]T, error) {
 	objects, unreadable, err := Objects(f, keys, func(key string) bool { return strings.HasPrefix(key, folder) })
 	if err != nil {
 		return nil, err

@@ -12,12 +12,13 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/talos"
+	"bastide/internal/workload"
 )
 
 // The ConfigMap has a Record in JSON for each node that was ever repaired.
 const (
 	configMaps = "/api/v1/namespaces/kube-system/configmaps"
-	recordName = "bastide-repairs"
+	recordName = workload.RepairsConfigMap
 )
 
 func readRecords(ctx context.Context, api *kube.Client) (map[string]Record, error) {

@@ -92,6 +92,8 @@ type Record struct {
 	Replacement Attempt `json:"replacement,omitzero"`
 	Reboots     Reboots `json:"reboots,omitzero"`
 	Missing     Missing `json:"missing,omitzero"`
+
+	workload.FolderNote
 }
 
 // Attempt is a reboot, a release or a replacement in one outage of one server.
