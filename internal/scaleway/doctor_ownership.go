@@ -169,6 +169,10 @@ func takenNames(p *Premises, g *blueprint.Graph) []problem.Problem {
 		}
 		out = append(out, finding(step, why, advice.Say(do)))
 	}
+	for _, step := range slices.Sorted(maps.Keys(p.Inventory.copies.doubts)) {
+		d := p.Inventory.copies.doubts[step]
+		out = append(out, finding(step, d.why, d.fix))
+	}
 	return out
 }
 

@@ -149,7 +149,7 @@ var ailments = map[string]struct {
 		}
 	}, "talos-snapshot", []string{"snapshot talos-v1.13.5", "no new node can be created"}},
 	"a network of the estate's name": {func(w *world, c *scw.Client) {
-		must(vpc.NewAPI(c).CreateVPC(&vpc.CreateVPCRequest{Name: "staging"}))(w)
+		must(vpc.NewAPI(c).UpdateVPC(&vpc.UpdateVPCRequest{VpcID: w.find("vpc/staging").CloudID, Tags: &[]string{}}))(w)
 	}, "names-without-mark", []string{"vpc staging", "has the name of vpc/staging and no tags", "bastide:step=vpc/staging"}},
 	"a mark that nothing explains": {func(w *world, c *scw.Client) {
 		must(block.NewAPI(c).CreateVolume(&block.CreateVolumeRequest{Zone: zone, Name: "old", FromEmpty: &block.CreateVolumeRequestFromEmpty{Size: 10e9}, PerfIops: scw.Uint32Ptr(5000),
@@ -276,14 +276,14 @@ func TestDoctorSaysWhatItDidNotRead(t *testing.T) {
 	w.settled()
 	w.budget = time.Second // so that a listing without a fault is repeated if it loses its connection
 	estate := []string{"taken-names", "disks-set-aside", "idle-metal", "closed-products", "unexplained-marks", "in-the-way", "default-route",
-		"filtered-interfaces", "network-name",
+		"filtered-interfaces", "network-name", "names-without-mark",
 		"cluster-load-balancers", "cluster-volumes", "cluster-snapshots"}
 	for path, mine := range map[string][]string{
 		"/instance/**/ips":          {"unused-flexible-addresses"},
 		"/vpc-gw/**/pat-rules":      {"open-ports"},
 		"/lb/**/ips":                append([]string{"unused-load-balancer-addresses"}, estate...),
-		"/lb/v1/zones/fr-par-2/lbs": append([]string{"idle-load-balancers", "names-without-mark"}, estate...),
-		"/instance/**/servers": append([]string{"interfaces-without-server", "public-nodes", "accepting-groups", "names-without-mark", "shared-machines",
+		"/lb/v1/zones/fr-par-2/lbs": append([]string{"idle-load-balancers"}, estate...),
+		"/instance/**/servers": append([]string{"interfaces-without-server", "public-nodes", "accepting-groups", "shared-machines",
 			"protected-instances"}, estate...),
 	} {
 		for _, rule := range []fault.HTTPRule{{Status: 403, Body: map[string]any{"type": "permissions_denied", "message": "m"}}, {Status: 500}, {Status: 200, Body: map[string]any{}}} {

@@ -98,7 +98,7 @@ func TestADatabaseThatLostItsMark(t *testing.T) {
 	w.wantRefused("postgres/staging-postgres", i.ID, "belongs to the estate other")
 	for _, tags := range [][]string{{}, {"x"}} {
 		retag(tags...)
-		w.wantRefused("postgres/staging-postgres", i.ID, "without the estate's tags", "bastide:estate=staging and bastide:step=postgres/staging-postgres", "rename it")
+		w.wantRefused("postgres/staging-postgres", i.ID, "has lost the estate's tags")
 		wantError(t, w.up(t.Context(), w.cloud()), outcome.Refused, i.ID)
 	}
 	if got := strings.Join(w.examine()["taken-names"], "; "); !strings.Contains(got, i.ID) || strings.Contains(got, "remove") {

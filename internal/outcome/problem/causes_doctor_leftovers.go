@@ -28,8 +28,10 @@ var (
 		Name:     "taken-names",
 		Topic:    OfDoctor,
 		Severity: Warning,
-		Meaning:  "A name in the file must be unique, but a resource without the estate's tags already uses it.",
-		Do: advice.Say("Choose another name in the file. Delete the other resource only if you are sure " +
+		Meaning: "A name in the file must be unique, but a resource without the estate's tags already uses it. " +
+			"Or it is unclear which resource is the estate's.",
+		Do: advice.Say("Correct the tags as the finding says, or choose another name in the file. " +
+			"Delete the other resource only if you are sure " +
 			"that nobody needs it."),
 	})
 
