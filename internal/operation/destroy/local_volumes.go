@@ -73,6 +73,7 @@ func (s *Destroyer) askForLocalData(ctx context.Context, d *Teardown, silent boo
 	asking, cancel := context.WithCancel(ctx) // it also ends the wait for the door
 	defer cancel()
 	whole, cluster, err := s.reach(asking, d.Before, silent)
+	// A session can be open even after an error.
 	if whole != nil {
 		defer func() { _ = whole.Close() }()
 	}
