@@ -14,7 +14,7 @@ import (
 
 var restoreFlagGroups = []flagGroup{
 	{"Which backup", []string{"point", "snapshot", "at", "from", "continue"}},
-	{"A namespace", []string{"namespace", "print", "show-secrets"}},
+	{"A namespace", []string{"namespace", "only", "print", "show-secrets"}},
 	{"A claim", []string{"claim", "as", "volume"}},
 	{"A managed database", []string{"database", "no-trial"}},
 	{"etcd, or the whole cluster", []string{"file", "no-digest", "lost", "hold-add-ons", "rebuild"}},
@@ -25,6 +25,8 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVarP(&r.live.Namespace, "namespace", "n", "",
 		"restore only what is missing from this namespace, while the cluster keeps running")
+	flags.StringSliceVar(&r.live.Only, "only", nil,
+		"with --namespace: restore or print only this object, given as KIND/NAME")
 	flags.StringSliceVar(&r.live.Claims, "claim", nil,
 		"with --namespace: replace the data of this claim, and restart its pods")
 	flags.StringVar(&r.live.As, "as", "",
@@ -63,7 +65,7 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 	cmd.Flag("yes").Usage = "do not ask for confirmation, unless data would be replaced"
 
 	completesFrom(cmd, "lost", nodeNames)
-	for _, name := range []string{"namespace", "database", "rebuild", "point", "claim", "as", "volume"} {
+	for _, name := range []string{"namespace", "database", "rebuild", "point", "claim", "as", "volume", "only"} {
 		completes(cmd, name)
 	}
 	for _, name := range choosingFlags {
@@ -73,7 +75,7 @@ func (r *restorer) addFlags(cmd *cobra.Command) {
 
 // choosingFlags say what is restored, and from where. An unset variable in a script must not choose other data.
 var choosingFlags = []string{"namespace", "database", "rebuild", "point", "snapshot", "at", "file", "from", "as",
-	"claim", "volume"}
+	"claim", "volume", "only"}
 
 // choiceValue remembers all values of a flag. pflag drops an empty item of a list, and all but
 // the last of another flag.
@@ -115,6 +117,7 @@ var scopesOf = map[string][]restoreScope{
 	"partial":          {ofPoint, ofNamespace, ofDatabase},
 	"no-trial":         {ofEtcd, ofPoint, ofDatabase}, // a bare restore may continue that of a point
 	"no-last-snapshot": {ofEtcd, ofPoint, ofDatabase},
+	"only":             {ofNamespace},
 	"print":            {ofNamespace},
 	"show-secrets":     {ofNamespace},
 }

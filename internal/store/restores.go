@@ -47,15 +47,16 @@ type PartRestore struct {
 	Run       string        `json:"run,omitempty"` // that of the cluster's entry, if it is a part of that
 	Stage     Stage         `json:"stage"`
 
-	Point    string `json:"point,omitempty"`
-	Snapshot string `json:"snapshot,omitempty"` // of a namespace's objects
-	File     string `json:"file,omitempty"`     // likewise
-	Newest   bool   `json:"newest,omitempty"`   // the user has not named that snapshot
-	NoDigest bool   `json:"noDigest,omitempty"`
-	Partial  bool   `json:"partial,omitempty"`
-	Replica  bool   `json:"replica,omitempty"` // the source is there
-	Rebuild  string `json:"rebuild,omitempty"` // in this folder of a lost estate
-	Undo     string `json:"undo,omitempty"`    // the point with the database's earlier content
+	Point    string   `json:"point,omitempty"`
+	Snapshot string   `json:"snapshot,omitempty"` // of a namespace's objects
+	File     string   `json:"file,omitempty"`     // likewise
+	Newest   bool     `json:"newest,omitempty"`   // the user has not named that snapshot
+	Only     []string `json:"only,omitempty"`     // its objects that the user has chosen
+	NoDigest bool     `json:"noDigest,omitempty"`
+	Partial  bool     `json:"partial,omitempty"`
+	Replica  bool     `json:"replica,omitempty"` // the source is there
+	Rebuild  string   `json:"rebuild,omitempty"` // in this folder of a lost estate
+	Undo     string   `json:"undo,omitempty"`    // the point with the database's earlier content
 
 	Claims  []string `json:"claims,omitempty"`  // of the namespace, if only those are restored; Run names their volumes
 	As      string   `json:"as,omitempty"`      // the new claim that gets the data

@@ -58,7 +58,8 @@ func (o Choice) fitsSource(from restores.Source, volumes []string) bool {
 // IsRecorded reports whether an entry of the record is that of a run, so that --continue finds it.
 func IsRecorded(open, entry restores.Entry) bool {
 	return open.Exists() && open.Name() == entry.Name() && open.Point == entry.Point &&
-		open.Snapshot == entry.Snapshot && open.Replica == entry.Replica && slices.Equal(open.Volumes, entry.Volumes)
+		open.Snapshot == entry.Snapshot && open.Replica == entry.Replica && slices.Equal(open.Volumes, entry.Volumes) &&
+		slices.Equal(open.Only, entry.Only)
 }
 
 // ResumePart returns the running command with the flags of an entry. Once the entry is recorded, that command cannot

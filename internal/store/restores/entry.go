@@ -60,6 +60,7 @@ type Source struct {
 	Snapshot string
 	File     string
 	Volumes  []string // PersistentVolumes that claims get, instead of a point's data
+	Only     []string // the objects of a namespace, as KIND/NAME; empty for all
 
 	Replica  bool   // the point or the snapshot is in the replica
 	Rebuild  string // in this folder of a lost estate
@@ -217,6 +218,7 @@ func (e Entry) Command() advice.Command {
 		c = c.With("--namespace", e.Namespace, "--point", e.Point)
 	}
 
+	c = c.WithList("--only", e.Only)
 	for _, claim := range e.Claims {
 		c = c.With("--claim", claim)
 	}

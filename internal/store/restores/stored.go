@@ -127,7 +127,7 @@ func (e Entry) storedStage() store.Stage {
 
 func partFrom(p store.PartRestore) Entry {
 	from := Source{Point: p.Point, Snapshot: p.Snapshot, File: p.File, Volumes: p.Volumes, Replica: p.Replica,
-		Rebuild: p.Rebuild, NoDigest: p.NoDigest, Partial: p.Partial, Newest: p.Newest}
+		Rebuild: p.Rebuild, NoDigest: p.NoDigest, Partial: p.Partial, Newest: p.Newest, Only: p.Only}
 	if len(p.Claims) > 0 {
 		return ForClaims(p.Namespace, p.Claims, from).Into(p.Run, p.As)
 	}
@@ -156,7 +156,7 @@ func partFrom(p store.PartRestore) Entry {
 
 func (e Entry) storedPart() store.PartRestore {
 	return store.PartRestore{Database: e.Database, Namespace: e.Namespace, Claims: e.Claims, As: e.As, Run: e.run,
-		Point: e.Point, Snapshot: e.Snapshot, File: e.File, Volumes: e.Volumes, Newest: e.Newest,
+		Point: e.Point, Snapshot: e.Snapshot, File: e.File, Volumes: e.Volumes, Newest: e.Newest, Only: e.Only,
 		Replica: e.Replica, Rebuild: e.Rebuild, NoDigest: e.NoDigest, Partial: e.Partial,
 		Stage: e.storedStage(), Emptied: e.Reached(Emptied), Opened: e.Reached(Opened),
 		Undo: e.undo.Point, Permissions: e.permissions, Incomplete: e.incomplete}

@@ -36,7 +36,7 @@ func (s *namespaceSource) check() error {
 		return outcome.Refuse("nothing was restored", fmt.Sprintf("%q is not the name of a namespace", s.Namespace),
 			"give --namespace one name, of lower-case letters, digits and dashes")
 	}
-	return s.ReadForPart(s.cluster.Estate)
+	return cmp.Or(namespace.CheckSelectors(s.Only), s.ReadForPart(s.cluster.Estate))
 }
 
 // contentFor returns the objects to restore. It continues with the choices of an unfinished restore.
@@ -46,6 +46,16 @@ func (s *namespaceSource) contentFor(
 	unfinished, err := namespace.Unfinished(ctx, api, s.Namespace)
 	if err != nil {
 		return nil, err
+	}
+
+	// A run with another selection would end the unfinished restore too early, or bring back more than it should.
+	if unfinished.Run != "" && len(s.Only) > 0 && !slices.Equal(s.Only, unfinished.Only) {
+		return nil, outcome.Refuse("nothing was restored", "another restore of "+s.Namespace+" is unfinished",
+			advice.Sayf("first finish it with `%s`", advice.Bastide("restore", advice.Env, "--namespace", s.Namespace)))
+	}
+	if len(unfinished.Only) > 0 {
+		s.cluster.Notice("the unfinished restore of " + s.Namespace + " is only for " + strings.Join(unfinished.Only, ", "))
+		s.Only = unfinished.Only
 	}
 
 	// A newer etcd snapshot might contain only half of the namespace.
@@ -79,6 +89,7 @@ func (s *namespaceSource) contentFor(
 func (s *namespaceSource) useSourceOf(open restores.Entry) {
 	s.From = open.From()
 	s.Partial = s.Partial || open.Partial
+	s.Only = open.Only
 
 	switch {
 	case open.File != "":
@@ -112,7 +123,7 @@ func (s *namespaceSource) content(ctx context.Context) (c *namespace.Content, er
 	}
 
 	if c == nil {
-		return nil, outcome.Refuse("the snapshot "+cmp.Or(s.File, s.ID)+" has no namespace "+s.Namespace,
+		return nil, outcome.Refuse("the snapshot "+cmp.Or(s.File, s.ID)+" has no "+s.wanted(),
 			"it did not exist then, or was being deleted",
 			"if you do not name a snapshot, bastide uses the newest one that contains it")
 	}
@@ -203,11 +214,19 @@ func (s *namespaceSource) announceNewer(chosen, newest store.Snapshot) {
 	}
 }
 
+// wanted names what an etcd snapshot has to contain.
+func (s *namespaceSource) wanted() string {
+	if len(s.Only) == 0 {
+		return "namespace " + s.Namespace
+	}
+	return "namespace " + s.Namespace + " with " + strings.Join(s.Only, " and ")
+}
+
 // notFound returns the refusal for a failed search. undo is an undo point that contains the namespace, if there is one.
 func (s *namespaceSource) notFound(tried int, undo string) error {
-	again := advice.Bastide("restore", advice.Env, "--namespace", s.Namespace)
+	again := advice.Bastide("restore", advice.Env, "--namespace", s.Namespace).WithList("--only", s.Only)
 	if undo != "" {
-		return outcome.Refuse("the namespace "+s.Namespace+" is only in a state that a restore has replaced",
+		return outcome.Refuse("the "+s.wanted()+" is only in a state that a restore has replaced",
 			"bastide uses such a snapshot only if you name it",
 			advice.Sayf("if you want that state, run `%s`", again.With("--snapshot", undo, "--from", s.From)))
 	}
@@ -221,7 +240,7 @@ func (s *namespaceSource) notFound(tried int, undo string) error {
 		do = do.And(advice.Sayf("`%s` searches the replica", again.With("--from", "replica")))
 	}
 
-	return outcome.Refuse("no snapshot has the namespace "+s.Namespace,
+	return outcome.Refuse("no snapshot has the "+s.wanted(),
 		fmt.Sprintf("snapshots that bastide tried: %d", tried), do)
 }
 
@@ -246,8 +265,10 @@ func (s *namespaceSource) open(d *restore.Data, err error) (*namespace.Content, 
 	}
 
 	c.Taken = d.Time
-	_, err = s.cluster.CheckKeys(d, keys)
-	return c, err
+	if _, err = s.cluster.CheckKeys(d, keys); err != nil {
+		return c, err
+	}
+	return c.Only(s.Only)
 }
 
 // claims finds the data of each claim, up to the time of the objects. Naming the etcd snapshot of an undo point also
@@ -306,7 +327,7 @@ func (s *namespaceSource) wantsNewest(open restores.Entry) bool {
 // entry returns the entry with which a later run continues from the same etcd snapshot.
 func (s *namespaceSource) entry(r namespace.Restore) restores.Entry {
 	from := restores.Source{Snapshot: r.Content.Snapshot, Point: r.Point(), File: s.File, NoDigest: s.NoDigest,
-		Replica: s.FromReplica(), Partial: s.Partial, Newest: r.Newest}
+		Replica: s.FromReplica(), Partial: s.Partial, Newest: r.Newest, Only: s.Only}
 	if r.FromPoint {
 		from.Point = s.Point
 		from.Snapshot = ""

@@ -14,6 +14,7 @@ import (
 type Options struct {
 	restore.Choice
 	Namespace string        // the namespace that Namespace and NamespaceYAML restore
+	Only      []string      // its objects to restore, as KIND/NAME; all if empty
 	Claims    []string      // the claims in that namespace that Claims restores
 	As        string        // the new claim that gets the data of one of them
 	Volumes   []string      // PersistentVolumes that they get, instead of a point's data

@@ -69,13 +69,16 @@ func (s *Survey) patch(ctx context.Context, o *kube.Object, change metadataPatch
 // begin creates the namespace if it is missing, records the progress on it, and confines a tenant.
 func (s *Survey) begin(ctx context.Context) error {
 	s.progress = Progress{Snapshot: s.Content.Snapshot, Taken: s.Content.Taken, Run: cmp.Or(s.progress.Run, rand.Text()),
-		FromPoint: s.FromPoint, Volumes: s.Content.named}
+		FromPoint: s.FromPoint, Volumes: s.Content.named, Only: s.Content.only}
 	note, err := json.Marshal(s.progress)
 	if err != nil {
 		return err
 	}
 
 	if err := s.writeNamespace(ctx, string(note)); err != nil {
+		return err
+	}
+	if err := s.restoreHooks(ctx); err != nil {
 		return err
 	}
 	if err := s.fillDefaultAccount(ctx); err != nil {
@@ -166,6 +169,9 @@ func (s *Survey) createOrNote(ctx context.Context, _ int, stored *kube.Object) e
 		o.SetAnnotations(map[string]string{ownerlessAnnotation: ""})
 	}
 
+	if returnsFinished(stored) {
+		_ = unstructured.SetNestedField(o.Object, true, "spec", "suspend") // every Job has a spec
+	}
 	if kindOf(o) == "Service" {
 		return s.noteRefusal(o, s.createService(ctx, o))
 	}
@@ -222,6 +228,10 @@ func (s *Survey) finish(ctx context.Context) error {
 		return err
 	}
 	if err := s.startDatabases(ctx); err != nil {
+		return err
+	}
+
+	if err := each(ctx, s.Content.objects, s.restoreResult); err != nil {
 		return err
 	}
 

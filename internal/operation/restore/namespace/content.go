@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"bastide/internal/addons"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/store"
@@ -30,6 +31,9 @@ type Content struct {
 	unreadable []string
 	order      order
 	named      []string // PersistentVolumes that take the place of those in the snapshot
+	only       []string // see Only
+
+	inventories []*kube.Object // of the add-ons
 }
 
 // Read reads a namespace from an etcd snapshot. It returns nil if the etcd snapshot lacks the namespace, or was taken
@@ -38,7 +42,8 @@ func Read(f *os.File, keys snapshot.Keys, id, name string) (*Content, error) {
 	all, unreadable, err := snapshot.Objects(f, keys, func(key string) bool {
 		folder := path.Dir(key)
 		namespaced := strings.HasSuffix(folder, "/"+name) && !strings.HasPrefix(key, "events/")
-		return key == "namespaces/"+name || folder == "persistentvolumes" || namespaced
+		inventory := folder == "configmaps/"+metav1.NamespaceSystem && addons.IsInventory(path.Base(key))
+		return key == "namespaces/"+name || folder == "persistentvolumes" || namespaced || inventory
 	})
 	if err != nil {
 		return nil, err
@@ -63,6 +68,8 @@ func contentOf(all []*kube.Object, name string) *Content {
 			c.namespace = o
 		case kindOf(o) == "PersistentVolume":
 			c.volumes[o.GetName()] = o
+		case isInventory(o) && name != metav1.NamespaceSystem:
+			c.inventories = append(c.inventories, o)
 		case o.GetNamespace() != name: // a kind without namespaces can have this name
 		case servesPaused(o, all):
 			c.objects = append(c.objects, o)
@@ -71,7 +78,7 @@ func contentOf(all []*kube.Object, name string) *Content {
 			c.backups = append(c.backups, nameOf(o))
 		case derived(o) || (o.GetDeletionTimestamp() != nil && !isClaim(o)): // a deleted claim serves until its pod ends
 			leftOut[o.GetUID()] = true
-		case finishedJob(o): // what it owns is restored, because that can be its result
+		case finishedJob(o) && !returnsFinished(o): // what it owns is restored, because that can be its result
 			c.finished = append(c.finished, o.GetName())
 		default:
 			c.objects = append(c.objects, o)
@@ -95,7 +102,7 @@ func contentOf(all []*kube.Object, name string) *Content {
 // Unused reports whether the namespace contains only what Kubernetes and bastide put there, as it does after up has
 // recreated a tenant's namespace.
 func (c *Content) Unused() bool {
-	return len(c.unreadable) == 0 && !slices.ContainsFunc(c.objects, func(o *kube.Object) bool {
+	return len(c.unreadable)+len(c.only) == 0 && !slices.ContainsFunc(c.objects, func(o *kube.Object) bool {
 		return !managedBy(o, kube.Manager) && !isDefaultAccount(o)
 	})
 }
@@ -185,20 +192,6 @@ func takenBackup(o *kube.Object) bool {
 			text(o, "status", "boundVolumeSnapshotContentName") != ""
 	}
 	return isEndedDatabaseBackup(o)
-}
-
-func finishedJob(o *kube.Object) bool {
-	if kindOf(o) != "Job.batch" {
-		return false
-	}
-
-	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
-	return slices.ContainsFunc(conditions, func(item any) bool {
-		c, _ := item.(map[string]any)
-		kind, _ := c["type"].(string)
-		return c["status"] == "True" &&
-			slices.Contains([]string{"Complete", "Failed", "SuccessCriteriaMet", "FailureTarget"}, kind)
-	})
 }
 
 const roleBinding = "RoleBinding.rbac.authorization.k8s.io"

@@ -104,7 +104,11 @@ func hasField(document []byte, field ...string) bool {
 // Kubernetes refuses such a Secret.
 func (c *Content) YAML(showSecrets bool) (string, error) {
 	var docs []string
-	for _, stored := range append([]*kube.Object{c.namespace}, c.objects...) {
+	printed := c.objects
+	if len(c.only) == 0 { // kubectl would run a finished Job
+		printed = slices.DeleteFunc(append([]*kube.Object{c.namespace}, c.objects...), returnsFinished)
+	}
+	for _, stored := range printed {
 		o := manifestOf(stored)
 		if kindOf(o) == "Secret" && !showSecrets {
 			maskValues(o, "data")

@@ -35,6 +35,7 @@ type Progress struct {
 
 	FromPoint bool     `json:"fromPoint,omitempty"`
 	Volumes   []string `json:"volumes,omitempty"` // see Content.UseVolumes
+	Only      []string `json:"only,omitempty"`    // see Content.Only
 }
 
 func progressOf(namespace *kube.Object) (p Progress) {
@@ -210,7 +211,7 @@ func (s *Survey) listFor(ctx context.Context, o *kube.Object) (*[]*kube.Object, 
 
 	// An old RoleBinding could admit a person who was removed. If up manages the namespace, it has already created all
 	// that the file asks for.
-	hasData := isClaim(o) || isDatabase(o)
+	hasData := isClaim(o) || isDatabase(o) || returnsFinished(o)
 	managedByUp := s.live != nil && managedBy(s.live, kube.Manager)
 	stale := kindOf(o) == roleBinding || (managedByUp && !hasData)
 

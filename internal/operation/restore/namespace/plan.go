@@ -134,7 +134,9 @@ func (s *Survey) notes() []string {
 		return slices.DeleteFunc(slices.Clone(s.existing), func(o *kube.Object) bool { return !keep(o) })
 	}
 
-	note("these had not finished, and will run again", s.missingOf("Job.batch"))
+	note("these had not finished, and will run again", slices.DeleteFunc(s.missingOf("Job.batch"), returnsFinished))
+	note("these come back as finished, so that no release runs them again",
+		slices.DeleteFunc(s.missingOf("Job.batch"), func(o *kube.Object) bool { return !returnsFinished(o) }))
 	note("these lose their status, so pause their operator first if it must not repeat a finished task",
 		slices.DeleteFunc(slices.Clone(s.missing), func(o *kube.Object) bool { return !mayBeRepeated(o) }))
 	note("these get no owner, so that their operator can adopt them", s.claimsToAdopt())

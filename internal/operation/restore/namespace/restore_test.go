@@ -134,14 +134,14 @@ func (b *bench) restoresShop(oldToken string) {
 	b.awaitGone("v1 PersistentVolume shop-data")
 	space{b.cluster, b.t, "default"}.apply("helm",
 		"{apiVersion: v1, kind: Service, metadata: {name: other}, spec: {type: NodePort, ports: [{port: 80, nodePort: 30001}]}}")
-	b.says(b.plan(), "do not run again: finished", "run again: Job running", "current file: RoleBinding members", "Pod: single (",
+	b.says(b.plan(), "no release runs them again: Job finished", "run again: Job running", "current file: RoleBinding members", "Pod: single (",
 		"data: a new volume of 2 GB from the copy of the point monday", "kept: gets its retained volume", "!ReplicaSet", "!Endpoint", "!Event", "!1 lost")
 	b.restore("Volumes:2", "Refused:[]", "NewPorts:[taken]")
 	b.createdInOrder("persistentvolumeclaims+", "secrets", "resourcequotas", "pods")
 	b.createdInOrder("networkpolicies", "deployments")
 	b.isWhole()
 
-	b.lacks("batch/v1 Job finished")
+	b.says(b.json("batch/v1 Job finished"), `"Complete"`, `"suspend":false`, `!"active"`)
 	b.lacks(bindings + "members")
 	b.get(bindings + "robot")
 	b.says(b.json("v1 Secret orders"), "b3BlbiBzZXNhbWU=")
@@ -166,7 +166,7 @@ func (b *bench) restoresShop(oldToken string) {
 		b.awaitGone(dataClaim)
 		b.awaitGone("v1 ServiceAccount robot")
 	}
-	b.says(b.json("v1 ConfigMap result"), `!"ownerReferences"`)
+	b.says(b.json("v1 ConfigMap result"), string(b.get("batch/v1 Job finished").GetUID()))
 }
 
 func (b *bench) createdInOrder(resources ...string) {

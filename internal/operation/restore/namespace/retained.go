@@ -28,7 +28,7 @@ func waitsFor(v *core.PersistentVolume, claim *kube.Object) bool {
 // considerRetained decides whether a claim gets its old volume, which the cluster still has.
 func (s *Survey) considerRetained(ctx context.Context, c *claim, v *core.PersistentVolume) error {
 	inPoint := s.Data[c.GetName()].State.Usable()
-	if inPoint && s.Lost != nil && !slices.Contains(s.Content.named, v.Name) {
+	if s.Lost != nil && !slices.Contains(s.Content.named, v.Name) {
 		lost, err := s.Lost(ctx, string(reclaim.HandleOf(v)))
 		if err != nil {
 			return err
