@@ -12,11 +12,15 @@ import (
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/quorum"
+	"bastide/internal/talos/reach"
 )
 
 // ControlPlane is what the cloud and etcd show of the control plane nodes, for their diagnosis.
 func (c *Cluster) ControlPlane(cloud plan.Live, h etcd.Health) diagnosis.State {
 	s := diagnosis.State{Unread: h.Unread, AdmitsCaller: c.estate.Admin.AdmitCaller}
+	answersOrIsOff := func(seen sight) bool { return !seen.powered || seen.contact.State != reach.Unreachable }
+	sights := c.observed.sights
+	s.MayBeShutOut = c.estate.Public() && len(sights) > 0 && !slices.ContainsFunc(sights, answersOrIsOff)
 	for _, n := range c.Reach.ControlPlaneNodes() {
 		member := h.Of(n.Name)
 		node := diagnosis.Node{Name: n.Name, Leader: member.Leader, Corrupt: slices.Contains(member.Alarms, quorum.Corrupt),

@@ -157,7 +157,18 @@ func (s State) silent(because string) problem.Problem {
 	newServers := advice.Bastide("node", "replace", advice.Env).With(silent...).With("--keep-disks")
 	do := s.restartOr(silent, newServers).
 		And(advice.Sayf("if the disks are broken too, give up their data with `%s`", restore(silent...)))
+	if s.MayBeShutOut && s.Snapshots.Restoring == "" {
+		do = s.admitFirst().And(advice.Sayf("if your address is right, then %s", do))
+	}
 	return found(problem.NodesSilent, silent, because+s.describe(Silent), do)
+}
+
+// admitFirst is the advice for the likeliest cause of a silent cluster, which also harms nothing.
+func (s State) admitFirst() advice.Advice {
+	if s.AdmitsCaller {
+		return advice.Say("first check that --caller-address or admin.addressUrl gives the address that you have now")
+	}
+	return advice.Sayf("if your address has changed, add it to admin.cidrs and run `%s`", advice.Up())
 }
 
 // gate names the setting that decides whether the caller reaches the nodes.
@@ -179,6 +190,12 @@ func restore(lost ...string) advice.Command {
 
 // restartOr advises restarting the servers of some nodes, and a harder cure after that.
 func (s State) restartOr(nodes []string, otherwise advice.Command) advice.Advice {
+	if len(nodes) > 1 && len(nodes) == len(s.Nodes) { // etcd may be working, unseen
+		return RestartUnlessBooting(s.node(nodes[0]).Restart, nodes[0]).
+			And(advice.Say("restart the next node only when that one answers")).
+			And(advice.Sayf("if that does not help, run `%s`", otherwise))
+	}
+
 	var restarts []advice.Command
 	for _, name := range nodes {
 		restarts = append(restarts, s.node(name).Restart)

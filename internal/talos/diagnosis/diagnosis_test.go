@@ -39,3 +39,19 @@ func TestASilentNodeMayBeBootingOrShutOut(t *testing.T) {
 		t.Errorf("with admin.admitCaller, the problem is %q", what)
 	}
 }
+
+func TestASilentClusterIsNotRestartedFirstOrAtOnce(t *testing.T) {
+	var state State
+	for _, name := range []string{"cp-1", "cp-2", "cp-3"} {
+		state.Nodes = append(state.Nodes, Node{Name: name, Condition: Silent, Restart: advice.Command{"scw", "reboot", name}})
+	}
+	if do := Of(state).Advice; do.Command.String() != "scw reboot cp-1" || strings.Count(do.Text, "scw reboot") != 1 {
+		t.Errorf("the advice is %q", do)
+	}
+
+	state.MayBeShutOut = true
+	do := Of(state).Advice
+	if first, _, _ := strings.Cut(do.Text, "scw reboot"); !strings.Contains(first, "admin.cidrs") || !do.Command.Is("bastide", "up") {
+		t.Errorf("when no node answers, the advice is %q", do)
+	}
+}

@@ -24,6 +24,8 @@ type State struct {
 	Foreign []string
 	// AdmitsCaller is admin.admitCaller. Only the words of a diagnosis depend on it.
 	AdmitsCaller bool
+	// MayBeShutOut says that all servers run, that none answers, and that no bastion has shown that the way is open.
+	MayBeShutOut bool
 }
 
 // Snapshots is what the bucket has. Only the words of a diagnosis depend on it, unless no node has data.
