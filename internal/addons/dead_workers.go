@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/url"
 	"slices"
+	"strings"
 
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
@@ -62,4 +63,33 @@ func podsOfWorkload(ctx context.Context, api *kube.Client, o *kube.Object) ([]co
 
 	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+workload.Namespace+"/pods",
 		url.Values{"labelSelector": {metav1.FormatLabelSelector(workload.Spec.Selector)}})
+}
+
+// DownPods returns a line for the pods that a restored cluster has on its dead workers, if there are any.
+func (l *Layer) DownPods(ctx context.Context) []string {
+	if l == nil || len(l.Abandoned) == 0 || l.API == nil {
+		return nil
+	}
+	api, err := l.API()
+	var pods []core.Pod
+	if err == nil {
+		defer api.Close()
+		pods, err = kube.List[core.Pod](ctx, api, "/api/v1/pods", nil)
+	}
+	if err != nil {
+		return []string{"could not check which pods are on the dead workers: " + err.Error()}
+	}
+
+	var down []string
+	for _, p := range pods {
+		owner := metav1.GetControllerOf(&p)
+		perNode := owner != nil && owner.Kind == "DaemonSet"
+		if slices.Contains(l.Abandoned, p.Spec.NodeName) && !perNode && !kube.Finished(p) {
+			down = append(down, p.Namespace+"/"+p.Name)
+		}
+	}
+	if len(down) == 0 {
+		return nil
+	}
+	return []string{"these pods are down until their worker is back, released or replaced: " + strings.Join(down, ", ")}
 }

@@ -19,6 +19,8 @@ import (
 type LostVolumes struct {
 	// IsDeleted asks Scaleway about the volume with this handle.
 	IsDeleted func(ctx context.Context, handle string) (bool, error)
+	// HasBackup reports whether a restore point or a copy may have the data of the claim NAMESPACE/NAME; optional.
+	HasBackup func(ctx context.Context, claim string) bool
 
 	mu     sync.Mutex
 	read   bool
@@ -140,8 +142,11 @@ func (l *Layer) LostClaims(ctx context.Context) (lines []string) {
 			}
 		}
 
-		lines = append(lines, advice.Sayf("the claim %s has lost its volume, so its pods cannot start; "+
-			"bring its data back from a restore point with `%s`", claim, restore).Text)
+		do := advice.Run(advice.Bastide("status", advice.Env), "says how to go on")
+		if l.Lost.HasBackup == nil || l.Lost.HasBackup(ctx, claim) {
+			do = advice.Sayf("bring its data back from a restore point with `%s`", restore)
+		}
+		lines = append(lines, advice.Sayf("the claim %s has lost its volume, so its pods cannot start; %s", claim, do).Text)
 	}
 	return lines
 }

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/store"
 	"bastide/internal/store/restores"
 )
 
@@ -26,13 +27,26 @@ func (s *Session) Restores(ctx context.Context) (restores.Record, error) {
 // workload whose volume is gone. That holds for this survey, and for those after the entry is removed.
 func (s *Session) EndsRestore(v *Survey) {
 	s.endsRestore.Store(true)
-	v.AddOns.Lost = v.lostVolumes()
+	v.AddOns.Lost = s.lostVolumes(v)
 }
 
-func (v *Survey) lostVolumes() *addons.LostVolumes {
-	return &addons.LostVolumes{IsDeleted: func(ctx context.Context, handle string) (bool, error) {
-		return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
-	}}
+func (s *Session) lostVolumes(v *Survey) *addons.LostVolumes {
+	return &addons.LostVolumes{HasBackup: s.mayHaveBackup,
+		IsDeleted: func(ctx context.Context, handle string) (bool, error) {
+			return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
+		}}
+}
+
+// mayHaveBackup reports false only if no restore can bring the data of a claim back.
+func (s *Session) mayHaveBackup(ctx context.Context, claim string) bool {
+	bucket, err := s.Store()
+	if err != nil || s.Estate.CopiesPoints() {
+		return true
+	}
+	records, err := bucket.PointRecords(ctx)
+	return err != nil || slices.ContainsFunc(records, func(p store.Point) bool {
+		return slices.ContainsFunc(p.Volumes, func(v store.PointVolume) bool { return v.Namespace+"/"+v.Claim == claim })
+	})
 }
 
 // holdRestoredDatabases keeps every plan from creating or opening a database that a restore is replacing, because

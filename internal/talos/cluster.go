@@ -64,6 +64,7 @@ type Cluster struct {
 	Edge       edge.Router       // leads visitors away from a node before it reboots or goes
 	Attachment Attachment        // of the gateway
 	Dead       DeadWorkers       // by the last Observe, with Options.SkipDead
+	Released   []string          // those of them that a restore leaves off
 
 	// Reach has the next five too. None of them changes after New.
 	estate   *estate.Estate

@@ -1,6 +1,7 @@
 package talos
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -20,7 +21,24 @@ import (
 
 // Silences remembers for which nodes a command has waited in vain, over all its surveys. It may be nil.
 type Silences struct {
-	limits sync.Map // by node: how long a later survey waits at most
+	limits   sync.Map // by node: how long a later survey waits at most
+	released sync.Map // the nodes that had maintain's taint, which a restore takes away with the Kubernetes that has it
+}
+
+// releasedWorkers returns the workers that maintain has powered off, and that are still off.
+func (s *Silences) releasedWorkers(seen Seen) (names []string) {
+	s = cmp.Or(s, &Silences{})
+	for _, k := range seen.known {
+		if kube.Released(&k.Object) {
+			s.released.Store(k.Name, true)
+		}
+	}
+	for _, node := range seen.sights {
+		if _, released := s.released.Load(node.node.Name); released && node.off && node.node.Role == estate.RoleWorker {
+			names = append(names, node.node.Name)
+		}
+	}
+	return names
 }
 
 // patience is how long a survey waits for a node.
@@ -124,7 +142,7 @@ func deadWorkers(seen Seen, restoring bool) (dead DeadWorkers) {
 // Has says whether a node is one of them.
 func (d DeadWorkers) Has(node string) bool { return slices.Contains(d, node) }
 
-// leaveOut keeps a plan from configuring them, and from waiting until they are Ready.
+// leaveOut keeps a plan from starting or configuring them, and from waiting until they are Ready.
 func (d DeadWorkers) leaveOut(g *blueprint.Graph, live *plan.Live) {
 	if len(d) == 0 {
 		return
@@ -134,7 +152,7 @@ func (d DeadWorkers) leaveOut(g *blueprint.Graph, live *plan.Live) {
 			nodes.Ready = slices.DeleteFunc(slices.Clone(nodes.Ready), d.Has)
 			step.Spec = nodes
 			g.Replace(step)
-		} else if step.Kind == blueprint.KindMachine && d.Has(step.Node) {
+		} else if (step.Kind == blueprint.KindMachine || step.Kind == blueprint.KindPower) && d.Has(step.Node) {
 			step.Turns.Frozen = true
 			g.Replace(step)
 		}

@@ -42,8 +42,11 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	c.observed = seen
 	dead := deadWorkers(seen, c.recovery != nil)
 	c.silences.note(seen.sights, dead, c.Reach.Limits.Patience, c.recovery != nil)
+	if c.recovery != nil { // starting them would repeat their outage
+		c.Released = c.silences.releasedWorkers(seen)
+	}
 	if c.skipDead {
-		c.Dead = dead
+		c.Dead = slices.Concat(dead, c.Released)
 	}
 	warnings = append(warnings, c.assumeConfigurations(seen)...)
 	live, err := c.interpret(ctx, g, cloud, seen)

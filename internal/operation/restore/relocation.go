@@ -8,7 +8,6 @@ import (
 	coordination "k8s.io/api/coordination/v1"
 	core "k8s.io/api/core/v1"
 	storage "k8s.io/api/storage/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -50,10 +49,7 @@ func (r relocation) edit(object runtime.Object) (keep bool) {
 		if kube.Finished(*o) || r.staying[o.Spec.NodeName] {
 			return true
 		}
-
-		o.Spec.NodeName = ""
-		o.Status = core.PodStatus{Phase: core.PodPending, QOSClass: o.Status.QOSClass}
-		return metav1.GetControllerOf(o) == nil && o.DeletionTimestamp == nil
+		return unschedule(o)
 	case *core.Service:
 		balanced := o.Spec.Type == core.ServiceTypeLoadBalancer || o.Annotations[balancerID] != ""
 		if r.newPlace != "" && balanced {
