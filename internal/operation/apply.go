@@ -293,6 +293,13 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 		if err := s.NameOtherVolumes(ctx, v, node.Node); err != nil {
 			return plan.Observed{}, err
 		}
+		for _, part := range node.Parts {
+			if server, is := part.Spec.(blueprint.MetalServer); is && v.Estate.Public() { // its address goes with it
+				if err := v.Cloud.Withdraw(ctx, v.Cluster.Edge.Records, server.Address); err != nil {
+					return plan.Observed{}, err
+				}
+			}
+		}
 		if err := v.Cloud.RemoveNode(ctx, v.Inventory, node); err != nil {
 			return plan.Observed{}, err
 		}

@@ -2,6 +2,7 @@ package operation
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -54,8 +55,12 @@ func Question(p plan.Plan) string {
 	}
 
 	question := joinQuestions(questions)
-	if lost := p.Losing(); len(lost) > 0 {
-		question += " All data on the disks of " + strings.Join(lost, ", ") + " is lost for good."
+	nodes := map[string][]string{}
+	for _, node := range p.Losing() {
+		nodes[p.LostDisks(node)] = append(nodes[p.LostDisks(node)], node)
+	}
+	for _, disks := range slices.Sorted(maps.Keys(nodes)) {
+		question += " All data on " + disks + " of " + strings.Join(nodes[disks], ", ") + " is lost for good."
 	}
 	return question
 }

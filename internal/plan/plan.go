@@ -61,6 +61,8 @@ type Action struct {
 	Uncompared []string        // parts that a reader could not compare, so up may change them too
 
 	Class blueprint.Data // of a leftover that goes only because the user has named this class
+
+	KeepsOtherDisks bool // of a reinstallation: local volumes survive it
 }
 
 // Plan is what up would do, in order.

@@ -127,3 +127,11 @@ func (p Plan) Losing() []string {
 	}
 	return out
 }
+
+// LostDisks says which of its disks a node of Losing loses.
+func (p Plan) LostDisks(node string) string {
+	if slices.ContainsFunc(p.Actions, func(a Action) bool { return a.Step.Node == node && a.KeepsOtherDisks }) {
+		return "the system disk"
+	}
+	return "the disks"
+}

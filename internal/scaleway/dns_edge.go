@@ -94,6 +94,37 @@ func sameRecord(a, b *domain.Record) bool {
 // address of a record stays. It returns how long clients may still use that address; 0 if no record lacks it.
 func (c *Cloud) Point(
 	ctx context.Context, records []blueprint.Step, in []netip.Addr, out netip.Addr,
+) (time.Duration, error) {
+	return c.changeEdge(ctx, func(all []*domain.Record) ([]*domain.RecordChange, time.Duration) {
+		return c.edgeRecordChanges(all, records, in, out)
+	})
+}
+
+// Withdraw takes an address out of the edge's records, even if it is their last. That is for an address that is given
+// up, because Scaleway may hand it to another customer.
+func (c *Cloud) Withdraw(ctx context.Context, records []blueprint.Step, out netip.Addr) error {
+	if len(records) == 0 || !out.IsValid() {
+		return nil
+	}
+	return errOf(c.changeEdge(ctx, func(all []*domain.Record) (changes []*domain.RecordChange, _ time.Duration) {
+		for _, step := range records {
+			set := c.setOf(all, step.Name, c.dnsZone())
+			if len(set.own) == 0 {
+				continue
+			}
+			want := set.spec(c.dnsZone())
+			if i := slices.Index(want.Values, out.String()); i >= 0 {
+				want.Values = slices.Delete(want.Values, i, i+1)
+				changes = append(changes, c.recordChanges(set.own, relativeName(step.Name, c.dnsZone()), want)...)
+			}
+		}
+		return changes, 0
+	}))
+}
+
+// changeEdge makes the changes that decide returns for the zone's records, until it returns none.
+func (c *Cloud) changeEdge(
+	ctx context.Context, decide func([]*domain.Record) ([]*domain.RecordChange, time.Duration),
 ) (ttl time.Duration, err error) {
 	c.zoneChange.Lock()
 	defer c.zoneChange.Unlock()
@@ -101,7 +132,7 @@ func (c *Cloud) Point(
 	var changes []*domain.RecordChange
 	look := func(ctx context.Context) (time.Duration, bool, error) {
 		all, err := c.resources().ListRecords(ctx, zone)
-		changes, ttl = c.edgeRecordChanges(all, records, in, out)
+		changes, ttl = decide(all)
 		return ttl, err == nil && len(changes) == 0, err
 	}
 	_, done, err := look(ctx)

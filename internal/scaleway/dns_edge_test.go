@@ -102,6 +102,15 @@ func TestAnAddressLeavesAndReturns(t *testing.T) {
 		}
 		must(w.cloud().Point(t.Context(), steps, []netip.Addr{second}, netip.Addr{}))(t)
 		w.wantConverged()
+
+		w.did(w.cloud().Withdraw(t.Context(), steps, first))
+		if r := w.record("edge.example.org"); !slices.Equal(r.Values, []string{second.String()}) {
+			t.Fatalf("without %s: %+v", first, r)
+		}
+		w.did(w.cloud().Withdraw(t.Context(), steps, second))
+		if a := w.action("dns-record/edge.example.org"); a.Op != plan.Create {
+			t.Fatalf("without its last address, the plan for the record is %s", a.Op)
+		}
 		withHosts(e, "app.example.org")
 	}
 }

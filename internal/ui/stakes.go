@@ -78,7 +78,7 @@ const allData = "all data on the disks of"
 func stakesOf(p plan.Plan) (s stakes) {
 	losing := p.Losing()
 	for _, node := range losing {
-		s.add(loses, allData, node)
+		s.add(loses, "all data on "+p.LostDisks(node)+" of", node)
 	}
 	var others []plan.Action
 	for _, a := range p.Actions {

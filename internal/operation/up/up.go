@@ -23,7 +23,6 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"bastide/internal/image/rescue"
@@ -65,6 +64,8 @@ type up struct {
 	lost       *lostData
 	clearing   bool // the run deletes the old nodes of lost zones
 	reattaches bool // it has proposed to recreate the attachment of the gateway
+
+	systemDisks map[string]blueprint.DiskNote // of the nodes to reinstall
 }
 
 // Run makes the estate match its file, and checks the running nodes.
@@ -157,7 +158,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	}
 
 	v.Disks = rescue.Wish{Position: u.DiskPosition, Erase: u.EraseDisks}
-	return v, u.setDeadline(v)
+	return v, cmp.Or(u.describeReinstalls(v), u.setDeadline(v))
 }
 
 // estateExists reports whether the estate exists, at least in part.
@@ -227,30 +228,6 @@ func (u *up) setDeadline(v *operation.Survey) error {
 		v.AddExtras(operation.BeforeSteps(v.Cloud.Extend), extra)
 	}
 	return nil
-}
-
-// forgetDisks makes the plan write the disks of --reinstall again. The survey then does not contact these nodes, which
-// might belong to a stranger.
-func (u *up) forgetDisks(v *session.Survey) error {
-	var metal []string
-	for _, n := range v.Estate.Nodes() {
-		if n.Metal != nil {
-			metal = append(metal, n.Name)
-		}
-	}
-
-	for _, node := range u.Reinstall {
-		if !slices.Contains(metal, node) {
-			return outcome.Refuse("cannot write the disk of "+node+" again", "the file has no such node on Elastic Metal",
-				"name one of "+strings.Join(metal, ", "))
-		}
-
-		disk := blueprint.ID(blueprint.KindMetalDisk, node)
-		delete(v.Live.Steps, disk)
-		v.Live.Renewed = append(v.Live.Renewed, disk)
-	}
-
-	return operation.RefuseFrozen(v.Estate, u.Reinstall...)
 }
 
 // permit refuses --try for a change that needs a reboot, because Talos cannot undo that.
