@@ -309,7 +309,7 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 		return errors.New("it was deleted again")
 	}
 	text := lacksBesidesANode(ctx, r.api, have)
-	if text == "" || r.awaitsFencedDatabase(ctx, have) {
+	if text == "" || r.awaitsFencedDatabase(ctx, have) || awaitsLostLocalVolume(ctx, r.api, have) {
 		return nil
 	}
 	if r.Lost.inNamespaceOf(ctx, r.api, have) || r.Lost.blocks(ctx, r.api, have) || r.awaitsLeftOutStorage(ctx, have) {

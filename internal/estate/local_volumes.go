@@ -3,6 +3,7 @@ package estate
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 const (
@@ -12,6 +13,8 @@ const (
 	LocalClass = "bastide-local"
 	// LocalVolumePrefix begins the name of a local volume in Talos, to tell it from the user volumes of patches.
 	LocalVolumePrefix = "bastide-"
+	// LocalLabelPrefix begins the label that the PersistentVolume of a local volume requires of its node.
+	LocalLabelPrefix = "volumes.bastide/"
 
 	longestVolumeName = 34 - len(LocalVolumePrefix) // Talos writes the name into the partition's label
 )
@@ -19,8 +22,14 @@ const (
 // UserVolume returns the name of the volume in Talos.
 func (v LocalVolume) UserVolume() string { return LocalVolumePrefix + v.Name }
 
-// Label returns the label of the nodes whose configuration has the volume.
-func (v LocalVolume) Label() string { return "volumes.bastide/" + v.Name }
+// Label returns the label of the nodes on which pods may use the volume.
+func (v LocalVolume) Label() string { return LocalLabelPrefix + v.Name }
+
+// LocalVolumeOf recognises a local volume by the name and the path of its PersistentVolume.
+func LocalVolumeOf(name, path string) (node string, v LocalVolume, is bool) {
+	node, v.Name, is = strings.Cut(name, ".")
+	return node, v, is && path == "/var/mnt/"+v.UserVolume()
+}
 
 // Class returns the StorageClass of the volume.
 func (v LocalVolume) Class() string {

@@ -202,6 +202,10 @@ func (m *machineStep) maintained(ctx context.Context, s *reach.Session) error {
 		m.saw(wait)
 		return nil
 	}
+	if err := m.c.withholdLocalVolumes(ctx, m.node); err != nil {
+		m.saw("not configured, because pods could not be kept from its local volumes: " + err.Error())
+		return nil
+	}
 	return m.send(ctx, s)
 }
 

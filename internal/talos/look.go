@@ -40,6 +40,7 @@ type Seen struct {
 	health   etcd.Health
 	known    []kube.Node
 	returned bool // etcd got its leader only while bastide waited
+	local    localReading
 }
 
 // Look asks nodes, etcd and Kubernetes at the same time.
@@ -93,7 +94,7 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	if !health.Bootstrapped() || health.Leaderless() {
 		return Seen{sights: sights, health: health} // without etcd there is no Kubernetes API to wait for
 	}
-	seen := Seen{sights, health, <-known, !led && health.Unread == ""}
+	seen := Seen{sights: sights, health: health, known: <-known, returned: !led && health.Unread == ""}
 	if slices.ContainsFunc(sights, func(s sight) bool { return s.silent() && s.looks > 1 }) {
 		if now, err := c.Reach.KubernetesNodes(ctx); err == nil { // Kubernetes may have noticed it during the wait
 			seen.known = now

@@ -129,7 +129,7 @@ func (c *Cluster) stakesOf(
 	h.Labelling = workload.Labelling{
 		Labels: wanted.Labels, OwnedLabels: constants.AnnotationOwnedLabels,
 		Taints: wanted.Taints, OwnedTaints: constants.AnnotationOwnedTaints,
-		Prefixes: []string{constants.K8sExtensionPrefix, constants.LabelNodeRoleControlPlane},
+		Prefixes: []string{constants.K8sExtensionPrefix, constants.LabelNodeRoleControlPlane, estate.LocalLabelPrefix},
 	}
 	return h
 }

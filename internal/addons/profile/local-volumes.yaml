@@ -23,7 +23,7 @@ spec:
       nodeSelectorTerms:
         - matchExpressions:
             - {key: kubernetes.io/hostname, operator: In, values: [{{json .Node}}]}
-            # A PersistentVolume stays when its volume leaves the file. Then no new claim gets it.
+            # bastide withholds this label if the volume has left the file, or if the disk of its claim is gone.
             - {key: {{json .Label}}, operator: Exists}
 ---
 {{- end}}

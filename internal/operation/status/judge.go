@@ -79,6 +79,7 @@ func Judge(name string, st *Status) ui.Status {
 	j.restores(d.Cause)
 	j.downNodes()
 	j.lostData()
+	j.lostLocalVolumes()
 	j.cloudSteps()
 	j.runningNodes()
 	j.outOfService()

@@ -180,7 +180,7 @@ func (j *judge) clusterSteps() {
 			j.add(f, noKubernetes)
 		default: // pods wait for a node that is down, and some add-ons list the servers
 			j.unreadyAddOn(a)
-			j.addStep(a, f, when(unread, noKubernetes), when(a.Op == plan.Wait, j.anyNode),
+			j.addStep(a, f, j.steps[a.Step.ID], when(unread, noKubernetes), when(a.Op == plan.Wait, j.anyNode),
 				when(a.Op == plan.Unknown && kind.Cluster(), j.anyDown),
 				when(a.Op == plan.Update && kind == blueprint.KindAddOn, j.anyGone))
 		}

@@ -56,7 +56,8 @@ var (
 		Name:     "volume-deleted",
 		Topic:    OfWorkloads,
 		Severity: Critical,
-		Meaning:  "A PersistentVolume has lost its data, because its volume was deleted at Scaleway or is in a lost zone.",
+		Meaning: "A PersistentVolume has lost its data, because its volume was deleted at Scaleway or is in a lost zone, " +
+			"or because [the disk of a local volume is gone](volumes.md#if-the-disk-is-gone).",
 		Do: advice.Say("Run the command in the message. If a restore point or an off-site copy contains the data, " +
 			"that command [restores it](restore.md#status-reports-lost-data)."),
 	})

@@ -13,6 +13,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"bastide/internal/sim/kube"
 )
@@ -68,7 +69,7 @@ func (k *kubelet) mountClaims(ctx context.Context, c *kube.Client, p *core.Pod) 
 			continue
 		}
 		err := k.mountClaim(ctx, c, p, v.PersistentVolumeClaim.ClaimName)
-		seemsToRun := errors.Is(err, errNoDevice) && p.Status.Phase == core.PodRunning
+		seemsToRun := (errors.Is(err, errNoDevice) || errors.Is(err, errAffinity)) && p.Status.Phase == core.PodRunning
 		if failed := (podState{waiting: failedMount}); (seemsToRun || errors.Is(err, errMountTaken)) && !shows(p, failed) {
 			failed.message = err.Error()
 			k.tellContainers(ctx, c, p, failed)
@@ -81,12 +82,29 @@ func (k *kubelet) mountClaims(ctx context.Context, c *kube.Client, p *core.Pod) 
 	return true
 }
 
+// checkAffinity is what a kubelet does before each mount, also for a pod that was scheduled long ago.
+func checkAffinity(ctx context.Context, c *kube.Client, node string, required *core.NodeSelector) error {
+	n, err := c.Nodes().Get(ctx, node)
+	if err != nil || required == nil {
+		return err
+	}
+	if matches, _ := nodeaffinity.NewLazyErrorNodeSelector(required).Match(n); !matches {
+		return errAffinity
+	}
+	return nil
+}
+
+var errAffinity = errors.New("MountVolume.NodeAffinity check failed")
+
 func (k *kubelet) mountClaim(ctx context.Context, c *kube.Client, p *core.Pod, name string) error {
 	claim, err := c.Claims(p.Namespace).Get(ctx, name)
 	if err != nil {
 		return err
 	}
 	v, err := c.Volumes().Get(ctx, claim.Spec.VolumeName)
+	if err == nil && v.Spec.Local != nil && v.Spec.NodeAffinity != nil {
+		return checkAffinity(ctx, c, p.Spec.NodeName, v.Spec.NodeAffinity.Required)
+	}
 	if err != nil || v.Spec.CSI == nil {
 		return err
 	}

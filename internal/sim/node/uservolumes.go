@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/google/uuid"
 	"github.com/siderolabs/talos/pkg/machinery/cel/celenv"
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	kinds "github.com/siderolabs/talos/pkg/machinery/config/config"
@@ -41,6 +42,8 @@ func (n *node) provisionUserVolumes(cfg config.Provider) {
 				s.ErrorMessage = err.Error()
 			} else {
 				s.ParentLocation = d.dev
+				id, _ := os.ReadFile(d.uuidFile(r.Metadata().ID())) // a region of an older release has none
+				s.PartitionUUID = string(id)
 				s.Filesystem = block.FilesystemTypeXFS
 				s.SetSize(uint64(size))
 				if e := v.Encryption(); e != nil {
@@ -81,6 +84,9 @@ func (ds disks) userVolume(label string, how kinds.VolumeProvisioningConfig) (*d
 		if most, limited := how.MaxSize().Get(); limited && most > 0 {
 			size = min(size, int64(most))
 		}
+		if err := replaceFile(d.uuidFile(label), []byte(uuid.NewString())); err != nil {
+			return nil, 0, err
+		}
 		sizes[i][label] = size
 		raw, err := json.Marshal(sizes[i])
 		if err != nil {
@@ -90,6 +96,9 @@ func (ds disks) userVolume(label string, how kinds.VolumeProvisioningConfig) (*d
 	}
 	return nil, 0, errors.New("no disks matched for volume")
 }
+
+// uuidFile has the UUID of a user volume's partition. Each new partition gets another one.
+func (d *disk) uuidFile(label string) string { return filepath.Join(d.dir, label+".uuid") }
 
 // freeAfter is the space of a disk that Talos's own partitions and these user volumes leave.
 func (d *disk) freeAfter(userVolumes map[string]int64) int64 {

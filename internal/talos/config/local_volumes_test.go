@@ -32,8 +32,8 @@ func TestLocalVolumes(t *testing.T) {
 		if v.Encryption() == nil || v.Provisioning().MinSize().ValueOrZero() != 200e9 || v.Provisioning().MaxSize().ValueOrZero() != 200e9 {
 			t.Errorf("%s: %+v", version, v)
 		}
-		if encrypted.Labelling().Labels["volumes.bastide/data"] != "true" {
-			t.Errorf("%s: its PersistentVolume finds no node: %v", version, encrypted.Labelling())
+		if encrypted.Labelling().Labels["volumes.bastide/data"] != "" {
+			t.Errorf("%s: a new server would give its empty partition to the old claim: %v", version, encrypted.Labelling())
 		}
 		if s, err := StorageOf(encrypted.bytes); err != nil || fmt.Sprint(s.Partitions, s.OnSystemDisk().External) != "[bastide-data] [bastide-data]" {
 			t.Errorf("%s: a new installation would not keep it: %+v, %v", version, s, err)

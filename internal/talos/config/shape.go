@@ -124,9 +124,6 @@ func (r *Renderer) mark(n estate.Node, labels, taints *map[string]string) {
 	if n.Metal != nil {
 		(*labels)[cilium.PoolLabel] = n.Pool
 	}
-	for _, v := range n.LocalVolumes() {
-		(*labels)[v.Label()] = "true"
-	}
 	for _, t := range n.Taints {
 		(*taints)[t.Key] = Taint(t)
 	}

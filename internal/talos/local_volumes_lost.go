@@ -1,0 +1,98 @@
+package talos
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
+)
+
+// LostClaim is a claim whose local volume is gone.
+type LostClaim struct {
+	problem.Problem
+	Namespace string
+}
+
+// LostLocalClaims returns those that the last Observe has found. After an error, there may be more.
+func (c *Cluster) LostLocalClaims() (lost []LostClaim, unread error) {
+	for _, v := range c.observed.local.volumes {
+		if p, is := v.loss(); is {
+			lost = append(lost, LostClaim{p, v.claim.Namespace})
+		}
+	}
+	return lost, c.observed.local.err
+}
+
+// LostLocalLines reads them again at the end of a run, which does not wait for their pods.
+func (c *Cluster) LostLocalLines(ctx context.Context) []string {
+	if !slices.ContainsFunc(c.observed.local.volumes, func(v localVolume) bool { return v.bound }) &&
+		!c.estate.HasLocalVolumes() {
+		return nil
+	}
+	known, err := c.Reach.KubernetesNodes(ctx)
+	var all []localVolume
+	if err == nil {
+		all, err = c.readLocalVolumes(ctx, known)
+	}
+	if err == nil {
+		err = c.readPartitions(ctx, all, func(node string) bool { k, _ := nodeNamed(known, node); return k.Ready })
+	}
+	if err != nil {
+		return append(lossLines(all), "could not check the disks of the local volumes: "+kube.Why(err))
+	}
+	return lossLines(all)
+}
+
+// lossLines also has a line for a claim whose node is about to be removed.
+func lossLines(all []localVolume) (lines []string) {
+	for _, v := range all {
+		if p, is := v.loss(); is {
+			lines = append(lines, p.What+": "+p.Why+"; "+p.Advice.Text)
+		} else if v.bound && v.nodeLeft {
+			lines = append(lines, fmt.Sprintf("the claim %s loses its data with %s, and its pods cannot start afterwards; "+
+				"then, %s", v.claimName(), v.node, v.claimAgain().Text))
+		}
+	}
+	return lines
+}
+
+// loss says what has happened to the data of a claim, and how its pods can run again.
+func (v localVolume) loss() (p problem.Problem, is bool) {
+	left := v.nodeLeft && !v.joined
+	if !v.bound || (!left && !v.lost()) {
+		return p, false
+	}
+	p = problem.Problem{Cause: problem.VolumeDeleted, Subject: "the local volume " + v.name(),
+		What: "the claim " + v.claimName() + " has lost its data"}
+	p.Why = "the disk of its local volume " + v.name() + " is gone"
+	switch {
+	case left:
+		p.Why = "its local volume " + v.name() + " was on a node that has left the estate"
+		p.Advice = v.claimAgain()
+	case v.noServer || !v.joined:
+		p.Advice = advice.Sayf("run `%s`, which keeps its pods from starting on an empty volume, and says how to go on",
+			advice.Up())
+	case v.labelled:
+		p.Why += ", and its pods may be running on an empty one"
+		p.Advice = advice.Sayf("stop them, and run `%s`, which keeps them from starting, and says how to go on",
+			advice.Up())
+	default:
+		p.Why += ", so its pods wait"
+		record := fmt.Sprintf(`{"data":{%q:%q}}`, v.name(), v.present)
+		p.Advice = advice.Sayf("to accept an empty volume, run `%s`, then `%s`; "+restoreFirst,
+			advice.Kubectl("patch", "configmap", disksConfigMap, "--namespace", "kube-system", "--patch", record),
+			advice.Kubectl("label", "node", v.node, v.Label()+"=true"))
+	}
+	return p, true
+}
+
+const restoreFirst = "if you have a backup, stop the application first, " +
+	"and see docs/other-data.md#restore-the-volume"
+
+func (v localVolume) claimAgain() advice.Advice {
+	return advice.Sayf("to start with a free volume of another node, run `%s`, then `%s`, then `%s`; "+restoreFirst,
+		v.deleteClaim(), advice.Kubectl("delete", "pv", v.name()), advice.Up())
+}

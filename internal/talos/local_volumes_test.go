@@ -1,0 +1,56 @@
+package talos
+
+import (
+	"errors"
+	"testing"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/reach"
+)
+
+func TestALocalVolumeIsKnownByItsDisk(t *testing.T) {
+	claim := &core.ObjectReference{Namespace: "shop", Name: "db"}
+	first := localDisk{"server-1", "partition-1"}
+	swapped := localDisk{"server-1", "partition-2"}
+	for name, c := range map[string]struct {
+		v           localVolume
+		record      string
+		lost, label bool
+	}{
+		"a new installation":      {v: localVolume{claim: claim, recorded: first, present: first}, label: true},
+		"older than the records":  {v: localVolume{claim: claim, present: first}, record: first.String(), label: true},
+		"a new disk and no claim": {v: localVolume{recorded: first, present: swapped}, record: swapped.String(), label: true},
+		"a new disk":              {v: localVolume{claim: claim, recorded: first, present: swapped}, lost: true},
+		"a new server":            {v: localVolume{claim: claim, recorded: first, present: localDisk{server: "server-2"}}, lost: true},
+		"no server":               {v: localVolume{claim: claim, noServer: true}, lost: true},
+		"no answer":               {v: localVolume{claim: claim, recorded: first, present: localDisk{server: "server-1"}}},
+	} {
+		v := c.v
+		v.Name = "data"
+		v.node = "edge-1"
+		v.inFile = true
+		v.bound = v.claim != nil
+		v.ready = v.present.partition != ""
+		records, labels := localChanges(kube.Node{Name: v.node}, []localVolume{v})
+		if _, lost := v.loss(); lost != c.lost || records[v.name()] != c.record || (labels[v.Label()] != nil) != c.label {
+			t.Errorf("%s: lost %t, records %v, labels %v", name, lost, records, labels)
+		}
+	}
+}
+
+func TestALocalVolumeStaysWhileItsClaimIsUnknown(t *testing.T) {
+	const active = "{apiVersion: v1alpha1, kind: UserVolumeConfig, name: bastide-data, provisioning: {maxSize: 1GB}}"
+	for volume, held := range map[string]bool{"data": false, "other": true} {
+		n := estate.Node{Name: "edge-1", Metal: &estate.Metal{Volumes: []estate.LocalVolume{{Name: volume}}}}
+		live := plan.Live{Unreachable: map[string]string{}}
+		keepUnreadVolumes(&live, Seen{sights: []sight{{node: n, texts: reach.Texts{Active: []byte(active)}}}}, errors.New("no answer"))
+		if why := live.Unreachable[blueprint.ID(blueprint.KindMachine, n.Name)]; (why != "") != held {
+			t.Errorf("with %s in the file: %q", volume, why)
+		}
+	}
+}
