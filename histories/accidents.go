@@ -34,6 +34,9 @@ func (s stores) lose(ctx context.Context, what string, volume ledger.Store) erro
 	switch what {
 	case "database":
 		instance := decode(s.Region(ctx, http.MethodGet, instances, "")).Instances[0].ID
+		if s.instances != nil {
+			instance = s.instances.InUse()
+		}
 		return until(ctx, func() bool { // the instance may be busy
 			return expect(s.Region(ctx, http.MethodDelete, instances+"/"+instance+"/databases/"+database, "")) == nil
 		})

@@ -92,6 +92,11 @@ func (p *Player) solve(ctx context.Context, c cause) error {
 	switch {
 	case slices.Contains(untilNextRound, c.Cause):
 		return p.followPodLog(ctx)
+	case p.blamesConsole(c.Advice):
+		if err := p.catchUp(ctx, c.Advice, nil); err != nil {
+			return err
+		}
+		return p.follow(ctx, c.Advice)
 	case c.Cause == "backup-check-failed": // the first command only shows the cause
 		for _, command := range remedy.FindAllString(c.Advice, -1)[1:] {
 			if err := p.follow(ctx, command); err != nil {

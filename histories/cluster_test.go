@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -172,12 +171,9 @@ func (w *onCluster) Kubernetes(ctx context.Context, method, path, body string) (
 
 // sql logs in as an application does.
 func (w *onCluster) sql(ctx context.Context, statements string) ([]string, error) {
-	_, answer := w.Region(ctx, http.MethodGet, "/secret-manager/v1beta1/regions/fr-par/secrets-by-path/versions/latest_enabled/access"+
-		"?secret_name=app&secret_path=/bastide/staging/postgres&project_id="+w.access.Project, "")
-	var version struct{ Data []byte }
-	var at struct{ Host, Port, Password string }
-	if err := errors.Join(json.Unmarshal(answer, &version), json.Unmarshal(version.Data, &at)); err != nil {
-		return nil, fmt.Errorf("%w: %s", err, answer)
+	at, err := w.login(ctx)
+	if err != nil {
+		return nil, err
 	}
 	return postgres.Login{Address: net.JoinHostPort(at.Host, at.Port), Database: database, User: database, Password: at.Password,
 		Dial: w.proxy.Dial}.Run(ctx, statements)

@@ -20,6 +20,7 @@ import (
 type output struct {
 	exit   int
 	stderr string
+	text   string // all strings of its documents, and stderr
 	resume string // of its error
 	causes []cause
 	result result
@@ -30,6 +31,8 @@ type output struct {
 }
 
 type cause struct{ Cause, Text, Advice string }
+
+func (o output) refused() bool { return o.exit == 3 || o.exit == 4 }
 
 func (o output) names(wanted string) bool {
 	return slices.ContainsFunc(o.causes, func(c cause) bool { return c.Cause == wanted })
@@ -91,7 +94,8 @@ func (p *Player) run(ctx context.Context, args []string, kill script.Fault) (o o
 		}
 	}
 	if err == nil && exit >= 0 {
-		o.printed, err = readCommands(stringsIn(stdout) + "\n" + stderr)
+		o.text = stringsIn(stdout) + "\n" + stderr
+		o.printed, err = readCommands(o.text)
 	}
 	return o, err
 }
@@ -277,6 +281,7 @@ func (p *Player) describeRestore(args []string, o output, r ledger.Restore) ledg
 		r.Stores = ledger.Stores
 	}
 	r.LacksKeys = len(p.deletedKeys) > 0 && len(o.missingKeys()) > 0
+	r.Obstructed = p.isObstructed(o)
 	r.Asked = pointIn(args)
 	r.Chosen = !r.Advised && !r.LastSnapshot && (has("--point") || has("--volume") || r.OnlyEtcd)
 	r.UndoPoint = pointIn(strings.Fields(done.Undo))

@@ -23,7 +23,7 @@ func (p *Player) destroy(ctx context.Context, step script.Step) error {
 	}
 	o, err := p.command(ctx, args, step.Fault(), ledger.Restore{})
 	if err == nil && o.exit != 0 {
-		o, err = p.command(ctx, args, script.Fault{}, ledger.Restore{})
+		o, err = p.insist(ctx, args, script.Fault{}, ledger.Restore{})
 	}
 	if err != nil || o.exit == 3 {
 		return err

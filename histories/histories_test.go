@@ -23,14 +23,15 @@ import (
 )
 
 var (
-	minutes   = flag.Float64("minutes", 0, "begin new histories for this long, instead of a fixed number")
-	firstSeed = flag.Uint64("seed", 1, "that of the first history")
-	scripts   = flag.String("scripts", "testdata/scripts/*.txt", "the saved histories")
-	found     = flag.String("found", "", "the folder for failing histories; with it, they are shrunk first")
-	allPods   = flag.Bool("pod", false, "give each history in process the pod of maintain, instead of every third")
-	allSpares = flag.Bool("spare", false, "let a host die next to a spare worker in each history, instead of every fifth")
-	mostSteps = flag.Int("steps", 0, "in process, skip the seeds whose histories have more steps than this")
-	goOn      = flag.Bool("go-on", false, "search on after a failure")
+	minutes       = flag.Float64("minutes", 0, "begin new histories for this long, instead of a fixed number")
+	firstSeed     = flag.Uint64("seed", 1, "that of the first history")
+	scripts       = flag.String("scripts", "testdata/scripts/*.txt", "the saved histories")
+	found         = flag.String("found", "", "the folder for failing histories; with it, they are shrunk first")
+	allPods       = flag.Bool("pod", false, "give each history in process the pod of maintain, instead of every third")
+	allSpares     = flag.Bool("spare", false, "let a host die next to a spare worker in each history, instead of every fifth")
+	allColleagues = flag.Bool("colleague", false, "let a colleague use the console in each history, instead of every fourth")
+	mostSteps     = flag.Int("steps", 0, "in process, skip the seeds whose histories have more steps than this")
+	goOn          = flag.Bool("go-on", false, "search on after a failure")
 )
 
 func TestMain(m *testing.M) {
@@ -60,6 +61,9 @@ func TestSavedScripts(t *testing.T) {
 			}
 			if strings.Contains(v.played.String(), "lose host") && counts[volumesMoved] == 0 {
 				t.Error("no volume has left the dead worker")
+			}
+			if strings.Contains(v.played.String(), "colleague") && counts["(impossible at their moment)"] > 0 {
+				t.Error("a step of a history with the colleague has done nothing")
 			}
 			if counts["round"]+counts["round old"] < strings.Count(v.played.String(), "round") {
 				t.Error("a round was not played, because there is no such pod")
@@ -104,6 +108,9 @@ func TestSearchInProcess(t *testing.T) {
 		}
 		if seed%5 == 0 || *allSpares {
 			h = script.WithSpareWorker(seed)
+		}
+		if (seed%4 == 0 && !*allPods && !*allSpares) || *allColleagues {
+			h = script.WithColleague(seed)
 		}
 		if *mostSteps > 0 && len(h) > *mostSteps {
 			return verdict{}

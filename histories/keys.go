@@ -44,7 +44,7 @@ func (p *Player) deleteKeys(ctx context.Context, printed []printedCommand) error
 func (p *Player) commandWithKeys(ctx context.Context, args []string, why ledger.Restore) (output, error) {
 	var followed []printedCommand
 	for {
-		o, err := p.command(ctx, args, script.Fault{}, why)
+		o, err := p.insist(ctx, args, script.Fault{}, why)
 		if err != nil {
 			return o, err
 		}

@@ -50,6 +50,10 @@ const (
 	deletesKeys     = `((` + keyDeletion + `( \|\| true)?|` + versionDeletion + `)(; |$))+`
 )
 
+// updatesResources matches a printed line of commands with which a user catches up with the colleague.
+const updatesResources = `(scw (rdb instance|instance server|block volume) update \S+` +
+	`( '?(region|zone|name|protected|tags\.\d+)=[^ ;]+)+(; | && |$))+`
+
 // unplayableCommands are patterns for the beginnings of all other printed commands, each with the reason why the step
 // "follow" skips it.
 var unplayableCommands = map[string]string{

@@ -53,6 +53,7 @@ type Player struct {
 	LoseEtcd    func()              // deletes the data of etcd; nil if the world cannot
 	FailHost    func(server string) // stops a server without the knowledge of Scaleway; nil if the world cannot
 	Hosts       Hosts               // nil if the file has no spare worker
+	Instances   Instances           // nil if the world has no colleague
 	Log         io.Writer
 	Counts      map[string]int // of the steps that were played, by kind
 
@@ -67,6 +68,7 @@ type Player struct {
 	offers      []printedCommand // of the last command, until something else happens
 	deletedKeys []string         // the access keys that the user has deleted
 
+	consoleUsed   bool // the colleague has changed something
 	checkLacksSQL bool // the last backup check would have passed with a PostgreSQL
 }
 
@@ -78,7 +80,7 @@ func (p *Player) Begin(ctx context.Context) (err error) {
 	if _, stderr, exit, err := p.Run(ctx, []string{"up", p.Env, "--yes"}, script.Fault{}); err != nil || exit != 0 {
 		return errors.Join(err, errors.New("the first up has failed: "+stderr))
 	}
-	p.stores = stores{World: p.World, inFile: p.Pod != nil, oneNode: p.OneNode}
+	p.stores = stores{World: p.World, inFile: p.Pod != nil, oneNode: p.OneNode, instances: p.Instances}
 	if err := p.stores.create(ctx); err != nil {
 		return err
 	}
@@ -140,6 +142,12 @@ func (p *Player) step(ctx context.Context, step script.Step) error {
 			return p.loseHost(ctx)
 		}
 		return p.lose(ctx, words[1], ledger.Store(words[len(words)-1]))
+	case "colleague":
+		return p.colleague(ctx, step)
+	case "dismiss":
+		return p.dismissCopies(ctx)
+	case "hand":
+		return p.handOver(ctx, step)
 	case "repair":
 		return p.repairHosts()
 	case "redeploy":

@@ -43,7 +43,7 @@ func (c printedCommand) known() bool {
 			return true
 		}
 	}
-	return c.playable() || c.is(deletesKeys)
+	return c.playable() || c.is(deletesKeys) || c.is(updatesResources)
 }
 
 // matches reports whether a pattern matches a whole text.
@@ -118,7 +118,7 @@ func (p *Player) followPrinted(ctx context.Context, step script.Step) error {
 
 	p.Counts["(advised commands)"]++
 	advised := ledger.Restore{Advised: true, Alternatives: fmt.Sprint(offers)}
-	o, err := p.command(ctx, args, step.Fault(), advised)
+	o, err := p.insist(ctx, args, step.Fault(), advised)
 	if err != nil || !precaution.MatchString(o.stderr) {
 		return err
 	}

@@ -79,6 +79,7 @@ func playInProcess(t *testing.T, h script.History, counts map[string]int) (v ver
 		p.Account = accountInProcess{w.regionClient}
 		p.LoseEtcd = w.cluster.LoseEtcd
 		p.FailHost = w.cluster.PowerOff
+		p.Instances = &w.databases
 		p.Counts = counts
 		must(t, p.Begin(t.Context()))
 		v = play(t.Context(), p, h)
@@ -220,7 +221,13 @@ func (w *inProcess) Kubernetes(ctx context.Context, method, path, body string) (
 	return answer.Code, answer.Body.Bytes()
 }
 
-func (w *inProcess) ReadDatabase(context.Context) ledger.Value { return w.databases.Read(database) }
+// ReadDatabase goes to the address that the application's secret has now.
+func (w *inProcess) ReadDatabase(ctx context.Context) ledger.Value {
+	if at, err := w.login(ctx); err == nil { // without a secret, the application keeps its connection
+		w.databases.Connect(at.Host)
+	}
+	return w.databases.Read(database)
+}
 
 func (w *inProcess) WriteDatabase(_ context.Context, v ledger.Value) error {
 	w.databases.Write(database, v)

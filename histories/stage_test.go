@@ -4,7 +4,9 @@ package histories
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -83,6 +85,19 @@ func (c regionClient) Region(ctx context.Context, method, path, body string) (in
 	r.Header.Set("X-Auth-Token", c.access.SecretKey)
 	r.Header.Set("Content-Type", "application/json")
 	return send(c.transport, r)
+}
+
+// login is what the application's secret contains.
+type login struct{ Host, Port, Password string }
+
+func (c regionClient) login(ctx context.Context) (at login, err error) {
+	_, answer := c.Region(ctx, http.MethodGet, "/secret-manager/v1beta1/regions/fr-par/secrets-by-path/versions/latest_enabled/access"+
+		"?secret_name=app&secret_path=/bastide/staging/postgres&project_id="+c.access.Project, "")
+	var version struct{ Data []byte }
+	if err := errors.Join(json.Unmarshal(answer, &version), json.Unmarshal(version.Data, &at)); err != nil {
+		return at, fmt.Errorf("%w: %s", err, answer)
+	}
+	return at, nil
 }
 
 // send gives the status 0 without an answer.

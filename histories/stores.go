@@ -69,6 +69,10 @@ type stores struct {
 	World
 	inFile  bool // the applications are an add-on, so up creates them
 	oneNode bool // they run on the control plane node
+
+	instances       Instances // nil if the world has no colleague
+	deletedInstance string    // the ID of the last database that the colleague has deleted
+	byHand          []string  // the paths of the colleague's servers, disks and snapshots
 }
 
 func expect(status int, answer []byte) error {
@@ -157,6 +161,7 @@ func (s stores) read(ctx context.Context, last ledger.Reading) ledger.Reading {
 		time.Sleep(2 * time.Second)
 		now = s.readOnce(ctx, last)
 	}
+	s.readByHand(ctx, &now)
 	now.Clock = time.Now()
 	now.Holdings = s.holdings(ctx, last)
 	return now

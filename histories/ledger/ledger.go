@@ -62,6 +62,9 @@ type Reading struct {
 
 	VolumeNames map[string]string // the PersistentVolume of each volume, by its ID
 	Stopped     map[Store]bool    // its StatefulSet has no replicas
+
+	Instance string           // the ID of the application's database instance, if the world knows it
+	ByHand   map[string]Value // the other instances with data, and the copies of servers and disks
 }
 
 // Command is a run of bastide.
@@ -85,6 +88,7 @@ type Rule string
 // The promises.
 const (
 	KeptRule      Rule = "data still exists after a command, unless its question named it"
+	CopyRule      Rule = "no command deletes or changes a copy"
 	DeletedRule   Rule = "a deleted claim's volume waits, and comes back with its last write"
 	TableRule     Rule = "the table of a question comes true"
 	NewestRule    Rule = "the advice ends with the newest good data"
@@ -134,6 +138,8 @@ type Ledger struct {
 	deleted map[string]*deletion // by the ID of the volume
 
 	restoredVolumes map[Store]string // the ID of the last volume that a restore has given to a claim
+
+	handedOver Value // of the copy that the user has chosen, until the database has data again
 
 	destroyed bool // and no cluster has answered since
 }
@@ -189,7 +195,8 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 	l.giveUp(c)
 	skipped := l.judgeSkipped(c, now) // before judgeNewest forgets the losses
 	faults := []error{l.judgeResume(c, now), l.judgeKept(now, c.Question.Deletes), l.judgeTable(c, now),
-		l.judgeNewest(c, now), skipped, l.judgeRescue(c, now), l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c)}
+		l.judgeNewest(c, now), skipped, l.judgeRescue(c, now), l.judgeBackup(c, now), l.notePoints(now), l.noteFile(c),
+		l.judgeByHand(now)}
 	l.noteCourse(c, now)
 	l.noteSeenNeeds(c)
 	l.destroyed = l.destroyed || (c.Name == "destroy" && !c.refused())
@@ -219,6 +226,9 @@ func (l *Ledger) Ran(c Command, now Reading) error {
 
 func (l *Ledger) take(now Reading) {
 	l.followDeleted(now)
+	if now.Values[Database].IsData() {
+		l.handedOver = ""
+	}
 	l.last = now
 	l.past = append(l.past, now)
 	l.destroyed = l.destroyed && now.Values[Etcd] == Closed
@@ -242,6 +252,7 @@ func (l *Ledger) judgeUnchanged(s Store, now Value, c Command) error {
 	case !was.IsData() && !now.IsData() && !c.refused(): // up creates what is missing
 	case now == Removed && slices.Contains(c.Question.Removes, s): // KeptRule follows its volume
 	case !now.IsData() && slices.Contains(c.Question.Deletes, s):
+	case s == Database && now == l.handedOver:
 	case now == Closed && l.destroyed && s != Database:
 	case now == Closed && l.last.Values[s] == Closed:
 	default:

@@ -51,6 +51,14 @@ func (e *estate) without(v Value) *estate {
 	return e
 }
 
+func (e *estate) clone(v Value) *estate {
+	e.now.ByHand = map[string]Value{}
+	if v != Gone {
+		e.now.ByHand["clone"] = v
+	}
+	return e
+}
+
 func (e *estate) happens(database Value) *estate {
 	e.err = errors.Join(e.err, e.Happened(e.with(database), Database))
 	return e
@@ -81,6 +89,9 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 	revival.Restore.Advised = true
 	twoPoints := func() *estate { return newEstate().point("Q").ran(Command{Name: "backup"}, "new") }
 	rolledBack := twoPoints().point("U").ran(restore(0, "P", "U"), "old")
+	cloned := func() *estate { return newEstate().clone("old").happens("new") }
+	chosen := cloned().happens(Gone)
+	chosen.HandedOver("clone")
 	lowering := func(notes string) Command {
 		return Command{Name: "up", File: File{Points: Retention{Keep: 1}}, Question: Question{Notes: notes}}
 	}
@@ -99,6 +110,10 @@ func TestEachRuleCanBeBroken(t *testing.T) {
 		"a listed point without data":  {newEstate().without("old").ran(healthy, "new"), KeptRule},
 		"a silent lower retention":     {twoPoints().ran(lowering(""), "new"), KeptRule},
 		"an announced one":             {twoPoints().ran(lowering("retention of restore points"), "new").prune().ran(Command{Name: "backup"}, "new"), ""},
+		"a copy that is deleted":       {cloned().clone(Gone).ran(healthy, "new"), CopyRule},
+		"a copy that is overwritten":   {cloned().clone("new").ran(healthy, "new"), CopyRule},
+		"a copy that takes over":       {cloned().happens(Gone).ran(Command{Name: "up"}, "old"), ChangeRule},
+		"a copy that is handed over":   {chosen.ran(Command{Name: "up"}, "old"), ""},
 		"a table that is wrong":        {newEstate().point("U").ran(staying, "old"), TableRule},
 		"advice for older data":        {twoPoints().happens(Gone).ran(advised, "old"), NewestRule},
 		"advice for abandoned data":    {rolledBack.happens(Gone).ran(revival, "new"), AbandonedRule},

@@ -24,6 +24,7 @@ type Restore struct {
 	Rescue      bool // etcd has lost its data just before
 	Typo        bool // the manifests cannot be parsed
 	LacksKeys   bool // the user has deleted API keys, and the refusal says how to create them
+	Obstructed  bool // the error says how to catch up with a change in the console
 
 	LastSnapshot bool // its source is the file that destroy has just printed
 
@@ -88,7 +89,7 @@ func (l *Ledger) judgeFailure(c Command) error {
 	case c.Exit == 0 || c.Disturbed || r.Impossible || len(l.open) > 0 || poisoned || homeless:
 	case c.Exit == 3 && c.File.Stale, c.Exit == 3 && p.announced && !p.fits(c.File):
 	case r.Typo && (c.refused() || r.Rescue): // ChangeRule and RescueRule judge these
-	case r.LacksKeys: // the player follows that advice, and the next run has to pass
+	case r.LacksKeys, r.Obstructed: // the player follows that advice, and the next run has to pass
 	case r.IsResume && c.refused(): // its restore has ended
 	case r.IsUndo:
 		return UndoRule.Broken("it ends with %d", c.Exit)

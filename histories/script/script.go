@@ -19,6 +19,14 @@
 //	retain a                 its volume gets the reclaim policy Retain; likewise b
 //	redeploy                 it is created again, with empty claims
 //	stop a, start a          its StatefulSet is scaled to 0 or to 1; likewise b
+//	colleague clone          of the database, with its tags; with to=1 also with its name
+//	colleague upgrade        a major one, which moves the endpoints; likewise upgrade without endpoints
+//	colleague retag database all its tags are replaced; likewise rename database and delete database
+//	colleague retag copy     of the oldest other instance, or as to=1 says; likewise delete copy
+//	colleague protect server that of the worker, or with to=1 of the control plane node; likewise rename server or disk
+//	colleague copy disk      with its name and tags; copy server also puts a stopped server with the tags around it
+//	dismiss copies           the commands that end a plan's notices about copies
+//	hand over to=1           after a deletion, up, its command that chooses the second copy, and up again
 //	wait 24h
 //	status, maintain, up     these commands, and the others of [surface.Commands]
 //	round                    one of the pod, with the volume that the cluster gives it now
@@ -92,6 +100,8 @@ type Step string
 type History []Step
 
 var validStep = regexp.MustCompile(`^(without database|with pod|with spare worker|repair hosts|` +
+	`(colleague (clone|upgrade|upgrade without endpoints|(retag|delete) (database|copy)|rename database|` +
+	`protect server|(rename|copy) (server|disk))|hand over)( to=\d+)?|dismiss copies|` +
 	`write|poison|redeploy|iam|(retain|stop|start) [ab]|` +
 	`lose (volume [ab]|claim [ab]|application b|database|namespace|worker|host)|wait \d+h|recover|` +
 	`(rescue|resume|follow|follow restore|follow accept|follow replace|` +
@@ -133,6 +143,9 @@ func (s Step) Kind() string {
 	words := s.Words()
 	if words[0] == "wait" {
 		return words[0]
+	}
+	if words[0] == "colleague" {
+		return strings.Join(words, " ")
 	}
 	return strings.Join(words[:min(2, len(words))], " ")
 }

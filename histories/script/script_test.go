@@ -11,8 +11,8 @@ import (
 
 func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 	var all strings.Builder
-	for seed := range uint64(900) {
-		generate := []func(uint64) History{Generate, WithPod, WithSpareWorker}[seed%3]
+	for seed := range uint64(1200) {
+		generate := []func(uint64) History{Generate, WithPod, WithSpareWorker, WithColleague}[seed%4]
 		h := generate(seed)
 		if read, err := Parse("# why\n\n" + h.String()); err != nil || !slices.Equal(read, generate(seed)) {
 			t.Fatalf("seed %d: %v\n%s", seed, err, h)
@@ -21,6 +21,8 @@ func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 	}
 	wanted := append(strings.Split("without,poison,lose volume,lose claim,lose database,lose namespace,wait,status,maintain,up,again,undo,"+
 		"round old,round kill,round refuse,lose application,retain,destroy,restore etcd,checkout=,"+
+		"colleague clone,upgrade without,retag database,retag copy,rename database,delete database,delete copy,hand over,dismiss copies,"+
+		"protect server,copy disk,copy server,rename server,rename disk,"+
 		"lose host,repair hosts,"+
 		"follow to=,follow restore,follow accept,stop a,start a,rescue,typo=,iam,keys=1,file=1,keys=1 file=1,"+
 		"recover,restore cluster copy=,restore database,restore namespace,restore claim b,restore claims", ","), faults...)
