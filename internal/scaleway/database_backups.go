@@ -53,6 +53,9 @@ func (b DatabaseBackups) List(ctx context.Context) (items []Item, err error) {
 // LastInstance returns the ID of the instance that the newest dump of a restore point was taken from, if there is one.
 func (b DatabaseBackups) LastInstance(ctx context.Context) (id string, err error) {
 	all, err := b.inProject(ctx)
+	if err != nil {
+		return "", err
+	}
 	var newest time.Time
 	for _, backup := range all {
 		if _, ours := b.item(backup); ours && orZero(backup.CreatedAt).After(newest) {
@@ -60,7 +63,7 @@ func (b DatabaseBackups) LastInstance(ctx context.Context) (id string, err error
 			newest = *backup.CreatedAt
 		}
 	}
-	return id, err
+	return id, nil
 }
 
 func (b DatabaseBackups) item(backup *rdb.DatabaseBackup) (_ Item, ours bool) {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"
@@ -17,19 +16,13 @@ import (
 	"bastide/internal/scaleway/api"
 )
 
-// givenAddress is the database's address in the newest password that bastide has stored, which applications read.
-type givenAddress struct {
-	hostPort string    // empty if there is no password yet, or Secret Manager was not read
-	since    time.Time // of the oldest stored password with that address
-}
-
 // databaseChoice decides which instance is the estate's database: the one that serves the applications. Tags cannot
 // tell, because clones and upgrades inherit them, and one update replaces them all.
 type databaseChoice struct {
 	*Cloud
 	instances  []*rdb.Instance // the oldest first
 	network    string
-	given      givenAddress
+	given      string // see givenAddress
 	lastDumped string // the instance of the newest restore point; only read if none has the given address
 }
 
@@ -44,7 +37,7 @@ func (c *Cloud) chooseDatabase(ctx context.Context, f *found) (*rdb.Instance, *d
 		d.network = f.networks[i].ID
 	}
 
-	if len(d.instances) > 0 && d.given.hostPort != "" && !slices.ContainsFunc(d.instances, d.serves) {
+	if len(d.instances) > 0 && d.given != "" && !slices.ContainsFunc(d.instances, d.serves) {
 		var err error
 		if d.lastDumped, err = (DatabaseBackups{c}).LastInstance(ctx); err != nil {
 			return nil, nil, err
@@ -64,7 +57,7 @@ func (d databaseChoice) choose() (*rdb.Instance, *doubt) {
 	candidates := d.those(func(i *rdb.Instance) bool { return d.isTagged(i) || d.mayHaveLostTags(i) })
 	used := d.those(func(i *rdb.Instance) bool { return d.isTagged(i) && !d.isNew(i) && d.isInside(i) })
 	fresh := d.those(d.isNew)
-	switch known := d.given.hostPort != ""; {
+	switch known := d.given != ""; {
 	case len(candidates) == 0:
 		return nil, nil
 	case !known && len(used) == 1 && d.hasName(used[0]):
@@ -72,9 +65,8 @@ func (d databaseChoice) choose() (*rdb.Instance, *doubt) {
 	case !known && len(used) > 0:
 	case len(fresh) == 1, !known && len(fresh) > 0: // a lost answer to its creation can make two
 		return fresh[0], nil
-	case len(candidates) == 1 && d.onlyLostEndpoint(candidates[0]):
-		return candidates[0], nil
 	}
+	// Even the only instance may be stale: one that has lost its endpoint looks like one whose upgrade was deleted.
 	return nil, d.unclear(candidates)
 }
 
@@ -84,7 +76,7 @@ func (d databaseChoice) those(holds func(*rdb.Instance) bool) []*rdb.Instance {
 
 func (d databaseChoice) serves(i *rdb.Instance) bool {
 	at := addressOfPostgres(i, d.network)
-	return at.IsValid() && at.String() == d.given.hostPort
+	return at.IsValid() && at.String() == d.given
 }
 
 func (d databaseChoice) isInside(i *rdb.Instance) bool {
@@ -99,19 +91,12 @@ func (d databaseChoice) hasName(i *rdb.Instance) bool { return i.Name == d.datab
 // isNew reports whether up has just created or imported an instance, or a person has handed it over. A copy would have
 // inherited the tags about the passwords. An imported instance may still have its old name.
 func (d databaseChoice) isNew(i *rdb.Instance) bool {
-	imported := d.given.hostPort == "" && d.isInside(i)
+	imported := d.given == "" && d.isInside(i)
 	return d.isTagged(i) && len(passwordTags(i.Tags)) == 0 && (d.hasName(i) || imported)
 }
 
 func (d databaseChoice) mayHaveLostTags(i *rdb.Instance) bool {
 	return !slices.Contains(i.Tags, tagCopy) && (d.hasName(i) || i.ID == d.lastDumped)
-}
-
-// onlyLostEndpoint reports whether all that is known says that applications have used this instance last.
-func (d databaseChoice) onlyLostEndpoint(i *rdb.Instance) bool {
-	p := d.estate.Services.Postgres
-	return d.isTagged(i) && d.hasName(i) && (p == nil || p.Engine == i.Engine) &&
-		orZero(i.CreatedAt).Before(d.given.since) && (d.lastDumped == "" || d.lastDumped == i.ID)
 }
 
 func (d databaseChoice) untagged(i *rdb.Instance) *doubt {
@@ -121,8 +106,8 @@ func (d databaseChoice) untagged(i *rdb.Instance) *doubt {
 
 func (d databaseChoice) unclear(candidates []*rdb.Instance) *doubt {
 	why := "nothing tells which instance applications use"
-	if d.given.hostPort != "" {
-		why = "no instance has the address that applications use, " + d.given.hostPort
+	if d.given != "" {
+		why = "no instance has the address that applications use, " + d.given
 	}
 
 	var described []string

@@ -103,6 +103,21 @@ func (w *postgresWorld) follow(command advice.Command) {
 	w.relabel(command[4], name, tags...)
 }
 
+// confirm answers the plan's question, if it has one, with the first candidate.
+func (w *postgresWorld) confirm() {
+	w.Helper()
+	if a := w.action(databaseStep); a.Op == plan.Refuse {
+		w.follow(a.Remedy.Command)
+	}
+}
+
+// dropEndpoint deletes that of the estate's database, which then has to be confirmed.
+func (w *postgresWorld) dropEndpoint() {
+	w.Helper()
+	w.detach(w.instanceID())
+	w.confirm()
+}
+
 // wantDatabase checks that plans and dumps use this instance.
 func (w *postgresWorld) wantDatabase(id string) {
 	w.Helper()
@@ -143,7 +158,6 @@ func TestTheDatabaseIsTheInstanceThatServes(t *testing.T) {
 		"a clone":                   func(w *postgresWorld, id string) { w.clone(id, "analytics") },
 		"an attached namesake":      func(w *postgresWorld, id string) { w.attach(w.clone(id, "staging-postgres")) },
 		"a clone with its own tags": func(w *postgresWorld, id string) { w.relabel(w.clone(id, "x"), "x", "bastide:estate=staging") },
-		"its endpoint deleted":      func(w *postgresWorld, id string) { w.dump("app"); w.detach(id) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -193,9 +207,11 @@ func TestACopyNeverTakesOverByItself(t *testing.T) {
 			return clone
 		},
 		"the instance from before an upgrade": func(w *postgresWorld, id string) string {
-			upgraded := w.upgradeEngine(id)
-			w.dump("app")
-			w.deleteInstance(upgraded)
+			w.deleteInstance(w.upgradeEngine(id))
+			return id
+		},
+		"the original, without its endpoint": func(w *postgresWorld, id string) string {
+			w.detach(id)
 			return id
 		},
 		"the original, without tags, name and endpoint": func(w *postgresWorld, id string) string {

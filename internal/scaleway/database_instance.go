@@ -34,10 +34,13 @@ func findInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
 	}
 
 	i, unclear, err := c.chooseDatabase(ctx, f)
+	if err != nil {
+		return nil, err
+	}
 	if unclear != nil {
 		return nil, outcome.Refuse("cannot tell which instance is the database of "+c.estate.Name, unclear.why, unclear.fix)
 	}
-	return i, err
+	return i, nil
 }
 
 // setDatabaseCopiesAside leaves only the estate's database among the instances with its tags, and those that are empty

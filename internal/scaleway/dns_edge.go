@@ -132,8 +132,11 @@ func (c *Cloud) changeEdge(
 	var changes []*domain.RecordChange
 	look := func(ctx context.Context) (time.Duration, bool, error) {
 		all, err := c.resources().ListRecords(ctx, zone)
+		if err != nil {
+			return 0, false, err
+		}
 		changes, ttl = decide(all)
-		return ttl, err == nil && len(changes) == 0, err
+		return ttl, len(changes) == 0, nil
 	}
 	_, done, err := look(ctx)
 	for n := 1; err == nil && !done; n++ {

@@ -94,7 +94,7 @@ func (f *found) discard(unread UnreadProducts) {
 			f.instances = nil
 		case SecretManager:
 			f.secrets = nil
-			f.given = givenAddress{}
+			f.given = ""
 		case DNS:
 			f.zones = nil
 		case ObjectStorage:

@@ -28,7 +28,8 @@ var postgresDrift = []struct {
 		return err
 	}},
 	{"postgres/staging-postgres", "network", " -> private-network/staging", func(w *postgresWorld, id string) error {
-		return w.databases().DeleteEndpoint(&rdb.DeleteEndpointRequest{EndpointID: w.instance().Endpoints[0].ID})
+		w.dropEndpoint()
+		return nil
 	}},
 	{"postgres/staging-postgres", "type", "DB-DEV-M -> DB-DEV-S", func(w *postgresWorld, id string) error {
 		_, err := w.databases().UpgradeInstance(&rdb.UpgradeInstanceRequest{InstanceID: id, NodeType: scw.StringPtr("db-dev-m")})

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/shell"
@@ -96,22 +97,24 @@ func (c *Cloud) findPasswords(ctx context.Context, f *found) error {
 		f.passwords[id] = passwordVersions(versions[i])
 	}
 	if err == nil {
-		f.given = givenAddressIn(slices.Concat(versions...))
+		f.given = givenAddress(slices.Concat(versions...))
 	}
 	return err
 }
 
-func givenAddressIn(versions []*secret.SecretVersion) (given givenAddress) {
-	slices.SortStableFunc(versions, func(a, b *secret.SecretVersion) int {
-		return orZero(a.CreatedAt).Compare(orZero(b.CreatedAt))
-	})
+// givenAddress returns the database's host and port in the newest password that bastide has stored, which applications
+// read. It is empty if there is none.
+func givenAddress(versions []*secret.SecretVersion) (hostPort string) {
+	var newest time.Time
 	for _, v := range versions {
 		var p passwordVersion
-		if p.read(orZero(v.Description)); p.ours && p.address != given.hostPort {
-			given = givenAddress{p.address, orZero(v.CreatedAt)}
+		p.read(orZero(v.Description))
+		if p.ours && !orZero(v.CreatedAt).Before(newest) {
+			hostPort = p.address
+			newest = orZero(v.CreatedAt)
 		}
 	}
-	return given
+	return hostPort
 }
 
 // isPassword says whether a secret of the estate is for a user's password: by the

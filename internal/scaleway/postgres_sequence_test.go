@@ -31,7 +31,8 @@ func (w *postgresWorld) moveTo(address string) error {
 			return err
 		}
 	}
-	w.instance()
+	w.rested(i.ID)
+	w.confirm()
 	if address == "" {
 		return nil
 	}

@@ -81,10 +81,7 @@ func TestSecretFollowsTheAddress(t *testing.T) {
 	w := newPostgresWorld(t, postgresEstate())
 	w.mustUp()
 	before := w.application("app")
-	if err := w.databases().DeleteEndpoint(&rdb.DeleteEndpointRequest{EndpointID: w.instance().Endpoints[0].ID}); err != nil {
-		t.Fatal(err)
-	}
-	w.instance()
+	w.dropEndpoint()
 	network := w.find("private-network/staging").CloudID
 	if _, err := w.databases().CreateEndpoint(&rdb.CreateEndpointRequest{InstanceID: w.instanceID(), EndpointSpec: &rdb.EndpointSpec{PrivateNetwork: &rdb.EndpointSpecPrivateNetwork{
 		PrivateNetworkID: network, IpamConfig: &rdb.EndpointSpecPrivateNetworkIpamConfig{}}}}); err != nil {
@@ -188,10 +185,7 @@ func TestForeignNetworkIsOutside(t *testing.T) {
 	w := newPostgresWorld(t, postgresEstate())
 	w.mustUp()
 	other := must(vpc.NewAPI(w.console()).CreatePrivateNetwork(&vpc.CreatePrivateNetworkRequest{Name: "theirs"}))(t)
-	if err := w.databases().DeleteEndpoint(&rdb.DeleteEndpointRequest{EndpointID: w.instance().Endpoints[0].ID}); err != nil {
-		t.Fatal(err)
-	}
-	w.instance()
+	w.dropEndpoint()
 	must(w.databases().CreateEndpoint(&rdb.CreateEndpointRequest{InstanceID: w.instanceID(), EndpointSpec: &rdb.EndpointSpec{PrivateNetwork: &rdb.EndpointSpecPrivateNetwork{
 		PrivateNetworkID: other.ID, IpamConfig: &rdb.EndpointSpecPrivateNetworkIpamConfig{}}}}))(t)
 	w.instance()

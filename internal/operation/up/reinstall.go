@@ -64,7 +64,7 @@ func (u *up) describeReinstalls(v *operation.Survey) error {
 			}
 		}
 
-		volumes := usedLocalVolumes(v, n)
+		volumes := u.usedLocalVolumes(v, n)
 		switch {
 		case len(volumes) == 0:
 		case isSystem && len(u.EraseDisks) == 0:
@@ -93,11 +93,12 @@ func (u *up) diskToWrite(n estate.Node) (disk string, isSystem bool) {
 	return cmp.Or(note.Disk(), ofFile), true
 }
 
-// usedLocalVolumes names those of a node, unless Kubernetes says that the node has never joined.
-func usedLocalVolumes(v *operation.Survey, n estate.Node) (names []string) {
+// usedLocalVolumes names those of a node, unless the node has never joined.
+func (u *up) usedLocalVolumes(v *operation.Survey, n estate.Node) (names []string) {
 	if v.Cluster != nil {
 		joined, sure := v.Cluster.Joined(n.Name)
-		if !joined && (sure || diagnosis.Of(v.Etcd).Cause == problem.NoClusterYet) {
+		neverWritten := u.systemDisks[n.Name].Path == ""
+		if !joined && (sure || neverWritten || diagnosis.Of(v.Etcd).Cause == problem.NoClusterYet) {
 			return nil
 		}
 	}
