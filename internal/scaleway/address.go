@@ -120,6 +120,8 @@ func (r *reader) edgeIPs() {
 	for _, ip := range r.f.edgeIPs {
 		it := Item{Name: ip.IPAddress, CloudID: ip.ID, Zone: string(ip.Zone), Settled: true, on: orZero(ip.LBID),
 			Spec: blueprint.EdgeIP{Zone: string(ip.Zone), Address: edgeAddress(ip), Balancer: orZero(ip.LBID)}}
+		it.inUse = servesEdge(r.Cloud, r.f, ip) ||
+			slices.ContainsFunc(r.f.balancers, func(b *lb.LB) bool { return b.ID == it.on })
 		if it.on != "" {
 			it.Status = "used by the load balancer " + it.on
 		}
@@ -149,7 +151,7 @@ func (c *Cloud) releaseEdgeIP(ctx context.Context, it Item) error {
 
 var edgeIPHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.edgeIPs, err = c.resources().ListEdgeIPs(ctx, c.markTags())
+		f.edgeIPs, err = listOurs(ctx, c, f, c.resources().ListEdgeIPs)
 		return err
 	},
 	claim:   (*reader).edgeIPs,

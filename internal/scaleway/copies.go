@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/ipam/v1"
@@ -19,6 +20,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/metalboot"
 	"bastide/internal/scaleway/resources"
 )
 
@@ -51,6 +53,7 @@ func (f *found) setCopiesAside(c *Cloud) {
 		return claimant{use: f.useOfVolume(c, v), source: orZero(v.ParentSnapshotID),
 			Item: Item{Name: v.Name, CloudID: v.ID, Zone: string(v.Zone), tags: v.Tags, Spec: refs{}.volumeSpec(v)}}
 	})
+	f.metal = withoutCopies(c, f, f.metal, func(s *metalFound) claimant { return f.metalClaimant(c, s) })
 	f.secrets = withoutCopies(c, f, f.secrets, func(s *secret.Secret) claimant {
 		it := claimant{use: usedBefore,
 			Item: Item{Name: s.Path + "/" + s.Name, CloudID: s.ID, tags: s.Tags, Spec: blueprint.Secret{Name: s.Name}}}
@@ -74,7 +77,7 @@ const (
 type claimant struct {
 	Item
 	use    use
-	source string // the snapshot that a volume was made from
+	source string // what it was made from, such as a snapshot
 }
 
 // repeats reports whether a resource provably has nothing that the other lacks, as after a lost answer to its creation.
@@ -94,6 +97,33 @@ func (f *found) useOfServer(c *Cloud, s *instance.Server) use {
 		return inUse
 	}
 	return usedBefore
+}
+
+func (f *found) metalClaimant(c *Cloud, s *metalFound) claimant {
+	it := claimant{Item: itemOf(s), use: usedBefore, source: "an order"}
+	it.Spec = blueprint.MetalServer{Name: s.Name, Zone: it.Zone, Type: s.OfferName, Billing: s.billing}
+	switch {
+	case s.Status == baremetal.ServerStatusDeleting || s.Status == baremetal.ServerStatusOutOfStock:
+		it.tags = nil // it claims no step
+	case f.isNodeAt(c, s):
+		it.use = inUse
+	case metalboot.DiskNote(s.Server).Blank:
+		it.use = neverUsed
+	}
+	return it
+}
+
+// isNodeAt reports whether a server has its node's private address, or the public one that the firewalls admit.
+func (f *found) isNodeAt(c *Cloud, s *metalFound) bool {
+	owners := f.interfaceOwners()
+	admits := func(r *instance.SecurityGroupRule) bool {
+		from, _ := prefix(r.IPRange)
+		return from.IsSingleIP() && from.Addr() == metalAddress(s.Server)
+	}
+	return slices.ContainsFunc(f.addresses, func(ip *ipam.IP) bool {
+		return c.marked(ip.Tags) && nodeOf(stepOf(ip.Tags)) == nodeOf(stepOf(s.Tags)) &&
+			owners[orZero(ip.Resource).ID] == s.ID
+	}) || slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(f.rules))...), admits)
 }
 
 func (f *found) useOfVolume(c *Cloud, v *block.Volume) use {
@@ -191,10 +221,16 @@ func (c *Cloud) retagCommand(it Item, tags []string) advice.Command {
 	return command
 }
 
-// scwResources are the words of scw for the kinds that can have copies.
+// scwResources are the words of scw for the kinds that have tags.
 var scwResources = map[blueprint.Kind][]string{
 	blueprint.KindServer: {"instance", "server"}, blueprint.KindVolume: {"block", "volume"},
 	blueprint.KindPostgres: {"rdb", "instance"}, blueprint.KindSecret: {"secret", "secret"},
+	blueprint.KindVPC: {"vpc", "vpc"}, blueprint.KindPrivateNetwork: {"vpc", "private-network"},
+	blueprint.KindGateway: {"vpc-gw", "gateway"}, blueprint.KindGatewayIP: {"vpc-gw", "ip"},
+	blueprint.KindAddress: {"ipam", "ip"}, blueprint.KindPublicIP: {"instance", "ip"},
+	blueprint.KindLoadBalancer: {"lb", "lb"}, blueprint.KindEdgeIP: {"lb", "ip"},
+	blueprint.KindSecurityGroup: {"instance", "security-group"}, blueprint.KindMetalServer: {"baremetal", "server"},
+	blueprint.KindPlacementGroup: {"instance", "placement-group"},
 }
 
 // attachCopies gives each item its copies.
@@ -231,6 +267,9 @@ func (c *Cloud) untag(ctx context.Context, it Item) error {
 		case blueprint.KindServer:
 			return errOf(c.instances.UpdateServer(
 				&instance.UpdateServerRequest{Zone: c.Zone, ServerID: it.CloudID, Tags: &tags}, with))
+		case blueprint.KindMetalServer:
+			return errOf(c.metal.UpdateServer(
+				&baremetal.UpdateServerRequest{Zone: c.Zone, ServerID: it.CloudID, Tags: &tags}, with))
 		case blueprint.KindPostgres:
 			return errOf(c.databases.UpdateInstance(
 				&rdb.UpdateInstanceRequest{Region: c.Region, InstanceID: it.CloudID, Tags: &tags}, with))

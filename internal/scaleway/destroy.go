@@ -40,8 +40,12 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 		if more := len(inv.Foreign) - 1; more > 0 {
 			why += fmt.Sprintf(" (and %d more)", more)
 		}
-		return Teardown{}, outcome.Refuse(fmt.Sprintf("cannot delete the whole estate %s", c.estate.Name), why,
-			"it lacks the estate's tags, so remove or detach it yourself, then run the command again")
+		do := advice.Say("it lacks the estate's tags, so remove or detach it yourself, then run the command again")
+		if len(inv.untagged) > 0 {
+			do = advice.Sayf("if it is the estate's, `%s` says which tags it needs; otherwise %s",
+				advice.Bastide("plan", advice.Env), do)
+		}
+		return Teardown{}, outcome.Refuse(fmt.Sprintf("cannot delete the whole estate %s", c.estate.Name), why, do)
 	}
 	others := c.settleVolumes(inv)
 	out := Teardown{Kept: slices.Concat(keep(inv.Items, named), inv.keptForNamesakes(), inv.keptCopies())}

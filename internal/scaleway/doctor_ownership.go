@@ -19,7 +19,7 @@ var ownership = []question{
 	{problem.InTheWay, []reading{readEstate}, inTheWay},
 	{problem.TakenNames, []reading{readEstate}, takenNames},
 	{problem.NamesWithoutMark,
-		[]reading{readEstate, readServers, readVolumes, readVPCs, readNetworks, readGateways, readGatewayIPs,
+		[]reading{readEstate, readServers, readVolumes, readVPCs, readNetworks, readGateways,
 			readBalancers, readGroups}, namesakes},
 	{problem.ClusterLoadBalancers, []reading{readEstate},
 		func(p *Premises, _ *blueprint.Graph) []problem.Problem {
@@ -187,6 +187,16 @@ func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 		names[s.Kind][s.Name] = s.ID
 	}
 	var out []problem.Problem
+	for _, s := range g.Steps {
+		for _, u := range p.Inventory.untaggedFor(s, g) {
+			if !ofSomeEstate(u.tags) {
+				out = append(out, finding(called(string(u.Kind), u.Name, u.CloudID, u.Zone),
+					"it "+u.clue+", and lacks the tags of "+s.ID,
+					advice.Sayf("%s; `%s` adds them", u.words(p.cloud), u.command(p.cloud, g))))
+				delete(names[s.Kind], s.Name)
+			}
+		}
+	}
 	look := func(kind blueprint.Kind, name, id, zone string, tags []string) {
 		step, wanted := names[kind][name]
 		has := slices.ContainsFunc(p.Inventory.Items, func(it Item) bool { return it.Step == step })
@@ -214,15 +224,6 @@ func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 	}
 	for _, v := range p.gateways {
 		look(blueprint.KindGateway, v.Name, v.ID, string(v.Zone), v.Tags)
-	}
-	lost := p.cloud.lostMarks(p.gateways, p.gatewayIPs, p.cloud.bonds(p.networks, p.gatewayIPs, false))
-	for _, step := range slices.Sorted(maps.Keys(lost)) {
-		l := lost[step]
-		what := called(string(l.kind), l.name, l.id, l.zone)
-		if _, wanted := g.Step(step); wanted && l.fix != "" &&
-			!slices.ContainsFunc(out, func(f problem.Problem) bool { return f.Subject == what }) {
-			out = append(out, finding(what, "it "+l.how, advice.Say(l.fix)))
-		}
 	}
 	for _, v := range p.balancers {
 		look(blueprint.KindLoadBalancer, v.Name, v.ID, string(v.Zone), v.Tags)

@@ -119,11 +119,11 @@ func (c *Cloud) findGateways(ctx context.Context, f *found) error {
 }
 
 func (c *Cloud) findGroups(ctx context.Context, f *found) error {
-	all, err := c.resources().ListSecurityGroups(ctx, c.markTags())
+	all, err := listOurs(ctx, c, f, c.resources().ListSecurityGroups)
 	if err != nil {
 		return err
 	}
-	f.groups = slices.DeleteFunc(all, func(g *instance.SecurityGroup) bool { return !c.marked(g.Tags) })
+	f.groups = all
 	sort.SliceStable(f.groups, func(i, j int) bool { return orZero(f.groups[i].CreationDate).Before(orZero(f.groups[j].CreationDate)) })
 	rules, err := api.Each(ctx, f.groups, func(ctx context.Context, g *instance.SecurityGroup) ([]*instance.SecurityGroupRule, error) {
 		return c.resources().ListRules(ctx, g.ID)
@@ -136,11 +136,11 @@ func (c *Cloud) findGroups(ctx context.Context, f *found) error {
 }
 
 func (c *Cloud) findBalancers(ctx context.Context, f *found) error {
-	all, err := c.resources().ListBalancers(ctx, c.markTags())
+	all, err := listOurs(ctx, c, f, c.resources().ListBalancers)
 	if err != nil {
 		return err
 	}
-	f.balancers = slices.DeleteFunc(all, func(b *lb.LB) bool { return !c.marked(b.Tags) })
+	f.balancers = all
 	n := len(f.balancers)
 	attachments, backends, frontends := make([][]*lb.PrivateNetwork, n), make([][]*lb.Backend, n), make([][]*lb.Frontend, n)
 	err = api.Together(ctx, 3*n, func(ctx context.Context, i int) (err error) {

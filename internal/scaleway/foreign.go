@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/resources"
@@ -30,9 +31,6 @@ func (r *reader) strangers() {
 	for _, it := range r.inv.Items {
 		known[it.CloudID] = true
 	}
-	for _, l := range r.inv.lost {
-		known[l.id] = true // told for itself
-	}
 	for _, ip := range r.f.addresses {
 		if _, ours := r.refs[r.f.networkOf(ip)]; !ours {
 			continue
@@ -41,7 +39,9 @@ func (r *reader) strangers() {
 		if r.holdsOurs(ip, known) || ip.Resource != nil && r.f.gone[ip.Resource.ID] {
 			continue
 		}
-		r.inv.holders[addressOf(ip)] = holder(ip)
+		if !r.isUntagged(orZero(ip.Resource).ID) {
+			r.inv.holders[addressOf(ip)] = holder(ip)
+		}
 		r.stranger(holder(ip), fmt.Sprintf("it uses %s in the estate's private network", addressOf(ip)))
 	}
 	for _, g := range r.f.groups {
@@ -54,7 +54,10 @@ func (r *reader) strangers() {
 	for i := range r.inv.Items {
 		it := &r.inv.Items[i]
 		if it.Kind == blueprint.KindVolume && r.f.guests[it.on] {
-			it.Broken = fmt.Sprintf("the server %s uses it, and is not the estate's", it.on)
+			if !r.isUntagged(it.on) {
+				it.Broken = fmt.Sprintf("the server %s uses it, and is not the estate's", it.on)
+				it.remedy = advice.Say("detach it from that server, then run the command again; it has the node's data")
+			}
 			r.stranger(fmt.Sprintf("the server %s", it.on), fmt.Sprintf("it uses the estate's volume %s", it.Name))
 		}
 	}
@@ -183,7 +186,7 @@ func (f *found) unexplained() (out []*ipam.IP) {
 // balancers, networks of gateways and databases.
 func (f *found) things() map[string]bool {
 	known := f.unreadHolders()
-	for _, s := range f.servers {
+	for _, s := range withOthers(f, f.servers) {
 		known[s.ID] = true // public addresses
 		for _, n := range s.PrivateNics {
 			known[n.ID] = true

@@ -189,3 +189,9 @@ var gatewayNetworkHandler = handler{
 	apply:  applying((*Cloud).applyGatewayNetwork),
 	remove: (*Cloud).removeGatewayNetwork,
 }
+
+// gatewayStep is the step of the estate's gateway of a kind: itself, its public
+// address or its place in the private network.
+func (c *Cloud) gatewayStep(kind blueprint.Kind) string {
+	return blueprint.ID(kind, blueprint.GatewayName(c.estate.Name))
+}

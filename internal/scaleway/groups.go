@@ -3,6 +3,7 @@ package scaleway
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"bastide/internal/plan"
@@ -115,7 +116,8 @@ func rulesOf(live []*instance.SecurityGroupRule) []blueprint.Rule {
 func (c *Cloud) applyPlacementGroup(ctx context.Context, j job, want blueprint.PlacementGroup) (plan.Observed, error) {
 	kind, mode := instance.PlacementGroupPolicyType(want.Policy), instance.PlacementGroupPolicyMode(want.Mode)
 	g, err := api.Ensure(ctx, c.Caller, resources.ForGroup,
-		claimed(c, j.step, c.tags(j.step), c.resources().ListPlacementGroups,
+		claimed(c, j.step, c.tags(j.step),
+			planned(j, c.resources().ListPlacementGroups, func(v *instance.PlacementGroup) string { return v.ID }),
 			func(v *instance.PlacementGroup) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.PlacementGroup, error) {
 			r, err := c.instances.CreatePlacementGroup(&instance.CreatePlacementGroupRequest{Zone: c.Zone, Project: &c.Project, Name: j.step.Name,
@@ -161,7 +163,9 @@ func (r *reader) securityGroups() {
 
 func (r *reader) placementGroups() {
 	for _, g := range r.f.placements {
-		r.claim(g.Tags, nil, Item{Name: g.Name, CloudID: g.ID, Zone: string(g.Zone), Settled: true,
+		isMember := func(s *instance.Server) bool { return orZero(s.PlacementGroup).ID == g.ID }
+		inUse := slices.ContainsFunc(r.f.servers, isMember)
+		r.claim(g.Tags, nil, Item{Name: g.Name, CloudID: g.ID, Zone: string(g.Zone), Settled: true, inUse: inUse,
 			Spec: blueprint.PlacementGroup{Name: g.Name, Zone: string(g.Zone), Policy: string(g.PolicyType), Mode: string(g.PolicyMode)}})
 	}
 }
@@ -178,7 +182,7 @@ var securityGroupHandler = handler{
 
 var placementGroupHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.placements, err = c.resources().ListPlacementGroups(ctx, c.markTags())
+		f.placements, err = listOurs(ctx, c, f, c.resources().ListPlacementGroups)
 		return err
 	},
 	claim: (*reader).placementGroups,

@@ -41,6 +41,7 @@ func (c *Cloud) interpret(f *found) *Inventory {
 	}
 	r := &reader{c, f, inv, refs{}}
 	r.unread()
+	r.findUntagged()
 	for _, k := range blueprint.Kinds() {
 		if claim := handlers[k.Kind].claim; claim != nil {
 			claim(r)
@@ -114,7 +115,6 @@ func (r *reader) gatewayIPs() {
 }
 
 func (r *reader) gateways() {
-	r.lostGateway()
 	for _, g := range r.f.gateways {
 		it := Item{Step: stepOf(g.Tags), Name: g.Name, CloudID: g.ID, Zone: string(g.Zone), Status: string(g.Status),
 			Settled: g.Status == vpcgw.GatewayStatusRunning, Created: orZero(g.CreatedAt), Spec: r.refs.gatewaySpec(g)}
@@ -304,7 +304,7 @@ func (r *reader) balancing(b *lb.LB, name string) {
 	}
 }
 
-// resolve lets the oldest of those that claim a step have it.
+// resolve gives a step to the oldest of those that claim it, or else to the one in use.
 func (r *reader) resolve() {
 	oldest := map[string]int{}
 	for i, it := range r.inv.Items {

@@ -54,6 +54,7 @@ type Item struct {
 	remedy   advice.Advice // what a person can do about Broken
 	todo     string        // what a person should know about it, although nothing is wrong
 	aside    string        // of a volume that was set aside: the node that had it
+	inUse    bool          // of kinds without a time of creation: something of the estate uses it
 	unmarked bool          // it is the estate's by its node alone
 	leaves   []Kept        // what stays when it is removed
 	shared   bool          // of a load balancer: a public address of it has a step of its own
@@ -108,11 +109,12 @@ type Inventory struct {
 	parents        map[string]string // volume -> snapshot that it was made from
 	taken          []netip.Addr      // every address in the estate's private network that is in use
 	holders        map[netip.Addr]string
-	gone           map[string]bool     // what other things still point at and is deleted
-	squatters      map[string]string   // step -> what without the mark has its place
-	lost           map[string]lostMark // step -> what has it by all but the mark
-	proven         map[string]string   // step of an image's file -> digest that its proof says
-	closed         string              // status in which the database instance does not show what is on it
+	gone           map[string]bool   // what other things still point at and is deleted
+	squatters      map[string]string // step -> what without the mark has its place
+	untagged       []untagged
+	cloud          *Cloud            // only to word advice
+	proven         map[string]string // step of an image's file -> digest that its proof says
+	closed         string            // status in which the database instance does not show what is on it
 
 	LeftOut UnreadProducts // empty unless the reading had a Scope
 
@@ -187,8 +189,9 @@ type found struct {
 	frontends     map[string][]*lb.Frontend
 	databases     []*postgresFound
 	instances     []*rdb.Instance // also those without the mark, if the file has a database
-	given         givenAddress
+	given         string          // see givenAddress
 	copies        copies
+	others        []any                        // see listOurs
 	passwords     map[string][]passwordVersion // secret -> versions
 	foundServices
 	remains *remains // only for a WholeInventory
@@ -267,6 +270,9 @@ func orZero[T any](p *T) (v T) {
 }
 
 func before(a, b Item) bool {
+	if a.inUse != b.inUse {
+		return a.inUse
+	}
 	if a.Created.Equal(b.Created) {
 		return a.CloudID < b.CloudID
 	}

@@ -88,7 +88,7 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 	for _, s := range g.Steps {
 		inv.missing(s, &live)
 	}
-	inv.nameless(g, &live)
+	inv.refuseUntagged(g, &live)
 	inv.astray(g, &live)
 	inv.removed(g, &live)
 	deletions{inv, g, &live}.mark()
@@ -209,11 +209,6 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 	if _, ok := live.Steps[s.ID]; ok {
 		return
 	}
-	if l, there := inv.lost[s.ID]; there {
-		o := plan.Observed{Step: s.ID, CloudID: l.id, Zone: l.zone, Status: "without its tags", Spec: l.spec}
-		live.Steps[s.ID] = o.Damaged(l.why(), advice.Say(l.fix))
-		return
-	}
 	switch want := s.Spec.(type) {
 	case blueprint.VPC:
 		if inv.sharedVPC != "" {
@@ -234,11 +229,7 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 		}
 	case blueprint.Server, blueprint.MetalServer:
 		remedy := "write the old type again, add a pool with the new type, run up, then delete this pool from the file"
-		why := inv.otherKind(s)
-		if why == "" {
-			why, remedy = inv.squatters[s.ID], ""
-		}
-		if why != "" {
+		if why := inv.otherKind(s); why != "" {
 			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why,
 				Remedy: advice.Say(remedy)}
 		}
@@ -265,36 +256,6 @@ func (inv *Inventory) key(want blueprint.SSHKey) (id, status string) {
 		}
 	}
 	return "", ""
-}
-
-// nameless finds nodes whose server lost the tags which say what it is, by the
-// volumes that it holds. Without that the plan would make a twin, which could
-// never have the volumes.
-func (inv *Inventory) nameless(g *blueprint.Graph, live *plan.Live) {
-	servers := inv.servers()
-	for _, v := range inv.Items {
-		volume, wanted := g.Step(v.Step)
-		if v.Kind != blueprint.KindVolume || v.on == "" || inv.gone[v.on] || !wanted {
-			continue
-		}
-		server, known := servers[v.on]
-		if known && server.Step != "" {
-			continue
-		}
-		lost := blueprint.TagStep + blueprint.ID(blueprint.KindServer, volume.Node)
-		why := fmt.Sprintf("the server %s (%s) uses its volume and has lost the tag %s; add it again", server.Name, v.on, lost)
-		if !known {
-			why = fmt.Sprintf("the server %s uses its volume and has none of the estate's tags; if it is this node, give it the tags %s%s and %s",
-				v.on, blueprint.TagEstate, inv.estate, lost)
-		}
-		for _, kind := range []blueprint.Kind{blueprint.KindServer, blueprint.KindPrivateNIC, blueprint.KindPower} {
-			step, ok := g.Step(blueprint.ID(kind, volume.Node))
-			if _, seen := live.Steps[step.ID]; ok && !seen {
-				live.Steps[step.ID] = plan.Observed{Step: step.ID, CloudID: v.on, Zone: v.Zone, Status: "without its tags", Spec: step.Spec,
-					Broken: why}
-			}
-		}
-	}
 }
 
 // servers are the estate's, by ID.

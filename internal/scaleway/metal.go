@@ -45,7 +45,8 @@ func (c *Cloud) findMetal(ctx context.Context, f *found) error {
 		}
 		f.metal = append(f.metal, &metalFound{s, known[s.OfferID].billing(), known[s.OfferID]})
 	}
-	if len(known) > 0 && !c.estate.Public() {
+	mayHave := len(known) > 0 || (len(all) > 0 && slices.ContainsFunc(c.estate.Nodes(), isMetal))
+	if mayHave && !c.estate.Public() {
 		f.metalNetworks, err = c.resources().ListMetalNetworks(ctx, nil)
 	}
 	return err
@@ -54,7 +55,8 @@ func (c *Cloud) findMetal(ctx context.Context, f *found) error {
 // applyMetalServer orders the server without an operating system, and waits until Scaleway has
 // delivered it and it has an address. Monthly billing is a later step.
 func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.MetalServer) (plan.Observed, error) {
-	claim := claimed(c, j.step, stepTag(j.step), c.resources().ListMetal, func(s *baremetal.Server) []string {
+	list := planned(j, c.resources().ListMetal, func(s *baremetal.Server) string { return s.ID })
+	claim := claimed(c, j.step, stepTag(j.step), list, func(s *baremetal.Server) []string {
 		if s.Status == baremetal.ServerStatusDeleting { // it was replaced
 			return nil
 		}
@@ -75,7 +77,7 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 			}
 			return c.metal.CreateServer(&baremetal.CreateServerRequest{Zone: c.Zone, ProjectID: &c.Project, OfferID: o.ID,
 				Name:        want.Name,
-				Description: "made by bastide for the estate " + c.estate.Name, Tags: append(c.tags(j.step), blueprint.TagBlank)},
+				Description: c.madeBy(), Tags: append(c.tags(j.step), blueprint.TagBlank)},
 				scw.WithContext(ctx))
 		})
 	if err != nil {
@@ -130,12 +132,7 @@ func metalAddress(s *baremetal.Server) netip.Addr {
 
 func (r *reader) metalServers() {
 	for _, s := range r.f.metal {
-		if s.Status == baremetal.ServerStatusDeleting {
-			continue
-		}
-		if step := blueprint.ID(blueprint.KindMetalServer, s.Name); !ofSomeEstate(s.Tags) { // nothing is ordered twice
-			r.inTheWay(step, fmt.Sprintf("the server %s (%s) of Elastic Metal has its name and lacks the estate's tags; if it is this node, give it the tags %s%s and %s%s",
-				s.Name, s.ID, blueprint.TagEstate, r.estate.Name, blueprint.TagStep, step))
+		if s.Status == baremetal.ServerStatusDeleting || !r.marked(s.Tags) {
 			continue
 		}
 		v := metalVerdict(s.Server)

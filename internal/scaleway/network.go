@@ -113,7 +113,7 @@ func claimed[T any](
 
 var vpcHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.vpcs, err = c.resources().ListVPCs(ctx, c.markTags())
+		f.vpcs, err = listOurs(ctx, c, f, c.resources().ListVPCs)
 		return err
 	},
 	claim: (*reader).vpcs,

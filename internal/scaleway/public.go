@@ -49,7 +49,8 @@ func publicAddress(ip *instance.IP) netip.Addr {
 func (r *reader) publicIPs() {
 	for _, ip := range r.f.publicIPs {
 		r.claim(ip.Tags, nil, Item{Name: publicAddress(ip).String(), CloudID: ip.ID, Zone: string(ip.Zone), Settled: true,
-			Spec: blueprint.PublicIP{Zone: string(ip.Zone), Address: publicAddress(ip)}})
+			inUse: slices.ContainsFunc(r.f.servers, func(s *instance.Server) bool { return s.ID == orZero(ip.Server).ID }),
+			Spec:  blueprint.PublicIP{Zone: string(ip.Zone), Address: publicAddress(ip)}})
 	}
 }
 
@@ -92,7 +93,7 @@ func (c *Cloud) applySecurityRules(ctx context.Context, j job, want blueprint.Se
 var publicIPHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
 		if c.estate.Network.Mode != estate.ModePrivate { // empty if the file has mistakes
-			f.publicIPs, err = c.resources().ListInstanceIPs(ctx, c.markTags())
+			f.publicIPs, err = listOurs(ctx, c, f, c.resources().ListInstanceIPs)
 		}
 		return err
 	},

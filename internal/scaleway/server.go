@@ -170,7 +170,7 @@ func (r refs) serverSpec(s *instance.Server) blueprint.Server {
 
 var serverHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		if f.servers, err = c.resources().ListServers(ctx, c.markTags()); err != nil {
+		if f.servers, err = listOurs(ctx, c, f, c.resources().ListServers); err != nil {
 			return err
 		}
 		f.nicGroups, err = findNICGroups(ctx, c, f.servers)

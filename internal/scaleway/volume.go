@@ -108,6 +108,9 @@ func (c *Cloud) applyVolume(ctx context.Context, j job, want blueprint.Volume) (
 	seen, _ := j.known.Get(j.step.ID)
 	have, _ := seen.Spec.(blueprint.Volume)
 	if have.Key.Untagged && resources.ServerOf(v) != "" {
+		if err := c.restoreKeyTags(ctx, v, have.Key.Reported); err != nil {
+			return plan.Observed{}, err
+		}
 		if err := c.noteKey(ctx, j.step.Node, resources.ServerOf(v)); err != nil {
 			return plan.Observed{}, err
 		}
@@ -189,7 +192,7 @@ func (r refs) volumeSpec(v *block.Volume) blueprint.Volume {
 
 var volumeHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
-		f.volumes, err = c.resources().ListVolumes(ctx, c.markTags())
+		f.volumes, err = listOurs(ctx, c, f, c.resources().ListVolumes)
 		return err
 	},
 	claim:   (*reader).volumes,

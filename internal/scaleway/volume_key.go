@@ -221,7 +221,7 @@ func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
 		if !disks.untagged(v, s) {
 			continue
 		}
-		tags := withKey(v.Tags, cmp.Or(disks.key(), s.ID))
+		tags := withKey(withTags(v.Tags, blueprint.TagEncrypted), cmp.Or(disks.key(), s.ID))
 		tags = withKeyUUID(tags, disks.keyUUID())
 		if err := c.retagVolume(ctx, v, nil, tags); err != nil {
 			return err

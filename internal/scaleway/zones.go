@@ -124,6 +124,7 @@ func (f *found) join(o *found) {
 	f.nicGroups = append(f.nicGroups, o.nicGroups...)
 	f.metal = append(f.metal, o.metal...)
 	f.metalNetworks = append(f.metalNetworks, o.metalNetworks...)
+	f.others = append(f.others, o.others...)
 	f.dark = append(f.dark, o.dark...)
 	maps.Copy(f.rules, o.rules)
 	for _, what := range o.unread {

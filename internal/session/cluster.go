@@ -92,6 +92,18 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 		err = nil
 	}
 
+	if err == nil && v.WrongCluster == nil {
+		s.merging.Lock()
+		lacking := scaleway.DisksWithoutKeyTags(v.Live)
+		s.merging.Unlock()
+
+		keys, warnings := v.Cluster.NodeKeys(ctx, lacking)
+		s.Warn(warnings)
+		s.merging.Lock()
+		scaleway.WantKeyTags(v.Live, keys)
+		s.merging.Unlock()
+	}
+
 	// What was observed is recorded even after an error.
 	v.Etcd = v.Cluster.Observed()
 	v.AddOns.Dead = v.Cluster.Dead

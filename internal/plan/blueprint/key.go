@@ -19,6 +19,14 @@ type VolumeKey struct {
 	Encrypted bool
 	Untagged  bool // its server is there, and the volume does not have that server's ID yet
 	Locked    bool // its server is gone, and the next one opens it only after the key was written to the system disk
+
+	Reported NodeKey `json:",omitzero"` // only if no tag says that the volume is encrypted
+}
+
+// NodeKey is what a running node says about the key of its disks.
+type NodeKey struct {
+	UUID   string // from which Talos derives the key
+	OnDisk bool   // see TagKeyOnDisk
 }
 
 func (k VolumeKey) attribute() Attribute {
