@@ -105,3 +105,5 @@ func copyOut(t *testing.T, place string) (file string) {
 	outputOf(t, "qemu-img", "convert", "--image-opts", place, "-O", "raw", file)
 	return file
 }
+
+func (rescuedVolume) UserVolumes(string) (map[string]int64, error) { return map[string]int64{}, nil }

@@ -117,3 +117,5 @@ func wantMeta(t *testing.T, content []byte, want map[adv.Tag]adv.Value, rest []b
 		t.Error("the end of META has changed")
 	}
 }
+
+func (volumes) UserVolumes(string) (map[string]int64, error) { return map[string]int64{}, nil }

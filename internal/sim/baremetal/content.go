@@ -165,6 +165,10 @@ func (r *rescue) wipefs(hc interp.HandlerContext, args []string) error {
 // wipeDevice erases the signatures of the disk or partition with a name. Those of a disk are also at its end.
 func (r *rescue) wipeDevice(name string) (found bool, err error) {
 	for _, d := range attach(r.machine) {
+		isUserVolume := slices.ContainsFunc(r.userVolumes(d), func(p volumePartition) bool { return p.name == name })
+		if isUserVolume { // it has no bytes, and goes when its disk is wiped
+			return true, nil
+		}
 		err = edit(r.file(d), func(f *os.File) error {
 			if name == d.name {
 				found = true

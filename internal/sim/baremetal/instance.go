@@ -88,7 +88,7 @@ func (r *rescue) part(path string) (volumePartition, bool) {
 
 // partRows are the partitions of a volume for lsblk.
 func (r *rescue) partRows(d attached) (rows []row) {
-	for _, p := range r.parts {
+	for _, p := range slices.Concat(r.parts, r.userVolumes(d)) {
 		if p.disk != d.Device {
 			continue
 		}

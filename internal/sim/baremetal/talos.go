@@ -3,7 +3,9 @@ package baremetal
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,7 +54,7 @@ func (s *Machines) volume(id string, d hardware.MetalDisk) (hardware.Volume, err
 	if err != nil {
 		return v, err
 	}
-	v.ID = fmt.Sprintf("%s-%s-%d", id, d.Device, info.ModTime().UnixNano())
+	v.ID = volumeID(id, d, info)
 	label, err := talosdisk.Read(f)
 	if err != nil {
 		v.Full = signatureAt(f, 0) != "" || len(talosdisk.Partitions(f)) > 0
@@ -61,6 +63,29 @@ func (s *Machines) volume(id string, d hardware.MetalDisk) (hardware.Volume, err
 	v.Image = &hardware.TalosImage{Version: label.Version, Schematic: label.Schematic, Extensions: label.Extensions,
 		KernelArgs: label.KernelArgs, Platform: label.Platform, Text: label.Text}
 	return v, nil
+}
+
+func volumeID(server string, d hardware.MetalDisk, file fs.FileInfo) string {
+	return fmt.Sprintf("%s-%s-%d", server, d.Device, file.ModTime().UnixNano())
+}
+
+// userVolumes lists the partitions that a node has created for user volumes on a disk, until that is written again.
+func (r *rescue) userVolumes(d attached) (all []volumePartition) {
+	info, err := os.Stat(r.file(d))
+	if err != nil || r.volumes == nil {
+		return nil
+	}
+	sizes, _ := r.volumes.UserVolumes(volumeID(r.machine.ServerID, d.MetalDisk, info))
+	first := 1
+	if f, err := os.Open(r.file(d)); err == nil {
+		defer f.Close()
+		first += len(talosdisk.Partitions(f))
+	}
+	for i, label := range slices.Sorted(maps.Keys(sizes)) {
+		p := hardware.Partition{Label: label, Format: "xfs", SizeBytes: sizes[label]}
+		all = append(all, volumePartition{Partition: p, disk: d.Device, name: d.partition(first + i)})
+	}
+	return all
 }
 
 // keep deletes the volumes of a server besides these.

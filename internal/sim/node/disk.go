@@ -152,12 +152,23 @@ func (ds disks) ephemeral() *disk {
 	return nil
 }
 
+// dataDisks is what forget takes for all disks but the system disk.
+const dataDisks = "data disks"
+
 // forget deletes the data that a fault script removes at a boot.
 func (ds disks) forget(what string) error {
 	eph := ds.ephemeral()
 	switch {
 	case what == "state":
 		return ds.system().wipe("STATE")
+	case what == dataDisks:
+		var err error
+		for _, d := range ds {
+			if !d.boot {
+				err = errors.Join(err, d.wipe(""))
+			}
+		}
+		return err
 	case what == "ephemeral" && eph != nil:
 		return eph.wipe("EPHEMERAL")
 	case what == "etcd" && eph != nil:

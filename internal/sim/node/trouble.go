@@ -41,6 +41,14 @@ func troubles() map[string]trouble {
 			}
 			return nil
 		},
+		// All disks but the system disk are replaced with empty ones, and the machine starts again.
+		"data-disk-fails": func(_ *Farm, m *instance, _ hardware.NodeEvent) error {
+			m.mu.Lock()
+			m.quirks.Forget = dataDisks
+			m.mu.Unlock()
+			m.reset(m.hardware())
+			return nil
+		},
 		// The machine is reset.
 		"reboot": func(_ *Farm, m *instance, _ hardware.NodeEvent) error { m.reset(m.hardware()); return nil },
 		// The process of bastide's own pod gets SIGKILL, if it runs on this machine.
@@ -128,7 +136,7 @@ type trouble func(*Farm, *instance, hardware.NodeEvent) error
 
 // immediateTroubles are the events that need a machine that has run.
 var immediateTroubles = map[string]bool{"power-loss": true, "power-on": true, "reboot": true, "partition": true,
-	"heal": true, "etcd-member-added": true,
+	"heal": true, "etcd-member-added": true, "data-disk-fails": true,
 	"etcd-full": true, "hardware-fails": true, "container-killed": true}
 
 // Events lists the names of the node events.

@@ -59,12 +59,8 @@ func (n *node) provisionUserVolumes(cfg config.Provider) {
 func (ds disks) userVolume(label string, how kinds.VolumeProvisioningConfig) (*disk, int64, error) {
 	sizes := make([]map[string]int64, len(ds))
 	for i, d := range ds {
-		sizes[i] = map[string]int64{}
-		raw, err := os.ReadFile(filepath.Join(d.dir, userVolumesFile))
-		if err == nil {
-			err = json.Unmarshal(raw, &sizes[i])
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		var err error
+		if sizes[i], err = d.userVolumes(); err != nil {
 			return nil, 0, err
 		}
 		if size, there := sizes[i][label]; there {
@@ -95,6 +91,25 @@ func (ds disks) userVolume(label string, how kinds.VolumeProvisioningConfig) (*d
 		return d, size, replaceFile(filepath.Join(d.dir, userVolumesFile), raw)
 	}
 	return nil, 0, errors.New("no disks matched for volume")
+}
+
+// UserVolumes implements hardware.Volumes.
+func (f *Farm) UserVolumes(volumeID string) (map[string]int64, error) {
+	return (&disk{dir: f.volumeDir(volumeID)}).userVolumes()
+}
+
+// userVolumes returns the sizes of those on a disk, by label.
+func (d *disk) userVolumes() (map[string]int64, error) {
+	sizes := map[string]int64{}
+	raw, err := os.ReadFile(filepath.Join(d.dir, userVolumesFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return sizes, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	err = json.Unmarshal(raw, &sizes)
+	return sizes, err
 }
 
 // uuidFile has the UUID of a user volume's partition. Each new partition gets another one.
