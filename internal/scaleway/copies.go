@@ -68,7 +68,8 @@ func (f *found) setCopiesAside(c *Cloud) {
 type use int
 
 const (
-	neverUsed use = iota
+	displaced use = iota // its place is taken by one without the tags
+	neverUsed
 	usedBefore
 	inUse
 )
@@ -86,15 +87,20 @@ func (c claimant) repeats(other claimant) bool {
 }
 
 func (f *found) useOfServer(c *Cloud, s *instance.Server) use {
-	hasAddress := slices.ContainsFunc(f.addresses, func(ip *ipam.IP) bool {
-		holds := func(n *instance.PrivateNIC) bool { return n.ID == orZero(ip.Resource).ID }
-		return c.marked(ip.Tags) && nodeOf(stepOf(ip.Tags)) == nodeOf(stepOf(s.Tags)) &&
-			slices.ContainsFunc(s.PrivateNics, holds)
-	}) || slices.ContainsFunc(f.publicIPs, func(ip *instance.IP) bool {
-		return c.marked(ip.Tags) && nodeOf(stepOf(ip.Tags)) == nodeOf(stepOf(s.Tags)) && orZero(ip.Server).ID == s.ID
-	})
-	if hasAddress {
+	node := nodeOf(stepOf(s.Tags))
+	hasAddress := func(s *instance.Server) bool {
+		return slices.ContainsFunc(f.addresses, func(ip *ipam.IP) bool {
+			holds := func(n *instance.PrivateNIC) bool { return n.ID == orZero(ip.Resource).ID }
+			return c.marked(ip.Tags) && nodeOf(stepOf(ip.Tags)) == node && slices.ContainsFunc(s.PrivateNics, holds)
+		}) || slices.ContainsFunc(f.publicIPs, func(ip *instance.IP) bool {
+			return c.marked(ip.Tags) && nodeOf(stepOf(ip.Tags)) == node && orZero(ip.Server).ID == s.ID
+		})
+	}
+	switch {
+	case hasAddress(s):
 		return inUse
+	case slices.ContainsFunc(withOthers[*instance.Server](f, nil), hasAddress):
+		return displaced
 	}
 	return usedBefore
 }
@@ -129,11 +135,18 @@ func (f *found) isNodeAt(c *Cloud, s *metalFound) bool {
 func (f *found) useOfVolume(c *Cloud, v *block.Volume) use {
 	on := resources.ServerOf(v)
 	ofNode := func(s *instance.Server) bool { return s.ID == on && c.ours(s.Tags, serverStep(nodeOf(stepOf(v.Tags)))) }
+	bootsFromUntagged := func(s *instance.Server) bool {
+		boot := orZero(s.Volumes["0"]).ID
+		return c.ours(s.Tags, serverStep(nodeOf(stepOf(v.Tags)))) && boot != "" &&
+			!slices.ContainsFunc(f.volumes, func(tagged *block.Volume) bool { return tagged.ID == boot })
+	}
 	switch {
 	case slices.ContainsFunc(f.servers, ofNode):
 		return inUse
 	case on != "" || v.LastDetachedAt != nil:
 		return usedBefore
+	case isSystem(v) && slices.ContainsFunc(f.servers, bootsFromUntagged):
+		return displaced
 	}
 	return neverUsed
 }
@@ -175,6 +188,9 @@ func withoutCopies[T any](c *Cloud, f *found, all []T, describe func(T) claimant
 func (f *found) copiesAmong(c *Cloud, all []claimant) []claimant {
 	slices.SortStableFunc(all, func(a, b claimant) int { return cmp.Compare(b.use, a.use) })
 	first := all[0]
+	if first.use == displaced {
+		return all
+	}
 	others := slices.DeleteFunc(slices.Clone(all[1:]), func(it claimant) bool { return it.repeats(first) })
 	if len(others) == 0 || others[0].use < first.use || first.use == neverUsed {
 		return others

@@ -92,6 +92,8 @@ type DatabaseInstance struct {
 	Databases map[string]map[string]string
 	Unmanaged []string         // databases that were created with SQL
 	Sizes     map[string]int64 // bytes by database; 0 if Scaleway does not say
+
+	unnotedEndpoint string // the ID of its endpoint, if no tag has that
 }
 
 // Instance reads it when it is ready.
@@ -102,7 +104,10 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 		return found, err
 	}
 	found = DatabaseInstance{i.ID, "the database instance " + i.Name, estate.Size(resources.SizeOf(i)),
-		map[string]map[string]string{}, nil, map[string]int64{}}
+		map[string]map[string]string{}, nil, map[string]int64{}, ""}
+	if tagged(i.Tags, tagEndpoint) == "" {
+		found.unnotedEndpoint = privateEndpointOf(i).ID
+	}
 	if _, err := c.resources().PostgresReady(ctx, found.Name, i.ID); err != nil {
 		return found, err
 	}
@@ -139,6 +144,9 @@ func (b DatabaseBackups) Users(ctx context.Context, on DatabaseInstance) (names 
 func (b DatabaseBackups) Take(
 	ctx context.Context, on DatabaseInstance, database string, point time.Time,
 ) (id string, size int64, err error) {
+	if on.unnotedEndpoint != "" { // up notes it only when it changes a user, so an older estate might never get the tag
+		_ = b.Cloud.tagInstance(ctx, on.ID, tagEndpoint, on.unnotedEndpoint) // the dump matters more
+	}
 	return b.create(ctx, on, database, backupName(b.prefix(), point, database))
 }
 

@@ -16,6 +16,9 @@ import (
 	"bastide/internal/scaleway/api"
 )
 
+// tagEndpoint has the ID of the endpoint that applications were given. That moves to an upgrade, and not to a clone.
+const tagEndpoint = "bastide:endpoint="
+
 // databaseChoice decides which instance is the estate's database: the one that serves the applications. Tags cannot
 // tell, because clones and upgrades inherit them, and one update replaces them all.
 type databaseChoice struct {
@@ -75,13 +78,26 @@ func (d databaseChoice) those(holds func(*rdb.Instance) bool) []*rdb.Instance {
 }
 
 func (d databaseChoice) serves(i *rdb.Instance) bool {
-	at := addressOfPostgres(i, d.network)
-	return at.IsValid() && at.String() == d.given
+	e := d.endpoint(i)
+	return e != nil && hostPort(e) == d.given
 }
 
-func (d databaseChoice) isInside(i *rdb.Instance) bool {
-	inside, _ := within(i, d.network)
-	return inside != nil
+func (d databaseChoice) isInside(i *rdb.Instance) bool { return d.endpoint(i) != nil }
+
+// endpoint returns an instance's endpoint in the estate's network, unless its tags say that applications were given
+// another one. Scaleway hands out the first free address, so a copy that is attached later can get the original's.
+func (d databaseChoice) endpoint(i *rdb.Instance) *rdb.Endpoint {
+	given := tagged(i.Tags, tagEndpoint)
+	for _, e := range i.Endpoints {
+		if e == nil || e.PrivateNetwork == nil || (given != "" && given != e.ID) {
+			continue
+		}
+		networkLostTags := d.network == "" && d.marked(i.Tags)
+		if networkLostTags || e.PrivateNetwork.PrivateNetworkID == d.network {
+			return e
+		}
+	}
+	return nil
 }
 
 func (d databaseChoice) isTagged(i *rdb.Instance) bool { return d.ours(i.Tags, d.databaseStep()) }
@@ -107,7 +123,7 @@ func (d databaseChoice) untagged(i *rdb.Instance) *doubt {
 func (d databaseChoice) unclear(candidates []*rdb.Instance) *doubt {
 	why := "nothing tells which instance applications use"
 	if d.given != "" {
-		why = "no instance has the address that applications use, " + d.given
+		why = "no instance has the endpoint that applications were given, at " + d.given
 	}
 
 	var described []string
@@ -151,14 +167,17 @@ func describeInstance(i *rdb.Instance) string {
 // endpointsOf returns the host and port of the chosen endpoints.
 func endpointsOf(i *rdb.Instance, chosen func(*rdb.Endpoint) bool) (all []string) {
 	for _, e := range i.Endpoints {
-		if e == nil || !chosen(e) {
-			continue
+		if e != nil && chosen(e) {
+			all = append(all, hostPort(e))
 		}
-		host := orZero(e.Hostname)
-		if e.IP != nil {
-			host = e.IP.String()
-		}
-		all = append(all, net.JoinHostPort(host, strconv.Itoa(int(e.Port))))
 	}
 	return all
+}
+
+func hostPort(e *rdb.Endpoint) string {
+	host := orZero(e.Hostname)
+	if e.IP != nil {
+		host = e.IP.String()
+	}
+	return net.JoinHostPort(host, strconv.Itoa(int(e.Port)))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
+	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	"bastide/internal/outcome"
@@ -206,6 +207,16 @@ func TestACopyNeverTakesOverByItself(t *testing.T) {
 			w.attach(clone)
 			return clone
 		},
+		"a clone that gets the freed address": func(w *postgresWorld, id string) string {
+			address := w.application("app").Host
+			clone := w.clone(id, "analytics")
+			w.deleteInstance(id)
+			w.attach(clone)
+			if all := w.rested(clone).Endpoints; all[len(all)-1].IP.String() != address {
+				w.Fatalf("the clone has not got %s", address)
+			}
+			return clone
+		},
 		"the instance from before an upgrade": func(w *postgresWorld, id string) string {
 			w.deleteInstance(w.upgradeEngine(id))
 			return id
@@ -252,6 +263,7 @@ func TestDestroyLeavesCopiesOfTheDatabase(t *testing.T) {
 	w, old := runningDatabase(t)
 	upgraded := w.upgradeEngine(old)
 	clone := w.clone(upgraded, "analytics")
+	w.attach(old)
 
 	teardown := must(w.cloud().Teardown(must(w.cloud().WholeInventory(t.Context()))(w), blueprint.DataClasses))(w)
 	for _, id := range []string{old, clone} {
@@ -260,14 +272,38 @@ func TestDestroyLeavesCopiesOfTheDatabase(t *testing.T) {
 		}
 	}
 
-	for range 2 {
-		w.did(w.raze(t.Context(), w.cloud()))
-	}
+	w.did(w.raze(t.Context(), w.cloud()))
+	w.detach(old) // it has kept the network
+	w.did(w.raze(t.Context(), w.cloud()))
 	var left []string
 	for _, i := range must(w.databases().ListInstances(&rdb.ListInstancesRequest{}))(w).Instances {
 		left = append(left, i.ID)
 	}
 	if len(left) != 2 || slices.Contains(left, upgraded) {
 		t.Errorf("left: %v", left)
+	}
+}
+
+func TestDumpsGoOnWhenTheNetworkLosesItsTags(t *testing.T) {
+	t.Parallel()
+	w, id := runningDatabase(t)
+	w.clone(id, "analytics")
+	must(vpc.NewAPI(w.console()).UpdatePrivateNetwork(&vpc.UpdatePrivateNetworkRequest{
+		PrivateNetworkID: w.find("private-network/staging").CloudID, Tags: &[]string{"team=data"}}))(t)
+	if on := must(scaleway.DatabaseBackups{Cloud: w.cloud()}.Instance(t.Context()))(t); on.ID != id {
+		t.Errorf("dumps use %q", on.ID)
+	}
+}
+
+func TestADumpNotesTheEndpointOfAnOlderEstate(t *testing.T) {
+	t.Parallel()
+	w, id := runningDatabase(t)
+	i := w.rested(id)
+	note := "bastide:endpoint=" + i.Endpoints[0].ID
+	w.relabel(id, i.Name, slices.DeleteFunc(i.Tags, func(tag string) bool { return tag == note })...)
+	w.wantConverged()
+	w.dump("app")
+	if tags := w.rested(id).Tags; !slices.Contains(tags, note) {
+		t.Errorf("tags: %v", tags)
 	}
 }

@@ -64,7 +64,7 @@ func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
 		case chosen != nil && i.isBlank() && !orZero(i.CreatedAt).Before(orZero(chosen.CreatedAt)):
 			return false
 		}
-		f.copies.items = append(f.copies.items, c.databaseCopy(i.Instance, chosen))
+		f.copies.items = append(f.copies.items, c.databaseCopy(f, i.Instance, chosen))
 		return true
 	})
 	return err
@@ -77,9 +77,16 @@ func (i *postgresFound) isBlank() bool {
 		len(passwordTags(i.Tags)) == 0
 }
 
-func (c *Cloud) databaseCopy(i, chosen *rdb.Instance) Item {
+func (c *Cloud) databaseCopy(f *found, i, chosen *rdb.Instance) Item {
+	spec := postgresSpec(i)
+	for _, n := range f.networks {
+		if inside, _ := within(i, n.ID); inside != nil && c.marked(n.Tags) {
+			spec.Network = stepOf(n.Tags)
+		}
+	}
+
 	it := Item{Kind: blueprint.KindPostgres, Step: c.databaseStep().ID, Name: i.Name, CloudID: i.ID, tags: i.Tags,
-		Spec: postgresSpec(i)}
+		Spec: spec}
 	more := ""
 	if public := endpointsOf(i, func(e *rdb.Endpoint) bool { return e.PrivateNetwork == nil }); len(public) > 0 {
 		more += "; it has a public endpoint, " + strings.Join(public, " and ") + ", and may accept the estate's passwords"

@@ -40,7 +40,7 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 		if more := len(inv.Foreign) - 1; more > 0 {
 			why += fmt.Sprintf(" (and %d more)", more)
 		}
-		do := advice.Say("it lacks the estate's tags, so remove or detach it yourself, then run the command again")
+		do := advice.Say("it is not the estate's, so detach it yourself, then run the command again")
 		if len(inv.untagged) > 0 {
 			do = advice.Sayf("if it is the estate's, `%s` says which tags it needs; otherwise %s",
 				advice.Bastide("plan", advice.Env), do)
@@ -48,7 +48,7 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 		return Teardown{}, outcome.Refuse(fmt.Sprintf("cannot delete the whole estate %s", c.estate.Name), why, do)
 	}
 	others := c.settleVolumes(inv)
-	out := Teardown{Kept: slices.Concat(keep(inv.Items, named), inv.keptForNamesakes(), inv.keptCopies())}
+	out := Teardown{Kept: slices.Concat(keep(inv.Items, inv.copies.items, named), inv.keptForNamesakes(), inv.keptCopies())}
 	stays := map[string]bool{}
 	for _, k := range out.Kept {
 		stays[removalID(k.Item)] = true
@@ -198,15 +198,15 @@ var addressCost = func() string {
 }()
 
 // keep lists what a teardown leaves: what holds data of a class that was not
-// named, and what that needs, in the order of the items.
-func keep(items []Item, named []blueprint.Data) []Kept {
+// named, and what that or a copy needs, in the order of the items.
+func keep(items, copies []Item, named []blueprint.Data) []Kept {
 	gone := map[blueprint.Data]bool{"": true}
 	for _, d := range named {
 		gone[d] = true
 	}
 	why := map[int]string{}
 	stand := map[string]Item{} // step -> what needs it
-	var rest []Item
+	rest := slices.Clone(copies)
 	for i, it := range items {
 		if class := it.Kind.Data(); !gone[class] {
 			why[i] = fmt.Sprintf("it holds data (%s)", class)

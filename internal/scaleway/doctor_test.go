@@ -150,7 +150,7 @@ var ailments = map[string]struct {
 	}, "talos-snapshot", []string{"snapshot talos-v1.13.5", "no new node can be created"}},
 	"a network of the estate's name": {func(w *world, c *scw.Client) {
 		must(vpc.NewAPI(c).UpdateVPC(&vpc.UpdateVPCRequest{VpcID: w.find("vpc/staging").CloudID, Tags: &[]string{}}))(w)
-	}, "names-without-mark", []string{"vpc staging", "has the name of vpc/staging and no tags", "bastide:step=vpc/staging"}},
+	}, "names-without-mark", []string{"vpc staging", "lacks the tags of vpc/staging", "bastide:step=vpc/staging"}},
 	"a mark that nothing explains": {func(w *world, c *scw.Client) {
 		must(block.NewAPI(c).CreateVolume(&block.CreateVolumeRequest{Zone: zone, Name: "old", FromEmpty: &block.CreateVolumeRequestFromEmpty{Size: 10e9}, PerfIops: scw.Uint32Ptr(5000),
 			Tags: []string{"bastide:estate=staging", "bastide:step=volume/staging-old-1"}}))(w)

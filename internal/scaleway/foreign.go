@@ -31,6 +31,9 @@ func (r *reader) strangers() {
 	for _, it := range r.inv.Items {
 		known[it.CloudID] = true
 	}
+	for _, it := range r.f.copies.items {
+		known[it.CloudID] = true
+	}
 	for _, ip := range r.f.addresses {
 		if _, ours := r.refs[r.f.networkOf(ip)]; !ours {
 			continue

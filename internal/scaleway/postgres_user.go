@@ -100,16 +100,33 @@ func privateAddress(i *rdb.Instance) string {
 // database has. The other tags are kept as they are read, so the next user's note
 // has to wait until this one shows.
 func (c *Cloud) noteInDatabase(ctx context.Context, j job, instance string, version int) error {
-	note := fmt.Sprintf("%s%s=%d", tagPassword, j.step.Name, version)
-	return errOf(c.alter(ctx, "the database instance "+instance, instance, alteration{"take the tag " + note,
-		func(i *rdb.Instance) bool { return slices.Contains(i.Tags, note) },
+	return c.tagInstance(ctx, instance, tagPassword+j.step.Name+"=", strconv.Itoa(version))
+}
+
+// tagInstance gives one tag of an instance a value, and notes the endpoint that it has now.
+func (c *Cloud) tagInstance(ctx context.Context, instance, key, value string) error {
+	wanted := func(i *rdb.Instance) []string {
+		tags := slices.DeleteFunc(slices.Clone(i.Tags), func(t string) bool {
+			return strings.HasPrefix(t, key) || strings.HasPrefix(t, tagEndpoint)
+		})
+		return withTags(tags, key+value, tagEndpoint+privateEndpointOf(i).ID)
+	}
+	return errOf(c.alter(ctx, "the database instance "+instance, instance, alteration{"take the tag " + key + value,
+		func(i *rdb.Instance) bool { return sameTags(i.Tags, wanted(i)) },
 		func(ctx context.Context, i *rdb.Instance) error {
-			tags := slices.DeleteFunc(slices.Clone(i.Tags), func(t string) bool { return strings.HasPrefix(t, tagPassword+j.step.Name+"=") })
-			tags = append(tags, note)
-			_, err := c.databases.UpdateInstance(&rdb.UpdateInstanceRequest{Region: c.Region, InstanceID: instance, Tags: &tags},
-				scw.WithContext(ctx))
-			return err
+			return errOf(c.databases.UpdateInstance(
+				&rdb.UpdateInstanceRequest{Region: c.Region, InstanceID: instance, Tags: new(wanted(i))}, scw.WithContext(ctx)))
 		}, false}))
+}
+
+// privateEndpointOf returns an instance's endpoint in a private network; empty if it has none.
+func privateEndpointOf(i *rdb.Instance) rdb.Endpoint {
+	for _, e := range i.Endpoints {
+		if e != nil && e.PrivateNetwork != nil {
+			return *e
+		}
+	}
+	return rdb.Endpoint{}
 }
 
 // passwordState is what an inventory can tell of both halves of a user's

@@ -350,3 +350,22 @@ func TestTheDiskOfALostServerIsFoundByItsName(t *testing.T) {
 		t.Errorf("the node has the disk %s, and had %s", now, disk)
 	}
 }
+
+func TestACopyDoesNotStandInForAnUntaggedOriginal(t *testing.T) {
+	t.Parallel()
+	for _, step := range []string{"volume/staging-cp-1", "server/staging-cp-1"} {
+		w := newWorld(t, oneNode())
+		w.mustUp()
+		original := w.find(step)
+		k := taggedKinds[original.Kind]
+		duplicate := k.duplicate(w, original)
+		k.update(w, original.CloudID, fields{"tags": []string{"team=data"}})
+
+		parts := must(w.cloud().Inventory(t.Context()))(t).Whole("staging-cp-1").Parts
+		if slices.ContainsFunc(parts, func(p blueprint.RemovedPart) bool { return p.CloudID == duplicate }) {
+			t.Errorf("replacing the node would delete the copy of %s", step)
+		}
+		w.obey(w.action(step), original.CloudID)
+		w.wantSameAfterUp(step, original)
+	}
+}

@@ -147,8 +147,8 @@ func (s *search) sort() {
 			}
 		}
 	}
-	for _, it := range f.copies.items {
-		s.claimed[it.Step] = true
+	for step := range f.copies.doubts {
+		s.claimed[step] = true
 	}
 }
 

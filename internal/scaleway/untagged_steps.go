@@ -106,8 +106,11 @@ func (u untagged) why(c *Cloud) string {
 func (u untagged) words(c *Cloud) advice.Advice {
 	what, more := "the estate's", ""
 	switch u.Kind {
-	case blueprint.KindServer, blueprint.KindMetalServer:
+	case blueprint.KindServer:
 		what = "this node"
+	case blueprint.KindMetalServer:
+		what = "this node"
+		more = ", and " + blueprint.TagDisk + "unknown, without which up would write Talos again"
 	case blueprint.KindVPC: // with the tags, destroy would delete it
 		more = "; if others share it, give the private network the tag " + tagSharedVPC + " instead"
 	}
