@@ -55,14 +55,12 @@ func (c Contents) leftBehind() (out []string) {
 		named = append(named, p.folders("pod")...)
 	}
 	for _, f := range c.folders {
-		if !c.keeps(f.Path) && !slices.ContainsFunc(named, f.same) {
+		if f == unknownFolder {
+			out = append(out, "what the pods that its taint out-of-service has deleted may have left on its disk")
+		} else if !c.keeps(f.Path) && !slices.ContainsFunc(named, f.same) {
 			named = append(named, f)
 			out = append(out, "what the "+f.Kind+" "+f.Namespace+"/"+f.Name+" may have left in the hostPath "+f.Path)
 		}
-	}
-
-	if n := &c.Node.Object; kube.OutOfService(n) && !kube.Released(n) { // only maintain notes the folders first
-		out = append(out, "what the pods that its taint out-of-service has deleted may have left on its disk")
 	}
 	return out
 }

@@ -50,12 +50,20 @@ func readRepairs(ctx context.Context, api *kube.Client) (map[string]string, erro
 	return stored.Data, nil
 }
 
+// unknownFolder stands for the folders of pods that were deleted before anybody noted them.
+var unknownFolder Folder
+
 // notedFolders also returns the folders of a Node that was deleted, because its server may be the same.
 func notedFolders(repairs map[string]string, node kube.Node) []Folder {
 	var note FolderNote
 	_ = json.Unmarshal([]byte(repairs[node.Name]), &note) // maintain reports a damaged record
 	if uid := string(node.Object.UID); uid != "" && uid != note.FoldersOf {
-		return nil
+		note = FolderNote{}
+	}
+
+	// A person's taint has no note, and a restore of etcd can lose that of maintain.
+	if n := &node.Object; kube.OutOfService(n) && (!kube.Released(n) || note.FoldersOf == "") {
+		return append(note.Folders, unknownFolder)
 	}
 	return note.Folders
 }

@@ -98,9 +98,12 @@ func TestFoldersOutlastTheirPods(t *testing.T) {
 		"always elsewhere":       {traces: Traces{StatefulSets: set(""), Pods: elsewhereSince(died - 1)}},
 		"pinned to another node": {traces: Traces{StatefulSets: set("web-2")}},
 		"noted by a release":     {traces: Traces{Repairs: noteOf("uid")}, want: "the pod shop/a may have left in the hostPath /var/a"},
-		"noted of an older node": {traces: Traces{Repairs: noteOf("old")}},
+		"noted of an older node": {traces: Traces{Repairs: noteOf("old")}, want: "its taint out-of-service has deleted"},
 		"tainted by hand":        {byHand: true, want: "its taint out-of-service has deleted"},
 	} {
+		if c.traces.Repairs == nil {
+			c.traces.Repairs = map[string]string{"web-1": `{"foldersOf": "uid"}`}
+		}
 		taint := kube.ReleaseTaint
 		if c.byHand {
 			taint.Value = "nodeshutdown"

@@ -45,7 +45,7 @@ func (c Contents) readFolders(ctx context.Context, api *kube.Client) ([]Folder, 
 		return nil, err
 	}
 
-	listed := map[string]bool{}
+	listed := map[string]bool{unknownFolder.Namespace: true}
 	for _, f := range t.foldersOn(c.Node) {
 		if listed[f.Namespace] {
 			continue

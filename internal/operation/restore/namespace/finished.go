@@ -58,11 +58,26 @@ func (s *Survey) restoreResult(ctx context.Context, _ int, stored *kube.Object) 
 
 	job := asJob(stored)
 	if !finishedJob(have) {
-		if err := s.API.PatchAs(ctx, manager, uri+"/status", map[string]batch.JobStatus{"status": job.Status}); err != nil {
-			return err
+		err := s.API.PatchAs(ctx, manager, uri+"/status", map[string]batch.JobStatus{"status": resultOf(job)})
+		if err != nil { // it stays suspended
+			return s.noteRefusal(stored, err)
 		}
 	}
 	return s.API.PatchAs(ctx, manager, uri, map[string]map[string]*bool{"spec": {"suspend": job.Spec.Suspend}})
+}
+
+// resultOf returns the status of a finished Job, with the condition that Kubernetes has required before the last one
+// since 1.31.
+func resultOf(job batch.Job) batch.JobStatus {
+	interim := batch.JobFailureTarget
+	if hasCondition(job, batch.JobComplete) {
+		interim = batch.JobSuccessCriteriaMet
+	}
+	if !hasCondition(job, interim) {
+		job.Status.Conditions = slices.Insert(job.Status.Conditions, 0,
+			batch.JobCondition{Type: interim, Status: core.ConditionTrue})
+	}
+	return job.Status
 }
 
 // restoreHooks tells the add-ons which hooks had run in the namespace when it was backed up.
