@@ -32,5 +32,5 @@ func checkOpenNodes(_ context.Context, in Input) List {
 		do += "; if you have no fixed address, replace both with admin.admitCaller and admin.talosApi: onDemand"
 	}
 	return refuse("strangers from "+strings.Join(ranges, " and ")+" could configure "+strings.Join(nodes, ", "),
-		"a new node requires no login, and whoever configures it first can be sent the cluster's keys", do)
+		"a new node needs no login, so a stranger could take it over first, and then receive the cluster's keys", do)
 }
