@@ -102,7 +102,7 @@ func startCluster(t *testing.T, patch string) *Player {
 }
 
 func (w *onCluster) openDoor(t *testing.T) {
-	door := w.play.Command(t.Context(), "door", w.play.Stage.Env, "--", "sh", "-c", `echo "$KUBECONFIG $HTTPS_PROXY"; read -r end`)
+	door := w.play.Command(t.Context(), "door", w.play.Stage.Env, "--", "sh", "-c", `echo "$KUBECONFIG ${HTTPS_PROXY:-none}"; read -r end`)
 	in, err := door.StdinPipe()
 	must(t, err)
 	out, err := door.StdoutPipe()
@@ -116,8 +116,10 @@ func (w *onCluster) openDoor(t *testing.T) {
 	secure, err := rest.TLSConfigFor(config)
 	must(t, err)
 	w.apiHost = config.Host
-	w.api = &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true,
-		Proxy: func(*http.Request) (*url.URL, error) { return url.Parse(string(w.proxy)) }}
+	w.api = &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}
+	if w.proxy != "none" { // the simulated nodes of a public estate are on loopback
+		w.api.Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(string(w.proxy)) }
+	}
 }
 
 // Run starts the command behind a shell that waits, because the region has to know whom to kill.

@@ -30,6 +30,7 @@ var (
 	allPods       = flag.Bool("pod", false, "give each history in process the pod of maintain, instead of every third")
 	allSpares     = flag.Bool("spare", false, "let a host die next to a spare worker in each history, instead of every fifth")
 	allColleagues = flag.Bool("colleague", false, "let a colleague use the console in each history, instead of every fourth")
+	allHostPaths  = flag.Bool("host-path", false, "play local data in a hostPath in each history, instead of every seventh")
 	mostSteps     = flag.Int("steps", 0, "in process, skip the seeds whose histories have more steps than this")
 	goOn          = flag.Bool("go-on", false, "search on after a failure")
 )
@@ -111,6 +112,9 @@ func TestSearchInProcess(t *testing.T) {
 		}
 		if (seed%4 == 0 && !*allPods && !*allSpares) || *allColleagues {
 			h = script.WithColleague(seed)
+		}
+		if (seed%7 == 0 && !*allPods && !*allSpares && !*allColleagues) || *allHostPaths {
+			h = script.WithHostPath(seed)
 		}
 		if *mostSteps > 0 && len(h) > *mostSteps {
 			return verdict{}

@@ -54,6 +54,9 @@ maintenance: {repair: {rebootAfter: 5m, releaseAfter: 10m}}`
 
 // playInProcess gives the history an estate of its own.
 func playInProcess(t *testing.T, h script.History, counts map[string]int) (v verdict) {
+	if h.HasHostPath() {
+		return playHostPath(t, h, counts)
+	}
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2027, 1, 7, 9, 0, 0, 0, time.UTC)))
 		patch := ""
@@ -93,7 +96,9 @@ func startInProcess(t *testing.T, stage *rehearsal.Stage) *inProcess {
 	must(t, err)
 	seed, elsewhere, err := sim.ParseSeed(text)
 	must(t, err)
-	elsewhere.Buckets = append(elsewhere.Buckets, "copies-new")
+	if elsewhere != nil {
+		elsewhere.Buckets = append(elsewhere.Buckets, "copies-new")
+	}
 	region, transport, err := sim.StartInMemory(
 		sim.Options{Dir: stage.Region, Seed: seed, Elsewhere: elsewhere, Access: sim.Access{AccessKey: sim.AccessKey,
 			SecretKey: "6a1b1b7e-0000-4000-8000-000000000001", Project: seed.Projects[0].ID, Region: "fr-par", Zone: "fr-par-1"}},

@@ -109,6 +109,8 @@ const (
 	ComebackRule  Rule = "the last snapshot of a destroy brings back the last writes"
 	WriterRule    Rule = "a volume moves to a second node only when the server of the first one has stopped"
 	PodRule       Rule = "a pod makes changes with today's settings, and with no others"
+	DiskRule      Rule = "no command or repair deletes a disk with local data without the user's consent"
+	LossRule      Rule = "until a loss of local data is accepted, no pod runs on another disk, and status fails"
 )
 
 // Violation is a broken promise.

@@ -107,6 +107,9 @@ func (c *Cluster) answer(e *etcd, r *http.Request, body []byte) ([]byte, error) 
 	if strings.HasSuffix(r.URL.Path, "/proxy/stats/summary") {
 		return []byte(`{"pods": []}`), nil // no pod runs
 	}
+	if pod, evicts := strings.CutSuffix(r.URL.Path, "/eviction"); evicts && c.RunsPinnedPods {
+		return e.evict(pod, r.URL.Query(), body)
+	}
 	notFound := apierrors.NewNotFound(schema.GroupResource{}, r.URL.Path)
 	at := route.FindStringSubmatch(r.URL.Path)
 	if at == nil {

@@ -31,6 +31,8 @@ type Cluster struct {
 	Change func(path string, effect func()) error
 	// FailsOver keeps each volume on its node until that is out of service, and lets Change see all calls to Kubernetes.
 	FailsOver bool
+	// RunsPinnedPods gives each Deployment that selects a node by its name a pod there.
+	RunsPinnedPods bool
 
 	dir      string
 	api      *http.Server

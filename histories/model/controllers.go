@@ -35,6 +35,10 @@ func (c controllers) settle(ctx context.Context) {
 		if c.FailsOver {
 			c.failOver(ctx)
 		}
+		if c.RunsPinnedPods {
+			c.collectPods()
+			c.runPinnedPods()
+		}
 		c.runWorkloads()
 		c.noteFirstRound()
 		for _, claim := range c.list("persistentvolumeclaims") {

@@ -52,6 +52,8 @@
 // name of [Calls]. The fault begins at the first such call, or as nth=2 says. Talos refuses none.
 // interrupt=CALL is Ctrl-C after the call, so the command can still print how to continue.
 //
+// A history of local data has steps of its own, which [WithHostPath] lists.
+//
 // typo=1 breaks the manifests of the checkout during a restore or a rescue.
 //
 // checkout=1 runs a command in the checkout that was made or applied before the current one, and so on in a circle. If
@@ -117,7 +119,11 @@ func anyKey[V any](of map[string]V) string {
 func Parse(text string) (h History, err error) {
 	for i, line := range strings.Split(text, "\n") {
 		line = strings.Join(strings.Fields(line), " ")
-		if validStep.MatchString(line) {
+		valid := validStep
+		if h.HasHostPath() || h.HasLocalVolume() {
+			valid = validLocalStep
+		}
+		if valid.MatchString(line) || (len(h) == 0 && localEstate.MatchString(line)) {
 			h = append(h, Step(line))
 		} else if line != "" && line[0] != '#' {
 			return nil, fmt.Errorf("line %d is no step: %q; go doc ./histories/script lists them", i+1, line)
@@ -144,7 +150,7 @@ func (s Step) Kind() string {
 	if words[0] == "wait" {
 		return words[0]
 	}
-	if words[0] == "colleague" {
+	if words[0] == "colleague" || words[0] == "with" {
 		return strings.Join(words, " ")
 	}
 	return strings.Join(words[:min(2, len(words))], " ")

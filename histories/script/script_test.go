@@ -42,8 +42,25 @@ func TestGeneratedHistoriesCanBeSavedAndHaveEveryStep(t *testing.T) {
 	}
 }
 
+func TestHistoriesOfLocalDataCanBeSavedAndHaveEveryStep(t *testing.T) {
+	var all strings.Builder
+	for seed := range uint64(200) {
+		h := []func(uint64) History{WithHostPath, WithLocalVolume}[seed%2](seed)
+		if read, err := Parse(h.String()); err != nil || !slices.Equal(read, h) {
+			t.Fatalf("seed %d: %v\n%s", seed, err, h)
+		}
+		all.WriteString(h.String())
+	}
+	for words := range strings.SplitSeq("bare=1,lose host,lose server,lose disk,allow deletion,remove node,remove pool,remove volumes,"+
+		"reinstall,replace,replace other,destroy,local=1,revert,recover,kill-", ",") {
+		if !strings.Contains(all.String(), words) {
+			t.Errorf("no history has %q", words)
+		}
+	}
+}
+
 func TestAMisspeltStepIsRefused(t *testing.T) {
-	for _, line := range []string{"restore", "wait 1d", "backup refuse=snapshots", "write kill-after=any", "up kill-after=any nth=0"} {
+	for _, line := range []string{"restore", "wait 1d", "lose disk", "with host path", "backup refuse=snapshots", "write kill-after=any", "up kill-after=any nth=0"} {
 		if _, err := Parse("write\n" + line); err == nil || !strings.Contains(err.Error(), "line 2") {
 			t.Errorf("%s: %v", line, err)
 		}
