@@ -211,7 +211,7 @@ func (f *found) copiesAmong(c *Cloud, all []claimant) []claimant {
 // copyLine is what plan and status say about a copy.
 func (it Item) copyLine(c *Cloud, more string) string {
 	return fmt.Sprintf("the %s has the tags of %s, but bastide neither uses nor deletes it; it costs %s euros a month%s; "+
-		"`%s` ends this notice", called(string(it.Kind), it.Name, it.CloudID, it.Zone), it.Step,
+		"`%s` makes bastide forget it", called(string(it.Kind), it.Name, it.CloudID, it.Zone), it.Step,
 		price.Monthly(it.Spec).Euros(2), more, c.untagCommand(it))
 }
 

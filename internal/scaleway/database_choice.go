@@ -127,20 +127,22 @@ func (d databaseChoice) unclear(candidates []*rdb.Instance) *doubt {
 	}
 
 	var described []string
-	var choices []advice.Advice
 	var untag []advice.Command
-	for _, i := range candidates {
-		described = append(described, describeInstance(i))
-		choices = append(choices, advice.Sayf("`%s`", d.handOverCommand(i)))
+	do := advice.Sayf("to go on with the data of one, run `%s`", d.handOverCommand(candidates[0]))
+	for n, i := range candidates {
+		if n > 0 {
+			do = advice.Sayf("%s or `%s`", do, d.handOverCommand(i))
+		}
+		text := describeInstance(i)
+		if i.ID == d.lastDumped {
+			text += ", from which the newest restore point was taken"
+		}
+		described = append(described, text)
 		untag = append(untag, d.untagCommand(Item{Kind: blueprint.KindPostgres, CloudID: i.ID, tags: i.Tags}))
 	}
-	choice := choices[0]
-	for _, other := range choices[1:] {
-		choice = advice.Sayf("%s or %s", choice, other)
-	}
 	return &doubt{why: why + ", and a copy may lack newer data; the candidates are " + strings.Join(described, "; "),
-		fix: advice.Sayf("to go on with the data of one, run %s; to go on with a new instance, into which you can "+
-			"restore a point, run `%s`; then run `%s`", choice, advice.Sequence(untag...), advice.Up())}
+		fix: do.And(advice.Sayf("to go on with a new instance, into which you can restore a point, run `%s`; then run `%s`",
+			advice.Sequence(untag...), advice.Up()))}
 }
 
 // handOverCommand makes an instance count as new, so up gives it the endpoint and the stored passwords.

@@ -307,3 +307,15 @@ func TestADumpNotesTheEndpointOfAnOlderEstate(t *testing.T) {
 		t.Errorf("tags: %v", tags)
 	}
 }
+
+func TestThePlanSaysThatTheEndpointHasMovedToAClone(t *testing.T) {
+	t.Parallel()
+	w, id := runningDatabase(t)
+	clone := w.clone(id, "analytics")
+	must(w.databases().MigrateEndpoint(&rdb.MigrateEndpointRequest{EndpointID: w.rested(id).Endpoints[0].ID, InstanceID: clone}))(t)
+	w.rested(clone)
+	w.wantDatabase(clone)
+	if a := w.action(databaseStep); !strings.Contains(a.Reason, "data that only "+id) {
+		t.Errorf("%s: %s", a.Op, a.Reason)
+	}
+}

@@ -149,7 +149,7 @@ func inTheWay(p *Premises, _ *blueprint.Graph) []problem.Problem {
 	for _, f := range p.Inventory.Foreign {
 		out = append(out, finding(f.What,
 			f.Why+" without the estate's tags, and would stop destroy",
-			advice.Say("detach it; if it is the estate's, plan says which tags it needs")))
+			advice.Say("if it is the estate's, plan says which tags it needs; otherwise detach it")))
 	}
 	return out
 }

@@ -144,6 +144,11 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 			o.Why = "it needs a tag with its server's ID, which opens it if that server is lost"
 		}
 		o.Spec = spec
+	case blueprint.Server:
+		if inv.lacksSystemDisk(step.Node, spec) {
+			o.Broken = "its system disk is gone"
+			o.Remedy = advice.Run(replaceCommand(step.Node), "gives the node a new server with new disks")
+		}
 	case blueprint.Snapshot:
 		spec.Object = step.Spec.(blueprint.Snapshot).Object // the file that it came from may be gone
 		o.Spec = spec
@@ -184,6 +189,15 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 	return o
 }
 
+// lacksSystemDisk reports whether that of a node is neither attached to its server nor anywhere else.
+func (inv *Inventory) lacksSystemDisk(node string, server blueprint.Server) bool {
+	disk := blueprint.ID(blueprint.KindVolume, node)
+	_, unclear := inv.copies.doubts[disk]
+	isDisk := func(it Item) bool { return it.Kind == blueprint.KindVolume && (it.Step == disk || it.Name == node) }
+	return !unclear && inv.LeftOut[BlockStorage] == nil && !slices.Contains(server.Volumes, disk) &&
+		!slices.ContainsFunc(inv.Items, isDisk)
+}
+
 // origin is the snapshot that a volume was made from, in the file's words when
 // it is the one that the file names. Scaleway forgets the parent of a volume
 // once the snapshot is deleted; then it cannot be told, and counts as right.
@@ -219,7 +233,11 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 			live.Steps[s.ID] = plan.Observed{Step: s.ID, CloudID: id, Status: status, Settled: true, Spec: want}
 		}
 	case blueprint.PostgresDatabase, blueprint.PostgresUser:
-		if why := inv.closed; why != "" {
+		instance := blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(inv.estate))
+		if _, unclear := inv.copies.doubts[instance]; unclear {
+			live.Steps[s.ID] = plan.Observed{Step: s.ID, Spec: want, Status: "unknown", Broken: "its instance is in doubt",
+				Remedy: advice.Say("follow the advice for " + instance)}
+		} else if why := inv.closed; why != "" {
 			live.Steps[s.ID] = plan.Observed{Step: s.ID, Spec: want,
 				Status: "unknown, and cannot be read while the database instance is " + why}
 		}

@@ -134,9 +134,6 @@ func (r *reader) postgres() {
 		r.instance(i)
 	}
 	step := r.databaseStep()
-	if _, unclear := r.f.copies.doubts[step.ID]; unclear {
-		r.inv.closed = "in doubt"
-	}
 	for _, i := range r.f.instances {
 		other := tagged(i.Tags, blueprint.TagEstate)
 		if i.Name == step.Name && other != "" && !r.marked(i.Tags) && i.Status != rdb.InstanceStatusDeleting {
@@ -298,6 +295,11 @@ func (inv *Inventory) postgresBeside(o *plan.Observed, it Item, have, want bluep
 	}
 	have.Settings, have.FirstUser = settings, want.FirstUser
 	o.Spec = have
+	hadName := func(other Item) bool { return other.Name == want.Name }
+	if i := slices.IndexFunc(it.copies, hadName); i >= 0 && have.Name != want.Name {
+		o.Why = fmt.Sprintf("applications use this instance, and do not see data that only %s has",
+			it.copies[i].CloudID)
+	}
 	switch {
 	case it.Status == string(rdb.InstanceStatusDiskFull) && have.Size < want.Size:
 		o.Broken = ""

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
+	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 
 	"bastide/internal/estate"
@@ -367,5 +368,27 @@ func TestACopyDoesNotStandInForAnUntaggedOriginal(t *testing.T) {
 		}
 		w.obey(w.action(step), original.CloudID)
 		w.wantSameAfterUp(step, original)
+	}
+}
+
+func TestAnotherVolumeIsNotTakenForADeletedSystemDisk(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, oneNode())
+	w.mustUp()
+	server := w.stop(w.console(), w.find("server/staging-cp-1").CloudID)
+	disk := w.find("volume/staging-cp-1").CloudID
+	servers := instance.NewAPI(w.console())
+	must(servers.DetachServerVolume(&instance.DetachServerVolumeRequest{ServerID: server, VolumeID: disk}))(t)
+	w.settled()
+	w.did(block.NewAPI(w.console()).DeleteVolume(&block.DeleteVolumeRequest{VolumeID: disk}))
+	must(servers.AttachServerVolume(&instance.AttachServerVolumeRequest{ServerID: server, VolumeID: w.volume("orders"),
+		VolumeType: instance.AttachServerVolumeRequestVolumeTypeSbsVolume}))(t)
+	w.settled()
+
+	if a := w.action("volume/staging-cp-1"); a.Op != plan.Create {
+		t.Errorf("the disk: %s: %s", a.Op, a.Reason)
+	}
+	if a := w.action("server/staging-cp-1"); a.Op != plan.Refuse || !a.Remedy.Command.Is("bastide", "node", "replace") {
+		t.Errorf("the server: %s: %s", a.Op, a.Remedy)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	domain "github.com/scaleway/scaleway-sdk-go/api/domain/v2beta1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
@@ -48,6 +49,7 @@ func (s *search) followServers() {
 		for slot, v := range server.Volumes {
 			switch {
 			case v == nil:
+			case s.steps[v.ID] == "" && !s.mayBeDiskOf(v.ID, server):
 			case slot == "0":
 				s.attached(v.ID, server.ID)
 			case slot == "1" && s.hasSecondDisk(node):
@@ -55,6 +57,16 @@ func (s *search) followServers() {
 			}
 		}
 	}
+}
+
+// mayBeDiskOf tells a node's own disk from a claim's volume that was renamed, and is attached in its place. A disk is
+// created before its server. If it has had another server, only its name tells.
+func (s *search) mayBeDiskOf(id string, server *instance.Server) bool {
+	return slices.ContainsFunc(withOthers(s.f, s.f.volumes), func(v *block.Volume) bool {
+		madeForIt := v.LastDetachedAt == nil && !orZero(v.CreatedAt).After(orZero(server.CreationDate))
+		_, _, ofNode := s.estate.ParseName(strings.TrimSuffix(v.Name, "-ephemeral"))
+		return v.ID == id && (madeForIt || ofNode)
+	})
 }
 
 func (s *search) hasSecondDisk(node string) bool {
