@@ -126,7 +126,7 @@ func TestDestroyWithABrokenCluster(t *testing.T) {
 	}
 	code, text := s.run("destroy", s.Env, "--delete-data", "volumes", "--confirm", s.estate.Name, "--no-last-snapshot")
 	for _, part := range []string{"the cluster cannot delete what it created at Scaleway, so bastide does it: " +
-		"cannot reach the nodes: the estate has no gateway\n", "kept: secret app/session-key, store "} {
+		"cannot reach the nodes: the estate has no gateway\n", "it is only detached from small-cp-1"} {
 		if code != outcome.Done || strings.Count(text, part) != 1 {
 			t.Errorf("exit code %d, and not once %q in:\n%s", code, part, text)
 		}

@@ -218,6 +218,7 @@ func findStoredTags(t *testing.T, format string) {
 	must(t, err)
 	want := digest.ReplaceAllString(string(tags), "digest=")
 	today := strings.ReplaceAll(tagsIn(t, region), " "+blueprint.TagKeyServer+blueprint.NoKeyYet, "") // newer than the first release
+	today = regexp.MustCompile(` bastide:endpoint=\S+`).ReplaceAllString(today, "")                   // so is this
 	if got := digest.ReplaceAllString(today, "digest="); got != want {
 		t.Errorf("the tags are\n%s\nwant\n%s", got, want)
 	}

@@ -30,8 +30,11 @@ func (u *up) forgetDisks(v *session.Survey) error {
 	u.systemDisks = map[string]blueprint.DiskNote{}
 	for _, node := range u.Reinstall {
 		if !slices.Contains(metal, node) {
-			return outcome.Refuse("cannot write the disk of "+node+" again", "the file has no such node on Elastic Metal",
-				"name one of "+strings.Join(metal, ", "))
+			do := "name one of " + strings.Join(metal, ", ")
+			if len(metal) == 0 {
+				do = "leave out --reinstall"
+			}
+			return outcome.Refuse("cannot write the disk of "+node+" again", "the file has no such node on Elastic Metal", do)
 		}
 
 		disk := blueprint.ID(blueprint.KindMetalDisk, node)

@@ -137,7 +137,7 @@ func TestUpNamesTheLostVolumesOfARestoreThatItEnds(t *testing.T) {
 
 			skipped := w.up(Options{}).Skipped
 			w.Want(lost, skipped...)
-			w.Want("--namespace shop --claim data`", skipped...)
+			w.Want("run `bastide status ENV`", skipped...) // no restore point has its data
 		}
 	}, estatetest.Backups)
 }

@@ -191,9 +191,11 @@ func restore(lost ...string) advice.Command {
 // restartOr advises restarting the servers of some nodes, and a harder cure after that.
 func (s State) restartOr(nodes []string, otherwise advice.Command) advice.Advice {
 	if len(nodes) > 1 && len(nodes) == len(s.Nodes) { // etcd may be working, unseen
-		return RestartUnlessBooting(s.node(nodes[0]).Restart, nodes[0]).
-			And(advice.Say("restart the next node only when that one answers")).
-			And(advice.Sayf("if that does not help, run `%s`", otherwise))
+		do := RestartUnlessBooting(s.node(nodes[0]).Restart, nodes[0])
+		for _, name := range nodes[1:] {
+			do = do.And(advice.Sayf("five minutes later, if %s is still silent, run `%s`", name, s.node(name).Restart))
+		}
+		return do.And(advice.Sayf("if that does not help, run `%s`", otherwise))
 	}
 
 	var restarts []advice.Command

@@ -45,7 +45,7 @@ func TestASilentClusterIsNotRestartedFirstOrAtOnce(t *testing.T) {
 	for _, name := range []string{"cp-1", "cp-2", "cp-3"} {
 		state.Nodes = append(state.Nodes, Node{Name: name, Condition: Silent, Restart: advice.Command{"scw", "reboot", name}})
 	}
-	if do := Of(state).Advice; do.Command.String() != "scw reboot cp-1" || strings.Count(do.Text, "scw reboot") != 1 {
+	if do := Of(state).Advice; do.Command.String() != "scw reboot cp-1" || strings.Count(do.Text, "`scw reboot cp-") != 3 {
 		t.Errorf("the advice is %q", do)
 	}
 
