@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -143,10 +144,16 @@ func nodeOf(step string) string {
 	return ""
 }
 
+// numbered matches the end of the name that a node, or its second disk, has by default.
+var numbered = regexp.MustCompile(`-\d+(-ephemeral)?$`)
+
 // ofAnother says that a thing is tied to another node of the estate than its own
 // tag names. Tags can be wrong, and no node must go by mistake.
 func (inv *Inventory) ofAnother(it Item, node string) bool {
-	ties := []string{blueprint.ID(blueprint.KindServer, it.Name)}
+	var ties []string
+	if _, _, named := inv.file.ParseName(it.Name); named || numbered.MatchString(it.Name) { // people rename things
+		ties = append(ties, blueprint.ID(blueprint.KindServer, it.Name))
+	}
 	switch spec := it.Spec.(type) {
 	case blueprint.Server:
 		ties = append(append(ties, spec.Volumes...), spec.PublicIPs...)

@@ -133,3 +133,16 @@ func TestControlPlaneNodesThatLeftTheFileAreRemoved(t *testing.T) {
 	w.mustUp()
 	w.wantConverged()
 }
+
+func TestARenamedServerGoesWithItsNode(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, privateEstate(1))
+	w.mustUp()
+	old := w.find("server/staging-system-1").CloudID
+	server(func(r *instance.UpdateServerRequest) { r.Name = new("staging-system-1-old") })(w, w.console(), old)
+
+	whole := must(w.cloud().Inventory(t.Context()))(t).Whole("staging-system-1")
+	if !whole.Has(blueprint.KindServer) {
+		t.Errorf("the node has only %+v", whole.Parts)
+	}
+}
