@@ -3,12 +3,13 @@ package operation
 import (
 	"context"
 
+	"bastide/internal/scaleway"
 	"bastide/internal/session"
 )
 
 // NameOtherVolumes tells the user which volumes lose their server when a node's Instance is deleted.
 func (s Env) NameOtherVolumes(ctx context.Context, v *session.Survey, node string) error {
-	names, err := v.Cloud.OtherVolumes(ctx, v.Inventory, node)
+	names, err := scaleway.ForeignVolumes{Cloud: v.Cloud}.OtherVolumes(ctx, v.Inventory, node)
 	if err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func (c *Converger) Finish(ctx context.Context, runErr error) (Result, error) {
 	if cluster := c.Last.Cluster; cluster != nil {
 		r.Skipped = slices.Concat(c.kept, c.Last.Held, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades),
 			c.Last.AddOns.LostClaims(ctx), c.Last.AddOns.DownPods(ctx), c.Last.AddOns.FencedDatabases(ctx), c.Broken.Lines())
-		r.Skipped = append(r.Skipped, cluster.LostLocalLines(ctx)...)
+		r.Skipped = append(r.Skipped, talos.LocalVolumes{Cluster: cluster}.LostLocalLines(ctx)...)
 		r.Pending = append(r.Pending, unserved()...)
 		r.addUnplaced(unplaced())
 	}

@@ -40,7 +40,7 @@ func (c *Cloud) SetAside(ctx context.Context, inv *Inventory, node string) error
 
 // volumeAside returns when no listing has the volume under its step any more.
 func (c *Cloud) volumeAside(ctx context.Context, it Item) error {
-	if err := c.untagCopies(ctx, it); err != nil {
+	if err := (retagger{c}).untagCopies(ctx, it); err != nil {
 		return err
 	}
 	v, err := c.resources().ReadVolume(it.CloudID)(ctx)

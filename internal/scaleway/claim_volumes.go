@@ -19,9 +19,12 @@ type ClaimVolumes struct {
 	Recorded []string // those that restore points were taken of
 }
 
+// ForeignVolumes tells the volumes of claims from those that people have made.
+type ForeignVolumes struct{ *Cloud }
+
 // HasDoubtfulVolumes reports whether the project has a volume of which only the cluster knows whether it is a claim's.
-func (c *Cloud) HasDoubtfulVolumes(inv *Inventory) bool {
-	r := &reader{Cloud: c, f: inv.listings, inv: inv}
+func (c ForeignVolumes) HasDoubtfulVolumes(inv *Inventory) bool {
+	r := &reader{Cloud: c.Cloud, f: inv.listings, inv: inv}
 	return slices.ContainsFunc(r.undecidedVolumes(), func(v *block.Volume) bool {
 		return !r.ofOthers(v) && !r.provenByName(v, nil)
 	})
@@ -29,8 +32,8 @@ func (c *Cloud) HasDoubtfulVolumes(inv *Inventory) bool {
 
 // settleVolumes leaves only those volumes in an inventory that are provably the estate's, and adds those that only the
 // cluster knows. It returns the other volumes that a teardown detaches, or that someone may miss in it.
-func (c *Cloud) settleVolumes(inv *Inventory) (left []Kept) {
-	r := &reader{Cloud: c, f: inv.listings, inv: inv}
+func (c ForeignVolumes) settleVolumes(inv *Inventory) (left []Kept) {
+	r := &reader{Cloud: c.Cloud, f: inv.listings, inv: inv}
 	if r.f == nil || r.f.remains == nil {
 		return nil
 	}
@@ -136,7 +139,7 @@ func namedBy(prefix string, v *block.Volume) bool {
 
 // OtherVolumes names the volumes on a node's Instance that are neither its disks nor a storage driver's. Nothing
 // attaches them again once that Instance is deleted.
-func (c *Cloud) OtherVolumes(ctx context.Context, inv *Inventory, node string) (names []string, err error) {
+func (c ForeignVolumes) OtherVolumes(ctx context.Context, inv *Inventory, node string) (names []string, err error) {
 	for _, server := range inv.Instances(node) {
 		there := c.in(scw.Zone(server.Zone)).resources()
 		s, err := there.ReadServer(server.CloudID)(ctx)

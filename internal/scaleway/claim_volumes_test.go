@@ -43,7 +43,7 @@ func TestTeardownTellsClaimsFromCopies(t *testing.T) {
 		w.settled()
 	}
 
-	names := must(w.cloud().OtherVolumes(ctx, w.whole(ctx), "staging-cp-1"))(w)
+	names := must(scaleway.ForeignVolumes{Cloud: w.cloud()}.OtherVolumes(ctx, w.whole(ctx), "staging-cp-1"))(w)
 	if want := []string{"copy-of-staging-" + claim + " (" + copied + ")", "orders-data (" + renamed + ")"}; !slices.Equal(names, want) {
 		t.Errorf("the removal of the node names %v, want %v", names, want)
 	}

@@ -199,7 +199,7 @@ func (f *found) copiesAmong(c *Cloud, all []claimant) []claimant {
 	var names, commands []string
 	for _, it := range all {
 		names = append(names, called(string(it.Kind), it.Name, it.CloudID, it.Zone))
-		commands = append(commands, "`"+c.untagCommand(it.Item).String()+"`")
+		commands = append(commands, "`"+retagger{c}.untagCommand(it.Item).String()+"`")
 	}
 	f.copies.doubts[first.Step] = doubt{
 		why: "nothing tells which of those with its tags is the estate's: " + strings.Join(names, "; "),
@@ -212,7 +212,7 @@ func (f *found) copiesAmong(c *Cloud, all []claimant) []claimant {
 func (it Item) copyLine(c *Cloud, more string) string {
 	return fmt.Sprintf("the %s has the tags of %s, but bastide neither uses nor deletes it; it costs %s euros a month%s; "+
 		"`%s` makes bastide forget it", called(string(it.Kind), it.Name, it.CloudID, it.Zone), it.Step,
-		price.Monthly(it.Spec).Euros(2), more, c.untagCommand(it))
+		price.Monthly(it.Spec).Euros(2), more, retagger{c}.untagCommand(it))
 }
 
 // tagsOfCopy are a resource's tags without those that make it the estate's. The rest may be needed to open it.
@@ -222,10 +222,15 @@ func tagsOfCopy(tags []string) []string {
 	}), tagCopy)
 }
 
-func (c *Cloud) untagCommand(it Item) advice.Command { return c.retagCommand(it, tagsOfCopy(it.tags)) }
+// retagger changes the tags of resources that exist, or tells a person how to.
+type retagger struct{ *Cloud }
+
+func (c retagger) untagCommand(it Item) advice.Command {
+	return c.retagCommand(it, tagsOfCopy(it.tags))
+}
 
 // retagCommand is how a person gives a resource these tags. Scaleway replaces all tags at once.
-func (c *Cloud) retagCommand(it Item, tags []string) advice.Command {
+func (c retagger) retagCommand(it Item, tags []string) advice.Command {
 	place := "region=" + string(c.Region)
 	if it.Zone != "" {
 		place = "zone=" + it.Zone
@@ -262,16 +267,16 @@ func (r *reader) attachCopies() {
 }
 
 // untagCopies comes before the end of a resource. Afterwards, a copy would be the only one with its tags.
-func (c *Cloud) untagCopies(ctx context.Context, original Item) error {
+func (c retagger) untagCopies(ctx context.Context, original Item) error {
 	for _, it := range original.copies {
-		if err := c.in(scw.Zone(it.Zone)).untag(ctx, it); err != nil && !api.NotFound(err) {
+		if err := (retagger{c.in(scw.Zone(it.Zone))}).untag(ctx, it); err != nil && !api.NotFound(err) {
 			return c.Failed("could not remove the estate's tags from the copy "+it.Name+" ("+it.CloudID+")", err)
 		}
 	}
 	return nil
 }
 
-func (c *Cloud) untag(ctx context.Context, it Item) error {
+func (c retagger) untag(ctx context.Context, it Item) error {
 	tags := tagsOfCopy(it.tags)
 	if it.Kind == blueprint.KindVolume {
 		return c.retagVolume(ctx, &block.Volume{ID: it.CloudID, Name: it.Name, Zone: c.Zone}, nil, tags)

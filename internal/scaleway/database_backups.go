@@ -145,7 +145,7 @@ func (b DatabaseBackups) Take(
 	ctx context.Context, on DatabaseInstance, database string, point time.Time,
 ) (id string, size int64, err error) {
 	if on.unnotedEndpoint != "" { // up notes it only when it changes a user, so an older estate might never get the tag
-		_ = b.Cloud.tagInstance(ctx, on.ID, tagEndpoint, on.unnotedEndpoint) // the dump matters more
+		_ = retagger{b.Cloud}.tagInstance(ctx, on.ID, tagEndpoint, on.unnotedEndpoint) // the dump matters more
 	}
 	return b.create(ctx, on, database, backupName(b.prefix(), point, database))
 }

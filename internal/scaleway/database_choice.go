@@ -30,7 +30,7 @@ type databaseChoice struct {
 }
 
 // chooseDatabase returns the estate's database, or why that is unclear. Both are nil if it has none.
-func (c *Cloud) chooseDatabase(ctx context.Context, f *found) (*rdb.Instance, *doubt, error) {
+func chooseDatabase(ctx context.Context, c *Cloud, f *found) (*rdb.Instance, *doubt, error) {
 	d := databaseChoice{Cloud: c, given: f.given}
 	d.instances = slices.DeleteFunc(slices.Clone(f.instances), func(i *rdb.Instance) bool {
 		return api.Leaving(string(i.Status)) || (ofSomeEstate(i.Tags) && !c.marked(i.Tags))
@@ -100,9 +100,11 @@ func (d databaseChoice) endpoint(i *rdb.Instance) *rdb.Endpoint {
 	return nil
 }
 
-func (d databaseChoice) isTagged(i *rdb.Instance) bool { return d.ours(i.Tags, d.databaseStep()) }
+func (d databaseChoice) isTagged(i *rdb.Instance) bool {
+	return d.ours(i.Tags, databaseStepOf(d.Cloud))
+}
 
-func (d databaseChoice) hasName(i *rdb.Instance) bool { return i.Name == d.databaseStep().Name }
+func (d databaseChoice) hasName(i *rdb.Instance) bool { return i.Name == databaseStepOf(d.Cloud).Name }
 
 // isNew reports whether up has just created or imported an instance, or a person has handed it over. A copy would have
 // inherited the tags about the passwords. An imported instance may still have its old name.
@@ -138,7 +140,8 @@ func (d databaseChoice) unclear(candidates []*rdb.Instance) *doubt {
 			text += ", from which the newest restore point was taken"
 		}
 		described = append(described, text)
-		untag = append(untag, d.untagCommand(Item{Kind: blueprint.KindPostgres, CloudID: i.ID, tags: i.Tags}))
+		it := Item{Kind: blueprint.KindPostgres, CloudID: i.ID, tags: i.Tags}
+		untag = append(untag, retagger{d.Cloud}.untagCommand(it))
 	}
 	return &doubt{why: why + ", and a copy may lack newer data; the candidates are " + strings.Join(described, "; "),
 		fix: do.And(advice.Sayf("to go on with a new instance, into which you can restore a point, run `%s`; then run `%s`",
@@ -147,12 +150,12 @@ func (d databaseChoice) unclear(candidates []*rdb.Instance) *doubt {
 
 // handOverCommand makes an instance count as new, so up gives it the endpoint and the stored passwords.
 func (d databaseChoice) handOverCommand(i *rdb.Instance) advice.Command {
-	step := d.databaseStep()
+	step := databaseStepOf(d.Cloud)
 	tags := append(userTags(i.Tags), blueprint.TagEstate+d.estate.Name, blueprint.TagStep+step.ID)
-	return d.retagCommand(Item{Kind: blueprint.KindPostgres, CloudID: i.ID}, tags).With("name=" + step.Name)
+	return retagger{d.Cloud}.retagCommand(Item{Kind: blueprint.KindPostgres, CloudID: i.ID}, tags).With("name=" + step.Name)
 }
 
-func (c *Cloud) databaseStep() blueprint.Step {
+func databaseStepOf(c *Cloud) blueprint.Step {
 	name := blueprint.PostgresName(c.estate.Name)
 	return blueprint.Step{ID: blueprint.ID(blueprint.KindPostgres, name), Kind: blueprint.KindPostgres, Name: name}
 }

@@ -33,7 +33,7 @@ func findInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
 		return nil, err
 	}
 
-	i, unclear, err := c.chooseDatabase(ctx, f)
+	i, unclear, err := chooseDatabase(ctx, c, f)
 	if err != nil {
 		return nil, err
 	}
@@ -46,12 +46,12 @@ func findInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
 // setDatabaseCopiesAside leaves only the estate's database among the instances with its tags, and those that are empty
 // or on their way out.
 func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
-	chosen, unclear, err := c.chooseDatabase(ctx, f)
+	chosen, unclear, err := chooseDatabase(ctx, c, f)
 	if err != nil {
 		return err
 	}
 	if unclear != nil {
-		f.copies.doubts[c.databaseStep().ID] = *unclear
+		f.copies.doubts[databaseStepOf(c).ID] = *unclear
 	}
 
 	f.databases = slices.DeleteFunc(f.databases, func(i *postgresFound) bool {
@@ -64,7 +64,7 @@ func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
 		case chosen != nil && i.isBlank() && !orZero(i.CreatedAt).Before(orZero(chosen.CreatedAt)):
 			return false
 		}
-		f.copies.items = append(f.copies.items, c.databaseCopy(f, i.Instance, chosen))
+		f.copies.items = append(f.copies.items, databaseCopy(c, f, i.Instance, chosen))
 		return true
 	})
 	return err
@@ -77,7 +77,7 @@ func (i *postgresFound) isBlank() bool {
 		len(passwordTags(i.Tags)) == 0
 }
 
-func (c *Cloud) databaseCopy(f *found, i, chosen *rdb.Instance) Item {
+func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
 	spec := postgresSpec(i)
 	for _, n := range f.networks {
 		if inside, _ := within(i, n.ID); inside != nil && c.marked(n.Tags) {
@@ -85,7 +85,7 @@ func (c *Cloud) databaseCopy(f *found, i, chosen *rdb.Instance) Item {
 		}
 	}
 
-	it := Item{Kind: blueprint.KindPostgres, Step: c.databaseStep().ID, Name: i.Name, CloudID: i.ID, tags: i.Tags,
+	it := Item{Kind: blueprint.KindPostgres, Step: databaseStepOf(c).ID, Name: i.Name, CloudID: i.ID, tags: i.Tags,
 		Spec: spec}
 	more := ""
 	if public := endpointsOf(i, func(e *rdb.Endpoint) bool { return e.PrivateNetwork == nil }); len(public) > 0 {

@@ -47,7 +47,7 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 		}
 		return Teardown{}, outcome.Refuse(fmt.Sprintf("cannot delete the whole estate %s", c.estate.Name), why, do)
 	}
-	others := c.settleVolumes(inv)
+	others := ForeignVolumes{c}.settleVolumes(inv)
 	out := Teardown{Kept: slices.Concat(keep(inv.Items, inv.copies.items, named), inv.keptForNamesakes(), inv.keptCopies())}
 	stays := map[string]bool{}
 	for _, k := range out.Kept {

@@ -133,7 +133,7 @@ func (r *reader) postgres() {
 	for _, i := range r.f.databases {
 		r.instance(i)
 	}
-	step := r.databaseStep()
+	step := databaseStepOf(r.Cloud)
 	for _, i := range r.f.instances {
 		other := tagged(i.Tags, blueprint.TagEstate)
 		if i.Name == step.Name && other != "" && !r.marked(i.Tags) && i.Status != rdb.InstanceStatusDeleting {

@@ -100,11 +100,11 @@ func privateAddress(i *rdb.Instance) string {
 // database has. The other tags are kept as they are read, so the next user's note
 // has to wait until this one shows.
 func (c *Cloud) noteInDatabase(ctx context.Context, j job, instance string, version int) error {
-	return c.tagInstance(ctx, instance, tagPassword+j.step.Name+"=", strconv.Itoa(version))
+	return retagger{c}.tagInstance(ctx, instance, tagPassword+j.step.Name+"=", strconv.Itoa(version))
 }
 
 // tagInstance gives one tag of an instance a value, and notes the endpoint that it has now.
-func (c *Cloud) tagInstance(ctx context.Context, instance, key, value string) error {
+func (c retagger) tagInstance(ctx context.Context, instance, key, value string) error {
 	wanted := func(i *rdb.Instance) []string {
 		tags := slices.DeleteFunc(slices.Clone(i.Tags), func(t string) bool {
 			return strings.HasPrefix(t, key) || strings.HasPrefix(t, tagEndpoint)

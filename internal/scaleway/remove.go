@@ -29,7 +29,7 @@ func (c *Cloud) Delete(ctx context.Context, r Removal) error {
 		}
 		return nil
 	}
-	if err := c.untagCopies(ctx, r.Item); err != nil {
+	if err := (retagger{c}).untagCopies(ctx, r.Item); err != nil {
 		return err
 	}
 	err := c.remove(ctx, r.Item)
@@ -64,7 +64,7 @@ func (c *Cloud) removeServer(ctx context.Context, it Item) error {
 // removeVolume waits until the volume's server has let go of it.
 func (c *Cloud) removeVolume(ctx context.Context, it Item) error {
 	if _, err := api.Until(ctx, c.Caller,
-		api.Wait{What: "the volume " + it.Name, To: "be released", Limit: resources.ForVolume},
+		api.Wait{What: "the volume " + it.Name, To: "become free", Limit: resources.ForVolume},
 		c.resources().ReadVolume(it.CloudID),
 		func(v *block.Volume) api.Verdict {
 			return api.Verdict{Done: v.Status == block.VolumeStatusAvailable || v.Status == block.VolumeStatusError, Status: string(v.Status)}
@@ -127,7 +127,7 @@ func (c *Cloud) releaseAddress(ctx context.Context, it Item) error {
 // awaitUnused waits until IPAM shows no user of an address.
 func awaitUnused(ctx context.Context, c *Cloud, it Item) error {
 	_, err := api.Until(ctx, c.Caller,
-		api.Wait{What: "the address " + it.Name, To: "be released", Limit: resources.ForFree},
+		api.Wait{What: "the address " + it.Name, To: "become free", Limit: resources.ForFree},
 		func(ctx context.Context) (*ipam.IP, error) {
 			return c.ipam.GetIP(&ipam.GetIPRequest{Region: c.Region, IPID: it.CloudID}, scw.WithContext(ctx))
 		},

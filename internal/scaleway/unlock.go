@@ -99,7 +99,7 @@ func (c *Cloud) writeKey(ctx context.Context, node, serverType string, disks nod
 			advice.Sayf(
 				"find the ID of their first server (%s), put it for OLD_ID in `%s`, then run the command again; "+
 					"if you do not need the node's data: %s; "+
-					"if etcd has no quorum: `%s`", whereOldID, c.tagCommand(disks[0]), replaceCommand(node),
+					"if etcd has no quorum: `%s`", whereOldID, retagger{c}.tagCommand(disks[0]), replaceCommand(node),
 				advice.Bastide("restore", advice.Env, "--lost", node))).Because(err)
 	}
 	return false, outcome.Fail(what, err.Error(),

@@ -160,8 +160,8 @@ func asAny[T any](all []T) (out []any) {
 }
 
 // mayBeOurs reports whether nothing says that a resource without a step is something else.
-func (c *Cloud) mayBeOurs(it Item) bool {
-	return (c.marked(it.tags) || !ofSomeEstate(it.tags)) && !api.Leaving(it.Status) &&
+func (s *search) mayBeOurs(it Item) bool {
+	return (s.marked(it.tags) || !ofSomeEstate(it.tags)) && !api.Leaving(it.Status) &&
 		!slices.Contains(it.tags, tagCopy) && !slices.Contains(it.tags, tagCloudController) &&
 		tagged(it.tags, blueprint.TagAside) == "" && !byDriver(it.Name, it.tags, claimName)
 }

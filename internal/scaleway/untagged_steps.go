@@ -129,7 +129,7 @@ func (u untagged) command(c *Cloud, g *blueprint.Graph) advice.Command {
 		tags = append(tags, blueprint.TagDisk+cmp.Or(want.Rule.Path, "unknown"))
 	}
 
-	command := c.retagCommand(u.Item, tags)
+	command := retagger{c}.retagCommand(u.Item, tags)
 	if balancer, is := u.Spec.(blueprint.LoadBalancer); is { // scw demands these
 		command = command.With("name="+u.Name, "description="+cmp.Or(balancer.Description, c.madeBy()))
 	}

@@ -108,7 +108,7 @@ func (c *Cloud) applyVolume(ctx context.Context, j job, want blueprint.Volume) (
 	seen, _ := j.known.Get(j.step.ID)
 	have, _ := seen.Spec.(blueprint.Volume)
 	if have.Key.Untagged && resources.ServerOf(v) != "" {
-		if err := c.restoreKeyTags(ctx, v, have.Key.Reported); err != nil {
+		if err := (retagger{c}).restoreKeyTags(ctx, v, have.Key.Reported); err != nil {
 			return plan.Observed{}, err
 		}
 		if err := c.noteKey(ctx, j.step.Node, resources.ServerOf(v)); err != nil {

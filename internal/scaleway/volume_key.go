@@ -95,7 +95,7 @@ func withKey(tags []string, id string) []string {
 }
 
 // tagCommand is how a person gives a volume the ID of its key.
-func (c *Cloud) tagCommand(v *block.Volume) advice.Command {
+func (c retagger) tagCommand(v *block.Volume) advice.Command {
 	return c.retagCommand(Item{Kind: blueprint.KindVolume, CloudID: v.ID, Zone: string(v.Zone)}, withKey(v.Tags, "OLD_ID"))
 }
 
@@ -134,7 +134,7 @@ func (r *reader) volumeKeys() {
 			case disks.unknownKey(v) && it.Broken == "" && (r.f.gone[it.on] || (it.on == "" && v.LastDetachedAt != nil)):
 				it.Broken = "it is encrypted with the ID of its deleted server, and has no tag with that ID"
 				it.remedy = advice.Sayf("find the ID (%s), put it for OLD_ID in `%s`, then run `%s`",
-					whereOldID, r.tagCommand(v), advice.Up())
+					whereOldID, retagger{r.Cloud}.tagCommand(v), advice.Up())
 				if pool, _, _ := r.estate.ParseName(node); pool != estate.ControlPlanePool {
 					// for the others, the diagnosis knows what helps
 					it.remedy = it.remedy.And(advice.Sayf("if you do not need the node's data: %s", replaceCommand(node)))

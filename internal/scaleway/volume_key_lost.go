@@ -40,7 +40,7 @@ func WantKeyTags(live plan.Live, keys map[string]blueprint.NodeKey) {
 }
 
 // restoreKeyTags tags an attached volume with the key that its node has reported, if there is one.
-func (c *Cloud) restoreKeyTags(ctx context.Context, v *block.Volume, key blueprint.NodeKey) error {
+func (c retagger) restoreKeyTags(ctx context.Context, v *block.Volume, key blueprint.NodeKey) error {
 	if key.UUID == "" {
 		return nil
 	}

@@ -97,7 +97,7 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 		lacking := scaleway.DisksWithoutKeyTags(v.Live)
 		s.merging.Unlock()
 
-		keys, warnings := v.Cluster.NodeKeys(ctx, lacking)
+		keys, warnings := talos.ReportedKeys{Cluster: v.Cluster}.NodeKeys(ctx, lacking)
 		s.Warn(warnings)
 		s.merging.Lock()
 		scaleway.WantKeyTags(v.Live, keys)

@@ -27,18 +27,19 @@ func (s *Session) Restores(ctx context.Context) (restores.Record, error) {
 // workload whose volume is gone. That holds for this survey, and for those after the entry is removed.
 func (s *Session) EndsRestore(v *Survey) {
 	s.endsRestore.Store(true)
-	v.AddOns.Lost = s.lostVolumes(v)
+	v.AddOns.Lost = v.lostVolumes(s)
 }
 
-func (s *Session) lostVolumes(v *Survey) *addons.LostVolumes {
-	return &addons.LostVolumes{HasBackup: s.mayHaveBackup,
+func (v *Survey) lostVolumes(s *Session) *addons.LostVolumes {
+	return &addons.LostVolumes{
+		HasBackup: func(ctx context.Context, claim string) bool { return mayHaveBackup(ctx, s, claim) },
 		IsDeleted: func(ctx context.Context, handle string) (bool, error) {
 			return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
 		}}
 }
 
 // mayHaveBackup reports false only if no restore can bring the data of a claim back.
-func (s *Session) mayHaveBackup(ctx context.Context, claim string) bool {
+func mayHaveBackup(ctx context.Context, s *Session, claim string) bool {
 	bucket, err := s.Store()
 	if err != nil || s.Estate.CopiesPoints() {
 		return true

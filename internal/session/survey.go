@@ -174,7 +174,7 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 		l.ForNodes = &v.Request.Broken.download
 	}
 	if v.Request.Purpose.restores() || s.endsRestore.Load() {
-		l.Lost = s.lostVolumes(v)
+		l.Lost = v.lostVolumes(s)
 	}
 
 	installer := s.podInstaller(v, l)

@@ -132,14 +132,17 @@ func (s *Store) Ensure(ctx context.Context) error {
 		}
 		return s.o.Created(ctx, s)
 	}
-	if on, err := s.KeepsVersions(ctx); on || err != nil {
+	if on, err := (Versioning{s}).KeepsVersions(ctx); on || err != nil {
 		return err
 	}
-	return s.KeepVersions(ctx)
+	return Versioning{s}.KeepVersions(ctx)
 }
 
+// Versioning reads and repairs whether a bucket keeps the old versions of its objects.
+type Versioning struct{ *Store }
+
 // KeepsVersions reports whether versioning is on.
-func (s *Store) KeepsVersions(ctx context.Context) (bool, error) {
+func (s Versioning) KeepsVersions(ctx context.Context) (bool, error) {
 	v, err := s.objects.Client.GetBucketVersioning(ctx, s.Name)
 	if err != nil {
 		return false,
@@ -149,7 +152,7 @@ func (s *Store) KeepsVersions(ctx context.Context) (bool, error) {
 }
 
 // KeepVersions turns versioning on again. It leaves the bucket's tags and rules as they are.
-func (s *Store) KeepVersions(ctx context.Context) error {
+func (s Versioning) KeepVersions(ctx context.Context) error {
 	what := fmt.Sprintf("could not turn on versions for the estate's bucket %s again", s.Name)
 	switch err := s.objects.Client.EnableVersioning(ctx, s.Name); {
 	case objects.Is(err, "AccessDenied"): // as for the maintenance pod, which should not get that right

@@ -51,8 +51,11 @@ type Harm struct{ ID, Does string }
 // Sound reports whether nothing is wrong.
 func (r Rules) Sound() bool { return len(r.Harmful)+len(r.Missing)+len(r.Changed) == 0 }
 
+// Lifecycle reads and repairs the rules by which a bucket's objects expire.
+type Lifecycle struct{ *Store }
+
 // Rules compares the bucket's rules with bastide's. It does not ask whose the bucket is.
-func (s *Store) Rules(ctx context.Context) (Rules, error) {
+func (s Lifecycle) Rules(ctx context.Context) (Rules, error) {
 	have, err := s.readRules(ctx)
 	if err != nil {
 		return Rules{}, err
@@ -62,7 +65,7 @@ func (s *Store) Rules(ctx context.Context) (Rules, error) {
 
 // RepairRules restores bastide's rules and removes the harmful ones. A bucket's rules can only be written all at
 // once, so it reads them again to keep a harmless one that is newer than the plan.
-func (s *Store) RepairRules(ctx context.Context) error {
+func (s Lifecycle) RepairRules(ctx context.Context) error {
 	rules, err := s.Rules(ctx)
 	if err != nil || rules.Sound() {
 		return err
@@ -78,7 +81,7 @@ var readableClasses = []string{"STANDARD", "STANDARD_IA", "ONEZONE_IA", "INTELLI
 
 // HarmsToCopies returns the rules of the replica that delete or archive the estate's off-site copies. That bucket is
 // the user's, who decides how long it keeps what was deleted, and which readable class it pays for.
-func (s *Store) HarmsToCopies(ctx context.Context) (harms []Harm, _ error) {
+func (s Lifecycle) HarmsToCopies(ctx context.Context) (harms []Harm, _ error) {
 	have, err := s.readRules(ctx)
 	if err != nil {
 		return nil, err
@@ -94,7 +97,7 @@ func (s *Store) HarmsToCopies(ctx context.Context) (harms []Harm, _ error) {
 	return harms, nil
 }
 
-func (s *Store) readRules(ctx context.Context) ([]objects.Rule, error) {
+func (s Lifecycle) readRules(ctx context.Context) ([]objects.Rule, error) {
 	rules, err := s.objects.Rules(ctx, s.Name)
 	if err != nil {
 		return nil, s.objects.CannotTell("could not read the lifecycle rules of the bucket "+s.Name, err)

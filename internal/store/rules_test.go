@@ -96,7 +96,7 @@ func TestRepairsKeepWhatOthersHaveSet(t *testing.T) {
 	wantError(t, s.Ensure(ctx), outcome.Failed, "versioning is suspended", "an admin's API key")
 	p.faults(`{}`)
 	must(s.Ensure(ctx))
-	must(s.RepairRules(ctx))
+	must(Lifecycle{s}.RepairRules(ctx))
 
 	have, err := s.objects.Rules(ctx, s.Name)
 	must(err)
@@ -119,7 +119,7 @@ func TestOnlyRulesThatEndCopiesHarmTheReplica(t *testing.T) {
 		if err := s.objects.SetRules(t.Context(), s.Name, []objects.Rule{{Text: ruleOn + text}}); err != nil {
 			t.Fatal(err)
 		}
-		if harms, err := s.HarmsToCopies(t.Context()); err != nil || (len(harms) > 0) != harmful {
+		if harms, err := (Lifecycle{s}).HarmsToCopies(t.Context()); err != nil || (len(harms) > 0) != harmful {
 			t.Errorf("%s: %v, %v", text, harms, err)
 		}
 	}

@@ -202,7 +202,7 @@ func (m *machineStep) maintained(ctx context.Context, s *reach.Session) error {
 		m.saw(wait)
 		return nil
 	}
-	if err := m.c.withholdLocalVolumes(ctx, m.node); err != nil {
+	if err := (LocalVolumes{m.c}).withholdLocalVolumes(ctx, m.node); err != nil {
 		m.saw("not configured, because pods could not be kept from its local volumes: " + err.Error())
 		return nil
 	}

@@ -54,7 +54,7 @@ func (c *Cluster) drainToRemove(ctx context.Context, node string, say func(text 
 	if err := c.Drainer.Drain(ctx, api, k, say); err != nil {
 		return err
 	}
-	c.noteNoUserVolumes(ctx, api, k)
+	userVolumes{c}.noteNoUserVolumes(ctx, api, k)
 	return nil
 }
 

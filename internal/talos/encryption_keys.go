@@ -16,8 +16,11 @@ import (
 	"bastide/internal/talos/reach"
 )
 
+// ReportedKeys reads from which UUID the running nodes derive the keys of their disks.
+type ReportedKeys struct{ *Cluster }
+
 // NodeKeys asks those of some nodes whose observed configuration encrypts their disks for the UUID of the key.
-func (c *Cluster) NodeKeys(ctx context.Context, nodes []string) (keys map[string]blueprint.NodeKey, warnings []string) {
+func (c ReportedKeys) NodeKeys(ctx context.Context, nodes []string) (keys map[string]blueprint.NodeKey, warnings []string) {
 	keys = map[string]blueprint.NodeKey{}
 	for _, s := range c.observed.sights {
 		if !slices.Contains(nodes, s.node.Name) || s.runs.plain || !config.EncryptsByUUID(s.holding.Active) {
@@ -34,7 +37,7 @@ func (c *Cluster) NodeKeys(ctx context.Context, nodes []string) (keys map[string
 	return keys, warnings
 }
 
-func (c *Cluster) nodeKey(ctx context.Context, n estate.Node) (blueprint.NodeKey, error) {
+func (c ReportedKeys) nodeKey(ctx context.Context, n estate.Node) (blueprint.NodeKey, error) {
 	s, err := c.Reach.Open(n)
 	if err != nil {
 		return blueprint.NodeKey{}, err

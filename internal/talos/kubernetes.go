@@ -63,7 +63,7 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 		return watch.hopeless(ctx, slices.Sorted(maps.Keys(waiting)))
 	}, func(after time.Duration) error { return c.nodesFailure(want, last, lastErr, after) })
 	if err == nil {
-		err = c.labelLocalVolumes(ctx, want)
+		err = LocalVolumes{c}.labelLocalVolumes(ctx, want)
 	}
 	if err == nil {
 		err = c.balancer.putBack(ctx, want)

@@ -53,8 +53,11 @@ func (v localVolume) name() string { return v.node + "." + v.Name }
 
 func (v localVolume) claimName() string { return v.claim.Namespace + "/" + v.claim.Name }
 
+// LocalVolumes keeps each local volume with the disk that has its data.
+type LocalVolumes struct{ *Cluster }
+
 // readLocalVolumes returns those of the file, and those that are only in Kubernetes. It does not ask Talos.
-func (c *Cluster) readLocalVolumes(ctx context.Context, known []kube.Node) ([]localVolume, error) {
+func (c LocalVolumes) readLocalVolumes(ctx context.Context, known []kube.Node) ([]localVolume, error) {
 	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return nil, err
@@ -117,14 +120,14 @@ func serverOf(providerID string) string {
 }
 
 // readPartitions asks the nodes that answer for the partitions of their volumes.
-func (c *Cluster) readPartitions(ctx context.Context, all []localVolume, answers func(node string) bool) error {
+func (c LocalVolumes) readPartitions(ctx context.Context, all []localVolume, answers func(node string) bool) error {
 	errs := make([]error, len(all))
 	reach.Each(len(all), reach.AtOnce, func(i int) {
 		v := &all[i]
 		if !v.inFile || !answers(v.node) {
 			return
 		}
-		statuses, err := asked(ctx, c, v.node, reach.ResourcesOf[*block.VolumeStatus])
+		statuses, err := asked(ctx, c.Cluster, v.node, reach.ResourcesOf[*block.VolumeStatus])
 		if err != nil {
 			errs[i] = fmt.Errorf("%s: %w", v.node, err)
 			return

@@ -77,7 +77,7 @@ func localChanges(k kube.Node, all []localVolume) (records map[string]string, la
 }
 
 // observeLocalLabels adds those changes to the step that waits for the nodes.
-func (c *Cluster) observeLocalLabels(live *plan.Live, known []kube.Node, all []localVolume) {
+func (c LocalVolumes) observeLocalLabels(live *plan.Live, known []kube.Node, all []localVolume) {
 	o := live.Steps[c.stepOf(blueprint.KindKubernetesNodes)]
 	spec, observed := o.Spec.(blueprint.KubernetesNodes)
 	for _, k := range known {
@@ -107,7 +107,7 @@ func (c *Cluster) observeLocalLabels(live *plan.Live, known []kube.Node, all []l
 }
 
 // labelLocalVolumes makes those changes for nodes that are ready. It gives their partitions some time to appear.
-func (c *Cluster) labelLocalVolumes(ctx context.Context, names []string) error {
+func (c LocalVolumes) labelLocalVolumes(ctx context.Context, names []string) error {
 	concerns := func(name string) bool {
 		n, _ := c.Reach.Node(name)
 		return n.Metal != nil && slices.Contains(names, name)
@@ -131,7 +131,7 @@ func (c *Cluster) labelLocalVolumes(ctx context.Context, names []string) error {
 	})
 }
 
-func (c *Cluster) labelOnce(ctx context.Context, concerns func(node string) bool) (starting bool, err error) {
+func (c LocalVolumes) labelOnce(ctx context.Context, concerns func(node string) bool) (starting bool, err error) {
 	known, err := c.Reach.KubernetesNodes(ctx)
 	if err != nil {
 		return false, err
@@ -154,7 +154,7 @@ func (c *Cluster) labelOnce(ctx context.Context, concerns func(node string) bool
 
 // withholdLocalVolumes comes before the first configuration of a node. Its Node and its pods can be those of an
 // earlier server or disk, and the kubelet would start them at once.
-func (c *Cluster) withholdLocalVolumes(ctx context.Context, n estate.Node) error {
+func (c LocalVolumes) withholdLocalVolumes(ctx context.Context, n estate.Node) error {
 	if len(n.LocalVolumes()) == 0 || c.recovery != nil || !c.observed.health.Bootstrapped() {
 		return nil
 	}
@@ -186,7 +186,7 @@ func (c *Cluster) withholdLocalVolumes(ctx context.Context, n estate.Node) error
 }
 
 // writeLocal writes the records first, so that no claim gets a disk that is not recorded.
-func (c *Cluster) writeLocal(
+func (c LocalVolumes) writeLocal(
 	ctx context.Context, node string, records map[string]string, labels map[string]*string,
 ) error {
 	api, err := c.Reach.Kubernetes()

@@ -17,7 +17,7 @@ type LostClaim struct {
 }
 
 // LostLocalClaims returns those that the last Observe has found. After an error, there may be more.
-func (c *Cluster) LostLocalClaims() (lost []LostClaim, unread error) {
+func (c LocalVolumes) LostLocalClaims() (lost []LostClaim, unread error) {
 	for _, v := range c.observed.local.volumes {
 		if p, is := v.loss(); is {
 			lost = append(lost, LostClaim{p, v.claim.Namespace})
@@ -27,7 +27,7 @@ func (c *Cluster) LostLocalClaims() (lost []LostClaim, unread error) {
 }
 
 // LostLocalLines reads them again at the end of a run, which does not wait for their pods.
-func (c *Cluster) LostLocalLines(ctx context.Context) []string {
+func (c LocalVolumes) LostLocalLines(ctx context.Context) []string {
 	if !slices.ContainsFunc(c.observed.local.volumes, func(v localVolume) bool { return v.bound }) &&
 		!c.estate.HasLocalVolumes() {
 		return nil

@@ -22,7 +22,7 @@ type localReading struct {
 }
 
 // observeLocalClaims adds to a plan what the claims of local volumes need and have lost.
-func (c *Cluster) observeLocalClaims(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen) {
+func (c LocalVolumes) observeLocalClaims(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen) {
 	if len(seen.known) == 0 {
 		keepUnreadVolumes(live, seen, errors.New("the Kubernetes API does not answer"))
 		return

@@ -58,7 +58,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	c.Dead.leaveOut(g, &live)
 	c.observeForm(&live, g, seen)
 	c.observeManifests(ctx, &live, g, seen, manifests)
-	c.observeLocalClaims(ctx, &live, g, seen)
+	LocalVolumes{c}.observeLocalClaims(ctx, &live, g, seen)
 	c.observeStakes(ctx, &live, g, cloud, seen)
 	c.markUncompared(&live, g)
 	if c.Installers, err = c.installers(g, seen); err != nil {

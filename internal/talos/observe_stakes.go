@@ -117,7 +117,7 @@ func (c *Cluster) stakesOf(
 		}
 		h.Disks = disksOf(disks)
 		h.DisksErr = err
-		h.MayHaveUserVolumes = err != nil && c.mayHaveUserVolumes(seen, h.Node, name, f)
+		h.MayHaveUserVolumes = err != nil && userVolumes{c}.mayHaveUserVolumes(seen, h.Node, name, f)
 		if reach.Code(err) == codes.Unavailable { // the details of the connection would only bury the question
 			h.DisksErr = errors.New("the node does not answer")
 		}

@@ -14,9 +14,12 @@ import (
 // can no longer ask the node. Its value is the time, because a node that stays can get user volumes later.
 const noUserVolumes = "bastide/no-user-volumes"
 
+// userVolumes finds out whether a node that does not answer has any.
+type userVolumes struct{ *Cluster }
+
 // mayHaveUserVolumes asks the file, and the running nodes of its pool, what a node that does not answer has to lose.
 // The file alone rules nothing out for a removal, because one edit can delete both a node and its patches.
-func (c *Cluster) mayHaveUserVolumes(seen Seen, k kube.Node, name string, f workload.Impact) bool {
+func (c userVolumes) mayHaveUserVolumes(seen Seen, k kube.Node, name string, f workload.Impact) bool {
 	if rendered, inFile := c.renderer.Last(name); inFile && f == workload.Rewritten {
 		disks, err := config.StorageOf(rendered.Bytes())
 		if err != nil {
@@ -38,7 +41,7 @@ func (c *Cluster) mayHaveUserVolumes(seen Seen, k kube.Node, name string, f work
 }
 
 // noteNoUserVolumes sets that annotation if it is true. After a failure, the next run only asks for more consent.
-func (c *Cluster) noteNoUserVolumes(ctx context.Context, api *kube.Client, k kube.Node) {
+func (c userVolumes) noteNoUserVolumes(ctx context.Context, api *kube.Client, k kube.Node) {
 	if text, err := c.activeOn(ctx, c.observed, k, k.Name); err == nil && !hasUserVolumes(text) {
 		now := time.Now().UTC().Format(time.RFC3339)
 		_ = api.Patch(ctx, "/api/v1/nodes/"+k.Name,

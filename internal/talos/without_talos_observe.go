@@ -57,7 +57,7 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 	live.Pending = slices.Concat(c.otherVersions(), c.frozen(), c.Drainer.CordonedByOthers(seen.known),
 		c.foreignLabels(seen.known),
 		c.otherVolumes(seen))
-	c.observeLocalClaims(ctx, &live, g, seen)
+	LocalVolumes{c}.observeLocalClaims(ctx, &live, g, seen)
 	c.observeStakes(ctx, &live, g, cloud, seen)
 	c.markUncompared(&live, g)
 	if stranger {

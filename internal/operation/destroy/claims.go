@@ -30,7 +30,7 @@ func (s *Destroyer) readClaims(ctx context.Context, inv *scaleway.Inventory, sto
 	if s.claims != nil {
 		return *s.claims
 	}
-	doubtful := s.cloud.HasDoubtfulVolumes(inv)
+	doubtful := scaleway.ForeignVolumes{Cloud: s.cloud}.HasDoubtfulVolumes(inv)
 	isVolume := func(it Item) bool { return it.Kind == blueprint.KindClusterVolume }
 	if !doubtful && !slices.ContainsFunc(inv.Items, isVolume) {
 		return claims{}

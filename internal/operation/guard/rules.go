@@ -20,8 +20,8 @@ func (c *Changes) compareRules(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	awaitVersions := once.Start(func() (bool, error) { return bucket.KeepsVersions(ctx) })
-	rules, rulesErr := bucket.Rules(ctx)
+	awaitVersions := once.Start(func() (bool, error) { return store.Versioning{Store: bucket}.KeepsVersions(ctx) })
+	rules, rulesErr := store.Lifecycle{Store: bucket}.Rules(ctx)
 	versions, versionsErr := awaitVersions()
 
 	unread := cmp.Or(rulesErr, versionsErr)
@@ -46,7 +46,7 @@ func (c *Changes) compareRules(ctx context.Context) error {
 			"versioning of the estate's bucket is suspended, so what is overwritten or deleted there is lost at once"})
 		// It has no key, because each run that takes the lock does it.
 		c.add(plan.Extra{Question: "Turn on versioning?", Text: "up turns on versioning of the estate's bucket again"},
-			bucket.KeepVersions)
+			store.Versioning{Store: bucket}.KeepVersions)
 	}
 	if !rules.Sound() {
 		c.repairRules(bucket, rules)
@@ -73,7 +73,7 @@ func (c *Changes) repairRules(bucket *store.Store, rules store.Rules) {
 	c.Lapses = append(c.Lapses, Lapse{OfRules, "the estate's bucket " + strings.Join(faults, "; it ")})
 	text := "in the estate's bucket, up " + strings.Join(repairs, "; it ")
 	c.add(plan.Extra{Key: text, Text: text, Question: "Repair the lifecycle rules of the estate's bucket?"},
-		bucket.RepairRules)
+		store.Lifecycle{Store: bucket}.RepairRules)
 }
 
 func ownRules(ids []string) string {

@@ -18,7 +18,6 @@ import (
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/snapshot"
-	"bastide/internal/workload/cnpg"
 )
 
 // excludedClaims are the claims of an etcd snapshot that backups leave out, and whose volumes the restored cluster
@@ -60,8 +59,7 @@ func findExcludedClaims(d *Data, keys snapshot.Keys, isGone func(reclaim.Handle)
 	}
 	for _, o := range objects {
 		volume, _, _ := unstructured.NestedString(o.Object, "spec", "volumeName")
-		// CloudNativePG would take an empty volume for one of its instances.
-		if o.GetAnnotations()[loss.BackupAnnotation] != "false" || handles[volume] == "" || cnpg.ClusterOf(o) != "" {
+		if o.GetAnnotations()[loss.BackupAnnotation] != "false" || handles[volume] == "" || isOfDatabase(o) {
 			continue
 		}
 		gone, err := isGone(handles[volume])

@@ -62,6 +62,9 @@ func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) erro
 	return keys.Rewrite(f, owned, uids.followOwner)
 }
 
+// isOfDatabase reports whether a claim is that of an instance, whose operator would take an empty volume for its data.
+func isOfDatabase(claim *kube.Object) bool { return cnpg.ClusterOf(claim) != "" }
+
 func mountsAny(pod *core.Pod, claims map[string]bool) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v core.Volume) bool {
 		named := v.PersistentVolumeClaim != nil && claims[pod.Namespace+"/"+v.PersistentVolumeClaim.ClaimName]

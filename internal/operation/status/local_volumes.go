@@ -6,6 +6,7 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos"
 )
 
 // lostLocalVolumes reports the claims whose local volumes are gone. An add-on that waits in such a namespace is a
@@ -15,7 +16,7 @@ func (j *judge) lostLocalVolumes() {
 		return
 	}
 
-	lost, unread := j.Survey.Cluster.LostLocalClaims()
+	lost, unread := talos.LocalVolumes{Cluster: j.Survey.Cluster}.LostLocalClaims()
 	if unread != nil {
 		j.out.Gaps = append(j.out.Gaps, problem.Gap{Name: "the disks of the local volumes", Err: unread,
 			Reported: !j.Survey.Estate.HasLocalVolumes() || j.APIErr != nil, Causes: []problem.Cause{problem.VolumeDeleted}})

@@ -35,7 +35,7 @@ func readReplicaRules(ctx context.Context, s *session.Session) replicaRules {
 
 	ctx, cancel := context.WithTimeout(ctx, replicaRulesPatience)
 	defer cancel()
-	harms, err := replica.HarmsToCopies(ctx)
+	harms, err := store.Lifecycle{Store: replica}.HarmsToCopies(ctx)
 	return replicaRules{harms: harms, unread: err != nil}
 }
 
