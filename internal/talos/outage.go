@@ -96,6 +96,10 @@ func (o outage) disturb(ctx context.Context, before etcd.Health) (err error) {
 	if err := errors.Join(err, o.rotate(ctx, before, true)); err != nil {
 		return err
 	}
+	if len(o.node.LocalVolumes()) > 0 {
+		// Talos removes their labels if the old configuration had them. After an error, the step of the nodes sets them.
+		_ = LocalVolumes{c}.labelLocalVolumes(ctx, []string{o.node.Name})
+	}
 	return pods.AwaitReturn(ctx)
 }
 

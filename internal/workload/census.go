@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
@@ -93,6 +94,24 @@ func (s *census) readNodes(ctx context.Context) error {
 func (s *census) ready(pods []core.Pod, except string) (n int) {
 	for _, p := range pods {
 		if reason.Ready(p) && s.nodes[p.Spec.NodeName] && p.Spec.NodeName != except {
+			n++
+		}
+	}
+	return n
+}
+
+// withheld counts the pods whose local volume no node offers, because its disk is gone. Only the user can start them.
+// After an error it counts none.
+func (s *census) withheld(ctx context.Context, w workload) (n int) {
+	pods, _ := s.podsOf(ctx, w)
+	volumes, _ := kube.List[core.PersistentVolume](ctx, s.api, "/api/v1/persistentvolumes", nil)
+	volumes = slices.DeleteFunc(volumes, func(v core.PersistentVolume) bool {
+		_, _, local := estate.LocalVolumeOf(v.Name, pathOf(v))
+		return !local || v.Spec.NodeAffinity == nil ||
+			slices.ContainsFunc(s.known, func(k kube.Node) bool { return selects(v.Spec.NodeAffinity.Required, k.Object) })
+	})
+	for _, p := range pods {
+		if slices.ContainsFunc(volumes, pod{p}.uses) {
 			n++
 		}
 	}

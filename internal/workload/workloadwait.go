@@ -171,6 +171,8 @@ func (c noteCheck) check(ctx context.Context, m notedWorkload) (keep bool, _ err
 	want := m.Ready
 	if c.absent {
 		want -= m.Pinned
+	} else if c.changed && m.Pinned > 0 { // they stay in the note, so the drain of another node still waits for them
+		want -= c.counts.withheld(ctx, m.workload)
 	}
 	state, unread := c.counts.placement(ctx, m, c.leaving)
 	lack, err := c.counts.lacks(ctx, m.workload, want, c.leaving)
