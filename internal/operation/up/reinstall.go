@@ -54,7 +54,7 @@ func (u *up) describeReinstalls(v *operation.Survey) error {
 		i := slices.IndexFunc(v.Planned.Actions, func(a plan.Action) bool {
 			return a.Step.ID == blueprint.ID(blueprint.KindMetalDisk, n.Name)
 		})
-		if i < 0 || !slices.Contains(u.Reinstall, n.Name) {
+		if i < 0 || !slices.Contains(u.Reinstall, n.Name) || v.Planned.Actions[i].Op == plan.Refuse {
 			continue
 		}
 
