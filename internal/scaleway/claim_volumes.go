@@ -69,6 +69,14 @@ func (c ForeignVolumes) settleVolumes(inv *Inventory) (left []Kept) {
 		left = append(left, Kept{Item: it, Why: why})
 	}
 
+	for i, it := range inv.Items { // without the original, a copy with its name would pass for it
+		for _, other := range left {
+			if it.Kind == blueprint.KindClusterVolume && other.Item.Name == it.Name && !ofSomeEstate(other.Item.tags) {
+				inv.Items[i].copies = append(inv.Items[i].copies, other.Item)
+			}
+		}
+	}
+
 	r.settleSnapshots()
 	return left
 }
@@ -121,7 +129,7 @@ func (r *reader) provenByName(v *block.Volume, inUse []string) bool {
 		return o.ID != v.ID && o.Name == v.Name && !api.Leaving(string(o.Status)) &&
 			(!r.copiedByHand(o) || slices.Contains(inUse, o.ID))
 	})
-	return named && stepOf(v.Tags) == "" && !twin && !r.copiedByHand(v)
+	return named && stepOf(v.Tags) == "" && !twin && !r.copiedByHand(v) && !slices.Contains(v.Tags, tagCopy)
 }
 
 // copiedByHand reports whether a volume was made from a snapshot that neither bastide nor a storage driver took.

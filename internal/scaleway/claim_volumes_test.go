@@ -79,7 +79,10 @@ func TestTeardownTellsClaimsFromCopies(t *testing.T) {
 		w.did(w.cloud().Delete(ctx, r))
 	}
 	w.settled()
-	w.did(w.destroy(ctx, w.cloud(), blueprint.DataVolumes))
+	for range 2 { // the last run finds only the copies
+		w.did(w.destroy(ctx, w.cloud(), blueprint.DataVolumes))
+		w.settled()
+	}
 	for id, stays := range map[string]bool{renamed: false, second: false, plain: false, copied: true, namesake: true, first: true, unrelated: true} {
 		if w.exists(id) != stays {
 			t.Errorf("the volume %s exists: %v", id, !stays)
