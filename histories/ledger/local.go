@@ -33,7 +33,7 @@ func (l *Local) Gone() bool { return l.gone }
 // disk ends that.
 func (l *Local) Exchanged(disk string) { l.exchanged = disk }
 
-// Judge notes a step. With consentAccepts, whoever lets the disk be deleted has accepted the loss too.
+// Judge notes a step. With consentAccepts, consent to delete the disk also accepts the loss.
 func (l *Local) Judge(s LocalStep, consentAccepts bool) error {
 	if l.Disk != "" && !l.gone && !s.Exists {
 		l.gone = true

@@ -60,7 +60,8 @@ func TestHistoriesOfLocalDataCanBeSavedAndHaveEveryStep(t *testing.T) {
 }
 
 func TestAMisspeltStepIsRefused(t *testing.T) {
-	for _, line := range []string{"restore", "wait 1d", "lose disk", "with host path", "backup refuse=snapshots", "write kill-after=any", "up kill-after=any nth=0"} {
+	for _, line := range []string{"restore", "wait 1d", "lose disk", "with host path", "backup refuse=snapshots",
+		"write kill-after=any", "up kill-after=any nth=0"} {
 		if _, err := Parse("write\n" + line); err == nil || !strings.Contains(err.Error(), "line 2") {
 			t.Errorf("%s: %v", line, err)
 		}

@@ -13,8 +13,8 @@ import (
 // IsInventory reports whether a ConfigMap of kube-system with this name is an add-on's inventory.
 func IsInventory(name string) bool { return strings.HasPrefix(name, inventoryPrefix) }
 
-// RestoreHooks is for a namespace that has come back from a backup under a new UID. Its charts get the progress of their
-// hooks from the inventories in that backup. So hooks that had run do not run again, and those of later releases do.
+// RestoreHooks is for a namespace that has come back from a backup under a new UID. Its charts get the progress of
+// their hooks from the inventories in that backup. So hooks that had run do not run again, and later ones do.
 func RestoreHooks(ctx context.Context, api *kube.Client, backedUp []*kube.Object, old, restored string) error {
 	typed := make([]core.ConfigMap, len(backedUp))
 	for i, o := range backedUp {

@@ -290,22 +290,27 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 			}
 		}
 
-		if err := s.NameOtherVolumes(ctx, v, node.Node); err != nil {
-			return plan.Observed{}, err
-		}
-		for _, part := range node.Parts {
-			if server, is := part.Spec.(blueprint.MetalServer); is && v.Estate.Public() { // its address goes with it
-				if err := v.Cloud.Withdraw(ctx, v.Cluster.Edge.Records, server.Address); err != nil {
-					return plan.Observed{}, err
-				}
-			}
-		}
-		if err := v.Cloud.RemoveNode(ctx, v.Inventory, node); err != nil {
+		if err := deleteAtScaleway(ctx, s, v, node); err != nil {
 			return plan.Observed{}, err
 		}
 		err := v.Cluster.Drainer.Forget(ctx, node.Node, hasServer, say)
 		return plan.Observed{Step: a.Step.ID, Status: "removed", Settled: true}, err
 	}
+}
+
+// deleteAtScaleway deletes a node's resources. Elastic Metal takes its address along, so that leaves DNS first.
+func deleteAtScaleway(ctx context.Context, s Env, v *session.Survey, node blueprint.RemovedNode) error {
+	if err := s.NameOtherVolumes(ctx, v, node.Node); err != nil {
+		return err
+	}
+	for _, part := range node.Parts {
+		if server, is := part.Spec.(blueprint.MetalServer); is && v.Estate.Public() {
+			if err := v.Cloud.Withdraw(ctx, v.Cluster.Edge.Records, server.Address); err != nil {
+				return err
+			}
+		}
+	}
+	return v.Cloud.RemoveNode(ctx, v.Inventory, node)
 }
 
 // leaveControlPlane removes a node from the load balancer and from etcd, so that no client or member relies on it.

@@ -152,7 +152,8 @@ func (d databaseChoice) unclear(candidates []*rdb.Instance) *doubt {
 func (d databaseChoice) handOverCommand(i *rdb.Instance) advice.Command {
 	step := databaseStepOf(d.Cloud)
 	tags := append(userTags(i.Tags), blueprint.TagEstate+d.estate.Name, blueprint.TagStep+step.ID)
-	return retagger{d.Cloud}.retagCommand(Item{Kind: blueprint.KindPostgres, CloudID: i.ID}, tags).With("name=" + step.Name)
+	it := Item{Kind: blueprint.KindPostgres, CloudID: i.ID}
+	return retagger{d.Cloud}.retagCommand(it, tags).With("name=" + step.Name)
 }
 
 func databaseStepOf(c *Cloud) blueprint.Step {

@@ -20,7 +20,9 @@ import (
 func findInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
 	f := &found{}
 	err := api.All(ctx,
-		into(&f.instances, func(ctx context.Context) ([]*rdb.Instance, error) { return c.resources().ListPostgres(ctx, nil) }),
+		into(&f.instances, func(ctx context.Context) ([]*rdb.Instance, error) {
+			return c.resources().ListPostgres(ctx, nil)
+		}),
 		func(ctx context.Context) error { return networkHandler.list(c, ctx, f) },
 		func(ctx context.Context) error {
 			// Without Secret Manager, the choice refuses more often. That is no reason to take no dump.
@@ -70,7 +72,7 @@ func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
 	return err
 }
 
-// isBlank reports whether nobody has got a password or a database on an instance, as after a lost answer to its creation.
+// isBlank reports whether nobody has got a password or a database on an instance. A lost answer can leave one.
 func (i *postgresFound) isBlank() bool {
 	hasDatabase := slices.ContainsFunc(i.databases, func(d *rdb.Database) bool { return d.Name != ofInstance })
 	return i.Status == rdb.InstanceStatusReady && i.unread == nil && !i.closed && !hasDatabase &&

@@ -48,7 +48,8 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 		return Teardown{}, outcome.Refuse(fmt.Sprintf("cannot delete the whole estate %s", c.estate.Name), why, do)
 	}
 	others := ForeignVolumes{c}.settleVolumes(inv)
-	out := Teardown{Kept: slices.Concat(keep(inv.Items, inv.copies.items, named), inv.keptForNamesakes(), inv.keptCopies())}
+	withData := keep(inv.Items, inv.copies.items, named)
+	out := Teardown{Kept: slices.Concat(withData, inv.keptForNamesakes(), inv.keptCopies())}
 	stays := map[string]bool{}
 	for _, k := range out.Kept {
 		stays[removalID(k.Item)] = true

@@ -200,7 +200,8 @@ func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 	look := func(kind blueprint.Kind, name, id, zone string, tags []string) {
 		step, wanted := names[kind][name]
 		has := slices.ContainsFunc(p.Inventory.Items, func(it Item) bool { return it.Step == step })
-		if !wanted || has || ofSomeEstate(tags) || slices.Contains(tags, tagCloudController) || slices.Contains(tags, tagCopy) {
+		if !wanted || has || ofSomeEstate(tags) || slices.Contains(tags, tagCloudController) ||
+			slices.Contains(tags, tagCopy) {
 			return
 		}
 		out = append(out, finding(called(string(kind), name, id, zone),

@@ -218,7 +218,8 @@ const takenRemedy = "correct the estate's name or this resource's name in the fi
 // stands in their place.
 func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 	if d, unclear := inv.copies.doubts[s.ID]; unclear {
-		live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "in doubt", Settled: true, Spec: s.Spec, Broken: d.why, Remedy: d.fix}
+		live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "in doubt", Settled: true, Spec: s.Spec,
+			Broken: d.why, Remedy: d.fix}
 	}
 	if _, ok := live.Steps[s.ID]; ok {
 		return

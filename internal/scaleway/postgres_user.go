@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -88,10 +87,8 @@ func (c *Cloud) applyPostgresUser(ctx context.Context, j job, want blueprint.Pos
 // privateAddress is the host and port of the instance's endpoint in a private
 // network; empty when it has none.
 func privateAddress(i *rdb.Instance) string {
-	for _, e := range i.Endpoints {
-		if e != nil && e.PrivateNetwork != nil && e.IP != nil {
-			return net.JoinHostPort(e.IP.String(), strconv.Itoa(int(e.Port)))
-		}
+	if e := privateEndpointOf(i); e.IP != nil {
+		return hostPort(&e)
 	}
 	return ""
 }

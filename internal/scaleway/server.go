@@ -26,7 +26,8 @@ func (c *Cloud) applyServer(ctx context.Context, j job, want blueprint.Server) (
 		return plan.Observed{}, err
 	}
 	s, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForServer,
-		claimed(c, j.step, c.tags(j.step), planned(j, c.resources().ListServers, func(v *instance.Server) string { return v.ID }),
+		claimed(c, j.step, c.tags(j.step),
+			planned(j, c.resources().ListServers, func(v *instance.Server) string { return v.ID }),
 			func(v *instance.Server) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.Server, error) { return c.createServer(ctx, j, want, group) })
 	if err != nil {

@@ -51,7 +51,8 @@ var taggedKinds = map[blueprint.Kind]taggedKind{
 	blueprint.KindAddress: {scw: "ipam ip", path: "/ipam/v1" + inRegion + "ips", nameless: true, copy: func(w *world, _ scaleway.Item) fields {
 		return fields{"source": fields{"private_network_id": w.find("private-network/staging").CloudID}}
 	}},
-	blueprint.KindPublicIP:       {scw: "instance ip", path: "/instance/v1" + inZone + "ips", nameless: true, copy: having(fields{"type": "routed_ipv4"})},
+	blueprint.KindPublicIP: {scw: "instance ip", path: "/instance/v1" + inZone + "ips", nameless: true,
+		copy: having(fields{"type": "routed_ipv4"})},
 	blueprint.KindSecurityGroup:  {scw: "instance security-group", path: "/instance/v1" + inZone + "security_groups"},
 	blueprint.KindPlacementGroup: {scw: "instance placement-group", path: "/instance/v1" + inZone + "placement_groups"},
 	blueprint.KindVolume: {scw: "block volume", path: "/block/v1" + inZone + "volumes", data: true,
@@ -305,7 +306,8 @@ func TestEveryResourceGetsATaggedCopy(t *testing.T) {
 			k := taggedKinds[it.Kind]
 			id := k.duplicate(w, it)
 			if it.Kind == blueprint.KindMetalServer {
-				must(baremetal.NewAPI(w.console()).WaitForServer(&baremetal.WaitForServerRequest{Zone: zone, ServerID: id, RetryInterval: new(time.Millisecond)}))(w)
+				must(baremetal.NewAPI(w.console()).WaitForServer(
+					&baremetal.WaitForServerRequest{Zone: zone, ServerID: id, RetryInterval: new(time.Millisecond)}))(w)
 			}
 			if k.data {
 				kept[id] = k

@@ -64,8 +64,7 @@ func (s *search) followServers() {
 func (s *search) mayBeDiskOf(id string, server *instance.Server) bool {
 	return slices.ContainsFunc(withOthers(s.f, s.f.volumes), func(v *block.Volume) bool {
 		madeForIt := v.LastDetachedAt == nil && !orZero(v.CreatedAt).After(orZero(server.CreationDate))
-		_, _, ofNode := s.estate.ParseName(strings.TrimSuffix(v.Name, "-ephemeral"))
-		return v.ID == id && (madeForIt || ofNode)
+		return v.ID == id && (madeForIt || s.isNode(strings.TrimSuffix(v.Name, "-ephemeral")))
 	})
 }
 
@@ -128,40 +127,50 @@ func servesEdge(c *Cloud, f *found, ip *lb.IP) bool {
 	})
 }
 
+// byName is suspect for a weaker clue, which counts only if no other kind of clue has led to the step.
+func (s *search) byName(id, name, clue string) {
+	step := blueprint.ID(s.free[id].Kind, name)
+	if !slices.ContainsFunc(s.found, func(u untagged) bool { return u.Step == step && u.clue != clue }) {
+		s.suspect(id, name, clue)
+	}
+}
+
+const hasItsName = "has its name"
+
+func (s *search) isNode(name string) bool {
+	_, _, is := s.estate.ParseName(name)
+	return is
+}
+
 // recognize goes by names, for the steps to which no attachment leads.
 func (s *search) recognize() {
-	byName := func(id, name, clue string) {
-		step := blueprint.ID(s.free[id].Kind, name)
-		if !slices.ContainsFunc(s.found, func(u untagged) bool { return u.Step == step && u.clue != clue }) {
-			s.suspect(id, name, clue)
-		}
-	}
-	const named = "has its name"
-	isNode := func(name string) bool { _, _, is := s.estate.ParseName(name); return is }
-
 	for _, g := range s.f.allGateways {
 		if len(s.f.servers) > 0 && g.Name == blueprint.GatewayName(s.estate.Name) {
-			byName(g.ID, g.Name, named)
+			s.byName(g.ID, g.Name, hasItsName)
 		}
 	}
 	for _, b := range withOthers(s.f, s.f.balancers) {
 		if s.steps[b.ID] == "" && b.Description == s.madeBy() {
-			byName(b.ID, b.Name, named)
+			s.byName(b.ID, b.Name, hasItsName)
 		}
 	}
 	for _, v := range withOthers(s.f, s.f.volumes) {
-		if len(s.claimed) > 0 && isDetached(v) && isNode(strings.TrimSuffix(v.Name, "-ephemeral")) {
-			byName(v.ID, v.Name, named)
+		if len(s.claimed) > 0 && isDetached(v) && s.isNode(strings.TrimSuffix(v.Name, "-ephemeral")) {
+			s.byName(v.ID, v.Name, hasItsName)
 		}
 	}
 	for _, server := range withOthers(s.f, s.f.servers) {
-		if s.steps[server.ID] == "" && isNode(server.Name) && s.madeGroup(orZero(server.SecurityGroup).ID) {
-			byName(server.ID, server.Name, named)
+		if s.steps[server.ID] == "" && s.isNode(server.Name) && s.madeGroup(orZero(server.SecurityGroup).ID) {
+			s.byName(server.ID, server.Name, hasItsName)
 		}
 	}
+	s.recognizeMetal()
+}
+
+func (s *search) recognizeMetal() {
 	for _, m := range s.f.metal {
-		if s.steps[m.ID] == "" && isNode(m.Name) {
-			byName(m.ID, m.Name, named)
+		if s.steps[m.ID] == "" && s.isNode(m.Name) {
+			s.byName(m.ID, m.Name, hasItsName)
 		}
 	}
 	for _, m := range s.f.metal {
@@ -170,7 +179,7 @@ func (s *search) recognize() {
 		}
 		for _, n := range s.estate.Nodes() {
 			if isMetal(n) {
-				byName(m.ID, n.Name, "was ordered for the estate")
+				s.byName(m.ID, n.Name, "was ordered for the estate")
 			}
 		}
 	}

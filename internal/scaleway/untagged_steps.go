@@ -164,7 +164,7 @@ func (inv *Inventory) astray(g *blueprint.Graph, live *plan.Live) {
 		o := plan.Observed{Step: s.ID, CloudID: it.CloudID, Zone: it.Zone, Status: "without its tag", Spec: it.Spec}
 		o.Remedy = advice.Say("correct its tags in the Scaleway console, then run the command again")
 		live.Steps[s.ID] = o.Damaged(why, repair)
-		live.Strays = slices.DeleteFunc(live.Strays, func(stray plan.Stray) bool { return stray.Kind == it.Kind && stray.CloudID == it.CloudID })
+		live.Strays = slices.DeleteFunc(live.Strays, it.isStray)
 	}
 }
 

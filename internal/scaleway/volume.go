@@ -84,7 +84,8 @@ func (c *Cloud) findSnapshot(ctx context.Context, ref string) (*block.Snapshot, 
 // server, because only so can it have tags and its own IOPS from the start.
 func (c *Cloud) applyVolume(ctx context.Context, j job, want blueprint.Volume) (plan.Observed, error) {
 	v, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForVolume,
-		claimed(c, j.step, stepTag(j.step), planned(j, c.resources().ListVolumes, func(v *block.Volume) string { return v.ID }),
+		claimed(c, j.step, stepTag(j.step),
+			planned(j, c.resources().ListVolumes, func(v *block.Volume) string { return v.ID }),
 			func(v *block.Volume) []string { return v.Tags }),
 		func(ctx context.Context) (*block.Volume, error) { return c.createVolume(ctx, j, want) })
 	if err != nil {

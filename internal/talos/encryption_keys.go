@@ -20,7 +20,9 @@ import (
 type ReportedKeys struct{ *Cluster }
 
 // NodeKeys asks those of some nodes whose observed configuration encrypts their disks for the UUID of the key.
-func (c ReportedKeys) NodeKeys(ctx context.Context, nodes []string) (keys map[string]blueprint.NodeKey, warnings []string) {
+func (c ReportedKeys) NodeKeys(
+	ctx context.Context, nodes []string,
+) (keys map[string]blueprint.NodeKey, warnings []string) {
 	keys = map[string]blueprint.NodeKey{}
 	for _, s := range c.observed.sights {
 		if !slices.Contains(nodes, s.node.Name) || s.runs.plain || !config.EncryptsByUUID(s.holding.Active) {

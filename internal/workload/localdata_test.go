@@ -54,7 +54,8 @@ func TestFilesOfFinishedJobsAreLocalData(t *testing.T) {
 	failed.Status.CompletionTime = nil
 	failed.Status.Conditions = []batch.JobCondition{{Type: batch.JobFailed, Status: core.ConditionTrue, LastTransitionTime: metav1.Unix(60, 0)}}
 	dead.folders = Traces{Jobs: []batch.Job{export, failed, job("before", 50, core.PodSpec{}), job("other-node", 200, core.PodSpec{NodeName: "web-2"}),
-		job("other-pool", 200, core.PodSpec{NodeSelector: map[string]string{"pool": "db"}})}, CronJobs: []batch.CronJob{never, nightly}}.foldersOn(dead.Node)
+		job("other-pool", 200, core.PodSpec{NodeSelector: map[string]string{"pool": "db"}})},
+		CronJobs: []batch.CronJob{never, nightly}}.foldersOn(dead.Node)
 	if want := []Folder{{"Job", "a", "export", "/var/out"}, {"CronJob", "a", "export", "/var/out"}}; !slices.Equal(dead.folders, want) {
 		t.Errorf("got %q, want %q", dead.folders, want)
 	}

@@ -41,10 +41,13 @@ func (c cluster) emptyExcludedClaims(ctx context.Context, v *operation.Survey, d
 
 	c.Notice("these claims begin empty, because backups leave them out and their volumes are gone: " +
 		joinFew(slices.Sorted(maps.Keys(x.claims))))
-	return keys.Rewrite(d.file, []string{"persistentvolumes", "persistentvolumeclaims", "volumeattachments", "pods"}, x.edit)
+	folders := []string{"persistentvolumes", "persistentvolumeclaims", "volumeattachments", "pods"}
+	return keys.Rewrite(d.file, folders, x.edit)
 }
 
-func findExcludedClaims(d *Data, keys snapshot.Keys, isGone func(reclaim.Handle) (bool, error)) (excludedClaims, error) {
+func findExcludedClaims(
+	d *Data, keys snapshot.Keys, isGone func(reclaim.Handle) (bool, error),
+) (excludedClaims, error) {
 	x := excludedClaims{claims: map[string]bool{}, volumes: map[string]bool{}}
 	objects, _, err := snapshot.Objects(d.file, keys, isVolumeOrClaim)
 	if err != nil {

@@ -78,8 +78,8 @@ func (r *rescue) userVolumes(d attached) (all []volumePartition) {
 	sizes, _ := r.volumes.UserVolumes(volumeID(r.machine.ServerID, d.MetalDisk, info))
 	first := 1
 	if f, err := os.Open(r.file(d)); err == nil {
-		defer f.Close()
 		first += len(talosdisk.Partitions(f))
+		_ = f.Close() // it was only read
 	}
 	for i, label := range slices.Sorted(maps.Keys(sizes)) {
 		p := hardware.Partition{Label: label, Format: "xfs", SizeBytes: sizes[label]}

@@ -75,7 +75,7 @@ func (s *step) freeVolumes(ctx context.Context, v *session.Survey, w World, n No
 	// Without the record, the next round would take the stopped server for a person's work.
 	record := n.Record
 	record.Release = Attempt{Server: n.Server, Outage: n.Since, At: w.Now}
-	if err := record.FolderNote.Add(ctx, api, n.Name, n.UID); err != nil { // the taint deletes the pods
+	if err := record.Add(ctx, api, n.Name, n.UID); err != nil { // the taint deletes the pods
 		return outcome.Fail("the volumes of "+n.Name+" were not freed, because its pods could not be listed", "",
 			"the next round tries again").Because(err)
 	}
