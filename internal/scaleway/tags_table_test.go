@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
-	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 
 	"bastide/internal/estate"
@@ -381,13 +380,12 @@ func TestAnotherVolumeIsNotTakenForADeletedSystemDisk(t *testing.T) {
 	disk := w.find("volume/staging-cp-1").CloudID
 	servers := instance.NewAPI(w.console())
 	must(servers.DetachServerVolume(&instance.DetachServerVolumeRequest{ServerID: server, VolumeID: disk}))(t)
-	w.settled()
-	w.did(block.NewAPI(w.console()).DeleteVolume(&block.DeleteVolumeRequest{VolumeID: disk}))
+	w.did(w.cloud().Delete(t.Context(), scaleway.Removal{Item: scaleway.Item{Kind: blueprint.KindVolume, CloudID: disk, Zone: string(zone)}}))
 	must(servers.AttachServerVolume(&instance.AttachServerVolumeRequest{ServerID: server, VolumeID: w.volume("orders"),
 		VolumeType: instance.AttachServerVolumeRequestVolumeTypeSbsVolume}))(t)
 	w.settled()
 
-	if a := w.action("volume/staging-cp-1"); a.Op != plan.Create {
+	if a := w.atRest("volume/staging-cp-1", func(a plan.Action) bool { return a.Op == plan.Create }); a.Op != plan.Create {
 		t.Errorf("the disk: %s: %s", a.Op, a.Reason)
 	}
 	if a := w.action("server/staging-cp-1"); a.Op != plan.Refuse || !a.Remedy.Command.Is("bastide", "node", "replace") {
