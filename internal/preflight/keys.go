@@ -131,8 +131,8 @@ func tryKey(ctx context.Context, in Input, program, secret string, key identity.
 		return checkPodRights(ctx, in, cloud, key)
 	case program == estate.BackupName && (denied || err == nil):
 		// It may only write, so a denial shows that it is valid. Only IAM knows more.
-		if grants, err := in.Cloud.Identity().Grants(ctx, key.Access.Reveal()); err == nil &&
-			scaleway.ObjectStorage.OnlyReadBy(grants) {
+		if rights, err := in.Cloud.Identity().Rights(ctx, key.Access.Reveal()); err == nil &&
+			scaleway.ObjectStorage.OnlyReadBy(rights) {
 			return lacks("write objects")
 		}
 	case denied && !in.First &&

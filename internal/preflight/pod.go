@@ -28,15 +28,18 @@ func checkPodImage(_ context.Context, in Input) List {
 func checkPodRights(ctx context.Context, in Input, asPod *scaleway.Cloud, key identity.Key) List {
 	all := iam.Needed(in.Estate)
 	own := slices.IndexFunc(all, func(a iam.Application) bool { return a.Name == in.Estate.Name+"-"+estate.MaintainName })
-	grants, unknown := in.Cloud.Identity().Grants(ctx, key.Access.Reveal())
+	rights, unknown := in.Cloud.Identity().Rights(ctx, key.Access.Reveal())
 	return each(all[own].Sets(), func(set string) List {
+		if unknown == nil && rights.Denies(set) {
+			return warn("the API key of the add-on maintain lacks "+set, deniedBy(set, in), liftDenial)
+		}
 		p := scaleway.ProductOfSet(set)
 		writes := strings.HasSuffix(set, "FullAccess")
 
-		lacks := writes && unknown == nil && p.OnlyReadBy(grants)
+		lacks := writes && unknown == nil && p.OnlyReadBy(rights)
 		switch {
 		case p == scaleway.ObjectStorage: // it has no listing to try
-			lacks = unknown == nil && !slices.ContainsFunc(grants, func(has string) bool {
+			lacks = unknown == nil && !slices.ContainsFunc(rights.Grants, func(has string) bool {
 				return has == set || has == p.FullAccess() || strings.HasPrefix(has, "AllProducts")
 			})
 		case writes || strings.HasSuffix(set, "ReadOnly"):

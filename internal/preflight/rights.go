@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/iam"
@@ -14,6 +15,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/identity"
 )
 
 // checkRights compares the policies of the user's key with what the plan changes. Scaleway has no dry run, so
@@ -25,23 +27,49 @@ func checkRights(ctx context.Context, in Input) (out List) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	grants, err := in.Cloud.Identity().Grants(ctx, in.Cloud.Identity().AccessKey())
+	rights, err := in.Cloud.Identity().Rights(ctx, in.Cloud.Identity().AccessKey())
 	if err != nil {
 		return nil
 	}
 	for _, p := range slices.Sorted(maps.Keys(changes)) {
-		if !p.OnlyReadBy(grants) {
+		if !p.OnlyReadBy(rights) {
+			out = append(out, checkDeniedParts(in, p, rights)...)
 			continue
 		}
 		// The zone may belong to another project, and the two sets of networks may overlap.
-		doubt := p == scaleway.DNS || (p == scaleway.VPC && !scaleway.PrivateNetworks.OnlyReadBy(grants)) ||
-			(p == scaleway.PrivateNetworks && !scaleway.VPC.OnlyReadBy(grants))
-		out = append(out, refuse("your API key may not change "+changes[p],
-			fmt.Sprintf("no policy gives it %s in the project %s", p.FullAccess(), in.Estate.Scaleway.Project),
-			giveSet(p)).blocksIf(in.buys() && !doubt)...)
+		doubt := p == scaleway.DNS || (p == scaleway.VPC && !scaleway.PrivateNetworks.OnlyReadBy(rights)) ||
+			(p == scaleway.PrivateNetworks && !scaleway.VPC.OnlyReadBy(rights))
+		why := fmt.Sprintf("no policy gives it %s in the project %s", p.FullAccess(), in.Estate.Scaleway.Project)
+		do := giveSet(p)
+		if rights.Denies(p.FullAccess()) {
+			why = deniedBy(p.FullAccess(), in)
+			do = liftDenial
+		}
+		out = append(out, refuse("your API key may not change "+changes[p], why, do).blocksIf(in.buys() && !doubt)...)
 	}
 	return out.local()
 }
+
+// checkDeniedParts reports deny rules for a product's finer sets. Scaleway does not say which calls these have, so only
+// the plainest case blocks. A guard against deletions is in the way of no creation or change.
+func checkDeniedParts(in Input, p scaleway.Product, rights identity.Rights) (out List) {
+	for _, set := range slices.Compact(slices.Sorted(slices.Values(rights.Denied))) {
+		switch {
+		case scaleway.ProductOfSet(set) != p || strings.HasSuffix(set, "Delete"):
+		case set == "InstancesServerCreate" && len(created[blueprint.Server](in.Plan)) > 0:
+			out = append(out, refuse("your API key may not create servers", deniedBy(set, in), liftDenial)...)
+		default:
+			out = append(out, warn("your API key may lack a right for "+string(p), deniedBy(set, in), liftDenial)...)
+		}
+	}
+	return out
+}
+
+func deniedBy(set string, in Input) string {
+	return fmt.Sprintf("a rule of IAM denies it %s in the project %s", set, in.Estate.Scaleway.Project)
+}
+
+var liftDenial = advice.Say("exempt the key from that deny rule, which beats every grant")
 
 // newOwnKey prints the commands that create an API key with all the rights that bastide needs.
 var newOwnKey = advice.Bastide("iam", advice.Env, "bastide")

@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"maps"
+	"net/http"
 	"slices"
 	"testing"
 
@@ -38,6 +39,23 @@ func TestAMissingRightBlocksOnlyAPurchaseThatCertainlyNeedsIt(t *testing.T) {
 		r.permits(c.sets)
 		r.plans(c.plan...)
 		r.expect(name, checkRights, c.want)
+	}
+}
+
+func TestADeniedSetIsNoRight(t *testing.T) {
+	for denied, want := range map[string]string{
+		"InstancesFullAccess":   "blocks: denies it InstancesFullAccess",
+		"InstancesServerCreate": "blocks: may not create servers",
+		"InstancesServerStart":  "warns: denies it InstancesServerStart",
+		"InstancesServerDelete": "",
+		"KubernetesFullAccess":  "",
+	} {
+		r := newRegion(t)
+		r.permits("IAMReadOnly")
+		r.answers["/rules"] = answer{http.StatusOK, `{"total_count": 2, "rules": [{"id": "1", "permission_set_names": ["AllProductsFullAccess"]},
+			{"id": "2", "deny": true, "permission_set_names": ["` + denied + `"]}]}`}
+		r.plans(newServer)
+		r.expect(denied, checkRights, want)
 	}
 }
 

@@ -138,8 +138,8 @@ func (p Product) UsedBy(e *estate.Estate) bool {
 func (p Product) FullAccess() string { return string(p) + "FullAccess" }
 
 // OnlyReadBy says that no set allows any change of a product. A finer set than the full one may be enough.
-func (p Product) OnlyReadBy(g identity.Grants) bool {
-	return !slices.ContainsFunc(g, func(set string) bool {
+func (p Product) OnlyReadBy(r identity.Rights) bool {
+	return r.Denies(p.FullAccess()) || !slices.ContainsFunc(r.Grants, func(set string) bool {
 		reads := strings.HasSuffix(set, "ReadOnly") || strings.HasSuffix(set, "Read") || set == "SecretManagerSecretAccess"
 		return set == identity.AllProducts || (ProductOfSet(set) == p && !reads)
 	})

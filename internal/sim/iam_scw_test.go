@@ -199,6 +199,27 @@ func TestScriptKeepsAConditionOfAPolicy(t *testing.T) {
 	}
 }
 
+// Beside a namesake, the script keeps the sets that it does not know.
+func TestScriptNeverTurnsADenialIntoAGrant(t *testing.T) {
+	s := newTerminal(t)
+	a := s.needs("backup")
+	s.gives("new policy", false, a)
+	policies, err := s.people.ListPolicies(&iamapi.ListPoliciesRequest{PolicyName: &a.Name})
+	if err != nil || len(policies.Policies) != 1 {
+		t.Fatalf("%v, %+v", err, policies)
+	}
+	id := policies.Policies[0].ID
+	rule := iamapi.RuleSpecs{PermissionSetNames: &[]string{"InstancesFullAccess"}, ProjectIDs: &[]string{a.Project}, Deny: true}
+	if _, err := s.people.SetRules(&iamapi.SetRulesRequest{PolicyID: id, Rules: []*iamapi.RuleSpecs{&rule}}); err != nil {
+		t.Fatal(err)
+	}
+	s.estate.Scaleway.Region = "nl-ams"
+	s.gives("did NOT set its permissions (its policy has a deny rule", false, s.needs("backup"))
+	if rules, err := s.people.ListRules(&iamapi.ListRulesRequest{PolicyID: id}); err != nil || len(rules.Rules) != 1 || !rules.Rules[0].Deny {
+		t.Errorf("the denial is gone: %v, %+v", err, rules)
+	}
+}
+
 func TestScriptRenewsKeysAndLeavesOtherEstatesAlone(t *testing.T) {
 	if !tier.Pick(false, false, true) {
 		t.Skip("it starts scw 40 times, so it is for the soak tier")
@@ -277,15 +298,18 @@ func TestAPracticeRebuildTakesNoRight(t *testing.T) {
 	}
 }
 
-// A first run has 10 calls, and so has a second.
+// A first run has 10 calls, and a second has 11.
 func TestScriptStopsAtEachRefusedCall(t *testing.T) {
 	type refusal struct {
 		second bool
 		call   int32
 	}
 	var all []refusal
-	for i := range int32(20) {
-		all = append(all, refusal{i >= 10, i%10 + 1})
+	for i := range int32(10) {
+		all = append(all, refusal{false, i + 1})
+	}
+	for i := range int32(11) {
+		all = append(all, refusal{true, i + 1})
 	}
 	if !tier.Pick(false, false, true) {
 		all = all[9:10] // the key exists and cannot be stored

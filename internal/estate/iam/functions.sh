@@ -54,6 +54,13 @@ policy() {
 # set_rules RULE... replaces the rules of POLICY. An estate of this name in another region
 # shares the application, so its rights and the rule for that region's secrets stay.
 set_rules() {
+  # Setting the rules would drop a denial, or keep it as a grant. An scw before 2.65.2 shows one only with --debug.
+  ALL=$(scw iam rule list "$POLICY" -o json --debug 2>&1) || fail "the rules of the policy $NAME could not be read"
+  case $ALL in *'"deny":true'* | *'"deny": true'*)
+    NEW="${NEW}did NOT set its permissions (its policy has a deny rule; move that to a policy with another name)"
+    return
+    ;;
+  esac
   CONDITIONS=$(scw iam rule list "$POLICY" -o template='{{ .Condition }}')
   # Setting the rules would drop a condition that was added by hand, such as on the caller's address.
   BY_HAND=$CONDITIONS WANTED=$* KEPT=

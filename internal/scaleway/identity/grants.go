@@ -10,51 +10,38 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// Grants are the permission sets that an API key has in the estate's project.
-type Grants []string
-
-// AllProducts is the permission set that allows every change of every product.
-const AllProducts = "AllProductsFullAccess"
-
 // AccessKey is the public half of the user's API key.
 func (c *Client) AccessKey() string { return c.access }
 
-// Grants reads the policies of a key's bearer and of its groups. That takes the permission set IAMReadOnly.
-func (c *Client) Grants(ctx context.Context, accessKey string) (Grants, error) {
+// Rights reads the policies of a key's bearer and of its groups. That takes the permission set IAMReadOnly.
+func (c *Client) Rights(ctx context.Context, accessKey string) (Rights, error) {
 	key, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: accessKey}, scw.WithContext(ctx))
 	if err != nil {
-		return nil, err
+		return Rights{}, err
 	}
 	app := orZero(key.ApplicationID)
 	user := orZero(key.UserID)
 	organization, owner, err := c.bearer(ctx, app, user)
 	if err != nil {
-		return nil, err
+		return Rights{}, err
 	}
 	if owner {
-		return Grants{AllProducts}, nil
+		return Rights{Grants: Grants{AllProducts}}, nil
 	}
 	policies, err := c.policiesOf(ctx, organization, app, user)
 	if err != nil {
-		return nil, err
+		return Rights{}, err
 	}
-	rules, err := api.Each(ctx, policies, c.rulesOf)
-	return grantsIn(c.Project, slices.Concat(rules...)), err
+	ruled, err := api.Each(ctx, policies, c.withRules)
+	return rightsIn(c.Project, ruled), err
 }
 
-func (c *Client) rulesOf(ctx context.Context, policy *iam.Policy) ([]*iam.Rule, error) {
-	return api.List(ctx, c.Caller, "rules of the policy "+policy.Name, func(p api.Page) (*iam.ListRulesResponse, error) {
-		return c.iam.ListRules(&iam.ListRulesRequest{PolicyID: policy.ID, Page: p.Number, PageSize: p.Size}, p.With)
-	}, func(r *iam.ListRulesResponse) ([]*iam.Rule, uint64) { return r.Rules, uint64(r.TotalCount) })
-}
-
-func grantsIn(project string, rules []*iam.Rule) (out Grants) {
-	for _, r := range rules {
-		if projects := orZero(r.ProjectIDs); len(projects) == 0 || slices.Contains(projects, project) {
-			out = append(out, orZero(r.PermissionSetNames)...)
-		}
-	}
-	return out
+func (c *Client) withRules(ctx context.Context, policy *iam.Policy) (ruledPolicy, error) {
+	rules, err := api.List(ctx, c.Caller, "rules of the policy "+policy.Name,
+		func(p api.Page) (*iam.ListRulesResponse, error) {
+			return c.iam.ListRules(&iam.ListRulesRequest{PolicyID: policy.ID, Page: p.Number, PageSize: p.Size}, p.With)
+		}, func(r *iam.ListRulesResponse) ([]*iam.Rule, uint64) { return r.Rules, uint64(r.TotalCount) })
+	return ruledPolicy{policy, rules}, err
 }
 
 // bearer reads an application or a user. The owner of an organization needs no policy.

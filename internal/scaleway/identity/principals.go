@@ -52,11 +52,11 @@ func (c *Client) Principals(ctx context.Context) ([]Principal, error) {
 	if err != nil {
 		return nil, err
 	}
-	rules, err := api.Each(ctx, d.policies, c.rulesOf)
+	policies, err := api.Each(ctx, d.policies, c.withRules)
 	if err != nil {
 		return nil, err
 	}
-	return d.principals(rules, c.Project, Principal{ID: app + user, Application: app != ""}), nil
+	return d.principals(policies, c.Project, Principal{ID: app + user, Application: app != ""}), nil
 }
 
 func (c *Client) directory(ctx context.Context, organization string) (d directory, err error) {
@@ -82,9 +82,8 @@ func (c *Client) directory(ctx context.Context, organization string) (d director
 	return d, err
 }
 
-// principals gives each user and application the rules of its own policies and of its groups'. rules has those of each
-// policy.
-func (d directory) principals(rules [][]*iam.Rule, project string, caller Principal) []Principal {
+// principals gives each user and application the rules of its own policies and of its groups'.
+func (d directory) principals(policies []ruledPolicy, project string, caller Principal) []Principal {
 	var all []Principal
 	add := func(p Principal) {
 		if p.ID != "" && !slices.ContainsFunc(all, func(other Principal) bool { return other.ID == p.ID }) {
@@ -106,11 +105,10 @@ func (d directory) principals(rules [][]*iam.Rule, project string, caller Princi
 	}
 	for i, p := range all {
 		bearers := withGroups(d.groups, p.ID, p.Application)
-		for n, policy := range d.policies {
-			if slices.Contains(bearers, bearerOf(policy)) {
-				all[i].Grants = append(all[i].Grants, grantsIn(project, rules[n])...)
-			}
-		}
+		own := slices.DeleteFunc(slices.Clone(policies), func(policy ruledPolicy) bool {
+			return !slices.Contains(bearers, bearerOf(policy.Policy))
+		})
+		all[i].Grants = rightsIn(project, own).Grants
 	}
 	return all
 }

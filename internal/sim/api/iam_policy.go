@@ -17,6 +17,7 @@ type policyRule struct {
 	Projects     []string
 	Organization string
 	Condition    string
+	Deny         bool
 }
 
 type policyRuleInput struct {
@@ -24,6 +25,7 @@ type policyRuleInput struct {
 	Projects     []string `json:"project_ids"`
 	Organization string   `json:"organization_id"`
 	Condition    string   `json:"condition"`
+	Deny         bool     `json:"deny"`
 }
 
 func (r *Region) policyRoutes(base string) {
@@ -60,7 +62,8 @@ func (c *call) viewPolicy(p *policy) doc {
 }
 
 func viewPolicyRule(r policyRule) doc {
-	d := doc{"id": r.ID, "permission_set_names": list(r.Sets), "permission_sets_scope_type": scopeOf(r.Sets), "condition": r.Condition, "srn": noSRN}
+	d := doc{"id": r.ID, "permission_set_names": list(r.Sets), "permission_sets_scope_type": scopeOf(r.Sets),
+		"condition": r.Condition, "deny": r.Deny, "srn": noSRN}
 	if len(r.Projects) > 0 {
 		d["project_ids"] = r.Projects
 	} else {
@@ -101,7 +104,8 @@ func (c *call) rules(in []policyRuleInput) ([]policyRule, error) {
 				return nil, invalid("condition", "constraint", "the condition is not an expression of CEL")
 			}
 		}
-		out = append(out, policyRule{ID: newID(), Sets: r.Sets, Projects: r.Projects, Organization: r.Organization, Condition: r.Condition})
+		out = append(out, policyRule{ID: newID(), Sets: r.Sets, Projects: r.Projects, Organization: r.Organization,
+			Condition: r.Condition, Deny: r.Deny})
 	}
 	return out, nil
 }

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -50,9 +52,30 @@ func (k Credential) may(r right) bool {
 	case denied(k.Deny, r):
 		return false
 	case k.bound:
-		return slices.ContainsFunc(k.rules, func(rule policyRule) bool { return rule.covers(r.project) && givesOne(rule.Sets, r) })
+		return slices.ContainsFunc(k.rules, func(rule policyRule) bool { return k.getsFrom(rule, r) })
 	}
 	return k.PermissionSets == nil || givesOne(k.PermissionSets, r)
+}
+
+// getsFrom says whether a rule gives a right that no other takes away. For a call that names no project, any of the
+// rule's projects will do.
+func (k Credential) getsFrom(rule policyRule, r right) bool {
+	if rule.Deny || !rule.covers(r.project) || !givesOne(rule.Sets, r) {
+		return false
+	}
+	projects := []string{r.project}
+	if r.project == "" && len(rule.Projects) > 0 {
+		projects = rule.Projects
+	}
+	return slices.ContainsFunc(projects, func(project string) bool {
+		return !slices.ContainsFunc(k.rules, func(other policyRule) bool { return other.denies(r, project) })
+	})
+}
+
+// denies leaves a rule with a condition on the resource to the handler that knows the resource.
+func (r policyRule) denies(need right, project string) bool {
+	return r.Deny && !r.asksForResource() && givesOne(r.Sets, need) &&
+		(len(r.Projects) == 0 || slices.Contains(r.Projects, project))
 }
 
 func givesOne(sets []string, r right) bool {
@@ -78,8 +101,8 @@ func (r right) changes() bool {
 	return r.action != "read" && r.action != "access" && r.action != "list"
 }
 
-// right is what a call needs. Most products have the actions read and write. Secrets and
-// object storage have finer ones.
+// right is what a call needs. Most products have the actions read and write. Servers, secrets
+// and object storage have finer ones.
 type right struct {
 	product string // as in the URL
 	action  string // read, write; of secrets also access, create, delete, restore; of objects list, create, delete
@@ -104,7 +127,25 @@ func (c *call) right() right {
 	if r.product == "secret-manager" {
 		r.action = secretAction(c.req.Method, segments)
 	}
+	if r.kind == "compute_servers" {
+		r.action = cmp.Or(finerServerAction(c, segments[slices.Index(segments, "servers")+1:]), r.action)
+	}
 	return r
+}
+
+// finerServerAction tells creations and deletions from other changes. No recording shows that terminate is a deletion.
+func finerServerAction(c *call, belowServers []string) string {
+	var in struct {
+		Action string `json:"action"`
+	}
+	_ = json.Unmarshal(c.body, &in) // the handler refuses what is no JSON
+	switch method := c.req.Method; {
+	case method == http.MethodPost && len(belowServers) == 0:
+		return "create"
+	case method == http.MethodDelete && len(belowServers) == 1, in.Action == "terminate":
+		return "delete"
+	}
+	return ""
 }
 
 // secretAction is finer than read and write.

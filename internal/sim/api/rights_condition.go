@@ -1,7 +1,6 @@
 package api
 
 import (
-	"slices"
 	"strings"
 	"sync"
 
@@ -32,8 +31,10 @@ func (r policyRule) admits(s *secret) bool {
 		"locality": s.Region})
 }
 
+func (r policyRule) asksForResource() bool { return strings.Contains(r.Condition, "resource.") }
+
 func (r policyRule) holdsFor(resource map[string]string) bool {
-	if !strings.Contains(r.Condition, "resource.") {
+	if !r.asksForResource() {
 		return true
 	}
 	program, err := parseCondition(r.Condition)
@@ -44,12 +45,24 @@ func (r policyRule) holdsFor(resource map[string]string) bool {
 	return err == nil && result.Value() == true
 }
 
+// judged returns a key with only the rules whose conditions hold, and without those conditions.
+func (k Credential) judged(holds func(policyRule) bool) Credential {
+	all := k.rules
+	k.rules = nil
+	for _, r := range all {
+		if holds(r) {
+			r.Condition = ""
+			k.rules = append(k.rules, r)
+		}
+	}
+	return k
+}
+
 // mayListSecrets refuses a key whose right to list has a condition on the resource. As Scaleway documents, a listing
 // has no resource, so only a condition with !has(resource.id) admits it.
 func (c *call) mayListSecrets() error {
-	k := c.granted
+	k := c.granted.judged(func(r policyRule) bool { return r.holdsFor(map[string]string{}) })
 	need := right{product: "secret-manager", action: "read", kind: "secret", project: c.query("project_id")}
-	k.rules = slices.DeleteFunc(slices.Clone(k.rules), func(r policyRule) bool { return !r.holdsFor(map[string]string{}) })
 	if !k.may(need) {
 		return need.refused()
 	}
@@ -58,8 +71,8 @@ func (c *call) mayListSecrets() error {
 
 // mayReveal refuses the value of a secret that the conditions of a key's rules leave out.
 func (c *call) mayReveal(s *secret) error {
-	k, need := c.granted, right{product: "secret-manager", action: "access", kind: "secret", project: s.Project}
-	k.rules = slices.DeleteFunc(slices.Clone(k.rules), func(r policyRule) bool { return !r.admits(s) })
+	k := c.granted.judged(func(r policyRule) bool { return r.admits(s) })
+	need := right{product: "secret-manager", action: "access", kind: "secret", project: s.Project}
 	if !k.may(need) {
 		return need.refused()
 	}

@@ -205,3 +205,30 @@ func TestKeysOfApplications(t *testing.T) {
 		t.Errorf("%v permission sets", n)
 	}
 }
+
+func TestADenyRuleWinsWhereItApplies(t *testing.T) {
+	const iam = "/iam/v1alpha1"
+	r := newRegion(t)
+	id := r.secret("s", nil)
+	r.keep(id, "x", nil)
+	other := str(r.do("POST", "/account/v3/projects", body{"name": "other", "organization_id": project}), "id")
+	app := str(r.do("POST", iam+"/applications", body{"name": "a"}), "id")
+	key := str(r.do("POST", iam+"/api-keys", body{"application_id": app, "default_project_id": project}), "secret_key")
+	r.do("POST", iam+"/policies", body{"application_id": app, "rules": []body{
+		{"permission_set_names": []string{"InstancesReadOnly", "SecretManagerSecretAccess"}, "project_ids": []string{project}}}})
+	denials := str(r.do("POST", iam+"/policies", body{"application_id": app}), "id")
+
+	for _, c := range []struct{ set, project, condition, may string }{
+		{"LoadBalancersFullAccess", project, "", "servers value prices"},
+		{"InstancesFullAccess", project, "", "value prices"},
+		{"AllProductsFullAccess", other, "", "servers value prices"},
+		{"SecretManagerSecretAccess", project, `resource.name == "/s"`, "servers prices"},
+		{"SecretManagerSecretAccess", project, `resource.name == "/t"`, "servers value prices"},
+	} {
+		r.do("PUT", iam+"/rules", body{"policy_id": denials, "rules": []body{
+			{"deny": true, "permission_set_names": []string{c.set}, "project_ids": []string{c.project}, "condition": c.condition}}})
+		if got := r.rightsOf(key, id); got != c.may {
+			t.Errorf("%+v: it may %s", c, got)
+		}
+	}
+}
