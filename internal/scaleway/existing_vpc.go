@@ -150,11 +150,17 @@ func (h hostVPC) checkNetworks(all []*vpc.PrivateNetwork) error {
 	return nil
 }
 
-// checkRoutes refuses routes to addresses of the estate's ranges. It only warns of a wider route, such as a VPN's to
-// 10.0.0.0/8, because that does not show which addresses are in use.
+// checkRoutes refuses routes to addresses of the estate's ranges, and a default route that the nodes would get beside
+// their gateway's. It only warns of a wider route, such as a VPN's to 10.0.0.0/8, because that does not show which
+// addresses are in use.
 func (h hostVPC) checkRoutes(all []*vpc.RouteWithNexthop) (warnings []string, err error) {
 	for _, r := range all {
 		to, ok := prefix(r.Route.Destination)
+		if peering := r.Route.NexthopVpcConnectorID; ok && to.Bits() == 0 && to.Addr().Is4() && orZero(peering) != "" {
+			return nil, h.refuse(fmt.Sprintf("it has a route to %s through the peering connector %s, which Scaleway sends "+
+				"to every private network, so the nodes' traffic could leave through the peer", to, *peering),
+				"replace that route by routes to the peer's own ranges, or name another VPC")
+		}
 		if !ok || to.Bits() == 0 {
 			continue
 		}
