@@ -73,6 +73,17 @@ func TestObjectsOfTheEdge(t *testing.T) {
 	}
 }
 
+// cert-manager 1.22 changes the default to P-384, which a company's own issuer may refuse at a renewal.
+func TestCertificatesNameTheSizeOfTheirKey(t *testing.T) {
+	all, err := Render(edgeEstate(t, publicEdge), profile.Facts{}, estate.EdgeCertificatesName, Masked, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(all[0].Text), "size: 256") {
+		t.Error("no certificate names the size of its key")
+	}
+}
+
 func TestCertManagerKeepsItsGatewaySupport(t *testing.T) {
 	for version, key := range map[string]string{"v1.19.2": "config.enableGatewayAPI", "v1.21.1": "config.gatewayAPI.enabled"} {
 		e := edgeEstate(t, publicEdge+"addons: {certManager: {version: "+version+"}}\n")

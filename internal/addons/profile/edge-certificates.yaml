@@ -28,7 +28,7 @@ metadata: {name: {{json .PlainName}}, namespace: bastide-edge{{if .External}}, a
 spec:
   secretName: {{json .PlainName}}
   dnsNames: [{{json .Name}}]
-  privateKey: {algorithm: ECDSA, rotationPolicy: Always}
+  privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
 {{- with .Issuer}}
   issuerRef: {group: cert-manager.io, kind: Issuer, name: {{json .}}}
 {{- else}}

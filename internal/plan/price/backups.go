@@ -66,7 +66,7 @@ func (b *Bill) copies(everyHours uint64, size int64, book Book) {
 }
 
 // gatewayMegabits is the bandwidth of each type of gateway, in Mbit/s.
-var gatewayMegabits = map[string]int64{"VPC-GW-S": 100, "VPC-GW-M": 1000, "VPC-GW-L": 10000, "VPC-GW-XL": 20000}
+var gatewayMegabits = map[string]int64{"VPC-GW-S": 100, "VPC-GW-M": 1000, "VPC-GW-L": 3000, "VPC-GW-XL": 10000}
 
 // GatewayMegabits returns the bandwidth of a type of gateway in Mbit/s, or 0 for an unknown type.
 func GatewayMegabits(kind string) int64 { return gatewayMegabits[kind] }

@@ -28,3 +28,14 @@ func TestPriceOfDumpsCopiesAndLeftovers(t *testing.T) {
 		}
 	}
 }
+
+// Scaleway's FAQ on Public Gateways gives the large types 3 and 10 Gbit/s.
+func TestTimeOfACopyThroughALargeGateway(t *testing.T) {
+	for kind, want := range map[string]string{"VPC-GW-L": "at least 4 min", "VPC-GW-XL": "(10000 Mbit/s)"} {
+		e := &estate.Estate{Maintenance: estate.Maintenance{InCluster: true}}
+		e.Network.Gateway.Type = kind
+		if got := fmt.Sprint(gatewayNotes(e)); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", kind, got)
+		}
+	}
+}

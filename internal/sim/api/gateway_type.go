@@ -3,7 +3,7 @@ package api
 var gatewayTypes = []struct {
 	name      string
 	bandwidth int // Mbit/s
-}{{"VPC-GW-S", 100}, {"VPC-GW-M", 1000}, {"VPC-GW-L", 10000}, {"VPC-GW-XL", 20000}}
+}{{"VPC-GW-S", 100}, {"VPC-GW-M", 1000}, {"VPC-GW-L", 3000}, {"VPC-GW-XL", 10000}}
 
 func bandwidth(kind string) int {
 	for _, t := range gatewayTypes {
