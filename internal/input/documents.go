@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
-	"go.yaml.in/yaml/v4/plugin/limit"
+	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 )
 
 // Options adapt the reading to one kind of file.
@@ -117,14 +117,14 @@ func withoutMarkers(text []byte) []byte {
 
 func yamlDocuments(text []byte) ([]*yaml.Node, error) {
 	tooDeep := false
-	depth := limit.DepthFunc(func(depth int, _ *limit.DepthContext) error {
+	depth := loaderlimits.DepthFunc(func(depth int, _ *loaderlimits.DepthContext) error {
 		if depth > mostDepth {
 			tooDeep = true
 			return errors.New("too deep")
 		}
 		return nil
 	})
-	loader, err := yaml.NewLoader(bytes.NewReader(text), yaml.WithPlugin(limit.New(depth)))
+	loader, err := yaml.NewLoader(bytes.NewReader(text), yaml.WithPlugin(loaderlimits.New(depth)))
 	var all []*yaml.Node
 	for err == nil {
 		d := &yaml.Node{}
