@@ -48,6 +48,7 @@ type app struct {
 	noColor      bool
 	ownAddress   string // of --caller-address
 	timeout      time.Duration
+	stockWait    time.Duration
 	over         *outcome.Error // the error if --timeout passes
 	cancel       context.CancelFunc
 	// progress shows notes about nodes; nil if no steps are running.
@@ -165,6 +166,7 @@ func (a *app) root() *cobra.Command {
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			a.command = cmd.CommandPath()
 			a.args = args
+			a.stockWait, _ = cmd.Flags().GetDuration(stockFlag) // 0 for a command without it
 			a.owner.begin(cmd)
 			if !slices.Contains(outputs(cmd), a.output) && cmd.Name() == "door" {
 				return errNoDashes

@@ -39,6 +39,7 @@ func (a *app) configure(ctx context.Context, path string, c session.Config) sess
 	a.owner.configure(&c)
 	c.Readmit = a.readmit
 	c.CallerAddress = a.ownAddress
+	c.StockWait = a.stockWait
 	c.Detail = a.ui.Detail
 	c.Opening = a.hangUp.catch
 	c.Shut = a.doors.note
@@ -247,10 +248,16 @@ func interrupted(err error) error {
 	return err
 }
 
+// stockFlag is missing from autoscale and maintain, which therefore never wait: the autoscaler can try another pool,
+// and a repair must not hold up the alerts.
+const stockFlag = "wait-for-stock"
+
 // converges is asks for a command that ends with the checks of up.
 func (a *app) converges(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().BoolVar(&a.verbose, "verbose", false,
 		"show each step of the plan with all values, all progress, and the checks that passed")
+	cmd.Flags().Duration(stockFlag, 15*time.Minute,
+		"how long to keep trying to create or start an Instance whose type is out of stock; 0 tries once")
 	return a.asks(cmd)
 }
 

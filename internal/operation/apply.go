@@ -113,6 +113,9 @@ func (s Env) Walk(ctx context.Context, v *Survey, p plan.Plan, report Report) er
 // Executor returns the executor for the steps of one kind. It applies them only while the run holds the lock.
 func (s Env) Executor(v *Survey, k blueprint.Kind) run.Executor {
 	layer := v.Layers[k.Facts().Layer]
+	if k == blueprint.KindServer || k == blueprint.KindPower {
+		layer = explainingShortages(v.Survey, layer)
+	}
 	switch {
 	case k.Facts().Layer == blueprint.LayerDisks:
 		layer = s.disks(v)
@@ -241,10 +244,17 @@ func (s Env) stopping(v *session.Survey, cloud run.Executor) run.Func {
 			return cloud.Apply(ctx, a, known)
 		}
 
+		var undone error
 		err = v.Cluster.Stop(ctx, a.Step.Node, func(text string) { s.Say(a.Step.ID, text) }, func() error {
 			seen, err = cloud.Apply(ctx, a, known)
+			if errors.Is(err, scaleway.ErrOldType) { // the node boots, so it gets no traffic before it works
+				undone, err = err, nil
+			}
 			return err
 		})
+		if undone != nil {
+			err = errors.Join(undone, err)
+		}
 		return seen, err
 	}
 }

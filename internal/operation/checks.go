@@ -66,6 +66,7 @@ func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 		Image:     func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v.Survey, p)) },
 	}
 	in.RefusesOpenNodes = v.RefusesOpenNodes
+	in.Broken = brokenNodes(v.Survey)
 	in.Outage = v.Request.Purpose == session.ForRestore && !v.Etcd.Works()
 
 	if v.Cluster != nil && v.NoAccess == nil {

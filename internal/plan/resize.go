@@ -20,10 +20,9 @@ func resize(live Live, actions []Action) []string {
 	for _, a := range actions {
 		power, _ := live.Steps[blueprint.ID(blueprint.KindPower, a.Step.Node)].Spec.(blueprint.Power)
 		switch {
-		case !a.Stops():
-		case power.State == "running":
+		case a.Stops() && power.State == "running":
 			stop = append(stop, a.Step.ID)
-		default:
+		case a.Stops() || (a.Step.Kind == blueprint.KindPower && a.Op == Update): // it may have its new type already
 			first = append(first, blueprint.ID(blueprint.KindPower, a.Step.Node), blueprint.ID(blueprint.KindMachine, a.Step.Node))
 		}
 	}

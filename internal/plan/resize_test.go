@@ -7,6 +7,24 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
+// A run was killed while it waited for stock of the new type. A second server must not go off beside the first.
+func TestAResizedServerStartsBeforeTheNextStops(t *testing.T) {
+	g := graph(t)
+	l := change(live(g), "server/staging-cp-2", func(o *Observed) {
+		s := o.Spec.(blueprint.Server)
+		s.Type = "DEV1-S"
+		o.Spec = s
+	})
+	l = change(l, "power/staging-cp-1", func(o *Observed) {
+		p := o.Spec.(blueprint.Power)
+		p.State = "stopped"
+		o.Spec = p
+	})
+	if a := action(t, Make(g, l), "server/staging-cp-2"); !slices.Contains(a.After, "power/staging-cp-1") {
+		t.Errorf("it does not wait: %+v", a)
+	}
+}
+
 // A server that an interrupted run stopped comes back before the next one stops, and starts only when it
 // has changed.
 func TestServersThatStop(t *testing.T) {

@@ -35,6 +35,7 @@ type Input struct {
 	Restoring bool          // etcd begins with the data of a snapshot
 	Outage    bool          // the plan restores a cluster in place whose etcd is down
 	Reader    bool          // the credentials are those of a reader
+	Broken    []string      // the nodes that are known not to work
 
 	RefusesOpenNodes bool // see checkOpenNodes
 

@@ -13,10 +13,11 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 )
 
 // checkStock looks for the types of servers. Scaleway itself tells only when it creates or starts one, half way
-// through a run.
+// through a run. Its list is a forecast, so it blocks only what loses nothing by waiting.
 func checkStock(ctx context.Context, in Input) List {
 	wanted := map[string]map[string][]string{} // names of nodes by zone and type
 	for _, a := range in.Plan.Actions {
@@ -42,7 +43,7 @@ func checkStock(ctx context.Context, in Input) List {
 func stockIn(ctx context.Context, in Input, zone string, wanted map[string][]string) (out List) {
 	stock, err := in.Cloud.Offers().StockIn(ctx, zone)
 	if err != nil {
-		return From(err)
+		return From(err).blocksIf(slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(wanted))...), in.canWait))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(wanted)) {
 		nodes := strings.Join(wanted[kind], ", ")
@@ -51,8 +52,7 @@ func stockIn(ctx context.Context, in Input, zone string, wanted map[string][]str
 			out = append(out, refuse("cannot create "+nodes, fmt.Sprintf("%s does not offer the type %s", zone, kind),
 				"choose another type or zone in the file")...)
 		case instance.ServerTypesAvailabilityShortage:
-			out = append(out, refuse("cannot create "+nodes, fmt.Sprintf("%s is out of stock in %s", kind, zone),
-				adviceInShortage(in, wanted[kind][0]))...)
+			out = append(out, soldOut(in, wanted[kind], kind, zone)...)
 		case instance.ServerTypesAvailabilityScarce:
 			out = append(out, scarce(nodes, kind, zone)...)
 		}
@@ -60,17 +60,49 @@ func stockIn(ctx context.Context, in Input, zone string, wanted map[string][]str
 	return out
 }
 
-func adviceInShortage(in Input, node string) advice.Advice {
-	do := advice.Say("choose another type or zone in the file, or try again later")
-	if in.Inventory == nil {
-		return do
+func soldOut(in Input, nodes []string, kind, zone string) List {
+	why := fmt.Sprintf("%s is out of stock in %s", kind, zone)
+	waiting := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !in.canWait(node) })
+	if len(waiting) > 0 {
+		return refuse("cannot create "+strings.Join(waiting, ", "), why,
+			"choose another type or zone in the file, or try again later")
 	}
+	return warn(strings.Join(nodes, ", ")+" may not get a server", why+", by Scaleway's list",
+		"bastide tries anyway; to be sure, choose another type or zone in the file")
+}
 
-	if server, _ := in.Inventory.Node(node); server != "" {
-		do = do.And(advice.Sayf("if a dead worker keeps volumes, `%s` says how to free them meanwhile",
-			advice.Bastide("status", advice.Env)))
+// canWait says that a node's new server repairs nothing: the plan gives up one that works, begins an estate, or is
+// that of the autoscaler, which can try another pool.
+func (in Input) canWait(node string) bool {
+	if in.Outage {
+		return false
 	}
-	return do
+	server, begun := "", false
+	if in.Inventory != nil {
+		server, begun = in.Inventory.Node(node)
+	}
+	if server != "" {
+		return !slices.Contains(in.Broken, node)
+	}
+	return !begun && (in.First || slices.Contains(in.Estate.Extras, node))
+}
+
+// Substitutes names types that a zone has in place of one that is sold out, if it can read any. They have the same
+// processor, so that they start from the same disks.
+func Substitutes(ctx context.Context, c *scaleway.Cloud, kind, zone string) advice.Advice {
+	reading, cancel := context.WithTimeout(ctx, roomPatience)
+	defer cancel()
+	quotas, err := c.Offers().Quotas(reading)
+	if err != nil {
+		return advice.Advice{}
+	}
+	names := slices.DeleteFunc(ReadRoom(ctx, c, quotas, []string{zone}).Like(kind, zone),
+		func(name string) bool { return name == kind || archOf(name) != archOf(kind) })
+	if len(names) == 0 {
+		return advice.Advice{}
+	}
+	const most = 3
+	return advice.Sayf("%s lists %s as in stock", zone, strings.Join(names[:min(len(names), most)], ", "))
 }
 
 func scarce(nodes, kind, zone string) List {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 
@@ -15,6 +16,7 @@ func (r *region) stocks(zone, availability string) {
 
 func TestStockMattersForAServerThatNeedsAPlace(t *testing.T) {
 	r := newRegion(t)
+	r.First = true
 	for name, c := range map[string]struct {
 		action      plan.Action
 		stock, want string
@@ -38,7 +40,39 @@ func TestStockMattersForAServerThatNeedsAPlace(t *testing.T) {
 	r.expect("unread", checkStock, "blocks: could not")
 }
 
-func TestANodeWithoutAServerHasNoVolumesToFree(t *testing.T) {
-	do := adviceInShortage(Input{Inventory: &scaleway.Inventory{}}, "node")
-	expect(t, "advice", do.Text, "choose another type or zone in the file, or try again later")
+func TestAForecastBlocksNoRepair(t *testing.T) {
+	having := func(kind blueprint.Kind) *scaleway.Inventory {
+		return &scaleway.Inventory{Items: []scaleway.Item{{Kind: kind, Step: blueprint.ID(kind, "node"), CloudID: "old"}}}
+	}
+	runs := having(blueprint.KindServer)
+	begun := having(blueprint.KindAddress)
+	none := &scaleway.Inventory{}
+	for name, c := range map[string]struct {
+		in         Input
+		autoscaled bool
+		want       string
+	}{
+		"a new estate":                 {in: Input{First: true, Inventory: none}, want: "blocks"},
+		"the only server is lost":      {in: Input{First: true, Inventory: begun}, want: "warns"},
+		"a missing node":               {in: Input{Inventory: none}, want: "warns"},
+		"a node that works":            {in: Input{Inventory: runs, Broken: []string{"other"}}, want: "blocks"},
+		"a broken node":                {in: Input{Inventory: runs, Broken: []string{"node"}}, want: "warns"},
+		"an outage":                    {in: Input{Inventory: runs, Outage: true}, want: "warns"},
+		"the autoscaler adds it":       {in: Input{Inventory: none}, autoscaled: true, want: "blocks"},
+		"an autoscaled one is renewed": {in: Input{Inventory: begun}, autoscaled: true, want: "warns"},
+	} {
+		r := newRegion(t)
+		r.First = c.in.First
+		r.Inventory = c.in.Inventory
+		r.Broken = c.in.Broken
+		r.Outage = c.in.Outage
+		if c.autoscaled {
+			r.Estate.Extras = []string{"node"}
+		}
+		r.plans(newServer)
+		r.stocks(home, "shortage")
+		r.expect(name, checkStock, c.want+": out of stock")
+		r.answers = map[string]answer{"/availability": broken}
+		r.expect(name+", unread", checkStock, c.want+": could not")
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/preflight"
 	"bastide/internal/sim/fault"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -210,6 +211,6 @@ func TestFieldReport45StockIsCheckedFirst(t *testing.T) {
 	if _, p, _, err = w.plan(t.Context(), w.cloud()); err != nil {
 		t.Fatal(err)
 	}
-	err = w.preflight(p).Err()
+	err = preflight.Run(t.Context(), preflight.Input{Estate: w.estate, Plan: p, Cloud: w.cloud(), First: true}).Err()
 	wantError(t, err, outcome.Refused, "PLAY2-NANO is out of stock in fr-par-1")
 }

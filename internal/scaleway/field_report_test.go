@@ -264,7 +264,7 @@ func TestFieldReport45TooManyRequestsIsHonoured(t *testing.T) {
 	w.wantConverged()
 }
 
-// A zone that runs out while a run is under way ends it at the first refusal,
+// Without a wait for stock, a zone that runs out ends a run at the first refusal,
 // naming node, type and zone; what was made stays for the next run.
 func TestFieldReport45StockThatEndsDuringARun(t *testing.T) {
 	w := newWorld(t, privateEstate(1))

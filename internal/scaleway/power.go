@@ -49,28 +49,46 @@ func (c *Cloud) applyPower(ctx context.Context, j job, want blueprint.Power) (pl
 	return j.done(s.ID, string(c.Zone), string(s.State), want), nil
 }
 
-// power brings a server to a state. The action is sent when the server rests in
-// another state, and sent again if it still does after any lag is over: an
-// action whose answer was lost may or may not have been taken.
-func (c *Cloud) power(ctx context.Context, name, id string, goal instance.ServerState) (*instance.Server, error) {
+// power brings a server to a state, and waits for stock if a start needs that.
+func (c *Cloud) power(ctx context.Context, name, id string, goal instance.ServerState) (s *instance.Server, err error) {
+	err = api.AwaitStock(ctx, c.Caller, name, func(ctx context.Context) (_ string, err error) {
+		s, err = switchPower(ctx, c, name, id, goal)
+		return orZero(s).CommercialType, err
+	})
+	return s, err
+}
+
+// mostIdleStarts is how many starts Scaleway may accept without effect, before that counts as a shortage.
+const mostIdleStarts = 3
+
+// switchPower sends the action when the server rests in another state, and again if it still does after any lag is
+// over: an action whose answer was lost may or may not have been taken.
+func switchPower(ctx context.Context, c *Cloud, name, id string, goal instance.ServerState) (*instance.Server, error) {
 	action, verb := actionFor(goal)
 	var resend resources.Pacing
+	accepted := 0
 	return api.Until(ctx, c.Caller, api.Wait{What: "the server " + name, To: verb, Limit: resources.ForServer},
 		func(ctx context.Context) (*instance.Server, error) {
 			s, err := c.resources().ReadServer(id)(ctx)
 			if err != nil || reached(s, goal) || !atRest(s) || !resend.Due(c.Pace.Settle) {
 				return s, err
 			}
-			if goal == running {
-				err = c.checkUserData(ctx, name, id)
-			} else {
+			switch {
+			case goal != running:
 				err = requireUnprotected(verb, s)
+			case s.State == stopped && accepted >= mostIdleStarts:
+				err = staysOff(name, s)
+			default:
+				err = c.checkUserData(ctx, name, id)
 			}
 			if err != nil {
 				return s, err
 			}
-			_, err = c.instances.ServerAction(&instance.ServerActionRequest{Zone: c.Zone, ServerID: id, Action: action}, scw.WithContext(ctx))
-			if err != nil && !api.Passing(err) {
+			_, err = c.instances.ServerAction(&instance.ServerActionRequest{Zone: c.Zone, ServerID: id, Action: action},
+				scw.WithContext(ctx))
+			if err == nil {
+				accepted++
+			} else if !api.Passing(err) {
 				return s, c.scarce(name, verb, s, c.raced(ctx, id, goal, err))
 			}
 			return s, nil
@@ -85,6 +103,13 @@ func (c *Cloud) power(ctx context.Context, name, id string, goal instance.Server
 			}
 			return v
 		})
+}
+
+// staysOff is the shortage that Scaleway does not admit.
+func staysOff(name string, s *instance.Server) error {
+	return outcome.Fail("the server "+name+" did not start",
+		fmt.Sprintf("Scaleway accepts its start and leaves it stopped, as it does if %s is out of stock in %s",
+			s.CommercialType, s.Zone), api.Again).Because(&scw.OutOfStockError{Resource: s.CommercialType})
 }
 
 func actionFor(goal instance.ServerState) (action instance.ServerAction, verb string) {
@@ -115,12 +140,15 @@ func (c *Cloud) raced(ctx context.Context, id string, goal instance.ServerState,
 // scarce names type and zone where what is refused is a machine to run on: with
 // them a person can choose another.
 func (c *Cloud) scarce(name, verb string, s *instance.Server, refusal error) error {
-	var stock *scw.OutOfStockError
-	var quota *scw.QuotasExceededError
-	if !errors.As(refusal, &stock) && !errors.As(refusal, &quota) {
+	if !noHardware(refusal) {
 		return refusal
 	}
 	return c.Failed(fmt.Sprintf("the server %s (%s in %s) did not %s", name, s.CommercialType, s.Zone, verb), refusal)
+}
+
+// noHardware says that stock or quota is lacking, so that another type may work.
+func noHardware(err error) bool {
+	return api.OutOfStock(err) || errors.As(err, new(*scw.QuotasExceededError))
 }
 
 func atRest(s *instance.Server) bool {

@@ -25,11 +25,7 @@ func (c *Cloud) applyServer(ctx context.Context, j job, want blueprint.Server) (
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	s, fresh, err := api.EnsureNew(ctx, c.Caller, resources.ForServer,
-		claimed(c, j.step, c.tags(j.step),
-			planned(j, c.resources().ListServers, func(v *instance.Server) string { return v.ID }),
-			func(v *instance.Server) []string { return v.Tags }),
-		func(ctx context.Context) (*instance.Server, error) { return c.createServer(ctx, j, want, group) })
+	s, fresh, err := ensureServer(ctx, c, j, want, group)
 	if err != nil {
 		return plan.Observed{}, err
 	}
@@ -73,6 +69,21 @@ func (c *Cloud) applyServer(ctx context.Context, j job, want blueprint.Server) (
 			"detach it in the Scaleway console; then run the command again")
 	}
 	return j.done(s.ID, want.Zone, string(s.State), want), nil
+}
+
+// ensureServer finds a step's server or buys it, and says whether it is new.
+func ensureServer(
+	ctx context.Context, c *Cloud, j job, want blueprint.Server, group string,
+) (s *instance.Server, fresh bool, err error) {
+	find := claimed(c, j.step, c.tags(j.step),
+		planned(j, c.resources().ListServers, func(v *instance.Server) string { return v.ID }),
+		func(v *instance.Server) []string { return v.Tags })
+	create := func(ctx context.Context) (*instance.Server, error) { return c.createServer(ctx, j, want, group) }
+	err = api.AwaitStock(ctx, c.Caller, j.step.Name, func(ctx context.Context) (_ string, err error) {
+		s, fresh, err = api.EnsureNew(ctx, c.Caller, resources.ForServer, find, create)
+		return want.Type, err
+	})
+	return s, fresh, err
 }
 
 // serverTags adds or removes the tag of the autoscaler, and keeps all others.

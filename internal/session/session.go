@@ -44,7 +44,8 @@ type Config struct {
 	Readmit   []string      // people and keys of the file that have left the estate, and may come back
 	InCluster bool          // Path is the volume of maintain's pod
 
-	CallerAddress string // of --caller-address
+	CallerAddress string        // of --caller-address
+	StockWait     time.Duration // of --wait-for-stock
 
 	DryRun         bool // the checks are those of a run that writes, but no call may
 	RemembersHosts bool // even without Writes, it keeps the record of the hosts that were served
@@ -271,6 +272,7 @@ func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.C
 func (s *Session) API() api.Options {
 	o := api.Options{Estate: s.Estate, UserAgent: s.config.UserAgent, LookupEnv: s.config.LookupEnv, Notice: s.config.Notice,
 		Learnt: s.config.Learnt, Opened: func(closeIdle func()) { s.pools.Store(&closeIdle, true) }}
+	o.StockWait = s.config.StockWait
 	o.Decorators = []api.Decorator{api.NoteSimulation(s.config.Simulated, &s.genuine)}
 	if !s.config.Writes || s.config.DryRun {
 		o.Decorators = append(o.Decorators, api.ReadOnly())

@@ -157,7 +157,8 @@ func (s *pointStores) checkWorkers(ctx context.Context, v *operation.Survey) err
 	return s.checkStock(ctx, v)
 }
 
-// checkStock refuses workers that could not start afterwards. Those that run keep their hardware during the restore.
+// checkStock refuses to stop a cluster that works if workers may not start afterwards. Those that run keep their
+// hardware during the restore. In an outage it only warns, because the list of the stock is a forecast.
 func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error {
 	unchanged := *v.Inventory
 	unchanged.Items = slices.DeleteFunc(slices.Clone(unchanged.Items), func(it scaleway.Item) bool {
@@ -175,9 +176,13 @@ func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error
 		return ctx.Err()
 	}
 
-	return outcome.Refuse("nothing was restored",
-		"these workers are off and could not start, because their type is out of stock: "+strings.Join(names, ", "),
-		"give their pool another type in the file, and run the command again")
+	why := "these workers are off and may not start, because their type is out of stock: " + strings.Join(names, ", ")
+	if !v.Etcd.Works() || s.entry.HasStoppedWorkers() {
+		s.env.Warn([]string{"warning: " + why})
+		return ctx.Err()
+	}
+	return outcome.Refuse("nothing was restored", why,
+		"give their pool another type in the file and run the command again, or try again later")
 }
 
 func (s *pointStores) TryDumps(ctx context.Context) ([]string, error) {

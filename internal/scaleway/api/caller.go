@@ -15,6 +15,7 @@ import (
 	"os"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -33,6 +34,8 @@ type Options struct {
 	Decorators []Decorator
 	Retry      Retry // zero fields take their defaults
 	Pace       Pace  // zero fields take their defaults
+	// StockWait is how long a server that is out of stock is asked for again; 0 asks once.
+	StockWait time.Duration
 	// Notice tells a person why a call takes long: that it fails temporarily and
 	// until when it is repeated. nil says nothing.
 	Notice func(string)
@@ -53,6 +56,9 @@ type Caller struct {
 	Pace    Pace
 	access  Access
 	letIn   *atomic.Bool // a call succeeded, so the key is no new one
+
+	StockWait time.Duration // see AwaitStock
+	notice    func(string)  // may be nil
 
 	// Listed gets each entry of each listing and may change it; optional.
 	Listed func(entry any)
@@ -98,7 +104,7 @@ func Connect(o Options) (*Caller, *scw.Client, []string, error) {
 	c := &Caller{
 		Project: o.Estate.Scaleway.Project, Region: scw.Region(o.Estate.Scaleway.Region), Zone: scw.Zone(o.Estate.Scaleway.Zones[0]),
 		Retry: o.Retry.orDefaults(), Pace: o.Pace.orDefaults(), access: Access{Key: p.AccessKey, From: p.KeyFrom},
-		letIn: new(atomic.Bool),
+		letIn: new(atomic.Bool), StockWait: o.StockWait, notice: o.Notice,
 	}
 	if p.APIURL != "" {
 		c.access.Endpoint = p.URLFrom

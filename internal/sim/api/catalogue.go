@@ -188,7 +188,7 @@ func listAvailability(c *call) (any, error) {
 		if slices.Contains(t.scarce, c.zone()) {
 			state = "scarce"
 		}
-		if slices.Contains(t.outages, c.zone()) {
+		if slices.Contains(t.outages, c.zone()) || c.region.faults.Instance().Shortage.Lists(t.Name) {
 			state = "shortage"
 		}
 		return doc{"availability": state}

@@ -162,7 +162,7 @@ func createMetalServer(c *call) (any, error) {
 		return nil, invalid("offer_id", "constraint", "offer "+in.Offer+" does not exist")
 	}
 	if o.row["stock"] == "empty" {
-		return nil, &refusal{http.StatusConflict, doc{"type": "out_of_stock", "message": "resource is out of stock", "resource": o.Name}}
+		return nil, outOfStock(o.Name)
 	}
 	if err := c.withinQuota(owner, o.Name); err != nil {
 		return nil, err

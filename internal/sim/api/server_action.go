@@ -109,6 +109,12 @@ func (w *world) powerOn(s *server) error {
 			return transient("volume", v.ID, v.Status)
 		}
 	}
+	if s.State == stateStopped && w.region.faults.StartFails(s.Type) {
+		if w.region.faults.Instance().Shortage.Silent {
+			return nil
+		}
+		return outOfStock(s.Type)
+	}
 	if s.State == stateStopped {
 		w.seat(s)
 	}
@@ -124,6 +130,12 @@ func (w *world) powerOn(s *server) error {
 			w.region.effects.powerOn(w.machine(s))
 		}))
 	return nil
+}
+
+// outOfStock has the body that the SDK knows. No recording shows the status.
+func outOfStock(kind string) error {
+	return &refusal{http.StatusConflict,
+		doc{"type": "out_of_stock", "message": "resource is out of stock", "resource": kind}}
 }
 
 func (w *world) powerOff(s *server) error {

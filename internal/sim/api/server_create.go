@@ -74,6 +74,9 @@ func createServer(c *call) (any, error) {
 	if err := c.withinQuota(owner, in.Type); err != nil {
 		return nil, err
 	}
+	if c.region.faults.CreationFails(in.Type) {
+		return nil, outOfStock(in.Type)
+	}
 	if in.Name == "" {
 		in.Name = "srv-" + newID()[:8]
 	}

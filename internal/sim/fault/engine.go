@@ -33,6 +33,8 @@ type Engine struct {
 	fatal    []*regexp.Regexp // per kill rule; nil matches every path
 	strokes  []int            // per kill rule: matching calls
 	killed   []bool
+
+	creations, starts int // of the type of the shortage
 }
 
 // NewEngine returns an engine without a script.
@@ -52,6 +54,7 @@ func (e *Engine) Load(s Script) error {
 func (e *Engine) set(s Script) {
 	e.script, e.mutating = s, 0
 	e.paths, e.seen = nil, nil
+	e.creations, e.starts = 0, 0
 	for _, r := range s.HTTP {
 		rx, _ := compile(r.Path) // checked before
 		e.paths = append(e.paths, rx)

@@ -9,10 +9,12 @@ import (
 // ownUUID gives each Instance a UUID that never changes, and is not the server's ID.
 const ownUUID = "own"
 
-// Instance chooses how all Instances behave where the evidence is divided.
+// Instance chooses how all Instances behave where the evidence is divided, and whether they are in stock.
 type Instance struct {
 	// UUID is "own", or the one UUID that all machines have. Empty gives each machine its server's ID.
 	UUID string `yaml:"uuid" json:"uuid,omitempty"`
+
+	Shortage Shortage `yaml:"shortage" json:"shortage,omitzero"`
 }
 
 // Check refuses a value that the region does not know.
