@@ -59,8 +59,8 @@ func (p *Play) NewKey(ctx context.Context, a iam.Application) (*iamapi.APIKey, e
 	}
 	var rules []*iamapi.RuleSpecs
 	for _, r := range a.Rules() {
-		rules = append(rules,
-			&iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project}, Condition: r.Condition})
+		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project},
+			Condition: r.Condition, Deny: r.Deny})
 	}
 	if _, err := rights.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID, Rules: rules},
 		with); err != nil {

@@ -193,7 +193,7 @@ func (s *house) give(a iam.Application, sets []string) *iamapi.APIKey {
 	}
 	var rules []*iamapi.RuleSpecs
 	for _, r := range a.Rules() {
-		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project}, Condition: r.Condition})
+		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project}, Condition: r.Condition, Deny: r.Deny})
 	}
 	for _, g := range a.Organization {
 		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &[]string{g.Set}, OrganizationID: new(project)})

@@ -3,7 +3,9 @@
 package sim_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -35,6 +37,7 @@ type terminal struct {
 	url           string
 	calls, refuse atomic.Int32 // of the last script; the number of the one that is refused
 	hideLimit     atomic.Bool  // the security settings are refused
+	noDenials     atomic.Bool  // a deny rule is refused
 }
 
 func newTerminal(t *testing.T) *terminal {
@@ -61,6 +64,12 @@ func newTerminal(t *testing.T) *terminal {
 			http.Error(w, "refused", http.StatusForbidden)
 			return
 		}
+		body, _ := io.ReadAll(r.Body)
+		if s.noDenials.Load() && bytes.Contains(body, []byte(`"deny":true`)) {
+			http.Error(w, "no deny rules", http.StatusBadRequest)
+			return
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
 		proxy.ServeHTTP(w, r)
 	}))
 	t.Cleanup(server.Close)
@@ -74,7 +83,14 @@ func newTerminal(t *testing.T) *terminal {
 	return s
 }
 
+// needs returns an application without its denial, which not every scw can write.
 func (s *terminal) needs(suffix string) iam.Application {
+	a := s.whole(suffix)
+	a.Denied = iam.Grant{}
+	return a
+}
+
+func (s *terminal) whole(suffix string) iam.Application {
 	all := iam.Needed(s.estate)
 	return all[slices.IndexFunc(all, func(a iam.Application) bool { return a.Name == s.estate.Name+"-"+suffix })]
 }
@@ -146,7 +162,10 @@ func TestScriptCreatesWhatIsMissingAndSetsRights(t *testing.T) {
 	s := newTerminal(t)
 	all := []iam.Application{s.needs("ci"), s.needs("storage")}
 	if tier.Pick(false, false, true) {
-		all = iam.Needed(s.estate)
+		all = nil
+		for _, a := range iam.Needed(s.estate) {
+			all = append(all, s.needs(strings.TrimPrefix(a.Name, "staging-")))
+		}
 	}
 	before := slices.Clone(all)
 	for i := range before {
@@ -197,6 +216,47 @@ func TestScriptKeepsAConditionOfAPolicy(t *testing.T) {
 	if rules, err := s.people.ListRules(&iamapi.ListRulesRequest{PolicyID: id}); err != nil || rules.Rules[0].Condition != rule.Condition {
 		t.Errorf("the condition is gone: %v, %+v", err, rules)
 	}
+}
+
+func TestScriptGivesAWorkingKeyWithoutItsDenial(t *testing.T) {
+	s := newTerminal(t)
+	s.noDenials.Store(true)
+	s.gives("could NOT write the rule that denies it InstancesServerDelete, and stored a new API key", false, s.whole("storage"))
+	s.has(s.needs("storage"), 1)
+}
+
+func TestScriptAddsTheDenialToAnOlderKey(t *testing.T) {
+	s := newTerminal(t)
+	if help, _ := s.pipe("scw iam policy create --help"); !strings.Contains(help, ".deny") {
+		t.Skip("this scw is older than 2.65.2")
+	}
+	a := s.whole("storage")
+	denies := func() {
+		t.Helper()
+		policies, err := s.people.ListPolicies(&iamapi.ListPoliciesRequest{PolicyName: new(a.Name + "-deny")})
+		if err != nil || len(policies.Policies) != 1 || policies.Policies[0].ApplicationID == nil {
+			t.Fatalf("%v, %+v", err, policies)
+		}
+		rules, err := s.people.ListRules(&iamapi.ListRulesRequest{PolicyID: policies.Policies[0].ID})
+		if err != nil || len(rules.Rules) != 1 || !rules.Rules[0].Deny || (*rules.Rules[0].PermissionSetNames)[0] != "InstancesServerDelete" {
+			t.Fatalf("%v, %+v", err, rules)
+		}
+	}
+	s.gives("new API key", false, s.needs("storage"))
+	for range 2 {
+		s.gives("set its permissions, denied it InstancesServerDelete, and kept its API key", false, a)
+		denies()
+	}
+
+	apps, err := s.people.ListApplications(&iamapi.ListApplicationsRequest{Name: &a.Name})
+	if err == nil {
+		err = s.people.DeleteApplication(&iamapi.DeleteApplicationRequest{ApplicationID: apps.Applications[0].ID})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.gives("created it, set its permissions, denied it", false, a)
+	denies()
 }
 
 // Beside a namesake, the script keeps the sets that it does not know.

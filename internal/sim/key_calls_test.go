@@ -60,7 +60,8 @@ func TestCallsThatEachKeyMayMake(t *testing.T) {
 	var list strings.Builder
 	for _, k := range keys { // the region does not serve every product that a set could name
 		for _, rule := range k.app.Rules() {
-			fmt.Fprintln(&list, strings.TrimSpace(fmt.Sprintf("%s has %s %s", k.name, strings.Join(rule.Sets, " "), rule.Condition)))
+			verb := map[bool]string{false: "has", true: "is denied"}[rule.Deny]
+			fmt.Fprintln(&list, strings.TrimSpace(fmt.Sprintf("%s %s %s %s", k.name, verb, strings.Join(rule.Sets, " "), rule.Condition)))
 		}
 		for _, g := range k.app.Organization {
 			fmt.Fprintf(&list, "%s has %s in the organization\n", k.name, g.Set)

@@ -38,7 +38,7 @@ func (a Application) Commands(newKey bool) []string {
 // between the arguments of the policy.
 func (a Application) calls(space string) string {
 	rules := []string{"policy"}
-	own := a.Rules()
+	own := a.allowing()
 	for n, rule := range own {
 		rules = append(rules, shell.Word(fmt.Sprintf("rules.%d.project-ids.0=%s", n, a.Project)))
 		for i, set := range rule.Sets {
@@ -58,7 +58,11 @@ func (a Application) calls(space string) string {
 	if a.Secret != "" {
 		key = shell.Command("stored_key", strconv.Itoa(a.Days), a.Secret)
 	}
-	return shell.Command("application", a.Name, a.For) + "\n" + strings.Join(rules, space) + "\n" + key + "\n"
+	lines := []string{shell.Command("application", a.Name, a.For), strings.Join(rules, space)}
+	if a.Denied.Set != "" {
+		lines = append(lines, shell.Command("deny", a.Denied.Set))
+	}
+	return strings.Join(append(lines, key), "\n") + "\n"
 }
 
 // inSubshell returns the shell functions and then the calls, inside a subshell. A shell reads all of a subshell
@@ -80,6 +84,17 @@ func comment(format string, words ...any) string {
 	}, fmt.Sprintf(format, words...)) + "\n"
 }
 
+// reasons lists permission sets as comments.
+func reasons(grants ...Grant) (text string) {
+	for _, g := range grants {
+		text += comment("  %-35s %s", g.Set, g.Why)
+		if g.Doubt != "" {
+			text += comment("  %-35s ? %s", "", g.Doubt)
+		}
+	}
+	return text
+}
+
 // Script returns the commands for some applications of the estate, with the reasons as comments.
 func Script(e *estate.Estate, of []Application, newKey bool) string {
 	var b strings.Builder
@@ -87,18 +102,16 @@ func Script(e *estate.Estate, of []Application, newKey bool) string {
 	for _, a := range of {
 		preamble = a.preamble
 		b.WriteString("\n" + comment("%s: %s", a.Name, a.For))
-		for _, g := range a.Grants {
-			b.WriteString(comment("  %-35s %s", g.Set, g.Why))
-			if g.Doubt != "" {
-				b.WriteString(comment("  %-35s ? %s", "", g.Doubt))
-			}
-		}
+		b.WriteString(reasons(a.Grants...))
 		for _, g := range a.Organization {
 			b.WriteString(comment("  %-35s %s (in the whole organization)", g.Set, g.Why))
 		}
 		b.WriteString(comment("with these rights, its key can also:"))
 		for _, also := range a.Also {
 			b.WriteString(comment("  - %s", also))
+		}
+		if a.Denied.Set != "" {
+			b.WriteString(comment("but if scw and your account accept deny rules, it loses the right:") + reasons(a.Denied))
 		}
 		b.WriteString(comment("its key expires after %d days at most; put it into %s", a.Days, a.Keep))
 		b.WriteString(a.calls(" \\\n  "))

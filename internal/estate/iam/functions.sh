@@ -115,6 +115,31 @@ END
   NEW="${NEW}set its permissions$KEPT"
 }
 
+# deny SET takes a permission set from the application. The rule has a policy of its own, so that
+# an scw or an account that rejects it leaves the rights alone, and an older script leaves the rule.
+deny() {
+  DENIAL=$NAME-deny
+  ALL=$(scw iam policy list policy-name="$DENIAL" \
+    -o template='{{ .ID }} {{ .Name }}{{ if not .NoPrincipal }} of {{ .ApplicationID }}{{ end }}')
+  pick "$DENIAL of $APP"
+  [ "$ID" ] || pick "$DENIAL"
+  if write_denial rules.0.deny=true rules.0.project-ids.0="$PROJECT" rules.0.permission-set-names.0="$1" >/dev/null; then
+    NEW="$NEW, denied it $1"
+  else
+    NEW="$NEW, could NOT write the rule that denies it $1"
+    echo "warning: the key of $NAME works without the rule that denies it $1; to add that, use scw 2.65.2" \
+      "or later, correct the error above, and run this again" >&2
+  fi
+}
+
+write_denial() {
+  if [ "$ID" ]; then
+    scw iam rule update "$ID" "$@" && scw iam policy update "$ID" application-id="$APP"
+  else
+    scw iam policy create name="$DENIAL" application-id="$APP" description="denials of $NAME" tags.0=bastide "$@"
+  fi
+}
+
 # find_namesake sets NAMESAKE if another region has a stored key of an estate of this name, or does not answer.
 find_namesake() {
   [ -z "$SEARCHED" ] || return 0

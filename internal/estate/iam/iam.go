@@ -24,6 +24,9 @@ type Application struct {
 	Grants  []Grant `json:"grants"`
 	// Organization are rights to read that Scaleway gives only for the whole organization.
 	Organization []Grant `json:"organizationGrants,omitempty"`
+	// Denied is a part of its grants that a second policy takes away. An old scw cannot write that one, and an account
+	// may reject it, so nothing relies on it.
+	Denied Grant `json:"denied,omitzero"`
 	// Condition limits which secrets SecretManagerSecretAccess reads.
 	Condition string `json:"condition,omitempty"`
 	Days      int    `json:"keyDays"`          // until the key expires, at most
@@ -247,8 +250,14 @@ func storage(e *estate.Estate) Application {
 		{Set: "InstancesFullAccess", Why: "to attach them to nodes, which is a change of the Instance",
 			Doubt: "it covers more than attaching; whether a narrower set is enough is untested"},
 	}
+	a.Denied = serverDeletion
 	return a
 }
+
+// serverDeletion is denied to each key in the cluster that may change Instances. Scaleway does not say which finer sets
+// allow a reboot or an attachment, so the grant itself stays wide.
+var serverDeletion = Grant{Set: "InstancesServerDelete", Why: "to delete Instances",
+	Doubt: "bastide probe --paid instance shows whether the denial works"}
 
 // backup returns the application that uploads snapshots of etcd. It has no right to read or delete, and the
 // estate's bucket keeps versions, so it cannot destroy a snapshot. Its permission set includes ACLs, though, so it

@@ -113,6 +113,24 @@ func TestRightsStayInTheProject(t *testing.T) {
 	}
 }
 
+func TestNoKeyInTheClusterMayDeleteInstances(t *testing.T) {
+	e := load(t, full)
+	e.Maintenance.InCluster = true
+	var denied []string
+	for _, a := range Needed(e) {
+		wide := a.Secret != "" && slices.Contains(a.Sets(), "InstancesFullAccess")
+		if strings.Contains(a.calls(" "), "\ndeny InstancesServerDelete\n") != wide || strings.Contains(a.calls(" "), "=InstancesServerDelete") {
+			t.Errorf("%s gets\n%s", a.Name, a.calls(" "))
+		}
+		if wide {
+			denied = append(denied, a.Name)
+		}
+	}
+	if !slices.Equal(denied, []string{"staging-storage", "staging-maintain"}) {
+		t.Error(denied)
+	}
+}
+
 func TestScriptSaysWhatElseEachKeyAllows(t *testing.T) {
 	e := load(t, full)
 	for _, a := range Needed(e) {

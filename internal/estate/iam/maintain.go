@@ -24,6 +24,7 @@ func maintain(e *estate.Estate) Application {
 	if e.Maintenance.Repair != nil {
 		writes["InstancesReadOnly"] = Grant{Set: "InstancesFullAccess", Why: "to reboot dead workers"}
 		writes["ElasticMetalReadOnly"] = Grant{Set: "ElasticMetalFullAccess", Why: "to reboot those on Elastic Metal"}
+		a.Denied = serverDeletion // also with replaceAfter: only a round with an admin's keys replaces a node
 	}
 	for _, g := range plans(e).Grants {
 		if wider, is := writes[g.Set]; is {

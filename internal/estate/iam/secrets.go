@@ -64,13 +64,21 @@ func secretsRead(e *estate.Estate) string {
 type Rule struct {
 	Sets      []string
 	Condition string
+	Deny      bool
 }
 
-// Rules are the application's rights in the project.
+// Rules are the application's rights in the project, and then its denial.
 func (a Application) Rules() []Rule {
+	if a.Denied.Set == "" {
+		return a.allowing()
+	}
+	return append(a.allowing(), Rule{Sets: []string{a.Denied.Set}, Deny: true})
+}
+
+func (a Application) allowing() []Rule {
 	if a.Condition == "" {
 		return []Rule{{Sets: a.Sets()}}
 	}
 	return []Rule{{Sets: slices.DeleteFunc(a.Sets(), func(set string) bool { return set == readValues })},
-		{[]string{readValues}, a.Condition}}
+		{Sets: []string{readValues}, Condition: a.Condition}}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/iam"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 )
@@ -79,6 +80,9 @@ var Experiments = []Experiment{
 	{"standby-detach", Instance, "a volume can be detached from an Instance that is stopped in place",
 		standbyDetach, nil,
 		"a restore powers workers with volumes off, and they start again only if their type is in stock"},
+	{"server-deletion", Instance, "the cluster's keys may change an Instance, but not delete it", serverDeletion, nil,
+		fmt.Sprintf("the keys work, but an intruder in the cluster can delete servers; run `%s` with scw 2.65.2 or later",
+			renewCluster)},
 
 	{"arm64-boot", ARM, "Talos for metal boots on an Instance with arm64", armBoot,
 		func(e *estate.Estate) bool {
@@ -173,7 +177,8 @@ func DocumentedIn(experiment string) string { return documented[experiment] }
 var (
 	withoutPod = fmt.Sprintf("run `%s`, and if that changes nothing, set maintenance.inCluster to false",
 		advice.Bastide("iam", advice.Env, estate.MaintainName, advice.Pipe, "sh"))
-	podFails = "the pod takes no restore points; " + withoutPod
+	podFails     = "the pod takes no restore points; " + withoutPod
+	renewCluster = advice.Bastide("iam", advice.Env, iam.Cluster, advice.Pipe, "sh")
 )
 
 const withFixedRanges = "remove admin.admitCaller and admin.talosApi, and list your addresses in admin.cidrs"
@@ -192,6 +197,7 @@ type answer struct {
 	holds     bool
 	seen      string
 	otherwise string // replaces that of the experiment, if it is not empty
+	blocks    bool   // the file cannot work so, although it does not rely on the whole belief
 }
 
 func holds(format string, args ...any) (answer, error) {

@@ -91,6 +91,7 @@ type account struct {
 	before []string
 
 	backupPolicy  string // the ID of the policy of the key for backups
+	storagePolicy string // the ID of the policy of the storage driver
 	secretsPolicy string // the ID of the policy of addons.secretsKey
 	session       string // the ID of the file's only secret
 }
@@ -113,6 +114,7 @@ func newAccount(t *testing.T, controller ...string) *account {
 	}
 	a.storeKey("staging-cloud-controller", iam.Rule{Sets: controller})
 	a.backupPolicy = a.storeKey("staging-backup", iam.Rule{Sets: []string{"ObjectStorageObjectsWrite"}})
+	a.storagePolicy = a.storeKey("staging-storage", a.rulesOf("staging-storage")...)
 	a.secretsPolicy = a.storeKey("staging-secrets", a.rulesOf("staging-secrets")...)
 	a.session = a.storeSecret("/app", "session", []byte("a value"))
 	if a.before = a.resources(); !strings.Contains(strings.Join(a.before, "\n"), "secret staging-backup") {
@@ -168,8 +170,8 @@ func (a *account) storeKey(name string, rules ...iam.Rule) string {
 func asJSON(rules []iam.Rule) string {
 	var items []string
 	for _, r := range rules {
-		items = append(items, fmt.Sprintf(`{"project_ids": [%q], "permission_set_names": ["%s"], "condition": %q}`,
-			project, strings.Join(r.Sets, `", "`), r.Condition))
+		items = append(items, fmt.Sprintf(`{"project_ids": [%q], "permission_set_names": ["%s"], "condition": %q, "deny": %t}`,
+			project, strings.Join(r.Sets, `", "`), r.Condition, r.Deny))
 	}
 	return "[" + strings.Join(items, ", ") + "]"
 }

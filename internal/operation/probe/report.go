@@ -78,7 +78,7 @@ func (l *lab) result(x Experiment, a answer, err error) Result {
 	case a.holds:
 		r.Answer, r.Meaning = Holds, "nothing to do"
 	default:
-		r.Blocks = r.Needed
+		r.Blocks = r.Needed || a.blocks
 	}
 	if x.relies != nil && !r.Needed {
 		r.Meaning = "nothing: the file does not rely on it"

@@ -15,7 +15,7 @@ func (b *variant) spareVolume() blueprint.Step {
 	})
 }
 
-// standbyDetach leaves the Instance off, so it is the last to use it. It needs no answer from Talos.
+// standbyDetach leaves the Instance off, so only serverDeletion can use it later. It needs no answer from Talos.
 func standbyDetach(ctx context.Context, l *lab) (answer, error) {
 	b := l.public
 	l.waitFor(ctx, "instance-uuid", "public-config")

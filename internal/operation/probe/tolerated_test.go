@@ -23,7 +23,7 @@ var notInScene = map[string]string{
 	"pod-key":                       "only a real account can tell which rights are missing",
 	"backup-upload snapshot-alone":  "Scaleway documents it",
 	"quota-names rule-quota":        "it only decides whether a refusal comes before the purchase",
-	"backup-acl":                    "it only decides whether a warning is needed",
+	"backup-acl server-deletion":    "it only decides whether a warning is needed",
 	"secret-condition pod-secrets":  "the file of init has no secrets in Secret Manager",
 	"public-boot public-config":     "the file of init is private",
 	"mail dns-comments access-list": "the file of init does not use it",

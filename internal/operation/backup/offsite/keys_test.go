@@ -77,7 +77,7 @@ func allKeys(w *world) map[string]apiKey {
 		w.must(err)
 		var rules []*iamapi.RuleSpecs
 		for _, r := range a.Rules() {
-			rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{project}, Condition: r.Condition})
+			rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{project}, Condition: r.Condition, Deny: r.Deny})
 		}
 		_, err = people.CreatePolicy(&iamapi.CreatePolicyRequest{Name: name, ApplicationID: &app.ID, Rules: rules})
 		w.must(err)
