@@ -157,7 +157,7 @@ func (a *app) versionCommand() *cobra.Command {
 func (a *app) showVersion() {
 	newest := estate.TalosMinors[len(estate.TalosMinors)-1]
 	v := versions{Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, constants.DefaultKubernetesVersion,
-		estate.TablesDate, newest.Newest, newest.Latest}
+		estate.TablesDate, newest.Newest, estate.ProvenTalos().Latest}
 	a.ui.Result("version", fmt.Sprintf("bastide %s (%s, %s)", v.Bastide, v.Go, v.Platform), v)
 	a.ui.Notice(fmt.Sprintf("its list of versions is dated %s, and ends with Talos %s and Kubernetes %s",
 		v.Tables, v.NewestTalos, v.NewestKubernetes))

@@ -52,7 +52,7 @@ func TestTheOfferedLineCoversOnlyItsSubjects(t *testing.T) {
 		{"admin.cidrs", "[51.15.0.1]", "[51.0.0.0/8]", "51.0.0.0/8"},
 		{"admin.cidrs", "[51.0.0.0/8]", "[0.0.0.0/0]", "0.0.0.0/0"},
 		{"talos.version", "v1.13.1", "v1.13.2", "v1.13.2"},
-		{"talos.version", "v1.15.0", "v1.15.1", "v1.15.1"},
+		{"talos.version", "v1.16.0", "v1.16.1", "v1.16.1"},
 		{"scaleway.zones", "[nl-ams-4]", "[nl-ams-5]", "nl-ams-5"},
 		{"controlPlane.type", "NEW9-S", "NEW9-M", "NEW9-M"},
 	} {

@@ -24,7 +24,7 @@ func (s *source) validateEncryption(e *Estate) {
 	if m, known := MinorOf(e.Talos.Version); known && !m.Documents {
 		s.refuse(path, "needs Talos 1.14", "earlier versions encrypt Secrets, and have no setting for it",
 			fmt.Sprintf("remove it, upgrade with `%s`, and then add it",
-				advice.Bastide("upgrade", advice.Env, "--to", newestTalos().Newest)))
+				advice.Bastide("upgrade", advice.Env, "--to", ProvenTalos().Newest)))
 	}
 	names := e.Kubernetes.Encryption.Resources
 	for i, name := range names {

@@ -9,6 +9,6 @@ func (t Talos) isolationWarning(warn func(path, what, why, hint string)) {
 	}
 	if is(t.WorkloadIsolation) && t.Documents() && precedes(t.Version, firstToIsolate) {
 		warn(about("talos.workloadIsolation", t.Version), "is faulty in Talos "+t.Version,
-			"containerd can fail for up to three minutes at each boot", "upgrade to "+newestTalos().Newest)
+			"containerd can fail for up to three minutes at each boot", "upgrade to "+ProvenTalos().Newest)
 	}
 }

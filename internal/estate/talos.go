@@ -17,13 +17,14 @@ type TalosMinor struct {
 	Ended     string // the day on which its community support ended; empty while it lasts
 	Until     string // the release that ends it
 
-	// Assumed marks a version after the table's last. Its etcd is empty, and the rest is a guess unless it was read.
+	// BeyondLibrary marks a version after that of Talos's library. Its nodes get the configuration of the library's
+	// version, and check it themselves. No real node of it has run in a test, so a worker tries it first.
+	BeyondLibrary bool
+	// Assumed marks a version after the table's last. Its etcd is empty, and the rest is a guess.
 	Assumed bool
-	Read    bool // it is one of ReadTalosMinors
 }
 
-// TalosMinors are all of them, the oldest first. The newest is the machinery library's,
-// because bastide cannot know what a later one accepts. The oldest is the first with the
+// TalosMinors are all of them, the oldest first. The oldest is the first with the
 // configuration documents that bastide writes.
 //
 // Dates are from Talos's support matrix: support of a minor version ends with the release
@@ -34,19 +35,26 @@ var TalosMinors = []TalosMinor{
 	{Minor: 13, Newest: "v1.13.14", Etcd: "3.6", EtcdHTTP: 2379, Oldest: "1.31", Latest: "1.36",
 		Ended: "2026-08-30", Until: "1.14.0"},
 	{Minor: 14, Newest: "v1.14.9", Documents: true, Etcd: "3.7", EtcdHTTP: 2383, Oldest: "1.32", Latest: "1.37",
-		Until: "1.15.0"},
-}
-
-// ReadTalosMinors are later versions whose release notes and source were read, but which no test has run. They get the
-// configuration of the table's last version, and all precautions for a version that bastide does not know.
-var ReadTalosMinors = []TalosMinor{
-	{Minor: 15, Oldest: "1.33", Latest: "1.38"},
+		Ended: "2026-12-23", Until: "1.15.0"},
+	{Minor: 15, Newest: "v1.15.0", Documents: true, Etcd: "3.7", EtcdHTTP: 2383, Oldest: "1.33", Latest: "1.38",
+		Until: "1.16.0", BeyondLibrary: true},
 }
 
 // TablesDate is the date of the oldest source of the version tables, so they might lack anything newer.
 const TablesDate = "2026-11-26"
 
 func newestTalos() TalosMinor { return TalosMinors[len(TalosMinors)-1] }
+
+// ProvenTalos is the newest version that has run on real nodes, which is that of Talos's library. New estates get it.
+func ProvenTalos() TalosMinor {
+	proven := TalosMinors[0]
+	for _, m := range TalosMinors {
+		if !m.BeyondLibrary {
+			proven = m
+		}
+	}
+	return proven
+}
 
 // MinorOf returns the minor version of a version such as v1.14.1, and whether the table has it. For a later
 // one it returns what can be assumed.
@@ -59,16 +67,8 @@ func MinorOf(version string) (TalosMinor, bool) {
 	if last := newestTalos(); minor > last.Minor {
 		// Each minor version of Talos has added one of Kubernetes, and dropped one.
 		shifted := func(kubernetes string) string { return "1." + strconv.Itoa(minorOf(kubernetes)+minor-last.Minor) }
-		later := TalosMinor{Minor: minor, Oldest: shifted(last.Oldest), Latest: shifted(last.Latest)}
-		if i := slices.IndexFunc(ReadTalosMinors, func(t TalosMinor) bool { return t.Minor == minor }); i >= 0 {
-			later = ReadTalosMinors[i]
-			later.Read = true
-		}
-
-		later.Newest = version
-		later.Documents = last.Documents
-		later.Assumed = true
-		return later, false
+		return TalosMinor{Minor: minor, Newest: version, Documents: last.Documents, Oldest: shifted(last.Oldest),
+			Latest: shifted(last.Latest), BeyondLibrary: true, Assumed: true}, false
 	}
 	i := slices.IndexFunc(TalosMinors, func(t TalosMinor) bool { return t.Minor == minor })
 	if i < 0 {

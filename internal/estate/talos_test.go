@@ -3,6 +3,7 @@ package estate
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,19 +31,14 @@ func TestManualHasTheVersionsOfTalos(t *testing.T) {
 			t.Errorf("docs/estate-file.md lacks %s", row)
 		}
 	}
-
-	for _, m := range ReadTalosMinors {
-		row := fmt.Sprintf("| 1.%d | [read but not tested](#a-version-that-bastide-does-not-know) | %s to %s |",
-			m.Minor, m.Oldest, m.Latest)
-		if !strings.Contains(string(text), row) {
-			t.Errorf("docs/estate-file.md lacks %s", row)
-		}
-	}
 }
 
 // Talos's own library agrees with the table on Kubernetes.
 func TestVersionsOfKubernetes(t *testing.T) {
 	for _, m := range TalosMinors {
+		if m.BeyondLibrary {
+			continue
+		}
 		talos, err := compatibility.ParseTalosVersion(&machine.VersionInfo{Tag: m.Newest})
 		if err != nil {
 			t.Fatal(err)
@@ -63,6 +59,29 @@ func TestVersionsOfKubernetes(t *testing.T) {
 		}
 		if got, want := fmt.Sprintf("1.%d to 1.%d", oldest, latest), m.Oldest+" to "+m.Latest; got != want {
 			t.Errorf("Talos 1.%d runs Kubernetes %s, the table says %s", m.Minor, got, want)
+		}
+	}
+}
+
+func TestWhatEachVersionOfTalosGets(t *testing.T) {
+	for _, c := range []struct {
+		talos, kubernetes, form, unknown, warning string
+		note, canary                              bool
+	}{
+		{"v1.13.9", "1.36.3", "v1.13.9", "", "choose v1.14.", false, false},
+		{"v1.14.9", "1.36.3", "v1.14.9", "", "", true, false},
+		{"v1.15.0", "1.36.3", "v1.14.9", "", "", false, true},
+		{"v1.15.0", "1.38.0", "v1.14.9", "Kubernetes 1.38.0", "", false, true},
+		{"v1.16.0", "1.36.3", "v1.14.9", "Talos v1.16.0", "newer than this bastide knows", false, true},
+	} {
+		e := exampleWith(t, "full", "talos.version", c.talos, "kubernetes.version", c.kubernetes)
+		warnings := slices.DeleteFunc(e.Warnings(), func(w Problem) bool { return w.Path != "talos.version" })
+		if (len(warnings) > 0) != (c.warning != "") || !strings.Contains(warnings.Error(), c.warning) {
+			t.Errorf("%s: warned of %v", c.talos, warnings)
+		}
+		canary := slices.ContainsFunc(e.Nodes(), func(n Node) bool { return n.Canary })
+		if e.Talos.Form() != c.form || UnknownVersion(e) != c.unknown || (e.Talos.SupportNote() != "") != c.note || canary != c.canary {
+			t.Errorf("%s: form %s, unknown %q, note %q, canary %t", c.talos, e.Talos.Form(), UnknownVersion(e), e.Talos.SupportNote(), canary)
 		}
 	}
 }

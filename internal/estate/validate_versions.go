@@ -32,11 +32,11 @@ func (s *source) validateTalos(t *Talos) {
 		if m, known := MinorOf(t.Version); !known && !m.Assumed {
 			s.unsupported("talos.version", t.Version+" is not supported by this version of bastide",
 				fmt.Sprintf("it supports Talos from 1.%d on", TalosMinors[0].Minor),
-				fmt.Sprintf("choose a v1.%d release, or another version of bastide", newestTalos().Minor))
+				fmt.Sprintf("choose a v1.%d release, or another version of bastide", ProvenTalos().Minor))
 		}
 	} else if t.Version != "" {
 		s.refuse("talos.version", quoted(t.Version)+" is not a Talos version", whyOneRelease,
-			"write all three numbers, such as "+newestTalos().Newest)
+			"write all three numbers, such as "+ProvenTalos().Newest)
 	}
 	s.validateExtensions("talos.extensions", t.Extensions)
 	s.validateKernelArgs(t.KernelArgs)
@@ -98,7 +98,7 @@ func (s *source) validateVersions(e *Estate) {
 		return // nothing to compare with
 	}
 	m, _ := MinorOf(e.Talos.Version)
-	if m.Read { // the library does not know it
+	if m.BeyondLibrary && !m.Assumed {
 		if minor := minorOf(e.Kubernetes.Version); minor < minorOf(m.Oldest) || minor > minorOf(m.Latest) {
 			s.unsupported("kubernetes.version", e.Kubernetes.Version+" does not run on Talos "+e.Talos.Version,
 				"that runs Kubernetes "+m.Oldest+" to "+m.Latest, "change one of the two versions so that they match")

@@ -18,11 +18,11 @@ func (e *Estate) allWarnings() Problems {
 	warn := func(path, what, why, hint string) {
 		ws = append(ws, newWarning(path, what, why, hint))
 	}
-	if m, known := MinorOf(e.Talos.Version); known && m.Ended != "" {
+	if m, known := MinorOf(e.Talos.Version); known && m.Minor < ProvenTalos().Minor {
 		warn(about("talos.version", e.Talos.Version+"/ended"),
 			fmt.Sprintf("%s has had no community support since %s", e.Talos.Version, m.Ended),
 			fmt.Sprintf("it ended with Talos %s, so new security holes stay open", m.Until),
-			"choose "+newestTalos().Newest+" or a later patch release")
+			"choose "+ProvenTalos().Newest+" or a later patch release")
 	}
 	e.unknownVersionWarnings(warn)
 	if r := e.Store.Replica; r != nil {

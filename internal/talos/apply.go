@@ -15,6 +15,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/health"
 	"bastide/internal/talos/reach"
 )
@@ -275,16 +276,19 @@ func (m *machineStep) configured(ctx context.Context, s *reach.Session) error {
 
 // waitEtcd waits until the etcd service of a control plane node runs or is ready to join.
 func (m *machineStep) waitEtcd(ctx context.Context, s *reach.Session) error {
-	v, err := s.Service(ctx, "etcd")
+	v, err := etcd.ReadState(ctx, s)
 	if err != nil {
 		return m.tolerate(ctx, err)
 	}
-	switch v.State {
-	case "Preparing", "Running":
-		m.status = "configured, etcd " + v.State
+	switch v.Phase {
+	case etcd.Joining:
+		m.status = "configured, etcd Preparing"
+		return errStop
+	case etcd.Running:
+		m.status = "configured, etcd Running"
 		return errStop
 	}
-	m.saw(outcome.And("configured, etcd "+v.String(), health.FailedVolumes(ctx, s)))
+	m.saw(outcome.And("configured, etcd "+v.Text, health.FailedVolumes(ctx, s)))
 	return nil
 }
 

@@ -67,7 +67,7 @@ func (b *bootstrap) look(ctx context.Context) error {
 		return errStop // lists that differ while members join are the next step's to wait for
 	}
 	b.note(b.last.Nodes[0].Service)
-	if b.sent && b.c.recovery != nil && strings.HasPrefix(b.last.Nodes[0].Service, "Failed") {
+	if b.sent && b.c.recovery != nil && b.last.Nodes[0].Phase == etcd.Failed {
 		return outcome.Fail("etcd on "+b.first.Name+" did not accept the snapshot", b.last.Nodes[0].Service, "run the command again, or restore another snapshot")
 	}
 	if !b.last.Untouched() {
@@ -170,8 +170,12 @@ func (b *bootstrap) expired(after time.Duration) error {
 			advice.Sayf("see `%s` and `%s`, then run `%s` again", b.c.Reach.Talosctl(b.first.Name, "dmesg"),
 				b.c.Reach.Talosctl(b.first.Name, "logs", "etcd"), advice.Up()))
 	}
-	return outcome.CannotTell("etcd was not bootstrapped", "a control plane node may already be part of an etcd cluster: "+why,
-		advice.Sayf("repair the nodes that do not answer, then run `%s` again", advice.Up()))
+	do := advice.Sayf("repair the nodes that do not answer, then run `%s` again", advice.Up())
+	if slices.ContainsFunc(b.last.Nodes, func(n etcd.Node) bool { return n.Service != "" && n.Phase == etcd.Unknown }) {
+		do = advice.Say(useNewerBastide)
+	}
+	return outcome.CannotTell("etcd was not bootstrapped",
+		"a control plane node may already be part of an etcd cluster: "+why, do)
 }
 
 // applyMembers waits until every control plane node is a healthy voter of one etcd cluster. A
@@ -245,8 +249,8 @@ func (c *Cluster) remedy(h etcd.Health, missing []string) advice.Advice {
 		case n.Service == "":
 			return advice.Sayf("repair %s, then run `%s` again", n.Node, advice.Up())
 		case n.Learner:
-			return advice.Sayf("run `%s` again; if %s restarted after it joined, Talos does not promote it any "+
-				"more: %s", advice.Up(), n.Node, c.Etcd().JoinAnew(n.Node))
+			return advice.Sayf("run `%s` again; if %s restarted after it joined, Talos before 1.15 does not "+
+				"promote it any more: %s", advice.Up(), n.Node, c.Etcd().JoinAnew(n.Node))
 		}
 	}
 	return advice.Sayf("see `%s`, then run `%s` again", c.Reach.Talosctl(missing[0], "logs", "etcd"), advice.Up())

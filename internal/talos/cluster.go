@@ -88,6 +88,8 @@ type Cluster struct {
 	due      []string      // manifests that the planned step renews, besides Talos's own
 	kept     []string      // see Kept
 
+	unknownPhases map[string]string // by holder: why bastide does not understand its phase of etcd
+
 	renews    bool             // that step renews Talos's own manifests
 	dnsChange spread.DNSChange // what it does to the placement of CoreDNS
 

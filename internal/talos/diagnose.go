@@ -2,7 +2,6 @@ package talos
 
 import (
 	"slices"
-	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
@@ -55,7 +54,7 @@ func (c *Cluster) condition(
 		return diagnosis.Voting, locked
 	case member.MemberID != 0:
 		return diagnosis.Leaderless, locked
-	case member.Stale || strings.HasPrefix(member.Service, "Failed"): // Talos does not try again
+	case member.Stale || member.Phase == etcd.Failed:
 		return diagnosis.Stopped, locked
 	case member.Service != "":
 		return diagnosis.Starting, locked

@@ -133,7 +133,7 @@ func (n *fakeNode) ServiceList(context.Context, *emptypb.Empty) (*machine.Servic
 	defer f.mu.Unlock()
 	n.live()
 	list := &machine.ServiceList{}
-	if n.etcd != "" {
+	if n.etcd != "" && (n.membership == nil || n.etcd != "Preparing") {
 		list.Services = append(list.Services, &machine.ServiceInfo{Id: "etcd", State: n.etcd, Health: &machine.ServiceHealth{Healthy: n.etcd == "Running"},
 			Events: &machine.ServiceEvents{Events: []*machine.ServiceEvent{{Msg: cmp.Or(n.message, "Running pre state"), State: n.etcd}}}})
 	}

@@ -20,6 +20,9 @@ type fakeResources struct {
 }
 
 func (r *fakeResources) Get(ctx context.Context, in *cosiv1alpha1.GetRequest) (*cosiv1alpha1.GetResponse, error) {
+	if in.GetType() == "EtcdMembershipStatuses.etcd.talos.dev" {
+		return r.node.tellMembership(in)
+	}
 	made, err := r.made(ctx)
 	if err != nil {
 		return nil, err

@@ -82,6 +82,7 @@ type fakeNode struct {
 	uploaded   string // the snapshot for a restore
 	etcd       string // state of the service
 	message    string
+	membership func() []byte // from Talos 1.15 on; it is called with the farm locked, and nil is a type that Talos lacks
 	id         uint64
 	cluster    string
 	learner    bool

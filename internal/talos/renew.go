@@ -27,6 +27,10 @@ func (c *Cluster) CanReset(ctx context.Context, name string) (stake plan.Stake, 
 		if len(c.Reach.ControlPlaneNodes()) == 1 {
 			return stake, OnlyMember(name)
 		}
+		unknown, _ := readPhases(ctx, c, c.Reach.ControlPlaneNodes()) // spare judges those that do not answer
+		if err := refuseUnknownPhases(unknown); err != nil {
+			return stake, err
+		}
 		if err := c.spare(ctx, name, name+" is not reset", func(string) {}); err != nil {
 			return stake, err
 		}

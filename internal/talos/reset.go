@@ -32,6 +32,9 @@ type resets struct {
 const maxResets = 3
 
 func (c *Cluster) applyReset(ctx context.Context, a plan.Action) (plan.Observed, error) {
+	if err := awaitPhases(ctx, c, c.holders); err != nil {
+		return plan.Observed{}, err
+	}
 	for _, n := range c.holders { // a refusal must come before the first node loses its data
 		if err := c.mayWipe(ctx, n); err != nil {
 			return plan.Observed{}, err
@@ -85,15 +88,18 @@ func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err erro
 	if len(before) > 0 && before[len(before)-1] == boot {
 		return "deleting etcd's data", nil
 	}
-	service, err := s.Service(ctx, "etcd")
-	if err != nil || service.State == "" {
+	state, err := etcd.ReadState(ctx, s)
+	if err != nil || state.Phase == etcd.Booting {
 		return "starting", nil
+	}
+	if state.Phase == etcd.Unknown {
+		return "etcd is " + state.Text, nil
 	}
 	has, err := etcd.HasData(ctx, s)
 	switch {
 	case err != nil:
 		return "etcd's data cannot be listed: " + err.Error(), nil
-	case !has && etcd.Waiting(service.State): // otherwise it failed, and does not try again
+	case !has && (state.Phase == etcd.Joining || state.Phase == etcd.Waiting): // otherwise it accepts no snapshot
 		return "", nil
 	case len(before) == maxResets:
 		return "", outcome.Fail(fmt.Sprintf("%s has data of etcd again after %d resets", n.Name, maxResets),

@@ -62,7 +62,7 @@ func (c *Cluster) observeRestore(ctx context.Context, live *plan.Live, seen Seen
 	}
 	id := c.stepOf(blueprint.KindEtcdBootstrap)
 	var hold, hidden []string
-	c.holders = nil
+	c.holders, c.unknownPhases = nil, nil
 	for _, s := range seen.sights {
 		switch name := s.node.Name; {
 		case s.node.Role != estate.RoleControlPlane:
@@ -88,6 +88,8 @@ func (c *Cluster) observeRestore(ctx context.Context, live *plan.Live, seen Seen
 	have := blueprint.EtcdBootstrap{Done: true}
 	if data, err := c.mark(ctx, seen.health); err == nil && c.recovery.wrote(data) {
 		have.Snapshot = data[MarkSnapshot]
+	} else {
+		c.unknownPhases, _ = readPhases(ctx, c, c.holders)
 	}
 	live.Steps[id] = plan.Observed{Step: id, Status: "bootstrapped", Settled: true, Spec: have, Cost: plan.Reboot,
 		Why:    "it starts again with the data of the snapshot",

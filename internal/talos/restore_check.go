@@ -12,8 +12,12 @@ import (
 )
 
 // Restorable refuses a snapshot of a newer etcd than a control plane node has, or will have: that would not
-// start, and the nodes would have lost their data by then. It also refuses one that they could not decrypt.
+// start, and the nodes would have lost their data by then. It also refuses one that they could not decrypt, and nodes
+// whose phase of etcd bastide does not understand.
 func (c *Cluster) Restorable() error {
+	if err := refuseUnknownPhases(c.unknownPhases); err != nil {
+		return err
+	}
 	for _, s := range c.observed.sights {
 		if s.node.Role != estate.RoleControlPlane {
 			continue

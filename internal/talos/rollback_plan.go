@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/health"
 	"bastide/internal/talos/reach"
 	"bastide/internal/workload"
@@ -199,7 +200,7 @@ func (c *Cluster) mayRollBack(ctx context.Context, n estate.Node) error {
 		return err
 	}
 	defer s.Close()
-	if v, err := s.Service(ctx, "etcd"); err == nil && !v.Healthy && c.Etcd().Health(ctx).Of(n.Name).MemberID == 0 {
+	if v, err := etcd.ReadState(ctx, s); err == nil && !v.Healthy && c.Etcd().Health(ctx).Of(n.Name).MemberID == 0 {
 		return nil
 	}
 	_, err = c.checkQuorum(ctx, n, config.WithReboot)

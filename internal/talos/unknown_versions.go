@@ -16,7 +16,7 @@ const UnknownFlag = "allow-unknown-version"
 
 // UpgradeCommand brings the nodes to the file's versions.
 func UpgradeCommand(e *estate.Estate) advice.Command {
-	if e.Talos.Unknown() {
+	if estate.UnknownVersion(e) != "" {
 		return advice.Bastide("upgrade", advice.Env, "--allow-unknown-version")
 	}
 	return advice.Bastide("upgrade", advice.Env)

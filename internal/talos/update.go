@@ -224,19 +224,19 @@ func (c *Cluster) checkQuorum(
 }
 
 // confirm asks the node, by a dry run, whether it needs a reboot. Its answer can only make the
-// change slower. A Talos that bastide does not know checks every change in this way, before its pods are evicted.
+// change slower. A Talos after the library's checks every change in this way, before its pods are evicted.
 func (c *Cluster) confirm(
 	ctx context.Context, s *reach.Session, m *machineStep, mode config.Mode,
 ) (config.Mode, error) {
 	runs, _ := estate.MinorOf(m.talos)
-	if mode == config.WithReboot && !runs.Assumed {
+	if mode == config.WithReboot && !runs.BeyondLibrary {
 		return mode, nil
 	}
 	answer, err := reach.Read(ctx, s, func(ctx context.Context) (*machine.ApplyConfigurationResponse, error) {
 		return s.Machine.ApplyConfiguration(ctx, &machine.ApplyConfigurationRequest{Data: m.payload(),
 			Mode: machine.ApplyConfigurationRequest_AUTO, DryRun: true})
 	})
-	if runs.Assumed && reach.Code(err) == codes.InvalidArgument {
+	if runs.BeyondLibrary && reach.Code(err) == codes.InvalidArgument {
 		return "", rejected(m.node, err)
 	}
 	if err != nil {

@@ -159,8 +159,8 @@ const windowTime = "Mon 2006-01-02 15:04 MST"
 // holdsUp says why no upgrade may begin now; empty if one may.
 func holdsUp(r *round.Round, besides []string) string {
 	switch w := r.May.Window; {
-	case r.Estate.Talos.Unknown():
-		return "needs a person, because this bastide does not know Talos " + r.Estate.Talos.Version
+	case estate.UnknownVersion(r.Estate) != "":
+		return "needs a person, because this bastide does not know " + estate.UnknownVersion(r.Estate)
 	case w == nil:
 		return "needs a person, because the file has no maintenance.window"
 	case len(besides) > 0:

@@ -157,7 +157,7 @@ func (t *twinRun) applyFile(ctx context.Context) {
 				args = append(args, "--skip-check", name)
 			}
 		}
-		if command == "upgrade" && t.after.Talos.Unknown() {
+		if command == "upgrade" && estate.UnknownVersion(t.after) != "" {
 			args = append(args, "--allow-unknown-version")
 		}
 		if !t.failed {

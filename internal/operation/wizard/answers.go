@@ -51,7 +51,7 @@ func defaults(dir, recipient string) answers {
 	return answers{Name: nameOf(dir), Mode: estate.ModePrivate, Project: later, Zone: "fr-par-1",
 		ControlPlanes: "3", ControlPlaneType: "PLAY2-NANO", Workers: "2", WorkerType: "PLAY2-MICRO",
 		Preset: custom, Postgres: none, Admin: later, AddressURL: none, SSHKey: newKey,
-		Host: none, Tenant: none, Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest,
+		Host: none, Tenant: none, Recipient: recipient, Talos: estate.ProvenTalos().Newest,
 		Kubernetes: kubernetes, Alerts: none, Heartbeat: none}
 }
 

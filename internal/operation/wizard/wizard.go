@@ -166,6 +166,9 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 	if w.AdmitsCaller() {
 		w.Notice(callerTradeOff(e))
 	}
+	if note := e.Talos.SupportNote(); note != "" {
+		w.Notice(note)
+	}
 
 	bill := price.Make(g, nil, w.prices(ctx))
 	if err := ctx.Err(); err != nil {

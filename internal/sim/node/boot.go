@@ -13,6 +13,9 @@ import (
 
 // boot is the start of the operating system, up to the end of its boot sequence.
 func (n *node) boot() error {
+	if err := n.etcd.membership.activate(); err != nil {
+		return fmt.Errorf("registering etcd's membership: %w", err)
+	}
 	n.setSequence("initialize")
 	n.setStage(stageBooting)
 	if err := n.spend(n.ctx, firmwareTime+kernelTime); err != nil {
@@ -165,7 +168,10 @@ func (n *node) start() error {
 
 	need := []string{"apid", "kubelet"}
 	if n.isControlPlane() {
-		need = append(need, "trustd", "etcd")
+		need = append(need, "trustd")
+	}
+	if n.isControlPlane() && !n.etcd.membership.isActive() {
+		need = append(need, "etcd")
 	}
 	booted := n.services.await(need)
 	n.spawn(n.trackEndpoints)

@@ -28,6 +28,8 @@ type etcdService struct {
 	node *node
 	seen chan struct{} // holds one item once a client has seen this member as a learner
 
+	membership membership
+
 	process atomic.Pointer[machine.ProcessInfo] // while it runs
 	scale   atomic.Int64                        // how often each byte of its database counts; see scaleEtcd
 
@@ -40,7 +42,9 @@ type etcdService struct {
 	ended     chan struct{}      // closed when the present round has ended
 }
 
-func newEtcdService(n *node) *etcdService { return &etcdService{node: n, seen: make(chan struct{}, 1)} }
+func newEtcdService(n *node) *etcdService {
+	return &etcdService{node: n, seen: make(chan struct{}, 1), membership: membership{node: n}}
+}
 
 func (e *etcdService) dataDir() string {
 	e.node.mu.Lock()
@@ -77,14 +81,8 @@ func (e *etcdService) run() {
 // Later failures lead to another try with the same arguments.
 func (e *etcdService) live(ctx context.Context) {
 	n := e.node
-	n.services.begin("etcd")
-	if !n.awaitTime(ctx) {
-		return
-	}
-	n.services.set("etcd", statePreparing, "Running pre state")
-	args, learner, err := e.prepare(ctx)
+	args, learner, err := e.start(ctx)
 	if err != nil {
-		n.services.set("etcd", stateFailed, "Failed to run pre stage: "+err.Error())
 		return
 	}
 	if learner != 0 {
@@ -101,6 +99,37 @@ func (e *etcdService) live(ctx context.Context) {
 	if n.ctx.Err() == nil {
 		n.services.stop("etcd")
 	}
+}
+
+// start prepares etcd. Up to Talos 1.14 the service does that, and later it begins only afterwards.
+func (e *etcdService) start(ctx context.Context) (args []string, learner uint64, err error) {
+	n := e.node
+	late := e.membership.isActive()
+	e.membership.publish()
+	if !late {
+		n.services.begin("etcd")
+	}
+	if !n.awaitTime(ctx) {
+		return nil, 0, ctx.Err()
+	}
+	if !late {
+		n.services.set("etcd", statePreparing, "Running pre state")
+	}
+	args, learner, err = e.prepare(ctx)
+	switch {
+	case late && ctx.Err() != nil:
+		return nil, 0, ctx.Err()
+	case err != nil:
+		n.services.set("etcd", stateFailed, "Failed to run pre stage: "+err.Error())
+	case learner != 0:
+		e.membership.enter(phaseLearner, learner)
+	default:
+		e.membership.enter(phaseMember, 0)
+	}
+	if late && err == nil {
+		n.services.begin("etcd")
+	}
+	return args, learner, err
 }
 
 // once runs etcd until it ends or the context does.
@@ -164,13 +193,12 @@ func (e *etcdService) prepare(ctx context.Context) (args []string, learner uint6
 	if err := n.writeEtcdPKI(); err != nil {
 		return nil, 0, err
 	}
-	e.mu.Lock()
-	bootstrap, restore, skipHash := e.bootstrap, e.recover, e.skipHash
-	e.mu.Unlock()
-	if restore {
-		if err := e.restore(ctx, skipHash); err != nil {
-			return nil, 0, err
-		}
+	if err := e.dropInterruptedLearner(ctx); err != nil {
+		return nil, 0, err
+	}
+	bootstrap, err := e.takeRequest(ctx)
+	if err != nil {
+		return nil, 0, err
 	}
 	set, err := n.etcdArgs()
 	if err != nil {
@@ -192,12 +220,36 @@ func (e *etcdService) prepare(ctx context.Context) (args []string, learner uint6
 				<-ctx.Done()
 				return nil, 0, ctx.Err()
 			}
+			if err := e.markLearner(id); err != nil {
+				return nil, 0, err
+			}
 			learner = id
 			set.def("initial-cluster-state", "existing")
 			set.def("initial-cluster", cluster)
 		}
 	}
 	return set.flags(), learner, nil
+}
+
+// takeRequest says whether a bootstrap is requested, and restores its snapshot. From Talos 1.15 on, a snapshot that
+// fails uses up the request, and the node waits as before.
+func (e *etcdService) takeRequest(ctx context.Context) (bootstrap bool, err error) {
+	e.mu.Lock()
+	bootstrap = e.bootstrap
+	restore := e.recover
+	skipHash := e.skipHash
+	e.mu.Unlock()
+	if restore {
+		err = e.restore(ctx, skipHash)
+	}
+	if err == nil || !e.membership.isActive() {
+		return bootstrap, err
+	}
+	wiped := e.wipe()
+	if ctx.Err() == nil {
+		e.membership.reject(err)
+	}
+	return false, errors.Join(wiped, ctx.Err())
 }
 
 // watchHealth reads a key through the local member while it runs.
@@ -249,7 +301,9 @@ func (e *etcdService) watchHealth(ctx context.Context) {
 // waiting for it.
 func (e *etcdService) begin(restore, skipHash bool) {
 	e.halt()
-	e.node.services.forget("etcd")
+	if !e.membership.isActive() {
+		e.node.services.forget("etcd")
+	}
 	e.mu.Lock()
 	e.bootstrap, e.recover, e.skipHash, e.stopped = true, restore, skipHash, false
 	end := e.round
@@ -301,6 +355,8 @@ func (e *etcdService) leave(ctx context.Context) error {
 			return fmt.Errorf("failed to leave cluster: %w", err)
 		}
 	}
+	e.membership.enter(phaseLeaving, id)
 	e.halt()
+	defer e.membership.enter(phaseLeft, 0)
 	return os.RemoveAll(e.dataDir())
 }

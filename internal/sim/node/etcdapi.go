@@ -36,6 +36,9 @@ func (a *talosAPI) Bootstrap(ctx context.Context, in *machine.BootstrapRequest) 
 	if !n.awaitTime(limit) {
 		return nil, status.Error(codes.FailedPrecondition, "time is not in sync yet")
 	}
+	if err := n.etcd.membership.refuseBootstrap(); err != nil {
+		return nil, err
+	}
 	if !n.etcd.empty() {
 		return nil, status.Error(codes.AlreadyExists, "etcd data directory is not empty")
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +42,7 @@ func (n *node) etcdURLs(port int) []string {
 func (e *etcdService) join(ctx context.Context) (cluster string, id uint64, err error) {
 	n := e.node
 	n.console.printf("etcd is waiting to join the cluster, if this node is the first node in the cluster, please run `talosctl bootstrap` against one of the following IPs: %v", n.addresses())
+	e.membership.enter(phaseJoining, 0)
 	var refused time.Time
 	for {
 		cluster, id, err = e.tryJoin(ctx)
@@ -51,6 +54,9 @@ func (e *etcdService) join(ctx context.Context) (cluster string, id uint64, err 
 		}
 		if errors.Is(err, rpctypes.ErrUnhealthy) && refused.IsZero() {
 			refused = time.Now()
+		}
+		if ctx.Err() == nil {
+			e.membership.complain(err)
 		}
 		n.logOf("etcd").add("retrying error: " + err.Error())
 		if err := n.pause(ctx, etcdJoinPeriod); err != nil {
@@ -76,7 +82,10 @@ func (e *etcdService) tryJoin(ctx context.Context) (string, uint64, error) {
 	}
 	learner := false
 	for _, m := range list.Members {
-		if m.Name == n.hostname() {
+		// Talos 1.15 takes over a learner of its address that never started. A new one has the same effect.
+		unstarted := e.membership.isActive() && m.IsLearner && m.Name == "" &&
+			slices.Equal(m.PeerURLs, n.etcdURLs(etcdPeerPort))
+		if m.Name == n.hostname() || unstarted {
 			if _, err := c.MemberRemove(ctx, m.ID); err != nil {
 				return "", 0, fmt.Errorf("error removing self from the member list: %w", err)
 			}
@@ -122,6 +131,8 @@ func (e *etcdService) promote(ctx context.Context, id uint64) {
 	for turn := 0; ; {
 		var err error
 		if turn, err = e.tryPromote(ctx, id, turn); err == nil {
+			_ = os.Remove(e.learnerMarker()) // older versions have none
+			e.membership.enter(phaseMember, id)
 			n.console.printf("successfully promoted etcd member")
 			return
 		}

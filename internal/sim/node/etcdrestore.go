@@ -24,6 +24,9 @@ func (n *node) snapshotPath() string { return n.varPath("etcd.snapshot") }
 // own, so that a power loss ends it.
 func (e *etcdService) restore(ctx context.Context, skipHash bool) error {
 	n := e.node
+	if n.live().DamagedSnapshot {
+		_ = os.Truncate(n.snapshotPath(), 100) // without the file, the restore fails too
+	}
 	if err := n.checkSnapshotVersion(); err != nil {
 		return err
 	}

@@ -94,7 +94,11 @@ func (a *talosAPI) Mounts(ctx context.Context, _ *emptypb.Empty) (*machine.Mount
 		m.Stats = append(m.Stats, &machine.MountStat{Filesystem: "/dev/disk/by-partlabel/EPHEMERAL", Size: size, Available: size / 10 * 9, MountedOn: "/var"})
 		// Talos mounts a partition of its own for as long as the service wants it.
 		d := a.node.disks.withPartition(constants.EtcdDataVolumeID)
-		if d != nil && !slices.Contains([]string{"", stateFinished, stateFailed}, a.node.services.state("etcd")) {
+		wanted := !slices.Contains([]string{"", stateFinished, stateFailed}, a.node.services.state("etcd"))
+		if s, active := a.node.etcd.membership.read(); active {
+			wanted = s.Phase != phasePreparing
+		}
+		if d != nil && wanted {
 			size := uint64(d.Dedicated[constants.EtcdDataVolumeID].Size)
 			m.Stats = append(m.Stats, &machine.MountStat{Filesystem: "/dev/disk/by-partlabel/ETCD", Size: size,
 				Available: size / 10 * 9, MountedOn: constants.EtcdDataPath})

@@ -12,8 +12,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 )
 
-// libraryMinor is the minor version of Talos's library. A node of a later version behaves like that one, runs any
-// Kubernetes, and stores documents of any kind.
+// libraryMinor is the minor version of Talos's library. A node of a later version has the life cycle of etcd
+// of Talos 1.15. Otherwise it behaves like the library's, runs any Kubernetes, and stores documents of any kind.
 const libraryMinor = 14
 
 func laterThanLibrary(version string) bool {
@@ -22,8 +22,8 @@ func laterThanLibrary(version string) bool {
 	return minor > libraryMinor
 }
 
-// becameSensitive reports whether a version after the library's shows a type of resource only to admins. The draft of
-// the release notes of Talos 1.15 says so.
+// becameSensitive reports whether a version after the library's shows a type of resource only to admins. The release
+// notes of Talos 1.15 say so.
 func becameSensitive(version, resourceType string) bool {
 	return laterThanLibrary(version) &&
 		slices.Contains([]string{runtime.MetaKeyType, k8s.StaticPodType, k8s.ManifestType}, resourceType)

@@ -216,6 +216,7 @@ func (n *node) publishEtcd() {
 				m := etcd.NewMember(etcd.NamespaceName, etcd.LocalMemberID)
 				m.TypedSpec().MemberID = etcd.FormatMemberID(id)
 				n.put(m)
+				n.etcd.membership.change(func(s *membershipStatus) { s.MemberID = etcd.FormatMemberID(id) })
 				return
 			}
 			if n.etcd.empty() || n.pause(n.ctx, 5*time.Second) != nil {

@@ -10,6 +10,8 @@ type quirks struct {
 	LearnerFor      time.Duration // the etcd member stays a learner this long (simulated), once
 	LostAtJoin      bool          // power fails between the member's addition and its start, once
 	StuckPreparing  bool          // etcd never leaves Preparing, until healed
+	UnknownPhase    bool          // from Talos 1.15 on, etcd's phase is one that no version has, until healed
+	DamagedSnapshot bool          // an uploaded snapshot is cut short on the disk, until healed
 	SmallEphemeral  int64         // EPHEMERAL is made this small, in bytes
 	PodHijack       bool          // a pod of the private network configures the machine, if its firewall admits that
 	ForeignCert     bool          // the API answers with a certificate of another cluster, until healed

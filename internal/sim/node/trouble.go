@@ -93,6 +93,12 @@ func troubles() map[string]trouble {
 		"etcd-full":         fillEtcd,
 		// etcd stays in Preparing until the event comes again with `off: true`.
 		"etcd-stuck-preparing": quirk(func(q *quirks, e hardware.NodeEvent) error { q.StuckPreparing = !off(e); return nil }),
+		"etcd-unknown-phase":   hidePhase,
+		// An uploaded snapshot is cut short, until the event comes again with `off: true`.
+		"etcd-snapshot-damaged": quirk(func(q *quirks, e hardware.NodeEvent) error {
+			q.DamagedSnapshot = !off(e)
+			return nil
+		}),
 		// A new EPHEMERAL volume has at most `bytes`.
 		"small-ephemeral": quirk(func(q *quirks, e hardware.NodeEvent) error {
 			n, ok := number(e.Params["bytes"])

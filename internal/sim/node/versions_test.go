@@ -17,6 +17,9 @@ import (
 func TestANodeJudgesKubernetesByItsOwnVersion(t *testing.T) {
 	t.Parallel()
 	for _, talos := range estate.TalosMinors {
+		if talos.BeyondLibrary { // such a node runs any Kubernetes
+			continue
+		}
 		for minor := 30; minor <= 37; minor++ {
 			e := talostest.Estate(t)
 			e.Talos.Version = fmt.Sprintf("v1.%d.11", talos.Minor)

@@ -114,7 +114,7 @@ func (r *Renderer) unknownKind(path string, doc *yaml.Node) error {
 	}
 	err := probe(doc, nil, &yaml.Node{Kind: yaml.MappingNode})
 	if err != nil && strings.Contains(err.Error(), "not registered") {
-		if r.estate.Talos.Unknown() {
+		if r.estate.Talos.BeyondLibrary() {
 			return outcome.Refuse(at(path, key.Line)+": bastide does not know documents of kind "+kind,
 				"it writes the configuration of Talos "+Minor(r.estate.Talos.Form()),
 				"remove it here, and give it to the nodes with talosctl: bastide leaves it there")

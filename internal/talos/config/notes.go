@@ -29,6 +29,9 @@ func (r *Renderer) Notes() []string {
 	for _, file := range unique(paths) {
 		for _, doc := range r.parsed(file) {
 			notes := slices.Concat(r.foreignAddresses(doc), anonymousNotes(doc), r.missingDiskNotes(file, doc))
+			if !EarlierMinor(r.estate.Talos.Version, "v1.15.0") {
+				notes = append(notes, containerdNotes(doc)...)
+			}
 			if r.estate.Talos.Documents() {
 				notes = slices.Concat(notes, mountNotes(doc), olderKeyNotes(doc), apiFlagNotes(doc), proxyFlagNotes(doc))
 			} else if key, value := lookup(doc, mastersKey); key != nil && value.Value == "true" {

@@ -44,7 +44,7 @@ func (c *Client) MemberData(ctx context.Context, node string, to *os.File) (from
 		return false, errors.New(seen.Describe())
 	}
 	defer s.Close()
-	etcd, err := s.Service(ctx, "etcd")
+	etcd, err := ReadState(ctx, s)
 	if err != nil {
 		return false, fmt.Errorf("its services could not be read: %w", err)
 	}
@@ -63,8 +63,8 @@ func (c *Client) MemberData(ctx context.Context, node string, to *os.File) (from
 }
 
 // askForSnapshot writes the snapshot that the member sends.
-func askForSnapshot(ctx context.Context, s *reach.Session, etcd reach.Service, to *os.File) error {
-	if etcd.State != "Running" {
+func askForSnapshot(ctx context.Context, s *reach.Session, etcd State, to *os.File) error {
+	if etcd.Phase != Running {
 		return errors.New("it does not run")
 	}
 	brief, cancel := briefly(ctx, s, etcd)
@@ -88,7 +88,7 @@ func askForSnapshot(ctx context.Context, s *reach.Session, etcd reach.Service, t
 
 // briefly limits the first question to a member that Talos does not call healthy. One that restarted without a
 // quorum accepts the connection and never answers.
-func briefly(ctx context.Context, s *reach.Session, etcd reach.Service) (context.Context, context.CancelFunc) {
+func briefly(ctx context.Context, s *reach.Session, etcd State) (context.Context, context.CancelFunc) {
 	if etcd.Healthy {
 		return context.WithCancel(ctx)
 	}
@@ -101,8 +101,8 @@ func isMissingFile(err error) bool {
 }
 
 // noDatabase says why a node lacks the file: ErrNoData, or what leaves a doubt.
-func noDatabase(ctx context.Context, s *reach.Session, etcd reach.Service) error {
-	if etcd.State != "Preparing" { // Talos prepares a service after it has mounted its volumes
+func noDatabase(ctx context.Context, s *reach.Session, etcd State) error {
+	if etcd.Phase != Joining {
 		if err := etcdMounted(ctx, s); err != nil {
 			return err
 		}

@@ -21,6 +21,9 @@ type dataEntry struct {
 	modified time.Time // by the node's clock
 }
 
+// learnerMarker is a file of Talos 1.15 in that directory. It is no data of etcd.
+const learnerMarker = ".talos-learner"
+
 // etcdData lists etcd's data directory; deep includes all folders.
 func etcdData(ctx context.Context, s *reach.Session, deep bool) ([]dataEntry, error) {
 	return reach.Read(ctx, s, func(ctx context.Context) ([]dataEntry, error) {
@@ -40,7 +43,7 @@ func etcdData(ctx context.Context, s *reach.Session, deep bool) ([]dataEntry, er
 			if info.GetError() != "" {
 				return nil, errors.New(info.GetError())
 			}
-			if name := info.GetRelativeName(); name != "." && name != "" {
+			if name := info.GetRelativeName(); name != "." && name != "" && !strings.HasPrefix(name, learnerMarker) {
 				entries = append(entries, dataEntry{info.GetIsDir(), time.Unix(info.GetModified(), 0)})
 			}
 		}

@@ -21,6 +21,7 @@ import (
 type Node struct {
 	Node    string
 	Service string // state of its etcd service, and the last thing it said
+	Phase   Phase
 	Problem string // why it could not be asked, or does not answer
 
 	MemberID uint64
@@ -221,20 +222,20 @@ func (c *Client) askEtcd(ctx context.Context, n estate.Node) Node {
 }
 
 func readNode(ctx context.Context, s *reach.Session, out *Node) {
-	v, err := s.Service(ctx, "etcd")
+	v, err := ReadState(ctx, s)
 	if err != nil {
 		out.Problem = "its services could not be read: " + err.Error()
 		out.CallFailed = true
 		return
 	}
-	out.Service = v.String()
-	if v.State != "Running" {
+	out.Service, out.Phase = v.Text, v.Phase
+	if v.Phase != Running {
 		// A stopped etcd does not list members. Whether it ever had some shows on its disk.
-		out.Problem, out.Left = "etcd does not run", v.State == "Finished"
-		if Waiting(v.State) || v.State == "Failed" {
+		out.Problem, out.Left = "etcd does not run", v.Phase == Left
+		if slices.Contains([]Phase{Waiting, Joining, Decided, Failed}, v.Phase) {
 			has, err := HasData(ctx, s)
 			// Only a clear answer counts. Before Talos prepares etcd, the disk with its data may not be mounted.
-			out.Empty, out.Stale = err == nil && !has && v.State == "Preparing", has
+			out.Empty, out.Stale = err == nil && !has && v.Phase == Joining, has
 		}
 		return
 	}
@@ -281,11 +282,6 @@ func readNode(ctx context.Context, s *reach.Session, out *Node) {
 	if len(out.Errors) > 0 {
 		out.Problem = strings.Join(out.Errors, "; ")
 	}
-}
-
-// Waiting says that a service has not started its process yet.
-func Waiting(state string) bool {
-	return slices.Contains([]string{"Preparing", "Waiting", "Initialized"}, state)
 }
 
 func readMembers(ctx context.Context, s *reach.Session) ([]Member, error) {

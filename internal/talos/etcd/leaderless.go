@@ -23,10 +23,10 @@ func (h Health) Leaderless() bool {
 
 // Starts says that etcd runs on no node, but may have run on one that has just booted.
 func (h Health) Starts() bool {
-	return !h.Bootstrapped() && slices.ContainsFunc(h.Nodes, func(n Node) bool {
-		return n.Service != "" && !n.Empty && !n.Left
-	})
+	return !h.Bootstrapped() && slices.ContainsFunc(h.Nodes, Node.mayStart)
 }
+
+func (n Node) mayStart() bool { return n.Service != "" && !n.Empty && !n.Left && n.Phase != Failed }
 
 // While asks etcd again until something is no longer so, or it takes too long.
 func (c *Client) While(ctx context.Context, so func(Health) bool, limit time.Duration, h Health, off []string) Health {

@@ -25,7 +25,7 @@ func (h Health) tooFewRun() bool {
 		switch {
 		case strings.HasPrefix(n.Service, "Running"):
 			run++
-		case n.Service != "" && !n.Empty && !n.Left:
+		case n.mayStart():
 			return false
 		}
 	}

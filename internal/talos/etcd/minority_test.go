@@ -29,3 +29,11 @@ func TestNobodyWaitsForMembersThatAreTooFew(t *testing.T) {
 		}
 	}
 }
+
+func TestNobodyWaitsForAnEtcdThatHasFailed(t *testing.T) {
+	for phase, want := range map[Phase]bool{Booting: true, Decided: true, Failed: false} {
+		if got := (Health{Nodes: []Node{{Service: "told", Phase: phase}}}).Starts(); got != want {
+			t.Errorf("phase %d: starts is %t", phase, got)
+		}
+	}
+}

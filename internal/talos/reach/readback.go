@@ -97,7 +97,18 @@ func (s *Session) Configurations(ctx context.Context) (Texts, error) {
 	return t, nil
 }
 
-func configText(r resource.Resource) ([]byte, error) {
+// RawSpec reads a resource whose type Talos's library may lack, in its encoding as a protocol buffer.
+func RawSpec(ctx context.Context, s *Session, which resource.Pointer) ([]byte, error) {
+	return Read(ctx, s, func(ctx context.Context) ([]byte, error) {
+		r, err := s.COSI.Get(ctx, which, state.WithGetUnmarshalOptions(state.WithSkipProtobufUnmarshal()))
+		if err != nil {
+			return nil, err
+		}
+		return protoSpec(r)
+	})
+}
+
+func protoSpec(r resource.Resource) ([]byte, error) {
 	raw, ok := r.(interface {
 		Marshal() (*cosi.Resource, error)
 	})
@@ -105,11 +116,16 @@ func configText(r resource.Resource) ([]byte, error) {
 		return nil, fmt.Errorf("it came as %T", r)
 	}
 	wire, err := raw.Marshal()
+	return wire.GetSpec().GetProtoSpec(), err
+}
+
+func configText(r resource.Resource) ([]byte, error) {
+	wire, err := protoSpec(r)
 	if err != nil {
 		return nil, err
 	}
 	var spec configpb.MachineConfigSpec
-	if err := proto.Unmarshal(wire.GetSpec().GetProtoSpec(), &spec); err != nil {
+	if err := proto.Unmarshal(wire, &spec); err != nil {
 		return nil, err
 	}
 	if len(spec.GetYamlMarshalled()) == 0 {

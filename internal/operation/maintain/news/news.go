@@ -188,16 +188,21 @@ func (a adviser) set(p product, v version) upgradeStep {
 	}
 	upgrade := advice.Bastide("upgrade", advice.Env, "--to", p.spell(v))
 
-	talos := a.e.Talos
+	after := &estate.Estate{Talos: a.e.Talos, Kubernetes: a.e.Kubernetes}
 	if p.section == a.talos.section {
-		talos.Version = p.spell(v)
+		after.Talos.Version = p.spell(v)
+	} else {
+		after.Kubernetes.Version = p.spell(v)
 	}
 
 	// An edit of the file is not enough then, because no maintenance window starts such an upgrade.
 	isKubernetesPatch := p.section != a.talos.section && v.minor == p.used.minor
-	if talos.Unknown() && !isKubernetesPatch {
-		return upgradeStep{do: advice.Sayf("read the release notes of Talos %s, which has not been tested with this "+
-			"bastide; then run `%s`, in another environment first", talos.Version, upgrade.With("--allow-unknown-version"))}
+	if unknown := estate.UnknownVersion(after); unknown != "" && !isKubernetesPatch {
+		return upgradeStep{do: advice.Sayf("read the release notes of %s, which has not been tested with this "+
+			"bastide; then run `%s`, in another environment first", unknown, upgrade.With("--allow-unknown-version"))}
+	}
+	if after.Talos.BeyondLibrary() && !a.e.Talos.BeyondLibrary() {
+		edit = "bastide has run this version only on simulated nodes, so try it in another environment first; then " + edit
 	}
 	return upgradeStep{do: advice.Sayf("%s, or upgrade now with `%s`", edit, upgrade)}
 }

@@ -59,9 +59,10 @@ func TestNews(t *testing.T) {
 		{"v1.13.9", "1.35.9", "v1.13.9 v1.14.1 v1.15.0", false, "support-ended Talos 1.13 > v1.14.1"},
 		{"v1.12.7", "1.35.9", "v1.12.7 v1.14.1", false, "support-ended Talos 1.12 > the Image Factory has no release to which it can be upgraded"},
 		{"v1.14.1", "1.34.9", "v1.14.1", false, "support-ended Kubernetes 1.34 > 1.35.9"},
-		{"v1.14.1", "1.37.10", "v1.14.1 v1.15.0", false, "support-ended Talos 1.14 > v1.15.0 --allow-unknown-version"},
+		{"v1.14.1", "1.37.10", "v1.14.1 v1.15.0", false, "support-ended Talos 1.14 > v1.15.0"},
+		{"v1.15.0", "1.37.10", "v1.15.0 v1.16.0", false, "support-ended Talos 1.15 > v1.16.0 --allow-unknown-version"},
 		{"v1.15.0", "1.37.9", "v1.15.0", false, "new-release Kubernetes 1.37.10 > 1.37.10"},
-		{"v1.15.0", "1.34.9", "v1.15.0", false, "support-ended Kubernetes 1.34 > 1.35.9 --allow-unknown-version"},
+		{"v1.15.0", "1.34.9", "v1.15.0", false, "support-ended Kubernetes 1.34 > 1.35.9"},
 		{"v1.14.1", "1.37.10", "v1.14.0 v1.14.2", true, "release-broken Talos v1.14.1 > v1.14.2; new-release Talos v1.14.2 > v1.14.2"},
 	} {
 		var have []string
