@@ -71,7 +71,7 @@ recipe() {
 		module=scw package=github.com/scaleway/scaleway-cli/v2/cmd/scw
 		# Build metadata (after "+") makes it no release in its own eyes: a release asks the internet
 		# for a newer version after each command and reports its panics. Tests must not.
-		stamps=" -X main.Version=2.61.0+bastide"
+		stamps=" -X main.Version=2.70.0+bastide"
 		without_inlining github.com/{aws,buildpacks,go-git,moby,scaleway}
 		cost='about 2 minutes'
 		;;

@@ -23,7 +23,7 @@ jobs:
       GOLANGCI_LINT_CACHE: /cache/lint
       GOMODCACHE: /cache/modules
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the linter compares with an old commit, and the tests of compatibility build some
           persist-credentials: false

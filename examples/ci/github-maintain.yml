@@ -20,7 +20,7 @@ jobs:
     environment: staging-upkeep # only for main, without reviewers; an admin's keys, and the API key that writes
     concurrency: {group: bastide-maintain-staging, cancel-in-progress: false}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
       # What a webhook was told. The bucket has it too, unless the key only reads or Scaleway is down.
       - uses: actions/cache/restore@v4

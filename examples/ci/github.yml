@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - run: sh ci/bastide.sh validate "$ESTATE"
       - run: sh ci/bastide.sh rehearse "$ESTATE" --real-charts --report rehearsal.html
@@ -34,7 +34,7 @@ jobs:
       contents: read
       pull-requests: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {persist-credentials: false, fetch-depth: 2} # the request merged, and the main branch
       - run: rm -rf .base && mkdir .base && git archive HEAD^ | tar -x -C .base
       - env:
@@ -67,7 +67,7 @@ jobs:
     outputs:
       id: ${{ steps.plan.outputs.id }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - env:
           SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
@@ -99,7 +99,7 @@ jobs:
     environment: staging # with required reviewers, only for main, and with the key that writes
     concurrency: {group: bastide-staging, cancel-in-progress: false}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - env:
           SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}

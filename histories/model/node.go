@@ -16,7 +16,6 @@ import (
 	"github.com/cosi-project/runtime/pkg/resource"
 	"github.com/cosi-project/runtime/pkg/state"
 	"github.com/cosi-project/runtime/pkg/state/impl/inmem"
-	"github.com/cosi-project/runtime/pkg/state/impl/namespaced"
 	cosiserver "github.com/cosi-project/runtime/pkg/state/protobuf/server"
 	pki "github.com/siderolabs/crypto/x509"
 	"github.com/siderolabs/talos/pkg/machinery/api/common"
@@ -66,7 +65,7 @@ type node struct {
 }
 
 func newNode(c *Cluster) *node {
-	n := &node{cluster: c, listener: bufconn.Listen(bufferSize), resources: namespaced.NewState(inmem.Build)}
+	n := &node{cluster: c, listener: bufconn.Listen(bufferSize), resources: inmem.NewState()}
 	n.server = grpc.NewServer(grpc.Creds(credentials.NewTLS(&tls.Config{GetConfigForClient: n.handshake})),
 		grpc.UnaryInterceptor(n.intercept))
 	machine.RegisterMachineServiceServer(n.server, n)

@@ -16,7 +16,7 @@ var (
 	zoneForm   = regexp.MustCompile(`^[a-z]{2}-[a-z]{3}-[1-6]$`)
 )
 
-// regions and zonesOf are the regions and zones in Scaleway's SDK 1.39.
+// regions and zonesOf are the regions and zones in Scaleway's SDK 1.45.
 var (
 	regions = []string{"fr-par", "nl-ams", "pl-waw", "it-mil"}
 	zonesOf = map[string][]string{

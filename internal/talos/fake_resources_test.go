@@ -7,7 +7,6 @@ import (
 	"github.com/cosi-project/runtime/pkg/resource"
 	"github.com/cosi-project/runtime/pkg/state"
 	"github.com/cosi-project/runtime/pkg/state/impl/inmem"
-	"github.com/cosi-project/runtime/pkg/state/impl/namespaced"
 	cosiserver "github.com/cosi-project/runtime/pkg/state/protobuf/server"
 	configres "github.com/siderolabs/talos/pkg/machinery/resources/config"
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
@@ -44,7 +43,7 @@ func (r *fakeResources) List(in *cosiv1alpha1.ListRequest, stream cosiv1alpha1.S
 func (r *fakeResources) made(ctx context.Context) (*cosiserver.State, error) {
 	n := r.node
 	n.farm.mu.Lock()
-	core := state.WrapCore(namespaced.NewState(inmem.Build))
+	core := state.WrapCore(inmem.NewState())
 	if err := n.configurations(ctx, core); err != nil {
 		n.farm.mu.Unlock()
 		return nil, err

@@ -1,6 +1,6 @@
 module bastide/tools/cloudnative-pg
 
-go 1.26.6
+go 1.27.0
 
 require github.com/cloudnative-pg/cloudnative-pg v1.30.2
 

@@ -1,6 +1,6 @@
 module bastide/tools/gvisor
 
-go 1.26
+go 1.27.0
 
 require gvisor.dev/gvisor v0.0.0-20250503011706-39ed1f5ac29c
 

@@ -1,7 +1,7 @@
 // Talos lets nobody outside its own path import its machined.
 module github.com/siderolabs/talos/bastide
 
-go 1.26.3
+go 1.27.0
 
 require github.com/siderolabs/talos v1.13.5
 

@@ -1,6 +1,6 @@
 module bastide/tools/metrics-server
 
-go 1.26
+go 1.27.0
 
 require sigs.k8s.io/metrics-server v0.8.1
 

@@ -1,6 +1,6 @@
 module bastide/tools/pebble
 
-go 1.26
+go 1.27.0
 
 require github.com/letsencrypt/pebble/v2 v2.10.3
 

@@ -1,6 +1,6 @@
 module bastide/tools/sbom
 
-go 1.26.0
+go 1.27.0
 
 require github.com/CycloneDX/cyclonedx-gomod v1.10.0
 

@@ -1,6 +1,6 @@
 module bastide/tools/talosctl
 
-go 1.26.3
+go 1.27.0
 
 require github.com/siderolabs/talos v1.13.5
 

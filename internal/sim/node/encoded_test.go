@@ -6,12 +6,11 @@ import (
 	"github.com/cosi-project/runtime/pkg/resource/protobuf"
 	"github.com/cosi-project/runtime/pkg/state"
 	"github.com/cosi-project/runtime/pkg/state/impl/inmem"
-	"github.com/cosi-project/runtime/pkg/state/impl/namespaced"
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 )
 
 func TestAnEncodedResourceFollowsEachChange(t *testing.T) {
-	n := &node{resources: state.WrapCore(namespaced.NewState(inmem.Build))}
+	n := &node{resources: state.WrapCore(inmem.NewState())}
 	served := &encodedState{CoreState: n.resources}
 	key := runtime.NewMetaKey(runtime.NamespaceName, "0x0a")
 

@@ -7,7 +7,6 @@ import (
 	"github.com/cosi-project/runtime/pkg/resource/meta"
 	"github.com/cosi-project/runtime/pkg/state"
 	"github.com/cosi-project/runtime/pkg/state/impl/inmem"
-	"github.com/cosi-project/runtime/pkg/state/impl/namespaced"
 	"github.com/cosi-project/runtime/pkg/state/registry"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 	"github.com/siderolabs/talos/pkg/machinery/resources/cluster"
@@ -34,8 +33,7 @@ import (
 // names.
 func newResources() (state.State, error) {
 	ctx := context.Background()
-	build := inmem.NewStateWithOptions(inmem.WithHistoryInitialCapacity(8), inmem.WithHistoryMaxCapacity(1024), inmem.WithHistoryGap(4))
-	st := state.WrapCore(namespaced.NewState(func(ns resource.Namespace) state.CoreState { return build(ns) }))
+	st := state.WrapCore(inmem.NewStateWithOptions(inmem.WithHistoryMaxCapacity(4096)))
 	namespaces, types := registry.NewNamespaceRegistry(st), registry.NewResourceRegistry(st)
 	if err := namespaces.RegisterDefault(ctx); err != nil {
 		return nil, err

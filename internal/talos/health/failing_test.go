@@ -8,7 +8,6 @@ import (
 
 	"github.com/cosi-project/runtime/pkg/state"
 	"github.com/cosi-project/runtime/pkg/state/impl/inmem"
-	"github.com/cosi-project/runtime/pkg/state/impl/namespaced"
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/config/container"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
@@ -42,7 +41,7 @@ func configuredNow(t *testing.T) state.State {
 	if err != nil {
 		t.Fatal(err)
 	}
-	st := state.WrapCore(namespaced.NewState(inmem.Build))
+	st := state.WrapCore(inmem.NewState())
 	if err := st.Create(t.Context(), config.NewMachineConfigWithID(p, config.ActiveID)); err != nil {
 		t.Fatal(err)
 	}
