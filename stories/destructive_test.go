@@ -32,7 +32,7 @@ var harmless = map[string][]string{
 		"image check", "image list", "kubeconfig", "output", "plan", "render addons", "render estate", "render machines", "schema",
 		"secrets fingerprint", "secrets list", "secrets show", "status", "support", "talosconfig", "validate", "version", "watch",
 	},
-	"they create keys, and refuse to replace any":  {"init", "secrets new"},
+	"they create keys, and refuse to replace any":  {"init", "secrets keygen", "secrets new"},
 	"they delete only what they have just created": {"backup check", "probe", "verify"},
 	"they act in a simulated region":               {"rehearse", "sim env", "sim serve", "sim stop"},
 	"they change who manages something":            {"gitops handover", "gitops resume", "gitops takeback", "import", "unlock"},

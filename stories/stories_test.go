@@ -44,8 +44,8 @@ func TestMain(m *testing.M) {
 	// Real nodes start the binary under the names of the programs that it plays there.
 	if slices.Contains(slices.Concat([]string{"bastide", "kubelet", "flanneld", "flannel"}, podnetwork.CiliumPrograms, pod.Names()), name) {
 		shortenWaits()
-		if os.Getenv("WITHOUT_NEWEST_TALOS") != "" { // plays a bastide that was released before it
-			estate.TalosMinors = estate.TalosMinors[:len(estate.TalosMinors)-1]
+		if os.Getenv("WITHOUT_NEWEST_TALOS") != "" { // plays a bastide that was released before its library's Talos
+			estate.TalosMinors = estate.TalosMinors[:slices.Index(estate.TalosMinors, estate.ProvenTalos())]
 		}
 		cli.Manual = docs.Pages
 		os.Exit(cli.Process())
@@ -57,8 +57,6 @@ func TestMain(m *testing.M) {
 		os.Exit(searchTalos(os.Args[1], os.Args[2], os.Args[3:]))
 	case "search-input":
 		os.Exit(searchInput(os.Args[1]))
-	case "age-key":
-		os.Exit(ageKey(os.Args[1]))
 	case "merge-yaml":
 		os.Exit(mergeYAML(os.Args[1]))
 	case "get":
@@ -168,7 +166,7 @@ func condition(name string) (bool, error) {
 // standIns puts the programs that TestMain plays into a folder.
 func standIns(dir string) error {
 	self, err := os.Executable()
-	for _, name := range []string{"get", "sql", "talos-version", "search-talos", "search-input", "age-key", "merge-yaml",
+	for _, name := range []string{"get", "sql", "talos-version", "search-talos", "search-input", "merge-yaml",
 		"clients", "cluster-autoscaler"} {
 		err = errors.Join(err, os.Symlink(self, filepath.Join(dir, name)))
 	}

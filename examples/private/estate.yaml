@@ -14,7 +14,7 @@ scaleway: # these win over SCW_* variables and the scw configuration file
   zones: [fr-par-1]
 
 secrets:
-  recipients: # age public keys of those who may decrypt secrets.age; make yours with age-keygen
+  recipients: # age public keys of those who may decrypt secrets.age; see bastide secrets keygen
     - age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8
 
 talos:

@@ -20,7 +20,7 @@ import (
 // The commands that work without an API key.
 var (
 	offlineCommands = []string{"cost", "gitops password", "init", "render addons", "render estate", "render machines",
-		"secrets fingerprint", "secrets list", "validate"}
+		"secrets fingerprint", "secrets keygen", "secrets list", "validate"}
 	// With an API key, these read the removed age keys from the bucket, and write them into the environment.
 	encryptingCommands = []string{"secrets import", "secrets new", "secrets rekey", "secrets remove", "secrets set"}
 )

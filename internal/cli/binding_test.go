@@ -103,7 +103,7 @@ func (s *stage) end() { s.setAccess("pid", json.RawMessage("0")) }
 // worksWithoutRegion lists the commands that need no region, by the reason.
 var worksWithoutRegion = map[string][]string{
 	"they read only files": {"cost", "diff", "gitops password", "graph --offline", "render addons", "render estate",
-		"render machines", "secrets fingerprint", "secrets list", "validate"},
+		"render machines", "secrets fingerprint", "secrets keygen", "secrets list", "validate"},
 	encrypts: {"secrets import", "secrets new", "secrets rekey", "secrets remove", "secrets set"},
 }
 

@@ -38,11 +38,12 @@ secrets bundle, secrets.age. Manage them with:
 
   new, import, fingerprint, restore, rotate-ca, rotate
 
-rekey re-encrypts both files after you add or remove an admin.`,
+Both files are encrypted with age. keygen creates a key for a new admin, and rekey
+re-encrypts both files after you add or remove one.`,
 	}
 	cmd.AddCommand(a.secretsNewCommand(), a.secretsImportCommand(), a.secretsFingerprintCommand(), a.secretsRestoreCommand(),
 		a.readmits(a.secretsRekeyCommand()), a.secretsRotateCommand(), a.secretsRotateAllCommand(),
-		a.secretsSetCommand(), a.secretsListCommand(), a.secretsShowCommand(), a.secretsRemoveCommand())
+		keyMaker{a}.command(), a.secretsSetCommand(), a.secretsListCommand(), a.secretsShowCommand(), a.secretsRemoveCommand())
 	return cmd
 }
 

@@ -1,12 +1,15 @@
 package estate
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
 	"filippo.io/age"
 	"filippo.io/age/plugin"
 	"filippo.io/age/tag"
+
+	"bastide/internal/outcome/advice"
 )
 
 // ParseRecipient reads an age public key as age does. It starts no plug-in; ui is used only later, when a plug-in's
@@ -32,23 +35,29 @@ func ParseRecipient(text string, ui *plugin.ClientUI) (age.Recipient, error) {
 // post-quantum and classic keys together, because the weaker key would decide.
 func (s *source) validateRecipients(recipients []string) {
 	s.noEmpty("secrets.recipients", recipients, "an age public key")
-	var kinds []bool // whether they are post-quantum
+	first := "" // the first key whose kind is known
 	for i, text := range recipients {
 		path := indexed("secrets.recipients", i)
 		if !s.validateAgeKey(path, text) || !kindKnown(text) {
 			continue
 		}
-		if kinds = append(kinds, PostQuantum(text)); kinds[0] != PostQuantum(text) {
-			s.refuseMixed(path)
+		if first = cmp.Or(first, text); PostQuantum(first) != PostQuantum(text) {
+			s.refuseMixed(path, text)
 		}
 	}
 	s.noRepeat("secrets.recipients", recipients)
 }
 
-func (s *source) refuseMixed(path string) {
-	s.refuse(path, "mixes post-quantum and classic keys",
-		"age does not encrypt a file to both, because the weaker key would decide its security",
-		"use keys of one kind for all recipients")
+// keygen is the command that makes an age key which fits the estate.
+var keygen = advice.Bastide("secrets", "keygen", advice.Env).String() + " ~/new.key"
+
+func (s *source) refuseMixed(path, key string) {
+	what := "mixes post-quantum and classic keys: this one is classic"
+	if PostQuantum(key) {
+		what = "mixes post-quantum and classic keys: this one is post-quantum"
+	}
+	s.refuse(path, what, "age does not encrypt a file to both, because the weaker key would decide its security",
+		"replace the key that you have added with one that `"+keygen+"` makes")
 }
 
 // validateAgeKey refuses a text that is not one age public key, and says whether it is one.
@@ -60,9 +69,9 @@ func (s *source) validateAgeKey(path, text string) bool {
 	}
 	_, err := ParseRecipient(text, nil)
 	if err != nil && text != "" {
-		hint := "write the age1... line that age-keygen printed as the public key"
+		hint := "write a public key that starts with age1, such as `" + keygen + "` prints"
 		if strings.HasPrefix(text, "ssh-") {
-			hint = "an SSH key cannot be used here; make a key with age-keygen and write its age1... line"
+			hint = "an SSH key cannot be used here; write the public key that `" + keygen + "` prints"
 		}
 		s.refuse(path, quoted(text)+" is not an age public key", "secrets could not be encrypted to it", hint)
 	}
@@ -80,3 +89,6 @@ func kindKnown(text string) bool {
 func PostQuantum(recipient string) bool {
 	return strings.Contains(recipient, "age1pq1") || strings.Contains(recipient, "age1tagpq1")
 }
+
+// Classic says whether a recipient is known not to be post-quantum.
+func Classic(recipient string) bool { return kindKnown(recipient) && !PostQuantum(recipient) }

@@ -36,7 +36,7 @@ func (s *source) validatePeople(e *Estate) {
 		key := strings.TrimSpace(p.AgeKey)
 		if first, twice := keyOf[key]; twice {
 			s.refuse(path+".ageKey", "is also the key of "+first, "each could open the other's credentials",
-				"make a key for each person with age-keygen")
+				"let each person make a key with `"+keygen+"`")
 		}
 		keyOf[key] = path
 		if !p.Admin() && !s.refused[path+".role"] &&
@@ -138,7 +138,7 @@ func (s *source) validateKeyKinds(e *Estate) {
 	known := slices.DeleteFunc(e.Recipients(), func(key string) bool { return !kindKnown(key) })
 	for i, p := range e.People {
 		if p.Admin() && kindKnown(p.AgeKey) && PostQuantum(p.AgeKey) != PostQuantum(known[0]) {
-			s.refuseMixed(indexed("people", i) + ".ageKey")
+			s.refuseMixed(indexed("people", i)+".ageKey", p.AgeKey)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (k Keys) identities() (found []age.Identity, _ error) {
 	return identities, nil
 }
 
-const setIdentity = "set " + IdentityVariable + " to the key that age-keygen wrote, or to the path of its file"
+const setIdentity = "set " + IdentityVariable + " to your age key, or to the path of its file"
 
 // given returns the identity in the variable or in the file that it names, and a name for messages.
 func (k Keys) given() (name string, text []byte, err error) {

@@ -75,6 +75,8 @@ func (n noteWriter) WrapWithLabels(key []byte) (stanzas []*age.Stanza, labels []
 type header struct {
 	note *note // nil if the file has none
 	keys int   // stanzas of recipients
+
+	postQuantum bool // the stanzas are those of age's own post-quantum keys
 }
 
 func (h *header) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
@@ -83,6 +85,7 @@ func (h *header) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
 			h.note = n
 		} else if !strings.HasSuffix(s.Type, "grease") {
 			h.keys++
+			h.postQuantum = h.postQuantum || strings.HasPrefix(s.Type, "mlkem")
 		}
 	}
 	return nil, age.ErrIncorrectIdentity

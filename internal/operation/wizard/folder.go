@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"filippo.io/age"
 	"golang.org/x/crypto/ssh"
 
 	"bastide/internal/estate"
@@ -68,11 +67,11 @@ func openFolder(dir string) (*folder, error) {
 	if f.has(vault.IdentityName) {
 		return f, f.readIdentity()
 	}
-	key, err := age.GenerateX25519Identity()
+	key, err := vault.NewAgeKey(false)
 	if err != nil {
 		return nil, err
 	}
-	f.identity, f.recipient = vault.NewSecret(key.String()), key.Recipient().String()
+	f.identity, f.recipient = key.Identity, key.Recipient
 	return f, nil
 }
 
@@ -109,9 +108,8 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		_, err = gitignore.Add(f.dir)
 	}
 	files = append(files, File{Path: f.path(gitignore.FileName), What: "keeps private keys out of git"})
-	create(vault.IdentityName, "decrypts secrets.age, so keep a copy in a safe place", func(path string) error {
-		return vault.Create(path, fmt.Appendf(nil, "# public key: %s\n%s\n", f.recipient, f.identity.Reveal()), 0o600)
-	})
+	create(vault.IdentityName, "decrypts secrets.age, so keep a copy in a safe place", 
+		vault.AgeKey{Identity: f.identity, Recipient: f.recipient}.Create)
 	if withSSHKey {
 		create(sshKeyFile, "your private SSH key", writeSSHKey)
 		create(sshKeyFile+".pub", "your public SSH key", writePublicKey)
