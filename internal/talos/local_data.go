@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 	"bastide/internal/talos/snapshot"
 	"bastide/internal/workload"
@@ -90,7 +91,8 @@ func (c *Cluster) holdingData(
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
-// mayRunUserVolumes leaves a node that does not answer to the file, unless the file no longer describes its pool.
+// mayRunUserVolumes leaves a silent node to its annotation and to the file, unless the file no longer describes
+// its pool.
 func mayRunUserVolumes(ctx context.Context, c *Cluster, node core.Node) bool {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -102,7 +104,8 @@ func mayRunUserVolumes(ctx context.Context, c *Cluster, node core.Node) bool {
 		}
 	}
 	pool, _, _ := c.estate.ParseName(node.Name)
-	return !slices.ContainsFunc(c.estate.PossibleNodes(), func(n estate.Node) bool { return n.Pool == pool })
+	return node.Annotations[config.UserVolumesAnnotation] != "" ||
+		!slices.ContainsFunc(c.estate.PossibleNodes(), func(n estate.Node) bool { return n.Pool == pool })
 }
 
 // configurationAt reads the active configuration of a node by its address, so that the file need not have the node.

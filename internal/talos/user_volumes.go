@@ -17,7 +17,7 @@ const noUserVolumes = "bastide/no-user-volumes"
 // userVolumes finds out whether a node that does not answer has any.
 type userVolumes struct{ *Cluster }
 
-// mayHaveUserVolumes asks the file, and the running nodes of its pool, what a node that does not answer has to lose.
+// mayHaveUserVolumes asks the Node, the file and the running nodes of the pool what a silent node has to lose.
 // The file alone rules nothing out for a removal, because one edit can delete both a node and its patches.
 func (c userVolumes) mayHaveUserVolumes(seen Seen, k kube.Node, name string, f workload.Impact) bool {
 	if rendered, inFile := c.renderer.Last(name); inFile && f == workload.Rewritten {
@@ -30,6 +30,9 @@ func (c userVolumes) mayHaveUserVolumes(seen Seen, k kube.Node, name string, f w
 	}
 	if !k.Schedulable && markedAtLast(k, noUserVolumes) {
 		return false
+	}
+	if k.Object.Annotations[config.UserVolumesAnnotation] != "" {
+		return true
 	}
 
 	pool, _, _ := c.estate.ParseName(name)

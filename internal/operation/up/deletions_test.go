@@ -79,3 +79,19 @@ func TestDeadWorkerNeedsTheClassOnlyIfTheFileGivesItVolumes(t *testing.T) {
 		w.Want("type staging: This applies the plan, and permanently deletes data (local)", w.User.Heard())
 	}, "pools: [{name: web, count: 2, type: PLAY2-MICRO}]")
 }
+
+// One edit removes a dead node and its own patch. The file and the other node of the pool then know of no volume.
+func TestDeadWorkerKeepsTheVolumesOfAPatchThatHasLeft(t *testing.T) {
+	withEstate(t, func(w world) {
+		w.Write("data.yaml", "{apiVersion: v1alpha1, kind: UserVolumeConfig, name: data, volumeType: directory}")
+		w.Patch("talos: {patches: {nodes: {staging-web-2: [data.yaml]}}}")
+		w.up(Options{})
+		time.Sleep(time.Minute) // Talos annotates its Node
+
+		id := w.look().Live.Steps[blueprint.ID(blueprint.KindServer, "staging-web-2")].CloudID
+		w.Scaleway(http.MethodPost, "/instance/v1/zones/fr-par-1/servers/"+id+"/action", `{"action": "poweroff"}`)
+		time.Sleep(10 * time.Minute)
+		w.Patch("{talos: {patches: null}, pools: [{name: web, count: 1, type: PLAY2-MICRO}]}")
+		w.WantError(w.planError(Options{}), outcome.Refused, "add --delete-data local")
+	}, "pools: [{name: web, count: 2, type: PLAY2-MICRO}]")
+}

@@ -139,6 +139,9 @@ func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 	if d, err = rules.encryptDedicated(d); err != nil {
 		return Rendered{}, err
 	}
+	if d, err = rules.annotateUserVolumes(d); err != nil {
+		return Rendered{}, err
+	}
 	if d, err = rules.installable(d); err != nil {
 		return Rendered{}, err
 	}
