@@ -16,13 +16,19 @@ import (
 	"bastide/internal/talos/diagnosis"
 )
 
+// risks are those of a wait for a control plane node, by the size of the control plane.
+var risks = map[int]string{
+	1: "until then, the Kubernetes API is down",
+	3: "until then, etcd survives the loss of no other control plane node",
+}
+
 // explainingShortages adds what the cloud's layer does not know: the risk of a wait for stock, and the types that
 // could end it.
 func explainingShortages(v *session.Survey, cloud run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		pool, _, _ := v.Estate.ParseName(a.Step.Node)
-		if pool == estate.ControlPlanePool && v.Estate.ControlPlane.Count == 3 && v.Etcd.Works() {
-			ctx = api.AtRisk(ctx, "until then, etcd survives the loss of no other control plane node")
+		if risk := risks[v.Estate.ControlPlane.Count]; risk != "" && pool == estate.ControlPlanePool && v.Etcd.Works() {
+			ctx = api.AtRisk(ctx, risk)
 		}
 
 		seen, err := cloud.Apply(ctx, a, known)
@@ -44,6 +50,7 @@ func brokenNodes(v *session.Survey) (names []string) {
 	for _, n := range v.Estate.Nodes() {
 		vitals := v.Cluster.Vitals(n.Name)
 		works := vitals.Answers && (vitals.Node == nil || kube.NodeOf(*vitals.Node).Ready)
+		works = works || slices.Contains(v.Etcd.In(diagnosis.Voting), n.Name) // its vote is lost with its server
 		if !works || (v.Etcd.Unread == "" && slices.Contains(members, n.Name)) {
 			names = append(names, n.Name)
 		}

@@ -16,7 +16,7 @@ func (a Action) Stops() bool {
 // resize puts servers that stop in order: one at a time, and the control plane first. One that does not
 // run disrupts nothing. An interrupted run may have stopped it, so it comes back before the next one stops.
 func resize(live Live, actions []Action) []string {
-	var first, control, stop []string
+	var first, firstControl, control, stop []string
 	for _, a := range actions {
 		power, _ := live.Steps[blueprint.ID(blueprint.KindPower, a.Step.Node)].Spec.(blueprint.Power)
 		switch {
@@ -24,6 +24,9 @@ func resize(live Live, actions []Action) []string {
 			stop = append(stop, a.Step.ID)
 		case a.Stops() || (a.Step.Kind == blueprint.KindPower && a.Op == Update): // it may have its new type already
 			first = append(first, blueprint.ID(blueprint.KindPower, a.Step.Node), blueprint.ID(blueprint.KindMachine, a.Step.Node))
+			if a.Step.Turns.Role == estate.RoleControlPlane {
+				firstControl = append(firstControl, first[len(first)-2:]...)
+			}
 		}
 	}
 	wide := false
@@ -37,7 +40,7 @@ func resize(live Live, actions []Action) []string {
 		}
 		actions[i].After = slices.Concat(first, control)
 		if a.Step.Turns.Role == estate.RoleControlPlane {
-			actions[i].After = first
+			actions[i].After = firstControl // a worker may be off for lack of stock
 			control = append(control, a.Step.ID)
 		}
 		actions[i].Disruption, actions[i].Lane = Reboot, LaneOf(a.Step.Turns, Reboot)

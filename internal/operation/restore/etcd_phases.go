@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -99,7 +100,7 @@ func (r *restore) setAside(ctx context.Context, v *operation.Survey) (*operation
 // the newest data.
 func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	machines := r.point.machines(v)
-	if machines.Empty() {
+	if machines.Empty() || (r.point.stores == nil && changesOnlyWorkers(v.Estate, machines)) {
 		return nil, nil
 	}
 
@@ -107,6 +108,15 @@ func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*ope
 		func(ctx context.Context, report operation.Report) error {
 			return r.Target.Apply(ctx, v, machines, report)
 		})
+}
+
+// changesOnlyWorkers says that etcd does not need a plan. Its steps then run beside the bootstrap, so that a worker
+// which is out of stock does not keep the cluster down.
+func changesOnlyWorkers(e *estate.Estate, p plan.Plan) bool {
+	return !slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		pool, _, ofNode := e.ParseName(a.Step.Node)
+		return a.Op != plan.Keep && (!ofNode || pool == estate.ControlPlanePool)
+	})
 }
 
 // saveNewest saves the newest data of the etcd members. It is a separate phase in a rescue, so that the next survey

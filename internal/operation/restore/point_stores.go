@@ -167,6 +167,14 @@ func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error
 		want, inFile := step.Spec.(blueprint.Server)
 		return !inFile || want.Type != have.Type
 	})
+	for _, step := range v.Graph.Steps { // a missing server needs hardware too, and is created during the downtime
+		if want, is := step.Spec.(blueprint.Server); is {
+			if id, _ := v.Inventory.Node(step.Name); id == "" {
+				unchanged.Items = append(unchanged.Items,
+					scaleway.Item{Step: step.ID, Name: step.Name, Zone: want.Zone, Spec: want, Status: "stopped"})
+			}
+		}
+	}
 
 	names, err := s.writers.OutOfStock(ctx, &unchanged)
 	if err != nil {
@@ -176,7 +184,7 @@ func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error
 		return ctx.Err()
 	}
 
-	why := "these workers are off and may not start, because their type is out of stock: " + strings.Join(names, ", ")
+	why := "these workers are off or missing and may not start, because their type is out of stock: " + strings.Join(names, ", ")
 	if !v.Etcd.Works() || s.entry.HasStoppedWorkers() {
 		s.env.Warn([]string{"warning: " + why})
 		return ctx.Err()
