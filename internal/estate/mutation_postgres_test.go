@@ -6,7 +6,7 @@ var postgresMutations = []mutation{
 	{"services.postgres.engine", "PostgreSQL-17", "-"},
 	{"services.postgres.engine", "postgresql-16", "-"},
 	{"services.postgres.engine", "MySQL-8", ""},
-	{"services.postgres.engine", `""`, ""},
+	{"services.postgres.engine", `""`, "-"},
 	{"services.postgres.type", "db-dev-s", "-"},
 	{"services.postgres.type", "DEV1-S", ""},
 	{"services.postgres.type", "DB_DEV_S", ""},

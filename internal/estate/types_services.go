@@ -8,9 +8,12 @@ type Services struct {
 	Secrets  []SecretContainer `yaml:"secrets"`  // containers in Secret Manager; what is in them is never read or written
 }
 
+// NewPostgresEngine is the engine of a new instance, unless the file names one.
+const NewPostgresEngine = "PostgreSQL-17"
+
 // Postgres is a managed PostgreSQL instance.
 type Postgres struct {
-	Engine           string            `yaml:"engine" estate:"default=PostgreSQL-16"`   // such as PostgreSQL-16; it cannot be changed later
+	Engine           string            `yaml:"engine"`                                  // such as PostgreSQL-17, which a new instance gets if this is omitted; one that exists then stays as it is
 	Type             string            `yaml:"type" estate:"required,example=DB-DEV-S"` // node type, such as DB-DEV-S
 	HighAvailability bool              `yaml:"highAvailability"`                        // a second node stands by
 	Encrypted        bool              `yaml:"encrypted"`                               // a new instance gets an encrypted volume, which is the default; one that exists stays as it is

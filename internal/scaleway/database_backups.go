@@ -1,6 +1,7 @@
 package scaleway
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -94,6 +95,15 @@ type DatabaseInstance struct {
 	Sizes     map[string]int64 // bytes by database; 0 if Scaleway does not say
 
 	unnotedEndpoint string // the ID of its endpoint, if no tag has that
+}
+
+// Engine is that of the estate's instance, or else that of the instance which up would create.
+func (b DatabaseBackups) Engine(ctx context.Context) (string, error) {
+	i, err := findInstance(ctx, b.Cloud)
+	if i != nil {
+		return i.Engine, nil
+	}
+	return cmp.Or(orZero(b.Cloud.estate.Services.Postgres).Engine, estate.NewPostgresEngine), err
 }
 
 // Instance reads it when it is ready.

@@ -119,7 +119,12 @@ func TestPostgresChanges(t *testing.T) {
 	p.Volume.Size, p.Engine = 25e9, "PostgreSQL-17"
 	w.wantRefused("postgres/staging-postgres", "engine is PostgreSQL-16, the file says PostgreSQL-17")
 
-	p.Engine = "PostgreSQL-16"
+	p.Engine = ""
+	w.wantConverged()
+	if got := w.instance().Engine; got != "PostgreSQL-16" {
+		t.Errorf("without an engine in the file, the instance has %s", got)
+	}
+
 	p.Users = p.Users[:2]
 	_, made, _, err := w.plan(t.Context(), w.cloud())
 	if err != nil {

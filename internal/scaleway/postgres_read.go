@@ -284,8 +284,8 @@ func (r *reader) secretOf(user string) *secret.Secret {
 	return nil
 }
 
-// postgresBeside compares an instance with the step that wants it. Settings that
-// the file does not name are the provider's.
+// postgresBeside compares an instance with the step that wants it. An engine or settings that
+// the file does not name stay as they are.
 func (inv *Inventory) postgresBeside(o *plan.Observed, it Item, have, want blueprint.Postgres) {
 	settings := map[string]string{}
 	for name := range want.Settings {
@@ -294,6 +294,9 @@ func (inv *Inventory) postgresBeside(o *plan.Observed, it Item, have, want bluep
 		}
 	}
 	have.Settings, have.FirstUser = settings, want.FirstUser
+	if want.Engine == "" {
+		have.Engine = ""
+	}
 	o.Spec = have
 	hadName := func(other Item) bool { return other.Name == want.Name }
 	if i := slices.IndexFunc(it.copies, hadName); i >= 0 && have.Name != want.Name {
@@ -347,7 +350,7 @@ func (c *Cloud) removePostgres(ctx context.Context, it Item) error {
 	})
 }
 
-// encryptCommand calls the API itself: for enable-encryption alone, scw 2.61 says "Nothing to do!" and sends nothing.
+// encryptCommand calls the API itself: for enable-encryption alone, scw 2.70 says "Nothing to do!" and sends nothing.
 // The key goes through a pipe, so that no list of processes shows it.
 func encryptCommand(i *rdb.Instance) string {
 	return `echo "X-Auth-Token: ${SCW_SECRET_KEY:-$(scw config get secret-key)}" | curl --fail-with-body -H @- --json '{"enable_encryption":true}' ` +

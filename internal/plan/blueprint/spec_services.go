@@ -1,6 +1,7 @@
 package blueprint
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -14,7 +15,7 @@ import (
 type Postgres struct {
 	Name             string
 	Network          string // step
-	Engine           string
+	Engine           string // empty if the file takes that of the instance; see NewEngine
 	Type             string
 	HighAvailability bool
 	Size             estate.Size
@@ -145,10 +146,13 @@ func (Secret) Kind() Kind           { return KindSecret }
 func (EdgeIP) Kind() Kind           { return KindEdgeIP }
 func (DNSRecord) Kind() Kind        { return KindDNSRecord }
 
+// NewEngine is the engine of an instance that has to be created.
+func (s Postgres) NewEngine() string { return cmp.Or(s.Engine, estate.NewPostgresEngine) }
+
 func (s Postgres) Attributes() []Attribute {
 	return []Attribute{
-		routine("name", s.Name), inPlace("network", s.Network), fixed("engine", s.Engine), inPlace("type", strings.ToUpper(s.Type)),
-		inPlace("high availability", fmt.Sprint(s.HighAvailability)), grow("size", s.Size.String()), inPlace("iops", fmt.Sprint(s.IOPS)),
+		routine("name", s.Name), inPlace("network", s.Network), fixed("engine", s.NewEngine()),
+		inPlace("type", strings.ToUpper(s.Type)), inPlace("high availability", fmt.Sprint(s.HighAvailability)), grow("size", s.Size.String()), inPlace("iops", fmt.Sprint(s.IOPS)),
 		inPlace("backup", s.Backup.String()), inPlace("settings", pairs(s.Settings)),
 		inPlace("public endpoints", fmt.Sprint(s.PublicEndpoints)),
 	}

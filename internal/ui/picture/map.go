@@ -1,6 +1,7 @@
 package picture
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -150,7 +151,8 @@ func (m *Map) addShared(s blueprint.Step) {
 	case blueprint.LBFrontend:
 		m.Balancer.Ports = append(m.Balancer.Ports, fmt.Sprint(spec.Port))
 	case blueprint.Postgres:
-		m.Database.Name, m.Database.Detail = strings.ReplaceAll(spec.Engine, "-", " "), fmt.Sprintf("%s, %s", spec.Type, spec.Size)
+		m.Database.Name = strings.ReplaceAll(cmp.Or(spec.Engine, "PostgreSQL"), "-", " ")
+		m.Database.Detail = fmt.Sprintf("%s, %s", spec.Type, spec.Size)
 	case blueprint.Bucket, blueprint.Registry, blueprint.Secret, blueprint.EdgeIP, blueprint.DNSRecord:
 		m.Services = append(m.Services, Box{Name: s.Name, Detail: string(s.Kind), Steps: []string{s.ID}})
 	}

@@ -28,6 +28,10 @@ func (d Databases) CheckClient(ctx context.Context, dump Dump) error {
 	if dump.Read == nil {
 		return nil
 	}
+	engine, err := d.backups().Engine(ctx)
+	if err != nil {
+		return err
+	}
 	contents, err := pgRestore(ctx, dump, nil, "--list")
 	if _, ofCopy := errors.AsType[*outcome.Error](err); ofCopy {
 		return err
@@ -36,18 +40,18 @@ func (d Databases) CheckClient(ctx context.Context, dump Dump) error {
 	if err == nil {
 		client, err = exec.CommandContext(ctx, "pg_restore", "--version").Output()
 	}
-	if err := cmp.Or(err, checkClient(string(client), contents)); err != nil {
+	if err := cmp.Or(err, checkClient(string(client), contents, engine)); err != nil {
 		return outcome.Refuse("the dump of "+dump.Name+" cannot be loaded from here", err.Error(),
-			"install the PostgreSQL client programs, version "+d.inFile().Engine+", so that pg_restore is in your PATH")
+			"install the PostgreSQL client programs, version "+engine+", so that pg_restore is in your PATH")
 	}
 	return nil
 }
 
-var majorVersion = regexp.MustCompile(`(?:\(PostgreSQL\)|Dumped from database version:) (\d+)`)
+var majorVersion = regexp.MustCompile(`(?:\(PostgreSQL\) |^PostgreSQL-|Dumped from database version: )(\d+)`)
 
 // checkClient compares the output of pg_restore's --version and --list. Since version 17, it sets transaction_timeout,
-// which an older server refuses.
-func checkClient(client, contents string) error {
+// which an older server refuses. The server can be newer than the dump, if it has replaced a lost one.
+func checkClient(client, contents, engine string) error {
 	major := func(text string) (n int) {
 		if found := majorVersion.FindStringSubmatch(text); found != nil {
 			n, _ = strconv.Atoi(found[1])
@@ -55,8 +59,8 @@ func checkClient(client, contents string) error {
 		return n
 	}
 	const timeoutSince = 17
-	if major(client) >= timeoutSince && major(contents) < timeoutSince {
-		return fmt.Errorf("pg_restore %d does not work with a server of version %d", major(client), major(contents))
+	if server := max(major(contents), major(engine)); major(client) >= timeoutSince && server < timeoutSince {
+		return fmt.Errorf("pg_restore %d does not work with a server of version %d", major(client), server)
 	}
 	return nil
 }
