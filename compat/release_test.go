@@ -128,7 +128,7 @@ func (r region) offerCilium() {
 	charts := filepath.Join(r.Stage.Region, "charts")
 	check(r.T, os.MkdirAll(charts, 0o700))
 	if os.Getenv("BASTIDE_TEST_CHARTS") == "" {
-		succeeds(r.T, "tar", "-c", "-z", "-f", filepath.Join(charts, "cilium-1.20.5.tgz"), "-C", "testdata", "cilium")
+		succeeds(r.T, "tar", "-c", "-z", "-f", filepath.Join(charts, "cilium-1.20.6.tgz"), "-C", "testdata", "cilium")
 		return
 	}
 	archive, version := tier.Chart(r.T, "cilium")

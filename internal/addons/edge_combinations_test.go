@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -221,6 +222,9 @@ func (c *combinations) tryProtected(host string, routes []drawnRoute) (requests 
 func TestCombinationsThroughRealTraefik(t *testing.T) {
 	const hosts, rounds = 60, 4
 	c := &combinations{edgeRig: newEdgeRig(t)}
+	if version := must(exec.Command(c.traefik, "version").Output())(t); !strings.Contains(string(version), " 3.7.") {
+		t.Skip("it needs traefik 3.7, which estates with Ingresses run")
+	}
 	random := tier.Rand(t)
 
 	sections := "network: {cidr: 172.16.0.0/22}\nedge:\n  ingress: true\n  hosts:\n  - {name: last.example.org}\n"

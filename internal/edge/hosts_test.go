@@ -197,6 +197,11 @@ func TestWhatBecomesOfAHostThatWasServed(t *testing.T) {
 			s.wants(Served, "")
 			s.addPath("/api", "orders")
 		}, Down, "no Service web/orders"},
+		"no route takes the healthPath": {func(s *shop) {
+			s.host().HealthPath = "/ok"
+			s.edit("ingresses", `"/"`, `"/v2"`)
+			s.answers(404, "")
+		}, Down, "/ok finds no route"},
 		"one failed request": {func(s *shop) {
 			var once sync.Once
 			s.answer = func(w http.ResponseWriter, _ *http.Request) { once.Do(func() { w.WriteHeader(http.StatusBadGateway) }) }

@@ -124,6 +124,12 @@ func (s sites) visit(ctx context.Context, h estate.EdgeHost) site {
 		path = "/" // a provider in edge.traefik.args may have a route
 	}
 	found.visit = s.visitor.visit(ctx, h, path, second)
+
+	// At a host with routes, Traefik 3.8 answers for the other paths itself, before bastide's routers can mark that.
+	unrouted := len(found.backends) > 0 && len(found.asked()) == 0
+	if unrouted && found.visit.succeeded() && found.visit.Status == http.StatusNotFound {
+		found.visit.failure = "a request for " + found.visit.path + " finds no route"
+	}
 	return found
 }
 

@@ -26,31 +26,31 @@ const (
 // Programs is the table of safe versions. docs/develop/releases.md lists the advisories.
 var Programs = []Program{
 	{
-		Field: ciliumField, Recommended: "1.20.5",
+		Field: ciliumField, Recommended: "1.20.6",
 		version: func(e *Estate) (string, bool) { return e.Addons.Cilium.Version, e.Addons.Cilium.On() },
 	},
 	{
-		Field: "addons.gateway.version", Recommended: "v1.6.3",
+		Field: "addons.gateway.version", Recommended: "v1.7.1",
 		version: func(e *Estate) (string, bool) { return e.Addons.Gateway.Version, e.Addons.Gateway.On() },
 	},
 	{
-		Field: "addons.metricsServer.version", Recommended: "3.13.1",
+		Field: "addons.metricsServer.version", Recommended: "3.14.0",
 		version: func(e *Estate) (string, bool) {
 			return e.Addons.MetricsServer.Version, is(e.Addons.MetricsServer.Enabled)
 		},
 	},
 	{
-		Field: "addons.certManager.version", Recommended: "v1.21.3", Safe: "v1.21.3",
-		Risk:    "an attacker on the network path can pose as a server that cert-manager calls",
+		Field: "addons.certManager.version", Recommended: "v1.21.4", Safe: "v1.21.4",
+		Risk:    "an attacker on the network path, or a server that cert-manager calls, can use flaws in its libraries",
 		version: func(e *Estate) (string, bool) { return e.Addons.CertManager.Version, e.Addons.CertManager.On() },
 	},
 	{
-		Field: traefikField, Recommended: "v3.7.23", Safe: "v3.7.18",
+		Field: traefikField, Recommended: "v3.8.3", Safe: "v3.7.18",
 		Risk:    "a visitor can get past routes and address lists",
 		version: func(e *Estate) (string, bool) { return e.Edge.Traefik.Version, e.Edge.runsTraefik() },
 	},
 	{
-		Field: "gitops.version", Recommended: "10.20.0", Safe: "10.20.0",
+		Field: "gitops.version", Recommended: "10.21.3", Safe: "10.20.13",
 		Risk: "a user or a repository can attack Argo CD, which controls the whole cluster",
 		version: func(e *Estate) (string, bool) {
 			if e.GitOps == nil {
@@ -81,16 +81,19 @@ func (e *Estate) vulnerableVersions() (warnings Problems) {
 		}
 
 		what := "is " + version + ", which has published vulnerabilities"
-		warning := newWarning(about(p.Field, version), what, p.Risk, p.fix(version))
+		warning := newWarning(about(p.Field, version), what, p.Risk, p.fix(e, version))
 		warnings = append(warnings, warning)
 	}
 	return warnings
 }
 
 // fix returns the line to paste, and what else an upgrade from a version requires.
-func (p Program) fix(from string) string {
+func (p Program) fix(e *Estate, from string) string {
 	keys := strings.Split(p.Field, ".")
 	line := "version: " + p.Recommended
+	if p.Field == traefikField {
+		line = "version: " + e.fittingTraefik()
+	}
 	if len(keys) > 2 {
 		line = keys[1] + ": {" + line + "}"
 	}
@@ -112,12 +115,9 @@ func (g Edge) runsTraefik() bool { return g.Serves() && g.Proxy == ProxyTraefik 
 
 // untestedVersionWarnings warns of versions that might not work with the rest of the estate.
 func (e *Estate) untestedVersionWarnings(warn func(path, what, why, hint string)) {
-	if traefik := e.Edge.Traefik.Version; e.Edge.runsTraefik() && !precedes(traefik, "v3.8.0-0") {
-		warn(about(traefikField, traefik), "is "+traefik+", and bastide was checked only with Traefik 3.7",
-			"the proxy may need other rights or a newer Gateway API, and may treat address lists differently",
-			"write "+Recommended(traefikField)+", or try this version in another environment first")
+	if e.Edge.runsTraefik() {
+		e.traefikVersionWarnings(warn)
 	}
-
 	if e.Addons.Cilium.On() {
 		e.ciliumVersionWarnings(warn)
 	}

@@ -19,11 +19,12 @@ func TestVersionsThatGetAWarning(t *testing.T) {
 		{traefikField, "v3.7.17", "vulnerabilities"},
 		{traefikField, "v3.7.18", ""},
 		{traefikField, "v3.7.100", ""},
-		{traefikField, "v3.8.0", "checked only"},
-		{"addons.certManager.version", "1.21.2", "`certManager: {version: v1.21.3}` under addons"},
-		{"addons.certManager.version", "v1.21.3-beta.0", "vulnerabilities"},
+		{traefikField, "v3.8.0", ""},
+		{traefikField, "v3.9.0", "checked only"},
+		{"addons.certManager.version", "1.21.3", "`certManager: {version: v1.21.4}` under addons"},
+		{"addons.certManager.version", "v1.21.4-beta.0", "vulnerabilities"},
 		{"addons.certManager.version", "v1.22.0", ""},
-		{"gitops.version", "10.9.0", "`version: 10.20.0` under gitops"},
+		{"gitops.version", "10.20.12", "`version: 10.21.3` under gitops"},
 		{"gitops.version", "11.0.0", ""},
 		{"kubernetes.version", "1.32.13", "older than Cilium"},
 		{"kubernetes.version", "1.33.0", ""},
@@ -39,12 +40,37 @@ func TestVersionsThatGetAWarning(t *testing.T) {
 	}
 }
 
+func TestTraefikStaysOlderWhereTheNewerOneWouldHarm(t *testing.T) {
+	for _, c := range []struct{ field, value, why string }{
+		{"edge.ingress", "false", ""},
+		{"edge.ingress", "true", "serves no HTTPRoute"},
+		{"edge.hosts", "[{name: app.example.org, external: true, cidrs: [198.51.100.7]}]", "serves no HTTPRoute"},
+		{"edge.traefik.args", "[--providers.kubernetescrd=true]", "serves no HTTPRoute"},
+		{"edge.traefik.args", "[--accesslog=true]", ""},
+		{"addons.gateway", "{version: v1.6.3}", "Gateway API 1.7"},
+		{"addons.gateway", "{version: v1.7.0}", ""},
+	} {
+		with := func(more ...string) *Estate {
+			return exampleWith(t, "minimal", append([]string{"edge", "{hosts: [{name: app.example.org, external: true}]}",
+				"pools", "[{name: web, count: 1, type: PLAY2-MICRO}]", "addons", "{cilium: {enabled: true}}", c.field, c.value}, more...)...)
+		}
+		if got := with().Edge.Traefik.Version; (got == OlderTraefik) != (c.why != "") {
+			t.Errorf("%s: %s gives Traefik %s", c.field, c.value, got)
+		}
+
+		got := slices.DeleteFunc(with(traefikField, "v3.8.3").Warnings(), func(w Problem) bool { return w.Path != traefikField })
+		if (len(got) == 0) != (c.why == "") || !strings.Contains(got.Error(), c.why) {
+			t.Errorf("%s: %s warns %q of Traefik 3.8, want %q", c.field, c.value, got, c.why)
+		}
+	}
+}
+
 func TestTheUpperLimitsOfCilium(t *testing.T) {
 	for _, c := range []struct{ talos, kubernetes, cilium, want string }{
 		{"v1.14.9", "1.36.3", "1.20.1", ""},
 		{"v1.14.9", "1.37.2", "1.20.5", "newer than Cilium"},
 		{"v1.14.9", "1.37.2", "1.21.0", ""},
-		{"v1.15.0", "1.36.3", "1.20.1", "write 1.20.5"},
+		{"v1.15.0", "1.36.3", "1.20.1", "write 1.20.6"},
 		{"v1.15.0", "1.36.3", "1.20.2", ""},
 	} {
 		var e Estate

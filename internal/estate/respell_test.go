@@ -27,7 +27,7 @@ func TestRespelledEstatesAreTheSame(t *testing.T) {
 	texts["more"] = mutate(t, mutate(t, fullText(t), "scaleway.project", "abcdef11-1111-4111-8111-111111111111"), "pools[2]",
 		"{name: metal, count: 1, type: EM-A116X-SSD, zones: [fr-par-2], canary: true, metal: {billing: monthly, disk: {transport: nvme, minSize: 1TB}}}")
 	texts["more"] = mutate(t, texts["more"], "addons",
-		"{defaults: false, cilium: {enabled: true, version: 1.20.5}, gateway: {enabled: true, version: v1.6.3},"+
+		"{defaults: false, cilium: {enabled: true, version: 1.20.6}, gateway: {enabled: true, version: v1.6.3},"+
 			" certManager: {version: v1.21.1}, metricsServer: {version: 3.13.0}}")
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		want, err := Parse("x", texts[name])

@@ -23,7 +23,7 @@ type Addons struct {
 // Cilium connects pods and Services. Without it, Talos's flannel does.
 type Cilium struct {
 	Enabled *bool          `yaml:"enabled"`                         // it cannot change after the cluster was created
-	Version string         `yaml:"version" estate:"default=1.20.5"` // of the chart at https://helm.cilium.io
+	Version string         `yaml:"version" estate:"default=1.20.6"` // of the chart at https://helm.cilium.io
 	Values  map[string]any `yaml:"values"`                          // of the chart; they win over those that bastide sets
 
 	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
@@ -36,7 +36,7 @@ type Cilium struct {
 // GatewayAPI is the kinds Gateway, HTTPRoute and others, which Cilium serves.
 type GatewayAPI struct {
 	Enabled *bool  `yaml:"enabled" estate:"default=false"`  // needs Cilium; edge.hosts switches it on
-	Version string `yaml:"version" estate:"default=v1.6.3"` // of the kinds; Cilium's documentation says which one it supports
+	Version string `yaml:"version" estate:"default=v1.7.1"` // of the kinds; their own policy refuses a return to an older minor version
 
 	// KindsOnly says that only edge.hosts asks for the kinds, for Traefik. Cilium then serves no Gateways.
 	KindsOnly bool `yaml:"-"`
@@ -72,7 +72,7 @@ type Sandbox struct {
 // MetricsServer measures what pods use, for kubectl top and autoscalers.
 type MetricsServer struct {
 	Enabled *bool          `yaml:"enabled" estate:"default=false"`  // whether the estate has it
-	Version string         `yaml:"version" estate:"default=3.13.1"` // of the chart at https://kubernetes-sigs.github.io/metrics-server
+	Version string         `yaml:"version" estate:"default=3.14.0"` // of the chart at https://kubernetes-sigs.github.io/metrics-server
 	Values  map[string]any `yaml:"values"`                          // of the chart; they win over those that bastide sets
 
 	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
@@ -81,7 +81,7 @@ type MetricsServer struct {
 // CertManager makes certificates for workloads, such as from Let's Encrypt.
 type CertManager struct {
 	Enabled *bool          `yaml:"enabled" estate:"default=false"`   // whether the estate has it
-	Version string         `yaml:"version" estate:"default=v1.21.3"` // of the chart at oci://quay.io/jetstack/charts/cert-manager
+	Version string         `yaml:"version" estate:"default=v1.21.4"` // of the chart at oci://quay.io/jetstack/charts/cert-manager
 	Values  map[string]any `yaml:"values"`                           // of the chart; they win over those that bastide sets
 
 	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
@@ -117,7 +117,7 @@ type GitOps struct {
 	Revision        string         `yaml:"revision" estate:"default=HEAD"`                                           // branch, tag or commit
 	Credentials     string         `yaml:"credentials"`                                                              // secret in Secret Manager with an SSH key, or a user and password; none for a public repository
 	PasswordVersion int            `yaml:"passwordVersion" estate:"default=1"`                                       // raise it to make a new admin password
-	Version         string         `yaml:"version" estate:"default=10.20.0"`                                         // of the chart argo-cd at https://argoproj.github.io/argo-helm
+	Version         string         `yaml:"version" estate:"default=10.21.3"`                                         // of the chart argo-cd at https://argoproj.github.io/argo-helm
 	Values          map[string]any `yaml:"values"`                                                                   // of the chart; they win over those that bastide sets
 
 	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all

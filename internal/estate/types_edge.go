@@ -40,8 +40,8 @@ type ACME struct {
 
 // Traefik is the default proxy of the edge.
 type Traefik struct {
-	Version string   `yaml:"version" estate:"default=v3.7.23"` // tag of docker.io/library/traefik
-	Args    []string `yaml:"args"`                             // more arguments, such as --accesslog=true; they win over those that bastide sets
+	Version string   `yaml:"version" estate:"default=v3.8.3"` // tag of docker.io/library/traefik; v3.7.23 by default where 3.8 does not fit, such as with ingress or cidrs
+	Args    []string `yaml:"args"`                            // more arguments, such as --accesslog=true; they win over those that bastide sets
 
 	Retry bool `yaml:"retry"` // try another pod when one does not accept the connection within half a second; on by default
 }

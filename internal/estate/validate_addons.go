@@ -44,7 +44,7 @@ func (s *source) validateAddons(e *Estate) {
 	}
 	if !chartVersion.MatchString(a.Gateway.Version) {
 		s.refuse("addons.gateway.version", quoted(a.Gateway.Version)+" is not one version", "bastide downloads the kinds of exactly one release",
-			"write all three numbers, such as v1.6.3")
+			"write all three numbers, such as v1.7.1")
 	}
 	if a.Cilium.On() {
 		s.validateChartVersion("addons.cilium.version", a.Cilium.Version)

@@ -65,7 +65,7 @@ spec:
 {{- end}}
       containers:
         - name: cloud-controller
-          image: scaleway/scaleway-cloud-controller-manager:v0.36.2
+          image: scaleway/scaleway-cloud-controller-manager:v0.36.3
           args: [--cloud-provider=scaleway, --allow-untagged-cloud, --secure-port=0]
           resources: {requests: {cpu: 50m, memory: 64Mi}}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}
@@ -76,7 +76,7 @@ spec:
             - {name: SCW_DEFAULT_PROJECT_ID, value: {{json .Project}}}
             - {name: SCW_DEFAULT_REGION, value: {{json .Region}}}
             - {name: SCW_DEFAULT_ZONE, value: {{json .Zone}}}
-            - {name: PN_ID, value: {{json .Network}}} # the network whose addresses the nodes have
+            - {name: PN_ID, value: {{json .Network}}} # the network in which load balancers reach the nodes
             - {name: SCW_CCM_TAGS, value: {{json .Tag}}} # load balancers belong to the estate
 {{- if .Prefix}}
             - {name: SCW_CCM_PREFIX, value: {{json .Prefix}}}

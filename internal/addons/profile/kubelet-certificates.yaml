@@ -133,10 +133,11 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 65534, runAsGroup: 65534, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: approver
-          image: ghcr.io/alex1989hu/kubelet-serving-cert-approver:0.11.0
+          image: ghcr.io/alex1989hu/kubelet-serving-cert-approver:0.12.1
           args: [serve]
           env: [{name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}]
           ports: [{name: health, containerPort: 8080}]
+          startupProbe: {httpGet: {path: /healthz, port: health}, periodSeconds: 10, failureThreshold: 30}
           livenessProbe: {httpGet: {path: /healthz, port: health}, initialDelaySeconds: 6}
           readinessProbe: {httpGet: {path: /readyz, port: health}, initialDelaySeconds: 3}
           resources: {requests: {cpu: 10m, memory: 32Mi}}

@@ -1,4 +1,4 @@
-// Package cloudcontroller plays scaleway-cloud-controller-manager v0.36.2, which the region
+// Package cloudcontroller plays scaleway-cloud-controller-manager v0.36.3, which the region
 // cannot run: it tells Kubernetes about the servers of nodes, and makes load balancers for
 // Services. Like the real one it has only the rights of its API key and service account.
 package cloudcontroller
@@ -96,7 +96,7 @@ func release(ctx context.Context, api *kube.Client, id string) {
 
 // client reads the environment as Scaleway's SDK does.
 func client(p container.Process) (*scw.Client, error) {
-	c, err := p.Scaleway("scaleway/ccm v0.36.2")
+	c, err := p.Scaleway("scaleway/ccm v0.36.3")
 	if err != nil {
 		return nil, err
 	}

@@ -129,7 +129,7 @@ func (c *controller) known(ctx context.Context, n *core.Node, m machine) ([]core
 		return nil, err
 	}
 	for _, nic := range s.PrivateNics {
-		if only := c.Env["PN_ID"]; only != "" && nic.PrivateNetworkID != only {
+		if slices.Contains(nic.Tags, "ccm-skip-interface") {
 			continue
 		}
 		ips, err := c.ipam.ListIPs(&ipam.ListIPsRequest{Region: region, ProjectID: &s.Project, ResourceType: ipam.ResourceTypeInstancePrivateNic,

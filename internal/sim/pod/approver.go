@@ -78,7 +78,7 @@ func approveAll(ctx context.Context, api *kube.Client) error {
 	return failed
 }
 
-// conforms has the conditions of version 0.11.0.
+// conforms has the conditions of version 0.12.1.
 func conforms(r certs.CertificateSigningRequestSpec) bool {
 	block, _ := pem.Decode(r.Request)
 	if block == nil || block.Type != "CERTIFICATE REQUEST" {
