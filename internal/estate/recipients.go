@@ -51,13 +51,15 @@ func (s *source) validateRecipients(recipients []string) {
 // keygen is the command that makes an age key which fits the estate.
 var keygen = advice.Bastide("secrets", "keygen", advice.Env).String() + " ~/new.key"
 
+// refuseMixed cannot tell which of the keys is the new one, because that can stand first.
 func (s *source) refuseMixed(path, key string) {
-	what := "mixes post-quantum and classic keys: this one is classic"
+	what := "mixes post-quantum and classic keys: this one is classic, and an earlier one is not"
 	if PostQuantum(key) {
-		what = "mixes post-quantum and classic keys: this one is post-quantum"
+		what = "mixes post-quantum and classic keys: this one is post-quantum, and an earlier one is not"
 	}
 	s.refuse(path, what, "age does not encrypt a file to both, because the weaker key would decide its security",
-		"replace the key that you have added with one that `"+keygen+"` makes")
+		"keep the keys that decrypt secrets.age now, and replace the one that you have added with one that `"+keygen+
+			"` makes; to change the kind, replace the keys of all admins at once, with its flag --post-quantum")
 }
 
 // validateAgeKey refuses a text that is not one age public key, and says whether it is one.

@@ -180,7 +180,7 @@ func (c *Cloud) checkUserData(ctx context.Context, name, id string) error {
 		fmt.Sprintf("it has %d bytes of cloud-init user data that bastide did not write, and Talos would use them as its configuration",
 			len(content)),
 		advice.Sayf("remove them: %s",
-			advice.Command{"scw", "instance", "user-data", "delete", "server-id=" + id, "key=cloud-init",
+			advice.Command{"scw", "instance", "user-data", "delete", id, "key=cloud-init",
 				"zone=" + string(c.Zone)}))
 }
 

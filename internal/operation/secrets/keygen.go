@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"os"
+	"path/filepath"
 
 	"bastide/internal/operation/gitignore"
 	"bastide/internal/outcome"
@@ -20,6 +21,10 @@ type AgeKey struct {
 func Keygen(s *session.Session, path string, postQuantum *bool) (AgeKey, error) {
 	if path == "-" || path == "" {
 		return AgeKey{}, outcome.Refuse("the age key needs a file", "bastide does not print private keys", "name a new file")
+	}
+	if filepath.Ext(path) == ".age" {
+		return AgeKey{}, outcome.Refuse(path+" cannot be the file of an age key",
+			"files with that ending are encrypted, and belong in git", "name a file that ends in .key")
 	}
 	if _, err := os.Lstat(path); err == nil { // before git is told to ignore it
 		return AgeKey{}, outcome.Refuse(path+" exists already", "it may be the only key to some secrets", "name another file")

@@ -16,6 +16,7 @@ func (r *Region) instanceRoutes() {
 	r.localVolumeRoutes(v1)
 	r.imageRoutes(v1)
 	const v2 = "/instance/v2alpha1/zones/{zone}"
+	r.serverV2Routes(v2)
 	r.nicV2Routes(v2)
 	r.placementGroupV2Routes(v2)
 }

@@ -44,17 +44,7 @@ func serverAction(c *call) (any, error) {
 	if err := c.decode(&in); err != nil {
 		return nil, err
 	}
-	act, ok := map[string]func(*world, *server) error{"poweron": (*world).powerOn, "poweroff": (*world).powerOff,
-		"reboot": (*world).reboot, "stop_in_place": (*world).stopInPlace, "terminate": (*world).terminate,
-		"backup": (*world).anyState, "enable_routed_ip": (*world).anyState}[in.Action]
-	if !ok {
-		return nil, invalid("action", "constraint", "action "+in.Action+" does not exist")
-	}
-	// Scaleway's manual, "How to use the Protected Instance feature". No recording shows the answer.
-	if s.Protected && slices.Contains([]string{"poweroff", "terminate", "stop_in_place", "reboot"}, in.Action) {
-		return nil, precondition("protected_resource", "cannot "+in.Action+" a protected server")
-	}
-	if err := act(c.world, s); err != nil {
+	if err := c.act(s, in.Action); err != nil {
 		return nil, err
 	}
 	result := "/servers/" + s.ID
@@ -67,6 +57,21 @@ func serverAction(c *call) (any, error) {
 	}
 	change(c.world, c.Servers, s)
 	return doc{"task": task("/servers/"+s.ID+"/action", result, s.Zone)}, nil
+}
+
+// act begins an action, by its name in v1.
+func (c *call) act(s *server, action string) error {
+	act, ok := map[string]func(*world, *server) error{"poweron": (*world).powerOn, "poweroff": (*world).powerOff,
+		"reboot": (*world).reboot, "stop_in_place": (*world).stopInPlace, "terminate": (*world).terminate,
+		"backup": (*world).anyState, "enable_routed_ip": (*world).anyState}[action]
+	if !ok {
+		return invalid("action", "constraint", "action "+action+" does not exist")
+	}
+	// Scaleway's manual, "How to use the Protected Instance feature". No recording shows the answer.
+	if s.Protected && slices.Contains([]string{"poweroff", "terminate", "stop_in_place", "reboot"}, action) {
+		return precondition("protected_resource", "cannot "+action+" a protected server")
+	}
+	return act(c.world, s)
 }
 
 // from refuses an action in other states than these.
