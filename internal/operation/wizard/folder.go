@@ -108,7 +108,7 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		_, err = gitignore.Add(f.dir)
 	}
 	files = append(files, File{Path: f.path(gitignore.FileName), What: "keeps private keys out of git"})
-	create(vault.IdentityName, "decrypts secrets.age, so keep a copy in a safe place", 
+	create(vault.IdentityName, "decrypts secrets.age, so keep a copy in a safe place",
 		vault.AgeKey{Identity: f.identity, Recipient: f.recipient}.Create)
 	if withSSHKey {
 		create(sshKeyFile, "your private SSH key", writeSSHKey)
