@@ -43,7 +43,8 @@ re-encrypts both files after you add or remove one.`,
 	}
 	cmd.AddCommand(a.secretsNewCommand(), a.secretsImportCommand(), a.secretsFingerprintCommand(), a.secretsRestoreCommand(),
 		a.readmits(a.secretsRekeyCommand()), a.secretsRotateCommand(), a.secretsRotateAllCommand(),
-		keyMaker{a}.command(), a.secretsSetCommand(), a.secretsListCommand(), a.secretsShowCommand(), a.secretsRemoveCommand())
+		keyMaker{a}.command(),
+		a.secretsSetCommand(), a.secretsListCommand(), a.secretsShowCommand(), a.secretsRemoveCommand())
 	return cmd
 }
 

@@ -29,7 +29,8 @@ func checkCatalogue(ctx context.Context, in Input) List {
 			grows := a.Op == plan.Update && slices.ContainsFunc(a.Changes, func(c plan.Change) bool {
 				return c.Attribute == "type"
 			})
-			wanted = append(wanted, article{creates, "services.postgres.engine", s.NewEngine(), in.Cloud.Offers().PostgresEngines},
+			wanted = append(wanted,
+				article{creates, "services.postgres.engine", s.NewEngine(), in.Cloud.Offers().PostgresEngines},
 				article{creates || grows, "services.postgres.type", s.Type, in.Cloud.Offers().DatabaseTypes})
 		}
 	}

@@ -70,7 +70,8 @@ func TestFieldReport19LeftoverUserData(t *testing.T) {
 	if err := api.SetServerUserData(&instance.SetServerUserDataRequest{ServerID: id, Key: "cloud-init", Content: strings.NewReader("#!/bin/sh\n")}); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, w.up(t.Context(), w.cloud()), outcome.Failed, "staging-system-1 was not started", "10 bytes of cloud-init user data", "scw instance user-data delete "+id)
+	wantError(t, w.up(t.Context(), w.cloud()), outcome.Failed, "staging-system-1 was not started",
+		"10 bytes of cloud-init user data", "scw instance user-data delete "+id)
 	if err := api.DeleteServerUserData(&instance.DeleteServerUserDataRequest{ServerID: id, Key: "cloud-init"}); err != nil {
 		t.Fatal(err)
 	}

@@ -41,8 +41,8 @@ func pins(repository fs.FS) (all []pin, _ error) {
 		p.name, p.version = program.Field, program.Recommended
 		all = append(all, p)
 	}
-	all = append(all, pin{name: "Traefik for Ingresses and cidrs", version: estate.OlderTraefik, repository: "traefik/traefik",
-		declined: "3.8", reason: "3.8.3 drops the HTTPRoutes of their hosts"})
+	all = append(all, pin{name: "Traefik for Ingresses and cidrs", version: estate.OlderTraefik,
+		repository: "traefik/traefik", declined: "3.8", reason: "3.8.3 drops the HTTPRoutes of their hosts"})
 
 	newest := estate.TalosMinors[len(estate.TalosMinors)-1]
 	for _, m := range estate.TalosMinors {

@@ -184,7 +184,8 @@ func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error
 		return ctx.Err()
 	}
 
-	why := "these workers are off or missing and may not start, because their type is out of stock: " + strings.Join(names, ", ")
+	why := "these workers are off or missing and may not start, because their type is out of stock: " +
+		strings.Join(names, ", ")
 	if !v.Etcd.Works() || s.entry.HasStoppedWorkers() {
 		s.env.Warn([]string{"warning: " + why})
 		return ctx.Err()

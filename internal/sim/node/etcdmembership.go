@@ -203,7 +203,7 @@ func (e *etcdService) removeUnlessVoter(ctx context.Context, id uint64) (voter b
 	if err != nil {
 		return false, err
 	}
-	defer c.Close()
+	defer func() { _ = c.Close() }()
 	list, err := c.MemberList(ctx)
 	if err != nil {
 		return false, err
