@@ -140,9 +140,8 @@ func (c *Caller) client(p Profile, o Options) (*scw.Client, error) {
 	}
 	client, err := scw.NewClient(options...)
 	if err != nil {
-		// The SDK names the setting that it dislikes, and its value.
+		// The SDK names the setting that it dislikes, and its value unless that is a key.
 		why := strings.ReplaceAll(strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), p.SecretKey, "(hidden)")
-		why = strings.ReplaceAll(why, "'"+p.AccessKey+"'", "'(hidden)'") // it may be the secret key, in the wrong place
 		return nil, outcome.Refuse("the Scaleway settings cannot be used", why,
 			"correct that setting in the environment, the scw configuration file or the estate file")
 	}
