@@ -80,6 +80,19 @@ func (c controllers) registerNodes() {
 				"conditions": [{"type": "Ready", "status": %q, "lastTransitionTime": %q}]}}`, boot, c.running(true).kubernetes(),
 				m.address(), map[bool]string{false: "Unknown", true: "True"}[m.on], m.since.UTC().Format(time.RFC3339))
 		}
+		c.annotate(m)
+	}
+}
+
+// annotate copies the annotations of a running machine's configuration to its Node. Unlike Talos, it removes none.
+func (c controllers) annotate(m machineState) {
+	if !m.on || m.config == nil {
+		return
+	}
+	for key, value := range m.config.K8sNodeConfig().Annotations() {
+		if node := c.objects["nodes/"+m.Name]; node.GetAnnotations()[key] != value {
+			c.patch(node, `{"metadata": {"annotations": {%q: %q}}}`, key, value)
+		}
 	}
 }
 

@@ -55,7 +55,7 @@ var otherCommands = []excuse{
 		why: "they only read"},
 	{names: "door kubectl kubeconfig talosconfig", why: "they give access, and change nothing themselves"},
 	{names: "backup.show node.list", why: "they only read"},
-	{names: "init rehearse sim.* secrets.new secrets.import secrets.restore secrets.set secrets.remove",
+	{names: "init rehearse sim.* secrets.keygen secrets.new secrets.import secrets.restore secrets.set secrets.remove",
 		why: "they write files on this machine, and delete no secrets bundle"},
 	{names: "image.build image.prune probe verify", why: "they delete only Talos's images, or what they have created themselves"},
 	{names: "import node.cordon node.uncordon unlock", why: "they write only tags, a Node or the lock"},

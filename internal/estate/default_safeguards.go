@@ -23,7 +23,7 @@ func defaultSafeguards(s *source, e *Estate) {
 	setOmitted(s, "maintenance.defragment", &m.Defragment, true)
 
 	setOmitted(s, "addons.storage.keepDeleted", &e.Addons.Storage.KeepDeleted, "168h")
-	setOmitted(s, traefikField, &e.Edge.Traefik.Version, e.fittingTraefik())
+	setOmitted(s, traefikField, &e.Edge.Traefik.Version, fittingTraefik(e))
 	setOmitted(s, "edge.traefik.retry", &e.Edge.Traefik.Retry, e.Edge.HasOwnRouters() && e.Edge.Traefik.CanRetry())
 	if p := e.Services.Postgres; p != nil {
 		setOmitted(s, "services.postgres.encrypted", &p.Encrypted, true)

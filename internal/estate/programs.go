@@ -92,7 +92,7 @@ func (p Program) fix(e *Estate, from string) string {
 	keys := strings.Split(p.Field, ".")
 	line := "version: " + p.Recommended
 	if p.Field == traefikField {
-		line = "version: " + e.fittingTraefik()
+		line = "version: " + fittingTraefik(e)
 	}
 	if len(keys) > 2 {
 		line = keys[1] + ": {" + line + "}"
@@ -116,7 +116,7 @@ func (g Edge) runsTraefik() bool { return g.Serves() && g.Proxy == ProxyTraefik 
 // untestedVersionWarnings warns of versions that might not work with the rest of the estate.
 func (e *Estate) untestedVersionWarnings(warn func(path, what, why, hint string)) {
 	if e.Edge.runsTraefik() {
-		e.traefikVersionWarnings(warn)
+		traefikVersionWarnings(e, warn)
 	}
 	if e.Addons.Cilium.On() {
 		e.ciliumVersionWarnings(warn)

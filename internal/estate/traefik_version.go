@@ -9,7 +9,7 @@ import (
 const OlderTraefik = "v3.7.23"
 
 // againstNewerTraefik says why the estate cannot take Traefik 3.8 or later. It is empty if it can.
-func (e *Estate) againstNewerTraefik() string {
+func againstNewerTraefik(e *Estate) string {
 	// Each listener has TLS options of its own. If another router names its host, Traefik 3.8.3 resolves that conflict by
 	// renaming the listener's router, and its routes no longer find it.
 	hasList := func(h EdgeHost) bool { return len(h.CIDRs) > 0 }
@@ -25,19 +25,19 @@ func (e *Estate) againstNewerTraefik() string {
 }
 
 // fittingTraefik is the version for a file that names none.
-func (e *Estate) fittingTraefik() string {
-	if e.againstNewerTraefik() != "" {
+func fittingTraefik(e *Estate) string {
+	if againstNewerTraefik(e) != "" {
 		return OlderTraefik
 	}
 	return Recommended(traefikField)
 }
 
-func (e *Estate) traefikVersionWarnings(warn func(path, what, why, hint string)) {
+func traefikVersionWarnings(e *Estate, warn func(path, what, why, hint string)) {
 	version := e.Edge.Traefik.Version
 	path := about(traefikField, version)
-	hint := "write " + e.fittingTraefik() + ", or try this version in another environment first"
+	hint := "write " + fittingTraefik(e) + ", or try this version in another environment first"
 
-	switch why := e.againstNewerTraefik(); {
+	switch why := againstNewerTraefik(e); {
 	case why != "" && !precedes(version, "v3.8.0-0"):
 		warn(path, "is "+version+", which may not fit this estate", why, hint)
 	case !precedes(version, "v3.9.0-0"):

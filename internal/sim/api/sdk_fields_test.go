@@ -35,6 +35,12 @@ var leftOut = regexp.MustCompile(`^\.(` + strings.Join([]string{
 	`.*records\[\]\.(geo_ip|http_service|weighted|view)_config`, `.*items\[\]\.folder`, // one of several
 	`.*options(\[\])?(\[\]\.options\[\])?\.(license|public_bandwidth|private_network|remote_access|certification)`, // one of several
 	`.*\.(user_id|group_id|no_principal|account_root_user_id|project_ids)`,
+
+	// These are later than the recordings.
+	`(lbs|backends|frontends|acls|private_network)\[\].*\.(srn|zone|ipam_ips|ipam_ip_id|\w+_srn)`, `ips\[\]\.(srn|ipam_ip_\w+)`,
+	`(servers|offers|options|os|namespaces|dns_zones)\[\]\.srn`, `.*options\[\]\.(type|zone)`, `dns_zones\[\]\.dns_zone`,
+	`.*\.(commitment|commitments_available|scheduled_deletion(_at)?|network_boot\w*|routing_type|kms_key_id)`,
+	`(secrets\[\]\.)?organization_id`, `policy_respected`,
 }, "|") + `)$`)
 
 // Every field that the SDK reads is in the answer, at least null or empty, as in the real

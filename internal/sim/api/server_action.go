@@ -44,7 +44,7 @@ func serverAction(c *call) (any, error) {
 	if err := c.decode(&in); err != nil {
 		return nil, err
 	}
-	if err := c.act(s, in.Action); err != nil {
+	if err := s.begin(c.world, in.Action); err != nil {
 		return nil, err
 	}
 	result := "/servers/" + s.ID
@@ -59,8 +59,8 @@ func serverAction(c *call) (any, error) {
 	return doc{"task": task("/servers/"+s.ID+"/action", result, s.Zone)}, nil
 }
 
-// act begins an action, by its name in v1.
-func (c *call) act(s *server, action string) error {
+// begin starts an action, by its name in v1.
+func (s *server) begin(w *world, action string) error {
 	act, ok := map[string]func(*world, *server) error{"poweron": (*world).powerOn, "poweroff": (*world).powerOff,
 		"reboot": (*world).reboot, "stop_in_place": (*world).stopInPlace, "terminate": (*world).terminate,
 		"backup": (*world).anyState, "enable_routed_ip": (*world).anyState}[action]
@@ -71,7 +71,7 @@ func (c *call) act(s *server, action string) error {
 	if s.Protected && slices.Contains([]string{"poweroff", "terminate", "stop_in_place", "reboot"}, action) {
 		return precondition("protected_resource", "cannot "+action+" a protected server")
 	}
-	return act(c.world, s)
+	return act(w, s)
 }
 
 // from refuses an action in other states than these.

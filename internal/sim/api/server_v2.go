@@ -16,7 +16,7 @@ func (r *Region) serverV2Routes(base string) {
 		r.route("POST "+base+"/servers/{id}/"+verb, http.StatusOK, func(c *call) (any, error) {
 			s, err := c.server(c.path("id"))
 			if err == nil {
-				err = c.act(s, action)
+				err = s.begin(c.world, action)
 			}
 			if err != nil {
 				return nil, err
