@@ -24,7 +24,7 @@ const (
 var (
 	scriptSettings = regexp.MustCompile(`(?m)^PROJECT=(\S+) REGION=(\S+) NEW_KEY=(true|false) `)
 	// storedKey matches the calls of a script for an application whose key goes into Secret Manager.
-	storedKey = regexp.MustCompile(`(?m)^application (\S+) .*\npolicy (?:.*\\\n)*.*\nstored_key \d+ (\S+)$`)
+	storedKey = regexp.MustCompile(`(?m)^application (\S+) .*\npolicy (?:.*\\\n)*.*\n(?:deny .*\n)?stored_key \d+ (\S+)$`)
 )
 
 func (a accountInProcess) Delete(ctx context.Context, line string) error {

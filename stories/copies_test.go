@@ -50,7 +50,8 @@ func TestKilledWhileCopying(t *testing.T) {
 			t.Errorf("from the %s came %d bytes, %v", from, len(back), err)
 		}
 	}
-	play(t, p, 0, wipe(p, e)...)
+	// The last run may have created a disk before its journal said that etcd had not started.
+	play(t, p, 0, append(wipe(p, e), "--no-last-snapshot")...)
 	play(t, p, 3, "secrets", "restore", p.Stage.Env) // no copy is left
 }
 

@@ -48,8 +48,8 @@ func (s *source) validateRecipients(recipients []string) {
 	s.noRepeat("secrets.recipients", recipients)
 }
 
-// keygen is the command that makes an age key which fits the estate.
-var keygen = advice.Bastide("secrets", "keygen", advice.Env).String() + " ~/new.key"
+// keygen is the command that makes an age key which fits the estate. Quoting would keep a shell from expanding the ~.
+var keygen = strings.Replace(advice.Bastide("secrets", "keygen", advice.Env, "FILE").String(), "FILE", "~/new.key", 1)
 
 // refuseMixed cannot tell which of the keys is the new one, because that can stand first.
 func (s *source) refuseMixed(path, key string) {

@@ -19,5 +19,5 @@ backup:
   points: {every: 24h, keep: 2, daily: 2, weekly: 2}
   copies: {every: 24h, keep: 2}
 store: {bucket: staging-own, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}
-services: {postgres: {type: DB-DEV-S, encrypted: false, databases: [app], users: [{name: app}]}}
+services: {postgres: {engine: PostgreSQL-16, type: DB-DEV-S, encrypted: false, databases: [app], users: [{name: app}]}}
 secrets: {recipients: [age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8]}

@@ -86,7 +86,7 @@ func (d Databases) cureForUsers(on scaleway.DatabaseInstance, missing []string) 
 		var commands []advice.Command
 		for _, name := range missing {
 			commands = append(commands, advice.Command{"scw", "rdb", "user", "create", "instance-id=" + on.ID,
-				"name=" + name, "generate-password=true", "region=" + string(d.cloud.Region)})
+				"name=" + name, "region=" + string(d.cloud.Region)})
 		}
 		do = advice.Sayf("create each again with `%s`, which gives no permission, and run the command again",
 			advice.Sequence(commands...))
