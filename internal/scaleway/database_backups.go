@@ -100,10 +100,10 @@ type DatabaseInstance struct {
 // Engine is that of the estate's instance, or else that of the instance which up would create.
 func (b DatabaseBackups) Engine(ctx context.Context) (string, error) {
 	i, err := findInstance(ctx, b.Cloud)
-	if i != nil {
-		return i.Engine, nil
+	if err != nil {
+		return "", err
 	}
-	return cmp.Or(orZero(b.Cloud.estate.Services.Postgres).Engine, estate.NewPostgresEngine), err
+	return cmp.Or(orZero(i).Engine, orZero(b.Cloud.estate.Services.Postgres).Engine, estate.NewPostgresEngine), nil
 }
 
 // Instance reads it when it is ready.

@@ -85,8 +85,8 @@ func (c *Cloud) createPostgres(
 	}
 	i, err := c.databases.CreateInstance(&rdb.CreateInstanceRequest{Region: c.Region, ProjectID: &c.Project, Name: want.Name,
 		Tags: c.tags(j.step), Engine: want.NewEngine(), NodeType: want.Type, IsHaCluster: want.HighAvailability,
-		DisableBackup: want.Backup.Disabled,
-		UserName:      want.FirstUser, Password: password.Reveal(), VolumeType: volumeType(want.IOPS), VolumeSize: scw.Size(want.Size),
+		DisableBackup: want.Backup.Disabled, UserName: want.FirstUser, Password: password.Reveal(),
+		VolumeType: volumeType(want.IOPS), VolumeSize: scw.Size(want.Size),
 		Encryption: encryption, InitEndpoints: []*rdb.EndpointSpec{privateEndpoint(network)}}, scw.WithContext(ctx))
 	return i, withhold(err, password)
 }

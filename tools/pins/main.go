@@ -45,7 +45,8 @@ func report(w io.Writer, host string, all []pin) (current bool) {
 			verdict += "; held because " + p.reason
 		}
 		if err := p.check(host); err != nil {
-			verdict, current = "FAILED: "+err.Error(), false
+			verdict = "FAILED: " + err.Error()
+			current = false
 		}
 		_, _ = fmt.Fprintf(w, "%s %s: %s\n", p.name, p.version, verdict)
 	}

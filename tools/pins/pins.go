@@ -48,7 +48,8 @@ func pins(repository fs.FS) (all []pin, _ error) {
 	for _, m := range estate.TalosMinors {
 		p := pin{name: "Talos", version: m.Newest, repository: "siderolabs/talos"}
 		if m.Minor != newest.Minor {
-			p.declined, p.reason = fmt.Sprint("1.", newest.Minor), "later minor versions have rows of their own"
+			p.declined = fmt.Sprint("1.", newest.Minor)
+			p.reason = "later minor versions have rows of their own"
 		}
 		all = append(all, p)
 	}

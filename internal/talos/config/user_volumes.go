@@ -17,8 +17,9 @@ const UserVolumesAnnotation = "bastide/user-volumes"
 // annotateUserVolumes adds that annotation. Local volumes need none, because their PersistentVolumes name the node.
 func (r rules) annotateUserVolumes(d draft) (draft, error) {
 	ofPatch := func(v documents.UserVolumeConfig) bool { return !strings.HasPrefix(v.Name(), estate.LocalVolumePrefix) }
-	if d.invalid != nil || !slices.ContainsFunc(d.UserVolumeConfigs(), ofPatch) &&
-		len(d.RawVolumeConfigs())+len(d.ExistingVolumeConfigs()) == 0 {
+	hasSome := slices.ContainsFunc(d.UserVolumeConfigs(), ofPatch) ||
+		len(d.RawVolumeConfigs())+len(d.ExistingVolumeConfigs()) > 0
+	if d.invalid != nil || !hasSome {
 		return d, nil
 	}
 
