@@ -18,6 +18,8 @@ type Roster struct {
 	Registry string            // the host from which nodes pull installers; empty for the public Image Factory
 	Expires  time.Time         // the new deadline of a throw-away estate; zero for all others
 
+	// DumpedEngine is the engine of the newest dump, if the database is gone and the file names no engine.
+	DumpedEngine string
 	// Unlisted is what Scaleway says of Instance types that the built-in table lacks, by their names.
 	Unlisted map[string]InstanceType
 }

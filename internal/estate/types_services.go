@@ -13,7 +13,7 @@ const NewPostgresEngine = "PostgreSQL-17"
 
 // Postgres is a managed PostgreSQL instance.
 type Postgres struct {
-	Engine           string            `yaml:"engine"`                                  // such as PostgreSQL-17, which a new instance gets if this is omitted; one that exists then stays as it is
+	Engine           string            `yaml:"engine"`                                  // such as PostgreSQL-17, which a new instance gets if this is omitted; one that exists or has dumps keeps its version as it is
 	Type             string            `yaml:"type" estate:"required,example=DB-DEV-S"` // node type, such as DB-DEV-S
 	HighAvailability bool              `yaml:"highAvailability"`                        // a second node stands by
 	Encrypted        bool              `yaml:"encrypted"`                               // a new instance gets an encrypted volume, which is the default; one that exists stays as it is

@@ -3,6 +3,7 @@ package scaleway
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,16 +20,19 @@ import (
 const (
 	forDump     = 12 * time.Hour // Scaleway's manual says that a large one takes hours
 	backupStamp = "20060102-150405"
+
+	enginePrefix  = "PostgreSQL-"
+	engineInfix   = "-pg"
+	unnamedEngine = "16" // the dumps of formats 4 to 8 name none, and an omitted engine then meant this one
 )
 
-// DatabaseBackups are the logical backups of restore points. They have no tags, so their names say whose they are.
+var majorVersion = regexp.MustCompile(`^[0-9.]+$`)
+
+// DatabaseBackups are the logical backups of restore points. They have no tags, so their names say whose they are,
+// and which engine wrote them.
 type DatabaseBackups struct{ Cloud *Cloud }
 
 func (b DatabaseBackups) prefix() string { return b.Cloud.estate.Name + "-point-" }
-
-func backupName(prefix string, point time.Time, database string) string {
-	return prefix + point.UTC().Format(backupStamp) + "-" + database
-}
 
 func (b DatabaseBackups) inProject(ctx context.Context) ([]*rdb.DatabaseBackup, error) {
 	c := b.Cloud
@@ -51,29 +55,45 @@ func (b DatabaseBackups) List(ctx context.Context) (items []Item, err error) {
 	return items, err
 }
 
-// LastInstance returns the ID of the instance that the newest dump of a restore point was taken from, if there is one.
-func (b DatabaseBackups) LastInstance(ctx context.Context) (id string, err error) {
+// dumpSource is the instance that a dump was taken from. It may be gone.
+type dumpSource struct{ id, engine string }
+
+// lastSource returns that of the newest dump of a restore point. It is empty if there is none.
+func (b DatabaseBackups) lastSource(ctx context.Context) (last dumpSource, err error) {
 	all, err := b.inProject(ctx)
-	if err != nil {
-		return "", err
-	}
 	var newest time.Time
 	for _, backup := range all {
-		if _, ours := b.item(backup); ours && orZero(backup.CreatedAt).After(newest) {
-			id = backup.InstanceID
+		if _, engine, ours := b.parse(backup); ours && orZero(backup.CreatedAt).After(newest) {
+			last = dumpSource{backup.InstanceID, engine}
 			newest = *backup.CreatedAt
 		}
 	}
-	return id, nil
+	return last, err
+}
+
+// LastInstance returns the ID of the instance that the newest dump of a restore point was taken from, if there is one.
+func (b DatabaseBackups) LastInstance(ctx context.Context) (id string, err error) {
+	last, err := b.lastSource(ctx)
+	return last.id, err
+}
+
+// parse reads the name of a point's dump, which is PREFIX STAMP[-ENGINE]-DATABASE.
+func (b DatabaseBackups) parse(backup *rdb.DatabaseBackup) (point time.Time, engine string, ours bool) {
+	rest, ours := strings.CutPrefix(strings.TrimSuffix(backup.Name, "-"+backup.DatabaseName), b.prefix())
+	stamp, major, named := strings.Cut(rest, engineInfix)
+	if !named {
+		major = unnamedEngine
+	}
+	point, err := time.Parse(backupStamp, stamp)
+	return point, enginePrefix + major, ours && err == nil && majorVersion.MatchString(major)
 }
 
 func (b DatabaseBackups) item(backup *rdb.DatabaseBackup) (_ Item, ours bool) {
 	if twin, ours := DatabaseTwins(b).parse(backup); ours {
 		return twin.item, true
 	}
-	stamp, ours := strings.CutPrefix(strings.TrimSuffix(backup.Name, "-"+backup.DatabaseName), b.prefix())
-	taken, err := time.Parse(backupStamp, stamp)
-	return backupItem(backup, taken), ours && err == nil
+	taken, _, ours := b.parse(backup)
+	return backupItem(backup, taken), ours
 }
 
 func backupItem(backup *rdb.DatabaseBackup, taken time.Time) Item {
@@ -81,7 +101,7 @@ func backupItem(backup *rdb.DatabaseBackup, taken time.Time) Item {
 		rdb.DatabaseBackupStatusExporting)
 	return Item{Kind: blueprint.KindPostgresSnapshot, Name: backup.Name, CloudID: backup.ID, Settled: usable.Done,
 		Status: string(backup.Status), Created: orZero(backup.CreatedAt),
-		tags: []string{tagPoint + taken.Format(time.RFC3339)},
+		tags: []string{tagPoint + taken.Format(time.RFC3339), markLogin + backup.DatabaseName},
 		Spec: blueprint.Snapshot{Name: backup.Name, Size: estate.Size(orZero(backup.Size))}}
 }
 
@@ -94,6 +114,7 @@ type DatabaseInstance struct {
 	Unmanaged []string         // databases that were created with SQL
 	Sizes     map[string]int64 // bytes by database; 0 if Scaleway does not say
 
+	engine          string
 	unnotedEndpoint string // the ID of its endpoint, if no tag has that
 }
 
@@ -103,7 +124,11 @@ func (b DatabaseBackups) Engine(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return cmp.Or(orZero(i).Engine, orZero(b.Cloud.estate.Services.Postgres).Engine, estate.NewPostgresEngine), nil
+	if engine := cmp.Or(orZero(i).Engine, orZero(b.Cloud.estate.Services.Postgres).Engine); engine != "" {
+		return engine, nil
+	}
+	last, err := b.lastSource(ctx)
+	return cmp.Or(last.engine, estate.NewPostgresEngine), err
 }
 
 // Instance reads it when it is ready.
@@ -114,7 +139,7 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 		return found, err
 	}
 	found = DatabaseInstance{i.ID, "the database instance " + i.Name, estate.Size(resources.SizeOf(i)),
-		map[string]map[string]string{}, nil, map[string]int64{}, ""}
+		map[string]map[string]string{}, nil, map[string]int64{}, i.Engine, ""}
 	if tagged(i.Tags, tagEndpoint) == "" {
 		found.unnotedEndpoint = privateEndpointOf(i).ID
 	}
@@ -157,7 +182,8 @@ func (b DatabaseBackups) Take(
 	if on.unnotedEndpoint != "" { // up notes it only when it changes a user, so an older estate might never get the tag
 		_ = retagger{b.Cloud}.tagInstance(ctx, on.ID, tagEndpoint, on.unnotedEndpoint) // the dump matters more
 	}
-	return b.create(ctx, on, database, backupName(b.prefix(), point, database))
+	version := engineInfix + strings.TrimPrefix(on.engine, enginePrefix)
+	return b.create(ctx, on, database, b.prefix()+point.UTC().Format(backupStamp)+version+"-"+database)
 }
 
 func (b DatabaseBackups) create(

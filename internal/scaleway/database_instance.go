@@ -72,6 +72,21 @@ func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
 	return err
 }
 
+// findDumpedEngine reads the engine for an instance that replaces a lost one. Scaleway does not say that it loads a
+// dump into another version, and a load that fails can cost the dump.
+func (f *found) findDumpedEngine(ctx context.Context, c *Cloud) error {
+	p := c.estate.Services.Postgres
+	stays := func(i *postgresFound) bool { return !api.Leaving(string(i.Status)) }
+	if p == nil || p.Engine != "" || slices.ContainsFunc(f.databases, stays) {
+		return nil
+	}
+	return c.partial.read(ctx, Databases, func(ctx context.Context) error {
+		last, err := DatabaseBackups{c}.lastSource(ctx)
+		f.dumpedEngine = last.engine
+		return err
+	})
+}
+
 // isBlank reports whether nobody has got a password or a database on an instance. A lost answer can leave one.
 func (i *postgresFound) isBlank() bool {
 	hasDatabase := slices.ContainsFunc(i.databases, func(d *rdb.Database) bool { return d.Name != ofInstance })

@@ -58,7 +58,7 @@ func (t DatabaseTwins) List(ctx context.Context) (twins []Twin, err error) {
 
 // Take gives a point's database a twin with the content of the database from, and returns when that is ready.
 func (t DatabaseTwins) Take(ctx context.Context, on DatabaseInstance, database, from string, point time.Time) error {
-	_, _, err := DatabaseBackups(t).create(ctx, on, from, backupName(t.prefix(), point, database))
+	_, _, err := DatabaseBackups(t).create(ctx, on, from, t.prefix()+point.UTC().Format(backupStamp)+"-"+database)
 	return err
 }
 

@@ -49,6 +49,7 @@ func (c *Cloud) findAll(ctx context.Context, zones []scw.Zone) (*found, error) {
 		func(ctx context.Context) error { return c.findOrphans(ctx, f) },
 		func(ctx context.Context) error { return c.findGuests(ctx, f) },
 		func(ctx context.Context) error { return f.findACLs(ctx, c) },
+		func(ctx context.Context) error { return f.findDumpedEngine(ctx, c) },
 	); err != nil {
 		return nil, err
 	}

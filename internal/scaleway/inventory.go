@@ -97,6 +97,8 @@ type Inventory struct {
 	Importing bool
 	// Unlisted are the Instance types that the built-in table lacks. It is empty until LearnTypes.
 	Unlisted map[string]estate.InstanceType
+	// DumpedEngine is the engine of the newest dump, if the database is gone and the file names no engine.
+	DumpedEngine string
 
 	estate         string
 	file           *estate.Estate
@@ -190,6 +192,7 @@ type found struct {
 	databases     []*postgresFound
 	instances     []*rdb.Instance // also those without the mark, if the file has a database
 	given         string          // see givenAddress
+	dumpedEngine  string
 	copies        copies
 	others        []any                        // see listOurs
 	passwords     map[string][]passwordVersion // secret -> versions

@@ -27,6 +27,9 @@ func (it Item) Point() time.Time {
 // PointVolume is the ID of the volume of which a point's snapshot was taken.
 func (it Item) PointVolume() string { return tagged(it.tags, tagVolume) }
 
+// PointDatabase is the name of the database of which a point's dump was taken.
+func (it Item) PointDatabase() string { return tagged(it.tags, markLogin) }
+
 // PointSnapshots are the snapshots of volumes that belong to restore points.
 func (inv *Inventory) PointSnapshots() []Item {
 	return slices.DeleteFunc(slices.Clone(inv.Items), func(it Item) bool {

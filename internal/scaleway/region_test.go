@@ -210,7 +210,9 @@ func (w *world) plan(ctx context.Context, c *scaleway.Cloud) (*scaleway.Inventor
 	if err != nil {
 		return nil, plan.Plan{}, plan.Live{}, err
 	}
-	g, err := blueprint.Build(w.estate, inv.Booked(), []string{sshKey})
+	e := *w.estate
+	e.DumpedEngine = inv.DumpedEngine
+	g, err := blueprint.Build(&e, inv.Booked(), []string{sshKey})
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -34,7 +34,7 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 	s.NoteDoor(inv)
 
 	e := s.Estate.With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), Unlisted: inv.Unlisted,
-		Expires: r.Expires, Fenced: inv.Fenced()})
+		Expires: r.Expires, Fenced: inv.Fenced(), DumpedEngine: inv.DumpedEngine})
 	e = e.Reading(s.Values.Value)
 	e.Kubernetes.Version = cmp.Or(r.Kubernetes, e.Kubernetes.Version)
 	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}

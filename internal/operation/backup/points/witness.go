@@ -100,7 +100,10 @@ func (p Point) names(it scaleway.Item) bool {
 
 // explains says that the record has the claim or database for which a part was taken, and gives the part to no other.
 func (p Point) explains(it scaleway.Item) bool {
-	_, of, named := strings.Cut(it.Name, infix(p.Taken)) // a person may have renamed it
+	_, of, named := strings.Cut(it.Name, infix(p.Taken))    // a person may have renamed it
+	if named && it.Kind == blueprint.KindPostgresSnapshot { // its name may also have the engine
+		of = it.PointDatabase()
+	}
 	found := !named || !p.couldName(it) || slices.ContainsFunc(p.LeftOut, func(l store.LeftOut) bool {
 		return l.Failed && (l.Database == of || claimInName(l.Namespace, l.Claim) == of)
 	})
