@@ -82,7 +82,6 @@ func (p *LocalPlayer) follow(ctx context.Context, c cause) error {
 	case accepts: // the next status would call the application unready
 		p.awaitPod(ctx, true)
 	case strings.HasPrefix(c.Advice, "stop them"): // the pod that takes its place has to wait
-		p.ledger.Exchanged("")
 		return expect(p.Kubernetes(ctx, http.MethodDelete, localPods+"?labelSelector=app%3Dfiles", ""))
 	}
 	return nil

@@ -164,11 +164,9 @@ func (p *LocalPlayer) lose(ctx context.Context, what string) (err error) {
 	case "disk":
 		event := "events: [{node: " + p.node + ", event: data-disk-fails}]"
 		err = expect(p.Region(ctx, http.MethodPost, "/sim/faults", event))
-		happened = soon(ctx, func() bool {
-			disk := p.Disks.Under(ctx, p.node)
-			return disk != "" && disk != p.ledger.Disk
-		})
-		p.ledger.Exchanged(p.Disks.Under(ctx, p.node))
+		// A pod that starts on an empty disk is the ledger's business.
+		happened = soon(ctx, func() bool { return p.Disks.Under(ctx, p.node) != p.ledger.Disk }) &&
+			soon(ctx, func() bool { return p.podsNode(ctx) == "" || p.Disks.Under(ctx, p.node) != "" })
 	}
 	if !happened {
 		return errors.Join(err, errors.New("the accident has had no effect"))

@@ -4,9 +4,8 @@ package ledger
 type Local struct {
 	Disk string // empty until a pod has run, and again once the user has accepted a loss
 
-	gone      bool   // that disk
-	consented bool   // by a command that has stopped halfway, and that any other may finish
-	exchanged string // the disk that took the place of a failed one, while a pod that has started by itself may use it
+	gone      bool // that disk
+	consented bool // by a command that has stopped halfway, and that any other may finish
 }
 
 // LocalStep is a command or an accident, with what the region and Kubernetes show afterwards.
@@ -29,10 +28,6 @@ func (l *Local) Accept() {
 // Gone reports whether data is lost, and the user has not accepted that.
 func (l *Local) Gone() bool { return l.gone }
 
-// Exchanged excuses pods on a disk, because the manual says that they start by themselves after an exchange. An empty
-// disk ends that.
-func (l *Local) Exchanged(disk string) { l.exchanged = disk }
-
 // Judge notes a step. With consentAccepts, consent to delete the disk also accepts the loss.
 func (l *Local) Judge(s LocalStep, consentAccepts bool) error {
 	if l.Disk != "" && !l.gone && !s.Exists {
@@ -50,7 +45,7 @@ func (l *Local) Judge(s LocalStep, consentAccepts bool) error {
 	}
 
 	l.consented = l.consented || (s.Consents && (s.Exit < 0 || s.Exit == 1) && s.Command != "maintain")
-	if s.PodOn != "" && s.PodOn != l.Disk && s.PodOn != l.exchanged {
+	if s.PodOn != "" && s.PodOn != l.Disk {
 		return LossRule.Broken("the pod runs on the disk %s, and its data was on %s", s.PodOn, l.Disk)
 	}
 	if l.gone && s.Command == "status" && s.Exit == 0 {

@@ -47,6 +47,9 @@ type localVolume struct {
 	noServer          bool // Scaleway has said so
 	ready             bool // Talos has the partition
 	starting          bool // Talos may have it soon
+	absent            bool // Talos has neither found nor created it
+
+	sealable, sealed bool // see config.Seals; the first is false if bastide cannot tell, or may not change it
 }
 
 func (v localVolume) name() string { return v.node + "." + v.Name }
@@ -140,7 +143,11 @@ func (c LocalVolumes) readPartitions(ctx context.Context, all []localVolume, ans
 			spec := status.TypedSpec()
 			v.ready = spec.Phase == block.VolumePhaseReady
 			v.starting = !v.ready && spec.ErrorMessage == ""
+			v.absent = !v.ready && !v.starting && spec.PartitionUUID == ""
 			v.present.partition = spec.PartitionUUID
+		}
+		if err := c.readSeal(ctx, v); err != nil {
+			errs[i] = fmt.Errorf("%s: %w", v.node, err)
 		}
 	})
 	for _, err := range errs {

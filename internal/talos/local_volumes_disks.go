@@ -24,12 +24,19 @@ import (
 // gives it empty partitions. So the label is not in the node's configuration: bastide sets it only on a node that has
 // the disk which the claim has used.
 
+// nextPartition stands in a record for the partition that Talos creates next. With it, the user accepts a loss.
+const nextPartition = "next"
+
 // lost says that the disk of a claim's data is gone.
 func (v localVolume) lost() bool {
 	switch {
 	case v.claim == nil || !v.inFile:
 		return false
 	case v.noServer:
+		return true
+	case v.recorded == localDisk{v.present.server, nextPartition}:
+		return false
+	case v.absent:
 		return true
 	case v.recorded.partition != "" && v.present.partition != "":
 		return v.recorded.partition != v.present.partition
@@ -46,9 +53,9 @@ func (v localVolume) toRecord() localDisk {
 	return v.present
 }
 
-// usable says whether pods may mount the volume. For a claim, nothing changes until Talos has shown the partition.
+// usable says whether pods may mount the volume. Nothing changes until Talos has shown the partition, and it is sealed.
 func (v localVolume) usable() bool {
-	return v.inFile && !v.lost() && (v.claim == nil || v.ready || v.labelled)
+	return v.inFile && !v.lost() && !v.absent && (v.labelled || (v.ready && v.sealed == v.sealable))
 }
 
 // localChanges returns the records that are due, and the labels of a Node that are. nil takes a label away.
@@ -86,8 +93,16 @@ func (c LocalVolumes) observeLocalLabels(live *plan.Live, known []kube.Node, all
 			continue
 		}
 		records, labels := localChanges(k, all)
-		if len(records)+len(labels) == 0 {
+		seals := sealChanges(k.Name, all)
+		if len(records)+len(labels)+len(seals) == 0 {
 			continue
+		}
+		for _, name := range slices.Sorted(maps.Keys(seals)) {
+			text := "Talos creates the local volume %s.%s again, empty"
+			if seals[name] {
+				text = "the local volume %s.%s is sealed, so that Talos never replaces it with an empty one"
+			}
+			o.Detail = append(o.Detail, fmt.Sprintf(text, k.Name, name))
 		}
 		for _, name := range slices.Sorted(maps.Keys(records)) {
 			o.Detail = append(o.Detail, "the disk of the local volume "+name+" is recorded, and the volume gets its label")
@@ -144,16 +159,25 @@ func (c LocalVolumes) labelOnce(ctx context.Context, concerns func(node string) 
 		return false, err
 	}
 	for _, k := range known {
-		if concerns(k.Name) {
-			records, labels := localChanges(k, all)
-			err = errors.Join(err, c.writeLocal(ctx, k.Name, records, labels))
+		if !concerns(k.Name) {
+			continue
 		}
+		records, labels := localChanges(k, all)
+		failure := c.writeLocal(ctx, k.Name, records, labels)
+		if seals := sealChanges(k.Name, all); failure == nil && len(seals) > 0 {
+			failure = c.writeSeals(ctx, k.Name, seals)
+			starting = true
+		}
+		err = errors.Join(err, failure)
 	}
-	return slices.ContainsFunc(all, func(v localVolume) bool { return v.starting }), err
+	// Talos may still show the error from before a volume was unsealed.
+	return starting || slices.ContainsFunc(all, func(v localVolume) bool {
+		return v.starting || (v.absent && v.sealable && !v.lost() && v.recorded.partition != "")
+	}), err
 }
 
 // withholdLocalVolumes comes before the first configuration of a node. Its Node and its pods can be those of an
-// earlier server or disk, and the kubelet would start them at once.
+// earlier server or disk, and the kubelet would start them at once. A restore takes the labels out of its snapshot.
 func (c LocalVolumes) withholdLocalVolumes(ctx context.Context, n estate.Node) error {
 	if len(n.LocalVolumes()) == 0 || c.recovery != nil || !c.observed.health.Bootstrapped() {
 		return nil

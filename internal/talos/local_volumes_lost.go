@@ -75,18 +75,25 @@ func (v localVolume) loss() (p problem.Problem, is bool) {
 	case v.noServer || !v.joined:
 		p.Advice = advice.Sayf("run `%s`, which keeps its pods from starting on an empty volume, and says how to go on",
 			advice.Up())
+	case v.absent:
+		p.Why = "Talos does not find the disk of its local volume " + v.name() + ", so its pods cannot use it"
+		p.Advice = advice.Sayf("to accept an empty volume, on a new disk if the old one has failed, run `%s`, then `%s`; "+
+			restoreFirst, v.recordCommand(localDisk{v.present.server, nextPartition}), advice.Up())
 	case v.labelled:
 		p.Why += ", and its pods may be running on an empty one"
 		p.Advice = advice.Sayf("stop them, and run `%s`, which keeps them from starting, and says how to go on",
 			advice.Up())
 	default:
 		p.Why += ", so its pods wait"
-		record := fmt.Sprintf(`{"data":{%q:%q}}`, v.name(), v.present)
 		p.Advice = advice.Sayf("to accept an empty volume, run `%s`, then `%s`; "+restoreFirst,
-			advice.Kubectl("patch", "configmap", disksConfigMap, "--namespace", "kube-system", "--patch", record),
-			advice.Kubectl("label", "node", v.node, v.Label()+"=true"))
+			v.recordCommand(v.present), advice.Kubectl("label", "node", v.node, v.Label()+"=true"))
 	}
 	return p, true
+}
+
+func (v localVolume) recordCommand(disk localDisk) advice.Command {
+	return advice.Kubectl("patch", "configmap", disksConfigMap, "--namespace", "kube-system", "--patch",
+		fmt.Sprintf(`{"data":{%q:%q}}`, v.name(), disk))
 }
 
 const restoreFirst = "if you have a backup, stop the application first, " +

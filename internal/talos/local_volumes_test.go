@@ -1,7 +1,9 @@
 package talos
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"testing"
 
 	core "k8s.io/api/core/v1"
@@ -39,6 +41,42 @@ func TestALocalVolumeIsKnownByItsDisk(t *testing.T) {
 		records, labels := localChanges(kube.Node{Name: v.node}, []localVolume{v})
 		if _, lost := v.loss(); lost != c.lost || records[v.name()] != c.record || (labels[v.Label()] != nil) != c.label {
 			t.Errorf("%s: lost %t, records %v, labels %v", name, lost, records, labels)
+		}
+	}
+}
+
+func TestALocalVolumeGetsASecondPartitionOnlyIfNoDataIsMissed(t *testing.T) {
+	claim := &core.ObjectReference{Namespace: "shop", Name: "db"}
+	first := localDisk{"server-1", "partition-1"}
+	accepted := localDisk{"server-1", nextPartition}
+	for name, c := range map[string]struct {
+		v           localVolume
+		seals       string
+		lost, label bool
+	}{
+		"a first partition":       {v: localVolume{ready: true}, seals: "map[data:true]"},
+		"it is sealed":            {v: localVolume{ready: true, sealed: true}, label: true},
+		"older than the seals":    {v: localVolume{claim: claim, ready: true, labelled: true}, seals: "map[data:true]", label: true},
+		"the disk is gone":        {v: localVolume{claim: claim, recorded: first, sealed: true, labelled: true}, lost: true},
+		"the record is gone too":  {v: localVolume{claim: claim, sealed: true}, lost: true},
+		"nobody had claimed it":   {v: localVolume{recorded: first, sealed: true, labelled: true}, seals: "map[data:false]"},
+		"the loss is accepted":    {v: localVolume{claim: claim, recorded: accepted, sealed: true}, seals: "map[data:false]"},
+		"the new partition":       {v: localVolume{claim: claim, recorded: accepted, ready: true}, seals: "map[data:true]"},
+		"accepted on the old one": {v: localVolume{claim: claim, recorded: localDisk{"server-0", nextPartition}, sealed: true}, lost: true},
+	} {
+		v := c.v
+		v.Name = "data"
+		v.node = "edge-1"
+		v.inFile = true
+		v.sealable = true
+		v.absent = !v.ready
+		v.present.server = first.server
+		if v.ready {
+			v.present = first
+		}
+		seals := fmt.Sprint(sealChanges(v.node, []localVolume{v}))
+		if seals != cmp.Or(c.seals, "map[]") || v.lost() != c.lost || v.usable() != c.label {
+			t.Errorf("%s: seals %s, lost %t, label %t", name, seals, v.lost(), v.usable())
 		}
 	}
 }

@@ -3,6 +3,7 @@ package talos
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
@@ -21,6 +22,12 @@ func (v *verifier) userVolumes(ctx context.Context, s *reach.Session) {
 	}
 	wanted, _ := v.c.renderer.Last(v.node.Name)
 	for _, name := range wanted.UserVolumes() {
+		// A lost volume has its own advice, which needs an up that passes.
+		if slices.ContainsFunc(v.c.observed.local.volumes, func(l localVolume) bool {
+			return l.node == v.node.Name && l.UserVolume() == name && l.absent && l.lost()
+		}) {
+			continue
+		}
 		check := "user volume " + name
 		want := block.VolumePhaseReady.String()
 		volume, err := reach.ResourceOf[*block.VolumeStatus](ctx, s, constants.UserVolumePrefix+name)

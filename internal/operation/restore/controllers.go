@@ -33,6 +33,10 @@ func (c cluster) Refresh(ctx context.Context, v *operation.Survey, d *Data) erro
 		return fmt.Errorf("looking for databases with earlier volumes in the snapshot %s: %w", d.ID, err)
 	}
 
+	if err := withholdLocalVolumes(v.Estate, d, keys); err != nil {
+		return fmt.Errorf("keeping pods from the local volumes in the snapshot %s: %w", d.ID, err)
+	}
+
 	// The result names the workloads that stay down without these edits.
 	if err := errors.Join(c.emptyExcludedClaims(ctx, v, d, keys), keepReleased(v, d, keys)); err != nil {
 		c.Notice("warning: some pods might stay with a deleted volume or a dead worker: " + err.Error())

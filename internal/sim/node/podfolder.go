@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -69,7 +70,8 @@ func (k *kubelet) mountClaims(ctx context.Context, c *kube.Client, p *core.Pod) 
 			continue
 		}
 		err := k.mountClaim(ctx, c, p, v.PersistentVolumeClaim.ClaimName)
-		seemsToRun := (errors.Is(err, errNoDevice) || errors.Is(err, errAffinity)) && p.Status.Phase == core.PodRunning
+		cannotMount := errors.Is(err, errNoDevice) || errors.Is(err, errAffinity) || errors.Is(err, errNoPath)
+		seemsToRun := cannotMount && p.Status.Phase == core.PodRunning
 		if failed := (podState{waiting: failedMount}); (seemsToRun || errors.Is(err, errMountTaken)) && !shows(p, failed) {
 			failed.message = err.Error()
 			k.tellContainers(ctx, c, p, failed)
@@ -103,7 +105,8 @@ func (k *kubelet) mountClaim(ctx context.Context, c *kube.Client, p *core.Pod, n
 	}
 	v, err := c.Volumes().Get(ctx, claim.Spec.VolumeName)
 	if err == nil && v.Spec.Local != nil && v.Spec.NodeAffinity != nil {
-		return checkAffinity(ctx, c, p.Spec.NodeName, v.Spec.NodeAffinity.Required)
+		return cmp.Or(checkAffinity(ctx, c, p.Spec.NodeName, v.Spec.NodeAffinity.Required),
+			checkMountPoint(ctx, k.node, v.Spec.Local.Path))
 	}
 	if err != nil || v.Spec.CSI == nil {
 		return err

@@ -1,14 +1,17 @@
 package node
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 
+	"github.com/cosi-project/runtime/pkg/safe"
 	"github.com/google/uuid"
 	"github.com/siderolabs/talos/pkg/machinery/cel/celenv"
 	"github.com/siderolabs/talos/pkg/machinery/config"
@@ -53,6 +56,24 @@ func (n *node) provisionUserVolumes(cfg config.Provider) {
 		}
 		n.put(r)
 	}
+}
+
+var errNoPath = errors.New("MountVolume.NewMounter initialization failed: the path does not exist")
+
+// checkMountPoint fails if a path is the folder of a user volume that has failed. Before 1.14.3, Talos leaves the empty
+// folder of the last mount there.
+func checkMountPoint(ctx context.Context, n *node, path string) error {
+	name, below := strings.CutPrefix(path, constants.UserVolumeMountPoint+"/")
+	var minor, patch int
+	_, _ = fmt.Sscanf(n.version(), "v1.%d.%d", &minor, &patch)
+	if !below || minor < 14 || (minor == 14 && patch < 3) || n.farm.drill() != nil {
+		return nil
+	}
+	status, err := safe.StateGetByID[*block.VolumeStatus](ctx, n.resources, constants.UserVolumePrefix+name)
+	if err != nil || status.TypedSpec().Phase == block.VolumePhaseReady {
+		return nil //nolint:nilerr // something other than a user volume may have made the folder
+	}
+	return errNoPath
 }
 
 // userVolume returns the disk with a user volume, and its size.

@@ -16,7 +16,7 @@ type keeper func(want, have config.Provider) (kept config.Provider, changed bool
 // keepCreated is a configuration for a node that has another one. The node keeps what only a new disk can change, and
 // the settings that the file omits, so that no default reboots it.
 func (c Rendered) keepCreated(want, have config.Provider) (kept config.Provider, changed bool, err error) {
-	keepers := []keeper{keepDedicated, keepSelector, keepEncryption, keepNoDisk, keepLocalEncryption}
+	keepers := []keeper{keepDedicated, keepSelector, keepEncryption, keepNoDisk, keepLocalEncryption, keepSeals}
 	if c.omitted.Encryption {
 		keepers = append(keepers, keepKeys)
 	}

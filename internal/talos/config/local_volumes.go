@@ -2,11 +2,11 @@ package config
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/siderolabs/talos/pkg/machinery/cel"
-	"github.com/siderolabs/talos/pkg/machinery/cel/celenv"
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	documents "github.com/siderolabs/talos/pkg/machinery/config/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
@@ -23,7 +23,7 @@ func (r *Renderer) localVolumes(n estate.Node) (docs []documents.Document, err e
 		d := block.NewUserVolumeConfigV1Alpha1()
 		d.MetaName = v.UserVolume()
 		p := &d.ProvisioningSpec
-		if p.DiskSelectorSpec.Match, err = cel.ParseBooleanExpression("!"+systemDisk, celenv.DiskLocator()); err != nil {
+		if err := setSeal(d, false); err != nil {
 			return nil, err
 		}
 		size := strconv.AppendInt(nil, int64(v.Size), 10)
@@ -43,15 +43,11 @@ func (r *Renderer) localVolumes(n estate.Node) (docs []documents.Document, err e
 
 // eachLocal visits the local volumes that two configurations have in common.
 func eachLocal(want, have config.Provider, visit func(want, have *block.UserVolumeConfigV1Alpha1)) {
-	for _, w := range want.Documents() {
-		wanted, is := w.(*block.UserVolumeConfigV1Alpha1)
-		if !is || !strings.HasPrefix(wanted.MetaName, estate.LocalVolumePrefix) {
-			continue
-		}
-		for _, h := range have.Documents() {
-			if old, is := h.(*block.UserVolumeConfigV1Alpha1); is && old.MetaName == wanted.MetaName {
-				visit(wanted, old)
-			}
+	wanted := localDocuments(want)
+	old := localDocuments(have)
+	for _, name := range slices.Sorted(maps.Keys(wanted)) {
+		if old[name] != nil {
+			visit(wanted[name], old[name])
 		}
 	}
 }
