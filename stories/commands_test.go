@@ -89,7 +89,7 @@ func code(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: code N PROGRAM ARGS...")
 	}
-	err := ts.Exec(args[1], args[2:]...)
+	err := observed(ts, args[1:])
 	got := 0
 	var failed *exec.ExitError
 	if errors.As(err, &failed) {
@@ -118,6 +118,7 @@ func region(ts *testscript.TestScript, neg bool, args []string) {
 				k, v, _ := strings.Cut(kv, "=")
 				ts.Setenv(k, v)
 			}
+			ts.Setenv("REGION_DIR", dir)
 			ts.Defer(func() { stop(access) })
 			return
 		}

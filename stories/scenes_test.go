@@ -39,6 +39,7 @@ func stage(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Setenv(k, v)
 	}
 	ts.Setenv("ENV", s.Env)
+	ts.Setenv("REGION_DIR", s.Region)
 }
 
 // ends runs a program and checks its exit code. Later commands can check its output.
@@ -50,7 +51,7 @@ func ends(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func execute(ts *testscript.TestScript, args []string) int {
-	err := ts.Exec(args[0], args[1:]...)
+	err := observed(ts, args)
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
 		return exit.ExitCode()

@@ -269,7 +269,7 @@ func (b *bench) plan() (text string) {
 	_, p, _ := b.survey(b.t.Context())
 	for _, a := range p.Actions {
 		if a.Op != plan.Keep {
-			text += fmt.Sprintf("%s %s: %s %s\n%s\n", a.Op, a.Step.Name, a.Reason, a.Remedy.Text, strings.Join(a.Detail, "\n"))
+			text += fmt.Sprintf("%s %s: %s %s\n%s\n", a.Op, a.Step.Name, a.Reason, a.Remedy.Text, strings.Join(a.Detail.Texts(), "\n"))
 		}
 	}
 	return text

@@ -138,15 +138,14 @@ func (l *Layer) observeClosedPaths(all []addOn, out *plan.Live) {
 
 	for _, c := range paths.closed {
 		if !slices.ContainsFunc(paths.before, c.ClosedBy) {
-			o.Guards = append(o.Guards,
-				fmt.Sprintf("%s has to answer 403, because the edge does not serve the Ingress %s", c, c.Ingress))
-			o.Detail = append(o.Detail, o.Guards[len(o.Guards)-1])
+			o.Detail.Add(plan.Line{Effects: plan.Guards,
+				Text: fmt.Sprintf("%s has to answer 403, because the edge does not serve the Ingress %s", c, c.Ingress)})
 		}
 	}
 	for _, c := range paths.before {
 		if !slices.ContainsFunc(paths.closed, c.SamePath) {
-			o.Guards = append(o.Guards, fmt.Sprintf("%s need no longer be closed for the Ingress %s", c, c.Ingress))
-			o.Detail = append(o.Detail, o.Guards[len(o.Guards)-1])
+			o.Detail.Add(plan.Line{Effects: plan.Guards,
+				Text: fmt.Sprintf("%s need no longer be closed for the Ingress %s", c, c.Ingress)})
 		}
 	}
 	out.Steps[o.Step] = o

@@ -11,7 +11,69 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"bastide/internal/kube"
+	"bastide/internal/plan"
 )
+
+// changedFields returns the lines of a plan without the object's name.
+func changedFields(have, want *kube.Object) (lines []string) {
+	for _, line := range linesOf(refOf(want), compare(have, want)).Texts() {
+		lines = append(lines, strings.TrimPrefix(line, refOf(want).String()+" "))
+	}
+	return lines
+}
+
+func TestListsAreComparedByTheirKeys(t *testing.T) {
+	gateway := func(names ...string) *kube.Object {
+		var listeners []string
+		for _, name := range names {
+			listeners = append(listeners, "{name: "+name+", hostname: "+name+".example.org}")
+		}
+		return decodeOne(t, "{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: a}, spec: {listeners: ["+
+			strings.Join(listeners, ", ")+"]}}")
+	}
+	for want, names := range map[string][]string{
+		`spec.listeners[globex]: none -> {"hostname":"globex.example.org","name":"globex"}`: {"globex", "acme", "web"},
+		`spec.listeners[acme]: {"hostname":"acme.example.org","name":"acme"} -> none`:       {"web"},
+		`spec.listeners (order): ["acme","web"] -> ["web","acme"]`:                          {"web", "acme"},
+	} {
+		if got := changedFields(gateway("acme", "web"), gateway(names...)); !slices.Equal(got, []string{want}) {
+			t.Errorf("got %q, want %s", got, want)
+		}
+	}
+}
+
+func TestOnlyKnownChangesAreHarmless(t *testing.T) {
+	for _, c := range []struct {
+		version, kind, have, want string
+		effects                   plan.Effects
+	}{
+		{"apps/v1", "Deployment", "metadata: {name: a, labels: {a: b}}", "metadata: {name: a, labels: {a: c}}", 0},
+		{"apps/v1", "Deployment", "spec: {replicas: 1}", "spec: {replicas: 4}", 0},
+		{"apps/v1", "Deployment", "spec: {replicas: 4}", "spec: {replicas: 1}", plan.Stops},
+		{"apps/v1", "Deployment", "spec: {paused: true}", "spec: {}", plan.Restarts},
+		{"apps/v1", "Deployment", "spec: {template: {spec: {priority: 1}}}", "spec: {template: {spec: {}}}", plan.Restarts},
+		{"apps/v1", "StatefulSet", "spec: {}", "spec: {aLaterField: 1}", plan.Unforeseen},
+		{"autoscaling/v2", "HorizontalPodAutoscaler", "spec: {maxReplicas: 9}", "spec: {maxReplicas: 2}", plan.ByAutoscaler},
+		{"postgresql.cnpg.io/v1", "Cluster", "spec: {imageName: a}", "spec: {imageName: b}", plan.ByOperator},
+		{"postgresql.cnpg.io/v1", "Cluster", "metadata: {name: a, labels: {a: b}}", "metadata: {name: a}", 0},
+		{"bitnami.com/v1alpha1", "SealedSecret", "spec: {template: {a: b}}", "spec: {template: {a: c}}", plan.ByOperator},
+		{"serving.knative.dev/v1", "Service", "spec: {a: b}", "spec: {a: c}", plan.ByOperator},
+		{"gateway.networking.k8s.io/v1", "HTTPRoute", "spec: {hostnames: [a]}", "spec: {hostnames: [b]}", 0},
+		{"v1", "Service", "spec: {type: LoadBalancer}", "spec: {type: ClusterIP}", plan.Readdresses},
+		{"v1", "Node", "spec: {}", "spec: {taints: [{effect: NoExecute}]}", plan.Unforeseen},
+	} {
+		object := func(fields string) *kube.Object {
+			if !strings.HasPrefix(fields, "metadata") {
+				fields += ", metadata: {name: a}"
+			}
+			return decodeOne(t, "{apiVersion: "+c.version+", kind: "+c.kind+", "+fields+"}")
+		}
+		lines := linesOf(refOf(object(c.want)), compare(object(c.have), object(c.want)))
+		if len(lines) != 1 || lines[0].Effects != c.effects {
+			t.Errorf("%s with %s: %#v, want the effects %b", c.kind, c.want, lines, c.effects)
+		}
+	}
+}
 
 // A plan does not show the address that stands for one that Scaleway has yet to assign.
 func TestAddressesOfNewNodes(t *testing.T) {
@@ -19,10 +81,9 @@ func TestAddressesOfNewNodes(t *testing.T) {
 		return &kube.Object{Object: map[string]any{"kind": "CiliumClusterwideNetworkPolicy", "spec": map[string]any{"ingress": ingress}}}
 	}
 	rule := func(from ...any) any { return map[string]any{"fromCIDR": from} }
-	got := compare(policy(rule("203.0.113.1/32")), policy(rule("192.0.2.1/32", "203.0.113.1/32"), rule("192.0.2.1/32")))
+	got := changedFields(policy(rule("203.0.113.1/32")), policy(rule("192.0.2.1/32", "203.0.113.1/32"), rule("192.0.2.1/32")))
 	want := []string{
-		`spec.ingress[0].fromCIDR[0]: "203.0.113.1/32" -> address of a new node`,
-		`spec.ingress[0].fromCIDR[1]: none -> "203.0.113.1/32"`,
+		`spec.ingress[0].fromCIDR[0]: none -> address of a new node`,
 		`spec.ingress[1]: none -> {"fromCIDR":[address of a new node]}`,
 	}
 	if !slices.Equal(got, want) {
@@ -39,12 +100,12 @@ func TestPlansShowOnlyHarmlessValues(t *testing.T) {
 		}
 		return objects[0]
 	}
-	got := compare(deployment(1, "one", "hush", ""), deployment(2, "two", "quiet", ", {name: B, value: silent}"))
+	got := changedFields(deployment(1, "one", "hush", ""), deployment(2, "two", "quiet", ", {name: B, value: silent}"))
 	want := []string{
 		`metadata.annotations.checksum: "******" (changed)`,
 		`spec.replicas: 1 -> 2`,
-		`spec.template.spec.containers[0].env[0].value: "******" (changed)`,
-		`spec.template.spec.containers[0].env[1]: none -> {"name":"B","value":"******"}`,
+		`spec.template.spec.containers[0].env[A].value: "******" (changed)`,
+		`spec.template.spec.containers[0].env[B]: none -> {"name":"B","value":"******"}`,
 		`spec.template.spec.containers[0].image: "one" -> "two"`,
 	}
 	if !slices.Equal(got, want) {

@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -33,29 +34,23 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 				o.Remedy = advice.Sayf("%s, or let bastide manage the object: `%s`", o.Remedy, manage)
 			}
 		case !s.exists:
-			o.AddObject(name+": does not exist", r.planned(plan.ObjectMissing))
+			addLines(&o, a.creation(a.objects[i]))
 		case s.adopted:
-			adopted := r.planned(plan.ObjectTakenOver)
-			adopted.Why = plan.Deletable
-			o.AddObject(name+": exists, and becomes part of the add-on, which deletes it when it leaves the file", adopted)
-			for _, change := range s.changes {
-				addChange(&o, r, change)
-			}
+			addLines(&o, r.line(plan.ObjectAdopted))
+			addLines(&o, linesOf(r, s.changes)...)
 		case len(s.changes) > 0:
 			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
-			for _, change := range s.changes {
-				addChange(&o, r, change)
-			}
+			addLines(&o, linesOf(r, s.changes)...)
 		case !s.listed:
-			o.AddObject(name+": exists, and becomes part of the add-on", r.planned(plan.ObjectTakenOver))
+			addLines(&o, r.line(plan.ObjectTakenOver))
 		case len(s.unclaimed) > 0:
 			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
-			o.Detail = append(o.Detail, unclaimedLine(r, s.unclaimed))
+			addLines(&o, plan.Line{Object: r.planned(), Text: unclaimedLine(r, s.unclaimed)})
 		default:
 			spec.Objects++
 		}
 		if isGuard(a.objects[i]) {
-			o.Guards = append(o.Guards, o.Detail[earlier:]...)
+			copy(o.Detail[earlier:], o.Detail[earlier:].With(plan.Guards))
 		}
 		if s.uncompared {
 			o.Uncompared = append(o.Uncompared, name)
@@ -68,23 +63,35 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 	return o, exists
 }
 
-// addChange adds the change of one field to the plan of an add-on.
-func addChange(o *plan.Observed, r ref, change string) {
-	line := r.String() + " " + change
-	if !restarts(change) {
-		o.Detail = append(o.Detail, line)
-		return
+// addLines adds lines to the plan of an add-on. Of the disruptions that a step can have, a restart is the nearest to
+// all that can end pods.
+func addLines(o *plan.Observed, lines ...plan.Line) {
+	o.Detail.Add(lines...)
+	if slices.ContainsFunc(lines, func(l plan.Line) bool {
+		mayEndPods := l.Has(plan.Restarts|plan.Stops|plan.Undecided) && l.Op != plan.ObjectReplaced
+		return mayEndPods || l.Op == plan.ObjectDeleted || l.Op == plan.ObjectPruned
+	}) {
+		o.Cost = plan.Restart
 	}
-	o.Cost = plan.Restart
-	o.AddObject(line, r.planned(plan.ObjectRestarts))
+}
+
+func (a addOn) creation(o *kube.Object) plan.Line {
+	return plan.Line{Op: plan.ObjectMissing, Object: refOf(o).planned(), Effects: a.effectsOfCreation(o)}
+}
+
+// linesOf returns the changes of an object as a plan has them.
+func linesOf(r ref, changes []change) (lines plan.Lines) {
+	for _, c := range changes {
+		c.Object = r.planned()
+		c.Effects = effectsOf(r, c)
+		lines.Add(c.Line)
+	}
+	return lines
 }
 
 // planned is the object as a plan knows it.
-func (r ref) planned(op plan.ObjectOp) plan.Object {
-	return plan.Object{Op: op, Kind: r.Kind, Name: r.String()}
+func (r ref) planned() plan.Object {
+	return plan.Object{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}
 }
 
-// restarts says whether a change makes a workload replace its pods.
-func restarts(change string) bool {
-	return strings.HasPrefix(change, "spec.template.") || strings.HasPrefix(change, "spec.ordinals")
-}
+func (r ref) line(op plan.LineOp) plan.Line { return plan.Line{Op: op, Object: r.planned()} }

@@ -24,9 +24,7 @@ func excuseBeforeMigrations(all []addOn, sights [][]seen) {
 		for j, s := range sights[i] {
 			if losesStoredVersion(a.objects[j], s.refused) {
 				sights[i][j].refused = nil
-				sights[i][j].changes = []string{
-					"is applied without a comparison, after the pre-upgrade hook: it loses a stored version",
-				}
+				sights[i][j].changes = uncompared("after the pre-upgrade hook: it loses a stored version")
 			}
 		}
 	}
@@ -48,7 +46,7 @@ func excuseBeforeNewDefinitions(all []addOn, sights [][]seen) {
 			if s.refused != nil && changing[refOf(a.objects[j]).groupKind()] && !apierrors.IsConflict(s.refused) &&
 				!immutable(s.refused) {
 				sights[i][j].refused = nil
-				sights[i][j].changes = []string{"is applied without a comparison, after its CustomResourceDefinition has changed"}
+				sights[i][j].changes = uncompared("after its CustomResourceDefinition has changed")
 			}
 		}
 	}

@@ -18,5 +18,5 @@ func noteExternalRecord(o *plan.Observed, deleted *kube.Object) {
 	if names, _, _ := unstructured.NestedStringSlice(deleted.Object, "spec", "dnsNames"); len(names) > 0 {
 		host = names[0] // that of a wildcard has another name
 	}
-	o.Detail = append(o.Detail, host+" is no longer served; delete or change its record at its DNS provider")
+	o.Detail.Note(host + " is no longer served; delete or change its record at its DNS provider")
 }

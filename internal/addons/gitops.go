@@ -107,7 +107,7 @@ func (g *Gift) Plan(graph *blueprint.Graph) plan.Plan {
 }
 
 // compareContent is compare without the annotations that say whose an object is.
-func compareContent(have, want *kube.Object) []string {
+func compareContent(have, want *kube.Object) []change {
 	unmarked := func(o *kube.Object) *kube.Object {
 		o = marked(o, nil) // a copy that has annotations, so that they are compared one by one
 		unstructured.RemoveNestedField(o.Object, "metadata", "annotations", argocd.TrackingID)

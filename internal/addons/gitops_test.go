@@ -101,7 +101,7 @@ func (g gitBench) takeBack() string {
 
 func (b *bench) shown(g *Gift) string {
 	p := g.Plan(must(blueprint.Build(b.whole(), nil, nil))(b.t))
-	return strings.Join(append(addOnsIn(p)[g.Name].Detail, p.Notes...), "\n")
+	return strings.Join(append(addOnsIn(p)[g.Name].Detail.Texts(), p.Notes...), "\n")
 }
 
 // webWith is a Deployment with an image, which further fields of its container can follow.

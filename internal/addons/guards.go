@@ -49,7 +49,7 @@ func applyWhole(ctx context.Context, api *kube.Client, o *kube.Object, how kube.
 // be the default of a later Kubernetes or Cilium, so the guard counts as not compared.
 func judgeGuardAsReader(ctx context.Context, api *kube.Client, s seen, o, have *kube.Object) (seen, error) {
 	if guardDiffers(o, have) && applied.ByOthers(have) {
-		s = s.withChanges(have, applied.Replaced(applied.Foresee(have, o), o))
+		s.changes = compare(have, applied.Replaced(applied.Foresee(have, o), o))
 		return s, nil
 	}
 	s = withPredictedChanges(s, have, o)

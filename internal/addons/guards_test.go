@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
+	"bastide/internal/plan"
 )
 
 // guardsSeen returns what an admin or a reader finds changed in the guards, or could not compare.
@@ -21,7 +22,7 @@ func (c tenancy) guardsSeen(reader bool) string {
 	for _, a := range must(read(c.estate, profile.Facts{}))(c.t) {
 		a.objects = slices.DeleteFunc(slices.Clone(a.objects), func(o *kube.Object) bool { return !isGuard(o) })
 		o, _ := describe(a, must(lookAll(c.t.Context(), api, a, inventory{objects: refsOf(a.objects)}))(c.t))
-		lines = slices.Concat(lines, o.Guards, o.Uncompared)
+		lines = slices.Concat(lines, o.Detail.Having(plan.Guards).Texts(), o.Uncompared)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -115,7 +115,7 @@ func (s seen) withHandFields(
 	}
 
 	if hand.Withdraws() {
-		s = s.withChanges(have, hand.WithoutWithdrawn(next))
+		s.changes = compare(have, hand.WithoutWithdrawn(next))
 		s.uncompared = s.uncompared && len(s.changes) == 0
 	}
 	s.unclaimed = hand.Unclaimed(offered, tried)

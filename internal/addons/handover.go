@@ -51,8 +51,8 @@ func notInGit(ctx context.Context, api *kube.Client, o, have *kube.Object) ([]st
 		return []string{name + ": " + why(o, s.refused)}, nil
 	}
 	var out []string
-	for _, change := range s.changes {
-		out = append(out, name+" "+change+" (the file and the cluster differ)")
+	for _, change := range linesOf(refOf(o), s.changes).Texts() {
+		out = append(out, change+" (the file and the cluster differ)")
 	}
 	if len(out) > 0 {
 		return out, nil

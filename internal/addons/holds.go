@@ -166,11 +166,11 @@ func observeHolds(known inventories, all []addOn, sights [][]seen, out *plan.Liv
 			spec.Differ++
 			step.Spec = spec
 			step.Why = "it matches the file again, so its hold ends"
-			step.Detail = append(step.Detail, holdsRef.String()+": loses the annotation "+holdPrefix+h.AddOn)
+			step.Detail.Note(holdsRef.String() + ": loses the annotation " + holdPrefix + h.AddOn)
 			out.Steps[id] = step
 		case i < 0: // the release has removed or renamed it
 			out.Held[h.AddOn] = h.Backup
-			out.HeldBack = append(out.HeldBack, h.list(step.Detail)...)
+			out.HeldBack = append(out.HeldBack, h.list(step.Detail.Texts())...)
 			delete(out.Steps, id)
 		default:
 			out.Held[h.AddOn] = h.Backup
@@ -186,9 +186,9 @@ func observeHolds(known inventories, all []addOn, sights [][]seen, out *plan.Liv
 
 // preventedChanges returns the changes and refusals of an add-on that its held step lacks.
 func preventedChanges(held plan.Observed, unheld ...plan.Observed) (lines []string) {
-	omitted := sets.New(held.Detail...)
+	omitted := sets.New(held.Detail.Texts()...)
 	for _, step := range unheld {
-		for _, line := range slices.Concat([]string{step.Broken}, step.Detail) {
+		for _, line := range slices.Concat([]string{step.Broken}, step.Detail.Texts()) {
 			if line != "" && !omitted.Has(line) {
 				omitted.Insert(line)
 				lines = append(lines, line)

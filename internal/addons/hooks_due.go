@@ -17,6 +17,7 @@ import (
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/plan"
 )
 
 // occasion says whether hooks run for an installation or for an upgrade.
@@ -61,8 +62,7 @@ func (p hookProgress) pending(a addOn, event chart.Event) []chart.Hook {
 
 // lines returns the lines of a plan for the hooks that still have to run. If an event has Jobs or Pods, its other hook
 // objects are not listed.
-func (p hookProgress) lines(a addOn) []string {
-	var out []string
+func (p hookProgress) lines(a addOn) (out plan.Lines) {
 	for _, event := range []chart.Event{p.Due.before(), p.Due.after()} {
 		hooks := p.pending(a, event)
 		programs := slices.DeleteFunc(slices.Clone(hooks), func(h chart.Hook) bool { return !runsOnce(h.Object) })
@@ -70,13 +70,21 @@ func (p hookProgress) lines(a addOn) []string {
 			hooks = programs
 		}
 		for _, h := range hooks {
-			out = append(out, "runs the "+hookName(event, h))
+			line := plan.Line{Op: plan.HookRuns, Object: refOf(h.Object).planned(), Related: string(event)}
+			if a.application && runsOnce(h.Object) {
+				line.Effects = plan.Runs
+			}
+			out.Add(line)
 		}
 		if len(hooks) == 0 && p.Due != "" && !slices.Contains(p.Done, string(event)) && len(chart.At(a.hooks, event)) > 0 {
-			out = append(out, "cleans up after the "+string(event)+" hooks")
+			out.Note("cleans up after the " + string(event) + " hooks")
 		}
 	}
 	return out
+}
+
+func (o occasion) finishing() plan.Line {
+	return plan.Line{Text: "finishes the " + string(o) + " that a run has begun"}
 }
 
 // hooksAt are the objects of the hooks of some events, each once.

@@ -112,14 +112,13 @@ func observeIngresses(all []edge.Ingress, unread error, out *plan.Live) {
 		return
 	}
 	for _, i := range all {
-		line := i.String() + " is served from now on"
+		line := plan.Line{Object: refOf(i.Object).planned(), Text: i.String() + " is served from now on"}
 		if i.Refusal != "" {
-			line = i.String() + " is no longer served: " + i.Refusal
-			o.Guards = append(o.Guards, line)
-			o.Harm = append(o.Harm, line)
+			line.Text = i.String() + " is no longer served: " + i.Refusal
+			line.Effects = plan.Guards | plan.Harms
 		}
 		spec.Differ++
-		o.Detail = append(o.Detail, line)
+		o.Detail.Add(line)
 	}
 	o.Spec = spec
 	out.Steps[id] = o
@@ -256,7 +255,7 @@ func excuseBeforeNewHosts(sights [][]seen) {
 		for i := range all {
 			if refusedByEdge(all[i].refused) {
 				all[i].refused = nil
-				all[i].changes = []string{"is applied without a comparison, after the edge has its new hosts"}
+				all[i].changes = uncompared("after the edge has its new hosts")
 			}
 		}
 	}

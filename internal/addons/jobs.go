@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/plan"
 )
 
 // lasting makes a Job stay after it has finished. One that Kubernetes deletes would look as if it
@@ -22,7 +23,14 @@ func lasting(o *kube.Object) {
 	}
 }
 
-const jobIsReplaced = "is replaced and runs again, because Kubernetes cannot change a Job"
+// replacementOf is the change of a Job that has to be replaced.
+func replacementOf(have *kube.Object) change {
+	c := change{Line: plan.Line{Op: plan.ObjectReplaced, Effects: plan.Runs}}
+	if done, _ := ended(have); !done {
+		c.Effects |= plan.Stops
+	}
+	return c
+}
 
 // outdated says by the API server's answer that a Job has to be replaced: its program cannot change.
 func outdated(have *kube.Object, err error) bool {

@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -153,13 +152,11 @@ func (l *Layer) PresentKey(ctx context.Context, name string) (profile.Key, error
 // atOnce is how many objects are read or applied at the same time.
 const atOnce = 16
 
-// complete writes into a graph how many objects its add-ons have, and which hooks install them.
+// complete writes into a graph how many objects its add-ons have.
 func complete(g *blueprint.Graph, all []addOn) {
 	for _, a := range all {
 		if step, ok := g.Step(blueprint.ID(blueprint.KindAddOn, a.name)); ok {
-			step.Spec = blueprint.AddOn{
-				Objects: len(a.objects), Install: strings.Join(hookProgress{Due: install}.lines(a), "\n"),
-			}
+			step.Spec = blueprint.AddOn{Objects: len(a.objects)}
 			g.Replace(step)
 		}
 	}

@@ -45,7 +45,8 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 		addGroupGrants(l.Estate, nil, out.Stakes)
 		out.Warnings = append(out.Warnings, claimWarnings(l.Estate, all)...)
 		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supplyOf(l.Estate, all), all...)...)
-		return out, nil
+		err := l.addContents(all, false, &out)
+		return out, err
 	}
 	for _, a := range all {
 		id := blueprint.ID(blueprint.KindAddOn, a.name)
@@ -53,16 +54,22 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 		case why == "":
 		case exists && !cluster.Settled: // up looks again
 			delete(out.Unreachable, id)
-			out.Steps[id] = plan.Observed{Step: id, Status: cluster.Status, Spec: blueprint.AddOn{Objects: len(a.objects)}}
+			out.Steps[id] = notYetRead(a, cluster.Status)
 		case unread == "" && l.mayRevive(cluster):
 			delete(out.Unreachable, id)
-			out.Steps[id] = plan.Observed{Step: id, Status: "unknown, and applied when it can be read: " + why,
-				Spec: blueprint.AddOn{Objects: len(a.objects)}}
+			out.Steps[id] = notYetRead(a, "unknown, and applied when it can be read: "+why)
 		default:
 			out.Unreachable[id] = why
 		}
 	}
-	return out, ctx.Err()
+	err := l.addContents(all, true, &out)
+	return out, cmp.Or(ctx.Err(), err)
+}
+
+// notYetRead is the step of an add-on that the run compares when Kubernetes answers.
+func notYetRead(a addOn, status string) plan.Observed {
+	return plan.Observed{Step: blueprint.ID(blueprint.KindAddOn, a.name), Status: status,
+		Spec: blueprint.AddOn{Objects: len(a.objects)}, Detail: plan.Lines{{Op: plan.NotYetRead, Effects: plan.Unforeseen}}}
 }
 
 // mayRevive reports whether this run may bring back the pods of an API that does not answer. An add-on that needs such
@@ -175,7 +182,7 @@ func (l *Layer) observeWith(
 				out.Unreachable[o.Step] = err.Error()
 				continue
 			}
-			o.Detail = append(o.Detail, closing...)
+			o.Detail.Note(closing...)
 		}
 		guard.planConsequences(ctx, &o, a, seen, all, known[a.name], out)
 		o.Unmask = l.unmasker(a, seen)
@@ -209,6 +216,7 @@ func (g *volumeGuard) planConsequences(
 	if !has.withArgoCD() {
 		planStuckPods(ctx, g.api, step, a, sights)
 	}
+	planPrunedFields(ctx, g.api, step, a, sights)
 	if err := planSeparatedByChanges(ctx, g.api, step, a, sights, all); err != nil {
 		out.Unreachable[step.Step] = err.Error()
 	}
@@ -281,12 +289,10 @@ type seen struct {
 	image   string   // of its first container
 	backTo  string   // an older version that the user allows
 	listed  bool     // the inventory has it
-	changes []string // what applying it would change
+	changes []change // what applying it would change
 	left    []string // fields that are left to controllers
 	refused error    // by the API server, if it was applied
 	waits   string   // what it lacks to be ready
-
-	fields []fieldChange // the values behind changes
 
 	adopted   bool        // it joins the add-on, and becomes deletable
 	unclaimed []kube.Kept // fields that a person has given the file's values
@@ -341,7 +347,8 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 		failed.byArgoCD = s.byArgoCD
 		return failed, err
 	}
-	return s.withChanges(have, want), nil
+	s.changes = compare(have, want)
+	return s, nil
 }
 
 // watch looks at an object that Argo CD manages: only at its health.

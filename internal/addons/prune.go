@@ -93,8 +93,8 @@ func (l *Layer) leaving(
 	if err != nil {
 		return err
 	}
-	o.Detail = append(o.Detail, freed...)
-	o.Detail = append(o.Detail, lostViewNote(l.Estate, old)...)
+	o.Detail.Note(freed...)
+	o.Detail.Note(lostViewNote(l.Estate, old)...)
 	if err := planEndOfWaiting(ctx, api, &o, old); err != nil {
 		return err
 	}
@@ -103,42 +103,33 @@ func (l *Layer) leaving(
 		have, spared, err := l.findLeftover(ctx, api, name, all, known[name], r)
 		switch {
 		case api.Hidden(err) && !kept(r): // only its annotations could save it
-			addDeletion(&o, r)
+			addLines(&o, r.distinct().line(plan.ObjectDeleted))
 			o.Uncompared = append(o.Uncompared, r.String())
 		case err != nil:
 			return err
 		case have == nil:
 		case spared != "":
-			stays := r.planned(plan.ObjectStays)
-			stays.Why = spared
-			o.AddObject(r.String()+": stays, because "+spared, stays)
+			o.Detail.Add(plan.Line{Op: plan.ObjectStays, Object: r.planned(), Why: spared})
 			if spared == notCreated {
 				foreign = append(foreign, r)
 			}
 		default:
-			addDeletion(&o, r)
+			addLines(&o, r.distinct().line(plan.ObjectDeleted))
 			noteExternalRecord(&o, have)
 			if err := guard.planDeletion(ctx, &o, have, all); err != nil {
 				return err
 			}
 		}
 	}
-	o.Detail = append(o.Detail, consentAdvice(foreign)...)
+	o.Detail.Note(consentAdvice(foreign)...)
 	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {
 		for _, hook := range known[name].hooks.AtRemoval {
-			o.Detail = append(o.Detail,
-				"the "+hook+" does not run, because such hooks can delete data; what it would clean up stays")
+			o.Detail.Note(
+				"the " + hook + " does not run, because such hooks can delete data; what it would clean up stays")
 		}
 	}
 	steps[id] = o
 	return nil
-}
-
-// addDeletion adds an object that is deleted to the plan of an add-on.
-func addDeletion(o *plan.Observed, r ref) {
-	r = r.distinct()
-	o.Cost = plan.Restart
-	o.AddObject(r.String()+": is deleted", r.planned(plan.ObjectDeleted))
 }
 
 func (l *Layer) prunes(addOn string) bool { return l.Prunes == nil || l.Prunes(addOn) }

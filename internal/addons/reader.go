@@ -96,7 +96,7 @@ func (f secretFill) hasStandIn(o *kube.Object) bool {
 // withPredictedChanges predicts the changes of an apply without a dry run. If it finds none, it marks the object as
 // not compared, because only a dry run could be sure.
 func withPredictedChanges(s seen, have, offered *kube.Object) seen {
-	s = s.withChanges(have, applied.Foresee(have, offered))
+	s.changes = compare(have, applied.Foresee(have, offered))
 	s.uncompared = len(s.changes) == 0
 	return s
 }
@@ -152,7 +152,7 @@ func reviewAsReader(a addOn, has inventory, out *plan.Live) {
 	if has.hooks.Due != "" && !has.withArgoCD() {
 		spec.Hooks = 1
 		o.Spec = spec
-		o.Detail = append([]string{"finishes the " + string(has.hooks.Due) + " that a run has begun"}, o.Detail...)
+		o.Detail = append(plan.Lines{has.hooks.Due.finishing()}, o.Detail...)
 	}
 	o.Uncompared = append(o.Uncompared, "its hooks")
 	out.Steps[id] = o

@@ -50,8 +50,8 @@ func TestAReaderSeesWhatAnAdminSeesOrSaysSo(t *testing.T) {
 	b.edit("kubectl-edit", "/apis/apps/v1/namespaces/default/deployments/web", `{"metadata": {"labels": {"team": "by-hand"}}}`)
 	b.manifest("hidden", strings.Replace(secret, "name: password", "name: renamed", 1), limits)
 	got = b.asReader()
-	b.says(strings.Join(got["web"].Detail, "\n"), "metadata.labels.team")
-	b.says(strings.Join(got["hidden"].Detail, "\n"), "renamed: does not exist", "password: is deleted")
+	b.says(strings.Join(got["web"].Detail.Texts(), "\n"), "metadata.labels.team")
+	b.says(strings.Join(got["hidden"].Detail.Texts(), "\n"), "renamed: does not exist", "password: is deleted")
 
 	// A webhook may be why a value differs.
 	webhook := must(kube.Decode([]byte(`{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: rewrites},

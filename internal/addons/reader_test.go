@@ -34,9 +34,9 @@ func TestAReaderForeseesOnlyCertainChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := withPredictedChanges(seen{}, both[0], both[1])
-		fits := slices.EqualFunc(s.changes, want, func(line, field string) bool { return len(line) > len(field) && line[:len(field)+1] == field+":" })
+		fits := slices.EqualFunc(s.changes, want, func(c change, field string) bool { return c.Field.Path == field })
 		if !fits || s.uncompared != (want == nil) {
-			t.Errorf("%s\nchanges %q, want %q; not compared: %t", text, s.changes, want, s.uncompared)
+			t.Errorf("%s\nchanges %v, want %q; not compared: %t", text, s.changes, want, s.uncompared)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package addons
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	apps "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -158,7 +157,7 @@ func (g *volumeGuard) planChanges(
 		claims, err := g.scaledAway(ctx, o, have, last)
 		unread = cmp.Or(unread, err)
 		addRetained(step, claims, plan.GoesWithReplica)
-		if have != nil && slices.Contains(sights[i].changes, jobIsReplaced) {
+		if have != nil && sights[i].changes[0].Op == plan.ObjectReplaced {
 			err := g.planOwned(ctx, step, have)
 			unread = cmp.Or(unread, err)
 		}
@@ -196,8 +195,7 @@ func unreadClaimWarnings(change string, err error) []string {
 
 func addRetained(step *plan.Observed, claims []reclaim.Binding, fate string) {
 	for _, b := range claims {
-		claim := ref{"v1", "PersistentVolumeClaim", b.Claim.Namespace, b.Claim.Name}.planned(plan.ObjectRetained)
-		claim.Why = fate
-		step.AddObject(claim.Name+": "+fate+"; its volume "+b.Volume.Name+" is retained", claim)
+		claim := plan.Object{Kind: "PersistentVolumeClaim", Namespace: b.Claim.Namespace, Name: b.Claim.Name}
+		step.Detail.Add(plan.Line{Op: plan.ObjectRetained, Object: claim, Why: fate, Related: b.Volume.Name})
 	}
 }

@@ -29,10 +29,10 @@ func TestAPlanSaysThatItCouldNotReadTheClaims(t *testing.T) {
 		t.Fatal(err)
 	}
 	guard := &volumeGuard{api: api}
-	step := plan.Observed{Step: blueprint.ID(blueprint.KindAddOn, "shop"), Detail: []string{"spec.replicas"}}
+	step := plan.Observed{Step: blueprint.ID(blueprint.KindAddOn, "shop"), Detail: plan.Notes("spec.replicas")}
 	out := plan.Live{Steps: map[string]plan.Observed{step.Step: step}, Unreachable: map[string]string{}}
 
-	sights := []seen{{exists: true, changes: step.Detail}}
+	sights := []seen{{exists: true, changes: []change{{Line: step.Detail[0]}}}}
 	guard.planConsequences(t.Context(), &step, addOn{name: "shop", objects: objects}, sights, nil, inventory{}, &out)
 	if !strings.Contains(strings.Join(out.Warnings, "\n"), "which claims go with the change of the add-on shop") {
 		t.Errorf("the warnings are %q", out.Warnings)

@@ -52,12 +52,12 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 // alone.
 func (l *Layer) hookLines(
 	ctx context.Context, api *kube.Client, a addOn, has inventory,
-) (out, stale []string, _ error) {
+) (out plan.Lines, stale []string, _ error) {
 	if !has.withArgoCD() {
 		p, err := l.due(ctx, api, a, has)
 		lines := p.lines(a)
 		if len(lines) == 0 && p.Due != "" && has.hooks.Due != "" { // or the next change would be taken for this one
-			lines = []string{"finishes the " + string(p.Due) + " that a run has begun"}
+			lines = plan.Lines{p.Due.finishing()}
 		}
 		return lines, staleHooks(ctx, api, a, p), err
 	}
@@ -67,7 +67,7 @@ func (l *Layer) hookLines(
 			return nil, nil, err
 		}
 		if !s.exists || len(s.changes) > 0 {
-			out = append(out, refOf(o).String()+": is applied for the hooks that Argo CD runs")
+			out.Note(refOf(o).String() + ": is applied for the hooks that Argo CD runs")
 		}
 	}
 	return out, nil, nil
@@ -85,13 +85,11 @@ func (a addOn) hookSecrets() []*kube.Object {
 func afterFailedDryRun(o, have *kube.Object, err error) (seen, error) {
 	switch err = withoutSecrets(err, o, have); {
 	case outdated(have, err):
-		return seen{exists: true, changes: []string{jobIsReplaced}}, nil
+		return seen{exists: true, changes: []change{replacementOf(have)}}, nil
 	case final(err):
 		return seen{exists: true, refused: withRemedy(o, have, err)}, nil
 	case noWebhook(err): // this run may be the one that repairs it
-		return seen{
-			exists: true, changes: []string{"is applied without a comparison, when its webhook answers: " + why(o, err)},
-		}, nil
+		return seen{exists: true, changes: uncompared("when its webhook answers: " + why(o, err))}, nil
 	}
 	return seen{}, err
 }

@@ -37,7 +37,7 @@ func TestWhatAChartMakesOfASecretIsHidden(t *testing.T) {
 		"parrot": strings.Replace(labelledWithPin, "web", "db", 1),
 		"unused": "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  labels: {pin: none, tier: db}\n", // the cluster still has the secret
 	} {
-		got := strings.Join(compare(have, onlyAddOn(t, referringTo(t, value, template)).objects[0]), "\n")
+		got := strings.Join(changedFields(have, onlyAddOn(t, referringTo(t, value, template)).objects[0]), "\n")
 		if strings.Contains(got, "CANARY") || strings.Contains(got, "PARROT") || !strings.Contains(got, `labels.pin: "******" (changed)`) ||
 			!strings.Contains(got, `"web" -> "db"`) {
 			t.Error(got)

@@ -84,23 +84,18 @@ func planUnused(
 		stillUsed := slices.ContainsFunc(all, func(a addOn) bool {
 			return slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return mounts(o, c) })
 		})
-		claim := ref{"v1", "PersistentVolumeClaim", c.Namespace, c.Name}.planned(plan.ObjectSeparated)
-		if c.Spec.VolumeName != "" && hasItsData(c) && !stillUsed && !namesFate(step, claim.Name) {
-			step.AddObject(claim.Name+": keeps the data of "+workload.String()+", but no workload of the file uses it",
-				claim)
+		claim := plan.Object{Kind: "PersistentVolumeClaim", Namespace: c.Namespace, Name: c.Name}
+		if c.Spec.VolumeName != "" && hasItsData(c) && !stillUsed && !namesFate(step, claim) {
+			step.Detail.Add(plan.Line{Op: plan.ObjectSeparated, Object: claim, Related: workload.String()})
 		}
 	}
 	return nil
 }
 
 // namesFate reports whether a step already says what happens to the data of a claim.
-func namesFate(step *plan.Observed, claim string) bool {
-	for _, o := range step.Objects {
-		if o.Name == claim && (o.Op == plan.ObjectRetained || o.Op == plan.ObjectSeparated) {
-			return true
-		}
-	}
-	return false
+func namesFate(step *plan.Observed, claim plan.Object) bool {
+	return slices.ContainsFunc(step.Detail.Of(plan.ObjectRetained, plan.ObjectSeparated),
+		func(l plan.Line) bool { return l.Object == claim })
 }
 
 // planSeparatedByChanges is planSeparated for the workloads of an add-on that change.

@@ -86,8 +86,8 @@ func (l *Layer) changesBy(names []string) objectChanges {
 type objectChanges map[ref]objectChange
 
 type objectChange struct {
-	lines []string // of compare
-	plain bool     // it is a ConfigMap without a secret
+	changes []change
+	plain   bool // it is a ConfigMap without a secret
 }
 
 func isPlainConfigMap(o *kube.Object) bool {
@@ -95,9 +95,9 @@ func isPlainConfigMap(o *kube.Object) bool {
 }
 
 // add notes the changes of an object.
-func (c objectChanges) add(o *kube.Object, lines []string) {
-	if len(lines) > 0 {
-		c[refOf(o).key()] = objectChange{lines, isPlainConfigMap(o)}
+func (c objectChanges) add(o *kube.Object, changes []change) {
+	if len(changes) > 0 {
+		c[refOf(o).key()] = objectChange{changes, isPlainConfigMap(o)}
 	}
 }
 
@@ -120,8 +120,8 @@ func (c objectChanges) keptBy(namespace string, pod core.PodSpec) string {
 
 // touch reports whether the data that a pod reads changes.
 func (c objectChanges) touch(namespace string, in podInput) bool {
-	return slices.ContainsFunc(c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}].lines, func(line string) bool {
-		field, _, _ := strings.Cut(strings.Replace(line, "binaryData", "data", 1), ":")
+	return slices.ContainsFunc(c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}].changes, func(c change) bool {
+		field := strings.Replace(c.Field.Path, "binaryData", "data", 1)
 		key, isData := strings.CutPrefix(field, "data.")
 		return field == "data" || (isData && (in.key == "" || in.key == key))
 	})
@@ -165,7 +165,7 @@ func (c objectChanges) staleOf(ctx context.Context, api *kube.Client, namespace,
 		case old == "":
 		case w.Spec.UpdateStrategy.Type == apps.OnDeleteDaemonSetStrategyType:
 			lines = append(lines, r.String()+" has read the old "+old+"; after up, delete its pods one at a time")
-		case !slices.ContainsFunc(c[r.key()].lines, restarts):
+		case !replacesPods(c[r.key()].changes):
 			lines = append(lines, advice.Sayf("%s has read the old %s; after up, run `%s`", r, old,
 				advice.Kubectl("rollout", "restart").With(address(r)...).With(r.Name)).Text)
 		}

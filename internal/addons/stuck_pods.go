@@ -94,10 +94,9 @@ func planStuckPods(ctx context.Context, api *kube.Client, step *plan.Observed, a
 			continue
 		}
 
-		for _, p := range stuckPods(ctx, api, have, slices.ContainsFunc(sights[i].changes, restarts)) {
-			pod := ref{"v1", "Pod", p.Namespace, p.Name}
-			step.AddObject(pod.String()+": is replaced, because it cannot start with its earlier version",
-				pod.planned(plan.ObjectStuck))
+		for _, p := range stuckPods(ctx, api, have, replacesPods(sights[i].changes)) {
+			pod := plan.Object{Kind: "Pod", Namespace: p.Namespace, Name: p.Name}
+			step.Detail.Add(plan.Line{Op: plan.ObjectStuck, Object: pod, Effects: plan.Restarts})
 		}
 	}
 }

@@ -31,7 +31,7 @@ func onlyWholeObjectsBecomeDeletable(b *bench) {
 	const adopted = "ConfigMap adopt/whole: exists, and becomes part of the add-on, which deletes it when it leaves the file"
 	b.says(planned, "adopt/part: exists, and becomes part of the add-on\n")
 	b.did(strings.Split(planned, "\n"), "which deletes", adopted)
-	b.did(b.asReader()["app"].Detail, "which deletes", adopted)
+	b.did(b.asReader()["app"].Detail.Texts(), "which deletes", adopted)
 	_, _, live := b.survey(b.t.Context())
 	b.says(strings.Join(live.Warnings, "\n"), "kubectl has set data.other of ConfigMap adopt/part, which the file does not have")
 

@@ -97,7 +97,7 @@ func (c quotaCluster) upTenants() (applied string) {
 	l, p, live := c.survey(c.t.Context())
 	p = p.Only(func(a plan.Action) bool { return !strings.HasPrefix(a.Step.Name, estate.EdgeName) })
 	for _, a := range p.Actions {
-		applied += strings.Join(a.Detail, "\n") + "\n"
+		applied += strings.Join(a.Detail.Texts(), "\n") + "\n"
 	}
 	succeed(c.t, run.New(p, live).Run(c.t.Context(), func(blueprint.Kind) run.Executor { return l }, func(run.Event) {}))
 	return applied

@@ -17,7 +17,7 @@ import (
 // the maintenance pod, whose settings only repeat the file.
 func (l *Layer) unmasker(a addOn, sights []seen) plan.Unmask {
 	isPod := a.name == estate.MaintainName && !isUsersAddOn(l.Estate, a.name)
-	changes := slices.ContainsFunc(sights, func(s seen) bool { return len(s.fields) > 0 })
+	changes := slices.ContainsFunc(sights, func(s seen) bool { return len(s.changes) > 0 })
 	if isPod || !changes {
 		return nil
 	}
@@ -27,8 +27,8 @@ func (l *Layer) unmasker(a addOn, sights []seen) plan.Unmask {
 
 func unmaskedLines(a addOn, sights []seen) (all []string, _ error) {
 	for i, s := range sights {
-		for _, field := range s.fields {
-			if !slices.Contains(s.changes, field.masked) { // the plan has dropped this change since the comparison
+		for _, field := range s.changes {
+			if field.Op != plan.ObjectChanged {
 				continue
 			}
 
@@ -43,13 +43,13 @@ func unmaskedLines(a addOn, sights []seen) (all []string, _ error) {
 }
 
 // unmasked shows the old and the new value of a field, or a unified diff if they are texts of several lines.
-func (c fieldChange) unmasked(object ref) ([]string, error) {
-	if object.Kind == "Secret" && strings.HasPrefix(c.path+".", "data.") {
+func (c change) unmasked(object ref) ([]string, error) {
+	if object.Kind == "Secret" && strings.HasPrefix(c.Field.Path+".", "data.") {
 		c.have = decodedData(c.have)
 		c.want = decodedData(c.want)
 	}
 
-	title := object.String() + " " + c.path + ":"
+	title := object.String() + " " + c.Field.Path + ":"
 	old, wasText := c.have.(string)
 	next, isText := c.want.(string)
 	bothTexts := (wasText || c.have == nil) && (isText || c.want == nil)

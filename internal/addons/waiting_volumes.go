@@ -56,14 +56,14 @@ func planEndOfWaiting(ctx context.Context, api *kube.Client, step *plan.Observed
 		return nil
 	}
 
-	step.Detail = append(step.Detail, "with addons.storage.keepDeleted: never, a deleted claim loses its volume at once")
+	step.Detail.Note("with addons.storage.keepDeleted: never, a deleted claim loses its volume at once")
 	volumes, _, err := reclaim.List(ctx, api)
 	for _, w := range reclaim.WaitingIn(volumes) {
 		fate := " stays until you delete it"
 		if w.DeletionTimestamp != nil {
 			fate += ", but without its deleted PersistentVolume, so restore it first if you want it back"
 		}
-		step.Detail = append(step.Detail, w.String()+fate)
+		step.Detail.Note(w.String() + fate)
 	}
 	return err
 }

@@ -144,7 +144,7 @@ func describeRun(r history.Run) string {
 		result += "; the journal has no end, and may lack the last 30 seconds"
 	}
 	const unknown = "not in this journal"
-	for _, field := range [][2]string{{"run", r.ID}, {"began", r.Began.UTC().Format(time.DateTime) + " UTC"},
+	for _, field := range [][2]string{{"run", r.ID}, {"began", outcome.Time(r.Began)},
 		{"took", tookOf(r)}, {"who", cmp.Or(who, unknown)},
 		{"bastide", cmp.Or(r.Version, unknown)}, {"command", r.Command}, {"result", result}, {"error", r.Error}} {
 		if field[1] != "" {

@@ -48,7 +48,7 @@ func (l nodeLister) list(ctx context.Context, s operation.Env) error {
 
 	list := nodeList{Estate: s.Estate.Name, Nodes: []node.Listed{}}
 	if len(st.Survey.Inventory.Items) > 0 {
-		list.Nodes = node.List(st.Survey.Estate.Nodes(), status.Judge(list.Estate, st).Nodes)
+		list.Nodes = node.List(st.Survey.Estate.Nodes(), status.Judge(list.Estate, st).Nodes, st.Survey.Live)
 	}
 	l.app.ui.Tables("nodes", list, list.table())
 

@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/restore"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/ui"
 )
@@ -32,8 +33,8 @@ func describeRestored(r restore.Restored) string {
 	if p == nil {
 		return text + last
 	}
-	text += fmt.Sprintf("\n%s came back with it; that data was captured within %s after %s UTC",
-		points.Describe(p.Volumes, p.Databases), seconds(p.WindowMS), r.Taken.UTC().Format(time.DateTime))
+	text += fmt.Sprintf("\n%s came back with it; that data was captured within %s after %s",
+		points.Describe(p.Volumes, p.Databases), seconds(p.WindowMS), outcome.Time(r.Taken))
 	if p.Volumes > 0 {
 		text += "\nchecked: " + ui.Plural(p.Volumes, "claim has a volume", "claims have volumes") + " from the restore point"
 	}
@@ -81,7 +82,7 @@ func describeUndo(command, doubt string, until time.Time) (text string) {
 	}
 	text += "\nto undo the restore: " + command
 	if !until.IsZero() {
-		text += "\nthe undo can expire after " + until.UTC().Format(time.DateTime) + " UTC"
+		text += "\nthe undo can expire after " + outcome.Time(until)
 	}
 	return text
 }

@@ -44,12 +44,14 @@ func (r *Router) Forecast(ctx context.Context, api *kube.Client) *Forecast {
 // Without says what visitors notice while a node is away. stopping are its pods that get no replacement meanwhile, and
 // gone are other nodes that are away too.
 func (f *Forecast) Without(node string, stopping []types.NamespacedName, gone ...string) plan.Stake {
-	stake := plan.Lines(f.router.Consequences(node, gone...))
-	if slices.Contains(stake.Detail, Downtime) {
-		stake.Harm = []string{Downtime}
+	notes := f.router.Consequences(node, gone...)
+	stake := plan.Remarks(notes)
+	downtime := slices.Index(notes, Downtime)
+	if downtime >= 0 {
+		stake.Detail[downtime].Effects = plan.Harms
 	}
 	if f.err != nil {
-		unchecked := plan.Lines([]string{"not checked: which hosts go down: " + oneLine(f.err.Error())})
+		unchecked := plan.Remarks([]string{"not checked: which hosts go down: " + oneLine(f.err.Error())})
 		return plan.Join(stake, unchecked, plan.Outage("possibly hosts that depend on", []string{node}))
 	}
 
@@ -58,7 +60,7 @@ func (f *Forecast) Without(node string, stopping []types.NamespacedName, gone ..
 			slices.Contains(stopping, types.NamespacedName{Namespace: namespace, Name: e.TargetRef.Name})
 	}
 	moves := func(_ string, e discovery.Endpoint) bool { return e.NodeName != nil && *e.NodeName == node }
-	noEntrance := len(stake.Harm) > 0 || f.router.isOnlyEntrance(node)
+	noEntrance := downtime >= 0 || f.router.isOnlyEntrance(node)
 
 	var down, paused []string
 	for _, h := range f.router.Estate.Edge.NamedHosts() {

@@ -38,10 +38,8 @@ func graveChanges(p plan.Plan) []string {
 		if a.Op == plan.Delete {
 			names = append(names, a.Step.ID)
 		}
-		for _, o := range a.Objects {
-			if o.Op == plan.ObjectDeleted {
-				names = append(names, o.Name)
-			}
+		for _, l := range a.Detail.Of(plan.ObjectDeleted) {
+			names = append(names, l.Object.String())
 		}
 	}
 	return names

@@ -118,7 +118,7 @@ func KeepingLocalData(p plan.Plan, named ...string) plan.Plan {
 // RefuseExpired refuses to change an estate after its deadline.
 func RefuseExpired(v *Survey) error {
 	if at := v.Inventory.Expires; !at.IsZero() && time.Now().After(at) {
-		return outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime),
+		return outcome.Refuse(v.Estate.Name+" expired on "+outcome.Time(at),
 			"`bastide destroy --expired` can delete it at any time",
 			advice.Sayf("keep it with `%s`, or delete it with `%s`", advice.Up("--ttl", "4h"),
 				advice.Bastide("destroy", advice.Env)))
@@ -349,7 +349,7 @@ func (c *Converger) checkBootstrap(ctx context.Context, p plan.Plan) error {
 	newest := snapshots[len(snapshots)-1]
 	return outcome.Refuse("up would begin an empty cluster",
 		fmt.Sprintf("the estate's bucket has snapshots of an earlier one, the newest of %s",
-			newest.Taken.Local().Format(time.DateTime)),
+			outcome.Time(newest.Taken)),
 		advice.Sayf("bring it back with `%s`; if you want an empty one, add --new-cluster",
 			advice.Bastide("restore", advice.Env))).Because(ErrEmptyCluster)
 }

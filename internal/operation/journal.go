@@ -51,7 +51,7 @@ func (j journaled) changeLines(a plan.Action) []string {
 		}
 		lines = append(lines, c.Attribute+": "+value)
 	}
-	lines = append(lines, a.Detail...)
+	lines = append(lines, a.Detail.Texts()...)
 	if len(lines) == 0 {
 		return nil
 	}

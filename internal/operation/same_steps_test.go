@@ -12,7 +12,7 @@ func TestAReplacementIsShownAgainOnlyIfItsRemovalChanges(t *testing.T) {
 		machine := blueprint.Step{Kind: blueprint.KindMachine}
 		machine.Turns.Frozen = dead
 		return plan.Plan{Replaces: true,
-			Actions: []plan.Action{{Step: machine, Op: plan.Keep}, {Op: plan.Delete, Detail: []string{lost}}}}
+			Actions: []plan.Action{{Step: machine, Op: plan.Keep}, {Op: plan.Delete, Detail: plan.Notes(lost)}}}
 	}
 
 	if !sameSteps(replacement(false, "a disk"), replacement(true, "a disk")) {

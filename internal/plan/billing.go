@@ -20,7 +20,7 @@ func deferBilling(g *blueprint.Graph, actions []Action) {
 		case !slices.Contains(awaited.Ready, a.Step.Node):
 			actions[i] = Action{Step: a.Step, Op: Keep, Disruption: None}
 		case a.Op == Create:
-			actions[i].Detail = []string{"billed by the hour until it is Ready, if Scaleway sells the type by the hour"}
+			actions[i].Detail = Notes("billed by the hour until it is Ready, if Scaleway sells the type by the hour")
 		}
 	}
 }

@@ -72,10 +72,10 @@ func (p Plan) WithDeletions(named ...blueprint.Data) Plan {
 
 func (s Stray) action() Action {
 	a := Action{Step: blueprint.Step{ID: s.Step, Kind: s.Kind, Name: s.Name, Spec: s.Spec},
-		Op: Delete, Disruption: None, Reason: "it is not in the file any more", Detail: s.Deletion.Detail,
+		Op: Delete, Disruption: None, Reason: "it is not in the file any more", Detail: Notes(s.Deletion.Detail...),
 		Class: s.Deletion.Class}
 	if s.Kind == blueprint.KindEdgeIP {
-		a.Detail = []string{"Scaleway does not give a released address back"}
+		a.Detail = Notes("Scaleway does not give a released address back")
 		a.Losses = []Loss{{What: "the public address"}}
 	}
 	if s.Deletion.Unprotect != nil {

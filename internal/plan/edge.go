@@ -62,7 +62,7 @@ func (p *Plan) planRecord(a *Action, live Live, have blueprint.DNSRecord) (early
 	}
 	losesAddress := len(want.Values) > 0 && !within(have.Values, want.Values)
 	if losesAddress {
-		a.Detail = append(a.Detail,
+		a.Detail.Note(
 			fmt.Sprintf("if the address of a node leaves, bastide then waits %s for clients to forget it",
 				time.Duration(have.TTL)*time.Second))
 	}

@@ -4,8 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
-
-	"bastide/internal/plan/blueprint"
 )
 
 // ID identifies what a plan changes, where, from which values to which, and what that disrupts. It
@@ -23,10 +21,10 @@ func (p Plan) ID() string {
 		case Refuse, Unknown:
 			return ""
 		case Create, Update, Delete:
-			fmt.Fprintf(h, "%q %q %q %q\n", a.Step.ID, a.Op, a.Disruption, a.Changes)
-			if a.Step.Kind == blueprint.KindAddOn { // its changes only count objects
-				_, _ = fmt.Fprintf(h, "%q\n", a.approvedLines())
-			}
+			_, _ = fmt.Fprintf(h, "%q %q %q %q\n", a.Step.ID, a.Op, a.Disruption, a.approvedFacts())
+		}
+		if a.Content != "" {
+			_, _ = fmt.Fprintf(h, "%q %q\n", a.Step.ID, a.Content)
 		}
 	}
 	slices.Sort(stranded) // it does not matter on which of the nodes they run
@@ -36,11 +34,22 @@ func (p Plan) ID() string {
 	return fmt.Sprintf("%x", h.Sum(nil)[:10])
 }
 
-// approvedLines returns the sorted lines of an add-on that an approval covers. It leaves out retained volumes, because
-// a reader cannot follow every owner of a claim, and has to get the same ID. It also leaves out
-// what changes by itself between two plans: whether a claim has a volume, and whether a pod is stuck.
-func (a Action) approvedLines() []string {
-	return slices.DeleteFunc(slices.Sorted(slices.Values(a.Detail)), func(line string) bool {
-		return slices.Contains([]ObjectOp{ObjectRetained, ObjectSeparated, ObjectStuck}, a.Objects[line].Op)
-	})
+// approvedFacts returns what an approval covers of an action, in no particular words or order. It leaves out what
+// changes by itself between two plans: whether a claim has a volume or a user, a pod is stuck, or a Job still runs.
+func (a Action) approvedFacts() (facts []string) {
+	for _, c := range a.Changes {
+		facts = append(facts, fmt.Sprintf("%q %q %q %t", c.Attribute, c.Have, c.Want, c.Unknown != ""))
+	}
+	for _, l := range a.Detail {
+		passing := slices.Contains([]LineOp{ObjectRetained, ObjectSeparated, ObjectStuck}, l.Op)
+		if l.Op == ObjectReplaced {
+			l.Effects = 0
+		}
+		if !passing && l.Object != (Object{}) {
+			facts = append(facts, fmt.Sprintf("%q %q %q %q %q %q %q %q %d", l.Op, l.Object.Kind, l.Object.Namespace,
+				l.Object.Name, l.Field.Path, l.Field.From, l.Field.To, l.Related, l.Effects))
+		}
+	}
+	slices.Sort(facts)
+	return facts
 }

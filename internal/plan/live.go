@@ -28,11 +28,9 @@ type Observed struct {
 	// Cost is the disruption of the change, if the observer knows it better than the kind; Detail
 	// is the difference line by line, without secrets.
 	Cost   Disruption
-	Detail []string
+	Detail Lines
 	Why    string // why it has to change, where the names of its attributes do not say it
-	// Objects and Losses say what lines of Detail mean.
-	Objects Objects
-	Losses  []Loss
+	Losses []Loss // what Detail names as lost
 	// Uncompared are the parts that a reader could not compare.
 	Uncompared []string
 	// Damage and Repair are the two parts of Broken, if that also says how a person repairs the resource.
@@ -41,12 +39,6 @@ type Observed struct {
 
 	// SparesWorkers says that a control plane node differs only in what no new worker would get.
 	SparesWorkers bool
-
-	// Harm has the lines of Detail that say what stops working.
-	Harm []string
-
-	// Guards are the lines of Detail about what restricts access, such as a policy or the label of tenants' nodes.
-	Guards []string
 
 	// Unmask shows the values that Detail masks; optional.
 	Unmask Unmask `json:"-"`

@@ -48,10 +48,9 @@ type Action struct {
 	Reason     string
 	Remedy     advice.Advice // of a refusal: what a person can do
 	Disruption Disruption
-	Detail     []string        // the difference in lines, where Changes cannot show it
-	Objects    Objects         // of an add-on: what the lines of Detail are about
+	Detail     Lines           // what Changes cannot show
 	Losses     []Loss          // what Detail names as lost
-	Harm       []string        // the lines of Detail that say what stops or is lost
+	Content    string          // of an add-on: a digest of all that is applied, for the plan's ID
 	Stranded   []string        // of a removal: the workloads that Detail names as left without a node
 	Grant      string          // the rights that it gives, and to whom
 	Stale      []string        // workloads that have read a secret which it changes, and how to restart them
@@ -126,6 +125,7 @@ func Make(g *blueprint.Graph, live Live) Plan {
 	p.Actions = append(p.Actions, removals(g, live, others)...)
 	p.serveLast(served)
 	p.addStakes(live)
+	p.addConsequences()
 	p.pushBeforeBuying()
 	p.addOnsAfterOutage()
 	p.nameAPIOutage(g)
@@ -278,9 +278,6 @@ func decide(s blueprint.Step, live Live) Action {
 		if slices.Contains(live.Renewed, s.ID) {
 			a.Reason, a.Disruption = "it is written again, and all data on the node is lost; drain it first", Reboot
 		}
-		if on, is := s.Spec.(blueprint.AddOn); is && on.Install != "" {
-			a.Detail = strings.Split(on.Install, "\n")
-		}
 		for _, attr := range s.Spec.Attributes() {
 			if attr.Routine {
 				continue
@@ -306,12 +303,11 @@ func decide(s blueprint.Step, live Live) Action {
 		a.Op = Update
 		a.Reason = cmp.Or(o.Why, reasonFor(a.Changes))
 		a.Disruption, a.Detail = cmp.Or(o.Cost, s.Kind.Facts().Disruption, None), o.Detail
-		a.Objects = o.Objects
 		a.Losses = o.Losses
-		a.Harm = o.Harm
 		a.Existing, _ = o.Spec.(blueprint.AddOn)
 	case !o.Settled:
 		a.Op, a.Reason = Wait, fmt.Sprintf("it is %s", o.Status)
+		a.Detail = o.Detail.Of(ObjectStuck, NotYetRead)
 	}
 	return a
 }

@@ -72,8 +72,7 @@ func removedAddOns(g *blueprint.Graph, live Live) []Action {
 		s := blueprint.Step{ID: id, Kind: blueprint.KindAddOn, Name: strings.TrimPrefix(id, blueprint.ID(blueprint.KindAddOn, "")), Spec: o.Spec,
 			Needs: []string{blueprint.ID(blueprint.KindKubernetesNodes, g.Estate)}}
 		a := Action{Step: s, Op: Delete, Disruption: cmp.Or(o.Cost, None), Reason: "it is not in the file any more",
-			Detail:  o.Detail,
-			Objects: o.Objects}
+			Detail: o.Detail}
 		if o.Broken != "" {
 			a.Op, a.Disruption, a.Reason, a.Remedy = Refuse, None, o.Broken, o.Remedy
 		}
@@ -83,7 +82,8 @@ func removedAddOns(g *blueprint.Graph, live Live) []Action {
 }
 
 func removal(s blueprint.Step, n blueprint.RemovedNode, o Observed) Action {
-	a := Action{Step: s, Op: Delete, Disruption: None, Reason: cmp.Or(o.Why, "it is not in the file any more; up deletes the rest of it"), Detail: o.Detail}
+	a := Action{Step: s, Op: Delete, Disruption: None, Reason: cmp.Or(o.Why, "it is not in the file any more; up deletes the rest of it"),
+		Detail: slices.Clone(o.Detail)}
 	if o.Broken != "" {
 		a.Op, a.Reason, a.Remedy = Refuse, o.Broken, o.Remedy
 		return a
@@ -100,17 +100,17 @@ func removal(s blueprint.Step, n blueprint.RemovedNode, o Observed) Action {
 			disks = append(disks, "all disks of "+p.Name)
 			switch v.Billing {
 			case blueprint.Monthly:
-				a.Detail = append(slices.Clone(a.Detail),
+				a.Detail.Note(
 					"it is billed by the month: the current month is due in full, and its fee is not refunded")
 			case "": // Scaleway has retired its offer
-				a.Detail = append(slices.Clone(a.Detail),
+				a.Detail.Note(
 					"its billing is unknown: if it is monthly, the current month is due in full")
 			}
 		}
 	}
 	if len(disks) > 0 {
 		slices.Sort(disks)
-		a.Detail = append([]string{"deleted with all its data: " + strings.Join(disks, ", ")}, a.Detail...)
+		a.Detail = append(Notes("deleted with all its data: "+strings.Join(disks, ", ")), a.Detail...)
 	}
 	return a
 }

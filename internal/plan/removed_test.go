@@ -54,14 +54,14 @@ func TestRemovalsComeLast(t *testing.T) {
 		t.Errorf("it does not wait for a change that nothing else waits for: %+v", a)
 	}
 	last := action(t, p, "removed-node/staging-web-2")
-	if !slices.Contains(last.Step.Needs, "removed-node/staging-web-10") || last.Disruption != Drain || !strings.Contains(last.Detail[0], "disk (20GB)") {
+	if !slices.Contains(last.Step.Needs, "removed-node/staging-web-10") || last.Disruption != Drain || !strings.Contains(last.Detail[0].Text, "disk (20GB)") {
 		t.Errorf("%+v", last)
 	}
 	p = Make(g, leaving(Live{Steps: map[string]Observed{}}, blueprint.RemovedNode{Node: "staging-web-2", Pool: "web", Index: 2,
 		Parts: []blueprint.RemovedPart{{Kind: blueprint.KindMetalServer, Name: "staging-web-2", Spec: blueprint.MetalServer{}}}}))
 	last = action(t, p, "removed-node/staging-web-2")
-	if !strings.Contains(strings.Join(last.Detail, ""), "with all its data: all disks of staging-web-2") ||
-		!strings.Contains(last.Detail[1], "its billing is unknown") {
+	if !strings.Contains(strings.Join(last.Detail.Texts(), ""), "with all its data: all disks of staging-web-2") ||
+		!strings.Contains(last.Detail[1].Text, "its billing is unknown") {
 		t.Errorf("%+v", last)
 	}
 	if got := p.Losing(); !slices.Equal(got, []string{"staging-web-2"}) {

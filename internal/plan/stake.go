@@ -9,9 +9,9 @@ import (
 
 // Stake is what a step takes away from the cluster, or gives to a person.
 type Stake struct {
-	Detail   []string      // what is lost, and what the step waits for
+	Detail   Lines         // what is lost, and what the step waits for
 	Losses   []Loss        // the losses among these lines
-	Harm     []string      // those of the lines that say what stops or is lost
+	Content  string        // see Action
 	Stranded []string      // the workloads that these lines name as left without a node by a deletion
 	Grant    string        // the rights that the step gives, and to whom
 	Stale    []string      // workloads that have read a secret which the step changes
@@ -42,15 +42,14 @@ func Outage(what string, names []string) Stake {
 func Join(stakes ...Stake) (all Stake) {
 	for _, s := range stakes {
 		all.Detail = append(all.Detail, s.Detail...)
-		all.Harm = append(all.Harm, s.Harm...)
 		all.Stranded = append(all.Stranded, s.Stranded...)
 		all.Losses = append(all.Losses, s.Losses...)
 	}
 	return all
 }
 
-// Lines is a stake that loses nothing.
-func Lines(lines []string) Stake { return Stake{Detail: lines} }
+// Remarks is a stake that loses nothing.
+func Remarks(notes []string) Stake { return Stake{Detail: Notes(notes...)} }
 
 // Drains says whether an action moves the pods off a running node.
 func (a Action) Drains() bool {
@@ -71,7 +70,7 @@ func (p *Plan) addStakes(live Live) {
 		}
 		a.Detail = slices.Concat(a.Detail, stake.Detail)
 		a.Losses = slices.Concat(a.Losses, stake.Losses)
-		a.Harm = slices.Concat(a.Harm, stake.Harm)
+		a.Content = stake.Content
 		a.Stranded = stake.Stranded
 		a.Grant = stake.Grant
 		a.Stale = stake.Stale

@@ -11,6 +11,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"
 
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -167,7 +168,7 @@ func describeInstance(i *rdb.Instance) string {
 		reach = "at " + strings.Join(all, " and ")
 	}
 	return fmt.Sprintf("%s (%s, %s, created %s, %s)", i.Name, i.ID, i.Engine,
-		orZero(i.CreatedAt).UTC().Format("2006-01-02 15:04 MST"), reach)
+		outcome.Time(orZero(i.CreatedAt)), reach)
 }
 
 // endpointsOf returns the host and port of the chosen endpoints.

@@ -166,7 +166,7 @@ func TestBastionOffAnnouncesTheDetachment(t *testing.T) {
 	}
 
 	for _, a := range p.Actions {
-		announced := strings.Contains(strings.Join(a.Detail, " "), "cannot reach the internet")
+		announced := strings.Contains(strings.Join(a.Detail.Texts(), " "), "cannot reach the internet")
 		if announced != (a.Step.ID == "gateway/staging-gateway") {
 			t.Errorf("%s: %q", a.Step.ID, a.Detail)
 		}

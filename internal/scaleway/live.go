@@ -124,7 +124,7 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 		o.Spec = spec
 	case blueprint.Gateway:
 		want := step.Spec.(blueprint.Gateway)
-		o.Detail = detachmentNotice(spec, want, inv.Items)
+		o.Detail = plan.Notes(detachmentNotice(spec, want, inv.Items)...)
 		if inv.file != nil && inv.file.Admin.AdmitCaller {
 			spec = gatewayWithoutCallers(spec, want)
 		}

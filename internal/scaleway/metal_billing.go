@@ -111,8 +111,8 @@ func observeBilling(items []Item, step string, spec blueprint.MetalBilling) (_ p
 	o := plan.Observed{Step: step, Zone: items[i].Zone, Status: present, Settled: true}
 	if m := items[i].offers; m.monthly != nil {
 		spec.Billing = blueprint.Hourly
-		o.Detail = []string{fmt.Sprintf("monthly billing: %s, instead of %s", Terms(m.monthly), Terms(m.now)),
-			"it begins when the node is Ready, and there is no way back to hourly billing; the server keeps running"}
+		o.Detail = plan.Notes(fmt.Sprintf("monthly billing: %s, instead of %s", Terms(m.monthly), Terms(m.now)),
+			"it begins when the node is Ready, and there is no way back to hourly billing; the server keeps running")
 	}
 	o.Spec = spec
 	return o, true

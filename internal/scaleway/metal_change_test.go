@@ -26,7 +26,7 @@ func (w *world) metal(id string) *baremetal.Server {
 func (w *world) wantAction(step string, op plan.Op, words ...string) {
 	w.Helper()
 	a := w.action(step)
-	text := strings.Join(append([]string{a.Reason, a.Remedy.Text}, a.Detail...), "\n")
+	text := strings.Join(append([]string{a.Reason, a.Remedy.Text}, a.Detail.Texts()...), "\n")
 	if a.Op != op || a.Disruption != plan.None || slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) }) {
 		w.Errorf("%s, disruption %s:\n%s\nwant %s with %q", a.Op, a.Disruption, text, op, words)
 	}

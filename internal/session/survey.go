@@ -131,7 +131,7 @@ func (v *Survey) Plan() plan.Plan {
 	}
 	if v.Inventory != nil && !v.Inventory.Expires.IsZero() {
 		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+
-			v.Inventory.Expires.Local().Format(time.DateTime))
+			outcome.Time(v.Inventory.Expires))
 	}
 	p.Notes = slices.Concat(p.Notes, talos.Risks(v.Estate, p), v.Installer.Notes(p), v.Team.Notes(!p.Empty()),
 		customRightsNotes(v.Estate, p, v.Live), lostZoneNotes(p, v.Estate), zoneNotes(p, v.Estate),

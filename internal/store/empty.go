@@ -104,7 +104,7 @@ func (b *Bucket) keptByLock(ctx context.Context, what string, kept []minio.Remov
 		why += ", which a legal hold protects"
 		do = "lift the legal holds if they are not needed, then run the command again"
 	case err == nil && mode != nil && until != nil:
-		why += fmt.Sprintf(", which object lock protects in %s mode until %s", *mode, until.Format("2006-01-02 15:04:05 MST"))
+		why += fmt.Sprintf(", which object lock protects in %s mode until %s", *mode, outcome.Time(*until))
 		do = "wait until then, then run the command again; in COMPLIANCE mode nobody can delete them earlier"
 	default:
 		why += ": " + first.Err.Error()

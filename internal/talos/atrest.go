@@ -68,7 +68,7 @@ func judgeAtRest(o *plan.Observed, have, want config.AtRest, servers int) {
 		if added := slices.DeleteFunc(slices.Clone(want.Writes), func(name string) bool {
 			return slices.Contains(have.Writes, name)
 		}); len(added) > 0 {
-			o.Detail = append(o.Detail, fmt.Sprintf("objects that exist stay plain until they are written; after up, run: %s",
+			o.Detail.Note(fmt.Sprintf("objects that exist stay plain until they are written; after up, run: %s",
 				config.WriteAgain(added...)))
 		}
 	}

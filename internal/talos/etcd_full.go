@@ -47,7 +47,7 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 	for _, n := range c.toEnlarge(h) {
 		o.Cost = plan.Reboot
 		needsAll = needsAll || h.CanPause(n.Node) != ""
-		o.Detail = append(o.Detail,
+		o.Detail.Note(
 			fmt.Sprintf("%s reboots with a quota of %s and no other change; it cannot be drained first", n.Node,
 				estate.Size(c.Etcd().WantedQuota(n))))
 	}

@@ -83,7 +83,7 @@ func TestFieldReport29NamesWhatLags(t *testing.T) {
 	for _, a := range s.upgrade().Actions {
 		switch {
 		case a.Step.Kind == blueprint.KindKubernetes && a.Op == plan.Update:
-			steps = append(steps, fmt.Sprintf("%s to %s: %s", a.Changes[0].Have, a.Changes[0].Want, strings.Join(a.Detail, "; ")))
+			steps = append(steps, fmt.Sprintf("%s to %s: %s", a.Changes[0].Have, a.Changes[0].Want, strings.Join(a.Detail.Texts(), "; ")))
 		case slices.Contains(controlPlane, a.Step.ID) && a.Op != plan.Keep:
 			t.Errorf("%s: %s, %s", a.Step.ID, a.Op, a.Reason)
 		}

@@ -184,13 +184,14 @@ func (c *Cluster) observeLabels(o *plan.Observed, nodes []kube.Node) {
 	}
 	for _, line := range slices.Sorted(maps.Keys(where)) {
 		change := line + " on " + strings.Join(where[line], ", ")
-		o.Detail = append(o.Detail, change)
+		note := plan.Line{Text: change}
 		if guards[line] {
-			o.Guards = append(o.Guards, change)
+			note.Effects = plan.Guards
 		}
+		o.Detail.Add(note)
 		if evicts[line] {
 			o.Cost = plan.Drain
-			o.Detail = append(o.Detail,
+			o.Detail.Note(
 				"  Kubernetes deletes the pods there that do not tolerate it, at once and without regard to disruption budgets")
 		}
 	}

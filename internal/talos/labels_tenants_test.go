@@ -51,10 +51,10 @@ func TestTheTenantsLabelAndTaintOnEveryNode(t *testing.T) {
 			}
 			o := plan.Observed{Spec: blueprint.KubernetesNodes{}}
 			s.cluster.observeLabels(&o, []kube.Node{kube.NodeOf(node)})
-			if got := strings.TrimSuffix(strings.Join(o.Guards, "; "), " on "+c.node); got != c.want {
+			if got := strings.TrimSuffix(strings.Join(o.Detail.Having(plan.Guards).Texts(), "; "), " on "+c.node); got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
-			if (c.frozen || c.node != worker) && !slices.Equal(o.Detail, o.Guards) {
+			if (c.frozen || c.node != worker) && !slices.Equal(o.Detail, o.Detail.Having(plan.Guards)) {
 				t.Errorf("more than the guards changes: %q", o.Detail)
 			}
 			if s.cluster.relabelling(kube.NodeOf(node)).labels == nil {

@@ -102,17 +102,17 @@ func (c LocalVolumes) observeLocalLabels(live *plan.Live, known []kube.Node, all
 			if seals[name] {
 				text = "the local volume %s.%s is sealed, so that Talos never replaces it with an empty one"
 			}
-			o.Detail = append(o.Detail, fmt.Sprintf(text, k.Name, name))
+			o.Detail.Note(fmt.Sprintf(text, k.Name, name))
 		}
 		for _, name := range slices.Sorted(maps.Keys(records)) {
-			o.Detail = append(o.Detail, "the disk of the local volume "+name+" is recorded, and the volume gets its label")
+			o.Detail.Note("the disk of the local volume " + name + " is recorded, and the volume gets its label")
 		}
 		for _, key := range slices.Sorted(maps.Keys(labels)) {
 			sign := "+"
 			if labels[key] == nil {
 				sign = "-"
 			}
-			o.Detail = append(o.Detail, sign+" label "+key+" on "+k.Name)
+			o.Detail.Note(sign + " label " + key + " on " + k.Name)
 		}
 		spec.Relabel = slices.Compact(slices.Sorted(slices.Values(append(spec.Relabel, k.Name))))
 		o.Spec = spec

@@ -173,12 +173,12 @@ func (c *Cluster) observeManifests(
 // outdatedManifests describes the step for the objects that are behind, and for the placement of CoreDNS.
 func outdatedManifests(id string, behind []string, dns spread.DNSChange) plan.Observed {
 	o := plan.Observed{Step: id, Status: "running", Settled: true,
-		Spec: blueprint.Manifests{State: "outdated"}, Detail: behind,
+		Spec: blueprint.Manifests{State: "outdated"}, Detail: plan.Notes(behind...),
 		Why: "Talos never changes the objects of its manifests; fields that you changed stay"}
 
 	if dns.Due() {
 		o.Cost = plan.Restart
-		o.Detail = append(o.Detail, dns.String())
+		o.Detail.Note(dns.String())
 	}
 	if len(behind) == 0 {
 		o.Why = "the cluster's DNS has to survive the loss of a node, if there is another"

@@ -117,10 +117,10 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 			continue
 		}
 		change, err := config.Compare(s.holding.Active, text, wanted.Filled(s.holding.Active)...)
-		o.Detail = change.Lines
+		o.Detail = linesOf(change)
 		o.Unmask = change.Unmask
 		if err != nil {
-			o.Detail = []string{"cannot show the difference: " + c.Reach.Clean(err).Error()}
+			o.Detail = plan.Notes("cannot show the difference: " + c.Reach.Clean(err).Error())
 		}
 		if k, refused := refusedConflict(change.Conflicts, s.node, anyAsWanted(g, sights), etcd); refused {
 			o.Broken = k.Reason()
@@ -129,14 +129,24 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 		o.SparesWorkers = change.APIAccess
 		o.Cost = cmp.Or(costs[change.Mode], plan.Restart)
 		if change.Idle {
-			o.Detail = append(o.Detail, "no restart: it takes effect at the node's next upgrade")
+			o.Detail.Note("no restart: it takes effect at the node's next upgrade")
 		}
-		o.Detail = append(o.Detail, idleLogins(change, s.runs.talos)...)
+		o.Detail.Note(idleLogins(change, s.runs.talos)...)
 		if change.Firewall {
 			o.Cost = plan.Brief
 		}
 		live.Steps[id] = o
 	}
+}
+
+func linesOf(change config.Change) (lines plan.Lines) {
+	for _, text := range change.Lines {
+		lines.Add(plan.Line{Op: plan.Diff, Text: text})
+	}
+	if r := change.OnlyRelease; r.To != "" {
+		lines.Add(plan.Line{Op: plan.OnlyRelease, Field: plan.Field{From: r.From, To: r.To}})
+	}
+	return lines
 }
 
 // foreseen is the cost of a change that depends on addresses which are not known yet: wanted has

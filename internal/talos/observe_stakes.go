@@ -28,7 +28,7 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 	live.Stakes = map[string]plan.Stake{}
 	for _, a := range p.Actions {
 		if workload.AsksHealth(a, seen.known) {
-			live.Stakes[a.Step.ID] = plan.Stake{Detail: c.Drainer.HealthLines()}
+			live.Stakes[a.Step.ID] = plan.Remarks(c.Drainer.HealthLines())
 		}
 	}
 	scope := c.Drainer.ScopeOf(p)
@@ -87,7 +87,7 @@ func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact,
 		err = c.Drainer.Healthy(ctx, refusal)
 	}
 	forVisitors := c.Edge.Forecast(ctx, api).Without(n.Name, h.StoppingPods())
-	return plan.Join(h.Losses(), forVisitors, plan.Lines(c.Drainer.HealthLines())), err
+	return plan.Join(h.Losses(), forVisitors, plan.Remarks(c.Drainer.HealthLines())), err
 }
 
 // nodeStakes are what a node has to lose, by Kubernetes's word and by its Talos configuration.

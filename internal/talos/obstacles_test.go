@@ -115,7 +115,7 @@ func TestAPlanNamesExtensionsAndKernelArguments(t *testing.T) {
 	}
 	for _, want := range []string{"takes away the extension siderolabs/iscsi-tools", "takes away the kernel argument noapic",
 		"adds the extension siderolabs/zfs"} {
-		if !slices.Contains(a.Detail, want) || !strings.Contains(strings.Join(live.Pending, "\n"), want) {
+		if !slices.Contains(a.Detail.Texts(), want) || !strings.Contains(strings.Join(live.Pending, "\n"), want) {
 			t.Errorf("upgrade or plan lacks %q:\n%q\n%q", want, a.Detail, live.Pending)
 		}
 	}

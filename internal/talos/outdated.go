@@ -175,7 +175,7 @@ func (c *Cluster) observeOutdated(o *plan.Observed, s sight, known []kube.Node) 
 	}
 	o.Spec = blueprint.TalosImage{Node: want.Node, Role: want.Role, Version: have.Talos, Schematic: have.Schematic,
 		Extensions: strings.Join(have.Extensions, ", "), KernelArgs: strings.Join(have.KernelArgs, " ")}
-	defer func() { o.Detail = append(have.changesTo(systemOf(c.estate.Talos.For(s.node))), o.Detail...) }()
+	o.Detail = plan.Notes(have.changesTo(systemOf(c.estate.Talos.For(s.node)))...)
 	if !config.Upgrades(s.runs.talos) {
 		o.Broken = "bastide upgrades nodes from Talos 1.13 on"
 		o.Remedy = c.byHand(s)

@@ -35,7 +35,7 @@ func (c *Cluster) CanReboot(ctx context.Context, name string) (stake plan.Stake,
 		if !repairs {
 			h, err = c.checkQuorum(ctx, n, config.WithReboot)
 		}
-		stake.Detail = strings.Split(strings.TrimSpace(h.Picture()), "\n")
+		stake.Detail = plan.Notes(strings.Split(strings.TrimSpace(h.Picture()), "\n")...)
 		if err != nil || repairs {
 			return stake, err
 		}

@@ -116,7 +116,7 @@ func (r *registrar) observe(o *plan.Observed, nodes []kube.Node) {
 	o.Spec = spec
 	o.Cost = cmp.Or(o.Cost, plan.Restart)
 	o.Why = strings.TrimPrefix(o.Why+"; up has to register the new server of "+strings.Join(spec.Rejoining, ", "), "; ")
-	o.Detail = append(o.Detail, "the kubelet, the network plug-in and the storage driver restart there")
+	o.Detail.Note("the kubelet, the network plug-in and the storage driver restart there")
 }
 
 // hasNewServer says that a node runs with the configuration of an earlier server.

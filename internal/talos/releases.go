@@ -43,7 +43,8 @@ func (c *Cluster) observeReleases(live *plan.Live, g *blueprint.Graph) {
 		o := plan.Observed{Step: step.ID, Status: "running", Settled: true, Spec: step.Spec}
 		if oldest, behind := c.behind("v" + r.Version); len(behind) > 0 {
 			if from == "" {
-				from, o.Detail = oldest, behind
+				from = oldest
+				o.Detail = plan.Notes(behind...)
 			}
 			o.Spec = blueprint.KubernetesRelease{Version: from}
 			o.Why = "one component at a time, API servers first, kubelets last"

@@ -26,7 +26,7 @@ func (c *Cluster) observeRemoved(live *plan.Live, cloud plan.Live, health etcd.H
 		if !there {
 			o = plan.Observed{Step: id, Status: "without a server", Settled: true,
 				Spec: blueprint.RemovedNode{Node: k.Name, Pool: pool, Index: index}}
-			o.Detail = []string{"only its Kubernetes node is left"}
+			o.Detail = plan.Notes("only its Kubernetes node is left")
 		}
 		o.Broken = c.indispensable(k, health)
 		live.Steps[id] = o

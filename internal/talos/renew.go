@@ -34,7 +34,7 @@ func (c *Cluster) CanReset(ctx context.Context, name string) (stake plan.Stake, 
 		if err := c.spare(ctx, name, name+" is not reset", func(string) {}); err != nil {
 			return stake, err
 		}
-		stake.Detail = strings.Split(strings.TrimSpace(c.Etcd().Health(ctx).Picture()), "\n")
+		stake.Detail = plan.Notes(strings.Split(strings.TrimSpace(c.Etcd().Health(ctx).Picture()), "\n")...)
 	}
 	lost, err := c.foresee(ctx, n, workload.Wiped, name+" is not reset")
 	return plan.Join(stake, lost), err

@@ -93,7 +93,7 @@ func (c *Cluster) observeRestore(ctx context.Context, live *plan.Live, seen Seen
 	}
 	live.Steps[id] = plan.Observed{Step: id, Status: "bootstrapped", Settled: true, Spec: have, Cost: plan.Reboot,
 		Why:    "it starts again with the data of the snapshot",
-		Detail: []string{"everything in /var is deleted on " + strings.Join(hold, ", ")},
+		Detail: plan.Notes("everything in /var is deleted on " + strings.Join(hold, ", ")),
 		Losses: []plan.Loss{{What: "everything in /var on", Nodes: hold}}}
 	delete(live.Unreachable, id)
 }

@@ -93,7 +93,7 @@ func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
 	}
 	lost := plan.Join(h.Losses(), c.Edge.Forecast(ctx, api).Without(r.node.Name, h.StoppingPods()))
 	r.Losses = lost.Losses
-	r.Detail = slices.Concat(r.Detail, lost.Detail)
+	r.Detail = slices.Concat(r.Detail, lost.Detail.Texts())
 	return nil
 }
 

@@ -71,7 +71,7 @@ func TestObserveShowsTheDifference(t *testing.T) {
 			if a.Step.ID != "machine/staging-cp-2" {
 				continue
 			}
-			text := strings.Join(a.Detail, "\n")
+			text := strings.Join(a.Detail.Texts(), "\n")
 			if a.Disruption != cost || !strings.Contains(text, "+") {
 				t.Errorf("%q: %s\n%s", patch, a.Disruption, text)
 			}

@@ -41,7 +41,7 @@ func (c *Cluster) observeForm(live *plan.Live, g *blueprint.Graph, seen Seen) {
 		switch {
 		case runs.Documents && changes(*live, g, id):
 			o := live.Steps[id]
-			o.Detail = append(o.Detail, "it also gets the form of Talos 1.14, which restarts its programs of Kubernetes")
+			o.Detail.Note("it also gets the form of Talos 1.14, which restarts its programs of Kubernetes")
 			live.Steps[id] = o
 		case runs.Documents || upgrading(g):
 			names = append(names, s.node.Name)
@@ -53,7 +53,7 @@ func (c *Cluster) observeForm(live *plan.Live, g *blueprint.Graph, seen Seen) {
 		id := g.Finish(blueprint.Form{Of: "Talos 1.14"})
 		live.Steps[id] = plan.Observed{Step: id, Status: "running", Settled: true, Spec: blueprint.Form{Of: "Talos 1.13"},
 			Why:    "the same settings in new documents; the programs of Kubernetes restart, on the control plane first",
-			Detail: []string{some(names)}}
+			Detail: plan.Notes(some(names))}
 	default:
 		live.Pending = append(live.Pending,
 			fmt.Sprintf("the configuration of %s has the form of Talos 1.13, so any change restarts the programs of "+

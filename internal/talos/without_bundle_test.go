@@ -125,7 +125,7 @@ func TestReader(t *testing.T) {
 	s.cluster.assumeConfigurations(seen)
 	live, err := s.cluster.interpret(t.Context(), s.graph, live, seen)
 	old, current := live.Steps[first].Detail, live.Steps["machine/staging-cp-2"].Detail
-	if !strings.Contains(strings.Join(old, " "), "v1.36.2") || len(current) > 0 {
+	if !strings.Contains(strings.Join(old.Texts(), " "), "v1.36.2") || len(current) > 0 {
 		t.Errorf("an old kubelet: %q, a current one: %q, %v", old, current, err)
 	}
 

@@ -78,7 +78,9 @@ func (c *Cluster) seenInView(cloud plan.Live) Seen {
 		if _, joined := nodeNamed(seen.known, n.Name); joined && status.State == reach.Unasked {
 			s.contact.State = reach.Ours
 			s.stage = health.Stage{Name: "running", Ready: true} // whether it is Ready is in seen.known
-			s.runs = runs{talos: cmp.Or(status.Version, c.estate.Talos.Version), schematic: c.estate.Talos.For(n).SchematicID()}
+			image := c.estate.Talos.For(n)                       // a reader cannot see the extensions, so the plan claims no change of them
+			s.runs = runs{talos: cmp.Or(status.Version, image.Version), schematic: image.SchematicID(),
+				extensions: image.Extensions, kernelArgs: image.KernelArgs}
 		}
 		seen.sights = append(seen.sights, s)
 	}

@@ -40,7 +40,7 @@ func (t *Layer) credentials() (err error) {
 			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), t.fromGroups(name, have),
 				t.openWatches(name, have), t.openDoor(name, have.SSHKey != vault.ShortDigest("")), t.stillValid(name, have))
 		}
-		t.seen[id] = plan.Observed{Step: id, Settled: true, Spec: specOf(have), Detail: t.afterwards[id]}
+		t.seen[id] = plan.Observed{Step: id, Settled: true, Spec: specOf(have), Detail: plan.Notes(t.afterwards[id]...)}
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 	case have.AgeKey != want.AgeKey:
 		t.afterwards[id] = t.stillValid("the earlier file of "+p.Name, have)
 	}
-	o.Detail = t.afterwards[id]
+	o.Detail = plan.Notes(t.afterwards[id]...)
 	if ends && have.AgeKey == want.AgeKey && have.Authorities == want.Authorities {
 		t.afterwards[id] = append(t.afterwards[id], replaceKubeconfigs(p.Name, have.Expires))
 	}

@@ -68,8 +68,8 @@ func (t *Layer) grantBindings() {
 	var names []string
 	for _, p := range t.Estate.Members() {
 		gains := !installed && (p.Role != "" || len(p.Groups) > 0)
-		for _, o := range addOn.Objects {
-			gains = gains || (o.Op == plan.ObjectMissing && strings.Contains(o.Name, rbac.PersonPrefix+p.Name+":"))
+		for _, l := range addOn.Detail.Of(plan.ObjectMissing) {
+			gains = gains || strings.Contains(l.Object.Name, rbac.PersonPrefix+p.Name+":")
 		}
 		if gains && t.live.Stakes[blueprint.ID(blueprint.KindCredentials, p.Name)].Grant == "" {
 			names = append(names, p.Name)

@@ -53,7 +53,7 @@ func (t *Layer) keys() {
 			t.afterwards[s.Step] = t.otherEstatesWarning(s.Name)
 			t.seen[s.Step] = plan.Observed{Step: s.Step, CloudID: s.CloudID, Status: "not in the file", Settled: true,
 				Spec:   s.Spec,
-				Detail: slices.Concat(fingerprint(key), t.homeEntryWarning(), t.afterwards[s.Step])}
+				Detail: plan.Notes(slices.Concat(fingerprint(key), t.homeEntryWarning(), t.afterwards[s.Step])...)}
 		}
 	}
 	t.live.Strays = strays

@@ -55,7 +55,7 @@ func (t *Layer) recipients() error {
 	t.seen[id] = plan.Observed{Step: id, Settled: true,
 		Why:    "the secrets bundle is encrypted again, to the admins of the file",
 		Spec:   blueprint.Recipients{Names: cmp.Or(strings.Join(turnover.Have, ", "), "not recorded")},
-		Detail: slices.Clone(t.afterwards[id])}
+		Detail: plan.Notes(t.afterwards[id]...)}
 	return nil
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"bastide/internal/outcome"
 )
 
 // DeletedVolume is the volume of a deleted claim, which addons.storage.keepDeleted keeps.
@@ -27,7 +29,7 @@ type DeletedVolume struct {
 // Summary says whose volume it is, how long it is kept, and what it costs.
 func (v DeletedVolume) Summary() string {
 	text := fmt.Sprintf("%s: %s (%.0f GB, created %s", v.Claim, v.fate(), float64(v.Bytes)/1e9,
-		v.Created.Format(toTheMinute))
+		outcome.Time(v.Created))
 	if v.Monthly != "" {
 		text += ", " + v.Monthly + " euros a month"
 	}
@@ -45,13 +47,12 @@ func (v DeletedVolume) fate() string {
 	case v.KeptUntil.IsZero():
 		return "kept"
 	case v.Limit != "":
-		return "kept only until " + v.KeptUntil.UTC().Format(toTheMinute) + ", because " + v.Limit
+		return "kept only until " + outcome.Time(v.KeptUntil) + ", because " + v.Limit
 	}
-	return "kept until " + v.KeptUntil.UTC().Format(toTheMinute)
+	return "kept until " + outcome.Time(v.KeptUntil)
 }
 
 const (
-	toTheMinute        = "2006-01-02 15:04 MST"
 	mostDeletedVolumes = 5 // without --verbose
 )
 

@@ -67,7 +67,7 @@ type ActionDocument struct {
 
 	NotCompared []string `json:"notCompared,omitempty"` // parts that a reader could not compare
 
-	objects  plan.Objects
+	lines    plan.Lines // nil if the document was read from JSON
 	existing blueprint.AddOn
 }
 
@@ -162,12 +162,12 @@ func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
 	d := planDocument(p, bill)
 	d.Simulated = j.simulated()
 	if j.o.forPage {
-		d.Summary = total(p, false)
+		d.Summary = total(p)
 	}
 
 	for i, a := range p.Actions {
-		if j.o.forPage && onlyRemoves(a) { // the page could not tell that from the document
-			d.Actions[i].Disruption = removes
+		if shown := shownDisruption(a); j.o.forPage && shown != a.Disruption { // the page could not tell that
+			d.Actions[i].Disruption = shown
 		}
 	}
 
@@ -197,8 +197,8 @@ func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 		}
 		d.Actions = append(d.Actions, ActionDocument{Step: a.Step.ID, Kind: string(a.Step.Kind), Name: a.Step.Name, Node: a.Step.Node,
 			Op: a.Shown(), Reason: a.Reason, Disruption: a.Disruption, Needs: append([]string{}, a.Step.Needs...),
-			Changes: append([]plan.Change{}, a.Changes...), Detail: a.Detail, NotCompared: a.Uncompared,
-			objects: a.Objects, existing: a.Existing})
+			Changes: append([]plan.Change{}, a.Changes...), Detail: a.Detail.Texts(), NotCompared: a.Uncompared,
+			lines: a.Detail, existing: a.Existing})
 	}
 	for _, s := range p.Strays {
 		d.Strays = append(d.Strays, StrayDocument{string(s.Kind), s.Step, s.CloudID, s.Name, s.Why})

@@ -43,7 +43,7 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string {
 	d := planDocument(p, bill)
 	var b strings.Builder
-	summary := total(p, m.o.Verbose).String()
+	summary := total(p).String()
 	switch {
 	case !p.Empty():
 	case p.NeedsConsent():
@@ -99,7 +99,7 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 	}
 	if !p.Empty() {
 		b.WriteString("| changes | operation | disruption |\n|--:|---|---|\n")
-		for _, t := range tallies(p, m.o.Verbose) {
+		for _, t := range tallies(p) {
 			fmt.Fprintf(&b, "| %d | %s | %s |\n", t.Steps, t.Op, t.Disruption)
 		}
 		b.WriteString("\n<details><summary>The steps of these changes, the most serious first</summary>\n\n" +
@@ -112,13 +112,16 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 	return b.String()
 }
 
-// outages returns a paragraph with the workloads and hosts that a plan stops, if there are any.
-func (m *markdown) outages(p plan.Plan) string {
-	stopped := stakesOf(p).under(stops)
-	if len(stopped) == 0 {
-		return ""
+// outages returns paragraphs with the effects of a plan that its table does not show.
+func (m *markdown) outages(p plan.Plan) (text string) {
+	all := stakesOf(p)
+	for _, heading := range [][2]string{{stops, "This plan stops:"}, {runs, "This plan runs:"},
+		{changes, "This plan changes:"}, {unknown, "bastide does not know:"}, {loses, "This plan loses:"}} {
+		if parts := all.under(heading[0]); len(parts) > 0 {
+			text += "**" + heading[1] + "**\n\n" + fenced(m.lines("-", parts...), roomForObstacles)
+		}
 	}
-	return "**This plan stops:**\n\n" + fenced(m.lines("-", stopped...), roomForObstacles)
+	return text
 }
 
 // liveWarnings returns a paragraph with the warnings from the cluster, if there are any.

@@ -18,7 +18,7 @@ func comment(steps int, text string) string {
 	p.LiveWarnings = []string{text}
 	for i := range steps {
 		p.Actions = append(p.Actions, plan.Action{Step: blueprint.Step{Kind: blueprint.KindVolume, Name: fmt.Sprint("staging-web-", i)}, Op: plan.Update,
-			Disruption: plan.None, Reason: text, Changes: []plan.Change{{Attribute: "size", Have: text}}, Detail: []string{text}})
+			Disruption: plan.None, Reason: text, Changes: []plan.Change{{Attribute: "size", Have: text}}, Detail: plan.Notes(text)})
 	}
 	gone := blueprint.RemovedNode{Parts: []blueprint.RemovedPart{{Kind: blueprint.KindVolume}}}
 	p.Actions = append(p.Actions, plan.Action{Step: blueprint.Step{Kind: gone.Kind(), Name: "last", Node: text, Spec: gone}, Op: plan.Delete, Disruption: plan.Drain})

@@ -9,16 +9,6 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// countObjects counts the lines about objects that have this operation.
-func countObjects(a plan.Action, op plan.ObjectOp) (n int) {
-	for _, d := range a.Detail {
-		if a.Objects[d].Op == op {
-			n++
-		}
-	}
-	return n
-}
-
 // ordinaryKinds come with Kubernetes, and the file has all that is in them. Secrets and custom resources can
 // hold or own data, so they are named.
 //
@@ -33,70 +23,75 @@ var ordinaryKinds = strings.Fields(
 // mostNamed is how many objects with the same change keep their own lines.
 const mostNamed = 3
 
-// foldKey is the same for objects that one line can stand for. It is zero for an object that keeps its own line.
-func foldKey(o plan.Object) plan.Object {
-	switch {
-	case o.Op == plan.ObjectStays:
-		return plan.Object{Op: o.Op, Kind: o.Kind, Why: o.Why}
-	case o.Op == plan.ObjectTakenOver:
-		return plan.Object{Op: o.Op, Why: o.Why}
-	case o.Op != plan.ObjectRestarts && o.Op != plan.ObjectStuck && slices.Contains(ordinaryKinds, o.Kind):
-		return plan.Object{Op: o.Op}
+// foldKey is the same for lines that one line can stand for. It is zero for one that stays as it is.
+func foldKey(l plan.Line) (key plan.Line) {
+	switch l.Op {
+	case plan.ObjectStays:
+		return plan.Line{Op: l.Op, Object: plan.Object{Kind: l.Object.Kind}, Why: l.Why}
+	case plan.ObjectTakenOver, plan.ObjectAdopted, plan.ObjectPruned:
+		return plan.Line{Op: l.Op}
+	case plan.ObjectDeleted, plan.ObjectMissing:
+		if slices.Contains(ordinaryKinds, l.Object.Kind) {
+			return plan.Line{Op: l.Op}
+		}
+	default:
 	}
-	return plan.Object{}
+	return key
 }
 
 // foldedLine is a line of details, which can stand for several objects.
 type foldedLine struct {
-	text   string
-	object plan.Object // the first one; zero if the line is about none
-	count  int
+	plan.Line          // the first one
+	kinds     []string // of all objects, if it stands for several
 }
 
 // folded counts the objects of an add-on that have the same change.
-func folded(a plan.Action) (out []foldedLine) {
-	kinds := map[plan.Object][]string{}
-	for _, d := range a.Detail {
-		key := foldKey(a.Objects[d])
-		kinds[key] = append(kinds[key], a.Objects[d].Kind)
+func folded(lines plan.Lines) (out []foldedLine) {
+	kinds := map[plan.Line][]string{}
+	for _, l := range lines {
+		kinds[foldKey(l)] = append(kinds[foldKey(l)], l.Object.Kind)
 	}
-	said := map[plan.Object]bool{}
-	for _, d := range a.Detail {
-		object := a.Objects[d]
-		switch key := foldKey(object); {
-		case key == plan.Object{} || len(kinds[key]) <= mostNamed:
-			out = append(out, foldedLine{d, object, 1})
+	said := map[plan.Line]bool{}
+	for _, l := range lines {
+		switch key := foldKey(l); {
+		case key == plan.Line{} || len(kinds[key]) <= mostNamed:
+			out = append(out, foldedLine{Line: l})
 		case !said[key]:
-			out = append(out, foldedLine{foldedText(object, kinds[key]), object, len(kinds[key])})
+			out = append(out, foldedLine{l, kinds[key]})
 			said[key] = true
 		}
 	}
 	return out
 }
 
-func foldedText(first plan.Object, kinds []string) string {
-	if first.Op == plan.ObjectStays {
-		return tally(kinds) + " stay, each because " + first.Why
-	}
-	if first.Why == plan.Deletable {
-		return fmt.Sprint(len(kinds), " objects exist, and become part of the add-on, which deletes them when they leave ",
-			"the file: ", tally(kinds))
-	}
-	many := map[plan.ObjectOp]string{
+func (l foldedLine) short() string {
+	many := map[plan.LineOp]string{
 		plan.ObjectDeleted:   " objects are deleted: ",
 		plan.ObjectMissing:   " objects do not exist: ",
 		plan.ObjectTakenOver: " objects exist, and become part of the add-on: ",
+		plan.ObjectAdopted:   " objects exist, and become part of the add-on, which deletes them when they leave the file: ",
+		plan.ObjectPruned:    " objects lose fields that their definitions no longer have: ",
 	}
-	return fmt.Sprint(len(kinds), many[first.Op], tally(kinds))
+	switch {
+	case l.kinds != nil && l.Op == plan.ObjectStays:
+		return tally(l.kinds) + " stay, each because " + l.Why
+	case l.kinds != nil:
+		return fmt.Sprint(len(l.kinds), many[l.Op], tally(l.kinds))
+	case l.Op == plan.ObjectMissing: // its long form would read as an error
+		return l.Object.String() + " is created"
+	case l.Op == plan.ObjectChanged:
+		return shortChange(l.Line)
+	}
+	return l.String()
 }
 
-// foldedDetail is the Detail of an action, with one line for many objects that have the same change.
-func foldedDetail(a plan.Action) (lines []string) {
-	for _, l := range folded(a) {
-		if name, isMissing := strings.CutSuffix(l.text, ": does not exist"); isMissing { // that would read as an error
-			l.text = name + " is created"
+// shortLines are the details of an action in the short plan.
+func shortLines(a plan.Action) []string {
+	lines := shortDiff(a.Detail.Of(plan.Diff))
+	for _, l := range folded(withTenants(a)) {
+		if text := l.short(); text != "" && l.Op != plan.Diff {
+			lines = append(lines, text)
 		}
-		lines = append(lines, l.text)
 	}
 	return lines
 }
@@ -129,17 +124,32 @@ func pluralOf(kind string) string {
 	return kind + "s"
 }
 
-// removes is what screens call the disruption of an add-on that only removes.
-const removes plan.Disruption = "removal"
+// What screens call the disruptions of an add-on that restarts no pods. JSON calls them restarts too.
+const (
+	removes   plan.Disruption = "removal"
+	stopsPods plan.Disruption = "stop"
+	undecided plan.Disruption = "unknown"
+)
 
-// onlyRemoves says that an add-on disrupts by what it deletes, and replaces no pods. JSON calls that a restart too.
-func onlyRemoves(a plan.Action) bool {
-	return a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && countObjects(a, plan.ObjectDeleted) > 0 &&
-		countObjects(a, plan.ObjectRestarts) == 0
+// shownDisruption is the disruption of an action in the words of screens.
+func shownDisruption(a plan.Action) plan.Disruption {
+	has := func(e plan.Effects) bool { return len(a.Detail.Having(e)) > 0 }
+	switch {
+	case a.Step.Kind != blueprint.KindAddOn, a.Op == plan.Refuse, a.Op == plan.Unknown:
+	case has(plan.Restarts):
+		return plan.Restart
+	case has(plan.Stops):
+		return stopsPods
+	case len(a.Detail.Of(plan.ObjectDeleted, plan.ObjectPruned)) > 0:
+		return removes
+	case has(plan.Undecided):
+		return undecided
+	}
+	return a.Disruption
 }
 
 // deletesNothing says that an add-on leaves the file, and its objects stay or belong to another one.
 func deletesNothing(a plan.Action) bool {
 	return a.Step.Kind == blueprint.KindAddOn && a.Op == plan.Delete && a.Disruption == plan.None &&
-		countObjects(a, plan.ObjectDeleted) == 0
+		len(a.Detail.Of(plan.ObjectDeleted)) == 0
 }

@@ -13,13 +13,10 @@ import (
 )
 
 // addObjects adds lines about n objects, as the observer of add-ons does. Their number replaces # in format.
-func addObjects(o *plan.Observed, n int, op plan.ObjectOp, kind, format string) {
-	const why = "deleting it deletes data"
-	words := map[plan.ObjectOp]string{plan.ObjectDeleted: "is deleted", plan.ObjectStays: "stays, because " + why,
-		plan.ObjectTakenOver: "exists, and becomes part of the add-on"}
+func addObjects(o *plan.Observed, n int, op plan.LineOp, kind, format string) {
 	for i := range n {
-		name := kind + " " + strings.ReplaceAll(format, "#", strconv.Itoa(i))
-		o.AddObject(name+": "+words[op], plan.Object{Op: op, Kind: kind, Name: name, Why: why})
+		object := plan.Object{Kind: kind, Name: strings.ReplaceAll(format, "#", strconv.Itoa(i))}
+		o.Detail.Add(plan.Line{Op: op, Object: object, Why: "deleting it deletes data"})
 	}
 }
 
@@ -36,7 +33,7 @@ func planSays(t *testing.T, o Options, p plan.Plan, texts ...string) {
 	}
 }
 
-func removal(name string, harm plan.Disruption, detail ...string) plan.Action {
+func removal(name string, harm plan.Disruption, detail ...plan.Line) plan.Action {
 	return plan.Action{Step: step(blueprint.KindAddOn, name, "", nil), Op: plan.Delete, Disruption: harm, Reason: "it is not in the file any more",
 		Detail: detail}
 }
@@ -49,11 +46,11 @@ func TestObjectsWithTheSameChangeAreCounted(t *testing.T) {
 	for _, kind := range []string{"Deployment", "NetworkPolicy", "Secret", "Gateway", "Service.serving.knative.dev"} {
 		addObjects(&o, 5, plan.ObjectDeleted, kind, "web/n#")
 	}
-	detail := o.Detail
-	update := updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects to delete", Have: "48", Want: "0"}, detail...)
+	detail := o.Detail.Texts()
+	update := updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects to delete", Have: "48", Want: "0"})
+	update.Detail = o.Detail
 	update.Existing = blueprint.AddOn{Old: 48}
-	for _, a := range []plan.Action{removal("web", plan.Restart, detail...), update} {
-		a.Objects = o.Objects
+	for _, a := range []plan.Action{removal("web", plan.Restart, o.Detail...), update} {
 		p := plan.Plan{Estate: "shop", Actions: []plan.Action{a}}
 		for _, o := range []Options{{}, {Markdown: true}} {
 			planSays(t, o, p, "21 CustomResourceDefinitions stay", "11 objects are deleted: 1 Ingress, 5 Deployments, 5 NetworkPolicies",
@@ -65,10 +62,8 @@ func TestObjectsWithTheSameChangeAreCounted(t *testing.T) {
 		planSays(t, Options{Verbose: true}, p, append([]string{"!restart"}, detail...)...)
 		planSays(t, Options{JSON: true}, p, append([]string{`"disruption":"restart"`}, detail...)...)
 	}
-	o.AddObject("Deployment web/web spec.template.spec.containers[0].image: a -> b",
-		plan.Object{Op: plan.ObjectRestarts, Kind: "Deployment"})
+	o.Detail.Add(changed("Deployment", "web", "spec.template.spec.containers[0].image", "a", "b", plan.Restarts))
 	update.Detail = o.Detail
-	update.Objects = o.Objects
 	planSays(t, Options{}, plan.Plan{Actions: []plan.Action{update}}, "restarts:")
 }
 
@@ -76,7 +71,6 @@ func TestThePageOfAPlanCallsARemovalARemoval(t *testing.T) {
 	var o plan.Observed
 	addObjects(&o, 1, plan.ObjectDeleted, "Service", "web/old")
 	a := removal("web", plan.Restart, o.Detail...)
-	a.Objects = o.Objects
 	var recorded bytes.Buffer
 	_, page := Record(Options{Out: io.Discard, Err: io.Discard}, &recorded)
 	page.Plan(plan.Plan{Actions: []plan.Action{a}}, nil)
@@ -89,9 +83,8 @@ func TestThePageOfAPlanCallsARemovalARemoval(t *testing.T) {
 func TestARenamedAddOnNeitherCreatesNorDeletes(t *testing.T) {
 	var o plan.Observed
 	addObjects(&o, 4, plan.ObjectTakenOver, "ConfigMap", "web/n#")
-	renamed := updated(blueprint.KindAddOn, "site", plan.None, plan.Change{Attribute: "objects", Have: "0", Want: "4"},
-		o.Detail...)
-	renamed.Objects = o.Objects
+	renamed := updated(blueprint.KindAddOn, "site", plan.None, plan.Change{Attribute: "objects", Have: "0", Want: "4"})
+	renamed.Detail = o.Detail
 	p := plan.Plan{Estate: "shop", Actions: []plan.Action{renamed, removal("apps", plan.None)}}
 	planSays(t, Options{}, p, "takes over 4 objects", "no object is deleted", "nothing is lost", "!new", "!deletes:")
 	p.Actions[0].Changes[0].Want = "5"
@@ -103,4 +96,27 @@ func TestAPlanThatUpWouldRefuseIsNotUpToDate(t *testing.T) {
 	planSays(t, Options{}, p, "up would refuse", "!nothing to do", "!up to date")
 	p.Problems[0].Local = true
 	planSays(t, Options{}, p, "nothing to do")
+}
+
+func TestOnlyHarmlessChangesGetTheAssurance(t *testing.T) {
+	addOn := func(op plan.Op, l plan.Line) plan.Plan {
+		return plan.Plan{Actions: []plan.Action{{Step: step(blueprint.KindAddOn, "web", "", nil), Op: op, Disruption: plan.None,
+			Detail: plan.Lines{l}}}}
+	}
+	planSays(t, Options{}, addOn(plan.Update, changed("Deployment", "a", "metadata.labels.a", "", `"b"`, 0)), harmless)
+	planSays(t, Options{}, addOn(plan.Wait, plan.Line{Op: plan.NotYetRead, Effects: plan.Unforeseen}), "!"+harmless, "unknown:")
+	for effect := plan.Restarts; effect <= plan.Unforeseen; effect <<= 1 {
+		p := addOn(plan.Update, changed("Thing", "a", "spec.a", "2", "1", effect))
+		planSays(t, Options{}, p, "!"+harmless)
+		planSays(t, Options{JSON: true}, p, `"harm":[`)
+	}
+}
+
+func TestATenantThatLeavesTakesOneLine(t *testing.T) {
+	a := updated(blueprint.KindAddOn, "tenants", plan.None, plan.Change{Attribute: "objects to delete", Have: "1", Want: "0"})
+	a.Detail = plan.Lines{changed("ValidatingAdmissionPolicy", "a", "spec.validations[0].expression", `"******"`, `"******"`, 0)}
+	planSays(t, Options{}, plan.Plan{Actions: []plan.Action{a}}, "expression changes")
+	a.Detail.Add(plan.Line{Op: plan.ObjectStays, Object: plan.Object{Kind: "Namespace", Name: "globex"}})
+	planSays(t, Options{}, plan.Plan{Actions: []plan.Action{a}}, "tenant globex is removed", "!expression")
+	planSays(t, Options{Verbose: true}, plan.Plan{Actions: []plan.Action{a}}, "expression")
 }

@@ -13,8 +13,7 @@ import (
 
 func TestProgressNamesThePodsSettingsOnlyIfThePlanDoesOrTheyFail(t *testing.T) {
 	objects := plan.Change{Attribute: "objects", Have: "11, 1 to change", Want: "11"}
-	pod := updated(blueprint.KindAddOn, "maintain", plan.None, objects,
-		`ConfigMap kube-system/bastide-maintain data.files: "******" (changed)`)
+	pod := updatedAddOn("maintain", objects, hiddenChange("ConfigMap", "bastide-maintain", "data.files"))
 	notes := updated(blueprint.KindAddOn, "notes", plan.None, objects, "ConfigMap notes/notes data.a: 1 -> 2")
 
 	for name, c := range map[string]struct {

@@ -43,7 +43,10 @@ func TestProgressTicksOffWhatThePlanCounts(t *testing.T) {
 		applyAll(progress, p.Actions)
 
 		log := c.err.String()
-		want := total(p, verbose).Create
+		want := total(p).Create
+		if verbose {
+			want = count(p).Create
+		}
 		if strings.Count(log, "> ") != want || strings.Count(log, "* ") != want || strings.Contains(log, "not scheduled") != verbose {
 			t.Errorf("verbose is %t, want %d items:\n%s", verbose, want, log)
 		}
@@ -97,7 +100,7 @@ func TestAPatchIsShownOnceAlthoughItsContextDiffers(t *testing.T) {
 		for _, n := range []string{"1", "2"} {
 			step := blueprint.Step{Kind: blueprint.KindMachine, Name: "web-" + n, Node: "web-" + n}
 			id := mark + " provider-id: scaleway://instance/fr-par-" + n + "/00000000-0000-4000-8000-00000000000" + n
-			actions = append(actions, plan.Action{Step: step, Op: plan.Update, Detail: []string{"@@ -1 +1 @@", id, "+ max-pods: 50"}})
+			actions = append(actions, plan.Action{Step: step, Op: plan.Update, Detail: plan.Notes("@@ -1 +1 @@", id, "+ max-pods: 50")})
 		}
 		if got := len(shorten(actions)); got != want {
 			t.Errorf("the ID is marked %q: got %d lines, want %d", mark, got, want)

@@ -24,9 +24,11 @@ func (d PlanDocument) rows(words func(plan.Action) (why string, details []string
 	var actions []plan.Action
 	for _, a := range d.Actions {
 		if a.Op != plan.Keep && a.Op != plan.NotCompared {
+			if a.lines == nil {
+				a.lines = plan.Notes(a.Detail...)
+			}
 			actions = append(actions, plan.Action{Step: blueprint.Step{Kind: blueprint.Kind(a.Kind), Name: a.Name}, Op: a.Op,
-				Reason: a.Reason, Disruption: a.Disruption, Changes: a.Changes, Detail: a.Detail,
-				Objects: a.objects, Existing: a.existing})
+				Reason: a.Reason, Disruption: a.Disruption, Changes: a.Changes, Detail: a.lines, Existing: a.existing})
 		}
 	}
 	slices.SortStableFunc(actions, bySeverity)
@@ -40,9 +42,9 @@ func (d PlanDocument) rows(words func(plan.Action) (why string, details []string
 // bySeverity orders actions with the most serious first.
 func bySeverity(a, b plan.Action) int {
 	ops := []plan.Op{plan.Refuse, plan.Unknown, plan.Delete, plan.Update, plan.Create, plan.Wait}
-	harm := []plan.Disruption{plan.Drain, plan.Reboot, removes, plan.Restart, plan.Brief, plan.None}
+	harm := []plan.Disruption{plan.Drain, plan.Reboot, removes, stopsPods, plan.Restart, undecided, plan.Brief, plan.None}
 	return cmp.Or(slices.Index(ops, a.Op)-slices.Index(ops, b.Op),
-		slices.Index(harm, a.Disruption)-slices.Index(harm, b.Disruption),
+		slices.Index(harm, shownDisruption(a))-slices.Index(harm, shownDisruption(b)),
 		cmp.Compare(disruption(a), disruption(b)))
 }
 

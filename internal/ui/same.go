@@ -16,8 +16,8 @@ func mergeSame(actions []plan.Action) []plan.Action {
 	first := map[string]int{}
 	also := map[int][]string{}
 	for i, a := range out {
-		text := difference(a.Step, a.Detail)
-		if text == "" {
+		text := difference(a.Step, a.Detail.Texts())
+		if text == "" || a.Step.Kind == blueprint.KindAddOn { // the lines of an add-on say what it disrupts
 			continue
 		}
 		at, seen := first[text]
@@ -29,7 +29,7 @@ func mergeSame(actions []plan.Action) []plan.Action {
 		out[i].Detail = nil
 	}
 	for i, names := range also {
-		out[i].Detail = append(slices.Clone(out[i].Detail), "same on "+strings.Join(names, ", "))
+		out[i].Detail = slices.Concat(out[i].Detail, plan.Notes("same on "+strings.Join(names, ", ")))
 	}
 	return out
 }

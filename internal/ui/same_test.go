@@ -12,7 +12,7 @@ import (
 func TestEqualDifferencesArePrintedOnce(t *testing.T) {
 	change := func(node string, detail ...string) plan.Action {
 		step := blueprint.Step{ID: "machine/" + node, Kind: blueprint.KindMachine, Name: node, Node: node}
-		return plan.Action{Step: step, Op: plan.Update, Disruption: plan.Restart, Detail: detail}
+		return plan.Action{Step: step, Op: plan.Update, Disruption: plan.Restart, Detail: plan.Notes(detail...)}
 	}
 	var out bytes.Buffer
 	New(Options{Out: &out, Err: &out, Verbose: true}).Plan(plan.Plan{Estate: "staging", Actions: []plan.Action{

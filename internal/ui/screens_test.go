@@ -58,13 +58,13 @@ func TestDeletionsAreNamedOrCountedInPlainWords(t *testing.T) {
 }
 
 func TestANewNodeIsOneRowAndCountsAsOne(t *testing.T) {
-	const entry = `ConfigMap kube-system/scaleway-instances data.shop-web-4: none -> "******"`
-	const image = "DaemonSet kube-system/storage metadata.labels.a: 1 -> 2"
+	entry := hiddenChange("ConfigMap", "scaleway-instances", "data.shop-web-4")
+	image := changed("DaemonSet", "storage", "metadata.labels.a", "1", "2", 0)
 	objects := plan.Change{Attribute: "objects", Have: "12, 1 to change", Want: "12"}
 	for want, addOn := range map[string]plan.Action{
-		"1 to create, 0 to update": updated(blueprint.KindAddOn, "storage", plan.None, objects, entry),
-		image:                      updated(blueprint.KindAddOn, "storage", plan.None, objects, entry, image),
-		"1 to create, 1 to update": updated(blueprint.KindAddOn, "mine", plan.None, objects, entry),
+		"1 to create, 0 to update": updatedAddOn("storage", objects, entry),
+		image.String():             updatedAddOn("storage", objects, entry, image),
+		"1 to create, 1 to update": updatedAddOn("mine", objects, entry),
 	} {
 		addOn.Existing = blueprint.AddOn{Objects: 12, Differ: 1}
 		p := plan.Plan{Estate: "shop", Actions: append(nodeSteps("shop-web-4", true), addOn)}
@@ -100,13 +100,13 @@ func TestWarningsDoNotPushNotesOutOfMarkdown(t *testing.T) {
 }
 
 func TestOnlyAChangedCredentialOfThePodLooksLikeOne(t *testing.T) {
-	const settings = "Secret kube-system/scaleway-maintain data.settings: (secret) -> (another secret)"
-	const files = `ConfigMap kube-system/bastide-maintain data.files: "******" (changed)`
-	const key = "Secret kube-system/scaleway-maintain data.SCW_SECRET_KEY: (secret) -> (another secret)"
+	settings := hiddenChange("Secret", "scaleway-maintain", "data.settings")
+	files := hiddenChange("ConfigMap", "bastide-maintain", "data.files")
+	key := hiddenChange("Secret", "scaleway-maintain", "data.SCW_SECRET_KEY")
 	objects := plan.Change{Attribute: "objects", Have: "11, 2 to change", Want: "11"}
 
-	for credentials, details := range [][]string{{settings, files}, {key, settings, files}} {
-		p := plan.Plan{Actions: []plan.Action{updated(blueprint.KindAddOn, "maintain", plan.None, objects, details...)}}
+	for credentials, details := range []plan.Lines{{settings, files}, {key, settings, files}} {
+		p := plan.Plan{Actions: []plan.Action{updatedAddOn("maintain", objects, details...)}}
 		screen := onTerminal(func(out Printer) { out.Plan(p, nil) })
 		if strings.Count(screen, "(secret)") != credentials || !strings.Contains(screen, "the new settings") {
 			t.Errorf("with %d changed credentials:\n%s", credentials, screen)

@@ -1,8 +1,6 @@
 package ui
 
 import (
-	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,19 +15,19 @@ func brief(a plan.Action) (why string, lines []string) {
 		return release, notes
 	}
 
-	taken := countObjects(a, plan.ObjectTakenOver)
-	a.Detail = foldedDetail(a)
+	taken := len(a.Detail.Of(plan.ObjectTakenOver, plan.ObjectAdopted))
+	detail := shortLines(a)
 	switch {
 	case onlyCreates(a):
-		return newValues(a), a.Detail
-	case onlyUpdatesPodSettings(a):
+		return newValues(a), detail
+	case a.OnlyPassesOnFile():
 		return "gets the new settings", nil
 	case a.Op != plan.Update:
 		why = reason(a)
 		if a.Op != plan.Create {
 			a.Changes = slices.DeleteFunc(slices.Clone(a.Changes), onlyCounts)
 		}
-		return why, details(a)
+		return why, append(changeLines(a), detail...)
 	}
 	var said []string
 	if !a.OnlyDiffers() {
@@ -37,24 +35,26 @@ func brief(a plan.Action) (why string, lines []string) {
 	}
 	rest := a
 	rest.Changes = nil
-	rest.Detail = nameSettings(a.Detail)
 	changes := a.Changes
 	if others := slices.DeleteFunc(slices.Clone(changes), isPassword); len(others) == len(changes)-2 {
 		said = append(said, "new password") // in the database and in the secret; one of them alone is a repair
 		changes = others
 	}
 	for _, c := range changes {
-		if text, known := inWords(a, c, taken); known {
+		switch text, known := inWords(a, c, taken); {
+		case known:
 			said = append(said, text)
-		} else {
+		case isHash(c.Have) && isHash(c.Want):
+			lines = append(lines, c.Attribute+" changes")
+		default:
 			rest.Changes = append(rest.Changes, c)
 		}
 	}
-	lines = readable(details(rest))
-	if why = join(said...); why == "" && len(rest.Changes) == 1 && len(lines) == 1+len(a.Detail) {
-		return lines[0], lines[1:]
+	lines = append(lines, withoutHashes(changeLines(rest))...)
+	if why = join(said...); why == "" && len(lines) == 1 {
+		return lines[0], detail
 	}
-	return why, lines
+	return why, append(lines, detail...)
 }
 
 func isPassword(c plan.Change) bool {
@@ -69,7 +69,7 @@ func newValues(a plan.Action) string {
 		if c.Attribute == blueprint.PasswordInDatabase {
 			values = append(values, "gets a generated password")
 		} else if c.Unknown == "" && c.Want != "" && c.Want != a.Step.Name && !reference(c.Want) &&
-			!isHash(hash.FindString(c.Want)) &&
+			!slices.ContainsFunc(hash.FindAllString(c.Want, -1), isHash) &&
 			(!chosen || slices.Contains(only, c.Attribute)) {
 			values = append(values, plainValue(a.Step.Kind, c))
 		}
@@ -137,77 +137,4 @@ func headed(head string, words []string) string {
 		return ""
 	}
 	return head + strings.Join(words, " ")
-}
-
-var (
-	hash = regexp.MustCompile(`\b(?:sha256:)?[0-9a-f]{16,}\b(?:\.\.\.)?`)
-	// withEscape is a text in JSON with an escape in it. A long one has been cut.
-	withEscape = regexp.MustCompile(`"[^"\\]*(?:\\.[^"\\]*?)+?(?:"|\\?\.\.\.)( ->|$| \()`)
-	escapes    = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\n`, " ", `\t`, " ", `\u003c`, "<", `\u003e`, ">",
-		`\u0026`, "&")
-)
-
-// hiddenValues words a change of which neither value would tell a reader anything.
-var hiddenValues = strings.NewReplacer(`: (hash) -> (new hash)`, " changes", `: "(hash)" -> "(new hash)"`, " changes",
-	`: "******" -> none`, " is removed", `: none -> "******"`, " is added",
-	`: "******" (changed)`, " changes (its value is hidden)")
-
-// A long object or list has been cut, and its beginning tells a reader little.
-var (
-	cutAdded   = regexp.MustCompile(`: none -> [{\[].*\.\.\.$`)
-	cutRemoved = regexp.MustCompile(`: [{\[].*\.\.\. -> none$`)
-)
-
-func isHash(word string) bool { return strings.ContainsAny(word, "abcdef") }
-
-// readable removes line numbers, hashes and escapes from details. Commands stay as they are.
-func readable(details []string) (out []string) {
-	var before strings.Builder
-	for _, l := range details {
-		if !strings.HasPrefix(l, "+") {
-			old, _, _ := strings.Cut(l, " -> ")
-			before.WriteString(old + "\n")
-		}
-	}
-	diff := false
-	for _, l := range details {
-		switch {
-		case strings.HasPrefix(l, "@@"):
-			if diff {
-				out = append(out, "...")
-			}
-			diff = true
-			continue
-		case strings.Contains(l, "`"):
-		default:
-			l = hash.ReplaceAllStringFunc(l, func(h string) string {
-				switch {
-				case !isHash(h):
-					return h
-				case strings.Contains(before.String(), h):
-					return "(hash)"
-				}
-				return "(new hash)"
-			})
-			l = hiddenValues.Replace(l)
-			l = cutAdded.ReplaceAllString(l, " is added")
-			l = cutRemoved.ReplaceAllString(l, " is removed")
-			if !diff {
-				l = withEscape.ReplaceAllStringFunc(l, unescape)
-			}
-		}
-		out = append(out, l)
-	}
-	return out
-}
-
-// unescape writes a text of JSON on one line, between single quotes.
-func unescape(match string) string {
-	after := withEscape.FindStringSubmatch(match)[1]
-	text := strings.TrimSuffix(match, after)[1:]
-	whole, closed := strings.CutSuffix(text, `"`)
-	if !closed {
-		whole = strings.TrimSuffix(strings.TrimSuffix(text, "..."), `\`) + "..."
-	}
-	return "'" + cmp.Or(strings.TrimSpace(escapes.Replace(whole)), " ") + "'" + after
 }

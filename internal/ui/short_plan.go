@@ -98,7 +98,7 @@ func newNode(steps []plan.Action) (line, bool) {
 			return line{}, false
 		}
 		of[a.Step.Kind] = append(of[a.Step.Kind], a)
-		l.details = append(l.details, a.Detail...)
+		l.details = append(l.details, a.Detail.Texts()...)
 	}
 	var words []string
 	add := func(kind blueprint.Kind, format, attribute string) {
@@ -160,7 +160,7 @@ func onlyRegisters(a plan.Action, fresh map[string]bool) bool {
 		return false
 	}
 	for node := range fresh {
-		if !slices.ContainsFunc(a.Detail, func(detail string) bool { return strings.Contains(detail, node) }) {
+		if !slices.ContainsFunc(a.Detail, func(l plan.Line) bool { return strings.Contains(l.Field.Path+l.Field.To, node) }) {
 			return false
 		}
 	}
@@ -205,8 +205,12 @@ func lineOf(a plan.Action) line {
 		l.what = "holds the maintenance pod's image"
 	case a.Op == plan.Update && a.Disruption == plan.Brief:
 		l.what = strings.TrimSpace("brief interruption  " + l.what)
-	case a.Op == plan.Update && a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && !onlyRemoves(a):
+	case a.Op == plan.Update && a.Step.Kind == blueprint.KindAddOn && shownDisruption(a) == plan.Restart:
 		l.what = join("restarts pods", l.what)
+	case a.Op == plan.Update && shownDisruption(a) == stopsPods:
+		l.what = join("stops pods", l.what)
+	case a.Op == plan.Update && shownDisruption(a) == undecided:
+		l.what = join("may restart pods", l.what)
 	case a.Op == plan.Refuse, a.Op == plan.Unknown, a.Disruption != plan.None && a.Disruption != "":
 		l.what = strings.TrimSpace(disruption(a) + "  " + l.what)
 	}

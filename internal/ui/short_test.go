@@ -15,7 +15,25 @@ func updated(kind blueprint.Kind, name string, harm plan.Disruption, c plan.Chan
 		node = name
 	}
 	return plan.Action{Step: step(kind, name, node, nil), Op: plan.Update, Disruption: harm, Reason: plan.Differs + c.Attribute,
-		Changes: []plan.Change{c}, Detail: detail}
+		Changes: []plan.Change{c}, Detail: plan.Notes(detail...)}
+}
+
+func changed(kind, name, path, from, to string, effects plan.Effects) plan.Line {
+	return plan.Line{Op: plan.ObjectChanged, Object: plan.Object{Kind: kind, Namespace: "web", Name: name},
+		Field: plan.Field{Path: path, From: from, To: to}, Effects: effects}
+}
+
+// hiddenChange is that of a masked value in kube-system.
+func hiddenChange(kind, name, path string) plan.Line {
+	l := changed(kind, name, path, `"******"`, `"******"`, 0)
+	l.Object.Namespace = "kube-system"
+	return l
+}
+
+func updatedAddOn(name string, objects plan.Change, lines ...plan.Line) plan.Action {
+	a := updated(blueprint.KindAddOn, name, plan.None, objects)
+	a.Detail = lines
+	return a
 }
 
 func nodeSteps(name string, withDisk bool) []plan.Action {
@@ -40,19 +58,26 @@ func busyPlan() plan.Plan {
 			plan.Change{Attribute: "configuration", Have: fmt.Sprint("sha256:", i, old[:23]), Want: fmt.Sprint("sha256:", i, now[:23])},
 			fmt.Sprintf("@@ -%d,3 +%[1]d,3 @@", i), "-    image: installer/"+old+":v1.13.5", "+    image: installer/"+now+":v1.13.5", "@@ -9 +9 @@",
 			"+    a: b"))
+		for line := range p.Actions[len(p.Actions)-1].Detail {
+			p.Actions[len(p.Actions)-1].Detail[line].Op = plan.Diff
+		}
 	}
 	resized := plan.Change{Attribute: "type", Have: "PLAY2-NANO", Want: "PLAY2-MICRO"}
 	gone := blueprint.RemovedNode{Node: "shop-db-1", Parts: []blueprint.RemovedPart{{Kind: blueprint.KindVolume}}}
 	losing := updated(blueprint.KindServer, "shop-web-1", plan.Reboot, resized,
 		"lost: the data in emptyDir volumes of shop/web-1 (cache)", "lost: a new kind of thing")
 	losing.Losses = []plan.Loss{{What: "emptyDir volumes on"}, {What: "a new kind of", Nodes: []string{"thing"}}}
-	web := updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects", Have: "12, 1 to change", Want: "12"},
-		`ConfigMap web/a data.b: "{\"size\":\"1\"}" -> "{\"size\":\"2\",\"c\":\...`, `ConfigMap web/a data.c: none -> "one\ntwo\n"`,
-		`Deployment web/web spec.template.spec.priority: 1 -> 2`, "Service web/old: is deleted")
+	web := updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects", Have: "12, 1 to change", Want: "12"})
 	web.Existing = blueprint.AddOn{Objects: 12, Differ: 1}
-	web.Objects = plan.Objects{
-		web.Detail[2]: {Op: plan.ObjectRestarts, Kind: "Deployment", Name: "Deployment web/web"},
-		web.Detail[3]: {Op: plan.ObjectDeleted, Kind: "Service", Name: "Service web/old"},
+	const image = `"registry.example.org/acme-production/customer-portal-backend:`
+	web.Detail = plan.Lines{
+		changed("ConfigMap", "a", "data.b", `"{\"size\":\"1\"}"`, `"{\"size\":\"2\"}"`, 0),
+		changed("ConfigMap", "a", "data.c", "", `"one\ntwo\n"`, 0),
+		changed("Deployment", "web", "spec.template.spec.containers[0].image", image+`1.4.2"`, image+`1.4.3"`, plan.Restarts),
+		changed("Deployment", "web", "spec.replicas", "4", "1", plan.Stops),
+		changed("Database", "main", "spec.imageName", `"******"`, `"******"`, plan.ByOperator),
+		{Op: plan.HookRuns, Object: plan.Object{Kind: "Job", Namespace: "web", Name: "migrate"}, Related: "pre-upgrade", Effects: plan.Runs},
+		{Op: plan.ObjectDeleted, Object: plan.Object{Kind: "Service", Namespace: "web", Name: "old"}},
 	}
 	p.Actions = append(p.Actions,
 		losing,
@@ -61,7 +86,7 @@ func busyPlan() plan.Plan {
 		updated(blueprint.KindLBBackend, "shop-api", plan.Brief, plan.Change{Attribute: "servers", Have: "172.16.0.4", Want: "172.16.0.4 172.16.0.5"}),
 		web,
 		plan.Action{Step: step(blueprint.KindRemovedNode, "shop-db-1", "shop-db-1", gone), Op: plan.Delete, Disruption: plan.Drain,
-			Reason: "it is not in the file any more", Detail: []string{"deleted with all its data: shop-db-1 (20GB)"}})
+			Reason: "it is not in the file any more", Detail: plan.Notes("deleted with all its data: shop-db-1 (20GB)")})
 	return p
 }
 

@@ -18,6 +18,9 @@ const (
 	moves     = "drains:"
 	reboots   = "reboots:"
 	stops     = "stops:"
+	runs      = "runs:"
+	changes   = "changes:"
+	unknown   = "unknown:"
 	grants    = "grants:"
 	retains   = "retains:"
 	separates = "separates:"
@@ -58,14 +61,15 @@ func (s stakes) under(heading string) (parts []string) {
 // harmOf returns the summary of a plan, and the details about what stops or is lost.
 func harmOf(p plan.Plan) (lines []string) {
 	all := stakesOf(p)
-	for _, heading := range []string{briefly, restarts, moves, reboots, stops, replaces, deletes, loses} {
+	for _, heading := range []string{briefly, restarts, moves, reboots, stops, runs, changes, unknown, replaces, deletes,
+		loses} {
 		if parts := all.under(heading); len(parts) > 0 {
 			lines = append(lines, strings.TrimSuffix(heading, ":")+" "+strings.Join(parts, "; "))
 		}
 	}
 
 	for _, a := range p.Actions {
-		for _, line := range a.Harm {
+		for _, line := range a.Detail.Having(plan.Harms).Texts() {
 			lines = append(lines, a.Step.Name+": "+line)
 		}
 	}
@@ -82,6 +86,9 @@ func stakesOf(p plan.Plan) (s stakes) {
 	}
 	var others []plan.Action
 	for _, a := range p.Actions {
+		if a.Op != plan.Refuse && a.Op != plan.Unknown {
+			s.effects(a)
+		}
 		switch {
 		case a.Op == plan.Create, a.Op == plan.Update:
 			s.disrupted(a)
@@ -101,7 +108,7 @@ func stakesOf(p plan.Plan) (s stakes) {
 func (s *stakes) disrupted(a plan.Action) {
 	kind, node := a.Step.Kind, a.Step.Node
 	switch {
-	case a.Disruption == plan.None, a.Disruption == "", onlyRemoves(a):
+	case a.Disruption == plan.None, a.Disruption == "", shownDisruption(a) != a.Disruption:
 	case a.Disruption == plan.Brief && node != "":
 		s.add(briefly, "for a few seconds, connections to", node)
 	case a.Disruption == plan.Brief:
@@ -161,23 +168,21 @@ func (s *stakes) lost(a plan.Action) {
 			s.add(stops, loss.What, name)
 		}
 	}
-	for _, line := range a.Detail {
-		if claim := a.Objects[line]; claim.Op == plan.ObjectRetained {
-			s.add(retains, "the volume of", claim.Name)
-		} else if claim.Op == plan.ObjectSeparated && a.Op != plan.Delete {
-			s.add(separates, "its application from the data in", claim.Name)
+	for _, l := range a.Detail {
+		if l.Op == plan.ObjectRetained {
+			s.add(retains, "the volume of", l.Object.String())
+		} else if l.Op == plan.ObjectSeparated && a.Op != plan.Delete {
+			s.add(separates, "its application from the data in", l.Object.String())
 		}
 	}
 	if a.Op == plan.Delete {
 		return // the summary names the whole add-on
 	}
-	for _, l := range folded(a) {
-		switch {
-		case l.object.Op != plan.ObjectDeleted:
-		case l.count > 1:
-			s.add(deletes, "", fmt.Sprintf("%d objects of %s", l.count, a.Step.Name))
-		default:
-			s.add(deletes, "", l.object.Name)
+	for _, l := range folded(a.Detail.Of(plan.ObjectDeleted)) {
+		if l.kinds != nil {
+			s.add(deletes, "", fmt.Sprintf("%d objects of %s", len(l.kinds), a.Step.Name))
+		} else {
+			s.add(deletes, "", l.Object.String())
 		}
 	}
 }
@@ -194,14 +199,14 @@ const harmless = "nothing reboots or restarts, and nothing is lost\n"
 
 // stakes is the end of a plan. It says so if nothing is at stake, unless a step could not be read.
 func (t *text) stakes(p plan.Plan) string {
-	unknown := len(p.Having(plan.Unknown)) > 0
-	if p.Empty() || (!unknown && len(p.Having(plan.Refuse)) > 0) {
+	unread := len(p.Having(plan.Unknown)) > 0
+	if p.Empty() || (!unread && len(p.Having(plan.Refuse)) > 0) {
 		return ""
 	}
 	all := stakesOf(p)
 	var b strings.Builder
 	stale := p.Stale()
-	if len(all)+len(stale) == 0 && !unknown && !t.o.Partial && !p.Partial() {
+	if len(all)+len(stale) == 0 && !unread && !t.o.Partial && !p.Partial() {
 		b.WriteString(harmless)
 	}
 	for _, line := range stale {
@@ -210,7 +215,8 @@ func (t *text) stakes(p plan.Plan) string {
 	for _, grant := range p.Grants() {
 		all.add(grants, grant, "")
 	}
-	headings := []string{briefly, restarts, moves, reboots, stops, grants, retains, separates, replaces, deletes, loses}
+	headings := []string{briefly, restarts, moves, reboots, stops, runs, changes, unknown, grants, retains,
+		separates, replaces, deletes, loses}
 	for _, heading := range headings {
 		parts := all.under(heading)
 		shade := t.paint.yellow

@@ -80,7 +80,7 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 		say(placeOf(p) + t.simulatedMark() + "\n")
 	}
 	actions, hidden := possible(p)
-	n := total(p, t.o.Verbose)
+	n := total(p)
 	if t.o.Verbose {
 		names, groups := grouped(mergeSame(actions))
 		for _, g := range names {
@@ -114,6 +114,10 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 		if hidden > 0 {
 			say(fmt.Sprintf("%s refused, so up applies none of the other changes (%d)",
 				Plural(n.Refuse, "step is", "steps are"), hidden))
+		}
+		if steps := count(p); t.o.Verbose && steps != n {
+			say(fmt.Sprintf("these are %s, and the total counts the parts of a node or a resource as one",
+				Plural(steps.Create+steps.Update+steps.Delete, "step", "steps")))
 		}
 		say(t.paint.bold(lastLine(p, n)))
 	}
@@ -231,12 +235,10 @@ func disruption(a plan.Action) string {
 	switch {
 	case a.Op == plan.Refuse, a.Op == plan.Unknown:
 		return notDone
-	case a.Disruption == plan.None:
+	case shownDisruption(a) == plan.None:
 		return "no disruption"
-	case onlyRemoves(a):
-		return string(removes)
 	}
-	return string(a.Disruption)
+	return string(shownDisruption(a))
 }
 
 // reason says why a step changes. For a new resource it adds its values, except its name and
@@ -260,9 +262,11 @@ func reason(a plan.Action) string {
 	return a.Reason + "; " + strings.Join(values, ", ")
 }
 
-// details lists the old and new values of a change, and values that are not known yet.
-func details(a plan.Action) []string {
-	var lines []string
+// details are all lines below an action, in their long form.
+func details(a plan.Action) []string { return append(changeLines(a), a.Detail.Texts()...) }
+
+// changeLines lists the old and new values of a change, and values that are not known yet.
+func changeLines(a plan.Action) (lines []string) {
 	for _, c := range a.Changes {
 		switch {
 		case c.Unknown != "":
@@ -274,7 +278,7 @@ func details(a plan.Action) []string {
 			lines = append(lines, fmt.Sprintf("%s: %s -> %s", c.Attribute, cmp.Or(c.Have, "none"), cmp.Or(c.Want, "none")))
 		}
 	}
-	return append(lines, a.Detail...)
+	return lines
 }
 
 // listed separates the parts of a long value, such as the rules of a firewall.

@@ -6,11 +6,11 @@ import (
 	"bastide/internal/plan"
 )
 
-// counted returns one action for each change that the total of a plan counts. Without --verbose, those are the names
-// in the short plan, where a new node stands for all its steps.
-func counted(p plan.Plan, verbose bool) (actions []plan.Action) {
+// counted returns one action for each change that the total of a plan counts. Those are the names in the short
+// plan, where a new node stands for all its steps.
+func counted(p plan.Plan) (actions []plan.Action) {
 	_, hidden := possible(p)
-	if verbose || hidden > 0 {
+	if hidden > 0 {
 		return slices.DeleteFunc(slices.Clone(p.Actions), func(a plan.Action) bool { return a.Op == plan.Keep })
 	}
 
@@ -21,8 +21,8 @@ func counted(p plan.Plan, verbose bool) (actions []plan.Action) {
 }
 
 // total returns the summary that the text and the Markdown of a plan both show.
-func total(p plan.Plan, verbose bool) PlanSummary {
-	shown := count(plan.Plan{Actions: counted(p, verbose)})
+func total(p plan.Plan) PlanSummary {
+	shown := count(plan.Plan{Actions: counted(p)})
 
 	n := count(p)
 	n.Create = shown.Create
@@ -31,8 +31,8 @@ func total(p plan.Plan, verbose bool) PlanSummary {
 }
 
 // tallies divides the total of a plan by operation and disruption, with the most serious first.
-func tallies(p plan.Plan, verbose bool) []Tally {
-	actions := counted(p, verbose)
+func tallies(p plan.Plan) []Tally {
+	actions := counted(p)
 	slices.SortStableFunc(actions, bySeverity)
 
 	var rows []Row

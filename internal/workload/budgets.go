@@ -128,8 +128,8 @@ func (b disruptionBudget) deletedBeforeDrains(p plan.Plan) (deleted bool) {
 		if a.Drains() && a.Op != plan.Delete {
 			return false
 		}
-		for _, o := range a.Objects {
-			deleted = deleted || (o.Op == plan.ObjectDeleted && o.Name == "PodDisruptionBudget "+b.String())
+		for _, l := range a.Detail.Of(plan.ObjectDeleted) {
+			deleted = deleted || l.Object.String() == "PodDisruptionBudget "+b.String()
 		}
 	}
 	return deleted

@@ -18,7 +18,7 @@ import (
 func (c Contents) Losses() plan.Stake {
 	all := []plan.Stake{c.diskLosses(), c.podLosses(), c.held.stake(), c.outage()}
 	if c.Evicts {
-		all = append(all, plan.Lines(c.tenants.planLines(c.pods)))
+		all = append(all, plan.Remarks(c.tenants.planLines(c.pods)))
 	}
 	if c.Impact == Deleted {
 		all = append(all, loss("lost, because the file does not set it:", c.setByHand(), "what was set by hand on"),
@@ -39,7 +39,7 @@ func (c Contents) Losses() plan.Stake {
 	}
 
 	stake := plan.Join(all...)
-	stake.Harm = stake.Detail
+	stake.Detail = stake.Detail.With(plan.Harms)
 	return stake
 }
 
@@ -102,7 +102,7 @@ func (c Contents) podLosses() plan.Stake {
 		loss("lost with their logs, because they have no controller: the pods", uncontrolled,
 			"pods without a controller on"),
 		loss("interrupted before their work is done: the pods", interrupted, "the work of unfinished pods on"),
-		plan.Lines(listLine("no other node can run the pods", pinned)),
+		plan.Remarks(listLine("no other node can run the pods", pinned)),
 		c.placementStake(),
 	)
 }
@@ -120,7 +120,7 @@ func loss(text string, names []string, summary string) plan.Stake {
 	if len(names) == 0 {
 		return plan.Stake{}
 	}
-	return plan.Stake{Detail: listLine(text, names), Losses: []plan.Loss{{What: summary}}}
+	return plan.Stake{Detail: plan.Notes(listLine(text, names)...), Losses: []plan.Loss{{What: summary}}}
 }
 
 // local puts losses into the class of data that the user has to name.

@@ -107,13 +107,13 @@ lost: the data in emptyDir volumes of shop/agent (queue), shop/web (cache)` + of
 lost, because the file does not set it: annotation rack, label disk=fast, label node-role.kubernetes.io/worker=, taint gpu:NoSchedule`,
 	} {
 		h.Impact = f
-		if "\n"+strings.Join(h.Losses().Detail, "\n") != want {
-			t.Errorf("got\n%s\nwant%s", strings.Join(h.Losses().Detail, "\n"), want)
+		if "\n"+strings.Join(h.Losses().Detail.Texts(), "\n") != want {
+			t.Errorf("got\n%s\nwant%s", strings.Join(h.Losses().Detail.Texts(), "\n"), want)
 		}
 	}
 }
 
 func TestLossesThatCannotBeReadSaySo(t *testing.T) {
 	h := Contents{Impact: Deleted, nodeErr: errors.New("a"), PodsErr: errors.New("b"), VolumesErr: errors.New("c"), DisksErr: errors.New("d")}
-	wantWords(t, strings.Join(h.Losses().Detail, "\n"), "this list is not complete", "taints: a", "listed: b", "PersistentVolumes: c", "user volumes: d")
+	wantWords(t, strings.Join(h.Losses().Detail.Texts(), "\n"), "this list is not complete", "taints: a", "listed: b", "PersistentVolumes: c", "user volumes: d")
 }

@@ -84,7 +84,7 @@ func evictedFrom(ctx context.Context, api *kube.Client, node string) ([]pod, err
 // placementStake says which pods lose their place to run.
 func (c Contents) placementStake() plan.Stake {
 	names := c.stranded()
-	stake := plan.Lines(listLine("stopped, because no other node can take them now: the pods of", names))
+	stake := plan.Remarks(listLine("stopped, because no other node can take them now: the pods of", names))
 	if c.Impact != Deleted || !c.Node.Ready {
 		return stake
 	}
@@ -96,10 +96,10 @@ func (c Contents) placementStake() plan.Stake {
 	}
 	if !slices.Contains(c.Scope.Returning, c.Node.Name) {
 		untried := func(p pod) bool { return unnamed(p) && (p.ignoresCordon() || p.spreadsOver(c.Node, c.staying())) }
-		stake.Detail = append(stake.Detail, listLine("at risk, because their tolerations or topology spread may let them "+
+		stake.Detail.Note(listLine("at risk, because their tolerations or topology spread may let them "+
 			"move only after the deletion:", namesOf(c.pods, untried))...)
 	} else if slices.ContainsFunc(c.pods, unnamed) {
-		stake.Detail = append(stake.Detail, "pods that find no room elsewhere wait for the new node")
+		stake.Detail.Note("pods that find no room elsewhere wait for the new node")
 	}
 	return stake
 }

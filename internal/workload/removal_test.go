@@ -177,7 +177,8 @@ func TestThePlanCountsOnlyNodesThatStay(t *testing.T) {
 
 func TestABudgetThatThePlanDeletesHoldsNoRemoval(t *testing.T) {
 	b := disruptionBudget{Metadata: metav1.ObjectMeta{Namespace: "edge", Name: "proxy"}}
-	deletion := plan.Action{Objects: plan.Objects{"": {Op: plan.ObjectDeleted, Name: "PodDisruptionBudget edge/proxy"}}}
+	deletion := plan.Action{Detail: plan.Lines{
+		{Op: plan.ObjectDeleted, Object: plan.Object{Kind: "PodDisruptionBudget", Namespace: "edge", Name: "proxy"}}}}
 	reboot := plan.Action{Op: plan.Update, Disruption: plan.Reboot, Step: blueprint.Step{Kind: blueprint.KindMachine}}
 	goes := func(more ...plan.Action) bool {
 		return b.deletedBeforeDrains(plan.Plan{Actions: append(removalOf("").Actions, more...)})

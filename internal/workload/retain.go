@@ -45,7 +45,7 @@ func (h heldClaims) blocksSuccessor(p pod) bool {
 // stake returns the lines of the plan for these claims.
 func (h heldClaims) stake() (s plan.Stake) {
 	for _, b := range h {
-		s.Detail = append(s.Detail, b.Warning())
+		s.Detail.Note(b.Warning())
 		s.Losses = append(s.Losses, plan.Loss{What: "the deleted claim, but not the volume, of", Nodes: []string{b.String()}})
 	}
 	return s

@@ -70,5 +70,5 @@ func TestNobodyIsToldToDeleteAPodWhoseClaimsCouldNotBeRead(t *testing.T) {
 
 	_, remedy := has.Abandoned()
 	wantWords(t, remedy.Text, "delete no pod yet")
-	wantWords(t, strings.Join(has.Losses().Detail, "\n"), "this list is not complete", "the deleted claims")
+	wantWords(t, strings.Join(has.Losses().Detail.Texts(), "\n"), "this list is not complete", "the deleted claims")
 }

@@ -242,7 +242,7 @@ func TestChecksBeforeADrainAndTenants(t *testing.T) {
 	if refusal != nil || len(problems) > 0 {
 		t.Errorf("with the field: %v, doctor %v", refusal, problems)
 	}
-	wantWords(t, strings.Join(plan.Losses().Detail, "\n"), "no controller: the pods shop/shell",
+	wantWords(t, strings.Join(plan.Losses().Detail.Texts(), "\n"), "no controller: the pods shop/shell",
 		"get 5m0s to leave, and are then deleted whatever their budgets say: shop")
 
 	check.Namespace = "shop"

@@ -153,7 +153,7 @@ func (f *Factory) call(ctx context.Context, method, path string, body []byte) ([
 			return text, err
 		}
 		if n == 1 && f.o.Notice != nil {
-			f.o.Notice(fmt.Sprintf("the Image Factory %s: %v; trying again until %s", f.base, err, deadline.Format(time.TimeOnly)))
+			f.o.Notice(fmt.Sprintf("the Image Factory %s: %v; trying again until %s", f.base, err, outcome.Time(deadline)))
 		}
 		t := time.NewTimer(wait)
 		select {

@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode"
 
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/trace"
 )
 
@@ -92,7 +93,7 @@ func (d *download) trouble(err error, until time.Time) {
 		return
 	}
 	d.told = time.Now()
-	d.o.Notice(fmt.Sprintf("%v; trying again until %s", err, until.Format(time.TimeOnly)))
+	d.o.Notice(fmt.Sprintf("%v; trying again until %s", err, outcome.Time(until)))
 }
 
 // hopeless recognises failures to connect that seldom pass: no server is at

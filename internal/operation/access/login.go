@@ -41,7 +41,7 @@ func isAdmin(c *x509.Certificate) bool {
 
 // String describes the login to the user who exported it.
 func (l Login) String() string {
-	text := "it logs in as " + l.User + " until " + l.Expires.Format("2006-01-02 15:04 MST")
+	text := "it logs in as " + l.User + " until " + outcome.Time(l.Expires)
 	if l.Admin {
 		text += ", has full access, and cannot be revoked"
 	}

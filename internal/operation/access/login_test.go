@@ -24,8 +24,8 @@ func TestALoginIsReadFromTheExportedFile(t *testing.T) {
 	must(t, err)
 
 	for want, client := range map[string]vault.Client{
-		"it logs in as ada until 2027-04-01 12:00 UTC":                                           member,
-		"it logs in as admin until 2027-01-01 13:00 UTC, has full access, and cannot be revoked": admin,
+		"it logs in as ada until 2027-04-01 12:00:00 UTC":                                           member,
+		"it logs in as admin until 2027-01-01 13:00:00 UTC, has full access, and cannot be revoked": admin,
 	} {
 		kubeconfig, err := client.Kubeconfig("prod", "", now, time.Hour)
 		must(t, err)

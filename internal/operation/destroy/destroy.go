@@ -189,7 +189,7 @@ func stays(name string, deadline time.Time) string {
 	case time.Now().After(deadline):
 		return ""
 	}
-	return name + " stays until " + deadline.Local().Format(time.DateTime)
+	return name + " stays until " + outcome.Time(deadline)
 }
 
 // forCluster limits the wait of destroy for an answer of the cluster, which may be broken.

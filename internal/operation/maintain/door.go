@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/alert"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 )
@@ -40,7 +41,7 @@ func openDoor(ctx context.Context, r *round.Round) error {
 	}
 
 	r.Report(problem.Problem{Cause: problem.DoorLeftOpen, Subject: "bastion",
-		What: "the bastion has been open since " + since.UTC().Format("2006-01-02 15:04 MST"),
+		What: "the bastion has been open since " + outcome.Time(since),
 		Why:  "a command was killed, or is still running",
 		Advice: advice.Sayf("end any door that is not needed; an admin's `%s` then shuts the bastion",
 			advice.Bastide("status", advice.Env))})

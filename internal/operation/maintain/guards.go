@@ -37,7 +37,7 @@ func markGuards(r *round.Round) {
 	}
 	for _, a := range r.Status.Survey.Plan().Actions {
 		i := slices.IndexFunc(r.Seen.Causes, func(p problem.Problem) bool { return p.Subject == a.Step.ID })
-		parts := r.Status.Survey.Live.Steps[a.Step.ID].Guards
+		parts := r.Status.Survey.Live.Steps[a.Step.ID].Detail.Having(plan.Guards)
 		if i < 0 || (!isGuard(a.Step) && len(parts) == 0) {
 			continue
 		}
@@ -53,7 +53,7 @@ func markGuards(r *round.Round) {
 
 // differences names the first objects or attributes of a step that are not as the file says.
 func differences(a plan.Action) string {
-	lines := slices.Clone(a.Detail)
+	lines := a.Detail.Texts()
 	if len(lines) == 0 && a.Op == plan.Update {
 		for _, c := range a.Changes {
 			lines = append(lines, fmt.Sprintf("%s is %q instead of %q", c.Attribute, c.Have, c.Want))

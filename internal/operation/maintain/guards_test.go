@@ -8,6 +8,7 @@ import (
 	"bastide/internal/alert"
 	"bastide/internal/estate"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -24,8 +25,8 @@ func TestAChangedGuardOfAnyStepIsAWarning(t *testing.T) {
 		specs := map[string]blueprint.Spec{nodes: relabel, addOn: content{blueprint.KindAddOn, "less"}}
 		for id, spec := range specs {
 			o := s.healthy[id]
-			o.Spec, o.Guards = spec, c.guards
-			o.Detail = append([]string{"a", "b", "c"}, c.guards...)
+			o.Spec = spec
+			o.Detail = append(plan.Notes("a", "b", "c"), plan.Notes(c.guards...).With(plan.Guards)...)
 			s.healthy[id] = o
 		}
 		if c.nodeGone {

@@ -129,7 +129,7 @@ func (s *site) status(role alert.Role) *status.Status {
 	}
 	if s.policyLost {
 		id := blueprint.ID(blueprint.KindAddOn, estate.TenantsName)
-		v.Live.Steps[id] = plan.Observed{Step: id, Spec: content{blueprint.KindAddOn, "less"}, Settled: true, Detail: []string{lostPolicy}}
+		v.Live.Steps[id] = plan.Observed{Step: id, Spec: content{blueprint.KindAddOn, "less"}, Settled: true, Detail: plan.Notes(lostPolicy)}
 	}
 	switch {
 	case role != alert.Admin:

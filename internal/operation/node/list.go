@@ -1,10 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/reach"
 	"bastide/internal/ui"
 )
@@ -20,15 +23,19 @@ type Listed struct {
 
 const unknown = "unknown"
 
-// List returns a row for every node, also for one that status could not read.
-func List(nodes []estate.Node, read []ui.NodeItem) []Listed {
+// List returns a row for every node, also for one that status could not read. Only a node without a server has the
+// type of the file.
+func List(nodes []estate.Node, read []ui.NodeItem, live plan.Live) []Listed {
 	all := []Listed{}
 	for _, n := range nodes {
 		item := ui.NodeItem{Name: n.Name, Role: string(n.Role), Power: unknown, Stage: unknown, Kube: unknown}
 		if i := slices.IndexFunc(read, func(r ui.NodeItem) bool { return r.Name == n.Name }); i >= 0 {
 			item = read[i]
 		}
-		all = append(all, Listed{NodeItem: item, Pool: n.Pool, Type: n.Type, Zone: n.Zone, State: stateOf(item)})
+		instance, _ := live.Steps[blueprint.ID(blueprint.KindServer, n.Name)].Spec.(blueprint.Server)
+		metal, _ := live.Steps[blueprint.ID(blueprint.KindMetalServer, n.Name)].Spec.(blueprint.MetalServer)
+		all = append(all, Listed{NodeItem: item, Pool: n.Pool, Type: cmp.Or(instance.Type, metal.Type, n.Type),
+			Zone: n.Zone, State: stateOf(item)})
 	}
 	return all
 }

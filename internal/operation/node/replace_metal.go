@@ -63,7 +63,7 @@ func describeOrders(ctx context.Context, v *session.Survey, removal plan.Plan) e
 				fmt.Sprintf("its public address %s changes: the estate's firewalls and DNS records follow, others do not",
 					have.Address))
 		}
-		removal.Actions[i].Detail = slices.Concat(a.Detail, lines)
+		removal.Actions[i].Detail = slices.Concat(a.Detail, plan.Notes(lines...))
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func (r *rollback) propose(ctx context.Context, v *session.Survey) (*operation.P
 	a := plan.Action{Step: blueprint.Step{ID: blueprint.ID(blueprint.KindTalos, r.node), Kind: blueprint.KindTalos,
 		Name: r.node, Node: r.node},
 		Op: plan.Update, Disruption: plan.Reboot, Reason: "you asked for the system before its last upgrade",
-		Detail: back.Detail, Losses: back.Losses}
+		Detail: plan.Notes(back.Detail...), Losses: back.Losses}
 	question := "Reboot " + r.node + " into Talos " + back.To + "?"
 	if back.Booted {
 		a.Op = plan.Wait

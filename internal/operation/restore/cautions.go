@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/outcome"
 	"bastide/internal/talos/diagnosis"
 )
 
@@ -144,5 +144,5 @@ func describeDeadWorkers(v *operation.Survey) []string {
 }
 
 func (d *Data) describe() string {
-	return fmt.Sprintf("%s (revision %d, of %s UTC)", d.Name, d.Revision, d.Time.UTC().Format(time.DateTime))
+	return fmt.Sprintf("%s (revision %d, of %s)", d.Name, d.Revision, outcome.Time(d.Time))
 }

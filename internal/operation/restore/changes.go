@@ -17,6 +17,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/source"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -39,7 +40,7 @@ var AllOtherData = Change{What: "all other data", Afterwards: "stays as it is no
 var createdEmpty = Change{Afterwards: "empty", Meanwhile: "not there yet"}
 
 // AsOf describes data by its time.
-func AsOf(at time.Time) string { return "as of " + at.UTC().Format(time.DateTime) + " UTC" }
+func AsOf(at time.Time) string { return "as of " + outcome.Time(at) }
 
 // Table shows the changes to the user.
 type Table func([]Change)

@@ -131,14 +131,15 @@ func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
 		return leftAlone(a)
 	}
 
-	var lines, names []string
+	var lines plan.Lines
+	var names []string
 	for _, line := range a.Detail {
-		switch o := a.Objects[line]; {
-		case o.Op == plan.ObjectDeleted, o.Op == plan.ObjectStays:
-			names = append(names, o.Name)
-		case o.Why == plan.GoesWithReplica:
-			names = append(names, "the replica with "+o.Name+", whose StatefulSet was not applied")
-		case (o.Op == plan.ObjectRetained || o.Op == plan.ObjectSeparated) && a.Existing.Old > 0:
+		switch {
+		case line.Op == plan.ObjectDeleted, line.Op == plan.ObjectStays:
+			names = append(names, line.Object.String())
+		case line.Why == plan.GoesWithReplica:
+			names = append(names, "the replica with "+line.Object.String()+", whose StatefulSet was not applied")
+		case (line.Op == plan.ObjectRetained || line.Op == plan.ObjectSeparated) && a.Existing.Old > 0:
 			// its owner may be among those
 		default:
 			lines = append(lines, line)

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/loss"
 	"bastide/internal/operation/backup/source"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
@@ -31,7 +32,7 @@ type UnclaimedVolume struct {
 
 // Advice says how to get its data back.
 func (u UnclaimedVolume) Advice() string {
-	facts := fmt.Sprintf("%.0f GB, created %s UTC", float64(u.size)/1e9, u.created.UTC().Format(time.DateTime))
+	facts := fmt.Sprintf("%.0f GB, created %s", float64(u.size)/1e9, outcome.Time(u.created))
 	return advice.Sayf("no claim in the snapshot has it (%s), but it was used later, so it may contain newer data; "+
 		"in the restored cluster, `%s` gives it to a claim", facts, loss.ClaimUnclaimed(u.ID)).Text
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/identity"
 	"bastide/internal/session"
@@ -48,7 +49,7 @@ func keyWarning(life identity.KeyLife) time.Duration {
 // estate, and does not delete it.
 func estateExpiry(at time.Time) Expiry {
 	keep := advice.Sayf("after %s, `bastide destroy --expired` deletes it; keep it longer with `%s`",
-		at.Local().Format(time.TimeOnly), advice.Up("--ttl", "4h"))
+		outcome.Time(at), advice.Up("--ttl", "4h"))
 	return Expiry{What: "the estate", At: at, Early: time.Hour, Renew: keep}
 }
 

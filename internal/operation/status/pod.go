@@ -66,7 +66,7 @@ func (j *judge) pod(now time.Time) {
 func (j *judge) podFile() {
 	j.actions = slices.DeleteFunc(j.actions, func(a plan.Action) bool {
 		live := j.Survey.Live.Steps[a.Step.ID]
-		if !blueprint.IsMaintainPod(a.Step) || !live.Settled || !changesOnlyFile(a) {
+		if !blueprint.IsMaintainPod(a.Step) || !live.Settled || !a.OnlyPassesOnFile() {
 			return false
 		}
 
@@ -74,13 +74,6 @@ func (j *judge) podFile() {
 			advice.Sayf("%s uses a different version of the file until you run `%s`", subjectPod, advice.Up()).Text)
 		return true
 	})
-}
-
-// changesOnlyFile reports whether an action changes the field data.files, and no field outside of data.
-func changesOnlyFile(a plan.Action) bool {
-	inFiles := func(line string) bool { return strings.Contains(line, " data.files") }
-	outsideData := func(line string) bool { return !strings.Contains(line, " data.") }
-	return slices.ContainsFunc(a.Detail, inFiles) && !slices.ContainsFunc(a.Detail, outsideData)
 }
 
 // noteUncheckedPod takes the checks of the maintenance pod that the survey could not run.

@@ -95,7 +95,7 @@ func (j *judge) addStep(a plan.Action, f *finding, causes ...*finding) *finding 
 // it lists the servers.
 func (j *judge) changesGuard(a plan.Action) bool {
 	return a.Op == plan.Update && a.Step.Name != estate.HostFirewallName &&
-		len(j.Survey.Live.Steps[a.Step.ID].Guards) > 0
+		len(j.Survey.Live.Steps[a.Step.ID].Detail.Having(plan.Guards)) > 0
 }
 
 // cloudSteps adds what differs from the file at Scaleway.

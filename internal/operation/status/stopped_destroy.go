@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"bastide/internal/operation/history"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 )
@@ -44,7 +44,7 @@ func describeStoppedDestroy(runs []history.Run) string {
 		}
 	}
 
-	what := "a destroy of " + runs[i].Began.UTC().Format(time.DateTime) + " UTC did not finish"
+	what := "a destroy of " + outcome.Time(runs[i].Began) + " did not finish"
 	if len(deleted) > 0 { // the journal of a killed run lacks its last steps
 		what += ", and had done at least " + strings.Join(deleted, ", ")
 	}

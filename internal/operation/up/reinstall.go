@@ -72,7 +72,7 @@ func (u *up) describeReinstalls(v *operation.Survey) error {
 		case len(volumes) == 0:
 		case isSystem && len(u.EraseDisks) == 0:
 			a.KeepsOtherDisks = true
-			a.Detail = append(a.Detail, "these local volumes survive: "+strings.Join(volumes, ", "))
+			a.Detail.Note("these local volumes survive: " + strings.Join(volumes, ", "))
 		case !slices.Contains(u.DeleteData, blueprint.DataLocal):
 			return outcome.Refuse("the disks of "+n.Name+" stay as they are",
 				"every disk but the system disk may have its local volumes "+strings.Join(volumes, ", "),

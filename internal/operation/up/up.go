@@ -215,7 +215,7 @@ func (u *up) setDeadline(v *operation.Survey) error {
 		return nil
 	}
 
-	at := u.expires.Local().Format(time.DateTime)
+	at := outcome.Time(u.expires)
 	extra := plan.Extra{Text: "new deadline: " + at + "; then bastide destroy --expired deletes the estate"}
 	switch {
 	case !estateExists(v): // the steps create the estate with its deadline

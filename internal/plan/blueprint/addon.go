@@ -15,8 +15,6 @@ type AddOn struct {
 	Differ  int // of these: that are not as the file says
 	Old     int // that left the file, and are still there
 	Hooks   int // that are due
-	// Install has a line for each hook that runs if the add-on is new. It is not compared.
-	Install string
 }
 
 // The attributes of an add-on.

@@ -245,5 +245,5 @@ func (t *trouble) tell(who string, res *http.Response, err error, until time.Tim
 	case errors.As(err, &lost):
 		what += fmt.Sprintf(" to %s %s (%s)", lost.Method, lost.Path, lost.Err)
 	}
-	t.notice(fmt.Sprintf("%s %s, trying again until %s", who, what, until.Format(time.TimeOnly)))
+	t.notice(fmt.Sprintf("%s %s, trying again until %s", who, what, outcome.Time(until)))
 }

@@ -66,7 +66,7 @@ func tellShortage(ctx context.Context, c *Caller, name, kind string, until time.
 		say(fmt.Sprintf("waiting for stock of %s in %s, at most %s", kind, c.Zone, c.StockWait))
 	}
 	text := fmt.Sprintf("%s waits for stock of %s in %s, trying again until %s", name, kind, c.Zone,
-		until.Format(time.TimeOnly))
+		outcome.Time(until))
 	if risk, ok := ctx.Value(atRiskKey{}).(string); ok {
 		text += "; " + risk
 	}

@@ -93,7 +93,7 @@ func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, l
 	o := out.Steps[Step]
 	spec, exists := o.Spec.(blueprint.AddOn)
 	if c := i.current(); exists && c.wanted.Digest == "" && i.AddOns.Estate.PushesPodImage() {
-		o.Detail = append([]string{c.whyPushed()}, o.Detail...)
+		o.Detail = append(plan.Notes(c.whyPushed()), o.Detail...)
 		out.Steps[Step] = o
 	}
 
@@ -103,7 +103,7 @@ func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, l
 	if upToDate && recordDiffers {
 		spec.Differ = 1
 		o.Spec = spec
-		o.Detail = append(o.Detail, "the bucket does not name these settings as today's, so the pod changes nothing")
+		o.Detail.Note("the bucket does not name these settings as today's, so the pod changes nothing")
 		out.Steps[Step] = o
 	}
 	if upToDate {

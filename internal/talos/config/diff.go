@@ -105,6 +105,8 @@ type Change struct {
 	Logins    bool       // a login for a registry changes
 	Conflicts []Conflict // what a running control plane must not change
 
+	OnlyRelease Release // zero unless nothing but the version of Kubernetes changes
+
 	Unmask func() ([]string, error) // returns the changed lines with their secrets
 }
 
@@ -141,6 +143,7 @@ func Compare(have, want []byte, filled ...string) (Change, error) {
 	}
 
 	change, err := changeOf(was, next, text)
+	change.OnlyRelease = onlyRelease(have, was, next)
 	change.Unmask = func() ([]string, error) { return unmaskedLines(old, wanted) }
 	return change, err
 }

@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"errors"
 	"slices"
-	"time"
 
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 )
@@ -131,9 +131,9 @@ func (s State) withoutLeader() problem.Problem {
 func (s State) withoutData(nodes []string) problem.Problem {
 	switch {
 	case !s.Snapshots.Newest.IsZero():
-		taken := s.Snapshots.Newest.UTC().Format(time.DateTime)
+		taken := outcome.Time(s.Snapshots.Newest)
 		return found(problem.DataLost, nodes, "no control plane node has the cluster's data",
-			advice.Run(restore(), "continues with the snapshot of "+taken+" UTC"))
+			advice.Run(restore(), "continues with the snapshot of "+taken))
 	case s.Snapshots.File != "":
 		return found(problem.DataLost, nodes, "the cluster was destroyed, and its volumes were kept",
 			advice.Run(restore().With("--file", s.Snapshots.File), "brings it back with them"))

@@ -307,7 +307,7 @@ func fewCalls(t *testing.T, w *world, transport http.RoundTripper) {
 	must(layer.Apply(ctx, plan.Action{Step: blueprint.Step{ID: id, Kind: blueprint.KindAddOn, Name: "many"}}, live))(t)
 	observe := func() (detail string, calls []string) {
 		seen.calls = nil
-		detail = strings.Join(must(layer.Observe(ctx, w.graph, live))(t).Steps[id].Detail, "\n")
+		detail = strings.Join(must(layer.Observe(ctx, w.graph, live))(t).Steps[id].Detail.Texts(), "\n")
 		return detail, slices.DeleteFunc(seen.calls, func(call string) bool {
 			return strings.HasPrefix(call, "GET ") && !strings.Contains(call, "kube-public")
 		})

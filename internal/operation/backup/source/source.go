@@ -175,7 +175,7 @@ func (c Catalog) missing(r Request, do advice.Advice) error {
 	}
 	why := "none is finished, apart from those that undo a restore"
 	if !r.Before.IsZero() {
-		why = "none is from before " + r.Before.Format(time.DateTime) + " UTC, apart from those that undo a restore"
+		why = "none is from before " + outcome.Time(r.Before) + ", apart from those that undo a restore"
 	}
 	return outcome.Refuse("there is no latest "+what, why, do)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 )
@@ -78,9 +79,9 @@ func Review(ctx context.Context, r *round.Round) error {
 
 // flapping has a subject of its own. With the node's, it would keep the node's other alerts from ending.
 func flapping(node string, r Reboots) problem.Problem {
-	last := r.Last[len(r.Last)-1].UTC().Format(time.DateTime)
+	last := outcome.Time(r.Last[len(r.Last)-1])
 	return problem.Problem{Cause: problem.RepairFlapping, Subject: "the reboots of " + node, Nodes: []string{node},
-		What: node + " keeps dying: maintain has rebooted it three times within a week, last on " + last + " UTC",
+		What: node + " keeps dying: maintain has rebooted it three times within a week, last on " + last,
 		Advice: advice.Sayf("find the cause, or give it another server with `%s`; "+
 			"this problem also ends after a week without a reboot", replaceCommand(node))}
 }

@@ -135,8 +135,8 @@ func (r *claimRestore) describeOrphans(ctx context.Context, have *namespace.Stor
 		ofClaim := claim != "" && v.Parent() != "" && v.OfDriver
 		if ofClaim && v.Detached.After(taken) && have.Named(id) == nil {
 			back := advice.Bastide("restore", advice.Env, "--namespace", r.Namespace, "--claim", claim, "--volume", id)
-			lines = append(lines, advice.Sayf("%s had the volume %s until %s UTC, so that may contain newer data; "+
-				"`%s` gives it back", claim, id, v.Detached.UTC().Format(time.DateTime), back).Text)
+			lines = append(lines, advice.Sayf("%s had the volume %s until %s, so that may contain newer data; "+
+				"`%s` gives it back", claim, id, outcome.Time(v.Detached), back).Text)
 		}
 	}
 

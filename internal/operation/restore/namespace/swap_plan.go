@@ -64,7 +64,7 @@ func (s *SwapSurvey) Plan(place blueprint.Place) plan.Plan {
 		pods := plan.Action{Step: blueprint.Step{Kind: kindPods, Name: s.Namespace}, Op: plan.Update,
 			Disruption: plan.None, Reason: "those that use these claims stop together, and start again"}
 		for _, b := range s.otherDeletedClaims() {
-			pods.Detail = append(pods.Detail, b.Warning())
+			pods.Detail.Note(b.Warning())
 		}
 		addStage(pods)
 	}

@@ -1,0 +1,72 @@
+package addons
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"bastide/internal/addons/chart"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// addContents gives each add-on that changes a digest for the plan's ID, and says what a new one starts.
+//
+// The digest has a key from the secrets bundle, so it covers masked values, and yet confirms no guess of one. The first
+// plan of an estate may have no bundle. Its digests leave masked values out, and so the built-in add-ons, which depend
+// on resources that do not exist yet.
+func (l *Layer) addContents(all []addOn, hasCluster bool, out *plan.Live) error {
+	out.Stakes = maps.Collect(maps.All(out.Stakes))
+	for _, a := range all {
+		id := blueprint.ID(blueprint.KindAddOn, a.name)
+		o, exists := out.Steps[id]
+		stake := out.Stakes[id]
+		if !exists {
+			stake.Detail = a.installation(hasCluster)
+		}
+
+		var err error
+		switch same := o.Spec == (blueprint.AddOn{Objects: len(a.objects)}); {
+		case l.Reader, a.missing != nil, same && len(o.Detail.Of(plan.NotYetRead)) == 0:
+		case hasCluster:
+			stake.Content, err = a.release()
+		case a.application:
+			stake.Content, err = a.maskedDigest()
+		}
+		if err != nil {
+			return err
+		}
+		out.Stakes[id] = stake
+	}
+	return nil
+}
+
+// installation returns the hooks of a new add-on, and its objects that are not harmless. In a new cluster, nothing runs
+// that they could harm.
+func (a addOn) installation(hasCluster bool) plan.Lines {
+	lines := hookProgress{Due: install}.lines(a)
+	if !hasCluster {
+		for i := range lines {
+			lines[i].Effects = 0
+		}
+		return lines
+	}
+	for _, o := range a.objects {
+		if line := a.creation(o); line.Effects != 0 {
+			lines.Add(line)
+		}
+	}
+	return lines
+}
+
+func (a addOn) maskedDigest() (string, error) {
+	digest := sha256.New()
+	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
+		if err := json.NewEncoder(digest).Encode(onlyHarmless(o, nil).Object); err != nil {
+			return "", err
+		}
+	}
+	return hex.EncodeToString(digest.Sum(nil)), nil
+}

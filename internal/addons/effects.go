@@ -1,0 +1,129 @@
+package addons
+
+import (
+	"slices"
+	"strings"
+
+	"bastide/internal/kube"
+	"bastide/internal/plan"
+)
+
+// A change is harmless only if this file knows that it restarts no pod and loses nothing. For all others, the plan says
+// what happens, or who decides that.
+
+// passiveKinds come with Kubernetes. They apply to later requests, and to the traffic of pods that keep running.
+var passiveKinds = strings.Fields(`APIService ClusterRole ClusterRoleBinding ConfigMap CronJob CSIDriver
+	CustomResourceDefinition Endpoints EndpointSlice FlowSchema Ingress IngressClass Lease LimitRange
+	MutatingAdmissionPolicy MutatingAdmissionPolicyBinding MutatingWebhookConfiguration Namespace NetworkPolicy
+	PersistentVolumeClaim PodDisruptionBudget PriorityClass PriorityLevelConfiguration ResourceQuota Role RoleBinding
+	RuntimeClass Secret Service ServiceAccount StorageClass ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding
+	ValidatingWebhookConfiguration VolumeAttributesClass`)
+
+// passiveCustomKinds are the same among custom resources, by group. A group without kinds has no others.
+var passiveCustomKinds = map[string][]string{
+	"gateway.networking.k8s.io": nil,
+	"cert-manager.io":           nil,
+	"cilium.io":                 {"CiliumNetworkPolicy", "CiliumClusterwideNetworkPolicy", "CiliumCIDRGroup"},
+	"monitoring.coreos.com":     {"ServiceMonitor", "PodMonitor", "PrometheusRule", "Probe"},
+	"snapshot.storage.k8s.io":   {"VolumeSnapshotClass"},
+	"talos.dev":                 {"ServiceAccount"},
+}
+
+func isPassive(r ref) bool {
+	if kinds, known := passiveCustomKinds[r.groupKind().Group]; known {
+		return kinds == nil || slices.Contains(kinds, r.Kind)
+	}
+	return !r.custom() && slices.Contains(passiveKinds, r.Kind)
+}
+
+// effectsOfCreation are those of a new object of an add-on.
+func (a addOn) effectsOfCreation(o *kube.Object) plan.Effects {
+	switch r := refOf(o); {
+	case isPassive(r):
+		return 0
+	case r.custom():
+		return plan.ByOperator
+	case r.Kind == "HorizontalPodAutoscaler":
+		return plan.ByAutoscaler
+	case r.Kind == "Job" && a.application:
+		return plan.Runs
+	}
+	return 0 // it only adds pods, or offers them something
+}
+
+// effectsOf returns those of a change of an object.
+func effectsOf(r ref, c change) plan.Effects {
+	path := c.Field.Path
+	switch {
+	case c.Op != plan.ObjectChanged:
+		return c.Effects
+	case below(path, "metadata.labels"):
+		return 0
+	case below(path, "metadata.ownerReferences"):
+		return plan.Unforeseen // Kubernetes deletes an object whose owner is gone
+	case r.custom() && !isPassive(r) && !below(path, "metadata.annotations."+managed):
+		return plan.ByOperator // some operators act on annotations too
+	case r.Kind == "Service" && !r.custom():
+		return effectsOnService(c)
+	case below(path, "metadata"):
+		return 0
+	case r.Kind == "CronJob" && path == "spec.suspend" && c.want != true:
+		return plan.Runs // it catches up on a run that it has missed
+	case isPassive(r):
+		return 0
+	case r.Kind == "HorizontalPodAutoscaler":
+		return plan.ByAutoscaler
+	case slices.Contains([]string{"Deployment", "StatefulSet", "DaemonSet"}, r.Kind):
+		return effectsOnWorkload(c)
+	}
+	return plan.Unforeseen
+}
+
+func effectsOnWorkload(c change) plan.Effects {
+	path := c.Field.Path
+	switch {
+	case below(path, "spec.template", "spec.ordinals"):
+		return plan.Restarts
+	case path == "spec.replicas":
+		have, _ := c.have.(int64)
+		if want, _ := c.want.(int64); want < have {
+			return plan.Stops
+		}
+		return 0
+	case path == "spec.paused" && c.want == true,
+		below(path, "spec.strategy", "spec.minReadySeconds", "spec.revisionHistoryLimit", "spec.progressDeadlineSeconds",
+			"spec.updateStrategy.rollingUpdate.maxUnavailable", "spec.updateStrategy.rollingUpdate.maxSurge"):
+		return 0
+	case path == "spec.paused", below(path, "spec.updateStrategy"): // a rollout that was held back goes on
+		return plan.Restarts
+	}
+	return plan.Unforeseen
+}
+
+// effectsOnService knows the fields for which the cloud controller gives up a load balancer or its address.
+func effectsOnService(c change) plan.Effects {
+	const annotation = "service.beta.kubernetes.io/scw-loadbalancer-"
+	path := c.Field.Path
+	moves := func(name string) bool {
+		whole := path == "metadata.annotations" && strings.Contains(c.Field.From+c.Field.To, `"`+annotation+name+`"`)
+		return whole || path == "metadata.annotations."+annotation+name
+	}
+	if (path == "spec.type" && c.have == "LoadBalancer") || path == "spec.loadBalancerIP" ||
+		slices.ContainsFunc([]string{"id", "ip-ids", "private", "zone"}, moves) {
+		return plan.Readdresses
+	}
+	return 0
+}
+
+// below reports whether a path is that of one of some fields, or of a part of it.
+func below(path string, fields ...string) bool {
+	return slices.ContainsFunc(fields, func(field string) bool {
+		rest, begins := strings.CutPrefix(path, field)
+		return begins && (rest == "" || strings.ContainsAny(rest[:1], ".[ "))
+	})
+}
+
+// replacesPods reports whether the changes of a workload give its pods another template.
+func replacesPods(changes []change) bool {
+	return slices.ContainsFunc(changes, func(c change) bool { return below(c.Field.Path, "spec.template", "spec.ordinals") })
+}
