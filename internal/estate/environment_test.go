@@ -79,7 +79,7 @@ func TestInvalidEnvironments(t *testing.T) {
 		"none": "there is no estate file here", "empty": "there is no estate file here", "caf\xe9": "there is no estate file here", "dir": "it is not a regular file", "pipe": "it is not a regular file",
 		"pipe/estate.yaml": "it is not a regular file", "loop": "too many levels of symbolic links", "device": "it is not a regular file",
 		"big": "estate.yaml:1:1: is larger than 128 KiB", "tab": "estate.yaml:6:1: is not valid YAML", "latin": "estate.yaml:1:7: is not UTF-8 text",
-		"wide": "estate.yaml:1:1: begins as UTF-16",
+		"wide": "estate.yaml:1:1: is not UTF-8 text",
 		"zero": "estate.yaml:1:1: is empty", "tab/estate.yaml/": "not a directory", strings.Repeat("x", 5000): "file name too long", "closed": "permission denied",
 	} {
 		if name == "closed" && os.Geteuid() == 0 {

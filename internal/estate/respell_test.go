@@ -179,7 +179,7 @@ func (r respeller) save(t *testing.T, text []byte) []byte {
 	if r.IntN(3) > 0 {
 		return text
 	}
-	wide, err := unicode.UTF16(r.IntN(2) == 0, unicode.IgnoreBOM).NewEncoder().Bytes(text)
+	wide, err := unicode.UTF16(r.IntN(2) == 0, unicode.UseBOM).NewEncoder().Bytes(bytes.TrimPrefix(text, []byte("\ufeff")))
 	if err != nil {
 		t.Fatal(err)
 	}

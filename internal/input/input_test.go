@@ -55,8 +55,6 @@ var spellings = map[string]string{
 	"CR":                     strings.ReplaceAll(two, "\n", "\r"),
 	"PowerShell":             saved(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), strings.ReplaceAll(two, "\n", "\r\n")),
 	"UTF-16 BE":              saved(unicode.UTF16(unicode.BigEndian, unicode.UseBOM), two),
-	"UTF-16 without a BOM":   saved(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), two),
-	"UTF-32":                 saved(utf32.UTF32(utf32.LittleEndian, utf32.UseBOM), two),
 	"Latin-1 in a comment":   "# caf\xe9\n" + two,
 	"empty documents":        "---\n# nothing\n---\n" + two + "---\n",
 	"document end":           strings.Replace(two, "---", "...", 1),
@@ -182,17 +180,15 @@ var pastLimits = map[string]string{
 
 func TestRefusals(t *testing.T) {
 	all := map[string]string{
-		"line 4, column 1: the key kind is written twice, the first time on line 2": "---\nkind: a\nname: one\nkind: a\nname: CANARY\n",
-		"line 1, column 10: the key a is written twice":                             `{"a": 1, "a": 2}`,
-		"line 2, column 1: a key is written twice":                                  "CANARY9: 1\nCANARY9: 2\n",
-		"the key b is written twice":                                                "b: yes\nb: 'yes'\n",
-		"two keys of a mapping are the same":                                        "on: 1\nyes: CANARY\n",
-		"line 2, column 4: it is not valid YAML: an alias has no anchor":            "a: 1\nb: *CANARY\n",
-		"an alias is inside the value":                                              "a: &a [*a]\n",
-		"the merge key << has a value that is not a mapping":                        "<<: CANARY\n",
-		"line 2, column 7: it is not UTF-8":                                         "a: 1\nb: caf\xe9 CANARY\n",
-		"it begins as UTF-16": saved(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
-			two) + "d: CANARY\n\n",
+		"line 4, column 1: the key kind is written twice, the first time on line 2":   "---\nkind: a\nname: one\nkind: a\nname: CANARY\n",
+		"line 1, column 10: the key a is written twice":                               `{"a": 1, "a": 2}`,
+		"line 2, column 1: a key is written twice":                                    "CANARY9: 1\nCANARY9: 2\n",
+		"the key b is written twice":                                                  "b: yes\nb: 'yes'\n",
+		"two keys of a mapping are the same":                                          "on: 1\nyes: CANARY\n",
+		"line 2, column 4: it is not valid YAML: an alias has no anchor":              "a: 1\nb: *CANARY\n",
+		"an alias is inside the value":                                                "a: &a [*a]\n",
+		"the merge key << has a value that is not a mapping":                          "<<: CANARY\n",
+		"line 2, column 7: it is not UTF-8":                                           "a: 1\nb: caf\xe9 CANARY\n",
 		"line 2, column 1: a line is indented with a character":                       "a:\n\u00a0\u00a0b: CANARY\n",
 		"line 1, column 5: a key is a list or a mapping":                              "a: {{ CANARY }}\n",
 		"JSON has no such key or value":                                               "a: !!int CANARY\n",
@@ -262,5 +258,23 @@ func values(documents []*yaml.Node) []any {
 func TestANoBreakSpaceInsideAValueIsText(t *testing.T) {
 	if got, err := asJSON([]byte("description: Note:\u00a0old\n")); err != nil || got != "{\"description\":\"Note:\u00a0old\"}" {
 		t.Error(got, err)
+	}
+}
+
+func TestOtherEncodingsGetTheAdviceToSaveAsUTF8(t *testing.T) {
+	for name, text := range map[string]string{
+		"UTF-16 LE without a BOM": saved(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), two),
+		"UTF-16 BE without a BOM": saved(unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), "a: 1\n"),
+		"UTF-32 LE":               saved(utf32.UTF32(utf32.LittleEndian, utf32.UseBOM), two),
+		"UTF-32 BE":               saved(utf32.UTF32(utf32.BigEndian, utf32.UseBOM), two),
+		"UTF-8 after UTF-16":      saved(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), two) + "d: 12345\n",
+		"Latin-1":                 "a: caf\xe9\n",
+	} {
+		if _, err := Documents([]byte(text)); Hint(err) != "save it as UTF-8" {
+			t.Errorf("%s as YAML: %v", name, err)
+		}
+		if _, err := Text([]byte(text)); Hint(err) != "save it as UTF-8" {
+			t.Errorf("%s as text: %v", name, err)
+		}
 	}
 }

@@ -12,9 +12,8 @@ import (
 	"os"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
+	"golang.org/x/text/transform"
 )
 
 // Error is a mistake in a text. It quotes no value, because a value can be a secret.
@@ -78,13 +77,19 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// Text converts UTF-8, UTF-16 or UTF-32 to UTF-8 with Unix line ends and without byte order marks.
+// Text converts UTF-8, or UTF-16 with a byte order mark, to UTF-8 with Unix line ends and without such marks.
 func Text(data []byte) ([]byte, error) {
 	text, err := decode(data)
 	if err == nil && !utf8.Valid(text) {
 		return nil, notUTF8(text)
 	}
 	return text, err
+}
+
+// IsBlank reports whether a file has only white space, as one that a failed command has left.
+func IsBlank(data []byte) bool {
+	text, err := Text(data)
+	return err == nil && len(bytes.TrimSpace(text)) == 0
 }
 
 // Whole decodes a text and makes sure that it ends with a line break. kubectl and Helm do the same, so a block of
@@ -100,42 +105,26 @@ func Whole(data []byte) []byte {
 	return text
 }
 
-const mark = "\ufeff"
+const (
+	mark        = "\ufeff"
+	replacement = "\ufffd"
+)
 
 // decode converts a file to UTF-8 with Unix line ends, as Text does. Unlike Text, it accepts invalid bytes.
 func decode(data []byte) ([]byte, error) {
-	if wide := wideEncoding(data); wide != nil {
-		text, err := wide.NewDecoder().Bytes(data)
-		again, _ := wide.NewEncoder().Bytes(text) // the decoder replaces what it cannot read
-		if err != nil || !bytes.Equal(again, data) {
-			return nil, errorOfText(0, 0, "begins as UTF-16 or UTF-32, but does not go on so", "save it as UTF-8")
-		}
-		data = text
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	// Other wide encodings leave zero bytes, and the decoder replaces what it cannot read.
+	replaced := bytes.Contains(text, []byte(replacement)) && !bytes.Contains(data, []byte(replacement))
+	if err != nil || replaced || bytes.IndexByte(text, 0) >= 0 {
+		return nil, notUTF8At(0, 0)
 	}
 	// A byte order mark begins a later line if files were joined with cat.
 	for _, pair := range [][2]string{{"\r\n", "\n"}, {"\r", "\n"}, {"\n" + mark, "\n"}} {
-		if bytes.Contains(data, []byte(pair[0])) {
-			data = bytes.ReplaceAll(data, []byte(pair[0]), []byte(pair[1]))
+		if bytes.Contains(text, []byte(pair[0])) {
+			text = bytes.ReplaceAll(text, []byte(pair[0]), []byte(pair[1]))
 		}
 	}
-	return bytes.TrimLeft(data, mark), nil
-}
-
-// wideEncoding detects UTF-16 and UTF-32, and returns nil for anything else. As YAML specifies, it goes by the byte
-// order mark, or by the zero bytes around a first character in ASCII.
-func wideEncoding(data []byte) encoding.Encoding {
-	has := func(at int, text string) bool { return len(data) >= at && bytes.HasPrefix(data[at:], []byte(text)) }
-	switch {
-	case has(0, "\x00\x00\xfe\xff"), has(0, "\x00\x00\x00"):
-		return utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)
-	case has(0, "\xff\xfe\x00\x00"), has(1, "\x00\x00\x00"):
-		return utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)
-	case has(0, "\xfe\xff"), has(0, "\x00"):
-		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	case has(0, "\xff\xfe"), has(1, "\x00"):
-		return unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	}
-	return nil
+	return bytes.TrimLeft(text, mark), nil
 }
 
 func notUTF8(text []byte) *Error {
@@ -147,7 +136,10 @@ func notUTF8(text []byte) *Error {
 		}
 		at += size
 	}
-	line, column := Place(text, at)
+	return notUTF8At(Place(text, at))
+}
+
+func notUTF8At(line, column int) *Error {
 	return errorOfText(line, column, "is not UTF-8 text", "save it as UTF-8")
 }
 
