@@ -1,7 +1,6 @@
 package estate
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,12 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/estate/kustomize"
 	"bastide/internal/input"
 )
 
 const (
 	maxNamedFile = 1 << 20 // bytes; a patch or policy is a few KiB
-	maxManifest  = 8 << 20 // CustomResourceDefinitions can have 2 MB
+	maxManifest  = kustomize.LargestFile
 )
 
 // Path is the path of a file named in the estate. Relative paths start at the directory of
@@ -118,7 +118,7 @@ func (s *source) readNamed(e *Estate, f namedFile) ([]byte, bool) {
 		}
 	case err != nil:
 		what, why = fmt.Sprintf("cannot read %s", brief(f.file)), withoutPath(err)
-	case !f.values && !f.chart && isBlank(data), f.chart && len(data) == 0:
+	case !f.values && !f.chart && input.IsBlank(data), f.chart && len(data) == 0:
 		what, why, hint = brief(f.file)+" is empty", "it would change nothing", "fill the file, or remove it from here"
 	default:
 		if f.values && strings.TrimSpace(string(data)) == "" { // Helm takes it, but it is what a failed command leaves
@@ -130,11 +130,6 @@ func (s *source) readNamed(e *Estate, f namedFile) ([]byte, bool) {
 	}
 	s.refuse(f.path, what, why, hint)
 	return nil, false
-}
-
-func isBlank(data []byte) bool {
-	text, err := input.Text(data)
-	return err == nil && len(bytes.TrimSpace(text)) == 0
 }
 
 // withoutPath is a file error's reason without its path, which the message already has.

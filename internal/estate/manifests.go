@@ -41,7 +41,8 @@ func validateNamespace(s *source, path, namespace string) {
 	}
 }
 
-// checkKustomizations refuses each kustomization that names a missing file, or something that is not local.
+// checkKustomizations refuses each kustomization that names a missing or empty file, or something that is not local.
+// It also records their warnings.
 func checkKustomizations(s *source, e *Estate) {
 	for i, m := range e.Addons.Manifests {
 		path := indexed("addons.manifests", i) + ".kustomization"
@@ -49,9 +50,13 @@ func checkKustomizations(s *source, e *Estate) {
 			continue
 		}
 
-		_, err := kustomize.Read(e.Dir, m.Kustomization)
+		tree, err := kustomize.Read(e.Dir, m.Kustomization)
 		if refusal, is := errors.AsType[*outcome.Error](err); is {
 			s.refuse(path, refusal.What, refusal.Why, refusal.Do.Text)
+		}
+		for _, w := range tree.Warnings {
+			e.passedOver = append(e.passedOver,
+				newWarning(about(path, w.File), "in the add-on "+m.Name+", "+w.What, w.Why, w.Hint))
 		}
 	}
 }

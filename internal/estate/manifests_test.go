@@ -33,3 +33,19 @@ func TestMistakesAroundAKustomization(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningsOfAKustomizationNameTheAddOnAndTheFile(t *testing.T) {
+	files := filled("k/a.yaml")
+	files["k/kustomization.yaml"] = "{bases: [a.yaml], secretGenerator: [{name: a, envs: [a.env]}]}"
+	files["k/a.env"] = "\n"
+
+	e, err := Load(environment(t, "addons", "{manifests: [{name: m, kustomization: k}]}", files))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"in the add-on m, k/kustomization.yaml has bases", "in the add-on m, k/a.env is empty"} {
+		if got := e.Warnings().Error(); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

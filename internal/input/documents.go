@@ -52,6 +52,7 @@ type file struct {
 	text      []byte
 	documents []*yaml.Node
 	ordinary  bool // every parser of YAML finds these documents in the text
+	unusual   bool // even a parser that resolves aliases refuses the text, or misses a document
 }
 
 // read decodes and parses a text. It accepts bytes that are not UTF-8 only outside of keys and values.
@@ -94,6 +95,8 @@ func (o Options) parse(text []byte, forbidden string) (file, error) {
 		}
 	}
 	f.ordinary = !isJSON && !x.changed && len(all) == len(f.documents) && !valueAfterSeparator.Match(f.text)
+	f.unusual = x.repeated || valueAfterSeparator.Match(f.text) ||
+		(isJSON && (len(all) > 1 || bytes.Contains(text, []byte(`\u`))))
 	return f, nil
 }
 

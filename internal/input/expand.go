@@ -13,11 +13,13 @@ import (
 // depth and of the number of keys in a mapping, and because each level of aliases multiplies the size.
 const (
 	mostDepth       = 100     // lists and mappings inside one another
-	mostKeys        = 4096    // of one mapping
 	mostAliasValues = 200_000 // that the aliases of a file add
 	fewAliasValues  = 10_000
 	mostAliasBytes  = 8 << 20
 )
+
+// MostKeys is the limit of the keys of one mapping.
+const MostKeys = 4096
 
 // size measures a node after its aliases are expanded.
 type size struct{ values, bytes, depth int }
@@ -29,6 +31,7 @@ type expansion struct {
 	anchors   map[*yaml.Node]size // the anchored nodes that are fully expanded
 	added     size                // by all aliases so far
 	changed   bool                // an alias, a merge key or a repeated key was resolved
+	repeated  bool                // a key was written twice
 }
 
 func errorAt(n *yaml.Node, what, hint string) *Error {
@@ -158,8 +161,8 @@ func (x *expansion) mapping(n *yaml.Node) error {
 		}
 	}
 	merge(n, sources)
-	if !x.ManyKeys && len(n.Content) > 2*mostKeys {
-		return errorAt(n, fmt.Sprintf("a mapping has more than %d keys", mostKeys), "split it")
+	if !x.ManyKeys && len(n.Content) > 2*MostKeys {
+		return errorAt(n, fmt.Sprintf("a mapping has more than %d keys", MostKeys), "split it")
 	}
 	return nil
 }
@@ -221,6 +224,7 @@ func (x *expansion) refuseRepeatedKeys(n *yaml.Node) error {
 			continue
 		}
 		x.changed = true
+		x.repeated = true
 		if repeated == nil {
 			repeated = repeatedKey(kept[at], key)
 		}

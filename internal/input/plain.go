@@ -22,6 +22,16 @@ func (o Options) Plain(data []byte) ([]byte, error) {
 	return Encode(f.documents), nil
 }
 
+// Checked checks a text as Documents does, for a library that parses it again and resolves its aliases. The text stays
+// as it is written, unless it has a form that such a library would refuse or skip.
+func (o Options) Checked(data []byte) (text []byte, documents []*yaml.Node, err error) {
+	f, err := o.read(data)
+	if err != nil || !f.unusual {
+		return f.text, f.documents, err
+	}
+	return append([]byte("---\n"), Encode(f.documents)...), f.documents, nil // without --- it would look like JSON
+}
+
 // Encode writes documents in flow style, and keeps each value on its original line if it can. It does not use the
 // library's encoder, which would quote words such as yes, so that Helm and kubectl would read text instead of a
 // boolean.

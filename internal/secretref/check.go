@@ -24,6 +24,7 @@ func Check(e *estate.Estate) (warnings estate.Problems, err error) {
 		used[name] = true
 	}
 	err = refuseKustomizations(e)
+	warnings = generatorWarnings(e)
 	for _, s := range sources(e) {
 		if seen[s.from.name] {
 			continue
@@ -77,15 +78,8 @@ const mostPlaces = 5
 func suspicions(secrets estate.Secrets, s source) estate.Problems {
 	text := textOf(s.kind, s.data)
 	documents, _ := parse(s.kind, text) // the code that parses the file reports its mistakes
-	first, places := map[suspicion]*yaml.Node{}, map[suspicion][]string{}
-	note := func(kind suspicion, n *yaml.Node, place string) {
-		if first[kind] == nil {
-			first[kind] = n
-		}
-		if !slices.Contains(places[kind], place) {
-			places[kind] = append(places[kind], place)
-		}
-	}
+	found := newFindings()
+	note := found.note
 	var look func(Kind, []*yaml.Node)
 	look = func(kind Kind, documents []*yaml.Node) {
 		walk(documents, func(v scalar) {
@@ -103,19 +97,41 @@ func suspicions(secrets estate.Secrets, s source) estate.Problems {
 	if at := commentedStatement.FindIndex(text); at != nil && s.kind == Patch {
 		note(template, &yaml.Node{Line: 1 + bytes.Count(text[:at[0]], []byte("\n")), Column: 1}, "a comment")
 	}
+	return found.warnings(s.from)
+}
+
+// findings collects the suspicious places of one text.
+type findings struct {
+	first  map[suspicion]*yaml.Node
+	places map[suspicion][]string
+}
+
+func newFindings() findings { return findings{map[suspicion]*yaml.Node{}, map[suspicion][]string{}} }
+
+func (f findings) note(kind suspicion, n *yaml.Node, place string) {
+	if f.first[kind] == nil {
+		f.first[kind] = n
+	}
+	if !slices.Contains(f.places[kind], place) {
+		f.places[kind] = append(f.places[kind], place)
+	}
+}
+
+// warnings returns one warning for each kind that was found.
+func (f findings) warnings(from origin) estate.Problems {
 	var out estate.Problems
 	for _, kind := range []suspicion{inTheClear, undeclared, withoutBraces, foreignSecret, template} {
-		n, all := first[kind], places[kind]
+		n, all := f.first[kind], f.places[kind]
 		if n == nil {
 			continue
 		}
 		if len(all) > mostPlaces {
 			all = append(all[:mostPlaces], fmt.Sprintf("%d more", len(all)-mostPlaces))
 		}
-		p := estate.Problem{File: s.from.name, Line: n.Line, Column: n.Column,
+		p := estate.Problem{File: from.name, Line: n.Line, Column: n.Column,
 			What: kind.what + " (" + strings.Join(all, ", ") + ")", Why: kind.why, Hint: kind.hint}
-		if s.from.inline {
-			p = estate.Problem{Path: s.from.name, What: p.What, Why: p.Why, Hint: p.Hint}
+		if from.inline {
+			p = estate.Problem{Path: from.name, What: p.What, Why: p.Why, Hint: p.Hint}
 		}
 		out = append(out, p)
 	}
@@ -139,6 +155,14 @@ func suspect(secrets estate.Secrets, kind Kind, s scalar, note func(suspicion, *
 	if !s.isKey && isPassword(kind, s) {
 		note(inTheClear, s.Node, s.place())
 	}
+	suspectReferences(secrets, kind, s, note)
+	if isTemplate(kind, s) {
+		note(template, s.Node, s.place())
+	}
+}
+
+// suspectReferences calls note for each reference in a key or a value that nothing fills in.
+func suspectReferences(secrets estate.Secrets, kind Kind, s scalar, note func(suspicion, *yaml.Node, string)) {
 	if otherTool.MatchString(s.Value) && !s.isProgram() {
 		note(foreignSecret, s.Node, s.place())
 	}
@@ -158,9 +182,6 @@ func suspect(secrets estate.Secrets, kind Kind, s scalar, note func(suspicion, *
 				note(undeclared, s.Node, "${"+m[2]+"}")
 			}
 		}
-	}
-	if isTemplate(kind, s) {
-		note(template, s.Node, s.place())
 	}
 }
 

@@ -70,3 +70,21 @@ func TestSecretsOfAKustomization(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUndeclaredVariableInAGeneratorGetsAWarning(t *testing.T) {
+	const warning = "has a variable that bastide does not fill in (${KEY})"
+	for _, c := range []struct{ kustomization, input, want string }{
+		{"secretGenerator: [{name: a, envs: [in]}]", "A=1\nB=${KEY}\n", "in:2:1: " + warning},
+		{"secretGenerator: [{name: a, files: [in]}]", "${KEY}\n", "in:1:1: " + warning},
+		{"secretGenerator:\n- {name: a, literals: ['A=${KEY}']}", "", "kustomization.yaml:2:1: " + warning},
+		{"configMapGenerator: [{name: a, envs: [in]}]", "A=${KEY}", warning},
+		{"secretGenerator: [{name: a, envs: [in]}]", "# A=${KEY}\nPASSWORD=hunter2\n", ""},
+		{"secretGenerator: [{name: a, files: [in]}]", "#!/bin/sh\necho ${KEY}\n", ""},
+	} {
+		addons := estate.Addons{Manifests: []estate.Manifests{{Name: "a", Kustomization: "."}}}
+		warned, refused := checked(t, addons, map[string]string{"kustomization.yaml": c.kustomization, "in": c.input})
+		if refused != "" || strings.Contains(warned, "does not fill in") != (c.want != "") || !strings.Contains(warned, c.want) {
+			t.Errorf("%s with %s: warned %q, refused %q", c.kustomization, c.input, warned, refused)
+		}
+	}
+}

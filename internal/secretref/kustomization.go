@@ -2,7 +2,13 @@ package secretref
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/kustomize"
@@ -53,7 +59,62 @@ func build(e *estate.Estate, folder string) ([]byte, error) {
 				"Kustomize would encode the reference before bastide can fill it in", replaceGenerator)
 		}
 	}
-	return tree.Build()
+
+	built, err := tree.Build()
+	if outcome.CodeOf(err) == outcome.Refused {
+		return nil, cmp.Or(refuseTemplates(tree), err)
+	}
+	return built, err
+}
+
+// refuseTemplates refuses the first resource or patch that is a template.
+func refuseTemplates(tree *kustomize.Tree) error {
+	for _, m := range tree.Manifests {
+		documents, unread := parse(Manifest, m.Data)
+		if err := refuseTemplate(origin{name: m.File}, m.Data, documents, unread); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// PlaceInKustomization names a kustomization for a message about one of its objects, with the files and lines that the
+// object probably comes from. name is a result of KustomizationName.
+func PlaceInKustomization(e *estate.Estate, name, kind, object string) string {
+	tree, err := kustomize.Read(e.Dir, strings.TrimPrefix(name, KustomizationName("")))
+	if err != nil {
+		return name
+	}
+	if places := tree.Places(kind, object); len(places) > 0 {
+		return name + " (" + strings.Join(places, ", ") + ")"
+	}
+	return name
+}
+
+// generatorWarnings warns of references in the inputs of secretGenerators. The output has them only in base64.
+func generatorWarnings(e *estate.Estate) (warnings estate.Problems) {
+	byFile := map[string]findings{}
+	for _, m := range e.Addons.Manifests {
+		if m.Kustomization == "" {
+			continue
+		}
+		tree, _ := kustomize.Read(e.Dir, m.Kustomization) // refuseKustomizations reports the error
+		for _, v := range tree.SecretValues {
+			if _, seen := byFile[v.File]; !seen {
+				byFile[v.File] = newFindings()
+			}
+			value := scalar{Node: &yaml.Node{Value: v.Text, Line: v.Line, Column: 1}, keys: []string{v.Key}}
+			suspectReferences(e.Secrets, Manifest, value, byFile[v.File].note)
+		}
+	}
+
+	for _, file := range slices.Sorted(maps.Keys(byFile)) {
+		for _, w := range byFile[file].warnings(origin{name: file}) {
+			w.Hint += "; for a declared secret, " + replaceGenerator
+			warnings = append(warnings, w)
+		}
+	}
+	return warnings
 }
 
 // refuseKustomizations joins the errors of the kustomizations that cannot be built.

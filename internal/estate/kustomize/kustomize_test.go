@@ -138,7 +138,7 @@ func TestMistakesAreRefused(t *testing.T) {
 		"resources: [..]":                                  "there is no file kustomization.yaml",
 		"resources: [../outside.yaml]":                     "is not in or below",
 		"resources: []":                                    "has no objects",
-		"resources: [nameless.yaml]":                       "missing metadata.name",
+		"resources: [nameless.yaml]":                       "line 1, column 1: a Secret has no metadata.name",
 		"secretGenerator: [{name: a, literals: [CANARY]}]": "Kustomize cannot build k",
 		"patches: [{patch: 'password: CANARY'}]":           "Kustomize cannot build k",
 	} {

@@ -13,18 +13,15 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"sigs.k8s.io/kustomize/api/konfig"
-	"sigs.k8s.io/kustomize/api/types"
 
 	"bastide/internal/input"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
 )
 
-// largestFile is the limit of a manifest, in bytes.
-const largestFile = 8 << 20
+// LargestFile is the limit of a manifest, in bytes. CustomResourceDefinitions can have 2 MB.
+const LargestFile = 8 << 20
 
 var (
 	// address matches what Kustomize downloads, and repository what it clones in place of a folder.
@@ -34,13 +31,18 @@ var (
 
 // Tree is a kustomization with every file that it uses. Its paths start at the environment's folder.
 type Tree struct {
-	Folder       string // that has the top kustomization file
-	Manifests    []Text // the resources and patches
-	SecretInputs []Text // the files and literals that a secretGenerator encodes
+	Folder       string  // that has the top kustomization file
+	Manifests    []Text  // the resources and patches
+	SecretInputs []Text  // the files and literals that a secretGenerator encodes
+	SecretValues []Value // the values in those
+	Warnings     []Warning
 
-	root    string // the environment's folder, as an absolute path
-	files   map[string][]byte
-	folders map[string]bool
+	root       string            // the environment's folder, as an absolute path
+	files      map[string][]byte // as they are saved
+	texts      map[string][]byte // the kustomization files and the env files, as the library gets them
+	folders    map[string]bool
+	uses       []use // in the order of reading, so those of a base come before the use of its folder
+	deprecated bool  // the library would print a warning
 }
 
 // Text is the content of a file, or a part of it.
@@ -49,10 +51,21 @@ type Text struct {
 	Data []byte
 }
 
+// Warning is a doubt about a file that does not stop the build.
+type Warning struct{ File, What, Why, Hint string }
+
+// use says that the kustomization of a folder names a file or another folder.
+type use struct {
+	by   string
+	name string
+	role role
+}
+
 // Read reads a kustomization, its bases and their files. name is its folder or its file, relative to dir. With an
 // error, the tree has the files that were read until then.
 func Read(dir, name string) (*Tree, error) {
-	t := &Tree{Folder: filepath.Clean(name), files: map[string][]byte{}, folders: map[string]bool{}}
+	t := &Tree{Folder: filepath.Clean(name), files: map[string][]byte{}, texts: map[string][]byte{},
+		folders: map[string]bool{}}
 	var err error
 	if t.root, err = filepath.Abs(dir); err != nil {
 		return t, err
@@ -96,9 +109,6 @@ func (t *Tree) readFolder(folder string, above []fs.FileInfo) error {
 			return err
 		}
 	}
-	for _, g := range k.SecretGenerator {
-		t.SecretInputs = append(t.SecretInputs, Text{file, []byte(strings.Join(g.LiteralSources, "\n"))})
-	}
 	return nil
 }
 
@@ -122,30 +132,6 @@ func (t *Tree) kustomizationIn(folder string) (string, error) {
 		"remove one of the two")
 }
 
-// readKustomization decodes a kustomization file as the library will, and refuses the fields that bastide does not run.
-func (t *Tree) readKustomization(file string) (*types.Kustomization, error) {
-	data, err := t.readFile(file, setting)
-	if err != nil {
-		return nil, err
-	}
-	k := &types.Kustomization{}
-	if err := k.Unmarshal(data); err != nil {
-		return nil, outcome.Refuse(file+" is not a kustomization", t.reason(err), "correct it")
-	}
-	k.FixKustomization()
-
-	if len(k.HelmCharts) > 0 {
-		return nil, outcome.Refuse(file+" has helmCharts", "Kustomize would download the chart and run helm",
-			"move the chart to addons.charts")
-	}
-	if field := pluginField(k); field != "" {
-		return nil, outcome.Refuse(file+" has "+field, "bastide does not support that field of Kustomize",
-			fmt.Sprintf("use fields such as labels and patches instead, or save the output of `kubectl kustomize %s` "+
-				"in a file and list that in files", shell.Path(t.path(t.Folder))))
-	}
-	return k, nil
-}
-
 // follow reads the file or the folder that a kustomization file names.
 func (t *Tree) follow(from string, r reference, above []fs.FileInfo) error {
 	name, err := t.locate(from, r)
@@ -158,20 +144,24 @@ func (t *Tree) follow(from string, r reference, above []fs.FileInfo) error {
 			"check the path; it starts at the folder of that file")
 	}
 	if info.IsDir() && r.role == resource {
-		return t.readFolder(name, above)
+		err = t.readFolder(name, above)
+	} else {
+		err = t.addFile(name, r.role)
 	}
+	t.uses = append(t.uses, use{filepath.Dir(from), name, r.role})
+	return err
+}
 
-	data, err := t.readFile(name, r.role)
-	if err != nil {
+// addFile reads a file that a kustomization names. Its YAML is checked only before a build, whose result is kept.
+func (t *Tree) addFile(name string, as role) error {
+	data, err := t.readFile(name, as)
+	switch {
+	case err != nil:
 		return err
-	}
-
-	switch r.role {
-	case resource, patch:
-		t.Manifests = append(t.Manifests, Text{name, data})
-	case secretInput:
-		t.SecretInputs = append(t.SecretInputs, Text{name, data})
-	case setting, configInput:
+	case !as.isYAML():
+		return t.addInput(name, data, as)
+	case as != setting:
+		t.Manifests = append(t.Manifests, Text{name, input.Whole(data)})
 	}
 	return nil
 }
@@ -197,24 +187,23 @@ func (t *Tree) locate(from string, r reference) (string, error) {
 	return name, nil
 }
 
-// readFile adds a file to the tree. It converts YAML to UTF-8, and keeps the bytes of a generator's input.
+// readFile adds a file to the tree. It refuses one that is too large, and YAML that is empty.
 func (t *Tree) readFile(name string, as role) ([]byte, error) {
-	data, err := input.ReadFile(t.path(name), largestFile)
+	data, err := input.ReadFile(t.path(name), LargestFile)
+	if errors.As(err, new(*input.TooLargeError)) {
+		return nil, outcome.Refuse(fmt.Sprintf("%s is larger than %d MiB", name, LargestFile>>20), "it has to stay small",
+			"split it into several files")
+	}
 	if err != nil {
 		return nil, unreadable(name, err)
 	}
-	if as == configInput || as == secretInput {
-		t.files[name] = data
-		return data, nil
-	}
 
-	if _, read := t.files[name]; !read {
-		t.files[name] = data
-		if text, err := input.Text(data); err == nil { // otherwise Kustomize names the mistake
-			t.files[name] = text
-		}
+	t.files[name] = data
+	if as.isYAML() && input.IsBlank(data) {
+		return nil, outcome.Refuse(name+" is empty", "up would remove what it had, and a failed command leaves such a file",
+			"fill the file, or remove the entry that names it")
 	}
-	return t.files[name], nil
+	return data, nil
 }
 
 func unreadable(name string, err error) error {

@@ -11,12 +11,17 @@ import (
 type role int
 
 const (
-	resource    role = iota // a manifest, or the folder of a base or a component
-	patch                   // a strategic merge patch or a JSON patch
-	setting                 // YAML for Kustomize itself
-	configInput             // of a configMapGenerator
-	secretInput             // of a secretGenerator
+	resource   role = iota // a manifest, or the folder of a base or a component
+	patch                  // a strategic merge patch or a JSON patch
+	setting                // YAML for Kustomize itself
+	configFile             // a value of a configMapGenerator
+	configEnv              // the lines KEY=VALUE of a configMapGenerator
+	secretFile             // a value of a secretGenerator
+	secretEnv              // the lines KEY=VALUE of a secretGenerator
 )
+
+// isYAML reports whether a file of this role is YAML or JSON. The others are inputs of generators.
+func (r role) isYAML() bool { return r == resource || r == patch || r == setting }
 
 // reference is a path as a kustomization file has it.
 type reference struct {
@@ -49,10 +54,12 @@ func references(k *types.Kustomization) []reference {
 		}
 	}
 	for _, g := range k.ConfigMapGenerator {
-		add(configInput, inputsOf(g.KvPairSources)...)
+		add(configEnv, g.EnvSources...)
+		add(configFile, filesOf(g.KvPairSources)...)
 	}
 	for _, g := range k.SecretGenerator {
-		add(secretInput, inputsOf(g.KvPairSources)...)
+		add(secretEnv, g.EnvSources...)
+		add(secretFile, filesOf(g.KvPairSources)...)
 	}
 	return all
 }
@@ -62,9 +69,25 @@ func isInline(entry string) bool {
 	return !address.MatchString(entry) && strings.ContainsAny(entry, "\n{")
 }
 
-// inputsOf lists the files of a generator. An entry of its files is PATH or KEY=PATH.
-func inputsOf(g types.KvPairSources) []string {
-	paths := slices.Clone(g.EnvSources)
+// inlinePatches lists the patches that are written in a kustomization file.
+func inlinePatches(k *types.Kustomization) []string {
+	var all []string
+	for _, p := range slices.Concat(k.Patches, k.PatchesJson6902) { //nolint:staticcheck // users still write it
+		if p.Patch != "" {
+			all = append(all, p.Patch)
+		}
+	}
+	for _, p := range k.PatchesStrategicMerge { //nolint:staticcheck // users still write it
+		if isInline(string(p)) {
+			all = append(all, string(p))
+		}
+	}
+	return all
+}
+
+// filesOf lists the files that a generator takes whole. An entry is PATH or KEY=PATH.
+func filesOf(g types.KvPairSources) []string {
+	var paths []string
 	for _, entry := range g.FileSources {
 		if _, path, keyed := strings.Cut(entry, "="); keyed {
 			entry = path
