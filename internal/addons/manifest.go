@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -79,10 +80,15 @@ func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object,
 		}
 		return nil, outcome.Refuse(file+" is not a Kubernetes manifest", err.Error(), do)
 	}
+	if err := refuseOversized(file, m.Objects); err != nil {
+		return nil, err
+	}
+
 	lines := map[ref]int{}
 	for i, o := range m.Objects {
+		built := strings.HasPrefix(file, secretref.KustomizationName("")) // no file has its lines
 		place := fmt.Sprintf("%s:%d", file, m.Lines[i])
-		if strings.HasPrefix(file, secretref.KustomizationName("")) { // no file has these lines
+		if built {
 			place = file
 		}
 		if first, twice := lines[refOf(o).key()]; twice {
@@ -91,18 +97,29 @@ func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object,
 				"remove or rename one of the two")
 		}
 		lines[refOf(o).key()] = m.Lines[i]
-		// An object that was saved from a cluster has these. Another cluster would refuse them.
-		for _, field := range []string{"uid", "resourceVersion", "managedFields", "generation", "selfLink"} {
-			unstructured.RemoveNestedField(o.Object, "metadata", field)
+
+		err := checkObject(e, place, o)
+		if refusal, is := errors.AsType[*outcome.Error](err); is && built {
+			sources := secretref.PlaceInKustomization(e, file, o.GetKind(), o.GetName())
+			refusal.What = strings.Replace(refusal.What, file, sources, 1)
 		}
-		if why, do := unserved(o, e.Kubernetes.Version); why != "" {
-			return nil, outcome.Refuse(fmt.Sprintf("%s: Kubernetes would refuse %s", place, refOf(o)), why, do)
-		}
-		if err := check(place, m.Objects[i:i+1]); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}
 	return m.Objects, nil
+}
+
+// checkObject refuses an object of a manifest that Kubernetes would refuse, and removes what only its old cluster knew.
+func checkObject(e *estate.Estate, place string, o *kube.Object) error {
+	// An object that was saved from a cluster has these. Another cluster would refuse them.
+	for _, field := range []string{"uid", "resourceVersion", "managedFields", "generation", "selfLink"} {
+		unstructured.RemoveNestedField(o.Object, "metadata", field)
+	}
+	if why, do := unserved(o, e.Kubernetes.Version); why != "" {
+		return outcome.Refuse(fmt.Sprintf("%s: Kubernetes would refuse %s", place, refOf(o)), why, do)
+	}
+	return check(place, []*kube.Object{o})
 }
 
 // unserved says why no cluster of a version of Kubernetes serves the kind of an object, and what to do. Both are

@@ -39,7 +39,8 @@ var cleanFiles = map[string]string{
 	"kustomization.yaml": "resources:\n- a.yaml\ncomponents:\n- c\npatches:\n- path: merge.yaml\n- path: ops.yaml\n  target: {name: a}\n" +
 		"- path: ops.json\n  target: {name: a}\n- target: {name: b}\n  patch: |\n    - {op: add, path: /data/inline, value: é}\n" +
 		"replacements:\n- path: copy.yaml\nsecretGenerator:\n- name: s\n  envs: [s.env]\n",
-	"a.yaml":               named("a") + "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: b}\ndata:\n  text: |\n    é😀\n    two\n  size: x\n",
+	"a.yaml": named("a") +
+		"---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: b}\ndata:\n  text: |\n    é😀\n    two\n  size: x\n",
 	"merge.yaml":           strings.Replace(named("a"), "blue", "grün", 1),
 	"ops.yaml":             "- op: add\n  path: /data/yaml\n  value: é\n",
 	"ops.json":             "[\n\t{\"op\": \"add\", \"path\": \"/data/json\", \"value\": \"\\ud83d\\ude00\"}\n]\n",

@@ -47,9 +47,10 @@ func mistakeIn(objects []*yaml.Node) error {
 		case kind == "":
 			return errorAt(o, "an object has no kind", "add kind, in small letters")
 		case name == "":
-			return errorAt(o, "a "+kind+" has no metadata.name", "give it a name as text; bastide finds objects by their names")
+			return errorAt(o, "a "+kind+" has no metadata.name",
+				"give it a name as text; bastide finds objects by their names")
 		case lines[id] > 0:
-			return errorAt(o, fmt.Sprintf("%s %s is there twice; the first begins on line %d", kind, name, lines[id]),
+			return errorAt(o, fmt.Sprintf("%s %s is there twice: the first begins on line %d", kind, name, lines[id]),
 				"remove or rename one of the two")
 		}
 		lines[id] = o.Line

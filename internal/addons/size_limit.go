@@ -1,0 +1,25 @@
+package addons
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+)
+
+// mostListBytes limits the list of an add-on's objects. Its inventory is one ConfigMap of at most 1 MiB. During a
+// rollout that has the old list, the new list, and mostFootprintBytes in base64.
+const mostListBytes = 300 << 10
+
+// refuseOversized refuses more objects than one add-on may have. name says what has them.
+func refuseOversized(name string, objects []*kube.Object) error {
+	list, err := json.Marshal(refsOf(objects))
+	if err != nil || len(list) <= mostListBytes {
+		return err
+	}
+	return outcome.Refuse(fmt.Sprintf("%s has too many objects for one add-on", name),
+		fmt.Sprintf("the list of its %d objects takes %d KiB, and an add-on's inventory has room for %d KiB",
+			len(objects), (len(list)+1023)>>10, mostListBytes>>10),
+		"split it into several add-ons; an object that moves to another add-on is not deleted")
+}
