@@ -49,7 +49,7 @@ func TestScriptsOnMetal(t *testing.T) {
 }
 
 func playOnMetal(t *testing.T, h script.History, counts map[string]int) verdict {
-	const public = "network: {mode: public, cidr: null}\naddons: {storage: null}\n"
+	const public = "network: {mode: public, cidr: null}\naddons: {storage: null}\ntalos: {version: v1.14.9}\n"
 	w, p := openRegion(t, withoutBackups+localPools(2, true, true)+public)
 	raise(t, w, p.Env)
 	w.openDoor(t)

@@ -143,7 +143,11 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.awaitAdmission(ctx) },
 		func() error { return r.limitThenGrant(ctx, quotas, rights) },
 		func() error { return r.secureWaiting(ctx, old, reclaim.Waiting.RetainForever) },
-		func() error { return r.prune(ctx, old) },
+		func() error {
+			held, err := r.pruneUnused(ctx, old)
+			now = append(now, held...)
+			return err
+		},
 		func() error { return each(ctx, quotas, r.put) }, // in place of the interim quotas
 	} {
 		if err := step(); err != nil {
@@ -172,7 +176,11 @@ func (r *rollout) begin(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		r.all = r.inCluster(ctx, r.api, r.all, r.known, tenants)
+		all, err := keepReplicas(ctx, r.api, r.inCluster(ctx, r.api, r.all, r.known, tenants))
+		if err != nil {
+			return err
+		}
+		r.all = all
 		if r.name == estate.EdgeName {
 			if r.all, err = closePathsOfCluster(ctx, r.api, r.all, r.known); err != nil {
 				return err

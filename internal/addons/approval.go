@@ -1,13 +1,17 @@
 package addons
 
 import (
+	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/profile"
+	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -31,7 +35,7 @@ func (l *Layer) addContents(all []addOn, hasCluster bool, out *plan.Live) error 
 		switch same := o.Spec == (blueprint.AddOn{Objects: len(a.objects)}); {
 		case l.Reader, a.missing != nil, same && len(o.Detail.Of(plan.NotYetRead)) == 0:
 		case hasCluster:
-			stake.Content, err = a.release()
+			stake.Content, err = a.content()
 		case a.application:
 			stake.Content, err = a.maskedDigest()
 		}
@@ -41,6 +45,28 @@ func (l *Layer) addContents(all []addOn, hasCluster bool, out *plan.Live) error 
 		out.Stakes[id] = stake
 	}
 	return nil
+}
+
+// contentDigest returns an HMAC of all that an add-on applies. An API key for reviews cannot read the cluster's keys, so
+// an add-on with such a key counts only with what the file adds to it.
+func (a addOn) contentDigest(e *estate.Estate, f profile.Facts) (string, error) {
+	var key []byte
+	if f.Derived != nil {
+		key = []byte(f.Derived("approvals").Reveal())
+	}
+	digest := hmac.New(sha256.New, key)
+	out := json.NewEncoder(digest)
+
+	_, hasKey := e.KeySecrets()[a.name]
+	err := out.Encode(e.OwnValues(a.name))
+	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
+		if hasKey {
+			digest.Write([]byte(textAt(o, "data", "files"))) // the maintenance pod's digest of the file
+		} else {
+			err = errors.Join(err, out.Encode(o.Object))
+		}
+	}
+	return hex.EncodeToString(digest.Sum(nil)), err
 }
 
 // installation returns the hooks of a new add-on, and its objects that are not harmless. In a new cluster, nothing runs

@@ -60,6 +60,8 @@ func TestOnlyKnownChangesAreHarmless(t *testing.T) {
 		{"serving.knative.dev/v1", "Service", "spec: {a: b}", "spec: {a: c}", plan.ByOperator},
 		{"gateway.networking.k8s.io/v1", "HTTPRoute", "spec: {hostnames: [a]}", "spec: {hostnames: [b]}", 0},
 		{"v1", "Service", "spec: {type: LoadBalancer}", "spec: {type: ClusterIP}", plan.Readdresses},
+		{"batch/v1", "CronJob", "spec: {schedule: a}", "spec: {schedule: b}", plan.Runs},
+		{"batch/v1", "CronJob", "spec: {suspend: false}", "spec: {suspend: true}", 0},
 		{"v1", "Node", "spec: {}", "spec: {taints: [{effect: NoExecute}]}", plan.Unforeseen},
 	} {
 		object := func(fields string) *kube.Object {

@@ -30,8 +30,8 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 			if fixed := (*advisedRefusal)(nil); errors.As(s.refused, &fixed) {
 				o.Remedy = fixed.remedy
 			} else if apierrors.IsConflict(s.refused) {
-				manage := advice.Kubectl("annotate").With(address(r)...).With(r.Name, managed+"=yes")
-				o.Remedy = advice.Sayf("%s, or let bastide manage the object: `%s`", o.Remedy, manage)
+				manage := advice.Kubectl("annotate").With(address(r)...).With(r.Name, managed+"="+onlyFields)
+				o.Remedy = advice.Sayf("%s, or let bastide overwrite these fields: `%s`", o.Remedy, manage)
 			}
 		case !s.exists:
 			addLines(&o, a.creation(a.objects[i]))
@@ -40,7 +40,11 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 			addLines(&o, linesOf(r, s.changes)...)
 		case len(s.changes) > 0:
 			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
-			addLines(&o, linesOf(r, s.changes)...)
+			lines := linesOf(r, s.changes)
+			if s.waits != "" {
+				duringRollout(lines)
+			}
+			addLines(&o, lines...)
 		case !s.listed:
 			addLines(&o, r.line(plan.ObjectTakenOver))
 		case len(s.unclaimed) > 0:
@@ -68,8 +72,7 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 func addLines(o *plan.Observed, lines ...plan.Line) {
 	o.Detail.Add(lines...)
 	if slices.ContainsFunc(lines, func(l plan.Line) bool {
-		mayEndPods := l.Has(plan.Restarts|plan.Stops|plan.Undecided) && l.Op != plan.ObjectReplaced
-		return mayEndPods || l.Op == plan.ObjectDeleted || l.Op == plan.ObjectPruned
+		return l.Has(plan.Restarts|plan.Stops|plan.Undecided) || l.Op == plan.ObjectDeleted || l.Op == plan.ObjectPruned
 	}) {
 		o.Cost = plan.Restart
 	}

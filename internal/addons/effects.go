@@ -67,8 +67,9 @@ func effectsOf(r ref, c change) plan.Effects {
 		return effectsOnService(c)
 	case below(path, "metadata"):
 		return 0
-	case r.Kind == "CronJob" && path == "spec.suspend" && c.want != true:
-		return plan.Runs // it catches up on a run that it has missed
+	case r.Kind == "CronJob" && c.want != true &&
+		below(path, "spec.suspend", "spec.schedule", "spec.timeZone", "spec.startingDeadlineSeconds"):
+		return plan.Runs // it catches up on a run that it has missed by the new values
 	case isPassive(r):
 		return 0
 	case r.Kind == "HorizontalPodAutoscaler":
@@ -100,6 +101,16 @@ func effectsOnWorkload(c change) plan.Effects {
 	return plan.Unforeseen
 }
 
+// duringRollout marks the changes with which a rollout that is stuck can end the pods that still serve.
+func duringRollout(lines plan.Lines) {
+	for i, l := range lines {
+		if l.Effects == 0 && slices.Contains(workloads, l.Object.Kind) &&
+			below(l.Field.Path, "spec.strategy", "spec.updateStrategy", "spec.minReadySeconds") {
+			lines[i].Effects = plan.Restarts
+		}
+	}
+}
+
 // effectsOnService knows the fields for which the cloud controller gives up a load balancer or its address.
 func effectsOnService(c change) plan.Effects {
 	const annotation = "service.beta.kubernetes.io/scw-loadbalancer-"
@@ -111,6 +122,9 @@ func effectsOnService(c change) plan.Effects {
 	if (path == "spec.type" && c.have == "LoadBalancer") || path == "spec.loadBalancerIP" ||
 		slices.ContainsFunc([]string{"id", "ip-ids", "private", "zone"}, moves) {
 		return plan.Readdresses
+	}
+	if moves("type") { // Scaleway migrates the load balancer
+		return plan.Unforeseen
 	}
 	return 0
 }

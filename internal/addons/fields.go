@@ -45,6 +45,15 @@ func toApply(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *ku
 	if have == nil || isGuard(o) {
 		return o, nil, nil
 	}
+	if givesUpReplicas(o, have) {
+		scaled, err := autoscaled(ctx, api, have)
+		if err != nil {
+			return nil, nil, err
+		}
+		if scaled {
+			o = withReplicasOf(o, have)
+		}
+	}
 	taken, err := kube.TakenFields(have, o)
 	if err != nil {
 		return nil, nil, err

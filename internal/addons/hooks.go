@@ -5,13 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"time"
 
 	release "helm.sh/helm/v4/pkg/release/v1"
-	batch "k8s.io/api/batch/v1"
-	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/addons/chart"
@@ -242,12 +239,7 @@ func hookTrouble(ctx context.Context, api *kube.Client, have *kube.Object) strin
 
 // lastExit says how a container of a hook has failed.
 func lastExit(ctx context.Context, api *kube.Client, have *kube.Object) (text string) {
-	query := url.Values{"labelSelector": {batch.ControllerUidLabel + "=" + string(have.GetUID())}}
-	if have.GetKind() == "Pod" {
-		query = url.Values{"fieldSelector": {"metadata.name=" + have.GetName()}}
-	}
-	// the pods only add detail, so an error is ignored
-	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query)
+	pods, _ := podsOfRun(ctx, api, have) // they only add detail
 	for _, p := range pods {
 		for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 			if end := c.State.Terminated; end != nil && end.ExitCode != 0 {

@@ -2,16 +2,21 @@ package addons
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"net/url"
 	"slices"
 	"strings"
 
+	batch "k8s.io/api/batch/v1"
+	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 )
 
@@ -23,24 +28,22 @@ func lasting(o *kube.Object) {
 	}
 }
 
-// replacementOf is the change of a Job that has to be replaced.
-func replacementOf(have *kube.Object) change {
-	c := change{Line: plan.Line{Op: plan.ObjectReplaced, Effects: plan.Runs}}
-	if done, _ := ended(have); !done {
-		c.Effects |= plan.Stops
-	}
-	return c
-}
+// replacement is the change of a Job that has to be replaced.
+var replacement = change{Line: plan.Line{Op: plan.ObjectReplaced, Effects: plan.Runs}}
 
 // outdated says by the API server's answer that a Job has to be replaced: its program cannot change.
 func outdated(have *kube.Object, err error) bool {
 	told := kube.Answer(err)
-	return have != nil && have.GetKind() == "Job" && isManaged(have) && apierrors.IsInvalid(err) && told.Details != nil &&
+	return have != nil && have.GetKind() == "Job" && isDeletable(have) && apierrors.IsInvalid(err) && told.Details != nil &&
 		!slices.ContainsFunc(told.Details.Causes, func(c metav1.StatusCause) bool { return !strings.Contains(c.Message, "field is immutable") })
 }
 
-// clear deletes an outdated Job or hook after its pods, so that it never runs twice at the same time.
+// clear deletes an outdated Job or hook after its pods, so that it never runs twice at the same time. It waits for one
+// whose program still runs, which may be halfway through a migration.
 func (r *rollout) clear(ctx context.Context, have *kube.Object) error {
+	if err := refuseWorking(ctx, r.api, have); err != nil {
+		return err
+	}
 	policy := metav1.DeletePropagationForeground
 	if done, _ := ended(have); done || have.GetKind() != "Job" {
 		policy = metav1.DeletePropagationBackground
@@ -58,6 +61,43 @@ func (r *rollout) clear(ctx context.Context, have *kube.Object) error {
 			text += "; " + r.hidden(have).From(cause)
 		}
 		err = errors.New(text)
+	}
+	return err
+}
+
+func refuseWorking(ctx context.Context, api *kube.Client, have *kube.Object) error {
+	if done, _ := ended(have); done || !runsOnce(have) || have.GetDeletionTimestamp() != nil {
+		return nil
+	}
+	pods, err := podsOfRun(ctx, api, have)
+	if err != nil || !slices.ContainsFunc(pods, works) {
+		return err
+	}
+	return errors.New(advice.Sayf("its earlier run has not ended; wait for that, or stop it with `%s`",
+		deletion(refOf(have))).Text)
+}
+
+// podsOfRun returns those of a Job, or a Pod itself.
+func podsOfRun(ctx context.Context, api *kube.Client, have *kube.Object) ([]core.Pod, error) {
+	query := url.Values{"labelSelector": {batch.ControllerUidLabel + "=" + string(have.GetUID())}}
+	if have.GetKind() == "Pod" {
+		query = url.Values{"fieldSelector": {"metadata.name=" + have.GetName()}}
+	}
+	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query)
+}
+
+// letRunsFinish keeps the deletion of a CronJob from ending its active Jobs. They delete themselves an hour after their end.
+func letRunsFinish(ctx context.Context, api *kube.Client, have *kube.Object) error {
+	if have.GetKind() != "CronJob" || refOf(have).custom() {
+		return nil
+	}
+	path := "/apis/batch/v1/namespaces/" + have.GetNamespace() + "/jobs"
+	jobs, err := kube.List[batch.Job](ctx, api, path, nil)
+	for _, job := range jobs {
+		if metav1.IsControlledBy(&job, have) && job.Status.Active > 0 {
+			const free = `{"metadata":{"ownerReferences":null},"spec":{"ttlSecondsAfterFinished":3600}}`
+			err = errors.Join(err, api.Patch(ctx, path+"/"+job.Name, json.RawMessage(free)))
+		}
 	}
 	return err
 }

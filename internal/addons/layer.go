@@ -33,6 +33,8 @@ type Layer struct {
 	Facts func(context.Context, plan.Known) (profile.Facts, error)
 	// RollProxy replaces the outdated pods of the edge's DaemonSet, which Kubernetes leaves alone; optional.
 	RollProxy func(ctx context.Context, say func(text string)) error
+	// ReturnToTalos gives an object the version of Talos's manifests, and reports whether they have one; optional.
+	ReturnToTalos func(context.Context, *kube.Client, *kube.Object) (bool, error)
 	// NewPasswords has the names of the secrets that will get a new value, by the step that sets it; optional.
 	NewPasswords func(plan.Known) map[string][]string
 	// Reader says that the user has no secrets bundle, and that API is a reader's.

@@ -27,6 +27,16 @@ func namespaceIn(all []addOn, name string) (*addOn, int) {
 	return nil, 0
 }
 
+// addManifestNamespaces gives each entry of addons.manifests its namespace, unless the cluster or an add-on has it.
+func addManifestNamespaces(e *estate.Estate, all []addOn) {
+	for _, m := range e.Addons.Manifests {
+		i := slices.IndexFunc(all, func(a addOn) bool { return a.name == m.Name })
+		if i >= 0 && m.Namespace != "" && all[i].missing == nil {
+			_ = addNamespace(all, &all[i], estate.Chart{Namespace: m.Namespace}) // only a level of Pod Security can fail
+		}
+	}
+}
+
 // addNamespace gives a chart its namespace, unless the cluster or an add-on has it, and labels it for Pod Security.
 func addNamespace(all []addOn, own *addOn, c estate.Chart) error {
 	a, i := namespaceIn(all, c.Namespace)

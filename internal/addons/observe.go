@@ -45,6 +45,11 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 		addGroupGrants(l.Estate, nil, out.Stakes)
 		out.Warnings = append(out.Warnings, claimWarnings(l.Estate, all)...)
 		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supplyOf(l.Estate, all), all...)...)
+		for _, a := range all {
+			if a.application {
+				out.Warnings = append(out.Warnings, prerequisites{estate: l.Estate, all: all}.warnings(ctx, a)...)
+			}
+		}
 		err := l.addContents(all, false, &out)
 		return out, err
 	}
@@ -114,6 +119,9 @@ func (l *Layer) observeWith(
 	all []addOn, live plan.Live, out *plan.Live,
 ) {
 	all = l.inCluster(ctx, api, all, known, around.tenants)
+	if kept, err := keepReplicas(ctx, api, all); err == nil { // otherwise the comparison meets the error too
+		all = kept
+	}
 	all, unrouted := around.routing.closePaths(all, known)
 	var objects []*kube.Object
 	for _, a := range all {
@@ -170,6 +178,14 @@ func (l *Layer) observeWith(
 		out.Warnings = append(out.Warnings, reofferedVolumeWarnings(a, seen, known[a.name])...)
 		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supply, unsettledPart(a, seen))...)
 		o, exists := describe(a, seen)
+		if a.application && !known[a.name].withArgoCD() {
+			needs := prerequisites{l.Estate, api, all}
+			out.Warnings = append(out.Warnings, needs.warnings(ctx, missingPart(a, seen))...)
+			if refusal, refused := needs.refusal(ctx, missingPart(a, seen), o); refused {
+				out.Steps[o.Step] = refusal
+				continue
+			}
+		}
 		if !exists && (len(a.hooks) == 0 || len(known[a.name].objects) == 0) {
 			continue
 		}
@@ -238,7 +254,7 @@ func (l *Layer) observeLeaving(
 		if has.given && !inFile {
 			continue // Argo CD keeps it, and may need its Secrets
 		}
-		if err := l.leaving(ctx, guard, out.Steps, name, all, known); err != nil {
+		if err := l.leaving(ctx, guard, out, name, all, known); err != nil {
 			id := blueprint.ID(blueprint.KindAddOn, name)
 			out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{Old: len(known.left(name, all))},
 				Broken: "it could not be read: " + err.Error(), Remedy: advice.Say("run the command again")}

@@ -16,7 +16,14 @@ import (
 // deletes no others.
 const managed = "bastide/managed"
 
+// onlyFields is the value of that annotation with which a user lets bastide write an object, and not delete it.
+const onlyFields = "fields"
+
 func isManaged(have *kube.Object) bool { return have.GetAnnotations()[managed] != "" }
+
+func isDeletable(have *kube.Object) bool {
+	return isManaged(have) && have.GetAnnotations()[managed] != onlyFields
+}
 
 // marked is an object as it is applied. New ones get the annotation.
 func marked(o, have *kube.Object) *kube.Object {
@@ -29,6 +36,9 @@ func marked(o, have *kube.Object) *kube.Object {
 		annotations = map[string]string{}
 	}
 	annotations[managed] = "yes"
+	if have != nil && !isDeletable(have) {
+		annotations[managed] = onlyFields
+	}
 	out.SetAnnotations(annotations)
 	return out
 }

@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -54,13 +55,15 @@ func (l *Layer) findLeftover(
 	if wanted, err := stillWanted(ctx, api, namesakes, have); wanted {
 		return nil, "", err
 	}
-	if spared = stays(have); spared == "" && !isManaged(have) {
+	switch spared = cmp.Or(stays(have), otherOwner(have)); {
+	case spared != "":
+	case !isDeletable(have):
 		spared = notCreated
-	} else if spared == "" && outlasts(have) {
+	case outlasts(have):
 		spared = "it is a hook that can hold data, which Helm leaves too"
-	} else if spared == "" && outlivesTenant(all, r) {
+	case outlivesTenant(all, r):
 		spared = "the tenant's namespace stays, and its pods keep running"
-	} else if spared == "" {
+	default:
 		spared, err = l.keptByGit(ctx, api, name, have)
 	}
 	if spared == "" && err == nil && IsApplication(l.Estate, name) {
@@ -69,17 +72,55 @@ func (l *Layer) findLeftover(
 	return have, spared, err
 }
 
+// withoutUsed splits what has left an add-on into what can go, and what has to wait, with the reasons.
+func (l *Layer) withoutUsed(
+	ctx context.Context, use *usage, name string, old []ref,
+) (free []ref, held map[ref]string, err error) {
+	held = map[ref]string{}
+	for _, r := range old {
+		var why string
+		if IsApplication(l.Estate, name) {
+			if why, err = use.heldBy(ctx, r); err != nil {
+				return nil, nil, err
+			}
+		}
+		if why != "" {
+			have, err := use.api.Find(ctx, r.object())
+			if use.api.Hidden(err) || (err == nil && have != nil && isDeletable(have) && stays(have)+otherOwner(have) == "") {
+				held[r] = why
+				continue
+			}
+		}
+		free = append(free, r)
+	}
+	return free, held, nil
+}
+
 // leaving adds to the steps what happens to the objects of an add-on that left the file.
 func (l *Layer) leaving(
-	ctx context.Context, guard *volumeGuard, steps map[string]plan.Observed, name string, all []addOn, known inventories,
+	ctx context.Context, guard *volumeGuard, out *plan.Live, name string, all []addOn, known inventories,
 ) error {
 	api := guard.api
+	steps := out.Steps
 	id := blueprint.ID(blueprint.KindAddOn, name)
 	o, exists := steps[id]
 	if !exists {
 		o = plan.Observed{Step: id, Status: "applied", Settled: true, Spec: blueprint.AddOn{}}
 	}
 	old := known.left(name, all)
+	if len(old) > 0 {
+		free, held, err := l.withoutUsed(ctx, newUsage(api, all, known), name, old)
+		if err != nil {
+			return err
+		}
+		for _, r := range slices.DeleteFunc(old, func(r ref) bool { return held[r] == "" }) {
+			out.Pending = append(out.Pending,
+				r.String()+" has left the add-on "+name+", and a later up deletes it, because "+held[r])
+		}
+		if old = free; len(old) == 0 && !exists {
+			return nil
+		}
+	}
 	spec := o.Spec.(blueprint.AddOn)
 	spec.Old = len(old)
 	o.Spec = spec
@@ -114,7 +155,11 @@ func (l *Layer) leaving(
 				foreign = append(foreign, r)
 			}
 		default:
-			addLines(&o, r.distinct().line(plan.ObjectDeleted))
+			gone := r.distinct().line(plan.ObjectDeleted)
+			if r.Kind == "HorizontalPodAutoscaler" { // the file's replicas count again
+				gone.Effects = plan.Unforeseen
+			}
+			addLines(&o, gone)
 			noteExternalRecord(&o, have)
 			if err := guard.planDeletion(ctx, &o, have, all); err != nil {
 				return err
@@ -133,6 +178,23 @@ func (l *Layer) leaving(
 }
 
 func (l *Layer) prunes(addOn string) bool { return l.Prunes == nil || l.Prunes(addOn) }
+
+// pruneUnused returns the objects that stay for a later run.
+func (r *rollout) pruneUnused(ctx context.Context, old []ref) (held []ref, err error) {
+	if len(old) == 0 {
+		return nil, nil
+	}
+	var free []ref
+	var why map[ref]string
+	err = r.insist(ctx, inventoryOf(r.name), "was not compared with the pods", forAnswer, func(ctx context.Context) (err error) {
+		free, why, err = r.withoutUsed(ctx, newUsage(r.api, r.all, r.known), r.name, old)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(old), func(o ref) bool { return why[o] == "" }), r.prune(ctx, free)
+}
 
 // prune deletes the objects that have left the file, in the reverse order of a rollout: custom resources while
 // their operator still runs, then webhooks while they still answer, then the rest. If an operator may be among the
@@ -182,9 +244,14 @@ func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object
 	err := r.insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
 		have, spared, err := r.findLeftover(ctx, r.api, r.name, r.all, r.has, refOf(o))
 		switch {
+		case err == nil && spared != "" && spared == otherOwner(have):
+			return r.giveBack(ctx, have)
 		case err != nil || have == nil || spared != "":
 			return err
 		case have.GetDeletionTimestamp() == nil:
+			if err := letRunsFinish(ctx, r.api, have); err != nil {
+				return err
+			}
 			if err := guard.retainOwned(ctx, have); err != nil {
 				return err
 			}

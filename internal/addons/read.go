@@ -30,6 +30,7 @@ type addOn struct {
 	objects []*kube.Object
 	hooks   []chart.Hook // of a chart, in Helm's order; they are not among the objects
 	release digester     // digest of a chart as it was rendered, before its random values are drawn
+	content digester     // the same for the ID of a plan
 	cache   *cache.Cache
 	files   map[ref]string // the path of the file that has an object; empty for charts
 	notes   []string       // what a person should know of a chart
@@ -117,6 +118,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	addSecretsKeyNamespace(e, out, first)
 	addRouteNamespaces(e, out)
 	addLoginNamespaces(e, out)
+	addManifestNamespaces(e, out)
 	out = definedScopes(out).apply(out)
 	for i, a := range out {
 		out[i].application = IsApplication(e, a.name)
@@ -133,6 +135,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 		out[i].cache = kept
 		out[i].objects = withHookNamespaces(a)
 		out[i].release = func() (string, error) { return a.digest(f) }
+		out[i].content = func() (string, error) { return a.contentDigest(e, f) }
 	}
 	return out, errors.Join(failed, err, unfit)
 }

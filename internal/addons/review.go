@@ -85,7 +85,7 @@ func (a addOn) hookSecrets() []*kube.Object {
 func afterFailedDryRun(o, have *kube.Object, err error) (seen, error) {
 	switch err = withoutSecrets(err, o, have); {
 	case outdated(have, err):
-		return seen{exists: true, changes: []change{replacementOf(have)}}, nil
+		return seen{exists: true, changes: []change{replacement}}, nil
 	case final(err):
 		return seen{exists: true, refused: withRemedy(o, have, err)}, nil
 	case noWebhook(err): // this run may be the one that repairs it

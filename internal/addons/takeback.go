@@ -104,7 +104,7 @@ func (g *Gift) foreseeTakeBack(ctx context.Context, api *kube.Client) (err error
 	o.Spec = spec
 	o.Detail = slices.Concat(hooks, o.Detail)
 	steps := map[string]plan.Observed{o.Step: o}
-	err = g.layer.leaving(ctx, &volumeGuard{api: api}, steps, g.Name, g.all, g.known)
+	err = g.layer.leaving(ctx, &volumeGuard{api: api}, &plan.Live{Steps: steps}, g.Name, g.all, g.known)
 	g.change = steps[o.Step]
 	return err
 }

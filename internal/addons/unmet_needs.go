@@ -54,6 +54,17 @@ func unsettledPart(a addOn, sights []seen) addOn {
 	return part
 }
 
+// missingPart returns an add-on with only the objects that the cluster lacks.
+func missingPart(a addOn, sights []seen) addOn {
+	part := addOn{name: a.name}
+	for i, s := range sights {
+		if !s.exists {
+			part.objects = append(part.objects, a.objects[i])
+		}
+	}
+	return part
+}
+
 // causeOfWait says why an object is not ready, from the object, its pods and their claims.
 func causeOfWait(ctx context.Context, api *kube.Client, have *kube.Object) string {
 	own := reason.Of(ctx, api, have)

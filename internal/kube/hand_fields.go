@@ -101,12 +101,15 @@ func (h *HandFields) withdraw(p fieldpath.Path) {
 	}
 }
 
+// looseMaps are fields whose entries are valid without each other.
+var looseMaps = []string{"metadata", "securityContext", "resources", "limits", "requests", "affinity", "dnsConfig"}
+
 // hasEntries reports whether a field is a list or a map whose entries are independent of each other.
 func (h *HandFields) hasEntries(p fieldpath.Path) bool {
 	last := p[len(p)-1]
 	switch live, _ := valueAt(h.have.Object, p); live.(type) {
 	case map[string]any:
-		return len(p) == 1 || isLabelMap(last) || nameOf(last) == "metadata"
+		return len(p) == 1 || isLabelMap(last) || slices.Contains(looseMaps, nameOf(last))
 	case []any:
 		return slices.ContainsFunc(h.have.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool {
 			fields, err := fieldSet(e)

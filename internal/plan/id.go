@@ -35,16 +35,13 @@ func (p Plan) ID() string {
 }
 
 // approvedFacts returns what an approval covers of an action, in no particular words or order. It leaves out what
-// changes by itself between two plans: whether a claim has a volume or a user, a pod is stuck, or a Job still runs.
+// changes by itself between two plans: whether a claim has a volume or a user, and whether a pod is stuck.
 func (a Action) approvedFacts() (facts []string) {
 	for _, c := range a.Changes {
 		facts = append(facts, fmt.Sprintf("%q %q %q %t", c.Attribute, c.Have, c.Want, c.Unknown != ""))
 	}
 	for _, l := range a.Detail {
 		passing := slices.Contains([]LineOp{ObjectRetained, ObjectSeparated, ObjectStuck}, l.Op)
-		if l.Op == ObjectReplaced {
-			l.Effects = 0
-		}
 		if !passing && l.Object != (Object{}) {
 			facts = append(facts, fmt.Sprintf("%q %q %q %q %q %q %q %q %d", l.Op, l.Object.Kind, l.Object.Namespace,
 				l.Object.Name, l.Field.Path, l.Field.From, l.Field.To, l.Related, l.Effects))

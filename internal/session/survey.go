@@ -194,6 +194,7 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 	}
 	if v.Cluster != nil {
 		l.API, l.RollProxy = v.Cluster.Reach.Kubernetes, v.Cluster.Edge.RollProxy
+		l.ReturnToTalos = talos.Manifests{Cluster: v.Cluster}.Reclaim
 	}
 	return l
 }

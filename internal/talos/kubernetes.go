@@ -64,6 +64,10 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 	}, func(after time.Duration) error { return c.nodesFailure(want, last, lastErr, after) })
 	if err == nil {
 		err = LocalVolumes{c}.labelLocalVolumes(ctx, want)
+	} else if ctx.Err() == nil { // after a restore, the pods of the other nodes wait for their labels
+		unready := notReady(want, last)
+		ready := slices.DeleteFunc(slices.Clone(want), func(name string) bool { return unready[name] != "" })
+		_ = LocalVolumes{c}.labelLocalVolumes(ctx, ready) // the next plan shows what is missing
 	}
 	if err == nil {
 		err = c.balancer.putBack(ctx, want)

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 )
 
@@ -48,6 +49,7 @@ type localVolume struct {
 	ready             bool // Talos has the partition
 	starting          bool // Talos may have it soon
 	absent            bool // Talos has neither found nor created it
+	leavesFolder      bool // this Talos then has an empty folder in its place
 
 	sealable, sealed bool // see config.Seals; the first is false if bastide cannot tell, or may not change it
 }
@@ -83,6 +85,7 @@ func (c LocalVolumes) readLocalVolumes(ctx context.Context, known []kube.Node) (
 		for _, local := range n.LocalVolumes() {
 			v := localVolume{LocalVolume: local, node: n.Name, inFile: true}
 			v.present.server = serverOf(c.Reach.At().Instances[n.Name])
+			v.leavesFolder = config.Earlier(c.estate.Talos.Version, "v1.14.3")
 			v.noServer = v.present.server == "" && !unread
 			v.recorded.server, v.recorded.partition, _ = strings.Cut(disks.Data[v.name()], "/")
 			byName[v.name()] = v

@@ -75,8 +75,8 @@ func (v localVolume) loss() (p problem.Problem, is bool) {
 	case v.noServer || !v.joined:
 		p.Advice = advice.Sayf("run `%s`, which keeps its pods from starting on an empty volume, and says how to go on",
 			advice.Up())
-	case v.absent:
-		p.Why = "Talos does not find the disk of its local volume " + v.name() + ", so its pods cannot use it"
+	case v.absent && (!v.labelled || (v.sealed && !v.leavesFolder)):
+		p.Why = "Talos does not find the disk of its local volume " + v.name() + ", so its pods wait"
 		p.Advice = advice.Sayf("to accept an empty volume, on a new disk if the old one has failed, run `%s`, then `%s`; "+
 			restoreFirst, v.recordCommand(localDisk{v.present.server, nextPartition}), advice.Up())
 	case v.labelled:

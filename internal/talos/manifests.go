@@ -196,12 +196,7 @@ func (c *Cluster) renewalOf(ctx context.Context, api *kube.Client, o manifested)
 	if !talosOwner.Owns(have) {
 		return stays("another program manages it")
 	}
-	const inventory = "config.k8s.io/owning-inventory"
-	if name, has := have.GetAnnotations()[inventory]; has { // Talos adds it when it applies
-		notes := map[string]string{inventory: name}
-		maps.Copy(notes, o.GetAnnotations())
-		o.SetAnnotations(notes)
-	}
+	o.keepInventory(have)
 	if r.Yielding, err = api.Yield(ctx, talosOwner, have, o.Object); kube.Refused(err) {
 		return stays("Kubernetes refuses the change" + fieldsOf(err))
 	}
@@ -228,6 +223,15 @@ func (c *Cluster) renewalOf(ctx context.Context, api *kube.Client, o manifested)
 		}
 	}
 	return r, err
+}
+
+// keepInventory adds the annotation that Talos adds when it applies.
+func (o manifested) keepInventory(have *kube.Object) {
+	if name, has := have.GetAnnotations()[kube.InventoryAnnotation]; has {
+		notes := map[string]string{kube.InventoryAnnotation: name}
+		maps.Copy(notes, o.GetAnnotations())
+		o.SetAnnotations(notes)
+	}
 }
 
 // fieldsOf names the fields in a refusal. Its message would quote their values, which may be secret.

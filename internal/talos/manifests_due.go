@@ -80,10 +80,11 @@ func union(a, b []string) []string {
 
 // manifestState is what the cluster says of its manifests.
 type manifestState struct {
-	noted  []string // the manifests that an earlier run noted as due
-	behind []string // a line for each object that differs from its manifest
-	kept   []string // a line for each object that differs, and that an upgrade would leave as it is
-	unread error    // why some of this could not be read
+	noted   []string     // the manifests that an earlier run noted as due
+	behind  []string     // a line for each object that differs from its manifest
+	kept    []string     // a line for each object that differs, and that an upgrade would leave as it is
+	missing []manifested // see missingObjects
+	unread  error        // why some of this could not be read
 
 	dns spread.DNSChange
 }
@@ -99,7 +100,7 @@ func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m man
 	var comparing sync.WaitGroup
 	comparing.Go(func() { m.dns, dnsErr = dnsSpread{c}.plan(ctx, api) })
 	if compare && c.reader == nil { // it needs the configuration, and dry runs
-		comparing.Go(func() { m.behind, m.kept, uncompared = c.behindManifests(ctx, api, whole) })
+		comparing.Go(func() { uncompared = c.behindManifests(ctx, api, whole, &m) })
 	}
 	m.noted, err = readDue(ctx, api)
 	comparing.Wait()
@@ -164,14 +165,15 @@ func (c *Cluster) observeManifests(
 	}
 
 	c.renews = len(behind) > 0
-	if c.renews || m.dns.Due() {
+	if c.renews || m.dns.Due() || len(m.missing) > 0 {
 		id := g.Finish(blueprint.Manifests{State: "current"})
-		live.Steps[id] = outdatedManifests(id, behind, m.dns)
+		live.Steps[id] = outdatedManifests(id, behind, m)
 	}
 }
 
 // outdatedManifests describes the step for the objects that are behind, and for the placement of CoreDNS.
-func outdatedManifests(id string, behind []string, dns spread.DNSChange) plan.Observed {
+func outdatedManifests(id string, behind []string, m manifestState) plan.Observed {
+	dns := m.dns
 	o := plan.Observed{Step: id, Status: "running", Settled: true,
 		Spec: blueprint.Manifests{State: "outdated"}, Detail: plan.Notes(behind...),
 		Why: "Talos never changes the objects of its manifests; fields that you changed stay"}
@@ -182,6 +184,18 @@ func outdatedManifests(id string, behind []string, dns spread.DNSChange) plan.Ob
 	}
 	if len(behind) == 0 {
 		o.Why = "the cluster's DNS has to survive the loss of a node, if there is another"
+	}
+	var missing []string
+	for _, gone := range m.missing {
+		missing = append(missing, gone.String())
+		o.Detail.Add(plan.Line{Op: plan.ObjectMissing,
+			Object: plan.Object{Kind: gone.GetKind(), Namespace: gone.GetNamespace(), Name: gone.GetName()}})
+	}
+	if len(missing) > 0 {
+		o.Why = "Talos's programs need what was deleted: " + strings.Join(missing, ", ")
+	}
+	if len(behind) == 0 && !dns.Due() {
+		o.Cost = plan.None
 	}
 	return o
 }
@@ -217,12 +231,13 @@ func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (name
 
 // behindManifests names Talos's own objects that differ from their manifests. With whole, any difference
 // counts; otherwise only another image does.
-func (c *Cluster) behindManifests(
-	ctx context.Context, api *kube.Client, whole bool,
-) (behind, kept []string, err error) {
+func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole bool, m *manifestState) error {
 	find, stop := findingDNS(ctx, api)
 	defer stop()
 	objects, err := c.manifests(ctx, c.source(), nil)
+	if err == nil {
+		m.missing, err = missingObjects(find, objects)
+	}
 	if !whole {
 		objects = slices.DeleteFunc(objects, func(o manifested) bool { return len(imagesIn(o.Object)) == 0 })
 	}
@@ -246,8 +261,9 @@ func (c *Cluster) behindManifests(
 			lines[i] = ""
 		}
 	})
-	return slices.DeleteFunc(lines, func(line string) bool { return line == "" }), slices.Concat(stay...),
-		cmp.Or(err, cmp.Or(unread...))
+	m.behind = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+	m.kept = slices.Concat(stay...)
+	return cmp.Or(err, cmp.Or(unread...))
 }
 
 // otherImage describes the first container of an object whose image is not that of its manifest; empty if there is
@@ -269,16 +285,22 @@ func otherImage(find finder, o manifested) (string, error) {
 
 func (c *Cluster) applyManifests(ctx context.Context, a plan.Action) (plan.Observed, error) {
 	defer c.notesTo(a.Step.ID)()
-	if c.renews {
-		if err := c.renew(ctx, c.due); err != nil {
-			return plan.Observed{}, err
-		}
-	}
 	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return plan.Observed{}, err
 	}
 	defer api.Close()
+	if len(a.Detail.Of(plan.ObjectMissing)) > 0 {
+		if err := (Manifests{c}).createMissing(ctx, api); err != nil {
+			return plan.Observed{}, outcome.Fail("the deleted objects of Talos's manifests were not created again", "",
+				"run the command again").Because(err)
+		}
+	}
+	if c.renews {
+		if err := c.renew(ctx, c.due); err != nil {
+			return plan.Observed{}, err
+		}
+	}
 	if err := api.Delete(ctx, markURI+dueName); err != nil {
 		return plan.Observed{}, outcome.Fail("the manifests are renewed, and the cluster still says that they are due", "",
 			"run the command again").Because(err)

@@ -36,8 +36,6 @@ func effectWords(l plan.Line) (heading, what string) {
 	switch {
 	case l.Has(plan.Restarts):
 		return restarts, "pods of"
-	case l.Has(plan.Stops) && l.Op == plan.ObjectReplaced:
-		return stops, "the unfinished run of"
 	case l.Has(plan.Stops):
 		have, _ := strconv.Atoi(l.Field.From)
 		want, _ := strconv.Atoi(l.Field.To)

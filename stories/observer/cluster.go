@@ -22,7 +22,10 @@ type client struct {
 	host string
 }
 
-var errNotFound = errors.New("not found")
+var (
+	errNotFound = errors.New("not found")
+	errBusy     = errors.New("too many requests")
+)
 
 // connect borrows the identity of a controller manager, so that no request passes the bastion or a load balancer.
 func connect(ctx context.Context, region string) (client, error) {
@@ -67,11 +70,18 @@ func (c client) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	if answer.StatusCode == http.StatusNotFound {
 		return nil, errNotFound
 	}
+	if answer.StatusCode == http.StatusTooManyRequests { // the cache of a new kind is still filling
+		return nil, errBusy
+	}
 	return nil, fmt.Errorf("GET %s: %s", path, answer.Status)
 }
 
 func get[T any](ctx context.Context, c client, path string) (value T, err error) {
 	body, err := c.open(ctx, path)
+	for tries := 0; errors.Is(err, errBusy) && tries < 100; tries++ {
+		time.Sleep(100 * time.Millisecond)
+		body, err = c.open(ctx, path)
+	}
 	if err != nil {
 		return value, err
 	}

@@ -94,7 +94,7 @@ func effectsOn(old, now object, stays bool, before, after *state) []Effect {
 		e.node = old.Metadata.Name
 	case old.Kind == "Pod" && old.is("Ready") && !stays:
 		return endOf(old, before, after)
-	case old.Kind == "Job" && !stays && !old.is("Complete") && !old.is("Failed") && len(old.Metadata.OwnerReferences) == 0:
+	case old.Kind == "Job" && !stays && old.Status.Ready > 0:
 		e.What = Killed
 	case strings.HasPrefix(old.Kind, "PersistentVolume") && !stays:
 		e.What = VolumeLost
@@ -133,7 +133,7 @@ func endOf(pod object, before, after *state) []Effect {
 	}
 	if now.replicas() < workload.replicas() {
 		e.What = Stopped
-		e.causes = append(e.causes, after.autoscalersOf(workload)...)
+		e.causes = slices.Concat(e.causes, before.autoscalersOf(workload), after.autoscalersOf(workload))
 	}
 	return []Effect{e}
 }

@@ -44,9 +44,9 @@ type object struct {
 		Conditions []struct{ Type, Status string }
 		NodeInfo   core.NodeSystemInfo
 
-		ObservedGeneration                                        int64
-		Replicas, UpdatedReplicas                                 int
-		DesiredNumberScheduled, UpdatedNumberScheduled, Succeeded int
+		ObservedGeneration                                    int64
+		Replicas, UpdatedReplicas                             int
+		DesiredNumberScheduled, UpdatedNumberScheduled, Ready int
 	}
 	custom bool
 }

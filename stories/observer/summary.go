@@ -53,7 +53,9 @@ func (s summary) announces(e Effect) bool {
 		return s.disturbs(e.node)
 	case Replaced:
 		return s.restarts(e) || s.deletes(e) || s.leavesOpen(e) || s.disturbs(e.node)
-	case Stopped, Killed:
+	case Killed: // no release may end work that has begun
+		return false
+	case Stopped:
 		return s.counts(e, "stops") || s.deletes(e) || s.leavesOpen(e)
 	case Started: // the Jobs of bastide's own add-ons are known, so their lines are enough
 		builtIn := strings.HasPrefix(e.Subject, "Job kube-system/") || strings.HasPrefix(e.Subject, "Job cert-manager/")

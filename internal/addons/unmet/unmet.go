@@ -75,7 +75,7 @@ func (s Supply) addLabels(labels map[string]string) {
 // Lacks returns what an object asks for in vain, and what to do. Each text continues a sentence that begins with the
 // object's name. pod is the object's pod template, and may be empty.
 func (s Supply) Lacks(o *kube.Object, pod core.PodSpec) []string {
-	texts := []string{s.lacksMetrics(o), s.lacksRuntime(pod), s.nodePorts.lacks(o)}
+	texts := []string{s.lacksMetrics(o), s.lacksRuntime(pod), s.nodePorts.lacks(o), s.lacksArgoCD(o)}
 	if o.GetKind() != "DaemonSet" { // it is ready without any pod
 		texts = append(texts, s.lacksNode(pod))
 	}
@@ -84,6 +84,16 @@ func (s Supply) Lacks(o *kube.Object, pod core.PodSpec) []string {
 	}
 
 	return slices.Compact(slices.DeleteFunc(texts, func(text string) bool { return text == "" }))
+}
+
+// lacksArgoCD warns of Argo CD's hooks, unless the estate has Argo CD, or Helm knows them as hooks too.
+func (s Supply) lacksArgoCD(o *kube.Object) string {
+	notes := o.GetAnnotations()
+	if notes["argocd.argoproj.io/hook"] == "" || notes["helm.sh/hook"] != "" || !s.complete {
+		return ""
+	}
+	return "is a hook of Argo CD, which up applies like any other object, together with the rest; " +
+		"to run it before or after them, put it into a chart with the annotation helm.sh/hook"
 }
 
 func (s Supply) lacksMetrics(o *kube.Object) string {

@@ -140,7 +140,9 @@ func (n *node) coreDNS() []object {
 					object{"key": controlPlaneLabel, "operator": "Exists", "effect": "NoSchedule"},
 					object{"key": uninitialized, "operator": "Exists", "effect": "NoSchedule"},
 				},
-				"containers": []any{object{"name": "coredns", "image": image, "args": []any{"-conf", "/etc/coredns/Corefile"}}},
+				"containers": []any{object{"name": "coredns", "image": image, "args": []any{"-conf", "/etc/coredns/Corefile"},
+					"volumeMounts": []any{object{"name": "config-volume", "mountPath": "/etc/coredns", "readOnly": true}}}},
+				"volumes": []any{configVolume("config-volume", "coredns")},
 			}},
 		}},
 		{"apiVersion": "v1", "kind": "Service", "metadata": service, "spec": object{

@@ -188,7 +188,7 @@ func (k *kubelet) startPod(ctx context.Context, c *kube.Client, p *core.Pod) err
 	for _, gate := range p.Spec.ReadinessGates {
 		k.node.farm.Assumed.ReadinessGate(string(gate.ConditionType))
 	}
-	if k.markRunning(p); p.Spec.RestartPolicy != core.RestartPolicyAlways && !k.plays(p) {
+	if k.markRunning(p); endsAtOnce(p) && !k.plays(p) {
 		if err := k.recordRun(ctx, p); err != nil {
 			return err
 		}
@@ -283,6 +283,13 @@ func (k *kubelet) markRunning(p *core.Pod) {
 			State: core.ContainerState{Running: &core.ContainerStateRunning{StartedAt: now}},
 		})
 	}
+}
+
+// keepsRunning is the annotation of a Job's pod that works until it is deleted.
+const keepsRunning = "bastide/simulate-running"
+
+func endsAtOnce(p *core.Pod) bool {
+	return p.Spec.RestartPolicy != core.RestartPolicyAlways && p.Annotations[keepsRunning] == ""
 }
 
 // markDone changes a pod that markRunning has marked to one whose containers have ended

@@ -17,21 +17,23 @@ import (
 // At each boot, Talos creates a user volume that it does not find. So after a data disk was exchanged, pods would start
 // on an empty one. A sealed volume has a disk selector that matches nothing: Talos still finds its partition by the
 // label, but creates no other, and the kubelet starts no pod whose folder is missing.
-const (
-	openSelector   = "!" + systemDisk
-	sealedSelector = openSelector + " && false"
-)
+const seal = ") && false"
 
 func isSealed(v *block.UserVolumeConfigV1Alpha1) bool {
-	return v.ProvisioningSpec.DiskSelectorSpec.Match.String() == sealedSelector
+	return strings.HasSuffix(v.ProvisioningSpec.DiskSelectorSpec.Match.String(), seal)
 }
 
+// setSeal keeps the rest of the selector, which a patch may have chosen.
 func setSeal(v *block.UserVolumeConfigV1Alpha1, sealed bool) (err error) {
-	selector := openSelector
-	if sealed {
-		selector = sealedSelector
+	if sealed == isSealed(v) {
+		return nil
 	}
-	v.ProvisioningSpec.DiskSelectorSpec.Match, err = cel.ParseBooleanExpression(selector, celenv.DiskLocator())
+	match := &v.ProvisioningSpec.DiskSelectorSpec.Match
+	selector := "(" + match.String() + seal
+	if !sealed {
+		selector = strings.TrimPrefix(strings.TrimSuffix(match.String(), seal), "(")
+	}
+	*match, err = cel.ParseBooleanExpression(selector, celenv.DiskLocator())
 	return err
 }
 
@@ -46,13 +48,10 @@ func localDocuments(p config.Provider) map[string]*block.UserVolumeConfigV1Alpha
 	return all
 }
 
-// sealsOf leaves out a volume whose selector a patch has chosen, because unsealing could not bring that back.
 func sealsOf(p config.Provider) map[string]bool {
 	seals := map[string]bool{}
 	for name, v := range localDocuments(p) {
-		if isSealed(v) || v.ProvisioningSpec.DiskSelectorSpec.Match.String() == openSelector {
-			seals[name] = isSealed(v)
-		}
+		seals[name] = isSealed(v)
 	}
 	return seals
 }

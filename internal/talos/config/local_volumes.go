@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/siderolabs/talos/pkg/machinery/cel"
+	"github.com/siderolabs/talos/pkg/machinery/cel/celenv"
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	documents "github.com/siderolabs/talos/pkg/machinery/config/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
@@ -23,7 +25,7 @@ func (r *Renderer) localVolumes(n estate.Node) (docs []documents.Document, err e
 		d := block.NewUserVolumeConfigV1Alpha1()
 		d.MetaName = v.UserVolume()
 		p := &d.ProvisioningSpec
-		if err := setSeal(d, false); err != nil {
+		if p.DiskSelectorSpec.Match, err = cel.ParseBooleanExpression("!"+systemDisk, celenv.DiskLocator()); err != nil {
 			return nil, err
 		}
 		size := strconv.AppendInt(nil, int64(v.Size), 10)

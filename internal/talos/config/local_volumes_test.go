@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 
@@ -54,6 +55,9 @@ func TestLocalVolumes(t *testing.T) {
 		}
 		if seals, err := Seals(next); err != nil || !seals["data"] {
 			t.Errorf("%s: a change would unseal the volume: %v, %v", version, seals, err)
+		}
+		if open, err := WithSeals(sealed, map[string]bool{"data": false}); err != nil || !bytes.Equal(open, plain.bytes) {
+			t.Errorf("%s: unsealing gives another configuration: %v", version, err)
 		}
 		if s, err := StorageOf(sealed); err != nil || fmt.Sprint(s.OnSystemDisk().External) != "[bastide-data]" {
 			t.Errorf("%s: a sealed volume counts as part of the system disk: %+v, %v", version, s, err)

@@ -1,0 +1,138 @@
+//go:build cluster || soak
+
+package addons
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/kube"
+)
+
+func readerOf(kind, name, settings string) string {
+	pod := "{metadata: {labels: {app: a}}, spec: {restartPolicy: " + map[string]string{"Job": "Never", "Deployment": "Always"}[kind] +
+		", containers: [{name: a, image: a, envFrom: [{configMapRef: {name: " + settings + "}}]}]}}"
+	if kind == "Job" {
+		return "{apiVersion: batch/v1, kind: Job, metadata: {name: " + name + "}, spec: {template: " + pod + "}}"
+	}
+	return "{apiVersion: apps/v1, kind: Deployment, metadata: {name: " + name + "}, spec: {selector: {matchLabels: {app: a}}, template: " + pod + "}}"
+}
+
+// startPodOf gives a Job a pod whose program runs, and returns the function that ends it.
+func (b *bench) startPodOf(namespace, job string) (end func()) {
+	uid := string(b.find("/apis/batch/v1/namespaces/" + namespace + "/jobs/" + job).GetUID())
+	b.applyAs("kubelet", namespace, "{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}",
+		"{apiVersion: v1, kind: Pod, metadata: {name: "+job+", labels: {batch.kubernetes.io/controller-uid: "+uid+"}, "+
+			"ownerReferences: [{apiVersion: batch/v1, kind: Job, name: "+job+", uid: "+uid+", controller: true}]}, "+
+			"spec: {restartPolicy: Never, containers: [{name: a, image: a, envFrom: [{configMapRef: {name: one}}]}]}}")
+	uri := "/api/v1/namespaces/" + namespace + "/pods/" + job
+	b.edit("kubelet", uri+"/status", `{"status":{"phase":"Running","containerStatuses":[{"name":"a","state":{"running":{}}}]}}`)
+	return func() { succeed(b.t, b.api.Delete(b.t.Context(), uri+"?gracePeriodSeconds=0")) }
+}
+
+func (b *bench) pending() string {
+	_, _, live := b.survey(b.t.Context())
+	return strings.Join(live.Pending, "\n")
+}
+
+func whatIsInUseLeavesLater(b *bench) {
+	b.chart("app", "in-use", configMap("one", "1"), configMap("shared", "1"), readerOf("Deployment", "site", "one"))
+	b.up()
+	b.applyAs("kubectl", "in-use", readerOf("Deployment", "other", "shared"))
+
+	b.chart("app", "in-use", configMap("two", "2"), readerOf("Deployment", "site", "two"))
+	b.says(b.plan(), "in-use/one: is deleted", "!shared")
+	b.did(b.up(), "delete", "delete configmaps/one")
+	b.says(b.pending(), "ConfigMap in-use/shared has left", "Deployment in-use/other still uses it")
+
+	b.drop("app")
+	b.did(b.up(), "shared")
+	succeed(b.t, b.api.Delete(b.t.Context(), "/apis/apps/v1/namespaces/in-use/deployments/other"))
+	b.did(b.up(), "delete", "delete configmaps/shared")
+}
+
+func aJobThatWorksIsNeitherDeletedNorReplaced(b *bench) {
+	b.stalls = "import"
+	ctx, kill := context.WithCancel(b.t.Context())
+	defer kill()
+	b.said = func(string) { kill() }
+	b.chart("app", "working", configMap("one", "1"), readerOf("Job", "import", "one"))
+	_, _ = b.try(ctx) // it is cancelled while it waits
+	end := b.startPodOf("working", "import")
+
+	b.chart("app", "working", configMap("one", "1"), readerOf("Job", "import", "two"))
+	ctx, kill = context.WithCancel(b.t.Context())
+	defer kill()
+	var waits string
+	b.said = func(text string) {
+		waits = text
+		kill()
+	}
+	changes, _ := b.try(ctx)
+	b.did(changes, "delete")
+	b.says(waits, "has not ended", "kubectl delete --namespace working job import")
+
+	b.said = func(string) {}
+	b.chart("app", "working", configMap("other", "1"))
+	b.did(b.up(), "delete")
+	b.says(b.pending(), "Job working/import has left", "it still runs", "ConfigMap working/one has left")
+	end()
+	b.did(b.up(), "delete (jobs|configmaps)", "delete jobs/import", "delete configmaps/one")
+}
+
+func anAutoscalerGetsThePodsThatThereAre(b *bench) {
+	const uri = "/apis/apps/v1/namespaces/scaled/deployments/site"
+	replicas := func() int64 { n, _, _ := unstructured.NestedInt64(b.find(uri).Object, "spec", "replicas"); return n }
+	site := readerOf("Deployment", "site", "one")
+	b.chart("app", "scaled", strings.Replace(site, "spec: {selector", "spec: {replicas: 4, selector", 1))
+	b.up()
+
+	b.chart("app", "scaled", site, "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: site}, "+
+		"spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: site}, minReplicas: 3, maxReplicas: 8}}")
+	b.says(b.plan(), "!replicas")
+	b.up()
+	if replicas() != 4 {
+		b.t.Errorf("%d of 4 pods are left", replicas())
+	}
+
+	succeed(b.t, b.api.PatchAs(b.t.Context(), horizontalScaler, uri+"/scale", json.RawMessage(`{"spec":{"replicas":6}}`)))
+	b.finish(uri)
+	if b.up(); replicas() != 6 {
+		b.t.Errorf("the autoscaler has asked for 6 pods, and there are %d", replicas())
+	}
+}
+
+func anOverwrittenObjectStaysWithItsOwner(b *bench) {
+	const uri = "/api/v1/namespaces/owners/configmaps/"
+	b.applyAs("talos", "owners", namespace("owners"), configMap("of-talos", "theirs"))
+	b.applyAs("operator", "owners", configMap("of-program", "theirs"), strings.Replace(configMap("of-operator", "theirs"),
+		"metadata: {", "metadata: {ownerReferences: [{apiVersion: a/v1, kind: Cluster, name: db, uid: a, controller: true}], ", 1))
+	b.chart("app", "owners", configMap("of-talos", "mine"), configMap("of-operator", "mine"), configMap("of-program", "mine"))
+	b.says(b.plan(), managed+"="+onlyFields)
+	for name, value := range map[string]string{"of-talos": "yes", "of-operator": "yes", "of-program": onlyFields} {
+		b.edit("kubectl-annotate", uri+name, `{"metadata":{"annotations":{"`+managed+`":"`+value+`","`+kube.InventoryAnnotation+
+			`":"`+map[string]string{"of-talos": "talos-bootstrap-manifests-inventory"}[name]+`"}}}`)
+	}
+	b.up()
+
+	b.drop("app")
+	b.says(b.plan(), "of-talos: stays, because it is Talos's", "of-operator: stays, because it belongs to Cluster db", "of-program: stays")
+	b.did(b.up(), "delete")
+	if appliedBefore(b.find(uri + "of-operator")) {
+		b.t.Error("the operator would meet a conflict")
+	}
+}
+
+func thePlanFindsMissingPrerequisites(b *bench) {
+	b.manifest("app", strings.Replace(configMap("one", "1"), "metadata: {", "metadata: {namespace: nowhere, ", 1))
+	b.says(b.plan(), "refuse app", "the namespace of ConfigMap nowhere/one does not exist")
+	b.estate.Addons.Manifests[0].Namespace = "nowhere"
+	b.did(b.up(), "create", "create namespaces/nowhere", "create configmaps/one")
+
+	b.manifest("app", "{apiVersion: traefik.io/v1alpha1, kind: Middleware, metadata: {name: office, namespace: nowhere}}")
+	_, _, live := b.survey(b.t.Context())
+	b.says(strings.Join(live.Warnings, "\n"), "nothing defines the kind of Middleware nowhere/office", "does not support")
+}
