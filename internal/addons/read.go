@@ -130,6 +130,11 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	if wrong := findDuplicate(out); wrong != nil && err == nil {
 		err = wrong
 	}
+	for _, a := range out {
+		if tooMany := refuseOversized("the add-on "+a.name, a.objects); tooMany != nil && err == nil {
+			err = &mistake{a.name, tooMany}
+		}
+	}
 	kept := cacheOf(e, f)
 	for i, a := range out {
 		out[i].cache = kept

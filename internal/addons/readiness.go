@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/fluxcd/cli-utils/pkg/kstatus/status"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
 	"bastide/internal/workload/spread"
@@ -25,12 +26,13 @@ func lacksBesidesANode(ctx context.Context, api *kube.Client, o *kube.Object) st
 }
 
 // lacks says why an object is not ready; it is empty for one that is. Services and claims
-// may have nobody yet who provides for them.
+// may have nobody yet who provides for them, and a suspended Job is not meant to start.
 func lacks(o *kube.Object) string {
 	if text, own := edgeLacks(o); own {
 		return text
 	}
-	if o.GetKind() == "Service" || o.GetKind() == "PersistentVolumeClaim" {
+	suspended, _, _ := unstructured.NestedBool(o.Object, "spec", "suspend")
+	if o.GetKind() == "Service" || o.GetKind() == "PersistentVolumeClaim" || (o.GetKind() == "Job" && suspended) {
 		return ""
 	}
 	switch r, err := status.Compute(o); {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/cel"
-	"github.com/siderolabs/talos/pkg/machinery/cel/celenv"
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/block"
@@ -24,7 +23,7 @@ func isSealed(v *block.UserVolumeConfigV1Alpha1) bool {
 }
 
 // setSeal keeps the rest of the selector, which a patch may have chosen.
-func setSeal(v *block.UserVolumeConfigV1Alpha1, sealed bool) (err error) {
+func setSeal(v *block.UserVolumeConfigV1Alpha1, sealed bool) error {
 	if sealed == isSealed(v) {
 		return nil
 	}
@@ -33,8 +32,8 @@ func setSeal(v *block.UserVolumeConfigV1Alpha1, sealed bool) (err error) {
 	if !sealed {
 		selector = strings.TrimPrefix(strings.TrimSuffix(match.String(), seal), "(")
 	}
-	*match, err = cel.ParseBooleanExpression(selector, celenv.DiskLocator())
-	return err
+	*match = cel.Expression{}
+	return match.UnmarshalText([]byte(selector)) // parsing would drop the brackets
 }
 
 // localDocuments returns the documents of the local volumes, by their names in the file.

@@ -3,7 +3,6 @@ package config
 import (
 	"testing"
 
-	"bastide/internal/estate"
 	"bastide/internal/talos/talostest"
 )
 
@@ -18,7 +17,7 @@ func TestAReleaseIsNamedOnlyIfNothingElseChanges(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c, err := r.Node(talostest.Node(e, e.Name+"-"+estate.ControlPlanePool+"-1"), a)
+			c, err := r.Node(talostest.Node(e, "staging-cp-1"), a)
 			if err != nil {
 				t.Fatal(err)
 			}
