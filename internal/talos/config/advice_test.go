@@ -229,6 +229,21 @@ func TestAPatchThatAdmitsAnonymousRequestsGetsANote(t *testing.T) {
 	}
 }
 
+func TestPatchesForOtherPlatformsAreNamed(t *testing.T) {
+	e := talostest.Estate(t)
+	const installs = "apiVersion: v1alpha1\nkind: UnattendedInstallConfig\nprovisioning: {diskSelector: {match: disk.size > 0u}}\n"
+	if _, err := patchedWith(t, e, "v1.14.1", control, installs); err == nil || !strings.Contains(err.Error(), "1.yaml:1: UnattendedInstallConfig") {
+		t.Errorf("got %v", err)
+	}
+	const controller = "cluster: {extraManifests: ['https://example.org/hcloud-cloud-controller-manager/ccm.yaml']}\n"
+	if _, err := patchedWith(t, e, "v1.14.1", control, controller); err != nil {
+		t.Fatal(err)
+	}
+	if notes := strings.Join(rendererOf(t, e).Notes(), ""); !strings.Contains(notes, "installs a cloud controller") {
+		t.Errorf("got %q", notes)
+	}
+}
+
 func TestTalhelpersDeletionWorks(t *testing.T) {
 	const patch = `{machine: {sysctls: {a: "é $$patch: b"}}, cluster: {apiServer: {admissionControl: {"$$patch": delete}}}}`
 	got, err := patchedWith(t, talostest.Estate(t), "v1.14.1", control, patch)

@@ -28,7 +28,8 @@ func (r *Renderer) Notes() []string {
 	}
 	for _, file := range unique(paths) {
 		for _, doc := range r.parsed(file) {
-			notes := slices.Concat(r.foreignAddresses(doc), anonymousNotes(doc), r.missingDiskNotes(file, doc))
+			notes := slices.Concat(r.foreignAddresses(doc), anonymousNotes(doc), r.missingDiskNotes(file, doc),
+				cloudControllerNotes(doc))
 			if !EarlierMinor(r.estate.Talos.Version, "v1.15.0") {
 				notes = append(notes, containerdNotes(doc)...)
 			}
@@ -58,6 +59,21 @@ func anonymousNotes(doc *yaml.Node) []note {
 	}
 	return []note{{key.Line, "this lets anonymous requests reach the whole API, where only RBAC stops them: add " +
 		"`anonymous: {enabled: true, conditions: [{path: /livez}, {path: /readyz}, {path: /healthz}]}` below configuration"}}
+}
+
+// cloudControllerNotes warn of manifests that install a cloud controller.
+func cloudControllerNotes(doc *yaml.Node) (notes []note) {
+	urls := slices.Concat(itemsIn(doc, "cluster.externalCloudProvider.manifests"), itemsIn(doc, "cluster.extraManifests"))
+	if _, url := lookup(doc, "url"); url != nil && strings.HasPrefix(nameOf(doc), "KubeExternalManifestConfig") {
+		urls = append(urls, url)
+	}
+	for _, url := range urls {
+		if strings.Contains(url.Value, "cloud-controller") || strings.Contains(url.Value, "cloud-provider") {
+			notes = append(notes, note{url.Line, "this installs a cloud controller, and one that does not know Scaleway's " +
+				"servers can delete their Nodes: remove it, and use addons.cloudController"})
+		}
+	}
+	return notes
 }
 
 // olderOnly is the note on a key that keeps its section in the older form.

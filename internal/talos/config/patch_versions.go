@@ -23,6 +23,10 @@ func (r *Renderer) refuseForVersion(path string, doc *yaml.Node) (wrong []error)
 		return []error{r.unknownKind(path, doc)}
 	case !r.estate.Talos.Documents():
 		return []error{r.tooNew(path, doc)}
+	case strings.HasPrefix(nameOf(doc), "UnattendedInstallConfig"):
+		return []error{outcome.Refuse(at(path, doc.Line)+": UnattendedInstallConfig does not work with bastide",
+			"bastide writes Talos to the disk itself, and names the installer for upgrades",
+			"remove the document; set extensions in talos.extensions, and a disk in the pool's metal.disk")}
 	case !isMain(doc):
 		return nil
 	}
