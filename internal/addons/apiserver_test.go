@@ -121,6 +121,8 @@ type bench struct {
 	facts   func(context.Context, plan.Known) (profile.Facts, error)
 	partial *Partial
 
+	controlled bool // the real controllers run, so it does not play them
+
 	mu      sync.Mutex
 	changes []string        // such as "create jobs/migrate", in their order
 	fails   string          // the name of a Job
@@ -190,7 +192,8 @@ func (b *bench) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if verb != "delete" && name != b.stalls && (kind == "deployments" || kind == "statefulsets" || (kind == "jobs" && verb == "create")) {
+	starts := kind == "deployments" || kind == "statefulsets" || (kind == "jobs" && verb == "create")
+	if starts && verb != "delete" && name != b.stalls && !b.controlled {
 		b.finish(r.URL.Path)
 	}
 	b.changes = append(b.changes, verb+" "+kind+"/"+name)

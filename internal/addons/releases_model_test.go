@@ -15,7 +15,7 @@ type edition map[string]int
 
 // releaseOptions are the parts of an application that releases add, change and remove.
 var releaseOptions = strings.Fields(`variable flag twice probe limits sidecar volume label hook strategy
-	token setting service port store claim renamed`)
+	token setting service port store claim renamed replicas autoscaler generated import cron migrate`)
 
 // changed returns a version in which up to three options differ.
 func (v edition) changed(random *rand.Rand) edition {
@@ -45,6 +45,7 @@ func (v edition) objects() []string {
 		"persistentVolumeClaim: {claimName: uploads}"}[v["volume"]]
 	main := "{name: main, image: shop, env: [{name: MODE, value: shop}" + v.when("variable", ", {name: DEBUG, value: v#}") +
 		v.when("flag", ", {name: FLAG, value: v#}") + "]" +
+		v.when("generated", ", envFrom: [{configMapRef: {name: generated-#}}]") +
 		v.when("probe", ", livenessProbe: {httpGet: {port: 8#}}") +
 		v.when("limits", ", resources: {limits: {memory: #Gi}}") +
 		v.when("hook", ", lifecycle: {preStop: {exec: {command: [sleep, '#']}}}") + "}"
@@ -53,11 +54,22 @@ func (v edition) objects() []string {
 	others := v.when("twice", ", {name: twice, image: log, env: [{name: LOG, value: info}, {name: LOG, value: debug}]}") +
 		v.when("sidecar", ", {name: sidecar, image: proxy#, ports: [{containerPort: 900#}]}")
 
+	replicas := v.when("replicas", ", replicas: #")
+	if v["autoscaler"] != 0 {
+		replicas = ""
+	}
+
 	return slices.DeleteFunc([]string{
+		v.when("generated", "{apiVersion: v1, kind: ConfigMap, metadata: {name: generated-#}, data: {main: g#}}"),
+		v.when("import", "{apiVersion: batch/v1, kind: Job, metadata: {name: import}, spec: "+v.run("import#")+"}"),
+		v.when("cron", "{apiVersion: batch/v1, kind: CronJob, metadata: {name: report}, spec: {schedule: '0 0 # 1 *', suspend: true, "+
+			"jobTemplate: {spec: "+v.run("report")+"}}}"),
+		v.when("autoscaler", "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, spec: {"+
+			"scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: "+v.web()+"}, minReplicas: #, maxReplicas: #}}"),
 		"{apiVersion: v1, kind: Secret, metadata: {name: tokens}, data: {main: bWFpbg==" + v.when("token", ", guest: abc#") + "}}",
 		"{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {main: a" + v.when("setting", ", color: c#") + "}}",
 		"{apiVersion: apps/v1, kind: Deployment, metadata: {name: " + v.web() + ", labels: {app: shop" +
-			v.when("label", ", team: t#") + "}}, spec: {" + selector +
+			v.when("label", ", team: t#") + "}}, spec: {" + selector + replicas +
 			v.when("strategy", ", strategy: {rollingUpdate: {maxSurge: #}}") +
 			", template: {metadata: {labels: {app: shop}}, spec: {volumes: [{name: files, " + volume + "}], containers: [" +
 			main + others + "]}}}}",
@@ -68,6 +80,18 @@ func (v edition) objects() []string {
 			"volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: null, "+claimSize+"}}]}}"),
 		v.when("claim", "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: uploads}, spec: {"+claimSize+"}}"),
 	}, func(object string) bool { return object == "" })
+}
+
+// hooks returns what only the chart of a version has.
+func (v edition) hooks() []string {
+	return []string{v.when("migrate", hook("{apiVersion: batch/v1, kind: Job, metadata: {name: migrate}, spec: "+v.run("migrate#")+"}",
+		"pre-install,pre-upgrade", 0, ""))}
+}
+
+// run returns the spec of a Job.
+func (v edition) run(image string) string {
+	return "{template: {spec: {restartPolicy: Never, containers: [{name: main, image: " + image +
+		v.when("generated", ", envFrom: [{configMapRef: {name: generated-#}}]") + "}]}}}"
 }
 
 const claimSize = "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}"

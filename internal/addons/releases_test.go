@@ -3,6 +3,7 @@
 package addons
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -12,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -25,19 +27,26 @@ import (
 )
 
 // TestReleasesAsWithHelmAndKubectl plays generated releases in two namespaces. Helm or kubectl has the first. bastide
-// has the second, from the start or after a takeover. After each step, both must have the same objects.
+// has the second, from the start or after a takeover. After each step, both must have the same objects. The controllers
+// are the real ones.
 //
 // These differences are intended:
 //   - bastide keeps a claim that leaves the file, because deleting it deletes data.
 //   - Of a repeated variable, bastide stores only the entry that counts, because server-side apply refuses the other.
+//   - bastide replaces a Job that has changed. Helm and kubectl refuse, so the test deletes it for them.
+//   - bastide deletes a hook that leaves the chart, and runs none if nothing changes.
 //   - Each tool has its own annotations and labels, and each Service its own address.
 func TestReleasesAsWithHelmAndKubectl(t *testing.T) {
 	t.Parallel()
-	s := startServer(t)
+	s := startServer(t, "--enable-garbage-collector=true")
 	proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(s.address))(t))
 	proxy.Transport = s.transport
 	door := httptest.NewServer(proxy)
-	defer door.Close()
+	t.Cleanup(door.Close)
+	startControllers(t, door.URL, strings.Fields("deployment replicaset statefulset job cronjob horizontalpodautoscaling garbagecollector"),
+		"--kube-api-qps=400", "--kube-api-burst=600", "--horizontal-pod-autoscaler-sync-period=1s")
+	pods := &podRunner{api: s.bench(t).api}
+	go pods.run(t.Context())
 
 	random := tier.Rand(t)
 	for i := range tier.Pick(4, 4, 20) {
@@ -45,7 +54,8 @@ func TestReleasesAsWithHelmAndKubectl(t *testing.T) {
 		steps := rand.New(rand.NewPCG(random.Uint64(), 0))
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			r := releases{bench: s.bench(t), random: steps, door: door.URL, home: t.TempDir(), withHelm: withHelm,
-				reference: fmt.Sprint("reference-", i), ours: fmt.Sprint("ours-", i)}
+				reference: fmt.Sprint("reference-", i), ours: fmt.Sprint("ours-", i), pods: pods}
+			r.controlled = true
 			r.play(takenOver)
 		})
 	}
@@ -54,6 +64,7 @@ func TestReleasesAsWithHelmAndKubectl(t *testing.T) {
 // releases is one history of an application.
 type releases struct {
 	*bench
+	pods            *podRunner
 	random          *rand.Rand
 	door, home      string
 	withHelm        bool
@@ -75,11 +86,13 @@ func (r *releases) play(takenOver bool) {
 
 	for range tier.Pick(6, 6, 10) {
 		now := r.history[len(r.history)-1]
-		switch r.random.IntN(4) {
+		switch r.random.IntN(5) {
 		case 0:
 			r.release("revert", r.history[r.random.IntN(len(r.history))])
 		case 1:
 			r.afterHotfix(now)
+		case 2:
+			r.afterCancelledRun(now)
 		default:
 			r.release("change", now.changed(r.random))
 		}
@@ -100,7 +113,7 @@ func (r *releases) afterHotfix(now edition) {
 	for _, namespace := range []string{r.reference, r.ours} {
 		r.run("kubectl", namespace, now.hotfix(option, value)...)
 	}
-	r.finish("/apis/apps/v1/namespaces/" + r.ours + "/deployments/" + now.web())
+	r.settle(r.ours, now)
 
 	next := maps.Clone(now)
 	next[option] = []int{value, value, now[option], 0}[r.random.IntN(4)]
@@ -112,19 +125,81 @@ func (r *releases) afterHotfix(now edition) {
 	}
 }
 
+// afterCancelledRun cancels a release while its Job or hook works. The next release must let that work end.
+func (r *releases) afterCancelledRun(now edition) {
+	job := "import"
+	if r.withHelm && r.random.IntN(2) == 0 {
+		job = "migrate"
+	}
+	cancelled := maps.Clone(now) // the reference never gets it, so it must leave no trace
+	cancelled["generated"] = r.random.IntN(4)
+	cancelled[job] = now[job]%3 + 1
+	cancelled["setting"] = now["setting"]%3 + 1
+	next := cancelled.changed(r.random)
+	next[job] = r.random.IntN(4)
+	r.t.Logf("cancelled during %s: %v", job, cancelled)
+
+	ctx, cancel := context.WithCancel(r.t.Context())
+	defer cancel()
+	started := make(chan core.Pod, 1)
+	r.pods.holdNext(r.ours, job, func(pod core.Pod) {
+		started <- pod
+		cancel()
+	})
+	r.writeFiles(cancelled)
+	if _, err := r.try(ctx); ctx.Err() == nil {
+		r.t.Fatalf("up has not waited for %s: %v", job, err)
+	}
+	pod := <-started
+	needs := r.needsOf(pod)
+
+	ctx, cancel = context.WithCancel(r.t.Context())
+	defer cancel()
+	r.said = func(text string) {
+		if strings.Contains(text, r.ours+"/"+job) {
+			cancel()
+		}
+	}
+	r.writeFiles(next)
+	if _, err := r.try(ctx); err != nil && ctx.Err() == nil {
+		r.t.Fatalf("up beside the working %s: %v", job, err)
+	}
+	r.said = func(string) {}
+	for _, uri := range needs {
+		if kube.Deleted(r.find(uri)) {
+			r.t.Fatalf("%s is gone while %s works", uri, pod.Name)
+		}
+	}
+
+	succeed(r.t, r.pods.endRun(r.t.Context(), pod))
+	r.run("kubectl", r.ours, "wait", "--for=condition=Complete", "--timeout=2m", "job/"+job)
+	r.release("after the cancelled run", next)
+}
+
+// needsOf returns the paths of a pod, its Job and its ConfigMap. A hook may run before that ConfigMap exists.
+func (r *releases) needsOf(pod core.Pod) []string {
+	needs := []string{podURI(pod), "/apis/batch/v1/namespaces/" + r.ours + "/jobs/" + pod.OwnerReferences[0].Name}
+	for _, from := range pod.Spec.Containers[0].EnvFrom {
+		if uri := "/api/v1/namespaces/" + r.ours + "/configmaps/" + from.ConfigMapRef.Name; r.find(uri) != nil {
+			needs = append(needs, uri)
+		}
+	}
+	return needs
+}
+
 // release applies a version in both namespaces, and compares them.
 func (r *releases) release(step string, v edition) {
 	r.t.Logf("%s: %v", step, v)
 	r.history = append(r.history, v)
 	r.releaseWithTool(r.reference, v)
-	if !r.withHelm {
-		r.manifest("shop", v.objects()...)
-		r.estate.Addons.Manifests[0].Namespace = r.ours
-	}
+	r.writeFiles(v)
 
 	before := r.objectsIn(r.ours)
 	planned := r.plan()
+	r.after = func(change string) { r.checkKeepsPods(change, v, before["deployment/"+v.web()]) }
 	r.up()
+	r.after = func(string) {}
+	r.settle(r.ours, v)
 	after := r.objectsIn(r.ours)
 	if diff := cmp.Diff(r.objectsIn(r.reference), after); diff != "" {
 		r.t.Fatalf("the objects differ (-reference +bastide):\n%s\nthe plan was\n%s", diff, planned)
@@ -132,17 +207,52 @@ func (r *releases) release(step string, v edition) {
 
 	for name, o := range after {
 		old, existed := before[name]
-		replacesPods := existed && podTemplateOf(old) != podTemplateOf(o)
+		replacesPods := existed && o.GetKind() != "Job" && podTemplateOf(old) != podTemplateOf(o)
 		if replacesPods && !strings.Contains(planned, r.ours+"/"+o.GetName()+" spec.template.") {
 			r.t.Errorf("the pods of %s are replaced, but the plan was\n%s", name, planned)
 		}
 	}
 }
 
+// checkKeepsPods fails if a Deployment has fewer pods than it had, and than its autoscaler wants.
+func (r *releases) checkKeepsPods(change string, v edition, before *kube.Object) {
+	if before == nil || change != "apply deployments/"+v.web() {
+		return
+	}
+	now := r.find("/apis/apps/v1/namespaces/" + r.ours + "/deployments/" + v.web())
+	if replicasIn(now) < min(replicasIn(before), int64(v["autoscaler"])) {
+		r.t.Errorf("%s has dropped from %d pods to %d", v.web(), replicasIn(before), replicasIn(now))
+	}
+}
+
+func replicasIn(o *kube.Object) int64 {
+	n, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "replicas")
+	count, _ := strconv.ParseInt(fmt.Sprint(n), 10, 64) // a list gives a float
+	return count
+}
+
+func (r *releases) writeFiles(v edition) {
+	if r.withHelm {
+		r.chart("shop", r.ours, append(v.objects(), v.hooks()...)...)
+		return
+	}
+	r.manifest("shop", v.objects()...)
+	r.estate.Addons.Manifests[0].Namespace = r.ours
+}
+
+// settle waits for the autoscaler and the rollouts.
+func (r *releases) settle(namespace string, v edition) {
+	if v["autoscaler"] != 0 {
+		r.run("kubectl", namespace, "wait", "--timeout=2m", "deployment/"+v.web(), v.when("autoscaler", "--for=jsonpath={.spec.replicas}=#"))
+	}
+	r.run("kubectl", namespace, "rollout", "status", "--timeout=2m", "deployments,statefulsets")
+}
+
 // releaseWithTool applies a version with Helm, as Helm 3 does, or with kubectl.
 func (r *releases) releaseWithTool(namespace string, v edition) {
+	r.run("kubectl", namespace, "delete", "--ignore-not-found", "job/import")
 	if r.withHelm {
-		r.chart("shop", r.ours, v.objects()...)
+		r.writeFiles(v)
 		r.run("helm", namespace, "upgrade", "--install", "--server-side=false", "shop", filepath.Join(r.estate.Dir, "shop"))
 	} else {
 		r.write("reference.yaml", "---\n"+strings.Join(v.objects(), "\n---\n"))
@@ -157,10 +267,8 @@ func (r *releases) releaseWithTool(namespace string, v edition) {
 		if !r.withHelm && !inFile {
 			r.run("kubectl", namespace, "delete", name)
 		}
-		if namespace == r.ours && o.GetAPIVersion() == "apps/v1" {
-			r.finish("/apis/apps/v1/namespaces/" + namespace + "/" + strings.ToLower(o.GetKind()) + "s/" + o.GetName())
-		}
 	}
+	r.settle(namespace, v)
 }
 
 func (r *releases) run(tool, namespace string, args ...string) {
@@ -176,10 +284,11 @@ func (r *releases) run(tool, namespace string, args ...string) {
 // objectsIn returns the objects of a namespace by kubectl's names, without the intended differences.
 func (r *releases) objectsIn(namespace string) map[string]*kube.Object {
 	all := map[string]*kube.Object{}
-	for _, kind := range []string{"Secret", "ConfigMap", "Service", "Deployment", "StatefulSet"} {
-		root, apiVersion := "/api/v1", "v1"
-		if slices.Contains(workloads, kind) {
-			root, apiVersion = "/apis/apps/v1", "apps/v1"
+	for kind, apiVersion := range map[string]string{"Secret": "v1", "ConfigMap": "v1", "Service": "v1", "Deployment": "apps/v1",
+		"StatefulSet": "apps/v1", "Job": "batch/v1", "CronJob": "batch/v1", "HorizontalPodAutoscaler": "autoscaling/v2"} {
+		root := "/apis/" + apiVersion
+		if apiVersion == "v1" {
+			root = "/api/v1"
 		}
 
 		var list struct{ Items []map[string]any }
@@ -188,7 +297,7 @@ func (r *releases) objectsIn(namespace string) map[string]*kube.Object {
 			o := &kube.Object{Object: item}
 			o.SetAPIVersion(apiVersion)
 			o.SetKind(kind)
-			if !strings.HasPrefix(o.GetName(), "sh.helm.release.") {
+			if !strings.HasPrefix(o.GetName(), "sh.helm.release.") && o.GetName() != "migrate" {
 				all[strings.ToLower(kind)+"/"+o.GetName()] = comparableContent(o)
 			}
 		}
@@ -204,12 +313,17 @@ func comparableContent(o *kube.Object) *kube.Object {
 	for _, path := range [][]string{{"metadata"}, {"status"}, {"spec", "clusterIP"}, {"spec", "clusterIPs"}} {
 		unstructured.RemoveNestedField(o.Object, path...)
 	}
+	if o.GetKind() == "Job" { // these have its UID
+		labels = nil
+		unstructured.RemoveNestedField(o.Object, "spec", "selector")
+		unstructured.RemoveNestedField(o.Object, "spec", "template", "metadata")
+	}
 	o.SetName(name)
 	if len(labels) > 0 {
 		o.SetLabels(labels)
 	}
 
-	if pod, has := podOf(o); has {
+	if pod, has := podOf(o); has && o.GetKind() != "CronJob" {
 		for i, c := range pod.Spec.Containers {
 			values := map[string]string{}
 			for _, v := range c.Env {

@@ -42,7 +42,7 @@ type quotaCluster struct {
 func startQuotaCluster(t *testing.T, controllers ...string) quotaCluster {
 	c := quotaCluster{tenancy: tenancy{startServer(t, "--authorization-mode=RBAC").bench(t)}}
 	c.front = c.serve(c.transport)
-	c.startControllers(append(controllers, "resourcequota", "clusterrole-aggregation"))
+	startControllers(t, c.front, append(controllers, "resourcequota", "clusterrole-aggregation"))
 	e := must(estate.Parse("estate.yaml", []byte(tenantsBase(t)+quotaFile)))(t)
 	e.Dir = c.estate.Dir
 	e.Addons = estate.Addons{Sandbox: e.Addons.Sandbox} // the others need charts
@@ -69,11 +69,12 @@ func (c quotaCluster) serve(transport http.RoundTripper) string {
 	return front.URL
 }
 
-func (c quotaCluster) startControllers(names []string) {
-	t := c.t
+// startControllers runs some of Kubernetes's against an address that needs no credentials.
+func startControllers(t *testing.T, address string, names []string, flags ...string) {
 	var log bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), program.Need(t, "kube-controller-manager"),
-		"--master="+c.front, "--controllers="+strings.Join(names, ","), "--leader-elect=false", "--secure-port=0")
+		"--master="+address, "--controllers="+strings.Join(names, ","), "--leader-elect=false", "--secure-port=0")
+	cmd.Args = append(cmd.Args, flags...)
 	cmd.Stderr = &log
 	succeed(t, cmd.Start())
 	t.Cleanup(func() {
