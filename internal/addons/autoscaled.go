@@ -26,22 +26,47 @@ func withReplicasOf(o, have *kube.Object) *kube.Object {
 	return o
 }
 
-// keepReplicas does that for the autoscalers of the file, which the cluster may not have yet. toApply knows the others.
+// scaleTargetOf has no name if the object is no autoscaler. KEDA's ScaledObject is one too.
+func scaleTargetOf(o *kube.Object) ref {
+	return ref{Kind: cmp.Or(textAt(o, "spec", "scaleTargetRef", "kind"), "Deployment"),
+		Namespace: refOf(o).key().Namespace, Name: textAt(o, "spec", "scaleTargetRef", "name")}
+}
+
+func asScaleTarget(o *kube.Object) ref {
+	return ref{Kind: o.GetKind(), Namespace: refOf(o).key().Namespace, Name: o.GetName()}
+}
+
+// leaveReplicas lets a workload keep its pods when an autoscaler leaves that has never changed them.
+func leaveReplicas(ctx context.Context, api *kube.Client, all []addOn, leaving *kube.Object) error {
+	target := scaleTargetOf(leaving)
+	if target.Name == "" {
+		return nil
+	}
+	for _, a := range all {
+		if i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return asScaleTarget(o) == target }); i >= 0 {
+			have, err := api.Find(ctx, a.objects[i])
+			if err != nil || !givesUpReplicas(a.objects[i], have) {
+				return err
+			}
+			return api.DisownSpec(ctx, have, "replicas")
+		}
+	}
+	return nil
+}
+
+// keepReplicas serves the autoscalers of the file, which the cluster may not have yet. toApply knows the others.
 func keepReplicas(ctx context.Context, api *kube.Client, all []addOn) ([]addOn, error) {
 	targets := map[ref]bool{}
 	for _, a := range all {
 		for _, o := range a.objects {
-			if name := textAt(o, "spec", "scaleTargetRef", "name"); name != "" { // KEDA's ScaledObject has it too
-				kind := cmp.Or(textAt(o, "spec", "scaleTargetRef", "kind"), "Deployment")
-				targets[ref{Kind: kind, Namespace: refOf(o).key().Namespace, Name: name}] = true
-			}
+			targets[scaleTargetOf(o)] = true
 		}
 	}
 
 	all = slices.Clone(all)
 	for i, a := range all {
 		for j, o := range a.objects {
-			if !targets[ref{Kind: o.GetKind(), Namespace: refOf(o).key().Namespace, Name: o.GetName()}] {
+			if !targets[asScaleTarget(o)] {
 				continue
 			}
 			have, err := api.Find(ctx, o)

@@ -45,6 +45,9 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 				duringRollout(lines)
 			}
 			addLines(&o, lines...)
+			if replacesPods(s.changes) && updatesOnDelete(a.objects[i]) {
+				o.Detail.Note(name + " updates on delete, so its pods keep the old version until you delete them")
+			}
 		case !s.listed:
 			addLines(&o, r.line(plan.ObjectTakenOver))
 		case len(s.unclaimed) > 0:

@@ -123,7 +123,7 @@ func effectsOnService(c change) plan.Effects {
 		slices.ContainsFunc([]string{"id", "ip-ids", "private", "zone"}, moves) {
 		return plan.Readdresses
 	}
-	if moves("type") { // Scaleway migrates the load balancer
+	if moves("type") || below(path, "spec.selector") { // Scaleway migrates the load balancer, or other pods get the traffic
 		return plan.Unforeseen
 	}
 	return 0

@@ -61,13 +61,15 @@ func (p hookProgress) pending(a addOn, event chart.Event) []chart.Hook {
 }
 
 // lines returns the lines of a plan for the hooks that still have to run. If an event has Jobs or Pods, its other hook
-// objects are not listed.
+// objects are listed only if they stay, and hold an application's data.
 func (p hookProgress) lines(a addOn) (out plan.Lines) {
 	for _, event := range []chart.Event{p.Due.before(), p.Due.after()} {
 		hooks := p.pending(a, event)
-		programs := slices.DeleteFunc(slices.Clone(hooks), func(h chart.Hook) bool { return !runsOnce(h.Object) })
-		if len(programs) > 0 {
-			hooks = programs
+		if slices.ContainsFunc(hooks, func(h chart.Hook) bool { return runsOnce(h.Object) }) {
+			hooks = slices.DeleteFunc(hooks, func(h chart.Hook) bool {
+				hasData := slices.Contains([]string{"ConfigMap", "Secret", "PersistentVolumeClaim"}, h.Object.GetKind())
+				return !runsOnce(h.Object) && (!a.application || !hasData || temporary(h.Object))
+			})
 		}
 		for _, h := range hooks {
 			line := plan.Line{Op: plan.HookRuns, Object: refOf(h.Object).planned(), Related: string(event)}

@@ -50,6 +50,8 @@ func TestRollouts(t *testing.T) {
 		{"takeover: whole objects", onlyWholeObjectsBecomeDeletable}, {"takeover: consent", earlierTakeoversNeedConsent},
 		{"in use: a ConfigMap", whatIsInUseLeavesLater}, {"in use: a Job", aJobThatWorksIsNeitherDeletedNorReplaced},
 		{"in use: replicas", anAutoscalerGetsThePodsThatThereAre}, {"in use: owners", anOverwrittenObjectStaysWithItsOwner},
+		{"in use: between pods", aJobBetweenTwoPodsStays}, {"in use: secrets", otherObjectsUseSecretsToo},
+		{"in use: old data", thePlanSaysWhatPodsKeep},
 		{"in use: prerequisites", thePlanFindsMissingPrerequisites},
 		{"takeover: a password", passwordOfKubectlNeedsConsent},
 		{"a withdrawn token", withdrawnTokenLeavesNoCopy}, {"stale ConfigMaps", staleConfigMaps},

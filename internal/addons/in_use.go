@@ -8,6 +8,7 @@ import (
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -24,7 +25,7 @@ type usage struct {
 	users   map[string][]user    // by namespace, once it has been read
 }
 
-// user is a pod, or a workload that will start pods.
+// user is a pod, a workload that will start pods, or an object that names Secrets.
 type user struct {
 	ref     // the workload, or the pod if it has none
 	pod     core.PodSpec
@@ -77,19 +78,68 @@ func (u *usage) letsGo(one user, r ref) bool {
 	if !inFile {
 		return u.leaving[one.key()]
 	}
-	next, _ := podOf(wanted)
-	return !uses(next.Spec, r) && textAt(wanted, "spec", "updateStrategy", "type") != string(apps.OnDeleteDaemonSetStrategyType)
+	return !uses(needsOf(wanted), r) && !updatesOnDelete(wanted)
+}
+
+func updatesOnDelete(workload *kube.Object) bool {
+	return textAt(workload, "spec", "updateStrategy", "type") == string(apps.OnDeleteDaemonSetStrategyType)
 }
 
 func uses(pod core.PodSpec, r ref) bool {
 	switch r.Kind {
 	case "PriorityClass":
 		return pod.PriorityClassName == r.Name
+	case "ServiceAccount":
+		return pod.ServiceAccountName == r.Name
 	case "RuntimeClass":
 		return pod.RuntimeClassName != nil && *pod.RuntimeClassName == r.Name
 	}
 	pulls := r.Kind == "Secret" && slices.Contains(pod.ImagePullSecrets, core.LocalObjectReference{Name: r.Name})
 	return pulls || slices.ContainsFunc(inputsOf(pod), func(in podInput) bool { return in.kind == r.Kind && in.name == r.Name })
+}
+
+// needsOf returns the pod of a workload. The Secrets of an Ingress or a ServiceAccount count as those of a pod.
+func needsOf(o *kube.Object) core.PodSpec {
+	template, _ := podOf(o)
+	for field, path := range map[string][]string{"name": {"imagePullSecrets"}, "secretName": {"spec", "tls"}} {
+		entries, _, _ := unstructured.NestedSlice(o.Object, path...)
+		for _, entry := range entries {
+			fields, _ := entry.(map[string]any)
+			name, _ := fields[field].(string)
+			template.Spec.ImagePullSecrets = append(template.Spec.ImagePullSecrets, core.LocalObjectReference{Name: name})
+		}
+	}
+	return template.Spec
+}
+
+// accountNotes names the workloads whose ServiceAccount leaves. It does not wait for them, because it gives rights.
+func (u *usage) accountNotes(ctx context.Context, leaving []ref) (notes []string) {
+	for _, r := range leaving {
+		if r.Kind != "ServiceAccount" || r.custom() {
+			continue
+		}
+		users, err := u.usersIn(ctx, r.Namespace)
+		if err != nil {
+			return []string{"could not find out who uses " + r.String() + ": " + kube.Why(err)}
+		}
+		for _, one := range users {
+			if uses(one.pod, r) && !u.letsGo(one, r) {
+				notes = append(notes, one.String()+" still uses "+r.String()+", and can start no pod without it")
+			}
+		}
+	}
+	slices.Sort(notes)
+	return slices.Compact(notes)
+}
+
+var userKinds = []struct{ root, apiVersion, name, resource string }{
+	{"/apis/", "apps/v1", "Deployment", "deployments"},
+	{"/apis/", "apps/v1", "StatefulSet", "statefulsets"},
+	{"/apis/", "apps/v1", "DaemonSet", "daemonsets"},
+	{"/apis/", "batch/v1", "CronJob", "cronjobs"},
+	{"/apis/", "batch/v1", "Job", "jobs"},
+	{"/apis/", "networking.k8s.io/v1", "Ingress", "ingresses"},
+	{"/api/", "v1", "ServiceAccount", "serviceaccounts"},
 }
 
 // usersIn reads those of a namespace, or of the whole cluster.
@@ -113,19 +163,17 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 		}
 	}
 
-	for _, kind := range []ref{{APIVersion: "apps/v1", Kind: "Deployment"}, {APIVersion: "apps/v1", Kind: "StatefulSet"},
-		{APIVersion: "apps/v1", Kind: "DaemonSet"}, {APIVersion: "batch/v1", Kind: "CronJob"}, {APIVersion: "batch/v1", Kind: "Job"}} {
-		all, err := kube.List[map[string]any](ctx, u.api, "/apis/"+kind.APIVersion+scope+kind.resource()+"s", nil)
+	for _, kind := range userKinds {
+		all, err := kube.List[map[string]any](ctx, u.api, kind.root+kind.apiVersion+scope+kind.resource, nil)
 		if err != nil {
 			return nil, err
 		}
 		for _, fields := range all {
 			o := &kube.Object{Object: fields}
-			o.SetAPIVersion(kind.APIVersion)
-			o.SetKind(kind.Kind)
-			template, _ := podOf(o)
+			o.SetAPIVersion(kind.apiVersion)
+			o.SetKind(kind.name)
 			if done, _ := ended(o); !done && o.GetDeletionTimestamp() == nil {
-				users = append(users, user{ref: refOf(o), pod: template.Spec})
+				users = append(users, user{refOf(o), needsOf(o), halfDone(o)})
 			}
 		}
 	}

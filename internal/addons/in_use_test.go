@@ -83,6 +83,57 @@ func aJobThatWorksIsNeitherDeletedNorReplaced(b *bench) {
 	b.did(b.up(), "delete (jobs|configmaps)", "delete jobs/import", "delete configmaps/one")
 }
 
+func aJobBetweenTwoPodsStays(b *bench) {
+	const uri = "/apis/batch/v1/namespaces/between/jobs/import"
+	b.stalls = "import"
+	ctx, kill := context.WithCancel(b.t.Context())
+	defer kill()
+	b.said = func(string) { kill() }
+	b.chart("app", "between", strings.Replace(readerOf("Job", "import", "one"), "spec: {", "spec: {completions: 3, ", 1))
+	_, _ = b.try(ctx) // it is cancelled while it waits
+	b.edit(horizontalScaler, uri+"/status", `{"status":{"succeeded":1}}`)
+
+	b.chart("app", "between", configMap("other", "1"))
+	b.did(b.up(), "delete")
+	b.says(b.pending(), "Job between/import has left", "it still runs")
+}
+
+func otherObjectsUseSecretsToo(b *bench) {
+	secret := func(name string) string { return "{apiVersion: v1, kind: Secret, metadata: {name: " + name + "}}" }
+	const account = "{apiVersion: v1, kind: ServiceAccount, metadata: {name: site}, imagePullSecrets: [{name: pull}]}"
+	const ingress = "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: site}, " +
+		"spec: {tls: [{secretName: tls}], defaultBackend: {service: {name: site, port: {number: 80}}}}}"
+	site := strings.Replace(readerOf("Deployment", "site", "one"), "restartPolicy", "serviceAccountName: site, restartPolicy", 1)
+	b.chart("app", "named", secret("pull"), secret("tls"), account, site)
+	b.up()
+	b.applyAs("kubectl", "named", ingress)
+
+	b.chart("app", "named", account, site)
+	b.did(b.up(), "delete")
+	b.says(b.pending(), "ServiceAccount named/site still uses it", "Ingress named/site still uses it")
+
+	b.chart("app", "named", site)
+	b.says(b.plan(), "Deployment named/site still uses ServiceAccount named/site")
+	b.did(b.up(), "delete", "delete secrets/pull", "delete serviceaccounts/site")
+}
+
+func thePlanSaysWhatPodsKeep(b *bench) {
+	store := func(image string) string {
+		return "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: store}, spec: {updateStrategy: {type: OnDelete}, " +
+			"selector: {matchLabels: {app: b}}, template: {metadata: {labels: {app: b}}, spec: {containers: [{name: b, image: " + image + "}]}}}}"
+	}
+	site := readerOf("Deployment", "site", "one")
+	b.chart("app", "keeps", configMap("one", "1"), site, store("old"))
+	b.up()
+
+	succeed(b.t, b.api.Delete(b.t.Context(), "/api/v1/namespaces/keeps/configmaps/one"))
+	b.chart("app", "keeps", configMap("one", "2"), site, store("new"),
+		hook(job("migrate"), "pre-upgrade", 0, ""), hook(configMap("lasting", "1"), "pre-upgrade", 0, ""))
+	b.says(b.plan(), "StatefulSet keeps/store updates on delete", "hook ConfigMap keeps/lasting")
+	_, p, _ := b.survey(b.t.Context())
+	b.says(strings.Join(p.Stale(), "\n"), "Deployment keeps/site has read the old ConfigMap one")
+}
+
 func anAutoscalerGetsThePodsThatThereAre(b *bench) {
 	const uri = "/apis/apps/v1/namespaces/scaled/deployments/site"
 	replicas := func() int64 { n, _, _ := unstructured.NestedInt64(b.find(uri).Object, "spec", "replicas"); return n }
@@ -90,14 +141,22 @@ func anAutoscalerGetsThePodsThatThereAre(b *bench) {
 	b.chart("app", "scaled", strings.Replace(site, "spec: {selector", "spec: {replicas: 4, selector", 1))
 	b.up()
 
-	b.chart("app", "scaled", site, "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: site}, "+
-		"spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: site}, minReplicas: 3, maxReplicas: 8}}")
+	const scaler = "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: site}, " +
+		"spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: site}, minReplicas: 3, maxReplicas: 8}}"
+	b.chart("app", "scaled", site, scaler)
 	b.says(b.plan(), "!replicas")
 	b.up()
 	if replicas() != 4 {
 		b.t.Errorf("%d of 4 pods are left", replicas())
 	}
 
+	b.chart("app", "scaled", site)
+	if b.up(); replicas() != 4 {
+		b.t.Errorf("%d of 4 pods are left without the autoscaler", replicas())
+	}
+
+	b.chart("app", "scaled", site, scaler)
+	b.up()
 	succeed(b.t, b.api.PatchAs(b.t.Context(), horizontalScaler, uri+"/scale", json.RawMessage(`{"spec":{"replicas":6}}`)))
 	b.finish(uri)
 	if b.up(); replicas() != 6 {

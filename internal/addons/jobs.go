@@ -70,11 +70,18 @@ func refuseWorking(ctx context.Context, api *kube.Client, have *kube.Object) err
 		return nil
 	}
 	pods, err := podsOfRun(ctx, api, have)
-	if err != nil || !slices.ContainsFunc(pods, works) {
+	if err != nil || (!halfDone(have) && !slices.ContainsFunc(pods, works)) {
 		return err
 	}
 	return errors.New(advice.Sayf("its earlier run has not ended; wait for that, or stop it with `%s`",
 		deletion(refOf(have))).Text)
+}
+
+// halfDone reports whether a Job that has not ended has some of its completions. Between two, none of its pods runs.
+func halfDone(job *kube.Object) bool {
+	succeeded, _, _ := unstructured.NestedFieldNoCopy(job.Object, "status", "succeeded") // it is omitted if zero
+	suspended, _, _ := unstructured.NestedBool(job.Object, "spec", "suspend")
+	return succeeded != nil && !suspended
 }
 
 // podsOfRun returns those of a Job, or a Pod itself.

@@ -127,7 +127,13 @@ func (l *Layer) observeWith(
 	for _, a := range all {
 		objects = append(objects, a.objects...)
 	}
-	api.Expect(ctx, objects)
+	var leaving []*kube.Object
+	for name := range known {
+		for _, r := range known.left(name, all) {
+			leaving = append(leaving, r.object())
+		}
+	}
+	api.Expect(ctx, slices.Concat(objects, leaving))
 	ctx, awaitClasses := expectClasses(ctx, api, objects)
 	defer awaitClasses()
 	var orphans, troubles, waiting, free []string

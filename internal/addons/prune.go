@@ -109,9 +109,13 @@ func (l *Layer) leaving(
 	}
 	old := known.left(name, all)
 	if len(old) > 0 {
-		free, held, err := l.withoutUsed(ctx, newUsage(api, all, known), name, old)
+		use := newUsage(api, all, known)
+		free, held, err := l.withoutUsed(ctx, use, name, old)
 		if err != nil {
 			return err
+		}
+		if IsApplication(l.Estate, name) {
+			o.Detail.Note(use.accountNotes(ctx, free)...)
 		}
 		for _, r := range slices.DeleteFunc(old, func(r ref) bool { return held[r] == "" }) {
 			out.Pending = append(out.Pending,
@@ -249,7 +253,7 @@ func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object
 		case err != nil || have == nil || spared != "":
 			return err
 		case have.GetDeletionTimestamp() == nil:
-			if err := letRunsFinish(ctx, r.api, have); err != nil {
+			if err := errors.Join(letRunsFinish(ctx, r.api, have), leaveReplicas(ctx, r.api, r.all, have)); err != nil {
 				return err
 			}
 			if err := guard.retainOwned(ctx, have); err != nil {

@@ -36,6 +36,9 @@ func (l *Layer) observeStale(
 			if a.application || !isPlainConfigMap(a.objects[j]) { // the built-in add-ons restart their pods themselves
 				changes.add(a.objects[j], s.changes)
 			}
+			if a.application && s.listed && !s.exists { // it was deleted, and may come back with other data
+				changes.add(a.objects[j], []change{{Line: plan.Line{Field: plan.Field{Path: "data"}}}})
+			}
 		}
 		out[blueprint.ID(blueprint.KindAddOn, a.name)] = plan.Stake{Stale: changes.stale(ctx, api)}
 	}

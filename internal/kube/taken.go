@@ -75,6 +75,27 @@ func (c *Client) Disown(ctx context.Context, have *Object, manager string) error
 	return c.setManagers(ctx, have, rest)
 }
 
+// DisownSpec lets Kubernetes forget that bastide has set a field of the spec, so that an apply without it
+// leaves its value.
+func (c *Client) DisownSpec(ctx context.Context, have *Object, name string) error {
+	all := have.GetManagedFields()
+	for i, e := range all {
+		if !isOurs(e) {
+			continue
+		}
+		fields, err := fieldSet(e)
+		if err != nil {
+			return err
+		}
+		rest, err := fields.Difference(fieldpath.NewSet(fieldpath.MakePathOrDie("spec", name))).ToJSON()
+		if err != nil {
+			return err
+		}
+		all[i].FieldsV1 = metav1.NewFieldsV1(string(rest))
+	}
+	return c.setManagers(ctx, have, all)
+}
+
 // setManagers replaces the managedFields of an object, unless it has changed.
 func (c *Client) setManagers(ctx context.Context, have *Object, rest []metav1.ManagedFieldsEntry) error {
 	uri, err := c.URI(ctx, have)

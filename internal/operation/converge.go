@@ -276,14 +276,12 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 // Apply applies a plan, and collects the notes for the result. It does not wait for add-ons or workloads.
 func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
 	err := c.Target.Apply(ctx, v, p, report)
-	if err != nil {
+	c.followUps = append(c.followUps, p.Stale()...) // a run that fails may have changed the data, too
+	if err != nil || v.Cluster == nil {
 		return err
 	}
-	if v.Cluster == nil {
-		return nil
-	}
 
-	c.followUps = slices.Concat(c.followUps, v.Team.Afterwards(p), p.Stale(), talos.UndoneBy(ctx, v.Cluster, p))
+	c.followUps = slices.Concat(c.followUps, v.Team.Afterwards(p), talos.UndoneBy(ctx, v.Cluster, p))
 	c.kept = append(c.kept, v.Cluster.Kept()...)
 	c.unchecked = append(c.unchecked, talos.Skipped(p, c.Skip)...)
 	return nil
