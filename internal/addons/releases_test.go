@@ -162,7 +162,7 @@ func (r *releases) afterCancelledRun(now edition) {
 	}
 	r.writeFiles(next)
 	if _, err := r.try(ctx); err != nil && ctx.Err() == nil {
-		r.t.Fatalf("up beside the working %s: %v", job, err)
+		r.t.Fatalf("up has failed while %s runs: %v", job, err)
 	}
 	r.said = func(string) {}
 	for _, uri := range needs {

@@ -53,8 +53,13 @@ func (c client) effectsSince(ctx context.Context, before, after *state) ([]Effec
 		}
 	}
 
+	existed := map[string]bool{}
+	for _, old := range before.objects {
+		existed[old.name()] = true
+	}
 	for r, addOn := range before.addOns {
-		if after.addOnOf(object{Kind: r.Kind, Metadata: r.meta()}) != "" {
+		endedHook := r.Kind == "Job" && !existed[r.String()] // an inventory lists it after its deletion
+		if endedHook || after.addOnOf(object{Kind: r.Kind, Metadata: r.meta()}) != "" {
 			continue
 		}
 		exists, err := c.exists(ctx, r)
