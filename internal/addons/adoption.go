@@ -115,7 +115,8 @@ func consentAdvice(spared []ref) (lines []string) {
 	}
 
 	for _, namespace := range slices.Sorted(maps.Keys(names)) {
-		mark := advice.Kubectl("annotate", "--overwrite", "--namespace", namespace).With(names[namespace]...).With(managed + "=yes")
+		mark := advice.Kubectl("annotate", "--overwrite", "--namespace", namespace).
+			With(names[namespace]...).With(managed + "=yes")
 		lines = append(lines, advice.Sayf("to let up delete what it did not create, run `%s` before up; "+
 			"afterwards, delete it with kubectl", mark).Text)
 	}

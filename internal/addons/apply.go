@@ -145,8 +145,11 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.secureWaiting(ctx, old, reclaim.Waiting.RetainForever) },
 		func() error {
 			held, err := r.pruneUnused(ctx, old)
+			if err != nil {
+				return err
+			}
 			now = append(now, held...)
-			return err
+			return nil
 		},
 		func() error { return each(ctx, quotas, r.put) }, // in place of the interim quotas
 	} {

@@ -47,8 +47,8 @@ func (l *Layer) addContents(all []addOn, hasCluster bool, out *plan.Live) error 
 	return nil
 }
 
-// contentDigest returns an HMAC of all that an add-on applies. An API key for reviews cannot read the cluster's keys, so
-// an add-on with such a key counts only with what the file adds to it.
+// contentDigest returns an HMAC of all that an add-on applies. An API key for reviews cannot read the cluster's keys,
+// so an add-on with such a key counts only with what the file adds to it.
 func (a addOn) contentDigest(e *estate.Estate, f profile.Facts) (string, error) {
 	var key []byte
 	if f.Derived != nil {

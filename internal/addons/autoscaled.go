@@ -26,6 +26,24 @@ func withReplicasOf(o, have *kube.Object) *kube.Object {
 	return o
 }
 
+// withScaledReplicas keeps the replicas for an autoscaler that the cluster has.
+func withScaledReplicas(ctx context.Context, api *kube.Client, o, have *kube.Object) (*kube.Object, error) {
+	if !givesUpReplicas(o, have) {
+		return o, nil
+	}
+	if scaled, err := autoscaled(ctx, api, have); err != nil || !scaled {
+		return o, err
+	}
+	return withReplicasOf(o, have), nil
+}
+
+func isScaledField(ctx context.Context, api *kube.Client, have *kube.Object, t kube.Taken) (bool, error) {
+	if t.Field != ".spec.replicas" {
+		return false, nil
+	}
+	return autoscaled(ctx, api, have)
+}
+
 // scaleTargetOf has no name if the object is no autoscaler. KEDA's ScaledObject is one too.
 func scaleTargetOf(o *kube.Object) ref {
 	return ref{Kind: cmp.Or(textAt(o, "spec", "scaleTargetRef", "kind"), "Deployment"),
@@ -54,7 +72,7 @@ func leaveReplicas(ctx context.Context, api *kube.Client, all []addOn, leaving *
 	return nil
 }
 
-// keepReplicas serves the autoscalers of the file, which the cluster may not have yet. toApply knows the others.
+// keepReplicas serves the autoscalers of the file, which the cluster may not have yet.
 func keepReplicas(ctx context.Context, api *kube.Client, all []addOn) ([]addOn, error) {
 	targets := map[ref]bool{}
 	for _, a := range all {

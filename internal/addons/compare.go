@@ -126,7 +126,9 @@ func (c *comparison) itemKeys(keys []string, old, next []any) (was, is []string)
 		if c.secret || (field == "" && len(old) == len(next)) {
 			break
 		}
-		if was, is = c.keysBy(keys, field, old), c.keysBy(keys, field, next); was != nil && is != nil {
+		was = c.keysBy(keys, field, old)
+		is = c.keysBy(keys, field, next)
+		if was != nil && is != nil {
 			return was, is
 		}
 	}

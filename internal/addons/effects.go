@@ -123,7 +123,8 @@ func effectsOnService(c change) plan.Effects {
 		slices.ContainsFunc([]string{"id", "ip-ids", "private", "zone"}, moves) {
 		return plan.Readdresses
 	}
-	if moves("type") || below(path, "spec.selector") { // Scaleway migrates the load balancer, or other pods get the traffic
+	// Scaleway migrates the load balancer, or other pods get the traffic.
+	if moves("type") || below(path, "spec.selector") {
 		return plan.Unforeseen
 	}
 	return 0
@@ -139,5 +140,7 @@ func below(path string, fields ...string) bool {
 
 // replacesPods reports whether the changes of a workload give its pods another template.
 func replacesPods(changes []change) bool {
-	return slices.ContainsFunc(changes, func(c change) bool { return below(c.Field.Path, "spec.template", "spec.ordinals") })
+	return slices.ContainsFunc(changes, func(c change) bool {
+		return below(c.Field.Path, "spec.template", "spec.ordinals")
+	})
 }

@@ -45,14 +45,8 @@ func toApply(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *ku
 	if have == nil || isGuard(o) {
 		return o, nil, nil
 	}
-	if givesUpReplicas(o, have) {
-		scaled, err := autoscaled(ctx, api, have)
-		if err != nil {
-			return nil, nil, err
-		}
-		if scaled {
-			o = withReplicasOf(o, have)
-		}
+	if o, err = withScaledReplicas(ctx, api, o, have); err != nil {
+		return nil, nil, err
 	}
 	taken, err := kube.TakenFields(have, o)
 	if err != nil {
@@ -63,11 +57,9 @@ func toApply(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *ku
 	for _, t := range taken {
 		program := !tool.MatchString(t.Manager)
 		entry := t.Manager + " " + t.Field + "\n"
-		scaled := false
-		if t.Field == ".spec.replicas" {
-			if scaled, err = autoscaled(ctx, api, have); err != nil {
-				return nil, nil, err
-			}
+		scaled, err := isScaledField(ctx, api, have, t)
+		if err != nil {
+			return nil, nil, err
 		}
 		switch {
 		case scaled, program && (t.Blank || filledIn.MatchString(t.Field)):

@@ -53,6 +53,9 @@ func (u *usage) heldBy(ctx context.Context, r ref) (string, error) {
 		return "", nil
 	}
 	users, err := u.usersIn(ctx, r.Namespace)
+	if err != nil {
+		return "", err
+	}
 	for _, one := range users {
 		switch {
 		case one.key() == r.key() && one.working:
@@ -64,7 +67,7 @@ func (u *usage) heldBy(ctx context.Context, r ref) (string, error) {
 			return one.String() + " still uses it", nil
 		}
 	}
-	return "", err
+	return "", nil
 }
 
 func deletion(r ref) advice.Command { return advice.Kubectl("delete").With(address(r)...).With(r.Name) }
@@ -95,7 +98,9 @@ func uses(pod core.PodSpec, r ref) bool {
 		return pod.RuntimeClassName != nil && *pod.RuntimeClassName == r.Name
 	}
 	pulls := r.Kind == "Secret" && slices.Contains(pod.ImagePullSecrets, core.LocalObjectReference{Name: r.Name})
-	return pulls || slices.ContainsFunc(inputsOf(pod), func(in podInput) bool { return in.kind == r.Kind && in.name == r.Name })
+	return pulls || slices.ContainsFunc(inputsOf(pod), func(in podInput) bool {
+		return in.kind == r.Kind && in.name == r.Name
+	})
 }
 
 // needsOf returns the pod of a workload. The Secrets of an Ingress or a ServiceAccount count as those of a pod.

@@ -151,7 +151,8 @@ func anAutoscalerGetsThePodsThatThereAre(b *bench) {
 	}
 
 	b.chart("app", "scaled", site)
-	if b.up(); replicas() != 4 {
+	b.up()
+	if replicas() != 4 {
 		b.t.Errorf("%d of 4 pods are left without the autoscaler", replicas())
 	}
 
@@ -159,7 +160,8 @@ func anAutoscalerGetsThePodsThatThereAre(b *bench) {
 	b.up()
 	succeed(b.t, b.api.PatchAs(b.t.Context(), horizontalScaler, uri+"/scale", json.RawMessage(`{"spec":{"replicas":6}}`)))
 	b.finish(uri)
-	if b.up(); replicas() != 6 {
+	b.up()
+	if replicas() != 6 {
 		b.t.Errorf("the autoscaler has asked for 6 pods, and there are %d", replicas())
 	}
 }

@@ -122,7 +122,9 @@ func TestEveryWayOfIncludingAFileRefusesTheSame(t *testing.T) {
 				strings.Contains(got, "CANARY") {
 				t.Errorf("%s: got %s, want %s", way, got, c.want)
 			}
-			if took, allocated := time.Since(start), after.TotalAlloc-before.TotalAlloc; took > 20*time.Second || allocated > 1e9 {
+			took := time.Since(start)
+			allocated := after.TotalAlloc - before.TotalAlloc
+			if took > 20*time.Second || allocated > 1e9 {
 				t.Errorf("%s: %q took %s and %d bytes", way, c.want, took, allocated)
 			}
 		}

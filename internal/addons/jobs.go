@@ -34,8 +34,9 @@ var replacement = change{Line: plan.Line{Op: plan.ObjectReplaced, Effects: plan.
 // outdated says by the API server's answer that a Job has to be replaced: its program cannot change.
 func outdated(have *kube.Object, err error) bool {
 	told := kube.Answer(err)
-	return have != nil && have.GetKind() == "Job" && isDeletable(have) && apierrors.IsInvalid(err) && told.Details != nil &&
-		!slices.ContainsFunc(told.Details.Causes, func(c metav1.StatusCause) bool { return !strings.Contains(c.Message, "field is immutable") })
+	otherCause := func(c metav1.StatusCause) bool { return !strings.Contains(c.Message, "field is immutable") }
+	return have != nil && have.GetKind() == "Job" && isDeletable(have) && apierrors.IsInvalid(err) &&
+		told.Details != nil && !slices.ContainsFunc(told.Details.Causes, otherCause)
 }
 
 // clear deletes an outdated Job or hook after its pods, so that it never runs twice at the same time. It waits for one
@@ -93,7 +94,8 @@ func podsOfRun(ctx context.Context, api *kube.Client, have *kube.Object) ([]core
 	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query)
 }
 
-// letRunsFinish keeps the deletion of a CronJob from ending its active Jobs. They delete themselves an hour after their end.
+// letRunsFinish keeps the deletion of a CronJob from ending its active Jobs. They delete themselves an hour after
+// their end.
 func letRunsFinish(ctx context.Context, api *kube.Client, have *kube.Object) error {
 	if have.GetKind() != "CronJob" || refOf(have).custom() {
 		return nil

@@ -123,18 +123,7 @@ func (l *Layer) observeWith(
 		all = kept
 	}
 	all, unrouted := around.routing.closePaths(all, known)
-	var objects []*kube.Object
-	for _, a := range all {
-		objects = append(objects, a.objects...)
-	}
-	var leaving []*kube.Object
-	for name := range known {
-		for _, r := range known.left(name, all) {
-			leaving = append(leaving, r.object())
-		}
-	}
-	api.Expect(ctx, slices.Concat(objects, leaving))
-	ctx, awaitClasses := expectClasses(ctx, api, objects)
+	ctx, awaitClasses := expectObjects(ctx, api, all, known)
 	defer awaitClasses()
 	var orphans, troubles, waiting, free []string
 	sights := make([][]seen, len(all))
@@ -161,11 +150,7 @@ func (l *Layer) observeWith(
 	group.Go(func() { ingresses, unlisted = mislabelled(ctx, api, l.Estate) })
 	group.Wait()
 	argo := l.argoObserver(ctx, api, all, known, out)
-	for i, a := range all {
-		if errs[i] == nil {
-			sights[i], errs[i] = argo.revise(ctx, a, sights[i])
-		}
-	}
+	argo.reviseAll(ctx, sights, errs)
 	excuseBeforeMigrations(all, sights)
 	excuseBeforeNewHosts(sights)
 	excuseBeforeNewDefinitions(all, sights)
@@ -184,13 +169,8 @@ func (l *Layer) observeWith(
 		out.Warnings = append(out.Warnings, reofferedVolumeWarnings(a, seen, known[a.name])...)
 		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supply, unsettledPart(a, seen))...)
 		o, exists := describe(a, seen)
-		if a.application && !known[a.name].withArgoCD() {
-			needs := prerequisites{l.Estate, api, all}
-			out.Warnings = append(out.Warnings, needs.warnings(ctx, missingPart(a, seen))...)
-			if refusal, refused := needs.refusal(ctx, missingPart(a, seen), o); refused {
-				out.Steps[o.Step] = refusal
-				continue
-			}
+		if (prerequisites{l.Estate, api, all}).refuses(ctx, missingPart(a, seen), known[a.name], o, out) {
+			continue
 		}
 		if !exists && (len(a.hooks) == 0 || len(known[a.name].objects) == 0) {
 			continue
@@ -227,6 +207,23 @@ func (l *Layer) observeWith(
 	}
 	troubles = append(troubles, unknownKindWarnings(ctx, api, l.Estate, all)...)
 	out.Warnings = slices.Concat(out.Warnings, orphans, troubles, waiting, free)
+}
+
+// expectObjects lets the client list the objects of the file, and those that have left it.
+func expectObjects(
+	ctx context.Context, api *kube.Client, all []addOn, known inventories,
+) (_ context.Context, awaitClasses func()) {
+	var wanted, leaving []*kube.Object
+	for _, a := range all {
+		wanted = append(wanted, a.objects...)
+	}
+	for name := range known {
+		for _, r := range known.left(name, all) {
+			leaving = append(leaving, r.object())
+		}
+	}
+	api.Expect(ctx, slices.Concat(wanted, leaving))
+	return expectClasses(ctx, api, wanted)
 }
 
 // planConsequences adds to the step of an add-on what its changes do to claims and to pods.

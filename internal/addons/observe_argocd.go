@@ -145,3 +145,12 @@ func (w argoObserver) describe(a addOn, sights []seen, o *plan.Observed) {
 		return
 	}
 }
+
+// reviseAll revises the sights of each add-on that could be read.
+func (w argoObserver) reviseAll(ctx context.Context, sights [][]seen, errs []error) {
+	for i, a := range w.all {
+		if errs[i] == nil {
+			sights[i], errs[i] = w.revise(ctx, a, sights[i])
+		}
+	}
+}

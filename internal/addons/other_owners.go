@@ -23,8 +23,8 @@ func otherOwner(have *kube.Object) string {
 	return ""
 }
 
-// giveBack returns an object to its owner. Only Talos's version is known, so any other object keeps its values until its
-// controller changes them.
+// giveBack returns an object to its owner. Only Talos's version is known, so any other object keeps its values until
+// its controller changes them.
 func (r *rollout) giveBack(ctx context.Context, have *kube.Object) error {
 	if !kube.OfTalos(have) || r.ReturnToTalos == nil || !appliedBefore(have) {
 		return r.api.Disown(ctx, have, kube.Manager)

@@ -97,3 +97,16 @@ func (p prerequisites) refusal(ctx context.Context, a addOn, step plan.Observed)
 		advice.Kubectl("create", "namespace", name))
 	return step, true
 }
+
+// refuses adds to out what the missing objects of an application lack, and reports whether that refuses its step.
+func (p prerequisites) refuses(ctx context.Context, a addOn, has inventory, o plan.Observed, out *plan.Live) bool {
+	if !a.application || has.withArgoCD() {
+		return false
+	}
+	out.Warnings = append(out.Warnings, p.warnings(ctx, a)...)
+	refusal, refused := p.refusal(ctx, a, o)
+	if refused {
+		out.Steps[o.Step] = refusal
+	}
+	return refused
+}

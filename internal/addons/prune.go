@@ -96,6 +96,26 @@ func (l *Layer) withoutUsed(
 	return free, held, nil
 }
 
+// planUnused returns the objects that can go now, and names the others as pending.
+func (l *Layer) planUnused(
+	ctx context.Context, use *usage, name string, left []ref, o *plan.Observed, out *plan.Live,
+) ([]ref, error) {
+	free, held, err := l.withoutUsed(ctx, use, name, left)
+	if err != nil {
+		return nil, err
+	}
+	if IsApplication(l.Estate, name) {
+		o.Detail.Note(use.accountNotes(ctx, free)...)
+	}
+	for _, r := range left {
+		if held[r] != "" {
+			out.Pending = append(out.Pending,
+				r.String()+" has left the add-on "+name+", and a later up deletes it, because "+held[r])
+		}
+	}
+	return free, nil
+}
+
 // leaving adds to the steps what happens to the objects of an add-on that left the file.
 func (l *Layer) leaving(
 	ctx context.Context, guard *volumeGuard, out *plan.Live, name string, all []addOn, known inventories,
@@ -109,20 +129,10 @@ func (l *Layer) leaving(
 	}
 	old := known.left(name, all)
 	if len(old) > 0 {
-		use := newUsage(api, all, known)
-		free, held, err := l.withoutUsed(ctx, use, name, old)
-		if err != nil {
+		var err error
+		old, err = l.planUnused(ctx, newUsage(api, all, known), name, old, &o, out)
+		if err != nil || (len(old) == 0 && !exists) {
 			return err
-		}
-		if IsApplication(l.Estate, name) {
-			o.Detail.Note(use.accountNotes(ctx, free)...)
-		}
-		for _, r := range slices.DeleteFunc(old, func(r ref) bool { return held[r] == "" }) {
-			out.Pending = append(out.Pending,
-				r.String()+" has left the add-on "+name+", and a later up deletes it, because "+held[r])
-		}
-		if old = free; len(old) == 0 && !exists {
-			return nil
 		}
 	}
 	spec := o.Spec.(blueprint.AddOn)
@@ -190,7 +200,8 @@ func (r *rollout) pruneUnused(ctx context.Context, old []ref) (held []ref, err e
 	}
 	var free []ref
 	var why map[ref]string
-	err = r.insist(ctx, inventoryOf(r.name), "was not compared with the pods", forAnswer, func(ctx context.Context) (err error) {
+	const failure = "was not compared with the pods"
+	err = r.insist(ctx, inventoryOf(r.name), failure, forAnswer, func(ctx context.Context) (err error) {
 		free, why, err = r.withoutUsed(ctx, newUsage(r.api, r.all, r.known), r.name, old)
 		return err
 	})

@@ -147,7 +147,8 @@ func (r *releases) afterCancelledRun(now edition) {
 		cancel()
 	})
 	r.writeFiles(cancelled)
-	if _, err := r.try(ctx); ctx.Err() == nil {
+	_, err := r.try(ctx)
+	if ctx.Err() == nil {
 		r.t.Fatalf("up has not waited for %s: %v", job, err)
 	}
 	pod := <-started

@@ -82,8 +82,8 @@ func removedAddOns(g *blueprint.Graph, live Live) []Action {
 }
 
 func removal(s blueprint.Step, n blueprint.RemovedNode, o Observed) Action {
-	a := Action{Step: s, Op: Delete, Disruption: None, Reason: cmp.Or(o.Why, "it is not in the file any more; up deletes the rest of it"),
-		Detail: slices.Clone(o.Detail)}
+	a := Action{Step: s, Op: Delete, Disruption: None, Detail: slices.Clone(o.Detail),
+		Reason: cmp.Or(o.Why, "it is not in the file any more; up deletes the rest of it")}
 	if o.Broken != "" {
 		a.Op, a.Reason, a.Remedy = Refuse, o.Broken, o.Remedy
 		return a

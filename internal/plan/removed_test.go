@@ -54,7 +54,8 @@ func TestRemovalsComeLast(t *testing.T) {
 		t.Errorf("it does not wait for a change that nothing else waits for: %+v", a)
 	}
 	last := action(t, p, "removed-node/staging-web-2")
-	if !slices.Contains(last.Step.Needs, "removed-node/staging-web-10") || last.Disruption != Drain || !strings.Contains(last.Detail[0].Text, "disk (20GB)") {
+	if !slices.Contains(last.Step.Needs, "removed-node/staging-web-10") || last.Disruption != Drain ||
+		!strings.Contains(last.Detail[0].Text, "disk (20GB)") {
 		t.Errorf("%+v", last)
 	}
 	p = Make(g, leaving(Live{Steps: map[string]Observed{}}, blueprint.RemovedNode{Node: "staging-web-2", Pool: "web", Index: 2,

@@ -61,6 +61,9 @@ type dumpSource struct{ id, engine string }
 // lastSource returns that of the newest dump of a restore point. It is empty if there is none.
 func (b DatabaseBackups) lastSource(ctx context.Context) (last dumpSource, err error) {
 	all, err := b.inProject(ctx)
+	if err != nil {
+		return last, err
+	}
 	var newest time.Time
 	for _, backup := range all {
 		if _, engine, ours := b.parse(backup); ours && orZero(backup.CreatedAt).After(newest) {
@@ -68,7 +71,7 @@ func (b DatabaseBackups) lastSource(ctx context.Context) (last dumpSource, err e
 			newest = *backup.CreatedAt
 		}
 	}
-	return last, err
+	return last, nil
 }
 
 // LastInstance returns the ID of the instance that the newest dump of a restore point was taken from, if there is one.

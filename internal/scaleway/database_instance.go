@@ -82,8 +82,11 @@ func (f *found) findDumpedEngine(ctx context.Context, c *Cloud) error {
 	}
 	return c.partial.read(ctx, Databases, func(ctx context.Context) error {
 		last, err := DatabaseBackups{c}.lastSource(ctx)
+		if err != nil {
+			return err
+		}
 		f.dumpedEngine = last.engine
-		return err
+		return nil
 	})
 }
 

@@ -30,7 +30,8 @@ type reader struct {
 
 func (c *Cloud) interpret(f *found) *Inventory {
 	f.discard(c.partial.result())
-	inv := &Inventory{estate: c.estate.Name, file: c.estate, keys: f.keys, LeftOut: f.leftOut, DumpedEngine: f.dumpedEngine,
+	inv := &Inventory{estate: c.estate.Name, file: c.estate, keys: f.keys, LeftOut: f.leftOut,
+		DumpedEngine:   f.dumpedEngine,
 		KeysUnreadable: f.noKeys || f.leftOut[SSHKeys] != nil,
 		snapshots:      f.snapshots,
 		parents:        map[string]string{}, holders: map[netip.Addr]string{}, squatters: map[string]string{},

@@ -46,7 +46,8 @@ func TestAnotherInstallerRestartsNothing(t *testing.T) {
 			if a.Step.ID != "machine/staging-cp-2" {
 				continue
 			}
-			if text := strings.Join(a.Detail.Texts(), "\n"); a.Op != plan.Update || a.Disruption != c.cost || strings.Contains(text, "next upgrade") != (c.cost == plan.None) {
+			text := strings.Join(a.Detail.Texts(), "\n")
+			if a.Op != plan.Update || a.Disruption != c.cost || strings.Contains(text, "next upgrade") != (c.cost == plan.None) {
 				t.Errorf("%s: %s, %s\n%s", name, a.Op, a.Disruption, text)
 			}
 		}

@@ -30,8 +30,11 @@ func (c LocalVolumes) readSeal(ctx context.Context, v *localVolume) error {
 		return err
 	}
 	seals, err := config.Seals(have.Active)
+	if err != nil {
+		return err
+	}
 	v.sealed, v.sealable = seals[v.Name]
-	return err
+	return nil
 }
 
 // sealChanges names the volumes of a node to seal, with true, and those to unseal. A volume is sealed as soon as it has

@@ -18,12 +18,15 @@ type Manifests struct{ *Cluster }
 // Reclaim gives Talos's version to an object that an add-on has overwritten. It reports false if no manifest has it.
 func (c Manifests) Reclaim(ctx context.Context, api *kube.Client, have *kube.Object) (bool, error) {
 	objects, err := c.manifests(ctx, c.source(), nil)
+	if err != nil {
+		return false, err
+	}
 	i := slices.IndexFunc(objects, func(o manifested) bool {
 		return o.GetKind() == have.GetKind() && o.GetName() == have.GetName() &&
 			(have.GetNamespace() == "" || o.GetNamespace() == have.GetNamespace())
 	})
-	if err != nil || i < 0 {
-		return false, err
+	if i < 0 {
+		return false, nil
 	}
 	objects[i].keepInventory(have)
 	_, err = api.Apply(ctx, objects[i].Object, kube.Applying{Force: true, As: talosOwner.Applies})

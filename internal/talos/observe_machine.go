@@ -117,10 +117,11 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 			continue
 		}
 		change, err := config.Compare(s.holding.Active, text, wanted.Filled(s.holding.Active)...)
-		o.Detail = linesOf(change)
-		o.Unmask = change.Unmask
 		if err != nil {
 			o.Detail = plan.Notes("cannot show the difference: " + c.Reach.Clean(err).Error())
+		} else {
+			o.Detail = linesOf(change)
+			o.Unmask = change.Unmask
 		}
 		if k, refused := refusedConflict(change.Conflicts, s.node, anyAsWanted(g, sights), etcd); refused {
 			o.Broken = k.Reason()

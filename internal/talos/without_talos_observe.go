@@ -78,7 +78,8 @@ func (c *Cluster) seenInView(cloud plan.Live) Seen {
 		if _, joined := nodeNamed(seen.known, n.Name); joined && status.State == reach.Unasked {
 			s.contact.State = reach.Ours
 			s.stage = health.Stage{Name: "running", Ready: true} // whether it is Ready is in seen.known
-			image := c.estate.Talos.For(n)                       // a reader cannot see the extensions, so the plan claims no change of them
+			// A reader cannot see the extensions, so the plan claims no change of them.
+			image := c.estate.Talos.For(n)
 			s.runs = runs{talos: cmp.Or(status.Version, image.Version), schematic: image.SchematicID(),
 				extensions: image.Extensions, kernelArgs: image.KernelArgs}
 		}

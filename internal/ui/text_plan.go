@@ -106,10 +106,8 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	if p.Empty() {
 		say(nothingToDo(p, Plural(n.Keep, "step", "steps")))
 	} else {
-		for _, note := range p.Notes {
-			if t.o.Verbose || !constant(note) {
-				say("note: " + note)
-			}
+		for _, note := range t.shownNotes(p) {
+			say("note: " + note)
 		}
 		if hidden > 0 {
 			say(fmt.Sprintf("%s refused, so up applies none of the other changes (%d)",
@@ -126,6 +124,13 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	}
 	t.result(b.String())
 	t.Stakes(p)
+}
+
+func (t *text) shownNotes(p plan.Plan) []string {
+	if t.o.Verbose {
+		return p.Notes
+	}
+	return slices.DeleteFunc(slices.Clone(p.Notes), constant)
 }
 
 // heldWarnings returns the warnings from the cluster, unless the user has got them as notices.

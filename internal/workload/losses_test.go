@@ -115,5 +115,6 @@ lost, because the file does not set it: annotation rack, label disk=fast, label 
 
 func TestLossesThatCannotBeReadSaySo(t *testing.T) {
 	h := Contents{Impact: Deleted, nodeErr: errors.New("a"), PodsErr: errors.New("b"), VolumesErr: errors.New("c"), DisksErr: errors.New("d")}
-	wantWords(t, strings.Join(h.Losses().Detail.Texts(), "\n"), "this list is not complete", "taints: a", "listed: b", "PersistentVolumes: c", "user volumes: d")
+	wantWords(t, strings.Join(h.Losses().Detail.Texts(), "\n"),
+		"this list is not complete", "taints: a", "listed: b", "PersistentVolumes: c", "user volumes: d")
 }

@@ -41,7 +41,8 @@ func TestThePlanNamesPodsWithNowhereToGo(t *testing.T) {
 			t.Fatal(err)
 		}
 		has := Contents{Impact: Drained, Evicts: true, Node: kube.NodeOf(nodes[0]), pods: []pod{{p}, {p}}, others: []kube.Node{kube.NodeOf(nodes[1])}}
-		if got := strings.Join(has.Losses().Detail.Texts(), "\n"); (got != "") != c.stops || (c.stops && !strings.HasSuffix(got, "the pods of shop/front")) {
+		got := strings.Join(has.Losses().Detail.Texts(), "\n")
+		if (got != "") != c.stops || (c.stops && !strings.HasSuffix(got, "the pods of shop/front")) {
 			t.Errorf("%s: %q", name, got)
 		}
 

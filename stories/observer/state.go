@@ -73,7 +73,8 @@ func (o *Observer) read(ctx context.Context) (*state, error) {
 	if s.cluster, err = connect(ctx, o.Region); err != nil {
 		return nil, err
 	}
-	if err := s.readRegion(ctx, client{&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}, o.URL}); err != nil {
+	region := client{&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}, o.URL}
+	if err := s.readRegion(ctx, region); err != nil {
 		return nil, err
 	}
 
@@ -187,7 +188,8 @@ func (s *state) addOnOf(o object) string {
 
 // owners returns the controller of an object, then the controller of that, and so on.
 func (s *state) owners(o object) (chain []object) {
-	for owner := metav1.GetControllerOfNoCopy(&o.Metadata); owner != nil; owner = metav1.GetControllerOfNoCopy(&o.Metadata) {
+	controller := metav1.GetControllerOfNoCopy
+	for owner := controller(&o.Metadata); owner != nil; owner = controller(&o.Metadata) {
 		var known bool
 		if o, known = s.objects[owner.UID]; !known {
 			o = object{Kind: owner.Kind, Metadata: metav1.ObjectMeta{Name: owner.Name}}

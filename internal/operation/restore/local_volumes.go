@@ -11,8 +11,8 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// withholdLocalVolumes takes the labels of local volumes from the Nodes in an etcd snapshot, because a node may have got
-// an empty disk since. The restore gives them back when it has compared the disks. Running pods keep their mounts.
+// withholdLocalVolumes takes the labels of local volumes from the Nodes in an etcd snapshot, because a node may have
+// got an empty disk since. The restore gives them back when it has compared the disks. Running pods keep their mounts.
 func withholdLocalVolumes(e *estate.Estate, d *Data, keys snapshot.Keys) error {
 	if !e.HasLocalVolumes() {
 		return nil

@@ -52,7 +52,8 @@ func (b *builder) postgres(p *estate.Postgres) {
 	spec := Postgres{
 		Name: PostgresName(b.e.Name), Network: b.network_, Engine: cmp.Or(p.Engine, b.e.DumpedEngine), Type: p.Type,
 		HighAvailability: p.HighAvailability,
-		Size:             p.Volume.Size, IOPS: p.Volume.IOPS, Backup: backup(p.Backup), Settings: p.Settings, Encrypted: p.Encrypted,
+		Size:             p.Volume.Size, IOPS: p.Volume.IOPS,
+		Backup: backup(p.Backup), Settings: p.Settings, Encrypted: p.Encrypted,
 	}
 	if len(p.Users) > 0 {
 		spec.FirstUser = p.Users[0].Name

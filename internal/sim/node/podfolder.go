@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -105,8 +104,10 @@ func (k *kubelet) mountClaim(ctx context.Context, c *kube.Client, p *core.Pod, n
 	}
 	v, err := c.Volumes().Get(ctx, claim.Spec.VolumeName)
 	if err == nil && v.Spec.Local != nil && v.Spec.NodeAffinity != nil {
-		return cmp.Or(checkAffinity(ctx, c, p.Spec.NodeName, v.Spec.NodeAffinity.Required),
-			checkMountPoint(ctx, k.node, v.Spec.Local.Path))
+		if err := checkAffinity(ctx, c, p.Spec.NodeName, v.Spec.NodeAffinity.Required); err != nil {
+			return err
+		}
+		return checkMountPoint(ctx, k.node, v.Spec.Local.Path)
 	}
 	if err != nil || v.Spec.CSI == nil {
 		return err

@@ -188,7 +188,8 @@ func (k *kubelet) startPod(ctx context.Context, c *kube.Client, p *core.Pod) err
 	for _, gate := range p.Spec.ReadinessGates {
 		k.node.farm.Assumed.ReadinessGate(string(gate.ConditionType))
 	}
-	if k.markRunning(p); endsAtOnce(p) && !k.plays(p) {
+	k.markRunning(p)
+	if endsAtOnce(p) && !k.plays(p) {
 		if err := k.recordRun(ctx, p); err != nil {
 			return err
 		}

@@ -143,9 +143,12 @@ func Compare(have, want []byte, filled ...string) (Change, error) {
 	}
 
 	change, err := changeOf(was, next, text)
+	if err != nil {
+		return change, err
+	}
 	change.OnlyRelease = onlyRelease(have, was, next)
 	change.Unmask = func() ([]string, error) { return unmaskedLines(old, wanted) }
-	return change, err
+	return change, nil
 }
 
 func changeOf(old, wanted view, text string) (c Change, err error) {

@@ -42,28 +42,33 @@ func TestLocalVolumes(t *testing.T) {
 		if kept, _, err := encrypted.keepCreated(encrypted.provider, plain.provider); err != nil || kept.UserVolumeConfigs()[0].Encryption() != nil {
 			t.Errorf("%s: a plain volume would not be mounted any more: %v", version, err)
 		}
-		sealed, err := WithSeals(plain.bytes, map[string]bool{"data": true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if digest, err := plain.DigestOf(sealed); err != nil || digest != plain.Digest {
-			t.Errorf("%s: the seal counts as a change: %v", version, err)
-		}
-		next, err := encrypted.keepIn(encrypted.bytes, sealed)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if seals, err := Seals(next); err != nil || !seals["data"] {
-			t.Errorf("%s: a change would unseal the volume: %v, %v", version, seals, err)
-		}
-		if open, err := WithSeals(sealed, map[string]bool{"data": false}); err != nil || !bytes.Equal(open, plain.bytes) {
-			t.Errorf("%s: unsealing gives another configuration: %v", version, err)
-		}
-		if s, err := StorageOf(sealed); err != nil || fmt.Sprint(s.OnSystemDisk().External) != "[bastide-data]" {
-			t.Errorf("%s: a sealed volume counts as part of the system disk: %+v, %v", version, s, err)
-		}
+		checkSeals(t, version, plain, encrypted)
 		if other := fmt.Sprint(render(300*estate.GB, true).OtherLocalVolumes(plain.bytes)); other != "[data has 200GB] [data]" {
 			t.Errorf("%s: %s", version, other)
 		}
+	}
+}
+
+func checkSeals(t *testing.T, version string, plain, encrypted Rendered) {
+	t.Helper()
+	sealed, err := WithSeals(plain.bytes, map[string]bool{"data": true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if digest, err := plain.DigestOf(sealed); err != nil || digest != plain.Digest {
+		t.Errorf("%s: the seal counts as a change: %v", version, err)
+	}
+	next, err := encrypted.keepIn(encrypted.bytes, sealed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if seals, err := Seals(next); err != nil || !seals["data"] {
+		t.Errorf("%s: a change would unseal the volume: %v, %v", version, seals, err)
+	}
+	if open, err := WithSeals(sealed, map[string]bool{"data": false}); err != nil || !bytes.Equal(open, plain.bytes) {
+		t.Errorf("%s: unsealing gives another configuration: %v", version, err)
+	}
+	if s, err := StorageOf(sealed); err != nil || fmt.Sprint(s.OnSystemDisk().External) != "[bastide-data]" {
+		t.Errorf("%s: a sealed volume counts as part of the system disk: %+v, %v", version, s, err)
 	}
 }
