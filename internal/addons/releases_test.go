@@ -252,6 +252,9 @@ func (r *releases) settle(namespace string, v edition) {
 // releaseWithTool applies a version with Helm, as Helm 3 does, or with kubectl.
 func (r *releases) releaseWithTool(namespace string, v edition) {
 	r.run("kubectl", namespace, "delete", "--ignore-not-found", "job/import")
+	if v["autoscaler"] == 0 { // the tools delete it last, so it might undo the file's replicas
+		r.run("kubectl", namespace, "delete", "--ignore-not-found", "horizontalpodautoscaler/web")
+	}
 	if r.withHelm {
 		r.writeFiles(v)
 		r.run("helm", namespace, "upgrade", "--install", "--server-side=false", "shop", filepath.Join(r.estate.Dir, "shop"))
