@@ -4,15 +4,17 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
 
+// tenantsAddOn is the name of the step that has the namespaces of all tenants.
+const tenantsAddOn = "tenants"
+
 // withTenants returns the details of an action. Where tenants come or go, it says so, in place of the hidden changes of
 // the policies that list them.
 func withTenants(a plan.Action) plan.Lines {
-	if a.Step.Kind != blueprint.KindAddOn || a.Step.Name != estate.TenantsName {
+	if a.Step.Kind != blueprint.KindAddOn || a.Step.Name != tenantsAddOn {
 		return a.Detail
 	}
 
