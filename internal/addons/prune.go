@@ -169,11 +169,7 @@ func (l *Layer) leaving(
 				foreign = append(foreign, r)
 			}
 		default:
-			gone := r.distinct().line(plan.ObjectDeleted)
-			if r.Kind == "HorizontalPodAutoscaler" { // the file's replicas count again
-				gone.Effects = plan.Unforeseen
-			}
-			addLines(&o, gone)
+			addLines(&o, r.deletedLine())
 			noteExternalRecord(&o, have)
 			if err := guard.planDeletion(ctx, &o, have, all); err != nil {
 				return err
@@ -189,6 +185,14 @@ func (l *Layer) leaving(
 	}
 	steps[id] = o
 	return nil
+}
+
+func (r ref) deletedLine() plan.Line {
+	line := r.distinct().line(plan.ObjectDeleted)
+	if r.Kind == "HorizontalPodAutoscaler" { // the file's replicas count again
+		line.Effects = plan.Unforeseen
+	}
+	return line
 }
 
 func (l *Layer) prunes(addOn string) bool { return l.Prunes == nil || l.Prunes(addOn) }
