@@ -84,7 +84,7 @@ func (c tenancy) restoresTenantGuards() {
 func (c tenancy) restoresOperatorGuards() {
 	c.restores(
 		weakening{"kubectl-edit", admissionURI + "validatingadmissionpolicies/bastide-operator-restart",
-			`{"spec":{"matchConditions":[{"name":"never","expression":"false"}]}}`, "spec.matchConditions[0].name"},
+			`{"spec":{"matchConditions":[{"name":"never","expression":"false"}]}}`, "spec.matchConditions[never]"},
 		weakening{"kubectl-edit", "/apis/rbac.authorization.k8s.io/v1/clusterroles/bastide:operator",
 			`{"aggregationRule":{"clusterRoleSelectors":[{"matchLabels":{"more":"rights"}}]}}`, "bastide:operator aggregationRule"},
 	)

@@ -169,7 +169,7 @@ func (l *Layer) observeWith(
 		out.Warnings = append(out.Warnings, reofferedVolumeWarnings(a, seen, known[a.name])...)
 		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supply, unsettledPart(a, seen))...)
 		o, exists := describe(a, seen)
-		if (prerequisites{l.Estate, api, all}).refuses(ctx, missingPart(a, seen), known[a.name], o, out) {
+		if (prerequisites{l.Estate, api, all}).refuses(ctx, a, seen, known[a.name], o, out) {
 			continue
 		}
 		if !exists && (len(a.hooks) == 0 || len(known[a.name].objects) == 0) {

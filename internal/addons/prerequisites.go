@@ -99,12 +99,15 @@ func (p prerequisites) refusal(ctx context.Context, a addOn, step plan.Observed)
 }
 
 // refuses adds to out what the missing objects of an application lack, and reports whether that refuses its step.
-func (p prerequisites) refuses(ctx context.Context, a addOn, has inventory, o plan.Observed, out *plan.Live) bool {
+func (p prerequisites) refuses(
+	ctx context.Context, a addOn, sights []seen, has inventory, o plan.Observed, out *plan.Live,
+) bool {
 	if !a.application || has.withArgoCD() {
 		return false
 	}
-	out.Warnings = append(out.Warnings, p.warnings(ctx, a)...)
-	refusal, refused := p.refusal(ctx, a, o)
+	missing := missingPart(a, sights)
+	out.Warnings = append(out.Warnings, p.warnings(ctx, missing)...)
+	refusal, refused := p.refusal(ctx, missing, o)
 	if refused {
 		out.Steps[o.Step] = refusal
 	}
