@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	core "k8s.io/api/core/v1"
@@ -148,10 +149,15 @@ func (r *releases) afterCancelledRun(now edition) {
 	})
 	r.writeFiles(cancelled)
 	_, err := r.try(ctx)
-	if ctx.Err() == nil {
+	if ctx.Err() == nil && (err != nil || job == "migrate") { // like Helm, up waits for the end of a hook only
 		r.t.Fatalf("up has not waited for %s: %v", job, err)
 	}
-	pod := <-started
+	var pod core.Pod
+	select {
+	case pod = <-started:
+	case <-time.After(forAnswer):
+		r.t.Fatalf("%s has not started", job)
+	}
 	needs := r.needsOf(pod)
 
 	ctx, cancel = context.WithCancel(r.t.Context())

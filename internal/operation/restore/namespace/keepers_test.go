@@ -262,6 +262,7 @@ func (s space) namesTheManifestToChange() {
 	b := s.losePinnedClaim("Delete")
 	survey := must(b.look())(s.t)
 	s.volume("data", "deleted", "Delete")
+	s.await(s.dataVolume(), "Released") // until then, a restore could still rescue it
 	b.ends(b.carryOut(survey), outcome.Failed, "something else has created one")
 	b.kill("after POST " + volumesURI)
 	s.remove(s.dataVolume()) // the name is free again, but the claim has a volume by now
