@@ -21,6 +21,9 @@ func givesUpReplicas(o, have *kube.Object) bool {
 
 func withReplicasOf(o, have *kube.Object) *kube.Object {
 	replicas, _, _ := unstructured.NestedFieldNoCopy(have.Object, "spec", "replicas")
+	if replicas == int64(0) { // that switches an autoscaler off
+		return o
+	}
 	o = o.DeepCopy()
 	_ = unstructured.SetNestedField(o.Object, replicas, "spec", "replicas") // an invalid spec fails the apply
 	return o

@@ -2,6 +2,7 @@ package addons
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -9,7 +10,10 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	kubejson "k8s.io/apimachinery/pkg/util/json"
 
+	"bastide/internal/addons/applied"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 )
@@ -20,28 +24,44 @@ import (
 // usage finds out what still uses the objects that leave the file.
 type usage struct {
 	api     *kube.Client
-	wanted  map[ref]*kube.Object // the objects of the file, by their keys
-	leaving map[ref]bool         // those of all add-ons that have left it
+	wanted  map[ref]*kube.Object // the objects that the run has yet to apply, by their keys
+	leaving map[ref]bool         // those of all add-ons that it deletes
 	users   map[string][]user    // by namespace, once it has been read
+	custom  []user               // the custom resources of the file; the cluster has too many kinds to read them all
 }
 
-// user is a pod, a workload that will start pods, or an object that names Secrets.
+// user is a pod, a workload that will start pods, or another object that names others.
 type user struct {
-	ref     // the workload, or the pod if it has none
-	pod     core.PodSpec
+	ref                  // the workload, or the pod if it has none
+	have    *kube.Object // that object, if it has been read
+	needs   references
 	working bool // it is a Job or a bare pod whose program runs
 }
 
-func newUsage(api *kube.Client, all []addOn, known inventories) *usage {
+// presentUsage judges by what the cluster has. Another add-on may never get to apply its part of the file.
+func (l *Layer) presentUsage(api *kube.Client, own string, all []addOn, known inventories) *usage {
 	u := &usage{api: api, wanted: map[ref]*kube.Object{}, leaving: map[ref]bool{}, users: map[string][]user{}}
 	for _, a := range all {
 		for _, o := range a.everything() {
-			u.wanted[refOf(o).key()] = o
+			if refOf(o).custom() {
+				u.custom = append(u.custom, user{ref: refOf(o), needs: referencesOf(o)})
+			}
 		}
 	}
-	for name := range known {
+	for name, has := range known {
 		for _, r := range known.left(name, all) {
-			u.leaving[r.key()] = true
+			u.leaving[r.key()] = name == own || (l.prunes(name) && has.heldAt == "")
+		}
+	}
+	return u
+}
+
+// expectedUsage is the usage after the file has been applied.
+func (l *Layer) expectedUsage(api *kube.Client, own string, all []addOn, known inventories) *usage {
+	u := l.presentUsage(api, own, all, known)
+	for _, a := range all {
+		for _, o := range a.everything() {
+			u.wanted[refOf(o).key()] = o
 		}
 	}
 	return u
@@ -60,7 +80,7 @@ func (u *usage) heldBy(ctx context.Context, r ref) (string, error) {
 		switch {
 		case one.key() == r.key() && one.working:
 			return advice.Sayf("it still runs; to stop it, run `%s`", deletion(r)).Text, nil
-		case !uses(one.pod, r) || u.letsGo(one, r):
+		case !one.needs.has(r) || u.letsGo(one, r):
 		case one.working:
 			return advice.Sayf("%s still uses it; to stop that, run `%s`", one.ref, deletion(one.ref)).Text, nil
 		default:
@@ -72,49 +92,26 @@ func (u *usage) heldBy(ctx context.Context, r ref) (string, error) {
 
 func deletion(r ref) advice.Command { return advice.Kubectl("delete").With(address(r)...).With(r.Name) }
 
-// letsGo reports whether this run ends a use. The rollout of a workload is over before anything is deleted.
+// letsGo reports whether this run ends a use, by deleting the user or by replacing its pods.
 func (u *usage) letsGo(one user, r ref) bool {
-	if one.working {
+	if one.working || one.have == nil {
 		return false
 	}
 	wanted, inFile := u.wanted[one.key()]
 	if !inFile {
-		return u.leaving[one.key()]
+		return u.leaving[one.key()] && isDeletable(one.have) && stays(one.have)+otherOwner(one.have) == ""
 	}
-	return !uses(needsOf(wanted), r) && !updatesOnDelete(wanted)
+	dropsIt := referencesOf(one.have).has(r) && !referencesOf(wanted).has(r)
+	return dropsIt && !applied.Already(one.have, marked(wanted, one.have)) && !keepsOldPods(wanted)
+}
+
+func keepsOldPods(workload *kube.Object) bool {
+	partition, _, _ := unstructured.NestedInt64(workload.Object, "spec", "updateStrategy", "rollingUpdate", "partition")
+	return partition > 0 || updatesOnDelete(workload)
 }
 
 func updatesOnDelete(workload *kube.Object) bool {
 	return textAt(workload, "spec", "updateStrategy", "type") == string(apps.OnDeleteDaemonSetStrategyType)
-}
-
-func uses(pod core.PodSpec, r ref) bool {
-	switch r.Kind {
-	case "PriorityClass":
-		return pod.PriorityClassName == r.Name
-	case "ServiceAccount":
-		return pod.ServiceAccountName == r.Name
-	case "RuntimeClass":
-		return pod.RuntimeClassName != nil && *pod.RuntimeClassName == r.Name
-	}
-	pulls := r.Kind == "Secret" && slices.Contains(pod.ImagePullSecrets, core.LocalObjectReference{Name: r.Name})
-	return pulls || slices.ContainsFunc(inputsOf(pod), func(in podInput) bool {
-		return in.kind == r.Kind && in.name == r.Name
-	})
-}
-
-// needsOf returns the pod of a workload. The Secrets of an Ingress or a ServiceAccount count as those of a pod.
-func needsOf(o *kube.Object) core.PodSpec {
-	template, _ := podOf(o)
-	for field, path := range map[string][]string{"name": {"imagePullSecrets"}, "secretName": {"spec", "tls"}} {
-		entries, _, _ := unstructured.NestedSlice(o.Object, path...)
-		for _, entry := range entries {
-			fields, _ := entry.(map[string]any)
-			name, _ := fields[field].(string)
-			template.Spec.ImagePullSecrets = append(template.Spec.ImagePullSecrets, core.LocalObjectReference{Name: name})
-		}
-	}
-	return template.Spec
 }
 
 // accountNotes names the workloads whose ServiceAccount leaves. It does not wait for them, because it gives rights.
@@ -128,7 +125,7 @@ func (u *usage) accountNotes(ctx context.Context, leaving []ref) (notes []string
 			return []string{"could not find out who uses " + r.String() + ": " + kube.Why(err)}
 		}
 		for _, one := range users {
-			if uses(one.pod, r) && !u.letsGo(one, r) {
+			if one.needs.has(r) && !u.letsGo(one, r) {
 				notes = append(notes, one.String()+" still uses "+r.String()+", and can start no pod without it")
 			}
 		}
@@ -157,32 +154,60 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 		scope = "/namespaces/" + namespace + "/"
 	}
 
+	var objects []user
+	live := map[ref]*kube.Object{}
+	for _, kind := range userKinds {
+		all, err := kube.List[json.RawMessage](ctx, u.api, kind.root+kind.apiVersion+scope+kind.resource, nil)
+		if err != nil {
+			return nil, err
+		}
+		for _, item := range all {
+			o := &kube.Object{}
+			if err := kubejson.Unmarshal(item, &o.Object); err != nil { // which keeps integers
+				return nil, err
+			}
+			o.SetAPIVersion(kind.apiVersion)
+			o.SetKind(kind.name)
+			if done, _ := ended(o); !done && o.GetDeletionTimestamp() == nil {
+				live[refOf(o).key()] = o
+				objects = append(objects, user{refOf(o), o, referencesOf(o), halfDone(o)})
+			}
+		}
+	}
+
+	pods, err := u.podsIn(ctx, scope, live)
+	if err != nil {
+		return nil, err
+	}
+	u.users[namespace] = slices.Concat(pods, objects, u.custom)
+	return u.users[namespace], nil
+}
+
+func (u *usage) podsIn(ctx context.Context, scope string, workloads map[ref]*kube.Object) ([]user, error) {
 	pods, err := kube.List[core.Pod](ctx, u.api, "/api/v1"+scope+"pods", nil)
 	if err != nil {
 		return nil, err
 	}
 	var users []user
 	for _, p := range pods {
-		if p.DeletionTimestamp == nil && !kube.Finished(p) {
-			users = append(users, user{controllerOf(p), p.Spec, p.Spec.RestartPolicy != core.RestartPolicyAlways && works(p)})
+		if p.DeletionTimestamp != nil || kube.Finished(p) {
+			continue
 		}
-	}
-
-	for _, kind := range userKinds {
-		all, err := kube.List[map[string]any](ctx, u.api, kind.root+kind.apiVersion+scope+kind.resource, nil)
+		p.APIVersion, p.Kind = "v1", "Pod"
+		p.Spec.PriorityClassName = "" // it has its priority, and its successor would get a default class again
+		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&p)
 		if err != nil {
 			return nil, err
 		}
-		for _, fields := range all {
-			o := &kube.Object{Object: fields}
-			o.SetAPIVersion(kind.apiVersion)
-			o.SetKind(kind.name)
-			if done, _ := ended(o); !done && o.GetDeletionTimestamp() == nil {
-				users = append(users, user{refOf(o), needsOf(o), halfDone(o)})
-			}
+
+		pod := &kube.Object{Object: fields}
+		one := user{ref: controllerOf(p), have: pod, needs: referencesOf(pod),
+			working: p.Spec.RestartPolicy != core.RestartPolicyAlways && works(p)}
+		if one.Kind != "Pod" {
+			one.have = workloads[one.key()]
 		}
+		users = append(users, one)
 	}
-	u.users[namespace] = users
 	return users, nil
 }
 

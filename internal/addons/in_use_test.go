@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 func readerOf(kind, name, settings string) string {
@@ -117,6 +119,79 @@ func otherObjectsUseSecretsToo(b *bench) {
 	b.did(b.up(), "delete", "delete secrets/pull", "delete serviceaccounts/site")
 }
 
+func aFileDoesNotEndEveryUse(b *bench) {
+	const kept = "metadata: {annotations: {helm.sh/resource-policy: keep}, name"
+	const byHand = `{"spec":{"template":{"spec":{"volumes":[{"name":"a","configMap":{"name":"two"}}]}}}}`
+	site := readerOf("Deployment", "site", "three")
+	b.chart("app", "unended", configMap("one", "1"), configMap("two", "2"), site,
+		strings.Replace(readerOf("Deployment", "kept", "one"), "metadata: {name", kept, 1))
+	b.up()
+	b.edit("kubectl-patch", "/apis/apps/v1/namespaces/unended/deployments/site", byHand)
+	b.finish("/apis/apps/v1/namespaces/unended/deployments/site")
+
+	b.chart("app", "unended", site)
+	b.did(b.up(), "delete")
+	b.says(b.pending(), "Deployment unended/kept still uses it", "Deployment unended/site still uses it")
+}
+
+func anotherAddOnMayFailToLetGo(b *bench) {
+	b.chart("settings", "two-add-ons", configMap("one", "1"))
+	b.chart("app", "two-add-ons", readerOf("Deployment", "site", "one"))
+	b.up()
+
+	b.chart("settings", "two-add-ons", configMap("two", "2"))
+	b.chart("app", "two-add-ons", readerOf("Deployment", "site", "two"))
+	l, _, _ := b.survey(b.t.Context())
+	step := blueprint.Step{ID: blueprint.ID(blueprint.KindAddOn, "settings"), Name: "settings"}
+	must(l.Apply(b.t.Context(), plan.Action{Step: step}, nil))(b.t)
+	if b.find("/api/v1/namespaces/two-add-ons/configmaps/one") == nil {
+		b.t.Fatal("the ConfigMap is gone, and the Deployment still names it")
+	}
+	b.up()
+}
+
+func aCronJobLeavesItsRuns(b *bench) {
+	const jobs = "/apis/batch/v1/namespaces/runs/jobs/"
+	const pod = "template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}"
+	b.chart("app", "runs", "{apiVersion: batch/v1, kind: CronJob, metadata: {name: a}, spec: {schedule: '@daily', jobTemplate: {spec: {"+pod+"}}}}")
+	b.up()
+	uid := string(b.find("/apis/batch/v1/namespaces/runs/cronjobs/a").GetUID())
+	b.applyAs("cronjob-controller", "runs", "{apiVersion: batch/v1, kind: Job, metadata: {name: retries, ownerReferences: "+
+		"[{apiVersion: batch/v1, kind: CronJob, name: a, uid: "+uid+", controller: true}]}, spec: {"+pod+"}}")
+
+	b.chart("app", "runs", configMap("other", "1"))
+	b.up()
+	if owners := b.find(jobs + "retries").GetOwnerReferences(); len(owners) > 0 {
+		b.t.Errorf("a Job that has no pod at the moment goes with %v", owners)
+	}
+}
+
+func aCustomResourceKeepsItsSecret(b *bench) {
+	const secret = "{apiVersion: v1, kind: Secret, metadata: {name: tls}}"
+	const door = "{apiVersion: example.org/v1, kind: Door, metadata: {name: site}, spec: {certificateRefs: [{name: tls}]}}"
+	b.applyAs("operator", "", definition("Door", "Namespaced"))
+	b.chart("app", "doors", secret, door)
+	b.up()
+
+	b.chart("app", "doors", door)
+	b.did(b.up(), "delete")
+	b.says(b.pending(), "Secret doors/tls has left", "Door doors/site still uses it")
+
+	b.chart("app", "doors", resource("Door", "name: site"))
+	b.did(b.up(), "delete", "delete secrets/tls")
+}
+
+func aTokenLeavesAtOnce(b *bench) {
+	const token = "{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token, " +
+		"metadata: {name: token, annotations: {kubernetes.io/service-account.name: robot}}}"
+	const account = "{apiVersion: v1, kind: ServiceAccount, metadata: {name: robot}, secrets: [{name: token}]}"
+	b.chart("app", "tokens", token, account)
+	b.up()
+
+	b.chart("app", "tokens", account)
+	b.did(b.up(), "delete", "delete secrets/token")
+}
+
 func thePlanSaysWhatPodsKeep(b *bench) {
 	store := func(image string) string {
 		return "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: store}, spec: {updateStrategy: {type: OnDelete}, " +
@@ -163,6 +238,14 @@ func anAutoscalerGetsThePodsThatThereAre(b *bench) {
 	b.up()
 	if replicas() != 6 {
 		b.t.Errorf("the autoscaler has asked for 6 pods, and there are %d", replicas())
+	}
+
+	b.chart("app", "scaled", strings.Replace(site, "spec: {selector", "spec: {replicas: 0, selector", 1))
+	b.up()
+	b.chart("app", "scaled", site, scaler)
+	b.up()
+	if replicas() == 0 {
+		b.t.Error("an autoscaler does not start a workload without pods")
 	}
 }
 

@@ -103,10 +103,18 @@ func letRunsFinish(ctx context.Context, api *kube.Client, have *kube.Object) err
 	path := "/apis/batch/v1/namespaces/" + have.GetNamespace() + "/jobs"
 	jobs, err := kube.List[batch.Job](ctx, api, path, nil)
 	for _, job := range jobs {
-		if metav1.IsControlledBy(&job, have) && job.Status.Active > 0 {
+		if metav1.IsControlledBy(&job, have) && goesOn(job) {
 			const free = `{"metadata":{"ownerReferences":null},"spec":{"ttlSecondsAfterFinished":3600}}`
 			err = errors.Join(err, api.Patch(ctx, path+"/"+job.Name, json.RawMessage(free)))
 		}
 	}
 	return err
+}
+
+// goesOn reports whether a Job has a pod or will get one. It has none before a retry, or between two completions.
+func goesOn(job batch.Job) bool {
+	over := []batch.JobConditionType{batch.JobComplete, batch.JobFailed, batch.JobSuspended}
+	return !slices.ContainsFunc(job.Status.Conditions, func(c batch.JobCondition) bool {
+		return c.Status == core.ConditionTrue && slices.Contains(over, c.Type)
+	})
 }

@@ -16,7 +16,7 @@ func otherOwner(have *kube.Object) string {
 	owner := metav1.GetControllerOfNoCopy(have)
 	switch {
 	case kube.OfTalos(have):
-		return "it is Talos's, and gets the version of Talos's manifests back"
+		return "it is Talos's, and gets the version of Talos's manifests back, if they still have it"
 	case owner != nil && !kube.AppliedOwners(have):
 		return "it belongs to " + owner.Kind + " " + owner.Name + ", whose controller decides its values again"
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	core "k8s.io/api/core/v1"
+
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -86,7 +88,7 @@ func (l *Layer) withoutUsed(
 		}
 		if why != "" {
 			have, err := use.api.Find(ctx, r.object())
-			if use.api.Hidden(err) || (err == nil && have != nil && isDeletable(have) && stays(have)+otherOwner(have) == "") {
+			if use.api.Hidden(err) || (err == nil && canWait(have)) {
 				held[r] = why
 				continue
 			}
@@ -94,6 +96,12 @@ func (l *Layer) withoutUsed(
 		free = append(free, r)
 	}
 	return free, held, nil
+}
+
+// canWait reports whether an object is one that up would delete, and that gives no rights.
+func canWait(have *kube.Object) bool {
+	return have != nil && isDeletable(have) && stays(have)+otherOwner(have) == "" &&
+		textAt(have, "type") != string(core.SecretTypeServiceAccountToken)
 }
 
 // planUnused returns the objects that can go now, and names the others as pending.
@@ -130,7 +138,7 @@ func (l *Layer) leaving(
 	old := known.left(name, all)
 	if len(old) > 0 {
 		var err error
-		old, err = l.planUnused(ctx, newUsage(api, all, known), name, old, &o, out)
+		old, err = l.planUnused(ctx, l.expectedUsage(api, name, all, known), name, old, &o, out)
 		if err != nil || (len(old) == 0 && !exists) {
 			return err
 		}
@@ -206,7 +214,7 @@ func (r *rollout) pruneUnused(ctx context.Context, old []ref) (held []ref, err e
 	var why map[ref]string
 	const failure = "was not compared with the pods"
 	err = r.insist(ctx, inventoryOf(r.name), failure, forAnswer, func(ctx context.Context) (err error) {
-		free, why, err = r.withoutUsed(ctx, newUsage(r.api, r.all, r.known), r.name, old)
+		free, why, err = r.withoutUsed(ctx, r.presentUsage(r.api, r.name, r.all, r.known), r.name, old)
 		return err
 	})
 	if err != nil {

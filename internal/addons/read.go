@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -251,6 +252,10 @@ func check(file string, objects []*kube.Object) error {
 				why = "a value is not text, one in data is not base64, or it has an unknown field"
 			}
 			return outcome.Refuse(fmt.Sprintf("%s: Kubernetes would refuse %s", file, r), why, "correct it there")
+		}
+		if size := dataSize(o); size > core.MaxSecretSize {
+			return outcome.Refuse(fmt.Sprintf("%s: Kubernetes would refuse %s", file, r),
+				fmt.Sprintf("its values have %d bytes, and the limit is 1 MiB", size), "split it, or put the data into an image")
 		}
 		if err := dropRepeated(file, o); err != nil {
 			return err

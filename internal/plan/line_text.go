@@ -28,7 +28,7 @@ func (l Line) String() string {
 	case ObjectChanged:
 		return name + " " + l.Field.Path + ": " + l.values()
 	case ObjectReplaced:
-		return name + " is replaced and runs again, because Kubernetes cannot change a Job"
+		return name + " is replaced and runs again after any work in progress, because Kubernetes cannot change a Job"
 	case ObjectUncompared:
 		return name + " is applied without a comparison, " + l.Why
 	case ObjectDeleted:

@@ -58,6 +58,7 @@ func TestSecretsOfAKustomization(t *testing.T) {
 		{"resources: [in]", aSecret + "stringData: {a: '${X}'}", ""},
 		{"secretGenerator: [{name: a, literals: ['A=${X}']}]", "", "kustomization.yaml gives a secret of secrets.values to a secretGenerator"},
 		{"secretGenerator: [{name: a, envs: [in]}]", "A=${X}", "in gives a secret of secrets.values to a secretGenerator"},
+		{"configMapGenerator: [{name: a, files: [in]}]", "# caf\xe9\nA=${X}", "in names a secret of secrets.values, but is not in UTF-8"},
 		{"secretGenerator: [{name: a, envs: [in]}]", "A=" + encrypted, `sops decrypt --extract '["A"]' in | bastide`},
 		{"secretGenerator: [{name: a, files: [in]}]", `{"data": "` + encrypted + `"}`, "sops decrypt in | bastide"},
 		{"resources: [in]", aSecret + "stringData:\n  a: " + encrypted, `'["stringData"]["a"]' in | bastide`},

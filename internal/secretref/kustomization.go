@@ -59,6 +59,12 @@ func build(e *estate.Estate, folder string) ([]byte, error) {
 				"Kustomize would encode the reference before bastide can fill it in", replaceGenerator)
 		}
 	}
+	for _, in := range tree.BinaryInputs {
+		if f.refers(string(in.Data)) {
+			return nil, outcome.Refuse(in.File+" names a secret of secrets.values, but is not in UTF-8",
+				"Kustomize would encode the reference before bastide can fill it in", "save it as UTF-8")
+		}
+	}
 
 	built, err := tree.Build()
 	if outcome.CodeOf(err) == outcome.Refused {

@@ -46,7 +46,7 @@ func (o manifested) String() string { return o.GetKind() + " " + o.GetName() }
 
 // manifests reads Talos's own objects from a control plane node, and those of some manifests of patches.
 // Talos renders them a moment after a change, so an error may pass.
-func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []string) ([]manifested, error) {
+func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches func(name string) bool) ([]manifested, error) {
 	s, err := c.Reach.Open(n)
 	if err != nil {
 		return nil, err
@@ -72,11 +72,11 @@ func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []stri
 			add(m, id, true)
 		}
 	}
-	if err := rendered(out, have.Active); err != nil || len(ofPatches) == 0 {
+	if err := rendered(out, have.Active); err != nil || ofPatches == nil {
 		return out, err
 	}
 	all, err := config.Manifests(have.Active)
-	for _, m := range slices.DeleteFunc(all, func(m config.Manifest) bool { return !slices.Contains(ofPatches, m.Name) }) {
+	for _, m := range slices.DeleteFunc(all, func(m config.Manifest) bool { return !ofPatches(m.Name) }) {
 		if m.URL == "" {
 			objects, err := kube.Decode([]byte(m.Text))
 			if err != nil { // which may quote a secret
@@ -143,7 +143,8 @@ func (c *Cluster) renew(ctx context.Context, ofPatches []string) error {
 	var objects []manifested
 	var last error
 	if err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
-		if objects, last = c.manifests(ctx, n, ofPatches); last != nil {
+		named := func(name string) bool { return slices.Contains(ofPatches, name) }
+		if objects, last = c.manifests(ctx, n, named); last != nil {
 			return nil
 		}
 		return errStop

@@ -17,14 +17,18 @@ type Manifests struct{ *Cluster }
 
 // Reclaim gives Talos's version to an object that an add-on has overwritten. It reports false if no manifest has it.
 func (c Manifests) Reclaim(ctx context.Context, api *kube.Client, have *kube.Object) (bool, error) {
+	same := func(o manifested) bool {
+		return o.GetKind() == have.GetKind() && o.GetName() == have.GetName() &&
+			(have.GetNamespace() == "" || cmp.Or(o.GetNamespace(), "default") == have.GetNamespace())
+	}
 	objects, err := c.manifests(ctx, c.source(), nil)
+	if err == nil && !slices.ContainsFunc(objects, same) { // a failed download must not hold up Talos's own objects
+		objects, err = c.manifests(ctx, c.source(), func(string) bool { return true })
+	}
 	if err != nil {
 		return false, err
 	}
-	i := slices.IndexFunc(objects, func(o manifested) bool {
-		return o.GetKind() == have.GetKind() && o.GetName() == have.GetName() &&
-			(have.GetNamespace() == "" || o.GetNamespace() == have.GetNamespace())
-	})
+	i := slices.IndexFunc(objects, same)
 	if i < 0 {
 		return false, nil
 	}

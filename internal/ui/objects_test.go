@@ -67,6 +67,14 @@ func TestObjectsWithTheSameChangeAreCounted(t *testing.T) {
 	planSays(t, Options{}, plan.Plan{Actions: []plan.Action{update}}, "restarts:")
 }
 
+func TestTheSummaryCountsManySecrets(t *testing.T) {
+	var o plan.Observed
+	addObjects(&o, mostDeleted+1, plan.ObjectDeleted, "Secret", "web/n#")
+	update := updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects to delete", Have: "21", Want: "0"})
+	update.Detail = o.Detail
+	planSays(t, Options{}, plan.Plan{Actions: []plan.Action{update}}, "Secret web/n20: is deleted", "21 objects of web\n")
+}
+
 func TestThePageOfAPlanCallsARemovalARemoval(t *testing.T) {
 	var o plan.Observed
 	addObjects(&o, 1, plan.ObjectDeleted, "Service", "web/old")

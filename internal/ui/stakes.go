@@ -178,7 +178,13 @@ func (s *stakes) lost(a plan.Action) {
 	if a.Op == plan.Delete {
 		return // the summary names the whole add-on
 	}
-	for _, l := range folded(a.Detail.Of(plan.ObjectDeleted)) {
+	deleted := a.Detail.Of(plan.ObjectDeleted)
+	lines := folded(deleted)
+	if len(lines) > mostDeleted {
+		s.add(deletes, "", fmt.Sprintf("%d objects of %s", len(deleted), a.Step.Name))
+		return
+	}
+	for _, l := range lines {
 		if l.kinds != nil {
 			s.add(deletes, "", fmt.Sprintf("%d objects of %s", len(l.kinds), a.Step.Name))
 		} else {
@@ -186,6 +192,9 @@ func (s *stakes) lost(a plan.Action) {
 		}
 	}
 }
+
+// mostDeleted is how many deleted objects of an add-on the summary names. The lines of its step name the others.
+const mostDeleted = 20
 
 // headingOf returns the heading for data that a step takes away.
 func headingOf(loss plan.Loss) string {

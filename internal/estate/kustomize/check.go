@@ -22,7 +22,7 @@ const mostObjects = 4000
 func (t *Tree) checkedFiles() (map[string][]byte, error) {
 	files := maps.Clone(t.files)
 	maps.Copy(files, t.texts)
-	objects := map[string]int{} // of each file and folder
+	objects := maps.Clone(t.generated) // of each file and folder
 	for _, u := range t.uses {
 		if u.role.isYAML() && !t.folders[u.name] {
 			text, documents, err := checkYAML(t.files[u.name], u.role)
@@ -36,11 +36,15 @@ func (t *Tree) checkedFiles() (map[string][]byte, error) {
 			continue
 		}
 		if objects[u.by] += objects[u.name]; objects[u.by] > mostObjects {
-			return nil, outcome.Refuse("the kustomization "+t.Folder+" has too many objects for one add-on",
-				fmt.Sprintf("with %s, its resources have more than %d", u.name, mostObjects), "split it into several add-ons")
+			return nil, t.tooManyObjects(u.name)
 		}
 	}
 	return files, t.keepBytesOfValues(files)
+}
+
+func (t *Tree) tooManyObjects(last string) error {
+	return outcome.Refuse("the kustomization "+t.Folder+" has too many objects for one add-on",
+		fmt.Sprintf("with %s, its resources have more than %d", last, mostObjects), "split it into several add-ons")
 }
 
 // keepBytesOfValues undoes the conversion of the files that a generator takes whole. It refuses one that is also read

@@ -108,6 +108,9 @@ func TestWhatKustomizeWouldSkipOrChokeOnIsRefused(t *testing.T) {
 		{"resources: [in]", numbered(5000, func(i int) string { return fmt.Sprintf("k%d: a", i) }), "more than 4096 keys"},
 		{env, numbered(5000, func(i int) string { return fmt.Sprintf("K%d=a", i) }), "more than 4096 keys"},
 		{env, "A=1\nB=" + strings.Repeat("x", 70_000) + "\nC=1", "line 2, column 1: Kustomize stops reading"},
+		{"{resources: [a.yaml], patches: [{path: in}]}", "kind: Secret\ndata: {a: CANARY}", "line 1, column 1: a Secret has no metadata.name"},
+		{"{resources: [a.yaml], replacements: [{path: in}]}", "# none", "in has only comments"},
+		{"configMapGenerator:\n" + numbered(mostObjects+1, func(i int) string { return fmt.Sprint("- name: c", i) }), "", "too many objects"},
 		{env, "A=CANARY\xe9", "save it as UTF-8"},
 		{"{resources: [in], configMapGenerator: [{name: c, files: [in]}]}", named("a") + "...\n" + named("b"), "give the generator a copy"},
 	} {

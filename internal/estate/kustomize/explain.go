@@ -13,15 +13,22 @@ import (
 	"bastide/internal/outcome"
 )
 
-// explain turns an error of the library into a refusal. That has a file and a line if a resource has a mistake.
+// explain turns an error of the library into a refusal. That has a file and a line if an object has a mistake.
 func (t *Tree) explain(failure error) error {
 	for _, u := range t.uses {
-		if u.role != resource || t.folders[u.name] || !strings.Contains(failure.Error(), filepath.Base(u.name)) {
+		if !u.role.isYAML() || t.folders[u.name] || !strings.Contains(failure.Error(), filepath.Base(u.name)) {
 			continue
 		}
 		_, documents, err := checkYAML(t.files[u.name], u.role)
-		if err == nil {
-			err = mistakeIn(objectsIn(documents))
+		switch objects := objectsIn(documents); {
+		case err != nil:
+		case u.role == resource:
+			err = mistakeIn(objects)
+		case len(objects) == 0:
+			return outcome.Refuse(u.name+" has only comments", "Kustomize needs content there",
+				"fill it, or remove it from the kustomization")
+		case u.role == patch:
+			err = mistakeInPatches(objects)
 		}
 		if err != nil {
 			return refuseFile(u, err)
@@ -54,6 +61,16 @@ func mistakeIn(objects []*yaml.Node) error {
 				"remove or rename one of the two")
 		}
 		lines[id] = o.Line
+	}
+	return nil
+}
+
+// mistakeInPatches checks merge patches one by one, because several may be for the same object.
+func mistakeInPatches(patches []*yaml.Node) error {
+	for one := range slices.Chunk(patches, 1) {
+		if err := mistakeIn(one); err != nil && one[0].Kind == yaml.MappingNode {
+			return err
+		}
 	}
 	return nil
 }

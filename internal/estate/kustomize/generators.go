@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
 	"sigs.k8s.io/kustomize/api/types"
@@ -44,6 +45,9 @@ func (t *Tree) addInput(name string, data []byte, as role) error {
 		t.texts[name] = text
 	}
 
+	if as == configFile && !utf8.Valid(data) {
+		t.BinaryInputs = append(t.BinaryInputs, Text{name, text})
+	}
 	if as == secretFile || as == secretEnv {
 		t.SecretInputs = append(t.SecretInputs, Text{name, text})
 		t.SecretValues = append(t.SecretValues, values...)
@@ -85,4 +89,24 @@ func (t *Tree) addLiterals(file string, k *types.Kustomization, documents []*yam
 			t.SecretValues = append(t.SecretValues, v)
 		}
 	}
+}
+
+// checkLiterals finds a literal that the library would refuse without its place. It does not quote the literal.
+func checkLiterals(k *types.Kustomization, documents []*yaml.Node) error {
+	var literals []string
+	for _, g := range k.SecretGenerator {
+		literals = append(literals, g.LiteralSources...)
+	}
+	for _, g := range k.ConfigMapGenerator {
+		literals = append(literals, g.LiteralSources...)
+	}
+	for _, literal := range literals {
+		if strings.Index(literal, "=") > 0 {
+			continue
+		}
+		if n := findScalar(documents, literal); n != nil {
+			return errorAt(n, "a generator's literal has no key", "write it as KEY=value")
+		}
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package kustomize
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -31,8 +32,16 @@ func (t *Tree) readKustomization(file string) (*types.Kustomization, error) {
 	}
 	t.warnOfDeprecated(file, k)
 	k.FixKustomization()
+	generated := len(k.ConfigMapGenerator) + len(k.SecretGenerator)
+	if generated > mostObjects {
+		return nil, t.tooManyObjects(file)
+	}
+	t.generated[filepath.Dir(file)] = generated
 	t.addLiterals(file, k, documents)
 
+	if err := checkLiterals(k, documents); err != nil {
+		return nil, outcome.Refuse(file+" is not a kustomization", err.Error(), input.Hint(err))
+	}
 	if err := t.refuseUnsupported(file, k); err != nil {
 		return nil, err
 	}

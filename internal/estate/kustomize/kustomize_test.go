@@ -139,7 +139,7 @@ func TestMistakesAreRefused(t *testing.T) {
 		"resources: [../outside.yaml]":                     "is not in or below",
 		"resources: []":                                    "has no objects",
 		"resources: [nameless.yaml]":                       "line 1, column 1: a Secret has no metadata.name",
-		"secretGenerator: [{name: a, literals: [CANARY]}]": "Kustomize cannot build k",
+		"secretGenerator: [{name: a, literals: [CANARY]}]": "line 1, column 40: a generator's literal has no key",
 		"patches: [{patch: 'password: CANARY'}]":           "Kustomize cannot build k",
 	} {
 		_, err := build(folderWith(t, map[string]string{"k/kustomization.yaml": text, "k/a.yaml": settings, "outside.yaml": settings,

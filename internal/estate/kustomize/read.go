@@ -35,14 +35,16 @@ type Tree struct {
 	Manifests    []Text  // the resources and patches
 	SecretInputs []Text  // the files and literals that a secretGenerator encodes
 	SecretValues []Value // the values in those
+	BinaryInputs []Text  // the files that a configMapGenerator encodes, because they are not in UTF-8
 	Warnings     []Warning
 
 	root       string            // the environment's folder, as an absolute path
 	files      map[string][]byte // as they are saved
 	texts      map[string][]byte // the kustomization files and the env files, as the library gets them
 	folders    map[string]bool
-	uses       []use // in the order of reading, so those of a base come before the use of its folder
-	deprecated bool  // the library would print a warning
+	generated  map[string]int // how many generators each folder has
+	uses       []use          // in the order of reading, so those of a base come before the use of its folder
+	deprecated bool           // the library would print a warning
 }
 
 // Text is the content of a file, or a part of it.
@@ -65,7 +67,7 @@ type use struct {
 // error, the tree has the files that were read until then.
 func Read(dir, name string) (*Tree, error) {
 	t := &Tree{Folder: filepath.Clean(name), files: map[string][]byte{}, texts: map[string][]byte{},
-		folders: map[string]bool{}}
+		folders: map[string]bool{}, generated: map[string]int{}}
 	var err error
 	if t.root, err = filepath.Abs(dir); err != nil {
 		return t, err
