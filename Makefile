@@ -176,7 +176,7 @@ CLUSTER = BASTIDE= BASTIDE_BUILT="$$(sha256sum "$(BASTIDE)")" $(GOTEST) -tags cl
 	-skip '$(if $(1),$(1)|)^programs-'$$(tools/needs.sh fingerprint $(KUBERNETES) $(CLIENTS))
 
 # The slowest packages come first, so that none runs alone at the end.
-SLOWEST := ./internal/talos/region ./internal/operation/restore ./internal/scaleway ./internal/talos
+SLOWEST := ./internal/talos/region ./internal/command/restore ./internal/scaleway ./internal/talos
 
 unit: cluster-tools ## the tests near the code, of the quick and the cluster tier
 	$(CLUSTER) -p 3 $(SLOWEST) $(PACKAGES) | $(REPORT)
@@ -326,7 +326,7 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	$(SOAK) -run '^TestSpeedOfAddOns$$' ./internal/talos/region
 	go test -run '^$$' -bench . -benchmem ./internal/plan
 	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue
-	go test -run '^$$' -bench PodMemory -benchtime 1x -timeout 30m ./internal/operation/backup/offsite
+	go test -run '^$$' -bench PodMemory -benchtime 1x -timeout 30m ./internal/backup/offsite
 	$(SOAK) -run '^$$' -bench Rounds -benchtime 1000x ./stories
 	$(SOAK) -run '^$$' -bench 'MemoryOfThePod|Twin' -benchtime 1x ./stories
 	go run ./bench -binary "$(BASTIDE)" $(ARGS)

@@ -43,7 +43,7 @@ func readCode(t *testing.T) *code {
 	c := &code{t: t, set: token.NewFileSet(), info: &types.Info{
 		Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}}}
 	c.importer = importer.ForCompiler(c.set, "gc", func(path string) (io.ReadCloser, error) { return os.Open(compiled[path]) })
-	for _, name := range []string{"cli", "operation/rehearse", "ui"} {
+	for _, name := range []string{"cli", "command/rehearse", "ui"} {
 		files := parsePackage(t, c.set, name)
 		_, err := (&types.Config{Importer: c.importer}).Check("bastide/internal/"+name, c.set, files, c.info)
 		check(t, err)

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/operation/output"
+	"bastide/internal/command/output"
 	"bastide/internal/plan/price"
 	"bastide/internal/ui"
 )
@@ -113,7 +113,7 @@ const problemPackage = "bastide/internal/outcome/problem"
 
 // ownJSON has a value of each type of bastide that encodes itself.
 var ownJSON = map[string]json.Marshaler{"bastide/internal/plan/price.Cost": price.Cost{}, "bastide/internal/plan/price.Amount": price.Amount(0),
-	"bastide/internal/operation/output.Value": output.Value{Items: []string{""}}}
+	"bastide/internal/command/output.Value": output.Value{Items: []string{""}}}
 
 // value lists a type as encoding/json writes it. inside are the types around it.
 func (o offers) value(c *code, path string, of types.Type, inside []types.Type) {

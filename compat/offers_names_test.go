@@ -12,19 +12,19 @@ import (
 	"strconv"
 	"testing"
 
-	"bastide/internal/operation/doctor"
-	"bastide/internal/operation/probe"
+	"bastide/internal/command/doctor"
+	"bastide/internal/command/probe"
 	"bastide/internal/outcome/problem"
 )
 
 // names lists the words by which scripts and the routes of alerts tell problems and checks apart. They are plain
 // strings in the JSON documents, so they are read from the catalogue of causes and from the source.
 func (o offers) names(t *testing.T) {
-	status := causesUsedIn(t, sourceBelow(t, "operation/status", "talos/diagnosis", "edge"))
+	status := causesUsedIn(t, sourceBelow(t, "command/status", "talos/diagnosis", "edge"))
 	o.addNames(t, "cause of status", status)
 
 	// maintain has all causes of status too. They are left out here, so that they cannot hide one that status has lost.
-	upkeep := sourceBelow(t, "operation/maintain", "alert")
+	upkeep := sourceBelow(t, "command/maintain", "alert")
 	ofUpkeep := append(causesUsedIn(t, upkeep), problem.EtcdSpace.String()) // the cluster layer finds this one
 	o.addNames(t, "cause of maintain", slices.DeleteFunc(ofUpkeep, func(name string) bool { return slices.Contains(status, name) }))
 	o.addNames(t, "task of maintain", rowNames(upkeep, "tasks"))

@@ -21,7 +21,7 @@ func (o offers) routes(t *testing.T) {
 		}
 	}
 
-	for server, dir := range map[string]string{"api": "sim/api", "watch": "operation/daemon"} {
+	for server, dir := range map[string]string{"api": "sim/api", "watch": "daemon"} {
 		for _, call := range all[*ast.CallExpr](parsePackage(t, token.NewFileSet(), dir)...) {
 			if name := types.ExprString(call.Fun); strings.HasSuffix(name, ".HandleFunc") || strings.HasSuffix(name, ".Handle") {
 				if pattern, is := call.Args[0].(*ast.BasicLit); is {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/operation/secrets"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/vault"
 )

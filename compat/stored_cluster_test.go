@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"bastide/internal/addons"
+	"bastide/internal/command/restore/namespace"
 	"bastide/internal/kube"
-	"bastide/internal/operation/restore/namespace"
 )
 
 // replayCluster returns a cluster with the stored holds, and with the namespace whose restore is unfinished.

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/operation/backup"
-	"bastide/internal/operation/backup/offsite"
-	"bastide/internal/operation/backup/points"
-	"bastide/internal/operation/backup/source"
-	"bastide/internal/operation/secrets"
+	"bastide/internal/backup"
+	"bastide/internal/backup/offsite"
+	"bastide/internal/backup/points"
+	"bastide/internal/backup/source"
+	"bastide/internal/secrets"
 )
 
 // A point is whole only if its snapshots are found by their tags, and its backups by their names.

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"bastide/internal/operation/maintain/repair"
+	"bastide/internal/command/maintain/repair"
 )
 
 // Since the third release, the record of a node has the times of its last reboots, which show that it is flapping.

@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"testing"
 
+	"bastide/internal/backup/loss"
 	"bastide/internal/kube"
-	"bastide/internal/operation/backup/loss"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
 	"bastide/internal/workload/cnpg"

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/operation/backup/points"
+	"bastide/internal/backup/points"
 	"bastide/internal/session"
 	"bastide/internal/sim"
 	"bastide/internal/store"

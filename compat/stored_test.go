@@ -17,8 +17,8 @@ import (
 	"filippo.io/age/armor"
 	"go.yaml.in/yaml/v4"
 
+	"bastide/internal/command/history"
 	"bastide/internal/estate"
-	"bastide/internal/operation/history"
 	"bastide/internal/store"
 	"bastide/internal/vault"
 )

@@ -12,9 +12,9 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/backup/loss"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/operation/backup/loss"
 )
 
 // stored reads a JSON file of a release.

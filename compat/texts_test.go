@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/backup/dumps"
+	"bastide/internal/backup/loss"
 	"bastide/internal/estate/iam"
-	"bastide/internal/operation/backup/dumps"
-	"bastide/internal/operation/backup/loss"
 	"bastide/internal/scaleway"
 )
 
@@ -61,7 +61,7 @@ func (f *flow) fixedTexts() offers {
 
 // alertSubjects returns the subjects of problems, and the fields that become part of one.
 func (f *flow) alertSubjects() []ast.Expr {
-	withoutAlerts := regexp.MustCompile(`internal/(operation/(doctor|verify)/|scaleway/doctor)`)
+	withoutAlerts := regexp.MustCompile(`internal/(command/(doctor|verify)/|scaleway/doctor)`)
 	subjects := f.valuesOf("problem.Problem.Subject", "alert.Identity.Subject", "loss.Subject.String", "status.Expiry.What",
 		"talos.Check.Name", "backlog.duty.noun")
 

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/command/status"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/outcome/trace"

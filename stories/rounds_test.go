@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/command/maintain"
 	"bastide/internal/estate"
-	"bastide/internal/operation/maintain"
 	"bastide/internal/rehearsal"
 	"bastide/internal/session"
 	"bastide/internal/sim/nodetest"

@@ -23,8 +23,8 @@ import (
 
 	"bastide/docs"
 	"bastide/internal/cli"
+	accountprobe "bastide/internal/command/probe"
 	"bastide/internal/estate"
-	accountprobe "bastide/internal/operation/probe"
 	"bastide/internal/sim/pod"
 	"bastide/internal/sim/podnetwork"
 	"bastide/internal/sim/program"

@@ -12,10 +12,10 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/addons/profile"
+	"bastide/internal/command/verify/policies"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
-	"bastide/internal/operation/verify/policies"
 )
 
 // meteredFile has each field that brings a policy for tenants.

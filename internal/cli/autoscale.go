@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/scale"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/scale"
 	"bastide/internal/session"
 )
 

@@ -9,11 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/backup/points"
+	"bastide/internal/command/backup/restorepoint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup/points"
-	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -63,7 +64,7 @@ and the command exits with 1.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide backup create envs/staging",
 		RunE: a.with(changesPoints, func(ctx context.Context, s operation.Env) error {
-			p, err := points.Create(ctx, s)
+			p, err := restorepoint.Create(ctx, s)
 			if p.ID != "" {
 				a.ui.Result("point", describePoint(p, a.simulated.Load()), p)
 			}
@@ -179,7 +180,7 @@ works without a running cluster.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide backup delete envs/staging 2026-12-24T06:00:00Z",
 		RunE: a.with(changesPoints, func(ctx context.Context, s operation.Env) error {
-			err := points.Delete(ctx, s, a.args[1])
+			err := restorepoint.Delete(ctx, s, a.args[1])
 			if err == nil {
 				a.ui.Result("point-deleted", "deleted the restore point "+a.args[1], nil)
 			}

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/backup/check"
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup/check"
-	"bastide/internal/operation/secrets"
+	"bastide/internal/secrets"
 )
 
 func (a *app) backupCheckCommand() *cobra.Command {

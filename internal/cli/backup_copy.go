@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/backup/offsite"
+	"bastide/internal/backup/points"
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup/offsite"
-	"bastide/internal/operation/backup/points"
 	"bastide/internal/ui"
 )
 

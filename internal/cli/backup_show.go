@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/backup/offsite"
+	"bastide/internal/backup/points"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup/offsite"
-	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"

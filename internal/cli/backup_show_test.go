@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/operation/backup/offsite"
-	"bastide/internal/operation/backup/points"
+	"bastide/internal/backup/offsite"
+	"bastide/internal/backup/points"
 	"bastide/internal/store"
 )
 

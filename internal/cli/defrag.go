@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/etcd"
 	"bastide/internal/operation"
-	"bastide/internal/operation/etcd"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/destroy"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/destroy"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"

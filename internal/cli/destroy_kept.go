@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/operation/destroy"
+	"bastide/internal/command/destroy"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/ui"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/command/destroy"
 	"bastide/internal/estate"
-	"bastide/internal/operation/destroy"
 	"bastide/internal/plan/price"
 	"bastide/internal/ui"
 )

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/doctor"
+	"bastide/internal/command/support"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/doctor"
-	"bastide/internal/operation/support"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/bugs"
 	"bastide/internal/session"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/render"
 	"bastide/internal/estate"
-	"bastide/internal/operation/render"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
 )

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/access"
+	"bastide/internal/command/access/configfile"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/access"
-	"bastide/internal/operation/access/configfile"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"

@@ -1,6 +1,6 @@
 package cli
 
-import "bastide/internal/operation/gitignore"
+import "bastide/internal/estate/gitignore"
 
 // ignoreSecrets makes git ignore those of the files that go into an environment. Call it before they are written.
 func (a *app) ignoreSecrets(dir string, files ...string) {

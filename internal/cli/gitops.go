@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/gitops"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/gitops"
 	"bastide/internal/session"
 )
 

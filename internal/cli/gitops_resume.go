@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/gitops"
 	"bastide/internal/operation"
-	"bastide/internal/operation/gitops"
 	"bastide/internal/session"
 )
 

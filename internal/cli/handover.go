@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/adopt"
+	"bastide/internal/command/export"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/adopt"
-	"bastide/internal/operation/export"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/session"

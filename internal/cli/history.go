@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/history"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/history"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/session"

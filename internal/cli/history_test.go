@@ -14,8 +14,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"bastide/internal/command/history"
 	"bastide/internal/estate"
-	"bastide/internal/operation/history"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/image"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/image"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )

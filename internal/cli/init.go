@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/wizard"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/wizard"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"

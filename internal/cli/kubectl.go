@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/operation/access"
+	"bastide/internal/command/access"
 	"bastide/internal/outcome"
 )
 

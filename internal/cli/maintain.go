@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/maintain"
+	"bastide/internal/command/maintain/round"
 	"bastide/internal/estate"
-	"bastide/internal/operation/maintain"
-	"bastide/internal/operation/maintain/round"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/node"
+	"bastide/internal/command/status"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/node"
-	"bastide/internal/operation/status"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/ui"
 )

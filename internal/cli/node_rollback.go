@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/node"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/node"
 	"bastide/internal/session"
 )
 

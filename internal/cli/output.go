@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/output"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/output"
 	"bastide/internal/session"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/operation/ownership"
+	"bastide/internal/secrets/ownership"
 	"bastide/internal/session"
 )
 

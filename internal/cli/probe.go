@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/probe"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/probe"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/bugs"

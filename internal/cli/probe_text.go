@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/operation/probe"
+	"bastide/internal/command/probe"
 	"bastide/internal/ui"
 )
 

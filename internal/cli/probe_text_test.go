@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/operation/probe"
+	"bastide/internal/command/probe"
 )
 
 func TestProbeEndsWithWhatTheFileReliesOn(t *testing.T) {

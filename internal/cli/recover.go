@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/backup"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup"
-	"bastide/internal/operation/secrets"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )

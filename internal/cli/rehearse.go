@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/rehearse"
+	"bastide/internal/command/rehearse/twin"
+	"bastide/internal/command/upgrade"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/rehearse"
-	"bastide/internal/operation/rehearse/twin"
-	"bastide/internal/operation/upgrade"
 	"bastide/internal/outcome"
 	"bastide/internal/rehearsal"
 	"bastide/internal/session"

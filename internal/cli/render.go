@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/render"
 	"bastide/internal/estate"
+	"bastide/internal/estate/gitignore"
 	"bastide/internal/operation"
-	"bastide/internal/operation/gitignore"
-	"bastide/internal/operation/render"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
 	"bastide/internal/ui"

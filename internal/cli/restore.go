@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/restore"
+	"bastide/internal/command/restore/live"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/restore"
-	"bastide/internal/operation/restore/live"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/secrets"
 )
 
 var restoreFlagGroups = []flagGroup{

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/operation/restore/live"
-	"bastide/internal/operation/restore/namespace"
+	"bastide/internal/command/restore/live"
+	"bastide/internal/command/restore/namespace"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/ui"
 )

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"bastide/internal/operation/backup/points"
-	"bastide/internal/operation/restore"
+	"bastide/internal/backup/points"
+	"bastide/internal/command/restore"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/ui"

@@ -9,7 +9,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/secrets"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )

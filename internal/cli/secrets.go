@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/rotate"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/rotate"
-	"bastide/internal/operation/secrets"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 )
 

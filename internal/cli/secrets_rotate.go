@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/rotate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/rotate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 )

@@ -19,7 +19,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
-	"bastide/internal/operation/rehearse"
+	"bastide/internal/command/rehearse"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/command/rehearse"
 	"bastide/internal/estate"
-	"bastide/internal/operation/rehearse"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/metal"
 	"bastide/internal/tier"

@@ -10,9 +10,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/status"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"

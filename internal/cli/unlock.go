@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/unlock"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/unlock"
 	"bastide/internal/session"
 )
 

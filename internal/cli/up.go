@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/up"
+	"bastide/internal/command/upgrade"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/up"
-	"bastide/internal/operation/upgrade"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/command/verify"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/verify"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
 )

@@ -9,12 +9,12 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"bastide/internal/backup/loss"
 	"bastide/internal/estate"
+	"bastide/internal/estate/gitignore"
 	"bastide/internal/image/factory"
 	"bastide/internal/image/images"
 	"bastide/internal/image/rescue"
-	"bastide/internal/operation/backup/loss"
-	"bastide/internal/operation/gitignore"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"

@@ -8,8 +8,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/tags"
 
+	"bastide/internal/command/destroy"
 	"bastide/internal/operation"
-	"bastide/internal/operation/destroy"
 	"bastide/internal/plan"
 	"bastide/internal/session"
 	"bastide/internal/sim"

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
@@ -16,6 +15,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos"

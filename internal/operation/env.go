@@ -7,11 +7,11 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/image/rescue"
-	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/team"

@@ -14,10 +14,10 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
+	"bastide/internal/command/access"
+	"bastide/internal/command/status"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/operation/access"
-	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
 	"bastide/internal/sim/api"

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/command/image"
 	"bastide/internal/image/images"
 	"bastide/internal/operation"
-	"bastide/internal/operation/image"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"

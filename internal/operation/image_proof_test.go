@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/operation/image"
+	"bastide/internal/command/image"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/command/image"
 	"bastide/internal/operation"
-	"bastide/internal/operation/image"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/session"

@@ -1,5 +1,5 @@
 // Package operation is the flow of every command that changes an estate, and the phases that several of
-// them share. Each command has a folder below it, with its options, its state and its phases.
+// them share. Each command has a folder in internal/command, with its options, its state and its phases.
 package operation
 
 import (

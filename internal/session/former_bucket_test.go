@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"bastide/histories/estatetest"
-	"bastide/internal/operation/backup/points"
+	"bastide/internal/command/backup/restorepoint"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
 	"bastide/internal/store/restores"
@@ -31,7 +31,7 @@ func TestABucketWithBackupsIsTheFormerOneUntilTheEstateHasMoved(t *testing.T) {
 		w.Patch("store: {bucket: staging-new}")
 		want(false, "without backups", session.Request{})
 
-		_, err := points.Create(w.Context(), before)
+		_, err := restorepoint.Create(w.Context(), before)
 		w.Must(err)
 		want(true, "with backups", session.Request{})
 		want(true, "for a restore", restore)

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"bastide/histories/estatetest"
+	"bastide/internal/command/up"
 	"bastide/internal/operation"
-	"bastide/internal/operation/up"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"

@@ -128,17 +128,31 @@ var house = map[string]room{
 		"talos/quorum", "vault", "door",
 		"scaleway", "store", "image/factory", "image/images", "image/rescue", "talos"},
 		"it holds the connections and reads the estate; it knows no command and prints nothing"},
-	"operation": {[]string{"incluster", "workload/cnpg", "workload/spread",
+	"daemon":           {[]string{"outcome"}, "it repeats any function, and serves any metrics"},
+	"estate/gitignore": {[]string{"estate"}, "it keeps files out of git, and opens no secret"},
+	"session/guard": {[]string{"session", "estate", "estate/iam", "outcome", "plan", "scaleway", "store"},
+		"it writes the rules of the estate's bucket, and asks no node"},
+	"secrets": {[]string{"session", "estate", "estate/gitignore", "outcome", "plan/blueprint", "scaleway", "secretref", "store", "talos/reach",
+		"team", "vault"}, "it copies and compares the secrets bundle, and knows no command"},
+	"backup": {[]string{"session", "secrets", "door", "estate", "image", "kube", "outcome", "plan", "plan/blueprint", "plan/price", "preflight",
+		"scaleway", "store", "talos", "talos/snapshot", "team", "ui", "vault", "workload/cnpg"},
+		"it is the library of backups: it takes and judges them, and asks the user nothing"},
+	"operation": {[]string{"session", "secrets", "backup/loss", "edge", "estate", "estate/gitignore", "image/factory", "image/images", "image/rescue",
+		"kube", "outcome", "plan", "plan/blueprint", "plan/price", "plan/run", "preflight", "scaleway", "store", "talos", "team", "workload"},
+		"it is the loop that asks and applies, and knows no command"},
+	"command": {[]string{"operation", "backup", "secrets", "daemon", "session/guard", "estate/gitignore", "incluster", "workload/cnpg", "workload/spread",
 		"poll", "workload", "team", "edge", "alert", "autoscaler", "kube", "secretref", "session", "preflight", "addons", "outcome",
 		"outcome/trace", "estate", "estate/iam", "estate/tenant", "plan/blueprint", "plan", "plan/price", "plan/run", "vault", "door",
 		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/quorum", "talos/snapshot",
 		"image/podimage", "rehearsal", "sim", "rehearsal/supply", "ui", "ui/picture", "ui/report"},
 		"each command has its folder here; it gets its flags as options, and knows no command line"},
-	"operation/restore/live": {[]string{"operation", "session", "addons", "scaleway", "store", "kube", "plan", "plan/blueprint", "outcome"},
+	"command/restore/live": {[]string{"command", "operation", "backup", "secrets", "session", "addons", "scaleway", "store", "kube",
+		"plan", "plan/blueprint", "outcome"},
 		"it restores inside a running cluster, so it knows neither Talos nor the door"},
-	"cli": {[]string{"operation", "operation/restore/live", "session", "estate", "outcome", "outcome/trace", "vault/keyvar", "ui",
+	"cli": {[]string{"command", "command/restore/live", "operation", "backup", "secrets", "estate/gitignore",
+		"session", "estate", "outcome", "outcome/trace", "vault/keyvar", "ui",
 		"ui/picture", "ui/report", "plan/blueprint", "plan", "plan/price", "plan/run", "estate/iam", "talos/quorum", "rehearsal", "sim", "sim/"},
-		"commands have flags and printing only: they import operations and plain values, and no layer, store, door or secret"},
+		"commands have flags and printing only: they import commands and plain values, and no layer, store, door or secret"},
 	"sim": {[]string{"estate", "sim/", "tier"}, "the simulator shares no logic with the product, or one mistake would hide in both"},
 }
 
@@ -210,12 +224,12 @@ func allowed(from string, r room, to string) bool {
 
 // folders are all folders of internal, the lowest first. A package imports only from its own folder and lower ones.
 var folders = []string{
-	"tier", "input", "outcome", "poll",
+	"tier", "input", "outcome", "poll", "daemon",
 	"estate", "sim", "secretref", "vault", "plan",
 	"kube", "alert", "autoscaler", "door",
 	"workload", "edge", "incluster",
 	"scaleway", "store", "preflight", "addons", "talos", "image", "team",
-	"ui", "rehearsal", "session", "operation", "cli",
+	"ui", "rehearsal", "session", "secrets", "backup", "operation", "command", "cli",
 }
 
 func TestNoImportRunsToAHigherFolder(t *testing.T) {

@@ -14,7 +14,7 @@ func TestRestoresLeaveTheRulesOfCloudNativePGToItsPackage(t *testing.T) {
 	rule := regexp.MustCompile(`cnpg\.io|cnpg-|(current|target)Primary|readyInstances|failoverDelay|barman|PG_[A-Z]+|-tbs-|-wal\b`)
 	var importers []string
 
-	for file, imports := range internalImports(t, filepath.Join("internal", "operation", "restore")) {
+	for file, imports := range internalImports(t, filepath.Join("internal", "command", "restore")) {
 		if slices.Contains(imports, "workload/cnpg") {
 			importers = append(importers, file)
 		}

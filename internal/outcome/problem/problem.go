@@ -7,8 +7,8 @@
 //
 //  1. Copy an entry in the causes_*.go file of its topic, and write its severity, its meaning and what to do. topic.go
 //     lists the topics. There is no other way to get a Cause, so each cause has an entry in the manual.
-//  2. Return a Problem with that cause from the code that finds it. The package comments of operation/status,
-//     operation/doctor and operation/maintain say where.
+//  2. Return a Problem with that cause from the code that finds it. The package comments of command/status,
+//     command/doctor and command/maintain say where.
 //  3. Run make generate, which writes docs/problems.md and records the name. A released name never changes.
 package problem
 

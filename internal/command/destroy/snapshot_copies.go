@@ -1,0 +1,128 @@
+package destroy
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"bastide/internal/backup"
+	"bastide/internal/estate/gitignore"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/session"
+	"bastide/internal/session/lastfile"
+	"bastide/internal/store"
+	"bastide/internal/talos/snapshot"
+)
+
+// fetched is a snapshot that was checked, with the session that has the keys to encrypt it.
+type fetched struct {
+	keys     *session.Session
+	database *os.File
+	facts    snapshot.Facts
+	taken    time.Time
+}
+
+// keep writes the last snapshot to a file, and to the stores that stay. It fails only if none of them has a copy.
+func (s *Destroyer) keep(ctx context.Context, d *Teardown, f fetched) (LastSnapshot, error) {
+	if s.old != nil {
+		return s.keepOfPredecessor(ctx, d, f)
+	}
+	last := LastSnapshot{Revision: f.facts.Revision}
+	path := lastfile.Path(s.Estate.Dir, f.taken, s.SimulatesOwnFolder())
+	gitignore.Protect(s.Estate.Dir, s.Notice)
+	inFile := backup.WriteFile(f.keys, f.database, path)
+	if inFile == nil {
+		last.File = path
+		s.saved.File = path
+		last.Restore = advice.Bastide("restore", advice.Env, "--file", path).String()
+	}
+	if id, err := s.toBucket(ctx, d, f); err != nil {
+		s.noteMissingCopy(ctx, "the estate's bucket, where restore looks by default", err)
+	} else if id != "" {
+		last.Bucket = d.bucket
+		s.saved.ID = id
+		last.Restore = cmp.Or(last.Restore, advice.Bastide("restore", advice.Env, "--snapshot", id).String())
+	}
+	if id, err := s.toReplica(ctx, d, f); err != nil {
+		s.noteMissingCopy(ctx, "the replica", err)
+	} else if id != "" {
+		last.Replica = d.Replica
+		last.Restore = cmp.Or(last.Restore,
+			advice.Bastide("restore", advice.Env, "--from", "replica", "--snapshot", id).String())
+	}
+	if last.Restore == "" {
+		return last, inFile
+	}
+	if inFile != nil {
+		s.noteMissingCopy(ctx, "the folder "+s.Estate.Dir, inFile)
+	}
+	return last, nil
+}
+
+// keepOfPredecessor gives the file a name that no restore takes for the successor's newest data. The file is required,
+// because no command of the successor reads the old bucket.
+func (s *Destroyer) keepOfPredecessor(ctx context.Context, d *Teardown, f fetched) (LastSnapshot, error) {
+	path := filepath.Join(s.Estate.Dir, s.old.filePrefix()+f.taken.Format(retiredLayout))
+	gitignore.Protect(s.Estate.Dir, s.Notice)
+	last := LastSnapshot{Revision: f.facts.Revision, File: path,
+		Restore: advice.Bastide("restore", advice.Env, "--file", path, "--namespace", "NAME").String()}
+	if id, err := s.toReplica(ctx, d, f); err != nil {
+		s.noteMissingCopy(ctx, "the replica", err)
+	} else if id != "" {
+		last.Replica = d.Replica
+	}
+	return last, backup.WriteFile(f.keys, f.database, path)
+}
+
+func (s *Destroyer) noteMissingCopy(ctx context.Context, place string, err error) {
+	if ctx.Err() == nil {
+		s.Notice("the last snapshot has no copy in " + place + ": " + reason(err))
+	}
+}
+
+// toBucket saves the snapshot in the estate's bucket, and returns its ID. A bucket without snapshots gets none,
+// because destroy would have to keep it for this one. Then the ID is empty. No older snapshot is deleted.
+func (s *Destroyer) toBucket(ctx context.Context, d *Teardown, f fetched) (string, error) {
+	if !d.Stored || d.takesStore() {
+		return "", nil
+	}
+	bucket, err := s.Store()
+	if err != nil {
+		return "", err
+	}
+	all, err := snapshotsIn(ctx, bucket)
+	if err != nil || len(all) == 0 {
+		return "", err
+	}
+	if first, repeated := store.FirstOfDestroy(all); repeated {
+		s.Notice(fmt.Sprintf("an earlier destroy may have deleted Services and claims; `%s` brings back the data from before",
+			advice.Bastide("restore", advice.Env, "--snapshot", first.ID)))
+	}
+	snap, err := backup.In(f.keys, bucket).Save(ctx, f.database, f.taken, store.TakenByDestroy)
+	return snap.ID, err
+}
+
+// toReplica copies the snapshot, and returns its ID there. The ID is empty if no replica stays.
+func (s *Destroyer) toReplica(ctx context.Context, d *Teardown, f fetched) (string, error) {
+	if d.Replica == "" {
+		return "", nil
+	}
+	replica, err := s.ReplicaStore()
+	if err != nil {
+		return "", err
+	}
+	if _, err := snapshotsIn(ctx, replica); err != nil {
+		return "", err
+	}
+	return backup.WriteTo(ctx, f.keys, replica, f.database, f.facts, f.taken, store.TakenByDestroy)
+}
+
+// snapshotsIn gives up soon, so that a store that is down does not hold up the destroy.
+func snapshotsIn(ctx context.Context, place *store.Store) ([]store.Snapshot, error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	return place.Snapshots(ctx)
+}

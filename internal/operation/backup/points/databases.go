@@ -1,8 +1,0 @@
-package points
-
-import (
-	"bastide/internal/operation/backup/dumps"
-)
-
-// Databases are those of the keeper's estate.
-func (k *Keeper) Databases() dumps.Databases { return k.databases }
