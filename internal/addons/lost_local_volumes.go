@@ -6,8 +6,8 @@ import (
 
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/workload/localvolume"
 )
 
 // awaitsLostLocalVolume reports whether a workload has a pod whose local volume is withheld, or has no node. Only the
@@ -33,19 +33,11 @@ func awaitsLostLocalVolume(ctx context.Context, api *kube.Client, workload *kube
 	volumes, _ := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
 	return slices.ContainsFunc(volumes, func(v core.PersistentVolume) bool {
 		claim := v.Spec.ClaimRef
-		if v.Spec.Local == nil || v.Status.Phase != core.VolumeBound || claim == nil ||
+		if v.Status.Phase != core.VolumeBound || claim == nil ||
 			claim.Namespace != workload.GetNamespace() || !slices.Contains(claims, claim.Name) {
 			return false
 		}
-		name, local, is := estate.LocalVolumeOf(v.Name, v.Spec.Local.Path)
-		if !is {
-			return false
-		}
-		node, _, err := kube.ReadNode(ctx, api, name)
-		if err != nil {
-			return false
-		}
-		_, labelled := node.Object.Labels[local.Label()]
-		return !labelled
+		withheld, err := localvolume.Withheld(ctx, api, &v)
+		return err == nil && withheld
 	})
 }

@@ -13,14 +13,17 @@ import (
 // LostClaim is a claim whose local volume is gone.
 type LostClaim struct {
 	problem.Problem
-	Namespace string
+	Namespace string // where pods wait; empty if the claim was deleted
 }
 
 // LostLocalClaims returns those that the last Observe has found. After an error, there may be more.
 func (c LocalVolumes) LostLocalClaims() (lost []LostClaim, unread error) {
-	for _, v := range c.observed.local.volumes {
-		if p, is := v.loss(); is {
+	all := c.observed.local.volumes
+	for _, v := range all {
+		if p, is := v.loss(all); is && v.bound {
 			lost = append(lost, LostClaim{p, v.claim.Namespace})
+		} else if is {
+			lost = append(lost, LostClaim{Problem: p})
 		}
 	}
 	return lost, c.observed.local.err
@@ -49,20 +52,20 @@ func (c LocalVolumes) LostLocalLines(ctx context.Context) []string {
 // lossLines also has a line for a claim whose node is about to be removed.
 func lossLines(all []localVolume) (lines []string) {
 	for _, v := range all {
-		if p, is := v.loss(); is {
+		if p, is := v.loss(all); is {
 			lines = append(lines, p.What+": "+p.Why+"; "+p.Advice.Text)
 		} else if v.bound && v.nodeLeft {
 			lines = append(lines, fmt.Sprintf("the claim %s loses its data with %s, and its pods cannot start afterwards; "+
-				"then, %s", v.claimName(), v.node, v.claimAgain().Text))
+				"then, %s", v.claimName(), v.node, v.claimAgain(all).Text))
 		}
 	}
 	return lines
 }
 
 // loss says what has happened to the data of a claim, and how its pods can run again.
-func (v localVolume) loss() (p problem.Problem, is bool) {
-	left := v.nodeLeft && !v.joined
-	if !v.bound || (!left && !v.lost()) {
+func (v localVolume) loss(all []localVolume) (p problem.Problem, is bool) {
+	left := v.bound && v.nodeLeft && !v.joined
+	if !left && !v.lost() {
 		return p, false
 	}
 	p = problem.Problem{Cause: problem.VolumeDeleted, Subject: "the local volume " + v.name(),
@@ -71,7 +74,12 @@ func (v localVolume) loss() (p problem.Problem, is bool) {
 	switch {
 	case left:
 		p.Why = "its local volume " + v.name() + " was on a node that has left the estate"
-		p.Advice = v.claimAgain()
+		p.Advice = v.claimAgain(all)
+	case !v.bound:
+		p.What = "the released local volume " + v.name() + " has lost its data"
+		p.Why = "its disk is gone, with what the claim " + v.claimName() + " had left there"
+		p.Advice = advice.Sayf("to offer an empty volume in its place, run `%s`, then `%s`",
+			advice.Kubectl("delete", "pv", v.name()), advice.Up())
 	case v.noServer || !v.joined:
 		p.Advice = advice.Sayf("run `%s`, which keeps its pods from starting on an empty volume, and says how to go on",
 			advice.Up())
@@ -99,7 +107,17 @@ func (v localVolume) recordCommand(disk localDisk) advice.Command {
 const restoreFirst = "if you have a backup, stop the application first, " +
 	"and see docs/other-data.md#restore-the-volume"
 
-func (v localVolume) claimAgain() advice.Advice {
-	return advice.Sayf("to start with a free volume of another node, run `%s`, then `%s`, then `%s`; "+restoreFirst,
-		v.deleteClaim(), advice.Kubectl("delete", "pv", v.name()), advice.Up())
+// claimAgain says how a claim whose node has left gets one of the other volumes.
+func (v localVolume) claimAgain(all []localVolume) advice.Advice {
+	var first string
+	for _, other := range all {
+		if other.inFile && !other.bound && other.claim != nil && other.claimName() == v.claimName() && !other.lost() {
+			first += "the released volume " + other.name() + " may have older data of this claim; "
+		}
+	}
+	if !slices.ContainsFunc(all, func(other localVolume) bool { return other.inFile && other.claim == nil }) {
+		first += "no local volume is free, so first add one to the file; "
+	}
+	return advice.Sayf("%sto start with a free volume of another node, run `%s`, then `%s`, then `%s`; "+restoreFirst,
+		first, v.deleteClaim(), advice.Kubectl("delete", "pv", v.name()), advice.Up())
 }

@@ -21,6 +21,16 @@ type localReading struct {
 	err     error
 }
 
+// find returns the zero value if a user volume is no local volume.
+func (r localReading) find(node, userVolume string) (none localVolume) {
+	for _, v := range r.volumes {
+		if v.node == node && v.UserVolume() == userVolume {
+			return v
+		}
+	}
+	return none
+}
+
 // observeLocalClaims adds to a plan what the claims of local volumes need and have lost.
 func (c LocalVolumes) observeLocalClaims(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen) {
 	if len(seen.known) == 0 {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	core "k8s.io/api/core/v1"
@@ -39,7 +40,7 @@ func TestALocalVolumeIsKnownByItsDisk(t *testing.T) {
 		v.bound = v.claim != nil
 		v.ready = v.present.partition != ""
 		records, labels := localChanges(kube.Node{Name: v.node}, []localVolume{v})
-		if _, lost := v.loss(); lost != c.lost || records[v.name()] != c.record || (labels[v.Label()] != nil) != c.label {
+		if _, lost := v.loss(nil); lost != c.lost || records[v.name()] != c.record || (labels[v.Label()] != nil) != c.label {
 			t.Errorf("%s: lost %t, records %v, labels %v", name, lost, records, labels)
 		}
 	}
@@ -90,5 +91,32 @@ func TestALocalVolumeStaysWhileItsClaimIsUnknown(t *testing.T) {
 		if why := live.Unreachable[blueprint.ID(blueprint.KindMachine, n.Name)]; (why != "") != held {
 			t.Errorf("with %s in the file: %q", volume, why)
 		}
+	}
+}
+
+func TestTheLossOfAReleasedVolumeIsReported(t *testing.T) {
+	v := localVolume{node: "edge-1", inFile: true, joined: true, absent: true, claim: &core.ObjectReference{Namespace: "shop", Name: "db"}}
+	v.Name = "data"
+	if p, lost := v.loss(nil); !lost || !strings.Contains(p.Advice.Text, "delete pv edge-1.data") {
+		t.Errorf("its disk is gone: lost %t, advice %q", lost, p.Advice.Text)
+	}
+	v.inFile, v.joined, v.nodeLeft = false, false, true
+	if p, lost := v.loss(nil); lost {
+		t.Errorf("the user has removed its server, and status says: %s", p.What)
+	}
+}
+
+func TestAClaimWithoutItsNodeLearnsWhichVolumesThereAre(t *testing.T) {
+	claim := &core.ObjectReference{Namespace: "shop", Name: "db"}
+	left := localVolume{node: "edge-3", claim: claim, bound: true, nodeLeft: true}
+	released := localVolume{node: "edge-1", claim: claim, inFile: true}
+	free := localVolume{node: "edge-2", inFile: true}
+
+	text := left.claimAgain([]localVolume{left, released}).Text
+	if !strings.Contains(text, "the released volume edge-1") || !strings.Contains(text, "first add one") {
+		t.Errorf("with a released volume: %s", text)
+	}
+	if text := left.claimAgain([]localVolume{left, free}).Text; !strings.HasPrefix(text, "to start with") {
+		t.Errorf("with a free volume: %s", text)
 	}
 }

@@ -3,7 +3,6 @@ package talos
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
@@ -23,9 +22,8 @@ func (v *verifier) userVolumes(ctx context.Context, s *reach.Session) {
 	wanted, _ := v.c.renderer.Last(v.node.Name)
 	for _, name := range wanted.UserVolumes() {
 		// A lost volume has its own advice, which needs an up that passes.
-		if slices.ContainsFunc(v.c.observed.local.volumes, func(l localVolume) bool {
-			return l.node == v.node.Name && l.UserVolume() == name && l.absent && l.lost()
-		}) {
+		known := v.c.observed.local.find(v.node.Name, name)
+		if known.absent && known.lost() {
 			continue
 		}
 		check := "user volume " + name
@@ -51,11 +49,13 @@ func (v *verifier) userVolumes(ctx context.Context, s *reach.Session) {
 				"system disk again, and names the other disks with data: `%s`; to lose that data, "+
 				"add --erase-disk with a disk's ID",
 				advice.Up("--reinstall", v.node.Name))
+			if known.absent && known.sealed {
+				fix = advice.Sayf("run `%s`, which lets Talos create it again, empty", advice.Up())
+			}
 			if ok && estate.Size(spec.Size) < local.Size-local.Size/100 { // partitions are aligned
 				ok = false
 				want = local.Size.String()
-				fix = advice.Say("the disk has an older partition of that name: " +
-					"write its size, or give the volume another name")
+				fix = advice.Say("the disk has an older partition of that name, so give the volume another name")
 			}
 		}
 		v.add(check, ok, want, have, fix).passing = spec.ErrorMessage == "" && spec.Phase != block.VolumePhaseReady

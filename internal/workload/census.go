@@ -101,13 +101,13 @@ func (s *census) ready(pods []core.Pod, except string) (n int) {
 }
 
 // withheld counts the pods whose local volume no node offers, because its disk is gone. Only the user can start them.
-// After an error it counts none.
-func (s *census) withheld(ctx context.Context, w workload) (n int) {
+// If on is not empty, only the volumes of that node count. After an error it counts none.
+func (s *census) withheld(ctx context.Context, w workload, on string) (n int) {
 	pods, _ := s.podsOf(ctx, w)
 	volumes, _ := kube.List[core.PersistentVolume](ctx, s.api, "/api/v1/persistentvolumes", nil)
 	volumes = slices.DeleteFunc(volumes, func(v core.PersistentVolume) bool {
-		_, _, local := estate.LocalVolumeOf(v.Name, pathOf(v))
-		return !local || v.Spec.NodeAffinity == nil ||
+		node, _, local := estate.LocalVolumeOf(v.Name, pathOf(v))
+		return !local || (on != "" && on != node) || v.Spec.NodeAffinity == nil ||
 			slices.ContainsFunc(s.known, func(k kube.Node) bool { return selects(v.Spec.NodeAffinity.Required, k.Object) })
 	})
 	for _, p := range pods {

@@ -16,7 +16,7 @@ func (dr *Drainer) awaitTurn(ctx context.Context, api *kube.Client, k kube.Node,
 	if !Serves(k) || dr.Restoring { // after a restore, the notes and the workloads are those of the snapshot
 		return nil
 	}
-	w := workloadWait{drainer: dr, api: api, say: say,
+	w := workloadWait{drainer: dr, api: api, say: say, next: k.Name,
 		failure:    k.Name + " is not drained: workloads that left other nodes are not ready again",
 		awaited:    func(node string) bool { return node != k.Name && !dr.notes.isAway(node) },
 		beforeLook: func(ctx context.Context) error { return dr.uncordonBeforeTurn(ctx, api) }}

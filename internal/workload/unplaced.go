@@ -55,7 +55,7 @@ func (dr *Drainer) unplaced(ctx context.Context, api *kube.Client) (all []Unplac
 			if err != nil {
 				return nil, err
 			}
-			if state.unplaced == 0 || (m.Pinned > 0 && counts.withheld(ctx, m.workload) >= state.unplaced) {
+			if state.unplaced == 0 || (m.Pinned > 0 && counts.withheld(ctx, m.workload, "") >= state.unplaced) {
 				continue // no new node helps a pod whose local volume is lost
 			}
 

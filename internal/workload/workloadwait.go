@@ -22,6 +22,7 @@ type workloadWait struct {
 	say        func(text string)
 	failure    string                      // what the error says if the wait expires
 	awaited    func(node string) bool      // whether the workloads of a node are waited for
+	next       string                      // optional: a node that is drained next
 	leaving    string                      // optional: a node that is deleted next
 	removal    *removal                    // optional: its pods need other nodes
 	beforeLook func(context.Context) error // optional: called before each look
@@ -172,7 +173,9 @@ func (c noteCheck) check(ctx context.Context, m notedWorkload) (keep bool, _ err
 	if c.absent {
 		want -= m.Pinned
 	} else if c.changed && m.Pinned > 0 { // they stay in the note, so the drain of another node still waits for them
-		want -= c.counts.withheld(ctx, m.workload)
+		want -= c.counts.withheld(ctx, m.workload, "")
+	} else if c.next != "" && m.Pinned > 0 { // but not that of the node which has lost their disk
+		want -= c.counts.withheld(ctx, m.workload, c.next)
 	}
 	state, unread := c.counts.placement(ctx, m, c.leaving)
 	lack, err := c.counts.lacks(ctx, m.workload, want, c.leaving)

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/workload/localvolume"
 )
 
 // Check refuses a swap that would stop halfway, or leave an application down.
@@ -76,6 +77,9 @@ func (s *SwapSurvey) volumeObstacle(ctx context.Context, x *exchange) (string, e
 			", so Kubernetes would give it an empty one; --as puts that volume into a new claim", nil
 	}
 
+	if withheld, err := localvolume.Withheld(ctx, s.API, target); err != nil || withheld {
+		return "no node offers the local volume " + x.target + ", because its disk or its node is gone", err
+	}
 	if lost, err := s.Deleted(ctx, string(reclaim.HandleOf(target))); err != nil || !lost {
 		return "", err
 	}
