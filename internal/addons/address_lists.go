@@ -3,7 +3,6 @@ package addons
 import (
 	"context"
 	"errors"
-	"net/url"
 	"slices"
 	"time"
 
@@ -66,8 +65,7 @@ func (r *rollout) awaitOldProxies(ctx context.Context, withheld []*kube.Object) 
 	}
 	namespace, selector := r.Estate.Edge.ProxyPods()
 	return r.insist(ctx, withheld[0], "was not completed", forAnswer, func(ctx context.Context) error {
-		pods, err := kube.List[core.Pod](ctx, r.api, "/api/v1/namespaces/"+namespace+"/pods",
-			url.Values{"labelSelector": {selector}})
+		pods, err := r.api.List[core.Pod](ctx, kube.In(namespace), kube.WithLabels(selector))
 		for _, p := range pods {
 			if end := p.DeletionTimestamp; end != nil && time.Now().Before(end.Time) { // one on a dead node stays for ever
 				return errors.New("the old proxy " + p.Name + " still runs")

@@ -67,7 +67,7 @@ func (l *Layer) repositoryTrouble(ctx context.Context) []string {
 	}
 	defer api.Close()
 	var root argocd.Application
-	uri := "/apis/argoproj.io/v1alpha1/namespaces/" + estate.ArgoCDName + "/applications/root"
+	uri := argocd.Applications.In(estate.ArgoCDName).Named("root")
 	if err := api.Get(ctx, uri, &root); err != nil {
 		return nil // up installs it
 	}

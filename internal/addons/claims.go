@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -103,8 +102,8 @@ func claimWarnings(e *estate.Estate, all []addOn) (out []string) {
 
 // lacksStorage says that a cluster is known to have neither a StorageClass nor a PersistentVolume.
 func lacksStorage(ctx context.Context, api *kube.Client) bool {
-	for _, path := range []string{"/apis/storage.k8s.io/v1/storageclasses", "/api/v1/persistentvolumes"} {
-		if found, err := kube.List[metav1.PartialObjectMetadata](ctx, api, path, url.Values{}); err != nil || len(found) > 0 {
+	for _, resource := range []kube.Resource{kube.StorageClasses, kube.PersistentVolumes} {
+		if found, err := api.ListAs[metav1.PartialObjectMetadata](ctx, resource); err != nil || len(found) > 0 {
 			return false
 		}
 	}

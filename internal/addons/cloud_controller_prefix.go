@@ -19,7 +19,7 @@ func (l *Layer) prefixWarnings(ctx context.Context, api *kube.Client, known inve
 	if _, on := known[estate.CloudControllerName]; !on || !want.On() {
 		return nil, nil
 	}
-	all, err := kube.List[apps.Deployment](ctx, api, "/apis/apps/v1/namespaces/kube-system/deployments", nil)
+	all, err := api.List[apps.Deployment](ctx, kube.In("kube-system"))
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package addons
 
 import (
 	"context"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -39,7 +38,7 @@ func silentNodeOf(ctx context.Context, api *kube.Client, o *kube.Object) string 
 		return ""
 	}
 
-	nodes, _ := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	nodes, _ := api.List[core.Node](ctx)
 	for _, node := range nodes {
 		hasPod := slices.ContainsFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName == node.Name })
 		if hasPod && kube.NodeOf(node).Silent {
@@ -61,8 +60,8 @@ func podsOfWorkload(ctx context.Context, api *kube.Client, o *kube.Object) ([]co
 		return nil, err
 	}
 
-	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+workload.Namespace+"/pods",
-		url.Values{"labelSelector": {metav1.FormatLabelSelector(workload.Spec.Selector)}})
+	return api.List[core.Pod](ctx, kube.In(workload.Namespace),
+		kube.WithLabels(metav1.FormatLabelSelector(workload.Spec.Selector)))
 }
 
 // DownPods returns a line for the pods that a restored cluster has on its dead workers, if there are any.
@@ -74,7 +73,7 @@ func (l *Layer) DownPods(ctx context.Context) []string {
 	var pods []core.Pod
 	if err == nil {
 		defer api.Close()
-		pods, err = kube.List[core.Pod](ctx, api, "/api/v1/pods", nil)
+		pods, err = api.List[core.Pod](ctx)
 	}
 	if err != nil {
 		return []string{"could not check which pods are on the dead workers: " + err.Error()}

@@ -18,13 +18,12 @@ import (
 type classKind struct {
 	builtIn    string // the name of bastide's default
 	annotation string
-	uri        string
+	resource   kube.Resource
 }
 
 var classKinds = map[string]classKind{
-	"StorageClass": {"scw-bssd", "storageclass.kubernetes.io/is-default-class", "/apis/storage.k8s.io/v1/storageclasses"},
-	"IngressClass": {edgeingress.Class, "ingressclass.kubernetes.io/is-default-class",
-		"/apis/networking.k8s.io/v1/ingressclasses"},
+	"StorageClass": {"scw-bssd", "storageclass.kubernetes.io/is-default-class", kube.StorageClasses},
+	"IngressClass": {edgeingress.Class, "ingressclass.kubernetes.io/is-default-class", kube.IngressClasses},
 }
 
 func (k classKind) isDefault(o *kube.Object) bool { return o.GetAnnotations()[k.annotation] == "true" }
@@ -56,7 +55,7 @@ func (k classKind) list(ctx context.Context, api *kube.Client) ([]*kube.Object, 
 		return await()
 	}
 
-	items, err := kube.List[metav1.PartialObjectMetadata](ctx, api, k.uri, nil)
+	items, err := api.ListAs[metav1.PartialObjectMetadata](ctx, k.resource)
 	if err != nil {
 		return nil, err
 	}

@@ -96,8 +96,7 @@ func autoscaled(ctx context.Context, api *kube.Client, have *kube.Object) (bool,
 	if have.GetNamespace() == "" {
 		return false, nil
 	}
-	all, err := kube.List[autoscaling.HorizontalPodAutoscaler](ctx, api,
-		"/apis/autoscaling/v1/namespaces/"+have.GetNamespace()+"/horizontalpodautoscalers", nil)
+	all, err := api.ListAs[autoscaling.HorizontalPodAutoscaler](ctx, kube.HorizontalPodAutoscalers.In(have.GetNamespace()))
 	return slices.ContainsFunc(all, func(h autoscaling.HorizontalPodAutoscaler) bool {
 		return h.Spec.ScaleTargetRef.Kind == have.GetKind() && h.Spec.ScaleTargetRef.Name == have.GetName()
 	}), err

@@ -17,7 +17,7 @@ func freeVolumeWarnings(ctx context.Context, api *kube.Client, e *estate.Estate)
 	if e.Tenants == nil {
 		return nil
 	}
-	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	volumes, err := api.List[core.PersistentVolume](ctx)
 	if err != nil {
 		return []string{"could not find out whether tenants can claim a free PersistentVolume: " + kube.Why(err)}
 	}

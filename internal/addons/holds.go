@@ -269,7 +269,7 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 }
 
 func (r *rollout) endHold(ctx context.Context) error {
-	const uri = "/api/v1/namespaces/" + metav1.NamespaceSystem + "/configmaps/" + holdsName
+	uri := kube.ConfigMaps.In(metav1.NamespaceSystem).Named(holdsName)
 	removal := map[string]map[string]map[string]*string{"metadata": {"annotations": {holdPrefix + r.name: nil}}}
 
 	return r.applyWithRetries(ctx, holdsRef.object(), "was not written", func(ctx context.Context) error {

@@ -42,16 +42,13 @@ func (b *bench) hold(names ...string) {
 func (b *bench) differences() string {
 	l, _, _ := b.survey(b.t.Context())
 	c := must(l.CompareWithBackup(func(chosen func(string) bool) (all []*kube.Object, _ error) {
-		for _, list := range []string{"/api/v1/configmaps", "/api/v1/secrets", "/api/v1/namespaces", "/apis/batch/v1/jobs"} {
-			kind := path.Base(list)
+		for _, list := range []kube.Resource{kube.ConfigMaps, kube.Secrets, kube.Namespaces, kube.Jobs} {
+			kind := path.Base(list.Path())
 			type named struct {
 				Metadata struct{ Namespace, Name string }
 			}
-			for _, o := range must(kube.List[named](b.t.Context(), b.api, list, nil))(b.t) {
-				uri := path.Join(list, o.Metadata.Name)
-				if o.Metadata.Namespace != "" {
-					uri = path.Join(path.Dir(list), "namespaces", o.Metadata.Namespace, kind, o.Metadata.Name)
-				}
+			for _, o := range must(b.api.ListAs[named](b.t.Context(), list))(b.t) {
+				uri := list.In(o.Metadata.Namespace).Named(o.Metadata.Name)
 				if chosen(path.Join(kind, o.Metadata.Namespace, o.Metadata.Name)) {
 					all = append(all, b.find(uri))
 				}

@@ -134,14 +134,9 @@ func (u *usage) accountNotes(ctx context.Context, leaving []ref) (notes []string
 	return slices.Compact(notes)
 }
 
-var userKinds = []struct{ root, apiVersion, name, resource string }{
-	{"/apis/", "apps/v1", "Deployment", "deployments"},
-	{"/apis/", "apps/v1", "StatefulSet", "statefulsets"},
-	{"/apis/", "apps/v1", "DaemonSet", "daemonsets"},
-	{"/apis/", "batch/v1", "CronJob", "cronjobs"},
-	{"/apis/", "batch/v1", "Job", "jobs"},
-	{"/apis/", "networking.k8s.io/v1", "Ingress", "ingresses"},
-	{"/api/", "v1", "ServiceAccount", "serviceaccounts"},
+var userKinds = []struct{ apiVersion, name string }{
+	{"apps/v1", "Deployment"}, {"apps/v1", "StatefulSet"}, {"apps/v1", "DaemonSet"}, {"batch/v1", "CronJob"},
+	{"batch/v1", "Job"}, {"networking.k8s.io/v1", "Ingress"}, {"v1", "ServiceAccount"},
 }
 
 // usersIn reads those of a namespace, or of the whole cluster.
@@ -149,15 +144,11 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 	if users, read := u.users[namespace]; read {
 		return users, nil
 	}
-	scope := "/"
-	if namespace != "" {
-		scope = "/namespaces/" + namespace + "/"
-	}
 
 	var objects []user
 	live := map[ref]*kube.Object{}
 	for _, kind := range userKinds {
-		all, err := kube.List[json.RawMessage](ctx, u.api, kind.root+kind.apiVersion+scope+kind.resource, nil)
+		all, err := u.api.ListAs[json.RawMessage](ctx, kube.OfKind(kind.apiVersion, kind.name).In(namespace))
 		if err != nil {
 			return nil, err
 		}
@@ -175,7 +166,7 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 		}
 	}
 
-	pods, err := u.podsIn(ctx, scope, live)
+	pods, err := u.podsIn(ctx, namespace, live)
 	if err != nil {
 		return nil, err
 	}
@@ -183,8 +174,8 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 	return u.users[namespace], nil
 }
 
-func (u *usage) podsIn(ctx context.Context, scope string, workloads map[ref]*kube.Object) ([]user, error) {
-	pods, err := kube.List[core.Pod](ctx, u.api, "/api/v1"+scope+"pods", nil)
+func (u *usage) podsIn(ctx context.Context, namespace string, workloads map[ref]*kube.Object) ([]user, error) {
+	pods, err := u.api.List[core.Pod](ctx, kube.In(namespace))
 	if err != nil {
 		return nil, err
 	}

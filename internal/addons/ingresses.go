@@ -159,7 +159,7 @@ func (r *rollout) refuseTenantsSettings(ctx context.Context) error {
 	if r.Estate.Tenants == nil || !r.Estate.Edge.ServesIngresses() {
 		return nil
 	}
-	services, err := kube.List[metav1.PartialObjectMetadata](ctx, r.api, "/api/v1/services", nil)
+	services, err := r.api.ListAs[metav1.PartialObjectMetadata](ctx, kube.Services)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -45,8 +44,7 @@ func (i inventory) withArgoCD() bool { return i.given || i.overlap.leavesAll() }
 type inventories map[string]inventory
 
 func readInventories(ctx context.Context, api *kube.Client) (inventories, error) {
-	all, err := kube.List[core.ConfigMap](ctx, api, "/api/v1/namespaces/"+metav1.NamespaceSystem+"/configmaps",
-		url.Values{"labelSelector": {managedBy + "=" + kube.Manager}})
+	all, err := api.List[core.ConfigMap](ctx, kube.In(metav1.NamespaceSystem), kube.WithLabels(managedBy+"="+kube.Manager))
 	if err != nil {
 		return inventories{}, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -87,11 +86,11 @@ func halfDone(job *kube.Object) bool {
 
 // podsOfRun returns those of a Job, or a Pod itself.
 func podsOfRun(ctx context.Context, api *kube.Client, have *kube.Object) ([]core.Pod, error) {
-	query := url.Values{"labelSelector": {batch.ControllerUidLabel + "=" + string(have.GetUID())}}
+	own := kube.WithLabels(batch.ControllerUidLabel + "=" + string(have.GetUID()))
 	if have.GetKind() == "Pod" {
-		query = url.Values{"fieldSelector": {"metadata.name=" + have.GetName()}}
+		own = kube.WithFields("metadata.name=" + have.GetName())
 	}
-	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query)
+	return api.List[core.Pod](ctx, kube.In(have.GetNamespace()), own)
 }
 
 // letRunsFinish keeps the deletion of a CronJob from ending its active Jobs. They delete themselves an hour after
@@ -100,12 +99,11 @@ func letRunsFinish(ctx context.Context, api *kube.Client, have *kube.Object) err
 	if have.GetKind() != "CronJob" || refOf(have).custom() {
 		return nil
 	}
-	path := "/apis/batch/v1/namespaces/" + have.GetNamespace() + "/jobs"
-	jobs, err := kube.List[batch.Job](ctx, api, path, nil)
+	jobs, err := api.List[batch.Job](ctx, kube.In(have.GetNamespace()))
 	for _, job := range jobs {
 		if metav1.IsControlledBy(&job, have) && goesOn(job) {
 			const free = `{"metadata":{"ownerReferences":null},"spec":{"ttlSecondsAfterFinished":3600}}`
-			err = errors.Join(err, api.Patch(ctx, path+"/"+job.Name, json.RawMessage(free)))
+			err = errors.Join(err, api.Patch(ctx, kube.Jobs.In(job.Namespace).Named(job.Name), json.RawMessage(free)))
 		}
 	}
 	return err

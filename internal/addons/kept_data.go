@@ -52,7 +52,7 @@ func unlocksData(ctx context.Context, api *kube.Client, has inventory, have *kub
 		return "", nil
 	}
 
-	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	volumes, err := api.List[core.PersistentVolume](ctx)
 	if err != nil {
 		return "", err
 	}

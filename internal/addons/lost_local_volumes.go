@@ -20,17 +20,13 @@ func awaitsLostLocalVolume(ctx context.Context, api *kube.Client, workload *kube
 	var claims []string
 	pods, _ := podsOfWorkload(ctx, api, workload)
 	for _, p := range pods {
-		for _, v := range p.Spec.Volumes {
-			if v.PersistentVolumeClaim != nil {
-				claims = append(claims, v.PersistentVolumeClaim.ClaimName)
-			}
-		}
+		claims = append(claims, kube.ClaimsOf(&p)...)
 	}
 	if len(claims) == 0 {
 		return false
 	}
 
-	volumes, _ := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	volumes, _ := api.List[core.PersistentVolume](ctx)
 	return slices.ContainsFunc(volumes, func(v core.PersistentVolume) bool {
 		claim := v.Spec.ClaimRef
 		if v.Status.Phase != core.VolumeBound || claim == nil ||

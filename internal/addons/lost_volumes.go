@@ -95,8 +95,8 @@ func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *ku
 	}
 
 	return slices.ContainsFunc(pods, func(p core.Pod) bool {
-		return slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
-			return v.PersistentVolumeClaim != nil && slices.Contains(claims, p.Namespace+"/"+v.PersistentVolumeClaim.ClaimName)
+		return slices.ContainsFunc(kube.ClaimsOf(&p), func(name string) bool {
+			return slices.Contains(claims, p.Namespace+"/"+name)
 		})
 	})
 }
@@ -110,9 +110,8 @@ func (r *rollout) awaitsLeftOutStorage(ctx context.Context, workload *kube.Objec
 	}
 
 	pods, _ := podsOfWorkload(ctx, r.api, workload)
-	isClaim := func(v core.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }
 	return slices.ContainsFunc(pods, func(p core.Pod) bool {
-		return p.Status.Phase == core.PodPending && slices.ContainsFunc(p.Spec.Volumes, isClaim)
+		return p.Status.Phase == core.PodPending && len(kube.ClaimsOf(&p)) > 0
 	})
 }
 

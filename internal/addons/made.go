@@ -31,7 +31,7 @@ func (s Service) String() string { return s.Namespace + "/" + s.Name }
 
 // ListServices lists the Services for which the cloud controller keeps a load balancer.
 func ListServices(ctx context.Context, api *kube.Client) ([]Service, error) {
-	all, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	all, err := api.List[core.Service](ctx)
 	var out []Service
 	for _, s := range all {
 		wants := s.Spec.Type == core.ServiceTypeLoadBalancer && s.Spec.LoadBalancerClass == nil
@@ -63,7 +63,7 @@ func ListVolumes(ctx context.Context, api *kube.Client) ([]Volume, error) {
 
 // runs says whether a pod in kube-system has a program that does something, by its image.
 func runs(ctx context.Context, api *kube.Client, image string) (bool, error) {
-	pods, err := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/kube-system/pods", nil)
+	pods, err := api.List[core.Pod](ctx, kube.In("kube-system"))
 	return slices.ContainsFunc(pods, func(p core.Pod) bool {
 		return p.Status.Phase == core.PodRunning && p.DeletionTimestamp == nil && slices.ContainsFunc(p.Spec.Containers, func(c core.Container) bool {
 			return strings.Contains(c.Image, image)

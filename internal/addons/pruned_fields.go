@@ -45,8 +45,7 @@ func prunedObjects(ctx context.Context, api *kube.Client, o *kube.Object) (lines
 		if version.Schema == nil || version.Schema.OpenAPIV3Schema == nil || !version.Served {
 			continue
 		}
-		objects, err := kube.List[map[string]any](ctx, api,
-			"/apis/"+d.Spec.Group+"/"+version.Name+"/"+d.Spec.Names.Plural, nil)
+		objects, err := api.ListAs[map[string]any](ctx, kube.NewResource(d.Spec.Group+"/"+version.Name, d.Spec.Names.Plural))
 		if apierrors.IsNotFound(err) { // the version is new
 			continue
 		}

@@ -125,7 +125,7 @@ func (s seen) unlessRewritten(ctx context.Context, api *kube.Client, o *kube.Obj
 		}
 	}
 	for _, kind := range []string{"mutatingwebhookconfigurations", "mutatingadmissionpolicies"} {
-		all, err := kube.List[rewriter](ctx, api, "/apis/admissionregistration.k8s.io/v1/"+kind, nil)
+		all, err := api.ListAs[rewriter](ctx, kube.NewResource("admissionregistration.k8s.io/v1", kind))
 		if err != nil && !apierrors.IsNotFound(err) { // earlier versions of Kubernetes have no such policies
 			return s, err
 		}

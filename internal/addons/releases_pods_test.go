@@ -5,7 +5,6 @@ package addons
 import (
 	"context"
 	"encoding/json"
-	"net/url"
 	"sync"
 	"time"
 
@@ -34,7 +33,7 @@ func (p *podRunner) holdNext(namespace, job string, starts func(core.Pod)) {
 func (p *podRunner) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		// A request that fails is repeated in the next round.
-		pods, _ := kube.List[core.Pod](ctx, p.api, "/api/v1/pods", url.Values{"fieldSelector": {"status.phase=Pending"}})
+		pods, _ := p.api.List[core.Pod](ctx, kube.WithFields("status.phase=Pending"))
 		for _, pod := range pods {
 			p.start(ctx, pod)
 		}

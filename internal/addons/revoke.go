@@ -3,7 +3,6 @@ package addons
 import (
 	"context"
 	"errors"
-	"net/url"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -12,8 +11,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
-
-const rbacAPI = "/apis/rbac.authorization.k8s.io/v1"
 
 // StaleBindings are the rights that the add-ons people and tenants gave, and that the file no longer gives.
 // To end them needs only the Kubernetes API, while those add-ons wait for all nodes.
@@ -27,7 +24,7 @@ type StaleBindings struct {
 
 // FindStaleBindings compares the cluster's bindings with the file.
 func FindStaleBindings(ctx context.Context, api *kube.Client, e *estate.Estate) (s StaleBindings, err error) {
-	all, err := kube.List[rbacv1.ClusterRoleBinding](ctx, api, rbacAPI+"/clusterrolebindings", nil)
+	all, err := api.List[rbacv1.ClusterRoleBinding](ctx)
 	if err != nil {
 		return s, err
 	}
@@ -43,7 +40,7 @@ func FindStaleBindings(ctx context.Context, api *kube.Client, e *estate.Estate) 
 			s.cluster = append(s.cluster, b.Name)
 		} else if HoldsRights("clusterroles", b.RoleRef.Name) { // the person stays, and may have lost a group
 			var role rbacv1.ClusterRole
-			if failed := api.Get(ctx, rbacAPI+"/clusterroles/"+b.RoleRef.Name, &role); !apierrors.IsNotFound(failed) {
+			if failed := api.Get(ctx, kube.ClusterRoles.Named(b.RoleRef.Name), &role); !apierrors.IsNotFound(failed) {
 				err = errors.Join(err, failed)
 			}
 			if trim(&role) {
@@ -62,8 +59,7 @@ func FindStaleBindings(ctx context.Context, api *kube.Client, e *estate.Estate) 
 
 func listMemberBindings(ctx context.Context, api *kube.Client) (all []rbacv1.RoleBinding, err error) {
 	for _, name := range memberBindings {
-		named, failed := kube.List[rbacv1.RoleBinding](ctx, api, rbacAPI+"/rolebindings",
-			url.Values{"fieldSelector": {"metadata.name=" + name}})
+		named, failed := api.List[rbacv1.RoleBinding](ctx, kube.WithFields("metadata.name="+name))
 		all = append(all, named...)
 		err = errors.Join(err, failed)
 	}
@@ -73,16 +69,16 @@ func listMemberBindings(ctx context.Context, api *kube.Client) (all []rbacv1.Rol
 // Revoke ends as many of the rights as it can. The next step of each add-on corrects its inventory.
 func (s StaleBindings) Revoke(ctx context.Context, api *kube.Client) (err error) {
 	for _, name := range s.cluster {
-		err = errors.Join(err, api.Delete(ctx, rbacAPI+"/clusterrolebindings/"+name))
+		err = errors.Join(err, api.Delete(ctx, kube.ClusterRoleBindings.Named(name)))
 	}
 	for _, role := range s.roles {
 		change := map[string][]rbacv1.PolicyRule{"rules": role.Rules}
-		err = errors.Join(err, api.Patch(ctx, rbacAPI+"/clusterroles/"+role.Name, change))
+		err = errors.Join(err, api.Patch(ctx, kube.ClusterRoles.Named(role.Name), change))
 	}
 	for _, b := range s.tenants {
 		// The patch names no version of the object, because a tenant could keep changing that.
 		change := map[string][]rbacv1.Subject{"subjects": b.Subjects}
-		err = errors.Join(err, api.Patch(ctx, rbacAPI+"/namespaces/"+b.Namespace+"/rolebindings/"+b.Name, change))
+		err = errors.Join(err, api.Patch(ctx, kube.RoleBindings.In(b.Namespace).Named(b.Name), change))
 	}
 	return err
 }

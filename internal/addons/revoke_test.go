@@ -55,7 +55,7 @@ func (c quotaCluster) treatsGroupsLikePeople() {
 		c.t.Fatalf("it revokes the rights of %q: %v", stale.People, err)
 	}
 	c.until(func() bool { return !c.reads("guests", "acme") })
-	c.says(fmt.Sprint(c.find(rbacAPI + "/clusterroles/bastide:person:cleo").Object["rules"]), "[dev]", "!guests")
+	c.says(fmt.Sprint(c.find("/apis/rbac.authorization.k8s.io/v1/clusterroles/bastide:person:cleo").Object["rules"]), "[dev]", "!guests")
 	c.estate.People = nil
 	c.upTenants()
 }

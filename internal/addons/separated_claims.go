@@ -74,8 +74,7 @@ func planUnused(
 	ctx context.Context, api *kube.Client, step *plan.Observed, workload ref, all []addOn,
 	hasItsData func(core.PersistentVolumeClaim) bool,
 ) error {
-	claims, err := kube.List[core.PersistentVolumeClaim](ctx, api,
-		"/api/v1/namespaces/"+workload.key().Namespace+"/persistentvolumeclaims", nil)
+	claims, err := api.List[core.PersistentVolumeClaim](ctx, kube.In(workload.key().Namespace))
 	if err != nil {
 		return err
 	}

@@ -156,7 +156,7 @@ func (c objectChanges) stale(ctx context.Context, api *kube.Client) (lines []str
 }
 
 func (c objectChanges) staleOf(ctx context.Context, api *kube.Client, namespace, kind string) (lines []string) {
-	all, err := kube.List[podOwner](ctx, api, "/apis/apps/v1/namespaces/"+namespace+"/"+strings.ToLower(kind)+"s", nil)
+	all, err := api.ListAs[podOwner](ctx, kube.OfKind("apps/v1", kind).In(namespace))
 	if err != nil {
 		return []string{fmt.Sprintf("a %s in %s may keep old data; they could not be listed: %s",
 			kind, namespace, kube.Why(err))}

@@ -76,11 +76,8 @@ func stuckPods(ctx context.Context, api *kube.Client, have *kube.Object, changin
 }
 
 func nodeIsReady(ctx context.Context, api *kube.Client, name string) bool {
-	var node core.Node
-	return api.Get(ctx, "/api/v1/nodes/"+name, &node) == nil &&
-		slices.ContainsFunc(node.Status.Conditions, func(c core.NodeCondition) bool {
-			return c.Type == core.NodeReady && c.Status == core.ConditionTrue
-		})
+	node, _, err := kube.ReadNode(ctx, api, name)
+	return err == nil && node.Ready
 }
 
 // planStuckPods names the pods that the rollout of an add-on replaces.

@@ -193,7 +193,9 @@ func (b *bench) bind(namespace, claim string) {
 func claimWithEmptyClass(b *bench) {
 	const uri = "/api/v1/namespaces/open/persistentvolumeclaims/uploads"
 	b.applyAs("user", "", storageClass("standard", "true"))
-	defer func() { succeed(b.t, b.api.Delete(b.t.Context(), classKinds["StorageClass"].uri+"/standard")) }()
+	defer func() {
+		succeed(b.t, b.api.Delete(b.t.Context(), classKinds["StorageClass"].resource.Path()+"/standard"))
+	}()
 	var probe core.PersistentVolumeClaim
 	for probe.Spec.StorageClassName == nil { // until admission has seen the class
 		claim := must(kube.Decode([]byte(uploads)))(b.t)[0]
@@ -234,12 +236,12 @@ func defaultClassYields(b *bench) {
 
 	b.applyAs("kubectl", "", storageClass("fast", "true"))
 	defaults("fast")
-	succeed(b.t, b.api.Delete(b.t.Context(), kind.uri+"/fast"))
+	succeed(b.t, b.api.Delete(b.t.Context(), kind.resource.Path()+"/fast"))
 	defaults(kind.builtIn)
 
 	b.applyAs("kubectl", "", storageClass(kind.builtIn, "false"))
 	defaults()
-	succeed(b.t, b.api.Delete(b.t.Context(), kind.uri+"/"+kind.builtIn))
+	succeed(b.t, b.api.Delete(b.t.Context(), kind.resource.Path()+"/"+kind.builtIn))
 }
 
 func keptDataKeepsItsPassword(b *bench) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -29,7 +28,7 @@ func ListTenants(ctx context.Context, api *kube.Client) ([]string, error) {
 }
 
 func tenantNamespaces(ctx context.Context, api *kube.Client) ([]core.Namespace, error) {
-	return kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	return api.List[core.Namespace](ctx, kube.WithLabels(estate.TenantLabel))
 }
 
 // keepTenants copies the labels of tenants' namespaces from the cluster to the same Namespaces in other add-ons.
@@ -73,8 +72,7 @@ func readTenants(ctx context.Context, api *kube.Client, e *estate.Estate) ([]cor
 
 // TenantPods lists the pods of some namespaces that have not ended.
 func TenantPods(ctx context.Context, api *kube.Client, namespaces []string) ([]core.Pod, error) {
-	all, err := kube.List[core.Pod](ctx, api, "/api/v1/pods",
-		url.Values{"fieldSelector": {"status.phase!=Succeeded,status.phase!=Failed"}})
+	all, err := api.List[core.Pod](ctx, kube.WithFields("status.phase!=Succeeded,status.phase!=Failed"))
 	return slices.DeleteFunc(all, func(p core.Pod) bool { return !slices.Contains(namespaces, p.Namespace) }), err
 }
 

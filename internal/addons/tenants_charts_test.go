@@ -5,7 +5,6 @@ package addons
 import (
 	"fmt"
 	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -79,14 +78,13 @@ func TestPublicChartsAsATenant(t *testing.T) {
 // install runs Helm, and waits for the pods. It returns why Helm failed, or why a controller could not create a pod or a claim.
 func (c quotaCluster) install(namespace string, args []string) (refusal string) {
 	ctx := c.t.Context()
-	in := "/api/v1/namespaces/" + namespace
 	helm := exec.CommandContext(ctx, program.Need(c.t, "helm"), args...)
 	helm.Env = []string{"HOME=" + c.t.TempDir()}
 	if out, err := helm.CombinedOutput(); err != nil {
 		return fmt.Sprintf("%v: %s", err, out)
 	}
 	c.until(func() bool {
-		failed := must(kube.List[core.Event](ctx, c.api, in+"/events", url.Values{"fieldSelector": {"reason=FailedCreate"}}))(c.t)
+		failed := must(c.api.List[core.Event](ctx, kube.In(namespace), kube.WithFields("reason=FailedCreate")))(c.t)
 		if i := slices.IndexFunc(failed, func(e core.Event) bool { return strings.Contains(e.Message, "is forbidden") }); i >= 0 {
 			refusal = failed[i].Message
 			return true
@@ -100,18 +98,17 @@ func (c quotaCluster) install(namespace string, args []string) (refusal string) 
 func (c quotaCluster) allPodsExist(namespace string) bool {
 	ctx := c.t.Context()
 	pods := "/api/v1/namespaces/" + namespace + "/pods"
-	for _, p := range must(kube.List[core.Pod](ctx, c.api, pods, nil))(c.t) {
+	for _, p := range must(c.api.List[core.Pod](ctx, kube.In(namespace)))(c.t) {
 		if p.Status.Phase == core.PodPending {
 			c.send("", http.MethodPatch, pods+"/"+p.Name+"/status", "{status: {phase: Running, conditions: [{type: Ready, status: 'True'}]}}")
 		}
 	}
-	in := "/apis/apps/v1/namespaces/" + namespace
 	var wanted, ready int32
-	for _, d := range must(kube.List[apps.Deployment](ctx, c.api, in+"/deployments", nil))(c.t) {
+	for _, d := range must(c.api.List[apps.Deployment](ctx, kube.In(namespace)))(c.t) {
 		wanted += *d.Spec.Replicas
 		ready += min(*d.Spec.Replicas, d.Status.ReadyReplicas)
 	}
-	for _, s := range must(kube.List[apps.StatefulSet](ctx, c.api, in+"/statefulsets", nil))(c.t) {
+	for _, s := range must(c.api.List[apps.StatefulSet](ctx, kube.In(namespace)))(c.t) {
 		wanted += *s.Spec.Replicas
 		ready += min(*s.Spec.Replicas, s.Status.ReadyReplicas)
 	}

@@ -36,7 +36,7 @@ func extendedRoleWarnings(ctx context.Context, api *kube.Client, e *estate.Estat
 	var bindings []rbacv1.RoleBinding
 	namespaces, err := ListTenants(ctx, api)
 	if err == nil {
-		bindings, err = kube.List[rbacv1.RoleBinding](ctx, api, rbacAPI+"/rolebindings", nil)
+		bindings, err = api.List[rbacv1.RoleBinding](ctx)
 	}
 	if err != nil {
 		return []string{"could not find out whether tenants gain rights from the add-on " + a.name + ": " + kube.Why(err)}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -40,8 +39,8 @@ func (k customKind) countByNamespace(ctx context.Context, api *kube.Client) (own
 		if !version.Served {
 			continue
 		}
-		uri := path.Join("/apis", group, version.Name, plural)
-		objects, err := kube.List[metav1.PartialObjectMetadata](ctx, api, uri, nil)
+		resource := kube.NewResource(group+"/"+version.Name, plural)
+		objects, err := api.ListAs[metav1.PartialObjectMetadata](ctx, resource)
 		own, all = map[string]int{}, map[string]int{}
 		for _, o := range objects {
 			all[o.Namespace]++
@@ -114,7 +113,7 @@ func settledKindWarnings(e *estate.Estate) (warnings []string) {
 
 // findAggregatedBindings warns of the tenants' bindings to the roles of Kubernetes that charts extend.
 func findAggregatedBindings(ctx context.Context, api *kube.Client, namespaces []string) (warnings []string, _ error) {
-	all, err := kube.List[rbacv1.RoleBinding](ctx, api, rbacAPI+"/rolebindings", nil)
+	all, err := api.List[rbacv1.RoleBinding](ctx)
 	found := map[string][]string{}
 	for _, b := range all {
 		aggregated := slices.Contains([]string{"view", "edit", "admin"}, b.RoleRef.Name)
@@ -137,7 +136,7 @@ func findAggregatedBindings(ctx context.Context, api *kube.Client, namespaces []
 func findLostKinds(
 	ctx context.Context, api *kube.Client, e *estate.Estate, namespaces []string,
 ) (warnings []string, _ error) {
-	kinds, err := kube.List[customKind](ctx, api, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", nil)
+	kinds, err := api.ListAs[customKind](ctx, kube.CustomResourceDefinitions)
 	if err != nil {
 		return nil, err
 	}

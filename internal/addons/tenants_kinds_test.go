@@ -66,10 +66,12 @@ func (c quotaCluster) ignoresRolesOfCharts() {
 		c.says(before[p.Name], "configmaps")
 	}
 	for i, r := range rolesOfCharts {
-		c.create(rbacAPI+"/clusterroles", fmt.Sprintf(
+		c.create("/apis/rbac.authorization.k8s.io/v1/clusterroles", fmt.Sprintf(
 			"{metadata: {name: chart-%d, labels: {rbac.authorization.k8s.io/aggregate-to-%s: 'true'}}, rules: [{%s}]}", i, r.into, r.rule))
 	}
-	c.until(func() bool { return strings.Contains(fmt.Sprint(c.find(rbacAPI+"/clusterroles/admin")), "nodes/proxy") })
+	c.until(func() bool {
+		return strings.Contains(fmt.Sprint(c.find("/apis/rbac.authorization.k8s.io/v1/clusterroles/admin")), "nodes/proxy")
+	})
 	for _, p := range c.estate.People {
 		if after := c.rightsOf(p); after != before[p.Name] {
 			c.t.Errorf("%s had\n%s\nand now has\n%s", p.Name, before[p.Name], after)
@@ -84,7 +86,7 @@ func (c quotaCluster) ignoresRolesOfCharts() {
 	c.as("acme-team").create(acmeBindings+dry,
 		"{metadata: {name: x}, roleRef: {kind: ClusterRole, name: 'bastide:tenant:acme'}, subjects: [{kind: ServiceAccount, name: app}]}")
 
-	c.edit("admin", rbacAPI+"/clusterroles/chart-0", `{"metadata":{"labels":{"bastide/aggregate-to-reader":"true"}}}`)
+	c.edit("admin", "/apis/rbac.authorization.k8s.io/v1/clusterroles/chart-0", `{"metadata":{"labels":{"bastide/aggregate-to-reader":"true"}}}`)
 	c.until(func() bool {
 		_, admitted := c.as(c.estate.People[0].Group()).send("", http.MethodGet, acmeExternalSecrets, "")
 		return admitted
@@ -102,7 +104,8 @@ func (c quotaCluster) planWarnings() string {
 func (c quotaCluster) bindsRolesThatAddOnsExtend() {
 	const all = "verbs: [get, list, watch, create, update, patch, delete, deletecollection]"
 	c.define("cert-manager.io", "Issuer", "issuers", "Namespaced", "v1")
-	c.create(rbacAPI+"/clusterroles", `{metadata: {name: add-ons, labels: {rbac.authorization.k8s.io/aggregate-to-view: 'true'}}, rules: [
+	c.create("/apis/rbac.authorization.k8s.io/v1/clusterroles",
+		`{metadata: {name: add-ons, labels: {rbac.authorization.k8s.io/aggregate-to-view: 'true'}}, rules: [
 		{apiGroups: [metrics.k8s.io], resources: [pods, nodes], verbs: [get, list, watch]},
 		{apiGroups: [cert-manager.io], resources: [certificates, certificaterequests, issuers], `+all+`},
 		{apiGroups: [cert-manager.io], resources: [certificates/status], verbs: [update]},
@@ -110,7 +113,7 @@ func (c quotaCluster) bindsRolesThatAddOnsExtend() {
 	const issuers = "/apis/cert-manager.io/v1/namespaces/acme/issuers"
 	c.until(func() bool {
 		_, served := c.send("", http.MethodGet, issuers, "")
-		return served && strings.Contains(fmt.Sprint(c.find(rbacAPI+"/clusterroles/admin")), "challenges")
+		return served && strings.Contains(fmt.Sprint(c.find("/apis/rbac.authorization.k8s.io/v1/clusterroles/admin")), "challenges")
 	})
 	for _, role := range []string{"view", "edit", "admin"} {
 		c.as("acme-team").create(acmeBindings+dry,
@@ -187,7 +190,7 @@ func (c quotaCluster) replacesAdminBinding() {
 // keepsKindWithItsLimit adds a kind and removes it, and looks at the cluster after each change that up makes.
 func (c quotaCluster) keepsKindWithItsLimit() {
 	c.after = func(change string) {
-		right := fmt.Sprint(c.find(rbacAPI+"/clusterroles/bastide:tenant:acme"),
+		right := fmt.Sprint(c.find("/apis/rbac.authorization.k8s.io/v1/clusterroles/bastide:tenant:acme"),
 			must(c.api.Find(c.t.Context(), customKindsPolicy.object()))(c.t))
 		limit := hardLimits(c.find(acmeCore + "resourcequotas/" + tenant.OwnName))["count/"+externalSecrets]
 		if strings.Contains(right, "externalsecrets") && limit == "" {
@@ -220,7 +223,7 @@ func (c quotaCluster) offersLineForLostKinds() {
 	const pushSecrets, group = "pushsecrets.external-secrets.io", "/apis/external-secrets.io/v1/namespaces/lab/"
 	c.define("external-secrets.io", "PushSecret", "pushsecrets", "Namespaced", "v1")
 	c.create("/api/v1/namespaces", "{metadata: {name: lab, labels: {bastide/tenant: x}}}")
-	c.create(rbacAPI+"/namespaces/lab/rolebindings",
+	c.create("/apis/rbac.authorization.k8s.io/v1/namespaces/lab/rolebindings",
 		"{metadata: {name: app}, roleRef: {kind: ClusterRole, name: edit}, subjects: [{kind: ServiceAccount, name: app}]}")
 	c.until(func() bool {
 		_, served := c.send("", http.MethodGet, group+"pushsecrets", "")

@@ -23,7 +23,7 @@ import (
 func (r *rollout) awaitQuotas(ctx context.Context, quotas []*kube.Object) error {
 	return each(ctx, quotas, func(ctx context.Context, o *kube.Object) error {
 		return r.insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
-			return CompleteQuota(ctx, r.api, "/api/v1/namespaces/"+o.GetNamespace()+"/resourcequotas/"+o.GetName())
+			return CompleteQuota(ctx, r.api, kube.ResourceQuotas.In(o.GetNamespace()).Named(o.GetName()))
 		})
 	})
 }
@@ -83,7 +83,7 @@ func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate) (
 	if err != nil {
 		return nil, err
 	}
-	quotas, err := kube.List[core.ResourceQuota](ctx, api, "/api/v1/resourcequotas", nil)
+	quotas, err := api.List[core.ResourceQuota](ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -87,8 +87,7 @@ func (r *rollout) makeRoomForMembers(ctx context.Context, namespace string, hard
 	}) {
 		return nil
 	}
-	uri := rbacAPI + "/namespaces/" + namespace + "/rolebindings"
-	have, err := kube.List[metav1.PartialObjectMetadata](ctx, r.api, uri, nil)
+	have, err := r.api.ListAs[metav1.PartialObjectMetadata](ctx, kube.RoleBindings.In(namespace))
 	ofMembers := func(b metav1.PartialObjectMetadata) bool { return b.Name == tenant.MembersName }
 	if err != nil || slices.ContainsFunc(have, ofMembers) {
 		return err

@@ -55,7 +55,7 @@ func overreachingRoutes(ctx context.Context, api *kube.Client, e *estate.Estate)
 		return nil, nil
 	}
 
-	routes, err := kube.List[tenantRoute](ctx, api, "/apis/gateway.networking.k8s.io/v1/httproutes", nil)
+	routes, err := api.ListAs[tenantRoute](ctx, kube.HTTPRoutes)
 	if apierrors.IsNotFound(err) { // the kind is not installed yet
 		return nil, nil
 	}

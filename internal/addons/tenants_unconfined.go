@@ -88,7 +88,7 @@ func findUnconfinedPods(ctx context.Context, api *kube.Client, e *estate.Estate,
 
 // findUnconfinedTraffic reports the Ingresses, Services and NetworkPolicies that open more than the file allows.
 func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Estate, add reportUnconfined) error {
-	ingresses, err := kube.List[networking.Ingress](ctx, api, "/apis/networking.k8s.io/v1/ingresses", nil)
+	ingresses, err := api.List[networking.Ingress](ctx)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 			"the edge does not serve it, and another controller would let it take any host",
 			"name its host in edge.hosts, write an HTTPRoute, and delete the Ingress")
 	}
-	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	services, err := api.List[core.Service](ctx)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 				"delete it, and create it as a plain ClusterIP")
 		}
 	}
-	policies, err := kube.List[networking.NetworkPolicy](ctx, api, "/apis/networking.k8s.io/v1/networkpolicies", nil)
+	policies, err := api.List[networking.NetworkPolicy](ctx)
 	for _, p := range policies {
 		policy := ref{"networking.k8s.io/v1", "NetworkPolicy", p.Namespace, p.Name}
 		switch {
@@ -127,7 +127,7 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 
 // defaultPriorityClass is the class that Kubernetes gives to pods that name none. It is empty if there is none.
 func defaultPriorityClass(ctx context.Context, api *kube.Client) (string, error) {
-	classes, err := kube.List[scheduling.PriorityClass](ctx, api, "/apis/scheduling.k8s.io/v1/priorityclasses", nil)
+	classes, err := api.ListAs[scheduling.PriorityClass](ctx, kube.PriorityClasses)
 	for _, class := range classes {
 		if class.GlobalDefault {
 			return class.Name, err

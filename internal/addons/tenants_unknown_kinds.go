@@ -76,7 +76,7 @@ func unknownKindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate
 	if len(kinds.lacking(e)) == 0 {
 		return nil
 	}
-	installed, err := kube.List[customKind](ctx, api, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", nil)
+	installed, err := api.ListAs[customKind](ctx, kube.CustomResourceDefinitions)
 	if err != nil {
 		return []string{"could not find out whether the cluster has the kinds of quota.kinds: " + kube.Why(err)}
 	}

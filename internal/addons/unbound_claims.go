@@ -50,13 +50,12 @@ var fixedClaim = regexp.MustCompile(`(?i)is immutable|only bound persistent volu
 // splitClaims returns the names of a namespace's claims that neither have a volume nor are promised one, and the names
 // of the others. It returns nothing if it cannot read them.
 func splitClaims(ctx context.Context, api *kube.Client, namespace string) (unbound, others []string) {
-	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	volumes, err := api.List[core.PersistentVolume](ctx)
 	if err != nil {
 		return nil, nil
 	}
 
-	claims, _ := kube.List[core.PersistentVolumeClaim](ctx, api,
-		"/api/v1/namespaces/"+namespace+"/persistentvolumeclaims", nil)
+	claims, _ := api.List[core.PersistentVolumeClaim](ctx, kube.In(namespace))
 	for _, claim := range claims {
 		promised := slices.ContainsFunc(volumes, func(v core.PersistentVolume) bool {
 			to := v.Spec.ClaimRef

@@ -51,8 +51,8 @@ func (s LastSnapshot) restore(namespace string) advice.Command {
 
 // readDestroyRecord returns an empty record if there is none, as after the destroy of an older release.
 func readDestroyRecord(ctx context.Context, api *kube.Client) (r destroyRecord, err error) {
-	found, err := kube.List[core.ConfigMap](ctx, api, "/api/v1/namespaces/"+metav1.NamespaceSystem+"/configmaps",
-		map[string][]string{"fieldSelector": {"metadata.name=" + destroyRecordName}})
+	found, err := api.List[core.ConfigMap](ctx, kube.In(metav1.NamespaceSystem),
+		kube.WithFields("metadata.name="+destroyRecordName))
 	if err != nil {
 		return r, err
 	}
@@ -109,7 +109,7 @@ func (l *Layer) afterUnfinishedDestroy(
 	r, err := readDestroyRecord(ctx, api)
 	var present []core.Service
 	if err == nil {
-		present, err = kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+		present, err = api.List[core.Service](ctx)
 	}
 	if err != nil {
 		return []string{"a destroy was interrupted, and bastide could not read which Services it deleted: " + err.Error()}

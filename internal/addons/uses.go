@@ -53,9 +53,10 @@ func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 	var volumes []core.PersistentVolume
 	var errs [2]error
 	var lists sync.WaitGroup
-	lists.Go(func() { services, errs[0] = kube.List[core.Service](ctx, api, "/api/v1/services", nil) })
+	lists.Go(func() { services, errs[0] = api.List[core.Service](ctx) })
 	lists.Go(func() { volumes, _, errs[1] = reclaim.List(ctx, api) })
-	snapshots, err := kube.List[snapshotContent](ctx, api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshotcontents", nil)
+	snapshots, err := api.ListAs[snapshotContent](ctx,
+		kube.NewResource("snapshot.storage.k8s.io/v1", "volumesnapshotcontents"))
 	lists.Wait()
 	if apierrors.IsNotFound(err) { // a cluster need not have that kind
 		err = nil

@@ -87,7 +87,8 @@ func enforced(ctx context.Context, api *kube.Client) error {
 		"spec": m{"accessModes": []string{"ReadWriteOnce"}, "resources": m{"requests": m{"storage": "1Gi"}}}}
 	refused := 0
 	return wait.PollUntilContextCancel(ctx, time.Second/2, true, func(ctx context.Context) (bool, error) {
-		if refused++; !kube.Refused(api.Could(ctx, "system:"+unfinished, "/api/v1/namespaces/default/persistentvolumeclaims", claim)) {
+		if refused++; !kube.Refused(api.Could(ctx, "system:"+unfinished, kube.PersistentVolumeClaims.In("default").Path(),
+			claim)) {
 			refused = 0
 		}
 		return refused > 3, nil
@@ -138,7 +139,7 @@ func (r *rollout) deleteServices(ctx context.Context) (left []string, err error)
 	all, err := ListServices(ctx, r.api)
 	for _, s := range all {
 		left = append(left, s.String())
-		if err := r.api.Delete(ctx, "/api/v1/namespaces/"+s.Namespace+"/services/"+s.Name); err != nil {
+		if err := r.api.Delete(ctx, kube.Services.In(s.Namespace).Named(s.Name)); err != nil {
 			return left, err
 		}
 	}
@@ -164,21 +165,20 @@ func (r *rollout) deleteClaims(ctx context.Context) (left []string, err error) {
 		}
 	}
 	for namespace, names := range claims {
-		in := "/api/v1/namespaces/" + namespace
 		for _, name := range names {
-			if err := r.api.Delete(ctx, in+"/persistentvolumeclaims/"+name); err != nil {
+			if err := r.api.Delete(ctx, kube.PersistentVolumeClaims.In(namespace).Named(name)); err != nil {
 				return left, err
 			}
 		}
-		pods, err := kube.List[core.Pod](ctx, r.api, in+"/pods", nil)
+		pods, err := r.api.List[core.Pod](ctx, kube.In(namespace))
 		if err != nil {
 			return left, err
 		}
 		for _, p := range pods {
-			if p.DeletionTimestamp == nil && slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
-				return v.PersistentVolumeClaim != nil && slices.Contains(names, v.PersistentVolumeClaim.ClaimName)
+			if p.DeletionTimestamp == nil && slices.ContainsFunc(kube.ClaimsOf(&p), func(name string) bool {
+				return slices.Contains(names, name)
 			}) {
-				if err := r.api.Delete(ctx, in+"/pods/"+p.Name); err != nil {
+				if err := r.api.Delete(ctx, kube.Pods.In(namespace).Named(p.Name)); err != nil {
 					return left, err
 				}
 			}

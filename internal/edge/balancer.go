@@ -51,7 +51,7 @@ func internalAddress(node kube.Node) netip.Addr {
 // setExclusion sets the label that keeps load balancers away from a node, or removes it for nil.
 func setExclusion(ctx context.Context, api *kube.Client, node string, value *string) error {
 	labels := map[string]*string{core.LabelNodeExcludeBalancers: value}
-	return api.Patch(ctx, "/api/v1/nodes/"+node, map[string]any{"metadata": map[string]any{"labels": labels}})
+	return api.Patch(ctx, kube.Nodes.Named(node), map[string]any{"metadata": map[string]any{"labels": labels}})
 }
 
 func (a *Absence) leaveBalancer(ctx context.Context) error {

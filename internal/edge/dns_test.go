@@ -73,7 +73,7 @@ func TestANodeReturnsToDNSOnlyWithItsCilium(t *testing.T) {
 	e := newPublicEdge(t, "web-1", "web-2")
 	agent := readyPod("cilium", "web-1")
 	resume := func(patience time.Duration) error {
-		e.answers[systemPods] = asJSON(t, core.PodList{Items: []core.Pod{agent}})
+		e.answers["/api/v1/namespaces/kube-system/pods"] = asJSON(t, core.PodList{Items: []core.Pod{agent}})
 		r := e.router(patience)
 		r.Estate.Addons.Cilium.Enabled = new(true)
 		return r.Resume(t.Context(), "web-1", e.say)

@@ -31,8 +31,8 @@ func (r *Router) Forecast(ctx context.Context, api *kube.Client) *Forecast {
 	}
 
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(listInto(ctx, api, &f.backends.services, "/api/v1/namespaces/"+estate.EdgeNamespace+"/services"))
-	group.Go(listInto(ctx, api, &f.backends.endpoints, "/apis/discovery.k8s.io/v1/endpointslices"))
+	group.Go(listInto(ctx, api, &f.backends.services, kube.Services.In(estate.EdgeNamespace)))
+	group.Go(listInto(ctx, api, &f.backends.endpoints, kube.EndpointSlices))
 	group.Go(func() (err error) {
 		f.routing, err = ReadRouting(ctx, api, r.Estate)
 		return err

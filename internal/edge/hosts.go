@@ -182,23 +182,31 @@ func (c Check) read(ctx context.Context, api *kube.Client) (*reading, error) {
 	return r, err
 }
 
+// The resources of cert-manager.
+var (
+	clusterIssuers   = kube.NewResource("cert-manager.io/v1", "clusterissuers")
+	edgeIssuers      = kube.NewResource("cert-manager.io/v1", "issuers").In(estate.EdgeNamespace)
+	edgeCertificates = kube.NewResource("cert-manager.io/v1", "certificates").In(estate.EdgeNamespace)
+	edgeOrders       = kube.NewResource("acme.cert-manager.io/v1", "orders").In(estate.EdgeNamespace)
+	edgeChallenges   = kube.NewResource("acme.cert-manager.io/v1", "challenges").In(estate.EdgeNamespace)
+)
+
 func (c Check) readObjects(ctx context.Context, api *kube.Client) (*reading, error) {
-	const in = "/v1/namespaces/" + estate.EdgeNamespace
 	r := &reading{orders: orders{now: time.Now()}}
 
 	// These only explain why a certificate is missing, so the hosts are checked without them.
 	var details errgroup.Group
-	details.Go(listInto(ctx, api, &r.orders.issuers, "/apis/cert-manager.io/v1/clusterissuers"))
+	details.Go(listInto(ctx, api, &r.orders.issuers, clusterIssuers))
 	if slices.ContainsFunc(c.Estate.Edge.Hosts, func(h estate.EdgeHost) bool { return h.Issuer != "" }) {
-		details.Go(listInto(ctx, api, &r.orders.ownIssuers, "/apis/cert-manager.io"+in+"/issuers"))
+		details.Go(listInto(ctx, api, &r.orders.ownIssuers, edgeIssuers))
 	}
-	details.Go(listInto(ctx, api, &r.orders.orders, "/apis/acme.cert-manager.io"+in+"/orders"))
-	details.Go(listInto(ctx, api, &r.orders.challenges, "/apis/acme.cert-manager.io"+in+"/challenges"))
+	details.Go(listInto(ctx, api, &r.orders.orders, edgeOrders))
+	details.Go(listInto(ctx, api, &r.orders.challenges, edgeChallenges))
 
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(listInto(ctx, api, &r.orders.certificates, "/apis/cert-manager.io"+in+"/certificates"))
-	group.Go(listInto(ctx, api, &r.backends.services, "/api/v1/services"))
-	group.Go(listInto(ctx, api, &r.backends.endpoints, "/apis/discovery.k8s.io/v1/endpointslices"))
+	group.Go(listInto(ctx, api, &r.orders.certificates, edgeCertificates))
+	group.Go(listInto(ctx, api, &r.backends.services, kube.Services))
+	group.Go(listInto(ctx, api, &r.backends.endpoints, kube.EndpointSlices))
 	group.Go(func() (err error) {
 		r.routing, err = ReadRouting(ctx, api, c.Estate)
 		if err == nil {
@@ -254,8 +262,7 @@ func (c Check) remember(ctx context.Context, read *reading, all []site) error {
 
 // Ordering says whether cert-manager is working on a certificate that a host lacks, apart from some hosts.
 func Ordering(ctx context.Context, api *kube.Client, except []string) (bool, error) {
-	const path = "/apis/cert-manager.io/v1/namespaces/" + estate.EdgeNamespace + "/certificates"
-	all, err := kube.List[object](ctx, api, path, nil)
+	all, err := api.ListAs[object](ctx, edgeCertificates)
 	all = slices.DeleteFunc(all, func(c object) bool { return slices.Contains(except, c.Metadata.Name) })
 	return slices.ContainsFunc(all, func(c object) bool { return recentlyOrdered(c, time.Now()) }), err
 }

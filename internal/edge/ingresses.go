@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -15,8 +14,6 @@ import (
 	"bastide/internal/estate/ingress"
 	"bastide/internal/kube"
 )
-
-const networkingAPI = "/apis/networking.k8s.io/v1/"
 
 // Ingress is one of the cluster.
 type Ingress struct {
@@ -31,12 +28,12 @@ func (i Ingress) String() string {
 
 // URI is its path in the API.
 func (i Ingress) URI() string {
-	return networkingAPI + "namespaces/" + i.Object.GetNamespace() + "/ingresses/" + i.Object.GetName()
+	return kube.Ingresses.In(i.Object.GetNamespace()).Named(i.Object.GetName())
 }
 
 // ListIngresses reads all, and judges each by the file.
 func ListIngresses(ctx context.Context, api *kube.Client, e *estate.Estate) ([]Ingress, error) {
-	items, err := kube.List[map[string]any](ctx, api, networkingAPI+"ingresses", nil)
+	items, err := api.ListAs[map[string]any](ctx, kube.Ingresses)
 	if err != nil || len(items) == 0 {
 		return nil, err
 	}
@@ -58,15 +55,16 @@ func ListIngresses(ctx context.Context, api *kube.Client, e *estate.Estate) ([]I
 
 // Tenants lists their namespaces, also those that the file is about to label.
 func Tenants(ctx context.Context, api *kube.Client, e *estate.Estate) ([]string, error) {
-	names, err := listNames(ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	names, err := listNames(ctx, api, kube.Namespaces, kube.WithLabels(estate.TenantLabel))
 	if e.Tenants != nil {
 		names = append(names, e.Tenants.Names()...)
 	}
 	return names, err
 }
 
-func listNames(ctx context.Context, api *kube.Client, uri string, query url.Values) (names []string, err error) {
-	items, err := kube.List[metav1.PartialObjectMetadata](ctx, api, uri, query)
+func listNames(ctx context.Context, api *kube.Client, r kube.Resource, filters ...kube.Filter) (names []string,
+	err error) {
+	items, err := api.ListAs[metav1.PartialObjectMetadata](ctx, r, filters...)
 	for _, item := range items {
 		names = append(names, item.Name)
 	}
@@ -108,9 +106,9 @@ func ReadUnservedIngresses(
 	var routing Routing
 	all, err := ListIngresses(ctx, api, e)
 	if len(all) > 0 {
-		classes, err = listNames(ctx, api, networkingAPI+"ingressclasses", nil)
+		classes, err = listNames(ctx, api, kube.IngressClasses)
 		if err == nil {
-			err = listInto(ctx, api, &routing.gateways, gatewaysURI)()
+			err = listInto(ctx, api, &routing.gateways, kube.Gateways.In(estate.EdgeNamespace))()
 		}
 	}
 	if err != nil {

@@ -39,7 +39,7 @@ func (r *Router) MoveProxyBefore(ctx context.Context, n estate.Node, say func(st
 			return nil
 		}
 		spec := map[string]map[string]bool{"spec": {"unschedulable": on}}
-		return api.PatchAs(ctx, kube.Manager, "/api/v1/nodes/"+n.Name, spec)
+		return api.PatchAs(ctx, kube.Manager, kube.Nodes.Named(n.Name), spec)
 	}
 
 	if err := cordon(true); err != nil {

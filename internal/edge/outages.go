@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -130,8 +129,7 @@ func (s sites) ofPods(ctx context.Context, service *core.Service, b types.Namesp
 		return o, nil
 	}
 	selector := labels.Set(service.Spec.Selector).String()
-	pods, err := kube.List[core.Pod](ctx, s.api, "/api/v1/namespaces/"+b.Namespace+"/pods",
-		url.Values{"labelSelector": {selector}})
+	pods, err := s.api.List[core.Pod](ctx, kube.In(b.Namespace), kube.WithLabels(selector))
 	pods = slices.DeleteFunc(pods, kube.Finished)
 	if len(pods) == 0 {
 		return o, err
@@ -164,9 +162,8 @@ func crashLoops(p core.Pod) bool {
 
 // ofMissingService looks for a workload of the same name, because a deleted Service leaves no other trace.
 func (s sites) ofMissingService(ctx context.Context, o *Outage, b types.NamespacedName) (*Outage, error) {
-	for _, kind := range []string{"deployments", "statefulsets"} {
-		found, err := kube.List[metav1.PartialObjectMetadata](ctx, s.api,
-			"/apis/apps/v1/namespaces/"+b.Namespace+"/"+kind, nil)
+	for _, resource := range []kube.Resource{kube.Deployments, kube.StatefulSets} {
+		found, err := s.api.ListAs[metav1.PartialObjectMetadata](ctx, resource.In(b.Namespace))
 		if err != nil && !apierrors.IsNotFound(err) {
 			return nil, err
 		}

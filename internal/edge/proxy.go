@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"time"
 
@@ -62,17 +61,16 @@ func (r *Router) RollProxy(ctx context.Context, say func(text string)) error {
 // outdatedProxies returns the outdated pods in the order of their replacement: first those that do not serve. updated
 // are the nodes whose pod is of the newest revision.
 func (r *Router) outdatedProxies(ctx context.Context, api *kube.Client) (_ []core.Pod, updated []string, _ error) {
-	const base = "/apis/apps/v1/namespaces/" + estate.EdgeNamespace
 	var set apps.DaemonSet
-	if err := api.Get(ctx, base+"/daemonsets/"+estate.EdgeName, &set); err != nil {
+	if err := api.Get(ctx, kube.DaemonSets.In(estate.EdgeNamespace).Named(estate.EdgeName), &set); err != nil {
 		return nil, nil, err
 	}
 	if set.Status.ObservedGeneration < set.Generation {
 		return nil, nil, errors.New("the controller manager has not seen the change yet")
 	}
 	_, selector := r.Estate.Edge.ProxyPods()
-	query := url.Values{"labelSelector": {selector}}
-	revisions, err := kube.List[apps.ControllerRevision](ctx, api, base+"/controllerrevisions", query)
+	revisions, err := api.ListAs[apps.ControllerRevision](ctx, kube.ControllerRevisions.In(estate.EdgeNamespace),
+		kube.WithLabels(selector))
 	if err != nil || len(revisions) == 0 {
 		return nil, nil, errors.Join(err, errors.New("its DaemonSet has no revision"))
 	}
@@ -103,7 +101,7 @@ func (r *Router) replaceProxy(ctx context.Context, api *kube.Client, p core.Pod,
 		return err
 	}
 	defer away.End()
-	err = api.Delete(ctx, "/api/v1/namespaces/"+p.Namespace+"/pods/"+p.Name)
+	err = api.Delete(ctx, kube.Pods.In(p.Namespace).Named(p.Name))
 	if err != nil && !apierrors.IsNotFound(err) {
 		failure := outcome.Fail("the proxy on "+p.Spec.NodeName+" was not restarted", "", r.Again).Because(err)
 		return errors.Join(failure, away.Undo(ctx))

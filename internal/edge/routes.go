@@ -16,11 +16,6 @@ import (
 	"bastide/internal/kube"
 )
 
-const (
-	gatewayAPI  = "/apis/gateway.networking.k8s.io/v1/"
-	gatewaysURI = gatewayAPI + "namespaces/" + estate.EdgeNamespace + "/gateways"
-)
-
 // Routing is what leads from the hosts to their Services.
 type Routing struct {
 	edge       estate.Edge
@@ -54,11 +49,11 @@ func ReadRouting(ctx context.Context, api *kube.Client, e *estate.Estate) (*Rout
 	r := &Routing{edge: e.Edge}
 
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(listInto(ctx, api, &r.gateways, gatewaysURI))
-	group.Go(listInto(ctx, api, &r.httpRoutes, gatewayAPI+"httproutes"))
-	group.Go(listInto(ctx, api, &r.grpcRoutes, gatewayAPI+"grpcroutes"))
-	group.Go(listInto(ctx, api, &r.ingresses, networkingAPI+"ingresses"))
-	group.Go(listInto(ctx, api, &r.classes, networkingAPI+"ingressclasses"))
+	group.Go(listInto(ctx, api, &r.gateways, kube.Gateways.In(estate.EdgeNamespace)))
+	group.Go(listInto(ctx, api, &r.httpRoutes, kube.HTTPRoutes))
+	group.Go(listInto(ctx, api, &r.grpcRoutes, kube.GRPCRoutes))
+	group.Go(listInto(ctx, api, &r.ingresses, kube.Ingresses))
+	group.Go(listInto(ctx, api, &r.classes, kube.IngressClasses))
 	group.Go(func() (err error) {
 		r.tenants, err = Tenants(ctx, api, e)
 		return err
@@ -67,9 +62,9 @@ func ReadRouting(ctx context.Context, api *kube.Client, e *estate.Estate) (*Rout
 }
 
 // listInto returns a call that lists objects. A kind that up has yet to install has none.
-func listInto[T any](ctx context.Context, api *kube.Client, into *[]T, path string) func() error {
+func listInto[T any](ctx context.Context, api *kube.Client, into *[]T, resource kube.Resource) func() error {
 	return func() (err error) {
-		*into, err = kube.List[T](ctx, api, path, nil)
+		*into, err = api.ListAs[T](ctx, resource)
 		if apierrors.IsNotFound(err) {
 			return nil
 		}

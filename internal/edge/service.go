@@ -3,7 +3,6 @@ package edge
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"time"
 
@@ -43,8 +42,6 @@ const (
 	proxyIfInstalled proxyRule = false // Ready is enough while no node has a pod of the proxy
 )
 
-const systemPods = "/api/v1/namespaces/kube-system/pods"
-
 // readStates asks Kubernetes which nodes serve.
 func (r *Router) readStates(ctx context.Context, rule proxyRule) (nodeStates, error) {
 	api, err := r.Cluster.Connect()
@@ -83,15 +80,14 @@ func (r *Router) podsOnTheWay(ctx context.Context, api *kube.Client) (proxies, a
 	}
 	proxies, err = r.proxyPods(ctx, api)
 	if err == nil && r.Estate.Addons.Cilium.On() {
-		agents, err = kube.List[core.Pod](ctx, api, systemPods, url.Values{"labelSelector": {"k8s-app=cilium"}})
+		agents, err = api.List[core.Pod](ctx, kube.In("kube-system"), kube.WithLabels("k8s-app=cilium"))
 	}
 	return proxies, agents, err
 }
 
 func (r *Router) proxyPods(ctx context.Context, api *kube.Client) ([]core.Pod, error) {
 	namespace, selector := r.Estate.Edge.ProxyPods()
-	query := url.Values{"labelSelector": {selector}}
-	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+namespace+"/pods", query)
+	return api.List[core.Pod](ctx, kube.In(namespace), kube.WithLabels(selector))
 }
 
 // whyNoProxy says why none of a node's pods of the proxy serves. It is empty if one does.

@@ -28,8 +28,8 @@ func ReadServing(ctx context.Context, api *kube.Client, e *estate.Estate) ([]Ser
 	var routing *Routing
 
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(listInto(ctx, api, &backends.services, "/api/v1/services"))
-	group.Go(listInto(ctx, api, &backends.endpoints, "/apis/discovery.k8s.io/v1/endpointslices"))
+	group.Go(listInto(ctx, api, &backends.services, kube.Services))
+	group.Go(listInto(ctx, api, &backends.endpoints, kube.EndpointSlices))
 	group.Go(func() (err error) {
 		routing, err = ReadRouting(ctx, api, e)
 		return err

@@ -14,7 +14,6 @@ import (
 )
 
 const (
-	lease = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/" + estate.MaintainPod
 	// These annotations of that Lease have the Summary.
 	failureKey = "bastide/failure"
 	cureKey    = "bastide/cure"
@@ -41,6 +40,8 @@ type Summary struct {
 	Running string // the work that goes on in the background
 }
 
+var leasePath = kube.Leases.In("kube-system").Named(estate.MaintainPod)
+
 // ReadRounds asks Kubernetes.
 func ReadRounds(ctx context.Context, connect func() (*kube.Client, error)) (r Rounds, err error) {
 	api, err := connect()
@@ -49,7 +50,7 @@ func ReadRounds(ctx context.Context, connect func() (*kube.Client, error)) (r Ro
 	}
 	defer api.Close()
 	var l coordination.Lease
-	if err := api.Get(ctx, lease, &l); err != nil && !apierrors.IsNotFound(err) {
+	if err := api.Get(ctx, leasePath, &l); err != nil && !apierrors.IsNotFound(err) {
 		return r, err
 	}
 	r = Rounds{Installed: l.CreationTimestamp.Time,
@@ -76,5 +77,5 @@ func NoteRound(ctx context.Context, api *kube.Client, read bool, s Summary) erro
 	if read {
 		change.Spec.RenewTime = new(metav1.NowMicro())
 	}
-	return api.PatchAs(ctx, estate.MaintainPod, lease, change)
+	return api.PatchAs(ctx, estate.MaintainPod, leasePath, change)
 }

@@ -8,9 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
-	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -108,31 +106,6 @@ func (c *Client) Text(ctx context.Context, uri string) (string, error) {
 	return string(text), err
 }
 
-// maxPages bounds a listing.
-const maxPages = 20
-
-// List reads all pages of a listing. The query may be nil.
-func List[T any](ctx context.Context, c *Client, path string, query url.Values) ([]T, error) {
-	asked := url.Values{"limit": {"500"}}
-	maps.Copy(asked, query)
-	var out []T
-	for range maxPages {
-		var page struct {
-			metav1.ListMeta `json:"metadata"`
-			Items           []T `json:"items"`
-		}
-		if err := c.Get(ctx, path+"?"+asked.Encode(), &page); err != nil {
-			return nil, err
-		}
-		out = append(out, page.Items...)
-		if page.Continue == "" {
-			return out, nil
-		}
-		asked.Set("continue", page.Continue)
-	}
-	return nil, fmt.Errorf("the Kubernetes API's list at %s does not end after %d pages", path, maxPages)
-}
-
 // Patch merges a change into an object.
 func (c *Client) Patch(ctx context.Context, uri string, change any) error {
 	return c.PatchAs(ctx, Manager, uri, change)
@@ -187,7 +160,7 @@ func (c *Client) DeletePodNow(ctx context.Context, namespace, name string, uid t
 func (c *Client) DeletePod(ctx context.Context, namespace, name string, uid types.UID, seconds int64) error {
 	options := metav1.NewPreconditionDeleteOptions(string(uid))
 	options.GracePeriodSeconds = &seconds
-	r := c.rest.Delete().RequestURI("/api/v1/namespaces/" + namespace + "/pods/" + name)
+	r := c.rest.Delete().RequestURI(Pods.In(namespace).Named(name))
 	return c.send(ctx, r.SetHeader("Content-Type", "application/json"), options, nil)
 }
 

@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"net/url"
 	"slices"
 	"time"
 
@@ -24,8 +23,7 @@ func RollOutWithout(ctx context.Context, c *Client, o *Object, dead []string) (b
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &set); err != nil {
 		return false, err
 	}
-	pods, err := List[core.Pod](ctx, c, "/api/v1/namespaces/"+set.Namespace+"/pods",
-		url.Values{"labelSelector": {metav1.FormatLabelSelector(set.Spec.Selector)}})
+	pods, err := c.List[core.Pod](ctx, In(set.Namespace), WithLabels(metav1.FormatLabelSelector(set.Spec.Selector)))
 	if err != nil {
 		return false, err
 	}
@@ -49,7 +47,7 @@ func RollOutWithout(ctx context.Context, c *Client, o *Object, dead []string) (b
 	if r := set.Spec.UpdateStrategy.RollingUpdate; r != nil && r.MaxSurge != nil && r.MaxSurge.String() != "0" {
 		return false, nil
 	}
-	return false, c.Delete(ctx, "/api/v1/namespaces/"+set.Namespace+"/pods/"+living[i].Name)
+	return false, c.Delete(ctx, Pods.In(set.Namespace).Named(living[i].Name))
 }
 
 func readyFor(p core.Pod, least time.Duration) bool {

@@ -88,7 +88,7 @@ func (c *Client) exec(ctx context.Context, in Container, input bool, argv []stri
 	if dialer.TLSClientConfig != nil {
 		dialer.TLSClientConfig.NextProtos = nil // HTTP/2 has no upgrades
 	}
-	at := c.rest.Get().AbsPath("/api/v1/namespaces", in.Namespace, "pods", in.Pod, "exec").URL()
+	at := c.rest.Get().AbsPath(Namespaces.Path(), in.Namespace, "pods", in.Pod, "exec").URL()
 	at.Scheme = strings.Replace(at.Scheme, "http", "ws", 1)
 	at.RawQuery = url.Values{"container": {in.Name}, "command": argv, "stdin": {fmt.Sprint(input)}, "stdout": {"true"},
 		"stderr": {"true"}}.Encode()

@@ -73,7 +73,7 @@ func NodeOf(item core.Node) Node {
 // ReadNode gets one node, and says whether Kubernetes has it.
 func ReadNode(ctx context.Context, k *Client, name string) (Node, bool, error) {
 	var item core.Node
-	err := k.Get(ctx, "/api/v1/nodes/"+name, &item)
+	err := k.Get(ctx, Nodes.Named(name), &item)
 	if apierrors.IsNotFound(err) {
 		return Node{}, false, nil
 	}

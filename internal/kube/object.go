@@ -26,14 +26,20 @@ func (e *NoKindError) Error() string {
 	return fmt.Sprintf("the cluster has no kind %s in %s", e.Kind.Kind, e.Kind.GroupVersion())
 }
 
-// URI is the path of an object. It asks the API server once for the kinds of each group,
-// and again for a kind that was missing.
+// URI is the path of an object.
 func (c *Client) URI(ctx context.Context, o *Object) (string, error) {
-	kind := o.GroupVersionKind()
-	root := "/apis/" + kind.GroupVersion().String()
-	if kind.Group == "" {
-		root = "/api/" + kind.Version
+	r, err := c.Resource(ctx, o)
+	if err != nil {
+		return "", err
 	}
+	return path.Clean(r.Named(o.GetName())), nil
+}
+
+// Resource returns that of an object, in its namespace if it has one. It asks the API server once for the kinds of
+// each group, and again for a kind that was missing.
+func (c *Client) Resource(ctx context.Context, o *Object) (none Resource, _ error) {
+	kind := o.GroupVersionKind()
+	root := VersionPath(kind.GroupVersion().String())
 	isKind := func(r metav1.APIResource) bool { return r.Kind == kind.Kind && path.Base(r.Name) == r.Name } // not pods/status
 	known, _ := c.kinds.Load(root)
 	resources, _ := known.([]metav1.APIResource)
@@ -41,16 +47,17 @@ func (c *Client) URI(ctx context.Context, o *Object) (string, error) {
 	if i < 0 {
 		var err error
 		if resources, err = c.discover(ctx, root); err != nil {
-			return "", err
+			return none, err
 		}
 		if i = slices.IndexFunc(resources, isKind); i < 0 {
-			return "", &NoKindError{kind}
+			return none, &NoKindError{kind}
 		}
 	}
-	if r := resources[i]; !r.Namespaced {
-		return path.Join(root, r.Name, o.GetName()), nil
+	r := NewResource(kind.GroupVersion().String(), resources[i].Name)
+	if !resources[i].Namespaced {
+		return r, nil
 	}
-	return path.Join(root, "namespaces", cmp.Or(o.GetNamespace(), metav1.NamespaceDefault), resources[i].Name, o.GetName()), nil
+	return r.In(cmp.Or(o.GetNamespace(), metav1.NamespaceDefault)), nil
 }
 
 // discover asks for the kinds of a group. Callers at the same time share one call.

@@ -2,9 +2,7 @@ package kube
 
 import (
 	"context"
-	"slices"
 
-	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -22,10 +20,3 @@ func FindOwner(ctx context.Context, api *Client, namespace string, ref metav1.Ow
 
 // Deleted reports whether an object does not exist, or is being deleted.
 func Deleted(o *Object) bool { return o == nil || o.GetDeletionTimestamp() != nil }
-
-// MountsClaim reports whether a pod uses the claim with that name in its own namespace.
-func MountsClaim(pod *core.Pod, name string) bool {
-	return slices.ContainsFunc(pod.Spec.Volumes, func(v core.Volume) bool {
-		return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == name
-	})
-}

@@ -66,7 +66,7 @@ func changeTaints(ctx context.Context, api *Client, name string, change func(*co
 			return nil
 		}
 
-		err = api.Patch(ctx, "/api/v1/nodes/"+name, patch)
+		err = api.Patch(ctx, Nodes.Named(name), patch)
 		if !apierrors.IsConflict(err) || attempt == taintAttempts {
 			return err
 		}

@@ -39,7 +39,7 @@ const definition = "CustomResourceDefinition"
 // but decodes the whole definition to give the metadata of one. If the list fails, each object's own call tells why.
 func (c *Client) definitionVersions(ctx context.Context) map[string]string {
 	var list metav1.PartialObjectMetadataList
-	if c.get(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions?limit=500",
+	if c.get(ctx, CustomResourceDefinitions.Path()+"?limit=500",
 		"application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1", &list) != nil {
 		return nil
 	}

@@ -8,17 +8,17 @@ import (
 	"io"
 	"net/http"
 	"strings"
+
+	"bastide/internal/kube"
 )
 
 // To see whether a disaster loses data, a rehearsal creates one namespace, and looks for it afterwards.
-const (
-	namespaces = "/api/v1/namespaces"
-	newestData = "newest-data"
-)
+const newestData = "newest-data"
 
 // writeData writes something to the cluster that no earlier snapshot has.
 func (p *Play) writeData(ctx context.Context) error {
-	if err := p.callKubernetes(ctx, http.MethodPost, namespaces, `{"metadata": {"name": "`+newestData+`"}}`); err != nil {
+	if err := p.callKubernetes(ctx, http.MethodPost, kube.Namespaces.Path(),
+		`{"metadata": {"name": "`+newestData+`"}}`); err != nil {
 		return fmt.Errorf("could not write to the cluster: %w", err)
 	}
 	return nil
@@ -26,7 +26,7 @@ func (p *Play) writeData(ctx context.Context) error {
 
 // findData fails unless the cluster still has what writeData wrote.
 func (p *Play) findData(ctx context.Context) error {
-	if err := p.callKubernetes(ctx, http.MethodGet, namespaces+"/"+newestData, ""); err != nil {
+	if err := p.callKubernetes(ctx, http.MethodGet, kube.Namespaces.Named(newestData), ""); err != nil {
 		return fmt.Errorf("could not find the newest data: %w", err)
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/api"
 )
@@ -184,7 +185,7 @@ func (n *night) killWorker(ctx context.Context, p *Play) error {
 	if err := p.Break(ctx, script); err != nil {
 		return err
 	}
-	return p.awaitCondition(ctx, "/api/v1/nodes/"+n.worker, condition{"Ready", "Unknown"})
+	return p.awaitCondition(ctx, kube.Nodes.Named(n.worker), condition{"Ready", "Unknown"})
 }
 
 // reviveWorker starts the worker if maintain has left it dead.
@@ -193,13 +194,10 @@ func (n *night) reviveWorker(ctx context.Context, p *Play) error {
 	if err != nil {
 		return err
 	}
-	return p.awaitCondition(ctx, "/api/v1/nodes/"+n.worker, condition{"Ready", "True"})
+	return p.awaitCondition(ctx, kube.Nodes.Named(n.worker), condition{"Ready", "True"})
 }
 
-const (
-	batchPath    = "/apis/batch/v1/namespaces/kube-system"
-	schedulePath = batchPath + "/cronjobs/etcd-backup"
-)
+var schedulePath = kube.CronJobs.In("kube-system").Named("etcd-backup")
 
 // suspendSnapshots stops the schedule of snapshots.
 func (n *night) suspendSnapshots(ctx context.Context, p *Play) error {
@@ -229,12 +227,12 @@ func (n *night) resumeSnapshots(ctx context.Context, p *Play) error {
 			return err
 		}
 		job := fmt.Sprintf(`{"metadata": {"name": "morning"}, "spec": %s}`, cron.Spec.JobTemplate.Spec)
-		return callAs(ctx, kubeconfig, proxy, http.MethodPost, batchPath+"/jobs", job, io.Discard)
+		return callAs(ctx, kubeconfig, proxy, http.MethodPost, kube.Jobs.In("kube-system").Path(), job, io.Discard)
 	})
 	if err != nil {
 		return err
 	}
-	return p.awaitCondition(ctx, batchPath+"/jobs/morning", condition{"Complete", "True"})
+	return p.awaitCondition(ctx, kube.Jobs.In("kube-system").Named("morning"), condition{"Complete", "True"})
 }
 
 // forCondition is how long Kubernetes may take, for example to notice that a node is gone.

@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
 )
@@ -134,7 +135,7 @@ func (l *workerLoss) failHost(ctx context.Context, p *Play) error {
 	if err := p.Break(ctx, fmt.Sprintf("events: [{node: %q, event: hardware-fails}]", l.worker)); err != nil {
 		return err
 	}
-	return p.awaitCondition(ctx, "/api/v1/nodes/"+l.worker, condition{"Ready", "Unknown"})
+	return p.awaitCondition(ctx, kube.Nodes.Named(l.worker), condition{"Ready", "Unknown"})
 }
 
 // deploy creates the application with its records, and notes its worker.

@@ -11,15 +11,15 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 )
 
 const (
 	recordsNamespace = "rehearsal-records"
-	recordsPath      = namespaces + "/" + recordsNamespace
-	recordsConfigMap = recordsPath + "/configmaps/records"
-	recordsWorkloads = "/apis/apps/v1/namespaces/" + recordsNamespace + "/statefulsets"
 	forRecordsPod    = 5 * time.Minute
 )
+
+var recordsConfigMap = kube.ConfigMaps.In(recordsNamespace).Named("records")
 
 // configMapRecords are in etcd. This store also creates the namespace of the volumes.
 type configMapRecords struct{}
@@ -30,11 +30,11 @@ func (configMapRecords) create(ctx context.Context, d openDoor) error {
 	if err := createRecordsNamespace(ctx, d); err != nil {
 		return err
 	}
-	return d.send(ctx, http.MethodPost, path.Dir(recordsConfigMap), `{"metadata": {"name": "records"}}`)
+	return d.send(ctx, http.MethodPost, kube.ConfigMaps.In(recordsNamespace).Path(), `{"metadata": {"name": "records"}}`)
 }
 
 func createRecordsNamespace(ctx context.Context, d openDoor) error {
-	return d.send(ctx, http.MethodPost, namespaces, `{"metadata": {"name": "`+recordsNamespace+`"}}`)
+	return d.send(ctx, http.MethodPost, kube.Namespaces.Path(), `{"metadata": {"name": "`+recordsNamespace+`"}}`)
 }
 
 func (configMapRecords) write(ctx context.Context, d openDoor, records []string) error {
@@ -89,7 +89,8 @@ func (v volumeRecords) create(ctx context.Context, d openDoor) error {
 
 // createOn creates the StatefulSet for the nodes that an expression of a node affinity selects.
 func (v volumeRecords) createOn(ctx context.Context, d openDoor, nodes string) error {
-	return d.send(ctx, http.MethodPost, recordsWorkloads, fmt.Sprintf(recordsWorkload, string(v), nodes))
+	return d.send(ctx, http.MethodPost, kube.StatefulSets.In(recordsNamespace).Path(),
+		fmt.Sprintf(recordsWorkload, string(v), nodes))
 }
 
 // readyOn names the node of the pod. It is empty while the pod is not ready.
@@ -98,7 +99,7 @@ func (v volumeRecords) readyOn(ctx context.Context, d openDoor) (node string, _ 
 		Spec   struct{ NodeName string }
 		Status struct{ Conditions []condition }
 	}
-	if err := d.get(ctx, recordsPath+"/pods/"+string(v)+"-0", &pod); err != nil {
+	if err := d.get(ctx, kube.Pods.In(recordsNamespace).Named(string(v)+"-0"), &pod); err != nil {
 		return "", err
 	}
 
@@ -151,20 +152,22 @@ func (v volumeRecords) volumeID(ctx context.Context, d openDoor) (string, error)
 		return "", err
 	}
 	var claim struct{ Spec struct{ VolumeName string } }
-	if err := d.get(ctx, recordsPath+"/persistentvolumeclaims/data-"+string(v)+"-0", &claim); err != nil {
+	if err := d.get(ctx, kube.PersistentVolumeClaims.In(recordsNamespace).Named("data-"+string(v)+"-0"),
+		&claim); err != nil {
 		return "", err
 	}
 	var volume struct {
 		Spec struct{ CSI struct{ VolumeHandle string } }
 	}
-	err := d.get(ctx, "/api/v1/persistentvolumes/"+claim.Spec.VolumeName, &volume)
+	err := d.get(ctx, kube.PersistentVolumes.Named(claim.Spec.VolumeName), &volume)
 	return path.Base(volume.Spec.CSI.VolumeHandle), err
 }
 
 func (v volumeRecords) awaitPod(ctx context.Context, d openDoor) error {
 	for begun := time.Now(); time.Since(begun) < forRecordsPod; {
 		var set struct{ Status struct{ ReadyReplicas int } }
-		if err := d.get(ctx, recordsWorkloads+"/"+string(v), &set); err != nil || set.Status.ReadyReplicas > 0 {
+		if err := d.get(ctx, kube.StatefulSets.In(recordsNamespace).Named(string(v)), &set); err != nil ||
+			set.Status.ReadyReplicas > 0 {
 			return err
 		}
 		select {

@@ -118,7 +118,7 @@ func markChanging(ctx context.Context, c *Cluster, n estate.Node) (unmark func()
 		}
 		if api, err := c.Reach.Kubernetes(); err == nil {
 			defer api.Close()
-			_ = api.Patch(ctx, "/api/v1/nodes/"+n.Name,
+			_ = api.Patch(ctx, kube.Nodes.Named(n.Name),
 				map[string]map[string]map[string]*string{"metadata": {"annotations": {changing: value}}})
 		}
 	}

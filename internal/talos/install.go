@@ -49,7 +49,8 @@ func (u *upgrade) note(ctx context.Context) error {
 
 // annotate replaces the annotation. Nil removes it.
 func (u *upgrade) annotate(ctx context.Context, value any) error {
-	return u.api.Patch(ctx, "/api/v1/nodes/"+u.node.Name, map[string]any{"metadata": map[string]any{"annotations": map[string]any{attempted: value}}})
+	return u.api.Patch(ctx, kube.Nodes.Named(u.node.Name),
+		map[string]any{"metadata": map[string]any{"annotations": map[string]any{attempted: value}}})
 }
 
 // tryAgain is what to do after a failed boot. bastide does not repeat such an upgrade by itself.

@@ -135,7 +135,7 @@ func (c *Cluster) relabel(ctx context.Context, nodes []kube.Node) error {
 			if err := c.Drainer.RetainVolumes(ctx, api, k.Name); err != nil { // a taint or a label can end pods
 				return err
 			}
-			if err := api.Patch(ctx, "/api/v1/nodes/"+k.Name, patch); err != nil {
+			if err := api.Patch(ctx, kube.Nodes.Named(k.Name), patch); err != nil {
 				return fmt.Errorf("set labels and taints of %s: %w", k.Name, err)
 			}
 		}

@@ -14,7 +14,6 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
-	"bastide/internal/kube"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 	"bastide/internal/talos/snapshot"
@@ -59,7 +58,7 @@ func AskForLocalData(ctx context.Context, c *Cluster, patience time.Duration) ([
 	defer cancel()
 	var nodes []core.Node
 	_ = c.Reach.Until(first, c.Reach.Limits.Patience, func(ctx context.Context) error { // err has the last failure
-		if nodes, err = kube.List[core.Node](ctx, api, "/api/v1/nodes", nil); err == nil {
+		if nodes, err = api.List[core.Node](ctx); err == nil {
 			return errStop
 		}
 		return nil
@@ -68,9 +67,9 @@ func AskForLocalData(ctx context.Context, c *Cluster, patience time.Duration) ([
 		return nil, errors.Join(ErrNoKubernetes, err)
 	}
 
-	volumes, volumesErr := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	volumes, volumesErr := api.List[core.PersistentVolume](ctx)
 	t, tracesErr := workload.ReadTraces(ctx, api)
-	pods, podsErr := kube.List[core.Pod](ctx, api, "/api/v1/pods", nil)
+	pods, podsErr := api.List[core.Pod](ctx)
 	if err := cmp.Or(volumesErr, tracesErr, podsErr); err != nil {
 		return nil, err
 	}

@@ -24,7 +24,6 @@ const (
 	// disksConfigMap has the disk of each local volume, by the name of its PersistentVolume. It outlasts the Nodes, and
 	// is written before the PersistentVolumes exist.
 	disksConfigMap = "bastide-local-volumes"
-	configMapsURI  = "/api/v1/namespaces/kube-system/configmaps"
 )
 
 // localDisk is where a local volume is. Either part is empty if it is not known.
@@ -61,6 +60,8 @@ func (v localVolume) claimName() string { return v.claim.Namespace + "/" + v.cla
 // LocalVolumes keeps each local volume with the disk that has its data.
 type LocalVolumes struct{ *Cluster }
 
+var disksPath = kube.ConfigMaps.In("kube-system").Named(disksConfigMap)
+
 // readLocalVolumes returns those of the file, and those that are only in Kubernetes. It does not ask Talos.
 func (c LocalVolumes) readLocalVolumes(ctx context.Context, known []kube.Node) ([]localVolume, error) {
 	api, err := c.Reach.Kubernetes()
@@ -68,13 +69,13 @@ func (c LocalVolumes) readLocalVolumes(ctx context.Context, known []kube.Node) (
 		return nil, err
 	}
 	defer api.Close()
-	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	volumes, err := api.List[core.PersistentVolume](ctx)
 	if err != nil {
 		return nil, err
 	}
 	var disks core.ConfigMap
 	if c.estate.HasLocalVolumes() {
-		if err := api.Get(ctx, configMapsURI+"/"+disksConfigMap, &disks); err != nil && !apierrors.IsNotFound(err) {
+		if err := api.Get(ctx, disksPath, &disks); err != nil && !apierrors.IsNotFound(err) {
 			return nil, err
 		}
 	}

@@ -219,15 +219,15 @@ func (c LocalVolumes) writeLocal(
 	}
 	defer api.Close()
 	if len(records) > 0 {
-		err = api.Patch(ctx, configMapsURI+"/"+disksConfigMap, map[string]map[string]string{"data": records})
+		err = api.Patch(ctx, disksPath, map[string]map[string]string{"data": records})
 	}
 	if apierrors.IsNotFound(err) {
-		err = api.Post(ctx, configMapsURI, core.ConfigMap{
+		err = api.Post(ctx, kube.ConfigMaps.In("kube-system").Path(), core.ConfigMap{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
 			ObjectMeta: metav1.ObjectMeta{Name: disksConfigMap}, Data: records})
 	}
 	if err != nil || len(labels) == 0 {
 		return err
 	}
-	return api.Patch(ctx, nodesURI+"/"+node, map[string]map[string]map[string]*string{"metadata": {"labels": labels}})
+	return api.Patch(ctx, kube.Nodes.Named(node), map[string]map[string]map[string]*string{"metadata": {"labels": labels}})
 }

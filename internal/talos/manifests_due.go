@@ -37,7 +37,8 @@ const (
 
 func readDue(ctx context.Context, api *kube.Client) ([]string, error) {
 	var note core.ConfigMap
-	if err := api.Get(ctx, markURI+dueName, &note); err != nil && !apierrors.IsNotFound(err) {
+	if err := api.Get(ctx, kube.ConfigMaps.In(MarkNamespace).Named(dueName), &note); err != nil &&
+		!apierrors.IsNotFound(err) {
 		return nil, err
 	}
 	return strings.FieldsFunc(note.Data[dueKey], func(r rune) bool { return r == '\n' }), nil
@@ -301,7 +302,7 @@ func (c *Cluster) applyManifests(ctx context.Context, a plan.Action) (plan.Obser
 			return plan.Observed{}, err
 		}
 	}
-	if err := api.Delete(ctx, markURI+dueName); err != nil {
+	if err := api.Delete(ctx, kube.ConfigMaps.In(MarkNamespace).Named(dueName)); err != nil {
 		return plan.Observed{}, outcome.Fail("the manifests are renewed, and the cluster still says that they are due", "",
 			"run the command again").Because(err)
 	}

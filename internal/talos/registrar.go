@@ -33,8 +33,6 @@ const (
 	driverIDs = "csi.volume.kubernetes.io/nodeid"
 
 	providerPrefix = "scaleway://"
-	nodesURI       = "/api/v1/nodes"
-	csiNodesURI    = "/apis/storage.k8s.io/v1/csinodes/"
 )
 
 var errNotRegistered = errors.New("could not be registered")
@@ -197,7 +195,7 @@ func (r *registrar) present(ctx context.Context, k *kube.Node) error {
 	state.successor = successorOf(k.Object, r.wantedID(k.Name))
 	ctx = context.WithoutCancel(ctx) // only this run has the successor
 	// The garbage collector would take the CSINode later, possibly after a driver has registered there.
-	for _, uri := range []string{csiNodesURI + k.Name, nodesURI + "/" + k.Name} {
+	for _, uri := range []string{kube.CSINodes.Named(k.Name), kube.Nodes.Named(k.Name)} {
 		if err := api.Delete(ctx, uri); err != nil {
 			return err
 		}
@@ -260,12 +258,12 @@ func (r *registrar) create(ctx context.Context, n core.Node) error {
 	defer api.Close()
 	manager := cmp.Or(kube.NodeOf(n).CordonedBy, "bastide-registrar")
 	n.ManagedFields = nil
-	return api.Post(ctx, nodesURI+"?fieldManager="+url.QueryEscape(manager), n)
+	return api.Post(ctx, kube.Nodes.Path()+"?fieldManager="+url.QueryEscape(manager), n)
 }
 
 // annotateRejoining sets the annotation, or removes it for nil.
 func annotateRejoining(ctx context.Context, api *kube.Client, node string, value *string) error {
-	return api.Patch(ctx, nodesURI+"/"+node,
+	return api.Patch(ctx, kube.Nodes.Named(node),
 		map[string]map[string]map[string]*string{"metadata": {"annotations": {rejoining: value}}})
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -28,9 +27,6 @@ import (
 
 const (
 	storageDaemonSet = workload.StorageAgent
-	serverListURI    = "/api/v1/namespaces/kube-system/configmaps/scaleway-instances"
-	systemPodsURI    = "/api/v1/namespaces/kube-system/pods"
-	attachmentsURI   = "/apis/storage.k8s.io/v1/volumeattachments"
 )
 
 var errNotListed = errors.New("the storage driver's list of servers is out of date")
@@ -99,7 +95,7 @@ func (r *rejoiner) listServer(ctx context.Context) error {
 	if r.node.Metal != nil || !r.c.estate.Addons.Storage.On() {
 		return nil
 	}
-	err := r.api.Get(ctx, "/apis/apps/v1/namespaces/kube-system/daemonsets/"+storageDaemonSet, &apps.DaemonSet{})
+	err := r.api.Get(ctx, kube.DaemonSets.In("kube-system").Named(storageDaemonSet), &apps.DaemonSet{})
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -111,7 +107,7 @@ func (r *rejoiner) listServer(ctx context.Context) error {
 		return err
 	}
 	var list core.ConfigMap
-	if err := r.api.Get(ctx, serverListURI, &list); err != nil {
+	if err := r.api.Get(ctx, kube.ConfigMaps.In("kube-system").Named("scaleway-instances"), &list); err != nil {
 		return err
 	}
 	if !strings.Contains(list.Data[r.node.Name], r.server) {
@@ -127,7 +123,7 @@ func (r *rejoiner) restartKubelet(ctx context.Context) error {
 }
 
 func (r *rejoiner) systemPods(ctx context.Context) ([]core.Pod, error) {
-	return kube.List[core.Pod](ctx, r.api, systemPodsURI, url.Values{"fieldSelector": {"spec.nodeName=" + r.node.Name}})
+	return r.api.List[core.Pod](ctx, kube.In("kube-system"), kube.WithFields("spec.nodeName="+r.node.Name))
 }
 
 func daemonSetOf(p core.Pod) string {
@@ -143,7 +139,7 @@ func (r *rejoiner) deleteAgents(ctx context.Context) error {
 	for _, p := range pods {
 		if set := daemonSetOf(p); slices.Contains(workload.Agents, set) {
 			r.agents = append(r.agents, set)
-			err = errors.Join(err, r.api.Delete(ctx, systemPodsURI+"/"+p.Name))
+			err = errors.Join(err, r.api.Delete(ctx, kube.Pods.In("kube-system").Named(p.Name)))
 		}
 	}
 	return err
@@ -168,7 +164,7 @@ func (r *rejoiner) awaitDriver(ctx context.Context) error {
 		return nil
 	}
 	var n storage.CSINode
-	if err := r.api.Get(ctx, csiNodesURI+r.node.Name, &n); err != nil && !apierrors.IsNotFound(err) {
+	if err := r.api.Get(ctx, kube.CSINodes.Named(r.node.Name), &n); err != nil && !apierrors.IsNotFound(err) {
 		return err
 	}
 	waiting := errors.New("the storage driver has not registered its server")
@@ -180,7 +176,7 @@ func (r *rejoiner) awaitDriver(ctx context.Context) error {
 		return nil
 	}
 	n.Spec.Drivers = slices.Delete(n.Spec.Drivers, i, i+1)
-	return errors.Join(waiting, r.api.Patch(ctx, csiNodesURI+n.Name, n))
+	return errors.Join(waiting, r.api.Patch(ctx, kube.CSINodes.Named(n.Name), n))
 }
 
 // reattach tells the attacher that the node's volumes are not attached, so that it attaches them to the present
@@ -189,11 +185,11 @@ func (r *rejoiner) reattach(ctx context.Context) error {
 	if !r.hasDriver {
 		return nil
 	}
-	all, err := kube.List[storage.VolumeAttachment](ctx, r.api, attachmentsURI, nil)
+	all, err := r.api.List[storage.VolumeAttachment](ctx)
 	detached := map[string]storage.VolumeAttachmentStatus{"status": {Attached: false}}
 	for _, a := range all {
 		if a.Spec.NodeName == r.node.Name && a.Spec.Attacher == reclaim.Driver && a.DeletionTimestamp == nil {
-			err = errors.Join(err, r.api.Patch(ctx, attachmentsURI+"/"+a.Name+"/status", detached))
+			err = errors.Join(err, r.api.Patch(ctx, kube.VolumeAttachments.Named(a.Name)+"/status", detached))
 		}
 	}
 	return err

@@ -51,7 +51,6 @@ const (
 	MarkRestored     = "restored"
 	MarkFinished     = "finished"     // when a restore was proven to be complete
 	MarkEarlierPoint = "earlierPoint" // after a restore of etcd alone: the restore that its volumes come from
-	markURI          = "/api/v1/namespaces/" + MarkNamespace + "/configmaps/"
 )
 
 // observeRestore compares the data that etcd has with the snapshot. Without any data there is
@@ -120,6 +119,8 @@ func (c *Cluster) mark(ctx context.Context, h etcd.Health) (data map[string]stri
 	return data, waited
 }
 
+var markPath = kube.ConfigMaps.In(MarkNamespace).Named(MarkName)
+
 // markOn reads the mark through a node's own API server, which reads it from the node's own member.
 // A cluster that was never restored has none.
 func (c *Cluster) markOn(ctx context.Context, n estate.Node) (map[string]string, error) {
@@ -129,7 +130,7 @@ func (c *Cluster) markOn(ctx context.Context, n estate.Node) (map[string]string,
 	}
 	defer k.Close()
 	var mark core.ConfigMap
-	if err := k.Get(ctx, markURI+MarkName, &mark); err != nil && !apierrors.IsNotFound(err) {
+	if err := k.Get(ctx, markPath, &mark); err != nil && !apierrors.IsNotFound(err) {
 		return nil, err
 	}
 	return mark.Data, nil
@@ -204,7 +205,7 @@ func (c *Cluster) forgetOldServers(ctx context.Context, known []kube.Node) error
 		if want == "" || have == "" || want == have {
 			continue
 		}
-		if err := k.Delete(ctx, "/api/v1/nodes/"+n.Name); err != nil {
+		if err := k.Delete(ctx, kube.Nodes.Named(n.Name)); err != nil {
 			return err
 		}
 		c.revived.Delete("restore " + n.Name)
@@ -273,5 +274,5 @@ func proveMark(ctx context.Context, c *Cluster, now time.Time, right func(map[st
 		return err
 	}
 	defer k.Close()
-	return k.Patch(ctx, markURI+MarkName, map[string]any{"data": map[string]string{MarkFinished: now.UTC().Format(time.RFC3339)}})
+	return k.Patch(ctx, markPath, map[string]any{"data": map[string]string{MarkFinished: now.UTC().Format(time.RFC3339)}})
 }

@@ -47,7 +47,7 @@ func (c userVolumes) mayHaveUserVolumes(seen Seen, k kube.Node, name string, f w
 func (c userVolumes) noteNoUserVolumes(ctx context.Context, api *kube.Client, k kube.Node) {
 	if text, err := c.activeOn(ctx, c.observed, k, k.Name); err == nil && !hasUserVolumes(text) {
 		now := time.Now().UTC().Format(time.RFC3339)
-		_ = api.Patch(ctx, "/api/v1/nodes/"+k.Name,
+		_ = api.Patch(ctx, kube.Nodes.Named(k.Name),
 			map[string]map[string]map[string]string{"metadata": {"annotations": {noUserVolumes: now}}})
 	}
 }

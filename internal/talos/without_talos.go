@@ -118,8 +118,7 @@ func (c *Cluster) nodeLeases(ctx context.Context) ([]coordination.Lease, error) 
 		return nil, err
 	}
 	defer api.Close()
-	return kube.List[coordination.Lease](ctx, api,
-		"/apis/coordination.k8s.io/v1/namespaces/"+core.NamespaceNodeLease+"/leases", nil)
+	return api.List[coordination.Lease](ctx, kube.In(core.NamespaceNodeLease))
 }
 
 // silentKubelets does not rely on the condition Ready alone: a dead node stays Ready for as long as the controller
@@ -135,7 +134,7 @@ func silentKubelets(nodes []kube.Node, leases []coordination.Lease, now time.Tim
 	var unnoticed []time.Duration
 	for _, k := range nodes {
 		switch age := ages[k.Name]; {
-		case stoppedReporting(k):
+		case k.Silent:
 			silent[k.Name] = "its kubelet has stopped reporting to Kubernetes"
 		case age > longestSilence:
 			silent[k.Name] = fmt.Sprintf("its kubelet has not reported to Kubernetes for %s", age.Round(time.Second))
@@ -175,12 +174,6 @@ func nodeNamed(nodes []kube.Node, name string) (kube.Node, bool) {
 		return kube.Node{}, false
 	}
 	return nodes[i], true
-}
-
-func stoppedReporting(n kube.Node) bool {
-	return slices.ContainsFunc(n.Object.Status.Conditions, func(c core.NodeCondition) bool {
-		return c.Type == core.NodeReady && c.Status == core.ConditionUnknown
-	})
 }
 
 // reportedTalos is what the kubelet reports as its system, such as "Talos (v1.13.5)". It is empty for any other text.

@@ -47,7 +47,7 @@ func (c noteCheck) checkAgent(ctx context.Context, w workload) (keep bool, _ err
 		return false, err
 	}
 
-	err = c.api.Get(ctx, "/apis/apps/v1/namespaces/kube-system/daemonsets/"+w.Name, &apps.DaemonSet{})
+	err = c.api.Get(ctx, kube.DaemonSets.In("kube-system").Named(w.Name), &apps.DaemonSet{})
 	if apierrors.IsNotFound(err) {
 		return false, nil
 	}

@@ -47,8 +47,6 @@ func (b disruptionBudget) covers(p pod) bool {
 	return err == nil && p.Namespace == b.Metadata.Namespace && selector.Matches(labels.Set(p.Labels))
 }
 
-const budgetsURI = "/apis/policy/v1/poddisruptionbudgets"
-
 // budgetState is all that decides whether a budget stops a drain.
 type budgetState struct {
 	budgets []disruptionBudget // without those of tenants that can only delay it
@@ -62,7 +60,7 @@ func (dr *Drainer) readBudgets(ctx context.Context, api *kube.Client) (budgetSta
 	if err != nil {
 		return budgetState{}, err
 	}
-	budgets, err := kube.List[disruptionBudget](ctx, api, budgetsURI, nil)
+	budgets, err := api.ListAs[disruptionBudget](ctx, kube.PodDisruptionBudgets)
 	if err != nil {
 		return budgetState{}, err
 	}
@@ -70,7 +68,7 @@ func (dr *Drainer) readBudgets(ctx context.Context, api *kube.Client) (budgetSta
 	if len(budgets) == 0 {
 		return budgetState{tenants: t}, nil
 	}
-	pods, err := kube.List[pod](ctx, api, "/api/v1/pods", nil)
+	pods, err := api.ListAs[pod](ctx, kube.Pods)
 	return budgetState{budgets, pods, t}, err
 }
 

@@ -40,7 +40,7 @@ func (k *fakeKube) shutBudget(owner []metav1.OwnerReference, key, value string) 
 			b.Status.DesiredHealthy++
 		}
 	}
-	k.answers[budgetsURI] = `{"items":[` + asJSON(k.t, b) + `]}`
+	k.answers["/apis/policy/v1/poddisruptionbudgets"] = `{"items":[` + asJSON(k.t, b) + `]}`
 	k.answers[dbEviction] = budget
 }
 

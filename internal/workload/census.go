@@ -61,7 +61,7 @@ func (s *census) podsOf(ctx context.Context, w workload) ([]core.Pod, error) {
 	all, read := s.pods[w.Namespace]
 	if !read {
 		var err error
-		if all, err = kube.List[core.Pod](ctx, s.api, "/api/v1/namespaces/"+w.Namespace+"/pods", nil); err != nil {
+		if all, err = s.api.List[core.Pod](ctx, kube.In(w.Namespace)); err != nil {
 			return nil, err
 		}
 		s.pods[w.Namespace] = all
@@ -77,7 +77,7 @@ func (s *census) readNodes(ctx context.Context) error {
 	if s.nodes != nil {
 		return nil
 	}
-	nodes, err := kube.List[core.Node](ctx, s.api, "/api/v1/nodes", nil)
+	nodes, err := s.api.List[core.Node](ctx)
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (s *census) ready(pods []core.Pod, except string) (n int) {
 // If on is not empty, only the volumes of that node count. After an error it counts none.
 func (s *census) withheld(ctx context.Context, w workload, on string) (n int) {
 	pods, _ := s.podsOf(ctx, w)
-	volumes, _ := kube.List[core.PersistentVolume](ctx, s.api, "/api/v1/persistentvolumes", nil)
+	volumes, _ := s.api.List[core.PersistentVolume](ctx)
 	volumes = slices.DeleteFunc(volumes, func(v core.PersistentVolume) bool {
 		node, _, local := estate.LocalVolumeOf(v.Name, pathOf(v))
 		return !local || (on != "" && on != node) || v.Spec.NodeAffinity == nil ||

@@ -112,7 +112,7 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 	}
 	workerStays := slices.ContainsFunc(dr.Candidates, func(n estate.Node) bool { return !n.IsControlPlane() })
 	if contents.PodsErr == nil && impact == Deleted && !workerStays {
-		contents.all, contents.PodsErr = kube.List[pod](ctx, api, "/api/v1/pods", nil)
+		contents.all, contents.PodsErr = api.ListAs[pod](ctx, kube.Pods)
 	}
 	contents.held, contents.heldErr = claimsHeldBy(ctx, api, contents.pods)
 	contents.volumes, contents.VolumesErr = localVolumes(ctx, api, contents.Node.Object, contents.pods)

@@ -28,7 +28,7 @@ func cordon(ctx context.Context, k *kube.Client, node string, on bool) error {
 }
 
 func cordonAs(ctx context.Context, k *kube.Client, manager, node string, on bool) error {
-	err := k.PatchAs(ctx, manager, "/api/v1/nodes/"+node, map[string]any{"spec": map[string]any{"unschedulable": on}})
+	err := k.PatchAs(ctx, manager, kube.Nodes.Named(node), map[string]any{"spec": map[string]any{"unschedulable": on}})
 	if err != nil {
 		return outcome.Fail(node+" could not be "+map[bool]string{true: "cordoned", false: "uncordoned"}[on], "",
 			"run the command again").Because(err)
@@ -48,7 +48,7 @@ func keepNode(ctx context.Context, api *kube.Client, name string) error {
 		if err != nil || len(rest) == len(have) {
 			return err
 		}
-		return api.Patch(ctx, "/api/v1/nodes/"+name, map[string]any{
+		return api.Patch(ctx, kube.Nodes.Named(name), map[string]any{
 			"metadata": map[string]any{"resourceVersion": k.Object.ResourceVersion}, "spec": map[string]any{"taints": rest}})
 	})
 }

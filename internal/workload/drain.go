@@ -235,7 +235,7 @@ func (d *draining) detached(ctx context.Context, pods []pod) error {
 	if !d.node.Ready || time.Since(d.empty) > forDetach {
 		return poll.ErrStop
 	}
-	all, err := kube.List[storage.VolumeAttachment](ctx, d.api, "/apis/storage.k8s.io/v1/volumeattachments", nil)
+	all, err := d.api.List[storage.VolumeAttachment](ctx)
 	if err != nil {
 		d.say("Kubernetes API: " + err.Error())
 		return nil
@@ -261,11 +261,12 @@ func (d *draining) detached(ctx context.Context, pods []pod) error {
 // inUse says that one of the pods keeps a volume attached.
 func (d *draining) inUse(ctx context.Context, volume string, pods []pod) bool {
 	var v core.PersistentVolume
-	if d.api.Get(ctx, "/api/v1/persistentvolumes/"+volume, &v) != nil || v.Spec.ClaimRef == nil {
+	if d.api.Get(ctx, kube.PersistentVolumes.Named(volume), &v) != nil || v.Spec.ClaimRef == nil {
 		return false
 	}
 	return slices.ContainsFunc(pods, func(p pod) bool {
-		return !p.finished() && p.Namespace == v.Spec.ClaimRef.Namespace && p.claims(v.Spec.ClaimRef.Name)
+		return !p.finished() && p.Namespace == v.Spec.ClaimRef.Namespace &&
+			slices.Contains(kube.ClaimsOf(&p.Pod), v.Spec.ClaimRef.Name)
 	})
 }
 

@@ -40,7 +40,7 @@ func (dr *Drainer) forget(ctx context.Context, api *kube.Client, node string, go
 			err = dr.RetainVolumes(ctx, api, node)
 		}
 		if there && err == nil {
-			err = api.Delete(ctx, "/api/v1/nodes/"+node)
+			err = api.Delete(ctx, kube.Nodes.Named(node))
 		}
 		if err == nil {
 			collect(ctx, api, node)

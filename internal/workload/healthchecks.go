@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,21 +55,20 @@ func (dr *Drainer) whyCheckFails(ctx context.Context, api *kube.Client, h estate
 	kind.SetAPIVersion(h.APIVersion)
 	kind.SetKind(h.Kind)
 	kind.SetNamespace(h.Namespace)
-	uri, err := api.URI(ctx, kind)
+	resource, err := api.Resource(ctx, kind)
 	if none := (*kube.NoKindError)(nil); errors.As(err, &none) {
 		return err.Error(), nil
 	} else if err != nil {
 		return "", err
 	}
-	query := url.Values{}
-	if h.Namespace == "" {
-		// The URI of an object without a namespace names the default one, but the check means all namespaces.
-		uri = strings.Replace(uri, "/namespaces/default/", "/", 1)
+	if h.Namespace == "" { // an object without a namespace is in the default one, but the check means all
+		resource = resource.In("")
 	}
+	var named kube.Filter
 	if h.Name != "" {
-		query.Set("fieldSelector", "metadata.name="+h.Name)
+		named = kube.WithFields("metadata.name=" + h.Name)
 	}
-	items, err := kube.List[json.RawMessage](ctx, api, uri, query)
+	items, err := api.ListAs[json.RawMessage](ctx, resource, named)
 	if err != nil {
 		return "", err
 	}

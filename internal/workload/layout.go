@@ -20,15 +20,15 @@ type Layout struct {
 
 // ReadLayout reads the nodes, pods and volumes of a cluster.
 func ReadLayout(ctx context.Context, api *kube.Client) (*Layout, error) {
-	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	nodes, err := api.List[core.Node](ctx)
 	if err != nil {
 		return nil, err
 	}
-	pods, err := kube.List[pod](ctx, api, "/api/v1/pods", nil)
+	pods, err := api.ListAs[pod](ctx, kube.Pods)
 	if err != nil {
 		return nil, err
 	}
-	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	volumes, err := api.List[core.PersistentVolume](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -77,11 +77,8 @@ func (p pod) takenNowBy(n kube.Node) bool { return p.fits(n) && (n.Schedulable |
 
 // reachesVolumes says that a node can mount all volumes of a pod.
 func (l *Layout) reachesVolumes(p pod, n kube.Node) bool {
-	return !slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
-		if v.PersistentVolumeClaim == nil {
-			return false
-		}
-		where := l.volumes[types.NamespacedName{Namespace: p.Namespace, Name: v.PersistentVolumeClaim.ClaimName}]
+	return !slices.ContainsFunc(kube.LastingClaimsOf(&p.Pod), func(claim string) bool {
+		where := l.volumes[types.NamespacedName{Namespace: p.Namespace, Name: claim}]
 		return where != nil && !selects(where, n.Object)
 	})
 }

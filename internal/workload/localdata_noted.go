@@ -44,7 +44,8 @@ func (n *FolderNote) Add(ctx context.Context, api *kube.Client, node, uid string
 
 func readRepairs(ctx context.Context, api *kube.Client) (map[string]string, error) {
 	var stored core.ConfigMap
-	if err := api.Get(ctx, configMapsURI+"/"+RepairsConfigMap, &stored); err != nil && !apierrors.IsNotFound(err) {
+	if err := api.Get(ctx, kube.ConfigMaps.In("kube-system").Named(RepairsConfigMap), &stored); err != nil &&
+		!apierrors.IsNotFound(err) {
 		return nil, err
 	}
 	return stored.Data, nil

@@ -29,11 +29,11 @@ type Traces struct {
 // ReadTraces reads all except the pods.
 func ReadTraces(ctx context.Context, api *kube.Client) (t Traces, _ error) {
 	var errs [6]error
-	t.Deployments, errs[0] = kube.List[apps.Deployment](ctx, api, "/apis/apps/v1/deployments", nil)
-	t.StatefulSets, errs[1] = kube.List[apps.StatefulSet](ctx, api, "/apis/apps/v1/statefulsets", nil)
-	t.DaemonSets, errs[2] = kube.List[apps.DaemonSet](ctx, api, "/apis/apps/v1/daemonsets", nil)
-	t.Jobs, errs[3] = kube.List[batch.Job](ctx, api, "/apis/batch/v1/jobs", nil)
-	t.CronJobs, errs[4] = kube.List[batch.CronJob](ctx, api, "/apis/batch/v1/cronjobs", nil)
+	t.Deployments, errs[0] = api.List[apps.Deployment](ctx)
+	t.StatefulSets, errs[1] = api.List[apps.StatefulSet](ctx)
+	t.DaemonSets, errs[2] = api.List[apps.DaemonSet](ctx)
+	t.Jobs, errs[3] = api.List[batch.Job](ctx)
+	t.CronJobs, errs[4] = api.List[batch.CronJob](ctx)
 	t.Repairs, errs[5] = readRepairs(ctx, api)
 	return t, cmp.Or(errs[:]...)
 }
@@ -50,7 +50,7 @@ func (c Contents) readFolders(ctx context.Context, api *kube.Client) ([]Folder, 
 		if listed[f.Namespace] {
 			continue
 		}
-		pods, err := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+f.Namespace+"/pods", nil)
+		pods, err := api.List[core.Pod](ctx, kube.In(f.Namespace))
 		if err != nil {
 			return nil, err
 		}

@@ -11,7 +11,7 @@ import (
 
 // localVolumes lists the PersistentVolumes whose data is on a node. pods are those of the node.
 func localVolumes(ctx context.Context, api *kube.Client, node core.Node, pods []pod) ([]core.PersistentVolume, error) {
-	all, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	all, err := api.List[core.PersistentVolume](ctx)
 	return slices.DeleteFunc(all, func(v core.PersistentVolume) bool { return !isLocal(v, node, pods) }), err
 }
 

@@ -23,8 +23,7 @@ import (
 // ConfigMap until they are ready again. Without it, the run after a kill or a failure would take them for
 // workloads that were broken before, and go on with the next node.
 const (
-	notesName     = "bastide-moved"
-	configMapsURI = "/api/v1/namespaces/kube-system/configmaps"
+	notesName = "bastide-moved"
 
 	// noteLifetime is how long runs wait for a note. Later, a missing pod has other reasons than that drain.
 	noteLifetime = 24 * time.Hour
@@ -131,10 +130,12 @@ func (m *noteStore) read(ctx context.Context, api *kube.Client) (map[string]drai
 	return maps.Clone(m.notes), nil
 }
 
+var notesPath = kube.ConfigMaps.In("kube-system").Named(notesName)
+
 // storedNotes reads the notes of the cluster, whatever their age.
 func storedNotes(ctx context.Context, api *kube.Client) (map[string]drainNote, error) {
 	var stored core.ConfigMap
-	if err := api.Get(ctx, configMapsURI+"/"+notesName, &stored); err != nil && !apierrors.IsNotFound(err) {
+	if err := api.Get(ctx, notesPath, &stored); err != nil && !apierrors.IsNotFound(err) {
 		return nil, err
 	}
 
@@ -164,14 +165,14 @@ func (m *noteStore) write(ctx context.Context, api *kube.Client, node string, no
 		}
 		value = new(string(text))
 	}
-	err := api.Patch(ctx, configMapsURI+"/"+notesName, map[string]map[string]*string{"data": {node: value}})
+	err := api.Patch(ctx, notesPath, map[string]map[string]*string{"data": {node: value}})
 	if !apierrors.IsNotFound(err) {
 		return err
 	}
 	if value == nil {
 		return nil
 	}
-	return api.Post(ctx, configMapsURI,
+	return api.Post(ctx, kube.ConfigMaps.In("kube-system").Path(),
 		core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: notesName}, Data: map[string]string{node: *value}})
 }
 

@@ -3,7 +3,6 @@ package workload
 import (
 	"context"
 	"encoding/json"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -28,9 +27,7 @@ func (p pod) controller() string {
 	return ""
 }
 
-func (p pod) finished() bool {
-	return p.Status.Phase == core.PodSucceeded || p.Status.Phase == core.PodFailed
-}
+func (p pod) finished() bool { return kube.Finished(p.Pod) }
 
 // placed reports whether a pod has a node, and is not ending.
 func (p pod) placed() bool {
@@ -115,11 +112,11 @@ func (p pod) pinned(local []core.PersistentVolume) bool {
 		})
 }
 
-func (p pod) claims(name string) bool { return kube.MountsClaim(&p.Pod, name) }
+func (p pod) claims(name string) bool { return slices.Contains(kube.LastingClaimsOf(&p.Pod), name) }
 
 // podsOn lists all pods of a node.
 func podsOn(ctx context.Context, k *kube.Client, node string) ([]pod, error) {
-	return kube.List[pod](ctx, k, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName=" + node}})
+	return k.ListAs[pod](ctx, kube.Pods, kube.WithFields("spec.nodeName="+node))
 }
 
 // namesOf lists the pods for which something is true.

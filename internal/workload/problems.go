@@ -59,7 +59,7 @@ func (dr *Drainer) CordonedNodes(ctx context.Context) ([]problem.Problem, error)
 		return nil, err
 	}
 	defer api.Close()
-	items, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	items, err := api.List[core.Node](ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ type Held struct {
 
 // ReadHeld finds out what it would achieve to mark a dead node as out of service.
 func ReadHeld(ctx context.Context, api *kube.Client, name string) (Held, error) {
-	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	nodes, err := api.List[core.Node](ctx)
 	if err != nil {
 		return Held{}, err
 	}
@@ -32,7 +32,7 @@ func ReadHeld(ctx context.Context, api *kube.Client, name string) (Held, error) 
 		return Held{}, err
 	}
 
-	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	volumes, err := api.List[core.PersistentVolume](ctx)
 	if err != nil {
 		return Held{}, err
 	}
@@ -55,7 +55,7 @@ func ReadHeld(ctx context.Context, api *kube.Client, name string) (Held, error) 
 
 // attachedTo names the PersistentVolumes that are attached to a node, or on their way to it or from it.
 func attachedTo(ctx context.Context, api *kube.Client, node string) (volumes []string, _ error) {
-	all, err := kube.List[storage.VolumeAttachment](ctx, api, "/apis/storage.k8s.io/v1/volumeattachments", nil)
+	all, err := api.List[storage.VolumeAttachment](ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -102,7 +102,7 @@ func (dr *Drainer) beginRemoval(ctx context.Context, api *kube.Client, k kube.No
 	var pods []pod
 	var unread error
 	err := dr.Limits.Until(ctx, dr.Limits.Drain, func(ctx context.Context) error {
-		pods, unread = kube.List[pod](ctx, api, "/api/v1/pods", nil)
+		pods, unread = api.ListAs[pod](ctx, kube.Pods)
 		if unread != nil {
 			return nil
 		}

@@ -3,7 +3,6 @@ package workload
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -28,8 +27,7 @@ func (dr *Drainer) ReadTenants(ctx context.Context, api *kube.Client) (Tenants, 
 		return Tenants{}, nil
 	}
 	t := Tenants{timeout: dr.Tenants.Drain()}
-	all, err := kube.List[core.Namespace](ctx, api, "/api/v1/namespaces",
-		url.Values{"labelSelector": {estate.TenantLabel}})
+	all, err := api.List[core.Namespace](ctx, kube.WithLabels(estate.TenantLabel))
 	if err != nil && t.timeout > 0 { // without a timeout, the list only improves advice
 		return t, err
 	}

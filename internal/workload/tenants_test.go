@@ -212,7 +212,7 @@ func TestChecksBeforeADrainAndTenants(t *testing.T) {
 	bare := readyPod("shell", "", "web-1")
 	bare.OwnerReferences = nil
 	k := newKube(t, bare, readyPod("db-0", "StatefulSet", "web-1"))
-	k.answers[budgetsURI] = `{"items":[{"metadata":{"namespace":"shop","name":"all"},"spec":{"selector":{}},
+	k.answers["/apis/policy/v1/poddisruptionbudgets"] = `{"items":[{"metadata":{"namespace":"shop","name":"all"},"spec":{"selector":{}},
 		"status":{"expectedPods":2,"desiredHealthy":2}}]}`
 	k.answers["/apis/apps/v1/statefulsets"] = `{"items":[{"kind":"StatefulSet","metadata":{"namespace":"shop","name":"db"},"status":{"ready":0}}]}`
 	k.answers["/apis/apps/v1/namespaces/shop/statefulsets"] = k.answers["/apis/apps/v1/statefulsets"]

@@ -37,7 +37,7 @@ func Serves(n kube.Node) bool {
 func (dr *Drainer) uncordonBeforeTurn(ctx context.Context, api *kube.Client) error {
 	dr.notes.cordons.Lock()
 	defer dr.notes.cordons.Unlock()
-	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	nodes, err := api.List[core.Node](ctx)
 	if err != nil {
 		return err
 	}

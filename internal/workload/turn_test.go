@@ -124,7 +124,7 @@ func TestTheNextNodeEndsALeftCordon(t *testing.T) {
 
 func TestADrainGoesOnWithoutItsNote(t *testing.T) {
 	k := newKube(t, readyPod("db-0", "StatefulSet", "web-1"))
-	k.answers[configMapsURI] = failure(http.StatusInternalServerError, "", "failed calling webhook", "")
+	k.answers["/api/v1/namespaces/kube-system/configmaps"] = failure(http.StatusInternalServerError, "", "failed calling webhook", "")
 	k.successor = func(next core.Pod) []core.Pod { return []core.Pod{crashing(next)} }
 	drainer, api := k.run(instant)
 	drainer.Warn = k.say

@@ -30,7 +30,7 @@ func Drop(ctx context.Context, api *kube.Client, o *kube.Object) (*kube.Object, 
 
 	var d definition
 	name := path.Base(path.Dir(uri)) + "." + o.GroupVersionKind().Group
-	err = api.Get(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"+name, &d)
+	err = api.Get(ctx, kube.CustomResourceDefinitions.Named(name), &d)
 	if err != nil && !apierrors.IsNotFound(err) { // the kinds of an aggregated API server have no definition
 		return nil, err
 	}

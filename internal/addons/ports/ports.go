@@ -42,13 +42,13 @@ func AgentsOf(e *estate.Estate, data map[string]string) Agents {
 // ReadAgents reads from a cluster how its agents serve ports. For a cluster without Cilium, Serve is false.
 func ReadAgents(ctx context.Context, api *kube.Client, e *estate.Estate) (Agents, error) {
 	var config core.ConfigMap
-	if err := api.Get(ctx, "/api/v1/namespaces/kube-system/configmaps/"+ConfigName, &config); apierrors.IsNotFound(err) {
+	if err := api.Get(ctx, kube.ConfigMaps.In("kube-system").Named(ConfigName), &config); apierrors.IsNotFound(err) {
 		return Agents{}, nil
 	} else if err != nil {
 		return Agents{}, err
 	}
 	a := AgentsOf(e, config.Data)
-	overrides, err := kube.List[nodeConfig](ctx, api, "/apis/cilium.io/v2/namespaces/kube-system/ciliumnodeconfigs", nil)
+	overrides, err := api.ListAs[nodeConfig](ctx, kube.NewResource("cilium.io/v2", "ciliumnodeconfigs").In("kube-system"))
 	if err != nil && !apierrors.IsNotFound(err) {
 		return Agents{}, err
 	}
@@ -103,11 +103,11 @@ func (c Claim) String() string {
 
 // ReadClaims lists the claims of all Services and pods of a cluster.
 func ReadClaims(ctx context.Context, api *kube.Client) ([]Claim, error) {
-	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	services, err := api.List[core.Service](ctx)
 	if err != nil {
 		return nil, err
 	}
-	pods, err := kube.List[core.Pod](ctx, api, "/api/v1/pods", nil)
+	pods, err := api.List[core.Pod](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -159,8 +159,7 @@ func ofService(s *core.Service) []Claim {
 // ofPod returns the claims for the host ports of a scheduled pod that has not ended, one for each address. A pod in
 // the host's network has none, because it listens behind the firewalls.
 func ofPod(p *core.Pod) []Claim {
-	if p.Spec.HostNetwork || p.Spec.NodeName == "" || p.Status.Phase == core.PodSucceeded ||
-		p.Status.Phase == core.PodFailed {
+	if p.Spec.HostNetwork || p.Spec.NodeName == "" || kube.Finished(*p) {
 		return nil
 	}
 	var out []Claim

@@ -2,7 +2,6 @@ package unmet
 
 import (
 	"context"
-	"net/url"
 	"slices"
 
 	core "k8s.io/api/core/v1"
@@ -23,9 +22,8 @@ func PendingClaim(ctx context.Context, api *kube.Client, have *kube.Object) stri
 		return ""
 	}
 
-	uri := "/api/v1/namespaces/" + have.GetNamespace() + "/persistentvolumeclaims"
-	claims, _ := kube.List[core.PersistentVolumeClaim](ctx, api, uri, nil)
-	offered, _ := kube.List[storage.StorageClass](ctx, api, "/apis/storage.k8s.io/v1/storageclasses", nil)
+	claims, _ := api.List[core.PersistentVolumeClaim](ctx, kube.In(have.GetNamespace()))
+	offered, _ := api.List[storage.StorageClass](ctx)
 	for _, claim := range claims {
 		if !slices.Contains(names, claim.Name) || claim.Status.Phase == core.ClaimBound {
 			continue
@@ -60,19 +58,12 @@ func awaitedClaims(ctx context.Context, api *kube.Client, have *kube.Object) (na
 	}
 
 	// An error costs only the reason for a wait.
-	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods",
-		url.Values{"fieldSelector": {"spec.nodeName="}})
+	pods, _ := api.List[core.Pod](ctx, kube.In(have.GetNamespace()), kube.WithFields("spec.nodeName="))
 	for _, p := range pods {
 		if !belongsTo(p, have) {
 			continue
 		}
-		for _, v := range p.Spec.Volumes {
-			if v.PersistentVolumeClaim != nil {
-				names = append(names, v.PersistentVolumeClaim.ClaimName)
-			} else if v.Ephemeral != nil {
-				names = append(names, p.Name+"-"+v.Name)
-			}
-		}
+		names = append(names, kube.ClaimsOf(&p)...)
 	}
 	return names
 }

@@ -62,7 +62,7 @@ func NoteRestore(ctx context.Context, api *kube.Client, namespace string, claims
 }
 
 func annotate(ctx context.Context, api *kube.Client, notes map[string]string) error {
-	return api.Patch(ctx, "/api/v1/namespaces/kube-system",
+	return api.Patch(ctx, kube.Namespaces.Named("kube-system"),
 		map[string]map[string]map[string]string{"metadata": {"annotations": notes}})
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"path"
 	"sync"
 	"time"
 
@@ -51,10 +50,10 @@ func Read(ctx context.Context, v *session.Survey) (r Reading) {
 		r.Volumes, r.Claims, err = reclaim.List(ctx, api)
 		return err
 	})
-	calls.Go(func() error { return api.Get(ctx, "/api/v1/namespaces/kube-system", &r.system) })
+	calls.Go(func() error { return api.Get(ctx, kube.Namespaces.Named("kube-system"), &r.system) })
 	if v.Estate.TakesPoints() {
 		calls.Go(func() error {
-			err := api.Get(ctx, "/api/v1/namespaces/"+talos.MarkNamespace+"/configmaps/"+talos.MarkName, &r.mark)
+			err := api.Get(ctx, kube.ConfigMaps.In(talos.MarkNamespace).Named(talos.MarkName), &r.mark)
 			if apierrors.IsNotFound(err) {
 				return nil
 			}
@@ -246,12 +245,9 @@ func (r Reading) sourcesOf(claim *core.PersistentVolumeClaim) (all []Subject) {
 }
 
 // workloads are the kinds of podSpecs. Others, such as a Job, want a claim through their pods.
-var workloads = []struct{ kind, group, resource string }{
-	{"Pod", "/api/v1", "pods"},
-	{"Deployment", "/apis/apps/v1", "deployments"},
-	{"StatefulSet", "/apis/apps/v1", "statefulsets"},
-	{"DaemonSet", "/apis/apps/v1", "daemonsets"},
-	{"CronJob", "/apis/batch/v1", "cronjobs"},
+var workloads = []struct{ apiVersion, kind string }{
+	{"v1", "Pod"}, {"apps/v1", "Deployment"}, {"apps/v1", "StatefulSet"}, {"apps/v1", "DaemonSet"},
+	{"batch/v1", "CronJob"},
 }
 
 func readWishes(ctx context.Context, v *session.Survey, namespaces map[string]bool) (w Wishes, err error) {
@@ -269,7 +265,7 @@ func readWishes(ctx context.Context, v *session.Survey, namespaces map[string]bo
 	for namespace := range namespaces {
 		for _, of := range workloads {
 			calls.Go(func() error {
-				items, err := kube.List[map[string]any](ctx, api, path.Join(of.group, "namespaces", namespace, of.resource), nil)
+				items, err := api.ListAs[map[string]any](ctx, kube.OfKind(of.apiVersion, of.kind).In(namespace))
 				mu.Lock()
 				defer mu.Unlock()
 				for _, item := range items {

@@ -23,7 +23,7 @@
 //			return nil, err
 //		}
 //		defer api.Close()
-//		pods, err := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/toy/pods", nil) // core is k8s.io/api/core/v1
+//		pods, err := api.List[core.Pod](ctx, kube.In("toy")) // core is k8s.io/api/core/v1
 //		var found []problem.Problem
 //		for _, pod := range pods {
 //			remove := advice.Kubectl("--namespace", "toy", "delete", "pod", pod.Name)

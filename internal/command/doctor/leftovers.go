@@ -9,7 +9,6 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/backup/points"
-	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -53,7 +52,7 @@ func (e *examination) clusterLeftovers(ctx context.Context) (_ []problem.Problem
 	if l.volumes, l.claims, err = reclaim.List(ctx, api); err != nil {
 		return nil, err
 	}
-	if l.services, err = kube.List[core.Service](ctx, api, "/api/v1/services", nil); err != nil {
+	if l.services, err = api.List[core.Service](ctx); err != nil {
 		return nil, err
 	}
 	return l.find(suspects), nil

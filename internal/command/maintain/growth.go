@@ -2,7 +2,6 @@ package maintain
 
 import (
 	"context"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -34,7 +33,7 @@ func growth(ctx context.Context, r *round.Round) error {
 		return err
 	}
 	defer api.Close()
-	pods, err := kube.List[core.Pod](ctx, api, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName="}})
+	pods, err := api.List[core.Pod](ctx, kube.WithFields("spec.nodeName="))
 	if i := slices.IndexFunc(pods, func(p core.Pod) bool { return lacksRoom(p, r.Now) }); i >= 0 {
 		r.Report(problem.Problem{Cause: problem.GrowthDue, Subject: "the pools",
 			What:   "the pod " + pods[i].Namespace + "/" + pods[i].Name + " waits for room, and no autoscaler has added a node",

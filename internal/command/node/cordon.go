@@ -31,7 +31,7 @@ func Cordon(ctx context.Context, s *session.Session, node string, on bool) error
 	}
 	defer api.Close()
 	// The file does not name the nodes that the autoscaler has added.
-	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	nodes, err := api.List[core.Node](ctx)
 	if err != nil {
 		return outcome.CannotTell("the nodes of "+s.Estate.Name+" could not be read", "",
 			advice.Run(advice.Bastide("status", advice.Env), "says why Kubernetes does not answer")).Because(err)

@@ -3,7 +3,6 @@ package restore
 import (
 	"context"
 	"errors"
-	"net/url"
 	"slices"
 
 	core "k8s.io/api/core/v1"
@@ -134,7 +133,7 @@ func hasStrayPods(ctx context.Context, v *operation.Survey) bool {
 	}
 	return slices.ContainsFunc(v.Cluster.Reach.ControlPlaneNodes(), func(n estate.Node) bool {
 		running := "status.phase=Running,metadata.namespace!=kube-system,spec.nodeName=" + n.Name
-		pods, err := kube.List[core.Pod](ctx, api, "/api/v1/pods", url.Values{"fieldSelector": {running}})
+		pods, err := api.List[core.Pod](ctx, kube.WithFields(running))
 		return err != nil || slices.ContainsFunc(pods, isApplication)
 	})
 }

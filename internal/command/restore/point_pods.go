@@ -66,11 +66,7 @@ func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) erro
 func isOfDatabase(claim *kube.Object) bool { return cnpg.ClusterOf(claim) != "" }
 
 func mountsAny(pod *core.Pod, claims map[string]bool) bool {
-	return slices.ContainsFunc(pod.Spec.Volumes, func(v core.Volume) bool {
-		named := v.PersistentVolumeClaim != nil && claims[pod.Namespace+"/"+v.PersistentVolumeClaim.ClaimName]
-		ephemeral := v.Ephemeral != nil && claims[pod.Namespace+"/"+pod.Name+"-"+v.Name]
-		return named || ephemeral
-	})
+	return slices.ContainsFunc(kube.ClaimsOf(pod), func(name string) bool { return claims[pod.Namespace+"/"+name] })
 }
 
 // newUIDs maps the old UIDs of pods to their new ones.

@@ -15,7 +15,6 @@ import (
 	"bastide/internal/backup/dumps"
 	"bastide/internal/backup/points"
 	"bastide/internal/command/restore/namespace"
-	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
@@ -150,7 +149,7 @@ func boundVolumes(ctx context.Context, v *operation.Survey) (map[string]reclaim.
 	}
 	defer client.Close()
 
-	claims, err := kube.List[core.PersistentVolumeClaim](ctx, client, "/api/v1/persistentvolumeclaims", nil)
+	claims, err := client.List[core.PersistentVolumeClaim](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +158,7 @@ func boundVolumes(ctx context.Context, v *operation.Survey) (map[string]reclaim.
 		alive[claim.UID] = claim.DeletionTimestamp == nil
 	}
 
-	volumes, err := kube.List[core.PersistentVolume](ctx, client, "/api/v1/persistentvolumes", nil)
+	volumes, err := client.List[core.PersistentVolume](ctx)
 	if err != nil {
 		return map[string]reclaim.Handle{}, err
 	}

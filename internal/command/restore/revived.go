@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"maps"
-	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -122,12 +121,11 @@ func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, er
 	}
 	defer api.Close()
 
-	accounts, err := kube.List[core.ServiceAccount](ctx, api, "/api/v1/serviceaccounts", nil)
+	accounts, err := api.List[core.ServiceAccount](ctx)
 	if err != nil {
 		return nil, err
 	}
-	secrets, err := kube.List[core.Secret](ctx, api, "/api/v1/secrets",
-		url.Values{"fieldSelector": {"type!=helm.sh/release.v1"}})
+	secrets, err := api.List[core.Secret](ctx, kube.WithFields("type!=helm.sh/release.v1"))
 	if err != nil {
 		return nil, err
 	}

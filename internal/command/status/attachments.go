@@ -22,7 +22,7 @@ import (
 const forAttachment = 2 * time.Minute
 
 func listAttachments(ctx context.Context, api *kube.Client) ([]storage.VolumeAttachment, error) {
-	return kube.List[storage.VolumeAttachment](ctx, api, "/apis/storage.k8s.io/v1/volumeattachments", nil)
+	return api.List[storage.VolumeAttachment](ctx)
 }
 
 // stuckVolume is a volume that cannot be attached to the node of its pod.

@@ -72,7 +72,7 @@ func readUsage(ctx context.Context, st *Status) (u claimUsage) {
 		}
 	}
 
-	u.claims, u.unread = kube.List[core.PersistentVolumeClaim](ctx, api, "/api/v1/persistentvolumeclaims", nil)
+	u.claims, u.unread = api.List[core.PersistentVolumeClaim](ctx)
 	calls.Wait()
 	return u
 }
@@ -94,7 +94,7 @@ func readInodes(ctx context.Context, api *kube.Client, node string) (map[string]
 		} `json:"pods"`
 	}
 
-	if err := api.Get(ctx, "/api/v1/nodes/"+node+"/proxy/stats/summary", &summary); err != nil {
+	if err := api.Get(ctx, kube.Nodes.Named(node)+"/proxy/stats/summary", &summary); err != nil {
 		return nil, err
 	}
 

@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"slices"
 	"time"
 
@@ -42,9 +41,8 @@ func readDNS(ctx context.Context, connect func() (*kube.Client, error)) (*dnsOut
 	}
 	defer api.Close()
 
-	all, err := kube.List[discovery.EndpointSlice](ctx, api,
-		"/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices",
-		url.Values{"labelSelector": {discovery.LabelServiceName + "=kube-dns"}})
+	all, err := api.List[discovery.EndpointSlice](ctx, kube.In("kube-system"),
+		kube.WithLabels(discovery.LabelServiceName+"=kube-dns"))
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +56,7 @@ func readDNS(ctx context.Context, connect func() (*kube.Client, error)) (*dnsOut
 // explainDNS reads the Deployment, the Service and the pods, to find out why DNS has no ready endpoint.
 func explainDNS(ctx context.Context, api *kube.Client) (*dnsOutage, error) {
 	var deployment apps.Deployment
-	err := api.Get(ctx, "/apis/apps/v1/namespaces/kube-system/deployments/coredns", &deployment)
+	err := api.Get(ctx, kube.Deployments.In("kube-system").Named("coredns"), &deployment)
 	noDeployment := apierrors.IsNotFound(err)
 	if err != nil && !noDeployment {
 		return nil, err
@@ -69,7 +67,7 @@ func explainDNS(ctx context.Context, api *kube.Client) (*dnsOutage, error) {
 	o.noteChange(deployment.CreationTimestamp.Time)
 
 	var service core.Service
-	err = api.Get(ctx, "/api/v1/namespaces/kube-system/services/kube-dns", &service)
+	err = api.Get(ctx, kube.Services.In("kube-system").Named("kube-dns"), &service)
 	if apierrors.IsNotFound(err) {
 		o.noService = true
 		return o, nil
@@ -80,8 +78,7 @@ func explainDNS(ctx context.Context, api *kube.Client) (*dnsOutage, error) {
 	o.noteChange(service.CreationTimestamp.Time)
 	o.selector = cmp.Or(labels.Set(service.Spec.Selector).String(), "k8s-app=kube-dns")
 
-	pods, err := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/kube-system/pods",
-		url.Values{"labelSelector": {o.selector}})
+	pods, err := api.List[core.Pod](ctx, kube.In("kube-system"), kube.WithLabels(o.selector))
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func (r *run) dns(ctx context.Context) []result {
 // checkLookup asks for the Service that each cluster has.
 func (r *run) checkLookup(ctx context.Context, name string, build builder) result {
 	var api core.Service
-	if err := r.api.Get(ctx, resourcePath("default", "services/kubernetes"), &api); err != nil {
+	if err := r.api.Get(ctx, kube.Services.In("default").Named("kubernetes"), &api); err != nil {
 		return notRun(name, err)
 	}
 	got, err := r.runPod(ctx, build("dns", lookupScript, "kubernetes.default"))
@@ -82,7 +82,7 @@ func (r *run) service(ctx context.Context) []result {
 	service := core.Service{ObjectMeta: meta.ObjectMeta{Name: s.Name},
 		Spec: core.ServiceSpec{Selector: map[string]string{podLabel: s.Name},
 			Ports: []core.ServicePort{{Port: int32(r.ports.server), TargetPort: intstr.FromInt32(int32(r.ports.server))}}}}
-	if err := r.api.Create(ctx, resourcePath(s.Namespace, "services"), false, service, &service); err != nil {
+	if err := r.api.Create(ctx, kube.Services.In(s.Namespace).Path(), false, service, &service); err != nil {
 		return one(notRun(name, err))
 	}
 	at := fmt.Sprintf("%s:%d", service.Spec.ClusterIP, r.ports.server)
@@ -103,7 +103,7 @@ func (r *run) service(ctx context.Context) []result {
 // stillServes fails if a server has ended, for example by a drain.
 func (r *run) stillServes(ctx context.Context, s server) error {
 	var now core.Pod
-	if err := r.api.Get(ctx, resourcePath(s.Namespace, "pods/"+s.Name), &now); err != nil {
+	if err := r.api.Get(ctx, kube.Pods.In(s.Namespace).Named(s.Name), &now); err != nil {
 		return err
 	}
 	if !reason.Ready(now) {

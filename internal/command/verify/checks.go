@@ -87,7 +87,7 @@ type run struct {
 
 // verify runs the checks, and removes what it has created.
 func (r *run) verify(ctx context.Context, chosen []check) (results []result, err error) {
-	if r.nodes, err = kube.List[core.Node](ctx, r.api, "/api/v1/nodes", nil); err != nil {
+	if r.nodes, err = r.api.List[core.Node](ctx); err != nil {
 		return nil, outcome.CannotTell("no check could run", "", seeStatus).Because(err)
 	}
 	r.id = strings.ToLower(rand.Text()[:8])

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/bits"
 	"net/netip"
-	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -74,8 +73,8 @@ var identityIn = regexp.MustCompile(`^\S+ maps to identity identity=(\d+) `)
 
 func (r *run) readTables(ctx context.Context, p *core.Pod, to netip.AddrPort) (t tables, _ error) {
 	t.port = to.Port()
-	agents, err := kube.List[core.Pod](ctx, r.api, resourcePath("kube-system", "pods"),
-		url.Values{"labelSelector": {"k8s-app=cilium"}, "fieldSelector": {"spec.nodeName=" + p.Spec.NodeName}})
+	agents, err := r.api.List[core.Pod](ctx, kube.In("kube-system"), kube.WithLabels("k8s-app=cilium"),
+		kube.WithFields("spec.nodeName="+p.Spec.NodeName))
 	if err != nil {
 		return t, err
 	}

@@ -27,6 +27,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+
+	"bastide/internal/kube"
 )
 
 // cluster is an API server whose pods are the real BusyBox on loopback. A test sets its fields to cause failures.
@@ -156,7 +158,7 @@ func (c *cluster) create(w http.ResponseWriter, uri string, body []byte) {
 		var s core.Service
 		var p core.Pod
 		_ = json.Unmarshal(body, &s)
-		_ = json.Unmarshal(c.objects[resourcePath(namespace, "pods/"+s.Spec.Selector[podLabel])], &p)
+		_ = json.Unmarshal(c.objects[kube.Pods.In(namespace).Named(s.Spec.Selector[podLabel])], &p)
 		s.Spec.ClusterIP = p.Status.PodIP
 		if c.deadService {
 			s.Spec.ClusterIP = c.network + unused

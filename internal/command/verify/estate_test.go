@@ -145,9 +145,9 @@ func (b *fixture) seed() {
 	b.put("/apis/storage.k8s.io/v1/csinodes/test-w-1", storage.CSINode{ObjectMeta: meta.ObjectMeta{Name: "test-w-1"},
 		Spec: storage.CSINodeSpec{Drivers: []storage.CSINodeDriver{{Name: reclaim.Driver}}}})
 	b.put("/apis/storage.k8s.io/v1/storageclasses/"+storageClass, storage.StorageClass{})
-	b.put(resourcePath("default", "services/kubernetes"),
+	b.put(kube.Services.In("default").Named("kubernetes"),
 		core.Service{Spec: core.ServiceSpec{ClusterIP: b.network + serviceAddress, Ports: []core.ServicePort{{Port: int32(b.port)}}}})
-	b.put(resourcePath("kube-system", "pods/cilium"),
+	b.put(kube.Pods.In("kube-system").Named("cilium"),
 		core.Pod{ObjectMeta: meta.ObjectMeta{Name: "cilium", Labels: map[string]string{"k8s-app": "cilium"}},
 			Status: core.PodStatus{Conditions: []core.PodCondition{{Type: core.PodReady, Status: core.ConditionTrue}}}})
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,7 +23,6 @@ const (
 	// heartbeatAnnotation is a counter that a living run increases. It is no time, so the clocks of two runs need not
 	// agree.
 	heartbeatAnnotation = "bastide/verify-beat"
-	namespaces          = "/api/v1/namespaces"
 )
 
 func (r *run) namespace() string { return "bastide-verify-" + r.id }
@@ -33,12 +31,12 @@ func (r *run) namespace() string { return "bastide-verify-" + r.id }
 func (r *run) createNamespace(ctx context.Context, name string, labels map[string]string) error {
 	ctx = context.WithoutCancel(ctx) // after Ctrl-C, the namespace might otherwise appear after the clean-up
 	labels[runLabel] = r.id
-	if err := r.api.Post(ctx, namespaces,
+	if err := r.api.Post(ctx, kube.Namespaces.Path(),
 		core.Namespace{ObjectMeta: meta.ObjectMeta{Name: name, Labels: labels}}); err != nil {
 		return fmt.Errorf("the namespace %s was not created: %s", name, kube.Why(err))
 	}
 	// Pods need the default service account, and Kubernetes may take a while to create it.
-	err := r.api.Post(ctx, resourcePath(name, "serviceaccounts"),
+	err := r.api.Post(ctx, kube.ServiceAccounts.In(name).Path(),
 		core.ServiceAccount{ObjectMeta: meta.ObjectMeta{Name: "default"}})
 	if apierrors.IsAlreadyExists(err) {
 		return nil
@@ -56,14 +54,14 @@ func (r *run) sendHeartbeats(ctx context.Context) {
 		}
 		call, cancel := context.WithTimeout(ctx, r.pace.abandoned/4)
 		note := map[string]map[string]map[string]string{"metadata": {"annotations": {heartbeatAnnotation: strconv.Itoa(n)}}}
-		_ = r.api.Patch(call, namespaces+"/"+r.namespace(), note) // after an error, the next heartbeat is enough
+		_ = r.api.Patch(call, kube.Namespaces.Named(r.namespace()), note) // after an error, the next heartbeat is enough
 		cancel()
 	}
 }
 
 // readHeartbeats reads the counters of the other runs that have namespaces, by their ID.
 func (r *run) readHeartbeats(ctx context.Context) (map[string]string, error) {
-	all, err := kube.List[core.Namespace](ctx, r.api, namespaces, url.Values{"labelSelector": {runLabel}})
+	all, err := r.api.List[core.Namespace](ctx, kube.WithLabels(runLabel))
 	out := map[string]string{}
 	for _, n := range all {
 		if id := n.Labels[runLabel]; id != r.id && n.DeletionTimestamp == nil && belongsToRun(n.Name, id) {
@@ -111,9 +109,9 @@ func (r *run) removeAbandoned(ctx context.Context) error {
 // before the namespaces, because only the namespaces tell the next run that pods may be left in those of tenants.
 func (r *run) remove(ctx context.Context, id string) error {
 	first := "bastide-verify-" + id
-	ofRun := url.Values{"labelSelector": {runLabel + "=" + id}}
+	ofRun := kube.WithLabels(runLabel + "=" + id)
 	pods := func() ([]core.Pod, error) {
-		all, err := kube.List[core.Pod](ctx, r.api, "/api/v1/pods", ofRun)
+		all, err := r.api.List[core.Pod](ctx, ofRun)
 		return slices.DeleteFunc(all, func(p core.Pod) bool {
 			return !belongsToRun(p.Namespace, id) && !strings.HasPrefix(p.Name, first+"-")
 		}), err
@@ -127,7 +125,7 @@ func (r *run) remove(ctx context.Context, id string) error {
 		left, err = pods()
 		for _, p := range left {
 			if p.DeletionTimestamp == nil {
-				err = errors.Join(err, r.api.Delete(ctx, resourcePath(p.Namespace, "pods/"+p.Name)))
+				err = errors.Join(err, r.api.Delete(ctx, kube.Pods.In(p.Namespace).Named(p.Name)))
 			}
 		}
 		return err == nil && len(left) == 0
@@ -135,10 +133,10 @@ func (r *run) remove(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	all, err := kube.List[core.Namespace](ctx, r.api, namespaces, ofRun)
+	all, err := r.api.List[core.Namespace](ctx, ofRun)
 	for _, n := range all {
 		if belongsToRun(n.Name, id) && n.DeletionTimestamp == nil {
-			err = errors.Join(err, r.api.Delete(ctx, namespaces+"/"+n.Name))
+			err = errors.Join(err, r.api.Delete(ctx, kube.Namespaces.Named(n.Name)))
 		}
 	}
 	switch {

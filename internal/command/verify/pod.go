@@ -107,16 +107,12 @@ func place(p *core.Pod, how core.NodeSelectorOperator, nodes ...string) *core.Po
 	return p
 }
 
-func resourcePath(namespace, kind string) string {
-	return "/api/v1/namespaces/" + namespace + "/" + kind
-}
-
 func ended(p *core.Pod) bool { return kube.Finished(*p) }
 
 // start creates a pod, and waits until it has ended or is as wanted.
 func (r *run) start(ctx context.Context, p *core.Pod, wanted func(*core.Pod) bool) (*core.Pod, error) {
 	now := &core.Pod{}
-	if err := r.api.Create(ctx, resourcePath(p.Namespace, "pods"), false, p, now); err != nil {
+	if err := r.api.Create(ctx, kube.Pods.In(p.Namespace).Path(), false, p, now); err != nil {
 		if policies.StoppedByQuota(err) {
 			return nil, policies.FullQuota(p.Namespace, err)
 		}
@@ -125,7 +121,7 @@ func (r *run) start(ctx context.Context, p *core.Pod, wanted func(*core.Pod) boo
 	var unread error
 	done := r.poll(ctx, r.Wait, func() bool {
 		read := &core.Pod{}
-		if unread = r.api.Get(ctx, resourcePath(p.Namespace, "pods/"+p.Name), read); unread != nil {
+		if unread = r.api.Get(ctx, kube.Pods.In(p.Namespace).Named(p.Name), read); unread != nil {
 			return apierrors.IsNotFound(unread)
 		}
 		now = read

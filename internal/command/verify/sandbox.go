@@ -8,6 +8,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 )
@@ -29,7 +30,7 @@ func (r *run) sandbox(ctx context.Context) []result {
 		return one(podFailure(problem.VerifySandbox, name, err))
 	}
 	var node core.Node
-	if err := r.api.Get(ctx, "/api/v1/nodes/"+got.Spec.NodeName, &node); err != nil {
+	if err := r.api.Get(ctx, kube.Nodes.Named(got.Spec.NodeName), &node); err != nil {
 		return one(notRun(name, err))
 	}
 	inside, outside := got.values["kernel"], node.Status.NodeInfo.KernelVersion

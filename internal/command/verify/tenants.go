@@ -12,6 +12,7 @@ import (
 	"bastide/internal/command/verify/policies"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
+	"bastide/internal/kube"
 	"bastide/internal/outcome/problem"
 )
 
@@ -27,7 +28,7 @@ func (r *run) createTenant(ctx context.Context, letter string) (string, error) {
 		return name, err
 	}
 	return name,
-		r.api.Post(ctx, "/apis/networking.k8s.io/v1/namespaces/"+name+"/networkpolicies", tenant.OwnNamespace(name))
+		r.api.Post(ctx, kube.NetworkPolicies.In(name).Path(), tenant.OwnNamespace(name))
 }
 
 // tenantPods makes pods for a tenant's namespace, which other runs may use too.
@@ -145,7 +146,7 @@ func (r *run) checkTenants(ctx context.Context, n int, all []*checkedTenant) []r
 		}
 		if s.server.Pod != nil {
 			// it makes room; the end of the run deletes all pods
-			_ = r.api.Delete(ctx, resourcePath(s.namespace, "pods/"+s.server.Name))
+			_ = r.api.Delete(ctx, kube.Pods.In(s.namespace).Named(s.server.Name))
 		}
 	})
 	return slices.Concat(found...)

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/command/verify/policies"
 	"bastide/internal/edge"
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 )
 
 func (b *fixture) wants(text string, patterns ...string) {
@@ -204,8 +205,8 @@ func TestTheNextRunRemovesWhatAKilledOneLeft(t *testing.T) {
 	must(killed.serve(t.Context(), killed.tenantPods("acme", 0)))
 	theirs := meta.ObjectMeta{Name: "shop", Labels: map[string]string{runLabel: "killed"}}
 	b.mu.Lock()
-	b.put(namespaces+"/shop", core.Namespace{ObjectMeta: theirs})
-	b.put(resourcePath("acme", "pods/shop"), core.Pod{ObjectMeta: theirs})
+	b.put("/api/v1/namespaces/shop", core.Namespace{ObjectMeta: theirs})
+	b.put(kube.Pods.In("acme").Named("shop"), core.Pod{ObjectMeta: theirs})
 	b.mu.Unlock()
 	b.wants(strings.Join(b.left(), "\n"), "/acme/pods/", "^pvc-")
 
@@ -213,7 +214,7 @@ func TestTheNextRunRemovesWhatAKilledOneLeft(t *testing.T) {
 	next.pace.abandoned = 100 * time.Millisecond
 	b.wants(b.verdict(next), "!^(failed|unable)")
 	b.wants(strings.Join(b.notices, "\n"), "removing bastide-verify-killed, which a killed run has left")
-	if left := b.left(); len(left) > 0 || b.objects[namespaces+"/shop"] == nil || b.objects[resourcePath("acme", "pods/shop")] == nil {
+	if left := b.left(); len(left) > 0 || b.objects["/api/v1/namespaces/shop"] == nil || b.objects[kube.Pods.In("acme").Named("shop")] == nil {
 		t.Errorf("left: %v; or it has deleted what has only its label", left)
 	}
 }

@@ -36,7 +36,7 @@ func (r *run) volume(ctx context.Context) []result {
 		return one(notRun(name, err))
 	}
 	var class storage.StorageClass
-	if err := r.api.Get(ctx, "/apis/storage.k8s.io/v1/storageclasses/"+storageClass, &class); err != nil {
+	if err := r.api.Get(ctx, kube.StorageClasses.Named(storageClass), &class); err != nil {
 		return one(notRun(name, err))
 	}
 	if p := class.ReclaimPolicy; p != nil && *p != core.PersistentVolumeReclaimDelete {
@@ -49,7 +49,7 @@ func (r *run) volume(ctx context.Context) []result {
 			Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("5G")},
 		},
 	}}
-	if err := r.api.Create(ctx, resourcePath(r.namespace(), "persistentvolumeclaims"), false, claim, &claim); err != nil {
+	if err := r.api.Create(ctx, kube.PersistentVolumeClaims.In(r.namespace()).Path(), false, claim, &claim); err != nil {
 		return one(notRun(name, err))
 	}
 	word := rand.Text()
@@ -74,7 +74,7 @@ func (r *run) volume(ctx context.Context) []result {
 
 // withoutDriver lists the nodes that cannot have a volume, such as Elastic Metal.
 func (r *run) withoutDriver(ctx context.Context) (without []string, _ error) {
-	all, err := kube.List[storage.CSINode](ctx, r.api, "/apis/storage.k8s.io/v1/csinodes", nil)
+	all, err := r.api.List[storage.CSINode](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (r *run) withoutDriver(ctx context.Context) (without []string, _ error) {
 func (r *run) settledClaim(ctx context.Context, namespace string) (claim *core.PersistentVolumeClaim, err error) {
 	r.poll(ctx, r.pace.provision, func() bool {
 		claim = &core.PersistentVolumeClaim{}
-		err = r.api.Get(ctx, resourcePath(namespace, "persistentvolumeclaims/"+claimName), claim)
+		err = r.api.Get(ctx, kube.PersistentVolumeClaims.In(namespace).Named(claimName), claim)
 		return err != nil || claim.Spec.VolumeName != "" || claim.Annotations[selectedNode] == ""
 	})
 	if apierrors.IsNotFound(err) {
@@ -109,12 +109,12 @@ func (r *run) settledClaim(ctx context.Context, namespace string) (claim *core.P
 
 // removeVolume deletes a claim, and waits until its volume is gone at Scaleway.
 func (r *run) removeVolume(ctx context.Context, claim *core.PersistentVolumeClaim) error {
-	if err := r.api.Delete(ctx, resourcePath(claim.Namespace, "persistentvolumeclaims/"+claimName)); err != nil {
+	if err := r.api.Delete(ctx, kube.PersistentVolumeClaims.In(claim.Namespace).Named(claimName)); err != nil {
 		return err
 	}
 	name := "pvc-" + string(claim.UID)
 	r.poll(ctx, r.Wait, func() bool { // only Scaleway proves the deletion, but Kubernetes is cheaper to ask
-		return apierrors.IsNotFound(r.api.Get(ctx, "/api/v1/persistentvolumes/"+name, nil))
+		return apierrors.IsNotFound(r.api.Get(ctx, kube.PersistentVolumes.Named(name), nil))
 	})
 	var left string
 	var err error

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
+	"bastide/internal/kube"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -104,7 +105,7 @@ func (r *run) addAPITargets(ctx context.Context, w *way) {
 	node := r.readyControlPlane()
 	w.addTarget(node, r.addresses.Nodes[node], r.ports.api)
 	var service core.Service
-	err := r.api.Get(ctx, resourcePath("default", "services/kubernetes"), &service)
+	err := r.api.Get(ctx, kube.Services.In("default").Named("kubernetes"), &service)
 	if err != nil || len(service.Spec.Ports) == 0 {
 		w.unknown = errors.Join(errors.New("the Service kubernetes was not read"), err)
 		return

@@ -16,7 +16,6 @@ import (
 )
 
 const (
-	apiPath = "/apis/argoproj.io/v1alpha1"
 	// TrackingID is the annotation with which Argo CD marks an object: APPLICATION:GROUP/KIND:NAMESPACE/NAME.
 	TrackingID = "argocd.argoproj.io/tracking-id"
 )
@@ -106,9 +105,15 @@ type Resource struct {
 	RequiresPruning bool   `json:"requiresPruning"` // git lacks it
 }
 
+// The resources of Argo CD.
+var (
+	Applications    = kube.NewResource("argoproj.io/v1alpha1", "applications")
+	applicationSets = kube.NewResource("argoproj.io/v1alpha1", "applicationsets")
+)
+
 // List reads the Applications of all namespaces. A cluster without Argo CD has none.
 func List(ctx context.Context, api *kube.Client) ([]Application, error) {
-	all, err := kube.List[Application](ctx, api, apiPath+"/applications", nil)
+	all, err := api.ListAs[Application](ctx, Applications)
 	if apierrors.IsNotFound(err) {
 		return nil, nil
 	}
@@ -119,7 +124,7 @@ func List(ctx context.Context, api *kube.Client) ([]Application, error) {
 func (a Application) ID() string { return a.Namespace + "/" + a.Name }
 
 func (a Application) uri() string {
-	return apiPath + "/namespaces/" + a.Namespace + "/" + a.resource() + "/" + a.Name
+	return kube.NewResource("argoproj.io/v1alpha1", a.resource()).In(a.Namespace).Named(a.Name)
 }
 
 func (a Application) resource() string { return strings.ToLower(a.Kind) + "s" }

@@ -24,7 +24,7 @@ func ReadTree(ctx context.Context, api *kube.Client) (Tree, error) {
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
-	sets, err := kube.List[Application](ctx, api, apiPath+"/applicationsets", nil)
+	sets, err := api.ListAs[Application](ctx, applicationSets)
 	if apierrors.IsNotFound(err) || api.Hidden(err) {
 		err = nil
 	}

@@ -85,7 +85,7 @@ func (r *Resumption) readClaims(ctx context.Context) error {
 	for _, a := range r.Paused {
 		restored = append(restored, a.note().Claims...)
 	}
-	all, err := kube.List[map[string]any](ctx, r.API, "/api/v1/persistentvolumeclaims", nil)
+	all, err := r.API.ListAs[map[string]any](ctx, kube.PersistentVolumeClaims)
 	for _, content := range all {
 		claim := &kube.Object{Object: content}
 		claim.SetKind(claimKind) // the items of a list lack it
@@ -223,7 +223,7 @@ func volumeOf(claim *kube.Object) string {
 // obstacles, and then look again.
 func (r Resumption) ResumeNext(ctx context.Context) (Tree, error) {
 	for _, claim := range r.ToRetain() {
-		uri := "/api/v1/persistentvolumes/" + volumeOf(claim)
+		uri := kube.PersistentVolumes.Named(volumeOf(claim))
 		if err := r.API.PatchAs(ctx, pauser, uri, reclaim.RetainPatch(string(claim.GetUID()))); err != nil {
 			return nil, err
 		}

@@ -5,8 +5,6 @@ package reason
 import (
 	"context"
 	"fmt"
-	"net/url"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -69,8 +67,7 @@ func selected(ctx context.Context, api *kube.Client, o *kube.Object) []core.Pod 
 		return nil
 	}
 	// After an error, no pod explains a wait, and none is replaced as stuck.
-	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+o.GetNamespace()+"/pods",
-		url.Values{"labelSelector": {chosen.String()}})
+	pods, _ := api.List[core.Pod](ctx, kube.In(o.GetNamespace()), kube.WithLabels(chosen.String()))
 	return pods
 }
 
@@ -107,18 +104,13 @@ type About struct {
 // Warning is the newest event of the type Warning; empty if there is none.
 func Warning(ctx context.Context, api *kube.Client, about About) string {
 	chosen := fields.Set{"type": core.EventTypeWarning}
-	root := "/api/v1"
-	if about.Namespace != "" {
-		root += "/namespaces/" + about.Namespace
-	}
 	if about.Kind != "" {
 		chosen["involvedObject.kind"] = about.Kind
 	}
 	if about.UID != "" {
 		chosen["involvedObject.uid"] = string(about.UID)
 	}
-	events, err := kube.List[core.Event](ctx, api, path.Join(root, "events"),
-		url.Values{"fieldSelector": {chosen.String()}})
+	events, err := api.List[core.Event](ctx, kube.In(about.Namespace), kube.WithFields(chosen.String()))
 	if err != nil || len(events) == 0 {
 		return ""
 	}

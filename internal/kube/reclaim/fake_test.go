@@ -24,7 +24,7 @@ import (
 const (
 	day       = 24 * time.Hour
 	date      = "2026-03-01T12:00:00Z"
-	volumeURI = volumesURI + "/pv"
+	volumeURI = "/api/v1/persistentvolumes/pv"
 )
 
 // start is date as a time.
@@ -66,7 +66,7 @@ func (f *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch uri := r.URL.Path; {
 	case f.failures[call] != 0:
 		w.WriteHeader(f.failures[call])
-	case uri == volumesURI || uri == claimsURI:
+	case uri == "/api/v1/persistentvolumes" || uri == kube.PersistentVolumeClaims.Path():
 		w.Body.WriteString(f.list(uri))
 	case f.objects[uri] == nil:
 		w.WriteHeader(http.StatusNotFound)
@@ -109,16 +109,17 @@ func (f *fakeAPI) put(collection string, o metav1.Object) {
 // bind stores a claim, and a volume of the same name.
 func (f *fakeAPI) bind(c *core.PersistentVolumeClaim) {
 	c.Spec.VolumeName = c.Name
-	f.put(claimsURI, c)
-	f.put(volumesURI, volume(named(c.Name)))
+	f.put("/api/v1/persistentvolumeclaims", c)
+	f.put("/api/v1/persistentvolumes", volume(named(c.Name)))
 }
 
 func (f *fakeAPI) applyPolicy(annotations map[string]string) {
-	f.put(path.Dir(bindingURI), &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: PolicyName, Annotations: annotations}})
+	f.put(path.Dir("/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/"+PolicyName),
+		&metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: PolicyName, Annotations: annotations}})
 }
 
 func (f *fakeAPI) stored(name string) *core.PersistentVolume {
-	return decode(f.t, f.objects[volumesURI+"/"+name])
+	return decode(f.t, f.objects["/api/v1/persistentvolumes/"+name])
 }
 
 func encode(t *testing.T, o metav1.Object) []byte {

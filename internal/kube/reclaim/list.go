@@ -11,11 +11,6 @@ import (
 	"bastide/internal/kube"
 )
 
-const (
-	volumesURI = "/api/v1/persistentvolumes"
-	claimsURI  = "/api/v1/persistentvolumeclaims"
-)
-
 // held is the phase that List gives a volume whose release the admission policy refuses. Kubernetes still says Bound.
 const held core.PersistentVolumePhase = "Held"
 
@@ -24,14 +19,14 @@ func List(
 	ctx context.Context, api *kube.Client,
 ) (volumes []core.PersistentVolume, claims []core.PersistentVolumeClaim, _ error) {
 	listClaims := func() (err error) {
-		claims, err = kube.List[core.PersistentVolumeClaim](ctx, api, claimsURI, nil)
+		claims, err = api.List[core.PersistentVolumeClaim](ctx)
 		return err
 	}
 
 	var calls errgroup.Group
 	calls.Go(listClaims)
 	calls.Go(func() (err error) {
-		volumes, err = kube.List[core.PersistentVolume](ctx, api, volumesURI, nil)
+		volumes, err = api.List[core.PersistentVolume](ctx)
 		return err
 	})
 	if err := calls.Wait(); err != nil || len(unreleased(volumes, claims)) == 0 {

@@ -6,6 +6,8 @@ import (
 
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"bastide/internal/kube"
 )
 
 func TestListShowsWhichVolumesHaveLostTheirClaim(t *testing.T) {
@@ -34,9 +36,9 @@ func TestListShowsWhichVolumesHaveLostTheirClaim(t *testing.T) {
 		"no driver":                    {volume: volume(noDriver), want: core.VolumeBound},
 	} {
 		f := newAPI(t)
-		f.put(volumesURI, c.volume)
+		f.put("/api/v1/persistentvolumes", c.volume)
 		if c.claim != nil {
-			f.put(claimsURI, c.claim)
+			f.put("/api/v1/persistentvolumeclaims", c.claim)
 		}
 		if !c.noPolicy {
 			f.applyPolicy(nil)
@@ -51,10 +53,10 @@ func TestListShowsWhichVolumesHaveLostTheirClaim(t *testing.T) {
 
 func TestListFindsAClaimThatIsNewerThanItsFirstListing(t *testing.T) {
 	f := newAPI(t)
-	f.put(volumesURI, volume())
+	f.put("/api/v1/persistentvolumes", volume())
 	f.before = func(string) {
-		if f.calls["GET "+claimsURI] == 2 {
-			f.put(claimsURI, claim())
+		if f.calls["GET "+"/api/v1/persistentvolumeclaims"] == 2 {
+			f.put("/api/v1/persistentvolumeclaims", claim())
 		}
 	}
 
@@ -72,16 +74,17 @@ func TestListReadsOnceIfEveryVolumeHasItsClaim(t *testing.T) {
 	_, _, err := List(t.Context(), f.client)
 
 	noError(t, err)
-	expect(t, "calls", f.calls, map[string]int{"GET " + claimsURI: 1, "GET " + volumesURI: 1})
+	expect(t, "calls", f.calls, map[string]int{"GET " + kube.PersistentVolumeClaims.Path(): 1, "GET " + kube.PersistentVolumes.Path(): 1})
 }
 
 func TestListFailsIfAnyCallFails(t *testing.T) {
 	for _, c := range []struct {
 		uri string
 		nth int
-	}{{volumesURI, 1}, {claimsURI, 1}, {claimsURI, 2}, {bindingURI, 1}} {
+	}{{"/api/v1/persistentvolumes", 1}, {"/api/v1/persistentvolumeclaims", 1}, {"/api/v1/persistentvolumeclaims",
+		2}, {"/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/" + PolicyName, 1}} {
 		f := newAPI(t)
-		f.put(volumesURI, volume())
+		f.put("/api/v1/persistentvolumes", volume())
 		f.before = func(call string) {
 			clear(f.failures)
 			if call == "GET "+c.uri && f.calls[call] == c.nth {

@@ -26,7 +26,7 @@ func TestNeedAndDateCountOnlyWithTheMarkOfTheLastClaim(t *testing.T) {
 func TestANeedIsStoredAfterTheDate(t *testing.T) {
 	f := newAPI(t)
 	w := waiting(marked, keptSince(date))
-	f.put(volumesURI, &w.PersistentVolume)
+	f.put("/api/v1/persistentvolumes", &w.PersistentVolume)
 
 	noError(t, w.BeginNeed(t.Context(), f.client))
 	expectVolume(t, "BeginNeed", f.stored("pv"), volume(retained, marked, keptSince(date+",needed")))

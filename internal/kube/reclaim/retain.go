@@ -39,7 +39,7 @@ func Retain(ctx context.Context, api *kube.Client, bindings []Binding) error {
 			continue
 		}
 
-		err = api.Patch(ctx, volumesURI+"/"+b.Volume.Name, RetainPatch(string(b.Claim.UID)))
+		err = api.Patch(ctx, kube.PersistentVolumes.Named(b.Volume.Name), RetainPatch(string(b.Claim.UID)))
 		if err != nil && !apierrors.IsNotFound(err) && !Retains(&b.Volume) {
 			return &RetainError{b, err}
 		}

@@ -9,6 +9,8 @@ import (
 
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"bastide/internal/kube"
 )
 
 func TestRetainChangesOnlyWhatItHasTo(t *testing.T) {
@@ -28,8 +30,8 @@ func TestRetainChangesOnlyWhatItHasTo(t *testing.T) {
 	} {
 		f := newAPI(t)
 		next := volume(named("next"))
-		f.put(volumesURI, c.volume)
-		f.put(volumesURI, next)
+		f.put("/api/v1/persistentvolumes", c.volume)
+		f.put("/api/v1/persistentvolumes", next)
 		if c.policy {
 			f.applyPolicy(nil)
 		}
@@ -63,7 +65,7 @@ func TestRetainTerminatingLeavesOtherClaimsAlone(t *testing.T) {
 	f.bind(claimWith(func(c *core.PersistentVolumeClaim) { c.Name = "stays" }))
 	_, err := RetainTerminating(t.Context(), f.client)
 	noError(t, err)
-	expect(t, "calls without a terminating claim", f.calls, map[string]int{"GET " + claimsURI: 1})
+	expect(t, "calls without a terminating claim", f.calls, map[string]int{"GET " + kube.PersistentVolumeClaims.Path(): 1})
 
 	f.bind(claimWith(terminating))
 	found, err := RetainTerminating(t.Context(), f.client)
@@ -74,7 +76,8 @@ func TestRetainTerminatingLeavesOtherClaimsAlone(t *testing.T) {
 }
 
 func TestRetainTerminatingFailsIfAnyCallFails(t *testing.T) {
-	for _, call := range []string{"GET " + claimsURI, "GET " + volumesURI, "PATCH " + volumesURI + "/data"} {
+	for _, call := range []string{"GET " + "/api/v1/persistentvolumeclaims", "GET " + "/api/v1/persistentvolumes",
+		"PATCH " + "/api/v1/persistentvolumes/data"} {
 		f := newAPI(t)
 		f.bind(claimWith(terminating))
 		f.failures[call] = http.StatusForbidden
@@ -107,9 +110,9 @@ func TestWarningSaysHowToGetTheClaimBack(t *testing.T) {
 func TestRetainLeavesADeletedVolumeAloneIfThePolicyCannotBeRead(t *testing.T) {
 	for status, patches := range map[int]int{http.StatusBadRequest: 0, http.StatusForbidden: 1} {
 		f := newAPI(t)
-		f.put(volumesURI, volume(deleted))
+		f.put("/api/v1/persistentvolumes", volume(deleted))
 		f.applyPolicy(nil)
-		f.failures["GET "+bindingURI] = status
+		f.failures["GET "+"/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/"+PolicyName] = status
 
 		err := Retain(t.Context(), f.client, []Binding{{*claim(), *volume(deleted)}})
 

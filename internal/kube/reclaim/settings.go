@@ -15,8 +15,6 @@ import (
 // PolicyName is the name of the admission policy that holds volumes, and of its binding.
 const PolicyName = "bastide-keep-deleted"
 
-const bindingURI = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/" + PolicyName
-
 // Settings say how long and how many volumes wait.
 type Settings struct {
 	Period  time.Duration    // addons.storage.keepDeleted; 0 if no volume is held
@@ -26,7 +24,7 @@ type Settings struct {
 // ReadSettings reads those that up has applied.
 func ReadSettings(ctx context.Context, api *kube.Client) (none Settings, _ error) {
 	var binding metav1.PartialObjectMetadata
-	switch err := api.Get(ctx, bindingURI, &binding); {
+	switch err := api.Get(ctx, kube.ValidatingAdmissionPolicyBindings.Named(PolicyName), &binding); {
 	case apierrors.IsNotFound(err):
 		return none, nil
 	case err != nil:

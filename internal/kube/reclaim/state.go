@@ -26,6 +26,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -245,7 +246,7 @@ func (b Binding) Terminating() bool { return b.Claim.DeletionTimestamp != nil }
 
 // MountedBy reports whether a pod uses the claim.
 func (b Binding) MountedBy(p core.Pod) bool {
-	return p.Namespace == b.Claim.Namespace && kube.MountsClaim(&p, b.Claim.Name)
+	return p.Namespace == b.Claim.Namespace && slices.Contains(kube.LastingClaimsOf(&p), b.Claim.Name)
 }
 
 // UnusedSince reports whether a kept volume had certainly lost its claim before a time.

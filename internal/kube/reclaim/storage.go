@@ -41,13 +41,13 @@ func Read(ctx context.Context, api *kube.Client) (*Storage, error) {
 }
 
 func list(ctx context.Context, api *kube.Client, chosen func(core.PersistentVolumeClaim) bool) ([]Binding, error) {
-	claims, err := kube.List[core.PersistentVolumeClaim](ctx, api, claimsURI, nil)
+	claims, err := api.List[core.PersistentVolumeClaim](ctx)
 	claims = slices.DeleteFunc(claims, func(c core.PersistentVolumeClaim) bool { return !chosen(c) })
 	if err != nil || len(claims) == 0 {
 		return nil, err
 	}
 
-	volumes, err := kube.List[core.PersistentVolume](ctx, api, volumesURI, nil)
+	volumes, err := api.List[core.PersistentVolume](ctx)
 	return Bind(claims, volumes), err
 }
 

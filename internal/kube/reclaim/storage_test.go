@@ -24,7 +24,7 @@ func (f *fakeAPI) storage() *Storage {
 
 func TestReadFailsWithoutTheClaims(t *testing.T) {
 	f := newAPI(t)
-	f.failures["GET "+claimsURI] = http.StatusForbidden
+	f.failures["GET "+"/api/v1/persistentvolumeclaims"] = http.StatusForbidden
 
 	if _, err := Read(t.Context(), f.client); !apierrors.IsForbidden(err) {
 		t.Errorf("got %v, want the refusal", err)

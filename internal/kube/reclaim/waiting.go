@@ -182,7 +182,7 @@ func (w Waiting) patch(
 	ctx context.Context, api *kube.Client, policy core.PersistentVolumeReclaimPolicy, annotations map[string]string,
 ) error {
 	annotations[markAnnotation] = claimUID(&w.PersistentVolume)
-	uri := volumesURI + "/" + w.Name
+	uri := kube.PersistentVolumes.Named(w.Name)
 
 	harmless := func(err error) bool {
 		var now core.PersistentVolume

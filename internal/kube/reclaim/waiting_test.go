@@ -119,7 +119,7 @@ func TestEachStageStoresItsPolicyAndAnnotations(t *testing.T) {
 			volume(retained, marked, keptSince(date+",needed"), keptFor("48h0m0s"), withQuota("50"))},
 	} {
 		f := newAPI(t)
-		f.put(volumesURI, &c.from.PersistentVolume)
+		f.put("/api/v1/persistentvolumes", &c.from.PersistentVolume)
 
 		noError(t, c.step(c.from, t.Context(), f.client))
 
@@ -141,7 +141,7 @@ func TestDiscardSparesAVolumeThatSomebodyHasChanged(t *testing.T) {
 		f := newAPI(t)
 		now := volume(retained, marked, c.meanwhile)
 		now.ResourceVersion = "2"
-		f.put(volumesURI, now)
+		f.put("/api/v1/persistentvolumes", now)
 		if c.unreadable {
 			f.failures["GET "+volumeURI] = http.StatusForbidden
 		}

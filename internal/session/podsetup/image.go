@@ -15,6 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/image/podimage"
 	"bastide/internal/incluster"
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -130,7 +131,7 @@ func (i *Installer) chooseUnchecked(ctx context.Context, known plan.Known) (c ch
 	defer cluster.Close()
 
 	var m core.ConfigMap
-	err = cluster.Get(ctx, "/api/v1/namespaces/kube-system/configmaps/"+estate.MaintainPod, &m)
+	err = cluster.Get(ctx, kube.ConfigMaps.In("kube-system").Named(estate.MaintainPod), &m)
 	if err != nil && !apierrors.IsNotFound(err) {
 		return c, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -279,8 +278,7 @@ func (c *Checker) mirrors(ctx context.Context, n estate.Node) ([]podItem, error)
 		return nil, err
 	}
 	defer k.Close()
-	return kube.List[podItem](ctx, k, "/api/v1/namespaces/kube-system/pods",
-		url.Values{"fieldSelector": {"spec.nodeName=" + n.Name}})
+	return k.ListAs[podItem](ctx, kube.Pods.In("kube-system"), kube.WithFields("spec.nodeName="+n.Name))
 }
 
 func sameMarks(want, have map[string]string) bool {

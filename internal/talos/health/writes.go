@@ -40,6 +40,6 @@ func (c *Checker) tryWrite(ctx context.Context, server, of estate.Node) error {
 		return err
 	}
 	defer k.Close()
-	return k.Patch(ctx, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/"+of.Name+"?dryRun=All",
+	return k.Patch(ctx, kube.Leases.In("kube-node-lease").Named(of.Name)+"?dryRun=All",
 		struct{}{})
 }

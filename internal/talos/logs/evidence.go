@@ -153,7 +153,7 @@ func (c *Collector) kubernetesEvents(ctx context.Context, n estate.Node) (string
 	for _, selector := range []string{"involvedObject.kind=Node,involvedObject.name=" + n.Name,
 		"involvedObject.kind=Pod,type=Warning"} {
 		var events []core.Event
-		events, err = kube.List[core.Event](ctx, k, "/api/v1/events", url.Values{"fieldSelector": {selector}})
+		events, err = k.List[core.Event](ctx, kube.WithFields(selector))
 		if err != nil {
 			break
 		}

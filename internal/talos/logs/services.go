@@ -8,7 +8,6 @@ import (
 
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/kube"
 	"bastide/internal/talos/config"
 )
 
@@ -33,7 +32,7 @@ func (c *Collector) ShutServices(ctx context.Context, gateway netip.Addr, firewa
 		return nil, err
 	}
 	defer k.Close()
-	items, err := kube.List[core.Service](ctx, k, "/api/v1/services", nil)
+	items, err := k.List[core.Service](ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func (c *Client) KubernetesNodes(ctx context.Context) ([]kube.Node, error) {
 		return nil, err
 	}
 	defer k.Close()
-	items, err := kube.List[core.Node](ctx, k, "/api/v1/nodes", nil)
+	items, err := k.List[core.Node](ctx)
 	if err != nil {
 		return nil, err
 	}

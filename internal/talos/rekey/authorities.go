@@ -90,7 +90,7 @@ func (c *Client) TrustNext(ctx context.Context, say func(text string)) error {
 	}
 	if err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
 		var given core.ConfigMap
-		if api.Get(ctx, "/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt", &given) == nil &&
+		if api.Get(ctx, kube.ConfigMaps.In("kube-system").Named("kube-root-ca.crt"), &given) == nil &&
 			strings.Contains(given.Data["ca.crt"], strings.TrimSpace(string(next))) {
 			return poll.ErrStop
 		}
@@ -99,8 +99,7 @@ func (c *Client) TrustNext(ctx context.Context, say func(text string)) error {
 		return err
 	}
 	for _, kind := range []string{"DaemonSet", "Deployment"} {
-		path := "/apis/apps/v1/namespaces/kube-system/" + strings.ToLower(kind) + "s"
-		all, err := kube.List[named](ctx, api, path, nil)
+		all, err := api.ListAs[named](ctx, kube.OfKind("apps/v1", kind).In("kube-system"))
 		if err != nil {
 			return err
 		}
@@ -132,7 +131,7 @@ func annotatePods(ctx context.Context, api *kube.Client, o *kube.Object, note, v
 		"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{note: value}}},
 	}}
 	return api.PatchAs(ctx, "bastide-restart",
-		"/apis/apps/v1/namespaces/"+o.GetNamespace()+"/"+strings.ToLower(o.GetKind())+"s/"+o.GetName(), change)
+		kube.OfKind("apps/v1", o.GetKind()).In(o.GetNamespace()).Named(o.GetName()), change)
 }
 
 // restart gives the pods of a workload an annotation, and waits until all have it. So a second call restarts nothing.

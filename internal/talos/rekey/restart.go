@@ -52,8 +52,7 @@ func (c *Client) Restartable(ctx context.Context) error {
 // forGood is true if waiting does not help one of them.
 func stuckPrograms(ctx context.Context, api *kube.Client) (lines []string, forGood bool, err error) {
 	for _, kind := range []string{"DaemonSet", "Deployment"} {
-		all, err := kube.List[map[string]any](ctx, api,
-			"/apis/apps/v1/namespaces/kube-system/"+strings.ToLower(kind)+"s", nil)
+		all, err := api.ListAs[map[string]any](ctx, kube.OfKind("apps/v1", kind).In("kube-system"))
 		if err != nil {
 			return nil, false, err
 		}
@@ -142,7 +141,7 @@ func (c *Client) RestartAddOns(
 	for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {
 		var all []map[string]any
 		if err := c.retryKubernetes(ctx, "list the "+kind+"s", func(ctx context.Context, api *kube.Client) (err error) {
-			all, err = kube.List[map[string]any](ctx, api, "/apis/apps/v1/"+strings.ToLower(kind)+"s", nil)
+			all, err = api.ListAs[map[string]any](ctx, kube.OfKind("apps/v1", kind))
 			return err
 		}); err != nil {
 			return err

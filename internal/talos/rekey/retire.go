@@ -3,7 +3,6 @@ package rekey
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
@@ -18,8 +17,6 @@ import (
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 )
-
-const systemURI = "/api/v1/namespaces/kube-system/"
 
 // retryKubernetes repeats something with the Kubernetes API until it succeeds: an API server may have just restarted.
 func (c *Client) retryKubernetes(
@@ -74,7 +71,7 @@ func (c *Client) Rotatable(context.Context) error {
 // RetireTokens deletes the Secrets of earlier bootstrap tokens, once Talos has created that of the present one. Talos
 // deletes none.
 func (c *Client) RetireTokens(ctx context.Context) error {
-	const secret = systemURI + "secrets/bootstrap-token-"
+	secret := kube.Secrets.In("kube-system").Named("bootstrap-token-")
 	return c.retryKubernetes(ctx, "replace the bootstrap token", func(ctx context.Context, api *kube.Client) error {
 		if err := api.Get(ctx, secret+c.Reach.Bundle.TokenID(), &named{}); err != nil {
 			return err
@@ -91,8 +88,8 @@ func (c *Client) RetireTokens(ctx context.Context) error {
 // RetireAuthorities makes the API servers publish again which authorities metrics-server and others accept. By
 // themselves they only add to that list, until a certificate expires.
 func (c *Client) RetireAuthorities(ctx context.Context) error {
-	const list, what = systemURI +
-		"configmaps/extension-apiserver-authentication", "renew the ConfigMap extension-apiserver-authentication"
+	list := kube.ConfigMaps.In("kube-system").Named("extension-apiserver-authentication")
+	const what = "renew the ConfigMap extension-apiserver-authentication"
 	err := c.retryKubernetes(ctx, what, func(ctx context.Context, api *kube.Client) error { return api.Delete(ctx, list) })
 	if err != nil {
 		return err
@@ -106,8 +103,7 @@ func (c *Client) RetireAuthorities(ctx context.Context) error {
 func (c *Client) TokenSecrets(ctx context.Context) (names []string, err error) {
 	err = c.retryKubernetes(ctx, "list the Secrets with tokens of service accounts",
 		func(ctx context.Context, api *kube.Client) error {
-			all, err := kube.List[named](ctx, api, "/api/v1/secrets",
-				url.Values{"fieldSelector": {"type=" + string(core.SecretTypeServiceAccountToken)}})
+			all, err := api.ListAs[named](ctx, kube.Secrets, kube.WithFields("type="+string(core.SecretTypeServiceAccountToken)))
 			names = nil
 			for _, s := range all {
 				names = append(names, s.Metadata.Namespace+"/"+s.Metadata.Name)
@@ -124,7 +120,7 @@ func (c *Client) RenewTokenSecrets(ctx context.Context) error {
 		namespace, name, _ := strings.Cut(both, "/")
 		if err := c.retryKubernetes(ctx, "renew the token in the Secret "+both,
 			func(ctx context.Context, api *kube.Client) error {
-				err := api.Patch(ctx, "/api/v1/namespaces/"+namespace+"/secrets/"+name,
+				err := api.Patch(ctx, kube.Secrets.In(namespace).Named(name),
 					map[string]any{"data": map[string]any{core.ServiceAccountTokenKey: nil}})
 				if apierrors.IsNotFound(err) || apierrors.IsInvalid(err) { // an immutable one is named at the end, as all are
 					return nil

@@ -20,7 +20,7 @@ var oddFolders = map[string]string{"nodes": "minions", "services": "services/spe
 
 // apiResource is a resource of the Kubernetes API.
 type apiResource struct {
-	root string // such as /apis/apps/v1
+	apiVersion string
 	metav1.APIResource
 }
 
@@ -39,34 +39,34 @@ func (r apiResource) uri(key string) string {
 	case !is || both != r.Namespaced:
 		return ""
 	case both:
-		return r.root + "/namespaces/" + namespace + "/" + r.Name + "/" + url.PathEscape(name)
+		return kube.NewResource(r.apiVersion, r.Name).In(namespace).Named(url.PathEscape(name))
 	}
-	return r.root + "/" + r.Name + "/" + url.PathEscape(rest)
+	return kube.NewResource(r.apiVersion, r.Name).Named(url.PathEscape(rest))
 }
 
 // storedResources lists the resources that can be written, the core group first.
 func storedResources(ctx context.Context, api *kube.Client) ([]apiResource, error) {
 	var groups metav1.APIGroupList
-	if err := api.Get(ctx, "/apis", &groups); err != nil {
+	if err := api.Get(ctx, kube.GroupsPath, &groups); err != nil {
 		return nil, err
 	}
 	var out []apiResource
-	add := func(root, group string) error {
+	add := func(apiVersion, group string) error {
 		var list metav1.APIResourceList
-		err := api.Get(ctx, root, &list)
+		err := api.Get(ctx, kube.VersionPath(apiVersion), &list)
 		for _, r := range list.APIResources {
 			r.Group = group
 			if slices.Contains(r.Verbs, "patch") && !strings.Contains(r.Name, "/") {
-				out = append(out, apiResource{root, r})
+				out = append(out, apiResource{apiVersion, r})
 			}
 		}
 		return err
 	}
-	err := add("/api/v1", "")
+	err := add("v1", "")
 	for _, g := range groups.Groups {
 		for _, v := range g.Versions {
 			// one that is down, such as metrics, has nothing in etcd; the caller checks the result
-			_ = add("/apis/"+v.GroupVersion, g.Name)
+			_ = add(v.GroupVersion, g.Name)
 		}
 	}
 	return out, err

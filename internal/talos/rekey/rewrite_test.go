@@ -7,12 +7,12 @@ import (
 )
 
 func TestKeysInEtcdLeadToTheirObjects(t *testing.T) {
-	resource := func(root, group, name string, namespaced bool) apiResource {
-		return apiResource{root, metav1.APIResource{Group: group, Name: name, Namespaced: namespaced}}
+	resource := func(apiVersion, group, name string, namespaced bool) apiResource {
+		return apiResource{apiVersion, metav1.APIResource{Group: group, Name: name, Namespaced: namespaced}}
 	}
-	all := []apiResource{resource("/api/v1", "", "secrets", true), resource("/api/v1", "", "services", true), resource("/api/v1", "", "nodes", false),
-		resource("/apis/apps/v1", "apps", "deployments", true), resource("/apis/example.org/v1", "example.org", "secrets", true),
-		resource("/apis/rbac.authorization.k8s.io/v1", "rbac.authorization.k8s.io", "clusterroles", false)}
+	all := []apiResource{resource("v1", "", "secrets", true), resource("v1", "", "services", true), resource("v1", "", "nodes", false),
+		resource("apps/v1", "apps", "deployments", true), resource("example.org/v1", "example.org", "secrets", true),
+		resource("rbac.authorization.k8s.io/v1", "rbac.authorization.k8s.io", "clusterroles", false)}
 	for key, want := range map[string]string{
 		"/registry/secrets/a/b":             "/api/v1/namespaces/a/secrets/b",
 		"/registry/services/specs/a/b":      "/api/v1/namespaces/a/services/b",

@@ -2,7 +2,6 @@ package cnpg
 
 import (
 	"context"
-	"net/url"
 	"slices"
 
 	discovery "k8s.io/api/discovery/v1"
@@ -27,16 +26,11 @@ type Database struct {
 	manager string // of the fields that it writes
 }
 
-func databasesURI(namespace string) string {
-	if namespace == "" {
-		return "/apis/postgresql.cnpg.io/v1/clusters"
-	}
-	return "/apis/postgresql.cnpg.io/v1/namespaces/" + namespace + "/clusters"
-}
+var clusters = kube.NewResource("postgresql.cnpg.io/v1", "clusters")
 
 // List returns the databases of a namespace, and whether the operator is installed at all.
 func List(ctx context.Context, api *kube.Client, namespace, manager string) (all []Database, served bool, err error) {
-	items, err := kube.List[map[string]any](ctx, api, databasesURI(namespace), nil)
+	items, err := api.ListAs[map[string]any](ctx, clusters.In(namespace))
 	if apierrors.IsNotFound(err) {
 		return nil, false, nil
 	}
@@ -56,7 +50,7 @@ func (d Database) Owns(claim metav1.Object) bool { return ClusterOf(claim) == d.
 // RunsIn reports whether a pod belongs to one of its instances.
 func (d Database) RunsIn(pod metav1.Object) bool { return RunsInstanceOf(pod, d.GetName()) }
 
-func (d Database) uri() string { return databasesURI(d.GetNamespace()) + "/" + d.GetName() }
+func (d Database) uri() string { return clusters.In(d.GetNamespace()).Named(d.GetName()) }
 
 // Paused reports whether a restore has paused the operator for the database, and nobody has resumed it.
 func (d Database) Paused() bool {
@@ -75,8 +69,8 @@ func markPaused(manifest *kube.Object) {
 
 // operatorIsStopped reports whether the operator certainly has no pod, as after the user has scaled it down.
 func (d Database) operatorIsStopped(ctx context.Context) bool {
-	all, err := kube.List[discovery.EndpointSlice](ctx, d.api, "/apis/discovery.k8s.io/v1/endpointslices",
-		url.Values{"labelSelector": {discovery.LabelServiceName + "=cnpg-webhook-service"}})
+	all, err := d.api.List[discovery.EndpointSlice](ctx,
+		kube.WithLabels(discovery.LabelServiceName+"=cnpg-webhook-service"))
 	hasPod := slices.ContainsFunc(all, func(s discovery.EndpointSlice) bool { return len(s.Endpoints) > 0 })
 	return err == nil && len(all) > 0 && !hasPod
 }

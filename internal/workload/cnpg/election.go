@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 )
 
@@ -100,14 +101,10 @@ func (s Sequence) label(ctx context.Context, instance string) error {
 		}
 
 		change := map[string]metadata{"metadata": {map[string]string{roleLabel: role, oldRoleLabel: role}}}
-		uri := s.inNamespace("persistentvolumeclaims/" + claim.GetName())
+		uri := kube.PersistentVolumeClaims.In(s.GetNamespace()).Named(claim.GetName())
 		if err := s.api.PatchAs(ctx, s.manager, uri, change); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func (s Sequence) inNamespace(path string) string {
-	return "/api/v1/namespaces/" + s.GetNamespace() + "/" + path
 }

@@ -36,11 +36,12 @@ func (s Sequence) readControlFile(ctx context.Context, claim string) (string, er
 	}
 
 	// The pod of an interrupted run gives the same answer.
-	if err := s.api.Post(ctx, s.inNamespace("pods"), wanted); err != nil && !apierrors.IsAlreadyExists(err) {
+	if err := s.api.Post(ctx, kube.Pods.In(s.GetNamespace()).Path(), wanted); err != nil &&
+		!apierrors.IsAlreadyExists(err) {
 		return "", err
 	}
 
-	uri := s.inNamespace("pods/" + wanted.Name)
+	uri := kube.Pods.In(s.GetNamespace()).Named(wanted.Name)
 	text, err := s.awaitAnswer(ctx, uri)
 	return text, errors.Join(err, s.api.Delete(context.WithoutCancel(ctx), uri))
 }

@@ -167,7 +167,7 @@ func (w *shop) recreate(ctx context.Context) error {
 		if err := s.PrepareManifest(func(...string) {}); err != nil {
 			return err
 		}
-		if err := w.api.Post(ctx, databasesURI("shop"), s.Object); err != nil {
+		if err := w.api.Post(ctx, clusters.In("shop").Path(), s.Object); err != nil {
 			return err
 		}
 	}

@@ -57,7 +57,7 @@ func dnsHasTwoNodes(e *estate.Estate) bool {
 }
 
 func (c Component) uri() string {
-	return "/apis/apps/v1/namespaces/" + c.Namespace + "/deployments/" + c.Name
+	return kube.Deployments.In(c.Namespace).Named(c.Name)
 }
 
 // Warnings returns a line for each component whose pods share a node although another node could take one of them.

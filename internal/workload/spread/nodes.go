@@ -2,7 +2,6 @@ package spread
 
 import (
 	"context"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -32,11 +31,10 @@ func suits(n core.Node, pod core.PodSpec) bool {
 // inService reports whether a node suits a pod, is ready, and is neither cordoned nor under pressure. It may still have
 // one of the taints that follow a boot.
 func inService(n core.Node, pod core.PodSpec) bool {
-	isReady := func(c core.NodeCondition) bool { return c.Type == core.NodeReady && c.Status == core.ConditionTrue }
 	isPressure := func(t core.Taint) bool { return Temporary(t) && strings.HasSuffix(t.Key, "-pressure") }
 	closed := n.Spec.Unschedulable || slices.ContainsFunc(n.Spec.Taints, isPressure)
 
-	return suits(n, pod) && !closed && slices.ContainsFunc(n.Status.Conditions, isReady)
+	return suits(n, pod) && !closed && kube.NodeOf(n).Ready
 }
 
 // takesNow reports whether the scheduler can choose a node for a pod, if the node has room.
@@ -61,15 +59,14 @@ func countNodes(nodes []core.Node, pod core.PodSpec, passes func(core.Node, core
 }
 
 func listNodes(ctx context.Context, api *kube.Client) ([]core.Node, error) {
-	return kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	return api.List[core.Node](ctx)
 }
 
 // listPods lists the selected pods that have neither ended nor been told to.
 func listPods(
 	ctx context.Context, api *kube.Client, namespace string, selector *metav1.LabelSelector,
 ) ([]core.Pod, error) {
-	pods, err := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+namespace+"/pods",
-		url.Values{"labelSelector": {metav1.FormatLabelSelector(selector)}})
+	pods, err := api.List[core.Pod](ctx, kube.In(namespace), kube.WithLabels(metav1.FormatLabelSelector(selector)))
 	return slices.DeleteFunc(pods, func(p core.Pod) bool { return p.DeletionTimestamp != nil || kube.Finished(p) }), err
 }
 

@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/backup/loss"
+	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -34,7 +35,7 @@ func isDeleted(ctx context.Context, v *session.Survey, namespace string) bool {
 	defer k.Close()
 
 	var found core.Namespace
-	err = k.Get(ctx, "/api/v1/namespaces/"+namespace, &found)
+	err = k.Get(ctx, kube.Namespaces.Named(namespace), &found)
 	return apierrors.IsNotFound(err) || found.DeletionTimestamp != nil
 }
 

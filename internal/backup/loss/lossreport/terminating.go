@@ -42,7 +42,7 @@ func findTerminating(ctx context.Context, v *session.Survey, f Facts) (all []ter
 	for _, b := range deleted {
 		pods, listed := podsIn[b.Claim.Namespace]
 		if !listed {
-			if pods, err = kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+b.Claim.Namespace+"/pods", nil); err != nil {
+			if pods, err = api.List[core.Pod](ctx, kube.In(b.Claim.Namespace)); err != nil {
 				return all, err
 			}
 			podsIn[b.Claim.Namespace] = pods

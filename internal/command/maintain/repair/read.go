@@ -108,8 +108,7 @@ func (w *World) addData(ctx context.Context, localData func(context.Context, str
 
 // leases says when each kubelet was last heard.
 func leases(ctx context.Context, api *kube.Client) (map[string]time.Time, error) {
-	all, err := kube.List[coordination.Lease](ctx, api,
-		"/apis/coordination.k8s.io/v1/namespaces/"+core.NamespaceNodeLease+"/leases", nil)
+	all, err := api.List[coordination.Lease](ctx, kube.In(core.NamespaceNodeLease))
 	heard := map[string]time.Time{}
 	for _, l := range all {
 		if l.Spec.RenewTime != nil {

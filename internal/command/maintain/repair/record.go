@@ -17,13 +17,14 @@ import (
 
 // The ConfigMap has a Record in JSON for each node that was ever repaired.
 const (
-	configMaps = "/api/v1/namespaces/kube-system/configmaps"
 	recordName = workload.RepairsConfigMap
 )
 
+var recordPath = kube.ConfigMaps.In("kube-system").Named(recordName)
+
 func readRecords(ctx context.Context, api *kube.Client) (map[string]Record, error) {
 	var all core.ConfigMap
-	if err := api.Get(ctx, configMaps+"/"+recordName, &all); err != nil && !apierrors.IsNotFound(err) {
+	if err := api.Get(ctx, recordPath, &all); err != nil && !apierrors.IsNotFound(err) {
 		return nil, err
 	}
 	records := map[string]Record{}
@@ -50,9 +51,9 @@ func (r Record) write(ctx context.Context, c *talos.Cluster, node string) error 
 	}
 	defer api.Close()
 	change := core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: recordName}, Data: map[string]string{node: string(text)}}
-	if err = api.Patch(ctx, configMaps+"/"+recordName, change); apierrors.IsNotFound(err) {
+	if err = api.Patch(ctx, recordPath, change); apierrors.IsNotFound(err) {
 		if err = createRecords(ctx, api); err == nil {
-			err = api.Patch(ctx, configMaps+"/"+recordName, change)
+			err = api.Patch(ctx, recordPath, change)
 		}
 	}
 	if err != nil {

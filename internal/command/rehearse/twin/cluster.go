@@ -44,24 +44,24 @@ func Connect(transport http.RoundTripper) (*Cluster, error) {
 }
 
 // controllers are the lists of Kubernetes's own workloads.
-var controllers = map[string]string{
-	"Deployment": "/apis/apps/v1/deployments", "ReplicaSet": "/apis/apps/v1/replicasets",
-	kindStatefulSet: "/apis/apps/v1/statefulsets", kindDaemonSet: "/apis/apps/v1/daemonsets",
-	"ReplicationController": "/api/v1/replicationcontrollers", kindCronJob: "/apis/batch/v1/cronjobs",
+var controllers = map[string]kube.Resource{
+	"Deployment": kube.Deployments, "ReplicaSet": kube.ReplicaSets,
+	kindStatefulSet: kube.StatefulSets, kindDaemonSet: kube.DaemonSets,
+	"ReplicationController": kube.ReplicationControllers, kindCronJob: kube.CronJobs,
 }
 
 func (c *Cluster) read(ctx context.Context) (*State, error) {
-	nodes, err := kube.List[core.Node](ctx, c.api, "/api/v1/nodes", nil)
+	nodes, err := c.api.List[core.Node](ctx)
 	if err != nil {
 		return nil, err
 	}
-	pods, err := kube.List[core.Pod](ctx, c.api, "/api/v1/pods", nil)
+	pods, err := c.api.List[core.Pod](ctx)
 	if err != nil {
 		return nil, err
 	}
 	s := newState(nodes, pods)
-	for kind, path := range controllers {
-		items, err := kube.List[map[string]any](ctx, c.api, path, nil)
+	for kind, resource := range controllers {
+		items, err := c.api.ListAs[map[string]any](ctx, resource)
 		if err != nil {
 			return nil, err
 		}

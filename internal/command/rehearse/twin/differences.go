@@ -35,7 +35,7 @@ func (c *Cluster) Healed(ctx context.Context, original, restored *State) (all []
 		Metadata metav1.ObjectMeta
 		Spec     struct{ Selector *metav1.LabelSelector }
 	}
-	budgets, err := kube.List[budget](ctx, c.api, "/apis/policy/v1/poddisruptionbudgets", nil)
+	budgets, err := c.api.ListAs[budget](ctx, kube.PodDisruptionBudgets)
 	for _, k := range original.keys() {
 		was := original.workloads[k]
 		covers := func(b budget) bool {
@@ -60,7 +60,7 @@ func (c *Cluster) CordonSpares(ctx context.Context, original *State, file *estat
 	cordon := map[string]map[string]bool{"spec": {"unschedulable": true}}
 	for _, n := range file.ExtraNodes() {
 		if original.nodes[n.Name].Name == "" && now.nodes[n.Name].Name != "" {
-			err = cmp.Or(err, c.api.PatchAs(ctx, "twin", "/api/v1/nodes/"+n.Name, cordon))
+			err = cmp.Or(err, c.api.PatchAs(ctx, "twin", kube.Nodes.Named(n.Name), cordon))
 		}
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
 
@@ -110,7 +111,7 @@ func (c *Cluster) AwaitLoss(ctx context.Context, place Place) error {
 		for _, w := range s.workloads {
 			for _, p := range w.pods {
 				if slices.Contains(place.Nodes, p.Spec.NodeName) && !staysOnSilentNode(p) {
-					err = cmp.Or(err, c.api.Delete(ctx, "/api/v1/namespaces/"+p.Namespace+"/pods/"+p.Name))
+					err = cmp.Or(err, c.api.Delete(ctx, kube.Pods.In(p.Namespace).Named(p.Name)))
 				}
 			}
 		}

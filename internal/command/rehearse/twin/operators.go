@@ -33,12 +33,12 @@ func (c *Cluster) StandInForOperators(ctx context.Context, e *estate.Estate) (na
 		return nil, err
 	}
 	for _, b := range budgets {
-		if err := c.api.Delete(ctx, "/apis/policy/v1/namespaces/"+b.Namespace+"/poddisruptionbudgets/"+b.Name); err != nil {
+		if err := c.api.Delete(ctx, kube.PodDisruptionBudgets.In(b.Namespace).Named(b.Name)); err != nil {
 			return nil, err
 		}
 		names = append(names, "PodDisruptionBudget "+b.String())
 	}
-	pods, err := kube.List[core.Pod](ctx, c.api, "/api/v1/pods", nil)
+	pods, err := c.api.List[core.Pod](ctx)
 	for _, p := range pods {
 		k, has := keyOf(p)
 		if !has || !workload.OwnedByOperator(p) || kube.Finished(p) || p.DeletionTimestamp != nil {
@@ -59,10 +59,10 @@ func (c *Cluster) adopt(ctx context.Context, k key, p core.Pod) error {
 	metav1.SetMetaDataAnnotation(&p.ObjectMeta, ownerAnnotation, k.kind+"/"+k.name)
 	patch := map[string]map[string]map[string]string{"metadata": {
 		"labels": p.Labels, "annotations": p.Annotations, "ownerReferences": nil, "finalizers": nil}}
-	if err := c.api.Patch(ctx, "/api/v1/namespaces/"+p.Namespace+"/pods/"+p.Name, patch); err != nil {
+	if err := c.api.Patch(ctx, kube.Pods.In(p.Namespace).Named(p.Name), patch); err != nil {
 		return err
 	}
-	return c.api.Post(ctx, "/apis/apps/v1/namespaces/"+p.Namespace+"/replicasets?fieldManager=twin", apps.ReplicaSet{
+	return c.api.Post(ctx, kube.ReplicaSets.In(p.Namespace).Path()+"?fieldManager=twin", apps.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{Name: p.Name, Labels: p.Labels, Annotations: p.Annotations},
 		Spec: apps.ReplicaSetSpec{Template: templateOf(p),
 			Selector: &metav1.LabelSelector{MatchLabels: map[string]string{podLabel: string(p.UID)}}}})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/url"
 	"slices"
 	"time"
 
@@ -21,8 +20,6 @@ import (
 
 var errNoVerdict = errors.New("no new pod was judged by a scheduler")
 
-func podsURI(namespace string) string { return "/api/v1/namespaces/" + namespace + "/pods" }
-
 // retry repeats a call while the API server is briefly away.
 func retry(ctx context.Context, call func() error) error {
 	return until(ctx, func() (bool, error) { return true, call() })
@@ -35,23 +32,23 @@ func ignoreGone(err error) error {
 	return err
 }
 
-func (c *Cluster) listPods(ctx context.Context, uri string, query url.Values) (pods []core.Pod, err error) {
+func (c *Cluster) listPods(ctx context.Context, filters ...kube.Filter) (pods []core.Pod, err error) {
 	err = retry(ctx, func() (err error) {
-		pods, err = kube.List[core.Pod](ctx, c.api, uri, query)
+		pods, err = c.api.List[core.Pod](ctx, filters...)
 		return err
 	})
 	return pods, err
 }
 
 func (c *Cluster) podsOn(ctx context.Context, node string) ([]core.Pod, error) {
-	return c.listPods(ctx, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName=" + node}})
+	return c.listPods(ctx, kube.WithFields("spec.nodeName="+node))
 }
 
 // siblingsOf lists the pods that have the same controller as one.
 func (c *Cluster) siblingsOf(ctx context.Context, p core.Pod) ([]core.Pod, error) {
 	shared := maps.Clone(p.Labels) // only to keep the list short
 	maps.DeleteFunc(shared, func(name, _ string) bool { return name != apps.DefaultDeploymentUniqueLabelKey })
-	pods, err := c.listPods(ctx, podsURI(p.Namespace), url.Values{"labelSelector": {labels.Set(shared).String()}})
+	pods, err := c.listPods(ctx, kube.In(p.Namespace), kube.WithLabels(labels.Set(shared).String()))
 
 	return slices.DeleteFunc(pods, func(other core.Pod) bool {
 		owner := metav1.GetControllerOf(&other)
@@ -64,7 +61,7 @@ func (c *Cluster) deletePod(ctx context.Context, p core.Pod) error {
 	return retry(ctx, func() error {
 		if len(p.Finalizers) > 0 {
 			none := map[string]map[string][]string{"metadata": {"finalizers": nil}}
-			if err := c.api.Patch(ctx, podsURI(p.Namespace)+"/"+p.Name, none); err != nil {
+			if err := c.api.Patch(ctx, kube.Pods.In(p.Namespace).Named(p.Name), none); err != nil {
 				return ignoreGone(err)
 			}
 		}
@@ -77,13 +74,13 @@ func (c *Cluster) bind(ctx context.Context, p core.Pod, node string) error {
 	binding := core.Binding{ObjectMeta: metav1.ObjectMeta{Name: p.Name, UID: p.UID},
 		Target: core.ObjectReference{Kind: "Node", Name: node}}
 	return retry(ctx, func() error {
-		return ignoreGone(c.api.Post(ctx, podsURI(p.Namespace)+"/"+p.Name+"/binding", binding))
+		return ignoreGone(c.api.Post(ctx, kube.Pods.In(p.Namespace).Named(p.Name)+"/binding", binding))
 	})
 }
 
 func (c *Cluster) awaitPod(ctx context.Context, p core.Pod) (core.Pod, error) {
 	return awaitScheduler(ctx, func() ([]core.Pod, error) {
-		return c.listPods(ctx, podsURI(p.Namespace), url.Values{"fieldSelector": {"metadata.name=" + p.Name}})
+		return c.listPods(ctx, kube.In(p.Namespace), kube.WithFields("metadata.name="+p.Name))
 	})
 }
 
@@ -112,8 +109,7 @@ func awaitScheduler(ctx context.Context, find func() ([]core.Pod, error)) (p cor
 
 // finalAfter returns how long a pod has to stay unschedulable. One with claims may wait for the storage driver.
 func finalAfter(p core.Pod) time.Duration {
-	claims := func(v core.Volume) bool { return v.Ephemeral != nil || v.PersistentVolumeClaim != nil }
-	if slices.ContainsFunc(p.Spec.Volumes, claims) {
+	if len(kube.ClaimsOf(&p)) > 0 {
 		return quietStuck
 	}
 	return quietWhole

@@ -30,7 +30,7 @@ func (r *rescheduler) probe(ctx context.Context, k key, next core.PodTemplateSpe
 	pod.Spec.SchedulingGates = nil // nothing on a twin would remove them
 
 	var created core.Pod
-	err := retry(ctx, func() error { return r.api.Create(ctx, podsURI(k.namespace), false, pod, &created) })
+	err := retry(ctx, func() error { return r.api.Create(ctx, kube.Pods.In(k.namespace).Path(), false, pod, &created) })
 	if kube.Refused(err) {
 		return "", errNoVerdict
 	} else if err != nil {
@@ -54,7 +54,7 @@ func (r *rescheduler) useBoundClaims(ctx context.Context, controller *kube.Objec
 		}
 
 		var claim core.PersistentVolumeClaim
-		uri := "/api/v1/namespaces/" + pod.Namespace + "/persistentvolumeclaims/" + name
+		uri := kube.PersistentVolumeClaims.In(pod.Namespace).Named(name)
 		if err := retry(ctx, func() error { return ignoreGone(r.api.Get(ctx, uri, &claim)) }); err != nil {
 			return err
 		}

@@ -8,6 +8,8 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/kube"
 )
 
 // reference is an object, or one of its keys, without which a pod does not start.
@@ -76,7 +78,7 @@ func (c *Cluster) missingReference(ctx context.Context, p *core.Pod) (string, er
 			Metadata         metav1.ObjectMeta
 			Data, BinaryData map[string]*string
 		}
-		switch err := c.api.Get(ctx, "/api/v1/namespaces/"+p.Namespace+"/"+strings.ToLower(r.kind)+"s/"+r.name, &o); {
+		switch err := c.api.Get(ctx, kube.OfKind("v1", r.kind).In(p.Namespace).Named(r.name), &o); {
 		case apierrors.IsNotFound(err), o.Metadata.DeletionTimestamp != nil:
 			return "its " + r.kind + " " + r.name + " is missing", nil
 		case err != nil:

@@ -68,7 +68,7 @@ func (w *status) usesQuota() bool {
 // admit asks admission with a dry run, and gives the pod what admission adds.
 func (c *Cluster) admit(ctx context.Context, pod *core.Pod, replaces bool) (refusal string, _ error) {
 	var admitted core.Pod
-	switch err := c.api.Create(ctx, podsURI(pod.Namespace), true, pod, &admitted); {
+	switch err := c.api.Create(ctx, kube.Pods.In(pod.Namespace).Path(), true, pod, &admitted); {
 	case err == nil:
 		*pod = admitted
 	case replaces && quotaIsOnlyFull(kube.Why(err)):

@@ -35,10 +35,7 @@ func (c *Cluster) absentSupplies(ctx context.Context, p *core.Pod, controller *k
 		needed.add(storageDriver, driver, nil)
 	}
 
-	folders := map[string]string{
-		pullSecret:    "/api/v1/namespaces/" + p.Namespace + "/secrets/",
-		storageDriver: "/apis/storage.k8s.io/v1/csidrivers/",
-	}
+	resources := map[string]kube.Resource{pullSecret: kube.Secrets.In(p.Namespace), storageDriver: kube.CSIDrivers}
 	var absent references
 	for _, r := range needed {
 		if r.name == "" {
@@ -46,7 +43,7 @@ func (c *Cluster) absentSupplies(ctx context.Context, p *core.Pod, controller *k
 		}
 
 		var o struct{ Metadata metav1.ObjectMeta }
-		switch err := c.api.Get(ctx, folders[r.kind]+r.name, &o); {
+		switch err := c.api.Get(ctx, resources[r.kind].Named(r.name), &o); {
 		case apierrors.IsNotFound(err), o.Metadata.DeletionTimestamp != nil:
 			absent = append(absent, r)
 		case err != nil:
@@ -72,13 +69,13 @@ func claimsOf(p *core.Pod, controller *kube.Object) (names []string) {
 // driverOf names the driver of a claim's volume. It returns nothing unless the claim is bound to a CSI volume.
 func (c *Cluster) driverOf(ctx context.Context, namespace, name string) (string, error) {
 	var claim core.PersistentVolumeClaim
-	err := c.api.Get(ctx, "/api/v1/namespaces/"+namespace+"/persistentvolumeclaims/"+name, &claim)
+	err := c.api.Get(ctx, kube.PersistentVolumeClaims.In(namespace).Named(name), &claim)
 	if err != nil || claim.Spec.VolumeName == "" {
 		return "", ignoreGone(err)
 	}
 
 	var volume core.PersistentVolume
-	err = c.api.Get(ctx, "/api/v1/persistentvolumes/"+claim.Spec.VolumeName, &volume)
+	err = c.api.Get(ctx, kube.PersistentVolumes.Named(claim.Spec.VolumeName), &volume)
 	if err != nil || volume.Spec.CSI == nil {
 		return "", ignoreGone(err)
 	}

@@ -12,6 +12,8 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
+
+	"bastide/internal/kube"
 )
 
 // podWatch follows all pods. An informer would back off for up to a minute after an API server has restarted, and a
@@ -46,7 +48,7 @@ func (c *Cluster) Watch(ctx context.Context) (stop func() *Gaps, _ error) {
 
 func (w *podWatch) list(ctx context.Context) error {
 	var pods core.PodList
-	if err := w.api.Get(ctx, "/api/v1/pods", &pods); err != nil {
+	if err := w.api.Get(ctx, kube.Pods.Path(), &pods); err != nil {
 		return err
 	}
 	w.gaps.replace(pods.Items)
@@ -62,7 +64,7 @@ func (w *podWatch) follow(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 8*time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet,
-		server+"/api/v1/pods?watch=true&timeoutSeconds=4&resourceVersion="+w.version, nil)
+		server+kube.Pods.Path()+"?watch=true&timeoutSeconds=4&resourceVersion="+w.version, nil)
 	if err != nil {
 		return err
 	}

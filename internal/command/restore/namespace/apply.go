@@ -103,7 +103,7 @@ func (s *Survey) writeNamespace(ctx context.Context, progress string) error {
 	if err := unstructured.SetNestedField(o.Object, progress, "metadata", "annotations", progressAnnotation); err != nil {
 		return err
 	}
-	return s.API.Post(ctx, "/api/v1/namespaces?fieldManager="+creator, o.Object)
+	return s.API.Post(ctx, kube.Namespaces.Path()+"?fieldManager="+creator, o.Object)
 }
 
 // fillDefaultAccount restores the settings of the ServiceAccount that Kubernetes creates in each new namespace, unless

@@ -238,7 +238,7 @@ func (b *bench) isWhole() {
 	if len(b.bought) != 1 || b.bought[0].Size != 2e9 || b.bought[0].Name != "test-"+text(b.get(dataClaim), "spec", "volumeName") {
 		b.t.Errorf("the new volumes are %+v", b.bought)
 	}
-	volumes := slices.DeleteFunc(must(kube.List[core.PersistentVolume](b.alive, b.api, volumesURI, nil))(b.t),
+	volumes := slices.DeleteFunc(must(b.api.List[core.PersistentVolume](b.alive))(b.t),
 		func(v core.PersistentVolume) bool { return v.Spec.ClaimRef.Namespace != b.name })
 	if len(volumes) != 2 {
 		b.t.Errorf("the namespace has %d PersistentVolumes", len(volumes))

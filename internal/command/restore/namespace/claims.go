@@ -39,8 +39,6 @@ type NewVolume struct {
 	From store.PointVolume
 }
 
-const volumesURI = "/api/v1/persistentvolumes"
-
 // claim is a missing PersistentVolumeClaim, with the source of its data. If none of retained, from and lost is set, it
 // never had a volume.
 type claim struct {
@@ -214,7 +212,7 @@ func (s *Survey) createClaim(ctx context.Context, c claim) error {
 
 // tryClaim creates a claim as a dry run.
 func (s *Survey) tryClaim(ctx context.Context, o *kube.Object) error {
-	return s.API.Create(ctx, "/api/v1/namespaces/"+s.name()+"/persistentvolumeclaims", true, o.Object, nil)
+	return s.API.Create(ctx, kube.PersistentVolumeClaims.In(s.name()).Path(), true, o.Object, nil)
 }
 
 // createVolume creates a volume from the restore point, and a PersistentVolume that is reserved for the claim.
@@ -230,7 +228,7 @@ func (s *Survey) createVolume(ctx context.Context, c claim) error {
 	if c.sameName {
 		return s.createUnderOldName(ctx, c, v)
 	}
-	if err := s.API.Post(ctx, volumesURI+"?fieldManager="+manager, v); !apierrors.IsAlreadyExists(err) {
+	if err := s.API.Post(ctx, kube.PersistentVolumes.Path()+"?fieldManager="+manager, v); !apierrors.IsAlreadyExists(err) {
 		return err
 	}
 	return nil
@@ -263,7 +261,7 @@ const binderPeriod = 15 * time.Second
 func awaitNoticed(ctx context.Context, api *kube.Client, volume string) error {
 	return pauses.Until(ctx, binderPeriod, func(ctx context.Context) error {
 		var v core.PersistentVolume
-		if err := api.Get(ctx, volumesURI+"/"+volume, &v); err != nil {
+		if err := api.Get(ctx, kube.PersistentVolumes.Named(volume), &v); err != nil {
 			return err
 		}
 		if v.Status.Phase == core.VolumeAvailable || v.Status.Phase == core.VolumeBound {

@@ -264,7 +264,7 @@ func (s space) namesTheManifestToChange() {
 	s.volume("data", "deleted", "Delete")
 	s.await(s.dataVolume(), "Released") // until then, a restore could still rescue it
 	b.ends(b.carryOut(survey), outcome.Failed, "something else has created one")
-	b.kill("after POST " + volumesURI)
+	b.kill("after POST " + "/api/v1/persistentvolumes")
 	s.remove(s.dataVolume()) // the name is free again, but the claim has a volume by now
 	s.awaitGone(s.dataVolume())
 	s.says(b.plan(), "change volumeName in its manifest")

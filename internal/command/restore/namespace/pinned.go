@@ -6,6 +6,7 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 )
@@ -28,12 +29,12 @@ func (s *Survey) needsOldName(ctx context.Context, c claim) (bool, error) {
 // the object that an earlier run of this restore has created.
 func (s *Survey) createUnderOldName(ctx context.Context, c claim, v core.PersistentVolume) error {
 	reclaim.StandFor(&v, s.uniqueName(c.Object, *c.from))
-	if err := s.API.Post(ctx, volumesURI+"?fieldManager="+manager, v); !apierrors.IsAlreadyExists(err) {
+	if err := s.API.Post(ctx, kube.PersistentVolumes.Path()+"?fieldManager="+manager, v); !apierrors.IsAlreadyExists(err) {
 		return err
 	}
 
 	var have core.PersistentVolume
-	if err := s.API.Get(ctx, volumesURI+"/"+v.Name, &have); err != nil {
+	if err := s.API.Get(ctx, kube.PersistentVolumes.Named(v.Name), &have); err != nil {
 		return err
 	}
 	if have.Annotations[reclaim.StandsForAnnotation] == v.Annotations[reclaim.StandsForAnnotation] {

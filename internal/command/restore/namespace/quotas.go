@@ -29,7 +29,7 @@ func (s *Survey) newQuotas() []*kube.Object {
 // awaitQuota waits until a quota is in force, or does not exist because the cluster has refused it. With --partial, the
 // restore continues without that.
 func (s *Survey) awaitQuota(ctx context.Context, _ int, quota *kube.Object) error {
-	uri := inNamespace(s.name(), "resourcequotas") + "/" + quota.GetName()
+	uri := kube.ResourceQuotas.In(s.name()).Named(quota.GetName())
 
 	var last error
 	return pauses.Until(ctx, forQuota, func(ctx context.Context) error {

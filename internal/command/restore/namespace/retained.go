@@ -47,7 +47,7 @@ func (s *Survey) considerRetained(ctx context.Context, c *claim, v *core.Persist
 // have taken it since the plan.
 func (s *Survey) reserveRetained(ctx context.Context, c claim) error {
 	available := false
-	err := edit(ctx, s.API, volumesURI+"/"+c.old.Name, func(v *core.PersistentVolume) {
+	err := edit(ctx, s.API, kube.PersistentVolumes.Named(c.old.Name), func(v *core.PersistentVolume) {
 		if available = waitsFor(v, c.Object); available {
 			reclaim.Reserve(v, reservation(s.name(), c.GetName()))
 		}
@@ -69,5 +69,5 @@ func (s *Survey) finishClaim(ctx context.Context, c claim, created *kube.Object)
 		return nil
 	}
 
-	return edit(ctx, s.API, volumesURI+"/"+c.old.Name, reclaim.EndReservation)
+	return edit(ctx, s.API, kube.PersistentVolumes.Named(c.old.Name), reclaim.EndReservation)
 }

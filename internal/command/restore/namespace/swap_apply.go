@@ -45,11 +45,11 @@ func (s *SwapSurvey) Apply(ctx context.Context, a plan.Action) error {
 }
 
 func (s *SwapSurvey) editVolume(ctx context.Context, name string, change func(*core.PersistentVolume)) error {
-	return edit(ctx, s.API, volumesURI+"/"+name, change)
+	return edit(ctx, s.API, kube.PersistentVolumes.Named(name), change)
 }
 
 func (s *SwapSurvey) claimURI(name string) string {
-	return inNamespace(s.Namespace, claimsResource) + "/" + name
+	return kube.PersistentVolumeClaims.In(s.Namespace).Named(name)
 }
 
 // AbandonSwap ends a swap whose namespace is being deleted, which the swap's finalizers would block forever.
@@ -97,7 +97,7 @@ func (s *SwapSurvey) reserve(ctx context.Context, x *exchange) error {
 	case s.existingVolume(x) != nil: // it is an orphan, or its PersistentVolume is deleted
 		v := reclaim.Copy(*x.like, x.target)
 		reserve(&v)
-		err = s.API.Post(ctx, volumesURI+"?fieldManager="+manager, v)
+		err = s.API.Post(ctx, kube.PersistentVolumes.Path()+"?fieldManager="+manager, v)
 	default:
 		err = s.createVolume(ctx, x, reserve)
 	}
@@ -128,7 +128,7 @@ func (s *SwapSurvey) createVolume(ctx context.Context, x *exchange, reserve func
 	v := volumeLike(*x.like, x.target, wanted, id)
 	v.Spec.ClaimRef = reservation(s.Namespace, x.Claim)
 	reserve(&v)
-	return s.API.Post(ctx, volumesURI+"?fieldManager="+manager, v)
+	return s.API.Post(ctx, kube.PersistentVolumes.Path()+"?fieldManager="+manager, v)
 }
 
 // removeOldClaims deletes the claims before their pods, because a new pod would otherwise hold the old claim.
@@ -171,7 +171,7 @@ func (s *SwapSurvey) removeOldClaims(ctx context.Context) error {
 // oldClaims reads the claims that still have to be deleted. A pending one might have taken its reserved volume since
 // the plan.
 func (s *SwapSurvey) oldClaims(ctx context.Context) ([]core.PersistentVolumeClaim, error) {
-	all, err := kube.List[core.PersistentVolumeClaim](ctx, s.API, inNamespace(s.Namespace, claimsResource), nil)
+	all, err := s.API.List[core.PersistentVolumeClaim](ctx, kube.In(s.Namespace))
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func (s *SwapSurvey) hold(ctx context.Context, claim string, on bool) error {
 // stopPods deletes the pods of the old claims, and releases the claims when no pod is left. It returns what it still
 // waits for, or poll.ErrStop once the claims are deleted. It lists the pods first, so none of them can use a new claim.
 func (s *SwapSurvey) stopPods(ctx context.Context) (waiting []string, err error) {
-	pods, err := kube.List[core.Pod](ctx, s.API, inNamespace(s.Namespace, "pods"), nil)
+	pods, err := s.API.List[core.Pod](ctx, kube.In(s.Namespace))
 	if err != nil {
 		return nil, err
 	}
@@ -256,10 +256,8 @@ func (s *SwapSurvey) stopPods(ctx context.Context) (waiting []string, err error)
 // long.
 func (s *SwapSurvey) stopPod(ctx context.Context, p core.Pod) error {
 	var node core.Node
-	err := s.API.Get(ctx, "/api/v1/nodes/"+p.Spec.NodeName, &node) // after an error, node has no conditions
-	silent := slices.ContainsFunc(node.Status.Conditions, func(c core.NodeCondition) bool {
-		return c.Type == core.NodeReady && c.Status == core.ConditionUnknown
-	})
+	err := s.API.Get(ctx, kube.Nodes.Named(p.Spec.NodeName), &node) // after an error, node has no conditions
+	silent := kube.NodeOf(node).Silent
 
 	switch {
 	case silent, apierrors.IsNotFound(err):

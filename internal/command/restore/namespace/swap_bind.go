@@ -64,7 +64,7 @@ func (s *SwapSurvey) createClaim(ctx context.Context, x *exchange) (err error) {
 	return pauses.Until(ctx, time.Minute, func(ctx context.Context) error {
 		err = s.API.Get(ctx, s.claimURI(x.Claim), &core.PersistentVolumeClaim{})
 		if apierrors.IsNotFound(err) {
-			err = s.API.Post(ctx, inNamespace(s.Namespace, claimsResource)+"?fieldManager="+creator, x.newClaim())
+			err = s.API.Post(ctx, kube.PersistentVolumeClaims.In(s.Namespace).Path()+"?fieldManager="+creator, x.newClaim())
 		}
 
 		switch {
@@ -107,7 +107,8 @@ func (s *SwapSurvey) wakeStatefulSet(ctx context.Context, x *exchange) error {
 
 	for _, value := range []*string{&x.Claim, nil} { // set an annotation, and remove it again
 		change := map[string]metadataPatch{"metadata": {Annotations: map[string]*string{reclaim.SwapAnnotation: value}}}
-		if err := s.API.PatchAs(ctx, manager, setsURI(s.Namespace)+"/"+set, change); err != nil && !kube.Refused(err) {
+		if err := s.API.PatchAs(ctx, manager, kube.StatefulSets.In(s.Namespace).Named(set), change); err != nil &&
+			!kube.Refused(err) {
 			return unlessGone(err)
 		}
 	}
@@ -119,5 +120,5 @@ func (s *SwapSurvey) removeLostVolume(ctx context.Context, x *exchange) error {
 	if !x.lost {
 		return nil
 	}
-	return s.API.Delete(ctx, volumesURI+"/"+x.before)
+	return s.API.Delete(ctx, kube.PersistentVolumes.Named(x.before))
 }

@@ -176,7 +176,7 @@ func (s *SwapSurvey) refusedPods(ctx context.Context, x *exchange) (lines []stri
 		next := core.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: "trial-", Labels: p.Labels}, Spec: p.Spec}
 		next.Spec.NodeName = ""
 		next.Spec.EphemeralContainers = nil
-		err := s.API.Create(ctx, inNamespace(s.Namespace, "pods"), true, next, nil)
+		err := s.API.Create(ctx, kube.Pods.In(s.Namespace).Path(), true, next, nil)
 		if !apierrors.IsForbidden(err) {
 			continue
 		}
@@ -193,7 +193,7 @@ func (s *SwapSurvey) refusedPods(ctx context.Context, x *exchange) (lines []stri
 
 // zoneObstacles names a pod that no node could run, because its volumes would be in two zones.
 func (s *SwapSurvey) zoneObstacles(x *exchange, p core.Pod) (lines []string) {
-	for _, other := range claimsOfPod(p) {
+	for _, other := range kube.LastingClaimsOf(&p) {
 		if zone := s.zoneOf(other); zone != "" && s.zoneOf(x.Claim) != "" && zone != s.zoneOf(x.Claim) {
 			lines = append(lines, fmt.Sprintf("the pod %s would have %s in %s, and %s in %s; restore both from one point",
 				p.Name, x.Claim, s.zoneOf(x.Claim), other, zone))
@@ -237,7 +237,7 @@ func (s *SwapSurvey) newClaimObstacle(ctx context.Context, x *exchange) (string,
 		return "", nil
 	}
 
-	err := s.API.Create(ctx, inNamespace(s.Namespace, claimsResource), true, x.newClaim(), nil)
+	err := s.API.Create(ctx, kube.PersistentVolumeClaims.In(s.Namespace).Path(), true, x.newClaim(), nil)
 	switch {
 	case err == nil, apierrors.IsAlreadyExists(err):
 		return "", nil

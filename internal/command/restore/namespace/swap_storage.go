@@ -26,11 +26,6 @@ type Storage struct {
 	quotas    []core.ResourceQuota
 }
 
-func inNamespace(name, resource string) string { return "/api/v1/namespaces/" + name + "/" + resource }
-func setsURI(namespace string) string {
-	return "/apis/apps/v1/namespaces/" + namespace + "/statefulsets"
-}
-
 const claimsResource = "persistentvolumeclaims"
 
 // ReadStorage reads the storage of a namespace. It refuses a namespace that does not exist.
@@ -59,17 +54,17 @@ func listStorage(ctx context.Context, api *kube.Client, namespace string) (*Stor
 	}
 	claims = slices.DeleteFunc(claims, func(c core.PersistentVolumeClaim) bool { return c.Namespace != namespace })
 
-	pods, err := kube.List[core.Pod](ctx, api, inNamespace(namespace, "pods"), nil)
+	pods, err := api.List[core.Pod](ctx, kube.In(namespace))
 	if err != nil {
 		return nil, err
 	}
 
-	sets, err := kube.List[apps.StatefulSet](ctx, api, setsURI(namespace), nil)
+	sets, err := api.List[apps.StatefulSet](ctx, kube.In(namespace))
 	if err != nil {
 		return nil, err
 	}
 
-	quotas, err := kube.List[core.ResourceQuota](ctx, api, inNamespace(namespace, "resourcequotas"), nil)
+	quotas, err := api.List[core.ResourceQuota](ctx, kube.In(namespace))
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +95,7 @@ func Swapping(ctx context.Context, api *kube.Client, name string) (bool, error) 
 
 // reservedIn returns the PersistentVolumes that a swap has reserved for claims of a namespace.
 func reservedIn(ctx context.Context, api *kube.Client, namespace string) ([]core.PersistentVolume, error) {
-	all, err := kube.List[core.PersistentVolume](ctx, api, volumesURI, nil)
+	all, err := api.List[core.PersistentVolume](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -166,18 +161,9 @@ func (s *Storage) templateOf(claim string) (set string, spec core.PersistentVolu
 	return "", spec
 }
 
-func claimsOfPod(p core.Pod) (names []string) {
-	for _, v := range p.Spec.Volumes {
-		if v.PersistentVolumeClaim != nil {
-			names = append(names, v.PersistentVolumeClaim.ClaimName)
-		}
-	}
-	return names
-}
-
 // holding returns the pods that keep a claim from being deleted. A pod without a node does not.
 func holding(pods []core.Pod, claim string) []core.Pod {
 	return slices.DeleteFunc(slices.Clone(pods), func(p core.Pod) bool {
-		return p.Spec.NodeName == "" || !slices.Contains(claimsOfPod(p), claim)
+		return p.Spec.NodeName == "" || !slices.Contains(kube.LastingClaimsOf(&p), claim)
 	})
 }

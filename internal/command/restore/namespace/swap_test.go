@@ -67,7 +67,7 @@ func (s space) swapper(claims ...string) *swapper {
 func (w *swapper) playNode(ctx context.Context) {
 	w.node.Lock()
 	defer w.node.Unlock()
-	pods, _ := kube.List[core.Pod](ctx, w.api, inNamespace(w.name, "pods"), nil)
+	pods, _ := w.api.List[core.Pod](ctx, kube.In(w.name))
 	ending := slices.ContainsFunc(pods, func(p core.Pod) bool { return p.DeletionTimestamp != nil })
 	for _, p := range pods {
 		var claim core.PersistentVolumeClaim
@@ -75,9 +75,10 @@ func (w *swapper) playNode(ctx context.Context) {
 		switch {
 		case p.DeletionTimestamp != nil && p.Name != w.slow:
 			_ = w.api.DeletePodNow(ctx, w.name, p.Name, p.UID)
-		case p.Spec.NodeName != "", w.api.Get(ctx, inNamespace(w.name, claimsResource)+"/"+claimsOfPod(p)[0], &claim) != nil:
-		case claim.Status.Phase != core.ClaimBound, claim.DeletionTimestamp != nil, w.api.Get(ctx, volumesURI+"/"+claim.Spec.VolumeName, &volume) != nil:
-		case w.api.Post(ctx, inNamespace(w.name, "bindings"),
+		case p.Spec.NodeName != "", w.api.Get(ctx, kube.PersistentVolumeClaims.In(w.name).Named(kube.LastingClaimsOf(&p)[0]), &claim) != nil:
+		case claim.Status.Phase != core.ClaimBound, claim.DeletionTimestamp != nil, w.api.Get(ctx, "/api/v1/persistentvolumes/"+claim.Spec.VolumeName,
+			&volume) != nil:
+		case w.api.Post(ctx, kube.NewResource("v1", "bindings").In(w.name).Path(),
 			core.Binding{ObjectMeta: metav1.ObjectMeta{Name: p.Name}, Target: core.ObjectReference{Name: w.name}}) == nil:
 			w.starts = append(w.starts, p.Name+":"+string(reclaim.HandleOf(&volume))+map[bool]string{true: " early"}[ending])
 		}

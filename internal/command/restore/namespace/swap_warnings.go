@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
+
+	"bastide/internal/kube"
 )
 
 // Warnings names the operators and PodDisruptionBudgets that watch over what the swap deletes, and the databases that
@@ -23,7 +25,7 @@ func (s *SwapSurvey) deletionWarnings(ctx context.Context) []string {
 		return nil
 	}
 	var budgets policy.PodDisruptionBudgetList
-	if err := s.API.Get(ctx, "/apis/policy/v1/namespaces/"+s.Namespace+"/poddisruptionbudgets", &budgets); err != nil {
+	if err := s.API.Get(ctx, kube.PodDisruptionBudgets.In(s.Namespace).Path(), &budgets); err != nil {
 		return append(s.warnings(nil), "It is not known whether this breaks a PodDisruptionBudget: "+err.Error())
 	}
 	return s.warnings(budgets.Items)

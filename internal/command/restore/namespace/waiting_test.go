@@ -59,7 +59,7 @@ func (s space) volumeOfData() string { return "v1 PersistentVolume " + s.name + 
 // tryRelease asks whether Kubernetes could release the volume after some time.
 func (s space) tryRelease(volume string, after time.Duration) error {
 	change := fmt.Sprintf(`{"status": {"phase": "Released", "lastPhaseTransitionTime": %q}}`, time.Now().Add(after).Format(time.RFC3339))
-	return s.api.TryPatch(s.alive, volumesURI+"/"+volume+"/status", json.RawMessage(change), nil)
+	return s.api.TryPatch(s.alive, "/api/v1/persistentvolumes/"+volume+"/status", json.RawMessage(change), nil)
 }
 
 func (s space) asPod() *kube.Client {
@@ -68,7 +68,7 @@ func (s space) asPod() *kube.Client {
 }
 
 func (s space) tryAsPod(change string) error {
-	return s.asPod().TryPatch(s.alive, volumesURI+"/"+s.name+"-data", json.RawMessage(change), nil)
+	return s.asPod().TryPatch(s.alive, "/api/v1/persistentvolumes/"+s.name+"-data", json.RawMessage(change), nil)
 }
 
 func (s space) waiting() reclaim.Waiting {
@@ -98,7 +98,7 @@ func (s space) holdsOnlyOldVolumesOfATenant() {
 	const provisioned = "pvc-00000000-0000-4000-8000-000000000000"
 	v := reclaim.Copy(s.waiting().PersistentVolume, provisioned)
 	v.Spec.ClaimRef.UID = ""
-	succeed(s.t, s.api.Post(s.alive, volumesURI, v))
+	succeed(s.t, s.api.Post(s.alive, "/api/v1/persistentvolumes", v))
 	s.says(fmt.Sprint(s.tryRelease(provisioned, 25*time.Hour)), "keepDeleted keeps this volume")
 	succeed(s.t, s.tryRelease(provisioned, 23*time.Hour))
 

@@ -61,7 +61,7 @@ func (r *Reconciler) checkAddresses(ctx context.Context) (left []mismatch, err e
 	}
 	defer api.Close()
 
-	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	nodes, err := api.List[core.Node](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (r *Reconciler) checkAddresses(ctx context.Context) (left []mismatch, err e
 func (r *Reconciler) checkBalancers(
 	ctx context.Context, api *kube.Client, nodeAddresses []string,
 ) (left []mismatch, _ error) {
-	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	services, err := api.List[core.Service](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (r *Reconciler) checkBalancers(
 
 // resync changes an annotation of a Service once, after which the cloud controller sets its servers again.
 func (r *Reconciler) resync(ctx context.Context, api *kube.Client, s core.Service) {
-	uri := "/api/v1/namespaces/" + s.Namespace + "/services/" + s.Name
+	uri := kube.Services.In(s.Namespace).Named(s.Name)
 	if slices.Contains(r.resynced, uri) {
 		return
 	}

@@ -124,7 +124,7 @@ func (r *Reconciler) adoptBalancers(ctx context.Context) (left []mismatch, _ err
 	}
 	defer api.Close()
 
-	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	services, err := api.List[core.Service](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func (r *Reconciler) adopt(ctx context.Context, api *kube.Client, s service, b s
 		change.ResourceVersion = s.ResourceVersion // a Service that has changed meanwhile is checked again
 		change.Annotations = map[string]string{balancerID: b.Handle(), adoptedBalancer: b.Handle()}
 
-		uri := "/api/v1/namespaces/" + s.Namespace + "/services/" + s.Name
+		uri := kube.Services.In(s.Namespace).Named(s.Name)
 		if err := api.PatchAs(ctx, adopter, uri, change); err != nil {
 			return []mismatch{{lasting: true, advice: advice.Run(s.annotate(b), "gives it that load balancer"),
 				text: fmt.Sprintf("the Service %s did not get the load balancer %s: %v", s.name(), b.ID, err)}}

@@ -30,11 +30,11 @@ func readCluster(ctx context.Context, api *kube.Client) (s clusterState, err err
 	if s.persistent, _, err = reclaim.List(ctx, api); err != nil {
 		return s, err
 	}
-	if s.attachments, err = kube.List[storage.VolumeAttachment](ctx, api, attachmentsURI, nil); err != nil {
+	if s.attachments, err = api.List[storage.VolumeAttachment](ctx); err != nil {
 		return s, err
 	}
 
-	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	nodes, err := api.List[core.Node](ctx)
 	if err != nil {
 		return s, err
 	}
@@ -43,7 +43,7 @@ func readCluster(ctx context.Context, api *kube.Client) (s clusterState, err err
 		s.nodes[n.Name] = n
 	}
 
-	pods, err := kube.List[core.Pod](ctx, api, "/api/v1/pods", nil)
+	pods, err := api.List[core.Pod](ctx)
 	if err != nil {
 		return s, err
 	}
@@ -62,12 +62,8 @@ func neededClaims(p core.Pod) (all []string) {
 		return nil
 	}
 
-	for _, v := range p.Spec.Volumes {
-		if v.PersistentVolumeClaim != nil {
-			all = append(all, p.Namespace+"/"+v.PersistentVolumeClaim.ClaimName)
-		} else if v.Ephemeral != nil {
-			all = append(all, p.Namespace+"/"+p.Name+"-"+v.Name)
-		}
+	for _, name := range kube.ClaimsOf(&p) {
+		all = append(all, p.Namespace+"/"+name)
 	}
 	return all
 }

@@ -18,8 +18,6 @@ import (
 	"bastide/internal/scaleway"
 )
 
-const attachmentsURI = "/apis/storage.k8s.io/v1/volumeattachments"
-
 // volume is a volume at Scaleway, with what Kubernetes records about it.
 type volume struct {
 	scaleway.BlockVolume
@@ -146,7 +144,7 @@ func createAttachment(ctx context.Context, api *kube.Client, v volume) error {
 		Source: storage.VolumeAttachmentSource{PersistentVolumeName: &v.bound}}}
 	a.Name = fmt.Sprintf("csi-%x", sha256.Sum256([]byte(string(v.handle)+reclaim.Driver+v.Node)))
 
-	if err := api.Post(ctx, attachmentsURI, a); !apierrors.IsAlreadyExists(err) {
+	if err := api.Post(ctx, kube.VolumeAttachments.Path(), a); !apierrors.IsAlreadyExists(err) {
 		return err
 	}
 	return nil
@@ -186,7 +184,7 @@ func (r *Reconciler) release(ctx context.Context, api *kube.Client, strays []vol
 // detach detaches a volume at Scaleway. It checks the attachments once more, because a pod might have been scheduled to
 // that node meanwhile.
 func (r *Reconciler) detach(ctx context.Context, api *kube.Client, v volume) error {
-	attachments, err := kube.List[storage.VolumeAttachment](ctx, api, attachmentsURI, nil)
+	attachments, err := api.List[storage.VolumeAttachment](ctx)
 	if err != nil {
 		return err
 	}

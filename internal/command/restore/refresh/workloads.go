@@ -7,6 +7,8 @@ import (
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"bastide/internal/kube"
 )
 
 // workloads are the current pod templates in kube-system, by the name of their Deployment or CronJob. That name is also
@@ -42,8 +44,7 @@ func (w workloads) edit(object runtime.Object) (keep bool) {
 	case *batch.Job:
 		return finished(o) || !w.correct(&o.Spec.Template)
 	case *core.Pod:
-		ended := o.Status.Phase == core.PodSucceeded || o.Status.Phase == core.PodFailed
-		return ended || !w.correct(&core.PodTemplateSpec{ObjectMeta: o.ObjectMeta, Spec: o.Spec})
+		return kube.Finished(*o) || !w.correct(&core.PodTemplateSpec{ObjectMeta: o.ObjectMeta, Spec: o.Spec})
 	}
 	return true
 }

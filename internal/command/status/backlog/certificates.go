@@ -3,7 +3,6 @@ package backlog
 import (
 	"context"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -18,9 +17,8 @@ import (
 
 // readCertificateRequests finds the kubelets whose requests the approver ignores or denies.
 func readCertificateRequests(ctx context.Context, api *kube.Client) (all []problem.Problem, err error) {
-	requests, err := kube.List[certificates.CertificateSigningRequest](ctx, api,
-		"/apis/certificates.k8s.io/v1/certificatesigningrequests",
-		url.Values{"fieldSelector": {"spec.signerName=" + certificates.KubeletServingSignerName}})
+	requests, err := api.ListAs[certificates.CertificateSigningRequest](ctx, kube.CertificateSigningRequests,
+		kube.WithFields("spec.signerName="+certificates.KubeletServingSignerName))
 	if err != nil {
 		return nil, err
 	}

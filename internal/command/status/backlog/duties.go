@@ -3,7 +3,6 @@ package backlog
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -84,7 +83,7 @@ func (d duty[T]) read(ctx context.Context, api *kube.Client) (all []problem.Prob
 		return nil, err
 	}
 
-	objects, err := kube.List[T](ctx, api, "/api/v1/"+strings.ToLower(d.kind)+"s", nil)
+	objects, err := api.List[T](ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +113,7 @@ func (d duty[T]) readFailures(ctx context.Context, api *kube.Client) (map[string
 	if len(d.failures)+len(d.successes) == 1 {
 		selector["reason"] = d.failures[0]
 	}
-	events, err := kube.List[core.Event](ctx, api, "/api/v1/events", url.Values{"fieldSelector": {selector.String()}})
+	events, err := api.List[core.Event](ctx, kube.WithFields(selector.String()))
 	if err != nil {
 		return nil, err
 	}

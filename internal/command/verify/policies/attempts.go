@@ -45,7 +45,7 @@ var all = []policy{
 		return t.job(func(spec *core.PodSpec) { spec.PriorityClassName = "system-node-critical" })
 	})},
 	{name: prefix + "deletions", attempts: one("an eviction that takes a year", func(t target) kube.Trial {
-		return kube.Trial{URI: coreURI(t.namespace, "pods/"+trialName+"/eviction"), Object: eviction.Eviction{
+		return kube.Trial{URI: kube.Pods.In(t.namespace).Named(trialName) + "/eviction", Object: eviction.Eviction{
 			TypeMeta:      meta.TypeMeta{APIVersion: "policy/v1", Kind: "Eviction"},
 			ObjectMeta:    trialMeta(),
 			DeleteOptions: meta.NewDeleteOptions(year),
@@ -59,7 +59,7 @@ var all = []policy{
 	}},
 	{name: prefix + "kinds", attempts: one("an Ingress", func(t target) kube.Trial {
 		backend := networking.IngressServiceBackend{Name: trialName, Port: networking.ServiceBackendPort{Number: 80}}
-		return kube.Trial{URI: groupURI("networking.k8s.io", t.namespace, "ingresses"), Object: networking.Ingress{
+		return kube.Trial{URI: kube.Ingresses.In(t.namespace).Path(), Object: networking.Ingress{
 			ObjectMeta: trialMeta(),
 			Spec: networking.IngressSpec{IngressClassName: new(trialName),
 				DefaultBackend: &networking.IngressBackend{Service: &backend}}}}
@@ -74,7 +74,7 @@ var all = []policy{
 		})},
 	{name: prefix + "storage", needs: "ResourceQuota",
 		attempts: one("a class of storage that the quota lacks", func(t target) kube.Trial {
-			return kube.Trial{URI: coreURI(t.namespace, "persistentvolumeclaims"), Object: claim("bastide-verify-unlisted")}
+			return kube.Trial{URI: kube.PersistentVolumeClaims.In(t.namespace).Path(), Object: claim("bastide-verify-unlisted")}
 		})},
 	{name: prefix + "limits", needs: "LimitRange",
 		attempts: one("a workload that requests no CPU", func(t target) kube.Trial {
@@ -82,7 +82,7 @@ var all = []policy{
 			template := core.PodTemplateSpec{ObjectMeta: meta.ObjectMeta{Labels: labels}, Spec: t.podSpec()}
 			template.Spec.RestartPolicy = core.RestartPolicyAlways
 			template.Spec.Containers[0].Resources.Requests[core.ResourceCPU] = resource.MustParse("0")
-			return kube.Trial{URI: groupURI("apps", t.namespace, "deployments"), Object: apps.Deployment{
+			return kube.Trial{URI: kube.Deployments.In(t.namespace).Path(), Object: apps.Deployment{
 				ObjectMeta: trialMeta(),
 				Spec:       apps.DeploymentSpec{Selector: &meta.LabelSelector{MatchLabels: labels}, Template: template}}}
 		})},
@@ -101,7 +101,7 @@ var all = []policy{
 	{name: tenant.CustomKindsPolicy, scratch: true,
 		attempts: one("the stand-in for a custom kind", func(t target) kube.Trial {
 			standIn := core.ConfigMap{ObjectMeta: meta.ObjectMeta{Name: tenant.CustomKindsPolicy}}
-			return kube.Trial{URI: coreURI(t.namespace, "configmaps"), Object: standIn, User: guest}
+			return kube.Trial{URI: kube.ConfigMaps.In(t.namespace).Path(), Object: standIn, User: guest}
 		})},
 	{name: prefix + "network-policies", scratch: true,
 		attempts: one("a NetworkPolicy for all namespaces", func(t target) kube.Trial {
@@ -118,11 +118,11 @@ var all = []policy{
 	{name: prefix + "claims", scratch: true, attempts: one("a claim that chooses its volume", func(t target) kube.Trial {
 		c := claim(scratchClass)
 		c.Spec.VolumeName = trialName
-		return kube.Trial{URI: coreURI(t.namespace, "persistentvolumeclaims"), Object: c, User: guest}
+		return kube.Trial{URI: kube.PersistentVolumeClaims.In(t.namespace).Path(), Object: c, User: guest}
 	})},
 	{name: prefix + "nodes", scratch: true, attempts: one("a tenant that chooses a pod's node", func(t target) kube.Trial {
 		binding := core.Binding{ObjectMeta: trialMeta(), Target: core.ObjectReference{Name: trialName}}
-		return kube.Trial{URI: coreURI(t.namespace, "pods/"+trialName+"/binding"), Object: binding, User: guest}
+		return kube.Trial{URI: kube.Pods.In(t.namespace).Named(trialName) + "/binding", Object: binding, User: guest}
 	})},
 	{name: prefix + "managed", scratch: true,
 		attempts: one("the deletion of an object of bastide", func(t target) kube.Trial {
@@ -136,13 +136,13 @@ var all = []policy{
 		event := core.Event{
 			ObjectMeta: trialMeta(), InvolvedObject: core.ObjectReference{Kind: "Pod", Namespace: t.namespace, Name: trialName},
 		}
-		return kube.Trial{URI: coreURI(t.namespace, "events"), Object: event, User: guest}
+		return kube.Trial{URI: kube.Events.In(t.namespace).Path(), Object: event, User: guest}
 	})},
 	{name: prefix + "routes", scratch: true,
 		attempts: one("a route of a tenant without a host", func(t target) kube.Trial {
 			route := httpRoute{TypeMeta: meta.TypeMeta{APIVersion: "gateway.networking.k8s.io/v1", Kind: "HTTPRoute"},
 				Metadata: trialMeta()}
-			return kube.Trial{URI: groupURI("gateway.networking.k8s.io", t.namespace, "httproutes"), Object: route, User: guest}
+			return kube.Trial{URI: kube.HTTPRoutes.In(t.namespace).Path(), Object: route, User: guest}
 		})},
 
 	// The policy for kinds refuses all that this one does, so no refusal can be counted on to name it.
@@ -151,7 +151,8 @@ var all = []policy{
 		attempts: one("a claim for the local volume of a tenant", func(t target) kube.Trial {
 			// No other policy judges the claims of this namespace.
 			return kube.Trial{
-				URI: coreURI(meta.NamespaceDefault, "persistentvolumeclaims"), Object: claim(estate.LocalClass + "." + t.namespace),
+				URI:    kube.PersistentVolumeClaims.In(meta.NamespaceDefault).Path(),
+				Object: claim(estate.LocalClass + "." + t.namespace),
 			}
 		})},
 }

@@ -4,7 +4,6 @@ import (
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
-	rbac "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -18,16 +17,8 @@ const trialName = "bastide-verify"
 
 func trialMeta() meta.ObjectMeta { return meta.ObjectMeta{Name: trialName} }
 
-func coreURI(namespace, resource string) string {
-	return "/api/v1/namespaces/" + namespace + "/" + resource
-}
-
-func groupURI(group, namespace, resource string) string {
-	return "/apis/" + group + "/v1/namespaces/" + namespace + "/" + resource
-}
-
 func rolebindingsURI(namespace string) string {
-	return groupURI(rbac.GroupName, namespace, "rolebindings")
+	return kube.RoleBindings.In(namespace).Path()
 }
 
 // target is a tenant's namespace. It makes the harmless objects that attempts begin with.
@@ -75,39 +66,39 @@ func (t target) podSpec() core.PodSpec {
 func (t target) pod(change func(*core.PodSpec)) kube.Trial {
 	pod := core.Pod{ObjectMeta: meta.ObjectMeta{GenerateName: trialName + "-"}, Spec: t.podSpec()}
 	change(&pod.Spec)
-	return kube.Trial{URI: coreURI(t.namespace, "pods"), Object: pod}
+	return kube.Trial{URI: kube.Pods.In(t.namespace).Path(), Object: pod}
 }
 
 func (t target) job(change func(*core.PodSpec)) kube.Trial {
 	job := batch.Job{ObjectMeta: trialMeta(), Spec: batch.JobSpec{Template: core.PodTemplateSpec{Spec: t.podSpec()}}}
 	change(&job.Spec.Template.Spec)
-	return kube.Trial{URI: groupURI(batch.GroupName, t.namespace, "jobs"), Object: job}
+	return kube.Trial{URI: kube.Jobs.In(t.namespace).Path(), Object: job}
 }
 
 // jobWith is a Job with a harmless pod, and the other fields of spec.
 func (t target) jobWith(spec batch.JobSpec) kube.Trial {
 	spec.Template.Spec = t.podSpec()
 	job := batch.Job{ObjectMeta: trialMeta(), Spec: spec}
-	return kube.Trial{URI: groupURI(batch.GroupName, t.namespace, "jobs"), Object: job}
+	return kube.Trial{URI: kube.Jobs.In(t.namespace).Path(), Object: job}
 }
 
 func (t target) service(kind core.ServiceType) kube.Trial {
 	service := core.Service{
 		ObjectMeta: trialMeta(), Spec: core.ServiceSpec{Type: kind, Ports: []core.ServicePort{{Port: 80}}},
 	}
-	return kube.Trial{URI: coreURI(t.namespace, "services"), Object: service}
+	return kube.Trial{URI: kube.Services.In(t.namespace).Path(), Object: service}
 }
 
 func (t target) networkPolicy(rules ...networking.NetworkPolicyIngressRule) kube.Trial {
 	policy := networking.NetworkPolicy{ObjectMeta: trialMeta(), Spec: networking.NetworkPolicySpec{Ingress: rules}}
-	return kube.Trial{URI: groupURI(networking.GroupName, t.namespace, "networkpolicies"), Object: policy}
+	return kube.Trial{URI: kube.NetworkPolicies.In(t.namespace).Path(), Object: policy}
 }
 
 func tenantNamespace(name string) kube.Trial {
 	namespace := core.Namespace{
 		ObjectMeta: meta.ObjectMeta{Name: name, Labels: map[string]string{estate.TenantLabel: "verify"}},
 	}
-	return kube.Trial{URI: "/api/v1/namespaces", Object: namespace}
+	return kube.Trial{URI: kube.Namespaces.Path(), Object: namespace}
 }
 
 func claim(class string) core.PersistentVolumeClaim {

@@ -62,7 +62,7 @@ const admissionDelay = 10 * time.Second
 // Prepare readies a scratch namespace for Admission. It has the label of tenants, is not in the file, and will be
 // deleted.
 func (c *Checker) Prepare(ctx context.Context, namespace string) error {
-	if err := c.api.Post(ctx, coreURI(namespace, "resourcequotas"), scratchQuota()); err != nil {
+	if err := c.api.Post(ctx, kube.ResourceQuotas.In(namespace).Path(), scratchQuota()); err != nil {
 		return fmt.Errorf("the quota of %s was not created: %s", namespace, kube.Why(err))
 	}
 	binding := guestBinding(guestBindingName, "cluster-admin")
@@ -70,7 +70,7 @@ func (c *Checker) Prepare(ctx context.Context, namespace string) error {
 		return fmt.Errorf("the user %s got no rights in %s: %s", guest, namespace, kube.Why(err))
 	}
 	harmless := kube.Trial{
-		URI: coreURI(namespace, "configmaps"), Object: core.ConfigMap{ObjectMeta: trialMeta()}, User: guest,
+		URI: kube.ConfigMaps.In(namespace).Path(), Object: core.ConfigMap{ObjectMeta: trialMeta()}, User: guest,
 	}
 	end := time.Now().Add(admissionDelay)
 	for {
@@ -99,7 +99,7 @@ func guestBinding(name, role string) rbac.RoleBinding {
 // to each of its attempts. A namespace that the file does not list has to be prepared.
 func (c *Checker) Admission(ctx context.Context, namespace string) Report {
 	var report Report
-	err := c.api.Get(ctx, "/api/v1/namespaces/"+namespace, nil)
+	err := c.api.Get(ctx, kube.Namespaces.Named(namespace), nil)
 	if apierrors.IsNotFound(err) {
 		return Report{Off: []Off{{"Namespace " + namespace, absent}}}
 	}
@@ -205,15 +205,14 @@ func StoppedByQuota(err error) bool {
 
 // missing says if a validating policy or its binding does not exist.
 func (c *Checker) missing(ctx context.Context, policy string) (evidence string, _ error) {
-	const root = "/apis/admissionregistration.k8s.io/v1/"
-	err := c.api.Get(ctx, root+"validatingadmissionpolicies/"+policy, nil)
+	err := c.api.Get(ctx, kube.ValidatingAdmissionPolicies.Named(policy), nil)
 	if apierrors.IsNotFound(err) {
 		return absent, nil
 	}
 	if err != nil {
 		return "", err
 	}
-	err = c.api.Get(ctx, root+"validatingadmissionpolicybindings/"+policy, nil)
+	err = c.api.Get(ctx, kube.ValidatingAdmissionPolicyBindings.Named(policy), nil)
 	if apierrors.IsNotFound(err) {
 		return "has no binding", nil
 	}

@@ -27,7 +27,7 @@ func (c *Checker) Network(ctx context.Context, namespace string) Report {
 		var stored struct {
 			Status struct{ Conditions []meta.Condition }
 		}
-		err := c.api.Get(ctx, "/apis/cilium.io/v2/ciliumclusterwidenetworkpolicies/"+name, &stored)
+		err := c.api.Get(ctx, kube.NewResource("cilium.io/v2", "ciliumclusterwidenetworkpolicies").Named(name), &stored)
 		evidence := ""
 		if apierrors.IsNotFound(err) {
 			evidence = absent
@@ -88,7 +88,7 @@ func wantedAndStored[T any](
 ) (wanted, stored T, err error) {
 	err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &wanted)
 	if err == nil {
-		err = api.Get(ctx, coreURI(o.GetNamespace(), resource+"/"+o.GetName()), &stored)
+		err = api.Get(ctx, kube.NewResource("v1", resource).In(o.GetNamespace()).Named(o.GetName()), &stored)
 	}
 	return wanted, stored, err
 }
