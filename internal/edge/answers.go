@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/poll"
 )
 
 // HTTPSPort is where the edge takes HTTPS.
@@ -100,22 +99,22 @@ func (r *Router) compare(
 		return nil, nil
 	}
 
-	err := r.Pauses.Until(ctx, answersWithin, func(ctx context.Context) error {
+	err := r.Pauses.Until(ctx, answersWithin, func(ctx context.Context) (bool, error) {
 		var requests sync.WaitGroup
 		for i := range open {
 			requests.Go(func() { open[i].update(ctx, r.Request) })
 		}
 		requests.Wait()
 		if ctx.Err() != nil {
-			return nil //nolint:nilerr // Until reports why the wait has ended
+			return false, nil //nolint:nilerr // Until reports why the wait has ended
 		}
 
 		open = slices.DeleteFunc(open, func(c comparison) bool { return c.difference == "" })
 		if len(open) == 0 {
-			return poll.ErrStop
+			return true, nil
 		}
 		say("waiting until it serves the edge; " + open[0].node + ": " + open[0].difference)
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 	return open, err
 }

@@ -11,7 +11,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 )
 
 // In a private estate the cloud controller owns the edge's load balancer, and would undo a change at Scaleway.
@@ -65,7 +64,7 @@ func (a *Absence) leaveBalancer(ctx context.Context) error {
 	if err != nil || !exists || !balanced(node) {
 		return ctx.Err() // without the API, this change may be the repair
 	}
-	return r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) error {
+	return r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) (bool, error) {
 		r.turn.Lock()
 		defer r.turn.Unlock()
 		return a.tryLeaveBalancer(ctx, api, node)
@@ -75,23 +74,23 @@ func (a *Absence) leaveBalancer(ctx context.Context) error {
 	})
 }
 
-// tryLeaveBalancer returns poll.ErrStop when the node may be disturbed, and nil if it has to wait for another node.
-func (a *Absence) tryLeaveBalancer(ctx context.Context, api *kube.Client, node kube.Node) error {
+// tryLeaveBalancer is done when the node may be disturbed. Until then it has to wait for another node.
+func (a *Absence) tryLeaveBalancer(ctx context.Context, api *kube.Client, node kube.Node) (done bool, _ error) {
 	r := a.router
 	servers, err := r.Cloud.Balanced(ctx)
 	if err != nil {
 		what := a.node + " is left alone: the edge's load balancer could not be read"
-		return outcome.CannotTell(what, "", r.Again).Because(err)
+		return false, outcome.CannotTell(what, "", r.Again).Because(err)
 	}
 	own := internalAddress(node)
 	_, listed := servers[own]
 	last := listed && !anotherPasses(servers, own)
 	switch {
 	case !listed && !excludedHere(node):
-		return poll.ErrStop
+		return true, nil
 	case last && slices.ContainsFunc(r.Cluster.Observed(), func(n kube.Node) bool { return r.isAway(n.Name) }):
 		a.say("waiting until another node is back behind the edge's load balancer")
-		return nil
+		return false, nil
 	case last:
 		a.say("it stays behind the edge's load balancer: no other node passes the health check")
 	default:
@@ -99,9 +98,9 @@ func (a *Absence) tryLeaveBalancer(ctx context.Context, api *kube.Client, node k
 	}
 	a.begin()
 	if err != nil {
-		return err
+		return false, err
 	}
-	return poll.ErrStop
+	return true, nil
 }
 
 // anotherPasses says whether a server other than this one passes the load balancer's health checks.
@@ -153,13 +152,13 @@ func (a *Absence) enterBalancer(ctx context.Context) error {
 // awaitBalancer waits until the load balancer has followed a change of a node. A cloud controller that does not
 // work holds nothing up, because a change of a node may be its repair.
 func (a *Absence) awaitBalancer(ctx context.Context, node kube.Node, followed func(listed, passes bool) bool) error {
-	return a.router.Pauses.Until(ctx, forController, func(ctx context.Context) error {
+	return a.router.Pauses.Until(ctx, forController, func(ctx context.Context) (bool, error) {
 		servers, err := a.router.Cloud.Balanced(ctx)
 		passes, listed := servers[internalAddress(node)]
 		if err == nil && followed(listed, passes) {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		a.say("the edge's load balancer has not followed after " + after.String() + "; its health checks decide now")
 		return nil

@@ -12,7 +12,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/poll"
 )
 
 // surveyedRecord is a record as it was last read. It is empty if the record did not exist.
@@ -91,7 +90,7 @@ func (a *Absence) leaveDNS(ctx context.Context) error {
 
 	var ttl time.Duration
 	var waiting string
-	err := r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) (err error) {
+	err := r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) (done bool, err error) {
 		ttl, waiting, err = a.tryLeaveDNS(ctx)
 		for err == nil && len(a.successors.due) > 0 { // outside the turn, because it can take minutes
 			if err = a.compareSuccessors(ctx); err == nil {
@@ -101,12 +100,12 @@ func (a *Absence) leaveDNS(ctx context.Context) error {
 
 		switch {
 		case err != nil:
-			return err
+			return false, err
 		case waiting == "":
-			return poll.ErrStop
+			return true, nil
 		}
 		a.say("waiting for another node of the edge: " + waiting)
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		what := fmt.Sprintf("%s is left alone: no other node of the edge serves after %s", a.node, after)
 		return outcome.Fail(what, waiting,

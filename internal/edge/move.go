@@ -12,7 +12,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 )
 
 // MoveProxyBefore makes a change to a node. If that closes a control plane node to applications, it first moves the
@@ -57,7 +56,7 @@ func (r *Router) MoveProxyBefore(ctx context.Context, n estate.Node, say func(st
 
 // evictProxy moves the proxy's pods away from a node, each when those on other nodes serve.
 func (r *Router) evictProxy(ctx context.Context, api *kube.Client, node string, say func(string)) error {
-	return r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) error {
+	return r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) (bool, error) {
 		pods, err := r.proxyPods(ctx, api)
 		pods = slices.DeleteFunc(pods, ending)
 		here := podsOn(node, pods)
@@ -65,12 +64,12 @@ func (r *Router) evictProxy(ctx context.Context, api *kube.Client, node string, 
 		switch {
 		case err != nil:
 		case len(here) == 0:
-			return poll.ErrStop
+			return true, nil
 		case notServing(here[0]) || slices.ContainsFunc(pods, servesInsteadOf(here[0])):
 			say("moving the proxy to another node")
 			_ = api.Evict(ctx, here[0]) // its budget may ask for patience
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(node+" is not changed", "the proxy has not moved to another node after "+after.String(),
 			advice.Say("give a worker room for it").And(r.Again))

@@ -15,7 +15,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/poll"
 )
 
 // RollProxy replaces the outdated pods of the edge's DaemonSet. They are in the host's network, so a new one
@@ -29,12 +28,12 @@ func (r *Router) RollProxy(ctx context.Context, say func(text string)) error {
 	var old []core.Pod
 	var updated []string
 	var last error
-	err = r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) error {
+	err = r.Pauses.Until(ctx, r.Limits.Turn, func(ctx context.Context) (bool, error) {
 		old, updated, last = r.outdatedProxies(ctx, api)
 		if last == nil {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		what := fmt.Sprintf("the pods of the proxy could not be read within %s", after)
 		return outcome.Fail(what, "", r.Again).Because(last)

@@ -12,7 +12,6 @@ import (
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 )
 
 // nodeState is how far a node is from serving visitors.
@@ -118,24 +117,24 @@ func notServing(p core.Pod) bool { return !serving(p) }
 func (r *Router) awaitService(ctx context.Context, nodes []string, rule proxyRule, say func(text string)) error {
 	why := "it has not served for long"
 	lastFailure := time.Now()
-	return r.Pauses.Until(ctx, r.Limits.Service, func(ctx context.Context) error {
+	return r.Pauses.Until(ctx, r.Limits.Service, func(ctx context.Context) (bool, error) {
 		states, err := r.readStates(ctx, rule)
 		if err != nil {
 			why = "Kubernetes API: " + err.Error()
 			lastFailure = time.Now()
-			return nil
+			return false, nil
 		}
 		i := slices.IndexFunc(nodes, func(node string) bool { return !states.of(node).serves() })
 		switch {
 		case len(nodes) == 0, i < 0 && time.Since(lastFailure) >= r.Limits.Steady:
-			return poll.ErrStop
+			return true, nil
 		case i < 0:
-			return nil
+			return false, nil
 		}
 		why = nodes[i] + ": " + states.of(nodes[i]).why
 		lastFailure = time.Now()
 		say("waiting until it serves the edge; " + why)
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("a node of the edge does not serve after %s, and stays out of DNS", after), why,
 			advice.Sayf("correct that, then run `%s`", advice.Up()))

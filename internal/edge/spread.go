@@ -9,7 +9,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/poll"
 	"bastide/internal/workload/spread"
 )
 
@@ -22,13 +21,13 @@ func (a *Absence) awaitProxy(ctx context.Context, api *kube.Client, node kube.No
 	}
 
 	mayStartHere := func(p core.Pod) bool { return !ending(p) && (p.Spec.NodeName == "" || p.Spec.NodeName == node.Name) }
-	err = r.Pauses.Until(ctx, forController, func(ctx context.Context) error {
+	err = r.Pauses.Until(ctx, forController, func(ctx context.Context) (bool, error) {
 		pods, unread := r.proxyPods(ctx, api)
 		hasProxy = slices.ContainsFunc(podsOn(node.Name, pods), serving)
 		if hasProxy || (unread == nil && !slices.ContainsFunc(pods, mayStartHere)) {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 	return hasProxy, err
 }

@@ -7,27 +7,27 @@ import (
 	"time"
 )
 
-// ErrStop, returned by a look, ends the waiting with success.
-var ErrStop = errors.New("stop")
+// Look finds out whether a wait is over. An error ends the wait too.
+type Look func(context.Context) (done bool, err error)
 
 // Pauses are the shortest and the longest pause between two looks.
 type Pauses struct{ Min, Max time.Duration }
 
-// Until calls look again and again, with growing pauses, until look returns ErrStop or another
-// error, or the limit is over. Then it returns expired. A look returns nil to be called again.
+// Until calls look again and again, with growing pauses, until it is done or fails. If the limit is over before
+// that, it returns expired.
 // The limit ends the waiting only between looks: each has deadlines of its own, and the last one
 // explains the failure. The end of the command can cut a look short: what it saw then does not
 // count.
-func (p Pauses) Until(ctx context.Context, limit time.Duration, look func(context.Context) error,
+func (p Pauses) Until(ctx context.Context, limit time.Duration, look Look,
 	expired func(after time.Duration) error) error {
 	begun := time.Now()
 	over := func() error { return expired(time.Since(begun).Round(time.Second)) }
 	end := time.NewTimer(limit)
 	defer end.Stop()
 	for {
-		err := look(ctx)
+		done, err := look(ctx)
 		switch {
-		case errors.Is(err, ErrStop):
+		case done && err == nil:
 			return nil
 		case ctx.Err() != nil:
 			return Ended(ctx, over)

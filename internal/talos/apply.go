@@ -130,23 +130,23 @@ func (m *machineStep) await(ctx context.Context, limit time.Duration) error {
 	return m.c.Reach.Until(ctx, limit, m.look, m.expired)
 }
 
-func (m *machineStep) look(ctx context.Context) error {
+func (m *machineStep) look(ctx context.Context) (done bool, _ error) {
 	seen, s, err := m.c.Reach.Greet(ctx, m.node)
 	if s != nil {
 		defer s.Close()
 	}
 	switch {
 	case ctx.Err() != nil:
-		return nil // cut short: it says nothing of the node
+		return false, nil // cut short: it says nothing of the node
 	case err != nil:
-		return err
+		return false, err
 	}
 	if err := m.c.Attachment.note(ctx, m.node, seen); err != nil {
-		return err
+		return false, err
 	}
 	switch seen.State {
 	case reach.Foreign:
-		return m.c.stranger(m.node, seen)
+		return false, m.c.stranger(m.node, seen)
 	case reach.Maintenance:
 		m.saw(string(reach.Maintenance))
 		return m.maintained(ctx, s)
@@ -156,9 +156,9 @@ func (m *machineStep) look(ctx context.Context) error {
 	m.saw(fmt.Sprintf("%s (%s)", seen.State, seen.Why))
 	m.silence = seen
 	if outcome.CodeOf(seen.Hopeless) == outcome.Refused {
-		return seen.Hopeless
+		return false, seen.Hopeless
 	}
-	return nil
+	return false, nil
 }
 
 // saw reports what a look saw, unless the look before saw the same. Each look reports one thing,
@@ -174,13 +174,13 @@ func (m *machineStep) saw(text string) {
 // maintained configures a node in maintenance, on the connection on which it was recognised. It
 // checks the version first: a configuration for another Talos fails later, and nobody would know
 // why.
-func (m *machineStep) maintained(ctx context.Context, s *reach.Session) error {
+func (m *machineStep) maintained(ctx context.Context, s *reach.Session) (done bool, _ error) {
 	if time.Now().Before(m.again) {
-		return nil // it is about to leave maintenance
+		return false, nil // it is about to leave maintenance
 	}
 	version, err := s.Version(ctx)
 	if err != nil {
-		return m.tolerate(ctx, err)
+		return false, m.tolerate(ctx, err)
 	}
 	want, why := m.c.estate.Talos.Version, "its disk was created from an image of another version"
 	if named := m.c.estate.Talos.Snapshot; named != "" {
@@ -192,20 +192,20 @@ func (m *machineStep) maintained(ctx context.Context, s *reach.Session) error {
 		do = m.writeAgain()
 	}
 	if version != want {
-		return outcome.Fail(m.node.Name+" runs another version of Talos",
+		return false, outcome.Fail(m.node.Name+" runs another version of Talos",
 			fmt.Sprintf("it runs %s and talos.version is %s: %s", version, want, why), do)
 	}
 	wait, err := m.keyStays(ctx, s)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if wait != "" {
 		m.saw(wait)
-		return nil
+		return false, nil
 	}
 	if err := (LocalVolumes{m.c}).withholdLocalVolumes(ctx, m.node); err != nil {
 		m.saw("not configured, because pods could not be kept from its local volumes: " + err.Error())
-		return nil
+		return false, nil
 	}
 	return m.send(ctx, s)
 }
@@ -213,9 +213,9 @@ func (m *machineStep) maintained(ctx context.Context, s *reach.Session) error {
 // send sends the configuration to a node in maintenance. If the answer is lost, the next look
 // tells whether it arrived: the node then leaves maintenance soon. If not, the same bytes are
 // sent again.
-func (m *machineStep) send(ctx context.Context, s *reach.Session) error {
+func (m *machineStep) send(ctx context.Context, s *reach.Session) (done bool, _ error) {
 	if err := m.config.Sendable(); err != nil {
-		return err
+		return false, err
 	}
 	m.c.Reach.Note(m.node.Name, "sending the configuration")
 	call, cancel := context.WithTimeout(ctx, m.c.Reach.Limits.Send)
@@ -225,12 +225,13 @@ func (m *machineStep) send(ctx context.Context, s *reach.Session) error {
 	switch err = m.c.Reach.Clean(err); {
 	case err == nil:
 	case reach.Code(err) == codes.InvalidArgument:
-		return outcome.Fail(m.node.Name+" rejected its configuration", "", "correct the fields or patches that the message names").Because(err)
+		return false, outcome.Fail(m.node.Name+" rejected its configuration", "",
+			"correct the fields or patches that the message names").Because(err)
 	case reach.Code(err) == codes.FailedPrecondition || reach.Code(err) == codes.PermissionDenied:
-		return nil // another apply is under way, or it has a configuration by now: look again
+		return false, nil // another apply is under way, or it has a configuration by now: look again
 	default:
 		m.again = time.Now().Add(m.c.Reach.Limits.Leave)
-		return m.tolerate(ctx, err)
+		return false, m.tolerate(ctx, err)
 	}
 	m.again = time.Now().Add(m.c.Reach.Limits.Leave)
 	m.c.fresh.Store(m.node.Name, true)
@@ -238,9 +239,9 @@ func (m *machineStep) send(ctx context.Context, s *reach.Session) error {
 		// A worker's API starts when its kubelet has joined the cluster, which other steps
 		// create.
 		m.status = "configured"
-		return errStop
+		return true, nil
 	}
-	return nil
+	return false, nil
 }
 
 // tolerate ignores errors of a node that is changing, and no others.
@@ -257,39 +258,39 @@ func (m *machineStep) tolerate(ctx context.Context, err error) error {
 }
 
 // configured compares the configuration that a node has with the wanted one.
-func (m *machineStep) configured(ctx context.Context, s *reach.Session) error {
+func (m *machineStep) configured(ctx context.Context, s *reach.Session) (done bool, _ error) {
 	have, err := s.Configuration(ctx, m.config)
 	if err != nil {
-		return m.tolerate(ctx, err)
+		return false, m.tolerate(ctx, err)
 	}
 	m.tries = have.Tried
 	if have.Digest != m.config.Digest || have.Staged || have.Tried {
 		m.differs = true
-		return errStop
+		return true, nil
 	}
 	if m.node.Role == estate.RoleWorker {
 		m.status = "configured"
-		return errStop
+		return true, nil
 	}
 	return m.waitEtcd(ctx, s)
 }
 
 // waitEtcd waits until the etcd service of a control plane node runs or is ready to join.
-func (m *machineStep) waitEtcd(ctx context.Context, s *reach.Session) error {
+func (m *machineStep) waitEtcd(ctx context.Context, s *reach.Session) (done bool, _ error) {
 	v, err := etcd.ReadState(ctx, s)
 	if err != nil {
-		return m.tolerate(ctx, err)
+		return false, m.tolerate(ctx, err)
 	}
 	switch v.Phase {
 	case etcd.Joining:
 		m.status = "configured, etcd Preparing"
-		return errStop
+		return true, nil
 	case etcd.Running:
 		m.status = "configured, etcd Running"
-		return errStop
+		return true, nil
 	}
 	m.saw(outcome.And("configured, etcd "+v.Text, health.FailedVolumes(ctx, s)))
-	return nil
+	return false, nil
 }
 
 func (m *machineStep) expired(after time.Duration) error {

@@ -28,10 +28,10 @@ func (c *Cluster) waitRecovered(ctx context.Context, b comeback) error {
 	last := health.Ailment{Why: "no answer yet"}
 	var doubt health.Doubt
 	var whole time.Time // since when
-	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) (bool, error) {
 		lacks := c.returned(ctx, b)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		last = lacks
 		hopeless := doubt.Over(last, c.Reach.Limits)
@@ -40,16 +40,16 @@ func (c *Cluster) waitRecovered(ctx context.Context, b comeback) error {
 				whole = time.Now()
 			}
 			if time.Since(whole) >= c.Reach.Limits.Steady || !b.before.Bootstrapped() {
-				return errStop
+				return true, nil
 			}
-			return nil
+			return false, nil
 		}
 		whole = time.Time{}
 		c.Reach.Note(b.node.Name, health.Ailment{Part: last.Part, Why: last.Why}.String()) // the log once, at the end
 		if hopeless {
-			return b.failed(last)
+			return false, b.failed(last)
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		if last.Well() {
 			last.Why = "it answers only sometimes"

@@ -54,33 +54,34 @@ type bootstrap struct {
 	refused   string // what the node said when it was not ready
 }
 
-func (b *bootstrap) look(ctx context.Context) error {
+func (b *bootstrap) look(ctx context.Context) (done bool, _ error) {
 	health := b.c.Etcd().Health(ctx)
 	if ctx.Err() != nil {
-		return nil // cut short: it says nothing of the nodes
+		return false, nil // cut short: it says nothing of the nodes
 	}
 	b.last = health
 	if b.last.Bootstrapped() {
 		if b.last.Divided != "" {
-			return b.c.Etcd().RefuseDivided(b.last)
+			return false, b.c.Etcd().RefuseDivided(b.last)
 		}
-		return errStop // lists that differ while members join are the next step's to wait for
+		return true, nil // lists that differ while members join are the next step's to wait for
 	}
 	b.note(b.last.Nodes[0].Service)
 	if b.sent && b.c.recovery != nil && b.last.Nodes[0].Phase == etcd.Failed {
-		return outcome.Fail("etcd on "+b.first.Name+" did not accept the snapshot", b.last.Nodes[0].Service, "run the command again, or restore another snapshot")
+		return false, outcome.Fail("etcd on "+b.first.Name+" did not accept the snapshot", b.last.Nodes[0].Service,
+			"run the command again, or restore another snapshot")
 	}
 	if !b.last.Untouched() {
 		b.untouched = time.Time{}
-		return nil // ask again; at the deadline this is unknown, not absent
+		return false, nil // ask again; at the deadline this is unknown, not absent
 	}
 	if b.untouched.IsZero() {
 		b.untouched = time.Now()
 	}
 	if time.Since(b.untouched) < b.settle() {
-		return nil
+		return false, nil
 	}
-	return b.send(ctx)
+	return false, b.send(ctx)
 }
 
 func (b *bootstrap) note(text string) {
@@ -187,30 +188,30 @@ func (c *Cluster) applyMembers(ctx context.Context, a plan.Action) (plan.Observe
 	want := a.Step.Spec.(blueprint.EtcdMembers).Voters
 	var last etcd.Health
 	halfway, watch := unstarted{c: c}, vigil{c: c}
-	err := c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) error {
+	err := c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) (bool, error) {
 		health := c.Etcd().Health(ctx)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		if last = health; last.Divided != "" {
-			return c.Etcd().RefuseDivided(last)
+			return false, c.Etcd().RefuseDivided(last)
 		}
 		missing := c.missing(last, want)
 		if len(missing) == 0 {
-			return errStop
+			return true, nil
 		}
 		if err := cmp.Or(etcd.ShutOut(last), halfway.look(ctx, last)); err != nil {
-			return err
+			return false, err
 		}
 		if _, failed := c.roll.state(); failed != "" {
 			if _, node := c.Reach.Node(failed); node { // who joins may need it
-				return fmt.Errorf("etcd lacks members, because %s failed: %w", failed, plan.ErrNotBegun)
+				return false, fmt.Errorf("etcd lacks members, because %s failed: %w", failed, plan.ErrNotBegun)
 			}
 		}
 		c.startAgain(ctx, last, missing)
 		c.noteStep(a.Step.ID, strings.Join(voteless(last, missing), "; "))
 		// Nodes join through the API server of the first one, which its kubelet starts.
-		return watch.hopeless(ctx, want)
+		return false, watch.hopeless(ctx, want)
 	}, func(after time.Duration) error { return c.membersFailure(last, want, after) })
 	if err != nil {
 		return plan.Observed{}, err

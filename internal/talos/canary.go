@@ -40,18 +40,18 @@ func (c *Cluster) watchCanaries(ctx context.Context, say func(string)) error {
 			advice.Sayf("no node of the other pools was upgraded; look at it with `%s`, then run `%s` again",
 				c.Reach.Talosctl(canaries[i].Name, "dmesg"), UpgradeCommand(c.estate)))
 	}
-	return c.Reach.Until(ctx, c.Reach.Limits.Canary+c.Reach.Limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Canary+c.Reach.Limits.Reboot, func(ctx context.Context) (bool, error) {
 		reach.Each(len(canaries), reach.AtOnce, func(i int) { why[i] = c.stays(ctx, canaries[i]) })
 		for i, a := range why {
 			if a.Final {
-				return failed(0)
+				return false, failed(0)
 			}
 			if !a.Well() {
 				say("waiting for the canary pool: " + canaries[i].Name + " " + a.String())
-				return nil
+				return false, nil
 			}
 		}
-		return errStop
+		return true, nil
 	}, failed)
 }
 

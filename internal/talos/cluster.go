@@ -9,7 +9,6 @@ import (
 	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/poll"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/health"
 	"bastide/internal/talos/quorum"
@@ -154,6 +153,3 @@ func (c *Cluster) tell(text string) {
 		c.warn([]string{text})
 	}
 }
-
-// errStop, returned by a look, ends the waiting with success.
-var errStop = poll.ErrStop

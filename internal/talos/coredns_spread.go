@@ -54,7 +54,7 @@ func (s dnsSpread) catchUp(ctx context.Context) {
 // set makes the change that is due, and returns the Deployment. It returns nil if none was due.
 func (s dnsSpread) set(ctx context.Context, api *kube.Client) (changed *kube.Object, _ error) {
 	var last error
-	err := s.c.Reach.Until(ctx, s.c.Reach.Limits.Patience, func(ctx context.Context) error {
+	err := s.c.Reach.Until(ctx, s.c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		var change spread.DNSChange
 		if change, last = s.plan(ctx, api); change.Due() {
 			changed, last = change.Apply(ctx, api)
@@ -62,11 +62,11 @@ func (s dnsSpread) set(ctx context.Context, api *kube.Client) (changed *kube.Obj
 
 		switch {
 		case last == nil:
-			return errStop
+			return true, nil
 		case kube.Refused(last):
-			return last
+			return false, last
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return last })
 	return changed, err
 }

@@ -133,20 +133,20 @@ func (c *Cluster) applyAlarm(ctx context.Context, a plan.Action) (plan.Observed,
 
 // withMembers waits until etcd has a quorum, and the nodes that this run started are healthy voters.
 func (c *Cluster) withMembers(ctx context.Context, started []string) (h etcd.Health, err error) {
-	err = c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) error {
+	err = c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) (bool, error) {
 		seen := c.Etcd().Health(ctx)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		h = seen
 		missing := c.missing(h, started)
 		if len(missing) == 0 && h.Members.Has() {
-			return errStop
+			return true, nil
 		}
 		for _, name := range missing {
 			c.Reach.Note(name, "waiting for its member: "+etcd.ServiceOf(h, name))
 		}
-		return etcd.ShutOut(h)
+		return false, etcd.ShutOut(h)
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the alarm of etcd is not cleared: its members were not back within %s", after),
 			h.Describe(),
@@ -199,20 +199,20 @@ func (c *Cluster) enlarge(ctx context.Context, name string) error {
 func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, before etcd.Health) error {
 	rebooted := c.rebooted(n, boot)
 	last := "no answer yet"
-	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) (bool, error) {
 		why := rebooted(ctx)
 		if why == "" {
 			why = etcd.Lost(before, c.Etcd().Health(ctx), n.Name)
 		}
 		switch {
 		case ctx.Err() != nil:
-			return nil
+			return false, nil
 		case why == "":
-			return errStop
+			return true, nil
 		}
 		last = why
 		c.Reach.Note(n.Name, why)
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		return outcome.Fail(n.Name+" is not back in etcd after its reboot", last,
 			advice.Sayf("no other node was rebooted; look at it with `%s`, then run `%s`",
@@ -224,13 +224,13 @@ func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, be
 // their leases, and a kubelet waits up to five minutes before it starts one again. A node that is not
 // well by then is left to the checks that follow. It fails if the alarm returns.
 func (c *Cluster) AfterAlarm(ctx context.Context, say func(text string)) error {
-	return c.Reach.Until(ctx, c.Reach.Limits.Crashing+c.Reach.Limits.Doubt, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Crashing+c.Reach.Limits.Doubt, func(ctx context.Context) (bool, error) {
 		h := c.Etcd().Health(ctx)
 		if why, do := c.Etcd().AlarmAdvice(h); why != "" {
-			return outcome.Fail("etcd has raised an alarm again", why, do)
+			return false, outcome.Fail("etcd has raised an alarm again", why, do)
 		}
 		if c.reader != nil { // only an admin can examine a node; the next round reports what is still wrong
-			return errStop
+			return true, nil
 		}
 		for _, n := range c.Reach.ControlPlaneNodes() {
 			if !h.Votes(n.Name) {
@@ -239,10 +239,10 @@ func (c *Cluster) AfterAlarm(ctx context.Context, say func(text string)) error {
 			if a := c.examined(ctx, n); !a.Well() {
 				a.Log = ""
 				say("waiting for " + n.Name + ": " + a.String())
-				return nil
+				return false, nil
 			}
 		}
-		return errStop
+		return true, nil
 	}, func(time.Duration) error { return nil })
 }
 

@@ -76,15 +76,15 @@ func (g *guest) await(what string, look func() error) {
 	g.t.Helper()
 	var last error
 	said := time.Now()
-	err := g.cluster.Reach.Until(g.ctx, g.cluster.Reach.Limits.Reboot, func(context.Context) error {
+	err := g.cluster.Reach.Until(g.ctx, g.cluster.Reach.Limits.Reboot, func(context.Context) (bool, error) {
 		if last = look(); last == nil {
-			return errStop
+			return true, nil
 		}
 		if time.Since(said) > 30*time.Second {
 			g.say(fmt.Sprintf("waiting until %s: %v", what, last))
 			said = time.Now()
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error { return fmt.Errorf("not within %s", after) })
 	if err != nil {
 		g.t.Fatalf("%s: %v: %v; see %s", what, err, last, g.console)

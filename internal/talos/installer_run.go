@@ -115,7 +115,7 @@ func installing(err error) bool {
 // installation without an image or a disk. Talos refuses that in any case, but first of all if an installer runs.
 func (u *upgrade) awaitInstaller(ctx context.Context, s *reach.Session) error {
 	var last error
-	return u.c.Reach.Until(ctx, u.c.Reach.Limits.Install, func(ctx context.Context) error {
+	return u.c.Reach.Until(ctx, u.c.Reach.Limits.Install, func(ctx context.Context) (bool, error) {
 		call, cancel := context.WithTimeout(ctx, u.c.Reach.Limits.Call)
 		defer cancel()
 		stream, err := machine.NewLifecycleServiceClient(s.Conn).Install(call, &machine.LifecycleServiceInstallRequest{})
@@ -124,10 +124,10 @@ func (u *upgrade) awaitInstaller(ctx context.Context, s *reach.Session) error {
 		}
 		last = err
 		if !installing(err) && !reach.Ambiguous(err) {
-			return errStop
+			return true, nil
 		}
 		u.say("waiting for the installer of an earlier run")
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("%s was not upgraded: the installer of an earlier run has not ended after %s",
 			u.node.Name, after), "",

@@ -27,40 +27,40 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 	var lastErr error
 	watch := vigil{c: c}
 	up := make(map[string]bool) // nodes that said so themselves; they are not asked again
-	err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
+	err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) (bool, error) {
 		nodes, err := c.registrar.register(ctx, want...)
 		if ctx.Err() != nil {
-			return nil // cut short: it says nothing of the API
+			return false, nil // cut short: it says nothing of the API
 		}
 		if lastErr = err; err != nil {
 			c.noteStep(a.Step.ID, "Kubernetes API: "+err.Error())
-			return watch.hopeless(ctx, want)
+			return false, watch.hopeless(ctx, want)
 		}
 		nodes = slices.DeleteFunc(nodes, func(k kube.Node) bool { return !slices.Contains(want, k.Name) })
 		if lastErr = c.Drainer.UncordonLeft(ctx, nodes); lastErr != nil {
 			c.noteStep(a.Step.ID, lastErr.Error())
-			return nil
+			return false, nil
 		}
 		if lastErr = c.relabel(ctx, nodes); lastErr != nil {
 			c.noteStep(a.Step.ID, lastErr.Error())
-			return final(lastErr)
+			return false, final(lastErr)
 		}
 		if lastErr = c.forgetOldServers(ctx, nodes); lastErr != nil {
 			c.noteStep(a.Step.ID, lastErr.Error())
-			return nil
+			return false, nil
 		}
 		nodes = c.withStages(ctx, nodes, up)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		last = nodes
 		waiting := notReady(want, last)
 		if len(waiting) == 0 {
-			return errStop
+			return true, nil
 		}
 		c.noteStep(a.Step.ID, reasons(waiting))
 		c.rejoin(ctx, waiting, nodes)
-		return watch.hopeless(ctx, slices.Sorted(maps.Keys(waiting)))
+		return false, watch.hopeless(ctx, slices.Sorted(maps.Keys(waiting)))
 	}, func(after time.Duration) error { return c.nodesFailure(want, last, lastErr, after) })
 	if err == nil {
 		err = LocalVolumes{c}.labelLocalVolumes(ctx, want)

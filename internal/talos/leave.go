@@ -21,12 +21,12 @@ func (c *Cluster) Spare(ctx context.Context, node string, say func(text string))
 // spare is Spare for any command that deletes a member's data. what begins its refusals.
 func (c *Cluster) spare(ctx context.Context, node, what string, say func(text string)) error {
 	var refusal error
-	return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		if refusal = c.spares(ctx, node, what); refusal == nil {
-			return errStop
+			return true, nil
 		}
 		say("waiting until the cluster can do without it: " + outcome.CauseOf(refusal))
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return refusal })
 }
 

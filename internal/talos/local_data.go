@@ -57,11 +57,11 @@ func AskForLocalData(ctx context.Context, c *Cluster, patience time.Duration) ([
 	first, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var nodes []core.Node
-	_ = c.Reach.Until(first, c.Reach.Limits.Patience, func(ctx context.Context) error { // err has the last failure
+	_ = c.Reach.Until(first, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) { // err has the last failure
 		if nodes, err = api.List[core.Node](ctx); err == nil {
-			return errStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 	if err != nil {
 		return nil, errors.Join(ErrNoKubernetes, err)

@@ -132,12 +132,12 @@ func (c LocalVolumes) labelLocalVolumes(ctx context.Context, names []string) err
 	}
 
 	var last error
-	return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		var starting bool
 		if starting, last = c.labelOnce(ctx, concerns); last == nil && !starting {
-			return errStop
+			return true, nil
 		}
-		return final(last)
+		return false, final(last)
 	}, func(time.Duration) error {
 		if last != nil {
 			return fmt.Errorf("label the local volumes: %w", last)

@@ -75,16 +75,16 @@ func (l *LoneNode) await(
 	ctx context.Context, limit time.Duration, failure string, lacks func(context.Context) string,
 ) error {
 	last := "it does not answer"
-	return l.c.Reach.Until(ctx, limit, func(ctx context.Context) error {
+	return l.c.Reach.Until(ctx, limit, func(ctx context.Context) (bool, error) {
 		why := lacks(ctx)
 		if why == "" {
-			return errStop
+			return true, nil
 		}
 		if ctx.Err() == nil { // a look that was cut short says nothing of the node
 			last = why
 			l.c.Reach.Note(l.node.Name, why)
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("%s %s after %s", l.node.Name, failure, after), last, "look at its console")
 	})

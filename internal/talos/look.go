@@ -106,12 +106,12 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 
 // knownSoon asks for the Kubernetes nodes again if an API server that starts did not tell them.
 func (c *Cluster) knownSoon(ctx context.Context, known []kube.Node) []kube.Node {
-	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		if len(known) > 0 {
-			return errStop
+			return true, nil
 		}
 		known, _ = c.Reach.KubernetesNodes(ctx)
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 	return known
 }
@@ -183,32 +183,33 @@ func goesOff(cloud plan.Live, n estate.Node) bool {
 // do not block the others.
 func (c *Cluster) lookLong(ctx context.Context, s *sight, slots chan struct{}) {
 	begun := time.Now()
-	_ = c.Reach.Until(ctx, c.silences.patience(s.node.Name, c.Reach.Limits.Patience), func(ctx context.Context) error {
-		slots <- struct{}{}
-		c.look(ctx, s)
-		<-slots
-		switch {
-		case s.contact.State == reach.Ours && s.err != nil && reach.Ambiguous(s.err):
-			c.Reach.Note(s.node.Name, "it is in the middle of a restart")
-			return nil
-		case s.contact.State == reach.Ours && c.recovery != nil && s.stage.Name == "resetting": // by an interrupted restore
-			c.Reach.Note(s.node.Name, "it is in the middle of a reset")
-			return nil
-		case s.contact.State == reach.Unreachable:
-			if s.contact.Hopeless == nil { // else nothing is waited for
-				c.Reach.Note(s.node.Name, "its Talos API does not answer: "+s.contact.Why)
-			}
-			if !c.changed && s.node.Role == estate.RoleWorker && time.Since(begun) > reach.Defaults().Patience {
-				if known, _ := c.Reach.KubernetesNodes(ctx); s.dead(known) {
-					return errStop
+	_ = c.Reach.Until(ctx, c.silences.patience(s.node.Name, c.Reach.Limits.Patience),
+		func(ctx context.Context) (bool, error) {
+			slots <- struct{}{}
+			c.look(ctx, s)
+			<-slots
+			switch {
+			case s.contact.State == reach.Ours && s.err != nil && reach.Ambiguous(s.err):
+				c.Reach.Note(s.node.Name, "it is in the middle of a restart")
+				return false, nil
+			case s.contact.State == reach.Ours && c.recovery != nil && s.stage.Name == "resetting": // by an interrupted restore
+				c.Reach.Note(s.node.Name, "it is in the middle of a reset")
+				return false, nil
+			case s.contact.State == reach.Unreachable:
+				if s.contact.Hopeless == nil { // else nothing is waited for
+					c.Reach.Note(s.node.Name, "its Talos API does not answer: "+s.contact.Why)
 				}
+				if !c.changed && s.node.Role == estate.RoleWorker && time.Since(begun) > reach.Defaults().Patience {
+					if known, _ := c.Reach.KubernetesNodes(ctx); s.dead(known) {
+						return true, nil
+					}
+				}
+				return false, s.contact.Hopeless
+			case s.contact.State == reach.Refusing && (s.joined || s.node.Role == estate.RoleControlPlane):
+				return false, nil // a worker may refuse for as long as the cluster is not up
 			}
-			return s.contact.Hopeless
-		case s.contact.State == reach.Refusing && (s.joined || s.node.Role == estate.RoleControlPlane):
-			return nil // a worker may refuse for as long as the cluster is not up
-		}
-		return errStop
-	}, func(time.Duration) error { return nil })
+			return true, nil
+		}, func(time.Duration) error { return nil })
 }
 
 func (c *Cluster) look(ctx context.Context, s *sight) {

@@ -142,12 +142,12 @@ func (c *Cluster) renew(ctx context.Context, ofPatches []string) error {
 	again := "run the command again"
 	var objects []manifested
 	var last error
-	if err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	if err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		named := func(name string) bool { return slices.Contains(ofPatches, name) }
 		if objects, last = c.manifests(ctx, n, named); last != nil {
-			return nil
+			return false, nil
 		}
-		return errStop
+		return true, nil
 	}, func(time.Duration) error {
 		return outcome.CannotTell("could not read Talos's manifests from "+n.Name, "", again).Because(last)
 	}); err != nil {
@@ -252,17 +252,17 @@ func fieldsOf(err error) string {
 func (c *Cluster) renewOne(ctx context.Context, api *kube.Client, o manifested) error {
 	var r renewal
 	var last error
-	if err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	if err := c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		if r, last = c.renewalOf(ctx, api, o); last == nil && r.runs {
 			last = api.Carry(ctx, r.Yielding)
 		}
 		if last == nil {
-			return errStop
+			return true, nil
 		}
 		if kube.Answer(last) == nil || apierrors.IsConflict(last) { // no answer, or a controller wrote meanwhile
-			return nil
+			return false, nil
 		}
-		return last
+		return false, last
 	}, func(time.Duration) error { return last }); err != nil {
 		return err
 	}
@@ -278,25 +278,25 @@ func (c *Cluster) renewOne(ctx context.Context, api *kube.Client, o manifested) 
 
 func (c *Cluster) rolledOut(ctx context.Context, api *kube.Client, o manifested) error {
 	last := ""
-	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) (bool, error) {
 		have, err := api.Find(ctx, o.Object)
 		if err != nil || have == nil {
 			last = fmt.Sprint("it could not be read: ", err)
-			return nil
+			return false, nil
 		}
 		state, err := status.Compute(have)
 		if err != nil {
-			return err
+			return false, err
 		}
 		if state.Status == status.CurrentStatus || spread.LacksOnlyANode(ctx, api, have) {
-			return errStop
+			return true, nil
 		}
 		if done, _ := kube.RollOutWithout(ctx, api, have, c.Dead); done { // after an error, the next look tries again
-			return errStop
+			return true, nil
 		}
 		last = outcome.And(state.Message, reason.Of(ctx, api, have))
 		c.Reach.Note(o.GetName(), last)
-		return nil
+		return false, nil
 	}, func(after time.Duration) error { return fmt.Errorf("after %s: %s", after, last) })
 }
 

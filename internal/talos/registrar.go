@@ -136,12 +136,12 @@ func (r *registrar) prepare(ctx context.Context, n estate.Node) {
 			others = append(others, other.Name)
 		}
 	}
-	_ = r.c.Reach.Until(ctx, r.c.Reach.Limits.Joining, func(ctx context.Context) error {
+	_ = r.c.Reach.Until(ctx, r.c.Reach.Limits.Joining, func(ctx context.Context) (bool, error) {
 		known, err := r.register(ctx, append(others, n.Name)...)
 		if err == nil && len(notReady(others, known)) == 0 {
-			return errStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 }
 

@@ -69,20 +69,20 @@ func (r *rejoiner) run(ctx context.Context) error {
 	steps := []func(context.Context) error{r.listServer, r.restartKubelet, r.deleteAgents, r.awaitDriver,
 		r.awaitAgents, r.reattach, func(ctx context.Context) error { return annotateRejoining(ctx, r.api, name, nil) }}
 	var last error
-	return r.c.Reach.Until(ctx, r.c.Reach.Limits.Ready, func(ctx context.Context) error {
+	return r.c.Reach.Until(ctx, r.c.Reach.Limits.Ready, func(ctx context.Context) (bool, error) {
 		for ; len(steps) > 0; steps = steps[1:] {
 			switch err := steps[0](ctx); {
 			case errors.Is(err, errNotListed):
-				return err
+				return false, err
 			case ctx.Err() != nil:
-				return nil
+				return false, nil
 			case err != nil:
 				last = err
 				r.c.noteStep(r.c.stepOf(blueprint.KindKubernetesNodes), name+" joins again: "+err.Error())
-				return nil
+				return false, nil
 			}
 		}
-		return errStop
+		return true, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("%s has not finished joining again within %s", name, after), "",
 			advice.Sayf("look at it with `%s`, then run `%s` again", advice.Kubectl("describe", "node", name),

@@ -219,20 +219,20 @@ func (c *Cluster) changeNow(
 // serves waits until a node's own API server answers with the version.
 func (r release) serves(ctx context.Context, n estate.Node) error {
 	last := ""
-	return r.c.Reach.Until(ctx, r.c.Reach.Limits.Reboot, func(ctx context.Context) error {
+	return r.c.Reach.Until(ctx, r.c.Reach.Limits.Reboot, func(ctx context.Context) (bool, error) {
 		k, err := r.c.Reach.ServerOf(n)
 		if err != nil {
-			return err
+			return false, err
 		}
 		defer k.Close()
 		if last, err = reach.ServerVersion(ctx, k); err != nil {
 			last = err.Error()
 		}
 		if config.VersionOf(last) != "" && !config.EarlierMinor(last, r.version) {
-			return errStop
+			return true, nil
 		}
 		r.c.Reach.Note(n.Name, "its API server answers: "+last)
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the API server of %s did not answer as %s within %s", n.Name, r.version, after), "it answers: "+last,
 			advice.Sayf("no other node was changed; look at it with `%s`, then run `%s` again",

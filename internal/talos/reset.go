@@ -47,7 +47,7 @@ func (c *Cluster) applyReset(ctx context.Context, a plan.Action) (plan.Observed,
 	return plan.Observed{Step: a.Step.ID, Status: "without data", Settled: true, Spec: a.Step.Spec}, nil
 }
 
-func (r *resets) look(ctx context.Context) error {
+func (r *resets) look(ctx context.Context) (done bool, _ error) {
 	r.left = map[string]string{}
 	errs := make([]error, len(r.nodes))
 	reach.Each(len(r.nodes), reach.AtOnce, func(i int) {
@@ -61,14 +61,14 @@ func (r *resets) look(ctx context.Context) error {
 	})
 	for _, err := range errs {
 		if err != nil {
-			return err
+			return false, err
 		}
 	}
 	if len(r.left) == 0 {
-		return errStop
+		return true, nil
 	}
 	r.c.noteStep(r.c.stepOf("etcd-bootstrap"), reasons(r.left))
-	return nil
+	return false, nil
 }
 
 // reset says why a node is not empty yet, and resets it once in each boot.

@@ -50,17 +50,17 @@ func refuseUnknownPhases(unknown map[string]string) error {
 // awaitPhases returns when each node has told a phase that bastide understands.
 func awaitPhases(ctx context.Context, c *Cluster, nodes []estate.Node) error {
 	var last map[string]string
-	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) (bool, error) {
 		unknown, untold := readPhases(ctx, c, nodes)
 		if err := refuseUnknownPhases(unknown); err != nil || ctx.Err() != nil {
-			return err
+			return false, err
 		}
 		last = untold
 		if len(untold) == 0 {
-			return errStop
+			return true, nil
 		}
 		c.noteStep(c.stepOf("etcd-bootstrap"), reasons(untold))
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("no node was reset, because not all have told etcd's phase after %s", after),
 			reasons(last), "run the command again; to go on without a node that is broken, add --lost NODE")

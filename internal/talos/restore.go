@@ -108,13 +108,13 @@ func (c *Cluster) mark(ctx context.Context, h etcd.Health) (data map[string]stri
 		ctx, cancel = context.WithTimeout(ctx, c.Reach.Limits.Call)
 		defer cancel()
 	}
-	waited := c.Reach.Until(ctx, limit, func(ctx context.Context) error {
+	waited := c.Reach.Until(ctx, limit, func(ctx context.Context) (bool, error) {
 		for _, n := range c.Reach.ControlPlaneNodes() {
 			if data, err = c.marked(ctx, n); err == nil {
-				return errStop
+				return true, nil
 			}
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return err })
 	return data, waited
 }
@@ -250,17 +250,17 @@ var ErrOtherData = errors.New("the data is not of this restore")
 func proveMark(ctx context.Context, c *Cluster, now time.Time, right func(map[string]string) bool) error {
 	for _, n := range c.Reach.ControlPlaneNodes() {
 		var last error
-		err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
+		err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) (bool, error) {
 			data, err := c.marked(ctx, n)
 			if last = err; err != nil {
-				return nil
+				return false, nil
 			}
 			if !right(data) {
-				return outcome.Fail(n.Name+" does not have the data of the snapshot",
+				return false, outcome.Fail(n.Name+" does not have the data of the snapshot",
 					fmt.Sprintf("it lacks the mark of this restore, and says that it comes from %q", data[MarkSnapshot]),
 					"run the command again").Because(ErrOtherData)
 			}
-			return errStop
+			return true, nil
 		}, func(after time.Duration) error {
 			return outcome.Fail(fmt.Sprintf("the API server of %s did not answer within %s", n.Name, after), "",
 				advice.Sayf("see `%s`, then run the command again", c.Reach.Talosctl(n.Name, "dmesg"))).Because(last)

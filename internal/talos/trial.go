@@ -40,11 +40,11 @@ func (m *machineStep) onTrial(ctx context.Context, s *reach.Session, o outage) o
 			return err
 		}
 		why := ""
-		return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+		return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 			if why = arrived(ctx); why == "" {
-				return errStop
+				return true, nil
 			}
-			return nil
+			return false, nil
 		}, func(time.Duration) error {
 			return outcome.Fail("the configuration of "+m.node.Name+" was not confirmed", why, "run the command again")
 		})
@@ -58,23 +58,23 @@ func (m *machineStep) undone(ctx context.Context, failed health.Ailment) error {
 	c, last := m.c, "it does not answer"
 	c.Reach.Note(m.node.Name, "does not work with the change; waiting for it to undo that")
 	arrived := false
-	err := c.Reach.Until(ctx, c.Reach.Limits.Try+c.Reach.Limits.Patience, func(ctx context.Context) error {
+	err := c.Reach.Until(ctx, c.Reach.Limits.Try+c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		s, err := c.Reach.Open(m.node)
 		if err != nil {
-			return err
+			return false, err
 		}
 		defer s.Close()
 		now, err := s.Configurations(ctx)
 		if err != nil {
 			last = err.Error()
-			return nil
+			return false, nil
 		}
 		last = "it still has the new one"
 		if bytes.Equal(now.Active, m.runs) && !now.Tried {
 			arrived = !now.Changed.Equal(m.before.Changed)
-			return errStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		return outcome.Fail(m.node.Name+" does not work with its new configuration, and has not undone it", last+"; the change: "+failed.String(),
 			advice.Sayf("a reboot undoes it: %s", advice.Bastide("node", "reboot", advice.Env, m.node.Name)))
@@ -88,11 +88,11 @@ func (m *machineStep) undone(ctx context.Context, failed health.Ailment) error {
 	}
 	why := failed.String()
 	var now health.Ailment
-	_ = c.Reach.Until(ctx, c.Reach.Limits.Try, func(ctx context.Context) error { // its programs restart once more
+	_ = c.Reach.Until(ctx, c.Reach.Limits.Try, func(ctx context.Context) (bool, error) { // its programs restart once more
 		if now = c.examined(ctx, m.node); now.Well() {
-			return errStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		why += "; it does not work again yet: " + now.String()
 		return nil

@@ -27,12 +27,12 @@ func (c *Cluster) awaitEndOfTry(ctx context.Context, s *reach.Session, n estate.
 	if err != nil || !have.Tried {
 		return have, err
 	}
-	ended := func(ctx context.Context) error {
+	ended := func(ctx context.Context) (bool, error) {
 		if have, err = s.Configurations(ctx); err == nil && !have.Tried {
-			return errStop
+			return true, nil
 		}
 		c.Reach.Note(n.Name, "an earlier run tried a change; waiting until it has undone that")
-		return nil
+		return false, nil
 	}
 	stays := func(time.Duration) error {
 		return outcome.Refuse(n.Name+" is not changed: it still runs a configuration that it only tries",

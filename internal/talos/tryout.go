@@ -22,11 +22,11 @@ func (c *Cluster) tryOut(ctx context.Context, s *reach.Session, m *machineStep) 
 	var last error
 	soon, stop := context.WithTimeout(ctx, c.Reach.Limits.Trial/2) // the node needs the rest to keep the change
 	defer stop()
-	return c.Reach.Until(soon, c.Reach.Limits.Trial, func(ctx context.Context) error {
+	return c.Reach.Until(soon, c.Reach.Limits.Trial, func(ctx context.Context) (bool, error) {
 		if last = c.enter(ctx, m.node); last == nil {
-			return errStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		return outcome.Fail("the configuration of "+m.node.Name+" was not changed", "with the change, bastide no longer reaches the node, so the node undoes it",
 			advice.Sayf("make sure that admin.cidrs has your public address, and that no patch closes port 50000; "+

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll"
 	"bastide/internal/talos/etcd"
 	"bastide/internal/talos/health"
 )
@@ -117,15 +118,15 @@ func (c *Cluster) joins(ctx context.Context, waits, n estate.Node, fresh bool) e
 	if !fresh {
 		limit, expired = c.Reach.Limits.Patience, func(time.Duration) error { return nil }
 	}
-	return c.Reach.Until(ctx, limit, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, limit, func(ctx context.Context) (bool, error) {
 		switch a = c.examined(ctx, n); {
 		case a.Well():
-			return errStop
+			return true, nil
 		case a.Final:
-			return failed(0)
+			return false, failed(0)
 		}
 		c.Reach.Note(waits.Name, "waiting for "+n.Name+", which joins: "+a.Why)
-		return nil
+		return false, nil
 	}, expired)
 }
 
@@ -159,7 +160,7 @@ func (r *room) recovering() bool {
 
 // wait is like Until with the usual patience, but begins another round while such a program recovers. After an
 // outage of etcd, the kubelet's back-off lasts up to five minutes.
-func (r *room) wait(ctx context.Context, look func(context.Context) error, expired func(time.Duration) error) error {
+func (r *room) wait(ctx context.Context, look poll.Look, expired func(time.Duration) error) error {
 	limits := r.c.Reach.Limits
 	began := time.Now()
 	for {

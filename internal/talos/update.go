@@ -50,11 +50,11 @@ func (c *Cluster) updateQuietly(ctx context.Context, s *reach.Session, m *machin
 		return err
 	}
 	why := ""
-	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) (bool, error) {
 		if why = c.arrived(ctx, m, config.Quietly, boot); why == "" {
-			return errStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return m.c.notBack(m.node, config.Quietly, health.Ailment{Why: why}) })
 }
 
@@ -124,36 +124,36 @@ func (c *Cluster) chooseMode(
 		}
 		return m.unreadable(err)
 	}
-	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		have, err := c.awaitEndOfTry(ctx, s, m.node) // its turn may have come late
 		if err != nil {
-			return again(err)
+			return false, again(err)
 		}
 		m.runs, m.before = have.Active, have
 		if m.talos, err = s.Version(ctx); err != nil {
-			return again(err)
+			return false, again(err)
 		}
 		if err := m.config.Sendable(); err != nil {
-			return err
+			return false, err
 		}
 		if m.text, err = m.config.TextFor(m.talos, have.Active); err != nil {
-			return err
+			return false, err
 		}
 		change, err := config.Compare(have.Active, m.text)
 		if err != nil {
-			return c.Reach.Clean(err)
+			return false, c.Reach.Clean(err)
 		}
 		if err := m.refuseConflicts(change.Conflicts); err != nil {
-			return err
+			return false, err
 		}
 		m.filters = change.Firewall
 		if boot, err = s.BootID(ctx); err != nil {
-			return again(err)
+			return false, again(err)
 		}
 		if mode, err = c.confirm(ctx, s, m, change.Mode); err != nil {
-			return again(err)
+			return false, again(err)
 		}
-		return errStop
+		return true, nil
 	}, func(time.Duration) error { return m.unreadable(last) })
 	return mode, boot, err
 }
@@ -191,29 +191,29 @@ func (c *Cluster) checkQuorum(
 	}
 	var refusal error
 	others := room{c: c, node: n, admits: admits}
-	err := others.wait(ctx, func(ctx context.Context) error {
+	err := others.wait(ctx, func(ctx context.Context) (bool, error) {
 		h := c.Etcd().Health(ctx)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		if health, refusal = h, nil; !h.Bootstrapped() {
 			if h.Untouched() {
-				return errStop // there is no etcd yet that could suffer
+				return true, nil // there is no etcd yet that could suffer
 			}
 			refusal = unknown(strings.ReplaceAll(h.Describe(), "\n", "; "))
-			return nil
+			return false, nil
 		}
 		refusal = others.look(ctx, h)
 		if later := (*plan.Later)(nil); others.settled || errors.As(refusal, &later) {
-			return refusal
+			return false, refusal
 		}
 		if shut := c.Etcd().Gate(n.Name, h, mode); shut != nil {
 			refusal = shut
 		}
 		if refusal == nil {
-			return errStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		if refusal == others.refusal {
 			return others.end()

@@ -79,11 +79,11 @@ func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) er
 			continue
 		}
 		all.Go(func() { // a killed run may have left a node or an API server starting
-			_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+			_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 				if found[i], unread[i] = check.look(c, ctx, p); unread[i] == nil {
-					return errStop
+					return true, nil
 				}
-				return nil
+				return false, nil
 			}, func(time.Duration) error { return nil })
 		})
 	}

@@ -57,16 +57,16 @@ func (c Check) Own() bool { return !c.elsewhere }
 // Kubernetes takes about 40 seconds to notice a dead node, so its word can still pass within that time.
 func (c *Cluster) Verify(ctx context.Context, gateway netip.Addr, off ...string) []Check {
 	var checks []Check
-	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		seen := c.verify(ctx, gateway, off, nil)
 		if ctx.Err() != nil && checks != nil {
-			return nil
+			return false, nil
 		}
 		checks = seen
 		if slices.ContainsFunc(checks, func(k Check) bool { return k.passing && !k.OK }) {
-			return nil
+			return false, nil
 		}
-		return errStop
+		return true, nil
 	}, func(time.Duration) error { return nil })
 	return checks
 }

@@ -77,16 +77,16 @@ func (c *Cluster) LookInKubernetes(ctx context.Context, cloud plan.Live) View {
 // the load balancer may still lead to an API server that is down.
 func (c *Cluster) askKubernetes(ctx context.Context) (nodes []kube.Node, silent map[string]string, err error) {
 	var leases []coordination.Lease
-	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error { // err has the last failure
+	_ = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) { // err has the last failure
 		nodes, err = c.Reach.KubernetesNodes(ctx)
 		if err == nil {
 			leases, err = c.nodeLeases(ctx)
 		}
 		_, doorShut := errors.AsType[*outcome.Error](err)
 		if err == nil || doorShut || ofAnotherCluster(err) || apierrors.IsForbidden(err) {
-			return errStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 	if ofAnotherCluster(err) {
 		return nil, nil, outcome.Refuse("your credentials do not fit the cluster", err.Error(),

@@ -17,7 +17,6 @@ import (
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 )
 
 // Drain prepares the removal of a node. It cordons the node, evicts its pods as PodDisruptionBudgets allow,
@@ -106,21 +105,21 @@ type draining struct {
 // pause is how long a refused eviction waits, as in kubectl.
 const pause = 5 * time.Second
 
-func (d *draining) look(ctx context.Context) error {
+func (d *draining) look(ctx context.Context) (done bool, _ error) {
 	for {
 		pods, err := podsOn(ctx, d.api, d.node.Name)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		d.apiErr = err
 		for d.apiErr == nil && len(d.remaining(pods)) == 0 && d.rounds < 2 {
 			if err := d.choose(ctx, pods); err != nil {
-				return err
+				return false, err
 			}
 		}
 		if d.apiErr != nil {
 			d.say("Kubernetes API: " + d.apiErr.Error())
-			return nil
+			return false, nil
 		}
 		d.left = d.remaining(pods)
 		if len(d.left) == 0 {
@@ -128,7 +127,7 @@ func (d *draining) look(ctx context.Context) error {
 		}
 		d.deleteOverdue(ctx)
 		if accepted, err := d.evictAll(ctx); err != nil {
-			return err
+			return false, err
 		} else if !accepted {
 			break
 		}
@@ -144,7 +143,7 @@ func (d *draining) look(ctx context.Context) error {
 		d.why = why
 		d.say(why)
 	}
-	return nil
+	return false, nil
 }
 
 // remaining are the chosen pods that are still there. Without a kubelet nobody reports the end of a pod. It
@@ -221,7 +220,7 @@ func (d *draining) waiting(ctx context.Context) string {
 const forDetach = time.Minute
 
 // detached waits for the volumes of the pods that left. pods are those that the node still has.
-func (d *draining) detached(ctx context.Context, pods []pod) error {
+func (d *draining) detached(ctx context.Context, pods []pod) (done bool, _ error) {
 	if d.empty.IsZero() {
 		d.empty = time.Now()
 		back := namesOf(pods, func(p pod) bool {
@@ -233,12 +232,12 @@ func (d *draining) detached(ctx context.Context, pods []pod) error {
 		}
 	}
 	if !d.node.Ready || time.Since(d.empty) > forDetach {
-		return poll.ErrStop
+		return true, nil
 	}
 	all, err := d.api.List[storage.VolumeAttachment](ctx)
 	if err != nil {
 		d.say("Kubernetes API: " + err.Error())
-		return nil
+		return false, nil
 	}
 	for _, v := range all {
 		name := v.Name
@@ -253,9 +252,9 @@ func (d *draining) detached(ctx context.Context, pods []pod) error {
 			text += ": " + failed.Message
 		}
 		d.say(text)
-		return nil
+		return false, nil
 	}
-	return poll.ErrStop
+	return true, nil
 }
 
 // inUse says that one of the pods keeps a volume attached.

@@ -10,7 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/kube"
-	"bastide/internal/poll"
 )
 
 // The pods of tenants are evicted like all others until tenants.drainTimeout is over. Then the drain deletes those that
@@ -19,21 +18,21 @@ import (
 
 // lookInTime is look, with a time limit that counts only once the tenants have left. The owner's pods may have to wait
 // for theirs, as those of a storage system wait for the last user of a volume.
-func (d *draining) lookInTime(ctx context.Context) error {
-	if err := d.look(ctx); err != nil || d.tenants.timeout == 0 {
-		return err
+func (d *draining) lookInTime(ctx context.Context) (bool, error) {
+	if done, err := d.look(ctx); done || err != nil || d.tenants.timeout == 0 {
+		return done, err
 	}
 	if d.apiErr == nil && slices.ContainsFunc(d.left, func(p pod) bool { return d.tenants.Limited(p.Namespace) }) {
 		d.tenantSeen = time.Now()
-		return nil
+		return false, nil
 	}
 	if time.Since(d.tenantSeen) < d.drainer.Limits.Drain {
-		return nil
+		return false, nil
 	}
 	if err := d.expired(ctx, time.Since(d.begun).Round(time.Second)); err != nil {
-		return err
+		return false, err
 	}
-	return poll.ErrStop
+	return true, nil
 }
 
 // tenantsTime is the longest that tenants can add to a drain.

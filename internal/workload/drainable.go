@@ -12,7 +12,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 )
 
 // Drainable is for a run that will reboot these nodes in later plans. It refuses if anything would stop one of their
@@ -29,12 +28,12 @@ func (dr *Drainer) Drainable(ctx context.Context, nodes []estate.Node, what stri
 func (dr *Drainer) drainable(ctx context.Context, api *kube.Client, nodes []estate.Node, what string) error {
 	var found []string
 	var unread error
-	err := dr.Limits.Until(ctx, dr.Limits.Patience, func(ctx context.Context) error {
+	err := dr.Limits.Until(ctx, dr.Limits.Patience, func(ctx context.Context) (bool, error) {
 		found, unread = dr.drainObstacles(ctx, api, nodes)
 		if unread == nil {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		return outcome.CannotTell(what+": the pods and budgets could not be read", "", dr.again()).Because(unread)
 	})

@@ -8,7 +8,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 )
 
 // Forget deletes the Kubernetes node of a deleted machine. It waits until no kubelet reports for
@@ -29,12 +28,12 @@ func (dr *Drainer) Forget(ctx context.Context, node string, gone bool, say func(
 
 func (dr *Drainer) forget(ctx context.Context, api *kube.Client, node string, gone bool, say func(text string)) error {
 	var why string
-	return dr.Limits.Until(ctx, dr.Limits.Silence, func(ctx context.Context) error {
+	return dr.Limits.Until(ctx, dr.Limits.Silence, func(ctx context.Context) (bool, error) {
 		k, there, err := kube.ReadNode(ctx, api, node)
 		if there && k.Ready && !gone {
 			why = "its kubelet may still be running, on a server without the estate's tags"
 			say("waiting until Kubernetes notices that its server is gone")
-			return nil
+			return false, nil
 		}
 		if err == nil {
 			err = dr.RetainVolumes(ctx, api, node)
@@ -44,13 +43,13 @@ func (dr *Drainer) forget(ctx context.Context, api *kube.Client, node string, go
 		}
 		if err == nil {
 			collect(ctx, api, node)
-			return poll.ErrStop
+			return true, nil
 		}
 		if ctx.Err() == nil {
 			why = err.Error()
 			say(why)
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the Kubernetes node %s was not deleted within %s", node, after), why,
 			advice.Sayf("look at it with `%s`, then %s", advice.Kubectl("describe", "node", node), dr.again()))

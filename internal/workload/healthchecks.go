@@ -19,7 +19,6 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/poll"
 )
 
 // failedCheck is a health check of the file that does not hold.
@@ -154,20 +153,20 @@ func (dr *Drainer) awaitHealth(ctx context.Context, api *kube.Client, node strin
 		return outcome.Fail(fmt.Sprintf("%s is not drained: a health check of the file fails after %s", node, after),
 			linesOf(failed), healthAdvice(dr.again()))
 	}
-	return dr.Limits.Until(ctx, longest, func(ctx context.Context) error {
+	return dr.Limits.Until(ctx, longest, func(ctx context.Context) (bool, error) {
 		now := dr.failedChecks(ctx, api)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		failed = now
 		if len(failed) == 0 {
-			return poll.ErrStop
+			return true, nil
 		}
 		say("waiting for a health check: " + failed[0].String())
 		if slices.ContainsFunc(failed, func(f failedCheck) bool { return time.Since(begun) > f.Limit() }) {
-			return expired(time.Since(begun).Round(time.Second))
+			return false, expired(time.Since(begun).Round(time.Second))
 		}
-		return nil
+		return false, nil
 	}, expired)
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/poll"
 )
 
 // Held is the data that waits on a dead node.
@@ -140,12 +139,12 @@ const forDetachment = 3 * time.Minute
 // awaitDetached waits until no volume is attached to a node, and reports whether that has happened. A pod that
 // tolerates every taint keeps its volume, so the end of the wait is no error.
 func (dr *Drainer) awaitDetached(ctx context.Context, api *kube.Client, node string) (detached bool, _ error) {
-	err := dr.Limits.Until(ctx, forDetachment, func(ctx context.Context) error {
+	err := dr.Limits.Until(ctx, forDetachment, func(ctx context.Context) (bool, error) {
 		volumes, err := attachedTo(ctx, api, node)
 		if detached = err == nil && len(volumes) == 0; detached {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 	return detached, err
 }

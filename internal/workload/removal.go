@@ -12,7 +12,6 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/poll"
 )
 
 // PlacementCheck is the name with which a user lets a node be deleted although pods fit nowhere else.
@@ -101,12 +100,12 @@ func (dr *Drainer) beginRemoval(ctx context.Context, api *kube.Client, k kube.No
 
 	var pods []pod
 	var unread error
-	err := dr.Limits.Until(ctx, dr.Limits.Drain, func(ctx context.Context) error {
+	err := dr.Limits.Until(ctx, dr.Limits.Drain, func(ctx context.Context) (bool, error) {
 		pods, unread = api.ListAs[pod](ctx, kube.Pods)
 		if unread != nil {
-			return nil
+			return false, nil
 		}
-		return poll.ErrStop
+		return true, nil
 	}, func(time.Duration) error {
 		return outcome.Fail(k.Name+" was not emptied: the Kubernetes API did not answer", "", dr.again()).Because(unread)
 	})

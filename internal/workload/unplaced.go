@@ -13,7 +13,6 @@ import (
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/poll"
 	"bastide/internal/workload/spread"
 )
 
@@ -72,11 +71,11 @@ func (dr *Drainer) unplaced(ctx context.Context, api *kube.Client) (all []Unplac
 
 // awaitScheduler gives the pods of earlier drains some time to find new nodes, so that the result does not name them.
 func (dr *Drainer) awaitScheduler(ctx context.Context, api *kube.Client) error {
-	return dr.Limits.Until(ctx, min(schedulerTime, dr.Limits.Drain), func(ctx context.Context) error {
+	return dr.Limits.Until(ctx, min(schedulerTime, dr.Limits.Drain), func(ctx context.Context) (bool, error) {
 		if left, _ := dr.unplaced(ctx, api); len(left) > 0 { // the result reads them again, and reports an error
-			return nil
+			return false, nil
 		}
-		return poll.ErrStop
+		return true, nil
 	}, func(time.Duration) error { return nil })
 }
 

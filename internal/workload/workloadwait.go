@@ -12,7 +12,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 )
 
 // workloadWait is a wait for the workloads that left some nodes.
@@ -45,22 +44,22 @@ func (m missingPods) awaited() bool { return len(m.unconfirmed)+len(m.own)+len(m
 func (w workloadWait) wait(ctx context.Context) error {
 	why := []string{"the Kubernetes API did not answer"}
 	var unconfirmed []string
-	return w.drainer.Limits.Until(ctx, w.drainer.Limits.Drain, func(ctx context.Context) error {
+	return w.drainer.Limits.Until(ctx, w.drainer.Limits.Drain, func(ctx context.Context) (bool, error) {
 		missing, err := w.look(ctx)
 		switch {
 		case ctx.Err() != nil:
-			return nil
+			return false, nil
 		case err != nil:
 			missing.own = []string{err.Error()}
 		case w.removal != nil && w.removal.overdue(missing.unconfirmed):
-			return w.removal.refusal(missing.unconfirmed)
+			return false, w.removal.refusal(missing.unconfirmed)
 		case !missing.awaited():
-			return poll.ErrStop
+			return true, nil
 		}
 		why, unconfirmed = missing.own, missing.unconfirmed
 		all := slices.Concat(missing.unconfirmed, missing.own, missing.delaying)
 		w.say("waiting for " + count(len(all), "workload") + " that moved: " + all[0])
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		if len(unconfirmed) > 0 {
 			return w.removal.refusal(unconfirmed)

@@ -61,11 +61,11 @@ func (s *Destroyer) saveOldData(ctx context.Context, d *Teardown) (last LastSnap
 	}
 	var failure error
 	err = poll.Pauses{Min: time.Second, Max: 10 * time.Second}.Until(ctx, forOldControlPlane,
-		func(ctx context.Context) error {
+		func(ctx context.Context) (bool, error) {
 			if last, failure = s.saveData(ctx, &running, false); failure == nil {
-				return poll.ErrStop
+				return true, nil
 			}
-			return nil
+			return false, nil
 		}, func(time.Duration) error { return failure })
 	return last, err
 }

@@ -14,7 +14,6 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/talos/reach"
 )
@@ -156,11 +155,11 @@ func (c *Client) Disarm(ctx context.Context) (cleared bool, err error) {
 
 // readable waits a little until etcd has a quorum, and during NOSPACE until all voters tell their quota.
 func (c *Client) readable(ctx context.Context, what string) (h Health, err error) {
-	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		if h = c.Health(ctx); h.Split == "" && h.Members.Has() && (h.allMeasured() || !h.Raised(quorum.NoSpace)) {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		return outcome.CannotTell(what+": could not read the state of its members", h.Describe(), "run the command again")
 	})

@@ -10,7 +10,6 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/talos/reach"
 )
@@ -107,16 +106,16 @@ func (c *Client) Defragment(ctx context.Context, node string, say func(text stri
 	}
 	var after Health
 	last := "no answer yet"
-	err = c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) error {
+	err = c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) (bool, error) {
 		after = c.Health(ctx)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		if last = Lost(before, after, node); last == "" {
-			return poll.ErrStop
+			return true, nil
 		}
 		say(last)
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		return outcome.Fail("etcd is not healthy after the defragmentation of "+node, last,
 			advice.Sayf("no other member was begun; look at `%s`", c.Reach.Talosctl(node, "logs", "etcd")))

@@ -11,7 +11,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
-	"bastide/internal/poll"
 	"bastide/internal/talos/config"
 )
 
@@ -115,15 +114,15 @@ func (h Health) CanPause(node string) string {
 
 // WhenSpared waits a little until the cluster can do without a node's member.
 func (c *Client) WhenSpared(ctx context.Context, node, what string) (h Health, err error) {
-	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		seen := c.Health(ctx)
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		if h = seen; h.CanPause(node) == "" {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return c.refusePause(h, node, what) })
 	return h, err
 }

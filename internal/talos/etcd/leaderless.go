@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"bastide/internal/poll"
 )
 
 // Leaderless says that etcd runs and has no quorum: no member sees a leader. Without one, etcd does not even
@@ -31,12 +29,12 @@ func (n Node) mayStart() bool { return n.Service != "" && !n.Empty && !n.Left &&
 // While asks etcd again until something is no longer so, or it takes too long.
 func (c *Client) While(ctx context.Context, so func(Health) bool, limit time.Duration, h Health, off []string) Health {
 	// Only the end of ctx is an error, and the caller judges the last answer.
-	_ = c.Reach.Until(ctx, limit, func(ctx context.Context) error {
+	_ = c.Reach.Until(ctx, limit, func(ctx context.Context) (bool, error) {
 		if !so(h) {
-			return poll.ErrStop
+			return true, nil
 		}
 		h = c.Health(ctx, off...)
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 	return h
 }

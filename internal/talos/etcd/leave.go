@@ -10,7 +10,6 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/talos/reach"
 )
@@ -58,23 +57,23 @@ func (c *Client) Removable(h Health, node, what string) (quorum.Member, error) {
 // others no longer list it.
 func (c *Client) Leave(ctx context.Context, node string, say func(text string)) error {
 	var last error
-	return c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Etcd, func(ctx context.Context) (bool, error) {
 		h := c.Health(ctx)
 		m, err := c.Removable(h, node, node+" is not removed")
 		if ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
 		last = err
 		switch {
 		case err != nil:
 			say("waiting for etcd: " + outcome.CauseOf(err))
-			return nil
+			return false, nil
 		case m.ID == 0:
-			return poll.ErrStop
+			return true, nil
 		}
 		say("leaving etcd")
 		last = c.removeMemberOf(ctx, h, m)
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("%s did not leave etcd within %s", node, after), "",
 			advice.Sayf("look at etcd with `%s`, then run the command again; its server still exists",

@@ -15,7 +15,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/transfer"
-	"bastide/internal/poll"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/talos/reach"
 )
@@ -66,14 +65,14 @@ func (c *Client) Snapshot(ctx context.Context, to io.Writer) (SnapshotSource, er
 // agreed waits until all nodes list the same members. They differ for a moment when a node joins, as one does
 // that an interrupted restore has reset.
 func (c *Client) agreed(ctx context.Context) (h Health, err error) {
-	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		switch h = c.Health(ctx); {
 		case h.Divided != "":
-			return c.RefuseDivided(h)
+			return false, c.RefuseDivided(h)
 		case h.Split == "":
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error {
 		return outcome.CannotTell("could not take an etcd snapshot", h.Split,
 			advice.Sayf("run the command again when `%s` shows a healthy etcd", advice.Bastide("status", advice.Env)))

@@ -73,7 +73,7 @@ func (l Limits) WithDefaults() Limits {
 }
 
 // Until is poll.Until with the pauses of the limits.
-func (c *Client) Until(ctx context.Context, limit time.Duration, look func(context.Context) error,
+func (c *Client) Until(ctx context.Context, limit time.Duration, look poll.Look,
 	expired func(after time.Duration) error) error {
 	return poll.Pauses{Min: c.Limits.Poll, Max: c.Limits.MaxPoll}.Until(ctx, limit, look, expired)
 }

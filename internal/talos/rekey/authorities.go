@@ -16,7 +16,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
-	"bastide/internal/poll"
 	"bastide/internal/talos/reach"
 	"bastide/internal/vault"
 	"bastide/internal/workload/spread"
@@ -26,15 +25,15 @@ import (
 // for a while, because workers get their certificates later than others.
 func (c *Client) Opens(ctx context.Context) error {
 	shut := make([]error, len(c.Reach.Nodes))
-	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Reboot, func(ctx context.Context) (bool, error) {
 		reach.Each(len(c.Reach.Nodes), reach.AtOnce, func(i int) { shut[i] = c.opens(ctx, c.Reach.Nodes[i]) })
 		for i, err := range shut {
 			if err != nil {
 				c.Reach.Note(c.Reach.Nodes[i].Name, err.Error())
-				return nil
+				return false, nil
 			}
 		}
-		return poll.ErrStop
+		return true, nil
 	}, func(after time.Duration) error {
 		for i, err := range shut {
 			if err != nil {
@@ -88,13 +87,13 @@ func (c *Client) TrustNext(ctx context.Context, say func(text string)) error {
 		return outcome.Fail(fmt.Sprintf("a program in kube-system did not restart within %s", after), last,
 			"repair it, then run the command again")
 	}
-	if err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
+	if err := c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) (bool, error) {
 		var given core.ConfigMap
 		if api.Get(ctx, kube.ConfigMaps.In("kube-system").Named("kube-root-ca.crt"), &given) == nil &&
 			strings.Contains(given.Data["ca.crt"], strings.TrimSpace(string(next))) {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, failed); err != nil {
 		return err
 	}
@@ -145,18 +144,18 @@ func (c *Client) restart(
 	}
 	say("restarting " + name + " in " + namespace)
 	var last string
-	return c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) (bool, error) {
 		last = name + " could not be read"
 		if have, err := api.Find(ctx, o); err == nil && have != nil {
 			r, err := status.Compute(have)
 			if err == nil && (r.Status == status.CurrentStatus || spread.LacksOnlyANode(ctx, api, have)) {
-				return poll.ErrStop
+				return true, nil
 			} else if err == nil {
 				last = name + ": " + outcome.And(r.Message, reason.Of(ctx, api, have))
 			}
 		}
 		say(last)
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("a program in %s did not restart within %s", namespace, after), last,
 			"repair it, then run the command again")

@@ -12,7 +12,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
-	"bastide/internal/poll"
 	"bastide/internal/vault"
 	"bastide/internal/workload"
 	"bastide/internal/workload/spread"
@@ -36,15 +35,15 @@ func (c *Client) Restartable(ctx context.Context) error {
 		return outcome.Refuse(what+": programs in kube-system would not finish a restart", strings.Join(stuck, "\n"),
 			"repair or delete them, then run the command again")
 	}
-	return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		stuck, forGood, err = stuckPrograms(ctx, api)
 		if err == nil && len(stuck) == 0 {
-			return poll.ErrStop
+			return true, nil
 		}
 		if forGood {
-			return refuse(0)
+			return false, refuse(0)
 		}
-		return nil
+		return false, nil
 	}, refuse)
 }
 

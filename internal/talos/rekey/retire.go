@@ -13,7 +13,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/poll"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 )
@@ -28,15 +27,15 @@ func (c *Client) retryKubernetes(
 	}
 	defer api.Close()
 	var last error
-	return c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) error {
+	return c.Reach.Until(ctx, c.Reach.Limits.Ready, func(ctx context.Context) (bool, error) {
 		err := do(ctx, api)
 		if err == nil {
-			return poll.ErrStop
+			return true, nil
 		}
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("could not %s within %s", what, after), "",
 			advice.Sayf("look at the cluster with `%s`, then run the command again",

@@ -49,12 +49,12 @@ func (s Sequence) readControlFile(ctx context.Context, claim string) (string, er
 func (s Sequence) awaitAnswer(ctx context.Context, uri string) (string, error) {
 	var pod core.Pod
 	pauses := poll.Pauses{Min: 200 * time.Millisecond, Max: 2 * time.Second}
-	err := pauses.Until(ctx, forReader, func(ctx context.Context) error {
+	err := pauses.Until(ctx, forReader, func(ctx context.Context) (bool, error) {
 		pod = core.Pod{}
 		if err := s.api.Get(ctx, uri, &pod); err != nil || !kube.Finished(pod) {
-			return err
+			return false, err
 		}
-		return poll.ErrStop
+		return true, nil
 	}, func(after time.Duration) error {
 		return fmt.Errorf("the pod %s is still %s after %s", pod.Name, pod.Status.Phase, after)
 	})

@@ -13,7 +13,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/poll"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/workload"
@@ -256,10 +255,10 @@ func awaitDaemons(ctx context.Context, v *session.Survey, node string) error {
 	}
 	defer api.Close()
 
-	return v.Cluster.Reach.Until(ctx, forDaemons, func(ctx context.Context) error {
+	return v.Cluster.Reach.Until(ctx, forDaemons, func(ctx context.Context) (bool, error) {
 		if run, err := workload.DaemonsRun(ctx, api, node); run && err == nil {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 }

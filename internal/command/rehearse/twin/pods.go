@@ -88,7 +88,7 @@ func (c *Cluster) awaitPod(ctx context.Context, p core.Pod) (core.Pod, error) {
 func awaitScheduler(ctx context.Context, find func() ([]core.Pod, error)) (p core.Pod, _ error) {
 	undecided := time.Now()
 	pauses := poll.Pauses{Min: 20 * time.Millisecond, Max: lookEvery}
-	err := pauses.Until(ctx, time.Minute, func(context.Context) error {
+	err := pauses.Until(ctx, time.Minute, func(context.Context) (bool, error) {
 		found, err := find()
 		if len(found) > 0 {
 			p = found[0]
@@ -96,13 +96,13 @@ func awaitScheduler(ctx context.Context, find func() ([]core.Pod, error)) (p cor
 
 		switch {
 		case p.Spec.NodeName != "":
-			return poll.ErrStop
+			return true, nil
 		case reason.NoNode(p) == "" || p.Status.NominatedNodeName != "":
 			undecided = time.Now()
 		case time.Since(undecided) >= finalAfter(p):
-			return poll.ErrStop
+			return true, nil
 		}
-		return err
+		return false, err
 	}, func(time.Duration) error { return errNoVerdict })
 	return p, err
 }

@@ -259,39 +259,39 @@ const binderPeriod = 15 * time.Second
 // awaitNoticed waits until Kubernetes has seen that a volume is reserved. A timeout is no error, because the wait only
 // saves the claim a binderPeriod.
 func awaitNoticed(ctx context.Context, api *kube.Client, volume string) error {
-	return pauses.Until(ctx, binderPeriod, func(ctx context.Context) error {
+	return pauses.Until(ctx, binderPeriod, func(ctx context.Context) (bool, error) {
 		var v core.PersistentVolume
 		if err := api.Get(ctx, kube.PersistentVolumes.Named(volume), &v); err != nil {
-			return err
+			return false, err
 		}
 		if v.Status.Phase == core.VolumeAvailable || v.Status.Phase == core.VolumeBound {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return nil })
 }
 
 // awaitBound waits until a claim is bound. It fails if the claim gets a different volume.
 func awaitBound(ctx context.Context, api *kube.Client, claim *kube.Object, volume string) error {
 	describe := advice.Kubectl("describe", "--namespace", claim.GetNamespace(), "pvc", claim.GetName())
-	return pauses.Until(ctx, 5*time.Minute, func(ctx context.Context) error {
+	return pauses.Until(ctx, 5*time.Minute, func(ctx context.Context) (bool, error) {
 		have, err := api.Find(ctx, claim)
 		if err != nil {
-			return err
+			return false, err
 		}
 		if have == nil {
-			return nil
+			return false, nil
 		}
 
 		if other := volumeOf(have); other != "" && other != volume {
-			return outcome.Fail("the claim "+claim.GetName()+" does not have its old data",
+			return false, outcome.Fail("the claim "+claim.GetName()+" does not have its old data",
 				"something else has created it meanwhile, with another volume",
 				"run the command again")
 		}
 		if text(have, "status", "phase") == string(core.ClaimBound) {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the claim %s is not bound after %s", claim.GetName(), after), "",
 			advice.Sayf("`%s` says why", describe))

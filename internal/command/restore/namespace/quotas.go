@@ -11,7 +11,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/poll"
 )
 
 // kindQuotas is the step that waits until the restored quotas are in force. A quota without a status admits everything.
@@ -32,11 +31,11 @@ func (s *Survey) awaitQuota(ctx context.Context, _ int, quota *kube.Object) erro
 	uri := kube.ResourceQuotas.In(s.name()).Named(quota.GetName())
 
 	var last error
-	return pauses.Until(ctx, forQuota, func(ctx context.Context) error {
+	return pauses.Until(ctx, forQuota, func(ctx context.Context) (bool, error) {
 		if last = unlessGone(addons.CompleteQuota(ctx, s.API, uri)); last == nil {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(after time.Duration) error {
 		what := fmt.Sprintf("%s is not in force after %s", nameOf(quota), after)
 		if s.Partial {

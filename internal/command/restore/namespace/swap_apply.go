@@ -18,7 +18,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
-	"bastide/internal/poll"
 )
 
 const (
@@ -158,9 +157,9 @@ func (s *SwapSurvey) removeOldClaims(ctx context.Context) error {
 	}
 
 	var waiting []string
-	return pauses.Until(ctx, forPods, func(ctx context.Context) (err error) {
+	return pauses.Until(ctx, forPods, func(ctx context.Context) (done bool, err error) {
 		waiting, err = s.stopPods(ctx)
-		return err
+		return err == nil && len(waiting) == 0, err
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("after %s, these have not ended: %s", after, some(waiting)), "",
 			advice.Sayf("`%s` says why; then run the command again",
@@ -218,7 +217,7 @@ func (s *SwapSurvey) hold(ctx context.Context, claim string, on bool) error {
 }
 
 // stopPods deletes the pods of the old claims, and releases the claims when no pod is left. It returns what it still
-// waits for, or poll.ErrStop once the claims are deleted. It lists the pods first, so none of them can use a new claim.
+// waits for, and nothing once the claims are deleted. It lists the pods first, so none of them can use a new claim.
 func (s *SwapSurvey) stopPods(ctx context.Context) (waiting []string, err error) {
 	pods, err := s.API.List[core.Pod](ctx, kube.In(s.Namespace))
 	if err != nil {
@@ -228,9 +227,6 @@ func (s *SwapSurvey) stopPods(ctx context.Context) (waiting []string, err error)
 	old, err := s.oldClaims(ctx)
 	if err != nil {
 		return nil, err
-	}
-	if len(old) == 0 {
-		return nil, poll.ErrStop
 	}
 
 	for _, c := range old {

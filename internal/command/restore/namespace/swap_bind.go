@@ -14,7 +14,6 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/poll"
 )
 
 // newClaim returns the old claim without what Kubernetes had assigned to it. It keeps the spec, because no later apply
@@ -61,7 +60,7 @@ func (s *SwapSurvey) unbindOld(ctx context.Context, x *exchange) error {
 // createClaim creates the new claim, unless it exists. It retries while a quota still counts the old claim, and returns
 // the last refusal if that takes too long.
 func (s *SwapSurvey) createClaim(ctx context.Context, x *exchange) (err error) {
-	return pauses.Until(ctx, time.Minute, func(ctx context.Context) error {
+	return pauses.Until(ctx, time.Minute, func(ctx context.Context) (bool, error) {
 		err = s.API.Get(ctx, s.claimURI(x.Claim), &core.PersistentVolumeClaim{})
 		if apierrors.IsNotFound(err) {
 			err = s.API.Post(ctx, kube.PersistentVolumeClaims.In(s.Namespace).Path()+"?fieldManager="+creator, x.newClaim())
@@ -69,11 +68,11 @@ func (s *SwapSurvey) createClaim(ctx context.Context, x *exchange) (err error) {
 
 		switch {
 		case err == nil, apierrors.IsAlreadyExists(err):
-			return poll.ErrStop
+			return true, nil
 		case overQuota(err):
-			return nil
+			return false, nil
 		}
-		return err
+		return false, err
 	}, func(time.Duration) error { return err })
 }
 

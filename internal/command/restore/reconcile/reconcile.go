@@ -182,7 +182,7 @@ func (r *Reconciler) ReadBack(ctx context.Context) (failure, err error) {
 	var left []mismatch
 	var compareErr error
 	answered := time.Now()
-	err = pauses.Until(ctx, forControllers, func(ctx context.Context) error {
+	err = pauses.Until(ctx, forControllers, func(ctx context.Context) (bool, error) {
 		left, compareErr = r.compare(ctx) // if one comparison fails, the other's mismatches still count
 		r.explainWait(left, time.Now())
 
@@ -194,9 +194,9 @@ func (r *Reconciler) ReadBack(ctx context.Context) (failure, err error) {
 		mayChange := slices.ContainsFunc(left, func(m mismatch) bool { return !m.final })
 		settled := compareErr == nil && !mayChange
 		if settled || time.Since(answered) > forAnswer {
-			return poll.ErrStop
+			return true, nil
 		}
-		return nil
+		return false, nil
 	}, func(time.Duration) error { return ctx.Err() })
 
 	switch {

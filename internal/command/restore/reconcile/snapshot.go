@@ -18,7 +18,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/kube/reclaim"
-	"bastide/internal/poll"
 	"bastide/internal/scaleway"
 	"bastide/internal/talos/snapshot"
 )
@@ -128,11 +127,11 @@ func (r *Reconciler) rebootIfMounted(ctx context.Context, node string, held []vo
 		return err
 	}
 
-	return pauses.Until(ctx, forControllers, func(context.Context) error {
+	return pauses.Until(ctx, forControllers, func(context.Context) (bool, error) {
 		if still, err := hasMounts(); err == nil && still { // a silent node has begun to boot
-			return nil
+			return false, nil
 		}
-		return poll.ErrStop
+		return true, nil
 	}, func(time.Duration) error { return errors.New(node + " has not unmounted them") })
 }
 
