@@ -129,9 +129,6 @@ needs: ## the packages that make test-all needs; root installs them, and others 
 
 # The linters read only lines that are newer than this commit.
 UNLINTED := 56530c70
-# The rules for expressions and for unchecked results in ./lint begin later.
-UNLINTED_EXPRESSIONS := 37a5ecb3
-UNLINTED_RESULTS := f4bcd62b
 
 check: lint workflows ## formatting, vet, the linters on new code, the workflows, and go.mod
 	tools/go.sh mod tidy -diff
@@ -144,7 +141,7 @@ lint: ## formatting, vet and the linters on new code
 	go vet -tags soak $(LINTED)
 	@tools/build.sh golangci-lint "$(TOOLS)" >/dev/null
 	"$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED) $(LINTED)
-	go run ./lint $(UNLINTED) $(UNLINTED_EXPRESSIONS) $(UNLINTED_RESULTS)
+	go run ./lint $(UNLINTED)
 
 # actionlint would also call shellcheck and pyflakes where they are installed, and so differ between machines.
 workflows: ## actionlint on the workflows of this repository and of the examples
@@ -212,7 +209,6 @@ QUICK_STORIES := ^Test(Stories|EveryScriptIsInATier)$$$(if $(SCENE),|$(SCENE_TES
 
 quick: needs ## lint and test the packages that differ from BASE, and play the scripts without a cluster; SCENE=name adds a scene
 	@changed=$$(tools/changed.sh $(BASE) | xargs) && $(MAKE) lint quick-tests LINTED="$$changed"
-	@go run ./tools/quoted "$$(tools/changed.sh --fork $(BASE))"
 
 quick-tests: $(if $(SOAK_SCENE),tools,cluster-tools)
 	@$(CLUSTER) $(filter-out ./stories,$(LINTED)) $(ALSO) | $(REPORT)

@@ -71,7 +71,7 @@ func parse() (config, error) {
 	flag.StringVar(&c.binary, "binary", "bin/bastide", "the program to measure")
 	flag.StringVar(&c.env, "env", "",
 		"the environment whose first pool is grown (default: the production checklist's for -table, else examples/private)")
-	flag.StringVar(&c.dir, "dir", filepath.Join(os.TempDir(), fmt.Sprintf("bastide-bench-%d", os.Getuid())), "scratch folder")
+	flag.StringVar(&c.dir, "dir", os.TempDir(), "where the scratch folder is created")
 	flag.StringVar(&nodes, "nodes", "5,50,200", "sizes of estates to plan")
 	flag.IntVar(&c.runs, "runs", 5, "how often each is measured; the median counts")
 	flag.BoolVar(&c.up, "up", true, "measure up as well")
@@ -136,8 +136,15 @@ func sizes(flag, list string) (out []int, err error) {
 }
 
 func run(ctx context.Context, c config) error {
-	if !c.keep {
-		defer os.RemoveAll(c.dir)
+	scratch, err := os.MkdirTemp(c.dir, "bastide-bench-")
+	if err != nil {
+		return fmt.Errorf("-dir: %w", err)
+	}
+	c.dir = scratch
+	if c.keep {
+		fmt.Fprintln(os.Stderr, "the scratch folder is", scratch)
+	} else {
+		defer func() { _ = os.RemoveAll(scratch) }() // the results do not depend on it
 	}
 	if c.claim {
 		return measureClaim(ctx, c, os.Stdout)

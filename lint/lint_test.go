@@ -25,20 +25,13 @@ func TestStatementsThatDoSeveralThingsAreFound(t *testing.T) {
 		`_ = cmp.Or(check(ctx), write(ctx))`:                   {sequence},
 		`_ = cmp.Or[error](err, wrap(s.Write(ctx, x)))`:        {sequence},
 		`_ = cmp.Or(read(ctx), ctx.Err(), context.Cause(ctx))`: nil,
-
-		`v, err := f(); use(v); return err`:                    {unchecked},
-		`v, readErr := f(); for range v {}; return readErr`:    {unchecked},
-		`v, err := f(); s.err = v; return err`:                 {unchecked},
-		`v, err := f(); /* v is partial */ use(v); return err`: nil,
-		`v, err := f(); if err != nil { return }; use(v)`:      nil,
-		`v, err := f(); use(s.v); return v, err`:               nil,
 	} {
 		file, err := parser.ParseFile(token.NewFileSet(), "", "package p\nfunc _() {"+code+"}", parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, f := range slices.Concat(findings(file), missingBrackets(file), hiddenSequences(file), uncheckedResults(file)) {
+		for _, f := range slices.Concat(findings(file), missingBrackets(file), hiddenSequences(file)) {
 			got = append(got, f.text)
 		}
 		if !slices.Equal(got, want) {

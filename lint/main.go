@@ -8,13 +8,11 @@
 //   - && mixed with || without brackets;
 //   - cmp.Or with a later argument that takes a context, which looks as if an earlier error would stop that call.
 //
-// Lastly, it finds a result that is used before its error is checked, unless a comment after the call says why.
+// Like that linter, it reads only the lines that are newer than a commit:
 //
-// Like that linter, it reads only the lines that are newer than a commit, with one commit for each group of rules:
+//	go run ./lint COMMIT
 //
-//	go run ./lint STATEMENTS EXPRESSIONS RESULTS
-//
-// The rule on brackets also reads all lines of the files that were created after the first commit.
+// The rule on brackets also reads all lines of the files that were created after that commit.
 package main
 
 import (
@@ -30,18 +28,14 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) != 4 {
-		log.Fatal("usage: go run ./lint COMMIT COMMIT COMMIT")
+	if len(os.Args) != 2 {
+		log.Fatal("usage: go run ./lint COMMIT")
 	}
 
-	statements := linesSince(os.Args[1])
-	expressions := linesSince(os.Args[2])
-	brackets := maps.Clone(expressions).withFilesSince(os.Args[1])
-
-	count := report(statements, findings)
-	count += report(expressions, hiddenSequences)
-	count += report(linesSince(os.Args[3]), uncheckedResults)
-	count += report(brackets, missingBrackets)
+	lines := linesSince(os.Args[1])
+	count := report(lines, findings)
+	count += report(lines, hiddenSequences)
+	count += report(maps.Clone(lines).withFilesSince(os.Args[1]), missingBrackets)
 	if count > 0 {
 		os.Exit(1)
 	}

@@ -2,26 +2,19 @@
 # Prints the packages of the checkout in the working directory that differ from a base, one a line. Uncommitted,
 # new and deleted files count.
 #
-#   tools/changed.sh [--fork] [BASE]
+#   tools/changed.sh [BASE]
 #
 # BASE is the branch's upstream by default, and HEAD if it has none. A file belongs to the nearest package above it.
 # lint/repository is always printed, because its tests read the whole checkout. A package without tests brings in
-# those that import it. --fork prints only the commit with which the checkout is compared.
+# those that import it.
 set -euo pipefail
 export LC_ALL=C
-
-only_fork=false
-[[ ${1:-} != --fork ]] || { only_fork=true; shift; }
 
 base=${1:-$(git rev-parse --verify --quiet '@{upstream}' 2>/dev/null || echo HEAD)}
 fork=$(git merge-base "$base" HEAD 2>/dev/null) || {
 	echo "BASE=$base is no commit that shares history with this one. Name a branch or a commit, such as BASE=HEAD~1." >&2
 	exit 2
 }
-if $only_fork; then
-	echo "$fork"
-	exit
-fi
 packages=$(go list -e -find -tags soak ./... | sed 's|^[^/]*|.|')
 
 package_of() {

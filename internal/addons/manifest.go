@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilversion "k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"bastide/internal/estate"
@@ -183,10 +184,10 @@ func newer(version, stable string) bool {
 // removed says whether a version of Kubernetes has removed the API of a built-in type.
 func removed(typed runtime.Object, kubernetes string) bool {
 	lifecycle, has := typed.(interface{ APILifecycleRemoved() (major, minor int) })
-	var major, minor int
-	if _, err := fmt.Sscanf(kubernetes, "%d.%d", &major, &minor); !has || err != nil {
+	release, err := utilversion.ParseGeneric(kubernetes)
+	if !has || err != nil {
 		return false
 	}
 	_, since := lifecycle.APILifecycleRemoved()
-	return since > 0 && minor >= since
+	return since > 0 && int(release.Minor()) >= since
 }

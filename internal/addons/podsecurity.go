@@ -12,6 +12,7 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	utilversion "k8s.io/apimachinery/pkg/util/version"
 	admission "k8s.io/pod-security-admission/admission/api"
 	admissionfile "k8s.io/pod-security-admission/admission/api/load"
 	security "k8s.io/pod-security-admission/api"
@@ -36,7 +37,8 @@ func podOf(o *kube.Object) (pod core.PodTemplateSpec, has bool) {
 	path, makes := podTemplates[o.GroupVersionKind().GroupKind().String()]
 	value, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
 	fields, isMap := value.(map[string]any)
-	return pod, makes && isMap && runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &pod) == nil
+	has = makes && isMap && runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &pod) == nil
+	return pod, has
 }
 
 // podJudge evaluates pods as the admission plug-in PodSecurity does, with the estate's configuration of it.
@@ -60,13 +62,13 @@ func newPodJudge(e *estate.Estate, configuration map[string]any) (j podJudge, er
 	if j.defaults, err = admission.ToPolicy(c.Defaults); err != nil {
 		return j, err
 	}
-	var major, minor int
-	if _, err := fmt.Sscanf(e.Kubernetes.Version, "%d.%d", &major, &minor); err != nil {
+	release, err := utilversion.ParseGeneric(e.Kubernetes.Version)
+	if err != nil {
 		return j, err
 	}
-	version := security.MajorMinorVersion(major, minor)
+	emulated := security.MajorMinorVersion(int(release.Major()), int(release.Minor()))
 	j.exempt = c.Exemptions
-	j.Evaluator, err = policy.NewEvaluator(policy.DefaultChecks(), &version)
+	j.Evaluator, err = policy.NewEvaluator(policy.DefaultChecks(), &emulated)
 	return j, err
 }
 

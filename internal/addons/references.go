@@ -40,7 +40,8 @@ func referencesOf(o *kube.Object) references {
 func (all *references) add(value any, like ref) {
 	switch value := value.(type) {
 	case string:
-		if like.Name = value; like.Kind != "" {
+		like.Name = value
+		if like.Kind != "" {
 			*all = append(*all, like)
 		}
 	case []any:

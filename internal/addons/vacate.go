@@ -87,7 +87,8 @@ func enforced(ctx context.Context, api *kube.Client) error {
 		"spec": m{"accessModes": []string{"ReadWriteOnce"}, "resources": m{"requests": m{"storage": "1Gi"}}}}
 	refused := 0
 	return wait.PollUntilContextCancel(ctx, time.Second/2, true, func(ctx context.Context) (bool, error) {
-		if refused++; !kube.Refused(api.Could(ctx, "system:"+unfinished, kube.PersistentVolumeClaims.In("default").Path(),
+		refused++
+		if !kube.Refused(api.Could(ctx, "system:"+unfinished, kube.PersistentVolumeClaims.In("default").Path(),
 			claim)) {
 			refused = 0
 		}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"bastide/internal/atomicfile"
 )
 
 // Memory keeps a copy of the record of what a receiver was told. No single place is enough: a fresh machine has
@@ -113,9 +115,5 @@ func (f Folder) KeepAlertRecord(_ context.Context, name string, text []byte) err
 	if err := os.MkdirAll(string(f), 0o700); err != nil {
 		return err
 	}
-	file := filepath.Join(string(f), name)
-	if err := os.WriteFile(file+".new", text, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(file+".new", file)
+	return atomicfile.Write(filepath.Join(string(f), name), text, 0o600)
 }

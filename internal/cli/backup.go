@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/words"
 	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/ui"
@@ -77,7 +78,7 @@ func pointSize(p points.Point) string { return fmt.Sprintf("%.0f GB", float64(p.
 
 func describePoint(p points.Point, simulated bool) string {
 	text := fmt.Sprintf("took the restore point %s: an etcd snapshot and %s (%s)\n",
-		p.ID, ui.Plural(len(p.Volumes), "volume snapshot", "volume snapshots"), pointSize(p))
+		p.ID, words.Count(len(p.Volumes), "volume snapshot"), pointSize(p))
 	text += fmt.Sprintf("keeping it costs %s euros a month%s\n", p.Monthly.Euros(2), ui.Mark(simulated))
 	for _, l := range p.LeftOut {
 		text += fmt.Sprintf("left out %s: %s\n", l.Name(), l.Why)
@@ -85,7 +86,7 @@ func describePoint(p points.Point, simulated bool) string {
 	if len(p.Databases) == 0 {
 		return text + "the restore point does not back up managed databases, " + outsidePoints
 	}
-	return text + "it includes " + ui.Plural(len(p.Databases), "database", "databases") + " (" + databaseNames(p) +
+	return text + "it includes " + words.Count(len(p.Databases), "database") + " (" + databaseNames(p) +
 		"), but not " + outsidePoints
 }
 

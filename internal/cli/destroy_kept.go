@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/command/destroy"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/ui"
@@ -141,7 +142,7 @@ func (l keptList) notes() (lines []string) {
 func (l keptList) names(all bool) (names []string) {
 	const mostNames = 3
 	if len(l.items) > mostNames && !all {
-		return []string{ui.Plural(len(l.items), "resource", "resources")}
+		return []string{words.Count(len(l.items), "resource")}
 	}
 
 	for _, k := range l.items {

@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/command/destroy"
 	"bastide/internal/estate"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan/price"
 	"bastide/internal/ui"
 )
@@ -24,7 +25,7 @@ func (a *app) showTeardown(d destroy.Teardown) {
 	}
 	if going := d.Going(); len(going) > 0 {
 		a.prose(fmt.Sprintf("destroy deletes %s of %s, and saves about %s euros a month%s\n\n",
-			ui.Plural(len(going), "resource", "resources"), name, monthly(going...).Euros(2), ui.Mark(a.simulated.Load())))
+			words.Count(len(going), "resource"), name, monthly(going...).Euros(2), ui.Mark(a.simulated.Load())))
 	}
 	if kept := slices.Concat(d.Kept, d.PerhapsKept()); len(kept) > 0 {
 		list := keptList{d, kept}
@@ -88,5 +89,5 @@ func (a *app) showKeysLeft(name string, d destroy.Teardown) (clause string) {
 		a.ui.Verbatim("text", "\n"+k.Secret+"\n  "+cmp.Or(k.DeleteKey, "# "+unnamedKey)+"\n  "+k.DeleteSecret, struct{}{})
 	}
 	a.prose("")
-	return ui.Plural(len(d.Keys), "API key", "API keys") + " (see above)"
+	return words.Count(len(d.Keys), "API key") + " (see above)"
 }

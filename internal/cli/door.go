@@ -16,6 +16,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/words"
 	"bastide/internal/session"
 	"bastide/internal/sim/program"
 	"bastide/internal/ui"
@@ -250,7 +251,7 @@ func (f credentialsFile) write(e *estate.Estate, text []byte) error {
 
 	result := f.kind + " of " + e.Name + ui.Mark(f.app.simulated.Load()) + " written to " + path
 	if merged.Others > 0 {
-		result += ", which keeps " + ui.Plural(merged.Others, "other context", "other contexts") +
+		result += ", which keeps " + words.Count(merged.Others, "other context") +
 			"; the current one is " + merged.Context
 	}
 	written := writtenCredentials{File: f.out, Path: path}

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/words"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -29,7 +30,9 @@ func (a *app) importCommand() *cobra.Command {
 resources that the file describes, and reads the nodes. It shows which resources match,
 which it leaves alone, and what up would do afterwards, and asks for confirmation.
 
-import only adds tags: it does not delete, replace or restart anything. If it is
+import (
+	only adds tags: it does not delete, replace or restart anything. If it is
+)
 interrupted, run it again.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide import envs/staging --dry-run
@@ -41,7 +44,7 @@ interrupted, run it again.`,
 					o.Show = func(i adopt.Import) { a.showImport(s, i) }
 					n, err := adopt.Run(ctx, s, o)
 					if err == nil && n > 0 {
-						text := fmt.Sprintf(afterImport, ui.Plural(n, "resource", "resources"), s.Estate.Name,
+						text := fmt.Sprintf(afterImport, words.Count(n, "resource"), s.Estate.Name,
 							advice.Bastide("etcd", "snapshot", advice.Env), advice.Up())
 						a.ui.Result("imported", text, map[string]int{"resources": n})
 					}

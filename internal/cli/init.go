@@ -15,7 +15,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/words"
 )
 
 // initialized is the JSON output of init.
@@ -112,7 +112,8 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	doc := initialized{Estate: e.Name, Files: r.Files, Placeholders: append(estate.Problems{}, e.Placeholders()...)}
 	var text strings.Builder
 	out := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(out, "\n%s is a %s estate of %s in %s\n%s\n\n", e.Name, e.Network.Mode, ui.Plural(len(e.Nodes()), "node", "nodes"),
+	fmt.Fprintf(out, "\n%s is a %s estate of %s in %s\n%s\n\n", e.Name, e.Network.Mode,
+		words.Count(len(e.Nodes()), "node"),
 		e.Scaleway.Zones[0], r.Bill.Sentence())
 	for _, f := range r.Files {
 		done := "wrote"

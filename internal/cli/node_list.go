@@ -11,6 +11,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/ui"
 )
 
@@ -57,7 +58,7 @@ func (l nodeLister) list(ctx context.Context, s operation.Env) error {
 	}
 	if troubled := list.troubled(); troubled > 0 {
 		l.app.Notice(advice.Sayf("%s not healthy; `%s` says why, and what to do",
-			ui.Plural(troubled, "node is", "nodes are"), advice.Bastide("status", advice.Env)).Text)
+			words.Plural(troubled, "node is", "nodes are"), advice.Bastide("status", advice.Env)).Text)
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/command/probe"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/words"
 )
 
 // probeText returns Markdown that also reads well on a terminal. It ends with the verdict.
@@ -32,7 +32,7 @@ func probeText(r *probe.Report, verbose bool) string {
 		b.WriteString("Next time, add --verbose to see the result of each test.\n")
 	}
 	fmt.Fprintf(&b, "The probe ran %s: %d passed, %d failed, %d inconclusive.\n",
-		ui.Plural(len(r.Results), "test", "tests"), count[probe.Holds], count[probe.Wrong], count[probe.Unknown])
+		words.Count(len(r.Results), "test"), count[probe.Holds], count[probe.Wrong], count[probe.Unknown])
 
 	return b.String() + probeVerdict(r.Verdict())
 }
@@ -65,15 +65,15 @@ func probeVerdict(v probe.Verdict) string {
 	var b strings.Builder
 	if len(v.Unpaid) > 0 {
 		fmt.Fprintf(&b, "\nThis file relies on %s that only a paid run can test: %s.\n",
-			ui.Plural(len(v.Unpaid), "assumption", "assumptions"), strings.Join(v.Unpaid, ", "))
+			words.Count(len(v.Unpaid), "assumption"), strings.Join(v.Unpaid, ", "))
 	}
 	if len(v.Unknown) > 0 {
 		fmt.Fprintf(&b, "\nThis file relies on %s that could not be tested:\n\n%s",
-			ui.Plural(len(v.Unknown), "assumption", "assumptions"), unknownRows(v.Unknown))
+			words.Count(len(v.Unknown), "assumption"), unknownRows(v.Unknown))
 	}
 	if len(v.Wrong) > 0 {
 		fmt.Fprintf(&b, "\nThis file relies on %s:\n\n%s",
-			ui.Plural(len(v.Wrong), "wrong assumption", "wrong assumptions"), beliefRows(v.Wrong))
+			words.Count(len(v.Wrong), "wrong assumption"), beliefRows(v.Wrong))
 	}
 
 	if b.Len() == 0 {

@@ -15,8 +15,8 @@ import (
 	"bastide/internal/estate/gitignore"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/words"
 	"bastide/internal/session"
-	"bastide/internal/ui"
 )
 
 func init() { add("start", (*app).renderCommand, (*app).validateCommand, (*app).schemaCommand) }
@@ -194,7 +194,7 @@ func (a *app) validateCommand() *cobra.Command {
 				a.ui.Warn(p.Error())
 			}
 			all := append(estate.Problems{}, slices.Concat(e.Warnings(), suspect, others)...)
-			a.ui.Result("validated", e.Name+" is valid: "+ui.Plural(len(e.Nodes()), "node", "nodes"),
+			a.ui.Result("validated", e.Name+" is valid: "+words.Count(len(e.Nodes()), "node"),
 				validated{e.Name, len(e.Nodes()), all})
 			return nil
 		},

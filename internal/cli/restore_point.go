@@ -9,7 +9,7 @@ import (
 	"bastide/internal/command/restore"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/words"
 )
 
 // describeRestored is the result of a restore of the whole cluster.
@@ -36,7 +36,8 @@ func describeRestored(r restore.Restored) string {
 	text += fmt.Sprintf("\n%s came back with it; that data was captured within %s after %s",
 		points.Describe(p.Volumes, p.Databases), seconds(p.WindowMS), outcome.Time(r.Taken))
 	if p.Volumes > 0 {
-		text += "\nchecked: " + ui.Plural(p.Volumes, "claim has a volume", "claims have volumes") + " from the restore point"
+		text += "\nchecked: " + words.Plural(p.Volumes, "claim has a volume",
+			"claims have volumes") + " from the restore point"
 	}
 	for _, db := range p.Readings {
 		text += lines("", db.Lines())

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"bastide/internal/atomicfile"
 	"bastide/internal/input"
 	"bastide/internal/outcome"
 )
@@ -187,19 +188,7 @@ func (h *hostKeys) record(gateway netip.AddrPort, key ssh.PublicKey, known []kno
 
 // write replaces the file in one step, so that a reader never sees half of it.
 func (h *hostKeys) write(text string) error {
-	f, err := os.CreateTemp(filepath.Dir(h.file), ".known_hosts-*") // 0600
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(text)
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), h.file)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-	}
-	return err
+	return atomicfile.Write(h.file, []byte(text), 0o600)
 }
 
 // read returns the lines with a key, and the whole file.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"bastide/internal/atomicfile"
 	"bastide/internal/outcome"
 )
 
@@ -108,12 +109,7 @@ func (l *runDir) save() error {
 	if err != nil {
 		return err
 	}
-	// Renamed, so that Sweep never reads half a note.
-	next := filepath.Join(l.dir, noteFile+".next")
-	if err := os.WriteFile(next, text, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(next, filepath.Join(l.dir, noteFile))
+	return atomicfile.Write(filepath.Join(l.dir, noteFile), text, 0o600) // Sweep must not read half a note
 }
 
 func (l *runDir) remove() { _ = os.RemoveAll(l.dir) }

@@ -1,9 +1,6 @@
 package estate
 
-import (
-	"fmt"
-	"strings"
-)
+import utilversion "k8s.io/apimachinery/pkg/util/version"
 
 // This file has the functions that the rows of ChartAddons name.
 
@@ -49,9 +46,8 @@ func CertManagerSettings(e *Estate) []Setting {
 // CertManagerGatewayKey is the key of the value that lets cert-manager answer challenges through a Gateway. Version
 // 1.21 of the chart renamed it.
 func CertManagerGatewayKey(e *Estate) string {
-	var major, minor int
-	_, err := fmt.Sscanf(strings.TrimPrefix(e.Addons.CertManager.Version, "v"), "%d.%d", &major, &minor)
-	if err == nil && major == 1 && minor < 21 {
+	chart, err := utilversion.ParseGeneric(e.Addons.CertManager.Version)
+	if err == nil && chart.Major() == 1 && chart.Minor() < 21 {
 		return "config.enableGatewayAPI"
 	}
 	return "config.gatewayAPI.enabled"

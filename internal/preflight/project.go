@@ -6,9 +6,9 @@ import (
 	"strings"
 	"sync"
 
-	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/words"
 	"bastide/internal/scaleway"
 )
 
@@ -48,7 +48,7 @@ func (p Project) Problems() List {
 		reasons = append(reasons, "is your organization's default project")
 	}
 	if len(p.Foreign) > 0 {
-		reasons = append(reasons, "already contains "+outcome.FirstFew(p.Foreign, 3))
+		reasons = append(reasons, "already contains "+words.FirstFew(p.Foreign, 3))
 	}
 	if len(reasons) == 0 || p.HasEstate {
 		return nil

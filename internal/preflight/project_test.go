@@ -19,7 +19,7 @@ func TestASharedProjectWarnsUntilTheEstateIsInIt(t *testing.T) {
 		"empty":    {containing(), ""},
 		"default":  {Project{ID: "id", Name: "main", Default: true}, `warns: the project "main" (id) is your organization's default project:`},
 		"three":    {containing("a", "b", "c"), "warns: the project id already contains a, b, c:"},
-		"four":     {containing("a", "b", "c", "d"), "warns: a, b, c and 1 more:"},
+		"five":     {containing("a", "b", "c", "d", "e"), "warns: a, b, c and 2 more:"},
 		"too late": {Project{Default: true, ProjectContents: scaleway.ProjectContents{HasEstate: true}}, ""},
 	} {
 		expectProblems(t, name, c.project.Problems(), c.want)

@@ -47,7 +47,8 @@ func (c *Cloud) unlock(ctx context.Context, j job, want blueprint.Server) error 
 		return err
 	}
 	encrypted, err := c.writeKey(ctx, node, want.Type, disks)
-	if err := cmp.Or(err, c.removeRescue(ctx, node)); err != nil {
+	unremoved := c.removeRescue(ctx, node)
+	if err := cmp.Or(err, unremoved); err != nil {
 		return err
 	}
 	key := disks.key()

@@ -200,7 +200,8 @@ func (c *Cluster) applyMembers(ctx context.Context, a plan.Action) (plan.Observe
 		if len(missing) == 0 {
 			return true, nil
 		}
-		if err := cmp.Or(etcd.ShutOut(last), halfway.look(ctx, last)); err != nil {
+		stuck := halfway.look(ctx, last)
+		if err := cmp.Or(etcd.ShutOut(last), stuck); err != nil {
 			return false, err
 		}
 		if _, failed := c.roll.state(); failed != "" {

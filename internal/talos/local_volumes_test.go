@@ -100,7 +100,9 @@ func TestTheLossOfAReleasedVolumeIsReported(t *testing.T) {
 	if p, lost := v.loss(nil); !lost || !strings.Contains(p.Advice.Text, "delete pv edge-1.data") {
 		t.Errorf("its disk is gone: lost %t, advice %q", lost, p.Advice.Text)
 	}
-	v.inFile, v.joined, v.nodeLeft = false, false, true
+	v.inFile = false
+	v.joined = false
+	v.nodeLeft = true
 	if p, lost := v.loss(nil); lost {
 		t.Errorf("the user has removed its server, and status says: %s", p.What)
 	}

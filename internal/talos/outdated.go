@@ -16,6 +16,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll/once"
@@ -218,14 +219,7 @@ func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen) []string {
 		image += ", which " + strings.Join(slices.Compact(changes), ", ")
 	}
 	return []string{fmt.Sprintf("%s %s another Talos image than the file says (%s): %s; to upgrade, run: %s",
-		count(len(names), "node"), verb, image, strings.Join(names, ", "), UpgradeCommand(c.estate))}
-}
-
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
+		words.Count(len(names), "node"), verb, image, strings.Join(names, ", "), UpgradeCommand(c.estate))}
 }
 
 // takesBack says whether the file asks for an earlier minor version of Talos than a node runs.

@@ -1,10 +1,10 @@
 package talos
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -83,9 +83,5 @@ func (c *Cluster) behind(version string) (oldest string, lines []string) {
 
 // some names a few nodes, and how many more there are.
 func some(nodes []string) string {
-	const most = 5
-	if len(nodes) <= most+1 {
-		return strings.Join(nodes, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(nodes[:most], ", "), len(nodes)-most)
+	return words.FirstFew(nodes, 5)
 }

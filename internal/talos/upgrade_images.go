@@ -9,6 +9,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/common"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -35,7 +36,7 @@ func (c *Cluster) TryImages(ctx context.Context, p plan.Plan, skip []string, say
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	say("pulling " + count(len(all), "image") + " of the upgrade on one node each, before anything changes")
+	say("pulling " + words.Count(len(all), "image") + " of the upgrade on one node each, before anything changes")
 	missing := make([]string, len(all))
 	reach.Each(len(all), pullsAtOnce, func(i int) {
 		if err := c.pullNeeded(ctx, all[i]); err != nil {

@@ -109,7 +109,8 @@ func (t *Layer) Record(ctx context.Context, p plan.Plan, scope Scope) error {
 	if t == nil || t.bundle == nil {
 		return nil
 	}
-	if err := cmp.Or(t.refuseUnchecked(p), t.User.CheckLock(ctx)); err != nil {
+	unlocked := t.User.CheckLock(ctx)
+	if err := cmp.Or(t.refuseUnchecked(p), unlocked); err != nil {
 		return err
 	}
 

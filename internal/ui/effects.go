@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 )
 
@@ -39,7 +40,7 @@ func effectWords(l plan.Line) (heading, what string) {
 	case l.Has(plan.Stops):
 		have, _ := strconv.Atoi(l.Field.From)
 		want, _ := strconv.Atoi(l.Field.To)
-		return stops, fmt.Sprintf("%d of %s of", have-want, Plural(have, "pod", "pods"))
+		return stops, fmt.Sprintf("%d of %s of", have-want, words.Count(have, "pod"))
 	case l.Op == plan.ObjectPruned:
 		return loses, "fields of"
 	case l.Op == plan.NewAddress:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
 )
@@ -77,7 +78,7 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 		b.WriteString("**Price:** " + bill.Summary() + "\n\n")
 	}
 	if len(d.Losing) > 0 {
-		fmt.Fprintf(&b, "**All data on the disks of %s is lost for good:**\n\n%s", Plural(len(d.Losing), "node", "nodes"),
+		fmt.Fprintf(&b, "**All data on the disks of %s is lost for good:**\n\n%s", words.Count(len(d.Losing), "node"),
 			fenced(m.lines("-", d.Losing...), roomForBlock))
 	}
 	outages := m.outages(p)
@@ -143,7 +144,7 @@ func obstaclesOf(p plan.Plan) (out []string) {
 		out = append(out, a.Step.ID+" is refused")
 	}
 	if n := len(p.Having(plan.Unknown)); n > 0 {
-		out = append(out, Plural(n, "step", "steps")+" could not be read")
+		out = append(out, words.Count(n, "step")+" could not be read")
 	}
 	return out
 }
@@ -187,7 +188,8 @@ func (m *markdown) steps(rows []Row, whole int) string {
 	}
 	text := fenced(lines, whole)
 	if bare > 0 {
-		text += fmt.Sprintf("A comment has no room for the details of %s. `plan --report FILE` shows all.\n\n", Plural(bare, "step", "steps"))
+		text += fmt.Sprintf("A comment has no room for the details of %s. `plan --report FILE` shows all.\n\n",
+			words.Count(bare, "step"))
 	}
 	return text
 }
@@ -216,7 +218,7 @@ func fenced(lines []string, room int) string {
 	rest := ""
 	for i, line := range lines {
 		if room -= len(line); room < 0 {
-			lines, rest = lines[:i], "# no room for "+Plural(len(lines)-i, "more line", "more lines")+"\n"
+			lines, rest = lines[:i], "# no room for "+words.Count(len(lines)-i, "more line")+"\n"
 			break
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -107,7 +108,7 @@ func tally(kinds []string) string {
 		}
 	}
 	for i, kind := range order {
-		order[i] = Plural(counts[kind], kind, pluralOf(kind))
+		order[i] = words.Plural(counts[kind], kind, pluralOf(kind))
 	}
 	return strings.Join(order, ", ")
 }

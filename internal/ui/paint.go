@@ -24,14 +24,6 @@ func (p paint) red(s string) string    { return p.code("31", s) }
 func (p paint) green(s string) string  { return p.code("32", s) }
 func (p paint) yellow(s string) string { return p.code("33", s) }
 
-// Plural returns a count with its noun.
-func Plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
-
 // short formats a duration.
 func short(d time.Duration) string {
 	switch {

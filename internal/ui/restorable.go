@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/outcome"
+	"bastide/internal/outcome/words"
 )
 
 // Restorable says what a restore would bring back.
@@ -89,5 +89,5 @@ func (s Saved) leftOut() string {
 	for _, name := range s.DatabasesLeftOut {
 		names = append(names, "the database "+name)
 	}
-	return outcome.FirstFew(slices.Concat(names, s.ClaimsLeftOut), most)
+	return words.FirstFew(slices.Concat(names, s.ClaimsLeftOut), most)
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -91,7 +92,7 @@ func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) 
 		if n <= 0 {
 			return ""
 		}
-		return Plural(n, one, many)
+		return words.Plural(n, one, many)
 	}
 	switch attributeOf(a.Step.Kind, c.Attribute) {
 	case attributeOf(blueprint.KindMachine, "configuration"):
@@ -102,13 +103,13 @@ func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) 
 	case attributeOf(blueprint.KindAddOn, blueprint.ObjectsAttribute):
 		want, _ := strconv.Atoi(c.Want)
 		if have.Differ > 0 {
-			text = "changes " + strconv.Itoa(have.Differ) + " of " + Plural(have.Objects, "object", "objects")
+			text = "changes " + strconv.Itoa(have.Differ) + " of " + words.Count(have.Objects, "object")
 		}
 		if added := want - have.Objects - taken; added > 0 {
-			text = join(text, "adds "+Plural(added, "object", "objects"))
+			text = join(text, "adds "+words.Count(added, "object"))
 		}
 		if taken > 0 {
-			text = join(text, "takes over "+Plural(taken, "object", "objects"))
+			text = join(text, "takes over "+words.Count(taken, "object"))
 		}
 		return text, true
 	case attributeOf(blueprint.KindRecipients, "keys"): // a digest of the keys of the admins, whom the plan names

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
@@ -104,18 +105,18 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	}
 	b.WriteString(t.heldWarnings(p))
 	if p.Empty() {
-		say(nothingToDo(p, Plural(n.Keep, "step", "steps")))
+		say(nothingToDo(p, words.Count(n.Keep, "step")))
 	} else {
 		for _, note := range t.shownNotes(p) {
 			say("note: " + note)
 		}
 		if hidden > 0 {
 			say(fmt.Sprintf("%s refused, so up applies none of the other changes (%d)",
-				Plural(n.Refuse, "step is", "steps are"), hidden))
+				words.Plural(n.Refuse, "step is", "steps are"), hidden))
 		}
 		if steps := count(p); t.o.Verbose && steps != n {
 			say(fmt.Sprintf("these are %s, and the total counts the parts of a node or a resource as one",
-				Plural(steps.Create+steps.Update+steps.Delete, "step", "steps")))
+				words.Count(steps.Create+steps.Update+steps.Delete, "step")))
 		}
 		say(t.paint.bold(lastLine(p, n)))
 	}
@@ -154,7 +155,7 @@ func lastLine(p plan.Plan, n PlanSummary) string {
 	if !p.Replaces || n.Refuse+n.Unknown > 0 {
 		return n.String()
 	}
-	nodes := Plural(n.Delete, "node to replace: it is", "nodes to replace: they are")
+	nodes := words.Plural(n.Delete, "node to replace: it is", "nodes to replace: they are")
 	return nodes + " deleted first, and then created again"
 }
 
@@ -200,7 +201,7 @@ const onlyBookkeeping = "only bookkeeping, which needs no confirmation"
 
 // onlyExtras sums up a plan in which no step changes, but something else does.
 func onlyExtras(p plan.Plan) string {
-	return Plural(len(p.ExtraTexts()), "change", "changes") + " as noted, and none to nodes or add-ons"
+	return words.Count(len(p.ExtraTexts()), "change") + " as noted, and none to nodes or add-ons"
 }
 
 // constant says that a note is in every plan of its kind of estate.

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/words"
 )
 
 // What status prints without --verbose.
@@ -46,7 +47,7 @@ func (t *text) Status(s Status) {
 	out = paragraphs(head, summary, t.pending(s.Pending))
 	if t.lines(out) > screenLines && len(s.Pending) > 0 {
 		out = paragraphs(head,
-			summary+"action required: "+Plural(len(s.Pending), "item", "items")+"; see --verbose\n")
+			summary+"action required: "+words.Count(len(s.Pending), "item")+"; see --verbose\n")
 	}
 	t.result(paragraphs(out, t.deletedVolumes(s)))
 }
@@ -106,14 +107,14 @@ func (t *text) problems(s Status) string {
 	}
 	var folded []string
 	if n := len(s.Causes) - len(shown); n > 0 {
-		folded = append(folded, Plural(n, "more problem", "more problems")+" like these")
+		folded = append(folded, words.Count(n, "more problem")+" like these")
 	}
 	consequences := 0
 	for _, p := range s.Causes {
 		consequences += len(p.Consequences)
 	}
 	if consequences > 0 && !s.Verbose {
-		folded = append(folded, Plural(consequences, "consequence", "consequences"))
+		folded = append(folded, words.Count(consequences, "consequence"))
 	}
 	if len(folded) > 0 {
 		b.WriteString("  " + t.paint.faint("--verbose lists "+strings.Join(folded, " and ")) + "\n")
@@ -123,7 +124,7 @@ func (t *text) problems(s Status) string {
 
 // Count says how many nodes are ready.
 func (k Kubernetes) Count() string {
-	return fmt.Sprintf("%d of %s ready", k.Ready, Plural(k.Nodes, "node", "nodes"))
+	return fmt.Sprintf("%d of %s ready", k.Ready, words.Count(k.Nodes, "node"))
 }
 
 // nodeTable has all columns if it is wide, and otherwise fits a terminal.

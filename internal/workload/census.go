@@ -15,6 +15,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/words"
 	"bastide/internal/workload/spread"
 )
 
@@ -158,7 +159,7 @@ func (s *census) lacks(ctx context.Context, w workload, want int, leaving string
 		cause = reason.OfController(ctx, s.api, o)
 	}
 	return shortage{
-		why: outcome.And(fmt.Sprintf("%s has %d of %s ready", w, ready, count(want, "pod")), cause),
+		why: outcome.And(fmt.Sprintf("%s has %d of %s ready", w, ready, words.Count(want, "pod")), cause),
 		unplaceable: slices.ContainsFunc(pods, func(p core.Pod) bool {
 			return pod{p}.unschedulable() || (p.Spec.NodeName == leaving && leaving != "")
 		}),

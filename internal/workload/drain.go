@@ -17,6 +17,7 @@ import (
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 )
 
 // Drain prepares the removal of a node. It cordons the node, evicts its pods as PodDisruptionBudgets allow,
@@ -203,10 +204,10 @@ func (d *draining) waiting(ctx context.Context) string {
 	p := d.first()
 	refusal := d.refused[p.UID]
 	if refusal == nil {
-		return outcome.And(fmt.Sprintf("waiting for %s to end, such as %s", count(len(d.left), "pod"), p),
+		return outcome.And(fmt.Sprintf("waiting for %s to end, such as %s", words.Count(len(d.left), "pod"), p),
 			reason.Ending(ctx, d.api, p.Pod))
 	}
-	text := fmt.Sprintf("waiting for %s; cannot evict %s: %s", count(len(d.left), "pod"), p, kube.Why(refusal))
+	text := fmt.Sprintf("waiting for %s; cannot evict %s: %s", words.Count(len(d.left), "pod"), p, kube.Why(refusal))
 	if w, has := workloadOf(p); has { // a budget may wait for another pod of it
 		if pods, err := newCensus(d.api).podsOf(ctx, w); err == nil {
 			text = outcome.And(text, reason.OfPods(ctx, d.api, pods))

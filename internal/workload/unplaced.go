@@ -13,6 +13,7 @@ import (
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/words"
 	"bastide/internal/workload/spread"
 )
 
@@ -121,7 +122,7 @@ func (s *census) placement(ctx context.Context, m notedWorkload, leaving string)
 }
 
 func (p placement) sentence(w workload) string {
-	return fmt.Sprintf("%s has %s without a node", w, count(p.unplaced, "pod"))
+	return fmt.Sprintf("%s has %s without a node", w, words.Count(p.unplaced, "pod"))
 }
 
 func (p placement) problem(w workload, drained string) problem.Problem {

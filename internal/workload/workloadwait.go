@@ -12,6 +12,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 )
 
 // workloadWait is a wait for the workloads that left some nodes.
@@ -58,7 +59,7 @@ func (w workloadWait) wait(ctx context.Context) error {
 		}
 		why, unconfirmed = missing.own, missing.unconfirmed
 		all := slices.Concat(missing.unconfirmed, missing.own, missing.delaying)
-		w.say("waiting for " + count(len(all), "workload") + " that moved: " + all[0])
+		w.say("waiting for " + words.Count(len(all), "workload") + " that moved: " + all[0])
 		return false, nil
 	}, func(after time.Duration) error {
 		if len(unconfirmed) > 0 {

@@ -31,6 +31,8 @@ var house = map[string]room{
 	"secretref":        {[]string{"estate", "estate/kustomize", "outcome"}, "it fills given values into texts; it cannot read a secret itself"},
 	"vault/keyvar":     {nil, "it reads a private key from a variable, and knows no use of it"},
 	"outcome/mask":     {nil, "every package may hide what users supply with it, so it imports none"},
+	"atomicfile":       {nil, "every package writes files with it, so it imports none"},
+	"outcome/words":    {nil, "every package writes messages with it, so it imports none"},
 	"input":            {nil, "every package reads users' files with it, so it imports none"},
 	"poll":             {nil, "it waits for anything, so it knows nothing that is waited for"},
 	"talos/quorum":     {nil, "arithmetic: values in, values out"},
@@ -124,7 +126,7 @@ var house = map[string]room{
 	"rehearsal": {[]string{"secretref", "addons/source", "plan/blueprint", "estate/iam", "estate/cilium", "outcome", "estate", "vault", "door", "sim",
 		"sim/metal", "kube"},
 		"it runs this program as a user would and must not reach into it; it copies the cache of charts, and takes paths from kube"},
-	"session": {[]string{"edge", "incluster", "image/podimage",
+	"session": {[]string{"kube", "edge", "incluster", "image/podimage",
 		"team", "secretref", "preflight", "addons", "outcome", "estate", "plan/blueprint", "plan", "plan/price", "plan/run",
 		"talos/quorum", "vault", "door",
 		"scaleway", "store", "image/factory", "image/images", "image/rescue", "talos"},
@@ -215,7 +217,7 @@ func allowed(from string, r room, to string) bool {
 	if slices.Contains(parts, row) && !slices.Contains(r.may, row) {
 		row = path.Dir(row)
 	}
-	forEverybody := slices.Contains([]string{"input", "outcome/shell", "outcome/mask", "poll/once"}, to)
+	forEverybody := slices.Contains([]string{"input", "atomicfile", "outcome/words", "outcome/shell", "outcome/mask", "poll/once"}, to)
 	if to == from || row == from || (forEverybody && from != "sim") {
 		return true
 	}
@@ -226,7 +228,7 @@ func allowed(from string, r room, to string) bool {
 
 // folders are all folders of internal, the lowest first. A package imports only from its own folder and lower ones.
 var folders = []string{
-	"tier", "input", "outcome", "poll", "daemon",
+	"tier", "input", "atomicfile", "outcome", "poll", "daemon",
 	"estate", "sim", "secretref", "vault", "plan",
 	"kube", "alert", "autoscaler", "door",
 	"workload", "edge", "incluster",

@@ -25,7 +25,8 @@ func asStored(o *kube.Object) (stored map[string]any, known bool) {
 		return nil, false
 	}
 	text, err := json.Marshal(typed)
-	return stored, err == nil && utiljson.Unmarshal(text, &stored) == nil
+	known = err == nil && utiljson.Unmarshal(text, &stored) == nil
+	return stored, known
 }
 
 // defaults are the API server's defaults for fields inside the lists and maps that an apply replaces as a whole, and

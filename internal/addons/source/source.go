@@ -19,6 +19,7 @@ import (
 	helm "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
+	"bastide/internal/atomicfile"
 	"bastide/internal/estate"
 	"bastide/internal/input"
 	"bastide/internal/outcome"
@@ -288,23 +289,12 @@ func (c Chart) keep(dir string, archive []byte) error {
 
 // write replaces a file in one step.
 func write(file string, data []byte) error {
-	failed := func(err error) error {
+	err := os.MkdirAll(filepath.Dir(file), 0o755)
+	if err == nil {
+		err = atomicfile.Write(file, data, 0o644)
+	}
+	if err != nil {
 		return outcome.Fail("cannot write "+file, err.Error(), "make the folder writable, then run the command again")
-	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return failed(err)
-	}
-	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+"-*")
-	if err != nil {
-		return failed(err)
-	}
-	defer func() { _ = os.Remove(f.Name()) }() // it is gone if all went well
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Chmod(0o644), f.Close()); err == nil {
-		err = os.Rename(f.Name(), file)
-	}
-	if err != nil {
-		return failed(err)
 	}
 	return nil
 }

@@ -6,9 +6,10 @@ import (
 	"context"
 	_ "embed"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
+
+	"bastide/internal/outcome/words"
 )
 
 // Runner runs statements as one user, and returns the first column of their rows.
@@ -126,10 +127,5 @@ func (c Catalog) MissingObjects(want Catalog) (names []string) {
 
 // Some joins the first names of a list, and counts the others.
 func Some(names []string) string {
-	const most = 5
-	names = slices.Compact(slices.Clone(names))
-	if len(names) <= most+1 {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	return words.FirstFew(slices.Compact(slices.Clone(names)), 5)
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"bastide/internal/backup/catalog"
+	"bastide/internal/outcome/words"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
-	"bastide/internal/ui"
 )
 
 // Reading is what a database has after a dump was loaded.
@@ -36,7 +36,7 @@ func (r Reading) Lines() (lines []string) {
 	subject := "the database " + r.Database
 	lacks := slices.Concat(r.Missing, r.Empty)
 	if r.Tables != nil {
-		text := "checked: " + subject + " has " + ui.Plural(*r.Tables, "table", "tables")
+		text := "checked: " + subject + " has " + words.Count(*r.Tables, "table")
 		if r.Whole() {
 			text += ", and contains every object in the restore point"
 		}

@@ -116,7 +116,8 @@ func (d Databases) Open(ctx context.Context, entry restores.Entry) (r Reading, e
 	tooWide := slices.DeleteFunc(want.custom, func(user string) bool {
 		return r.Compared && !slices.Contains(r.gainers, user)
 	})
-	if err := cmp.Or(ctx.Err(), permit(ctx, live, permitNothing, tooWide...)); err != nil {
+	unrevoked := permit(ctx, live, permitNothing, tooWide...)
+	if err := cmp.Or(ctx.Err(), unrevoked); err != nil {
 		return r, d.cloud.Failed(what, err)
 	}
 	if len(tooWide) > 0 {

@@ -158,7 +158,8 @@ func (d Databases) correctRights(ctx context.Context, database string, r rights)
 	}
 	for _, byOwner := range []map[string][]string{schemas, others} {
 		for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
-			err = cmp.Or(err, d.runAsOwner(ctx, database, owner, byOwner[owner]))
+			failure := d.runAsOwner(ctx, database, owner, byOwner[owner])
+			err = cmp.Or(err, failure)
 		}
 	}
 	return err

@@ -59,7 +59,8 @@ func (d Databases) tryThen(
 	if err == nil && use != nil {
 		err = use(scratch)
 	}
-	return r, cmp.Or(ctx.Err(), errors.Join(err, d.removeScratch(ctx, scratch)))
+	unremoved := d.removeScratch(ctx, scratch)
+	return r, cmp.Or(ctx.Err(), errors.Join(err, unremoved))
 }
 
 func (d Databases) tryIn(ctx context.Context, scratch scaleway.DatabaseRestore, dump Dump) (r Reading, err error) {

@@ -1,12 +1,12 @@
 package points
 
-import "bastide/internal/ui"
+import "bastide/internal/outcome/words"
 
 // Describe counts the parts of a point in words.
 func Describe(volumes, databases int) string {
-	text := ui.Plural(volumes, "volume", "volumes")
+	text := words.Count(volumes, "volume")
 	if databases > 0 {
-		text += " and " + ui.Plural(databases, "database", "databases")
+		text += " and " + words.Count(databases, "database")
 	}
 	return text
 }

@@ -116,7 +116,8 @@ func look(ctx context.Context, s *session.Session, chosen map[string]string) (i 
 	}
 	p := v.Plan()
 	i.After = v
-	i.Refusal = cmp.Or(v.WrongCluster, checkValues(s, p), checkAddOns(v, p), v.Cluster.Importable(ctx), run.Blocked(p))
+	unfit := v.Cluster.Importable(ctx)
+	i.Refusal = cmp.Or(v.WrongCluster, checkValues(s, p), checkAddOns(v, p), unfit, run.Blocked(p))
 	return i, s.ObserveTeam(v) // the first plan after the import has these steps too
 }
 

@@ -86,6 +86,7 @@ import (
 	"bastide/internal/backup/points"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway"
 	"bastide/internal/secrets"
@@ -128,7 +129,7 @@ func conclude(checks []scaleway.Check) (d ui.Diagnosis, code outcome.Code) {
 		}
 		d.Checks = append(d.Checks, examined(c))
 	}
-	problems := ui.Plural(found, "problem", "problems")
+	problems := words.Count(found, "problem")
 	switch {
 	case unread > 0:
 		code = outcome.Unknown

@@ -11,9 +11,9 @@ import (
 	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/words"
 	"bastide/internal/scaleway"
 	"bastide/internal/ui"
 	"bastide/internal/workload"
@@ -112,7 +112,7 @@ func noSpareRoom(all []workload.Shortage) []problem.Problem {
 
 	memory := (worst.Load.Memory + estate.MiB - 1) / estate.MiB * estate.MiB
 	why := fmt.Sprintf("if it is lost, the other nodes have no room for %s with requests of %s CPU and %s of memory: %s",
-		ui.Plural(len(worst.Pods), "pod", "pods"), worst.Load.CPU, memory, firstFew(worst.Pods))
+		words.Count(len(worst.Pods), "pod"), worst.Load.CPU, memory, firstFew(worst.Pods))
 	var others []string
 	for _, s := range all[1:] {
 		others = append(others, s.Node)
@@ -132,4 +132,4 @@ func noSpareRoom(all []workload.Shortage) []problem.Problem {
 }
 
 // firstFew joins the first names, and counts the rest.
-func firstFew(names []string) string { return outcome.FirstFew(names, 5) }
+func firstFew(names []string) string { return words.FirstFew(names, 5) }

@@ -17,9 +17,9 @@ import (
 	"bastide/internal/backup"
 	"bastide/internal/kube"
 	"bastide/internal/operation"
-	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -262,4 +262,4 @@ func byNamespace(objects []string) map[string][]string {
 }
 
 // joinFew joins the first few names, and counts the others.
-func joinFew(names []string) string { return outcome.FirstFew(names, 8) }
+func joinFew(names []string) string { return words.FirstFew(names, 8) }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/kube"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -55,7 +56,7 @@ func addOnsOf(st *Status) []ui.AddOn {
 			OK: action.Op == plan.Keep}
 		switch {
 		case a.OK && len(action.Uncompared) > 0:
-			a.State += "; not compared: " + ui.Plural(len(action.Uncompared), "part", "parts")
+			a.State += "; not compared: " + words.Count(len(action.Uncompared), "part")
 		case a.OK:
 		case missedAPI(st.Survey):
 			a.State = "it could not be read"

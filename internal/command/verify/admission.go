@@ -7,7 +7,7 @@ import (
 
 	"bastide/internal/command/verify/policies"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/words"
 )
 
 // policyChecker is a policies.Checker.
@@ -23,7 +23,7 @@ func (r *run) tryPolicies(ctx context.Context, s *checkedTenant) []result {
 	out := one(r.admission(ctx, s))
 	network := r.policies.Network(ctx, s.namespace)
 	out = append(out, judgePolicies(s.title+"network policies", network,
-		"Cilium's "+ui.Plural(len(network.InForce), "policy", "policies")+" for it exist"))
+		"Cilium's "+words.Plural(len(network.InForce), "policy", "policies")+" for it exist"))
 	quota := r.policies.Quota(ctx, s.namespace)
 	if len(quota.InForce)+len(quota.Off) > 0 || quota.Unknown != nil {
 		out = append(out, judgePolicies(s.title+"quota", quota, "as in the file: "+strings.Join(quota.InForce, ", ")))
@@ -40,7 +40,7 @@ func (r *run) admission(ctx context.Context, s *checkedTenant) result {
 	}
 	found := r.policies.Admission(ctx, s.namespace)
 	return judgePolicies(name, found,
-		"closed: "+ui.Plural(len(found.InForce), "policy", "policies")+" in force, each checked by itself")
+		"closed: "+words.Plural(len(found.InForce), "policy", "policies")+" in force, each checked by itself")
 }
 
 // judgePolicies fails if a policy is off, and names each such policy.

@@ -3,11 +3,12 @@ package relay
 import (
 	"crypto/x509"
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"bastide/internal/atomicfile"
 )
 
 // Folder keeps the files of a door with a fixed port, so that running clients can use the next door too.
@@ -73,16 +74,5 @@ func (k *Keys) validAt(t time.Time) bool {
 // Write replaces a file in one step, and returns its path. Only the user can read it.
 func (f Folder) Write(name string, content []byte) (string, error) {
 	path := filepath.Join(string(f), name)
-	next, err := os.CreateTemp(string(f), ".next-*")
-	if err != nil {
-		return "", err
-	}
-	_, err = next.Write(content)
-	if err = errors.Join(err, next.Close()); err == nil {
-		err = os.Rename(next.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(next.Name())
-	}
-	return path, err
+	return path, atomicfile.Write(path, content, 0o600)
 }

@@ -39,7 +39,8 @@ func Inspect(f *os.File) (Facts, error) {
 	if err != nil {
 		return Facts{}, err
 	}
-	return facts, readKeys(f, &facts)
+	err = readKeys(f, &facts)
+	return facts, err
 }
 
 // Signed says whether a file ends with a digest, as etcd tells it: by its size. Inspect checks the digest.

@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan/price"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
@@ -49,7 +50,7 @@ func (r *Report) html(code outcome.Code) (string, error) {
 		p.Picture = template.HTML(r.Map.SVG(r.states))
 	}
 	t, err := template.New("page").Funcs(template.FuncMap{
-		"join": strings.Join, "plural": ui.Plural, "signed": price.Signed, "place": p.place, "firstLine": firstLine,
+		"join": strings.Join, "plural": words.Plural, "signed": price.Signed, "place": p.place, "firstLine": firstLine,
 		"prose": prose,
 		"since": func(at time.Time) string { return ui.Duration(at.Sub(p.Own.From)) },
 		"took":  func(from, to time.Time) string { return ui.Duration(to.Sub(from)) },
@@ -112,11 +113,11 @@ func (p page) verdict() headline {
 	case p.Status != nil && problem.OnlyFailedReadings(p.Status.Causes):
 		return headline{"warn", "Not fully checked", p.Status.Causes[0].Text()}
 	case p.Status != nil && !p.Status.Healthy:
-		return headline{"bad", "Not healthy", p.Status.Estate + " has " + ui.Plural(len(c.Problems), "problem", "problems")}
+		return headline{"bad", "Not healthy", p.Status.Estate + " has " + words.Count(len(c.Problems), "problem")}
 	case p.Status != nil:
 		h = headline{"good", "Healthy", healthySentence(p.Status)}
 	case len(c.Steps) > 0: // the plan is what was done
-		h.Sentence = ui.Plural(len(c.Steps), "step", "steps") + " done"
+		h.Sentence = words.Count(len(c.Steps), "step") + " done"
 	case len(c.Plans) > 0 && len(c.Plans[0].Rows()) > 0:
 		h = headline{"info", "Changes", c.Plans[0].Summary.String()}
 	case len(c.Plans) > 0 && len(c.Plans[0].ExtraChanges) > 0:
@@ -144,7 +145,7 @@ func healthySentence(s *ui.StatusPage) string {
 		}
 	}
 	if len(s.Pending) > 0 {
-		caveats = append(caveats, "action required: "+ui.Plural(len(s.Pending), "item", "items"))
+		caveats = append(caveats, "action required: "+words.Count(len(s.Pending), "item"))
 	}
 
 	if len(caveats) == 0 {
@@ -249,7 +250,7 @@ func (p page) Troubles() []Fault {
 			}
 		}
 		if len(c.Problems) > 0 {
-			found := "status found " + ui.Plural(len(c.Problems), "problem", "problems")
+			found := "status found " + words.Count(len(c.Problems), "problem")
 			for _, p := range c.Problems {
 				found += "\n" + p.Text()
 			}
@@ -271,7 +272,7 @@ func (c *command) Broke() bool {
 
 // after says what became of a step that failed.
 func (p page) after(c *command, failed *span) string {
-	text := c.Verb + " stopped and skipped " + ui.Plural(c.Skipped, "step", "steps")
+	text := c.Verb + " stopped and skipped " + words.Count(c.Skipped, "step")
 	for _, later := range p.Rehearsed {
 		if slices.ContainsFunc(later.Steps, func(s *span) bool { return s.Name == failed.Name && s.State == picture.Done && s.From.After(failed.To) }) {
 			return text + "; a later " + later.Verb + " finished this step"

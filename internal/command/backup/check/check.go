@@ -17,9 +17,9 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
-	"bastide/internal/ui"
 )
 
 const nothingChecked = "nothing was checked"
@@ -150,7 +150,7 @@ func (c checker) etcd(ctx context.Context) Part {
 	if err == nil {
 		err = f.Close()
 	}
-	return judged(name, "it opens, and has "+ui.Plural(int(facts.Keys), "key", "keys"), err)
+	return judged(name, "it opens, and has "+words.Count(int(facts.Keys), "key"), err)
 }
 
 func (c checker) volumes(ctx context.Context) (all []Part) {

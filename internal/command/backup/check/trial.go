@@ -11,8 +11,8 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/store"
-	"bastide/internal/ui"
 )
 
 // trial loads the dumps of a point. No other part of a check takes the estate's lock.
@@ -121,7 +121,7 @@ func (t trial) load(ctx context.Context, dump dumps.Dump) Part {
 			strings.Join(r.Unchecked, ", and "), t.target().Renew())
 	}
 	return Part{Name: dumpName(dump), Verdict: Passed,
-		Detail: "it loads, has " + ui.Plural(*r.Tables, "table", "tables") +
+		Detail: "it loads, has " + words.Count(*r.Tables, "table") +
 			", and contains every object in the restore point"}
 }
 

@@ -14,10 +14,10 @@ import (
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/operation"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/team"
-	"bastide/internal/ui"
 )
 
 // Keep retains and dates the volumes whose claims were deleted. That deletes nothing, so it needs no lock.
@@ -129,7 +129,7 @@ func describe(changes []change) string {
 	var parts []string
 	for _, verb := range slices.Sorted(maps.Keys(byVerb)) {
 		claims := byVerb[verb]
-		part := verb + " " + ui.Plural(len(claims), "volume of a deleted claim", "volumes of deleted claims")
+		part := verb + " " + words.Plural(len(claims), "volume of a deleted claim", "volumes of deleted claims")
 		if len(claims) <= most {
 			part += " (" + strings.Join(claims, ", ") + ")"
 		}

@@ -60,7 +60,8 @@ func (c *Cluster) CordonSpares(ctx context.Context, original *State, file *estat
 	cordon := map[string]map[string]bool{"spec": {"unschedulable": true}}
 	for _, n := range file.ExtraNodes() {
 		if original.nodes[n.Name].Name == "" && now.nodes[n.Name].Name != "" {
-			err = cmp.Or(err, c.api.PatchAs(ctx, "twin", kube.Nodes.Named(n.Name), cordon))
+			failure := c.api.PatchAs(ctx, "twin", kube.Nodes.Named(n.Name), cordon)
+			err = cmp.Or(err, failure)
 		}
 	}
 	return err

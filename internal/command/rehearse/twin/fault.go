@@ -111,7 +111,8 @@ func (c *Cluster) AwaitLoss(ctx context.Context, place Place) error {
 		for _, w := range s.workloads {
 			for _, p := range w.pods {
 				if slices.Contains(place.Nodes, p.Spec.NodeName) && !staysOnSilentNode(p) {
-					err = cmp.Or(err, c.api.Delete(ctx, kube.Pods.In(p.Namespace).Named(p.Name)))
+					failure := c.api.Delete(ctx, kube.Pods.In(p.Namespace).Named(p.Name))
+					err = cmp.Or(err, failure)
 				}
 			}
 		}

@@ -11,8 +11,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -22,6 +20,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 )
 
 const progressAnnotation = loss.RestoringMark
@@ -232,11 +231,7 @@ func (s *Survey) name() string { return s.Content.namespace.GetName() }
 
 // some joins the first few names, and says how many more there are.
 func some(names []string) string {
-	const most = 8
-	if len(names) <= most+1 {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	return words.FirstFew(names, 8)
 }
 
 func namesOf(objects []*kube.Object, name func(*kube.Object) string) (names []string) {
