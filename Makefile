@@ -65,7 +65,7 @@ built:
 	done
 
 release: ## binaries, packages, SBOMs and checksums in dist/; see docs/develop/releases.md
-	VERSION=$(VERSION) LDFLAGS="$(LDFLAGS)" release/build.sh
+	VERSION=$(VERSION) LDFLAGS="$(LDFLAGS)" tools/release/build.sh
 	@$(RELEASE_CHECK) || echo 'dist/ is complete, but the release workflow would stop at this commit.' >&2
 
 RELEASE_CHECK := go run ./tools/soak -release packages scenes real races fuzz disks
@@ -88,7 +88,7 @@ shell: ## a container for Getting started on a Mac or Windows; DIR is the enviro
 
 docs: ## the documentation as a site in bin/docs; a dead link fails it
 	@rm -rf bin/docs
-	go run ./site bin/docs
+	go run ./tools/site bin/docs
 
 clean: ## delete bin/
 	rm -rf bin
@@ -141,7 +141,7 @@ lint: ## formatting, vet and the linters on new code
 	go vet -tags soak $(LINTED)
 	@tools/build.sh golangci-lint "$(TOOLS)" >/dev/null
 	"$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED) $(LINTED)
-	go run ./lint $(UNLINTED)
+	go run ./tools/lint $(UNLINTED)
 
 # actionlint would also call shellcheck and pyflakes where they are installed, and so differ between machines.
 workflows: ## actionlint on the workflows of this repository and of the examples
@@ -163,7 +163,7 @@ cluster-tools: build
 # The time-out only ends a test that hangs, with its stacks.
 GOTEST := GOGC=400 go test -json -parallel 4 -timeout 60m
 REPORT := go run ./tools/testreport
-PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
+PACKAGES = $$(go list -tags soak ./... | grep -v /test/e2e)
 
 # Go repeats a test only if its code, or a flag, variable or file that it read, has changed. Go does not see other
 # programs, so their fingerprint goes into a flag, as the name of a test that does not exist. Without BASTIDE, a
@@ -187,7 +187,7 @@ unit-rest: cluster-tools
 RACED := ^TestLifeOfANewEstate$$
 
 race: cluster-tools ## one life of an estate, under the race detector
-	CGO_ENABLED=1 $(CLUSTER) -race -run '$(RACED)' ./stories | $(REPORT)
+	CGO_ENABLED=1 $(CLUSTER) -race -run '$(RACED)' ./test/e2e | $(REPORT)
 
 # Go's runtime wakes up every 20 microseconds in each of dozens of programs. This lets Linux round that to a millisecond.
 LAZY_TIMERS := echo 1000000 2>/dev/null >/proc/self/timerslack_ns
@@ -196,13 +196,13 @@ stories: cluster-tools ## scripts of the real binary; NODES=real plays those tha
 ifeq ($(NODES),real)
 	@$(MAKE) real life
 else
-	$(LAZY_TIMERS); $(call CLUSTER,$(RACED)) -parallel 5 ./stories | $(REPORT)
+	$(LAZY_TIMERS); $(call CLUSTER,$(RACED)) -parallel 5 ./test/e2e | $(REPORT)
 endif
 
 # The check of one change.
 
-SCENE_FILE = $(or $(wildcard stories/testdata/scenes/*/$(SCENE).txtar), \
-	$(error There is no scene "$(SCENE)". Name a file of stories/testdata/scenes, without its folder and .txtar))
+SCENE_FILE = $(or $(wildcard test/e2e/testdata/scenes/*/$(SCENE).txtar), \
+	$(error There is no scene "$(SCENE)". Name a file of test/e2e/testdata/scenes, without its folder and .txtar))
 SOAK_SCENE := $(and $(SCENE),$(findstring /soak/,$(SCENE_FILE)))
 SCENE_TEST := ^Test(Long)?Scenes$$/^$(SCENE)$$
 QUICK_STORIES := ^Test(Stories|EveryScriptIsInATier)$$$(if $(SCENE),|$(SCENE_TEST))
@@ -211,16 +211,16 @@ quick: needs ## lint and test the packages that differ from BASE, and play the s
 	@changed=$$(tools/changed.sh $(BASE) | xargs) && $(MAKE) lint quick-tests LINTED="$$changed"
 
 quick-tests: $(if $(SOAK_SCENE),tools,cluster-tools)
-	@$(CLUSTER) $(filter-out ./stories,$(LINTED)) $(ALSO) | $(REPORT)
-	@$(CLUSTER) -run '$(QUICK_STORIES)' ./stories | $(REPORT)
-	$(if $(RUN),@$(CLUSTER) -run '$(RUN)' ./stories | $(REPORT))
-	$(if $(SOAK_SCENE),@$(GOTEST) -count=1 -tags soak -run '$(SCENE_TEST)' ./stories | $(REPORT))
+	@$(CLUSTER) $(filter-out ./test/e2e,$(LINTED)) $(ALSO) | $(REPORT)
+	@$(CLUSTER) -run '$(QUICK_STORIES)' ./test/e2e | $(REPORT)
+	$(if $(RUN),@$(CLUSTER) -run '$(RUN)' ./test/e2e | $(REPORT))
+	$(if $(SOAK_SCENE),@$(GOTEST) -count=1 -tags soak -run '$(SCENE_TEST)' ./test/e2e | $(REPORT))
 
 generate: ## write the pages and lists that follow from the code; read the difference before you commit it
 	go test -tags cluster ./internal/cli -run TestReference -update
 	go test -tags cluster ./internal/outcome/problem -update
 	go test -tags cluster ./internal/sim -run TestCallsThatEachKeyMayMake -update
-	go test -tags cluster ./compat -run TestOffers -update
+	go test -tags cluster ./test/compat -run TestOffers -update
 
 # The soak tier. Its default parts play every test. RUN chooses tests by name, as go test -run does.
 # SHARD=2/6 plays the second sixth of packages, scenes or real, so that each piece fits a hosted runner.
@@ -311,10 +311,10 @@ judge: build nodes
 	$(SOAK) -run '^TestRealNodes$$' ./internal/sim/judge $(ARGS)
 endif
 
-PAGE_SCENES = $(shell grep -rlE '^(\[[^ ]+\] )*page ' stories/testdata | sed 's|.*/||; s|\.txtar$$||' | paste -sd '|')
+PAGE_SCENES = $(shell grep -rlE '^(\[[^ ]+\] )*page ' test/e2e/testdata | sed 's|.*/||; s|\.txtar$$||' | paste -sd '|')
 
 samples: cluster-tools ## let the scenes write the samples and pictures of the manual; RUN chooses scenes
-	$(SOAK) -parallel 2 -run '$(or $(RUN),^Test(Stories|Scenes|LongScenes)$$/^($(PAGE_SCENES))$$)' ./stories -update
+	$(SOAK) -parallel 2 -run '$(or $(RUN),^Test(Stories|Scenes|LongScenes)$$/^($(PAGE_SCENES))$$)' ./test/e2e -update
 
 # Benchmarks.
 
@@ -323,15 +323,15 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	go test -run '^$$' -bench . -benchmem ./internal/plan
 	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue
 	go test -run '^$$' -bench PodMemory -benchtime 1x -timeout 30m ./internal/backup/offsite
-	$(SOAK) -run '^$$' -bench Rounds -benchtime 1000x ./stories
-	$(SOAK) -run '^$$' -bench 'MemoryOfThePod|Twin' -benchtime 1x ./stories
-	go run ./bench -binary "$(BASTIDE)" $(ARGS)
+	$(SOAK) -run '^$$' -bench Rounds -benchtime 1000x ./test/e2e
+	$(SOAK) -run '^$$' -bench 'MemoryOfThePod|Twin' -benchtime 1x ./test/e2e
+	go run ./test/bench -binary "$(BASTIDE)" $(ARGS)
 
 bench-nodes: build cilium ## what a dead or replaced node costs visitors and kubelets, on real nodes; it needs root and BASTIDE_TEST_CHARTS
-	$(SOAK) -run '^$$' -bench '$(or $(RUN),DeadNode|Heartbeats)' -benchtime 1x ./stories
+	$(SOAK) -run '^$$' -bench '$(or $(RUN),DeadNode|Heartbeats)' -benchtime 1x ./test/e2e
 
 bench-plan: cluster-tools ## plan, status and up on the production checklist's estate, next to OpenTofu if it is installed
-	go run ./bench -binary "$(BASTIDE)" -nodes= -up=false -roll 0 -runs 3 $(ARGS)
+	go run ./test/bench -binary "$(BASTIDE)" -nodes= -up=false -roll 0 -runs 3 $(ARGS)
 
 bench-image: ## a compressed disk to a qcow2 file in a store, against zstd, qemu-img and aws; it needs these, 12 GB and an idle machine
-	go run ./bench/image $(ARGS)
+	go run ./test/bench/image $(ARGS)

@@ -5,7 +5,7 @@
 #   tools/changed.sh [BASE]
 #
 # BASE is the branch's upstream by default, and HEAD if it has none. A file belongs to the nearest package above it.
-# lint/repository is always printed, because its tests read the whole checkout. A package without tests brings in
+# tools/lint/repository is always printed, because its tests read the whole checkout. A package without tests brings in
 # those that import it.
 set -euo pipefail
 export LC_ALL=C
@@ -40,13 +40,13 @@ with_importers() {
 }
 
 {
-	echo ./lint/repository
+	echo ./tools/lint/repository
 	{ git diff -z --name-only --no-renames "$fork" --; git ls-files -z --others --exclude-standard; } |
 		while IFS= read -rd '' file; do
 			case $file in
 			go.mod | go.sum) echo "$packages" ;;
-			docs/*) echo ./site ;; # it finds dead links
-			internal/estate/* | internal/cli/*) package_of "$file"; echo ./histories/surface ;; # it lists each field and command
+			docs/*) echo ./tools/site ;; # it finds dead links
+			internal/estate/* | internal/cli/*) package_of "$file"; echo ./test/dataloss/surface ;; # it lists each field and command
 			*) package_of "$file" ;;
 			esac
 		done

@@ -5,14 +5,14 @@
 #
 # Without a seed it takes the time. Each level gets seeds of its own, so one that is named twice uses a second core.
 set -euo pipefail
-cd "$(dirname "$0")/../histories"
+cd "$(dirname "$0")/../test/dataloss"
 
 minutes=${1-} seed=${2:-$(date +%s)}
 if ! [[ $minutes =~ ^[1-9][0-9]{0,4}$ && $seed =~ ^[1-9][0-9]{0,17}$ && "${*:3} " =~ ^((process|cluster)\ )+$ ]]; then
 	echo 'MINUTES and SEED have to be whole numbers above 0, and LEVELS has the words process and cluster.' >&2
 	exit 2
 fi
-out=$(dirname "$PWD")/bin/histories
+out=$(cd ../.. && pwd)/bin/histories
 mkdir -p "$out"
 go test -c -tags soak -o "$out/search"
 

@@ -22,7 +22,7 @@ functions() {
 # scenes TEST FOLDER prints a pattern for each scene that a test plays from a folder.
 scenes() {
 	local file
-	for file in "stories/testdata/scenes/$2"/*.txtar; do
+	for file in "test/e2e/testdata/scenes/$2"/*.txtar; do
 		file=${file##*/}
 		echo "^$1\$/^${file%.txtar}\$"
 	done
@@ -36,10 +36,10 @@ all_scenes() {
 
 patterns() {
 	case $1 in
-	packages) functions . --exclude-dir=stories --exclude-dir='.?*' ;;
+	packages) functions . --exclude-dir=e2e --exclude-dir='.?*' ;;
 	real) all_scenes ;;
 	scenes)
-		functions stories | grep -vxF -e '^TestScenes$' -e '^TestLongScenes$'
+		functions test/e2e | grep -vxF -e '^TestScenes$' -e '^TestLongScenes$'
 		all_scenes
 		;;
 	esac

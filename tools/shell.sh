@@ -68,7 +68,7 @@ esac
 name=bastide-shell-$user
 make linux ARCH="$arch"
 echo "building the image $name with $engine. The first build downloads Debian's packages." >&2
-"$engine" build --quiet --tag "$name" --file release/Containerfile --build-arg "TARGETARCH=$arch" \
+"$engine" build --quiet --tag "$name" --file tools/release/Containerfile --build-arg "TARGETARCH=$arch" \
 	--build-arg "USER_ID=$user" ${BASE:+--build-arg "BASE=$BASE"} bin >/dev/null
 
 mkdir -p "$dir"

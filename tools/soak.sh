@@ -13,7 +13,7 @@ copy_changes() {
 
 # plays_bastide says whether a process is a copy of the stories' test program, which serves the regions with guests.
 plays_bastide() {
-	[[ $1/cwd -ef $clone/stories && $(cat "$1/comm" 2>/dev/null) == bastide ]]
+	[[ $1/cwd -ef $clone/test/e2e && $(cat "$1/comm" 2>/dev/null) == bastide ]]
 }
 
 # end_regions ends the clone's binary wherever it still runs. A region of rehearse --keep has a session of its own, so

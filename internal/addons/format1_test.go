@@ -16,7 +16,7 @@ func TestStoredInventoriesOpen(t *testing.T) {
 		if r.URL.Path != "/api/v1/namespaces/kube-system/configmaps" || r.URL.Query().Get("labelSelector") != "app.kubernetes.io/managed-by=bastide" {
 			t.Errorf("the inventories are not at %s", r.URL)
 		}
-		http.ServeFile(w, r, "../../compat/testdata/format1/inventory.json")
+		http.ServeFile(w, r, "../../test/compat/testdata/format1/inventory.json")
 	}))
 	defer server.Close()
 	api, err := kube.New(server.URL, http.DefaultTransport, time.Hour)

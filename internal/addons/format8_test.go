@@ -14,7 +14,7 @@ import (
 
 // The eighth release wrote the ConfigMap before its destroy deleted a Service.
 func TestStoredDestroyRecordIsRead(t *testing.T) {
-	configMap, err := os.ReadFile("../../compat/testdata/format8/cluster/destroy.json")
+	configMap, err := os.ReadFile("../../test/compat/testdata/format8/cluster/destroy.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/backup"
 	"bastide/internal/command/up"
 	"bastide/internal/secrets"
@@ -15,6 +14,7 @@ import (
 	"bastide/internal/store/restores"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/tier"
+	"bastide/test/dataloss/estatetest"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
+	"bastide/test/dataloss/estatetest"
 )
 
 const (

@@ -31,7 +31,7 @@ type stage struct {
 
 func newStage(t *testing.T) *stage {
 	t.Helper()
-	return stageOf(t, "../../stories/testdata/small")
+	return stageOf(t, "../../test/e2e/testdata/small")
 }
 
 func stageOf(t *testing.T, env string) *stage {

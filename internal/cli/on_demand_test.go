@@ -15,7 +15,7 @@ import (
 
 // With talosApi: onDemand, a command on one machine must not close the port under a run on another.
 func TestTalosAPIStaysOpenForTheRunWithTheLock(t *testing.T) {
-	s := stageOf(t, "../../stories/testdata/estates/public")
+	s := stageOf(t, "../../test/e2e/testdata/estates/public")
 	s.createSecurityGroups()
 
 	run := s.admittedElsewhere()

@@ -16,12 +16,12 @@ import (
 
 	"filippo.io/age"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/api"
 	"bastide/internal/tier"
 	"bastide/internal/vault"
+	"bastide/test/dataloss/estatetest"
 )
 
 // live is a running estate, which was created from an ordinary environment.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
+	"bastide/test/dataloss/estatetest"
 )
 
 // interruptAt runs a command, and interrupts it at the first change of a node or the cluster that matches.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestPrintedCommandsOnlyContinueTheRestoreOfAPart(t *testing.T) {

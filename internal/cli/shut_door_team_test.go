@@ -16,7 +16,7 @@ import (
 )
 
 func withShutTalosAPI(t *testing.T) *stage {
-	s := stageOf(t, "../../stories/testdata/estates/public")
+	s := stageOf(t, "../../test/e2e/testdata/estates/public")
 	up := s.admittedElsewhere()
 	s.applyWayIn(up)
 	s.must(up.Close())

@@ -20,7 +20,7 @@ import (
 
 // withShutDoor is a private estate of which only the gateway, its network and the SSH keys exist.
 func withShutDoor(t *testing.T) *stage {
-	s := stageOf(t, "../../stories/testdata/estates/one")
+	s := stageOf(t, "../../test/e2e/testdata/estates/one")
 	s.Setenv("TMPDIR", s.TempDir())
 	opened := s.openOnDemand()
 	s.applyWayIn(opened)
@@ -150,7 +150,7 @@ func TestShutDoorOpensAgainForAnOverlappingCommand(t *testing.T) {
 }
 
 func TestTalosAPIOpensAgainForAnOverlappingCommand(t *testing.T) {
-	s := stageOf(t, "../../stories/testdata/estates/public")
+	s := stageOf(t, "../../test/e2e/testdata/estates/public")
 	s.Setenv("TMPDIR", s.TempDir())
 	first, reopened := s.watchedOnDemand()
 	s.applyWayIn(first)
@@ -215,7 +215,7 @@ func TestShutDoorStaysShut(t *testing.T) {
 }
 
 func TestShutDoorWarningNamesPeople(t *testing.T) {
-	s := stageOf(t, "../../stories/testdata/estates/one")
+	s := stageOf(t, "../../test/e2e/testdata/estates/one")
 	e := s.openOnDemand().Estate
 	e.People = []estate.Person{{Name: "ada", Role: "reader", SSHKey: "a"}, {Name: "bob", Role: "admin", SSHKey: "b"}}
 	for want, endpoint := range map[string]*estate.PublicAPI{"locks out ada": nil, "only the public endpoint to ada": {}} {

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
+	"bastide/test/dataloss/estatetest"
 )
 
 // asScaleway removes the header by which a simulated region is recognised.

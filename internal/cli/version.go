@@ -2,7 +2,7 @@ package cli
 
 import "runtime/debug"
 
-// nextVersion is that of the changelog's first section. release/build.sh reads this line too.
+// nextVersion is that of the changelog's first section. tools/release/build.sh reads this line too.
 const nextVersion = "0.9.0"
 
 // Version is the version of this build. The linker sets it to the tag of a release.

@@ -9,7 +9,7 @@ import (
 )
 
 // format6 contains what the sixth release stored.
-const format6 = "../../compat/testdata/format6/"
+const format6 = "../../test/compat/testdata/format6/"
 
 func storedRouting(t *testing.T) *Routing {
 	text, err := os.ReadFile(format6 + "cluster/gateway.json")

@@ -8,7 +8,7 @@ import (
 
 // The eighth release wrote the record for the Gateway of the sixth.
 func TestStoredPointedHostsAreRemembered(t *testing.T) {
-	record, err := readServed(t.Context(), alert.Folder("../../compat/testdata/format8/bucket/alerts"))
+	record, err := readServed(t.Context(), alert.Folder("../../test/compat/testdata/format8/bucket/alerts"))
 	if err != nil {
 		t.Fatal(err)
 	}

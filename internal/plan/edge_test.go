@@ -21,7 +21,7 @@ func edgeOf(t *testing.T, count int) (*blueprint.Graph, Live) {
 
 func edgeWith(t *testing.T, change func(*estate.Estate)) (*blueprint.Graph, Live) {
 	t.Helper()
-	e, err := estate.Load("../../stories/testdata/estates/failover")
+	e, err := estate.Load("../../test/e2e/testdata/estates/failover")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestAPersonDoesWhatTheFileDoesNotAllow(t *testing.T) {
-	e, err := estate.Load("../../stories/testdata/estates/night")
+	e, err := estate.Load("../../test/e2e/testdata/estates/night")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ func loadEstate(t *testing.T, dir string) *estate.Estate {
 	return e
 }
 
-const estateInZones = "../../stories/testdata/estates/data-zones"
+const estateInZones = "../../test/e2e/testdata/estates/data-zones"
 
 func TestAnOutageNamesTheLinesThatAFileLacks(t *testing.T) {
 	for name, lines := range map[string]string{

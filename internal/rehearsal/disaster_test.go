@@ -44,7 +44,7 @@ func TestLoseEdgeNeedsTwoNodesWithTheProxy(t *testing.T) {
 		"Envoy does not run":   func(e *estate.Estate) { e.Edge.Proxy = estate.ProxyCilium },
 	} {
 		for _, name := range []string{"failover", "failover-private"} {
-			e, err := estate.Load("../../stories/testdata/estates/" + name)
+			e, err := estate.Load("../../test/e2e/testdata/estates/" + name)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -13,7 +13,7 @@ import (
 
 func estateWithData(t *testing.T) *estate.Estate {
 	t.Helper()
-	e, err := estate.Load("../../stories/testdata/estates/data")
+	e, err := estate.Load("../../test/e2e/testdata/estates/data")
 	if err != nil {
 		t.Fatal(err)
 	}

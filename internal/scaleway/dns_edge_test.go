@@ -73,7 +73,7 @@ func TestHostsThatOthersAnswerFor(t *testing.T) {
 // An address leaves plain records and those with a health check, where it is not the fallback any more either.
 func TestAnAddressLeavesAndReturns(t *testing.T) {
 	t.Parallel()
-	e := must(estate.Load("../../stories/testdata/estates/public"))(t)
+	e := must(estate.Load("../../test/e2e/testdata/estates/public"))(t)
 	e.Scaleway.Project = project
 	e.Talos.Snapshot = ""
 	e.Talos.Image.Source = "raw.zst"
@@ -118,7 +118,7 @@ func TestAnAddressLeavesAndReturns(t *testing.T) {
 // One address gets a plain record, and a second one brings the health check. A check that is left over is no drift.
 func TestASingleAddressHasNoHealthCheck(t *testing.T) {
 	t.Parallel()
-	e := must(estate.Load("../../stories/testdata/estates/public"))(t)
+	e := must(estate.Load("../../test/e2e/testdata/estates/public"))(t)
 	e.Scaleway.Project = project
 	e.Talos.Snapshot = ""
 	e.Talos.Image.Source = "raw.zst"

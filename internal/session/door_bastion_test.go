@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
@@ -16,6 +15,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestSettingsThatBlockTheDoorAreNamed(t *testing.T) {

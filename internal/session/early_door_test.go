@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/session"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestASurveyDoesNotUseTheOldAddressOfABastion(t *testing.T) {

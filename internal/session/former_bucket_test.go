@@ -3,12 +3,12 @@ package session_test
 import (
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/command/backup/restorepoint"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
 	"bastide/internal/store/restores"
 	"bastide/internal/talos"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestABucketWithBackupsIsTheFormerOneUntilTheEstateHasMoved(t *testing.T) {

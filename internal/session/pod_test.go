@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestThePodWorksWithItsOwnKeysUntilItsSettingsAreOutdated(t *testing.T) {

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestADatabaseIsNeitherCreatedNorOpenedDuringItsRestore(t *testing.T) {

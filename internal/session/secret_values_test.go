@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/test/dataloss/estatetest"
 )
 
 // useSecret adds the add-on shop, which refers to the secret TOKEN.

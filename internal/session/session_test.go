@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestOnlyASessionThatWritesCanCreateTheBucket(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestASurveyComparesTheFileWithTheEstate(t *testing.T) {

@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/command/up"
 	"bastide/internal/operation"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
+	"bastide/test/dataloss/estatetest"
 )
 
 type world struct{ *estatetest.World }

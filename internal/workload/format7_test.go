@@ -13,7 +13,7 @@ func TestStoredDrainNoteNamesItsAgent(t *testing.T) {
 	routes := http.NewServeMux()
 	routes.HandleFunc("/api/v1/namespaces/kube-system/configmaps/bastide-moved",
 		func(w http.ResponseWriter, call *http.Request) {
-			http.ServeFile(w, call, "../../compat/testdata/format7/cluster/moved.json")
+			http.ServeFile(w, call, "../../test/compat/testdata/format7/cluster/moved.json")
 		})
 	server := httptest.NewServer(routes)
 	t.Cleanup(server.Close)

@@ -35,7 +35,7 @@ const (
 )
 
 const (
-	stories      = "stories"
+	stories      = "test/e2e"
 	wholePackage = "*"
 )
 
@@ -68,7 +68,7 @@ func listTests() (all []test, _ error) {
 	for _, folder := range []struct{ name, player string }{
 		{"soak", "TestScenes"}, {"cluster", "TestScenes"}, {"long", "TestLongScenes"},
 	} {
-		files, _ := filepath.Glob("stories/testdata/scenes/" + folder.name + "/*.txtar") // only a bad pattern fails
+		files, _ := filepath.Glob("test/e2e/testdata/scenes/" + folder.name + "/*.txtar") // only a bad pattern fails
 		for _, file := range files {
 			text, err := os.ReadFile(file)
 			if err != nil {

@@ -137,7 +137,7 @@ func TestASceneThatNeedsRealNodesHasToPassOnlyThere(t *testing.T) {
 		}
 	}
 
-	const want = "stories TestScenes/rolling, real: stories TestScenes/new-servers"
+	const want = "test/e2e TestScenes/rolling, real: test/e2e TestScenes/new-servers"
 	if got := strings.Join(required, ", "); got != want {
 		t.Errorf("a release requires %q, want %q", got, want)
 	}

@@ -16,15 +16,15 @@ type selection struct {
 
 // shortcuts are the names for some tests of packages and scenes, with patterns for "PACKAGE TEST".
 var shortcuts = map[string]string{
-	"torture":         `^(internal/scaleway|internal/talos/region|stories) \w*Killed`,
-	"disasters":       `^stories Test(Disasters|Scenes|LongScenes)/`,
+	"torture":         `^(internal/scaleway|internal/talos/region|test/e2e) \w*Killed`,
+	"disasters":       `^test/e2e Test(Disasters|Scenes|LongScenes)/`,
 	"first":           ` TestFirstConfigurations$`,
 	"first-real":      ` TestFirstConfigurationsOfRealNodes$`,
 	"values":          ` TestAWrongValueCostsOneNode$`,
-	"tofu":            `^stories TestTofu$`,
+	"tofu":            `^test/e2e TestTofu$`,
 	"judge":           `^internal/sim/judge TestRealNodes$`,
-	"life":            `^stories Test(Life|Try|Rotation|WholeRotation|NewForm|Public|Restores|Release|Maintain|Monitoring|Operator|WALArchive)OnRealNodes$`,
-	"getting-started": `^stories TestScenes/(road|init-rehearses|download-upgrade)$`,
+	"life":            `^test/e2e Test(Life|Try|Rotation|WholeRotation|NewForm|Public|Restores|Release|Maintain|Monitoring|Operator|WALArchive)OnRealNodes$`,
+	"getting-started": `^test/e2e TestScenes/(road|init-rehearses|download-upgrade)$`,
 }
 
 // tests returns the selected tests. The working directory is the root of the repository.

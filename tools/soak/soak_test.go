@@ -69,7 +69,7 @@ func TestPiecesBeginWithWhatHasNoPass(t *testing.T) {
 
 		var out strings.Builder
 		err := record(file).summarise(log.New(&out, "", 0), named("a b c d e f"))
-		const want = "scenes 1 1 1 0 1 2 failed: stories b, at three on 2000-01-01 oldest pass: stories a, at two"
+		const want = "scenes 1 1 1 0 1 2 failed: test/e2e b, at three on 2000-01-01 oldest pass: test/e2e a, at two"
 		if err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("the summary is (%v):\n%s", err, &out)
 		}
@@ -139,12 +139,12 @@ FUNC TestSkips(t *testing.T) { t.Skip("no charts") }
 FUNC TestSkipsAll(t *testing.T) { t.Run("a", TestSkips) }
 FUNC TestSkipsSome(t *testing.T) { t.Run("a", TestSkips); t.Run("b", TestPasses) }
 FUNC TestHangs(t *testing.T) { select {} }
--- stories/stories_test.go --
+-- test/e2e/stories_test.go --
 package stories
 import "testing"
 FUNC TestScenes(t *testing.T) { t.Run("played", func(*testing.T) {}) }
--- stories/testdata/scenes/soak/played.txtar --
--- stories/testdata/scenes/soak/forgotten.txtar --
+-- test/e2e/testdata/scenes/soak/played.txtar --
+-- test/e2e/testdata/scenes/soak/forgotten.txtar --
 `
 
 func enterRepository(t *testing.T) {
@@ -159,7 +159,7 @@ func TestRealNodesApplyToShortcuts(t *testing.T) {
 	enterRepository(t)
 	for _, parts := range [][]string{{"disasters"}, {scenes, realNodes}} {
 		tests, err := selection{parts: parts, run: "played", nodes: "real"}.tests()
-		if err != nil || fmt.Sprint(tests) != "[real: stories TestScenes/played]" {
+		if err != nil || fmt.Sprint(tests) != "[real: test/e2e TestScenes/played]" {
 			t.Errorf("%v chooses %v (%v)", parts, tests, err)
 		}
 	}

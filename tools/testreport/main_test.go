@@ -13,9 +13,9 @@ const passing = `{"Action":"output","Package":"bastide/stories","Test":"TestScen
 {"Action":"skip","Package":"bastide/stories","Test":"TestCharts"}
 {"Action":"output","Package":"bastide/stories","Output":"ok stories 42s\n"}
 {"Action":"pass","Package":"bastide/stories","Elapsed":42}
-{"Action":"pass","Package":"bastide/site","Test":"TestLinks","Elapsed":99}
-{"Action":"output","Package":"bastide/site","Output":"ok site (cached)\n"}
-{"Action":"pass","Package":"bastide/site"}
+{"Action":"pass","Package":"bastide/tools/site","Test":"TestLinks","Elapsed":99}
+{"Action":"output","Package":"bastide/tools/site","Output":"ok site (cached)\n"}
+{"Action":"pass","Package":"bastide/tools/site"}
 `
 
 func TestAPassingRunShowsScenesAndTheSlowestTests(t *testing.T) {

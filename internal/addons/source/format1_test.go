@@ -9,7 +9,7 @@ import (
 
 // The lock and the cache beside it are those that the first release wrote.
 func TestStoredLockOpens(t *testing.T) {
-	e := &estate.Estate{Dir: "../../../compat/testdata/format1/env"}
+	e := &estate.Estate{Dir: "../../../test/compat/testdata/format1/env"}
 	got, err := readLock(e.Dir)
 	if err != nil {
 		t.Fatal(err)

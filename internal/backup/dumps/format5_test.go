@@ -16,7 +16,7 @@ import (
 )
 
 // format5 has what the fifth release stored.
-const format5 = "../../../compat/testdata/format5/"
+const format5 = "../../../test/compat/testdata/format5/"
 
 func TestStoredCatalogsOpen(t *testing.T) {
 	d := Databases{session: openFormat5(t)}

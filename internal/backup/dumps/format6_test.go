@@ -13,7 +13,7 @@ import (
 )
 
 // format6 contains what the sixth release stored.
-const format6 = "../../../compat/testdata/format6/"
+const format6 = "../../../test/compat/testdata/format6/"
 
 func TestStoredCatalogNamesItsReferencedRoles(t *testing.T) {
 	s, err := session.Open(session.Config{Path: format6 + "env", Notice: func(string) {},

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestLocalVolumesNeedTheirClass(t *testing.T) {

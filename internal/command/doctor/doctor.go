@@ -40,7 +40,7 @@
 //
 //	{cause: problem.ToyPods, find: (*examination).toyPods},
 //
-// To test it, cause the problem in stories/testdata/scenes/cluster/doctor.txtar, and expect the finding there. Then run
+// To test it, cause the problem in test/e2e/testdata/scenes/cluster/doctor.txtar, and expect the finding there. Then run
 // make quick SCENE=doctor.
 //
 // # Add a check of the cloud

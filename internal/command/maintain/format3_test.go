@@ -16,7 +16,7 @@ func TestStoredUpgradeHistoryOpens(t *testing.T) {
 	for _, place := range []string{"bucket", "local"} {
 		r := roundOf(e)
 		r.DryRun = true
-		r.Memories = []alert.Memory{alert.Folder("../../../compat/testdata/format3/" + place + "/alerts")}
+		r.Memories = []alert.Memory{alert.Folder("../../../test/compat/testdata/format3/" + place + "/alerts")}
 		if got, err := recallUpgrade(t.Context(), r); err != nil || got != want {
 			t.Errorf("%s has %+v, want %+v: %v", place, got, want, err)
 		}

@@ -14,7 +14,7 @@ func TestStoredOpenDoorIsRemembered(t *testing.T) {
 	r := roundOf(&estate.Estate{})
 	r.Now = opened.Add(4 * time.Hour)
 	r.DryRun = true
-	r.Memories = []alert.Memory{alert.Folder("../../../compat/testdata/format7/bucket/alerts")}
+	r.Memories = []alert.Memory{alert.Folder("../../../test/compat/testdata/format7/bucket/alerts")}
 
 	since, err := recallDoor(t.Context(), r, r.Now)
 	if err != nil || !since.Equal(opened) {

@@ -16,7 +16,7 @@ func TestStoredCallersAreRemembered(t *testing.T) {
 	r := roundOf(&estate.Estate{})
 	r.Now = admitted.Add(4 * time.Hour)
 	r.DryRun = true
-	r.Memories = []alert.Memory{alert.Folder("../../../compat/testdata/format8/bucket/alerts")}
+	r.Memories = []alert.Memory{alert.Folder("../../../test/compat/testdata/format8/bucket/alerts")}
 
 	since, err := recallCallers(t.Context(), r, []netip.Prefix{caller})
 	if err != nil || !since[caller].Equal(admitted) {

@@ -11,7 +11,7 @@ import (
 	"bastide/internal/sim/fault"
 )
 
-const wrongBeliefs = "../../../stories/testdata/scenes/soak/wrong-beliefs.txtar"
+const wrongBeliefs = "../../../test/e2e/testdata/scenes/soak/wrong-beliefs.txtar"
 
 // notInScene gives the reasons why that scene leaves beliefs as they are.
 var notInScene = map[string]string{

@@ -36,7 +36,7 @@ import (
 )
 
 // format1 has what the first release stored.
-const format1 = "../../../compat/testdata/format1/"
+const format1 = "../../../test/compat/testdata/format1/"
 
 func must(t *testing.T, err error) {
 	t.Helper()

@@ -18,8 +18,8 @@ import (
 
 // These folders have what the second and the third release stored.
 const (
-	format2 = "../../../compat/testdata/format2/"
-	format3 = "../../../compat/testdata/format3/"
+	format2 = "../../../test/compat/testdata/format2/"
+	format3 = "../../../test/compat/testdata/format3/"
 )
 
 // The objects are those that a restore or a reboot left when it was killed.

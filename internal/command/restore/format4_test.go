@@ -15,7 +15,7 @@ import (
 )
 
 // format4 has what the fourth release stored.
-const format4 = "../../../compat/testdata/format4/"
+const format4 = "../../../test/compat/testdata/format4/"
 
 func storedJSON[T store.Intent | store.Point | core.ConfigMap](t *testing.T, name string) (value T) {
 	t.Helper()

@@ -17,7 +17,7 @@ import (
 )
 
 // format5 has what the fifth release stored.
-const format5 = "../../../compat/testdata/format5/"
+const format5 = "../../../test/compat/testdata/format5/"
 
 func format5JSON[T store.Restores | store.Point | core.ConfigMap](t *testing.T, name string) (value T) {
 	t.Helper()

@@ -44,7 +44,7 @@ func (s spec) Attributes() []blueprint.Attribute {
 }
 
 func newWorld(t *testing.T, edits ...func(*estate.Estate)) world {
-	e, err := estate.Load("../../../stories/testdata/estates/private")
+	e, err := estate.Load("../../../test/e2e/testdata/estates/private")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,9 +3,9 @@ package up
 import (
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/command/backup/restorepoint"
 	"bastide/internal/outcome"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestAFormerBucketIsGivenUpOnlyOnPurpose(t *testing.T) {

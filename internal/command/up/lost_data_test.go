@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/command/backup/restorepoint"
 	"bastide/internal/plan/blueprint"
+	"bastide/test/dataloss/estatetest"
 )
 
 func (w world) deleteDatabase(name string) {

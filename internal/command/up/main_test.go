@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/operation"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/tier"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestMain(m *testing.M) {

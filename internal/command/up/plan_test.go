@@ -5,7 +5,6 @@ import (
 	"errors"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/command/backup/restorepoint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
@@ -14,6 +13,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
+	"bastide/test/dataloss/estatetest"
 )
 
 func TestAPlanShowsAnUpgradeApartFromItsOwnSteps(t *testing.T) {

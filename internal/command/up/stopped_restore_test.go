@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/operation"
 	"bastide/internal/store"
 	"bastide/internal/store/restores"
+	"bastide/test/dataloss/estatetest"
 )
 
 const point = "20270104T090000Z"

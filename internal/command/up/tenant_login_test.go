@@ -10,12 +10,12 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/door/postgres"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
+	"bastide/test/dataloss/estatetest"
 )
 
 // The tenant's user comes first in the file, because Scaleway creates the first user of an instance as an admin.

@@ -12,7 +12,7 @@
 //  2. Add a file to internal/cli with its flags, its help and its printing. Its init puts it into a
 //     group. a.asks gives it --yes and --report. a.ui.Table and a.ui.Result print both text and JSON.
 //  3. Test the phases with surveys made by hand, as upgrade_test.go does.
-//  4. Add a script to stories/testdata/script. No test notices a missing one. If the command deletes
+//  4. Add a script to test/e2e/testdata/script. No test notices a missing one. If the command deletes
 //     data or changes keys, play it in a scene of the cluster tier too.
 //  5. Run make generate for the generated lists. Then run make quick, which also plays your script.
 package up

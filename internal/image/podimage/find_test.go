@@ -94,7 +94,7 @@ func TestNamedBinary(t *testing.T) {
 		"is not a Linux binary":  program{system: "freebsd"}.bytes(t),
 		"is not built for arm64": program{arch: "amd64"}.bytes(t),
 		"is linked dynamically":  program{dynamic: true}.bytes(t),
-		"is not bastide":         program{main: "bastide/site"}.bytes(t),
+		"is not bastide":         program{main: "bastide/tools/site"}.bytes(t),
 		"is cut short":           good[:len(good)-1],
 	} {
 		write(t, path, data)

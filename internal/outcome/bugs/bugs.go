@@ -1,7 +1,7 @@
 // Package bugs knows the public address of bastide, at which users report bugs.
 //
 // The file address.txt is the only place that has it. The file is empty until a publisher writes the web address
-// of the repository into it. release/build.sh reads the same file for the Debian package.
+// of the repository into it. tools/release/build.sh reads the same file for the Debian package.
 package bugs
 
 import (

@@ -52,7 +52,7 @@ func TestTheEdgesBalancerCountsOnce(t *testing.T) {
 
 func TestThePublicEndpointCostsTheSameWithAndWithoutAnEdge(t *testing.T) {
 	want := Monthly(blueprint.LoadBalancer{Type: "LB-S"}) + Monthly(blueprint.EdgeIP{})
-	for dir, edge := range map[string]bool{"examples/private": true, "stories/testdata/estates/one": false} {
+	for dir, edge := range map[string]bool{"examples/private": true, "test/e2e/testdata/estates/one": false} {
 		e, err := estate.Load("../../../" + dir)
 		if err != nil {
 			t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestARecordKeepsItsHealthCheck(t *testing.T) {
-	e, err := estate.Load("../../../stories/testdata/estates/failover")
+	e, err := estate.Load("../../../test/e2e/testdata/estates/failover")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -92,7 +92,7 @@ func TestWhatEachEntryMeansToOtherCommands(t *testing.T) {
 
 func TestTheRecordsOfReleasesAreWrittenBackAsTheyWere(t *testing.T) {
 	for _, name := range []string{"5/restores/cluster", "5/restores/database", "5/restores/claim"} {
-		text, err := os.ReadFile(filepath.Join("../../../compat/testdata", "format"+name+".json"))
+		text, err := os.ReadFile(filepath.Join("../../../test/compat/testdata", "format"+name+".json"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"bastide/histories/estatetest"
 	"bastide/internal/command/maintain/round"
 	"bastide/internal/command/status"
 	"bastide/internal/command/up"
@@ -17,6 +16,7 @@ import (
 	"bastide/internal/store/restores"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/tier"
+	"bastide/test/dataloss/estatetest"
 )
 
 const keepForAWeek = "addons: {storage: {enabled: true, keepDeleted: 7d}}"

@@ -16,7 +16,7 @@ func TestStoredRepairsOpen(t *testing.T) {
 		if r.URL.Path != "/api/v1/namespaces/kube-system/configmaps/bastide-repairs" {
 			t.Errorf("the repairs are not at %s", r.URL)
 		}
-		http.ServeFile(w, r, "../../../../compat/testdata/format2/repairs.json")
+		http.ServeFile(w, r, "../../../../test/compat/testdata/format2/repairs.json")
 	}))
 	defer server.Close()
 	api, err := kube.New(server.URL, http.DefaultTransport, time.Hour)

@@ -15,7 +15,7 @@ func TestStoredNamespaceIsUnfinished(t *testing.T) {
 		point  = "2026-12-29T02:26:20Z"
 		volume = "kept-pvc-1ac04f8d-443b-58ad-9dad-37d2c7f4524c"
 	)
-	text, err := os.ReadFile("../../../../compat/testdata/format4/restores/namespace.json")
+	text, err := os.ReadFile("../../../../test/compat/testdata/format4/restores/namespace.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 func format5JSON[T store.Restores | store.Point | core.PersistentVolumeList](t *testing.T, name string) (value T) {
 	t.Helper()
-	text, err := os.ReadFile("../../../../compat/testdata/format5/" + name)
+	text, err := os.ReadFile("../../../../test/compat/testdata/format5/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestStoredSwapReturnsAVolume(t *testing.T) {
-	text, err := os.ReadFile("../../../../compat/testdata/format7/volumes/returning.json")
+	text, err := os.ReadFile("../../../../test/compat/testdata/format7/volumes/returning.json")
 	if err != nil {
 		t.Fatal(err)
 	}

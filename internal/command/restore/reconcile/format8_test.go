@@ -10,7 +10,7 @@ import (
 
 // A restore of the eighth release gave the Service the load balancer that has its private address.
 func TestStoredServiceHasAdoptedABalancer(t *testing.T) {
-	text, err := os.ReadFile("../../../../compat/testdata/format8/cluster/adopted-service.json")
+	text, err := os.ReadFile("../../../../test/compat/testdata/format8/cluster/adopted-service.json")
 	if err != nil {
 		t.Fatal(err)
 	}
