@@ -129,6 +129,8 @@ needs: ## the packages that make test-all needs; root installs them, and others 
 
 # The linters read only lines that are newer than this commit.
 UNLINTED := 56530c70
+# Beyond its limit, git would take each file that has moved for a new one.
+ALL_RENAMES := GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=0
 
 check: lint workflows ## formatting, vet, the linters on new code, the workflows, and go.mod
 	tools/go.sh mod tidy -diff
@@ -140,7 +142,7 @@ lint: ## formatting, vet and the linters on new code
 	@bad=$$(gofmt -l */) && test -z "$$bad" || { echo "run gofmt -w on:" $$bad; exit 1; }
 	go vet -tags soak $(LINTED)
 	@tools/build.sh golangci-lint "$(TOOLS)" >/dev/null
-	"$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED) $(LINTED)
+	$(ALL_RENAMES) "$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED) $(LINTED)
 	go run ./tools/lint $(UNLINTED)
 
 # actionlint would also call shellcheck and pyflakes where they are installed, and so differ between machines.

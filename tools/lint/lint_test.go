@@ -40,15 +40,6 @@ func TestStatementsThatDoSeveralThingsAreFound(t *testing.T) {
 	}
 }
 
-func TestOnlyAddedLinesAreRead(t *testing.T) {
-	const diff = "--- a.go\n+++ a.go\n@@ -3 +3,2 @@\n-old\n+new\n+newer\n@@ -9,0 +11 @@\n+last\n" +
-		"--- gone.go\n+++ /dev/null\n@@ -1 +0,0 @@\n-package gone\n"
-	want := scope{"a.go": {3: true, 4: true, 11: true}}
-	if got := addedLines(diff); !reflect.DeepEqual(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
 func TestFileKeepsItsAgeWhenItIsRenamed(t *testing.T) {
 	const changes = "A\tnew.go\nA\tdeleted.go\nM\told.go\n\nR060\told.go\tolder.go\nR100\tnew.go\tnewer.go\nD\tdeleted.go\n"
 

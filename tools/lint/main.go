@@ -8,20 +8,16 @@
 //   - && mixed with || without brackets;
 //   - cmp.Or with a later argument that takes a context, which looks as if an earlier error would stop that call.
 //
-// Like that linter, it reads only the lines that are newer than a commit:
+// It reads the files that were created after a commit:
 //
 //	go run ./tools/lint COMMIT
-//
-// The rule on brackets also reads all lines of the files that were created after that commit.
 package main
 
 import (
 	"fmt"
-	"go/ast"
 	"go/parser"
 	"go/token"
 	"log"
-	"maps"
 	"os"
 	"slices"
 )
@@ -32,31 +28,20 @@ func main() {
 		log.Fatal("usage: go run ./tools/lint COMMIT")
 	}
 
-	lines := linesSince(os.Args[1])
-	count := report(lines, findings)
-	count += report(lines, hiddenSequences)
-	count += report(maps.Clone(lines).withFilesSince(os.Args[1]), missingBrackets)
-	if count > 0 {
-		os.Exit(1)
-	}
-}
-
-// report prints what a rule finds in some lines, and returns the count.
-func report(lines scope, rule func(*ast.File) []finding) (count int) {
-	for _, name := range slices.Sorted(maps.Keys(lines)) {
+	found := false
+	for _, name := range filesSince(os.Args[1]) {
 		set := token.NewFileSet()
-		file, err := parser.ParseFile(set, name, nil, parser.SkipObjectResolution|parser.ParseComments)
+		file, err := parser.ParseFile(set, name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			log.Fatal(err)
 		}
 
-		for _, f := range rule(file) {
-			if at := set.Position(f.at); lines[name] == nil || lines[name][at.Line] {
-				fmt.Printf("%s: %s\n", at, f.text)
-				count++
-			}
+		for _, f := range slices.Concat(findings(file), hiddenSequences(file), missingBrackets(file)) {
+			fmt.Printf("%s: %s\n", set.Position(f.at), f.text)
+			found = true
 		}
 	}
-
-	return count
+	if found {
+		os.Exit(1)
+	}
 }

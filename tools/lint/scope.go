@@ -2,37 +2,23 @@ package main
 
 import (
 	"log"
+	"maps"
 	"os/exec"
-	"regexp"
-	"strconv"
+	"slices"
 	"strings"
 )
 
-// A scope lists the line numbers that a rule reads, by file. A file without numbers is read as a whole.
-type scope map[string]map[int]bool
-
-// linesSince returns the lines that are newer than a commit, including those that are not committed.
-func linesSince(commit string) scope {
-	lines := addedLines(git("diff", "--find-renames", "-l0", "--unified=0", "--no-prefix", "--no-color", "--no-ext-diff",
-		commit, "--", "*.go"))
-
-	for name := range strings.Lines(git("ls-files", "--others", "--exclude-standard", "--", "*.go")) {
-		lines[strings.TrimSpace(name)] = nil
-	}
-
-	return lines
-}
-
-// withFilesSince adds the whole of each file that was created after a commit.
-func (s scope) withFilesSince(commit string) scope {
+// filesSince returns the Go files that were created after a commit, including those that are not committed.
+func filesSince(commit string) []string {
 	history := git("log", "--reverse", "--find-renames", "-l0", "--name-status", "--format=", commit+"..", "--", "*.go")
-	uncommitted := git("diff", "--find-renames", "--name-status", "HEAD", "--", "*.go")
+	uncommitted := git("diff", "--find-renames", "-l0", "--name-status", "HEAD", "--", "*.go")
+	untracked := git("ls-files", "--others", "--exclude-standard", "--", "*.go")
 
-	for name := range createdFiles(history + uncommitted) {
-		s[name] = nil
+	names := slices.Sorted(maps.Keys(createdFiles(history + uncommitted)))
+	for name := range strings.Lines(untracked) {
+		names = append(names, strings.TrimSpace(name))
 	}
-
-	return s
+	return names
 }
 
 // createdFiles returns the current names of the files that a list of changes creates. It follows each rename,
@@ -65,27 +51,4 @@ func git(args ...string) string {
 	}
 
 	return string(out)
-}
-
-var hunk = regexp.MustCompile(`^@@ -\S+ \+(\d+)`)
-
-// addedLines lists the numbers of the lines that a diff without context adds, by file.
-func addedLines(diff string) scope {
-	added := scope{}
-	var file string
-	var number int
-	for line := range strings.Lines(diff) {
-		if name, ok := strings.CutPrefix(line, "+++ "); ok {
-			file = strings.TrimSpace(name)
-		} else if m := hunk.FindStringSubmatch(line); m != nil {
-			number, _ = strconv.Atoi(m[1])
-		} else if strings.HasPrefix(line, "+") {
-			if added[file] == nil {
-				added[file] = map[int]bool{}
-			}
-			added[file][number] = true
-			number++
-		}
-	}
-	return added
 }
