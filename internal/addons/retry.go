@@ -33,7 +33,7 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 	var told string
 	err := wait.PollUntilContextTimeout(ctx, time.Second, limit, true, func(ctx context.Context) (bool, error) {
 		err := try(ctx)
-		if last == nil || err == nil || ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded) {
+		if last == nil || err == nil || (ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded)) {
 			// an earlier answer says more
 			last = err
 		}

@@ -30,9 +30,7 @@ func (a *app) importCommand() *cobra.Command {
 resources that the file describes, and reads the nodes. It shows which resources match,
 which it leaves alone, and what up would do afterwards, and asks for confirmation.
 
-import (
-	only adds tags: it does not delete, replace or restart anything. If it is
-)
+import only adds tags: it does not delete, replace or restart anything. If it is
 interrupted, run it again.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide import envs/staging --dry-run

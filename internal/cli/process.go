@@ -34,7 +34,8 @@ func (a *app) limit(cmd *cobra.Command) error {
 // timeoutError is the reason why a command ends at its --timeout. If it has changed nothing yet,
 // the state of the estate is unknown.
 func (a *app) timeoutError() *outcome.Error {
-	what, why := "the command did not end in time", fmt.Sprintf("--timeout allows %s", a.timeout)
+	const what = "the command did not end in time"
+	why := fmt.Sprintf("--timeout allows %s", a.timeout)
 	if a.environment.Load() && a.resume == "" {
 		return outcome.CannotTell(what, why, "give it more time, or run it again; nothing was changed")
 	}
@@ -49,8 +50,8 @@ func (a *app) explainTimeout(err error) error {
 		return err
 	}
 	late := a.timeoutError()
-	var told *outcome.Error
-	switch errors.As(err, &told); {
+	told, _ := errors.AsType[*outcome.Error](err)
+	switch {
 	case told == nil || told == a.over:
 		waited := err.Error()
 		if mine { // it may be part of that error's text
