@@ -27,7 +27,9 @@ func each(ctx context.Context, objects []*kube.Object, do func(context.Context, 
 }
 
 // insist tries again until it works, while the reason is one that may pass.
-func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, limit time.Duration, try func(context.Context) error) error {
+func (r *rollout) insist(
+	ctx context.Context, o *kube.Object, failure string, limit time.Duration, try func(context.Context) error,
+) error {
 	failure = refOf(o).String() + " " + failure
 	var last error
 	var told string

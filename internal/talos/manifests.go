@@ -46,7 +46,7 @@ func (o manifested) String() string { return o.GetKind() + " " + o.GetName() }
 
 // manifests reads Talos's own objects from a control plane node, and those of some manifests of patches.
 // Talos renders them a moment after a change, so an error may pass.
-func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches func(name string) bool) ([]manifested, error) {
+func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches func(string) bool) ([]manifested, error) {
 	s, err := c.Reach.Open(n)
 	if err != nil {
 		return nil, err

@@ -56,7 +56,8 @@ func TestWorkflows(t *testing.T) {
 
 	// A colleague changes the estate after apply has compared the plan, and before it has the lock.
 	r.beforeTheLock(func() {
-		if log, ok := r.shell("cp -r envs/staging envs/other; sed -i s,100.9/32,100.10/32, envs/other/estate.yaml; "+bastide+" up envs/other --yes", r.admin()); !ok {
+		if log, ok := r.shell("cp -r envs/staging envs/other; sed -i s,100.9/32,100.10/32, envs/other/estate.yaml; "+
+			bastide+" up envs/other --yes", r.admin()); !ok {
 			t.Error(log)
 		}
 	})

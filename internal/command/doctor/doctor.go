@@ -40,8 +40,8 @@
 //
 //	{cause: problem.ToyPods, find: (*examination).toyPods},
 //
-// To test it, cause the problem in test/e2e/testdata/scenes/cluster/doctor.txtar, and expect the finding there. Then run
-// make quick SCENE=doctor.
+// To test it, cause the problem in test/e2e/testdata/scenes/cluster/doctor.txtar, and expect the finding there. Then
+// run make quick SCENE=doctor.
 //
 // # Add a check of the cloud
 //
