@@ -101,8 +101,8 @@ func (u *usage) letsGo(one user, r ref) bool {
 	if !inFile {
 		return u.leaving[one.key()] && isDeletable(one.have) && stays(one.have)+otherOwner(one.have) == ""
 	}
-	dropsIt := referencesOf(one.have).has(r) && !referencesOf(wanted).has(r)
-	return dropsIt && !applied.Already(one.have, marked(wanted, one.have)) && !keepsOldPods(wanted)
+	rollsOut := !applied.Already(one.have, marked(wanted, one.have)) || lacks(one.have) != ""
+	return rollsOut && !referencesOf(wanted).has(r) && !keepsOldPods(wanted)
 }
 
 func keepsOldPods(workload *kube.Object) bool {
