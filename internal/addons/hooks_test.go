@@ -60,6 +60,7 @@ func TestRollouts(t *testing.T) {
 		{"a stuck pod", stuckPodIsReplaced}, {"an empty class", claimWithEmptyClass},
 		{"the default class", defaultClassYields}, {"kept data", keptDataKeepsItsPassword},
 		{"separated claims", claimsOfAStatefulSetAreSeparated}, {"empty shells", blocksOfAnotherToolLeave},
+		{"defaults of another tool", defaultsOfAnotherToolLeave},
 		{"git: a new cluster", gitOnNewCluster}, {"git: two owners", gitAndFileAgree}, {"git: one object", gitHasOneObject},
 		{"git: a needed add-on", gitHasNeededAddOn}, {"git: takeback", takeBackFromGit}, {"git: health", healthByApplication},
 	} {

@@ -204,9 +204,12 @@ func (r *releases) release(step string, v edition) {
 	before := r.objectsIn(r.ours)
 	planned := r.plan()
 	r.after = func(change string) { r.checkKeepsPods(change, v, before["deployment/"+v.web()]) }
-	r.up()
+	must(r.try(r.t.Context()))(r.t)
 	r.after = func(string) {}
-	r.settle(r.ours, v)
+	r.settle(r.ours, v) // the autoscaler may add pods after up has ended
+	if left := r.plan(); left != "" {
+		r.t.Fatalf("after up, the plan is\n%s", left)
+	}
 	after := r.objectsIn(r.ours)
 	if diff := cmp.Diff(r.objectsIn(r.reference), after); diff != "" {
 		r.t.Fatalf("the objects differ (-reference +bastide):\n%s\nthe plan was\n%s", diff, planned)

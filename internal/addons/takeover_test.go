@@ -298,6 +298,24 @@ func claimsOfAStatefulSetAreSeparated(b *bench) {
 }
 
 // blocksOfAnotherToolLeave withdraws blocks of which the other tool still manages only the empty shell.
+func defaultsOfAnotherToolLeave(b *bench) {
+	with := func(value string) string {
+		return strings.Replace(deployment("web"), "containers: [{name: c, image: c", "volumes: [{name: v, configMap: {name: m"+value+"}}], "+
+			"containers: [{name: c, image: c, livenessProbe: {httpGet: {port: "+value+"}}", 1)
+	}
+	const uri = "/apis/apps/v1/namespaces/defaults/deployments"
+	b.applyAs("user", "", namespace("defaults"))
+	succeed(b.t, b.api.Post(b.t.Context(), uri+"?fieldManager=kubectl-create", must(kube.Decode([]byte(with("81"))))(b.t)[0].Object))
+	for _, value := range []string{"81", "82"} {
+		b.chart("app", "defaults", with(value))
+		b.up()
+	}
+
+	b.chart("app", "defaults", strings.Replace(deployment("web"), "containers:", "volumes: [{name: v, emptyDir: {}}], containers:", 1))
+	b.up()
+	b.says(text(b.find(uri + "/web").Object["spec"]), "!livenessProbe", "!configMap")
+}
+
 func blocksOfAnotherToolLeave(b *bench) {
 	const secret = "{apiVersion: v1, kind: Secret, metadata: {name: tokens}%s}"
 	withHook := func(seconds string) string {

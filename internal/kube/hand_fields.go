@@ -58,7 +58,7 @@ func ReadHandFields(have, want *Object, last Footprint) (*HandFields, error) {
 	}
 
 	h.eachLeaf(func(p fieldpath.Path, _ string) {
-		if _, named := valueAt(want.Object, p); !named && h.wasInFile(p, last) {
+		if _, named := valueAt(want.Object, p); !named && (h.wasInFile(p, last) || h.losesItsBlock(p)) {
 			h.withdraw(p.Copy())
 		}
 	})
@@ -83,6 +83,21 @@ func (h *HandFields) wasInFile(p fieldpath.Path, last Footprint) bool {
 
 	live, _ := valueAt(h.have.Object, p)
 	return h.ours.Has(p) || hasBelow(h.ours, p) || (last.has(p) && !blank(live))
+}
+
+// wholeBlocks mean nothing without the fields that a file gives them. Kubernetes adds defaults to each.
+var wholeBlocks = []string{"livenessProbe", "readinessProbe", "startupProbe", "httpGet", "configMap", "secret",
+	"hostPath", "projected", "downwardAPI"}
+
+// losesItsBlock reports whether a field is in such a block that has left the file. A tool that has created the object
+// manages the defaults, even after bastide has changed all other fields.
+func (h *HandFields) losesItsBlock(p fieldpath.Path) bool {
+	for n := 1; n < len(p); n++ {
+		if _, named := valueAt(h.want.Object, p[:n]); !named && slices.Contains(wholeBlocks, nameOf(p[n-1])) {
+			return hasBelow(h.ours, p[:n])
+		}
+	}
+	return false
 }
 
 // withdraw records a field, and the largest block around it that has left the file. A list or a map of independent
