@@ -147,7 +147,11 @@ func anotherAddOnMayFailToLetGo(b *bench) {
 	if b.find("/api/v1/namespaces/two-add-ons/configmaps/one") == nil {
 		b.t.Fatal("the ConfigMap is gone, and the Deployment still names it")
 	}
+	must(b.try(b.t.Context()))(b.t) // the add-ons are applied at the same time, so the ConfigMap may need another run
 	b.up()
+	if b.find("/api/v1/namespaces/two-add-ons/configmaps/one") != nil {
+		b.t.Error("the ConfigMap stays, although nothing uses it")
+	}
 }
 
 func aCronJobLeavesItsRuns(b *bench) {
