@@ -28,8 +28,8 @@ func TestQuickFindsTheChangedPackages(t *testing.T) {
 		"echo >> b/p.go; commit; changed base":            "./b ./tools/lint/repository",
 		"git branch -qu base; touch b/x; commit; changed": "./b ./tools/lint/repository",
 		"chain; echo >> b/p.go; changed":                  "./b ./c ./d ./tools/lint/repository",
-		"imports internal/estate a p; changed":            "./test/dataloss/surface ./internal/estate ./tools/lint/repository",
-		"imports internal/cli a p; changed":               "./test/dataloss/surface ./internal/cli ./tools/lint/repository",
+		"imports internal/estate a p; changed":            "./internal/estate ./test/dataloss/surface ./tools/lint/repository",
+		"imports internal/cli a p; changed":               "./internal/cli ./test/dataloss/surface ./tools/lint/repository",
 		"changed nothing 2>/dev/null || echo refused":     "refused",
 	} {
 		cmd := exec.Command("bash", "-ec", checkout+`changed() { bash -c "$0" changed.sh "$@"; }; `+change, read(t, "tools/changed.sh"))
