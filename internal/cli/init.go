@@ -112,7 +112,7 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	doc := initialized{Estate: e.Name, Files: r.Files, Placeholders: append(estate.Problems{}, e.Placeholders()...)}
 	var text strings.Builder
 	out := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(out, "\n%s is a %s estate of %s in %s\n%s\n\n", e.Name, e.Network.Mode,
+	_, _ = fmt.Fprintf(out, "\n%s is a %s estate of %s in %s\n%s\n\n", e.Name, e.Network.Mode,
 		words.Count(len(e.Nodes()), "node"),
 		e.Scaleway.Zones[0], r.Bill.Sentence())
 	for _, f := range r.Files {
