@@ -49,6 +49,38 @@ func (c LocalVolumes) LostLocalLines(ctx context.Context) []string {
 	return lossLines(all)
 }
 
+// DiskGone asks the node of a local volume whether the disk with its data is gone. The Node's label says so only after
+// the next `up`.
+func (c LocalVolumes) DiskGone(ctx context.Context, volume string) (bool, error) {
+	known, err := c.Reach.KubernetesNodes(ctx)
+	if err != nil {
+		return false, err
+	}
+	all, err := c.readLocalVolumes(ctx, known)
+	if err != nil {
+		return false, err
+	}
+	i := slices.IndexFunc(all, func(v localVolume) bool { return v.name() == volume })
+	if i < 0 {
+		return false, nil // not one of the estate's
+	}
+
+	v := &all[i]
+	if !v.inFile || v.noServer || !v.labelled {
+		return true, nil
+	}
+	if k, _ := nodeNamed(known, v.node); !k.Ready {
+		return false, fmt.Errorf("%s is not ready", v.node)
+	}
+	if err := c.readPartitions(ctx, all[i:i+1], func(string) bool { return true }); err != nil {
+		return false, err
+	}
+	if v.starting {
+		return false, fmt.Errorf("%s is still looking for it", v.node)
+	}
+	return v.lost() || !v.ready, nil
+}
+
 // lossLines also has a line for a claim whose node is about to be removed.
 func lossLines(all []localVolume) (lines []string) {
 	for _, v := range all {

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"context"
 	"maps"
 	"strings"
 
@@ -8,8 +9,15 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/estate"
+	"bastide/internal/session"
+	"bastide/internal/talos"
 	"bastide/internal/talos/snapshot"
 )
+
+// DiskGone returns a function that says whether the disk of a local volume is gone.
+func DiskGone(v *session.Survey) func(ctx context.Context, volume string) (bool, error) {
+	return talos.LocalVolumes{Cluster: v.Cluster}.DiskGone
+}
 
 // withholdLocalVolumes takes the labels of local volumes from the Nodes in an etcd snapshot, because a node may have
 // got an empty disk since. The restore gives them back when it has compared the disks. Running pods keep their mounts.

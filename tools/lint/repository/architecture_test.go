@@ -144,7 +144,7 @@ var house = map[string]room{
 		"kube", "outcome", "plan", "plan/blueprint", "plan/price", "plan/run", "preflight", "scaleway", "store", "talos", "team", "workload"},
 		"it is the loop that asks and applies, and knows no command"},
 	"command": {[]string{"operation", "backup", "secrets", "daemon", "session/guard", "estate/gitignore", "incluster",
-		"workload/localvolume", "workload/cnpg", "workload/spread",
+		"workload/cnpg", "workload/spread",
 		"poll", "workload", "team", "edge", "alert", "autoscaler", "kube", "secretref", "session", "preflight", "addons", "outcome",
 		"outcome/trace", "estate", "estate/iam", "estate/tenant", "plan/blueprint", "plan", "plan/price", "plan/run", "vault", "door",
 		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/quorum", "talos/snapshot",

@@ -53,7 +53,8 @@ type claimRestore struct {
 	result  ClaimsRestored
 }
 
-// Claims restores the claims that the options name. It contacts no node, so a dead worker does not delay it.
+// Claims restores the claims that the options name. It contacts only the node of a local volume, so a dead
+// worker does not delay it.
 func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestored, err error) {
 	o.Claims = slices.Compact(slices.Sorted(slices.Values(o.Claims)))
 	r := &claimRestore{namespaceSource: namespaceSource{o, restore.Snapshots{Env: e}}}
@@ -74,7 +75,8 @@ func Claims(ctx context.Context, e operation.Env, o Options) (none ClaimsRestore
 	}
 
 	r.volumes = restore.NewClaimVolumes(r.survey.Cloud, e.Warn)
-	r.swap = namespace.Swap{Estate: e.Estate.Name, Namespace: o.Namespace, Volumes: r.volumes, Deleted: r.deleted}
+	r.swap = namespace.Swap{Estate: e.Estate.Name, Namespace: o.Namespace, Volumes: r.volumes, Deleted: r.deleted,
+		DiskGone: restore.DiskGone(r.survey)}
 	if r.swap.API, err = r.survey.Cluster.Reach.Kubernetes(); err != nil {
 		return none, err
 	}

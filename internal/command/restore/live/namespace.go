@@ -12,7 +12,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// Namespace creates the missing objects of one namespace. It contacts no node, so a dead worker does not delay it.
+// Namespace creates the missing objects of one namespace. It contacts only the ready nodes of local volumes, so a dead
+// worker does not delay it.
 func Namespace(ctx context.Context, e operation.Env, o Options) (none namespace.Restored, err error) {
 	source := namespaceSource{o, restore.Snapshots{Env: e}}
 	if err := source.check(); err != nil {
@@ -32,7 +33,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none namespace.
 
 	volumes := restore.NewClaimVolumes(v.Cloud, e.Warn)
 	r := namespace.Restore{Estate: e.Estate.Name, Volumes: volumes, Partial: source.Partial, FromPoint: source.Point != "",
-		Named: source.Named()}
+		Named: source.Named(), DiskGone: restore.DiskGone(v)}
 	r.Lost = func(ctx context.Context, handle string) (bool, error) {
 		return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
 	}

@@ -106,6 +106,8 @@ func (s *Survey) lookAtClaim(ctx context.Context, o *kube.Object) (claim, error)
 	}
 
 	switch {
+	case c.old.Spec.Local != nil:
+		c.lost = "its local volume is gone, or no longer kept for it"
 	case !reclaim.OfDriver(&c.old):
 		c.lost = "its volume is not in Scaleway's Block Storage"
 	case data.State.Usable():

@@ -92,9 +92,11 @@ type Restore struct {
 	Locator source.Locator
 	Volumes Volumes
 	// Lost says whether the volume ZONE/ID is deleted at Scaleway, or in a lost zone; optional.
-	Lost    func(ctx context.Context, handle string) (bool, error)
-	Tenant  Tenant // nil if the file does not list the namespace as one
-	Partial bool   // continue although some objects or volumes cannot be restored
+	Lost func(ctx context.Context, handle string) (bool, error)
+	// DiskGone asks the node of a local volume for its disk; optional.
+	DiskGone func(ctx context.Context, volume string) (bool, error)
+	Tenant   Tenant // nil if the file does not list the namespace as one
+	Partial  bool   // continue although some objects or volumes cannot be restored
 
 	Newest    bool // no run of this restore has named the data
 	Named     bool // the user has chosen the data

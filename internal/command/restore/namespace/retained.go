@@ -25,10 +25,27 @@ func waitsFor(v *core.PersistentVolume, claim *kube.Object) bool {
 	return v.DeletionTimestamp == nil && free && reclaim.Recoverable(v)
 }
 
+func noDisk(volume string) string {
+	return "no node offers the local volume " + volume + ", because its disk or its node is gone"
+}
+
 // considerRetained decides whether a claim gets its old volume, which the cluster still has.
 func (s *Survey) considerRetained(ctx context.Context, c *claim, v *core.PersistentVolume) error {
 	inPoint := s.Data[c.GetName()].State.Usable()
-	if s.Lost != nil && !slices.Contains(s.Content.named, v.Name) {
+	named := slices.Contains(s.Content.named, v.Name)
+	if s.DiskGone != nil && v.Spec.Local != nil {
+		// A node that does not answer may come back with the data, so its volume stays with the claim.
+		gone, _ := s.DiskGone(ctx, v.Name)
+		if gone && named {
+			return outcome.Refuse(nothingChanged, noDisk(v.Name), "leave out --volume, and the claim begins empty")
+		}
+		// After a loss, `up` offers an empty volume under the same name.
+		offeredAgain := v.UID != c.old.UID && v.Spec.ClaimRef == nil
+		if gone || (offeredAgain && !named) {
+			return nil
+		}
+	}
+	if s.Lost != nil && !named {
 		lost, err := s.Lost(ctx, string(reclaim.HandleOf(v)))
 		if err != nil {
 			return err

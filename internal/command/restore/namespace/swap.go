@@ -25,6 +25,8 @@ type Swap struct {
 	Volumes           Volumes
 	// Deleted says whether Scaleway certainly lacks the volume ZONE/ID.
 	Deleted func(ctx context.Context, handle string) (bool, error)
+	// DiskGone asks the node of a local volume for its disk.
+	DiskGone func(ctx context.Context, volume string) (bool, error)
 }
 
 // Wish is the data that one claim gets.

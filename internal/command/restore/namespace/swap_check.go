@@ -17,7 +17,6 @@ import (
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/workload/localvolume"
 )
 
 // Check refuses a swap that would stop halfway, or leave an application down.
@@ -77,8 +76,14 @@ func (s *SwapSurvey) volumeObstacle(ctx context.Context, x *exchange) (string, e
 			", so Kubernetes would give it an empty one; --as puts that volume into a new claim", nil
 	}
 
-	if withheld, err := localvolume.Withheld(ctx, s.API, target); err != nil || withheld {
-		return "no node offers the local volume " + x.target + ", because its disk or its node is gone", err
+	if target.Spec.Local != nil {
+		gone, err := s.DiskGone(ctx, target.Name)
+		if err != nil {
+			return "", unread("the disk of the local volume "+target.Name, err)
+		}
+		if gone {
+			return noDisk(target.Name), nil
+		}
 	}
 	if lost, err := s.Deleted(ctx, string(reclaim.HandleOf(target))); err != nil || !lost {
 		return "", err
