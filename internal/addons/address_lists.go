@@ -9,6 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	edgeingress "bastide/internal/estate/ingress"
@@ -26,10 +27,10 @@ func (r *rollout) withholdListedHosts(ctx context.Context) (whole []*kube.Object
 	if r.name != estate.EdgeName || !slices.ContainsFunc(r.Estate.Edge.Hosts, listed) {
 		return nil, nil
 	}
-	gateway := ref{"gateway.networking.k8s.io/v1", "Gateway", estate.EdgeNamespace, estate.EdgeName}
+	gateway := object.NewRef("gateway.networking.k8s.io/v1", "Gateway", estate.EdgeNamespace, estate.EdgeName)
 	var have *kube.Object
-	err = r.insist(ctx, gateway.object(), "was not read", forAnswer, func(ctx context.Context) (err error) {
-		have, err = r.api.Find(ctx, gateway.object())
+	err = r.insist(ctx, gateway.Object(), "was not read", forAnswer, func(ctx context.Context) (err error) {
+		have, err = r.api.Find(ctx, gateway.Object())
 		return err
 	})
 	if err != nil || have == nil {
@@ -41,8 +42,8 @@ func (r *rollout) withholdListedHosts(ctx context.Context) (whole []*kube.Object
 	})
 	narrow, err := profile.Objects(&interim, estate.EdgeName, profile.Facts{ClosedPaths: r.paths.before})
 	for _, o := range narrow {
-		i := slices.IndexFunc(r.objects, func(own *kube.Object) bool { return refOf(own) == refOf(o) })
-		if i >= 0 && (refOf(o) == gateway || o.GetName() == edgeingress.Policy) {
+		i := slices.IndexFunc(r.objects, func(own *kube.Object) bool { return object.RefOf(own) == object.RefOf(o) })
+		if i >= 0 && (object.RefOf(o) == gateway || o.GetName() == edgeingress.Policy) {
 			whole = append(whole, r.objects[i])
 			r.objects[i] = o
 		}

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 )
@@ -23,8 +24,8 @@ const helmNamespace = "meta.helm.sh/release-namespace"
 // object in the file, and no other program that relies on it. An object that has joined earlier is never adopted,
 // because no plan has announced that.
 func (a addOn) adopts(o, have *kube.Object, has inventory) bool {
-	joinedEarlier := overrides(have) || keysOf(has.objects)[refOf(o).key()]
-	if !a.application || joinedEarlier || has.withArgoCD() || kept(refOf(o)) {
+	joinedEarlier := overrides(have) || object.KeysOf(has.objects)[object.RefOf(o).Key()]
+	if !a.application || joinedEarlier || has.withArgoCD() || object.HoldsData(object.RefOf(o)) {
 		return false
 	}
 
@@ -87,36 +88,36 @@ func isPartOf(o, have *kube.Object) bool {
 // interrupted run still knows that they are new.
 func (r *rollout) adopt(ctx context.Context) error {
 	before := r.known[r.name]
-	listed := keysOf(before.objects)
+	listed := object.KeysOf(before.objects)
 	joining := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool {
-		return !r.application || listed[refOf(o).key()] || kept(refOf(o))
+		return !r.application || listed[object.RefOf(o).Key()] || object.HoldsData(object.RefOf(o))
 	})
 
-	return each(ctx, joining, func(ctx context.Context, o *kube.Object) error {
+	return object.Each(ctx, joining, func(ctx context.Context, o *kube.Object) error {
 		return r.applyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
 			have, err := r.api.Find(ctx, o)
 			switch {
-			case noWebhook(err): // this run may be the one that repairs it
+			case object.NoWebhook(err): // this run may be the one that repairs it
 				return nil
 			case err != nil || have == nil || !r.adopts(o, have, before):
 				return err
 			}
-			return withoutSecrets(r.annotate(ctx, have, managed, `"yes"`), o, have)
+			return withoutSecrets(r.annotate(ctx, have, object.Managed, `"yes"`), o, have)
 		})
 	})
 }
 
 // consentAdvice says how to let bastide delete objects that it has not created, with a line for each namespace.
-func consentAdvice(spared []ref) (lines []string) {
+func consentAdvice(spared []object.Ref) (lines []string) {
 	names := map[string][]string{}
 	for _, r := range spared {
-		namespace := r.key().Namespace
-		names[namespace] = append(names[namespace], r.resource()+"/"+r.Name)
+		namespace := r.Key().Namespace
+		names[namespace] = append(names[namespace], r.Resource()+"/"+r.Name)
 	}
 
 	for _, namespace := range slices.Sorted(maps.Keys(names)) {
 		mark := advice.Kubectl("annotate", "--overwrite", "--namespace", namespace).
-			With(names[namespace]...).With(managed + "=yes")
+			With(names[namespace]...).With(object.Managed + "=yes")
 		lines = append(lines, advice.Sayf("to let up delete what it did not create, run `%s` before up; "+
 			"afterwards, delete it with kubectl", mark).Text)
 	}
@@ -124,7 +125,7 @@ func consentAdvice(spared []ref) (lines []string) {
 }
 
 // unclaimedLine is the line of a plan for fields that have the file's values already.
-func unclaimedLine(r ref, fields []kube.Kept) string {
+func unclaimedLine(r object.Ref, fields []kube.Kept) string {
 	names := []string{strings.TrimPrefix(fields[0].Field, ".")}
 	if len(fields) > 1 {
 		names = append(names, "and more")

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
 )
@@ -20,8 +21,8 @@ const argoCD = "argocd-controller"
 type application struct {
 	argocd.Application
 
-	inGit []ref        // its objects without hooks, as it saw them last; their versions are unknown
-	keys  map[ref]bool // of inGit
+	inGit []object.Ref        // its objects without hooks, as it saw them last; their versions are unknown
+	keys  map[object.Ref]bool // of inGit
 }
 
 type applications []*application
@@ -33,15 +34,15 @@ func readApplications(ctx context.Context, api *kube.Client) (applications, erro
 	}
 	var out applications
 	for _, a := range all {
-		var inGit []ref
+		var inGit []object.Ref
 		for _, r := range a.Status.Resources {
 			if !r.Hook && !r.RequiresPruning {
 				version := schema.GroupVersion{Group: r.Group, Version: "v1"}
-				inGit = append(inGit, ref{version.String(), r.Kind, r.Namespace, r.Name})
+				inGit = append(inGit, object.NewRef(version.String(), r.Kind, r.Namespace, r.Name))
 			}
 		}
 		if a.Local() {
-			out = append(out, &application{a, inGit, keysOf(inGit)})
+			out = append(out, &application{a, inGit, object.KeysOf(inGit)})
 		}
 	}
 	return out, nil
@@ -69,30 +70,30 @@ func (a *application) applied(have *kube.Object) bool {
 }
 
 // lists says that git has an object.
-func (a *application) lists(o *kube.Object) bool { return a.keys[refOf(o).key()] }
+func (a *application) lists(o *kube.Object) bool { return a.keys[object.RefOf(o).Key()] }
 
 // syncsAgain says that the Application would undo a change, now or after gitops resume.
 func (a *application) syncsAgain() bool { return a.Automated() || a.PausedByRestore() || a.Syncing() }
 
 // added lists the objects that git has, and no add-on of the file.
-func (a *application) added(all []addOn) []ref {
-	var inFile []ref
+func (a *application) added(all []addOn) []object.Ref {
+	var inFile []object.Ref
 	for _, on := range all {
-		inFile = append(inFile, refsOf(on.everything())...)
+		inFile = append(inFile, object.RefsOf(on.everything())...)
 	}
-	keys := keysOf(inFile)
-	return slices.DeleteFunc(slices.Clone(a.inGit), func(r ref) bool { return keys[r.key()] })
+	keys := object.KeysOf(inFile)
+	return slices.DeleteFunc(slices.Clone(a.inGit), func(r object.Ref) bool { return keys[r.Key()] })
 }
 
 // renamed says that git lacks one of the objects, and has another one of its kind in its namespace.
 func (a *application) renamed(objects []*kube.Object, all []addOn) bool {
-	places := map[ref]bool{}
+	places := map[object.Ref]bool{}
 	for _, r := range a.added(all) {
 		r.Name = ""
-		places[r.key()] = true
+		places[r.Key()] = true
 	}
 	for _, o := range objects {
-		place := refOf(o).key()
+		place := object.RefOf(o).Key()
 		place.Name = ""
 		if places[place] && !a.lists(o) {
 			return true
@@ -116,7 +117,7 @@ func (all applications) of(have *kube.Object) *application {
 
 // telling are the objects that tell whose an add-on is. Other programs often share its namespace and its kinds.
 func (a addOn) telling() []*kube.Object {
-	if own := slices.DeleteFunc(a.public(), isFoundation); len(own) > 0 {
+	if own := slices.DeleteFunc(a.public(), object.IsFoundation); len(own) > 0 {
 		return own
 	}
 	return a.public()

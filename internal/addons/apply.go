@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
@@ -78,7 +79,7 @@ func (r *rollout) run(ctx context.Context) error {
 		return err
 	}
 	old := r.known.left(r.name, r.all)
-	now := refsOf(r.everything())
+	now := object.RefsOf(r.everything())
 	if !r.prunes(r.name) {
 		now = slices.Concat(now, old)
 		old = nil
@@ -98,7 +99,7 @@ func (r *rollout) run(ctx context.Context) error {
 	var secret, others, custom, quotas, rights, ingresses []*kube.Object
 	for _, o := range r.objects {
 		switch {
-		case isFoundation(o):
+		case object.IsFoundation(o):
 		case r.awaitsEdge(o):
 			ingresses = append(ingresses, o)
 		case r.isTenantQuota(o):
@@ -107,7 +108,7 @@ func (r *rollout) run(ctx context.Context) error {
 			rights = append(rights, o)
 		case o.GetKind() == "Secret": // some programs create theirs if it is missing
 			secret = append(secret, o)
-		case refOf(o).custom(): // it may wait for one of the others
+		case object.RefOf(o).Custom(): // it may wait for one of the others
 			custom = append(custom, o)
 		default:
 			others = append(others, o)
@@ -144,13 +145,13 @@ func (r *rollout) run(ctx context.Context) error {
 			now = append(now, held...)
 			return nil
 		},
-		func() error { return each(ctx, quotas, r.put) }, // in place of the interim quotas
+		func() error { return object.Each(ctx, quotas, r.put) }, // in place of the interim quotas
 	} {
 		if err := step(); err != nil {
 			return err
 		}
 	}
-	if slices.ContainsFunc(old, func(o ref) bool { return o.Kind == "HorizontalPodAutoscaler" }) {
+	if slices.ContainsFunc(old, func(o object.Ref) bool { return o.Kind == "HorizontalPodAutoscaler" }) {
 		// the file's replicas count again
 		if err := r.apply(ctx, others); err != nil {
 			return err
@@ -208,10 +209,6 @@ func (r *rollout) save(ctx context.Context) error {
 	})
 }
 
-func isFoundation(o *kube.Object) bool {
-	return o.GetKind() == "Namespace" || o.GetKind() == "CustomResourceDefinition"
-}
-
 // prepareFor does what comes before the other objects: the inventory, namespaces and kinds, and hooks.
 // A program that runs before an upgrade may forbid it, so the old definitions stay until it has succeeded.
 func (r *rollout) prepareFor(ctx context.Context) error {
@@ -219,9 +216,9 @@ func (r *rollout) prepareFor(ctx context.Context) error {
 	guarded := due == upgrade && slices.ContainsFunc(chart.ObjectsOf(r.has.hooks.pending(r.addOn, due.before())), runsOnce)
 	var own, later []*kube.Object
 	for _, o := range r.objects {
-		if _, is := defines(o); is && guarded {
+		if _, is := object.Defines(o); is && guarded {
 			later = append(later, o)
-		} else if isFoundation(o) {
+		} else if object.IsFoundation(o) {
 			own = append(own, o)
 		}
 	}
@@ -235,7 +232,7 @@ func (r *rollout) prepareFor(ctx context.Context) error {
 	if err := r.createMissing(ctx, slices.Concat(theirs, later)); err != nil {
 		return err
 	}
-	if err := each(ctx, own, r.put); err != nil {
+	if err := object.Each(ctx, own, r.put); err != nil {
 		return err
 	}
 	if err := r.await(ctx, slices.Concat(theirs, own, later)); err != nil || len(r.hooks) == 0 {
@@ -249,7 +246,7 @@ func (r *rollout) prepareFor(ctx context.Context) error {
 
 // apply applies a wave, and waits until all of it is ready.
 func (r *rollout) apply(ctx context.Context, wave []*kube.Object) error {
-	if err := each(ctx, wave, r.put); err != nil {
+	if err := object.Each(ctx, wave, r.put); err != nil {
 		return err
 	}
 	return r.await(ctx, wave)
@@ -277,10 +274,10 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 
 	force := overrides(have) || (isHook(o) && isHook(have))
 	now, err := applyWhole(ctx, r.api, offered, kube.Applying{Force: force})
-	if _, is := defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
+	if _, is := object.Defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
 		r.defined.Store(o.GetName(), time.Now())
 	}
-	if kind, has := r.dependencies.kinds[refOf(o).groupKind()]; has && kube.Refused(err) && r.redefined(ctx, kind) {
+	if kind, has := r.dependencies.kinds[object.RefOf(o).GroupKind()]; has && kube.Refused(err) && r.redefined(ctx, kind) {
 		return errors.New(why(o, withoutSecrets(err, o, have))) // not final
 	}
 	if outdated(have, err) {
@@ -295,7 +292,7 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
 	r.starting.Add(1)
 	defer r.starting.Add(-1)
-	return each(ctx, wave, func(ctx context.Context, o *kube.Object) error {
+	return object.Each(ctx, wave, func(ctx context.Context, o *kube.Object) error {
 		if err := r.rollProxy(ctx, o); err != nil {
 			return err
 		}

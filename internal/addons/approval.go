@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
@@ -61,7 +62,7 @@ func (a addOn) contentDigest(e *estate.Estate, f profile.Facts) (string, error) 
 	err := out.Encode(e.OwnValues(a.name))
 	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
 		if hasKey {
-			digest.Write([]byte(textAt(o, "data", "files"))) // the maintenance pod's digest of the file
+			digest.Write([]byte(object.Text(o, "data", "files"))) // the maintenance pod's digest of the file
 		} else {
 			err = errors.Join(err, out.Encode(o.Object))
 		}

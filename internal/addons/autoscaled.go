@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -48,13 +49,13 @@ func isScaledField(ctx context.Context, api *kube.Client, have *kube.Object, t k
 }
 
 // scaleTargetOf has no name if the object is no autoscaler. KEDA's ScaledObject is one too.
-func scaleTargetOf(o *kube.Object) ref {
-	return ref{Kind: cmp.Or(textAt(o, "spec", "scaleTargetRef", "kind"), "Deployment"),
-		Namespace: refOf(o).key().Namespace, Name: textAt(o, "spec", "scaleTargetRef", "name")}
+func scaleTargetOf(o *kube.Object) object.Ref {
+	return object.Ref{Kind: cmp.Or(object.Text(o, "spec", "scaleTargetRef", "kind"), "Deployment"),
+		Namespace: object.RefOf(o).Key().Namespace, Name: object.Text(o, "spec", "scaleTargetRef", "name")}
 }
 
-func asScaleTarget(o *kube.Object) ref {
-	return ref{Kind: o.GetKind(), Namespace: refOf(o).key().Namespace, Name: o.GetName()}
+func asScaleTarget(o *kube.Object) object.Ref {
+	return object.Ref{Kind: o.GetKind(), Namespace: object.RefOf(o).Key().Namespace, Name: o.GetName()}
 }
 
 // leaveReplicas lets a workload keep its pods when an autoscaler leaves that has never changed them.
@@ -77,7 +78,7 @@ func leaveReplicas(ctx context.Context, api *kube.Client, all []addOn, leaving *
 
 // keepReplicas serves the autoscalers of the file, which the cluster may not have yet.
 func keepReplicas(ctx context.Context, api *kube.Client, all []addOn) ([]addOn, error) {
-	targets := map[ref]bool{}
+	targets := map[object.Ref]bool{}
 	for _, a := range all {
 		for _, o := range a.objects {
 			targets[scaleTargetOf(o)] = true

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/addons/applied"
 	"bastide/internal/addons/chart"
 	"bastide/internal/addons/nulls"
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -111,7 +112,7 @@ func inventoriesInSnapshot(read SnapshotReader) (inventories, error) {
 }
 
 // storedObjects are objects of a snapshot, by their keys.
-type storedObjects map[ref]*kube.Object
+type storedObjects map[object.Ref]*kube.Object
 
 // readCounterparts chooses by name, because only an API server knows the folder of each kind.
 func readCounterparts(read SnapshotReader, all []addOn) (storedObjects, error) {
@@ -126,14 +127,14 @@ func readCounterparts(read SnapshotReader, all []addOn) (storedObjects, error) {
 	stored := storedObjects{}
 	for _, o := range objects {
 		if served, err := asServed(o); err == nil { // otherwise it counts as different
-			stored[refOf(o).key()] = served
+			stored[object.RefOf(o).Key()] = served
 		}
 	}
 	return stored, err
 }
 
 // compare returns how an add-on differs from the stored objects. New passwords in Secrets do not count.
-func (s storedObjects) compare(a addOn, has inventory, leaving []ref, defined dependencies) Difference {
+func (s storedObjects) compare(a addOn, has inventory, leaving []object.Ref, defined dependencies) Difference {
 	if a.missing != nil {
 		return Difference{AddOn: a.name, How: Uncompared}
 	}
@@ -144,13 +145,13 @@ func (s storedObjects) compare(a addOn, has inventory, leaving []ref, defined de
 
 	var changed []*kube.Object
 	for _, o := range a.objects {
-		have := s[refOf(o).key()]
+		have := s[object.RefOf(o).Key()]
 		offered := marked(withLiveClass(a.withPasswordsOf(have, o), have), have)
 		if have != nil && applied.Already(have, offered) {
 			continue
 		}
 
-		pruned := nulls.DropBy(defined.kinds[refOf(o).groupKind()].Object, offered)
+		pruned := nulls.DropBy(defined.kinds[object.RefOf(o).GroupKind()].Object, offered)
 		if have != nil && pruned != nil && applied.Already(have, pruned) {
 			continue
 		}
@@ -179,7 +180,7 @@ func (s storedObjects) withRandomValues(a addOn) addOn {
 
 	stored := map[chart.Name]*kube.Object{}
 	for _, name := range a.random.Objects {
-		stored[name] = s[ref(name).key()]
+		stored[name] = s[object.Ref(name).Key()]
 	}
 	filled, _ := a.withRandomValuesFrom(stored) // after a failure, its blanks count as differences
 	return filled
@@ -204,7 +205,7 @@ func hooksAfterRestore(a addOn, has inventory) (names []string) {
 
 	for _, o := range a.hooksAt(due.before(), due.after()) {
 		if runsOnce(o) {
-			names = append(names, "the hook "+refOf(o).String())
+			names = append(names, "the hook "+object.RefOf(o).String())
 		}
 	}
 	return names
@@ -213,7 +214,7 @@ func hooksAfterRestore(a addOn, has inventory) (names []string) {
 func jobsAmong(objects []*kube.Object) (names []string) {
 	for _, o := range objects {
 		if o.GetKind() == "Job" {
-			names = append(names, "the "+refOf(o).String())
+			names = append(names, "the "+object.RefOf(o).String())
 		}
 	}
 	return names

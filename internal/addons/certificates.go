@@ -5,6 +5,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
@@ -24,7 +25,7 @@ func certificates(e *estate.Estate, f profile.Facts) ([]*kube.Object, error) {
 				return nil, err
 			}
 		}
-		o := ref{"v1", "Secret", metav1.NamespaceSystem, c.Secret}.object()
+		o := object.NewRef("v1", "Secret", metav1.NamespaceSystem, c.Secret).Object()
 		o.Object["type"] = "kubernetes.io/tls"
 		o.Object["data"] = map[string]any{
 			"ca.crt":  base64.StdEncoding.EncodeToString(signed.Authority),

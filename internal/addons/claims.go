@@ -10,6 +10,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -18,7 +19,7 @@ import (
 // claimsVolume says that an object asks for a new volume, itself or through a controller.
 func claimsVolume(o *kube.Object) bool {
 	if o.GetKind() == "PersistentVolumeClaim" {
-		return textAt(o, "spec", "volumeName") == ""
+		return object.Text(o, "spec", "volumeName") == ""
 	}
 	return o.GetKind() != "CustomResourceDefinition" && hasClaimTemplate(o.Object["spec"])
 }
@@ -92,7 +93,7 @@ func claimWarnings(e *estate.Estate, all []addOn) (out []string) {
 	for _, a := range all {
 		objects := a.everything()
 		if i := slices.IndexFunc(objects, claimsVolume); i >= 0 {
-			out = append(out, "the add-on "+a.name+": "+refOf(objects[i]).String()+
+			out = append(out, "the add-on "+a.name+": "+object.RefOf(objects[i]).String()+
 				" needs a volume, and no add-on brings a StorageClass or a PersistentVolume; "+
 				"unless the cluster has one, "+storageAdvice(e))
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -114,12 +115,12 @@ func TestAWaitShowsNamesThatAreValuesToo(t *testing.T) {
 }
 
 func TestACustomKindIsNotTakenForKubernetesOwn(t *testing.T) {
-	for r, want := range map[ref]string{
+	for r, want := range map[object.Ref]string{
 		{"serving.knative.dev/v1", "Service", "a", "b"}: "Service.serving.knative.dev a/b",
 		{"v1", "Service", "a", "b"}:                     "Service a/b",
 		{"example.org/v1", "Thing", "", "b"}:            "Thing b",
 	} {
-		if got := r.distinct().String(); got != want {
+		if got := distinct(r).String(); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/edge"
 	"bastide/internal/estate"
@@ -162,7 +163,7 @@ func (r *rollout) awaitClosedPaths(ctx context.Context) error {
 	}
 
 	for _, o := range r.objects {
-		name := refOf(o).key().Namespace + "/" + o.GetName()
+		name := object.RefOf(o).Key().Namespace + "/" + o.GetName()
 		isOwn := func(c edgeingress.ClosedPath) bool { return c.Ingress == name }
 		if isIngress(o) && slices.ContainsFunc(r.all[at].paths.closed, isOwn) {
 			return r.awaitEdge(ctx)

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/ports"
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
@@ -15,7 +16,7 @@ import (
 // closing names the Services and pods whose ports a change of Cilium closes.
 func (l *Layer) closing(ctx context.Context, api *kube.Client, cilium addOn, known plan.Known) ([]string, error) {
 	i := slices.IndexFunc(cilium.objects, func(o *kube.Object) bool {
-		return refOf(o) == ref{"v1", "ConfigMap", "kube-system", ports.ConfigName}
+		return object.RefOf(o) == object.NewRef("v1", "ConfigMap", "kube-system", ports.ConfigName)
 	})
 	if i < 0 || !l.Estate.HasMetal() {
 		return nil, nil

@@ -10,14 +10,15 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 )
 
 // changedFields returns the lines of a plan without the object's name.
 func changedFields(have, want *kube.Object) (lines []string) {
-	for _, line := range linesOf(refOf(want), compare(have, want)).Texts() {
-		lines = append(lines, strings.TrimPrefix(line, refOf(want).String()+" "))
+	for _, line := range linesOf(object.RefOf(want), compare(have, want)).Texts() {
+		lines = append(lines, strings.TrimPrefix(line, object.RefOf(want).String()+" "))
 	}
 	return lines
 }
@@ -64,13 +65,13 @@ func TestOnlyKnownChangesAreHarmless(t *testing.T) {
 		{"batch/v1", "CronJob", "spec: {suspend: false}", "spec: {suspend: true}", 0},
 		{"v1", "Node", "spec: {}", "spec: {taints: [{effect: NoExecute}]}", plan.Unforeseen},
 	} {
-		object := func(fields string) *kube.Object {
+		decoded := func(fields string) *kube.Object {
 			if !strings.HasPrefix(fields, "metadata") {
 				fields += ", metadata: {name: a}"
 			}
 			return decodeOne(t, "{apiVersion: "+c.version+", kind: "+c.kind+", "+fields+"}")
 		}
-		lines := linesOf(refOf(object(c.want)), compare(object(c.have), object(c.want)))
+		lines := linesOf(object.RefOf(decoded(c.want)), compare(decoded(c.have), decoded(c.want)))
 		if len(lines) != 1 || lines[0].Effects != c.effects {
 			t.Errorf("%s with %s: %#v, want the effects %b", c.kind, c.want, lines, c.effects)
 		}

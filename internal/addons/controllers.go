@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
@@ -20,7 +21,7 @@ func checkControllers(all []addOn) error {
 			if !controlsNodes(o) {
 				continue
 			}
-			this := fmt.Sprintf("%s of the add-on %s", refOf(o), a.name)
+			this := fmt.Sprintf("%s of the add-on %s", object.RefOf(o), a.name)
 			if first != "" {
 				return &mistake{a.name, outcome.Refuse("there are two cloud controllers: "+first+", and "+this,
 					"each gives nodes its own IDs, and can delete nodes of the other one",

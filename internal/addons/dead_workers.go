@@ -5,11 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
@@ -21,7 +20,7 @@ func (r *rollout) readyWithoutDead(ctx context.Context, have *kube.Object) (bool
 		return kube.RollOutWithout(ctx, r.api, have, r.Dead)
 	}
 
-	pods, err := podsOfWorkload(ctx, r.api, have)
+	pods, err := object.Pods(ctx, r.api, have)
 	return slices.ContainsFunc(pods, func(p core.Pod) bool { return slices.Contains(r.Abandoned, p.Spec.NodeName) }), err
 }
 
@@ -32,7 +31,7 @@ func silentNodeOf(ctx context.Context, api *kube.Client, o *kube.Object) string 
 		return ""
 	}
 
-	pods, _ := podsOfWorkload(ctx, api, o)
+	pods, _ := object.Pods(ctx, api, o)
 	pods = slices.DeleteFunc(pods, func(p core.Pod) bool { return reason.Ready(p) || p.Spec.NodeName == "" })
 	if len(pods) == 0 {
 		return ""
@@ -51,17 +50,6 @@ func silentNodeOf(ctx context.Context, api *kube.Client, o *kube.Object) string 
 
 func isReplicated(o *kube.Object) bool {
 	return o.GetAPIVersion() == "apps/v1" && o.GetKind() != "DaemonSet"
-}
-
-// podsOfWorkload lists the pods of a Deployment, a StatefulSet, a DaemonSet or a ReplicaSet.
-func podsOfWorkload(ctx context.Context, api *kube.Client, o *kube.Object) ([]core.Pod, error) {
-	var workload apps.ReplicaSet // the other kinds have the same selector
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &workload); err != nil {
-		return nil, err
-	}
-
-	return api.List[core.Pod](ctx, kube.In(workload.Namespace),
-		kube.WithLabels(metav1.FormatLabelSelector(workload.Spec.Selector)))
 }
 
 // DownPods returns a line for the pods that a restored cluster has on its dead workers, if there are any.

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	edgeingress "bastide/internal/estate/ingress"
 	"bastide/internal/kube"
@@ -120,7 +121,7 @@ func yieldToDefaultOfCluster(ctx context.Context, api *kube.Client, o *kube.Obje
 // withLiveClass returns a claim whose class the file leaves open with the class that it has. Kubernetes fills in the
 // default, and then refuses an apply that would remove it again.
 func withLiveClass(o, have *kube.Object) *kube.Object {
-	if have == nil || refOf(o).groupKind().String() != "PersistentVolumeClaim" {
+	if have == nil || object.RefOf(o).GroupKind().String() != "PersistentVolumeClaim" {
 		return o
 	}
 
@@ -139,7 +140,7 @@ func withLiveClass(o, have *kube.Object) *kube.Object {
 // refusal of that claim says how to replace it.
 func withAcceptedClass(ctx context.Context, api *kube.Client, o, have *kube.Object) (*kube.Object, error) {
 	filled := withLiveClass(o, have)
-	if filled == o || textAt(have, "spec", "volumeName") != "" {
+	if filled == o || object.Text(have, "spec", "volumeName") != "" {
 		return filled, nil
 	}
 
@@ -150,7 +151,7 @@ func withAcceptedClass(ctx context.Context, api *kube.Client, o, have *kube.Obje
 	}
 
 	if slices.ContainsFunc(classes, func(c *kube.Object) bool {
-		return kind.isDefault(c) && c.GetName() == textAt(have, "spec", "storageClassName")
+		return kind.isDefault(c) && c.GetName() == object.Text(have, "spec", "storageClassName")
 	}) {
 		return filled, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"reflect"
 
 	"bastide/internal/addons/cache"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -19,7 +20,7 @@ var errNotKept = errors.New("it is not as the file says")
 // lookCached compares an object with the cluster, as look does. It does not download a CustomResourceDefinition whose
 // version is known to match the file.
 func lookCached(ctx context.Context, api *kube.Client, c *cache.Cache, o *kube.Object) (s seen, err error) {
-	if _, is := defines(o); !is || c == nil {
+	if _, is := object.Defines(o); !is || c == nil {
 		return look(ctx, api, o)
 	}
 	version, err := api.VersionOf(ctx, o)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/addons/cache"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -50,7 +51,7 @@ func TestDefinitionsAreReadOnce(t *testing.T) {
 		file = step.file
 		version = step.version
 		whole = 0
-		o := ref{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinition", Name: "a"}.object()
+		o := object.Ref{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinition", Name: "a"}.Object()
 		o.Object["spec"] = map[string]any{"group": file}
 		api.Expect(t.Context(), nil)
 		if listed = i%2 == 1; listed {

@@ -8,6 +8,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -19,7 +20,7 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 	o = plan.Observed{Step: blueprint.ID(blueprint.KindAddOn, a.name), Status: "applied", Settled: true}
 	spec := blueprint.AddOn{}
 	for i, s := range all {
-		r := refOf(a.objects[i])
+		r := object.RefOf(a.objects[i])
 		name := r.String()
 		exists = exists || s.exists
 		earlier := len(o.Detail)
@@ -30,13 +31,13 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 			if fixed := (*advisedRefusal)(nil); errors.As(s.refused, &fixed) {
 				o.Remedy = fixed.remedy
 			} else if apierrors.IsConflict(s.refused) {
-				manage := advice.Kubectl("annotate").With(address(r)...).With(r.Name, managed+"="+onlyFields)
+				manage := advice.Kubectl("annotate").With(object.Address(r)...).With(r.Name, object.Managed+"="+object.OnlyFields)
 				o.Remedy = advice.Sayf("%s, or let bastide overwrite these fields: `%s`", o.Remedy, manage)
 			}
 		case !s.exists:
 			addLines(&o, a.creation(a.objects[i]))
 		case s.adopted:
-			addLines(&o, r.line(plan.ObjectAdopted))
+			addLines(&o, r.Line(plan.ObjectAdopted))
 			addLines(&o, linesOf(r, s.changes)...)
 		case len(s.changes) > 0:
 			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
@@ -49,10 +50,10 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 				o.Detail.Note(name + " updates on delete, so its pods keep the old version until you delete them")
 			}
 		case !s.listed:
-			addLines(&o, r.line(plan.ObjectTakenOver))
+			addLines(&o, r.Line(plan.ObjectTakenOver))
 		case len(s.unclaimed) > 0:
 			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
-			addLines(&o, plan.Line{Object: r.planned(), Text: unclaimedLine(r, s.unclaimed)})
+			addLines(&o, plan.Line{Object: r.Planned(), Text: unclaimedLine(r, s.unclaimed)})
 		default:
 			spec.Objects++
 		}
@@ -82,22 +83,15 @@ func addLines(o *plan.Observed, lines ...plan.Line) {
 }
 
 func (a addOn) creation(o *kube.Object) plan.Line {
-	return plan.Line{Op: plan.ObjectMissing, Object: refOf(o).planned(), Effects: a.effectsOfCreation(o)}
+	return plan.Line{Op: plan.ObjectMissing, Object: object.RefOf(o).Planned(), Effects: a.effectsOfCreation(o)}
 }
 
 // linesOf returns the changes of an object as a plan has them.
-func linesOf(r ref, changes []change) (lines plan.Lines) {
+func linesOf(r object.Ref, changes []change) (lines plan.Lines) {
 	for _, c := range changes {
-		c.Object = r.planned()
+		c.Object = r.Planned()
 		c.Effects = effectsOf(r, c)
 		lines.Add(c.Line)
 	}
 	return lines
 }
-
-// planned is the object as a plan knows it.
-func (r ref) planned() plan.Object {
-	return plan.Object{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}
-}
-
-func (r ref) line(op plan.LineOp) plan.Line { return plan.Line{Op: op, Object: r.planned()} }

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -36,14 +36,14 @@ func excuseBeforeNewDefinitions(all []addOn, sights [][]seen) {
 	changing := map[schema.GroupKind]bool{}
 	for i, a := range all {
 		for j, s := range sights[i] {
-			if kind, is := defines(a.objects[j]); is && len(s.changes) > 0 {
+			if kind, is := object.Defines(a.objects[j]); is && len(s.changes) > 0 {
 				changing[kind] = true
 			}
 		}
 	}
 	for i, a := range all {
 		for j, s := range sights[i] {
-			if s.refused != nil && changing[refOf(a.objects[j]).groupKind()] && !apierrors.IsConflict(s.refused) &&
+			if s.refused != nil && changing[object.RefOf(a.objects[j]).GroupKind()] && !apierrors.IsConflict(s.refused) &&
 				!immutable(s.refused) {
 				sights[i][j].refused = nil
 				sights[i][j].changes = uncompared("after its CustomResourceDefinition has changed")
@@ -64,15 +64,8 @@ func (r *rollout) redefined(ctx context.Context, kind ownedObject) bool {
 	return err == nil && len(s.changes) > 0 && !r.known[kind.addOn].given
 }
 
-// noWebhook says that a webhook for an object gave no answer.
-func noWebhook(err error) bool {
-	told := kube.Answer(err)
-	return told != nil &&
-		(strings.Contains(told.Message, "failed calling webhook") || strings.Contains(told.Message, "conversion webhook for"))
-}
-
 // tooEarly reports whether an error comes from a missing kind or a silent webhook, which a starting program may cure.
 func tooEarly(err error) bool {
 	none := (*kube.NoKindError)(nil)
-	return errors.As(err, &none) || noWebhook(err)
+	return errors.As(err, &none) || object.NoWebhook(err)
 }

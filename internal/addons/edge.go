@@ -8,6 +8,7 @@ import (
 	apps "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -21,7 +22,7 @@ func addRouteNamespaces(e *estate.Estate, all []addOn) {
 		b, ok := h.Backend()
 		has, _ := namespaceIn(all, b.Namespace)
 		if ok && i >= 0 && has == nil && !slices.Contains(builtInNamespaces, b.Namespace) {
-			all[i].objects = append([]*kube.Object{ref{APIVersion: "v1", Kind: "Namespace", Name: b.Namespace}.object()},
+			all[i].objects = append([]*kube.Object{object.Ref{APIVersion: "v1", Kind: "Namespace", Name: b.Namespace}.Object()},
 				all[i].objects...)
 		}
 	}
@@ -30,11 +31,11 @@ func addRouteNamespaces(e *estate.Estate, all []addOn) {
 // edgeLacks says what an object of the edge lacks to be ready, or "" if it is ready. own is false for an object
 // without a rule of its own here, which the function lacks then judges.
 func edgeLacks(o *kube.Object) (text string, own bool) {
-	switch r := refOf(o); {
-	case r.groupKind().Group == "cert-manager.io": // DNS may need hours; the package edge says what they wait for
+	switch r := object.RefOf(o); {
+	case r.GroupKind().Group == "cert-manager.io": // DNS may need hours; the package edge says what they wait for
 		return "", r.Namespace == estate.EdgeNamespace ||
 			(r.Kind == "ClusterIssuer" && strings.HasPrefix(r.Name, estate.EdgeNamespace))
-	case r == ref{"apps/v1", "DaemonSet", estate.EdgeNamespace, estate.EdgeName}: // a later step replaces outdated pods
+	case r == object.NewRef("apps/v1", "DaemonSet", estate.EdgeNamespace, estate.EdgeName): // a later step replaces outdated pods
 		var set apps.DaemonSet
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &set); err != nil {
 			return err.Error(), true

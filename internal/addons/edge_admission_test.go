@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -25,7 +26,7 @@ func TestAdmissionOfIngresses(t *testing.T) {
 			}
 		}
 	}
-	must(b.api.Apply(t.Context(), ref{APIVersion: "v1", Kind: "Namespace", Name: "web"}.object(), kube.Applying{}))(t)
+	must(b.api.Apply(t.Context(), object.Ref{APIVersion: "v1", Kind: "Namespace", Name: "web"}.Object(), kube.Applying{}))(t)
 	install("IngressClass")
 	install("ValidatingAdmissionPolicy")
 

@@ -25,6 +25,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -79,7 +80,7 @@ func (r *edgeRig) apply(text string) (err error) {
 // install applies an add-on, or only its kinds. The API server has to know each field.
 func (r *edgeRig) install(a addOn, onlyKinds bool) {
 	for _, o := range a.objects {
-		if onlyKinds && !isFoundation(o) {
+		if onlyKinds && !object.IsFoundation(o) {
 			continue
 		}
 		text := string(must(json.Marshal(o.Object))(r.t))
@@ -90,7 +91,7 @@ func (r *edgeRig) install(a addOn, onlyKinds bool) {
 		}
 		for err := r.apply(text); err != nil; err = r.apply(text) {
 			if !tooEarly(err) {
-				r.t.Fatalf("%s: %v", refOf(o), err)
+				r.t.Fatalf("%s: %v", object.RefOf(o), err)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}

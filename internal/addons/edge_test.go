@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -129,7 +130,7 @@ func TestAnotherACMEServerIsAnotherIssuer(t *testing.T) {
 			t.Fatal(all, err)
 		}
 		issuer := all[0].GetName()
-		if named := textAt(all[1], "spec", "issuerRef", "name"); named != issuer || seen[issuer] {
+		if named := object.Text(all[1], "spec", "issuerRef", "name"); named != issuer || seen[issuer] {
 			t.Errorf("with %q, the certificate names %s, and the issuer is %s after %v", acme, named, issuer, seen)
 		}
 		seen[issuer] = true

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 )
@@ -29,19 +30,19 @@ var passiveCustomKinds = map[string][]string{
 	"talos.dev":                 {"ServiceAccount"},
 }
 
-func isPassive(r ref) bool {
-	if kinds, known := passiveCustomKinds[r.groupKind().Group]; known {
+func isPassive(r object.Ref) bool {
+	if kinds, known := passiveCustomKinds[r.GroupKind().Group]; known {
 		return kinds == nil || slices.Contains(kinds, r.Kind)
 	}
-	return !r.custom() && slices.Contains(passiveKinds, r.Kind)
+	return !r.Custom() && slices.Contains(passiveKinds, r.Kind)
 }
 
 // effectsOfCreation are those of a new object of an add-on.
 func (a addOn) effectsOfCreation(o *kube.Object) plan.Effects {
-	switch r := refOf(o); {
+	switch r := object.RefOf(o); {
 	case isPassive(r):
 		return 0
-	case r.custom():
+	case r.Custom():
 		return plan.ByOperator
 	case r.Kind == "HorizontalPodAutoscaler":
 		return plan.ByAutoscaler
@@ -52,7 +53,7 @@ func (a addOn) effectsOfCreation(o *kube.Object) plan.Effects {
 }
 
 // effectsOf returns those of a change of an object.
-func effectsOf(r ref, c change) plan.Effects {
+func effectsOf(r object.Ref, c change) plan.Effects {
 	path := c.Field.Path
 	switch {
 	case c.Op != plan.ObjectChanged:
@@ -61,9 +62,9 @@ func effectsOf(r ref, c change) plan.Effects {
 		return 0
 	case below(path, "metadata.ownerReferences"):
 		return plan.Unforeseen // Kubernetes deletes an object whose owner is gone
-	case r.custom() && !isPassive(r) && !below(path, "metadata.annotations."+managed):
+	case r.Custom() && !isPassive(r) && !below(path, "metadata.annotations."+object.Managed):
 		return plan.ByOperator // some operators act on annotations too
-	case r.Kind == "Service" && !r.custom():
+	case r.Kind == "Service" && !r.Custom():
 		return effectsOnService(c)
 	case below(path, "metadata"):
 		return 0
@@ -104,7 +105,7 @@ func effectsOnWorkload(c change) plan.Effects {
 // duringRollout marks the changes with which a rollout that is stuck can end the pods that still serve.
 func duringRollout(lines plan.Lines) {
 	for i, l := range lines {
-		if l.Effects == 0 && slices.Contains(workloads, l.Object.Kind) &&
+		if l.Effects == 0 && slices.Contains(object.Workloads, l.Object.Kind) &&
 			below(l.Field.Path, "spec.strategy", "spec.updateStrategy", "spec.minReadySeconds") {
 			lines[i].Effects = plan.Restarts
 		}

@@ -5,6 +5,7 @@ import (
 
 	"bastide/internal/addons/applied"
 	"bastide/internal/addons/nulls"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -15,7 +16,7 @@ func applyDroppingNulls(
 	ctx context.Context, api *kube.Client, o *kube.Object, how kube.Applying,
 ) (*kube.Object, error) {
 	now, refusal := applyWithStrategy(ctx, api, o, how)
-	if !final(refusal) || !refOf(o).custom() {
+	if !final(refusal) || !object.RefOf(o).Custom() {
 		return now, refusal
 	}
 
@@ -36,7 +37,7 @@ func applyDroppingNulls(
 
 // appliedWithoutNulls reports, without a dry run, whether have is the custom resource o without its empty keys.
 func appliedWithoutNulls(ctx context.Context, api *kube.Client, o, have *kube.Object) bool {
-	if !refOf(o).custom() {
+	if !object.RefOf(o).Custom() {
 		return false
 	}
 

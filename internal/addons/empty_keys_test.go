@@ -3,6 +3,7 @@
 package addons
 
 import (
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 )
@@ -71,7 +72,7 @@ func emptyKeys(b *bench) {
 	l, _, _ := b.survey(b.t.Context())
 	stored := storedObjects{}
 	for _, o := range []*kube.Object{b.find(uri + "/mail"), b.find("/api/v1/namespaces/mail")} {
-		stored[refOf(o).key()] = o
+		stored[object.RefOf(o).Key()] = o
 	}
 	if diff := stored.compare(findAddOn(l.Wanted.all, "mail"), inventory{}, nil, dependenciesOf(b.estate, l.Wanted.all)); diff.How != "" {
 		b.t.Errorf("the unchanged add-on %s", diff.How)

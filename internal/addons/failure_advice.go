@@ -7,6 +7,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 )
@@ -23,7 +24,7 @@ func adviceAfter(err error, again advice.Advice) advice.Advice {
 	case unknownKind:
 		return advice.Sayf("correct its kind and apiVersion, or add the program that brings its "+
 			"CustomResourceDefinition to addons; then %s", again)
-	case noWebhook(err):
+	case object.NoWebhook(err):
 		return advice.Sayf("make sure that the pods of that webhook are running, then %s", again)
 	case final(err), apierrors.IsRequestEntityTooLargeError(err):
 		return advice.Sayf("correct the add-on, then %s", again)

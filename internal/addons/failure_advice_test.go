@@ -50,7 +50,7 @@ func TestOnlyARejectionBlamesTheAddOn(t *testing.T) {
 			}
 			r := &rollout{Layer: &Layer{Step: func(string, string) {}}}
 
-			err = r.applyWithRetries(t.Context(), holdsRef.object(), "was not applied", func(ctx context.Context) error {
+			err = r.applyWithRetries(t.Context(), holdsRef.Object(), "was not applied", func(ctx context.Context) error {
 				return api.Patch(ctx, "/api/v1/namespaces/default/configmaps/shop", struct{}{})
 			})
 

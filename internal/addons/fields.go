@@ -10,6 +10,7 @@ import (
 	autoscaling "k8s.io/api/autoscaling/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
 )
@@ -66,14 +67,14 @@ func toApply(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *ku
 		case t.Blank && ((o.GetKind() == "Secret" && strings.HasPrefix(t.Field, ".data")) || filledIn.MatchString(t.Field)):
 			// hooks run kubectl too
 			left = append(left, fmt.Sprintf("%s has filled in %s of %s, which the file leaves empty, so that value stays",
-				t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
+				t.Manager, strings.TrimPrefix(t.Field, "."), object.RefOf(o)))
 		case t.Subresource == "scale" && t.Manager == horizontalScaler: // its autoscaler is gone
 			continue
 		case program && appliedBefore(have) &&
 			(controller.MatchString(t.Manager) || t.Subresource == "scale" || o.GetKind() == "Secret" ||
 				isWebhook(o.GetKind()) || slices.Contains(reverted, entry)):
 			left = append(left, fmt.Sprintf("the controller %s has changed %s of %s, so the file's value is not applied",
-				t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
+				t.Manager, strings.TrimPrefix(t.Field, "."), object.RefOf(o)))
 		default:
 			if program && appliedBefore(have) {
 				reverted = append(reverted, entry)

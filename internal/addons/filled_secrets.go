@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -20,7 +21,7 @@ func FilledSecrets(e *estate.Estate) map[string]map[string][]byte {
 			continue
 		}
 		for _, o := range a.objects {
-			twin := a.filled.twins[refOf(o)]
+			twin := a.filled.twins[object.RefOf(o)]
 			if twin != nil && len(a.filled.unread) == 0 && o.GetKind() == "Secret" && o.GetAPIVersion() == "v1" {
 				out[o.GetNamespace()+"/"+o.GetName()] = differingData(o, twin)
 			}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -30,13 +31,13 @@ func TestStoredInventoriesOpen(t *testing.T) {
 	}
 	const system, rbac = "kube-system", "rbac.authorization.k8s.io/v1"
 	want := inventories{
-		"backup": {objects: []ref{{"v1", "Secret", system, "scaleway-backup"}, {"talos.dev/v1alpha1", "ServiceAccount", system, "etcd-backup"},
-			{"batch/v1", "CronJob", system, "etcd-backup"}}},
-		"hello": {objects: []ref{{"v1", "ConfigMap", "team", "hello"}}},
-		"kubelet-certificates": {objects: []ref{{"v1", "ServiceAccount", system, "kubelet-certificates"},
+		"backup": {objects: []object.Ref{object.NewRef("v1", "Secret", system, "scaleway-backup"), object.NewRef("talos.dev/v1alpha1", "ServiceAccount", system, "etcd-backup"),
+			object.NewRef("batch/v1", "CronJob", system, "etcd-backup")}},
+		"hello": {objects: []object.Ref{object.NewRef("v1", "ConfigMap", "team", "hello")}},
+		"kubelet-certificates": {objects: []object.Ref{object.NewRef("v1", "ServiceAccount", system, "kubelet-certificates"),
 			{rbac, "ClusterRole", "", "bastide:kubelet-certificates"},
-			{rbac, "ClusterRoleBinding", "", "bastide:kubelet-certificates"}, {"apps/v1", "Deployment", system, "kubelet-certificates"}}},
-		"team": {objects: []ref{{"v1", "Namespace", "", "team"}, {"v1", "ServiceAccount", "team", "deployer"}}},
+			{rbac, "ClusterRoleBinding", "", "bastide:kubelet-certificates"}, object.NewRef("apps/v1", "Deployment", system, "kubelet-certificates")}},
+		"team": {objects: []object.Ref{object.NewRef("v1", "Namespace", "", "team"), object.NewRef("v1", "ServiceAccount", "team", "deployer")}},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the inventories are %+v, want %+v", got, want)

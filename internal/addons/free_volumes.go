@@ -7,6 +7,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -47,7 +48,7 @@ func reofferedVolumeWarnings(a addOn, sights []seen, has inventory) (warnings []
 		return nil
 	}
 	for i, o := range a.objects {
-		if o.GetKind() == "PersistentVolume" && !sights[i].exists && slices.Contains(has.objects, refOf(o)) {
+		if o.GetKind() == "PersistentVolume" && !sights[i].exists && slices.Contains(has.objects, object.RefOf(o)) {
 			warnings = append(warnings, "up offers the local volume "+o.GetName()+" again, with any data that it still "+
 				"has; if the next claim must not read that, claim the volume yourself and empty it")
 		}

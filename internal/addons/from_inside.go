@@ -3,6 +3,7 @@ package addons
 import (
 	"context"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -63,7 +64,7 @@ func health(ctx context.Context, api *kube.Client, name string, has inventory) (
 		if !isWatched(r) {
 			continue
 		}
-		s, err := watch(ctx, api, r.object())
+		s, err := watch(ctx, api, r.Object())
 		switch {
 		case api.Hidden(err):
 		case err != nil:
@@ -78,4 +79,4 @@ func health(ctx context.Context, api *kube.Client, name string, has inventory) (
 }
 
 // isWatched is true for workloads and guards. An inventory also lists a chart's hooks, which come and go.
-func isWatched(r ref) bool { return r.APIVersion == "apps/v1" || isGuard(r.object()) }
+func isWatched(r object.Ref) bool { return r.APIVersion == "apps/v1" || isGuard(r.Object()) }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
 	"bastide/internal/outcome"
@@ -35,7 +36,7 @@ type Gift struct {
 	change  plan.Observed // zero if only the owner changes
 	notes   []string      // about what stays as it is
 	due     hookProgress  // when it is taken back
-	behind  []ref         // what git lacks, when it is handed over
+	behind  []object.Ref  // what git lacks, when it is handed over
 }
 
 // secrets are the objects that stay with bastide.
@@ -122,7 +123,7 @@ func fieldsOf(o *kube.Object, manager string) (*fieldpath.Set, error) {
 	for _, f := range o.GetManagedFields() {
 		if f.Manager == manager && f.Operation == metav1.ManagedFieldsOperationApply && f.Subresource == "" && f.FieldsV1 != nil {
 			if err := out.FromJSON(bytes.NewReader(f.FieldsV1.Raw)); err != nil {
-				return nil, fmt.Errorf("the fields of %s: %w", refOf(o), err)
+				return nil, fmt.Errorf("the fields of %s: %w", object.RefOf(o), err)
 			}
 		}
 	}

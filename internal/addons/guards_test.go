@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -21,7 +22,7 @@ func (c tenancy) guardsSeen(reader bool) string {
 	var lines []string
 	for _, a := range must(read(c.estate, profile.Facts{}))(c.t) {
 		a.objects = slices.DeleteFunc(slices.Clone(a.objects), func(o *kube.Object) bool { return !isGuard(o) })
-		o, _ := describe(a, must(lookAll(c.t.Context(), api, a, inventory{objects: refsOf(a.objects)}))(c.t))
+		o, _ := describe(a, must(lookAll(c.t.Context(), api, a, inventory{objects: object.RefsOf(a.objects)}))(c.t))
 		lines = slices.Concat(lines, o.Detail.Having(plan.Guards).Texts(), o.Uncompared)
 	}
 	return strings.Join(lines, "\n")

@@ -9,6 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/addons/applied"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -16,7 +17,7 @@ import (
 type footprints map[string]kube.Footprint
 
 func footprintKey(o *kube.Object) string {
-	r := refOf(o).key()
+	r := object.RefOf(o).Key()
 	return strings.Join([]string{r.APIVersion, r.Kind, r.Namespace, r.Name}, "/")
 }
 
@@ -27,7 +28,7 @@ const mostFootprintBytes = 300_000
 func (a addOn) footprints() footprints {
 	all, size := footprints{}, 0
 	for _, o := range a.objects {
-		if _, isDefinition := defines(o); isDefinition || !a.application {
+		if _, isDefinition := object.Defines(o); isDefinition || !a.application {
 			continue
 		}
 
@@ -51,7 +52,7 @@ func (f footprints) union(earlier footprints) footprints {
 // lookAtOwn is look for an object of the user's own add-on, which people may have created or changed by hand.
 func (a addOn) lookAtOwn(ctx context.Context, api *kube.Client, o *kube.Object, has inventory) (seen, error) {
 	have, err := api.Find(ctx, o)
-	if noWebhook(err) { // that converts it
+	if object.NoWebhook(err) { // that converts it
 		return afterFailedDryRun(o, nil, err)
 	}
 	if err != nil || have == nil {
@@ -139,7 +140,7 @@ func refusedWithdrawal(ctx context.Context, api *kube.Client, tried *kube.Object
 func extraFieldWarnings(o *kube.Object, hand *kube.HandFields) (lines []string) {
 	for _, extra := range hand.Extra() {
 		lines = append(lines, fmt.Sprintf("%s has set %s of %s, which the file does not have, so it stays",
-			extra.Manager, strings.TrimPrefix(extra.Field, "."), refOf(o)))
+			extra.Manager, strings.TrimPrefix(extra.Field, "."), object.RefOf(o)))
 	}
 	return lines
 }
@@ -160,7 +161,7 @@ func (r *rollout) takeFromHandTools(ctx context.Context, o, have *kube.Object) e
 	}
 
 	inFile := o.GetAnnotations()[core.LastAppliedConfigAnnotation] != ""
-	outdated := hand.Withdraws() || isManaged(have) || have.GetKind() == "Secret"
+	outdated := hand.Withdraws() || object.IsManaged(have) || have.GetKind() == "Secret"
 	if err != nil || inFile || !outdated || !kube.HasLastApplied(have) {
 		return err
 	}

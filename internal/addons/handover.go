@@ -10,6 +10,7 @@ import (
 	release "helm.sh/helm/v4/pkg/release/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -28,7 +29,7 @@ func (g *Gift) readHandOver(ctx context.Context, api *kube.Client) error {
 		}
 	}
 	for _, o := range g.addOn.public() {
-		missing, err := notInGit(ctx, api, o, g.found[refOf(o)])
+		missing, err := notInGit(ctx, api, o, g.found[object.RefOf(o)])
 		if err != nil {
 			return err
 		}
@@ -39,7 +40,7 @@ func (g *Gift) readHandOver(ctx context.Context, api *kube.Client) error {
 
 // notInGit says what would get lost if bastide let go of an object.
 func notInGit(ctx context.Context, api *kube.Client, o, have *kube.Object) ([]string, error) {
-	name := refOf(o).String()
+	name := object.RefOf(o).String()
 	if have == nil {
 		return []string{name + ": does not exist"}, nil
 	}
@@ -51,7 +52,7 @@ func notInGit(ctx context.Context, api *kube.Client, o, have *kube.Object) ([]st
 		return []string{name + ": " + why(o, s.refused)}, nil
 	}
 	var out []string
-	for _, change := range linesOf(refOf(o), s.changes).Texts() {
+	for _, change := range linesOf(object.RefOf(o), s.changes).Texts() {
 		out = append(out, change+" (the file and the cluster differ)")
 	}
 	if len(out) > 0 {
@@ -68,7 +69,7 @@ func notInGit(ctx context.Context, api *kube.Client, o, have *kube.Object) ([]st
 	ours.Difference(theirs).Leaves().Iterate(func(p fieldpath.Path) {
 		field := strings.TrimPrefix(p.String(), ".")
 		key, _ := strings.CutPrefix(field, "metadata.annotations.")
-		if key != managed && key != putBack && !strings.HasPrefix(key, release.HookAnnotation) { // see forArgoCD
+		if key != object.Managed && key != putBack && !strings.HasPrefix(key, release.HookAnnotation) { // see forArgoCD
 			out = append(out, name+" "+field)
 		}
 	})
@@ -82,14 +83,14 @@ func (g *Gift) readOtherVersion(ctx context.Context, api *kube.Client) error {
 	sights := make([]seen, len(g.addOn.objects))
 	for i, o := range g.addOn.objects {
 		sights[i] = seen{exists: true, listed: true}
-		have := g.found[refOf(o)]
+		have := g.found[object.RefOf(o)]
 		switch {
 		case have == nil || !appliedBefore(have):
-		case appliedBy(have, argoCD):
+		case object.AppliedBy(have, argoCD):
 			g.Done = false
-			rest, err := api.Apply(ctx, refOf(o).object(), kube.Applying{Try: true})
+			rest, err := api.Apply(ctx, object.RefOf(o).Object(), kube.Applying{Try: true})
 			if final(err) {
-				g.Missing = append(g.Missing, refOf(o).String()+": "+why(o, withoutSecrets(err, o, have)))
+				g.Missing = append(g.Missing, object.RefOf(o).String()+": "+why(o, withoutSecrets(err, o, have)))
 				continue
 			}
 			if err != nil {
@@ -111,18 +112,18 @@ func (g *Gift) readOtherVersion(ctx context.Context, api *kube.Client) error {
 
 // leaveBehind notes an object that Argo CD has not applied server-side. Letting go of it would empty it.
 func (g *Gift) leaveBehind(have *kube.Object) {
-	r := refOf(have)
+	r := object.RefOf(have)
 	g.behind = append(g.behind, r)
 	app := g.apps.find(func(a *application) bool { return a.applied(have) || a.lists(have) })
 	switch {
 	case g.known[g.Name].given, r.Kind == "Namespace":
 	case app != nil:
 		g.Missing = append(g.Missing, r.String()+": the Application "+app.ID()+" has not applied it server-side")
-	case stays(have) != "":
+	case object.ReasonToKeep(have) != "":
 		g.notes = append(g.notes, r.String()+" is not in git, and stays")
 	default:
 		g.notes = append(g.notes, fmt.Sprintf("%s is not in git, and stays; if nothing needs it, run `%s` afterwards",
-			r, advice.Kubectl("delete").With(address(r)...).With(r.Name)))
+			r, advice.Kubectl("delete").With(object.Address(r)...).With(r.Name)))
 	}
 }
 
@@ -141,9 +142,9 @@ func (g *Gift) HandOver(ctx context.Context) error {
 	if err := g.known.write(ctx, api, g.Name, has); err != nil {
 		return err
 	}
-	behind := keysOf(g.behind)
+	behind := object.KeysOf(g.behind)
 	for _, o := range g.addOn.public() {
-		if behind[refOf(o).key()] {
+		if behind[object.RefOf(o).Key()] {
 			continue
 		}
 		have, err := api.Find(ctx, o)
@@ -153,8 +154,8 @@ func (g *Gift) HandOver(ctx context.Context) error {
 		if have == nil || !appliedBefore(have) {
 			continue
 		}
-		if _, err := api.Apply(ctx, refOf(o).object(), kube.Applying{}); err != nil { // the fields of Argo CD stay
-			return outcome.Fail(refOf(o).String()+" did not change hands", why(o, err), "run the command again: it continues")
+		if _, err := api.Apply(ctx, object.RefOf(o).Object(), kube.Applying{}); err != nil { // the fields of Argo CD stay
+			return outcome.Fail(object.RefOf(o).String()+" did not change hands", why(o, err), "run the command again: it continues")
 		}
 	}
 	return nil

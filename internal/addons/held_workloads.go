@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -28,7 +29,7 @@ func (i inventory) workloads(ctx context.Context, api *kube.Client) (all []*kube
 			continue
 		}
 
-		have, err := api.Find(ctx, r.object())
+		have, err := api.Find(ctx, r.Object())
 		if err != nil {
 			return nil, err
 		}
@@ -54,7 +55,7 @@ func (l *Layer) observeHeldWorkloads(ctx context.Context, api *kube.Client, know
 		for _, o := range workloads {
 			if waits := waitsFor(ctx, api, o); waits != "" && step.Settled {
 				step.Settled = false
-				step.Status = "not ready: " + refOf(o).String() + ": " + waits
+				step.Status = "not ready: " + object.RefOf(o).String() + ": " + waits
 			}
 		}
 		out.Steps[step.Step] = step

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -30,7 +31,7 @@ const (
 	holdPrefix = "held.bastide/"       // of its annotations: the rest is an add-on, and the value names the backup
 )
 
-var holdsRef = ref{"v1", "ConfigMap", metav1.NamespaceSystem, holdsName}
+var holdsRef = object.NewRef("v1", "ConfigMap", metav1.NamespaceSystem, holdsName)
 
 // Hold keeps an add-on as a backup has it.
 type Hold struct {
@@ -113,7 +114,7 @@ func HoldsIn(live plan.Live) (all []Hold) {
 // withPasswordsOf returns a Secret of the add-on with the stored values of the keys that depend on a ${NAME}. It
 // returns any other object as it is.
 func (a addOn) withPasswordsOf(stored, o *kube.Object) *kube.Object {
-	twin := a.filled.twins[refOf(o)]
+	twin := a.filled.twins[object.RefOf(o)]
 	if stored == nil || twin == nil || o.GetKind() != "Secret" {
 		return o
 	}
@@ -262,7 +263,7 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 			secrets = append(secrets, o)
 		}
 	}
-	if err := each(ctx, secrets, r.put); err != nil {
+	if err := object.Each(ctx, secrets, r.put); err != nil {
 		return true, err
 	}
 	return true, r.awaitHeld(ctx)
@@ -272,7 +273,7 @@ func (r *rollout) endHold(ctx context.Context) error {
 	uri := kube.ConfigMaps.In(metav1.NamespaceSystem).Named(holdsName)
 	removal := map[string]map[string]map[string]*string{"metadata": {"annotations": {holdPrefix + r.name: nil}}}
 
-	return r.applyWithRetries(ctx, holdsRef.object(), "was not written", func(ctx context.Context) error {
+	return r.applyWithRetries(ctx, holdsRef.Object(), "was not written", func(ctx context.Context) error {
 		if err := r.api.Patch(ctx, uri, removal); !apierrors.IsNotFound(err) {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -25,7 +26,7 @@ func isHook(o *kube.Object) bool { return o != nil && o.GetAnnotations()[release
 
 // runsOnce reports whether a hook is a Job or a Pod. A rollout waits for the end of such a hook.
 func runsOnce(o *kube.Object) bool {
-	return (o.GetKind() == "Job" || o.GetKind() == "Pod") && !refOf(o).custom()
+	return (o.GetKind() == "Job" || o.GetKind() == "Pod") && !object.RefOf(o).Custom()
 }
 
 // runHooks runs the hooks of an event one after the other, as Helm does. Unlike Helm, it deletes nothing
@@ -91,10 +92,10 @@ func (r *rollout) finishHooks(ctx context.Context) error {
 
 // ordinary reports whether an add-on also has the hook's object as an ordinary object, which must not be deleted.
 func (r *rollout) ordinary(hook *kube.Object) bool {
-	key := refOf(hook).key()
+	key := object.RefOf(hook).Key()
 	return slices.ContainsFunc(r.all, func(a addOn) bool {
 		return slices.ContainsFunc(a.objects, func(o *kube.Object) bool {
-			return o.GetName() == key.Name && refOf(o).key() == key
+			return o.GetName() == key.Name && object.RefOf(o).Key() == key
 		})
 	})
 }
@@ -124,7 +125,7 @@ func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook
 	if err == nil {
 		err = r.put(ctx, o)
 	}
-	if _, is := defines(o); is && err == nil {
+	if _, is := object.Defines(o); is && err == nil {
 		err = r.await(ctx, []*kube.Object{o})
 	}
 	return err
@@ -133,9 +134,9 @@ func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook
 // renewed says whether the object that a hook has left is deleted before the hook runs again. Other objects are
 // changed in place, because pods use a ServiceAccount's tokens, and Secrets and custom resources can hold data.
 func renewed(h chart.Hook) bool {
-	r := refOf(h.Object)
+	r := object.RefOf(h.Object)
 	return runsOnce(h.Object) || slices.Contains(h.Policies, chart.Succeeded) ||
-		(slices.Contains(h.Policies, chart.BeforeCreation) && r.Kind != "Secret" && r.Kind != "ServiceAccount" && !r.custom())
+		(slices.Contains(h.Policies, chart.BeforeCreation) && r.Kind != "Secret" && r.Kind != "ServiceAccount" && !r.Custom())
 }
 
 // deleteHook deletes the object of a hook if spent returns true for it, and waits until it is gone. It never deletes an
@@ -146,7 +147,7 @@ func (r *rollout) deleteHook(ctx context.Context, h chart.Hook, spent func(have 
 		if err != nil || have == nil {
 			return err
 		}
-		if (!isHook(have) && !isManaged(have)) || holdsData(have) || !spent(have) {
+		if (!isHook(have) && !object.IsManaged(have)) || holdsData(have) || !spent(have) {
 			return nil
 		}
 		err = r.clear(ctx, have)
@@ -163,7 +164,7 @@ func ended(have *kube.Object) (done, failed bool) {
 		return false, false
 	}
 	if have.GetKind() == "Pod" {
-		phase := textAt(have, "status", "phase")
+		phase := object.Text(have, "status", "phase")
 		return phase == "Succeeded" || phase == "Failed", phase == "Failed"
 	}
 	conditions, _, _ := unstructured.NestedSlice(have.Object, "status", "conditions")
@@ -179,9 +180,9 @@ func ended(have *kube.Object) (done, failed bool) {
 func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook) error {
 	r.starting.Add(1)
 	defer r.starting.Add(-1)
-	o := refOf(h.Object)
+	o := object.RefOf(h.Object)
 	logs := advice.Sayf("read its logs with `%s`",
-		advice.Kubectl("logs", "--namespace", o.Namespace, o.resource()+"/"+o.Name, "--all-containers"))
+		advice.Kubectl("logs", "--namespace", o.Namespace, o.Resource()+"/"+o.Name, "--all-containers"))
 	var failure error
 	began := time.Now()
 	unfinished := "(" + string(event) + " hook) has not finished"

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -65,7 +66,7 @@ func keyOfHook(b *bench) {
 	}
 	b.says(warnings(), "kubectl-patch has filled in data.key of Secret keys/plain", "!keys/root")
 	b.up()
-	b.says(textAt(b.find(secrets+"plain"), "data", "key"), "a2V5")
+	b.says(object.Text(b.find(secrets+"plain"), "data", "key"), "a2V5")
 
 	// No upgrade applies the hook, and the plan has to say so.
 	b.chart("vault", "keys", empty("plain"), hook(strings.Replace(empty("root"), "admin", "other", 1), "pre-install", 0, ""))

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -47,7 +48,7 @@ type hookProgress struct {
 }
 
 func hookName(event chart.Event, h chart.Hook) string {
-	return fmt.Sprintf("%s hook %s", event, refOf(h.Object))
+	return fmt.Sprintf("%s hook %s", event, object.RefOf(h.Object))
 }
 
 // pending returns the hooks of an event that still have to run.
@@ -72,7 +73,7 @@ func (p hookProgress) lines(a addOn) (out plan.Lines) {
 			})
 		}
 		for _, h := range hooks {
-			line := plan.Line{Op: plan.HookRuns, Object: refOf(h.Object).planned(), Related: string(event)}
+			line := plan.Line{Op: plan.HookRuns, Object: object.RefOf(h.Object).Planned(), Related: string(event)}
 			if a.application && runsOnce(h.Object) {
 				line.Effects = plan.Runs
 			}
@@ -92,10 +93,10 @@ func (o occasion) finishing() plan.Line {
 // hooksAt are the objects of the hooks of some events, each once.
 func (a addOn) hooksAt(events ...chart.Event) []*kube.Object {
 	var out []*kube.Object
-	has := map[ref]bool{}
+	has := map[object.Ref]bool{}
 	for _, event := range events {
 		for _, o := range chart.ObjectsOf(chart.At(a.hooks, event)) {
-			if key := refOf(o).key(); !has[key] {
+			if key := object.RefOf(o).Key(); !has[key] {
 				out = append(out, o)
 				has[key] = true
 			}
@@ -116,7 +117,7 @@ func withHookNamespaces(a addOn) []*kube.Object {
 	objects := slices.Clone(a.objects)
 	for _, hook := range a.usedHooks() {
 		i := slices.IndexFunc(objects, func(o *kube.Object) bool {
-			return o.GetKind() == "Namespace" && refOf(o) == refOf(hook)
+			return o.GetKind() == "Namespace" && object.RefOf(o) == object.RefOf(hook)
 		})
 		if i < 0 {
 			continue
@@ -205,7 +206,7 @@ func (a addOn) digest(f profile.Facts) (string, error) {
 		if o.GetKind() == "Namespace" { // it goes to the first chart that names it
 			continue
 		}
-		if refOf(o).custom() { // its scope may be unknown before the first run
+		if object.RefOf(o).Custom() { // its scope may be unknown before the first run
 			o = o.DeepCopy()
 			o.SetNamespace("")
 		}
@@ -222,7 +223,7 @@ func (l *Layer) namespaceOf(ctx context.Context, api *kube.Client, a addOn) (str
 		if c.Name != a.name {
 			continue
 		}
-		have, err := api.Find(ctx, namespaceRef(c.Namespace).object())
+		have, err := api.Find(ctx, object.Namespace(c.Namespace).Object())
 		if err != nil || have == nil {
 			return "", err
 		}
@@ -230,8 +231,6 @@ func (l *Layer) namespaceOf(ctx context.Context, api *kube.Client, a addOn) (str
 	}
 	return "", nil
 }
-
-func namespaceRef(name string) ref { return ref{APIVersion: "v1", Kind: "Namespace", Name: name} }
 
 // moved says that an add-on had objects in namespaces, and now has all of them in others.
 func (a addOn) moved(has inventory) bool {
@@ -255,8 +254,8 @@ func ofRelease(have *kube.Object, name string) bool {
 // has already installed the chart. Objects that would stay after a removal do not count as an installation.
 func (a addOn) firstOccasion(ctx context.Context, api *kube.Client) (occasion, error) {
 	var found, missing, byHelm atomic.Bool
-	err := each(ctx, a.objects, func(ctx context.Context, o *kube.Object) error {
-		if stays(o) != "" {
+	err := object.Each(ctx, a.objects, func(ctx context.Context, o *kube.Object) error {
+		if object.ReasonToKeep(o) != "" {
 			return nil
 		}
 		have, err := api.Find(ctx, o)
@@ -280,20 +279,20 @@ func (a addOn) firstOccasion(ctx context.Context, api *kube.Client) (occasion, e
 // objects in the cluster. Such an inventory comes from bastide's first release, which applied hooks like other objects.
 func (a addOn) occasionWithoutDigest(ctx context.Context, api *kube.Client, has inventory) (occasion, error) {
 	var changed atomic.Bool
-	listed := keysOf(has.objects)
-	ordinary := keysOf(refsOf(a.objects))
+	listed := object.KeysOf(has.objects)
+	ordinary := object.KeysOf(object.RefsOf(a.objects))
 	for _, o := range a.usedHooks() {
-		delete(listed, refOf(o).key())
+		delete(listed, object.RefOf(o).Key())
 	}
 	for key := range listed {
 		if !ordinary[key] && key.Kind != "Namespace" {
 			return upgrade, nil
 		}
 	}
-	listed = keysOf(has.objects)
-	err := each(ctx, slices.Concat(a.objects, a.hooksAt(chart.PreInstall, chart.PostInstall)),
+	listed = object.KeysOf(has.objects)
+	err := object.Each(ctx, slices.Concat(a.objects, a.hooksAt(chart.PreInstall, chart.PostInstall)),
 		func(ctx context.Context, o *kube.Object) error {
-			key := refOf(o).key()
+			key := object.RefOf(o).Key()
 			if !ordinary[key] && runsOnce(o) {
 				changed.CompareAndSwap(false, !listed[key])
 				return nil

@@ -8,6 +8,7 @@ import (
 	release "helm.sh/helm/v4/pkg/release/v1"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -17,9 +18,9 @@ import (
 // forArgoCD returns the add-on as it may be written into git. Its hooks become objects with only the events that
 // bastide runs. Hooks that hold data lose their hook annotations, so that Argo CD does not delete them.
 func (a addOn) forArgoCD() addOn {
-	objects, ordinary := slices.Clone(a.objects), keysOf(refsOf(a.objects))
+	objects, ordinary := slices.Clone(a.objects), object.KeysOf(object.RefsOf(a.objects))
 	for _, h := range a.hooks {
-		if h.Upgrade || (holdsData(h.Object) && ordinary[refOf(h.Object).key()]) {
+		if h.Upgrade || (holdsData(h.Object) && ordinary[object.RefOf(h.Object).Key()]) {
 			continue
 		}
 		annotations := h.Object.GetAnnotations()
@@ -29,7 +30,7 @@ func (a addOn) forArgoCD() addOn {
 		})
 		if len(used) == 0 {
 			a.leftOut = append(slices.Clip(a.leftOut),
-				refOf(h.Object).String()+" is left out: Helm applies it only at "+strings.Join(all, ","))
+				object.RefOf(h.Object).String()+" is left out: Helm applies it only at "+strings.Join(all, ","))
 			continue
 		}
 		o := h.Object.DeepCopy()
@@ -53,4 +54,4 @@ func (a addOn) forArgoCD() addOn {
 }
 
 // holdsData reports whether the object of a hook must never be deleted in order to run the hook again.
-func holdsData(hook *kube.Object) bool { return !runsOnce(hook) && stays(hook) != "" }
+func holdsData(hook *kube.Object) bool { return !runsOnce(hook) && object.ReasonToKeep(hook) != "" }

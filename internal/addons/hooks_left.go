@@ -9,6 +9,7 @@ import (
 	release "helm.sh/helm/v4/pkg/release/v1"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -17,7 +18,7 @@ import (
 
 // outlasts says that an object is a hook that may hold data, and that Helm leaves in the cluster.
 func outlasts(o *kube.Object) bool {
-	return isHook(o) && (o.GetKind() == "Secret" || refOf(o).custom()) && !temporary(o)
+	return isHook(o) && (o.GetKind() == "Secret" || object.RefOf(o).Custom()) && !temporary(o)
 }
 
 // temporary reports whether Helm deletes the object of a hook after the hook has succeeded.
@@ -31,10 +32,10 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 	if len(a.filled.unread) > 0 { // some secrets are stand-ins, so the data cannot be compared
 		return nil
 	}
-	applied := keysOf(refsOf(
+	applied := object.KeysOf(object.RefsOf(
 		slices.Concat(a.objects, chart.ObjectsOf(slices.Concat(p.pending(a, p.Due.before()), p.pending(a, p.Due.after()))))))
 	hooks := slices.DeleteFunc(a.hooksAt(chart.PreInstall, chart.PostInstall), func(o *kube.Object) bool {
-		return (o.GetKind() != "Secret" && o.GetKind() != "ConfigMap") || temporary(o) || applied[refOf(o).key()]
+		return (o.GetKind() != "Secret" && o.GetKind() != "ConfigMap") || temporary(o) || applied[object.RefOf(o).Key()]
 	})
 	notes := make([]string, len(hooks))
 	var group sync.WaitGroup
@@ -51,7 +52,7 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 			if have != nil {
 				state = " differs from the chart"
 			}
-			notes[i] = refOf(o).String() + state + "; it is a hook, which up applies only at " +
+			notes[i] = object.RefOf(o).String() + state + "; it is a hook, which up applies only at " +
 				o.GetAnnotations()[release.HookAnnotation] +
 				", so correct it with kubectl if a program needs it"
 		})
@@ -66,7 +67,7 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 func sameData(o, have *kube.Object) bool {
 	data, _ := o.Object["data"].(map[string]any)
 	for key, value := range data {
-		if text, _ := value.(string); text != "" && text != textAt(have, "data", key) {
+		if text, _ := value.(string); text != "" && text != object.Text(have, "data", key) {
 			return false
 		}
 	}

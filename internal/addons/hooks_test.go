@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -223,7 +224,7 @@ func hooksAfterKills(b *bench) {
 func (b *bench) applyAs(manager, namespace string, objects ...string) {
 	b.t.Helper()
 	for _, o := range must(kube.Decode([]byte("---\n" + strings.Join(objects, "\n---\n"))))(b.t) {
-		if !isFoundation(o) {
+		if !object.IsFoundation(o) {
 			o.SetNamespace(namespace)
 		}
 		must(b.api.Apply(b.t.Context(), o, kube.Applying{As: manager, Force: true}))(b.t)

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
 	"bastide/internal/estate/firewall"
@@ -54,7 +55,7 @@ func hostPolicies(all []addOn) ([]hostPolicy, error) {
 				err = json.Unmarshal([]byte(strings.ReplaceAll(string(text), `"k8s:`, `"`)), &policy)
 			}
 			if err != nil {
-				return nil, outcome.Refuse("Cilium would refuse "+refOf(o).String(), err.Error(), "correct the add-on "+a.name)
+				return nil, outcome.Refuse("Cilium would refuse "+object.RefOf(o).String(), err.Error(), "correct the add-on "+a.name)
 			}
 			for _, p := range append(policy.Specs, policy.Spec) {
 				if p.NodeSelector != nil {

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 )
@@ -42,19 +43,19 @@ func (u *advisedRefusal) Unwrap() error { return u.error }
 // of the file, and have that of the cluster. No command in the advice deletes data.
 func replaceByHand(o, have *kube.Object) advice.Advice {
 	const back = "write the old value or version back into the file"
-	r := refOf(o)
-	remove := advice.Kubectl("delete").With(address(r)...).With(r.Name)
+	r := object.RefOf(o)
+	remove := advice.Kubectl("delete").With(object.Address(r)...).With(r.Name)
 	cost := "it is missing until then"
 	then := ""
 	old, reselected := oldSelector(o, have)
 	switch {
-	case kept(r):
+	case object.HoldsData(r):
 		return advice.Say(back + ", or give it another name: deleting it would delete its data")
-	case stays(have) != "":
+	case object.ReasonToKeep(have) != "":
 		return advice.Sayf("%s, or give it another name: the old one then stays, as its annotation %s asks",
-			back, resourcePolicy)
-	case r.custom():
-		keep := advice.Kubectl("annotate").With(address(r)...).With(r.Name, resourcePolicy+"=keep")
+			back, object.ResourcePolicy)
+	case r.Custom():
+		keep := advice.Kubectl("annotate").With(object.Address(r)...).With(r.Name, object.ResourcePolicy+"=keep")
 		return advice.Sayf("%s, or keep it with `%s` and give the new one another name: "+
 			"its operator may delete data with it", back, keep)
 	case lostTemplate(o, have) != "":

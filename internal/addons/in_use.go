@@ -14,6 +14,7 @@ import (
 	kubejson "k8s.io/apimachinery/pkg/util/json"
 
 	"bastide/internal/addons/applied"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 )
@@ -24,33 +25,33 @@ import (
 // usage finds out what still uses the objects that leave the file.
 type usage struct {
 	api     *kube.Client
-	wanted  map[ref]*kube.Object // the objects that the run has yet to apply, by their keys
-	leaving map[ref]bool         // those of all add-ons that it deletes
-	users   map[string][]user    // by namespace, once it has been read
-	custom  []user               // the custom resources of the file; the cluster has too many kinds to read them all
+	wanted  map[object.Ref]*kube.Object // the objects that the run has yet to apply, by their keys
+	leaving map[object.Ref]bool         // those of all add-ons that it deletes
+	users   map[string][]user           // by namespace, once it has been read
+	custom  []user                      // the custom resources of the file; the cluster has too many kinds to read them all
 }
 
 // user is a pod, a workload that will start pods, or another object that names others.
 type user struct {
-	ref                  // the workload, or the pod if it has none
-	have    *kube.Object // that object, if it has been read
-	needs   references
-	working bool // it is a Job or a bare pod whose program runs
+	object.Ref              // the workload, or the pod if it has none
+	have       *kube.Object // that object, if it has been read
+	needs      references
+	working    bool // it is a Job or a bare pod whose program runs
 }
 
 // presentUsage judges by what the cluster has. Another add-on may never get to apply its part of the file.
 func (l *Layer) presentUsage(api *kube.Client, own string, all []addOn, known inventories) *usage {
-	u := &usage{api: api, wanted: map[ref]*kube.Object{}, leaving: map[ref]bool{}, users: map[string][]user{}}
+	u := &usage{api: api, wanted: map[object.Ref]*kube.Object{}, leaving: map[object.Ref]bool{}, users: map[string][]user{}}
 	for _, a := range all {
 		for _, o := range a.everything() {
-			if refOf(o).custom() {
-				u.custom = append(u.custom, user{ref: refOf(o), needs: referencesOf(o)})
+			if object.RefOf(o).Custom() {
+				u.custom = append(u.custom, user{Ref: object.RefOf(o), needs: referencesOf(o)})
 			}
 		}
 	}
 	for name, has := range known {
 		for _, r := range known.left(name, all) {
-			u.leaving[r.key()] = name == own || (l.prunes(name) && has.heldAt == "")
+			u.leaving[r.Key()] = name == own || (l.prunes(name) && has.heldAt == "")
 		}
 	}
 	return u
@@ -61,15 +62,15 @@ func (l *Layer) expectedUsage(api *kube.Client, own string, all []addOn, known i
 	u := l.presentUsage(api, own, all, known)
 	for _, a := range all {
 		for _, o := range a.everything() {
-			u.wanted[refOf(o).key()] = o
+			u.wanted[object.RefOf(o).Key()] = o
 		}
 	}
 	return u
 }
 
 // heldBy says why an object cannot be deleted yet, and what the user can do. It is empty if it can.
-func (u *usage) heldBy(ctx context.Context, r ref) (string, error) {
-	if r.custom() || !slices.Contains([]string{"ConfigMap", "Secret", "PriorityClass", "RuntimeClass", "Job"}, r.Kind) {
+func (u *usage) heldBy(ctx context.Context, r object.Ref) (string, error) {
+	if r.Custom() || !slices.Contains([]string{"ConfigMap", "Secret", "PriorityClass", "RuntimeClass", "Job"}, r.Kind) {
 		return "", nil
 	}
 	users, err := u.usersIn(ctx, r.Namespace)
@@ -78,11 +79,11 @@ func (u *usage) heldBy(ctx context.Context, r ref) (string, error) {
 	}
 	for _, one := range users {
 		switch {
-		case one.key() == r.key() && one.working:
+		case one.Key() == r.Key() && one.working:
 			return advice.Sayf("it still runs; to stop it, run `%s`", deletion(r)).Text, nil
 		case !one.needs.has(r) || u.letsGo(one, r):
 		case one.working:
-			return advice.Sayf("%s still uses it; to stop that, run `%s`", one.ref, deletion(one.ref)).Text, nil
+			return advice.Sayf("%s still uses it; to stop that, run `%s`", one.Ref, deletion(one.Ref)).Text, nil
 		default:
 			return one.String() + " still uses it", nil
 		}
@@ -90,16 +91,18 @@ func (u *usage) heldBy(ctx context.Context, r ref) (string, error) {
 	return "", nil
 }
 
-func deletion(r ref) advice.Command { return advice.Kubectl("delete").With(address(r)...).With(r.Name) }
+func deletion(r object.Ref) advice.Command {
+	return advice.Kubectl("delete").With(object.Address(r)...).With(r.Name)
+}
 
 // letsGo reports whether this run ends a use, by deleting the user or by replacing its pods.
-func (u *usage) letsGo(one user, r ref) bool {
+func (u *usage) letsGo(one user, r object.Ref) bool {
 	if one.working || one.have == nil {
 		return false
 	}
-	wanted, inFile := u.wanted[one.key()]
+	wanted, inFile := u.wanted[one.Key()]
 	if !inFile {
-		return u.leaving[one.key()] && isDeletable(one.have) && stays(one.have)+otherOwner(one.have) == ""
+		return u.leaving[one.Key()] && object.IsDeletable(one.have) && object.ReasonToKeep(one.have)+otherOwner(one.have) == ""
 	}
 	rollsOut := !applied.Already(one.have, marked(wanted, one.have)) || lacks(one.have) != ""
 	return rollsOut && !referencesOf(wanted).has(r) && !keepsOldPods(wanted)
@@ -111,13 +114,13 @@ func keepsOldPods(workload *kube.Object) bool {
 }
 
 func updatesOnDelete(workload *kube.Object) bool {
-	return textAt(workload, "spec", "updateStrategy", "type") == string(apps.OnDeleteDaemonSetStrategyType)
+	return object.Text(workload, "spec", "updateStrategy", "type") == string(apps.OnDeleteDaemonSetStrategyType)
 }
 
 // accountNotes names the workloads whose ServiceAccount leaves. It does not wait for them, because it gives rights.
-func (u *usage) accountNotes(ctx context.Context, leaving []ref) (notes []string) {
+func (u *usage) accountNotes(ctx context.Context, leaving []object.Ref) (notes []string) {
 	for _, r := range leaving {
-		if r.Kind != "ServiceAccount" || r.custom() {
+		if r.Kind != "ServiceAccount" || r.Custom() {
 			continue
 		}
 		users, err := u.usersIn(ctx, r.Namespace)
@@ -146,7 +149,7 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 	}
 
 	var objects []user
-	live := map[ref]*kube.Object{}
+	live := map[object.Ref]*kube.Object{}
 	for _, kind := range userKinds {
 		all, err := u.api.ListAs[json.RawMessage](ctx, kube.OfKind(kind.apiVersion, kind.name).In(namespace))
 		if err != nil {
@@ -160,8 +163,8 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 			o.SetAPIVersion(kind.apiVersion)
 			o.SetKind(kind.name)
 			if done, _ := ended(o); !done && o.GetDeletionTimestamp() == nil {
-				live[refOf(o).key()] = o
-				objects = append(objects, user{refOf(o), o, referencesOf(o), halfDone(o)})
+				live[object.RefOf(o).Key()] = o
+				objects = append(objects, user{object.RefOf(o), o, referencesOf(o), halfDone(o)})
 			}
 		}
 	}
@@ -174,7 +177,7 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 	return u.users[namespace], nil
 }
 
-func (u *usage) podsIn(ctx context.Context, namespace string, workloads map[ref]*kube.Object) ([]user, error) {
+func (u *usage) podsIn(ctx context.Context, namespace string, workloads map[object.Ref]*kube.Object) ([]user, error) {
 	pods, err := u.api.List[core.Pod](ctx, kube.In(namespace))
 	if err != nil {
 		return nil, err
@@ -192,10 +195,10 @@ func (u *usage) podsIn(ctx context.Context, namespace string, workloads map[ref]
 		}
 
 		pod := &kube.Object{Object: fields}
-		one := user{ref: controllerOf(p), have: pod, needs: referencesOf(pod),
+		one := user{Ref: controllerOf(p), have: pod, needs: referencesOf(pod),
 			working: p.Spec.RestartPolicy != core.RestartPolicyAlways && works(p)}
 		if one.Kind != "Pod" {
-			one.have = workloads[one.key()]
+			one.have = workloads[one.Key()]
 		}
 		users = append(users, one)
 	}
@@ -209,13 +212,13 @@ func works(p core.Pod) bool {
 }
 
 // controllerOf names the Deployment of a ReplicaSet without reading that.
-func controllerOf(p core.Pod) ref {
+func controllerOf(p core.Pod) object.Ref {
 	owner := metav1.GetControllerOfNoCopy(&p)
 	if owner == nil {
-		return ref{"v1", "Pod", p.Namespace, p.Name}
+		return object.NewRef("v1", "Pod", p.Namespace, p.Name)
 	}
 	if name, is := strings.CutSuffix(owner.Name, "-"+p.Labels[apps.DefaultDeploymentUniqueLabelKey]); is {
-		return ref{"apps/v1", "Deployment", p.Namespace, name}
+		return object.NewRef("apps/v1", "Deployment", p.Namespace, name)
 	}
-	return ref{owner.APIVersion, owner.Kind, p.Namespace, owner.Name}
+	return object.NewRef(owner.APIVersion, owner.Kind, p.Namespace, owner.Name)
 }

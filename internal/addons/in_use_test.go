@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -259,9 +260,9 @@ func anOverwrittenObjectStaysWithItsOwner(b *bench) {
 	b.applyAs("operator", "owners", configMap("of-program", "theirs"), strings.Replace(configMap("of-operator", "theirs"),
 		"metadata: {", "metadata: {ownerReferences: [{apiVersion: a/v1, kind: Cluster, name: db, uid: a, controller: true}], ", 1))
 	b.chart("app", "owners", configMap("of-talos", "mine"), configMap("of-operator", "mine"), configMap("of-program", "mine"))
-	b.says(b.plan(), managed+"="+onlyFields)
-	for name, value := range map[string]string{"of-talos": "yes", "of-operator": "yes", "of-program": onlyFields} {
-		b.edit("kubectl-annotate", uri+name, `{"metadata":{"annotations":{"`+managed+`":"`+value+`","`+kube.InventoryAnnotation+
+	b.says(b.plan(), object.Managed+"="+object.OnlyFields)
+	for name, value := range map[string]string{"of-talos": "yes", "of-operator": "yes", "of-program": object.OnlyFields} {
+		b.edit("kubectl-annotate", uri+name, `{"metadata":{"annotations":{"`+object.Managed+`":"`+value+`","`+kube.InventoryAnnotation+
 			`":"`+map[string]string{"of-talos": "talos-bootstrap-manifests-inventory"}[name]+`"}}}`)
 	}
 	b.up()

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/edge"
 	"bastide/internal/estate"
 	edgeingress "bastide/internal/estate/ingress"
@@ -57,7 +58,7 @@ func reviewIngresses(e *estate.Estate, all []addOn) {
 				why = "no add-on has a controller for it; unless the cluster has one, " + edge.IngressAdvice(e)
 			}
 			if why != "" {
-				a.notes = append(slices.Clip(a.notes), refOf(o).String()+" is not served by the edge: "+why)
+				a.notes = append(slices.Clip(a.notes), object.RefOf(o).String()+" is not served by the edge: "+why)
 			}
 		}
 	}
@@ -69,7 +70,7 @@ func dialectNotes(o *kube.Object) (notes []string) {
 		return nil
 	}
 	for _, warning := range edgeingress.Warnings(o) {
-		notes = append(notes, refOf(o).String()+" may not work as it was meant: "+warning)
+		notes = append(notes, object.RefOf(o).String()+" may not work as it was meant: "+warning)
 	}
 	return notes
 }
@@ -112,7 +113,7 @@ func observeIngresses(all []edge.Ingress, unread error, out *plan.Live) {
 		return
 	}
 	for _, i := range all {
-		line := plan.Line{Object: refOf(i.Object).planned(), Text: i.String() + " is served from now on"}
+		line := plan.Line{Object: object.RefOf(i.Object).Planned(), Text: i.String() + " is served from now on"}
 		if i.Refusal != "" {
 			line.Text = i.String() + " is no longer served: " + i.Refusal
 			line.Effects = plan.Guards | plan.Harms
@@ -145,7 +146,7 @@ func (r *rollout) guardIngresses(ctx context.Context) error {
 	policy := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool {
 		return o.GetName() != edgeingress.Policy
 	})
-	if err := each(ctx, policy, r.put); err != nil {
+	if err := object.Each(ctx, policy, r.put); err != nil {
 		return err
 	}
 	if err := r.labelIngresses(ctx, false); err != nil {
@@ -182,7 +183,7 @@ func (r *rollout) labelIngresses(ctx context.Context, show bool) error {
 	if r.name != estate.EdgeName {
 		return nil
 	}
-	class := ref{APIVersion: "networking.k8s.io/v1", Kind: "IngressClass", Name: edgeingress.Class}.object()
+	class := object.Ref{APIVersion: "networking.k8s.io/v1", Kind: "IngressClass", Name: edgeingress.Class}.Object()
 	return r.insist(ctx, class, "has Ingresses that were not labelled", forAnswer, func(ctx context.Context) error {
 		all, err := mislabelled(ctx, r.api, r.Estate)
 		for _, i := range all {
@@ -217,7 +218,7 @@ func (r *rollout) putAfterEdge(ctx context.Context, ingresses []*kube.Object) er
 	if err := r.awaitEdge(ctx); err != nil {
 		return err
 	}
-	return each(ctx, ingresses, func(ctx context.Context, o *kube.Object) error {
+	return object.Each(ctx, ingresses, func(ctx context.Context, o *kube.Object) error {
 		return r.applyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
 			err := r.putOnce(ctx, o)
 			if refusedByEdge(err) { // an API server still has the old policy, so try again

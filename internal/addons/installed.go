@@ -3,6 +3,7 @@ package addons
 import (
 	"slices"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -14,7 +15,7 @@ func Installed(e *estate.Estate) func(*kube.Object) bool {
 	all, _ := readPresent(e, profile.Facts{}) // the plan reports mistakes
 	return func(have *kube.Object) bool {
 		return overrides(have) || slices.ContainsFunc(all, func(a addOn) bool {
-			return slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return refOf(o) == refOf(have) })
+			return slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return object.RefOf(o) == object.RefOf(have) })
 		})
 	}
 }

@@ -13,6 +13,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -26,12 +27,12 @@ const (
 )
 
 type inventory struct {
-	objects []ref
+	objects []object.Ref
 	given   bool // Argo CD keeps the objects, except Secrets
 	hooks   hookProgress
 
-	footprints footprints // of the last rollout that has succeeded, and of those since
-	generated  []ref      // Secrets with values that the chart has made; nil if that was not recorded
+	footprints footprints   // of the last rollout that has succeeded, and of those since
+	generated  []object.Ref // Secrets with values that the chart has made; nil if that was not recorded
 
 	application string  // NAMESPACE/NAME of the one that it was given to; empty if that is not known
 	overlap     overlap // is not stored, but read from the objects
@@ -73,7 +74,7 @@ func inventoriesIn(all []core.ConfigMap) (inventories, error) {
 }
 
 func inventoryOf(name string) *kube.Object {
-	return ref{"v1", "ConfigMap", metav1.NamespaceSystem, inventoryPrefix + name}.object()
+	return object.NewRef("v1", "ConfigMap", metav1.NamespaceSystem, inventoryPrefix+name).Object()
 }
 
 // write stores the inventory of an add-on, and deletes an empty one.
@@ -125,39 +126,23 @@ func (i inventories) write(ctx context.Context, api *kube.Client, name string, h
 }
 
 // left lists what an add-on had, and neither an add-on of the file nor Argo CD has any more.
-func (i inventories) left(name string, all []addOn) []ref {
+func (i inventories) left(name string, all []addOn) []object.Ref {
 	if findAddOn(all, name).missing != nil { // it is unknown what the file wants
 		return nil
 	}
 
-	old := keysOf(i[name].objects)
+	old := object.KeysOf(i[name].objects)
 	for _, a := range all {
 		for _, o := range a.everything() {
-			delete(old, refOf(o).key())
+			delete(old, object.RefOf(o).Key())
 		}
 	}
 	for other, has := range i {
 		if has.given && other != name {
 			for _, r := range has.objects {
-				delete(old, r.key())
+				delete(old, r.Key())
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(i[name].objects), func(r ref) bool { return !old[r.key()] })
-}
-
-func refsOf(objects []*kube.Object) []ref {
-	var out []ref
-	for _, o := range objects {
-		out = append(out, refOf(o))
-	}
-	return out
-}
-
-func keysOf(refs []ref) map[ref]bool {
-	out := map[ref]bool{}
-	for _, r := range refs {
-		out[r.key()] = true
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(i[name].objects), func(r object.Ref) bool { return !old[r.Key()] })
 }

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
@@ -34,7 +35,7 @@ var replacement = change{Line: plan.Line{Op: plan.ObjectReplaced, Effects: plan.
 func outdated(have *kube.Object, err error) bool {
 	told := kube.Answer(err)
 	otherCause := func(c metav1.StatusCause) bool { return !strings.Contains(c.Message, "field is immutable") }
-	return have != nil && have.GetKind() == "Job" && isDeletable(have) && apierrors.IsInvalid(err) &&
+	return have != nil && have.GetKind() == "Job" && object.IsDeletable(have) && apierrors.IsInvalid(err) &&
 		told.Details != nil && !slices.ContainsFunc(told.Details.Causes, otherCause)
 }
 
@@ -74,7 +75,7 @@ func refuseWorking(ctx context.Context, api *kube.Client, have *kube.Object) err
 		return err
 	}
 	return errors.New(advice.Sayf("its earlier run has not ended; wait for that, or stop it with `%s`",
-		deletion(refOf(have))).Text)
+		deletion(object.RefOf(have))).Text)
 }
 
 // halfDone reports whether a Job that has not ended has some of its completions. Between two, none of its pods runs.
@@ -96,7 +97,7 @@ func podsOfRun(ctx context.Context, api *kube.Client, have *kube.Object) ([]core
 // letRunsFinish keeps the deletion of a CronJob from ending its active Jobs. They delete themselves an hour after
 // their end.
 func letRunsFinish(ctx context.Context, api *kube.Client, have *kube.Object) error {
-	if have.GetKind() != "CronJob" || refOf(have).custom() {
+	if have.GetKind() != "CronJob" || object.RefOf(have).Custom() {
 		return nil
 	}
 	jobs, err := api.List[batch.Job](ctx, kube.In(have.GetNamespace()))

@@ -6,6 +6,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -16,19 +17,19 @@ func (r *rollout) recordGenerated() {
 		return
 	}
 
-	inFile := map[ref]*kube.Object{}
+	inFile := map[object.Ref]*kube.Object{}
 	for _, o := range r.everything() {
-		inFile[refOf(o).key()] = o
+		inFile[object.RefOf(o).Key()] = o
 	}
 
-	earlier := keysOf(r.has.generated)
-	all := []ref{}
+	earlier := object.KeysOf(r.has.generated)
+	all := []object.Ref{}
 	for _, secret := range r.has.objects {
-		switch o := inFile[secret.key()]; {
+		switch o := inFile[secret.Key()]; {
 		case secret.Kind != "Secret":
 		case o == nil && r.has.generated == nil:
 			return
-		case o == nil && earlier[secret.key()], o != nil && r.isRandom(o):
+		case o == nil && earlier[secret.Key()], o != nil && r.isRandom(o):
 			all = append(all, secret)
 		}
 	}
@@ -38,7 +39,7 @@ func (r *rollout) recordGenerated() {
 // mayBeGenerated reports whether a Secret can have a value that its chart has made.
 func (i inventory) mayBeGenerated(have *kube.Object) bool {
 	if i.generated != nil {
-		return keysOf(i.generated)[refOf(have).key()]
+		return object.KeysOf(i.generated)[object.RefOf(have).Key()]
 	}
 
 	ofChart := have.GetLabels()[managedBy] == "Helm" || have.GetLabels()["helm.sh/chart"] != ""

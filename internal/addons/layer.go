@@ -151,9 +151,6 @@ func (l *Layer) PresentKey(ctx context.Context, name string) (profile.Key, error
 	return profile.KeyOf(have), nil
 }
 
-// atOnce is how many objects are read or applied at the same time.
-const atOnce = 16
-
 // complete writes into a graph how many objects its add-ons have.
 func complete(g *blueprint.Graph, all []addOn) {
 	for _, a := range all {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 )
 
@@ -18,7 +19,7 @@ func addLoginNamespaces(e *estate.Estate, all []addOn) {
 	for _, u := range e.Logins() {
 		for _, name := range u.Namespaces {
 			if has, _ := namespaceIn(all, name); has == nil && !slices.Contains(builtInNamespaces, name) {
-				own.objects = slices.Insert(own.objects, 0, ref{APIVersion: "v1", Kind: "Namespace", Name: name}.object())
+				own.objects = slices.Insert(own.objects, 0, object.Ref{APIVersion: "v1", Kind: "Namespace", Name: name}.Object())
 			}
 			if t := e.Tenants; t != nil && slices.Contains(t.Names(), name) && !t.Of(name).Allows(estate.ToDatabase) {
 				own.notes = append(own.notes, fmt.Sprintf("the tenant %s gets the Secret %s, but its pods cannot reach the "+

@@ -6,6 +6,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/workload/localvolume"
 )
@@ -13,12 +14,12 @@ import (
 // awaitsLostLocalVolume reports whether a workload has a pod whose local volume is withheld, or has no node. Only the
 // user can end that wait, and the result says how. After an error it reports false.
 func awaitsLostLocalVolume(ctx context.Context, api *kube.Client, workload *kube.Object) bool {
-	if !selectsPods(workload) || workload.GetNamespace() == "kube-system" {
+	if !object.SelectsPods(workload) || workload.GetNamespace() == "kube-system" {
 		return false
 	}
 
 	var claims []string
-	pods, _ := podsOfWorkload(ctx, api, workload)
+	pods, _ := object.Pods(ctx, api, workload)
 	for _, p := range pods {
 		claims = append(claims, kube.ClaimsOf(&p)...)
 	}

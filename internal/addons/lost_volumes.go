@@ -8,6 +8,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
@@ -76,20 +77,15 @@ func (l *LostVolumes) inNamespaceOf(ctx context.Context, api *kube.Client, o *ku
 	return slices.ContainsFunc(claims, func(claim string) bool { return strings.HasPrefix(claim, o.GetNamespace()+"/") })
 }
 
-// selectsPods reports whether podsOfWorkload can list the pods of an object.
-func selectsPods(o *kube.Object) bool {
-	return o.GetAPIVersion() == "apps/v1" || (o.GetAPIVersion() == "batch/v1" && o.GetKind() == "Job")
-}
-
 // blocks reports whether a workload has a pod that needs one of these claims. After an error it reports false, so the
 // rollout keeps waiting, and asks again.
 func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *kube.Object) bool {
 	claims, err := l.find(ctx, api)
-	if err != nil || len(claims) == 0 || !selectsPods(workload) {
+	if err != nil || len(claims) == 0 || !object.SelectsPods(workload) {
 		return false
 	}
 
-	pods, err := podsOfWorkload(ctx, api, workload)
+	pods, err := object.Pods(ctx, api, workload)
 	if err != nil {
 		return false
 	}
@@ -105,11 +101,11 @@ func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *ku
 // add-on out. Nothing in this run can repair the driver, and the result says so. After an error it reports false.
 func (r *rollout) awaitsLeftOutStorage(ctx context.Context, workload *kube.Object) bool {
 	leftOut := r.restores() && findAddOn(r.all, estate.StorageName).missing != nil
-	if !leftOut || !selectsPods(workload) {
+	if !leftOut || !object.SelectsPods(workload) {
 		return false
 	}
 
-	pods, _ := podsOfWorkload(ctx, r.api, workload)
+	pods, _ := object.Pods(ctx, r.api, workload)
 	return slices.ContainsFunc(pods, func(p core.Pod) bool {
 		return p.Status.Phase == core.PodPending && len(kube.ClaimsOf(&p)) > 0
 	})

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/incluster"
@@ -42,7 +43,7 @@ func withMaintain(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 // claimant returns only those fields of an object that say which claims it wants, so that a new image or a secret in
 // it does not reach the pod. It is nil if the object wants none.
 func claimant(o *kube.Object) *kube.Object {
-	short := refOf(o).object()
+	short := object.RefOf(o).Object()
 	wants := o.GetKind() == "PersistentVolumeClaim" || o.GroupVersionKind().GroupKind().String() == cnpg.Kind
 	for _, pod := range []string{"spec", "spec.template.spec", "spec.jobTemplate.spec.template.spec"} {
 		wants = copyNames(short, o, pod+".volumes", "persistentVolumeClaim", "claimName") || wants
@@ -79,8 +80,8 @@ func copyNames(to, from *kube.Object, list, part, field string) bool {
 func (l *Layer) PodSettings() string { return podSettingsIn(l.Estate, l.Wanted.Objects) }
 
 func podSettingsIn(e *estate.Estate, objects []*kube.Object) string {
-	secret := refOf(profile.KeyObject(e, estate.MaintainName))
-	i := slices.IndexFunc(objects, func(o *kube.Object) bool { return refOf(o) == secret })
+	secret := object.RefOf(profile.KeyObject(e, estate.MaintainName))
+	i := slices.IndexFunc(objects, func(o *kube.Object) bool { return object.RefOf(o) == secret })
 	if i < 0 || !e.Maintenance.InCluster {
 		return ""
 	}

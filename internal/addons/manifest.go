@@ -14,6 +14,7 @@ import (
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/input"
 	"bastide/internal/kube"
@@ -53,8 +54,8 @@ func (m manifest) place(namespace string, defined scopes) error {
 	}
 
 	for _, o := range m.objects {
-		r := refOf(o)
-		if defined[r.groupKind()] || (!r.custom() && slices.Contains(builtInClusterWide, r.Kind)) {
+		r := object.RefOf(o)
+		if defined[r.GroupKind()] || (!r.Custom() && slices.Contains(builtInClusterWide, r.Kind)) {
 			continue
 		}
 		if r.Namespace != "" && r.Namespace != namespace {
@@ -85,19 +86,19 @@ func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object,
 		return nil, err
 	}
 
-	lines := map[ref]int{}
+	lines := map[object.Ref]int{}
 	for i, o := range m.Objects {
 		built := strings.HasPrefix(file, secretref.KustomizationName("")) // no file has its lines
 		place := fmt.Sprintf("%s:%d", file, m.Lines[i])
 		if built {
 			place = file
 		}
-		if first, twice := lines[refOf(o).key()]; twice {
-			return nil, outcome.Refuse(fmt.Sprintf("%s: %s is there twice", place, refOf(o)),
+		if first, twice := lines[object.RefOf(o).Key()]; twice {
+			return nil, outcome.Refuse(fmt.Sprintf("%s: %s is there twice", place, object.RefOf(o)),
 				fmt.Sprintf("the first begins on line %d, and only one can count", first),
 				"remove or rename one of the two")
 		}
-		lines[refOf(o).key()] = m.Lines[i]
+		lines[object.RefOf(o).Key()] = m.Lines[i]
 
 		err := checkObject(e, place, o)
 		if refusal, is := errors.AsType[*outcome.Error](err); is && built {
@@ -118,7 +119,7 @@ func checkObject(e *estate.Estate, place string, o *kube.Object) error {
 		unstructured.RemoveNestedField(o.Object, "metadata", field)
 	}
 	if why, do := unserved(o, e.Kubernetes.Version); why != "" {
-		return outcome.Refuse(fmt.Sprintf("%s: Kubernetes would refuse %s", place, refOf(o)), why, do)
+		return outcome.Refuse(fmt.Sprintf("%s: Kubernetes would refuse %s", place, object.RefOf(o)), why, do)
 	}
 	return check(place, []*kube.Object{o})
 }

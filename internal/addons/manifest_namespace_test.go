@@ -4,26 +4,27 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 )
 
 func TestManifestsGetTheNamespaceOfTheirAddOn(t *testing.T) {
-	object := func(version, kind, metadata string) string {
+	manifest := func(version, kind, metadata string) string {
 		return "---\n{apiVersion: " + version + ", kind: " + kind + ", metadata: {" + metadata + "}}\n"
 	}
 	const definition = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: zones.example.org},\n" +
 		" spec: {group: example.org, scope: Cluster, names: {kind: Zone}}}"
 
 	for text, want := range map[string]string{
-		object("v1", "ConfigMap", "name: a"):                      "ConfigMap shop/a",
-		object("v1", "ConfigMap", "name: a, namespace: shop"):     "ConfigMap shop/a",
-		object("v1", "Namespace", "name: shop"):                   "Namespace shop",
-		object("example.org/v1", "Node", "name: a"):               "Node shop/a",
-		object("example.org/v1", "Zone", "name: a"):               "Zone a",
-		object("example.org/v1", "Zone", "name: a, namespace: b"): "Zone b/a",
-		object("v1", "ConfigMap", "name: a, namespace: default"):  "a.yaml has ConfigMap default/a, but the add-on's namespace is shop",
-		object("v1", "ConfigMap", "name: built"):                  "the kustomization k has ConfigMap shop/built, and so does a.yaml",
+		manifest("v1", "ConfigMap", "name: a"):                      "ConfigMap shop/a",
+		manifest("v1", "ConfigMap", "name: a, namespace: shop"):     "ConfigMap shop/a",
+		manifest("v1", "Namespace", "name: shop"):                   "Namespace shop",
+		manifest("example.org/v1", "Node", "name: a"):               "Node shop/a",
+		manifest("example.org/v1", "Zone", "name: a"):               "Zone a",
+		manifest("example.org/v1", "Zone", "name: a, namespace: b"): "Zone b/a",
+		manifest("v1", "ConfigMap", "name: a, namespace: default"):  "a.yaml has ConfigMap default/a, but the add-on's namespace is shop",
+		manifest("v1", "ConfigMap", "name: built"):                  "the kustomization k has ConfigMap shop/built, and so does a.yaml",
 	} {
 		e := estateWith(t, map[string]string{"a.yaml": text, "k/kustomization.yaml": "resources: [crd.yaml, map.yaml]",
 			"k/crd.yaml": definition, "k/map.yaml": namedMap("built")})
@@ -33,8 +34,8 @@ func TestManifestsGetTheNamespaceOfTheirAddOn(t *testing.T) {
 		if err != nil && !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
 		}
-		if err == nil && refOf(a.objects[0]).String() != want {
-			t.Errorf("%s: %s, want %s", text, refOf(a.objects[0]), want)
+		if err == nil && object.RefOf(a.objects[0]).String() != want {
+			t.Errorf("%s: %s, want %s", text, object.RefOf(a.objects[0]), want)
 		}
 	}
 }

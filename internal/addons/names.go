@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/mask"
 )
@@ -34,11 +35,11 @@ func namesOf(o *kube.Object) []string {
 
 // distinct adds the group to the kind of an object if Kubernetes has a kind of the same name, as for
 // Knative's Service.
-func (r ref) distinct() ref {
-	if r.custom() {
+func distinct(r object.Ref) object.Ref {
+	if r.Custom() {
 		for known := range scheme.Scheme.AllKnownTypes() {
 			if known.Kind == r.Kind {
-				r.Kind = r.groupKind().String()
+				r.Kind = r.GroupKind().String()
 				break
 			}
 		}

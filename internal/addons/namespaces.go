@@ -7,6 +7,7 @@ import (
 
 	security "k8s.io/pod-security-admission/api"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -42,7 +43,7 @@ func addNamespace(all []addOn, own *addOn, c estate.Chart) error {
 	a, i := namespaceIn(all, c.Namespace)
 	if a == nil && (c.PodSecurity != "" || !slices.Contains(builtInNamespaces, c.Namespace)) {
 		a, i = own, 0 // the new Namespace comes first
-		a.objects = append([]*kube.Object{ref{APIVersion: "v1", Kind: "Namespace", Name: c.Namespace}.object()}, a.objects...)
+		a.objects = append([]*kube.Object{object.Ref{APIVersion: "v1", Kind: "Namespace", Name: c.Namespace}.Object()}, a.objects...)
 	}
 	if c.PodSecurity == "" {
 		return nil

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/addons/applied"
+	"bastide/internal/addons/object"
 	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
@@ -219,7 +220,7 @@ func expectObjects(
 	}
 	for name := range known {
 		for _, r := range known.left(name, all) {
-			leaving = append(leaving, r.object())
+			leaving = append(leaving, r.Object())
 		}
 	}
 	api.Expect(ctx, slices.Concat(wanted, leaving))
@@ -273,7 +274,7 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 	for i, o := range a.objects {
 		group.Go(func() (err error) {
 			if api.Reader() {
-				all[i], err = a.lookAsReader(ctx, api, o, listed.Has(refOf(o)), has)
+				all[i], err = a.lookAsReader(ctx, api, o, listed.Has(object.RefOf(o)), has)
 				return err
 			}
 			if has.withArgoCD() && !a.private(o) {
@@ -281,7 +282,7 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 				return err
 			}
 			all[i], err = a.look(ctx, api, o, has)
-			all[i].listed = listed.Has(refOf(o))
+			all[i].listed = listed.Has(object.RefOf(o))
 			if err == nil && has.heldAt != "" && len(all[i].changes) > 0 {
 				all[i].passesHold, err = a.changesOnlyPasswords(ctx, api, o)
 			}
@@ -293,7 +294,7 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 
 // look compares an object of an add-on with the cluster.
 func (a addOn) look(ctx context.Context, api *kube.Client, o *kube.Object, has inventory) (seen, error) {
-	if _, isDefinition := defines(o); a.application && !isDefinition {
+	if _, isDefinition := object.Defines(o); a.application && !isDefinition {
 		return a.lookAtOwn(ctx, api, o, has)
 	}
 	if api.Reader() {
@@ -330,7 +331,7 @@ func (s seen) mayChange() bool {
 
 func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 	have, err := api.Find(ctx, o)
-	if noWebhook(err) { // that converts it
+	if object.NoWebhook(err) { // that converts it
 		return afterFailedDryRun(o, nil, err)
 	}
 	if err != nil || have == nil {

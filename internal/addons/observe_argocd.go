@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -85,7 +86,7 @@ func (w argoObserver) leaveHealth(a addOn, sights []seen) error {
 	}
 	found := clusterObjects{}
 	for i, s := range sights {
-		found[refOf(a.objects[i])] = s.watched
+		found[object.RefOf(a.objects[i])] = s.watched
 	}
 	keepers := apps.keepersOf(a, w.known[a.name], found, w.all)
 	if len(keepers) == 0 {
@@ -106,7 +107,7 @@ func (w argoObserver) leaveHealth(a addOn, sights []seen) error {
 func (all applications) keepersOf(a addOn, has inventory, found clusterObjects, file []addOn) (out applications) {
 	telling := a.telling()
 	for _, app := range all {
-		if slices.ContainsFunc(telling, func(o *kube.Object) bool { return app.lists(o) || app.applied(found[refOf(o)]) }) {
+		if slices.ContainsFunc(telling, func(o *kube.Object) bool { return app.lists(o) || app.applied(found[object.RefOf(o)]) }) {
 			out = append(out, app)
 		}
 	}
@@ -137,7 +138,7 @@ func (w argoObserver) describe(a addOn, sights []seen, o *plan.Observed) {
 		if s.waits == "" || upCures || o.Broken != "" {
 			continue
 		}
-		o.Status = "handed over, but no Application has it: " + refOf(a.objects[i]).String() + ": " + s.waits
+		o.Status = "handed over, but no Application has it: " + object.RefOf(a.objects[i]).String() + ": " + s.waits
 		o.Remedy = advice.Sayf("run `%s`, which applies it as the file says; or remove the add-on from the file",
 			advice.Bastide("gitops", "takeback", advice.Env, a.name))
 		w.out.Warnings = append(w.out.Warnings,

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -30,7 +31,6 @@ import (
 const forOthers = 2 * time.Minute
 
 var (
-	workloads = []string{"Deployment", "DaemonSet", "StatefulSet", "ReplicaSet", "Job", "CronJob", "Pod"}
 	// webhookPrerequisites are the kinds that the program behind a webhook may itself need, so they never wait for a
 	// webhook.
 	webhookPrerequisites = []string{"Namespace", "CustomResourceDefinition", "Secret", "ConfigMap", "Service",
@@ -55,7 +55,7 @@ type dependencies struct {
 
 // record notes an object of an add-on if it is a CustomResourceDefinition, a Namespace or a webhook configuration.
 func (s dependencies) record(name string, o *kube.Object) {
-	kind, isDefinition := defines(o)
+	kind, isDefinition := object.Defines(o)
 	switch {
 	case isDefinition:
 		s.kinds[kind] = ownedObject{name, o}
@@ -113,11 +113,11 @@ func (s dependencies) providers(name string, o *kube.Object) []string {
 			out = append(out, other)
 		}
 	}
-	if kind, has := s.kinds[refOf(o).groupKind()]; has {
+	if kind, has := s.kinds[object.RefOf(o).GroupKind()]; has {
 		out = append(out, kind.addOn)
 	}
 	if len(out) == 0 || slices.ContainsFunc(s.estate.Profiles(), func(p estate.Profile) bool {
-		return p.Name == name && (p.First || !refOf(o).custom())
+		return p.Name == name && (p.First || !object.RefOf(o).Custom())
 	}) {
 		return nil
 	}
@@ -133,8 +133,8 @@ func (s dependencies) guards(name string, o *kube.Object) bool {
 		return false
 	}
 	own, _ := meta.UnsafeGuessKindToResource(o.GroupVersionKind())
-	if kind, has := s.kinds[refOf(o).groupKind()]; has {
-		own.Resource = textAt(kind.Object, "spec", "names", "plural")
+	if kind, has := s.kinds[object.RefOf(o).GroupKind()]; has {
+		own.Resource = object.Text(kind.Object, "spec", "names", "plural")
 	}
 	names := func(list []string, name string) bool {
 		return slices.ContainsFunc(list, func(item string) bool {
@@ -143,7 +143,7 @@ func (s dependencies) guards(name string, o *kube.Object) bool {
 	}
 	return slices.ContainsFunc(s.webhooks[name], func(r admission.RuleWithOperations) bool {
 		return (names(r.APIGroups, own.Group) && names(r.Resources, own.Resource)) ||
-			(slices.Contains(workloads, o.GetKind()) && names(r.APIGroups, "") && names(r.Resources, "pods"))
+			(slices.Contains(object.Workloads, o.GetKind()) && names(r.APIGroups, "") && names(r.Resources, "pods"))
 	})
 }
 
@@ -171,7 +171,7 @@ func (s dependencies) dependsOn(name, provider string) bool {
 func (s dependencies) foundations(a addOn, known inventories) []*kube.Object {
 	var out []*kube.Object
 	for _, o := range a.everything() {
-		for _, b := range []ownedObject{s.namespaces[o.GetNamespace()], s.kinds[refOf(o).groupKind()]} {
+		for _, b := range []ownedObject{s.namespaces[o.GetNamespace()], s.kinds[object.RefOf(o).GroupKind()]} {
 			if b.Object != nil && b.addOn != a.name && !known[b.addOn].given && !slices.Contains(out, b.Object) {
 				out = append(out, b.Object)
 			}
@@ -209,7 +209,7 @@ func (r *rollout) foundationsToCreate(ctx context.Context) (out []*kube.Object, 
 
 // createMissing creates the objects that do not exist, and leaves the others as they are.
 func (r *rollout) createMissing(ctx context.Context, objects []*kube.Object) error {
-	return each(ctx, objects, func(ctx context.Context, o *kube.Object) error {
+	return object.Each(ctx, objects, func(ctx context.Context, o *kube.Object) error {
 		var have *kube.Object
 		err := r.insist(ctx, o, "was not read", forAnswer, func(ctx context.Context) (err error) {
 			have, err = r.api.Find(ctx, o)
@@ -238,7 +238,7 @@ func (r *rollout) putInOrder(ctx context.Context, objects []*kube.Object) error 
 			free = append(free, o)
 		}
 	}
-	if err := each(ctx, free, r.put); err != nil {
+	if err := object.Each(ctx, free, r.put); err != nil {
 		return err
 	}
 	group, together := errgroup.WithContext(ctx)
@@ -247,7 +247,7 @@ func (r *rollout) putInOrder(ctx context.Context, objects []*kube.Object) error 
 			if err := r.awaitProviders(together, strings.Fields(key)); err != nil {
 				return err
 			}
-			return each(together, waiting[key], r.put)
+			return object.Each(together, waiting[key], r.put)
 		})
 	}
 	if err := group.Wait(); err != nil || len(guarded) == 0 {
@@ -256,11 +256,11 @@ func (r *rollout) putInOrder(ctx context.Context, objects []*kube.Object) error 
 	if err := r.awaitAWhile(ctx, slices.DeleteFunc(slices.Clone(objects), r.ownWebhook)); err != nil {
 		return err
 	}
-	return each(ctx, guarded, r.put)
+	return object.Each(ctx, guarded, r.put)
 }
 
 func (r *rollout) ownWebhook(o *kube.Object) bool {
-	return refOf(o).custom() && r.dependencies.guards(r.name, o)
+	return object.RefOf(o).Custom() && r.dependencies.guards(r.name, o)
 }
 
 // awaitAWhile waits a limited time for objects to become ready. Running out of time is no error, because they may

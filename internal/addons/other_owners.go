@@ -5,6 +5,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -36,6 +37,6 @@ func (r *rollout) giveBack(ctx context.Context, have *kube.Object) error {
 	case !known:
 		return r.api.Disown(ctx, have, kube.Manager)
 	}
-	_, err = r.api.Apply(ctx, refOf(have).object(), kube.Applying{}) // without the fields that only the file had
+	_, err = r.api.Apply(ctx, object.RefOf(have).Object(), kube.Applying{}) // without the fields that only the file had
 	return err
 }

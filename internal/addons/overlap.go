@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -30,24 +31,24 @@ func (v overlap) leavesAll() bool { return v.whole && len(v.disputed) > 0 }
 
 // leaves says that up must not apply an object.
 func (v overlap) leaves(o *kube.Object) bool {
-	return slices.ContainsFunc(v.disputed, func(d *kube.Object) bool { return refOf(d) == refOf(o) })
+	return slices.ContainsFunc(v.disputed, func(d *kube.Object) bool { return object.RefOf(d) == object.RefOf(o) })
 }
 
 // clusterObjects are the public objects of an add-on in the cluster. One that does not exist is nil, and one that a
 // reader may not read has no entry.
-type clusterObjects map[ref]*kube.Object
+type clusterObjects map[object.Ref]*kube.Object
 
 func (a addOn) findPublic(ctx context.Context, api *kube.Client) (clusterObjects, error) {
 	found := clusterObjects{}
 	var mu sync.Mutex
-	err := each(ctx, a.public(), func(ctx context.Context, o *kube.Object) error {
+	err := object.Each(ctx, a.public(), func(ctx context.Context, o *kube.Object) error {
 		have, err := api.Find(ctx, o)
-		if api.Hidden(err) || noWebhook(err) {
+		if api.Hidden(err) || object.NoWebhook(err) {
 			return nil
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		found[refOf(o)] = have
+		found[object.RefOf(o)] = have
 		return err
 	})
 	return found, err
@@ -65,10 +66,10 @@ func (all applications) overlapWith(
 		return overlap{}, err
 	}
 	v := all.extent(a, found, file)
-	listed := keysOf(has.objects)
+	listed := object.KeysOf(has.objects)
 	for _, o := range a.public() {
-		have, read := found[refOf(o)]
-		disputed := read && have == nil && v.whole && listed[refOf(o).key()] && v.app.deleted(a, o, found)
+		have, read := found[object.RefOf(o)]
+		disputed := read && have == nil && v.whole && listed[object.RefOf(o).Key()] && v.app.deleted(a, o, found)
 		app := all.of(have)
 		if app != nil {
 			if disputed, err = app.disputes(ctx, api, o, have); err != nil {
@@ -88,7 +89,7 @@ func (all applications) extent(a addOn, found clusterObjects, file []addOn) (v o
 	telling := a.telling()
 	var others []*kube.Object
 	for _, o := range telling {
-		app := all.of(found[refOf(o)])
+		app := all.of(found[object.RefOf(o)])
 		if app == nil {
 			others = append(others, o)
 		}
@@ -97,7 +98,7 @@ func (all applications) extent(a addOn, found clusterObjects, file []addOn) (v o
 	if v.app == nil {
 		return v
 	}
-	runs := func(o *kube.Object) bool { return slices.Contains(workloads, o.GetKind()) }
+	runs := func(o *kube.Object) bool { return slices.Contains(object.Workloads, o.GetKind()) }
 	v.whole = 2*len(others) <= len(telling) || (slices.ContainsFunc(telling, runs) && !slices.ContainsFunc(others, runs))
 	v.renamed = v.app.renamed(others, file)
 	return v
@@ -106,7 +107,7 @@ func (all applications) extent(a addOn, found clusterObjects, file []addOn) (v o
 // deleted says that the Application has pruned a missing object: git lacks it, and has all that is left of the add-on.
 func (a *application) deleted(on addOn, o *kube.Object, found clusterObjects) bool {
 	return !a.lists(o) && !slices.ContainsFunc(on.telling(), func(other *kube.Object) bool {
-		have := found[refOf(other)]
+		have := found[object.RefOf(other)]
 		return have != nil && !a.applied(have)
 	})
 }
@@ -134,7 +135,7 @@ func (a *application) disputes(ctx context.Context, api *kube.Client, o, have *k
 
 // pending says what up leaves alone, and how to end that.
 func (v overlap) pending(a addOn) string {
-	what := refOf(v.disputed[0]).String()
+	what := object.RefOf(v.disputed[0]).String()
 	if more := len(v.disputed) - 1; more > 0 {
 		what += fmt.Sprintf(" and %d more", more)
 	}

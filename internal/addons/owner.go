@@ -2,32 +2,18 @@ package addons
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
-// managed is the annotation of objects that bastide created, or that a user gave to it. It
-// deletes no others.
-const managed = "bastide/managed"
-
-// onlyFields is the value of that annotation with which a user lets bastide write an object, and not delete it.
-const onlyFields = "fields"
-
-func isManaged(have *kube.Object) bool { return have.GetAnnotations()[managed] != "" }
-
-func isDeletable(have *kube.Object) bool {
-	return isManaged(have) && have.GetAnnotations()[managed] != onlyFields
-}
-
 // marked is an object as it is applied. New ones get the annotation.
 func marked(o, have *kube.Object) *kube.Object {
-	if have != nil && !isManaged(have) {
+	if have != nil && !object.IsManaged(have) {
 		return o
 	}
 	out := o.DeepCopy()
@@ -35,9 +21,9 @@ func marked(o, have *kube.Object) *kube.Object {
 	if annotations == nil {
 		annotations = map[string]string{}
 	}
-	annotations[managed] = "yes"
-	if have != nil && !isDeletable(have) {
-		annotations[managed] = onlyFields
+	annotations[object.Managed] = "yes"
+	if have != nil && !object.IsDeletable(have) {
+		annotations[object.Managed] = object.OnlyFields
 	}
 	out.SetAnnotations(annotations)
 	return out
@@ -46,16 +32,10 @@ func marked(o, have *kube.Object) *kube.Object {
 // overrides says whether bastide may set fields that others set too: of an object that it
 // manages, or applied before.
 func overrides(have *kube.Object) bool {
-	return have != nil && (isManaged(have) || appliedBefore(have))
+	return have != nil && (object.IsManaged(have) || appliedBefore(have))
 }
 
-func appliedBefore(have *kube.Object) bool { return appliedBy(have, kube.Manager) }
-
-func appliedBy(have *kube.Object, manager string) bool {
-	return slices.ContainsFunc(have.GetManagedFields(), func(f metav1.ManagedFieldsEntry) bool {
-		return f.Manager == manager && f.Operation == metav1.ManagedFieldsOperationApply
-	})
-}
+func appliedBefore(have *kube.Object) bool { return object.AppliedBy(have, kube.Manager) }
 
 // Parts of the API server's answers that only have names. What follows them is in the words of another program.
 var (

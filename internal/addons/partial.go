@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -142,10 +143,10 @@ func leaveOutFiles(e *estate.Estate, all []addOn, cause error) {
 // addMissingNamespaces gives an add-on the namespaces of its objects that no other add-on will create.
 func addMissingNamespaces(all []addOn, own *addOn) {
 	for _, o := range own.objects {
-		name := refOf(o).key().Namespace
+		name := object.RefOf(o).Key().Namespace
 		if owner, _ := namespaceIn(all, name); owner == nil && !slices.Contains(builtInNamespaces, name) {
-			namespace := ref{APIVersion: "v1", Kind: "Namespace", Name: name}
-			own.objects = append([]*kube.Object{namespace.object()}, own.objects...)
+			namespace := object.Ref{APIVersion: "v1", Kind: "Namespace", Name: name}
+			own.objects = append([]*kube.Object{namespace.Object()}, own.objects...)
 		}
 	}
 }
@@ -153,7 +154,7 @@ func addMissingNamespaces(all []addOn, own *addOn) {
 // withoutNamespacesOfLeftOut keeps other add-ons from applying a bare Namespace over that of a left-out one. All
 // add-ons apply as one field manager, so it would lose its labels.
 func withoutNamespacesOfLeftOut(all []addOn, known inventories) []addOn {
-	var theirs []ref
+	var theirs []object.Ref
 	for _, a := range all {
 		if a.missing != nil {
 			theirs = append(theirs, known[a.name].objects...)
@@ -166,7 +167,7 @@ func withoutNamespacesOfLeftOut(all []addOn, known inventories) []addOn {
 	all = slices.Clone(all)
 	for i, a := range all {
 		all[i].objects = slices.DeleteFunc(slices.Clone(a.objects), func(o *kube.Object) bool {
-			return o.GetKind() == "Namespace" && len(o.GetLabels()) == 0 && slices.Contains(theirs, refOf(o))
+			return o.GetKind() == "Namespace" && len(o.GetLabels()) == 0 && slices.Contains(theirs, object.RefOf(o))
 		})
 	}
 	return all

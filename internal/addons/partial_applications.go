@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
@@ -91,7 +92,7 @@ func (l *Layer) respectUnreadControllers(ctx context.Context, all []addOn, known
 		return err
 	}
 
-	isClass := func(r ref) bool { return r.Kind == "IngressClass" }
+	isClass := func(r object.Ref) bool { return r.Kind == "IngressClass" }
 	for _, a := range all {
 		if a.missing != nil && slices.ContainsFunc(listed[a.name].objects, isClass) {
 			dropDefaultClass(all)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -47,17 +48,17 @@ func (l *Layer) claimantsOfUnread(
 
 // claimantsInCluster returns the claimants among the objects of an inventory. It fails if a workload was deleted,
 // except for Jobs and Pods, which come and go.
-func claimantsInCluster(ctx context.Context, api *kube.Client, listed []ref) (claimants []*kube.Object, err error) {
+func claimantsInCluster(ctx context.Context, api *kube.Client, listed []object.Ref) (claimants []*kube.Object, err error) {
 	for _, r := range listed {
-		o := r.object() // a claim is wanted even if it was deleted
-		if slices.Contains(workloads, r.Kind) {
+		o := r.Object() // a claim is wanted even if it was deleted
+		if slices.Contains(object.Workloads, r.Kind) {
 			o, err = api.Find(ctx, o)
 		}
 
 		switch {
 		case err != nil:
 			return nil, err
-		case o == nil && runsOnce(r.object()):
+		case o == nil && runsOnce(r.Object()):
 			continue
 		case o == nil:
 			return nil, fmt.Errorf("the %s does not exist", r)

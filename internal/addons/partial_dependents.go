@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -21,7 +22,7 @@ func (l *Layer) DependsOn(name, other string) bool {
 	return slices.ContainsFunc(findAddOn(all, name).everything(), func(o *kube.Object) bool {
 		text, _ := json.Marshal(o.Object) // it was decoded from YAML
 		return slices.ContainsFunc(provided, func(p *kube.Object) bool {
-			sameNamespace := refOf(p).key().Namespace == refOf(o).key().Namespace
+			sameNamespace := object.RefOf(p).Key().Namespace == object.RefOf(o).Key().Namespace
 			named := bytes.Contains(text, []byte(strconv.Quote(p.GetName())))
 
 			switch p.GetKind() {

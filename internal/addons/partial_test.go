@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
@@ -90,14 +91,14 @@ func TestAPartialReadingTriesADownloadOnce(t *testing.T) {
 }
 
 func TestAPartialReadingKeepsTheLabelsOfAnUnreadNamespace(t *testing.T) {
-	login := func(namespace string) *kube.Object { return ref{"v1", "Secret", namespace, "login"}.object() }
+	login := func(namespace string) *kube.Object { return object.NewRef("v1", "Secret", namespace, "login").Object() }
 	all := []addOn{{name: estate.LoginsName, objects: []*kube.Object{login("old"), login("new")}}, {name: "site"}}
-	known := inventories{"site": {objects: []ref{{"v1", "Namespace", "", "old"}}}}
+	known := inventories{"site": {objects: []object.Ref{object.NewRef("v1", "Namespace", "", "old")}}}
 
 	leaveOutFiles(partialLayer(t, "").Estate, all, errors.New("a typo"))
 	all = withoutNamespacesOfLeftOut(all, known)
 
-	if have := fmt.Sprint(refsOf(all[0].objects)); have != "[Namespace new Secret old/login Secret new/login]" {
+	if have := fmt.Sprint(object.RefsOf(all[0].objects)); have != "[Namespace new Secret old/login Secret new/login]" {
 		t.Errorf("the logins apply %s", have)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/rbac"
 	"bastide/internal/kube"
@@ -32,12 +33,12 @@ func (r *rollout) limitRightsFirst(ctx context.Context) error {
 	var policy []*kube.Object
 	for _, name := range names {
 		policy = slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool { return o.GetName() != name })
-		if err := each(ctx, policy, r.put); err != nil || len(policy) == 0 {
+		if err := object.Each(ctx, policy, r.put); err != nil || len(policy) == 0 {
 			return err
 		}
 	}
 	last := names[len(names)-1]
-	probe := ref{APIVersion: "v1", Kind: "ConfigMap", Namespace: "kube-system", Name: last}.object()
+	probe := object.Ref{APIVersion: "v1", Kind: "ConfigMap", Namespace: "kube-system", Name: last}.Object()
 	refusals := 0
 	return r.insist(ctx, policy[0], "is not in force", forAnswer, func(ctx context.Context) error {
 		_, err := r.api.Apply(ctx, probe, kube.Applying{Try: true})
@@ -57,8 +58,8 @@ func (r *rollout) limitRightsFirst(ctx context.Context) error {
 }
 
 // lostViewNote says how readers and operators get back what they lose, if their bindings to view are among old.
-func lostViewNote(e *estate.Estate, old []ref) []string {
-	isView := func(r ref) bool { return r.Kind == "ClusterRoleBinding" && rbac.IsViewBinding(e, r.Name) }
+func lostViewNote(e *estate.Estate, old []object.Ref) []string {
+	isView := func(r object.Ref) bool { return r.Kind == "ClusterRoleBinding" && rbac.IsViewBinding(e, r.Name) }
 	if !slices.ContainsFunc(old, isView) {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -26,8 +27,8 @@ func (p prerequisites) warnings(ctx context.Context, a addOn) (lines []string) {
 	defined := definedScopes(p.all)
 	asked := map[schema.GroupKind]bool{}
 	for _, o := range a.everything() {
-		kind := refOf(o).groupKind()
-		if _, has := defined[kind]; has || asked[kind] || !refOf(o).custom() || !p.lacksKind(ctx, o) {
+		kind := object.RefOf(o).GroupKind()
+		if _, has := defined[kind]; has || asked[kind] || !object.RefOf(o).Custom() || !p.lacksKind(ctx, o) {
 			continue
 		}
 		asked[kind] = true
@@ -35,7 +36,7 @@ func (p prerequisites) warnings(ctx context.Context, a addOn) (lines []string) {
 		if kind.Group == "traefik.io" || kind.Group == "traefik.containo.us" {
 			do = "bastide's edge does not support Traefik's own kinds; see docs/https.md"
 		}
-		lines = append(lines, fmt.Sprintf("the add-on %s: nothing defines the kind of %s; %s", a.name, refOf(o), do))
+		lines = append(lines, fmt.Sprintf("the add-on %s: nothing defines the kind of %s; %s", a.name, object.RefOf(o), do))
 	}
 	if name, by := p.missingNamespace(ctx, a); name != "" && !p.isSure() {
 		lines = append(lines, fmt.Sprintf("the add-on %s: no add-on creates the namespace of %s; "+
@@ -49,7 +50,7 @@ var registeredKinds = []string{"talos.dev", "cilium.io", "apiextensions.k8s.io",
 
 func (p prerequisites) lacksKind(ctx context.Context, o *kube.Object) bool {
 	if p.api == nil {
-		return p.estate.GitOps == nil && !slices.Contains(registeredKinds, refOf(o).groupKind().Group)
+		return p.estate.GitOps == nil && !slices.Contains(registeredKinds, object.RefOf(o).GroupKind().Group)
 	}
 	_, err := p.api.URI(ctx, o)
 	_, unknown := errors.AsType[*kube.NoKindError](err)
@@ -60,7 +61,7 @@ func (p prerequisites) lacksKind(ctx context.Context, o *kube.Object) bool {
 func (p prerequisites) isSure() bool { return p.api != nil && p.estate.GitOps == nil }
 
 // missingNamespace returns the first one that neither the cluster nor an add-on has, and an object that is in it.
-func (p prerequisites) missingNamespace(ctx context.Context, a addOn) (name string, by ref) {
+func (p prerequisites) missingNamespace(ctx context.Context, a addOn) (name string, by object.Ref) {
 	known := map[string]bool{"": true}
 	for _, other := range p.all {
 		if other.missing != nil { // its objects are unknown
@@ -77,10 +78,10 @@ func (p prerequisites) missingNamespace(ctx context.Context, a addOn) (name stri
 		}
 		known[name] = true
 		if p.api == nil {
-			return name, refOf(o)
+			return name, object.RefOf(o)
 		}
-		if have, err := p.api.Find(ctx, namespaceRef(name).object()); err == nil && have == nil {
-			return name, refOf(o)
+		if have, err := p.api.Find(ctx, object.Namespace(name).Object()); err == nil && have == nil {
+			return name, object.RefOf(o)
 		}
 	}
 	return "", by

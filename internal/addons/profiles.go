@@ -9,6 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
@@ -75,8 +76,8 @@ func checkProfiles(e *estate.Estate, all []addOn) error {
 
 // halts says which program of Cilium would not run where nodes need it.
 func halts(a addOn) string {
-	for _, need := range []ref{{"apps/v1", "DaemonSet", "kube-system", "cilium"}, {"apps/v1", "Deployment", "kube-system", "cilium-operator"}} {
-		i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return refOf(o) == need })
+	for _, need := range []object.Ref{object.NewRef("apps/v1", "DaemonSet", "kube-system", "cilium"), object.NewRef("apps/v1", "Deployment", "kube-system", "cilium-operator")} {
+		i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return object.RefOf(o) == need })
 		if i < 0 {
 			if a.missing == nil {
 				return "the chart gives no " + need.String()

@@ -10,6 +10,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -18,32 +19,12 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// resourcePolicy is the annotation with which a chart or a user tells Helm to keep an object.
-const resourcePolicy = "helm.sh/resource-policy"
-
-// kept says that bastide does not delete an object, because data would go with it.
-func kept(r ref) bool {
-	return slices.Contains([]string{"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume"},
-		r.Kind)
-}
-
-// stays says why an object is never deleted; it is empty for most.
-func stays(o *kube.Object) string {
-	switch {
-	case kept(refOf(o)):
-		return "deleting it deletes data"
-	case strings.EqualFold(strings.TrimSpace(o.GetAnnotations()[resourcePolicy]), "keep"):
-		return "it has the annotation " + resourcePolicy + ": keep"
-	}
-	return ""
-}
-
 // findLeftover reads an object that has left an add-on. If the object must not be deleted, spared says why. have is
 // nil if there is nothing to delete or to report.
 func (l *Layer) findLeftover(
-	ctx context.Context, api *kube.Client, name string, all []addOn, has inventory, r ref,
+	ctx context.Context, api *kube.Client, name string, all []addOn, has inventory, r object.Ref,
 ) (have *kube.Object, spared string, err error) {
-	if have, err = api.Find(ctx, r.object()); err != nil || have == nil {
+	if have, err = api.Find(ctx, r.Object()); err != nil || have == nil {
 		return nil, "", err
 	}
 	var namesakes []*kube.Object
@@ -57,9 +38,9 @@ func (l *Layer) findLeftover(
 	if wanted, err := stillWanted(ctx, api, namesakes, have); wanted {
 		return nil, "", err
 	}
-	switch spared = cmp.Or(stays(have), otherOwner(have)); {
+	switch spared = cmp.Or(object.ReasonToKeep(have), otherOwner(have)); {
 	case spared != "":
-	case !isDeletable(have):
+	case !object.IsDeletable(have):
 		spared = notCreated
 	case outlasts(have):
 		spared = "it is a hook that can hold data, which Helm leaves too"
@@ -76,9 +57,9 @@ func (l *Layer) findLeftover(
 
 // withoutUsed splits what has left an add-on into what can go, and what has to wait, with the reasons.
 func (l *Layer) withoutUsed(
-	ctx context.Context, use *usage, name string, old []ref,
-) (free []ref, held map[ref]string, err error) {
-	held = map[ref]string{}
+	ctx context.Context, use *usage, name string, old []object.Ref,
+) (free []object.Ref, held map[object.Ref]string, err error) {
+	held = map[object.Ref]string{}
 	for _, r := range old {
 		var why string
 		if IsApplication(l.Estate, name) {
@@ -87,7 +68,7 @@ func (l *Layer) withoutUsed(
 			}
 		}
 		if why != "" {
-			have, err := use.api.Find(ctx, r.object())
+			have, err := use.api.Find(ctx, r.Object())
 			if use.api.Hidden(err) || (err == nil && canWait(have)) {
 				held[r] = why
 				continue
@@ -100,14 +81,14 @@ func (l *Layer) withoutUsed(
 
 // canWait reports whether an object is one that up would delete, and that gives no rights.
 func canWait(have *kube.Object) bool {
-	return have != nil && isDeletable(have) && stays(have)+otherOwner(have) == "" &&
-		textAt(have, "type") != string(core.SecretTypeServiceAccountToken)
+	return have != nil && object.IsDeletable(have) && object.ReasonToKeep(have)+otherOwner(have) == "" &&
+		object.Text(have, "type") != string(core.SecretTypeServiceAccountToken)
 }
 
 // planUnused returns the objects that can go now, and names the others as pending.
 func (l *Layer) planUnused(
-	ctx context.Context, use *usage, name string, left []ref, o *plan.Observed, out *plan.Live,
-) ([]ref, error) {
+	ctx context.Context, use *usage, name string, left []object.Ref, o *plan.Observed, out *plan.Live,
+) ([]object.Ref, error) {
 	free, held, err := l.withoutUsed(ctx, use, name, left)
 	if err != nil {
 		return nil, err
@@ -161,23 +142,23 @@ func (l *Layer) leaving(
 	if err := planEndOfWaiting(ctx, api, &o, old); err != nil {
 		return err
 	}
-	var foreign []ref
+	var foreign []object.Ref
 	for _, r := range old {
 		have, spared, err := l.findLeftover(ctx, api, name, all, known[name], r)
 		switch {
-		case api.Hidden(err) && !kept(r): // only its annotations could save it
-			addLines(&o, r.distinct().line(plan.ObjectDeleted))
+		case api.Hidden(err) && !object.HoldsData(r): // only its annotations could save it
+			addLines(&o, distinct(r).Line(plan.ObjectDeleted))
 			o.Uncompared = append(o.Uncompared, r.String())
 		case err != nil:
 			return err
 		case have == nil:
 		case spared != "":
-			o.Detail.Add(plan.Line{Op: plan.ObjectStays, Object: r.planned(), Why: spared})
+			o.Detail.Add(plan.Line{Op: plan.ObjectStays, Object: r.Planned(), Why: spared})
 			if spared == notCreated {
 				foreign = append(foreign, r)
 			}
 		default:
-			addLines(&o, r.deletedLine())
+			addLines(&o, deletedLine(r))
 			noteExternalRecord(&o, have)
 			if err := guard.planDeletion(ctx, &o, have, all); err != nil {
 				return err
@@ -195,8 +176,8 @@ func (l *Layer) leaving(
 	return nil
 }
 
-func (r ref) deletedLine() plan.Line {
-	line := r.distinct().line(plan.ObjectDeleted)
+func deletedLine(r object.Ref) plan.Line {
+	line := distinct(r).Line(plan.ObjectDeleted)
 	if r.Kind == "HorizontalPodAutoscaler" { // the file's replicas count again
 		line.Effects = plan.Unforeseen
 	}
@@ -206,12 +187,12 @@ func (r ref) deletedLine() plan.Line {
 func (l *Layer) prunes(addOn string) bool { return l.Prunes == nil || l.Prunes(addOn) }
 
 // pruneUnused returns the objects that stay for a later run.
-func (r *rollout) pruneUnused(ctx context.Context, old []ref) (held []ref, err error) {
+func (r *rollout) pruneUnused(ctx context.Context, old []object.Ref) (held []object.Ref, err error) {
 	if len(old) == 0 {
 		return nil, nil
 	}
-	var free []ref
-	var why map[ref]string
+	var free []object.Ref
+	var why map[object.Ref]string
 	const failure = "was not compared with the pods"
 	err = r.insist(ctx, inventoryOf(r.name), failure, forAnswer, func(ctx context.Context) (err error) {
 		free, why, err = r.withoutUsed(ctx, r.presentUsage(r.api, r.name, r.all, r.known), r.name, old)
@@ -220,34 +201,34 @@ func (r *rollout) pruneUnused(ctx context.Context, old []ref) (held []ref, err e
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(slices.Clone(old), func(o ref) bool { return why[o] == "" }), r.prune(ctx, free)
+	return slices.DeleteFunc(slices.Clone(old), func(o object.Ref) bool { return why[o] == "" }), r.prune(ctx, free)
 }
 
 // prune deletes the objects that have left the file, in the reverse order of a rollout: custom resources while
 // their operator still runs, then webhooks while they still answer, then the rest. If an operator may be among the
 // objects, the custom resources that leave other add-ons are deleted first too.
-func (r *rollout) prune(ctx context.Context, old []ref) error {
+func (r *rollout) prune(ctx context.Context, old []object.Ref) error {
 	old = slices.Clone(old)
 	slices.Reverse(old)
-	if slices.ContainsFunc(old, func(o ref) bool {
-		return o.Kind == "CustomResourceDefinition" || (len(r.objects) == 0 && slices.Contains(workloads, o.Kind))
+	if slices.ContainsFunc(old, func(o object.Ref) bool {
+		return o.Kind == "CustomResourceDefinition" || (len(r.objects) == 0 && slices.Contains(object.Workloads, o.Kind))
 	}) {
 		for _, name := range slices.Sorted(maps.Keys(r.known)) {
 			if name != r.name && !r.known[name].given && r.known[name].heldAt == "" && r.prunes(name) {
-				old = append(old, slices.DeleteFunc(r.known.left(name, r.all), func(o ref) bool { return !o.custom() })...)
+				old = append(old, slices.DeleteFunc(r.known.left(name, r.all), func(o object.Ref) bool { return !o.Custom() })...)
 			}
 		}
 	}
 	var custom, webhooks, rest []*kube.Object
 	for _, o := range old {
 		switch {
-		case kept(o):
-		case o.custom():
-			custom = append(custom, o.object())
+		case object.HoldsData(o):
+		case o.Custom():
+			custom = append(custom, o.Object())
 		case isWebhook(o.Kind) || o.Kind == "APIService":
-			webhooks = append(webhooks, o.object())
+			webhooks = append(webhooks, o.Object())
 		default:
-			rest = append(rest, o.object())
+			rest = append(rest, o.Object())
 		}
 	}
 	guard := r.guard()
@@ -257,7 +238,7 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 		}
 	}
 	for _, o := range slices.Concat(custom, webhooks, rest) {
-		if err := r.remove(ctx, guard, o, refOf(o).custom()); err != nil {
+		if err := r.remove(ctx, guard, o, object.RefOf(o).Custom()); err != nil {
 			return err
 		}
 	}
@@ -269,7 +250,7 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object, gone bool) error {
 	var held *kube.Object
 	err := r.insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
-		have, spared, err := r.findLeftover(ctx, r.api, r.name, r.all, r.has, refOf(o))
+		have, spared, err := r.findLeftover(ctx, r.api, r.name, r.all, r.has, object.RefOf(o))
 		switch {
 		case err == nil && spared != "" && spared == otherOwner(have):
 			return r.giveBack(ctx, have)
@@ -290,7 +271,7 @@ func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object
 		return nil
 	})
 	if late := (*outcome.Error)(nil); held != nil && errors.As(err, &late) {
-		dropFinalizers := advice.Kubectl("patch").With(address(refOf(held))...).
+		dropFinalizers := advice.Kubectl("patch").With(object.Address(object.RefOf(held))...).
 			With(held.GetName(), "--type", "merge", "--patch", `{"metadata":{"finalizers":null}}`)
 		late.Do = advice.Sayf("run the command again, which waits longer; "+
 			"if that controller is gone, skip its cleanup with `%s`", dropFinalizers)

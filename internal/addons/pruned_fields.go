@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 )
@@ -23,13 +24,13 @@ func planPrunedFields(ctx context.Context, api *kube.Client, step *plan.Observed
 		changesSchema := slices.ContainsFunc(sights[i].changes, func(c change) bool {
 			return below(c.Field.Path, "spec.versions")
 		})
-		if _, is := defines(o); !is || !changesSchema {
+		if _, is := object.Defines(o); !is || !changesSchema {
 			continue
 		}
 		lines, err := prunedObjects(ctx, api, o)
 		if err != nil {
-			lines = plan.Lines{{Object: refOf(o).planned(), Effects: plan.Unforeseen,
-				Text: refOf(o).String() + ": could not find out whether its objects lose fields: " + kube.Why(err)}}
+			lines = plan.Lines{{Object: object.RefOf(o).Planned(), Effects: plan.Unforeseen,
+				Text: object.RefOf(o).String() + ": could not find out whether its objects lose fields: " + kube.Why(err)}}
 		}
 		addLines(step, lines...)
 	}
@@ -59,7 +60,7 @@ func prunedObjects(ctx context.Context, api *kube.Client, o *kube.Object) (lines
 		for _, fields := range objects {
 			lost := pruning.PruneWithOptions(fields, allowed, true, schema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})
 			lost = slices.DeleteFunc(lost, func(path string) bool { return below(path, "status") }) // its operator writes that
-			object := refOf(&kube.Object{Object: fields}).planned()
+			object := object.RefOf(&kube.Object{Object: fields}).Planned()
 			named := slices.ContainsFunc(lines, func(l plan.Line) bool { return l.Object == object })
 			if len(lost) > 0 && !named {
 				lines.Add(plan.Line{Op: plan.ObjectPruned, Object: object, Related: strings.Join(lost, ", "), Effects: plan.Harms})

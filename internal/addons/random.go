@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -59,7 +60,7 @@ func (a addOn) private(o *kube.Object) bool { return o.GetKind() == "Secret" || 
 func (a addOn) secretHook() string {
 	for _, o := range a.usedHooks() {
 		if runsOnce(o) && a.isRandom(o) {
-			return "its hook " + refOf(o).String() + " depends on a secret that the chart makes, so it cannot be in git"
+			return "its hook " + object.RefOf(o).String() + " depends on a secret that the chart makes, so it cannot be in git"
 		}
 	}
 	return ""
@@ -73,15 +74,15 @@ func (a addOn) withRandomValues(ctx context.Context, api *kube.Client) (addOn, e
 	}
 	var wanted []*kube.Object
 	for _, n := range a.random.Objects {
-		wanted = append(wanted, ref(n).object())
+		wanted = append(wanted, object.Ref(n).Object())
 	}
 	live := map[chart.Name]*kube.Object{}
 	var mu sync.Mutex
-	err := each(ctx, wanted, func(ctx context.Context, o *kube.Object) error {
+	err := object.Each(ctx, wanted, func(ctx context.Context, o *kube.Object) error {
 		have, err := api.Find(ctx, o)
 		mu.Lock()
 		defer mu.Unlock()
-		live[chart.Name(refOf(o))] = have
+		live[chart.Name(object.RefOf(o))] = have
 		return err
 	})
 	if err != nil {
@@ -113,15 +114,15 @@ func (a addOn) withRandomValuesFrom(live map[chart.Name]*kube.Object) (addOn, er
 	a.hooks = slices.Clone(a.hooks)
 	for _, filled := range slices.DeleteFunc(done.Objects, func(o *kube.Object) bool { return !a.isRandom(o) }) {
 		if i := slices.IndexFunc(a.objects, func(o *kube.Object) bool {
-			return refersTo(chart.Name(refOf(filled)), o)
+			return refersTo(chart.Name(object.RefOf(filled)), o)
 		}); i >= 0 {
-			a.objects[i] = a.filled.keep(take(a.objects[i], filled), live[chart.Name(refOf(filled))])
+			a.objects[i] = a.filled.keep(take(a.objects[i], filled), live[chart.Name(object.RefOf(filled))])
 			lasting(a.objects[i])
 		}
 	}
 	for i, h := range a.hooks {
 		j := slices.IndexFunc(done.Hooks, func(filled chart.Hook) bool {
-			return refersTo(chart.Name(refOf(filled.Object)), h.Object) &&
+			return refersTo(chart.Name(object.RefOf(filled.Object)), h.Object) &&
 				slices.ContainsFunc(h.Events, func(e chart.Event) bool { return slices.Contains(filled.Events, e) })
 		})
 		if j >= 0 && a.isRandom(h.Object) {
@@ -156,7 +157,7 @@ func (a addOn) inForm(form Form) (addOn, error) {
 	for _, o := range a.objects {
 		if a.isRandom(o) && o.GetKind() != "Secret" {
 			a.leftOut = append(slices.Clip(a.leftOut),
-				refOf(o).String()+" is left out: it depends on a secret that the chart makes")
+				object.RefOf(o).String()+" is left out: it depends on a secret that the chart makes")
 		}
 	}
 	a.objects = slices.DeleteFunc(a.objects, a.private)

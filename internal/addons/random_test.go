@@ -6,6 +6,7 @@ import (
 	"context"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/plan"
 	"bastide/internal/vault"
@@ -20,7 +21,7 @@ func randomValues(b *bench) {
 		return "{apiVersion: v1, kind: Secret, metadata: {name: " + name + "}, stringData: {" + fields + "}}"
 	}
 	data := func(kind, name, key string) string {
-		return textAt(b.find("/api/v1/namespaces/random/"+kind+"/"+name), "data", key)
+		return object.Text(b.find("/api/v1/namespaces/random/"+kind+"/"+name), "data", key)
 	}
 	migrate := hook(job("migrate-{{ randAlpha 5 | lower }}"), "pre-install,pre-upgrade", 0, "hook-succeeded")
 	pin := `{apiVersion: v1, kind: ConfigMap, metadata: {name: pin}, data: {pin: "{{ randNumeric 12 }}"}}`

@@ -7,15 +7,13 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	core "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"bastide/internal/addons/cache"
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
@@ -33,11 +31,11 @@ type addOn struct {
 	release digester     // digest of a chart as it was rendered, before its random values are drawn
 	content digester     // the same for the ID of a plan
 	cache   *cache.Cache
-	files   map[ref]string // the path of the file that has an object; empty for charts
-	notes   []string       // what a person should know of a chart
-	leftOut []string       // hooks of a chart that are not applied
-	random  *randomFiller  // of a chart that makes secrets; see drawn
-	missing error          // why there are no objects: they are not downloaded, or have a mistake
+	files   map[object.Ref]string // the path of the file that has an object; empty for charts
+	notes   []string              // what a person should know of a chart
+	leftOut []string              // hooks of a chart that are not applied
+	random  *randomFiller         // of a chart that makes secrets; see drawn
+	missing error                 // why there are no objects: they are not downloaded, or have a mistake
 	filled  secretFill
 	paths   pathCloser // of the edge
 
@@ -148,7 +146,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 
 // readManifests returns the add-on of an entry of addons.manifests, and its first mistake.
 func readManifests(e *estate.Estate, f profile.Facts, m estate.Manifests, first owners) (a addOn, failed error) {
-	a = addOn{name: m.Name, files: map[ref]string{}}
+	a = addOn{name: m.Name, files: map[object.Ref]string{}}
 	if err := e.FileError(m.Name); err != nil { // a pattern without files would look like an add-on without objects
 		a.missing = &mistake{m.Name, err}
 		return a, a.missing
@@ -228,7 +226,7 @@ func (a *addOn) addManifest(m manifest, first owners) error {
 	}
 
 	for _, o := range m.objects {
-		a.files[refOf(o)] = m.path
+		a.files[object.RefOf(o)] = m.path
 	}
 	a.objects = append(a.objects, m.objects...)
 	return nil
@@ -245,7 +243,7 @@ func (m *mistake) Unwrap() error { return m.error }
 // check refuses objects that every API server would refuse. It removes repeated entries, which only an apply refuses.
 func check(file string, objects []*kube.Object) error {
 	for _, o := range objects {
-		r := refOf(o)
+		r := object.RefOf(o)
 		if err := misfit(o); err != nil {
 			why := secretsOf(o).From(mask.Decoding(err.Error()))
 			if r.Kind == "Secret" { // it could quote a value
@@ -265,18 +263,18 @@ func check(file string, objects []*kube.Object) error {
 }
 
 // owners knows by the objects' keys which file or chart has them.
-type owners map[ref]string
+type owners map[object.Ref]string
 
 func (w owners) add(file string, objects []*kube.Object) error {
 	for _, o := range objects {
-		r := refOf(o)
+		r := object.RefOf(o)
 		encode(o)
 		lasting(o)
-		if other, twice := w[r.key()]; twice {
+		if other, twice := w[r.Key()]; twice {
 			return outcome.Refuse(fmt.Sprintf("%s has %s, and so does %s", file, r, other), "each object belongs to one add-on",
 				"remove one of the two")
 		}
-		w[r.key()] = file
+		w[r.Key()] = file
 	}
 	return nil
 }
@@ -301,56 +299,4 @@ func encode(o *kube.Object) {
 	}
 	delete(o.Object, "stringData")
 	_ = unstructured.SetNestedStringMap(o.Object, data, "data") // the object is a map
-}
-
-// ref names an object.
-type ref struct {
-	APIVersion string `json:"apiVersion"`
-	Kind       string `json:"kind"`
-	Namespace  string `json:"namespace,omitempty"`
-	Name       string `json:"name"`
-}
-
-func refOf(o *kube.Object) ref {
-	return ref{o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName()}
-}
-
-// key is the same for an object whatever version names it.
-func (r ref) key() ref {
-	r.APIVersion = schema.FromAPIVersionAndKind(r.APIVersion, r.Kind).Group
-	r.Namespace = cmp.Or(r.Namespace, metav1.NamespaceDefault)
-	return r
-}
-
-func (r ref) object() *kube.Object {
-	o := &kube.Object{}
-	o.SetAPIVersion(r.APIVersion)
-	o.SetKind(r.Kind)
-	o.SetNamespace(r.Namespace)
-	o.SetName(r.Name)
-	return o
-}
-
-func (r ref) String() string {
-	if r.Namespace == "" {
-		return r.Kind + " " + r.Name
-	}
-	return r.Kind + " " + r.Namespace + "/" + r.Name
-}
-
-// resource is how kubectl names the kind. Several groups may have a custom one, such as Cluster.
-func (r ref) resource() string {
-	if r.custom() {
-		return strings.ToLower(r.groupKind().String())
-	}
-	return strings.ToLower(r.Kind)
-}
-
-// address is how kubectl finds the kind and the namespace of an object.
-func address(r ref) []string {
-	kind := r.resource()
-	if r.Namespace != "" {
-		return []string{"--namespace", r.Namespace, kind}
-	}
-	return []string{kind}
 }

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/addons/applied"
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	edgeingress "bastide/internal/estate/ingress"
@@ -35,13 +36,13 @@ func (l *Layer) readAsReader(ctx context.Context, f profile.Facts, known plan.Kn
 		if wrong != nil {
 			return nil, &mistake{a.name, wrong}
 		}
-		twins := map[ref]*kube.Object{}
+		twins := map[object.Ref]*kube.Object{}
 		for _, o := range a.objects {
-			twins[refOf(o)] = o
+			twins[object.RefOf(o)] = o
 		}
 		for _, o := range others {
-			if o.GetKind() != "Secret" && !reflect.DeepEqual(o, twins[refOf(o)]) {
-				twins[refOf(o)] = o
+			if o.GetKind() != "Secret" && !reflect.DeepEqual(o, twins[object.RefOf(o)]) {
+				twins[object.RefOf(o)] = o
 				all[i].filled = secretFill{unread: []string{"the keys of " + a.name}, twins: twins}
 			}
 		}
@@ -89,7 +90,7 @@ func (a addOn) lookAsReader(
 
 // hasStandIn says whether an object has a field whose value this run could not read.
 func (f secretFill) hasStandIn(o *kube.Object) bool {
-	twin := f.twins[refOf(o)]
+	twin := f.twins[object.RefOf(o)]
 	return len(f.unread) > 0 && (o.GetAnnotations()[secretFields] != "" || (twin != nil && !reflect.DeepEqual(o, twin)))
 }
 

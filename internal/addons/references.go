@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -17,10 +18,10 @@ var referableKinds = []string{"ConfigMap", "Secret", "ServiceAccount", "Priority
 var referenceField = regexp.MustCompile(`(?i)(` + strings.Join(referableKinds, "|") + `)s?(name|(key)?ref)?s?$`)
 
 // references are the objects that another one names. One without a namespace may be in any.
-type references []ref
+type references []object.Ref
 
-func (all references) has(r ref) bool {
-	return slices.ContainsFunc(all, func(named ref) bool {
+func (all references) has(r object.Ref) bool {
+	return slices.ContainsFunc(all, func(named object.Ref) bool {
 		samePlace := named.Namespace == r.Namespace || named.Namespace == "" || r.Namespace == ""
 		return named.Kind == r.Kind && named.Name == r.Name && samePlace
 	})
@@ -30,14 +31,14 @@ func referencesOf(o *kube.Object) references {
 	var all references
 	for field, value := range o.Object {
 		if field != "metadata" && field != "status" {
-			all.add(value, ref{Kind: kindNamedBy(field), Namespace: o.GetNamespace()})
+			all.add(value, object.Ref{Kind: kindNamedBy(field), Namespace: o.GetNamespace()})
 		}
 	}
 	return all
 }
 
 // add appends the references in a value. like has the kind that the name of its field suggests, if any.
-func (all *references) add(value any, like ref) {
+func (all *references) add(value any, like object.Ref) {
 	switch value := value.(type) {
 	case string:
 		like.Name = value
@@ -56,7 +57,7 @@ func (all *references) add(value any, like ref) {
 			all.add(value["name"], like)
 		}
 		for field, inner := range value {
-			all.add(inner, ref{Kind: kindNamedBy(field), Namespace: like.Namespace})
+			all.add(inner, object.Ref{Kind: kindNamedBy(field), Namespace: like.Namespace})
 		}
 	}
 }

@@ -1,10 +1,14 @@
 package addons
 
-import "testing"
+import (
+	"testing"
+
+	"bastide/internal/addons/object"
+)
 
 func TestReferencesFollowTheNamesOfFields(t *testing.T) {
-	secret := ref{"v1", "Secret", "shop", "a"}
-	settings := ref{"v1", "ConfigMap", "shop", "a"}
+	secret := object.NewRef("v1", "Secret", "shop", "a")
+	settings := object.NewRef("v1", "ConfigMap", "shop", "a")
 	for _, c := range []struct {
 		spec             string
 		secret, settings bool

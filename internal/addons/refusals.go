@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 )
@@ -31,7 +32,7 @@ func withRemedy(o, have *kube.Object, err error) error {
 			advice.Kubectl("describe", "namespace", o.GetNamespace()))
 	case strings.Contains(text, "exceeded quota"):
 		remedy = advice.Sayf("ask for less in the add-on, or raise the quota that `%s` shows",
-			advice.Kubectl("describe", "--namespace", refOf(o).key().Namespace, "resourcequota"))
+			advice.Kubectl("describe", "--namespace", object.RefOf(o).Key().Namespace, "resourcequota"))
 	case denial.MatchString(text):
 		remedy = advice.Say("make the object meet that webhook's or policy's rule; " +
 			"if the add-on has no setting for it, exempt the object from the rule")
@@ -42,7 +43,7 @@ func withRemedy(o, have *kube.Object, err error) error {
 }
 
 func losesStoredVersion(o *kube.Object, err error) bool {
-	_, is := defines(o)
+	_, is := object.Defines(o)
 	return is && apierrors.IsInvalid(err) && strings.Contains(kube.Why(err), "status.storedVersions")
 }
 
@@ -88,10 +89,10 @@ func withClashRemedy(ctx context.Context, api *kube.Client, o *kube.Object, refu
 		return &advisedRefusal{refusal, do}
 	}
 
-	r := refOf(o)
+	r := object.RefOf(o)
 	return &advisedRefusal{refusal, advice.Sayf("the new object is valid, but not as a change of the present one: "+
 		"write the old value or version back into the file; or, if a field from another tool is in the way, "+
-		"change it with `%s`", advice.Kubectl("edit").With(address(r)...).With(r.Name))}
+		"change it with `%s`", advice.Kubectl("edit").With(object.Address(r)...).With(r.Name))}
 }
 
 // isValidByItself reports whether the API server refuses an object only as a change of the present one.

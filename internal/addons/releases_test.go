@@ -22,6 +22,7 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/sim/program"
 	"bastide/internal/tier"
@@ -349,4 +350,4 @@ func comparableContent(o *kube.Object) *kube.Object {
 	return o
 }
 
-func podTemplateOf(o *kube.Object) string { return textAt(o, "spec", "template") }
+func podTemplateOf(o *kube.Object) string { return object.Text(o, "spec", "template") }

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -109,7 +110,7 @@ func (a addOn) text(form Form, mask string, supplied bool) ([]byte, error) {
 // masked is a Secret without its values, wherever they are: annotations can repeat them, and
 // a misspelt field can have them.
 func masked(o *kube.Object, mask string) *kube.Object {
-	out := refOf(o).object()
+	out := object.RefOf(o).Object()
 	if out.GetNamespace() == "" {
 		unstructured.RemoveNestedField(out.Object, "metadata", "namespace")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
@@ -18,7 +19,7 @@ type entry = map[string]any
 // dropRepeated removes the entries of a pod's lists that change nothing. Kubernetes accepts a repeated variable or port
 // from Helm 3 and from kubectl apply, but server-side apply refuses it. place names the object's file or chart.
 func dropRepeated(place string, o *kube.Object) error {
-	path, makesPods := podTemplates[refOf(o).groupKind().String()]
+	path, makesPods := podTemplates[object.RefOf(o).GroupKind().String()]
 	value, _, _ := unstructured.NestedFieldNoCopy(o.Object, append(slices.Clone(path), "spec")...)
 	pod, _ := value.(entry)
 	if !makesPods || pod == nil {
@@ -31,7 +32,7 @@ func dropRepeated(place string, o *kube.Object) error {
 		dropEntries(c, "ports", isRepeatedPort)
 		dropEntries(c, "env", isOverridden)
 
-		if err := refuseRepeated(fmt.Sprintf("%s: %s", place, refOf(o)), c); err != nil {
+		if err := refuseRepeated(fmt.Sprintf("%s: %s", place, object.RefOf(o)), c); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/plan"
@@ -39,7 +40,7 @@ func (g *volumeGuard) ownedBy(ctx context.Context, have *kube.Object) ([]reclaim
 
 // terminating returns the deleted claims whose pods may end if some objects change. Any object can make a Kubernetes
 // operator restart a pod, so the whole namespace counts.
-func (g *volumeGuard) terminating(ctx context.Context, objects []ref) ([]reclaim.Binding, error) {
+func (g *volumeGuard) terminating(ctx context.Context, objects []object.Ref) ([]reclaim.Binding, error) {
 	if err := g.read(ctx); err != nil {
 		return nil, err
 	}
@@ -134,7 +135,7 @@ func (r *rollout) guard() *volumeGuard { return &volumeGuard{api: r.api} }
 // planOwned names the claims that go with an object in the plan of its add-on.
 func (g *volumeGuard) planOwned(ctx context.Context, step *plan.Observed, have *kube.Object) error {
 	claims, err := g.ownedBy(ctx, have)
-	addRetained(step, claims, "goes with its owner "+refOf(have).String())
+	addRetained(step, claims, "goes with its owner "+object.RefOf(have).String())
 	return err
 }
 

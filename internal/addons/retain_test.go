@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"bastide/internal/addons/object"
 )
 
 // claim creates a bound claim in the namespace default, and a volume of the same name with the policy Delete.
@@ -55,7 +57,7 @@ func retainsThroughOwners(b *bench) {
 	b.drop("database")
 	b.says(b.plan(), "default/owned: goes with its owner ConfigMap default/cluster; its volume owned is retained", "!unrelated")
 	b.did(b.up(), ".", "apply persistentvolumes/owned", "delete configmaps/cluster")
-	b.says(textAt(b.find("/api/v1/persistentvolumes/owned"), "spec", "persistentVolumeReclaimPolicy"), "Retain")
+	b.says(object.Text(b.find("/api/v1/persistentvolumes/owned"), "spec", "persistentVolumeReclaimPolicy"), "Retain")
 }
 
 func retainsBeforeARestart(b *bench) {

@@ -6,31 +6,21 @@ import (
 	"fmt"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 )
 
-// each does something with several objects at the same time, beginning in their order.
-func each(ctx context.Context, objects []*kube.Object, do func(context.Context, *kube.Object) error) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(atOnce)
-	for _, o := range objects {
-		group.Go(func() error { return do(ctx, o) })
-	}
-	return group.Wait()
-}
-
 // insist tries again until it works, while the reason is one that may pass.
 func (r *rollout) insist(
 	ctx context.Context, o *kube.Object, failure string, limit time.Duration, try func(context.Context) error,
 ) error {
-	failure = refOf(o).String() + " " + failure
+	failure = object.RefOf(o).String() + " " + failure
 	var last error
 	var told string
 	err := wait.PollUntilContextTimeout(ctx, time.Second, limit, true, func(ctx context.Context) (bool, error) {

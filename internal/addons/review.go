@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
@@ -67,7 +68,7 @@ func (l *Layer) hookLines(
 			return nil, nil, err
 		}
 		if !s.exists || len(s.changes) > 0 {
-			out.Note(refOf(o).String() + ": is applied for the hooks that Argo CD runs")
+			out.Note(object.RefOf(o).String() + ": is applied for the hooks that Argo CD runs")
 		}
 	}
 	return out, nil, nil
@@ -76,8 +77,8 @@ func (l *Layer) hookLines(
 // hookSecrets returns the Secrets among the hooks. bastide keeps applying them after Argo CD has taken over the
 // add-on, as it does all Secrets.
 func (a addOn) hookSecrets() []*kube.Object {
-	ordinary := keysOf(refsOf(a.objects))
-	return slices.DeleteFunc(a.secrets(a.usedHooks()), func(o *kube.Object) bool { return ordinary[refOf(o).key()] })
+	ordinary := object.KeysOf(object.RefsOf(a.objects))
+	return slices.DeleteFunc(a.secrets(a.usedHooks()), func(o *kube.Object) bool { return ordinary[object.RefOf(o).Key()] })
 }
 
 // afterFailedDryRun turns the error of an object's dry run into a change or a refusal for the plan. It returns any
@@ -88,7 +89,7 @@ func afterFailedDryRun(o, have *kube.Object, err error) (seen, error) {
 		return seen{exists: true, changes: []change{replacement}}, nil
 	case final(err):
 		return seen{exists: true, refused: withRemedy(o, have, err)}, nil
-	case noWebhook(err): // this run may be the one that repairs it
+	case object.NoWebhook(err): // this run may be the one that repairs it
 		return seen{exists: true, changes: uncompared("when its webhook answers: " + why(o, err))}, nil
 	}
 	return seen{}, err

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"sync"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/kubernetes/scheme"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
@@ -20,36 +19,13 @@ import (
 // scopes says of each known kind whether it is cluster-wide.
 type scopes map[schema.GroupKind]bool
 
-func (r ref) groupKind() schema.GroupKind {
-	return schema.FromAPIVersionAndKind(r.APIVersion, r.Kind).GroupKind()
-}
-
-// custom says that a kind does not come with Kubernetes.
-func (r ref) custom() bool {
-	group := r.groupKind().Group
-	return !scheme.Scheme.IsGroupRegistered(group) && group != "apiextensions.k8s.io" && group != "apiregistration.k8s.io"
-}
-
-func textAt(o *kube.Object, path ...string) string {
-	text, _, _ := unstructured.NestedString(o.Object, path...)
-	return text
-}
-
-// defines gives the kind that a CustomResourceDefinition brings.
-func defines(o *kube.Object) (kind schema.GroupKind, is bool) {
-	if o.GetKind() != "CustomResourceDefinition" {
-		return kind, false
-	}
-	return schema.GroupKind{Group: textAt(o, "spec", "group"), Kind: textAt(o, "spec", "names", "kind")}, true
-}
-
 // definedScopes are those of the file's CustomResourceDefinitions.
 func definedScopes(all []addOn) scopes {
 	out := scopes{}
 	for _, a := range all {
 		for _, o := range a.everything() {
-			if kind, is := defines(o); is {
-				out[kind] = textAt(o, "spec", "scope") == "Cluster"
+			if kind, is := object.Defines(o); is {
+				out[kind] = object.Text(o, "spec", "scope") == "Cluster"
 			}
 		}
 	}
@@ -57,12 +33,12 @@ func definedScopes(all []addOn) scopes {
 }
 
 // kindsOf lists the kinds of the file's objects, and of those in the inventories.
-func kindsOf(all []addOn, known inventories) map[ref]bool {
-	kinds := map[ref]bool{}
-	add := func(r ref) { kinds[ref{APIVersion: r.APIVersion, Kind: r.Kind}] = true }
+func kindsOf(all []addOn, known inventories) map[object.Ref]bool {
+	kinds := map[object.Ref]bool{}
+	add := func(r object.Ref) { kinds[object.Ref{APIVersion: r.APIVersion, Kind: r.Kind}] = true }
 	for _, a := range all {
 		for _, o := range a.everything() {
-			add(refOf(o))
+			add(object.RefOf(o))
 		}
 	}
 	for _, has := range known {
@@ -74,15 +50,15 @@ func kindsOf(all []addOn, known inventories) map[ref]bool {
 }
 
 // ask takes the scopes of these kinds from the cluster. A kind for which it gets no answer stays as it is.
-func (s scopes) ask(ctx context.Context, api *kube.Client, kinds map[ref]bool) scopes {
+func (s scopes) ask(ctx context.Context, api *kube.Client, kinds map[object.Ref]bool) scopes {
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for kind := range kinds {
 		asked.Go(func() {
-			if wide, err := api.ClusterWide(ctx, kind.object()); err == nil {
+			if wide, err := api.ClusterWide(ctx, kind.Object()); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				s[kind.groupKind()] = wide
+				s[kind.GroupKind()] = wide
 			}
 		})
 	}
@@ -104,8 +80,8 @@ func (l *Layer) withClusterScopes(ctx context.Context, api *kube.Client, all []a
 	return s.apply(all)
 }
 
-func (s scopes) ref(r ref) ref {
-	if s[r.groupKind()] {
+func (s scopes) ref(r object.Ref) object.Ref {
+	if s[r.GroupKind()] {
 		r.Namespace = ""
 	}
 	return r
@@ -118,7 +94,7 @@ func (s scopes) apply(all []addOn) []addOn {
 	for i := range all {
 		a := &all[i]
 		scoped := func(o *kube.Object) *kube.Object {
-			r := refOf(o)
+			r := object.RefOf(o)
 			if s.ref(r) == r {
 				return o
 			}
@@ -135,7 +111,7 @@ func (s scopes) apply(all []addOn) []addOn {
 			a.hooks[i].Object = scoped(h.Object)
 		}
 		if a.files != nil {
-			files := map[ref]string{}
+			files := map[object.Ref]string{}
 			for r, file := range a.files {
 				files[s.ref(r)] = file
 			}
@@ -148,16 +124,16 @@ func (s scopes) apply(all []addOn) []addOn {
 // findDuplicate returns an error if the add-ons have one cluster-wide object twice, as happens when they wrote it with
 // two namespaces.
 func findDuplicate(all []addOn) *mistake {
-	first := map[ref]string{}
+	first := map[object.Ref]string{}
 	for _, a := range all {
 		for _, o := range a.objects {
-			r := refOf(o)
-			if other, has := first[r.key()]; has {
+			r := object.RefOf(o)
+			if other, has := first[r.Key()]; has {
 				return &mistake{a.name,
 					outcome.Refuse(fmt.Sprintf("the add-on %s has %s, and so does the add-on %s", a.name, r, other),
 						"its kind has no namespace, so they are one object", "remove one of the two")}
 			}
-			first[r.key()] = a.name
+			first[r.Key()] = a.name
 		}
 	}
 	return nil

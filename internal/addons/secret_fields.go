@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -35,8 +36,8 @@ const secretFields = "bastide/secret-fields"
 
 // secretFill records what filling in secrets has done to an add-on.
 type secretFill struct {
-	unread []string             // secrets that got a stand-in; such an add-on is never applied
-	twins  map[ref]*kube.Object // the same objects with other values
+	unread []string                    // secrets that got a stand-in; such an add-on is never applied
+	twins  map[object.Ref]*kube.Object // the same objects with other values
 }
 
 // readFilled reads the add-ons as readPresent does. It also marks the fields that depend on secrets, and removes
@@ -72,9 +73,9 @@ func readFilled(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 // markSecrets annotates the objects and hooks with the fields in which they differ from the twin, and hides the secret
 // values in the add-on's notes.
 func (a *addOn) markSecrets(twin addOn, values []string) {
-	a.filled.twins = map[ref]*kube.Object{}
+	a.filled.twins = map[object.Ref]*kube.Object{}
 	for _, o := range twin.objects {
-		a.filled.twins[refOf(o)] = o
+		a.filled.twins[object.RefOf(o)] = o
 	}
 	var known mask.Secrets
 	known.Add(values...)
@@ -87,7 +88,7 @@ func (a *addOn) markSecrets(twin addOn, values []string) {
 	}
 	for i, o := range a.objects {
 		a.notes = append(a.notes, unencoded(o, values)...)
-		a.objects[i] = withSecretFields(o, a.filled.twins[refOf(o)])
+		a.objects[i] = withSecretFields(o, a.filled.twins[object.RefOf(o)])
 	}
 	for i, h := range a.hooks {
 		var other *kube.Object
@@ -102,7 +103,7 @@ func (a *addOn) markSecrets(twin addOn, values []string) {
 // annotated, because its values are always hidden.
 func withSecretFields(o, twin *kube.Object) *kube.Object {
 	if twin == nil {
-		twin = refOf(o).object()
+		twin = object.RefOf(o).Object()
 	}
 	fields := slices.DeleteFunc(differing("", o.Object, twin.Object), func(f string) bool {
 		return f == "metadata.name" || f == "metadata.namespace"
@@ -173,7 +174,7 @@ func unencoded(o *kube.Object, values []string) []string {
 			out = append(out,
 				fmt.Sprintf(
 					"%s gets bytes that are not text in data.%s; unless the secret is in base64, write stringData in place of data",
-					refOf(o), key))
+					object.RefOf(o), key))
 		}
 	}
 	return out
@@ -216,7 +217,7 @@ func (a addOn) refuseSecretsInGit() error {
 	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
 		if fields := o.GetAnnotations()[secretFields]; fields != "" && !a.private(o) {
 			return outcome.Refuse("the add-on "+a.name+" cannot go into git",
-				fmt.Sprintf("%s has a secret, or something made of one, in %s", refOf(o), fields),
+				fmt.Sprintf("%s has a secret, or something made of one, in %s", object.RefOf(o), fields),
 				"write ${NAME} only into a Secret of addons.manifests, and give the object or the chart that Secret's name")
 		}
 	}
@@ -237,7 +238,7 @@ func (l *Layer) keepPresent(ctx context.Context, all []addOn, known plan.Known) 
 	defer api.Close()
 	for _, a := range all {
 		for i, o := range a.objects {
-			if len(a.filled.unread) == 0 || reflect.DeepEqual(o, a.filled.twins[refOf(o)]) {
+			if len(a.filled.unread) == 0 || reflect.DeepEqual(o, a.filled.twins[object.RefOf(o)]) {
 				continue
 			}
 			if have, err := api.Find(ctx, o); err == nil {
@@ -250,7 +251,7 @@ func (l *Layer) keepPresent(ctx context.Context, all []addOn, known plan.Known) 
 // keep returns o with the cluster's values in the fields that depend on an unread secret. have is the object in the
 // cluster, or nil.
 func (f secretFill) keep(o, have *kube.Object) *kube.Object {
-	twin := f.twins[refOf(o)]
+	twin := f.twins[object.RefOf(o)]
 	if len(f.unread) == 0 || twin == nil || have == nil {
 		return o
 	}

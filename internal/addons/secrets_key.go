@@ -3,6 +3,7 @@ package addons
 import (
 	"slices"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -15,8 +16,8 @@ func addSecretsKeyNamespace(e *estate.Estate, all []addOn, first owners) {
 	if k == nil || i < 0 {
 		return
 	}
-	namespace := ref{APIVersion: "v1", Kind: "Namespace", Name: k.Namespace}
-	if !slices.Contains(builtInNamespaces, k.Namespace) && first[namespace.key()] == "" {
-		all[i].objects = append([]*kube.Object{namespace.object()}, all[i].objects...)
+	namespace := object.Ref{APIVersion: "v1", Kind: "Namespace", Name: k.Namespace}
+	if !slices.Contains(builtInNamespaces, k.Namespace) && first[namespace.Key()] == "" {
+		all[i].objects = append([]*kube.Object{namespace.Object()}, all[i].objects...)
 	}
 }

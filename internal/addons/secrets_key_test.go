@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/vault"
@@ -29,10 +30,10 @@ func TestSecretsKeyIsOneSecretInItsNamespace(t *testing.T) {
 		}
 		var names []string
 		for _, o := range all[0].objects {
-			names = append(names, refOf(o).String())
+			names = append(names, object.RefOf(o).String())
 		}
 		secret := all[0].objects[len(names)-1]
-		if got := strings.Join(names, ", "); got != want || refOf(secret) != refOf(profile.KeyObject(e, estate.SecretsKeyName)) {
+		if got := strings.Join(names, ", "); got != want || object.RefOf(secret) != object.RefOf(profile.KeyObject(e, estate.SecretsKeyName)) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 		if got := profile.KeyOf(secret); got.Access.Reveal() != "SCWACCESS" || got.Secret.Reveal() != "the-secret" {

@@ -8,6 +8,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 )
@@ -15,7 +16,7 @@ import (
 // mounts reports whether a container of a workload uses a claim.
 func mounts(workload *kube.Object, claim core.PersistentVolumeClaim) bool {
 	pod, hasPods := podOf(workload)
-	if !hasPods || refOf(workload).key().Namespace != claim.Namespace {
+	if !hasPods || object.RefOf(workload).Key().Namespace != claim.Namespace {
 		return false
 	}
 
@@ -66,15 +67,15 @@ func planSeparated(ctx context.Context, api *kube.Client, step *plan.Observed, h
 	if !claimsVolume(have) && !slices.ContainsFunc(pod.Spec.Volumes, isClaim) {
 		return nil
 	}
-	return planUnused(ctx, api, step, refOf(have), all, func(c core.PersistentVolumeClaim) bool { return mounts(have, c) })
+	return planUnused(ctx, api, step, object.RefOf(have), all, func(c core.PersistentVolumeClaim) bool { return mounts(have, c) })
 }
 
 // planUnused names the claims that have the data of a workload, and that no workload of the file uses.
 func planUnused(
-	ctx context.Context, api *kube.Client, step *plan.Observed, workload ref, all []addOn,
+	ctx context.Context, api *kube.Client, step *plan.Observed, workload object.Ref, all []addOn,
 	hasItsData func(core.PersistentVolumeClaim) bool,
 ) error {
-	claims, err := api.List[core.PersistentVolumeClaim](ctx, kube.In(workload.key().Namespace))
+	claims, err := api.List[core.PersistentVolumeClaim](ctx, kube.In(workload.Key().Namespace))
 	if err != nil {
 		return err
 	}
@@ -107,11 +108,11 @@ func planSeparatedByChanges(
 				template, _ := templateOf(c.Name, o)
 				return template != ""
 			}
-			if err := planUnused(ctx, api, step, refOf(o), all, hadIt); err != nil {
+			if err := planUnused(ctx, api, step, object.RefOf(o), all, hadIt); err != nil {
 				return err
 			}
 		}
-		if len(sights[i].changes) == 0 || !slices.Contains(workloads, o.GetKind()) {
+		if len(sights[i].changes) == 0 || !slices.Contains(object.Workloads, o.GetKind()) {
 			continue
 		}
 

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
@@ -17,7 +18,7 @@ const mostListBytes = 300 << 10
 
 // refuseOversized refuses more objects than one add-on may have. name says what has them.
 func refuseOversized(name string, objects []*kube.Object) error {
-	list, err := json.Marshal(refsOf(objects))
+	list, err := json.Marshal(object.RefsOf(objects))
 	if err != nil || len(list) <= mostListBytes {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -68,16 +69,16 @@ func (l *Layer) changesBy(names []string) objectChanges {
 	// The plan has read the same files, and has reported their mistakes.
 	before, _ := readFilled(l.Estate, profile.Facts{})
 	after, _ := readFilled(secretref.UsesOf(l.Estate).OtherFor(l.Estate, names), profile.Facts{})
-	old := map[ref]*kube.Object{}
+	old := map[object.Ref]*kube.Object{}
 	for _, a := range before {
 		for _, o := range a.objects {
-			old[refOf(o)] = o
+			old[object.RefOf(o)] = o
 		}
 	}
 	changes := objectChanges{}
 	for _, a := range after {
 		for _, o := range a.objects {
-			if have := old[refOf(o)]; have != nil {
+			if have := old[object.RefOf(o)]; have != nil {
 				changes.add(o, compare(have, o))
 			}
 		}
@@ -86,7 +87,7 @@ func (l *Layer) changesBy(names []string) objectChanges {
 }
 
 // objectChanges has the changes of objects by their keys.
-type objectChanges map[ref]objectChange
+type objectChanges map[object.Ref]objectChange
 
 type objectChange struct {
 	changes []change
@@ -100,14 +101,14 @@ func isPlainConfigMap(o *kube.Object) bool {
 // add notes the changes of an object.
 func (c objectChanges) add(o *kube.Object, changes []change) {
 	if len(changes) > 0 {
-		c[refOf(o).key()] = objectChange{changes, isPlainConfigMap(o)}
+		c[object.RefOf(o).Key()] = objectChange{changes, isPlainConfigMap(o)}
 	}
 }
 
 // keptBy names the old data that a pod would keep, or returns "". A mounted ConfigMap does not count, because
 // Kubernetes updates its files.
 func (c objectChanges) keptBy(namespace string, pod core.PodSpec) string {
-	isPlain := func(in podInput) bool { return c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}].plain }
+	isPlain := func(in podInput) bool { return c[object.Ref{Kind: in.kind, Namespace: namespace, Name: in.name}].plain }
 	for _, in := range inputsOf(pod) {
 		if c.touch(namespace, in) && !isPlain(in) {
 			return "secret"
@@ -123,7 +124,7 @@ func (c objectChanges) keptBy(namespace string, pod core.PodSpec) string {
 
 // touch reports whether the data that a pod reads changes.
 func (c objectChanges) touch(namespace string, in podInput) bool {
-	return slices.ContainsFunc(c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}].changes, func(c change) bool {
+	return slices.ContainsFunc(c[object.Ref{Kind: in.kind, Namespace: namespace, Name: in.name}].changes, func(c change) bool {
 		field := strings.Replace(c.Field.Path, "binaryData", "data", 1)
 		key, isData := strings.CutPrefix(field, "data.")
 		return field == "data" || (isData && (in.key == "" || in.key == key))
@@ -162,15 +163,15 @@ func (c objectChanges) staleOf(ctx context.Context, api *kube.Client, namespace,
 			kind, namespace, kube.Why(err))}
 	}
 	for _, w := range all {
-		r := ref{"apps/v1", kind, namespace, w.Name}
+		r := object.NewRef("apps/v1", kind, namespace, w.Name)
 		switch old := c.keptBy(namespace, w.Spec.Template.Spec); {
 		case w.Name == estate.MaintainPod: // it reads its Secret again in each round
 		case old == "":
 		case w.Spec.UpdateStrategy.Type == apps.OnDeleteDaemonSetStrategyType:
 			lines = append(lines, r.String()+" has read the old "+old+"; after up, delete its pods one at a time")
-		case !replacesPods(c[r.key()].changes):
+		case !replacesPods(c[r.Key()].changes):
 			lines = append(lines, advice.Sayf("%s has read the old %s; after up, run `%s`", r, old,
-				advice.Kubectl("rollout", "restart").With(address(r)...).With(r.Name)).Text)
+				advice.Kubectl("rollout", "restart").With(object.Address(r)...).With(r.Name)).Text)
 		}
 	}
 	return lines

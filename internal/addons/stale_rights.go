@@ -7,6 +7,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/rbac"
 	"bastide/internal/estate/tenant"
@@ -50,7 +51,7 @@ func trimMembers(e *estate.Estate, b *rbacv1.RoleBinding) (stale []StaleRight) {
 	if !slices.Contains(memberBindings, b.Name) {
 		return nil
 	}
-	own := b.Annotations[managed] != "" || strings.HasPrefix(b.RoleRef.Name, "bastide:")
+	own := b.Annotations[object.Managed] != "" || strings.HasPrefix(b.RoleRef.Name, "bastide:")
 	b.Subjects = slices.DeleteFunc(b.Subjects, func(subject rbacv1.Subject) bool {
 		holder := "the group " + subject.Name
 		rest, personal := strings.CutPrefix(subject.Name, rbac.PersonPrefix)

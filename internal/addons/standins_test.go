@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
@@ -62,7 +63,7 @@ func objectsFromRegion(t *testing.T, e *estate.Estate, folder string) map[string
 	out := map[string]*kube.Object{}
 	for _, a := range all {
 		for _, o := range a.objects {
-			out[refOf(o).String()] = o
+			out[object.RefOf(o).String()] = o
 		}
 	}
 	return out

@@ -6,6 +6,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -28,7 +29,7 @@ func TestAStoredDefinitionIsComparedAsItIsServed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := all[refOf(want).key()]; got == nil || !reflect.DeepEqual(got.Object["spec"], want.Object["spec"]) {
+	if got := all[object.RefOf(want).Key()]; got == nil || !reflect.DeepEqual(got.Object["spec"], want.Object["spec"]) {
 		t.Errorf("read %v, want %v", got, want)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -22,7 +23,7 @@ const strategyManager = kube.Manager + "-strategy"
 // applyWithStrategy applies an object, and removes the defaults of an old strategy if they are in the way.
 func applyWithStrategy(ctx context.Context, api *kube.Client, o *kube.Object, how kube.Applying) (*kube.Object, error) {
 	now, err := api.Apply(ctx, o, how)
-	field, has := strategyFields[refOf(o).groupKind().String()]
+	field, has := strategyFields[object.RefOf(o).GroupKind().String()]
 	if has && blockedByDefaults(o, field, err) {
 		now, err = switchStrategy(ctx, api, o, field, how)
 	}

@@ -10,6 +10,7 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/kube/reclaim"
@@ -101,12 +102,12 @@ func planStuckPods(ctx context.Context, api *kube.Client, step *plan.Observed, a
 // replaceStuckPod deletes one stuck pod of a StatefulSet, and each pod at most once in a rollout.
 func (r *rollout) replaceStuckPod(ctx context.Context, have *kube.Object) error {
 	for _, p := range stuckPods(ctx, r.api, have, false) {
-		pod := ref{"v1", "Pod", p.Namespace, p.Name}
+		pod := object.NewRef("v1", "Pod", p.Namespace, p.Name)
 		if _, done := r.replaced.Load(pod); done {
 			continue
 		}
 
-		claims, err := r.guard().terminating(ctx, []ref{pod})
+		claims, err := r.guard().terminating(ctx, []object.Ref{pod})
 		if err == nil {
 			err = reclaim.Retain(ctx, r.api, claims)
 		}

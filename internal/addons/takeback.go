@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
 	"bastide/internal/outcome"
@@ -25,7 +26,7 @@ func (g *Gift) readTakeBack(ctx context.Context, api *kube.Client) (err error) {
 	}
 	keepers := g.apps.keepersOf(g.addOn, has, g.found, g.all)
 	for _, o := range g.overlap.disputed { // such as a Namespace
-		if app := g.apps.of(g.found[refOf(o)]); app != nil && !slices.Contains(keepers, app) {
+		if app := g.apps.of(g.found[object.RefOf(o)]); app != nil && !slices.Contains(keepers, app) {
 			keepers = append(keepers, app)
 		}
 	}
@@ -85,7 +86,7 @@ func (g *Gift) noteAdded(app *application) {
 func (g *Gift) foreseeTakeBack(ctx context.Context, api *kube.Client) (err error) {
 	sights := make([]seen, len(g.addOn.objects))
 	for i, o := range g.addOn.objects {
-		if have := g.found[refOf(o)]; have != nil {
+		if have := g.found[object.RefOf(o)]; have != nil {
 			sights[i], err = foreseeReclaim(ctx, api, o, have)
 		} else {
 			sights[i], err = look(ctx, api, o)
@@ -124,7 +125,7 @@ func foreseeReclaim(ctx context.Context, api *kube.Client, o, have *kube.Object)
 // managersBack are the managers as which the file's object is applied in turn. Applying it as Argo CD removes the
 // fields that only git has in the same change, so no pod starts with a mixture of both versions.
 func managersBack(have *kube.Object) []string {
-	if appliedBy(have, argoCD) {
+	if object.AppliedBy(have, argoCD) {
 		return []string{argoCD, kube.Manager}
 	}
 	return []string{kube.Manager}
@@ -144,14 +145,14 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 	if err := r.save(ctx); err != nil {
 		return err
 	}
-	foundations := slices.DeleteFunc(g.addOn.public(), func(o *kube.Object) bool { return !isFoundation(o) })
+	foundations := slices.DeleteFunc(g.addOn.public(), func(o *kube.Object) bool { return !object.IsFoundation(o) })
 	if err := r.createMissing(ctx, foundations); err != nil {
 		return err
 	}
 	if err := r.runHooks(ctx, g.due.Due.before()); err != nil {
 		return err
 	}
-	for _, o := range slices.Concat(foundations, slices.DeleteFunc(g.addOn.public(), isFoundation)) {
+	for _, o := range slices.Concat(foundations, slices.DeleteFunc(g.addOn.public(), object.IsFoundation)) {
 		var last error
 		err := r.insist(ctx, o, "was not taken back", forAnswer, func(ctx context.Context) error {
 			failure := r.reclaim(ctx, o)

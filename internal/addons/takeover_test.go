@@ -11,6 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -204,7 +205,7 @@ func claimWithEmptyClass(b *bench) {
 
 	b.chart("app", "open", strings.Replace(uploads, "spec: {", "spec: {storageClassName: null, ", 1))
 	b.up()
-	b.says(textAt(b.find(uri), "spec", "storageClassName"), "standard")
+	b.says(object.Text(b.find(uri), "spec", "storageClassName"), "standard")
 	b.bind("open", "uploads")
 	b.did(b.up(), "")
 	if a := b.asReader()["app"]; len(a.Detail)+len(a.Uncompared) > 0 {

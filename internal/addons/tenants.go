@@ -11,6 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 	security "k8s.io/pod-security-admission/api"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	edgeingress "bastide/internal/estate/ingress"
 	"bastide/internal/estate/tenant"
@@ -77,12 +78,12 @@ func TenantPods(ctx context.Context, api *kube.Client, namespaces []string) ([]c
 }
 
 // podPolicy is the policy that keeps tenants in the sandbox.
-var podPolicy = ref{APIVersion: "admissionregistration.k8s.io/v1", Kind: "ValidatingAdmissionPolicy",
+var podPolicy = object.Ref{APIVersion: "admissionregistration.k8s.io/v1", Kind: "ValidatingAdmissionPolicy",
 	Name: tenant.PodPolicy}
 
 // leavingTenantsWarnings warns of the tenants that still have pods, if the policies that confine them are among the
 // objects that leave.
-func leavingTenantsWarnings(ctx context.Context, api *kube.Client, leaving []ref) ([]string, error) {
+func leavingTenantsWarnings(ctx context.Context, api *kube.Client, leaving []object.Ref) ([]string, error) {
 	if !slices.Contains(leaving, podPolicy) {
 		return nil, nil
 	}
@@ -150,8 +151,8 @@ func (r *rollout) awaitAdmissionIn(ctx context.Context, namespace string) error 
 }
 
 // awaitRefusal waits until a policy is in force, which shows when a dry run of an object is refused.
-func (r *rollout) awaitRefusal(ctx context.Context, policy ref, probe *kube.Object) error {
-	return r.insist(ctx, policy.object(), "is not in force", forAnswer, func(ctx context.Context) error {
+func (r *rollout) awaitRefusal(ctx context.Context, policy object.Ref, probe *kube.Object) error {
+	return r.insist(ctx, policy.Object(), "is not in force", forAnswer, func(ctx context.Context) error {
 		_, err := r.api.Apply(ctx, probe, kube.Applying{Try: true})
 		switch {
 		case err == nil:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
@@ -63,7 +64,7 @@ func (c *Confinement) Check(ctx context.Context) error {
 		}
 		if have == nil {
 			return outcome.Refuse("the tenant "+c.namespace.GetName()+" would not be confined, so nothing was changed",
-				"the cluster lacks "+refOf(o).String(), advice.Sayf("run `%s`, and then this command again", advice.Up()))
+				"the cluster lacks "+object.RefOf(o).String(), advice.Sayf("run `%s`, and then this command again", advice.Up()))
 		}
 	}
 	return nil

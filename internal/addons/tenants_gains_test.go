@@ -5,6 +5,7 @@ package addons
 import (
 	"fmt"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -20,7 +21,7 @@ func (c quotaCluster) warnsOfGains() {
 	c.says(c.planWarnings(), "!is free")
 
 	extending := func(into string, exists bool) string {
-		role := ref{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole", Name: "chart"}.object()
+		role := object.Ref{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole", Name: "chart"}.Object()
 		role.SetLabels(map[string]string{"rbac.authorization.k8s.io/aggregate-to-" + into: "true"})
 		chart := addOn{name: "chart", objects: []*kube.Object{role}}
 		return fmt.Sprint(extendedRoleWarnings(c.t.Context(), c.api, c.estate, chart, []seen{{exists: exists}}))

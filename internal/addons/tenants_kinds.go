@@ -10,12 +10,13 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 )
 
-var customKindsPolicy = ref{APIVersion: podPolicy.APIVersion, Kind: podPolicy.Kind, Name: tenant.CustomKindsPolicy}
+var customKindsPolicy = object.Ref{APIVersion: podPolicy.APIVersion, Kind: podPolicy.Kind, Name: tenant.CustomKindsPolicy}
 
 // customKind is the part of a CustomResourceDefinition that says where its objects are.
 type customKind struct {
@@ -57,13 +58,13 @@ func (k customKind) countByNamespace(ctx context.Context, api *kube.Client) (own
 // operator of that kind may run in the tenant's namespace.
 func mayBeTenants(o metav1.Object) bool {
 	owner := metav1.GetControllerOf(o)
-	return o.GetAnnotations()[managed] == "" && (owner == nil || strings.Contains(owner.APIVersion, "."))
+	return o.GetAnnotations()[object.Managed] == "" && (owner == nil || strings.Contains(owner.APIVersion, "."))
 }
 
 // tenantKindWarnings names what tenants have in use, or in the file, and do not get. It takes a request for each
 // custom kind, so it looks at the cluster only while up is about to set or change the tenants' kinds.
 func tenantKindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate, a addOn, sights []seen) []string {
-	i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return refOf(o) == customKindsPolicy })
+	i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return object.RefOf(o) == customKindsPolicy })
 	if e.Tenants == nil || i < 0 {
 		return nil
 	}
@@ -117,7 +118,7 @@ func findAggregatedBindings(ctx context.Context, api *kube.Client, namespaces []
 	found := map[string][]string{}
 	for _, b := range all {
 		aggregated := slices.Contains([]string{"view", "edit", "admin"}, b.RoleRef.Name)
-		if aggregated && b.RoleRef.Kind == "ClusterRole" && b.Annotations[managed] == "" {
+		if aggregated && b.RoleRef.Kind == "ClusterRole" && b.Annotations[object.Managed] == "" {
 			found[b.Namespace] = append(found[b.Namespace], b.Name+" to "+b.RoleRef.Name)
 		}
 	}

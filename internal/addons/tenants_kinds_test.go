@@ -11,6 +11,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
@@ -124,13 +125,13 @@ func (c quotaCluster) bindsRolesThatAddOnsExtend() {
 }
 
 // leaveBehind adds an object to an add-on, as an earlier version did.
-func (c quotaCluster) leaveBehind(addOn, object string) {
+func (c quotaCluster) leaveBehind(addOn, text string) {
 	ctx := c.t.Context()
-	old := must(kube.Decode([]byte(object)))(c.t)[0]
+	old := must(kube.Decode([]byte(text)))(c.t)[0]
 	must(c.api.Apply(ctx, marked(old, nil), kube.Applying{}))(c.t)
 	known := must(readInventories(ctx, c.api))(c.t)
 	has := known[addOn]
-	has.objects = append(has.objects, refOf(old))
+	has.objects = append(has.objects, object.RefOf(old))
 	succeed(c.t, known.write(ctx, c.api, addOn, has))
 }
 
@@ -152,7 +153,7 @@ func (c quotaCluster) replacesAdminBinding() {
   subjects: [{kind: Group, name: acme-team}, {kind: Group, name: "bastide:person:leaver:1"}]}`)
 	c.estate.Tenants.Namespaces[0].Quota = &estate.Quota{Objects: map[string]int{"rolebindings": 0, externalSecrets: 3}}
 	succeed(c.t, c.api.Delete(ctx, acmeBindings+"/"+tenant.MembersName))
-	succeed(c.t, c.api.Remove(ctx, customKindsPolicy.object()))
+	succeed(c.t, c.api.Remove(ctx, customKindsPolicy.Object()))
 	c.settle()
 	c.as("acme-team").create(acmeExternalSecrets, externalSecret("old"))
 
@@ -191,7 +192,7 @@ func (c quotaCluster) replacesAdminBinding() {
 func (c quotaCluster) keepsKindWithItsLimit() {
 	c.after = func(change string) {
 		right := fmt.Sprint(c.find("/apis/rbac.authorization.k8s.io/v1/clusterroles/bastide:tenant:acme"),
-			must(c.api.Find(c.t.Context(), customKindsPolicy.object()))(c.t))
+			must(c.api.Find(c.t.Context(), customKindsPolicy.Object()))(c.t))
 		limit := hardLimits(c.find(acmeCore + "resourcequotas/" + tenant.OwnName))["count/"+externalSecrets]
 		if strings.Contains(right, "externalsecrets") && limit == "" {
 			c.t.Errorf("after %s, the tenant has the kind without its limit", change)

@@ -11,6 +11,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
@@ -21,7 +22,7 @@ import (
 // awaitQuotas waits until the quotas of tenants are in force. Admission reads only a quota's status, which a
 // controller writes later.
 func (r *rollout) awaitQuotas(ctx context.Context, quotas []*kube.Object) error {
-	return each(ctx, quotas, func(ctx context.Context, o *kube.Object) error {
+	return object.Each(ctx, quotas, func(ctx context.Context, o *kube.Object) error {
 		return r.insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
 			return CompleteQuota(ctx, r.api, kube.ResourceQuotas.In(o.GetNamespace()).Named(o.GetName()))
 		})
@@ -61,7 +62,7 @@ func CompleteQuota(ctx context.Context, api *kube.Client, uri string) error {
 
 // outlivesTenant says whether an object is the quota or the default limits of a tenant that has left the file. Its
 // namespace stays, and its pods keep running, so they must not get more than they had.
-func outlivesTenant(all []addOn, r ref) bool {
+func outlivesTenant(all []addOn, r object.Ref) bool {
 	if r.Name != tenant.OwnName || (r.Kind != "ResourceQuota" && r.Kind != "LimitRange") {
 		return false
 	}
@@ -104,5 +105,5 @@ func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate) (
 
 // manageNamespace is the command that lets up take over a namespace that was labelled by hand.
 func manageNamespace(name string) advice.Command {
-	return advice.Kubectl("annotate", "--overwrite", "namespace", name, managed+"=yes")
+	return advice.Kubectl("annotate", "--overwrite", "namespace", name, object.Managed+"=yes")
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
@@ -22,7 +23,7 @@ import (
 // isTenantRight says whether an object of the add-on can let tenants do more than before.
 func (r *rollout) isTenantRight(o *kube.Object) bool {
 	return r.name == estate.TenantsName &&
-		(o.GetKind() == "ClusterRole" || o.GetKind() == "RoleBinding" || refOf(o) == customKindsPolicy)
+		(o.GetKind() == "ClusterRole" || o.GetKind() == "RoleBinding" || object.RefOf(o) == customKindsPolicy)
 }
 
 func (r *rollout) isTenantQuota(o *kube.Object) bool {
@@ -31,13 +32,13 @@ func (r *rollout) isTenantQuota(o *kube.Object) bool {
 
 // limitThenGrant applies the quotas and the rights of tenants.
 func (r *rollout) limitThenGrant(ctx context.Context, quotas, rights []*kube.Object) error {
-	if err := each(ctx, quotas, r.putInterimQuota); err != nil {
+	if err := object.Each(ctx, quotas, r.putInterimQuota); err != nil {
 		return err
 	}
 	if err := r.awaitQuotas(ctx, quotas); err != nil {
 		return err
 	}
-	return each(ctx, rights, r.putRight)
+	return object.Each(ctx, rights, r.putRight)
 }
 
 // putRight applies a right. It tries again if a quota refuses it, because admission sees a raised quota a little later.

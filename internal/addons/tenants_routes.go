@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
@@ -49,7 +50,7 @@ const (
 )
 
 // overreachingRoutes lists those routes in all namespaces. Admission refuses them, so they are older than the wildcard.
-func overreachingRoutes(ctx context.Context, api *kube.Client, e *estate.Estate) (found []ref, _ error) {
+func overreachingRoutes(ctx context.Context, api *kube.Client, e *estate.Estate) (found []object.Ref, _ error) {
 	wildcards := e.Edge.OnGateway(estate.TenantGateway)
 	if len(wildcards) == 0 {
 		return nil, nil
@@ -62,7 +63,7 @@ func overreachingRoutes(ctx context.Context, api *kube.Client, e *estate.Estate)
 
 	for _, r := range routes {
 		if r.overreaches(wildcards) {
-			found = append(found, ref{"gateway.networking.k8s.io/v1", "HTTPRoute", r.Metadata.Namespace, r.Metadata.Name})
+			found = append(found, object.NewRef("gateway.networking.k8s.io/v1", "HTTPRoute", r.Metadata.Namespace, r.Metadata.Name))
 		}
 	}
 	return found, err

@@ -10,6 +10,7 @@ import (
 	networking "k8s.io/api/networking/v1"
 	scheduling "k8s.io/api/scheduling/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
@@ -36,9 +37,9 @@ func FindUnconfined(ctx context.Context, api *kube.Client, e *estate.Estate) ([]
 		}
 		return out, nil
 	}
-	add := func(r ref, why, fix string, flags ...string) {
+	add := func(r object.Ref, why, fix string, flags ...string) {
 		if why != "" && slices.Contains(namespaces, r.Namespace) {
-			remove := advice.Kubectl("--namespace", r.Namespace, "delete", r.resource(), r.Name).With(flags...)
+			remove := advice.Kubectl("--namespace", r.Namespace, "delete", r.Resource(), r.Name).With(flags...)
 			out = append(out, problem.Problem{What: r.String(), Why: why, Advice: advice.Sayf("%s: %s", fix, remove)})
 		}
 	}
@@ -59,7 +60,7 @@ func FindUnconfined(ctx context.Context, api *kube.Client, e *estate.Estate) ([]
 }
 
 // reportUnconfined records an object that the user should delete. The flags are for kubectl delete.
-type reportUnconfined func(object ref, why, fix string, flags ...string)
+type reportUnconfined func(object object.Ref, why, fix string, flags ...string)
 
 // findUnconfinedPods reports the pods that run outside their sandbox, or that can harm other tenants.
 func findUnconfinedPods(ctx context.Context, api *kube.Client, e *estate.Estate, namespaces []string,
@@ -73,7 +74,7 @@ func findUnconfinedPods(ctx context.Context, api *kube.Client, e *estate.Estate,
 		return err
 	}
 	for _, p := range pods {
-		pod := ref{"v1", "Pod", p.Namespace, p.Name}
+		pod := object.NewRef("v1", "Pod", p.Namespace, p.Name)
 		if why := tenant.Outside(p); why != "" {
 			add(pod, why, podAdvice(e, p))
 			continue
@@ -96,7 +97,7 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 		if class := i.Spec.IngressClassName; e.Edge.ServesIngresses() && class != nil && *class == estate.EdgeNamespace {
 			continue
 		}
-		add(ref{"networking.k8s.io/v1", "Ingress", i.Namespace, i.Name},
+		add(object.NewRef("networking.k8s.io/v1", "Ingress", i.Namespace, i.Name),
 			"the edge does not serve it, and another controller would let it take any host",
 			"name its host in edge.hosts, write an HTTPRoute, and delete the Ingress")
 	}
@@ -106,13 +107,13 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 	}
 	for _, s := range services {
 		if s.Spec.Type != core.ServiceTypeClusterIP || len(s.Spec.ExternalIPs) > 0 {
-			add(ref{"v1", "Service", s.Namespace, s.Name}, "it has a node port, a load balancer, or an external address or name",
+			add(object.NewRef("v1", "Service", s.Namespace, s.Name), "it has a node port, a load balancer, or an external address or name",
 				"delete it, and create it as a plain ClusterIP")
 		}
 	}
 	policies, err := api.List[networking.NetworkPolicy](ctx)
 	for _, p := range policies {
-		policy := ref{"networking.k8s.io/v1", "NetworkPolicy", p.Namespace, p.Name}
+		policy := object.NewRef("networking.k8s.io/v1", "NetworkPolicy", p.Namespace, p.Name)
 		switch {
 		case tenant.HasRanges(p):
 			add(policy, "its ranges open nothing, and fill Cilium's tables for all tenants",

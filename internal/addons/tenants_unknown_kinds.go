@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
@@ -17,7 +18,7 @@ func kindsOfAddOns(all []addOn) definedKinds {
 	kinds := definedKinds{}
 	for _, a := range all {
 		for _, o := range a.objects {
-			if kind, is := defines(o); is {
+			if kind, is := object.Defines(o); is {
 				kinds[o.GetName()] = strings.ToLower(kind.Kind)
 			}
 		}

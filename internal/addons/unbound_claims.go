@@ -8,6 +8,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 )
@@ -15,9 +16,9 @@ import (
 // withUnboundRemedy corrects the advice for a refused change of a claim or a StatefulSet, if claims have never had a
 // volume. They hold no data, so the user can delete them. After a failure to read, the careful advice is kept.
 func withUnboundRemedy(ctx context.Context, api *kube.Client, o, have *kube.Object, refusal error) error {
-	kind := refOf(have).groupKind().String()
+	kind := object.RefOf(have).GroupKind().String()
 	ofClaim := kind == "PersistentVolumeClaim" && refusal != nil && fixedClaim.MatchString(kube.Why(refusal))
-	ofSet := kind == "StatefulSet.apps" && immutable(refusal) && stays(have) == ""
+	ofSet := kind == "StatefulSet.apps" && immutable(refusal) && object.ReasonToKeep(have) == ""
 	if !ofClaim && !ofSet {
 		return refusal
 	}

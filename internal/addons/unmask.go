@@ -9,6 +9,7 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/textdiff"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 )
@@ -32,7 +33,7 @@ func unmaskedLines(a addOn, sights []seen) (all []string, _ error) {
 				continue
 			}
 
-			lines, err := field.unmasked(refOf(a.objects[i]))
+			lines, err := field.unmasked(object.RefOf(a.objects[i]))
 			if err != nil {
 				return nil, err
 			}
@@ -43,7 +44,7 @@ func unmaskedLines(a addOn, sights []seen) (all []string, _ error) {
 }
 
 // unmasked shows the old and the new value of a field, or a unified diff if they are texts of several lines.
-func (c change) unmasked(object ref) ([]string, error) {
+func (c change) unmasked(object object.Ref) ([]string, error) {
 	if object.Kind == "Secret" && strings.HasPrefix(c.Field.Path+".", "data.") {
 		c.have = decodedData(c.have)
 		c.want = decodedData(c.want)

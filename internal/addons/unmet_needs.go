@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/addons/unmet"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -35,7 +36,7 @@ func unmetWarnings(e *estate.Estate, supply unmet.Supply, addOns ...addOn) (out 
 		for _, o := range a.everything() {
 			pod, _ := podOf(o)
 			for _, text := range supply.Lacks(o, pod.Spec) {
-				out = append(out, "the add-on "+a.name+": "+refOf(o).String()+" "+text)
+				out = append(out, "the add-on "+a.name+": "+object.RefOf(o).String()+" "+text)
 			}
 		}
 	}

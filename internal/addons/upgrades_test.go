@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/sim/program"
@@ -65,7 +66,7 @@ func portOfTwoManagers(b *bench) {
 	b.up()
 
 	succeed(b.t, b.api.Delete(b.t.Context(), "/api/v1/namespaces/ports"))
-	late := ref{"v1", "ConfigMap", "ports", "late"}.object()
+	late := object.NewRef("v1", "ConfigMap", "ports", "late").Object()
 	var err error
 	for err == nil { // until admission has seen the deletion
 		_, err = b.api.Apply(b.t.Context(), late, kube.Applying{Try: true})

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"bastide/internal/addons/expiry"
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
@@ -15,8 +16,8 @@ import (
 )
 
 // holdsVolumes reports whether some objects include the admission policy of addons.storage.keepDeleted.
-func holdsVolumes(objects []ref) bool {
-	return slices.ContainsFunc(objects, func(r ref) bool { return r.Name == reclaim.PolicyName })
+func holdsVolumes(objects []object.Ref) bool {
+	return slices.ContainsFunc(objects, func(r object.Ref) bool { return r.Name == reclaim.PolicyName })
 }
 
 // changeWaiting makes one change to each volume that waits after the deletion of its claim.
@@ -36,7 +37,7 @@ func changeWaiting(
 
 // secureWaiting changes the waiting volumes if their admission policy is among the objects that are about to change.
 func (r *rollout) secureWaiting(
-	ctx context.Context, objects []ref, change func(reclaim.Waiting, context.Context, *kube.Client) error,
+	ctx context.Context, objects []object.Ref, change func(reclaim.Waiting, context.Context, *kube.Client) error,
 ) error {
 	if r.name != estate.StorageName || !holdsVolumes(objects) {
 		return nil
@@ -51,7 +52,7 @@ func (r *rollout) secureWaiting(
 }
 
 // planEndOfWaiting tells the plan what it means that addons.storage.keepDeleted has left the file.
-func planEndOfWaiting(ctx context.Context, api *kube.Client, step *plan.Observed, leaving []ref) error {
+func planEndOfWaiting(ctx context.Context, api *kube.Client, step *plan.Observed, leaving []object.Ref) error {
 	if step.Step != blueprint.ID(blueprint.KindAddOn, estate.StorageName) || !holdsVolumes(leaving) {
 		return nil
 	}
