@@ -29,7 +29,7 @@ func (r *rollout) withholdListedHosts(ctx context.Context) (whole []*kube.Object
 	}
 	gateway := object.NewRef("gateway.networking.k8s.io/v1", "Gateway", estate.EdgeNamespace, estate.EdgeName)
 	var have *kube.Object
-	err = r.insist(ctx, gateway.Object(), "was not read", forAnswer, func(ctx context.Context) (err error) {
+	err = r.Insist(ctx, gateway.Object(), "was not read", forAnswer, func(ctx context.Context) (err error) {
 		have, err = r.api.Find(ctx, gateway.Object())
 		return err
 	})
@@ -65,7 +65,7 @@ func (r *rollout) awaitOldProxies(ctx context.Context, withheld []*kube.Object) 
 		return nil
 	}
 	namespace, selector := r.Estate.Edge.ProxyPods()
-	return r.insist(ctx, withheld[0], "was not completed", forAnswer, func(ctx context.Context) error {
+	return r.Insist(ctx, withheld[0], "was not completed", forAnswer, func(ctx context.Context) error {
 		pods, err := r.api.List[core.Pod](ctx, kube.In(namespace), kube.WithLabels(selector))
 		for _, p := range pods {
 			if end := p.DeletionTimestamp; end != nil && time.Now().Before(end.Time) { // one on a dead node stays for ever

@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/argo"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -29,13 +31,13 @@ func (a addOn) adopts(o, have *kube.Object, has inventory) bool {
 		return false
 	}
 
-	ofProgram := len(have.GetOwnerReferences()) > 0 || touchedByArgoCD(have) ||
+	ofProgram := len(have.GetOwnerReferences()) > 0 || argo.MayHaveApplied(have) ||
 		have.GetLabels()["helm.toolkit.fluxcd.io/name"] != "" ||
 		slices.ContainsFunc(have.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool {
 			applies := e.Operation == metav1.ManagedFieldsOperationApply && e.Subresource == ""
 			return !kube.ByHand(e) && (applies || e.Manager == "talos" || e.Manager == "machined")
 		})
-	ofThisRelease := ofRelease(have, a.name) && have.GetAnnotations()[helmNamespace] == a.namespace
+	ofThisRelease := hooks.OfRelease(have, a.name) && have.GetAnnotations()[helmNamespace] == a.namespace
 	ofKubectl := createdByKubectl(have) && !replacesData(o, have) // the cluster may have the only copy of a password
 	return !ofProgram && !isPartOf(o, have) && (ofThisRelease || ofKubectl)
 }
@@ -57,7 +59,7 @@ func replacesData(o, have *kube.Object) bool {
 // createdByKubectl reports whether kubectl has applied or created an object that is in no Helm release. kube-system
 // does not count, because people patch the objects of Talos there with kubectl apply.
 func createdByKubectl(have *kube.Object) bool {
-	if have.GetNamespace() == metav1.NamespaceSystem || have.GetAnnotations()[helmRelease] != "" {
+	if have.GetNamespace() == metav1.NamespaceSystem || have.GetAnnotations()[hooks.ReleaseAnnotation] != "" {
 		return false
 	}
 
@@ -94,7 +96,7 @@ func (r *rollout) adopt(ctx context.Context) error {
 	})
 
 	return object.Each(ctx, joining, func(ctx context.Context, o *kube.Object) error {
-		return r.applyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
+		return r.ApplyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
 			have, err := r.api.Find(ctx, o)
 			switch {
 			case object.NoWebhook(err): // this run may be the one that repairs it

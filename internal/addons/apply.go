@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
@@ -91,7 +93,7 @@ func (r *rollout) run(ctx context.Context) error {
 		r.objects = slices.Concat(r.secrets(r.objects), r.hookSecrets())
 		r.hooks = nil
 	}
-	r.objects = slices.DeleteFunc(slices.Clone(r.objects), r.has.overlap.leaves)
+	r.objects = slices.DeleteFunc(slices.Clone(r.objects), r.has.overlap.Leaves)
 	withheld, err := r.withholdListedHosts(ctx)
 	if err != nil {
 		return err
@@ -102,9 +104,9 @@ func (r *rollout) run(ctx context.Context) error {
 		case object.IsFoundation(o):
 		case r.awaitsEdge(o):
 			ingresses = append(ingresses, o)
-		case r.isTenantQuota(o):
+		case r.forTenants().IsQuota(o):
 			quotas = append(quotas, o)
-		case r.isTenantRight(o):
+		case r.forTenants().IsRight(o):
 			rights = append(rights, o)
 		case o.GetKind() == "Secret": // some programs create theirs if it is missing
 			secret = append(secret, o)
@@ -124,7 +126,7 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.prepareFor(ctx) },
 		func() error { return r.limitRightsFirst(ctx) },
 		func() error { return r.guardIngresses(ctx) },
-		func() error { return r.refuseOverreachingRoutes(ctx) },
+		func() error { return r.forTenants().RefuseOverreachingRoutes(ctx) },
 		func() error { return r.awaitClosedPaths(ctx) },
 		func() error { return r.apply(ctx, secret) },
 		func() error { return r.putInOrder(ctx, slices.Concat(others, custom)) },
@@ -134,8 +136,8 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.awaitOldProxies(ctx, withheld) },
 		func() error { return r.apply(ctx, withheld) },
 		func() error { return r.labelIngresses(ctx, true) },
-		func() error { return r.awaitAdmission(ctx) },
-		func() error { return r.limitThenGrant(ctx, quotas, rights) },
+		func() error { return r.forTenants().AwaitAdmission(ctx) },
+		func() error { return r.forTenants().LimitThenGrant(ctx, quotas, rights) },
 		func() error { return r.secureWaiting(ctx, old, reclaim.Waiting.RetainForever) },
 		func() error {
 			held, err := r.pruneUnused(ctx, old)
@@ -165,15 +167,15 @@ func (r *rollout) run(ctx context.Context) error {
 
 // begin reads what the cluster has of the add-on, and decides which hooks are due.
 func (r *rollout) begin(ctx context.Context) error {
-	return r.insist(ctx, inventoryOf(r.name), "was not read", r.forStart(), func(ctx context.Context) (err error) {
+	return r.Insist(ctx, inventoryOf(r.name), "was not read", r.forStart(), func(ctx context.Context) (err error) {
 		if r.known, err = readInventories(ctx, r.api); err != nil { // the API server of a new cluster may still be starting
 			return err
 		}
-		tenants, err := readTenants(ctx, r.api, r.Estate)
+		namespaces, err := tenants.Namespaces(ctx, r.api, r.Estate)
 		if err != nil {
 			return err
 		}
-		all, err := keepReplicas(ctx, r.api, r.inCluster(ctx, r.api, r.all, r.known, tenants))
+		all, err := keepReplicas(ctx, r.api, r.inCluster(ctx, r.api, r.all, r.known, namespaces))
 		if err != nil {
 			return err
 		}
@@ -188,7 +190,7 @@ func (r *rollout) begin(ctx context.Context) error {
 		i := slices.IndexFunc(r.all, func(a addOn) bool { return a.name == r.name })
 		if i < 0 { // if it comes back, parts of it may be gone
 			if r.has.hooks.Release != "" {
-				r.has.hooks = hookProgress{Due: install, AtRemoval: r.has.hooks.AtRemoval}
+				r.has.hooks = hooks.Progress{Due: hooks.Install, AtRemoval: r.has.hooks.AtRemoval}
 			}
 			return nil
 		}
@@ -204,7 +206,7 @@ func (r *rollout) begin(ctx context.Context) error {
 }
 
 func (r *rollout) save(ctx context.Context) error {
-	return r.applyWithRetries(ctx, inventoryOf(r.name), "was not written", func(ctx context.Context) error {
+	return r.ApplyWithRetries(ctx, inventoryOf(r.name), "was not written", func(ctx context.Context) error {
 		return r.known.write(ctx, r.api, r.name, r.has)
 	})
 }
@@ -213,7 +215,7 @@ func (r *rollout) save(ctx context.Context) error {
 // A program that runs before an upgrade may forbid it, so the old definitions stay until it has succeeded.
 func (r *rollout) prepareFor(ctx context.Context) error {
 	due := r.has.hooks.Due
-	guarded := due == upgrade && slices.ContainsFunc(chart.ObjectsOf(r.has.hooks.pending(r.addOn, due.before())), runsOnce)
+	guarded := due == hooks.Upgrade && slices.ContainsFunc(chart.ObjectsOf(r.has.hooks.Pending(r.chart(), due.Before())), hooks.RunsOnce)
 	var own, later []*kube.Object
 	for _, o := range r.objects {
 		if _, is := object.Defines(o); is && guarded {
@@ -229,7 +231,7 @@ func (r *rollout) prepareFor(ctx context.Context) error {
 	if err := r.save(ctx); err != nil {
 		return err
 	}
-	if err := r.createMissing(ctx, slices.Concat(theirs, later)); err != nil {
+	if err := r.CreateMissing(ctx, slices.Concat(theirs, later)); err != nil {
 		return err
 	}
 	if err := object.Each(ctx, own, r.put); err != nil {
@@ -238,7 +240,7 @@ func (r *rollout) prepareFor(ctx context.Context) error {
 	if err := r.await(ctx, slices.Concat(theirs, own, later)); err != nil || len(r.hooks) == 0 {
 		return err
 	}
-	if err := r.runHooks(ctx, due.before()); err != nil {
+	if err := r.runHooks(ctx, due.Before()); err != nil {
 		return err
 	}
 	return r.apply(ctx, later)
@@ -253,10 +255,10 @@ func (r *rollout) apply(ctx context.Context, wave []*kube.Object) error {
 }
 
 func (r *rollout) put(ctx context.Context, o *kube.Object) error {
-	return r.applyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error { return r.putOnce(ctx, o) })
+	return r.ApplyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error { return r.PutOnce(ctx, o) })
 }
 
-func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
+func (r *rollout) PutOnce(ctx context.Context, o *kube.Object) error {
 	have, err := r.api.Find(ctx, o)
 	if err != nil {
 		return err
@@ -272,7 +274,7 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 		return withoutSecrets(err, o, have)
 	}
 
-	force := overrides(have) || (isHook(o) && isHook(have))
+	force := overrides(have) || (hooks.Is(o) && hooks.Is(have))
 	now, err := applyWhole(ctx, r.api, offered, kube.Applying{Force: force})
 	if _, is := object.Defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
 		r.defined.Store(o.GetName(), time.Now())
@@ -296,7 +298,7 @@ func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
 		if err := r.rollProxy(ctx, o); err != nil {
 			return err
 		}
-		return r.insist(ctx, o, "is not ready", r.forStart(), func(ctx context.Context) error { return r.ready(ctx, o) })
+		return r.Insist(ctx, o, "is not ready", r.forStart(), func(ctx context.Context) error { return r.ready(ctx, o) })
 	})
 }
 
@@ -313,7 +315,7 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 	if text == "" || r.awaitsFencedDatabase(ctx, have) || awaitsLostLocalVolume(ctx, r.api, have) {
 		return nil
 	}
-	if r.Lost.inNamespaceOf(ctx, r.api, have) || r.Lost.blocks(ctx, r.api, have) || r.awaitsLeftOutStorage(ctx, have) {
+	if r.Lost.InNamespaceOf(ctx, r.api, have) || r.Lost.Blocks(ctx, r.api, have) || r.awaitsLeftOutStorage(ctx, have) {
 		return nil
 	}
 	if done, err := r.readyWithoutDead(ctx, have); done || err != nil {

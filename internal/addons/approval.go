@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
@@ -73,7 +74,7 @@ func (a addOn) contentDigest(e *estate.Estate, f profile.Facts) (string, error) 
 // installation returns the hooks of a new add-on, and its objects that are not harmless. In a new cluster, nothing runs
 // that they could harm.
 func (a addOn) installation(hasCluster bool) plan.Lines {
-	lines := hookProgress{Due: install}.lines(a)
+	lines := hooks.Progress{Due: hooks.Install}.Lines(a.chart())
 	if !hasCluster {
 		for i := range lines {
 			lines[i].Effects = 0

@@ -13,8 +13,10 @@ import (
 
 	"bastide/internal/addons/applied"
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/nulls"
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/restored"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -24,9 +26,9 @@ type SnapshotReader func(chosen func(key string) bool) ([]*kube.Object, error)
 
 // BackupComparison says what applying the file would do to the add-ons in a backup.
 type BackupComparison struct {
-	Differing []Difference // of the user's own charts and manifests
-	Holds     []Hold       // that the backup has from an earlier restore
-	FileLacks bool         // the backup has objects of add-ons that are not in the file
+	Differing []Difference    // of the user's own charts and manifests
+	Holds     []restored.Hold // that the backup has from an earlier restore
+	FileLacks bool            // the backup has objects of add-ons that are not in the file
 }
 
 // Difference is an add-on that differs from a backup.
@@ -96,7 +98,7 @@ func isUsersAddOn(e *estate.Estate, name string) bool {
 func inventoriesInSnapshot(read SnapshotReader) (inventories, error) {
 	objects, err := read(func(key string) bool {
 		name, inFolder := strings.CutPrefix(key, "configmaps/"+metav1.NamespaceSystem+"/")
-		return inFolder && (name == holdsName || strings.HasPrefix(name, inventoryPrefix))
+		return inFolder && (name == restored.HoldsName || strings.HasPrefix(name, inventoryPrefix))
 	})
 	if err != nil {
 		return nil, err
@@ -195,16 +197,16 @@ func hooksAfterRestore(a addOn, has inventory) (names []string) {
 	due := has.hooks.Due
 	switch digest, _ := a.release(); { // without a digest, they count as due
 	case len(has.objects) == 0:
-		due = install
+		due = hooks.Install
 	case due != "":
 	case digest != "" && digest == has.hooks.Release:
 		return nil
 	default:
-		due = upgrade
+		due = hooks.Upgrade
 	}
 
-	for _, o := range a.hooksAt(due.before(), due.after()) {
-		if runsOnce(o) {
+	for _, o := range hooks.At(a.hooks, due.Before(), due.After()) {
+		if hooks.RunsOnce(o) {
 			names = append(names, "the hook "+object.RefOf(o).String())
 		}
 	}

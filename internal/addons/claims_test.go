@@ -88,7 +88,7 @@ func waitFor(t *testing.T, pod, classes string) error {
 	defer cancel()
 	r := rollout{Layer: &Layer{Estate: &estate.Estate{Name: "prod-eu"}, Step: func(_, _ string) { cancel() }}, api: api,
 		addOn: addOn{name: "shop2", objects: objects}}
-	return r.insist(timedOut{ctx}, objects[0], "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, objects[0]) })
+	return r.Insist(timedOut{ctx}, objects[0], "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, objects[0]) })
 }
 
 func TestAWaitNamesTheMissingStorageClass(t *testing.T) {

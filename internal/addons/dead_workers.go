@@ -3,10 +3,8 @@ package addons
 import (
 	"context"
 	"slices"
-	"strings"
 
 	core "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
@@ -50,33 +48,4 @@ func silentNodeOf(ctx context.Context, api *kube.Client, o *kube.Object) string 
 
 func isReplicated(o *kube.Object) bool {
 	return o.GetAPIVersion() == "apps/v1" && o.GetKind() != "DaemonSet"
-}
-
-// DownPods returns a line for the pods that a restored cluster has on its dead workers, if there are any.
-func (l *Layer) DownPods(ctx context.Context) []string {
-	if l == nil || len(l.Abandoned) == 0 || l.API == nil {
-		return nil
-	}
-	api, err := l.API()
-	var pods []core.Pod
-	if err == nil {
-		defer api.Close()
-		pods, err = api.List[core.Pod](ctx)
-	}
-	if err != nil {
-		return []string{"could not check which pods are on the dead workers: " + err.Error()}
-	}
-
-	var down []string
-	for _, p := range pods {
-		owner := metav1.GetControllerOf(&p)
-		perNode := owner != nil && owner.Kind == "DaemonSet"
-		if slices.Contains(l.Abandoned, p.Spec.NodeName) && !perNode && !kube.Finished(p) {
-			down = append(down, p.Namespace+"/"+p.Name)
-		}
-	}
-	if len(down) == 0 {
-		return nil
-	}
-	return []string{"these pods are down until their worker is back, released or replaced: " + strings.Join(down, ", ")}
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
@@ -18,7 +19,7 @@ import (
 // chart has a pre-upgrade Job or Pod. That hook may migrate the stored objects before the definition is applied.
 func excuseBeforeMigrations(all []addOn, sights [][]seen) {
 	for i, a := range all {
-		if !slices.ContainsFunc(a.hooksAt(chart.PreUpgrade), runsOnce) {
+		if !slices.ContainsFunc(hooks.At(a.hooks, chart.PreUpgrade), hooks.RunsOnce) {
 			continue
 		}
 		for j, s := range sights[i] {

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"bastide/internal/addons/restored"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
@@ -50,7 +51,7 @@ func TestOnlyARejectionBlamesTheAddOn(t *testing.T) {
 			}
 			r := &rollout{Layer: &Layer{Step: func(string, string) {}}}
 
-			err = r.applyWithRetries(t.Context(), holdsRef.Object(), "was not applied", func(ctx context.Context) error {
+			err = r.ApplyWithRetries(t.Context(), restored.HoldsRef.Object(), "was not applied", func(ctx context.Context) error {
 				return api.Patch(ctx, "/api/v1/namespaces/default/configmaps/shop", struct{}{})
 			})
 

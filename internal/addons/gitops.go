@@ -1,16 +1,14 @@
 package addons
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"bastide/internal/addons/argo"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
@@ -30,13 +28,13 @@ type Gift struct {
 	addOn   addOn
 	all     []addOn // of the file
 	known   inventories
-	found   clusterObjects
-	apps    applications
-	overlap overlap
-	change  plan.Observed // zero if only the owner changes
-	notes   []string      // about what stays as it is
-	due     hookProgress  // when it is taken back
-	behind  []object.Ref  // what git lacks, when it is handed over
+	found   argo.Found
+	apps    argo.Applications
+	overlap argo.Overlap
+	change  plan.Observed  // zero if only the owner changes
+	notes   []string       // about what stays as it is
+	due     hooks.Progress // when it is taken back
+	behind  []object.Ref   // what git lacks, when it is handed over
 }
 
 // secrets are the objects that stay with bastide.
@@ -57,7 +55,7 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	if i < 0 {
 		return nil, noAddOn(name, all)
 	}
-	if why := cmp.Or(l.needed(name), all[i].secretHook()); why != "" && !back {
+	if why := cmp.Or(argo.Needed(l.Estate, name), all[i].secretHook()); why != "" && !back {
 		return nil, outcome.Refuse("bastide has to keep "+name, why, "hand over other add-ons")
 	}
 	if err := all[i].refuseSecretsInGit(); err != nil && !back {
@@ -83,13 +81,14 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	if g.addOn, err = g.all[i].withRandomValues(ctx, api); err != nil {
 		return nil, err
 	}
-	if g.found, err = g.addOn.findPublic(ctx, api); err != nil {
+	inGit := g.addOn.forArgo(api, g.known[name], g.all)
+	if g.found, err = inGit.Find(ctx, api); err != nil {
 		return nil, err
 	}
-	if g.apps, err = readApplications(ctx, api); err != nil {
+	if g.apps, err = argo.ReadApplications(ctx, api); err != nil {
 		return nil, err
 	}
-	if g.overlap, err = g.apps.overlapWith(ctx, api, g.addOn, g.known[name], g.all); err != nil {
+	if g.overlap, err = g.apps.OverlapWith(ctx, api, inGit); err != nil {
 		return nil, err
 	}
 	if back {
@@ -115,17 +114,4 @@ func compareContent(have, want *kube.Object) []change {
 		return o
 	}
 	return compare(unmarked(have), unmarked(want))
-}
-
-// fieldsOf are the fields of an object that a manager applied.
-func fieldsOf(o *kube.Object, manager string) (*fieldpath.Set, error) {
-	out := fieldpath.NewSet()
-	for _, f := range o.GetManagedFields() {
-		if f.Manager == manager && f.Operation == metav1.ManagedFieldsOperationApply && f.Subresource == "" && f.FieldsV1 != nil {
-			if err := out.FromJSON(bytes.NewReader(f.FieldsV1.Raw)); err != nil {
-				return nil, fmt.Errorf("the fields of %s: %w", object.RefOf(o), err)
-			}
-		}
-	}
-	return out, nil
 }

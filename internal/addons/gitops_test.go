@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -50,7 +51,7 @@ func (g gitBench) sync(objects ...string) {
 		r := argocd.Resource{Group: o.GroupVersionKind().Group, Kind: o.GetKind(), Namespace: g.name, Name: o.GetName()}
 		o.SetNamespace(g.name)
 		o.SetAnnotations(map[string]string{argocd.TrackingID: fmt.Sprintf("%s:%s/%s:%[1]s/%[4]s", g.name, r.Group, r.Kind, r.Name)})
-		must(g.api.Apply(g.t.Context(), o, kube.Applying{As: argoCD, Force: true}))(g.t)
+		must(g.api.Apply(g.t.Context(), o, kube.Applying{As: argo.Manager, Force: true}))(g.t)
 		resources = append(resources, r)
 	}
 	g.patch(`{"status":{"resources":` + text(resources) + `}}`)
@@ -188,7 +189,7 @@ func gitHasNeededAddOn(b *bench) {
 	for _, o := range people {
 		tracked := o.DeepCopy()
 		tracked.SetAnnotations(map[string]string{argocd.TrackingID: "rights:"})
-		must(b.api.Apply(b.t.Context(), tracked, kube.Applying{As: argoCD, Force: true}))(b.t)
+		must(b.api.Apply(b.t.Context(), tracked, kube.Applying{As: argo.Manager, Force: true}))(b.t)
 	}
 	const bindings = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
 	b.says(text(b.find(bindings).Object), "leaver")

@@ -10,6 +10,7 @@ import (
 	release "helm.sh/helm/v4/pkg/release/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -19,11 +20,11 @@ import (
 // readHandOver reads what is missing for a hand-over, and what that would change.
 func (g *Gift) readHandOver(ctx context.Context, api *kube.Client) error {
 	has := g.known[g.Name]
-	if has.given || g.overlap.leavesAll() || (g.overlap.whole && g.overlap.renamed) {
+	if has.given || g.overlap.LeavesAll() || (g.overlap.Whole && g.overlap.Renamed) {
 		return g.readOtherVersion(ctx, api)
 	}
 	if has.hooks.Due != "" {
-		if p, err := g.layer.due(ctx, api, g.addOn, has); err != nil || len(p.lines(g.addOn)) > 0 {
+		if p, err := g.layer.due(ctx, api, g.addOn, has); err != nil || len(p.Lines(g.addOn.chart())) > 0 {
 			return cmp.Or[error](err,
 				outcome.Refuse("hooks of "+g.Name+" are still due", "", advice.Sayf("run `%s` first", advice.Up())))
 		}
@@ -58,11 +59,11 @@ func notInGit(ctx context.Context, api *kube.Client, o, have *kube.Object) ([]st
 	if len(out) > 0 {
 		return out, nil
 	}
-	ours, err := fieldsOf(have, kube.Manager)
+	ours, err := argo.FieldsOf(have, kube.Manager)
 	if err != nil {
 		return nil, err
 	}
-	theirs, err := fieldsOf(have, argoCD)
+	theirs, err := argo.FieldsOf(have, argo.Manager)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +87,7 @@ func (g *Gift) readOtherVersion(ctx context.Context, api *kube.Client) error {
 		have := g.found[object.RefOf(o)]
 		switch {
 		case have == nil || !appliedBefore(have):
-		case object.AppliedBy(have, argoCD):
+		case object.AppliedBy(have, argo.Manager):
 			g.Done = false
 			rest, err := api.Apply(ctx, object.RefOf(o).Object(), kube.Applying{Try: true})
 			if final(err) {
@@ -101,7 +102,7 @@ func (g *Gift) readOtherVersion(ctx context.Context, api *kube.Client) error {
 			g.leaveBehind(have)
 		}
 	}
-	if app := g.overlap.app; app != nil && app.Syncing() && !g.Done {
+	if app := g.overlap.App; app != nil && app.Syncing() && !g.Done {
 		g.Missing = append(g.Missing, "the Application "+app.ID()+" has not finished its sync")
 	}
 	g.change, _ = describe(g.addOn, sights)
@@ -114,7 +115,7 @@ func (g *Gift) readOtherVersion(ctx context.Context, api *kube.Client) error {
 func (g *Gift) leaveBehind(have *kube.Object) {
 	r := object.RefOf(have)
 	g.behind = append(g.behind, r)
-	app := g.apps.find(func(a *application) bool { return a.applied(have) || a.lists(have) })
+	app := g.apps.Find(func(a *argo.Application) bool { return a.HasApplied(have) || a.Lists(have) })
 	switch {
 	case g.known[g.Name].given, r.Kind == "Namespace":
 	case app != nil:
@@ -136,8 +137,8 @@ func (g *Gift) HandOver(ctx context.Context) error {
 	}
 	defer api.Close()
 	has := inventory{objects: g.known[g.Name].objects, generated: g.known[g.Name].generated, given: true}
-	if g.overlap.app != nil {
-		has.application = g.overlap.app.ID()
+	if g.overlap.App != nil {
+		has.application = g.overlap.App.ID()
 	}
 	if err := g.known.write(ctx, api, g.Name, has); err != nil {
 		return err

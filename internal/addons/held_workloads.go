@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/restored"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -63,7 +64,7 @@ func (l *Layer) observeHeldWorkloads(ctx context.Context, api *kube.Client, know
 }
 
 // RemovedHolds returns the holds of add-ons that have left the file. It repeats a failed reading.
-func (l *Layer) RemovedHolds(ctx context.Context) (holds []Hold, err error) {
+func (l *Layer) RemovedHolds(ctx context.Context) (holds []restored.Hold, err error) {
 	_ = wait.PollUntilContextTimeout(ctx, time.Second, forAnswer, true, func(ctx context.Context) (bool, error) {
 		ctx, cancel := context.WithTimeout(ctx, forAnswer/4) // a silent connection leaves time for others
 		defer cancel()
@@ -72,7 +73,7 @@ func (l *Layer) RemovedHolds(ctx context.Context) (holds []Hold, err error) {
 		return err == nil, nil
 	})
 
-	return slices.DeleteFunc(holds, func(h Hold) bool {
+	return slices.DeleteFunc(holds, func(h restored.Hold) bool {
 		return slices.ContainsFunc(l.Wanted.all, func(a addOn) bool { return a.name == h.AddOn })
 	}), err
 }
@@ -100,7 +101,7 @@ func (r *rollout) awaitHeld(ctx context.Context) error {
 	}
 
 	var workloads []*kube.Object
-	err := r.insist(ctx, inventoryOf(r.name), "was not compared", forReady, func(ctx context.Context) (err error) {
+	err := r.Insist(ctx, inventoryOf(r.name), "was not compared", forReady, func(ctx context.Context) (err error) {
 		workloads, err = r.has.workloads(ctx, r.api)
 		return err
 	})
@@ -117,5 +118,5 @@ func (r *rollout) awaitHeld(ctx context.Context) error {
 	resume := advice.Bastide("restore", advice.Env, "--continue")
 	return outcome.Fail("the add-on "+r.name+" is held as it is in the backup, and has not become ready", why,
 		advice.Sayf("if that cause is temporary, run `%s`; if the backup's version cannot run, first correct the file, "+
-			"and end the hold with `%s`", resume, releaseCommand(r.name))).Because(err)
+			"and end the hold with `%s`", resume, restored.ReleaseCommand(r.name))).Because(err)
 }

@@ -2,7 +2,6 @@ package addons
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,66 +13,17 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/restored"
 	"bastide/internal/kube"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
-
-// The file may still have the release that made a restore necessary. So a restore can put a hold on the add-ons that
-// differ from its backup. It writes the holds into the data with which etcd starts, so every later command obeys them,
-// also after a kill. A held add-on gets only new passwords. Its hold ends when the file matches the cluster
-// again, or when a person removes the annotation. A field that was changed by hand keeps the hold, because the cluster
-// no longer tells whether the file has the backup's value or that of the bad release.
-
-const (
-	holdsName  = "bastide-held-addons" // a ConfigMap in kube-system
-	holdPrefix = "held.bastide/"       // of its annotations: the rest is an add-on, and the value names the backup
-)
-
-var holdsRef = object.NewRef("v1", "ConfigMap", metav1.NamespaceSystem, holdsName)
-
-// Hold keeps an add-on as a backup has it.
-type Hold struct {
-	AddOn  string `json:"addOn"`
-	Backup string `json:"backup"`
-}
-
-// State says what the hold does.
-func (h Hold) State() string {
-	return "the add-on " + h.AddOn + " is held after the restore of the backup " + h.Backup +
-		", and the file differs from the cluster"
-}
-
-// Advice says how to end the hold.
-func (h Hold) Advice() advice.Advice {
-	return advice.Sayf("first revert that add-on in the file to the backup's version, and then run `%s`; "+
-		"if the file's version is good, or the plan shows that only manual changes such as scaling still differ, "+
-		"end the hold with `%s`, and then run `%s`", advice.Up(), releaseCommand(h.AddOn), advice.Up())
-}
-
-// releaseCommand returns the command that ends the hold of an add-on.
-func releaseCommand(addOn string) advice.Command {
-	return advice.Kubectl("-n", metav1.NamespaceSystem, "annotate", "configmap", holdsName, holdPrefix+addOn+"-")
-}
-
-func (h Hold) String() string { return h.State() + "; " + h.Advice().Text }
-
-// HoldsConfigMap returns the object in which a cluster keeps its holds.
-func HoldsConfigMap(holds []Hold) core.ConfigMap {
-	meta := metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: holdsName,
-		Labels: map[string]string{managedBy: kube.Manager}}
-	for _, h := range holds {
-		metav1.SetMetaDataAnnotation(&meta, holdPrefix+h.AddOn, h.Backup)
-	}
-	return core.ConfigMap{ObjectMeta: meta}
-}
 
 // addHolds gives an add-on that is newer than the backup an inventory without objects.
 func (i inventories) addHolds(all []core.ConfigMap) {
 	for _, m := range all {
 		for key, backup := range m.Annotations {
-			if name, isHold := strings.CutPrefix(key, holdPrefix); isHold && m.Name == holdsName {
+			if name, isHold := strings.CutPrefix(key, restored.HoldPrefix); isHold && m.Name == restored.HoldsName {
 				has := i[name]
 				has.heldAt = backup
 				i[name] = has
@@ -82,17 +32,17 @@ func (i inventories) addHolds(all []core.ConfigMap) {
 	}
 }
 
-func (i inventories) holds() (all []Hold) {
+func (i inventories) holds() (all []restored.Hold) {
 	for _, name := range slices.Sorted(maps.Keys(i)) {
 		if backup := i[name].heldAt; backup != "" {
-			all = append(all, Hold{name, backup})
+			all = append(all, restored.Hold{AddOn: name, Backup: backup})
 		}
 	}
 	return all
 }
 
 // Holds reads the holds of the running cluster.
-func (l *Layer) Holds(ctx context.Context) ([]Hold, error) {
+func (l *Layer) Holds(ctx context.Context) ([]restored.Hold, error) {
 	api, err := l.patient()
 	if err != nil {
 		return nil, err
@@ -101,14 +51,6 @@ func (l *Layer) Holds(ctx context.Context) ([]Hold, error) {
 
 	known, err := readInventories(ctx, api)
 	return known.holds(), err
-}
-
-// HoldsIn returns the holds that keep a plan from applying the file.
-func HoldsIn(live plan.Live) (all []Hold) {
-	for _, name := range slices.Sorted(maps.Keys(live.Held)) {
-		all = append(all, Hold{name, live.Held[name]})
-	}
-	return all
 }
 
 // withPasswordsOf returns a Secret of the add-on with the stored values of the keys that depend on a ${NAME}. It
@@ -167,11 +109,11 @@ func observeHolds(known inventories, all []addOn, sights [][]seen, out *plan.Liv
 			spec.Differ++
 			step.Spec = spec
 			step.Why = "it matches the file again, so its hold ends"
-			step.Detail.Note(holdsRef.String() + ": loses the annotation " + holdPrefix + h.AddOn)
+			step.Detail.Note(restored.HoldsRef.String() + ": loses the annotation " + restored.HoldPrefix + h.AddOn)
 			out.Steps[id] = step
 		case i < 0: // the release has removed or renamed it
 			out.Held[h.AddOn] = h.Backup
-			out.HeldBack = append(out.HeldBack, h.list(step.Detail.Texts())...)
+			out.HeldBack = append(out.HeldBack, h.List(step.Detail.Texts())...)
 			delete(out.Steps, id)
 		default:
 			out.Held[h.AddOn] = h.Backup
@@ -180,7 +122,7 @@ func observeHolds(known inventories, all []addOn, sights [][]seen, out *plan.Liv
 			out.Steps[id] = held
 
 			objects, _ := describe(all[i], sights[i]) // the step of a new add-on does not list them
-			out.HeldBack = append(out.HeldBack, h.list(preventedChanges(held, objects, step))...)
+			out.HeldBack = append(out.HeldBack, h.List(preventedChanges(held, objects, step))...)
 		}
 	}
 }
@@ -199,24 +141,8 @@ func preventedChanges(held plan.Observed, unheld ...plan.Observed) (lines []stri
 	return lines
 }
 
-// mostHeldLines keeps the upgrade of a large chart from burying the rest of a plan.
-const mostHeldLines = 20
-
-// list returns the lines of a plan for the changes that the hold prevents.
-func (h Hold) list(changes []string) (lines []string) {
-	prefix := "held back in " + h.AddOn + ": "
-	for i, change := range changes {
-		if i == mostHeldLines {
-			return append(lines, fmt.Sprintf("%s%d more; `%s` lists every changed field", prefix, len(changes)-i,
-				advice.Bastide("plan", advice.Env, "--show-secrets")))
-		}
-		lines = append(lines, prefix+change)
-	}
-	return lines
-}
-
 // heldStep describes the health of a held add-on, and its new passwords.
-func heldStep(h Hold, a addOn, sights []seen) plan.Observed {
+func heldStep(h restored.Hold, a addOn, sights []seen) plan.Observed {
 	visible := slices.Clone(sights)
 	for n, s := range sights {
 		if !s.passesHold {
@@ -240,7 +166,7 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 	}
 
 	var sights []seen
-	err = r.insist(ctx, inventoryOf(r.name), "was not compared", forReady, func(ctx context.Context) (err error) {
+	err = r.Insist(ctx, inventoryOf(r.name), "was not compared", forReady, func(ctx context.Context) (err error) {
 		sights, err = lookAll(ctx, r.api, r.addOn, r.has)
 		return err
 	})
@@ -248,7 +174,7 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 		return true, err
 	}
 
-	hooksAndDeletions := len(r.has.hooks.lines(r.addOn)) + len(r.known.left(r.name, r.all))
+	hooksAndDeletions := len(r.has.hooks.Lines(r.chart())) + len(r.known.left(r.name, r.all))
 	if hooksAndDeletions == 0 && !slices.ContainsFunc(sights, seen.heldBack) {
 		return false, r.endHold(ctx)
 	}
@@ -270,10 +196,10 @@ func (r *rollout) obeyHold(ctx context.Context) (held bool, err error) {
 }
 
 func (r *rollout) endHold(ctx context.Context) error {
-	uri := kube.ConfigMaps.In(metav1.NamespaceSystem).Named(holdsName)
-	removal := map[string]map[string]map[string]*string{"metadata": {"annotations": {holdPrefix + r.name: nil}}}
+	uri := kube.ConfigMaps.In(metav1.NamespaceSystem).Named(restored.HoldsName)
+	removal := map[string]map[string]map[string]*string{"metadata": {"annotations": {restored.HoldPrefix + r.name: nil}}}
 
-	return r.applyWithRetries(ctx, holdsRef.Object(), "was not written", func(ctx context.Context) error {
+	return r.ApplyWithRetries(ctx, restored.HoldsRef.Object(), "was not written", func(ctx context.Context) error {
 		if err := r.api.Patch(ctx, uri, removal); !apierrors.IsNotFound(err) {
 			return err
 		}

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/addons/profile"
+	"bastide/internal/addons/restored"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -27,12 +28,12 @@ import (
 
 // hold does to the cluster what a restore does to its snapshot.
 func (b *bench) hold(names ...string) {
-	var holds []Hold
+	var holds []restored.Hold
 	for _, name := range names {
-		holds = append(holds, Hold{name, "monday"})
+		holds = append(holds, restored.Hold{name, "monday"})
 	}
 
-	o := &kube.Object{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(new(HoldsConfigMap(holds))))(b.t)}
+	o := &kube.Object{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(new(restored.HoldsConfigMap(holds))))(b.t)}
 	o.SetAPIVersion("v1")
 	o.SetKind("ConfigMap")
 	must(b.api.Apply(b.t.Context(), o, kube.Applying{Force: true}))(b.t)
@@ -61,7 +62,7 @@ func (b *bench) differences() string {
 
 func (b *bench) heldInPlan() string {
 	_, _, live := b.survey(b.t.Context())
-	return fmt.Sprint(HoldsIn(live)) + strings.Join(live.HeldBack, "\n")
+	return fmt.Sprint(restored.HoldsIn(live)) + strings.Join(live.HeldBack, "\n")
 }
 
 // applyUnplanned applies each add-on as a restore does, whose plan is older than the cluster.
@@ -121,7 +122,7 @@ func holdOfANewAddOn(b *bench) {
 
 	// One leaves the file, and a person ends the hold of the other.
 	b.drop("shop")
-	b.edit("kubectl-annotate", "/api/v1/namespaces/kube-system/configmaps/"+holdsName, `{"metadata":{"annotations":{"held.bastide/site":null}}}`)
+	b.edit("kubectl-annotate", "/api/v1/namespaces/kube-system/configmaps/"+restored.HoldsName, `{"metadata":{"annotations":{"held.bastide/site":null}}}`)
 	b.did(b.up(), "jobs", "create jobs/newer-job")
 	b.says(fmt.Sprint(must(readInventories(b.t.Context(), b.api))(b.t).holds()), "[]")
 }

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	release "helm.sh/helm/v4/pkg/release/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -22,37 +22,29 @@ import (
 // interruption reads it, so that it does not start a hook twice.
 const hookRun = "bastide/hook-run"
 
-func isHook(o *kube.Object) bool { return o != nil && o.GetAnnotations()[release.HookAnnotation] != "" }
-
-// runsOnce reports whether a hook is a Job or a Pod. A rollout waits for the end of such a hook.
-func runsOnce(o *kube.Object) bool {
-	return (o.GetKind() == "Job" || o.GetKind() == "Pod") && !object.RefOf(o).Custom()
-}
-
 // runHooks runs the hooks of an event one after the other, as Helm does. Unlike Helm, it deletes nothing
 // after a failure, so that the logs can be read.
 func (r *rollout) runHooks(ctx context.Context, event chart.Event) error {
 	p := &r.has.hooks
-	hooks := chart.At(r.hooks, event)
 	if p.Due == "" || slices.Contains(p.Done, string(event)) {
 		return nil
 	}
-	for _, h := range p.pending(r.addOn, event) {
+	for _, h := range p.Pending(r.chart(), event) {
 		if err := r.startHook(ctx, event, h); err != nil {
 			return err
 		}
-		if !runsOnce(h.Object) {
+		if !hooks.RunsOnce(h.Object) {
 			continue
 		}
 		if err := r.awaitHook(ctx, event, h); err != nil {
 			return err
 		}
-		p.Done = append(slices.Clip(p.Done), hookName(event, h))
+		p.Done = append(slices.Clip(p.Done), hooks.Name(event, h))
 		if err := r.save(ctx); err != nil {
 			return err
 		}
 	}
-	for _, h := range slices.Backward(hooks) {
+	for _, h := range slices.Backward(chart.At(r.hooks, event)) {
 		if slices.Contains(h.Policies, chart.Succeeded) && !r.ordinary(h.Object) {
 			if err := r.deleteHook(ctx, h, func(*kube.Object) bool { return true }); err != nil {
 				return err
@@ -71,16 +63,16 @@ func (r *rollout) finishHooks(ctx context.Context) error {
 	if len(r.hooks) == 0 {
 		return nil
 	}
-	if len(p.pending(r.addOn, p.Due.after())) > 0 {
+	if len(p.Pending(r.chart(), p.Due.After())) > 0 {
 		if err := r.awaitAWhile(ctx, r.objects); err != nil {
 			return err
 		}
 	}
-	if err := r.runHooks(ctx, p.Due.after()); err != nil {
+	if err := r.runHooks(ctx, p.Due.After()); err != nil {
 		return err
 	}
-	*p = hookProgress{Release: cmp.Or(p.Toward, p.Release), AtRemoval: p.AtRemoval}
-	err := r.insist(ctx, inventoryOf(r.name), "was not written", forAnswer, func(ctx context.Context) (err error) {
+	*p = hooks.Progress{Release: cmp.Or(p.Toward, p.Release), AtRemoval: p.AtRemoval}
+	err := r.Insist(ctx, inventoryOf(r.name), "was not written", forAnswer, func(ctx context.Context) (err error) {
 		p.Namespace, err = r.namespaceOf(ctx, r.api, r.addOn)
 		return err
 	})
@@ -104,7 +96,7 @@ func (r *rollout) ordinary(hook *kube.Object) bool {
 // has failed, it is created again.
 func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook) error {
 	if r.ordinary(h.Object) {
-		return r.createMissing(ctx, []*kube.Object{h.Object})
+		return r.CreateMissing(ctx, []*kube.Object{h.Object})
 	}
 	o := h.Object.DeepCopy()
 	mark := string(event) + " " + r.has.hooks.Run
@@ -114,10 +106,10 @@ func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook
 	}
 	err := r.deleteHook(ctx, h, func(have *kube.Object) bool {
 		if have.GetAnnotations()[hookRun] == mark {
-			_, failed := ended(have)
+			_, failed := hooks.Ended(have)
 			return failed || have.GetDeletionTimestamp() != nil
 		}
-		return renewed(h)
+		return hooks.IsRenewed(h)
 	})
 	if err == nil {
 		err = r.awaitProviders(ctx, r.dependencies.awaited(r.name, o))
@@ -131,23 +123,15 @@ func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook
 	return err
 }
 
-// renewed says whether the object that a hook has left is deleted before the hook runs again. Other objects are
-// changed in place, because pods use a ServiceAccount's tokens, and Secrets and custom resources can hold data.
-func renewed(h chart.Hook) bool {
-	r := object.RefOf(h.Object)
-	return runsOnce(h.Object) || slices.Contains(h.Policies, chart.Succeeded) ||
-		(slices.Contains(h.Policies, chart.BeforeCreation) && r.Kind != "Secret" && r.Kind != "ServiceAccount" && !r.Custom())
-}
-
 // deleteHook deletes the object of a hook if spent returns true for it, and waits until it is gone. It never deletes an
 // object that holds data, or one that is neither bastide's nor a hook that Helm has left.
 func (r *rollout) deleteHook(ctx context.Context, h chart.Hook, spent func(have *kube.Object) bool) error {
-	return r.insist(ctx, h.Object, "was not deleted", forReady, func(ctx context.Context) error {
+	return r.Insist(ctx, h.Object, "was not deleted", forReady, func(ctx context.Context) error {
 		have, err := r.api.Find(ctx, h.Object)
 		if err != nil || have == nil {
 			return err
 		}
-		if (!isHook(have) && !object.IsManaged(have)) || holdsData(have) || !spent(have) {
+		if (!hooks.Is(have) && !object.IsManaged(have)) || hooks.HoldsData(have) || !spent(have) {
 			return nil
 		}
 		err = r.clear(ctx, have)
@@ -156,24 +140,6 @@ func (r *rollout) deleteHook(ctx context.Context, h chart.Hook, spent func(have 
 		}
 		return err
 	})
-}
-
-// ended says whether a Job or a Pod has come to its end, and how.
-func ended(have *kube.Object) (done, failed bool) {
-	if !runsOnce(have) {
-		return false, false
-	}
-	if have.GetKind() == "Pod" {
-		phase := object.Text(have, "status", "phase")
-		return phase == "Succeeded" || phase == "Failed", phase == "Failed"
-	}
-	conditions, _, _ := unstructured.NestedSlice(have.Object, "status", "conditions")
-	for _, c := range conditions {
-		if c, _ := c.(map[string]any); c["status"] == "True" && (c["type"] == "Complete" || c["type"] == "Failed") {
-			return true, c["type"] == "Failed"
-		}
-	}
-	return false, false
 }
 
 // awaitHook waits for the end of a hook that is a Job or a Pod, and returns an error if the hook fails.
@@ -186,23 +152,23 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 	var failure error
 	began := time.Now()
 	unfinished := "(" + string(event) + " hook) has not finished"
-	err := r.insist(ctx, h.Object, unfinished, r.forStart(), func(ctx context.Context) error {
+	err := r.Insist(ctx, h.Object, unfinished, r.forStart(), func(ctx context.Context) error {
 		have, err := r.api.Find(ctx, h.Object)
 		if err != nil {
 			return err
 		}
-		what := fmt.Sprintf("the add-on %s: its %s failed", r.name, hookName(event, h))
+		what := fmt.Sprintf("the add-on %s: its %s failed", r.name, hooks.Name(event, h))
 		if have == nil {
 			failure = outcome.Fail(what, "it was deleted before it had finished",
 				advice.Sayf("run `%s` again, which starts it again", advice.Up()))
 			return nil
 		}
-		done, failed := ended(have)
+		done, failed := hooks.Ended(have)
 		if done && !failed {
 			return nil
 		}
 		hadItsChance := failed || time.Since(began) > besideObstacle
-		if failure = r.obstacleOfHook(ctx, have, hookName(event, h), hadItsChance); failure != nil {
+		if failure = r.obstacleOfHook(ctx, have, hooks.Name(event, h), hadItsChance); failure != nil {
 			return nil
 		}
 		cause := r.hidden(r.everything()...).From(hookTrouble(ctx, r.api, have))
@@ -227,7 +193,7 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 // hookTrouble is what Kubernetes says of a hook that has not succeeded.
 func hookTrouble(ctx context.Context, api *kube.Client, have *kube.Object) string {
 	text := "it still runs"
-	if _, failed := ended(have); failed {
+	if _, failed := hooks.Ended(have); failed {
 		text = "it ended with an error"
 	}
 	for _, cause := range []string{causeOfWait(ctx, api, have), lastExit(ctx, api, have)} {

@@ -20,8 +20,8 @@ func (r *rollout) obstacleOfHook(ctx context.Context, hook *kube.Object, name st
 	what := "the add-on " + r.name + " is not applied, because its " + name + " cannot finish"
 	thenUp := advice.Sayf("when that is solved, run `%s`", advice.Up())
 
-	besideLoss := hadItsChance && r.Lost.inNamespaceOf(ctx, r.api, hook)
-	if besideLoss || r.Lost.blocks(ctx, r.api, hook) || r.awaitsLeftOutStorage(ctx, hook) {
+	besideLoss := hadItsChance && r.Lost.InNamespaceOf(ctx, r.api, hook)
+	if besideLoss || r.Lost.Blocks(ctx, r.api, hook) || r.awaitsLeftOutStorage(ctx, hook) {
 		return outcome.Fail(what, "a pod in its namespace cannot get its volume",
 			advice.Sayf("follow the advice of `%s`", advice.Bastide("status", advice.Env)).And(thenUp))
 	}

@@ -1,12 +1,14 @@
 package addons
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/restored"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
@@ -28,7 +30,11 @@ func TestARolloutDoesNotAwaitAHookThatARestoreHasBlocked(t *testing.T) {
 		"another namespace":    {lostClaim: "blog/files", want: "it still runs"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
+			namespace, claim, _ := strings.Cut(c.lostClaim, "/")
 			api, err := kube.New("http://cluster", answers{
+				"/api/v1/persistentvolumeclaims": `{"items": []}`,
+				"/api/v1/persistentvolumes": `{"items": [{"status": {"phase": "Bound"}, "spec": {"csi": {"driver": "csi.scaleway.com"},
+					"claimRef": {"namespace": "` + namespace + `", "name": "` + claim + `"}}}]}`,
 				"/apis/batch/v1": `{"resources": [{"name": "jobs", "kind": "Job", "namespaced": true}]}`,
 				"/apis/batch/v1/namespaces/web/jobs/migrate":          job,
 				"/api/v1/namespaces/web/pods":                         `{"items": [` + pod + `]}`,
@@ -43,7 +49,7 @@ func TestARolloutDoesNotAwaitAHookThatARestoreHasBlocked(t *testing.T) {
 			}
 			r := rollout{Layer: partialLayer(t, siteSettings), api: api}
 			r.Step = func(_, _ string) {}
-			r.Lost = &LostVolumes{read: true, claims: []string{c.lostClaim}}
+			r.Lost = &restored.LostVolumes{IsDeleted: func(context.Context, string) (bool, error) { return c.lostClaim != "", nil }}
 
 			err = r.awaitHook(t.Context(), "pre-upgrade", chart.Hook{Object: objects[0]})
 

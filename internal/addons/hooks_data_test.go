@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
@@ -81,7 +82,7 @@ func keyOfHook(b *bench) {
 func namespaceHookInGit(b *bench) {
 	b.chart("shop", "git", hook(namespace("git"), "pre-install", 0, ""), configMap("settings", "1"))
 	b.up()
-	b.applyAs(argoCD, "git", string(must(Render(b.estate, profile.Facts{}, "shop", WithoutSecrets, ""))(b.t)[0].Text))
+	b.applyAs(argo.Manager, "git", string(must(Render(b.estate, profile.Facts{}, "shop", WithoutSecrets, ""))(b.t)[0].Text))
 	l, _, live := b.survey(b.t.Context())
 	if missing := must(l.Gift(b.t.Context(), live, "shop", false))(b.t).Missing; len(missing) > 0 {
 		b.t.Errorf("the hand-over lacks %q", missing)

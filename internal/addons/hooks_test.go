@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
@@ -270,7 +271,7 @@ func hooksOfArgoCD(b *bench) {
 	password := hook("{apiVersion: v1, kind: Secret, metadata: {name: password}, stringData: {a: b}}", "pre-upgrade", -9, "hook-succeeded")
 	b.chart("shop", "argo", append(shop("1"), password)...)
 	b.up()
-	b.applyAs(argoCD, "argo", namespace("argo"), configMap("settings", "1"))
+	b.applyAs(argo.Manager, "argo", namespace("argo"), configMap("settings", "1"))
 	succeed(b.t, gift(false).HandOver(ctx))
 	b.chart("shop", "argo", append(shop("2"), password)...)
 	b.did(b.up(), "", "create secrets/password")

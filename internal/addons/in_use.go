@@ -14,6 +14,7 @@ import (
 	kubejson "k8s.io/apimachinery/pkg/util/json"
 
 	"bastide/internal/addons/applied"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -162,7 +163,7 @@ func (u *usage) usersIn(ctx context.Context, namespace string) ([]user, error) {
 			}
 			o.SetAPIVersion(kind.apiVersion)
 			o.SetKind(kind.name)
-			if done, _ := ended(o); !done && o.GetDeletionTimestamp() == nil {
+			if done, _ := hooks.Ended(o); !done && o.GetDeletionTimestamp() == nil {
 				live[object.RefOf(o).Key()] = o
 				objects = append(objects, user{object.RefOf(o), o, referencesOf(o), halfDone(o)})
 			}

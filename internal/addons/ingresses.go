@@ -184,7 +184,7 @@ func (r *rollout) labelIngresses(ctx context.Context, show bool) error {
 		return nil
 	}
 	class := object.Ref{APIVersion: "networking.k8s.io/v1", Kind: "IngressClass", Name: edgeingress.Class}.Object()
-	return r.insist(ctx, class, "has Ingresses that were not labelled", forAnswer, func(ctx context.Context) error {
+	return r.Insist(ctx, class, "has Ingresses that were not labelled", forAnswer, func(ctx context.Context) error {
 		all, err := mislabelled(ctx, r.api, r.Estate)
 		for _, i := range all {
 			value := `"true"`
@@ -219,8 +219,8 @@ func (r *rollout) putAfterEdge(ctx context.Context, ingresses []*kube.Object) er
 		return err
 	}
 	return object.Each(ctx, ingresses, func(ctx context.Context, o *kube.Object) error {
-		return r.applyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
-			err := r.putOnce(ctx, o)
+		return r.ApplyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
+			err := r.PutOnce(ctx, o)
 			if refusedByEdge(err) { // an API server still has the old policy, so try again
 				return errors.New(kube.Why(err))
 			}

@@ -17,7 +17,7 @@ func TestAWaitKeepsItsCauseWhenTheTimeEnds(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		r, tries := &rollout{Layer: &Layer{Step: func(string, string) {}}}, 0
-		err := r.insist(ctx, &kube.Object{}, "is not ready", time.Hour, func(ctx context.Context) error {
+		err := r.Insist(ctx, &kube.Object{}, "is not ready", time.Hour, func(ctx context.Context) error {
 			tries++
 			if tries == 1 {
 				return errors.New("Available: 0/1; FailedMount")

@@ -13,6 +13,8 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/argo"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
@@ -22,30 +24,29 @@ import (
 
 const (
 	inventoryPrefix = "bastide-addon-"
-	managedBy       = "app.kubernetes.io/managed-by"
 	ownerArgoCD     = "argo-cd"
 )
 
 type inventory struct {
 	objects []object.Ref
 	given   bool // Argo CD keeps the objects, except Secrets
-	hooks   hookProgress
+	hooks   hooks.Progress
 
 	footprints footprints   // of the last rollout that has succeeded, and of those since
 	generated  []object.Ref // Secrets with values that the chart has made; nil if that was not recorded
 
-	application string  // NAMESPACE/NAME of the one that it was given to; empty if that is not known
-	overlap     overlap // is not stored, but read from the objects
-	heldAt      string  // the backup whose version a restore has kept; see holds.go
+	application string       // NAMESPACE/NAME of the one that it was given to; empty if that is not known
+	overlap     argo.Overlap // is not stored, but read from the objects
+	heldAt      string       // the backup whose version a restore has kept; see holds.go
 }
 
 // withArgoCD says that up applies only the add-on's Secrets.
-func (i inventory) withArgoCD() bool { return i.given || i.overlap.leavesAll() }
+func (i inventory) withArgoCD() bool { return i.given || i.overlap.LeavesAll() }
 
 type inventories map[string]inventory
 
 func readInventories(ctx context.Context, api *kube.Client) (inventories, error) {
-	all, err := api.List[core.ConfigMap](ctx, kube.In(metav1.NamespaceSystem), kube.WithLabels(managedBy+"="+kube.Manager))
+	all, err := api.List[core.ConfigMap](ctx, kube.In(metav1.NamespaceSystem), kube.WithLabels(object.ManagedBy+"="+kube.Manager))
 	if err != nil {
 		return inventories{}, err
 	}
@@ -96,7 +97,7 @@ func (i inventories) write(ctx context.Context, api *kube.Client, name string, h
 		}
 		return err
 	}
-	o.SetLabels(map[string]string{managedBy: kube.Manager})
+	o.SetLabels(map[string]string{object.ManagedBy: kube.Manager})
 	data := map[string]any{"objects": string(text)}
 	if has.given {
 		data["owner"] = ownerArgoCD

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
@@ -46,7 +47,7 @@ func (r *rollout) clear(ctx context.Context, have *kube.Object) error {
 		return err
 	}
 	policy := metav1.DeletePropagationForeground
-	if done, _ := ended(have); done || have.GetKind() != "Job" {
+	if done, _ := hooks.Ended(have); done || have.GetKind() != "Job" {
 		policy = metav1.DeletePropagationBackground
 	}
 	uri, err := r.api.URI(ctx, have)
@@ -67,7 +68,7 @@ func (r *rollout) clear(ctx context.Context, have *kube.Object) error {
 }
 
 func refuseWorking(ctx context.Context, api *kube.Client, have *kube.Object) error {
-	if done, _ := ended(have); done || !runsOnce(have) || have.GetDeletionTimestamp() != nil {
+	if done, _ := hooks.Ended(have); done || !hooks.RunsOnce(have) || have.GetDeletionTimestamp() != nil {
 		return nil
 	}
 	pods, err := podsOfRun(ctx, api, have)

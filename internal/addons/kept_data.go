@@ -42,7 +42,7 @@ func (i inventory) mayBeGenerated(have *kube.Object) bool {
 		return object.KeysOf(i.generated)[object.RefOf(have).Key()]
 	}
 
-	ofChart := have.GetLabels()[managedBy] == "Helm" || have.GetLabels()["helm.sh/chart"] != ""
+	ofChart := have.GetLabels()[object.ManagedBy] == "Helm" || have.GetLabels()["helm.sh/chart"] != ""
 	return have.GetKind() == "Secret" && ofChart && have.GetAnnotations()[secretFields] == ""
 }
 

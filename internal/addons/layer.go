@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"bastide/internal/addons/profile"
+	"bastide/internal/addons/restored"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -23,7 +24,7 @@ import (
 	"bastide/internal/poll/once"
 )
 
-// Layer observes and applies add-ons.
+// Layer observes and applies add-ons. The fields above Scope are its mode, and are set when it is made.
 type Layer struct {
 	Estate *estate.Estate
 	API    func() (*kube.Client, error)
@@ -39,22 +40,14 @@ type Layer struct {
 	NewPasswords func(plan.Known) map[string][]string
 	// Reader says that the user has no secrets bundle, and that API is a reader's.
 	Reader bool
-	// Dead are the workers on which a DaemonSet need not run. A Deployment or a StatefulSet with a pod there is still
-	// awaited: Kubernetes moves the first after five minutes, and the second when the worker is replaced.
-	Dead []string
-	// Abandoned are the dead workers whose Deployments and StatefulSets are not awaited either.
-	Abandoned []string
-	// Lost finds the workloads that a restore does not await, because their volumes are gone; optional.
-	Lost *LostVolumes
 	// Partial is nil if an unreadable add-on fails all of them. It needs Facts.
 	Partial *Partial
 	// ForNodes is Partial for the user's own add-ons alone, which must not block work on nodes. It needs Facts.
 	ForNodes *Partial
 	// ExtraPullTime lengthens each wait for a program that has to pull its images.
 	ExtraPullTime time.Duration
-	// Prunes chooses the add-ons whose objects are deleted when they have left the file; nil means all. The others keep
-	// such objects in their inventories, for a later run.
-	Prunes func(addOn string) bool
+
+	Scope
 	// Wanted is set by Observe.
 	Wanted Wanted
 
@@ -70,6 +63,20 @@ type Layer struct {
 	secondPlan    atomic.Bool
 	unobserved    atomic.Bool // the Kubernetes API did not answer
 	skippedFenced atomic.Bool // a rollout has not waited, because a database is fenced
+}
+
+// Scope is what a run leaves alone. It follows from what the survey has found, so it is set after the observation.
+type Scope struct {
+	// Dead are the workers on which a DaemonSet need not run. A Deployment or a StatefulSet with a pod there is still
+	// awaited: Kubernetes moves the first after five minutes, and the second when the worker is replaced.
+	Dead []string
+	// Abandoned are the dead workers whose Deployments and StatefulSets are not awaited either.
+	Abandoned []string
+	// Lost finds the workloads that a restore does not await, because their volumes are gone; optional.
+	Lost *restored.LostVolumes
+	// Prunes chooses the add-ons whose objects are deleted when they have left the file; nil means all. The others keep
+	// such objects in their inventories, for a later run.
+	Prunes func(addOn string) bool
 }
 
 // NeedsSecondPlan says that a run may leave work for another plan. A path stays closed until its Ingress is gone, and
@@ -208,4 +215,11 @@ func spoilt(g *blueprint.Graph, err error) plan.Live {
 		}
 	}
 	return out
+}
+
+func objectsOf(all []addOn) (objects []*kube.Object) {
+	for _, a := range all {
+		objects = append(objects, a.objects...)
+	}
+	return objects
 }

@@ -12,7 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"bastide/internal/addons/applied"
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
@@ -43,7 +45,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 	complete(g, all)
 	defer l.Wanted.markLeftOut(out)
 	if !exists && unread == "" {
-		addGroupGrants(l.Estate, nil, out.Stakes)
+		tenants.AddGrants(l.Estate, nil, out.Stakes)
 		out.Warnings = append(out.Warnings, claimWarnings(l.Estate, all)...)
 		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supplyOf(l.Estate, all), all...)...)
 		for _, a := range all {
@@ -109,7 +111,7 @@ type surroundings struct {
 func readSurroundings(ctx context.Context, api *kube.Client, e *estate.Estate) (s surroundings) {
 	var asking sync.WaitGroup
 	asking.Go(func() { s.routing = readRouting(ctx, api, e) })
-	s.tenants, _ = readTenants(ctx, api, e) // the plan may then drop a tenant's label, but up asks again
+	s.tenants, _ = tenants.Namespaces(ctx, api, e) // the plan may then drop a tenant's label, but up asks again
 	asking.Wait()
 	return s
 }
@@ -126,7 +128,7 @@ func (l *Layer) observeWith(
 	all, unrouted := around.routing.closePaths(all, known)
 	ctx, awaitClasses := expectObjects(ctx, api, all, known)
 	defer awaitClasses()
-	var orphans, troubles, waiting, free []string
+	shared := checked{l, api, slices.Clone(all), known, supplyOf(l.Estate, all)}
 	sights := make([][]seen, len(all))
 	errs := make([]error, len(all))
 	var group sync.WaitGroup
@@ -137,38 +139,29 @@ func (l *Layer) observeWith(
 			}
 		})
 	}
-	group.Go(func() {
-		var err error
-		if orphans, err = l.orphans(ctx, api, known); err != nil {
-			orphans = []string{"could not find out which load balancers and volumes nobody would delete: " + err.Error()}
-		}
-	})
-	group.Go(func() { troubles = l.repositoryTrouble(ctx) })
-	group.Go(func() { waiting = waitingVolumeWarnings(ctx, api, l.Estate) })
-	group.Go(func() { free = freeVolumeWarnings(ctx, api, l.Estate) })
+	ofCluster := make([][]string, len(clusterChecks))
+	for i, check := range clusterChecks {
+		group.Go(func() { ofCluster[i] = check(ctx, shared) })
+	}
 	var ingresses []edge.Ingress
 	var unlisted error
 	group.Go(func() { ingresses, unlisted = mislabelled(ctx, api, l.Estate) })
 	group.Wait()
-	argo := l.argoObserver(ctx, api, all, known, out)
-	argo.reviseAll(ctx, sights, errs)
+	ofArgo := l.argoObserver(ctx, api, all, known, out)
+	ofArgo.reviseAll(ctx, sights, errs)
 	excuseBeforeMigrations(all, sights)
 	excuseBeforeNewHosts(sights)
 	excuseBeforeNewDefinitions(all, sights)
 	guard := &volumeGuard{api: api}
-	supply := supplyOf(l.Estate, all)
 	for i, a := range all {
 		seen, err := sights[i], errs[i]
 		if err != nil {
 			out.Unreachable[blueprint.ID(blueprint.KindAddOn, a.name)] = err.Error()
 			continue
 		}
-		out.Warnings = append(out.Warnings, takenFieldWarnings(a, seen)...)
-		out.Warnings = append(out.Warnings, l.strandedPods(ctx, api, a, seen)...)
-		out.Warnings = append(out.Warnings, tenantKindWarnings(ctx, api, l.Estate, a, seen)...)
-		out.Warnings = append(out.Warnings, extendedRoleWarnings(ctx, api, l.Estate, a, seen)...)
-		out.Warnings = append(out.Warnings, reofferedVolumeWarnings(a, seen, known[a.name])...)
-		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supply, unsettledPart(a, seen))...)
+		for _, check := range addOnChecks {
+			out.Warnings = append(out.Warnings, check(ctx, shared, a, seen)...)
+		}
 		o, exists := describe(a, seen)
 		if (prerequisites{l.Estate, api, all}).refuses(ctx, a, seen, known[a.name], o, out) {
 			continue
@@ -177,7 +170,7 @@ func (l *Layer) observeWith(
 			continue
 		}
 		if known[a.name].withArgoCD() {
-			argo.describe(a, seen, &o)
+			ofArgo.describe(a, seen, &o)
 		} else if a.name == estate.CiliumName {
 			l.judgeVersion(&o, seen)
 			closing, err := l.closing(ctx, api, a, live)
@@ -192,7 +185,7 @@ func (l *Layer) observeWith(
 		out.Steps[o.Step] = o
 	}
 	out.Stakes = l.observeStale(ctx, api, all, sights, live)
-	observeGroupGrants(ctx, api, l.Estate, out.Stakes)
+	tenants.ObserveGrants(ctx, api, l.Estate, out.Stakes)
 	l.observeClosedPaths(all, out)
 	observeIngresses(ingresses, cmp.Or(unlisted, unrouted), out)
 	l.observeLeaving(ctx, guard, known, all, out)
@@ -201,23 +194,17 @@ func (l *Layer) observeWith(
 	observeHolds(known, all, sights, out)
 	l.observeHeldWorkloads(ctx, api, known, out)
 	unread := guard.planTerminating(ctx, out.Steps, known)
-	troubles = append(troubles, unreadClaimWarnings("the pods that this plan ends", unread)...)
 	dropUnread(out)
-	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
-		troubles = append(troubles, unserved...)
-	}
-	troubles = append(troubles, unknownKindWarnings(ctx, api, l.Estate, all)...)
-	out.Warnings = slices.Concat(out.Warnings, orphans, troubles, waiting, free)
+	out.Warnings = slices.Concat(out.Warnings, unreadClaimWarnings("the pods that this plan ends", unread),
+		slices.Concat(ofCluster...))
 }
 
 // expectObjects lets the client list the objects of the file, and those that have left it.
 func expectObjects(
 	ctx context.Context, api *kube.Client, all []addOn, known inventories,
 ) (_ context.Context, awaitClasses func()) {
-	var wanted, leaving []*kube.Object
-	for _, a := range all {
-		wanted = append(wanted, a.objects...)
-	}
+	wanted := objectsOf(all)
+	var leaving []*kube.Object
 	for name := range known {
 		for _, r := range known.left(name, all) {
 			leaving = append(leaving, r.Object())
@@ -347,7 +334,7 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 		return seen{}, err
 	}
 	s := seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo],
-		waits: waitsFor(ctx, api, have), left: left, byArgoCD: touchedByArgoCD(have)}
+		waits: waitsFor(ctx, api, have), left: left, byArgoCD: argo.MayHaveApplied(have)}
 	if applied.Already(have, offered) && !guardDiffers(offered, have) {
 		return s, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -20,16 +21,16 @@ type argoObserver struct {
 	all   []addOn
 	known inventories
 	out   *plan.Live
-	apps  func() (applications, error) // most readings need none
+	apps  func() (argo.Applications, error) // most readings need none
 
-	keepers map[string]*application // of the add-ons that are left to Argo CD
+	keepers map[string]*argo.Application // of the add-ons that are left to Argo CD
 }
 
 func (l *Layer) argoObserver(
 	ctx context.Context, api *kube.Client, all []addOn, known inventories, out *plan.Live,
 ) argoObserver {
-	apps := once.Values(func() (applications, error) { return readApplications(ctx, api) })
-	return argoObserver{l, api, all, known, out, apps, map[string]*application{}}
+	apps := once.Values(func() (argo.Applications, error) { return argo.ReadApplications(ctx, api) })
+	return argoObserver{l, api, all, known, out, apps, map[string]*argo.Application{}}
 }
 
 // revise returns what was seen of an add-on, without what is Argo CD's concern.
@@ -38,26 +39,27 @@ func (w argoObserver) revise(ctx context.Context, a addOn, sights []seen) ([]see
 	if has.given {
 		return sights, w.leaveHealth(a, sights)
 	}
-	needed := w.layer.needed(a.name)
+	needed := argo.Needed(w.layer.Estate, a.name)
 	touched := slices.ContainsFunc(sights, func(s seen) bool { return s.byArgoCD })
 	if !touched || (needed == "" && !slices.ContainsFunc(sights, seen.mayChange)) {
 		return sights, nil
 	}
 	apps, err := w.apps()
 	if err == nil {
-		has.overlap, err = apps.overlapWith(ctx, w.api, a, has, w.all)
+		has.overlap, err = apps.OverlapWith(ctx, w.api, a.forArgo(w.api, has, w.all))
 	}
 	if needed != "" { // not even an error keeps up from applying it
-		w.warnOfNeeded(a.name, needed, has.overlap.app)
+		w.warnOfNeeded(a.name, needed, has.overlap.App)
 		return sights, nil
 	}
-	if len(has.overlap.disputed) == 0 {
+	if len(has.overlap.Disputed) == 0 {
 		return sights, err
 	}
 	w.known[a.name] = has
-	w.out.Pending = append(w.out.Pending, has.overlap.pending(a))
+	mayHandOver := a.secretHook() == "" && a.refuseSecretsInGit() == nil
+	w.out.Pending = append(w.out.Pending, has.overlap.Warning(a.name, mayHandOver))
 	for i, o := range a.objects {
-		if has.overlap.leaves(o) {
+		if has.overlap.Leaves(o) {
 			sights[i] = seen{exists: true, listed: true}
 		}
 	}
@@ -70,7 +72,7 @@ func (w argoObserver) revise(ctx context.Context, a addOn, sights []seen) ([]see
 	return sights, w.leaveHealth(a, sights)
 }
 
-func (w argoObserver) warnOfNeeded(name, why string, app *application) {
+func (w argoObserver) warnOfNeeded(name, why string, app *argo.Application) {
 	if app != nil {
 		w.out.Warnings = append(w.out.Warnings, fmt.Sprintf("the Application %s has objects of the add-on %s, and can "+
 			"undo what up does; up applies them anyway, because %s; remove them from git, and run `%s` at once, because "+
@@ -84,11 +86,11 @@ func (w argoObserver) leaveHealth(a addOn, sights []seen) error {
 	if err != nil {
 		return err
 	}
-	found := clusterObjects{}
+	found := argo.Found{}
 	for i, s := range sights {
 		found[object.RefOf(a.objects[i])] = s.watched
 	}
-	keepers := apps.keepersOf(a, w.known[a.name], found, w.all)
+	keepers := apps.KeepersOf(a.forArgo(w.api, w.known[a.name], w.all), found)
 	if len(keepers) == 0 {
 		return nil
 	}
@@ -101,27 +103,6 @@ func (w argoObserver) leaveHealth(a addOn, sights []seen) error {
 		}
 	}
 	return nil
-}
-
-// keepersOf finds the Applications that have an add-on, even if git has renamed all its objects.
-func (all applications) keepersOf(a addOn, has inventory, found clusterObjects, file []addOn) (out applications) {
-	telling := a.telling()
-	for _, app := range all {
-		if slices.ContainsFunc(telling, func(o *kube.Object) bool { return app.lists(o) || app.applied(found[object.RefOf(o)]) }) {
-			out = append(out, app)
-		}
-	}
-	if len(out) > 0 {
-		return out
-	}
-	for _, app := range all {
-		recorded := app.ID() == has.application
-		uncompared := len(app.inGit) == 0 && app.Status.Sync.Status == "Unknown"
-		if (recorded && uncompared) || ((recorded || has.application == "") && app.renamed(telling, file)) {
-			out = append(out, app)
-		}
-	}
-	return out
 }
 
 // describe completes the step of an add-on that is left to Argo CD.
@@ -154,4 +135,33 @@ func (w argoObserver) reviseAll(ctx context.Context, sights [][]seen, errs []err
 			sights[i], errs[i] = w.revise(ctx, a, sights[i])
 		}
 	}
+}
+
+// readOverlap notes in the inventory what a rollout leaves to Argo CD.
+func (r *rollout) readOverlap(ctx context.Context) error {
+	if r.has.given || len(r.has.objects) == 0 || argo.Needed(r.Estate, r.name) != "" {
+		return nil
+	}
+	apps, err := argo.ReadApplications(ctx, r.api)
+	if err == nil {
+		r.has.overlap, err = apps.OverlapWith(ctx, r.api, r.forArgo(r.api, r.has, r.all))
+	}
+	return err
+}
+
+// forArgo returns an add-on of the file as Argo CD can have it.
+func (a addOn) forArgo(api *kube.Client, has inventory, all []addOn) argo.AddOn {
+	var inFile []object.Ref
+	for _, other := range all {
+		inFile = append(inFile, object.RefsOf(other.everything())...)
+	}
+	return argo.AddOn{Name: a.name, Public: a.public(), Listed: has.objects, Application: has.application, InFile: inFile,
+		Offer: func(ctx context.Context, o, have *kube.Object) (*kube.Object, error) {
+			offered, _, err := toApply(ctx, api, o, have)
+			return offered, err
+		},
+		Differs: func(ctx context.Context, o, have *kube.Object) (bool, error) {
+			s, err := judge(ctx, api, o, have)
+			return s.mayChange(), err
+		}}
 }

@@ -190,7 +190,7 @@ func (r *rollout) foundationsToCreate(ctx context.Context) (out []*kube.Object, 
 		if i := slices.IndexFunc(blank, func(o *kube.Object) bool {
 			return slices.Contains(wanted, o) && a.isRandom(o)
 		}); i >= 0 {
-			err := r.insist(ctx, blank[i], "was not read", forAnswer, func(ctx context.Context) (err error) {
+			err := r.Insist(ctx, blank[i], "was not read", forAnswer, func(ctx context.Context) (err error) {
 				drawn, err = a.withRandomValues(ctx, r.api)
 				return err
 			})
@@ -207,11 +207,11 @@ func (r *rollout) foundationsToCreate(ctx context.Context) (out []*kube.Object, 
 	return out, nil
 }
 
-// createMissing creates the objects that do not exist, and leaves the others as they are.
-func (r *rollout) createMissing(ctx context.Context, objects []*kube.Object) error {
+// CreateMissing creates the objects that do not exist, and leaves the others as they are.
+func (r *rollout) CreateMissing(ctx context.Context, objects []*kube.Object) error {
 	return object.Each(ctx, objects, func(ctx context.Context, o *kube.Object) error {
 		var have *kube.Object
-		err := r.insist(ctx, o, "was not read", forAnswer, func(ctx context.Context) (err error) {
+		err := r.Insist(ctx, o, "was not read", forAnswer, func(ctx context.Context) (err error) {
 			have, err = r.api.Find(ctx, o)
 			return err
 		})
@@ -312,14 +312,14 @@ func (r *rollout) finished(a addOn) bool {
 	return o.Settled && o.Spec == (blueprint.AddOn{Objects: len(a.objects)})
 }
 
-// applyWithRetries makes a change. If a kind or a webhook is missing, it keeps trying while a program is starting that
+// ApplyWithRetries makes a change. If a kind or a webhook is missing, it keeps trying while a program is starting that
 // may add it. failure is the end of the message, such as "was not applied".
-func (r *rollout) applyWithRetries(
+func (r *rollout) ApplyWithRetries(
 	ctx context.Context, o *kube.Object, failure string, change func(context.Context) error,
 ) error {
 	for end := time.Now().Add(r.forStart()); ; {
 		var mayPass bool
-		err := r.insist(ctx, o, failure, forAnswer, func(ctx context.Context) error {
+		err := r.Insist(ctx, o, failure, forAnswer, func(ctx context.Context) error {
 			err := change(ctx)
 			if !errors.Is(err, context.DeadlineExceeded) {
 				starting := r.starting.Load() > 0 || len(r.Abandoned) > 0 // or moving away from a dead worker

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -58,7 +59,7 @@ func claimantsInCluster(ctx context.Context, api *kube.Client, listed []object.R
 		switch {
 		case err != nil:
 			return nil, err
-		case o == nil && runsOnce(r.Object()):
+		case o == nil && hooks.RunsOnce(r.Object()):
 			continue
 		case o == nil:
 			return nil, fmt.Errorf("the %s does not exist", r)

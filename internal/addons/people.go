@@ -40,7 +40,7 @@ func (r *rollout) limitRightsFirst(ctx context.Context) error {
 	last := names[len(names)-1]
 	probe := object.Ref{APIVersion: "v1", Kind: "ConfigMap", Namespace: "kube-system", Name: last}.Object()
 	refusals := 0
-	return r.insist(ctx, policy[0], "is not in force", forAnswer, func(ctx context.Context) error {
+	return r.Insist(ctx, policy[0], "is not in force", forAnswer, func(ctx context.Context) error {
 		_, err := r.api.Apply(ctx, probe, kube.Applying{Try: true})
 		switch {
 		case err == nil:

@@ -10,7 +10,10 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/argo"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -42,12 +45,12 @@ func (l *Layer) findLeftover(
 	case spared != "":
 	case !object.IsDeletable(have):
 		spared = notCreated
-	case outlasts(have):
+	case hooks.Outlasts(have):
 		spared = "it is a hook that can hold data, which Helm leaves too"
 	case outlivesTenant(all, r):
 		spared = "the tenant's namespace stays, and its pods keep running"
 	default:
-		spared, err = l.keptByGit(ctx, api, name, have)
+		spared, err = argo.KeptByGit(ctx, api, l.Estate, name, have)
 	}
 	if spared == "" && err == nil && IsApplication(l.Estate, name) {
 		spared, err = unlocksData(ctx, api, has, have)
@@ -133,7 +136,7 @@ func (l *Layer) leaving(
 		steps[id] = o
 		return nil
 	}
-	freed, err := leavingTenantsWarnings(ctx, api, old)
+	freed, err := tenants.LeavingWarnings(ctx, api, old)
 	if err != nil {
 		return err
 	}
@@ -194,7 +197,7 @@ func (r *rollout) pruneUnused(ctx context.Context, old []object.Ref) (held []obj
 	var free []object.Ref
 	var why map[object.Ref]string
 	const failure = "was not compared with the pods"
-	err = r.insist(ctx, inventoryOf(r.name), failure, forAnswer, func(ctx context.Context) (err error) {
+	err = r.Insist(ctx, inventoryOf(r.name), failure, forAnswer, func(ctx context.Context) (err error) {
 		free, why, err = r.withoutUsed(ctx, r.presentUsage(r.api, r.name, r.all, r.known), r.name, old)
 		return err
 	})
@@ -249,7 +252,7 @@ func (r *rollout) prune(ctx context.Context, old []object.Ref) error {
 // deleted object, and so waits for them.
 func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object, gone bool) error {
 	var held *kube.Object
-	err := r.insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
+	err := r.Insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
 		have, spared, err := r.findLeftover(ctx, r.api, r.name, r.all, r.has, object.RefOf(o))
 		switch {
 		case err == nil && spared != "" && spared == otherOwner(have):

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
@@ -58,8 +59,8 @@ func (a addOn) private(o *kube.Object) bool { return o.GetKind() == "Secret" || 
 
 // secretHook says why Argo CD cannot run the hooks of an add-on; it is empty for most.
 func (a addOn) secretHook() string {
-	for _, o := range a.usedHooks() {
-		if runsOnce(o) && a.isRandom(o) {
+	for _, o := range hooks.Used(a.hooks) {
+		if hooks.RunsOnce(o) && a.isRandom(o) {
 			return "its hook " + object.RefOf(o).String() + " depends on a secret that the chart makes, so it cannot be in git"
 		}
 	}

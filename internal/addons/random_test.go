@@ -6,6 +6,7 @@ import (
 	"context"
 	"strings"
 
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/plan"
@@ -49,7 +50,7 @@ func randomValues(b *bench) {
 	}
 
 	// Argo CD gets only the objects without a secret.
-	b.applyAs(argoCD, "random", namespace("random"), configMap("plain", "1"))
+	b.applyAs(argo.Manager, "random", namespace("random"), configMap("plain", "1"))
 	l, _, live := b.survey(ctx)
 	gift := must(l.Gift(ctx, live, "random", false))(b.t)
 	b.says(strings.Join(gift.Missing, "\n"), "!random/")

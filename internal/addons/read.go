@@ -16,6 +16,7 @@ import (
 	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -64,7 +65,7 @@ func Check(e *estate.Estate) ([]string, error) {
 	}
 
 	needs := unmetWarnings(e, supplyOf(e, all), all...)
-	return slices.Concat(warnings(all), claimWarnings(e, all), needs, misspeltKindWarnings(e, all)), nil
+	return slices.Concat(warnings(all), claimWarnings(e, all), needs, tenants.MisspeltKindWarnings(e, objectsOf(all))), nil
 }
 
 func warnings(all []addOn) []string {
@@ -137,7 +138,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	kept := cacheOf(e, f)
 	for i, a := range out {
 		out[i].cache = kept
-		out[i].objects = withHookNamespaces(a)
+		out[i].objects = a.chart().WithNamespaces()
 		out[i].release = func() (string, error) { return a.digest(f) }
 		out[i].content = func() (string, error) { return a.contentDigest(e, f) }
 	}

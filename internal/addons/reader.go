@@ -153,7 +153,7 @@ func reviewAsReader(a addOn, has inventory, out *plan.Live) {
 	if has.hooks.Due != "" && !has.withArgoCD() {
 		spec.Hooks = 1
 		o.Spec = spec
-		o.Detail = append(plan.Lines{has.hooks.Due.finishing()}, o.Detail...)
+		o.Detail = append(plan.Lines{has.hooks.Due.Finishing()}, o.Detail...)
 	}
 	o.Uncompared = append(o.Uncompared, "its hooks")
 	out.Steps[id] = o

@@ -73,7 +73,7 @@ func TestWaitsShowTheReasonOfKubernetes(t *testing.T) {
 			var said string
 			e := &estate.Estate{Addons: estate.Addons{Charts: []estate.Chart{{Name: "metrics", Namespace: "monitoring"}}}}
 			r := rollout{Layer: &Layer{Estate: e, Step: func(_, text string) { said = text; cancel() }}, api: api, addOn: addOn{name: "metrics"}}
-			err = r.insist(timedOut{ctx}, objects[0], "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, objects[0]) })
+			err = r.Insist(timedOut{ctx}, objects[0], "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, objects[0]) })
 			for _, text := range []string{said, fmt.Sprint(err)} {
 				for _, words := range c.says {
 					if !strings.Contains(text, words) || strings.Contains(text, "Zr8") {

@@ -323,7 +323,7 @@ func (r *releases) objectsIn(namespace string) map[string]*kube.Object {
 func comparableContent(o *kube.Object) *kube.Object {
 	name := o.GetName()
 	labels := o.GetLabels()
-	delete(labels, managedBy)
+	delete(labels, object.ManagedBy)
 	for _, path := range [][]string{{"metadata"}, {"status"}, {"spec", "clusterIP"}, {"spec", "clusterIPs"}} {
 		unstructured.RemoveNestedField(o.Object, path...)
 	}

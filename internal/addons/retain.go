@@ -120,7 +120,7 @@ func (r *rollout) prepareScaleDown(ctx context.Context, o, have *kube.Object) (a
 
 // retainTerminating retains the volumes of deleted claims, before the rollout can end their pods.
 func (r *rollout) retainTerminating(ctx context.Context) error {
-	return r.insist(ctx, inventoryOf(r.name), "was not applied", forAnswer, func(ctx context.Context) error {
+	return r.Insist(ctx, inventoryOf(r.name), "was not applied", forAnswer, func(ctx context.Context) error {
 		claims, err := r.guard().terminating(ctx, r.has.objects)
 		if err != nil {
 			return err

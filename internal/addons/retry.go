@@ -16,8 +16,8 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// insist tries again until it works, while the reason is one that may pass.
-func (r *rollout) insist(
+// Insist tries again until it works, while the reason is one that may pass.
+func (r *rollout) Insist(
 	ctx context.Context, o *kube.Object, failure string, limit time.Duration, try func(context.Context) error,
 ) error {
 	failure = object.RefOf(o).String() + " " + failure

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -56,11 +57,14 @@ func (l *Layer) hookLines(
 ) (out plan.Lines, stale []string, _ error) {
 	if !has.withArgoCD() {
 		p, err := l.due(ctx, api, a, has)
-		lines := p.lines(a)
+		lines := p.Lines(a.chart())
 		if len(lines) == 0 && p.Due != "" && has.hooks.Due != "" { // or the next change would be taken for this one
-			lines = plan.Lines{p.Due.finishing()}
+			lines = plan.Lines{p.Due.Finishing()}
 		}
-		return lines, staleHooks(ctx, api, a, p), err
+		if len(a.filled.unread) > 0 { // some secrets are stand-ins, so the data cannot be compared
+			return lines, nil, err
+		}
+		return lines, warnings([]addOn{{name: a.name, notes: a.chart().Stale(ctx, api, p)}}), err
 	}
 	for _, o := range a.hookSecrets() {
 		s, err := look(ctx, api, o)
@@ -78,7 +82,7 @@ func (l *Layer) hookLines(
 // add-on, as it does all Secrets.
 func (a addOn) hookSecrets() []*kube.Object {
 	ordinary := object.KeysOf(object.RefsOf(a.objects))
-	return slices.DeleteFunc(a.secrets(a.usedHooks()), func(o *kube.Object) bool { return ordinary[object.RefOf(o).Key()] })
+	return slices.DeleteFunc(a.secrets(hooks.Used(a.hooks)), func(o *kube.Object) bool { return ordinary[object.RefOf(o).Key()] })
 }
 
 // afterFailedDryRun turns the error of an object's dry run into a change or a refusal for the plan. It returns any

@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -48,22 +49,13 @@ func FindStaleBindings(ctx context.Context, api *kube.Client, e *estate.Estate) 
 			}
 		}
 	}
-	members, failed := listMemberBindings(ctx, api)
+	members, failed := tenants.ListMemberBindings(ctx, api)
 	for _, b := range members {
 		if trim(&b) {
 			s.tenants = append(s.tenants, b)
 		}
 	}
 	return s, errors.Join(err, failed)
-}
-
-func listMemberBindings(ctx context.Context, api *kube.Client) (all []rbacv1.RoleBinding, err error) {
-	for _, name := range memberBindings {
-		named, failed := api.List[rbacv1.RoleBinding](ctx, kube.WithFields("metadata.name="+name))
-		all = append(all, named...)
-		err = errors.Join(err, failed)
-	}
-	return all, err
 }
 
 // Revoke ends as many of the rights as it can. The next step of each add-on corrects its inventory.

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
 	"bastide/internal/estate/rbac"
 	"bastide/internal/estate/tenant"
@@ -20,15 +21,12 @@ type StaleRight struct {
 	Groups    []string // as which they could act, if any
 }
 
-// memberBindings are the names of the RoleBinding of a tenant's members. The second is that of earlier versions.
-var memberBindings = []string{tenant.MembersName, tenant.OwnName}
-
 // HoldsRights says whether TrimRights may change the object with this name. A resource is a plural in lower case.
 func HoldsRights(resource, name string) bool {
 	if resource == "clusterroles" || resource == "clusterrolebindings" {
 		return strings.HasPrefix(name, rbac.PersonPrefix)
 	}
-	return resource == "rolebindings" && slices.Contains(memberBindings, name)
+	return resource == "rolebindings" && slices.Contains(tenants.MemberBindings, name)
 }
 
 // TrimRights takes the stale rights out of an object, of a cluster or of a snapshot. It never adds one. If keep is
@@ -48,7 +46,7 @@ func TrimRights(e *estate.Estate, object runtime.Object) (stale []StaleRight, ke
 }
 
 func trimMembers(e *estate.Estate, b *rbacv1.RoleBinding) (stale []StaleRight) {
-	if !slices.Contains(memberBindings, b.Name) {
+	if !slices.Contains(tenants.MemberBindings, b.Name) {
 		return nil
 	}
 	own := b.Annotations[object.Managed] != "" || strings.HasPrefix(b.RoleRef.Name, "bastide:")

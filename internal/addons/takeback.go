@@ -4,10 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
@@ -20,66 +19,27 @@ import (
 // readTakeBack reads what taking an add-on back would change.
 func (g *Gift) readTakeBack(ctx context.Context, api *kube.Client) (err error) {
 	has := g.known[g.Name]
-	g.Done = !has.given && (len(g.overlap.disputed) == 0 || g.layer.needed(g.Name) != "")
+	g.Done = !has.given && (len(g.overlap.Disputed) == 0 || argo.Needed(g.layer.Estate, g.Name) != "")
 	if g.Done {
 		return nil
 	}
-	keepers := g.apps.keepersOf(g.addOn, has, g.found, g.all)
-	for _, o := range g.overlap.disputed { // such as a Namespace
-		if app := g.apps.of(g.found[object.RefOf(o)]); app != nil && !slices.Contains(keepers, app) {
+	inGit := g.addOn.forArgo(api, has, g.all)
+	keepers := g.apps.KeepersOf(inGit, g.found)
+	for _, o := range g.overlap.Disputed { // such as a Namespace
+		if app := g.apps.Of(g.found[object.RefOf(o)]); app != nil && !slices.Contains(keepers, app) {
 			keepers = append(keepers, app)
 		}
 	}
 	for _, app := range keepers {
-		if err := app.refuseTakeBack(g.Name); err != nil {
+		if err := app.RefuseTakeBack(g.Name); err != nil {
 			return err
 		}
-		g.noteAdded(app)
+		g.notes = append(g.notes, app.AddedNotes(inGit)...)
 	}
 	if g.due, err = g.layer.due(ctx, api, g.addOn, inventory{objects: has.objects, hooks: has.hooks}); err != nil {
 		return err
 	}
 	return g.foreseeTakeBack(ctx, api)
-}
-
-// refuseTakeBack refuses while the Application would take an add-on again.
-func (a *application) refuseTakeBack(name string) error {
-	what := "Argo CD would take " + name + " again"
-	its := "its Application " + a.ID()
-	switch {
-	case a.Automated():
-		pause := advice.Kubectl("-n", a.Namespace, "patch", "application", a.Name, "--type", "merge", "-p",
-			`{"spec":{"syncPolicy":{"automated":{"enabled":false}}}}`)
-		return outcome.Refuse(what, its+" syncs by itself",
-			advice.Sayf("pause it with `%s`; if git sets automated.enabled, or Argo CD is older than 3.1, "+
-				"remove automated where the Application is defined", pause))
-	case a.PausedByRestore():
-		return outcome.Refuse(what, "a restore has paused "+its+" only until it is resumed",
-			advice.Sayf("make the pause last with `%s`",
-				advice.Kubectl("-n", a.Namespace, "annotate", "application", a.Name, "bastide/paused-")))
-	case a.Syncing():
-		return outcome.Refuse(what, its+" is in a sync, which a pause does not stop",
-			"wait until the sync has ended, or terminate it in Argo CD; then run the command again")
-	}
-	return nil
-}
-
-// mostNamed is how many objects a sentence names.
-const mostNamed = 20
-
-// noteAdded says what only git has.
-func (g *Gift) noteAdded(app *application) {
-	var names []string
-	for _, r := range app.added(g.all) {
-		names = append(names, r.String())
-	}
-	if more := len(names) - mostNamed; more > 0 {
-		names = append(names[:mostNamed], fmt.Sprintf("and %d more", more))
-	}
-	if len(names) > 0 {
-		g.notes = append(g.notes, "the Application "+app.ID()+" also has objects that the file lacks; they stay, and "+
-			"bastide does not manage them: "+strings.Join(names, ", "))
-	}
 }
 
 // foreseeTakeBack describes the changes as a plan does.
@@ -99,7 +59,7 @@ func (g *Gift) foreseeTakeBack(ctx context.Context, api *kube.Client) (err error
 	excuseBeforeMigrations([]addOn{g.addOn}, [][]seen{sights})
 	excuseBeforeNewDefinitions([]addOn{g.addOn}, [][]seen{sights})
 	o, _ := describe(g.addOn, sights)
-	hooks := g.due.lines(g.addOn)
+	hooks := g.due.Lines(g.addOn.chart())
 	spec, _ := o.Spec.(blueprint.AddOn)
 	spec.Hooks = len(hooks)
 	o.Spec = spec
@@ -115,20 +75,11 @@ func foreseeReclaim(ctx context.Context, api *kube.Client, o, have *kube.Object)
 	if err != nil {
 		return seen{}, err
 	}
-	want, err := applyWhole(ctx, api, offered, kube.Applying{Try: true, Force: true, As: managersBack(have)[0]})
+	want, err := applyWhole(ctx, api, offered, kube.Applying{Try: true, Force: true, As: argo.ManagersBack(have)[0]})
 	if err != nil {
 		return afterFailedDryRun(o, marked(have, nil), err)
 	}
 	return seen{exists: true, changes: compareContent(have, want)}, nil
-}
-
-// managersBack are the managers as which the file's object is applied in turn. Applying it as Argo CD removes the
-// fields that only git has in the same change, so no pod starts with a mixture of both versions.
-func managersBack(have *kube.Object) []string {
-	if object.AppliedBy(have, argoCD) {
-		return []string{argoCD, kube.Manager}
-	}
-	return []string{kube.Manager}
 }
 
 // TakeBack applies an add-on again, and removes Argo CD as an owner.
@@ -146,15 +97,15 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 		return err
 	}
 	foundations := slices.DeleteFunc(g.addOn.public(), func(o *kube.Object) bool { return !object.IsFoundation(o) })
-	if err := r.createMissing(ctx, foundations); err != nil {
+	if err := r.CreateMissing(ctx, foundations); err != nil {
 		return err
 	}
-	if err := r.runHooks(ctx, g.due.Due.before()); err != nil {
+	if err := r.runHooks(ctx, g.due.Due.Before()); err != nil {
 		return err
 	}
 	for _, o := range slices.Concat(foundations, slices.DeleteFunc(g.addOn.public(), object.IsFoundation)) {
 		var last error
-		err := r.insist(ctx, o, "was not taken back", forAnswer, func(ctx context.Context) error {
+		err := r.Insist(ctx, o, "was not taken back", forAnswer, func(ctx context.Context) error {
 			failure := r.reclaim(ctx, o)
 			if last == nil || ctx.Err() == nil { // an earlier answer says more than the end of the wait
 				last = failure
@@ -187,7 +138,7 @@ func (r *rollout) reclaim(ctx context.Context, o *kube.Object) error {
 		return err
 	}
 	var now *kube.Object
-	for _, manager := range managersBack(have) {
+	for _, manager := range argo.ManagersBack(have) {
 		now, err = applyWhole(ctx, r.api, offered, kube.Applying{Force: true, As: manager})
 		if outdated(marked(have, nil), err) {
 			return r.clear(ctx, have)
@@ -196,7 +147,7 @@ func (r *rollout) reclaim(ctx context.Context, o *kube.Object) error {
 			return withoutSecrets(err, o, have)
 		}
 	}
-	if err := r.api.Disown(ctx, now, argoCD); err != nil || now.GetAnnotations()[argocd.TrackingID] == "" {
+	if err := r.api.Disown(ctx, now, argo.Manager); err != nil || now.GetAnnotations()[argocd.TrackingID] == "" {
 		return err
 	}
 	uri, err := r.api.URI(ctx, now) // Argo CD has applied it client-side

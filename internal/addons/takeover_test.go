@@ -11,6 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
@@ -23,7 +24,7 @@ func onlyWholeObjectsBecomeDeletable(b *bench) {
 		configMap("of-release", "1"), configMap("owned", "1")}
 	b.applyAs("kubectl", "adopt", namespace("adopt"), objects[0],
 		strings.Replace(objects[1], "{value:", "{other: kept, value:", 1),
-		annotated(objects[3], helmRelease+": app, "+helmNamespace+": other"),
+		annotated(objects[3], hooks.ReleaseAnnotation+": app, "+helmNamespace+": other"),
 		strings.Replace(objects[4], "metadata: {", "metadata: {ownerReferences: [{apiVersion: v1, kind: Pod, name: a, uid: a}], ", 1))
 	b.applyAs("talos", "adopt", objects[2])
 

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -40,7 +41,7 @@ func (c tenancy) follow(found []problem.Problem) {
 }
 
 func (c tenancy) unconfined() []problem.Problem {
-	return must(FindUnconfined(c.t.Context(), c.api, c.estate))(c.t)
+	return must(tenants.FindUnconfined(c.t.Context(), c.api, c.estate))(c.t)
 }
 
 func (c tenancy) findsUnconfined() {

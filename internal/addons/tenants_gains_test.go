@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"bastide/internal/addons/object"
-	"bastide/internal/kube"
+	"bastide/internal/addons/tenants"
 )
 
 // warnsOfGains has a free volume, and a chart that extends the role to which acme has bound a ServiceAccount.
@@ -23,8 +23,8 @@ func (c quotaCluster) warnsOfGains() {
 	extending := func(into string, exists bool) string {
 		role := object.Ref{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole", Name: "chart"}.Object()
 		role.SetLabels(map[string]string{"rbac.authorization.k8s.io/aggregate-to-" + into: "true"})
-		chart := addOn{name: "chart", objects: []*kube.Object{role}}
-		return fmt.Sprint(extendedRoleWarnings(c.t.Context(), c.api, c.estate, chart, []seen{{exists: exists}}))
+		chart := tenants.Change{AddOn: "chart", Objects: []tenants.Compared{{Object: role, Exists: exists, Changes: !exists}}}
+		return fmt.Sprint(chart.Warnings(c.t.Context(), c.api, c.estate))
 	}
 	c.says(extending("view", false), "acme/app")
 	c.says(extending("view", true)+extending("admin", false), "!acme/app")

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
@@ -25,6 +26,13 @@ const (
 	acmeExternalSecrets = "/apis/external-secrets.io/v1/namespaces/acme/externalsecrets"
 	acmeApp             = "system:serviceaccount:acme:app" // keepsMembersInside has bound it to the role edit
 )
+
+var customKindsPolicy = object.NewRef("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "",
+	tenant.CustomKindsPolicy)
+
+func (c quotaCluster) limitOfAcme(kind string) string {
+	return object.Text(c.find(acmeCore+"resourcequotas/"+tenant.OwnName), "spec", "hard", "count/"+kind)
+}
 
 func externalSecret(name string) string {
 	return "{apiVersion: external-secrets.io/v1, kind: ExternalSecret, metadata: {name: " + name + "}}"
@@ -163,7 +171,7 @@ func (c quotaCluster) replacesAdminBinding() {
 	c.changes = nil
 	c.upTenants()
 	c.did(c.changes, "^(create|delete) rolebindings/", "create rolebindings/bastide-members", "delete rolebindings/bastide-tenant")
-	if limit := hardLimits(c.find(acmeCore + "resourcequotas/" + tenant.OwnName))[bindingCount]; limit != "0" {
+	if limit := c.limitOfAcme("rolebindings.rbac.authorization.k8s.io"); limit != "0" {
 		c.t.Errorf("the limit for RoleBindings is %q", limit)
 	}
 	c.settle()
@@ -193,7 +201,7 @@ func (c quotaCluster) keepsKindWithItsLimit() {
 	c.after = func(change string) {
 		right := fmt.Sprint(c.find("/apis/rbac.authorization.k8s.io/v1/clusterroles/bastide:tenant:acme"),
 			must(c.api.Find(c.t.Context(), customKindsPolicy.Object()))(c.t))
-		limit := hardLimits(c.find(acmeCore + "resourcequotas/" + tenant.OwnName))["count/"+externalSecrets]
+		limit := c.limitOfAcme(externalSecrets)
 		if strings.Contains(right, "externalsecrets") && limit == "" {
 			c.t.Errorf("after %s, the tenant has the kind without its limit", change)
 		}
@@ -235,7 +243,10 @@ func (c quotaCluster) offersLineForLostKinds() {
 			", ownerReferences: [{" + owner + ", name: x, uid: x, controller: true}]}}"
 	}
 	warning := func(namespace string) string {
-		return strings.Join(must(findLostKinds(c.t.Context(), c.api, c.estate, []string{namespace}))(c.t), "\n")
+		change := tenants.Change{Objects: []tenants.Compared{{Object: customKindsPolicy.Object(), Exists: true, Changes: true}}}
+		return strings.Join(slices.DeleteFunc(change.Warnings(c.t.Context(), c.api, c.estate), func(warning string) bool {
+			return !strings.HasPrefix(warning, "the tenant "+namespace+" ")
+		}), "\n")
 	}
 	const custom = "apiVersion: external-secrets.io/v1, kind: ExternalSecret"
 	c.create(group+"externalsecrets", externalSecret("x"))
@@ -248,7 +259,8 @@ func (c quotaCluster) offersLineForLostKinds() {
 
 	var entry estate.Tenant
 	succeed(c.t, yaml.UnmarshalStrict([]byte(strings.Split(said, "`")[1]), &entry))
-	c.follow([]problem.Problem{{Advice: advice.Sayf("%s", manageNamespace("lab"))}})
+	c.follow([]problem.Problem{{Advice: advice.Sayf("%s",
+		advice.Kubectl("annotate", "--overwrite", "namespace", "lab", object.Managed+"=yes"))}})
 	c.estate.Tenants.Namespaces = append(c.estate.Tenants.Namespaces, entry)
 	c.upTenants()
 	c.settle()

@@ -11,6 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 	rbac "k8s.io/api/rbac/v1"
 
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 )
@@ -129,7 +130,7 @@ func (c quotaCluster) countsEveryKind() {
 
 func (c quotaCluster) findsNamespaceWithoutQuota() {
 	c.create("/api/v1/namespaces", "{metadata: {name: hand, labels: {bastide/tenant: x}}}")
-	found := must(FindWithoutQuota(c.t.Context(), c.api, c.estate))(c.t)
+	found := must(tenants.FindWithoutQuota(c.t.Context(), c.api, c.estate))(c.t)
 	c.says(fmt.Sprint(found), "Namespace hand", "add {name: hand} to tenants.namespaces", "!acme", "!plain")
 	c.follow(found)
 	c.estate.Tenants.Namespaces = append(c.estate.Tenants.Namespaces, estate.Tenant{Name: "hand"})

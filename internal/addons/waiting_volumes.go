@@ -43,7 +43,7 @@ func (r *rollout) secureWaiting(
 		return nil
 	}
 
-	return r.insist(ctx, inventoryOf(r.name), "was not applied", forAnswer, func(ctx context.Context) error {
+	return r.Insist(ctx, inventoryOf(r.name), "was not applied", forAnswer, func(ctx context.Context) error {
 		if err := changeWaiting(ctx, r.api, change); err != nil {
 			return errors.New("the volumes of deleted claims could not be retained: " + kube.Why(err))
 		}

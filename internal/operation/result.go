@@ -68,7 +68,7 @@ func (c *Converger) Finish(ctx context.Context, runErr error) (Result, error) {
 	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
 	if cluster := c.Last.Cluster; cluster != nil {
 		r.Skipped = slices.Concat(c.kept, c.Last.Held, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades),
-			c.Last.AddOns.LostClaims(ctx), c.Last.AddOns.DownPods(ctx), c.Last.AddOns.FencedDatabases(ctx), c.Broken.Lines())
+			c.Last.AddOns.NotAwaited(ctx), c.Broken.Lines())
 		r.Skipped = append(r.Skipped, talos.LocalVolumes{Cluster: cluster}.LostLocalLines(ctx)...)
 		r.Pending = append(r.Pending, unserved()...)
 		r.addUnplaced(unplaced())

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"bastide/internal/addons"
+	"bastide/internal/addons/restored"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -30,8 +30,8 @@ func (s *Session) EndsRestore(v *Survey) {
 	v.AddOns.Lost = v.lostVolumes(s)
 }
 
-func (v *Survey) lostVolumes(s *Session) *addons.LostVolumes {
-	return &addons.LostVolumes{
+func (v *Survey) lostVolumes(s *Session) *restored.LostVolumes {
+	return &restored.LostVolumes{
 		HasBackup: func(ctx context.Context, claim string) bool { return mayHaveBackup(ctx, s, claim) },
 		IsDeleted: func(ctx context.Context, handle string) (bool, error) {
 			return v.Cloud.Deleted(ctx, v.Inventory, blueprint.KindClusterVolume, handle)
@@ -156,7 +156,7 @@ func (v *Survey) noteHeldAddOns() {
 		return
 	}
 
-	for _, hold := range addons.HoldsIn(v.Live) {
+	for _, hold := range restored.HoldsIn(v.Live) {
 		v.Held = append(v.Held, hold.String())
 		v.Live.Pending = append(v.Live.Pending, hold.String())
 	}

@@ -50,3 +50,6 @@ func ReasonToKeep(o *kube.Object) string {
 	}
 	return ""
 }
+
+// ManagedBy is the label of the ConfigMaps in which bastide keeps its records.
+const ManagedBy = "app.kubernetes.io/managed-by"

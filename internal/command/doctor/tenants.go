@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"bastide/internal/addons"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/outcome/problem"
 )
 
@@ -17,11 +17,11 @@ func (e *examination) unconfinedTenants(ctx context.Context) ([]problem.Problem,
 		return nil, fmt.Errorf(unread, err)
 	}
 	defer api.Close()
-	found, err := addons.FindUnconfined(ctx, api, e.survey.Estate)
+	found, err := tenants.FindUnconfined(ctx, api, e.survey.Estate)
 	if err != nil {
 		return found, fmt.Errorf(unread, err)
 	}
-	withoutQuota, err := addons.FindWithoutQuota(ctx, api, e.survey.Estate)
+	withoutQuota, err := tenants.FindWithoutQuota(ctx, api, e.survey.Estate)
 	found = append(found, withoutQuota...)
 	if err != nil {
 		return found, fmt.Errorf(unread, err)

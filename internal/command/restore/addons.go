@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/restored"
 	"bastide/internal/backup"
 	"bastide/internal/command/restore/reconcile"
 	"bastide/internal/kube"
@@ -47,7 +48,7 @@ func (r *restore) compareAddOns(v *operation.Survey, d *Data) (c addOnChanges) {
 
 	for _, diff := range c.Differing {
 		if r.holdsAddOns() && !c.holds(diff.AddOn) {
-			c.Holds = append(c.Holds, addons.Hold{AddOn: diff.AddOn, Backup: d.Name})
+			c.Holds = append(c.Holds, restored.Hold{AddOn: diff.AddOn, Backup: d.Name})
 			c.edited = true
 		}
 	}
@@ -55,7 +56,7 @@ func (r *restore) compareAddOns(v *operation.Survey, d *Data) (c addOnChanges) {
 }
 
 func (c addOnChanges) holds(addOn string) bool {
-	return slices.ContainsFunc(c.Holds, func(h addons.Hold) bool { return h.AddOn == addOn })
+	return slices.ContainsFunc(c.Holds, func(h restored.Hold) bool { return h.AddOn == addOn })
 }
 
 // describe returns the sentences of the confirmation prompt about the held add-ons, and about the applied ones.
@@ -138,15 +139,15 @@ func (c cluster) CompareAddOns(v *operation.Survey, d *Data) (addons.BackupCompa
 	})
 }
 
-func (c cluster) WriteHolds(d *Data, holds []addons.Hold) error {
+func (c cluster) WriteHolds(d *Data, holds []restored.Hold) error {
 	keys, err := backup.KeysOf(c.Session)
 	if err != nil {
 		return err
 	}
-	return keys.PutConfigMap(d.file, addons.HoldsConfigMap(holds), time.Now())
+	return keys.PutConfigMap(d.file, restored.HoldsConfigMap(holds), time.Now())
 }
 
-func (c cluster) ReadHolds(ctx context.Context, v *operation.Survey) []addons.Hold {
+func (c cluster) ReadHolds(ctx context.Context, v *operation.Survey) []restored.Hold {
 	holds, err := v.AddOns.Holds(ctx)
 	if err != nil {
 		c.Notice("not checked: which add-ons are held (status also shows this): " + err.Error())

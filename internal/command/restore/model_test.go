@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/restored"
 	"bastide/internal/backup/source"
 	"bastide/internal/command/up"
 	"bastide/internal/estate"
@@ -44,8 +45,8 @@ type model struct {
 	asked, said []string
 	meanwhile   func() // happens while the user is asked
 	shown       int
-	rewritten   bool          // the run has written the new volumes into its snapshot
-	holds       []addons.Hold // and these
+	rewritten   bool            // the run has written the new volumes into its snapshot
+	holds       []restored.Hold // and these
 }
 
 func (m *model) changed() {
@@ -384,7 +385,7 @@ func (m *model) CompareAddOns(*operation.Survey, *Data) (addons.BackupComparison
 	return addons.BackupComparison{Differing: []addons.Difference{shop}}, nil
 }
 
-func (m *model) WriteHolds(_ *Data, holds []addons.Hold) error {
+func (m *model) WriteHolds(_ *Data, holds []restored.Hold) error {
 	m.holds = holds
 	return nil
 }
@@ -393,7 +394,7 @@ func (m *model) AwaitRemoved(ctx context.Context, _ *operation.Survey) error {
 	return ctx.Err()
 }
 
-func (m *model) ReadHolds(context.Context, *operation.Survey) []addons.Hold { return m.holds }
+func (m *model) ReadHolds(context.Context, *operation.Survey) []restored.Hold { return m.holds }
 
 func (*model) Unclaimed(context.Context, *operation.Survey, *Data, time.Time) ([]UnclaimedVolume, error) {
 	return nil, nil

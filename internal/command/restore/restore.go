@@ -11,7 +11,7 @@ import (
 	"errors"
 	"time"
 
-	"bastide/internal/addons"
+	"bastide/internal/addons/restored"
 	"bastide/internal/backup"
 	"bastide/internal/command/restore/syncpause"
 	"bastide/internal/operation"
@@ -47,7 +47,7 @@ type Restored struct {
 	Revived Revived          `json:"revived,omitzero"`
 	GitOps  syncpause.Result `json:"gitops,omitzero"`
 	Spared  []string         `json:"spared,omitempty"` // what the file lacks, so that up would delete it
-	Held    []addons.Hold    `json:"held,omitempty"`
+	Held    []restored.Hold  `json:"held,omitempty"`
 
 	Unclaimed []UnclaimedVolume `json:"unclaimedVolumes,omitempty"`
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/restored"
 	"bastide/internal/backup"
 	"bastide/internal/backup/source"
 	"bastide/internal/command/restore/syncpause"
@@ -48,8 +49,8 @@ type Target interface {
 	// CompareAddOns says which add-ons of the file differ from that data.
 	CompareAddOns(*operation.Survey, *Data) (addons.BackupComparison, error)
 	// WriteHolds replaces the holds in prepared data, and ReadHolds returns those of the running cluster.
-	WriteHolds(*Data, []addons.Hold) error
-	ReadHolds(context.Context, *operation.Survey) []addons.Hold
+	WriteHolds(*Data, []restored.Hold) error
+	ReadHolds(context.Context, *operation.Survey) []restored.Hold
 	// AwaitRemoved waits for the held add-ons that have left the file, and so have no step.
 	AwaitRemoved(context.Context, *operation.Survey) error
 	// Token returns a text that no earlier call returned.

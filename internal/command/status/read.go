@@ -26,7 +26,7 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/addons"
+	"bastide/internal/addons/argo"
 	"bastide/internal/addons/expiry"
 	"bastide/internal/backup/loss"
 	"bastide/internal/backup/loss/lossreport"
@@ -116,7 +116,7 @@ func readOnce(ctx context.Context, s operation.Env) (*Status, error) {
 	defer readingBucket.Stop()
 
 	s.Memory.Refresh(ctx)
-	ctx = addons.WithoutRepositoryNotice(ctx)
+	ctx = argo.WithoutRepositoryNotice(ctx)
 
 	ahead := &session.Early[objects]{Stage: session.WithNodes,
 		Read: func(ctx context.Context, v *session.Survey) *objects { return new(readObjects(ctx, clusterOf(v))) }}

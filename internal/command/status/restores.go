@@ -3,7 +3,7 @@ package status
 import (
 	"slices"
 
-	"bastide/internal/addons"
+	"bastide/internal/addons/restored"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store/restores"
@@ -66,7 +66,7 @@ func (j *judge) restores(diagnosed problem.Cause) {
 
 // heldAddOns reports the add-ons that a restore keeps from following the file.
 func (j *judge) heldAddOns() {
-	for _, hold := range addons.HoldsIn(j.Survey.Live) {
+	for _, hold := range restored.HoldsIn(j.Survey.Live) {
 		j.add(newFinding(rankFile, problem.DiffersFromFile, "the hold of "+hold.AddOn, hold.State()).advise(hold.Advice()))
 		j.out.Pending = slices.DeleteFunc(slices.Clone(j.out.Pending), func(line string) bool {
 			return line == hold.String()

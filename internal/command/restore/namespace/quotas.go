@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"bastide/internal/addons"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -32,7 +32,7 @@ func (s *Survey) awaitQuota(ctx context.Context, _ int, quota *kube.Object) erro
 
 	var last error
 	return pauses.Until(ctx, forQuota, func(ctx context.Context) (bool, error) {
-		if last = unlessGone(addons.CompleteQuota(ctx, s.API, uri)); last == nil {
+		if last = unlessGone(tenants.CompleteQuota(ctx, s.API, uri)); last == nil {
 			return true, nil
 		}
 		return false, nil

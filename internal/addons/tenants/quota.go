@@ -1,4 +1,4 @@
-package addons
+package tenants
 
 import (
 	"context"
@@ -13,7 +13,6 @@ import (
 
 	"bastide/internal/addons/object"
 	"bastide/internal/estate"
-	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -21,10 +20,10 @@ import (
 
 // awaitQuotas waits until the quotas of tenants are in force. Admission reads only a quota's status, which a
 // controller writes later.
-func (r *rollout) awaitQuotas(ctx context.Context, quotas []*kube.Object) error {
+func (r Rollout) awaitQuotas(ctx context.Context, quotas []*kube.Object) error {
 	return object.Each(ctx, quotas, func(ctx context.Context, o *kube.Object) error {
-		return r.insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
-			return CompleteQuota(ctx, r.api, kube.ResourceQuotas.In(o.GetNamespace()).Named(o.GetName()))
+		return r.Insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
+			return CompleteQuota(ctx, r.API, kube.ResourceQuotas.In(o.GetNamespace()).Named(o.GetName()))
 		})
 	})
 }
@@ -60,27 +59,13 @@ func CompleteQuota(ctx context.Context, api *kube.Client, uri string) error {
 	return nil
 }
 
-// outlivesTenant says whether an object is the quota or the default limits of a tenant that has left the file. Its
-// namespace stays, and its pods keep running, so they must not get more than they had.
-func outlivesTenant(all []addOn, r object.Ref) bool {
-	if r.Name != tenant.OwnName || (r.Kind != "ResourceQuota" && r.Kind != "LimitRange") {
-		return false
-	}
-	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.TenantsName })
-	if i < 0 {
-		return false
-	}
-	listed, _ := namespaceIn(all[i:i+1], r.Namespace)
-	return listed == nil
-}
-
 // FindWithoutQuota finds the namespaces that have the label of tenants, but neither an entry in the file nor a quota.
 // The caller sets the cause of each problem.
 func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate) ([]problem.Problem, error) {
 	if e.Tenants == nil || !e.Tenants.AnyQuota() { // validate warns of a file without one
 		return nil, nil
 	}
-	namespaces, err := ListTenants(ctx, api)
+	namespaces, err := List(ctx, api)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package addons
+package hooks
 
 import (
 	"maps"
@@ -15,12 +15,12 @@ import (
 // Argo CD reads Helm's hooks in its own way. It runs delete hooks when the Application is deleted, even
 // without a cascade. It runs the others at each sync, and first deletes what they have left.
 
-// forArgoCD returns the add-on as it may be written into git. Its hooks become objects with only the events that
-// bastide runs. Hooks that hold data lose their hook annotations, so that Argo CD does not delete them.
-func (a addOn) forArgoCD() addOn {
-	objects, ordinary := slices.Clone(a.objects), object.KeysOf(object.RefsOf(a.objects))
-	for _, h := range a.hooks {
-		if h.Upgrade || (holdsData(h.Object) && ordinary[object.RefOf(h.Object).Key()]) {
+// ForArgoCD returns the objects as they may be written into git, and notes about those that it leaves out. Hooks keep
+// only the events that bastide runs. Those that hold data become ordinary, so that Argo CD does not delete them.
+func (c Chart) ForArgoCD() (_ []*kube.Object, leftOut []string) {
+	objects, ordinary := slices.Clone(c.Objects), object.KeysOf(object.RefsOf(c.Objects))
+	for _, h := range c.Hooks {
+		if h.Upgrade || (HoldsData(h.Object) && ordinary[object.RefOf(h.Object).Key()]) {
 			continue
 		}
 		annotations := h.Object.GetAnnotations()
@@ -29,7 +29,7 @@ func (a addOn) forArgoCD() addOn {
 			return !slices.Contains(usedEvents, chart.Event(strings.ToLower(strings.TrimSpace(word))))
 		})
 		if len(used) == 0 {
-			a.leftOut = append(slices.Clip(a.leftOut),
+			leftOut = append(leftOut,
 				object.RefOf(h.Object).String()+" is left out: Helm applies it only at "+strings.Join(all, ","))
 			continue
 		}
@@ -39,7 +39,7 @@ func (a addOn) forArgoCD() addOn {
 		objects = append(objects, o)
 	}
 	for i, o := range objects {
-		if isHook(o) && holdsData(o) {
+		if Is(o) && HoldsData(o) {
 			annotations := o.GetAnnotations()
 			maps.DeleteFunc(annotations, func(key, _ string) bool { return strings.HasPrefix(key, release.HookAnnotation) })
 			objects[i] = o.DeepCopy()
@@ -49,9 +49,5 @@ func (a addOn) forArgoCD() addOn {
 			objects[i].SetAnnotations(annotations)
 		}
 	}
-	a.objects = objects
-	return a
+	return objects, leftOut
 }
-
-// holdsData reports whether the object of a hook must never be deleted in order to run the hook again.
-func holdsData(hook *kube.Object) bool { return !runsOnce(hook) && object.ReasonToKeep(hook) != "" }

@@ -1,4 +1,4 @@
-package addons
+package hooks
 
 import (
 	"context"
@@ -16,9 +16,9 @@ import (
 // Helm does not track the objects of hooks as part of a release. So charts mark a Secret as a hook if it has to
 // outlast upgrades and the release itself.
 
-// outlasts says that an object is a hook that may hold data, and that Helm leaves in the cluster.
-func outlasts(o *kube.Object) bool {
-	return isHook(o) && (o.GetKind() == "Secret" || object.RefOf(o).Custom()) && !temporary(o)
+// Outlasts says that an object is a hook that may hold data, and that Helm leaves in the cluster.
+func Outlasts(o *kube.Object) bool {
+	return Is(o) && (o.GetKind() == "Secret" || object.RefOf(o).Custom()) && !temporary(o)
 }
 
 // temporary reports whether Helm deletes the object of a hook after the hook has succeeded.
@@ -26,15 +26,12 @@ func temporary(hook *kube.Object) bool {
 	return strings.Contains(strings.ToLower(hook.GetAnnotations()[release.HookDeleteAnnotation]), string(chart.Succeeded))
 }
 
-// staleHooks warns of the Secrets and ConfigMaps of install hooks that are missing or differ from the chart. up does
+// Stale names the Secrets and ConfigMaps of install hooks that are missing or differ from the chart. up does
 // not correct them, because it applies them only at an installation.
-func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) []string {
-	if len(a.filled.unread) > 0 { // some secrets are stand-ins, so the data cannot be compared
-		return nil
-	}
+func (c Chart) Stale(ctx context.Context, api *kube.Client, p Progress) []string {
 	applied := object.KeysOf(object.RefsOf(
-		slices.Concat(a.objects, chart.ObjectsOf(slices.Concat(p.pending(a, p.Due.before()), p.pending(a, p.Due.after()))))))
-	hooks := slices.DeleteFunc(a.hooksAt(chart.PreInstall, chart.PostInstall), func(o *kube.Object) bool {
+		slices.Concat(c.Objects, chart.ObjectsOf(slices.Concat(p.Pending(c, p.Due.Before()), p.Pending(c, p.Due.After()))))))
+	hooks := slices.DeleteFunc(At(c.Hooks, chart.PreInstall, chart.PostInstall), func(o *kube.Object) bool {
 		return (o.GetKind() != "Secret" && o.GetKind() != "ConfigMap") || temporary(o) || applied[object.RefOf(o).Key()]
 	})
 	notes := make([]string, len(hooks))
@@ -58,8 +55,7 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 		})
 	}
 	group.Wait()
-	a.notes = slices.DeleteFunc(notes, func(note string) bool { return note == "" })
-	return warnings([]addOn{a})
+	return slices.DeleteFunc(notes, func(note string) bool { return note == "" })
 }
 
 // sameData says whether the object in the cluster has each value that o has in its data. Values that o leaves empty

@@ -1,4 +1,4 @@
-package addons
+package restored
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/addons/object"
-	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome/advice"
@@ -67,9 +66,9 @@ func (l *LostVolumes) find(ctx context.Context, api *kube.Client) ([]string, err
 	return claims, nil
 }
 
-// inNamespaceOf reports whether one of these claims is in the namespace of an object. The object might be its owner or
+// InNamespaceOf reports whether one of these claims is in the namespace of an object. The object might be its owner or
 // its client, so it might never become ready. After an error it reports false.
-func (l *LostVolumes) inNamespaceOf(ctx context.Context, api *kube.Client, o *kube.Object) bool {
+func (l *LostVolumes) InNamespaceOf(ctx context.Context, api *kube.Client, o *kube.Object) bool {
 	claims, err := l.find(ctx, api)
 	if err != nil || o.GetNamespace() == "kube-system" {
 		return false
@@ -77,9 +76,9 @@ func (l *LostVolumes) inNamespaceOf(ctx context.Context, api *kube.Client, o *ku
 	return slices.ContainsFunc(claims, func(claim string) bool { return strings.HasPrefix(claim, o.GetNamespace()+"/") })
 }
 
-// blocks reports whether a workload has a pod that needs one of these claims. After an error it reports false, so the
+// Blocks reports whether a workload has a pod that needs one of these claims. After an error it reports false, so the
 // rollout keeps waiting, and asks again.
-func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *kube.Object) bool {
+func (l *LostVolumes) Blocks(ctx context.Context, api *kube.Client, workload *kube.Object) bool {
 	claims, err := l.find(ctx, api)
 	if err != nil || len(claims) == 0 || !object.SelectsPods(workload) {
 		return false
@@ -97,32 +96,9 @@ func (l *LostVolumes) blocks(ctx context.Context, api *kube.Client, workload *ku
 	})
 }
 
-// awaitsLeftOutStorage reports whether a workload has a pod that waits with a claim, while a restore leaves the storage
-// add-on out. Nothing in this run can repair the driver, and the result says so. After an error it reports false.
-func (r *rollout) awaitsLeftOutStorage(ctx context.Context, workload *kube.Object) bool {
-	leftOut := r.restores() && findAddOn(r.all, estate.StorageName).missing != nil
-	if !leftOut || !object.SelectsPods(workload) {
-		return false
-	}
-
-	pods, _ := object.Pods(ctx, r.api, workload)
-	return slices.ContainsFunc(pods, func(p core.Pod) bool {
-		return p.Status.Phase == core.PodPending && len(kube.ClaimsOf(&p)) > 0
-	})
-}
-
-// LostClaims returns a line for each claim of a restored cluster that has lost its volume, with the command that helps.
-func (l *Layer) LostClaims(ctx context.Context) (lines []string) {
-	if l == nil || l.Lost == nil || l.API == nil {
-		return nil
-	}
-
-	api, err := l.API()
-	var claims []string
-	if err == nil {
-		defer api.Close()
-		claims, err = l.Lost.find(ctx, api)
-	}
+// Lines returns a line for each claim of a restored cluster that has lost its volume, with the command that helps.
+func (l *LostVolumes) Lines(ctx context.Context, api *kube.Client) (lines []string) {
+	claims, err := l.find(ctx, api)
 	if err != nil {
 		return []string{advice.Sayf("could not check whether every claim has its volume: %s; run `%s`", err.Error(),
 			advice.Bastide("status", advice.Env)).Text}
@@ -138,7 +114,7 @@ func (l *Layer) LostClaims(ctx context.Context) (lines []string) {
 		}
 
 		do := advice.Run(advice.Bastide("status", advice.Env), "says how to go on")
-		if l.Lost.HasBackup == nil || l.Lost.HasBackup(ctx, claim) {
+		if l.HasBackup == nil || l.HasBackup(ctx, claim) {
 			do = advice.Sayf("bring its data back from a restore point with `%s`", restore)
 		}
 		lines = append(lines, advice.Sayf("the claim %s has lost its volume, so its pods cannot start; %s", claim, do).Text)

@@ -1,8 +1,7 @@
-package addons
+package tenants
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -16,12 +15,13 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/words"
 )
 
 // FindUnconfined finds the objects in tenants' namespaces that admission would refuse today. Such an object is older
 // than the label of its namespace, or than the policies. The caller sets the cause of each problem.
 func FindUnconfined(ctx context.Context, api *kube.Client, e *estate.Estate) ([]problem.Problem, error) {
-	namespaces, err := ListTenants(ctx, api)
+	namespaces, err := List(ctx, api)
 	if err != nil || len(namespaces) == 0 {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ type reportUnconfined func(object object.Ref, why, fix string, flags ...string)
 // findUnconfinedPods reports the pods that run outside their sandbox, or that can harm other tenants.
 func findUnconfinedPods(ctx context.Context, api *kube.Client, e *estate.Estate, namespaces []string,
 	add reportUnconfined) error {
-	pods, err := TenantPods(ctx, api, namespaces)
+	pods, err := listPods(ctx, api, namespaces)
 	if err != nil {
 		return err
 	}
@@ -167,41 +167,29 @@ func podAdvice(e *estate.Estate, p core.Pod) string {
 
 // strandedPods warns of tenants' pods that break a rule, if the plan changes an admission policy. Such pods keep
 // running, so without the warning the user would first notice at the next drain, when they do not come back.
-func (l *Layer) strandedPods(ctx context.Context, api *kube.Client, a addOn, sights []seen) []string {
-	if a.name != estate.TenantsName || l.Estate.Tenants == nil {
+func (c Change) strandedPods(ctx context.Context, api *kube.Client, e *estate.Estate) []string {
+	isNewRule := func(o Compared) bool { return o.Changes && strings.HasPrefix(o.GetKind(), podPolicy.Kind) }
+	if c.AddOn != estate.TenantsName || !slices.ContainsFunc(c.Objects, isNewRule) {
 		return nil
 	}
-	changes := false
-	for i, o := range a.objects {
-		if strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") && (!sights[i].exists || len(sights[i].changes) > 0) {
-			changes = true
-		}
-	}
-	if !changes {
-		return nil
-	}
-	names, err := harmfulPods(ctx, api, l.Estate)
+	names, err := harmfulPods(ctx, api, e)
 	if err != nil {
 		return []string{"could not find out whether the rules for tenants refuse pods that run today: " + err.Error()}
 	}
 	if len(names) == 0 {
 		return nil
 	}
-	const shown = 5
-	if len(names) > shown {
-		names = append(names[:shown], fmt.Sprintf("and %d more", len(names)-shown))
-	}
-	return []string{"the rules for tenants refuse pods like " + strings.Join(names, ", ") +
+	return []string{"the rules for tenants refuse pods like " + words.FirstFew(names, 5) +
 		"; these keep running, but do not come back after a drain; bastide doctor says what to change in them"}
 }
 
 // harmfulPods returns the tenants' pods, as NAMESPACE/NAME, that admission would refuse for harming others.
 func harmfulPods(ctx context.Context, api *kube.Client, e *estate.Estate) ([]string, error) {
-	namespaces, err := ListTenants(ctx, api)
+	namespaces, err := List(ctx, api)
 	if err != nil || len(namespaces) == 0 {
 		return nil, err
 	}
-	pods, err := TenantPods(ctx, api, namespaces)
+	pods, err := listPods(ctx, api, namespaces)
 	if err != nil {
 		return nil, err
 	}

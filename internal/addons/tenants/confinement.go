@@ -1,4 +1,4 @@
-package addons
+package tenants
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"bastide/internal/addons/object"
-	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -17,7 +16,7 @@ import (
 // Confinement is what the add-on tenants puts around one tenant, for a command that fills its namespace before up does.
 // It gives nobody a right.
 type Confinement struct {
-	rollout   rollout
+	rollout   Rollout
 	namespace *kube.Object
 	policies  []*kube.Object // of the whole cluster, which only up applies
 	limits    []*kube.Object
@@ -25,7 +24,8 @@ type Confinement struct {
 }
 
 // ConfinementOf returns nil if the file does not list the namespace as a tenant.
-func ConfinementOf(e *estate.Estate, api *kube.Client, namespace string) (*Confinement, error) {
+func (r Rollout) ConfinementOf(namespace string) (*Confinement, error) {
+	e := r.Estate
 	if e.Tenants == nil || !slices.Contains(e.Tenants.Names(), namespace) {
 		return nil, nil
 	}
@@ -33,8 +33,7 @@ func ConfinementOf(e *estate.Estate, api *kube.Client, namespace string) (*Confi
 	if err != nil {
 		return nil, err
 	}
-	c := &Confinement{rollout: rollout{Layer: &Layer{Estate: e, Step: func(_, _ string) {}}, api: api,
-		addOn: addOn{name: estate.TenantsName}}}
+	c := &Confinement{rollout: r}
 	network := tenant.NetworkPolicyNames(e, namespace)
 	for _, o := range all {
 		switch kind := o.GetKind(); {
@@ -58,7 +57,7 @@ func (c *Confinement) Labels() map[string]string { return c.namespace.GetLabels(
 // Check refuses a cluster in which the labels would not confine the tenant.
 func (c *Confinement) Check(ctx context.Context) error {
 	for _, o := range c.policies {
-		have, err := c.rollout.api.Find(ctx, o)
+		have, err := c.rollout.API.Find(ctx, o)
 		if err != nil {
 			return outcome.CannotTell("could not read the policies for tenants", "", "run the command again").Because(err)
 		}
@@ -76,7 +75,7 @@ func (c *Confinement) Enforce(ctx context.Context) error {
 	if err := c.rollout.awaitAdmissionIn(ctx, c.namespace.GetName()); err != nil {
 		return err
 	}
-	if err := c.rollout.createMissing(ctx, slices.Concat(c.limits, c.quotas)); err != nil {
+	if err := c.rollout.CreateMissing(ctx, slices.Concat(c.limits, c.quotas)); err != nil {
 		return err
 	}
 	return c.rollout.awaitQuotas(ctx, c.quotas)

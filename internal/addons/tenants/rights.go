@@ -1,4 +1,4 @@
-package addons
+package tenants
 
 import (
 	"context"
@@ -20,18 +20,19 @@ import (
 // A tenant never has a right without its limit, wherever a run stops. So the add-on tenants applies its policies and
 // quotas first, then the rights, and only then drops the limits of the kinds that have left the file.
 
-// isTenantRight says whether an object of the add-on can let tenants do more than before.
-func (r *rollout) isTenantRight(o *kube.Object) bool {
-	return r.name == estate.TenantsName &&
+// IsRight says whether an object of the add-on can let tenants do more than before.
+func (r Rollout) IsRight(o *kube.Object) bool {
+	return r.AddOn == estate.TenantsName &&
 		(o.GetKind() == "ClusterRole" || o.GetKind() == "RoleBinding" || object.RefOf(o) == customKindsPolicy)
 }
 
-func (r *rollout) isTenantQuota(o *kube.Object) bool {
-	return r.name == estate.TenantsName && o.GetKind() == "ResourceQuota"
+// IsQuota says whether an object of the add-on is a tenant's quota.
+func (r Rollout) IsQuota(o *kube.Object) bool {
+	return r.AddOn == estate.TenantsName && o.GetKind() == "ResourceQuota"
 }
 
-// limitThenGrant applies the quotas and the rights of tenants.
-func (r *rollout) limitThenGrant(ctx context.Context, quotas, rights []*kube.Object) error {
+// LimitThenGrant applies the quotas and the rights of tenants.
+func (r Rollout) LimitThenGrant(ctx context.Context, quotas, rights []*kube.Object) error {
 	if err := object.Each(ctx, quotas, r.putInterimQuota); err != nil {
 		return err
 	}
@@ -42,9 +43,9 @@ func (r *rollout) limitThenGrant(ctx context.Context, quotas, rights []*kube.Obj
 }
 
 // putRight applies a right. It tries again if a quota refuses it, because admission sees a raised quota a little later.
-func (r *rollout) putRight(ctx context.Context, o *kube.Object) error {
-	return r.applyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
-		err := r.putOnce(ctx, o)
+func (r Rollout) putRight(ctx context.Context, o *kube.Object) error {
+	return r.ApplyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
+		err := r.PutOnce(ctx, o)
 		if kube.Refused(err) && strings.Contains(kube.Why(err), "exceeded quota: "+tenant.OwnName) {
 			return errors.New(kube.Why(err))
 		}
@@ -54,9 +55,9 @@ func (r *rollout) putRight(ctx context.Context, o *kube.Object) error {
 
 // putInterimQuota applies a quota for the time in which the rights change. It keeps the limits that the cluster has for
 // other custom kinds, and has room for the binding of the tenant's members.
-func (r *rollout) putInterimQuota(ctx context.Context, quota *kube.Object) error {
-	return r.applyWithRetries(ctx, quota, "was not applied", func(ctx context.Context) error {
-		have, err := r.api.Find(ctx, quota)
+func (r Rollout) putInterimQuota(ctx context.Context, quota *kube.Object) error {
+	return r.ApplyWithRetries(ctx, quota, "was not applied", func(ctx context.Context) error {
+		have, err := r.API.Find(ctx, quota)
 		if err != nil {
 			return err
 		}
@@ -74,7 +75,7 @@ func (r *rollout) putInterimQuota(ctx context.Context, quota *kube.Object) error
 		if err := unstructured.SetNestedStringMap(both.Object, hard, "spec", "hard"); err != nil {
 			return err
 		}
-		return r.putOnce(ctx, both)
+		return r.PutOnce(ctx, both)
 	})
 }
 
@@ -82,13 +83,13 @@ func (r *rollout) putInterimQuota(ctx context.Context, quota *kube.Object) error
 const bindingCount = "count/rolebindings.rbac.authorization.k8s.io"
 
 // makeRoomForMembers raises the limit for RoleBindings, if that of the members has to be created and would not fit.
-func (r *rollout) makeRoomForMembers(ctx context.Context, namespace string, hard map[string]string) error {
-	if !slices.ContainsFunc(r.objects, func(o *kube.Object) bool {
+func (r Rollout) makeRoomForMembers(ctx context.Context, namespace string, hard map[string]string) error {
+	if !slices.ContainsFunc(r.Objects, func(o *kube.Object) bool {
 		return o.GetNamespace() == namespace && o.GetName() == tenant.MembersName
 	}) {
 		return nil
 	}
-	have, err := r.api.ListAs[metav1.PartialObjectMetadata](ctx, kube.RoleBindings.In(namespace))
+	have, err := r.API.ListAs[metav1.PartialObjectMetadata](ctx, kube.RoleBindings.In(namespace))
 	ofMembers := func(b metav1.PartialObjectMetadata) bool { return b.Name == tenant.MembersName }
 	if err != nil || slices.ContainsFunc(have, ofMembers) {
 		return err

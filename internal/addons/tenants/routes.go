@@ -1,4 +1,4 @@
-package addons
+package tenants
 
 import (
 	"context"
@@ -69,16 +69,16 @@ func overreachingRoutes(ctx context.Context, api *kube.Client, e *estate.Estate)
 	return found, err
 }
 
-// refuseOverreachingRoutes keeps the edge from serving a wildcard for tenants while any namespace has such a route.
-func (r *rollout) refuseOverreachingRoutes(ctx context.Context) error {
-	if r.name != estate.EdgeName || len(r.Estate.Edge.OnGateway(estate.TenantGateway)) == 0 {
+// RefuseOverreachingRoutes keeps the edge from serving a wildcard for tenants while any namespace has such a route.
+func (r Rollout) RefuseOverreachingRoutes(ctx context.Context) error {
+	if r.AddOn != estate.EdgeName || len(r.Estate.Edge.OnGateway(estate.TenantGateway)) == 0 {
 		return nil
 	}
 	if err := r.awaitSubdomainsPolicy(ctx); err != nil {
 		return err
 	}
 
-	routes, err := overreachingRoutes(ctx, r.api, r.Estate)
+	routes, err := overreachingRoutes(ctx, r.API, r.Estate)
 	if err != nil || len(routes) == 0 {
 		return err
 	}
@@ -89,7 +89,7 @@ func (r *rollout) refuseOverreachingRoutes(ctx context.Context) error {
 }
 
 // awaitSubdomainsPolicy waits until admission refuses such a route, so that none can appear after the listing.
-func (r *rollout) awaitSubdomainsPolicy(ctx context.Context) error {
+func (r Rollout) awaitSubdomainsPolicy(ctx context.Context) error {
 	probe, err := kube.Decode([]byte(`{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute,
   metadata: {name: bastide-probe, namespace: default},
   spec: {parentRefs: [{name: ` + estate.TenantGateway + `, namespace: ` + estate.EdgeNamespace + `}]}}`))

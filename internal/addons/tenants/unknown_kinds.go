@@ -1,4 +1,4 @@
-package addons
+package tenants
 
 import (
 	"context"
@@ -14,13 +14,11 @@ import (
 // definedKinds has the singular of each custom kind, by the name of its definition.
 type definedKinds map[string]string
 
-func kindsOfAddOns(all []addOn) definedKinds {
+func kindsAmong(objects []*kube.Object) definedKinds {
 	kinds := definedKinds{}
-	for _, a := range all {
-		for _, o := range a.objects {
-			if kind, is := object.Defines(o); is {
-				kinds[o.GetName()] = strings.ToLower(kind.Kind)
-			}
+	for _, o := range objects {
+		if kind, is := object.Defines(o); is {
+			kinds[o.GetName()] = strings.ToLower(kind.Kind)
 		}
 	}
 	return kinds
@@ -60,9 +58,9 @@ func (d definedKinds) warning(entry string) string {
 	return text + "write PLURAL.GROUP, or install the kind"
 }
 
-// misspeltKindWarnings needs no cluster. It is silent about kinds that something else may have installed.
-func misspeltKindWarnings(e *estate.Estate, all []addOn) (warnings []string) {
-	kinds := kindsOfAddOns(all)
+// MisspeltKindWarnings needs no cluster. It is silent about kinds that something else may have installed.
+func MisspeltKindWarnings(e *estate.Estate, all []*kube.Object) (warnings []string) {
+	kinds := kindsAmong(all)
 	for _, entry := range kinds.lacking(e) {
 		if len(kinds.meant(entry)) > 0 {
 			warnings = append(warnings, kinds.warning(entry))
@@ -71,9 +69,9 @@ func misspeltKindWarnings(e *estate.Estate, all []addOn) (warnings []string) {
 	return warnings
 }
 
-// unknownKindWarnings names the entries of quota.kinds that neither an add-on nor the cluster defines.
-func unknownKindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate, all []addOn) (warnings []string) {
-	kinds := kindsOfAddOns(all)
+// UnknownKindWarnings names the entries of quota.kinds that neither an add-on nor the cluster defines.
+func UnknownKindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate, all []*kube.Object) (warnings []string) {
+	kinds := kindsAmong(all)
 	if len(kinds.lacking(e)) == 0 {
 		return nil
 	}

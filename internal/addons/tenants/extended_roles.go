@@ -1,4 +1,4 @@
-package addons
+package tenants
 
 import (
 	"context"
@@ -12,10 +12,10 @@ import (
 )
 
 // extendedRoles are the roles of Kubernetes to which an add-on is about to add rights.
-func extendedRoles(a addOn, sights []seen) (roles []string) {
+func (c Change) extendedRoles() (roles []string) {
 	nested := []string{"view", "edit", "admin"} // each includes those before it
-	for i, o := range a.objects {
-		if o.GetKind() != "ClusterRole" || (sights[i].exists && len(sights[i].changes) == 0) {
+	for _, o := range c.Objects {
+		if o.GetKind() != "ClusterRole" || !o.Changes {
 			continue
 		}
 		for j, role := range nested {
@@ -28,18 +28,18 @@ func extendedRoles(a addOn, sights []seen) (roles []string) {
 }
 
 // extendedRoleWarnings names the tenants' bindings that gain rights from an add-on. Admission stops only their writes.
-func extendedRoleWarnings(ctx context.Context, api *kube.Client, e *estate.Estate, a addOn, sights []seen) []string {
-	roles := extendedRoles(a, sights)
-	if e.Tenants == nil || a.name == estate.TenantsName || len(roles) == 0 {
+func (c Change) extendedRoleWarnings(ctx context.Context, api *kube.Client, e *estate.Estate) []string {
+	roles := c.extendedRoles()
+	if c.AddOn == estate.TenantsName || len(roles) == 0 {
 		return nil
 	}
 	var bindings []rbacv1.RoleBinding
-	namespaces, err := ListTenants(ctx, api)
+	namespaces, err := List(ctx, api)
 	if err == nil {
 		bindings, err = api.List[rbacv1.RoleBinding](ctx)
 	}
 	if err != nil {
-		return []string{"could not find out whether tenants gain rights from the add-on " + a.name + ": " + kube.Why(err)}
+		return []string{"could not find out whether tenants gain rights from the add-on " + c.AddOn + ": " + kube.Why(err)}
 	}
 	var names []string
 	for _, b := range bindings {
@@ -51,7 +51,7 @@ func extendedRoleWarnings(ctx context.Context, api *kube.Client, e *estate.Estat
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{"the add-on " + a.name + " extends the roles of the tenants' RoleBindings " +
+	return []string{"the add-on " + c.AddOn + " extends the roles of the tenants' RoleBindings " +
 		strings.Join(names, ", ") + ", which may then let them read or delete its kinds in their namespaces; " +
 		"ask those tenants to bind a Role of their own"}
 }

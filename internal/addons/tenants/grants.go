@@ -1,4 +1,4 @@
-package addons
+package tenants
 
 import (
 	"context"
@@ -13,19 +13,19 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// observeGroupGrants names the groups and people that the add-on tenants lets into a namespace. If the cluster's
+// ObserveGrants names the groups and people that the add-on tenants lets into a namespace. If the cluster's
 // bindings cannot be read, it names all rather than none.
-func observeGroupGrants(ctx context.Context, api *kube.Client, e *estate.Estate, stakes map[string]plan.Stake) {
+func ObserveGrants(ctx context.Context, api *kube.Client, e *estate.Estate, stakes map[string]plan.Stake) {
 	hasGroups := func(t estate.Tenant) bool { return len(t.Groups)+len(t.People) > 0 }
 	if e.Tenants != nil && slices.ContainsFunc(e.Tenants.Namespaces, hasGroups) {
-		have, _ := listMemberBindings(ctx, api)
-		addGroupGrants(e, have, stakes)
+		have, _ := ListMemberBindings(ctx, api)
+		AddGrants(e, have, stakes)
 	}
 }
 
-// addGroupGrants tells the summary of the plan which groups of the file some bindings lack. A person is bound by
+// AddGrants tells the summary of the plan which groups of the file some bindings lack. A person is bound by
 // a group of their own.
-func addGroupGrants(e *estate.Estate, have []rbacv1.RoleBinding, stakes map[string]plan.Stake) {
+func AddGrants(e *estate.Estate, have []rbacv1.RoleBinding, stakes map[string]plan.Stake) {
 	if e.Tenants == nil {
 		return
 	}

@@ -1,4 +1,4 @@
-package addons
+package tenants
 
 import (
 	"context"
@@ -61,15 +61,15 @@ func mayBeTenants(o metav1.Object) bool {
 	return o.GetAnnotations()[object.Managed] == "" && (owner == nil || strings.Contains(owner.APIVersion, "."))
 }
 
-// tenantKindWarnings names what tenants have in use, or in the file, and do not get. It takes a request for each
+// kindWarnings names what tenants have in use, or in the file, and do not get. It takes a request for each
 // custom kind, so it looks at the cluster only while up is about to set or change the tenants' kinds.
-func tenantKindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate, a addOn, sights []seen) []string {
-	i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return object.RefOf(o) == customKindsPolicy })
-	if e.Tenants == nil || i < 0 {
+func (c Change) kindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate) []string {
+	i := slices.IndexFunc(c.Objects, func(o Compared) bool { return object.RefOf(o.Object) == customKindsPolicy })
+	if i < 0 {
 		return nil
 	}
 	warnings := settledKindWarnings(e)
-	if sights[i].exists && len(sights[i].changes) == 0 {
+	if !c.Objects[i].Changes {
 		return warnings
 	}
 	add := func(found []string, err error) {
@@ -78,13 +78,13 @@ func tenantKindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate,
 			warnings = append(warnings, "could not find out whether tenants lose rights that they use: "+kube.Why(err))
 		}
 	}
-	namespaces, err := ListTenants(ctx, api)
+	namespaces, err := List(ctx, api)
 	if err != nil || len(namespaces) == 0 {
 		add(nil, err)
 		return warnings
 	}
 	add(findLostKinds(ctx, api, e, namespaces))
-	if !sights[i].exists {
+	if !c.Objects[i].Exists {
 		add(findAggregatedBindings(ctx, api, namespaces))
 	}
 	return warnings
