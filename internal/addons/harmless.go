@@ -79,7 +79,7 @@ func secretsOf(objects ...*kube.Object) mask.Secrets {
 			o = &kube.Object{Object: maps.Clone(o.Object)}
 			delete(o.Object, "status") // the cluster wrote it, with names that messages need
 			onlyHarmless(o, &found)
-			found.Spare(namesOf(o)...)
+			found.Exempt(namesOf(o)...)
 		}
 	}
 	return found

@@ -69,8 +69,8 @@ func (l *Layer) expectedUsage(api *kube.Client, own string, all []addOn, known i
 	return u
 }
 
-// heldBy says why an object cannot be deleted yet, and what the user can do. It is empty if it can.
-func (u *usage) heldBy(ctx context.Context, r object.Ref) (string, error) {
+// reasonToWait says why an object cannot be deleted yet, and what the user can do. It is empty if it can.
+func (u *usage) reasonToWait(ctx context.Context, r object.Ref) (string, error) {
 	if r.Custom() || !slices.Contains([]string{"ConfigMap", "Secret", "PriorityClass", "RuntimeClass", "Job"}, r.Kind) {
 		return "", nil
 	}

@@ -51,12 +51,12 @@ func distinct(r object.Ref) object.Ref {
 // the estate's nodes stay visible, because the messages need them.
 func (r *rollout) hidden(objects ...*kube.Object) mask.Secrets {
 	found := secretsOf(objects...)
-	found.Spare(r.name, r.Estate.Name)
+	found.Exempt(r.name, r.Estate.Name)
 	for _, o := range r.everything() {
-		found.Spare(o.GetName(), o.GetNamespace())
+		found.Exempt(o.GetName(), o.GetNamespace())
 	}
 	for _, n := range r.Estate.Nodes() {
-		found.Spare(n.Name)
+		found.Exempt(n.Name)
 	}
 	return found
 }

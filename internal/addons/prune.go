@@ -66,7 +66,7 @@ func (l *Layer) withoutUsed(
 	for _, r := range old {
 		var why string
 		if IsApplication(l.Estate, name) {
-			if why, err = use.heldBy(ctx, r); err != nil {
+			if why, err = use.reasonToWait(ctx, r); err != nil {
 				return nil, nil, err
 			}
 		}

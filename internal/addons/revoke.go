@@ -39,7 +39,7 @@ func FindStaleBindings(ctx context.Context, api *kube.Client, e *estate.Estate) 
 	for _, b := range all {
 		if trim(&b) {
 			s.cluster = append(s.cluster, b.Name)
-		} else if HoldsRights("clusterroles", b.RoleRef.Name) { // the person stays, and may have lost a group
+		} else if GivesRights("clusterroles", b.RoleRef.Name) { // the person stays, and may have lost a group
 			var role rbacv1.ClusterRole
 			if failed := api.Get(ctx, kube.ClusterRoles.Named(b.RoleRef.Name), &role); !apierrors.IsNotFound(failed) {
 				err = errors.Join(err, failed)

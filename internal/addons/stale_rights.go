@@ -21,8 +21,8 @@ type StaleRight struct {
 	Groups    []string // as which they could act, if any
 }
 
-// HoldsRights says whether TrimRights may change the object with this name. A resource is a plural in lower case.
-func HoldsRights(resource, name string) bool {
+// GivesRights says whether TrimRights may change the object with this name. A resource is a plural in lower case.
+func GivesRights(resource, name string) bool {
 	if resource == "clusterroles" || resource == "clusterrolebindings" {
 		return strings.HasPrefix(name, rbac.PersonPrefix)
 	}

@@ -15,8 +15,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// holdsVolumes reports whether some objects include the admission policy of addons.storage.keepDeleted.
-func holdsVolumes(objects []object.Ref) bool {
+// hasWaitingPolicy reports whether some objects include the admission policy of addons.storage.keepDeleted.
+func hasWaitingPolicy(objects []object.Ref) bool {
 	return slices.ContainsFunc(objects, func(r object.Ref) bool { return r.Name == reclaim.PolicyName })
 }
 
@@ -39,7 +39,7 @@ func changeWaiting(
 func (r *rollout) secureWaiting(
 	ctx context.Context, objects []object.Ref, change func(reclaim.Waiting, context.Context, *kube.Client) error,
 ) error {
-	if r.name != estate.StorageName || !holdsVolumes(objects) {
+	if r.name != estate.StorageName || !hasWaitingPolicy(objects) {
 		return nil
 	}
 
@@ -53,7 +53,7 @@ func (r *rollout) secureWaiting(
 
 // planEndOfWaiting tells the plan what it means that addons.storage.keepDeleted has left the file.
 func planEndOfWaiting(ctx context.Context, api *kube.Client, step *plan.Observed, leaving []object.Ref) error {
-	if step.Step != blueprint.ID(blueprint.KindAddOn, estate.StorageName) || !holdsVolumes(leaving) {
+	if step.Step != blueprint.ID(blueprint.KindAddOn, estate.StorageName) || !hasWaitingPolicy(leaving) {
 		return nil
 	}
 

@@ -46,7 +46,7 @@ func (s *Bucket) Prunable(ctx context.Context, all []Snapshot, unfinished restor
 
 	old, spared := retention.Split(byFile, OutdatedBy(recorded.Etcd, all), func(snap Snapshot) string { return snap.Key })
 	if len(spared) > 0 {
-		s.Warn([]string{retention.Spared("backup.etcd.keep", len(spared))})
+		s.Warn([]string{retention.KeptBeyond("backup.etcd.keep", len(spared))})
 	}
 	return old
 }

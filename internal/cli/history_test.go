@@ -101,7 +101,7 @@ func TestHistorySaysWhoRanWhat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if lines, err := bundle.Unseal(journals[0].Sealed); err != nil || bytes.Contains(lines, []byte(secret)) || !bytes.Contains(lines, []byte(".html")) {
+	if lines, err := bundle.Decrypt(journals[0].Encrypted); err != nil || bytes.Contains(lines, []byte(secret)) || !bytes.Contains(lines, []byte(".html")) {
 		t.Errorf("the journal has the secret key, or lacks the flag: %v\n%s", err, lines)
 	}
 }
@@ -112,7 +112,7 @@ func TestHistoryOfOldKilledAndForeignJournals(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seal := vault.File{Recipients: e.Recipients()}.SealJournal
+	seal := vault.File{Recipients: e.Recipients()}.EncryptJournal
 	bucket := store.New(store.Options{Objects: s.storage(), Bucket: e.BucketName(), Estate: e.Name, Seal: seal})
 	held, err := bucket.Acquire(t.Context(), store.Request{Command: "bastide node reboot"})
 	if err != nil {

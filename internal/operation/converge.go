@@ -85,7 +85,7 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	}
 	r.Broken = c.Broken
 	if c.Records != team.LowerRetention {
-		r.Amend = holdingExpiry(r.Amend)
+		r.Amend = keepingExpiry(r.Amend)
 	}
 
 	v, err := c.Target.Look(ctx, r)

@@ -8,10 +8,10 @@ import (
 	"bastide/internal/session"
 )
 
-// holdingExpiry wraps the Amend function of a request, which can be nil, so that the plan never shortens the retention
+// keepingExpiry wraps the Amend function of a request, which can be nil, so that the plan never shortens the retention
 // of a bucket's objects or of the database's own backups. It takes the current settings from Scaleway, so bastide does
 // not have to record them.
-func holdingExpiry(amend func(*session.Survey) error) func(*session.Survey) error {
+func keepingExpiry(amend func(*session.Survey) error) func(*session.Survey) error {
 	return func(v *session.Survey) error {
 		for i, step := range v.Graph.Steps {
 			spec, held := withCurrentExpiry(step.Spec, v.Live.Steps[step.ID].Spec)

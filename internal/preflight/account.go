@@ -13,10 +13,10 @@ import (
 
 // Account is what an account may have, and has. The zero value is a new account, as far as Scaleway publishes that.
 type Account struct {
-	Quotas offers.Quotas // empty if they could not be read
-	Held   []scaleway.Held
+	Quotas   offers.Quotas // empty if they could not be read
+	Existing []scaleway.Counted
 
-	lost []scaleway.Held // in a rebuild, what the lost estate's place has besides
+	lost []scaleway.Counted // in a rebuild, what the lost estate's place has besides
 }
 
 // demand is what is wanted of one quota.
@@ -38,7 +38,7 @@ func (d *demand) total() (sum int) {
 }
 
 // takes is how much of the demand's quota a resource uses.
-func (d *demand) takes(h scaleway.Held) int {
+func (d *demand) takes(h scaleway.Counted) int {
 	switch {
 	case d.kind == storage:
 		return gigabytes(h.Size)
@@ -107,7 +107,7 @@ func (a Account) exceeds(d *demand) (out List) {
 		seen[q] = true
 		more, have := a.count(d, q)
 		needs := fmt.Sprintf("%s %d %s and the project has %d", d.who, more, d.noun, have)
-		if _, lost := (Account{Held: a.lost}).count(d, q); lost > 0 {
+		if _, lost := (Account{Existing: a.lost}).count(d, q); lost > 0 {
 			needs = fmt.Sprintf("%s %d %s, while %d are in use at the lost estate's place and %d elsewhere in the project",
 				d.who, more, d.noun, lost, have)
 			have += lost
@@ -129,7 +129,7 @@ func (a Account) count(d *demand, q offers.Quota) (more, have int) {
 			more += n
 		}
 	}
-	for _, h := range a.Held {
+	for _, h := range a.Existing {
 		if q.Covers(h.Zone) {
 			have += d.takes(h)
 		}

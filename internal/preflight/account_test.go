@@ -37,7 +37,7 @@ func nodes(n int, kind, zone string) []estate.Node {
 }
 
 func TestFitsBlocksOnlyForAQuotaThatScalewayNames(t *testing.T) {
-	held := []scaleway.Held{{Type: nano, Zone: home}, {Type: micro, Zone: home}, {Zone: home}}
+	held := []scaleway.Counted{{Type: nano, Zone: home}, {Type: micro, Zone: home}, {Zone: home}}
 	spread := append(nodes(1, nano, home), nodes(1, nano, nearby)...)
 
 	for name, c := range map[string]struct {
@@ -57,12 +57,12 @@ func TestFitsBlocksOnlyForAQuotaThatScalewayNames(t *testing.T) {
 		"unlisted, too many":    {limits{micro: 1}, nodes(5, nano, home), "warns: list does not have yours"},
 		"unlisted, unpublished": {limits{micro: 1}, nodes(1, "NEW-S", home), ""},
 	} {
-		expectProblems(t, name, Account{Quotas: quotasOf(c.quotas), Held: held}.Fits(c.nodes), c.want)
+		expectProblems(t, name, Account{Quotas: quotasOf(c.quotas), Existing: held}.Fits(c.nodes), c.want)
 	}
 }
 
 func TestEachQuotaCountsOnlyItsOwnKind(t *testing.T) {
-	a := Account{Held: []scaleway.Held{{Type: nano}, {}, {}, {Type: volumes, Size: 7 * estate.GB}}}
+	a := Account{Existing: []scaleway.Counted{{Type: nano}, {}, {}, {Type: volumes, Size: 7 * estate.GB}}}
 	for kind, want := range map[string]int{nano: 1, addresses: 2, volumes: 1, storage: 7, snapshots: 0} {
 		_, have := a.count(&demand{kind: kind}, offers.Quota{})
 		expect(t, kind, have, want)

@@ -19,7 +19,7 @@ const elsewherePatience = 5 * time.Second
 // site is a zone of a project, with what counts for quotas there.
 type site struct {
 	project, zone string
-	held          []scaleway.Held
+	existing      []scaleway.Counted
 	unread        bool
 	used          bool // the lost estate was there, so the zone is open to the account
 }
@@ -49,16 +49,16 @@ func (in Input) readSites(ctx context.Context, sites []site) {
 
 // read asks only for the products of the file, because the API key may have no others.
 func (s *site) read(ctx context.Context, in Input) {
-	type listing = func(context.Context) ([]scaleway.Held, error)
+	type listing = func(context.Context) ([]scaleway.Counted, error)
 	holder := scaleway.HolderAt(in.Cloud, s.project, s.zone)
-	lists := []listing{holder.HeldServers, holder.HeldVolumes, holder.HeldSnapshots}
+	lists := []listing{holder.CountedServers, holder.CountedVolumes, holder.CountedSnapshots}
 	if in.Estate.HasMetal() {
-		lists = append(lists, holder.HeldMetal)
+		lists = append(lists, holder.CountedMetal)
 	}
 	if in.Estate.Public() {
-		lists = append(lists, holder.HeldAddresses)
+		lists = append(lists, holder.CountedAddresses)
 	}
-	held, err := api.Each(ctx, lists, func(ctx context.Context, list listing) ([]scaleway.Held, error) {
+	held, err := api.Each(ctx, lists, func(ctx context.Context, list listing) ([]scaleway.Counted, error) {
 		found, err := list(ctx)
 		if api.Forbidden(err) && s.project == in.Cloud.Project && !s.used { // the zone is closed to the account
 			return nil, nil
@@ -67,6 +67,6 @@ func (s *site) read(ctx context.Context, in Input) {
 	})
 	s.unread = err != nil
 	if err == nil {
-		s.held = slices.Concat(held...)
+		s.existing = slices.Concat(held...)
 	}
 }

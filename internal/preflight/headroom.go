@@ -58,7 +58,7 @@ func ReadHeadroom(
 	sites := otherSites(e)
 	in.readSites(ctx, sites)
 	for _, s := range sites {
-		h.account.Held = append(h.account.Held, s.held...)
+		h.account.Existing = append(h.account.Existing, s.existing...)
 		if s.unread {
 			h.unread = append(h.unread, s.zone)
 		}

@@ -25,9 +25,9 @@ type Usage struct {
 	// Doubt says why a part is only estimated; empty if none is.
 	Doubt string
 
-	others    []scaleway.Held // of the file's project
-	lost      []scaleway.Held // in the lost estate's project and region
-	estimated []scaleway.Held
+	others    []scaleway.Counted // of the file's project
+	lost      []scaleway.Counted // in the lost estate's project and region
+	estimated []scaleway.Counted
 }
 
 // Usage counts what answers within a few seconds, and estimates the rest of the lost estate.
@@ -41,9 +41,9 @@ func (l LostEstate) Usage(ctx context.Context, in Input) (u Usage) {
 	for _, s := range sites {
 		there := l.has(s)
 		if there {
-			u.lost = append(u.lost, s.held...)
+			u.lost = append(u.lost, s.existing...)
 		} else {
-			u.others = append(u.others, s.held...)
+			u.others = append(u.others, s.existing...)
 		}
 		if s.unread && (there || l.Home == "") {
 			unread = append(unread, s.zone)
@@ -69,7 +69,7 @@ func (l LostEstate) Usage(ctx context.Context, in Input) (u Usage) {
 	return u
 }
 
-func isOfEstate(h scaleway.Held) bool { return h.Step != "" }
+func isOfEstate(h scaleway.Counted) bool { return h.Step != "" }
 
 func (l LostEstate) has(s site) bool {
 	return strings.EqualFold(s.project, l.Project) && estate.RegionOf(s.zone) == estate.RegionOf(l.Home)
@@ -97,7 +97,7 @@ func (l LostEstate) sites(ctx context.Context, in Input) []site {
 // foundIn takes the place of an estate that has the file's name in another region.
 func (l LostEstate) foundIn(sites []site, e *estate.Estate) LostEstate {
 	for _, s := range sites {
-		if estate.RegionOf(s.zone) != e.Scaleway.Region && slices.ContainsFunc(s.held, isOfEstate) {
+		if estate.RegionOf(s.zone) != e.Scaleway.Region && slices.ContainsFunc(s.existing, isOfEstate) {
 			l.Project = s.project
 			l.Home = s.zone
 			break
@@ -108,15 +108,15 @@ func (l LostEstate) foundIn(sites []site, e *estate.Estate) LostEstate {
 
 // unseenNodes are the servers, disks and addresses that no zone has listed. The backup knows the servers better than
 // the file, which may have got other types for the rebuild.
-func (l LostEstate) unseenNodes(p plan.Plan, seen []scaleway.Held, zone string) (all []scaleway.Held) {
-	add := func(h scaleway.Held, steps ...string) {
-		if !slices.ContainsFunc(seen, func(other scaleway.Held) bool { return slices.Contains(steps, other.Step) }) {
+func (l LostEstate) unseenNodes(p plan.Plan, seen []scaleway.Counted, zone string) (all []scaleway.Counted) {
+	add := func(h scaleway.Counted, steps ...string) {
+		if !slices.ContainsFunc(seen, func(other scaleway.Counted) bool { return slices.Contains(steps, other.Step) }) {
 			h.Zone = zone
 			all = append(all, h)
 		}
 	}
 	for node, kind := range l.Types {
-		add(scaleway.Held{Type: kind},
+		add(scaleway.Counted{Type: kind},
 			blueprint.ID(blueprint.KindServer, node), blueprint.ID(blueprint.KindMetalServer, node))
 	}
 	for _, a := range p.Actions {
@@ -127,23 +127,23 @@ func (l LostEstate) unseenNodes(p plan.Plan, seen []scaleway.Held, zone string) 
 		case blueprint.MetalServer:
 			kind = spec.Type
 		case blueprint.Volume:
-			add(scaleway.Held{Type: volumes, Size: spec.Size}, a.Step.ID)
+			add(scaleway.Counted{Type: volumes, Size: spec.Size}, a.Step.ID)
 		case blueprint.PublicIP:
-			add(scaleway.Held{}, a.Step.ID)
+			add(scaleway.Counted{}, a.Step.ID)
 		}
 		if kind != "" && len(l.Types) == 0 {
-			add(scaleway.Held{Type: kind}, a.Step.ID)
+			add(scaleway.Counted{Type: kind}, a.Step.ID)
 		}
 	}
 	return all
 }
 
 // claimsIn are the volumes of claims in some zones, each with the snapshot of the point.
-func (l LostEstate) claimsIn(zones []string) (all []scaleway.Held) {
+func (l LostEstate) claimsIn(zones []string) (all []scaleway.Counted) {
 	for _, c := range l.Claims {
 		if slices.Contains(zones, c.Zone) {
-			all = append(all, scaleway.Held{Zone: c.Zone, Type: volumes, Size: c.Size},
-				scaleway.Held{Zone: c.Zone, Type: snapshots})
+			all = append(all, scaleway.Counted{Zone: c.Zone, Type: volumes, Size: c.Size},
+				scaleway.Counted{Zone: c.Zone, Type: snapshots})
 		}
 	}
 	return all

@@ -13,7 +13,7 @@ import (
 const otherProject = "33333333-3333-4333-8333-333333333333"
 
 // describe lists resources as TYPE@ZONE.
-func describe(held []scaleway.Held) string {
+func describe(held []scaleway.Counted) string {
 	var all []string
 	for _, h := range held {
 		all = append(all, cmp.Or(h.Type, "address")+"@"+h.Zone)
@@ -72,5 +72,5 @@ func TestAnotherProjectCountsOnlyInTheSameOrganization(t *testing.T) {
 
 func TestEachClaimOfASilentZoneCountsWithItsSnapshot(t *testing.T) {
 	lost := LostEstate{Claims: []Storage{{Zone: home, Size: 1}, {Zone: abroad, Size: 2}}}
-	expect(t, "estimate", lost.claimsIn([]string{abroad}), []scaleway.Held{{Zone: abroad, Type: volumes, Size: 2}, {Zone: abroad, Type: snapshots}})
+	expect(t, "estimate", lost.claimsIn([]string{abroad}), []scaleway.Counted{{Zone: abroad, Type: volumes, Size: 2}, {Zone: abroad, Type: snapshots}})
 }

@@ -40,6 +40,6 @@ const (
 	addresses = "public addresses of Instances"
 	rules     = "security rules"
 	storage   = "Block Storage (GB)"
-	volumes   = scaleway.HeldVolume
-	snapshots = scaleway.HeldSnapshot
+	volumes   = scaleway.CountedVolume
+	snapshots = scaleway.CountedSnapshot
 )

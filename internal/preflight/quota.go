@@ -36,7 +36,7 @@ func checkQuotas(ctx context.Context, in Input) List {
 			out = append(out, a.exceeds(later[kind]).blocksIf(false)...)
 		}
 	}
-	return append(out, a.holdsRules(in.Estate.Home(), groups).blocksIf(in.buys())...)
+	return append(out, a.fitsRules(in.Estate.Home(), groups).blocksIf(in.buys())...)
 }
 
 const creates = "the plan creates"
@@ -88,7 +88,7 @@ func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Acc
 		}
 		return nil
 	}}
-	hold := func(wanted bool, list func(context.Context) ([]scaleway.Held, error)) {
+	hold := func(wanted bool, list func(context.Context) ([]scaleway.Counted, error)) {
 		if !wanted {
 			return
 		}
@@ -96,7 +96,7 @@ func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Acc
 			held, err := list(ctx)
 			mu.Lock()
 			defer mu.Unlock()
-			a.Held = append(a.Held, held...)
+			a.Existing = append(a.Existing, held...)
 			return err
 		})
 	}
@@ -104,11 +104,11 @@ func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Acc
 	for _, s := range created[blueprint.MetalServer](in.Plan) {
 		metal[s.Type] = s
 	}
-	hold(grows || len(in.servers()) > 0, in.Cloud.HeldServers)
-	hold(len(metal) > 0, in.Cloud.HeldMetal)
-	hold(all[addresses] != nil, in.Cloud.HeldAddresses)
-	hold(all[storage] != nil || all[volumes] != nil, in.Cloud.HeldVolumes)
-	hold(all[snapshots] != nil, in.Cloud.HeldSnapshots)
+	hold(grows || len(in.servers()) > 0, in.Cloud.CountedServers)
+	hold(len(metal) > 0, in.Cloud.CountedMetal)
+	hold(all[addresses] != nil, in.Cloud.CountedAddresses)
+	hold(all[storage] != nil || all[volumes] != nil, in.Cloud.CountedVolumes)
+	hold(all[snapshots] != nil, in.Cloud.CountedSnapshots)
 	for _, s := range metal {
 		reads = append(reads, func(ctx context.Context) error {
 			name, err := in.Cloud.Offers().MetalQuota(ctx, s)
@@ -124,7 +124,7 @@ func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Acc
 			continue // a monthly server may stay until its month ends, and a disk has the ID of its server
 		}
 		if action.Op == plan.Create || changesType(action) {
-			a.Held = slices.DeleteFunc(a.Held, func(h scaleway.Held) bool { return h.ID == old.CloudID })
+			a.Existing = slices.DeleteFunc(a.Existing, func(h scaleway.Counted) bool { return h.ID == old.CloudID })
 		}
 	}
 	return a, err
@@ -155,8 +155,8 @@ func (in Input) rules() (sizes []int) {
 	return sizes
 }
 
-// holdsRules is certain only about one group: Scaleway does not say whether the quota counts all groups together.
-func (a Account) holdsRules(zone string, groups []int) List {
+// fitsRules is certain only about one group: Scaleway does not say whether the quota counts all groups together.
+func (a Account) fitsRules(zone string, groups []int) List {
 	if len(groups) == 0 {
 		return nil
 	}

@@ -57,7 +57,7 @@ func TestAReplacedServerGivesItsPlaceBack(t *testing.T) {
 		a, err := r.readAccount(t.Context(), nil, true)
 
 		noError(t, err)
-		expect(t, name+": servers that count", len(a.Held), c.held)
+		expect(t, name+": servers that count", len(a.Existing), c.held)
 	}
 }
 
@@ -86,10 +86,10 @@ func TestTheQuotaOfRulesIsCertainOnlyForOneGroup(t *testing.T) {
 	for limit, want := range map[int]string{
 		unlimited: "", 600: "", 599: "warns: all groups together", 400: "warns: all groups together", 399: "blocks: 600 rules, the largest 400",
 	} {
-		expectProblems(t, fmt.Sprint("a quota of ", limit), Account{Quotas: quotasOf(limits{rules: limit})}.holdsRules(home, groups), want)
+		expectProblems(t, fmt.Sprint("a quota of ", limit), Account{Quotas: quotasOf(limits{rules: limit})}.fitsRules(home, groups), want)
 	}
 
-	expectProblems(t, "unread", Account{}.holdsRules(home, groups), "warns: a new account may have 500")
+	expectProblems(t, "unread", Account{}.fitsRules(home, groups), "warns: a new account may have 500")
 }
 
 func TestRulesCountOnlyIfThePlanChangesThem(t *testing.T) {

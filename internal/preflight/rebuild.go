@@ -21,7 +21,7 @@ func RebuildFits(ctx context.Context, in Input, claims []Storage, u Usage) (out 
 	if err != nil {
 		return From(err).causedBy(problem.QuotaTooSmall)
 	}
-	counted.Held = append(counted.Held, u.others...)
+	counted.Existing = append(counted.Existing, u.others...)
 	counted.lost = u.lost
 	likely := counted
 	likely.lost = slices.Concat(u.lost, u.estimated)

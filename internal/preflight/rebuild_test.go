@@ -12,7 +12,7 @@ func TestAnEstimateNeverBlocksARebuild(t *testing.T) {
 	r := newRegion(t)
 	r.seed(sim.Seed{Quotas: limits{nano: 2, "block-storage": 9}})
 	r.plans(newServer)
-	one := []scaleway.Held{{Type: nano, Zone: abroad}}
+	one := []scaleway.Counted{{Type: nano, Zone: abroad}}
 
 	for name, c := range map[string]struct {
 		usage  Usage

@@ -49,7 +49,7 @@ func ReadRoom(ctx context.Context, c *scaleway.Cloud, quotas offers.Quotas, zone
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			r.account.Held = append(r.account.Held, held...)
+			r.account.Existing = append(r.account.Existing, held...)
 			r.inStock[zone] = types
 		})
 	}
@@ -57,8 +57,8 @@ func ReadRoom(ctx context.Context, c *scaleway.Cloud, quotas offers.Quotas, zone
 	return r
 }
 
-func readZone(ctx context.Context, c *scaleway.Cloud, zone string) (held []scaleway.Held, types []string, err error) {
-	if held, err = c.HeldServersIn(ctx, zone); err != nil {
+func readZone(ctx context.Context, c *scaleway.Cloud, zone string) (held []scaleway.Counted, types []string, err error) {
+	if held, err = c.CountedServersIn(ctx, zone); err != nil {
 		return nil, nil, err
 	}
 	stock, err := c.Offers().StockIn(ctx, zone)
@@ -73,8 +73,8 @@ func readZone(ctx context.Context, c *scaleway.Cloud, zone string) (held []scale
 // Knows says whether a zone was read. A nil Room knows none.
 func (r *Room) Knows(zone string) bool { return r != nil && len(r.inStock[zone]) > 0 }
 
-// Holds says whether the account can have these Instances.
-func (r *Room) Holds(nodes []estate.Node) bool {
+// Fits says whether the account can have these Instances.
+func (r *Room) Fits(nodes []estate.Node) bool {
 	return len(r.account.Fits(nodes)) == 0 && !slices.ContainsFunc(nodes, func(n estate.Node) bool {
 		return !slices.Contains(r.inStock[n.Zone], n.Type)
 	})

@@ -62,9 +62,9 @@ func TestRoomNeedsBothQuotaAndStock(t *testing.T) {
 
 	room := ReadRoom(t.Context(), r.Cloud, quotasOf(limits{nano: 2}), []string{home, home, nearby, abroad})
 
-	expect(t, "holds one more", room.Holds(nodes(1, nano, home)), true)
-	expect(t, "holds two more", room.Holds(nodes(2, nano, home)), false)
-	expect(t, "holds one without stock", room.Holds(nodes(1, nano, nearby)), false)
+	expect(t, "holds one more", room.Fits(nodes(1, nano, home)), true)
+	expect(t, "holds two more", room.Fits(nodes(2, nano, home)), false)
+	expect(t, "holds one without stock", room.Fits(nodes(1, nano, nearby)), false)
 	expect(t, "knows a zone that answers", room.Knows(home), true)
 	expect(t, "knows a silent zone", room.Knows(abroad), false)
 	expect(t, "a nil room knows a zone", (*Room)(nil).Knows(home), false)

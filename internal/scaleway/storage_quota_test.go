@@ -15,7 +15,7 @@ func TestTheQuotaOfStorageCountsWhatIsAdded(t *testing.T) {
 	w := newWorld(t, oneNode())
 	w.mustUp()
 	var used estate.Size
-	for _, v := range must(w.cloud().HeldVolumes(t.Context()))(t) {
+	for _, v := range must(w.cloud().CountedVolumes(t.Context()))(t) {
 		used += v.Size
 	}
 	w.seed(api.Seed{Quotas: quotas{"block-storage": int(used/estate.GB) + 5}})

@@ -177,7 +177,7 @@ func (w Writers) detach(ctx context.Context, v *block.Volume) error {
 	if err != nil {
 		return err
 	}
-	if holdsVolume(s, v.ID) {
+	if hasVolume(s, v.ID) {
 		if s.State != standby {
 			return refusal
 		}
@@ -192,7 +192,7 @@ func (w Writers) detach(ctx context.Context, v *block.Volume) error {
 	return w.detachAsItIs(ctx, v)
 }
 
-func holdsVolume(s *instance.Server, id string) bool {
+func hasVolume(s *instance.Server, id string) bool {
 	for _, attached := range s.Volumes {
 		if attached != nil && attached.ID == id {
 			return true
@@ -206,7 +206,7 @@ func (w Writers) detachAsItIs(ctx context.Context, v *block.Volume) error {
 	c := w.Cloud.in(v.Zone)
 	err := c.resources().Freed(ctx, func() error {
 		s, err := c.resources().ReadServer(resources.ServerOf(v))(ctx) // the volume names its server for some seconds more
-		if err != nil || !holdsVolume(s, v.ID) {
+		if err != nil || !hasVolume(s, v.ID) {
 			return err
 		}
 		req := &instance.DetachServerVolumeRequest{Zone: v.Zone, ServerID: s.ID, VolumeID: v.ID}

@@ -34,10 +34,10 @@ type Copies struct {
 // copyState says whether one store has a current copy of one file.
 type copyState struct {
 	*store.Shelf
-	standing store.Standing
-	number   int    // of the current copy, or of the next one
-	what     string // the file, for messages
-	sealed   []byte
+	standing  store.Standing
+	number    int    // of the current copy, or of the next one
+	what      string // the file, for messages
+	encrypted []byte
 }
 
 // Lacking says which file has to be copied to which store.
@@ -113,7 +113,7 @@ func (c *Copies) Keep(ctx context.Context) error {
 		if err := c.session.BeforeChange(ctx); err != nil {
 			return err
 		}
-		if err := place.Keep(ctx, place.number, place.sealed); err != nil {
+		if err := place.Keep(ctx, place.number, place.encrypted); err != nil {
 			return err
 		}
 		c.session.Detail(fmt.Sprintf("copied %s to %s (version %d)", place.what, place.Title, place.number))

@@ -11,7 +11,7 @@ import (
 // listValues compares the file of values with its copies. An older file is no mistake, as an older bundle is:
 // a change may have been reverted. It becomes the newest copy.
 func listValues(ctx context.Context, s *session.Session, stores []*store.Shelf) ([]copyState, error) {
-	sealed, err := s.Vault().Values().Sealed()
+	sealed, err := s.Vault().Values().Encrypted()
 	if sealed == nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func listValues(ctx context.Context, s *session.Session, stores []*store.Shelf) 
 // restoreValues brings the file of values back if it is missing here and has a copy.
 func restoreValues(ctx context.Context, s *session.Session, place *store.Shelf) error {
 	file := s.Vault().Values()
-	if have, err := file.Sealed(); have != nil || err != nil {
+	if have, err := file.Encrypted(); have != nil || err != nil {
 		return err
 	}
 	copies, err := place.Values().List(ctx)

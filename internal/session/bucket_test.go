@@ -35,9 +35,9 @@ func (w world) journal() string {
 		w.Fatalf("want one journal, got %d, %v", len(all), err)
 	}
 
-	unseal, err := w.Open().JournalUnsealer()
+	unseal, err := w.Open().JournalDecrypter()
 	w.Must(err)
-	text, err := unseal(all[0].Sealed)
+	text, err := unseal(all[0].Encrypted)
 	w.Must(err)
 	return string(text)
 }

@@ -40,17 +40,17 @@ func (s *Session) Credentials() (c *vault.Credentials, err error) {
 	return c, err
 }
 
-// JournalUnsealer opens journals with the user's age key. It refuses people who are neither admins nor operators.
-func (s *Session) JournalUnsealer() (vault.Unsealer, error) {
+// JournalDecrypter opens journals with the user's age key. It refuses people who are neither admins nor operators.
+func (s *Session) JournalDecrypter() (vault.Decrypter, error) {
 	if member, _ := s.Credentials(); member != nil { // Bundle reports the error too
-		return s.user().JournalUnsealer(time.Now())
+		return s.user().JournalDecrypter(time.Now())
 	}
 
 	bundle, err := s.Bundle()
 	if err != nil {
 		return nil, err
 	}
-	return bundle.Unseal, nil
+	return bundle.Decrypt, nil
 }
 
 // Person returns the user's name in the file. It is empty if people does not list their age key, or if that key cannot

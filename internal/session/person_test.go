@@ -19,7 +19,7 @@ func TestTheAgeKeyDecidesWhatAUserCanDo(t *testing.T) {
 			s := w.Open()
 			w.Want("ada", s.Person())
 			w.wantBool(role+" can change the estate", s.RequireAdmin() == nil, want)
-			_, err := s.JournalUnsealer()
+			_, err := s.JournalDecrypter()
 			w.wantBool(role+" reads journals", err == nil, want)
 			_, err = s.Keyring()
 			w.wantBool(role+" opens backups", err == nil, want)

@@ -50,9 +50,9 @@ func mayHaveBackup(ctx context.Context, s *Session, claim string) bool {
 	})
 }
 
-// holdRestoredDatabases keeps every plan from creating or opening a database that a restore is replacing, because
+// skipRestoredDatabases keeps every plan from creating or opening a database that a restore is replacing, because
 // applications would treat it as complete. It asks the bucket only if a database differs from the file.
-func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
+func (s *Session) skipRestoredDatabases(ctx context.Context, v *Survey) {
 	postgres := v.Estate.Services.Postgres
 	if postgres == nil || v.Inventory.LeftOut.OfKind(blueprint.KindPostgresDatabase) != nil {
 		return
@@ -76,7 +76,7 @@ func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
 			continue
 		}
 
-		v.holdDatabase(name)
+		v.skipDatabase(name)
 		if !entry.Reached(restores.Replaced) { // up and restore finish that themselves
 			v.Held = append(v.Held, "the database "+name+" and its rights stay as they are, because "+why)
 			if err == nil || !instanceExists {
@@ -98,8 +98,8 @@ func (v *Survey) databaseMatches(name string) bool {
 	})
 }
 
-// holdDatabase makes a database count as up to date, with the permissions that it has.
-func (v *Survey) holdDatabase(name string) {
+// skipDatabase makes a database count as up to date, with the permissions that it has.
+func (v *Survey) skipDatabase(name string) {
 	for _, step := range v.Graph.Steps {
 		if _, exists := v.Live.Get(step.ID); !exists && step.ID == blueprint.ID(blueprint.KindPostgresDatabase, name) {
 			v.Live.Steps[step.ID] = plan.Observed{Step: step.ID, Settled: true, Spec: step.Spec}

@@ -91,7 +91,7 @@ func (a *surveyAttempt) readCloud(ctx context.Context) error {
 		return err
 	}
 
-	s.holdRestoredDatabases(ctx, v)
+	s.skipRestoredDatabases(ctx, v)
 	a.survey = v
 	return nil
 }

@@ -15,20 +15,20 @@ import (
 // journalTime is the form of the time with which the name of a journal begins.
 const journalTime = "20060102T150405Z"
 
-// SealedJournal is the journal of one run as the bucket has it, or why it could not be read.
-type SealedJournal struct {
-	Name    string    // begins with the time of the run
-	ID      string    // of the run's lock
-	Began   time.Time // in whole seconds
-	Written time.Time // last, by the store's clock
-	Sealed  []byte
-	Err     error
+// EncryptedJournal is the journal of one run as the bucket has it, or why it could not be read.
+type EncryptedJournal struct {
+	Name      string    // begins with the time of the run
+	ID        string    // of the run's lock
+	Began     time.Time // in whole seconds
+	Written   time.Time // last, by the store's clock
+	Encrypted []byte
+	Err       error
 
 	key string
 }
 
 // Journals reads the journals of the last runs, the newest last. There are none without a bucket.
-func (s *Store) Journals(ctx context.Context, most int) ([]SealedJournal, error) {
+func (s *Store) Journals(ctx context.Context, most int) ([]EncryptedJournal, error) {
 	all, err := s.ListJournals(ctx)
 	all = all[max(len(all)-most, 0):]
 	s.ReadJournals(ctx, all)
@@ -36,7 +36,7 @@ func (s *Store) Journals(ctx context.Context, most int) ([]SealedJournal, error)
 }
 
 // ListJournals lists all journals without their content, the newest last.
-func (s *Store) ListJournals(ctx context.Context) ([]SealedJournal, error) {
+func (s *Store) ListJournals(ctx context.Context) ([]EncryptedJournal, error) {
 	if there, err := s.Exists(ctx); err != nil || !there {
 		return nil, err
 	}
@@ -44,9 +44,9 @@ func (s *Store) ListJournals(ctx context.Context) ([]SealedJournal, error) {
 	if err != nil {
 		return nil, s.objects.CannotTell("could not list the journals in the bucket "+s.Name, err)
 	}
-	var out []SealedJournal
+	var out []EncryptedJournal
 	for _, info := range all {
-		j := SealedJournal{Name: path.Base(info.Key), Written: info.LastModified, key: info.Key}
+		j := EncryptedJournal{Name: path.Base(info.Key), Written: info.LastModified, key: info.Key}
 		at, id, _ := strings.Cut(strings.TrimSuffix(j.Name, ".jsonl.age"), "-")
 		if j.Began, err = time.Parse(journalTime, at); err != nil || id == "" { // bastide did not write it
 			j.Began, id = j.Written, j.Name
@@ -54,20 +54,20 @@ func (s *Store) ListJournals(ctx context.Context) ([]SealedJournal, error) {
 		j.ID = id
 		out = append(out, j)
 	}
-	slices.SortStableFunc(out, func(a, b SealedJournal) int {
+	slices.SortStableFunc(out, func(a, b EncryptedJournal) int {
 		return cmp.Or(a.Began.Compare(b.Began), a.Written.Compare(b.Written))
 	})
 	return out, nil
 }
 
 // ReadJournals gives each journal of a listing its content, or its error.
-func (s *Store) ReadJournals(ctx context.Context, journals []SealedJournal) {
+func (s *Store) ReadJournals(ctx context.Context, journals []EncryptedJournal) {
 	var reads errgroup.Group
 	reads.SetLimit(8)
 	for i := range journals {
 		reads.Go(func() error {
 			o, err := s.get(ctx, journals[i].key)
-			journals[i].Sealed, journals[i].Err = o.body, err
+			journals[i].Encrypted, journals[i].Err = o.body, err
 			return nil
 		})
 	}

@@ -16,19 +16,19 @@ import (
 )
 
 // The cluster's key can add versions to the bucket, but cannot delete. So it can neither remove the first version of a
-// record, nor make a delete marker. A seal is such a marker, whose name says what bastide vouches for. Unlike a
+// record, nor make a delete marker. A proof is such a marker, whose name says what bastide vouches for. Unlike a
 // signature, it needs no secret that could be rotated or lost, and every reader can check it.
 
-// deletionSeal says that a run has begun to delete a point.
-func deletionSeal(id string) string { return pointsPrefix + id + ".deleting" }
+// deletionProof says that a run has begun to delete a point.
+func deletionProof(id string) string { return pointsPrefix + id + ".deleting" }
 
-// recordSeal says that a run has finished a point with this record.
-func recordSeal(id string, text []byte) string {
+// recordProof says that a run has finished a point with this record.
+func recordProof(id string, text []byte) string {
 	return fmt.Sprintf("%s.%x", pointKey(id), sha256.Sum256(text))
 }
 
-// seal writes the object first, because a store need not keep a marker that hides nothing.
-func (s *Store) seal(ctx context.Context, key string) error {
+// writeProof writes the object first, because a store need not keep a marker that hides nothing.
+func (s *Store) writeProof(ctx context.Context, key string) error {
 	if _, err := s.put(ctx, key, []byte("{}\n"), "application/json"); err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ type pointHistory struct {
 	store    *Store
 	named    Point              // only its ID and time
 	versions []minio.ObjectInfo // of its record, the oldest first
-	seals    []string           // of its record; release 5f6e5cd4 wrote none
+	proofs   []string           // of its record; release 5f6e5cd4 wrote none
 	deleted  bool               // a delete marker hides its record
 	deleting bool
 }
@@ -71,10 +71,10 @@ func (h *pointHistory) add(o minio.ObjectInfo) {
 		h.deleted = h.deleted || o.IsLatest
 	case o.Key == record:
 		h.versions = append(h.versions, o)
-	case o.IsDeleteMarker && o.Key == deletionSeal(h.named.ID):
+	case o.IsDeleteMarker && o.Key == deletionProof(h.named.ID):
 		h.deleting = true
 	case o.IsDeleteMarker && strings.HasPrefix(o.Key, record+"."):
-		h.seals = append(h.seals, o.Key)
+		h.proofs = append(h.proofs, o.Key)
 	}
 }
 
@@ -91,13 +91,13 @@ func (h *pointHistory) point(ctx context.Context) (p Point, err error) {
 			p = h.named
 		}
 		p.Unfinished = true
-		p.Sealed = true
+		p.Proven = true
 	}
-	if p.ID == "" || p.Sealed || p.Damaged != "" {
+	if p.ID == "" || p.Proven || p.Damaged != "" {
 		return p, nil
 	}
 	original, err := h.original(ctx)
-	if len(h.seals) > 0 || (original.Key != "" && unquoted(original.ETag) != etag) {
+	if len(h.proofs) > 0 || (original.Key != "" && unquoted(original.ETag) != etag) {
 		return h.damaged("was overwritten"), err
 	}
 	return p, err
@@ -127,11 +127,11 @@ func (h *pointHistory) read(ctx context.Context, version string) (p Point, etag 
 	p.Written = h.versions[max(0, first)].LastModified
 	p.Begun = h.versions[0].LastModified
 	p.Taken = h.named.Taken
-	p.Sealed = slices.Contains(h.seals, recordSeal(p.ID, o.body))
+	p.Proven = slices.Contains(h.proofs, recordProof(p.ID, o.body))
 	return p, etag, nil
 }
 
-// original is the sealed version of the record. Without a seal it is the first finished one, because no release
+// original is the proven version of the record. Without a proof it is the first finished one, because no release
 // changes that. It is empty if there is none.
 func (h *pointHistory) original(ctx context.Context) (none minio.ObjectInfo, err error) {
 	for _, v := range h.versions {
@@ -140,7 +140,7 @@ func (h *pointHistory) original(ctx context.Context) (none minio.ObjectInfo, err
 			return none, err
 		}
 		finished := p.ID != "" && p.Damaged == "" && !p.Unfinished
-		if p.Sealed || (finished && len(h.seals) == 0) {
+		if p.Proven || (finished && len(h.proofs) == 0) {
 			return v, nil
 		}
 	}

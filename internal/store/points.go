@@ -34,7 +34,7 @@ type Point struct {
 	// EtcdETag is that of its snapshot of etcd in the estate's bucket; empty if an older release took the point.
 	EtcdETag string `json:"etcdEtag,omitempty"`
 
-	Sealed  bool      `json:"-"` // a key that may delete wrote this record, or began to delete the point
+	Proven  bool      `json:"-"` // a key that may delete wrote this record, or began to delete the point
 	Begun   time.Time `json:"-"` // when the store got the first version of its record
 	Written time.Time `json:"-"` // by the store's clock
 	Damaged string    `json:"-"` // why its record is not believed; it then has only its ID and time
@@ -127,7 +127,7 @@ func (s *Store) BeginPoint(ctx context.Context, taken time.Time) (Snapshot, erro
 	}
 }
 
-// KeepPoint writes and seals the record of a finished point, whose snapshot of etcd is in the bucket.
+// KeepPoint writes and proves the record of a finished point, whose snapshot of etcd is in the bucket.
 func (s *Store) KeepPoint(ctx context.Context, p Point) error {
 	etcd, err := s.objects.Client.StatObject(ctx, s.Name, s.snapshotAt(p.Taken, TakenForPoint).Key,
 		minio.StatObjectOptions{})
@@ -137,14 +137,14 @@ func (s *Store) KeepPoint(ctx context.Context, p Point) error {
 	p.EtcdETag = unquoted(etcd.ETag)
 	record, err := s.putPoint(ctx, p)
 	if err == nil {
-		err = s.seal(ctx, recordSeal(p.ID, record.body))
+		err = s.writeProof(ctx, recordProof(p.ID, record.body))
 	}
 	return s.pointFailed(p.ID, err)
 }
 
 // AbandonPoint makes a point unfinished, before its parts are deleted.
 func (s *Store) AbandonPoint(ctx context.Context, p Point) error {
-	return s.pointFailed(p.ID, s.seal(ctx, deletionSeal(p.ID)))
+	return s.pointFailed(p.ID, s.writeProof(ctx, deletionProof(p.ID)))
 }
 
 func (s *Store) putPoint(ctx context.Context, p Point, when ...condition) (object, error) {
@@ -155,13 +155,13 @@ func (s *Store) putPoint(ctx context.Context, p Point, when ...condition) (objec
 	return s.put(ctx, pointKey(p.ID), append(text, '\n'), "application/json", when...)
 }
 
-// RemovePoint deletes a point's snapshot of etcd, and then its record and seals in all versions.
+// RemovePoint deletes a point's snapshot of etcd, and then its record and proofs in all versions.
 func (s *Store) RemovePoint(ctx context.Context, p Point) error {
 	if err := s.RemoveSnapshot(ctx, s.snapshotAt(p.Taken, TakenForPoint)); err != nil {
 		return err
 	}
 	all, err := s.list(ctx, minio.ListObjectsOptions{Prefix: pointsPrefix + p.ID + ".", WithVersions: true})
-	for _, v := range slices.Backward(all) { // so no earlier version comes back, and the seal of the deletion goes last
+	for _, v := range slices.Backward(all) { // so no earlier version comes back, and the proof of the deletion goes last
 		if err := s.erase(ctx, v.Key, v.VersionID); err != nil && !objects.Is(err, "NoSuchKey", "NoSuchVersion") {
 			return s.pointFailed(p.ID, err)
 		}

@@ -14,11 +14,11 @@ import (
 	"bastide/internal/scaleway/api"
 )
 
-// A version of the record of restores counts from the moment that it has a seal, as points have. So a run that is
+// A version of the record of restores counts from the moment that it has a proof, as points have. So a run that is
 // killed between the two has changed nothing.
 
-// restoresSeal names the version and not only the content, so that an earlier state cannot be written again.
-func restoresSeal(version, etag string) string {
+// restoresProof names the version and not only the content, so that an earlier state cannot be written again.
+func restoresProof(version, etag string) string {
 	return fmt.Sprintf("%s.%x", restoresKey, sha256.Sum256([]byte(cmp.Or(version, "null")+" "+unquoted(etag))))
 }
 
@@ -26,7 +26,7 @@ func restoresSeal(version, etag string) string {
 type restoresHistory struct {
 	store    *Store
 	versions []minio.ObjectInfo // since its last deletion, the newest first
-	seals    []string
+	proofs   []string
 }
 
 func (h *restoresHistory) list(ctx context.Context) error {
@@ -40,7 +40,7 @@ func (h *restoresHistory) list(ctx context.Context) error {
 		case o.IsDeleteMarker && o.Key == restoresKey:
 			deleted = true
 		case o.IsDeleteMarker:
-			h.seals = append(h.seals, o.Key)
+			h.proofs = append(h.proofs, o.Key)
 		case o.Key == restoresKey && !deleted:
 			h.versions = append(h.versions, o)
 		}
@@ -48,34 +48,34 @@ func (h *restoresHistory) list(ctx context.Context) error {
 	return err
 }
 
-// sealListings bounds the wait for a listing that shows a new seal.
-const sealListings = 15
+// proofListings bounds the wait for a listing that shows a new proof.
+const proofListings = 15
 
-// write returns when the listing shows the seal, because the next change would otherwise undo this one.
+// write returns when the listing shows the proof, because the next change would otherwise undo this one.
 func (h *restoresHistory) write(ctx context.Context, text []byte) error {
 	o, err := h.store.put(ctx, restoresKey, text, "application/json")
 	if err != nil {
 		return err
 	}
-	seal := restoresSeal(o.version, o.etag)
-	if err := h.store.seal(ctx, seal); err != nil {
+	proof := restoresProof(o.version, o.etag)
+	if err := h.store.writeProof(ctx, proof); err != nil {
 		return err
 	}
-	for range sealListings {
-		if err := h.list(ctx); err != nil || slices.Contains(h.seals, seal) {
+	for range proofListings {
+		if err := h.list(ctx); err != nil || slices.Contains(h.proofs, proof) {
 			return err
 		}
 		if err := api.Sleep(ctx, h.store.o.Settle); err != nil {
 			return err
 		}
 	}
-	return errors.New("the bucket's listing of versions lacks the delete marker " + seal)
+	return errors.New("the bucket's listing of versions lacks the delete marker " + proof)
 }
 
 // mostRestoreVersions is far below the 1,000 versions that Scaleway allows for one object.
 const mostRestoreVersions = 200
 
-// prune deletes the versions and seals from before the record's last deletion, when there are many.
+// prune deletes the versions and proofs from before the record's last deletion, when there are many.
 func (h *restoresHistory) prune(ctx context.Context) error {
 	all, err := h.store.list(ctx, minio.ListObjectsOptions{Prefix: restoresKey, WithVersions: true})
 	last := slices.IndexFunc(all, func(o minio.ObjectInfo) bool {
@@ -92,9 +92,9 @@ func (h *restoresHistory) prune(ctx context.Context) error {
 	})
 }
 
-// believed is the newest sealed version of the record. The record is damaged only if there is none.
+// believed is the newest proven version of the record. The record is damaged only if there is none.
 func (h *restoresHistory) believed(ctx context.Context) (none Restores, err error) {
-	unsealed, current, damage := h.read(ctx, "")
+	unproven, current, damage := h.read(ctx, "")
 	if damage != nil && !errors.Is(damage, errDamaged) {
 		return none, damage
 	}
@@ -105,13 +105,13 @@ func (h *restoresHistory) believed(ctx context.Context) (none Restores, err erro
 		h.versions = slices.Insert(h.versions, 0, minio.ObjectInfo{VersionID: current.version, ETag: current.etag})
 	}
 	for _, v := range h.versions {
-		if slices.Contains(h.seals, restoresSeal(v.VersionID, v.ETag)) {
+		if slices.Contains(h.proofs, restoresProof(v.VersionID, v.ETag)) {
 			r, o, err := h.read(ctx, v.VersionID)
 			r.Intent = r.after(o.age)
 			return r, cmp.Or(err, r.checkRelease())
 		}
 	}
-	return none, cmp.Or(damage, unsealed.after(current.age).checkRelease())
+	return none, cmp.Or(damage, unproven.after(current.age).checkRelease())
 }
 
 // read reads a version of the record, or the current one.

@@ -45,7 +45,7 @@ func (r restoring) overwrite(text string) {
 	r.Helper()
 	o, err := r.bucket.put(r.Context(), restoresKey, []byte(text), "application/json")
 	r.must(err)
-	_, err = r.bucket.put(r.Context(), restoresSeal(o.version, o.etag), []byte("{}\n"), "application/json")
+	_, err = r.bucket.put(r.Context(), restoresProof(o.version, o.etag), []byte("{}\n"), "application/json")
 	r.must(err)
 }
 

@@ -162,7 +162,7 @@ func (c *Cluster) enlarge(ctx context.Context, name string) error {
 		return outcome.Refuse(what, "that needs a reboot, and Talos cannot undo one",
 			advice.Sayf("run `%s` without --try", advice.Up()))
 	}
-	before, err := c.Etcd().WhenSpared(ctx, name, what)
+	before, err := c.Etcd().AwaitRemovable(ctx, name, what)
 	if err != nil {
 		return err
 	}

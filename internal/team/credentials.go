@@ -66,7 +66,7 @@ func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 	if !whole {
 		spec.Addresses, spec.Unknown = "", "Scaleway assigns them"
 	}
-	err := (vault.File{Recipients: []string{p.AgeKey}}).Sealable()
+	err := (vault.File{Recipients: []string{p.AgeKey}}).CanEncrypt()
 	if err != nil && t.bundle != nil && spec != specOf(have) {
 		t.pending(p.Name + " gets no new credentials; " + vault.SealAdvice(err))
 		if !there {

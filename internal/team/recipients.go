@@ -25,7 +25,7 @@ func (t *Layer) recipients() error {
 		return err
 	}
 	const stays = "the secrets bundle is not encrypted to the admins of the file"
-	switch unsealable := file.Sealable(); {
+	switch unsealable := file.CanEncrypt(); {
 	case t.bundle == nil:
 	case !file.Keeps(t.bundle):
 		t.pending(fmt.Sprintf("%s, because your key is not among them; one of the others has to run `%s`; %s", stays,

@@ -28,7 +28,7 @@ func TestAKeyringHasOnlyTheKeysForBackups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if plain, err := b.Unseal(sealed); string(plain) != "journal" {
+	if plain, err := b.Decrypt(sealed); string(plain) != "journal" {
 		t.Errorf("an admin with a hardware key reads %q: %v", plain, err)
 	}
 }

@@ -114,7 +114,7 @@ func (f File) Turnover() (Turnover, error) {
 	if err != nil {
 		return t, err
 	}
-	values, err := f.Values().Sealed()
+	values, err := f.Values().Encrypted()
 	if err != nil {
 		return t, err
 	}
@@ -145,8 +145,8 @@ func namesBeyond(all, others []Holder) (out []string) {
 	return out
 }
 
-// Sealable says why this machine cannot encrypt to all recipients, if it cannot.
-func (f File) Sealable() error {
+// CanEncrypt says why this machine cannot encrypt to all recipients, if it cannot.
+func (f File) CanEncrypt() error {
 	_, missing, err := f.recipients()
 	if err == nil && missing != nil {
 		return missing

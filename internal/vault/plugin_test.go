@@ -159,9 +159,9 @@ func TestNoRecipientIsDroppedInSilence(t *testing.T) {
 	if after, _ := file.Sealed(); !bytes.Equal(before, after) {
 		t.Error("the bundle has changed")
 	}
-	journal, err := file.SealJournal([]byte("steps"))
+	journal, err := file.EncryptJournal([]byte("steps"))
 	if err == nil {
-		_, err = loaded.Unseal(journal)
+		_, err = loaded.Decrypt(journal)
 	}
 	_, snapshot := file.EncryptSnapshot(b, io.Discard)
 	if err != nil || snapshot != nil || len(said) != 2 || !strings.Contains(said[0], "age-plugin-token") ||

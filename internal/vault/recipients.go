@@ -61,9 +61,9 @@ func (f File) Seal(plain []byte) ([]byte, error) {
 	return seal(plain, to)
 }
 
-// SealJournal is Seal, but it leaves out recipients whose plug-in is missing, and says so. A colleague's
+// EncryptJournal is Seal, but it leaves out recipients whose plug-in is missing, and says so. A colleague's
 // hardware key should not stop a run.
-func (f File) SealJournal(plain []byte) ([]byte, error) {
+func (f File) EncryptJournal(plain []byte) ([]byte, error) {
 	to, err := f.present("the journal of this run is not encrypted to its keys")
 	if err != nil {
 		return nil, err

@@ -2,9 +2,9 @@ package vault
 
 import "errors"
 
-// Unseal decrypts what File.Seal wrote, with the identity that opened the bundle. A journal can be larger than a
+// Decrypt decrypts what File.Seal wrote, with the identity that opened the bundle. A journal can be larger than a
 // bundle.
-func (b *Bundle) Unseal(sealed []byte) ([]byte, error) {
+func (b *Bundle) Decrypt(sealed []byte) ([]byte, error) {
 	derived, _ := b.Keyring().identities() // see Keyring.WithoutPlugins
 	return unsealAtMost(int64(len(sealed)), sealed, append(derived, b.identities...))
 }

@@ -37,8 +37,8 @@ type valuesText struct {
 
 const valuesFormat = 1
 
-// Sealed is the encrypted file; nil if there is none.
-func (v Values) Sealed() ([]byte, error) {
+// Encrypted is the encrypted file; nil if there is none.
+func (v Values) Encrypted() ([]byte, error) {
 	sealed, err := input.ReadFile(v.Path(), maxSealed)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -52,7 +52,7 @@ func (v Values) Sealed() ([]byte, error) {
 // Load decrypts the values. It asks for the bundle only if there is a file.
 func (v Values) Load(bundle func() (*Bundle, error)) (map[string]Secret, error) {
 	out := map[string]Secret{}
-	sealed, err := v.Sealed()
+	sealed, err := v.Encrypted()
 	if sealed == nil {
 		return out, err
 	}
@@ -61,7 +61,7 @@ func (v Values) Load(bundle func() (*Bundle, error)) (map[string]Secret, error) 
 		return nil, err
 	}
 	const back = "take an earlier version from git; or move the file away, and set the secrets again"
-	plain, err := b.Unseal(sealed)
+	plain, err := b.Decrypt(sealed)
 	if errors.Is(err, errNoMatch) {
 		return nil, outcome.Refuse("could not decrypt "+v.Path(), "it is not encrypted to your key",
 			advice.Sayf("ask a colleague to run `%s`", rekeyCommand))
@@ -96,7 +96,7 @@ func (v Values) Change(b *Bundle, edit func(map[string]Secret) error) (changed b
 
 // Rekey encrypts the file to the recipients of today, if there is one.
 func (v Values) Rekey(b *Bundle) (exists bool, err error) {
-	if sealed, err := v.Sealed(); sealed == nil {
+	if sealed, err := v.Encrypted(); sealed == nil {
 		return false, err
 	}
 	return true, v.locked(b, func(values map[string]Secret) error { return v.write(b, values) })
@@ -121,14 +121,14 @@ func (v Values) locked(b *Bundle, do func(map[string]Secret) error) error {
 
 // Create writes a new file. It replaces none.
 func (v Values) Create(values map[string]Secret) error {
-	sealed, err := v.seal(values)
+	sealed, err := v.encrypt(values)
 	if err != nil {
 		return err
 	}
 	return v.Restore(sealed)
 }
 
-func (v Values) seal(values map[string]Secret) ([]byte, error) {
+func (v Values) encrypt(values map[string]Secret) ([]byte, error) {
 	s := valuesText{valuesFormat, map[string]string{}}
 	for name, value := range values {
 		s.Values[name] = value.Reveal()
@@ -150,11 +150,11 @@ func (v Values) seal(values map[string]Secret) ([]byte, error) {
 
 // write refuses to lock out the user who has opened the bundle.
 func (v Values) write(b *Bundle, values map[string]Secret) error {
-	sealed, err := v.seal(values)
+	sealed, err := v.encrypt(values)
 	if err != nil {
 		return err
 	}
-	if _, err := b.Unseal(sealed); err != nil {
+	if _, err := b.Decrypt(sealed); err != nil {
 		return outcome.Refuse(v.Path()+" was not changed", "you could not decrypt it afterwards: "+err.Error(),
 			"make sure that secrets.recipients has your own age key; "+BothKeys)
 	}

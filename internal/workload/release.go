@@ -12,33 +12,33 @@ import (
 	"bastide/internal/outcome"
 )
 
-// Held is the data that waits on a dead node.
-type Held struct {
+// Stranded is the data that waits on a dead node.
+type Stranded struct {
 	Claims  []string // those whose volumes are attached to the node, and that its pods use
 	Movable []string // those of Claims whose pods could run on another node
 	Local   []string // data of its pods that cannot move
 }
 
-// ReadHeld finds out what it would achieve to mark a dead node as out of service.
-func ReadHeld(ctx context.Context, api *kube.Client, name string) (Held, error) {
+// ReadStranded finds out what it would achieve to mark a dead node as out of service.
+func ReadStranded(ctx context.Context, api *kube.Client, name string) (Stranded, error) {
 	nodes, err := api.List[core.Node](ctx)
 	if err != nil {
-		return Held{}, err
+		return Stranded{}, err
 	}
 
 	pods, err := podsOn(ctx, api, name)
 	if err != nil {
-		return Held{}, err
+		return Stranded{}, err
 	}
 
 	volumes, err := api.List[core.PersistentVolume](ctx)
 	if err != nil {
-		return Held{}, err
+		return Stranded{}, err
 	}
 
 	attached, err := attachedTo(ctx, api, name)
 	if err != nil {
-		return Held{}, err
+		return Stranded{}, err
 	}
 
 	dead := deadNode{pods: slices.DeleteFunc(pods, pod.finished), volumes: volumes, attached: attached}
@@ -49,7 +49,7 @@ func ReadHeld(ctx context.Context, api *kube.Client, name string) (Held, error) 
 			dead.others = append(dead.others, kube.NodeOf(n))
 		}
 	}
-	return dead.held(), nil
+	return dead.stranded(), nil
 }
 
 // attachedTo names the PersistentVolumes that are attached to a node, or on their way to it or from it.
@@ -76,7 +76,7 @@ type deadNode struct {
 	attached []string                // the names of those that are attached to the node
 }
 
-func (d deadNode) held() (h Held) {
+func (d deadNode) stranded() (h Stranded) {
 	for _, v := range d.volumes {
 		users := slices.DeleteFunc(slices.Clone(d.pods), func(p pod) bool { return !p.uses(v) })
 		if len(users) == 0 {

@@ -34,15 +34,15 @@ func deadDatabaseHost() deadNode {
 
 func TestWhatWaitsOnADeadNode(t *testing.T) {
 	claim := []string{"shop/data"}
-	stuck := Held{Claims: claim}
+	stuck := Stranded{Claims: claim}
 	controlPlane := core.Taint{Key: "node-role.kubernetes.io/control-plane", Effect: core.TaintEffectNoSchedule}
 
 	for name, c := range map[string]struct {
 		change func(*deadNode)
-		want   Held
+		want   Stranded
 	}{
-		"another worker":       {func(*deadNode) {}, Held{Claims: claim, Movable: claim}},
-		"not attached":         {func(d *deadNode) { d.attached = nil }, Held{}},
+		"another worker":       {func(*deadNode) {}, Stranded{Claims: claim, Movable: claim}},
+		"not attached":         {func(d *deadNode) { d.attached = nil }, Stranded{}},
 		"no other node":        {func(d *deadNode) { d.others = nil }, stuck},
 		"in another zone":      {func(d *deadNode) { d.others[0].Object.Labels["zone"] = "2" }, stuck},
 		"cordoned":             {func(d *deadNode) { d.others[0].Schedulable = false }, stuck},
@@ -55,18 +55,18 @@ func TestWhatWaitsOnADeadNode(t *testing.T) {
 		}, stuck},
 		"a local volume": {func(d *deadNode) {
 			d.volumes[0].Spec.Local = &core.LocalVolumeSource{Path: "/var/data"}
-		}, Held{Local: []string{"the local volume of shop/data"}}},
+		}, Stranded{Local: []string{"the local volume of shop/data"}}},
 		"a folder of the node": {func(d *deadNode) {
 			folder := core.Volume{Name: "log"}
 			folder.HostPath = &core.HostPathVolumeSource{Path: "/var/mnt/wal"}
 			d.pods[0].Spec.Volumes = append(d.pods[0].Spec.Volumes, folder)
 			d.pods[0].Spec.Containers = []core.Container{{VolumeMounts: []core.VolumeMount{{Name: "log"}}}}
-		}, Held{Claims: claim, Movable: claim, Local: []string{"the hostPath of shop/db-0"}}},
+		}, Stranded{Claims: claim, Movable: claim, Local: []string{"the hostPath of shop/db-0"}}},
 	} {
 		d := deadDatabaseHost()
 		c.change(&d)
 
-		got := d.held()
+		got := d.stranded()
 		same := slices.Equal(got.Claims, c.want.Claims) && slices.Equal(got.Movable, c.want.Movable)
 		if !same || !slices.Equal(got.Local, c.want.Local) {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)

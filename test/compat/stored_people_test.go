@@ -122,7 +122,7 @@ func journalOpensForAnOperator(t *testing.T, r release) {
 		}})
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(r.at)) // a session reads the clock, which is a fake one here
-		unseal, err := s.JournalUnsealer()
+		unseal, err := s.JournalDecrypter()
 		check(t, err)
 		for _, file := range r.glob(t, "bucket/journal*.jsonl.age") {
 			text, err := unseal(read(t, file))

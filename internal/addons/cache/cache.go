@@ -36,7 +36,7 @@ const ignore = ".gitignore"
 type Cache struct {
 	dir     string
 	names   []byte // the key of file names
-	seal    cipher.AEAD
+	encrypt cipher.AEAD
 	maxSize int64
 }
 
@@ -111,7 +111,7 @@ func (c *Cache) read(name string) ([]byte, error) {
 		return nil, err
 	}
 	_ = os.Chtimes(file, time.Time{}, time.Now()) // the time only decides which file trim deletes first
-	return c.seal.Open(nil, nil, sealed, []byte(name))
+	return c.encrypt.Open(nil, nil, sealed, []byte(name))
 }
 
 // write replaces a file in one step, so another run reads it whole or not at all.
@@ -131,7 +131,7 @@ func (c *Cache) write(name string, text []byte) error {
 		return err
 	}
 	defer func() { _ = os.Remove(f.Name()) }() // after the rename there is nothing to remove
-	_, err = f.Write(c.seal.Seal(nil, nil, text, []byte(name)))
+	_, err = f.Write(c.encrypt.Seal(nil, nil, text, []byte(name)))
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}

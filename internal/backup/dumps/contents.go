@@ -21,14 +21,14 @@ type contents struct {
 }
 
 const (
-	// largestSealed is shared by all databases of a point, so that its record stays small enough to be read.
-	largestSealed = 2 << 20
-	largestPlain  = 256 << 20
+	// largestEncrypted is shared by all databases of a point, so that its record stays small enough to be read.
+	largestEncrypted = 2 << 20
+	largestPlain     = 256 << 20
 )
 
 var errNoCatalog = errors.New("the restore point does not list its tables and rights")
 
-func (d Databases) seal(c contents) (string, error) {
+func (d Databases) encrypt(c contents) (string, error) {
 	keyring, err := d.session.Keyring()
 	if err != nil {
 		return "", err
@@ -42,7 +42,7 @@ func (d Databases) seal(c contents) (string, error) {
 	if err := errors.Join(json.NewEncoder(packed).Encode(c), packed.Close(), sealed.Close()); err != nil {
 		return "", err
 	}
-	if out.Len() > largestSealed/len(d.inFile().Databases) {
+	if out.Len() > largestEncrypted/len(d.inFile().Databases) {
 		return "", fmt.Errorf("its %d objects are too many for the point's record", len(c.Objects))
 	}
 	return base64.StdEncoding.EncodeToString(out.Bytes()), nil

@@ -187,7 +187,7 @@ func (d Databases) take(
 	if unread == nil {
 		saved.DiskSize = max(saved.DiskSize, after.Size)
 		found := contents{catalog.Common(before, after), d.effective(name, saved.Privileges)}
-		saved.Catalog, unread = d.seal(d.withIntendedRights(found, s.Record.Database(name)))
+		saved.Catalog, unread = d.encrypt(d.withIntendedRights(found, s.Record.Database(name)))
 	}
 	if gap := timescaleGap(name, after, d.session.Estate.CopiesPoints() && !forUndo); gap != "" {
 		d.session.Warn([]string{advice.Sayf("warning: %s; try one with `%s`", gap,

@@ -179,7 +179,7 @@ func (c *copier) prune(ctx context.Context, made Copy) {
 	byRecord := outdated(all, made, recorded.Copies.ForPoints())
 	going, spared := retention.Split(byFile, byRecord, func(old Copy) string { return old.ID })
 	if len(spared) > 0 {
-		c.session.Notice(retention.Spared("backup.copies", len(spared)))
+		c.session.Notice(retention.KeptBeyond("backup.copies", len(spared)))
 	}
 
 	guard := loss.NewGuard(ctx, loss.Live{Session: c.session}, usable(all))

@@ -45,9 +45,9 @@ type Point struct {
 
 	goodEtcd    bool
 	etcdChanged bool // its snapshot of etcd is there, but not as it was proven
-	unproven    bool // neither a seal nor a part shows that bastide wrote its record
-	invented    bool // and it is too new to lack a seal
-	emptied     bool // it has no seal, and all its parts are gone
+	unproven    bool // neither a proof nor a part shows that bastide wrote its record
+	invented    bool // and it is too new to lack a proof
+	emptied     bool // it has no proof, and all its parts are gone
 }
 
 // Window is the time within which all parts were taken, rounded up to seconds.
@@ -84,7 +84,7 @@ func Compare(records []store.Point, etcd []store.Snapshot, parts []scaleway.Item
 	for _, s := range etcd {
 		if s.OfPoint() {
 			p := at(s.Taken)
-			replaced := p.Sealed && p.EtcdETag != "" && p.EtcdETag != s.ETag
+			replaced := p.Proven && p.EtcdETag != "" && p.EtcdETag != s.ETag
 			p.etcdChanged = replaced || !s.Good()
 			good[p.ID] = !p.etcdChanged
 		}

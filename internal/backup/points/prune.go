@@ -75,7 +75,7 @@ func (k *Keeper) outdated(ctx context.Context, all List) (old List, youth time.D
 	recorded := rules.Points.ForPoints()
 	old, spared := retention.Split(byFile, all.Outdated(recorded), func(p Point) string { return p.ID })
 	if len(spared) > 0 {
-		k.notice(retention.Spared("backup.points", len(spared)))
+		k.notice(retention.KeptBeyond("backup.points", len(spared)))
 	}
 	return old, max(time.Duration(file.Keep)*file.Every, time.Duration(recorded.Keep)*recorded.Every)
 }

@@ -22,18 +22,18 @@ func infix(taken time.Time) string { return "-point-" + taken.Format("20060102-1
 func claimInName(namespace, claim string) string { return fmt.Sprintf("%.30s-%.40s", namespace, claim) }
 
 // witness compares records with what the cluster's backup key cannot write. The store has found the overwritten ones.
-// This finds those that were invented, and that look like records of release 5f6e5cd4, which have no seal.
+// This finds those that were invented, and that look like records of release 5f6e5cd4, which have no proof.
 type witness struct {
-	parts     []scaleway.Item
-	lostZones []string
-	firstSeal time.Time // zero without a sealed record
+	parts      []scaleway.Item
+	lostZones  []string
+	firstProof time.Time // zero without a proven record
 }
 
 func newWitness(records []store.Point, parts []scaleway.Item, lostZones []string) witness {
 	w := witness{parts: parts, lostZones: lostZones}
 	for _, r := range records {
-		if r.Sealed && !r.Unfinished && (w.firstSeal.IsZero() || r.Written.Before(w.firstSeal)) {
-			w.firstSeal = r.Written
+		if r.Proven && !r.Unfinished && (w.firstProof.IsZero() || r.Written.Before(w.firstProof)) {
+			w.firstProof = r.Written
 		}
 	}
 	return w
@@ -41,7 +41,7 @@ func newWitness(records []store.Point, parts []scaleway.Item, lostZones []string
 
 // hear leaves only the ID and the time of a record that is not believed, so that nothing can use what it names.
 func (w witness) hear(p *Point) {
-	if p.Sealed || p.Damaged != "" {
+	if p.Proven || p.Damaged != "" {
 		return
 	}
 	p.unproven = !slices.ContainsFunc(p.parts, p.names)
@@ -59,7 +59,7 @@ func (w witness) hear(p *Point) {
 		why = lostSnapshots + reachable[0].Namespace + "/" + reachable[0].Claim + ", or of anything else in it"
 		p.emptied = !slices.ContainsFunc(p.parts, p.couldName) && len(reachable) == len(p.Volumes)
 	case p.unproven && len(p.Volumes) == 0 && w.tooNew(*p):
-		why = "its record has no seal, and no snapshot at Scaleway shows that bastide wrote it"
+		why = "its record has no proof, and no snapshot at Scaleway shows that bastide wrote it"
 	default:
 		return
 	}
@@ -67,10 +67,10 @@ func (w witness) hear(p *Point) {
 	p.Point = store.Point{ID: p.ID, Taken: p.Taken, Written: p.Written, Damaged: why}
 }
 
-// tooNew says that a record is not from the time before seals. One with only etcd has no part that could
+// tooNew says that a record is not from the time before proofs. One with only etcd has no part that could
 // contradict it, so this is all that shows that it was invented.
 func (w witness) tooNew(p Point) bool {
-	return (!w.firstSeal.IsZero() && !p.Written.Before(w.firstSeal)) || p.Taken.Sub(p.Written) > machineSkew
+	return (!w.firstProof.IsZero() && !p.Written.Before(w.firstProof)) || p.Taken.Sub(p.Written) > machineSkew
 }
 
 // contradiction says how a finished record differs from the names and tags at Scaleway; empty if it does not.

@@ -19,8 +19,8 @@ func Split[B any](byFile, byRecord []B, id func(B) string) (going, spared []B) {
 	return going, spared
 }
 
-// Spared explains why some backups stay although a field of the file gives them up.
-func Spared(field string, count int) string {
+// KeptBeyond explains why some backups stay although a field of the file gives them up.
+func KeptBeyond(field string, count int) string {
 	return advice.Sayf("the estate's recorded retention keeps %d more than %s in this file; "+
 		"update your checkout, or run `%s` if you mean to keep fewer", count, field, advice.Up()).Text
 }

@@ -166,7 +166,7 @@ func describeSync(seen argocd.Resumption, a argocd.Application) (text string) {
 	for _, r := range a.Status.Resources {
 		name := r.Kind + " " + path.Join(r.Namespace, r.Name)
 		switch {
-		case r.Hook, seen.Spares(r):
+		case r.Hook, seen.ForbidsPruning(r):
 		case r.RequiresPruning && a.Prunes():
 			text += "\n    may delete " + name
 		case !r.RequiresPruning && r.Status == "OutOfSync":

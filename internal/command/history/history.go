@@ -41,7 +41,7 @@ func Page(ctx context.Context, s *session.Session, q Query) (runs []Run, older i
 	if err != nil {
 		return nil, 0, err
 	}
-	all = slices.DeleteFunc(all, func(j store.SealedJournal) bool {
+	all = slices.DeleteFunc(all, func(j store.EncryptedJournal) bool {
 		return !strings.HasPrefix(j.ID, q.ID) || (j.Began.Before(q.Since) && j.Written.Before(q.Since))
 	})
 	if q.ID != "" && len(all) != 1 {
@@ -60,8 +60,8 @@ func Page(ctx context.Context, s *session.Session, q Query) (runs []Run, older i
 }
 
 // open decrypts journals.
-func open(ctx context.Context, s *session.Session, bucket *store.Store, all []store.SealedJournal) ([]Run, error) {
-	unseal, err := s.JournalUnsealer()
+func open(ctx context.Context, s *session.Session, bucket *store.Store, all []store.EncryptedJournal) ([]Run, error) {
+	unseal, err := s.JournalDecrypter()
 	if err != nil {
 		return nil, err
 	}
@@ -90,13 +90,13 @@ const otherKey = "your age key does not open it, so it was probably written befo
 	"or add your former key to the file in " + vault.IdentityVariable
 
 // runOf decrypts and parses a journal. If that fails, the run says why in Unread.
-func runOf(j store.SealedJournal, unseal vault.Unsealer) Run {
+func runOf(j store.EncryptedJournal, unseal vault.Decrypter) Run {
 	unread := Run{ID: j.ID, Began: j.Began, Result: Unknown}
 	if j.Err != nil {
 		unread.Unread = j.Err.Error()
 		return unread
 	}
-	lines, err := unseal(j.Sealed)
+	lines, err := unseal(j.Encrypted)
 	if vault.ForOthers(err) {
 		unread.Unread = otherKey
 		return unread

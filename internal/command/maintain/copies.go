@@ -22,7 +22,7 @@ func copyPoints(ctx context.Context, r *round.Round) error {
 	}
 	const needs = round.BackUp | round.Copy
 	seen := r.Status.Points
-	if !r.Can(needs) || seen == nil || seen.Unread != nil || r.Status.RestoreHoldsCluster() {
+	if !r.Can(needs) || seen == nil || seen.Unread != nil || r.Status.StoppedByRestore() {
 		r.Unsure()
 		return nil
 	}

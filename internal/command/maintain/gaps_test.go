@@ -93,7 +93,7 @@ func TestAFailedReadingIsAnAlertIfItLasts(t *testing.T) {
 func TestAFailedReadingHoldsUpAnUpgradeOnlyIfItsProblemsWould(t *testing.T) {
 	for cause, want := range map[problem.Cause]bool{problem.DNSDown: true, problem.ClaimFull: false} {
 		gap := problem.Gap{Err: errors.New("503"), Causes: []problem.Cause{cause}}
-		if holds := hidesObstacle(gap) || holdsUpUpgrades(gap.Problem()); holds != want {
+		if holds := hidesObstacle(gap) || blocksUpgrades(gap.Problem()); holds != want {
 			t.Errorf("an unchecked %s holds up upgrades: %t", cause, holds)
 		}
 	}

@@ -118,7 +118,7 @@ func TestWhatHoldsUpAnUpgrade(t *testing.T) {
 		r := roundOf(&estate.Estate{
 			Maintenance: estate.Maintenance{Window: &estate.Window{Days: []string{"sat"}, Start: "12:30", Hours: 1, TimeZone: "Europe/Paris"}},
 		})
-		if got := holdsUp(r, change(r)); !strings.HasSuffix(got, want) || (want == "" && got != "") {
+		if got := upgradeObstacle(r, change(r)); !strings.HasSuffix(got, want) || (want == "" && got != "") {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

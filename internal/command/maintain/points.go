@@ -14,7 +14,7 @@ import (
 // status reports their problems.
 func restorePoints(ctx context.Context, r *round.Round) error {
 	seen := r.Status.Points
-	if seen == nil || seen.Unread != nil || r.Status.RestoreHoldsCluster() {
+	if seen == nil || seen.Unread != nil || r.Status.StoppedByRestore() {
 		if r.Estate.TakesPoints() {
 			r.Unsure()
 		}

@@ -27,7 +27,7 @@ func TestADeadSiteIsAnAlertUntilItIsReadyAndHoldsUpNoUpgrade(t *testing.T) {
 	outages := map[string]edge.Outage{down.Subject: {}}
 	dead := play(edge.Report{Failed: []problem.Problem{down}, Outages: outages})
 	all := alertsOf(dead, strings.Clone)
-	if len(all) != 1 || slices.ContainsFunc(dead.Problems, holdsUpUpgrades) {
+	if len(all) != 1 || slices.ContainsFunc(dead.Problems, blocksUpgrades) {
 		t.Fatalf("%+v", all)
 	}
 	if sees(play(edge.Report{Outages: outages}), all[0]) {

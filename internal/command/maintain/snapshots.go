@@ -36,7 +36,7 @@ func snapshots(ctx context.Context, r *round.Round) error {
 		r.Unsure()
 		return nil
 	}
-	if r.Status.RestoreHoldsCluster() {
+	if r.Status.StoppedByRestore() {
 		r.Note("the snapshots stay as they are until the restore is finished")
 		r.Unsure()
 		return nil

@@ -111,7 +111,7 @@ func (u *dueUpgrade) tryOrReport(ctx context.Context) (err error) {
 
 // whyNot is empty if the upgrade may begin now.
 func (u *dueUpgrade) whyNot(ctx context.Context) (string, error) {
-	if why := holdsUp(u.Round, u.besides); why != "" {
+	if why := upgradeObstacle(u.Round, u.besides); why != "" {
 		return why, nil
 	}
 	if opened := u.May.Window.Next(u.Now); !u.history.Tried.Before(opened) {
@@ -156,8 +156,8 @@ func (u *dueUpgrade) try(ctx context.Context) error {
 
 const windowTime = "Mon 2006-01-02 15:04 MST"
 
-// holdsUp says why no upgrade may begin now; empty if one may.
-func holdsUp(r *round.Round, besides []string) string {
+// upgradeObstacle says why no upgrade may begin now; empty if one may.
+func upgradeObstacle(r *round.Round, besides []string) string {
 	switch w := r.May.Window; {
 	case estate.UnknownVersion(r.Estate) != "":
 		return "needs a person, because this bastide does not know " + estate.UnknownVersion(r.Estate)
@@ -171,7 +171,7 @@ func holdsUp(r *round.Round, besides []string) string {
 		return "waits for the backup that is running"
 	case r.Status != nil && len(r.Status.UnusedProducts) > 0: // it would fail, and use up the window's one attempt
 		return "waits until all of Scaleway's products answer"
-	case slices.ContainsFunc(ofCluster(r), holdsUpUpgrades) || len(r.Problems) > 0:
+	case slices.ContainsFunc(ofCluster(r), blocksUpgrades) || len(r.Problems) > 0:
 		return "waits until the estate is healthy"
 	case slices.ContainsFunc(r.Seen.Gaps.Failures(), hidesObstacle):
 		return "waits until the estate can be checked"
@@ -190,9 +190,9 @@ func ofCluster(r *round.Round) []problem.Problem {
 	return slices.DeleteFunc(all, func(p problem.Problem) bool { return slices.Contains(broken, p.Subject) })
 }
 
-// holdsUpUpgrades is false for the problems of Argo CD, so that a bad commit does not keep the nodes from their fixes.
+// blocksUpgrades is false for the problems of Argo CD, so that a bad commit does not keep the nodes from their fixes.
 // Neither does the maintenance pod, a dead site, a full claim or the bucket's policy.
-func holdsUpUpgrades(p problem.Problem) bool {
+func blocksUpgrades(p problem.Problem) bool {
 	return p.Cause.Entry().Topic != problem.OfArgoCD && p.Cause != problem.PodLate && p.Cause != problem.PodFailing &&
 		p.Cause != problem.ReadingFailed && p.Cause != problem.SafeguardMissing && !status.OfApplication(p)
 }
@@ -200,7 +200,7 @@ func holdsUpUpgrades(p problem.Problem) bool {
 // hidesObstacle reports whether a failed reading might have found a problem that holds up upgrades.
 func hidesObstacle(gap problem.Gap) bool {
 	return slices.ContainsFunc(gap.Causes, func(c problem.Cause) bool {
-		return holdsUpUpgrades(problem.Problem{Cause: c})
+		return blocksUpgrades(problem.Problem{Cause: c})
 	})
 }
 

@@ -42,7 +42,7 @@ func ReplaceServers(ctx context.Context, e operation.Env, nodes []string) (opera
 	c.Broken = &session.BrokenApplications{}
 
 	build := operation.CheckBuild(ctx, e.Session)
-	look := func(ctx context.Context) (*operation.Survey, error) { return n.look(ctx, build.SpareAddOns) }
+	look := func(ctx context.Context) (*operation.Survey, error) { return n.look(ctx, build.LeaveOutAddOns) }
 	err = operation.Run(ctx, e, e.User, look, c.RepairAccess, n.deleteServers, c.StartMachines, c.Converge)
 	return c.Finish(ctx, err)
 }

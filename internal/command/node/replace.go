@@ -71,7 +71,7 @@ func Replace(
 			v, err = survey(ctx)
 		}
 		if err == nil {
-			build.SpareAddOns(v)
+			build.LeaveOutAddOns(v)
 			v.Planned = operation.KeepingLocalData(v.Planned, nodes...)
 			v.BeforeReplacement = r.before
 		}

@@ -236,7 +236,7 @@ func (r *restore) beforeEtcdStarts(ctx context.Context, v *operation.Survey) err
 		return err
 	}
 
-	r.point.startSpared(ctx, v)
+	r.point.startUnlisted(ctx, v)
 	return nil
 }
 

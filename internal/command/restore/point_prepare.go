@@ -178,12 +178,12 @@ func (p *pointRestore) restartWorkers(ctx context.Context, v *operation.Survey, 
 
 	writeErr := p.writeEntry(ctx)
 	applyErr := p.Target.Apply(ctx, v, v.Planned.Machines(), report)
-	p.startSpared(ctx, v)
+	p.startUnlisted(ctx, v)
 	return errors.Join(writeErr, applyErr)
 }
 
-// startSpared starts the workers that are not in the file. A failure is only a warning, because they might be broken.
-func (p *pointRestore) startSpared(ctx context.Context, v *operation.Survey) {
+// startUnlisted starts the workers that are not in the file. A failure is only a warning, because they might be broken.
+func (p *pointRestore) startUnlisted(ctx context.Context, v *operation.Survey) {
 	if p.stores == nil || len(p.scope.workers) == 0 {
 		return
 	}

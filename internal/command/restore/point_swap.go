@@ -73,7 +73,7 @@ const oldEstateLabel = "bastide/old-estate"
 // retain keeps a volume from being deleted. It also keeps pods away from a volume of another estate, because after a
 // failed attachment, the storage driver would detach it from whichever server uses it.
 func (s swap) retain(v *core.PersistentVolume) {
-	reclaim.Spare(v)
+	reclaim.RetainUnmarked(v)
 	if s.fences {
 		reclaim.Unmark(v) // this estate must not offer to delete it
 		nowhere := []core.NodeSelectorRequirement{{Key: oldEstateLabel, Operator: core.NodeSelectorOpExists}}

@@ -53,7 +53,7 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 
 	p.Show = func() {
 		shown := r.shown(v, r.betterMember(m), addOns)
-		r.scope.hold(shown.Planned)
+		r.scope.limitTo(shown.Planned)
 		r.Target.Show(withLosses(shown, changes))
 		r.Changes.Show(changes)
 	}

@@ -161,7 +161,7 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	d := r.source
 	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision, Continued: r.etcd == replacedEarlier,
 		AgeMS: max(0, began.Sub(d.Time)).Milliseconds(), Revived: r.revivedBy(ctx, r.Last, d),
-		GitOps: gitResult(ctx, r.Last, d), Spared: r.scope.spared, Held: r.target.ReadHolds(ctx, r.Last)}
+		GitOps: gitResult(ctx, r.Last, d), Spared: r.scope.kept, Held: r.target.ReadHolds(ctx, r.Last)}
 	result.GitOps.Warnings = append(result.GitOps.Warnings, d.old.warnings()...)
 	result.Unclaimed = r.unclaimedAfter(ctx, began)
 

@@ -28,7 +28,7 @@ type staleRights struct {
 func findStaleRights(e *estate.Estate, f *os.File, keys snapshot.Keys) *staleRights {
 	objects, err := typedObjects(f, keys, func(key string) bool {
 		resource, _, _ := strings.Cut(key, "/")
-		return addons.HoldsRights(resource, path.Base(key))
+		return addons.GivesRights(resource, path.Base(key))
 	})
 	// After an error, the rights in the readable objects are still removed.
 	s := &staleRights{err: err}

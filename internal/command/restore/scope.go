@@ -24,7 +24,7 @@ type scope struct {
 	// listed are the deleting steps that the confirmation prompt has shown; nil before that.
 	listed sets.Set[string]
 
-	spared  []string // what the last plan would have deleted
+	kept    []string // what the last plan would have deleted
 	workers []string // the nodes among that
 }
 
@@ -39,8 +39,8 @@ func (s scope) prunes(addOn string) bool {
 	return false
 }
 
-// hold limits all later plans to the deletions of the plan that the user sees.
-func (s *scope) hold(shown plan.Plan) {
+// limitTo limits all later plans to the deletions of the plan that the user sees.
+func (s *scope) limitTo(shown plan.Plan) {
 	s.listed = sets.New[string]()
 	for _, a := range shown.Having(plan.Delete) {
 		s.listed.Insert(a.Step.ID)
@@ -49,7 +49,7 @@ func (s *scope) hold(shown plan.Plan) {
 
 // narrow removes the deletions from a survey's plan, and from the add-ons that it applies.
 func (s *scope) narrow(v *operation.Survey) {
-	s.spared = nil
+	s.kept = nil
 	s.workers = nil
 	for i, a := range v.Planned.Actions {
 		v.Planned.Actions[i] = s.narrowAction(a, v.Live)
@@ -61,11 +61,11 @@ func (s *scope) narrow(v *operation.Survey) {
 		v.AddOns.Prunes = s.prunes
 		v.AddOns.Dead = slices.Concat(v.AddOns.Dead, s.workers) // the survey has not checked that they work
 	}
-	if len(s.spared) > 0 {
+	if len(s.kept) > 0 {
 		v.Live.Pending = append(slices.Clip(v.Live.Pending), advice.Sayf("the file does not list %s, which the restore has "+
 			"left alone; update your checkout if it is stale, and then run `%s`, "+
 			"which deletes whatever is still not in the file",
-			strings.Join(s.spared, ", "), advice.Up()).Text)
+			strings.Join(s.kept, ", "), advice.Up()).Text)
 	}
 }
 
@@ -108,26 +108,26 @@ func (s *scope) narrowAction(a plan.Action, live plan.Live) plan.Action {
 	case a.Step.Kind == blueprint.KindAddOn && s.prunes(a.Step.Name):
 		return a
 	case a.Step.Kind == blueprint.KindAddOn:
-		return s.spareObjects(a, live)
+		return s.withoutDeletions(a, live)
 	case isNode && len(node.Parts) == 0: // the snapshot has brought back the Node of a server that is gone
 		return a
 	case isNode:
-		s.spared = append(s.spared, "the node "+node.Node)
+		s.kept = append(s.kept, "the node "+node.Node)
 		if node.Runs() && !node.Votes() {
 			s.workers = append(s.workers, node.Node)
 		}
 	case a.Op != plan.Delete, givesRights && shown:
 		return a
 	default:
-		s.spared = append(s.spared, "the "+string(a.Step.Kind)+" "+a.Step.Name)
+		s.kept = append(s.kept, "the "+string(a.Step.Kind)+" "+a.Step.Name)
 	}
 	return leftAlone(a)
 }
 
-// spareObjects returns the action of an add-on without the objects that were removed from the file.
-func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
+// withoutDeletions returns the action of an add-on without the objects that were removed from the file.
+func (s *scope) withoutDeletions(a plan.Action, live plan.Live) plan.Action {
 	if a.Op == plan.Delete {
-		s.spared = append(s.spared, "the add-on "+a.Step.Name)
+		s.kept = append(s.kept, "the add-on "+a.Step.Name)
 		return leftAlone(a)
 	}
 
@@ -153,7 +153,7 @@ func (s *scope) spareObjects(a plan.Action, live plan.Live) plan.Action {
 	if len(names) > 0 {
 		what += " (" + joinFew(names) + ")"
 	}
-	s.spared = append(s.spared, what)
+	s.kept = append(s.kept, what)
 
 	a.Detail = lines
 	a.Changes = slices.DeleteFunc(slices.Clone(a.Changes), func(c plan.Change) bool {

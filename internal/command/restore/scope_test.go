@@ -48,7 +48,7 @@ func TestARestoreDeletesOnlyRightsAndWhatItHasShown(t *testing.T) {
 	question := deleting("shown")
 	wantDeleted(question, "people tenants only-in-snapshot shown")
 
-	s.hold(question.Planned)
+	s.limitTo(question.Planned)
 	wantDeleted(deleting("shown", "later"), "people tenants only-in-snapshot shown")
 
 	s.moved = true

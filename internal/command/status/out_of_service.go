@@ -26,7 +26,7 @@ func (j *judge) offerToFreeVolumes(f *finding, server blueprint.Step) {
 
 	told := f // the finding whose advice the user sees
 	if server.Turns.Role == estate.RoleControlPlane {
-		if !j.diagnosed(server.Node) || !j.etcdCanSpare(server.Node) {
+		if !j.diagnosed(server.Node) || !j.isRemovable(server.Node) {
 			return
 		}
 		told = j.control
@@ -47,8 +47,8 @@ func (j *judge) offerToFreeVolumes(f *finding, server blueprint.Step) {
 	}
 }
 
-// etcdCanSpare reports whether all other control plane nodes vote, and are a quorum without this one.
-func (j *judge) etcdCanSpare(node string) bool {
+// isRemovable reports whether all other control plane nodes vote, and are a quorum without this one.
+func (j *judge) isRemovable(node string) bool {
 	others := slices.DeleteFunc(j.ControlPlane.In(diagnosis.Voting), func(name string) bool { return name == node })
 	members := len(j.ControlPlane.Nodes)
 	return j.ControlPlane.Works() && len(others) == members-1 && len(others) > members/2

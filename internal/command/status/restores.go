@@ -42,9 +42,9 @@ func describeRestore(e restores.Entry) (state string, do advice.Advice) {
 	return unverified, resume
 }
 
-// RestoreHoldsCluster reports whether an unfinished restore has stopped the workers or etcd. Backups wait for it.
-func (st *Status) RestoreHoldsCluster() bool {
-	return st.Restores.HoldsCluster(st.ControlPlane.Works())
+// StoppedByRestore reports whether an unfinished restore has stopped the workers or etcd. Backups wait for it.
+func (st *Status) StoppedByRestore() bool {
+	return st.Restores.StopsCluster(st.ControlPlane.Works())
 }
 
 // restores reports unfinished restores. It leaves that of the whole cluster to the diagnosis, if the diagnosis has

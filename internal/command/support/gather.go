@@ -140,7 +140,7 @@ func (g *gathering) journals(ctx context.Context, s *session.Session) error {
 	for _, j := range sealed {
 		var lines []byte
 		if j.Err == nil {
-			lines, j.Err = bundle.Unseal(j.Sealed)
+			lines, j.Err = bundle.Decrypt(j.Encrypted)
 		}
 		g.archive.Add("journals/"+strings.TrimSuffix(j.Name, ".age"), string(lines), j.Err)
 	}

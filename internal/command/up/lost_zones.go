@@ -33,7 +33,7 @@ func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operatio
 		return nil, ctx.Err()
 	}
 
-	remains = u.spareAddresses(remains)
+	remains = u.keepAddresses(remains)
 	if len(remains) == 0 {
 		if len(v.Estate.Fenced) == 0 {
 			u.User.Notice(zones + " answers again, and has no old nodes; take it out of scaleway.lostZones")
@@ -78,8 +78,8 @@ func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operatio
 	return proposal, nil
 }
 
-// spareAddresses leaves out the public addresses, unless the user has named their class.
-func (u *up) spareAddresses(remains []scaleway.Item) []scaleway.Item {
+// keepAddresses leaves out the public addresses, unless the user has named their class.
+func (u *up) keepAddresses(remains []scaleway.Item) []scaleway.Item {
 	return slices.DeleteFunc(remains, func(it scaleway.Item) bool {
 		if it.Kind != blueprint.KindPublicIP || slices.Contains(u.DeleteData, blueprint.DataAddresses) {
 			return false

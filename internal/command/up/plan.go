@@ -20,7 +20,7 @@ import (
 // up and doctor, it does not check the copies of the secrets bundle.
 func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Plan, error) {
 	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
-	warnings := holdWarnings(&e)
+	warnings := deferWarnings(&e)
 	defer warnings.release()
 
 	planning := planner{Options: o, session: e.Session, look: e.Look, onlyPlans: true}

@@ -83,7 +83,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	}
 
 	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
-	warnings := holdWarnings(&e)
+	warnings := deferWarnings(&e)
 	defer warnings.release()
 
 	c, err := operation.NewConverger(e, "up")

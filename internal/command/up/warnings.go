@@ -10,9 +10,9 @@ import (
 	"bastide/internal/plan/price"
 )
 
-// heldWarnings keeps the warnings from the cluster for the first plan that the user sees, so that they stand next to
+// deferredWarnings keeps the warnings from the cluster for the first plan that the user sees, so that they stand next to
 // its summary. Those that this plan does not have become notices.
-type heldWarnings struct {
+type deferredWarnings struct {
 	operation.User
 	notice func([]string) // prints each text once
 
@@ -22,15 +22,15 @@ type heldWarnings struct {
 	released bool
 }
 
-// holdWarnings puts itself between an environment and its user. The caller has to call release in the end.
-func holdWarnings(e *operation.Env) *heldWarnings {
-	h := &heldWarnings{User: e.User, notice: e.Warn}
+// deferWarnings puts itself between an environment and its user. The caller has to call release in the end.
+func deferWarnings(e *operation.Env) *deferredWarnings {
+	h := &deferredWarnings{User: e.User, notice: e.Warn}
 	e.User = h
 	return h
 }
 
 // add takes the warnings of a survey.
-func (h *heldWarnings) add(warnings []string) {
+func (h *deferredWarnings) add(warnings []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -41,7 +41,7 @@ func (h *heldWarnings) add(warnings []string) {
 }
 
 // ShowPlan lets the text of the first plan include its warnings.
-func (h *heldWarnings) ShowPlan(e *estate.Estate, p plan.Plan, bill *price.Bill) {
+func (h *deferredWarnings) ShowPlan(e *estate.Estate, p plan.Plan, bill *price.Bill) {
 	h.mu.Lock()
 	if !h.released {
 		p.HeldWarnings = true
@@ -57,7 +57,7 @@ func (h *heldWarnings) ShowPlan(e *estate.Estate, p plan.Plan, bill *price.Bill)
 }
 
 // release prints the warnings that no plan shows, now and from now on.
-func (h *heldWarnings) release() {
+func (h *deferredWarnings) release() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -65,7 +65,7 @@ func (h *heldWarnings) release() {
 	h.flush()
 }
 
-func (h *heldWarnings) flush() {
+func (h *deferredWarnings) flush() {
 	h.notice(slices.DeleteFunc(h.waiting, func(warning string) bool { return slices.Contains(h.shown, warning) }))
 	h.waiting = nil
 }

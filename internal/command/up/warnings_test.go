@@ -59,7 +59,7 @@ func TestATerminalGetsEachWarningFromTheClusterOnce(t *testing.T) {
 		printer := ui.New(ui.Options{Out: &terminal, Err: &terminal})
 		e := operation.Env{Session: session.New(nil, session.Config{Notice: printer.Notice}),
 			User: printingUser{printer: printer}}
-		held := holdWarnings(&e)
+		held := deferWarnings(&e)
 
 		held.add([]string{"in-the-plan", "of-an-earlier-survey"})
 		for range plans {

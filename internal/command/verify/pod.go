@@ -73,7 +73,7 @@ func (r *run) plainPod(namespace, name, script string, args ...string) *core.Pod
 				SeccompProfile: &core.SeccompProfile{Type: core.SeccompProfileTypeRuntimeDefault}},
 			Volumes: []core.Volume{{Name: "work", VolumeSource: core.VolumeSource{EmptyDir: &core.EmptyDirVolumeSource{}}}},
 			Containers: []core.Container{{
-				Name: container, Image: r.Image, Command: append([]string{"sh", "-c", withSeal(script), name}, args...),
+				Name: container, Image: r.Image, Command: append([]string{"sh", "-c", withDigest(script), name}, args...),
 				TerminationMessagePath: resultFile,
 				Env: []core.EnvVar{
 					{Name: "NONCE", Value: rand.Text()}, {Name: "PAUSE", Value: fmt.Sprint(r.pace.retry.Seconds())},

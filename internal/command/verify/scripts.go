@@ -6,9 +6,9 @@ package verify
 // resultFile is where a pod writes its termination message. Sandboxes treat /dev differently.
 const resultFile = "/termination-log"
 
-// withSeal wraps a script so that its output begins and ends with the digest of the pod's nonce. Only a pod that has
+// withDigest wraps a script so that its output begins and ends with the digest of the pod's nonce. Only a pod that has
 // run the script can know that digest.
-func withSeal(script string) string {
+func withDigest(script string) string {
 	return `exec >` + resultFile + `
 seal=$(printf %s "$NONCE" | sha256sum)
 echo "begin $seal"

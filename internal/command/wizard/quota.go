@@ -28,7 +28,7 @@ func (w *wizard) allowance(ctx context.Context) preflight.Account {
 	}
 	w.read(ctx, "your quotas, with those of a new account", func(ctx context.Context, c *scaleway.Cloud) (err error) {
 		if a.Quotas, err = c.Offers().Quotas(ctx); err == nil {
-			a.Held, err = c.HeldServers(ctx)
+			a.Existing, err = c.CountedServers(ctx)
 		}
 		return err
 	})

@@ -50,7 +50,7 @@ func (w *wizard) hasRoom(room *preflight.Room, nodes []estate.Node, zone string)
 			for _, n := range nodes {
 				there = append(there, estate.Node{Type: types[n.Role], Zone: zone})
 			}
-			if room.Holds(there) {
+			if room.Fits(there) {
 				return true
 			}
 		}

@@ -53,7 +53,7 @@ func Add(dir string, rules ...string) (missing []string, err error) {
 		lines[i] = strings.TrimRight(line, " \r")
 	}
 	for _, rule := range slices.Concat(usual, rules) {
-		if !holds(lines, rule) && !slices.Contains(missing, rule) {
+		if !hasRule(lines, rule) && !slices.Contains(missing, rule) {
 			missing = append(missing, rule)
 		}
 	}
@@ -80,9 +80,9 @@ func read(file string) (string, error) {
 	return string(text), err
 }
 
-// holds says whether the lines have a rule, and no wider negation such as !*.key after it. A negation of just that
+// hasRule says whether the lines have a rule, and no wider negation such as !*.key after it. A negation of just that
 // file is the user's decision.
-func holds(lines []string, rule string) bool {
+func hasRule(lines []string, rule string) bool {
 	name := strings.Trim(rule, "/")
 	for _, line := range slices.Backward(lines) {
 		if line == rule {

@@ -14,10 +14,10 @@ import (
 // Resumption is a reading of the paused Applications, after Argo CD has compared them with git.
 type Resumption struct {
 	Switch
-	Paused Tree
-	all    Tree
-	claims []*kube.Object // the restored ones that still exist
-	spared []Resource     // that git lacks, and that forbid their pruning
+	Paused     Tree
+	all        Tree
+	claims     []*kube.Object // the restored ones that still exist
+	unprunable []Resource     // that git lacks, and that forbid their pruning
 }
 
 // Obstacle is why an Application stays paused.
@@ -54,12 +54,12 @@ func (s Switch) Look(ctx context.Context) (r Resumption, err error) {
 	}
 	r.Paused = r.all.Only(Application.PausedByRestore)
 	if err == nil {
-		err = r.readSpared(ctx)
+		err = r.readUnprunable(ctx)
 	}
 	return r, err
 }
 
-func (r *Resumption) readSpared(ctx context.Context) error {
+func (r *Resumption) readUnprunable(ctx context.Context) error {
 	for _, o := range r.Obstacles() {
 		if o.Lacking.Version == "" {
 			continue
@@ -74,7 +74,7 @@ func (r *Resumption) readSpared(ctx context.Context) error {
 			return err
 		}
 		if live != nil && kept(live, "Prune") {
-			r.spared = append(r.spared, o.Lacking)
+			r.unprunable = append(r.unprunable, o.Lacking)
 		}
 	}
 	return nil
@@ -134,9 +134,9 @@ func (r Resumption) Outdated(a Application) bool {
 	return !r.ready().Has(a) && (r.all.updating(a) || slices.ContainsFunc(r.Paused.parents(a), changes))
 }
 
-// Spares says that an object which git lacks is known to forbid its pruning.
-func (r Resumption) Spares(object Resource) bool {
-	return slices.Contains(r.spared, object) ||
+// ForbidsPruning says that an object which git lacks is known to forbid its pruning.
+func (r Resumption) ForbidsPruning(object Resource) bool {
+	return slices.Contains(r.unprunable, object) ||
 		slices.ContainsFunc(r.claims, func(c *kube.Object) bool { return object.isClaim(c) && kept(c, "Prune") })
 }
 
@@ -187,7 +187,7 @@ func (r Resumption) obstaclesOf(a Application) (found []Obstacle) {
 	}
 	for _, claim := range r.claims {
 		for _, carrier := range r.all.carriers(a, claim, "Prune") {
-			if carrier.RequiresPruning && !slices.Contains(r.spared, carrier) {
+			if carrier.RequiresPruning && !slices.Contains(r.unprunable, carrier) {
 				found = append(found, Obstacle{Application: a, Claim: claim, Lacking: carrier})
 			}
 		}

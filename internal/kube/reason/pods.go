@@ -60,7 +60,7 @@ func Unschedulable(p core.Pod) string {
 func Ending(ctx context.Context, api *kube.Client, p core.Pod) string {
 	var words []string
 	if len(p.Finalizers) > 0 {
-		words = append(words, heldByFinalizers(p.Finalizers))
+		words = append(words, awaitsFinalizers(p.Finalizers))
 	}
 	if text := Warning(ctx, api, About{Namespace: p.Namespace, UID: p.UID, Since: deletedAt(p)}); text != "" {
 		words = append(words, text)

@@ -30,9 +30,9 @@ func Of(ctx context.Context, api *kube.Client, o *kube.Object) string {
 	}
 	if o.GetDeletionTimestamp() != nil && len(o.GetFinalizers()) > 0 {
 		if text == "" {
-			return heldByFinalizers(o.GetFinalizers())
+			return awaitsFinalizers(o.GetFinalizers())
 		}
-		return heldByFinalizers(o.GetFinalizers()) + "; " + text
+		return awaitsFinalizers(o.GetFinalizers()) + "; " + text
 	}
 	return text
 }
@@ -50,8 +50,8 @@ func OfController(ctx context.Context, api *kube.Client, o *kube.Object) string 
 	return text
 }
 
-// heldByFinalizers says that finalizers keep an object from being deleted.
-func heldByFinalizers(finalizers []string) string {
+// awaitsFinalizers says that finalizers keep an object from being deleted.
+func awaitsFinalizers(finalizers []string) string {
 	return "it stays until a controller removes its finalizer " + strings.Join(finalizers, ", ")
 }
 

@@ -169,7 +169,7 @@ func volume(traits ...trait) *core.PersistentVolume {
 
 func waiting(traits ...trait) Waiting { return Waiting{*volume(append([]trait{onHold}, traits...)...)} }
 
-func onHold(v *core.PersistentVolume)      { v.Status.Phase = held }
+func onHold(v *core.PersistentVolume)      { v.Status.Phase = waitingPhase }
 func released(v *core.PersistentVolume)    { v.Status.Phase = core.VolumeReleased }
 func failed(v *core.PersistentVolume)      { v.Status.Phase = core.VolumeFailed }
 func deleted(v *core.PersistentVolume)     { v.DeletionTimestamp = &metav1.Time{Time: start} }

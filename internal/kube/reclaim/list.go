@@ -11,8 +11,8 @@ import (
 	"bastide/internal/kube"
 )
 
-// held is the phase that List gives a volume whose release the admission policy refuses. Kubernetes still says Bound.
-const held core.PersistentVolumePhase = "Held"
+// waitingPhase is the phase that List gives a volume whose release the admission policy refuses. Kubernetes still says Bound.
+const waitingPhase core.PersistentVolumePhase = "Held"
 
 // List reads all volumes and claims. Unlike in Kubernetes, no volume of Block Storage is Bound if its claim is gone.
 func List(
@@ -45,7 +45,7 @@ func List(
 	}
 
 	for _, v := range unreleased(volumes, claims) {
-		v.Status.Phase = held
+		v.Status.Phase = waitingPhase
 		if applied.Period == 0 || strings.HasPrefix(v.Spec.ClaimRef.Namespace, "bastide-verify-") {
 			v.Status.Phase = core.VolumeReleased // as Kubernetes is about to say
 		}

@@ -24,9 +24,9 @@ func TestListShowsWhichVolumesHaveLostTheirClaim(t *testing.T) {
 	}{
 		"bound":                        {volume: volume(), claim: claim(), want: core.VolumeBound},
 		"the claim is about to bind":   {volume: volume(), claim: choosing(""), want: core.VolumeBound},
-		"the claim has another volume": {volume: volume(), claim: choosing("other"), want: held},
-		"the claim has another UID":    {volume: volume(reclaimed), claim: claim(), want: held},
-		"the claim is gone":            {volume: volume(), want: held},
+		"the claim has another volume": {volume: volume(), claim: choosing("other"), want: waitingPhase},
+		"the claim has another UID":    {volume: volume(reclaimed), claim: claim(), want: waitingPhase},
+		"the claim is gone":            {volume: volume(), want: waitingPhase},
 		"no admission policy":          {volume: volume(), noPolicy: true, want: core.VolumeReleased},
 		"a volume of verify":           {volume: volume(ofVerify), want: core.VolumeReleased},
 		"released":                     {volume: volume(released), want: core.VolumeReleased},

@@ -31,7 +31,7 @@ func Retain(ctx context.Context, api *kube.Client, bindings []Binding) error {
 			continue
 		}
 
-		held, err := b.heldAfterDeletion(ctx, api)
+		held, err := b.waitsAfterDeletion(ctx, api)
 		if err != nil {
 			return err
 		}
@@ -47,9 +47,9 @@ func Retain(ctx context.Context, api *kube.Client, bindings []Binding) error {
 	return nil
 }
 
-// heldAfterDeletion reports whether the PersistentVolume is deleted, and the admission policy will hold it. For a user
+// waitsAfterDeletion reports whether the PersistentVolume is deleted, and the admission policy will hold it. For a user
 // who may never read that policy it reports false, because Retain at least keeps the data.
-func (b Binding) heldAfterDeletion(ctx context.Context, api *kube.Client) (bool, error) {
+func (b Binding) waitsAfterDeletion(ctx context.Context, api *kube.Client) (bool, error) {
 	if b.Volume.DeletionTimestamp == nil || Retains(&b.Volume) {
 		return false, nil
 	}
@@ -58,7 +58,7 @@ func (b Binding) heldAfterDeletion(ctx context.Context, api *kube.Client) (bool,
 	if err != nil && !apierrors.IsForbidden(err) {
 		return false, fmt.Errorf("could not find out whether the deleted volume of the claim %s is held: %w", b, err)
 	}
-	return applied.Holds(b), nil
+	return applied.KeepsWaiting(b), nil
 }
 
 // RetainPatch returns the change that SetRetain makes to the volume of a claim, as a merge patch.

@@ -57,8 +57,8 @@ func looserQuota(a, b int64) int64 {
 	return max(a, b)
 }
 
-// Holds reports whether the admission policy will hold the volume of a claim, whatever its age.
-func (s Settings) Holds(b Binding) bool {
+// KeepsWaiting reports whether the admission policy will hold the volume of a claim, whatever its age.
+func (s Settings) KeepsWaiting(b Binding) bool {
 	_, ofTenant := s.Tenants[b.Claim.Namespace]
 	return s.Period > 0 && OfDriver(&b.Volume) && !ofTenant && !Retains(&b.Volume)
 }

@@ -52,6 +52,6 @@ func TestHolds(t *testing.T) {
 		"another driver":      {Settings{Period: day}, volume(otherDriver), false},
 		"retained":            {Settings{Period: day}, volume(retained), false},
 	} {
-		expect(t, name, c.settings.Holds(Binding{*claim(), *c.volume}), c.want)
+		expect(t, name, c.settings.KeepsWaiting(Binding{*claim(), *c.volume}), c.want)
 	}
 }

@@ -67,7 +67,7 @@ const (
 // StateOf returns the state of a volume that [List] has read.
 func StateOf(v *core.PersistentVolume) State {
 	switch {
-	case v.Status.Phase != core.VolumeReleased && v.Status.Phase != held:
+	case v.Status.Phase != core.VolumeReleased && v.Status.Phase != waitingPhase:
 		return InUse
 	case !Recoverable(v):
 		return Deleting
@@ -137,8 +137,8 @@ func PolicyOf(v *core.PersistentVolume) core.PersistentVolumeReclaimPolicy {
 	return cmp.Or(NoteOf(v).Policy, core.PersistentVolumeReclaimPolicy(v.Annotations[ReplacedAnnotation]), PolicyInUse(v))
 }
 
-// Spare gives a volume the policy Retain, and leaves no mark.
-func Spare(v *core.PersistentVolume) { v.Spec.PersistentVolumeReclaimPolicy = retain }
+// RetainUnmarked gives a volume the policy Retain, and leaves no mark.
+func RetainUnmarked(v *core.PersistentVolume) { v.Spec.PersistentVolumeReclaimPolicy = retain }
 
 // Reserve keeps a volume for a missing claim. The reference has no UID, so it matches any claim of that name.
 func Reserve(v *core.PersistentVolume, claim *core.ObjectReference) {
@@ -148,7 +148,7 @@ func Reserve(v *core.PersistentVolume, claim *core.ObjectReference) {
 
 	Unmark(v)
 	delete(v.Annotations, ReplacesAnnotation) // that was of an earlier restore
-	Spare(v)
+	RetainUnmarked(v)
 	v.Spec.ClaimRef = claim
 }
 
@@ -168,7 +168,7 @@ func BeginSwap(v *core.PersistentVolume, note []byte, replaces string) {
 	delete(v.Annotations, "pv.kubernetes.io/bound-by-controller") // Kubernetes would take the reservation back
 
 	Unmark(v)
-	Spare(v)
+	RetainUnmarked(v)
 }
 
 // EndSwap removes the note, and gives the volume the reclaim policy in it.
@@ -183,7 +183,7 @@ func EndSwap(v *core.PersistentVolume, note SwapNote) {
 func Replace(v *core.PersistentVolume) {
 	metav1.SetMetaDataAnnotation(&v.ObjectMeta, ReplacedAnnotation, string(PolicyOf(v)))
 	delete(v.Annotations, SwapAnnotation)
-	Spare(v)
+	RetainUnmarked(v)
 }
 
 // Release marks a volume as replaced, and ends its reservation.

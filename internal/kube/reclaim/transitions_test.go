@@ -37,7 +37,7 @@ var transitions = map[string]struct {
 		"swapping": "Retain # replaces=old retained-for= swap=NOTE",
 		"replaced": "Retain #uid replaced=Delete retained-for=uid",
 	}},
-	"Spare": {Spare, map[string]string{
+	"Spare": {RetainUnmarked, map[string]string{
 		"in use":   "Retain #uid",
 		"retained": "Retain #uid retained-for=uid",
 		"spared":   "Retain #uid",

@@ -218,7 +218,7 @@ func (w Waiting) DiscardCommand() advice.Command {
 	uid := claimUID(&w.PersistentVolume)
 	release := ""
 	switch {
-	case w.Status.Phase != held:
+	case w.Status.Phase != waitingPhase:
 	case len(w.Annotations) == 0:
 		release = fmt.Sprintf(`,{"op":"add","path":"/metadata/annotations","value":{%q:%q}}`, discardAnnotation, uid)
 	default:

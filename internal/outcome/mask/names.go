@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// Spare adds names that From leaves whole, even if a hidden value is the same or a part of one. Join does not
+// Exempt adds names that From leaves whole, even if a hidden value is the same or a part of one. Join does not
 // take them over.
-func (s *Secrets) Spare(names ...string) {
+func (s *Secrets) Exempt(names ...string) {
 	if s.names == nil {
 		s.names = map[string]bool{}
 	}

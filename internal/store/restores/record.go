@@ -87,8 +87,8 @@ func (r Record) MayNeedVolumes() bool {
 	return r.Cluster.Exists() || r.find(func(e Entry) bool { return e.kind != Database }).Exists()
 }
 
-// HoldsCluster reports whether a restore has stopped the workers or etcd.
-func (r Record) HoldsCluster(etcdWorks bool) bool {
+// StopsCluster reports whether a restore has stopped the workers or etcd.
+func (r Record) StopsCluster(etcdWorks bool) bool {
 	return r.Cluster.KeepsWorkersOff() || (r.Cluster.ChoosesData() && !etcdWorks)
 }
 

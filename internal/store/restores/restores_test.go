@@ -24,8 +24,8 @@ func parse(t *testing.T, text string) (stored store.Restores) {
 func answers(r Record) string {
 	var yes []string
 	for question, answer := range map[string]bool{
-		"holds":         r.HoldsCluster(true),
-		"holds-if-down": r.HoldsCluster(false) && !r.HoldsCluster(true),
+		"holds":         r.StopsCluster(true),
+		"holds-if-down": r.StopsCluster(false) && !r.StopsCluster(true),
 		"volumes":       r.MayNeedVolumes(),
 		"no-sync":       r.BlockingSync().Exists(),
 		"rebuilds":      r.Rebuilds(),

@@ -84,7 +84,7 @@ func (c *Client) freeDisk(ctx context.Context, node string) (bytes uint64, known
 // nothing meanwhile, so the others must have a quorum without it, and one of them leads.
 func (c *Client) Defragment(ctx context.Context, node string, say func(text string)) (quorum.Space, error) {
 	what := "etcd on " + node + " is not defragmented"
-	before, err := c.WhenSpared(ctx, node, what)
+	before, err := c.AwaitRemovable(ctx, node, what)
 	if err != nil {
 		return quorum.Space{}, err
 	}

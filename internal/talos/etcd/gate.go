@@ -112,8 +112,8 @@ func (h Health) CanPause(node string) string {
 	return why
 }
 
-// WhenSpared waits a little until the cluster can do without a node's member.
-func (c *Client) WhenSpared(ctx context.Context, node, what string) (h Health, err error) {
+// AwaitRemovable waits a little until the cluster can do without a node's member.
+func (c *Client) AwaitRemovable(ctx context.Context, node, what string) (h Health, err error) {
 	err = c.Reach.Until(ctx, c.Reach.Limits.Patience, func(ctx context.Context) (bool, error) {
 		seen := c.Health(ctx)
 		if ctx.Err() != nil {

@@ -101,12 +101,12 @@ func (k Keys) renew(entry []byte) ([]byte, error) {
 	if strings.HasPrefix(name, secretsFolder) {
 		plain = withoutToken(plain)
 	}
-	pair.Value = k.seal(plain)
+	pair.Value = k.encrypt(plain)
 	return proto.Marshal(&pair)
 }
 
-// seal encrypts a value as the API server does.
-func (k Keys) seal(plain []byte) []byte {
+// encrypt encrypts a value as the API server does.
+func (k Keys) encrypt(plain []byte) []byte {
 	var nonce [nonceSize]byte
 	_, _ = rand.Read(nonce[:]) // it never fails
 	return secretbox.Seal(append([]byte(boxPrefix), nonce[:]...), plain, &nonce, (*[32]byte)(k.Secretbox))

@@ -38,7 +38,7 @@ func (k Keys) RewriteJSON(f *os.File, folders []string, edit func([]byte) ([]byt
 		if err != nil || len(k.Secretbox) != 32 {
 			return plain, err
 		}
-		return k.seal(plain), nil
+		return k.encrypt(plain), nil
 	})
 }
 
@@ -83,7 +83,7 @@ func (k Keys) edited(value []byte, edit Edit) ([]byte, error) {
 		return nil, err
 	}
 	if encrypted && len(k.Secretbox) == 32 {
-		return k.seal(out.Bytes()), nil
+		return k.encrypt(out.Bytes()), nil
 	}
 	return out.Bytes(), nil
 }

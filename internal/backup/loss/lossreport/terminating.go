@@ -48,15 +48,15 @@ func findTerminating(ctx context.Context, v *session.Survey, f Facts) (all []ter
 			podsIn[b.Claim.Namespace] = pods
 		}
 
-		if i := slices.IndexFunc(pods, func(p core.Pod) bool { return b.MountedBy(p) && holdsClaim(p) }); i >= 0 {
-			all = append(all, terminatingClaim{b, pods[i].Name, applied.Holds(b)})
+		if i := slices.IndexFunc(pods, func(p core.Pod) bool { return b.MountedBy(p) && usesClaim(p) }); i >= 0 {
+			all = append(all, terminatingClaim{b, pods[i].Name, applied.KeepsWaiting(b)})
 		}
 	}
 	return all, nil
 }
 
-// holdsClaim reports whether a pod runs, or ends only because its node is dead or drained.
-func holdsClaim(p core.Pod) bool {
+// usesClaim reports whether a pod runs, or ends only because its node is dead or drained.
+func usesClaim(p core.Pod) bool {
 	disrupted := slices.ContainsFunc(p.Status.Conditions, func(c core.PodCondition) bool {
 		return c.Type == core.DisruptionTarget && c.Status == core.ConditionTrue
 	})

@@ -53,7 +53,7 @@ func (d *decider) finishRelease(n Node) {
 	case d.Now.Sub(n.Record.Release.At) < d.forRelease():
 		d.note(n, "is being powered off, to free its volumes")
 	default:
-		d.holdVolumes(n, "maintain has asked Scaleway to power its server off, and the server has not stopped")
+		d.explainAttached(n, "maintain has asked Scaleway to power its server off, and the server has not stopped")
 	}
 }
 
@@ -76,7 +76,7 @@ func releasedProblem(node string) problem.Problem {
 func (d *decider) release(n Node) bool {
 	reboot := n.Record.Reboot
 	tried := reboot.in(n) && (reboot.Done || reboot.Failed)
-	if !d.releases() || !tried || len(n.Held.Claims) == 0 {
+	if !d.releases() || !tried || len(n.Stranded.Claims) == 0 {
 		return false
 	}
 
@@ -93,7 +93,7 @@ func (d *decider) release(n Node) bool {
 	case wait > 0:
 		return false
 	case why != "":
-		d.holdVolumes(n, why)
+		d.explainAttached(n, why)
 		return false
 	}
 
@@ -110,18 +110,18 @@ func (w World) againstRelease(n Node) string {
 		return "maintain does not power off Elastic Metal"
 	case n.Scratch:
 		return "powering it off would erase its scratch disk"
-	case len(n.Held.Local) > 0:
-		return "it also has data that cannot move: " + strings.Join(n.Held.Local, ", ")
+	case len(n.Stranded.Local) > 0:
+		return "it also has data that cannot move: " + strings.Join(n.Stranded.Local, ", ")
 	case off >= 0: // a pod that kills its hosts could otherwise switch off a whole pool
 		return w.Nodes[off].Name + " is off already, and maintain powers off only one server at a time"
-	case len(n.Held.Movable) == 0:
+	case len(n.Stranded.Movable) == 0:
 		return "no other node can take the pods that use them"
 	}
 	return ""
 }
 
-// holdVolumes adds the reason why the volumes of a dead node stay on it.
-func (d *decider) holdVolumes(n Node, why string) {
+// explainAttached adds the reason why the volumes of a dead node stay on it.
+func (d *decider) explainAttached(n Node, why string) {
 	d.refuse(n, problem.RepairVolumesHeld, "is dead, and its volumes are still attached to it: "+why,
 		advice.Sayf("run `%s`, which shows how to free them or to replace the node", statusCommand))
 }

@@ -17,7 +17,7 @@ import (
 
 var (
 	asInitWrites = estate.Repair{RebootAfter: "5m", ReleaseAfter: "10m"}
-	database     = workload.Held{Claims: []string{"shop/db"}, Movable: []string{"shop/db"}}
+	database     = workload.Stranded{Claims: []string{"shop/db"}, Movable: []string{"shop/db"}}
 )
 
 // stuckDatabase has a worker with a volume that died at midnight, and was rebooted after six minutes.
@@ -26,7 +26,7 @@ func stuckDatabase(after time.Duration) World {
 	w.May = asInitWrites
 
 	n := &w.Nodes[2]
-	n.Held = database
+	n.Stranded = database
 	n.Changed = midnight.Add(6 * time.Minute)
 	rebootedAt(n, 6*time.Minute)
 	return w
@@ -42,7 +42,7 @@ func endRelease(n *Node) {
 	n.Power = Off
 	n.OutOfService = true
 	n.Released = true
-	n.Held = workload.Held{}
+	n.Stranded = workload.Stranded{}
 }
 
 func TestDecideRelease(t *testing.T) {
@@ -82,13 +82,13 @@ func TestDecideRelease(t *testing.T) {
 		"a person has just started it": {60 * m, func(w *World, n *Node) { n.Changed = w.Now.Add(-m) }, Nothing, "just changed"},
 		"no replacement follows a start soon": {60 * m, func(w *World, n *Node) {
 			replaces(w, n)
-			n.Held = workload.Held{}
+			n.Stranded = workload.Stranded{}
 			n.Changed = w.Now.Add(-9 * m)
 		}, Nothing, "just changed"},
 
-		"no volume":      {60 * m, func(_ *World, n *Node) { n.Held = workload.Held{} }, Nothing, "no maintenance.repair"},
-		"nowhere to go":  {10 * m, func(_ *World, n *Node) { n.Held.Movable = nil }, Nothing, "no other node can take"},
-		"local data":     {10 * m, func(_ *World, n *Node) { n.Held.Local = []string{"a folder"} }, Nothing, "move: a folder"},
+		"no volume":      {60 * m, func(_ *World, n *Node) { n.Stranded = workload.Stranded{} }, Nothing, "no maintenance.repair"},
+		"nowhere to go":  {10 * m, func(_ *World, n *Node) { n.Stranded.Movable = nil }, Nothing, "no other node can take"},
+		"local data":     {10 * m, func(_ *World, n *Node) { n.Stranded.Local = []string{"a folder"} }, Nothing, "move: a folder"},
 		"a scratch disk": {10 * m, func(_ *World, n *Node) { n.Scratch = true }, Nothing, "scratch disk"},
 		"Elastic Metal":  {60 * m, func(_ *World, n *Node) { n.Metal = true }, Nothing, "does not power off Elastic Metal"},
 		"Elastic Metal boots slowly": {14 * m, func(_ *World, n *Node) {
@@ -155,7 +155,7 @@ func newPool() *pool {
 	p := &pool{World{Now: midnight, May: asInitWrites, Nodes: []Node{working("cp-1", 0)}}}
 	for _, name := range []string{"w-1", "w-2", "w-3"} {
 		n := working(name, 0)
-		n.Held = database
+		n.Stranded = database
 		p.Nodes = append(p.Nodes, n)
 	}
 	return p

@@ -75,14 +75,14 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 			}
 		}
 	}
-	err = errors.Join(w.addData(ctx, v.Cluster.LocalData), w.addHeld(ctx, api))
+	err = errors.Join(w.addData(ctx, v.Cluster.LocalData), w.addStranded(ctx, api))
 	return w, err
 }
 
-// addHeld reads the volumes of the worker that could be released.
-func (w *World) addHeld(ctx context.Context, api *kube.Client) (err error) {
+// addStranded reads the volumes of the worker that could be released.
+func (w *World) addStranded(ctx context.Context, api *kube.Client) (err error) {
 	if i := w.firstSick(); i >= 0 && w.releases() {
-		w.Nodes[i].Held, err = workload.ReadHeld(ctx, api, w.Nodes[i].Name)
+		w.Nodes[i].Stranded, err = workload.ReadStranded(ctx, api, w.Nodes[i].Name)
 	}
 	return err
 }

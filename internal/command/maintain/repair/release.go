@@ -44,7 +44,7 @@ func (s *step) proposeRelease(ctx context.Context, v *session.Survey) (*operatio
 		return nil, err
 	}
 
-	reason := "a reboot has not helped, and pods wait for " + strings.Join(d.Node.Held.Claims, ", ")
+	reason := "a reboot has not helped, and pods wait for " + strings.Join(d.Node.Stranded.Claims, ", ")
 	return s.proposePower(v, "power off "+s.node, reason, func(ctx context.Context, id string) error {
 		return s.freeVolumes(ctx, v, w, d.Node, id)
 	}), nil

@@ -146,7 +146,7 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 		return err
 	}
 	s.Say(id, "rebooting its server")
-	s.staysDead = len(n.Held.Movable) > 0
+	s.staysDead = len(n.Stranded.Movable) > 0
 	if err := v.Cloud.Reboot(ctx, n.Name, serverOf(v, n.Name)); err != nil {
 		record.Reboot.Failed = true
 		return errors.Join(err, record.write(ctx, v.Cluster, n.Name))

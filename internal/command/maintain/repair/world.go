@@ -51,10 +51,10 @@ type Node struct {
 	Heard   time.Time // when its Lease was renewed, by the node's own clock
 	Emptied bool      // a run of bastide cordoned it
 
-	OutOfService bool          // it has that taint
-	Released     bool          // maintain has set that taint
-	Scratch      bool          // its server has a disk that a power-off erases
-	Held         workload.Held // read only if the file has releaseAfter
+	OutOfService bool              // it has that taint
+	Released     bool              // maintain has set that taint
+	Scratch      bool              // its server has a disk that a power-off erases
+	Stranded     workload.Stranded // read only if the file has releaseAfter
 
 	Handled string   // the sign that a person or another program works on it
 	Data    []string // that only its disks have

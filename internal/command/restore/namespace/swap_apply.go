@@ -60,7 +60,7 @@ func AbandonSwap(ctx context.Context, api *kube.Client, namespace string, claims
 	}
 
 	for _, claim := range claims {
-		err = errors.Join(err, s.hold(ctx, claim, false))
+		err = errors.Join(err, s.setFinalizer(ctx, claim, false))
 	}
 	return err
 }
@@ -194,7 +194,7 @@ func (s *SwapSurvey) protect(ctx context.Context, c core.PersistentVolumeClaim, 
 			return err
 		}
 	}
-	return s.hold(ctx, c.Name, hold || slices.Contains(c.Finalizers, swapFinalizer))
+	return s.setFinalizer(ctx, c.Name, hold || slices.Contains(c.Finalizers, swapFinalizer))
 }
 
 // unlessGone returns err, or nil if err means that the object does not exist.
@@ -205,8 +205,8 @@ func unlessGone(err error) error {
 	return err
 }
 
-// hold adds or removes swapFinalizer. Kubernetes allows no new finalizer on a claim that is being deleted.
-func (s *SwapSurvey) hold(ctx context.Context, claim string, on bool) error {
+// setFinalizer adds or removes swapFinalizer. Kubernetes allows no new finalizer on a claim that is being deleted.
+func (s *SwapSurvey) setFinalizer(ctx context.Context, claim string, on bool) error {
 	return unlessGone(edit(ctx, s.API, s.claimURI(claim), func(c *core.PersistentVolumeClaim) {
 		if !on {
 			c.Finalizers = slices.DeleteFunc(c.Finalizers, func(f string) bool { return f == swapFinalizer })
@@ -230,7 +230,7 @@ func (s *SwapSurvey) stopPods(ctx context.Context) (waiting []string, err error)
 	}
 
 	for _, c := range old {
-		for _, p := range holding(pods, c.Name) {
+		for _, p := range podsUsing(pods, c.Name) {
 			waiting = append(waiting, "the pod "+p.Name)
 			err = errors.Join(err, s.stopPod(ctx, p))
 		}
@@ -242,7 +242,7 @@ func (s *SwapSurvey) stopPods(ctx context.Context) (waiting []string, err error)
 
 	for _, c := range old {
 		waiting = append(waiting, "the claim "+c.Name)
-		err = errors.Join(err, s.hold(ctx, c.Name, false))
+		err = errors.Join(err, s.setFinalizer(ctx, c.Name, false))
 	}
 	return waiting, err
 }

@@ -142,7 +142,7 @@ func (s *SwapSurvey) oldClaimObstacles(x *exchange) (lines []string) {
 
 // podObstacles lists the pods of a claim that would block the swap, or would not start again.
 func (s *SwapSurvey) podObstacles(x *exchange) (lines []string) {
-	for _, p := range holding(s.have.pods, x.Claim) {
+	for _, p := range podsUsing(s.have.pods, x.Claim) {
 		// A StatefulSet waits for its own claims. Any other new pod that has a node at once would hold the old claim.
 		placed := slices.ContainsFunc(p.ManagedFields, func(f metav1.ManagedFieldsEntry) bool {
 			return manages(f, "f:spec", "f:nodeName")
@@ -173,7 +173,7 @@ func (s *SwapSurvey) refusedPods(ctx context.Context, x *exchange) (lines []stri
 		return nil
 	}
 
-	for _, p := range holding(s.have.pods, x.Claim) {
+	for _, p := range podsUsing(s.have.pods, x.Claim) {
 		if kube.Finished(p) {
 			continue
 		}

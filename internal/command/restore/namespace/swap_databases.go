@@ -57,7 +57,7 @@ func (s *SwapSurvey) leavesAnInstanceOf(d swappedDatabase) bool {
 			return false
 		}
 
-		running := slices.ContainsFunc(holding(s.have.pods, c.Name), func(p core.Pod) bool { return d.RunsIn(&p) })
+		running := slices.ContainsFunc(podsUsing(s.have.pods, c.Name), func(p core.Pod) bool { return d.RunsIn(&p) })
 		return !s.swaps(c.Name) || (running && s.exchange(c.Name).old == nil)
 	})
 }

@@ -128,7 +128,7 @@ func (s *SwapSurvey) RolledBack() (claims []string) {
 func (s *SwapSurvey) otherDeletedClaims() []reclaim.Binding {
 	return slices.DeleteFunc(reclaim.Bind(s.have.claims, s.have.volumes), func(b reclaim.Binding) bool {
 		stopped := slices.ContainsFunc(s.exchanges, func(x *exchange) bool {
-			return x.old != nil && slices.ContainsFunc(holding(s.have.pods, x.Claim), b.MountedBy)
+			return x.old != nil && slices.ContainsFunc(podsUsing(s.have.pods, x.Claim), b.MountedBy)
 		})
 		return !b.Terminating() || s.swaps(b.Claim.Name) || !stopped
 	})
@@ -138,7 +138,7 @@ func (s *SwapSurvey) otherDeletedClaims() []reclaim.Binding {
 func (s *SwapSurvey) Stops(claim string) string {
 	var names []string
 	if s.exchange(claim).old != nil {
-		for _, p := range holding(s.have.pods, claim) {
+		for _, p := range podsUsing(s.have.pods, claim) {
 			names = append(names, p.Name)
 		}
 	}

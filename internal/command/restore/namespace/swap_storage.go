@@ -161,8 +161,8 @@ func (s *Storage) templateOf(claim string) (set string, spec core.PersistentVolu
 	return "", spec
 }
 
-// holding returns the pods that keep a claim from being deleted. A pod without a node does not.
-func holding(pods []core.Pod, claim string) []core.Pod {
+// podsUsing returns the pods that keep a claim from being deleted. A pod without a node does not.
+func podsUsing(pods []core.Pod, claim string) []core.Pod {
 	return slices.DeleteFunc(slices.Clone(pods), func(p core.Pod) bool {
 		return p.Spec.NodeName == "" || !slices.Contains(kube.LastingClaimsOf(&p), claim)
 	})

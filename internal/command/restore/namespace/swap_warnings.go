@@ -36,7 +36,7 @@ func (s *SwapSurvey) warnings(budgets []policy.PodDisruptionBudget) (lines []str
 	var owners []string
 	for _, x := range s.exchanges {
 		if x.old != nil && !x.Beside {
-			pods = append(pods, holding(s.have.pods, x.Claim)...)
+			pods = append(pods, podsUsing(s.have.pods, x.Claim)...)
 			owners = append(owners, customOwners(x.old)...)
 		}
 	}
