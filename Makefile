@@ -228,49 +228,27 @@ generate: ## write the pages and lists that follow from the code; read the diffe
 # SHARD=2/6 plays the second sixth of packages, scenes or real, so that each piece fits a hosted runner.
 # MINUTES=20 starts tests only for that long; see go doc ./tools/soak.
 
-PARTS ?= packages scenes real races fuzz
+ALL_PARTS := packages scenes real races fuzz
+PARTS ?= $(if $(MINUTES),packages scenes,$(ALL_PARTS))
 FUZZTIME ?= 60s
 SOAK := go test -count=1 -tags soak -v -timeout 24h
-
-# The parts that the runner knows. Any other word of PARTS is a target of this file.
-SOAK_PARTS := packages scenes real races fuzz torture disasters first values tofu $(if $(ARGS),,judge) life disks getting-started
-SOME_PARTS = $(if $(and $(MINUTES)$(value RUN),$(filter file,$(origin PARTS))),packages scenes,$(PARTS))
-OTHER_PARTS = $(filter-out $(SOAK_PARTS),$(PARTS))
-
-# $(call play,PARTS) plays them in a clone of the checkout.
-play = tools/soak.sh '$(COMMIT)' $(MAKE) soak-here PARTS='$(1)' CHECKOUT='$(CURDIR)' BASTIDE_CACHE='$(TOOLS:%/bin=%)'
+CHECKOUT := $(CURDIR)
 
 soak: ## the long tier; MINUTES=20, PARTS="torture disasters" or RUN=TestScenes/rolling chooses a part of it
-	$(if $(and $(MINUTES),$(SHARD)),$(error MINUTES and SHARD both divide the soak tier. Use one of them))
-	@[[ '$(MINUTES)' =~ ^([1-9][0-9]{0,4})?$$ ]] || { echo 'MINUTES has to be a whole number above 0, such as 20.' >&2; exit 2; }
+	$(if $(ARGS),$(error The soak tier takes no ARGS. For the judge, run make judge ARGS=$(ARGS)))
 	@tools/needs.sh soak
-	@$(MAKE) --keep-going $(OTHER_PARTS) $(if $(filter $(SOAK_PARTS),$(SOME_PARTS)),soak-parts)
+	@tools/soak.sh '$(COMMIT)' $(MAKE) soak-here PARTS='$(PARTS)' CHECKOUT='$(CURDIR)' BASTIDE_CACHE='$(TOOLS:%/bin=%)'
 
-soak-parts:
-	@$(call play,$(filter $(SOAK_PARTS),$(SOME_PARTS)))
-
-$(SOAK_PARTS):
-	@$(call play,$@)
-
-# $(call for,PARTS,TARGETS) returns the targets if one of these parts is played.
-for = $(if $(filter $(1),$(PLAYED)),$(2))
-PLAYED = $(if $(filter real,$(NODES)),$(patsubst first,first-real,$(PARTS)),$(PARTS))
-SOAK_PROGRAMS = build $(call for,races values,cluster-tools) $(call for,packages scenes disks,tools $(ROOT_NODES)) \
-	$(call for,real torture disasters tofu life getting-started,tools) $(call for,real first-real judge life,nodes) \
-	$(if $(filter real,$(NODES)),nodes)
-CHECKOUT := $(CURDIR)
-CONSOLES := $(CHECKOUT)/bin/consoles
+$(ALL_PARTS) torture disasters first values tofu $(if $(ARGS),,judge) life disks getting-started:
+	@$(MAKE) soak PARTS=$@
 
 soak-here:
-	@$(call for,disks,tools/needs.sh disks && rm -rf "$(CONSOLES)" && mkdir -p "$(CONSOLES)")
-	@$(MAKE) $(SOAK_PROGRAMS) >/dev/null
 	@go build -o bin/soak ./tools/soak
-	@MAKEFLAGS= $(call for,disks,BASTIDE_TEST_CONSOLES="$(CONSOLES)") exec bin/soak -record "$(CHECKOUT)/tools/soak/soak.tsv" -run '$(RUN)' \
-		$(if $(JOBS),-parallel '$(JOBS)') \
-		-nodes '$(NODES)' -shard '$(SHARD)' -minutes '$(or $(MINUTES),0)' -timeout '$(or $(TIMEOUT),0)' -fuzztime '$(FUZZTIME)' $(PLAYED)
+	@MAKEFLAGS= exec bin/soak -checkout "$(CHECKOUT)" -run '$(RUN)' -parallel '$(or $(JOBS),3)' -nodes '$(NODES)' \
+		-shard '$(SHARD)' -minutes '$(or $(MINUTES),0)' -timeout '$(or $(TIMEOUT),0)' -fuzztime '$(FUZZTIME)' $(PARTS)
 
 soak-summary: ## which tests of the soak tier have passed, failed or never run, according to tools/soak/soak.tsv
-	@go run ./tools/soak -summary -nodes '$(NODES)' -run '$(RUN)' $(PLAYED) $(if $(filter file,$(origin PARTS)),disks)
+	@go run ./tools/soak -summary -nodes '$(NODES)' -run '$(RUN)' $(PARTS) $(if $(filter file,$(origin PARTS)),disks)
 
 tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw, Helm, talosctl and the installers of Talos
 	@tools/build.sh talosctl installer installer-1.14 "$(TOOLS)"
@@ -282,9 +260,6 @@ nodes: ## programs of real Talos nodes: Talos itself, etcd, Kubernetes, containe
 cilium: nodes ## the real Cilium and gVisor for real nodes
 	@tools/needs.sh cilium
 	@tools/build.sh $(CILIUM) runsc containerd-shim-runsc-v1 "$(TOOLS)"
-
-# Only root can run real nodes. For others their tests say so and skip.
-ROOT_NODES := $(if $(filter 0,$(shell id -u)),nodes $(if $(BASTIDE_TEST_CHARTS),cilium))
 
 packages: ## the tests near the code, with whole tables and random seeds
 scenes: ## all scripts, disasters and kills of the real binary

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll"
 )
 
 // The kinds of receivers, named as in the file.
@@ -133,7 +134,7 @@ func (s *Sender) each(all []Receiver, send func(receiver) (notes []string, err e
 		}
 		to := receiver{kind: r.Kind, chat: r.Chat, agent: s.UserAgent, url: u, patience: s.patience(), sleep: s.Sleep}
 		if to.sleep == nil {
-			to.sleep = sleep
+			to.sleep = func(ctx context.Context, d time.Duration) { _ = poll.Sleep(ctx, d) }
 		}
 		wg.Go(func() { out[i].Notes, out[i].Err = send(to) })
 	}

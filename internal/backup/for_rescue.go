@@ -8,6 +8,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/poll"
 	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -43,10 +44,8 @@ func takeForRescue(ctx context.Context, s *session.Session) error {
 	}
 
 	// An ID is a time in seconds, and must differ from that of a snapshot which was taken during the restore.
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second))):
+	if err := poll.Sleep(ctx, time.Until(time.Now().Truncate(time.Second).Add(time.Second))); err != nil {
+		return err
 	}
 
 	_, err = b.take(ctx, store.TakenForRescue, func(context.Context, Snapshot, *os.File) error { return nil })

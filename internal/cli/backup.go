@@ -74,7 +74,7 @@ and the command exits with 1.`,
 	}))
 }
 
-func pointSize(p points.Point) string { return fmt.Sprintf("%.0f GB", float64(p.Size())/1e9) }
+func pointSize(p points.Point) string { return words.GB(p.Size()) }
 
 func describePoint(p points.Point, simulated bool) string {
 	text := fmt.Sprintf("took the restore point %s: an etcd snapshot and %s (%s)\n",

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -120,11 +121,11 @@ func (p shownPoint) parts() []string {
 
 	parts := []string{"an etcd snapshot with the Kubernetes objects" + doubt(p.Point.HasEtcd())}
 	for _, v := range p.Point.Volumes {
-		parts = append(parts, fmt.Sprintf("the claim %s/%s, %.0f GB in %s%s", v.Namespace, v.Claim,
-			float64(v.Size)/1e9, v.Zone, doubt(p.Point.Has(v.SnapshotID))))
+		parts = append(parts, fmt.Sprintf("the claim %s/%s, %s in %s%s", v.Namespace, v.Claim,
+			words.GB(v.Size), v.Zone, doubt(p.Point.Has(v.SnapshotID))))
 	}
 	for _, db := range p.Point.Databases {
-		parts = append(parts, fmt.Sprintf("the database %s, a dump of %.1f MB%s", db.Name, float64(db.Size)/1e6,
+		parts = append(parts, fmt.Sprintf("the database %s, a dump of %s%s", db.Name, words.MB(db.Size),
 			doubt(p.Point.Has(db.BackupID))))
 	}
 	return parts

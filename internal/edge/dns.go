@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll"
 )
 
 // surveyedRecord is a record as it was last read. It is empty if the record did not exist.
@@ -186,12 +187,7 @@ const inFlight = 3 * time.Second
 // awaitExpiry waits until clients have forgotten an address.
 func awaitExpiry(ctx context.Context, ttl time.Duration, say func(text string)) error {
 	say(fmt.Sprintf("out of DNS; waiting %s until clients have forgotten its address", ttl))
-	select {
-	case <-time.After(ttl + inFlight):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return poll.Sleep(ctx, ttl+inFlight)
 }
 
 // enterDNS puts the node's address back if the node serves. With wait, it first gives the node time for that.

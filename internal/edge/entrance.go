@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll"
 )
 
 const (
@@ -63,7 +64,7 @@ func (c Check) checkEntrance(ctx context.Context, s sites, all []site, report *R
 
 // reachesAgain makes one more connection, so that a moment's loss of packets wakes nobody.
 func (c Check) reachesAgain(ctx context.Context, h site) bool {
-	sleep(ctx, c.Pace.Retry)
+	_ = poll.Sleep(ctx, c.Pace.Retry)
 	ctx, cancel := context.WithTimeout(ctx, c.Pace.Connect)
 	defer cancel()
 

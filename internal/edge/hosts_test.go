@@ -19,6 +19,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/poll"
 )
 
 // shop is an edge with working hosts below example.com, its cluster, its load balancer and its bucket.
@@ -318,7 +319,7 @@ func BenchmarkSixtyHosts(b *testing.B) {
 			s.wants(Served, "")
 
 			delay := cmp.Or(map[State]time.Duration{Down: time.Hour}[state], 100*time.Millisecond)
-			s.answer = func(_ http.ResponseWriter, r *http.Request) { sleep(r.Context(), delay) }
+			s.answer = func(_ http.ResponseWriter, r *http.Request) { _ = poll.Sleep(r.Context(), delay) }
 			if state == NotChecked {
 				s.check.Entrances = nil
 			}

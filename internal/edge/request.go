@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/poll"
 )
 
 const (
@@ -130,7 +131,7 @@ func connect(ctx context.Context, addresses []netip.AddrPort, host string) (firs
 	var mu sync.Mutex
 	for i, address := range addresses {
 		attempts.Go(func() {
-			sleep(ctx, time.Duration(min(i, 2))*nextAddressAfter)
+			_ = poll.Sleep(ctx, time.Duration(min(i, 2))*nextAddressAfter)
 			conn, err := connectTo(ctx, address, host)
 
 			mu.Lock()
@@ -159,11 +160,4 @@ func connectTo(ctx context.Context, address netip.AddrPort, host string) (secure
 		return nil, fmt.Errorf("no connection to %s", address)
 	}
 	return secure, nil
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

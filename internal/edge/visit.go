@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/poll"
 )
 
 // Pace has the times of the requests. All hosts are asked at once, so they share each limit.
@@ -68,7 +69,7 @@ func (v visitor) visit(ctx context.Context, h estate.EdgeHost, path, second stri
 	}
 
 	if second == path {
-		sleep(ctx, v.pace.Retry)
+		_ = poll.Sleep(ctx, v.pace.Retry)
 	}
 	if again := v.once(ctx, h, second); again.unchecked == "" {
 		return again

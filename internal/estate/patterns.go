@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"bastide/internal/input"
+	"bastide/internal/outcome/words"
 )
 
 // mostEntries bounds the files and folders that one pattern looks at.
@@ -221,10 +222,7 @@ func (s *source) checkLeftOut(e *Estate, x expansion, taken map[string]bool) {
 		s.refuse(at, written+" matches no file", "up would remove what its files made", hint)
 	}
 	if len(others) > 0 {
-		what := written + " leaves out " + brief(others[0])
-		if len(others) > 1 {
-			what += fmt.Sprintf(" and %d more", len(others)-1)
-		}
+		what := written + " leaves out " + words.AndMore(brief(others[0]), len(others)-1)
 		e.passedOver = append(e.passedOver, newWarning(about(at, x.entry.file), what,
 			"bastide takes only files with .yaml, .yml or .json that are not hidden",
 			"name such a file here, or move it away"))

@@ -59,3 +59,13 @@ func Ended(ctx context.Context, over func() error) error {
 	}
 	return ctx.Err()
 }
+
+// Sleep pauses, and returns the context's error if that ends first.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

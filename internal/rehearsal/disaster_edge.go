@@ -14,6 +14,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/poll"
 	"bastide/internal/sim/visitors"
 )
 
@@ -116,10 +117,8 @@ func (p *Play) awaitQuiet(ctx context.Context, since visitors.Tally, quiet time.
 		case t.Elapsed-since.Elapsed > forEdge.Milliseconds():
 			return t, fmt.Errorf("requests still fail after %s: %s", forEdge, t.LastError)
 		}
-		select {
-		case <-ctx.Done():
-			return t, ctx.Err()
-		case <-time.After(time.Second):
+		if err := poll.Sleep(ctx, time.Second); err != nil {
+			return t, err
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/poll"
 	"bastide/internal/sim/api"
 )
 
@@ -254,10 +255,8 @@ func (p *Play) awaitCondition(ctx context.Context, path string, want condition) 
 			if slices.Contains(object.Status.Conditions, want) {
 				return nil
 			}
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-time.After(time.Second):
+			if err := poll.Sleep(ctx, time.Second); err != nil {
+				return err
 			}
 		}
 		return errors.Join(fmt.Errorf("the condition %s of %s is not %s after %s", want.Type, path, want.Status,

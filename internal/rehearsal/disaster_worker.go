@@ -17,6 +17,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll"
 )
 
 // LoseWorker is the name of the disaster in which maintain frees the volume of a dead worker.
@@ -237,10 +238,8 @@ func await(ctx context.Context, missing string, happened func() (bool, error)) (
 			return nil
 		}
 
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(time.Second):
+		if err := poll.Sleep(ctx, time.Second); err != nil {
+			return err
 		}
 	}
 	return errors.Join(fmt.Errorf("%s after %s", missing, forCondition), err)

@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/poll"
 )
 
 const (
@@ -170,10 +171,8 @@ func (v volumeRecords) awaitPod(ctx context.Context, d openDoor) error {
 			set.Status.ReadyReplicas > 0 {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(look):
+		if err := poll.Sleep(ctx, look); err != nil {
+			return err
 		}
 	}
 	return fmt.Errorf("its pod in the namespace %s is not ready after %s; add --keep to look at it", recordsNamespace,

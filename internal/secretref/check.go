@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 )
 
 // Check reads the patches, values and manifests of an estate. It warns of text that would reach the cluster as it
@@ -125,11 +126,8 @@ func (f findings) warnings(from origin) estate.Problems {
 		if n == nil {
 			continue
 		}
-		if len(all) > mostPlaces {
-			all = append(all[:mostPlaces], fmt.Sprintf("%d more", len(all)-mostPlaces))
-		}
 		p := estate.Problem{File: from.name, Line: n.Line, Column: n.Column,
-			What: kind.what + " (" + strings.Join(all, ", ") + ")", Why: kind.why, Hint: kind.hint}
+			What: kind.what + " (" + words.FirstFew(all, mostPlaces) + ")", Why: kind.why, Hint: kind.hint}
 		if from.inline {
 			p = estate.Problem{Path: from.name, What: p.What, Why: p.Why, Hint: p.Hint}
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/words"
 )
 
 // DeletedVolume is the volume of a deleted claim, which addons.storage.keepDeleted keeps.
@@ -28,7 +29,7 @@ type DeletedVolume struct {
 
 // Summary says whose volume it is, how long it is kept, and what it costs.
 func (v DeletedVolume) Summary() string {
-	text := fmt.Sprintf("%s: %s (%.0f GB, created %s", v.Claim, v.fate(), float64(v.Bytes)/1e9,
+	text := fmt.Sprintf("%s: %s (%s, created %s", v.Claim, v.fate(), words.GB(v.Bytes),
 		outcome.Time(v.Created))
 	if v.Monthly != "" {
 		text += ", " + v.Monthly + " euros a month"

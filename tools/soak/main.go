@@ -1,5 +1,5 @@
 // Command soak plays the soak tier, and records the latest result of each test. Run it with make soak, which gives it a
-// clone of the checkout, and the programs that the tests need.
+// clone of the checkout. It builds the programs that the tests need.
 //
 // It begins with the tests that failed, never ran or have changed. After -minutes it starts no further test. A test
 // that has begun runs to its end, because a long one could otherwise never pass.
@@ -7,12 +7,15 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -25,7 +28,7 @@ type options struct {
 	selection
 	minutes  uint
 	parallel int64
-	record   string
+	checkout string
 	timeout  time.Duration
 	fuzzTime string
 	summary  bool
@@ -37,7 +40,7 @@ func main() {
 	var o options
 	flag.UintVar(&o.minutes, "minutes", 0, "how long to start tests; 0 plays all")
 	flag.Int64Var(&o.parallel, "parallel", 3, "how many tests run at a time")
-	flag.StringVar(&o.record, "record", recordFile, "the file with the latest result of each test")
+	flag.StringVar(&o.checkout, "checkout", ".", "the checkout that gets the record, and the consoles of virtual machines")
 	flag.StringVar(&o.run, "run", "", "play only the tests that go test -run would")
 	flag.StringVar(&o.shard, "shard", "", "play only this shard of each part, such as 2/6")
 	flag.StringVar(&o.nodes, "nodes", "", "real plays all stories on real nodes")
@@ -58,18 +61,28 @@ func soak(o options) error {
 		return fmt.Errorf("JOBS is %d, so no test could run; use 1 or more", o.parallel)
 	}
 
+	if o.minutes > 0 && o.shard != "" {
+		return errors.New("MINUTES and SHARD both divide the soak tier; use one of them")
+	}
+	if i := slices.Index(o.parts, "first"); i >= 0 && o.nodes == realNodes {
+		o.parts[i] = "first-real"
+	}
 	tests, err := o.tests()
 	if err != nil {
 		return err
 	}
+	results := record(filepath.Join(o.checkout, recordFile))
 	out := log.New(os.Stdout, "", 0)
 	if o.release {
-		return record(o.record).checkRelease(out, tests)
+		return results.checkRelease(out, tests)
 	}
 	if o.summary {
-		return record(o.record).summarise(out, tests)
+		return results.summarise(out, tests)
 	}
 
+	if err := o.prepare(); err != nil {
+		return err
+	}
 	commit, err := cleanCommit()
 	if err != nil {
 		return err
@@ -88,7 +101,7 @@ func soak(o options) error {
 	defer stop()
 
 	p := piece{length: time.Duration(o.minutes) * time.Minute, parallel: o.parallel, timeout: o.timeout, commit: commit,
-		record: record(o.record), run: newRunner(dir, tests, o.fuzzTime).run, out: out}
+		record: results, run: newRunner(dir, tests, o.fuzzTime).run, out: out}
 	return p.play(ctx, tests)
 }
 

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 )
 
 // Only the inventory records a hand-over, so a new cluster or an old snapshot of etcd knows nothing of it. But the
@@ -154,10 +155,7 @@ func (a *Application) disputes(ctx context.Context, on AddOn, o, have *kube.Obje
 
 // Warning says what up leaves alone, and how to end that.
 func (v Overlap) Warning(name string, mayHandOver bool) string {
-	what := object.RefOf(v.Disputed[0]).String()
-	if more := len(v.Disputed) - 1; more > 0 {
-		what += fmt.Sprintf(" and %d more", more)
-	}
+	what := words.AndMore(object.RefOf(v.Disputed[0]).String(), len(v.Disputed)-1)
 	left := "that part of the add-on " + name
 	if v.Whole {
 		left = "the add-on " + name + ", except for its Secrets,"

@@ -8,10 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/tofu"
@@ -76,12 +76,9 @@ func noticeDifferences(s *session.Session, p plan.Plan) {
 			differ = append(differ, a.Step.ID)
 		}
 	}
-	if len(differ) > named {
-		differ = append(differ[:named], fmt.Sprintf("and %d more", len(differ)-named))
-	}
 	if len(differ) > 0 {
 		s.Notices([]string{fmt.Sprintf("the export has what exists, and that differs from the file in %s; to see how: %s",
-			strings.Join(differ, ", "), advice.Bastide("plan", advice.Env))})
+			words.FirstFew(differ, named), advice.Bastide("plan", advice.Env))})
 	}
 }
 

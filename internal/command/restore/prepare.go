@@ -14,6 +14,7 @@ import (
 	"bastide/internal/command/restore/syncpause"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/words"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/snapshot"
@@ -74,7 +75,7 @@ func (c cluster) Prepare(d *Data, token string) error {
 
 	d.recovery = talos.Recovery{Snapshot: d.ID, Token: token, Etcd: origin.Etcd, Encrypted: origin.Encrypted,
 		Database: func() io.Reader { return io.NewSectionReader(d.file, 0, 1<<62) }}
-	c.Notice(fmt.Sprintf("the snapshot %s is good: %.1f MB, revision %d", d.ID, float64(d.facts.Size)/1e6, d.Revision))
+	c.Notice(fmt.Sprintf("the snapshot %s is good: %s, revision %d", d.ID, words.MB(d.facts.Size), d.Revision))
 	return nil
 }
 

@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
@@ -32,7 +32,7 @@ type UnclaimedVolume struct {
 
 // Advice says how to get its data back.
 func (u UnclaimedVolume) Advice() string {
-	facts := fmt.Sprintf("%.0f GB, created %s", float64(u.size)/1e9, outcome.Time(u.created))
+	facts := words.GB(u.size) + ", created " + outcome.Time(u.created)
 	return advice.Sayf("no claim in the snapshot has it (%s), but it was used later, so it may contain newer data; "+
 		"in the restored cluster, `%s` gives it to a claim", facts, loss.ClaimUnclaimed(u.ID)).Text
 }

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll"
 )
 
 const (
@@ -94,10 +95,7 @@ func (r *run) awaitOrders(ctx context.Context, except []string) {
 	ctx, end := context.WithTimeout(ctx, r.Wait)
 	defer end()
 	pause := func(d time.Duration) {
-		select {
-		case <-ctx.Done():
-		case <-time.After(d):
-		}
+		_ = poll.Sleep(ctx, d)
 	}
 	ordering := func() bool {
 		yes, _ := edge.Ordering(ctx, r.api, except) // without an answer, there is nothing to wait for

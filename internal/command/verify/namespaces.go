@@ -15,6 +15,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube"
+	"bastide/internal/poll"
 )
 
 const (
@@ -47,10 +48,8 @@ func (r *run) createNamespace(ctx context.Context, name string, labels map[strin
 // sendHeartbeats increases the counter on this run's namespace until ctx ends, so that other runs do not remove it.
 func (r *run) sendHeartbeats(ctx context.Context) {
 	for n := 1; ; n++ {
-		select {
-		case <-ctx.Done():
+		if poll.Sleep(ctx, r.pace.heartbeat) != nil {
 			return
-		case <-time.After(r.pace.heartbeat):
 		}
 		call, cancel := context.WithTimeout(ctx, r.pace.abandoned/4)
 		note := map[string]map[string]map[string]string{"metadata": {"annotations": {heartbeatAnnotation: strconv.Itoa(n)}}}
@@ -82,10 +81,8 @@ func belongsToRun(namespace, id string) bool {
 func (r *run) removeAbandoned(ctx context.Context) error {
 	quiet, err := r.readHeartbeats(ctx)
 	for end := time.Now().Add(r.pace.abandoned); err == nil && len(quiet) > 0; {
-		select {
-		case <-ctx.Done():
+		if poll.Sleep(ctx, r.pace.heartbeat) != nil {
 			return nil
-		case <-time.After(r.pace.heartbeat):
 		}
 		last := time.Now().After(end) // the reading that decides begins after the time is over
 		var now map[string]string

@@ -20,6 +20,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/poll"
 )
 
 const (
@@ -158,10 +159,8 @@ func (r *run) poll(ctx context.Context, limit time.Duration, ask func() bool) bo
 		if time.Now().After(end) {
 			return false
 		}
-		select {
-		case <-ctx.Done():
+		if poll.Sleep(ctx, pause) != nil {
 			return false
-		case <-time.After(pause):
 		}
 	}
 	return true

@@ -30,6 +30,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/poll"
 )
 
 // Default ports are below those that systems give to outgoing connections, and below NodePorts.
@@ -134,10 +135,8 @@ func (r *Relay) pass(w http.ResponseWriter, req *http.Request) {
 // answer means nothing, because it can be behind a download.
 func probeConnection(ctx context.Context, by http.RoundTripper, every time.Duration) {
 	for {
-		select {
-		case <-ctx.Done():
+		if poll.Sleep(ctx, every) != nil {
 			return
-		case <-time.After(every):
 		}
 		// API.connect chooses the server
 		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://127.0.0.1/", nil)

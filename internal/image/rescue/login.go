@@ -17,6 +17,7 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll"
 )
 
 // PortVariable is the environment variable for another SSH port than 22.
@@ -124,10 +125,7 @@ func (s *System) waitForLogin(ctx context.Context, l Limits) error {
 		default:
 			refused = time.Time{} // that was the system before the reboot
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(l.Pause):
-		}
+		_ = poll.Sleep(ctx, l.Pause)
 	}
 }
 

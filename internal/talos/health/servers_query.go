@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"time"
 
 	timeapi "github.com/siderolabs/talos/pkg/machinery/api/time"
 	"github.com/siderolabs/talos/pkg/machinery/resources/network"
@@ -15,6 +14,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/poll"
 	"bastide/internal/talos/reach"
 )
 
@@ -42,10 +42,8 @@ func (c *Checker) QueryServers(ctx context.Context, n estate.Node, servers Serve
 
 		last = a
 		c.Reach.Note(n.Name, a.String())
-		select {
-		case <-ctx.Done():
+		if poll.Sleep(ctx, 3*c.Reach.Limits.MaxPoll) != nil { // time servers turn away a client that asks too often
 			return last
-		case <-time.After(3 * c.Reach.Limits.MaxPoll): // time servers turn away a client that asks too often
 		}
 	}
 }

@@ -76,7 +76,7 @@ var house = map[string]room{
 	"store": {[]string{"scaleway/api", "scaleway/objects", "plan/blueprint", "outcome"},
 		"it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"incluster":            {[]string{"estate", "kube", "outcome", "vault"}, "it is a contract between two builds, so it has formats and no decisions"},
-	"workload/cnpg":        {[]string{"kube", "outcome/advice", "poll"}, "it knows one operator, and nothing of estates or backups"},
+	"workload/cnpg":        {[]string{"kube", "outcome/advice"}, "it knows one operator, and nothing of estates or backups"},
 	"workload/localvolume": {[]string{"estate", "kube"}, "it reads one label, and asks neither Talos nor the cloud"},
 	"workload/spread": {[]string{"estate", "kube", "outcome/advice"},
 		"it knows one rule for the scheduler, and neither drains nor evicts"},
@@ -85,21 +85,21 @@ var house = map[string]room{
 		"plan", "estate", "kube", "outcome"}, "it applies objects to any cluster that it is given"},
 	"kube": {[]string{"outcome/trace", "outcome/advice"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
 	"talos": {[]string{"outcome/trace", "estate/component", "plan/blueprint", "plan", "estate", "kube", "outcome", "talos/quorum", "talos/snapshot",
-		"vault", "tier", "poll", "workload", "workload/spread", "edge"}, "the cluster layer knows nothing of Scaleway"},
-	"edge": {[]string{"estate", "kube", "outcome", "plan", "plan/blueprint", "poll", "workload/spread"},
+		"vault", "tier", "workload", "workload/spread", "edge"}, "the cluster layer knows nothing of Scaleway"},
+	"edge": {[]string{"estate", "kube", "outcome", "plan", "plan/blueprint", "workload/spread"},
 		"it asks any Kubernetes API and is given the cloud that leads visitors; it knows neither Talos nor Scaleway"},
-	"workload": {[]string{"estate", "kube", "outcome", "plan", "plan/blueprint", "poll", "workload/spread"},
+	"workload": {[]string{"estate", "kube", "outcome", "plan", "plan/blueprint", "workload/spread"},
 		"it drains the nodes of any Kubernetes cluster, and must not be able to ask Talos or the cloud"},
 	"talos/config": {[]string{"secretref", "estate/cilium", "estate/firewall", "estate/component", "plan/blueprint", "plan", "estate",
 		"outcome", "vault"},
 		"a machine configuration follows from the file, the secrets and a few addresses; it must not be able to ask a node"},
-	"talos/reach": {[]string{"estate", "kube", "outcome", "outcome/trace", "plan", "plan/blueprint", "poll", "talos/config", "vault"},
+	"talos/reach": {[]string{"estate", "kube", "outcome", "outcome/trace", "plan", "plan/blueprint", "talos/config", "vault"},
 		"it connects to nodes and to Kubernetes, and knows nothing that is done there"},
-	"talos/etcd": {[]string{"estate", "outcome", "plan", "poll", "talos/config", "talos/quorum", "talos/reach", "talos/snapshot"},
+	"talos/etcd": {[]string{"estate", "outcome", "plan", "talos/config", "talos/quorum", "talos/reach", "talos/snapshot"},
 		"it asks only Talos, because etcd has to be repaired while Kubernetes is down"},
 	"talos/health": {[]string{"estate", "estate/component", "kube", "outcome", "talos/reach"},
 		"it judges a node as it runs, and knows no plan"},
-	"talos/rekey": {[]string{"edge", "estate", "kube", "outcome", "poll", "talos/config", "talos/reach", "vault", "workload",
+	"talos/rekey": {[]string{"edge", "estate", "kube", "outcome", "talos/config", "talos/reach", "vault", "workload",
 		"workload/spread"},
 		"it changes objects of Kubernetes; the nodes get their new secrets from a plan"},
 	"talos/logs": {[]string{"estate", "kube", "talos/config", "talos/reach"}, "it only reads, and knows no plan"},
@@ -145,7 +145,7 @@ var house = map[string]room{
 		"it is the loop that asks and applies, and knows no command"},
 	"command": {[]string{"operation", "backup", "secrets", "daemon", "session/guard", "estate/gitignore", "incluster",
 		"workload/cnpg", "workload/spread",
-		"poll", "workload", "team", "edge", "alert", "autoscaler", "kube", "secretref", "session", "preflight", "addons", "outcome",
+		"workload", "team", "edge", "alert", "autoscaler", "kube", "secretref", "session", "preflight", "addons", "outcome",
 		"outcome/trace", "estate", "estate/iam", "estate/tenant", "plan/blueprint", "plan", "plan/price", "plan/run", "vault", "door",
 		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/quorum", "talos/snapshot",
 		"image/podimage", "rehearsal", "sim", "rehearsal/supply", "ui", "ui/picture", "ui/report"},
@@ -217,7 +217,7 @@ func allowed(from string, r room, to string) bool {
 	if slices.Contains(parts, row) && !slices.Contains(r.may, row) {
 		row = path.Dir(row)
 	}
-	forEverybody := slices.Contains([]string{"input", "atomicfile", "outcome/words", "outcome/shell", "outcome/mask", "poll/once"}, to)
+	forEverybody := slices.Contains([]string{"input", "atomicfile", "outcome/words", "outcome/shell", "outcome/mask", "poll", "poll/once"}, to)
 	if to == from || row == from || (forEverybody && from != "sim") {
 		return true
 	}

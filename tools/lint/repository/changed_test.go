@@ -81,9 +81,9 @@ func TestTheSoakTierLeavesNoRegionRunning(t *testing.T) {
 	}
 }
 
-func TestTheJudgeGetsItsArgumentsAsAPartOfTheSoakTier(t *testing.T) {
+func TestTheJudgeGetsItsArguments(t *testing.T) {
 	t.Chdir(root)
-	cmd := exec.Command("make", "--dry-run", "soak", "PARTS=judge", "ARGS=-update")
+	cmd := exec.Command("make", "--dry-run", "judge", "ARGS=-update")
 	cmd.Env = append(cmd.Environ(), "MAKEFLAGS=")
 	read(t, "Makefile") // so that Go repeats the test after a change
 	if cmd.Err != nil {

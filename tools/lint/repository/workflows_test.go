@@ -46,7 +46,7 @@ func TestTheNightlyJobsPlayTheWholeSoakTier(t *testing.T) {
 	t.Chdir(root)
 	tier.DependOn(t, "tools/shard.sh")
 	shards := nightlyShards(t)
-	parts := strings.Fields(regexp.MustCompile(`(?m)^PARTS \?= (.*)`).FindStringSubmatch(read(t, "Makefile"))[1])
+	parts := strings.Fields(regexp.MustCompile(`(?m)^ALL_PARTS := (.*)`).FindStringSubmatch(read(t, "Makefile"))[1])
 	slices.Sort(parts)
 	if nightly := slices.Sorted(maps.Keys(shards)); !slices.Equal(nightly, parts) {
 		t.Fatalf("make soak plays %v, but the workflow plays %v", parts, nightly)

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/poll"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/workload"
@@ -168,10 +169,8 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 			s.staysDead = false
 			break
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(2 * time.Second):
+		if err := poll.Sleep(ctx, 2*time.Second); err != nil {
+			return err
 		}
 	}
 	return nil

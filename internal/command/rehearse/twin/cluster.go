@@ -16,6 +16,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/poll"
 )
 
 // Cluster is the Kubernetes of a twin.
@@ -189,10 +190,8 @@ func until(ctx context.Context, step func() (done bool, _ error)) error {
 		case time.Since(answered) > time.Minute:
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(lookEvery):
+		if err := poll.Sleep(ctx, lookEvery); err != nil {
+			return err
 		}
 	}
 	return errors.New("the twin was still changing after " + waitLimit.String())

@@ -3,7 +3,6 @@ package namespace
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -114,8 +114,7 @@ func (s *Survey) describe(c claim) (string, []plan.Loss) {
 	case c.retained:
 		return "gets its retained volume " + c.old.Name + " again", nil
 	case c.from != nil:
-		return fmt.Sprintf("a new volume of %.0f GB from %s",
-			float64(s.newVolume(c).Size)/1e9, s.Data[c.GetName()].Origin()), nil
+		return "a new volume of " + words.GB(s.newVolume(c).Size) + " from " + s.Data[c.GetName()].Origin(), nil
 	case c.lost != "":
 		return "begins empty; " + c.lost, []plan.Loss{{What: "the volume of the claim"}}
 	}

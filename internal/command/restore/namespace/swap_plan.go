@@ -2,7 +2,6 @@ package namespace
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	core "k8s.io/api/core/v1"
@@ -10,6 +9,7 @@ import (
 	"bastide/internal/backup/loss"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/words"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -89,7 +89,7 @@ func (s *SwapSurvey) describeVolume(x *exchange) string {
 	if x.Volume != "" || x.like == nil {
 		return "reserves the PersistentVolume " + x.target
 	}
-	return fmt.Sprintf("a new volume of %.0f GB from %s", float64(s.newVolume(x).Size)/1e9, x.Data.Origin())
+	return "a new volume of " + words.GB(s.newVolume(x).Size) + " from " + x.Data.Origin()
 }
 
 // Replaces reports whether the swap has to delete an existing claim.

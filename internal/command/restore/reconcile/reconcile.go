@@ -126,10 +126,7 @@ func (r *Reconciler) keepMoving(ctx context.Context) {
 		}
 		r.explainWait(left, time.Now())
 
-		select {
-		case <-ctx.Done():
-		case <-time.After(pauses.Max):
-		}
+		_ = poll.Sleep(ctx, pauses.Max)
 	}
 }
 
@@ -138,10 +135,7 @@ func (r *Reconciler) keepAdopting(ctx context.Context) {
 	for r.hasController && ctx.Err() == nil {
 		_, _ = r.adoptBalancers(ctx) // the last comparison tries again, and reports what fails
 
-		select {
-		case <-ctx.Done():
-		case <-time.After(pauses.Max):
-		}
+		_ = poll.Sleep(ctx, pauses.Max)
 	}
 }
 
