@@ -215,7 +215,8 @@ func (r *rollout) save(ctx context.Context) error {
 // A program that runs before an upgrade may forbid it, so the old definitions stay until it has succeeded.
 func (r *rollout) prepareFor(ctx context.Context) error {
 	due := r.has.hooks.Due
-	guarded := due == hooks.Upgrade && slices.ContainsFunc(chart.ObjectsOf(r.has.hooks.Pending(r.chart(), due.Before())), hooks.RunsOnce)
+	guarded := due == hooks.Upgrade && slices.ContainsFunc(chart.ObjectsOf(r.has.hooks.Pending(r.chart(), due.Before())),
+		hooks.RunsOnce)
 	var own, later []*kube.Object
 	for _, o := range r.objects {
 		if _, is := object.Defines(o); is && guarded {

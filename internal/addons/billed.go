@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	core "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -35,6 +35,6 @@ func (w Wanted) Unpriced() string {
 }
 
 func ordersBalancer(o *kube.Object) bool {
-	serviceType, _, _ := unstructured.NestedString(o.Object, "spec", "type")
+	serviceType := object.Text(o, "spec", "type")
 	return o.GetKind() == "Service" && serviceType == string(core.ServiceTypeLoadBalancer)
 }

@@ -28,7 +28,7 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 		case s.refused != nil:
 			o.Broken = fmt.Sprintf("the cluster refuses %s: %s", name, why(a.objects[i], s.refused))
 			o.Remedy = advice.Say("correct " + cmp.Or(a.files[r], "the values of "+a.name))
-			if fixed := (*advisedRefusal)(nil); errors.As(s.refused, &fixed) {
+			if fixed, ok := errors.AsType[*advisedRefusal](s.refused); ok {
 				o.Remedy = fixed.remedy
 			} else if apierrors.IsConflict(s.refused) {
 				manage := advice.Kubectl("annotate").With(object.Address(r)...).With(r.Name, object.Managed+"="+object.OnlyFields)

@@ -67,6 +67,5 @@ func (r *rollout) redefined(ctx context.Context, kind ownedObject) bool {
 
 // tooEarly reports whether an error comes from a missing kind or a silent webhook, which a starting program may cure.
 func tooEarly(err error) bool {
-	none := (*kube.NoKindError)(nil)
-	return errors.As(err, &none) || object.NoWebhook(err)
+	return errors.As(err, new(*kube.NoKindError)) || object.NoWebhook(err)
 }

@@ -35,7 +35,8 @@ func edgeLacks(o *kube.Object) (text string, own bool) {
 	case r.GroupKind().Group == "cert-manager.io": // DNS may need hours; the package edge says what they wait for
 		return "", r.Namespace == estate.EdgeNamespace ||
 			(r.Kind == "ClusterIssuer" && strings.HasPrefix(r.Name, estate.EdgeNamespace))
-	case r == object.NewRef("apps/v1", "DaemonSet", estate.EdgeNamespace, estate.EdgeName): // a later step replaces outdated pods
+	// a later step replaces outdated pods
+	case r == object.NewRef("apps/v1", "DaemonSet", estate.EdgeNamespace, estate.EdgeName):
 		var set apps.DaemonSet
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &set); err != nil {
 			return err.Error(), true

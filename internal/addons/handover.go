@@ -156,7 +156,8 @@ func (g *Gift) HandOver(ctx context.Context) error {
 			continue
 		}
 		if _, err := api.Apply(ctx, object.RefOf(o).Object(), kube.Applying{}); err != nil { // the fields of Argo CD stay
-			return outcome.Fail(object.RefOf(o).String()+" did not change hands", why(o, err), "run the command again: it continues")
+			return outcome.Fail(object.RefOf(o).String()+" did not change hands", why(o, err),
+				"run the command again: it continues")
 		}
 	}
 	return nil

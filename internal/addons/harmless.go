@@ -88,7 +88,7 @@ func secretsOf(objects ...*kube.Object) mask.Secrets {
 // withoutSecrets removes the hidden values of objects from an error of the API server, which quotes what it refuses.
 // It changes the error in place.
 func withoutSecrets(err error, objects ...*kube.Object) error {
-	if told := (*apierrors.StatusError)(nil); errors.As(err, &told) {
+	if told, ok := errors.AsType[*apierrors.StatusError](err); ok {
 		found := secretsOf(objects...)
 		told.ErrStatus.Message = found.From(told.ErrStatus.Message)
 		if details := told.ErrStatus.Details; details != nil {
@@ -102,7 +102,7 @@ func withoutSecrets(err error, objects ...*kube.Object) error {
 
 // withoutValues removes a chart's values from the reason of an error. Schemas and templates quote them.
 func withoutValues(err error, values map[string]any) error {
-	if told := (*outcome.Error)(nil); errors.As(err, &told) {
+	if told, ok := errors.AsType[*outcome.Error](err); ok {
 		var found mask.Secrets
 		mask.Rules{}.Value([]string{"values"}, values, &found)
 		told.Why = found.From(mask.Decoding(told.Why))

@@ -180,7 +180,7 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 		}
 		return r.waiting(ctx, cause)
 	})
-	if late := (*outcome.Error)(nil); errors.As(err, &late) && !errors.Is(err, errNoStorage) {
+	if late, ok := errors.AsType[*outcome.Error](err); ok && !errors.Is(err, errNoStorage) {
 		late.Do = logs.And(advice.Sayf("`%s` waits for it again, or starts it again if the add-on has changed",
 			advice.Up()))
 	}

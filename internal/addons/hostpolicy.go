@@ -55,7 +55,8 @@ func hostPolicies(all []addOn) ([]hostPolicy, error) {
 				err = json.Unmarshal([]byte(strings.ReplaceAll(string(text), `"k8s:`, `"`)), &policy)
 			}
 			if err != nil {
-				return nil, outcome.Refuse("Cilium would refuse "+object.RefOf(o).String(), err.Error(), "correct the add-on "+a.name)
+				return nil, outcome.Refuse("Cilium would refuse "+object.RefOf(o).String(), err.Error(),
+					"correct the add-on "+a.name)
 			}
 			for _, p := range append(policy.Specs, policy.Spec) {
 				if p.NodeSelector != nil {

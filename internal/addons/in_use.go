@@ -29,7 +29,8 @@ type usage struct {
 	wanted  map[object.Ref]*kube.Object // the objects that the run has yet to apply, by their keys
 	leaving map[object.Ref]bool         // those of all add-ons that it deletes
 	users   map[string][]user           // by namespace, once it has been read
-	custom  []user                      // the custom resources of the file; the cluster has too many kinds to read them all
+	// the custom resources of the file; the cluster has too many kinds to read them all
+	custom []user
 }
 
 // user is a pod, a workload that will start pods, or another object that names others.
@@ -42,7 +43,8 @@ type user struct {
 
 // presentUsage judges by what the cluster has. Another add-on may never get to apply its part of the file.
 func (l *Layer) presentUsage(api *kube.Client, own string, all []addOn, known inventories) *usage {
-	u := &usage{api: api, wanted: map[object.Ref]*kube.Object{}, leaving: map[object.Ref]bool{}, users: map[string][]user{}}
+	u := &usage{api: api, wanted: map[object.Ref]*kube.Object{}, leaving: map[object.Ref]bool{},
+		users: map[string][]user{}}
 	for _, a := range all {
 		for _, o := range a.everything() {
 			if object.RefOf(o).Custom() {
@@ -103,7 +105,8 @@ func (u *usage) letsGo(one user, r object.Ref) bool {
 	}
 	wanted, inFile := u.wanted[one.Key()]
 	if !inFile {
-		return u.leaving[one.Key()] && object.IsDeletable(one.have) && object.ReasonToKeep(one.have)+otherOwner(one.have) == ""
+		return u.leaving[one.Key()] && object.IsDeletable(one.have) &&
+			object.ReasonToKeep(one.have)+otherOwner(one.have) == ""
 	}
 	rollsOut := !applied.Already(one.have, marked(wanted, one.have)) || lacks(one.have) != ""
 	return rollsOut && !referencesOf(wanted).has(r) && !keepsOldPods(wanted)

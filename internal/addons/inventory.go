@@ -46,7 +46,8 @@ func (i inventory) withArgoCD() bool { return i.given || i.overlap.LeavesAll() }
 type inventories map[string]inventory
 
 func readInventories(ctx context.Context, api *kube.Client) (inventories, error) {
-	all, err := api.List[core.ConfigMap](ctx, kube.In(metav1.NamespaceSystem), kube.WithLabels(object.ManagedBy+"="+kube.Manager))
+	all, err := api.List[core.ConfigMap](ctx, kube.In(metav1.NamespaceSystem),
+		kube.WithLabels(object.ManagedBy+"="+kube.Manager))
 	if err != nil {
 		return inventories{}, err
 	}

@@ -43,7 +43,8 @@ func addNamespace(all []addOn, own *addOn, c estate.Chart) error {
 	a, i := namespaceIn(all, c.Namespace)
 	if a == nil && (c.PodSecurity != "" || !slices.Contains(builtInNamespaces, c.Namespace)) {
 		a, i = own, 0 // the new Namespace comes first
-		a.objects = append([]*kube.Object{object.Ref{APIVersion: "v1", Kind: "Namespace", Name: c.Namespace}.Object()}, a.objects...)
+		a.objects = append([]*kube.Object{object.Ref{APIVersion: "v1", Kind: "Namespace", Name: c.Namespace}.Object()},
+			a.objects...)
 	}
 	if c.PodSecurity == "" {
 		return nil

@@ -49,7 +49,9 @@ func (l *Layer) claimantsOfUnread(
 
 // claimantsInCluster returns the claimants among the objects of an inventory. It fails if a workload was deleted,
 // except for Jobs and Pods, which come and go.
-func claimantsInCluster(ctx context.Context, api *kube.Client, listed []object.Ref) (claimants []*kube.Object, err error) {
+func claimantsInCluster(
+	ctx context.Context, api *kube.Client, listed []object.Ref,
+) (claimants []*kube.Object, err error) {
 	for _, r := range listed {
 		o := r.Object() // a claim is wanted even if it was deleted
 		if slices.Contains(object.Workloads, r.Kind) {

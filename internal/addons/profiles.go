@@ -76,7 +76,8 @@ func checkProfiles(e *estate.Estate, all []addOn) error {
 
 // halts says which program of Cilium would not run where nodes need it.
 func halts(a addOn) string {
-	for _, need := range []object.Ref{object.NewRef("apps/v1", "DaemonSet", "kube-system", "cilium"), object.NewRef("apps/v1", "Deployment", "kube-system", "cilium-operator")} {
+	for _, need := range []object.Ref{object.NewRef("apps/v1", "DaemonSet", "kube-system", "cilium"),
+		object.NewRef("apps/v1", "Deployment", "kube-system", "cilium-operator")} {
 		i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return object.RefOf(o) == need })
 		if i < 0 {
 			if a.missing == nil {

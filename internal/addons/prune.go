@@ -273,7 +273,7 @@ func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object
 		}
 		return nil
 	})
-	if late := (*outcome.Error)(nil); held != nil && errors.As(err, &late) {
+	if late, ok := errors.AsType[*outcome.Error](err); held != nil && ok {
 		dropFinalizers := advice.Kubectl("patch").With(object.Address(object.RefOf(held))...).
 			With(held.GetName(), "--type", "merge", "--patch", `{"metadata":{"finalizers":null}}`)
 		late.Do = advice.Sayf("run the command again, which waits longer; "+

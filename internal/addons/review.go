@@ -82,7 +82,9 @@ func (l *Layer) hookLines(
 // add-on, as it does all Secrets.
 func (a addOn) hookSecrets() []*kube.Object {
 	ordinary := object.KeysOf(object.RefsOf(a.objects))
-	return slices.DeleteFunc(a.secrets(hooks.Used(a.hooks)), func(o *kube.Object) bool { return ordinary[object.RefOf(o).Key()] })
+	return slices.DeleteFunc(a.secrets(hooks.Used(a.hooks)), func(o *kube.Object) bool {
+		return ordinary[object.RefOf(o).Key()]
+	})
 }
 
 // afterFailedDryRun turns the error of an object's dry run into a change or a refusal for the plan. It returns any

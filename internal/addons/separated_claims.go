@@ -67,7 +67,9 @@ func planSeparated(ctx context.Context, api *kube.Client, step *plan.Observed, h
 	if !claimsVolume(have) && !slices.ContainsFunc(pod.Spec.Volumes, isClaim) {
 		return nil
 	}
-	return planUnused(ctx, api, step, object.RefOf(have), all, func(c core.PersistentVolumeClaim) bool { return mounts(have, c) })
+	return planUnused(ctx, api, step, object.RefOf(have), all, func(c core.PersistentVolumeClaim) bool {
+		return mounts(have, c)
+	})
 }
 
 // planUnused names the claims that have the data of a workload, and that no workload of the file uses.

@@ -124,11 +124,12 @@ func (c objectChanges) keptBy(namespace string, pod core.PodSpec) string {
 
 // touch reports whether the data that a pod reads changes.
 func (c objectChanges) touch(namespace string, in podInput) bool {
-	return slices.ContainsFunc(c[object.Ref{Kind: in.kind, Namespace: namespace, Name: in.name}].changes, func(c change) bool {
-		field := strings.Replace(c.Field.Path, "binaryData", "data", 1)
-		key, isData := strings.CutPrefix(field, "data.")
-		return field == "data" || (isData && (in.key == "" || in.key == key))
-	})
+	return slices.ContainsFunc(c[object.Ref{Kind: in.kind, Namespace: namespace, Name: in.name}].changes,
+		func(c change) bool {
+			field := strings.Replace(c.Field.Path, "binaryData", "data", 1)
+			key, isData := strings.CutPrefix(field, "data.")
+			return field == "data" || (isData && (in.key == "" || in.key == key))
+		})
 }
 
 // podOwner is what Deployments, StatefulSets and DaemonSets have in common.

@@ -48,7 +48,7 @@ func blockedByDefaults(o *kube.Object, field string, err error) bool {
 func switchStrategy(
 	ctx context.Context, api *kube.Client, o *kube.Object, field string, how kube.Applying,
 ) (*kube.Object, error) {
-	name, _, _ := unstructured.NestedString(o.Object, "spec", field, "type")
+	name := object.Text(o, "spec", field, "type")
 	rest := o.DeepCopy()
 	unstructured.RemoveNestedField(rest.Object, "spec", field)
 	tried, err := api.Apply(ctx, rest, kube.Applying{Try: true, Force: how.Force})

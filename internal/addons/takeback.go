@@ -112,7 +112,7 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 			}
 			return failure
 		})
-		if failed := (*outcome.Error)(nil); errors.As(err, &failed) {
+		if failed, ok := errors.AsType[*outcome.Error](err); ok {
 			failed.Do = adviceAfter(last, advice.Say("run the command again"))
 		}
 		if err != nil {

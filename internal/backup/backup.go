@@ -96,8 +96,7 @@ func (s *Bucket) Download(ctx context.Context, snap Snapshot) (*os.File, snapsho
 		return nil, snapshot.Facts{}, err
 	}
 	f, facts, err := readSnapshot(s.store.ReadSnapshot(ctx, snap), keyring.DecryptSnapshot, snap.Packed())
-	var told *outcome.Error
-	if err == nil || errors.As(err, &told) || ctx.Err() != nil {
+	if _, ok := errors.AsType[*outcome.Error](err); err == nil || ok || ctx.Err() != nil {
 		return f, facts, err
 	}
 	return nil, facts, outcome.Fail(fmt.Sprintf("the snapshot %s cannot be used", snap.ID), err.Error(),

@@ -105,8 +105,7 @@ func (a *app) checkOutput(err error) error {
 		return afterClosedPipe(err, a.resume)
 	}
 	lost := outcome.Fail("could not write all output", a.out.err.Error(), "write it to another place; the command itself is done")
-	var quiet exit
-	if err == nil || errors.Is(err, a.out.err) || errors.As(err, &quiet) {
+	if _, ok := errors.AsType[exit](err); err == nil || errors.Is(err, a.out.err) || ok {
 		return lost
 	}
 	return errors.Join(err, lost)

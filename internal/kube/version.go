@@ -27,7 +27,7 @@ func (c *Client) VersionOf(ctx context.Context, o *Object) (string, error) {
 		err = c.get(ctx, uri, "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1, application/json",
 			(*content)(&found.Object))
 	}
-	if none := (*NoKindError)(nil); errors.As(err, &none) || apierrors.IsNotFound(err) {
+	if _, ok := errors.AsType[*NoKindError](err); ok || apierrors.IsNotFound(err) {
 		return "", nil
 	}
 	return Version(found), err

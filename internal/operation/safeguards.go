@@ -62,7 +62,8 @@ func (c *BuildCheck) Warn() bool {
 	return found.NeedNewerBuild()
 }
 
-// LeaveOutAddOns takes the add-ons out of an outdated build's plan, because newer safeguards may be among their objects.
+// LeaveOutAddOns takes the add-ons out of an outdated build's plan, because newer safeguards may be among their
+// objects.
 func (c *BuildCheck) LeaveOutAddOns(v *Survey) {
 	if c.Warn() {
 		v.Planned = v.Planned.Only(func(a plan.Action) bool { return a.Step.Kind != blueprint.KindAddOn })

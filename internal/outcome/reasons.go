@@ -16,7 +16,7 @@ func And(first, second string) string {
 // CauseOf is the reason of an error in one line, without its advice.
 func CauseOf(err error) string {
 	text := err.Error()
-	if told := (*Error)(nil); errors.As(err, &told) {
+	if told, ok := errors.AsType[*Error](err); ok {
 		text = And(told.What, told.Why)
 	}
 	line, _, _ := strings.Cut(text, "\n")

@@ -57,7 +57,9 @@ func ReadRoom(ctx context.Context, c *scaleway.Cloud, quotas offers.Quotas, zone
 	return r
 }
 
-func readZone(ctx context.Context, c *scaleway.Cloud, zone string) (held []scaleway.Counted, types []string, err error) {
+func readZone(
+	ctx context.Context, c *scaleway.Cloud, zone string,
+) (held []scaleway.Counted, types []string, err error) {
 	if held, err = c.CountedServersIn(ctx, zone); err != nil {
 		return nil, nil, err
 	}

@@ -34,7 +34,7 @@ func (c *Cloud) TryMail(ctx context.Context, step blueprint.Step) (blocked bool,
 			r, err := c.instances.CreateSecurityGroup(&instance.CreateSecurityGroupRequest{Zone: c.Zone, Project: &c.Project,
 				Name: step.Name,
 				Tags: c.tags(step), Stateful: true, InboundDefaultPolicy: instance.SecurityGroupPolicyDrop,
-				OutboundDefaultPolicy: instance.SecurityGroupPolicyAccept, EnableDefaultSecurity: scw.BoolPtr(false)},
+				OutboundDefaultPolicy: instance.SecurityGroupPolicyAccept, EnableDefaultSecurity: new(false)},
 				scw.WithContext(ctx))
 			if err != nil {
 				return nil, err
@@ -153,7 +153,7 @@ func (c *Cloud) TryNameFilter(ctx context.Context) (loose bool, err error) {
 	if i < 0 {
 		return false, errors.New("the organization has no application to look for")
 	}
-	found, err := list(scw.StringPtr(string([]rune(all[i].Name)[1:])))
+	found, err := list(new(string([]rune(all[i].Name)[1:])))
 	return slices.ContainsFunc(found, func(a *iam.Application) bool { return a.ID == all[i].ID }), err
 }
 
@@ -169,7 +169,7 @@ func (c *Cloud) TryAttach(ctx context.Context, balancer, network string) error {
 func (c *Cloud) TryDemotion(ctx context.Context, database, user string) (admin bool, err error) {
 	if err := c.resources().OnPostgres(ctx, "the database", database, func(ctx context.Context) error {
 		return errOf(c.databases.UpdateUser(&rdb.UpdateUserRequest{Region: c.Region, InstanceID: database, Name: user,
-			IsAdmin: scw.BoolPtr(false)}, scw.WithContext(ctx)))
+			IsAdmin: new(false)}, scw.WithContext(ctx)))
 	}); err != nil {
 		return false, err
 	}

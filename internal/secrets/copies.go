@@ -217,8 +217,7 @@ func checkStore(ctx context.Context, s *session.Session, open func(*session.Sess
 		return nil
 	}
 	_, err = place.Fetch(ctx, copies[len(copies)-1])
-	var damaged *store.DamagedError
-	if errors.As(err, &damaged) {
+	if _, ok := errors.AsType[*store.DamagedError](err); ok {
 		found(place.Title, err.Error(),
 			advice.Sayf("delete that object with an S3 client, then run `%s`, which creates it again", advice.Up()))
 		return nil

@@ -7,7 +7,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// SealJournalForTeam is EncryptJournal, and lets the team's operators read the journal too: a person on call has to know
+// SealJournalForTeam is EncryptJournal, and lets the team's operators read the journal too: a person on call has to
+// know
 // what was changed. age cannot mix post-quantum keys with others, and such a journal is only for the admins.
 func (f File) SealJournalForTeam(plain []byte) ([]byte, error) {
 	f = f.withoutLeavers()

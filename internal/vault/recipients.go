@@ -90,8 +90,7 @@ func SealAdvice(err error) string {
 	if leavers, is := errors.AsType[LeaversError](err); is {
 		return leavers.Advice().Text
 	}
-	var missing missingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[missingError](err); ok {
 		return "install " + strings.Join(missing, " and ") + ", then run the command again"
 	}
 	return "correct secrets.recipients in the environment file"

@@ -55,7 +55,7 @@ func (dr *Drainer) whyCheckFails(ctx context.Context, api *kube.Client, h estate
 	kind.SetKind(h.Kind)
 	kind.SetNamespace(h.Namespace)
 	resource, err := api.Resource(ctx, kind)
-	if none := (*kube.NoKindError)(nil); errors.As(err, &none) {
+	if _, ok := errors.AsType[*kube.NoKindError](err); ok {
 		return err.Error(), nil
 	} else if err != nil {
 		return "", err

@@ -12,7 +12,6 @@ import (
 
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
@@ -173,7 +172,7 @@ func (m *noteStore) write(ctx context.Context, api *kube.Client, node string, no
 		return nil
 	}
 	return api.Post(ctx, kube.ConfigMaps.In("kube-system").Path(),
-		core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: notesName}, Data: map[string]string{node: *value}})
+		core.ConfigMap{Name: notesName, Data: map[string]string{node: *value}})
 }
 
 // noteWorkloads notes the workloads of the ready pods that are about to leave a node. It fails only if they cannot

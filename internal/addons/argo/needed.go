@@ -44,7 +44,9 @@ func neverYields(e *estate.Estate, name string) bool {
 }
 
 // KeptByGit says why an object that has left an add-on stays for Argo CD; it is empty for most.
-func KeptByGit(ctx context.Context, api *kube.Client, e *estate.Estate, name string, have *kube.Object) (string, error) {
+func KeptByGit(
+	ctx context.Context, api *kube.Client, e *estate.Estate, name string, have *kube.Object,
+) (string, error) {
 	if !MayHaveApplied(have) || neverYields(e, name) {
 		return "", nil
 	}

@@ -172,7 +172,9 @@ func (v Overlap) Warning(name string, mayHandOver bool) string {
 func (all Applications) KeepersOf(a AddOn, found Found) (out Applications) {
 	telling := a.telling()
 	for _, app := range all {
-		if slices.ContainsFunc(telling, func(o *kube.Object) bool { return app.Lists(o) || app.HasApplied(found[object.RefOf(o)]) }) {
+		if slices.ContainsFunc(telling, func(o *kube.Object) bool {
+			return app.Lists(o) || app.HasApplied(found[object.RefOf(o)])
+		}) {
 			out = append(out, app)
 		}
 	}

@@ -18,7 +18,8 @@ import (
 func FieldsOf(o *kube.Object, manager string) (*fieldpath.Set, error) {
 	out := fieldpath.NewSet()
 	for _, f := range o.GetManagedFields() {
-		if f.Manager == manager && f.Operation == metav1.ManagedFieldsOperationApply && f.Subresource == "" && f.FieldsV1 != nil {
+		if f.Manager == manager && f.Operation == metav1.ManagedFieldsOperationApply && f.Subresource == "" &&
+			f.FieldsV1 != nil {
 			if err := out.FromJSON(bytes.NewReader(f.FieldsV1.Raw)); err != nil {
 				return nil, fmt.Errorf("the fields of %s: %w", object.RefOf(o), err)
 			}

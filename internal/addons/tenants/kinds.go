@@ -16,7 +16,8 @@ import (
 	"bastide/internal/kube"
 )
 
-var customKindsPolicy = object.Ref{APIVersion: podPolicy.APIVersion, Kind: podPolicy.Kind, Name: tenant.CustomKindsPolicy}
+var customKindsPolicy = object.Ref{APIVersion: podPolicy.APIVersion, Kind: podPolicy.Kind,
+	Name: tenant.CustomKindsPolicy}
 
 // customKind is the part of a CustomResourceDefinition that says where its objects are.
 type customKind struct {

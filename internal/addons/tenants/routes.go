@@ -63,7 +63,8 @@ func overreachingRoutes(ctx context.Context, api *kube.Client, e *estate.Estate)
 
 	for _, r := range routes {
 		if r.overreaches(wildcards) {
-			found = append(found, object.NewRef("gateway.networking.k8s.io/v1", "HTTPRoute", r.Metadata.Namespace, r.Metadata.Name))
+			found = append(found, object.NewRef("gateway.networking.k8s.io/v1", "HTTPRoute", r.Metadata.Namespace,
+				r.Metadata.Name))
 		}
 	}
 	return found, err

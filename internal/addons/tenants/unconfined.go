@@ -107,7 +107,8 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 	}
 	for _, s := range services {
 		if s.Spec.Type != core.ServiceTypeClusterIP || len(s.Spec.ExternalIPs) > 0 {
-			add(object.NewRef("v1", "Service", s.Namespace, s.Name), "it has a node port, a load balancer, or an external address or name",
+			add(object.NewRef("v1", "Service", s.Namespace, s.Name),
+				"it has a node port, a load balancer, or an external address or name",
 				"delete it, and create it as a plain ClusterIP")
 		}
 	}

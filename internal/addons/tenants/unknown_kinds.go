@@ -70,7 +70,9 @@ func MisspeltKindWarnings(e *estate.Estate, all []*kube.Object) (warnings []stri
 }
 
 // UnknownKindWarnings names the entries of quota.kinds that neither an add-on nor the cluster defines.
-func UnknownKindWarnings(ctx context.Context, api *kube.Client, e *estate.Estate, all []*kube.Object) (warnings []string) {
+func UnknownKindWarnings(
+	ctx context.Context, api *kube.Client, e *estate.Estate, all []*kube.Object,
+) (warnings []string) {
 	kinds := kindsAmong(all)
 	if len(kinds.lacking(e)) == 0 {
 		return nil

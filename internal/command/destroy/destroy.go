@@ -212,8 +212,7 @@ func (s *Destroyer) askCluster(ctx context.Context, inv *scaleway.Inventory, dat
 	services, err := s.services(asking, inv)
 	if err != nil {
 		s.NoCluster = true
-		var told *outcome.Error
-		if errors.As(err, &told) {
+		if told, ok := errors.AsType[*outcome.Error](err); ok {
 			err = errors.New(told.Summary()) // its advice is for an estate that stays
 		}
 		if created && ctx.Err() == nil {

@@ -89,8 +89,7 @@ func (l *lab) result(x Experiment, a answer, err error) Result {
 
 // reason is the text of an error without its advice, because that advice is meant for a run of up.
 func reason(err error) string {
-	var explained *outcome.Error
-	if errors.As(err, &explained) {
+	if explained, ok := errors.AsType[*outcome.Error](err); ok {
 		return explained.Summary()
 	}
 	return strings.TrimPrefix(err.Error(), "scaleway-sdk-go: ")

@@ -10,7 +10,8 @@ import (
 	"bastide/internal/plan/price"
 )
 
-// deferredWarnings keeps the warnings from the cluster for the first plan that the user sees, so that they stand next to
+// deferredWarnings keeps the warnings from the cluster for the first plan that the user sees, so that they stand next
+// to
 // its summary. Those that this plan does not have become notices.
 type deferredWarnings struct {
 	operation.User

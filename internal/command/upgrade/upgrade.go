@@ -146,7 +146,7 @@ func (u *upgrade) prepare(v *operation.Survey) func(context.Context) error {
 			return err
 		}
 		err := u.snapshotFirst(ctx)
-		if told := (*outcome.Error)(nil); errors.As(err, &told) {
+		if told, ok := errors.AsType[*outcome.Error](err); ok {
 			told.What = "the upgrade has not begun, because it has no etcd snapshot: " + told.What
 		}
 		return err

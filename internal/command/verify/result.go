@@ -29,8 +29,7 @@ func fail(cause problem.Cause, name, format string, args ...any) result {
 // notRun is the result of a check that found no evidence for a pass or a failure.
 func notRun(name string, why error) result {
 	r := fail(problem.VerifyNotRun, name, "%s", kube.Why(why))
-	var advised *advisedError
-	if errors.As(why, &advised) {
+	if advised, ok := errors.AsType[*advisedError](why); ok {
 		return r.withAdvice(advised.advice)
 	}
 	return r
@@ -39,8 +38,7 @@ func notRun(name string, why error) result {
 // podFailure is the result of a check whose pod gave no report. The check has failed if the cluster accepted the pod
 // and did not run it. After any other error, the check has not run.
 func podFailure(cause problem.Cause, name string, err error) result {
-	var stuck *stuckError
-	if errors.As(err, &stuck) {
+	if _, ok := errors.AsType[*stuckError](err); ok {
 		return fail(cause, name, "%s", err)
 	}
 	return notRun(name, err)

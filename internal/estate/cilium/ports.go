@@ -64,7 +64,7 @@ func Everywhere() Addresses { return Addresses{netip.MustParsePrefix("0.0.0.0/0"
 // ParseAddresses reads the value of AddressesKey. What it cannot read counts as every address.
 func ParseAddresses(text string) Addresses {
 	var out Addresses
-	for _, word := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(text, ",", " ")) {
 		p, err := netip.ParsePrefix(word)
 		if err != nil {
 			return Everywhere()

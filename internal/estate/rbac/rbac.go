@@ -172,7 +172,7 @@ func binding(name, role string, p estate.Person) *rbac.ClusterRoleBinding {
 // restartPolicy it lists no names, so a person who joins or leaves never has the right without the limit.
 func limitsPolicy() []runtime.Object {
 	var same []string
-	for _, field := range strings.Fields(
+	for field := range strings.FieldsSeq(
 		"metadata.?labels metadata.?annotations metadata.?finalizers metadata.?ownerReferences " +
 			"spec.?taints spec.?providerID spec.?podCIDR spec.?podCIDRs") {
 		same = append(same, fmt.Sprintf("object.%[1]s == oldObject.%[1]s", field))

@@ -20,8 +20,7 @@ func (e *commandError) Error() string {
 
 // commandFailed reports whether a command ran and did not succeed. It is false if the connection failed.
 func commandFailed(err error) bool {
-	var command *commandError
-	return errors.As(err, &command)
+	return errors.As(err, new(*commandError))
 }
 
 // missingProgramError says that the rescue system lacks a program that bastide needs.
@@ -34,6 +33,5 @@ var errDownload = errors.New("could not download")
 // SystemFailed reports whether the rescue system itself is the reason of an error: a command failed there, or it lacks
 // a program. A failed download does not count, because the network or the Image Factory may be its reason.
 func SystemFailed(err error) bool {
-	var missing missingProgramError
-	return (commandFailed(err) || errors.As(err, &missing)) && !errors.Is(err, errDownload)
+	return (commandFailed(err) || errors.As(err, new(missingProgramError))) && !errors.Is(err, errDownload)
 }

@@ -96,7 +96,7 @@ next:
 		for _, p := range locked {
 			_, err := s.Root(ctx, shell.Command("cryptsetup", "luksOpen", "--test-passphrase", "--key-file=-", p.Path),
 				strings.NewReader(id+p.Name))
-			if exit := (*commandError)(nil); errors.As(err, &exit) && exit.status == wrongPassphrase {
+			if exit, ok := errors.AsType[*commandError](err); ok && exit.status == wrongPassphrase {
 				continue next
 			}
 			if err != nil {

@@ -11,7 +11,8 @@ import (
 	"bastide/internal/kube"
 )
 
-// waitingPhase is the phase that List gives a volume whose release the admission policy refuses. Kubernetes still says Bound.
+// waitingPhase is the phase that List gives a volume whose release the admission policy refuses. Kubernetes still says
+// Bound.
 const waitingPhase core.PersistentVolumePhase = "Held"
 
 // List reads all volumes and claims. Unlike in Kubernetes, no volume of Block Storage is Bound if its claim is gone.

@@ -72,8 +72,7 @@ func (c *Client) BringMetal(ctx context.Context, s *baremetal.Server, to string,
 // declined says that Scaleway refuses a call because of the server or the request, and not because of the caller.
 func declined(err error) bool {
 	var invalid *scw.InvalidArgumentsError
-	var unmet *scw.PreconditionFailedError
-	return errors.As(err, &invalid) || errors.As(err, &unmet) ||
+	return errors.As(err, &invalid) || errors.As(err, new(*scw.PreconditionFailedError)) ||
 		slices.Contains([]int{http.StatusBadRequest, http.StatusConflict, http.StatusPreconditionFailed,
 			http.StatusUnprocessableEntity}, api.StatusOf(err))
 }

@@ -58,7 +58,7 @@ func (c *Client) Rescue(ctx context.Context, id string, public []string) (bluepr
 	if err == nil {
 		s, err = c.boots(ctx, s, rescue, keys)
 	}
-	if told := (*outcome.Error)(nil); errors.Is(err, ErrNotDone) && errors.As(err, &told) {
+	if told, ok := errors.AsType[*outcome.Error](err); errors.Is(err, ErrNotDone) && ok {
 		err = told.Because(errors.Join(told.Err, blueprint.ErrNoRescue))
 	}
 	if err != nil {

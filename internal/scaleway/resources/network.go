@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"context"
 
-	"bastide/internal/scaleway/api"
-
 	"github.com/scaleway/scaleway-sdk-go/api/ipam/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"
-	"github.com/scaleway/scaleway-sdk-go/scw"
+
+	"bastide/internal/scaleway/api"
 )
 
 // ListVPCs lists VPCs of the project that have one of the tags.
@@ -58,7 +57,7 @@ func routeKey(entry *vpc.RouteWithNexthop) string {
 func (c *Client) ListAddresses(ctx context.Context, network *string, tags []string) ([]*ipam.IP, error) {
 	return api.List(ctx, c.Caller, "addresses in IPAM", func(p api.Page) (*ipam.ListIPsResponse, error) {
 		return c.ipam.ListIPs(&ipam.ListIPsRequest{Region: c.Region, ProjectID: &c.Project, PrivateNetworkID: network,
-			Tags: tags, IsIPv6: scw.BoolPtr(false), Page: p.Number, PageSize: p.Size,
+			Tags: tags, IsIPv6: new(false), Page: p.Number, PageSize: p.Size,
 			OrderBy: ipam.ListIPsRequestOrderByCreatedAtAsc}, p.With)
 	}, func(r *ipam.ListIPsResponse) ([]*ipam.IP, uint64) { return r.IPs, r.TotalCount })
 }

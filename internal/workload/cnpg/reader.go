@@ -10,7 +10,6 @@ import (
 
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/kube"
@@ -115,7 +114,7 @@ func readerPod(database *kube.Object, claim string) (*core.Pod, error) {
 	}
 	volume := core.VolumeSource{PersistentVolumeClaim: &core.PersistentVolumeClaimVolumeSource{ClaimName: claim}}
 
-	return &core.Pod{ObjectMeta: metav1.ObjectMeta{Name: "bastide-reads-" + claim}, Spec: core.PodSpec{
+	return &core.Pod{Name: "bastide-reads-" + claim, Spec: core.PodSpec{
 		Containers:                   []core.Container{container},
 		Volumes:                      []core.Volume{{Name: "volume", VolumeSource: volume}},
 		RestartPolicy:                core.RestartPolicyNever,

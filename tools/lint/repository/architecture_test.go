@@ -83,7 +83,14 @@ var house = map[string]room{
 	"addons": {[]string{"incluster", "edge", "workload/localvolume", "workload/cnpg", "workload/spread",
 		"secretref", "outcome/trace", "vault", "estate/cilium", "estate/firewall", "estate/rbac", "estate/tenant", "plan/blueprint",
 		"plan", "estate", "kube", "outcome"}, "it applies objects to any cluster that it is given"},
-	"kube": {[]string{"outcome/trace", "outcome/advice"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
+	"addons/object": {[]string{"kube", "plan"}, "all parts of the add-ons name objects with it, so it knows none of them"},
+	"addons/hooks": {[]string{"addons/chart", "addons/object", "kube", "plan"},
+		"it decides which hooks are due, and applies none"},
+	"addons/tenants": {[]string{"addons/object", "estate", "estate/tenant", "kube", "outcome", "plan", "plan/blueprint"},
+		"it reads the cluster, and changes it only through the rollout that it is given"},
+	"addons/argo":     {[]string{"addons/object", "estate", "kube", "outcome"}, "it only reads what Argo CD has"},
+	"addons/restored": {[]string{"addons/object", "kube", "outcome", "plan", "workload/cnpg"}, "it only reads, and knows no add-on"},
+	"kube":            {[]string{"outcome/trace", "outcome/advice"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
 	"talos": {[]string{"outcome/trace", "estate/component", "plan/blueprint", "plan", "estate", "kube", "outcome", "talos/quorum", "talos/snapshot",
 		"vault", "tier", "workload", "workload/spread", "edge"}, "the cluster layer knows nothing of Scaleway"},
 	"edge": {[]string{"estate", "kube", "outcome", "plan", "plan/blueprint", "workload/spread"},
@@ -210,7 +217,8 @@ func rowOf(dir string) string {
 // parts are rows that come with the package around them.
 var parts = []string{"scaleway/api", "scaleway/objects", "talos/config",
 	"talos/reach", "talos/etcd", "talos/health", "talos/rekey", "talos/logs",
-	"scaleway/resources", "scaleway/identity", "scaleway/offers", "scaleway/metalboot", "scaleway/backends"}
+	"scaleway/resources", "scaleway/identity", "scaleway/offers", "scaleway/metalboot", "scaleway/backends",
+	"addons/object", "addons/hooks", "addons/tenants", "addons/argo", "addons/restored"}
 
 func allowed(from string, r room, to string) bool {
 	row := rowOf(to)

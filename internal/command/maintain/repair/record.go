@@ -50,7 +50,7 @@ func (r Record) write(ctx context.Context, c *talos.Cluster, node string) error 
 		return err
 	}
 	defer api.Close()
-	change := core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: recordName}, Data: map[string]string{node: string(text)}}
+	change := core.ConfigMap{Name: recordName, Data: map[string]string{node: string(text)}}
 	if err = api.Patch(ctx, recordPath, change); apierrors.IsNotFound(err) {
 		if err = createRecords(ctx, api); err == nil {
 			err = api.Patch(ctx, recordPath, change)

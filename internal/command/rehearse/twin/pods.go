@@ -71,7 +71,7 @@ func (c *Cluster) deletePod(ctx context.Context, p core.Pod) error {
 
 // bind gives a pod a node without asking the scheduler.
 func (c *Cluster) bind(ctx context.Context, p core.Pod, node string) error {
-	binding := core.Binding{ObjectMeta: metav1.ObjectMeta{Name: p.Name, UID: p.UID},
+	binding := core.Binding{Name: p.Name, UID: p.UID,
 		Target: core.ObjectReference{Kind: "Node", Name: node}}
 	return retry(ctx, func() error {
 		return ignoreGone(c.api.Post(ctx, kube.Pods.In(p.Namespace).Named(p.Name)+"/binding", binding))

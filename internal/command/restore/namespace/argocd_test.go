@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/argocd"
 )
@@ -127,5 +128,5 @@ func (a *argo) policy(name string) string {
 }
 
 func (a *argo) reclaimPolicy() string {
-	return text(a.get("v1 PersistentVolume "+a.name+"-data"), "spec", "persistentVolumeReclaimPolicy")
+	return object.Text(a.get("v1 PersistentVolume "+a.name+"-data"), "spec", "persistentVolumeReclaimPolicy")
 }

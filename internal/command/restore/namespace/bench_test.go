@@ -15,6 +15,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/backup/source"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
@@ -227,7 +228,7 @@ func (b *bench) ends(err error, code outcome.Code, words ...string) {
 func (b *bench) volumeOf(claim string) string {
 	b.t.Helper()
 	b.says(b.json(claim), `"phase":"Bound"`)
-	return b.json("v1 PersistentVolume " + text(b.get(claim), "spec", "volumeName"))
+	return b.json("v1 PersistentVolume " + object.Text(b.get(claim), "spec", "volumeName"))
 }
 
 // isWhole wants all that fill has created, each volume once, and nothing left to do.
@@ -235,7 +236,7 @@ func (b *bench) isWhole() {
 	b.t.Helper()
 	b.says(b.volumeOf(dataClaim), "fr-par-2/copy-of-data", `"values":["fr-par-2"]`, "xfs", "provisioned-by", `"Delete"`)
 	b.says(b.volumeOf(keptClaim), "fr-par-2/old-kept")
-	if len(b.bought) != 1 || b.bought[0].Size != 2e9 || b.bought[0].Name != "test-"+text(b.get(dataClaim), "spec", "volumeName") {
+	if len(b.bought) != 1 || b.bought[0].Size != 2e9 || b.bought[0].Name != "test-"+object.Text(b.get(dataClaim), "spec", "volumeName") {
 		b.t.Errorf("the new volumes are %+v", b.bought)
 	}
 	volumes := slices.DeleteFunc(must(b.api.List[core.PersistentVolume](b.alive))(b.t),

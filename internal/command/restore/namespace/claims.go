@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/backup/source"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
@@ -148,7 +149,7 @@ func (s *Survey) uniqueName(claim *kube.Object, from store.PointVolume) string {
 }
 
 func (s *Survey) newVolume(c claim) NewVolume {
-	asked, _ := resource.ParseQuantity(text(c.Object, "spec", "resources", "requests", "storage"))
+	asked, _ := resource.ParseQuantity(object.Text(c.Object, "spec", "resources", "requests", "storage"))
 	name := s.Estate + "-" + s.uniqueName(c.Object, *c.from)
 	return NewVolume{Name: name, Size: max(c.from.Size, asked.Value()), From: *c.from}
 }
@@ -290,7 +291,7 @@ func awaitBound(ctx context.Context, api *kube.Client, claim *kube.Object, volum
 				"something else has created it meanwhile, with another volume",
 				"run the command again")
 		}
-		if text(have, "status", "phase") == string(core.ClaimBound) {
+		if object.Text(have, "status", "phase") == string(core.ClaimBound) {
 			return true, nil
 		}
 		return false, nil

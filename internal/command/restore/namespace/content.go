@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/store"
@@ -137,7 +138,7 @@ func derived(o *kube.Object) bool {
 		"Challenge.acme.cert-manager.io", "CertificateRequest.cert-manager.io":
 		return true
 	case "Pod":
-		phase := text(o, "status", "phase")
+		phase := object.Text(o, "status", "phase")
 		return controlled || phase == "Succeeded" || phase == "Failed"
 	case "ReplicaSet.apps", "ControllerRevision.apps", "EndpointSlice.discovery.k8s.io":
 		return controlled
@@ -188,8 +189,8 @@ func passesOnOwner(o *kube.Object) bool {
 // the current data under the old name.
 func takenBackup(o *kube.Object) bool {
 	if kindOf(o) == "VolumeSnapshot.snapshot.storage.k8s.io" {
-		return text(o, "spec", "source", "persistentVolumeClaimName") != "" &&
-			text(o, "status", "boundVolumeSnapshotContentName") != ""
+		return object.Text(o, "spec", "source", "persistentVolumeClaimName") != "" &&
+			object.Text(o, "status", "boundVolumeSnapshotContentName") != ""
 	}
 	return isEndedDatabaseBackup(o)
 }
@@ -210,10 +211,4 @@ func isDefaultAccount(o *kube.Object) bool {
 func managedBy(o *kube.Object, manager string) bool {
 	return slices.ContainsFunc(o.GetManagedFields(),
 		func(f metav1.ManagedFieldsEntry) bool { return f.Manager == manager })
-}
-
-// text returns a string field of an object, or "" if it has none.
-func text(o *kube.Object, field ...string) string {
-	value, _, _ := unstructured.NestedString(o.Object, field...)
-	return value
 }

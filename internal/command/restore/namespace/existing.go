@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/backup/source"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -100,7 +101,7 @@ func (s *Survey) commandForKeptVolumes() advice.Command {
 	return command
 }
 
-func volumeOf(claim *kube.Object) string { return text(claim, "spec", "volumeName") }
+func volumeOf(claim *kube.Object) string { return object.Text(claim, "spec", "volumeName") }
 
 // describeOffers returns one line for the claims of each restore point, and one for those with retained volumes.
 func (s *Survey) describeOffers(recreated bool) (lines []string) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/outcome"
 )
 
@@ -108,7 +109,7 @@ func (s space) awaitRelease() {
 	s.awaitGone(dataClaim)
 	s.until(func() bool {
 		v := s.find(s.dataVolume())
-		return v == nil || text(v, "status", "phase") != "Bound"
+		return v == nil || object.Text(v, "status", "phase") != "Bound"
 	})
 }
 
@@ -122,7 +123,7 @@ func (s space) addDatabase() {
 
 // operate does what CloudNativePG does: it writes a status first, and finds its primary only in a claim without owners.
 func (s space) operate() {
-	if o := s.find(database); o == nil || text(o, "status", "targetPrimary") != "" {
+	if o := s.find(database); o == nil || object.Text(o, "status", "targetPrimary") != "" {
 		return
 	}
 	s.setStatus(database, "image", "postgres")

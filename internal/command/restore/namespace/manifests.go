@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/yaml"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/mask"
 )
@@ -40,12 +41,12 @@ func manifestOf(stored *kube.Object) *kube.Object {
 	case "Service":
 		// The ID of its load balancer is kept. Scaleway's cloud controller does not delete one that it did not name, and
 		// replaces one that was deleted.
-		headless := text(o, "spec", "clusterIP") == core.ClusterIPNone
+		headless := object.Text(o, "spec", "clusterIP") == core.ClusterIPNone
 		if !headless && !pinned(stored, "clusterIP") && !pinned(stored, "clusterIPs") {
 			remove(o, "spec", "clusterIP", "clusterIPs")
 		}
 	case "Secret":
-		if text(o, "type") == string(core.SecretTypeServiceAccountToken) {
+		if object.Text(o, "type") == string(core.SecretTypeServiceAccountToken) {
 			remove(o, "data", core.ServiceAccountTokenKey, core.ServiceAccountRootCAKey)
 			remove(o, "metadata.annotations", core.ServiceAccountUIDKey)
 		}

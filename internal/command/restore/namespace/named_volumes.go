@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	core "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/backup/loss"
 	"bastide/internal/backup/source"
 	"bastide/internal/kube"
@@ -37,7 +37,7 @@ func NeededFor(ctx context.Context, api *kube.Client, name string) (bool, error)
 
 // claimFor returns a claim that fits a PersistentVolume.
 func claimFor(name string, v *core.PersistentVolume) *core.PersistentVolumeClaim {
-	return &core.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: name},
+	return &core.PersistentVolumeClaim{Name: name,
 		Spec: core.PersistentVolumeClaimSpec{AccessModes: v.Spec.AccessModes, VolumeMode: v.Spec.VolumeMode,
 			StorageClassName: &v.Spec.StorageClassName, VolumeAttributesClassName: v.Spec.VolumeAttributesClassName,
 			Resources: core.VolumeResourceRequirements{Requests: v.Spec.Capacity}}}
@@ -55,8 +55,8 @@ func (c *Content) UseVolumes(ctx context.Context, api *kube.Client, volumes, cla
 			return unread("the PersistentVolume "+name, err)
 		}
 
-		ofNamespace := live != nil && text(live, "spec", "claimRef", "namespace") == c.namespace.GetName()
-		ofNamedClaim := ofNamespace && slices.Contains(claims, text(live, "spec", "claimRef", "name"))
+		ofNamespace := live != nil && object.Text(live, "spec", "claimRef", "namespace") == c.namespace.GetName()
+		ofNamedClaim := ofNamespace && slices.Contains(claims, object.Text(live, "spec", "claimRef", "name"))
 		if len(claims) > 0 && !ofNamedClaim {
 			return outcome.Refuse(nothingChanged, "--volume "+name+" no longer exists, or belongs to none of these claims",
 				advice.Sayf("`%s` shows each with its claim", advice.Kubectl("get", "persistentvolumes")))

@@ -6,6 +6,7 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reclaim"
 	"bastide/internal/outcome"
@@ -60,7 +61,7 @@ func (s *Survey) describePinned() (lines []string) {
 				"; change volumeName in its manifest afterwards, or the next apply fails")
 		}
 
-		if c.lost != "" && text(c.Object, "spec", "dataSourceRef", "name") != "" {
+		if c.lost != "" && object.Text(c.Object, "spec", "dataSourceRef", "name") != "" {
 			lines = append(lines, "the claim "+c.GetName()+" begins without its data source; "+
 				"remove that from its manifest, or the next apply fails")
 		}

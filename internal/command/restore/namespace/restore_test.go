@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/talos/snapshot"
@@ -20,7 +21,7 @@ func TestANamespaceComesBack(t *testing.T) {
 	shop := space{c, t, "shop"}
 	shop.fillShop()
 	space{c, t, "original"}.fill()
-	oldToken := text(shop.get("v1 Secret token"), "data", "token")
+	oldToken := object.Text(shop.get("v1 Secret token"), "data", "token")
 	f := c.snapshot(t)
 	content := must(Read(f, c.keys, "tuesday", "shop"))(t)
 	original := must(Read(f, c.keys, "tuesday", "original"))(t)

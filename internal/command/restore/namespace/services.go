@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/object"
 	"bastide/internal/kube"
 )
 
@@ -22,7 +23,7 @@ func (s *Survey) createService(ctx context.Context, o *kube.Object) error {
 
 		why := kube.Why(err)
 		switch {
-		case strings.Contains(why, "failed to allocate IP") && text(o, "spec", "clusterIP") != "":
+		case strings.Contains(why, "failed to allocate IP") && object.Text(o, "spec", "clusterIP") != "":
 			remove(o, "spec", "clusterIP", "clusterIPs")
 		case strings.Contains(why, "already allocated") && removeTakenPort(o, why):
 			newPorts = true

@@ -178,7 +178,7 @@ func (s *SwapSurvey) refusedPods(ctx context.Context, x *exchange) (lines []stri
 			continue
 		}
 
-		next := core.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: "trial-", Labels: p.Labels}, Spec: p.Spec}
+		next := core.Pod{GenerateName: "trial-", Labels: p.Labels, Spec: p.Spec}
 		next.Spec.NodeName = ""
 		next.Spec.EphemeralContainers = nil
 		err := s.API.Create(ctx, kube.Pods.In(s.Namespace).Path(), true, next, nil)
