@@ -1,4 +1,4 @@
-# Copy this file to .github/workflows/bastide.yml, and bastide.sh to ci/bastide.sh.
+# Copy this file to .github/workflows/bastide.yml, and bastide.sh and credentials.sh to ci/.
 # Read docs/pull-requests.md first: apply waits for approval only if its environment has required reviewers.
 # Hosted runners need admin.admitCaller and admin.addressUrl in the estate's file.
 name: bastide
@@ -59,13 +59,14 @@ jobs:
         if: always()
         with: {name: plan, path: plan.html, overwrite: true}
 
-  review: # the whole plan, with the ID to approve
+  review: # the whole plan, with the IDs to approve
     if: github.event_name == 'push'
     runs-on: ubuntu-latest
     timeout-minutes: 20
     environment: staging-review # only for main, with an admin's keys, and the key that writes, to open the door
     outputs:
       id: ${{ steps.plan.outputs.id }}
+      upgrade: ${{ steps.plan.outputs.upgrade }}
     steps:
       - uses: actions/checkout@v7
         with: {persist-credentials: false}
@@ -78,6 +79,7 @@ jobs:
       - id: plan
         run: |
           sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/id=\1/p' plan.md >> "$GITHUB_OUTPUT"
+          sed -n 's/^<!-- bastide upgrade \([0-9a-f]*\) -->$/upgrade=\1/p' plan.md >> "$GITHUB_OUTPUT"
       - if: always()
         run: cat plan.md >> "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v5
@@ -108,6 +110,14 @@ jobs:
           BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
           PLAN_ID: ${{ needs.review.outputs.id }}
         run: exec sh ci/bastide.sh up "$ESTATE" --approved "$PLAN_ID"
+      - if: needs.review.outputs.upgrade # the same approval covers it
+        env:
+          SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
+          SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
+          BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+          UPGRADE_ID: ${{ needs.review.outputs.upgrade }}
+        run: exec sh ci/bastide.sh upgrade "$ESTATE" --approved "$UPGRADE_ID"
       - name: Withdraw the runner's address, in case bastide was killed
         if: cancelled() || failure()
         env:
@@ -116,3 +126,21 @@ jobs:
           BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
           BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
         run: exec sh ci/bastide.sh door "$ESTATE" -- true # --sweep refuses while a killed run's lock lasts
+
+  credentials: # optional: it issues and renews the files in people, and commits them
+    if: github.event_name == 'push' && vars.BASTIDE_COMMITS_CREDENTIALS == 'true'
+    needs: apply
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    environment: staging-review
+    concurrency: {group: bastide-staging, cancel-in-progress: false}
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v7
+      - env:
+          SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
+          SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
+          BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+        run: sh ci/credentials.sh "$ESTATE"

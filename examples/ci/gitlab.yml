@@ -1,4 +1,4 @@
-# Copy this file to .gitlab-ci.yml, and bastide.sh to ci/bastide.sh.
+# Copy this file to .gitlab-ci.yml, and bastide.sh and credentials.sh to ci/.
 # Read docs/pull-requests.md first: it says which variables to set, and how to protect them.
 # Hosted runners need admin.admitCaller and admin.addressUrl in the estate's file.
 workflow:
@@ -38,7 +38,7 @@ plan: # it runs the code of any branch, so its keys are those of a reader withou
       fi
   artifacts: {when: always, access: developer, expose_as: plan, paths: [plan.html, plan.md]}
 
-review: # the whole plan, with the ID to approve
+review: # the whole plan, with the IDs to approve
   stage: test
   timeout: 20m
   environment: {name: staging-review, action: prepare} # with an admin's keys, and the key that writes, in protected variables
@@ -62,3 +62,16 @@ apply:
   script:
     - PLAN_ID=$(sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/\1/p' plan.md)
     - sh ci/bastide.sh up "$ESTATE" --approved "$PLAN_ID"
+    - UPGRADE_ID=$(sed -n 's/^<!-- bastide upgrade \([0-9a-f]*\) -->$/\1/p' plan.md)
+    - if [ "$UPGRADE_ID" ]; then sh ci/bastide.sh upgrade "$ESTATE" --approved "$UPGRADE_ID"; fi
+
+credentials: # optional: it issues and renews the files in people, and commits them
+  stage: deploy
+  timeout: 20m
+  needs: [apply]
+  environment: {name: staging-review, action: prepare}
+  resource_group: bastide-staging
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH && $BASTIDE_COMMITS_CREDENTIALS == "true"
+  script: # the project has to let job tokens push
+    - sh ci/credentials.sh "$ESTATE" "HEAD:$CI_DEFAULT_BRANCH"

@@ -116,9 +116,10 @@ func (s dependencies) providers(name string, o *kube.Object) []string {
 	if kind, has := s.kinds[object.RefOf(o).GroupKind()]; has {
 		out = append(out, kind.addOn)
 	}
-	if len(out) == 0 || slices.ContainsFunc(s.estate.Profiles(), func(p estate.Profile) bool {
+	neverWaits := func(p estate.Profile) bool {
 		return p.Name == name && (p.First || !object.RefOf(o).Custom())
-	}) {
+	}
+	if len(out) == 0 || slices.ContainsFunc(s.estate.Profiles(), neverWaits) {
 		return nil
 	}
 	slices.Sort(out)
@@ -199,7 +200,8 @@ func (r *rollout) foundationsToCreate(ctx context.Context) (out []*kube.Object, 
 			}
 		}
 		for i, o := range drawn.everything() {
-			if slices.Contains(wanted, blank[i]) && (a.refuseUnreadSecrets() == nil || o.GetAnnotations()[secretFields] == "") {
+			hasStandIn := a.refuseUnreadSecrets() != nil && o.GetAnnotations()[secretFields] != ""
+			if slices.Contains(wanted, blank[i]) && !hasStandIn {
 				out = append(out, o)
 			}
 		}
@@ -230,7 +232,7 @@ func (r *rollout) putInOrder(ctx context.Context, objects []*kube.Object) error 
 	for _, o := range objects {
 		others := r.dependencies.awaited(r.name, o)
 		switch key := strings.Join(others, " "); {
-		case r.ownWebhook(o):
+		case r.checkedByOwnWebhook(o):
 			guarded = append(guarded, o)
 		case key != "":
 			waiting[key] = append(waiting[key], o)
@@ -253,13 +255,13 @@ func (r *rollout) putInOrder(ctx context.Context, objects []*kube.Object) error 
 	if err := group.Wait(); err != nil || len(guarded) == 0 {
 		return err
 	}
-	if err := r.awaitAWhile(ctx, slices.DeleteFunc(slices.Clone(objects), r.ownWebhook)); err != nil {
+	if err := r.awaitAWhile(ctx, slices.DeleteFunc(slices.Clone(objects), r.checkedByOwnWebhook)); err != nil {
 		return err
 	}
 	return object.Each(ctx, guarded, r.put)
 }
 
-func (r *rollout) ownWebhook(o *kube.Object) bool {
+func (r *rollout) checkedByOwnWebhook(o *kube.Object) bool {
 	return object.RefOf(o).Custom() && r.dependencies.guards(r.name, o)
 }
 
@@ -318,16 +320,16 @@ func (r *rollout) ApplyWithRetries(
 	ctx context.Context, o *kube.Object, failure string, change func(context.Context) error,
 ) error {
 	for end := time.Now().Add(r.forStart()); ; {
-		var mayPass bool
+		var retry bool
 		err := r.Insist(ctx, o, failure, forAnswer, func(ctx context.Context) error {
 			err := change(ctx)
-			if !errors.Is(err, context.DeadlineExceeded) {
+			if !errors.Is(err, context.DeadlineExceeded) { // a timeout keeps the last verdict
 				starting := r.starting.Load() > 0 || len(r.Abandoned) > 0 // or moving away from a dead worker
-				mayPass = tooEarly(err) && (mayPass || starting || r.ownWebhook(o))
+				retry = tooEarly(err) && (retry || starting || r.checkedByOwnWebhook(o))
 			}
 			return err
 		})
-		if !mayPass || ctx.Err() != nil || time.Now().After(end) {
+		if !retry || ctx.Err() != nil || time.Now().After(end) {
 			return err
 		}
 	}

@@ -37,3 +37,10 @@ func (l *Layer) DependsOn(name, other string) bool {
 		})
 	})
 }
+
+// UsesNamespace reports whether an observed add-on has an object in a namespace.
+func (l *Layer) UsesNamespace(name, namespace string) bool {
+	return slices.ContainsFunc(findAddOn(l.Wanted.all, name).everything(), func(o *kube.Object) bool {
+		return o.GetNamespace() == namespace
+	})
+}

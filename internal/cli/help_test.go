@@ -34,7 +34,7 @@ func TestHelpAllListsEveryCommandOnce(t *testing.T) {
 	for _, c := range Commands().Commands() {
 		entry := regexp.MustCompile(`(?m)^  ` + c.Name() + ` +` + regexp.QuoteMeta(strings.Fields(c.Short)[0]))
 		if n := len(entry.FindAllString(help, -1)); n != 1 && c.IsAvailableCommand() {
-			t.Errorf("help all lists %s %d times, and its group is %q: add it to one group of root.go", c.Name(), n, c.GroupID)
+			t.Errorf("help all lists %s %d times, and its group is %q: add it to one group in the init of its file", c.Name(), n, c.GroupID)
 		}
 	}
 }

@@ -31,12 +31,12 @@ type runList struct {
 
 func (a *app) historyCommand() *cobra.Command {
 	var most int
-	var since string
+	var since, until string
 	cmd := &cobra.Command{
 		Use:   "history ENV [RUN]",
 		Short: "List who changed the estate, or show one run",
-		Long: `List the runs that took the estate's lock, newest first, with the user, time, command
-and result. Pass a run's ID, or a prefix of it, to see that run's plan and steps.
+		Long: `List the runs that took the estate's lock, newest first, with the user, time, command,
+commit and result. Pass a run's ID, or a prefix of it, to see that run's plan and steps.
 
 Each run's journal is stored in the estate's bucket, encrypted to those who were admins
 and operators at the time. If your age key cannot decrypt a journal, the run is listed
@@ -46,7 +46,7 @@ with the result unknown.`,
 			"  bastide history envs/staging 1f2e3d4c",
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			q, err := historyQuery(args[1:], most, since)
+			q, err := historyQuery(args[1:], most, since, until)
 			if err != nil {
 				return err
 			}
@@ -69,10 +69,11 @@ with the result unknown.`,
 	}
 	cmd.Flags().IntVar(&most, "max", 20, "list at most this many runs; 0 for all")
 	cmd.Flags().StringVar(&since, "since", "", "list only runs since this time, such as 36h, 7d or 2026-12-24 (UTC)")
+	cmd.Flags().StringVar(&until, "until", "", "list only runs that began before this time, written as for --since")
 	return cmd
 }
 
-func historyQuery(id []string, most int, since string) (history.Query, error) {
+func historyQuery(id []string, most int, since, until string) (history.Query, error) {
 	q := history.Query{Max: most}
 	switch {
 	case len(id) > 0 && id[0] == "": // a variable that was not set
@@ -81,32 +82,63 @@ func historyQuery(id []string, most int, since string) (history.Query, error) {
 		return history.Query{ID: id[0]}, nil
 	case most < 0:
 		return q, outcome.Refuse("--max is negative", "", "write a number of runs, or 0 for all")
-	case since == "":
-		return q, nil
 	}
-	if d, err := time.ParseDuration(estate.SpellDuration(since)); err == nil && d > 0 {
-		q.Since = time.Now().Add(-d)
-		return q, nil
+
+	var sinceErr, untilErr error
+	q.Since, sinceErr = pastTime("--since", since)
+	q.Until, untilErr = pastTime("--until", until)
+	if !q.Until.IsZero() && !q.Since.Before(q.Until) {
+		return q, outcome.Refuse("--until is not after --since", "a date alone means its midnight", "write a later time")
+	}
+	return q, cmp.Or(sinceErr, untilErr)
+}
+
+// pastTime reads an age or a time. An empty text gives the zero time.
+func pastTime(flag, text string) (none time.Time, _ error) {
+	if text == "" {
+		return none, nil
+	}
+	if d, err := time.ParseDuration(estate.SpellDuration(text)); err == nil && d > 0 {
+		return time.Now().Add(-d), nil
 	}
 	for _, form := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateTime,
 		"2006-01-02 15:04", time.DateOnly} {
-		if at, err := time.Parse(form, since); err == nil {
-			q.Since = at
-			return q, nil
+		if at, err := time.Parse(form, text); err == nil {
+			return at, nil
 		}
 	}
-	return q, outcome.Refuse("--since does not understand "+since, "", "write a time such as 36h, 7d or 2026-12-24T12:00")
+	return none, outcome.Refuse(flag+" does not understand "+text, "", "write a time such as 36h, 7d or 2026-12-24T12:00")
+}
+
+// commitOf names the commit of a run with its first characters.
+func commitOf(r history.Run, length int) string {
+	commit := oneLine(r.Commit[:min(length, len(r.Commit))])
+	if r.Modified {
+		commit += " (modified)"
+	}
+	return commit
 }
 
 func (a *app) showRuns(list runList) {
 	t := ui.Table{Kind: "history", Columns: []string{"run", "began (UTC)", "who", "took", "result", "command"},
 		Empty: list.Estate + " has no such run"}
+	withCommits := slices.ContainsFunc(list.Runs, func(r history.Run) bool { return r.Commit != "" })
+	if withCommits {
+		t.Columns = slices.Insert(t.Columns, 3, "commit")
+	}
 	unread := map[string][]string{}
 	var reasons []string
 	for i, r := range list.Runs {
 		id := oneLine(r.ID)
-		t.Rows = append(t.Rows, []string{id, r.Began.UTC().Format(time.DateTime), cmp.Or(oneLine(r.Who()), "-"), tookOf(r),
+		who := r.Who()
+		if r.Actor != "" {
+			who += " for " + r.Actor
+		}
+		t.Rows = append(t.Rows, []string{id, r.Began.UTC().Format(time.DateTime), cmp.Or(oneLine(who), "-"), tookOf(r),
 			string(r.Result), cmp.Or(oneLine(r.Command), "-")})
+		if withCommits {
+			t.Rows[i] = slices.Insert(t.Rows[i], 3, cmp.Or(commitOf(r, 8), "-"))
+		}
 		list.Runs[i].Steps = nil
 		if r.Unread == "" {
 			continue
@@ -146,6 +178,7 @@ func describeRun(r history.Run) string {
 	const unknown = "not in this journal"
 	for _, field := range [][2]string{{"run", r.ID}, {"began", outcome.Time(r.Began)},
 		{"took", tookOf(r)}, {"who", cmp.Or(who, unknown)},
+		{"actor", r.Actor}, {"CI run", r.Run}, {"commit", commitOf(r, 64)},
 		{"bastide", cmp.Or(r.Version, unknown)}, {"command", r.Command}, {"result", result}, {"error", r.Error}} {
 		if field[1] != "" {
 			fmt.Fprintf(&b, "%-9s%s\n", field[0]+":", oneLine(field[1]))

@@ -129,10 +129,10 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	}
 	doc.Inherited = r.Inherited
 	if len(doc.Inherited) > 0 {
-		_, _ = fmt.Fprintf(out, "\n%s inherits these fields; check them before you commit it:\n", e.Name)
+		_, _ = fmt.Fprintf(out, "\n%s takes these from its base; check them in its file before you commit it:\n", e.Name)
 	}
 	for _, p := range doc.Inherited {
-		_, _ = fmt.Fprintf(out, "  %s\t%s; %s\n", p.Path, p.Why, p.Hint)
+		_, _ = fmt.Fprintf(out, "  %s\t%s\n", p.Path, p.Why)
 	}
 	if len(doc.Placeholders) > 0 {
 		fmt.Fprintln(out, "\nyou can rehearse now; for a real account, replace each PLACEHOLDER in the file:")

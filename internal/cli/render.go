@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/words"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 )
 
@@ -167,7 +169,8 @@ func (a *app) validateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := operation.RefuseOpenLogins(e); err != nil {
+			if err := errors.Join(operation.RefuseOpenLogins(e), e.RefuseUnmentioned(),
+				secrets.RefuseUnencrypted(e, os.Getenv)); err != nil {
 				return err
 			}
 			suspect, err := render.CheckSecrets(e)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -125,6 +126,9 @@ func (a *app) in(
 			"check that you named the right environment")
 	}
 	if c.Writes {
+		if !slices.Contains([]string{"bastide up", "bastide upgrade"}, a.command) { // these refuse it
+			s.Warn(s.Estate.UnmentionedWarnings())
+		}
 		if err := s.RequireAdmin(); err != nil {
 			return err
 		}

@@ -50,7 +50,7 @@ estate's bucket and to the replica.`,
 				return outcome.Refuse("nothing was done", "--disk-position counts from 1, and needs --reinstall",
 					"write for example --reinstall NODE --disk-position 2")
 			}
-			return a.in(cmd.Context(), args[0], session.Config{Writes: true, Patience: longWait},
+			return a.in(cmd.Context(), args[0], session.Config{Writes: true, Patience: longWait, Approved: o.Approved != ""},
 				func(ctx context.Context, s operation.Env) error {
 					return a.verdict(up.Run(ctx, s, o))
 				})
@@ -75,6 +75,7 @@ estate's bucket and to the replica.`,
 	cmd.Flags().StringSliceVar(&o.DeleteData, "delete-data", nil,
 		"classes of data that up is allowed to delete, such as postgres,buckets,local")
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "confirm with the estate's name, instead of typing it at the prompt")
+	choosesAddOns(cmd, &o)
 	completes(cmd, "delete-data", up.DataClasses...)
 	completesFrom(cmd, "reinstall", nodeNames)
 	allowsOutdated(cmd, &o.AllowOutdated)
@@ -139,6 +140,7 @@ With a reader's credentials, plan lists what it could not compare, and prints no
 		"for a reader: a copy of the environment before the change, to show how machine configurations change")
 	cmd.Flags().StringSliceVar(&o.DeleteData, "delete-data", nil, "show the plan of up --delete-data with these classes")
 	cmd.Flags().BoolVar(&o.NewCluster, "new-cluster", false, "show the plan of up --new-cluster")
+	choosesAddOns(cmd, &o)
 	allowsOutdated(cmd, &o.AllowOutdated)
 	skips(cmd, &o.SkipChecks, operation.DrainChecks())
 	completes(cmd, "delete-data", up.DataClasses...)
@@ -171,17 +173,23 @@ You can interrupt or kill upgrade at any time: run it again, and it continues.`,
 				return err
 			}
 			dry := operation.IsDryRun(cmd.Context())
+			if err := refuseEdit(args[0], o, dry); err != nil {
+				return err
+			}
 			edit, err := a.setVersion(args[0], o.To, dry)
 			if err != nil {
 				return err
 			}
 
-			config := session.Config{Need: estate.Restoring, Writes: true, Patience: longWait}
+			config := session.Config{Need: estate.Restoring, Writes: true, Patience: longWait, Approved: o.Approved != ""}
 			if dry && o.To != "" {
 				config.Draft = &edit
 			}
 			err = a.in(cmd.Context(), args[0], config,
 				func(ctx context.Context, s operation.Env) error {
+					if err := s.Estate.RefuseUnmentioned(); err != nil {
+						return err
+					}
 					return a.verdict(upgrade.Run(ctx, s, o))
 				})
 			if o.To != "" && !dry && a.unbegun(err) {

@@ -1,6 +1,7 @@
 package door
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -19,4 +20,16 @@ func RecordedKey(knownHosts, gatewayID string) string {
 		}
 	}
 	return ""
+}
+
+// Record adds a key that RecordedKey has returned elsewhere to a file of known hosts. An empty key adds nothing.
+func Record(knownHosts string, gateway netip.AddrPort, gatewayID, key string) error {
+	if key == "" {
+		return nil
+	}
+	parsed, _, _, _, err := ssh.ParseAuthorizedKey([]byte(key))
+	if err != nil {
+		return fmt.Errorf("the recorded host key of the bastion: %w", err)
+	}
+	return (&hostKeys{file: knownHosts, id: gatewayID}).check(gateway, parsed)
 }

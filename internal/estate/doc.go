@@ -34,6 +34,9 @@
 //		Namespace:  "kube-system",
 //	},
 //
+// Add the version's field to Programs in internal/estate/programs.go, and its upstream to defaults in
+// tools/pins/pins.go. In test/dataloss/surface/reasons_test.go, add addons.nodeAgent.* after addons.metricsServer.*.
+//
 // 3. Give the simulated region a stand-in for the chart, so that a rehearsal works offline. The simulator shares no
 // table with the product. In internal/sim/charts/standin/standin.go, add the repository's host and the chart's name to
 // the map charts:
@@ -45,7 +48,7 @@
 //	{{- include "part" (list . "Deployment" "node-agent") }}
 //
 // 4. In docs/estate-file.md, add the four fields to the table that has addons.metricsServer. A test looks for each
-// field in backquotes, and for its default in the same row. Also name the add-on in docs/add-ons.md, under "Switch on a
+// field in backquotes, and for its default in the same row. Also name the add-on in docs/add-ons.md, under "Enable a
 // built-in add-on", and among the stand-ins in docs/simulator.md.
 //
 //	| `addons.nodeAgent.enabled` | `false` | reports on each node |
@@ -56,5 +59,5 @@
 // so only a function for settings needs a new test.
 //
 //	make generate
-//	make quick ALSO=./internal/addons
+//	make quick ALSO='./internal/addons ./tools/pins ./test/dataloss/surface'
 package estate

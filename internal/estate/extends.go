@@ -64,8 +64,13 @@ func (s *source) extend(root *yaml.Node) *yaml.Node {
 		s.requireOwnName(root, base)
 		s.inheritsProtection = !setsProtection(root) && setsProtection(base)
 	}
+	isEnvironment := valueAt(base, "name") != nil
 	deleteKeys(base, func(key string) bool { return own && key == "name" })
-	return s.overlay(base, root, reflect.TypeFor[Estate](), "")
+	merged := s.overlay(base, root, reflect.TypeFor[Estate](), "")
+	if own {
+		s.unmentioned = findUnmentioned(merged, isEnvironment)
+	}
+	return merged
 }
 
 // readBase reads the file that a value of extends names. It rewrites the relative paths in that file to start at

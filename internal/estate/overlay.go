@@ -30,6 +30,8 @@ func (s *source) overlay(base, over *yaml.Node, t reflect.Type, path string) *ya
 	case over.ShortTag() == "!!null" &&
 		slices.Contains([]reflect.Kind{reflect.Struct, reflect.Map, reflect.Slice}, t.Kind()):
 		return base // all below the key is commented out
+	case path == "acknowledged" && base.Kind == yaml.SequenceNode && over.Kind == yaml.SequenceNode:
+		return withInherited(base, over)
 	case hasNames(t):
 		return s.overlayNamed(asList(base), asList(over), t.Elem(), path)
 	case base.Kind == yaml.MappingNode && over.Kind == yaml.MappingNode:
@@ -134,4 +136,16 @@ func typeBelow(t reflect.Type, key string) reflect.Type {
 		}
 	}
 	return untyped
+}
+
+// withInherited adds a list of texts to that of its base. An empty list removes all of them.
+func withInherited(base, over *yaml.Node) *yaml.Node {
+	if len(over.Content) == 0 {
+		return over
+	}
+	out := *over
+	out.Content = append(slices.DeleteFunc(slices.Clone(base.Content), func(inherited *yaml.Node) bool {
+		return slices.ContainsFunc(over.Content, func(own *yaml.Node) bool { return own.Value == inherited.Value })
+	}), over.Content...)
+	return &out
 }

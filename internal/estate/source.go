@@ -26,6 +26,7 @@ type source struct {
 	repeated map[string]*repeatedForm // the forms of YAML that were refused
 	digest   string                   // see Estate.Digest
 
+	unmentioned        []unmentioned
 	inheritsProtection bool // see Estate.ProtectionInherited
 }
 

@@ -71,7 +71,8 @@ type Estate struct {
 	passedOver  Problems // warnings about files that a folder or pattern leaves out, and about doubtful forms
 	unreadFiles Problems // see FileError
 
-	unmet map[string]Problems // see Unmet
+	unmet       map[string]Problems // see Unmet
+	unmentioned Problems            // see RefuseUnmentioned
 
 	patched patchSubjects
 }

@@ -281,6 +281,7 @@ func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Re
 		return err
 	}
 
+	v.Team.RecordHostKey(ctx, v.Now())
 	c.followUps = slices.Concat(c.followUps, v.Team.Afterwards(p), talos.UndoneBy(ctx, v.Cluster, p))
 	c.kept = append(c.kept, v.Cluster.Kept()...)
 	c.unchecked = append(c.unchecked, talos.Skipped(p, c.Skip)...)

@@ -34,6 +34,7 @@ type Survey struct {
 	Disks      rescue.Wish     // for the disks of Elastic Metal that are written
 	SkipChecks []string        // checks before an upgrade that the user does not want
 
+	Unpriced         bool // the plan is only a part, so the price of the whole file would mislead
 	RefusesOpenNodes bool // the preflight refuses new nodes that strangers could reach
 
 	BeforeReplacement *plan.Live // what existed before node replace deleted its nodes; nil for other commands
@@ -105,6 +106,10 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 // Show prints a plan with its price. It waits only briefly for Scaleway's catalogue, because the built-in price table
 // is good enough.
 func (s Env) Show(v *Survey) {
+	if v.Unpriced {
+		s.User.ShowPlan(v.Estate, v.Planned, nil)
+		return
+	}
 	book := s.Prices(time.Second)
 	bill := price.Make(v.Graph, v.Live.ForBill(v.Planned.Deletes), book)
 	if v.BeforeReplacement != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/addons/restored"
 	"bastide/internal/edge"
 	"bastide/internal/poll/once"
 	"bastide/internal/talos"
@@ -19,6 +20,7 @@ type Result struct {
 	Pending  []string // what the user still has to do
 	Skipped  []string // work of the command that was left out; Pending includes these lines too
 	Unplaced []string // workloads that drains have left without a node
+	AddOns   []string // the only ones that the run was about
 	Reached  string   // the versions that the nodes run after an upgrade
 }
 
@@ -29,6 +31,9 @@ func (r Result) Failed() []talos.Check { return talos.Failed(r.Checks) }
 func (r Result) Sentence() string {
 	passed := slices.DeleteFunc(slices.Clone(r.Checks), func(c talos.Check) bool { return !c.OK })
 	text := fmt.Sprintf("%s is up: %d checks on the running nodes passed", r.Estate, len(passed))
+	if len(r.AddOns) > 0 {
+		text = r.Estate + " has " + strings.Join(r.AddOns, ", ") + " as the file says"
+	}
 	if len(r.Skipped) > 0 {
 		text = r.Estate + ` is up, but work was left out (see "action required")`
 	}
@@ -90,6 +95,22 @@ func (c *Converger) Finish(ctx context.Context, runErr error) (Result, error) {
 		}
 	}
 	return r, ctx.Err() // if the run was stopped, the checks failed for that reason alone
+}
+
+// FinishAddOns is Finish for a run that has changed only some add-ons. Their rollouts have waited for them.
+func (c *Converger) FinishAddOns(ctx context.Context, names []string, runErr error) (Result, error) {
+	if runErr != nil {
+		return c.Finish(ctx, runErr)
+	}
+	r := Result{Estate: c.Last.Estate.Name, AddOns: names, Skipped: c.Last.AddOns.NotAwaited(ctx)}
+	for _, hold := range restored.HoldsIn(c.Last.Live) {
+		if slices.Contains(names, hold.AddOn) {
+			r.Skipped = append(r.Skipped, hold.String())
+		}
+	}
+	r.Pending = slices.Concat(c.Last.Live.Pending, r.Skipped, c.followUps)
+	r.Pending = slices.Compact(slices.Sorted(slices.Values(r.Pending)))
+	return r, ctx.Err()
 }
 
 // addUnplaced adds the workloads without a node to the result. They count as skipped work, unless a plan has announced

@@ -16,7 +16,7 @@ import (
 	"bastide/internal/talos/diagnosis"
 )
 
-// risks are those of a wait for a control plane node, by the size of the control plane.
+// risks says, by the size of the control plane, what is at risk while one of its nodes waits for stock.
 var risks = map[int]string{
 	1: "until then, the Kubernetes API is down",
 	3: "until then, etcd survives the loss of no other control plane node",
@@ -32,9 +32,9 @@ func explainingShortages(v *session.Survey, cloud run.Executor) run.Func {
 		}
 
 		seen, err := cloud.Apply(ctx, a, known)
-		told, explained := errors.AsType[*outcome.Error](err)
+		failure, explained := errors.AsType[*outcome.Error](err)
 		if short, is := errors.AsType[*api.ShortageError](err); is && explained {
-			told.Do = told.Do.And(preflight.Substitutes(ctx, v.Cloud, short.Type, short.Zone))
+			failure.Do = failure.Do.And(preflight.Substitutes(ctx, v.Cloud, short.Type, short.Zone))
 		}
 		return seen, err
 	}

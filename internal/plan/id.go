@@ -4,18 +4,23 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+
+	"bastide/internal/plan/blueprint"
 )
 
 // ID identifies what a plan changes, where, from which values to which, and what that disrupts. It
 // is empty for a plan that up cannot carry out, and for a partial one: nobody can approve what it does not show.
 func (p Plan) ID() string {
-	if p.Partial() {
+	if p.Partial() || p.Refusal != "" {
 		return ""
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %q\n", p.Estate, p.Place)
 	var stranded []string
 	for _, a := range p.Actions {
+		if a.Step.Kind.Facts().Layer == blueprint.LayerTeam { // plan cannot know whether the files will be written
+			continue
+		}
 		stranded = append(stranded, a.Stranded...)
 		switch a.Op {
 		case Refuse, Unknown:

@@ -66,6 +66,8 @@ type Action struct {
 
 // Plan is what up would do, in order.
 type Plan struct {
+	Refusal string // why up would refuse the whole plan on any machine; only the command plan sets it
+
 	Estate  string
 	Place   blueprint.Place
 	Actions []Action

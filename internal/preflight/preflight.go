@@ -4,7 +4,7 @@
 // What is certain blocks a run, and a guess warns. A precondition of a purchase blocks only a plan that buys.
 //
 // To add a check, define its cause in outcome/problem/causes_preflight.go. Write a function that returns its findings
-// with refuse or warn, add a row to checks, and describe it in docs/create.md.
+// with refuse or warn, add a row to checks, and run make generate, which describes it in docs/problems.md.
 package preflight
 
 import (

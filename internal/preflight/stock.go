@@ -16,8 +16,8 @@ import (
 	"bastide/internal/scaleway"
 )
 
-// checkStock looks for the types of servers. Scaleway itself tells only when it creates or starts one, half way
-// through a run. Its list is a forecast, so it blocks only what loses nothing by waiting.
+// checkStock checks that the server types are in stock. Scaleway's list is only a forecast, so a shortage blocks only
+// nodes that can wait.
 func checkStock(ctx context.Context, in Input) List {
 	wanted := map[string]map[string][]string{} // names of nodes by zone and type
 	for _, a := range in.Plan.Actions {
@@ -71,8 +71,8 @@ func soldOut(in Input, nodes []string, kind, zone string) List {
 		"bastide tries anyway; to be sure, choose another type or zone in the file")
 }
 
-// canWait says that a node's new server repairs nothing: the plan gives up one that works, begins an estate, or is
-// that of the autoscaler, which can try another pool.
+// canWait reports whether a node's new server can be put off without harm: its present server works, the estate is
+// new, or the autoscaler can try another pool.
 func (in Input) canWait(node string) bool {
 	if in.Outage {
 		return false

@@ -53,6 +53,9 @@ func (c *Copies) Lacking() []string {
 	return out
 }
 
+// ErrBehind is the cause of the refusal of an old secrets bundle.
+var ErrBehind = errors.New("a colleague or a job has replaced it")
+
 // ListCopies lists the copies, with one call for each store. It returns nil if the file asks for
 // none. It refuses if the bundle is older than the newest copy: up would go back to a
 // bundle that a colleague has replaced.
@@ -80,7 +83,8 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 				fmt.Sprintf("%s also has a newer one, number %d (digest %s...)", place.Title, number,
 					lists[i][len(lists[i])-1].Digest[:12]),
 				advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with `%s`; or, if yours is right, run `%s`",
-					advice.Bastide("secrets", "restore", advice.Env, "--replace"), advice.Bastide("secrets", "rekey", advice.Env)))
+					advice.Bastide("secrets", "restore", advice.Env, "--replace"), advice.Bastide("secrets", "rekey", advice.Env))).
+				Because(ErrBehind)
 		}
 		c.states = append(c.states, copyState{place, standing, number, "secrets.age", sealed})
 	}

@@ -8,6 +8,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/secretref"
 	"bastide/internal/session/values"
 )
 
@@ -120,4 +121,12 @@ func (v *Survey) refuseNewPasswords(leftOut map[string]string) {
 		user.Remedy = advice.Sayf("undo the change of that user for now, or fix the add-on and run `%s`", advice.Up())
 		v.Live.Steps[step] = user
 	}
+}
+
+// UsesPasswordOf reports whether an add-on gets a password that the step of a database user is about to set.
+func (v *Survey) UsesPasswordOf(addOn, step string) bool {
+	changing := v.newPasswords(v.Live)[step]
+	return slices.ContainsFunc(v.uses, func(use secretref.Use) bool {
+		return use.AddOn == addOn && slices.Contains(changing, use.Name)
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"bastide/internal/estate/checkout"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/bugs"
@@ -75,6 +76,7 @@ func (s *Session) acquire(ctx, life context.Context) (context.Context, *Lock, er
 		return ctx, nil, err
 	}
 	first := store.Entry{Person: s.Person(), Line: s.Masked(s.config.Line)} // it may ask for a key, so not under the lock
+	first.Origin = checkout.OriginOf(s.Getenv, s.Estate.Dir)
 	held, err := kept.AcquireAfterPod(ctx, s.lockRequest())
 	if err != nil {
 		return ctx, nil, err

@@ -3,10 +3,14 @@ package session
 import (
 	"context"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 
+	"bastide/internal/atomicfile"
 	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
@@ -68,7 +72,7 @@ func (s *Session) findAddress(ctx context.Context, admin estate.Admin) (caller.A
 	}
 
 	if s.config.Openings.IsNewCaller(found.Addr) {
-		s.Notice("this machine's address is " + found.String() + ", according to " + found.From)
+		tellAddress(s, found)
 	}
 	return found, nil
 }
@@ -84,4 +88,17 @@ func addressAdvice(address netip.Addr, gateway blueprint.Gateway) advice.Advice 
 	}
 	return advice.Say("bastide admitted " + address.String() +
 		"; if your network uses another address towards Scaleway, give that with --" + caller.Flag)
+}
+
+// tellAddress names the caller's address if it differs from that of the last command here.
+func tellAddress(s *Session, found caller.Address) {
+	text := "this machine's address is " + found.String() + ", according to " + found.From
+	file := filepath.Join(s.Estate.Dir, ".bastide", "caller")
+	if last, _ := input.ReadFile(file, 1<<10); string(last) == found.String() {
+		return
+	}
+	s.Notice(text)
+	if os.MkdirAll(filepath.Dir(file), 0o700) == nil {
+		_ = atomicfile.Write(file, []byte(found.String()), 0o600) // otherwise the next command says it again
+	}
 }

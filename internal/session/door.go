@@ -100,6 +100,9 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 		Losses: &s.Interruptions, AddressAdvice: addressAdvice(s.knownAddress(), gateway.Spec.(blueprint.Gateway)),
 		Fresh: !reflect.DeepEqual(gateway, v.Live.Steps[gateway.Step]), // the run created or changed it
 	}
+	if err := recallHostKey(s, config.Gateway, config.GatewayID); err != nil {
+		return nil, err
+	}
 	opened, err := s.enter(ctx, config)
 	switch {
 	case !errors.Is(err, door.ErrNotAccepted):

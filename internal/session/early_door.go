@@ -3,7 +3,6 @@ package session
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -81,8 +80,6 @@ func (s *Session) expectsCluster(ctx context.Context) bool {
 	_, err := s.Cloud(ctx)
 	return err == nil
 }
-
-func (s *Session) knownHosts() string { return filepath.Join(s.Estate.Dir, ".bastide", "known_hosts") }
 
 // beginEarlyDoor opens an early door. It returns nil if the door is already open, and before the first contact with a
 // bastion, which is left to a survey that needs the nodes.

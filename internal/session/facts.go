@@ -157,7 +157,8 @@ func (s *Session) learn(secret vault.Secret) {
 
 // Charts is how the repositories of charts are reached.
 func (s *Session) Charts() source.Options {
-	o := source.Options{LookupEnv: s.config.LookupEnv, UserAgent: s.config.UserAgent, Notice: s.config.Notice}
+	o := source.Options{LookupEnv: s.config.LookupEnv, UserAgent: s.config.UserAgent, Notice: s.config.Notice,
+		Temporary: s.config.Temporary}
 	if s.config.Charts != nil {
 		o.Notice = s.config.Charts
 	}

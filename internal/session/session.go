@@ -13,6 +13,7 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/door"
 	"bastide/internal/estate"
+	"bastide/internal/estate/checkout"
 	"bastide/internal/image/images"
 	"bastide/internal/image/rescue"
 	"bastide/internal/incluster"
@@ -43,6 +44,9 @@ type Config struct {
 	Quiet     bool          // no repeated notices, for a command that opens it again and again
 	Readmit   []string      // people and keys of the file that have left the estate, and may come back
 	InCluster bool          // Path is the volume of maintain's pod
+
+	Approved  bool // the command has --approved
+	Temporary bool // Open sets it; see checkout.IsTemporary
 
 	CallerAddress string        // of --caller-address
 	StockWait     time.Duration // of --wait-for-stock
@@ -161,6 +165,10 @@ func Open(c Config) (*Session, error) {
 	for _, p := range ignored {
 		c.Notice("ignored, because this command does not need it: " + p.Error())
 	}
+	getenv := func(name string) string { value, _ := c.LookupEnv(name); return value }
+	if c.Temporary, err = checkout.IsTemporary(getenv, e.File, c.Approved); err != nil {
+		return nil, err
+	}
 	c.Ask = inTurn(c.Ask)
 	s := New(e, c)
 	if err := s.Memory.CheckReadmit(); err != nil {
@@ -209,7 +217,7 @@ func (s *Session) Vault() vault.File {
 		recipients = m.Keyring.WithoutPlugins(recipients)
 	}
 	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: recipients,
-		Team: s.Estate.People, Notice: s.noticeOnce, Recall: s.Memory.Recall}
+		Team: s.Estate.People, Notice: s.noticeOnce, Recall: s.Memory.Recall, Temporary: s.config.Temporary}
 }
 
 // Bundle decrypts the secrets bundle.

@@ -85,8 +85,8 @@ func (e EmptyDatabases) write(ctx context.Context, last map[string]string) error
 	return e.Store.overwrite(ctx, emptyDatabasesKey, append(text, '\n'), keptVersions)
 }
 
-// LostBefore returns the last point before a database was lost and created empty, if another point is later than that.
-// A damaged record names none, so that it holds up no restore; status reports it, and no restore overwrites it.
+// LostBefore returns the last point before the database was lost, if the given point is newer than that one. Otherwise
+// it returns "".
 func (e EmptyDatabases) LostBefore(ctx context.Context, database, point string) (string, error) {
 	emptied, err := e.Read(ctx)
 	if err != nil && !errors.Is(err, errDamaged) {

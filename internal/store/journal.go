@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"bastide/internal/estate/checkout"
 )
 
 // Entry is one line of a journal: what became of a step, and when. It holds no
@@ -25,6 +27,7 @@ type Entry struct {
 	User    string `json:"user,omitempty"`    // user@host
 	Version string `json:"version,omitempty"` // of bastide
 	Line    string `json:"line,omitempty"`    // the command with its flags
+	checkout.Origin
 
 	Plan        []PlannedStep `json:"plan,omitempty"`
 	Interrupted bool          `json:"interrupted,omitempty"` // in the last line: the user stopped the run

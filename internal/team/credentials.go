@@ -23,9 +23,8 @@ func (t *Layer) credentials() (err error) {
 		return err
 	}
 	if members := t.Estate.Members(); len(members) > 0 {
-		access, whole := t.access(*t.live)
 		for _, p := range members {
-			t.compare(p, access, whole)
+			t.compare(p)
 		}
 		t.remindOfRotation(members)
 	}
@@ -40,16 +39,23 @@ func (t *Layer) credentials() (err error) {
 			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), t.fromGroups(name, have),
 				t.openWatches(name, have), t.openDoor(name, have.SSHKey != vault.ShortDigest("")), t.stillValid(name, have))
 		}
+		if t.temporary() {
+			t.leaveOldFile(name, t.afterwards[id])
+			continue
+		}
 		t.seen[id] = plan.Observed{Step: id, Settled: true, Spec: specOf(have), Detail: plan.Notes(t.afterwards[id]...)}
 	}
 	return nil
 }
 
-// compare adds the step of one person's credentials to the graph, and observes their present file. whole says that
-// Scaleway has assigned all addresses of access.
-func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
+// compare adds the step of one person's credentials to the graph, and observes their present file.
+func (t *Layer) compare(p estate.Person) {
+	access, whole := t.access(*t.live, p.ReadsTalos())
 	have, there := t.issued[p.Name]
 	want := vault.IssuedFor(p, access)
+	if all, _ := t.access(*t.live, true); have.Addresses == vault.IssuedFor(p, all).Addresses {
+		want.Addresses = have.Addresses // version 0.8.0 and earlier listed the workers for everybody
+	}
 	want.HostKey = cmp.Or(want.HostKey, have.HostKey)
 	want.Authorities = have.Authorities
 	want.Expires = have.Expires
@@ -65,6 +71,10 @@ func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 	}
 	if !whole {
 		spec.Addresses, spec.Unknown = "", "Scaleway assigns them"
+	}
+	if t.temporary() {
+		t.leaveCredentials(p.Name, have, spec)
+		return
 	}
 	err := (vault.File{Recipients: []string{p.AgeKey}}).CanEncrypt()
 	if err != nil && t.bundle != nil && spec != specOf(have) {
@@ -127,14 +137,14 @@ func (t *Layer) fromGroups(name string, have vault.Issued) []string {
 }
 
 // access returns the addresses that lead to the nodes, and whether Scaleway has assigned all of them. It leaves out
-// the nodes of the autoscaler, which come and go without an admin.
-func (t *Layer) access(known plan.Known) (a vault.Access, whole bool) {
+// the nodes of the autoscaler, which come and go without an admin. Only people who can ask Talos need the workers.
+func (t *Layer) access(known plan.Known, withWorkers bool) (a vault.Access, whole bool) {
 	e := t.Estate
 	at := config.AddressesOf(t.graph, e, netip.Addr{}).Now(e, known)
 	a.API = at.Endpoint()
 	whole = true
 	for _, n := range e.Nodes() {
-		if !slices.Contains(e.Extras, n.Name) {
+		if needed := withWorkers || n.Role == estate.RoleControlPlane; needed && !slices.Contains(e.Extras, n.Name) {
 			a.Nodes = append(a.Nodes,
 				vault.NodeAddress{Name: n.Name, Address: at.Nodes[n.Name], ControlPlane: n.Role == estate.RoleControlPlane})
 			whole = whole && at.Nodes[n.Name].IsValid()
@@ -165,13 +175,13 @@ func (t *Layer) issue(ctx context.Context, name string, known plan.Known) error 
 	if err != nil {
 		return err
 	}
-	access, whole := t.access(known)
+	people := t.Estate.People
+	p := people[slices.IndexFunc(people, func(p estate.Person) bool { return p.Name == name })]
+	access, whole := t.access(known, p.ReadsTalos())
 	if !whole || (!t.Estate.Public() && access.HostKey == "") {
 		return outcome.Fail("could not issue the credentials of "+name, "an address or the bastion's host key is not known",
 			"make sure that the environment's folder is writable, then run the command again")
 	}
-	people := t.Estate.People
-	p := people[slices.IndexFunc(people, func(p estate.Person) bool { return p.Name == name })]
 	now := time.Now()
 	c, err := b.IssueFor(p, access, now, t.nextTerm(p, b, now))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 var SuspectKeys = suspectKeys
 
-func (t *Layer) Access(known plan.Known) (vault.Access, bool) { return t.access(known) }
+func (t *Layer) Access(known plan.Known) (vault.Access, bool) { return t.access(known, true) }
 
 // Follow gives a memory what the bucket would contain after the run of another one.
 func (m *Memory) Follow(earlier *Memory) error {

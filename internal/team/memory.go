@@ -50,6 +50,7 @@ type record struct {
 	Terms    terms     `json:"terms,omitempty"`    // of people's credentials; likewise
 	HomeKeys *homeKeys `json:"homeKeys,omitempty"` // likewise
 	Secrets  *Secrets  `json:"secrets,omitempty"`  // likewise
+	Bastion  *bastion  `json:"bastion,omitempty"`  // likewise
 }
 
 const (
@@ -222,6 +223,7 @@ type applying struct {
 	terms    terms
 	homeKeys *homeKeys // nil if they do not change
 	secrets  *Secrets  // nil if the run does not record them
+	bastion  *bastion  // likewise
 }
 
 // withFile returns the record after a run has applied a file.
@@ -269,6 +271,7 @@ func (m *Memory) keep(ctx context.Context, keys vault.Ledger, run applying) erro
 	want.Keys = have.Keys.Merge(keys...)
 	want.Terms = have.Terms.merge(run.terms)
 	want.HomeKeys = cmp.Or(run.homeKeys, have.HomeKeys)
+	want.Bastion = cmp.Or(run.bastion, have.Bastion)
 	want.Secrets = run.secrets.after(have.Secrets)
 	if reflect.DeepEqual(want, have.record) {
 		return nil

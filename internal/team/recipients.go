@@ -26,6 +26,10 @@ func (t *Layer) recipients() error {
 	}
 	const stays = "the secrets bundle is not encrypted to the admins of the file"
 	switch unsealable := file.CanEncrypt(); {
+	case t.temporary():
+		t.adminLeft = len(turnover.Left) > 0
+		t.leaveToPerson(stays, advice.Bastide("secrets", "rekey", advice.Env))
+		return nil
 	case t.bundle == nil:
 	case !file.Keeps(t.bundle):
 		t.pending(fmt.Sprintf("%s, because your key is not among them; one of the others has to run `%s`; %s", stays,

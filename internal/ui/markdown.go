@@ -140,6 +140,9 @@ func obstaclesOf(p plan.Plan) (out []string) {
 			out = append(out, problem.What)
 		}
 	}
+	if p.Refusal != "" && len(out) == 0 {
+		out = append(out, p.Refusal)
+	}
 	for _, a := range p.Having(plan.Refuse) {
 		out = append(out, a.Step.ID+" is refused")
 	}

@@ -10,10 +10,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// ordinaryKinds come with Kubernetes, and the file has all that is in them. Secrets and custom resources can
-// hold or own data, so they are named.
-//
-//nolint:lll // it has long lines of data
+// ordinaryKinds are built-in kinds that hold no data beyond the file, so their lines may be folded. Secrets and custom
+// resources keep their own lines.
 var ordinaryKinds = strings.Fields(
 	`APIService ClusterRole ClusterRoleBinding ConfigMap CronJob CSIDriver CustomResourceDefinition DaemonSet
 	Deployment Endpoints EndpointSlice FlowSchema HorizontalPodAutoscaler Ingress IngressClass Job Lease LimitRange MutatingAdmissionPolicy

@@ -39,6 +39,8 @@ type File struct {
 
 	// Recall adds what the estate's bucket remembers to the ledger of the bundle's header; optional.
 	Recall func(Ledger) Ledger
+	// Temporary says that the checkout is thrown away, so only a new bundle may be written.
+	Temporary bool
 }
 
 // Exists says whether there is a bundle. An unreadable directory is an error, because it

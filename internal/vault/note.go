@@ -46,8 +46,8 @@ func (f File) holders() (out []Holder) {
 	return out
 }
 
-// noted makes the first recipient write the file's note.
-func (f File) noted(to []age.Recipient, ledger Ledger) ([]age.Recipient, error) {
+// withNote makes the first recipient write the file's note.
+func (f File) withNote(to []age.Recipient, ledger Ledger) ([]age.Recipient, error) {
 	body, err := json.Marshal(note{f.holders(), f.issued, ledger.Changed()})
 	if err == nil && len(to) > 0 {
 		to[0] = noteWriter{to[0], &age.Stanza{Type: noteType, Body: body}}

@@ -55,7 +55,7 @@ func (f File) Seal(plain []byte) ([]byte, error) {
 	if missing != nil {
 		return nil, missing
 	}
-	if to, err = f.noted(to, ledger); err != nil {
+	if to, err = f.withNote(to, ledger); err != nil {
 		return nil, err
 	}
 	return seal(plain, to)
@@ -76,8 +76,10 @@ func (f File) EncryptJournal(plain []byte) ([]byte, error) {
 func (f File) present(consequence string) ([]age.Recipient, error) {
 	to, missing, err := f.recipients()
 	switch {
-	case err != nil, missing == nil:
-		return to, err
+	case err != nil:
+		return nil, err
+	case missing == nil:
+		return to, nil
 	case f.Notice == nil, len(to) == 0:
 		return nil, missing
 	}

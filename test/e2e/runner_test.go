@@ -41,9 +41,11 @@ type runner struct {
 	address  string               // from which the next job connects; optional
 }
 
-func newRunner(t *testing.T) *runner {
+func newRunner(t *testing.T) *runner { return runnerOf(t, "testdata/estates/one") }
+
+func runnerOf(t *testing.T, estate string) *runner {
 	installed(t, "bash", "curl", "git", "jq", "sha256sum")
-	p, e := performWith(t, "testdata/estates/one", "simulated")
+	p, e := performWith(t, estate, "simulated")
 	r := &runner{t: t, play: p, checkout: t.TempDir(), comments: make(chan string, 9), secrets: map[string]variables{}}
 	succeeds(t, os.CopyFS(filepath.Join(r.checkout, "ci"), os.DirFS("../../examples/ci")))
 	succeeds(t, os.CopyFS(filepath.Join(r.checkout, "envs/staging"), os.DirFS(p.Stage.Env)))
@@ -138,18 +140,23 @@ func (r *runner) github(name string) (log string, passed bool) {
 	}
 	succeeds(r.t, yaml.Unmarshal([]byte(r.read(r.checkout, "ci/github.yml")), &workflow))
 	job, dir := workflow.Jobs[name], r.t.TempDir()
-	known := variables{"vars.BASTIDE_RELEASE_URL": r.forge + "/release", "github.token": "token", "github.event.pull_request.number": "7",
-		"needs.review.outputs.id": strings.TrimSpace(strings.TrimPrefix(r.outputs, "id="))}
+	known := variables{"vars.BASTIDE_RELEASE_URL": r.forge + "/release", "github.token": "token", "github.event.pull_request.number": "7"}
+	for line := range strings.Lines(r.outputs) {
+		output, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		known["needs.review.outputs."+output] = value
+	}
 	for name, value := range r.secrets[job.Environment] {
 		known["secrets."+name] = value
 	}
 	passed = true
 	for _, step := range job.Steps {
-		runs := map[string]bool{"": passed, "always()": true, "cancelled() || failure()": !passed}
+		runs := map[string]bool{"": passed, "always()": true, "cancelled() || failure()": !passed,
+			"needs.review.outputs.upgrade": passed && known["needs.review.outputs.upgrade"] != ""}
 		if step.Run == "" || !runs[step.If] {
 			continue
 		}
-		env := variables{"GITHUB_API_URL": r.forge, "GITHUB_REPOSITORY": "team/estates", "GITHUB_OUTPUT": dir + "/output", "GITHUB_STEP_SUMMARY": dir + "/summary"}
+		env := variables{"CI": "true", "GITHUB_ACTOR": "ada", "GITHUB_RUN_ID": "7", "GITHUB_SERVER_URL": r.forge,
+			"GITHUB_API_URL": r.forge, "GITHUB_REPOSITORY": "team/estates", "GITHUB_OUTPUT": dir + "/output", "GITHUB_STEP_SUMMARY": dir + "/summary"}
 		maps.Copy(env, workflow.Env)
 		maps.Copy(env, step.Env)
 		for name, value := range env {
@@ -178,7 +185,7 @@ func (r *runner) gitlab(name string) (log string, passed bool) {
 	succeeds(r.t, yaml.Unmarshal([]byte(r.read(r.checkout, "ci/gitlab.yml")), &pipeline))
 	job := pipeline.Jobs[name]
 	env := []variables{pipeline.Variables, r.secrets[job.Environment.Name],
-		{"BASTIDE_RELEASE_URL": r.forge + "/release", "CI_API_V4_URL": r.forge, "CI_PROJECT_ID": "1", "CI_MERGE_REQUEST_IID": "7",
+		{"CI": "true", "BASTIDE_RELEASE_URL": r.forge + "/release", "CI_API_V4_URL": r.forge, "CI_PROJECT_ID": "1", "CI_MERGE_REQUEST_IID": "7",
 			"CI_MERGE_REQUEST_DIFF_BASE_SHA": "HEAD^"}}
 	log, passed = r.shell(strings.Join(job.Script, "\n"), env...)
 	after, _ := r.shell(strings.Join(job.After, "\n"), env...)

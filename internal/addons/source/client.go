@@ -24,6 +24,7 @@ const Variable = "BASTIDE_CHARTS_URL"
 
 // Options are how repositories are reached.
 type Options struct {
+	Temporary bool // the checkout is thrown away, so nothing may be pinned
 	LookupEnv func(string) (string, bool)
 	UserAgent string
 	Transport http.RoundTripper // nil means http.DefaultTransport

@@ -229,7 +229,7 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 			continue
 		}
 		if err == nil {
-			err = c.keep(dir, archive)
+			err = c.keepIfPinned(o, dir, lock, archive)
 		}
 		if err != nil && ctx.Err() != nil {
 			return err
@@ -239,7 +239,7 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 			continue
 		}
 		lock = lock.with(found)
-		if err := lock.write(dir); err != nil {
+		if err := lock.writeUnlessTemporary(o, dir); err != nil {
 			return err
 		}
 	}

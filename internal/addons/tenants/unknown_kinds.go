@@ -24,7 +24,8 @@ func kindsAmong(objects []*kube.Object) definedKinds {
 	return kinds
 }
 
-// lacking returns the entries of quota.kinds that name none of the kinds.
+// lacking returns the entries of quota.kinds that name none of the kinds. It leaves out those that quota.kinds cannot
+// grant.
 func (d definedKinds) lacking(e *estate.Estate) []string {
 	if e.Tenants == nil {
 		return nil
@@ -41,7 +42,8 @@ func (d definedKinds) meant(entry string) (names []string) {
 	version, afterVersion, _ := strings.Cut(rest, ".")
 	for name, singular := range d {
 		plural, group, _ := strings.Cut(name, ".")
-		inGroup := rest == group || (afterVersion == group && strings.HasPrefix(version, "v"))
+		versioned := strings.HasPrefix(version, "v") && afterVersion == group
+		inGroup := rest == group || versioned
 		if entry == group || (inGroup && (first == singular || first == plural)) {
 			names = append(names, name)
 		}

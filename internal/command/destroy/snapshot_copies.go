@@ -3,12 +3,14 @@ package destroy
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"time"
 
 	"bastide/internal/backup"
+	"bastide/internal/estate/checkout"
 	"bastide/internal/estate/gitignore"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
@@ -56,6 +58,9 @@ func (s *Destroyer) keep(ctx context.Context, d *Teardown, f fetched) (LastSnaps
 	if last.Restore == "" {
 		return last, inFile
 	}
+	if s.Config().Temporary && last.Bucket+last.Replica == "" && !s.expired {
+		return last, errOnlyOnRunner
+	}
 	if inFile != nil {
 		s.noteMissingCopy(ctx, "the folder "+s.Estate.Dir, inFile)
 	}
@@ -73,6 +78,9 @@ func (s *Destroyer) keepOfPredecessor(ctx context.Context, d *Teardown, f fetche
 		s.noteMissingCopy(ctx, "the replica", err)
 	} else if id != "" {
 		last.Replica = d.Replica
+	}
+	if s.Config().Temporary && last.Replica == "" {
+		return last, errOnlyOnRunner
 	}
 	return last, backup.WriteFile(f.keys, f.database, path)
 }
@@ -126,3 +134,6 @@ func snapshotsIn(ctx context.Context, place *store.Store) ([]store.Snapshot, err
 	defer cancel()
 	return place.Snapshots(ctx)
 }
+
+var errOnlyOnRunner = errors.New("its only copy would be in this checkout, which is temporary; " +
+	"if this job keeps the file, set " + checkout.Variable + "=kept")

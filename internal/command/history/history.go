@@ -21,6 +21,7 @@ import (
 // Query chooses runs. The zero value is all of them.
 type Query struct {
 	Since time.Time // runs that went on at this time, or began later
+	Until time.Time // runs that began before this time; zero for all
 	Max   int       // only so many, the newest
 	ID    string    // one run, by its ID or the beginning of it
 }
@@ -42,7 +43,8 @@ func Page(ctx context.Context, s *session.Session, q Query) (runs []Run, older i
 		return nil, 0, err
 	}
 	all = slices.DeleteFunc(all, func(j store.EncryptedJournal) bool {
-		return !strings.HasPrefix(j.ID, q.ID) || (j.Began.Before(q.Since) && j.Written.Before(q.Since))
+		tooLate := !q.Until.IsZero() && !j.Began.Before(q.Until)
+		return !strings.HasPrefix(j.ID, q.ID) || tooLate || (j.Began.Before(q.Since) && j.Written.Before(q.Since))
 	})
 	if q.ID != "" && len(all) != 1 {
 		return nil, 0,

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/estate/checkout"
 	"bastide/internal/plan/run"
 	"bastide/internal/store"
 )
@@ -35,10 +36,11 @@ type Run struct {
 	User    string     `json:"user,omitempty"`    // user@host
 	Version string     `json:"version,omitempty"` // of bastide
 	Command string     `json:"command,omitempty"` // older journals lack its flags
-	Result  Result     `json:"result"`
-	Error   string     `json:"error,omitempty"`
-	Unread  string     `json:"unread,omitempty"` // why the journal could not be read
-	Steps   []Step     `json:"steps,omitempty"`
+	checkout.Origin
+	Result Result `json:"result"`
+	Error  string `json:"error,omitempty"`
+	Unread string `json:"unread,omitempty"` // why the journal could not be read
+	Steps  []Step `json:"steps,omitempty"`
 }
 
 // Step is a step of a run's plans, with what came of it.
@@ -74,6 +76,7 @@ func Parse(lines []byte) (Run, error) {
 			r.Began = e.At
 			r.Person = e.Person
 			r.User = e.User
+			r.Origin = e.Origin
 			r.Command = cmp.Or(e.Line, e.Text)
 			r.Version = strings.TrimPrefix(e.Version, "bastide/")
 		case store.Planned:

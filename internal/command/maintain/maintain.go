@@ -6,7 +6,7 @@
 // Write a function for [round.Task], and list it in tasks.go. The task passes each problem that it finds to
 // [round.Round.Report], with a cause from the catalogue in outcome/problem, and that sends the alert. It makes each
 // change inside [round.Round.Act], which honours --dry-run, the lock and the rights that the change needs. If the
-// work can take long, mark the task as Long; see package background.
+// work can take long, mark the task as Long; see package background. Then run make generate, which records its name.
 package maintain
 
 import (

@@ -2,6 +2,7 @@
 package rotate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -34,6 +35,7 @@ type rotate struct {
 // Run calls brief when the user has agreed, because from then on one line for each stage says enough.
 func Run(ctx context.Context, e operation.Env, brief func()) (_ operation.Result, done bool, err error) {
 	c, err := operation.NewConverger(e, "rotate-ca")
+	err = cmp.Or(e.Vault().MayChange(vault.FileName), e.Estate.RefuseUnmentioned(), err)
 	c.Records = team.AppliedFile
 	r := &rotate{Converger: c, env: e, brief: brief}
 	if have, _ := e.Bundle(); err == nil && have.Whole() { // the survey reports the error

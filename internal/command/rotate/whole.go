@@ -1,6 +1,7 @@
 package rotate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,6 +25,7 @@ import (
 // way. byHand is what the user still has to replace; it is nil until the last stage is over. brief is as for Run.
 func Whole(ctx context.Context, e operation.Env, brief func()) (_ operation.Result, byHand []string, err error) {
 	c, err := operation.NewConverger(e, "rotate")
+	err = cmp.Or(e.Vault().MayChange(vault.FileName), e.Estate.RefuseUnmentioned(), err)
 	c.Records = team.AppliedFile
 	r := &rotate{Converger: c, env: e, brief: brief}
 	if err == nil {

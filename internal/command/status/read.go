@@ -6,8 +6,9 @@
 // # Add a problem
 //
 //  1. Define its cause in outcome/problem, as the comment of that package says.
-//  2. If [Status] lacks the facts, add a field, and a [Probe] that reads them and lists your cause. Its failure then
-//     becomes a [problem.Gap], so that it ends no alert. Make no further round of calls if you can avoid it.
+//  2. If [Status] lacks the facts, add a field, and add a [Probe] to [Probes] that reads them. Its Hides lists your
+//     cause, so that its failure becomes a [problem.Gap], and ends no alert.
+//     Make no further round of calls if you can avoid it.
 //  3. In judge.go, write a method of judge, and call it in Judge. It adds each problem as below. The rank orders the
 //     list; finding.go has all ranks. If another problem can explain yours, pass that one to add as well, and yours
 //     becomes its consequence.

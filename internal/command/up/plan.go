@@ -10,15 +10,21 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/run"
+	"bastide/internal/poll/once"
 	"bastide/internal/preflight"
+	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/session/member"
 )
 
 // Plan shows what up would do, and returns the error with which up would exit. base is the optional path of an earlier
-// version of the environment, for a reader. Plan uses only the options that decide what up refuses or deletes. Unlike
-// up and doctor, it does not check the copies of the secrets bundle.
+// version of the environment, for a reader. Plan uses only the options that decide what up refuses or deletes.
 func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Plan, error) {
+	if err := e.Estate.RefuseUnmentioned(); err != nil {
+		return plan.Plan{}, err
+	}
+	outdated := once.Go(ctx, func(ctx context.Context) error { return refuseOldBundle(ctx, e) })
+	defer outdated.Stop()
 	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
 	warnings := deferWarnings(&e)
 	defer warnings.release()
@@ -33,18 +39,27 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 	found := e.Obstacles(ctx, v, v.Planned)
 	v.Planned.Problems = found.Printed()
 	refusal := found.PlanErr()
-	v.Planned.Upgrade = planUpgrade(ctx, e, v)
+	if len(o.AddOns) == 0 {
+		v.Planned.Upgrade = planUpgrade(ctx, e, v)
+	}
 	for _, w := range e.Estate.Warnings() {
 		v.Planned.Warnings = append(v.Planned.Warnings, "warning: "+w.Error())
 	}
 
+	ofWhole := errors.Join(v.RefuseToApply(), refuseToBegin(ctx, e, v, o))
+	if v.Reader == nil {
+		ofWhole = errors.Join(ofWhole, outdated.Wait())
+	}
+	if told, refused := errors.AsType[*outcome.Error](errors.Join(refusal, ofWhole)); refused {
+		v.Planned.Refusal = told.What
+	}
 	if isInterrupted(ctx) { // the interrupted checks would look like obstacles
 		return plan.Plan{}, ctx.Err()
 	}
 	e.Show(v)
 	e.Warn(found.Warnings(refusal == nil))
 
-	refusal = errors.Join(refusal, v.RefuseToApply(), refuseToBegin(ctx, e, v, o))
+	refusal = errors.Join(refusal, ofWhole)
 	return v.Planned, planError(v, refusal)
 }
 
@@ -108,4 +123,13 @@ func planUpgrade(ctx context.Context, e operation.Env, before *operation.Survey)
 		p.Notes = []string{"upgrade refuses until this is corrected, or its check is skipped: " + refusal.Why}
 	}
 	return &p
+}
+
+// refuseOldBundle returns the refusal of a secrets bundle that is older than its copy. It passes over other errors,
+// because the API key for plans needs no access to the copies.
+func refuseOldBundle(ctx context.Context, e operation.Env) error {
+	if _, err := e.Copies(ctx); errors.Is(err, secrets.ErrBehind) {
+		return err
+	}
+	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
+	"time"
 
 	"bastide/internal/command/backup/retentionplan"
 	"bastide/internal/operation"
@@ -44,6 +46,9 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	request.SkipDead = true
 	request.SetsPermissions = true
 
+	if len(p.AddOns) > 0 { // a silent node is no concern of theirs
+		request.Limits.Patience = time.Nanosecond
+	}
 	v, err := p.look(ctx, request)
 	guards, guardsErr := awaitGuards() // wait for this reading even if the survey has failed
 	if err := cmp.Or(err, guardsErr); err != nil {
@@ -55,6 +60,11 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 
 	v.RefusesOpenNodes = true
 	v.Planned = keepLocalData(v.WithDeletions(v.Planned, p.DeleteData...), p.DeleteData)
+	if len(p.AddOns) > 0 {
+		err := cmp.Or(refuseDuringRestore(awaitRestores, p.onlyPlans), narrowToAddOns(v, p.AddOns))
+		lost.addTo(ctx, v)
+		return v, lost, err
+	}
 	v.Planned.Notes = append(v.Planned.Notes, guards.Notes...)
 	if v.Planned.Empty() && guards.Due() { // a plan without steps shows no notes
 		s.Warn(guards.Notes)
@@ -86,6 +96,10 @@ func (p planner) noteUnreadRules(v *operation.Survey, err error) {
 
 // recordTeam lists a change of the team's record that no step explains, for example after secrets rekey.
 func recordTeam(v *operation.Survey) {
+	if names := v.Team.NewAdmins(); len(names) > 0 {
+		v.AddExtras(nil, plan.Extra{Question: "Record the new admins?",
+			Text: "secrets.age grants admin rights to " + strings.Join(names, ", ") + " since the last up"})
+	}
 	if !v.Planned.Empty() {
 		return
 	}

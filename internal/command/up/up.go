@@ -5,16 +5,20 @@
 //
 // # Add a command
 //
-//  1. Give it a folder like this one, with its options and a function Run. If it changes the estate,
+//  1. Give it a folder like this one, with its options and its function. If it changes the estate,
 //     write phases: each gets a survey and returns a proposal, or passes. operation.Run does the rest:
 //     plan, confirmation prompt, lock, second look, journal. Copy gitops. A command that ends like up takes its
 //     phases from a Converger; copy rotate.
 //  2. Add a file to internal/cli with its flags, its help and its printing. Its init puts it into a
-//     group. a.asks gives it --yes and --report. a.ui.Table and a.ui.Result print both text and JSON.
-//  3. Test the phases with surveys made by hand, as upgrade_test.go does.
+//     group. a.asks gives it --yes, --dry-run and --report. a.ui.Table and a.ui.Result print both text
+//     and JSON. Copy handover.go.
+//  3. Test the phases with surveys made by hand, as command/upgrade/upgrade_test.go does.
 //  4. Add a script to test/e2e/testdata/script. No test notices a missing one. If the command deletes
 //     data or changes keys, play it in a scene of the cluster tier too.
-//  5. Run make generate for the generated lists. Then run make quick, which also plays your script.
+//  5. List it in destructive or harmless (test/e2e/destructive_test.go). In test/dataloss/surface, add it to
+//     Commands (edits.go), or give a reason in otherCommands (reasons_test.go).
+//  6. Run make generate for the generated lists. Then run this, which also plays your script:
+//     make quick ALSO=./test/dataloss/surface RUN=TestEveryCommandIsDestructiveOrHarmless
 package up
 
 import (
@@ -50,6 +54,7 @@ type Options struct {
 	EraseDisks   []string      // IDs of Elastic Metal disks that up is allowed to erase
 	DeleteData   []string      // classes of data that up is allowed to delete
 	SkipChecks   []string
+	AddOns       []string // the only add-ons to change; empty for the whole estate
 
 	AllowOutdated bool // see operation.OutdatedFlag
 }
@@ -70,6 +75,9 @@ type up struct {
 
 // Run makes the estate match its file, and checks the running nodes.
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
+	if err := e.Estate.RefuseUnmentioned(); err != nil {
+		return operation.Result{}, err
+	}
 	if o.TTL > 0 && e.Estate.IsProtected() {
 		return operation.Result{}, outcome.Refuse(e.Estate.Name+" gets no deadline",
 			"the file says protected: true, so `destroy --expired` would refuse, and it would cost money for ever",
@@ -92,6 +100,9 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	}
 
 	u := &up{Options: o, Converger: c, session: e.Session, warn: warnings.add}
+	if len(o.AddOns) > 0 {
+		return u.release(ctx)
+	}
 	result, err := c.Finish(ctx, u.run(ctx))
 	if err != nil {
 		return result, err
@@ -261,6 +272,9 @@ func (u *up) resume() string {
 		command += shell.ListFlag("--readmit", u.session.Config().Readmit)
 	}
 
+	for _, name := range u.AddOns {
+		command += " --add-on " + shell.Word(name)
+	}
 	command += shell.ListFlag("--reinstall", u.Reinstall)
 	if len(u.Reinstall) > 0 && u.DiskPosition > 0 {
 		command += " --disk-position " + shell.Word(strconv.Itoa(u.DiskPosition))

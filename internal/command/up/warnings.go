@@ -10,9 +10,8 @@ import (
 	"bastide/internal/plan/price"
 )
 
-// deferredWarnings keeps the warnings from the cluster for the first plan that the user sees, so that they stand next
-// to
-// its summary. Those that this plan does not have become notices.
+// deferredWarnings keeps the cluster's warnings until the first plan is shown. Those in the plan appear next to its
+// summary, and the others become notices.
 type deferredWarnings struct {
 	operation.User
 	notice func([]string) // prints each text once

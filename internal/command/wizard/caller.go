@@ -26,8 +26,11 @@ func (*wizard) admins(context.Context) []ui.Choice {
 	return []ui.Choice{placeholder, {Value: caller, Note: "no fixed address; each command admits its own while it runs"}}
 }
 
-// callerTradeOff says what an estate gives up for admin.admitCaller. For a private estate, the file's own warning
-// already says what a shut bastion costs.
+// AcceptsShutDoor reports whether the user has chosen a bastion that is shut between commands.
+func (a answers) AcceptsShutDoor() bool { return a.AdmitsCaller() && a.Mode != estate.ModePublic }
+
+// callerTradeOff says what an estate gives up for admin.admitCaller. For a private estate, a comment in the file
+// says what a shut bastion costs.
 func callerTradeOff(e *estate.Estate) string {
 	text := "while a command runs, it also admits everybody who shares its address, as in a hotel or on a hosted runner."
 	if e.Public() {

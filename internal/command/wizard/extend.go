@@ -52,6 +52,10 @@ func (w *wizard) extend(f *folder) (*Result, error) {
 	if err := d.OwnVersions(); err != nil {
 		return nil, w.refuseBase(err)
 	}
+	inherited, err := d.MentionInherited()
+	if err != nil {
+		return nil, w.refuseBase(err)
+	}
 	text, e, err := d.Finish()
 	if err != nil {
 		return nil, w.refuseBase(err)
@@ -62,7 +66,7 @@ func (w *wizard) extend(f *folder) (*Result, error) {
 	}
 	f.schema = estate.PartialSchema
 	files, err := f.write(append([]byte(extendHeading), text...), e, withSSHKey)
-	return &Result{Estate: e, Files: files, Bill: price.Make(g, nil, price.Table()), Inherited: d.Inherited(e)}, err
+	return &Result{Estate: e, Files: files, Bill: price.Make(g, nil, price.Table()), Inherited: inherited}, err
 }
 
 func (w *wizard) gave(flag string) bool {

@@ -100,7 +100,7 @@ func kindGuard(g estate.Edge) guard {
 		same += fmt.Sprintf(" && dyn(object).?%s == dyn(oldObject).?%[1]s", field)
 	}
 	if g.ServesIngresses() {
-		same += " && object." + olderClass + " == oldObject." + olderClass
+		same += " && object." + ingressClassAnnotation + " == oldObject." + ingressClassAnnotation
 	}
 	return guard{
 		name: prefix + "-kinds",

@@ -172,8 +172,9 @@ func isGateway(name string) string {
 		p.?namespace.orValue('') == %q && p.name == %q`, gatewayGroup, estate.EdgeNamespace, name)
 }
 
-// olderClass is the annotation with which some controllers take an Ingress, whatever its spec says.
-const olderClass = "metadata.?annotations[?'kubernetes.io/ingress.class'].orValue('" + estate.EdgeNamespace + "')"
+// ingressClassAnnotation is the annotation with which some controllers take an Ingress, whatever its spec says.
+const ingressClassAnnotation = "metadata.?annotations[?'kubernetes.io/ingress.class'].orValue('" +
+	estate.EdgeNamespace + "')"
 
 // ingressCheck admits only an Ingress of the edge, whose own policy keeps it on the tenant's hosts.
 func ingressCheck(g estate.Edge) check {
@@ -184,6 +185,6 @@ func ingressCheck(g estate.Edge) check {
 			"and write an HTTPRoute"}
 	}
 	return check{fmt.Sprintf("%s || dyn(object).spec.?ingressClassName.orValue('') == %q && object.%s == %[2]q",
-		other, estate.EdgeNamespace, olderClass),
+		other, estate.EdgeNamespace, ingressClassAnnotation),
 		"another controller would let an Ingress take any host; set ingressClassName to " + estate.EdgeNamespace}
 }

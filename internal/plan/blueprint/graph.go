@@ -9,7 +9,9 @@
 //     the step. Call that in Build.
 //  3. In a new file in internal/scaleway, write how to list, claim, apply and remove it, with its
 //     handler at the end. Add the handler to handlers (kinds.go) and the listing to found (inventory.go).
-//     The calls that list and read it go into internal/scaleway/resources.
+//     The calls that list and read it go into internal/scaleway/resources. Add the kind to its product
+//     (products.go) and, if up should delete it when it leaves the file, to optionalKinds (deletions.go).
+//     In tags_table_test.go, give it a row in taggedKinds, or a reason in otherKinds.
 //  4. If it costs money, add its price to Parts (internal/plan/price/part.go).
 //  5. In internal/scaleway/tofu/kinds.go, add its export, or the reason why it has none. make tofu
 //     asks the provider.

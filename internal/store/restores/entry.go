@@ -146,8 +146,8 @@ func (e Entry) HasStoppedWorkers() bool { return e.stop != "" }
 // KeepsWorkersOff reports whether the workers have to stay off.
 func (e Entry) KeepsWorkersOff() bool { return e.HasStoppedWorkers() && e.step < Replaced }
 
-// ChoosesData reports whether a restore without a named source goes on with this one's data, if etcd does not work.
-// Once the cluster has run with that data, it may have newer.
+// ChoosesData reports whether a restore that names no source reuses this entry's source while etcd is down. After
+// Replaced only a rescue does, because the cluster may have newer data.
 func (e Entry) ChoosesData() bool { return e.kind == Rescue || (e.OfCluster() && e.step < Replaced) }
 
 // Halfway reports whether the earlier data may be gone, while the new data is not in place.

@@ -13,7 +13,7 @@ import (
 // Talos's installer validates the configuration of a running node before it upgrades it. On the platform metal,
 // it wants a disk there. It never uses that one: Talos gives it the disk that the node booted from.
 
-// anyDisk is the least size of the disk that an Instance's configuration selects. Each disk is larger.
+// anyDisk is a minimum size so small that the selector matches every disk.
 const anyDisk = estate.GB
 
 // selector is how a configuration selects the disk to install to; empty if it does not.

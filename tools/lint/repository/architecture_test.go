@@ -139,6 +139,7 @@ var house = map[string]room{
 		"scaleway", "store", "image/factory", "image/images", "image/rescue", "talos"},
 		"it holds the connections and reads the estate; it knows no command and prints nothing"},
 	"daemon":           {[]string{"outcome"}, "it repeats any function, and serves any metrics"},
+	"estate/checkout":  {[]string{"outcome"}, "it asks git and the variables of CI, and knows no estate"},
 	"estate/gitignore": {[]string{"estate"}, "it keeps files out of git, and opens no secret"},
 	"session/guard": {[]string{"session", "estate", "estate/iam", "outcome", "plan", "scaleway", "store"},
 		"it writes the rules of the estate's bucket, and asks no node"},
@@ -147,7 +148,7 @@ var house = map[string]room{
 	"backup": {[]string{"session", "secrets", "door", "estate", "image", "kube", "outcome", "plan", "plan/blueprint", "plan/price", "preflight",
 		"scaleway", "store", "talos", "talos/snapshot", "team", "ui", "vault", "workload/cnpg"},
 		"it is the library of backups: it takes and judges them, and asks the user nothing"},
-	"operation": {[]string{"session", "secrets", "backup/loss", "edge", "estate", "estate/gitignore", "image/factory", "image/images", "image/rescue",
+	"operation": {[]string{"addons/restored", "session", "secrets", "backup/loss", "edge", "estate", "estate/gitignore", "image/factory", "image/images", "image/rescue",
 		"kube", "outcome", "plan", "plan/blueprint", "plan/price", "plan/run", "preflight", "scaleway", "store", "talos", "team", "workload"},
 		"it is the loop that asks and applies, and knows no command"},
 	"command": {[]string{"operation", "backup", "secrets", "daemon", "session/guard", "estate/gitignore", "incluster",
@@ -225,7 +226,8 @@ func allowed(from string, r room, to string) bool {
 	if slices.Contains(parts, row) && !slices.Contains(r.may, row) {
 		row = path.Dir(row)
 	}
-	forEverybody := slices.Contains([]string{"input", "atomicfile", "outcome/words", "outcome/shell", "outcome/mask", "poll", "poll/once"}, to)
+	forEverybody := slices.Contains([]string{"input", "atomicfile", "outcome/words", "outcome/shell", "outcome/mask", "poll", "poll/once",
+		"estate/checkout"}, to)
 	if to == from || row == from || (forEverybody && from != "sim") {
 		return true
 	}
