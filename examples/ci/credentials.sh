@@ -8,6 +8,10 @@ estate=$1
 plan=$(BASTIDE_CHECKOUT=temporary sh ci/bastide.sh plan "$estate" --exit-code --output markdown)
 id=$(printf '%s\n' "$plan" | sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/\1/p')
 
+# A kept checkout reads the bastion's host key only from its own file.
+hosts=$estate/.bastide/known_hosts
+[ ! -f "$hosts.temporary" ] || cp "$hosts.temporary" "$hosts"
+
 # It fails if up would also have to encrypt secrets.age again.
 BASTIDE_CHECKOUT=temporary sh ci/bastide.sh validate "$estate"
 BASTIDE_CHECKOUT=kept sh ci/bastide.sh up "$estate" --approved "$id"

@@ -113,6 +113,7 @@ func (a *app) showFingerprint(s operation.Env, b interface{ Fingerprint() string
 		return err
 	}
 	a.ignoreKeys(s.Estate.Dir)
+	s.Warn(estate.UnmentionedWarnings(s.Estate))
 	path := s.Vault().Path
 	a.ui.Result("identity", fmt.Sprintf("%s %s, fingerprint %s\nkeep a copy: without it nobody can administer the cluster", done,
 		path, b.Fingerprint()), identity{path, b.Fingerprint()})

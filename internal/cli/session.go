@@ -127,7 +127,7 @@ func (a *app) in(
 	}
 	if c.Writes {
 		if !slices.Contains([]string{"bastide up", "bastide upgrade"}, a.command) { // these refuse it
-			s.Warn(s.Estate.UnmentionedWarnings())
+			s.Warn(estate.UnmentionedWarnings(s.Estate))
 		}
 		if err := s.RequireAdmin(); err != nil {
 			return err

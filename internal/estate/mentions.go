@@ -217,7 +217,7 @@ func (e *Estate) RefuseUnmentioned() error {
 }
 
 // UnmentionedWarnings are for those other commands, which can apply the file too.
-func (e *Estate) UnmentionedWarnings() (lines []string) {
+func UnmentionedWarnings(e *Estate) (lines []string) {
 	for _, p := range e.unmentioned {
 		lines = append(lines, "warning: "+p.Error())
 	}

@@ -63,7 +63,7 @@ func (t *Layer) refreshForLeavers(ctx context.Context, p plan.Plan) error {
 		have, known := recorded.Find(k.Digest)
 		return known && have.State == "" && k.State != ""
 	})
-	if !leaves || ChangesFiles(p) || t.Restoring {
+	if !leaves || ChangesFiles(p) || t.Restoring || !t.Inventory.HasServers() {
 		return nil
 	}
 	return t.Cloud.RefreshBastions(ctx)

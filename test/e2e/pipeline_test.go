@@ -48,7 +48,7 @@ func (p pipeline) merge(script string, says ...string) {
 func TestAPipelineRunsTheEstateAlone(t *testing.T) {
 	t.Parallel()
 	p := pipeline{runnerOf(t, "testdata/estates/year"), t.TempDir()}
-	p.ends(true, "")(p.shell("printf '.bastide\\n.charts\\n' >> envs/staging/.gitignore; git add envs ci; " +
+	p.ends(true, "")(p.shell(bastide + " init $HOME/new --yes; cp $HOME/new/.gitignore envs/staging; git add envs ci; " +
 		"git -c user.name=test -c user.email=test@example.org commit -qm first; " +
 		"git clone -q --bare . " + p.origin + "; git remote add origin " + p.origin))
 	p.secrets["staging-review"] = p.secrets["staging"]
@@ -76,7 +76,7 @@ func TestAPipelineRunsTheEstateAlone(t *testing.T) {
 
 	p.merge(`mkdir -p shop/templates; echo '{apiVersion: v2, name: shop, version: 1.0.0}' > shop/Chart.yaml
 echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: shop}}' > shop/templates/a.yaml
-sed -i 's/^addons:/&\n  charts: [{name: shop, path: shop}]/' estate.yaml`, "addon/shop")
+sed -i 's/^addons:/&\n  charts: [{name: shop, path: shop}]/' estate.yaml`, "add-on/shop")
 
 	p.merge(`sed -i 's/{name: eve, [^}]*}, //' estate.yaml`, "take rights away from eve", "nobody needs")
 	p.merge(`sed -i 's/{name: bob, [^}]*}, //' estate.yaml; $B secrets rekey .`, "secrets rotate")

@@ -52,7 +52,7 @@ func runnerOf(t *testing.T, estate string) *runner {
 	for _, a := range iam.Needed(e) {
 		key, err := p.NewKey(t.Context(), a)
 		succeeds(t, err)
-		r.secrets[variables{"scene-ci": "staging-review", "scene-bastide": "staging"}[a.Name]] = variables{
+		r.secrets[variables{e.Name + "-ci": "staging-review", e.Name + "-bastide": "staging"}[a.Name]] = variables{
 			"SCW_ACCESS_KEY": key.AccessKey, "SCW_SECRET_KEY": *key.SecretKey, "COMMENT_TOKEN": "token",
 			"BASTIDE_AGE_IDENTITY": r.read(p.Stage.Dir, "age-identity.txt"),
 			"BASTIDE_SSH_IDENTITY": base64.StdEncoding.EncodeToString([]byte(r.read(p.Stage.Dir, "ssh_ed25519"))),
