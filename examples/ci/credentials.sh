@@ -9,15 +9,15 @@ plan=$(BASTIDE_CHECKOUT=temporary sh ci/bastide.sh plan "$estate" --exit-code --
 id=$(printf '%s\n' "$plan" | sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/\1/p')
 
 # A kept checkout reads the bastion's host key only from its own file.
-hosts=$estate/.bastide/known_hosts
-[ ! -f "$hosts.temporary" ] || cp "$hosts.temporary" "$hosts"
+known=$estate/.bastide/local/known_hosts
+[ ! -f "$known" ] || cp "$known" "$estate/.bastide"
 
 # It fails if up would also have to encrypt secrets.age again.
 BASTIDE_CHECKOUT=temporary sh ci/bastide.sh validate "$estate"
 BASTIDE_CHECKOUT=kept sh ci/bastide.sh up "$estate" --approved "$id"
 
-if [ "$(git status --porcelain -- "$estate/people")" ]; then
-	git add --all -- "$estate/people"
+git add --all -- "$estate"
+if ! git diff --cached --quiet; then
 	git -c user.name=bastide -c user.email=bastide@example.org commit --quiet --message "Update the credentials of $estate"
 	git push origin "${2:-HEAD}"
 fi

@@ -7,7 +7,9 @@ import (
 	"strconv"
 
 	"bastide/internal/addons/object"
+	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/plan"
 )
 
 // DependsOn reports whether a change of one observed add-on may need the objects of another one: a kind, a webhook,
@@ -38,9 +40,35 @@ func (l *Layer) DependsOn(name, other string) bool {
 	})
 }
 
-// UsesNamespace reports whether an observed add-on has an object in a namespace.
-func (l *Layer) UsesNamespace(name, namespace string) bool {
-	return slices.ContainsFunc(findAddOn(l.Wanted.all, name).everything(), func(o *kube.Object) bool {
-		return o.GetNamespace() == namespace
+// ComesWith reports whether the change of one observed add-on must not be applied without that of another one.
+func (l *Layer) ComesWith(a, other plan.Action) bool {
+	own := findAddOn(l.Wanted.all, a.Step.Name).everything()
+	has := func(matches func(*kube.Object) bool) bool { return slices.ContainsFunc(own, matches) }
+	losesKind := slices.ContainsFunc(a.Detail.Of(plan.ObjectStays), func(line plan.Line) bool {
+		return line.Object.Kind == "CustomResourceDefinition"
+	})
+	switch {
+	case (a.Op == plan.Delete || losesKind) && other.Existing.Old > 0: // its resources have to go before their operator
+		return true
+	case other.Op == plan.Delete:
+		return false
+	case other.Step.Name == estate.MaintainName: // the pod keeps the last backups only of the claims that it knows
+		return has(func(o *kube.Object) bool { return creates(a, o) && claimant(o) != nil })
+	case other.Step.Name == estate.EdgeName && l.Estate.Edge.ServesIngresses() && has(isIngress):
+		return true
+	}
+	for _, theirs := range findAddOn(l.Wanted.all, other.Step.Name).objects {
+		isInside := func(o *kube.Object) bool { return o.GetNamespace() == theirs.GetName() }
+		if theirs.GetKind() == "Namespace" && creates(other, theirs) && has(isInside) {
+			return true
+		}
+	}
+	return l.DependsOn(a.Step.Name, other.Step.Name)
+}
+
+// creates reports whether the action of an add-on creates one of its objects. That of a new add-on does not list them.
+func creates(a plan.Action, o *kube.Object) bool {
+	return a.Op == plan.Create || slices.ContainsFunc(a.Detail.Of(plan.ObjectMissing), func(line plan.Line) bool {
+		return line.Object == object.RefOf(o).Planned()
 	})
 }

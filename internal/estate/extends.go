@@ -68,6 +68,7 @@ func (s *source) extend(root *yaml.Node) *yaml.Node {
 	deleteKeys(base, func(key string) bool { return own && key == "name" })
 	merged := s.overlay(base, root, reflect.TypeFor[Estate](), "")
 	if own {
+		s.staleMentions = dropStaleMentions(merged, s.files)
 		s.unmentioned = findUnmentioned(merged, isEnvironment)
 	}
 	return merged

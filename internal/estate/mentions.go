@@ -22,8 +22,9 @@ type personal struct {
 }
 
 const (
-	ownedOnce    = "only one estate can own it"
-	sameReceiver = "both estates report to the same receiver"
+	ownedOnce        = "only one estate can own it"
+	sameApplications = "both clusters run the same applications"
+	sameReceiver     = "both estates report to the same receiver"
 )
 
 var personalFields = []personal{
@@ -44,7 +45,7 @@ var personalFields = []personal{
 	{"tenants.namespaces.[].people", "they have the same rights here", false},
 	{"tenants.namespaces.[].groups", "they have the same rights here", false},
 	{"addons.manifests.[].kustomization", "an overlay is written for one environment", false},
-	{"gitops.path", "both clusters run the same applications", false},
+	{"gitops.path", sameApplications, false},
 	{"store.replica.bucket", "one key reaches the copies of both estates", false},
 	{"kubernetes.oidc.clientID", "the same tokens are valid in both clusters", false},
 	{"kubernetes.apiServer.auditWebhook.url", sameReceiver, false},
@@ -74,7 +75,42 @@ func findUnmentioned(merged *yaml.Node, extendsEnvironment bool) (all []unmentio
 			all = append(all, field.find(merged, strings.Split(field.path, "."), nil)...)
 		}
 	}
+	// The default of gitops.path is in no file.
+	if from := valueAt(merged, "gitops", "repository"); extendsEnvironment && from != nil && from.Line >= linesPerFile {
+		if path := valueAt(merged, "gitops", "path"); path == nil || path.Value == "" {
+			all = append(all, unmentioned{personal{why: sameApplications}, []step{{name: "gitops"}, {name: "path"}},
+				&yaml.Node{Kind: yaml.ScalarNode, Value: ".", Line: from.Line}})
+		}
+	}
 	return all
+}
+
+// isMentionedList reports whether a file mentions the items of a list by their names.
+func isMentionedList(path string) bool {
+	return slices.ContainsFunc(personalFields, func(f personal) bool { return f.path == path+".[]" })
+}
+
+// dropStaleMentions removes the entries whose item has left the base, and returns them as problems. Otherwise an edit
+// of production would keep every command from reading this file.
+func dropStaleMentions(merged *yaml.Node, files []string) (stale Problems) {
+	for _, field := range personalFields {
+		path, isList := strings.CutSuffix(field.path, ".[]")
+		list := valueAtPath(merged, path)
+		if !isList || list == nil || list.Kind != yaml.SequenceNode {
+			continue
+		}
+		list.Content = slices.DeleteFunc(list.Content, func(item *yaml.Node) bool {
+			onlyNamed := path == "people" && len(item.Content) == 2 // the other kinds need nothing but a name
+			isStale := nameOf(item) != "" && (isRemoval(item) || onlyNamed)
+			if isStale {
+				stale = append(stale, Problem{File: files[item.Line/linesPerFile], Line: item.Line % linesPerFile,
+					Column: item.Column, Path: path, What: "names " + quoted(nameOf(item)),
+					Why: "the base does not have it", Hint: "correct the name, or remove these lines"})
+			}
+			return isStale
+		})
+	}
+	return stale
 }
 
 func (f personal) find(n *yaml.Node, keys []string, steps []step) (all []unmentioned) {
@@ -212,8 +248,8 @@ func (e *Estate) RefuseUnmentioned() error {
 	if len(e.unmentioned) == 0 {
 		return nil
 	}
-	return outcome.Refuse(e.File+" inherits what belongs to one environment, and does not mention it", "",
-		"add one of the lines for each; if the file already has that section, add its contents there").Because(e.unmentioned)
+	return outcome.Refuse(e.File+" has to say what it takes from its base", "",
+		"make these changes; if the file already has the section of a line, add the line's contents there").Because(e.unmentioned)
 }
 
 // UnmentionedWarnings are for those other commands, which can apply the file too.

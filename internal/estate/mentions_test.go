@@ -133,7 +133,7 @@ func TestEachFieldNeedsAMentionOrHasAReason(t *testing.T) {
 
 		base := "name: prod\n" + withField(path, "x")
 		refused := unmentionedIn(t, "", base)
-		if wanted := isPersonal || silentlyInheritedWithItem(path); wanted != (len(refused) > 0) {
+		if wanted := isPersonal || comesWithAnItem(path) || path == "gitops.repository"; wanted != (len(refused) > 0) {
 			t.Errorf("%s: want a refusal: %t, got %v", path, wanted, refused)
 		}
 		if len(refused) == 0 {
@@ -151,7 +151,7 @@ func TestEachFieldNeedsAMentionOrHasAReason(t *testing.T) {
 	}
 }
 
-func silentlyInheritedWithItem(path string) bool {
+func comesWithAnItem(path string) bool {
 	return slices.ContainsFunc(personalFields, func(f personal) bool { return strings.HasPrefix(path, f.path+".") })
 }
 

@@ -50,6 +50,7 @@ func loadText(file string, data []byte, need Need) (*Estate, Problems, error) {
 		e.Dir, e.File = filepath.Dir(file), file
 		e.Digest = s.digest
 		e.ProtectionInherited = s.inheritsProtection
+		e.unmentioned = s.staleMentions
 		for _, u := range s.unmentioned {
 			e.unmentioned = append(e.unmentioned, u.problem(s.files))
 		}

@@ -81,7 +81,7 @@ func (s *source) overlayNamed(base, over *yaml.Node, t reflect.Type, path string
 		switch {
 		case isRemoval(item) && i >= 0:
 			out.Content = slices.Delete(out.Content, i, i+1)
-		case isRemoval(item):
+		case isRemoval(item) && !isMentionedList(path):
 			s.refuseRemoval(item, path, quoted(name))
 		case i < 0:
 			out.Content = append(out.Content, item)

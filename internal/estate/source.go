@@ -27,6 +27,7 @@ type source struct {
 	digest   string                   // see Estate.Digest
 
 	unmentioned        []unmentioned
+	staleMentions      Problems
 	inheritsProtection bool // see Estate.ProtectionInherited
 }
 

@@ -63,7 +63,7 @@ func checkName(name string) error {
 
 // Set stores a secret in the environment's encrypted file.
 func Set(s *session.Session, name string, in Input) (changed bool, err error) {
-	if err := cmp.Or(checkName(name), s.Vault().MayChange(vault.ValuesName)); err != nil {
+	if err := cmp.Or(checkName(name), mayEncrypt(s, vault.ValuesName)); err != nil {
 		return false, err
 	}
 	declared, is := s.Estate.Secrets.Values[name]
@@ -100,7 +100,7 @@ func Set(s *session.Session, name string, in Input) (changed bool, err error) {
 
 // Remove deletes a secret from the encrypted file, unless a file still needs it.
 func Remove(s *session.Session, name string) error {
-	if err := cmp.Or(checkName(name), s.Vault().MayChange(vault.ValuesName)); err != nil {
+	if err := cmp.Or(checkName(name), mayEncrypt(s, vault.ValuesName)); err != nil {
 		return err
 	}
 	b, err := s.Bundle()
@@ -182,7 +182,7 @@ func usersOf(uses secretref.Uses) string {
 // Rekey encrypts the bundle and the values to the recipients of today. Both refuse the same recipients, and the
 // values come first because only they may be unreadable by now.
 func Rekey(s *session.Session) (*vault.Bundle, error) {
-	if err := cmp.Or(s.Vault().MayChange(vault.FileName), s.Estate.RefuseUnmentioned()); err != nil {
+	if err := mayEncrypt(s, vault.FileName); err != nil {
 		return nil, err
 	}
 	b, err := s.Bundle()

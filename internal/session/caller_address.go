@@ -3,8 +3,6 @@ package session
 import (
 	"context"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 
@@ -93,12 +91,10 @@ func addressAdvice(address netip.Addr, gateway blueprint.Gateway) advice.Advice 
 // tellAddress names the caller's address if it differs from that of the last command here.
 func tellAddress(s *Session, found caller.Address) {
 	text := "this machine's address is " + found.String() + ", according to " + found.From
-	file := filepath.Join(s.Estate.Dir, ".bastide", "caller")
+	file := localFile(s, "caller")
 	if last, _ := input.ReadFile(file, 1<<10); string(last) == found.String() {
 		return
 	}
 	s.Notice(text)
-	if os.MkdirAll(filepath.Dir(file), 0o700) == nil {
-		_ = atomicfile.Write(file, []byte(found.String()), 0o600) // otherwise the next command says it again
-	}
+	_ = atomicfile.Write(file, []byte(found.String()), 0o600) // otherwise the next command says it again
 }

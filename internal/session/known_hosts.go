@@ -2,6 +2,7 @@ package session
 
 import (
 	"net/netip"
+	"os"
 	"path/filepath"
 
 	"bastide/internal/atomicfile"
@@ -13,7 +14,7 @@ import (
 // has a second one.
 func (s *Session) knownHosts() string {
 	if s.config.Temporary {
-		return keptHosts(s) + ".temporary"
+		return localFile(s, "known_hosts")
 	}
 	return keptHosts(s)
 }
@@ -35,4 +36,13 @@ func recallHostKey(s *Session, gateway netip.AddrPort, id string) error {
 		return nil
 	}
 	return door.Record(s.knownHosts(), gateway, id, s.Memory.HostKey(id))
+}
+
+// localFile returns a path that git ignores. If its folder cannot be made, the file's writer reports that.
+func localFile(s *Session, name string) string {
+	dir := filepath.Join(s.Estate.Dir, ".bastide", "local")
+	if os.MkdirAll(dir, 0o700) == nil {
+		_ = os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o600)
+	}
+	return filepath.Join(dir, name)
 }

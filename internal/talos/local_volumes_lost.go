@@ -50,7 +50,7 @@ func (c LocalVolumes) LostLocalLines(ctx context.Context) []string {
 }
 
 // DiskGone asks the node of a local volume whether the disk with its data is gone. The Node's label says so only after
-// the next `up`.
+// the next `up`. It returns an error if the disk may be intact, but pods cannot have it now.
 func (c LocalVolumes) DiskGone(ctx context.Context, volume string) (bool, error) {
 	known, err := c.Reach.KubernetesNodes(ctx)
 	if err != nil {
@@ -66,7 +66,7 @@ func (c LocalVolumes) DiskGone(ctx context.Context, volume string) (bool, error)
 	}
 
 	v := &all[i]
-	if !v.inFile || v.noServer || !v.labelled {
+	if !v.inFile || v.noServer {
 		return true, nil
 	}
 	if k, _ := nodeNamed(known, v.node); !k.Ready {
@@ -75,10 +75,11 @@ func (c LocalVolumes) DiskGone(ctx context.Context, volume string) (bool, error)
 	if err := c.readPartitions(ctx, all[i:i+1], func(string) bool { return true }); err != nil {
 		return false, err
 	}
-	if v.starting {
-		return false, fmt.Errorf("%s is still looking for it", v.node)
+	gone := v.lost() || v.absent
+	if !gone && (!v.ready || !v.labelled) {
+		return false, fmt.Errorf("%s does not offer it yet", v.node)
 	}
-	return v.lost() || !v.ready, nil
+	return gone, nil
 }
 
 // lossLines also has a line for a claim whose node is about to be removed.

@@ -73,7 +73,7 @@ func (t *Layer) compare(p estate.Person) {
 		spec.Addresses, spec.Unknown = "", "Scaleway assigns them"
 	}
 	if t.temporary() {
-		t.leaveCredentials(p.Name, have, spec)
+		t.leaveCredentials(p.Name, have, want, spec)
 		return
 	}
 	err := (vault.File{Recipients: []string{p.AgeKey}}).CanEncrypt()

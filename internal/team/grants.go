@@ -28,8 +28,14 @@ func (t *Layer) grant(step, rights string, names ...string) {
 
 // grantRole names credentials for a new key or another role. It leaves out those that are only renewed.
 func (t *Layer) grantRole(step, name string, have, want vault.Issued) {
+	if rights := gainedRights(have, want); rights != "" {
+		t.grant(step, rights, name)
+	}
+}
+
+func gainedRights(have, want vault.Issued) string {
 	if have.AgeKey == want.AgeKey && have.Role == want.Role && (have.Talos || !want.Talos) {
-		return
+		return ""
 	}
 	rights := "the role " + want.Role
 	if want.Role == "" {
@@ -40,7 +46,7 @@ func (t *Layer) grantRole(step, name string, have, want vault.Issued) {
 	if want.Talos {
 		rights += " and access to Talos"
 	}
-	t.grant(step, rights, name)
+	return rights
 }
 
 // grantSSH names the SSH keys that a running estate gains.

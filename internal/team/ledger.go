@@ -87,9 +87,6 @@ func (t *Layer) unknownAdmins() vault.Ledger {
 // observeLedger comes after the steps that take keys away.
 func (t *Layer) observeLedger() {
 	t.ledger = t.nextLedger()
-	if _, left := t.changedAdmins(); len(left) > 0 {
-		t.live.Pending = append(t.live.Pending, t.adviseRotation(StillKnown(vault.Turnover{Left: left}))...)
-	}
 	if others := t.unknownAdmins().Names(); len(others) > 0 && t.Inventory.HasServers() && !t.Rotating {
 		t.pending(fmt.Sprintf("another version of %s is also encrypted to %s; %s; if you mean to shut them out, run `%s`",
 			vault.FileName, strings.Join(others, ", "), vault.Pull, rotate))
@@ -120,9 +117,7 @@ func (t *Layer) Record(ctx context.Context, p plan.Plan, scope Scope) error {
 		return err
 	}
 
-	if err := t.refreshForLeavers(ctx, p); err != nil {
-		return err
-	}
+	t.refreshForLeavers(ctx, p)
 	run := applying{scope: scope, changes: !p.Empty(), terms: termsOf(t.Estate, t.issued), homeKeys: t.nextHomeKeys()}
 	run.secrets = t.secrets()
 	t.remember(ctx, t.ledger, run)

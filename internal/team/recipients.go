@@ -15,6 +15,7 @@ import (
 
 // recipients adds a step if the admins have changed. What this user cannot do stops no other work.
 func (t *Layer) recipients() error {
+	t.observeRekeyed()
 	file := t.User.Vault()
 	turnover, err := file.Turnover()
 	// The header has to learn of a key that came back, or it would bar that key after the loss of the bucket.
@@ -27,7 +28,7 @@ func (t *Layer) recipients() error {
 	const stays = "the secrets bundle is not encrypted to the admins of the file"
 	switch unsealable := file.CanEncrypt(); {
 	case t.temporary():
-		t.adminLeft = len(turnover.Left) > 0
+		t.adminLeft = t.adminLeft || len(turnover.Left) > 0
 		t.leaveToPerson(stays, advice.Bastide("secrets", "rekey", advice.Env))
 		return nil
 	case t.bundle == nil:
@@ -48,19 +49,25 @@ func (t *Layer) recipients() error {
 	if turnover.Untold { // any of them may be new
 		t.grant(id, "admin rights", turnover.Want...)
 	}
-	t.adminLeft = len(turnover.Left) > 0
-	if t.adminLeft {
-		t.afterwards[id] = append(t.afterwards[id], t.unseenKey(strings.Join(turnover.Left, ", "))...)
-		t.afterwards[id] = append(t.afterwards[id], t.openDoor(strings.Join(turnover.Left, ", "), true)...)
-	}
-	if others := t.unknownKeys(); t.adminLeft && len(others) > 0 {
-		t.afterwards[id] = append(t.afterwards[id], suspectKeys(others, t.userKeys())...)
+	if len(turnover.Left) > 0 {
+		t.adminLeft = true
+		t.afterwards[id] = append(t.afterwards[id], t.aboutLeftAdmins(turnover.Left)...)
 	}
 	t.seen[id] = plan.Observed{Step: id, Settled: true,
 		Why:    "the secrets bundle is encrypted again, to the admins of the file",
 		Spec:   blueprint.Recipients{Names: cmp.Or(strings.Join(turnover.Have, ", "), "not recorded")},
 		Detail: plan.Notes(t.afterwards[id]...)}
 	return nil
+}
+
+// aboutLeftAdmins says how admins who have left may still reach the nodes.
+func (t *Layer) aboutLeftAdmins(left []string) []string {
+	names := strings.Join(left, ", ")
+	lines := slices.Concat(t.unseenKey(names), t.openDoor(names, true))
+	if others := t.unknownKeys(); len(others) > 0 {
+		lines = append(lines, suspectKeys(others, t.userKeys())...)
+	}
+	return lines
 }
 
 // rekey writes the values first, as `secrets rekey` does.

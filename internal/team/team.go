@@ -52,6 +52,7 @@ type Layer struct {
 	issued         map[string]vault.Issued // by name
 	seen           map[string]plan.Observed
 	afterwards     map[string][]string // what the user has to know after a step, by its ID
+	withoutStep    []string            // what the user has to know after any plan
 	rotationAdvice []string            // the lines of afterwards that advise a rotation
 	knowToken      []string
 	sharedKeys     []string // digests of the SSH keys that stay as colleagues'
@@ -121,6 +122,7 @@ func (t *Layer) Afterwards(p plan.Plan) (lines []string) {
 	if t == nil {
 		return nil
 	}
+	lines = slices.Clone(t.withoutStep)
 	for _, a := range p.Actions {
 		if a.Op != plan.Keep {
 			lines = append(lines, t.afterwards[a.Step.ID]...)

@@ -28,45 +28,51 @@ func isRetired(ledger vault.Ledger, ageKey string) bool {
 	return have.State == vault.Removed
 }
 
-// changedAdmins compares the bundle's admins with those that the bucket remembers. They differ after secrets rekey,
-// which leaves no step for up.
-func (t *Layer) changedAdmins() (joined, left []string) {
-	recorded := t.Memory.current().Keys
-	isAdmin := func(k vault.KeyRecord) bool { return k.Use == vault.AdminKey && k.State == "" }
-	if t.Rotating || !slices.ContainsFunc(recorded, isAdmin) {
-		return nil, nil
-	}
-	joined = t.User.Vault().Admins().Where(func(k vault.KeyRecord) bool {
-		_, known := recorded.Find(k.Digest)
-		return !known
-	}).Names()
-	left = t.ledger.Where(func(k vault.KeyRecord) bool {
-		have, _ := recorded.Find(k.Digest)
-		return isAdmin(have) && !isAdmin(k)
-	}).Names()
-	return joined, left
-}
-
 // NewAdmins names the admins that secrets rekey has added since the last up. The team may be nil.
 func (t *Layer) NewAdmins() []string {
-	if t == nil {
+	if t == nil || t.Rotating || !slices.ContainsFunc(t.Memory.current().Keys, isAdmin) {
 		return nil
 	}
-	joined, _ := t.changedAdmins()
-	return joined
+	return t.User.Vault().Admins().Where(func(k vault.KeyRecord) bool {
+		_, known := t.Memory.current().Keys.Find(k.Digest)
+		return !known
+	}).Names()
+}
+
+func isAdmin(k vault.KeyRecord) bool { return k.Use == vault.AdminKey && k.State == "" }
+
+// observeRekeyed finds the admins that secrets rekey has removed since the last up. No step is left for them.
+func (t *Layer) observeRekeyed() {
+	left := t.User.Vault().Ledger().Where(func(k vault.KeyRecord) bool {
+		recorded, _ := t.Memory.current().Keys.Find(k.Digest)
+		return isAdmin(recorded) && !isAdmin(k)
+	}).Names()
+	if len(left) > 0 && !t.Rotating {
+		t.adminLeft = true
+		t.adviseAnyway(slices.Concat(t.adviseRotation(StillKnown(vault.Turnover{Left: left})), t.aboutLeftAdmins(left)))
+	}
+}
+
+// adviseAnyway gives advice that belongs to no step. The next survey may no longer know it, so Afterwards has it too.
+func (t *Layer) adviseAnyway(lines []string) {
+	t.live.Pending = append(t.live.Pending, lines...)
+	t.withoutStep = append(t.withoutStep, lines...)
 }
 
 // refreshForLeavers does for a plan without steps of files what Apply does for those.
-func (t *Layer) refreshForLeavers(ctx context.Context, p plan.Plan) error {
+func (t *Layer) refreshForLeavers(ctx context.Context, p plan.Plan) {
 	recorded := t.Memory.current().Keys
 	leaves := slices.ContainsFunc(t.ledger, func(k vault.KeyRecord) bool {
 		have, known := recorded.Find(k.Digest)
 		return known && have.State == "" && k.State != ""
 	})
 	if !leaves || ChangesFiles(p) || t.Restoring || !t.Inventory.HasServers() {
-		return nil
+		return
 	}
-	return t.Cloud.RefreshBastions(ctx)
+	if err := t.Cloud.RefreshBastions(ctx); err != nil { // it must not delay the rest of a revocation
+		t.Memory.Notice("the bastion may still accept SSH keys that the project no longer has: " + err.Error() +
+			"; run `scw vpc-gw gateway refresh-ssh-keys` for it")
+	}
 }
 
 // bastion is the host key that a temporary checkout has met.
@@ -95,13 +101,21 @@ func (t *Layer) RecordHostKey(ctx context.Context, known plan.Known) {
 }
 
 // leaveCredentials names a person whose file is missing or out of date.
-func (t *Layer) leaveCredentials(name string, have vault.Issued, want blueprint.Credentials) {
-	if want == specOf(have) {
+func (t *Layer) leaveCredentials(name string, have, want vault.Issued, spec blueprint.Credentials) {
+	if spec == specOf(have) {
 		return
 	}
-	t.leaveToPerson(name+" needs new credentials", advice.Up())
-	if have.Talos && want.Talos == "none" {
-		t.live.Pending = append(t.live.Pending, lossOfTalos(name, have)...)
+	what := name + " needs new credentials"
+	if rights := gainedRights(have, want); rights != "" {
+		what += ", which give " + rights
+	}
+	if have.AgeKey != "" && have.AgeKey != want.AgeKey {
+		what += " to another age key"
+		t.adviseAnyway(t.stillValid("the earlier file of "+name, have))
+	}
+	t.leaveToPerson(what, advice.Up())
+	if have.Talos && !want.Talos {
+		t.adviseAnyway(lossOfTalos(name, have))
 	}
 }
 
@@ -109,6 +123,6 @@ func (t *Layer) leaveCredentials(name string, have vault.Issued, want blueprint.
 func (t *Layer) leaveOldFile(name string, afterwards []string) {
 	t.pending("nobody needs " + t.User.Vault().People().Path(name) + " any more; delete it, and commit that")
 	if !isRetired(t.User.Vault().Ledger(), t.issued[name].AgeKey) {
-		t.live.Pending = append(t.live.Pending, afterwards...)
+		t.adviseAnyway(afterwards)
 	}
 }

@@ -38,7 +38,8 @@ func (p pipeline) merge(script string, says ...string) {
 	p.ends(true, "")(p.shell("git pull --quiet origin HEAD; cd envs/staging; "+script+"; cd ../..; git add envs ci; "+
 		"git -c user.name=test -c user.email=test@example.org commit --allow-empty -qm change; git push -q origin HEAD",
 		p.admin(), variables{"B": bastide}))
-	log := p.job("review") + p.job("apply")
+	p.job("review")
+	log := p.job("apply")
 	for _, text := range says {
 		p.ends(true, text)(log, true)
 	}

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -21,10 +20,16 @@ func (u *up) release(ctx context.Context) (operation.Result, error) {
 	c := u.Converger
 	c.Resume = u.resume
 	u.revocation = revocation{converger: c} // without a session, it only reads
+	applied := false
 	propose := func(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 		p := c.Propose("release "+strings.Join(u.AddOns, ", ")+" in "+v.Estate.Name, v, v.Planned)
-		p.More = false
-		p.Apply = func(ctx context.Context, report operation.Report) error { return c.Apply(ctx, v, v.Planned, report) }
+		p.More = v.AddOns.NeedsSecondPlan() && !applied
+		p.Covers = p.More
+		p.Apply = func(ctx context.Context, report operation.Report) error {
+			applied = true
+			return c.Apply(ctx, v, v.Planned, report)
+		}
+		p.Prepend(v.Copies.Keep)
 		askForName(p)
 		return p, nil
 	}
@@ -77,6 +82,7 @@ func narrowToAddOns(v *operation.Survey, names []string) error {
 	}
 	v.Unpriced = true
 	v.Team = nil // it would record that people have left, although they keep their rights
+	v.AddOns.Prunes = func(name string) bool { return slices.Contains(names, name) }
 	v.AddOns.Dead = slices.Concat(v.AddOns.Dead, unreadyNodes(v))
 	return nil
 }
@@ -115,24 +121,14 @@ func refuseWithoutCluster(v *operation.Survey) error {
 // needs reports whether the change of an add-on has to come with, or after, another change.
 func needs(v *operation.Survey, a, other plan.Action) bool {
 	switch {
-	case a.Op == plan.Keep || a.Op == plan.Wait || other.Op == plan.Delete:
+	case a.Op == plan.Keep || a.Op == plan.Wait || other.Step.Kind == blueprint.KindKubernetesNodes:
 		return false
 	case other.Step.Kind == blueprint.KindPostgresUser: // the add-on would get a password that does not work yet
 		return v.UsesPasswordOf(a.Step.Name, other.Step.ID)
-	case other.Step.Kind == blueprint.KindKubernetesNodes:
-		return false
-	case other.Step.Kind != blueprint.KindAddOn:
-		return other.Op == plan.Create && slices.Contains(a.Step.Needs, other.Step.ID)
-	case other.Step.Name == estate.MaintainName: // the pod keeps the last backups only of the claims that it knows
-		return slices.ContainsFunc(a.Detail.Of(plan.ObjectMissing), func(l plan.Line) bool {
-			return l.Object.Kind == "PersistentVolumeClaim" || l.Object.Kind == "StatefulSet"
-		})
+	case other.Op == plan.Create && slices.Contains(a.Step.Needs, other.Step.ID):
+		return true
 	}
-	createsNamespace := slices.ContainsFunc(other.Detail.Of(plan.ObjectMissing), func(l plan.Line) bool {
-		return l.Object.Kind == "Namespace" && v.AddOns.UsesNamespace(a.Step.Name, l.Object.Name)
-	})
-	comesFirst := other.Op == plan.Create && slices.Contains(a.Step.Needs, other.Step.ID)
-	return createsNamespace || comesFirst || v.AddOns.DependsOn(a.Step.Name, other.Step.Name)
+	return other.Step.Kind == blueprint.KindAddOn && v.AddOns.ComesWith(a, other)
 }
 
 func refuseNeed(a, other plan.Action) error {
