@@ -116,9 +116,9 @@ func TestAWaitShowsNamesThatAreValuesToo(t *testing.T) {
 
 func TestACustomKindIsNotTakenForKubernetesOwn(t *testing.T) {
 	for r, want := range map[object.Ref]string{
-		{"serving.knative.dev/v1", "Service", "a", "b"}: "Service.serving.knative.dev a/b",
-		{"v1", "Service", "a", "b"}:                     "Service a/b",
-		{"example.org/v1", "Thing", "", "b"}:            "Thing b",
+		object.NewRef("serving.knative.dev/v1", "Service", "a", "b"): "Service.serving.knative.dev a/b",
+		object.NewRef("v1", "Service", "a", "b"):                     "Service a/b",
+		object.NewRef("example.org/v1", "Thing", "", "b"):            "Thing b",
 	} {
 		if got := distinct(r).String(); got != want {
 			t.Errorf("%q, want %q", got, want)

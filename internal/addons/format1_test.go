@@ -31,13 +31,16 @@ func TestStoredInventoriesOpen(t *testing.T) {
 	}
 	const system, rbac = "kube-system", "rbac.authorization.k8s.io/v1"
 	want := inventories{
-		"backup": {objects: []object.Ref{object.NewRef("v1", "Secret", system, "scaleway-backup"), object.NewRef("talos.dev/v1alpha1", "ServiceAccount", system, "etcd-backup"),
+		"backup": {objects: []object.Ref{object.NewRef("v1", "Secret", system, "scaleway-backup"),
+			object.NewRef("talos.dev/v1alpha1", "ServiceAccount", system, "etcd-backup"),
 			object.NewRef("batch/v1", "CronJob", system, "etcd-backup")}},
 		"hello": {objects: []object.Ref{object.NewRef("v1", "ConfigMap", "team", "hello")}},
 		"kubelet-certificates": {objects: []object.Ref{object.NewRef("v1", "ServiceAccount", system, "kubelet-certificates"),
-			{rbac, "ClusterRole", "", "bastide:kubelet-certificates"},
-			{rbac, "ClusterRoleBinding", "", "bastide:kubelet-certificates"}, object.NewRef("apps/v1", "Deployment", system, "kubelet-certificates")}},
-		"team": {objects: []object.Ref{object.NewRef("v1", "Namespace", "", "team"), object.NewRef("v1", "ServiceAccount", "team", "deployer")}},
+			object.NewRef(rbac, "ClusterRole", "", "bastide:kubelet-certificates"),
+			object.NewRef(rbac, "ClusterRoleBinding", "", "bastide:kubelet-certificates"),
+			object.NewRef("apps/v1", "Deployment", system, "kubelet-certificates")}},
+		"team": {objects: []object.Ref{object.NewRef("v1", "Namespace", "", "team"),
+			object.NewRef("v1", "ServiceAccount", "team", "deployer")}},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the inventories are %+v, want %+v", got, want)

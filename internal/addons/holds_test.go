@@ -30,7 +30,7 @@ import (
 func (b *bench) hold(names ...string) {
 	var holds []restored.Hold
 	for _, name := range names {
-		holds = append(holds, restored.Hold{name, "monday"})
+		holds = append(holds, restored.Hold{AddOn: name, Backup: "monday"})
 	}
 
 	o := &kube.Object{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(new(restored.HoldsConfigMap(holds))))(b.t)}

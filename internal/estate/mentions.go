@@ -249,7 +249,8 @@ func (e *Estate) RefuseUnmentioned() error {
 		return nil
 	}
 	return outcome.Refuse(e.File+" has to say what it takes from its base", "",
-		"make these changes; if the file already has the section of a line, add the line's contents there").Because(e.unmentioned)
+		"make these changes; if the file already has a line's section, add the line's contents there").
+		Because(e.unmentioned)
 }
 
 // UnmentionedWarnings are for those other commands, which can apply the file too.

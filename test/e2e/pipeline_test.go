@@ -79,7 +79,7 @@ func TestAPipelineRunsTheEstateAlone(t *testing.T) {
 echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: shop}}' > shop/templates/a.yaml
 sed -i 's/^addons:/&\n  charts: [{name: shop, path: shop}]/' estate.yaml`, "add-on/shop")
 
-	p.merge(`sed -i 's/{name: eve, [^}]*}, //' estate.yaml`, "take rights away from eve", "nobody needs")
+	p.merge(`sed -i 's/{name: eve, [^}]*}, //' estate.yaml`, "a watch or a log that eve has open", "nobody needs")
 	p.merge(`sed -i 's/{name: bob, [^}]*}, //' estate.yaml; $B secrets rekey .`, "secrets rotate")
 	p.merge("sed -i 's/1.35.12/1.36.3/; s/v1.13.5/v1.13.6/; s/name: web, count: 2/name: web, count: 3/' estate.yaml",
 		"it runs Talos v1.13.6 and Kubernetes v1.36.3")
