@@ -5,7 +5,10 @@ estate=$1
 
 # Files are no part of a plan's ID. So in a temporary checkout, an empty plan gives the ID of one with only files.
 # If anything else has changed, this stops, because nobody has approved that.
-plan=$(BASTIDE_CHECKOUT=temporary sh ci/bastide.sh plan "$estate" --exit-code --output markdown)
+plan=$(BASTIDE_CHECKOUT=temporary sh ci/bastide.sh plan "$estate" --exit-code --output markdown) || {
+	printf '%s\nNo credentials were issued, because this plan is not empty. Apply it first.\n' "$plan" >&2
+	exit 1
+}
 id=$(printf '%s\n' "$plan" | sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/\1/p')
 
 # A kept checkout reads the bastion's host key only from its own file.

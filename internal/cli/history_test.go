@@ -101,7 +101,8 @@ func TestHistorySaysWhoRanWhat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if lines, err := bundle.Decrypt(journals[0].Encrypted); err != nil || bytes.Contains(lines, []byte(secret)) || !bytes.Contains(lines, []byte(".html")) {
+	lines, err := bundle.Decrypt(journals[0].Encrypted)
+	if err != nil || bytes.Contains(lines, []byte(secret)) || !bytes.Contains(lines, []byte(".html")) {
 		t.Errorf("the journal has the secret key, or lacks the flag: %v\n%s", err, lines)
 	}
 }

@@ -29,7 +29,11 @@ func (t *Layer) recipients() error {
 	switch unsealable := file.CanEncrypt(); {
 	case t.temporary():
 		t.adminLeft = t.adminLeft || len(turnover.Left) > 0
-		t.leaveToPerson(stays, advice.Bastide("secrets", "rekey", advice.Env))
+		what := stays
+		if len(turnover.Left) > 0 {
+			what += ", so these can still administer the cluster: " + strings.Join(turnover.Left, ", ")
+		}
+		t.leaveToPerson(what, advice.Bastide("secrets", "rekey", advice.Env))
 		return nil
 	case t.bundle == nil:
 	case !file.Keeps(t.bundle):

@@ -2,7 +2,9 @@ package team
 
 import (
 	"slices"
+	"strings"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
@@ -42,4 +44,16 @@ func (t *Layer) Revocations(p plan.Plan) plan.Plan {
 func (t *Layer) Unremoved() []string {
 	turnover, _ := t.User.Vault().Turnover() // Observe has reported the error
 	return append(t.Memory.RemovedSSHKeys(t.User.Vault(), t.graph, *t.live), turnover.Left...)
+}
+
+// WithoutRevocation corrects the pending lines for a run that takes no rights away.
+func (t *Layer) WithoutRevocation(pending []string) []string {
+	pending = slices.DeleteFunc(slices.Clone(pending), func(line string) bool {
+		return slices.Contains(t.withoutStep, line)
+	})
+	if names := Leaving(t.Estate, t.User.Vault()); len(names) > 0 {
+		pending = append(pending, advice.Sayf("these have left the file, and keep their rights until you run `%s`: %s",
+			advice.Up(), strings.Join(names, ", ")).Text)
+	}
+	return pending
 }

@@ -4,10 +4,16 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"filippo.io/age"
+
+	"bastide/internal/estate"
+	"bastide/internal/vault"
 )
 
 // pipeline runs each job of GitHub's workflow in a fresh clone. Its runner's own checkout is that of an author.
@@ -53,9 +59,11 @@ func TestAPipelineRunsTheEstateAlone(t *testing.T) {
 		"git -c user.name=test -c user.email=test@example.org commit -qm first; " +
 		"git clone -q --bare . " + p.origin + "; git remote add origin " + p.origin))
 	p.secrets["staging-review"] = p.secrets["staging"]
+	keys := map[string]string{}
 	person := func(name, role string) string {
 		key, err := age.GenerateX25519Identity()
 		succeeds(t, err)
+		keys[name] = key.String()
 		return fmt.Sprintf(`sed -i 's/^people: \[/&{name: %s, role: %s, ageKey: %s}, /' estate.yaml`, name, role, key.Recipient())
 	}
 
@@ -68,6 +76,10 @@ func TestAPipelineRunsTheEstateAlone(t *testing.T) {
 	p.merge(person("bob", "admin"), "secrets rekey")
 	p.merge("$B secrets rekey .", "grants admin rights to bob")
 	p.merge(person("eve", "reader"), "rights in Kubernetes to eve", "eve needs new credentials")
+	p.job("credentials")
+
+	p.letComeDue("eve", keys["eve"])
+	p.merge("true", "eve needs new credentials")
 	p.job("credentials")
 
 	p.merge("sed -i 's/name: web, count: 1/name: web, count: 2/' estate.yaml", "staging-web-2")
@@ -94,4 +106,21 @@ sed -i 's/^addons:/&\n  charts: [{name: shop, path: shop}]/' estate.yaml`, "add-
 func (p pipeline) lastCommit() string {
 	out, _ := p.shell("git -C " + p.origin + " log -1 --stat")
 	return out
+}
+
+// letComeDue gives a person credentials that expire in a week.
+func (p pipeline) letComeDue(name, key string) {
+	p.ends(true, "")(p.shell("git pull --quiet origin HEAD"))
+	e, err := estate.Load(filepath.Join(p.checkout, "envs/staging"))
+	succeeds(p.t, err)
+	file := vault.File{Path: filepath.Join(e.Dir, vault.FileName)}
+	now := time.Now()
+	bundle, err := file.Load(vault.Keys{IdentityFile: p.admin()[vault.IdentityVariable]}, now)
+	succeeds(p.t, err)
+	_, have, err := (&vault.User{File: file, People: e.People, Keys: vault.Keys{IdentityFile: key}}).Open(now)
+	succeeds(p.t, err)
+	person := e.People[slices.IndexFunc(e.People, func(p estate.Person) bool { return p.Name == name })]
+	due, err := bundle.IssueFor(person, have.Access, now, vault.Term{Expires: now.Add(7 * 24 * time.Hour)})
+	succeeds(p.t, err)
+	succeeds(p.t, file.People().Write(due, person.AgeKey))
 }

@@ -29,7 +29,7 @@ func TestWorkflows(t *testing.T) {
 	r.ends(true, "scene is up")(r.github("apply"))
 
 	// A request shows the change of a machine configuration, and gives nothing to approve.
-	r.commit()
+	r.issuesCredentials()
 	r.edit("kubernetes: {", "kubernetes: {etcd: {quota: 4GiB}, ")
 	r.plans(r.github, true, "quota-backend-bytes")
 	r.plans(r.gitlab, true, "! update machine/scene-cp-1 (reboot)")
@@ -97,7 +97,7 @@ func TestWorkflowsOnHostedRunners(t *testing.T) {
 	r.reviews(github, "+ create server/scene-cp-1")
 	r.ends(true, "scene is up")(github("apply"))
 
-	r.commit()
+	r.issuesCredentials()
 	r.edit("controlPlane: {", "controlPlane: {labels: {changed: hosted}, ")
 	r.plans(github, true, "machine/scene-cp-1")
 	r.reviews(gitlab, "machine/scene-cp-1")
@@ -200,4 +200,11 @@ func (r *runner) admin() variables {
 		all[name] = value
 	}
 	return all
+}
+
+// issuesCredentials does what a plan in a temporary checkout leaves to an admin.
+func (r *runner) issuesCredentials() {
+	r.t.Helper()
+	r.ends(true, "credentials")(r.shell(bastide+" up envs/staging --yes", r.admin()))
+	r.commit()
 }

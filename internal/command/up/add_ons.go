@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -80,6 +81,8 @@ func narrowToAddOns(v *operation.Survey, names []string) error {
 		v.Planned.Pending = append(slices.Clip(v.Planned.Pending), line)
 		v.Live.Pending = append(slices.Clip(v.Live.Pending), line)
 	}
+	v.Planned.Pending = v.Team.WithoutRevocation(v.Planned.Pending)
+	v.Live.Pending = v.Team.WithoutRevocation(v.Live.Pending)
 	v.Unpriced = true
 	v.Team = nil // it would record that people have left, although they keep their rights
 	v.AddOns.Prunes = func(name string) bool { return slices.Contains(names, name) }
@@ -136,8 +139,11 @@ func refuseNeed(a, other plan.Action) error {
 	if other.Step.Kind == blueprint.KindAddOn {
 		do = advice.Sayf("add `--add-on %s`, or %s", other.Step.Name, do)
 	}
-	return outcome.Refuse("the add-on "+a.Step.Name+" cannot be released alone",
-		"it needs a change of "+other.Step.ID+" that is not applied yet", do)
+	why := "it needs a change of " + other.Step.ID + " that is not applied yet"
+	if other.Step.Name == estate.MaintainName {
+		why += "; the maintenance pod has to know its new claims, to keep their last backups"
+	}
+	return outcome.Refuse("the add-on "+a.Step.Name+" cannot be released alone", why, do)
 }
 
 // unreadyNodes names the nodes on which no DaemonSet is awaited, because this run does not bring them back.

@@ -97,8 +97,9 @@ func (p planner) noteUnreadRules(v *operation.Survey, err error) {
 // recordTeam lists a change of the team's record that no step explains, for example after secrets rekey.
 func recordTeam(v *operation.Survey) {
 	if names := v.Team.NewAdmins(); len(names) > 0 {
-		v.AddExtras(nil, plan.Extra{Question: "Record the new admins?",
-			Text: "secrets.age grants admin rights to " + strings.Join(names, ", ") + " since the last up"})
+		text := "secrets.age grants admin rights to " + strings.Join(names, ", ") + " since the last up"
+		v.AddExtras(nil, plan.Extra{Question: "Record the new admins?", Text: text, Key: "admins " +
+			strings.Join(names, " ")})
 	}
 	if !v.Planned.Empty() {
 		return
