@@ -15,7 +15,9 @@ func TestASettingOfTalosInAPoolLeadsToAPatch(t *testing.T) {
 	pool := s.estate.Pools[0].Name
 	file := filepath.Join(s.Env, "estate.yaml")
 	head, _, _ := strings.Cut(string(s.file(file)), "\nname:")
-	s.must(os.Rename(file, filepath.Join(s.Env, "base.yaml")))
+	// A base without a name and services has nothing that the file would have to mention.
+	base := regexp.MustCompile(`(?m)^(name|services):.*\n( .*\n)*`).ReplaceAll(s.file(file), nil)
+	s.must(os.WriteFile(filepath.Join(s.Env, "base.yaml"), base, 0o600))
 	write := func(text string) {
 		s.must(os.WriteFile(file, []byte(head+"\nname: other\nextends: base.yaml\n"+text+"\n"), 0o600))
 	}

@@ -370,11 +370,11 @@ func TestBaseDoesNotLiftTheProtection(t *testing.T) {
 	estatetest.Run(t, func(w *estatetest.World) {
 		l := &live{World: w}
 		base := l.checkout(w.Dir)
-		l.rewrite(base, "name: staging", "name: base")
+		l.rewrite(base, "name: staging", "")
 		prod := l.checkout(w.Dir)
 		relative, err := filepath.Rel(prod, base)
 		w.Must(err)
-		file := "apiVersion: bastide/v1\nkind: Estate\nname: staging\nextends: " + relative + "\n"
+		file := "apiVersion: bastide/v1\nkind: Estate\nname: staging\nstore: {bucket: staging-own}\nextends: " + relative + "\n"
 		w.Must(os.WriteFile(filepath.Join(prod, estate.FileName), []byte(file), 0o600))
 		l.want(outcome.Done, "", "up", prod, "--yes")
 

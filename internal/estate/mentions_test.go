@@ -131,7 +131,7 @@ func TestEachFieldNeedsAMentionOrHasAReason(t *testing.T) {
 			continue
 		}
 
-		base := "name: prod\n" + withField(path, "x")
+		base := "name: prod\n" + withField(strings.Replace(path, "people.[].name", "people.[].ageKey", 1), "x")
 		refused := unmentionedIn(t, "", base)
 		if wanted := isPersonal || comesWithAnItem(path) || path == "gitops.repository"; wanted != (len(refused) > 0) {
 			t.Errorf("%s: want a refusal: %t, got %v", path, wanted, refused)

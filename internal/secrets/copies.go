@@ -53,8 +53,8 @@ func (c *Copies) Lacking() []string {
 	return out
 }
 
-// ErrBehind is the cause of the refusal of an old secrets bundle.
-var ErrBehind = errors.New("a colleague or a job has replaced it")
+// errBehind is the cause of the refusal of an old secrets bundle.
+var errBehind = errors.New("a colleague or a job has replaced it")
 
 // ListCopies lists the copies, with one call for each store. It returns nil if the file asks for
 // none. It refuses if the bundle is older than the newest copy: up would go back to a
@@ -63,11 +63,28 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 	if !s.Estate.KeepsCopies() {
 		return nil, nil
 	}
-	sealed, err := s.Vault().Sealed()
+	stores, err := allStores(s)
 	if err != nil {
 		return nil, err
 	}
-	stores, err := allStores(s)
+	return copiesIn(ctx, s, stores)
+}
+
+// RefuseBehind is the refusal of ListCopies for a plan. It leaves out the replica, which has its own key, and passes
+// over other errors, because the API key for plans needs no access to the copies.
+func RefuseBehind(ctx context.Context, s *session.Session) error {
+	own, err := ownStore(s)
+	if err != nil || !s.Estate.KeepsCopies() {
+		return nil
+	}
+	if _, err := copiesIn(ctx, s, []*store.Shelf{own}); errors.Is(err, errBehind) {
+		return err
+	}
+	return nil
+}
+
+func copiesIn(ctx context.Context, s *session.Session, stores []*store.Shelf) (*Copies, error) {
+	sealed, err := s.Vault().Sealed()
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +101,7 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 					lists[i][len(lists[i])-1].Digest[:12]),
 				advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with `%s`; or, if yours is right, run `%s`",
 					advice.Bastide("secrets", "restore", advice.Env, "--replace"), advice.Bastide("secrets", "rekey", advice.Env))).
-				Because(ErrBehind)
+				Because(errBehind)
 		}
 		c.states = append(c.states, copyState{place, standing, number, "secrets.age", sealed})
 	}

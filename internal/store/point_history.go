@@ -91,9 +91,9 @@ func (h *pointHistory) point(ctx context.Context) (p Point, err error) {
 			p = h.named
 		}
 		p.Unfinished = true
-		p.Proven = true
+		p.Sealed = true
 	}
-	if p.ID == "" || p.Proven || p.Damaged != "" {
+	if p.ID == "" || p.Sealed || p.Damaged != "" {
 		return p, nil
 	}
 	original, err := h.original(ctx)
@@ -127,7 +127,7 @@ func (h *pointHistory) read(ctx context.Context, version string) (p Point, etag 
 	p.Written = h.versions[max(0, first)].LastModified
 	p.Begun = h.versions[0].LastModified
 	p.Taken = h.named.Taken
-	p.Proven = slices.Contains(h.proofs, recordProof(p.ID, o.body))
+	p.Sealed = slices.Contains(h.proofs, recordProof(p.ID, o.body))
 	return p, etag, nil
 }
 
@@ -140,7 +140,7 @@ func (h *pointHistory) original(ctx context.Context) (none minio.ObjectInfo, err
 			return none, err
 		}
 		finished := p.ID != "" && p.Damaged == "" && !p.Unfinished
-		if p.Proven || (finished && len(h.proofs) == 0) {
+		if p.Sealed || (finished && len(h.proofs) == 0) {
 			return v, nil
 		}
 	}

@@ -34,7 +34,7 @@ type Point struct {
 	// EtcdETag is that of its snapshot of etcd in the estate's bucket; empty if an older release took the point.
 	EtcdETag string `json:"etcdEtag,omitempty"`
 
-	Proven  bool      `json:"-"` // a key that may delete wrote this record, or began to delete the point
+	Sealed  bool      `json:"-"` // a key that may delete wrote this record, or began to delete the point
 	Begun   time.Time `json:"-"` // when the store got the first version of its record
 	Written time.Time `json:"-"` // by the store's clock
 	Damaged string    `json:"-"` // why its record is not believed; it then has only its ID and time

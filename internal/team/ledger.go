@@ -25,7 +25,7 @@ func Barred(e *estate.Estate, file vault.File) vault.LeaversError {
 // asks no node.
 func Leaving(e *estate.Estate, file vault.File) []string {
 	issued, _ := file.People().List() // the survey reports the error
-	if file.Temporary {               // the file of a person who has left stays until somebody commits its deletion
+	if file.Temporary {               // the file of a person who has left stays until its deletion is committed
 		maps.DeleteFunc(issued, func(_ string, i vault.Issued) bool { return isRetired(file.Ledger(), i.AgeKey) })
 	}
 	return vault.Ledger{}.Retire(append(file.Admins(), memberKeys(file, issued)...), vault.KeysOf(e), nil).Names()

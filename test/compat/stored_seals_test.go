@@ -30,8 +30,8 @@ func TestStoredSealsVouchForTheirPoints(t *testing.T) {
 			t.Fatalf("there are %d points, want %d", len(all), want)
 		}
 		for _, p := range all {
-			if !p.Proven || p.Unfinished || p.Damaged != "" {
-				t.Errorf("%s is %s; sealed: %t, damage: %q", p.ID, p.State, p.Proven, p.Damaged)
+			if !p.Sealed || p.Unfinished || p.Damaged != "" {
+				t.Errorf("%s is %s; sealed: %t, damage: %q", p.ID, p.State, p.Sealed, p.Damaged)
 			}
 		}
 	})

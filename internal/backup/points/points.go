@@ -84,7 +84,7 @@ func Compare(records []store.Point, etcd []store.Snapshot, parts []scaleway.Item
 	for _, s := range etcd {
 		if s.OfPoint() {
 			p := at(s.Taken)
-			replaced := p.Proven && p.EtcdETag != "" && p.EtcdETag != s.ETag
+			replaced := p.Sealed && p.EtcdETag != "" && p.EtcdETag != s.ETag
 			p.etcdChanged = replaced || !s.Good()
 			good[p.ID] = !p.etcdChanged
 		}

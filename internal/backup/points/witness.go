@@ -32,7 +32,7 @@ type witness struct {
 func newWitness(records []store.Point, parts []scaleway.Item, lostZones []string) witness {
 	w := witness{parts: parts, lostZones: lostZones}
 	for _, r := range records {
-		if r.Proven && !r.Unfinished && (w.firstProof.IsZero() || r.Written.Before(w.firstProof)) {
+		if r.Sealed && !r.Unfinished && (w.firstProof.IsZero() || r.Written.Before(w.firstProof)) {
 			w.firstProof = r.Written
 		}
 	}
@@ -41,7 +41,7 @@ func newWitness(records []store.Point, parts []scaleway.Item, lostZones []string
 
 // hear leaves only the ID and the time of a record that is not believed, so that nothing can use what it names.
 func (w witness) hear(p *Point) {
-	if p.Proven || p.Damaged != "" {
+	if p.Sealed || p.Damaged != "" {
 		return
 	}
 	p.unproven = !slices.ContainsFunc(p.parts, p.names)
@@ -59,7 +59,7 @@ func (w witness) hear(p *Point) {
 		why = lostSnapshots + reachable[0].Namespace + "/" + reachable[0].Claim + ", or of anything else in it"
 		p.emptied = !slices.ContainsFunc(p.parts, p.couldName) && len(reachable) == len(p.Volumes)
 	case p.unproven && len(p.Volumes) == 0 && w.tooNew(*p):
-		why = "its record has no proof, and no snapshot at Scaleway shows that bastide wrote it"
+		why = "its record has no seal, and no snapshot at Scaleway shows that bastide wrote it"
 	default:
 		return
 	}

@@ -17,7 +17,7 @@ import (
 var volume = store.PointVolume{Namespace: "shop", Claim: "data", Volume: "pvc-first", VolumeID: "first", Zone: "fr-par-2", SnapshotID: "volume"}
 
 func recordOf(day int, v store.PointVolume) store.Point {
-	return store.Point{ID: fmt.Sprint("day", day), Taken: time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC), Proven: true,
+	return store.Point{ID: fmt.Sprint("day", day), Taken: time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC), Sealed: true,
 		Volumes: []store.PointVolume{v}, Databases: []store.PointDatabase{{Name: "app", BackupID: "database"}}}
 }
 

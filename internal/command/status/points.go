@@ -153,7 +153,7 @@ func (j *judge) points(now time.Time) {
 	}
 
 	for _, broken := range p.All.Reported(points.Broken) {
-		if broken.Proven || p.All.DumpsUnread() == nil { // only its dumps may prove a record without a seal
+		if broken.Sealed || p.All.DumpsUnread() == nil { // only its dumps may prove a record without a seal
 			j.add(ranked(rankRest, broken.ProblemIn(j.Survey.Inventory)))
 		}
 	}

@@ -23,7 +23,7 @@ func Plan(ctx context.Context, e operation.Env, base string, o Options) (plan.Pl
 	if err := e.Estate.RefuseUnmentioned(); err != nil {
 		return plan.Plan{}, err
 	}
-	outdated := once.Go(ctx, func(ctx context.Context) error { return refuseOldBundle(ctx, e) })
+	outdated := once.Go(ctx, func(ctx context.Context) error { return secrets.RefuseBehind(ctx, e.Session) })
 	defer outdated.Stop()
 	e.AllowsNewBucket = deletesBuckets(o.DeleteData)
 	warnings := deferWarnings(&e)
@@ -123,13 +123,4 @@ func planUpgrade(ctx context.Context, e operation.Env, before *operation.Survey)
 		p.Notes = []string{"upgrade refuses until this is corrected, or its check is skipped: " + refusal.Why}
 	}
 	return &p
-}
-
-// refuseOldBundle returns the refusal of a secrets bundle that is older than its copy. It passes over other errors,
-// because the API key for plans needs no access to the copies.
-func refuseOldBundle(ctx context.Context, e operation.Env) error {
-	if _, err := e.Copies(ctx); errors.Is(err, secrets.ErrBehind) {
-		return err
-	}
-	return nil
 }
