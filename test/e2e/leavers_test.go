@@ -53,7 +53,7 @@ func leaversStayOut(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	play(t, p, 0, "up", l.env, "--yes")
 	l.says(1, `problem: a rotation is due: ines`, "status", l.env)
 	l.playOldCheckouts(old)
-	l.says(0, `admin rights to ines`, "plan", old, "--readmit", "ines,otto")
+	l.says(3, `(?s)admin rights to ines.*older than its newest copy.*git pull`, "plan", old, "--readmit", "ines,otto")
 	if tier.Soak {
 		play(t, p, 0, "secrets", "rotate", l.env, "--yes")
 		play(t, p, 0, "status", l.env)
@@ -74,7 +74,7 @@ func leaversStayOut(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	l.copyFile(old, before, vault.PeopleFolder)
 	l.says(0, `(?s)~ recipients.*grants: .*rights in Kubernetes to otto`, "plan", before, "--readmit", "otto")
 	l.says(0, `admin rights to ines`, "up", l.env, "--yes", "--readmit", "ines,otto")
-	l.says(0, `is also encrypted to ines; .*git pull`, "plan", before)
+	l.says(3, `is also encrypted to ines; .*git pull`, "plan", before)
 	play(t, p, 0, "status", l.env)
 	l.leaveWithADeadWorker()
 }

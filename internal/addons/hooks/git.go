@@ -18,7 +18,8 @@ import (
 // ForArgoCD returns the objects as they may be written into git, and notes about those that it leaves out. Hooks keep
 // only the events that bastide runs. Those that hold data become ordinary, so that Argo CD does not delete them.
 func (c Chart) ForArgoCD() (_ []*kube.Object, leftOut []string) {
-	objects, ordinary := slices.Clone(c.Objects), object.KeysOf(object.RefsOf(c.Objects))
+	objects := slices.Clone(c.Objects)
+	ordinary := object.KeysOf(object.RefsOf(c.Objects))
 	for _, h := range c.Hooks {
 		if h.Upgrade || (HoldsData(h.Object) && ordinary[object.RefOf(h.Object).Key()]) {
 			continue

@@ -36,7 +36,8 @@ func repository(t *testing.T) string {
 }
 
 func TestWhichCheckoutIsTemporary(t *testing.T) {
-	dir, plain := repository(t), t.TempDir()
+	dir := repository(t)
+	plain := t.TempDir()
 	tracked := filepath.Join(dir, "estate.yaml")
 	for _, c := range []struct {
 		variables, file string
