@@ -36,7 +36,7 @@ func (a *app) historyCommand() *cobra.Command {
 		Use:   "history ENV [RUN]",
 		Short: "List who changed the estate, or show one run",
 		Long: `List the runs that took the estate's lock, newest first, with the user, time, command,
-commit and result. Pass a run's ID, or a prefix of it, to see that run's plan and steps.
+commit and result. To see a run's plan and steps, pass its ID or an ID prefix.
 
 Each run's journal is stored in the estate's bucket, encrypted to those who were admins
 and operators at the time. If your age key cannot decrypt a journal, the run is listed

@@ -54,6 +54,9 @@ func (a *app) secretsNewCommand() *cobra.Command {
 		Short:   "Create the secrets bundle for a new cluster, unless one exists",
 		Example: "  bastide secrets new envs/staging",
 		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
+			if err := s.Estate.RefuseUnmentionedKeys(); err != nil {
+				return err
+			}
 			b, err := s.Vault().New(s.Estate.Talos.Version, time.Now())
 			return a.showFingerprint(s, b, "created", err)
 		}),
@@ -69,6 +72,9 @@ func (a *app) secretsImportCommand() *cobra.Command {
   pass show talos/staging | bastide secrets import envs/staging -`,
 		Args: cobra.ExactArgs(2),
 		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
+			if err := s.Estate.RefuseUnmentionedKeys(); err != nil {
+				return err
+			}
 			if a.args[1] == "-" { // the user or a program before the pipe may be using the terminal
 				defer a.heartbeat.Pause()()
 			}
@@ -113,7 +119,6 @@ func (a *app) showFingerprint(s operation.Env, b interface{ Fingerprint() string
 		return err
 	}
 	a.ignoreKeys(s.Estate.Dir)
-	s.Warn(estate.UnmentionedWarnings(s.Estate))
 	path := s.Vault().Path
 	a.ui.Result("identity", fmt.Sprintf("%s %s, fingerprint %s\nkeep a copy: without it nobody can administer the cluster", done,
 		path, b.Fingerprint()), identity{path, b.Fingerprint()})

@@ -244,13 +244,22 @@ func (u unmentioned) problem(files []string) Problem {
 
 // RefuseUnmentioned refuses a file that inherits such things silently. Commands that look at an estate, repair it or
 // delete it do not ask.
-func (e *Estate) RefuseUnmentioned() error {
-	if len(e.unmentioned) == 0 {
+func (e *Estate) RefuseUnmentioned() error { return e.refuseInherited(e.unmentioned) }
+
+// RefuseUnmentionedKeys asks only about those who might be able to open a new secrets.age.
+func (e *Estate) RefuseUnmentionedKeys() error {
+	return e.refuseInherited(slices.DeleteFunc(slices.Clone(e.unmentioned), func(p Problem) bool {
+		return !strings.HasPrefix(p.Path, "people[") && p.Path != "secrets.recipients"
+	}))
+}
+
+func (e *Estate) refuseInherited(problems Problems) error {
+	if len(problems) == 0 {
 		return nil
 	}
 	return outcome.Refuse(e.File+" has to say what it takes from its base", "",
 		"make these changes; if the file already has a line's section, add the line's contents there").
-		Because(e.unmentioned)
+		Because(problems)
 }
 
 // UnmentionedWarnings are for those other commands, which can apply the file too.

@@ -127,7 +127,7 @@ func (s *Store) BeginPoint(ctx context.Context, taken time.Time) (Snapshot, erro
 	}
 }
 
-// KeepPoint writes and proves the record of a finished point, whose snapshot of etcd is in the bucket.
+// KeepPoint writes and proves the record of a finished point, whose etcd snapshot is in the bucket.
 func (s *Store) KeepPoint(ctx context.Context, p Point) error {
 	etcd, err := s.objects.Client.StatObject(ctx, s.Name, s.snapshotAt(p.Taken, TakenForPoint).Key,
 		minio.StatObjectOptions{})
@@ -155,7 +155,7 @@ func (s *Store) putPoint(ctx context.Context, p Point, when ...condition) (objec
 	return s.put(ctx, pointKey(p.ID), append(text, '\n'), "application/json", when...)
 }
 
-// RemovePoint deletes a point's snapshot of etcd, and then its record and proofs in all versions.
+// RemovePoint deletes a point's etcd snapshot, and then its record and proofs in all versions.
 func (s *Store) RemovePoint(ctx context.Context, p Point) error {
 	if err := s.RemoveSnapshot(ctx, s.snapshotAt(p.Taken, TakenForPoint)); err != nil {
 		return err

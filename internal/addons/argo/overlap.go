@@ -15,7 +15,7 @@ import (
 	"bastide/internal/outcome/words"
 )
 
-// Only the inventory records a hand-over, so a new cluster or an old snapshot of etcd knows nothing of it. But the
+// Only the inventory records a hand-over, so a new cluster or an old etcd snapshot has no record of it. But the
 // objects show what an Application has applied. up leaves that alone, or the two would overwrite each other in turn.
 
 // AddOn is an add-on as far as Argo CD can have it.
