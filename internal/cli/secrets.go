@@ -54,7 +54,7 @@ func (a *app) secretsNewCommand() *cobra.Command {
 		Short:   "Create the secrets bundle for a new cluster, unless one exists",
 		Example: "  bastide secrets new envs/staging",
 		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
-			if err := s.Estate.RefuseUnmentionedKeys(); err != nil {
+			if err := estate.RefuseUnmentionedKeys(s.Estate); err != nil {
 				return err
 			}
 			b, err := s.Vault().New(s.Estate.Talos.Version, time.Now())
@@ -72,7 +72,7 @@ func (a *app) secretsImportCommand() *cobra.Command {
   pass show talos/staging | bastide secrets import envs/staging -`,
 		Args: cobra.ExactArgs(2),
 		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
-			if err := s.Estate.RefuseUnmentionedKeys(); err != nil {
+			if err := estate.RefuseUnmentionedKeys(s.Estate); err != nil {
 				return err
 			}
 			if a.args[1] == "-" { // the user or a program before the pipe may be using the terminal

@@ -244,16 +244,16 @@ func (u unmentioned) problem(files []string) Problem {
 
 // RefuseUnmentioned refuses a file that inherits such things silently. Commands that look at an estate, repair it or
 // delete it do not ask.
-func (e *Estate) RefuseUnmentioned() error { return e.refuseInherited(e.unmentioned) }
+func (e *Estate) RefuseUnmentioned() error { return refuseInherited(e, e.unmentioned) }
 
 // RefuseUnmentionedKeys asks only about those who might be able to open a new secrets.age.
-func (e *Estate) RefuseUnmentionedKeys() error {
-	return e.refuseInherited(slices.DeleteFunc(slices.Clone(e.unmentioned), func(p Problem) bool {
+func RefuseUnmentionedKeys(e *Estate) error {
+	return refuseInherited(e, slices.DeleteFunc(slices.Clone(e.unmentioned), func(p Problem) bool {
 		return !strings.HasPrefix(p.Path, "people[") && p.Path != "secrets.recipients"
 	}))
 }
 
-func (e *Estate) refuseInherited(problems Problems) error {
+func refuseInherited(e *Estate, problems Problems) error {
 	if len(problems) == 0 {
 		return nil
 	}
