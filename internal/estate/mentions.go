@@ -78,7 +78,7 @@ func findUnmentioned(merged *yaml.Node, extendsEnvironment bool) (all []unmentio
 	// The default of gitops.path is in no file.
 	if from := valueAt(merged, "gitops", "repository"); extendsEnvironment && from != nil && from.Line >= linesPerFile {
 		if path := valueAt(merged, "gitops", "path"); path == nil || path.Value == "" {
-			all = append(all, unmentioned{personal{why: sameApplications}, []step{{name: "gitops"}, {name: "path"}},
+			all = append(all, unmentioned{personal{path: "gitops.path", why: sameApplications}, []step{{name: "gitops"}, {name: "path"}},
 				&yaml.Node{Kind: yaml.ScalarNode, Value: ".", Line: from.Line}})
 		}
 	}
@@ -261,6 +261,24 @@ func refuseInherited(e *Estate, problems Problems) error {
 		"make these changes; if the file already has a line's section, add the line's contents there").
 		Because(problems)
 }
+
+// Inherited is something that a file takes from its base without a mention.
+type Inherited struct {
+	Field string // such as people.[]
+	Path  string // such as people[ada]
+	Name  string // of the item that it is or belongs to; otherwise its value
+}
+
+func (u unmentioned) inherited() Inherited {
+	thing := Inherited{Field: u.path, Path: u.place(), Name: u.node.Value}
+	if i := slices.IndexFunc(u.steps, func(s step) bool { return s.isItem }); i >= 0 {
+		thing.Name = u.steps[i].name
+	}
+	return thing
+}
+
+// Unmentioned lists what RefuseUnmentioned refuses, for the commands that leave it out instead.
+func Unmentioned(e *Estate) []Inherited { return e.inherited }
 
 // UnmentionedWarnings are for those other commands, which can apply the file too.
 func UnmentionedWarnings(e *Estate) (lines []string) {

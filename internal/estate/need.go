@@ -53,6 +53,7 @@ func loadText(file string, data []byte, need Need) (*Estate, Problems, error) {
 		e.unmentioned = s.staleMentions
 		for _, u := range s.unmentioned {
 			e.unmentioned = append(e.unmentioned, u.problem(s.files))
+			e.inherited = append(e.inherited, u.inherited())
 		}
 		if need != Place {
 			s.checkFiles(e)

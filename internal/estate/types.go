@@ -73,6 +73,7 @@ type Estate struct {
 
 	unmet       map[string]Problems // see Unmet
 	unmentioned Problems            // see RefuseUnmentioned
+	inherited   []Inherited         // see Unmentioned
 
 	patched patchSubjects
 }

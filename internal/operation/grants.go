@@ -13,8 +13,9 @@ import (
 	"bastide/internal/session"
 )
 
-// Two grants need more than a valid file: a non-admin's new SSH key, and database logins in a file with tenants. plan
-// and up refuse them. Other commands leave them out and continue, so that no repair depends on a change of the file.
+// Some grants need more than a valid file: a non-admin's new SSH key, database logins in a file with tenants, and what
+// the file inherits without a mention. plan and up refuse them. Other commands leave them out and continue, so that no
+// repair depends on a change of the file.
 
 // RefuseOpenLogins refuses a file with which a tenant's database login could open more than the file names.
 func RefuseOpenLogins(e *estate.Estate) error {
@@ -71,12 +72,16 @@ func (v *Survey) ownersOfNewKey(step blueprint.Step) []estate.Person {
 func (v *Survey) withholdGrants() {
 	// A restore may have to create the database's users again, or the applications would not work.
 	restores := v.Request.Recovery != nil || v.Request.Purpose == session.ForRestore
+	inherited := v.inherited()
 
 	for i, a := range v.Planned.Actions {
 		var what string
+		handedOut := slices.IndexFunc(inherited, func(thing estate.Inherited) bool { return v.handsOut(a, thing) })
 		switch owners := v.ownersOfNewKey(a.Step); {
 		case a.Op != plan.Create && a.Op != plan.Update:
 			continue
+		case handedOut >= 0:
+			what = "the inherited " + inherited[handedOut].Path + " is left out"
 		case len(owners) > 0:
 			what = "the SSH key of " + owners[0].Name + " is not registered"
 		case isLogin(a.Step) && !restores && len(v.Estate.OpenLogins()) > 0:

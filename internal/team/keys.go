@@ -83,6 +83,9 @@ func (t *Layer) userKeys() (keys []string) {
 	return keys
 }
 
+// UsesSSHKey reports whether this run needs a key to reach the nodes. The team may be nil.
+func (t *Layer) UsesSSHKey(key string) bool { return t != nil && slices.Contains(t.userKeys(), key) }
+
 // suspectKeys names the keys that may belong to an admin who left. The user's own are not among them.
 func suspectKeys(unknown []scaleway.ProjectKey, own []string) (lines []string) {
 	for _, k := range unknown {

@@ -14,3 +14,8 @@ func (r record) isOld(e *estate.Estate) bool {
 
 // FileIsOld reports that for the file of this run. The team may be nil.
 func (t *Layer) FileIsOld() bool { return t != nil && t.Memory.current().isOld(t.Memory.Estate) }
+
+// FileWasApplied reports whether the estate remembers the file of this run. The team may be nil.
+func (t *Layer) FileWasApplied() bool {
+	return t != nil && slices.Contains(t.Memory.current().Files, t.Memory.Estate.Digest)
+}
