@@ -53,7 +53,7 @@ pools:
     count: 1
     type: PLAY2-MICRO
     disk: {size: 40GB}
-    extensions: [siderolabs/gvisor, siderolabs/kata-containers] # only in this pool's image
+    extensions: [siderolabs/gvisor] # only in this pool's image
     taints: [{key: dedicated, value: tenants, effect: NoSchedule}] # keeps the proxy and your own pods away
 
 services: # all optional; nothing of them is open to the world

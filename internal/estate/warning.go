@@ -45,6 +45,7 @@ func (e *Estate) allWarnings() Problems {
 			"add a pool, or write `workloads: true` under controlPlane")
 	}
 	noNodeWarnings(e, warn)
+	ws = append(ws, kataWarnings(e, nil)...)
 	e.firstBootWarning(warn)
 	e.Talos.isolationWarning(warn)
 	e.openWarning(warn)

@@ -96,6 +96,7 @@ func Judge(name string, st *Status) ui.Status {
 	j.fencedDatabases()
 	j.stuckVolumes()
 	j.unplacedWorkloads()
+	j.kata()
 	j.edge()
 	j.expiries(now)
 	j.rejectedKeys()

@@ -2,6 +2,7 @@
 apiVersion: bastide/v1
 kind: Estate
 name: staging
+acknowledged: [pools.labels=kata] # Kata gives the pool an image of its own, and no scene runs it
 
 scaleway:
   project: 11111111-1111-4111-8111-111111111111
