@@ -27,7 +27,7 @@ func (a *app) verifyCommand() *cobra.Command {
   - a Service responds from another node
   - a volume can be mounted
   - the edge has a valid certificate for each host
-  - the sandbox has its own kernel
+  - each sandbox that a pool offers starts a pod, with a kernel of its own
   - each tenant policy is enforced, and tenants reach nothing that is forbidden
 
 Checks of features that the file does not use are skipped.
