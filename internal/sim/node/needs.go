@@ -177,6 +177,13 @@ func (k *kubelet) reportMissing(ctx context.Context, c *kube.Client, p *core.Pod
 		reason = "Failed"
 		text = "Error: " + text
 	}
+	return reportWaiting(ctx, c, p, reason, text, waiting)
+}
+
+// reportWaiting shows why a pod does not start, in an event and in the state of its containers.
+func reportWaiting(
+	ctx context.Context, c *kube.Client, p *core.Pod, reason, text string, waiting core.ContainerStateWaiting,
+) error {
 	now := metav1.Now()
 	_, err := c.Events(p.Namespace).Create(ctx, &core.Event{
 		ObjectMeta:     metav1.ObjectMeta{Name: string(p.UID) + "." + digest(text)}, // one event for each text

@@ -172,6 +172,9 @@ func (k *kubelet) preparePod(ctx context.Context, c *kube.Client, p *core.Pod) e
 		k.tryAgain()
 		return err
 	}
+	if ready, err := k.hasSandbox(ctx, c, p); err != nil || !ready {
+		return err
+	}
 	now := time.Now()
 	k.pulls[p.UID] = imagePull{p, now, now.Add(max(k.node.farm.opt.Clock.Scale(imagePullTime), shortestPoll))}
 	return nil

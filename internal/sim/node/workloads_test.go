@@ -71,6 +71,7 @@ func TestWorkloads(t *testing.T) {
 	})
 	r.crash(k)
 	r.assumptions(k)
+	applier{r, k}.sandboxes()
 	first, err := k.CoreV1().Pods("work").Get(t.Context(), "store-0", metav1.GetOptions{})
 	second, err2 := k.CoreV1().Pods("work").Get(t.Context(), "store-1", metav1.GetOptions{})
 	if err := errors.Join(err, err2); err != nil || second.CreationTimestamp.Before(&first.CreationTimestamp) {
