@@ -72,15 +72,19 @@ func planEndOfWaiting(ctx context.Context, api *kube.Client, step *plan.Observed
 // waitingVolumeWarnings names the waiting volumes that a change of the tenants' quotas gives up.
 func waitingVolumeWarnings(ctx context.Context, api *kube.Client, e *estate.Estate) (warnings []string) {
 	rule := expiry.RuleOf(e)
-	if rule.Period == 0 || len(rule.Tenants) == 0 {
+	if rule.Period == 0 || (len(rule.Tenants) == 0 && rule.Unlisted.Quota == 0) {
 		return nil
 	}
 	// After an error, the quotas count as changed, so no warning is lost.
-	if applied, _ := reclaim.ReadSettings(ctx, api); maps.Equal(applied.Tenants, rule.Tenants) {
+	applied, _ := reclaim.ReadSettings(ctx, api)
+	if maps.Equal(applied.Tenants, rule.Tenants) && applied.Unlisted.Quota == rule.Unlisted.Quota {
 		return nil
 	}
 
 	volumes, _, err := reclaim.List(ctx, api)
+	if err == nil && rule.Unlisted.Quota > 0 {
+		rule.Unlisted.Namespaces, err = reclaim.ReadNamespaces(ctx, api)
+	}
 	if err != nil {
 		return []string{"could not find out whether the tenants' deleted volumes fit their quotas: " + kube.Why(err)}
 	}

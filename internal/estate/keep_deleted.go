@@ -31,11 +31,17 @@ func validateKeepDeleted(s *source, storage Storage) {
 func (t *Tenants) StorageQuotas() map[string]int64 {
 	quotas := map[string]int64{}
 	for _, tenant := range cmp.Or(t, &Tenants{}).Namespaces {
-		var sum Size
-		for _, size := range cmp.Or(t.Of(tenant.Name).Quota, &Quota{}).Storage {
-			sum += size
-		}
-		quotas[tenant.Name] = int64(sum)
+		quotas[tenant.Name] = storageOf(t.Of(tenant.Name).Quota)
 	}
 	return quotas
+}
+
+// UnlistedStorageQuota is the same for a tenant that the file does not list. t may be nil.
+func (t *Tenants) UnlistedStorageQuota() int64 { return storageOf(cmp.Or(t, &Tenants{}).Quota) }
+
+func storageOf(q *Quota) (bytes int64) {
+	for _, size := range cmp.Or(q, &Quota{}).Storage {
+		bytes += int64(size)
+	}
+	return bytes
 }

@@ -47,6 +47,7 @@ type Rule struct {
 // RuleOf returns the rule of a file at this moment.
 func RuleOf(e *estate.Estate) Rule {
 	settings := reclaim.Settings{Period: e.Addons.Storage.KeepsDeletedFor(), Tenants: e.Tenants.StorageQuotas()}
+	settings.Unlisted.Quota = e.Tenants.UnlistedStorageQuota()
 	return Rule{Settings: settings, Now: time.Now(), Needed: map[string]bool{}, Uncounted: map[string]bool{}}
 }
 

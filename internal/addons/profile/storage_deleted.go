@@ -11,8 +11,11 @@ type deletedVolumes struct {
 	Period  time.Duration
 	Tenants map[string]int64
 	HasPod  bool
+
+	Unlisted int64 // the storage quota of other tenants
 }
 
 func deletedVolumesOf(e *estate.Estate) deletedVolumes {
-	return deletedVolumes{e.Addons.Storage.KeepsDeletedFor(), e.Tenants.StorageQuotas(), e.Maintenance.InCluster}
+	return deletedVolumes{e.Addons.Storage.KeepsDeletedFor(), e.Tenants.StorageQuotas(), e.Maintenance.InCluster,
+		e.Tenants.UnlistedStorageQuota()}
 }

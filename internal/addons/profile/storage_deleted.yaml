@@ -34,6 +34,9 @@ metadata:
   name: bastide-keep-deleted
   annotations: # maintain obeys these too, because its file may be an old one
     bastide/keep-for: {{json .Period.String}}
+{{- with .Unlisted}}
+    bastide/tenant-storage: "{{.}}"
+{{- end}}
 {{- range $name, $bytes := .Tenants}}
     tenant-storage.bastide/{{$name}}: "{{$bytes}}"
 {{- end}}

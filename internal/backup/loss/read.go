@@ -29,6 +29,8 @@ type Reading struct {
 	Volumes []core.PersistentVolume
 	Unread  error // why Kubernetes did not tell
 
+	Namespaces reclaim.Namespaces // only if volumes wait that the quota of unlisted tenants may limit
+
 	system core.Namespace
 	mark   core.ConfigMap // of the last restore of etcd
 
@@ -48,6 +50,9 @@ func Read(ctx context.Context, v *session.Survey) (r Reading) {
 	var calls errgroup.Group
 	calls.Go(func() (err error) {
 		r.Volumes, r.Claims, err = reclaim.List(ctx, api)
+		if err == nil && v.Estate.Tenants.UnlistedStorageQuota() > 0 && len(reclaim.WaitingIn(r.Volumes)) > 0 {
+			r.Namespaces, err = reclaim.ReadNamespaces(ctx, api)
+		}
 		return err
 	})
 	calls.Go(func() error { return api.Get(ctx, kube.Namespaces.Named("kube-system"), &r.system) })

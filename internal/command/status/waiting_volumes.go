@@ -23,6 +23,7 @@ func (st *Status) Volumes() []core.PersistentVolume { return st.lossFacts.Cluste
 // expiryRule returns the file's rule, with the volumes that are needed and those that Scaleway has lost.
 func (st *Status) expiryRule(report *lossreport.Report) expiry.Rule {
 	rule := expiry.RuleOf(st.Survey.Estate)
+	rule.Unlisted.Namespaces = st.lossFacts.Cluster.Namespaces
 	for _, volume := range st.Volumes() {
 		rule.Uncounted[volume.Name] = true
 	}

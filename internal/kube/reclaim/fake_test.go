@@ -66,7 +66,7 @@ func (f *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch uri := r.URL.Path; {
 	case f.failures[call] != 0:
 		w.WriteHeader(f.failures[call])
-	case uri == "/api/v1/persistentvolumes" || uri == kube.PersistentVolumeClaims.Path():
+	case uri == "/api/v1/persistentvolumes", uri == kube.PersistentVolumeClaims.Path(), uri == kube.Namespaces.Path():
 		w.Body.WriteString(f.list(uri))
 	case f.objects[uri] == nil:
 		w.WriteHeader(http.StatusNotFound)

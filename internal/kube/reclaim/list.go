@@ -38,7 +38,7 @@ func List(
 	var applied Settings
 	calls.Go(listClaims)
 	calls.Go(func() (err error) {
-		applied, err = ReadSettings(ctx, api)
+		applied, err = readBinding(ctx, api)
 		return err
 	})
 	if err := calls.Wait(); err != nil {

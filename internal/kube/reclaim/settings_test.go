@@ -15,10 +15,14 @@ func TestReadSettings(t *testing.T) {
 		want        Settings
 	}{
 		"no admission policy": {nil, Settings{}},
-		"a period":            {map[string]string{periodAnnotation: "24h"}, Settings{day, tenants{}}},
-		"a broken period":     {map[string]string{periodAnnotation: "long"}, Settings{time.Hour, tenants{}}},
-		"a tenant":            {map[string]string{"tenant-storage.bastide/shop": "50"}, Settings{time.Hour, tenants{"shop": 50}}},
-		"a broken quota":      {map[string]string{"tenant-storage.bastide/shop": "much"}, Settings{time.Hour, tenants{"shop": 0}}},
+		"a period": {map[string]string{periodAnnotation: "24h"},
+			Settings{Period: day, Tenants: tenants{}}},
+		"a broken period": {map[string]string{periodAnnotation: "long"},
+			Settings{Period: time.Hour, Tenants: tenants{}}},
+		"a tenant": {map[string]string{"tenant-storage.bastide/shop": "50"},
+			Settings{Period: time.Hour, Tenants: tenants{"shop": 50}}},
+		"a broken quota": {map[string]string{"tenant-storage.bastide/shop": "much"},
+			Settings{Period: time.Hour, Tenants: tenants{"shop": 0}}},
 	} {
 		f := newAPI(t)
 		if c.annotations != nil {
@@ -33,11 +37,11 @@ func TestReadSettings(t *testing.T) {
 }
 
 func TestOrKeepsWhatEitherKeeps(t *testing.T) {
-	a := Settings{time.Hour, tenants{"limited": 9, "unlimited": 0, "only-a": 5}}
-	b := Settings{day, tenants{"limited": 7, "unlimited": 3}}
+	a := Settings{Period: time.Hour, Tenants: tenants{"limited": 9, "unlimited": 0, "only-a": 5}}
+	b := Settings{Period: day, Tenants: tenants{"limited": 7, "unlimited": 3}}
 
-	expect(t, "a or b", a.Or(b), Settings{day, tenants{"limited": 9, "unlimited": 0, "only-a": 0}})
-	expect(t, "b or a", b.Or(a), Settings{day, tenants{"limited": 9, "unlimited": 0}})
+	expect(t, "a or b", a.Or(b), Settings{Period: day, Tenants: tenants{"limited": 9, "unlimited": 0, "only-a": 0}})
+	expect(t, "b or a", b.Or(a), Settings{Period: day, Tenants: tenants{"limited": 9, "unlimited": 0, "only-a": 0}})
 }
 
 func TestHolds(t *testing.T) {
@@ -46,8 +50,8 @@ func TestHolds(t *testing.T) {
 		volume   *core.PersistentVolume
 		want     bool
 	}{
-		"outside the tenants": {Settings{day, tenants{"other": 1}}, volume(), true},
-		"of a tenant":         {Settings{day, tenants{"shop": 0}}, volume(), false},
+		"outside the tenants": {Settings{Period: day, Tenants: tenants{"other": 1}}, volume(), true},
+		"of a tenant":         {Settings{Period: day, Tenants: tenants{"shop": 0}}, volume(), false},
 		"no admission policy": {Settings{}, volume(), false},
 		"another driver":      {Settings{Period: day}, volume(otherDriver), false},
 		"retained":            {Settings{Period: day}, volume(retained), false},

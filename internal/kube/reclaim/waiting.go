@@ -111,7 +111,7 @@ func (w Waiting) Expires(period time.Duration) (never time.Time) {
 // Quota returns the bytes that may wait in the volume's namespace, or 0 for no limit. For a dated volume, settings can
 // only raise that.
 func (w Waiting) Quota(s Settings) int64 {
-	quota := s.Tenants[w.Spec.ClaimRef.Namespace]
+	quota := s.quotaOf(w)
 	if w.Since().IsZero() {
 		return quota
 	}
@@ -141,7 +141,7 @@ func (w Waiting) Date(ctx context.Context, api *kube.Client, since time.Time, s 
 func (w Waiting) date(ctx context.Context, api *kube.Client, since string, s Settings) error {
 	return w.patch(ctx, api, w.markedPolicy(), map[string]string{sinceAnnotation: since,
 		periodAnnotation: max(w.period(), s.Period).String(),
-		quotaAnnotation:  strconv.FormatInt(s.Tenants[w.Spec.ClaimRef.Namespace], 10)})
+		quotaAnnotation:  strconv.FormatInt(s.quotaOf(w), 10)})
 }
 
 // KeepForever keeps the volume until a person deletes it.

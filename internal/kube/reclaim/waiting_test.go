@@ -96,7 +96,7 @@ func TestTheQuotaOfADatedVolumeOnlyRises(t *testing.T) {
 
 func TestEachStageStoresItsPolicyAndAnnotations(t *testing.T) {
 	dateIt := func(w Waiting, ctx context.Context, api *kube.Client) error {
-		return w.Date(ctx, api, start, Settings{day, tenants{"shop": 50}})
+		return w.Date(ctx, api, start, Settings{Period: day, Tenants: tenants{"shop": 50}})
 	}
 
 	for name, c := range map[string]struct {
