@@ -99,8 +99,9 @@ func databaseNames(p points.Point) string {
 }
 
 func (a *app) backupListCommand() *cobra.Command {
-	var from string
-	cmd := env(&cobra.Command{
+	var from, namespace string
+	var cmd *cobra.Command
+	cmd = env(&cobra.Command{
 		Use:   "list ENV",
 		Short: "List the restore points, oldest first",
 		Long: `List the restore points, oldest first.
@@ -116,9 +117,19 @@ func (a *app) backupListCommand() *cobra.Command {
 A second table lists the undo points, in which a restore saved the data that it
 replaced. In JSON, the state of a complete restore point is "whole".
 
-With --from replica, the off-site copies are listed instead.`,
-		Example: "  bastide backup list envs/staging",
+With --from replica, the off-site copies are listed instead.
+
+With --namespace, the command lists the restore points, off-site copies and volumes that
+still have data of a namespace, also of a deleted one. What may be that namespace's is
+listed as "maybe", and the command fails if anything cannot be read, so an empty list
+shows that its volumes are erased. Its objects remain in etcd snapshots until those
+expire. Database dumps are listed if the file gives the namespace a login. This needs a
+running cluster.`,
+		Example: "  bastide backup list envs/staging\n  bastide backup list envs/staging --namespace acme",
 		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s operation.Env) error {
+			if cmd.Flags().Changed("namespace") { // also if a script's variable is empty
+				return listRemains(ctx, s.Session, a.ui, namespace)
+			}
 			if from == secrets.FromReplica {
 				return a.listCopies(ctx, s)
 			}
@@ -136,6 +147,8 @@ With --from replica, the off-site copies are listed instead.`,
 	cmd.Flags().StringVar(&from, "from", secrets.FromStore,
 		"store for restore points, or replica for their off-site copies")
 	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
+	cmd.Flags().StringVar(&namespace, "namespace", "", "list what still has data of this namespace")
+	cmd.MarkFlagsMutuallyExclusive("from", "namespace")
 	return cmd
 }
 

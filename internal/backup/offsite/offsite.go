@@ -61,6 +61,9 @@ func summarize(c Copy) Summary {
 	return s
 }
 
+// StateOf says what a copy is good for.
+func StateOf(c Copy) points.State { return summarize(c).State }
+
 // Read lists all copies of an estate, also unfinished ones.
 func Read(ctx context.Context, s *session.Session) ([]Summary, error) {
 	if s.Estate.Store.Replica == nil {
