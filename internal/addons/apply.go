@@ -136,6 +136,7 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.awaitOldProxies(ctx, withheld) },
 		func() error { return r.apply(ctx, withheld) },
 		func() error { return r.labelIngresses(ctx, true) },
+		func() error { return r.forTenants().RefuseLateRoutes(ctx) },
 		func() error { return r.forTenants().AwaitAdmission(ctx) },
 		func() error { return r.forTenants().LimitThenGrant(ctx, quotas, rights) },
 		func() error { return r.secureWaiting(ctx, old, reclaim.Waiting.RetainForever) },

@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -70,6 +71,27 @@ func routeAt(gateway, namespace, path, hosts string) string {
 		Replace(routeOf(namespace, path, hosts))
 }
 
+// serveTenants gives one of the hosts to tenants, and starts the edge with the policies for their routes.
+func (r *edgeRig) serveTenants(e *estate.Estate, host int) {
+	e.Edge.Hosts[host].Tenants = true // the rig's pool has no sandbox, so its file can have no tenants
+	r.installEdge(e)
+	for _, h := range e.Edge.Hosts {
+		r.issueInto(h.PlainName(), h.Name)
+	}
+
+	e.Tenants = &estate.Tenants{Pools: []string{"web"}}
+	estate.Default(e)
+	policy := slices.DeleteFunc(must(tenant.Objects(e, netip.AddrPort{}))(r.t), func(o *kube.Object) bool {
+		return o.GetName() != tenant.RoutesPolicy && o.GetName() != tenant.SubdomainsPolicy
+	})
+	r.install(addOn{objects: policy}, false)
+
+	// The listener ignores the routes of a namespace that is not a tenant's.
+	for i := 0; r.apply(routeAt("tenants", "default", fmt.Sprint("/", i), "")) == nil; i++ { // until it is in force
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
 func TestRealTraefikKeepsTenantsOnTheirSubdomains(t *testing.T) {
 	r := newEdgeRig(t)
 	e := edgeEstate(t, `network: {cidr: 172.16.0.0/22}
@@ -81,27 +103,12 @@ edge:
     - {name: '*.preview.example.org', issuer: dns, service: 'web/site:80'}
     - {name: '*.beta.example.org', issuer: dns, namespace: beta}
 `)
-	e.Edge.Hosts[2].Tenants = true // the rig's pool has no sandbox, so its file can have no tenants
-	r.installEdge(e)
-
-	e.Tenants = &estate.Tenants{Pools: []string{"web"}}
-	estate.Default(e)
-	policy := slices.DeleteFunc(must(tenant.Objects(e, netip.AddrPort{}))(t), func(o *kube.Object) bool {
-		return o.GetName() != tenant.RoutesPolicy && o.GetName() != tenant.SubdomainsPolicy
-	})
-	r.install(addOn{objects: policy}, false)
+	r.serveTenants(e, 2)
 	for _, name := range []string{"acme", "beta"} {
 		namespace := `{apiVersion: v1, kind: Namespace, metadata: {name: ` + name + `, labels: {bastide/tenant: ""}}}`
 		succeed(t, r.apply(namespace+"\n"+backendOf(name)))
 	}
 	succeed(t, r.apply(backendOf("web")))
-	for _, h := range e.Edge.Hosts {
-		r.issueInto(h.PlainName(), h.Name)
-	}
-
-	for i := 0; r.apply(routeAt("tenants", "acme", fmt.Sprint("/", i), "")) == nil; i++ { // until the policy is in force
-		time.Sleep(100 * time.Millisecond)
-	}
 
 	// A route takes only the tenant's own name, even if an admin writes it, or its namespace has no label yet.
 	for _, hosts := range []string{"", "beta.apps.example.org", "'*.apps.example.org'", "'*.example.org'",
@@ -138,6 +145,103 @@ edge:
 	} {
 		r.says(r.get(address, "127.0.0.1", ""), want)
 	}
+}
+
+// customerApp is a route and a Service of a tenant, for one name below the wildcard.
+type customerApp struct{ namespace, route, service, label string }
+
+func (a customerApp) backend(address string) string {
+	return strings.NewReplacer("site", a.service, "192.0.2.9", address).Replace(backendOf(a.namespace))
+}
+
+func (a customerApp) routeFor(label string) string {
+	return strings.NewReplacer("{name: tenants, namespace: "+a.namespace+"}",
+		"{name: "+a.route+", namespace: "+a.namespace+"}", "name: site", "name: "+a.service).
+		Replace(routeAt("tenants", a.namespace, "/", label+appsSuffix))
+}
+
+// reaches asks for an application's name, and returns the address of the pod that Traefik chose, from its access log.
+func (r *edgeRig) reaches(a customerApp) string {
+	r.await("https://"+a.label+appsSuffix+"/", "200 ")
+	marked := "/?for=" + a.label
+	r.says(r.get("https://"+a.label+appsSuffix+marked, "127.0.0.1", ""), "200 "+a.namespace+" for")
+
+	entry := regexp.MustCompile(regexp.QuoteMeta(marked) + ` .*"http://([0-9.]+):8080"`)
+	for ; ; time.Sleep(20 * time.Millisecond) {
+		if found := entry.FindSubmatch(must(os.ReadFile(r.log))(r.t)); found != nil {
+			return string(found[1])
+		}
+	}
+}
+
+// serveApps starts an edge at which each tenant has tried to take all names, and checks the pod behind each name.
+func (r *edgeRig) serveApps(apps []customerApp, withoutNames ...string) {
+	r.serveTenants(edgeEstate(r.t, `network: {cidr: 172.16.0.0/22}
+edge: {hosts: [{name: '*.apps.example.org', issuer: dns}], traefik: {args: [--accesslog=true]}}
+`), 0)
+
+	writers := slices.Clone(apps)
+	for _, namespace := range withoutNames {
+		writers = append(writers, customerApp{namespace, "web", "site", namespace})
+	}
+	address := func(i int) string { return fmt.Sprint("192.0.2.", 10+i) }
+	for i, a := range writers {
+		succeed(r.t, r.apply(`{apiVersion: v1, kind: Namespace, metadata: {name: `+a.namespace+
+			`, labels: {bastide/tenant: ""}}}`+"\n"+a.backend(address(i))))
+
+		for j, other := range writers {
+			if i >= len(apps) || j < len(apps) && other.namespace != a.namespace {
+				r.says(fmt.Sprint(r.applyAs(a.namespace, a.routeFor(other.label))), tenant.SubdomainsPolicy)
+			}
+		}
+		if i < len(apps) {
+			succeed(r.t, r.applyAs(a.namespace, a.routeFor(a.label)))
+		}
+	}
+
+	r.await("https://"+apps[len(apps)-1].label+appsSuffix+"/", "200 ") // Traefik now has all routes
+	for i, a := range apps {
+		if got := r.reaches(a); got != address(i) {
+			r.t.Errorf("%s reaches the pod %s, want %s of %s/%s", a.label, got, address(i), a.namespace, a.service)
+		}
+	}
+}
+
+func TestRealTraefikKeepsApplicationsWithTheirTenants(t *testing.T) {
+	r := newEdgeRig(t)
+	r.serveApps([]customerApp{
+		{"a", "web", "site", "a"},
+		{"b", "web", "site", "b"},
+		{"a-b", "web", "site", "a-b"},
+		{"b", "a", "first", "a--b"},
+		{"a", "b", "first", "b--a"},
+		{"a", "b-web", "second", "a-b--a"}, // Traefik's label for this route is that of a-b/web
+		{"a", "b--web", "third", "b-b--a"}, // and for this one too
+		{"a-b", "a", "first", "a--a-b"},
+		{"b", "ui", "second", "ui--b"},
+		{"b", "long", "third", strings.Repeat("n", 60) + "--b"},
+	}, "a--b", "a---b", "a--a-b", "xn--b")
+
+	for label, want := range map[string]string{
+		"A--B": "200 b for", "c--b": "404", "a---b": "404", "b--a--b": "404", "xn--b": "404", "a--b-a": "404",
+	} {
+		r.says(r.get("https://"+label+appsSuffix+"/", "127.0.0.1", ""), want)
+	}
+}
+
+// Before 3.7.6, Traefik gives these Services one key. validate refuses such a version for a wildcard of tenants.
+func TestRealTraefikKeepsServicesApartWhoseNamesJoinAlike(t *testing.T) {
+	r := newEdgeRig(t)
+	version := must(exec.Command(r.traefik, "version").Output())(t)
+	if regexp.MustCompile(`Version: +v?3\.7\.[0-5]\s`).Match(version) {
+		t.Skip("it needs Traefik 3.7.6 or later")
+	}
+
+	r.serveApps([]customerApp{
+		{"a-b", "web", "site", "web--a-b"},
+		{"a", "b-web", "b-site", "web--a"},
+		{"a", "b--web", "b--site", "b--a"},
+	})
 }
 
 // ownAuthority is Pebble, with BIND as the name server of example.org and example.com. Neither zone leads to the edge.

@@ -164,7 +164,7 @@ var constraints = map[string]map[string]any{
 	"DatabaseUser.PasswordVersion": {"minimum": 1, "maximum": maxPasswordVersion},
 	"DatabaseUser.Privileges":      {"additionalProperties": map[string]any{"enum": permissions}},
 
-	"Edge.Hosts":          {"maxItems": mostHosts},
+	"Edge.Hosts":          {"maxItems": mostHosts * len(gateways)},
 	"Edge.Proxy":          {"enum": proxies},
 	"EdgeHost.Service":    {"pattern": backendText.String()},
 	"EdgeHost.Namespace":  {"pattern": namespaceName.String()},

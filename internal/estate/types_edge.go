@@ -23,7 +23,7 @@ type EdgeHost struct {
 	CIDRs    []Prefix `yaml:"cidrs"`    // only these addresses get an answer; by default all
 
 	Issuer  string `yaml:"issuer"`  // your own cert-manager Issuer in bastide-edge; by default edge.acme orders the certificate
-	Tenants bool   `yaml:"tenants"` // for a wildcard: each tenant may route the name that begins with its namespace
+	Tenants bool   `yaml:"tenants"` // for a wildcard: each tenant may route NAMESPACE and APP--NAMESPACE below it
 
 	HealthPath string `yaml:"healthPath"` // the path that status requests, or none; by default the shortest of its routes
 }

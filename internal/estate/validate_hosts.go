@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// mostHosts leaves one of a Gateway's 64 listeners for port 80.
+// mostHosts is the limit for each Gateway. It leaves one of the 64 listeners for port 80.
 const mostHosts = 63
 
 var (
@@ -35,11 +35,12 @@ func (s *source) validateHosts(e *Estate) {
 	if !g.Serves() {
 		return
 	}
-	if len(g.Hosts) > mostHosts {
-		s.refuse("edge.hosts", fmt.Sprintf("has %d hosts", len(g.Hosts)),
-			fmt.Sprintf("one Gateway has listeners for %d", mostHosts),
-			"let a wildcard stand for several of them")
-		return
+	for _, gateway := range gateways {
+		if count := len(g.OnGateway(gateway.name)); count > mostHosts {
+			s.refuse("edge.hosts", fmt.Sprintf("has %d %s", count, gateway.hosts),
+				fmt.Sprintf("their Gateway has listeners for %d", mostHosts), gateway.toHaveFewer)
+			return
+		}
 	}
 	for i, h := range g.Hosts {
 		s.validateHostName(e, indexed("edge.hosts", i)+".name", h)

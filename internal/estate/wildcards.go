@@ -14,7 +14,15 @@ const (
 	TenantGateway   = "tenants"
 )
 
-// firstForTenantWildcards is the first version of Traefik that keeps the backends of all namespaces apart.
+// gateways are those of the edge, with the words for a file that gives one of them too many hosts.
+var gateways = []struct{ name, hosts, toHaveFewer string }{
+	{EdgeName, "hosts that are no wildcards", "let a wildcard stand for several of them"},
+	{WildcardGateway, "wildcards without tenants: true", "let several applications share one"},
+	{TenantGateway, "wildcards with tenants: true", "remove some, because one serves all tenants"},
+}
+
+// firstForTenantWildcards is the first version of Traefik that keeps the backends of all namespaces apart. It joins
+// namespace and name with a dash, and reads -- as one, so only the digest of a route's hosts makes its keys unique.
 const firstForTenantWildcards = "v3.7.6"
 
 // IsWildcard reports whether a host stands for all names below a domain.
@@ -77,7 +85,7 @@ func (s issuerRules) validateHostIssuer(path string, h EdgeHost) {
 func (s issuerRules) validateWildcard(e *Estate, path string, h EdgeHost) {
 	if !h.IsWildcard() {
 		if h.Tenants {
-			s.refuse(path+".tenants", "needs a wildcard", "it gives each tenant a name below the host",
+			s.refuse(path+".tenants", "needs a wildcard", "it gives each tenant names below the host",
 				"write a name such as \"*.apps.example.org\", or give the host to one tenant with namespace")
 		}
 		return
@@ -114,7 +122,7 @@ func (s issuerRules) validateTenantWildcard(e *Estate, path string, h EdgeHost) 
 		s.refuse(path, "gives the wildcard to tenants, and the host also names a namespace",
 			"that namespace could take the requests of every tenant", "remove tenants, or service and namespace")
 	case e.Tenants == nil && !s.silenced("tenants"):
-		s.refuse(path, "needs the section tenants", "without it, nothing keeps a tenant on its own name",
+		s.refuse(path, "needs the section tenants", "without it, nothing keeps a tenant on its own names",
 			"add that section, or remove the line")
 	case precedes(e.Edge.Traefik.Version, firstForTenantWildcards):
 		s.refuse(path, "needs Traefik "+firstForTenantWildcards+" or later",

@@ -96,7 +96,7 @@ func withWildcards(routes guard, g estate.Edge) guard {
 	}
 
 	if len(g.OnGateway(estate.TenantGateway)) > 0 {
-		routes.checks[0].message = "this tenant has only its name below a wildcard; write parentRefs: [{name: " +
+		routes.checks[0].message = "this tenant has only its names below a wildcard; write parentRefs: [{name: " +
 			estate.TenantGateway + ", namespace: " + estate.EdgeNamespace + "}]"
 	}
 
@@ -107,20 +107,20 @@ func withWildcards(routes guard, g estate.Edge) guard {
 	return routes
 }
 
-// subdomainGuard keeps each route of the Gateway for tenants on the name of its namespace, because that Gateway's
+// subdomainGuard keeps each route of the Gateway for tenants on the names of its namespace, because that Gateway's
 // listeners accept the routes of all tenants. It binds those who write on a tenant's behalf, such as Argo CD, and it
 // judges all namespaces, because any of them can become a tenant's later.
 func subdomainGuard(g estate.Edge) guard {
 	var suffixes []string
-	isSubdomain := "false"
 	for _, h := range g.OnGateway(estate.TenantGateway) {
 		suffixes = append(suffixes, h.Suffix())
-		isSubdomain += fmt.Sprintf(" || host == request.namespace + %q", h.Suffix())
 	}
 
 	subdomains := "no name, because no wildcard of edge.hosts has tenants: true"
 	if len(suffixes) > 0 {
-		subdomains = "only NAMESPACE" + strings.Join(suffixes, " or NAMESPACE") + ", with the route's own namespace"
+		subdomains = "only NAMESPACE" + strings.Join(suffixes, " or NAMESPACE") + ", with the route's own namespace; " +
+			"the first label can also be APP--NAMESPACE, of at most 63 characters, where APP has only lower-case " +
+			"letters, digits and single dashes between them, and is not xn"
 	}
 
 	return guard{
@@ -129,7 +129,10 @@ func subdomainGuard(g estate.Edge) guard {
 		everywhere: true,
 		only:       changesRoute,
 		checks: []check{
-			{onlyOn(estate.TenantGateway, isSubdomain),
+			{"!" + usesGateway(estate.TenantGateway) + " || !" + ambiguousNamespace,
+				"a namespace with -- in its name can have no route of the Gateway " + estate.TenantGateway +
+					", because APP--NAMESPACE is the name of another tenant's application; use a namespace without --"},
+			{onlyOn(estate.TenantGateway, list(suffixes...)+".exists(suffix, "+ownSubdomain+")"),
 				"a route of the Gateway " + estate.TenantGateway + needsHostnames + subdomains},
 			{"!" + usesGateway(estate.TenantGateway) + " || " + noRegularExpression, fillsMemory},
 		},
