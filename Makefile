@@ -301,7 +301,7 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue
 	go test -run '^$$' -bench PodMemory -benchtime 1x -timeout 30m ./internal/backup/offsite
 	$(SOAK) -run '^$$' -bench Rounds -benchtime 1000x ./test/e2e
-	$(SOAK) -run '^$$' -bench 'MemoryOfThePod|Twin' -benchtime 1x ./test/e2e
+	$(SOAK) -run '^$$' -bench 'MemoryOfThePod|Twin|Customers' -benchtime 1x ./test/e2e
 	go run ./test/bench -binary "$(BASTIDE)" $(ARGS)
 
 bench-nodes: build cilium ## what a dead or replaced node costs visitors and kubelets, on real nodes; it needs root and BASTIDE_TEST_CHARTS

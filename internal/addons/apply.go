@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	core "k8s.io/api/core/v1"
+
 	"bastide/internal/addons/chart"
 	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
@@ -65,7 +67,8 @@ type rollout struct {
 	known        inventories
 	has          inventory // as save writes it
 	dependencies dependencies
-	replaced     sync.Map // the stuck pods that it has deleted
+	labelled     []core.Namespace // those of tenants
+	replaced     sync.Map         // the stuck pods that it has deleted
 }
 
 // run can be stopped anywhere: the inventory names an object before it is created, and
@@ -98,12 +101,14 @@ func (r *rollout) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var secret, others, custom, quotas, rights, ingresses []*kube.Object
+	var secret, others, custom, quotas, rights, last, ingresses []*kube.Object
 	for _, o := range r.objects {
 		switch {
 		case object.IsFoundation(o):
 		case r.awaitsEdge(o):
 			ingresses = append(ingresses, o)
+		case r.forTenants().ComesLast(o):
+			last = append(last, o)
 		case r.forTenants().IsQuota(o):
 			quotas = append(quotas, o)
 		case r.forTenants().IsRight(o):
@@ -120,6 +125,8 @@ func (r *rollout) run(ctx context.Context) error {
 	r.has.footprints = r.footprints().union(r.has.footprints)
 	r.recordGenerated()
 	for _, step := range []func() error{
+		func() error { return r.forTenants().RevokeProvisioners(ctx) },
+		func() error { return r.forTenants().RefuseTakenNames(ctx, r.labelled) },
 		func() error { return r.adopt(ctx) },
 		func() error { return r.retainTerminating(ctx) },
 		func() error { return r.secureWaiting(ctx, now, reclaim.Waiting.Mark) },
@@ -139,6 +146,7 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.forTenants().RefuseLateRoutes(ctx) },
 		func() error { return r.forTenants().AwaitAdmission(ctx) },
 		func() error { return r.forTenants().LimitThenGrant(ctx, quotas, rights) },
+		func() error { return r.forTenants().AdmitCustomers(ctx, last) },
 		func() error { return r.secureWaiting(ctx, old, reclaim.Waiting.RetainForever) },
 		func() error {
 			held, err := r.pruneUnused(ctx, old)
@@ -172,11 +180,10 @@ func (r *rollout) begin(ctx context.Context) error {
 		if r.known, err = readInventories(ctx, r.api); err != nil { // the API server of a new cluster may still be starting
 			return err
 		}
-		namespaces, err := tenants.Namespaces(ctx, r.api, r.Estate)
-		if err != nil {
+		if r.labelled, err = tenants.Namespaces(ctx, r.api, r.Estate); err != nil {
 			return err
 		}
-		all, err := keepReplicas(ctx, r.api, r.inCluster(ctx, r.api, r.all, r.known, namespaces))
+		all, err := keepReplicas(ctx, r.api, r.inCluster(ctx, r.api, r.all, r.known, r.labelled))
 		if err != nil {
 			return err
 		}

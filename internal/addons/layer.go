@@ -50,6 +50,8 @@ type Layer struct {
 	Scope
 	// Wanted is set by Observe.
 	Wanted Wanted
+	// Refusal is set by Observe. It stops plan and up, but no repair.
+	Refusal error
 
 	ahead    *once.Task[*reading] // see Begin
 	answered atomic.Bool          // Kubernetes has answered that reading

@@ -45,7 +45,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 	complete(g, all)
 	defer l.Wanted.markLeftOut(out)
 	if !exists && unread == "" {
-		tenants.AddGrants(l.Estate, nil, out.Stakes)
+		tenants.AddGrants(l.Estate, tenants.Bound{}, out.Stakes)
 		out.Warnings = append(out.Warnings, claimWarnings(l.Estate, all)...)
 		out.Warnings = append(out.Warnings, unmetWarnings(l.Estate, supplyOf(l.Estate, all), all...)...)
 		for _, a := range all {
@@ -146,6 +146,8 @@ func (l *Layer) observeWith(
 	var ingresses []edge.Ingress
 	var unlisted error
 	group.Go(func() { ingresses, unlisted = mislabelled(ctx, api, l.Estate) })
+	var customers customersReading
+	group.Go(func() { customers = readCustomers(ctx, api, l.Estate, around.tenants, shared.all) })
 	group.Wait()
 	ofArgo := l.argoObserver(ctx, api, all, known, out)
 	ofArgo.reviseAll(ctx, sights, errs)
@@ -186,6 +188,8 @@ func (l *Layer) observeWith(
 	}
 	out.Stakes = l.observeStale(ctx, api, all, sights, live)
 	tenants.ObserveGrants(ctx, api, l.Estate, out.Stakes)
+	customers.addTo(out)
+	l.Refusal = customers.refusal
 	l.observeClosedPaths(all, out)
 	observeIngresses(ingresses, cmp.Or(unlisted, unrouted), out)
 	l.observeLeaving(ctx, guard, known, all, out)

@@ -2,19 +2,14 @@ package addons
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"strings"
 
 	"bastide/internal/addons/object"
+	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
 	"bastide/internal/estate/rbac"
 	"bastide/internal/kube"
 )
-
-// refusalsInARow is how often the probe of a policy must be refused, with a second between the attempts. Each API
-// server loads new policies once a second, and the probe reaches only one of them.
-const refusalsInARow = 3
 
 // limitingPolicies are the admission policies that limit a right which their add-on grants. The last one of each add-on
 // has a probe.
@@ -37,24 +32,7 @@ func (r *rollout) limitRightsFirst(ctx context.Context) error {
 			return err
 		}
 	}
-	last := names[len(names)-1]
-	probe := object.Ref{APIVersion: "v1", Kind: "ConfigMap", Namespace: "kube-system", Name: last}.Object()
-	refusals := 0
-	return r.Insist(ctx, policy[0], "is not in force", forAnswer, func(ctx context.Context) error {
-		_, err := r.api.Apply(ctx, probe, kube.Applying{Try: true})
-		switch {
-		case err == nil:
-			refusals = 0
-		case strings.Contains(kube.Why(err), "ValidatingAdmissionPolicy '"+last+"'"):
-			refusals++
-		default:
-			return err
-		}
-		if refusals < refusalsInARow {
-			return errors.New("the API servers are loading it")
-		}
-		return nil
-	})
+	return tenants.AwaitProbe(ctx, r, r.api, policy[0], names[len(names)-1])
 }
 
 // lostViewNote says how readers and operators get back what they lose, if their bindings to view are among old.

@@ -50,6 +50,7 @@ func trimMembers(e *estate.Estate, b *rbacv1.RoleBinding) (stale []StaleRight) {
 		return nil
 	}
 	own := b.Annotations[object.Managed] != "" || strings.HasPrefix(b.RoleRef.Name, "bastide:")
+	own = own && b.RoleRef.Name != tenant.SharedRole // the platform chooses the members of its customers
 	b.Subjects = slices.DeleteFunc(b.Subjects, func(subject rbacv1.Subject) bool {
 		holder := "the group " + subject.Name
 		rest, personal := strings.CutPrefix(subject.Name, rbac.PersonPrefix)

@@ -54,7 +54,7 @@ func (l *Layer) inCluster(
 // what they would correct.
 func (l *Layer) dropEarlyMutation(ctx context.Context, api *kube.Client, all []addOn) {
 	mutates := func(o *kube.Object) bool {
-		own := o.GetName() == tenant.PodPolicy || o.GetName() == edgeingress.ClassPolicy
+		own := slices.Contains([]string{tenant.PodPolicy, tenant.SharedQuotaPolicy, edgeingress.ClassPolicy}, o.GetName())
 		return own && strings.HasPrefix(o.GetKind(), "MutatingAdmissionPolicy")
 	}
 	for i, a := range all {
@@ -70,10 +70,15 @@ func (l *Layer) dropEarlyMutation(ctx context.Context, api *kube.Client, all []a
 	}
 }
 
+// isTenantLimit says whether an object is the quota or the default limits of a tenant, whose values only the file sets.
+func isTenantLimit(r object.Ref) bool {
+	return r.Name == tenant.OwnName && (r.Kind == "ResourceQuota" || r.Kind == "LimitRange")
+}
+
 // outlivesTenant says whether an object is the quota or the default limits of a tenant that has left the file. Its
 // namespace stays, and its pods keep running, so they must not get more than they had.
 func outlivesTenant(all []addOn, r object.Ref) bool {
-	if r.Name != tenant.OwnName || (r.Kind != "ResourceQuota" && r.Kind != "LimitRange") {
+	if !isTenantLimit(r) {
 		return false
 	}
 	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.TenantsName })
@@ -88,8 +93,10 @@ func (r *rollout) forTenants() tenants.Rollout {
 	return tenants.Rollout{Applier: r, API: r.api, Estate: r.Estate, AddOn: r.name, Objects: r.objects}
 }
 
-// ConfinementOf returns nil if the file does not list the namespace as a tenant.
-func ConfinementOf(e *estate.Estate, api *kube.Client, namespace string) (*tenants.Confinement, error) {
+// ConfinementOf returns nil if the namespace is no tenant. wasTenant says that it had the label in the backup.
+func ConfinementOf(
+	ctx context.Context, e *estate.Estate, api *kube.Client, namespace string, wasTenant bool,
+) (*tenants.Confinement, error) {
 	r := rollout{Layer: &Layer{Estate: e, Step: func(_, _ string) {}}, api: api, addOn: addOn{name: estate.TenantsName}}
-	return r.forTenants().ConfinementOf(namespace)
+	return r.forTenants().ConfinementOf(ctx, namespace, wasTenant)
 }

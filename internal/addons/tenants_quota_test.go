@@ -131,8 +131,8 @@ func (c quotaCluster) countsEveryKind() {
 func (c quotaCluster) findsNamespaceWithoutQuota() {
 	c.create("/api/v1/namespaces", "{metadata: {name: hand, labels: {bastide/tenant: x}}}")
 	found := must(tenants.FindWithoutQuota(c.t.Context(), c.api, c.estate))(c.t)
-	c.says(fmt.Sprint(found), "Namespace hand", "add {name: hand} to tenants.namespaces", "!acme", "!plain")
-	c.follow(found)
+	c.says(fmt.Sprint(found), "Namespace hand", "render tenant", "!acme", "!plain")
+	c.edit("admin", "/api/v1/namespaces/hand", `{"metadata":{"annotations":{"bastide/managed":"yes"}}}`)
 	c.estate.Tenants.Namespaces = append(c.estate.Tenants.Namespaces, estate.Tenant{Name: "hand"})
 	c.upTenants()
 	if c.find("/api/v1/namespaces/hand/resourcequotas/"+tenant.OwnName) == nil {

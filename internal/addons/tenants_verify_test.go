@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/addons/profile"
@@ -27,6 +28,7 @@ tenants:
   quota: {cpu: 2, memory: 3Gi, ephemeralStorage: 6Gi, pods: 20, objectSize: 128Ki}
   defaultLimits: {cpu: 250m, memory: 256Mi, ephemeralStorage: 512Mi}
   namespaces: [{name: metered}]
+  provisioners: [platform/api]
 `
 
 // verification has the tenant metered from the file, and the namespace scratch as verify creates one.
@@ -81,7 +83,7 @@ func reportedAs(o *kube.Object) string {
 	case "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding":
 		return o.GetName()
 	case "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding":
-		return policies.Mutation
+		return "the mutation " + o.GetName()
 	case "CiliumClusterwideNetworkPolicy", "ResourceQuota", "LimitRange":
 		return o.GetKind() + " " + o.GetName()
 	}
@@ -106,6 +108,14 @@ func (c tenancy) startVerification() verification {
 		v.restore(o)
 	}
 	c.create("/api/v1/namespaces", "{metadata: {name: scratch, labels: {bastide/tenant: verify}}}")
+	var counting errgroup.Group // Equip waits for the controller of quotas, which does not run here
+	counting.Go(func() error { return v.checker.Equip(c.t.Context(), "scratch") })
+	const uri = "/api/v1/namespaces/scratch/resourcequotas/" + tenant.OwnName
+	var quota core.ResourceQuota
+	c.until(func() bool { return c.api.Get(c.t.Context(), uri, &quota) == nil })
+	succeed(c.t, c.api.PatchAs(c.t.Context(), "controller", uri+"/status",
+		map[string]core.ResourceQuotaStatus{"status": {Hard: quota.Spec.Hard}}))
+	succeed(c.t, counting.Wait())
 	succeed(c.t, v.checker.Prepare(c.t.Context(), "scratch"))
 	c.settle()
 	return v
@@ -143,7 +153,7 @@ func (v verification) off() (out []policies.Off) {
 	for _, namespace := range []string{"metered", "scratch"} {
 		reports := []policies.Report{v.checker.Admission(ctx, namespace), v.checker.Network(ctx, namespace), v.checker.Quota(ctx, namespace)}
 		for _, report := range reports {
-			if report.Unknown != nil {
+			if report.Unknown != nil && !strings.Contains(report.Unknown.Error(), noParameter) { // the gate has closed
 				v.t.Errorf("in %s: %v", namespace, report.Unknown)
 			}
 			out = append(out, report.Off...)

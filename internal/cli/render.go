@@ -25,7 +25,7 @@ func init() { add("start", (*app).renderCommand, (*app).validateCommand, (*app).
 
 func (a *app) renderCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "render", Short: "Show what bastide sends to the nodes and the cluster"}
-	cmd.AddCommand(a.renderEstateCommand(), a.renderMachinesCommand(), a.renderAddOnsCommand())
+	cmd.AddCommand(a.renderEstateCommand(), a.renderMachinesCommand(), a.renderAddOnsCommand(), renderTenantCommand(a))
 	return cmd
 }
 

@@ -86,7 +86,7 @@ func TestAQuotaHasRoomForKata(t *testing.T) {
 // Each warning has a line that ends it.
 func TestWarningsAboutTenants(t *testing.T) {
 	const listed = "namespaces: [{name: acme}]"
-	for path, before := range map[string]string{"tenants.quota": listed, "tenants.namespaces": "quota: {}"} {
+	for path, before := range map[string]string{"tenants.quota": listed, "tenants.namespaces": "internet: true"} {
 		parts := strings.Split(hintOfWarning(validTenants(t, before), path), "`")
 		if len(parts) != 3 {
 			t.Fatalf("%s: the hint is %q", path, parts)

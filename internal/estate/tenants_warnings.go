@@ -43,14 +43,14 @@ func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
 	}
 }
 
-// noQuotaWarning warns if listed tenants have no quota, or if the file lists no tenant at all.
+// noQuotaWarning warns if listed tenants have no quota, or if the file has neither a tenant nor a quota.
 func (e *Estate) noQuotaWarning(warn func(path, what, why, hint string)) {
 	t := e.Tenants
 	without := slices.DeleteFunc(t.Names(), func(name string) bool { return t.Of(name).Quota != nil })
-	if len(t.Namespaces) == 0 {
+	if len(t.Namespaces) == 0 && t.Quota == nil {
 		warn("tenants.namespaces", "names no tenant",
 			"a namespace that you label by hand gets no quota, so it can fill the nodes and etcd",
-			"list each tenant there, as in `namespaces: [{name: acme}]`")
+			"write `quota: {cpu: 2, memory: 3Gi}` under tenants")
 	}
 	if len(without) == 0 {
 		return

@@ -11,7 +11,10 @@ type Tenants struct {
 	AllowFrom  []string `yaml:"allowFrom"`                                 // namespaces whose pods reach those of all tenants
 	Namespaces []Tenant `yaml:"namespaces"`                                // up creates them with the label
 
-	Quota         *Quota  `yaml:"quota"`         // the most that each of tenants.namespaces may use; without it, there is no limit
+	// Provisioners are the ServiceAccounts that may create tenants at run time, each as NAMESPACE/NAME.
+	Provisioners []string `yaml:"provisioners"`
+
+	Quota         *Quota  `yaml:"quota"`         // the most that each tenant may use; without it, there is no limit
 	DefaultLimits *Limits `yaml:"defaultLimits"` // for containers that set no limits of their own
 
 	// DrainTimeout is how long the pods of tenants may delay the drain of a node; by default 5m. With never, they can

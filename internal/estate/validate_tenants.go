@@ -41,6 +41,7 @@ func (s *source) validateTenants(e *Estate) {
 	s.validateDrainTimeout(t)
 	s.validatePriorityClasses(t.PriorityClasses)
 	s.validateQuotas(t)
+	validateProvisioners(s, t)
 	e.passedOver = append(e.passedOver, s.doubts...)
 	s.validateWays(e, "tenants", Tenant{Allow: t.Allow, AllowFrom: t.AllowFrom})
 	sameNames(s, "tenants.namespaces", t.Namespaces, func(n Tenant) string {

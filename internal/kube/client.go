@@ -116,6 +116,17 @@ func (c *Client) PatchAs(ctx context.Context, manager, uri string, change any) e
 	return c.send(ctx, c.rest.Patch(types.MergePatchType).RequestURI(uri).Param("fieldManager", manager), change, nil)
 }
 
+// ReplaceSpec sets the whole spec of an object, so it also removes the keys that a merge patch would keep.
+func (c *Client) ReplaceSpec[Spec any](ctx context.Context, manager, uri string, spec Spec) error {
+	type operation struct {
+		Op    string `json:"op"`
+		Path  string `json:"path"`
+		Value Spec   `json:"value"`
+	}
+	request := c.rest.Patch(types.JSONPatchType).RequestURI(uri).Param("fieldManager", manager)
+	return c.send(ctx, request, []operation{{Op: "add", Path: "/spec", Value: spec}}, nil)
+}
+
 // TryPatch answers what would come of a Patch, and stores nothing.
 func (c *Client) TryPatch(ctx context.Context, uri string, change, into any) error {
 	return c.send(ctx, c.rest.Patch(types.MergePatchType).RequestURI(uri).Param("dryRun", metav1.DryRunAll), change, into)

@@ -21,6 +21,7 @@ var (
 	PersistentVolumes                 = NewResource("v1", "persistentvolumes")
 	Pods                              = NewResource("v1", "pods")
 	ReplicationControllers            = NewResource("v1", "replicationcontrollers")
+	LimitRanges                       = NewResource("v1", "limitranges")
 	ResourceQuotas                    = NewResource("v1", "resourcequotas")
 	Secrets                           = NewResource("v1", "secrets")
 	ServiceAccounts                   = NewResource("v1", "serviceaccounts")

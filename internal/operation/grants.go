@@ -30,6 +30,9 @@ func (v *Survey) RefuseToApply() error {
 	if unmet := v.Estate.Unmet(); len(unmet) > 0 {
 		return errors.Join(outcome.Refuse(v.Estate.File+" cannot be applied", "", "").Because(unmet), v.refuseGrants())
 	}
+	if v.AddOns != nil && v.AddOns.Refusal != nil {
+		return errors.Join(v.AddOns.Refusal, v.refuseGrants())
+	}
 	return v.refuseGrants()
 }
 

@@ -3,6 +3,7 @@ package tenants
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"bastide/internal/addons/object"
@@ -62,5 +63,41 @@ func (r Rollout) awaitRefusal(ctx context.Context, policy object.Ref, probe *kub
 			return nil
 		}
 		return err
+	})
+}
+
+// answersInARow is how often a change must be seen, with a second between the attempts. Each API server loads new
+// policies once a second, and a request reaches only one of them.
+const answersInARow = 3
+
+func awaitOnAllServers(
+	ctx context.Context, a Applier, o *kube.Object, inForce func(context.Context) (bool, error),
+) error {
+	answers := 0
+	return a.Insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
+		switch seen, err := inForce(ctx); {
+		case err != nil:
+			return err
+		case seen:
+			answers++
+		default:
+			answers = 0
+		}
+		if answers < answersInARow {
+			return errors.New("the API servers are loading it")
+		}
+		return nil
+	})
+}
+
+// AwaitProbe waits until a policy that limits a right is in force, which shows when it refuses the ConfigMap probe.
+func AwaitProbe(ctx context.Context, a Applier, api *kube.Client, policy *kube.Object, probe string) error {
+	configMap := object.NewRef("v1", "ConfigMap", "kube-system", probe).Object()
+	return awaitOnAllServers(ctx, a, policy, func(ctx context.Context) (bool, error) {
+		_, err := api.Apply(ctx, configMap, kube.Applying{Try: true})
+		if err != nil && strings.Contains(kube.Why(err), "ValidatingAdmissionPolicy '"+policy.GetName()+"'") {
+			return true, nil
+		}
+		return false, err
 	})
 }

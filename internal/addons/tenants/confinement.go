@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/addons/object"
+	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -16,29 +17,36 @@ import (
 // Confinement is what the add-on tenants puts around one tenant, for a command that fills its namespace before up does.
 // It gives nobody a right.
 type Confinement struct {
-	rollout   Rollout
-	namespace *kube.Object
-	policies  []*kube.Object // of the whole cluster, which only up applies
-	limits    []*kube.Object
-	quotas    []*kube.Object
+	rollout  Rollout
+	name     string
+	labels   map[string]string // nil for a customer, which has its own
+	policies []*kube.Object    // of the whole cluster, which only up applies
+	limits   []*kube.Object    // of a listed tenant
+	quotas   []*kube.Object    // likewise
 }
 
-// ConfinementOf returns nil if the file does not list the namespace as a tenant.
-func (r Rollout) ConfinementOf(namespace string) (*Confinement, error) {
+// ConfinementOf returns nil if the namespace is no tenant. wasTenant says that it had the label in the backup.
+func (r Rollout) ConfinementOf(ctx context.Context, namespace string, wasTenant bool) (*Confinement, error) {
 	e := r.Estate
-	if e.Tenants == nil || !slices.Contains(e.Tenants.Names(), namespace) {
+	if e.Tenants == nil {
 		return nil, nil
+	}
+	if !slices.Contains(e.Tenants.Names(), namespace) {
+		if is, err := r.isCustomer(ctx, namespace, wasTenant); !is {
+			return nil, err
+		}
 	}
 	all, err := tenant.Objects(e, netip.AddrPort{})
 	if err != nil {
 		return nil, err
 	}
-	c := &Confinement{rollout: r}
+	c := &Confinement{rollout: r, name: namespace}
 	network := tenant.NetworkPolicyNames(e, namespace)
 	for _, o := range all {
 		switch kind := o.GetKind(); {
+		case r.ComesLast(o), o.GetName() == tenant.SharedQuotaPolicy: // Enforce sets the quota without them
 		case kind == "Namespace" && o.GetName() == namespace:
-			c.namespace = o
+			c.labels = o.GetLabels()
 		case strings.HasPrefix(kind, podPolicy.Kind),
 			kind == "CiliumClusterwideNetworkPolicy" && slices.Contains(network, o.GetName()):
 			c.policies = append(c.policies, o)
@@ -51,8 +59,32 @@ func (r Rollout) ConfinementOf(namespace string) (*Confinement, error) {
 	return c, nil
 }
 
-// Labels are those by which the policies find the namespace.
-func (c *Confinement) Labels() map[string]string { return c.namespace.GetLabels() }
+// isCustomer goes by the label. It is false until an up has given the file's quota to such tenants.
+func (r Rollout) isCustomer(ctx context.Context, namespace string, wasTenant bool) (bool, error) {
+	live, err := r.API.Find(ctx, object.NewRef("v1", "Namespace", "", namespace).Object())
+	isTenant := wasTenant
+	if live != nil {
+		_, isTenant = live.GetLabels()[estate.TenantLabel]
+	}
+	gated := false
+	if err == nil && isTenant && r.Estate.Tenants.Quota != nil {
+		gated, err = hasGate(ctx, r.API)
+	}
+
+	switch {
+	case err != nil:
+		return false, outcome.CannotTell("could not read the namespace "+namespace, "", "run the command again").Because(err)
+	case wasTenant && !isTenant:
+		return false, outcome.Refuse("the tenant "+namespace+" would not be confined, so nothing was changed",
+			"the cluster has an ordinary namespace of that name",
+			advice.Sayf("if it is the same one, run `%s` first",
+				advice.Kubectl("label", "namespace", namespace, estate.TenantLabel+"="+namespace)))
+	}
+	return gated, nil
+}
+
+// Labels are those that the namespace needs, so that the policies find it.
+func (c *Confinement) Labels() map[string]string { return c.labels }
 
 // Check refuses a cluster in which the labels would not confine the tenant.
 func (c *Confinement) Check(ctx context.Context) error {
@@ -62,7 +94,7 @@ func (c *Confinement) Check(ctx context.Context) error {
 			return outcome.CannotTell("could not read the policies for tenants", "", "run the command again").Because(err)
 		}
 		if have == nil {
-			return outcome.Refuse("the tenant "+c.namespace.GetName()+" would not be confined, so nothing was changed",
+			return outcome.Refuse("the tenant "+c.name+" would not be confined, so nothing was changed",
 				"the cluster lacks "+object.RefOf(o).String(), advice.Sayf("run `%s`, and then this command again", advice.Up()))
 		}
 	}
@@ -72,8 +104,18 @@ func (c *Confinement) Check(ctx context.Context) error {
 // Enforce creates the default limits and the quota that the labelled namespace lacks, and waits until they and the
 // policy for pods are in force.
 func (c *Confinement) Enforce(ctx context.Context) error {
-	if err := c.rollout.awaitAdmissionIn(ctx, c.namespace.GetName()); err != nil {
+	if err := c.rollout.awaitAdmissionIn(ctx, c.name); err != nil {
 		return err
+	}
+	if c.labels == nil {
+		quota := quotasOf(c.name)
+		err := c.rollout.ApplyWithRetries(ctx, quota[0], "was not created", func(ctx context.Context) error {
+			return createLimits(ctx, c.rollout.API, c.rollout.Estate, c.name)
+		})
+		if err != nil {
+			return err
+		}
+		return c.rollout.awaitQuotas(ctx, quota)
 	}
 	if err := c.rollout.CreateMissing(ctx, slices.Concat(c.limits, c.quotas)); err != nil {
 		return err

@@ -94,7 +94,7 @@ func (c Change) kindWarnings(ctx context.Context, api *kube.Client, e *estate.Es
 // kindsInQuotas returns the entries of quota.kinds of all tenants, sorted.
 func kindsInQuotas(e *estate.Estate) []string {
 	named := map[string]int{}
-	for _, name := range e.Tenants.Names() {
+	for _, name := range append(e.Tenants.Names(), "") {
 		if q := e.Tenants.Of(name).Quota; q != nil {
 			maps.Copy(named, q.Kinds)
 		}
@@ -212,7 +212,7 @@ func lostKindsWarning(t *estate.Tenants, name string, lost []kindInUse) string {
 		text += fmt.Sprintf("add `{name: %s, quota: {%s}}` to tenants.namespaces, and run `%s`",
 			name, line, manageNamespace(name))
 	}
-	if entry < 0 || quota == nil {
+	if quota == nil {
 		text += "; the tenant then also has a quota for CPU, memory and storage"
 	}
 	return text

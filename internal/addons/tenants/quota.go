@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/addons/object"
 	"bastide/internal/estate"
+	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -53,42 +54,54 @@ func CompleteQuota(ctx context.Context, api *kube.Client, uri string) error {
 	if len(change.Status.Used) == 0 {
 		return nil
 	}
-	if err := api.Patch(ctx, uri+"/status", change); err != nil {
+	if err := api.PatchAs(ctx, tenant.CustomerManager, uri+"/status", change); err != nil {
 		return fmt.Errorf("its status was not written: %s", kube.Why(err)) // also a conflict is worth another try
 	}
 	return nil
 }
 
-// FindWithoutQuota finds the namespaces that have the label of tenants, but neither an entry in the file nor a quota.
-// The caller sets the cause of each problem.
-func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate) ([]problem.Problem, error) {
+// FindWithoutQuota finds the namespaces that have the label of tenants, but neither an entry in the file nor a quota
+// and limits. The caller sets the cause of each problem.
+func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate) (out []problem.Problem, _ error) {
 	if e.Tenants == nil || !e.Tenants.AnyQuota() { // validate warns of a file without one
 		return nil, nil
 	}
-	namespaces, err := List(ctx, api)
+	namespaces, err := listNamespaces(ctx, api)
 	if err != nil {
 		return nil, err
 	}
+	if e.Tenants.Quota == nil {
+		return findUnlimited(ctx, api, e, namespaces)
+	}
+
+	found, err := ReadCustomers(ctx, api, e, namespaces)
+	for _, name := range found.Incomplete {
+		out = append(out, problem.Problem{What: "Namespace " + name, Advice: completeAdvice(name),
+			Why: "it has the label " + estate.TenantLabel + ", but lacks its quota or limits, so it gets no new pods"})
+	}
+	return out, err
+}
+
+// findUnlimited is for a file in which only listed tenants have a quota.
+func findUnlimited(
+	ctx context.Context, api *kube.Client, e *estate.Estate, namespaces []core.Namespace,
+) (out []problem.Problem, _ error) {
 	quotas, err := api.List[core.ResourceQuota](ctx)
 	if err != nil {
 		return nil, err
 	}
-	var out []problem.Problem
-	for _, name := range namespaces {
-		hasQuota := slices.ContainsFunc(quotas, func(q core.ResourceQuota) bool { return q.Namespace == name })
-		if !hasQuota && !slices.Contains(e.Tenants.Names(), name) {
-			out = append(out, problem.Problem{
-				What: "Namespace " + name,
-				Why:  "it has the label " + estate.TenantLabel + " and no quota, because the file does not list it",
-				Advice: advice.Sayf("add {name: %s} to tenants.namespaces; "+
-					"before the next up, let bastide manage the namespace: %s", name, manageNamespace(name)),
-			})
+	for _, n := range namespaces {
+		hasQuota := slices.ContainsFunc(quotas, func(q core.ResourceQuota) bool { return q.Namespace == n.Name })
+		if !hasQuota && !slices.Contains(e.Tenants.Names(), n.Name) {
+			out = append(out, problem.Problem{What: "Namespace " + n.Name,
+				Why:    "it has the label " + estate.TenantLabel + " and no quota, because the file has none for all tenants",
+				Advice: advice.Sayf("set tenants.quota, and run `%s`", advice.Up())})
 		}
 	}
 	return out, nil
 }
 
-// manageNamespace is the command that lets up take over a namespace that was labelled by hand.
-func manageNamespace(name string) advice.Command {
-	return advice.Kubectl("annotate", "--overwrite", "namespace", name, object.Managed+"=yes")
+// manageNamespace is the command that lets up take over namespaces that others have labelled.
+func manageNamespace(names ...string) advice.Command {
+	return advice.Kubectl("annotate", "--overwrite", "namespace").With(names...).With(object.Managed + "=yes")
 }

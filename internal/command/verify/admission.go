@@ -12,6 +12,7 @@ import (
 
 // policyChecker is a policies.Checker.
 type policyChecker interface {
+	Equip(ctx context.Context, namespace string) error
 	Prepare(ctx context.Context, namespace string) error
 	Admission(ctx context.Context, namespace string) policies.Report
 	Network(ctx context.Context, namespace string) policies.Report

@@ -67,6 +67,8 @@ type fixture struct {
 // fakePolicies answers in place of an API server's admission. TestTenants in the package addons asks a real one.
 type fakePolicies struct{ admission, network, quota policies.Report }
 
+func (fakePolicies) Equip(context.Context, string) error { return nil }
+
 func (fakePolicies) Prepare(context.Context, string) error { return nil }
 
 func (f fakePolicies) Admission(context.Context, string) policies.Report { return f.admission }

@@ -27,6 +27,9 @@ func (r *run) createTenant(ctx context.Context, letter string) (string, error) {
 	if err := r.createNamespace(ctx, name, map[string]string{estate.TenantLabel: "verify"}); err != nil {
 		return name, err
 	}
+	if err := r.policies.Equip(ctx, name); err != nil {
+		return name, err
+	}
 	return name,
 		r.api.Post(ctx, kube.NetworkPolicies.In(name).Path(), tenant.OwnNamespace(name))
 }
@@ -38,7 +41,7 @@ func (r *run) tenantPods(namespace string, round int) builder {
 		p.Spec.RuntimeClassName = &r.Estate.Tenants.Runtime
 		p.Spec.Tolerations = tenant.Tolerations(r.Estate)
 		p.Spec.NodeSelector = map[string]string{estate.TenantNodeLabel: "true"}
-		if slices.Contains(r.Estate.Tenants.Names(), namespace) { // it can have a quota
+		if t := r.Estate.Tenants; t.Quota != nil || slices.Contains(t.Names(), namespace) { // it can have a quota
 			p.Spec.Containers[0].Resources = policies.Resources()
 		}
 		return p

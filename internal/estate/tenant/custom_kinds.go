@@ -48,7 +48,7 @@ func CanAdd(e *estate.Estate, kind string) bool {
 // AddedKinds returns the custom kinds that the file gives to a tenant.
 func AddedKinds(e *estate.Estate, namespace string) []string {
 	q := e.Tenants.Of(namespace).Quota
-	if q == nil || !slices.Contains(e.Tenants.Names(), namespace) {
+	if q == nil {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(q.Kinds)), func(kind string) bool { return !CanAdd(e, kind) })
@@ -79,6 +79,7 @@ func customKindsGuard(e *estate.Estate) guard {
 		computed: true,
 		checks: []check{{
 			`request.namespace + '/' + ` + kind + ` in ` + list(added...) + ` ||
+				` + isUnlisted(e) + ` && ` + kind + ` in ` + list(AddedKinds(e, "")...) + ` ||
 				request.userInfo.username.startsWith('system:serviceaccount:') &&
 				!request.userInfo.username.startsWith('system:serviceaccount:' + request.namespace + ':') || ` +
 				bySystem + ` || ` + finishesDeletion + ` || ` + mayEverywhere("create"),

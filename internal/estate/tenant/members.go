@@ -42,11 +42,11 @@ func IsMember(e *estate.Estate, namespace string, subject rbac.Subject) bool {
 	})
 }
 
-func memberBinding(namespace string, subjects []rbac.Subject) rbac.RoleBinding {
+func memberBinding(namespace, role string, subjects []rbac.Subject) rbac.RoleBinding {
 	return rbac.RoleBinding{
 		TypeMeta:   metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(), Kind: "RoleBinding"},
 		ObjectMeta: metav1.ObjectMeta{Name: MembersName, Namespace: namespace},
-		RoleRef:    rbac.RoleRef{APIGroup: rbac.GroupName, Kind: "ClusterRole", Name: rolePrefix + namespace},
+		RoleRef:    rbac.RoleRef{APIGroup: rbac.GroupName, Kind: "ClusterRole", Name: role},
 		Subjects:   subjects,
 	}
 }

@@ -23,9 +23,7 @@ const prefix = "bastide-tenants"
 func Objects(e *estate.Estate, database netip.AddrPort) ([]*unstructured.Unstructured, error) {
 	var all []any
 	for _, name := range e.Tenants.Names() {
-		all = append(all, core.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"},
-			ObjectMeta: metav1.ObjectMeta{Name: name,
-				Labels: map[string]string{estate.TenantLabel: name, security.EnforceLevelLabel: string(security.LevelBaseline)}}})
+		all = append(all, namespaceOf(name))
 	}
 	for _, g := range append([]guard{podGuard(e)}, otherGuards(e)...) {
 		all = append(all, g.policy(), g.binding())
@@ -51,15 +49,26 @@ func Objects(e *estate.Estate, database netip.AddrPort) ([]*unstructured.Unstruc
 		}
 		all = append(all, memberRole(e, name))
 		if subjects := memberSubjects(e, t); len(subjects) > 0 {
-			all = append(all, memberBinding(name, subjects))
+			all = append(all, memberBinding(name, roleOf(name), subjects))
 		}
 	}
+	all = append(all, memberRole(e, ""))
 	if Mutates(e) {
-		all = append(all, mutation(e), mutationBinding())
+		all = append(all, mutation(e), mutationBinding(PodPolicy))
 	}
 	for _, p := range networkPolicies(e, database) {
 		all = append(all, p)
 	}
+	return toUnstructured(slices.Concat(all, customerPolicies(e), provisionerObjects(e))...)
+}
+
+func namespaceOf(name string) core.Namespace {
+	return core.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"},
+		ObjectMeta: metav1.ObjectMeta{Name: name,
+			Labels: map[string]string{estate.TenantLabel: name, security.EnforceLevelLabel: string(security.LevelBaseline)}}}
+}
+
+func toUnstructured(all ...any) ([]*unstructured.Unstructured, error) {
 	var out []*unstructured.Unstructured
 	for _, typed := range all {
 		o := &unstructured.Unstructured{}

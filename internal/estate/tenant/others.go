@@ -15,7 +15,7 @@ import (
 func otherGuards(e *estate.Estate) []guard {
 	return []guard{priorityGuard(e), deletionGuard(), serviceGuard(e), claimGuard(), kindGuard(e.Edge),
 		managedGuard(), nodeGuard(),
-		networkPolicyGuard(e), rangeGuard(), uselessPolicyWarning(e), namespaceGuard(), unlistedWarning(e)}
+		networkPolicyGuard(e), rangeGuard(), uselessPolicyWarning(e), namespaceGuard()}
 }
 
 // serviceGuard limits a tenant to Services of the type ClusterIP, without an external or reserved address and
@@ -221,14 +221,4 @@ func namespaceGuard() guard {
 		{noAnnotation("object", "oldObject", ciliumAnnotations),
 			"a tenant does not configure Cilium; remove its annotations"},
 	}}
-}
-
-// unlistedWarning warns a user who gives the tenant label to a namespace that the file does not list.
-func unlistedWarning(e *estate.Estate) guard {
-	return guard{name: prefix + "-unlisted", resources: namespaceWrites(), labelOnObject: true, warns: true,
-		only: "oldObject == null || !" + hasLabel("oldObject"),
-		checks: []check{{"object.metadata.name in " + list(e.Tenants.Names()...),
-			"the pods of this tenant do not reach each other yet, and it has no quota; list it in tenants.namespaces, " +
-				"or connect its pods with a NetworkPolicy with the spec " +
-				"{podSelector: {}, ingress: [{from: [{podSelector: {}}]}], egress: [{to: [{podSelector: {}}]}]}"}}}
 }

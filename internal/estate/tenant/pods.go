@@ -229,8 +229,8 @@ func mutation(e *estate.Estate) admission.MutatingAdmissionPolicy {
 		ObjectMeta: metav1.ObjectMeta{Name: PodPolicy}, Spec: spec}
 }
 
-func mutationBinding() admission.MutatingAdmissionPolicyBinding {
+func mutationBinding(policy string) admission.MutatingAdmissionPolicyBinding {
 	return admission.MutatingAdmissionPolicyBinding{TypeMeta: kindOf("MutatingAdmissionPolicyBinding"),
-		ObjectMeta: metav1.ObjectMeta{Name: PodPolicy},
-		Spec:       admission.MutatingAdmissionPolicyBindingSpec{PolicyName: PodPolicy}}
+		ObjectMeta: metav1.ObjectMeta{Name: policy},
+		Spec:       admission.MutatingAdmissionPolicyBindingSpec{PolicyName: policy}}
 }

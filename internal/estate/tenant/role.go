@@ -9,8 +9,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// rolePrefix and a tenant's name make the name of that tenant's ClusterRole.
-const rolePrefix = "bastide:tenant:"
+// roleOf returns the name of a listed tenant's ClusterRole. The empty name stands for all other tenants.
+func roleOf(namespace string) string { return strings.TrimSuffix(SharedRole+":"+namespace, ":") }
 
 const (
 	readVerbs = "get list watch"
@@ -48,7 +48,7 @@ var fixedRights = []struct{ group, manage, read string }{
 func memberRole(e *estate.Estate, namespace string) rbac.ClusterRole {
 	role := rbac.ClusterRole{
 		TypeMeta:   metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(), Kind: "ClusterRole"},
-		ObjectMeta: metav1.ObjectMeta{Name: rolePrefix + namespace},
+		ObjectMeta: metav1.ObjectMeta{Name: roleOf(namespace)},
 	}
 	allow := func(verbs, group, resources string) {
 		if resources != "" {

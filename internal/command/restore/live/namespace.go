@@ -42,7 +42,11 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none namespace.
 	}
 	defer r.API.Close()
 
-	tenant, err := addons.ConfinementOf(e.Estate, r.API, o.Namespace)
+	if r.Content, err = source.contentFor(ctx, r.API, record.Namespace(o.Namespace)); err != nil {
+		return none, err
+	}
+
+	tenant, err := addons.ConfinementOf(ctx, e.Estate, r.API, o.Namespace, r.Content.WasTenant())
 	if err != nil {
 		return none, err
 	}
@@ -50,9 +54,6 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none namespace.
 		r.Tenant = tenant
 	}
 
-	if r.Content, err = source.contentFor(ctx, r.API, record.Namespace(o.Namespace)); err != nil {
-		return none, err
-	}
 	r.Newest = source.wantsNewest(record.Namespace(o.Namespace))
 	if err := source.claims(ctx, v, &r, volumes); err != nil {
 		return none, err

@@ -95,7 +95,7 @@ type Restore struct {
 	Lost func(ctx context.Context, handle string) (bool, error)
 	// DiskGone asks the node of a local volume for its disk; optional.
 	DiskGone func(ctx context.Context, volume string) (bool, error)
-	Tenant   Tenant // nil if the file does not list the namespace as one
+	Tenant   Tenant // nil if the namespace is no tenant
 	Partial  bool   // continue although some objects or volumes cannot be restored
 
 	Newest    bool // no run of this restore has named the data
@@ -124,6 +124,7 @@ type Survey struct {
 	leaving  []*kube.Object // they are being deleted
 	unserved []*kube.Object // the cluster no longer serves their kinds
 	forUp    []*kube.Object // bastide's own, which may only be recreated from the current file
+	members  []*kube.Object // of a customer, whom only its platform knows
 
 	offers []offer
 	fences fences
@@ -223,6 +224,8 @@ func (s *Survey) listFor(ctx context.Context, o *kube.Object) (*[]*kube.Object, 
 		return &s.begun, nil
 	case have != nil:
 		return &s.existing, nil
+	case isCustomerBinding(o):
+		return &s.members, nil
 	case stale && managedBy(o, kube.Manager):
 		return &s.forUp, nil
 	}

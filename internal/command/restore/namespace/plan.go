@@ -149,9 +149,10 @@ func (s *Survey) notes() []string {
 	note("left out, because they are still being deleted", s.leaving)
 	note("left out, because the cluster no longer serves their kinds", s.unserved)
 	note(advice.Sayf("left to `%s`, which creates them from the current file", advice.Up()).Text, s.forUp)
+	note("left out, because a member may have left since; apply the tenant's objects again", s.members)
 
 	if s.Tenant != nil && !s.whole() {
-		notes = append(notes, "the file lists "+s.name()+" as a tenant, so it is confined before its objects come back")
+		notes = append(notes, s.name()+" is a tenant, so it is confined before its objects come back")
 	}
 	if lacks := s.lackedLabels(); len(lacks) > 0 {
 		notes = append(notes, "the namespace exists, and does not get these labels back: "+some(lacks))

@@ -5,8 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	security "k8s.io/pod-security-admission/api"
 
+	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 )
@@ -39,4 +41,16 @@ func (s *Survey) tenantLabels(namespace *kube.Object) map[string]string {
 		delete(labels, security.EnforceLevelLabel)
 	}
 	return labels
+}
+
+// WasTenant reports whether the namespace had the label of tenants in the etcd snapshot.
+func (c *Content) WasTenant() bool {
+	_, labelled := c.namespace.GetLabels()[estate.TenantLabel]
+	return labelled
+}
+
+// isCustomerBinding reports whether an object names the members of a tenant that the file does not list.
+func isCustomerBinding(o *kube.Object) bool {
+	role, _, _ := unstructured.NestedString(o.Object, "roleRef", "name")
+	return kindOf(o) == roleBinding && o.GetName() == tenant.MembersName && role == tenant.SharedRole
 }

@@ -111,9 +111,21 @@ var all = []policy{
 		attempts: one("a tenant in a namespace of the system", func(target) kube.Trial {
 			return tenantNamespace(estate.SystemPrefix + trialName)
 		})},
-	{name: prefix + "unlisted", scratch: true, warns: true,
-		attempts: one("a tenant that the file does not list", func(t target) kube.Trial {
-			return tenantNamespace(t.namespace + "-unlisted")
+	{name: tenant.SharedQuotaPolicy, scratch: true,
+		attempts: one("a tenant that deletes its limits", func(t target) kube.Trial {
+			return kube.Trial{URI: kube.LimitRanges.In(t.namespace).Named(tenant.OwnName), User: guest}
+		})},
+	{name: tenant.ProvisionerPolicy, scratch: true,
+		attempts: one("the stand-in for a provisioner's write", func(t target) kube.Trial {
+			return t.configMap(tenant.ProvisionerProbe(t.estate))
+		})},
+	{name: tenant.QuotaGate, scratch: true,
+		attempts: one("the stand-in for a pod without a quota", func(t target) kube.Trial {
+			return t.configMap(tenant.QuotaGate)
+		})},
+	{name: tenant.LimitsGate, scratch: true,
+		attempts: one("the stand-in for a pod without limits", func(t target) kube.Trial {
+			return t.configMap(tenant.LimitsGate)
 		})},
 	{name: prefix + "claims", scratch: true, attempts: one("a claim that chooses its volume", func(t target) kube.Trial {
 		c := claim(scratchClass)

@@ -82,6 +82,10 @@ func (t target) jobWith(spec batch.JobSpec) kube.Trial {
 	return kube.Trial{URI: kube.Jobs.In(t.namespace).Path(), Object: job}
 }
 
+func (t target) configMap(name string) kube.Trial {
+	return kube.Trial{URI: kube.ConfigMaps.In(t.namespace).Path(), Object: core.ConfigMap{Name: name}}
+}
+
 func (t target) service(kind core.ServiceType) kube.Trial {
 	service := core.Service{
 		ObjectMeta: trialMeta(), Spec: core.ServiceSpec{Type: kind, Ports: []core.ServicePort{{Port: 80}}},
@@ -117,7 +121,7 @@ const scratchClass = "bastide-verify"
 // scratchQuota brings the policies that come with a quota into force. It does not limit pods.
 func scratchQuota() core.ResourceQuota {
 	size := resource.MustParse("1Gi")
-	return core.ResourceQuota{ObjectMeta: meta.ObjectMeta{Name: "bastide-tenant"},
+	return core.ResourceQuota{ObjectMeta: scratchMeta(),
 		Spec: core.ResourceQuotaSpec{Hard: core.ResourceList{
 			core.ResourceRequestsStorage:                                   size,
 			scratchClass + ".storageclass.storage.k8s.io/requests.storage": size,

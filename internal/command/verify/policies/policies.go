@@ -62,7 +62,7 @@ const admissionDelay = 10 * time.Second
 // Prepare readies a scratch namespace for Admission. It has the label of tenants, is not in the file, and will be
 // deleted.
 func (c *Checker) Prepare(ctx context.Context, namespace string) error {
-	if err := c.api.Post(ctx, kube.ResourceQuotas.In(namespace).Path(), scratchQuota()); err != nil {
+	if err := c.createScratch(ctx, kube.ResourceQuotas.In(namespace), scratchQuota()); err != nil {
 		return fmt.Errorf("the quota of %s was not created: %s", namespace, kube.Why(err))
 	}
 	binding := guestBinding(guestBindingName, "cluster-admin")
@@ -115,6 +115,10 @@ func (c *Checker) Admission(ctx context.Context, namespace string) Report {
 	if tenant.Mutates(c.estate) {
 		evidence, err := c.tryMutation(ctx, namespace)
 		report.add(Mutation, evidence, err)
+	}
+	if t := c.estate.Tenants; tenant.Mutates(c.estate) && t.Quota != nil && !slices.Contains(t.Names(), namespace) {
+		evidence, err := c.tryQuotaMutation(ctx, namespace)
+		report.add(QuotaMutation, evidence, err)
 	}
 	return report
 }

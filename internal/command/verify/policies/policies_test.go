@@ -30,6 +30,7 @@ dns: {zone: example.org}
 edge: {hosts: [{name: acme.example.org, namespace: acme}]}
 tenants:
   pools: [sandbox]
+  provisioners: [platform/api]
   quota: {cpu: 2, memory: 3Gi, ephemeralStorage: 6Gi, pods: 20, objectSize: 128Ki}
   defaultLimits: {cpu: 250m, memory: 256Mi, ephemeralStorage: 512Mi}
   namespaces: [{name: acme, groups: [acme-devs]}]
@@ -52,7 +53,10 @@ func TestEachPolicyIsChecked(t *testing.T) {
 		}
 		objects = append(objects, more...)
 	}
-	checked := []string{strings.Replace(Mutation, "the mutation", "MutatingAdmissionPolicy", 1)}
+	var checked []string
+	for _, name := range []string{Mutation, QuotaMutation} {
+		checked = append(checked, strings.Replace(name, "the mutation", "MutatingAdmissionPolicy", 1))
+	}
 	for _, p := range all {
 		checked = append(checked, "ValidatingAdmissionPolicy "+p.name)
 	}

@@ -1,0 +1,166 @@
+package tenants
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/addons/object"
+	"bastide/internal/estate"
+	"bastide/internal/estate/tenant"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/words"
+)
+
+// Customers is what the cluster has of the tenants that the file does not list.
+type Customers struct {
+	Incomplete []string // they lack the quota or the limits
+	Behind     []string // they have other values than the file
+	gated      bool     // admission refuses the workloads of incomplete ones
+}
+
+// ReadCustomers takes the same few requests for any number of customers. It gets the labelled namespaces.
+func ReadCustomers(
+	ctx context.Context, api *kube.Client, e *estate.Estate, namespaces []core.Namespace,
+) (c Customers, _ error) {
+	if e.Tenants == nil || e.Tenants.Quota == nil {
+		return c, nil
+	}
+	namespaces = slices.DeleteFunc(slices.Clone(namespaces), func(n core.Namespace) bool {
+		return n.DeletionTimestamp != nil || slices.Contains(e.Tenants.Names(), n.Name)
+	})
+	if len(namespaces) == 0 {
+		return c, nil
+	}
+
+	quota, limits := tenant.SharedLimits(e, "")
+	var quotaFits, limitsFit map[string]bool
+	var group errgroup.Group
+	group.Go(func() (err error) {
+		quotaFits, err = compareSpecs(ctx, api, kube.ResourceQuotas, quota.Spec)
+		return err
+	})
+	group.Go(func() (err error) {
+		limitsFit, err = compareSpecs(ctx, api, kube.LimitRanges, limits.Spec)
+		return err
+	})
+	group.Go(func() (err error) {
+		c.gated, err = hasGate(ctx, api)
+		return err
+	})
+	if err := group.Wait(); err != nil {
+		return c, err
+	}
+
+	for _, n := range namespaces {
+		sameQuota, hasQuota := quotaFits[n.Name]
+		sameLimits, hasLimits := limitsFit[n.Name]
+		if !hasQuota || !hasLimits {
+			c.Incomplete = append(c.Incomplete, n.Name)
+		} else if !sameQuota || !sameLimits {
+			c.Behind = append(c.Behind, n.Name)
+		}
+	}
+	return c, nil
+}
+
+// limiting is a ResourceQuota or a LimitRange.
+type limiting[Spec any] struct {
+	metav1.ObjectMeta `json:"metadata"`
+	Spec              Spec `json:"spec"`
+}
+
+// compareSpecs says for each namespace with such an object whether it can stay. One that bastide wrote for a single
+// tenant can, so that a tenant gets no more when it leaves the file.
+func compareSpecs[Spec any](ctx context.Context, api *kube.Client, r kube.Resource, want Spec) (map[string]bool, error) {
+	all, err := api.ListAs[limiting[Spec]](ctx, r, kube.WithFields("metadata.name="+tenant.OwnName))
+	fits := map[string]bool{}
+	for _, o := range all {
+		fits[o.Namespace] = o.Annotations[object.Managed] != "" || equality.Semantic.DeepEqual(o.Spec, want)
+	}
+	return fits, err
+}
+
+func hasGate(ctx context.Context, api *kube.Client) (bool, error) {
+	err := api.Get(ctx, kube.ValidatingAdmissionPolicyBindings.Named(tenant.QuotaGate), nil)
+	if apierrors.IsNotFound(err) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// RefuseIncomplete refuses to install the gate while it would stop namespaces that were labelled by hand.
+func (c Customers) RefuseIncomplete() error {
+	if c.gated || len(c.Incomplete) == 0 {
+		return nil
+	}
+	name := c.Incomplete[0]
+	return outcome.Refuse("these tenants could start no more pods: "+words.FirstFew(c.Incomplete, 5),
+		"from now on, a namespace with the label "+estate.TenantLabel+" needs a quota and limits",
+		advice.Sayf("for each, %s; if it needs more than tenants.quota, list it in tenants.namespaces instead, and run `%s`",
+			completeAdvice(name), manageNamespace(name)))
+}
+
+func completeAdvice(name string) advice.Advice {
+	return advice.Sayf("run `%s | %s`", advice.Bastide("render", "tenant", advice.Env, name),
+		advice.Kubectl("apply", "--selector", tenant.LimitsLabel.String(), "--filename", "-"))
+}
+
+// refreshCustomers gives the file's quota and limits to the customers that have others, and returns what it found.
+func (r Rollout) refreshCustomers(ctx context.Context) (found Customers, namespaces []core.Namespace, _ error) {
+	err := r.Insist(ctx, sharedRole.Object(), "was not compared with the tenants", forAnswer,
+		func(ctx context.Context) (err error) {
+			if namespaces, err = Namespaces(ctx, r.API, r.Estate); err == nil {
+				found, err = ReadCustomers(ctx, r.API, r.Estate, namespaces)
+			}
+			return err
+		})
+	if err != nil {
+		return found, nil, err
+	}
+	return found, namespaces, object.Each(ctx, quotasOf(found.Behind...), func(ctx context.Context, o *kube.Object) error {
+		return r.ApplyWithRetries(ctx, o, "was not changed", func(ctx context.Context) error {
+			return replaceLimits(ctx, r.API, r.Estate, o.GetNamespace())
+		})
+	})
+}
+
+var sharedRole = object.Ref{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole", Name: tenant.SharedRole}
+
+func quotasOf(namespaces ...string) (all []*kube.Object) {
+	for _, name := range namespaces {
+		all = append(all, object.NewRef("v1", "ResourceQuota", name, tenant.OwnName).Object())
+	}
+	return all
+}
+
+// replaceLimits skips a customer that has been deleted meanwhile.
+func replaceLimits(ctx context.Context, api *kube.Client, e *estate.Estate, namespace string) error {
+	quota, limits := tenant.SharedLimits(e, namespace)
+	err := api.ReplaceSpec(ctx, tenant.CustomerManager, kube.LimitRanges.In(namespace).Named(tenant.OwnName), limits.Spec)
+	if err == nil {
+		err = api.ReplaceSpec(ctx, tenant.CustomerManager, kube.ResourceQuotas.In(namespace).Named(tenant.OwnName), quota.Spec)
+	}
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return err
+}
+
+// createLimits creates the quota and the limits that a customer lacks.
+func createLimits(ctx context.Context, api *kube.Client, e *estate.Estate, namespace string) error {
+	quota, limits := tenant.SharedLimits(e, namespace)
+	const manager = "?fieldManager=" + tenant.CustomerManager
+	return errors.Join(slices.DeleteFunc([]error{
+		api.Post(ctx, kube.LimitRanges.In(namespace).Path()+manager, limits),
+		api.Post(ctx, kube.ResourceQuotas.In(namespace).Path()+manager, quota),
+	}, apierrors.IsAlreadyExists)...)
+}
