@@ -83,7 +83,7 @@ func TestDatabaseUsersLogIn(t *testing.T) {
 }
 
 // After an upgrade to the next major version the old address leads to the new instance,
-// with its users and data.
+// with its users and the data from before the request.
 func TestDatabaseUpgrade(t *testing.T) {
 	e := newEstate(t)
 	e.do("POST", e.database+"/users", body{"name": "app", "password": first})
@@ -93,6 +93,9 @@ func TestDatabaseUpgrade(t *testing.T) {
 	version := e.do("GET", e.database, nil)["upgradable_version"].([]any)[0].(body)["id"]
 	old := e.database
 	e.database = rdb + "/" + e.do("POST", old+"/upgrade", body{"major_upgrade_workflow": body{"upgradable_version_id": version, "with_endpoints": true}})["id"].(string)
+	// The change of a user is answered when the engines have done all that came before.
+	e.do("PATCH", old+"/users/app", body{"password": first})
+	_ = e.try("app", "app", first, "INSERT INTO things VALUES (2)") // fails if the endpoint has moved already
 	e.untilReady()
 	e.do("DELETE", old, nil)
 	e.until(old, func(status int, _ body) bool { return status == http.StatusNotFound })

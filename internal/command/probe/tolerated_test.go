@@ -32,7 +32,7 @@ var notInScene = map[string]string{
 
 	"arm64-boot metal-rescue metal-boot metal-uuid metal-iommu metal-mac": "the file of init has no such machine",
 
-	"database-user database-restore database-in-use database-catalog " +
+	"database-user database-restore database-in-use database-catalog endpoint-move upgrade-detached " +
 		"restore-elsewhere restore-grants restore-error": "the file of init has no database",
 }
 

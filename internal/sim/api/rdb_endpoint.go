@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+
+	"bastide/internal/sim/fault"
 )
 
 // Kinds of endpoints, by the field that says which one it is.
@@ -258,6 +260,16 @@ func migrateRDBEndpoint(c *call) (any, error) {
 	}
 	if slices.ContainsFunc(to.Endpoints, func(x rdbEndpoint) bool { return x.Kind == e.Kind }) {
 		return nil, invalid("instance_id", "constraint", "the instance has an endpoint of this kind already")
+	}
+	if e.Kind == rdbPrivate && c.region.faults.Disproves(fault.EndpointMove) {
+		former := e
+		spec := &rdbPrivateSpec{Network: e.Network, IPAM: &struct{}{}}
+		e, err = c.privateRDBEndpoint(spec, ipamResource{"rdb_instance", to.ID, c.mac("02:00:00"), to.Name})
+		if err != nil {
+			return nil, err
+		}
+		from.Endpoints = withoutEndpoint(from.Endpoints, former.ID)
+		c.releaseRDBEndpoint(former)
 	}
 	c.moveRDBEndpoint(from, to, e)
 	return viewRDBEndpoint(e), nil

@@ -3,6 +3,8 @@ package api
 import (
 	"slices"
 	"time"
+
+	"bastide/internal/sim/fault"
 )
 
 // upgradeRDB changes one property of an instance: its node type, its volume, its standby,
@@ -110,15 +112,22 @@ func (i *rdbInstance) changeVolume(kind string, size int64) error {
 
 // majorUpgrade creates a second instance with the newer engine. When it is ready, it takes
 // over the endpoints, without a standby and the rules of the access list. The first
-// instance stays without endpoints.
+// instance stays without endpoints, and only it has what was written after the request.
 func (c *call) majorUpgrade(i *rdbInstance, version string, withEndpoints bool) (any, error) {
 	newer := c.newerEngines(i.Engine)
 	n := slices.IndexFunc(newer, func(e *rdbEngine) bool { return e.ID == version })
 	if n < 0 {
 		return nil, invalid("upgradable_version_id", "constraint", "the instance cannot be upgraded to this version")
 	}
+	if len(i.Endpoints) == 0 && c.region.faults.Disproves(fault.UpgradeDetached) {
+		return nil, precondition("resource_not_usable", "an instance without an endpoint cannot be upgraded")
+	}
 	second := c.copyRDB(i, i.Name)
 	second.Engine = newer[n].name()
+	early := *second // the hardware copies the data when it first hears of an instance
+	early.Up = true
+	c.certifyRDB(&early)
+	c.applyRDB(&early)
 	arrive := (*world).exposeRDB
 	if withEndpoints {
 		from := i.ID

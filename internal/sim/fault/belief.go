@@ -32,12 +32,14 @@ const (
 	StandbyDetach Belief = "standby-detach" // detaches no volume from an Instance that is stopped in place
 
 	DatabaseRestore Belief = "database-restore" // gives restored tables to its own role
+	EndpointMove    Belief = "endpoint-move"    // a private endpoint gets another ID and address when it is migrated
+	UpgradeDetached Belief = "upgrade-detached" // refuses to upgrade a database that has no endpoint
 )
 
 // Beliefs are all that a script can disprove.
 var Beliefs = []Belief{DNSComments, SecretNames, BackupUpload, ImageImport, PublicBoot, InstanceUUID, Console, ARMBoot,
 	BastionRanges, PrivateBoot, OneLease, HealthChecks, BastionSource, MetalIOMMU, MetalMAC, DatabaseUser,
-	RestoreError, RestoreGrants, StandbyDetach, DatabaseRestore}
+	RestoreError, RestoreGrants, StandbyDetach, DatabaseRestore, EndpointMove, UpgradeDetached}
 
 func checkBeliefs(names []Belief) error {
 	for _, b := range names {

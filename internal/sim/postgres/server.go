@@ -27,7 +27,7 @@ type server struct {
 	mu     sync.Mutex
 	wanted hardware.Database
 	open   map[place]net.Listener
-	conns  map[net.Conn]struct{}
+	conns  map[net.Conn]place // by the endpoint that they came through
 
 	work   sync.RWMutex // held while the engine is started or changed
 	engine *engine
@@ -41,7 +41,7 @@ type place struct {
 }
 
 func newServer(room *Servers, id string) *server {
-	s := &server{id: id, room: room, open: map[place]net.Listener{}, conns: map[net.Conn]struct{}{}}
+	s := &server{id: id, room: room, open: map[place]net.Listener{}, conns: map[net.Conn]place{}}
 	s.ctx, s.end = context.WithCancel(room.ctx)
 	return s
 }
@@ -109,13 +109,18 @@ func (s *server) listenAt(p place) (net.Listener, error) {
 	return s.room.opt.Fabric.Listen(p.network, p.address, p.port)
 }
 
-// shut closes an endpoint. The lock must be held.
+// shut closes an endpoint with its connections. The lock must be held.
 func (s *server) shut(p place, l net.Listener) {
 	if l != nil {
 		_ = l.Close()
 	}
 	if p.network != "" {
 		s.room.opt.Fabric.HostDown(p.network, p.address)
+	}
+	for c, through := range s.conns {
+		if through == p {
+			_ = c.Close()
+		}
 	}
 	delete(s.open, p)
 }
@@ -126,13 +131,13 @@ func (s *server) accept(p place, l net.Listener) {
 		if err != nil {
 			return // it was closed
 		}
-		if !s.admits(p, c.RemoteAddr()) || !s.track(c) {
+		if !s.admits(p, c.RemoteAddr()) || !s.track(c, p) {
 			_ = c.Close()
 			continue
 		}
 		s.wg.Go(func() {
 			defer s.untrack(c)
-			s.lead(c)
+			s.lead(c, p)
 		})
 	}
 }
@@ -160,14 +165,14 @@ func (s *server) admits(p place, from net.Addr) bool {
 		slices.ContainsFunc(s.wanted.Endpoints[at].Allow, func(r netip.Prefix) bool { return r.Contains(a) })
 }
 
-// track remembers a connection, unless the database has ended.
-func (s *server) track(c net.Conn) bool {
+// track remembers a connection, unless the database has ended or the endpoint has closed.
+func (s *server) track(c net.Conn, p place) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ctx.Err() != nil {
+	if _, open := s.open[p]; !open || s.ctx.Err() != nil {
 		return false
 	}
-	s.conns[c] = struct{}{}
+	s.conns[c] = p
 	return true
 }
 
@@ -179,7 +184,7 @@ func (s *server) untrack(c net.Conn) {
 }
 
 // lead connects a client with the engine, which it starts if necessary.
-func (s *server) lead(client net.Conn) {
+func (s *server) lead(client net.Conn, p place) {
 	ctx, cancel := context.WithTimeout(s.ctx, patience)
 	defer cancel()
 	address, err := s.ready(ctx)
@@ -189,11 +194,14 @@ func (s *server) lead(client net.Conn) {
 	}
 	var d net.Dialer
 	back, err := d.DialContext(ctx, "tcp", address)
-	if err != nil || !s.track(back) {
+	if err != nil {
 		s.complain("PostgreSQL does not answer", err)
 		return
 	}
 	defer s.untrack(back)
+	if !s.track(back, p) {
+		return
+	}
 	s.wg.Go(func() {
 		_, _ = io.Copy(back, client)
 		_ = back.Close()
