@@ -25,16 +25,19 @@ const tagEndpoint = "bastide:endpoint="
 type databaseChoice struct {
 	*Cloud
 	instances  []*rdb.Instance // the oldest first
+	holders    []*rdb.Instance // see isHolder; they are not among instances
 	network    string
 	given      string // see givenAddress
 	lastDumped string // the instance of the newest restore point; only read if none has the given address
 }
 
-// chooseDatabase returns the estate's database, or why that is unclear. Both are nil if it has none.
+// chooseDatabase returns the estate's database, or why that is unclear. Both are nil if it has none. It notes
+// in f how far an upgrade is.
 func chooseDatabase(ctx context.Context, c *Cloud, f *found) (*rdb.Instance, *doubt, error) {
 	d := databaseChoice{Cloud: c, given: f.given}
+	d.holders = holdersAmong(c, f.instances)
 	d.instances = slices.DeleteFunc(slices.Clone(f.instances), func(i *rdb.Instance) bool {
-		return api.Leaving(string(i.Status)) || (ofSomeEstate(i.Tags) && !c.marked(i.Tags))
+		return isHolder(i) || api.Leaving(string(i.Status)) || (ofSomeEstate(i.Tags) && !c.marked(i.Tags))
 	})
 	ours := func(n *vpc.PrivateNetwork) bool { return c.marked(n.Tags) }
 	if i := slices.IndexFunc(f.networks, ours); i >= 0 {
@@ -48,6 +51,7 @@ func chooseDatabase(ctx context.Context, c *Cloud, f *found) (*rdb.Instance, *do
 		}
 	}
 	chosen, unclear := d.choose()
+	f.upgrade = upgradeStateOf(chosen, d.holders, d.serves)
 	return chosen, unclear, nil
 }
 
@@ -56,6 +60,11 @@ func (d databaseChoice) choose() (*rdb.Instance, *doubt) {
 		return serving[0], nil
 	} else if len(serving) == 1 {
 		return nil, d.untagged(serving[0])
+	}
+	for _, holder := range d.holders {
+		if i := databaseBehind(holder, d.those(d.isTagged)); i != nil {
+			return i, nil
+		}
 	}
 
 	candidates := d.those(func(i *rdb.Instance) bool { return d.isTagged(i) || d.mayHaveLostTags(i) })
@@ -80,7 +89,7 @@ func (d databaseChoice) those(holds func(*rdb.Instance) bool) []*rdb.Instance {
 
 func (d databaseChoice) serves(i *rdb.Instance) bool {
 	e := d.endpoint(i)
-	return e != nil && hostPort(e) == d.given
+	return e != nil && (hostPort(e) == d.given || slices.Contains(i.Tags, tagFormerAddress+d.given))
 }
 
 func (d databaseChoice) isInside(i *rdb.Instance) bool { return d.endpoint(i) != nil }

@@ -16,9 +16,18 @@ import (
 	"bastide/internal/scaleway/resources"
 )
 
-// findInstance returns the estate's database instance, or nil if it has none. It refuses if that is unclear.
+// findInstance returns the estate's database instance, or nil if it has none. It refuses if that is unclear, or if an
+// upgrade has parked the endpoint: the upgraded copy would lack what is changed now.
 func findInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
 	f := &found{}
+	i, err := f.readInstance(ctx, c)
+	if f.upgrade == parked {
+		return nil, outcome.Refuse("the database of "+c.estate.Name+" cannot be used", WhyParked, endUpgrade())
+	}
+	return i, err
+}
+
+func (f *found) readInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
 	err := api.All(ctx,
 		into(&f.instances, func(ctx context.Context) ([]*rdb.Instance, error) {
 			return c.resources().ListPostgres(ctx, nil)
@@ -69,6 +78,9 @@ func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
 		f.copies.items = append(f.copies.items, databaseCopy(c, f, i.Instance, chosen))
 		return true
 	})
+	for _, holder := range holdersAmong(c, f.instances) {
+		f.copies.items = append(f.copies.items, holderItem(c, holder, chosen))
+	}
 	return err
 }
 
@@ -106,7 +118,7 @@ func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
 	}
 
 	it := Item{Kind: blueprint.KindPostgres, Step: databaseStepOf(c).ID, Name: i.Name, CloudID: i.ID, tags: i.Tags,
-		Spec: spec}
+		Created: orZero(i.CreatedAt), Spec: spec}
 	more := ""
 	if public := endpointsOf(i, func(e *rdb.Endpoint) bool { return e.PrivateNetwork == nil }); len(public) > 0 {
 		more += "; it has a public endpoint, " + strings.Join(public, " and ") + ", and may accept the estate's passwords"
@@ -121,7 +133,7 @@ func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
 // DatabaseCertificate returns the certificate of the estate's database instance as PEM. It is empty until the instance
 // has started.
 func DatabaseCertificate(ctx context.Context, c *Cloud) (string, error) {
-	i, err := findInstance(ctx, c)
+	i, err := new(found).readInstance(ctx, c)
 	if i == nil || i.Status == rdb.InstanceStatusProvisioning || i.Status == rdb.InstanceStatusInitializing {
 		return "", err
 	}

@@ -63,6 +63,7 @@ type Item struct {
 	group    NICGroup      // of an interface in the estate's private network
 	applied  string        // of a gateway: see appliedRanges
 	copies   []Item        // see untagCopies
+	engine   engineFacts   // of a database instance
 	offers   metalOffers   // of a server of Elastic Metal
 
 	evidence recordEvidence // of a DNS record
@@ -99,6 +100,8 @@ type Inventory struct {
 	Unlisted map[string]estate.InstanceType
 	// DumpedEngine is the engine of the newest dump, if the database is gone and the file names no engine.
 	DumpedEngine string
+	// UpgradesEngine lets plans begin, continue and undo an upgrade of the database. Only up and plan set it.
+	UpgradesEngine bool
 
 	estate         string
 	file           *estate.Estate
@@ -193,6 +196,7 @@ type found struct {
 	instances     []*rdb.Instance // also those without the mark, if the file has a database
 	given         string          // see givenAddress
 	dumpedEngine  string
+	upgrade       upgradeState // of the database
 	copies        copies
 	others        []any                        // see listOurs
 	passwords     map[string][]passwordVersion // secret -> versions

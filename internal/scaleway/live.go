@@ -76,6 +76,7 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 			if it.todo != "" {
 				live.Pending = append(live.Pending, it.todo)
 			}
+			live.Pending = append(live.Pending, postponedUpgrade(it, step, inv.UpgradesEngine)...)
 		}
 	}
 	for _, it := range inv.copies.items {

@@ -59,6 +59,9 @@ func (c *Cloud) applyPostgres(ctx context.Context, j job, want blueprint.Postgre
 	if i, err = c.postgresAtRest(ctx, j.name(), i.ID, fresh, want); err != nil {
 		return plan.Observed{}, err
 	}
+	if i, err = (engineUpgrade{c, j, want, network}).apply(ctx, i); err != nil {
+		return plan.Observed{}, err
+	}
 	if i, err = c.changePostgres(ctx, j, i, want, network); err != nil {
 		return plan.Observed{}, err
 	}

@@ -116,8 +116,8 @@ func TestPostgresChanges(t *testing.T) {
 	w.wantRefused("postgres/staging-postgres", "standby")
 	p.HighAvailability, p.Volume.Size = true, 20e9
 	w.wantRefused("postgres/staging-postgres", "can only grow")
-	p.Volume.Size, p.Engine = 25e9, "PostgreSQL-17"
-	w.wantRefused("postgres/staging-postgres", "engine is PostgreSQL-16, the file says PostgreSQL-17")
+	p.Volume.Size, p.Engine = 25e9, "PostgreSQL-15"
+	w.wantRefused("postgres/staging-postgres", "has PostgreSQL-16, and the file says PostgreSQL-15")
 
 	p.Engine = ""
 	w.wantConverged()

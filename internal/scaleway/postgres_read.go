@@ -189,6 +189,7 @@ func (r *reader) instance(i *postgresFound) {
 	spec.Address = addressOfPostgres(i.Instance, network)
 	spec.PublicEndpoints = len(others)
 	it.Spec = spec
+	it.engine = engineFactsOf(r.f, i.Instance)
 	if p := r.estate.Services.Postgres; p != nil && p.Encrypted && !orZero(i.Encryption).Enabled {
 		it.todo = fmt.Sprintf(
 			"the database %s is not encrypted, because only a new one gets services.postgres.encrypted. "+
@@ -306,9 +307,9 @@ func (inv *Inventory) postgresBeside(o *plan.Observed, it Item, have, want bluep
 	switch {
 	case it.Status == string(rdb.InstanceStatusDiskFull) && have.Size < want.Size:
 		o.Broken = ""
-	case o.Broken == "" && have.Engine > want.Engine:
+	case o.Broken == "" && isNewer(have.Engine, want.Engine):
 		o.Broken = fmt.Sprintf("the instance that applications use has %s, and the file says %s", have.Engine, want.Engine)
-		o.Remedy = advice.Sayf("update your checkout, or write engine: %s in services.postgres", have.Engine)
+		o.Remedy = wayBack(it, want.Engine)
 	case o.Broken == "" && have.HighAvailability && !want.HighAvailability:
 		o.Broken = "it has a standby, the file says none, and Scaleway cannot remove it"
 		o.Remedy = advice.Say("update your checkout, or write highAvailability: true in services.postgres")
@@ -316,10 +317,12 @@ func (inv *Inventory) postgresBeside(o *plan.Observed, it Item, have, want bluep
 	if !equalBut(have, want) {
 		o.Cost = plan.Brief
 	}
+	upgradeBeside(o, it, want, inv.UpgradesEngine)
 }
 
 // equalBut says whether nothing differs that interrupts connections.
 func equalBut(have, want blueprint.Postgres) bool {
+	have.Engine = want.Engine // see upgradeBeside
 	have.Name, have.Backup, want.Backup = want.Name, blueprint.BackupSchedule{}, blueprint.BackupSchedule{}
 	return fmt.Sprint(have.Attributes()) == fmt.Sprint(want.Attributes())
 }

@@ -75,9 +75,9 @@ func (v *Survey) comesLater(name string) bool {
 }
 
 // RenewsSecret reports whether a plan might change a password that the files refer to. Only the next plan knows the new
-// password.
+// password. The same goes for the certificate and the address after an upgrade of the database.
 func (v *Survey) RenewsSecret(p plan.Plan) bool {
-	return slices.ContainsFunc(p.Having(plan.Update), func(a plan.Action) bool {
+	return p.MovesDatabase() || slices.ContainsFunc(p.Having(plan.Update), func(a plan.Action) bool {
 		return slices.ContainsFunc(v.uses, func(u secretref.Use) bool {
 			return values.PasswordStep(v.Estate, u.Name) == a.Step.ID
 		})
@@ -85,9 +85,15 @@ func (v *Survey) RenewsSecret(p plan.Plan) bool {
 }
 
 // newPasswords returns the names of the secrets whose database password is about to change, by the user's step.
+// The certificates that an upgrade replaces are under the instance's step.
 func (v *Survey) newPasswords(known plan.Known) map[string][]string {
 	out := map[string][]string{}
+	instance, _ := known.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
 	for name, value := range v.Estate.SecretValues() {
+		if value.Key == estate.LoginCertificate && instance.Cost == plan.Restart { // only an upgrade costs that
+			out[instance.Step] = append(out[instance.Step], name)
+		}
+
 		step := values.PasswordStep(v.Estate, name)
 		user, _ := known.Get(step)
 		containsPassword := value.Key == "" || value.Key == "password"

@@ -57,6 +57,8 @@ type Request struct {
 
 	// SetsPermissions says that database users get the file's permission even if SQL has changed their rights.
 	SetsPermissions bool
+	// UpgradesEngine says that a higher engine in the file upgrades the database. Otherwise the engine stays.
+	UpgradesEngine bool
 	// Spares says that the run leaves the nodes and add-ons alone that have left the file.
 	Spares bool
 	// PostponesSafeguards leaves out the add-ons backup and maintain if they are new, and cannot be applied.
@@ -291,6 +293,7 @@ func (s *Session) read(ctx context.Context, r Request) (*Survey, error) {
 	}
 	s.warnOfUnreadProducts(inv, r.Purpose)
 	cloud.LearnTypes(ctx, inv)
+	inv.UpgradesEngine = r.UpgradesEngine
 	return s.Around(inv, r)
 }
 

@@ -88,5 +88,6 @@ var unplayableCommands = map[string]string{
 	`bastide node reboot`:                                 "the step reboot plays it",
 	`bastide node uncordon`:                               "the model has no pods that a cordon would keep away",
 	`scw block volume delete`:                             "the step undo plays it",
+	`scw rdb endpoint (migrate|delete)`:                   "the user takes the new engine instead",
 	`scw rdb database delete`:                             "the step recover plays it",
 }

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/vault"
 )
 
@@ -27,6 +28,9 @@ func (j *judge) ofStep(a plan.Action) *finding {
 
 	switch a.Op {
 	case plan.Refuse:
+		if a.Reason == scaleway.WhyParked {
+			return found(rankRest, problem.DatabaseParked).advise(a.Remedy)
+		}
 		return found(rankRest, problem.StepRefused).advise(a.Remedy)
 	case plan.Unknown:
 		return found(rankRest, problem.StepUnread).readAgain()

@@ -22,7 +22,8 @@ type planner struct {
 	session *session.Session // nil for a plan with only the steps
 	look    func(context.Context, session.Request) (*operation.Survey, error)
 
-	onlyPlans bool // the command is plan, whose API key needs no access to the bucket
+	onlyPlans   bool // the command is plan, whose API key needs no access to the bucket
+	keepsEngine bool // an upgrade of the database has failed in this run
 }
 
 // survey reads the estate and its bucket at the same time, and adds the changes that are not steps to the plan.
@@ -45,6 +46,7 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 	request.Renew = true
 	request.SkipDead = true
 	request.SetsPermissions = true
+	request.UpgradesEngine = s != nil && len(p.AddOns) == 0 && !p.keepsEngine
 
 	if len(p.AddOns) > 0 { // a silent node is no concern of theirs
 		request.Limits.Patience = time.Nanosecond
@@ -64,6 +66,9 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 		err := cmp.Or(refuseDuringRestore(awaitRestores, p.onlyPlans), narrowToAddOns(v, p.AddOns))
 		lost.addTo(ctx, v)
 		return v, lost, err
+	}
+	if err := p.refuseUpgradeDuringRestore(v, awaitRestores); err != nil {
+		return nil, nil, err
 	}
 	v.Planned.Notes = append(v.Planned.Notes, guards.Notes...)
 	if v.Planned.Empty() && guards.Due() { // a plan without steps shows no notes

@@ -67,8 +67,9 @@ type up struct {
 	warn       func([]string)   // takes the warnings from the cluster; nil for notices
 	revocation revocation
 	lost       *lostData
-	clearing   bool // the run deletes the old nodes of lost zones
-	reattaches bool // it has proposed to recreate the attachment of the gateway
+	clearing   bool  // the run deletes the old nodes of lost zones
+	reattaches bool  // it has proposed to recreate the attachment of the gateway
+	undone     error // see outliveUndoneUpgrade
 
 	systemDisks map[string]blueprint.DiskNote // of the nodes to reinstall
 }
@@ -137,6 +138,9 @@ func (u *up) run(ctx context.Context) error {
 	if err != nil && !errors.Is(err, operation.ErrDryRun) {
 		u.revocation.warn()
 	}
+	if u.undone != nil {
+		return errors.Join(u.undone, err)
+	}
 	return err
 }
 
@@ -150,7 +154,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		return written
 	})
 
-	planning := planner{Options: u.Options, session: u.session, look: u.revocation.survey}
+	planning := planner{Options: u.Options, session: u.session, look: u.revocation.survey, keepsEngine: u.undone != nil}
 	v, lost, err := planning.survey(ctx, session.Request{
 		Checks:  true,
 		Expires: u.expires,
@@ -215,6 +219,7 @@ func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Propos
 		p.More = true // the old nodes' addresses are released after the firewalls have changed
 	}
 	u.adoptBalancers(p, v)
+	u.outliveUndoneUpgrade(p)
 	askForName(p)
 	return p, nil
 }

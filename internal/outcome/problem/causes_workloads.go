@@ -136,6 +136,15 @@ var (
 			"loss](restore.md#status-reports-lost-data)."),
 	})
 
+	DatabaseParked = define(Entry{
+		Name:     "database-parked",
+		Topic:    OfWorkloads,
+		Severity: Critical,
+		Meaning:  "No client can reach the managed database, because an upgrade of its engine is unfinished.",
+		Do: advice.Say("Unless a run is at work, run `up`, which [finishes or undoes the " +
+			"upgrade](database.md#upgrade-postgresql)."),
+	})
+
 	DatabaseFenced = define(Entry{
 		Name:     "database-fenced",
 		Topic:    OfWorkloads,

@@ -151,7 +151,7 @@ func (s Postgres) NewEngine() string { return cmp.Or(s.Engine, estate.NewPostgre
 
 func (s Postgres) Attributes() []Attribute {
 	return []Attribute{
-		routine("name", s.Name), inPlace("network", s.Network), fixed("engine", s.NewEngine()),
+		routine("name", s.Name), inPlace("network", s.Network), inPlace("engine", s.NewEngine()),
 		inPlace("type", strings.ToUpper(s.Type)), inPlace("high availability", fmt.Sprint(s.HighAvailability)),
 		grow("size", s.Size.String()), inPlace("iops", fmt.Sprint(s.IOPS)),
 		inPlace("backup", s.Backup.String()), inPlace("settings", pairs(s.Settings)),

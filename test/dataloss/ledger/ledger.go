@@ -257,6 +257,7 @@ func (l *Ledger) judgeUnchanged(s Store, now Value, c Command) error {
 	case s == Database && now == l.handedOver:
 	case now == Closed && l.destroyed && s != Database:
 	case now == Closed && l.last.Values[s] == Closed:
+	case now == Closed && s == Database && c.Name == "up" && c.Disturbed: // in the middle of an upgrade
 	default:
 		return ChangeRule.Broken("%s had %s, and has %s", s, was, now)
 	}

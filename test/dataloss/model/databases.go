@@ -143,6 +143,8 @@ func (d *Databases) Read(name string) ledger.Value {
 	switch {
 	case i.ID == "":
 		return ledger.Removed
+	case len(i.Roles) == 1 && i.Roles[0].Name == "holder": // an upgrade has parked the endpoint
+		return ledger.Closed
 	case i.values[name] == "":
 		return ledger.Gone
 	case !slices.ContainsFunc(i.Grants, opens):
