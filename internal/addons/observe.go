@@ -135,6 +135,9 @@ func (l *Layer) observeWith(
 	for i, a := range all {
 		group.Go(func() {
 			if all[i], errs[i] = a.withRandomValues(ctx, api); errs[i] == nil {
+				all[i].foreign, errs[i] = findForeign(ctx, api, l.Estate, a, shared.all, known)
+			}
+			if errs[i] == nil {
 				sights[i], errs[i] = lookAll(ctx, api, all[i], known[a.name])
 			}
 		})
@@ -290,6 +293,9 @@ func (a addOn) look(ctx context.Context, api *kube.Client, o *kube.Object, has i
 	}
 	if api.Reader() {
 		return look(ctx, api, o)
+	}
+	if a.foreign.cilium != nil {
+		return lookAtInherited(ctx, api, o)
 	}
 	return lookCached(ctx, api, a.cache, o)
 }

@@ -39,6 +39,7 @@ type addOn struct {
 	missing error                 // why there are no objects: they are not downloaded, or have a mistake
 	filled  secretFill
 	paths   pathCloser // of the edge
+	foreign foreign    // once the cluster has been read
 
 	application bool   // it is the user's own
 	namespace   string // of a chart's release

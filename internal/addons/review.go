@@ -14,7 +14,7 @@ import (
 )
 
 // review completes the observed steps with the hooks that are due, and marks an add-on as broken if another one has
-// the same object.
+// the same object, or a foreign program does its work.
 func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known inventories, out *plan.Live) {
 	for _, a := range all {
 		id := blueprint.ID(blueprint.KindAddOn, a.name)
@@ -41,6 +41,9 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 		o.Detail = slices.Concat(lines, o.Detail)
 		out.Steps[id] = o
 		out.Warnings = append(out.Warnings, stale...)
+	}
+	for _, a := range all {
+		a.foreign.addTo(out, a.name)
 	}
 	var refusal *outcome.Error
 	if wrong := findDuplicate(all); wrong != nil && errors.As(wrong, &refusal) {

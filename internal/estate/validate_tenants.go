@@ -30,8 +30,8 @@ func (s *source) validateTenants(e *Estate) {
 		return
 	}
 	if !e.Addons.Cilium.On() {
-		s.refuse("tenants", "needs Cilium, which is off", "flannel enforces no policy, so their pods would reach everything",
-			"set addons.cilium.enabled to true; a cluster that runs flannel cannot change, so create a new one")
+		s.refuse("tenants", "needs Cilium, which is off", "its policies keep their pods from reaching everything",
+			"set addons.cilium.enabled to true, which takes over a running Cilium; a cluster with flannel cannot change")
 	}
 	if !e.Addons.Sandbox.On() {
 		s.refuse("addons.sandbox.enabled", "is false", "the pods of tenants need its RuntimeClasses", "remove the line")

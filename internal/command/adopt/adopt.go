@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"bastide/internal/door"
-	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -117,7 +116,7 @@ func look(ctx context.Context, s *session.Session, chosen map[string]string) (i 
 	p := v.Plan()
 	i.After = v
 	unfit := v.Cluster.Importable(ctx)
-	i.Refusal = cmp.Or(v.WrongCluster, checkValues(s, p), checkAddOns(v, p), unfit, run.Blocked(p))
+	i.Refusal = cmp.Or(v.WrongCluster, checkValues(s, p), unfit, run.Blocked(p))
 	return i, s.ObserveTeam(v) // the first plan after the import has these steps too
 }
 
@@ -174,19 +173,6 @@ func checkValues(s *session.Session, p plan.Plan) error {
 		return nil
 	}
 	return outcome.Refuse("the file has other values than the resources", "describe what exists first, and change it after the import", "set "+strings.Join(lines, "; "))
-}
-
-// checkAddOns refuses to put a second network plug-in, cloud controller or storage driver into a running cluster.
-func checkAddOns(v *session.Survey, p plan.Plan) error {
-	_, runs := v.Live.Get(blueprint.ID(blueprint.KindEtcdBootstrap, p.Estate))
-	for _, a := range p.Actions {
-		single := slices.Contains([]string{estate.CiliumName, estate.CloudControllerName, estate.StorageName}, a.Step.Name)
-		if runs && single && a.Step.Kind == blueprint.KindAddOn && a.Op != plan.Keep {
-			return outcome.Refuse("up would install the add-on "+a.Step.Name, "the cluster may have its own, and two would work against each other",
-				"write `addons: {defaults: false}` into the file, and do not enable that add-on")
-		}
-	}
-	return nil
 }
 
 // tag gives the matches the estate's tags.

@@ -88,6 +88,8 @@ var house = map[string]room{
 		"it decides which hooks are due, and applies none"},
 	"addons/tenants": {[]string{"addons/object", "estate", "estate/tenant", "kube", "outcome", "plan", "plan/blueprint"},
 		"it reads the cluster, and changes it only through the rollout that it is given"},
+	"addons/takeover": {[]string{"addons/argo", "addons/hooks", "addons/object", "estate", "estate/cilium", "kube", "outcome"},
+		"it knows only the programs of which a cluster can have one"},
 	"addons/argo":     {[]string{"addons/object", "estate", "kube", "outcome"}, "it only reads what Argo CD has"},
 	"addons/restored": {[]string{"addons/object", "kube", "outcome", "plan", "workload/cnpg"}, "it only reads, and knows no add-on"},
 	"kube":            {[]string{"outcome/trace", "outcome/advice"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
@@ -220,7 +222,7 @@ func rowOf(dir string) string {
 var parts = []string{"scaleway/api", "scaleway/objects", "talos/config",
 	"talos/reach", "talos/etcd", "talos/health", "talos/rekey", "talos/logs",
 	"scaleway/resources", "scaleway/identity", "scaleway/offers", "scaleway/metalboot", "scaleway/backends",
-	"addons/object", "addons/hooks", "addons/tenants", "addons/argo", "addons/restored"}
+	"addons/object", "addons/hooks", "addons/tenants", "addons/argo", "addons/restored", "addons/takeover"}
 
 func allowed(from string, r room, to string) bool {
 	row := rowOf(to)

@@ -37,6 +37,12 @@ metadata: {name: cilium-config}
 data:
   debug: {{ (.Values.debug).enabled | default false | quote }}
   kube-proxy-replacement: {{ .Values.kubeProxyReplacement | default false | quote }}
+  ipam: {{ (.Values.ipam).mode | default "cluster-pool" }}
+  routing-mode: {{ .Values.routingMode | default "tunnel" }}
+  tunnel-protocol: {{ .Values.tunnelProtocol | default "vxlan" }}
+  {{- if (.Values.encryption).enabled }}
+  enable-{{ .Values.encryption.type | default "ipsec" }}: "true"
+  {{- end }}
   {{- with (.Values.nodePort).addresses }}
   nodeport-addresses: {{ join "," . | quote }}
   {{- end }}

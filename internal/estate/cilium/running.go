@@ -1,0 +1,102 @@
+package cilium
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// ConfigName is the name of the ConfigMap from which Cilium's programs read their settings.
+const ConfigName = "cilium-config"
+
+// lasting is a setting whose change cuts off running pods, or changes what protects them.
+type lasting struct {
+	key, unset string // in the ConfigMap, and what Cilium assumes without it
+	value      string // of the chart
+}
+
+var lastingSettings = []lasting{
+	{"ipam", "cluster-pool", "ipam.mode"},
+	{"cluster-pool-ipv4-cidr", "", "ipam.operator.clusterPoolIPv4PodCIDRList"},
+	{"cluster-pool-ipv4-mask-size", "", "ipam.operator.clusterPoolIPv4MaskSize"},
+	{"enable-ipv6", "false", "ipv6.enabled"},
+	{"routing-mode", "tunnel", "routingMode"},
+	{"tunnel-protocol", "vxlan", "tunnelProtocol"},
+	{"tunnel-port", "0", "tunnelPort"},
+	{"ipv4-native-routing-cidr", "", "ipv4NativeRoutingCIDR"},
+	{"auto-direct-node-routes", "false", "autoDirectNodeRoutes"},
+	{"encrypt-node", "false", "encryption.nodeEncryption"},
+	{"datapath-mode", "veth", "bpf.datapathMode"},
+	{"enable-bpf-masquerade", "false", "bpf.masquerade"},
+	{"kube-proxy-replacement", "false", "kubeProxyReplacement"},
+	{"cni-chaining-mode", "none", "cni.chainingMode"},
+	{"identity-allocation-mode", "crd", "identityAllocationMode"},
+	{"cluster-name", "default", "cluster.name"},
+	{"cluster-id", "0", "cluster.id"},
+	{"enable-policy", "default", "policyEnforcementMode"},
+	{"enable-host-firewall", "false", HostFirewall},
+}
+
+// ValuesToKeep compares the ConfigMap of a running Cilium with a rendered one. It returns the values of the chart that
+// would keep its lasting settings, as YAML in one line, or nothing if they agree.
+func ValuesToKeep(running, rendered map[string]string) string {
+	values := map[string]string{}
+	for _, s := range lastingSettings {
+		have := cmp.Or(running[s.key], s.unset)
+		if have == "" || have == cmp.Or(rendered[s.key], s.unset) { // without a value, the setting was not in use
+			continue
+		}
+		if strings.HasSuffix(s.value, "List") {
+			have = "[" + strings.Join(strings.Fields(have), ", ") + "]"
+		}
+		values[s.value] = have
+	}
+
+	if have := encryptionOf(running); have != encryptionOf(rendered) {
+		values["encryption.enabled"] = strconv.FormatBool(have != "")
+		if have != "" {
+			values["encryption.type"] = have
+		}
+	}
+	if len(values) == 0 {
+		return ""
+	}
+	return nested(values)
+}
+
+func encryptionOf(config map[string]string) string {
+	for _, kind := range []string{"ipsec", "wireguard"} {
+		if config["enable-"+kind] == "true" {
+			return kind
+		}
+	}
+	return ""
+}
+
+// nested writes values with dotted keys as a mapping of YAML.
+func nested(values map[string]string) string {
+	entries := map[string]string{}
+	below := map[string]map[string]string{}
+	for key, value := range values {
+		first, rest, deeper := strings.Cut(key, ".")
+		if !deeper {
+			entries[key] = value
+			continue
+		}
+		if below[first] == nil {
+			below[first] = map[string]string{}
+		}
+		below[first][rest] = value
+	}
+	for key, children := range below {
+		entries[key] = nested(children)
+	}
+
+	var parts []string
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
+		parts = append(parts, key+": "+entries[key])
+	}
+	return "{" + strings.Join(parts, ", ") + "}"
+}
