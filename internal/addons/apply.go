@@ -125,8 +125,8 @@ func (r *rollout) run(ctx context.Context) error {
 	r.has.footprints = r.footprints().union(r.has.footprints)
 	r.recordGenerated()
 	for _, step := range []func() error{
-		func() error { return r.forTenants().RevokeProvisioners(ctx) },
-		func() error { return r.forTenants().RefuseTakenNames(ctx, r.labelled) },
+		func() error { return r.forTenants().LimitProvisioners(ctx, r.labelled) },
+		func() error { return r.foreign.takeOver(ctx, r) },
 		func() error { return r.adopt(ctx) },
 		func() error { return r.retainTerminating(ctx) },
 		func() error { return r.secureWaiting(ctx, now, reclaim.Waiting.Mark) },
@@ -203,6 +203,9 @@ func (r *rollout) begin(ctx context.Context) error {
 			return nil
 		}
 		if r.addOn, err = r.all[i].withRandomValues(ctx, r.api); err != nil {
+			return err
+		}
+		if r.foreign, err = findForeign(ctx, r.api, r.Estate, r.addOn, r.all, r.known); err != nil {
 			return err
 		}
 		if err := r.readOverlap(ctx); err != nil {

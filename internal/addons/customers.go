@@ -25,7 +25,7 @@ func readCustomers(
 ) customersReading {
 	found, err := tenants.ReadCustomers(ctx, api, e, namespaces)
 	return customersReading{Customers: found, unread: err,
-		refusal: errors.Join(found.RefuseIncomplete(), tenants.RefuseTakenNames(e, namespaces, objectsOf(all)))}
+		refusal: errors.Join(found.RefuseIncomplete(e), tenants.RefuseTakenNames(e, namespaces, objectsOf(all)))}
 }
 
 // addTo counts all customers as one object, so that a new one does not outdate an approved plan.

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/run"
 )
 
 const provisioner = "system:serviceaccount:platform:api"
@@ -170,6 +171,8 @@ func (c platform) limitsProvisioner() {
 	}
 	itself := binding(tenant.SharedRole, "{kind: ServiceAccount, namespace: platform, name: api}")
 	quota := kube.ResourceQuotas.In("globex").Named(tenant.OwnName)
+	c.create(namespaces, labelled("handed", "annotations: {bastide/managed: 'yes'}"))
+	defer c.admit("", http.MethodDelete, namespaces+"/handed", "{}")
 
 	for _, w := range []struct{ method, uri, body, words string }{
 		{http.MethodPost, namespaces, "{metadata: {name: unlabelled}}", notOurs},
@@ -181,6 +184,7 @@ func (c platform) limitsProvisioner() {
 		{http.MethodPost, kube.ResourceQuotas.In("plain").Path(), "{metadata: {name: x}}", notOurs},
 		{http.MethodPost, kube.LimitRanges.In("kube-system").Path(), "{metadata: {name: x}}", notOurs},
 		{http.MethodPost, bindings("acme"), itself, reserved},
+		{http.MethodPost, bindings("handed"), itself, "bastide manages"},
 		{http.MethodDelete, namespaces + "/acme", "{}", reserved},
 		{http.MethodPost, namespaces, labelled("mail", ""), reserved},
 		{http.MethodPost, namespaces, labelled("bastide-verify-x", ""), reserved},
@@ -193,6 +197,9 @@ func (c platform) limitsProvisioner() {
 		{http.MethodPost, bindings("globex"), binding(tenant.SharedRole, "{kind: Group, name: 'system:authenticated'}"), onlyItself},
 		{http.MethodPost, bindings("globex"), binding(tenant.SharedRole, "{kind: ServiceAccount, namespace: acme, name: x}"), onlyItself},
 		{http.MethodPost, bindings("globex"), binding("cluster-admin", "{kind: Group, name: 'oidc:x'}"), "not currently held"},
+		{http.MethodPost, bindings("globex"), binding(tenant.ProvisionerRole, "{kind: ServiceAccount, name: default}"), "gives only"},
+		{http.MethodPost, "/apis/rbac.authorization.k8s.io/v1/namespaces/globex/roles", "{metadata: {name: x}}", "gives only"},
+		{http.MethodPatch, quota, "{metadata: {ownerReferences: [{apiVersion: v1, kind: Secret, name: x, uid: x}]}}", "its owner"},
 		{http.MethodPost, kube.ClusterRoleBindings.Path(), itself, "cannot create"},
 		{http.MethodGet, "/api/v1/secrets", "", "cannot list"},
 		{http.MethodGet, namespaces + "/acme/secrets", "", "cannot list"},
@@ -237,24 +244,42 @@ func (c platform) changesAllQuotas() {
 
 func (c platform) givesCustomerNothing() {
 	c.estate.Tenants.Namespaces = append(c.estate.Tenants.Namespaces,
-		estate.Tenant{Name: "initech", Quota: &estate.Quota{CPU: 8 * estate.Core}})
+		estate.Tenant{Name: "initech", Groups: []string{"oidc:initech"}, Quota: &estate.Quota{CPU: 8 * estate.Core}})
 	_, refusal := c.planned()
 	c.says(fmt.Sprint(refusal), "tenants that bastide has not created: initech")
+
+	// A run that misses that still stops, and has reserved the name by then.
+	l, p, live := c.survey(c.t.Context())
+	p = p.Only(func(a plan.Action) bool { return a.Step.Name == estate.TenantsName })
+	err := run.New(p, live).Run(c.t.Context(), func(blueprint.Kind) run.Executor { return l }, func(run.Event) {})
+	c.says(fmt.Sprint(err), "tenants that bastide has not created: initech")
+	c.says(c.cpuOf("initech"), "4")
+	c.forbids(provisioner, http.MethodDelete, "/api/v1/namespaces/initech", "{}", "keeps this name")
 
 	c.edit("admin", "/api/v1/namespaces/initech", `{"metadata":{"annotations":{"bastide/managed":"yes"}}}`)
 	c.upTenants()
 	c.says(c.cpuOf("initech"), "8")
 	c.awaitPods("initech")
-	c.forbids(provisioner, http.MethodDelete, "/api/v1/namespaces/initech", "{}", "keeps this name")
 	c.wantEmptyPlan()
+}
+
+// storedNamespace is one of a backup, which has been deleted since.
+func storedNamespace(name string, labels map[string]string) *kube.Object {
+	o := object.NewRef("v1", "Namespace", "", name).Object()
+	o.SetUID("earlier")
+	o.SetLabels(labels)
+	return o
 }
 
 func (c platform) confinesRestoredCustomer() {
 	ctx := c.t.Context()
-	_, err := ConfinementOf(ctx, c.estate, c.api, "plain", true)
+	label := map[string]string{estate.TenantLabel: "x"}
+	_, err := ConfinementOf(ctx, c.estate, c.api, storedNamespace("plain", label))
 	c.says(fmt.Sprint(err), "would not be confined")
+	_, err = ConfinementOf(ctx, c.estate, c.api, storedNamespace("globex", nil))
+	c.says(fmt.Sprint(err), "a tenant now has the name globex")
 
-	confinement := must(ConfinementOf(ctx, c.estate, c.api, "back", true))(c.t)
+	confinement := must(ConfinementOf(ctx, c.estate, c.api, storedNamespace("back", label)))(c.t)
 	succeed(c.t, confinement.Check(ctx))
 	c.applyAs("", c.objectsOf("back")[0])
 	for range 2 {
@@ -311,6 +336,12 @@ func (c platform) reinstallsGate() {
 
 func (c platform) revokesProvisioner() {
 	c.estate.Tenants.Provisioners = []string{"platform/other"}
+	var restored rbac.ClusterRoleBinding
+	succeed(c.t, c.api.Get(c.t.Context(), kube.ClusterRoleBindings.Named(tenant.ProvisionerRole), &restored))
+	if stale, _ := TrimRights(c.estate, &restored); len(stale) != 1 || len(restored.Subjects) > 0 {
+		c.t.Errorf("a restore would bring back %v", restored.Subjects)
+	}
+
 	a, _ := c.planned()
 	c.says(a.Grant, "the right to create and enter tenants to platform/other")
 	c.upTenants()

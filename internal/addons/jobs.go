@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
+	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome/advice"
@@ -32,8 +33,11 @@ func lasting(o *kube.Object) {
 // replacement is the change of a Job that has to be replaced.
 var replacement = change{Line: plan.Line{Op: plan.ObjectReplaced, Effects: plan.Runs}}
 
-// outdated says by the API server's answer that a Job has to be replaced: its program cannot change.
+// outdated says by the API server's answer that an object has to be replaced, such as a Job whose program changes.
 func outdated(have *kube.Object, err error) bool {
+	if have != nil && tenant.IsCustomerBinding(have) { // a listed tenant has its own role, and roleRef cannot change
+		return apierrors.IsInvalid(err)
+	}
 	told := kube.Answer(err)
 	otherCause := func(c metav1.StatusCause) bool { return !strings.Contains(c.Message, "field is immutable") }
 	return have != nil && have.GetKind() == "Job" && object.IsDeletable(have) && apierrors.IsInvalid(err) &&

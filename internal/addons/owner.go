@@ -32,7 +32,7 @@ func marked(o, have *kube.Object) *kube.Object {
 // overrides says whether bastide may set fields that others set too: of an object that it
 // manages, or applied before.
 func overrides(have *kube.Object) bool {
-	return have != nil && (object.IsManaged(have) || appliedBefore(have) || isTenantLimit(object.RefOf(have)))
+	return have != nil && (object.IsManaged(have) || appliedBefore(have) || isOfCustomer(have))
 }
 
 func appliedBefore(have *kube.Object) bool { return object.AppliedBy(have, kube.Manager) }

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
+	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 )
 
@@ -37,6 +38,9 @@ func FindStaleBindings(ctx context.Context, api *kube.Client, e *estate.Estate) 
 		return len(stale) > 0
 	}
 	for _, b := range all {
+		if b.Name == tenant.ProvisionerRole { // its add-on has to see the revocation before it changes the policy
+			continue
+		}
 		if trim(&b) {
 			s.cluster = append(s.cluster, b.Name)
 		} else if GivesRights("clusterroles", b.RoleRef.Name) { // the person stays, and may have lost a group

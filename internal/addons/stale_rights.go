@@ -24,7 +24,7 @@ type StaleRight struct {
 // GivesRights says whether TrimRights may change the object with this name. A resource is a plural in lower case.
 func GivesRights(resource, name string) bool {
 	if resource == "clusterroles" || resource == "clusterrolebindings" {
-		return strings.HasPrefix(name, rbac.PersonPrefix)
+		return strings.HasPrefix(name, rbac.PersonPrefix) || name == tenant.ProvisionerRole
 	}
 	return resource == "rolebindings" && slices.Contains(tenants.MemberBindings, name)
 }
@@ -34,6 +34,9 @@ func GivesRights(resource, name string) bool {
 func TrimRights(e *estate.Estate, object runtime.Object) (stale []StaleRight, keep bool) {
 	switch o := object.(type) {
 	case *rbacv1.ClusterRoleBinding:
+		if o.Name == tenant.ProvisionerRole {
+			return trimProvisioners(e, o), true
+		}
 		if person, is := rbac.Stale(e, *o); is {
 			return []StaleRight{{Holder: person}}, false
 		}
@@ -43,6 +46,17 @@ func TrimRights(e *estate.Estate, object runtime.Object) (stale []StaleRight, ke
 		return trimMembers(e, o), true
 	}
 	return nil, true
+}
+
+func trimProvisioners(e *estate.Estate, b *rbacv1.ClusterRoleBinding) (stale []StaleRight) {
+	b.Subjects = slices.DeleteFunc(b.Subjects, func(account rbacv1.Subject) bool {
+		left := !slices.Contains(tenant.Provisioners(e), account)
+		if left {
+			stale = append(stale, StaleRight{Holder: "the provisioner " + account.Namespace + "/" + account.Name})
+		}
+		return left
+	})
+	return stale
 }
 
 func trimMembers(e *estate.Estate, b *rbacv1.RoleBinding) (stale []StaleRight) {

@@ -75,6 +75,11 @@ func isTenantLimit(r object.Ref) bool {
 	return r.Name == tenant.OwnName && (r.Kind == "ResourceQuota" || r.Kind == "LimitRange")
 }
 
+// isOfCustomer says whether an object is one that the file replaces when it lists a customer.
+func isOfCustomer(have *kube.Object) bool {
+	return isTenantLimit(object.RefOf(have)) || tenant.IsCustomerBinding(have)
+}
+
 // outlivesTenant says whether an object is the quota or the default limits of a tenant that has left the file. Its
 // namespace stays, and its pods keep running, so they must not get more than they had.
 func outlivesTenant(all []addOn, r object.Ref) bool {
@@ -93,10 +98,10 @@ func (r *rollout) forTenants() tenants.Rollout {
 	return tenants.Rollout{Applier: r, API: r.api, Estate: r.Estate, AddOn: r.name, Objects: r.objects}
 }
 
-// ConfinementOf returns nil if the namespace is no tenant. wasTenant says that it had the label in the backup.
+// ConfinementOf returns nil if the namespace is no tenant. It gets the Namespace of the backup.
 func ConfinementOf(
-	ctx context.Context, e *estate.Estate, api *kube.Client, namespace string, wasTenant bool,
+	ctx context.Context, e *estate.Estate, api *kube.Client, stored *kube.Object,
 ) (*tenants.Confinement, error) {
 	r := rollout{Layer: &Layer{Estate: e, Step: func(_, _ string) {}}, api: api, addOn: addOn{name: estate.TenantsName}}
-	return r.forTenants().ConfinementOf(ctx, namespace, wasTenant)
+	return r.forTenants().ConfinementOf(ctx, stored)
 }

@@ -14,11 +14,11 @@ import (
 func (c quotaCluster) confinesWithoutUp() {
 	const later = "/api/v1/namespaces/later/"
 	ctx := c.t.Context()
-	if must(ConfinementOf(c.t.Context(), c.estate, c.api, "plain", false))(c.t) != nil {
+	if must(ConfinementOf(c.t.Context(), c.estate, c.api, storedNamespace("plain", nil)))(c.t) != nil {
 		c.t.Error("a namespace that is no tenant is confined")
 	}
 	c.estate.Tenants.Namespaces = append(c.estate.Tenants.Namespaces, estate.Tenant{Name: "later"})
-	confinement := must(ConfinementOf(c.t.Context(), c.estate, c.api, "later", false))(c.t)
+	confinement := must(ConfinementOf(c.t.Context(), c.estate, c.api, storedNamespace("later", nil)))(c.t)
 	c.says(fmt.Sprint(confinement.Labels()), "bastide/tenant:later", "enforce:baseline")
 	c.says(fmt.Sprint(confinement.Check(ctx)), "would not be confined", "bastide-tenant.later")
 	c.upTenants()

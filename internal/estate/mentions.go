@@ -44,6 +44,7 @@ var personalFields = []personal{
 	{"tenants.namespaces.[]", "the same customers are here", false},
 	{"tenants.namespaces.[].people", "they have the same rights here", false},
 	{"tenants.namespaces.[].groups", "they have the same rights here", false},
+	{"tenants.provisioners", "they have the same rights here", false},
 	{"addons.manifests.[].kustomization", "an overlay is written for one environment", false},
 	{"gitops.path", sameApplications, false},
 	{"store.replica.bucket", "one key reaches the copies of both estates", false},

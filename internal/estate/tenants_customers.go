@@ -40,6 +40,9 @@ func MentionedNamespaces(e *Estate) []string {
 			}
 		}
 	}
+	for _, c := range e.HealthChecks {
+		names = append(names, c.Namespace)
+	}
 	for _, m := range e.Addons.Manifests {
 		names = append(names, m.Namespace)
 	}

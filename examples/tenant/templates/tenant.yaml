@@ -1,4 +1,4 @@
-{{- $name := required "set name to the tenant's namespace" .Values.name | toString | quote -}}
+{{- $name := required "set name to the tenant's name" .Values.name | print (default "" .Values.prefix) | quote -}}
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -7,13 +7,14 @@ metadata:
     bastide/tenant: {{ $name }}
     pod-security.kubernetes.io/enforce: baseline
 ---
-# The cluster fills in the next two objects from the estate's file.
+# The cluster fills in the next two objects from the estate's file. They go only with the namespace.
 apiVersion: v1
 kind: ResourceQuota
 metadata:
   name: bastide-tenant
   namespace: {{ $name }}
   labels: {app.kubernetes.io/component: quota}
+  annotations: {helm.sh/resource-policy: keep}
 ---
 apiVersion: v1
 kind: LimitRange
@@ -21,6 +22,7 @@ metadata:
   name: bastide-tenant
   namespace: {{ $name }}
   labels: {app.kubernetes.io/component: quota}
+  annotations: {helm.sh/resource-policy: keep}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -25,14 +25,14 @@ type Confinement struct {
 	quotas   []*kube.Object    // likewise
 }
 
-// ConfinementOf returns nil if the namespace is no tenant. wasTenant says that it had the label in the backup.
-func (r Rollout) ConfinementOf(ctx context.Context, namespace string, wasTenant bool) (*Confinement, error) {
-	e := r.Estate
+// ConfinementOf returns nil if the namespace is no tenant. It gets the Namespace of the backup.
+func (r Rollout) ConfinementOf(ctx context.Context, stored *kube.Object) (*Confinement, error) {
+	e, namespace := r.Estate, stored.GetName()
 	if e.Tenants == nil {
 		return nil, nil
 	}
 	if !slices.Contains(e.Tenants.Names(), namespace) {
-		if is, err := r.isCustomer(ctx, namespace, wasTenant); !is {
+		if is, err := r.isCustomer(ctx, stored); !is {
 			return nil, err
 		}
 	}
@@ -60,7 +60,9 @@ func (r Rollout) ConfinementOf(ctx context.Context, namespace string, wasTenant 
 }
 
 // isCustomer goes by the label. It is false until an up has given the file's quota to such tenants.
-func (r Rollout) isCustomer(ctx context.Context, namespace string, wasTenant bool) (bool, error) {
+func (r Rollout) isCustomer(ctx context.Context, stored *kube.Object) (bool, error) {
+	namespace := stored.GetName()
+	_, wasTenant := stored.GetLabels()[estate.TenantLabel]
 	live, err := r.API.Find(ctx, object.NewRef("v1", "Namespace", "", namespace).Object())
 	isTenant := wasTenant
 	if live != nil {
@@ -74,6 +76,10 @@ func (r Rollout) isCustomer(ctx context.Context, namespace string, wasTenant boo
 	switch {
 	case err != nil:
 		return false, outcome.CannotTell("could not read the namespace "+namespace, "", "run the command again").Because(err)
+	case !wasTenant && isTenant && live.GetUID() != stored.GetUID():
+		return false, outcome.Refuse("a tenant now has the name "+namespace+", so nothing was changed",
+			"its members would get the Secrets and volumes of an ordinary namespace",
+			"delete that tenant first; or, if it should get them, list it in tenants.namespaces")
 	case wasTenant && !isTenant:
 		return false, outcome.Refuse("the tenant "+namespace+" would not be confined, so nothing was changed",
 			"the cluster has an ordinary namespace of that name",

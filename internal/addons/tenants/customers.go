@@ -98,15 +98,17 @@ func hasGate(ctx context.Context, api *kube.Client) (bool, error) {
 }
 
 // RefuseIncomplete refuses to install the gate while it would stop namespaces that were labelled by hand.
-func (c Customers) RefuseIncomplete() error {
+func (c Customers) RefuseIncomplete(e *estate.Estate) error {
 	if c.gated || len(c.Incomplete) == 0 {
 		return nil
 	}
 	name := c.Incomplete[0]
+	do := advice.Sayf("list %s in tenants.namespaces, and run `%s`", name, manageNamespace(name))
+	if !estate.ReservedForFile(e, name) {
+		do = advice.Sayf("%s; or, if it needs more than tenants.quota, %s", completeAdvice(name), do)
+	}
 	return outcome.Refuse("these tenants could start no more pods: "+words.FirstFew(c.Incomplete, 5),
-		"from now on, a namespace with the label "+estate.TenantLabel+" needs a quota and limits",
-		advice.Sayf("for each, %s; if it needs more than tenants.quota, list it in tenants.namespaces instead, and run `%s`",
-			completeAdvice(name), manageNamespace(name)))
+		"from now on, a namespace with the label "+estate.TenantLabel+" needs a quota and limits", do)
 }
 
 func completeAdvice(name string) advice.Advice {
@@ -114,21 +116,45 @@ func completeAdvice(name string) advice.Advice {
 		advice.Kubectl("apply", "--selector", tenant.LimitsLabel.String(), "--filename", "-"))
 }
 
-// refreshCustomers gives the file's quota and limits to the customers that have others, and returns what it found.
-func (r Rollout) refreshCustomers(ctx context.Context) (found Customers, namespaces []core.Namespace, _ error) {
-	err := r.Insist(ctx, sharedRole.Object(), "was not compared with the tenants", forAnswer,
+func (r Rollout) readCustomers(ctx context.Context) (found Customers, namespaces []core.Namespace, err error) {
+	err = r.Insist(ctx, sharedRole.Object(), "was not compared with the tenants", forAnswer,
 		func(ctx context.Context) (err error) {
 			if namespaces, err = Namespaces(ctx, r.API, r.Estate); err == nil {
 				found, err = ReadCustomers(ctx, r.API, r.Estate, namespaces)
 			}
 			return err
 		})
-	if err != nil {
-		return found, nil, err
+	return found, namespaces, err
+}
+
+// limitCustomers puts the file's quota into force before the rights change. The limits of kinds that have left the
+// file stay until AdmitCustomers.
+func (r Rollout) limitCustomers(ctx context.Context) error {
+	if r.AddOn != estate.TenantsName {
+		return nil
 	}
-	return found, namespaces, object.Each(ctx, quotasOf(found.Behind...), func(ctx context.Context, o *kube.Object) error {
-		return r.ApplyWithRetries(ctx, o, "was not changed", func(ctx context.Context) error {
-			return replaceLimits(ctx, r.API, r.Estate, o.GetNamespace())
+	found, _, err := r.readCustomers(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.changeEach(ctx, found.Behind, mergeQuota); err != nil {
+		return err
+	}
+	return r.changeEach(ctx, found.Behind, func(ctx context.Context, api *kube.Client, _ *estate.Estate, name string) error {
+		return CompleteQuota(ctx, api, kube.ResourceQuotas.In(name).Named(tenant.OwnName))
+	})
+}
+
+// changeEach skips the customers that are deleted meanwhile.
+func (r Rollout) changeEach(
+	ctx context.Context, names []string, change func(context.Context, *kube.Client, *estate.Estate, string) error,
+) error {
+	return object.Each(ctx, quotasOf(names...), func(ctx context.Context, o *kube.Object) error {
+		return r.Insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
+			if err := change(ctx, r.API, r.Estate, o.GetNamespace()); !apierrors.IsNotFound(err) {
+				return err
+			}
+			return nil
 		})
 	})
 }
@@ -142,17 +168,19 @@ func quotasOf(namespaces ...string) (all []*kube.Object) {
 	return all
 }
 
-// replaceLimits skips a customer that has been deleted meanwhile.
+func mergeQuota(ctx context.Context, api *kube.Client, e *estate.Estate, namespace string) error {
+	quota, _ := tenant.SharedLimits(e, namespace)
+	return api.PatchAs(ctx, tenant.CustomerManager, kube.ResourceQuotas.In(namespace).Named(tenant.OwnName),
+		map[string]core.ResourceQuotaSpec{"spec": quota.Spec})
+}
+
 func replaceLimits(ctx context.Context, api *kube.Client, e *estate.Estate, namespace string) error {
 	quota, limits := tenant.SharedLimits(e, namespace)
 	err := api.ReplaceSpec(ctx, tenant.CustomerManager, kube.LimitRanges.In(namespace).Named(tenant.OwnName), limits.Spec)
-	if err == nil {
-		err = api.ReplaceSpec(ctx, tenant.CustomerManager, kube.ResourceQuotas.In(namespace).Named(tenant.OwnName), quota.Spec)
+	if err != nil {
+		return err
 	}
-	if apierrors.IsNotFound(err) {
-		return nil
-	}
-	return err
+	return api.ReplaceSpec(ctx, tenant.CustomerManager, kube.ResourceQuotas.In(namespace).Named(tenant.OwnName), quota.Spec)
 }
 
 // createLimits creates the quota and the limits that a customer lacks.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	authorization "k8s.io/api/authorization/v1"
+	core "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -17,7 +18,7 @@ import (
 )
 
 // A provisioner never has its role without its policy, wherever a run stops. So the role is revoked first of all, and
-// granted last.
+// granted last. A name is reserved before anything is given to it.
 
 var provisionerBinding = object.Ref{APIVersion: sharedRole.APIVersion, Kind: "ClusterRoleBinding",
 	Name: tenant.ProvisionerRole}
@@ -38,16 +39,40 @@ func boundProvisioners(ctx context.Context, api *kube.Client) ([]rbacv1.Subject,
 	return binding.Subjects, err
 }
 
-// RevokeProvisioners takes the role from those who have left the file, while the policy still limits them.
-func (r Rollout) RevokeProvisioners(ctx context.Context) error {
+// LimitProvisioners comes before every other change. It gets the labelled namespaces, and reads them again once no
+// provisioner can take a name of the file.
+func (r Rollout) LimitProvisioners(ctx context.Context, namespaces []core.Namespace) error {
 	if r.AddOn != estate.TenantsName {
-		return nil
+		return r.refuseTakenNames(ctx, namespaces)
 	}
+	staying, err := r.revokeProvisioners(ctx)
+	if err != nil {
+		return err
+	}
+	if len(staying) > 0 {
+		policy := slices.DeleteFunc(slices.Clone(r.Objects), func(o *kube.Object) bool {
+			return o.GetName() != tenant.ProvisionerPolicy
+		})
+		if err := object.Each(ctx, policy, r.putRight); err != nil {
+			return err
+		}
+		if err := r.awaitProvisionerPolicy(ctx); err != nil {
+			return err
+		}
+		if _, namespaces, err = r.readCustomers(ctx); err != nil {
+			return err
+		}
+	}
+	return r.refuseTakenNames(ctx, namespaces)
+}
+
+// revokeProvisioners takes the role from those who have left the file, while the policy still limits them.
+func (r Rollout) revokeProvisioners(ctx context.Context) (staying []rbacv1.Subject, err error) {
 	var left []rbacv1.Subject
 	binding := provisionerBinding.Object()
-	err := r.ApplyWithRetries(ctx, binding, "was not changed", func(ctx context.Context) error {
+	err = r.ApplyWithRetries(ctx, binding, "was not changed", func(ctx context.Context) error {
 		bound, err := boundProvisioners(ctx, r.API)
-		staying := []rbacv1.Subject{}
+		staying = []rbacv1.Subject{}
 		for _, account := range bound {
 			if slices.Contains(tenant.Provisioners(r.Estate), account) {
 				staying = append(staying, account)
@@ -62,9 +87,9 @@ func (r Rollout) RevokeProvisioners(ctx context.Context) error {
 			map[string][]rbacv1.Subject{"subjects": staying})
 	})
 	if err != nil || len(left) == 0 {
-		return err
+		return staying, err
 	}
-	return awaitOnAllServers(ctx, r, binding, func(ctx context.Context) (bool, error) {
+	return staying, awaitOnAllServers(ctx, r, binding, func(ctx context.Context) (bool, error) {
 		return r.hasLostRole(ctx, left[0]) // one change has removed them all
 	})
 }
@@ -86,12 +111,15 @@ func (r Rollout) AdmitCustomers(ctx context.Context, last []*kube.Object) error 
 	if len(last) == 0 {
 		return nil
 	}
-	found, namespaces, err := r.refreshCustomers(ctx)
+	found, namespaces, err := r.readCustomers(ctx)
 	if err != nil {
 		return err
 	}
+	if err := r.changeEach(ctx, found.Behind, replaceLimits); err != nil {
+		return err
+	}
 	if gated, err := hasGate(ctx, r.API); err != nil ||
-		(!gated && errors.Join(found.RefuseIncomplete(), RefuseTakenNames(r.Estate, namespaces, nil)) != nil) {
+		(!gated && errors.Join(found.RefuseIncomplete(r.Estate), RefuseTakenNames(r.Estate, namespaces, nil)) != nil) {
 		return err
 	}
 

@@ -39,6 +39,9 @@ func (r Rollout) LimitThenGrant(ctx context.Context, quotas, rights []*kube.Obje
 	if err := r.awaitQuotas(ctx, quotas); err != nil {
 		return err
 	}
+	if err := r.limitCustomers(ctx); err != nil {
+		return err
+	}
 	return object.Each(ctx, rights, r.putRight)
 }
 

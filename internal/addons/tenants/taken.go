@@ -49,9 +49,9 @@ func refuseTaken(namespaces []core.Namespace, mentioned []string, objects []*kub
 		advice.Sayf("use another name in the file; or, if you mean this tenant, run `%s`", manageNamespace(taken...)))
 }
 
-// RefuseTakenNames asks again when an add-on is applied, because a customer can appear at any time. A cluster without
+// refuseTakenNames asks again when an add-on is applied, because a customer can appear at any time. A cluster without
 // the gate may have such tenants from an earlier release, and they must not block its repair.
-func (r Rollout) RefuseTakenNames(ctx context.Context, namespaces []core.Namespace) error {
+func (r Rollout) refuseTakenNames(ctx context.Context, namespaces []core.Namespace) error {
 	var mentioned []string
 	givesByName := slices.Contains([]string{estate.TenantsName, estate.EdgeName, estate.LocalVolumesName}, r.AddOn)
 	if givesByName && r.Estate.Tenants != nil {

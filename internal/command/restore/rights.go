@@ -116,3 +116,12 @@ func toTyped(o *unstructured.Unstructured) (runtime.Object, error) {
 	}
 	return typed, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, typed)
 }
+
+// describeCustomers warns of the rights that bastide cannot compare with the file.
+func describeCustomers(e *estate.Estate) []string {
+	if e.Tenants == nil || len(e.Tenants.Provisioners) == 0 {
+		return nil
+	}
+	return []string{"Tenants that the file does not list come back as they were, with their members, " +
+		"so let your platform reconcile them afterwards"}
+}

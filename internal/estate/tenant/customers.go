@@ -54,6 +54,12 @@ func Customer(e *estate.Estate, name string, members []rbac.Subject) ([]*unstruc
 	return all, err
 }
 
+// IsCustomerBinding reports whether an object names the members of a customer.
+func IsCustomerBinding(o *unstructured.Unstructured) bool {
+	role, _, _ := unstructured.NestedString(o.Object, "roleRef", "name")
+	return o.GetKind() == "RoleBinding" && o.GetName() == MembersName && role == SharedRole
+}
+
 // SharedLimits returns the quota and the limits that the file gives to every customer, for one of them. The file needs
 // tenants.quota.
 func SharedLimits(e *estate.Estate, name string) (core.ResourceQuota, core.LimitRange) {
@@ -117,7 +123,7 @@ func isUnlisted(e *estate.Estate) string {
 	return "!(request.namespace in " + list(e.Tenants.Names()...) + ")"
 }
 
-// sharedQuotaGuard holds without the mutation too. A provisioner could otherwise hand its rights to a customer.
+// sharedQuotaGuard holds where the mutation is missing, and for deletions.
 func sharedQuotaGuard(e *estate.Estate) guard {
 	return guard{
 		name:      SharedQuotaPolicy,
@@ -129,6 +135,9 @@ func sharedQuotaGuard(e *estate.Estate) guard {
 			{"request.operation == 'DELETE' || dyn(object).?spec.orValue({}) == " + sharedSpec(e),
 				"the estate's file sets the quota and the limits of this tenant; " +
 					"apply them as `bastide render tenant` prints them"},
+			{"object == null || size(object.metadata.?ownerReferences.orValue([])) == 0",
+				"Kubernetes would delete it with its owner; remove ownerReferences"},
+			keepsOwnKeys(),
 		},
 	}
 }

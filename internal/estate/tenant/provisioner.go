@@ -81,7 +81,7 @@ func provisionerGuard(e *estate.Estate) guard {
 	}
 
 	rules := append(namespaceWrites(), writes("", "limitranges", "resourcequotas"),
-		writes("networking.k8s.io", "networkpolicies"), writes(rbac.GroupName, "rolebindings"))
+		writes("networking.k8s.io", "networkpolicies"), writes(rbac.GroupName, "rolebindings", "roles"))
 	for i := range rules {
 		rules[i].Operations = append(rules[i].Operations, admission.Delete)
 	}
@@ -89,10 +89,6 @@ func provisionerGuard(e *estate.Estate) guard {
 	probe.ResourceNames = []string{ProvisionerProbe(e)}
 
 	const isProbe = "request.kind.kind == 'ConfigMap'"
-	keeps := func(field string) string {
-		return fmt.Sprintf(`object.metadata.?%s.orValue({}).all(key, !key.startsWith('bastide/') || key == %q ||
-			oldObject != null && object.metadata.?%[1]s[?key] == oldObject.metadata.?%[1]s[?key])`, field, estate.TenantLabel)
-	}
 	return guard{
 		name:       ProvisionerPolicy,
 		resources:  append(rules, probe),
@@ -109,14 +105,35 @@ func provisionerGuard(e *estate.Estate) guard {
 			{fmt.Sprintf("!(variables.name in %s) && !variables.name.startsWith(%q)",
 				list(estate.MentionedNamespaces(e)...), estate.OwnPrefix),
 				"the estate's file keeps this name for itself; give the tenant another one"},
-			{"object == null || " + keeps("labels") + " && " + keeps("annotations"),
-				"only bastide sets labels and annotations that begin with bastide/; remove them"},
+			{"!variables.space.metadata.?annotations[?'bastide/managed'].hasValue() || oldObject == null && " +
+				"request.kind.kind == 'Namespace'", "bastide manages this namespace, as its annotation bastide/managed says"},
+			keepsOwnKeys(),
+			// RBAC would let it hand on its own rights, to somebody whom this policy does not know.
+			{fmt.Sprintf(`object == null || request.kind.kind != 'Role' && (request.kind.kind != 'RoleBinding' ||
+				dyn(object).roleRef.kind == 'ClusterRole' && dyn(object).roleRef.name == %q)`, SharedRole),
+				"a provisioner gives only the ClusterRole " + SharedRole + "; write other roles as a ServiceAccount of the tenant"},
 			{"object == null || request.kind.kind != 'RoleBinding' || dyn(object).?subjects.orValue([]).all(s, " +
 				mayBeMember(e) + " || oldObject != null && s in dyn(oldObject).?subjects.orValue([]))",
-				"a provisioner binds only itself, the tenant's own ServiceAccounts, and groups with the prefix of " +
-					"kubernetes.oidc"},
+				"a provisioner binds only itself, the tenant's own ServiceAccounts, and " + bindableGroups(e)},
 		},
 	}
+}
+
+// keepsOwnKeys protects the marks by which up knows what an admin has handed to it.
+func keepsOwnKeys() check {
+	keeps := func(field string) string {
+		return fmt.Sprintf(`object.metadata.?%s.orValue({}).all(key, !key.startsWith('bastide/') || key == %q ||
+			oldObject != null && object.metadata.?%[1]s[?key] == oldObject.metadata.?%[1]s[?key])`, field, estate.TenantLabel)
+	}
+	return check{"object == null || " + keeps("labels") + " && " + keeps("annotations"),
+		"only bastide sets labels and annotations that begin with bastide/; remove them"}
+}
+
+func bindableGroups(e *estate.Estate) string {
+	if oidc := e.Kubernetes.OIDC; oidc != nil {
+		return "groups that begin with " + oidc.Prefix
+	}
+	return "no group, because the estate's file has no kubernetes.oidc"
 }
 
 // mayBeMember is an expression that says that a provisioner may bind the subject s.

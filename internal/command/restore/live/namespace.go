@@ -46,7 +46,7 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none namespace.
 		return none, err
 	}
 
-	tenant, err := addons.ConfinementOf(ctx, e.Estate, r.API, o.Namespace, r.Content.WasTenant())
+	tenant, err := addons.ConfinementOf(ctx, e.Estate, r.API, r.Content.Namespace())
 	if err != nil {
 		return none, err
 	}

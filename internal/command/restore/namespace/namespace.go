@@ -17,6 +17,7 @@ import (
 
 	"bastide/internal/backup/loss"
 	"bastide/internal/backup/source"
+	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -224,7 +225,7 @@ func (s *Survey) listFor(ctx context.Context, o *kube.Object) (*[]*kube.Object, 
 		return &s.begun, nil
 	case have != nil:
 		return &s.existing, nil
-	case isCustomerBinding(o):
+	case tenant.IsCustomerBinding(o):
 		return &s.members, nil
 	case stale && managedBy(o, kube.Manager):
 		return &s.forUp, nil

@@ -5,10 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	security "k8s.io/pod-security-admission/api"
 
-	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 )
@@ -43,14 +41,5 @@ func (s *Survey) tenantLabels(namespace *kube.Object) map[string]string {
 	return labels
 }
 
-// WasTenant reports whether the namespace had the label of tenants in the etcd snapshot.
-func (c *Content) WasTenant() bool {
-	_, labelled := c.namespace.GetLabels()[estate.TenantLabel]
-	return labelled
-}
-
-// isCustomerBinding reports whether an object names the members of a tenant that the file does not list.
-func isCustomerBinding(o *kube.Object) bool {
-	role, _, _ := unstructured.NestedString(o.Object, "roleRef", "name")
-	return kindOf(o) == roleBinding && o.GetName() == tenant.MembersName && role == tenant.SharedRole
-}
+// Namespace returns the Namespace as the etcd snapshot has it.
+func (c *Content) Namespace() *kube.Object { return c.namespace }
