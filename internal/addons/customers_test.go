@@ -213,7 +213,10 @@ const noParameter = "no params found"
 
 func (c platform) gatesWorkloads() {
 	objects := c.objectsOf("early")
-	namespace, quota, limits, binding := objects[0], objects[1], objects[2], objects[4]
+	namespace := objects[0]
+	quota := objects[1]
+	limits := objects[2]
+	binding := objects[4]
 	c.applyAs(provisioner, namespace, binding)
 	c.until(func() bool { return c.reads("oidc:early", "early") })
 	for uri, body := range map[string]string{
@@ -308,7 +311,9 @@ func (c platform) checksPrintedValues() {
 // that parameters freeze after the last binding has been removed.
 func (c platform) reinstallsGate() {
 	t := c.estate.Tenants
-	quota, provisioners, listed := t.Quota, t.Provisioners, t.Namespaces
+	quota := t.Quota
+	provisioners := t.Provisioners
+	listed := t.Namespaces
 	t.Quota = nil
 	t.Provisioners = nil
 	t.Namespaces = nil

@@ -190,7 +190,7 @@ edge: {hosts: [{name: '*.apps.example.org', issuer: dns}], traefik: {args: [--ac
 			`, labels: {bastide/tenant: ""}}}`+"\n"+a.backend(address(i))))
 
 		for j, other := range writers {
-			if i >= len(apps) || j < len(apps) && other.namespace != a.namespace {
+			if i >= len(apps) || (j < len(apps) && other.namespace != a.namespace) {
 				r.says(fmt.Sprint(r.applyAs(a.namespace, a.routeFor(other.label))), tenant.SubdomainsPolicy)
 			}
 		}

@@ -21,7 +21,8 @@ func kataWarnings(e *Estate, live NodeLabels) Problems {
 	if !e.Addons.Sandbox.On() {
 		return nil
 	}
-	pools, why := poolsWithSandbox(e, RuntimeKata), "so no node can run Kata, and its pods stay Pending"
+	pools := poolsWithSandbox(e, RuntimeKata)
+	why := "so no node can run Kata, and its pods stay Pending"
 	if t := e.Tenants; t != nil && slices.Contains(e.TenantRuntimes(), RuntimeKata) {
 		pools = slices.DeleteFunc(pools, func(p Pool) bool { return !slices.Contains(t.Pools, p.Name) })
 		why = "so no node of the tenants can run Kata, and their pods that ask for it stay Pending"

@@ -42,7 +42,7 @@ func TestKataThatNoNodeCanRunGetsAWarning(t *testing.T) {
 			return slices.DeleteFunc(e.Warnings(), func(w Problem) bool { return w.subjects != RuntimeKata })
 		}
 		got := ofKata()
-		if (len(got) == 0) != (c.want == "") || len(got) > 0 && !strings.Contains(got.Error(), c.want) {
+		if (len(got) == 0) != (c.want == "") || (len(got) > 0 && !strings.Contains(got.Error(), c.want)) {
 			t.Errorf("%s: got %v, want %q", name, got, c.want)
 		}
 		for _, w := range got {

@@ -45,7 +45,8 @@ func (a AddOn) RunningCilium(ctx context.Context, api *kube.Client) (*Cilium, er
 		return nil, err
 	}
 
-	running, rendered := dataOf(config), map[string]string{}
+	running := dataOf(config)
+	rendered := map[string]string{}
 	for _, o := range a.Objects {
 		if object.RefOf(o) == configRef {
 			rendered = dataOf(o)

@@ -71,7 +71,8 @@ func (a AddOn) RefuseSecond(ctx context.Context, api *kube.Client) error {
 		return err
 	}
 
-	own, inFile := object.KeysOf(object.RefsOf(a.Objects)), object.KeysOf(object.RefsOf(a.InFile))
+	own := object.KeysOf(object.RefsOf(a.Objects))
+	inFile := object.KeysOf(object.RefsOf(a.InFile))
 	if a.Name == estate.CiliumName && slices.ContainsFunc(running, func(w workload) bool { return own[w.ref.Key()] }) {
 		return nil // the others, such as Multus, already run beside it
 	}

@@ -27,7 +27,8 @@ type Confinement struct {
 
 // ConfinementOf returns nil if the namespace is no tenant. It gets the Namespace of the backup.
 func (r Rollout) ConfinementOf(ctx context.Context, stored *kube.Object) (*Confinement, error) {
-	e, namespace := r.Estate, stored.GetName()
+	e := r.Estate
+	namespace := stored.GetName()
 	if e.Tenants == nil {
 		return nil, nil
 	}

@@ -66,7 +66,8 @@ func TestEachSandboxGetsAPod(t *testing.T) {
 			for _, p := range b.created {
 				pods = append(pods, fmt.Sprint(*p.Spec.RuntimeClassName, " ", isTenant(p.Namespace)))
 			}
-			if slices.Sort(pods); fmt.Sprint(pods) != c.pods {
+			slices.Sort(pods)
+			if fmt.Sprint(pods) != c.pods {
 				t.Errorf("got the pods %v, want %s", pods, c.pods)
 			}
 		})

@@ -38,7 +38,9 @@ func TestReadSettingsFindsTenantsByTheirLabel(t *testing.T) {
 }
 
 func TestTheQuotaOfAnUnlistedTenant(t *testing.T) {
-	labelled, unlabelled, gone := Namespaces{"shop": true}, Namespaces{"shop": false}, Namespaces{}
+	labelled := Namespaces{"shop": true}
+	unlabelled := Namespaces{"shop": false}
+	gone := Namespaces{}
 	datedWith := func(quota string) Waiting { return waiting(marked, keptSince(date), withQuota(quota)) }
 
 	for name, c := range map[string]struct {
