@@ -268,7 +268,8 @@ func (r *reader) attachCopies() {
 
 // untagCopies comes before the end of a resource. Afterwards, a copy would be the only one with its tags.
 func (c retagger) untagCopies(ctx context.Context, original Item) error {
-	for _, it := range original.copies {
+	_, copies := splitHolders(original.copies)
+	for _, it := range copies {
 		if err := (retagger{c.in(scw.Zone(it.Zone))}).untag(ctx, it); err != nil && !api.NotFound(err) {
 			return c.Failed("could not remove the estate's tags from the copy "+it.Name+" ("+it.CloudID+")", err)
 		}
@@ -302,8 +303,8 @@ func (c retagger) untag(ctx context.Context, it Item) error {
 }
 
 // keptCopies lists the copies as a teardown names them.
-func (inv *Inventory) keptCopies() (out []Kept) {
-	for _, it := range inv.copies.items {
+func keptCopies(copies []Item) (out []Kept) {
+	for _, it := range copies {
 		out = append(out, Kept{Item: it, Why: "it is a copy of " + it.Step + ", and may have data of its own"})
 	}
 	return out

@@ -79,7 +79,7 @@ func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
 		return true
 	})
 	for _, holder := range holdersAmong(c, f.instances) {
-		f.copies.items = append(f.copies.items, holderItem(c, holder, chosen))
+		f.copies.items = append(f.copies.items, holderItem(c, f, holder, chosen))
 	}
 	return err
 }
@@ -109,16 +109,20 @@ func (i *postgresFound) isBlank() bool {
 		len(passwordTags(i.Tags)) == 0
 }
 
-func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
+// specInNetwork is postgresSpec with the estate's network, if the instance has an endpoint there.
+func specInNetwork(c *Cloud, f *found, i *rdb.Instance) blueprint.Postgres {
 	spec := postgresSpec(i)
 	for _, n := range f.networks {
 		if inside, _ := within(i, n.ID); inside != nil && c.marked(n.Tags) {
 			spec.Network = stepOf(n.Tags)
 		}
 	}
+	return spec
+}
 
+func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
 	it := Item{Kind: blueprint.KindPostgres, Step: databaseStepOf(c).ID, Name: i.Name, CloudID: i.ID, tags: i.Tags,
-		Created: orZero(i.CreatedAt), Spec: spec}
+		Created: orZero(i.CreatedAt), Spec: specInNetwork(c, f, i)}
 	more := ""
 	if public := endpointsOf(i, func(e *rdb.Endpoint) bool { return e.PrivateNetwork == nil }); len(public) > 0 {
 		more += "; it has a public endpoint, " + strings.Join(public, " and ") + ", and may accept the estate's passwords"

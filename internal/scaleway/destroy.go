@@ -48,8 +48,10 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 		return Teardown{}, outcome.Refuse(fmt.Sprintf("cannot delete the whole estate %s", c.estate.Name), why, do)
 	}
 	others := ForeignVolumes{c}.settleVolumes(inv)
-	withData := keep(inv.Items, inv.copies.items, named)
-	out := Teardown{Kept: slices.Concat(withData, inv.keptForNamesakes(), inv.keptCopies())}
+	holders, copies := splitHolders(inv.copies.items)
+	withData := keep(slices.Concat(inv.Items, holders), copies, named)
+	explainKeptHolders(withData)
+	out := Teardown{Kept: slices.Concat(withData, inv.keptForNamesakes(), keptCopies(copies))}
 	stays := map[string]bool{}
 	for _, k := range out.Kept {
 		stays[removalID(k.Item)] = true
@@ -71,6 +73,14 @@ func (c *Cloud) Teardown(inv *Inventory, named []blueprint.Data) (Teardown, erro
 		r := Removal{ID: removalID(it), Item: it}
 		byKind[it.Kind] = append(byKind[it.Kind], r)
 		all = append(all, r)
+	}
+	databases := byKind[blueprint.KindPostgres]
+	for _, it := range holders {
+		if !stays[removalID(it)] {
+			r := holderRemoval(it, databases)
+			byKind[it.Kind] = append(byKind[it.Kind], r)
+			all = append(all, r)
+		}
 	}
 	for i := range all {
 		if all[i].Claim {

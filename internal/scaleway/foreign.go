@@ -34,6 +34,11 @@ func (r *reader) strangers() {
 	for _, it := range r.f.copies.items {
 		known[it.CloudID] = true
 	}
+	for _, i := range r.f.instances {
+		if isHolderOf(r.Cloud, i) { // one that is being deleted is no copy, and may still have its address
+			known[i.ID] = true
+		}
+	}
 	for _, ip := range r.f.addresses {
 		if _, ours := r.refs[r.f.networkOf(ip)]; !ours {
 			continue

@@ -37,10 +37,12 @@ const (
 
 func isHolder(i *rdb.Instance) bool { return tagged(i.Tags, tagHolderOf) != "" }
 
+func isHolderOf(c *Cloud, i *rdb.Instance) bool { return tagged(i.Tags, tagHolderOf) == c.estate.Name }
+
 // holdersAmong returns the estate's holders, the newest first.
 func holdersAmong(c *Cloud, all []*rdb.Instance) (holders []*rdb.Instance) {
 	for _, i := range slices.Backward(all) {
-		if tagged(i.Tags, tagHolderOf) == c.estate.Name && !api.Leaving(string(i.Status)) {
+		if isHolderOf(c, i) && !api.Leaving(string(i.Status)) {
 			holders = append(holders, i)
 		}
 	}
@@ -81,13 +83,13 @@ func upgradeStateOf(database *rdb.Instance, holders []*rdb.Instance, serves func
 }
 
 // holderItem lists a holder among the copies. database is nil if the estate has none, and then no step deletes it.
-func holderItem(c *Cloud, holder, database *rdb.Instance) Item {
+func holderItem(c *Cloud, f *found, holder, database *rdb.Instance) Item {
 	end := "up deletes it"
 	if database == nil {
 		end = fmt.Sprintf("delete it with `%s`", deleteInRegion("rdb", "instance")(holder.ID, string(c.Region)))
 	}
 	return Item{Kind: blueprint.KindPostgres, Step: databaseStepOf(c).ID, Name: holder.Name, CloudID: holder.ID,
-		Created: orZero(holder.CreatedAt), tags: holder.Tags, Spec: postgresSpec(holder),
+		Created: orZero(holder.CreatedAt), tags: holder.Tags, Spec: specInNetwork(c, f, holder),
 		todo: fmt.Sprintf("the empty instance %s (%s) is part of an unfinished upgrade of the database; %s",
 			holder.Name, holder.ID, end)}
 }

@@ -35,13 +35,14 @@ type postgresFound struct {
 }
 
 func (c *Cloud) findPostgres(ctx context.Context, f *found) error {
-	mark := c.markTags()
-	if c.estate.Services.Postgres != nil {
-		mark = nil // one that lost its mark matters
-	}
 	var err error
-	if f.instances, err = c.resources().ListPostgres(ctx, mark); err != nil {
+	if f.instances, err = c.resources().ListPostgres(ctx, nil); err != nil {
 		return err
+	}
+	if c.estate.Services.Postgres == nil && c.markTags() != nil { // otherwise one that lost its mark matters
+		f.instances = slices.DeleteFunc(f.instances, func(i *rdb.Instance) bool {
+			return !c.marked(i.Tags) && !isHolder(i)
+		})
 	}
 	for _, i := range f.instances {
 		if c.marked(i.Tags) {

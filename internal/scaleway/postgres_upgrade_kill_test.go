@@ -3,7 +3,6 @@
 package scaleway_test
 
 import (
-	"context"
 	"strings"
 	"testing"
 
@@ -37,15 +36,9 @@ func TestUpgradeKilledAfterEveryCall(t *testing.T) {
 func killUpgrade(t *testing.T, faults string, n int64, engine string) bool {
 	w := newUpgradeWorld(t, faults)
 	defer w.close()
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	kill, dead := killAt(n, true, cancel)
-	err := w.upgrade(ctx, kill)
-	if !dead.Load() {
-		w.did(err)
+	if !w.killUpgradeAt(n) {
 		return false
 	}
-	w.served.drain()
 
 	if a := w.action(databaseStep); a.Op == plan.Refuse { // the plan of any command but up
 		_, err := scaleway.DatabaseBackups{Cloud: w.cloud()}.Instance(t.Context())
