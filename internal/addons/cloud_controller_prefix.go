@@ -7,7 +7,6 @@ import (
 
 	apps "k8s.io/api/apps/v1"
 
-	"bastide/internal/addons/takeover"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -48,7 +47,14 @@ func prefixOf(all []apps.Deployment) (prefix string, runs bool) {
 		if d.Name != "scaleway-"+estate.CloudControllerName {
 			continue
 		}
-		return takeover.BalancerPrefix(d.Spec.Template.Spec), true
+		for _, c := range d.Spec.Template.Spec.Containers {
+			for _, v := range c.Env {
+				if v.Name == "SCW_CCM_PREFIX" {
+					return v.Value, true
+				}
+			}
+		}
+		return "", true
 	}
 	return "", false
 }

@@ -42,6 +42,7 @@ func (f foreign) addTo(out *plan.Live, addOn string) {
 	step := out.Steps[id]
 	spec, exists := step.Spec.(blueprint.AddOn)
 	switch {
+	case addOn == estate.StorageName && step.Broken != "": // a class that differs is best replaced while the driver runs
 	case f.refusal != nil:
 		out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{}, Broken: f.refusal.What + ": " + f.refusal.Why,
 			Remedy: f.refusal.Do}

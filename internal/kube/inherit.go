@@ -2,21 +2,22 @@ package kube
 
 import (
 	"context"
-	"slices"
+	"regexp"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 )
 
-// installers are the programs that put manifests into a cluster, besides the tools of people.
-var installers = []string{"talos", "machined", "talosctl", "cilium", "Terraform", "terraform-provider-helm"}
+// runningProgram matches the managers that keep writing to an object, whoever has installed it. An installer's name can
+// be anything, because Helm's library takes that of its binary.
+var runningProgram = regexp.MustCompile(`^(kube-controller-manager|kube-apiserver|cilium-(operator|agent))`)
 
 // Inherited returns a copy of an object in which bastide has applied all that its installer has set.
 func Inherited(have *Object) (*Object, error) {
 	var entries []metav1.ManagedFieldsEntry
 	all := fieldpath.NewSet()
 	for _, e := range have.GetManagedFields() {
-		if !isOurs(e) && !ByHand(e) && (e.Subresource != "" || !slices.Contains(installers, e.Manager)) {
+		if e.Subresource != "" || runningProgram.MatchString(e.Manager) {
 			entries = append(entries, e)
 			continue
 		}

@@ -74,9 +74,9 @@ func dataOf(configMap *kube.Object) map[string]string {
 }
 
 func (a AddOn) refuseDifferent(agent *kube.Object, running, rendered map[string]string) error {
-	if argo.MayHaveApplied(agent) || agent.GetLabels()["helm.toolkit.fluxcd.io/name"] != "" {
+	if mark := gitOpsMark(agent); mark != "" {
 		return outcome.Refuse("Argo CD or Flux manages the cluster's Cilium", "it would undo bastide's changes",
-			"make it forget Cilium without deleting it, and remove its labels and annotations from "+agentRef.String())
+			"make it forget Cilium without deleting it, and remove "+mark+" from "+agentRef.String())
 	}
 
 	var changes []string
@@ -91,7 +91,20 @@ func (a AddOn) refuseDifferent(agent *kube.Object, running, rendered map[string]
 	}
 	return outcome.Refuse("the cluster's Cilium differs from the file",
 		"changing that during the takeover could cut off the running pods",
-		"write `cilium: {"+strings.Join(changes, ", ")+"}` under addons")
+		"write `cilium: {"+strings.Join(changes, ", ")+"}` under addons; "+
+			"if bastide refuses those values, change the running Cilium first, or disable the add-on")
+}
+
+// gitOpsMark returns the label or annotation by which Argo CD or Flux knows an object, if any.
+func gitOpsMark(o *kube.Object) string {
+	for _, key := range []string{"argocd.argoproj.io/tracking-id", "argocd.argoproj.io/instance",
+		"app.kubernetes.io/instance", "helm.toolkit.fluxcd.io/name", "kustomize.toolkit.fluxcd.io/name"} {
+		ofHelm := key == "app.kubernetes.io/instance" && !argo.MayHaveApplied(o)
+		if !ofHelm && o.GetLabels()[key]+o.GetAnnotations()[key] != "" {
+			return key
+		}
+	}
+	return ""
 }
 
 // versionOf is empty for an image that names none.

@@ -5,7 +5,6 @@ package takeover
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 
 	core "k8s.io/api/core/v1"
@@ -30,7 +29,13 @@ var programs = map[string]program{
 	estate.StorageName:         {"storage driver", "addons.storage", hasImage("scaleway-csi")},
 }
 
+// chained are the programs that work together with a network plug-in.
+var chained = []string{"multus", "istio/install-cni", "linkerd/cni-plugin", "whereabouts"}
+
 func configuresCNI(pod core.PodSpec) bool {
+	if slices.ContainsFunc(chained, func(image string) bool { return hasImage(image)(pod) }) {
+		return false
+	}
 	return slices.ContainsFunc(pod.Volumes, func(v core.Volume) bool {
 		return v.HostPath != nil && strings.HasPrefix(v.HostPath.Path, "/etc/cni")
 	})
@@ -74,7 +79,7 @@ func (a AddOn) RefuseSecond(ctx context.Context, api *kube.Client) error {
 	own := object.KeysOf(object.RefsOf(a.Objects))
 	inFile := object.KeysOf(object.RefsOf(a.InFile))
 	if a.Name == estate.CiliumName && slices.ContainsFunc(running, func(w workload) bool { return own[w.ref.Key()] }) {
-		return nil // the others, such as Multus, already run beside it
+		return nil // the others already run beside it
 	}
 	others := slices.DeleteFunc(running, func(w workload) bool {
 		leaves := w.Annotations[object.Managed] != "" && !inFile[w.ref.Key()]
@@ -83,8 +88,12 @@ func (a AddOn) RefuseSecond(ctx context.Context, api *kube.Client) error {
 	if len(others) == 0 {
 		return nil
 	}
+	do, err := a.handOver(ctx, api, p, others)
+	if err != nil {
+		return err
+	}
 	return outcome.Refuse("the cluster already has a "+p.title+": "+others[0].ref.String(),
-		"two would work against each other", a.handOver(p, others))
+		"two would work against each other", advice.Sayf("to keep it, set %s.enabled to false; %s", p.field, do))
 }
 
 func listRunning(ctx context.Context, api *kube.Client, p program) (running []workload, _ error) {
@@ -101,38 +110,4 @@ func listRunning(ctx context.Context, api *kube.Client, p program) (running []wo
 		}
 	}
 	return running, nil
-}
-
-// handOver says how to replace the other program. Its prefix comes first, because nothing shows it after the deletion.
-func (a AddOn) handOver(p program, others []workload) advice.Advice {
-	keep := advice.Sayf("to keep it, set %s.enabled to false", p.field)
-	if a.Name == estate.CiliumName {
-		return advice.Sayf("%s; bastide takes over only a Cilium in kube-system", keep)
-	}
-	if have := BalancerPrefix(others[0].Spec.Template.Spec); a.Name == estate.CloudControllerName &&
-		have != a.Estate.Addons.CloudController.Prefix {
-		return advice.Sayf("%s; to replace it, first set %s.prefix to %s, which begins the names of its load balancers",
-			keep, p.field, strconv.Quote(have))
-	}
-
-	remove := advice.Kubectl("delete", "--cascade=foreground", "--namespace", others[0].Namespace)
-	for _, w := range others {
-		if w.Namespace == others[0].Namespace {
-			remove = remove.With(strings.ToLower(w.ref.Kind) + "/" + w.Name)
-		}
-	}
-	return advice.Sayf("%s; to replace it, stop whatever installs it, and run `%s` just before up; "+
-		"volumes and load balancers stay", keep, remove)
-}
-
-// BalancerPrefix returns the prefix with which a cloud controller names its load balancers.
-func BalancerPrefix(pod core.PodSpec) string {
-	for _, c := range pod.Containers {
-		for _, v := range c.Env {
-			if v.Name == "SCW_CCM_PREFIX" {
-				return v.Value
-			}
-		}
-	}
-	return ""
 }

@@ -39,17 +39,41 @@ var lastingSettings = []lasting{
 	{"enable-host-firewall", "false", HostFirewall},
 }
 
+// ownSettings last only where the running Cilium has changed them. The file may switch such a feature on.
+var ownSettings = []lasting{
+	{"policy-audit-mode", "false", "policyAuditMode"},
+	{"enable-k8s-networkpolicy", "true", "k8sNetworkPolicy.enabled"},
+	{"policy-cidr-match-mode", "", "policyCIDRMatchMode"},
+	{"labels", "", "labels"},
+	{"enable-gateway-api", "false", "gatewayAPI.enabled"},
+	{"enable-ingress-controller", "false", "ingressController.enabled"},
+	{"enable-egress-gateway", "false", "egressGateway.enabled"},
+	{"enable-local-redirect-policy", "false", "localRedirectPolicies.enabled"},
+	{"enable-ip-masq-agent", "false", "ipMasqAgent.enabled"},
+	{"enable-endpoint-routes", "false", "endpointRoutes.enabled"},
+	{"enable-host-legacy-routing", "false", "bpf.hostLegacyRouting"},
+	{"cni-exclusive", "true", "cni.exclusive"},
+	{"custom-cni-conf", "false", "cni.customConf"},
+	{"devices", "", "devices"},
+	{"mtu", "0", "MTU"},
+}
+
 // ValuesToKeep compares the ConfigMap of a running Cilium with a rendered one. It returns the values of the chart that
 // would keep its lasting settings, as YAML in one line, or nothing if they agree.
 func ValuesToKeep(running, rendered map[string]string) string {
 	values := map[string]string{}
-	for _, s := range lastingSettings {
+	changed := slices.DeleteFunc(slices.Clone(ownSettings), func(s lasting) bool {
+		return cmp.Or(running[s.key], s.unset) == s.unset
+	})
+	for _, s := range slices.Concat(lastingSettings, changed) {
 		have := cmp.Or(running[s.key], s.unset)
 		if have == "" || have == cmp.Or(rendered[s.key], s.unset) { // without a value, the setting was not in use
 			continue
 		}
 		if strings.HasSuffix(s.value, "List") {
 			have = "[" + strings.Join(strings.Fields(have), ", ") + "]"
+		} else if strings.ContainsAny(have, " ,:!{}[]#*") {
+			have = strconv.Quote(have)
 		}
 		values[s.value] = have
 	}
@@ -67,7 +91,7 @@ func ValuesToKeep(running, rendered map[string]string) string {
 }
 
 func encryptionOf(config map[string]string) string {
-	for _, kind := range []string{"ipsec", "wireguard"} {
+	for _, kind := range []string{"ipsec", "wireguard", "ztunnel"} {
 		if config["enable-"+kind] == "true" {
 			return kind
 		}

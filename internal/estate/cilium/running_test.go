@@ -3,10 +3,13 @@ package cilium
 import "testing"
 
 func TestValuesToKeep(t *testing.T) {
-	rendered := map[string]string{"ipam": "kubernetes", "routing-mode": "tunnel", "enable-wireguard": "true"}
+	rendered := map[string]string{"ipam": "kubernetes", "routing-mode": "tunnel", "enable-wireguard": "true",
+		"enable-gateway-api": "true"}
 	for want, running := range map[string]map[string]string{
-		"":                               {"ipam": "kubernetes", "enable-wireguard": "true", "tunnel-protocol": "vxlan", "debug": "true"},
-		"{encryption: {enabled: false}}": {"ipam": "kubernetes"},
+		"": {"ipam": "kubernetes", "enable-wireguard": "true", "tunnel-protocol": "vxlan", "debug": "true"},
+		`{cni: {exclusive: false}, labels: "k8s:app k8s:!job"}`: {"ipam": "kubernetes", "enable-wireguard": "true",
+			"cni-exclusive": "false", "labels": "k8s:app k8s:!job", "enable-gateway-api": "false"},
+		"{encryption: {enabled: false}}":             {"ipam": "kubernetes"},
 		"{encryption: {enabled: true, type: ipsec}}": {"ipam": "kubernetes", "enable-ipsec": "true"},
 		"{ipam: {mode: cluster-pool, operator: {clusterPoolIPv4PodCIDRList: [10.0.0.0/16, 10.1.0.0/16]}}, tunnelProtocol: geneve}": {
 			"enable-wireguard": "true", "cluster-pool-ipv4-cidr": "10.0.0.0/16 10.1.0.0/16", "tunnel-protocol": "geneve",
