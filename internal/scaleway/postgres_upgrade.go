@@ -97,9 +97,9 @@ func (u engineUpgrade) begin(ctx context.Context, old *rdb.Instance) (*rdb.Insta
 	if err != nil {
 		return nil, err
 	}
-	holder, err := u.createHolder(ctx, old)
+	holder, err := u.createHolder(ctx, tagHolds+old.ID, tagFormerAddress+privateAddress(old))
 	if err != nil {
-		return nil, err
+		return nil, u.Failed("could not create the empty instance for the upgrade; the database still serves", err)
 	}
 
 	if refused, err := u.move(ctx, old, holder); refused {
@@ -110,10 +110,11 @@ func (u engineUpgrade) begin(ctx context.Context, old *rdb.Instance) (*rdb.Insta
 	return u.proceed(ctx, old, holder)
 }
 
-func (u engineUpgrade) createHolder(ctx context.Context, old *rdb.Instance) (*rdb.Instance, error) {
+// createHolder returns the holder when it is ready, and has no endpoint.
+func (u engineUpgrade) createHolder(ctx context.Context, moreTags ...string) (*rdb.Instance, error) {
 	// The name tells this holder from an earlier one that a listing still shows.
 	name := u.want.Name + "-holder-" + strings.ToLower(rand.Text()[:6])
-	tags := []string{tagHolderOf + u.estate.Name, tagHolds + old.ID, tagFormerAddress + privateAddress(old)}
+	tags := slices.Concat([]string{tagHolderOf + u.estate.Name}, moreTags, u.extraTags)
 	thrownAway := vault.NewPassword()
 	holder, err := api.Ensure(ctx, u.Caller, resources.ForPostgres,
 		func(ctx context.Context) (*rdb.Instance, bool, error) {
@@ -131,7 +132,7 @@ func (u engineUpgrade) createHolder(ctx context.Context, old *rdb.Instance) (*rd
 			return i, withhold(err, thrownAway)
 		})
 	if err != nil {
-		return nil, u.Failed("could not create the empty instance for the upgrade; the database still serves", err)
+		return nil, err
 	}
 	if _, err := u.postgresAtRest(ctx, nameOfInstance(holder), holder.ID, true, blueprint.Postgres{}); err != nil {
 		return nil, err

@@ -161,6 +161,12 @@ var Experiments = []Experiment{
 		"bastide cannot check a restored database; write backup.postgres: false, and use pg_dump"},
 	{"restore-error", Database, "a backup whose dump does not load gets the status error", restoreError, nil,
 		"Scaleway hides a failed restore, so only the content of the database shows it"},
+	{"upgrade-detached", Database, "an instance without an endpoint can be upgraded, and the copy gets its tags",
+		upgradeDetached, nil,
+		"up cannot raise services.postgres.engine: it fails, and the former instance serves; upgrade in the console"},
+	{"endpoint-move", Database, "a private endpoint keeps its address when it moves to another instance",
+		endpointMove, nil,
+		"after an upgrade, up gives the Secrets a new address; if no endpoint moves at all, upgrade in the console"},
 }
 
 // documented names the source of each belief that Scaleway states itself.

@@ -37,6 +37,7 @@ type lab struct {
 	running              []Experiment             // the experiments of this run
 	ended                map[string]chan struct{} // by the name of an experiment
 	loadedElsewhere      *sampleDatabase          // set by restore-elsewhere, if that holds
+	holder               *scaleway.ProbeHolder    // set by upgrade-detached, if it could create one
 	addedEntry           bool                     // set by bastion-add
 
 	mu    sync.Mutex

@@ -80,6 +80,8 @@ http: [{method: PUT, path: "/instance/**/rules", nth: 2, status: 403, body: {typ
 	{[]probe.Set{probe.Private}, `{account: {mail: ignored}, disprove: [image-import]}`, []string{"mail", "controller-rights"}, false},
 	{[]probe.Set{probe.Private, probe.Database}, `disprove: [database-user, image-import]` + refusedRanges,
 		[]string{"bastion-ranges", "database-user"}, false},
+	{[]probe.Set{probe.Database}, `disprove: [endpoint-move, upgrade-detached]` + refusedRanges,
+		[]string{"endpoint-move", "upgrade-detached"}, false},
 	{[]probe.Set{probe.Instance}, `disprove: [image-import]`, []string{"image-import"}, false},
 	{[]probe.Set{probe.Instance, probe.Private}, `disprove: [instance-uuid, console, one-lease, health-checks]`,
 		[]string{"instance-uuid", "console", "one-lease", "health-checks", "public-config", "private-config"}, false},

@@ -36,7 +36,7 @@ const Needed = "needed"
 
 // minutes is how long each set takes at Scaleway, by the times of its recorded calls. Five minutes for a
 // configuration and a reboot are an estimate.
-var minutes = map[Set]int{Instance: 15, ARM: 9, Private: 17, Metal: 35, Database: 10}
+var minutes = map[Set]int{Instance: 15, ARM: 9, Private: 17, Metal: 35, Database: 12}
 
 // ParseSets reads the names of paid sets.
 func ParseSets(names []string, file *estate.Estate) ([]Set, error) {
@@ -140,6 +140,7 @@ func (b *variant) paidSteps(set Set) []blueprint.Step {
 	case Database:
 		add(b.database())
 		add(b.namedStep(blueprint.KindGatewayNetwork, "gateway"))
+		all = append(all, b.holderStep("holder"), b.holderStep("upgraded"))
 	case Instance:
 		add(b.nodeStep(blueprint.KindPower, set))
 		add(b.blankVolume())
